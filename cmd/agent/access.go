@@ -69,7 +69,7 @@ func (a *app) warnOfPowerless(ctx context.Context) {
 			strings.Join(names, ", ") + "; " + problem.GrantRoles.Remedy().String()
 	}
 	if warning != "" {
-		fmt.Fprintln(a.stderr, "agent: warning: "+output.Printable(warning))
+		fmt.Fprintln(a.stderr, "agent: warning: "+output.Printable(a.wording().text(warning)))
 	}
 }
 

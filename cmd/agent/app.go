@@ -104,6 +104,7 @@ func (a *app) run(ctx context.Context, args []string) int {
 			f.Hint = p.Text()
 		}
 	}
+	a.rewordFailure(f)
 	f.Print(a.stderr)
 	return f.Code
 }

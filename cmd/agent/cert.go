@@ -58,7 +58,7 @@ endpoints: systemd reads env with EnvironmentFile=, a shell with ". env". A
 second run with --role replaces the roles of NAME; without --role they are kept.`,
 		Example: `  agent cert issue web --role app/:rw --role config/:r --for www-data
   agent cert issue patroni --gateway --role /service/:rw --for postgres
-  ssh pi-1 sudo agent cert issue laptop --role app/:r --out - | tar -x -C laptop`,
+  agent cert issue laptop --role app/:r --out laptop --profile lab.yaml`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.Name = args[0]
@@ -151,13 +151,18 @@ func (a *app) issue(ctx context.Context, o certificateOrder) error {
 		return fmt.Errorf("%w; \"agent cert revoke %s\" takes the certificate back", err, o.Name)
 	}
 	fmt.Fprintf(notes, "%s: the certificate %s\n", o.Name, where)
-	if o.Days > 0 && a.service.clockUnset() {
+	if fleet := a.laptop.fleet; fleet != nil && o.Days > 0 {
+		if clock := fleet.Clock(); a.now().Sub(clock).Abs() > 24*time.Hour {
+			fmt.Fprintf(a.stderr, "agent: warning: --days counts from %s, by the board's clock; if that is not today, "+
+				"set the clock and issue the certificate again\n", clock.Format(time.DateOnly))
+		}
+	} else if o.Days > 0 && a.service.clockUnset() {
 		fmt.Fprintf(a.stderr, "agent: warning: no time server has set this board's clock, and --days counts from %s; "+
 			"if that is not today, set the clock and issue the certificate again\n", a.now().Format(time.DateOnly))
 	}
 	if !out.Controlled {
-		fmt.Fprintln(notes, "Access control is off: this certificate may read and write everything until "+
-			"\"agent access on\".")
+		fmt.Fprintln(notes, a.wording().text("Access control is off: this certificate may read and write everything "+
+			"until \"agent access on\"."))
 	}
 	return nil
 }

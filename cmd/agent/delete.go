@@ -11,6 +11,7 @@ import (
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/cmd/agent/internal/remote"
 	"muster/internal/problem"
 	"muster/internal/quote"
 )
@@ -68,7 +69,7 @@ their keys again, and only a snapshot can undo the deletion.`,
 			case o.format == "json":
 				return output.WriteJSON(a.stdout, r)
 			}
-			_, err = fmt.Fprintln(a.stdout, output.Printable(o.outcome(r)))
+			_, err = fmt.Fprintln(a.stdout, output.Printable(o.outcome(r, a.wording())))
 			return err
 		},
 	}
@@ -85,13 +86,16 @@ their keys again, and only a snapshot can undo the deletion.`,
 
 // deleteKeys returns what `-o json` prints. For a resumption it completes o with the first order.
 func (a *app) deleteKeys(ctx context.Context, o *deleteOptions) (control.Deleted, error) {
-	// This waits for an agent that restarts, and refuses a user who may not read the board's key.
-	access, err := a.access(ctx)
-	if err == nil {
-		err = usable(access)
-	}
-	if err != nil {
-		return control.Deleted{}, err
+	var access control.Access
+	if a.laptop.fleet == nil {
+		// This waits for an agent that restarts, and refuses a user who may not read the board's key.
+		var err error
+		if access, err = a.access(ctx); err == nil {
+			err = usable(access)
+		}
+		if err != nil {
+			return control.Deleted{}, err
+		}
 	}
 	order := control.Deleting{Prefix: []byte(o.prefix), All: o.all, Compact: o.compact, Resume: o.resume, Check: true,
 		Patience: o.timeout}
@@ -125,7 +129,9 @@ func (a *app) deleteKeys(ctx context.Context, o *deleteOptions) (control.Deleted
 		return done.Deleted, nil
 	}
 	next := problem.NothingToResume.Remedy()
-	if done.Unfinished != "" {
+	if errors.Is(err, remote.ErrLost) {
+		next = problem.RemoteGoesOn.Remedy()
+	} else if done.Unfinished != "" {
 		next = problem.ResumeDeletion.Remedy("this board", done.Unfinished)
 	} else if done.Untracked {
 		next = problem.CountDeletion.Remedy()
@@ -165,7 +171,7 @@ func (o deleteOptions) question(found int64) string {
 	return text + "."
 }
 
-func (o deleteOptions) outcome(r control.Deleted) string {
+func (o deleteOptions) outcome(r control.Deleted, w wording) string {
 	switch {
 	case r.Found == 0 && !r.Compacted && !o.all && o.resume == "":
 		return "found " + o.keys(0) + "; a prefix has no wildcards"
@@ -185,6 +191,6 @@ func (o deleteOptions) outcome(r control.Deleted) string {
 	if o.resume == "" { // else that command would delete the spared keys
 		text += "; the same command with --compact does that now"
 	}
-	return text + "\nto undo it until then: " + fmt.Sprintf("agent restore --missing --prefix %s --revision %d",
-		quote.Shell(o.prefix), r.Revision)
+	return text + "\nto undo it until then: " + w.remote(fmt.Sprintf("agent restore --missing --prefix %s --revision %d",
+		quote.Shell(o.prefix), r.Revision), "")
 }

@@ -88,7 +88,7 @@ func TestDelete_OutcomeOfAResumption(t *testing.T) {
 		{true, control.Deleted{Found: 3}, "including those that clients have written", "wildcards"},
 		{false, control.Deleted{}, "found 0 keys", "wildcards"},
 	} {
-		got := deleteOptions{prefix: "k", resume: "delete-x", check: c.check}.outcome(c.result)
+		got := deleteOptions{prefix: "k", resume: "delete-x", check: c.check}.outcome(c.result, wording{})
 		if !strings.Contains(got, c.says) || strings.Contains(got, c.not) {
 			t.Errorf("want %q without %q:\n%s", c.says, c.not, got)
 		}

@@ -57,6 +57,7 @@ Exit code 0 if nothing is broken, else 1.`,
 			if format == "json" {
 				err = output.WriteJSON(a.stdout, d)
 			} else {
+				d.Headline, d.Findings = a.wording().text(d.Headline), a.wording().findings(d.Findings)
 				_, err = io.WriteString(a.stdout, diagnosisText(d, output.Palette(a.colour(a.stdout))))
 			}
 			if err == nil && d.Findings[0].Grade == doctor.Broken {

@@ -81,6 +81,8 @@ func (a *app) remoteEtcdctl(ctx context.Context, args []string) error {
 	if afterSnapshotSave(args) != nil && len(access.Endpoints) > 1 {
 		access.Endpoints = access.Endpoints[:1] // etcdctl refuses several
 	}
+	// etcdctl returns after one member's answer, while its handshakes with the others may still read the files.
+	a.laptop.keyInUse = true
 	a.etcdctl(etcd.CtlEnv(strings.Join(access.Endpoints, ","), access.CA, access.Cert, access.Key, args), args)
 	return nil
 }

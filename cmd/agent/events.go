@@ -91,7 +91,8 @@ func (a *app) fleetEvents(ctx context.Context, format string) error {
 		return output.WriteJSON(a.stdout, all)
 	}
 	for _, e := range all {
-		e.Text = fmt.Sprintf("%-*s  %s", width, e.Board, e.Text)
+		w := a.wording().about(e.Board)
+		e.Text, e.Hint = fmt.Sprintf("%-*s  %s", width, e.Board, w.text(e.Text)), w.text(e.Hint)
 		if err := a.printEvent(e.Event); err != nil {
 			return err
 		}
@@ -176,7 +177,7 @@ func (a *app) printEvent(e control.Event) error {
 	if e.Hint != "" {
 		text += "; " + e.Hint
 	}
-	return output.Print(a.stdout, paint(text)+"\n", len(time.DateTime+" ! "))
+	return output.Print(a.stdout, paint(a.wording().text(text))+"\n", len(time.DateTime+" ! "))
 }
 
 func (a *app) printEventJSON(e control.Event) error { return json.NewEncoder(a.stdout).Encode(e) }

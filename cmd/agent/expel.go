@@ -16,10 +16,12 @@ import (
 	"muster/bootstrap/etcd"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/problem"
 )
 
 func (a *app) expelVerb() *cobra.Command {
 	var o orderOptions
+	var out optional
 	cmd := &cobra.Command{
 		Use:   "expel BOARD…",
 		Short: "Lock lost or stolen boards out by giving all others a new secret",
@@ -34,15 +36,18 @@ All certificates that were made with the old secret are refused. The command
 lists them before it asks for confirmation. Boards that are off now are locked
 out too. To bring one back, run "agent join --profile FILE --instead" there with
 the present profile, which "agent profile show --join-only --out FILE" writes.
-Replace the profile that you keep beside your snapshots too: "agent profile show
---full --out FILE".
+
+--out writes the profile with the new secret before the order is given; keep it
+in place of the old one, also beside your snapshots. From another computer --out
+is required. After an interruption, run the same command again.
 
 Until the expulsion is complete, the lost board is a full member of the fleet.
 Switch it off, or unplug it, if you can. The board keeps its copy of the
 cluster's data. Settings that were applied with the old secret stay in force:
 the command shows them, and "agent profile back" undoes them.`,
 		Example: `  agent expel pi-12             lists the boards that get the new secret, and asks
-  agent expel pi-12 pi-13 --yes`,
+  agent expel pi-12 pi-13 --yes
+  agent expel pi-12 --profile lab.yaml --out lab-new.yaml`,
 		GroupID: groupSecrets,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
@@ -54,52 +59,56 @@ the command shows them, and "agent profile back" undoes them.`,
 			if err := a.checkOrder(o); err != nil {
 				return err
 			}
-			return a.expel(cmd.Context(), o, args)
+			file, err := a.openSecretFile(out.text)
+			if err != nil {
+				return err
+			}
+			return a.expel(cmd.Context(), o, args, file)
 		},
 	}
 	o.add(cmd.Flags())
+	addSecretOut(cmd, &out)
 	return cmd
 }
 
-func (a *app) expel(ctx context.Context, o orderOptions, out []string) error {
+func (a *app) expel(ctx context.Context, o orderOptions, out []string, file *secretFile) error {
 	client := a.client()
-	before, err := client.StatusToOrder(ctx)
+	before, err := a.statusOfAnother(ctx, out)
 	if err != nil {
-		return err
-	}
-	// Check first, so that the owner is not asked to confirm an order that would be refused.
-	who, err := client.Expel(ctx, control.Expulsion{Boards: out, Check: true})
-	if err != nil {
-		return err
-	}
-	text := fmt.Sprintf("%s will be out for good. These get the new secret: %s.", strings.Join(out, ", "),
-		strings.Join(who.Follow, ", "))
-	if len(who.Behind) > 0 {
-		text += fmt.Sprintf(" These are off and stay behind: %s.", strings.Join(who.Behind, ", "))
-	}
-	for _, name := range slices.Sorted(maps.Keys(who.Renewed)) {
-		text += fmt.Sprintf(" %s has had another key since %s: its disk was emptied then, or somebody uses its name.",
-			name, who.Renewed[name].Format(time.DateOnly))
-	}
-	issued, err := client.Certificates(ctx)
-	if err != nil {
-		return err
-	}
-	edition := a.survivingEdition(ctx, before)
-	if err := a.confirm(ctx, o.yes, text+"\n"+edition+endingCertificates(out, issued, a.now())); err != nil {
 		return err
 	}
 	self := slices.Contains(out, before.Board.Name) || slices.Contains(out, before.Board.ID)
+	if self && file.path != "" {
+		return exit.Refuse("a board that is expelled must not see the new secret", problem.ExpelElsewhere.Remedy())
+	}
+	heading := secretHeading(a.ownSecret(before), append([]string{"expel"}, slices.Sorted(slices.Values(out))...)...)
+	given, err := file.ordered(heading, before)
+	edition := ""
+	if err == nil && !given {
+		edition, err = a.confirmExpulsion(ctx, o, before, out)
+	}
+	if err != nil {
+		return err
+	}
 	var members []string // client URLs
 	first, drawn, settled := "", "", ""
-	if before.Fleet != nil {
+	if before.Fleet != nil && !(given && before.Fleet.Secret.Next == "") { // else an earlier run has completed it
 		first = before.Fleet.Secret.Name
 	}
 	err = a.order(ctx, o, before, ordered{
-		give: func(ctx context.Context) error {
-			_, err := client.Expel(ctx, control.Expulsion{Boards: out})
+		give: func(ctx context.Context) (err error) {
+			switch {
+			case file.path == "":
+				_, err = client.Expel(ctx, control.Expulsion{Boards: out})
+			case !given:
+				err = a.changeSecret(ctx, file, heading, out)
+			}
+			if file.profile != nil {
+				drawn = file.profile.SecretName()
+			}
 			return err
 		},
+		taken: func() { a.sayStored(file) },
 		done: func(s control.Status) bool {
 			if self {
 				// This board hears nothing of the change: it only finds that the others have gone, and then refuse it.
@@ -126,15 +135,62 @@ func (a *app) expel(ctx context.Context, o orderOptions, out []string) error {
 					"command again")
 		},
 		did: "the former secret no longer works", not: "not all boards have given up the former secret",
-		late: `the boards go on with it by themselves; "agent status" shows what they wait for`})
+		late: secretGoesOn})
 	if err != nil || self {
 		return err
 	}
+	a.laptop.successor = file.path
 	// The thief could order settings until now.
 	if now := a.survivingEdition(ctx, before); now != edition && now != "" {
 		return a.sayln(output.Printable(strings.TrimSuffix(now, "\n")))
 	}
 	return nil
+}
+
+// statusOfAnother makes a laptop ask a board that stays: the board that takes the order learns the new secret.
+func (a *app) statusOfAnother(ctx context.Context, out []string) (control.Status, error) {
+	s, err := a.client().StatusToOrder(ctx)
+	if err != nil || a.laptop.fleet == nil {
+		return s, err
+	}
+	ids := slices.Clone(out)
+	for _, b := range s.Boards {
+		if slices.Contains(out, b.Name) {
+			ids = append(ids, b.ID)
+		}
+	}
+	if err := a.laptop.fleet.Avoid(ctx, ids); err != nil || !slices.Contains(ids, s.Board.ID) {
+		return s, err
+	}
+	return a.client().StatusToOrder(ctx)
+}
+
+// confirmExpulsion shows what an expulsion does, and asks. It returns its text about the fleet's settings.
+func (a *app) confirmExpulsion(ctx context.Context, o orderOptions, before control.Status, out []string) (string, error) {
+	client := a.client()
+	// Check first, so that the owner is not asked to confirm an order that would be refused.
+	who, err := client.Expel(ctx, control.Expulsion{Boards: out, Check: true})
+	if err != nil {
+		return "", err
+	}
+	text := fmt.Sprintf("%s will be out for good. These get the new secret: %s.", strings.Join(out, ", "),
+		strings.Join(who.Follow, ", "))
+	if len(who.Behind) > 0 {
+		text += fmt.Sprintf(" These are off and stay behind: %s.", strings.Join(who.Behind, ", "))
+	}
+	for _, name := range slices.Sorted(maps.Keys(who.Renewed)) {
+		text += fmt.Sprintf(" %s has had another key since %s: its disk was emptied then, or somebody uses its name.",
+			name, who.Renewed[name].Format(time.DateOnly))
+	}
+	if fleet := a.laptop.fleet; fleet != nil {
+		text += fmt.Sprintf(" This machine sends the new secret to %s at %s.", before.Board.Name, fleet.Taker().Address)
+	}
+	issued, err := client.Certificates(ctx)
+	if err != nil {
+		return "", err
+	}
+	edition := a.survivingEdition(ctx, before)
+	return edition, a.confirm(ctx, o.yes, text+"\n"+edition+endingCertificates(out, issued, a.now()))
 }
 
 // refusedByAll reports whether no member answers this board's certificate any more.

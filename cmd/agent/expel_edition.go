@@ -25,7 +25,7 @@ func (a *app) survivingEdition(ctx context.Context, s control.Status) string {
 	}
 	// The file is the yardstick, because only root can write it. The edition before may be the thief's too.
 	var own settings.Values
-	if file, err := a.profileFile(); err == nil {
+	if file, err := a.boardFile(ctx); err == nil {
 		own = file.Settings()
 	}
 	return editionText(e.Desired, own)

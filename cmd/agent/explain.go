@@ -29,7 +29,7 @@ func (a *app) explainVerb() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return output.Print(a.stdout, explainText(e, a.now()), len("  - "))
+			return output.Print(a.stdout, a.wording().text(explainText(e, a.now())), len("  - "))
 		},
 	}
 	cmd.Flags().BoolVar(&dump, "dump", false,

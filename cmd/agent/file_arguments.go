@@ -25,6 +25,7 @@ var (
 	dashText      = dash{}
 	dashSnapshot  = dash{noTerminal: "a snapshot is binary"}
 	dashDirectory = dash{refusal: "it names a directory"}
+	dashSecret    = dash{refusal: "the new secret must be on a disk before the order is given"}
 	dashPackage   = dash{refusal: "a package is read more than once"}
 )
 
@@ -44,6 +45,8 @@ var dashes = map[string]dash{
 	"eject --out":         dashDirectory,
 	"etcdctl":             {refusal: `etcd's client writes only files, unlike "agent snapshot save -"`},
 	"etcdutl":             {refusal: "etcdutl works only on files and directories"},
+	"expel --out":         dashSecret,
+	"rotate --out":        dashSecret,
 	"join --boot-root":    dashDirectory,
 	"man":                 dashDirectory,
 	"owner new --key":     {refusal: "a key pair is two files"},

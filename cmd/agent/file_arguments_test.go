@@ -61,6 +61,9 @@ func TestDashes_CoverAllVerbs(t *testing.T) {
 		"cert issue --out": "web", "etcdctl --profile": "get a", "profile show --out": "--full " + writeProfile(t, "lab"),
 		"recover --from": "--yes", "restore ": "--yes", "snapshot save --profile": "a.db", "upgrade --from": "a.deb",
 		"rollout sign --key": "--cluster lab --reboot", "owner new --passphrase-file": "--key a.key",
+		"profile apply --profile": "a.yaml", "rollout start --profile": "a.rollout", "snapshot rm --profile": "0001",
+		"cert issue --profile": "web", "cert revoke --profile": "web", "expel --profile": "pi --out a.yaml",
+		"expel --out": "pi", "forget --profile": "pi", "salvage --profile": "--dismiss a",
 	}
 	pathPlaces(newTestApp(t).newRoot(), func(verb, flag string) {
 		place := verb + " " + flag

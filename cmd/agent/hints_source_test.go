@@ -137,7 +137,6 @@ var completed = map[hinted][]string{
 	{"agent cert issue", "agent/applications/issuer.go"}:                         nil,
 	{"agent cert revoke", "cmd/agent/cert.go"}:                                   nil,
 	{"agent etcdctl", "profiles/schema.go"}:                                      nil,
-	{"agent expel", "internal/problem/no_answer.go"}:                             nil,
 	{"agent join", "cmd/agent/leave.go"}:                                         nil,
 	{"agent join", "profiles/schema.go"}:                                         nil,
 	{"agent profile apply", "cmd/agent/internal/demo/tour_rollouts.go"}:          nil,

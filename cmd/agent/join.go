@@ -187,7 +187,7 @@ func (a *app) join(ctx context.Context, o joinOptions) error {
 
 // prevail puts the file's values in force where an edition overrides them, and reports whether that needs a restart.
 func (a *app) prevail(ctx context.Context, file *profiles.Profile) (bool, error) {
-	if running, _ := a.overlay(file); running.Equal(file) {
+	if running, _ := a.storedOverlay(file); running.Equal(file) {
 		return false, nil
 	}
 	s, _ := a.client().Status(ctx) // without an answer the database's size is unknown

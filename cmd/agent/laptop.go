@@ -1,10 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -19,22 +21,20 @@ import (
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/remote"
 	"muster/internal/problem"
+	"muster/internal/quote"
+	"muster/profiles"
 )
 
-// remoteVerbs read a fleet from a machine that is no board, when they are given --profile.
-var remoteVerbs = []string{"status", "members", "doctor", "events", "etcdctl", "snapshot save"}
-
-// portableVerbs need neither a board nor Linux. "etcd" is the process that checks a snapshot.
-var portableVerbs = []string{"", "help", "version", "completion", cobra.ShellCompRequestCmd, "man", "profile",
-	"profile new", "profile check", "profile show", "owner", "owner new", "rollout sign", "snapshot", "snapshot verify",
-	"etcdctl", "etcdutl", "etcd", "proxy"}
-
-// laptop is the state of a verb that reads a fleet over the network.
+// laptop is the state of a verb that asks a fleet over the network.
 type laptop struct {
-	profile, board optional      // the flags
-	fleet          *remote.Fleet // nil: the verb asks this board's agent
-	tls            bool          // etcd.tls of the profile
-	removeKey      func()        // nil: no key was written
+	profile, board optional          // the flags
+	fleet          *remote.Fleet     // nil: the verb asks this board's agent
+	own            *profiles.Profile // of --profile
+	text           []byte            // of that profile
+	successor      string            // the file of --out, once the fleet uses its secret
+	key            profiles.Files    // for etcd; zero: none was written
+	removeKey      func()
+	keyInUse       bool // by connections that nobody closes
 }
 
 // optional is a flag for which empty differs from missing: an unset shell variable must not select the local board.
@@ -56,7 +56,7 @@ func (o *optional) Set(text string) error {
 // addLaptopFlags gives the remote verbs their flags. They may also stand before the verb.
 func (a *app) addLaptopFlags(root *cobra.Command) {
 	a.laptop = laptop{}
-	for _, verb := range append([]string{""}, remoteVerbs...) {
+	for _, verb := range append(slices.Collect(maps.Keys(remoteVerbs)), "") {
 		cmd, _, _ := root.Find(strings.Fields(verb))
 		flags := cmd.Flags()
 		flags.Var(&a.laptop.profile, "profile",
@@ -69,30 +69,33 @@ func (a *app) addLaptopFlags(root *cobra.Command) {
 // chooseFleet decides whether a verb asks this board's agent or a fleet over the network.
 func (a *app) chooseFleet(cmd *cobra.Command, args []string) error {
 	verb, l := verbName(cmd), &a.laptop
-	switch {
-	case !l.profile.given && !l.board.given:
+	if !l.profile.given && !l.board.given {
 		if a.system != "linux" && !slices.Contains(portableVerbs, verb) {
 			return errNoBoard(verb)
 		}
 		return nil
-	case !slices.Contains(remoteVerbs, verb):
-		return errNotRemote(verb)
-	case !l.profile.given:
+	}
+	need, err := needsOf(cmd, args)
+	if err != nil {
+		return err
+	}
+	if !l.profile.given {
 		return exit.Usage("add --profile FILE, with the profile that the boards have", "--board needs the fleet's secret")
-	case verb == "snapshot save" && len(args) == 0:
-		return exit.Usage("name a FILE, or - for standard output",
-			"a board takes no order to keep a snapshot from another machine")
 	}
 	p, err := a.profileArgument(cmd.Context(), l.profile.text)
 	if err != nil {
 		return err
+	}
+	if l.own, l.text = p, a.input.profile; l.profile.text != standardStream {
+		l.text, _ = profiles.Read(l.profile.text) // without it, a new profile only lacks the comments
 	}
 	// A line would spoil a screen that is repainted, and that names the board anyway.
 	notes := a.stderr
 	if watch, _ := cmd.Flags().GetBool("watch"); watch && output.IsTerminal(a.stdout) {
 		notes = io.Discard
 	}
-	c := remote.Config{Profile: p, Notify: func(text string) { fmt.Fprintf(notes, "agent: %s\n", output.OneLine(text)) }}
+	c := remote.Config{Profile: p, Orders: need.orders, Bound: need.bound,
+		Notify: func(text string) { fmt.Fprintf(notes, "agent: %s\n", output.OneLine(text)) }}
 	if l.board.given {
 		if c.Board, err = p.BoardAddress(l.board.text); err != nil {
 			return exit.Usage("give a host, host:port or [IPv6]:port, or leave --board out", "--board %w", err)
@@ -101,7 +104,6 @@ func (a *app) chooseFleet(cmd *cobra.Command, args []string) error {
 	if dir, err := a.cacheDir(); err == nil {
 		c.CacheDir = filepath.Join(dir, "muster")
 	}
-	l.tls = p.Etcd.TLS
 	l.fleet, err = remote.Open(c)
 	return err
 }
@@ -138,7 +140,7 @@ func (a *app) remoteAccess(ctx context.Context) (control.Access, error) {
 	}
 	if len(d.Endpoints) == 0 {
 		return control.Access{}, exit.New(exit.Failed, fmt.Errorf("%s knows of no member that runs", d.Boards[0].Name),
-			`"agent status" with the same --profile tells why`)
+			`"agent status" tells why`)
 	}
 	return a.withCertificates(control.Access{Endpoints: d.Endpoints, Manifest: d.Manifest})
 }
@@ -147,16 +149,71 @@ func (a *app) remoteAccess(ctx context.Context) (control.Access, error) {
 func (a *app) withCertificates(access control.Access) (control.Access, error) {
 	// The boards decide, if they were asked: the profile here may be an older one.
 	if len(access.Endpoints) > 0 && !strings.HasPrefix(access.Endpoints[0], "https:") ||
-		len(access.Endpoints) == 0 && !a.laptop.tls {
+		len(access.Endpoints) == 0 && !a.laptop.own.Etcd.TLS {
 		return access, nil
 	}
-	tmp, _ := a.getenv("TMPDIR")
-	files, remove, err := a.laptop.fleet.EtcdFiles(tmp, etcd.RootUser)
-	if err != nil {
-		return access, exit.New(exit.Failed, err, "set TMPDIR to a directory that you may write to")
+	l := &a.laptop
+	if l.removeKey == nil {
+		tmp, _ := a.getenv("TMPDIR")
+		var err error
+		if l.key, l.removeKey, err = l.fleet.EtcdFiles(tmp, etcd.RootUser); err != nil {
+			return access, exit.New(exit.Failed, err, "set TMPDIR to a directory that you may write to")
+		}
 	}
-	access.CA, access.Cert, access.Key, a.laptop.removeKey = files.CA, files.Client, files.ClientKey, remove
+	access.CA, access.Cert, access.Key = l.key.CA, l.key.Client, l.key.ClientKey
 	return access, nil
+}
+
+// secretName names the secret of --profile; "" on a board.
+func (l *laptop) secretName() string {
+	if l.fleet == nil {
+		return ""
+	}
+	return l.own.SecretName()
+}
+
+func (l *laptop) addSecret(secret profiles.Secret) error {
+	if l.fleet == nil {
+		return nil
+	}
+	return l.fleet.AddSecret(secret)
+}
+
+// unreached returns why the fleet has stopped answering; nil while it answers, and on a board.
+func (l *laptop) unreached() error {
+	if l.fleet == nil {
+		return nil
+	}
+	return l.fleet.Err()
+}
+
+// wording rewords the sentences of the board that answered last.
+func (a *app) wording() wording {
+	l := &a.laptop
+	if l.fleet == nil {
+		return wording{}
+	}
+	path := cmp.Or(l.successor, l.profile.text)
+	w := wording{profile: quote.Text(quote.Shell(path)), boards: printable(l.fleet.Boards()), newSecret: l.successor != ""}
+	if path == standardStream || strings.HasPrefix(path, "/dev/") {
+		w.profile = "FILE"
+	}
+	if len(w.boards) > 0 {
+		w.subject = w.boards[0].Name
+	}
+	return w
+}
+
+// rewordFailure makes a failure's commands those of the machine that it is printed on.
+func (a *app) rewordFailure(f *exit.Failure) {
+	if a.laptop.fleet == nil || f.Err == nil {
+		return
+	}
+	w := a.wording()
+	f.Err, f.Hint = errors.New(w.text(f.Err.Error())), w.text(f.Hint)
+	for i, line := range f.Lines {
+		f.Lines[i] = w.text(line)
+	}
 }
 
 // source identifies the board that answered last; "" is this one.
@@ -167,8 +224,9 @@ func (l *laptop) source() string {
 	return l.fleet.Board()
 }
 
+// close removes the key. One that is in use goes when the process ends.
 func (l *laptop) close() {
-	if l.removeKey != nil {
+	if l.removeKey != nil && !l.keyInUse {
 		l.removeKey()
 	}
 }
@@ -177,28 +235,12 @@ func (l *laptop) close() {
 func (a *app) laptopHint(verb string) string { return a.laptopRemedy(verb).String() }
 
 func (a *app) laptopRemedy(verb string) problem.Remedy {
-	if a.laptop.fleet != nil || !slices.Contains(remoteVerbs, verb) ||
+	if a.laptop.fleet != nil || !isRemote(verb) || verb == "salvage" ||
 		wholefile.Exists(placing.ProfilePath(a.global.configDir)) {
 		return problem.Remedy{}
 	}
-	if verb == "etcdctl" || verb == "snapshot save" { // these need their arguments too
+	if verb == "etcdctl" || remoteVerbs[verb].orders { // most of these need their arguments too
 		return problem.AddProfileFlag.Remedy()
 	}
 	return problem.MayBeLaptop.Remedy(verb)
-}
-
-// errNoBoard refuses a verb on a system that no board runs.
-func errNoBoard(verb string) error {
-	hint := fmt.Sprintf(`run it there: "ssh BOARD sudo agent %s"`, verb)
-	if slices.Contains(remoteVerbs, verb) {
-		hint = `add --profile FILE to read the fleet from here, as in "agent status --profile FILE"`
-	} else if verb == "demo" {
-		hint = "run it on Linux, in a virtual machine for example"
-	}
-	return exit.Usage(hint, "needs a board, and this machine is none: boards run Linux")
-}
-
-func errNotRemote(verb string) error {
-	hint := fmt.Sprintf(`other verbs run on a board: "ssh BOARD sudo agent %s"; their flags follow the verb`, verb)
-	return exit.Usage(hint, "only %s read a fleet from another machine", strings.Join(remoteVerbs, ", "))
 }

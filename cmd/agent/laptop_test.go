@@ -2,6 +2,7 @@ package main
 
 import (
 	"crypto/rand"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -46,15 +47,26 @@ func TestLaptopCommandLines(t *testing.T) {
 		{"linux", "status --profile P --board 10.0.0.256", exit.BadUsage, "neither an address nor a name"},
 		{"linux", "events --profile P.missing", exit.BadUsage, "no such file"},
 		{"linux", "--profile P leave --yes", exit.BadUsage, "ssh BOARD sudo agent leave"},
-		{"linux", "explain --profile P --board 10.0.0.1", exit.BadUsage, "ssh BOARD sudo agent explain"},
-		{"linux", "report --board=10.0.0.1", exit.BadUsage, "ssh BOARD sudo agent report"},
-		{"linux", "snapshot save --profile P", exit.BadUsage, "name a FILE"},
+		{"linux", "yield --profile P --board 10.0.0.1", exit.BadUsage, "ssh BOARD sudo agent yield"},
+		{"linux", "reboot --board=10.0.0.1", exit.BadUsage, "ssh BOARD sudo agent reboot"},
+		{"linux", "salvage --profile P", exit.BadUsage, "ssh BOARD sudo agent salvage"},
+		{"linux", "salvage --dismiss delete-a --profile P", exit.NoAgent, nowhere},
+		{"linux", "--profile P version", exit.BadUsage, "version: asks no fleet"},
+		{"linux", "cert issue web --for root --profile P", exit.BadUsage, "use --out DIR"},
+		{"linux", "expel pi-1 --yes --profile P", exit.BadUsage, "add --out FILE"},
+		{"linux", "expel pi-1 --yes --profile P --out -", exit.BadUsage, "must be on a disk"},
+		{"linux", "rotate --stop --yes --profile P --out x", exit.BadUsage, "--stop makes no new secret"},
+		{"linux", "wait --timeout 1s --profile P", exit.Timeout, nowhere},
+		{"linux", "report - --profile P", exit.NoAgent, "name a board that is on"},
+		{"darwin", "snapshot save --profile P", exit.NoAgent, nowhere},
+		{"darwin", "profile apply P --yes --profile P", exit.NoAgent, nowhere},
+		{"darwin", "delete a --yes --profile P", exit.NoAgent, nowhere},
 		{"darwin", "snapshot save - --profile P", exit.NoAgent, nowhere},
 		{"darwin", "status", exit.BadUsage, "add --profile"},
 		{"darwin", "etcdctl get a", exit.BadUsage, "add --profile"},
 		{"darwin", "join --profile P", exit.BadUsage, "needs a board"},
 		{"darwin", "run", exit.BadUsage, "needs a board"},
-		{"darwin", "rollout resume", exit.BadUsage, "ssh BOARD sudo agent rollout resume"},
+		{"darwin", "rollout resume", exit.BadUsage, "add --profile"},
 		{"darwin", "profile new", exit.Done, "secret:"},
 		{"darwin", "profile check P", exit.Done, "lab"},
 		{"darwin", "version", exit.Done, "etcd"},
@@ -73,7 +85,7 @@ func TestLaptopCommandLines(t *testing.T) {
 func TestLaptopVerbsExist(t *testing.T) {
 	root := newTestApp(t).newRoot()
 	root.InitDefaultHelpCmd()
-	for _, verb := range slices.Concat(remoteVerbs, portableVerbs) {
+	for _, verb := range slices.AppendSeq(slices.Clone(portableVerbs), maps.Keys(remoteVerbs)) {
 		if _, rest, err := root.Find(strings.Fields(verb)); (err != nil || len(rest) > 0) && verb != "__complete" {
 			t.Errorf("%q is no verb: %v", verb, err)
 		}
@@ -81,7 +93,7 @@ func TestLaptopVerbsExist(t *testing.T) {
 }
 
 func TestNoBoardSuggestsAProfile(t *testing.T) {
-	for _, verb := range remoteVerbs {
+	for _, verb := range []string{"status", "members", "doctor", "events", "etcdctl", "snapshot save", "cert list"} {
 		for _, board := range []bool{false, true} {
 			a := newTestApp(t)
 			if board {
@@ -99,5 +111,49 @@ func TestNoBoardSuggestsAProfile(t *testing.T) {
 	serveFake(t, a.runDir, &fakeAgent{status: []control.Status{noProfile()}})
 	if _, out, _ := a.do(t, "status"); !strings.Contains(out, "agent status --profile FILE") {
 		t.Errorf("with an idle agent: %s", out)
+	}
+}
+
+// etcdctl returns after one member's answer, and its handshakes with the others may still read the key.
+func TestEtcdctlKeepsItsKeyUntilTheProcessEnds(t *testing.T) {
+	a := newTestApp(t)
+	a.environ = append(a.environ, "TMPDIR="+t.TempDir())
+	var key string
+	a.etcdctl = func(presets, _ []string) {
+		for _, preset := range presets {
+			if path, ok := strings.CutPrefix(preset, "ETCDCTL_KEY="); ok {
+				key = path
+			}
+		}
+	}
+	a.do(t, "etcdctl", "--profile", laptopProfile(t, a), "--endpoints", "https://127.0.0.1:1", "get", "a")
+	if _, err := os.Stat(key); err != nil {
+		t.Fatalf("when the verb has returned: %v", err)
+	}
+	a.laptop.removeKey()
+}
+
+func TestNewProfileKeepsTheOwnersText(t *testing.T) {
+	old, _ := profiles.NewSecret(nil)
+	next, _ := profiles.NewSecret(nil)
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "secret"), []byte(old.Reveal()), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for text, kept := range map[string]string{
+		"cluster: lab # mine\r\nsecret: '" + old.Reveal() + "'\r\n":                          "# mine",
+		secretHeading("01234567", "rotate") + "cluster: lab # mine\nsecret: " + old.Reveal(): "# mine",
+		"cluster: lab\nboards: 7\nsecret_file: " + filepath.Join(dir, "secret"):              "boards: 7",
+	} {
+		p, err := profiles.Parse("", []byte(text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		made := withSecret([]byte(text), p, next)
+		got, err := profiles.Parse("", made)
+		if err != nil || !got.Equal(p.With(next)) || !strings.Contains(string(made), kept) ||
+			strings.Contains(string(made), "replaces") {
+			t.Errorf("%v:\n%s", err, made)
+		}
 	}
 }

@@ -39,7 +39,7 @@ func (a *app) membersVerb() *cobra.Command {
 				return nil
 			}
 			var b strings.Builder
-			b.WriteString(outageText(printable(s), output.Palette(a.colour(a.stdout))))
+			b.WriteString(a.wording().text(outageText(printable(s), output.Palette(a.colour(a.stdout)))))
 			writeMembers(&b, printable(s))
 			_, err = io.WriteString(a.stdout, b.String())
 			return err

@@ -65,7 +65,7 @@ func (a *app) confirm(ctx context.Context, yes bool, text string) error {
 		_ = a.sayln(text)
 		return nil
 	}
-	_ = output.Print(a.stderr, text+" Continue? [y/N] ", 0)
+	_ = output.Print(a.stderr, a.wording().text(text)+" Continue? [y/N] ", 0)
 	answer, err := bufio.NewReader(contextReader{ctx, a.stdin}).ReadString('\n')
 	switch strings.ToLower(strings.TrimSpace(answer)) {
 	case "y", "yes":
@@ -129,6 +129,9 @@ func (a *app) order(ctx context.Context, o orderOptions, before control.Status, 
 		return nil
 	case ctx.Err() != nil:
 		return exit.Fail("interrupted", `the order was taken; "agent status" shows what comes of it`)
+	}
+	if err := a.laptop.unreached(); err != nil {
+		return exit.New(exit.Timeout, fmt.Errorf("the order was taken, and after %v: %w", o.timeout, err), exit.Of(err).Hint)
 	}
 	hint := cmp.Or(what.late, "the agent has dropped the order without carrying it out; run the command again later")
 	if last.Board.Hint != "" {

@@ -32,6 +32,10 @@ keeps working on the board.`,
 			if err != nil {
 				return err
 			}
+			if a.laptop.fleet != nil && address.Scheme != "https" {
+				return exit.Fail("only this board itself can open its page",
+					`put "page: {listen: 0.0.0.0:7980}" into the profile, and run "agent profile apply FILE"`)
+			}
 			if address.Scheme == "https" {
 				access, err := a.client().Access(cmd.Context())
 				if err != nil {

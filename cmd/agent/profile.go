@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"muster/agent/control"
 	"muster/agent/statedir"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
@@ -167,17 +168,12 @@ that only you can read, and --out - to standard output wherever that goes.`,
 			if out != "" && !joinOnly && !full {
 				return exit.Usage(helpHint("profile show"), "--out needs --join-only or --full")
 			}
-			p, err := a.profileToShow(cmd.Context(), args)
+			p, origins, err := a.profileToShow(cmd.Context(), args)
 			if err != nil {
 				return err
 			}
-			var origins map[string]string
-			if len(args) == 0 {
-				p, origins = a.overlay(p)
-			}
 			if joinOnly || full {
-				// The secret may have been changed since the profile was put in place.
-				if p, err = statedir.InUse(a.global.stateDir, p); err != nil {
+				if p, err = a.withSecretInUse(cmd.Context(), p); err != nil {
 					return err
 				}
 				if joinOnly {
@@ -195,22 +191,37 @@ that only you can read, and --out - to standard output wherever that goes.`,
 	return cmd
 }
 
-func (a *app) profileToShow(ctx context.Context, args []string) (*profiles.Profile, error) {
+func (a *app) profileToShow(ctx context.Context, args []string) (*profiles.Profile, map[string]string, error) {
 	if len(args) == 1 {
-		return a.profileArgument(ctx, args[0])
+		p, err := a.profileArgument(ctx, args[0])
+		return p, nil, err
 	}
-	p, err := a.profileFile()
+	p, origins, err := a.boardProfile(ctx)
 	if errors.Is(err, fs.ErrNotExist) {
 		// An agent with directories of its own, of which only --run-dir was given. "join" would set up a second one.
 		if s, asked := a.client().Status(ctx); asked == nil && s.Fleet != nil {
-			return nil, exit.New(exit.Failed,
+			return nil, nil, exit.New(exit.Failed,
 				fmt.Errorf("the agent in %s keeps its profile elsewhere: %w", quote.Text(a.global.runDir), err),
 				"add the --config-dir and --state-dir that this agent runs with")
 		}
-		return nil, exit.New(exit.Failed, fmt.Errorf("this board has no profile: %w", err),
+		return nil, nil, exit.New(exit.Failed, fmt.Errorf("this board has no profile: %w", err),
 			`"agent join --profile FILE" puts one in place; "agent profile show FILE" shows a file`)
 	}
-	return p, err
+	return p, origins, err
+}
+
+// withSecretInUse gives a profile the secret that a new board needs now. It may have changed since the file was written.
+func (a *app) withSecretInUse(ctx context.Context, p *profiles.Profile) (*profiles.Profile, error) {
+	if a.laptop.fleet == nil {
+		return statedir.InUse(a.global.stateDir, p)
+	}
+	s, err := a.client().StatusToOrder(ctx)
+	if err != nil || s.Fleet == nil || s.Fleet.Secret.Phase != control.SecretNext || s.Fleet.Secret.Next == p.SecretName() ||
+		p.Secret != a.laptop.own.Secret {
+		return p, err
+	}
+	next, err := a.client().NextSecret(ctx)
+	return p.With(next), err
 }
 
 // showWithSecret hands out the secret: to a terminal, which somebody looks at,

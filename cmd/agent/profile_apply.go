@@ -53,7 +53,7 @@ No board's profile file is changed. A key that FILE leaves out gets its default.
 The secret in FILE is ignored. The cluster's name, the ports, etcd.tls,
 owner_keys and the keys that describe one board cannot be changed this way.`,
 		Example: `  agent profile apply lab.yaml
-  ssh board1 sudo agent profile apply - --yes < lab.yaml`,
+  agent profile apply lab.yaml --profile lab.yaml      from another computer`,
 		Args: oneFile,
 		RunE: func(cmd *cobra.Command, args []string) error { return a.applyProfile(cmd.Context(), args[0], o) },
 	}
@@ -159,7 +159,7 @@ func (a *app) profileBack(ctx context.Context, o applyOptions) error {
 			problem.NoEarlierSettings.Remedy())
 	}
 	values := settings.Values(fleet.Editions.Previous.Values)
-	file, err := a.profileFile()
+	file, err := a.boardFile(ctx)
 	if err != nil {
 		return err
 	}

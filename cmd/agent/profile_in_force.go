@@ -1,11 +1,13 @@
 package main
 
 import (
+	"context"
 	"fmt"
 
 	"muster/agent/placing"
 	"muster/agent/statedir"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/rollout"
 	"muster/internal/settings"
 	"muster/profiles"
 )
@@ -25,15 +27,56 @@ func (a *app) profileInEffect() (*profiles.Profile, error) {
 	if err != nil {
 		return nil, err
 	}
-	p, _ := a.overlay(file)
+	p, _ := a.storedOverlay(file)
 	return p, nil
 }
 
-// overlay lays the edition in force over a profile file, as the agent does. origins says, by key, where a value comes
-// from if the two differ.
-func (a *app) overlay(file *profiles.Profile) (p *profiles.Profile, origins map[string]string) {
+// boardFile is profileFile for the board that the command asks.
+func (a *app) boardFile(ctx context.Context) (*profiles.Profile, error) {
+	if a.laptop.fleet == nil {
+		return a.profileFile()
+	}
+	file, _, err := a.remoteProfile(ctx)
+	return file, err
+}
+
+// boardProfile is profileInEffect for the board that the command asks, with the origins of overlay.
+func (a *app) boardProfile(ctx context.Context) (p *profiles.Profile, origins map[string]string, err error) {
+	if a.laptop.fleet == nil {
+		if p, err = a.profileFile(); err == nil {
+			p, origins = a.storedOverlay(p)
+		}
+		return p, origins, err
+	}
+	file, o, err := a.remoteProfile(ctx)
+	if err == nil {
+		p, origins = a.overlay(file, o, nil)
+	}
+	return p, origins, err
+}
+
+// remoteProfile reads a board's profile file, with the secret of --profile, and its edition.
+func (a *app) remoteProfile(ctx context.Context) (*profiles.Profile, rollout.Overlay, error) {
+	said, err := a.client().Profile(ctx)
+	if err != nil {
+		return nil, said.Overlay, err
+	}
+	file, err := a.laptop.own.ParseBeside(said.File)
+	if err != nil { // not as problems of a file that the owner could correct
+		err = fmt.Errorf("this version of the command cannot read the board's profile: %v", err)
+	}
+	return file, said.Overlay, err
+}
+
+func (a *app) storedOverlay(file *profiles.Profile) (*profiles.Profile, map[string]string) {
 	record, err := statedir.RolloutOf(a.global.stateDir)
-	o := record.InForce()
+	return a.overlay(file, record.InForce(), err)
+}
+
+// overlay lays the edition in force over a profile file, as the agent does. origins says, by key, where a value comes
+// from if the two differ. err is why the edition could not be read.
+func (a *app) overlay(file *profiles.Profile, o rollout.Overlay, err error) (p *profiles.Profile,
+	origins map[string]string) {
 	edition := settings.Parse(o.Edition.Text)
 	ruling := file.Ruling(edition, settings.Parse(o.Base))
 	if err == nil {

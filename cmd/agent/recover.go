@@ -75,7 +75,7 @@ recovery is refused unless you add --replace.`,
 	o.add(f)
 	f.StringArrayVar(&how.Gone, "gone", nil, "a `BOARD` that is lost for good, by name or ID; may be repeated")
 	f.StringVar(&how.From, "from", "",
-		"recover from `BOARD|SNAPSHOT`: a board's data, or a snapshot or file on this board")
+		"recover from `BOARD|SNAPSHOT`: a board's data, or a snapshot of this board, or a file")
 	f.BoolVar(&how.Replace, "replace", false, "let the snapshot replace a cluster that works and has taken writes; "+
 		"its data goes to the archives")
 	f.BoolVar(&how.OtherFleet, "other-fleet", false, "accept a snapshot of a fleet with another name")
@@ -88,7 +88,7 @@ func (a *app) cancelRecovery(ctx context.Context) error {
 	if _, err := a.client().Recover(ctx, control.Recovery{Cancel: true}); err != nil {
 		return notTaken(err)
 	}
-	fmt.Fprintln(a.stdout, "the order was called off; this board goes on with its old data")
+	fmt.Fprintln(a.stdout, a.wording().text("the order was called off; this board goes on with its old data"))
 	return nil
 }
 
@@ -98,7 +98,7 @@ func (a *app) recoverable(ctx context.Context, how control.Recovery, shown strin
 		return err
 	}
 	fmt.Fprintf(a.stdout, "the cluster can be recovered: the same command without --check does it\n%s\n",
-		heirText(heir, how, shown))
+		a.wording().about(heir.Name).text(heirText(heir, how, shown)))
 	return nil
 }
 
@@ -132,7 +132,7 @@ func (a *app) recover(ctx context.Context, o orderOptions, how control.Recovery)
 	if err != nil {
 		return err
 	}
-	if err := a.confirm(ctx, o.yes, heirText(heir, how, shown)); err != nil {
+	if err := a.confirm(ctx, o.yes, a.wording().about(heir.Name).text(heirText(heir, how, shown))); err != nil {
 		return err
 	}
 	progress := recoveryProgress{before: before, here: heir.Snapshot != nil}
@@ -155,7 +155,7 @@ func (a *app) recover(ctx context.Context, o orderOptions, how control.Recovery)
 		},
 		did: "the new cluster works; the other boards follow by themselves", not: "the new cluster does not work yet",
 		late: heir.Name +
-			` goes on with it; "agent recover --cancel" there calls it off while the old data is in place`})
+			` goes on with it; "agent recover --cancel" on ` + heir.Name + " calls it off while the old data is in place"})
 }
 
 // recoveryProgress follows an order to recover by this board's status.
@@ -173,6 +173,9 @@ func (p *recoveryProgress) over(s control.Status) bool {
 	made := is.Generation != nil && *is.Generation > 1 && (was.Generation == nil || *is.Generation > *was.Generation)
 	if made || !p.here {
 		return is.ID != nil && (was.ID == nil || *is.ID != *was.ID) && is.Quorum != nil && *is.Quorum
+	}
+	if s.Board.ID != p.before.Board.ID { // a laptop asks another board meanwhile
+		return false
 	}
 	busy := s.Board.State == string(bootstrap.Recover) || s.Board.State == string(bootstrap.Resume)
 	p.calledOff = p.begun && !busy && s.Board.AgentSince.Equal(p.before.Board.AgentSince)

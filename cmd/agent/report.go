@@ -40,7 +40,7 @@ paths on them.
 FILE is muster-report-TIME.tar.gz unless given; - is standard output. An
 existing file is never overwritten.`,
 		Example: `  sudo agent report
-  ssh pi-1 sudo agent report - > report.tar.gz`,
+  agent report --profile lab.yaml      from another computer`,
 		GroupID: groupInspect,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 || slices.Contains(args, "") {
@@ -95,7 +95,7 @@ func (a *app) reportToFile(ctx context.Context, path string) error {
 // writeReport writes the archive, and returns which boards it covers.
 func (a *app) writeReport(ctx context.Context, to io.Writer) (summary string, err error) {
 	status, err := a.client().StatusToOrder(ctx)
-	if errors.Is(err, control.ErrNoAgent) && !errors.Is(err, fs.ErrPermission) {
+	if errors.Is(err, control.ErrNoAgent) && !errors.Is(err, fs.ErrPermission) && a.laptop.fleet == nil {
 		return "", exit.New(exit.NoAgent, err,
 			`run it on another board; "journalctl -u muster" here says why this agent ended, unless a reboot has `+
 				"emptied the journal")

@@ -15,6 +15,7 @@ import (
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/cmd/agent/internal/remote"
 	"muster/internal/duration"
 	"muster/internal/problem"
 	"muster/internal/quote"
@@ -158,7 +159,7 @@ func (a *app) restore(ctx context.Context, how control.Restoring, yes bool, show
 	}
 	a.sayExpired(would)
 	if how.After == 0 && how.Revision == 0 { // a recovery is no remedy for the few writes after a fork, or a mistake
-		fmt.Fprintln(a.stdout, notRestoredText(shown))
+		fmt.Fprintln(a.stdout, notRestoredText(shown, a.wording()))
 	}
 	if n == 0 {
 		fmt.Fprintln(a.stdout, "there is nothing to restore: the cluster has the same keys")
@@ -216,8 +217,9 @@ func (a *app) sayExpired(r control.Restored) {
 // sayUndo names the command that undoes a restore. clientsDo says which writes of clients that would revert too.
 func (a *app) sayUndo(how control.Restoring, saved, clientsDo string) {
 	if saved != "" {
-		fmt.Fprintln(a.stdout, "an undo works on this board only, and also reverts what clients "+clientsDo)
-		fmt.Fprintf(a.stdout, "to undo it: %s\n", undoCommand(how, saved))
+		w := a.wording()
+		fmt.Fprintln(a.stdout, w.text("an undo works on this board only, and also reverts what clients "+clientsDo))
+		fmt.Fprintf(a.stdout, "to undo it: %s\n", w.remote(undoCommand(how, saved), w.subject))
 	}
 }
 
@@ -226,6 +228,8 @@ func restoreFailure(err error, how control.Restoring, done control.Restored) err
 	switch {
 	case errors.Is(err, control.ErrRefused):
 		return err
+	case errors.Is(err, remote.ErrLost):
+		return exit.New(exit.Failed, err, undoHint(done)+problem.RemoteGoesOn.Remedy().String())
 	case done.Unfinished != "":
 		return exit.New(exit.Failed, err,
 			undoHint(done)+problem.ResumeRestore.Remedy("this board", done.Unfinished).String())
@@ -236,15 +240,15 @@ func restoreFailure(err error, how control.Restoring, done control.Restored) err
 }
 
 // notRestoredText says what a restore leaves out. shown is its source as the owner named it.
-func notRestoredText(shown string) string {
+func notRestoredText(shown string, w wording) string {
 	const text = "only keys and their leases are restored: not users, roles, access control, revoked certificates " +
 		"or the revision"
 	if !isFile(shown) || shown == standardStream {
 		// Data in the archive is no source for a recovery, and standard input is used up.
-		return text + `; "agent recover --from SNAPSHOT" makes a new cluster with all of them`
+		return text + w.text(`; "agent recover --from SNAPSHOT" makes a new cluster with all of them`)
 	}
-	return fmt.Sprintf("%s; `agent recover --from %s` makes a new cluster with all of them", text,
-		quote.Text(quote.Shell(shown)))
+	return fmt.Sprintf("%s; `%s` makes a new cluster with all of them", text,
+		w.remote("agent recover --from "+quote.Text(quote.Shell(shown)), ""))
 }
 
 // undoCommand keeps the prefix: without it, the undo would also take back later writes to all other keys.

@@ -51,7 +51,7 @@ The exit code is 1 if the rollout is halted or has failed.`,
 					p = last
 				}
 			}
-			if _, err := io.WriteString(a.stdout, output.Printable(rolloutText(p))); err != nil {
+			if _, err := io.WriteString(a.stdout, output.Printable(a.wording().text(rolloutText(p)))); err != nil {
 				return err
 			}
 			if p.State == rollout.Halted || p.State == rollout.Stopped {
@@ -241,6 +241,8 @@ func (a *app) awaitRollout(ctx context.Context, timeout time.Duration, cancellin
 	switch p := a.followRollout(waiting, ended); {
 	case ctx.Err() != nil:
 		return p, exit.Fail("interrupted", goesOn)
+	case waiting.Err() != nil && a.laptop.unreached() != nil:
+		return p, exit.New(exit.Timeout, fmt.Errorf("after %v: %w", timeout, a.laptop.unreached()), goesOn)
 	case waiting.Err() != nil:
 		return p, exit.New(exit.Timeout, fmt.Errorf("after %v: %s", timeout, p.Text), goesOn)
 	case p.State == rollout.Halted:

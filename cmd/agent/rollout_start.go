@@ -35,7 +35,7 @@ rollout has failed or is halted, or a board cannot carry out the order, and 5 if
 the order was refused and nothing has changed. A reboot of this board ends the
 command, but the rollout continues.`,
 		Example: `  sudo agent rollout start 1.4.rollout
-  ssh board1 sudo agent rollout start - --yes < 1.4.rollout`,
+  agent rollout start 1.4.rollout --profile lab.yaml      from another computer`,
 		Args: oneFile,
 		RunE: func(cmd *cobra.Command, args []string) error { return a.startOrder(cmd.Context(), args[0], o) },
 	}
@@ -77,7 +77,7 @@ func (a *app) startOrder(ctx context.Context, file string, o applyOptions) error
 	if err != nil {
 		return err
 	}
-	text := startText(order, boards, reports)
+	text := startText(order, boards, reports, a.laptop.fleet == nil)
 	if o.check {
 		return a.sayln(output.Printable(text + "\n" + onlyChecked))
 	}
@@ -113,7 +113,7 @@ func (a *app) openOrder(ctx context.Context, file string) (*os.File, error) {
 }
 
 // startText says what the order will do.
-func startText(order signed.Order, boards []signed.Candidate, reports control.Reports) string {
+func startText(order signed.Order, boards []signed.Candidate, reports control.Reports, onBoard bool) string {
 	lines := []string{"The order: " + orderText(order) + "."}
 	var idle []string
 	for _, b := range boards {
@@ -133,7 +133,9 @@ func startText(order signed.Order, boards []signed.Candidate, reports control.Re
 	}
 	last := "The boards change one at a time. One that is not healthy then goes back, and stops the order."
 	if order.Kind == rollout.Reboot {
-		last = "The boards reboot one at a time. This board's reboot ends the command, but not the rollout."
+		if last = "The boards reboot one at a time."; onBoard {
+			last += " This board's reboot ends the command, but not the rollout."
+		}
 	}
 	return strings.Join(append(lines, last), "\n") + batchNote(len(reports.Boards)-len(voters))
 }

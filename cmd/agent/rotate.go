@@ -12,11 +12,14 @@ import (
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/problem"
+	"muster/internal/quote"
 )
 
 func (a *app) rotateVerb() *cobra.Command {
 	var o orderOptions
 	var finish, stop bool
+	var out optional
 	cmd := &cobra.Command{
 		Use:   "rotate",
 		Short: "Rotate the fleet's secret without downtime",
@@ -36,8 +39,12 @@ does not lock an attacker out.
 Refused (exit code 5) while the board of an etcd member is off, or runs a
 version that cannot rotate. --stop cancels the rotation as long as no board
 accepts the new secret. After that the rotation can only be completed; the
-cluster keeps working in the meantime.`,
+cluster keeps working in the meantime.
+
+--out writes the profile with the new secret before the order is given. From
+another computer, --finish needs either that file as --profile, or --out.`,
 		Example: `  agent rotate                asks first
+  agent rotate --profile lab.yaml --out lab-new.yaml
   agent rotate --finish       when the applications have new certificates
   agent rotate --stop         the rotation waits for a board that will not return`,
 		GroupID: groupSecrets,
@@ -46,20 +53,28 @@ cluster keeps working in the meantime.`,
 			if finish && stop {
 				return exit.Usage("give one of them", "--finish and --stop exclude each other")
 			}
+			if stop && out.given {
+				return exit.Usage("leave --out out", "--stop makes no new secret")
+			}
 			if err := a.checkOrder(o); err != nil {
 				return err
 			}
-			return a.rotate(cmd.Context(), o, finish, stop)
+			file, err := a.openSecretFile(out.text)
+			if err != nil {
+				return err
+			}
+			return a.rotate(cmd.Context(), o, finish, stop, file)
 		},
 	}
 	f := cmd.Flags()
 	o.add(f)
+	addSecretOut(cmd, &out)
 	f.BoolVar(&finish, "finish", false, "retire the old secret")
 	f.BoolVar(&stop, "stop", false, "cancel the rotation before any board accepts the new secret")
 	return cmd
 }
 
-func (a *app) rotate(ctx context.Context, o orderOptions, finish, stop bool) error {
+func (a *app) rotate(ctx context.Context, o orderOptions, finish, stop bool, out *secretFile) error {
 	client := a.client()
 	before, err := client.StatusToOrder(ctx)
 	if err != nil {
@@ -76,6 +91,9 @@ func (a *app) rotate(ctx context.Context, o orderOptions, finish, stop bool) err
 				return err
 			}
 			text += formerCertificates(before.Fleet.Secret, issued, a.now())
+			if err := a.keepNextSecret(ctx, out, before); err != nil {
+				return err
+			}
 		}
 		what = ordered{give: client.FinishRotate, did: "the former secret is given up",
 			not: "not all boards have given it up"}
@@ -90,12 +108,79 @@ func (a *app) rotate(ctx context.Context, o orderOptions, finish, stop bool) err
 			did: "all boards use the new secret; once the applications have new certificates, " +
 				"\"agent rotate --finish\" gives up the former one", not: "not all boards use the new secret"}
 		phase = control.SecretNext
+		if out.path != "" {
+			return a.rotateTo(ctx, o, before, text, what, out)
+		}
 	}
-	what.late = `the boards go on with it by themselves; "agent status" shows what they wait for`
+	what.late = secretGoesOn
 	what.done = func(s control.Status) bool {
 		return s.Fleet != nil && s.Fleet.Secret.Phase == phase && len(s.Fleet.Secret.WaitsFor) == 0
 	}
 	return a.confirmAndOrder(ctx, o, before, text, what)
+}
+
+const secretGoesOn = `the boards go on with it by themselves; "agent status" shows what they wait for`
+
+// rotateTo starts a rotation to the secret of a file, or follows the one that an earlier run has started.
+func (a *app) rotateTo(ctx context.Context, o orderOptions, before control.Status, text string, what ordered,
+	out *secretFile) error {
+	heading := secretHeading(a.ownSecret(before), "rotate")
+	given, err := out.ordered(heading, before)
+	if err != nil {
+		return err
+	}
+	announce := func() {}
+	if what.give = func(context.Context) error { return nil }; !given {
+		if announce, err = a.confirmOrder(ctx, o.yes, text); err != nil {
+			return err
+		}
+		what.give = func(ctx context.Context) error { return a.changeSecret(ctx, out, heading, nil) }
+	} else if before.Fleet.Secret.Name == out.profile.SecretName() {
+		what.did = "the former secret is given up"
+	}
+	what.taken = func() { announce(); a.sayStored(out) }
+	what.late = secretGoesOn
+	var now control.Secret
+	what.done = func(s control.Status) bool {
+		if s.Fleet == nil {
+			return false
+		}
+		now = s.Fleet.Secret
+		return len(now.WaitsFor) == 0 && (now.Phase == control.SecretNext || now.Name == out.profile.SecretName())
+	}
+	what.spoilt = func() error {
+		if name := out.profile.SecretName(); now.Next == name || now.Name == name {
+			a.laptop.successor = out.path
+			return nil
+		}
+		return exit.Fail("somebody else has ordered a rotation too, so the secret in "+quote.Text(out.path)+" is not used",
+			`"agent profile show --full --out FILE" writes the profile with the secret that is`)
+	}
+	return a.order(ctx, o, before, what)
+}
+
+// keepNextSecret makes sure that the owner has the next secret before the former one ends.
+func (a *app) keepNextSecret(ctx context.Context, out *secretFile, before control.Status) error {
+	next := before.Fleet.Secret.Next
+	switch {
+	case out.path == "" && (a.laptop.fleet == nil || a.laptop.secretName() == next):
+		return nil
+	case out.path == "":
+		return exit.Refuse("the profile has the former secret, so this machine would be locked out",
+			problem.FinishLocksOut.Remedy())
+	case out.profile == nil:
+		secret, err := a.client().NextSecret(ctx)
+		if err == nil {
+			err = a.storeSecret(ctx, out, secretHeading(before.Fleet.Secret.Name, "rotate"), secret)
+		}
+		if err != nil {
+			return err
+		}
+	case out.profile.SecretName() != next:
+		return out.errExists()
+	}
+	a.sayStored(out)
+	return nil
 }
 
 // formerCertificates lists the certificates that work now and end with the former secret, each on a new line.

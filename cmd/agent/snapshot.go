@@ -51,7 +51,7 @@ func (a *app) snapshotListVerb() *cobra.Command {
 		Use:   "list",
 		Short: "List this board's snapshots, and the newest of each other board",
 	}, (*control.Client).Snapshots, func(list control.Snapshots) error {
-		_, err := io.WriteString(a.stdout, snapshotsText(list, a.now()))
+		_, err := io.WriteString(a.stdout, a.wording().text(snapshotsText(list, a.now())))
 		return err
 	})
 }
@@ -201,7 +201,7 @@ func (a *app) whyNoSnapshot(ctx context.Context, err error) error {
 		// On a board etcdctl uses the local endpoint, which serves nothing without a leader.
 		hint := `"agent status" tells what is missing; "agent snapshot list" shows the snapshots that boards keep`
 		if a.laptop.fleet != nil {
-			hint = `"agent etcdctl snapshot save FILE", with the same --profile, copies what one member has, unverified`
+			hint = `"agent etcdctl snapshot save FILE" copies what one member has, unverified`
 		}
 		return exit.Fail("the cluster has no quorum, so no snapshot is known to be current", hint)
 	case a.laptop.fleet != nil:

@@ -172,8 +172,7 @@ func (a *app) newestVerified(ctx context.Context, path string) (control.Snapshot
 			"copy off the boards", why), `nothing was exported; "agent doctor" says what the cluster lacks`)
 	}
 	s = list.Here[i]
-	fmt.Fprintf(a.stderr, "%s; exporting this board's snapshot %s instead\n", quote.Text(why.Error()),
-		quote.Text(s.Name))
+	fmt.Fprintln(a.stderr, a.wording().text(quote.Text(why.Error()+"; exporting this board's snapshot "+s.Name+" instead")))
 	return s, a.fetchStored(ctx, s, path)
 }
 

@@ -71,7 +71,7 @@ func (a *app) statusVerb() *cobra.Command {
 				}
 			}
 			text := statusText(printable(s), a.now(), output.Palette(a.colour(a.stdout)))
-			return output.Print(a.stdout, text, output.LabelWidth)
+			return output.Print(a.stdout, a.wording().text(text), output.LabelWidth)
 		},
 	}
 	addOutputFlag(cmd, &format)
@@ -88,7 +88,7 @@ func (a *app) watchStatus(ctx context.Context, s control.Status) error {
 	if output.IsTerminal(a.stdout) {
 		display := output.NewScreen(a.stdout, "")
 		show = func(s control.Status, err error) {
-			text := func(height int) string { return watchText(s, err, height, a.now(), colours) }
+			text := func(height int) string { return a.wording().text(watchText(s, err, height, a.now(), colours)) }
 			display.Paint(text(display.Room(text)), false)
 		}
 	}
@@ -120,7 +120,7 @@ func (a *app) printWhenNew() func(control.Status, error) {
 		if !first {
 			fmt.Fprintln(a.stdout)
 		}
-		io.WriteString(a.stdout, watchText(s, err, screenLines, a.now(), output.Palette(false)))
+		io.WriteString(a.stdout, a.wording().text(watchText(s, err, screenLines, a.now(), output.Palette(false))))
 		first, last, lastErr = false, settled(s), text
 	}
 }

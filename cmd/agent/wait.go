@@ -13,6 +13,7 @@ import (
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/problem"
 )
 
 func (a *app) waitVerb() *cobra.Command {
@@ -104,14 +105,22 @@ func hasQuorum(s control.Status) bool { return s.Cluster.Quorum != nil && *s.Clu
 func (a *app) wait(ctx context.Context, what string, timeout time.Duration, done func(control.Status) bool) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
+	if fleet := a.laptop.fleet; fleet != nil && what == "place" { // another board may have taken over the answers
+		done = func(s control.Status) bool { return s.Board.ID == fleet.Taker().ID && output.Placed(s) }
+	}
 	last := a.follow(ctx, words, "", func(string) {}, done)
 	switch {
 	case last != nil && done(*last):
 		if clause := outageClause(*last); clause != "" && hasQuorum(*last) {
-			fmt.Fprintf(a.stderr, "agent: wait: warning: %s\n  hint: \"agent wait --for writes\" waits for them\n",
-				output.OneLine(clause))
+			fmt.Fprint(a.stderr, a.wording().text("agent: wait: warning: "+output.OneLine(clause)+
+				"\n  hint: \"agent wait --for writes\" waits for them\n"))
 		}
 		return nil
+	case a.laptop.unreached() != nil:
+		err := a.laptop.unreached()
+		return exit.New(exit.Timeout, fmt.Errorf("after %v: %w", timeout, err), exit.Of(err).Hint)
+	case last == nil && a.laptop.fleet != nil:
+		return exit.New(exit.Timeout, fmt.Errorf("no board answered for %v", timeout), problem.RemoteNotFound.Remedy().String())
 	case last == nil:
 		return exit.New(exit.Timeout, fmt.Errorf("no agent answered for %v", timeout),
 			`"agent service status" tells whether it runs`)

@@ -164,6 +164,10 @@ func RemoteRemedy(err error) problem.Remedy {
 	switch notFound := errors.As(err, new(*remote.NotFoundError)); {
 	case errors.Is(err, remote.ErrSecret):
 		return problem.RemoteSecret.Remedy()
+	case errors.Is(err, remote.ErrLost):
+		return problem.RemoteLost.Remedy()
+	case errors.As(err, new(*remote.StandInError)):
+		return problem.RemoteStandIn.Remedy()
 	case errors.Is(err, remote.ErrOlder):
 		return problem.RemoteOlder.Remedy()
 	case notFound && runtime.GOOS == "darwin":

@@ -43,3 +43,12 @@ func (e *NotFoundError) Error() string {
 }
 
 func (e *NotFoundError) Unwrap() []error { return append([]error{control.ErrNoAgent}, e.why...) }
+
+// StandInError says that a board does not answer, and that no other can take its place. It matches control.ErrNoAgent.
+type StandInError struct{ Meant string }
+
+func (e *StandInError) Error() string {
+	return e.Meant + " does not answer, and this command cannot go to another board; nothing was sent"
+}
+
+func (e *StandInError) Unwrap() error { return control.ErrNoAgent }

@@ -6,12 +6,15 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net/http"
+	"net/netip"
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"muster/agent/control"
+	"muster/internal/problem"
 	"muster/internal/spelling"
 	"muster/profiles"
 )
@@ -19,12 +22,14 @@ import (
 // refreshEvery is how often a command that goes on reads the directory again, to know the boards when one goes away.
 const refreshEvery = 5 * time.Second
 
-// Config says which fleet to read.
+// Config says which fleet to ask.
 type Config struct {
 	Profile  *profiles.Profile
 	Board    profiles.Seed     // the board to ask; zero: any
 	CacheDir string            // where addresses are remembered; "": nowhere
 	Notify   func(text string) // told when another board or address answers than was asked
+	Orders   bool              // the command needs a board that takes orders
+	Bound    bool              // the command concerns the board that is named, and no other may answer first
 }
 
 // Fleet is the transport of a control.Client on a machine that is no board. It asks one board. If that fails it looks
@@ -32,14 +37,16 @@ type Config struct {
 type Fleet struct {
 	profile   *profiles.Profile
 	authority *profiles.Authority
-	tls       *tls.Config
-	named     profiles.Seed
-	file      string
-	notify    func(string)
+	secrets   atomic.Pointer[[]*tls.Config] // the newest first
+	config    Config
 
 	mu      sync.Mutex
+	files   []string // the memory, under the name of each secret
 	memory  memory
-	home    string // the ID of the board to ask whenever it can be reached; "": not known yet
+	avoided []string            // the IDs of boards that get no more requests
+	taker   control.Whereabouts // the board that gets the orders; zero: none has answered yet
+	failure error               // of the last search
+	home    string              // the ID of the board to ask whenever it can be reached; "": not known yet
 	current contact
 	located time.Time
 	clock   time.Time // the board's, at its last answer
@@ -51,30 +58,63 @@ func Open(c Config) (*Fleet, error) {
 	if err != nil {
 		return nil, err
 	}
-	config, err := control.ReaderTLS(authority)
-	if err != nil {
-		return nil, err
-	}
-	f := &Fleet{profile: c.Profile, authority: authority, tls: config, named: c.Board, notify: c.Notify}
-	if c.CacheDir != "" {
-		f.file = filepath.Join(c.CacheDir, c.Profile.Cluster+"-"+c.Profile.SecretName()+".json")
-		f.memory = recall(f.file)
-	}
-	return f, nil
+	f := &Fleet{profile: c.Profile, authority: authority, config: c}
+	f.secrets.Store(new([]*tls.Config))
+	return f, f.AddSecret(c.Profile.Secret)
 }
 
-// RoundTrip asks a board. Boards only answer reads, so a request may be repeated.
-func (f *Fleet) RoundTrip(req *http.Request) (*http.Response, error) {
+// AddSecret makes the fleet prefer a further secret, on the boards that have it.
+func (f *Fleet) AddSecret(secret profiles.Secret) error {
+	p := f.profile.With(secret)
+	authority, err := p.Authority()
+	if err != nil {
+		return err
+	}
+	config, err := control.ReaderTLS(authority)
+	if err != nil {
+		return err
+	}
+	config.NextProtos = []string{p.SecretName()}
+	f.secrets.Store(new(append([]*tls.Config{config}, *f.secrets.Load()...)))
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if f.config.CacheDir == "" {
+		return nil
+	}
+	file := filepath.Join(f.config.CacheDir, p.Cluster+"-"+p.SecretName()+".json")
+	if f.files = append(f.files, file); f.taker.ID != "" {
+		f.memory.keep(file)
+	} else if known := recall(file); known.Last != "" {
+		f.memory = known
+	}
+	return nil
+}
+
+// Avoid keeps all further requests from some boards, by their IDs, and chooses the board for the orders anew.
+func (f *Fleet) Avoid(ctx context.Context, boards []string) error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.avoided = boards; !slices.Contains(boards, f.taker.ID) {
+		return nil
+	}
+	f.taker, f.home = control.Whereabouts{}, ""
+	return f.locate(ctx)
+}
+
+// RoundTrip asks a board.
+func (f *Fleet) RoundTrip(req *http.Request) (*http.Response, error) {
+	if !control.Repeatable(req) {
+		return f.order(req)
+	}
 	for again := false; ; again = true {
-		if again || time.Since(f.located) > refreshEvery {
-			if err := f.locate(req.Context()); err != nil {
-				return nil, err
-			}
+		to, err := f.contact(req.Context(), again)
+		if err != nil {
+			return nil, err
 		}
-		resp, err := f.request(req.Context(), f.current.at, f.current.board().ID, req)
+		resp, err := f.request(req.Context(), to.at, to.board().ID, req)
 		if err == nil {
+			f.mu.Lock()
+			defer f.mu.Unlock()
 			f.clock, _ = http.ParseTime(resp.Header.Get("Date"))
 			return resp, nil
 		}
@@ -84,12 +124,29 @@ func (f *Fleet) RoundTrip(req *http.Request) (*http.Response, error) {
 	}
 }
 
-// Directory finds a board, and returns its directory.
-func (f *Fleet) Directory(ctx context.Context) (control.Directory, error) {
+// contact returns the board to ask. With anew it searches in any case.
+func (f *Fleet) contact(ctx context.Context, anew bool) (contact, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	err := f.locate(ctx)
-	return f.current.Directory, err
+	if anew || time.Since(f.located) > refreshEvery {
+		if err := f.locate(ctx); err != nil {
+			return contact{}, err
+		}
+	}
+	return f.current, nil
+}
+
+// Directory finds a board, and returns its directory.
+func (f *Fleet) Directory(ctx context.Context) (control.Directory, error) {
+	c, err := f.contact(ctx, true)
+	return c.Directory, err
+}
+
+// Boards returns the boards that the last answer named, first the one that gave it. It asks nobody.
+func (f *Fleet) Boards() []control.Whereabouts {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.current.Boards
 }
 
 // Board returns the ID of the board that answered last.
@@ -97,6 +154,20 @@ func (f *Fleet) Board() string {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.current.board().ID
+}
+
+// Taker returns the board that gets the orders.
+func (f *Fleet) Taker() control.Whereabouts {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.taker
+}
+
+// Err returns why the last search that ran to its end found no board, or nil.
+func (f *Fleet) Err() error {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.failure
 }
 
 // Clock returns the time of the last answer by that board's clock, rounded down to a second; zero: unknown.
@@ -109,26 +180,75 @@ func (f *Fleet) Clock() time.Time {
 // locate chooses the board to ask.
 func (f *Fleet) locate(ctx context.Context) error {
 	f.located = time.Time{}
-	found, failed, err := f.search(ctx, f.preferred())
-	if err != nil {
-		return cmp.Or(ctx.Err(), err)
+	found, failed, err := f.choose(ctx)
+	if err != nil && ctx.Err() != nil {
+		return ctx.Err()
 	}
-	if f.home == "" {
-		f.home = f.meant(found, len(failed) == 0)
+	if f.failure = err; err != nil {
+		return err
 	}
-	for _, b := range found.Boards[1:] {
-		if at := f.gossipPort(b.Address); b.ID == f.home && b.Alive && at != nil {
-			if home, err := f.probe(ctx, at[0], b.ID); err == nil {
-				found = home
-			}
-		}
+	if f.taker.ID == "" {
+		f.taker = found.board()
 	}
 	f.announce(found, failed)
 	if next := f.memory.with(found.Boards); next.Last != f.memory.Last || !slices.Equal(next.Boards, f.memory.Boards) {
 		f.memory = next
-		next.keep(f.file)
+		for _, file := range f.files {
+			next.keep(file)
+		}
 	}
-	f.current, f.located = found, time.Now()
+	f.current, f.located, f.clock = found, time.Now(), found.clock
+	return nil
+}
+
+// choose finds any board, and through it the one that the owner means, or else one that suits the command. failed is
+// why the preferred address gave none.
+func (f *Fleet) choose(ctx context.Context) (found contact, failed []error, err error) {
+	if found, failed, err = f.search(ctx, f.preferred()); err != nil {
+		return found, nil, err
+	}
+	if f.home == "" {
+		f.home = f.meant(found, len(failed) == 0)
+	}
+	home := f.home
+	if f.config.Orders {
+		home = cmp.Or(f.taker.ID, home)
+	}
+	var others []netip.AddrPort
+	for _, b := range found.Boards[1:] {
+		at := f.gossipPort(b.Address)
+		if at == nil || slices.Contains(f.avoided, b.ID) {
+			continue
+		}
+		if others = append(others, at...); b.ID == home && b.Alive {
+			if c, err := f.probe(ctx, at[0], b.ID); err == nil {
+				found = c
+			}
+		}
+	}
+	named, first := f.config.Board.Host != "", f.taker.ID == ""
+	if first && named && f.config.Bound && found.board().ID != f.home {
+		return found, nil, &StandInError{Meant: f.config.Board.Host}
+	}
+	objection := f.objection(found)
+	if objection == nil || first && named && found.board().ID == f.home && f.avoided == nil {
+		return found, failed, objection
+	}
+	if other, _ := f.first(ctx, f.objection, addresses(others...)); other.at.IsValid() {
+		return other, failed, nil
+	}
+	return found, nil, objection
+}
+
+// objection returns why a board does not suit the command.
+func (f *Fleet) objection(c contact) error {
+	switch b := c.board(); {
+	case slices.Contains(f.avoided, b.ID):
+		return notFound(f.profile.Cluster, []error{fmt.Errorf("only %s, which is being expelled", b.Name)})
+	case f.config.Orders && !c.Orders && f.taker.ID == "":
+		return problem.RemoteNoOrders.Refuses(b.Name + " runs an older version of Muster, which takes no orders from " +
+			"another machine").Err()
+	}
 	return nil
 }
 
@@ -137,18 +257,18 @@ func (f *Fleet) preferred() source {
 	switch {
 	case f.current.at.IsValid():
 		return addresses(f.current.at)
-	case f.named.Host == "":
+	case f.config.Board.Host == "":
 		return addresses(f.gossipPort(f.memory.byID(f.memory.Last).Address)...)
 	}
-	return host(f.named)
+	return host(f.config.Board)
 }
 
 // meant returns the ID of the board that the owner means, after the first search.
 func (f *Fleet) meant(found contact, direct bool) string {
-	if direct || f.named.Host == "" {
+	if direct || f.config.Board.Host == "" {
 		return found.board().ID
 	}
-	return cmp.Or(f.memory.named(f.named.Host).ID, memory{}.with(found.Boards).named(f.named.Host).ID)
+	return cmp.Or(f.memory.named(f.config.Board.Host).ID, memory{}.with(found.Boards).named(f.config.Board.Host).ID)
 }
 
 // announce tells the owner if the answers come from elsewhere than expected.
@@ -157,20 +277,20 @@ func (f *Fleet) announce(found contact, failed []error) {
 	asking := fmt.Sprintf("asking %s at %s", board.Name, found.at.Addr())
 	switch {
 	case before.ID == board.ID && f.current.at == found.at:
-	case before.ID == "" && (f.named.Host == "" || len(failed) == 0):
-	case before.ID == "" && board.ID == f.home && f.gossipPort(f.named.Host) == nil:
+	case before.ID == "" && (f.config.Board.Host == "" || len(failed) == 0):
+	case before.ID == "" && board.ID == f.home && f.gossipPort(f.config.Board.Host) == nil:
 		// The owner named this very board, by a name that only the fleet knows.
-	case before.ID == "" && f.home != "" && f.gossipPort(f.named.Host) == nil:
-		f.notify(fmt.Sprintf("%s does not answer; %s", f.named.Host, asking))
+	case before.ID == "" && f.home != "" && f.gossipPort(f.config.Board.Host) == nil:
+		f.config.Notify(fmt.Sprintf("%s does not answer; %s", f.config.Board.Host, asking))
 	case before.ID == "" && f.home == "" && len(failed) > 0:
 		var names []string
 		for _, b := range found.Boards {
 			names = append(names, b.Name)
 		}
-		f.notify(fmt.Sprintf("%v%s; %s", failed[0], spelling.Suggest(f.named.Host, names), asking))
+		f.config.Notify(fmt.Sprintf("%v%s; %s", failed[0], spelling.Suggest(f.config.Board.Host, names), asking))
 	case len(failed) > 0:
-		f.notify(fmt.Sprintf("%v; %s", failed[0], asking))
+		f.config.Notify(fmt.Sprintf("%v; %s", failed[0], asking))
 	default:
-		f.notify(asking)
+		f.config.Notify(asking)
 	}
 }

@@ -30,8 +30,11 @@ type lab struct {
 	cache     string
 	notes     []string
 
-	mu     sync.Mutex
-	boards map[string]net.Listener
+	mu      sync.Mutex
+	boards  map[string]net.Listener
+	older   string   // the board that takes no orders
+	orders  []string // the boards that got one
+	hangsUp bool     // before it answers an order
 }
 
 func must[T any](v T, err error) T {
@@ -60,6 +63,12 @@ func (l *lab) start(name, address string) {
 	server := control.NewRemoteServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == control.DirectoryPath {
 			json.NewEncoder(w).Encode(l.directory(name))
+		} else if r.Method == http.MethodPost {
+			l.mu.Lock()
+			defer l.mu.Unlock()
+			if l.orders = append(l.orders, name); l.hangsUp {
+				panic(http.ErrAbortHandler)
+			}
 		} else {
 			json.NewEncoder(w).Encode(control.Status{Board: control.Board{Name: name}})
 		}
@@ -83,6 +92,7 @@ func (l *lab) stop(name string) {
 func (l *lab) directory(own string) (d control.Directory) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	d.Orders = own != l.older
 	for name, listener := range l.boards {
 		d.Boards = append(d.Boards, control.Whereabouts{ID: "id-" + name, Name: name, Alive: true,
 			Address: listener.Addr().(*net.TCPAddr).IP.String()})
@@ -144,7 +154,7 @@ func TestSeedsAndADamagedCache(t *testing.T) {
 		t.Errorf("with nothing to go by: %v", err)
 	}
 	l.profile.Discovery.Seeds = []profiles.Seed{{Host: "127.0.34.1", Port: l.profile.Discovery.GossipPort}}
-	if err := os.WriteFile(l.command("").file, []byte("{"), 0o600); err != nil {
+	if err := os.WriteFile(l.command("").files[0], []byte("{"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	l.mustReach(l.command(""), "one", "")
@@ -183,8 +193,9 @@ func TestOnlyTheSecretOpensABoard(t *testing.T) {
 	} {
 		f := l.command("127.0.34.1")
 		pair := must(c.by.Issue(c.request))
-		if f.tls.Certificates[0] = must(tls.X509KeyPair(pair.Cert, pair.Key)); name == "none" {
-			f.tls.Certificates = nil
+		config := (*f.secrets.Load())[0]
+		if config.Certificates[0] = must(tls.X509KeyPair(pair.Cert, pair.Key)); name == "none" {
+			config.Certificates = nil
 		}
 		if _, err := f.Directory(t.Context()); err == nil {
 			t.Errorf("admitted: %s", name)

@@ -34,33 +34,59 @@ var (
 	ErrOlder = errors.New("hangs up, as older versions of Muster do")
 )
 
-// request sends one request and reads the whole answer. board is the ID that must answer; "": any board of the fleet.
-func (f *Fleet) request(ctx context.Context, at netip.AddrPort, board string, req *http.Request) (*http.Response,
-	error) {
-	// The probes end the wait for a board that has lost its power or its address.
+// readProbes end the wait for a board that has lost its power or its address within five seconds.
+const readProbes = 3
+
+// connect opens a connection with the first secret that the board knows. board is the ID that must answer; "": any
+// board of the fleet. probes is for how many seconds the board may be silent.
+func (f *Fleet) connect(ctx context.Context, at netip.AddrPort, board string, probes int) (conn net.Conn, err error) {
+	for _, config := range *f.secrets.Load() {
+		if conn, err = f.handshake(ctx, at, board, probes, config); !errors.Is(err, ErrSecret) {
+			break
+		}
+	}
+	return conn, err
+}
+
+func (f *Fleet) handshake(ctx context.Context, at netip.AddrPort, board string, probes int,
+	config *tls.Config) (_ net.Conn, err error) {
 	dialer := net.Dialer{Timeout: dialTime,
-		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 2 * time.Second, Interval: time.Second, Count: 3}}
+		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 2 * time.Second, Interval: time.Second, Count: probes}}
 	conn, err := dialer.DialContext(ctx, "tcp", at.String())
 	if err != nil {
 		return nil, f.describe(at, err)
 	}
+	ctx, cancel := context.WithTimeout(ctx, handshakeTime)
+	defer cancel()
+	secure := tls.Client(conn, config)
+	switch err = secure.HandshakeContext(ctx); {
+	case errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET):
+		err = fmt.Errorf("%s %w", at, ErrOlder)
+	case err != nil:
+		err = f.describe(at, err)
+	case board != "" && secure.ConnectionState().PeerCertificates[0].Subject.CommonName != board:
+		err = fmt.Errorf("%s is another board now", at)
+	default:
+		return secure, nil
+	}
+	_ = conn.Close()
+	return nil, err
+}
+
+// request sends one request and reads the whole answer. board is as in connect.
+func (f *Fleet) request(ctx context.Context, at netip.AddrPort, board string, req *http.Request) (*http.Response,
+	error) {
+	conn, err := f.connect(ctx, at, board, readProbes)
+	if err != nil {
+		return nil, err
+	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
-	_ = conn.SetDeadline(time.Now().Add(handshakeTime)) // on a closed connection the handshake fails too
-	secure := tls.Client(conn, f.tls)
-	if err := secure.Handshake(); errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) {
-		return nil, fmt.Errorf("%s %w", at, ErrOlder)
-	} else if err != nil {
-		return nil, f.describe(at, err)
-	}
-	if board != "" && secure.ConnectionState().PeerCertificates[0].Subject.CommonName != board {
-		return nil, fmt.Errorf("%s is another board now", at)
-	}
 	_ = conn.SetDeadline(time.Now().Add(requestTime))
-	if err := req.Write(secure); err != nil {
+	if err := req.Write(conn); err != nil {
 		return nil, f.describe(at, err)
 	}
-	resp, err := http.ReadResponse(bufio.NewReader(io.LimitReader(secure, maxAnswer)), req)
+	resp, err := http.ReadResponse(bufio.NewReader(io.LimitReader(conn, maxAnswer)), req)
 	if err != nil {
 		return nil, f.describe(at, err)
 	}
@@ -99,7 +125,8 @@ func (f *Fleet) describe(at netip.AddrPort, err error) error {
 
 // contact is a board that has answered.
 type contact struct {
-	at netip.AddrPort
+	at    netip.AddrPort
+	clock time.Time // the board's
 	control.Directory
 }
 
@@ -124,5 +151,6 @@ func (f *Fleet) probe(ctx context.Context, at netip.AddrPort, board string) (con
 	if json.NewDecoder(resp.Body).Decode(&c.Directory) != nil || len(c.Boards) == 0 {
 		return contact{}, fmt.Errorf("%s lists no boards (%s)", at, resp.Status)
 	}
+	c.clock, _ = http.ParseTime(resp.Header.Get("Date"))
 	return c, nil
 }

@@ -86,9 +86,9 @@ func (f *Fleet) search(ctx context.Context, preferred source) (c contact, failed
 	var other contact
 	var otherErrs []error
 	fallbacks := f.fallbacks()
-	fallBack := sync.OnceFunc(func() { other, otherErrs = f.first(ctx, fallbacks...) })
+	fallBack := sync.OnceFunc(func() { other, otherErrs = f.first(ctx, nil, fallbacks...) })
 	defer time.AfterFunc(headStart, fallBack).Stop()
-	if c, failed = f.first(ctx, preferred); c.at.IsValid() {
+	if c, failed = f.first(ctx, nil, preferred); c.at.IsValid() {
 		return c, nil, nil
 	}
 	fallBack() // or waits for the timer's call
@@ -98,14 +98,17 @@ func (f *Fleet) search(ctx context.Context, preferred source) (c contact, failed
 	return other, failed, nil
 }
 
-// first returns the first board of the fleet that answers, or why none did.
-func (f *Fleet) first(ctx context.Context, sources ...source) (found contact, errs []error) {
+// first returns the first board of the fleet that answers, or why none did. objection may be nil.
+func (f *Fleet) first(ctx context.Context, objection func(contact) error, sources ...source) (found contact, errs []error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var mu sync.Mutex
 	note := func(c contact, err error) {
 		mu.Lock()
 		defer mu.Unlock()
+		if err == nil && objection != nil {
+			err = objection(c)
+		}
 		if err != nil {
 			errs = append(errs, err)
 		} else if !found.at.IsValid() {

@@ -108,14 +108,17 @@ type Ended func(context.Context, control.Rollout) bool
 // WatchEdition ends the wait when the edition has a verdict and no board changes any more.
 func WatchEdition(id string) Ended {
 	var begun bool // the agent's next pass shows the edition
+	var number int64
 	rolled := time.Now()
 	return func(_ context.Context, p control.Rollout) bool {
 		if begun = begun || p.Newest != nil && (p.Newest.ID == id || p.Newest.State == "open"); !begun || p.Newest == nil {
 			return false
 		}
 		if p.Newest.ID != id {
-			return true // another board's order has won
+			// Another board's order has won, unless a laptop now asks a board that has not heard of the edition.
+			return p.Newest.Number >= number
 		}
+		number = p.Newest.Number
 		// A holder of the lock that is restarting may not have shown the kind of its change.
 		rolls := p.Newest.State == "open" || p.RollsSettings() || p.State == rollout.Running && p.Kind == nil
 		if rolls {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/internal/rollout"
 )
 
 func TestAMomentWithoutAnswerIsNoLostQuorum(t *testing.T) {
@@ -33,5 +34,18 @@ func TestAMomentWithoutAnswerIsNoLostQuorum(t *testing.T) {
 				t.Errorf("%s: %v after %v", name, err, time.Since(began))
 			}
 		})
+	}
+}
+
+func TestABoardThatLagsEndsNoWait(t *testing.T) {
+	edition := func(id string, number int64, state string) control.Rollout {
+		return control.Rollout{Newest: &rollout.EditionState{ID: id, Number: number, State: state}}
+	}
+	ended := WatchEdition("ours")
+	if ended(t.Context(), edition("ours", 2, "open")) || ended(t.Context(), edition("former", 1, "done")) {
+		t.Error("the wait ends although the edition is open")
+	}
+	if !ended(t.Context(), edition("rival", 2, "open")) {
+		t.Error("the wait goes on although another edition has won")
 	}
 }

@@ -1,0 +1,112 @@
+package remote
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"sync/atomic"
+	"syscall"
+	"time"
+)
+
+// ErrLost says that a board may have taken an order, and its answer has not arrived.
+var ErrLost = errors.New("the connection was lost")
+
+const (
+	// orderProbes lets an order outlast half a minute without a network, where a read soon tries another board.
+	orderProbes = 30
+	// stallTime is how long a board may take no byte of an upload. A slow card can hold it up for a minute.
+	stallTime = 3 * time.Minute
+)
+
+// order sends a request once, and streams its body and the answer. Only ctx limits its time.
+func (f *Fleet) order(req *http.Request) (*http.Response, error) {
+	var to contact
+	var conn net.Conn
+	var err error
+	for again := false; conn == nil; again = true {
+		if to, err = f.contact(req.Context(), again); err != nil {
+			return nil, err
+		}
+		if taker := f.Taker(); to.board().ID != taker.ID && again {
+			return nil, &StandInError{Meant: taker.Name}
+		} else if to.board().ID != taker.ID {
+			continue
+		}
+		if conn, err = f.connect(req.Context(), to.at, to.board().ID, orderProbes); err != nil && again {
+			return nil, notFound(f.profile.Cluster, []error{err})
+		}
+	}
+	// A Transport reads while it writes, and so hears a refusal in the middle of an upload.
+	once := http.Transport{DisableKeepAlives: true, DisableCompression: true,
+		DialContext: func(context.Context, string, string) (net.Conn, error) { return uploadConn{conn}, nil }}
+	lost := func(err error) error {
+		if req.Context().Err() != nil {
+			return context.Cause(req.Context())
+		}
+		return fmt.Errorf("%s: %w: %v", to.board().Name, ErrLost, cause(err))
+	}
+	var source *sourceBody
+	if req.Body != nil {
+		req, source = req.Clone(req.Context()), &sourceBody{ReadCloser: req.Body}
+		req.Body = source
+	}
+	resp, err := once.RoundTrip(req)
+	if err != nil {
+		_ = conn.Close()
+		if source.failed() {
+			return nil, err
+		}
+		return nil, lost(err)
+	}
+	resp.Body = answerBody{resp.Body, lost}
+	return resp, nil
+}
+
+type uploadConn struct{ net.Conn }
+
+func (c uploadConn) Write(p []byte) (int, error) {
+	_ = c.SetWriteDeadline(time.Now().Add(stallTime)) // on a closed connection the write fails too
+	return c.Conn.Write(p)
+}
+
+// sourceBody tells a file that cannot be read from a connection that is lost.
+type sourceBody struct {
+	io.ReadCloser
+	broken atomic.Bool
+}
+
+func (b *sourceBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	b.broken.Store(err != nil && err != io.EOF)
+	return n, err
+}
+
+func (b *sourceBody) failed() bool { return b != nil && b.broken.Load() }
+
+type answerBody struct {
+	io.ReadCloser
+	lost func(error) error
+}
+
+func (b answerBody) Read(p []byte) (int, error) {
+	n, err := b.ReadCloser.Read(p)
+	if err != nil && err != io.EOF {
+		err = b.lost(err)
+	}
+	return n, err
+}
+
+// cause leaves the addresses out of a connection's error.
+func cause(err error) error {
+	if number, ok := errors.AsType[syscall.Errno](err); ok {
+		return number
+	}
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		return errors.New("the board has closed it")
+	}
+	return err
+}

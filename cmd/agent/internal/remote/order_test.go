@@ -1,0 +1,106 @@
+package remote
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"muster/agent/control"
+)
+
+// ordering is a new run of a verb that gives orders.
+func (l *lab) ordering(board string) (*Fleet, *control.Client) {
+	f := l.command(board)
+	f.config.Orders = true
+	return f, control.NewRemoteClient(f)
+}
+
+func (l *lab) mustHaveOrdered(boards string) {
+	l.t.Helper()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if got := strings.Join(l.orders, " "); got != boards {
+		l.t.Errorf("the orders went to %q, want %q", got, boards)
+	}
+	l.orders = nil
+}
+
+func twoBoards(t *testing.T, older string) *lab {
+	l := newLab(t)
+	l.older = older
+	l.start("one", "127.0.34.1")
+	l.start("two", "127.0.34.2")
+	l.mustReach(l.command("127.0.34.1"), "one", "")
+	return l
+}
+
+func TestAnOrderIsSentOnce(t *testing.T) {
+	l := twoBoards(t, "")
+	l.mu.Lock()
+	l.hangsUp = true
+	l.mu.Unlock()
+	if _, client := l.ordering(""); !errors.Is(client.Rotate(t.Context()), ErrLost) {
+		t.Error("an order without an answer is not called lost")
+	}
+	l.mustHaveOrdered("one")
+}
+
+func TestOrdersStayWithTheFirstBoard(t *testing.T) {
+	l := twoBoards(t, "")
+	f, client := l.ordering("")
+	l.mustReach(f, "one", "")
+	l.stop("one")
+	l.mustReach(f, "two", "asking two")
+	if err := client.Rotate(t.Context()); !errors.As(err, new(*StandInError)) {
+		t.Errorf("while that board is off: %v", err)
+	}
+	l.start("one", "127.0.34.3")
+	if err := client.Rotate(t.Context()); err != nil {
+		t.Errorf("at its new address: %v", err)
+	}
+	l.mustHaveOrdered("one")
+}
+
+func TestOnlyFleetVerbsTakeAStandIn(t *testing.T) {
+	l := twoBoards(t, "")
+	l.stop("one")
+	for bound, want := range map[bool]string{true: "", false: "two"} {
+		f, client := l.ordering("127.0.34.1")
+		f.config.Bound = bound
+		if err := client.Rotate(t.Context()); errors.As(err, new(*StandInError)) != bound {
+			t.Errorf("bound %t: %v", bound, err)
+		}
+		l.mustHaveOrdered(want)
+	}
+}
+
+func TestAnOlderBoardGetsNoOrder(t *testing.T) {
+	l := twoBoards(t, "one")
+	if _, client := l.ordering(""); client.Rotate(t.Context()) != nil {
+		t.Error("no newer board was chosen")
+	}
+	l.mustHaveOrdered("two")
+	for _, named := range []string{"127.0.34.1", ""} {
+		_, client := l.ordering(named)
+		if err := client.Rotate(t.Context()); !errors.Is(err, control.ErrRefused) ||
+			!strings.Contains(err.Error(), "one runs an older version") {
+			t.Errorf("--board %q: %v", named, err)
+		}
+		l.stop("two")
+	}
+	l.mustHaveOrdered("")
+}
+
+func TestAnAvoidedBoardGetsNothing(t *testing.T) {
+	l := twoBoards(t, "")
+	f, client := l.ordering("127.0.34.1")
+	l.mustReach(f, "one", "")
+	if err := errors.Join(f.Avoid(t.Context(), []string{"id-one"}), client.Rotate(t.Context())); err != nil {
+		t.Fatal(err)
+	}
+	l.mustHaveOrdered("two")
+	l.stop("two")
+	if s, err := client.Status(t.Context()); !errors.Is(err, control.ErrNoAgent) {
+		t.Errorf("%q has answered: %v", s.Board.Name, err)
+	}
+}

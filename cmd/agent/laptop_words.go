@@ -1,0 +1,167 @@
+package main
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+
+	"muster/agent/control"
+	"muster/agent/doctor"
+	"muster/internal/problem"
+)
+
+// wording turns sentences that a board has written for its own console into those for a laptop. Boards of every version
+// write them, so the laptop cannot ask for others.
+type wording struct {
+	profile   string // the argument of --profile, quoted for a shell; "": this is a board, and nothing changes
+	subject   string // the board that "this board" means; "": not known
+	boards    []control.Whereabouts
+	newSecret bool // profile is the file of --out
+}
+
+// about returns the wording for the sentences of another board.
+func (w wording) about(board string) wording {
+	w.subject = board
+	return w
+}
+
+var (
+	thisBoardWords = regexp.MustCompile(`\b[Tt]his (board|agent)\b`)
+	// quotedCommand has the quote, the command, and the words that say where to run it.
+	quotedCommand = regexp.MustCompile("(?:\\bon ([\\w.-]+|that board), )?" +
+		"(`(?:agent|systemctl|journalctl) [^`\n]*`|\"(?:agent|systemctl|journalctl) [^\"\n]*\")" +
+		`( here\b| there\b| on (?:any\b|[\w.-]*\w))?`)
+)
+
+// text rewords a text. Rewording it again changes nothing.
+func (w wording) text(text string) string {
+	if w.profile == "" {
+		return text
+	}
+	text = quotedCommand.ReplaceAllStringFunc(text, func(match string) string {
+		parts := quotedCommand.FindStringSubmatch(match)
+		before, quote, command, after := parts[1], parts[2][:1], parts[2][1:len(parts[2])-1], parts[3]
+		board, here := w.subject, after == " here"
+		switch place := cmp.Or(before, strings.TrimPrefix(after, " on ")); {
+		case place == "any" && isRemote(verbOf(command)):
+			board = ""
+		case place != "" && !here:
+			board = cmp.Or(w.known(place).Name, someBoard)
+		}
+		reworded := w.command(command, board, before+after != "")
+		if match = strings.Replace(match, parts[2], quote+reworded+quote, 1); here && reworded != command {
+			return strings.TrimSuffix(match, after)
+		}
+		return match
+	})
+	name := cmp.Or(w.subject, "the board")
+	text = strings.NewReplacer("This board, "+name+",", name, "this board, "+name, name, " runs here", " runs on "+name,
+		" run here", " run on "+name, " (this) ", " (asked)").Replace(text)
+	return thisBoardWords.ReplaceAllStringFunc(text, func(words string) string {
+		if strings.HasSuffix(words, "agent") {
+			return name + "'s agent"
+		}
+		return name
+	})
+}
+
+// someBoard is the placeholder for a board that a sentence does not name.
+const someBoard = "BOARD"
+
+func (w wording) known(name string) control.Whereabouts {
+	if i := slices.IndexFunc(w.boards, func(b control.Whereabouts) bool { return b.Name == name }); i >= 0 {
+		return w.boards[i]
+	}
+	return control.Whereabouts{}
+}
+
+// verbOf returns the verb of a command line of the agent; "" for another program.
+func verbOf(command string) string {
+	words := append(strings.Fields(command), "", "")
+	switch both := words[1] + " " + words[2]; {
+	case words[0] != "agent":
+		return ""
+	case isRemote(both) || slices.Contains(portableVerbs, both):
+		return both
+	}
+	return words[1]
+}
+
+// command rewords a command that was meant for a board's console. placed says that the sentence names that board.
+func (w wording) command(command, board string, placed bool) string {
+	verb := verbOf(command)
+	switch need, remote := remoteVerbs[verb]; {
+	case strings.Contains(command, " --help"), verb == "env", remote && strings.Contains(command, " --profile "):
+		return command
+	case needsTheBoard(verb, command):
+	case remote && (need.bound || placed && !need.orders) && verb != "etcdctl" && (verb != "delete" || placed):
+		return w.remote(command, board)
+	case remote:
+		return w.remote(command, "")
+	case verb != "" && slices.Contains(portableVerbs, verb):
+		return command
+	}
+	return "ssh " + cmp.Or(w.known(board).Address, board, someBoard) + " sudo " + command
+}
+
+// needsTheBoard reports whether a verb's arguments name a file, an account or the archive of the board.
+func needsTheBoard(verb, command string) bool {
+	has := func(text string) bool { return strings.Contains(command, text) }
+	return verb != "etcdctl" && verb != "delete" && has(" /") && !has(" --prefix /") || verb == "cert issue" && has(" --for ") ||
+		verb == "restore" && has(" --after ") || verb == "salvage" && !has(" --dismiss")
+}
+
+// remote adds the flags that lead a command to the fleet, and to one board if that is given.
+func (w wording) remote(command, board string) string {
+	if w.profile == "" {
+		return command
+	}
+	verb, flags := verbOf(command), " --profile "+w.profile
+	if board != "" {
+		flags += " --board " + board
+	}
+	endsSecret := verb == "expel" || verb == "rotate" && strings.Contains(command, " --finish") && !w.newSecret
+	if endsSecret && !strings.Contains(command, " --out ") {
+		command += " --out FILE"
+	}
+	return strings.Replace(command, " "+verb, " "+verb+flags, 1)
+}
+
+// step rewords a line of doctor's help. A command that a label sends to a board's console stays as it is, unless it only
+// asks that board to explain itself.
+func (w wording) step(line string) string {
+	label, command, labelled := problem.Command(line)
+	board := w.known(strings.TrimPrefix(label, "on ")).Name
+	switch {
+	case w.profile == "":
+		return line
+	case !labelled && verbOf(line) != "":
+		return w.command(line, w.subject, false)
+	case !labelled:
+		return w.text(line)
+	case board != "" && verbOf(command) == "explain":
+		return w.remote(command, board)
+	case strings.HasPrefix(label, "on ") || !isRemote(verbOf(command)):
+		return line
+	}
+	return strings.TrimSuffix(line, command) + w.command(command, w.subject, false)
+}
+
+// findings rewords doctor's findings, each for the board that it is about.
+func (w wording) findings(all []doctor.Finding) []doctor.Finding {
+	all = slices.Clone(all)
+	for i := range all {
+		f, own := &all[i], w
+		if len(f.Boards) == 1 {
+			own = w.about(f.Boards[0])
+		} else if len(f.Boards) > 1 {
+			own = w.about("")
+		}
+		f.Text, f.Help = own.text(f.Text), slices.Clone(f.Help)
+		for j, line := range f.Help {
+			f.Help[j] = own.step(line)
+		}
+	}
+	return all
+}

@@ -1,0 +1,105 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"muster/agent/control"
+	"muster/agent/doctor"
+)
+
+var testWording = wording{profile: "lab.yaml", subject: "pi-1",
+	boards: []control.Whereabouts{{Name: "pi-1", Address: "10.0.0.1"}, {Name: "pi-2", Address: "10.0.0.2"}}}
+
+func TestWording(t *testing.T) {
+	for board, laptop := range map[string]string{
+		"All is well, as far as this board sees": "All is well, as far as pi-1 sees",
+		"This board, pi-1, will leave":           "pi-1 will leave",
+		"The state of this board, pi-1: voter":   "The state of pi-1: voter",
+		"this board's disk; this agent waits":    "pi-1's disk; pi-1's agent waits",
+		"pi-1 (this)  10.0.0.1":                  "pi-1 (asked) 10.0.0.1",
+		"etcd runs here; 3 boards here":          "etcd runs on pi-1; 3 boards here",
+
+		"`agent doctor` says why":               "`agent doctor --profile lab.yaml` says why",
+		`"agent rollout cancel" stops it`:       `"agent rollout cancel --profile lab.yaml" stops it`,
+		"`agent etcdctl alarm list`":            "`agent etcdctl --profile lab.yaml alarm list`",
+		"`agent expel BOARD`":                   "`agent expel --profile lab.yaml BOARD --out FILE`",
+		"`agent salvage --dismiss delete-a`":    "`agent salvage --profile lab.yaml --dismiss delete-a`",
+		"`agent recover --from FILE` on any of": "`agent recover --profile lab.yaml --from FILE` on any of",
+
+		"`agent snapshot list` shows":                    "`agent snapshot list --profile lab.yaml --board pi-1` shows",
+		"`agent recover` here makes":                     "`agent recover --profile lab.yaml --board pi-1` makes",
+		"`agent status` on pi-2 says":                    "`agent status --profile lab.yaml --board pi-2` on pi-2 says",
+		"`agent status` there says":                      "`agent status --profile lab.yaml --board BOARD` there says",
+		"`agent status` on a voter":                      "`agent status --profile lab.yaml --board BOARD` on a voter",
+		"on pi-2, `agent delete --resume delete-a` ends": "on pi-2, `agent delete --profile lab.yaml --board pi-2 --resume delete-a` ends",
+		"on this board, `agent restore --resume r` ends": "on pi-1, `agent restore --profile lab.yaml --board pi-1 --resume r` ends",
+
+		// These must never run on the laptop, nor on a board that the sentence does not mean.
+		"run `agent yield` here":               "run `ssh 10.0.0.1 sudo agent yield`",
+		"`agent yield` there":                  "`ssh BOARD sudo agent yield` there",
+		"`agent yield` on each board of":       "`ssh BOARD sudo agent yield` on each board of",
+		"run `agent leave` on pi-2, which":     "run `ssh 10.0.0.2 sudo agent leave` on pi-2, which",
+		"`journalctl --vacuum-size=50M`":       "`ssh 10.0.0.1 sudo journalctl --vacuum-size=50M`",
+		"`agent join --profile FILE` puts":     "`ssh 10.0.0.1 sudo agent join --profile FILE` puts",
+		"`agent profile apply /etc/p.yaml`":    "`ssh 10.0.0.1 sudo agent profile apply /etc/p.yaml`",
+		"`agent restore --after 7 0003-a` now": "`ssh 10.0.0.1 sudo agent restore --after 7 0003-a` now",
+
+		"`agent rollout sign` makes one":       "",
+		`"agent cert issue --help" tells`:      "",
+		`"sudo agent profile show" on a board`: "",
+	} {
+		if laptop == "" {
+			laptop = board
+		}
+		if got := testWording.text(board); got != laptop || testWording.text(got) != got {
+			t.Errorf("%s\n got %s\nwant %s\nthen %s", board, got, laptop, testWording.text(got))
+		}
+		if got := (wording{}).text(board); got != board {
+			t.Errorf("on a board, %s has become %s", board, got)
+		}
+	}
+}
+
+func TestWordingOfFindings(t *testing.T) {
+	got := testWording.findings([]doctor.Finding{{Boards: []string{"pi-2"}, Text: "pi-2: this board's disk is full",
+		Help: []string{"on pi-2:  agent explain", "on pi-2:  agent service start", "run `agent claim` here",
+			"agent cert issue web --out DIR", "if web is no longer in use:  agent cert revoke web"}}})[0]
+	want := `pi-2: pi-2's disk is full
+agent explain --profile lab.yaml --board pi-2
+on pi-2:  agent service start
+run ` + "`ssh 10.0.0.2 sudo agent claim`" + `
+agent cert issue --profile lab.yaml web --out DIR
+if web is no longer in use:  agent cert revoke --profile lab.yaml web`
+	if text := got.Text + "\n" + strings.Join(got.Help, "\n"); text != want {
+		t.Errorf("got\n%s\nwant\n%s", text, want)
+	}
+}
+
+// TestHintsSuitALaptop wants every hinted command either sent to a board, or accepted where it is printed.
+func TestHintsSuitALaptop(t *testing.T) {
+	remote := 0
+	for _, h := range hintedCommands(t) {
+		command := testWording.command(h.command, "pi-1", false)
+		if !strings.HasPrefix(h.command, "agent ") || strings.HasPrefix(command, "ssh ") ||
+			!strings.Contains(command, "--profile lab.yaml") || verbOf(command) == "etcdctl" {
+			if verb := verbOf(command); isRemote(verb) && !strings.Contains(command, " --profile") &&
+				!strings.Contains(command, " --help") {
+				t.Errorf("%q asks no fleet", command)
+			}
+			continue
+		}
+		remote++
+		cmd, rest, err := newTestApp(t).newRoot().Find(strings.Fields(command)[1:])
+		if err == nil {
+			_ = cmd.ParseFlags(rest) // a placeholder is no number
+			_, err = needsOf(cmd, cmd.Flags().Args())
+		}
+		if err != nil || cmd.Flags().Lookup("profile") == nil {
+			t.Errorf("%q: %v", command, err)
+		}
+	}
+	if remote < 50 {
+		t.Errorf("only %d hints were tried", remote)
+	}
+}

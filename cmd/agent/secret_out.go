@@ -1,0 +1,155 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
+	"muster/internal/durable"
+	"muster/internal/problem"
+	"muster/internal/quote"
+	"muster/profiles"
+)
+
+// secretFile is the --out of rotate and expel. The command draws the secret and stores it before it gives the order, so
+// nothing that happens later can lock the owner out, and no board has to hand the secret of an expulsion to anybody.
+type secretFile struct {
+	path    string
+	profile *profiles.Profile // as in the file; nil while there is none
+	text    []byte
+	created bool // by this run of the command
+}
+
+func addSecretOut(cmd *cobra.Command, out *optional) {
+	cmd.Flags().Var(out, "out", "first write the profile with the new secret to this `FILE`, mode 0600")
+}
+
+// openSecretFile reads the file of an earlier run. A laptop then also reaches the boards that have only its secret.
+func (a *app) openSecretFile(path string) (*secretFile, error) {
+	f := &secretFile{path: path}
+	if path == "" {
+		return f, nil
+	}
+	var err error
+	if f.text, err = profiles.Read(path); errors.Is(err, fs.ErrNotExist) {
+		return f, nil
+	} else if err != nil {
+		return nil, err
+	}
+	if f.profile, err = profiles.Parse(path, f.text); err != nil {
+		return nil, f.errExists()
+	}
+	return f, a.laptop.addSecret(f.profile.Secret)
+}
+
+func (f *secretFile) errExists() error {
+	return exit.Fail(quote.Text(f.path)+" exists already, and holds no secret for this order",
+		"nothing is overwritten: name another file")
+}
+
+// secretHeading is the file's first line. Only the same order may use the file again: a board to be expelled may know the
+// secret of any other.
+func secretHeading(former string, order ...string) string {
+	return fmt.Sprintf("# The secret in this file replaces secret %s, by the order: %s\n", former,
+		quote.Text(strings.Join(order, " ")))
+}
+
+// ownSecret names the secret that the command began with. On a laptop the fleet may have left it by an earlier run.
+func (a *app) ownSecret(before control.Status) string {
+	if a.laptop.fleet != nil || before.Fleet == nil {
+		return a.laptop.secretName()
+	}
+	return before.Fleet.Secret.Name
+}
+
+// ordered reports whether an earlier run has given the order already. It refuses the file of another order.
+func (f *secretFile) ordered(heading string, before control.Status) (bool, error) {
+	switch {
+	case f.profile == nil:
+		return false, nil
+	case !bytes.HasPrefix(f.text, []byte(heading)):
+		return false, f.errExists()
+	}
+	name := f.profile.SecretName()
+	return before.Fleet != nil && (before.Fleet.Secret.Next == name || before.Fleet.Secret.Name == name), nil
+}
+
+// changeSecret stores a new secret, unless the file has one, and orders the change to it.
+func (a *app) changeSecret(ctx context.Context, f *secretFile, heading string, expelled []string) error {
+	if f.profile == nil {
+		secret, err := profiles.NewSecret(nil)
+		if err == nil {
+			err = a.storeSecret(ctx, f, heading, secret)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	err := a.client().ChangeSecret(ctx, f.profile.Secret, expelled)
+	// A board also refuses when it fails to store the secret, and may have stored it nonetheless.
+	refusal := problem.Refused(err)
+	untouched := refusal.ID != "" && (refusal.ID != problem.OrderRefused.ID || refusal.Remedy.Cause() != "")
+	if f.created && (untouched || errors.Is(err, control.ErrOlderAgent)) {
+		_ = durable.Remove(f.path) // a file that stays only holds a secret that nobody uses
+	} else if f.created && err != nil {
+		return exit.New(exit.Of(err).Code, err, "keep "+quote.Text(f.path)+", because the fleet may change to its "+
+			"secret, and run the same command again")
+	}
+	return err
+}
+
+// storeSecret writes the file. On a laptop it is the owner's profile with its comments, else the board's.
+func (a *app) storeSecret(ctx context.Context, f *secretFile, heading string, secret profiles.Secret) error {
+	text, err := a.profileWith(ctx, secret)
+	if err == nil {
+		f.text = append([]byte(heading), text...)
+		f.profile, err = profiles.Parse(f.path, f.text)
+	}
+	give := a.forCaller(f.path)
+	if err == nil {
+		err = durable.Create(f.path, 0o600, durable.Bytes(f.text))
+	}
+	if err != nil {
+		return exit.New(exit.Failed, err, "nothing was ordered; name a new FILE in a directory that you may write to")
+	}
+	give()
+	f.created = true
+	return a.laptop.addSecret(secret)
+}
+
+func (a *app) profileWith(ctx context.Context, secret profiles.Secret) ([]byte, error) {
+	if l := a.laptop; l.fleet != nil {
+		return withSecret(l.text, l.own, secret), nil
+	}
+	p, _, err := a.boardProfile(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return p.With(secret).Portable(), nil
+}
+
+// withSecret replaces the secret in the text of the profile p, and drops the heading of an earlier change.
+func withSecret(text []byte, p *profiles.Profile, secret profiles.Secret) []byte {
+	text = bytes.ReplaceAll(profiles.Text(text), []byte(p.Secret.Reveal()), []byte(secret.Reveal()))
+	if first, rest, _ := bytes.Cut(text, []byte("\n")); bytes.HasPrefix(first, []byte("# The secret in this file ")) {
+		text = rest
+	}
+	if next, err := profiles.Parse("", append([]byte("#\n"), text...)); err != nil || next.Secret != secret {
+		return p.With(secret).Portable() // the secret stands in a file of its own, or in several lines
+	}
+	return text
+}
+
+func (a *app) sayStored(f *secretFile) {
+	if f.profile != nil {
+		fmt.Fprintf(a.stdout, "%s: mode 0600; it holds the new secret of cluster %s, so use it as the profile from "+
+			"now on\n", quote.Text(f.path), f.profile.Cluster)
+	}
+}
