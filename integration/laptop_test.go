@@ -98,7 +98,7 @@ func TestLaptop(t *testing.T) {
 	l.says("agent etcdctl "+at+" get greeting", 0, "hello")
 	orderSecret(f, c.Leader, "rotate", "--finish", "--yes")
 	f.Await("the former one is given up", on, outside.Settled(3, 1), outside.SecretIs("settled"))
-	l.says("agent status "+at, 1, "another secret", "profile show --join-only")
+	l.says("agent status "+at, 1, "another secret", "profile show --full")
 	l.says("cat events", 0, "agent: events: ", "another secret")
 	f.Must(c.Leader, "agent", "profile", "show", "--join-only", "--out", "/tmp/next.yaml")
 	l.WriteFile("/tmp/lab.yaml", []byte(f.Must(c.Leader, "cat", "/tmp/next.yaml")), 0o600)

@@ -34,7 +34,7 @@ func hasJoined(b *Board) func(context.Context) error {
 // newCard adds the sixth board, and later flashes one anew.
 func (l *life) newCard(on *Board) lifeCommand {
 	if last := l.Board(6); !slices.Contains(l.in, last) {
-		on, l.in = last, l.Boards()
+		on, l.in = last, slices.Clone(l.all)
 	}
 	on.wired.Unplug()
 	l.flash(on)
@@ -91,13 +91,13 @@ func (l *life) expel(lost *Board) lifeCommand {
 		}
 		return l.secretIs("settled")(ctx)
 	}
-	return c
+	return l.withOut(c)
 }
 
 // forget is refused until the dead board's member has been replaced.
 func (l *life) forget(dead *Board) lifeCommand {
 	name := dead.Hostname()
-	return lifeCommand{on: l.other(dead), then: l.lose(dead), impairs: true,
+	return lifeCommand{on: l.desk(l.other(dead)), then: l.lose(dead), impairs: true,
 		script: "until agent forget " + name + "; do ((SECONDS < 400)); sleep 20; done",
 		holds:  l.onAll(`status=$(agent status); ! grep -w ` + name + ` <<<"$status"`)}
 }
@@ -120,7 +120,7 @@ func (l *life) recoverQuorum(on *Board) lifeCommand {
 	if slices.Contains(lost, on) {
 		on = l.in[0]
 	}
-	return lifeCommand{on: on, vital: true,
+	return lifeCommand{on: l.desk(on), vital: true,
 		script: fmt.Sprintf("until agent recover %s --yes; do ((SECONDS < 60)); sleep 10; done", strings.Join(gone, " ")),
 		holds:  l.onAll("agent etcdctl put probe x"),
 		then: func() {

@@ -24,7 +24,7 @@ const (
 )
 
 // lifeHint matches the commands that an owner types on a hint. None of them gives data up.
-var lifeHint = regexp.MustCompile("`(?:sudo )?(agent (?:rollout resume|rollout cancel|(?:restore|delete) --resume \\w+|" +
+var lifeHint = regexp.MustCompile("`(?:sudo )?(agent (?:rollout resume|rollout cancel|(?:restore|delete) --resume [\\w-]+|" +
 	"access o(?:n|ff)|cert revoke \\w+))`")
 
 // settle waits until the fleet is whole and idle, and follows the hints that it gives.

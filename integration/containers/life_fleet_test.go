@@ -36,6 +36,10 @@ type life struct {
 	born   time.Time
 	typing sync.WaitGroup // the owner's command under way
 
+	laptop *Board
+	remote bool // this episode's order comes from the laptop
+
+	all     []*Board         // without the laptop
 	in      []*Board         // the boards that have joined
 	speed   map[*Board]int   // of the state directory's disk, in bytes a second; 0: any
 	memory  map[string]int64 // by host name, in bytes
@@ -55,17 +59,19 @@ type life struct {
 func newLife(t *testing.T, r *rand.Rand) *life {
 	l := &life{t: t, owner: newOwner(t), version: firstVersion, speed: map[*Board]int{},
 		memory: map[string]int64{}}
-	l.Fleet = New(t, 6, installed(t, suite))
+	l.Fleet = New(t, 7, installed(t, suite))
+	l.all, l.laptop = l.Boards()[:6], l.Board(7)
+	l.laptop.PowerOn()
 	logRolloutsOnFailure(t, l.Fleet)
 	t.Cleanup(l.typing.Wait)
-	for _, b := range l.Boards() {
+	for _, b := range l.all {
 		memory := []int64{512, 1024, 4096}[r.IntN(3)]
 		l.memory[b.Hostname()] = memory << 20
 		b.wired.LimitMemory(memory << 20)
 		l.speed[b] = []int{0, 10_000_000, slowCard}[r.IntN(3)]
 		l.note("%s: %d MiB, a card of %d bytes a second", b.Hostname(), memory, l.speed[b])
 	}
-	l.in = l.Boards()[:5]
+	l.in = slices.Clone(l.all[:5])
 	for _, b := range l.in {
 		l.flash(b)
 	}
@@ -163,7 +169,7 @@ func (l *life) startWriter() {
 	}
 	const putLimit = 3 * time.Second
 	var urls []string
-	for _, b := range l.Boards() {
+	for _, b := range l.all {
 		urls = append(urls, "https://"+net.JoinHostPort(b.Address(), "2379"))
 	}
 	client, err := workload.Client(l.t.Context(), l.lab.Dial, config, putLimit, urls)

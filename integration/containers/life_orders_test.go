@@ -60,20 +60,20 @@ func applyScript(key, value string) string {
 
 func (l *life) changeSetting(on *Board) lifeCommand {
 	value := fmt.Sprint(200 + l.episodes)
-	return lifeCommand{on: on, script: applyScript("max_txn_ops", value),
+	return lifeCommand{on: l.desk(on), script: applyScript("max_txn_ops", value),
 		holds: l.onAll("agent profile show | grep 'max_txn_ops: " + value + "'")}
 }
 
 // harmfulSetting is a slip: the application has that port.
 func (l *life) harmfulSetting(on *Board) lifeCommand {
-	return lifeCommand{on: on, script: "! { " + applyScript("local_endpoint", lifeApplication) + "; }",
+	return lifeCommand{on: l.desk(on), script: "! { " + applyScript("local_endpoint", lifeApplication) + "; }",
 		holds: l.onAll("agent profile show | grep 'local_endpoint: .127.0.0.1:2379'")}
 }
 
 // cancelledSetting may come too late, so the boards need only agree.
 func (l *life) cancelledSetting(on *Board) lifeCommand {
 	script := applyScript("max_txn_ops", fmt.Sprint(200+l.episodes)) + " --no-wait; sleep 45; agent rollout cancel"
-	return lifeCommand{on: on, script: script, holds: func(ctx context.Context) error {
+	return lifeCommand{on: l.desk(on), script: script, holds: func(ctx context.Context) error {
 		line, err := try(ctx, on, "sh", "-c", "agent profile show | grep -o 'max_txn_ops: [0-9]*'")
 		if err != nil {
 			return err
@@ -114,10 +114,10 @@ func (l *life) upgrade(on *Board) lifeCommand {
 		return l.reboot(on)
 	}
 	l.version = next
-	sign := func() { l.owner.sign(on, "--new", furtherDeb(l.t, next), "--from", furtherDeb(l.t, from)) }
+	sign := func() { l.owner.sign(l.desk(on), "--new", furtherDeb(l.t, next), "--from", furtherDeb(l.t, from)) }
 	sign()
 	installed := l.onAll(`dpkg-query -Wf '${db:Status-Status} ${Version}' muster | grep -x 'installed ` + next + `'`)
-	return lifeCommand{on: on, script: startScript, renew: sign, holds: func(ctx context.Context) error {
+	return lifeCommand{on: l.desk(on), script: startScript, renew: sign, holds: func(ctx context.Context) error {
 		seen, err := views(ctx, l.in)
 		if err != nil {
 			return err
@@ -127,12 +127,12 @@ func (l *life) upgrade(on *Board) lifeCommand {
 }
 
 func (l *life) reboot(on *Board) lifeCommand {
-	sign := func() { l.owner.sign(on, "--reboot") }
+	sign := func() { l.owner.sign(l.desk(on), "--reboot") }
 	sign()
 	for _, b := range l.in {
 		must(l.t, b, "touch", "/run/before")
 	}
-	return lifeCommand{on: on, script: startScript + " --no-wait", renew: sign, holds: l.onAll("test ! -e /run/before")}
+	return lifeCommand{on: l.desk(on), script: startScript + " --no-wait", renew: sign, holds: l.onAll("test ! -e /run/before")}
 }
 
 func (l *life) secretIs(phase string) func(context.Context) error {
@@ -143,18 +143,25 @@ func (l *life) rotate(on *Board) lifeCommand {
 	if l.secretIs("next")(l.t.Context()) == nil {
 		return l.finishRotation(on)
 	}
-	return lifeCommand{on: on, script: "agent rotate --yes", holds: l.secretIs("next")}
+	return l.withOut(lifeCommand{on: on, script: "agent rotate --yes", holds: l.secretIs("next")})
 }
 
 func (l *life) finishRotation(on *Board) lifeCommand {
 	if l.secretIs("next")(l.t.Context()) != nil {
 		return l.rotate(on)
 	}
-	return lifeCommand{on: on, script: "agent rotate --finish --yes", holds: l.secretIs("settled")}
+	return l.withOut(lifeCommand{on: on, script: "agent rotate --finish --yes", holds: l.secretIs("settled")})
 }
 
 func (l *life) certify(on *Board) lifeCommand {
 	name := fmt.Sprint("app", l.episodes)
+	if l.remote {
+		return lifeCommand{on: l.laptop, script: "agent cert issue " + name + " --role app/:rw --out /root/" + name,
+			holds: func(ctx context.Context) error {
+				_, err := try(ctx, l.laptop, "sh", "-ac", ". /root/"+name+"/env && etcdctl put app/key value")
+				return err
+			}}
+	}
 	return lifeCommand{on: on, script: "agent cert issue " + name + " --role app/:rw --for nobody",
 		holds: func(ctx context.Context) error {
 			_, err := try(ctx, on, "runuser", "--user", "nobody", "--", "sh", "-ac",
@@ -167,7 +174,7 @@ func (l *life) revoke(on *Board) lifeCommand {
 	name := fmt.Sprint("gone", l.episodes)
 	put := "set -a; . /root/" + name + "/env; etcdctl put app/key value"
 	must(l.t, on, "sh", "-ec", "agent cert issue "+name+" --role app/:rw --out /root/"+name+"; "+put)
-	return lifeCommand{on: on, script: "agent cert revoke " + name, holds: func(ctx context.Context) error {
+	return lifeCommand{on: l.desk(on), script: "agent cert revoke " + name, holds: func(ctx context.Context) error {
 		_, err := try(ctx, on, "sh", "-ec", "test -s /root/"+name+"/key.pem; ! ("+put+")")
 		return err
 	}}
@@ -179,7 +186,7 @@ func (l *life) switchAccess(on *Board) lifeCommand {
 	if strings.Contains(must(l.t, on, "sh", "-c", status), want) {
 		verb, want = "off", "false"
 	}
-	return lifeCommand{on: on, script: "agent access " + verb + " >/dev/null", holds: l.onAll(status + " | grep " + want)}
+	return lifeCommand{on: l.desk(on), script: "agent access " + verb + " >/dev/null", holds: l.onAll(status + " | grep " + want)}
 }
 
 func (l *life) putKeys(on *Board) {
@@ -195,11 +202,11 @@ func (l *life) hasKeys(n int) func(context.Context) error {
 func (l *life) restore(on *Board) lifeCommand {
 	l.putKeys(on)
 	file := fmt.Sprintf("/root/%d.db", l.episodes)
-	must(l.t, on, "sh", "-ec", "agent snapshot save "+file+"; agent delete data/ --yes")
-	return lifeCommand{on: on, script: "agent restore --prefix data/ --yes " + file, holds: l.hasKeys(lifeKeys)}
+	must(l.t, l.desk(on), "bash", "-ec", l.shell(l.desk(on), "agent snapshot save "+file+"; agent delete data/ --yes"))
+	return lifeCommand{on: l.desk(on), script: "agent restore --prefix data/ --yes " + file, holds: l.hasKeys(lifeKeys)}
 }
 
 func (l *life) deleteKeys(on *Board) lifeCommand {
 	l.putKeys(on)
-	return lifeCommand{on: on, script: "agent delete data/ --compact --yes", holds: l.hasKeys(0)}
+	return lifeCommand{on: l.desk(on), script: "agent delete data/ --compact --yes", holds: l.hasKeys(0)}
 }

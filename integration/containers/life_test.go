@@ -15,9 +15,10 @@ import (
 )
 
 var (
-	lifeFor  = flag.Duration("life", 0, "how long TestLife begins new episodes")
-	lifeSeed = flag.Uint64("life-seed", 1, "chooses TestLife's boards, profile, orders and faults")
-	lifeOnly = flag.String("life-orders", "", "a regular expression for the orders of TestLife's owner")
+	lifeFor    = flag.Duration("life", 0, "how long TestLife begins new episodes")
+	lifeSeed   = flag.Uint64("life-seed", 1, "chooses TestLife's boards, profile, orders and faults")
+	lifeRemote = flag.Bool("life-laptop", false, "TestLife's owner gives all orders that it can from the laptop")
+	lifeOnly   = flag.String("life-orders", "", "a regular expression for the orders of TestLife's owner")
 )
 
 // episode is one order of the owner, and what the world does meanwhile. The seed alone decides it, so a run can be
@@ -27,6 +28,7 @@ type episode struct {
 	at     int           // picks the board at which the owner types
 	drop   time.Duration // after which the terminal drops; 0: never
 	faults []plannedFault
+	remote bool // the owner types on the laptop, if the order can come from there
 }
 
 func drawEpisode(r *rand.Rand, order lifeOrder) episode {
@@ -43,6 +45,7 @@ func drawEpisode(r *rand.Rand, order lifeOrder) episode {
 		}
 		e.faults, at = append(e.faults, f), at+time.Duration(r.Int64N(int64(f.lasts)))
 	}
+	e.remote = r.IntN(2) == 0 || *lifeRemote
 	return e
 }
 
@@ -72,6 +75,7 @@ func TestLife(t *testing.T) {
 func (l *life) live(e episode) {
 	l.episodes++
 	l.reported = false
+	l.chooseDesk(e.remote)
 	c := e.order.prepare(l, l.in[e.at%len(l.in)])
 	l.note("episode %d: %s on %s", l.episodes, e.order.name, c.on.Hostname())
 	ended := make(chan int, 1)
@@ -118,7 +122,7 @@ func (l *life) typeIn(c lifeCommand, drop time.Duration) int {
 	ctx, cancel := context.WithTimeout(l.t.Context(), cmp.Or(drop, lifePatience))
 	defer cancel()
 	c.on.findInit()
-	out, errs, code := c.on.Exec(ctx, "bash", "-eo", "pipefail", "-c", c.script)
+	out, errs, code := c.on.Exec(ctx, "bash", "-eo", "pipefail", "-c", l.shell(c.on, c.script))
 	l.note("%s# %s\n    exit %d: %s", c.on.Hostname(), c.script, code,
 		strings.ReplaceAll(lastLines(strings.TrimSpace(out)+"\n"+errs, 4), "\n", "\n    "))
 	if drop == 0 && errors.Is(ctx.Err(), context.DeadlineExceeded) {
@@ -137,6 +141,7 @@ func (l *life) report() {
 	l.note("seed %d: %d episodes and %d true power cuts in %v; %d writes acknowledged", *lifeSeed, l.episodes, l.cuts,
 		time.Since(l.born).Round(time.Second), l.writer.Acknowledged())
 	if l.t.Failed() {
-		l.t.Logf("replay with -life %v -life-seed %d -life-orders %q", *lifeFor, *lifeSeed, *lifeOnly)
+		l.t.Logf("replay with -life %v -life-seed %d -life-orders %q -life-laptop=%t", *lifeFor, *lifeSeed, *lifeOnly,
+			*lifeRemote)
 	}
 }
