@@ -144,7 +144,8 @@ func (ds Departures) Learn(s State, own Departure, changed time.Time) Departures
 			continue
 		}
 		lasted := s.Now.Sub(later(p.Since, changed)) >= badgeLag
-		if p.Seq > d.Seq || lasted && (!d.Own || d.Life != p.Life) {
+		// An expelled board goes on until the secret has changed, so its last badge may be newer than the order.
+		if p.Seq > d.Seq && d.How != Expelled || lasted && (!d.Own || d.Life != p.Life) {
 			ds = ds.With(DepartureOf(p, how))
 		}
 	}

@@ -25,6 +25,7 @@ func departureScene(x ...Peer) State {
 func TestDeparturesLearnFromBadges(t *testing.T) {
 	left := Departure{Board: "x", Number: 1, How: HasLeft, Own: true, Life: "l2", Seq: 6}
 	forgotten := Departure{Board: "x", Number: 1, How: Forgotten, Life: "l2", Seq: 6}
+	expelled := Departure{Board: "x", Number: 1, How: Expelled, Life: "l2", Seq: 6}
 	back := Departure{Board: "x", Number: 2, How: Returned, Own: true, Life: "l2", Seq: 6}
 	hasLeft := Peer{Alive: true, State: Leave, Role: "none", Life: "l2", Seq: 6}
 	standby := func(life string, seq uint64) Peer {
@@ -49,6 +50,8 @@ func TestDeparturesLearnFromBadges(t *testing.T) {
 		"forgotten and off":           {forgotten, Peer{State: JoinStandby, Life: "l2", Seq: 9}, time.Hour, Forgotten},
 		"forgotten and restarted":     {forgotten, standby("l2", 7), time.Second, Returned},
 		"forgotten and only cut off":  {forgotten, standby("l2", 6), badgeLag, Returned},
+		"expelled, with a new life":   {expelled, standby("l3", 7), time.Second, Expelled},
+		"expelled and let in again":   {expelled, standby("l3", 8), badgeLag, Returned},
 	} {
 		s := departureScene(c.badge)
 		own := Departure{Board: "a", How: Returned}

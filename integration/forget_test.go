@@ -85,6 +85,21 @@ func TestForget_ListedAsLeftUntilForgotten(t *testing.T) {
 	f.Await("an expelled board has left", on, listsAsOff(map[string]string{left: "left"}))
 }
 
+// The voter archives its data when it loses its seat, so its last badge is newer than the order.
+func TestForget_ExpelledVoterThatStaysOnHasLeft(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 4)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
+	name := boardNameOf(f, c.Followers[0])
+	f.Eventually("it is expelled", func(ctx context.Context) error {
+		if _, stderr, code := c.Leader.Run(ctx, "expel", name, "--yes"); code != 0 {
+			return fmt.Errorf("exit %d: %s", code, stderr)
+		}
+		return nil
+	})
+	f.Await("it has left", fleet.Without(f.Boards(), c.Followers[0]), listsAsOff(map[string]string{name: "left"}))
+}
+
 func forgets(via *boards.Board, name string) func(context.Context) error {
 	return func(ctx context.Context) error {
 		if _, stderr, code := via.Run(ctx, "forget", name); code != 0 {
