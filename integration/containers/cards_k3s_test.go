@@ -42,7 +42,8 @@ const k3sUnsynced = "/var/lib/rancher/k3s/data/1/bin/k3s /var/lib/rancher/k3s/se
 // prepareK3s follows the recipe until the files for the cards are copied.
 func (o cardOwner) prepareK3s(edits ...string) {
 	typed := slices.DeleteFunc(o.commands("PostgreSQL"), func(c string) bool { return strings.Contains(c, "checks:") })
-	typed = typed[:len(typed)-1]
+	copying := len(typed) - 2
+	typed = slices.Concat(typed[:copying], o.commands("k3s")[:1], typed[copying:copying+1])
 	o.types(strings.NewReplacer(append(edits, "/postgresql/", "/k3s/")...).Replace(strings.Join(typed, "\n")))
 }
 
@@ -100,9 +101,12 @@ func TestCardsK3s(t *testing.T) {
 		if got := must(t, b, "k3s", "--version"); !strings.Contains(got, " v1.34.1+k3s1\n") {
 			t.Errorf("board %d has %s", b.Index, got)
 		}
+		if got := must(t, b, "ss", "-Hlntu", "sport", "7946"); got != "" {
+			t.Errorf("board %d has taken MetalLB's port: %s", b.Index, got)
+		}
 		mustHide(t, b, token, password)
 	}
-	if got := o.types(o.commands("k3s")[0], "cat kubeconfig"); got != "server: https://"+first.Address()+":6443" {
+	if got := o.types(o.commands("k3s")[1], "cat kubeconfig"); got != "server: https://"+first.Address()+":6443" {
 		t.Errorf("the kubeconfig is %q", got)
 	}
 }
