@@ -2,14 +2,18 @@ package agent
 
 import (
 	"context"
+	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
 	"muster/agent/control"
 	"muster/agent/internal/api"
+	"muster/profiles"
 )
 
 // TestStatusSocketTakesNoOrders: every user of a board may open it.
@@ -25,10 +29,7 @@ func TestStatusSocketTakesNoOrders(t *testing.T) {
 			t.Errorf("%s: %v, %v; want mode %o", s.path, info, err, s.mode)
 		}
 	}
-	everybody := http.Client{Transport: &http.Transport{DisableKeepAlives: true,
-		DialContext: func(context.Context, string, string) (net.Conn, error) {
-			return net.Dial("unix", path)
-		}}}
+	everybody := clientOf(path)
 	for _, ask := range []struct {
 		method, path string
 		want         int
@@ -68,4 +69,36 @@ func TestStatusSocketTakesNoOrders(t *testing.T) {
 		t.Fatalf("no answer after %v: %v", time.Since(begun), err)
 	}
 	answer.Body.Close()
+}
+
+func clientOf(socket string) *http.Client {
+	return &http.Client{Transport: &http.Transport{DisableKeepAlives: true,
+		DialContext: func(context.Context, string, string) (net.Conn, error) { return net.Dial("unix", socket) }}}
+}
+
+func TestStatusSocketShowsNoQueryOfACheck(t *testing.T) {
+	at := loopback(t, 1)[0]
+	app := httptest.NewServer(http.NotFoundHandler())
+	defer app.Close()
+	url := app.URL + "/?token=private"
+	r := startAgent(t, t.TempDir(), "alone", at, writeProfile(t, profiles.NewOptions{Cluster: "lab", Boards: 1, Voters: 1},
+		"checks: []", `checks: ["`+url+`"]`, "mdns: true", "mdns: false", "127.0.0.1:", at.String()+":"))
+	r.status(t, "a warning", func(s control.Status) bool {
+		return strings.Contains(strings.Join(s.Board.WarningIDs, " "), "application/down")
+	})
+	everybody := clientOf(control.StatusSocketPath(control.SocketPath(r.config.RunDir)))
+	for _, path := range []string{"status", "explain", "events?after=0", "reports", "reports?probe"} {
+		answer, err := everybody.Get("http://agent/v1/" + path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		text, _ := io.ReadAll(answer.Body)
+		answer.Body.Close()
+		if strings.Contains(string(text), "token=private") || !strings.Contains(string(text), app.URL+"/?...") {
+			t.Errorf("%s: %s", path, text)
+		}
+	}
+	if got, err := r.client.Reports(t.Context()); err != nil || !strings.Contains(got.Boards[0].Settings["rollout.checks"], url) {
+		t.Errorf("`agent profile apply` would compare with %+v, %v", got.Boards, err)
+	}
 }

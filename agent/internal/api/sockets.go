@@ -72,7 +72,7 @@ func (s Sockets) Serve(ctx context.Context, a daemon, runDir string, log zerolog
 	var serving sync.WaitGroup
 	defer serving.Wait()
 	path := control.SocketPath(runDir)
-	serving.Go(func() { serveOn(ctx, s.status, control.StatusHandler(a), control.StatusSocketPath(path), log) })
+	serving.Go(func() { serveOn(ctx, s.status, control.StatusHandler(public{a}), control.StatusSocketPath(path), log) })
 	serveOn(ctx, s.control, control.Handler(a), path, log)
 }
 
