@@ -79,7 +79,7 @@ func (p *postgres) use(from *Board) {
 	p.ledger.Repeat(workload.Caller{Name: "SQL writer", Store: "SQL", Pause: workload.WritePause, Call: write})
 }
 
-// awaitCycle waits until Patroni has renewed its leadership, which it does every 10 s. Only then has it met what
+// awaitCycle waits until Patroni has renewed its leadership, which it does every 6 s. Only then has it met what
 // happened before.
 func (p *postgres) awaitCycle() {
 	p.readJournals()

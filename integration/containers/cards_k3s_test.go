@@ -78,7 +78,7 @@ func TestCardsK3s(t *testing.T) {
 	for _, b := range o.boards {
 		b.WriteFile("/online", []byte("v1.34.1+k3s1"), 0o644)
 	}
-	o.awaitProgress(3, ": ready")
+	o.awaitProgress(3, setupFinished)
 
 	if got := must(t, first, "agent", "access", "list"); !strings.HasPrefix(got, "access control is on") {
 		t.Errorf("every certificate may read the token: %s", got)

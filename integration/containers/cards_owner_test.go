@@ -22,6 +22,8 @@ const (
 	cardReader = "/media/owner/bootfs/"
 	// setupLimit is for several boards that install an application at once.
 	setupLimit = 10 * time.Minute
+	// setupFinished is a board's last report.
+	setupFinished = ": the setup has finished"
 )
 
 var (
@@ -58,7 +60,8 @@ func newCardOwner(t *testing.T, n int) cardOwner {
 	}
 	f := New(t, n+1, Image{over: stockSystem})
 	o := cardOwner{t, f, f.Board(n + 1), f.Boards()[:n], strings.NewReplacer("arm64", runtime.GOARCH,
-		"amd64", runtime.GOARCH, "--boards 4", fmt.Sprint("--boards ", n)).Replace(string(recipe))}
+		"amd64", runtime.GOARCH, "--boards 4", fmt.Sprint("--boards ", n),
+		"owner new", "owner new --no-passphrase").Replace(string(recipe))}
 	t.Cleanup(func() { showPrograms(t, o.boards) })
 	o.laptop.Flash(Image{over: laptopSystem})
 	for _, kind := range []string{"card", "linux"} {
@@ -78,7 +81,7 @@ func (o cardOwner) commands(section string) (list []string) {
 }
 
 func (o cardOwner) try(ctx context.Context, command string) (string, error) {
-	return try(ctx, o.laptop, "env", "--chdir=/root", "USER=owner", "bash", "-ec", command)
+	return try(ctx, o.laptop, "env", "--chdir=/root", "USER=owner", "HOME=/root", "bash", "-ec", command)
 }
 
 func (o cardOwner) types(commands ...string) string {
@@ -105,6 +108,20 @@ func (o cardOwner) flash(b *Board) {
 	for name := range strings.FieldsSeq(o.types("ls " + cardReader)) {
 		b.CopyFile(bootFolder+name, o.laptop.upper(cardReader+name), 0o644)
 	}
+}
+
+// preparePostgreSQL follows the recipe until the cards are flashed, and serves the packages that they install.
+func (o cardOwner) preparePostgreSQL() (*packageSource, *notes) {
+	typed := o.commands("PostgreSQL")
+	o.types(typed[:len(typed)-1]...)
+	source := servePackages(o.t, o.fleet, stockSystem,
+		strings.Fields(o.types("sed -n 's/^ *install_packages //p' "+cardReader+"user-data")))
+	for _, b := range o.boards {
+		o.flash(b)
+	}
+	firstWrite := typed[len(typed)-1]
+	psql, _, _ := strings.Cut(firstWrite, " -c ")
+	return source, &notes{owner: o, firstWrite: firstWrite, psql: psql}
 }
 
 // switchOn boots the boards together, because a boot may wait for the quorum.

@@ -2,18 +2,24 @@ package containers
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"os"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"muster/integration/outside"
 )
 
 const (
-	setupDone = "/var/lib/muster-setup.done"
+	setupDone    = "/var/lib/muster-setup.done"
+	fetchService = "./agent etcdctl --profile muster.yaml get --print-value-only /cards/postgresql/service"
+	heldInitdb   = "/usr/local/bin/held-initdb"
 	// holdPostgreSQL stops dpkg once, in the middle of PostgreSQL's server.
 	holdPostgreSQL = `#!/bin/sh
 case "$*" in --fsys-tarfile*postgresql-[0-9]*) ;; *) exec /usr/bin/dpkg-deb "$@" ;; esac
@@ -30,32 +36,37 @@ TimeoutSec=infinity
 `
 )
 
-// TestCardsPostgreSQL takes four identical stock cards to a database, and through power cuts and a re-flashed primary.
+var failovers = flag.Int("failovers", 1, "how many failovers TestCardsPostgreSQL times")
+
+// TestCardsPostgreSQL takes four identical stock cards to a database, and through power cuts, a re-flashed primary and
+// an expulsion.
 func TestCardsPostgreSQL(t *testing.T) {
 	o := newCardOwner(t, 4)
-	typed := o.commands("PostgreSQL")
-	if len(typed)+1 > 6 {
-		t.Errorf("with the flashing, the owner needs more than six commands: %q", typed)
+	if typed := o.commands("PostgreSQL"); len(typed)+1 > 8 {
+		t.Errorf("with the flashing, the owner needs more than eight commands: %q", typed)
 	}
-	prepare, firstWrite := typed[:len(typed)-1], typed[len(typed)-1]
-	o.types(prepare...)
-	source := servePackages(t, o.fleet, stockSystem,
-		strings.Fields(o.types("sed -n 's/^ *install_packages //p' "+cardReader+"user-data")))
-	for _, b := range o.boards {
-		o.flash(b)
+	source, db := o.preparePostgreSQL()
+	early, late := slices.Clone(o.boards[:3]), o.boards[3]
+	for _, b := range early {
+		holdInitdb(b)
 	}
-	early, late := o.boards[:3], o.boards[3]
-	psql, _, _ := strings.Cut(firstWrite, " -c ")
-	db := notes{owner: o, psql: psql}
 
 	source.down.Store(true)
 	o.switchOn(early[0])
 	o.switchOn(early[1:]...)
 	o.awaitProgress(3, packageSourceAddress)
 	source.down.Store(false)
-	o.awaitProgress(3, ": ready")
-	o.types(firstWrite)
-	db.add("on three boards", 2)
+	founder := awaitHeld(t, early...)
+	o.awaitProgress(2, "waiting for "+cardNames(t, []*Board{founder})[0]+" to create the database")
+	founder.PowerCut()
+	for _, b := range early {
+		releaseInitdb(b)
+	}
+	o.awaitProgress(2, setupFinished)
+	o.types(db.firstWrite)
+	o.switchOn(founder)
+	o.awaitProgress(3, setupFinished)
+	db.add("on three boards, of which the first lost power in initdb", 2)
 
 	late.WriteFile("/usr/sbin/dpkg-deb", []byte(holdPostgreSQL), 0o755)
 	late.WriteFile("/etc/systemd/system/patroni.service.d/hold.conf", []byte(holdCopy), 0o644)
@@ -75,9 +86,14 @@ func TestCardsPostgreSQL(t *testing.T) {
 	o.switchOn(o.boards...)
 	db.add("after a power cut of all", 3)
 
-	address := o.types(db.command("SELECT inet_server_addr()"))
-	primary := o.boards[slices.IndexFunc(o.boards, func(b *Board) bool { return b.Address() == address })]
-	primary.PowerCut()
+	db.awaitListed(o.boards)
+	primary := db.failOver()
+	for range *failovers - 1 {
+		o.switchOn(primary)
+		db.add("after a failover", 3)
+		db.awaitListed(o.boards)
+		primary = db.failOver()
+	}
 	o.flash(primary)
 	o.switchOn(primary)
 	awaitOnCard(t, primary, setupDone)
@@ -86,16 +102,50 @@ func TestCardsPostgreSQL(t *testing.T) {
 	if now := cardNames(t, o.boards); !slices.Equal(now, names) {
 		t.Errorf("the boards were called %q, and now %q", names, now)
 	}
-	service := o.types("./agent etcdctl --profile muster.yaml get --print-value-only /cards/postgresql/service")
-	if hosts := "host=" + strings.Join(slices.Sorted(slices.Values(names)), ".local,") + ".local\n"; !strings.Contains(service, hosts) {
-		t.Errorf("the service file lacks %q:\n%s", hosts, service)
-	}
-	password := regexp.MustCompile(`password=(\w{32})`).FindStringSubmatch(service)[1]
+	password := regexp.MustCompile(`password=(\w{32})`).FindStringSubmatch(o.types(fetchService))[1]
 	for _, b := range o.boards {
 		mustHide(t, b, password, secretOf([]byte(o.types("cat muster.yaml"))), "password of the user root")
 	}
 	awaitPlaces(t, "at the end", 3, o.boards...)
 	t.Log(o.types("./agent status --profile muster.yaml"))
+
+	// The primary stays on. The others must take over, with new certificates.
+	expelled := db.primary()
+	rest := slices.DeleteFunc(slices.Clone(o.boards), func(b *Board) bool { return b == expelled })
+	if out, stderr, code := rest[0].Exec(t.Context(), "agent", "expel", "--yes", "--timeout=5m",
+		cardNames(t, []*Board{expelled})[0]); code != 0 {
+		t.Fatalf("agent expel: exit %d: %s%s", code, out, stderr)
+	}
+	must(t, rest[0], "agent", "profile", "show", "--full", "--out", "/root/new.yaml")
+	o.laptop.WriteFile("/root/muster.yaml", onCard(t, rest[0], "/root/new.yaml"), 0o600)
+	db.awaitListed(rest)
+	db.add("after the primary was expelled", 2)
+}
+
+// holdInitdb stops each initdb of Patroni before it syncs the new database.
+func holdInitdb(b *Board) {
+	b.WriteFile("/etc/patroni_env.conf", []byte("PATRONI_POSTGRESQL_BIN_INITDB="+heldInitdb+"\n"), 0o644)
+	b.WriteFile(heldInitdb, []byte(`#!/bin/sh
+/usr/lib/postgresql/*/bin/initdb --no-sync "$@" && sync /etc && touch /dev/shm/held && exec sleep infinity
+`), 0o755)
+}
+
+func releaseInitdb(b *Board) {
+	b.WriteFile(heldInitdb, []byte("#!/bin/sh\nexec /usr/lib/postgresql/*/bin/initdb \"$@\"\n"), 0o755)
+}
+
+// awaitHeld returns the board on which a stand-in has stopped the setup.
+func awaitHeld(t *testing.T, among ...*Board) (held *Board) {
+	t.Helper()
+	outside.Eventually(t, "the setup is held", setupLimit, func(ctx context.Context) (err error) {
+		for _, held = range among {
+			if _, err = try(ctx, held, "test", "-e", "/dev/shm/held"); err == nil {
+				break
+			}
+		}
+		return err
+	})
+	return held
 }
 
 func cardNames(t *testing.T, all []*Board) (names []string) {
@@ -107,9 +157,10 @@ func cardNames(t *testing.T, all []*Board) (names []string) {
 
 // notes is the recipe's table, as the laptop sees it.
 type notes struct {
-	owner   cardOwner
-	psql    string
-	written int
+	owner      cardOwner
+	firstWrite string // the command that creates the table
+	psql       string
+	written    int
 }
 
 func (n *notes) command(sql string) string { return fmt.Sprintf("%s -qAt -c %q", n.psql, sql) }
@@ -132,4 +183,86 @@ func (n *notes) await(what, query string, want int) {
 		}
 		return err
 	})
+}
+
+func (n *notes) primary() *Board {
+	address := n.owner.types(n.command("SELECT inet_server_addr()"))
+	return n.owner.boards[slices.IndexFunc(n.owner.boards, func(b *Board) bool { return b.Address() == address })]
+}
+
+// awaitListed waits until both services of the service file name just these boards, and the primary first.
+func (n *notes) awaitListed(want []*Board) {
+	t := n.owner.t
+	t.Helper()
+	var addresses, names []string
+	for i, name := range cardNames(t, want) {
+		addresses, names = append(addresses, want[i].Address()), append(names, name+".local")
+	}
+	outside.Eventually(t, fmt.Sprint("the service file lists ", names), takeOver, func(ctx context.Context) error {
+		file, err := n.owner.try(ctx, fetchService)
+		if err != nil {
+			return err
+		}
+		lists := regexp.MustCompile(`(?m)^host=(.*)$`).FindAllStringSubmatch(file, -1)
+		for i, hosts := range [][]string{addresses, names} {
+			if len(lists) != 2 ||
+				!slices.Equal(slices.Sorted(strings.SplitSeq(lists[i][1], ",")), slices.Sorted(slices.Values(hosts))) {
+				return fmt.Errorf("it is:\n%s", file)
+			}
+		}
+		primary, err := n.owner.try(ctx,
+			strings.Replace(n.command("SELECT inet_server_addr()"), "service=main", "service=by-name", 1))
+		if err == nil && !strings.HasPrefix(lists[0][1]+",", primary+",") {
+			err = fmt.Errorf("the primary is %s, and the file has %s", primary, lists[0][0])
+		}
+		return err
+	})
+}
+
+// failOver cuts the primary's power under clients with a saved service file, prints their times, and returns that board.
+func (n *notes) failOver() *Board {
+	o, primary := n.owner, n.primary()
+	o.t.Helper()
+	saved := o.commands("Clients")
+	o.types(saved...)
+	ctx, cancel := context.WithTimeout(o.t.Context(), takeOver)
+	defer cancel()
+	var cut atomic.Pointer[time.Time]
+	var clients sync.WaitGroup
+	defer clients.Wait()
+	client := func(what, script string, want int) {
+		clients.Go(func() {
+			_, stderr, code := o.laptop.Exec(ctx, "env", "--chdir=/root", "PGAPPNAME=client", "bash", "-c",
+				saved[len(saved)-1]+"\n"+script)
+			if since := cut.Load(); since == nil || code != want {
+				o.t.Errorf("%s: exit %d, want %d after the power cut: %s", what, code, want, stderr)
+			} else {
+				o.t.Logf("%s after %.1f s", what, time.Since(*since).Seconds())
+			}
+		})
+	}
+	const connectionLost = 2
+	client("a waiting session has ended", "psql service=main -c 'SELECT pg_sleep(1000)'", connectionLost)
+	client("a sending session has ended", "while echo 'SELECT 1;'; do sleep 0.2; done | psql service=main", connectionLost)
+	n.await("two sessions", "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'client'", 2)
+	eventually(o.t, "Patroni has the primary's address", func(ctx context.Context) error {
+		_, err := o.try(ctx, "./agent etcdctl --profile muster.yaml get --prefix /service/main/members/ | grep -F //"+
+			primary.Address()+":8008")
+		return err
+	})
+	status, err := view(ctx, primary)
+	primary.must(err)
+	o.t.Log("the primary is etcd's leader too:", status.Leader() == status.Board.Name)
+
+	// The kernel that the containers share would answer for a board without power.
+	cut.Store(new(time.Now()))
+	primary.wired.Unplug()
+	defer primary.wired.Plug()
+	client("the first write", `until psql service=main -c "INSERT INTO notes VALUES ('failover')"; do sleep 0.1; done`, 0)
+	n.written++
+	primary.PowerCut()
+	clients.Wait()
+	o.t.Log("a connection while the first board is off:",
+		o.types(saved[len(saved)-1], "TIMEFORMAT='%R s'", "{ time psql service=main -c ''; } 2>&1"))
+	return primary
 }

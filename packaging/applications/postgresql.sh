@@ -1,10 +1,10 @@
 # Patroni creates the database, so the package must not.
-mkdir -p /etc/postgresql-common/createcluster.d
-echo 'create_main_cluster = false' >/etc/postgresql-common/createcluster.d/patroni.conf
+echo 'create_main_cluster = false' | save /etc/postgresql-common/createcluster.d/patroni.conf 644 root
 install_packages patroni postgresql python3-etcd python3-idna avahi-daemon libnss-mdns
+
+step 'configuring Patroni'
 # No boot may start Patroni on a database that a power cut left unfinished.
 systemctl --quiet disable patroni
-
 agent cert issue "patroni-$name" --gateway --role /service/:rw --for postgres
 etcd=$(agent env --format patroni --cert "patroni-$name")
 superuser=$(secret postgresql/superuser)
@@ -13,8 +13,7 @@ api=$(secret postgresql/api)
 version=$(ls -v /usr/lib/postgresql | tail -n 1)
 bin=/usr/lib/postgresql/$version/bin data=/var/lib/postgresql/$version/patroni
 
-install --group=postgres --mode=640 /dev/null /etc/patroni/config.yml
-cat >/etc/patroni/config.yml <<END
+save /etc/patroni/config.yml 640 postgres <<END
 scope: main
 name: "$name"
 $etcd
@@ -39,40 +38,227 @@ postgresql:
 bootstrap:
   initdb: [encoding: UTF8, locale: C.UTF-8, data-checksums]
   dcs:
-    postgresql: {use_pg_rewind: true}
+    ttl: 20
+    loop_wait: 6
+    retry_timeout: 7
+    postgresql:
+      use_pg_rewind: true
+      # Otherwise a vacuum on the primary cancels a replica's dump.
+      parameters: {hot_standby_feedback: "on"}
 END
-mkdir -p /etc/systemd/system/patroni.service.d
-cat >/etc/systemd/system/patroni.service.d/muster.conf <<END
+save /etc/systemd/system/patroni.service.d/muster.conf 644 root <<END
 [Unit]
 Wants=muster-quorum.target
 After=muster-quorum.target
 [Service]
 RestartSec=5
 END
+
+save /usr/local/sbin/muster-addresses 755 root <<'END'
+#!/usr/bin/python3
+"""Tells Patroni and its clients where the boards are. The name of a board that is off takes 5 s to fail."""
+import http.client, json, os, re, shutil, subprocess, time
+
+CONFIG, SERVICE = "/etc/patroni/config.yml", "/cards/postgresql/service"
+
+def run(*command, stdin=None, check=True):
+    return subprocess.run(command, input=stdin, check=check, stdout=subprocess.PIPE, text=True, timeout=60).stdout
+
+def get(key):
+    return run("agent", "etcdctl", "get", "--print-value-only", key).removesuffix("\n")
+
+def host(board):
+    # PostgreSQL and Patroni listen on IPv4 only.
+    return board["address"] if re.fullmatch(r"[\d.]+", board["address"] or "") else board["name"] + ".local"
+
+def is_primary():
+    patroni = http.client.HTTPConnection("127.0.0.1", 8008, timeout=5)
+    patroni.request("GET", "/leader")
+    with patroni.getresponse() as answer:
+        answer.read()
+        return answer.status == 200
+
+def tell_patroni(own):
+    """A replica asks the lost primary at this address before it takes over."""
+    with open(CONFIG) as file:
+        old = file.read()
+    new = re.sub(r"(?<=connect_address: )\S+(?=:8008\n)", host(own), old)
+    if new != old:
+        with open(CONFIG + ".address", "w") as file:
+            shutil.chown(file.name, group="postgres")
+            file.write(new)
+            file.flush()
+            os.fsync(file)
+        os.rename(file.name, CONFIG)
+        run("systemctl", "reload", "patroni")
+
+def tell_clients(own, boards):
+    boards = sorted((b for b in boards if not b["left"]), key=lambda b: (b["id"] != own["id"], not b["alive"], b["name"]))
+    password = get("/cards/postgresql/superuser")
+    service = "".join(f"""[{title}]
+host={",".join(hosts)}
+user=postgres
+password={password}
+target_session_attrs=read-write
+connect_timeout={seconds}
+keepalives_idle=6
+keepalives_interval=3
+keepalives_count=2
+tcp_user_timeout=12000
+""" for title, hosts, seconds in [("main", map(host, boards), 1), ("by-name", (b["name"] + ".local" for b in boards), 3)])
+    if get(SERVICE) != service:
+        run("agent", "etcdctl", "put", SERVICE, stdin=service)
+
+os.umask(0o027)
+said = None
+while True:
+    try:
+        # First, because a reload would end a Patroni that does not answer yet.
+        primary = is_primary()
+        status = json.loads(run("agent", "status", "-o", "json", check=False))
+        tell_patroni(status["board"])
+        if primary:
+            tell_clients(status["board"], status["boards"])
+        said = None
+    except (OSError, ValueError, http.client.HTTPException, subprocess.SubprocessError) as error:
+        if str(error) != said:
+            print("tries again:", said := str(error), flush=True)
+    time.sleep(10)
+END
+save /etc/systemd/system/muster-addresses.service 644 root <<END
+[Unit]
+Description=Tell Patroni and its clients where the boards are
+[Service]
+ExecStart=/usr/local/sbin/muster-addresses
+Restart=always
+RestartSec=10
+[Install]
+WantedBy=multi-user.target
+END
+
+install --directory --group=postgres --mode=2750 /var/backups/postgresql
+save /usr/local/sbin/muster-dump 755 root <<'END'
+#!/bin/bash
+# Dumps all databases once a day. The timer runs hourly, so that a dump that fails is soon tried again.
+set -euo pipefail
+export LC_ALL=C
+umask 027
+cd /var/backups/postgresql
+[ -z "$(find tried -mmin -1410 ! -newermt now 2>/dev/null)" ] || exit 0
+
+finish() {
+  rm -f unfinished
+  echo "$2"
+  agent etcdctl put "/cards/postgresql/dumps/$(hostname)" "$(date --utc +%FT%TZ): $2" >/dev/null
+  exit "$1"
+}
+size() { stat --format=%s "$1" 2>/dev/null || echo 0; }
+
+# After a power cut, this may be a second name of a finished dump.
+rm -f unfinished
+# Three dumps and an unfinished one take at most a quarter of the file system.
+limit=$(df --block-size=1 --output=size,avail . | awk 'NR == 2 { printf "%.0f", $1 / 16 < $2 / 2 ? $1 / 16 : $2 / 2 }')
+# Blank cards draw their own passwords for these two roles, which a restore must leave alone.
+failed=
+said=$({ runuser --user=postgres -- pg_dumpall --lock-wait-timeout=10min |
+  sed -E '1,/^\\connect /{/^(CREATE|ALTER) ROLE (postgres|replicator)(;| WITH )/d}' |
+  gzip | head --bytes="$limit" >unfinished; } 2>&1) || failed=yes
+if [ "$(size unfinished)" -ge "$limit" ]; then
+  touch tried
+  finish 1 "not saved: the dump needs more than the $limit bytes that this card can spare; use pg_dumpall on another computer"
+fi
+[ -z "$failed" ] || finish 1 "not saved: $said"
+awk 'copy && $0 != "\\." { rows = 1; exit } { copy = /^COPY .* FROM stdin;$/ } END { exit !rows }' < <(zcat unfinished) ||
+  finish 0 'not saved: the databases have no rows'
+
+sync unfinished
+# A database that has lost most of its rows must not push out all good dumps.
+[ "$(size unfinished)" -lt "$(size largest.sql.gz)" ] || ln --force unfinished largest.sql.gz
+[ ! -e newest.sql.gz ] || ln --force newest.sql.gz previous.sql.gz
+mv unfinished newest.sql.gz
+touch tried
+sync .
+finish 0 "saved $(size newest.sql.gz) bytes; the largest dump has $(size largest.sql.gz)"
+END
+save /etc/systemd/system/muster-dump.service 644 root <<END
+[Unit]
+Description=Dump PostgreSQL's databases
+[Service]
+Type=oneshot
+ExecStart=/usr/local/sbin/muster-dump
+Nice=19
+TimeoutStartSec=12h
+END
+save /etc/systemd/system/muster-dump.timer 644 root <<END
+[Timer]
+OnActiveSec=10min
+OnUnitInactiveSec=1h
+[Install]
+WantedBy=timers.target
+END
 systemctl daemon-reload
 
-# Patroni stores the database's identifier after initdb, and a copy gets it last.
+# Patroni stores the database's identifier after initdb. A copy has backup_label until it is whole and has started.
 has_database() {
   identifier=$(agent etcdctl get --print-value-only /service/main/initialize) || exit
-  "$bin/pg_controldata" "$data" 2>/dev/null | grep -qx "Database system identifier: *$identifier"
+  [ ! -e "$data/backup_label" ] &&
+    "$bin/pg_controldata" "$data" 2>/dev/null | grep -qx "Database system identifier: *$identifier"
 }
-if [ -e "$data" ] && ! systemctl --quiet is-active patroni && ! has_database; then
-  mv --no-target-directory --backup=numbered "$data" "$data.unfinished"
-fi
-systemctl start patroni
-until has_database && pg_isready --quiet; do
-  systemctl --quiet is-active patroni || { journalctl --identifier=patroni --output=cat --lines=3; exit 1; }
+has_key() { printf '%s\n' "$keys" | grep -q "^/service/main/$1"; }
+txn() { printf '%s\n\n%s\n\n\n' "$1" "$2" | agent etcdctl txn; }
+kill_patroni() { systemctl kill --signal=KILL patroni 2>/dev/null || true; systemctl stop patroni; }
+
+# While Patroni runs initdb, its key initialize is empty and has no lease, so a power cut would block all boards for
+# good. So only the holder of a lease starts Patroni without a database, and may delete an empty key.
+lease=
+until systemctl --quiet is-active patroni || has_database; do
+  keys=$(agent etcdctl get --prefix --keys-only /service/main/)
+  if [ -e "$data" ]; then
+    # Without the key, nothing says that the data is unfinished. Patroni writes the key again.
+    has_key initialize || break
+    has_database && break
+    mv --no-target-directory --backup=numbered "$data" "$data.unfinished"
+    flush
+  fi
+  has_key leader && break
+  founder=$(get postgresql/founder)
+  if [ -n "$identifier" ] || has_key config; then
+    step 'waiting for a board that has the database; if all are lost, see "Restore a dump" in the recipe'
+  elif [ -n "$founder" ] || has_key members/; then
+    step "waiting for ${founder:-another board} to create the database"
+  else
+    offered=$(agent etcdctl lease grant 30 | cut -d ' ' -f 2 | grep .)
+    if txn 'create("/cards/postgresql/founder") = "0"' "put --lease=$offered /cards/postgresql/founder $name" |
+      grep -q SUCCESS; then
+      lease=$offered
+      # Patroni must end before the lease does, or two boards could each create a database.
+      trap kill_patroni EXIT
+      txn 'value("/service/main/initialize") = ""' 'del /service/main/initialize' >/dev/null
+      break
+    fi
+  fi
   sleep 3
 done
-sync
-systemctl --quiet enable patroni
 
-# A connection service file for clients. Boards may overwrite each other's, so each checks its result.
-put "postgresql/hosts/$name" "$name.local"
-while :; do
-  hosts=$(agent etcdctl get --prefix --print-value-only /cards/postgresql/hosts/)
-  service=$(printf '%s\n' '[main]' "host=$(echo "$hosts" | paste -sd,)" user=postgres "password=$superuser" \
-    target_session_attrs=read-write connect_timeout=3)
-  [ "$(get postgresql/service)" != "$service" ] || break
-  put postgresql/service "$service"
+patroni_log() { journalctl --boot --identifier=patroni --output=cat "$@"; }
+step 'starting Patroni'
+systemctl start patroni muster-addresses
+until has_database && pg_isready --quiet; do
+  # A Patroni that systemd starts again would find what the first has left unfinished.
+  if ! systemctl --quiet is-active patroni || [ "$(systemctl show --value --property=NRestarts patroni)" != 0 ]; then
+    kill_patroni
+    patroni_log --lines=3
+    exit 1
+  fi
+  [ -z "$lease" ] || agent etcdctl lease keep-alive --once "$lease" >/dev/null
+  step "starting Patroni$(patroni_log --lines=200 | sed -n '/INFO: Lock owner/d; s/.* INFO:/:/p' | tail -n 1)"
+  sleep 3
+done
+trap - EXIT
+flush
+systemctl --quiet enable --now patroni muster-addresses muster-dump.timer
+
+until get postgresql/service | grep -q .; do
+  step 'waiting for the primary to store the service file'
+  sleep 3
 done

@@ -1,0 +1,105 @@
+package containers
+
+import (
+	"strings"
+	"testing"
+)
+
+const (
+	dumpDir = "/var/backups/postgresql/"
+	// holdAfterApt stops the setup once, when apt has installed Patroni. Any sync on the host flushes the card too, so
+	// the script empties one of the files that a power cut would.
+	holdAfterApt = `#!/bin/sh
+/usr/bin/apt-get "$@" || exit
+[ -e /etc/init.d/patroni ] || exit 0
+: >/etc/init.d/patroni; rm "$0"; sync "${0%/*}"; touch /dev/shm/held; sleep infinity
+`
+)
+
+// TestCardsPostgreSQLDump takes one card through true power cuts in its setup and after a dump, and restores the dump on
+// a blank card.
+func TestCardsPostgreSQLDump(t *testing.T) {
+	t.Parallel()
+	o := newCardOwner(t, 1)
+	_, db := o.preparePostgreSQL()
+	b := o.boards[0]
+	b.WriteFile("/usr/local/bin/apt-get", []byte(holdAfterApt), 0o755)
+	holdInitdb(b)
+	b.GiveCard()
+	o.switchOn(b)
+	awaitHeld(t, b)
+	b.PowerCut()
+	o.switchOn(b)
+	awaitHeld(t, b)
+	o.awaitProgress(1, "starting Patroni: ")
+	releaseInitdb(b)
+	b.PowerCut()
+	o.switchOn(b)
+	o.awaitProgress(1, setupFinished)
+	if got := must(t, b, "sh", "-c", "dpkg --audit; dpkg --verify patroni avahi-daemon postgresql-common"); got != "" {
+		t.Errorf("dpkg finds fault: %s", got)
+	}
+	must(t, b, "sh", "-c", "test -d /var/lib/postgresql/*/patroni.unfinished")
+
+	// dump stands for the timer, a day later.
+	dump := func(want string) {
+		t.Helper()
+		_, _, _ = b.Exec(t.Context(), "sh", "-c", "touch -c -d yesterday "+dumpDir+"tried; systemctl start muster-dump")
+		if got := o.types(o.commands("Backups")[0]); !strings.Contains(got, "Z: "+want) {
+			t.Fatalf("the board reports %q, want %q", got, want)
+		}
+	}
+	dumps := func() string { return must(t, b, "sh", "-c", "cd "+dumpDir+"; sha256sum *.gz; ls") }
+	unchanged := func(by, before string) {
+		t.Helper()
+		if now := dumps(); now != before {
+			t.Fatalf("%s has changed the dumps from\n%s\nto\n%s", by, before, now)
+		}
+	}
+	// The rows take several of the pieces in which the recipe copies a dump.
+	const rows = 150_000
+	o.types(db.firstWrite, db.command("INSERT INTO notes SELECT md5(n::text) FROM generate_series(1, 150000) n"),
+		db.command("CREATE ROLE app LOGIN PASSWORD 'own'"), db.command("CREATE DATABASE shop OWNER app"))
+	dump("saved")
+	good := dumps()
+	b.PowerCut()
+	o.switchOn(b)
+	db.await("the rows after a power cut", "SELECT count(*) FROM notes", rows)
+	unchanged("a power cut", good)
+	must(t, b, "systemctl", "is-active", "muster-dump.timer", "muster-addresses")
+	saved := o.commands("Clients")
+	o.types(append(saved, o.commands("Copy a dump")...)...)
+
+	b.WriteFile("/usr/local/bin/df", []byte("#!/bin/sh\necho size avail; echo 16000000 16000000\n"), 0o755)
+	dump("not saved: the dump needs more than the 1000000 bytes")
+	must(t, b, "rm", "/usr/local/bin/df")
+	unchanged("a dump that is too large", good)
+	o.types(db.command("TRUNCATE notes"))
+	dump("not saved: the databases have no rows")
+	unchanged("an empty database", good)
+	db.add("in an emptied table", 0)
+	dump("saved")
+	small := dumps()
+	must(t, b, "systemctl", "start", "muster-dump")
+	unchanged("a second run in a day", small)
+	dump("saved")
+	if copied := strings.Fields(o.types("sha256sum lab.sql.gz"))[0]; !strings.Contains(dumps(), copied+"  largest.sql.gz") {
+		t.Fatalf("small dumps have pushed out %s:\n%s", copied, dumps())
+	}
+
+	// The blank card gets Muster's snapshot too, which says that there is a database.
+	o.types("./agent snapshot save --profile muster.yaml " + cardReader + "restore.db")
+	b.PowerCut()
+	o.flash(b)
+	o.switchOn(b)
+	o.awaitProgress(1, "waiting for a board that has the database")
+	restore := o.commands("Restore a dump")
+	o.types(restore[1])
+	o.awaitProgress(1, setupFinished)
+	if got := o.types("gunzip <lab.sql.gz | grep -E '^(CREATE|ALTER) ROLE' | cut -d ' ' -f 3"); got != "app;\napp" {
+		t.Errorf("the dump would change the roles %q", got)
+	}
+	db.await("the new database", "SELECT 1", 1)
+	o.types(append(saved, restore[0], "psql 'service=main user=app password=own dbname=shop' -c 'CREATE TABLE t ()'")...)
+	db.await("the restored rows", "SELECT count(DISTINCT note) FROM notes", rows)
+}
