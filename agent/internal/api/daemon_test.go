@@ -35,7 +35,7 @@ func TestDaemonHasEveryOptionalInterface(t *testing.T) {
 		for n := range ast.Preorder(parse(path)) {
 			switch n := n.(type) {
 			case *ast.TypeAssertExpr:
-				if n.Type != nil {
+				if _, pointer := n.Type.(*ast.StarExpr); n.Type != nil && !pointer { // a pointer is no interface
 					asserted = append(asserted, n.Type)
 				}
 			case *ast.TypeSwitchStmt:
