@@ -179,10 +179,12 @@ func TestLaptop_Expel(t *testing.T) {
 		"only the boards that stay get the new secret") {
 		t.Errorf("a route reveals the secret of an expulsion: %s", out)
 	}
+	o.types("agent etcdctl --profile new.yaml get a"+asking(stay[0]), 1, "use the former profile")
+	o.types(expel+" --yes --timeout 1s"+asking(stay[0]), 4, "the boards go on with it", "keep both profiles")
 	o.types("! ls loot.yaml thief/key.pem && agent cert list --profile new.yaml"+asking(stay[0]), 0)
 	f.Must(slow, "rmdir", secrets)
 	for range 2 { // while it runs, and after its end
-		o.types(expel+" --yes", 0, "the former secret no longer works")
+		o.types(expel+" --yes", 0, "the former secret no longer works", "use new.yaml as the profile")
 	}
 	o.types("agent cert list $P --board "+stay[0].Address()+" 2>&1 | grep 'has another secret'", 0)
 	o.types("agent expel "+slow.Hostname+" $P --out new.yaml --yes", 1, "exists already")
@@ -238,4 +240,27 @@ func TestLaptop_DeletionOutlivesItsConnection(t *testing.T) {
 	if n := h.count(); n != 0 {
 		t.Errorf("%d keys are left", n)
 	}
+}
+
+// TestLaptop_OrderStaysOnOneBoard has a board take a rotation that no other can store, and then lose its power.
+func TestLaptop_OrderStaysOnOneBoard(t *testing.T) {
+	fleet.Long(t)
+	o := newOwner(t, 4)
+	taker, others := o.Standbys[0], append(o.Followers, o.Leader)
+	const secrets = "/var/lib/muster/epoch.json"
+	for _, b := range others {
+		o.f.Must(b, "mkdir", secrets)
+	}
+	o.begins("agent rotate $P --out new.yaml --yes --timeout 30s" + asking(taker))
+	o.says("cat out", 0, "new.yaml: mode 0600")
+	taker.PowerCut()
+	o.says("cat out", 0, "has not passed it on", "keep both profiles", "exit 4")
+
+	taker.PowerOn()
+	o.f.Start(taker)
+	o.says("agent rotate --stop --profile new.yaml --yes"+asking(taker), 0, "you need the former one again")
+	for _, b := range others {
+		o.f.Must(b, "rmdir", secrets)
+	}
+	o.says("agent rotate --profile lab.yaml --out new.yaml --yes", 0, "use new.yaml as the profile")
 }

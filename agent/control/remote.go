@@ -17,6 +17,8 @@ type Directory struct {
 	Manifest  []byte        `json:"manifest"`  // as in [Access]
 	// Orders says that the board takes orders from other machines. 0.2.0 and earlier versions do not.
 	Orders bool `json:"orders,omitempty"`
+	// Early says that the caller has the next secret, with which the members do not serve yet.
+	Early bool `json:"early,omitempty"`
 }
 
 // Whereabouts is where a board was last seen.

@@ -45,10 +45,11 @@ type app struct {
 	service   hostService
 	power     reboot.Host
 
-	global  globals
-	laptop  laptop
-	input   input
-	started bool // flags and arguments were understood; errors from here on are not about usage
+	arguments []string
+	global    globals
+	laptop    laptop
+	input     input
+	started   bool // flags and arguments were understood; errors from here on are not about usage
 }
 
 // newApp returns the app as the real process runs it.
@@ -74,7 +75,7 @@ func newApp(environ []string, stdin io.Reader, stdout, stderr io.Writer) *app {
 // the exit code. It does not end the process; only etcdctl does, by itself.
 func (a *app) run(ctx context.Context, args []string) int {
 	root := a.newRoot()
-	a.input = input{}
+	a.input, a.arguments = input{}, args
 	defer a.laptop.close()
 	// To cobra nil means the arguments of the process.
 	root.SetArgs(append([]string{}, args...))

@@ -82,7 +82,7 @@ func (a *app) expel(ctx context.Context, o orderOptions, out []string, file *sec
 		return exit.Refuse("a board that is expelled must not see the new secret", problem.ExpelElsewhere.Remedy())
 	}
 	heading := secretHeading(a.ownSecret(before), append([]string{"expel"}, slices.Sorted(slices.Values(out))...)...)
-	given, err := file.ordered(heading, before)
+	given, err := file.ordered(heading, before, out)
 	edition := ""
 	if err == nil && !given {
 		edition, err = a.confirmExpulsion(ctx, o, before, out)
@@ -91,7 +91,8 @@ func (a *app) expel(ctx context.Context, o orderOptions, out []string, file *sec
 		return err
 	}
 	var members []string // client URLs
-	first, drawn, settled := "", "", ""
+	var present control.Secret
+	first, drawn := "", ""
 	if before.Fleet != nil && !(given && before.Fleet.Secret.Next == "") { // else an earlier run has completed it
 		first = before.Fleet.Secret.Name
 	}
@@ -122,12 +123,12 @@ func (a *app) expel(ctx context.Context, o orderOptions, out []string, file *sec
 			if s.Fleet == nil {
 				return false
 			}
-			present := s.Fleet.Secret
-			drawn, settled = cmp.Or(drawn, present.Next), present.Name
+			present = s.Fleet.Secret
+			drawn = cmp.Or(drawn, present.Next)
 			return present.Name != first && present.Phase == control.SecretSettled && len(present.WaitsFor) == 0
 		},
 		spoilt: func() error {
-			if drawn == "" || settled == drawn {
+			if drawn == "" || present.Name == drawn {
 				return nil
 			}
 			return exit.Fail("the fleet has another secret, but not the one that this command created",
@@ -136,7 +137,7 @@ func (a *app) expel(ctx context.Context, o orderOptions, out []string, file *sec
 		},
 		did: "the former secret no longer works", not: "not all boards have given up the former secret",
 		late: secretGoesOn})
-	if err != nil || self {
+	if err = a.concludeSecret(file, present, err); err != nil || self {
 		return err
 	}
 	a.laptop.successor = file.path

@@ -138,6 +138,10 @@ func (a *app) remoteAccess(ctx context.Context) (control.Access, error) {
 	if err != nil {
 		return control.Access{}, err
 	}
+	if d.Early {
+		return control.Access{}, exit.Fail("etcd does not use the profile's secret yet",
+			`use the former profile until "agent status" shows that the new secret is in use`)
+	}
 	if len(d.Endpoints) == 0 {
 		return control.Access{}, exit.New(exit.Failed, fmt.Errorf("%s knows of no member that runs", d.Boards[0].Name),
 			`"agent status" tells why`)
@@ -194,7 +198,8 @@ func (a *app) wording() wording {
 		return wording{}
 	}
 	path := cmp.Or(l.successor, l.profile.text)
-	w := wording{profile: quote.Text(quote.Shell(path)), boards: printable(l.fleet.Boards()), newSecret: l.successor != ""}
+	w := wording{profile: quote.Text(quote.Shell(path)), boards: printable(l.fleet.Boards()), newSecret: l.successor != "",
+		arguments: a.arguments}
 	if path == standardStream || strings.HasPrefix(path, "/dev/") {
 		w.profile = "FILE"
 	}

@@ -17,7 +17,8 @@ type wording struct {
 	profile   string // the argument of --profile, quoted for a shell; "": this is a board, and nothing changes
 	subject   string // the board that "this board" means; "": not known
 	boards    []control.Whereabouts
-	newSecret bool // profile is the file of --out
+	arguments []string // of the command line
+	newSecret bool     // profile is the file of --out
 }
 
 // about returns the wording for the sentences of another board.
@@ -28,42 +29,67 @@ func (w wording) about(board string) wording {
 
 var (
 	thisBoardWords = regexp.MustCompile(`\b[Tt]his (board|agent)\b`)
+	quotation      = regexp.MustCompile(`"[^"\n]*"`)
 	// quotedCommand has the quote, the command, and the words that say where to run it.
 	quotedCommand = regexp.MustCompile("(?:\\bon ([\\w.-]+|that board), )?" +
 		"(`(?:agent|systemctl|journalctl) [^`\n]*`|\"(?:agent|systemctl|journalctl) [^\"\n]*\")" +
 		`( here\b| there\b| on (?:any\b|[\w.-]*\w))?`)
 )
 
-// text rewords a text. Rewording it again changes nothing.
+// text rewords a text, but no quotation and none of the owner's arguments in it. Rewording it again changes nothing.
 func (w wording) text(text string) string {
 	if w.profile == "" {
 		return text
 	}
-	text = quotedCommand.ReplaceAllStringFunc(text, func(match string) string {
-		parts := quotedCommand.FindStringSubmatch(match)
-		before, quote, command, after := parts[1], parts[2][:1], parts[2][1:len(parts[2])-1], parts[3]
-		board, here := w.subject, after == " here"
-		switch place := cmp.Or(before, strings.TrimPrefix(after, " on ")); {
-		case place == "any" && isRemote(verbOf(command)):
-			board = ""
-		case place != "" && !here:
-			board = cmp.Or(w.known(place).Name, someBoard)
+	// Every phrase that is reworded has a space.
+	shield := func(words string) string { return strings.ReplaceAll(words, " ", "\x00") }
+	for _, argument := range w.arguments {
+		if _, value, joined := strings.Cut(argument, "="); joined && strings.HasPrefix(argument, "-") {
+			argument = value
 		}
-		reworded := w.command(command, board, before+after != "")
-		if match = strings.Replace(match, parts[2], quote+reworded+quote, 1); here && reworded != command {
-			return strings.TrimSuffix(match, after)
+		if strings.Contains(strings.TrimSpace(argument), " ") {
+			text = strings.ReplaceAll(text, argument, shield(argument))
 		}
-		return match
-	})
+	}
+	text = quotation.ReplaceAllStringFunc(w.commands(text), shield)
 	name := cmp.Or(w.subject, "the board")
 	text = strings.NewReplacer("This board, "+name+",", name, "this board, "+name, name, " runs here", " runs on "+name,
 		" run here", " run on "+name, " (this) ", " (asked)").Replace(text)
-	return thisBoardWords.ReplaceAllStringFunc(text, func(words string) string {
+	text = thisBoardWords.ReplaceAllStringFunc(text, func(words string) string {
 		if strings.HasSuffix(words, "agent") {
 			return name + "'s agent"
 		}
 		return name
 	})
+	return strings.ReplaceAll(text, "\x00", " ")
+}
+
+// commands rewords the quoted commands of a text. "on BOARD," holds to the end of its clause.
+func (w wording) commands(text string) string {
+	var out strings.Builder
+	end, clause := 0, ""
+	for _, at := range quotedCommand.FindAllStringIndex(text, -1) {
+		between, match := text[end:at[0]], text[at[0]:at[1]]
+		parts := quotedCommand.FindStringSubmatch(match)
+		if strings.ContainsAny(between, ";\n") || parts[1] != "" {
+			clause = parts[1]
+		}
+		quote, command, after := parts[2][:1], parts[2][1:len(parts[2])-1], parts[3]
+		board, here := w.subject, after == " here"
+		switch place := cmp.Or(strings.TrimPrefix(after, " on "), clause); {
+		case place == "any" && isRemote(verbOf(command)):
+			board = ""
+		case place != "" && !here:
+			board = cmp.Or(w.known(place).Name, someBoard)
+		}
+		reworded := w.command(command, board, clause+after != "")
+		if match = strings.Replace(match, parts[2], quote+reworded+quote, 1); here && reworded != command {
+			match = strings.TrimSuffix(match, after)
+		}
+		out.WriteString(between + match)
+		end = at[1]
+	}
+	return out.String() + text[end:]
 }
 
 // someBoard is the placeholder for a board that a sentence does not name.
@@ -118,6 +144,9 @@ func (w wording) remote(command, board string) string {
 		return command
 	}
 	verb, flags := verbOf(command), " --profile "+w.profile
+	if slices.ContainsFunc(w.boards, func(b control.Whereabouts) bool { return b.Name == board && b != w.known(board) }) {
+		board = w.known(board).Address // an older board lists namesakes alike
+	}
 	if board != "" {
 		flags += " --board " + board
 	}

@@ -8,7 +8,7 @@ import (
 	"muster/agent/doctor"
 )
 
-var testWording = wording{profile: "lab.yaml", subject: "pi-1",
+var testWording = wording{profile: "lab.yaml", subject: "pi-1", arguments: []string{"restore", "--from=./this agent.db"},
 	boards: []control.Whereabouts{{Name: "pi-1", Address: "10.0.0.1"}, {Name: "pi-2", Address: "10.0.0.2"}}}
 
 func TestWording(t *testing.T) {
@@ -45,9 +45,14 @@ func TestWording(t *testing.T) {
 		"`agent profile apply /etc/p.yaml`":    "`ssh 10.0.0.1 sudo agent profile apply /etc/p.yaml`",
 		"`agent restore --after 7 0003-a` now": "`ssh 10.0.0.1 sudo agent restore --after 7 0003-a` now",
 
-		"`agent rollout sign` makes one":       "",
-		`"agent cert issue --help" tells`:      "",
-		`"sudo agent profile show" on a board`: "",
+		"on pi-2, `agent salvage a` lists and `agent yield` drops; `agent claim`": "on pi-2, `ssh 10.0.0.2 sudo agent salvage a` " +
+			"lists and `ssh 10.0.0.2 sudo agent yield` drops; `ssh 10.0.0.1 sudo agent claim`",
+
+		`the prefix "this board/" on this board`: `the prefix "this board/" on pi-1`,
+		"open ./this agent.db: no such file":     "",
+		"`agent rollout sign` makes one":         "",
+		`"agent cert issue --help" tells`:        "",
+		`"sudo agent profile show" on a board`:   "",
 	} {
 		if laptop == "" {
 			laptop = board
@@ -101,5 +106,13 @@ func TestHintsSuitALaptop(t *testing.T) {
 	}
 	if remote < 50 {
 		t.Errorf("only %d hints were tried", remote)
+	}
+}
+
+func TestHintsTellNamesakesApart(t *testing.T) {
+	w := wording{profile: "lab.yaml", subject: "pi", // as an older board lists them
+		boards: []control.Whereabouts{{Name: "pi", Address: "10.0.0.1"}, {Name: "pi", Address: "10.0.0.2"}}}
+	if got := w.text("`agent explain`"); got != "`agent explain --profile lab.yaml --board 10.0.0.1`" {
+		t.Error(got)
 	}
 }

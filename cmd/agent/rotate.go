@@ -99,6 +99,10 @@ func (a *app) rotate(ctx context.Context, o orderOptions, finish, stop bool, out
 			not: "not all boards have given it up"}
 	case stop:
 		text += " will keep the present secret."
+		if before.Fleet != nil && a.laptop.fleet != nil && a.laptop.secretName() == before.Fleet.Secret.Next {
+			// No board admits this machine afterwards, so the command cannot follow the order.
+			return a.confirmAndStop(ctx, o, text+" This profile then opens nothing: you need the former one again.")
+		}
 		what = ordered{give: client.StopRotate, did: "the next secret was called off",
 			not: "not all boards have heard of it"}
 	default:
@@ -121,11 +125,23 @@ func (a *app) rotate(ctx context.Context, o orderOptions, finish, stop bool, out
 
 const secretGoesOn = `the boards go on with it by themselves; "agent status" shows what they wait for`
 
+func (a *app) confirmAndStop(ctx context.Context, o orderOptions, text string) error {
+	announce, err := a.confirmOrder(ctx, o.yes, text)
+	if err != nil {
+		return err
+	}
+	if err := a.client().StopRotate(ctx); err != nil {
+		return notTaken(err)
+	}
+	announce()
+	return a.sayln("the next secret was called off; use the former profile")
+}
+
 // rotateTo starts a rotation to the secret of a file, or follows the one that an earlier run has started.
 func (a *app) rotateTo(ctx context.Context, o orderOptions, before control.Status, text string, what ordered,
 	out *secretFile) error {
 	heading := secretHeading(a.ownSecret(before), "rotate")
-	given, err := out.ordered(heading, before)
+	given, err := out.ordered(heading, before, nil)
 	if err != nil {
 		return err
 	}
@@ -156,7 +172,8 @@ func (a *app) rotateTo(ctx context.Context, o orderOptions, before control.Statu
 		return exit.Fail("somebody else has ordered a rotation too, so the secret in "+quote.Text(out.path)+" is not used",
 			`"agent profile show --full --out FILE" writes the profile with the secret that is`)
 	}
-	return a.order(ctx, o, before, what)
+	err = a.order(ctx, o, before, what)
+	return a.concludeSecret(out, now, err)
 }
 
 // keepNextSecret makes sure that the owner has the next secret before the former one ends.
@@ -179,8 +196,7 @@ func (a *app) keepNextSecret(ctx context.Context, out *secretFile, before contro
 	case out.profile.SecretName() != next:
 		return out.errExists()
 	}
-	a.sayStored(out)
-	return nil
+	return a.sayln(output.Printable(out.path + ": mode 0600; it holds the new secret, which alone works after this order"))
 }
 
 // formerCertificates lists the certificates that work now and end with the former secret, each on a new line.

@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/agent/wholefile"
 	"muster/cmd/agent/internal/exit"
 	"muster/internal/durable"
 	"muster/internal/problem"
@@ -70,15 +72,27 @@ func (a *app) ownSecret(before control.Status) string {
 }
 
 // ordered reports whether an earlier run has given the order already. It refuses the file of another order.
-func (f *secretFile) ordered(heading string, before control.Status) (bool, error) {
-	switch {
-	case f.profile == nil:
+func (f *secretFile) ordered(heading string, before control.Status, expelled []string) (bool, error) {
+	if f.profile == nil {
 		return false, nil
-	case !bytes.HasPrefix(f.text, []byte(heading)):
+	}
+	var now control.Secret
+	if before.Fleet != nil {
+		now = before.Fleet.Secret
+	}
+	name, same := f.profile.SecretName(), bytes.HasPrefix(f.text, []byte(heading))
+	// A board of that name may have joined, and been lost, since the file was written.
+	returned := len(now.WaitsFor) == 0 && slices.ContainsFunc(before.Boards, func(b control.BoardSeen) bool {
+		return !b.Left && (slices.Contains(expelled, b.Name) || slices.Contains(expelled, b.ID))
+	})
+	switch {
+	case now.Name == name && (!same || returned):
+		return false, exit.Fail(quote.Text(f.path)+" exists already, and holds the fleet's present secret",
+			"the change to that secret is complete; for a further one, name a new file")
+	case !same:
 		return false, f.errExists()
 	}
-	name := f.profile.SecretName()
-	return before.Fleet != nil && (before.Fleet.Secret.Next == name || before.Fleet.Secret.Name == name), nil
+	return now.Next == name || now.Name == name, nil
 }
 
 // changeSecret stores a new secret, unless the file has one, and orders the change to it.
@@ -98,9 +112,6 @@ func (a *app) changeSecret(ctx context.Context, f *secretFile, heading string, e
 	untouched := refusal.ID != "" && (refusal.ID != problem.OrderRefused.ID || refusal.Remedy.Cause() != "")
 	if f.created && (untouched || errors.Is(err, control.ErrOlderAgent)) {
 		_ = durable.Remove(f.path) // a file that stays only holds a secret that nobody uses
-	} else if f.created && err != nil {
-		return exit.New(exit.Of(err).Code, err, "keep "+quote.Text(f.path)+", because the fleet may change to its "+
-			"secret, and run the same command again")
 	}
 	return err
 }
@@ -117,6 +128,7 @@ func (a *app) storeSecret(ctx context.Context, f *secretFile, heading string, se
 		err = durable.Create(f.path, 0o600, durable.Bytes(f.text))
 	}
 	if err != nil {
+		f.profile = nil
 		return exit.New(exit.Failed, err, "nothing was ordered; name a new FILE in a directory that you may write to")
 	}
 	give()
@@ -149,7 +161,28 @@ func withSecret(text []byte, p *profiles.Profile, secret profiles.Secret) []byte
 
 func (a *app) sayStored(f *secretFile) {
 	if f.profile != nil {
-		fmt.Fprintf(a.stdout, "%s: mode 0600; it holds the new secret of cluster %s, so use it as the profile from "+
-			"now on\n", quote.Text(f.path), f.profile.Cluster)
+		fmt.Fprintf(a.stdout, "%s: mode 0600; it holds the new secret of cluster %s. Keep the former profile too, until "+
+			"the boards use this one.\n", quote.Text(f.path), f.profile.Cluster)
 	}
+}
+
+// concludeSecret completes the result of an order whose secret is in the file. last is the last state that a board told.
+func (a *app) concludeSecret(f *secretFile, last control.Secret, err error) error {
+	if f.profile == nil {
+		return err
+	}
+	if err == nil {
+		fmt.Fprintf(a.stdout, "use %s as the profile from now on\n", quote.Text(f.path))
+		return nil
+	}
+	failure, name := exit.Of(err), f.profile.SecretName()
+	if failure.Code == exit.Timeout && last.Next != name && last.Name != name {
+		failure.Hint = "the board that took the order has not passed it on, so nothing has changed yet; switch it on, " +
+			"and run the same command again"
+	}
+	if wholefile.Exists(f.path) {
+		failure.Hint = strings.TrimPrefix(failure.Hint+"; ", "; ") + "keep both profiles, because the fleet may still " +
+			"change to the secret in " + quote.Text(f.path)
+	}
+	return failure
 }

@@ -4,8 +4,7 @@ package problem
 var (
 	RemoteNoOrders = cause("remote/no-orders", "upgrade that board, or name another with --board")
 	RemoteStandIn  = cause("remote/stand-in", "switch that board on, name another with --board, or leave --board out")
-	RemoteLost     = cause("remote/lost", "the board may have taken the order; `agent status` shows it, and running the "+
-		"command again does no harm")
+	RemoteLost     = cause("remote/lost", "the board may have taken the order; see `agent status` before you give it again")
 	// A plain repetition would undo the later writes of clients.
 	RemoteGoesOn = cause("remote/goes-on", "a board that has taken the order goes on with it; if that board has "+
 		"restarted, `agent status` says how to finish it")

@@ -52,17 +52,19 @@ func (s *Server) directory(ctx context.Context) (control.Directory, error) {
 	if err != nil {
 		return control.Directory{}, err
 	}
-	d := s.Current().directory()
-	d.Manifest = access.Manifest
+	v := s.Current()
+	d, epoch := v.directory(), v.Next.Facts.Epoch
+	caller, _ := control.CallerOf(ctx)
+	d.Manifest, d.Early = access.Manifest, epoch.Open() && caller.Secret == epoch.Coming() && epoch.Used() != caller.Secret
 	return d, nil
 }
 
 func (v *View) directory() control.Directory {
-	self := v.State.Self
+	self, names := v.State.Self, bootstrap.BoardNames(v.State)
 	d := control.Directory{Orders: true, Endpoints: slices.Clone(v.Target.Endpoints),
-		Boards: []control.Whereabouts{{ID: self.ID, Name: self.Name, Address: self.Address, Alive: true}}}
+		Boards: []control.Whereabouts{{ID: self.ID, Name: names[self.ID], Address: self.Address, Alive: true}}}
 	for _, p := range v.State.Peers {
-		d.Boards = append(d.Boards, control.Whereabouts{ID: p.ID, Name: p.Name, Address: p.Address, Alive: p.Alive})
+		d.Boards = append(d.Boards, control.Whereabouts{ID: p.ID, Name: names[p.ID], Address: p.Address, Alive: p.Alive})
 		// Without a quorum no peer counts as serving, but its member still answers serializable reads.
 		if p.Alive && !p.Healthy && p.Role == "voter" && p.ClientURL != "" && p.Cluster == v.Target.Cluster &&
 			!slices.ContainsFunc(v.Target.Endpoints, func(url string) bool { return url != v.Target.Local }) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/netip"
@@ -234,8 +235,15 @@ func (f *Fleet) choose(ctx context.Context) (found contact, failed []error, err 
 	if objection == nil || first && named && found.board().ID == f.home && f.avoided == nil {
 		return found, failed, objection
 	}
-	if other, _ := f.first(ctx, f.objection, addresses(others...)); other.at.IsValid() {
+	other, errs := f.first(ctx, f.objection, addresses(others...))
+	if other.at.IsValid() {
+		if !f.current.at.IsValid() && !named { // announce names all other changes
+			f.config.Notify(fmt.Sprintf("%s takes no orders from here; asking %s", found.board().Name, other.board().Name))
+		}
 		return other, failed, nil
+	}
+	if i := slices.IndexFunc(errs, func(err error) bool { return errors.Is(err, control.ErrRefused) }); i >= 0 {
+		objection = errs[i]
 	}
 	return found, nil, objection
 }
