@@ -1,0 +1,106 @@
+package containers
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"muster/integration/outside"
+)
+
+// TestCardsFromALaptop takes blank cards without any user through every chore of the recipe, and writes SQL after each.
+func TestCardsFromALaptop(t *testing.T) {
+	o := newCardOwner(t, 4)
+	o.recipe = strings.Replace(o.recipe, "rollout: {checks:", "rollout: {healthy_for: 2s, checks:", 1)
+	_, db := o.preparePostgreSQL()
+	o.laptop.CopyFile("/root/NEW.deb", furtherDeb(t, secondVersion), 0o644)
+	for _, b := range o.boards { // Debian's cloud-init would add a locked user
+		b.WriteFile("/etc/cloud/cloud.cfg.d/99_users.cfg", []byte("users: []\n"), 0o644)
+	}
+	o.switchOn(o.boards...)
+	o.awaitProgress(4, setupFinished)
+	o.types(db.firstWrite)
+	db.add("after the setup", 3)
+
+	left := slices.Clone(o.boards)
+	// lose cuts the power of a board for good, and returns its name.
+	lose := func(name string) string {
+		i := slices.Index(cardNames(t, left), name)
+		left[i].findInit()
+		left[i].PowerCut()
+		left = slices.Delete(left, i, i+1)
+		return name
+	}
+	for _, command := range o.commands("From the laptop") {
+		s := o.status()
+		switch {
+		case strings.Contains(command, "agent expel"):
+			command = strings.Replace(command, "BOARD", lose(s.Leader()), 1)
+		case strings.Contains(command, "agent recover"):
+			for _, m := range s.Members {
+				if m.Name != s.Leader() {
+					command = strings.Replace(command, "BOARD", lose(m.Name), 1)
+				}
+			}
+			// Boards that were on a moment ago do not count as gone.
+			outside.Eventually(t, "a recovery is possible", setupLimit, func(ctx context.Context) error {
+				_, err := o.try(ctx, command+" --check")
+				return err
+			})
+		}
+		if !strings.Contains(command, "cert issue") {
+			command = strings.Replace(command, "--profile muster.yaml", "--profile muster.yaml --yes", 1)
+		}
+		if strings.Contains(command, "reboot.rollout --profile") {
+			for _, b := range left {
+				must(t, b, "touch", "/run/before")
+			}
+		}
+		o.orders(command)
+		if strings.Contains(command, "--profile") {
+			db.add("after "+strings.Join(strings.Fields(command)[1:3], " "), len(left)-1)
+		}
+	}
+
+	last := left[0]
+	last.findInit()
+	must(t, last, "test", "!", "-e", "/run/before")
+	if users := must(t, last, "awk", "-F:", "$3 >= 1000 && $3 < 65534", "/etc/passwd"); users != "" {
+		t.Errorf("the card has users: %s", users)
+	}
+	if s := o.status(); s.Board.Version != secondVersion || len(s.Members) != 1 {
+		t.Errorf("at the end: %v", s)
+	}
+	o.types("./agent profile show --profile muster.yaml | grep 'every: 1h'", "test -s web/key.pem")
+}
+
+// orders types a command that may take as long as a rollout.
+func (o cardOwner) orders(command string) {
+	o.t.Helper()
+	ctx, cancel := context.WithTimeout(o.t.Context(), setupLimit)
+	defer cancel()
+	out, errs, code := o.laptop.Exec(ctx, "env", "--chdir=/root", "HOME=/root", "bash", "-ec", command)
+	if o.t.Logf("$ %s\n%s%s", command, out, errs); code != 0 {
+		o.t.Fatalf("exit %d", code)
+	}
+}
+
+// status returns the fleet's status once all its members are healthy voters.
+func (o cardOwner) status() (s outside.Status) {
+	o.t.Helper()
+	outside.Eventually(o.t, "the members are well", setupLimit, func(ctx context.Context) error {
+		out, err := o.try(ctx, "./agent status -o json --profile muster.yaml")
+		if err == nil {
+			s, err = outside.Parse(out)
+		}
+		if err == nil && (!s.Quorum() || len(s.Members)%2 == 0 || slices.ContainsFunc(s.Members, func(m outside.Member) bool {
+			return m.Learner || m.Healthy == nil || !*m.Healthy
+		})) {
+			err = errors.New(s.String())
+		}
+		return err
+	})
+	return s
+}
