@@ -121,8 +121,10 @@ install: ## agent, and muster as a link to it, in PREFIX/bin; DESTDIR=DIR for a 
 demo: build ## a fleet on loopback addresses, live
 	bin/agent demo
 
-picture: build ## docs/demo.svg for the README, from a run of the demo
-	tools/picture.sh bin/agent docs/demo.svg
+picture: ## docs/page.png for the README, from the page of a fleet on namespace boards (root)
+	rm -rf bin/picture && mkdir -p bin/picture
+	MUSTER_LONG=1 $(GO) test -count=1 -artifacts -outputdir $(CURDIR)/bin/picture -run '^TestPage_FromHealthyToNoQuorum$$' ./integration
+	cp $$(find bin/picture -name healthy-1280.png) docs/page.png
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "%-15s %s\n", $$1, $$2 }' Makefile

@@ -264,3 +264,32 @@ func TestLaptop_OrderStaysOnOneBoard(t *testing.T) {
 	}
 	o.says("agent rotate --profile lab.yaml --out new.yaml --yes", 0, "use new.yaml as the profile")
 }
+
+// TestLaptop_GrowsAndReplaces follows docs/operate/maintenance.md from three voters to five, and past a dead board.
+func TestLaptop_GrowsAndReplaces(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 7)
+	o := owner{on: f.Boards()[:3]}
+	o.profile, o.Roles = f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3, HealthyFor: time.Second,
+		ReplaceAfter: 30 * time.Second}, o.on...)
+	o.laptop = newLaptop(f, f.Board(7), o.profile)
+	add := func(b *boards.Board) {
+		o.types("rm -f muster.yaml; agent profile show --join-only --out muster.yaml $P", 0)
+		b.WriteFile("/tmp/muster.yaml", []byte(f.Must(o.Board, "cat", "/tmp/muster.yaml")), 0o600)
+		b.Start("join", "--foreground", "--profile", "/tmp/muster.yaml")
+		o.on = append(slices.Clone(o.on), b)
+	}
+	add(f.Board(4))
+	add(f.Board(5))
+	f.Await("two standbys", o.on, outside.Settled(3, 2))
+	o.types("sed -i 's/^voters:.*/voters: 5/; s/^boards:.*/boards: 5/' lab.yaml; agent profile apply lab.yaml $P --yes", 0)
+	f.Await("five voters", o.on, outside.Settled(5, 0))
+
+	dead := o.on[0]
+	boards.Vanish(dead)
+	o.on = o.on[1:]
+	add(f.Board(6))
+	f.Within(2*fleet.Patience).Await("replaced", o.on, outside.Settled(5, 0))
+	o.types("! agent members $P | grep "+dead.Hostname+" && agent forget "+dead.Hostname+" $P", 0, "Forgotten")
+	o.says("agent status --profile lab.yaml", 0, "All is well")
+}

@@ -36,7 +36,7 @@ func TestPage_FromHealthyToNoQuorum(t *testing.T) {
 	if strings.Contains(page, "To repair") {
 		t.Errorf("a healthy fleet has something to repair:\n%s", page)
 	}
-	photograph(t, b, "healthy")
+	photograph(t, b, "healthy", 830)
 
 	for _, follower := range c.Followers {
 		boards.Vanish(follower)
@@ -49,13 +49,13 @@ func TestPage_FromHealthyToNoQuorum(t *testing.T) {
 	}
 	f.Within(2*fleet.Patience).Eventually("the timeline has the outage", pageShows(b, "", &page, "Stopped since",
 		strings.Join(dead, ", ")+":</b> Gone since"))
-	photograph(t, b, "noquorum")
+	photograph(t, b, "noquorum", 1300)
 }
 
 // photograph takes screenshots of a board's page as a phone and a computer show it.
-func photograph(t *testing.T, b *boards.Board, name string) {
+func photograph(t *testing.T, b *boards.Board, name string, computerHeight int) {
 	t.Helper()
-	for width, height := range map[int]int{360: 2100, 1280: 1300} {
+	for width, height := range map[int]int{360: 2100, 1280: computerHeight} {
 		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 		defer cancel()
 		cmd := exec.CommandContext(ctx, browser, "--no-sandbox", "--disable-gpu", "--hide-scrollbars",

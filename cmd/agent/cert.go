@@ -214,7 +214,7 @@ func (a *app) certRevokeVerb() *cobra.Command {
 were made with them. Other clients are not affected, except that those using
 JSON over HTTP must reconnect. A board that is off refuses the certificates as
 soon as it is back and reaches another board. The command fails if a board may
-still accept them, for example one that runs Muster's first release.`,
+still accept them.`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			out, err := a.client().RevokeCertificates(cmd.Context(), args[0])

@@ -59,7 +59,7 @@ func TestDocumentsNameTestsThatExist(t *testing.T) {
 			}
 		}
 	})
-	for _, name := range []string{"docs/dev/testing.md", "docs/dev/upgrading-etcd.md", "bootstrap/DESIGN.md"} {
+	for _, name := range []string{"docs/dev/testing.md", "bootstrap/etcd/UPGRADING.md", "bootstrap/DESIGN.md"} {
 		named := regexp.MustCompile("`(Test[A-Za-z_]+)`").FindAllStringSubmatch(document(t, name), -1)
 		if len(named) < 5 {
 			t.Errorf("%s names only %d tests", name, len(named))
@@ -72,9 +72,9 @@ func TestDocumentsNameTestsThatExist(t *testing.T) {
 	}
 }
 
-// TestUpgradingEtcd fails when the version of etcd changes: docs/dev/upgrading-etcd.md tells what to look at then.
+// TestUpgradingEtcd fails when the version of etcd changes: bootstrap/etcd/UPGRADING.md tells what to look at then.
 func TestUpgradingEtcd(t *testing.T) {
-	const list = "docs/dev/upgrading-etcd.md"
+	const list = "bootstrap/etcd/UPGRADING.md"
 	modules, listed := document(t, "go.mod"), document(t, list)
 	for name, module := range map[string]string{"etcd": "go.etcd.io/etcd/server/v3", "raft": "go.etcd.io/raft/v3",
 		"bbolt": "go.etcd.io/bbolt"} {

@@ -3,6 +3,7 @@ package containers
 import (
 	"context"
 	"fmt"
+	"strings"
 	"testing"
 
 	"muster/integration/outside"
@@ -84,4 +85,26 @@ func TestLateDisk(t *testing.T) {
 		printf '[Service]\nExecStopPost=false\n' >/run/systemd/system/muster.service.d/fails.conf &&
 		systemctl daemon-reload && systemctl stop muster && systemctl is-failed muster`)
 	staysOff()
+}
+
+// TestDocumentedMoveToAnSSD types the manual's commands. A container has no disks, so a bind mount stands for the SSD.
+func TestDocumentedMoveToAnSSD(t *testing.T) {
+	t.Parallel()
+	f := New(t, 1, installed(t, suite))
+	f.PowerOn()
+	b := f.Board(1)
+	must(t, b, "sh", "-ec", "umask 077; agent profile new --cluster lab --boards 1 >"+labProfile+"; agent join --profile "+
+		labProfile+"; agent etcdctl put before kept; mkdir -p /srv/ssd/lost+found")
+	ssd := strings.NewReplacer("mount /dev/sda1", "mount --bind /srv/ssd", "UUID=$(blkid -o value -s UUID /dev/sda1)",
+		"/srv/ssd", "ext4 nofail 0 2", "none bind,nofail 0 0")
+	for _, o := range sectionOrders(t, "operate/maintenance.md", "Move to an SSD") {
+		must(t, b, "sh", "-c", ssd.Replace(o.command))
+	}
+	await(t, "the agent runs", f.Boards(), outside.Whole(1, 0))
+	must(t, b, "sh", "-ec", "rm -r /var/lib/muster.old; test -s /srv/ssd/disk.json")
+	b.Reboot()
+	await(t, "after a boot", f.Boards(), outside.Whole(1, 0))
+	if got := must(t, b, "agent", "etcdctl", "get", "before", "--print-value-only"); got != "kept" {
+		t.Errorf("the key has the value %q", got)
+	}
 }

@@ -118,9 +118,8 @@ var _ = states([]Kind{
 		Meaning: "this board led, and its network was too slow for what clients write; another voter leads now",
 		Remedy:  "if it recurs, check the board's cable or radio, or name it under `never_vote`"},
 	{ID: "leader/lossy", Grade: Weak, Brief: "losing packets",
-		Meaning: "this board's link loses packets, so a voter with a sound link takes over as leader. Both need " +
-			"0.2.0",
-		Remedy: "check the board's cable or radio"},
+		Meaning: "this board's link loses packets, so a voter with a sound link takes over as leader",
+		Remedy:  "check the board's cable or radio"},
 	{ID: "lost-quorum", Grade: Broken, Scope: OfCluster, Brief: "no quorum",
 		Meaning: "etcd has had no leader for a while",
 		Remedy:  "follow the hint: voters are off, a port is blocked, or disks are gone"},
