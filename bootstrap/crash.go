@@ -33,6 +33,11 @@ func etcdStatus(s State, row Row, say string) Action {
 			if len(starvedQuorum(s)) > 0 {
 				a = a.advise(problem.VotersStarved.Remedy())
 			}
+		case FaultDamaged:
+			a = a.advise(problem.EtcdCrashes.Remedy())
+			if s.Etcd.Crashes > 2 { // a quorum of the others would have answered by now
+				a = a.advise(problem.EtcdRestarts.Remedy().Then(damageRemedy(s)))
+			}
 		default:
 			a = a.advise(problem.EtcdCrashes.Remedy())
 		}

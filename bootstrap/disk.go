@@ -50,11 +50,18 @@ func inMemory(w Want, d Disk) bool { return d.Memory != "" && !w.AcceptsLoss }
 
 // damaged handles data that etcd cannot use. The data is archived only if the other voters hold the quorum.
 func damaged(s State, why string) Action {
-	hint := orYield(problem.DataUnjudged.Remedy())
-	if voterCount(storedMembers(s)) == 1 && singleVoter(s) {
-		hint = problem.OnlyVoterDamaged.Remedy()
+	return archiveIf(s, Damaged, withoutMe(s), "the data directory is damaged: "+orUnknown(why), damageRemedy(s))
+}
+
+// damageRemedy is for damaged data that no quorum of the other voters replaces.
+func damageRemedy(s State) problem.Remedy {
+	switch e := electorateOf(s); {
+	case e.voters == 1 && singleVoter(s):
+		return problem.OnlyVoterDamaged.Remedy()
+	case e.voters > 1 && e.off == 0:
+		return problem.VotersDamaged.Remedy()
 	}
-	return archiveIf(s, Damaged, withoutMe(s), "the data directory is damaged: "+orUnknown(why), hint)
+	return orYield(problem.DataUnjudged.Remedy())
 }
 
 // lost handles a board whose member has run before and whose data is gone.

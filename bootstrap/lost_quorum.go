@@ -14,6 +14,7 @@ import (
 // electorate summarises the state of the voters' boards.
 type electorate struct {
 	voters, on int      // all voters, and those that are on with their data; both include this board
+	off        int      // other voters whose boards are not seen
 	idle       []string // boards that are on but do not run etcd
 	blank      []string // boards that are on with another disk
 }
@@ -31,6 +32,9 @@ func electorateOf(s State) (e electorate) {
 		case known && lostDisk(s, host):
 			e.blank = append(e.blank, hostName(s, host))
 		case p == nil || !p.Alive:
+			if host.Board != s.Self.ID { // a damaged log does not name its member
+				e.off++
+			}
 		case !p.runs():
 			e.idle = append(e.idle, called(s, *p))
 			fallthrough

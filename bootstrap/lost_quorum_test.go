@@ -145,6 +145,7 @@ func TestDamagedDataOfTheOnlyVoter(t *testing.T) {
 	}{{1, "etcd/member/snap/db"}, {3, "switch on the other voters"}} {
 		s := stopped()
 		s.Disk.State, s.Disk.Why, s.Disk.Members = DiskDamaged, "the log was cut short", s.Disk.Members[:c.voters]
+		s.peer("b").Alive = false
 		if a := Decide(s); a.Do != Hold || !strings.Contains(a.Hint, c.hint) {
 			t.Errorf("%d voters: %s, hint %q; want %q", c.voters, a.Do, a.Hint, c.hint)
 		}

@@ -47,7 +47,11 @@ func noDataRefusal(s State) problem.Problem {
 			on = append(on, name)
 		}
 	}
+	usable := func(p Peer) bool { return p.State != Damaged }
 	switch {
+	case s.Disk.State == DiskDamaged && !slices.ContainsFunc(holders(s), usable):
+		return problem.OrderRefused.Found("the data here is damaged, and no other board that is on has usable data").
+			Because(damageRemedy(s))
 	case on != nil:
 		return problem.SourceElsewhere.Refuses(lacks, strings.Join(on, ", "))
 	case gone != nil:

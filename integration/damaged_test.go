@@ -113,3 +113,27 @@ func TestDamaged_Majority(t *testing.T) {
 	f.MustHaveSetAside(c.Followers[1], 0, "damaged")
 	f.SameData(c.Leader)
 }
+
+// TestDamaged_MajorityByTheHint has no copy to put back, and follows the hints from the damage to a working cluster.
+func TestDamaged_MajorityByTheHint(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 3)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
+	f.Etcdctl(c.Leader, "put", "kept", "yes")
+	f.PowerCut()
+	for _, b := range c.Followers {
+		b.Remove(fleet.StateDir + fleet.WAL)
+	}
+	for _, b := range f.Boards() {
+		f.Start(b)
+	}
+	f.Await("the way on", c.Followers, outside.Says("run `agent yield` on those boards"),
+		outside.SaysNothingOf("switch on the other voters"))
+	for _, b := range c.Followers {
+		f.Must(b, "agent", "yield", "--yes")
+	}
+	f.Await("how to recover", []*boards.Board{c.Leader}, outside.Says("`agent recover` makes a new cluster"))
+	insist(f, c.Leader, "agent recover --yes")
+	f.Await("all are back", f.Boards(), outside.Settled(3, 0))
+	f.MustHold(c.Followers[0], "kept", "yes")
+}

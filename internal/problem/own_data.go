@@ -23,6 +23,9 @@ var (
 	DataStrange  = cause("data/strange", "look at what it holds")
 	DataUnjudged = cause("data/unjudged",
 		"the data stays untouched, because too few other voters answer\nswitch on the other voters")
+	VotersDamaged = cause("data/voters-damaged", "the data stays untouched, because no quorum of the other voters "+
+		"answers, though they are on\n`agent doctor` says why\nif half or more of the voters have damaged data, run "+
+		"`agent yield` on those boards, which archives it; `agent status` on a voter then says how to recover")
 	DataGone = cause("data/gone",
 		"etcd does not start without its data\ncheck that the file system is mounted, or switch on the other voters")
 	// The keys cannot be read from a member: after a start, etcd v3.7.3 serves no client until it has seen a leader

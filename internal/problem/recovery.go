@@ -27,8 +27,9 @@ var (
 	// QuorumWorks rests on the last poll of the board's member, so the control socket confirms it by a read.
 	QuorumWorks   = cause("recover/quorum", "")
 	QuorumLately  = cause("recover/quorum-lately", "wait a moment, then run the command again")
-	VotersSuffice = cause("recover/voters-suffice", "`agent status` says what keeps them apart")
-	GoneIsOn      = cause("recover/gone-is-on", "switch it off or stop its agent, wait a minute, then "+
+	VotersSuffice = cause("recover/voters-suffice", "`agent status` says what keeps them apart; a voter with damaged "+
+		"data counts until you run `agent yield` there")
+	GoneIsOn = cause("recover/gone-is-on", "switch it off or stop its agent, wait a minute, then "+
 		"run the command again")
 	HoldersMayReturn = cause("recover/holders-off", "switch on every board that still works, and "+
 		"name the others with --gone")

@@ -1,0 +1,63 @@
+package bootstrap
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// The hint does not depend on who found the damage, and asks to switch voters on only if one is off.
+func TestDamagedDataWithoutAQuorum(t *testing.T) {
+	const switchOn, mostDamaged = "switch on the other voters", "if half or more of the voters"
+	finders := map[string]edit{
+		"the agent": func(s *State) { s.Disk.State = DiskDamaged },
+		"etcd": func(s *State) {
+			s.Etcd = Etcd{Proc: ProcBackoff, Fault: FaultDamaged, Crashes: 3, RetryAt: t0.Add(time.Second)}
+		},
+	}
+	for finder, find := range finders {
+		for _, c := range []struct {
+			name      string
+			edit      edit
+			want, not string
+		}{
+			{"all voters are on", func(*State) {}, mostDamaged, switchOn},
+			{"one is on with another disk", replaced("b"), mostDamaged, switchOn},
+			{"one is off", func(s *State) { s.peer("b").Alive = false }, switchOn, mostDamaged},
+			{"one was never seen", func(s *State) { s.Peers = s.Peers[1:] }, switchOn, mostDamaged},
+			{"the members are unknown", func(s *State) { s.Disk.Members, s.Plan = nil, nil }, switchOn, "only voter"},
+			{"the only voter", func(s *State) { s.Disk.Members = s.Disk.Members[:1] }, "--from SNAPSHOT", switchOn},
+		} {
+			s := stopped()
+			find(&s)
+			c.edit(&s)
+			a := Decide(s)
+			if a.Do != Hold && a.Do != Wait || !strings.Contains(a.Hint, c.want) || strings.Contains(a.Hint, c.not) {
+				t.Errorf("found by %s, %s: %s, hint %q", finder, c.name, a.Do, a.Hint)
+			}
+		}
+	}
+}
+
+// A quorum of the others usually answers right after the first crash, and the board then heals by itself.
+func TestFirstCrashOnDamagedDataAsksForNothing(t *testing.T) {
+	s := stopped()
+	s.Etcd = Etcd{Proc: ProcBackoff, Fault: FaultDamaged, Crashes: 1, Ended: t0}
+	if a := Decide(s); strings.Contains(a.Hint, "agent yield") {
+		t.Errorf("hint %q", a.Hint)
+	}
+}
+
+// Boards with damaged data do not send the owner to each other.
+func TestRecoveryFromDamagedDataIsRefusedWithAWayOn(t *testing.T) {
+	s := stopped()
+	s.Disk.State = DiskDamaged
+	s.peer("b").State = Damaged
+	if got := recoverProblem(s).Text(); !strings.Contains(got, "run the command on a board that has") {
+		t.Errorf("beside whole data: %s", got)
+	}
+	s.peer("c").State = Damaged
+	if got := recoverProblem(s).Text(); !strings.Contains(got, "run `agent yield` on those boards") {
+		t.Errorf("beside damaged data: %s", got)
+	}
+}
