@@ -11,6 +11,8 @@ import (
 
 	"github.com/hashicorp/mdns"
 	"github.com/miekg/dns"
+	"golang.org/x/net/ipv4"
+	"golang.org/x/net/ipv6"
 )
 
 // responder answers questions for this board's beacon. The records come from hashicorp/mdns. Its server (v1.0.7,
@@ -40,7 +42,7 @@ func respond(ifi *net.Interface, c Config) (*responder, error) {
 			continue
 		}
 		r.conns = append(r.conns, conn)
-		r.workers.Go(func() { r.serve(conn) })
+		r.workers.Go(func() { r.serve(conn, c.Address) })
 	}
 	if len(r.conns) == 0 {
 		return nil, fmt.Errorf("listen for questions: %w", errors.Join(errs...))
@@ -73,7 +75,7 @@ func (r *responder) close() {
 	r.workers.Wait()
 }
 
-func (r *responder) serve(conn *net.UDPConn) {
+func (r *responder) serve(conn *net.UDPConn, own netip.Addr) {
 	buffer := make([]byte, maxAnswerSize)
 	for {
 		n, from, err := conn.ReadFromUDPAddrPort(buffer)
@@ -85,9 +87,22 @@ func (r *responder) serve(conn *net.UDPConn) {
 		}
 		if answer := r.answer(buffer[:n], from.Addr()); answer != nil {
 			// Who asked asks again.
-			_, _ = conn.WriteToUDPAddrPort(answer, from)
+			_, _, _ = conn.WriteMsgUDPAddrPort(answer, sentFrom(own, from.Addr()), from)
 		}
 	}
+}
+
+// sentFrom returns the control message that gives an answer the source own; nil leaves the choice to the kernel. Boards
+// believe a beacon only from the address that it shows, and the kernel prefers a temporary address, or that of another
+// interface in the subnet. Whoever asks from a link-local address is a laptop, or gossips by IPv4 and cannot use own.
+func sentFrom(own, asker netip.Addr) []byte {
+	switch {
+	case own.Is4() && asker.Is4():
+		return (&ipv4.ControlMessage{Src: own.AsSlice()}).Marshal()
+	case own.Is6() && asker.Is6() && !asker.IsLinkLocalUnicast():
+		return (&ipv6.ControlMessage{Src: own.AsSlice()}).Marshal()
+	}
+	return nil
 }
 
 // answer is nil for what is no question for this board (RFC 6762, section 18). Beyond the link it is never longer than
