@@ -1,6 +1,7 @@
 package discovery
 
 import (
+	"cmp"
 	"errors"
 	"net"
 	"net/netip"
@@ -48,10 +49,22 @@ func (j *joiner) failedSeeds() []FailedSeed {
 			}
 		}
 		if why != "" {
+			why = cmp.Or(otherVersion(j.self.Addr(), last.addresses), why)
 			all = append(all, FailedSeed{j.seedText(s), why})
 		}
 	}
 	return all
+}
+
+// otherVersion words that a seed has no address of this board's IP version; else it returns "".
+func otherVersion(own netip.Addr, seed []netip.AddrPort) string {
+	switch {
+	case len(seed) == 0 || slices.ContainsFunc(seed, func(at netip.AddrPort) bool { return at.Addr().Is4() == own.Is4() }):
+		return ""
+	case own.Is4():
+		return "is given by IPv6, but this board uses IPv4 (see network.cidr)"
+	}
+	return "is given by IPv4, but this board uses IPv6 (see network.cidr)"
 }
 
 // seedText leaves out the usual port, which the profile's reader fills in.

@@ -58,3 +58,18 @@ func TestSeedFailuresInWords(t *testing.T) {
 		t.Errorf("a timeout: %q", got)
 	}
 }
+
+// A board listens at one address. So where boards have both IP versions, a seed of the other one refuses though its
+// agent runs.
+func TestFailedSeedOfTheOtherIPVersion(t *testing.T) {
+	w := &joinWorld{names: map[string][]netip.Addr{
+		"both": {netip.MustParseAddr("10.0.0.4"), netip.MustParseAddr("fd00::4")}}}
+	inWorld(t, 9, []Seed{{Host: "fd00::2"}, {Host: "both"}}, w, func(j *joiner) {
+		time.Sleep(time.Second)
+		want := []FailedSeed{{"fd00::2", "is given by IPv6, but this board uses IPv4 (see network.cidr)"},
+			{"both", "refuses TCP port 7946 (no agent with a profile listens there)"}}
+		if got := j.failedSeeds(); !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	})
+}
