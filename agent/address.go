@@ -55,7 +55,7 @@ func (a address) url(tls bool, port int) string {
 	return scheme + "://" + net.JoinHostPort(a.ip.String(), strconv.Itoa(port))
 }
 
-// avoidPeers prevents this board from choosing an address that a live peer uses.
+// avoidPeers prevents this board from choosing an address that a live peer uses, and tells the watch whom it can ask.
 func (a *address) avoidPeers(g *discovery.Gossip) {
 	if g == nil || a.watched == nil {
 		return
@@ -67,6 +67,7 @@ func (a *address) avoidPeers(g *discovery.Gossip) {
 		}
 	}
 	a.watched.Others(others)
+	a.watched.Nearby(g.Nearby())
 }
 
 // firstAddress briefly waits for the first address event, so that a board with an address does not start by reporting

@@ -15,6 +15,7 @@ import (
 type scene struct {
 	view   []string
 	living string            // the boards that gossip shows
+	nearby string            // the boards that beacons show
 	answer map[string]string // the boards that answer, by the address that asks
 	boot   bool              // the agent starts anew, with what it has stored
 	lasts  time.Duration     // 0: two seconds
@@ -96,6 +97,11 @@ func TestWatchMovesOnEvidence(t *testing.T) {
 		"IPv6 reaches nobody": {three, "12", []scene{atHome,
 			{view: ipv6, lasts: long, want: six, says: "no other board answers it at fd00::5 on eth0"},
 			{view: with(cable, ipv6), want: lan}}},
+		"the others have left IPv6 meanwhile": {three, "12", []scene{{view: ipv6, want: six},
+			{view: with(cable, ipv6), answer: map[string]string{lan: "34"}, lasts: long, want: six},
+			{view: with(cable, ipv6), nearby: "34", lasts: long, want: six},
+			{view: with(cable, ipv6), nearby: "34", answer: map[string]string{six: "1", lan: "34"}, want: six},
+			{view: with(cable, ipv6), nearby: "34", answer: map[string]string{lan: "34"}, want: lan}}},
 		"a board that still looks for its fleet": {Fleet{Boards: 3}, "", []scene{{view: wifi, want: radio},
 			{view: with(cable, wifi), want: lan}}},
 		"a fleet of one": {one, "", []scene{{view: cable, want: lan},
@@ -123,6 +129,7 @@ func TestWatchMovesOnEvidence(t *testing.T) {
 						})
 					}
 					w.Others(others(s.living))
+					w.Nearby(others(s.nearby))
 					w.retry = 0
 					moves := 0
 					for end := time.Now().Add(max(s.lasts, 2*time.Second)); time.Now().Before(end); {

@@ -65,6 +65,7 @@ type AddressWatch struct {
 
 	mu     sync.Mutex
 	others []netip.Addr
+	nearby []netip.Addr          // IPv4 addresses in the fleet's beacons
 	knock  func(netip.Addr) bool // whether a machine answers at an address; nil: that is never asked
 }
 
@@ -115,6 +116,19 @@ func (w *AddressWatch) Others(at []netip.Addr) {
 	matters := !slices.Equal(w.others, at) && (len(w.others) == 0 && w.ask != nil ||
 		slices.ContainsFunc(w.others, func(a netip.Addr) bool { return !slices.Contains(at, a) }))
 	w.others = at
+	w.mu.Unlock()
+	if matters {
+		poke(w.wake)
+	}
+}
+
+// Nearby sets the addresses that the fleet's beacons show. A board on IPv6 needs them if the others have moved to IPv4
+// in its absence: it knows only their former addresses, and gossip does not cross IP versions.
+func (w *AddressWatch) Nearby(at []netip.Addr) {
+	at = slices.DeleteFunc(slices.Clone(at), netip.Addr.Is6)
+	w.mu.Lock()
+	matters := len(w.nearby) == 0 && len(at) > 0 && len(w.others) == 0
+	w.nearby = at
 	w.mu.Unlock()
 	if matters {
 		poke(w.wake)
@@ -224,6 +238,11 @@ func (w *AddressWatch) options(v Network, ranked []candidate, living []netip.Add
 		return slices.Compact(at)
 	}
 	o.living, o.known = without(living), without(slices.Concat(living, w.known()))
+	if w.current.Address.Is6() && len(o.living) == 0 && len(o.known) > 0 {
+		w.mu.Lock()
+		o.known = without(slices.Concat(o.known, w.nearby))
+		w.mu.Unlock()
+	}
 	if _, there := v.linkOf(w.current.Address); there && !w.told {
 		// Silence takes time, and the board must not start without the address that it has.
 		o.ask = func(netip.Addr, []netip.Addr) []netip.Addr { return nil }

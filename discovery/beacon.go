@@ -94,6 +94,23 @@ func (b *beacons) list() []Sighting {
 	return out
 }
 
+func (b *beacons) nearby() (at []netip.Addr) {
+	all := b.list()
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, s := range all {
+		if b.ours(s) {
+			at = append(at, s.Address)
+		}
+	}
+	return at
+}
+
+// ours reports whether a sighting has this fleet's name and secret. The caller holds the lock.
+func (b *beacons) ours(s Sighting) bool {
+	return s.Cluster == b.config.Cluster && b.secrets.Understands(s.Fingerprint)
+}
+
 // note takes in one sighting, and offers a board of this fleet to be joined.
 func (b *beacons) note(s Sighting, port int) {
 	if b.keep(s) {
@@ -118,7 +135,7 @@ func (b *beacons) keep(s Sighting) (ours bool) {
 	}
 	news := b.seen[key].Replaced != s.Replaced
 	b.seen[key] = s
-	ours = s.Cluster == b.config.Cluster && b.secrets.Understands(s.Fingerprint)
+	ours = b.ours(s)
 	b.mu.Unlock()
 	if !known || news {
 		b.changed()
@@ -142,6 +159,9 @@ func (b *beacons) run(ctx context.Context) {
 	b.asking()
 	told, settled := false, false
 	for round := 0; ; round += b.crowd() {
+		if !v4 {
+			_, v4, _, _ = multicastInterface(b.config.Address) // a lease may come later
+		}
 		err := b.query(ctx, ifi, v4, v6)
 		if err != nil && !told {
 			told = true

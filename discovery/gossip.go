@@ -205,6 +205,9 @@ func (g *Gossip) Looks() bool {
 // Sightings gives the beacons of the last two minutes, or for longer in a large fleet; those of other fleets as well.
 func (g *Gossip) Sightings() []Sighting { return g.beacons.list() }
 
+// Nearby gives the addresses in the beacons that have this fleet's name and secret.
+func (g *Gossip) Nearby() []netip.Addr { return g.beacons.nearby() }
+
 // Rejected gives the senders that were refused since the start, the latest 64.
 func (g *Gossip) Rejected() []Rejection { return g.rejections.list() }
 
