@@ -102,11 +102,17 @@ func Laggards(s State) []string {
 		case why != "" && seat && slices.Contains(s.Secret.Strange, p.ID):
 			all = append(all, called(s, p)+": somebody asks in its name without its key; if its disk was emptied, "+
 				"expel it too, and let it join again")
-		case why != "" && (p.Alive || seat || s.Now.Sub(p.Since) < standbyTimeout):
+		case why != "" && (p.Alive || seat || s.Now.Sub(p.Since) < standbyTimeout && !leftBehind(s.Secret.Epoch, p)):
 			all = append(all, called(s, p)+": "+why)
 		}
 	}
 	return all
+}
+
+// leftBehind reports whether a peer shares no secret with the epoch own, as after its expulsion, so no wait helps it.
+func leftBehind(own Epoch, p Peer) bool {
+	_, related := own.ahead(p.Epoch)
+	return p.Epoch.Secret != "" && !related
 }
 
 // seatOf returns the member on a peer's badge if the quorum lists it, else "".

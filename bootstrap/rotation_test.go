@@ -257,6 +257,10 @@ func TestSecretRefusals(t *testing.T) {
 			"may be the thief's"},
 		{"expel a member that is off", expelRefusal("b"), both(quiet, off("b", time.Hour)), ""},
 		{"expel one while another member is off", expelRefusal("b"), both(quiet, off("c", time.Hour)), "c: it is off"},
+		{"expel right after another expulsion", expelRefusal("b"),
+			both(quiet, both(off("d", time.Second), inPhase("d", Epoch{Secret: "0badcafe"}))), ""},
+		{"expel while a standby may be finishing a rotation", expelRefusal("b"), both(quiet, both(off("d", time.Second),
+			inPhase("d", Epoch{Secret: "0badcafe", Phase: PhaseSpeaks, Next: "00000001" + formerSecret}))), "d: it is off"},
 		{"expel a member whose board this agent never saw", expelRefusal("b"),
 			both(quiet, func(s *State) { s.forget("b") }), ""},
 		{"expel the only voter", expelRefusal("b"), both(quiet, func(s *State) {
