@@ -36,7 +36,7 @@ func (s Secret) Words() string {
 	case len(s.WaitsFor) == 0:
 		return text
 	case text == "":
-		text = "the former secret is given up"
+		text = "not all boards have finished changing the secret" // a board that has not begun is settled too
 	}
 	return text + "; waiting for " + strings.Join(s.WaitsFor, ", ")
 }
