@@ -53,7 +53,7 @@ func (r *recovery) prepare(b *board, f *fleet) (ready bool, err error) {
 				end.Committed = max(r.source.Applied, 1)
 			}
 		}
-		f.ledger.Add(bootstrap.Ledger{Branches: bootstrap.RecoveryBranches(r.plan, end)})
+		f.ledger.Add(bootstrap.Ledger{Branches: bootstrap.RecoveryBranches(r.plan, f.ledger.Read().Branches, end)})
 		if b.record.Intent.FromFile() {
 			f.restoreFile.Restored(r.source.origin, f.origin(b))
 		}

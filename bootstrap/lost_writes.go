@@ -129,8 +129,9 @@ func suspectOfFormer(p *founding.Plan, branches []Branch, c Copy) (Suspicion, bo
 }
 
 // RecoveryBranches returns the branches that [Suspect] needs after a recovery. The plan's cluster is made from data of
-// end.Cluster, and end says where that data ends. Each former cluster is judged by the branch of the next one.
-func RecoveryBranches(p *founding.Plan, end Branch) []Branch {
+// end.Cluster, and end says where that data ends. Each former cluster is judged by the branch of the next one. known
+// are the ledger's branches.
+func RecoveryBranches(p *founding.Plan, known []Branch, end Branch) []Branch {
 	// The data's revisions say nothing about another cluster that it replaces: all writes of that one count.
 	other := Branch{Cluster: clusterID(p), Revision: 1}
 	switch i := slices.Index(p.Former, end.Cluster); i {
@@ -143,9 +144,28 @@ func RecoveryBranches(p *founding.Plan, end Branch) []Branch {
 		end.Cluster = clusterID(p)
 		return []Branch{end}
 	default:
+		other.Revision = sharedRevision(p, known, end)
 		end.Cluster = p.Former[i+1]
 		return []Branch{other, end}
 	}
+}
+
+// sharedRevision returns the revision up to which the last former cluster has the same history as data of an earlier
+// one; 1 if that is unknown. A deletion is found only among the keys up to that revision.
+func sharedRevision(p *founding.Plan, known []Branch, data Branch) int64 {
+	between, shared := p.Former[slices.Index(p.Former, data.Cluster)+1:], data.Revision
+	for _, id := range between {
+		if !slices.ContainsFunc(known, func(b Branch) bool { return b.Cluster == id && b.Era == 0 }) {
+			return 1
+		}
+	}
+	for _, b := range known {
+		// The plan's own branch counts, because recording it may have raised that of between[0].
+		if slices.Contains(between, b.Cluster) || b.Cluster == clusterID(p) || b.Cluster == data.Cluster && b.Era != 0 {
+			shared = min(shared, b.Revision, cmp.Or(b.Committed, b.Revision))
+		}
+	}
+	return max(shared, 1)
 }
 
 // Lost reports whether a key that differs is a lost write. old and now are the revisions of its last change in the

@@ -54,7 +54,7 @@ func TestWhichWritesARecoveryLacks(t *testing.T) {
 	} {
 		s := voter()
 		s.Plan.Former, s.Disk.Log = tt.former, in(0, 110)
-		s.Ledger.Branches = RecoveryBranches(s.Plan, Branch{Cluster: "77", Revision: 42})
+		s.Ledger.Branches = RecoveryBranches(s.Plan, nil, Branch{Cluster: "77", Revision: 42})
 		for i, id := range tt.former {
 			got, suspect := Suspect(s, Copy{Cause: StaleData, Cluster: id, Log: in(0, 300)})
 			if !suspect || got.Since != tt.since[i] {
@@ -64,11 +64,39 @@ func TestWhichWritesARecoveryLacks(t *testing.T) {
 	}
 }
 
+// Cluster 99 is replaced by a snapshot of cluster 77, at revision 42. Its deletions count only among the keys of Since.
+func TestASnapshotOfAnEarlierGeneration(t *testing.T) {
+	made := func(cluster string, revision int64) Branch { return Branch{Cluster: cluster, Revision: revision} }
+	for _, tt := range []struct {
+		name  string
+		known []Branch
+		since int64
+	}{
+		{"it is older than both recoveries", []Branch{made("77", 5), made("88", 50), made("99", 1e12)}, 42},
+		{"it is newer than the first", []Branch{made("88", 30), made("99", 1e12)}, 30},
+		{"a recovery kept unsure writes", []Branch{{Cluster: "88", Revision: 50, Committed: 40}, made("99", 1e12)}, 40},
+		{"it may be of a fork", []Branch{{Cluster: "77", Era: 5, Revision: 8}, made("88", 50), made("99", 1e12)}, 8},
+		{"a fork of unknown revision", []Branch{{Cluster: "77", Era: 5}, made("88", 50), made("99", 1e12)}, 1},
+		{"other data came between", []Branch{made("88", 50), made("99", 1)}, 1},
+		{"a generation of unknown origin", []Branch{made("99", 1e12)}, 1},
+	} {
+		s := voter()
+		s.Plan.Former, s.Disk.Log, s.Ledger.Branches = []string{"77", "88", "99"}, in(0, 110), tt.known
+		for range 2 { // the agent may record a recovery again
+			s.Ledger = s.Ledger.Merge(Ledger{Branches: RecoveryBranches(s.Plan, s.Ledger.Branches, made("77", 42))})
+			got, suspect := Suspect(s, Copy{Cause: StaleData, Cluster: "99", Log: in(0, 300)})
+			if !suspect || got.Since != tt.since {
+				t.Errorf("%s: %+v, %v; want since %d", tt.name, got, suspect, tt.since)
+			}
+		}
+	}
+}
+
 // The survivor's log ends in term 2, with two writes that may never have been committed.
 func TestALaterLeaderReusesRevisions(t *testing.T) {
 	s := voter()
 	s.Plan.Former, s.Disk.Log = []string{"77"}, in(0, 110)
-	s.Ledger.Branches = RecoveryBranches(s.Plan, Branch{Cluster: "77", From: Mark{2, 50}, Revision: 42, Committed: 40})
+	s.Ledger.Branches = RecoveryBranches(s.Plan, nil, Branch{Cluster: "77", From: Mark{2, 50}, Revision: 42, Committed: 40})
 	older := s.Ledger.Branches[0]
 	older.Committed = 0
 	s.Ledger = Ledger{Branches: []Branch{older}}.Merge(s.Ledger)
@@ -89,7 +117,7 @@ func TestALaterLeaderReusesRevisions(t *testing.T) {
 func TestAForkBeforeARecovery(t *testing.T) {
 	s := voter()
 	s.Plan.Former, s.Disk.Log = []string{"77"}, in(0, 110)
-	s.Ledger.Branches = append(RecoveryBranches(s.Plan, Branch{Cluster: "77", From: in(5, 60), Revision: 42}),
+	s.Ledger.Branches = append(RecoveryBranches(s.Plan, nil, Branch{Cluster: "77", From: in(5, 60), Revision: 42}),
 		Branch{Cluster: "77", Era: 5, From: in(0, 10), Revision: 8})
 	for commit, want := range map[Mark]Suspicion{
 		in(0, 10): {Since: 42},
@@ -106,7 +134,7 @@ func TestAForkBeforeARecovery(t *testing.T) {
 func TestAnOldCardAfterAnUnattendedRestore(t *testing.T) {
 	s := voter()
 	s.Plan.Former, s.Disk.Log = []string{"88"}, in(0, 110)
-	s.Ledger.Branches = RecoveryBranches(s.Plan, Branch{Cluster: "77", Revision: 42})
+	s.Ledger.Branches = RecoveryBranches(s.Plan, nil, Branch{Cluster: "77", Revision: 42})
 	older := s.Ledger.Branches[0]
 	older.Source = Sighting{}
 	s.Ledger = Ledger{Branches: []Branch{older}}.Merge(s.Ledger)
