@@ -51,13 +51,7 @@ func planned(s State) Action {
 	case clusterSeen(s):
 		return standby(s)
 	}
-	if a, ok := switchPlan(s); ok {
-		return a
-	}
-	if a, ok := besideSuccessor(s); ok {
-		return a
-	}
-	if a, ok := besidePredecessor(s); ok {
+	if a, ok := besideOtherPlan(s); ok {
 		return a
 	}
 	if a, ok := allDataLost(s); ok {
@@ -120,3 +114,17 @@ func join(s State, m *Member, row Row) Action {
 }
 
 const seatedWhy = "this board was given a seat, and joins as a learner"
+
+// besideOtherPlan handles a board without data whose cluster does not answer, while another cluster of the fleet works.
+func besideOtherPlan(s State) (Action, bool) {
+	if s.Plan == nil {
+		return Action{}, false
+	}
+	if a, ok := switchPlan(s); ok {
+		return a, true
+	}
+	if a, ok := besideSuccessor(s); ok {
+		return a, true
+	}
+	return besidePredecessor(s)
+}

@@ -97,6 +97,9 @@ func restoreRows() []row {
 		{"recover makes the data", agreedOn("a1"), edits(hasFile, restores(restorePath, false)), SetAside, "snapshot"},
 		{"recover ends with its file", agreedOn("a1"), restores(restorePath, false), Pledge, "was removed"},
 		{"join/standby of the restored cluster", agreedOn("d1"), restoredByD(false), TakePlan, "goes to cluster"},
+		{"join/standby although a seat in the replaced cluster was half taken", seatedBoard, edits(restoredByD(true),
+			func(s *State) { s.Disk.Intent, s.Cluster = Intent{Do: IntentJoin, Member: "99"}, Cluster{} }),
+			TakePlan, "goes to cluster"},
 
 		{"recover over an empty cluster", voter, edits(hasFile, keysAre(KeysNone)), Pledge, restorePath},
 		{"restart with a file that is too late", voter, edits(hasFile, keysAre(KeysSome)), Wait, well},

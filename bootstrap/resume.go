@@ -55,6 +55,10 @@ func resumeJoin(s State) Action {
 		return noAddress(s)
 	}
 	if !s.Cluster.known(s.Now) {
+		// The cluster that gave the seat may have been replaced. The new quorum then says that the seat is gone.
+		if a, ok := besideOtherPlan(s); ok {
+			return a
+		}
 		return Action{Do: Wait, Row: Resume, Why: "this board was interrupted while it took a seat; it does not know " +
 			"yet whether the seat is still there",
 			WaitsFor: []string{"cluster"}}.advise(problem.OtherVotersOff.Remedy())

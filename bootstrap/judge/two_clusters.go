@@ -101,7 +101,8 @@ func (j *Judge) takePlan() {
 		j.rule(false, "a plan is taken only for another")
 		return
 	}
-	j.rule(s.Disk.State == bootstrap.DiskEmpty && !s.Disk.Born && s.Disk.Intent.Do == "",
+	empty, joins := s.Disk.State == bootstrap.DiskEmpty, s.Disk.Intent.Do == bootstrap.IntentJoin
+	j.rule(!s.Disk.Born && (empty && s.Disk.Intent.Do == "" || joins && (empty || j.leftover())),
 		"only a board without data takes another plan")
 	j.rule(!j.fresh(), "no plan is given up while its quorum answers")
 	// An owner who recovers a cluster has decided which data counts: what is left of the old one is no reason to wait.
