@@ -183,6 +183,8 @@ func (ag *agreement) conflict(other *founding.Plan) {
 		if ag.rival == nil || !ag.rival.Equal(*other) {
 			ag.rival = other
 			ag.logRival()
+		} else if len(ag.rival.WrittenOff) == 0 {
+			ag.rival = other // an older board may have passed the first copy on
 		}
 	case own.Adopted != "" && other.Adopted == "":
 		if err := ag.takePlan(*other); err != nil {

@@ -283,6 +283,28 @@ func TestToldPlanWaitsForALivingBoard(t *testing.T) {
 	}
 }
 
+// TestRivalKeepsWhomItWroteOff: an older board passes a plan on without that list, before or after its author.
+func TestRivalKeepsWhomItWroteOff(t *testing.T) {
+	own := founding.Plan{Cluster: "lab", Generation: 1, Token: "t",
+		Founders: []founding.Founder{{Board: "a", Life: "a1", Name: "a", PeerURL: "https://10.0.0.1:2380"}}}
+	passedOn := own
+	passedOn.Generation, passedOn.Token, passedOn.Former = 2, "next", []string{bootstrap.FormatID(own.ClusterID())}
+	whole := passedOn
+	whole.WrittenOff = []string{"a"}
+	for _, plans := range [][2]founding.Plan{{whole, passedOn}, {passedOn, whole}} {
+		g := openTestAgreement(t, newDir(t))
+		if err := g.takePlan(own); err != nil {
+			t.Fatal(err)
+		}
+		for _, p := range plans {
+			g.processReady(g.machine.Step(g.chosen(&p, "b", "a")))
+		}
+		if g.rival == nil || len(g.rival.WrittenOff) == 0 {
+			t.Errorf("with %+v first: rival %+v", plans[0], g.rival)
+		}
+	}
+}
+
 // TestAPlanOfTheSameClusterIsNoRival: a member that was ejected and adopted again brings a plan that names only the
 // cluster. As a rival it would hide every answer of the quorum from the decision, on all boards.
 func TestAPlanOfTheSameClusterIsNoRival(t *testing.T) {

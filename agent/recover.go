@@ -63,7 +63,7 @@ func (r *recovery) prepare(b *board, f *fleet) (ready bool, err error) {
 	}
 	life := statedir.NewLife()
 	plan := bootstrap.NextPlan(b.state, founding.Founder{Board: b.record.ID, Life: life, Name: b.host,
-		PeerURL: f.peerURL()}, randomHex(16))
+		PeerURL: f.peerURL()}, founding.RecoveryToken(randomHex(16)))
 	next := b.record
 	next.Record = next.Next(life, false)
 	source, err := f.build(b, next, plan)

@@ -57,11 +57,12 @@ func succeeded(s State) bool {
 }
 
 // writtenOff reports whether the successor's recovery accounted for so many of the voters that the others are no
-// quorum. The plan of an older version does not say, and counts as if it did.
+// quorum. The plan of an older version does not say, and counts as if it did. A copy that has lost the list proves
+// nothing; its author sends the whole plan.
 func writtenOff(s State) bool {
 	named := s.Founding.Rival.WrittenOff
 	if len(named) == 0 {
-		return true
+		return !s.Founding.Rival.Abridged()
 	}
 	voters, others := knownVoters(s), 0
 	for _, m := range voters {

@@ -68,6 +68,8 @@ func TestSuccessor(t *testing.T) {
 	knew := new(NextPlan(lonelyVoter(), trial.Founders[0], "next"))
 	older := *trial
 	older.WrittenOff = nil
+	passedOn := older
+	passedOn.Token = founding.RecoveryToken(older.Token)
 	seatsMoved := func(s *State) {
 		for _, board := range []string{"b", "c"} {
 			s.Bearers = append(s.Bearers, Bearer{Member: memberID(board), Board: board, Life: board + "1", Removed: true},
@@ -81,24 +83,25 @@ func TestSuccessor(t *testing.T) {
 		edit  edit
 		gives bool
 	}{
-		"a trial":                          {meets(trial), false},
-		"and two voters are on":            {edits(meets(trial), back("b"), back("c")), false},
-		"and one voter has lost its disk":  {edits(meets(trial), backBlank("b")), false},
-		"and two have":                     {edits(meets(trial), backBlank("b"), backBlank("c")), true},
-		"but had lost their seats before":  {edits(meets(trial), backBlank("b"), backBlank("c"), seatsMoved), false},
-		"one voter was named as gone":      {meets(trialPlan("b")), false},
-		"two were":                         {meets(trialPlan("b", "c")), true},
-		"a recovery that knew the voters":  {meets(knew), true},
-		"one that knew only former voters": {edits(meets(knew), seatsMoved), false},
-		"one by an older version":          {meets(&older), true},
-		"the owner has to choose":          {edits(meets(knew), sawBothWork), false},
-		"also beside an older version":     {edits(meets(&older), sawBothWork), false},
-		"and has chosen on two voters":     {edits(meets(knew), sawBothWork, backBlank("b"), backBlank("c")), true},
-		"a fleet on other boards":          {meets(trial, "u"), true},
-		"while the boards start":           {edits(meets(trial, "u"), justBooted), false},
-		"that has just appeared":           {edits(meets(trial, "u"), func(s *State) { s.peer("u").Since = t0 }), false},
-		"after one voter has gone to it":   {edits(meets(trial, "u"), backBlank("b"), back("c")), false},
-		"that worked beside this cluster":  {edits(meets(trial, "u"), sawBothWork), false},
+		"a trial":                           {meets(trial), false},
+		"and two voters are on":             {edits(meets(trial), back("b"), back("c")), false},
+		"and one voter has lost its disk":   {edits(meets(trial), backBlank("b")), false},
+		"and two have":                      {edits(meets(trial), backBlank("b"), backBlank("c")), true},
+		"but had lost their seats before":   {edits(meets(trial), backBlank("b"), backBlank("c"), seatsMoved), false},
+		"one voter was named as gone":       {meets(trialPlan("b")), false},
+		"two were":                          {meets(trialPlan("b", "c")), true},
+		"a recovery that knew the voters":   {meets(knew), true},
+		"one that knew only former voters":  {edits(meets(knew), seatsMoved), false},
+		"one by an older version":           {meets(&older), true},
+		"one that such a version passed on": {meets(&passedOn), false},
+		"the owner has to choose":           {edits(meets(knew), sawBothWork), false},
+		"also beside an older version":      {edits(meets(&older), sawBothWork), false},
+		"and has chosen on two voters":      {edits(meets(knew), sawBothWork, backBlank("b"), backBlank("c")), true},
+		"a fleet on other boards":           {meets(trial, "u"), true},
+		"while the boards start":            {edits(meets(trial, "u"), justBooted), false},
+		"that has just appeared":            {edits(meets(trial, "u"), func(s *State) { s.peer("u").Since = t0 }), false},
+		"after one voter has gone to it":    {edits(meets(trial, "u"), backBlank("b"), back("c")), false},
+		"that worked beside this cluster":   {edits(meets(trial, "u"), sawBothWork), false},
 		"a member here has a leader": {edits(meets(knew), back("b"), func(s *State) { s.peer("b").Healthy = true }),
 			false},
 	} {

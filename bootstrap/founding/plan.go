@@ -56,8 +56,21 @@ type Plan struct {
 	// Displaces says that the last of Former gives way to this cluster even if it works.
 	Displaces bool `json:"displaces,omitempty"`
 	// WrittenOff is whom the recoveries behind this plan knew to be lost or superseded: members by ID, and boards as the
-	// owner named them. It is empty only if an older version made the plan, or passed it on.
+	// owner named them. It is empty only if an older version made the plan, or passed it on: see
+	// [Plan.Abridged].
 	WrittenOff []string `json:"written_off,omitempty"`
+}
+
+// recoveryMark begins the token of a plan that was made with WrittenOff. Older versions keep the token when they pass
+// a plan on, and their own tokens are hex.
+const recoveryMark = "r"
+
+// RecoveryToken returns the token for a plan with WrittenOff.
+func RecoveryToken(random string) string { return recoveryMark + random }
+
+// Abridged reports whether an older version has dropped WrittenOff from this copy of the plan.
+func (p Plan) Abridged() bool {
+	return len(p.WrittenOff) == 0 && strings.HasPrefix(p.Token, recoveryMark)
 }
 
 // Adoption is the plan of a cluster that was set up by hand.

@@ -86,7 +86,7 @@ func (j *Judge) outdone() bool {
 		return true
 	case slices.Contains(strings.Fields(s.Disk.Contested), j.cluster(next)):
 		return false // the choice waits for the owner
-	case len(next.WrittenOff) == 0, !j.mostVoters(j.overlooked):
+	case len(next.WrittenOff) == 0 && !next.Abridged(), !j.mostVoters(j.overlooked):
 		return true
 	}
 	followers := 0
