@@ -123,7 +123,7 @@ demo: build ## a fleet on loopback addresses, live
 
 picture: ## docs/page.png for the README, from the page of a fleet on namespace boards (root)
 	rm -rf bin/picture && mkdir -p bin/picture
-	MUSTER_LONG=1 $(GO) test -count=1 -artifacts -outputdir $(CURDIR)/bin/picture -run '^TestPage_FromHealthyToNoQuorum$$' ./integration
+	MUSTER_LONG=1 $(GOTEST) -count=1 -artifacts -outputdir $(CURDIR)/bin/picture -run '^TestPage_FromHealthyToNoQuorum$$' ./integration
 	cp $$(find bin/picture -name healthy-1280.png) docs/page.png
 
 help: ## this list

@@ -18,6 +18,7 @@ var notInReleaseCheck = map[string]string{
 	"fuzz-short":     "part of fuzz",
 	"upgrade-short":  "part of upgrade",
 	"record-release": "writes the record of a release",
+	"picture":        "writes the README's picture",
 	"bench":          "prints figures",
 	"crowd":          "prints figures",
 	"scale":          "prints figures",
