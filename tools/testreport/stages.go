@@ -136,10 +136,25 @@ func (s stager) measure(ctx context.Context, name string, cmd *exec.Cmd) (stage,
 	if cmd.ProcessState == nil {
 		return stage{}, err
 	}
-	if status, ok := cmd.ProcessState.Sys().(syscall.WaitStatus); err != nil && (ctx.Err() != nil || ok && status.Signaled()) {
+	took := time.Since(began).Round(time.Second)
+	if err != nil && interrupted(ctx, cmd.ProcessState) {
 		return stage{}, errInterrupted
 	}
-	return stage{Name: name, Note: s.note, Seconds: int(time.Since(began).Round(time.Second).Seconds()), Passed: err == nil}, nil
+	return stage{Name: name, Note: s.note, Seconds: int(took.Seconds()), Passed: err == nil}, nil
+}
+
+// interrupted reports whether a signal explains a failure. make may exit with a plain error on Ctrl-C, before this
+// process has seen the signal.
+func interrupted(ctx context.Context, ended *os.ProcessState) bool {
+	if status, ok := ended.Sys().(syscall.WaitStatus); ok && status.Signaled() {
+		return true
+	}
+	select {
+	case <-ctx.Done():
+		return true
+	case <-time.After(time.Second):
+		return false
+	}
 }
 
 func (s stager) record(ended stage) error {

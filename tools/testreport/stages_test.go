@@ -1,6 +1,8 @@
 package main
 
 import (
+	"context"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -217,4 +219,24 @@ func TestStages(t *testing.T) {
 		p.write("bin/worker", "false")
 		p.want(target, false, "waiter worker", `^worker +FAILED`)
 	})
+}
+
+// lateSignal is a context whose signal is seen only by a caller that waits for it.
+type lateSignal struct {
+	context.Context
+	deliver context.CancelFunc
+}
+
+func (l lateSignal) Done() <-chan struct{} {
+	l.deliver()
+	return l.Context.Done()
+}
+
+func TestStageEndsBeforeTheSignalIsSeen(t *testing.T) {
+	ctx, deliver := context.WithCancel(t.Context())
+	defer deliver()
+	ended, err := stager{}.measure(lateSignal{ctx, deliver}, "one", exec.Command("false"))
+	if !errors.Is(err, errInterrupted) {
+		t.Errorf("got %+v, %v; want an interruption", ended, err)
+	}
 }
