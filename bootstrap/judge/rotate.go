@@ -35,7 +35,10 @@ func (j *Judge) advance() {
 			j.rule(!member, "no secret is given up before an expelled board has lost its seat")
 			continue
 		}
-		if !p.Alive && !member && s.Now.Sub(p.Since) >= 2*time.Minute {
+		// A board without this one's secret, such as an expelled one, cannot be kept within a phase by any wait.
+		lockedOut := p.Epoch.Secret != "" && p.Epoch.Secret != own.Secret && p.Epoch.Secret != own.Coming() &&
+			p.Epoch.Coming() != own.Secret
+		if !p.Alive && !member && (s.Now.Sub(p.Since) >= 2*time.Minute || lockedOut) {
 			continue
 		}
 		next := p.Epoch.Secret != "" && p.Epoch.Secret == own.Next[min(8, len(own.Next)):]

@@ -16,6 +16,11 @@ var replays = []struct {
 		Scenario{Seed: 4707, Boards: 3, Voters: 1, Faults: []Fault{
 			{At: 51056 * time.Millisecond, Kind: Twin, Board: 1, For: 20 * time.Second},
 		}}},
+	{"the secret is rotated while an expelled board has been off for less than two minutes",
+		Scenario{Seed: 137, Boards: 4, Voters: 3, Trouble: Trouble{FillDisks, 0, 5, true}, Faults: []Fault{
+			{At: 56068 * time.Millisecond, Kind: Expel, Board: 1, For: 5 * time.Second},
+			{At: 140003 * time.Millisecond, Kind: Rotate, Board: 2, N: 1, For: 51 * time.Second},
+		}}},
 	{"keys are deleted while a slow member defragments",
 		Scenario{Seed: 1853, Boards: 3, Voters: 3, Faults: []Fault{
 			{At: 32590 * time.Millisecond, Kind: Hoard, Board: 1, N: 100, For: 43 * time.Second},
