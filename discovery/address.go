@@ -48,6 +48,7 @@ type Addr struct {
 	Deprecated bool // its preferred lifetime is over
 	Tentative  bool // duplicate address detection is under way, or has failed
 	Duplicate  bool // it has failed: another machine has this address (RFC 4862, 5.4.5)
+	Expires    bool // it has a lifetime, as from DHCP or a router's advertisement
 	Temporary  bool // IPv6 privacy address (RFC 8981): gone tomorrow
 }
 
@@ -70,7 +71,7 @@ type Network struct {
 type Grade int
 
 const (
-	// Ordinary is an address in a subnet, or one that the default route names as its source.
+	// Ordinary is an address in a subnet, a DHCPv6 lease, or one that the default route names as its source.
 	Ordinary Grade = iota
 	// Passing addresses may be gone tomorrow: deprecated and temporary ones, and host prefixes
 	// (/32, /128), as which kube-vip, MetalLB and keepalived let a service address float
@@ -163,6 +164,7 @@ func (s Selector) rank(v Network, held Choice, others []netip.Addr) ([]candidate
 			compareBool(a.Deprecated, b.Deprecated),
 			compareBool(a.Temporary, b.Temporary),
 			compareBool(a.Secondary, b.Secondary),
+			compareBool(a.Prefix.IsSingleIP(), b.Prefix.IsSingleIP()),
 			cmp.Compare(a.order, b.order),
 		)
 	})
@@ -208,10 +210,11 @@ func (s Selector) candidates(v Network, held []netip.Addr) []candidate {
 }
 
 func (v Network) grade(a Addr, l Link, named bool) Grade {
+	fromDHCPv6 := a.Prefix.Addr().Is6() && a.Expires // always a host prefix; a service address has no lifetime
 	switch {
 	case !named && v.inner(l):
 		return Inner
-	case a.Deprecated, a.Temporary, a.Prefix.IsSingleIP(), a.Prefix.Addr().IsLoopback():
+	case a.Deprecated, a.Temporary, a.Prefix.IsSingleIP() && !fromDHCPv6, a.Prefix.Addr().IsLoopback():
 		return Passing
 	}
 	return Ordinary

@@ -47,6 +47,7 @@ func board(t *testing.T, lines ...string) Network {
 			for _, flag := range f[2:] {
 				a.Deprecated = a.Deprecated || flag == "deprecated"
 				a.Temporary = a.Temporary || flag == "temporary"
+				a.Expires = a.Expires || flag == "expires"
 				a.Secondary = a.Secondary || flag == "secondary"
 				a.Tentative = a.Tentative || flag == "duplicate"
 				a.Duplicate = a.Duplicate || flag == "duplicate"
@@ -95,6 +96,11 @@ func TestPick_HeldAddressStays(t *testing.T) {
 			"eth0 fd00::5/64 deprecated"}, "", "fd00::5"},
 		"its own is deprecated, there is a new one": {six, "fd00::5", []string{"eth0 fd00::9/64",
 			"eth0 fd00::5/64 deprecated"}, "", "fd00::9"},
+		"SLAAC has ended, and DHCPv6 gives one": {six, "fd00::5", []string{"eth0 fd00::100/128",
+			"eth0 fd00::9/128 expires"}, "", "fd00::9"},
+		"SLAAC beside DHCPv6": {six, "", []string{"eth0 fd00::5/64 expires", "eth0 fd00::9/128 expires"}, "", "fd00::5"},
+		"its own is from DHCPv6, and SLAAC begins": {six, "fd00::9", []string{"eth0 fd00::5/64 expires",
+			"eth0 fd00::9/128 expires"}, "", "fd00::9"},
 		"a privacy address": {six, "fd00::5", []string{"eth0 fd00::77/64 temporary",
 			"eth0 fd00::5/64"}, "", "fd00::5"},
 		"cable out, a container bridge in the CIDR": {wide, "10.0.0.5", []string{"no eth0", "eth0 10.0.0.5/24",

@@ -68,6 +68,7 @@ func viewAddr(a netlink.Addr) (Addr, bool) {
 		Link: a.LinkIndex, Prefix: netip.PrefixFrom(ip, bits),
 		Secondary:  !six && a.Flags&unix.IFA_F_SECONDARY != 0,
 		Temporary:  six && a.Flags&unix.IFA_F_TEMPORARY != 0,
+		Expires:    a.Flags&unix.IFA_F_PERMANENT == 0,
 		Deprecated: a.Flags&unix.IFA_F_DEPRECATED != 0,
 		Duplicate:  a.Flags&unix.IFA_F_DADFAILED != 0,
 		Tentative: a.Flags&unix.IFA_F_DADFAILED != 0 ||

@@ -146,6 +146,9 @@ func (r *responder) onLink(from netip.Addr) bool {
 	addrs, err := r.link()
 	return err == nil && slices.ContainsFunc(addrs, func(a net.Addr) bool {
 		p, err := netip.ParsePrefix(a.String())
+		if p.Bits() == 128 {
+			p = netip.PrefixFrom(p.Addr(), 64) // DHCPv6 does not tell the link's prefix, which is a /64 (RFC 4291, 2.5.4)
+		}
 		return err == nil && p.Contains(from)
 	})
 }

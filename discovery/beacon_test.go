@@ -31,7 +31,8 @@ func answerOf(t *testing.T, r *responder) *dns.Msg {
 func responderFor(t *testing.T, c Config) *responder {
 	t.Helper()
 	r, err := newResponder(c, func() ([]net.Addr, error) {
-		return []net.Addr{&net.IPNet{IP: net.IPv4(10, 0, 0, 2), Mask: net.CIDRMask(24, 32)}}, nil
+		return []net.Addr{&net.IPNet{IP: net.IPv4(10, 0, 0, 2), Mask: net.CIDRMask(24, 32)},
+			&net.IPNet{IP: net.ParseIP("2001:db8:1::2"), Mask: net.CIDRMask(128, 128)}}, nil
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -75,6 +76,8 @@ func TestOnlyTheLinkIsAnswered(t *testing.T) {
 		"from the link":              {ours, "10.0.0.9", true},
 		"from a link-local address":  {ours, "169.254.1.1", true},
 		"by IPv6 from the link":      {ours, "fe80::9%eth0", true},
+		"from a DHCPv6 neighbour":    {ours, "2001:db8:1::9", true},
+		"from the next IPv6 subnet":  {ours, "2001:db8:1:1::9", false},
 		"mapped":                     {ours, "::ffff:10.0.0.9", true},
 		"from another subnet":        {ours, "10.0.1.9", false},
 		"from the internet":          {ours, "203.0.113.9", false},

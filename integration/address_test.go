@@ -133,6 +133,29 @@ func TestAddress_FloatingOneInIPv6(t *testing.T) {
 	f.SameData(c.Leader)
 }
 
+// TestAddress_FromSLAACToDHCPv6 has the router end the boards' addresses in its subnet, and lease host prefixes instead.
+func TestAddress_FromSLAACToDHCPv6(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 3)
+	for i, b := range f.Boards() {
+		b.SetAddress6(network(fmt.Sprintf("fd77::%x/64", 11+i)))
+	}
+	_, c := f.Found(fleet.Profile{Cluster: "six", Boards: 3, Voters: 3, CIDR: "fd77::/64"})
+	for i, b := range f.Boards() {
+		b.IP(fmt.Sprintf("addr add fd77::1:%x/128 dev eth0 nodad valid_lft 3600 preferred_lft 3600", 11+i),
+			fmt.Sprintf("addr del fd77::%x/64 dev eth0", 11+i), "route replace fd77::/64 dev eth0")
+	}
+	f.Await("the cluster works at the leased addresses", f.Boards(), func(views []outside.Status) error {
+		for i, s := range views {
+			if want := fmt.Sprintf("fd77::1:%x", 11+i); s.Address() != want {
+				return fmt.Errorf("%s says that it is at %q, want %s", s.Board.Name, s.Address(), want)
+			}
+		}
+		return nil
+	}, outside.Settled(3, 0))
+	f.SameData(c.Leader)
+}
+
 // TestAddress_CableOutBesideContainerBridges pulls a board's cable while the networks of its containers lie in
 // network.cidr.
 func TestAddress_CableOutBesideContainerBridges(t *testing.T) {
