@@ -46,8 +46,13 @@ func recoverProblem(s State) problem.Problem {
 	case !lasts(s.Leaderless, s.Now, lostAfter):
 		return problem.QuorumLately.Refuses("the cluster may still find a leader")
 	case e.voters > 1 && e.on > e.voters/2:
-		return problem.VotersSuffice.Refuses(fmt.Sprintf("%d of %d voters are on with their data, and that is enough "+
-			"for a quorum", e.on, e.voters))
+		why := fmt.Sprintf("%d of %d voters are on with their data, and that is enough for a quorum",
+			e.on, e.voters)
+		if len(e.idle) > 0 {
+			why = fmt.Sprintf("%d of %d voters are on, and may still make a quorum, though etcd does not run on %s",
+				e.on, e.voters, someOf(e.idle))
+		}
+		return problem.VotersSuffice.Refuses(why)
 	case len(here) > 0:
 		return goneIsOn(here)
 	case len(off) > 0:

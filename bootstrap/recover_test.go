@@ -33,6 +33,9 @@ func TestRecoverRefusal(t *testing.T) {
 		"one answers multicast": {[]edit{off("b"), off("c"), func(s *State) {
 			s.Beacons = []Beacon{{Board: "b", Name: "b", Seen: t0}}
 		}}, "newer data; multicast shows that b is on"},
+		"two have damaged data": {[]edit{func(s *State) {
+			s.peer("b").State, s.peer("b").Role, s.peer("c").State, s.peer("c").Role = Damaged, "none", Damaged, "none"
+		}}, "3 of 3 voters are on, and may still make a quorum, though etcd does not run on b and c"},
 		"all are on": {nil, "3 of 3 voters are on"},
 		"a quorum answers": {[]edit{replaced("b"), replaced("c"), func(s *State) {
 			s.Etcd.Quorum = QuorumHeld
