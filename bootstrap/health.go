@@ -96,6 +96,8 @@ type Margin struct {
 	CriticalZones []string
 
 	stop Cause // the cause behind Stopped
+	// apart says that the voters which this board does not see would be a quorum. They may be off, or work elsewhere.
+	apart bool
 }
 
 // stoppedBy records that writes fail for CauseAlarm or CauseLeader.
@@ -117,7 +119,7 @@ func (m Margin) MayFail() (n int, known bool) {
 	return max(m.Spare, 0), true
 }
 
-// Halted reports whether the cluster is known to take no writes.
+// Halted reports whether the cluster is known to take no writes from this board.
 func (m Margin) Halted() bool {
 	_, known := m.MayFail()
 	return known && (m.Stopped != "" || m.Spare < 0)
@@ -142,15 +144,23 @@ func (m Margin) String() string {
 	case !known:
 		return "not known: this board knows nothing of " + someOf(m.Unsure)
 	case m.Stopped != "":
-		return "writes have stopped: " + m.Stopped
+		return "writes have stopped" + m.where() + ": " + m.Stopped
 	case m.Spare < 0:
-		return "writes have stopped: " + m.needs()
+		return "writes have stopped" + m.where() + ": " + m.needs()
 	case m.Voters == 1:
 		return "none: there is one voter, and everything stops without it"
 	case m.Spare == 0:
 		return "none: writes stop when one more voter fails"
 	}
 	return count(m.Spare, "more voter") + " may fail" + m.zoneClause()
+}
+
+// where limits a statement about stopped writes to this board, unless it is known to hold for all.
+func (m Margin) where() string {
+	if m.apart {
+		return onThisBoard
+	}
+	return ""
 }
 
 // needs says how many of which voters must return.

@@ -49,7 +49,7 @@ func TestMargin(t *testing.T) {
 			s.peer("c").Alive = false
 		}, "not known: this board knows nothing of b"},
 		{"two are off", func(s *State) { leaderless(s); absent("b", "c")(s) },
-			"writes have stopped: 1 of these must return: b, c"},
+			"writes have stopped on this board: 1 of these must return: b, c"},
 		{"all are on, and no leader is found", leaderless,
 			"writes have stopped: the voters that are on have no leader"},
 		{"the quota is reached", func(s *State) { s.Etcd.Alarms = AlarmSpace },

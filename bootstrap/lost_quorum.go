@@ -129,7 +129,7 @@ func quorumLost(s State) []Warning {
 	if len(without) == 0 || s.Etcd.Proc == ProcRunning || s.Cluster.known(s.Now) {
 		return nil
 	}
-	return Warn(problem.NoQuorum.Found("the cluster has no quorum and answers nobody: etcd runs on " + someOf(without) +
+	return Warn(problem.NoQuorum.Found("no quorum answers this board: etcd runs on " + someOf(without) +
 		" and finds no leader"))
 }
 

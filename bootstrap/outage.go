@@ -48,6 +48,7 @@ func (o Outage) missing(s State, first problem.Remedy) Outage {
 const (
 	writesStopped = "No quorum: writes have stopped"
 	unanswered    = "No quorum answers this board"
+	onThisBoard   = " on this board"
 )
 
 // NoQuorum returns the headline of a cluster whose writes resume when need of these boards are back; need is 0 if that
@@ -57,6 +58,12 @@ func NoQuorum(need int, boards []string) string {
 		return writesStopped
 	}
 	return writesStopped + " until " + areBack(need, boards)
+}
+
+// NoQuorumHere is [NoQuorum] for a board that reaches too few voters to know whether the others work without it.
+func NoQuorumHere(need int, boards []string) string {
+	return writesStopped + onThisBoard + strings.TrimPrefix(NoQuorum(need, boards), writesStopped) +
+		"; if the missing voters are on, they may still be working"
 }
 
 // outageOf explains why writes fail, or returns the zero value.
@@ -77,8 +84,8 @@ func outageSeen(s State, m Margin, c consensus) Outage {
 	case m.stop == CauseAlarm && c.answers:
 		return Outage{Cause: CauseAlarm, Text: "Writes have stopped: " + refusal(s)}.advise(problem.WritesRefused.Remedy())
 	case m.stop == CauseLeader:
-		return Outage{Cause: CauseLeader, Text: writesStopped + ", because the voters that are on find no leader"}.
-			advise(problem.LeaderMissing.Remedy())
+		return Outage{Cause: CauseLeader,
+			Text: writesStopped + m.where() + ", because the voters that are on find no leader"}.advise(problem.LeaderMissing.Remedy())
 	case m.Halted() && m.lostForGood():
 		return Outage{Cause: CauseData, Text: writesStopped + " for good, because the data is gone on " + someOf(m.Wiped)}.
 			advise(dataGoneRemedy(s, m.Wiped))
@@ -91,6 +98,9 @@ func outageSeen(s State, m Margin, c consensus) Outage {
 			first = problem.SeesNobody.Remedy().Then(first)
 		}
 		o := Outage{Cause: CauseVoters, Need: -m.Spare, Boards: off, Text: NoQuorum(-m.Spare, off)}
+		if m.apart {
+			o.Text = NoQuorumHere(-m.Spare, off)
+		}
 		if len(missingHosts(s)) == 0 {
 			return o.advise(first) // their boards are on, with their data
 		}

@@ -82,6 +82,7 @@ func Assess(s State, call RollCall) Assessment {
 	members, current := rollOf(s, call)
 	var m Margin
 	var working []string
+	unseen := 0
 	for _, r := range members {
 		works, known, trouble := memberWorks(s, r, c)
 		works, known = works && !unreachable[r.Board], known || unreachable[r.Board]
@@ -91,6 +92,9 @@ func Assess(s State, call RollCall) Assessment {
 			continue
 		}
 		m.Voters++
+		if p := peerByID(s.Peers, r.Board); r.ID != s.Disk.Member && (p == nil || !p.Alive) && !lostMember(s, r.ID) {
+			unseen++
+		}
 		switch name := nameOf(s, &r.Member); {
 		case works:
 			m.Spare++
@@ -112,9 +116,10 @@ func Assess(s State, call RollCall) Assessment {
 		return a
 	}
 	m.Spare -= m.Voters/2 + 1
+	m.apart = !c.answers && (unseen > m.Voters/2 || m.Voters == 0)
 	if m.Voters == 0 || !current && len(m.Wiped) > 0 {
 		// The boards without data may have handed their seats on, so the margin is unknown.
-		var unknown Margin
+		unknown := Margin{apart: !c.answers}
 		if c.leaderless && seesMember(s) {
 			unknown.stoppedBy(CauseLeader)
 		}

@@ -240,6 +240,10 @@ func TestOutage(t *testing.T) {
 	}
 	wiped := func(s *State, board string) { *s.peer(board) = with(peer(board, 9), func(p *Peer) { p.Life = "new" }) }
 	const stopped = "No quorum: writes have stopped"
+	// Two voters that are not seen may be a quorum behind a broken switch.
+	here := func(until string) string {
+		return stopped + " on this board until " + until + "; if the missing voters are on, they may still be working"
+	}
 	for _, tt := range []struct {
 		name  string
 		edit  edit
@@ -247,14 +251,14 @@ func TestOutage(t *testing.T) {
 		text  string
 	}{
 		{"two are off", func(s *State) { lost(s); absent("b", "c")(s) }, CauseVoters,
-			stopped + " until b or c is back"},
+			here("b or c is back")},
 		{"two have not come back from a power cut", func(s *State) { lost(s); s.forget("b"); s.forget("c") },
-			CauseVoters, stopped + " until b or c is back"},
+			CauseVoters, here("b or c is back")},
 		{"a seat has moved since the founding", func(s *State) {
 			lost(s)
 			absent("b", "c", "d")(s)
 			s.Cluster.Members = append(list("a", "b").Members, Member{ID: "99", Name: "d"})
-		}, CauseVoters, stopped + " until b or d is back"},
+		}, CauseVoters, here("b or d is back")},
 		{"one is off, and one has lost its data", func(s *State) { lost(s); absent("b")(s); wiped(s, "c") },
 			CauseVoters, stopped + " until b is back"},
 		{"two have lost their data", func(s *State) { lost(s); wiped(s, "b"); wiped(s, "c") }, CauseData,

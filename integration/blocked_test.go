@@ -46,7 +46,7 @@ func TestBlocked_EtcdPorts(t *testing.T) {
 		"does not reach the peer port of "+other.Hostname)
 	awaitWords(f, "says the other too", []*boards.Board{other}, "2 of 3 voters are on",
 		"does not reach the peer port of "+one.Hostname)
-	awaitWords(f, "the standby says so", []*boards.Board{standby}, "the cluster has no quorum and answers nobody")
+	awaitWords(f, "the standby says so", []*boards.Board{standby}, "no quorum answers this board: etcd runs on")
 	f.Show("when the leader is gone", one, other, standby)
 
 	for _, b := range c.Followers {

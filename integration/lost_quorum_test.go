@@ -83,7 +83,7 @@ func TestLostQuorum_ForGood(t *testing.T) {
 	one, other := c.Followers[0].Hostname, c.Followers[1].Hostname
 	awaitWords(f, "the last copy is named", []*boards.Board{c.Leader}, "lost its quorum for good", one, other,
 		"`agent recover` makes")
-	awaitWords(f, "the others say where to look", c.Followers, "the cluster has no quorum", "finds no leader",
+	awaitWords(f, "the others say where to look", c.Followers, "no quorum answers this board", "finds no leader",
 		c.Leader.Hostname)
 	f.Show("with two of three disks gone", f.Boards()...)
 

@@ -43,7 +43,7 @@ func TestPage_FromHealthyToNoQuorum(t *testing.T) {
 	}
 	dead := []string{c.Followers[0].Hostname, c.Followers[1].Hostname}
 	slices.Sort(dead)
-	headline := "<h2>No quorum: writes have stopped until " + strings.Join(dead, " or ") + " is back"
+	headline := "<h2>No quorum: writes have stopped on this board until " + strings.Join(dead, " or ") + " is back"
 	for _, on := range []*boards.Board{c.Standbys[1], b} {
 		f.Eventually("the outage is the headline", pageShows(on, "", &page, headline, "2 boards are gone"))
 	}

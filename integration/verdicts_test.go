@@ -71,7 +71,8 @@ func TestVerdicts_AllBoardsAgree(t *testing.T) {
 	other.PowerCut()
 	off, on := []string{one.Hostname, other.Hostname}, fleet.Without(all, one, other)
 	slices.Sort(off)
-	stopped := "No quorum: writes have stopped until " + off[0] + " or " + off[1] + " is back"
+	stopped := "No quorum: writes have stopped on this board until " + off[0] + " or " + off[1] + " is back; " +
+		"if the missing voters are on, they may still be working"
 	doctorsAgree := func() {
 		for _, b := range on {
 			if out, _, _ := b.Run(t.Context(), "doctor"); !strings.HasPrefix(out, stopped+".\n") {

@@ -133,6 +133,9 @@ func (w *world) calls(i int, why string, addresses ...string) {
 
 func TestHeadline(t *testing.T) {
 	const stopped = "No quorum: writes have stopped"
+	here := func(until string) string {
+		return stopped + " on this board until " + until + "; if the missing voters are on, they may still be working"
+	}
 	status := func(cause, text string) func(*world) {
 		return func(w *world) { w.Outage = &control.Outage{Cause: cause, Text: text} }
 	}
@@ -146,11 +149,11 @@ func TestHeadline(t *testing.T) {
 	}{
 		{"healthy", nil, ""},
 		{"one voter is off", []func(*world){func(w *world) { w.stop(control.Dropped, 3) }}, ""},
-		{"before gossip misses two voters", []func(*world){off(2, 3, 6)}, stopped + " until pi-2 or pi-3 is back"},
+		{"before gossip misses two voters", []func(*world){off(2, 3, 6)}, here("pi-2 or pi-3 is back")},
 		{"while the status knows only that nobody leads", []func(*world){off(2, 3), status(control.OutageLeader, "x")},
-			stopped + " until pi-2 or pi-3 is back"},
-		{"all voters", []func(*world){off(1, 2, 3)}, stopped + " until 2 of pi-1, pi-2 and pi-3 are back"},
-		{"the asker is cut off", []func(*world){off(2, 3, 4, 5, 6)}, stopped + " until pi-2 or pi-3 is back"},
+			here("pi-2 or pi-3 is back")},
+		{"all voters", []func(*world){off(1, 2, 3)}, here("2 of pi-1, pi-2 and pi-3 are back")},
+		{"the asker is cut off", []func(*world){off(2, 3, 4, 5, 6)}, here("pi-2 or pi-3 is back")},
 		{"its status knows no better", []func(*world){off(2, 3, 4, 5, 6), status(control.OutageUnanswered, "no answer")},
 			"no answer"},
 		{"two voters are on and apart", []func(*world){off(3), func(w *world) { w.isolate(1, 2) }}, stopped},
@@ -171,6 +174,7 @@ func TestHeadline(t *testing.T) {
 
 func TestOneEntryForEachCause(t *testing.T) {
 	const stopped = ". Writes have stopped: the cluster has no quorum"
+	const stoppedHere = ". Writes have stopped on this board: no quorum answers"
 	for _, tt := range []struct {
 		name  string
 		plant func(*world)
@@ -196,7 +200,7 @@ func TestOneEntryForEachCause(t *testing.T) {
 			w.needs(3, "lost-quorum")
 			w.warn("memory", "memory ran out", 1, 2, 3)
 		}, []string{"broken memory [pi-1 pi-2] memory runs out on pi-1 and pi-2, and the kernel kills etcd" +
-			writesStopped}, "add swap"},
+			stopped}, "add swap"},
 		{"and have just got through", func(w *world) {
 			w.Outage = &control.Outage{Cause: control.OutageMemory, Boards: []string{"pi-1", "pi-2"}}
 		}, nil, ""},
@@ -260,11 +264,11 @@ func TestOneEntryForEachCause(t *testing.T) {
 			w.warn("quorum", "the cluster has no quorum", 4, 5)
 			w.Outage = &control.Outage{Cause: control.OutageVoters, LastResort: "recover"}
 		}, []string{"broken gone [pi-2 pi-3 pi-6] pi-2, pi-3 and pi-6 are gone, and pi-2 and pi-3 have seats in the " +
-			"cluster" + stopped}, "recover"},
+			"cluster" + stoppedHere}, "recover"},
 		{"all voters are off", func(w *world) {
 			w.stop(control.Dropped, 1, 2, 3)
 			w.needs(5, "clone")
-		}, []string{"broken gone [pi-1 pi-2 pi-3] pi-1, pi-2 and pi-3 are gone, with a seat in the cluster" + stopped,
+		}, []string{"broken gone [pi-1 pi-2 pi-3] pi-1, pi-2 and pi-3 are gone, with a seat in the cluster" + stoppedHere,
 			"broken clone [pi-5] pi-5 needs help: clone on board 5"}, ""},
 		{"one dead voter does not explain a lost quorum", func(w *world) { w.stop(control.Dropped, 3); w.noQuorum() },
 			[]string{"broken lost-quorum [] writes have stopped: the cluster has no quorum",

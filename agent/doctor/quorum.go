@@ -10,13 +10,15 @@ import (
 	"muster/internal/problem"
 )
 
-const writesStopped = ". Writes have stopped: the cluster has no quorum"
-
 // Headline returns the sentence with which status opens while the cluster takes no writes; else "". Probes are fresher
 // than gossip, so they decide whether there is a quorum, and name the voters that the status does not miss yet.
 func Headline(r control.Reports) string {
 	f := fleetOf(withoutRestart(r))
 	all, known := causesOf(f), cmp.Or(r.Outage, &control.Outage{})
+	noQuorum := bootstrap.NoQuorum
+	if f.mayWorkElsewhere() {
+		noQuorum = bootstrap.NoQuorumHere
+	}
 	switch {
 	case known.Cause == control.OutageAlarm:
 		return known.Text
@@ -26,13 +28,13 @@ func Headline(r control.Reports) string {
 		return known.Text
 	case !f.tooFew(all), all.split(), known.Text != "" && all.cutOff():
 		// Voters that are apart from each other, or from this board, need not be away.
-		return cmp.Or(known.Text, bootstrap.NoQuorum(0, nil))
+		return cmp.Or(known.Text, noQuorum(0, nil))
 	}
 	// A board that is cut off blames all, but its own member runs.
 	out := namesOf(f.where(func(b *board) bool {
 		return b.Voter && all.takeOut(b) && (b != f.asker || len(f.where((*board).answered)) > 1)
 	}))
-	return bootstrap.NoQuorum(max(f.voters/2+1-(f.voters-len(out)), 0), out)
+	return noQuorum(max(f.voters/2+1-(f.voters-len(out)), 0), out)
 }
 
 // withQuorum puts a lost quorum first: as part of the cause that explains it, or else as an entry of its own.
@@ -50,7 +52,7 @@ func withQuorum(f fleet, all causes) causes {
 		if first.Check == "cut-off" {
 			first.Text += ". Writes have stopped on this board, and the others may still be working"
 		} else {
-			first.Text += writesStopped
+			first.Text += ". Writes " + f.haveStopped()
 		}
 		first.Help = slices.Concat(first.Help, lines(known.Clue))
 		if first.Check == "gone" || first.Check == "cut-off" { // any other cause has a repair
@@ -63,7 +65,7 @@ func withQuorum(f fleet, all causes) causes {
 
 // lostQuorumFinding quotes the board that knows most of a lost quorum for which doctor has found no cause.
 func lostQuorumFinding(f fleet, leaderless []*board) Finding {
-	const stopped = "writes have stopped: the cluster has no quorum"
+	stopped := "writes " + f.haveStopped()
 	p := problem.QuorumLost.Found(stopped)
 	switch {
 	case len(leaderless) > 0:
@@ -84,6 +86,20 @@ func lostQuorumFinding(f fleet, leaderless []*board) Finding {
 func (f fleet) askerLacksQuorum() bool {
 	return f.asker != nil && f.outage != nil &&
 		slices.Contains([]string{control.OutageVoters, control.OutageData, control.OutageUnanswered}, f.outage.Cause)
+}
+
+// mayWorkElsewhere reports whether the voters that did not answer would be a quorum. They may be off, or out of reach.
+func (f fleet) mayWorkElsewhere() bool {
+	heard := f.where(func(b *board) bool { return b.Voter && (b.answered() || b.call != nil) })
+	return f.voters-len(heard) > f.voters/2
+}
+
+// haveStopped continues a sentence about the writes.
+func (f fleet) haveStopped() string {
+	if f.mayWorkElsewhere() {
+		return "have stopped on this board: no quorum answers"
+	}
+	return "have stopped: the cluster has no quorum"
 }
 
 // cutOff reports whether the asking board reaches no other.

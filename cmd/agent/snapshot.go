@@ -203,7 +203,7 @@ func (a *app) whyNoSnapshot(ctx context.Context, err error) error {
 		if a.laptop.fleet != nil {
 			hint = `"agent etcdctl snapshot save FILE" copies what one member has, unverified`
 		}
-		return exit.Fail("the cluster has no quorum, so no snapshot is known to be current", hint)
+		return exit.Fail("no quorum answers, so no snapshot is known to be current", hint)
 	case a.laptop.fleet != nil:
 		return exit.New(exit.Failed, err, "firewalls must let this machine reach the members' client port")
 	}

@@ -2,8 +2,8 @@ package problem
 
 // NoQuorum is the warning of a board without a running member.
 var NoQuorum = warning(Kind{ID: "quorum", Grade: Broken, Scope: OfCluster,
-	Brief:   "the cluster has no quorum",
-	Meaning: "the cluster has no quorum; only a board without a running member warns of it",
+	Brief:   "no quorum answers",
+	Meaning: "the members that this board sees have no leader; only a board without a running member warns of it",
 	Remedy:  "`agent status` there says why, and what helps"})
 
 // Findings of doctor.

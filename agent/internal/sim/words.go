@@ -86,6 +86,14 @@ func (a *agent) isSound(r reality) bool {
 	return r.writes.has(a.b) && !r.stuck && r.margin >= (a.state.Want.Voters-1)/2
 }
 
+// stoppedAs is the truth behind a text about stopped writes. It speaks for all boards, unless it names this one.
+func (a *agent) stoppedAs(text string) func(reality) bool {
+	if strings.Contains(text, "this board") {
+		return func(r reality) bool { return !r.writes.has(a.b) }
+	}
+	return func(r reality) bool { return r.writes == 0 }
+}
+
 func (a *agent) checkStatus(s control.Status) {
 	if summary := s.Summary(); summary.Standing == bootstrap.Well {
 		// The verdict speaks only of the boards that this one can see.
@@ -96,7 +104,8 @@ func (a *agent) checkStatus(s control.Status) {
 		a.hold(SaidMargin, s.Margin.Text, func(r reality) bool { return r.margin >= *n })
 	}
 	if s.Margin.Stopped {
-		a.hold(SaidStopped, s.Headline(), func(r reality) bool { return !r.writes.has(a.b) })
+		a.hold(SaidStopped, s.Headline(), a.stoppedAs(s.Headline()))
+		a.hold(SaidStopped, s.Margin.Text, a.stoppedAs(s.Margin.Text))
 	}
 	a.checkText(s.Margin.Text)
 	if o := s.Outage; o != nil {
@@ -116,7 +125,7 @@ func (a *agent) checkDoctor(reports control.Reports) {
 		// "No quorum answers this board" is also true of an agent that finds no member to ask.
 		o := reports.Outage
 		unanswered := o != nil && o.Cause == control.OutageUnanswered && o.Text == headline && !*a.status().Cluster.Quorum
-		a.hold(SaidDoctorStopped, headline, func(r reality) bool { return !r.writes.has(a.b) || unanswered })
+		a.hold(SaidDoctorStopped, headline, func(r reality) bool { return a.stoppedAs(headline)(r) || unanswered })
 		a.checkText(headline)
 	} else if findings[0].Grade == doctor.Fine {
 		p := reports.Rollout
