@@ -75,7 +75,8 @@ func TestVerdicts_AllBoardsAgree(t *testing.T) {
 		"if the missing voters are on, they may still be working"
 	doctorsAgree := func() {
 		for _, b := range on {
-			if out, _, _ := b.Run(t.Context(), "doctor"); !strings.HasPrefix(out, stopped+".\n") {
+			out, _, _ := b.Run(t.Context(), "doctor")
+			if first, _, _ := strings.Cut(out, "\n\n"); strings.ReplaceAll(first, "\n", " ") != stopped+"." {
 				t.Errorf("doctor on %s does not open with the headline:\n%s", b.Hostname, out)
 			}
 		}
