@@ -137,7 +137,7 @@ func (a *Agent) publish(act bootstrap.Action) {
 		v.Rollout = new(a.rollout.Progress)
 	}
 	if f := a.fleet; f != nil {
-		v.Profile, v.Backups, v.Issuer, v.PeerKeys = f.profile, f.backups, &f.issuer, f.rotator.PeerKeys()
+		v.Profile, v.Backups, v.Issuer, v.Keys = f.profile, f.backups, &f.issuer, f.rotator.Keys()
 		v.File, v.Auditor, v.Orders, v.Departures = f.file, f.auditor, f.longOrders, f.departures.Read()
 		v.Peers = v.Departures.Listed(a.board.state, f.peers.list())
 		v.Authority, v.Distress = f.certificates.authority, f.distressChannel(&a.board)

@@ -196,6 +196,32 @@ func TestLaptop_Expel(t *testing.T) {
 	}
 }
 
+// TestLaptop_ExpelsByKeys expels one board after a re-flash of the board that the laptop asks, and one with an empty cache.
+func TestLaptop_ExpelsByKeys(t *testing.T) {
+	fleet.Long(t)
+	o := newOwner(t, 5)
+	f, fresh := o.f, o.Standbys[0]
+	declined := func(expel string, want ...string) {
+		o.says("P='--profile lab.yaml'; echo n | script -qec \""+expel+"\" /dev/null | tr -s '\\r\\n ' ' '", 0,
+			append(want, "not confirmed")...)
+	}
+	expel := "agent expel " + o.Standbys[1].Hostname + " $P --out new.yaml" + asking(fresh)
+	declined(expel, "new secret to "+fresh.Hostname, "has proved the key")
+	fresh.PowerCut()
+	fresh.Wipe()
+	f.Start(fresh)
+	declined(expel, "lacks the key of "+fresh.Hostname, fresh.Hostname+" has had another key")
+	if out := o.types(expel+" --yes", 0, "has proved the key", "use new.yaml"); strings.Contains(out, "secret to "+fresh.Hostname) {
+		t.Error("the secret went to a board with another key")
+	}
+	f.Await("the re-flashed board has followed", append(o.Voters, fresh), outside.Settled(3, 1), outside.SecretIs("settled"))
+
+	o.types("mv new.yaml lab.yaml; rm -r cache; agent expel "+o.Leader.Hostname+" $P --out new.yaml --yes", 0,
+		"has not seen before", "use new.yaml")
+	f.Await("the rest is whole", append(o.Followers, fresh), outside.Settled(3, 0), outside.SecretIs("settled"))
+	o.types("agent etcdctl --profile new.yaml put a b", 0, "OK")
+}
+
 // TestLaptop_FollowsThroughAnotherBoard loses the way to the board that took the order, while all boards restart.
 func TestLaptop_FollowsThroughAnotherBoard(t *testing.T) {
 	fleet.Long(t)

@@ -2,6 +2,7 @@ package profiles
 
 import (
 	"bytes"
+	"crypto"
 	"crypto/ecdsa"
 	"crypto/tls"
 	"crypto/x509"
@@ -101,7 +102,7 @@ func (a *Authority) KeepPair(cert, key string, req Request, mode os.FileMode, wr
 	if current {
 		return nil
 	}
-	pair, err := a.issueFor(req, kept)
+	pair, err := a.IssueFor(req, kept)
 	if err != nil {
 		return err
 	}
@@ -121,7 +122,7 @@ func (a *Authority) KeepPair(cert, key string, req Request, mode os.FileMode, wr
 // inspect returns the key in the files if it may stay, and whether they are what Issue would make of the request. A key
 // does not outlast its holder's name or its authority: a copied card, or whoever had the former secret, may have it
 // too. Anything that cannot be read costs a new pair and nothing else.
-func (a *Authority) inspect(cert, key string, req Request, mode os.FileMode) (kept *ecdsa.PrivateKey, current bool) {
+func (a *Authority) inspect(cert, key string, req Request, mode os.FileMode) (kept crypto.Signer, current bool) {
 	info, err := os.Lstat(key)
 	if err != nil || info.Mode() != mode {
 		return nil, false
@@ -130,7 +131,9 @@ func (a *Authority) inspect(cert, key string, req Request, mode os.FileMode) (ke
 	if err != nil || pair.Leaf.CheckSignatureFrom(a.cert) != nil || pair.Leaf.Subject.CommonName != req.commonName() {
 		return nil, false
 	}
-	kept, _ = pair.PrivateKey.(*ecdsa.PrivateKey)
+	if own, ok := pair.PrivateKey.(*ecdsa.PrivateKey); ok {
+		kept = own
+	}
 	with := pair.Certificate[1:]
 	return kept, a.covers(pair.Leaf, req) &&
 		(a.cross == nil && len(with) == 0 || len(with) == 1 && bytes.Equal(with[0], a.cross))

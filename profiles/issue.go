@@ -2,7 +2,7 @@ package profiles
 
 import (
 	"bytes"
-	"crypto/ecdsa"
+	"crypto"
 	"crypto/rand"
 	"crypto/x509"
 	"crypto/x509/pkix"
@@ -87,11 +87,11 @@ func (r Request) commonName() string {
 // Issue makes a fresh key and a certificate for it. A board's serves both ends of a
 // TLS connection, as peers of etcd use the same one to call and to answer.
 func (a *Authority) Issue(req Request) (Pair, error) {
-	return a.issueFor(req, nil)
+	return a.IssueFor(req, nil)
 }
 
-// issueFor is Issue for a key that exists; nil draws a fresh one.
-func (a *Authority) issueFor(req Request, key *ecdsa.PrivateKey) (Pair, error) {
+// IssueFor is Issue for a key that exists; nil draws a fresh one.
+func (a *Authority) IssueFor(req Request, key crypto.Signer) (Pair, error) {
 	pair, err := a.issue(req, key)
 	if err != nil {
 		return Pair{}, fmt.Errorf("certificate for %s: %w", shown(req.CommonName), err)
@@ -99,7 +99,7 @@ func (a *Authority) issueFor(req Request, key *ecdsa.PrivateKey) (Pair, error) {
 	return pair, nil
 }
 
-func (a *Authority) issue(req Request, key *ecdsa.PrivateKey) (Pair, error) {
+func (a *Authority) issue(req Request, key crypto.Signer) (Pair, error) {
 	random := req.Rand
 	if random == nil {
 		random = rand.Reader
@@ -139,8 +139,8 @@ func (a *Authority) issue(req Request, key *ecdsa.PrivateKey) (Pair, error) {
 	return a.sign(template, key)
 }
 
-func (a *Authority) sign(template *x509.Certificate, key *ecdsa.PrivateKey) (Pair, error) {
-	der, err := x509.CreateCertificate(nil, template, a.cert, &key.PublicKey, a.key)
+func (a *Authority) sign(template *x509.Certificate, key crypto.Signer) (Pair, error) {
+	der, err := x509.CreateCertificate(nil, template, a.cert, key.Public(), a.key)
 	if err != nil {
 		return Pair{}, err
 	}

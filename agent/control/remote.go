@@ -19,6 +19,8 @@ type Directory struct {
 	Orders bool `json:"orders,omitempty"`
 	// Early says that the caller has the next secret, with which the members do not serve yet.
 	Early bool `json:"early,omitempty"`
+	// Keys are the Ed25519 keys that the boards have shown, by ID. A board proves its own in every handshake.
+	Keys map[string][]byte `json:"keys,omitempty"`
 }
 
 // Whereabouts is where a board was last seen.

@@ -2,6 +2,8 @@ package control
 
 import (
 	"context"
+	"crypto"
+	"crypto/ed25519"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -32,7 +34,7 @@ const (
 
 // RemoteServer answers machines that hold the fleet's secret.
 //
-// Both ends issue their certificates in memory from the fleet's secret, so etcd.tls and the board's disk play no part.
+// Both ends issue their certificates in memory from the fleet's secret, so etcd.tls plays no part.
 // Only a certificate that is issued for this purpose is admitted. None is ever stored or handed out, so there is
 // nothing to revoke. A connection carries one request, so a replaced secret loses access at once.
 type RemoteServer struct {
@@ -49,6 +51,9 @@ type Identity struct {
 	Board     string              // its ID
 	Secret    string              // the name of the secret that the handshake proves
 	Authority *profiles.Authority // nil: the board has no fleet
+	// Seed is that of the board's own key, which tells the board from other holders of the secret. Zero: the board
+	// has none, and the handshake uses a fresh key.
+	Seed [ed25519.SeedSize]byte
 }
 
 // NewRemoteServer returns a server of handler. identity gives the board's ID and the authority in force, nil if none is.
@@ -107,7 +112,11 @@ func (s *RemoteServer) tls(own Identity) (*tls.Config, error) {
 	if config := s.configs[own]; config != nil {
 		return config, nil
 	}
-	config, err := mutualTLS(own.Authority, profiles.Request{CommonName: own.Board})
+	var key crypto.Signer
+	if own.Seed != (Identity{}).Seed {
+		key = ed25519.NewKeyFromSeed(own.Seed[:])
+	}
+	config, err := mutualTLS(own.Authority, profiles.Request{CommonName: own.Board}, key)
 	if err != nil {
 		return nil, err
 	}
@@ -128,12 +137,12 @@ func (s *RemoteServer) tls(own Identity) (*tls.Config, error) {
 
 // ReaderTLS returns the configuration that a RemoteServer with the same authority admits.
 func ReaderTLS(authority *profiles.Authority) (*tls.Config, error) {
-	return mutualTLS(authority, profiles.Request{CommonName: readerName, Client: true})
+	return mutualTLS(authority, profiles.Request{CommonName: readerName, Client: true}, nil)
 }
 
-// mutualTLS returns the configuration of either end, with a fresh certificate.
-func mutualTLS(authority *profiles.Authority, own profiles.Request) (*tls.Config, error) {
-	pair, err := authority.Issue(own)
+// mutualTLS returns the configuration of either end, with a fresh certificate for key; nil draws one.
+func mutualTLS(authority *profiles.Authority, own profiles.Request, key crypto.Signer) (*tls.Config, error) {
+	pair, err := authority.IssueFor(own, key)
 	if err != nil {
 		return nil, err
 	}

@@ -73,7 +73,12 @@ the command shows them, and "agent profile back" undoes them.`,
 
 func (a *app) expel(ctx context.Context, o orderOptions, out []string, file *secretFile) error {
 	client := a.client()
-	before, err := a.statusOfAnother(ctx, out)
+	if fleet := a.laptop.fleet; fleet != nil { // the board that takes the order learns the new secret
+		if err := fleet.Distrust(ctx, out); err != nil {
+			return err
+		}
+	}
+	before, err := client.StatusToOrder(ctx)
 	if err != nil {
 		return err
 	}
@@ -148,22 +153,15 @@ func (a *app) expel(ctx context.Context, o orderOptions, out []string, file *sec
 	return nil
 }
 
-// statusOfAnother makes a laptop ask a board that stays: the board that takes the order learns the new secret.
-func (a *app) statusOfAnother(ctx context.Context, out []string) (control.Status, error) {
-	s, err := a.client().StatusToOrder(ctx)
-	if err != nil || a.laptop.fleet == nil {
-		return s, err
+// takerText says which board gets the new secret from a laptop, and what proves that board.
+func takerText(taker control.Whereabouts, known time.Time) string {
+	text := fmt.Sprintf(" This machine sends the new secret to %s at %s", taker.Name, taker.Address)
+	if known.IsZero() {
+		return text + ", whose key it has not seen before. A thief who is on the network now could pose as that board: " +
+			"unplug the thief first, or expel on a board."
 	}
-	ids := slices.Clone(out)
-	for _, b := range s.Boards {
-		if slices.Contains(out, b.Name) {
-			ids = append(ids, b.ID)
-		}
-	}
-	if err := a.laptop.fleet.Avoid(ctx, ids); err != nil || !slices.Contains(ids, s.Board.ID) {
-		return s, err
-	}
-	return a.client().StatusToOrder(ctx)
+	return text + ", which has proved the key that this machine learned on " + known.Local().Format("2006-01-02 at 15:04") +
+		". If the loss was earlier, that key may be the thief's."
 }
 
 // confirmExpulsion shows what an expulsion does, and asks. It returns its text about the fleet's settings.
@@ -184,7 +182,7 @@ func (a *app) confirmExpulsion(ctx context.Context, o orderOptions, before contr
 			name, who.Renewed[name].Format(time.DateOnly))
 	}
 	if fleet := a.laptop.fleet; fleet != nil {
-		text += fmt.Sprintf(" This machine sends the new secret to %s at %s.", before.Board.Name, fleet.Taker().Address)
+		text += takerText(fleet.Taker(), fleet.TakerKnownSince())
 	}
 	issued, err := client.Certificates(ctx)
 	if err != nil {

@@ -11,7 +11,11 @@ var (
 	RemoteKept    = cause("remote/kept-certificate", "`agent cert issue NAME --out DIR` writes the files to this machine")
 	RemoteOwnData = cause("remote/own-data", "run the command on that board")
 
-	ExpulsionOpen  = cause("remote/expulsion", "wait for its end, or use the profile that the command's --out has written")
+	ExpulsionOpen = cause("remote/expulsion", "wait for its end, or use the profile that the command's --out has written")
+	// FILE is the laptop's cache, which has the keys.
+	NoBoardProved = cause("remote/unproved", "switch on a board that stays and name it with --board, or expel on a board. "+
+		"If all that stay are new or re-flashed, make sure that the lost board is off the network, delete {FILE}, and "+
+		"run the command again")
 	FinishLocksOut = cause("remote/former-secret", "give --profile the file that --out has written, or add --out FILE")
 	SecretUsed     = cause("secret/used", "name a new file with --out")
 )

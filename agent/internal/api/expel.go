@@ -72,7 +72,7 @@ func (s *Server) expel(ctx context.Context, e control.Expulsion, next profiles.S
 				out, found = append(out, id), found+1
 			}
 		}
-		_, met := v.PeerKeys[board]
+		_, met := v.Keys.Met[board]
 		switch {
 		case found > 1:
 			return who, refuseExpulsion("several boards are called "+board, problem.ExpelByID.Remedy())
@@ -99,7 +99,7 @@ func (s *Server) expel(ctx context.Context, e control.Expulsion, next profiles.S
 	}
 	who = control.Followers{Follow: named(follow), Behind: named(behind), Renewed: map[string]time.Time{}}
 	for _, id := range follow {
-		if at := v.PeerKeys[id].Changed; !at.IsZero() {
+		if at := v.Keys.Met[id].Changed; !at.IsZero() {
 			who.Renewed[names[id]] = at
 		}
 	}

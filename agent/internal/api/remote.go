@@ -19,13 +19,15 @@ func (s *Server) Visitors() func(net.Conn, func()) {
 // from the other holders of the present secret.
 func (s *Server) identity(secret string) control.Identity {
 	v, err := s.awaitView()
-	switch {
-	case err != nil:
+	if err != nil {
 		return control.Identity{}
-	case v.Next.Authority != nil && secret == v.Next.Facts.Epoch.Coming():
-		return control.Identity{Board: v.State.Self.ID, Secret: secret, Authority: v.Next.Authority}
 	}
-	return control.Identity{Board: v.State.Self.ID, Secret: v.Next.Facts.Epoch.Secret, Authority: v.Authority}
+	own := control.Identity{Board: v.State.Self.ID, Secret: v.Next.Facts.Epoch.Secret, Authority: v.Authority}
+	if v.Next.Authority != nil && secret == v.Next.Facts.Epoch.Coming() {
+		own.Secret, own.Authority = secret, v.Next.Authority
+	}
+	copy(own.Seed[:], v.Keys.Seed)
+	return own
 }
 
 // Admit implements [control.Doorkeeper].
@@ -61,9 +63,15 @@ func (s *Server) directory(ctx context.Context) (control.Directory, error) {
 
 func (v *View) directory() control.Directory {
 	self, names := v.State.Self, bootstrap.BoardNames(v.State)
-	d := control.Directory{Orders: true, Endpoints: slices.Clone(v.Target.Endpoints),
+	d := control.Directory{Orders: true, Endpoints: slices.Clone(v.Target.Endpoints), Keys: map[string][]byte{},
 		Boards: []control.Whereabouts{{ID: self.ID, Name: names[self.ID], Address: self.Address, Alive: true}}}
+	if v.Keys.Seed != nil {
+		d.Keys[v.Keys.Board] = v.Keys.Public()
+	}
 	for _, p := range v.State.Peers {
+		if met, ok := v.Keys.Met[p.ID]; ok {
+			d.Keys[p.ID] = met.Key
+		}
 		d.Boards = append(d.Boards, control.Whereabouts{ID: p.ID, Name: names[p.ID], Address: p.Address, Alive: p.Alive})
 		// Without a quorum no peer counts as serving, but its member still answers serializable reads.
 		if p.Alive && !p.Healthy && p.Role == "voter" && p.ClientURL != "" && p.Cluster == v.Target.Cluster &&

@@ -46,13 +46,13 @@ type View struct {
 	WrittenPerDay    *int64         // bytes written to this board's disk per day; nil if not known yet
 	Power            *control.Power // nil without a sensor
 	Archive          statedir.Archive
-	Backups          *backup.Service         // nil without a fleet
-	Auditor          *lostwrites.Auditor     // nil without a fleet
-	Orders           *longorders.Book        // nil without a fleet
-	Issuer           *applications.Issuer    // nil without a fleet
-	PeerKeys         map[string]statedir.Met // the signing keys of other boards
-	Gossip           *discovery.Gossip       // nil while it does not run
-	Ports            *probe.Ports            // nil without a fleet
+	Backups          *backup.Service      // nil without a fleet
+	Auditor          *lostwrites.Auditor  // nil without a fleet
+	Orders           *longorders.Book     // nil without a fleet
+	Issuer           *applications.Issuer // nil without a fleet
+	Keys             statedir.Keys        // the signing keys of this board and the others
+	Gossip           *discovery.Gossip    // nil while it does not run
+	Ports            *probe.Ports         // nil without a fleet
 	// Distress is where boards without an address call; the zero value without a fleet.
 	Distress distress.Channel
 }

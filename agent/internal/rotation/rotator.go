@@ -103,8 +103,8 @@ func (r *Rotator) SameFleet(f profiles.Fleet) bool {
 	return r.secrets.Same(f, r.secrets.installed.Fleet())
 }
 
-// PeerKeys returns the public keys of other boards, by ID. Callers must not change the map.
-func (r *Rotator) PeerKeys() map[string]statedir.Met { return r.keys.Met }
+// Keys returns this board's key and those of the others; zero until they are read. Callers must not change them.
+func (r *Rotator) Keys() statedir.Keys { return r.keys.Keys }
 
 // Facts describes the secrets for the decision. beacons reveal rotations that this board missed while it was off.
 func (r *Rotator) Facts(beacons []discovery.Sighting) bootstrap.Secrets {

@@ -27,6 +27,10 @@ func notFound(cluster string, why []error) error {
 }
 
 func (e *NotFoundError) Error() string {
+	return fmt.Sprintf("no board of cluster %s answers: %s", e.cluster, e.reasons())
+}
+
+func (e *NotFoundError) reasons() string {
 	var why []string
 	for _, err := range e.why {
 		if !slices.Contains(why, err.Error()) {
@@ -39,7 +43,7 @@ func (e *NotFoundError) Error() string {
 	if more := len(why) - reasonsShown; more > 0 {
 		why = append(why[:reasonsShown], fmt.Sprintf("%d more failed", more))
 	}
-	return fmt.Sprintf("no board of cluster %s answers: %s", e.cluster, strings.Join(why, "; "))
+	return strings.Join(why, "; ")
 }
 
 func (e *NotFoundError) Unwrap() []error { return append([]error{control.ErrNoAgent}, e.why...) }

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/netip"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -40,11 +41,13 @@ type Fleet struct {
 	authority *profiles.Authority
 	secrets   atomic.Pointer[[]*tls.Config] // the newest first
 	config    Config
+	opened    time.Time
+	trusted   atomic.Pointer[keyring] // the only boards that are believed; nil: all that have the secret
 
 	mu      sync.Mutex
 	files   []string // the memory, under the name of each secret
 	memory  memory
-	avoided []string            // the IDs of boards that get no more requests
+	lost    []string            // the names and IDs of the boards that the command expels
 	taker   control.Whereabouts // the board that gets the orders; zero: none has answered yet
 	failure error               // of the last search
 	home    string              // the ID of the board to ask whenever it can be reached; "": not known yet
@@ -59,7 +62,7 @@ func Open(c Config) (*Fleet, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := &Fleet{profile: c.Profile, authority: authority, config: c}
+	f := &Fleet{profile: c.Profile, authority: authority, config: c, opened: time.Now()}
 	f.secrets.Store(new([]*tls.Config))
 	return f, f.AddSecret(c.Profile.Secret)
 }
@@ -84,22 +87,12 @@ func (f *Fleet) AddSecret(secret profiles.Secret) error {
 	}
 	file := filepath.Join(f.config.CacheDir, p.Cluster+"-"+p.SecretName()+".json")
 	if f.files = append(f.files, file); f.taker.ID != "" {
+		f.memory.Keys = f.memory.Keys.without(f.lost)
 		f.memory.keep(file)
 	} else if known := recall(file); known.Last != "" {
 		f.memory = known
 	}
 	return nil
-}
-
-// Avoid keeps all further requests from some boards, by their IDs, and chooses the board for the orders anew.
-func (f *Fleet) Avoid(ctx context.Context, boards []string) error {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.avoided = boards; !slices.Contains(boards, f.taker.ID) {
-		return nil
-	}
-	f.taker, f.home = control.Whereabouts{}, ""
-	return f.locate(ctx)
 }
 
 // RoundTrip asks a board.
@@ -192,7 +185,8 @@ func (f *Fleet) locate(ctx context.Context) error {
 		f.taker = found.board()
 	}
 	f.announce(found, failed)
-	if next := f.memory.with(found.Boards); next.Last != f.memory.Last || !slices.Equal(next.Boards, f.memory.Boards) {
+	next := f.memory.with(found.Boards)
+	if next.Keys = next.Keys.meet(found.Directory, f.opened); !reflect.DeepEqual(next, f.memory) {
 		f.memory = next
 		for _, file := range f.files {
 			next.keep(file)
@@ -218,7 +212,7 @@ func (f *Fleet) choose(ctx context.Context) (found contact, failed []error, err 
 	var others []netip.AddrPort
 	for _, b := range found.Boards[1:] {
 		at := f.gossipPort(b.Address)
-		if at == nil || slices.Contains(f.avoided, b.ID) {
+		if at == nil {
 			continue
 		}
 		if others = append(others, at...); b.ID == home && b.Alive {
@@ -232,7 +226,7 @@ func (f *Fleet) choose(ctx context.Context) (found contact, failed []error, err 
 		return found, nil, &StandInError{Meant: f.config.Board.Host}
 	}
 	objection := f.objection(found)
-	if objection == nil || first && named && found.board().ID == f.home && f.avoided == nil {
+	if objection == nil || first && named && found.board().ID == f.home {
 		return found, failed, objection
 	}
 	other, errs := f.first(ctx, f.objection, addresses(others...))
@@ -250,12 +244,9 @@ func (f *Fleet) choose(ctx context.Context) (found contact, failed []error, err 
 
 // objection returns why a board does not suit the command.
 func (f *Fleet) objection(c contact) error {
-	switch b := c.board(); {
-	case slices.Contains(f.avoided, b.ID):
-		return notFound(f.profile.Cluster, []error{fmt.Errorf("only %s, which is being expelled", b.Name)})
-	case f.config.Orders && !c.Orders && f.taker.ID == "":
-		return problem.RemoteNoOrders.Refuses(b.Name + " runs an older version of Muster, which takes no orders from " +
-			"another machine").Err()
+	if f.config.Orders && !c.Orders && f.taker.ID == "" {
+		return problem.RemoteNoOrders.Refuses(c.board().Name + " runs an older version of Muster, which takes no " +
+			"orders from another machine").Err()
 	}
 	return nil
 }

@@ -14,10 +14,12 @@ import (
 // maxRemembered is more than the largest fleet.
 const maxRemembered = 512
 
-// memory is where the boards of one fleet were last seen. It is only a cache, and TLS decides whom to believe.
+// memory is where the boards of one fleet were last seen, and their keys. Addresses are only a cache, and TLS decides whom
+// to believe.
 type memory struct {
 	Last   string       `json:"last"` // the ID of the board that answered last
 	Boards []remembered `json:"boards"`
+	Keys   keyring      `json:"keys,omitempty"`
 }
 
 type remembered struct {
@@ -44,7 +46,7 @@ func (m memory) keep(path string) {
 
 // with adds a directory's boards. Others stay, after them: a board that has just started knows few.
 func (m memory) with(seen []control.Whereabouts) memory {
-	next := memory{Last: seen[0].ID}
+	next := memory{Last: seen[0].ID, Keys: m.Keys}
 	for _, s := range seen {
 		b := m.byID(s.ID)
 		if s.Address != b.Address && (s.Alive || b.Address == "") {

@@ -95,7 +95,7 @@ func TestAnAvoidedBoardGetsNothing(t *testing.T) {
 	l := twoBoards(t, "")
 	f, client := l.ordering("127.0.34.1")
 	l.mustReach(f, "one", "")
-	if err := errors.Join(f.Avoid(t.Context(), []string{"id-one"}), client.Rotate(t.Context())); err != nil {
+	if err := errors.Join(f.Distrust(t.Context(), []string{"id-one"}), client.Rotate(t.Context())); err != nil {
 		t.Fatal(err)
 	}
 	l.mustHaveOrdered("two")

@@ -1,6 +1,8 @@
 package remote
 
 import (
+	"cmp"
+	"crypto/ed25519"
 	"crypto/rand"
 	"crypto/tls"
 	"encoding/json"
@@ -32,9 +34,11 @@ type lab struct {
 
 	mu      sync.Mutex
 	boards  map[string]net.Listener
-	older   string   // the board that takes no orders
-	orders  []string // the boards that got one
-	hangsUp bool     // before it answers an order
+	older   string            // the board that takes no orders
+	orders  []string          // the boards that got one
+	hangsUp bool              // before it answers an order
+	cards   map[string]string // by board, once it has another card than its first; "": a card without a key
+	poses   map[string]string // as whom a board answers
 }
 
 func must[T any](v T, err error) T {
@@ -46,6 +50,7 @@ func must[T any](v T, err error) T {
 
 func newLab(t *testing.T) *lab {
 	l := &lab{t: t, cache: t.TempDir(), boards: map[string]net.Listener{},
+		cards: map[string]string{}, poses: map[string]string{},
 		profile: &profiles.Profile{Cluster: "lab", Secret: must(profiles.NewSecret(rand.Reader))}}
 	l.authority.Store(must(l.profile.Authority()))
 	return l
@@ -60,7 +65,7 @@ func (l *lab) start(name, address string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.boards[name] = listener
-	server := control.NewRemoteServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := control.NewRemoteServerBySecret(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == control.DirectoryPath {
 			json.NewEncoder(w).Encode(l.directory(name))
 		} else if r.Method == http.MethodPost {
@@ -72,12 +77,24 @@ func (l *lab) start(name, address string) {
 		} else {
 			json.NewEncoder(w).Encode(control.Status{Board: control.Board{Name: name}})
 		}
-	}), func() (string, *profiles.Authority) { return "id-" + name, l.authority.Load() })
+	}), func(string) control.Identity {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		return control.Identity{Board: "id-" + cmp.Or(l.poses[name], name), Authority: l.authority.Load(), Seed: l.seed(name)}
+	})
 	go func() {
 		for c, err := listener.Accept(); err == nil; c, err = listener.Accept() {
 			server.Visit(c, func() {})
 		}
 	}()
+}
+
+func (l *lab) seed(name string) (seed [ed25519.SeedSize]byte) {
+	card, changed := l.cards[name]
+	if !changed || card != "" {
+		copy(seed[:], name+"/"+card)
+	}
+	return seed
 }
 
 func (l *lab) stop(name string) {
@@ -92,9 +109,17 @@ func (l *lab) stop(name string) {
 func (l *lab) directory(own string) (d control.Directory) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	d.Orders = own != l.older
+	d.Orders, d.Keys = own != l.older, map[string][]byte{}
 	for name, listener := range l.boards {
-		d.Boards = append(d.Boards, control.Whereabouts{ID: "id-" + name, Name: name, Alive: true,
+		if l.poses[own] != "" && name != own {
+			continue // a thief hides the others
+		}
+		shown, seed := name, l.seed(name)
+		if name == own {
+			shown = cmp.Or(l.poses[own], own)
+		}
+		d.Keys["id-"+shown] = ed25519.NewKeyFromSeed(seed[:]).Public().(ed25519.PublicKey)
+		d.Boards = append(d.Boards, control.Whereabouts{ID: "id-" + shown, Name: shown, Alive: true,
 			Address: listener.Addr().(*net.TCPAddr).IP.String()})
 		if last := len(d.Boards) - 1; name == own {
 			d.Boards[0], d.Boards[last] = d.Boards[last], d.Boards[0]

@@ -67,7 +67,9 @@ func (f *Fleet) handshake(ctx context.Context, at netip.AddrPort, board string, 
 	case board != "" && secure.ConnectionState().PeerCertificates[0].Subject.CommonName != board:
 		err = fmt.Errorf("%s is another board now", at)
 	default:
-		return secure, nil
+		if err = f.distrust(at, secure.ConnectionState().PeerCertificates[0]); err == nil {
+			return secure, nil
+		}
 	}
 	_ = conn.Close()
 	return nil, err
