@@ -49,6 +49,8 @@ var runElsewhere = map[string]struct{ file, words string }{
 
 	"agent upgrade /var/lib/muster-upgrade/muster_%s.deb": {"integration/containers/rollout_probation_test.go", `hint+" --yes"`},
 	"nft insert rule inet filter %s %s%s dport %s accept": {"integration/doctor_faults_test.go", "nft|ping"},
+	"agent rollout sign --cluster %s --reboot > FILE":     {"integration/containers/life_orders_test.go", `"--reboot")`},
+	"agent rollout start FILE":                            {"integration/containers/life_orders_test.go", `"agent rollout start "`},
 	"du --inodes -xS -t 5000 MOUNT":                       {"integration/disk_full_test.go", `"du")`},
 	"agent recover --gone %s":                             {"integration/etcdctl_states_test.go", `"agent recover")`},
 	"agent eject --out %s":                                {"integration/forget_test.go", `repeat+" --yes"`},

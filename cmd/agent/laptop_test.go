@@ -49,6 +49,8 @@ func TestLaptopCommandLines(t *testing.T) {
 		{"linux", "--profile P leave --yes", exit.BadUsage, "ssh BOARD sudo agent leave"},
 		{"linux", "yield --profile P --board 10.0.0.1", exit.BadUsage, "ssh BOARD sudo agent yield"},
 		{"linux", "reboot --board=10.0.0.1", exit.BadUsage, "ssh BOARD sudo agent reboot"},
+		{"linux", "reboot --profile P", exit.BadUsage, "agent rollout sign --cluster NAME --reboot"},
+		{"darwin", "upgrade a.deb", exit.BadUsage, "agent rollout start --profile "},
 		{"linux", "salvage --profile P", exit.BadUsage, "ssh BOARD sudo agent salvage"},
 		{"linux", "salvage --dismiss delete-a --profile P", exit.NoAgent, nowhere},
 		{"linux", "--profile P version", exit.BadUsage, "version: asks no fleet"},

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/cmd/agent/internal/exit"
+	"muster/internal/problem"
 )
 
 // needs says what a verb requires of the board that it asks from a machine that is no board.
@@ -65,7 +66,7 @@ func needsOf(cmd *cobra.Command, args []string) (needs, error) {
 
 // errNoBoard refuses a verb on a system that no board runs.
 func errNoBoard(verb string) error {
-	hint := fmt.Sprintf(`run it there: "ssh BOARD sudo agent %s"`, verb)
+	hint := consoleHint(verb)
 	if isRemote(verb) {
 		hint = `add --profile FILE to reach the fleet from here, as in "agent status --profile FILE"`
 	} else if verb == "demo" {
@@ -74,11 +75,20 @@ func errNoBoard(verb string) error {
 	return exit.Usage(hint, "needs a board, and this machine is none: boards run Linux")
 }
 
+// consoleHint sends a verb to a board, and names the signed order that does its job without a login.
+func consoleHint(verb string) string {
+	hint := fmt.Sprintf(`run it there: "ssh BOARD sudo agent %s"`, verb)
+	if way, ok := map[string]problem.Remedy{"reboot": problem.SignReboot.Remedy("NAME"),
+		"upgrade": problem.SignUpgrade.Remedy()}[verb]; ok {
+		hint += "; or, " + wording{profile: "PROFILE"}.text(way.String())
+	}
+	return hint
+}
+
 func errNotRemote(verb string) error {
 	if slices.Contains(portableVerbs, verb) {
 		return exit.Usage("leave --profile and --board out, or put them after a verb that asks the fleet",
 			"asks no fleet")
 	}
-	return exit.Usage(fmt.Sprintf(`run it there: "ssh BOARD sudo agent %s"`, verb),
-		"concerns one board's own disk or service, and so takes no --profile from another machine")
+	return exit.Usage(consoleHint(verb), "concerns one board's own disk or service, and so takes no --profile from another machine")
 }

@@ -1,14 +1,17 @@
 package main
 
 import (
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"muster/agent/control"
 	"muster/agent/doctor"
+	"muster/internal/problem"
 )
 
-var testWording = wording{profile: "lab.yaml", subject: "pi-1", arguments: []string{"restore", "--from=./this agent.db"},
+var testWording = wording{profile: "lab.yaml", cluster: "lab", subject: "pi-1", arguments: []string{"restore", "--from=./this agent.db"},
 	boards: []control.Whereabouts{{Name: "pi-1", Address: "10.0.0.1"}, {Name: "pi-2", Address: "10.0.0.2"}}}
 
 func TestWording(t *testing.T) {
@@ -27,6 +30,7 @@ func TestWording(t *testing.T) {
 		"`agent salvage --dismiss delete-a`":    "`agent salvage --profile lab.yaml --dismiss delete-a`",
 		"`agent recover --from FILE` on any of": "`agent recover --profile lab.yaml --from FILE` on any of",
 
+		"`journalctl -u muster` shows":                   "`agent report --profile lab.yaml` shows",
 		"`agent snapshot list` shows":                    "`agent snapshot list --profile lab.yaml --board pi-1` shows",
 		"`agent recover` here makes":                     "`agent recover --profile lab.yaml --board pi-1` makes",
 		"`agent status` on pi-2 says":                    "`agent status --profile lab.yaml --board pi-2` on pi-2 says",
@@ -36,14 +40,18 @@ func TestWording(t *testing.T) {
 		"on this board, `agent restore --resume r` ends": "on pi-1, `agent restore --profile lab.yaml --board pi-1 --resume r` ends",
 
 		// These must never run on the laptop, nor on a board that the sentence does not mean.
-		"run `agent yield` here":               "run `ssh 10.0.0.1 sudo agent yield`",
-		"`agent yield` there":                  "`ssh BOARD sudo agent yield` there",
-		"`agent yield` on each board of":       "`ssh BOARD sudo agent yield` on each board of",
-		"run `agent leave` on pi-2, which":     "run `ssh 10.0.0.2 sudo agent leave` on pi-2, which",
-		"`journalctl --vacuum-size=50M`":       "`ssh 10.0.0.1 sudo journalctl --vacuum-size=50M`",
-		"`agent join --profile FILE` puts":     "`ssh 10.0.0.1 sudo agent join --profile FILE` puts",
-		"`agent profile apply /etc/p.yaml`":    "`ssh 10.0.0.1 sudo agent profile apply /etc/p.yaml`",
-		"`agent restore --after 7 0003-a` now": "`ssh 10.0.0.1 sudo agent restore --after 7 0003-a` now",
+		"run `agent yield` here":                   "run `ssh 10.0.0.1 sudo agent yield`",
+		"`agent yield` there":                      "`ssh BOARD sudo agent yield` there",
+		"`agent yield` on each board of":           "`ssh BOARD sudo agent yield` on each board of",
+		"run `agent leave` on pi-2, which":         "run `ssh 10.0.0.2 sudo agent leave` on pi-2, which",
+		"`dmesg`":                                  "`ssh 10.0.0.1 sudo dmesg`",
+		"`chgrp a /f; chmod g+r /f`":               "`ssh 10.0.0.1 sudo chgrp a /f; ssh 10.0.0.1 sudo chmod g+r /f`",
+		"`agent join` with it on every board":      "`ssh BOARD sudo agent join` with it on every board",
+		"`agent leave` on pi-2, then `agent join`": "`ssh 10.0.0.2 sudo agent leave` on pi-2, then `ssh 10.0.0.2 sudo agent join`",
+		"`journalctl --vacuum-size=50M`":           "`ssh 10.0.0.1 sudo journalctl --vacuum-size=50M`",
+		"`agent join --profile FILE` puts":         "`ssh 10.0.0.1 sudo agent join --profile FILE` puts",
+		"`agent profile apply /etc/p.yaml`":        "`ssh 10.0.0.1 sudo agent profile apply /etc/p.yaml`",
+		"`agent restore --after 7 0003-a` now":     "`ssh 10.0.0.1 sudo agent restore --after 7 0003-a` now",
 
 		"on pi-2, `agent salvage a` lists and `agent yield` drops; `agent claim`": "on pi-2, `ssh 10.0.0.2 sudo agent salvage a` " +
 			"lists and `ssh 10.0.0.2 sudo agent yield` drops; `ssh 10.0.0.1 sudo agent claim`",
@@ -57,7 +65,9 @@ func TestWording(t *testing.T) {
 		if laptop == "" {
 			laptop = board
 		}
-		if got := testWording.text(board); got != laptop || testWording.text(got) != got {
+		got := testWording.text(board)
+		if sentence, _, noted := strings.Cut(got, " (needs a login on "); sentence != laptop || testWording.text(got) != got ||
+			noted != strings.Contains(laptop, "`ssh ") {
 			t.Errorf("%s\n got %s\nwant %s\nthen %s", board, got, laptop, testWording.text(got))
 		}
 		if got := (wording{}).text(board); got != board {
@@ -73,11 +83,86 @@ func TestWordingOfFindings(t *testing.T) {
 	want := `pi-2: pi-2's disk is full
 agent explain --profile lab.yaml --board pi-2
 on pi-2:  agent service start
-run ` + "`ssh 10.0.0.2 sudo agent claim`" + `
+needs a login on pi-2; without one, switch it off and on, which starts the agent unless its service is disabled
+run ` + "`ssh 10.0.0.2 sudo agent claim`" + ` (needs a login on pi-2)
 agent cert issue --profile lab.yaml web --out DIR
 if web is no longer in use:  agent cert revoke --profile lab.yaml web`
 	if text := got.Text + "\n" + strings.Join(got.Help, "\n"); text != want {
 		t.Errorf("got\n%s\nwant\n%s", text, want)
+	}
+}
+
+func TestDoctorAsksEachBoardFromALaptop(t *testing.T) {
+	for _, verb := range []string{"explain", "status"} {
+		got := testWording.findings([]doctor.Finding{{Boards: []string{"pi-1", "pi-2"},
+			Help: []string{"on pi-1 and pi-2:  agent " + verb}}})[0].Help
+		ask := "agent " + verb + " --profile lab.yaml --board "
+		if !slices.Equal(got, []string{ask + "pi-1", ask + "pi-2"}) {
+			t.Errorf("%q", got)
+		}
+	}
+}
+
+func TestHintsNameTheWayWithoutALogin(t *testing.T) {
+	const reboot = "`agent rollout sign --cluster lab --reboot > FILE` and `agent rollout start --profile lab.yaml FILE`"
+	const card = "only while the other boards have a quorum without it, give it a newly flashed card with the profile from " +
+		"`agent profile show --profile lab.yaml --join-only --out FILE`, and keep the old card"
+	for hint, way := range map[string]string{
+		problem.RebootRequired.Remedy:                                        reboot,
+		problem.OtherVersionInstalled.Remedy:                                 reboot,
+		problem.GiveUpData.Advice:                                            card,
+		problem.SecretLost.Advice:                                            card,
+		problem.RolloutKept.Remedy:                                           card,
+		problem.NoInodes.Advice:                                              card,
+		problem.ProfileNotUsed.Remedy:                                        "boot partition",
+		problem.RestoreFileTooLate.Remedy("/etc/muster/restore.db").String(): "`agent recover --profile lab.yaml --from FILE --replace`",
+
+		// No other way does these jobs, or none safely.
+		problem.Environment.Remedy: "", problem.StateTooNew.Remedy().String(): "", problem.WitnessRequired.Remedy().String(): "",
+		problem.ChooseData.Advice: "", problem.MemberDiffers.Advice: "", problem.ClaimData.Advice: "",
+		problem.AgentsTurn.Remedy().String(): "", problem.ProfileOpen.Remedy: "",
+	} {
+		got := testWording.text(hint)
+		if _, note, offered := strings.Cut(got, "; without one, "); offered != (way != "") || !strings.Contains(note, way) ||
+			!strings.Contains(got, "(needs a login on ") {
+			t.Errorf("want %q: %s", way, got)
+		}
+	}
+}
+
+// TestHintsDoNoHarmOnALaptop wants no quoted command of the catalogue to act on the laptop, or on a board that is not meant.
+func TestHintsDoNoHarmOnALaptop(t *testing.T) {
+	// These only name a cause, or work with the files that they are given.
+	harmless := regexp.MustCompile(`--help$|^(make deb|etcdctl|ssh BOARD|sudo agent (doctor|profile show)|` +
+		`agent (%s --profile|rollout sign|profile check|etcdutl))`)
+	// These are printed only by verbs that refuse --profile.
+	local := []string{"apt install muster", "apt remove muster", "agent env",
+		"install -m 0755 agent /usr/local/bin/agent"}
+	sent := 0
+	for _, h := range hintedCommands(t) {
+		if !strings.HasPrefix(h.file, "internal/problem/") || harmless.MatchString(h.command) || slices.Contains(local, h.command) {
+			continue
+		}
+		got := testWording.about("pi-2").text("`" + h.command + "`")
+		if !strings.Contains(document(t, h.file), "`"+strings.Fields(h.command)[0]) { // a step of doctor, behind a label
+			if steps := testWording.step("on pi-2:  "+h.command, nil); strings.HasPrefix(steps[len(steps)-1], "needs a login on pi-2") {
+				continue
+			}
+		}
+		for command := range strings.SplitSeq(strings.Split(got, "`")[1], "; ") {
+			switch {
+			case strings.HasPrefix(command, "ssh 10.0.0.2 sudo ") && strings.Contains(got, "(needs a login on pi-2"):
+				sent++
+			case !isRemote(verbOf(command)) || !strings.Contains(command, " --profile ") || strings.Contains(command, "pi-1"):
+				t.Errorf("%s: %s", h.file, got)
+			}
+		}
+		if strings.Contains(got, "--yes") {
+			t.Errorf("%s asks nothing: %s", h.file, got)
+		}
+	}
+	if sent < 40 {
+		t.Errorf("only %d commands go to a board", sent)
 	}
 }
 
