@@ -143,7 +143,7 @@ func (w wording) loginNote(boards string, way problem.Remedy) string {
 func (w wording) withoutLogin(command string) problem.Remedy {
 	switch verb := verbOf(command); {
 	case command == "agent reboot", command == "agent service restart":
-		return problem.SignReboot.Remedy(w.cluster)
+		return problem.SignReboot.Remedy(cmp.Or(w.cluster, "NAME"))
 	case command == "agent service start":
 		return problem.PowerCycle.Remedy()
 	case verb == "yield", verb == "upgrade", verb == "join" && strings.HasSuffix(command, " --instead"),

@@ -69,7 +69,7 @@ func TestALostBoardGetsNoSecretUnderAnotherID(t *testing.T) {
 
 func TestEveryConnectionOfAnExpulsionProvesTheKey(t *testing.T) {
 	l := twoBoards(t, "")
-	f, client := l.ordering("")
+	f, client := l.ordering("127.0.34.2")
 	if err := f.Distrust(t.Context(), []string{"one"}); err != nil {
 		t.Fatal(err)
 	}
