@@ -113,7 +113,8 @@ func TestLaptop(t *testing.T) {
 	l.says("agent doctor "+at, 1, "BROKEN", "answered")
 	l.says("agent etcdctl "+at+" get greeting --consistency=s", 0, "hello")
 	l.says("agent etcdctl "+at+" snapshot save last.db", 0, "saved")
-	l.says("agent snapshot save - "+at+" >s.db", 1, "no quorum answers", "agent etcdctl snapshot save FILE")
+	l.says("agent snapshot save - "+at+" >s.db", 1, "no quorum answers",
+		"agent etcdctl --profile lab.yaml snapshot save FILE")
 	for _, b := range []*boards.Board{c.Leader, standby} {
 		laptop{b, f}.says("agent events -o json", 0, `"name": "no"`)
 	}
