@@ -4,6 +4,7 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"net/netip"
 	"os"
 	"regexp"
 	"slices"
@@ -38,8 +39,8 @@ TimeoutSec=infinity
 
 var failovers = flag.Int("failovers", 1, "how many failovers TestCardsPostgreSQL times")
 
-// TestCardsPostgreSQL takes four identical stock cards to a database, and through power cuts, a re-flashed primary and
-// an expulsion.
+// TestCardsPostgreSQL takes four identical stock cards to a database, and through power cuts, new addresses, a
+// re-flashed primary and an expulsion.
 func TestCardsPostgreSQL(t *testing.T) {
 	o := newCardOwner(t, 4)
 	if typed := o.commands("PostgreSQL"); len(typed)+1 > 8 {
@@ -67,6 +68,7 @@ func TestCardsPostgreSQL(t *testing.T) {
 	o.switchOn(founder)
 	o.awaitProgress(3, setupFinished)
 	db.add("on three boards, of which the first lost power in initdb", 2)
+	db.awaitListed(early)
 
 	late.WriteFile("/usr/sbin/dpkg-deb", []byte(holdPostgreSQL), 0o755)
 	late.WriteFile("/etc/systemd/system/patroni.service.d/hold.conf", []byte(holdCopy), 0o644)
@@ -82,11 +84,27 @@ func TestCardsPostgreSQL(t *testing.T) {
 	db.add("with a late board that lost power twice", 3)
 
 	names := cardNames(t, o.boards)
+	for _, b := range o.boards {
+		must(t, b, "sed", "-i", `s/=10min$/=1s/; s/=1h$/=10s\nAccuracySec=1s/`, "/etc/systemd/system/muster-dump.timer")
+	}
 	each(t, o.boards, (*Board).powerCut)
+	for _, b := range o.boards {
+		b.wired.SetAddress(netip.MustParsePrefix(fmt.Sprintf("10.77.8.%d/16", b.Index)))
+	}
 	o.switchOn(o.boards...)
-	db.add("after a power cut of all", 3)
-
+	db.add("after a power cut of all, at new addresses", 3)
 	db.awaitListed(o.boards)
+	awaitTwoDumps(t, o.boards)
+
+	// The laptop's copy of the service file has the old address.
+	db.primary().wired.SetAddress(netip.MustParsePrefix("10.77.9.9/16"))
+	outside.Eventually(t, "an old copy finds the primary by name", takeOver, func(ctx context.Context) error {
+		_, err := o.try(ctx, "PGSERVICEFILE=pg_service.conf psql service=by-name -c ''")
+		return err
+	})
+	db.awaitListed(o.boards)
+	db.add("after the running primary got a new address", 3)
+
 	primary := db.failOver()
 	for range *failovers - 1 {
 		o.switchOn(primary)
@@ -120,6 +138,19 @@ func TestCardsPostgreSQL(t *testing.T) {
 	o.laptop.WriteFile("/root/muster.yaml", onCard(t, rest[0], "/root/new.yaml"), 0o600)
 	db.awaitListed(rest)
 	db.add("after the primary was expelled", 2)
+}
+
+// awaitTwoDumps wants each board's timer, which the test has sped up, to make a dump after the boot and a day later.
+func awaitTwoDumps(t *testing.T, on []*Board) {
+	t.Helper()
+	for _, b := range on {
+		awaitOnCard(t, b, dumpDir+"tried")
+		must(t, b, "touch", "--date=yesterday", dumpDir+"tried")
+	}
+	for _, b := range on {
+		awaitOnCard(t, b, dumpDir+"previous.sql.gz")
+		must(t, b, "zgrep", "--quiet", "with a late board", dumpDir+"newest.sql.gz")
+	}
 }
 
 // holdInitdb stops each initdb of Patroni before it syncs the new database.
@@ -190,7 +221,8 @@ func (n *notes) primary() *Board {
 	return n.owner.boards[slices.IndexFunc(n.owner.boards, func(b *Board) bool { return b.Address() == address })]
 }
 
-// awaitListed waits until both services of the service file name just these boards, and the primary first.
+// awaitListed waits until both services of the service file name just these boards, and the primary first. Then it
+// saves a copy, which must tell the owner whether boards are missing.
 func (n *notes) awaitListed(want []*Board) {
 	t := n.owner.t
 	t.Helper()
@@ -217,6 +249,10 @@ func (n *notes) awaitListed(want []*Board) {
 		}
 		return err
 	})
+	count := fmt.Sprintf("Boards in this file: %d; in the profile: %d.", len(want), len(n.owner.boards))
+	if said := n.owner.types(n.owner.commands("Clients")...); !strings.Contains(said, count) {
+		t.Errorf("saving the service file prints %q, want %q", said, count)
+	}
 }
 
 // failOver cuts the primary's power under clients with a saved service file, prints their times, and returns that board.
@@ -224,7 +260,6 @@ func (n *notes) failOver() *Board {
 	o, primary := n.owner, n.primary()
 	o.t.Helper()
 	saved := o.commands("Clients")
-	o.types(saved...)
 	ctx, cancel := context.WithTimeout(o.t.Context(), takeOver)
 	defer cancel()
 	var cut atomic.Pointer[time.Time]

@@ -92,10 +92,11 @@ def tell_patroni(own):
         os.rename(file.name, CONFIG)
         run("systemctl", "reload", "patroni")
 
-def tell_clients(own, boards):
+def tell_clients(own, boards, expected):
     boards = sorted((b for b in boards if not b["left"]), key=lambda b: (b["id"] != own["id"], not b["alive"], b["name"]))
     password = get("/cards/postgresql/superuser")
-    service = "".join(f"""[{title}]
+    service = f"# Boards in this file: {len(boards)}; in the profile: {expected}. Fetch it again after a new board joins.\n"
+    service += "".join(f"""[{title}]
 host={",".join(hosts)}
 user=postgres
 password={password}
@@ -118,7 +119,7 @@ while True:
         status = json.loads(run("agent", "status", "-o", "json", check=False))
         tell_patroni(status["board"])
         if primary:
-            tell_clients(status["board"], status["boards"])
+            tell_clients(status["board"], status["boards"], status["fleet"]["boards_expected"])
         said = None
     except (OSError, ValueError, http.client.HTTPException, subprocess.SubprocessError) as error:
         if str(error) != said:
