@@ -11,6 +11,7 @@ import (
 	"muster/agent/endpoint"
 	"muster/agent/internal/etcdconfig"
 	"muster/agent/internal/monitor"
+	"muster/agent/internal/peer"
 	"muster/bootstrap/etcd"
 	"muster/discovery"
 	"muster/profiles"
@@ -82,8 +83,13 @@ func (f *fleet) renew(b *board) error {
 		return err
 	}
 	f.certificates.files, f.certificates.comparedAt = files, time.Now()
+	before, _ := f.issuer.Known()
 	f.issuer.Renew(applications.Ground{Board: b.host, Authority: f.certificates.authority, Files: files,
 		Endpoints: applicationEndpoints(f.endpoint, f.monitor.Read().Members)})
+	// An order may list the certificates before the next state exchange, as an expulsion right after a rotation does.
+	if known, _ := f.issuer.Known(); !slices.Equal(known, before) {
+		peer.Announce(f.router, certificatesRecord, known, b.state.Peers)
+	}
 	return nil
 }
 
