@@ -83,6 +83,10 @@ func (a *app) rotate(ctx context.Context, o orderOptions, finish, stop bool, out
 	var what ordered
 	text, phase := fleetText(before), control.SecretSettled
 	switch {
+	case finish && a.finishedBefore(before, out):
+		return a.order(ctx, o, before, ordered{give: func(context.Context) error { return nil }, late: secretGoesOn,
+			did: "the former secret is given up already", not: "not all boards have given it up",
+			done: func(s control.Status) bool { return s.Fleet != nil && len(s.Fleet.Secret.WaitsFor) == 0 }})
 	case finish:
 		text += " will give up the former secret. Programs whose certificates were made with it are shut out."
 		if before.Fleet != nil && before.Fleet.Secret.Next != "" { // else the order is refused
@@ -121,6 +125,17 @@ func (a *app) rotate(ctx context.Context, o orderOptions, finish, stop bool, out
 		return s.Fleet != nil && s.Fleet.Secret.Phase == phase && len(s.Fleet.Secret.WaitsFor) == 0
 	}
 	return a.confirmAndOrder(ctx, o, before, text, what)
+}
+
+// finishedBefore reports whether the fleet has only the secret that a rotation has written to a laptop's file.
+func (a *app) finishedBefore(s control.Status, out *secretFile) bool {
+	text, p := a.laptop.text, a.laptop.own
+	if out.profile != nil {
+		text, p = out.text, out.profile
+	}
+	heading, _, _ := strings.Cut(string(text), "\n")
+	return a.laptop.fleet != nil && s.Fleet != nil && s.Fleet.Secret.Next == "" && s.Fleet.Secret.Name == p.SecretName() &&
+		strings.HasSuffix(heading, "by the order: rotate")
 }
 
 const secretGoesOn = `the boards go on with it by themselves; "agent status" shows what they wait for`
