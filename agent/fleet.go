@@ -136,6 +136,7 @@ func (a *Agent) openFleet(ctx context.Context, file *profiles.Profile) (*fleet, 
 	f.workers.begin("reaching the members' ports", func() { f.ports.Run(ctx) })
 	f.workers.begin("comparing the members' hashes", func() { f.monitor.Hashes.Run(ctx) })
 	f.workers.begin("auditing the archive", func() { f.auditor.Run(ctx) })
+	f.workers.begin("resuming orders", func() { a.server.ResumeLeft(ctx, f.longOrders, a.board.log) })
 	f.workers.begin("keeping snapshots", func() { f.backups.Run(ctx) })
 	f.workers.begin("reading the snapshot beside the profile", func() {
 		f.restoreFile.Run(ctx, f.backups, p.Cluster, p.Etcd.Quota)

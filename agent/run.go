@@ -179,6 +179,9 @@ func (a *Agent) openEventLog() {
 // leadership and exited.
 func (a *Agent) shutdown() error {
 	stopping := a.board.notify.Stopping()
+	if a.fleet != nil {
+		a.fleet.longOrders.Close()
+	}
 	// Cancel this first: a release of the restart lock that is in flight would let peers restart while etcd stops here.
 	changed := awaitShutdown(a.board.log, "a change through the quorum", shutdownTimeout, a.changer.end)
 	// An etcd that survives SIGKILL still holds the state directory's lock, so the next agent waits for it.

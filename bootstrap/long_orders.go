@@ -26,6 +26,8 @@ type LongOrder struct {
 	// runs to its end replaces this one.
 	Subject string `json:"subject"`
 	Undo    string `json:"undo,omitempty"`
+	// Done says of an order that is over that it has run to its end.
+	Done bool `json:"done,omitempty"`
 }
 
 // The commands that can be resumed.
@@ -57,9 +59,18 @@ func mergeOrders(a, b []LongOrder) []LongOrder {
 	all := slices.Concat(a, b)
 	slices.SortFunc(all, func(a, b LongOrder) int {
 		return cmp.Or(cmp.Compare(a.Board, b.Board), cmp.Compare(a.Slot, b.Slot), cmp.Compare(b.Seq, a.Seq),
-			cmp.Compare(b.Stage, a.Stage), cmp.Compare(a.ID, b.ID), cmp.Compare(b.Undo, a.Undo))
+			cmp.Compare(b.Stage, a.Stage), cmp.Compare(a.ID, b.ID), cmp.Compare(b.Undo, a.Undo),
+			cmp.Compare(b.doneRank(), a.doneRank()))
 	})
 	return slices.CompactFunc(all, func(a, b LongOrder) bool { return a.Board == b.Board && a.Slot == b.Slot })
+}
+
+// doneRank prefers the copy that no older agent has passed on, which drops Done.
+func (o LongOrder) doneRank() int {
+	if o.Done {
+		return 1
+	}
+	return 0
 }
 
 // OpenOrders lists the orders that run or have stopped halfway.

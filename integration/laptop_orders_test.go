@@ -236,36 +236,21 @@ func TestLaptop_FollowsThroughAnotherBoard(t *testing.T) {
 	o.types("agent profile apply lab.yaml --yes $P", 0, "with these settings already")
 }
 
-// TestLaptop_DeletionOutlivesItsConnection loses first the laptop's network, and then the board's agent.
+// TestLaptop_DeletionOutlivesItsConnection loses the laptop's way to the board of the order.
 func TestLaptop_DeletionOutlivesItsConnection(t *testing.T) {
 	fleet.Long(t)
 	o := newOwner(t, 4)
 	r := &rollouts{Fleet: o.f, profile: o.profile, Roles: o.Roles}
 	h := &halfway{r, o.Standbys[0], localClient(o.f, o.Leader), 20000, 300}
 	awaitWrites(o.f, h.client)
-	begin := func() {
-		h.fill()
-		h.caller.LimitLink(8 * h.keys * h.keySize / 10) // all keys in ten seconds
-		o.begins("agent delete k --yes $P" + asking(h.caller))
-		h.Poll(10*time.Millisecond, func() bool { return h.count() < h.keys })
-	}
-	begin()
+	h.fill()
+	h.caller.LimitLink(8 * h.keys * h.keySize / 10) // all keys in ten seconds
+	o.begins("agent delete k --yes $P" + asking(h.caller))
+	h.Poll(10*time.Millisecond, func() bool { return h.count() < h.keys })
 	o.Firewall("ip saddr "+h.caller.Address()+" meta l4proto tcp reject with tcp reset", "accept")
 	h.Poll(100*time.Millisecond, func() bool { return h.count() == 0 })
 	o.UnblockPorts()
-	o.says("cat out", 0, "the connection was lost", "goes on with it", "exit 1")
-	h.caller.LimitLink(0)
-
-	begin()
-	h.StopAgent(h.caller)
-	h.caller.LimitLink(0)
-	h.Start(h.caller)
-	o.says("cat out", 0, "the connection was lost", "agent status --profile lab.yaml", "exit 1")
-	h.Await("all boards warn", o.on, outside.Says("agent delete --resume"))
-	o.types(o.hinted(o.types("agent status $P"+asking(o.Leader), 0), "agent delete")+" --yes", 0, "deleted")
-	if n := h.count(); n != 0 {
-		t.Errorf("%d keys are left", n)
-	}
+	o.says("cat out", 0, "the connection was lost", "deleted 20000 keys", "exit 0")
 }
 
 // TestLaptop_OrderStaysOnOneBoard has a board take a rotation that no other can store, and then lose its power.

@@ -19,8 +19,9 @@ type Deleting struct {
 	// Resume is the ID of an unfinished deletion, whose order replaces the fields above. It spares the keys that were
 	// written after that order.
 	Resume   string        `json:"resume,omitempty"`
-	Check    bool          `json:"check"`    // only count the keys
-	Patience time.Duration `json:"patience"` // how long to wait without progress
+	Check    bool          `json:"check"`        // only count the keys
+	Patience time.Duration `json:"patience"`     // how long to wait without progress
+	ID       string        `json:"id,omitempty"` // as in Restoring
 }
 
 // Deleted says how far a deletion is.

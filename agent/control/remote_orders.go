@@ -68,6 +68,7 @@ func remoteRoutes() []remoteRoute {
 		{pattern: "DELETE " + snapshotsPath + "/{name}", verb: "snapshot rm"},
 		{pattern: "POST " + exportPath, verb: "snapshot export"},
 		{pattern: "GET " + historyPath},
+		{pattern: "GET " + longOrdersPath},
 		{pattern: "POST " + restorePath, verb: "restore", checks: true, goesOn: true},
 		{pattern: "POST " + restoreRestPath, verb: "restore", checks: true, goesOn: true},
 		{pattern: "POST " + deletePath, verb: "delete", checks: true, goesOn: true},

@@ -3,6 +3,7 @@ package control
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
 	"net/netip"
 	"sync/atomic"
@@ -24,11 +25,18 @@ func CallerOf(ctx context.Context) (Caller, bool) {
 	return Caller{}, false
 }
 
+// HungUp reports whether the sender of a request on another machine has closed its connection, as by Ctrl-C.
+func HungUp(ctx context.Context) bool {
+	v := visitOf(ctx)
+	return v != nil && v.hungUp.Load()
+}
+
 // visit is a caller's connection.
 type visit struct {
 	net.Conn
 	Caller
 	broken atomic.Bool // the network has ended it, not the caller
+	hungUp atomic.Bool // the caller has
 	deaf   atomic.Bool // a write has failed
 }
 
@@ -43,6 +51,8 @@ func (v *visit) Read(p []byte) (int, error) {
 	n, err := v.Conn.Read(p)
 	if errors.As(err, new(syscall.Errno)) {
 		v.broken.Store(true)
+	} else if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		v.hungUp.Store(true)
 	}
 	return n, err
 }

@@ -36,6 +36,8 @@ type Restoring struct {
 	Reuse bool `json:"reuse,omitempty"`
 	// Resume is the ID of an unfinished restore, which is finished. Of the other fields only Check counts then.
 	Resume string `json:"resume,omitempty"`
+	// ID names a new order, so that its sender can find it in LongOrders; "": the agent draws one.
+	ID string `json:"id,omitempty"`
 }
 
 // Outside is what goes before data of etcd that no board keeps, such as that on an old card.

@@ -93,6 +93,9 @@ func Handler(a Agent) *http.ServeMux {
 	if d, ok := a.(Deleter); ok {
 		handleDelete(mux, d)
 	}
+	if t, ok := a.(Tracker); ok {
+		answer(mux, longOrdersPath, t.LongOrders)
+	}
 	if h, ok := a.(Historian); ok {
 		handleHistory(mux, h)
 	}

@@ -82,6 +82,12 @@ type Holder interface {
 	HoldSnapshot(ctx context.Context, file io.Reader) (Snapshot, error)
 }
 
+// RecoveryHolder is a Keeper that removes the file for a recovery if that is never ordered.
+type RecoveryHolder interface {
+	// HoldForRecovery is ImportSnapshot until ctx ends, and for good once a recovery from the file is ordered.
+	HoldForRecovery(ctx context.Context, file io.Reader) (Snapshot, error)
+}
+
 const snapshotsPath = "/v1/snapshots"
 
 // handleSnapshots serves the requests that only users who may give orders may send.
@@ -92,7 +98,11 @@ func handleSnapshots(mux *http.ServeMux, k Keeper) {
 	})
 	mux.HandleFunc("PUT "+snapshotsPath, func(w http.ResponseWriter, r *http.Request) {
 		if h, ok := k.(Holder); ok && r.URL.Query().Has("held") {
-			holdSnapshot(w, r, h)
+			holdSnapshot(w, r, h.HoldSnapshot)
+			return
+		}
+		if h, ok := k.(RecoveryHolder); ok && r.URL.Query().Has("recovery") {
+			holdSnapshot(w, r, h.HoldForRecovery)
 			return
 		}
 		add := k.ImportSnapshot
@@ -115,8 +125,8 @@ func handleSnapshots(mux *http.ServeMux, k Keeper) {
 }
 
 // holdSnapshot answers at once, and then keeps the request open until the caller hangs up.
-func holdSnapshot(w http.ResponseWriter, r *http.Request, h Holder) {
-	s, err := h.HoldSnapshot(r.Context(), r.Body)
+func holdSnapshot(w http.ResponseWriter, r *http.Request, hold func(context.Context, io.Reader) (Snapshot, error)) {
+	s, err := hold(r.Context(), r.Body)
 	if err == nil {
 		_, err = io.Copy(io.Discard, r.Body) // the server notices a hang-up only after the end of the body
 	}
@@ -149,7 +159,17 @@ func (c *Client) LendSnapshot(ctx context.Context, file io.Reader) (Snapshot, er
 // HoldSnapshot is LendSnapshot until ctx or this process ends. An older agent keeps the file, so the caller should still
 // remove it.
 func (c *Client) HoldSnapshot(ctx context.Context, file io.Reader) (s Snapshot, err error) {
-	resp, err := c.patient().do(ctx, http.MethodPut, snapshotsPath+"?lent&held", file)
+	return c.hold(ctx, "?lent&held", file)
+}
+
+// HoldForRecovery is ImportSnapshot until ctx or this process ends, and for good once a recovery from the file is
+// ordered. An older agent keeps the file in any case.
+func (c *Client) HoldForRecovery(ctx context.Context, file io.Reader) (Snapshot, error) {
+	return c.hold(ctx, "?recovery", file)
+}
+
+func (c *Client) hold(ctx context.Context, query string, file io.Reader) (s Snapshot, err error) {
+	resp, err := c.patient().do(ctx, http.MethodPut, snapshotsPath+query, file)
 	if err != nil {
 		return s, err
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/bootstrap"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/remote"
@@ -97,6 +98,18 @@ func (a *app) deleteKeys(ctx context.Context, o *deleteOptions) (control.Deleted
 			return control.Deleted{}, err
 		}
 	}
+	tracked := &keysOrder{app: a, verb: bootstrap.CommandDelete, patience: o.timeout}
+	if o.resume == "" && !o.check {
+		tracked.digest = remote.Digest("delete", o.prefix, fmt.Sprint(o.compact))
+		switch f, err := tracked.repeated(ctx); {
+		case err != nil:
+			return control.Deleted{}, err
+		case f == fateResumable:
+			o.resume, tracked.digest = tracked.sent.ID, ""
+		case f == fateDone:
+			return a.followedDeletion(ctx, o, tracked)
+		}
+	}
 	order := control.Deleting{Prefix: []byte(o.prefix), All: o.all, Compact: o.compact, Resume: o.resume, Check: true,
 		Patience: o.timeout}
 	would, err := a.orderDeletion(ctx, access, order, func(control.Deleted) {})
@@ -115,6 +128,9 @@ func (a *app) deleteKeys(ctx context.Context, o *deleteOptions) (control.Deleted
 	}
 	say, said := a.progressLines(), a.now()
 	order.Check = false
+	if order.ID, err = tracked.begin(ctx, o.resume, would.Deleted); err != nil {
+		return would.Deleted, err
+	}
 	done, err := a.orderDeletion(ctx, access, order, func(r control.Deleted) {
 		switch {
 		case quiet:
@@ -125,19 +141,35 @@ func (a *app) deleteKeys(ctx context.Context, o *deleteOptions) (control.Deleted
 			said = a.now()
 		}
 	})
+	if finished, err := tracked.end(ctx, err, done.Unfinished != ""); err != nil {
+		return done.Deleted, err
+	} else if finished {
+		return a.followedDeletion(ctx, o, tracked)
+	}
 	if err == nil {
 		return done.Deleted, nil
 	}
 	next := problem.NothingToResume.Remedy()
-	if errors.Is(err, remote.ErrLost) {
-		next = problem.RemoteGoesOn.Remedy()
-	} else if done.Unfinished != "" {
+	if done.Unfinished != "" {
 		next = problem.ResumeDeletion.Remedy("this board", done.Unfinished)
 	} else if done.Untracked {
 		next = problem.CountDeletion.Remedy()
 	}
 	return done.Deleted, deleteFailure(err, fmt.Sprintf("at least %d of %d keys are deleted; %s", done.Deleted.Deleted,
 		would.Found, next))
+}
+
+// followedDeletion describes a deletion of which only the ledger has told the end, by the counts before and after.
+func (a *app) followedDeletion(ctx context.Context, o *deleteOptions, order *keysOrder) (control.Deleted, error) {
+	now, err := a.client().Delete(ctx, control.Deleting{Prefix: []byte(o.prefix), All: o.all, Check: true,
+		Patience: o.timeout}, func(control.Deleted) {})
+	if err != nil {
+		return now.Deleted, deleteFailure(err, "the order "+order.sent.ID+" has run to its end; only the count has failed")
+	}
+	r := order.sent.Found
+	o.resume = order.sent.ID // the board may have resumed it, and spared keys
+	r.Deleted, r.Left, r.Compacted = r.Found, now.Found, o.compact
+	return r, nil
 }
 
 func deleteFailure(err error, hint string) error {

@@ -35,6 +35,7 @@ type laptop struct {
 	key            profiles.Files    // for etcd; zero: none was written
 	removeKey      func()
 	keyInUse       bool // by connections that nobody closes
+	followed       bool // the request of a restore or a deletion has failed, and the command has followed the order
 }
 
 // optional is a flag for which empty differs from missing: an unset shell variable must not select the local board.

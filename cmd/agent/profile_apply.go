@@ -69,7 +69,8 @@ func (a *app) profileBackVerb() *cobra.Command {
 		Long: `Applies the settings that were in force before the last "agent profile apply".
 Undoing the first apply returns each board to its own profile file. A second
 "back" undoes the first. During a rollout of settings, the command cancels that
-rollout. It does nothing after a failed change, which was already rolled back.`,
+rollout. It does nothing after a failed change, which was already rolled back.
+From another computer, a "back" that was cut off is followed, not undone.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.profileBack(cmd.Context(), o) },
 	}
@@ -112,6 +113,10 @@ func (a *app) applyProfile(ctx context.Context, file string, o applyOptions) err
 	if err != nil {
 		return err
 	}
+	values := p.Settings().Only(settings.Rolling)
+	if over, err := a.repeatedEdition(ctx, o, control.EditionOrder{Values: values}); over {
+		return err
+	}
 	fleet, err := orders.ReadFleet(ctx, a.client())
 	if err != nil {
 		return err
@@ -119,7 +124,6 @@ func (a *app) applyProfile(ctx context.Context, file string, o applyOptions) err
 	if err := orders.AdmitSettings(p, fileName(file), profiles.KeyLines(text), fleet); err != nil {
 		return err
 	}
-	values := p.Settings().Only(settings.Rolling)
 	differences := values.Differences(fleet.Boards)
 	desired := fleet.Editions.Desired
 	// An edition that changes no living board still reaches those that are off, and ends the report of a failure.
@@ -136,6 +140,9 @@ func (a *app) applyProfile(ctx context.Context, file string, o applyOptions) err
 
 func (a *app) profileBack(ctx context.Context, o applyOptions) error {
 	if err := a.checkApply(o); err != nil {
+		return err
+	}
+	if over, err := a.repeatedEdition(ctx, o, control.EditionOrder{Back: true}); over {
 		return err
 	}
 	progress, err := a.client().Rollout(ctx)
@@ -248,14 +255,27 @@ func (a *app) rollOut(ctx context.Context, o applyOptions, fleet orders.Fleet, o
 		return err
 	}
 	order.After = fleet.Editions.Newest
+	if err := a.rememberEdition(ctx, order, fleet.Editions); err != nil {
+		return err
+	}
 	id, err := a.client().Apply(ctx, order)
 	if err != nil {
 		return refusedRollout(err)
 	}
+	return a.followEdition(ctx, o, fleet, order, id)
+}
+
+// followEdition reports what comes of the edition that an order has made.
+func (a *app) followEdition(ctx context.Context, o applyOptions, fleet orders.Fleet, order control.EditionOrder,
+	id string) error {
 	if o.noWait {
+		a.laptop.fleet.Forget(settingsDigest(order))
 		return a.sayln(`the order was taken; "agent rollout" shows its progress`)
 	}
 	p, err := a.awaitSettings(ctx, o, id)
+	if err == nil || p.State == rollout.Halted {
+		a.laptop.fleet.Forget(settingsDigest(order))
+	}
 	if err != nil {
 		return err
 	}
@@ -263,7 +283,7 @@ func (a *app) rollOut(ctx context.Context, o applyOptions, fleet orders.Fleet, o
 	if err != nil {
 		return err
 	}
-	text = fmt.Sprintf("the boards run settings edition %d", p.Newest.Number)
+	text := fmt.Sprintf("the boards run settings edition %d", p.Newest.Number)
 	if len(late) > 0 {
 		text += "; still to catch up: " + strings.Join(late, ", ")
 	}

@@ -104,9 +104,14 @@ func (a *app) recoverable(ctx context.Context, how control.Recovery, shown strin
 
 func (a *app) recover(ctx context.Context, o orderOptions, how control.Recovery) error {
 	client, shown, given := a.client(), how.From, false
+	digest := a.recoveryDigest(how)
+	if over, err := a.repeatedRecovery(ctx, o, digest, how.Replace); over {
+		return err
+	}
 	if isFile(how.From) {
 		importing, stop := untilSignal(ctx)
-		s, err := a.importFile(importing, how.From, client.ImportSnapshot)
+		s, release, err := a.holdFile(importing, how.From, client.HoldForRecovery)
+		defer release()
 		stop()
 		if err != nil {
 			return err
@@ -132,12 +137,16 @@ func (a *app) recover(ctx context.Context, o orderOptions, how control.Recovery)
 	if err != nil {
 		return err
 	}
+	if over, err := a.repeatedRecovery(ctx, o, digest, how.Replace); over { // an upload takes time
+		return err
+	}
 	if err := a.confirm(ctx, o.yes, a.wording().about(heir.Name).text(heirText(heir, how, shown))); err != nil {
 		return err
 	}
 	progress := recoveryProgress{before: before, here: heir.Snapshot != nil}
-	return a.order(ctx, o, before, ordered{
+	err = a.order(ctx, o, before, ordered{
 		give: func(ctx context.Context) error {
+			a.laptop.fleet.Remember(lastRecovery, sentRecovery(digest, before))
 			_, err := client.Recover(ctx, how)
 			given = !errors.Is(err, control.ErrRefused)
 			return err
@@ -153,10 +162,19 @@ func (a *app) recover(ctx context.Context, o orderOptions, how control.Recovery)
 			}
 			return exit.Fail("the order was called off", `"agent events" says why`)
 		},
-		did: "the new cluster works; the other boards follow by themselves", not: "the new cluster does not work yet",
+		did: recovered, not: notRecovered,
 		late: heir.Name +
 			` goes on with it; "agent recover --cancel" on ` + heir.Name + " calls it off while the old data is in place"})
+	if err == nil || !given {
+		a.laptop.fleet.Forget(lastRecovery)
+	}
+	return err
 }
+
+const (
+	recovered    = "the new cluster works; the other boards follow by themselves"
+	notRecovered = "the new cluster does not work yet"
+)
 
 // recoveryProgress follows an order to recover by this board's status.
 type recoveryProgress struct {

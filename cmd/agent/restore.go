@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/bootstrap"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/remote"
@@ -61,7 +62,13 @@ in it.`,
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("resume") {
-				return a.resumeRestore(cmd, args, how, yes)
+				if err := cmp.Or(checkResume(cmd, args, how.Resume, "prefix", "missing", "after", "revision", "ago"),
+					a.canConfirm(yes || how.Check)); err != nil {
+					return err
+				}
+				ctx, stop := untilSignal(cmd.Context())
+				defer stop()
+				return a.resumeRestore(ctx, how, yes)
 			}
 			if err := checkSource(cmd, args, how.Revision, ago); err != nil {
 				return err
@@ -74,12 +81,24 @@ in it.`,
 			}
 			ctx, stop := untilSignal(cmd.Context())
 			defer stop()
+			order := a.restoreOrder(remote.Digest("restore", a.sourceName(strings.Join(args, "")), how.Prefix,
+				fmt.Sprint(how.Missing, how.After, how.Revision, ago)))
+			if !how.Check {
+				switch f, err := order.repeated(ctx); {
+				case err != nil:
+					return err
+				case f == fateResumable:
+					return a.resumeRestore(ctx, control.Restoring{Resume: order.sent.ID}, yes)
+				case f == fateDone:
+					return a.sayFollowed(order)
+				}
+			}
 			if len(args) == 0 {
-				return a.restoreHistory(ctx, how, ago, yes)
+				return a.restoreHistory(ctx, order, how, ago, yes)
 			}
 			return a.given(ctx, args[0], func(name string) error {
 				how.From = name
-				return a.restore(ctx, how, yes, args[0])
+				return a.restore(ctx, order, how, yes, args[0])
 			})
 		},
 	}
@@ -101,22 +120,30 @@ func (a *app) given(ctx context.Context, name string, use func(name string) erro
 	if !isFile(name) {
 		return use(name)
 	}
-	holding, release := context.WithCancel(context.WithoutCancel(ctx))
+	s, release, err := a.holdFile(ctx, name, a.client().HoldSnapshot)
 	defer release()
-	detach := context.AfterFunc(ctx, release) // a signal ends the upload; afterwards the loan lasts until the removal
-	s, err := a.importFile(ctx, name, func(_ context.Context, file io.Reader) (control.Snapshot, error) {
-		return a.client().HoldSnapshot(holding, file)
-	})
-	detach()
 	if err != nil {
 		return err
 	}
-	err = use(s.Name)
+	if err = use(s.Name); a.laptop.followed { // the loan may have ended, and another snapshot have taken its name
+		return err
+	}
 	// Also after a signal, but then not for long: another snapshot may keep the store busy.
 	removing, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(5*time.Second, cancel) })()
 	return errors.Join(err, a.client().RemoveSnapshot(removing, s.Name))
+}
+
+// holdFile hands a snapshot file to the agent by hold. ctx ends the upload; afterwards the loan lasts until release.
+func (a *app) holdFile(ctx context.Context, path string,
+	hold func(context.Context, io.Reader) (control.Snapshot, error)) (s control.Snapshot, release func(), err error) {
+	holding, release := context.WithCancel(context.WithoutCancel(ctx))
+	defer context.AfterFunc(ctx, release)()
+	s, err = a.importFile(ctx, path, func(_ context.Context, file io.Reader) (control.Snapshot, error) {
+		return hold(holding, file)
+	})
+	return s, release, err
 }
 
 // importFile hands a snapshot file to the agent by send.
@@ -139,7 +166,7 @@ func isFile(name string) bool {
 // shownKeys is how many keys are named before the rest is only counted.
 const shownKeys = 10
 
-func (a *app) restore(ctx context.Context, how control.Restoring, yes bool, shown string) error {
+func (a *app) restore(ctx context.Context, order *keysOrder, how control.Restoring, yes bool, shown string) error {
 	how.KeysOnly, how.Reuse = true, !how.Check
 	ask, n := how, 0
 	ask.Check = true
@@ -180,6 +207,9 @@ func (a *app) restore(ctx context.Context, how control.Restoring, yes bool, show
 	}
 	// The owner has confirmed the differences as of that revision, and no later ones.
 	how.Since, how.TellLeft = would.Revision, true
+	if how.ID, err = order.begin(ctx, "", control.Deleted{}); err != nil {
+		return err
+	}
 	left := 0
 	done, err := a.client().Restore(ctx, how, func(d control.Difference) {
 		if d.Left {
@@ -187,8 +217,8 @@ func (a *app) restore(ctx context.Context, how control.Restoring, yes bool, show
 			fmt.Fprintln(a.stdout, leftText(d))
 		}
 	})
-	if err != nil {
-		return restoreFailure(err, how, done)
+	if over, err := a.endRestore(ctx, order, how, done, err); over {
+		return err
 	}
 	a.sayRestored(done)
 	// With --missing, a second run would not overwrite them either.
@@ -198,6 +228,30 @@ func (a *app) restore(ctx context.Context, how control.Restoring, yes bool, show
 	}
 	a.sayUndo(how, done.Saved, "write from now on")
 	return nil
+}
+
+func (a *app) restoreOrder(digest string) *keysOrder {
+	return &keysOrder{app: a, verb: bootstrap.CommandRestore, digest: digest, patience: restartPatience}
+}
+
+// endRestore reports a restore whose request has failed. It returns false for one that has answered to the end.
+func (a *app) endRestore(ctx context.Context, order *keysOrder, how control.Restoring, done control.Restored,
+	failed error) (bool, error) {
+	switch finished, err := order.end(ctx, failed, done.Unfinished != ""); {
+	case err != nil:
+		return true, err
+	case finished:
+		return true, a.sayFollowed(order)
+	case failed != nil:
+		return true, restoreFailure(failed, how, done)
+	}
+	return false, nil
+}
+
+// sayFollowed reports a restore of which only the ledger has told the end.
+func (a *app) sayFollowed(order *keysOrder) error {
+	return a.sayln("restored: the order " + order.sent.ID +
+		` has run to its end; the state from before is in "agent snapshot list"`)
 }
 
 func (a *app) sayRestored(done control.Restored) {
@@ -229,7 +283,7 @@ func restoreFailure(err error, how control.Restoring, done control.Restored) err
 	case errors.Is(err, control.ErrRefused):
 		return err
 	case errors.Is(err, remote.ErrLost):
-		return exit.New(exit.Failed, err, undoHint(done)+problem.RemoteGoesOn.Remedy().String())
+		return exit.New(exit.Failed, err, undoHint(done)+problem.NothingToResume.Remedy().String())
 	case done.Unfinished != "":
 		return exit.New(exit.Failed, err,
 			undoHint(done)+problem.ResumeRestore.Remedy("this board", done.Unfinished).String())

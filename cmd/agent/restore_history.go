@@ -34,7 +34,8 @@ func checkSource(cmd *cobra.Command, args []string, revision int64, ago time.Dur
 
 // restoreHistory restores from the cluster's own history. A time is turned into a revision once, so that the owner
 // confirms and gets the same state.
-func (a *app) restoreHistory(ctx context.Context, how control.Restoring, ago time.Duration, yes bool) error {
+func (a *app) restoreHistory(ctx context.Context, order *keysOrder, how control.Restoring, ago time.Duration,
+	yes bool) error {
 	m, err := a.client().Moment(ctx, how.Revision, ago)
 	if err != nil {
 		return err
@@ -46,7 +47,7 @@ func (a *app) restoreHistory(ctx context.Context, how control.Restoring, ago tim
 	}
 	fmt.Fprintf(a.stdout, "comparing with revision %d%s\n", m.Revision, when)
 	how.Revision = m.Revision
-	return a.restore(ctx, how, yes, "")
+	return a.restore(ctx, order, how, yes, "")
 }
 
 // again says how to repeat a restore. The same --ago would mean a later state by then, and the cluster may have

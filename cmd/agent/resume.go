@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 
@@ -28,13 +29,7 @@ func checkResume(cmd *cobra.Command, args []string, order string, choosing ...st
 }
 
 // resumeRestore finishes a restore that has stopped halfway.
-func (a *app) resumeRestore(cmd *cobra.Command, args []string, how control.Restoring, yes bool) error {
-	if err := cmp.Or(checkResume(cmd, args, how.Resume, "prefix", "missing", "after", "revision", "ago"),
-		a.canConfirm(yes || how.Check)); err != nil {
-		return err
-	}
-	ctx, stop := untilSignal(cmd.Context())
-	defer stop()
+func (a *app) resumeRestore(ctx context.Context, how control.Restoring, yes bool) error {
 	ignore := func(control.Difference) {}
 	would, err := a.client().Restore(ctx, control.Restoring{Resume: how.Resume, Check: true}, ignore)
 	if err != nil {
@@ -51,9 +46,13 @@ func (a *app) resumeRestore(cmd *cobra.Command, args []string, how control.Resto
 		"clients "+since+": "+rest+"."); err != nil {
 		return err
 	}
+	order := a.restoreOrder("")
+	if _, err := order.begin(ctx, how.Resume, control.Deleted{}); err != nil {
+		return err
+	}
 	done, err := a.client().Restore(ctx, how, ignore)
-	if err != nil {
-		return restoreFailure(err, how, done)
+	if over, err := a.endRestore(ctx, order, how, done, err); over {
+		return err
 	}
 	a.sayExpired(done)
 	a.sayRestored(done)

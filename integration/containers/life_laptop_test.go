@@ -22,6 +22,8 @@ func (l *life) chooseDesk(remote bool) {
 		l.laptop.WriteFile("/root/lab.yaml", []byte(must(l.t, l.in[0], "agent", "profile", "show", "--full", "--out", "-")+"\n"), 0o600)
 	}
 	l.remote = remote
+	// The last episode's order was seen to end in other ways, and this one may have the same words.
+	must(l.t, l.laptop, "sh", "-c", "rm -f /root/.cache/muster/*-sent-*")
 }
 
 // shell returns a script as the machine needs it.

@@ -5,9 +5,8 @@ var (
 	RemoteNoOrders = cause("remote/no-orders", "upgrade that board, or name another with --board")
 	RemoteStandIn  = cause("remote/stand-in", "switch that board on, name another with --board, or leave --board out")
 	RemoteLost     = cause("remote/lost", "the board may have taken the order; see `agent status` before you give it again")
-	// A plain repetition would undo the later writes of clients.
-	RemoteGoesOn = cause("remote/goes-on", "a board that has taken the order goes on with it; if that board has "+
-		"restarted, `agent status` says how to finish it")
+	RemoteGoesOn   = cause("remote/goes-on", "a board that has taken the order goes on with it, also after a restart; "+
+		"the same command follows it, and `agent status` says what else helps")
 	RemoteKept    = cause("remote/kept-certificate", "`agent cert issue NAME --out DIR` writes the files to this machine")
 	RemoteOwnData = cause("remote/own-data", "run the command on that board")
 

@@ -17,6 +17,7 @@ var (
 		"those that clients have written since, and with --missing brings back absent keys and overwrites none")
 	CountDeletion = cause("order/count-deletion", "its command with --check counts the keys that are left, including "+
 		"those that clients have written since; if none of them is needed, run it again")
+	NewOrder    = cause("order/new", "from now on the same command gives a new order")
 	RepeatOrder = cause("order/repeat", "run `agent {COMMAND}` again, on any board")
 
 	EjectUnfinished = warning(Kind{ID: "eject/unfinished", Grade: Broken,

@@ -60,7 +60,7 @@ func (s *Server) Delete(ctx context.Context, order control.Deleting,
 	}
 	var run *longorders.Run
 	if order.Resume == "" {
-		run, note.Revision = v.Orders.Begin(bootstrap.CommandDelete, subject), done.Revision
+		run, note.Revision = v.Orders.BeginAs(order.ID, bootstrap.CommandDelete, subject), done.Revision
 		// A full disk must not keep the owner from deleting keys. The warning then offers no resumption.
 		_ = wholefile.WriteSealed(wholefile.Private(), run.Note(), note)
 	} else if run, err = v.Orders.Resume(bootstrap.CommandDelete, order.Resume, false); err != nil {
@@ -69,6 +69,7 @@ func (s *Server) Delete(ctx context.Context, order control.Deleting,
 		d.Spare(note.Revision)
 		done.Revision = note.Revision // an undo must also bring back the keys of the earlier attempts
 	}
+	lastIfRemote(ctx, run)
 	done.Left, err = d.Complete(ctx, note.Compact, func(keys int64, compacting bool) {
 		done.Deleted.Deleted, done.Compacted = keys, compacting
 		progress(done.Deleted)

@@ -21,6 +21,9 @@ func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.He
 	if r.Cancel {
 		return control.Heir{Here: true}, "", s.give(ctx, Order{Kind: bootstrap.OrderRecover, Cancel: true})
 	}
+	if !r.Check {
+		s.uploads.claim(r.From)
+	}
 	by, err = s.orderRecovery(ctx, r)
 	if p := problem.Refused(err); p.ID != "" {
 		p.Fault += s.view.Load().mistypedBoards(r)

@@ -36,13 +36,14 @@ func (s *Server) Restore(ctx context.Context, how control.Restoring,
 		}
 		return done, err
 	}
-	run := v.Orders.Begin(bootstrap.CommandRestore, v.restoreSubject(how))
+	run := v.Orders.BeginAs(how.ID, bootstrap.CommandRestore, v.restoreSubject(how))
+	lastIfRemote(ctx, run)
 	done, err = v.Backups.RestoreResumably(ctx, how, report, v.unfinished(run))
 	switch {
 	case err == nil:
 		run.Finish()
 		v.Auditor.Restored(ctx, v.State.Self.ID, how.From)
-	case done.Saved == "" && ctx.Err() == nil:
+	case done.Saved == "" && ctx.Err() == nil && !run.Outlives():
 		run.Drop() // nothing was changed, and the caller is there to hear why
 	case run.Stop():
 		done.Unfinished = run.ID()
@@ -63,6 +64,9 @@ func (v *View) resumeRestore(ctx context.Context, how control.Restoring) (contro
 	run, err := v.Orders.Resume(bootstrap.CommandRestore, how.Resume, how.Check)
 	if err != nil {
 		return control.Restored{}, err
+	}
+	if !how.Check {
+		lastIfRemote(ctx, run)
 	}
 	done, err := v.Backups.Resume(ctx, v.unfinished(run), how.Check)
 	switch {

@@ -39,6 +39,7 @@ type Server struct {
 	clients   clientCache
 	router    *peer.Router
 	surveys   probe.Runner
+	uploads   uploads
 }
 
 // NewServer returns a server without a view. Set Started, Run and EventLog before serving.

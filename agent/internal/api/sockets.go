@@ -60,11 +60,13 @@ type daemon interface {
 	control.Historian
 	control.Holder
 	control.Profiler
+	control.RecoveryHolder
 	control.Rekeyer
 	control.Restarter
 	control.Roller
 	control.Starter
 	control.Surveyor
+	control.Tracker
 }
 
 // Serve serves both sockets until ctx ends.

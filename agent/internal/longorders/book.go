@@ -3,7 +3,8 @@
 // resumed, replaced or dismissed; package bootstrap has the entries and the warning.
 //
 // What a resumption needs stays on the order's board, in files that are named after the order: a note, and for a restore
-// the plan. The book removes them when the order is over.
+// the plan. The book removes them when the order is over. An order that is marked by [Run.Last] is resumed after a
+// restart of the agent.
 package longorders
 
 import (
@@ -33,6 +34,7 @@ type Book struct {
 	self    bootstrap.LongOrder   // only Board, Name and Cluster
 	running map[string]bool       // by ID
 	tidied  []bootstrap.LongOrder // the ledger's entries at the last removal of files
+	closed  bool
 }
 
 // New returns a book whose files lie in dir, which need not exist.
@@ -58,7 +60,7 @@ func (b *Book) Check(board, name, cluster string) {
 	all := b.ledger.Read()
 	open := all.OpenOrders()
 	for _, o := range open {
-		if o.Board == board && !b.running[o.ID] && o.Stage < bootstrap.OrderStopped {
+		if o.Board == board && !b.running[o.ID] && o.Stage < bootstrap.OrderStopped && !b.lasts(o) {
 			b.advance(o, b.stoppedStage(o))
 		}
 	}
@@ -92,14 +94,27 @@ func (b *Book) advance(o bootstrap.LongOrder, to bootstrap.OrderStage) {
 	b.ledger.Add(bootstrap.Ledger{Orders: []bootstrap.LongOrder{o}})
 }
 
+// All returns the entries of all boards. One that is over stays until its board begins another order.
+func (b *Book) All() []bootstrap.LongOrder { return b.ledger.Read().Orders }
+
+const idLetters = 6
+
 // Begin enters a new order. A disk that takes no writes does not stop it, because a deletion may be what makes room; the
 // other boards then still hold the entry.
-func (b *Book) Begin(command, subject string) *Run {
+func (b *Book) Begin(command, subject string) *Run { return b.BeginAs("", command, subject) }
+
+// BeginAs is Begin with the ID that the caller has chosen, if that is well formed and not in use.
+func (b *Book) BeginAs(id, command, subject string) *Run {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	o := b.self
 	verb, _, _ := strings.Cut(command, " ")
-	o.ID, o.Command, o.Subject = verb+"-"+strings.ToLower(rand.Text()[:6]), command, subject
+	if drawn, ok := strings.CutPrefix(id, verb+"-"); !ok || len(drawn) != idLetters ||
+		strings.Trim(drawn, "abcdefghijklmnopqrstuvwxyz234567") != "" ||
+		slices.ContainsFunc(b.All(), func(o bootstrap.LongOrder) bool { return o.ID == id }) {
+		id = verb + "-" + strings.ToLower(rand.Text()[:idLetters])
+	}
+	o := b.self
+	o.ID, o.Command, o.Subject = id, command, subject
 	_ = durable.MkdirAll(b.dir, 0o700) // without it the order cannot be resumed, and its warning says so
 	return b.start(o)
 }
@@ -126,11 +141,14 @@ func (b *Book) Resume(command, id string, check bool) (*Run, error) {
 		why = "the order " + id + " was given on " + open[i].Name + ", and only that board can resume it"
 	case b.running[id]:
 		return nil, problem.ResumeRefused.Found("the order " + id + " is being carried out right now").Err()
-	case open[i].Stage != bootstrap.OrderResumable:
+	case open[i].Stage != bootstrap.OrderResumable && !b.lasts(open[i]):
 		why = "the order " + id + " cannot be resumed: its rest is not stored, or it was for another cluster"
 	case check:
 		return &Run{book: b, order: open[i]}, nil
 	default:
+		if open[i].Stage != bootstrap.OrderRuns {
+			_ = durable.Remove(b.lastingFile(id)) // an earlier attempt's; the caller decides anew
+		}
 		return b.start(open[i]), nil
 	}
 	return nil, problem.ResumeRefused.Found(why).Because(problem.NothingToResume.Remedy()).Err()
@@ -169,8 +187,9 @@ func (b *Book) settle(is func(bootstrap.LongOrder) bool) (found bool) {
 
 // Run is one attempt at an order.
 type Run struct {
-	book  *Book
-	order bootstrap.LongOrder
+	book    *Book
+	order   bootstrap.LongOrder
+	stopped func() bool // see Last
 }
 
 // ID returns the name by which the owner knows the order.
@@ -190,6 +209,7 @@ func (r *Run) UndoneBy(subject string) {
 
 // Finish says that the order has run to its end.
 func (r *Run) Finish() {
+	r.order.Done = true
 	r.Drop()
 	r.book.Fulfilled(r.order.Subject)
 }
@@ -199,7 +219,7 @@ func (r *Run) Drop() { r.end(func() bootstrap.OrderStage { return bootstrap.Orde
 
 // Stop says that the order has stopped before its end, and reports whether it can be resumed.
 func (r *Run) Stop() (resumable bool) {
-	return r.end(func() bootstrap.OrderStage { return r.book.stoppedStage(r.order) }) == bootstrap.OrderResumable
+	return r.end(r.stopStage) != bootstrap.OrderStopped
 }
 
 func (r *Run) end(stage func() bootstrap.OrderStage) bootstrap.OrderStage {

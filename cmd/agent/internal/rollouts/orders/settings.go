@@ -133,7 +133,7 @@ func WatchEdition(id string) Ended {
 // wayBack says whether the boards run the settings that they had before the order.
 func (f Fleet) wayBack(ctx context.Context, agent *control.Client) string {
 	reports, err := agent.Reports(ctx)
-	if err != nil || len(reports.Silent) > 0 {
+	if err != nil || len(reports.Silent) > 0 || len(f.Boards) == 0 {
 		return `"agent status" shows whether all boards are back at the settings before`
 	}
 	var kept []string

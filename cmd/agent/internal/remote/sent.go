@@ -1,0 +1,86 @@
+package remote
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"muster/agent/control"
+	"muster/agent/wholefile"
+	"muster/internal/durable"
+)
+
+// Sent is an order that this machine has sent and not seen to end. The same command then follows that order, and gives
+// no second one.
+type Sent struct {
+	Board control.Whereabouts `json:"board"` // that took it
+	// ID names a restore or a deletion; else it is a Digest of an edition's values or a recovery's arguments.
+	ID string `json:"id"`
+	// Number is the ledger's last Seq before a restore or a deletion, that of an edition, or the generation before a
+	// recovery.
+	Number int64           `json:"number"`
+	Found  control.Deleted `json:"found,omitzero"` // by the check before a deletion
+}
+
+// Digest stands for the parts of an order, which may be user data.
+func Digest(parts ...string) string {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q", parts))
+	return fmt.Sprintf("%x", sum[:8])
+}
+
+// sentFile has one file for each order, because commands run side by side. It is "" on a board, where f is nil, and
+// without a cache.
+func (f *Fleet) sentFile(order string) string {
+	if f == nil || f.config.CacheDir == "" {
+		return ""
+	}
+	return filepath.Join(f.config.CacheDir, f.profile.Cluster+"-"+f.profile.SecretName()+"-sent-"+order+".json")
+}
+
+// Remember stores an order under its Digest, before it is sent.
+func (f *Fleet) Remember(order string, s Sent) {
+	if path := f.sentFile(order); path != "" {
+		err := durable.MkdirAll(filepath.Dir(path), 0o700)
+		if err == nil {
+			err = wholefile.WriteSealed(wholefile.Private(), path, s)
+		}
+		if err != nil {
+			f.config.Notify(fmt.Sprintf("warning: a repetition of this command would give a second order: %v", err))
+		}
+	}
+}
+
+// Unseen returns the order with this Digest, if its end was not seen.
+func (f *Fleet) Unseen(order string) (s Sent, found bool) {
+	path := f.sentFile(order)
+	return s, path != "" && wholefile.ReadSealed(path, &s) == nil
+}
+
+// Forget says that the owner has seen the end of an order.
+func (f *Fleet) Forget(order string) {
+	if path := f.sentFile(order); path != "" {
+		_ = durable.Remove(path) // a file that stays makes the next command report this order again
+	}
+}
+
+// ForgetID is Forget for the order with this ID.
+func (f *Fleet) ForgetID(id string) {
+	files, _ := filepath.Glob(f.sentFile("*")) // a directory with a bad pattern in its name has none
+	for _, file := range files {
+		order := strings.TrimSuffix(file[strings.LastIndex(file, "-")+1:], ".json")
+		if s, _ := f.Unseen(order); s.ID == id {
+			f.Forget(order)
+		}
+	}
+}
+
+// Turn makes a board the one that gets the orders, and is asked whenever it answers, until back is called.
+func (f *Fleet) Turn(to control.Whereabouts) (back func()) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	before := f.taker
+	f.taker, f.located = to, time.Time{}
+	return func() { f.Turn(before) }
+}

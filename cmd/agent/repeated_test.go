@@ -1,0 +1,55 @@
+package main
+
+import (
+	"testing"
+
+	"muster/agent/control"
+	"muster/bootstrap"
+	"muster/cmd/agent/internal/remote"
+	"muster/internal/rollout"
+)
+
+func TestFateOfASentOrder(t *testing.T) {
+	type entry = bootstrap.LongOrder
+	sent := remote.Sent{Board: control.Whereabouts{ID: "a"}, ID: "x", Number: 7}
+	for name, c := range map[string]struct {
+		asked string
+		entry entry
+		want  fate
+	}{
+		"it runs":                     {"b", entry{Board: "a", ID: "x"}, fateRuns},
+		"it has stopped":              {"a", entry{Board: "a", ID: "x", Stage: bootstrap.OrderResumable}, fateResumable},
+		"without its rest":            {"a", entry{Board: "a", ID: "x", Stage: bootstrap.OrderStopped}, fateStopped},
+		"it is done":                  {"b", entry{Board: "a", ID: "x", Stage: bootstrap.OrderOver, Done: true}, fateDone},
+		"it is dismissed":             {"b", entry{Board: "a", ID: "x", Stage: bootstrap.OrderOver}, fateVoid},
+		"it never arrived":            {"a", entry{Board: "a", ID: "y", Seq: 7}, fateVoid},
+		"another board was busy":      {"a", entry{Board: "b", ID: "y", Seq: 9}, fateVoid},
+		"its slot may be taken":       {"a", entry{Board: "a", ID: "y", Seq: 9}, fateUnknown},
+		"another board has not heard": {"b", entry{}, fateUnknown},
+	} {
+		if got := fateOf(sent, control.LongOrders{Board: c.asked, Orders: []entry{c.entry}}); got != c.want {
+			t.Errorf("%s: %d, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestSentEditionIsTheNewest(t *testing.T) {
+	ours, other := map[string]string{"a": "1"}, map[string]string{"a": "2"}
+	sent := remote.Sent{ID: valuesDigest(ours), Number: 3}
+	for name, c := range map[string]struct {
+		desired control.Edition
+		newest  rollout.EditionState
+		want    bool
+	}{
+		"it never arrived":          {control.Edition{Number: 2, Values: other}, rollout.EditionState{Number: 2}, false},
+		"before the next pass":      {control.Edition{Number: 3, Values: ours}, rollout.EditionState{Number: 2}, true},
+		"it has failed":             {control.Edition{Number: 2, Values: other}, rollout.EditionState{Number: 3, State: "failed"}, true},
+		"another has its number":    {control.Edition{Number: 3, Values: other}, rollout.EditionState{Number: 3}, false},
+		"a later one has failed":    {control.Edition{Number: 3, Values: ours}, rollout.EditionState{Number: 4, State: "failed"}, false},
+		"a later one has its value": {control.Edition{Number: 5, Values: ours}, rollout.EditionState{Number: 5}, false},
+	} {
+		if isNewest(sent, control.Editions{Desired: c.desired}, control.Rollout{Newest: &c.newest}) != c.want {
+			t.Errorf("%s: want %t", name, c.want)
+		}
+	}
+}

@@ -1,0 +1,224 @@
+package integration
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"muster/integration/fleet"
+	"muster/integration/outside"
+)
+
+// cuts starts a command, and kills it once it has printed some words.
+func (o owner) cuts(command, words string) {
+	o.f.T.Helper()
+	o.types("rm -f out pid", 0)
+	p := o.begins(command)
+	o.types(fmt.Sprintf("until grep -qs %q out; do ! grep -s ^exit out || exit 1; sleep 0.02; done; kill -KILL $(cat pid)",
+		words), 0)
+	<-p.Done()
+}
+
+func TestLaptop_RepeatedBack(t *testing.T) {
+	fleet.Long(t)
+	o := newOwner(t, 3)
+	next := o.profile
+	next.Etcd = []string{"max_txn_ops: 500"}
+	o.WriteFile("/tmp/next.yaml", next.YAML(), 0o600)
+	const apply, back = "agent profile apply next.yaml --yes $P", "agent profile back --yes $P"
+	o.cuts(apply, "is changing")
+	o.types(apply, 0, "no second order", "the boards run settings edition 1")
+
+	o.cuts(back, "is changing")
+	o.types(back+" --timeout 1ms", 4, "no second order") // while the edition rolls
+	o.patiently().says("agent rollout --profile lab.yaml -o json | tr -d ' \n'", 0, `"number":2,"state":"done"`)
+	o.types(back, 0, "no second order", "the boards run settings edition 2")
+	o.types(back+" --no-wait", 0, "Back to edition 1")
+}
+
+func TestLaptop_RepeatedRecovery(t *testing.T) {
+	fleet.Long(t)
+	o := newOwner(t, 3)
+	o.types("agent wait --for writes $P && agent etcdctl $P put key saved && agent snapshot save lab.db $P", 0)
+	recover := "agent recover --from lab.db --replace $P" + asking(o.Leader)
+	uploads := "agent snapshot list -o json --profile lab.yaml" + asking(o.Leader) + " | grep -c 'a file'; true"
+	// The command is killed at its prompt.
+	o.types(`mkfifo keys; script -qec "echo \$\$ >pid; exec `+recover+`" /dev/null <>keys >out &
+			until grep -qs Continue out; do sleep 0.1; done; `+uploads+`; kill -KILL $(cat pid); wait`, 0, "1")
+	o.says(uploads, 0, "0")
+
+	recover += " --yes"
+	generation := func(n int) {
+		t.Helper()
+		o.patiently().says("agent status -o json --profile lab.yaml | tr -d ' \n'", 0, fmt.Sprintf(`"generation":%d,`, n))
+	}
+	o.types(recover+" --timeout 1ms", 4)
+	o.types(recover+" --timeout 1ms; true", 0, "no second order") // usually before the new cluster works
+	generation(2)
+	o.f.Await("recovered", o.on, outside.Settled(3, 0))
+	o.types("agent etcdctl $P put key later && "+recover+" && agent etcdctl $P get key", 0,
+		"the new cluster works", "later")
+	generation(2)
+	o.types(recover+" && agent etcdctl $P get key", 0, "is replaced", "saved")
+}
+
+// slowOrders gives orders from a laptop to a standby whose link makes them take seconds.
+type slowOrders struct {
+	owner
+	*halfway
+}
+
+func newSlowOrders(t *testing.T, keys, keySize int) slowOrders {
+	fleet.Long(t)
+	o := newOwner(t, 4)
+	h := &halfway{&rollouts{Fleet: o.f, profile: o.profile, Roles: o.Roles}, o.Standbys[0], localClient(o.f, o.Leader),
+		keys, keySize}
+	awaitWrites(o.f, h.client)
+	h.fill()
+	return slowOrders{o, h}
+}
+
+// halfDone starts a command and calls lose once it has changed some keys. Then a client writes the last key and a new one.
+func (s slowOrders) halfDone(command string, lose func()) {
+	s.T.Helper()
+	before := s.count()
+	s.caller.LimitLink(8 * s.keys * s.keySize / 4) // all keys in four seconds
+	s.types("rm -f out pid", 0)
+	s.begins("env --default-signal=INT " + command) // a shell's background job ignores Ctrl-C
+	s.f.Within(3*fleet.Patience).Poll(10*time.Millisecond, func() bool {
+		changed := s.count() - before
+		return max(changed, -changed) > s.keys/20
+	})
+	lose()
+	if n := s.count(); n == 0 || n == s.keys {
+		s.T.Fatalf("the order was not met halfway: there are %d keys", n)
+	}
+	s.do(clientv3.OpPut(s.key(s.keys-1), "client"), clientv3.OpPut("k-new", "client"))
+	s.caller.LimitLink(0)
+}
+
+func (s slowOrders) mustSpareTheClient(keys int) {
+	s.T.Helper()
+	s.MustHold(s.on[0], s.key(s.keys-1), "client")
+	if s.MustHold(s.on[0], "k-new", "client"); s.count() != keys {
+		s.T.Fatalf("there are %d keys, want %d", s.count(), keys)
+	}
+}
+
+// outlives tries an order that leaves so many keys. reset brings back the state before it.
+func (s slowOrders) outlives(command, done string, keys int, reset func()) {
+	command += " --yes $P" + asking(s.caller)
+	back := func() { s.Await("whole", s.on, outside.Settled(3, 1)) }
+
+	s.T.Log("the agent restarts, and the command follows")
+	s.halfDone(command, func() { s.StopAgent(s.caller) })
+	s.f.Start(s.caller)
+	s.patiently().says("cat out", 0, done, "exit 0")
+	s.mustSpareTheClient(keys)
+	back()
+
+	s.T.Log("the board loses power, and then the command is killed")
+	reset()
+	s.halfDone(command, func() { s.caller.PowerCut(); s.types("kill -KILL $(cat pid)", 0) })
+	s.Return(s.caller)
+	s.Eventually("the board finishes the order", func(context.Context) error {
+		if n := s.count(); n != keys {
+			return fmt.Errorf("%d keys", n)
+		}
+		return nil
+	})
+	back()
+	s.types(command, 0, "no second order", done)
+	s.mustSpareTheClient(keys)
+
+	s.T.Log("the owner stops the order, and the agent restarts")
+	reset()
+	s.halfDone(command, func() {
+		s.types("kill -INT $(cat pid)", 0)
+		s.Await("all boards warn", s.on, outside.Says(" --resume "))
+	})
+	stopped := s.count()
+	s.StopAgent(s.caller)
+	s.f.Start(s.caller)
+	back()
+	s.Throughout("it stays stopped", 8*time.Second, s.on, outside.Says(" --resume "))
+	if n := s.count(); n != stopped {
+		s.T.Fatalf("%d keys have become %d", stopped, n)
+	}
+	s.types(command, 0, "no second order", done)
+	s.mustSpareTheClient(keys)
+	s.Await("the warning ends", s.on, outside.SaysNothingOf("half done"))
+
+	s.T.Log("a second order, after the first was seen to end")
+	s.types(command+" && agent etcdctl $P get k-new -w json | grep -vc kvs", 0, done)
+}
+
+func TestLaptop_DeletionOutlivesAPowerCut(t *testing.T) {
+	s := newSlowOrders(t, 256, 64<<10) // a deletion lists 64 such keys at a time, which is its slow part
+	s.outlives("agent delete k", "deleted", 2, func() { s.do(clientv3.OpDelete("k-new")); s.fill() })
+
+	t.Log("the owner stops the order, follows the hint, and gives a second order")
+	s.fill()
+	command := "agent delete k --yes $P" + asking(s.caller)
+	s.halfDone(command, func() { s.types("kill -INT $(cat pid)", 0) })
+	s.Await("all boards warn", s.on, outside.Says("agent delete --resume"))
+	s.types(s.hinted(s.types("agent status $P"+asking(s.owner.Leader), 0), "agent delete")+" --yes", 0, "deleted")
+	s.mustSpareTheClient(2)
+	s.types(command, 0, "deleted 2 keys")
+}
+
+func TestLaptop_RestoreOutlivesAPowerCut(t *testing.T) {
+	s := newSlowOrders(t, 3000, 500)
+	s.types("agent snapshot save lab.db $P", 0)
+	reset := func() { s.Must(s.on[0], "agent", "delete", "k", "--yes", "--compact") }
+	reset()
+	s.outlives("agent restore lab.db", "restored: ", s.keys+1, reset)
+}
+
+// TestLaptop_RestoreOutlivesItsLeader shuts the board of the order down while it leads, and then has the owner dismiss
+// an order whose board is off.
+func TestLaptop_RestoreOutlivesItsLeader(t *testing.T) {
+	s := newSlowOrders(t, 3000, 500)
+	s.types("agent snapshot save lab.db $P && agent delete k --yes --compact $P", 0)
+	s.caller, s.client = s.owner.Leader, localClient(s.f, s.owner.Followers[0])
+	command := "agent restore lab.db --yes $P" + asking(s.caller)
+	s.halfDone(command, func() { s.StopAgent(s.caller) })
+	s.f.Start(s.caller)
+	s.patiently().says("cat out", 0, "restored: ", "exit 0")
+	s.mustSpareTheClient(s.keys + 1)
+
+	s.caller = s.owner.Standbys[0]
+	s.f.Await("whole", s.on, outside.Settled(3, 1))
+	s.types("agent delete k --yes --compact $P", 0)
+	s.halfDone("agent restore lab.db --yes $P"+asking(s.caller), func() { s.StopAgent(s.caller) })
+	s.f.Await("the others warn", s.owner.Voters, outside.Says("salvage --dismiss"))
+	s.types(s.hinted(s.types("agent status $P", 0), "agent salvage"), 0, "dismissed")
+	left := s.count()
+	s.f.Start(s.caller)
+	s.f.Await("whole", s.on, outside.Settled(3, 1))
+	s.Throughout("it stays dismissed", 8*time.Second, s.on, outside.SaysNothingOf("half done"))
+	if n := s.count(); n != left {
+		t.Errorf("%d keys have become %d", left, n)
+	}
+}
+
+// TestLaptop_AfterARotation repeats its end, and wants the certificate that another board has just renewed in a list.
+func TestLaptop_AfterARotation(t *testing.T) {
+	fleet.Long(t)
+	o := newOwner(t, 4)
+	keeper := o.Standbys[0]
+	o.types("agent wait --for writes $P", 0)
+	o.f.Must(keeper, "agent", "cert", "issue", "web", "--for", "root")
+	o.types("agent rotate --finish --yes $P", 5)
+	o.types("agent rotate $P --out new.yaml --yes", 0)
+	if list := o.types("agent cert list --profile new.yaml"+asking(o.Leader), 0); !strings.Contains(list, "valid, kept") {
+		t.Error("the renewed certificate is missing")
+	}
+	o.types("agent rotate --finish --profile new.yaml --yes", 0, "is given up")
+	o.types("agent rotate --finish --profile new.yaml --yes", 0, "given up already")
+	o.types("agent rotate --finish $P --out new.yaml --yes", 0, "given up already")
+}
