@@ -15,7 +15,6 @@ import (
 // write them, so the laptop cannot ask for others.
 type wording struct {
 	profile   string // the argument of --profile, quoted for a shell; "": this is a board, and nothing changes
-	cluster   string
 	subject   string // the board that "this board" means; "": not known
 	boards    []control.Whereabouts
 	arguments []string // of the command line
@@ -143,7 +142,7 @@ func (w wording) loginNote(boards string, way problem.Remedy) string {
 func (w wording) withoutLogin(command string) problem.Remedy {
 	switch verb := verbOf(command); {
 	case command == "agent reboot", command == "agent service restart":
-		return problem.SignReboot.Remedy(cmp.Or(w.cluster, "NAME"))
+		return problem.SignReboot.Remedy("NAME")
 	case command == "agent service start":
 		return problem.PowerCycle.Remedy()
 	case verb == "yield", verb == "upgrade", verb == "join" && strings.HasSuffix(command, " --instead"),

@@ -11,7 +11,7 @@ import (
 	"muster/internal/problem"
 )
 
-var testWording = wording{profile: "lab.yaml", cluster: "lab", subject: "pi-1", arguments: []string{"restore", "--from=./this agent.db"},
+var testWording = wording{profile: "lab.yaml", subject: "pi-1", arguments: []string{"restore", "--from=./this agent.db"},
 	boards: []control.Whereabouts{{Name: "pi-1", Address: "10.0.0.1"}, {Name: "pi-2", Address: "10.0.0.2"}}}
 
 func TestWording(t *testing.T) {
@@ -104,7 +104,7 @@ func TestDoctorAsksEachBoardFromALaptop(t *testing.T) {
 }
 
 func TestHintsNameTheWayWithoutALogin(t *testing.T) {
-	const reboot = "`agent rollout sign --cluster lab --reboot > FILE` and `agent rollout start --profile lab.yaml FILE`"
+	const reboot = "`agent rollout sign --cluster NAME --reboot > FILE` and `agent rollout start --profile lab.yaml FILE`"
 	const card = "only while the other boards have a quorum without it, give it a newly flashed card with the profile from " +
 		"`agent profile show --profile lab.yaml --join-only --out FILE`, and keep the old card"
 	for hint, way := range map[string]string{
