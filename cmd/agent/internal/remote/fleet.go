@@ -202,6 +202,9 @@ func (f *Fleet) choose(ctx context.Context) (found contact, failed []error, err 
 	if found, failed, err = f.search(ctx, f.preferred()); err != nil {
 		return found, nil, err
 	}
+	if f.home == "" && f.config.Board.Host == "" {
+		found = f.majority(ctx, found)
+	}
 	if f.home == "" {
 		f.home = f.meant(found, len(failed) == 0)
 	}

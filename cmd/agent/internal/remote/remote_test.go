@@ -38,6 +38,7 @@ type lab struct {
 	orders  []string          // the boards that got one
 	hangsUp bool              // before it answers an order
 	cards   map[string]string // by board, once it has another card than its first; "": a card without a key
+	apart   string            // the board that neither sees the others nor is seen
 	poses   map[string]string // as whom a board answers
 }
 
@@ -119,8 +120,8 @@ func (l *lab) directory(own string) (d control.Directory) {
 			shown = cmp.Or(l.poses[own], own)
 		}
 		d.Keys["id-"+shown] = ed25519.NewKeyFromSeed(seed[:]).Public().(ed25519.PublicKey)
-		d.Boards = append(d.Boards, control.Whereabouts{ID: "id-" + shown, Name: shown, Alive: true,
-			Address: listener.Addr().(*net.TCPAddr).IP.String()})
+		d.Boards = append(d.Boards, control.Whereabouts{ID: "id-" + shown, Name: shown,
+			Alive: (name == l.apart) == (own == l.apart), Address: listener.Addr().(*net.TCPAddr).IP.String()})
 		if last := len(d.Boards) - 1; name == own {
 			d.Boards[0], d.Boards[last] = d.Boards[last], d.Boards[0]
 		}
@@ -144,6 +145,24 @@ func (l *lab) mustReach(f *Fleet, name, note string) {
 		l.t.Fatalf("%q answered, want %q: %v; notes %q, want %q", s.Board.Name, name, err, notes, note)
 	}
 	l.notes = nil
+}
+
+func TestLeavesABoardThatIsCutOff(t *testing.T) {
+	l := newLab(t)
+	l.start("one", "127.0.34.1")
+	l.start("two", "127.0.34.2")
+	l.start("three", "127.0.34.3")
+	l.mustReach(l.command("127.0.34.1"), "one", "")
+	l.mu.Lock()
+	l.apart = "one"
+	l.mu.Unlock()
+	l.mustReach(l.command("127.0.34.1"), "one", "") // the owner may ask it by name
+	s, err := control.NewRemoteClient(l.command("")).Status(t.Context())
+	if notes := strings.Join(l.notes, "\n"); err != nil || s.Board.Name == "one" ||
+		notes != "one is cut off from other boards; asking "+s.Board.Name {
+		t.Fatalf("%q answered: %v; notes %q", s.Board.Name, err, notes)
+	}
+	l.mustReach(l.command(""), s.Board.Name, "")
 }
 
 func TestFollowsTheBoard(t *testing.T) {
