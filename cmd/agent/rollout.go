@@ -166,7 +166,14 @@ may be tried again.`,
 					return err
 				}
 			}
-			return a.resume(cmd.Context(), false, "no rollout was halted; boards that lack the fleet's settings try again")
+			if err := beginResume(a.laptop.fleet, p); err != nil {
+				return refusedRollout(err)
+			}
+			err = a.resume(cmd.Context(), false, "no rollout was halted; boards that lack the fleet's settings try again")
+			if err == nil {
+				a.laptop.fleet.Forget(resumeDigest)
+			}
+			return err
 		},
 	}
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
