@@ -11,7 +11,8 @@ var (
 		"on {BOARD}, `agent restore --resume {ORDER}` finishes it and spares what clients have written since")
 	ResumeDeletion = cause("order/resume-deletion",
 		"on {BOARD}, `agent delete --resume {ORDER}` finishes it and spares what clients have written since")
-	OrderAwaitsBoard = cause("order/board-gone", "switch {BOARD} on, and `agent status` says how to finish it")
+	OrderAwaitsBoard = cause("order/board-gone", "switch {BOARD} on: it may finish a laptop's order by itself, "+
+		"else `agent status` says how")
 	// A plain repetition of these two would undo the later writes of clients.
 	CompareRestore = cause("order/compare-restore", "its command with --check shows which keys still differ, including "+
 		"those that clients have written since, and with --missing brings back absent keys and overwrites none")

@@ -19,10 +19,12 @@ type lasting struct {
 
 func (b *Book) lastingFile(id string) string { return filepath.Join(b.dir, id+".lasting.json") }
 
-// lasts reports whether an order goes on after a restart. The caller holds b.mu.
+// lasts reports whether an order goes on after a restart. It does not after any later order: that may have undone the
+// first half, and the ledger does not tell its keys. The caller holds b.mu.
 func (b *Book) lasts(o bootstrap.LongOrder) bool {
 	return o.Board == b.self.Board && o.Stage == bootstrap.OrderRuns &&
-		b.stoppedStage(o) == bootstrap.OrderResumable && wholefile.Exists(b.lastingFile(o.ID))
+		b.stoppedStage(o) == bootstrap.OrderResumable && wholefile.Exists(b.lastingFile(o.ID)) &&
+		!slices.ContainsFunc(b.All(), func(x bootstrap.LongOrder) bool { return x.ID != o.ID && x.Seq >= o.Seq })
 }
 
 // Left returns the lasting orders that an earlier run of the agent has left.

@@ -28,13 +28,21 @@ func TestLastingOrder(t *testing.T) {
 		then func(*board, *Book, *Run)
 		left bool // for the next agent
 	}{
-		"the agent is killed":       {func(*board, *Book, *Run) {}, true},
-		"the agent shuts down":      {func(_ *board, k *Book, r *Run) { k.Close(); r.Stop() }, true},
-		"it fails":                  {func(_ *board, _ *Book, r *Run) { r.Stop() }, false},
-		"Ctrl-C during a shutdown":  {func(_ *board, k *Book, r *Run) { k.Close(); hungUp = true; r.Stop() }, false},
-		"it has no note":            {func(_ *board, _ *Book, r *Run) { os.Remove(r.Note()) }, false},
-		"the cluster is made anew":  {func(b *board, _ *Book, _ *Run) { b.start("next") }, false},
-		"it is dismissed":           {func(b *board, _ *Book, r *Run) { _ = b.start("c").Dismiss(r.ID()) }, false},
+		"the agent is killed":      {func(*board, *Book, *Run) {}, true},
+		"the agent shuts down":     {func(_ *board, k *Book, r *Run) { k.Close(); r.Stop() }, true},
+		"it fails":                 {func(_ *board, _ *Book, r *Run) { r.Stop() }, false},
+		"Ctrl-C during a shutdown": {func(_ *board, k *Book, r *Run) { k.Close(); hungUp = true; r.Stop() }, false},
+		"it has no note":           {func(_ *board, _ *Book, r *Run) { os.Remove(r.Note()) }, false},
+		"the cluster is made anew": {func(b *board, _ *Book, _ *Run) { b.start("next") }, false},
+		"it is dismissed":          {func(b *board, _ *Book, r *Run) { _ = b.start("c").Dismiss(r.ID()) }, false},
+		"a later order may undo it": {func(b *board, _ *Book, r *Run) {
+			b.stored.Orders = append(b.stored.Orders, bootstrap.LongOrder{Board: "b", Seq: r.order.Seq + 1,
+				Stage: bootstrap.OrderOver})
+		}, false},
+		"another board had an earlier one": {func(b *board, _ *Book, r *Run) {
+			b.stored.Orders = append(b.stored.Orders, bootstrap.LongOrder{Board: "b", Seq: r.order.Seq - 1,
+				Stage: bootstrap.OrderOver})
+		}, true},
 		"its resumption fails":      {func(b *board, _ *Book, r *Run) { b.start("c").TakeUp(r.ID(), func() {}) }, false},
 		"the agent is killed again": {restarts(mostRestarts), true},
 		"and once too often":        {restarts(mostRestarts + 1), false},
