@@ -217,6 +217,9 @@ func (f Facts) halt(boards []board, d Decision) (why string, hint problem.Remedy
 			return problem.RolloutSaysWhy.Text(b.Name + " holds the lock" + failedThere), resume
 		}
 	}
+	if slices.ContainsFunc(f.State.Peers, func(p bootstrap.Peer) bool { return p.ID == holder && p.Left && !p.Alive }) {
+		return name + " took the lock and is out of the fleet", resume
+	}
 	if p := f.absentClaimant(); p != nil && f.lasts(p.Since, f.Gate.Timeout) {
 		return f.name(p.ID) + " began its change and has not come back", problem.HolderGone.Remedy(f.name(p.ID))
 	}

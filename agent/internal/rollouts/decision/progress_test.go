@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"muster/bootstrap"
 	"muster/internal/rollout"
 )
 
@@ -41,6 +42,8 @@ func TestProgress(t *testing.T) {
 		{"the holder restarts", lostHolder, rollout.Running, "s1 is changing", ""},
 		{"the holder is lost", all(lostHolder, after(gate.Timeout)), rollout.Halted, "s1 took the lock",
 			"rollout/halted"},
+		{"the holder is expelled", all(lostHolder, onPeers(func(p *bootstrap.Peer) { p.Left = true }, "s1")), rollout.Halted,
+			"s1 took the lock and is out of the fleet", "rollout/halted"},
 		{"a guard may still bring it back", all(heldBy("s1"), shows(rollout.StepChanging, rollout.Package, "s1"),
 			off("s1"),
 			after(gate.Timeout+time.Minute)), rollout.Running, "s1 is changing", ""},
