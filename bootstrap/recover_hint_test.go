@@ -3,6 +3,8 @@ package bootstrap
 import (
 	"strings"
 	"testing"
+
+	"muster/internal/problem"
 )
 
 func TestSnapshotRemedy(t *testing.T) {
@@ -31,5 +33,14 @@ func TestSnapshotRemedy(t *testing.T) {
 				t.Errorf("%s: %q, want %q", tt.name, got, tt.want)
 			}
 		}
+	}
+}
+
+// The voters of a locked-out standby are on, and only out of its sight.
+func TestLockedOutStandbyIsOfferedNoRecovery(t *testing.T) {
+	s := empty()
+	s.Peers, s.Secret.Left = nil, true
+	if p := recoverProblem(s); p.Remedy.Cause() != problem.SecretLost.Code {
+		t.Error(p.Text())
 	}
 }

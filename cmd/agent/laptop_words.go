@@ -84,6 +84,11 @@ func (w wording) line(text string) string {
 	var logins []string
 	var way problem.Remedy
 	end, clause, left := 0, "", ""
+	// Only the former profile reaches a board that has missed a new secret, and that board cannot give the present one.
+	lockedOut := strings.Contains(text, problem.SecretLost.Advice)
+	if lockedOut {
+		w.profile = presentProfile
+	}
 	for _, at := range quotedCommand.FindAllStringIndex(text, -1) {
 		between, match := text[end:at[0]], text[at[0]:at[1]]
 		parts := quotedCommand.FindStringSubmatch(match)
@@ -97,7 +102,7 @@ func (w wording) line(text string) string {
 			place = named
 		}
 		switch {
-		case place == "any" && isRemote(verb):
+		case (place == "any" || lockedOut) && isRemote(verb):
 			board = ""
 		case place != "" && !here:
 			board = cmp.Or(w.known(place).Name, someBoard)
@@ -158,6 +163,9 @@ func (w wording) withoutLogin(command string) problem.Remedy {
 
 // someBoard is the placeholder for a board that a sentence does not name.
 const someBoard = "BOARD"
+
+// presentProfile is the placeholder for the profile that has replaced the laptop's.
+const presentProfile = "PRESENT-PROFILE"
 
 func (w wording) known(name string) control.Whereabouts {
 	if i := slices.IndexFunc(w.boards, func(b control.Whereabouts) bool { return b.Name == name }); i >= 0 {

@@ -111,7 +111,7 @@ func TestHintsNameTheWayWithoutALogin(t *testing.T) {
 		problem.RebootRequired.Remedy:                                        reboot,
 		problem.OtherVersionInstalled.Remedy:                                 reboot,
 		problem.GiveUpData.Advice:                                            card,
-		problem.SecretLost.Advice:                                            card,
+		problem.SecretLost.Advice:                                            strings.Replace(card, "lab.yaml", presentProfile, 1),
 		problem.RolloutKept.Remedy:                                           card,
 		problem.NoInodes.Advice:                                              card,
 		problem.ProfileNotUsed.Remedy:                                        "boot partition",
@@ -199,5 +199,12 @@ func TestHintsTellNamesakesApart(t *testing.T) {
 		boards: []control.Whereabouts{{Name: "pi", Address: "10.0.0.1"}, {Name: "pi", Address: "10.0.0.2"}}}
 	if got := w.text("`agent explain`"); got != "`agent explain --profile lab.yaml --board 10.0.0.1`" {
 		t.Error(got)
+	}
+}
+
+func TestLockedOutBoardGivesNoProfile(t *testing.T) {
+	got := testWording.text(problem.SecretLost.Advice)
+	if strings.Count(got, "`agent profile show --profile PRESENT-PROFILE --join-only --out FILE`") != 2 {
+		t.Errorf("the laptop's profile is the former one: %s", got)
 	}
 }
