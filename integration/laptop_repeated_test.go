@@ -222,3 +222,64 @@ func TestLaptop_AfterARotation(t *testing.T) {
 	o.types("agent rotate --finish --profile new.yaml --yes", 0, "given up already")
 	o.types("agent rotate --finish $P --out new.yaml --yes", 0, "given up already")
 }
+
+// ages makes the laptop's remembered orders old. A file without its first key, the checksum, is taken as it is.
+func (o owner) ages() {
+	o.f.T.Helper()
+	o.types(`sed -i -e 2d -e 's/"at": "[0-9]*/"at": "2001/' cache/muster/*-sent-*`, 0)
+}
+
+// TestLaptop_OrderYieldsToItsUndoing has the owner pull the plug on a wrong deletion, and restore the keys.
+func TestLaptop_OrderYieldsToItsUndoing(t *testing.T) {
+	s := newSlowOrders(t, 256, 64<<10)
+	s.types("agent snapshot save $P"+asking(s.owner.Leader)+" | cut -d: -f1 >saved", 0)
+	command := "agent delete k --yes $P" + asking(s.caller)
+	s.halfDone(command, func() { s.caller.PowerCut(); s.types("kill -KILL $(cat pid)", 0) })
+	s.types("agent restore $(cat saved) --missing --yes $P"+asking(s.owner.Leader)+" | cut -c1-80", 0, "restored: ")
+	s.Return(s.caller)
+	s.Await("all boards warn", s.on, outside.Says("agent delete --resume"))
+	s.types(command, 1, "has stopped halfway", "gives a new order")
+	s.mustSpareTheClient(s.keys + 1)
+
+	t.Log("a script's next run finds an order that has ended")
+	s.halfDone(command, func() { s.caller.PowerCut(); s.types("kill -KILL $(cat pid)", 0) })
+	s.Return(s.caller)
+	s.Poll(100*time.Millisecond, func() bool { return s.count() == 2 })
+	s.Await("whole", s.on, outside.Settled(3, 1))
+	s.ages()
+	s.types(command, 1, "has run to its end", "gives a new order")
+	s.types(command, 0, "deleted 2 keys")
+
+	t.Log("the board of the order is dead for good")
+	s.fill()
+	s.halfDone(command, func() { s.caller.PowerCut(); s.types("kill -KILL $(cat pid)", 0) })
+	s.ages()
+	s.types("agent delete k --yes --timeout 5s $P", 1, "gives a new order")
+	s.types("agent delete k --yes $P", 0, "deleted")
+}
+
+// TestLaptop_OldOrderIsNoSuccess types the words of an order again, for another purpose.
+func TestLaptop_OldOrderIsNoSuccess(t *testing.T) {
+	fleet.Long(t)
+	o := newOwner(t, 3)
+	next := o.profile
+	next.Etcd = []string{"max_txn_ops: 500"}
+	o.WriteFile("/tmp/next.yaml", next.YAML(), 0o600)
+	o.types("agent wait --for writes $P && agent etcdctl $P put key saved && agent snapshot save lab.db $P", 0)
+	o.types("agent profile apply next.yaml --yes $P", 0)
+	o.types("agent profile back --yes $P --timeout 1ms", 4)
+	o.patiently().says("agent rollout --profile lab.yaml -o json | tr -d ' \n'", 0, `"number":2,"state":"done"`)
+	o.ages()
+	o.types("agent profile back --yes $P", 1, "edition 2, which is done", "gives a new order")
+
+	for i, source := range []string{"lab.db", "- <lab.db"} {
+		recover := "agent recover --replace --yes $P --from " + source
+		o.types("agent etcdctl $P put key later && "+recover+" --timeout 1ms", 4)
+		o.patiently().says("agent status -o json --profile lab.yaml | tr -d ' \n'", 0, fmt.Sprintf(`"generation":%d,`, i+2))
+		o.f.Await("recovered", o.on, outside.Settled(3, 0))
+		if i == 0 { // a pipe may carry another snapshot at once
+			o.ages()
+		}
+		o.types(recover, 1, "a recovery has begun since", "gives a new order")
+	}
+}

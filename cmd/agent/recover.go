@@ -104,8 +104,8 @@ func (a *app) recoverable(ctx context.Context, how control.Recovery, shown strin
 
 func (a *app) recover(ctx context.Context, o orderOptions, how control.Recovery) error {
 	client, shown, given := a.client(), how.From, false
-	digest := a.recoveryDigest(how)
-	if over, err := a.repeatedRecovery(ctx, o, digest, how.Replace); over {
+	digest, piped := a.recoveryDigest(how)
+	if over, err := a.repeatedRecovery(ctx, o, digest, piped, how.Replace); over {
 		return err
 	}
 	if isFile(how.From) {
@@ -137,7 +137,7 @@ func (a *app) recover(ctx context.Context, o orderOptions, how control.Recovery)
 	if err != nil {
 		return err
 	}
-	if over, err := a.repeatedRecovery(ctx, o, digest, how.Replace); over { // an upload takes time
+	if over, err := a.repeatedRecovery(ctx, o, digest, piped, how.Replace); over { // an upload takes time
 		return err
 	}
 	if err := a.confirm(ctx, o.yes, a.wording().about(heir.Name).text(heirText(heir, how, shown))); err != nil {

@@ -30,6 +30,7 @@ type keysOrder struct {
 	*app
 	verb     string
 	digest   string // of what the owner has asked for; "": --resume, which is safe to repeat
+	piped    bool   // the digest lacks the content of the snapshot
 	patience time.Duration
 	sent     remote.Sent
 }
@@ -69,6 +70,22 @@ func fateOf(sent remote.Sent, all control.LongOrders) fate {
 		return fateUnknown
 	}
 	return fateVoid
+}
+
+// overtaken reports whether a board has begun another order since this one.
+func overtaken(sent remote.Sent, all control.LongOrders) bool {
+	return slices.ContainsFunc(all.Orders, func(o bootstrap.LongOrder) bool { return o.ID != sent.ID && o.Seq > sent.Number })
+}
+
+// outdated ends a command whose remembered order may not be what the owner means now. Following that order could be a
+// false success, and a second one could take the writes of clients.
+func outdated(sent remote.Sent, what string, first ...problem.Remedy) error {
+	var hint problem.Remedy
+	for _, step := range append(first, problem.NewOrder.Remedy()) {
+		hint = hint.Then(step)
+	}
+	return exit.Fail("no order was given now: this command was cut off on "+sent.At.Local().Format("2006-01-02 at 15:04")+
+		", and "+what, hint.String())
 }
 
 // begin remembers the order that is about to be sent, and returns its ID. resumed is that of --resume, or "".
@@ -130,24 +147,33 @@ func (k *keysOrder) repeated(ctx context.Context) (fate, error) {
 		return fateUnknown, err
 	}
 	f := fateOf(k.sent, all)
+	meant := !k.piped && (f == fateRuns || k.sent.Recent()) && !overtaken(k.sent, all)
 	if f != fateVoid {
 		k.note("this command has sent the order " + k.sent.ID + " before, and gives no second order")
-		if f, err = k.await(ctx); err != nil || f == fateResumable {
+		f, err = k.await(ctx)
+		if err != nil && exit.Of(err).Code == exit.Timeout && !k.sent.Recent() { // the board may be dead for good
+			f, err = fateUnknown, nil
+		}
+		if err != nil || f == fateResumable && meant {
 			return f, err
 		}
 	}
 	fleet.Forget(k.digest)
-	check := problem.CompareRestore
+	check, resume := problem.CompareRestore, problem.ResumeRestore
 	if k.verb == bootstrap.CommandDelete {
-		check = problem.CountDeletion
+		check, resume = problem.CountDeletion, problem.ResumeDeletion
 	}
 	hint := check.Remedy().Then(problem.NewOrder.Remedy()).String()
-	switch f {
-	case fateVoid:
+	switch {
+	case f == fateVoid:
 		back()
-	case fateStopped:
+	case f == fateDone && !meant:
+		err = outdated(k.sent, "its order "+k.sent.ID+" has run to its end", check.Remedy())
+	case f == fateResumable:
+		err = outdated(k.sent, "its order "+k.sent.ID+" has stopped halfway", resume.Remedy(k.sent.Board.Name, k.sent.ID))
+	case f == fateStopped:
 		err = exit.Fail("the order "+k.sent.ID+" has stopped before its end, and cannot be resumed", hint)
-	case fateUnknown:
+	case f == fateUnknown:
 		err = exit.Fail("it is not known what has become of the order "+k.sent.ID, hint)
 	}
 	return f, err
@@ -175,17 +201,18 @@ func (k *keysOrder) await(ctx context.Context) (fate, error) {
 // note tells the owner something beside the command's output.
 func (a *app) note(text string) { fmt.Fprintln(a.stderr, "agent: "+output.OneLine(text)) }
 
-// sourceName knows a laptop's file by its content, because another snapshot may have taken its name.
-func (a *app) sourceName(source string) string {
+// sourceName knows a laptop's file by its content, because another snapshot may have taken its name. The content of a
+// pipe is unknown.
+func (a *app) sourceName(source string) (name string, piped bool) {
 	if a.laptop.fleet == nil || source == standardStream {
-		return source
+		return source, true
 	}
 	f, err := regular.Open(source)
 	if err != nil {
-		return source // a pipe, or no file
+		return source, isFile(source)
 	}
 	defer f.Close()
 	sum := sha256.New()
 	_, _ = io.Copy(sum, f) // the upload reports errors
-	return string(sum.Sum(nil))
+	return string(sum.Sum(nil)), false
 }

@@ -14,8 +14,9 @@ import (
 const lastRecovery = "recovery"
 
 // recoveryDigest leaves --gone out: the owner may have to name further boards.
-func (a *app) recoveryDigest(how control.Recovery) string {
-	return remote.Digest("recover", a.sourceName(how.From), fmt.Sprint(how.Replace))
+func (a *app) recoveryDigest(how control.Recovery) (digest string, piped bool) {
+	source, piped := a.sourceName(how.From)
+	return remote.Digest("recover", source, fmt.Sprint(how.Replace)), piped
 }
 
 // sentRecovery notes the cluster that a recovery is to succeed.
@@ -39,7 +40,7 @@ func recoveryTaken(sent remote.Sent, replace bool, s control.Status) (underWay, 
 
 // repeatedRecovery follows the recovery that the same command on this laptop has ordered and not seen to end. Unless
 // that or an error ends the command, it returns false.
-func (a *app) repeatedRecovery(ctx context.Context, o orderOptions, digest string, replace bool) (bool, error) {
+func (a *app) repeatedRecovery(ctx context.Context, o orderOptions, digest string, piped, replace bool) (bool, error) {
 	fleet := a.laptop.fleet
 	sent, found := fleet.Unseen(lastRecovery)
 	if !found || sent.ID != digest {
@@ -50,9 +51,13 @@ func (a *app) repeatedRecovery(ctx context.Context, o orderOptions, digest strin
 	if err != nil {
 		return true, err
 	}
-	if underWay, made := recoveryTaken(sent, replace, now); !underWay && !made {
+	switch underWay, made := recoveryTaken(sent, replace, now); {
+	case !underWay && !made:
 		back()
 		return false, nil
+	case piped, made && (!sent.Recent() || int64(*now.Cluster.Generation) > max(sent.Number, 1)+1):
+		fleet.Forget(lastRecovery)
+		return true, outdated(sent, "a recovery has begun since")
 	}
 	a.note("this command has ordered a recovery before, and gives no second order")
 	what := ordered{give: func(context.Context) error { return nil }, did: recovered, not: notRecovered,

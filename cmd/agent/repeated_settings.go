@@ -62,6 +62,11 @@ func (a *app) repeatedEdition(ctx context.Context, o applyOptions, order control
 	if err != nil || !isNewest(sent, e, p) {
 		return err != nil, err
 	}
+	// A second apply would change nothing, but a second back would.
+	if order.Back && !o.check && !sent.Recent() && p.Newest != nil && p.Newest.State != "open" {
+		a.laptop.fleet.Forget(settingsDigest(order))
+		return true, outdated(sent, fmt.Sprintf("had ordered settings edition %d, which is %s", sent.Number, p.Newest.State))
+	}
 	a.note(fmt.Sprintf("this command has ordered settings edition %d before, and gives no second order", sent.Number))
 	if o.check {
 		return true, a.sayln(onlyChecked)

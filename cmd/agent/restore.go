@@ -81,8 +81,10 @@ in it.`,
 			}
 			ctx, stop := untilSignal(cmd.Context())
 			defer stop()
-			order := a.restoreOrder(remote.Digest("restore", a.sourceName(strings.Join(args, "")), how.Prefix,
+			source, piped := a.sourceName(strings.Join(args, ""))
+			order := a.restoreOrder(remote.Digest("restore", source, how.Prefix,
 				fmt.Sprint(how.Missing, how.After, how.Revision, ago)))
+			order.piped = piped
 			if !how.Check {
 				switch f, err := order.repeated(ctx); {
 				case err != nil:

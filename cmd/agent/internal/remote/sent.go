@@ -22,7 +22,14 @@ type Sent struct {
 	// recovery.
 	Number int64           `json:"number"`
 	Found  control.Deleted `json:"found,omitzero"` // by the check before a deletion
+	At     time.Time       `json:"at"`
 }
+
+// retypedWithin tells a repetition from the same words with a new purpose, as in a script's next run.
+const retypedWithin = 15 * time.Minute
+
+// Recent reports whether the same command still means this order.
+func (s Sent) Recent() bool { return time.Since(s.At).Abs() < retypedWithin }
 
 // Digest stands for the parts of an order, which may be user data.
 func Digest(parts ...string) string {
@@ -42,6 +49,7 @@ func (f *Fleet) sentFile(order string) string {
 // Remember stores an order under its Digest, before it is sent.
 func (f *Fleet) Remember(order string, s Sent) {
 	if path := f.sentFile(order); path != "" {
+		s.At = time.Now()
 		err := durable.MkdirAll(filepath.Dir(path), 0o700)
 		if err == nil {
 			err = wholefile.WriteSealed(wholefile.Private(), path, s)
