@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"muster/agent/internal/api"
+	"muster/agent/internal/rollouts"
 	"muster/bootstrap"
 	"muster/internal/problem"
 )
@@ -20,7 +21,7 @@ func TestLeaveIsNotRefusedByAStaleMemberList(t *testing.T) {
 		"it is still down": {[]bootstrap.Member{{ID: "1"}, {ID: "2"}, {ID: "3", Name: "c"}}, "c is not healthy"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a := &Agent{fleet: idleFleet(t)}
+			a := &Agent{fleet: idleFleet(t), rollouts: &rollouts.Service{}}
 			s := &a.board.state
 			s.Now, s.Disk = time.Now(), bootstrap.Disk{State: bootstrap.DiskMember, Cluster: "c1", Member: "1"}
 			s.Peers = []bootstrap.Peer{{ID: "b", Cluster: "c1", Member: "2", Alive: true, Healthy: true}}

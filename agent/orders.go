@@ -89,6 +89,9 @@ func (a *Agent) handleOrder(o api.Order) {
 		s := a.board.state
 		s.Succession = o.Succession
 		why = bootstrap.OrderProblem(s, o.Kind, a.fleet.backups.Inventory())
+		if why.ID == "" && o.Kind == bootstrap.OrderLeave {
+			why = a.rollouts.LeaveProblem()
+		}
 		if why.ID == "" && o.Kind == bootstrap.OrderRecover {
 			why = a.fleet.quotaRefusal(s, &a.board)
 		}

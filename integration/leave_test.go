@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -131,4 +132,21 @@ func mustRefuse(f *fleet.Fleet, b *boards.Board, want int, name string, args ...
 		f.T.Errorf("board %d: %s %s: exit %d, %q; want %d and why", b.Index, name, strings.Join(args, " "), code,
 			stderr, want)
 	}
+}
+
+// TestLeave_RefusedInItsTurn: the board would take the rollout lock with it.
+func TestLeave_RefusedInItsTurn(t *testing.T) {
+	fleet.Long(t)
+	r := newRollouts(t, 4, func(p *fleet.Profile) { p.HealthyFor = 15 * time.Second })
+	canary := r.canary()
+	r.apply(r.Leader, r.with("max_txn_ops: 500"), 0, nil, "--no-wait")
+	r.awaitCheck(canary)
+	r.run(canary, 5, []string{"its turn in a rollout", "again afterwards"}, "leave", "--yes")
+	r.Eventually("it leaves after its turn", func(ctx context.Context) error {
+		if _, said, code := canary.Run(ctx, "leave", "--yes"); code != 0 {
+			return errors.New(said)
+		}
+		return nil
+	})
+	r.awaitValue("max_txn_ops", "500", r.Voters...)
 }

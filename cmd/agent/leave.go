@@ -22,7 +22,8 @@ func (a *app) leaveVerb() *cobra.Command {
 		Long: `Removes this board from the cluster: hands over leadership, removes the etcd
 member, archives its data, and stops and disables the service. A standby, if
 there is one, replaces the member automatically. The command refuses (exit code
-5) if the cluster would lose its quorum, or the only copy of its data.
+5) if the cluster would lose its quorum or the only copy of its data, and during
+this board's turn in a rollout.
 
 The service is disabled first, so that a power cut does not bring the board
 back; after a refusal the service is enabled again. Once begun, the removal

@@ -86,6 +86,16 @@ func (s *Service) liveRequest(now time.Time) rollout.Request {
 	return s.request
 }
 
+// LeaveProblem is that of package decision, for the last pass.
+func (s *Service) LeaveProblem() problem.Problem {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.ready() != nil {
+		return problem.Problem{}
+	}
+	return s.facts.LeaveProblem(s.decision)
+}
+
 // Resume frees a lock whose holder makes no progress, and forgets the failures. With cancel it first stops every open
 // change. It returns what it did, in sentences.
 func (s *Service) Resume(ctx context.Context, cancel bool) (done []string, err error) {

@@ -25,3 +25,24 @@ func TestBoardThatLeftIsNotAwaited(t *testing.T) {
 		}
 	}
 }
+
+func TestLeaveProblem(t *testing.T) {
+	for name, c := range map[string]struct {
+		edit    edit
+		refused bool
+	}{
+		"idle":             {all(), false},
+		"waiting":          {all(wants(edition), heldBy("v1")), false},
+		"changing":         {holds(rollout.Changing, edition), true},
+		"in the gate":      {holds(rollout.Checking, edition), true},
+		"with a package":   {holds(rollout.Checking, upgrade), true},
+		"without a quorum": {all(holds(rollout.Checking, edition), noQuorum), false},
+		"going back":       {holds(rollout.Back, edition), false},
+		"halted":           {holds(rollout.Stuck, reboot), false},
+	} {
+		f := given("s1", c.edit)
+		if why := f.LeaveProblem(Decide(f)).Text(); (why != "") != c.refused {
+			t.Errorf("%s: %q", name, why)
+		}
+	}
+}

@@ -57,6 +57,15 @@ func (f Facts) ResumeProblem(d Decision, cancel bool) problem.Problem {
 	return problem.Problem{}
 }
 
+// LeaveProblem returns why this board must not leave the fleet now: it would take the lock with it, and halt the
+// rollout. A board whose change has failed may leave.
+func (f Facts) LeaveProblem(d Decision) problem.Problem {
+	if (d.Step == rollout.StepChanging || d.Step == rollout.StepChecking) && bootstrap.QuorumAnswers(*f.State) {
+		return problem.HolderFinishes.Refuses("this board has its turn in a rollout, which would halt without it")
+	}
+	return problem.Problem{}
+}
+
 // AtWork returns the name of a board that holds the lock and is making progress with it, or "". Freeing that lock
 // would let two boards change at once.
 func (f Facts) AtWork(d Decision) string {
