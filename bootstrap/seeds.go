@@ -2,6 +2,7 @@ package bootstrap
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"muster/internal/problem"
@@ -33,9 +34,12 @@ func SeedWords(failed []FailedSeed) string {
 	return strings.Join(clauses, "; ")
 }
 
-// withSeeds names the failed seeds in the decision of a board that still looks for its fleet. They are no warning: a
-// fleet that has found itself needs no seed.
+// withSeeds names the failed seeds, and the IP version, in the decision of a board that still looks for its fleet. They
+// are no warning: a fleet that has found itself needs no seed.
 func withSeeds(s State, a Action) Action {
+	if strings.Contains(s.Self.Address, ":") && !slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Alive }) {
+		a.Why += ". This board uses IPv6, and cannot join boards that use IPv4"
+	}
 	words := SeedWords(s.FailedSeeds)
 	if words == "" {
 		return a

@@ -23,3 +23,23 @@ func TestFailedSeedsAreNamedOnlyWhileTheFleetIsSought(t *testing.T) {
 		}
 	}
 }
+
+func TestLoneBoardSaysThatItUsesIPv6(t *testing.T) {
+	for name, tt := range map[string]struct {
+		address  string
+		joinOnly bool
+		peers    []Peer
+		said     bool
+	}{
+		"alone":           {"fd77::f", false, nil, true},
+		"founding: never": {"fd77::f", true, nil, true},
+		"IPv4":            {"10.0.0.1", false, nil, false},
+		"in company":      {"fd77::f", false, []Peer{peer("b", 2)}, false},
+	} {
+		s := empty()
+		s.Self.Address, s.Want.JoinOnly, s.Peers = tt.address, tt.joinOnly, tt.peers
+		if a := Decide(Fold(s, s.Observation)); strings.Contains(a.Why, "uses IPv6") != tt.said {
+			t.Errorf("%s: %q", name, a.Why)
+		}
+	}
+}
