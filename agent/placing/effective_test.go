@@ -49,6 +49,35 @@ func (b *fleetBoard) install(t *testing.T, text string) {
 	}
 }
 
+// Without epoch.json, the secret in force is still the one that the board last ran with.
+func TestLostEpochBringsNoSecretBack(t *testing.T) {
+	b := newFleetBoard(t)
+	fresh := func() *profiles.Profile {
+		secret, err := profiles.NewSecret(nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return b.profile.With(secret)
+	}
+	between, present := fresh(), fresh()
+	if err := b.dir.KeepProfile(present); err != nil {
+		t.Fatal(err)
+	}
+	for name, installed := range map[string]*profiles.Profile{"first": b.profile, "second": between, "present": present} {
+		b.install(t, string(installed.Portable()))
+		e, err := InEffect(ProfilePath(b.config), b.state)
+		if err != nil {
+			t.Fatalf("with the %s secret: %v", name, err)
+		}
+		if p, err := statedir.InForce(b.state, e.Profile); err != nil || p.Secret != present.Secret {
+			t.Errorf("with the %s secret, the present one is not in force: %v", name, err)
+		}
+	}
+	if foreign(b.state, fresh()) == nil {
+		t.Error("another fleet's profile is accepted")
+	}
+}
+
 func TestBoardInAFleetFallsBackToItsLastProfile(t *testing.T) {
 	b := newFleetBoard(t)
 	secret := b.profile.Secret.Reveal()

@@ -8,7 +8,7 @@
 //     takes effect in memory.
 //   - founding.json: promises and the founding plan, written before any message mentions them.
 //   - epoch.json: the current secret and the board's progress in a rotation, written before the board uses them. A
-//     damaged file is renamed, and the board catches up from its profile's secret.
+//     damaged file is renamed, and the board catches up from the secret in profile.json.
 //   - profile.json: the profile that the agent last ran with, with the current secret. It exists while the board is in
 //     a fleet.
 //   - keys.json: the key that signs this board's requests for the next secret, and the keys of boards that it has met.

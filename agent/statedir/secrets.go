@@ -61,10 +61,29 @@ func SecretsOf(path string, p *profiles.Profile) (Secrets, error) {
 	begin := Secrets{Epoch: bootstrap.Epoch{Secret: p.SecretName()}}
 	var s Secrets
 	err := (&Dir{path: path}).read(secretsFile, &s)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && !s.knows(p.SecretName()) {
+	if errors.Is(err, fs.ErrNotExist) {
+		s, err = lastSecrets(path), nil
+	}
+	if err == nil && !s.knows(p.SecretName()) {
 		return begin, nil
 	}
 	return s, err
+}
+
+// lastSecrets stands in for an epoch.json that was lost. board.json names the secret that the board joined with, and
+// profile.json has the present one. The result is zero if they are the same, or if one of them is not known.
+func lastSecrets(path string) Secrets {
+	b, err := RecordOf(path)
+	if err != nil || !b.InFleet() {
+		return Secrets{}
+	}
+	last, err := LastProfile(path)
+	if err != nil || last.Cluster != b.Fleet.Cluster || last.Fleet() == *b.Fleet {
+		return Secrets{}
+	}
+	former, present := bootstrap.Epoch{Secret: secretName(*b.Fleet)}, last.SecretName()
+	return Secrets{Epoch: bootstrap.Epoch{Secret: present}, Present: Kept{last.Secret},
+		Replaced: []Replaced{{Secret: former.Secret, Order: former.Order(present).Next}}}
 }
 
 // InForce returns a profile with the secret that the fleet has by now, as far as the board with that state directory
@@ -197,8 +216,8 @@ func (d *Dir) KeepSecrets(s *Secrets, next Secrets) error {
 	return nil
 }
 
-// SetSecretsAside renames a damaged epoch.json. The board goes on with the secret of its profile, and follows the
-// others from there.
+// SetSecretsAside renames a damaged epoch.json. The board goes on with the secret that it last ran with, and follows
+// the others from there.
 func (d *Dir) SetSecretsAside() error {
 	path := d.Path(secretsFile)
 	return wholefile.Rename(path, path+".damaged")

@@ -19,12 +19,12 @@ type secrets struct {
 	installed *profiles.Profile // as installed; its secret may have been replaced since
 }
 
-// openSecrets loads the stored secrets. It renames a damaged file and falls back to the profile's secret.
+// openSecrets loads the stored secrets. It renames a damaged file and falls back to the last secret in force.
 func openSecrets(dir *statedir.Dir, p *profiles.Profile, log zerolog.Logger) (secrets, error) {
 	stored, err := statedir.SecretsOf(dir.Path(""), p)
 	if errors.Is(err, wholefile.ErrDamaged) {
 		log.Error().Err(err).Msg("the stored state of secret rotation is damaged; this board starts from the secret " +
-			"in its profile")
+			"that it last ran with")
 		if err := dir.SetSecretsAside(); err != nil {
 			return secrets{}, err
 		}
