@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 
 	bolt "go.etcd.io/bbolt"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -140,6 +141,9 @@ func restoreFrom(path string, c Config, copied bool) error {
 // readTail returns the requests in a log after index taken, the last one that the database applied. It skips those that
 // are meaningless in another cluster.
 func readTail(dir string, taken uint64) ([][]byte, error) {
+	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
+		return nil, nil // the database of a damaged member is still worth salvaging
+	}
 	lg := zap.NewNop()
 	from, err := lastSnapshot(lg, dir)
 	if err != nil {
