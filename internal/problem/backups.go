@@ -96,6 +96,7 @@ var (
 	OtherSource = cause("recover/other-source", "recover from another board or a snapshot with --from")
 
 	SnapshotUnknown = cause("snapshot/unknown", "`agent snapshot list` and `agent status` show the names")
+	SnapshotRotten  = cause("snapshot/rotten", "choose another one from `agent snapshot list`")
 	SnapshotNewer   = cause("snapshot/newer", "upgrade the agent")
 	SnapshotForeign = cause("snapshot/other-fleet",
 		"to start from it anyway, run `agent recover --from {FILE} --other-fleet`")

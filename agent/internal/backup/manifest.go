@@ -3,8 +3,11 @@ package backup
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"os"
 	"slices"
+	"time"
 
 	"muster/agent/control"
 	"muster/agent/snapshots"
@@ -37,6 +40,10 @@ func (s *Service) PrepareRecovery(ctx context.Context, r control.Recovery, o *bo
 	if refusal := originRefusal(known.Origin, cfg.Origin.Fleet, "FILE", r.OtherFleet); refusal.ID != "" {
 		return refusal
 	}
+	if err := s.store.Read(o.From, discardUntil(time.Now().Add(rereadFor))); err != nil &&
+		!errors.Is(err, os.ErrDeadlineExceeded) {
+		return problem.RestoreRefused.Found(err.Error()).Because(problem.SnapshotRotten.Remedy())
+	}
 	by.Snapshot, o.Replace = &known, r.Replace
 	if lacks := originLacks(known.Origin, cfg.Origin); lacks.ID != "" {
 		by.Lacks = []string{lacks.Text()}
@@ -52,6 +59,20 @@ func (s *Service) PrepareRecovery(ctx context.Context, r control.Recovery, o *bo
 		o.Written = bootstrap.KeysSome
 	}
 	return refusal
+}
+
+// rereadFor bounds the check of a stored snapshot, which may have rotted, so that the order is answered in time. The
+// recovery itself checks all of the file before it changes any data.
+const rereadFor = 2 * time.Second
+
+// discardUntil is a writer that drops its input, and fails from that time on.
+type discardUntil time.Time
+
+func (d discardUntil) Write(p []byte) (int, error) {
+	if time.Now().After(time.Time(d)) {
+		return 0, os.ErrDeadlineExceeded
+	}
+	return len(p), nil
 }
 
 // Find looks up a stored snapshot by name.
