@@ -59,7 +59,7 @@ func (b *board) recheckDisk(now time.Time, runs bool) {
 func (b *board) inspect() {
 	b.inspected = time.Now()
 	b.disk = bootstrap.Disk{Hardware: b.hardware.Matches(b.record.Fingerprints),
-		Signature: b.dir.SignatureMatch(b.record)}
+		Signature: b.dir.SignatureMatch(b.record), OtherLife: b.dir.SignedInOtherLife(b.record)}
 	d, err := b.inspectOffline()
 	if err != nil {
 		b.disk.Why = err.Error()

@@ -38,8 +38,7 @@ func decide(s State) Action {
 	case s.Want.Cluster == "":
 		return noProfile(s)
 	case s.Disk.State == DiskUnknown:
-		return hold(Damaged, "the data directory cannot be read: "+orUnknown(s.Disk.Why),
-			problem.DataUnreadable.Remedy())
+		return unreadable(s)
 	case s.Disk.Intent.Do == IntentSetAside:
 		return resume(s)
 	case s.Order == OrderClaim && !StillLooks(s) && ClaimRefusal(s) == "":

@@ -25,6 +25,15 @@ func fixed(s State) Action {
 		"founding and holds no seat", problem.MakeDirectoryPlain.Remedy())
 }
 
+// unreadable holds a board whose data directory cannot be read. A link in its place is one cause.
+func unreadable(s State) Action {
+	why, remedy := "the data directory cannot be read: "+orUnknown(s.Disk.Why), problem.DataUnreadable.Remedy()
+	if s.Disk.Fixed != "" {
+		why, remedy = why+"; "+s.Disk.Fixed, problem.MakeDirectoryPlain.Remedy()
+	}
+	return hold(Damaged, why, remedy)
+}
+
 // stateDirectory warns of problems with the state directory that do not stop the board.
 func stateDirectory(s State) []Warning {
 	var all []problem.Problem

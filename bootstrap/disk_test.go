@@ -43,6 +43,8 @@ func diskRows() []row {
 			func(s *State) { s.Shadow, s.Shadowed = "10.0.0.7", t0.Add(-time.Second) }, Wait, "runs as a voter"},
 		{"damaged", stopped, func(s *State) { s.Disk.State, s.Disk.Why = DiskDamaged, "crc mismatch" }, Hold,
 			"crc mismatch"},
+		{"damaged a link in place of the data directory", stopped,
+			func(s *State) { s.Disk.State, s.Disk.Fixed = DiskUnknown, "etcd is a link" }, Hold, "; etcd is a link"},
 		{"damaged who this board is", voter, func(s *State) { s.Self.Damage = "board.json: damaged" }, Hold,
 			"cannot read its own identity"},
 		{"damaged the quorum is asked first", stopped, func(s *State) { s.Disk.State, s.Here = DiskDamaged, t0 }, Wait,

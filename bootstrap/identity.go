@@ -138,7 +138,7 @@ func copied(s State) Action {
 func foreign(s State) Action {
 	return archiveIf(s, Clone, withoutMe(s), "the data directory comes from another board, or from an earlier "+
 		"installation on this one",
-		orYield(problem.DataForeign.Remedy()))
+		eitherOrder(s, problem.DataForeign.Remedy()))
 }
 
 // unmarked handles data without an ownership mark. If this board never started a member, a person put the data there.

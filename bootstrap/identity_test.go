@@ -61,10 +61,13 @@ func TestRowCloneNamesBothWaysOut(t *testing.T) {
 		edit  func(*State)
 		claim bool
 	}{
-		"copied or moved":       {func(*State) {}, true},
-		"of nobody knows whom":  {func(s *State) { s.Disk.Hardware, s.Disk.Signature = MatchSame, MatchUnknown }, true},
-		"its ID lives":          {func(s *State) { s.Peers = append(s.Peers, peer("a", 7)) }, false},
-		"of another board":      {func(s *State) { s.Disk.Hardware, s.Disk.Signature = MatchSame, MatchOther }, false},
+		"copied or moved":      {func(*State) {}, true},
+		"of nobody knows whom": {func(s *State) { s.Disk.Hardware, s.Disk.Signature = MatchSame, MatchUnknown }, true},
+		"its ID lives":         {func(s *State) { s.Peers = append(s.Peers, peer("a", 7)) }, false},
+		"of another board":     {func(s *State) { s.Disk.Hardware, s.Disk.Signature = MatchSame, MatchOther }, false},
+		"of another life": {func(s *State) {
+			s.Disk.Hardware, s.Disk.Signature, s.Disk.OtherLife = MatchSame, MatchOther, true
+		}, true},
 		"the data is gone":      {func(s *State) { s.Disk.State = DiskEmpty }, false},
 		"made elsewhere, other": {func(s *State) { s.Disk.Signature = MatchOther }, false},
 	} {

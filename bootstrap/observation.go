@@ -220,6 +220,8 @@ type Disk struct {
 	Hardware Match `json:"Hardware"`
 	// The data's ownership mark compared with this board and life.
 	Signature Match `json:"Owner"`
+	// The mark names this board in another life, as after the loss of board.json.
+	OtherLife bool `json:"OtherLife,omitempty"`
 	// The end of the log; while etcd runs, its last reported position.
 	Log Mark `json:"Log"`
 	// The log's position among the eras of its cluster.

@@ -135,7 +135,7 @@ func claimProblem(s State) problem.Problem {
 		return problem.OrderRefused.Found("this data is being archived")
 	case d.State != DiskMember && d.State != DiskDamaged && d.Hardware != MatchUnknown:
 		return problem.OrderRefused.Found("there is no data on this board to claim")
-	case d.Signature == MatchOther:
+	case d.Signature == MatchOther && !d.OtherLife:
 		return problem.DataWithoutState.Refuses("the data directory comes from another board, or from an earlier " +
 			"installation on this one")
 	case d.Hardware == MatchSame && d.Signature == MatchSame && !d.Overtaken:

@@ -99,6 +99,8 @@ func Assess(s State, call RollCall) Assessment {
 		case works:
 			m.Spare++
 			working = append(working, r.ID)
+		case lostMember(s, r.ID) && unclaimed(s, r.Board):
+			m.Down = append(m.Down, name)
 		case lostMember(s, r.ID):
 			m.Down, m.Wiped = append(m.Down, name), append(m.Wiped, name)
 			if p := peerByID(s.Peers, r.Board); p != nil && showsLeft(*p) && call.Members == nil {

@@ -22,6 +22,9 @@ func (s Status) Summary() Summary {
 	switch {
 	case s.Headline() != "":
 		return Summary{s.Headline(), bootstrap.Wrong}
+	case s.Fleet == nil && slices.Contains([]bootstrap.Row{bootstrap.Damaged, bootstrap.NewerVersion},
+		bootstrap.Row(s.Board.State)):
+		return Summary{"This board cannot read its own state", bootstrap.Wrong}
 	case s.Fleet == nil:
 		return Summary{"This board is in no fleet yet", bootstrap.Wrong}
 	case slices.ContainsFunc(s.Boards, func(b BoardSeen) bool { return b.Left && b.ID == s.Board.ID }):

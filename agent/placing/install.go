@@ -101,9 +101,15 @@ func Renew(configDir, stateDir string) error {
 	return err
 }
 
+// ErrIdentity reports that board.json is damaged, so the board's fleet is not known.
+var ErrIdentity = errors.New("this board cannot read its own identity")
+
 // placeText installs a valid profile as its owner wrote it, but with the fleet's current secret.
 func placeText(configDir, stateDir string, p *profiles.Profile, data []byte) (changed bool, err error) {
 	has, err := statedir.FleetOf(stateDir)
+	if errors.Is(err, wholefile.ErrDamaged) {
+		return false, fmt.Errorf("%w: %w", ErrIdentity, err)
+	}
 	if err != nil {
 		return false, fmt.Errorf("which fleet does this board belong to: %w", err)
 	}

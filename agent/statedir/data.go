@@ -27,6 +27,12 @@ type signature struct {
 // life. What cannot be read stays unknown.
 func (d *Dir) SignatureMatch(b Record) bootstrap.Match { return d.signatureIn("etcd", b) }
 
+// SignedInOtherLife reports whether owner.json of the data directory names this board, but not its present life.
+func (d *Dir) SignedInOtherLife(b Record) bool {
+	var o signature
+	return d.read(filepath.Join("etcd", "owner.json"), &o) == nil && o.Board == b.ID && o.Life != b.Life
+}
+
 func (d *Dir) signatureIn(dir string, b Record) bootstrap.Match {
 	var o signature
 	switch err := d.read(filepath.Join(dir, "owner.json"), &o); {

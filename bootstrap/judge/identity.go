@@ -11,7 +11,8 @@ import (
 func (j *Judge) claim() {
 	s := j.s
 	j.rule(s.Order == bootstrap.OrderClaim, "nothing is claimed without its owner's word")
-	j.rule(s.Want.Cluster != "" && s.Disk.State != bootstrap.DiskUnknown && s.Disk.Signature != bootstrap.MatchOther,
+	j.rule(s.Want.Cluster != "" && s.Disk.State != bootstrap.DiskUnknown &&
+		(s.Disk.Signature != bootstrap.MatchOther || s.Disk.OtherLife),
 		"nothing is claimed that could not be read, or that says that it is another board's")
 	j.rule(s.Disk.Intent.Do != bootstrap.IntentSetAside, "nothing is claimed that is being set aside")
 	j.rule(s.Self.PeerURL != "" && !s.Here.IsZero() && s.Now.Sub(s.Here) >= 5*time.Second,

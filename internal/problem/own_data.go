@@ -13,7 +13,8 @@ const startEmpty = "while the other voters hold the quorum, stop the agent, move
 // Why a board cannot use its data.
 var (
 	IdentityUnreadable = cause("data/identity", "nothing is started, and its data is kept\nput a copy of that file back "+
-		"if there is one\nelse, "+startEmpty)
+		"if there is one\nelse move that file away: beside a quorum the board joins anew, and without one `agent status` "+
+		"says how to keep the data")
 	StateTooNew = cause("data/newer", "nothing is started or changed\ninstall the newer version again and run `agent "+
 		"service restart`\nor, "+startEmpty)
 	YieldBesideQuorum = cause("data/yield-beside-quorum", "or, if the other voters hold the quorum: "+yieldAdvice)

@@ -136,6 +136,8 @@ func Of(err error) *Failure {
 	case errors.Is(err, statedir.ErrNewer):
 		f.Code = Refused
 		f.Hint = problem.FileTooNew.Remedy().String()
+	case errors.Is(err, placing.ErrIdentity):
+		f.Hint = problem.IdentityUnreadable.Remedy().String()
 	case errors.Is(err, agent.ErrSecondAgent):
 		f.Code = Refused
 		f.Hint = problem.SecondAgent.Remedy().String()
