@@ -27,7 +27,7 @@ var (
 	ExpelKeyUnknown = cause("expel/key-unknown", "run the command again in a minute")
 	ExpelByID       = cause("expel/namesakes", "name the one to expel by its ID")
 	ExpelUnknown    = cause("expel/unknown", "`agent status` lists the names, but a standby that has been off since "+
-		"this agent started is known only by its ID")
+		"this agent started may be known only by its ID")
 	ExpelOnOlder = cause("expel/older", "run the command on one of them, such as {BOARD}")
 	ExpelAlone   = cause("expel/alone", "switch one on, and run the command there")
 )

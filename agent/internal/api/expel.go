@@ -72,12 +72,13 @@ func (s *Server) expel(ctx context.Context, e control.Expulsion, next profiles.S
 				out, found = append(out, id), found+1
 			}
 		}
-		_, met := v.Keys.Met[board]
+		absent := s.absentID(board, names)
+		_, met := v.Keys.Met[absent]
 		switch {
 		case found > 1:
 			return who, refuseExpulsion("several boards are called "+board, problem.ExpelByID.Remedy())
 		case found == 0 && met:
-			out = append(out, board)
+			out = append(out, absent)
 		case found == 0:
 			return who, refuseExpulsion("no board "+board+" is known here"+v.suggestBoard(board),
 				problem.ExpelUnknown.Remedy())
@@ -104,6 +105,17 @@ func (s *Server) expel(ctx context.Context, e control.Expulsion, next profiles.S
 		}
 	}
 	return who, err
+}
+
+// absentID returns the ID of the unlisted board that the events last called by a name, or else the name, which may be an
+// ID. Gossip does not list a standby that has been off since this agent started.
+func (s *Server) absentID(name string, listed map[string]string) string {
+	for _, e := range slices.Backward(s.EventLog.After(0)) {
+		if _, known := listed[e.BoardID]; e.Name == name && e.BoardID != "" && !known {
+			return e.BoardID
+		}
+	}
+	return name
 }
 
 func refuseExpulsion(why string, remedy problem.Remedy) error {
