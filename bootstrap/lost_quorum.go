@@ -29,7 +29,7 @@ func electorateOf(s State) (e electorate) {
 		switch p := peerByID(s.Peers, host.Board); {
 		case m.ID == s.Disk.Member:
 			e.on++
-		case known && lostDisk(s, host) && !unclaimed(s, host.Board):
+		case known && lostDisk(s, host) && !strayDisk(s, host):
 			e.blank = append(e.blank, hostName(s, host))
 		case p == nil || !p.Alive:
 			if host.Board != s.Self.ID { // a damaged log does not name its member
@@ -43,13 +43,6 @@ func electorateOf(s State) (e electorate) {
 		}
 	}
 	return e
-}
-
-// unclaimed reports whether a board has data of this cluster that is not marked as its own. `agent claim` there may
-// bring its member back.
-func unclaimed(s State, board string) bool {
-	p := peerByID(s.Peers, board)
-	return p != nil && p.Alive && p.State == Clone && p.Data && p.Member == "" && p.Cluster == ownCluster(s)
 }
 
 // forGood reports whether so many voters are alive without their data that no quorum can form again.
@@ -181,7 +174,7 @@ func absentHosts(s State) []string {
 func allDataLost(s State) (Action, bool) {
 	var names []string
 	for _, o := range memberHosts(s) {
-		if !lostDisk(s, o) {
+		if !lostDisk(s, o) || strayDisk(s, o) {
 			return Action{}, false
 		}
 		if name := hostName(s, o); !slices.Contains(names, name) {

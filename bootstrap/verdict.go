@@ -99,7 +99,7 @@ func Assess(s State, call RollCall) Assessment {
 		case works:
 			m.Spare++
 			working = append(working, r.ID)
-		case lostMember(s, r.ID) && unclaimed(s, r.Board):
+		case lostMember(s, r.ID) && strayMember(s, r.ID):
 			m.Down = append(m.Down, name)
 		case lostMember(s, r.ID):
 			m.Down, m.Wiped = append(m.Down, name), append(m.Wiped, name)

@@ -267,3 +267,31 @@ func TestClone_DataMadeByHand(t *testing.T) {
 	f.Start(b)
 	f.Await("with the data moved back, the board founds as any other", f.Boards(), outside.HasQuorum)
 }
+
+// TestClone_CardsSwapped puts the cards of two voters into each other's boards. No data is gone.
+func TestClone_CardsSwapped(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 3, boards.WithSerials())
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
+	f.Etcdctl(c.Leader, "put", "written", "before")
+	one, other := c.Followers[0], c.Followers[1]
+	swap := func() {
+		one.PowerCut()
+		other.PowerCut()
+		first, second := one.CopyCard(), other.CopyCard()
+		one.InsertCard(second)
+		other.InsertCard(first)
+		f.Start(one)
+		f.Start(other)
+	}
+	swap()
+	f.Await("both hold", c.Followers, outside.HoldsIn("clone"))
+	f.Await("the third has no quorum", []*boards.Board{c.Leader}, outside.InState("lost-quorum"))
+	said, _, _ := c.Leader.Run(t.Context(), "status")
+	if t.Log(said); strings.Contains(said, "for good") || strings.Contains(said, "data is gone") {
+		t.Error("the data counts as lost")
+	}
+	swap()
+	f.Await("the cards are back", f.Boards(), outside.Settled(3, 0))
+	f.MustHold(one, "written", "before")
+}

@@ -1,0 +1,25 @@
+package bootstrap
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestSwappedCardsAreNotLost(t *testing.T) {
+	s := leaderlessVoter()
+	b, c := s.peer("b").Life, s.peer("c").Life
+	replaced("b")(&s)
+	replaced("c")(&s)
+	s.peer("b").Life, s.peer("b").State = c, Clone
+	s.peer("c").Life, s.peer("c").State = b, Clone
+	s.Leaderless = t0.Add(-time.Hour)
+	a, o := lostQuorum(s), Assess(s, RollCall{}).Outage
+	if strings.Contains(a.Why+o.Text, "for good") || strings.Contains(a.Hint, "agent recover") {
+		t.Errorf("%q, hint %q; %q", a.Why, a.Hint, o.Text)
+	}
+	s.peer("b").Life, s.peer("c").Life = "of another", "fleet"
+	if a := lostQuorum(s); !strings.Contains(a.Why, "for good") {
+		t.Errorf("with other cards: %q", a.Why)
+	}
+}
