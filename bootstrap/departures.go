@@ -2,6 +2,7 @@ package bootstrap
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -50,6 +51,10 @@ const (
 
 // DepartureOf describes a board as it was last seen.
 func DepartureOf(p Peer, how Parting) Departure {
+	if how == Expelled {
+		// The board goes on until the secret has changed, and no version may take its newer badges for a return.
+		p.Seq = math.MaxUint32
+	}
 	return Departure{Board: p.ID, How: how, Life: p.Life, Seq: p.Seq, Name: p.Name, Address: p.Address}
 }
 
@@ -144,8 +149,7 @@ func (ds Departures) Learn(s State, own Departure, changed time.Time) Departures
 			continue
 		}
 		lasted := s.Now.Sub(later(p.Since, changed)) >= badgeLag
-		// An expelled board goes on until the secret has changed, so its last badge may be newer than the order.
-		if p.Seq > d.Seq && d.How != Expelled || lasted && (!d.Own || d.Life != p.Life) {
+		if p.Seq > d.Seq || lasted && (!d.Own || d.Life != p.Life) {
 			ds = ds.With(DepartureOf(p, how))
 		}
 	}

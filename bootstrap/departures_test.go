@@ -25,7 +25,7 @@ func departureScene(x ...Peer) State {
 func TestDeparturesLearnFromBadges(t *testing.T) {
 	left := Departure{Board: "x", Number: 1, How: HasLeft, Own: true, Life: "l2", Seq: 6}
 	forgotten := Departure{Board: "x", Number: 1, How: Forgotten, Life: "l2", Seq: 6}
-	expelled := Departure{Board: "x", Number: 1, How: Expelled, Life: "l2", Seq: 6}
+	expelled := Departures{}.With(DepartureOf(Peer{ID: "x", Life: "l2", Seq: 6}, Expelled)).Of("x")
 	back := Departure{Board: "x", Number: 2, How: Returned, Own: true, Life: "l2", Seq: 6}
 	hasLeft := Peer{Alive: true, State: Leave, Role: "none", Life: "l2", Seq: 6}
 	standby := func(life string, seq uint64) Peer {
@@ -62,6 +62,14 @@ func TestDeparturesLearnFromBadges(t *testing.T) {
 		if again := got.Learn(s, own, s.Now.Add(-c.age)); !slices.Equal(again, got) {
 			t.Errorf("%s: never at rest: %+v", name, again)
 		}
+	}
+}
+
+// Older versions take any badge that is newer than the departure for a return, and tell all boards.
+func TestNoBadgeIsNewerThanAnExpulsion(t *testing.T) {
+	p := Peer{ID: "x", Seq: 6}
+	if d := DepartureOf(p, Expelled); d.Seq < p.Seq+1e6 {
+		t.Errorf("%+v", d)
 	}
 }
 
