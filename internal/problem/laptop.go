@@ -2,7 +2,7 @@ package problem
 
 // Why an order from a machine that is no board is refused, or its outcome is unknown.
 var (
-	RemoteNoOrders = cause("remote/no-orders", "upgrade that board, or name another with --board")
+	RemoteNoOrders = cause("remote/no-orders", "run the command on that board, or name an upgraded one with --board")
 	RemoteStandIn  = cause("remote/stand-in", "switch that board on, name another with --board, or leave --board out")
 	RemoteLost     = cause("remote/lost", "the board may have taken the order; see `agent status` before you give it again")
 	RemoteGoesOn   = cause("remote/goes-on", "a board that has taken the order goes on with it, also after a restart; "+

@@ -17,9 +17,9 @@ var (
 	UpgradeLostBoard = cause("rollout/board-lost", lookAtBoard+"`agent rollout resume` lets the next board go, and "+
 		"`agent rollout cancel` stops the change")
 	LockHeldLong = cause("rollout/lock-held-long", "`agent rollout` on {BOARD} says why")
-	// To cancel would take back a change that works.
+	// To cancel would take back a change that works. To upgrade only the leader would pass the leadership on.
 	RolloutNotEnded = cause("rollout/not-ended", "the leader's agent ends the rollout once all voters are healthy; "+
-		"`agent status` names those that are not; if all are, upgrade the leader's board with apt")
+		"`agent status` names those that are not; if all are, run `agent upgrade FILE.deb` on every voter")
 	NoBoardBegins = cause("rollout/none-begins", "`agent rollout` on {BOARDS} says why no board begins; the rollout "+
 		"goes on by itself once that is mended; `agent rollout cancel` stops the change")
 
