@@ -33,6 +33,8 @@ type LostWrites struct {
 	Settled bool `json:"settled,omitempty"`
 	// Seq rises with each comparison.
 	Seq int `json:"seq"`
+	// Sound is the Seq of the last comparison by a version after 0.2.0; see [LostWrites.Doubtful].
+	Sound int `json:"sound,omitempty"`
 }
 
 // Merge returns the union of two ledgers.
@@ -46,7 +48,7 @@ func (l Ledger) Merge(o Ledger) Ledger {
 	}
 	slices.SortFunc(lost, func(a, b LostWrites) int {
 		return cmp.Or(cmp.Compare(a.Board, b.Board), cmp.Compare(a.Archive, b.Archive), rank(b)-rank(a), b.Seq-a.Seq,
-			b.Keys-a.Keys)
+			b.Keys-a.Keys, b.Sound-a.Sound) // older agents drop Sound
 	})
 	lost = slices.CompactFunc(lost, func(a, b LostWrites) bool { return a.Board == b.Board && a.Archive == b.Archive })
 	return Ledger{mergeBranches(l.Branches, o.Branches), lost, mergeRewinds(l.Rewinds, o.Rewinds),
@@ -184,8 +186,16 @@ func (x Suspicion) Lost(old, now int64) bool {
 // Compared returns the report updated with the number of lost keys that a comparison found.
 func (w LostWrites) Compared(keys int) LostWrites {
 	w.Keys, w.Counted, w.Settled, w.Seq = keys, true, keys == 0, w.Seq+1
+	w.Sound = w.Seq
 	return w
 }
+
+// Doubtful reports whether the count may be false. If an entry ends before Since, 0.2.0 takes all keys that came in
+// between for lost deletions, and its restore removes them from the cluster.
+func (w LostWrites) Doubtful() bool { return w.overwritten() && w.Sound != w.Seq }
+
+// overwritten reports whether only a restore that replaces the cluster's values would bring anything back.
+func (w LostWrites) overwritten() bool { return w.Present && w.Since > 0 }
 
 // SalvageCommands returns the commands that list the lost keys, write them back, and dismiss the report.
 func (w LostWrites) SalvageCommands() (list, restore, dismiss string) {
@@ -194,7 +204,7 @@ func (w LostWrites) SalvageCommands() (list, restore, dismiss string) {
 		since = fmt.Sprintf(" --after %d", w.Since)
 	}
 	restore = "agent restore --missing "
-	if w.Present && w.Since > 0 {
+	if w.overwritten() && !w.Doubtful() {
 		restore = "agent restore "
 	}
 	return "agent salvage " + w.Archive + since, restore + w.Archive + since, "agent salvage --dismiss " + w.Archive
@@ -212,13 +222,15 @@ func lostWrites(s State) []Warning {
 			keys = count(w.Keys, "key")
 		}
 		list, restore, dismiss := w.SalvageCommands()
-		cause := problem.KeysMissing
-		if w.Present && w.Since > 0 {
-			cause = problem.KeysOverwritten
+		where, remedy := keys+", in its archive entry "+w.Archive, problem.KeysMissing.Remedy(w.Name, list, restore, dismiss)
+		switch {
+		case w.Doubtful():
+			remedy = problem.KeysMiscounted.Remedy(w.Name, dismiss)
+		case w.overwritten():
+			remedy = problem.KeysOverwritten.Remedy(w.Name, list, restore, dismiss)
 		}
-		where, remedy := keys+", in its archive entry "+w.Archive, cause.Remedy(w.Name, list, restore, dismiss)
 		holds := " holds"
-		if !w.Counted && !w.Forked {
+		if w.Doubtful() || !w.Counted && !w.Forked {
 			holds = " may hold" // most entries of an earlier generation have nothing that the cluster lacks
 		}
 		p := problem.LostWrites.Found(w.Name + holds + " committed writes that the running cluster lacks: " + where)

@@ -217,3 +217,36 @@ func TestLedgersMergeInAnyOrder(t *testing.T) {
 		t.Errorf("with no key left: %v", lostWrites(s))
 	}
 }
+
+// 0.2.0 counts the keys that came after the end of an entry's data as deleted there, and a restore would remove them.
+func TestAnOlderVersionsCountNamesNoRestoreThatDeletes(t *testing.T) {
+	old := LostWrites{Board: "a", Name: "pi-a", Archive: "0001", Suspicion: Suspicion{Since: 8}, Keys: 2, Counted: true,
+		Present: true, Seq: 1}
+	own := old.Compared(2)
+	wentBack := own // an older agent keeps the keys that it does not know, and counts again
+	wentBack.Seq++
+	passedOn := old // and drops them from a message
+	passedOn.Seq = own.Seq
+	merged := func(a, b LostWrites) LostWrites {
+		return Ledger{Lost: []LostWrites{a}}.Merge(Ledger{Lost: []LostWrites{b}}).Lost[0]
+	}
+	for name, c := range map[string]struct {
+		report  LostWrites
+		trusted bool
+	}{
+		"an older version's":      {old, false},
+		"this version's":          {own, true},
+		"after going back":        {wentBack, false},
+		"beside an older copy":    {merged(own, passedOn), true},
+		"after an older one came": {merged(passedOn, own), true},
+	} {
+		s := voter()
+		s.Ledger.Lost = []LostWrites{c.report}
+		text := lostWrites(s)[0].Text
+		_, restore, _ := c.report.SalvageCommands()
+		if strings.HasPrefix(text, "pi-a holds") != c.trusted || strings.Contains(text, "`agent restore") != c.trusted ||
+			strings.Contains(restore, "--missing") == c.trusted {
+			t.Errorf("%s: %s; the status names %q", name, text, restore)
+		}
+	}
+}

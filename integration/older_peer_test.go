@@ -123,3 +123,41 @@ func TestRevoke_FailsWhileAMemberRunsBeyondGossip(t *testing.T) {
 	f.Await("it is back", f.Boards(), outside.Settled(3, 0))
 	awaitAnswer(f, c.Leader, "cert revoke web", 0, "revoked")
 }
+
+// A former voter with an older version is switched on after a recovery. It takes the keys that came after its data for
+// lost deletions.
+func TestOlderCardAfterARecovery_FromTheVersionBefore(t *testing.T) {
+	before := os.Getenv(fleet.Before)
+	verbs, _ := exec.Command(before, "--help").Output()
+	flags, _ := exec.Command(before, "restore", "--help").Output()
+	if !strings.Contains(string(verbs), "hostname") || strings.Contains(string(flags), "--resume") {
+		t.Skipf("%s does not name 0.2.0; run: make upgrade", fleet.Before)
+	}
+	program, err := os.ReadFile(before)
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := fleet.New(t, 3)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
+	old, stays := c.Followers[0], []*boards.Board{c.Leader}
+	f.Etcdctl(old, "put", "earlier", "value")
+	old.PowerCut()
+	f.Etcdctl(c.Leader, "put", "later", "value")
+	c.Followers[1].PowerCut()
+	gone := []string{"--gone", old.Hostname, "--gone", c.Followers[1].Hostname}
+	mayRecover(f.Within(2*fleet.Patience), c.Leader, gone...)
+	f.Must(c.Leader, "agent", append([]string{"recover", "--yes"}, gone...)...)
+
+	old.PowerOn()
+	old.WriteFile("/tmp/old/agent", program, 0o755)
+	old.StartCommand("/tmp/old/agent", "join", "--profile", fleet.ProfilePath, "--foreground")
+	f.Await("the false report arrives", stays, outside.Says("committed writes", "1 key"))
+	f.Await("it is not taken at its word", stays, outside.Says("may hold", "is upgraded"),
+		outside.SaysNothingOf("agent restore"))
+
+	f.StopAgent(old)
+	f.Start(old)
+	f.Await("the upgrade ends it", f.Running(), outside.HasQuorum, outside.SeesAlive(2),
+		outside.SaysNothingOf("committed writes"))
+	f.MustHold(old, "later", "value")
+}

@@ -142,10 +142,10 @@ func (a *Auditor) audit(ctx context.Context, s bootstrap.State) error {
 	for _, e := range entries {
 		w, reported := a.ledger.Read().Report(s.Self.ID, e.Name)
 		suspicion, suspect := bootstrap.Suspect(s, e.Copy)
-		if w.Forked && !suspicion.Forked {
+		if w.Forked && !suspicion.Forked || !suspect {
 			suspicion = w.Suspicion // a later recovery does not move the fork
 		}
-		if w.Settled || w.Counted && suspicion.Since <= w.Since || !suspect {
+		if w.Settled || !w.Doubtful() && (w.Counted && suspicion.Since <= w.Since || !suspect) {
 			continue
 		}
 		w.Board, w.Name, w.Archive, w.Suspicion = s.Self.ID, bootstrap.BoardNames(s)[s.Self.ID], e.Name, suspicion

@@ -46,35 +46,52 @@ func TestOneFailedComparisonIsNoLoss(t *testing.T) {
 	}
 }
 
+// auditAfterRecovery audits an entry with this report, after a recovery at revision 100. A comparison finds no difference.
+func auditAfterRecovery(t *testing.T, report bootstrap.LostWrites) bootstrap.LostWrites {
+	t.Helper()
+	l, dir := openLedger(t)
+	auditor := NewAuditor(nil, l, dir, zerolog.Nop())
+	auditor.backups = &unreachable{}
+	report.Board, report.Archive = "a", "0001-forked"
+	end := bootstrap.Mark{Term: 2, Index: 20}
+	if err := os.MkdirAll(dir.Path("archive", report.Archive), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := dir.Archive().SetAside(statedir.Entry{Name: report.Archive,
+		Reason: statedir.Reason{Copy: bootstrap.Copy{Cluster: "77", Log: end, Commit: end}}}); err != nil {
+		t.Fatal(err)
+	}
+	var s bootstrap.State
+	s.Now, s.Plan = time.Now(), &founding.Plan{Former: []string{"77"}}
+	id := bootstrap.FormatID(s.Plan.ClusterID())
+	s.Self.ID, s.Cluster = "a", bootstrap.Cluster{ID: id, AsOf: s.Now, Members: []bootstrap.Member{{ID: "1"}}}
+	s.Peers = []bootstrap.Peer{{Alive: true, Healthy: true, Cluster: id, Log: end}}
+	l.Add(bootstrap.Ledger{Branches: []bootstrap.Branch{{Cluster: id, Revision: 100}}, Lost: []bootstrap.LostWrites{report}})
+	s.Ledger = l.Read()
+	if err := auditor.audit(t.Context(), s); err != nil {
+		t.Fatal(err)
+	}
+	return l.Read().Lost[0]
+}
+
 // The entry left the cluster's history at its fork, long before the revision of the recovery.
 func TestARecoveryLeavesTheReportOfAFork(t *testing.T) {
 	for _, counted := range []bool{true, false} {
-		l, dir := openLedger(t)
-		auditor, cluster := NewAuditor(nil, l, dir, zerolog.Nop()), &unreachable{}
-		auditor.backups = cluster
-		end := bootstrap.Mark{Term: 2, Index: 20}
-		if err := os.MkdirAll(dir.Path("archive", "0001-forked"), 0o700); err != nil {
-			t.Fatal(err)
-		}
-		if err := dir.Archive().SetAside(statedir.Entry{Name: "0001-forked",
-			Reason: statedir.Reason{Copy: bootstrap.Copy{Cluster: "77", Log: end, Commit: end}}}); err != nil {
-			t.Fatal(err)
-		}
-		var s bootstrap.State
-		s.Now, s.Plan = time.Now(), &founding.Plan{Former: []string{"77"}}
-		id := bootstrap.FormatID(s.Plan.ClusterID())
-		s.Self.ID, s.Cluster = "a", bootstrap.Cluster{ID: id, AsOf: s.Now, Members: []bootstrap.Member{{ID: "1"}}}
-		s.Peers = []bootstrap.Peer{{Alive: true, Healthy: true, Cluster: id, Log: end}}
 		fork := bootstrap.Suspicion{Since: 8, Forked: true}
-		l.Add(bootstrap.Ledger{Branches: []bootstrap.Branch{{Cluster: id, Revision: 100}},
-			Lost: []bootstrap.LostWrites{{Board: "a", Archive: "0001-forked", Suspicion: fork, Counted: counted}}})
-		s.Ledger = l.Read()
-		if err := auditor.audit(t.Context(), s); err != nil {
-			t.Fatal(err)
-		}
-		// Only an entry without a count is compared, and the fake then finds no difference.
-		if w := l.Read().Lost[0]; w.Suspicion != fork || w.Settled == counted || !w.Counted {
+		// Only an entry without a count is compared.
+		w := auditAfterRecovery(t, bootstrap.LostWrites{Suspicion: fork, Counted: counted})
+		if w.Suspicion != fork || w.Settled == counted || !w.Counted {
 			t.Errorf("counted %v: the report is %+v", counted, w)
 		}
+	}
+}
+
+func TestAnUpgradedBoardCountsAgain(t *testing.T) {
+	old := bootstrap.LostWrites{Suspicion: bootstrap.Suspicion{Since: 100}, Keys: 2, Counted: true, Present: true, Seq: 1}
+	if w := auditAfterRecovery(t, old); !w.Settled {
+		t.Errorf("an older version's count stands: %+v", w)
+	}
+	if w := auditAfterRecovery(t, old.Compared(2)); w.Settled {
+		t.Errorf("this version's count was repeated: %+v", w)
 	}
 }
