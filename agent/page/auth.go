@@ -2,9 +2,12 @@ package page
 
 import (
 	"crypto/subtle"
+	"crypto/x509"
 	"net"
 	"net/http"
 	"net/netip"
+	"os"
+	"slices"
 	"strings"
 	"time"
 )
@@ -25,12 +28,11 @@ func (s *Server) authorize(next http.Handler) http.Handler {
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("Referrer-Policy", "no-referrer")
 		h.Set("Cache-Control", "no-store")
-		local := s.Token() == "" || r.Context().Value(fromBoard{}) == true
 		switch {
-		case local && !byAddress(r.Host):
+		case s.isLocal(r) && !byAddress(r.Host):
 			// A web site could point its own name at 127.0.0.1 and read the page (DNS rebinding).
 			http.Error(w, "open this page by its IP address, or as localhost", http.StatusMisdirectedRequest)
-		case local, r.TLS != nil && len(r.TLS.VerifiedChains) > 0, s.holdsToken(r):
+		case s.admits(r):
 			next.ServeHTTP(w, r)
 		case s.isToken(r.URL.Query().Get("token")):
 			http.SetCookie(w, &http.Cookie{Name: cookie, Value: s.Token(), Path: "/", HttpOnly: true, Secure: true,
@@ -40,6 +42,50 @@ func (s *Server) authorize(next http.Handler) http.Handler {
 			http.Error(w, `open the address that "agent page" prints on a board of the fleet`, http.StatusUnauthorized)
 		}
 	})
+}
+
+func (s *Server) isLocal(r *http.Request) bool {
+	return s.Token() == "" || r.Context().Value(fromBoard{}) == true
+}
+
+// admits reports whether the sender of a request may read the page now.
+func (s *Server) admits(r *http.Request) bool {
+	return s.isLocal(r) || s.holdsToken(r) || s.holdsCertificate(r)
+}
+
+// holdsCertificate verifies the certificate again, because a connection can outlive a revocation or the secret.
+func (s *Server) holdsCertificate(r *http.Request) bool {
+	if r.TLS == nil || len(r.TLS.VerifiedChains) == 0 {
+		return false
+	}
+	files, err := s.config.Files()
+	if err != nil {
+		return false
+	}
+	roots, err := files.authorities()
+	if err != nil {
+		return false
+	}
+	der, err := os.ReadFile(files.Revoked)
+	if err != nil {
+		return false
+	}
+	list, err := x509.ParseRevocationList(der)
+	if err != nil {
+		return false
+	}
+	c := r.TLS.VerifiedChains[0][0]
+	_, err = c.Verify(x509.VerifyOptions{Roots: roots, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}})
+	return err == nil && !slices.ContainsFunc(list.RevokedCertificateEntries, func(e x509.RevocationListEntry) bool {
+		return e.SerialNumber.Cmp(c.SerialNumber) == 0
+	})
+}
+
+func (f Files) authorities() (*x509.CertPool, error) {
+	ca, err := os.ReadFile(f.CA)
+	pool := x509.NewCertPool()
+	pool.AppendCertsFromPEM(ca)
+	return pool, err
 }
 
 // byAddress reports whether a request names its host by an IP address or as localhost.

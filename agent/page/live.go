@@ -46,7 +46,7 @@ func (s *Server) live(w http.ResponseWriter, r *http.Request) {
 	out, last := http.NewResponseController(w), ""
 	tick := time.NewTicker(refresh)
 	defer tick.Stop()
-	for {
+	for s.admits(r) { // an open page ends with its token or certificate
 		var b bytes.Buffer
 		if err := templates.ExecuteTemplate(&b, "fleet.html", s.look(r.Context())); err != nil {
 			return

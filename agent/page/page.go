@@ -3,7 +3,6 @@ package page
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"embed"
 	"errors"
 	"fmt"
@@ -12,7 +11,6 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
-	"os"
 	"sync"
 	"time"
 
@@ -52,14 +50,14 @@ type Config struct {
 	// Local is a loopback address at which the page stays plain HTTP while Listen is for other computers; zero: none.
 	Local netip.AddrPort
 	// Token and Files are for a page that other computers can reach; both are zero on a loopback address. A reader
-	// needs the token, or a certificate of the authority in Files.CA.
+	// needs the token, or a certificate of the authority in Files.CA that is not revoked.
 	Token string
-	Files func() (Files, error) // read at each handshake: the certificate changes with the board's addresses
+	Files func() (Files, error) // read at each use: the files change with addresses, revocations and the secret
 	Log   zerolog.Logger
 }
 
-// Files names PEM files.
-type Files struct{ CA, Cert, Key string }
+// Files names PEM files, and the list of revoked certificates in DER.
+type Files struct{ CA, Cert, Key, Revoked string }
 
 // Server is the page of one board.
 type Server struct {
@@ -195,12 +193,10 @@ func (s *Server) tls() (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	ca, err := os.ReadFile(files.CA)
+	readers, err := files.authorities()
 	if err != nil {
 		return nil, err
 	}
-	readers := x509.NewCertPool()
-	readers.AppendCertsFromPEM(ca)
 	return &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{pair}, ClientCAs: readers,
 		ClientAuth: tls.VerifyClientCertIfGiven}, nil
 }

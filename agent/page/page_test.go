@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -119,14 +118,10 @@ func TestNamesAreOnlyText(t *testing.T) {
 func TestWhoMayRead(t *testing.T) {
 	b := &board{status: four()}
 	here := open(b)
-	elsewhere := New(Config{Listen: netip.MustParseAddrPort("0.0.0.0:7980"), Token: "secret",
-		Files: func() (Files, error) { return Files{}, nil }}, b)
+	elsewhere, _, certificate := certifiedPage(t.TempDir())
 	host := func(name string) func(*http.Request) { return func(r *http.Request) { r.Host = name } }
 	header := func(name, value string) func(*http.Request) {
 		return func(r *http.Request) { r.Header.Set(name, value) }
-	}
-	certified := func(r *http.Request) {
-		r.TLS = &tls.ConnectionState{VerifiedChains: [][]*x509.Certificate{{{}}}}
 	}
 	for _, tt := range []struct {
 		name string
@@ -140,7 +135,7 @@ func TestWhoMayRead(t *testing.T) {
 		{"through a tunnel", here, "/", host("localhost:7980"), 200},
 		{"by a name that somebody made lead here", here, "/metrics", host("evil.example:7980"), 421},
 		{"without anything", elsewhere, "/metrics", host("pi-1:7980"), 401},
-		{"with a certificate", elsewhere, "/metrics", certified, 200},
+		{"with a certificate", elsewhere, "/metrics", presenting(certificate), 200},
 		{"with a connection without one", elsewhere, "/", func(r *http.Request) { r.TLS = &tls.ConnectionState{} },
 			401},
 		{"with the token", elsewhere, "/metrics", header("Authorization", "Bearer secret"), 200},

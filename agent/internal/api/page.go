@@ -75,5 +75,5 @@ func (s *Server) pageFiles() (page.Files, error) {
 	if err != nil {
 		return page.Files{}, err
 	}
-	return page.Files(v.Node), nil
+	return page.Files{CA: v.Node.CA, Cert: v.Node.Cert, Key: v.Node.Key, Revoked: v.Files.Revoked}, nil
 }
