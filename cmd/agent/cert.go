@@ -148,7 +148,8 @@ func (a *app) issue(ctx context.Context, o certificateOrder) error {
 		where += "; the group of " + o.account + " can read it, and this board renews it"
 	}
 	if err != nil {
-		return fmt.Errorf("%w; \"agent cert revoke %s\" takes the certificate back", err, o.Name)
+		return fmt.Errorf("%w; run the command again. \"agent cert revoke %s\" would end the lost certificate, but also "+
+			"all others of %[2]s", err, o.Name)
 	}
 	fmt.Fprintf(notes, "%s: the certificate %s\n", o.Name, where)
 	if fleet := a.laptop.fleet; fleet != nil && o.Days > 0 {

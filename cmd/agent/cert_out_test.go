@@ -53,7 +53,7 @@ func TestCertOut_ClosedPipe(t *testing.T) {
 	r.Close()
 	a.stdout = w
 	if code, _, errs := a.do(t, "cert", "issue", "laptop", "--out", "-"); code != exit.Failed ||
-		!strings.Contains(errs, "cert revoke laptop") {
+		!strings.Contains(errs, "cert revoke laptop") || !strings.Contains(errs, "all others of laptop") {
 		t.Errorf("exit %d: %s", code, errs)
 	}
 }
