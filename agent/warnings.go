@@ -61,6 +61,9 @@ func (a *Agent) fleetProblems() (all []problem.Problem) {
 	all = append(all, quotaWarning(f.profile.Etcd.Quota, strconv.IntSize),
 		renamed(f.profile, b.record.Listed, b.host, b.record.ID), unmatched(f.profile, b.state))
 	all = append(all, f.departures.Read().EjectedDown(b.state)...)
+	if f.profile.Boards == 1 && len(b.state.Peers) == 0 {
+		all = append(all, lostRecords(f.issuer.Lost(), a.rollouts != nil && a.rollouts.Lost())...)
+	}
 	if f.endpoint != nil {
 		all = append(all, f.endpoint.Problem())
 	}
@@ -70,6 +73,19 @@ func (a *Agent) fleetProblems() (all []problem.Problem) {
 	if b.notify.Managed() { // a demo or a container does not answer for its host
 		a.reboots.look("/", now)
 		all = append(all, a.reboots.automatic, a.reboots.overdue)
+	}
+	return all
+}
+
+// lostRecords warns of damaged files that a board would relearn from the others, if it had any.
+func lostRecords(certificates, settings bool) (all []problem.Problem) {
+	if certificates {
+		all = append(all, problem.RecordLost.Found("certs.json was unreadable, so earlier certificates still work, but can "+
+			"be neither listed, renewed nor revoked").Because(problem.CertificatesLost.Remedy()))
+	}
+	if settings {
+		all = append(all, problem.RecordLost.Found("rollout.json was unreadable, so the settings are those of the "+
+			"profile file again").Because(problem.SettingsLost.Remedy()))
 	}
 	return all
 }

@@ -40,6 +40,20 @@ func TestDamaged_EpochKeepsTheSecret(t *testing.T) {
 	}
 }
 
+// TestDamaged_OnlyBoardReportsItsLosses spoils the files that a board would otherwise relearn from the others.
+func TestDamaged_OnlyBoardReportsItsLosses(t *testing.T) {
+	f := fleet.New(t, 1)
+	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
+	b := f.Board(1)
+	f.Must(b, "agent", "cert", "issue", "web", "--out", "/run/web")
+	b.PowerCut()
+	spoil(b, fleet.StateDir+"certs.json")
+	b.WriteFile(fleet.StateDir+"rollout.json", make([]byte, 512), 0o600)
+	f.Start(b)
+	awaitOutput(f, b, "status", "Writes work, but", "certs.json was unreadable", "agent rotate", "rollout.json was unreadable",
+		"agent profile apply")
+}
+
 // TestDamaged_IdentityOfAMajority follows the hints from a damaged board.json to the cluster as it was.
 func TestDamaged_IdentityOfAMajority(t *testing.T) {
 	fleet.Long(t)

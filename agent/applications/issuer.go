@@ -40,6 +40,7 @@ type Issuer struct {
 	ground  Ground
 	record  record
 	refused [sha256.Size]byte // checksum of the list of revoked certificates, as it is on the disk
+	lost    bool              // Open found the record unreadable
 	trouble string            // what could not be renewed, or ""
 }
 
@@ -60,10 +61,14 @@ type kept struct {
 func (i *Issuer) Open(stateDir string, log zerolog.Logger) {
 	i.path, i.dir, i.log = filepath.Join(stateDir, "certs.json"), Dir(stateDir), log
 	if err := wholefile.ReadSealed(i.path, &i.record); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		i.lost = true
 		log.Warn().Err(err).Msg("the list of applications' certificates will be relearned from the other boards; " +
 			"those that this board kept are not renewed until `agent cert issue` is run again")
 	}
 }
+
+// Lost reports whether Open had to begin with an empty list.
+func (i *Issuer) Lost() bool { return i.lost }
 
 // keep makes a record the present one: on the disk first.
 func (i *Issuer) keep(r record) error {

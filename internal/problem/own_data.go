@@ -10,6 +10,16 @@ const yieldAdvice = "to give this data up (it is archived, not deleted) and make
 const startEmpty = "while the other voters hold the quorum, stop the agent, move the whole state directory away and " +
 	"start it again: the board comes back as an empty one"
 
+// The only board of a fleet has lost a file.
+var (
+	RecordLost = warning(Kind{ID: "record/lost", Grade: Weak, Brief: "this board has lost a file of its state",
+		Meaning: "the fleet's only board found its list of certificates or its applied settings damaged; ends at the " +
+			"agent's next start"})
+	CertificatesLost = cause("record/certificates", "issue them again; to end the old ones, run `agent rotate` first, "+
+		"and `agent rotate --finish` last")
+	SettingsLost = cause("record/settings", "if you had applied others, run `agent profile apply FILE` again")
+)
+
 // Why a board cannot use its data.
 var (
 	IdentityUnreadable = cause("data/identity", "nothing is started, and its data is kept\nput a copy of that file back "+

@@ -70,6 +70,7 @@ type Service struct {
 	exchange exchange
 	follower follower
 	checker  checker
+	lost     bool // Open found the record unreadable
 
 	watch      rollout.Request // root's last of StageWatch
 	watched    time.Time
@@ -84,7 +85,7 @@ func Open(c Config) *Service {
 	s.follower.readRecord(s)
 	s.checker.readRecord(c)
 	stored, err := statedir.RolloutOf(c.Dir.Path())
-	if err != nil {
+	if s.lost = err != nil; s.lost {
 		c.Log.Warn().Err(err).Msg("rollout.json cannot be read; the fleet's settings will be relearned from the " +
 			"other boards")
 	}
@@ -99,6 +100,9 @@ func Open(c Config) *Service {
 	}
 	return s
 }
+
+// Lost reports whether Open had to begin with an empty record.
+func (s *Service) Lost() bool { return s.lost }
 
 // Pass decides and acts once. state is the loop's, after its decision. It reports whether the agent must restart at
 // once.
