@@ -89,6 +89,8 @@ func (w wording) line(text string) string {
 	if lockedOut {
 		w.profile = presentProfile
 	}
+	// A profile on the boot partition neither ends a leave nor enables the service.
+	staysOut := strings.Contains(text, problem.HasLeft.Advice)
 	for _, at := range quotedCommand.FindAllStringIndex(text, -1) {
 		between, match := text[end:at[0]], text[at[0]:at[1]]
 		parts := quotedCommand.FindStringSubmatch(match)
@@ -118,7 +120,7 @@ func (w wording) line(text string) string {
 		}
 		if name := cmp.Or(board, someBoard); strings.HasPrefix(reworded, "ssh ") {
 			// After a step that only a console can take, another way for the rest would mislead.
-			if logins == nil && !(verb == "service" && strings.HasSuffix(between, "and run ")) {
+			if logins == nil && !staysOut && !(verb == "service" && strings.HasSuffix(between, "and run ")) {
 				way = w.withoutLogin(command)
 			}
 			if !slices.Contains(logins, name) {
