@@ -90,3 +90,24 @@ func TestAccessControl_OnAllBoardsAtOnce(t *testing.T) {
 	f.Must(b, "agent", "etcdctl", slowLogin, "--user", "root:word", "user", "list")
 	f.Must(b, "agent", "access", "list")
 }
+
+// TestAccessControl_RecoveryFromBeforeIt: such a recovery opens all keys to every application, and must say so.
+func TestAccessControl_RecoveryFromBeforeIt(t *testing.T) {
+	f := fleet.New(t, 1)
+	b := f.Board(1)
+	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
+	f.Must(b, "agent", "cert", "issue", "web", "--role", "app/:r", "--out", "/tmp/web")
+	f.Must(b, "agent", "snapshot", "save", "/tmp/off.db")
+	f.Must(b, "agent", "access", "on")
+	f.Must(b, "agent", "snapshot", "save", "/tmp/on.db")
+	const warning = "Warning: access control is off"
+	if said := f.Must(b, "agent", "recover", "--check", "--replace", "--from", "/tmp/on.db"); strings.Contains(said, warning) {
+		t.Errorf("of a snapshot with access control: %s", said)
+	}
+	said := f.Must(b, "sh", "-c", "agent recover --yes --replace --from /tmp/off.db 2>&1")
+	if !strings.Contains(said, warning) || !strings.Contains(said, "`agent access on`") {
+		t.Fatalf("no warning: %s", said)
+	}
+	f.Must(b, "agent", "access", "on")
+	f.Must(b, "sh", "-c", "set -a; . /tmp/web/env; agent etcdctl get app/k && ! agent etcdctl put app/k v")
+}

@@ -43,6 +43,8 @@ type Snapshot struct {
 	Lent bool `json:"lent,omitempty"`
 	// InUse is Size without the free pages; 0 if an older agent has read the file.
 	InUse int64 `json:"in_use,omitempty"`
+	// AccessOff says that access control was off; false also if an older agent has read the file.
+	AccessOff bool `json:"access_off,omitempty"`
 }
 
 // DataSize returns the bytes that the snapshot takes of a quota: those in use, if they are known.

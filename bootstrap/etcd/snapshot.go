@@ -32,6 +32,8 @@ type Snapshot struct {
 	Compacted int64  `json:"compacted"`        // the revision up to which history was removed; 0: never
 	Changes   int64  `json:"changes"`          // that are still in the history
 	Hash      uint32 `json:"hash"`             // what members say at Revision, if Compacted is theirs too: [Hash]
+	// AccessOff says that access control was off.
+	AccessOff bool `json:"access_off,omitempty"`
 }
 
 // readSnapshot reads a snapshot file: its checksum, all pages, the history of all keys. It changes the file only to add
@@ -64,6 +66,7 @@ func readSnapshot(path string, manifest []byte) (s Snapshot, err error) {
 		if damage != nil {
 			return damage
 		}
+		s.AccessOff = !accessOnIn(tx)
 		return s.readKeys(tx, 0)
 	})
 	if err != nil {

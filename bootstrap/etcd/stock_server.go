@@ -68,8 +68,12 @@ func (c *Client) NeedsLogin(ctx context.Context) (bool, error) {
 // NeedsLogin reports whether authentication is enabled in the database of a stopped member.
 func (s Stock) NeedsLogin() (enabled bool, err error) {
 	err = viewDatabase(s.Database(), lockWait, func(tx *bolt.Tx) error {
-		enabled = string(valueIn(tx, schema.Auth.Name(), schema.AuthEnabledKeyName)) == "\x01"
+		enabled = accessOnIn(tx)
 		return nil
 	})
 	return enabled, err
+}
+
+func accessOnIn(tx *bolt.Tx) bool {
+	return string(valueIn(tx, schema.Auth.Name(), schema.AuthEnabledKeyName)) == "\x01"
 }

@@ -48,6 +48,10 @@ func (s *Service) PrepareRecovery(ctx context.Context, r control.Recovery, o *bo
 	if lacks := originLacks(known.Origin, cfg.Origin); lacks.ID != "" {
 		by.Lacks = []string{lacks.Text()}
 	}
+	if known.AccessOff && cfg.Issuer != nil && len(cfg.Issuer.List()) > 0 {
+		by.Lacks = append(by.Lacks, problem.RestoreLacks.Found("access control is off in the snapshot, so every "+
+			"application's certificate will read and write all keys").Because(problem.LacksAccess.Remedy()).Text())
+	}
 	if len(cfg.Target.Endpoints) == 0 {
 		return refusal
 	}
