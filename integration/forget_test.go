@@ -167,6 +167,9 @@ func TestEject_ListedAsLeftWhileItsMemberWorks(t *testing.T) {
 	b.StartCommand("sh", "-c", "set -a && . /var/lib/etcd/etcd.env && exec etcd")
 	f.Await("it has left", on, outside.Each(healthyMembers(3)), listsAsOff(map[string]string{name: "left"}),
 		outside.SaysNothingOf("after an eject"))
+	if said, _, code := c.Leader.Run(t.Context(), "doctor"); code != 0 {
+		t.Errorf("doctor misses the board: %s", said)
+	}
 	b.PowerCut()
 	f.Await("its member is missed", []*boards.Board{c.Leader}, listsAsOff(map[string]string{name: "gone"}))
 }

@@ -37,3 +37,16 @@ func TestSurveyAsksSilentBoardsAgain(t *testing.T) {
 		t.Errorf("surveys %+v, listed %+v, silent %q", r.Surveys, r.Listed, r.Silent)
 	}
 }
+
+// The member of an ejected board works without an agent. The board is missed only while that member is down.
+func TestEjectedVoterIsNotMissed(t *testing.T) {
+	for left, want := range map[bool]int{true: 0, false: 1} {
+		v := &View{Peers: []bootstrap.Peer{{ID: "b", Member: "m", Left: left}}}
+		v.State.Now = time.Now()
+		v.State.Cluster = bootstrap.Cluster{ID: "c", AsOf: v.State.Now,
+			Members: []bootstrap.Member{{ID: "m", PeerURL: "https://10.0.0.2:2380"}}}
+		if got := v.unmet(nil); len(got) != want {
+			t.Errorf("left %v: %+v", left, got)
+		}
+	}
+}

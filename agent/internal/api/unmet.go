@@ -24,6 +24,9 @@ func (v *View) unmet(listed []control.Listed) (all []control.Listed) {
 		if m.Learner || err != nil || slices.ContainsFunc(listed, func(l control.Listed) bool { return l.Board == board }) {
 			continue
 		}
+		if slices.ContainsFunc(v.Peers, func(p bootstrap.Peer) bool { return p.ID == board && p.Left }) {
+			continue // ejected, and its member works
+		}
 		name := cmp.Or(m.Name, m.ID)
 		if slices.ContainsFunc(listed, func(l control.Listed) bool { return l.Name == name }) {
 			name = fmt.Sprintf("%s-%.6s", name, board)

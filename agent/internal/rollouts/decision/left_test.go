@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"muster/bootstrap"
 	"muster/internal/rollout"
 )
 
@@ -43,6 +44,19 @@ func TestLeaveProblem(t *testing.T) {
 		f := given("s1", c.edit)
 		if why := f.LeaveProblem(Decide(f)).Text(); (why != "") != c.refused {
 			t.Errorf("%s: %q", name, why)
+		}
+	}
+}
+
+func TestEjectedVoterIsNotCalledDown(t *testing.T) {
+	ejected := all(off("v2"), onPeers(func(p *bootstrap.Peer) { p.Left = true }, "v2"))
+	for want, edit := range map[string]edit{
+		"the voter v2 is down":                               off("v2"),
+		"the voter v2 has a seat, and no agent of the fleet": ejected,
+		"the voter v2 is down or has no agent":               unseen("v2"),
+	} {
+		if got := given("v1", edit).unspared(); got != want {
+			t.Errorf("%q, want %q", got, want)
 		}
 	}
 }

@@ -113,7 +113,7 @@ func (f Facts) unspared() string {
 		case m.Learner:
 			reasons = append(reasons, why)
 		case p == nil:
-			reasons = append(reasons, "the voter "+name+" is down")
+			reasons = append(reasons, "the voter "+name+f.withoutAgent(m))
 		default:
 			reasons = append(reasons, "the voter "+why)
 		}
@@ -122,6 +122,17 @@ func (f Facts) unspared() string {
 		reasons = append(reasons, "there are two voters, and a quorum needs both")
 	}
 	return strings.Join(reasons, ", ")
+}
+
+// withoutAgent says why no living board shows a voter. After an eject, its etcd may well be running.
+func (f Facts) withoutAgent(m bootstrap.Member) string {
+	switch i := slices.IndexFunc(f.State.Peers, func(p bootstrap.Peer) bool { return p.Member == m.ID }); {
+	case i < 0:
+		return " is down or has no agent"
+	case f.State.Peers[i].Left:
+		return " has a seat, and no agent of the fleet"
+	}
+	return " is down"
 }
 
 // boardOf returns the living board of another member, or nil.
