@@ -220,3 +220,23 @@ func TestAddress_OfADeadBoard(t *testing.T) {
 		}
 	}
 }
+
+// TestAddress_OfADeadVoterGoesToAnother has a voter answer at the client URL of a dead one, as after the failover of a
+// virtual IP.
+func TestAddress_OfADeadVoterGoesToAnother(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 3)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
+	dead, heir := c.Followers[0], c.Followers[1]
+	at := dead.Address()
+	boards.Vanish(dead)
+	heir.SetAddress(network(at + "/16"))
+	c.Leader.IP("neigh flush dev eth0")
+	left := []*boards.Board{heir, c.Leader}
+	f.Await("the voter has moved", left, fleet.AtTheirAddresses(left))
+	f.Eventually("and serves there", f.Accepts(heir, "a", "b"))
+	for _, b := range left {
+		laptop{b, f}.says("agent status | tr -s ' '", 0, "state running", "Writes work, but "+dead.Hostname+" is ",
+			"voter no ? https://"+at+":")
+	}
+}

@@ -128,7 +128,7 @@ func askVoters(ctx context.Context, c *etcd.Client, members []etcd.Member) []vot
 		}
 		v := voter{Member: m}
 		if len(m.ClientURLs) > 0 {
-			if said, err := c.Status(ctx, m.ClientURLs[0]); err == nil {
+			if said, err := c.Status(ctx, m.ClientURLs[0]); err == nil && said.MemberID == m.ID {
 				v.said = &said
 			}
 		}

@@ -102,7 +102,7 @@ func askCluster(ctx context.Context, c *etcd.Client, cluster string, limit time.
 	return clusterAnswer{quorum: true, list: list, each: askEach(ctx, c, list.Members)}
 }
 
-// askEach reads the status of all members concurrently.
+// askEach reads the status of all members concurrently. Another member may answer at the address of a dead one.
 func askEach(ctx context.Context, c *etcd.Client, list []etcd.Member) []*etcd.Status {
 	ctx, cancel := context.WithTimeout(ctx, memberTimeout)
 	defer cancel()
@@ -113,7 +113,7 @@ func askEach(ctx context.Context, c *etcd.Client, list []etcd.Member) []*etcd.St
 			continue
 		}
 		asking.Go(func() {
-			if s, err := c.Status(ctx, m.ClientURLs[0]); err == nil {
+			if s, err := c.Status(ctx, m.ClientURLs[0]); err == nil && s.MemberID == m.ID {
 				each[i] = &s
 			}
 		})
