@@ -19,6 +19,10 @@ type Directory struct {
 	Orders bool `json:"orders,omitempty"`
 	// Early says that the caller has the next secret, with which the members do not serve yet.
 	Early bool `json:"early,omitempty"`
+	// Cluster is the ID of the board's cluster, and Quorum says that a quorum has answered it recently. 0.2.0 and earlier
+	// versions tell neither.
+	Cluster string `json:"cluster,omitempty"`
+	Quorum  bool   `json:"quorum,omitempty"`
 	// Keys are the Ed25519 keys that the boards have shown, by ID. A board proves its own in every handshake.
 	Keys map[string][]byte `json:"keys,omitempty"`
 }

@@ -92,8 +92,19 @@ func (a *app) cancelRecovery(ctx context.Context) error {
 	return nil
 }
 
+// checkRecovery asks who would recover the cluster. A laptop may also reach boards that the asked one takes for gone.
+func (a *app) checkRecovery(ctx context.Context, how control.Recovery) (control.Heir, error) {
+	if fleet := a.laptop.fleet; fleet != nil {
+		if err := fleet.NoQuorumApart(ctx); err != nil {
+			return control.Heir{}, err
+		}
+	}
+	how.Check = true
+	return a.client().Recover(ctx, how)
+}
+
 func (a *app) recoverable(ctx context.Context, how control.Recovery, shown string) error {
-	heir, err := a.client().Recover(ctx, how)
+	heir, err := a.checkRecovery(ctx, how)
 	if err != nil {
 		return err
 	}
@@ -131,9 +142,7 @@ func (a *app) recover(ctx context.Context, o orderOptions, how control.Recovery)
 		return err
 	}
 	// Check first, so that the owner is not asked to confirm an order that would be refused.
-	check := how
-	check.Check = true
-	heir, err := client.Recover(ctx, check)
+	heir, err := a.checkRecovery(ctx, how)
 	if err != nil {
 		return err
 	}
@@ -157,7 +166,7 @@ func (a *app) recover(ctx context.Context, o orderOptions, how control.Recovery)
 				return nil
 			}
 			given = false
-			if _, err := client.Recover(ctx, check); err != nil {
+			if _, err := a.checkRecovery(ctx, how); err != nil {
 				return err
 			}
 			return exit.Fail("the order was called off", `"agent events" says why`)

@@ -27,6 +27,7 @@ var (
 	// QuorumWorks rests on the last poll of the board's member, so the control socket confirms it by a read.
 	QuorumWorks   = cause("recover/quorum", "")
 	QuorumLately  = cause("recover/quorum-lately", "wait a moment, then run the command again")
+	QuorumApart   = cause("recover/quorum-apart", "mend the network between the boards; the cluster then continues")
 	VotersSuffice = cause("recover/voters-suffice", "`agent status` says what keeps them apart; a voter with damaged "+
 		"data counts until you run `agent yield` there")
 	GoneIsOn = cause("recover/gone-is-on", "switch it off or stop its agent, wait a minute, then "+

@@ -65,6 +65,7 @@ func (v *View) directory() control.Directory {
 	self, names := v.State.Self, bootstrap.BoardNames(v.State)
 	d := control.Directory{Orders: true, Endpoints: slices.Clone(v.Target.Endpoints), Keys: map[string][]byte{},
 		Boards: []control.Whereabouts{{ID: self.ID, Name: names[self.ID], Address: self.Address, Alive: true}}}
+	d.Cluster, d.Quorum = v.Target.Cluster, bootstrap.QuorumAnswers(v.State)
 	if v.Keys.Seed != nil {
 		d.Keys[v.Keys.Board] = v.Keys.Public()
 	}

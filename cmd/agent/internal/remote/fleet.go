@@ -207,6 +207,7 @@ func (f *Fleet) choose(ctx context.Context) (found contact, failed []error, err 
 	}
 	if f.home == "" {
 		f.home = f.meant(found, len(failed) == 0)
+		found = f.beyond(ctx, found, f.home)
 	}
 	home := f.home
 	if f.config.Orders {

@@ -32,14 +32,16 @@ type lab struct {
 	cache     string
 	notes     []string
 
-	mu      sync.Mutex
-	boards  map[string]net.Listener
-	older   string            // the board that takes no orders
-	orders  []string          // the boards that got one
-	hangsUp bool              // before it answers an order
-	cards   map[string]string // by board, once it has another card than its first; "": a card without a key
-	apart   string            // the board that neither sees the others nor is seen
-	poses   map[string]string // as whom a board answers
+	mu       sync.Mutex
+	boards   map[string]net.Listener
+	older    string            // the board that takes no orders
+	orders   []string          // the boards that got one
+	hangsUp  bool              // before it answers an order
+	cards    map[string]string // by board, once it has another card than its first; "": a card without a key
+	apart    string            // the board that neither sees the others nor is seen
+	quorum   string            // the board that a quorum answers
+	clusters map[string]string // by board
+	poses    map[string]string // as whom a board answers
 }
 
 func must[T any](v T, err error) T {
@@ -111,6 +113,7 @@ func (l *lab) directory(own string) (d control.Directory) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	d.Orders, d.Keys = own != l.older, map[string][]byte{}
+	d.Cluster, d.Quorum = l.clusters[own], own == l.quorum
 	for name, listener := range l.boards {
 		if l.poses[own] != "" && name != own {
 			continue // a thief hides the others
@@ -163,6 +166,55 @@ func TestLeavesABoardThatIsCutOff(t *testing.T) {
 		t.Fatalf("%q answered: %v; notes %q", s.Board.Name, err, notes)
 	}
 	l.mustReach(l.command(""), s.Board.Name, "")
+}
+
+func TestPrefersAQuorumToMoreBoards(t *testing.T) {
+	l := newLab(t)
+	l.apart, l.quorum = "one", "one"
+	l.start("one", "127.0.34.1")
+	l.start("two", "127.0.34.2")
+	l.start("three", "127.0.34.3")
+	l.mustReach(l.command("127.0.34.2"), "two", "")
+	l.mustReach(l.command(""), "one", "two is cut off from other boards; asking one")
+	l.mustReach(l.command(""), "one", "")
+
+	if err := l.command("127.0.34.2").NoQuorumApart(t.Context()); !errors.Is(err, control.ErrRefused) {
+		t.Errorf("a recovery beside a quorum: %v", err)
+	}
+	l.stop("one")
+	if err := l.command("127.0.34.2").NoQuorumApart(t.Context()); err != nil {
+		t.Errorf("a recovery without a quorum: %v", err)
+	}
+}
+
+// A board that has restarted behind the split lists no others. Neither does a spare one, on which a backup is tried.
+func TestLeavesALoneBoardOnlyForItsOwnCluster(t *testing.T) {
+	for cluster, want := range map[string]string{"ours": "one", "a trial": "two", "": "two"} {
+		l := newLab(t)
+		l.quorum, l.poses["two"], l.clusters = "one", "two", map[string]string{"one": "ours", "two": cluster}
+		l.start("one", "127.0.34.1")
+		l.start("two", "127.0.34.2")
+		l.mustReach(l.command("127.0.34.1"), "one", "")
+		if err := l.command("127.0.34.2").NoQuorumApart(t.Context()); (err != nil) != (want == "one") {
+			t.Errorf("%q: a recovery: %v", cluster, err)
+		}
+		if d, err := l.command("").Directory(t.Context()); err != nil || d.Boards[0].Name != want {
+			t.Errorf("%q: %v answered, want %s: %v", cluster, d.Boards, want, err)
+		}
+		l.stop("one")
+		l.stop("two")
+	}
+}
+
+func TestReachesANamedBoardThatIsCutOff(t *testing.T) {
+	l := newLab(t)
+	l.start("one", "127.0.34.1")
+	l.start("two", "127.0.34.2")
+	l.mustReach(l.command("127.0.34.1"), "one", "")
+	l.mu.Lock()
+	l.apart = "two"
+	l.mu.Unlock()
+	l.mustReach(l.command("id-two"), "two", "")
 }
 
 func TestFollowsTheBoard(t *testing.T) {
