@@ -72,6 +72,7 @@ func TestLaptop_Orders(t *testing.T) {
 	o := newOwner(t, 5)
 	f, at := o.f, " --board "+o.Standbys[0].Address()
 	name := o.Standbys[0].Hostname
+	o.says("agent status --profile lab.yaml"+at, 0, "All is well") // once gossip has the end of the founding
 	o.types("agent wait $P --for writes && agent status $P"+at, 0, "as far as "+name+" sees")
 	o.types("agent explain $P"+at+" && agent explain --dump $P | grep -c Self", 0, "The state of "+name)
 	o.types("agent page $P", 1, "agent profile apply --profile lab.yaml FILE")
