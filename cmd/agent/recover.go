@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"strings"
 	"time"
 
@@ -162,6 +163,11 @@ func (a *app) recover(ctx context.Context, o orderOptions, how control.Recovery)
 		},
 		done: progress.over,
 		spoilt: func() error {
+			if progress.overtaken {
+				given = false
+				return exit.Fail("another board made the new cluster by another order, so this snapshot was not used",
+					"find out who gave that order before you repeat this one")
+			}
 			if !progress.calledOff {
 				return nil
 			}
@@ -191,6 +197,17 @@ type recoveryProgress struct {
 	here      bool // this board makes the new cluster from a snapshot
 	begun     bool
 	calledOff bool // it has stopped without a new cluster, for example because a client wrote to the present one
+	overtaken bool // another board has made the new cluster
+}
+
+// madeElsewhere reports whether the cluster's founder has neither the name nor the address of the board.
+func madeElsewhere(c control.Cluster, b control.Board) bool {
+	if c.InitialCluster == nil || b.Address == nil {
+		return false
+	}
+	name, peer, _ := strings.Cut(*c.InitialCluster, "=")
+	at, err := url.Parse(peer)
+	return err == nil && name != b.Name && at.Hostname() != *b.Address
 }
 
 // over reports whether the new cluster works, or the order was called off.
@@ -199,6 +216,7 @@ func (p *recoveryProgress) over(s control.Status) bool {
 	// Other boards may found a cluster meanwhile. That has generation 1, and is not the one that was ordered.
 	made := is.Generation != nil && *is.Generation > 1 && (was.Generation == nil || *is.Generation > *was.Generation)
 	if made || !p.here {
+		p.overtaken = p.here && madeElsewhere(is, p.before.Board)
 		return is.ID != nil && (was.ID == nil || *is.ID != *was.ID) && is.Quorum != nil && *is.Quorum
 	}
 	if s.Board.ID != p.before.Board.ID { // a laptop asks another board meanwhile

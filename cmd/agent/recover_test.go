@@ -86,3 +86,21 @@ func TestRecoveryProgress(t *testing.T) {
 		}
 	}
 }
+
+// TestRecoveryOvertaken: two boards got orders with different snapshots at the same time.
+func TestRecoveryOvertaken(t *testing.T) {
+	before := control.Status{Board: control.Board{Name: "pi-1", Address: new("10.0.0.1")}}
+	for founder, want := range map[string]bool{
+		"pi-1=https://10.0.0.1:2380": false, "pi-1=https://10.0.0.9:2380": false, "host=https://10.0.0.1:2380": false,
+		"pi-11=https://10.0.0.11:2380": true,
+	} {
+		for _, fromSnapshot := range []bool{true, false} {
+			p, after := recoveryProgress{before: before, here: fromSnapshot}, before
+			after.Cluster = control.Cluster{ID: new("f"), Generation: new(uint64(2)), Quorum: new(true),
+				InitialCluster: &founder}
+			if !p.over(after) || p.overtaken != (want && fromSnapshot) {
+				t.Errorf("%s, from a snapshot %t: %+v", founder, fromSnapshot, p.overtaken)
+			}
+		}
+	}
+}
