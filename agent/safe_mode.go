@@ -42,6 +42,8 @@ func (a *Agent) runSafeMode(down <-chan struct{}, cause error) error {
 			}
 			o.Answer <- problem.Problem{}
 			restart, look = time.After(answerGrace), nil
+		case boards := <-a.server.RollCalls:
+			boards <- nil
 		case <-look:
 			if self.Newer != "" {
 				cause = a.board.dir.CheckFormats()

@@ -57,6 +57,9 @@ func (a *Agent) fleetProblems() (all []problem.Problem) {
 	if gossip := f.peers.gossip; gossip != nil {
 		all = append(all, natWarning(gossip.BehindNAT(), f.peers.id), gossipFlood(gossip.Rejected(), now),
 			tooManyBoards(gossip.Crowded()), f.peers.newer.warning(now))
+	} else if f.peers.trouble != "" && f.address.ip.IsValid() {
+		all = append(all, problem.GossipDown.Found("this board cannot talk to the other boards: "+f.peers.trouble).
+			Because(problem.GossipPortTaken.Remedy()))
 	}
 	all = append(all, quotaWarning(f.profile.Etcd.Quota, strconv.IntSize),
 		renamed(f.profile, b.record.Listed, b.host, b.record.ID), unmatched(f.profile, b.state))

@@ -75,6 +75,7 @@ func isolated(f fleet, known causes) causes {
 		return len(f.where(func(o *board) bool { return slices.Contains(kinds, f.absenceOf(o)) && !known.hide(o) }))
 	}
 	astray, isAstray := b.warning(problem.AddressAstray)
+	down, isDown := b.warning(problem.GossipPortTaken)
 	var p problem.Problem
 	switch foreign := len(b.report.Strangers); {
 	case b.in("late", "idle/no-address") && known.takeOut(b):
@@ -82,6 +83,9 @@ func isolated(f fleet, known causes) causes {
 		i := slices.IndexFunc(known, func(k cause) bool { return slices.Contains(k.out, b) })
 		known[i].out, known[i].hides = f.boards, f.boards
 		return nil
+	case isDown:
+		p = problem.GossipDown.Found(strings.Replace(down.Fault, "this board", b.Name, 1)).
+			Because(problem.Relayed(down.Cause, down.Remedy))
 	case isAstray:
 		// The address that the board has now only replaces the lost one.
 		p = problem.AddressGoneCheck.Found(strings.Replace(astray.Fault, "this board", b.Name, 1)).

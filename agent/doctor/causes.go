@@ -71,6 +71,9 @@ func hintOf(r *control.Report) problem.Remedy { return problem.Relayed(r.Cause, 
 func needy(f fleet) causes {
 	alarmed := len(f.where(func(b *board) bool { return b.warns("alarm/space") })) > 0
 	return ownWords(f.where(func(b *board) bool {
+		if b.report != nil && b.report.Cause == problem.EtcdPortTaken.Code {
+			return true // probes would take the other program for this board's etcd
+		}
 		// withQuorum has lost quorums, and the alarm's warning has the remedy for a full database.
 		return b.report != nil && b.report.NeedsHelp() && !b.in("lost-quorum") && !(alarmed && b.in("space/full"))
 	}))

@@ -77,6 +77,8 @@ func repeats(f fleet, w said, found []Finding) bool {
 		})
 	case "memory", "link/loss":
 		return has(w.ID, "")
+	case "gossip/down":
+		return has(w.ID, "") || has("idle/no-address", w.by.Name)
 	case "disk/errors":
 		return has("disk/read-only", w.by.Name)
 	case "alarm/corrupt":

@@ -35,6 +35,9 @@ var (
 	AddressInUse = cause("listen/taken", "end the program that listens there, or set {KEY} to a free address, or to "+
 		"off; the agent retries automatically")
 
+	GossipDown = warning(Kind{ID: "gossip/down", Grade: Broken,
+		Brief:   "this board cannot talk to the other boards",
+		Meaning: "gossip cannot start, usually because another program has its port"})
 	GossipFull = warning(Kind{ID: "gossip/full", Grade: Broken,
 		Brief:   "something keeps other boards from reaching this one",
 		Meaning: "a stranger fills the gossip port",
