@@ -90,7 +90,7 @@ func (w wording) line(text string) string {
 		w.profile = presentProfile
 	}
 	// A profile on the boot partition neither ends a leave nor enables the service.
-	staysOut := strings.Contains(text, problem.HasLeft.Advice)
+	staysOut := strings.Contains(text, problem.HasLeft.Advice) || strings.Contains(text, problem.KeepTheAgent)
 	for _, at := range quotedCommand.FindAllStringIndex(text, -1) {
 		between, match := text[end:at[0]], text[at[0]:at[1]]
 		parts := quotedCommand.FindStringSubmatch(match)

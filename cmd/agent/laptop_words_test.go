@@ -121,7 +121,7 @@ func TestHintsNameTheWayWithoutALogin(t *testing.T) {
 		problem.Environment.Remedy: "", problem.StateTooNew.Remedy().String(): "", problem.WitnessRequired.Remedy().String(): "",
 		problem.ChooseData.Advice: "", problem.MemberDiffers.Advice: "", problem.ClaimData.Advice: "",
 		problem.AgentsTurn.Remedy().String(): "", problem.ProfileOpen.Remedy: "",
-		problem.HasLeft.Advice: "",
+		problem.HasLeft.Advice: "", problem.KeepTheAgent: "",
 	} {
 		got := testWording.text(hint)
 		if _, note, offered := strings.Cut(got, "; without one, "); offered != (way != "") || !strings.Contains(note, way) ||

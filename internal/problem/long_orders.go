@@ -24,8 +24,7 @@ var (
 	EjectUnfinished = warning(Kind{ID: "eject/unfinished", Grade: Broken,
 		Brief:   "an eject is unfinished",
 		Meaning: "`agent eject` has begun on this board, and may have disabled the service",
-		Remedy: "on that board, `agent eject --out {DIR}` finishes it\n" +
-			"to keep the agent instead, run `agent join --profile FILE` there"})
+		Remedy:  "on that board, `agent eject --out {DIR}` finishes it\n" + KeepTheAgent})
 	EjectedDown = warning(Kind{ID: "eject/down", Grade: Broken,
 		Brief:   "an ejected member is down",
 		Meaning: "the agent of a voter has ended for `agent eject`, and no stock etcd runs its member",
@@ -34,3 +33,6 @@ var (
 	ResumeRefused   = refusal("resume")
 	NothingToResume = cause("order/none", "`agent status` names each unfinished order, its board, and how to finish it")
 )
+
+// KeepTheAgent is the second way out of an unfinished eject.
+const KeepTheAgent = "to keep the agent instead, run `agent join --profile FILE` there"
