@@ -24,6 +24,7 @@ func (a *Agent) localWarnings() []bootstrap.Warning {
 	all := slices.Concat(bootstrap.Warn(a.profileProblems()...), a.rollout.Warnings, bootstrap.Warn(
 		a.power.warning(),
 		b.speed.Problem(),
+		b.replacedDirectory(),
 		fullRunDirectory(b.config.RunDir),
 		a.pruner.crowded,
 		ignoredWarning(b.config.Ignored),
@@ -91,6 +92,15 @@ func lostRecords(certificates, settings bool) (all []problem.Problem) {
 			"profile file again").Because(problem.SettingsLost.Remedy()))
 	}
 	return all
+}
+
+// replacedDirectory only warns. After a restart etcd would run from what lies there now, which may be stale or nothing.
+func (b *board) replacedDirectory() problem.Problem {
+	if b.health.Hangs || !b.dir.Replaced() {
+		return problem.Problem{}
+	}
+	return problem.DiskReplaced.Found(b.dir.Path()+" was moved or replaced while the agent ran, and etcd still writes to "+
+		"the former directory", b.dir.Path())
 }
 
 func fullRunDirectory(dir string) problem.Problem {

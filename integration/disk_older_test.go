@@ -181,3 +181,19 @@ func TestDiskOlder_TheOthersGoOn(t *testing.T) {
 	f.Show("when the old data is set aside", f.Boards()...)
 	o.heals()
 }
+
+// TestDiskOlder_MovedWhileItRuns moves to another disk without stopping the service first. etcd then writes to the
+// directory that the owner is about to delete. The only voter must keep all writes if the owner follows the hint.
+func TestDiskOlder_MovedWhileItRuns(t *testing.T) {
+	f := fleet.New(t, 1)
+	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
+	b := f.Board(1)
+	f.Must(b, "sh", "-c", "cd /var/lib && cp -a muster ssd && mv muster muster.old && mv ssd muster")
+	f.Await("it warns", f.Boards(), outside.Says("was moved or replaced while the agent ran"))
+	f.Etcdctl(b, "put", "later", "kept")
+	f.StopAgent(b)
+	f.Must(b, "sh", "-c", "cd /var/lib && rm -r muster/etcd && cp -a muster.old/etcd muster/ && rm -r muster.old")
+	f.Start(b)
+	f.Await("it is well", f.Boards(), outside.Settled(1, 0), outside.SaysNothingOf("moved or replaced"))
+	f.MustHold(b, "later", "kept")
+}

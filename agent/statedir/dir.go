@@ -22,8 +22,9 @@ const lockFile = "lock"
 // Dir is a state directory.
 type Dir struct {
 	path   string
-	lock   *os.File // nil: see OpenWatched
-	writes *writes  // nil unless opened by OpenWatched
+	lock   *os.File    // nil: see OpenWatched
+	writes *writes     // nil unless opened by OpenWatched
+	opened os.FileInfo // the directory that holds lock; nil: unknown
 }
 
 // Open makes the directory if need be and locks it for this process and the children that inherit the lock; the kernel
@@ -49,7 +50,8 @@ func OpenUnchecked(dir string) (*Dir, error) {
 	for deadline := time.Now().Add(orphanWait); ; time.Sleep(orphanPoll) {
 		err := unix.Flock(int(lock.Fd()), unix.LOCK_EX|unix.LOCK_NB)
 		if err == nil {
-			return &Dir{path: dir, lock: lock}, nil
+			opened, _ := os.Stat(dir)
+			return &Dir{path: dir, lock: lock, opened: opened}, nil
 		}
 		if !errors.Is(err, unix.EWOULDBLOCK) {
 			return nil, errors.Join(fmt.Errorf("lock state directory %s: %w", dir, err), lock.Close())
@@ -90,6 +92,13 @@ func (d *Dir) Close() error {
 		return nil
 	}
 	return d.lock.Close()
+}
+
+// Replaced reports whether the path no longer leads to the directory that was opened, as after a move, a deletion or a
+// mount over it. Open files, among them etcd's, are then still those of the former directory.
+func (d *Dir) Replaced() bool {
+	now, err := os.Stat(d.path)
+	return d.opened != nil && (errors.Is(err, os.ErrNotExist) || err == nil && !os.SameFile(d.opened, now))
 }
 
 // Lock returns the file that a child has to inherit as long as it works on the data.

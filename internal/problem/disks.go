@@ -12,6 +12,11 @@ var (
 	MakeDirectoryPlain = cause("disk/fixed", "stop the agent, make it a plain directory of the state directory, with "+
 		"what it holds, and start the agent; to have all of the state on another disk, mount that at the state "+
 		"directory itself")
+	DiskReplaced = warning(Kind{ID: "disk/replaced", Grade: Broken,
+		Brief:   "this board's state directory was moved while it ran",
+		Meaning: "the state directory was moved or deleted while the agent ran, so its next start lacks the latest writes",
+		Remedy: "stop the agent, replace the folder etcd in {PATH} with that of the former directory, and start the " +
+			"agent; if that directory is deleted, first run `agent snapshot save FILE` with a file on another disk"})
 	DiskErrors = warning(Kind{ID: "disk/errors", Grade: Weak,
 		Brief:   "this board's disk has errors",
 		Meaning: "the kernel found errors in the file system of this board's data",
