@@ -96,7 +96,7 @@ func lostRecords(certificates, settings bool) (all []problem.Problem) {
 
 // replacedDirectory only warns. After a restart etcd would run from what lies there now, which may be stale or nothing.
 func (b *board) replacedDirectory() problem.Problem {
-	if b.health.Hangs || !b.dir.Replaced() {
+	if b.dir == nil || b.health.Hangs || !b.dir.Replaced() {
 		return problem.Problem{}
 	}
 	return problem.DiskReplaced.Found(b.dir.Path()+" was moved or replaced while the agent ran, and etcd still writes to "+

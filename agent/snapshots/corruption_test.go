@@ -24,7 +24,7 @@ func (v hashlessVoter) MemberList(context.Context, *pb.MemberListRequest) (*pb.M
 }
 
 func (hashlessVoter) Status(context.Context, *pb.StatusRequest) (*pb.StatusResponse, error) {
-	return &pb.StatusResponse{Header: &pb.ResponseHeader{}}, nil
+	return &pb.StatusResponse{Header: &pb.ResponseHeader{MemberId: 1}}, nil
 }
 
 func (v hashlessVoter) HashKV(context.Context, *pb.HashKVRequest) (*pb.HashKVResponse, error) {
