@@ -154,6 +154,8 @@ func lags(own Epoch, p Peer) string {
 		return ""
 	case !p.Alive:
 		return "it is off"
+	case !related:
+		return "it is locked out, but gossip has not given it up yet"
 	case p.Unsettled:
 		return "its etcd has to restart"
 	}

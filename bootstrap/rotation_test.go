@@ -259,6 +259,8 @@ func TestSecretRefusals(t *testing.T) {
 		{"expel one while another member is off", expelRefusal("b"), both(quiet, off("c", time.Hour)), "c: it is off"},
 		{"expel right after another expulsion", expelRefusal("b"),
 			both(quiet, both(off("d", time.Second), inPhase("d", Epoch{Secret: "0badcafe"}))), ""},
+		{"expel while gossip still shows the board that was expelled", expelRefusal("b"),
+			both(quiet, inPhase("d", Epoch{Secret: "0badcafe"})), "d: it is locked out"},
 		{"expel while a standby may be finishing a rotation", expelRefusal("b"), both(quiet, both(off("d", time.Second),
 			inPhase("d", Epoch{Secret: "0badcafe", Phase: PhaseSpeaks, Next: "00000001" + formerSecret}))), "d: it is off"},
 		{"expel a member whose board this agent never saw", expelRefusal("b"),

@@ -216,6 +216,7 @@ func TestLaptop_ExpelsByKeys(t *testing.T) {
 		t.Error("the secret went to a board with another key")
 	}
 	f.Await("the re-flashed board has followed", append(o.Voters, fresh), outside.Settled(3, 1), outside.SecretIs("settled"))
+	f.Await("gossip has given the expelled board up", append(o.Voters, fresh), outside.SeesAlive(4))
 
 	o.types("mv new.yaml lab.yaml; rm -r cache; agent expel "+o.Leader.Hostname+" $P --out new.yaml --yes", 0,
 		"has not seen before", "use new.yaml")
