@@ -145,6 +145,7 @@ func (s slowOrders) outlives(command, done string, keys int, reset func()) {
 	s.StopAgent(s.caller)
 	s.f.Start(s.caller)
 	back()
+	s.Await("all boards have seen its board return", s.on, outside.Says(" --resume "))
 	s.Throughout("it stays stopped", 8*time.Second, s.on, outside.Says(" --resume "))
 	if n := s.count(); n != stopped {
 		s.T.Fatalf("%d keys have become %d", stopped, n)
