@@ -81,6 +81,29 @@ func ejectAndReturn(t *testing.T, stopped bool) {
 	f.AwaitMembers("the free seat is filled", c.Leader, fleet.VotersAre(3))
 }
 
+// TestEject_BackUnderAnEdition follows the printed way back where the fleet's limits exceed the profile file's.
+func TestEject_BackUnderAnEdition(t *testing.T) {
+	r := newRollouts(t, 1, func(p *fleet.Profile) { p.Voters = 1 })
+	if err := fleet.Build("etcd", "go.etcd.io/etcd/server/v3"); err != nil {
+		t.Fatal(err)
+	}
+	b, before := r.Leader, r.Members(r.Leader)
+	r.apply(b, r.with("max_txn_ops: 4096", "max_request_size: 4MiB", "quota: 3GiB"), 0, nil)
+	app := applicationAt(r.Fleet, b, "app")
+	r.StopAgent(b)
+	said := r.Must(b, "agent", "eject", "--yes", "--out", "/var/lib/plain")
+	b.StartCommand("sh", "-c", `set -a && . /var/lib/plain/etcd.env && exec etcd`)
+	r.Eventually("the stock etcd serves", func(ctx context.Context) error { return write(ctx, app, "app/a") })
+
+	back := regexp.MustCompile(`agent adopt .*`).FindString(said)
+	if said = r.Must(b, "sh", "-c", back+" --yes --no-start"); strings.Contains(said, "the quota falls") {
+		t.Errorf("the fleet's quota stays, but adopt says: %s", said)
+	}
+	r.Start(b)
+	r.Await("the board is back", r.Boards(), outside.Whole(1, 0), outside.OneCluster(before.Cluster()))
+	r.awaitValue("max_txn_ops", "4096", b)
+}
+
 // applicationAt issues a certificate on a board, and returns a client that uses it with that board's member alone.
 func applicationAt(f *fleet.Fleet, b *boards.Board, name string) *clientv3.Client {
 	f.T.Helper()

@@ -120,6 +120,8 @@ func (a *app) adopt(ctx context.Context, o adoptOptions) error {
 		fmt.Fprintln(a.stdout, "the member on this board was taken over already")
 		return a.startAdopted(ctx, o)
 	}
+	// A board that returns after an eject still has the fleet's edition, and its agent will run with that.
+	p, _ = a.storedOverlay(p)
 	give := a.forCaller(o.Snapshot)
 	saved := func() {
 		give()
@@ -207,6 +209,7 @@ func (a *app) startAdopted(ctx context.Context, o adoptOptions) error {
 	if o.NoStart || o.check {
 		return nil
 	}
+	o.join.keepEdition = true // the member was judged with it
 	// The old server has ended: an order to stop must not keep the agent from starting.
 	return o.Finish(a.join(context.WithoutCancel(ctx), o.join))
 }

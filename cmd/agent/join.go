@@ -30,6 +30,7 @@ type joinOptions struct {
 	instead       bool
 	exitWithStdin bool
 	fromBoot      bool
+	keepEdition   bool   // the file's values do not replace those of the fleet's edition
 	bootRoot      string // "/" but in tests
 	board         boardFlags
 }
@@ -178,9 +179,11 @@ func (a *app) join(ctx context.Context, o joinOptions) error {
 	}
 	ctx, stop := untilSignal(ctx)
 	defer stop()
-	prevails, err := a.prevail(ctx, p)
-	if err != nil {
-		return err
+	prevails := false
+	if !o.keepEdition {
+		if prevails, err = a.prevail(ctx, p); err != nil {
+			return err
+		}
 	}
 	return a.joinService(ctx, o, placing.ProfileID(p), changed || prevails)
 }

@@ -64,3 +64,23 @@ func TestJoinPutsAnUnchangedFileInForce(t *testing.T) {
 		})
 	}
 }
+
+// TestAdoptLeavesTheEditionInForce: a member that returns after an eject keeps the limits that its clients rely on.
+func TestAdoptLeavesTheEditionInForce(t *testing.T) {
+	a, path := newTestApp(t), writeProfile(t, "lab")
+	a.global.configDir, a.global.stateDir, a.global.runDir = t.TempDir(), t.TempDir(), a.runDir
+	applied := rollout.Overlay{Edition: rollout.Edition{ID: "e", Number: 1, Text: "etcd.max_txn_ops: 4096"}}
+	if err := statedir.KeepRolloutIn(a.global.stateDir, rollout.Record{Applied: applied}); err != nil {
+		t.Fatal(err)
+	}
+	a.service.installed = func(context.Context) (bool, error) { return true, nil }
+	a.service.enableStart = func(context.Context, bool) error { return nil }
+	o := adoptOptions{join: joinOptions{profile: path, noWait: true}}
+	o.ConfigDir = a.global.configDir
+	if err := a.startAdopted(t.Context(), o); err != nil {
+		t.Fatal(err)
+	}
+	if note, err := statedir.JoinOf(a.global.stateDir); err != nil || len(note.Keys) > 0 {
+		t.Errorf("the file overrides the edition in %q: %v", note.Keys, err)
+	}
+}
