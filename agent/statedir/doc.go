@@ -31,6 +31,7 @@
 //   - adopting.json: marks an unfinished adoption and holds the command that finishes it, until the agent accepts the
 //     data.
 //   - etcd.given/, given.json: an adopted member's data until the agent accepts it; etcd.staging/ while it is copied.
+//   - etcd.ejected-LIFE/: the original of data that `agent eject` has copied to another file system. Nothing starts it.
 //   - archive/NAME/: an archived data directory, with the cause in reason.json. Names are numbered
 //     (0007-removed-1a2b3c4d) because dates would not sort on a board that starts in 1970.
 //

@@ -100,18 +100,28 @@ func move(from, to string) error {
 	if err := durable.Rename(from, to); !errors.Is(err, unix.EXDEV) {
 		return err
 	}
-	part := to + ".part"
-	if err := os.RemoveAll(part); err != nil {
+	if err := copyAnew(to+partSuffix, from); err != nil {
 		return err
 	}
-	if err := copyPrivate(part, from); err != nil {
-		return errors.Join(err, os.RemoveAll(part))
-	}
-	if err := wholefile.Rename(part, to); err != nil {
+	if err := wholefile.Rename(to+partSuffix, to); err != nil {
 		return err
 	}
 	// The original must never start again, because its member now runs from the copy.
 	return durable.Rename(from, from+".adopted")
+}
+
+// partSuffix ends the name of a copy that nothing may start yet.
+const partSuffix = ".part"
+
+// copyAnew is copyPrivate in the place of an earlier attempt. It leaves nothing if it fails.
+func copyAnew(to, from string) error {
+	if err := os.RemoveAll(to); err != nil {
+		return err
+	}
+	if err := copyPrivate(to, from); err != nil {
+		return errors.Join(err, os.RemoveAll(to))
+	}
+	return wholefile.SyncDir(filepath.Dir(to))
 }
 
 // copyPrivate copies a directory with owner-only permissions and syncs all files.

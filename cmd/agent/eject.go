@@ -14,6 +14,7 @@ import (
 	"muster/agent/adopting"
 	"muster/agent/control"
 	"muster/agent/placing"
+	"muster/agent/statedir"
 	"muster/agent/wholefile"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/handover"
@@ -95,9 +96,10 @@ func (a *app) eject(ctx context.Context, dir string, yes bool) error {
 	if err := placing.NoteEject(a.global.configDir, dir); err != nil {
 		fmt.Fprintf(a.stderr, "agent: warning: this board could not report an interrupted eject: %v\n", err)
 	}
-	retired, err := a.retire(ctx, dir)
+	data, _ := statedir.MemberData(a.global.stateDir) // handover.Eject reports a directory that cannot be read
+	retired, err := a.retire(ctx, dir, data != "")
 	if err == nil {
-		if err = handover.Eject(ctx, a.global.stateDir, dir, p, reader); err == nil {
+		if err = handover.Eject(ctx, a.global.stateDir, dir, earlier == dir, p, reader); err == nil {
 			return a.endEject(ctx, dir, p)
 		}
 		err = halfEjected(err)
@@ -129,14 +131,20 @@ To bring this board back to its fleet while that etcd runs:
 		quote.Shell(placing.ProfilePath(a.global.configDir)), quote.Shell(filepath.Join(dir, adopting.DataName)))
 }
 
-// disableStopped keeps a service that was only stopped from starting at the next boot, and taking etcd's local port.
-func (a *app) disableStopped(ctx context.Context) error {
+// hasService reports whether an installed service would run on this state directory.
+func (a *app) hasService(ctx context.Context) bool {
 	// The service uses the default directories. Any other belongs to an agent that is started by hand.
 	if a.global.stateDir != defaultStateDir {
-		return nil
+		return false
 	}
-	if installed, err := a.service.installed(ctx); err != nil || !installed {
-		return nil // no systemd, or no service
+	installed, err := a.service.installed(ctx)
+	return installed && err == nil // it fails without systemd
+}
+
+// disableStopped keeps a service that was only stopped from starting at the next boot, and taking etcd's local port.
+func (a *app) disableStopped(ctx context.Context) error {
+	if !a.hasService(ctx) {
+		return nil
 	}
 	if _, err := a.service.disable(ctx); err != nil {
 		return exit.New(exit.Failed, fmt.Errorf("disable the service: %w", err),
@@ -147,8 +155,9 @@ func (a *app) disableStopped(ctx context.Context) error {
 
 // retire stops the service under the restart lock, as a shutdown does, after checking that dir can be created.
 // touched says that the service may have changed.
-func (a *app) retire(ctx context.Context, dir string) (touched bool, err error) {
-	if !a.agentIsService(ctx) {
+func (a *app) retire(ctx context.Context, dir string, hasData bool) (touched bool, err error) {
+	// A service that is only stopped would start after a power cut, and take the moved data for lost.
+	if !a.agentIsService(ctx) && !(hasData && a.hasService(ctx)) {
 		return false, nil
 	}
 	if err := durable.MkdirAll(dir, 0o700); err != nil {

@@ -97,6 +97,49 @@ func TestEjectInterrupted(t *testing.T) {
 	})
 }
 
+// TestEjectFinishesBetweenTwoDisks repeats an eject that was cut off while no copy of the data could start.
+func TestEjectFinishesBetweenTwoDisks(t *testing.T) {
+	a, _ := besideService(t, healthy())
+	a.service.serves = func(context.Context, string) (bool, error) { return false, nil }
+	config, out, earlier := filepath.Join(a.runDir, "etc"), t.TempDir(), t.TempDir()
+	d, err := statedir.Open(filepath.Join(a.runDir, "state"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	b := statedir.Record{ID: "a"}
+	b.Life = statedir.NewLife()
+	if err := errors.Join(d.Keep(&b, b), d.Close(), os.Remove(control.SocketPath(a.runDir)),
+		placing.NoteEject(config, out), os.Mkdir(d.Path("etcd.ejected-"+b.Life), 0o700),
+		os.Mkdir(filepath.Join(out, "data.part"), 0o700),
+		os.Mkdir(filepath.Join(earlier, "data.part"), 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	// An earlier attempt has left half a copy elsewhere.
+	if code, _, _ := a.do(t, "eject", "--yes", "--out", earlier); code == exit.Done {
+		t.Fatal("the copy of an earlier attempt was taken")
+	}
+	code, said, errs := a.do(t, "eject", "--yes", "--out", out)
+	if _, err := os.Stat(filepath.Join(out, "data")); code != exit.Done || err != nil ||
+		!strings.Contains(said, "systemctl enable --now") || placing.Ejecting(config) != "" {
+		t.Errorf("exit %d, %v: %s%s", code, err, said, errs)
+	}
+}
+
+// TestEjectDisablesAStoppedServiceFirst: after a power cut its agent would keep the same command from finishing.
+func TestEjectDisablesAStoppedServiceFirst(t *testing.T) {
+	for hasData, want := range map[bool]string{true: "disable stop", false: ""} {
+		a, did := newTestApp(t), new(steps)
+		a.asService(did, true)
+		a.service.serves = func(context.Context, string) (bool, error) { return false, nil }
+		a.service.installed = func(context.Context) (bool, error) { return true, nil }
+		a.global.stateDir = defaultStateDir
+		touched, err := a.retire(t.Context(), t.TempDir(), hasData)
+		if got := strings.Join(did.list(), " "); err != nil || touched != hasData || got != want {
+			t.Errorf("with data %t: %q, touched %t, %v", hasData, got, touched, err)
+		}
+	}
+}
+
 // TestUnfinishedHandoverIsReported asks a board whose agent has ended in the middle of an eject or an adoption.
 func TestUnfinishedHandoverIsReported(t *testing.T) {
 	reports := func(t *testing.T, a *testApp, command string, want bool) {

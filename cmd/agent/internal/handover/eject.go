@@ -44,8 +44,9 @@ func CheckEjectable(ctx context.Context, client *control.Client) error {
 	return nil
 }
 
-// Eject takes the member out of the state directory, and writes beside it what a stock etcd needs.
-func Eject(ctx context.Context, stateDir, dir string, p *profiles.Profile, reader etcd.Apart) error {
+// Eject takes the member out of the state directory, and writes beside it what a stock etcd needs. again says that
+// the last eject had the same dir, and is unfinished.
+func Eject(ctx context.Context, stateDir, dir string, again bool, p *profiles.Profile, reader etcd.Apart) error {
 	d, err := statedir.Open(stateDir)
 	if errors.Is(err, statedir.ErrInUse) {
 		return exit.Fail("an agent runs on this board, and not as the service",
@@ -58,6 +59,13 @@ func Eject(ctx context.Context, stateDir, dir string, p *profiles.Profile, reade
 	board, err := d.Identity()
 	if err != nil {
 		return err
+	}
+	if again {
+		if placed, err := d.PlaceEjected(board, dir, adopting.DataName); err != nil {
+			return err
+		} else if placed {
+			return d.EndEject(&board)
+		}
 	}
 	data, err := reader.Inspect(ctx, d.Path("etcd"), statedir.BesideData()...)
 	if err != nil {
