@@ -200,7 +200,7 @@ func (a *app) wording() wording {
 	}
 	path := cmp.Or(l.successor, l.profile.text)
 	w := wording{profile: quote.Text(quote.Shell(path)), boards: printable(l.fleet.Boards()), newSecret: l.successor != "",
-		arguments: a.arguments}
+		cluster: l.own.Cluster, arguments: a.arguments}
 	if path == standardStream || strings.HasPrefix(path, "/dev/") {
 		w.profile = "FILE"
 	}

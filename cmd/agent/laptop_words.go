@@ -15,6 +15,7 @@ import (
 // write them, so the laptop cannot ask for others.
 type wording struct {
 	profile   string // the argument of --profile, quoted for a shell; "": this is a board, and nothing changes
+	cluster   string // the fleet's name; "": not known
 	subject   string // the board that "this board" means; "": not known
 	boards    []control.Whereabouts
 	arguments []string // of the command line
@@ -149,7 +150,7 @@ func (w wording) loginNote(boards string, way problem.Remedy) string {
 func (w wording) withoutLogin(command string) problem.Remedy {
 	switch verb := verbOf(command); {
 	case command == "agent reboot", command == "agent service restart":
-		return problem.SignReboot.Remedy("NAME")
+		return problem.SignReboot.Remedy(cmp.Or(w.cluster, "NAME"))
 	case command == "agent service start":
 		return problem.PowerCycle.Remedy()
 	case verb == "yield", verb == "upgrade", verb == "join" && strings.HasSuffix(command, " --instead"),

@@ -103,6 +103,14 @@ func TestDoctorAsksEachBoardFromALaptop(t *testing.T) {
 	}
 }
 
+func TestRebootHintNamesTheCluster(t *testing.T) {
+	a := newTestApp(t)
+	a.do(t, "status", "--profile", laptopProfile(t, a))
+	if got := a.wording().text(problem.RebootRequired.Remedy); !strings.Contains(got, "sign --cluster lab --reboot") {
+		t.Error(got)
+	}
+}
+
 func TestHintsNameTheWayWithoutALogin(t *testing.T) {
 	const reboot = "`agent rollout sign --cluster NAME --reboot > FILE` and `agent rollout start --profile lab.yaml FILE`"
 	const card = "only while the other boards have a quorum without it, give it a newly flashed card with the profile from " +
