@@ -27,6 +27,7 @@ type job struct {
 	Snapshot   string            `json:"snapshot,omitempty"`   // a snapshot file, by path
 	Restore    string            `json:"restore,omitempty"`    // a snapshot file, into the configuration's Dir
 	Remake     string            `json:"remake,omitempty"`     // data to put into the configuration's Dir: [Apart.Remake]
+	NoLog      bool              `json:"no_log,omitempty"`     // with Remake: take the database alone
 	HashAt     int64             `json:"hash_at,omitempty"`    // of the keys in the configuration's Dir, at this revision
 	Raise      uint64            `json:"raise,omitempty"`      // the generation for the revisions in the Dir
 	Least      int64             `json:"least,omitempty"`      // with Raise: see [Remaking]

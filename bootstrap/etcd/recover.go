@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 
 	bolt "go.etcd.io/bbolt"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -106,9 +105,11 @@ func remake(c Config) (s Snapshot, err error) {
 	if err != nil {
 		return s, err
 	}
-	tail, err := readTail(datadir.ToWALDir(c.Errand.Remake), done.index)
-	if err != nil {
-		return s, err
+	var tail [][]byte
+	if !c.Errand.NoLog {
+		if tail, err = readTail(datadir.ToWALDir(c.Errand.Remake), done.index); err != nil {
+			return s, err
+		}
 	}
 	err = viewDatabase(from, lockWait, func(tx *bolt.Tx) error {
 		s.Size = tx.Size()
@@ -141,9 +142,6 @@ func restoreFrom(path string, c Config, copied bool) error {
 // readTail returns the requests in a log after index taken, the last one that the database applied. It skips those that
 // are meaningless in another cluster.
 func readTail(dir string, taken uint64) ([][]byte, error) {
-	if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
-		return nil, nil // the database of a damaged member is still worth salvaging
-	}
 	lg := zap.NewNop()
 	from, err := lastSnapshot(lg, dir)
 	if err != nil {

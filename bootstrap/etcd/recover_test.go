@@ -18,6 +18,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/server/v3/storage/datadir"
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
@@ -99,6 +100,33 @@ func TestRemakeLosesNothing(t *testing.T) {
 	t.Logf("%d rounds: the database alone was behind its log in %d, by %d entries", rounds, behind, fewer)
 	if behind == 0 {
 		t.Error("no database was behind its log: the test shows nothing")
+	}
+}
+
+// The log has acknowledged writes that the database lacks, so only a salvage may do without it.
+func TestOnlyASalvageGoesOnWithoutTheLog(t *testing.T) {
+	cs := members(t, 1, TLSFiles{})
+	children, _ := spawnAll(t, cs)
+	if _, err := dial(t, cs[0]).c.Put(soon(t), "key", "value"); err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(children[0].Stop(soon(t)), os.RemoveAll(datadir.ToWALDir(cs[0].Dir))); err != nil {
+		t.Fatal(err)
+	}
+	next := members(t, 1, TLSFiles{})[0]
+	if _, err := apart().Remake(soon(t), Remaking{From: cs[0].Dir, Generation: 2, Server: next}); err == nil {
+		t.Error("a recovery went on without the log")
+	}
+	r := Rehearsal{Data: cs[0].Dir, Scratch: filepath.Join(t.TempDir(), "scratch")}
+	err := apart().Reopen(soon(t), r, TLSFiles{}, func(old *Client) error {
+		got, err := old.c.Get(soon(t), "key")
+		if err == nil && got.Count != 1 {
+			t.Error("the salvage lacks the key")
+		}
+		return err
+	})
+	if err != nil {
+		t.Error(err)
 	}
 }
 

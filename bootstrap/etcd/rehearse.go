@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"strings"
 	"syscall"
 	"time"
@@ -63,7 +64,11 @@ func (a Apart) Rehearse(ctx context.Context, r Rehearsal) (time.Duration, error)
 func (a Apart) Reopen(ctx context.Context, r Rehearsal, client TLSFiles, use func(*Client) error) error {
 	c, copied := r.server(), job{Restore: r.Snapshot}
 	if r.Data != "" {
-		copied = job{Remake: r.Data}
+		// The database of a damaged member is still worth salvaging. A recovery must not do without the log.
+		_, err := os.Stat(datadir.ToWALDir(r.Data))
+		if copied = (job{Remake: r.Data, NoLog: errors.Is(err, os.ErrNotExist)}); copied.NoLog {
+			a.Log.Warn().Str("data", r.Data).Msg("the log of this data is gone, so its last writes may be missing")
+		}
 	}
 	if _, err := a.runJob(ctx, c, copied); err != nil {
 		return fmt.Errorf("reopen %s: %w", cmp.Or(r.Data, r.Snapshot), err)

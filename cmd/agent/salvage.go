@@ -35,7 +35,7 @@ func (a *app) salvageVerb() *cobra.Command {
 clusters met, the data goes to the archive of that board. Without an argument,
 the command lists the archive. With the name of an entry, it lists that entry's
 keys that are missing in the cluster or have another value there. Nothing is
-changed.
+changed. A damaged entry whose log is gone may lack its last writes.
 
 DIR is the data directory of a stopped etcd 3.4 or later, or the member
 directory in it, such as /mnt/var/lib/muster/etcd on an old SD card. The agent
