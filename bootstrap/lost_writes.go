@@ -113,9 +113,12 @@ func suspectOfFormer(p *founding.Plan, branches []Branch, c Copy) (Suspicion, bo
 	for _, b := range branches {
 		switch {
 		case place < 0 && b.Source.Cluster == c.Cluster && slices.Contains(line, b.Cluster):
-			return Suspicion{Since: b.Source.Revision}, true
+			return Suspicion{Since: b.Source.Revision}, !c.outlived()
 		case place < 0 || b.Cluster != line[place+1] || b.Era != 0 || b.Revision == 0:
 			continue
+		case !b.From.known() && c.outlived():
+			// Whoever restores a snapshot knows that it lacks later writes. A member's data should have them.
+			return Suspicion{}, false
 		}
 		l := lineageOf(c.Cluster, branches)
 		if forked, _ := l.forked(b.From, c.Commit); forked {
@@ -128,6 +131,13 @@ func suspectOfFormer(p *founding.Plan, branches []Branch, c Copy) (Suspicion, bo
 	}
 	// An older version ran the recovery and recorded no revision. Compare only data that missed the recovery.
 	return Suspicion{}, place >= 0 && (c.Cause == StaleData || c.Cause == TwoClusters)
+}
+
+// outlived reports whether the entry's cluster went on without it. Such an entry cannot tell a lost key from one that
+// was deleted later. An order archives data without a quorum, so that data may be the last of its cluster.
+func (c Copy) outlived() bool {
+	// Restart archives a copy of writes in flight.
+	return !c.Order && slices.Contains([]Row{Removed, Damaged, Corrupt, DiskOlder, Restart}, c.Cause)
 }
 
 // RecoveryBranches returns the branches that [Suspect] needs after a recovery. The plan's cluster is made from data of

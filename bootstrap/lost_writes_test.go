@@ -92,6 +92,45 @@ func TestASnapshotOfAnEarlierGeneration(t *testing.T) {
 	}
 }
 
+// Cluster 77 has data of revision 42 restored. An entry that it had outlived cannot know which keys were deleted later.
+func TestAnEntryThatItsClusterOutlived(t *testing.T) {
+	for _, tt := range []struct {
+		cause    Row
+		order    bool
+		outlived bool
+	}{
+		{Removed, false, true}, // also a leave, and a seat that has moved
+		{Damaged, false, true},
+		{Corrupt, false, true},
+		{DiskOlder, false, true},
+		{Restart, false, true}, // the copy of writes in flight
+		{Restart, true, false}, // a yield needs no quorum
+		{Damaged, true, false},
+		{Recover, false, false},
+		{StaleData, false, false},
+		{TwoClusters, false, false},
+		{Forked, false, false},
+		{"", false, false},
+	} {
+		for name, source := range map[string]struct {
+			former []string
+			from   Mark
+		}{
+			"its snapshot":               {[]string{"77"}, Mark{}},
+			"its snapshot, unattended":   {[]string{"88"}, Mark{}},
+			"a member that lagged a lot": {[]string{"77"}, in(0, 50)},
+		} {
+			s := voter()
+			s.Plan.Former, s.Disk.Log = source.former, in(0, 110)
+			s.Ledger.Branches = RecoveryBranches(s.Plan, nil, Branch{Cluster: "77", From: source.from, Revision: 42})
+			c := Copy{Cause: tt.cause, Order: tt.order, Cluster: "77", Log: in(0, 300), Commit: in(0, 300)}
+			if _, suspect := Suspect(s, c); suspect != (!tt.outlived || source.from.known()) {
+				t.Errorf("%+v, recovered from %s: suspect %v", tt, name, suspect)
+			}
+		}
+	}
+}
+
 // The survivor's log ends in term 2, with two writes that may never have been committed.
 func TestALaterLeaderReusesRevisions(t *testing.T) {
 	s := voter()

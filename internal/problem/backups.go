@@ -61,7 +61,7 @@ var (
 			"[Lost writes](../operate/backup.md#lost-writes)"})
 	// These three take the commands of bootstrap.LostWrites.SalvageCommands, which the status shows too.
 	KeysMissing = cause("writes/missing", "on {BOARD}, `{LIST}` lists them and `{RESTORE}` writes the missing keys "+
-		"back\nto leave the rest as it is, run `{DISMISS}`")
+		"back, even if a client deleted them later\nto leave the rest as it is, run `{DISMISS}`")
 	KeysOverwritten = cause("writes/overwritten", "on {BOARD}, `{LIST}` lists them and `{RESTORE}` puts them in place of "+
 		"the cluster's values, which may be newer (--prefix selects keys)\nto leave the rest as it is, run `{DISMISS}`")
 	KeysUnanswered = cause("writes/unanswered",
