@@ -55,7 +55,7 @@ func (r *recovery) prepare(b *board, f *fleet) (ready bool, err error) {
 		}
 		f.ledger.Add(bootstrap.Ledger{Branches: bootstrap.RecoveryBranches(r.plan, f.ledger.Read().Branches, end)})
 		if b.record.Intent.FromFile() {
-			f.restoreFile.Restored(r.source.origin, f.origin(b))
+			f.restoreFile.Restored(r.source.origin, f.origin(b), f.profile.Etcd.TLS)
 		}
 		return true, nil
 	case time.Now().Before(r.retryAt):

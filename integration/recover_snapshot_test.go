@@ -449,6 +449,28 @@ func TestRecover_AllCardsLost_AfterARotation(t *testing.T) {
 	l.mustBeBack()
 }
 
+// TestRecover_AllCardsLost_SnapshotBeforeAccessControl: nothing that is left shows that access control was on, or that
+// certificates are out. The owner hears that it is off, with and without a command.
+func TestRecover_AllCardsLost_SnapshotBeforeAccessControl(t *testing.T) {
+	const told = "access control is off in the snapshot"
+	l := &lostFleet{Fleet: fleet.New(t, 1)}
+	b := l.Board(1)
+	l.profile, _ = l.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
+	l.Eventually("a key is written", l.Accepts(b, "app/old", "of before"))
+	l.lose(b)
+
+	l.foundEmpty(b)
+	if said := l.mustRecoverFromFile(b); !strings.Contains(said, told) || strings.Contains(said, "control come back") {
+		t.Error("the command does not say that access control is off")
+	}
+
+	l.StartOver()
+	b.WriteFile(restoreFile, l.snapshot, 0o600)
+	l.Join(l.profile.YAML(), b)
+	l.Await("the board says that access control is off", l.Boards(), outside.Settled(1, 0), outside.Says(told))
+	l.MustHold(b, "app/old", "of before")
+}
+
 // TestRecover_AllCardsLost_SnapshotOfTheLastRelease: a file that fa232c7 wrote with "agent snapshot save" comes back
 // with its user, and the owner hears that it lists no revoked certificates.
 func TestRecover_AllCardsLost_SnapshotOfTheLastRelease(t *testing.T) {

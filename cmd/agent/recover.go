@@ -255,6 +255,9 @@ func goneText(how control.Recovery) string {
 // snapshotHeirText is heirText for a snapshot: what comes back, what does not, and what gives way.
 func snapshotHeirText(heir control.Heir, how control.Recovery, shown string) string {
 	back := "Keys, leases, users, roles and access control come back"
+	if heir.Snapshot.AccessOff {
+		back = "Keys, leases, users and roles come back"
+	}
 	if o := heir.Snapshot.Origin; o != nil && o.Revoked > 0 {
 		back += ", and so does the list of " + output.Count(o.Revoked, "revoked certificate")
 	}

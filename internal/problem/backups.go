@@ -47,7 +47,7 @@ var (
 	LacksRegister = cause("lacks/register", "`agent rotate` and `agent rotate --finish` end all of them")
 	LacksRotation = cause("lacks/rotation", "`agent rotate` and `agent rotate --finish` end the old certificates, "+
 		"`agent expel BOARD` a board")
-	LacksAccess      = cause("lacks/access", "afterwards, `agent access on` limits them to the roles in the snapshot")
+	LacksAccess      = cause("lacks/access", "if it should be on, run `agent access on` once the cluster is back")
 	LacksSecret      = cause("lacks/secret", "issue them again")
 	RestoreFileStays = cause("restore-file/stays", "removing the snapshot beside the profile ends this warning")
 

@@ -48,9 +48,8 @@ func (s *Service) PrepareRecovery(ctx context.Context, r control.Recovery, o *bo
 	if lacks := originLacks(known.Origin, cfg.Origin); lacks.ID != "" {
 		by.Lacks = []string{lacks.Text()}
 	}
-	if known.AccessOff && cfg.Issuer != nil && len(cfg.Issuer.List()) > 0 {
-		by.Lacks = append(by.Lacks, problem.RestoreLacks.Found("access control is off in the snapshot, so every "+
-			"application's certificate will read and write all keys").Because(problem.LacksAccess.Remedy()).Text())
+	if lacks := accessLacks(known, cfg.TLS); lacks.ID != "" {
+		by.Lacks = append(by.Lacks, lacks.Text())
 	}
 	if len(cfg.Target.Endpoints) == 0 {
 		return refusal
@@ -126,6 +125,16 @@ func originRefusal(o *control.Origin, fleet, file string, otherFleet bool) probl
 			Because(problem.SnapshotForeign.Remedy(quote.Shell(file)))
 	}
 	return problem.Problem{}
+}
+
+// accessLacks warns of a snapshot without access control. After the loss of all cards nothing shows whether the fleet
+// had switched it on since, or has issued certificates. Only a fleet without TLS cannot have used it.
+func accessLacks(snap control.Snapshot, tls bool) problem.Problem {
+	if !snap.AccessOff || !tls {
+		return problem.Problem{}
+	}
+	return problem.RestoreLacks.Found("access control is off in the snapshot, so the restored cluster starts with all " +
+		"keys open to every application's certificate").Because(problem.LacksAccess.Remedy())
 }
 
 // originLacks describes what a cluster created from a snapshot does not get back. now describes this fleet.

@@ -38,9 +38,9 @@ type RestoreFile struct {
 	quota int64
 
 	// Owned by the loop:
-	lacks   problem.Problem // from originLacks, after this agent created a cluster from the file
-	checked string          // the cluster for which loaded is cached
-	loaded  bool            // the result of loadedBefore
+	lacks   []problem.Problem // after this agent created a cluster from the file
+	checked string            // the cluster for which loaded is cached
+	loaded  bool              // the result of loadedBefore
 }
 
 // NewRestoreFile returns a watcher for configDir, the directory of the profile.
@@ -110,17 +110,21 @@ func (r *RestoreFile) Snapshot() control.Snapshot {
 }
 
 // Restored records that a cluster was created from the file. of is the file's origin, and now is the fleet's.
-func (r *RestoreFile) Restored(of *control.Origin, now control.Origin) {
-	r.lacks = originLacks(of, now)
+func (r *RestoreFile) Restored(of *control.Origin, now control.Origin, tls bool) {
+	r.lacks = []problem.Problem{originLacks(of, now), accessLacks(r.Snapshot(), tls)}
 }
 
 // Warnings warns of a file that was not restored, and of anything that a restored file lacked. Removing the file clears
 // the warnings.
 func (r *RestoreFile) Warnings(s bootstrap.State, cluster string) []bootstrap.Warning {
-	if r.lacks.ID != "" && placing.RestoreFile(r.configDir) == "" {
-		r.lacks = problem.Problem{}
+	if r.lacks != nil && placing.RestoreFile(r.configDir) == "" {
+		r.lacks = nil
 	}
-	return bootstrap.Warn(r.lacks.Because(r.lacks.Remedy.Then(problem.RestoreFileStays.Remedy())), unused(s, cluster))
+	var all []problem.Problem
+	for _, p := range r.lacks {
+		all = append(all, p.Because(p.Remedy.Then(problem.RestoreFileStays.Remedy())))
+	}
+	return bootstrap.Warn(append(all, unused(s, cluster))...)
 }
 
 // unused says why the file was not restored.

@@ -44,6 +44,7 @@ type Config struct {
 	Target  monitor.Target
 	Member  string      // the ID of this board's member, or ""
 	Server  etcd.Config // certificates and memory limits for a temporary server
+	TLS     bool        // etcd.tls
 	// The sources of a snapshot's manifest:
 	Origin control.Origin
 	Issuer *applications.Issuer
