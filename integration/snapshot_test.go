@@ -2,6 +2,7 @@ package integration
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -117,6 +118,27 @@ func TestSnapshots_ByOrder(t *testing.T) {
 	}
 	f.Must(b, "agent", "snapshot", "save")
 	f.Must(b, "agent", "snapshot", "rm", name)
+}
+
+// TestSnapshots_Rotten: the only snapshot of data that does not change rots on the card, and is replaced.
+func TestSnapshots_Rotten(t *testing.T) {
+	f := fleet.New(t, 1)
+	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, BackupEvery: 10 * time.Second})
+	b := f.Board(1)
+	f.Await("it keeps a snapshot", f.Boards(), keepers(b))
+	name, _, _ := strings.Cut(strings.Split(f.Must(b, "agent", "snapshot", "list"), "\n")[1], " ")
+	b.Edit("/var/lib/muster/snapshots/"+name+".db.gz", func(data []byte) []byte {
+		data[len(data)/2] ^= 1
+		return data
+	})
+	f.Eventually("the list has a new one, and the damaged one", func(ctx context.Context) error {
+		list, _, _ := b.Exec(ctx, "agent", "snapshot", "list")
+		if rows := strings.Split(list, "\n"); len(rows) < 3 || !strings.Contains(rows[1], "verified against") ||
+			!strings.Contains(rows[2], "damaged") {
+			return fmt.Errorf("the list is:\n%s", list)
+		}
+		return nil
+	})
 }
 
 // TestSnapshots_OnAnotherMedium: each snapshot is copied to the stick, and a board whose stick is gone says so.

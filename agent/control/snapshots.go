@@ -45,13 +45,18 @@ type Snapshot struct {
 	InUse int64 `json:"in_use,omitempty"`
 	// AccessOff says that access control was off; false also if an older agent has read the file.
 	AccessOff bool `json:"access_off,omitempty"`
+	// Damaged says that the file was not what had been taken when it was last read in full.
+	Damaged bool `json:"damaged,omitempty"`
 }
 
 // DataSize returns the bytes that the snapshot takes of a quota: those in use, if they are known.
 func (s Snapshot) DataSize() int64 { return cmp.Or(s.InUse, s.Size) }
 
 // Verified reports whether a majority of the voters said that they have the same, and none that it has something else.
-func (s Snapshot) Verified() bool { return len(s.Differ) == 0 && 2*len(s.Same) > s.Voters }
+// A file that has been found damaged since does not count.
+func (s Snapshot) Verified() bool {
+	return !s.Damaged && len(s.Differ) == 0 && 2*len(s.Same) > s.Voters
+}
 
 // KeptBy is the newest verified snapshot of another board, as gossip tells.
 type KeptBy struct {

@@ -24,7 +24,7 @@
 // revision. A snapshot is verified if a majority reports the same hash and no voter reports another. If one differs,
 // the snapshot is retained and `agent status` names the member. The first snapshot and every 28th is also restored and
 // served briefly as a rehearsal, if the board has the memory. `agent snapshot rm` refuses only the last verified
-// snapshot of a cluster.
+// snapshot of a cluster. One that [Store.Verify] finds damaged is not verified any more.
 //
 // # Files
 //

@@ -150,6 +150,12 @@ func TestStore(t *testing.T) {
 	if _, err := store.Verify(t.Context(), second.Name, from.Reader); !errors.Is(err, etcd.ErrUnsound) {
 		t.Errorf("verify a damaged one: %v", err)
 	}
+	if list, err := store.List(); err != nil || list[0].Verified() || !list[1].Verified() {
+		t.Errorf("after damage was found: %+v, %v", list, err)
+	}
+	if err := store.Remove(t.Context(), first.Name); !errors.Is(err, control.ErrRefused) {
+		t.Errorf("remove the last sound one: %v", err)
+	}
 	// Another one under its name is whole, and not what was taken.
 	swap(t, filepath.Join(store.dir, first.Name+data), filepath.Join(store.dir, second.Name+data))
 	if _, err := store.Verify(t.Context(), second.Name, from.Reader); !errors.Is(err, ErrChanged) {

@@ -23,7 +23,8 @@ import (
 // ErrChanged reports a kept snapshot that is not what was taken.
 var ErrChanged = errors.New("the snapshot is not what was taken")
 
-// Verify reads all of a kept snapshot again and compares it with what was known when it was taken.
+// Verify reads all of a kept snapshot again and compares it with what was known when it was taken. It notes
+// whether the file is damaged.
 func (s *Store) Verify(ctx context.Context, name string, reader etcd.Apart) (control.Snapshot, error) {
 	if err := s.lock(ctx); err != nil {
 		return control.Snapshot{}, err
@@ -33,20 +34,31 @@ func (s *Store) Verify(ctx context.Context, name string, reader etcd.Apart) (con
 	if err != nil {
 		return control.Snapshot{}, err
 	}
-	read, err := ReadFile(ctx, filepath.Join(s.dir, name+data), s.dir, reader)
+	err = s.reread(ctx, known, reader)
+	damaged := errors.Is(err, etcd.ErrUnsound) || errors.Is(err, ErrChanged)
+	// Other errors say nothing about the file.
+	if (damaged || err == nil) && damaged != known.Damaged && known.SHA256 != "" {
+		known.Damaged = damaged
+		err = errors.Join(err, wholefile.WriteSealed(wholefile.Private(), filepath.Join(s.dir, name+fact), known))
+	}
+	return known, err
+}
+
+func (s *Store) reread(ctx context.Context, known control.Snapshot, reader etcd.Apart) error {
+	read, err := ReadFile(ctx, filepath.Join(s.dir, known.Name+data), s.dir, reader)
 	if err != nil {
-		return known, err
+		return err
 	}
 	if known.SHA256 == "" {
-		return known, fmt.Errorf("the record of snapshot %s cannot be read, so there is nothing to compare it with",
-			name)
+		return fmt.Errorf("the record of snapshot %s cannot be read, so there is nothing to compare it with",
+			known.Name)
 	}
 	if known.SHA256 != read.SHA256 || known.Hash != read.Hash || known.Revision != read.Revision {
-		return known, fmt.Errorf("%w: the file holds revision %d with hash %d, but revision %d with hash %d was "+
+		return fmt.Errorf("%w: the file holds revision %d with hash %d, but revision %d with hash %d was "+
 			"recorded for %s",
-			ErrChanged, read.Revision, read.Hash, known.Revision, known.Hash, name)
+			ErrChanged, read.Revision, read.Hash, known.Revision, known.Hash, known.Name)
 	}
-	return known, nil
+	return nil
 }
 
 func (s *Store) find(name string) (control.Snapshot, error) {

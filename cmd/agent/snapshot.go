@@ -89,12 +89,14 @@ func proofWords(s control.Snapshot) string {
 	switch {
 	case s.SHA256 == "":
 		return "its record cannot be read"
+	case s.Damaged:
+		return "damaged since it was taken"
 	case s.Voters == 0:
 		return "from a file, not compared with any voter"
 	case len(s.Differ) > 0:
 		return "differs from the data on " + strings.Join(s.Differ, ", ")
 	case s.Verified():
-		text := fmt.Sprintf("verified against %d of %s", len(s.Same), output.Count(s.Voters, "voter"))
+		text := fmt.Sprintf("verified against %d of %s when taken", len(s.Same), output.Count(s.Voters, "voter"))
 		if s.Rehearsed != nil {
 			text += fmt.Sprintf("; restored in %.1f s", *s.Rehearsed)
 		}
@@ -226,7 +228,7 @@ func (a *app) snapshotVerifyVerb() *cobra.Command {
 		Long: `Checks a snapshot's checksum, and reads every page and every key. A snapshot
 that this board keeps is also compared with the record made when it was taken. A
 file may be compressed with gzip. Standard input (-) is copied to $TMPDIR or
-/var/tmp first. Nothing is changed.`,
+/var/tmp first. A kept snapshot that is damaged no longer counts as verified.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, stop := untilSignal(cmd.Context())
 			defer stop()

@@ -121,7 +121,7 @@ func (s *Service) takeIfDue(ctx context.Context) time.Duration {
 	if left > 0 {
 		return min(left, recheckInterval)
 	}
-	if last.Verified() && s.revision(ctx, cfg.Target) == last.Revision {
+	if last.Verified() && s.revision(ctx, cfg.Target) == last.Revision && s.stillSound(ctx, last, cfg.Every) {
 		s.record.endWait()
 		return min(cfg.Every, recheckInterval)
 	}
@@ -134,6 +134,24 @@ func (s *Service) takeIfDue(ctx context.Context) time.Duration {
 		}
 	}
 	return min(cfg.Every, recheckInterval)
+}
+
+// stillSound reads a snapshot again, at most once per interval. While the data does not change no other is taken, so it
+// could rot unnoticed.
+func (s *Service) stillSound(ctx context.Context, snap control.Snapshot, interval time.Duration) bool {
+	if !s.reread.IsZero() && time.Since(s.reread) < interval {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(ctx, takeTimeout)
+	defer cancel()
+	if _, err := s.Verify(ctx, snap.Name); err != nil {
+		if !errors.Is(ctx.Err(), context.Canceled) {
+			s.log.Warn().Err(err).Str("snapshot", snap.Name).Msg("the newest snapshot fails its check; another is taken")
+		}
+		return false
+	}
+	s.reread = time.Now()
+	return true
 }
 
 // dueIn returns the time until the next snapshot, if there is a recent one to go by. The board's clock may be wrong, so

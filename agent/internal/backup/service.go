@@ -62,6 +62,7 @@ type Service struct {
 	medium   medium
 	record   record
 	timeline timeline
+	reread   time.Time // when stillSound last succeeded; owned by Run
 
 	mu              sync.Mutex
 	config          Config
@@ -123,6 +124,7 @@ func (s *Service) Inventory() []bootstrap.KeptSnapshot {
 
 // Verify reads a snapshot again and compares it with its record.
 func (s *Service) Verify(ctx context.Context, name string) (control.Snapshot, error) {
+	defer s.reload()
 	return s.store.Verify(ctx, name, s.reader)
 }
 
