@@ -55,7 +55,7 @@ func odd(s State) Action {
 			"needed",
 			WaitsFor: []string{"cluster"}, Again: recheckInterval}
 	}
-	return awaitYield(s, Corrupt, say, orYield(problem.DataUnjudged.Remedy()))
+	return awaitYield(s, Corrupt, say, unjudgedRemedy(s))
 }
 
 // underAlarm handles a running member, not known to be odd, while the CORRUPT alarm is active. No seat changes

@@ -61,3 +61,36 @@ func TestRecoveryFromDamagedDataIsRefusedWithAWayOn(t *testing.T) {
 		t.Errorf("beside damaged data: %s", got)
 	}
 }
+
+func TestVotersThatAreOnAreNotAskedFor(t *testing.T) {
+	const switchOn, wayOn = "switch on the other voters", "if half or more of the voters"
+	founder := func() State {
+		s := blank()
+		s.Disk.Watched, s.Here = true, t0.Add(-time.Hour)
+		return s
+	}
+	for name, c := range map[string]struct {
+		board  func() State
+		change edit
+		want   string
+	}{
+		"older":     {doubting, recalled(remembers("b", Mark{5, 500})), wayOn},
+		"gone":      {founder, func(s *State) { s.Disk.Born = true }, wayOn},
+		"forked":    {returning, func(*State) {}, "which side stays"},
+		"odd":       {stopped, func(s *State) { s.Etcd.Proc, s.Etcd.Fault = ProcBackoff, FaultDiverged }, "doctor"},
+		"overtaken": {stopped, func(s *State) { s.Disk.Overtaken = true }, "switch the copy on"},
+		"another life's founding": {founder, func(s *State) {
+			s.Self.Life, s.Disk.Intent = "a2", Intent{Do: IntentFound, Plan: s.Plan.Digest()}
+		}, "agent doctor"},
+	} {
+		s := c.board()
+		c.change(&s)
+		if a := Decide(s); a.Do != Hold || strings.Contains(a.Hint, switchOn) || !strings.Contains(a.Hint, c.want) {
+			t.Errorf("%s, all are on: %s, hint %q", name, a.Do, a.Hint)
+		}
+		s.peer("c").Alive = false
+		if a := Decide(s); a.Do != Hold || !strings.Contains(a.Hint, switchOn) || strings.Contains(a.Hint, wayOn) {
+			t.Errorf("%s, one is off: %s, hint %q", name, a.Do, a.Hint)
+		}
+	}
+}

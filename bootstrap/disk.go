@@ -2,6 +2,7 @@ package bootstrap
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -64,20 +65,45 @@ func damaged(s State, why string) Action {
 
 // damageRemedy is for damaged data that no quorum of the other voters replaces.
 func damageRemedy(s State) problem.Remedy {
-	switch e := electorateOf(s); {
-	case e.voters == 1 && singleVoter(s):
+	switch {
+	case electorateOf(s).voters == 1 && singleVoter(s):
 		return problem.OnlyVoterDamaged.Remedy()
-	case e.voters > 1 && e.off == 0:
+	case otherVotersOn(s):
 		return problem.VotersDamaged.Remedy()
 	}
 	return orYield(problem.DataUnjudged.Remedy())
 }
 
+// otherVotersOn reports whether other voters are known, and none of their boards is off.
+func otherVotersOn(s State) bool {
+	if e := electorateOf(s); e.voters > 0 {
+		return e.voters > 1 && e.off == 0
+	}
+	// The member list has gone with the data.
+	other := func(o Bearer) bool { return o.Board != s.Self.ID && !o.Removed }
+	return slices.ContainsFunc(memberHosts(s), other) && len(missingHosts(s)) == 0
+}
+
+// byVoters chooses the remedy by whether there may be a voter to switch on.
+func byVoters(s State, someOff, allOn problem.Remedy) problem.Remedy {
+	if otherVotersOn(s) {
+		return allOn
+	}
+	return someOff
+}
+
+func unjudgedRemedy(s State) problem.Remedy {
+	return orYield(byVoters(s, problem.DataUnjudged.Remedy(), problem.VotersSilent.Remedy()))
+}
+
+func goneRemedy(s State) problem.Remedy {
+	return byVoters(s, orYield(problem.DataGone.Remedy()), problem.DataGoneVotersOn.Remedy())
+}
+
 // lost handles a board whose member has run before and whose data is gone.
 func lost(s State) Action {
 	return archiveIf(s, Damaged, withoutMe(s),
-		"etcd has run on this board before, but its data directory is gone",
-		orYield(problem.DataGone.Remedy()))
+		"etcd has run on this board before, but its data directory is gone", goneRemedy(s))
 }
 
 // logPositions lists the log position of each living member as term/entry. When members differ, only the owner can pick

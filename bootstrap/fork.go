@@ -58,7 +58,7 @@ func forkWhy(s State, by []logHolder) string {
 func fork(s State, row Row) (Action, bool) {
 	if by, serving := outvoted(s); len(by) > 0 {
 		return archiveIf(s, Forked, serving && withoutMe(s), forkWhy(s, by),
-			orYield(problem.LogForked.Remedy())), true
+			orYield(byVoters(s, problem.LogForked.Remedy(), problem.LogForkedVotersOn.Remedy()))), true
 	}
 	if a, ok := deferToHolder(s, row); ok {
 		return a, true

@@ -230,8 +230,7 @@ func start(s State, row Row, say string) Action {
 			"it as a member", s.Cluster.ID))
 	case startedInList(s, FormatID(id)):
 		return archiveIf(s, Damaged, withoutMe(s),
-			"the cluster says that etcd has run on this board, but its data is not here",
-			orYield(problem.DataGone.Remedy()))
+			"the cluster says that etcd has run on this board, but its data is not here", goneRemedy(s))
 	case s.Etcd.Proc == ProcStopped && s.Shadow != "":
 		return besideShadow(s, row)
 	case s.Etcd.Proc == ProcStopped:

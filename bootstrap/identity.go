@@ -342,5 +342,5 @@ func overtaken(s State) Action {
 	}
 	return archiveIf(s, Twin, withoutMe(s) && s.Cluster.AsOf.After(s.Parted),
 		"a copy of this board's card has run this board's member, so the data here may lack acknowledged writes",
-		eitherOrder(s, problem.CopyOvertook.Remedy()))
+		eitherOrder(s, byVoters(s, problem.CopyOvertook.Remedy(), problem.CopyOvertookVotersOn.Remedy())))
 }

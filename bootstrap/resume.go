@@ -35,7 +35,7 @@ func resumeFound(s State) Action {
 	case !namesMe(s):
 		return archiveIf(s, Resume, withoutMe(s),
 			"etcd's first start was interrupted, and the founding plan does not name this installation of the board",
-			orYield(problem.DataUnjudged.Remedy()))
+			unjudgedRemedy(s))
 	}
 	a := start(s, Resume, "etcd's first start was interrupted, and is repeated")
 	a.Clear = a.Do == Start && s.Disk.State != DiskEmpty

@@ -64,7 +64,8 @@ func checkRollback(s State, row Row) (Action, bool) {
 		if s.doubled(s.Self.ID) {
 			return awaitTwinGone(s, behindMember(s, o, by)), true
 		}
-		return archiveIf(s, DiskOlder, withoutMe(s), behindMember(s, o, by), orYield(problem.LogOlder.Remedy())), true
+		return archiveIf(s, DiskOlder, withoutMe(s), behindMember(s, o, by),
+			byVoters(s, orYield(problem.LogOlder.Remedy()), problem.LogOlderVotersOn.Remedy())), true
 	}
 	if s.Want.WitnessRequired && !witnessed(s, members) {
 		return awaitWitness(s, row, members), true

@@ -3,6 +3,7 @@ package integration
 import (
 	"context"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -180,6 +181,44 @@ func TestDiskOlder_TheOthersGoOn(t *testing.T) {
 	check()
 	f.Show("when the old data is set aside", f.Boards()...)
 	o.heals()
+}
+
+// TestDiskOlder_AllVotersByTheHint puts old cards into all voters, and follows the hints to a cluster that has all that
+// is on those cards.
+func TestDiskOlder_AllVotersByTheHint(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 4)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
+	keeper, voter := c.Standbys[0], c.Leader
+	f.Etcdctl(voter, "put", "early", "kept")
+	snapshot, _, _ := strings.Cut(f.Must(keeper, "agent", "snapshot", "save"), ":")
+	f.Etcdctl(voter, "put", "late", "kept")
+	var putBack []func()
+	for _, b := range c.Voters {
+		image := b.CopyCard()
+		putBack = append(putBack, func() { b.InsertCard(image) })
+	}
+	f.Etcdctl(voter, "put", "last", "lost")
+	f.Throughout("the others take note of it", witnessed, f.Boards(), outside.HasQuorum)
+	f.PowerCut()
+	for _, insert := range putBack {
+		insert()
+	}
+	f.Start(keeper)
+	for _, b := range c.Voters {
+		f.Start(b)
+	}
+	f.Await("the way on", c.Voters, outside.HoldsIn("disk/older"), outside.Says("run `agent yield` on those boards"),
+		outside.SaysNothingOf("switch on the other voters"))
+	for _, b := range c.Voters {
+		f.Must(b, "agent", "yield", "--yes")
+	}
+	f.Await("how to recover", c.Voters, outside.Says("agent recover --from SNAPSHOT"))
+	insist(f, keeper, "agent recover --yes --from "+snapshot)
+	f.AwaitRoles("all are back", f.Boards(), outside.Settled(3, 1))
+	f.MustHold(voter, "early", "kept")
+	insist(f, voter, prescribed(f, voter, "on "+voter.Hostname, "agent restore")+" --yes")
+	f.MustHold(voter, "late", "kept")
 }
 
 // TestDiskOlder_MovedWhileItRuns moves to another disk without stopping the service first. etcd then writes to the

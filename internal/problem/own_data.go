@@ -6,6 +6,13 @@ var GiveUpData = cause("data/yield", yieldAdvice)
 const yieldAdvice = "to give this data up (it is archived, not deleted) and make this an empty board, run `agent " +
 	"yield` here"
 
+// For a board that cannot use its data while no other voter is off.
+const (
+	onWithoutQuorum = "no quorum of the other voters answers, though they are on\n`agent doctor` says why"
+	yieldMost       = "if half or more of the voters have damaged, lost or outdated data, run `agent yield` on those " +
+		"boards, which archives it; `agent status` on a voter then says how to recover"
+)
+
 // startEmpty is for a board whose agent takes no orders.
 const startEmpty = "while the other voters hold the quorum, stop the agent, move the whole state directory away and " +
 	"start it again: the board comes back as an empty one"
@@ -34,11 +41,12 @@ var (
 	DataStrange  = cause("data/strange", "look at what it holds")
 	DataUnjudged = cause("data/unjudged",
 		"the data stays untouched, because too few other voters answer\nswitch on the other voters")
-	VotersDamaged = cause("data/voters-damaged", "the data stays untouched, because no quorum of the other voters "+
-		"answers, though they are on\n`agent doctor` says why\nif half or more of the voters have damaged data, run "+
-		"`agent yield` on those boards, which archives it; `agent status` on a voter then says how to recover")
-	DataGone = cause("data/gone",
+	VotersSilent  = cause("data/voters-silent", "the data stays untouched, because "+onWithoutQuorum)
+	VotersDamaged = cause("data/voters-damaged", "the data stays untouched, because "+onWithoutQuorum+"\n"+yieldMost)
+	DataGone      = cause("data/gone",
 		"etcd does not start without its data\ncheck that the file system is mounted, or switch on the other voters")
+	DataGoneVotersOn = cause("data/gone-voters-on", "etcd does not start without its data\ncheck that the file system "+
+		"is mounted\n"+onWithoutQuorum+"\n"+yieldMost)
 	// The keys cannot be read from a member: after a start, etcd v3.7.3 serves no client until it has seen a leader
 	// (server/embed/serve.go).
 	OnlyVoterDamaged = cause("data/only-voter", "the data stays untouched, because this board is the only voter\nput a "+
@@ -56,9 +64,13 @@ var (
 		"compare what both sides hold before you give one up\nthe last log entries, as term/entry: {POSITIONS}")
 	LogForked = cause("log/forked", "the data is kept, and etcd stays off\nswitch on the other voters: the side that has "+
 		"a quorum goes on, and the other one reports its lost writes")
+	LogForkedVotersOn = cause("log/forked-voters-on", "the data is kept, and etcd stays off\n"+onWithoutQuorum+
+		"\nif this lasts, decide which side stays, and keep the data of its boards")
 	LogLongerElsewhere = cause("log/longer-elsewhere", "if etcd does not start on {BOARD}, `agent status` there says why")
 	LogOlder           = cause("log/older", "etcd does not start from this disk, because acknowledged writes would be "+
 		"lost\nswitch on the other voters: a quorum of them replaces it")
+	LogOlderVotersOn = cause("log/older-voters-on", "etcd does not start from this disk, because acknowledged writes "+
+		"would be lost\nput the newer disk back if there is one\n"+onWithoutQuorum+"\n"+yieldMost)
 	LogSuperseded = cause("log/superseded",
 		"switch on the boards of the new cluster\notherwise this board starts etcd with its old data in {TIME}")
 	WitnessAwaited  = cause("witness/awaited", "switch on {BOARDS}\nwithout an answer etcd starts here in {TIME}")
@@ -95,7 +107,8 @@ var (
 		copyGivesWay+": switch them on\nif there are no other voters, keep the copy and switch the original off")
 	CopyOvertook = cause("twin/copy-overtook",
 		"switch on the other voters: a quorum of them replaces it\nor switch the copy on again")
-	MemberTwice = cause("twin/member",
+	CopyOvertookVotersOn = cause("twin/copy-overtook-voters-on", "switch the copy on again\n"+onWithoutQuorum)
+	MemberTwice          = cause("twin/member",
 		"a member never runs on two boards\nswitch the other one off if this is the right one, else "+yieldAdvice)
 )
 

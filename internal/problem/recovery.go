@@ -29,7 +29,7 @@ var (
 	QuorumLately  = cause("recover/quorum-lately", "wait a moment, then run the command again")
 	QuorumApart   = cause("recover/quorum-apart", "mend the network between the boards; the cluster then continues")
 	VotersSuffice = cause("recover/voters-suffice", "`agent status` says what keeps them apart; a voter with damaged "+
-		"data counts until you run `agent yield` there")
+		"or outdated data counts until you run `agent yield` there")
 	GoneIsOn = cause("recover/gone-is-on", "switch it off or stop its agent, wait a minute, then "+
 		"run the command again")
 	HoldersMayReturn = cause("recover/holders-off", "switch on every board that still works, and "+
