@@ -23,3 +23,14 @@ func TestStepWords(t *testing.T) {
 		}
 	}
 }
+
+// After a swap of cards, gossip still shows this board's ID at the other address.
+func TestOneLineIsThisBoard(t *testing.T) {
+	s := Status{Board: Board{ID: "a", Address: new("10.0.0.2")},
+		Boards: []BoardSeen{{ID: "a", Address: new("10.0.0.1")}, {ID: "a", Address: new("10.0.0.2")}}}
+	for _, l := range s.Lines(time.Time{}) {
+		if l.This != (l.Address == "10.0.0.2") {
+			t.Errorf("%+v", l)
+		}
+	}
+}
