@@ -35,6 +35,9 @@ var (
 	NotTaken       = cause("rollout/not-taken", "no other board takes it")
 	SettingsFailed = cause("rollout/settings-failed", "correct the file and run `agent profile apply FILE` again, or "+
 		"clear this report with `agent rollout resume`")
+	SettingsDoubted = cause("rollout/settings-doubted", "if the power, network or disk of {BOARD} was at fault, mend "+
+		"that, else correct the file\nthen run `agent profile apply FILE` again, or clear this report with "+
+		"`agent rollout resume`")
 	PackageFailed = cause("rollout/package-failed", "install a corrected version, or run `agent rollout resume`, which "+
 		"clears this report and allows this version again")
 

@@ -120,3 +120,21 @@ func TestBoardWithAFailedDiskLetsOthersGoOnceItsLockIsFreed(t *testing.T) {
 		}
 	}
 }
+
+func TestPowerCutsDoNotBlameTheFile(t *testing.T) {
+	for cause, want := range map[rollout.Cause]string{
+		rollout.CausePower:    "if the power, network or disk of s1",
+		rollout.CauseCluster:  "if the power, network or disk of s1",
+		rollout.CauseEndpoint: "correct the file and run",
+	} {
+		f := given("s1", missedGate(cause), func(c *scene) { c.Record.Trial.Second = true })
+		f.Record = *Decide(f).Store
+		var hints []string
+		for _, w := range f.Warnings(f.Progress(Decide(f))) {
+			hints = append(hints, w.Remedy)
+		}
+		if got := strings.Join(hints, "\n"); !strings.Contains(got, want) {
+			t.Errorf("%s: %q", cause, got)
+		}
+	}
+}

@@ -36,7 +36,7 @@ func (f Facts) Progress(d Decision) rollout.Progress {
 	for _, failure := range f.failures() {
 		p.Failures = append(p.Failures, failure.String())
 		p.State, p.Text, p.Kind = rollout.Stopped, failure.String(), &failure.Kind
-		p.Advise(retryHint(failure.Change))
+		p.Advise(retryHint(failure))
 	}
 	if f.Lock.Holder != 0 {
 		p.Holder, p.HeldFor = new(f.holderName()), new(int64(f.State.Now.Sub(f.Timers.Held).Seconds()))
@@ -282,11 +282,14 @@ func (f Facts) failures() []rollout.Failure {
 	})
 }
 
-func retryHint(c rollout.Change) problem.Remedy {
-	if c.Kind == rollout.Settings {
-		return problem.SettingsFailed.Remedy()
+func retryHint(x rollout.Failure) problem.Remedy {
+	switch {
+	case x.Kind != rollout.Settings:
+		return problem.PackageFailed.Remedy()
+	case x.Reason().Cause.Evidence() == rollout.Doubtful:
+		return problem.SettingsDoubted.Remedy(x.Board)
 	}
-	return problem.PackageFailed.Remedy()
+	return problem.SettingsFailed.Remedy()
 }
 
 // Warnings returns what the owner should know of rollouts.
@@ -300,7 +303,7 @@ func (f Facts) Warnings(p rollout.Progress) []bootstrap.Warning {
 	}
 	for _, failure := range f.failures() {
 		all = append(all, problem.RolloutFailed.Found(failure.String()).
-			Because(problem.NotTaken.Remedy().Then(retryHint(failure.Change))))
+			Because(problem.NotTaken.Remedy().Then(retryHint(failure))))
 	}
 	switch r := f.Record; {
 	case !r.Declines() || r.Applied.Edition.ID == r.Journal.Desired().ID:
