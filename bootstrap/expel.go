@@ -87,7 +87,7 @@ func expelRefused(s State, expelled []string) problem.Problem {
 	return rotateRefused(s, problem.ExpelRefused)
 }
 
-// SeatedBoards returns the member name of each board that holds a seat, by board ID. It includes boards that this agent
+// SeatedBoards returns the name of each board that holds a seat, by board ID. It includes boards that this agent
 // has never seen in gossip, such as one stolen before the last power cut.
 func SeatedBoards(s State) map[string]string {
 	names := map[string]string{}

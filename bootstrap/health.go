@@ -254,18 +254,18 @@ func seatsToMove(s State) []Step {
 // seatCandidates names the standby that would get a seat, or returns "". Among several, only the leader can name one,
 // because only the leader remembers which boards failed to take a seat.
 func seatCandidates(s State) string {
-	var names []string
+	var boards []string
 	if Role(s) == "standby" && !tooSmall(s, ownPeer(s)) {
-		names = append(names, s.Self.Name)
+		boards = append(boards, s.Self.ID)
 	}
 	for _, p := range standbys(s) {
-		names = append(names, called(s, p))
+		boards = append(boards, p.ID)
 	}
 	switch {
-	case len(names) == 0 || downgrading(s):
+	case len(boards) == 0 || downgrading(s):
 		return ""
-	case len(names) == 1 || s.isLeader():
-		return names[0]
+	case len(boards) == 1 || s.isLeader():
+		return BoardNames(s)[boards[0]]
 	}
 	return "a standby"
 }

@@ -53,23 +53,27 @@ func suffixed(host, id string) string {
 	return fmt.Sprintf("%s-%.6s", host, id)
 }
 
-// nameOf returns a member's display name: its own, else its board's, else its ID.
+// nameOf returns a member's display name: its board's present one, else its own, else its ID. A member keeps the name
+// with which it first started, also when it is adopted or its host is renamed.
 func nameOf(s State, m *Member) string {
-	if m.Name != "" {
-		return m.Name
-	}
 	board := boardOf(s, m.ID)
 	if board == "" {
 		board = seatedIn(s, m.ID)
 	}
-	if board == s.Self.ID && s.Self.Name != "" {
-		return s.Self.Name
+	host := ""
+	if board == s.Self.ID {
+		host = s.Self.Name
+	} else if p := peerByID(s.Peers, board); p != nil {
+		host = p.Name
 	}
-	if p := peerByID(s.Peers, board); p != nil && p.Name != "" {
-		return p.Name
+	if m.Name == "" || derivedFrom(m.Name, host, board) {
+		return cmp.Or(m.Name, host, m.ID)
 	}
-	return m.ID
+	return BoardNames(s)[board]
 }
+
+// NameOf returns the name by which messages call a member.
+func NameOf(s State, m Member) string { return nameOf(s, &m) }
 
 // memberName is nameOf for a member ID.
 func memberName(s State, id string) string {

@@ -51,3 +51,39 @@ func TestNamesAreUnique(t *testing.T) {
 		})
 	}
 }
+
+func TestMembersAreCalledAsTheirBoardsAreNow(t *testing.T) {
+	const self, other = "aaaaaaaa", "bbbbbbbb"
+	for _, c := range []struct {
+		name, member, host string // no host: the board is not seen
+		board, want        string
+	}{
+		{"unchanged", "pi2", "pi2", other, "pi2"},
+		{"renamed or adopted", "pi2", "kitchen", other, "kitchen"},
+		{"renamed to another board's name", "pi2", "cellar", other, "cellar-bbbbbb"},
+		{"a shared host name", "cellar-bbbb", "cellar", other, "cellar-bbbb"},
+		{"not seen", "pi2", "", other, "pi2"},
+		{"adopted, and without an agent", "infra1", "", "", "infra1"},
+		{"not started", "", "pi2", other, "pi2"},
+		{"this board", "pi1", "", self, "cellar"},
+	} {
+		s := State{Observation: Observation{Self: Self{ID: self, Name: "cellar"}}}
+		s.Bearers = []Bearer{{Member: "77", Board: c.board}}
+		if c.host != "" {
+			s.Peers = []Peer{{ID: other, Name: c.host}}
+		}
+		if got := nameOf(s, &Member{ID: "77", Name: c.member}); got != c.want {
+			t.Errorf("%s: %q, want %q", c.name, got, c.want)
+		}
+	}
+}
+
+// The founder b is not seen, so only the plan has its name.
+func TestStandbyIsToldFromTheVoterWhoseNameItTook(t *testing.T) {
+	s := voter()
+	s.Peers = s.Peers[1:]
+	s.peer("d").Name = "b"
+	if got := seatCandidates(s); got != "b-d" {
+		t.Errorf("the standby is called %q", got)
+	}
+}

@@ -118,6 +118,16 @@ func (s Status) Standings() string {
 	return text
 }
 
+// NameOf returns the present name of a member's board, else the member's own name, else its ID.
+func (s Status) NameOf(m Member) string {
+	for _, b := range s.Boards {
+		if m.Board != nil && b.ID == *m.Board && b.Name != "" {
+			return b.Name
+		}
+	}
+	return cmp.Or(m.Name, m.ID)
+}
+
 // Line is one row of the list of boards, ready for display. "?" means unknown, "-" means none.
 type Line struct {
 	Sign    string // "x" gone, "!" needs attention, "~" busy, " " well

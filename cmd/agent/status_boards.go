@@ -34,7 +34,7 @@ func watchText(s control.Status, err error, height int, now time.Time, p output.
 	}
 	line("fleet", fmt.Sprintf("%s, %s", name, s.Standings()))
 	if s.Cluster.Founded {
-		line("cluster", quorumWords(s.Cluster, p)+", leader "+control.Known(s.Cluster.Leader)+", revision "+
+		line("cluster", quorumWords(s.Cluster, p)+", leader "+leaderName(s)+", revision "+
 			control.Known(s.Cluster.Revision))
 		line("margin", marginWords(s.Margin, p))
 	}

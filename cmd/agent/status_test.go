@@ -221,3 +221,15 @@ func TestStatusOpensWithAVerdict(t *testing.T) {
 		}
 	}
 }
+
+func TestLeaderIsCalledAsItsBoardIsNow(t *testing.T) {
+	s := healthy()
+	s.Boards[2].Name = "kitchen"
+	if got := leaderName(s); got != "kitchen" {
+		t.Errorf("renamed: %q", got)
+	}
+	s.Boards = nil
+	if got := leaderName(s); got != "machine-3" {
+		t.Errorf("its board is not seen: %q", got)
+	}
+}

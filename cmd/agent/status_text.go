@@ -81,7 +81,7 @@ func statusText(s control.Status, now time.Time, p output.Palette) string {
 		field("secret", s.Fleet.Secret.Words())
 		field("seeds", seedWords(s))
 	}
-	field("cluster", clusterWords(s.Cluster, p))
+	field("cluster", clusterWords(s, p))
 	field("capacity", s.Capacity.Words())
 	field("backup", backupWords(s.Backup, s.BackupAge))
 	if s.BackupAge != nil {
@@ -176,13 +176,26 @@ func diskWords(d *control.Disk) string {
 	return words
 }
 
-func clusterWords(c control.Cluster, p output.Palette) string {
+func clusterWords(s control.Status, p output.Palette) string {
+	c := s.Cluster
 	if !c.Founded && c.ID == nil {
 		return "none yet"
 	}
-	return fmt.Sprintf("%s, %s, leader %s, revision %s, term %s, generation %s",
-		control.Known(c.ID), quorumWords(c, p), control.Known(c.Leader), control.Known(c.Revision),
-		control.Known(c.RaftTerm), control.Known(c.Generation))
+	words := fmt.Sprintf("%s, %s, leader %s, revision %s, term %s",
+		control.Known(c.ID), quorumWords(c, p), leaderName(s), control.Known(c.Revision), control.Known(c.RaftTerm))
+	if c.Generation != nil { // only the founding plan tells it
+		words += fmt.Sprintf(", generation %d", *c.Generation)
+	}
+	return words
+}
+
+// leaderName names the leader's board, else its member.
+func leaderName(s control.Status) string {
+	if i := slices.IndexFunc(s.Members, func(m control.Member) bool { return m.Leader != nil && *m.Leader }); i >= 0 &&
+		s.Cluster.Leader != nil {
+		return s.NameOf(s.Members[i])
+	}
+	return control.Known(s.Cluster.Leader)
 }
 
 func quorumWords(c control.Cluster, p output.Palette) string {

@@ -121,6 +121,19 @@ func TestBoardWithAFailedDiskLetsOthersGoOnceItsLockIsFreed(t *testing.T) {
 	}
 }
 
+func TestRenamedVoterIsCalledByItsPresentName(t *testing.T) {
+	f := given("s1", missedGate(rollout.CauseCluster), off("v2"))
+	for i := range f.State.Cluster.Members {
+		f.State.Cluster.Members[i].Name = "former"
+	}
+	for i := range f.State.Peers {
+		f.State.Peers[i].Life = "first"
+	}
+	if d := Decide(f); !strings.Contains(d.Why, "v2 is down") {
+		t.Errorf("it says %q", d.Why)
+	}
+}
+
 func TestPowerCutsDoNotBlameTheFile(t *testing.T) {
 	for cause, want := range map[rollout.Cause]string{
 		rollout.CausePower:    "if the power, network or disk of s1",

@@ -173,7 +173,7 @@ func (f Facts) awaitsPaths(d Decision) string {
 		p := f.boardOf(m)
 		queued := m.ID == s.Disk.Member && d.Step.Queued() || p != nil && rollout.ParseMark(p.Rollout).Step.Queued()
 		if why := bootstrap.PathRefusal(*s, m.ID); queued && why != "" {
-			return m.Name + " waits, because " + why
+			return bootstrap.NameOf(*s, m) + " waits, because " + why
 		}
 	}
 	return ""

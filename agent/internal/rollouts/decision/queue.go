@@ -101,7 +101,7 @@ func (f Facts) unspared() string {
 	var reasons []string
 	voters := 0
 	for _, m := range s.Cluster.Members {
-		name := cmp.Or(m.Name, m.ID)
+		name := bootstrap.NameOf(*s, m)
 		if !m.Learner {
 			voters++
 		}

@@ -234,7 +234,7 @@ func (r *Reboot) rollCall(ctx context.Context) string {
 		return "no quorum of the cluster answers this board"
 	}
 	for _, m := range s.Members {
-		why := bootstrap.OtherMember{Name: cmp.Or(m.Name, m.ID), Healthy: m.Healthy != nil && *m.Healthy}.SpareRefusal()
+		why := bootstrap.OtherMember{Name: s.NameOf(m), Healthy: m.Healthy != nil && *m.Healthy}.SpareRefusal()
 		if own := m.Board != nil && *m.Board == s.Board.ID; !own && why != "" {
 			return "the cluster cannot spare this board: " + why
 		}
