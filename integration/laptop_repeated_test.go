@@ -89,7 +89,8 @@ func (s slowOrders) halfDone(command string, lose func()) {
 	s.caller.LimitLink(8 * s.keys * s.keySize / 4) // all keys in four seconds
 	s.types("rm -f out pid", 0)
 	s.begins("env --default-signal=INT " + command) // a shell's background job ignores Ctrl-C
-	s.f.Within(3*fleet.Patience).Poll(10*time.Millisecond, func() bool {
+	// The order's file and its undo snapshot cross the slow link first.
+	s.f.Within(12*fleet.Patience).Poll(10*time.Millisecond, func() bool {
 		changed := s.count() - before
 		return max(changed, -changed) > s.keys/20
 	})
