@@ -17,7 +17,7 @@ const ejectTime = 2 * time.Minute
 
 const departuresRecord peer.Record[bootstrap.Departures] = "departures"
 
-// departures is this board's copy of the fleet's list of boards that have left or are forgotten.
+// departures is this board's copy of the fleet's list of boards that have left, are forgotten or were gone.
 type departures struct {
 	peer.Replica[bootstrap.Departures]
 	secret   string    // the name of the secret under which it was saved
@@ -96,6 +96,9 @@ func (f *fleet) noteExpulsion(s bootstrap.State, boards []string) {
 	listed := d.Read().Listed(s, s.Peers)
 	for _, id := range boards {
 		p := bootstrap.Peer{ID: id, Name: seated[id]}
+		if was := d.Read().Of(id); was.How == bootstrap.Returned { // listed as gone once this board has looked for it
+			p.Name, p.Address = cmp.Or(p.Name, was.Name), was.Address
+		}
 		if i := slices.IndexFunc(listed, func(p bootstrap.Peer) bool { return p.ID == id }); i >= 0 {
 			p = listed[i]
 		}

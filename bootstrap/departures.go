@@ -9,9 +9,10 @@ import (
 	"muster/internal/problem"
 )
 
-// Gossip knows only that a board is silent, and only until the agent restarts. Departures add why it is, on all boards
-// and over restarts. They change reports and nothing else: a departed board stays in State.Peers, in the witnesses'
-// records and among the known keys, so no rule for founding, recovery, rotation or expulsion sees a difference.
+// Gossip knows only that a board is silent, and only until the agent restarts. Departures keep that over restarts and
+// add why it is, on all boards. They change reports and nothing else: a departed board stays in State.Peers, in the
+// witnesses' records and among the known keys, so no rule for founding, recovery, rotation or expulsion sees a
+// difference.
 
 // Parting is how a board went out of the fleet.
 type Parting string
@@ -25,10 +26,11 @@ const (
 	Returned  Parting = "returned" // kept, or a board that was off would bring the departure back
 )
 
-// Departure is the last word on a board that was once out of the fleet.
+// Departure is the last word on a board that was once out of the fleet, or gone.
 type Departure struct {
 	Board string `json:"board"`
 	// Number orders the words on one board. Clocks cannot, and neither can Seq, which starts again on a new card.
+	// 0 is a board that was only seen gone: it counts as Returned, and any word outranks that.
 	Number uint64  `json:"number"`
 	How    Parting `json:"how"`
 	Own    bool    `json:"own,omitempty"` // the board said so itself
@@ -96,8 +98,10 @@ func (ds Departures) Merge(other Departures) Departures {
 		}
 	}
 	if len(next) > maxDepartures {
-		// Entries that show nothing go first.
-		slices.SortStableFunc(next, func(a, b Departure) int { return trueLast(b.Shown(), a.Shown()) })
+		// Boards that were only seen gone go first, then the others that are not listed as left.
+		slices.SortStableFunc(next, func(a, b Departure) int {
+			return cmp.Or(trueLast(b.Shown(), a.Shown()), trueLast(b.Number > 0, a.Number > 0))
+		})
 		next = next[:maxDepartures]
 		slices.SortFunc(next, func(a, b Departure) int { return cmp.Compare(a.Board, b.Board) })
 	}
@@ -153,7 +157,26 @@ func (ds Departures) Learn(s State, own Departure, changed time.Time) Departures
 			ds = ds.With(DepartureOf(p, how))
 		}
 	}
-	return ds
+	return ds.noteGone(s)
+}
+
+// noteGone adds the boards that have been gone for longer than a reboot takes, so that the next agent misses them too.
+// It raises no Number, because this board may not have heard yet that one of them has left or is forgotten.
+func (ds Departures) noteGone(s State) Departures {
+	var gone Departures
+	for _, p := range s.Peers {
+		was := ds.Of(p.ID)
+		news := was.How == "" || was.How == Returned && p.Seq > was.Seq
+		if news && !p.Alive && !showsLeft(p) && lasts(p.Since, s.Now, badgeLag) {
+			d := DepartureOf(p, Returned)
+			d.Number, d.Own = was.Number, was.Own
+			gone = append(gone, d)
+		}
+	}
+	if gone == nil {
+		return ds
+	}
+	return ds.Merge(gone)
 }
 
 // Mark sets Left in each of peers that has left or is forgotten. s is the last state.
@@ -201,18 +224,27 @@ func (ds Departures) EjectedDown(s State) (all []problem.Problem) {
 	return all
 }
 
-// Listed returns the boards to show: peers without the forgotten ones, and the boards that left before this agent
+// Listed returns the boards to show: peers without the forgotten ones, and the boards that left or went before gossip
 // started. Those carry their unique name, because BoardNames(s) does not know them.
 func (ds Departures) Listed(s State, peers []Peer) []Peer {
 	listed := slices.DeleteFunc(ds.Mark(s, slices.Clone(peers)), func(p Peer) bool {
 		return !p.Alive && p.Left && ds.Of(p.ID).How == Forgotten
 	})
+	looked := lasts(s.Here, s.Now, peerScanTime) && s.Self.Trouble == "" && BacklogProblem(s).ID == ""
 	var earlier []Peer
 	for _, d := range ds {
-		if d.Shown() && d.Board != s.Self.ID && peerByID(peers, d.Board) == nil {
-			earlier = append(earlier, Peer{ID: d.Board, Life: d.Life, Seq: d.Seq, Name: d.Name, Address: d.Address,
-				Role: "none", State: Leave, Left: !missedMember(s, d.Board)})
+		if d.Board == s.Self.ID || peerByID(peers, d.Board) != nil {
+			continue
 		}
+		p := Peer{ID: d.Board, Life: d.Life, Seq: d.Seq, Name: d.Name, Address: d.Address}
+		switch {
+		case d.Shown():
+			p.Role, p.State, p.Left = "none", Leave, !missedMember(s, d.Board)
+		case d.out(), !looked, slices.Contains(s.Self.Was, d.Board),
+			slices.ContainsFunc(peers, func(o Peer) bool { return o.Was == d.Board }):
+			continue
+		}
+		earlier = append(earlier, p)
 	}
 	if len(earlier) == 0 {
 		return listed

@@ -65,6 +65,58 @@ func TestDeparturesLearnFromBadges(t *testing.T) {
 	}
 }
 
+func TestGoneBoardIsRememberedOverARestart(t *testing.T) {
+	word := func(how Parting) Departures { return Departures{}.With(Departure{Board: "x", How: how, Name: "pi-x"}) }
+	for name, c := range map[string]struct {
+		gone         time.Duration
+		known, heard Departures // before the board went, and after it was noted
+		edit         func(*State)
+		want         string
+	}{
+		"gone":                {gone: badgeLag, want: "pi-x gone"},
+		"only a reboot":       {gone: badgeLag - time.Second},
+		"it had returned":     {gone: badgeLag, known: word(Returned), want: "pi-x gone"},
+		"forgotten":           {gone: badgeLag, known: word(Forgotten)},
+		"forgotten elsewhere": {gone: badgeLag, heard: word(Forgotten)},
+		"left unheard":        {gone: badgeLag, heard: word(HasLeft), want: "pi-x left"},
+		"expelled elsewhere":  {gone: badgeLag, heard: word(Expelled), want: "pi-x left"},
+		"still looking":       {gone: badgeLag, edit: func(s *State) { s.Here = s.Now }},
+		"a backlog":           {gone: badgeLag, edit: func(s *State) { s.Backlog = true }},
+		"no address":          {gone: badgeLag, edit: func(s *State) { s.Here = time.Time{} }},
+		"no gossip":           {gone: badgeLag, edit: func(s *State) { s.Self.Trouble = "port taken" }},
+		"it has a new ID":     {gone: badgeLag, edit: func(s *State) { s.Peers[0].Was = "x" }},
+		"this board's old ID": {gone: badgeLag, edit: func(s *State) { s.Self.Was = []string{"x"} }},
+	} {
+		s, own := departureScene(Peer{State: JoinStandby, Seq: 3}), Departure{Board: "a", How: Returned}
+		s.Peers[1].Since = s.Now.Add(-c.gone)
+		kept := c.known.Learn(s, own, s.Now).Merge(c.heard)
+		if again := kept.Learn(s, own, s.Now); !again.Equal(kept) {
+			t.Errorf("%s: never at rest: %+v", name, again)
+		}
+		s = departureScene()
+		if s.Here = s.Now.Add(-peerScanTime); c.edit != nil {
+			c.edit(&s)
+		}
+		got := ""
+		if p := peerByID(kept.Listed(s, s.Peers), "x"); p != nil {
+			got = p.Name + " " + string(StandingOf(*p))
+		}
+		if got != c.want {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestGoneBoardsDisplaceNoForgottenOne(t *testing.T) {
+	list := Departures{{Board: "x", Number: 1, How: Forgotten}}
+	for i := range maxDepartures {
+		list = list.Merge(Departures{{Board: fmt.Sprintf("%04d", i), How: Returned}})
+	}
+	if list.Of("x").How != Forgotten {
+		t.Error("x would be listed as gone again")
+	}
+}
+
 // Older versions take any badge that is newer than the departure for a return, and tell all boards.
 func TestNoBadgeIsNewerThanAnExpulsion(t *testing.T) {
 	p := Peer{ID: "x", Seq: 6}

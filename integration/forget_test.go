@@ -173,3 +173,34 @@ func TestEject_ListedAsLeftWhileItsMemberWorks(t *testing.T) {
 	b.PowerCut()
 	f.Await("its member is missed", []*boards.Board{c.Leader}, listsAsOff(map[string]string{name: "gone"}))
 }
+
+func TestForget_GoneStandbyOutlastsARestart(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 5)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3})
+	dead, stolen := boardNameOf(f, c.Standbys[0]), boardNameOf(f, c.Standbys[1])
+	boards.Vanish(c.Standbys...)
+	b := c.Followers[0]
+	f.Within(untilTold).Eventually("both are stored", func(ctx context.Context) error {
+		out, _, _ := b.Exec(ctx, "cat", "/var/lib/muster/departures.json")
+		if !strings.Contains(out, dead) || !strings.Contains(out, stolen) {
+			return fmt.Errorf("stored: %q", out)
+		}
+		return nil
+	})
+	restart := func(want map[string]string) {
+		t.Helper()
+		for _, v := range c.Voters {
+			v.PowerCut()
+		}
+		f.Return(c.Voters...)
+		f.Await("the same boards are off", c.Voters, outside.HasQuorum, listsAsOff(want))
+	}
+	restart(map[string]string{dead: "gone", stolen: "gone"})
+	awaitDoctor(f, "who is gone", c.Voters, " are gone", "agent forget", dead, stolen)
+	t.Log(f.Must(b, "agent", "status"))
+	f.Eventually("it is forgotten", forgets(b, dead))
+	f.Must(b, "agent", "expel", stolen, "--yes")
+	f.Await("one has left", c.Voters, listsAsOff(map[string]string{stolen: "left"}))
+	restart(map[string]string{stolen: "left"})
+}

@@ -17,8 +17,8 @@
 //     other boards.
 //   - members.json: the last member list, for reports only. It is written when a quorum gives another one.
 //   - ledger.json: the forks in the cluster's history and the reports of lost writes. It is learned again likewise.
-//   - departures.json: the boards that have left the fleet or are forgotten, and those that this board is expelling. The
-//     former are learned again likewise.
+//   - departures.json: the boards that have left the fleet, are forgotten or were gone, and those that this board is
+//     expelling. The former are learned again likewise.
 //   - backups.json: how old the fleet's newest snapshots and copies are. It is learned again likewise. It also
 //     tells how long this board has waited to take a snapshot.
 //   - rollout.json: the fleet's editions of settings and its failed changes, the edition in force, and this board's change

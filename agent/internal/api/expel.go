@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -65,6 +66,9 @@ func (s *Server) expel(ctx context.Context, e control.Expulsion, next profiles.S
 	}
 	names, out := bootstrap.SeatedBoards(v.State), []string(nil)
 	maps.Copy(names, bootstrap.BoardNames(v.State))
+	for _, p := range v.goneEarlier() {
+		names[p.ID] = cmp.Or(names[p.ID], p.Name)
+	}
 	for _, board := range e.Boards {
 		found := 0
 		for id, name := range names {

@@ -11,8 +11,16 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// unmet returns the voters of a working cluster whose boards are not among those listed. Gossip has not shown them
-// since this agent started, so they are off or out of this board's reach. Without a quorum, the outage names them.
+// goneEarlier returns the boards that are listed as gone, although gossip has not shown them since it started.
+func (v *View) goneEarlier() []bootstrap.Peer {
+	return slices.DeleteFunc(slices.Clone(v.Peers), func(p bootstrap.Peer) bool {
+		return p.Alive || p.Left || !p.Since.IsZero()
+	})
+}
+
+// unmet returns the voters of a working cluster whose boards are not among those listed, and the other boards that were
+// gone earlier. Gossip has not shown them since this agent started, so they are off or out of this board's reach.
+// Without a quorum the seats are not known, and the outage names the voters.
 func (v *View) unmet(listed []control.Listed) (all []control.Listed) {
 	s := v.State
 	if !bootstrap.QuorumAnswers(s) {
@@ -33,6 +41,12 @@ func (v *View) unmet(listed []control.Listed) (all []control.Listed) {
 		}
 		all = append(all, control.Listed{Board: board, Name: name, Address: at.Hostname(), Voter: true, Member: m.ID,
 			GossipPort: s.Want.GossipPort, ClientPort: portOf(s.Self.ClientURL), PeerPort: portOf(m.PeerURL)})
+	}
+	for _, p := range v.goneEarlier() {
+		same := func(l control.Listed) bool { return l.Board == p.ID || l.Board == l.Member && l.Name == p.Name }
+		if !slices.ContainsFunc(listed, same) && !slices.ContainsFunc(all, same) {
+			all = append(all, control.Listed{Board: p.ID, Name: p.Name, Address: p.Address, GossipPort: s.Want.GossipPort})
+		}
 	}
 	return all
 }
