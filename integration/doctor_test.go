@@ -64,6 +64,19 @@ func TestDoctor_FromEveryBoard(t *testing.T) {
 	f.Await("nothing was changed by asking", on, outside.HasQuorum)
 }
 
+func TestDoctor_LoopbackIsDown(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 4)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
+	for _, b := range []*boards.Board{c.Standbys[0], c.Followers[0]} {
+		f.Must(b, "ip", "link", "set", "lo", "down")
+		awaitDoctor(f, "whose endpoint is out of reach", []*boards.Board{b, c.Leader}, " 1 broken",
+			"programs on "+b.Hostname+" cannot connect", "on "+b.Hostname+": ip link set lo up")
+		f.Must(b, "ip", "link", "set", "lo", "up")
+		awaitDoctor(f, "that the hint has worked", []*boards.Board{b}, " 0 broken")
+	}
+}
+
 // TestDoctor_OnAQuietMachine has two scenarios that a loaded machine fails by itself. Both mostly wait, so they run
 // beside each other and beside nothing else.
 func TestDoctor_OnAQuietMachine(t *testing.T) {

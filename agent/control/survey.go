@@ -17,6 +17,8 @@ type Survey struct {
 	Quorum *bool `json:"quorum,omitempty"`
 	// NoAddress says that the board has lost the address at which the others know it.
 	NoAddress bool `json:"no_address,omitempty"`
+	// NoEndpoint says that the board cannot connect to its own local endpoint, although that listens.
+	NoEndpoint bool `json:"no_endpoint,omitempty"`
 }
 
 // Outcome is the result of one probe.

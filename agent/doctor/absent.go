@@ -260,11 +260,15 @@ func etcdDown(b *board) bool {
 	return own == control.Rejected || own == control.Stalled
 }
 
+// pauses reports whether the board's member may be away on purpose.
+func (b *board) pauses() bool {
+	return b.excused || b.in("restart/asked", "moved", "moved/all", "leave", "removed", "recover", "space/loose")
+}
+
 // stoppedEtcds are voters whose agent runs and whose etcd does not answer even there.
 func stoppedEtcds(f fleet, known causes) (all causes) {
 	down := f.where(func(b *board) bool {
-		meant := b.excused || b.in("restart/asked", "moved", "moved/all", "leave", "removed", "recover", "space/loose")
-		return b.Voter && etcdDown(b) && !b.hasQuorum() && !meant && !known.takeOut(b)
+		return b.Voter && etcdDown(b) && !b.hasQuorum() && !b.pauses() && !known.takeOut(b)
 	})
 	for _, group := range groups(down, func(b *board) control.Outcome { return b.path(b).Peer }) {
 		names := namesOf(group)
@@ -275,4 +279,28 @@ func stoppedEtcds(f fleet, known causes) (all causes) {
 		all = append(all, cause{out: group, Finding: FindingAt(names, p)})
 	}
 	return all
+}
+
+func (b *board) lacksEndpoint() bool { return b.survey != nil && b.survey.NoEndpoint }
+
+// shutEndpoints are boards that do not reach their own local endpoint.
+func shutEndpoints(f fleet) causes {
+	names := namesOf(f.where(func(b *board) bool { return b.lacksEndpoint() && !b.survey.NoAddress }))
+	if len(names) == 0 {
+		return nil
+	}
+	p := problem.LocalEndpoint.Found("programs on " + join(names) + " cannot connect to the local endpoint")
+	return causes{{Finding: FindingAt(names, p.Because(problem.LoopbackShut.Remedy(join(names))))}}
+}
+
+// unserving are voters that work, and left a connection from their own board unanswered. No network accounts for that.
+func unserving(f fleet, known causes) causes {
+	names := namesOf(f.where(func(b *board) bool {
+		return b.path(b).Peer == control.Stalled && b.hasQuorum() && !b.pauses() && !known.takeOut(b)
+	}))
+	if len(names) == 0 {
+		return nil
+	}
+	p := problem.EtcdCheck.Found("etcd on "+join(names)+" leaves new connections unanswered", join(names))
+	return causes{{Finding: FindingAt(names, p.Because(problem.EtcdUnserving.Remedy(join(names))))}}
 }

@@ -38,7 +38,8 @@ func causesOf(f fleet) causes {
 	all = append(all, blockedPaths(f, all)...)
 	all = append(all, superseded(f, all)...)
 	all = append(all, absent(f, all)...)
-	return append(all, mute(f, all)...)
+	all = append(all, mute(f, all)...)
+	return slices.Concat(all, unserving(f, all), shutEndpoints(f))
 }
 
 // diagnose returns the causes, and then the symptoms that none of them accounts for.

@@ -250,6 +250,16 @@ func TestOneEntryForEachCause(t *testing.T) {
 			w.Surveys[1].Quorum = new(false)
 			w.mute(2)
 		}, []string{"broken etcd [pi-2] etcd hangs on pi-2"}, ""},
+		{"an etcd that lacks file descriptors, and finds one for the read", func(w *world) {
+			w.change(0, 2, func(p *control.Path) { fail(control.Stalled, &p.Peer, &p.Client) })
+			w.change(2, 2, func(p *control.Path) { p.Peer = control.Stalled })
+			w.warn("port/large", "large packets seem to get lost", 1, 3)
+		}, []string{"broken etcd [pi-2] etcd on pi-2 leaves new connections unanswered"},
+			"on pi-2:  agent service restart --now"},
+		{"a loopback interface that is down", func(w *world) {
+			w.Surveys[1].Quorum, w.Surveys[1].NoEndpoint, w.Surveys[4].NoEndpoint = new(false), true, true
+		}, []string{"broken local-endpoint [pi-2 pi-5] programs on pi-2 and pi-5 cannot connect to the local endpoint"},
+			"on pi-2 and pi-5:  ip link set lo up"},
 		{"a stopped etcd is no firewall", func(w *world) {
 			w.change(0, 2, func(p *control.Path) { fail(control.Rejected, &p.Peer, &p.Client) })
 			w.change(2, 2, func(p *control.Path) { p.Peer = control.Rejected })

@@ -27,7 +27,7 @@ var (
 
 	LocalEndpoint = warning(Kind{ID: "local-endpoint", Grade: Weak,
 		Brief:   "clients on this board cannot use the local endpoint",
-		Meaning: "another program listens at the local endpoint, or too many clients are connected"})
+		Meaning: "another program listens at the local endpoint, too many clients are connected, or loopback is down"})
 	EndpointFull = cause("local-endpoint/full", "`ss -tnp dst {ADDRESS}` shows whose they are")
 	Page         = warning(Kind{ID: "page", Grade: Weak,
 		Brief:   "this board's page cannot be shown",

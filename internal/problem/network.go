@@ -85,6 +85,10 @@ var (
 		Remedy: "the agent there starts it again, or says what it waits for\non {BOARDS}:  agent explain"})
 	EtcdHangs = cause("etcd/hangs",
 		"the agent there restarts it after two minutes without an answer\non {BOARDS}:  agent explain")
+	EtcdUnserving = cause("etcd/unserving", "a member that is busy or has run out of file descriptors does that; if it "+
+		"lasts, restart one board at a time while the other voters are well\non {BOARDS}:  agent service restart --now")
+	LoopbackShut = cause("local-endpoint/shut", "the loopback interface is down there, or a firewall blocks it\n"+
+		"on {BOARDS}:  ip link set lo up").graded(Broken)
 
 	SecretCheck = check(Kind{ID: "secret", Grade: Broken, Meaning: "boards with another secret",
 		Remedy: "unless it was expelled on purpose, copy the fleet's present profile there as FILE\n" +

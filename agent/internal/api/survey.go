@@ -111,7 +111,8 @@ func (s *Server) askSurvey(ctx context.Context, board string, q Consultation) (r
 // probe takes this board's survey in the background.
 func (s *Server) probe(question uint64, done func(control.Survey)) {
 	v := s.view.Load()
-	b := probe.Board{State: v.State, Node: v.Node, Target: v.Target, Gossip: v.Gossip, Ports: v.Ports}
+	b := probe.Board{State: v.State, Node: v.Node, Target: v.Target, Gossip: v.Gossip, Ports: v.Ports,
+		LocalEndpoint: v.LocalEndpoint}
 	s.surveys.Ask(question, b, done)
 }
 

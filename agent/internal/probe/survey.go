@@ -20,6 +20,7 @@ import (
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/discovery"
+	"muster/internal/problem"
 )
 
 const (
@@ -40,6 +41,8 @@ type Board struct {
 	Ports  *Ports            // nil without a fleet
 	Node   etcd.TLSFiles
 	Target monitor.Target
+	// LocalEndpoint is host:port; "" if it is off or not listening.
+	LocalEndpoint string
 }
 
 // Runner runs one survey at a time, however many boards ask. The zero value is ready to use.
@@ -141,6 +144,12 @@ func take(b Board) control.Survey {
 	}
 	if bootstrap.Role(s) == "voter" && !s.Etcd.ShutOut && b.Target.Local != "" {
 		probes.Go(func() { out.Quorum = readsThroughQuorum(own, b.Target) })
+	}
+	// An endpoint that is full would close a client's connection for the probe.
+	if b.LocalEndpoint != "" && !s.Warns(problem.LocalEndpoint.ID) {
+		probes.Go(func() {
+			out.NoEndpoint = outcome(etcd.Knock(own, "http://"+b.LocalEndpoint, b.Node)) == control.Dropped
+		})
 	}
 	probes.Wait()
 	return out

@@ -43,7 +43,7 @@ func TestProbingIsBounded(t *testing.T) {
 				}
 				s := seenBy(self, n, alive)
 				survey := control.Survey{Board: s.Self.ID, Paths: map[string]control.Path{s.Self.ID: {}},
-					Quorum: new(false), NoAddress: true}
+					Quorum: new(false), NoAddress: true, NoEndpoint: true}
 				for _, p := range neighbours(s) {
 					probes[[2]string{s.Self.ID, p.ID}], survey.Paths[p.ID] = p.Alive, control.Path{Counted: true}
 				}
