@@ -182,6 +182,7 @@ func (c *clinic) stoppedAgent(victim, asker *boards.Board) {
 	c.T.Helper()
 	c.StopAgent(victim)
 	c.follow(c.names(asker, "agent", "not running", victim), 0, map[string]func(*boards.Board){
+		"agent status":        func(*boards.Board) {}, // only for an agent that runs
 		"agent service start": func(b *boards.Board) { c.Must(b, "agent", "service", "start", "--help") }})
 	c.names(victim, "agent", "no agent answers on this board")
 	c.Start(victim)

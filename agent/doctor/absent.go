@@ -147,7 +147,8 @@ func absent(f fleet, known causes) (all causes) {
 			p = problem.PortCheck.Found(join(located(group)) + is(names) + "on, but a firewall drops the traffic to " +
 				"Muster's ports").Because(f.acceptAll(group).Then(problem.FirewallOrOff.Remedy()))
 		case stopped:
-			p = problem.AgentCheck.Found("the agent is not running on " + join(names)).
+			// An agent without a usable identity or profile opens no port either.
+			p = problem.AgentCheck.Found("the agent on " + join(names) + " is not running, or has not opened its port").
 				Because(problem.AgentStopped.Remedy(join(names)))
 		case deaf:
 			p = problem.AgentCheck.Found("the agent on " + join(names) + " accepts connections, but does not answer").

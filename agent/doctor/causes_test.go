@@ -244,7 +244,8 @@ func TestOneEntryForEachCause(t *testing.T) {
 			[]string{"broken port/large [pi-1 pi-2] large packets get lost between pi-1 and pi-2: a link between them " +
 				"has a smaller MTU"}, ""},
 		{"a stopped agent", func(w *world) { w.stop(control.Rejected, 2); w.mute(2) },
-			[]string{"broken agent [pi-2] the agent is not running on pi-2"}, "on pi-2:  agent service start"},
+			[]string{"broken agent [pi-2] the agent on pi-2 is not running, or has not opened its port"},
+			"on pi-2:  agent service start"},
 		{"a hung etcd", func(w *world) {
 			w.change(2, 2, func(p *control.Path) { p.Peer = control.Stalled })
 			w.Surveys[1].Quorum = new(false)

@@ -78,8 +78,9 @@ var (
 		Remedy: "a busy board or a hanging disk does that\non {BOARDS}:  agent status"})
 
 	AgentCheck   = check(Kind{ID: "agent", Grade: Broken, Meaning: "an agent that does not run or hangs"})
-	AgentStopped = cause("agent/stopped", "on {BOARDS}:  agent service start")
-	AgentDeaf    = cause("agent/deaf", "on {BOARDS}:  agent doctor")
+	AgentStopped = cause("agent/stopped", "on {BOARDS}:  agent service start\n"+
+		"if the agent runs already, `agent status` there says what keeps it out")
+	AgentDeaf = cause("agent/deaf", "on {BOARDS}:  agent doctor")
 
 	EtcdCheck = check(Kind{ID: "etcd", Grade: Broken, Meaning: "a voter's etcd that does not run or hangs",
 		Remedy: "the agent there starts it again, or says what it waits for\non {BOARDS}:  agent explain"})
