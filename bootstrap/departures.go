@@ -167,7 +167,8 @@ func (ds Departures) noteGone(s State) Departures {
 	for _, p := range s.Peers {
 		was := ds.Of(p.ID)
 		news := was.How == "" || was.How == Returned && p.Seq > was.Seq
-		if news && !p.Alive && !showsLeft(p) && lasts(p.Since, s.Now, badgeLag) {
+		// A clone gossips under an ID that ends with `agent claim`, while its board lives on.
+		if news && !p.Alive && !showsLeft(p) && p.State != Clone && lasts(p.Since, s.Now, badgeLag) {
 			d := DepartureOf(p, Returned)
 			d.Number, d.Own = was.Number, was.Own
 			gone = append(gone, d)

@@ -240,3 +240,13 @@ func TestForgetRefusal(t *testing.T) {
 		}
 	}
 }
+
+// A moved card gossips under its new machine's ID until `agent claim`. The board then lives on under the card's ID,
+// and shows the other one as its former ID only until its next start.
+func TestIDOfAHeldCloneIsNotRemembered(t *testing.T) {
+	s := departureScene(Peer{State: Clone, Seq: 3})
+	s.Peers[1].Since = s.Now.Add(-badgeLag)
+	if kept := (Departures{}).Learn(s, Departure{Board: "a", How: Returned}, s.Now); len(kept) > 0 {
+		t.Errorf("it would be gone for ever: %+v", kept)
+	}
+}

@@ -241,6 +241,52 @@ func TestClone_Claimed(t *testing.T) {
 	}
 }
 
+// TestClone_ClaimedLeavesNoGoneBoard: the others have met the moved card under its new machine's ID, which ends with the
+// claim.
+func TestClone_ClaimedLeavesNoGoneBoard(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 4, boards.WithSerials())
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3}, f.Pick(1, 2, 3)...)
+	original, other, moved := c.Followers[0], c.Followers[1], f.Board(4)
+	otherName, on := boardNameOf(f, other), []*boards.Board{c.Leader, moved}
+	for _, b := range []*boards.Board{other, original, moved} {
+		b.PowerCut()
+	}
+	moved.InsertCard(original.CopyCard())
+	f.Start(moved)
+	f.Await("it holds", on[1:], outside.HoldsIn("clone"))
+	f.Await("the voter has met it", on[:1], outside.Each(func(s outside.Status) error {
+		if len(s.Boards) != 4 {
+			return fmt.Errorf("not four boards: %v", s)
+		}
+		return nil
+	}))
+	f.Eventually("it is claimed", func(ctx context.Context) error {
+		if _, stderr, code := moved.Run(ctx, "claim", "--yes"); code != 0 {
+			return fmt.Errorf("exit %d: %s", code, stderr)
+		}
+		return nil
+	})
+	moved.PowerCut()
+	f.Return(moved, other)
+	f.Within(fleet.Vouching+fleet.Patience).Await("all vote", append(on, other), outside.HasQuorum)
+
+	// Once a board that went later is stored, the ended ID has had its turn.
+	boards.Vanish(other)
+	f.Within(untilTold).Eventually("the gone voter is stored", func(ctx context.Context) error {
+		if out, _, _ := c.Leader.Exec(ctx, "cat", fleet.StateDir+"departures.json"); !strings.Contains(out, otherName) {
+			return fmt.Errorf("stored: %q", out)
+		}
+		return nil
+	})
+	for _, b := range on {
+		b.PowerCut()
+	}
+	f.Return(on...)
+	f.Within(fleet.Vouching+fleet.Patience).Await("only that voter is gone", on, outside.HasQuorum,
+		listsAsOff(map[string]string{otherName: "gone"}))
+}
+
 // TestClone_DataMadeByHand starts an agent on a data directory that nobody but etcd knows of. Its cluster may be at
 // work elsewhere, so no word may lead its owner to give it up.
 func TestClone_DataMadeByHand(t *testing.T) {
