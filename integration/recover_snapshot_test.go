@@ -467,7 +467,8 @@ func TestRecover_AllCardsLost_SnapshotBeforeAccessControl(t *testing.T) {
 	l.StartOver()
 	b.WriteFile(restoreFile, l.snapshot, 0o600)
 	l.Join(l.profile.YAML(), b)
-	l.Await("the board says that access control is off", l.Boards(), outside.Settled(1, 0), outside.Says(told))
+	l.Await("the board says that access control is off", l.Boards(), outside.Settled(1, 0),
+		outside.Says(told, "but the restore may have changed who has access"))
 	l.MustHold(b, "app/old", "of before")
 }
 

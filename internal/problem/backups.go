@@ -42,8 +42,8 @@ var (
 		"the present data to the archives\nif the present data is what you want, remove the file")
 
 	RestoreLacks = warning(Kind{ID: "restore/lacks", Grade: Weak,
-		Brief:   "the snapshot did not bring everything back",
-		Meaning: "the snapshot beside the profile was restored, but did not bring everything back"})
+		Brief:   "the restore may have changed who has access",
+		Meaning: "restoring the snapshot beside the profile may have changed who has access"})
 	LacksRegister = cause("lacks/register", "`agent rotate` and `agent rotate --finish` end all of them")
 	LacksRotation = cause("lacks/rotation", "`agent rotate` and `agent rotate --finish` end the old certificates, "+
 		"`agent expel BOARD` a board")
