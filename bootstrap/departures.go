@@ -229,7 +229,7 @@ func (ds Departures) EjectedDown(s State) (all []problem.Problem) {
 // started. Those carry their unique name, because BoardNames(s) does not know them.
 func (ds Departures) Listed(s State, peers []Peer) []Peer {
 	listed := slices.DeleteFunc(ds.Mark(s, slices.Clone(peers)), func(p Peer) bool {
-		return !p.Alive && p.Left && ds.Of(p.ID).How == Forgotten
+		return !p.Alive && p.Left && ds.Of(p.ID).How == Forgotten || endedByClaim(s, peers, p)
 	})
 	looked := lasts(s.Here, s.Now, peerScanTime) && s.Self.Trouble == "" && BacklogProblem(s).ID == ""
 	var earlier []Peer
@@ -257,6 +257,13 @@ func (ds Departures) Listed(s State, peers []Peer) []Peer {
 		listed = append(listed, p)
 	}
 	return listed
+}
+
+// endedByClaim reports whether p is the ID that a moved card had until `agent claim`: it was a clone, and a board is on
+// at its address.
+func endedByClaim(s State, peers []Peer, p Peer) bool {
+	there := func(o Peer) bool { return o.Alive && o.Address == p.Address }
+	return !p.Alive && p.State == Clone && (p.Address == s.Self.Address || slices.ContainsFunc(peers, there))
 }
 
 // ForgetProblem returns why a board must stay listed, if it must. The member list must have been read after the order,

@@ -250,3 +250,22 @@ func TestIDOfAHeldCloneIsNotRemembered(t *testing.T) {
 		t.Errorf("it would be gone for ever: %+v", kept)
 	}
 }
+
+// The boards that have met a moved card before its claim keep that ID in their gossip.
+func TestIDThatAClaimHasEndedIsNotListed(t *testing.T) {
+	for name, c := range map[string]struct {
+		x      Peer
+		listed bool
+	}{
+		"its board is on under the card's ID": {Peer{State: Clone, Address: "10.0.0.2"}, false},
+		"this board was the clone":            {Peer{State: Clone, Address: "10.0.0.1"}, false},
+		"the clone was switched off":          {Peer{State: Clone, Address: "10.0.0.3"}, true},
+		"another board got a dead one's IP":   {Peer{State: JoinStandby, Address: "10.0.0.2"}, true},
+	} {
+		s := departureScene(c.x)
+		s.Self.Address, s.Peers[0].Address = "10.0.0.1", "10.0.0.2"
+		if got := peerByID(Departures{}.Listed(s, s.Peers), "x") != nil; got != c.listed {
+			t.Errorf("%s: listed is %v, want %v", name, got, c.listed)
+		}
+	}
+}

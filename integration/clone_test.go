@@ -273,6 +273,7 @@ func TestClone_ClaimedLeavesNoGoneBoard(t *testing.T) {
 
 	// Once a board that went later is stored, the ended ID has had its turn.
 	boards.Vanish(other)
+	f.Within(untilTold).Await("that voter is gone, and no other board", on, listsAsOff(map[string]string{otherName: "gone"}))
 	f.Within(untilTold).Eventually("the gone voter is stored", func(ctx context.Context) error {
 		if out, _, _ := c.Leader.Exec(ctx, "cat", fleet.StateDir+"departures.json"); !strings.Contains(out, otherName) {
 			return fmt.Errorf("stored: %q", out)
