@@ -45,6 +45,7 @@ var runElsewhere = map[string]struct{ file, words string }{
 	"agent reboot":                     {"integration/containers/rollout_reboot_test.go", `"agent", "reboot")`},
 	"systemctl reboot":                 {"integration/containers/power.go", `"systemctl", "reboot")`},
 	"dmesg":                            {"integration/emulated/memory_test.go", `Must("dmesg`},
+	"ip link set lo up":                {"integration/doctor_test.go", `"ip", "link", "set", "lo", "up"`},
 	"make deb":                         {"integration/containers/package_test.go", "packaging/build.sh"},
 
 	"agent upgrade /var/lib/muster-upgrade/muster_%s.deb": {"integration/containers/rollout_probation_test.go", `hint+" --yes"`},
