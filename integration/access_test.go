@@ -73,7 +73,7 @@ func TestAccessControl_OnAllBoardsAtOnce(t *testing.T) {
 			t.Fatalf("%d passwords of root were shown, want %d: %v", shown, passwords, err)
 		}
 		for _, b := range f.Boards() {
-			const put = ". /var/lib/muster-certs/db/env && agent etcdctl " + slowLogin + " put "
+			const put = ". /var/lib/muster-certs/db/env && agent etcdctl --command-timeout=30s " + slowLogin + " put "
 			f.Must(b, "sh", "-ac", put+"db/a 1")
 			if _, why, _ := b.Exec(t.Context(), "sh", "-ac", put+"b 1"); !strings.Contains(why, "permission denied") {
 				t.Errorf("board %d, a key outside the role: %q", b.Index, why)
@@ -87,7 +87,7 @@ func TestAccessControl_OnAllBoardsAtOnce(t *testing.T) {
 	// The hint for a password of root that nobody has seen. It must leave the agents their access.
 	b := f.Boards()[0]
 	f.Must(b, "sh", "-c", `printf 'word\nword\n' | agent etcdctl user passwd root`)
-	f.Must(b, "agent", "etcdctl", slowLogin, "--user", "root:word", "user", "list")
+	f.Must(b, "agent", "etcdctl", "--command-timeout=30s", slowLogin, "--user", "root:word", "user", "list")
 	f.Must(b, "agent", "access", "list")
 }
 

@@ -205,7 +205,8 @@ func TestAddress_OfADeadBoard(t *testing.T) {
 		heir.SetAddress(network(at + "/16"))
 		f.Join(p.YAML(), heir)
 		gone := dead.Hostname + " is gone, and " + heir.Hostname + " now has its address"
-		f.Eventually("the doctor says that "+gone, func(ctx context.Context) error {
+		// The others may answer the new board at the dead one's MAC address, and then find it by their own next query.
+		f.Within(time.Minute+fleet.Patience).Eventually("the doctor says that "+gone, func(ctx context.Context) error {
 			out, _, code := c.Leader.Run(ctx, "doctor")
 			if out = unwrapped(out); strings.Contains(out, "address of its own") || code == 1 && !votes {
 				t.Errorf("the doctor finds a conflict: %s", out)

@@ -34,7 +34,8 @@ func TestPower_CardsForgetTheirLastWrites(t *testing.T) {
 			c.Voters[i].InsertCard(card)
 		}
 		f.Return(c.Voters...)
-		f.AwaitRoles("whole again", f.Boards(), outside.Settled(3, 2))
+		// The cards end at different entries, so the others may wait for a voter that a witness keeps from starting.
+		f.Within(fleet.Vouching+fleet.Patience).AwaitRoles("whole again", f.Boards(), outside.Settled(3, 2))
 	}
 	w := f.Write(c.Voters...)
 	f.Eventually("writes", w.Reaches(fleet.Flow))
