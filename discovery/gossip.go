@@ -108,7 +108,7 @@ func Start(ctx context.Context, c Config) (*Gossip, error) {
 	g.joiner.reached = t.reached.Load
 	g.background = newBackground(ctx)
 	g.liveness = g.newLiveness()
-	g.bridge.lost, g.bridge.suspect, g.bridge.missed = g.rtts.lost, g.liveness.suspect, g.link.miss
+	g.bridge.lost, g.bridge.suspect, g.bridge.missed = g.doubtDatagrams, g.liveness.suspect, g.link.miss
 	if g.list, err = memberlist.Create(g.memberlistConfig(self, t)); err != nil {
 		g.background.end()
 		return nil, errors.Join(fmt.Errorf("gossip on address %s port %d: %w", c.Address, c.Port, err), t.Shutdown())

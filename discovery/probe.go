@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"net/netip"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 )
@@ -68,13 +69,24 @@ func (g *Gossip) Probe(ctx context.Context, board string, at netip.AddrPort) (r 
 	probes.Go(func() { r.Large, large = g.echoed(ctx, name, at, fullFrame(at.Addr(), g.config.Cluster)) })
 	probes.Wait()
 	r.Busy = !r.Small && small < probeTries || !r.Large && large < probeTries
-	if r.Small {
-		g.rtts.echoed(name)
-	}
 	g.echoes.mu.Lock()
 	defer g.echoes.mu.Unlock()
 	r.Heard = g.echoes.heard[board].After(began)
 	return r
+}
+
+// doubtDatagrams counts a probe of memberlist that only TCP answered in time. On a starved board the datagram was just
+// late, and memberlist ignores late answers. So an echo follows, whose answer ends the count whenever it arrives.
+func (g *Gossip) doubtDatagrams(node string) {
+	g.rtts.lost(node)
+	_, where, _ := strings.Cut(node, "@")
+	if at, err := netip.ParseAddrPort(where); err == nil {
+		g.background.start(func(ctx context.Context) {
+			if g.liveness.started(ctx) {
+				_ = g.liveness.post(at, node, false, g.echoFrame(echo{Ask: "late"}, 0)) // then it is lost
+			}
+		})
+	}
 }
 
 // fullFrame returns the size of a frame that fills an Ethernet packet.
@@ -121,6 +133,9 @@ func (g *Gossip) hearEcho(b []byte) bool {
 	from, at, payload, err := unframe(b)
 	if err != nil || json.Unmarshal(payload, &e) != nil {
 		return true
+	}
+	if e.Answer != "" {
+		g.rtts.echoed(nodeName(from, at))
 	}
 	g.echoes.mu.Lock()
 	if _, known := g.echoes.heard[from]; e.Ask != "" && (known || len(g.echoes.heard) < maxEntries) {

@@ -38,3 +38,33 @@ func TestLostDatagramsAreNoticed(t *testing.T) {
 		t.Error("what was lost before the last answer still counts")
 	}
 }
+
+// A starved board answers memberlist's datagram after its deadline, and sometimes the TCP probe before it.
+func TestLateDatagramsAreNotLost(t *testing.T) {
+	g, other := start(t, config(t, 1)), start(t, config(t, 2)) // not joined, so memberlist probes neither
+	slow := nodeName(boardID(2), other.config.self())
+	blocked := nodeName(boardID(3), netip.AddrPortFrom(freshAddress(), other.config.self().Port()))
+	for range missesNeeded {
+		for _, node := range []string{blocked, slow} {
+			g.bridge.logger().Printf("[WARN] memberlist: Was able to connect to %s over TCP but UDP probes failed", node)
+		}
+	}
+	eventually(t, 20*time.Second, "the datagrams of the slow board are not taken for lost", func() bool { return !g.rtts.isLost(slow) })
+	if !g.rtts.isLost(blocked) {
+		t.Error("the datagrams of a board that answers none are not taken for lost")
+	}
+}
+
+func TestAnEchoCountsWhenNobodyWaitsForItAnyMore(t *testing.T) {
+	g, other := start(t, config(t, 1)), start(t, config(t, 2))
+	slow := nodeName(boardID(2), other.config.self())
+	for range missesNeeded {
+		g.rtts.lost(slow)
+	}
+	if g.hearEcho(other.echoFrame(echo{}, 0)); !g.rtts.isLost(slow) {
+		t.Error("the frame that a probe sends over TCP counts as an answer")
+	}
+	if g.hearEcho(other.echoFrame(echo{Answer: "long ago"}, 0)); g.rtts.isLost(slow) {
+		t.Error("a late answer does not count")
+	}
+}
