@@ -24,7 +24,7 @@ const (
 func BenchmarkIdle(b *testing.B) {
 	span := time.Duration(setting(b, minutesEnv, defaultMinutes)) * time.Minute
 	ours, byHand := idleFleet(b, ""), idlePlain(b)
-	ours.UntilSilent(b.Context())
+	ours.UntilAtRest(b.Context())
 	logged := ours.Logged()
 	before, beforeByHand := usageNow(ours, ours.Boards()), usageNow(byHand.Fleet, byHand.members)
 	time.Sleep(span) // the measurement itself

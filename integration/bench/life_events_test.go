@@ -24,6 +24,9 @@ const (
 	// fillValue is the size of the values that fill a keyspace, in bytes; fillers write them.
 	fillValue = 256 << 10
 	fillers   = 4
+	// longLog is more entries than etcd applies before it first cuts its log (memorySnapshotCount). From then on a new
+	// member gets the leader's database, as in any cluster that is in use.
+	longLog = 300
 )
 
 func (l *lifeLab) moves(choose part) figures {
@@ -107,6 +110,7 @@ func (l *lifeLab) replaced() figures {
 	l.T.Helper()
 	c := l.found(3, l.Boards())
 	dead := follower(c)
+	l.fill(longLog, 100, c)
 	l.wholeFor(l.way.settling())
 	w := l.pulse(fleet.Without(c.Voters, dead)...)
 	boards.Vanish(dead)
@@ -143,7 +147,7 @@ func (l *lifeLab) newcomer(bytes int) figures {
 	c.Voters = fleet.Without(c.Voters, gone)
 	boards.Vanish(gone)
 	l.unseat(gone, c)
-	l.fill(bytes, c)
+	l.fill(bytes/fillValue, fillValue, c)
 	l.wholeFor(connectedFor)
 	w := l.pulse(c.Voters...)
 	event := time.Now()
@@ -184,14 +188,14 @@ func (l *lifeLab) unseat(b *boards.Board, c fleet.Roles) {
 	})
 }
 
-// fill writes so many bytes in values of fillValue.
-func (l *lifeLab) fill(bytes int, c fleet.Roles) {
+// fill writes so many values of a size in bytes.
+func (l *lifeLab) fill(values, size int, c fleet.Roles) {
 	l.T.Helper()
-	value := make([]byte, fillValue)
+	value := make([]byte, size)
 	if _, err := rand.Read(value); err != nil {
 		l.T.Fatal(err)
 	}
-	keys := make(chan int, bytes/fillValue)
+	keys := make(chan int, values)
 	for n := range cap(keys) {
 		keys <- n
 	}
