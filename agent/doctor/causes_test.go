@@ -158,6 +158,8 @@ func TestHeadline(t *testing.T) {
 			"no answer"},
 		{"two voters are on and apart", []func(*world){off(3), func(w *world) { w.isolate(1, 2) }}, stopped},
 		{"no cause is known", []func(*world){off()}, stopped},
+		{"the asker does not know the seats", []func(*world){off(), func(w *world) { w.Voters = 0 }},
+			stopped + " on this board; if the missing voters are on, they may still be working"},
 		{"lost data", []func(*world){off(2, 3), status(control.OutageData, "for good")}, "for good"},
 		{"an alarm", []func(*world){status(control.OutageAlarm, "NOSPACE")}, "NOSPACE"},
 		{"a quorum that has just returned", []func(*world){status(control.OutageVoters, "stale")}, ""},

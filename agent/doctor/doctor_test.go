@@ -70,6 +70,7 @@ func TestExamine(t *testing.T) {
 			r.Boards[1].NotVoting = []string{"voter pi-3 has not voted for 13s though its board is on"}
 		}, Broken, []string{"voter pi-3 has not voted for 13s though its board is on | on pi-3:  agent explain"}},
 		{"boards that say the same", func(r *control.Reports) {
+			r.Voters = 3
 			for i := range r.Boards {
 				b := &r.Boards[i]
 				b.Standing, b.State, b.Why, b.Hint = "wrong", "lost-quorum", "two voters are off", "switch them on"

@@ -47,12 +47,14 @@ type fleet struct {
 	boards []*board
 	asker  *board // nil if the reports are empty
 	voters int
-	outage *control.Outage // as the asker sees it
+	// unlisted says that the asker has no member list, so there may be more voters.
+	unlisted bool
+	outage   *control.Outage // as the asker sees it
 }
 
 // fleetOf joins the reports. An older agent lists no boards, and then only their names are known.
 func fleetOf(r control.Reports) fleet {
-	f := fleet{voters: r.Voters, outage: r.Outage}
+	f := fleet{voters: r.Voters, unlisted: r.Voters == 0, outage: r.Outage}
 	for _, l := range r.Listed {
 		f.boards = append(f.boards, &board{Listed: l})
 	}
@@ -66,7 +68,7 @@ func fleetOf(r control.Reports) fleet {
 	for i, report := range r.Boards {
 		b := find(func(b *board) bool { return b.Board == report.Board },
 			control.Listed{Board: report.Board, Name: report.Name, Alive: true, Voter: report.Role == "voter"})
-		b.Voter = b.Voter || r.Voters == 0 && report.Role == "voter" // the asker has no member list
+		b.Voter = b.Voter || f.unlisted && report.Role == "voter"
 		if b.report = &r.Boards[i]; i == 0 {
 			f.asker = b
 		}

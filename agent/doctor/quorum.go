@@ -88,10 +88,10 @@ func (f fleet) askerLacksQuorum() bool {
 		slices.Contains([]string{control.OutageVoters, control.OutageData, control.OutageUnanswered}, f.outage.Cause)
 }
 
-// mayWorkElsewhere reports whether the voters that did not answer would be a quorum. They may be off, or out of reach.
+// mayWorkElsewhere reports whether the voters that did not answer could be a quorum. They may be off, or out of reach.
 func (f fleet) mayWorkElsewhere() bool {
 	heard := f.where(func(b *board) bool { return b.Voter && (b.answered() || b.call != nil) })
-	return f.voters-len(heard) > f.voters/2
+	return f.unlisted || f.voters-len(heard) > f.voters/2
 }
 
 // haveStopped continues a sentence about the writes.
