@@ -76,7 +76,7 @@ func TestAddress_VPN(t *testing.T) {
 func TestAddress_VPNBeforeTheLease(t *testing.T) {
 	fleet.Long(t)
 	m := newMover(t)
-	m.PowerCut()
+	m.switchOff()
 	startVPN(m.Boards()...)
 	for _, b := range m.Boards() {
 		endLease(b)
@@ -96,6 +96,7 @@ func TestAddress_VPNBeforeTheLease(t *testing.T) {
 	}
 	m.settle()
 	m.Await("the warning ends", m.Boards(), outside.SaysNothingOf("is gone"))
+	m.Write(m.Voters...).Stop()
 	m.w.Stop()
 	m.MustKeep(0, m.Boards()...)
 	m.SameData(m.Leader)

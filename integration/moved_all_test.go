@@ -39,12 +39,13 @@ func TestMovedAll_Running(t *testing.T) {
 func TestMovedAll_WhileOff(t *testing.T) {
 	fleet.Long(t)
 	m := newMover(t)
-	m.PowerCut()
+	m.switchOff()
 	m.Move(network("192.168.7.0/24"), m.Boards()...)
 	for _, b := range m.Boards() {
 		m.Start(b)
 	}
 	m.settle()
+	m.Write(m.Voters...).Stop()
 	m.end()
 	m.MustHaveBeen("moved/all", m.Voters...)
 	// Once more without a move: what was corrected stays so.

@@ -33,6 +33,13 @@ func newMoverOf(f *fleet.Fleet, p fleet.Profile) *mover {
 	return &mover{f, c, f.Members(c.Leader), f.Write(c.Voters...)}
 }
 
+// switchOff cuts the power of all boards. The writer halts first: a write in flight could be in one log alone, and would
+// be archived.
+func (m *mover) switchOff() {
+	m.w.Halt()
+	m.PowerCut()
+}
+
 // settle waits until the same members are listed where their boards are now, and all of them are well.
 func (m *mover) settle() {
 	m.T.Helper()
