@@ -96,7 +96,7 @@ type Margin struct {
 	CriticalZones []string
 
 	stop Cause // the cause behind Stopped
-	// apart says that the voters which this board does not see would be a quorum. They may be off, or work elsewhere.
+	// apart says that the voters which this board does not see could be a quorum. They may be off, or work elsewhere.
 	apart bool
 }
 

@@ -92,7 +92,7 @@ func Assess(s State, call RollCall) Assessment {
 			continue
 		}
 		m.Voters++
-		if p := peerByID(s.Peers, r.Board); r.ID != s.Disk.Member && (p == nil || !p.Alive) && !lostMember(s, r.ID) {
+		if mayRunUnseen(s, r) {
 			unseen++
 		}
 		switch name := nameOf(s, &r.Member); {
@@ -118,7 +118,7 @@ func Assess(s State, call RollCall) Assessment {
 		return a
 	}
 	m.Spare -= m.Voters/2 + 1
-	m.apart = !c.answers && (unseen > m.Voters/2 || m.Voters == 0)
+	m.apart = !c.answers && MayBeQuorum(unseen, m.Voters)
 	if m.Voters == 0 || !current && len(m.Wiped) > 0 {
 		// The boards without data may have handed their seats on, so the margin is unknown.
 		unknown := Margin{apart: !c.answers}
@@ -145,6 +145,20 @@ func Assess(s State, call RollCall) Assessment {
 	}
 	return a
 }
+
+// mayRunUnseen reports whether a member may run on a board that this one does not see. Data that was copied to this
+// board says nothing of the original.
+func mayRunUnseen(s State, r Reply) bool {
+	if r.ID == s.Disk.Member {
+		return s.Copied || s.Disk.Hardware == MatchOther || s.Disk.Signature == MatchOther
+	}
+	p := peerByID(s.Peers, r.Board)
+	return (p == nil || !p.Alive) && !lostMember(s, r.ID)
+}
+
+// MayBeQuorum reports whether some of the listed voters may work without the others. Half of them may: a cluster with
+// an even count is about to grow, and the list may have missed that.
+func MayBeQuorum(some, voters int) bool { return 2*some >= voters }
 
 // consensus is what a board knows of its cluster's leader. If neither led nor leaderless holds, that is unknown.
 type consensus struct {

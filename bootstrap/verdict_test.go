@@ -313,3 +313,25 @@ func TestAreBack(t *testing.T) {
 		}
 	}
 }
+
+// A board speaks for the whole cluster only if the voters that it sees rule out a quorum elsewhere.
+func TestOutageMayEndAtThisBoard(t *testing.T) {
+	alone := func(s *State) { s.Cluster.Members, s.Etcd.Proc = list("a").Members, ProcStopped }
+	for name, tt := range map[string]struct {
+		edit edit
+		here bool
+	}{
+		"the only voter is down here": {alone, false},
+		"its card is a copy":          {func(s *State) { alone(s); s.Disk.Hardware = MatchOther }, true},
+		"its data is a copy":          {func(s *State) { alone(s); s.Disk.Signature = MatchOther }, true},
+		"a third voter may have come": {func(s *State) { s.Cluster.Members = list("a", "b").Members }, true},
+	} {
+		s := seenFrom("a")
+		s.Etcd.Quorum, s.Etcd.Leader, s.Peers = QuorumLost, false, nil
+		tt.edit(&s)
+		a := Assess(s, RollCall{Asked: true})
+		if !a.Margin.Halted() || strings.Contains(a.Outage.Text, onThisBoard) != tt.here {
+			t.Errorf("%s: %q, %+v", name, a.Outage.Text, a.Margin)
+		}
+	}
+}

@@ -91,7 +91,7 @@ func (f fleet) askerLacksQuorum() bool {
 // mayWorkElsewhere reports whether the voters that did not answer could be a quorum. They may be off, or out of reach.
 func (f fleet) mayWorkElsewhere() bool {
 	heard := f.where(func(b *board) bool { return b.Voter && (b.answered() || b.call != nil) })
-	return f.unlisted || f.voters-len(heard) > f.voters/2
+	return f.unlisted || bootstrap.MayBeQuorum(f.voters-len(heard), f.voters)
 }
 
 // haveStopped continues a sentence about the writes.
