@@ -70,7 +70,7 @@ func TestSpaceTight_GreedyWriters(t *testing.T) {
 func TestSpaceTight_AmongLargeValues(t *testing.T) {
 	fleet.Long(t)
 	const quota = 64 << 20
-	f := fleet.New(t, 3)
+	f := fleet.NewAlone(t, 3) // the greedy writer's own puts leave the lock about a second to spare
 	for _, b := range f.Boards() {
 		b.PowerCut()
 		b.GiveDisk(diskSize)

@@ -17,19 +17,24 @@ import (
 // writes nor renews leases meanwhile. Among large values that takes a slow card longer than a lock lasts. So such a
 // compaction is made in steps (etcd v3.7.3 server/storage/mvcc/kvstore_compaction.go).
 const (
-	// leastStep is the bytes that a card of 3 MB/s copies in about a second.
-	leastStep = 3 << 20
+	// leastStep is the bytes that a card of 3 MB/s copies in about half a second. The writes that are under way take
+	// most of a lock's time.
+	leastStep = 3 << 19
+	// A step may hold fewRecords of its largest record, up to stepOfFew. Otherwise each rewrite of a few very large
+	// values would end one.
+	fewRecords, stepOfFew = 5, 2 * leastStep
 	// stepsPerQuota bounds the number of steps, because each one reads the database from its beginning.
 	stepsPerQuota = 128
-	// largeRecord is the size from which a thousand records exceed leastStep.
-	largeRecord = leastStep / 1000
+	// largeRecord is the size from which a thousand records exceed stepOfFew.
+	largeRecord = stepOfFew / 1000
 )
 
 // compactionPlan divides a history, so that each step copies at most so many bytes of large records: those that it
 // keeps of its own revisions, and the older ones beside a record that it drops.
 type compactionPlan struct {
-	compacted, most int64
-	steps           []int64 // the revisions to compact to
+	compacted int64
+	most, few int64   // the bytes of a step, and of a step that holds only fewRecords
+	steps     []int64 // the revisions to compact to
 
 	large    []largeCopy      // in the order of the database; the first stands for none
 	places   map[uint64]place // by the hash of a key: its newest record, if that or a neighbour is large
@@ -40,6 +45,7 @@ type compactionPlan struct {
 	}
 
 	revision, bytes int64 // the last revision, and what this step copies
+	largest         int64 // the largest record of this step
 	// The same before the last revision. The records of a transaction share one, and cannot be divided.
 	wholeRevision, wholeBytes int64
 }
@@ -50,9 +56,9 @@ type largeCopy struct{ size, step int32 }
 // place is a record and its neighbours, as indexes of compactionPlan.large.
 type place struct{ before, own, after int32 }
 
-func newCompactionPlan(compacted, most int64) *compactionPlan {
-	return &compactionPlan{compacted: compacted, most: most, large: make([]largeCopy, 1), places: map[uint64]place{},
-		seed: maphash.MakeSeed()}
+func newCompactionPlan(compacted, most, few int64) *compactionPlan {
+	return &compactionPlan{compacted: compacted, most: most, few: few, large: make([]largeCopy, 1),
+		places: map[uint64]place{}, seed: maphash.MakeSeed()}
 }
 
 // add takes all records of the database in their order, also those that earlier compactions have kept.
@@ -85,13 +91,16 @@ func (p *compactionPlan) replace(old place, own int32, revision int64) {
 		p.bytes -= int64(dropped.size)
 	}
 	p.large[old.own].size = 0
-	if p.charge(old.before, old.after, own); p.bytes > max(before, p.most) && p.wholeBytes > 0 {
+	if p.charge(old.before, old.after, own); p.bytes > max(before, p.limit()) && p.wholeBytes > 0 {
 		p.steps, p.bytes, p.wholeBytes = append(p.steps, p.wholeRevision), max(before-p.wholeBytes, 0), 0
+		p.largest = 0
 		p.charge(old.before, old.after, own)
 	}
 }
 
 func (p *compactionPlan) step() int32 { return int32(len(p.steps)) + 1 }
+
+func (p *compactionPlan) limit() int64 { return max(p.most, min(fewRecords*p.largest, p.few)) }
 
 // charge adds the large records that this step does not copy yet.
 func (p *compactionPlan) charge(records ...int32) {
@@ -99,6 +108,7 @@ func (p *compactionPlan) charge(records ...int32) {
 		if c := &p.large[i]; c.step != p.step() {
 			c.step = p.step()
 			p.bytes += int64(c.size)
+			p.largest = max(p.largest, int64(c.size))
 		}
 	}
 }
@@ -112,7 +122,7 @@ func (g *Gate) approachCompaction(ctx context.Context, r *pb.CompactionRequest,
 		!r.Physical || r.Revision <= g.store.compacted() || r.Revision > g.store.revision() {
 		return nil
 	}
-	plan := newCompactionPlan(g.store.compacted(), max(leastStep, g.pipe.Quota/stepsPerQuota))
+	plan := newCompactionPlan(g.store.compacted(), max(leastStep, g.pipe.Quota/stepsPerQuota), stepOfFew)
 	for from, more := (mvcc.Revision{}), true; more; {
 		if from, more, err = g.store.records(from, r.Revision, func(r record) bool { plan.add(r); return true }); err != nil {
 			return nil // the server stops, or etcd will meet the same damaged record

@@ -34,12 +34,29 @@ func TestCompactionPlan(t *testing.T) {
 			{2, "b", 0}, {3, "d", 0}}, []int64{2}},
 		"all go": {[]put{{1, "a", 15}, {1, "b", 15}, {1, "c", 15}, {2, "a", 0}, {3, "b", 0}, {4, "c", 0}}, nil},
 	} {
-		plan := newCompactionPlan(1, 20_000)
+		plan := newCompactionPlan(1, 20_000, 20_000)
 		for _, p := range c.history {
 			plan.add(record{at: mvcc.Revision{Main: p.revision}, key: []byte(p.key), encoded: make([]byte, p.kB*1000)})
 		}
 		if !slices.Equal(plan.steps, c.want) {
 			t.Errorf("%s: steps %v, want %v", name, plan.steps, c.want)
+		}
+	}
+}
+
+// Each step pauses the writes, and reads the database again.
+func TestCompactionStepsAtRealSizes(t *testing.T) {
+	for name, c := range map[string]struct{ keys, puts, kB, steps int }{
+		"many large values, half a second each": {keys: 90, puts: 90, kB: 168, steps: 9},
+		"very large values, a second each":      {keys: 20, puts: 20, kB: 700, steps: 4},
+		"a few of those are rewritten":          {keys: 4, puts: 60, kB: 700, steps: 0},
+	} {
+		plan, value := newCompactionPlan(1, leastStep, stepOfFew), make([]byte, c.kB*1000)
+		for n := range c.puts {
+			plan.add(record{at: mvcc.Revision{Main: int64(2 + n)}, key: []byte{byte(n % c.keys)}, encoded: value})
+		}
+		if len(plan.steps) != c.steps {
+			t.Errorf("%s: %d steps, want %d", name, len(plan.steps), c.steps)
 		}
 	}
 }
