@@ -146,11 +146,11 @@ func Assess(s State, call RollCall) Assessment {
 	return a
 }
 
-// mayRunUnseen reports whether a member may run on a board that this one does not see. Data that was copied to this
-// board says nothing of the original.
+// mayRunUnseen reports whether a member may run on a board that this one does not see. Data that may be a copy
+// says nothing of the original.
 func mayRunUnseen(s State, r Reply) bool {
 	if r.ID == s.Disk.Member {
-		return s.Copied || s.Disk.Hardware == MatchOther || s.Disk.Signature == MatchOther
+		return s.Copied || s.Disk.Hardware != MatchSame || s.Disk.Signature == MatchOther
 	}
 	p := peerByID(s.Peers, r.Board)
 	return (p == nil || !p.Alive) && !lostMember(s, r.ID)

@@ -324,6 +324,8 @@ func TestOutageMayEndAtThisBoard(t *testing.T) {
 		"the only voter is down here": {alone, false},
 		"its card is a copy":          {func(s *State) { alone(s); s.Disk.Hardware = MatchOther }, true},
 		"its data is a copy":          {func(s *State) { alone(s); s.Disk.Signature = MatchOther }, true},
+		"its card may be a copy":      {func(s *State) { alone(s); s.Disk.Hardware = MatchUnknown }, true},
+		"its hardware is only alike":  {func(s *State) { alone(s); s.Disk.Hardware = MatchLikely }, true},
 		"a third voter may have come": {func(s *State) { s.Cluster.Members = list("a", "b").Members }, true},
 	} {
 		s := seenFrom("a")

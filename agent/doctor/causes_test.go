@@ -160,6 +160,9 @@ func TestHeadline(t *testing.T) {
 		{"no cause is known", []func(*world){off()}, stopped},
 		{"the asker does not know the seats", []func(*world){off(), func(w *world) { w.Voters = 0 }},
 			stopped + " on this board; if the missing voters are on, they may still be working"},
+		{"one of two voters is off, and a third may have come", []func(*world){off(2), func(w *world) {
+			w.Voters, w.Listed[2].Voter, w.Boards[2].Role = 2, false, "standby"
+		}}, here("pi-2 is back")},
 		{"lost data", []func(*world){off(2, 3), status(control.OutageData, "for good")}, "for good"},
 		{"an alarm", []func(*world){status(control.OutageAlarm, "NOSPACE")}, "NOSPACE"},
 		{"a quorum that has just returned", []func(*world){status(control.OutageVoters, "stale")}, ""},
