@@ -20,7 +20,7 @@ UPGRADES := FromTheVersionBefore|OlderReleaseIsFound
 MIXED    := TestDoctor_MixedVersions|TestProxy_OlderBoard
 BOARDS   := ./integration ./integration/fleet ./integration/boards
 # Counted, because a fuzz run that ends by time now and then fails for just that.
-FUZZTIME ?= $(if $(filter fuzz,$(MAKECMDGOALS)),20000x,2000x)
+FUZZTIME ?= 20000x
 FUZZ      = $(GOTEST) -run '^$$' -fuzztime $(FUZZTIME) -fuzzminimizetime 20x -fuzz
 ROUNDS   ?= 50
 SEEDS    ?= 10000
@@ -89,7 +89,7 @@ release-check: export MUSTER_SETTINGS := $(foreach name,$(SETTINGS),$(name)=$($(
 # one at a time. WORKERS run beside them at idle priority. Fuzzing takes an input that waits 10 s for a deadlock, so it
 # cannot run at idle priority.
 ifeq ($(TREE),)
-WAITERS   := api conformance deb-test upgrade-short boards-short fuzz-short
+WAITERS   := api conformance deb-test upgrade-short boards-short
 WORKERS   := cross explore sim-short
 LAST_ONES := gossip containers arm64-demo
 else
@@ -104,7 +104,7 @@ export MUSTER_REQUIRE_BOARDS := 1
 endif
 
 .PHONY: build install demo picture help test test-all release-check release-stages foreground background left right last lint cross unit \
-	race gossip explore layouts fuzz fuzz-short sim sim-rollouts sim-short conformance boards boards-short soak life api \
+	race gossip explore layouts fuzz sim sim-rollouts sim-short conformance boards boards-short soak life api \
 	upgrade upgrade-short record-release agent-before adoption containers cards rollouts arm64 arm64-demo deb release \
 	deb-test lintian repo recipes applications chaos bench scale crowd size sizing clean
 
@@ -196,10 +196,8 @@ explore: ## the founding agreement in all interleavings of small worlds, every c
 layouts: ## the seats in every layout of up to nine boards in up to four zones, with never_vote and absent boards
 	MUSTER_LONG=1 $(WORLDS) -v -timeout 24h -run TestEveryLayoutComesToRest ./bootstrap
 
-fuzz: fuzz-short ## what is read from outside or from a disk: profiles, gossip, beacons, founding messages, requests, state files, logs
+fuzz: ## what is read from outside or from a disk: profiles, gossip, beacons, founding messages, requests, state files, logs
 	$(FUZZ) FuzzLog ./bootstrap/etcd
-
-fuzz-short: ## fuzz with a tenth of the inputs, and without etcd's log, for which all of etcd is compiled again
 	$(FUZZ) FuzzParse ./profiles
 	$(FUZZ) FuzzMaskSecrets ./profiles
 	$(FUZZ) FuzzReadBadge ./discovery

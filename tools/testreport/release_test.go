@@ -15,7 +15,6 @@ import (
 var notInReleaseCheck = map[string]string{
 	"unit":           "race runs the same tests",
 	"boards-short":   "part of boards",
-	"fuzz-short":     "part of fuzz",
 	"upgrade-short":  "part of upgrade",
 	"record-release": "writes the record of a release",
 	"picture":        "writes the README's picture",
