@@ -30,7 +30,7 @@ The first upgrade needs the package of the running version as --from. Later
 upgrades use the copy that the board keeps. Once the installation has begun, it
 is finished or undone even if the command ends or the power fails. If the agent
 is dead, an earlier version is installed at once, without the lock.`,
-		Example: `  sudo agent upgrade muster_0.2.0_arm64.deb --from muster_0.1.0_arm64.deb
+		Example: `  sudo agent upgrade muster_0.3.0_arm64.deb --from muster_0.2.0_arm64.deb
   sudo agent upgrade muster_0.3.0_arm64.deb --yes`,
 		GroupID: groupChange,
 		Args: func(_ *cobra.Command, args []string) error {
