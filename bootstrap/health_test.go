@@ -30,6 +30,15 @@ func leaderless(s *State) {
 	s.peer("b").Healthy, s.peer("c").Healthy = false, false
 }
 
+// givenUp lets the other voters report that they have lacked a leader for long.
+func givenUp(s *State) {
+	for i, p := range s.Peers {
+		if p.runs() {
+			s.Peers[i].State = LostQuorum
+		}
+	}
+}
+
 func TestMargin(t *testing.T) {
 	for _, tt := range []struct {
 		name string
@@ -50,7 +59,9 @@ func TestMargin(t *testing.T) {
 		}, "not known: this board knows nothing of b"},
 		{"two are off", func(s *State) { leaderless(s); absent("b", "c")(s) },
 			"writes have stopped on this board: 1 of these must return: b, c"},
-		{"all are on, and no leader is found", leaderless,
+		{"the leader has just been lost", leaderless,
+			"writes have stopped on this board: the voters that are on have no leader"},
+		{"all are on, and no leader is found", func(s *State) { leaderless(s); givenUp(s) },
 			"writes have stopped: the voters that are on have no leader"},
 		{"the quota is reached", func(s *State) { s.Etcd.Alarms = AlarmSpace },
 			"writes have stopped: the cluster refuses all writes"},

@@ -153,7 +153,9 @@ func mayRunUnseen(s State, r Reply) bool {
 		return s.Copied || s.Disk.Hardware != MatchSame || s.Disk.Signature == MatchOther
 	}
 	p := peerByID(s.Peers, r.Board)
-	return (p == nil || !p.Alive) && !lostMember(s, r.ID)
+	// A badge is seconds old when the network splits. Only a fault outlasts that.
+	out := p != nil && StandingOf(*p) == Wrong && p.State != Clone && p.State != Twin
+	return !out && !lostMember(s, r.ID)
 }
 
 // MayBeQuorum reports whether some of the listed voters may work without the others. Half of them may: a cluster with

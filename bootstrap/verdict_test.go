@@ -259,11 +259,12 @@ func TestOutage(t *testing.T) {
 			absent("b", "c", "d")(s)
 			s.Cluster.Members = append(list("a", "b").Members, Member{ID: "99", Name: "d"})
 		}, CauseVoters, here("b or d is back")},
-		{"one is off, and one has lost its data", func(s *State) { lost(s); absent("b")(s); wiped(s, "c") },
+		{"one is off, and one has lost its data", func(s *State) { lost(s); givenUp(s); absent("b")(s); wiped(s, "c") },
 			CauseVoters, stopped + " until b is back"},
 		{"two have lost their data", func(s *State) { lost(s); wiped(s, "b"); wiped(s, "c") }, CauseData,
 			stopped + " for good, because the data is gone on b and c"},
-		{"all are on", lost, CauseLeader, stopped + ", because the voters that are on find no leader"},
+		{"all are on", func(s *State) { lost(s); givenUp(s) }, CauseLeader,
+			stopped + ", because the voters that are on find no leader"},
 		{"the others have a leader", func(s *State) { lost(s); s.peer("b").Healthy, s.peer("c").Healthy = true, true },
 			CauseUnanswered, "No quorum answers this board"},
 		{"the first election", func(s *State) { lost(s); s.Cluster, s.peer("b").State = Cluster{}, FoundAgreed }, "", ""},
@@ -317,16 +318,26 @@ func TestAreBack(t *testing.T) {
 // A board speaks for the whole cluster only if the voters that it sees rule out a quorum elsewhere.
 func TestOutageMayEndAtThisBoard(t *testing.T) {
 	alone := func(s *State) { s.Cluster.Members, s.Etcd.Proc = list("a").Members, ProcStopped }
+	oneGoneAnd := func(state Row) edit {
+		return func(s *State) {
+			s.Peers = seenFrom("a").Peers[:2]
+			s.Peers[0].Alive = false
+			s.Peers[1].State, s.Peers[1].Role, s.Peers[1].Healthy = state, "none", false
+		}
+	}
 	for name, tt := range map[string]struct {
 		edit edit
 		here bool
 	}{
-		"the only voter is down here": {alone, false},
-		"its card is a copy":          {func(s *State) { alone(s); s.Disk.Hardware = MatchOther }, true},
-		"its data is a copy":          {func(s *State) { alone(s); s.Disk.Signature = MatchOther }, true},
-		"its card may be a copy":      {func(s *State) { alone(s); s.Disk.Hardware = MatchUnknown }, true},
-		"its hardware is only alike":  {func(s *State) { alone(s); s.Disk.Hardware = MatchLikely }, true},
-		"a third voter may have come": {func(s *State) { s.Cluster.Members = list("a", "b").Members }, true},
+		"the only voter is down here":                                 {alone, false},
+		"its card is a copy":                                          {func(s *State) { alone(s); s.Disk.Hardware = MatchOther }, true},
+		"its data is a copy":                                          {func(s *State) { alone(s); s.Disk.Signature = MatchOther }, true},
+		"its card may be a copy":                                      {func(s *State) { alone(s); s.Disk.Hardware = MatchUnknown }, true},
+		"its hardware is only alike":                                  {func(s *State) { alone(s); s.Disk.Hardware = MatchLikely }, true},
+		"a third voter may have come":                                 {func(s *State) { s.Cluster.Members = list("a", "b").Members }, true},
+		"one voter is gone, and one may have started since its badge": {oneGoneAnd(Restart), true},
+		"one voter is gone, and one may be a copy":                    {oneGoneAnd(Clone), true},
+		"one voter is gone, and one cannot start":                     {oneGoneAnd(DiskReadOnly), false},
 	} {
 		s := seenFrom("a")
 		s.Etcd.Quorum, s.Etcd.Leader, s.Peers = QuorumLost, false, nil

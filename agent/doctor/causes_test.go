@@ -163,6 +163,10 @@ func TestHeadline(t *testing.T) {
 		{"one of two voters is off, and a third may have come", []func(*world){off(2), func(w *world) {
 			w.Voters, w.Listed[2].Voter, w.Boards[2].Role = 2, false, "standby"
 		}}, here("pi-2 is back")},
+		{"one voter is off, and one may be a copy", []func(*world){off(2), func(w *world) { w.needs(3, "clone") }},
+			here("pi-2 or pi-3 is back")},
+		{"one voter is off, and one cannot write", []func(*world){off(2), func(w *world) { w.needs(3, "disk/read-only") }},
+			stopped + " until pi-2 or pi-3 is back"},
 		{"lost data", []func(*world){off(2, 3), status(control.OutageData, "for good")}, "for good"},
 		{"an alarm", []func(*world){status(control.OutageAlarm, "NOSPACE")}, "NOSPACE"},
 		{"a quorum that has just returned", []func(*world){status(control.OutageVoters, "stale")}, ""},

@@ -90,7 +90,9 @@ func (f fleet) askerLacksQuorum() bool {
 
 // mayWorkElsewhere reports whether the voters that did not answer could be a quorum. They may be off, or out of reach.
 func (f fleet) mayWorkElsewhere() bool {
-	heard := f.where(func(b *board) bool { return b.Voter && (b.answered() || b.call != nil) })
+	heard := f.where(func(b *board) bool {
+		return b.Voter && (b.answered() || b.call != nil) && !b.in("clone", "twin") // a copy does not speak for its original
+	})
 	return f.unlisted || bootstrap.MayBeQuorum(f.voters-len(heard), f.voters)
 }
 
