@@ -47,7 +47,7 @@ func TestPage_FromHealthyToNoQuorum(t *testing.T) {
 	for _, on := range []*boards.Board{c.Standbys[1], b} {
 		f.Eventually("the outage is the headline", pageShows(on, "", &page, headline, "2 boards are gone"))
 	}
-	f.Within(2*fleet.Patience).Eventually("the timeline has the outage", pageShows(b, "", &page, "Stopped since",
+	f.Within(2*fleet.Patience).Eventually("the timeline has the outage", pageShows(b, "", &page, "Stopped on this board since",
 		strings.Join(dead, ", ")+":</b> Gone since"))
 	photograph(t, b, "noquorum", 1300)
 }

@@ -56,7 +56,7 @@ func TestTheLastDay(t *testing.T) {
 			5/10:02 a leader pi-2
 			5/11:30 a well pi-1`,
 			[]string{"The last 24 hours, from 14:00 yesterday",
-				"Writes: Stopped for 2 minutes at 10:00. pi-2 became the leader at 10:02.",
+				"Writes: Stopped on this board for 2 minutes at 10:00. pi-2 became the leader at 10:02.",
 				"pi-1: Gone for 1 hour 30 minutes at 10:00."}},
 		{"the switch was off, and this board could not tell whether others still wrote", `
 			3/09:00 a agent started
@@ -140,7 +140,7 @@ func TestTheLastDay(t *testing.T) {
 			5/13:48 a agent started
 			5/13:48 a writes yes
 			5/13:57 a writes no`,
-			[]string{"The last 12 minutes, from 13:48", "Writes: Stopped since 13:57."}},
+			[]string{"The last 12 minutes, from 13:48", "Writes: Stopped on this board since 13:57."}},
 		{"a board goes right after the start", `
 			5/13:50 a agent started
 			5/13:50 a writes yes
@@ -162,7 +162,7 @@ func TestTheLastDay(t *testing.T) {
 			5/01:49 b agent started
 			5/01:50 b writes yes
 			5/01:50 b leader pi-3`,
-			[]string{"The last 20 hours, from 18:00 yesterday", "Writes: Stopped for 1 minute at 23:00 yesterday. " +
+			[]string{"The last 20 hours, from 18:00 yesterday", "Writes: Stopped on this board for 1 minute at 23:00 yesterday. " +
 				"The leader changed 2 times, last to pi-3 at 01:50."}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -59,7 +59,7 @@ func (p period) incident(s span) string {
 	lasts, what := !s.To.Before(p.now), "Needed attention"
 	switch {
 	case s.What == "no":
-		what = "Stopped"
+		what = "Stopped on this board"
 	case s.What == unanswered:
 		what = "No quorum answered this board"
 	case s.What == "gone":

@@ -90,7 +90,7 @@ func eventOf(e control.Event, now time.Time) event {
 // Title names the browser's tab, which is all that shows of a page in the background.
 func (f fleet) Title() string {
 	if f.Headline() != "" {
-		return "Writes stopped: " + f.Cluster
+		return "Writes stopped here: " + f.Cluster // they may work beyond a broken switch
 	}
 	return cmp.Or(f.Cluster, "Muster")
 }

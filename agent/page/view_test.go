@@ -54,7 +54,7 @@ func TestPageSaysEachThingOnce(t *testing.T) {
 	}{
 		"healthy": {four(), []string{"<title>lab<", `"well"><span>working`, "1 more voter may fail"},
 			[]string{"outage", "To repair", "restart", "<h3>"}},
-		"no quorum": {withoutQuorum(), []string{"<title>Writes stopped: lab<", `class="outage"`,
+		"no quorum": {withoutQuorum(), []string{"<title>Writes stopped here: lab<", `class="outage"`,
 			"until pi-2 or pi-3 is back", "If not, run <code>agent recover</code>.", "To repair (1)",
 			"2 boards are gone: pi-2, pi-3", "<span>no quorum"}, []string{"must return", "no leader", "lost-quorum"}},
 		"seen by a standby": {standby, []string{`class="outage"`, "To repair (2)", "the disk is slow"},
