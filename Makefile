@@ -85,9 +85,8 @@ SETTINGS := SEEDS ROUNDS SOAK LIFE SEED SUITE RECIPE STEPS RELEASED LARGE MIX BE
 release-check: export MUSTER_SETTINGS := $(foreach name,$(SETTINGS),$(name)=$($(name))) \
 	$(if $(filter file,$(origin FUZZTIME)),,$(FUZZTIME))
 
-# The stages: FIRST; then WAITERS; then LEFT beside RIGHT, which mostly wait; then LAST_ONES, which measure gaps or memory,
-# one at a time. WORKERS run beside them at idle priority. Fuzzing takes an input that waits 10 s for a deadlock, so it
-# cannot run at idle priority.
+# The stages: FIRST; then WAITERS; then LAST_ONES, which measure gaps or memory. WORKERS run beside them at idle priority.
+# Fuzzing takes an input that waits 10 s for a deadlock, so it cannot run at idle priority.
 ifeq ($(TREE),)
 WAITERS   := api conformance deb-test upgrade-short boards-short
 WORKERS   := cross explore sim-short
@@ -96,14 +95,12 @@ else
 FIRST     := race
 WAITERS   := api conformance deb-test boards chaos fuzz
 WORKERS   := lint cross explore layouts sim sim-rollouts sim-short
-LEFT      := upgrade cards
-RIGHT     := recipes
-LAST_ONES := gossip containers adoption rollouts applications sizing arm64-demo arm64 soak life
+LAST_ONES := upgrade cards recipes gossip containers adoption rollouts applications sizing arm64-demo arm64 soak life
 export MUSTER_LONG := 1
 export MUSTER_REQUIRE_BOARDS := 1
 endif
 
-.PHONY: build install demo picture help test test-all release-check release-stages foreground background left right last lint cross unit \
+.PHONY: build install demo picture help test test-all release-check release-stages foreground background last lint cross unit \
 	race gossip explore layouts fuzz sim sim-rollouts sim-short conformance boards boards-short soak life api \
 	upgrade upgrade-short record-release agent-before adoption containers cards rollouts arm64 arm64-demo deb release \
 	deb-test lintian repo recipes applications chaos bench scale crowd size sizing clean
@@ -145,17 +142,11 @@ release-check: ## every suite once, in its long form; goes on where it stopped; 
 
 release-stages:
 	@mkdir -p $(RECORDS)
-	@$(MAKE) --no-print-directory -j3 background last
-	@echo; $(REPORT) summary $(RECORDS) $(FIRST) $(WAITERS) $(WORKERS) $(LEFT) $(RIGHT) $(LAST_ONES)
+	@$(MAKE) --no-print-directory -j2 background last
+	@echo; $(REPORT) summary $(RECORDS) $(FIRST) $(WAITERS) $(WORKERS) $(LAST_ONES)
 
-last: left right
+last: foreground
 	+@$(call stages,$(LAST_ONES))
-
-left: foreground
-	+@$(call stages,$(LEFT),beside $(RIGHT))
-
-right: foreground
-	+@$(call stages,$(RIGHT))
 
 foreground:
 	+@$(call stages,$(if $(TREE),$(FIRST)) $(WAITERS))

@@ -34,7 +34,7 @@ const inRelease = "TREE=any"
 
 func releaseStages(t *testing.T) []string {
 	t.Helper()
-	out, err := runMake(t, inRelease, "--eval", "list: ; @echo $(FIRST) $(WAITERS) $(WORKERS) $(LEFT) $(RIGHT) $(LAST_ONES)", "list")
+	out, err := runMake(t, inRelease, "--eval", "list: ; @echo $(FIRST) $(WAITERS) $(WORKERS) $(LAST_ONES)", "list")
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}

@@ -23,7 +23,7 @@ type project struct {
 	dir, report string
 }
 
-var fakeStages = []string{"one", "waiter", "worker", "lefty", "righty", "three", "four"}
+var fakeStages = []string{"one", "waiter", "worker", "three", "four"}
 
 // awaitWorker is a stage's script that waits for the background, which a busy machine delays without bound.
 const awaitWorker = "until grep -qs worker bin/release-check/*/stages; do sleep 0.1; done"
@@ -66,7 +66,7 @@ func (p project) sh(script string) {
 
 func (p project) make(args ...string) *exec.Cmd {
 	return p.command("make", append(args, "GO=false", "REPORT="+p.report, "FIRST=one", "WAITERS=waiter", "WORKERS=worker",
-		"LEFT=lefty", "RIGHT=righty", "LAST_ONES=three four")...)
+		"LAST_ONES=three four")...)
 }
 
 // ran returns the stages that began since the last call, in the order of fakeStages.
@@ -120,7 +120,7 @@ func TestStages(t *testing.T) {
 	if out, err := exec.Command("go", "build", "-o", report, ".").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	const check, all = "release-check", "one waiter worker lefty righty three four"
+	const check, all = "release-check", "one waiter worker three four"
 	t.Run("what has passed is remembered with its time", func(t *testing.T) {
 		p := newProject(t, report)
 		p.write("bin/three", "sleep 1")
@@ -156,13 +156,13 @@ func TestStages(t *testing.T) {
 	})
 	t.Run("a stage that is left out has not passed", func(t *testing.T) {
 		p := newProject(t, report)
-		p.want(check+" WITHOUT=four", false, "one waiter worker lefty righty three", `^four +not run$`)
+		p.want(check+" WITHOUT=four", false, "one waiter worker three", `^four +not run$`)
 		p.want(check, true, "four")
 	})
 	t.Run("a change during a stage ends the check", func(t *testing.T) {
 		p := newProject(t, report)
 		p.write("bin/three", awaitWorker+"; touch new")
-		p.want(check, false, "one waiter worker lefty righty three", "the working tree has changed")
+		p.want(check, false, "one waiter worker three", "the working tree has changed")
 		p.sh("rm bin/three new")
 		p.want(check, true, "three four")
 	})
@@ -172,14 +172,12 @@ func TestStages(t *testing.T) {
 		p.want("-i "+check, true, all)
 		p.want(check, true, all)
 	})
-	t.Run("workers run beside all others, and left beside right", func(t *testing.T) {
+	t.Run("workers run beside all others", func(t *testing.T) {
 		p := newProject(t, report)
-		p.sh("mkfifo bin/meet bin/begin bin/end")
+		p.sh("mkfifo bin/begin bin/end")
 		p.write("bin/one", "timeout 300 cat bin/begin")
 		p.write("bin/four", "timeout 300 cat bin/end")
 		p.write("bin/worker", "timeout 300 tee bin/begin </dev/null && timeout 300 tee bin/end </dev/null")
-		p.write("bin/lefty", "timeout 300 cat bin/meet")
-		p.write("bin/righty", "timeout 300 tee bin/meet </dev/null")
 		p.want(check, true, all)
 	})
 	t.Run("workers have a session of the lowest priority", func(t *testing.T) {
@@ -200,9 +198,9 @@ func TestStages(t *testing.T) {
 		t.Run("it goes on after it was "+signal.String(), func(t *testing.T) {
 			p := newProject(t, report)
 			p.write("bin/three", "touch bin/begun; exec sleep 600")
-			p.write("bin/righty", awaitWorker)
+			p.write("bin/waiter", awaitWorker)
 			p.interrupt(check, signal)
-			if ran := p.ran(); ran != "one waiter worker lefty righty three" {
+			if ran := p.ran(); ran != "one waiter worker three" {
 				t.Fatalf("interrupted after %q", ran)
 			}
 			p.sh("rm bin/three && ! grep three bin/release-check/*/stages")
