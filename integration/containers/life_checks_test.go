@@ -23,9 +23,10 @@ const (
 	ownersDelay = 30 * time.Second
 )
 
-// lifeHint matches the commands that an owner types on a hint. None of them gives data up.
-var lifeHint = regexp.MustCompile("`(?:sudo )?(agent (?:rollout resume|rollout cancel|(?:restore|delete) --resume [\\w-]+|" +
-	"access o(?:n|ff)|cert revoke \\w+))`")
+// lifeHint matches the commands that an owner types on a hint, after the board if the hint names one. None of them gives
+// data up.
+var lifeHint = regexp.MustCompile("(?:on ([\\w-]+), )?`(?:sudo )?(agent (?:rollout resume|rollout cancel|" +
+	"(?:restore|delete) --resume [\\w-]+|access o(?:n|ff)|cert revoke \\w+))`")
 
 // settle waits until the fleet is whole and idle, and follows the hints that it gives.
 func (l *life) settle() {
@@ -78,8 +79,11 @@ func (l *life) whole(ctx context.Context) (hint lifeCommand, err error) {
 			words = s.Rollout.Text + "; " + s.Rollout.Hint
 		}
 		if found := lifeHint.FindStringSubmatch(words); found != nil {
-			hint, l.reported = lifeCommand{on: l.in[i], script: found[1]}, true
-			if strings.Contains(found[1], "resume") {
+			if named := slices.IndexFunc(l.in, func(b *Board) bool { return b.Hostname() == found[1] }); named >= 0 {
+				i = named
+			}
+			hint, l.reported = lifeCommand{on: l.in[i], script: found[2]}, true
+			if strings.Contains(hint.script, "resume") {
 				hint.script += " --yes"
 			}
 			return hint, fmt.Errorf("%s says: %s", s.Board.Name, words)
