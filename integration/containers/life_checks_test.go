@@ -135,7 +135,9 @@ func (l *life) checkAbsence(gone *Board) {
 	}
 	out, _, _ := b.Exec(l.t.Context(), "agent", "doctor", "-o", "json")
 	if findings, err := parseFindings(out); err == nil && !slices.ContainsFunc(findings, func(f lifeFinding) bool {
-		return f.Grade != "ok" && slices.Contains(f.Boards, gone.Hostname())
+		// The board with the rollout lock may be away until the rollout halts, after rollout.timeout.
+		return f.Grade != "ok" && slices.Contains(f.Boards, gone.Hostname()) ||
+			f.Check == "boards" && strings.Contains(f.Text, gone.Hostname()+" takes its turn in a rollout")
 	}) {
 		l.t.Errorf("doctor on %s does not name %s: %+v", b.Hostname(), gone.Hostname(), findings)
 	}
