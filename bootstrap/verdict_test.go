@@ -337,6 +337,7 @@ func TestOutageMayEndAtThisBoard(t *testing.T) {
 		"a third voter may have come":                                 {func(s *State) { s.Cluster.Members = list("a", "b").Members }, true},
 		"one voter is gone, and one may have started since its badge": {oneGoneAnd(Restart), true},
 		"one voter is gone, and one may be a copy":                    {oneGoneAnd(Clone), true},
+		"one voter is gone, and one has a twin":                       {oneGoneAnd(Twin), true},
 		"one voter is gone, and one cannot start":                     {oneGoneAnd(DiskReadOnly), false},
 	} {
 		s := seenFrom("a")

@@ -165,6 +165,8 @@ func TestHeadline(t *testing.T) {
 		}}, here("pi-2 is back")},
 		{"one voter is off, and one may be a copy", []func(*world){off(2), func(w *world) { w.needs(3, "clone") }},
 			here("pi-2 or pi-3 is back")},
+		{"one voter is off, and one has a twin", []func(*world){off(2), func(w *world) { w.needs(3, "twin") }},
+			here("pi-2 or pi-3 is back")},
 		{"one voter is off, and one cannot write", []func(*world){off(2), func(w *world) { w.needs(3, "disk/read-only") }},
 			stopped + " until pi-2 or pi-3 is back"},
 		{"lost data", []func(*world){off(2, 3), status(control.OutageData, "for good")}, "for good"},
