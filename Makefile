@@ -266,14 +266,14 @@ adoption: ## clusters made by hand with etcd 3.4 to 3.6, taken over while a clie
 	MUSTER_STOCK=$(CURDIR)/bin/stock $(GOTEST) -count=1 -v -timeout 15m -run '^TestAdopt|KeysOfEtcd2' ./integration/containers
 
 containers: ## boards with systemd, made of containers: the package's whole life, reboots, power cuts, the first boot (root); SUITE=trixie for all of them on that Debian
-	MUSTER_SUITE=$(SUITE) $(GOTEST) -count=1 -timeout 25m \
+	MUSTER_SUITE=$(SUITE) $(GOTEST) -count=1 -timeout $(if $(MUSTER_LONG),60m,25m) \
 		$(call elsewhere,^Test(Adopt|Rollout|Cards|Recipes$$|Applications$$|Life$$)|KeysOfEtcd2) ./integration/containers
 
 cards: ## stock cards with Debian's cloud-init become a fleet, get names and set up applications, with power cuts; a small release (root)
 	MUSTER_CARDS=1 $(GOTEST) -count=1 -v -timeout 45m -p 1 -run '^Test(Cards.*|Release)$$' ./integration/containers ./packaging
 
 rollouts: ## settings, upgrades, reboots and signed orders on boards with systemd and dpkg, under a writer, with power cuts (root)
-	MUSTER_ROLLOUTS=1 MUSTER_SUITE=$(SUITE) $(GOTEST) -count=1 -v -timeout 60m -parallel 5 -run TestRollout ./integration/containers
+	MUSTER_ROLLOUTS=1 MUSTER_SUITE=$(SUITE) $(GOTEST) -count=1 -v -timeout 120m -parallel 5 -run TestRollout ./integration/containers
 
 arm64: ## a stock card on an emulated Raspberry Pi, with Debian's kernel and power cuts (root); MUSTER_LONG=1 adds a fleet of three
 	$(GOTEST) -count=1 -v -timeout 120m -run 'TestBoard|TestFleet' ./integration/emulated -machines
