@@ -46,14 +46,18 @@ func answersWithNewNames(ctx context.Context, f *Fleet, up []*Board) error {
 	return nil
 }
 
-// seesAllBoards asks the Prometheus of each board for how many boards tell it of themselves. Other series do not do:
-// one that ended while Prometheus had no power counts for five minutes more.
+// seesAllBoards wants each Prometheus to scrape exactly the boards that are on, at their present addresses.
 func seesAllBoards(ctx context.Context, _ *Fleet, up []*Board) error {
+	// Only the last scrape counts: after a restart, a plain query returns the earlier samples for five minutes.
+	const scraped = `last_over_time(up{service="muster"}[20s]) == 1`
 	for _, b := range up {
-		out, err := try(ctx, b, "promtool", "query", "instant", "http://127.0.0.1:9090",
-			`count(up{service="muster"} == 1)`)
-		if err != nil || !strings.Contains(out, fmt.Sprintf("=> %d @", len(up))) {
-			return fmt.Errorf("board %d: want %d boards: %s, %w", b.Index, len(up), out, err)
+		out, err := try(ctx, b, "promtool", "query", "instant", "http://127.0.0.1:9090", scraped)
+		if err != nil {
+			return err
+		}
+		missed := func(target *Board) bool { return !strings.Contains(out, `instance="`+target.Address()+`:7980"`) }
+		if strings.Count(out, "=>") != len(up) || slices.ContainsFunc(up, missed) {
+			return fmt.Errorf("board %d: want %d boards at their present addresses: %s", b.Index, len(up), out)
 		}
 	}
 	return nil
