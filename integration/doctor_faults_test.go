@@ -307,7 +307,7 @@ func doctorNamesEachFault(t *testing.T) {
 			c.names(b, "settings", "etcd.quota", b)
 			c.follow(c.names(c.Leader, "settings", "backup.every", b), 0, map[string]func(*boards.Board){
 				"agent profile apply FILE": func(on *boards.Board) {
-					c.Must(on, "agent", "profile", "apply", fleet.ProfilePath, "--yes")
+					c.Within(fleet.UntilRolledOut).Must(on, "agent", "profile", "apply", fleet.ProfilePath, "--yes")
 				}})
 		}},
 		{"another key", func() {

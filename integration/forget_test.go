@@ -81,7 +81,7 @@ func TestForget_ListedAsLeftUntilForgotten(t *testing.T) {
 	f.Await("it is listed again", f.Boards(), outside.Whole(3, 2), listsAsOff(nil))
 	f.StopAgent(leaver)
 	f.Await("and is missed again", on, listsAsOff(map[string]string{left: "gone"}))
-	f.Must(sleeper, "agent", "expel", left, "--yes")
+	orderSecret(f, sleeper, "expel", left, "--yes")
 	f.Await("an expelled board has left", on, listsAsOff(map[string]string{left: "left"}))
 }
 
@@ -200,7 +200,7 @@ func TestForget_GoneStandbyOutlastsARestart(t *testing.T) {
 	awaitDoctor(f, "who is gone", c.Voters, " are gone", "agent forget", dead, stolen)
 	t.Log(f.Must(b, "agent", "status"))
 	f.Eventually("it is forgotten", forgets(b, dead))
-	f.Must(b, "agent", "expel", stolen, "--yes")
+	orderSecret(f, b, "expel", stolen, "--yes")
 	f.Await("one has left", c.Voters, listsAsOff(map[string]string{stolen: "left"}))
 	restart(map[string]string{stolen: "left"})
 }

@@ -45,7 +45,7 @@ func TestMemory_WarnsFirst(t *testing.T) {
 	f.Await("all warn of data and quota", f.Boards(), outside.Says("80 % of the 50 MiB that board1", "etcd.quota to 50MiB"))
 	p.Quota = "50MiB"
 	standby.WriteFile("/tmp/new.yaml", p.YAML(), 0o600)
-	f.Must(standby, "agent", "profile", "apply", "/tmp/new.yaml", "--yes")
+	f.Within(fleet.UntilRolledOut).Must(standby, "agent", "profile", "apply", "/tmp/new.yaml", "--yes")
 	f.Await("the quota fits", f.Boards(), outside.Settled(3, 1), outside.SaysNothingOf("etcd.quota to 50MiB"))
 	f.Must(standby, "agent", "delete", "--yes", "--compact", "large/")
 	quiet()

@@ -44,7 +44,7 @@ func (r *rollouts) with(etcd ...string) fleet.Profile {
 // run runs a verb to its end, and wants an exit code and words in its output.
 func (r *rollouts) run(b *boards.Board, code int, words []string, args ...string) string {
 	r.T.Helper()
-	ctx, cancel := context.WithTimeout(r.T.Context(), 5*fleet.Patience)
+	ctx, cancel := context.WithTimeout(r.T.Context(), fleet.UntilRolledOut)
 	defer cancel()
 	stdout, stderr, got := b.Run(ctx, args...)
 	out := stdout + stderr

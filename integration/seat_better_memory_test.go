@@ -43,7 +43,7 @@ func TestSeatBetter_SmallVoterByTheHint(t *testing.T) {
 	awaitDoctor(f, "the same", f.Boards(), hint, " 0 broken")
 	p.NeverVote = []string{small.Hostname}
 	large.WriteFile("/tmp/new.yaml", p.YAML(), 0o600)
-	f.Must(large, "agent", "profile", "apply", "/tmp/new.yaml", "--yes")
+	f.Within(fleet.UntilRolledOut).Must(large, "agent", "profile", "apply", "/tmp/new.yaml", "--yes")
 	f.AwaitMembers("the large standby has the seat", f.Board(1), votersWith(large))
 	f.Await("nobody warns", f.Boards(), outside.Settled(3, 1), outside.SaysNothingOf("holds with", "(128 MiB)"))
 }

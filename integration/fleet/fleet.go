@@ -184,7 +184,7 @@ func (f *Fleet) Running() []*boards.Board {
 // Must runs a command on a board that must exit with 0, and returns its output.
 func (f *Fleet) Must(b *boards.Board, name string, args ...string) string {
 	f.T.Helper()
-	ctx, cancel := context.WithTimeout(f.T.Context(), Patience)
+	ctx, cancel := context.WithTimeout(f.T.Context(), f.limit)
 	defer cancel()
 	stdout, stderr, code := b.Exec(ctx, name, args...)
 	if code != 0 {

@@ -14,6 +14,8 @@ const (
 	ReplaceAfter = 10 * time.Second
 	// UntilReplaced is how long a lost voter's seat may stay empty: the fleet must have been steady, too.
 	UntilReplaced = 2*ReplaceAfter + 2*Patience
+	// UntilRolledOut is how long a rollout may take. A restart lock whose release timed out adds up to 90 s.
+	UntilRolledOut = 5 * Patience
 )
 
 // Long skips a variant that the short form of CI leaves out.

@@ -128,14 +128,14 @@ func (f *Fleet) Throughout(what string, span time.Duration, on []*boards.Board, 
 // Poll looks every so often until it is so.
 func (f *Fleet) Poll(every time.Duration, so func() bool) {
 	f.T.Helper()
-	ctx, cancel := context.WithTimeout(f.T.Context(), Patience)
+	ctx, cancel := context.WithTimeout(f.T.Context(), f.limit)
 	defer cancel()
 	tick := time.NewTicker(every)
 	defer tick.Stop()
 	for !so() {
 		select {
 		case <-ctx.Done():
-			f.T.Fatalf("not seen within %v", Patience)
+			f.T.Fatalf("not seen within %v", f.limit)
 		case <-tick.C:
 		}
 	}
