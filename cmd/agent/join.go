@@ -185,7 +185,7 @@ func (a *app) join(ctx context.Context, o joinOptions) error {
 			return err
 		}
 	}
-	return a.joinService(ctx, o, placing.ProfileID(p), changed || prevails)
+	return a.joinService(ctx, o, p, changed || prevails)
 }
 
 // prevail puts the file's values in force where an edition overrides them, and reports whether that needs a restart.
@@ -284,12 +284,15 @@ func (a *app) installService(ctx context.Context) error {
 }
 
 // joinService starts the service and waits until the board has its place.
-func (a *app) joinService(ctx context.Context, o joinOptions, id string, changed bool) error {
+func (a *app) joinService(ctx context.Context, o joinOptions, p *profiles.Profile, changed bool) error {
+	id := placing.ProfileID(p)
 	s, err := a.client().Status(ctx)
 	// An earlier join may have been cut off before the agent was restarted.
 	behind := err == nil && s.Fleet != nil && s.Fleet.Profile != "" && s.Fleet.Profile != id
-	// The others may be joined again in the same minute. Boards that have another secret by then grant no restart lock.
-	inTurn := !o.instead && (changed || behind) && err == nil && s.Board.Role == "voter" && hasQuorum(s)
+	voterRestarts := (changed || behind) && err == nil && s.Board.Role == "voter" && hasQuorum(s)
+	dropsTLS := voterRestarts && !p.Etcd.TLS && demandTLS(s.Members)
+	// A voter with another secret or without TLS cannot return to the others, who would wait for it for ever.
+	inTurn := voterRestarts && !o.instead && !dropsTLS
 	// An agent without a profile looks for one all the time.
 	looking := err == nil && s.Fleet == nil
 	if err := a.service.enableStart(ctx, (changed || behind) && !inTurn && !looking); err != nil {
@@ -314,6 +317,8 @@ func (a *app) joinService(ctx context.Context, o joinOptions, id string, changed
 	switch {
 	case inTurn:
 		say("the profile is in place; the agent restarts with it when the cluster can spare this board")
+	case dropsTLS:
+		say("the profile turns TLS off, so the agent has restarted at once; it needs most voters to have this profile")
 	case changed:
 		say("the profile is in place and the service runs")
 	case again:
@@ -327,6 +332,16 @@ func (a *app) joinService(ctx context.Context, o joinOptions, id string, changed
 		return nil
 	}
 	return a.awaitPlace(ctx, o.timeout, id, say)
+}
+
+// demandTLS reports whether all members are known to speak only TLS.
+func demandTLS(members []control.Member) bool {
+	for _, m := range members {
+		if len(m.PeerURLs) == 0 || !strings.HasPrefix(m.PeerURLs[0], "https://") {
+			return false
+		}
+	}
+	return len(members) > 0
 }
 
 // joinAgain lets a board that has left take part again: its agent stays out,

@@ -280,6 +280,45 @@ func TestJoinOfAVoterWaitsForItsTurn(t *testing.T) {
 	}
 }
 
+// Only a voter that could not return to the others restarts without its turn.
+func TestJoinWithoutTLS(t *testing.T) {
+	for name, c := range map[string]struct {
+		plain  int // members that are listed without TLS
+		atOnce bool
+	}{
+		"TLS is turned off":             {0, true},
+		"a switch to TLS is taken back": {2, false},
+		"the fleet has no TLS":          {3, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a, did, path := newTestApp(t), new(steps), writeProfile(t, "lab")
+			before := runsWith(t, path)
+			for i, m := range before.Members[:c.plain] {
+				before.Members[i].PeerURLs[0] = strings.Replace(m.PeerURLs[0], "https", "http", 1)
+			}
+			text, err := os.ReadFile(path)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err := os.WriteFile(path, []byte(strings.Replace(string(text), "tls: true", "tls: false", 1)), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			serveFake(t, a.runDir, &fakeAgent{status: []control.Status{before}, ordered: did.note})
+			a.service.installed = func(context.Context) (bool, error) { return true, nil }
+			restarted := false
+			a.service.enableStart = func(_ context.Context, restart bool) error {
+				restarted = restart
+				return nil
+			}
+			code, out, errs := a.do(t, "join", "--profile", path, "--no-wait")
+			if code != exit.Done || restarted != c.atOnce || slices.Contains(did.list(), "restart") == c.atOnce ||
+				strings.Contains(out, "turns TLS off") != c.atOnce {
+				t.Errorf("exit %d, restarted %v, orders %v\n%s%s", code, restarted, did.list(), out, errs)
+			}
+		})
+	}
+}
+
 // A board that has left stays out, however often its agent starts, until it is told.
 func TestJoinBringsABoardBack(t *testing.T) {
 	a := newTestApp(t)
