@@ -131,7 +131,16 @@ func TestSimulationCanFail(t *testing.T) {
 // from there and takes longer; -v prints the new seed.
 var firstSeed = map[string]uint64{
 	"start what is on the disk and ask nobody":            114,
-	"replace a voter whose board is on as if it was gone": 103,
+	"replace a voter whose board is on as if it was gone": 127,
+	"go by the own profile alone for what is surplus":     362,
+	"give back another's turn":                            139,
+	"keep the turn":                                       24,
+	"take a copied card for one's own":                    67,
+	"restart etcd for the pace out of turn":               35,
+	"never restart etcd for the pace":                     35,
+	"forget the pace":                                     35,
+	"treat unknown as absent":                             21,
+	"take weak hardware for one's own at once":            37,
 	"believe recorded gossip":                             299,
 	"change the pace at once":                             130,
 	"cut off an etcd that is given up in order":           61,
