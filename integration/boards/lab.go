@@ -259,6 +259,10 @@ func (l *Lab) each(on []*Board, do func(*Board) error) error {
 // watchSignals removes the lab on SIGINT and SIGTERM and then lets the signal do what it would have done. With
 // several labs in one process the last of them to stop listening is the one that the signal ends.
 func (l *Lab) watchSignals() (ended <-chan struct{}) {
+	if signal.Ignored(syscall.SIGHUP) {
+		// Under nohup. The boards' programs would inherit an ignored signal, but not one that is caught and dropped.
+		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
+	}
 	signals, finished := make(chan os.Signal, 1), make(chan struct{})
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM)
 	go func() {

@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -116,6 +117,16 @@ func TestSignalsReachTheProgramItself(t *testing.T) {
 	}
 	if p.PID() != 0 || !errors.Is(p.Signal(syscall.SIGTERM), os.ErrProcessDone) {
 		t.Error("an ended program has a PID")
+	}
+}
+
+func TestNohupDoesNotReachTheBoards(t *testing.T) {
+	if !signal.Ignored(syscall.SIGHUP) {
+		t.Cleanup(func() { signal.Reset(syscall.SIGHUP) })
+	}
+	signal.Ignore(syscall.SIGHUP)
+	if out, _, _ := New(t, 1).Board(1).Exec(t.Context(), "sh", "-c", "echo up; kill -HUP $$; echo survived"); out != "up\n" {
+		t.Errorf("a shell that hangs itself up prints %q", out)
 	}
 }
 
