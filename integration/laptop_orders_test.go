@@ -186,6 +186,8 @@ func TestLaptop_Expel(t *testing.T) {
 	f.Must(slow, "rmdir", secrets)
 	for range 2 { // while it runs, and after its end
 		o.types(expel+" --yes", 0, "the former secret no longer works", "use new.yaml as the profile")
+		// Until gossip misses the board, the command takes it for one that has joined again.
+		f.Await("the board has left", append(stay, o.Standbys...), listsAsOff(map[string]string{stolen.Hostname: "left"}))
 	}
 	o.types("agent cert list $P --board "+stay[0].Address()+" 2>&1 | grep 'has another secret'", 0)
 	o.types("agent expel "+slow.Hostname+" $P --out new.yaml --yes", 1, "exists already")

@@ -17,10 +17,17 @@ import (
 // gateToCatch leaves a test the time to disturb a board in its gate.
 func gateToCatch(p *fleet.Profile) { littleRoom(p); p.HealthyFor = 6 * time.Second }
 
+// gateToUnplug outlasts the 15 s for which the last answer of a quorum counts. A board without a cable can pass a
+// shorter gate.
+func gateToUnplug(p *fleet.Profile) {
+	littleRoom(p)
+	p.HealthyFor, p.RolloutTimeout = 22*time.Second, 30*time.Second
+}
+
 // lastInItsGate waits until the standby that goes last is being checked.
 func (r *rollouts) lastInItsGate(last *boards.Board) {
 	r.T.Helper()
-	r.Within(3*fleet.Patience).Eventually("all boards have begun", func(context.Context) error {
+	r.Within(4*fleet.Patience).Eventually("all boards have begun", func(context.Context) error {
 		if n := len(r.began("settings edition 1")); n < len(r.Boards()) {
 			return fmt.Errorf("%d have", n)
 		}
@@ -32,7 +39,7 @@ func (r *rollouts) lastInItsGate(last *boards.Board) {
 // TestRollout_LastStandbyLosesItsCable: that says nothing against the edition, so the others keep it.
 func TestRollout_LastStandbyLosesItsCable(t *testing.T) {
 	fleet.Long(t)
-	r := newRollouts(t, 5, gateToCatch)
+	r := newRollouts(t, 5, gateToUnplug)
 	last := fleet.Without(r.Standbys, r.canary())[0]
 	r.apply(r.Leader, r.roomy(), 0, nil, "--no-wait")
 	r.lastInItsGate(last)
@@ -48,7 +55,7 @@ func TestRollout_LastStandbyLosesItsCable(t *testing.T) {
 // TestRollout_SeatBeforeTheSecondTry: the second try waits for all voters, and the standby is needed as one of them.
 func TestRollout_SeatBeforeTheSecondTry(t *testing.T) {
 	fleet.Long(t)
-	r := newRollouts(t, 5, func(p *fleet.Profile) { gateToCatch(p); p.ReplaceAfter = fleet.ReplaceAfter })
+	r := newRollouts(t, 5, func(p *fleet.Profile) { gateToUnplug(p); p.ReplaceAfter = fleet.ReplaceAfter })
 	first, dead := r.canary(), r.Followers[0]
 	last := fleet.Without(r.Standbys, first)[0]
 	r.apply(r.Leader, r.with("max_txn_ops: 500"), 0, nil, "--no-wait")
@@ -84,7 +91,7 @@ func TestRollout_LastVoterKeepsAnOutgrownQuota(t *testing.T) {
 // TestRollout_LastVoterLosesItsCable: it goes back without knowing how large the data has become.
 func TestRollout_LastVoterLosesItsCable(t *testing.T) {
 	fleet.Long(t)
-	r := newRollouts(t, 3, gateToCatch)
+	r := newRollouts(t, 3, gateToUnplug)
 	last := r.Leader
 	r.apply(last, r.roomy("max_txn_ops: 500"), 0, nil, "--no-wait")
 	r.lastInItsGate(last)
