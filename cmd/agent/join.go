@@ -318,7 +318,8 @@ func (a *app) joinService(ctx context.Context, o joinOptions, p *profiles.Profil
 	case inTurn:
 		say("the profile is in place; the agent restarts with it when the cluster can spare this board")
 	case dropsTLS:
-		say("the profile turns TLS off, so the agent has restarted at once; it needs most voters to have this profile")
+		say("the profile turns TLS off, so the agent has restarted without its turn; writes can stop until most voters " +
+			"have this profile, so join the others now")
 	case changed:
 		say("the profile is in place and the service runs")
 	case again:
