@@ -32,6 +32,7 @@ type Gate struct {
 	watches        *watchSet
 	room           *room
 	writes         *writeQueue
+	rest           rest
 	pipe           pipe
 
 	keys, revisions, leases, uncounted growth
@@ -157,11 +158,16 @@ func (g *Gate) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, 
 		return nil, err
 	}
 	defer done()
-	if d.bytes >= largeWrite && !d.queues {
-		// The entry stays in memory when its client gives up, so it keeps its turn. etcd's own timeout ends the wait.
-		ctx = context.WithoutCancel(ctx)
+	if d.bytes < largeWrite || d.queues {
+		return next(ctx, request)
 	}
-	return next(ctx, request)
+	var response any
+	err = g.rest.around(ctx, func() (err error) {
+		// The entry stays in memory when its client gives up, so it keeps its turn. etcd's own timeout ends the wait.
+		response, err = next(context.WithoutCancel(ctx), request)
+		return err
+	})
+	return response, err
 }
 
 // admit checks what a call costs every member, and then waits for the memory that it takes on this one.
