@@ -87,12 +87,20 @@ func TestCardsPostgreSQLDump(t *testing.T) {
 		t.Fatalf("small dumps have pushed out %s:\n%s", copied, dumps())
 	}
 
-	// The blank card gets Muster's snapshot too, which says that there is a database.
+	// The blank card gets Muster's snapshot too, which says that there is a database and a primary. The test ends the
+	// primary's key itself, because a lease might expire before the setup looks.
+	must(t, b, "systemctl", "stop", "patroni")
+	must(t, b, "agent", "etcdctl", "put", "/service/main/leader", "lost")
 	o.types("./agent snapshot save --profile muster.yaml " + cardReader + "restore.db")
 	b.PowerCut()
 	o.flash(b)
 	o.switchOn(b)
+	o.awaitProgress(1, "starting Patroni: ")
+	must(t, b, "agent", "etcdctl", "del", "/service/main/leader")
 	o.awaitProgress(1, "waiting for a board that has the database")
+	if _, err := try(t.Context(), b, "systemctl", "is-active", "patroni"); err == nil {
+		t.Error("Patroni runs without a database or a primary, and could create a database without the founder's lease")
+	}
 	restore := o.commands("Restore a dump")
 	o.types(restore[1])
 	o.awaitProgress(1, setupFinished)

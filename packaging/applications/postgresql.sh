@@ -212,38 +212,41 @@ kill_patroni() { systemctl kill --signal=KILL patroni 2>/dev/null || true; syste
 # While Patroni runs initdb, its key initialize is empty and has no lease, so a power cut would block all boards for
 # good. So only the holder of a lease starts Patroni without a database, and may delete an empty key.
 lease=
-until systemctl --quiet is-active patroni || has_database; do
-  keys=$(agent etcdctl get --prefix --keys-only /service/main/)
-  if [ -e "$data" ]; then
-    # Without the key, nothing says that the data is unfinished. Patroni writes the key again.
-    has_key initialize || break
-    has_database && break
-    mv --no-target-directory --backup=numbered "$data" "$data.unfinished"
-    flush
-  fi
-  has_key leader && break
-  founder=$(get postgresql/founder)
-  if [ -n "$identifier" ] || has_key config; then
-    step 'waiting for a board that has the database; if all are lost, see "Restore a dump" in the recipe'
-  elif [ -n "$founder" ] || has_key members/; then
-    step "waiting for ${founder:-another board} to create the database"
-  else
-    offered=$(agent etcdctl lease grant 30 | cut -d ' ' -f 2 | grep .)
-    if txn 'create("/cards/postgresql/founder") = "0"' "put --lease=$offered /cards/postgresql/founder $name" |
-      grep -q SUCCESS; then
-      lease=$offered
-      # Patroni must end before the lease does, or two boards could each create a database.
-      trap kill_patroni EXIT
-      txn 'value("/service/main/initialize") = ""' 'del /service/main/initialize' >/dev/null
-      break
+start_patroni() {
+  until systemctl --quiet is-active patroni || has_database; do
+    keys=$(agent etcdctl get --prefix --keys-only /service/main/)
+    if [ -e "$data" ]; then
+      # Without the key, nothing says that the data is unfinished. Patroni writes the key again.
+      has_key initialize || break
+      has_database && break
+      mv --no-target-directory --backup=numbered "$data" "$data.unfinished"
+      flush
     fi
-  fi
-  sleep 3
-done
+    has_key leader && break
+    founder=$(get postgresql/founder)
+    if [ -n "$identifier" ] || has_key config; then
+      step 'waiting for a board that has the database; if all are lost, see "Restore a dump" in the recipe'
+    elif [ -n "$founder" ] || has_key members/; then
+      step "waiting for ${founder:-another board} to create the database"
+    else
+      offered=$(agent etcdctl lease grant 30 | cut -d ' ' -f 2 | grep .)
+      if txn 'create("/cards/postgresql/founder") = "0"' "put --lease=$offered /cards/postgresql/founder $name" |
+        grep -q SUCCESS; then
+        lease=$offered
+        # Patroni must end before the lease does, or two boards could each create a database.
+        trap kill_patroni EXIT
+        txn 'value("/service/main/initialize") = ""' 'del /service/main/initialize' >/dev/null
+        break
+      fi
+    fi
+    sleep 3
+  done
+  step 'starting Patroni'
+  systemctl start patroni muster-addresses
+}
 
 patroni_log() { journalctl --boot --identifier=patroni --output=cat "$@"; }
-step 'starting Patroni'
-systemctl start patroni muster-addresses
+start_patroni
 until has_database && pg_isready --quiet; do
   # A Patroni that systemd starts again would find what the first has left unfinished.
   if ! systemctl --quiet is-active patroni || [ "$(systemctl show --value --property=NRestarts patroni)" != 0 ]; then
@@ -251,7 +254,17 @@ until has_database && pg_isready --quiet; do
     patroni_log --lines=3
     exit 1
   fi
-  [ -z "$lease" ] || agent etcdctl lease keep-alive --once "$lease" >/dev/null
+  if [ -n "$lease" ]; then
+    agent etcdctl lease keep-alive --once "$lease" >/dev/null
+  elif [ ! -e "$data" ]; then
+    # The primary may be gone before the copy has begun, or have been only a key in a restored snapshot.
+    keys=$(agent etcdctl get --prefix --keys-only /service/main/)
+    if ! has_key leader; then
+      kill_patroni
+      start_patroni
+      continue
+    fi
+  fi
   step "starting Patroni$(patroni_log --lines=200 | sed -n '/INFO: Lock owner/d; s/.* INFO:/:/p' | tail -n 1)"
   sleep 3
 done
