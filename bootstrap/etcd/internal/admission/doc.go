@@ -7,7 +7,7 @@
 //   - The room makes a response wait until the heap can hold it.
 //   - The census knows the sizes of the database's records, so most requests are sized without reading them.
 //   - The pipe makes a greedy writer wait for the next compaction while history fills the database.
-//   - The rest spaces large writes out while the disks are behind, so that leases are renewed in time.
+//   - The pacing spaces large writes out while the disks are behind, so that leases are renewed in time.
 //
 // Quota and room keep a reserve for clients that hold little, so a greedy client is refused first. A write is refused
 // only before it enters the raft log. docs/start/sizing.md lists the bounds call by call.

@@ -32,7 +32,7 @@ type Gate struct {
 	watches        *watchSet
 	room           *room
 	writes         *writeQueue
-	rest           rest
+	pacing         pacing
 	pipe           pipe
 
 	keys, revisions, leases, uncounted growth
@@ -162,7 +162,7 @@ func (g *Gate) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, 
 		return next(ctx, request)
 	}
 	var response any
-	err = g.rest.around(ctx, func() (err error) {
+	err = g.pacing.around(ctx, func() (err error) {
 		// The entry stays in memory when its client gives up, so it keeps its turn. etcd's own timeout ends the wait.
 		response, err = next(context.WithoutCancel(ctx), request)
 		return err

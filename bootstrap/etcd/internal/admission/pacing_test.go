@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestLargeWritesRestAfterASlowOne(t *testing.T) {
+func TestLargeWritesWaitAfterASlowOne(t *testing.T) {
 	const ms = time.Millisecond
 	for name, c := range map[string]struct {
 		took, pause, wait time.Duration
@@ -18,18 +18,18 @@ func TestLargeWritesRestAfterASlowOne(t *testing.T) {
 		"a slow write":            {took: 1200 * ms, wait: 1200 * ms},
 		"a very slow write":       {took: 6000 * ms, wait: 3000 * ms},
 		"the client has paused":   {took: 1200 * ms, pause: 1000 * ms, wait: 200 * ms},
-		"the rest is over":        {took: 1200 * ms, pause: 1300 * ms},
+		"the pause is over":       {took: 1200 * ms, pause: 1300 * ms},
 		"the leader did not stay": {took: 1200 * ms, err: errors.New("leader changed")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var r rest
-				if err := r.around(t.Context(), func() error { time.Sleep(c.took); return c.err }); !errors.Is(err, c.err) {
+				var p pacing
+				if err := p.around(t.Context(), func() error { time.Sleep(c.took); return c.err }); !errors.Is(err, c.err) {
 					t.Fatalf("the first write: %v, want %v", err, c.err)
 				}
 				time.Sleep(c.pause)
 				began := time.Now()
-				if err := r.around(t.Context(), func() error { return nil }); err != nil || time.Since(began) != c.wait {
+				if err := p.around(t.Context(), func() error { return nil }); err != nil || time.Since(began) != c.wait {
 					t.Errorf("the next write: %v after %v, want it stored after %v", err, time.Since(began), c.wait)
 				}
 			})
@@ -37,12 +37,12 @@ func TestLargeWritesRestAfterASlowOne(t *testing.T) {
 	}
 }
 
-func TestRestLeavesAWriteMostOfItsTime(t *testing.T) {
+func TestPacingLeavesAWriteMostOfItsTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var r rest
+		var p pacing
 		for n := range 2 {
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second) // etcdctl's limit
-			if err := r.around(ctx, func() error { time.Sleep(3 * time.Second); return ctx.Err() }); err != nil {
+			if err := p.around(ctx, func() error { time.Sleep(3 * time.Second); return ctx.Err() }); err != nil {
 				t.Errorf("write %d: %v", n, err)
 			}
 			cancel()
@@ -50,30 +50,30 @@ func TestRestLeavesAWriteMostOfItsTime(t *testing.T) {
 	})
 }
 
-func TestFasterWriteDoesNotShortenTheRest(t *testing.T) {
+func TestFasterWriteDoesNotShortenThePause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var r rest
-		go r.around(t.Context(), func() error { time.Sleep(2 * time.Second); return nil })
+		var p pacing
+		go p.around(t.Context(), func() error { time.Sleep(2 * time.Second); return nil })
 		time.Sleep(1900 * time.Millisecond)
-		if err := r.around(t.Context(), func() error { time.Sleep(600 * time.Millisecond); return nil }); err != nil {
+		if err := p.around(t.Context(), func() error { time.Sleep(600 * time.Millisecond); return nil }); err != nil {
 			t.Fatal(err)
 		}
-		if left := r.left(t.Context()); left != 1500*time.Millisecond {
+		if left := p.left(t.Context()); left != 1500*time.Millisecond {
 			t.Errorf("%v are left", left)
 		}
 	})
 }
 
-func TestWriteThatEndsInTheRestIsNotStored(t *testing.T) {
+func TestWriteThatEndsInThePauseIsNotStored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var r rest
-		if err := r.around(t.Context(), func() error { time.Sleep(longestRest); return nil }); err != nil {
+		var p pacing
+		if err := p.around(t.Context(), func() error { time.Sleep(longestPause); return nil }); err != nil {
 			t.Fatal(err)
 		}
 		ctx, cancel := context.WithCancel(t.Context())
-		time.AfterFunc(longestRest/2, cancel)
+		time.AfterFunc(longestPause/2, cancel)
 		stored := false
-		if err := r.around(ctx, func() error { stored = true; return nil }); err == nil || stored {
+		if err := p.around(ctx, func() error { stored = true; return nil }); err == nil || stored {
 			t.Errorf("%v; stored: %v", err, stored)
 		}
 	})
