@@ -102,7 +102,12 @@ func TestCardsPostgreSQLDump(t *testing.T) {
 		t.Error("Patroni runs without a database or a primary, and could create a database without the founder's lease")
 	}
 	restore := o.commands("Restore a dump")
+	// Meanwhile the setup sleeps, as if a power cut had ended a copy and the card came back after the owner's command.
+	must(t, b, "systemctl", "kill", "--signal=STOP", "muster-setup")
+	must(t, b, "runuser", "--user=postgres", "--", "sh", "-ec",
+		`cd; data=$(ls /usr/lib/postgresql)/patroni; mkdir -p "$data/global"; echo >"$data/backup_label"`)
 	o.types(restore[1])
+	must(t, b, "systemctl", "kill", "--signal=CONT", "muster-setup")
 	o.awaitProgress(1, setupFinished)
 	if got := o.types("gunzip <lab.sql.gz | grep -E '^(CREATE|ALTER) ROLE' | cut -d ' ' -f 3"); got != "app;\napp" {
 		t.Errorf("the dump would change the roles %q", got)

@@ -216,8 +216,8 @@ start_patroni() {
   until systemctl --quiet is-active patroni || has_database; do
     keys=$(agent etcdctl get --prefix --keys-only /service/main/)
     if [ -e "$data" ]; then
-      # Without the key, nothing says that the data is unfinished. Patroni writes the key again.
-      has_key initialize || break
+      # Without the key, only a lack of pg_control says that the data is unfinished. Patroni writes the key again.
+      if ! has_key initialize && [ -s "$data/global/pg_control" ]; then break; fi
       has_database && break
       mv --no-target-directory --backup=numbered "$data" "$data.unfinished"
       flush
