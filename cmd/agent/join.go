@@ -49,8 +49,9 @@ On this board the file's values replace those of the last "agent profile apply",
 also without a quorum. --foreground is also how a container starts, so there an
 unchanged file replaces only seeds and mdns, and only if no board is found.
 
-A voter restarts with a changed file when the cluster can spare it, unless the
-file turns etcd.tls off. Then writes can stop until most voters have the file.
+A voter restarts with a changed file when the cluster can spare it. It restarts
+at once without a quorum, with --instead, or if the file turns etcd.tls off.
+With TLS turned off, writes can stop until most voters have the file.
 
 --instead is for a board that was off when its fleet got a new secret by "agent
 expel": the profile with the new secret replaces the board's profile, and its
