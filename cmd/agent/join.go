@@ -17,6 +17,7 @@ import (
 	"muster/bootstrap"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/cmd/agent/internal/poll"
 	"muster/internal/durable"
 	"muster/internal/quote"
 	"muster/profiles"
@@ -85,7 +86,7 @@ each start of the agent.`,
 	f.StringVar(&o.profile, "profile", "", "the fleet's profile, the same `FILE` on every board")
 	f.DurationVar(&o.timeout, "timeout", 5*time.Minute,
 		"how long to wait for a role (not with --foreground)")
-	f.BoolVar(&o.noWait, "no-wait", false, "start the service and return at once")
+	f.BoolVar(&o.noWait, "no-wait", false, "start the service, but do not wait for a cluster")
 	f.BoolVar(&o.foreground, "foreground", false, "run the agent in the foreground, without the service")
 	f.BoolVar(&o.instead, "instead", false, "replace this board's secret with the one in the profile")
 	f.BoolVar(&o.exitWithStdin, "exit-with-stdin", false, "with --foreground: end when the standard input ends")
@@ -334,6 +335,7 @@ func (a *app) joinService(ctx context.Context, o joinOptions, p *profiles.Profil
 		say("the profile was already in place and the service runs")
 	}
 	if o.noWait {
+		a.awaitPickup(ctx)
 		return nil
 	}
 	return a.awaitPlace(ctx, o.timeout, id, say)
@@ -386,6 +388,17 @@ func (a *app) awaitPlace(ctx context.Context, timeout time.Duration, id string, 
 
 // profilePickup is how long an idle agent may take to notice a new profile.
 const profilePickup = 10 * time.Second
+
+// awaitPickup waits until an idle agent has read the profile. Before that, it tells the next command that there is none.
+func (a *app) awaitPickup(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, profilePickup)
+	defer cancel()
+	for range poll.Every(ctx, poll.Often) {
+		if s, err := a.client().Status(ctx); err != nil || s.Fleet != nil {
+			return
+		}
+	}
+}
 
 // joinWords describes a board whose profile was put in place that long ago. Until its agent has read the file, the
 // status is about the time before: no profile, or the mistakes of the former one.

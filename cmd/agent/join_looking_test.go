@@ -19,7 +19,7 @@ func TestJoinLeavesAnAgentThatLooksForAProfile(t *testing.T) {
 		status   []control.Status
 		restarts bool
 	}{
-		"it looks for one":   {[]control.Status{noProfile()}, false},
+		"it looks for one":   {[]control.Status{noProfile(), founding()}, false},
 		"it does not answer": {nil, true},
 		"it has another one": {[]control.Status{waiting}, true},
 	} {
@@ -41,5 +41,19 @@ func TestJoinLeavesAnAgentThatLooksForAProfile(t *testing.T) {
 				t.Errorf("started with a restart: %v, want once %v", restarts, c.restarts)
 			}
 		})
+	}
+}
+
+// Until an idle agent has read the file, it refuses every order with "this board has no profile".
+func TestJoinWithoutWaitingEndsWhenTheAgentHasTheProfile(t *testing.T) {
+	a := newTestApp(t)
+	serveFake(t, a.runDir, &fakeAgent{status: append(slices.Repeat([]control.Status{noProfile()}, 5), founding())})
+	a.service.installed = func(context.Context) (bool, error) { return true, nil }
+	a.service.enableStart = func(context.Context, bool) error { return nil }
+	if code, _, errs := a.do(t, "join", "--no-wait", "--profile", writeProfile(t, "lab")); code != exit.Done {
+		t.Fatalf("exit %d: %s", code, errs)
+	}
+	if s, err := a.client().Status(t.Context()); err != nil || s.Fleet == nil {
+		t.Errorf("the next command finds the state %q: %v", s.Board.State, err)
 	}
 }
