@@ -335,7 +335,7 @@ func (a *app) joinService(ctx context.Context, o joinOptions, p *profiles.Profil
 		say("the profile was already in place and the service runs")
 	}
 	if o.noWait {
-		a.awaitPickup(ctx)
+		a.awaitPickup(ctx, min(o.timeout, profilePickup), say)
 		return nil
 	}
 	return a.awaitPlace(ctx, o.timeout, id, say)
@@ -390,11 +390,15 @@ func (a *app) awaitPlace(ctx context.Context, timeout time.Duration, id string, 
 const profilePickup = 10 * time.Second
 
 // awaitPickup waits until an idle agent has read the profile. Before that, it tells the next command that there is none.
-func (a *app) awaitPickup(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, profilePickup)
-	defer cancel()
+func (a *app) awaitPickup(ctx context.Context, timeout time.Duration, say func(string)) {
+	deadline := time.Now().Add(timeout)
 	for range poll.Every(ctx, poll.Often) {
-		if s, err := a.client().Status(ctx); err != nil || s.Fleet != nil {
+		s, err := a.client().Status(ctx)
+		if err != nil || s.Fleet != nil {
+			return
+		}
+		if time.Now().After(deadline) {
+			say(joinWords(s, profilePickup))
 			return
 		}
 	}

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"slices"
+	"strings"
 	"testing"
 
 	"muster/agent/control"
@@ -55,5 +56,16 @@ func TestJoinWithoutWaitingEndsWhenTheAgentHasTheProfile(t *testing.T) {
 	}
 	if s, err := a.client().Status(t.Context()); err != nil || s.Fleet == nil {
 		t.Errorf("the next command finds the state %q: %v", s.Board.State, err)
+	}
+}
+
+func TestJoinWithoutWaitingSaysThatTheProfileStaysUnread(t *testing.T) {
+	a := newTestApp(t)
+	serveFake(t, a.runDir, &fakeAgent{status: []control.Status{noProfile()}})
+	a.service.installed = func(context.Context) (bool, error) { return true, nil }
+	a.service.enableStart = func(context.Context, bool) error { return nil }
+	code, out, errs := a.do(t, "join", "--no-wait", "--timeout", "300ms", "--profile", writeProfile(t, "lab"))
+	if code != exit.Done || !strings.Contains(out, profileUnread) {
+		t.Errorf("exit %d: %s%s", code, out, errs)
 	}
 }
