@@ -359,7 +359,7 @@ func TestDoctor_MixedVersions(t *testing.T) {
 	for _, b := range fleet.Without(f.Boards(), old) {
 		f.StopAgent(b)
 		f.Start(b)
-		f.AwaitRoles("it is back", f.Boards(), outside.Settled(3, 1), outside.SeesAlive(4))
+		f.AwaitRoles("it is back", f.Boards(), outside.Settled(3, 1), outside.SeesAlive(4), outside.SeesVoters(3))
 	}
 	for _, b := range []*boards.Board{upgraded, old} {
 		if found, err := c.examine(t.Context(), b); err != nil || len(found) > 0 {

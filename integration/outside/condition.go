@@ -147,6 +147,23 @@ func SeesAlive(n int) Condition {
 	})
 }
 
+// SeesVoters wants every board to have heard by gossip that so many boards run etcd as voters, itself included. That
+// news can come later than the member list's.
+func SeesVoters(n int) Condition {
+	return Each(func(s Status) error {
+		voters := 0
+		for _, b := range s.Boards {
+			if b.Alive && b.Role == "voter" && b.ClusterID != nil {
+				voters++
+			}
+		}
+		if voters != n {
+			return fmt.Errorf("gossip shows %d voters, want %d: %v", voters, n, s)
+		}
+		return nil
+	})
+}
+
 // InCluster wants the boards themselves to be of this cluster, whatever they see around them.
 func InCluster(id string) Condition {
 	return Each(func(s Status) error {
