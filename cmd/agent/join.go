@@ -389,7 +389,7 @@ func (a *app) awaitPlace(ctx context.Context, timeout time.Duration, id string, 
 // profilePickup is how long an idle agent may take to notice a new profile.
 const profilePickup = 10 * time.Second
 
-// awaitPickup waits until an idle agent has read the profile. Before that, it tells the next command that there is none.
+// awaitPickup waits until an idle agent has read the profile. Until then the agent refuses orders with "no profile".
 func (a *app) awaitPickup(ctx context.Context, timeout time.Duration, say func(string)) {
 	deadline := time.Now().Add(timeout)
 	for range poll.Every(ctx, poll.Often) {
