@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -292,6 +293,11 @@ func (a *app) installService(ctx context.Context) error {
 func (a *app) joinService(ctx context.Context, o joinOptions, p *profiles.Profile, changed bool) error {
 	id := placing.ProfileID(p)
 	s, err := a.client().Status(ctx)
+	if changed && !o.instead && runsUnseen(err) {
+		if s, err = a.awaitStatus(ctx, min(o.timeout, statusPatience)); runsUnseen(err) {
+			return notRestarted(ctx, err)
+		}
+	}
 	// An earlier join may have been cut off before the agent was restarted.
 	behind := err == nil && s.Fleet != nil && s.Fleet.Profile != "" && s.Fleet.Profile != id
 	voterRestarts := (changed || behind) && err == nil && s.Board.Role == "voter" && hasQuorum(s)
@@ -339,6 +345,33 @@ func (a *app) joinService(ctx context.Context, o joinOptions, p *profiles.Profil
 		return nil
 	}
 	return a.awaitPlace(ctx, o.timeout, id, say)
+}
+
+// statusPatience is how long join asks a busy agent for its role.
+const statusPatience = 30 * time.Second
+
+// runsUnseen reports whether a status call failed although an agent listens. That agent may run a voter.
+func runsUnseen(err error) bool { return err != nil && !errors.Is(err, control.ErrNoAgent) }
+
+// awaitStatus asks until the agent answers or is gone, or the time is up.
+func (a *app) awaitStatus(ctx context.Context, timeout time.Duration) (control.Status, error) {
+	deadline := time.Now().Add(timeout)
+	for range poll.Every(ctx, poll.Often) {
+		if s, err := a.client().Status(ctx); !runsUnseen(err) || time.Now().After(deadline) {
+			return s, err
+		}
+	}
+	return control.Status{}, ctx.Err()
+}
+
+// notRestarted is the failure of a join that could not learn whether the agent needs a turn to restart.
+func notRestarted(ctx context.Context, err error) *exit.Failure {
+	hint := `"agent service restart" takes a turn; if the agent hangs, "agent service restart --now" does not wait`
+	if ctx.Err() != nil {
+		return exit.Fail("interrupted; the profile is in place, but the agent has not restarted with it", hint)
+	}
+	return exit.New(exit.Timeout, fmt.Errorf("the profile is in place, but the agent was not restarted with it, because "+
+		"it is not known whether the cluster can spare this board: %w", err), hint)
 }
 
 // demandTLS reports whether all members are known to speak only TLS.

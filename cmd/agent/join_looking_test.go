@@ -11,7 +11,7 @@ import (
 )
 
 // An agent that runs without a profile takes it as soon as it is there. One that does
-// not answer, or runs with another profile, is restarted.
+// not run, or runs with another profile, is restarted.
 func TestJoinLeavesAnAgentThatLooksForAProfile(t *testing.T) {
 	path := writeProfile(t, "lab")
 	waiting := founding()
@@ -21,7 +21,7 @@ func TestJoinLeavesAnAgentThatLooksForAProfile(t *testing.T) {
 		restarts bool
 	}{
 		"it looks for one":   {[]control.Status{noProfile(), founding()}, false},
-		"it does not answer": {nil, true},
+		"it does not run":    {nil, true},
 		"it has another one": {[]control.Status{waiting}, true},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -277,6 +278,40 @@ func TestJoinOfAVoterWaitsForItsTurn(t *testing.T) {
 	if code != exit.Done || !strings.Contains(out, "when the cluster can spare this board") || !slices.Equal(did.list(),
 		[]string{"restart"}) {
 		t.Errorf("exit %d, orders %v\n%s%s", code, did.list(), out, errs)
+	}
+}
+
+// An agent that listens but gives no status may run a voter that the cluster cannot spare.
+func TestJoinRestartsNoAgentOfUnknownRole(t *testing.T) {
+	for name, c := range map[string]struct {
+		unanswered int
+		flags      []string
+		code       int
+		atOnce     bool
+		orders     []string
+		says       string
+	}{
+		"it answers late": {2, nil, exit.Done, false, []string{"restart"}, "when the cluster can spare this board"},
+		"it never answers": {math.MaxInt, []string{"--timeout", "300ms"}, exit.Timeout, false, nil,
+			"agent service restart --now"},
+		"--instead takes no turn": {math.MaxInt, []string{"--instead"}, exit.Done, true, nil, "the service runs"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a, did, path := newTestApp(t), new(steps), writeProfile(t, "lab")
+			serveFake(t, a.runDir, &fakeAgent{status: []control.Status{runsWith(t, path)}, unanswered: c.unanswered,
+				ordered: did.note})
+			a.service.installed = func(context.Context) (bool, error) { return true, nil }
+			restarted := false
+			a.service.enableStart = func(_ context.Context, restart bool) error {
+				restarted = restart
+				return nil
+			}
+			code, out, errs := a.do(t, append([]string{"join", "--profile", path, "--no-wait"}, c.flags...)...)
+			if code != c.code || restarted != c.atOnce || !slices.Equal(did.list(), c.orders) ||
+				!strings.Contains(out+errs, c.says) {
+				t.Errorf("exit %d, restarted %v, orders %v\n%s%s", code, restarted, did.list(), out, errs)
+			}
+		})
 	}
 }
 

@@ -120,6 +120,7 @@ func shortDir(t *testing.T) string {
 type fakeAgent struct {
 	mu          sync.Mutex
 	status      []control.Status // the last one stays
+	unanswered  int              // how many status calls fail first
 	explanation control.Explanation
 	access      control.Access
 	events      []control.Event
@@ -151,6 +152,10 @@ func serveFake(t *testing.T, runDir string, f *fakeAgent) *fakeAgent {
 func (f *fakeAgent) Status(context.Context) (control.Status, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	if f.unanswered > 0 {
+		f.unanswered--
+		return control.Status{}, context.DeadlineExceeded
+	}
 	s := f.status[0]
 	if len(f.status) > 1 {
 		f.status = f.status[1:]
