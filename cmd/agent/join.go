@@ -293,7 +293,7 @@ func (a *app) installService(ctx context.Context) error {
 func (a *app) joinService(ctx context.Context, o joinOptions, p *profiles.Profile, changed bool) error {
 	id := placing.ProfileID(p)
 	s, err := a.client().Status(ctx)
-	if changed && !o.instead && runsUnseen(err) {
+	if !o.instead && runsUnseen(err) {
 		if s, err = a.awaitStatus(ctx, min(o.timeout, statusPatience)); runsUnseen(err) {
 			return notRestarted(ctx, err)
 		}
@@ -364,14 +364,14 @@ func (a *app) awaitStatus(ctx context.Context, timeout time.Duration) (control.S
 	return control.Status{}, ctx.Err()
 }
 
-// notRestarted is the failure of a join that could not learn whether the agent needs a turn to restart.
+// notRestarted is the failure of a join that could not learn whether the agent needs a restart, or a turn for it.
 func notRestarted(ctx context.Context, err error) *exit.Failure {
-	hint := `"agent service restart" takes a turn; if the agent hangs, "agent service restart --now" does not wait`
 	if ctx.Err() != nil {
-		return exit.Fail("interrupted; the profile is in place, but the agent has not restarted with it", hint)
+		return exit.Fail("interrupted; the profile is in place, but may not be in force", "run the same command again")
 	}
-	return exit.New(exit.Timeout, fmt.Errorf("the profile is in place, but the agent was not restarted with it, because "+
-		"it is not known whether the cluster can spare this board: %w", err), hint)
+	return exit.New(exit.Timeout, fmt.Errorf("the profile is in place, but may not be in force: the agent gives no "+
+		"status, so it was not restarted: %w", err),
+		`run the same command again when "agent status" answers; "agent service restart --now" can stop writes`)
 }
 
 // demandTLS reports whether all members are known to speak only TLS.

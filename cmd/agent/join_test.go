@@ -315,6 +315,33 @@ func TestJoinRestartsNoAgentOfUnknownRole(t *testing.T) {
 	}
 }
 
+// The hint says to run the command again, which finds the file already in place.
+func TestJoinAgainAfterAnUnansweredStatus(t *testing.T) {
+	a, did, path := newTestApp(t), new(steps), writeProfile(t, "lab")
+	f := serveFake(t, a.runDir, &fakeAgent{status: []control.Status{runsWith(t, writeProfile(t, "lab"))},
+		unanswered: math.MaxInt, ordered: did.note})
+	a.service.installed = func(context.Context) (bool, error) { return true, nil }
+	a.service.enableStart = func(_ context.Context, restart bool) error {
+		if restart {
+			t.Error("the service was restarted without a turn")
+		}
+		return nil
+	}
+	for run := range 2 {
+		code, out, errs := a.do(t, "join", "--profile", path, "--no-wait", "--timeout", "300ms")
+		if code != exit.Timeout || !strings.Contains(errs, "run the same command again") {
+			t.Errorf("run %d: exit %d\n%s%s", run, code, out, errs)
+		}
+	}
+	f.mu.Lock()
+	f.unanswered = 2
+	f.mu.Unlock()
+	if code, out, errs := a.do(t, "join", "--profile", path, "--no-wait"); code != exit.Done ||
+		!slices.Equal(did.list(), []string{"restart"}) {
+		t.Errorf("exit %d, orders %v\n%s%s", code, did.list(), out, errs)
+	}
+}
+
 // Only a voter that could not return to the others restarts without its turn.
 func TestJoinWithoutTLS(t *testing.T) {
 	for name, c := range map[string]struct {
