@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -301,7 +302,7 @@ func (a *app) joinService(ctx context.Context, o joinOptions, p *profiles.Profil
 	// An earlier join may have been cut off before the agent was restarted.
 	behind := err == nil && s.Fleet != nil && s.Fleet.Profile != "" && s.Fleet.Profile != id
 	voterRestarts := (changed || behind) && err == nil && s.Board.Role == "voter" && hasQuorum(s)
-	dropsTLS := voterRestarts && !p.Etcd.TLS && demandTLS(s.Members)
+	dropsTLS := voterRestarts && !p.Etcd.TLS && listedWithTLS(s)
 	// A voter with another secret or without TLS cannot return to the others, who would wait for it for ever.
 	inTurn := voterRestarts && !o.instead && !dropsTLS
 	// An agent without a profile looks for one all the time.
@@ -374,14 +375,11 @@ func notRestarted(ctx context.Context, err error) *exit.Failure {
 		`run the same command again when "agent status" answers; "agent service restart --now" can stop writes`)
 }
 
-// demandTLS reports whether all members are known to speak only TLS.
-func demandTLS(members []control.Member) bool {
-	for _, m := range members {
-		if len(m.PeerURLs) == 0 || !strings.HasPrefix(m.PeerURLs[0], "https://") {
-			return false
-		}
-	}
-	return len(members) > 0
+// listedWithTLS reports whether the member of this board is known to speak TLS.
+func listedWithTLS(s control.Status) bool {
+	return slices.ContainsFunc(s.Members, func(m control.Member) bool {
+		return control.Known(m.Board) == s.Board.ID && len(m.PeerURLs) > 0 && strings.HasPrefix(m.PeerURLs[0], "https://")
+	})
 }
 
 // joinAgain lets a board that has left take part again: its agent stays out,

@@ -342,21 +342,23 @@ func TestJoinAgainAfterAnUnansweredStatus(t *testing.T) {
 	}
 }
 
-// Only a voter that could not return to the others restarts without its turn.
+// Only a voter that gives up TLS restarts without its turn.
 func TestJoinWithoutTLS(t *testing.T) {
 	for name, c := range map[string]struct {
-		plain  int // members that are listed without TLS
+		plain  []int // members that are listed without TLS; 0 is this board
 		atOnce bool
 	}{
-		"TLS is turned off":             {0, true},
-		"a switch to TLS is taken back": {2, false},
-		"the fleet has no TLS":          {3, false},
+		"TLS is turned off":             {nil, true},
+		"the others have turned it off": {[]int{1, 2}, true},
+		"a switch to TLS is taken back": {[]int{0, 1}, false},
+		"the fleet has no TLS":          {[]int{0, 1, 2}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, did, path := newTestApp(t), new(steps), writeProfile(t, "lab")
 			before := runsWith(t, path)
-			for i, m := range before.Members[:c.plain] {
-				before.Members[i].PeerURLs[0] = strings.Replace(m.PeerURLs[0], "https", "http", 1)
+			for _, i := range c.plain {
+				urls := before.Members[i].PeerURLs
+				urls[0] = strings.Replace(urls[0], "https", "http", 1)
 			}
 			text, err := os.ReadFile(path)
 			if err != nil {

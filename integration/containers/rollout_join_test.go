@@ -2,6 +2,7 @@ package containers
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -82,8 +83,20 @@ func TestRolloutJoinWithoutTLSByMistake(t *testing.T) {
 	before := awaitPlaces(t, "founded", 3, all...)
 	must(t, all[0], "agent", "access", "on")
 	must(t, all[0], "agent", "etcdctl", "put", "before", "1")
-	for i, b := range all {
-		must(t, b, "sh", "-c", joinEdited, "sh", withoutTLS)
+	// One voter comes last, when the other two have a quorum without TLS and can give it no turn.
+	var voters, standbys []int
+	for i, s := range before {
+		if s.Board.Role == "voter" {
+			voters = append(voters, i)
+		} else {
+			standbys = append(standbys, i)
+		}
+	}
+	for _, i := range slices.Concat(voters[:2], standbys, voters[2:]) {
+		if i == voters[2] {
+			await(t, "their quorum answers the last voter", all[i:i+1], outside.HasQuorum)
+		}
+		must(t, all[i], "sh", "-c", joinEdited, "sh", withoutTLS)
 		await(t, "one more board has restarted", all[i:i+1], restartedSince(before[i:]))
 	}
 	plain := await(t, "every board warns", all, outside.Says("access control is on and shuts the agents out"))
