@@ -11,6 +11,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"muster/integration/atonce"
 	"muster/integration/boards"
 	"muster/integration/fleet"
 	"muster/integration/outside"
@@ -73,16 +74,25 @@ func (k fork) identity(b *boards.Board) *boards.Board {
 	return b
 }
 
+// put gives each 1,000 keys a writer of their own, because a busy machine takes 17 ms for a put.
 func (k fork) put(through *boards.Board, prefix string, n int) {
 	k.T.Helper()
-	client, next := k.client(through), 0
+	type span struct{ next, end int }
+	var spans []*span
+	for from := 0; from < n; from += 1000 {
+		spans = append(spans, &span{from, min(from+1000, n)})
+	}
+	client := k.client(through)
 	k.Within(3*fleet.Patience).Eventually(fmt.Sprintf("%d puts of %s", n, prefix), func(ctx context.Context) error {
-		for ; next < n; next++ {
-			if _, err := client.Put(ctx, fmt.Sprintf("%s%04d", prefix, next), "value"); err != nil {
-				return err
+		_, err := atonce.Ask(spans, func(s *span) (struct{}, error) {
+			for ; s.next < s.end; s.next++ {
+				if _, err := client.Put(ctx, fmt.Sprintf("%s%04d", prefix, s.next), "value"); err != nil {
+					return struct{}{}, fmt.Errorf("put %d: %w", s.next, err)
+				}
 			}
-		}
-		return nil
+			return struct{}{}, nil
+		})
+		return err
 	})
 }
 
