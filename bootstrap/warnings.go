@@ -98,8 +98,14 @@ func withWarnings(s State, a Action) Action {
 // standbys warn too. The member need not look healthy, because an unauthenticated agent may not even query its health.
 func shutOut(s State) []Warning {
 	out := s.Etcd.ShutOut
+	var withoutTLS []string
 	for _, p := range s.Peers {
-		out = out || p.ShutOut && p.Alive && p.Cluster != "" && p.Cluster == ownCluster(s)
+		if p.ShutOut && p.Alive && p.Cluster != "" && p.Cluster == ownCluster(s) {
+			out = true
+			if strings.HasPrefix(p.PeerURL, "http://") {
+				withoutTLS = append(withoutTLS, s.called(p.ID))
+			}
+		}
 	}
 	if !out {
 		return nil
@@ -108,6 +114,9 @@ func shutOut(s State) []Warning {
 		"no board can be added, replaced, moved or leave, and leadership is not handed over")
 	if strings.HasPrefix(s.Self.PeerURL, "http://") {
 		p = p.Because(problem.AccessWithoutTLS.Remedy())
+	} else if len(withoutTLS) > 0 {
+		slices.Sort(withoutTLS)
+		p = p.Because(problem.AccessPeersWithoutTLS.Remedy(strings.Join(withoutTLS, ", ")))
 	}
 	return Warn(p)
 }

@@ -110,6 +110,27 @@ func TestRolloutJoinWithoutTLSByMistake(t *testing.T) {
 	}
 }
 
+// The boards that still have TLS name the voters that have turned it off, and their hint ends the trouble.
+func TestRolloutJoinWithoutTLSStopsHalfway(t *testing.T) {
+	t.Parallel()
+	all := rebootFleet(t, 5, 3, "").Boards()
+	before := awaitPlaces(t, "founded", 3, all...)
+	must(t, all[0], "agent", "access", "on")
+	plain := boardsInRole(t, all, "voter")[:2]
+	var names []string
+	for _, b := range plain {
+		names = append(names, before[slices.Index(all, b)].Board.Name)
+		must(t, b, "sh", "-c", joinEdited, "sh", withoutTLS)
+	}
+	slices.Sort(names)
+	others := slices.DeleteFunc(slices.Clone(all), func(b *Board) bool { return slices.Contains(plain, b) })
+	await(t, "the others name them", others, outside.Says("on "+strings.Join(names, ", ")+", run `agent join"))
+	for _, b := range plain {
+		must(t, b, "sh", "-c", strings.Replace(joinEdited, " --no-wait", "", 1), "sh", "")
+	}
+	mustBeSame(t, before, await(t, "whole again", all, outside.Whole(3, 2), outside.SaysNothingOf("shuts the agents out")))
+}
+
 func restartedSince(before []outside.Status) outside.Condition {
 	return func(views []outside.Status) error {
 		for i, s := range views {
