@@ -54,7 +54,9 @@ unchanged file replaces only seeds and mdns, and only if no board is found.
 
 A voter restarts with a changed file when the cluster can spare it. It restarts
 at once without a quorum, with --instead, or if the file turns etcd.tls off.
-With TLS turned off, writes can stop until most voters have the file.
+With TLS turned off, writes can stop until most voters have the file. If the
+agent runs but gives no status, join without --instead fails and restarts
+nothing.
 
 --instead is for a board that was off when its fleet got a new secret by "agent
 expel": the profile with the new secret replaces the board's profile, and its
@@ -293,9 +295,10 @@ func (a *app) installService(ctx context.Context) error {
 // joinService starts the service and waits until the board has its place.
 func (a *app) joinService(ctx context.Context, o joinOptions, p *profiles.Profile, changed bool) error {
 	id := placing.ProfileID(p)
+	patience := min(o.timeout, statusPatience)
 	s, err := a.client().Status(ctx)
-	if !o.instead && runsUnseen(err) {
-		if s, err = a.awaitStatus(ctx, min(o.timeout, statusPatience)); runsUnseen(err) {
+	if !o.instead && statusUnanswered(err) {
+		if s, err = a.awaitStatus(ctx, patience); statusUnanswered(err) {
 			return notRestarted(ctx, err)
 		}
 	}
@@ -321,7 +324,7 @@ func (a *app) joinService(ctx context.Context, o joinOptions, p *profiles.Profil
 			return notTaken(err)
 		}
 	}
-	again, err := a.joinAgain(ctx)
+	again, err := a.joinAgain(ctx, patience)
 	if err != nil {
 		return err
 	}
@@ -331,7 +334,7 @@ func (a *app) joinService(ctx context.Context, o joinOptions, p *profiles.Profil
 		say("the profile is in place; the agent restarts with it when the cluster can spare this board")
 	case dropsTLS:
 		say("the profile turns TLS off, so the agent has restarted without its turn; writes can stop until most voters " +
-			"have this profile, so join the others now")
+			"have this profile, so join any that lack it now")
 	case changed:
 		say("the profile is in place and the service runs")
 	case again:
@@ -351,14 +354,14 @@ func (a *app) joinService(ctx context.Context, o joinOptions, p *profiles.Profil
 // statusPatience is how long join asks a busy agent for its role.
 const statusPatience = 30 * time.Second
 
-// runsUnseen reports whether a status call failed although an agent listens. That agent may run a voter.
-func runsUnseen(err error) bool { return err != nil && !errors.Is(err, control.ErrNoAgent) }
+// statusUnanswered reports whether a status call failed although an agent listens. That agent may run a voter.
+func statusUnanswered(err error) bool { return err != nil && !errors.Is(err, control.ErrNoAgent) }
 
 // awaitStatus asks until the agent answers or is gone, or the time is up.
 func (a *app) awaitStatus(ctx context.Context, timeout time.Duration) (control.Status, error) {
 	deadline := time.Now().Add(timeout)
 	for range poll.Every(ctx, poll.Often) {
-		if s, err := a.client().Status(ctx); !runsUnseen(err) || time.Now().After(deadline) {
+		if s, err := a.client().Status(ctx); !statusUnanswered(err) || time.Now().After(deadline) {
 			return s, err
 		}
 	}
@@ -384,10 +387,17 @@ func listedWithTLS(s control.Status) bool {
 
 // joinAgain lets a board that has left take part again: its agent stays out,
 // however often it starts, until it is told.
-func (a *app) joinAgain(ctx context.Context) (bool, error) {
-	s, err := a.client().Status(ctx)
+func (a *app) joinAgain(ctx context.Context, patience time.Duration) (bool, error) {
+	s, err := a.awaitStatus(ctx, patience)
+	if ctx.Err() != nil {
+		return false, exit.Fail("interrupted while the service was started", "run the same command again")
+	}
+	if statusUnanswered(err) {
+		fmt.Fprintln(a.stderr, "agent: warning: the agent gave no status; if this board had left the fleet, run the "+
+			"same command again")
+	}
 	if err != nil || !hasLeft(s) {
-		return false, nil // an agent that does not answer is told of by who waits for it
+		return false, nil
 	}
 	if err := a.client().Join(ctx); err != nil {
 		return false, notTaken(err)
@@ -424,7 +434,7 @@ const profilePickup = 10 * time.Second
 func (a *app) awaitPickup(ctx context.Context, timeout time.Duration, say func(string)) {
 	deadline := time.Now().Add(timeout)
 	for range poll.Every(ctx, poll.Often) {
-		s, err := a.client().Status(ctx)
+		s, err := a.awaitStatus(ctx, time.Until(deadline))
 		if err != nil || s.Fleet != nil {
 			return
 		}

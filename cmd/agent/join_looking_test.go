@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
@@ -54,6 +55,16 @@ func TestJoinWithoutWaitingEndsWhenTheAgentHasTheProfile(t *testing.T) {
 	if code, _, errs := a.do(t, "join", "--no-wait", "--profile", writeProfile(t, "lab")); code != exit.Done {
 		t.Fatalf("exit %d: %s", code, errs)
 	}
+	if s, err := a.client().Status(t.Context()); err != nil || s.Fleet == nil {
+		t.Errorf("the next command finds the state %q: %v", s.Board.State, err)
+	}
+}
+
+func TestJoinWithoutWaitingOutlastsAnUnansweredStatus(t *testing.T) {
+	a := newTestApp(t)
+	a.global.runDir = a.runDir
+	serveFake(t, a.runDir, &fakeAgent{status: []control.Status{noProfile(), founding()}, unanswered: 1})
+	a.awaitPickup(t.Context(), time.Minute, func(line string) { t.Errorf("join said %q", line) })
 	if s, err := a.client().Status(t.Context()); err != nil || s.Fleet == nil {
 		t.Errorf("the next command finds the state %q: %v", s.Board.State, err)
 	}

@@ -294,7 +294,8 @@ func TestJoinRestartsNoAgentOfUnknownRole(t *testing.T) {
 		"it answers late": {2, nil, exit.Done, false, []string{"restart"}, "when the cluster can spare this board"},
 		"it never answers": {math.MaxInt, []string{"--timeout", "300ms"}, exit.Timeout, false, nil,
 			"agent service restart --now"},
-		"--instead takes no turn": {math.MaxInt, []string{"--instead"}, exit.Done, true, nil, "the service runs"},
+		"--instead takes no turn": {math.MaxInt, []string{"--instead", "--timeout", "300ms"}, exit.Done, true, nil,
+			"the service runs"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, did, path := newTestApp(t), new(steps), writeProfile(t, "lab")
@@ -399,6 +400,51 @@ func TestJoinBringsABoardBack(t *testing.T) {
 	if code != exit.Done || !strings.Contains(out, "this board had left the fleet, and now joins it again") ||
 		!slices.Equal(did.list(), []string{"join"}) {
 		t.Errorf("exit %d\nstdout: %s\nstderr: %s", code, out, errs)
+	}
+}
+
+// An agent that gives no status after the start may be that of a board that has left.
+func TestJoinBringsABusyBoardBack(t *testing.T) {
+	for name, c := range map[string]struct {
+		unanswered int
+		timeout    string
+		orders     []string
+		says       string
+	}{
+		"it answers late":  {2, "1m", []string{"join"}, "now joins it again"},
+		"it never answers": {math.MaxInt, "300ms", nil, "if this board had left the fleet, run the same command again"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a, did, path := newTestApp(t), new(steps), writeProfile(t, "lab")
+			if _, err := a.place(filepath.Join(a.runDir, "etc"), filepath.Join(a.runDir, "state"), path); err != nil {
+				t.Fatal(err)
+			}
+			a.service.installed = func(context.Context) (bool, error) { return true, nil }
+			a.service.enableStart = func(context.Context, bool) error {
+				serveFake(t, a.runDir, &fakeAgent{status: []control.Status{gone()}, after: []control.Status{emptied()},
+					unanswered: c.unanswered, ordered: did.note})
+				return nil
+			}
+			code, out, errs := a.do(t, "join", "--profile", path, "--no-wait", "--timeout", c.timeout)
+			if code != exit.Done || !slices.Equal(did.list(), c.orders) || !strings.Contains(out+errs, c.says) {
+				t.Errorf("exit %d, orders %v\n%s%s", code, did.list(), out, errs)
+			}
+		})
+	}
+}
+
+func TestJoinInterruptedBeforeAStatus(t *testing.T) {
+	a := newTestApp(t)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	a.service.installed = func(context.Context) (bool, error) { return true, nil }
+	a.service.enableStart = func(context.Context, bool) error {
+		serveFake(t, a.runDir, &fakeAgent{unanswered: math.MaxInt})
+		cancel()
+		return nil
+	}
+	if code := a.run(ctx, []string{"join", "--no-wait", "--profile", writeProfile(t, "lab")}); code != exit.Failed {
+		t.Errorf("exit %d", code)
 	}
 }
 
