@@ -86,7 +86,7 @@ func pack(from, to string, level int) (size int64, err error) {
 			return err
 		}
 		_, err = copyYielding(z, in)
-		if err = errors.Join(err, z.Close(), buffer.Flush(), out.Sync()); err == nil {
+		if err = errors.Join(err, z.Close(), buffer.Flush(), durable.SyncFile(out)); err == nil {
 			size, err = out.Seek(0, io.SeekCurrent)
 		}
 		return err

@@ -59,7 +59,7 @@ func write(path string, mode os.FileMode, fill Fill) error {
 		return err
 	}
 	if err = fill(f); err == nil {
-		err = f.Sync()
+		err = SyncFile(f)
 	}
 	if err = errors.Join(err, f.Close()); err != nil {
 		return errors.Join(err, os.Remove(path))

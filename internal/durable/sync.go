@@ -70,7 +70,7 @@ func syncName(path string) error {
 
 func syncOpen(f *os.File) error {
 	// Some network file systems cannot sync a directory, and need not.
-	if err := f.Sync(); !errors.Is(err, syscall.EINVAL) && !errors.Is(err, errors.ErrUnsupported) {
+	if err := SyncFile(f); !errors.Is(err, syscall.EINVAL) && !errors.Is(err, errors.ErrUnsupported) {
 		return err
 	}
 	return nil

@@ -51,6 +51,11 @@ func Exchange(one, other string) error {
 // SyncData writes a file's data to the disk, as etcd does with its log.
 func SyncData(f *os.File) error { return unix.Fdatasync(int(f.Fd())) }
 
+// WriteOut hands a range of a file to the disk and waits. Only a later sync makes the range durable.
+func WriteOut(f *os.File, offset, length int64) error {
+	return unix.SyncFileRange(int(f.Fd()), offset, length, unix.SYNC_FILE_RANGE_WRITE_AND_WAIT)
+}
+
 // SyncFileSystem waits until all of the file system that holds f is on the disk.
 func SyncFileSystem(f *os.File) error { return unix.Syncfs(int(f.Fd())) }
 

@@ -139,7 +139,8 @@ func (f Follower) copy(p signed.Package, to string) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(p.Copy(out, in), out.Close()); err != nil {
+	// Without the sync, the kernel would later flush the whole copy on all voters at once.
+	if err := errors.Join(p.Copy(out, in), durable.SyncFile(out), out.Close()); err != nil {
 		return err
 	}
 	return p.CheckFile(to)

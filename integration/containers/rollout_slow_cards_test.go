@@ -1,0 +1,26 @@
+package containers
+
+import (
+	"testing"
+	"time"
+)
+
+// All voters fetch the packages at once. A card needs 8 s for the new one, and etcd's log must not wait behind it.
+func TestRolloutSignedOnSlowCards(t *testing.T) {
+	needRollouts(t)
+	o := newOwner(t)
+	f := New(t, 3, installed(t, suite))
+	all := f.Boards()
+	for _, b := range all {
+		b.GiveDisk(1024)
+	}
+	foundOn(t, f, "rollout: {healthy_for: 1s}\n"+o.keys, firstVersion)
+	leader := leaderOf(t, all)
+	o.signUpgrade(leader, secondVersion)
+	for _, b := range all {
+		b.LimitDisk(5_000_000)
+	}
+	w := f.write(all...)
+	startOrder(t, leader, len(all), 0, "all boards that are on have followed")
+	w.stopWithin(3 * time.Second)
+}

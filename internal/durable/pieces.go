@@ -1,0 +1,39 @@
+package durable
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"syscall"
+
+	"muster/internal/linux"
+)
+
+// piece takes a card of 3 MB/s less than one heartbeat of raft.
+const piece = 256 << 10
+
+// SyncFile is f.Sync, but writes a large file out in pieces. One fsync would queue the whole file, and etcd's log on
+// the same card would wait behind it.
+func SyncFile(f *os.File) error {
+	if info, err := f.Stat(); err == nil && info.Mode().IsRegular() {
+		err := writeOutPieces(info.Size(), func(offset int64) error { return linux.WriteOut(f, offset, piece) })
+		if err != nil {
+			return &fs.PathError{Op: "sync", Path: f.Name(), Err: err}
+		}
+	}
+	return f.Sync()
+}
+
+// writeOutPieces leaves the last piece to fsync, and all of them if the system or a sandbox refuses the call. Any other
+// error counts, because the kernel reports a failed write only once.
+func writeOutPieces(size int64, writeOut func(offset int64) error) error {
+	for offset := int64(0); offset+piece < size; offset += piece {
+		switch err := writeOut(offset); {
+		case errors.Is(err, errors.ErrUnsupported), errors.Is(err, syscall.EPERM), errors.Is(err, syscall.EINVAL):
+			return nil
+		case err != nil && !errors.Is(err, syscall.EINTR):
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,33 @@
+package durable
+
+import (
+	"errors"
+	"slices"
+	"syscall"
+	"testing"
+)
+
+func TestWriteOutPieces(t *testing.T) {
+	for name, c := range map[string]struct {
+		size         int64
+		answer, want error
+		offsets      []int64
+	}{
+		"a small file":      {piece, nil, nil, nil},
+		"a large file":      {2*piece + 1, nil, nil, []int64{0, piece}},
+		"a signal":          {3 * piece, syscall.EINTR, nil, []int64{0, piece}},
+		"no such call":      {3 * piece, syscall.ENOSYS, nil, []int64{0}},
+		"a sandbox refuses": {3 * piece, syscall.EPERM, nil, []int64{0}},
+		"the card fails":    {3 * piece, syscall.EIO, syscall.EIO, []int64{0}},
+		"the card is full":  {3 * piece, syscall.ENOSPC, syscall.ENOSPC, []int64{0}},
+	} {
+		var offsets []int64
+		err := writeOutPieces(c.size, func(offset int64) error {
+			offsets = append(offsets, offset)
+			return c.answer
+		})
+		if !errors.Is(err, c.want) || !slices.Equal(offsets, c.offsets) {
+			t.Errorf("%s: offsets %v, %v", name, offsets, err)
+		}
+	}
+}
