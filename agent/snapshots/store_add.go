@@ -51,10 +51,14 @@ func (s *Store) keepPlain(path string, known control.Snapshot, level int) (contr
 	if err == nil {
 		known.Packed, err = pack(path, packed, level)
 	}
+	// The original goes first, or the kernel would flush it during a long sync.
+	if err = errors.Join(err, removed(path)); err == nil {
+		err = durable.Sync(packed)
+	}
 	if err == nil {
 		err = s.keep(packed, known)
 	}
-	if err = errors.Join(err, removed(path)); err != nil {
+	if err != nil {
 		return control.Snapshot{}, errors.Join(fmt.Errorf("keep snapshot: %w", err), removed(packed))
 	}
 	return known, nil
@@ -77,7 +81,7 @@ const (
 	fileBuffer = 64 << 10
 )
 
-// pack compresses a file into a new one, syncs it, and returns its size.
+// pack compresses a file into a new one, and returns its size.
 func pack(from, to string, level int) (size int64, err error) {
 	err = convert(from, to, func(in, out *os.File) error {
 		buffer := bufio.NewWriterSize(out, fileBuffer)
@@ -86,7 +90,7 @@ func pack(from, to string, level int) (size int64, err error) {
 			return err
 		}
 		_, err = copyYielding(z, in)
-		if err = errors.Join(err, z.Close(), buffer.Flush(), durable.SyncFile(out)); err == nil {
+		if err = errors.Join(err, z.Close(), buffer.Flush()); err == nil {
 			size, err = out.Seek(0, io.SeekCurrent)
 		}
 		return err

@@ -29,7 +29,7 @@ func SyncFile(f *os.File) error {
 func writeOutPieces(size int64, writeOut func(offset int64) error) error {
 	for offset := int64(0); offset+piece < size; offset += piece {
 		switch err := writeOut(offset); {
-		case errors.Is(err, errors.ErrUnsupported), errors.Is(err, syscall.EPERM), errors.Is(err, syscall.EINVAL):
+		case offset == 0 && (errors.Is(err, errors.ErrUnsupported) || errors.Is(err, syscall.EPERM)):
 			return nil
 		case err != nil && !errors.Is(err, syscall.EINTR):
 			return err

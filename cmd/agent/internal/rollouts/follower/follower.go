@@ -140,7 +140,10 @@ func (f Follower) copy(p signed.Package, to string) error {
 		return err
 	}
 	// Without the sync, the kernel would later flush the whole copy on all voters at once.
-	if err := errors.Join(p.Copy(out, in), durable.SyncFile(out), out.Close()); err != nil {
+	if err = p.Copy(out, in); err == nil {
+		err = durable.SyncFile(out)
+	}
+	if err := errors.Join(err, out.Close()); err != nil {
 		return err
 	}
 	return p.CheckFile(to)
