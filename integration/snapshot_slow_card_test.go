@@ -2,6 +2,7 @@ package integration
 
 import (
 	"crypto/rand"
+	"strings"
 	"testing"
 	"time"
 
@@ -31,4 +32,19 @@ func TestSnapshot_OnASlowCard(t *testing.T) {
 	if gap := w.Stop().Gap; gap > 4*time.Second {
 		t.Errorf("writes stopped for %v", gap)
 	}
+}
+
+// TestSnapshots_OnlyStandbysRehearseUnasked: etcd's restore syncs the whole database at once, which would stall a member.
+func TestSnapshots_OnlyStandbysRehearseUnasked(t *testing.T) {
+	fleet.Long(t)
+	f := fleet.New(t, 2)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 2, Voters: 1, BackupEvery: 10 * time.Second})
+	w := f.Write(c.Leader)
+	for _, b := range f.Boards() {
+		awaitOutput(f, b, "snapshot list", "0001-", "0002-") // the second follows any rehearsal of the first
+		if list := f.Must(b, "agent", "snapshot", "list"); strings.Contains(list, "restored in") == (b == c.Leader) {
+			t.Errorf("the voter is %s, and %s lists:\n%s", c.Leader.Hostname, b.Hostname, list)
+		}
+	}
+	w.Stop()
 }

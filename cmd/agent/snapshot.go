@@ -292,9 +292,11 @@ func (a *app) snapshotRehearseVerb() *cobra.Command {
 		Short: "Test a snapshot by starting a temporary etcd from it",
 		Long: `Restores a snapshot of this board (the newest, if you name none) to a temporary
 directory, starts etcd from it on a loopback address, compares all keys, and
-deletes the copy. The cluster is not touched. The test needs free disk space for
-twice the database plus 340 MB, and memory for a second etcd. A FILE is copied
-to the board's snapshots for the time of the test.`,
+deletes the copy. The cluster's data is not touched. The test needs free disk
+space for twice the database plus 340 MB, and memory for a second etcd. A FILE
+is copied to the board's snapshots for the time of the test.
+
+Prefer a standby: a voter's writes wait while its card stores the copy.`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, stop := untilSignal(cmd.Context())

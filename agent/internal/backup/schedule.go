@@ -127,7 +127,8 @@ func (s *Service) takeIfDue(ctx context.Context) time.Duration {
 	}
 	snap, err := s.take(ctx, cfg, copyRate)
 	s.noteResult(snap, err)
-	if err == nil && snapshots.ForLong(snap) {
+	// etcd's restore syncs the whole database at once, and a member's log would wait behind it.
+	if err == nil && snapshots.ForLong(snap) && cfg.Member == "" {
 		if _, err := s.Rehearse(ctx, snap.Name); err != nil {
 			s.log.Warn().Err(err).Str("snapshot", snap.Name).
 				Msg("could not prove that this snapshot can be restored; try it with `agent snapshot rehearse`")
