@@ -9,7 +9,7 @@ import (
 	"muster/internal/linux"
 )
 
-// piece takes a card of 3 MB/s less than one heartbeat of raft.
+// A card of 3 MB/s writes one piece within a raft heartbeat.
 const piece = 256 << 10
 
 // SyncFile is f.Sync, but writes a large file out in pieces. One fsync would queue the whole file, and etcd's log on
@@ -29,7 +29,7 @@ func SyncFile(f *os.File) error {
 func writeOutPieces(size int64, writeOut func(offset int64) error) error {
 	for offset := int64(0); offset+piece < size; offset += piece {
 		switch err := writeOut(offset); {
-		case offset == 0 && (errors.Is(err, errors.ErrUnsupported) || errors.Is(err, syscall.EPERM)):
+		case unsupported(err), offset == 0 && errors.Is(err, syscall.EPERM):
 			return nil
 		case err != nil && !errors.Is(err, syscall.EINTR):
 			return err

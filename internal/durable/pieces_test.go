@@ -18,6 +18,7 @@ func TestWriteOutPieces(t *testing.T) {
 		"a signal":          {3 * piece, syscall.EINTR, nil, []int64{0, piece}},
 		"no such call":      {3 * piece, syscall.ENOSYS, nil, []int64{0}},
 		"a sandbox refuses": {3 * piece, syscall.EPERM, nil, []int64{0}},
+		"an invalid call":   {3 * piece, syscall.EINVAL, nil, []int64{0}},
 		"the card fails":    {3 * piece, syscall.EIO, syscall.EIO, []int64{0}},
 		"the card is full":  {3 * piece, syscall.ENOSPC, syscall.ENOSPC, []int64{0}},
 	} {

@@ -70,8 +70,12 @@ func syncName(path string) error {
 
 func syncOpen(f *os.File) error {
 	// Some network file systems cannot sync a directory, and need not.
-	if err := SyncFile(f); !errors.Is(err, syscall.EINVAL) && !errors.Is(err, errors.ErrUnsupported) {
+	if err := SyncFile(f); !unsupported(err) {
 		return err
 	}
 	return nil
+}
+
+func unsupported(err error) bool {
+	return errors.Is(err, syscall.EINVAL) || errors.Is(err, errors.ErrUnsupported)
 }
