@@ -3,6 +3,7 @@ package agent
 import (
 	"net"
 	"net/url"
+	"slices"
 	"strings"
 
 	"muster/agent/endpoint"
@@ -61,8 +62,8 @@ func (f *fleet) updateTargets(b *board, child *supervisor.Etcd) {
 	}
 }
 
-// serving classifies the members for the local endpoint, and returns the client URLs of the serving peers. own is the
-// local member's client URL, or "" if it should get no new connections.
+// serving classifies the members for the local endpoint, and returns the client URLs at which the agent asks its peers.
+// own is the local member's client URL, or "" if it should get no new connections.
 func serving(s bootstrap.State, cluster, own string) (m endpoint.Members, others []string) {
 	// A member that rejects the agents still serves clients with a password, and the owner must reach it to disable
 	// access control.
@@ -73,6 +74,7 @@ func serving(s bootstrap.State, cluster, own string) (m endpoint.Members, others
 		m.Own, m.Leaving = "", []string{m.Own}
 	}
 	var busy []string
+	var peers []bootstrap.Peer
 	for _, p := range s.Peers {
 		if !p.Alive || p.ClientURL == "" || p.Cluster == "" || cluster == "" {
 			continue
@@ -84,7 +86,7 @@ func serving(s bootstrap.State, cluster, own string) (m endpoint.Members, others
 		if !p.Healthy && !p.ShutOut {
 			continue
 		}
-		others = append(others, p.ClientURL)
+		peers = append(peers, p)
 		switch {
 		case p.Space&bootstrap.SignDefragmenting != 0:
 			busy = append(busy, host(p.ClientURL))
@@ -101,14 +103,27 @@ func serving(s bootstrap.State, cluster, own string) (m endpoint.Members, others
 	case !alone && s.Space.Defragmenting:
 		m.Own = ""
 	}
-	return m, others
+	return m, admittingURLs(peers)
 }
 
 // votersURLs returns the client URLs of the peers that run a voter, healthy or not, so that an election makes no board
 // reconnect.
-func votersURLs(s bootstrap.State, cluster string) (urls []string) {
+func votersURLs(s bootstrap.State, cluster string) []string {
+	var voters []bootstrap.Peer
 	for _, p := range s.Peers {
 		if p.Alive && p.Role == "voter" && p.ClientURL != "" && p.Cluster == cluster && cluster != "" {
+			voters = append(voters, p)
+		}
+	}
+	return admittingURLs(voters)
+}
+
+// admittingURLs returns the peers' client URLs, without those that reject the agents if a healthy one admits them.
+// etcd's client takes the scheme of its first endpoint for all, so one member without TLS would hide the others.
+func admittingURLs(peers []bootstrap.Peer) (urls []string) {
+	someAdmit := slices.ContainsFunc(peers, func(p bootstrap.Peer) bool { return p.Healthy && !p.ShutOut })
+	for _, p := range peers {
+		if !p.ShutOut || !someAdmit {
 			urls = append(urls, p.ClientURL)
 		}
 	}

@@ -51,6 +51,40 @@ func TestClientsGoWhereTheyAreServed(t *testing.T) {
 	}
 }
 
+// etcd's client takes the scheme of its first endpoint for all, so one member without TLS would hide the others.
+func TestTheAgentAsksMembersThatAdmitIt(t *testing.T) {
+	plain := bootstrap.Peer{Alive: true, Role: "voter", Cluster: "lab", ClientURL: "http://a:2379", ShutOut: true}
+	secure := bootstrap.Peer{Alive: true, Role: "voter", Cluster: "lab", ClientURL: "https://b:2379", Healthy: true}
+	for _, c := range []struct {
+		peers []bootstrap.Peer
+		want  string
+	}{
+		{[]bootstrap.Peer{plain, secure}, secure.ClientURL},
+		{[]bootstrap.Peer{secure, plain}, secure.ClientURL},
+		{[]bootstrap.Peer{plain}, plain.ClientURL},
+	} {
+		s := bootstrap.State{Observation: bootstrap.Observation{Peers: c.peers}}
+		forClients, urls := serving(s, "lab", "")
+		if len(forClients.Others) != len(c.peers) {
+			t.Errorf("of %d members, clients use %q", len(c.peers), forClients.Others)
+		}
+		if inCrowd, want := votersURLs(s, "lab"), []string{c.want}; !slices.Equal(urls, want) || !slices.Equal(inCrowd, want) {
+			t.Errorf("the agent asks %q, and in a crowd %q; want %q", urls, inCrowd, want)
+		}
+	}
+}
+
+func TestAVoterThatIsDownDisplacesNoneThatShutsTheAgentsOut(t *testing.T) {
+	s := bootstrap.State{}
+	s.Peers = []bootstrap.Peer{
+		{Alive: true, Role: "voter", Cluster: "lab", ClientURL: "https://down:2379"},
+		{Alive: true, Role: "voter", Cluster: "lab", ClientURL: "https://a:2379", ShutOut: true},
+	}
+	if got := votersURLs(s, "lab"); len(got) != len(s.Peers) {
+		t.Errorf("%q", got)
+	}
+}
+
 func TestClientsOfABoardThatLeavesMoveToo(t *testing.T) {
 	const own = "10.0.0.1:2379"
 	for row, want := range map[bootstrap.Row]endpoint.Members{
