@@ -2,13 +2,20 @@ package etcd
 
 import (
 	"context"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
 )
 
-// mostRepeats is how often a read, a login or a renewal of a lease is repeated at a failover.
-const mostRepeats = 3
+const (
+	// mostRepeats is how often a read, a login or a renewal of a lease is repeated at a failover.
+	mostRepeats = 3
+	// A dropped proposal is sent again after dropPause, for as long as the slowest automatic election timeout, after
+	// which raft gives a hand-over up.
+	dropPause = 20 * time.Millisecond
+	mostDrops = int(5 * time.Second / dropPause)
+)
 
 // options intercepts the server's calls. The JSON gateway is a gRPC client of the same server (etcd v3.7.3
 // server/embed/serve.go, registerGateway), so its calls pass here too.
@@ -27,7 +34,7 @@ func (f *failover) unary(ctx context.Context, request any, info *grpc.UnaryServe
 			return handler(ctx, &pb.AuthenticateRequest{Name: login.Name, Password: password})
 		}
 	}
-	for repeats := 0; ; {
+	for repeats, drops := 0, 0; ; {
 		var response any
 		var err, ended error
 		// The last question about a lease is left to etcd, because the leader may only be slow.
@@ -41,7 +48,14 @@ func (f *failover) unary(ctx context.Context, request any, info *grpc.UnaryServe
 		switch {
 		case err == nil || ctx.Err() != nil:
 			return response, err
-		case usersChanged(err) && kind != localCall: // a lock without a lease would queue a second key
+		case kind.resendable() && usersChanged(err):
+		case kind.resendable() && proposalDropped(err) && drops < mostDrops:
+			drops++
+			select {
+			case <-time.After(dropPause):
+			case <-ctx.Done():
+				return nil, err
+			}
 		case kind.repeatable() && repeats < mostRepeats && (ended != nil || leaderChanged(err)):
 			repeats++
 		default:

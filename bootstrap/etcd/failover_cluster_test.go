@@ -33,14 +33,7 @@ func TestCallsEndWhenTheLeaderFallsSilent(t *testing.T) {
 	}
 	children, _ := spawnAll(t, cs)
 	ctx, all := soon(t), dial(t, cs...)
-	var leader int
-	eventually(t, "a member leads", func() bool {
-		leader = slices.IndexFunc(cs, func(c Config) bool {
-			s, err := all.Status(ctx, c.ClientURL)
-			return err == nil && s.Leader == s.MemberID
-		})
-		return leader >= 0
-	})
+	leader := awaitLeader(ctx, t, all, cs)
 	grant := func() int64 {
 		lease, err := all.c.Grant(ctx, 600)
 		if err != nil {
@@ -114,6 +107,54 @@ func TestCallsEndWhenTheLeaderFallsSilent(t *testing.T) {
 	if err := <-locked; err != nil {
 		t.Errorf("the client that waited for a lock lost its place: %v", err)
 	}
+}
+
+// TestLeadersOwnWritesOutlastAHandOver: raft drops what the leader proposes while it hands over.
+func TestLeadersOwnWritesOutlastAHandOver(t *testing.T) {
+	t.Parallel()
+	cs := members(t, 3, TLSFiles{})
+	for i := range cs {
+		cs[i].Election = 2 * time.Second
+	}
+	children, _ := spawnAll(t, cs)
+	ctx, all := soon(t), dial(t, cs...)
+	leader := awaitLeader(ctx, t, all, cs)
+	successor := (leader + 1) % len(cs)
+	to, err := all.Status(ctx, cs[successor].ClientURL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	// The hand-over to a frozen member lasts until raft gives it up, after an election timeout.
+	if err := syscall.Kill(children[successor].PID(), syscall.SIGSTOP); err != nil {
+		t.Fatal(err)
+	}
+	defer kill(t, children[successor])
+	eventually(t, "the successor is frozen", func() bool { return frozen(children[successor].PID()) })
+	c := dial(t, cs[leader])
+	moved := make(chan error, 1)
+	go func() { moved <- c.MoveLeader(ctx, cs[leader].ClientURL, to.MemberID) }()
+	var acknowledged int64
+	for ; len(moved) == 0; acknowledged++ {
+		if _, err := c.c.Put(ctx, "key", "value"); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if r, err := c.c.Get(ctx, "key"); err != nil || r.Kvs[0].Version != acknowledged {
+		t.Errorf("after %d puts: %v, %v", acknowledged, r, err)
+	}
+}
+
+// awaitLeader returns the index of the member that leads.
+func awaitLeader(ctx context.Context, t *testing.T, all *Client, cs []Config) (leader int) {
+	t.Helper()
+	eventually(t, "a member leads", func() bool {
+		leader = slices.IndexFunc(cs, func(c Config) bool {
+			s, err := all.Status(ctx, c.ClientURL)
+			return err == nil && s.Leader == s.MemberID
+		})
+		return leader >= 0
+	})
+	return leader
 }
 
 func failure[T any](_ T, err error) error { return err }

@@ -11,6 +11,8 @@ import (
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3election/v3electionpb"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3lock/v3lockpb"
 	"go.etcd.io/etcd/server/v3/etcdserver/txn"
+	"go.etcd.io/raft/v3"
+	"google.golang.org/grpc/status"
 )
 
 // callKind says how a call depends on the leader (etcd v3.7.3 server/etcdserver/v3_server.go).
@@ -37,6 +39,10 @@ const (
 // repeatable reports whether a call may be sent again although its outcome is unknown.
 func (k callKind) repeatable() bool { return k == readCall || k == leaseCall || k == loginCall }
 
+// resendable reports whether a call that has had no effect may be sent again. A lock without a lease would queue a
+// second key, and etcd erases the password from a request that sets one.
+func (k callKind) resendable() bool { return k != localCall && k != slowCall }
+
 func leaderChanged(err error) bool {
 	return errors.Is(err, rpctypes.ErrGRPCLeaderChanged) || errors.Is(err, rpctypes.ErrGRPCTimeoutDueToLeaderFail)
 }
@@ -44,6 +50,12 @@ func leaderChanged(err error) bool {
 // usersChanged reports whether etcd has refused a call because some user or role changed while the call was under way.
 // Such a call has had no effect, so even a write may be repeated, as etcd's Go client does.
 func usersChanged(err error) bool { return errors.Is(rpctypes.Error(err), rpctypes.ErrAuthOldRevision) }
+
+// proposalDropped reports whether raft has refused a proposal before it reached any log, as a leader does during a
+// hand-over (raft v3.7.0 raft.go, stepLeader). etcd passes only the text on.
+func proposalDropped(err error) bool {
+	return status.Convert(err).Message() == raft.ErrProposalDropped.Error()
+}
 
 // kindOf classifies a unary call. For a queueCall it also returns the key that the call writes (etcd v3.7.3
 // client/v3/concurrency, mutex.go and election.go).

@@ -10,7 +10,11 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3lock/v3lockpb"
+	"go.etcd.io/raft/v3"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
 )
 
 func TestDoubt(t *testing.T) {
@@ -142,6 +146,41 @@ func TestSweeps(t *testing.T) {
 				if !errors.Is(err, c.want) || took != c.after || len(barriers) != c.barriers {
 					t.Errorf("%v after %v and %d barriers, want %v after %v and %d", err, took, len(barriers), c.want,
 						c.after, c.barriers)
+				}
+			})
+		})
+	}
+}
+
+func TestDroppedProposalsAreSentAgain(t *testing.T) {
+	dropped := status.Error(codes.Unknown, raft.ErrProposalDropped.Error())
+	for name, c := range map[string]struct {
+		request  proto.Message
+		failure  error
+		lasts    time.Duration
+		want     error
+		repeated bool
+	}{
+		"a put":                  {&pb.PutRequest{}, dropped, time.Second, nil, true},
+		"a lock":                 {&v3lockpb.LockRequest{Lease: 1}, dropped, time.Second, nil, true},
+		"raft goes on dropping":  {&pb.PutRequest{}, dropped, time.Hour, dropped, true},
+		"an unknown outcome":     {&pb.PutRequest{}, rpctypes.ErrGRPCTimeout, time.Second, rpctypes.ErrGRPCTimeout, false},
+		"a lock without a lease": {&v3lockpb.LockRequest{}, dropped, time.Second, dropped, false},
+		// etcd's handler erases the password, so a second attempt would set an empty one.
+		"a new user": {&pb.AuthUserAddRequest{Password: "p"}, dropped, time.Second, dropped, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				attempts, begun := 0, time.Now()
+				_, err := newFailover().unary(t.Context(), c.request, &grpc.UnaryServerInfo{},
+					func(context.Context, any) (any, error) {
+						if attempts++; time.Since(begun) < c.lasts {
+							return nil, c.failure
+						}
+						return &pb.PutResponse{}, nil
+					})
+				if !errors.Is(err, c.want) || attempts > 1 != c.repeated {
+					t.Errorf("%v after %d attempts, want %v", err, attempts, c.want)
 				}
 			})
 		})
