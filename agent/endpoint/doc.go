@@ -20,7 +20,8 @@
 //
 // A connection is closed:
 //
-//   - at once, if it uses an address that this board no longer has, or the member's board is dead;
+//   - at once, if it uses an address that this board no longer has, or the member's board is dead or in another
+//     cluster;
 //   - when its member has been unhealthy for three election timeouts while others are healthy, so that an election
 //     alone closes nothing;
 //   - when its member is about to stop or restart;
@@ -29,7 +30,8 @@
 // A member whose board has been silent is tried last for ten seconds, because gossip shows it healthy for a while.
 //
 // While no member is healthy, connections stay open: no other member would answer, and theirs may regain its leader. If
-// time permits, a connection is drained: it is closed between requests, so that the client loses no response.
+// time permits, a connection is drained: it is closed between requests, so that the client loses no response. A new
+// connection first gets 200 ms for the request that follows its handshake.
 //
 // # Dead boards
 //

@@ -9,6 +9,8 @@ const (
 	// drainTimeout is how long a draining connection may take to become idle.
 	drainTimeout = 250 * time.Millisecond
 	drainTick    = 3 * time.Millisecond
+	// firstRequest is how long a new connection counts as busy: after its handshake, a request is about to follow.
+	firstRequest = 200 * time.Millisecond
 )
 
 // drain closes the selected connections, each at a moment when no request is in flight, so that the client reconnects
@@ -44,7 +46,7 @@ func (e *Proxy) closeWhenIdle(leaving []*relay, must bool) {
 			before, looked := carried[r]
 			carried[r] = r.carried.Load()
 			quiet := looked && before == carried[r] && !r.asked.Load()
-			if quiet || over && must {
+			if quiet && time.Since(r.connectedAt) >= firstRequest || over && must {
 				r.close()
 			}
 			r.draining = !over

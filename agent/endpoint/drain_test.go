@@ -64,6 +64,11 @@ func TestLeavesItsMemberBetweenTwoQuestions(t *testing.T) {
 		}
 		return false
 	})
+	e.mu.Lock()
+	for r := range e.open {
+		r.connectedAt = r.connectedAt.Add(-firstRequest)
+	}
+	e.mu.Unlock()
 	time.AfterFunc(drainTimeout/10, func() { answer <- "own\n" })
 	e.Leave()
 	if line, err := bufio.NewReader(asks).ReadString('\n'); line != "own\n" {
@@ -73,6 +78,21 @@ func TestLeavesItsMemberBetweenTwoQuestions(t *testing.T) {
 	mustEndSoon(t, idle)
 	if got, _ := says(t, e); got != "other\n" {
 		t.Errorf("went to %q", got)
+	}
+}
+
+// Between its handshake and its first request a client looks idle, but would not see the close before it sends.
+func TestLeavesANewClientTimeForItsFirstRequest(t *testing.T) {
+	e := startEndpoint(t)
+	own, _ := member(t, "own")
+	other, _ := member(t, "other")
+	e.Aim(Members{Own: own, Others: []string{other}}, time.Minute)
+	begun := time.Now()
+	_, c := says(t, e)
+	go e.Leave()
+	mustEndSoon(t, c)
+	if age := time.Since(begun); age < firstRequest {
+		t.Errorf("the connection was closed %v after its start", age)
 	}
 }
 

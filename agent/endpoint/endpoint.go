@@ -264,7 +264,7 @@ func (e *Proxy) connect(r *relay, member *net.TCPConn, backend string) bool {
 	if r.closed {
 		return false
 	}
-	r.member, r.backend = member, backend
+	r.member, r.backend, r.connectedAt = member, backend, time.Now()
 	e.connected.Send()
 	return true
 }

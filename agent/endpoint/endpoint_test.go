@@ -222,6 +222,16 @@ func TestNeverFallsBackToAMemberOfAnotherCluster(t *testing.T) {
 	mustEndSoon(t, before)
 }
 
+func TestAnotherClusterGetsNoFurtherRequest(t *testing.T) {
+	e := startEndpoint(t)
+	at, _ := member(t, "voter")
+	e.Aim(Members{Others: []string{at}}, time.Minute)
+	_, c := says(t, e)
+	e.Aim(Members{Foreign: []string{at}}, time.Minute)
+	io.WriteString(c, "a write\n")
+	mustEndSoon(t, c)
+}
+
 func TestUnverifiedMemberGetsNothing(t *testing.T) {
 	connected, received := make(chan struct{}), make(chan []byte, 1)
 	wrong, _ := accept(t, func(c net.Conn) {

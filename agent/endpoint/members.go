@@ -54,7 +54,11 @@ func (e *Proxy) Aim(to Members, patience time.Duration) (missing bool) {
 	}
 	e.aimAt(to.Own, to.Others)
 	maps.DeleteFunc(e.served, func(backend string, _ time.Time) bool { return to.foreign(backend) })
-	e.drain(func(r *relay) bool { return to.foreign(r.backend) }, true)
+	for r := range e.open {
+		if r.member != nil && to.foreign(r.backend) {
+			r.close() // a drain would let further writes through
+		}
+	}
 	if to.Own == "" && len(to.Others) == 0 {
 		// Nobody better is known; what is open may still work.
 		for backend := range e.served {

@@ -68,10 +68,11 @@ type relay struct {
 	recordSilence func(backend string)
 
 	// Under the endpoint's lock:
-	member   *net.TCPConn // nil until the client has spoken
-	backend  string       // host:port of the member
-	draining bool         // it is to be closed soon
-	closed   bool
+	member      *net.TCPConn // nil until the client has spoken
+	backend     string       // host:port of the member
+	connectedAt time.Time    // when it got its member
+	draining    bool         // it is to be closed soon
+	closed      bool
 }
 
 // close closes both connections. It does not wait, and may be called again.
