@@ -26,6 +26,11 @@ func must(t testing.TB, b *Board, name string, args ...string) string {
 }
 
 func try(ctx context.Context, b *Board, name string, args ...string) (string, error) {
+	return tryWithin(ctx, limit, b, name, args...)
+}
+
+// tryWithin is try for a command that takes longer, such as an upgrade.
+func tryWithin(ctx context.Context, limit time.Duration, b *Board, name string, args ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	stdout, stderr, code := b.Exec(ctx, name, args...)

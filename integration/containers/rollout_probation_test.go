@@ -2,7 +2,6 @@ package containers
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -183,22 +182,19 @@ func TestRolloutProbationEnds(t *testing.T) {
 		must(t, b, "touch", "/run/cue")
 		awaitShell(t, b, "! agent status")
 	}
-	each(t, voters, func(b *Board) error {
-		ctx, cancel := context.WithTimeout(t.Context(), upgradeLimit)
-		defer cancel()
-		if out, why, code := b.Exec(ctx, "agent", "upgrade", "--yes", upgradeDir+"/muster_"+firstVersion+".deb"); code != 0 {
-			return fmt.Errorf("board %d: exit %d: %s%s", b.Index, code, out, why)
-		}
-		return nil
-	})
+	hint := "agent upgrade " + upgradeDir + "/muster_" + firstVersion + ".deb"
+	goBack := func(b *Board) error {
+		_, err := tryWithin(t.Context(), upgradeLimit, b, "sh", "-c", hint+" --yes")
+		return err
+	}
+	each(t, voters, goBack)
 	awaitPlaces(t, "taken back by hand", 3, all...)
 	awaitUpgraded(t, firstVersion, voters...)
 
 	// The standby's probation is over, so no report of a failure downgrades it. Its hint does.
-	hint := "agent upgrade " + upgradeDir + "/muster_" + firstVersion + ".deb"
 	awaitShell(t, standby, "agent status | tr -s ' \\n' ' ' | grep -F '"+hint+"'")
 	awaitUpgraded(t, cueBugVersion, standby)
-	must(t, standby, "sh", "-c", hint+" --yes")
+	each(t, []*Board{standby}, goBack)
 	awaitUpgraded(t, firstVersion, standby)
 }
 

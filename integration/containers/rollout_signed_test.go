@@ -261,7 +261,7 @@ func TestRolloutSignedBadPackage(t *testing.T) {
 	all := f.Boards()
 	voters := boardsInRole(t, all, "voter")
 	// The wait for an agent that cannot start is the gate's timeout.
-	must(t, voters[0], "sh", "-c", "sed 's/timeout: 60s/timeout: 20s/' /root/lab.yaml | agent profile apply - --yes")
+	applyEdited(t, voters[0], len(all), "s/timeout: 60s/timeout: 20s/", 0, "edition 1")
 	o.signUpgrade(voters[0], crashesVersion)
 	w := f.write(voters...)
 	startOrder(t, voters[0], len(all), 1, "version "+crashesVersion+" failed on ")
