@@ -36,7 +36,7 @@ STEPS    ?= .
 # The revisions from which boards are upgraded: all releases.
 BEFORE   ?= $(patsubst releases/%/,%,$(wildcard releases/*/))
 # The last numbered release. integration/containers/package_test.go names it too.
-LAST     := 46ae6d4
+LAST     := 571f567
 # Pure code, in which the race detector has nothing to find. sim-short and conformance run the second package.
 PURE     := muster/bootstrap muster/agent/internal/sim
 # Boards wait more than they work, and so do tests that start etcd.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
@@ -263,8 +264,12 @@ func TestDelete_FromTheVersionBefore(t *testing.T) {
 	if out := f.Must(c.Leader, "agent", "delete", "--yes", "--compact", "k"); !strings.Contains(out, "deleted 1 key") {
 		t.Error(out)
 	}
+	want := "older version"
+	if flags, _ := exec.Command(before, "restore", "--help").Output(); strings.Contains(string(flags), "--resume") {
+		want = "no restore order"
+	}
 	_, said, code := c.Leader.Run(t.Context(), "restore", "--yes", "--resume", "restore-k3f7qa")
-	if code == 0 || !strings.Contains(said, "older version") {
+	if code == 0 || !strings.Contains(said, want) {
 		t.Errorf("exit %d: %s", code, said)
 	}
 }

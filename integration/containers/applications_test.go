@@ -91,7 +91,6 @@ func newRoutine(t *testing.T) *routine {
 	t.Cleanup(func() { showPrograms(t, r.all) })
 	foundOn(t, f, fmt.Sprintf("rollout: {healthy_for: 1s}\netcd: {quota: %dMiB}\n%s", routineQuota>>20, r.owner.keys),
 		r.version)
-	// Board by board, which the last release needs.
 	must(t, r.all[0], "agent", "access", "on")
 	for _, b := range r.all {
 		must(t, b, "sh", "-c", workload.IssueScript)

@@ -134,11 +134,12 @@ const (
 	cueBugVersion    = "3.cue"    // dies once /run/cue exists
 
 	// These are built from the history.
-	releasedVersion = "0.2.0" // the last release
+	releasedVersion = "0.3.0" // the last release
+	noCauseVersion  = "0.2.0" // reports a failure without its cause
 	gateOnlyVersion = "0.1.0" // has a health gate, and no probation
 )
 
-const lastRelease = "46ae6d4"
+const lastRelease = "571f567"
 
 // withBug is a script for repack: a unit stands in for a bug. Once the shell condition holds, the agent dies, and this
 // version never starts again on that board.
@@ -190,6 +191,7 @@ var furtherScripts = map[string]string{
 	lateBugVersion:   withBug(`sleep 60`),
 	cueBugVersion:    withBug(`test -e /run/cue`),
 	releasedVersion:  fromHistory(lastRelease),
+	noCauseVersion:   fromHistory("46ae6d4"),
 	gateOnlyVersion:  fromHistory("263c44d"),
 }
 

@@ -65,7 +65,7 @@ ExecStartPre=/bin/sh -c 'until grep -q checking /var/lib/muster/rollout.json; do
 
 func TestRolloutCutInDpkgTakesNoOtherBoardBack(t *testing.T) {
 	t.Parallel()
-	for _, old := range []string{firstVersion, releasedVersion} {
+	for _, old := range []string{firstVersion, noCauseVersion} {
 		t.Run("from "+old, func(t *testing.T) {
 			f := cardFleet(t, 1, shortGate, old, secondVersion)
 			all := f.Boards()
