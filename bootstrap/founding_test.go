@@ -118,7 +118,7 @@ func foundingRows() []row {
 		{"found/plan-knows-me-not", empty, func(s *State) { s.Self.ID, s.Self.Life, s.Plan = "d", "d1", plan() }, Wait,
 			"holds no data, and waits for the cluster"},
 		{"found/plan-knows-me-not earlier life", empty, func(s *State) { s.Self.Life, s.Plan = "a2", plan() }, Wait,
-			"was a founder, but its disk is empty"},
+			"holds no data, and waits for the cluster"},
 		{"found/plan-knows-me-not data without a plan", empty, func(s *State) {
 			s.Peers = []Peer{with(peer("b", 2), func(p *Peer) { p.Data, p.Cluster = true, "77" }), peer("c", 3)}
 		}, Wait, "b holds data of cluster 77"},

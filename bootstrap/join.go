@@ -59,9 +59,6 @@ func planned(s State) Action {
 	}
 	a := Action{Do: Wait, Row: PlanKnowsMeNot, Why: "this board holds no data, and waits for the cluster to answer",
 		WaitsFor: absentHosts(s)}
-	if wasFounder(s) {
-		a.Why = "this board was a founder, but its disk is empty now; it waits for the cluster"
-	}
 	if len(a.WaitsFor) > 0 {
 		return a.advise(outOfReachOf(s).after(problem.HoldersOff.Remedy()))
 	}

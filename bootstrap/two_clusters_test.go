@@ -62,7 +62,7 @@ func clustersRows() []row {
 		{"found/plan-knows-me-not the founders are only off", desertedBoard, func(s *State) {
 			s.Self.Life, s.Disk = "a2", empty().Disk
 			s.peer("b").Alive, s.peer("c").Alive = false, false
-		}, Wait, "it waits for the cluster"},
+		}, Wait, "holds no data, and waits for the cluster"},
 		{"stale-data deserted", desertedBoard, nil, Hold, "gone for good"},
 		{"stale-data deserted, by the other quorum's word", desertedBoard, func(s *State) {
 			s.Other = Cluster{AsOf: t0, ID: FormatID(rivalPlan().ClusterID()), Members: list("a").Members}
