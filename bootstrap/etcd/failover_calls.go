@@ -56,7 +56,7 @@ func (f *failover) unary(ctx context.Context, request any, info *grpc.UnaryServe
 			case <-ctx.Done():
 				return nil, err
 			}
-		case kind.repeatable() && repeats < mostRepeats && (ended != nil || leaderChanged(err)):
+		case kind.idempotent() && repeats < mostRepeats && (ended != nil || leaderChanged(err)):
 			repeats++
 		default:
 			return response, err

@@ -36,8 +36,8 @@ const (
 	queueCall
 )
 
-// repeatable reports whether a call may be sent again although its outcome is unknown.
-func (k callKind) repeatable() bool { return k == readCall || k == leaseCall || k == loginCall }
+// idempotent reports whether a call may be sent again although its outcome is unknown.
+func (k callKind) idempotent() bool { return k == readCall || k == leaseCall || k == loginCall }
 
 // resendable reports whether a call that has had no effect may be sent again. A lock without a lease would queue a
 // second key, and etcd erases the password from a request that sets one.
