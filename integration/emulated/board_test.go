@@ -2,6 +2,7 @@ package emulated
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -148,9 +149,15 @@ func (m *Machine) setClock(year int) {
 	m.Must(fmt.Sprintf("date --set '%d-07-01 12:00'", year))
 	m.put("greeting", "hello")
 	m.want("the year", "date +%Y", fmt.Sprint(year))
-	if b := awaitCluster(m.t, "with its clock set", m).Board; b.Since.Year() != year || b.AgentSince.Year() != year {
-		m.t.Errorf("its state is since %v, its agent since %v", b.Since, b.AgentSince)
-	}
+	awaitCluster(m.t, "with its clock set", m)
+	// The status is that of the agent's last pass, which may have come before the step.
+	outside.Eventually(m.t, "its times follow the clock", patience, func(ctx context.Context) error {
+		s, err := m.view(ctx)
+		if b := s.Board; err == nil && (b.Since.Year() != year || b.AgentSince.Year() != year) {
+			return fmt.Errorf("its state is since %v, its agent since %v", b.Since, b.AgentSince)
+		}
+		return err
+	})
 }
 
 // checkNoFailures looks for units that failed.
