@@ -185,7 +185,7 @@ func TestHeadline(t *testing.T) {
 
 func TestOneEntryForEachCause(t *testing.T) {
 	const stopped = ". Writes have stopped: the cluster has no quorum"
-	const stoppedHere = ". Writes have stopped on this board: no quorum answers"
+	stoppedOn := func(asker string) string { return ". Writes have stopped on " + asker + ": no quorum answers" }
 	for _, tt := range []struct {
 		name  string
 		plant func(*world)
@@ -286,11 +286,11 @@ func TestOneEntryForEachCause(t *testing.T) {
 			w.warn("quorum", "the cluster has no quorum", 4, 5)
 			w.Outage = &control.Outage{Cause: control.OutageVoters, LastResort: "recover"}
 		}, []string{"broken gone [pi-2 pi-3 pi-6] pi-2, pi-3 and pi-6 are gone, and pi-2 and pi-3 have seats in the " +
-			"cluster" + stoppedHere}, "recover"},
+			"cluster" + stoppedOn("pi-1")}, "recover"},
 		{"all voters are off", func(w *world) {
 			w.stop(control.Dropped, 1, 2, 3)
 			w.needs(5, "clone")
-		}, []string{"broken gone [pi-1 pi-2 pi-3] pi-1, pi-2 and pi-3 are gone, with a seat in the cluster" + stoppedHere,
+		}, []string{"broken gone [pi-1 pi-2 pi-3] pi-1, pi-2 and pi-3 are gone, with a seat in the cluster" + stoppedOn("pi-4"),
 			"broken clone [pi-5] pi-5 needs help: clone on board 5"}, ""},
 		{"one dead voter does not explain a lost quorum", func(w *world) { w.stop(control.Dropped, 3); w.noQuorum() },
 			[]string{"broken lost-quorum [] writes have stopped: the cluster has no quorum",

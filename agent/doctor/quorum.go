@@ -96,10 +96,11 @@ func (f fleet) mayWorkElsewhere() bool {
 	return f.unlisted || bootstrap.MayBeQuorum(f.voters-len(heard), f.voters)
 }
 
-// haveStopped continues a sentence about the writes.
+// haveStopped continues a sentence about the writes. It names the asking board, because a laptop takes "this board" for
+// the subject of the finding.
 func (f fleet) haveStopped() string {
-	if f.mayWorkElsewhere() {
-		return "have stopped on this board: no quorum answers"
+	if f.asker != nil && f.mayWorkElsewhere() {
+		return "have stopped on " + f.asker.Name + ": no quorum answers"
 	}
 	return "have stopped: the cluster has no quorum"
 }

@@ -271,9 +271,11 @@ func (w wording) findings(all []doctor.Finding) []doctor.Finding {
 	all = slices.Clone(all)
 	for i := range all {
 		f, own := &all[i], w
-		if len(f.Boards) == 1 {
+		switch {
+		case f.Check == problem.GoneCheck.ID: // a board that is gone says nothing, and takes no command
+		case len(f.Boards) == 1:
 			own = w.about(f.Boards[0])
-		} else if len(f.Boards) > 1 {
+		case len(f.Boards) > 1:
 			own = w.about("")
 		}
 		var help []string

@@ -92,6 +92,16 @@ if web is no longer in use:  agent cert revoke --profile lab.yaml web`
 	}
 }
 
+func TestDoctorSendsNoCommandToAGoneBoard(t *testing.T) {
+	for _, gone := range [][]string{{"pi-2"}, {"pi-2", "pi-3"}} {
+		got := testWording.findings([]doctor.Finding{{Check: problem.GoneCheck.ID, Boards: gone,
+			Help: []string{problem.RecoverWithout.Remedy().String()}}})[0].Help
+		if len(got) != 1 || !strings.Contains(got[0], "`agent recover --profile lab.yaml --board pi-1 --check`") {
+			t.Errorf("%v: %q", gone, got)
+		}
+	}
+}
+
 func TestDoctorAsksEachBoardFromALaptop(t *testing.T) {
 	for _, verb := range []string{"explain", "status"} {
 		got := testWording.findings([]doctor.Finding{{Boards: []string{"pi-1", "pi-2"},
