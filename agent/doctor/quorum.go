@@ -99,10 +99,13 @@ func (f fleet) mayWorkElsewhere() bool {
 // haveStopped continues a sentence about the writes. It names the asking board, because a laptop takes "this board" for
 // the subject of the finding.
 func (f fleet) haveStopped() string {
-	if f.asker != nil && f.mayWorkElsewhere() {
-		return "have stopped on " + f.asker.Name + ": no quorum answers"
+	switch {
+	case !f.mayWorkElsewhere():
+		return "have stopped: the cluster has no quorum"
+	case f.asker == nil:
+		return "have stopped: no quorum answers"
 	}
-	return "have stopped: the cluster has no quorum"
+	return "have stopped on " + f.asker.Name + ": no quorum answers"
 }
 
 // cutOff reports whether the asking board reaches no other.
