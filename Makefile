@@ -1,112 +1,34 @@
-# `make help` lists the targets. build, demo and test need only Go; docs/dev/testing.md says what the others need.
+# `make help` lists the targets. build, demo and test need only Go; docs/dev/testing.md describes the checks.
 GO       ?= go
 PREFIX   ?= /usr/local
 VERSION  ?= $(shell packaging/version.sh)
 COMMIT   ?= $(shell packaging/version.sh commit)
-LDFLAGS   = -s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)
-BUILD     = $(GO) build -ldflags '$(LDFLAGS)'
-# The ones that take longest come first.
-SLOWEST  := muster/bootstrap/etcd muster/agent muster/cmd/agent muster/discovery
-UNITS    := $(SLOWEST) \
-	$(filter-out $(SLOWEST),$(shell $(GO) list ./... 2>/dev/null | grep -v -e /integration -e /packaging)) \
-	./integration/workload ./integration/atonce ./integration/outside ./integration/bench ./integration/attacker
-# Tests of cmd/agent that take minutes with the race detector: scrypt in 1 GiB, and 150 starts of the command.
-UNRACED  := ^(TestOwnerKeyWithAPassphrase|TestHintsRun)$$
-# Tests of which unit runs a part, and explore the whole.
-EXPLORED := TestAgreement|TestCheckerCanFail
-RULES    := TestRulesHoldInEveryCombination
-# Tests in ./integration that need an earlier release; the first release has no doctor, and issues no certificates.
-UPGRADES := FromTheVersionBefore|OlderReleaseIsFound
-MIXED    := TestDoctor_MixedVersions|TestProxy_OlderBoard
-BOARDS   := ./integration ./integration/fleet ./integration/boards
-# Counted, because a fuzz run that ends by time now and then fails for just that.
-FUZZTIME ?= 20000x
-FUZZ      = $(GOTEST) -run '^$$' -fuzztime $(FUZZTIME) -fuzzminimizetime 20x -fuzz
-ROUNDS   ?= 50
-SEEDS    ?= 10000
-SOAK     ?= 1h
-LIFE     ?= 1h
-SEED     ?= 1
-# The Debian release of the boards with systemd: bullseye, bookworm or trixie.
-SUITE    ?= bookworm
-# Which of docs/recipes are typed: a regular expression.
-RECIPE   ?= .
-# Which steps `make applications` takes: a regular expression.
-STEPS    ?= .
-# The revisions from which boards are upgraded: all releases.
-BEFORE   ?= $(patsubst releases/%/,%,$(wildcard releases/*/))
-# The last numbered release. integration/containers/package_test.go names it too.
-LAST     := 571f567
-# Pure code, in which the race detector has nothing to find. sim-short and conformance run the second package.
-PURE     := muster/bootstrap muster/agent/internal/sim
-# Boards wait more than they work, and so do tests that start etcd.
-PARALLEL ?= 7
-WAITING  := -p 4 -parallel 6 -timeout 40m
-# The worlds of simulation and exploration are garbage soon. To collect it less often takes a third less time.
-WORLDS    = GOGC=400 $(GOTEST) -count=1
-STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
-# Within a release check, the fingerprint of the working tree. WITHOUT names stages to leave out.
-TREE     :=
-WITHOUT  :=
-# The stages record their durations and their tests' results here.
-RECORDS  := $(if $(TREE),bin/release-check/$(TREE),bin/test)
-# The long suites leave little processor time to the background.
-PATIENCE := $(if $(TREE),24h,30m)
-REPORT   := $(GO) run ./tools/testreport
-RESULTS  := -
-# Both fail if no test ran. A unit test may skip for lack of root or a program; in any other suite it fails.
-UNITTEST := $(REPORT) run $(RESULTS) $(GO) test
-GOTEST   := MUSTER_REQUIRE_BOARDS=1 $(UNITTEST)
-ALL      := $(filter test-all,$(MAKECMDGOALS))
-# At idle priority a process gets only the processor time that others leave unused.
-IDLE      = $(REPORT) idle $(if $(shell command -v chrt),chrt --idle 0,nice -n 19)
-
-# $(call need,PROGRAM,PACKAGES) fails without the program.
-need = command -v $(1) >/dev/null || { echo "make $@ needs $(1); run: apt-get install $(2)" >&2; exit 1; }
-
-# $(call stages,TARGETS[,NOTE]) makes the targets in order, records each, and stops at the first that fails. In a
-# release check it goes on, and leaves out those that have passed.
-stages = $(REPORT) stages -make '$(MAKE)' -note '$(2)' -tree '$(TREE)' $(RECORDS) $(filter-out $(WITHOUT),$(1))
-
-# $(call elsewhere,PATTERN) leaves out tests that another stage of a release check runs, in the same or a longer form.
-elsewhere = $(if $(TREE),-skip '$(1)')
-
-# $(call from-each,REVISIONS) COMMAND runs a command with the agent of each revision, three at a time.
-from-each = printf '%s\n' $(1) | xargs -r -P 3 -I REVISION env MUSTER_BEFORE=$(CURDIR)/bin/agent-REVISION
 
 # All is compiled with the flags of the packages, so that each module is compiled once for each architecture. Only the
 # race detector needs C.
 export CGO_ENABLED := 0
 export GOFLAGS     := -trimpath -buildvcs=false
 
-# What has passed with other values of these does not count for a release check.
-SETTINGS := SEEDS ROUNDS SOAK LIFE SEED SUITE RECIPE STEPS RELEASED LARGE MIX BEFORE MUSTER_AGENT MUSTER_ACCESS \
-	MUSTER_BOARDS MUSTER_SECONDS
-release-check: export MUSTER_SETTINGS := $(foreach name,$(SETTINGS),$(name)=$($(name))) \
-	$(if $(filter file,$(origin FUZZTIME)),,$(FUZZTIME))
+# The three tiers. Each word is a target below.
+COMMIT_CHECK  := race api cross worlds scenarios access
+RELEASE_CHECK := lint $(COMMIT_CHECK) upgrade speed applications
+SEARCHES      := soak life chaos fuzz sim sim-rollouts sizing recipes arm64 rebuild
 
-# The stages: FIRST; then WAITERS; then LAST_ONES, which measure gaps or memory. WORKERS run beside them at idle priority.
-# Fuzzing takes an input that waits 10 s for a deadlock, so it cannot run at idle priority.
-ifeq ($(TREE),)
-WAITERS   := api conformance deb-test upgrade-short boards-short
-WORKERS   := cross explore sim-short
-LAST_ONES := gossip containers arm64-demo
-else
-FIRST     := race
-WAITERS   := api conformance deb-test boards chaos fuzz
-WORKERS   := lint cross explore layouts sim sim-rollouts sim-short
-LAST_ONES := upgrade cards recipes gossip containers adoption rollouts applications sizing arm64-demo arm64 soak life
-export MUSTER_LONG := 1
-export MUSTER_REQUIRE_BOARDS := 1
-endif
+REPORT   := $(GO) run ./tools/testreport
+# These fail if no test ran. A unit test may skip for lack of root or a program; in any other suite it fails.
+UNITTEST := $(REPORT) run $(GO) test
+GOTEST   := MUSTER_REQUIRE_BOARDS=1 $(UNITTEST)
+QUEUE    := MUSTER_REQUIRE_BOARDS=1 $(REPORT) scenarios
+# A search or a benchmark prints its steps, and never uses a stored result.
+AFRESH   := $(GOTEST) -count=1 -v -timeout 0
 
-.PHONY: build install demo picture help test test-all release-check release-stages foreground background last lint cross unit \
-	race gossip explore layouts fuzz sim sim-rollouts sim-short conformance boards boards-short soak life api \
-	upgrade upgrade-short record-release agent-before adoption containers cards rollouts arm64 arm64-demo deb release \
-	deb-test lintian repo recipes applications chaos bench scale crowd size sizing clean
+# $(call need,PROGRAM,PACKAGES) fails without the program.
+need = command -v $(1) >/dev/null || { echo "make $@ needs $(1); run: apt-get install $(2)" >&2; exit 1; }
+
+.PHONY: $(shell sed -n 's/^\([a-z0-9-]*\):.*/\1/p' Makefile)
 
 build: ## the agent for this machine: bin/agent
-	$(BUILD) -o bin/agent ./cmd/agent
+	$(GO) build -ldflags '-s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)' -o bin/agent ./cmd/agent
 
 # Builds only if bin/agent is missing or stale, so that `make build; sudo make install` needs no Go as root.
 install: ## agent, and muster as a link to it, in PREFIX/bin; DESTDIR=DIR for a staging tree
@@ -120,72 +42,145 @@ demo: build ## a fleet on loopback addresses, live
 
 picture: ## docs/page.png for the README, from the page of a fleet on namespace boards (root)
 	rm -rf bin/picture && mkdir -p bin/picture
-	MUSTER_LONG=1 $(GOTEST) -count=1 -artifacts -outputdir $(CURDIR)/bin/picture -run '^TestPage_FromHealthyToNoQuorum$$' ./integration
+	MUSTER_LONG=1 $(AFRESH) -artifacts -outputdir $(CURDIR)/bin/picture -run '^TestPage_FromHealthyToNoQuorum$$' \
+		./integration/scenarios/diagnosis
 	cp $$(find bin/picture -name healthy-1280.png) docs/page.png
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "%-15s %s\n", $$1, $$2 }' Makefile
 
-# Before test-all the same tests run with the race detector, so that no package runs twice.
-test: ## the unit tests: needs only Go, and no root
-	@rm -rf $(RECORDS); mkdir -p $(RECORDS)
-	+@$(if $(ALL),export MUSTER_REQUIRE_BOARDS=1;) $(call stages,$(if $(ALL),race,unit))
-	@$(if $(ALL),,echo; $(REPORT) summary $(RECORDS))
+clean: ## removes bin and dist
+	rm -rf bin dist
 
-test-all: test ## test with the race detector, then the short form of each suite; lists the skipped tests (root)
-	@$(MAKE) --no-print-directory -j2 foreground background
-	+@$(call stages,$(LAST_ONES))
-	@echo; $(REPORT) summary $(RECORDS)
+# Packages
 
-release-check: ## every suite once, in its long form; goes on where it stopped; WITHOUT='soak life' leaves those for later (root)
-	@tree=$$($(REPORT) tree) && $(MAKE) --no-print-directory release-stages TREE=$$tree
+deb: ## the packages and card folders for arm64, amd64 and armhf: dist/muster_VERSION_ARCH.deb, dist/card-ARCH
+	packaging/build.sh
 
-release-stages:
-	@mkdir -p $(RECORDS)
-	@$(MAKE) --no-print-directory -j2 background last
-	@echo; $(REPORT) summary $(RECORDS) $(FIRST) $(WAITERS) $(WORKERS) $(LAST_ONES)
+release: ## all that an owner downloads, with checksums: dist/release; LINUX=arm64 MACOS= for fewer architectures
+	packaging/release.sh
 
-last: foreground
-	+@$(call stages,$(LAST_ONES))
+lintian: deb ## the packages of `make deb`: all tags of whatever severity
+	@$(call need,lintian,lintian)
+	packaging/lintian.sh
 
-foreground:
-	+@$(call stages,$(if $(TREE),$(FIRST)) $(WAITERS))
+repo: deb ## a signed apt repository of all packages in dist: dist/repo
+	packaging/repo.sh
 
-# These stages only compute and use no real clock. They take the processor time that the boards leave while they wait.
-# Their output waits for their end, except in a release check, where each stage has a log.
-background:
-	+@$(IDLE) $(call stages,$(WORKERS),in the background) \
-		$(if $(TREE),,>$(RECORDS)/background.log 2>&1; status=$$?; cat $(RECORDS)/background.log; exit $$status)
+record-release: ## releases/COMMIT: the exported names and the cards of RELEASE=COMMIT, which later versions are held to (root)
+	@test -n "$(RELEASE)" || { echo "name the commit: make record-release RELEASE=COMMIT"; exit 2; }
+	releases/api.sh record $(RELEASE)
+	git grep -h '^### `' $(RELEASE) -- 'docs/*profile.md' | cut -d'`' -f2 >releases/$(RELEASE)/profile-keys.txt
+	MUSTER_RECORD=$(RELEASE) MUSTER_BEFORE=$(RELEASE) $(AFRESH) -run TestRecordRelease ./integration/scenarios/releases
+
+# The checks
+
+# Beside test-all this does nothing, because that runs the same tests with the race detector.
+test: $(if $(filter test-all,$(MAKECMDGOALS)),,unit) ## the unit tests: needs only Go, and no root
+
+test-all: ## checks a commit; a second run repeats only what has changed or failed (root)
+	@MUSTER_REQUIRE_BOARDS=1 $(REPORT) stages $(COMMIT_CHECK)
+
+release-check: ## test-all with all scenarios, upgrades from every release, and the limits on speed (root)
+	@MUSTER_REQUIRE_BOARDS=1 MUSTER_LONG=1 $(REPORT) stages $(RELEASE_CHECK)
+
+FOR ?= 6h
+search: ## the open-ended suites in turn, with new seeds; FOR=90m starts none after that time (root)
+	@$(REPORT) search '$(FOR)' integration/searched.txt '$(VERSION)' $(SEARCHES)
+
+# The stages of a commit's check
 
 lint: ## gofmt, go vet, staticcheck
 	@out=$$("$$($(GO) env GOROOT)/bin/gofmt" -l .) && test -z "$$out" || { echo "gofmt would change: $$out"; exit 1; }
 	$(GO) vet ./...
-	$(GO) run $(STATICCHECK) ./...
+	$(GO) run honnef.co/go/tools/cmd/staticcheck@v0.8.2 ./...
 
-cross: ## type-checks the command and all its dependencies for 32-bit ARM and for macOS
-	$(GO) run ./tools/typecheck linux/arm ./cmd/agent
-	$(GO) run ./tools/typecheck darwin/arm64 ./cmd/agent
+# The builds fill Go's cache. Otherwise several scenarios would compile the same code at the same time.
+cross: ## compiles the command as the packages have it, and type-checks it for 32-bit ARM and for macOS
+	. packaging/common.sh; build arm64 /dev/null && build amd64 /dev/null
+	$(GOTEST) -run '^TestAgent$$' ./tools/typecheck
 
-unit: build ## the tests of all packages but boards, packaging and the simulation, with -short
-	MUSTER_CHILD=$(CURDIR)/bin/agent $(if $(RACE),CGO_ENABLED=1) $(UNITTEST) $(RACE) -short $(WAITING) \
-		$(if $(RACE),-skip '$(UNRACED)$(if $(TREE),|^TestManyBoards$$|$(EXPLORED)|$(RULES))') $(filter-out $(PURE),$(UNITS))
-	$(if $(RACE),MUSTER_CHILD=$(CURDIR)/bin/agent $(UNITTEST) -short -run '$(UNRACED)' muster/cmd/agent)
-	$(UNITTEST) -short -skip $(if $(TREE),'TestEveryCombination|TestEveryLayoutComesToRest',TestEveryCombination) muster/bootstrap
+api: ## the exported Go names against those of each release
+	@$(call need,xz,xz-utils)
+	$(GOTEST) ./releases
+
+# The packages whose tests need root or boards, and those of pure code, in which the race detector has nothing to find.
+SCENARIOS := integration/containers packaging integration/emulated $(filter-out %/internal,$(wildcard integration/scenarios/*)) \
+	integration/boards integration/fleet
+PURE      := bootstrap agent/internal/sim
+# The slowest packages start first.
+SLOWEST   := bootstrap/etcd agent cmd/agent discovery
+UNITS      = $(SLOWEST) $(filter-out $(SLOWEST) $(SCENARIOS) $(PURE),$(shell $(GO) list ./... | cut -d/ -f2-))
+# These tests of cmd/agent run by themselves, without the race detector. The first two take minutes with it. The others
+# read the manual or the whole tree, and would otherwise repeat the package after any edit.
+UNRACED   := ^Test(OwnerKeyWithAPassphrase|HintsRun|HintsAreFound|Arrows|Documents|SourcesName|IndexLists|GoingBackNames
+UNRACED   := $(UNRACED)|UpgradingEtcd|OwnersFind|WhatEtcdLogs|ReferenceOf|AlertsFollow|ManualLists|HintsDoNoHarm|HintsSuit)
+# Tests that start etcd wait more than they work. They use a plain agent as the server, because that is much faster.
+UNIT      := MUSTER_CHILD=$$($(REPORT) agent) $(UNITTEST) -short -p 4 -parallel 6 -timeout 40m
+
+unit: ## the tests of all packages but the scenarios and the simulation, with -short
+	$(UNIT) -skip '^TestEveryCombination' $(addprefix ./,$(UNITS) bootstrap)
 
 race: ## unit with the race detector, which needs a C compiler
 	@$(call need,cc,gcc libc6-dev)
-	@$(MAKE) --no-print-directory unit RACE=-race
+	CGO_ENABLED=1 $(UNIT) -race -skip '$(UNRACED)' $(addprefix ./,$(UNITS))
+	$(UNIT) -run '$(UNRACED)' ./cmd/agent
 
-gossip: ## 40 boards gossip with losses, and none is taken for dead; needs an idle processor (root)
-	$(GOTEST) -count=1 -run '^TestManyBoards$$' ./discovery
+# The worlds are garbage soon. To collect it less often takes a third less time.
+WORLDS := GOGC=400 $(GOTEST) -timeout 2h
 
-explore: ## the founding agreement in all interleavings of small worlds, every combination of facts; EXPLORE=-full for the largest
-	$(WORLDS) -v -timeout $(PATIENCE) -parallel 2 -run '$(EXPLORED)' ./bootstrap/founding $(if $(TREE),-full,$(EXPLORE))
-	$(WORLDS) -v -timeout $(PATIENCE) -run TestEveryCombination ./bootstrap
-	$(if $(TREE),$(WORLDS) -v -timeout $(PATIENCE) -run '$(RULES)' ./agent/internal/rollouts/decision)
+worlds: ## the decisions in every combination of facts, all interleavings of foundings, and the simulation with its planted faults
+	$(WORLDS) -parallel 2 $(addprefix ./,$(PURE) bootstrap/founding agent/internal/rollouts/decision)
 
-layouts: ## the seats in every layout of up to nine boards in up to four zones, with never_vote and absent boards
-	MUSTER_LONG=1 $(WORLDS) -v -timeout 24h -run TestEveryLayoutComesToRest ./bootstrap
+RUN ?= .
+scenarios: ## the scenarios on boards and the package's tests; RUN=SeatReplace for some, MUSTER_LONG=1 adds the long ones (root)
+	@$(QUEUE) '$(RUN)' $(SCENARIOS)
+
+ACCESS := Moved_Follower|Leave_Leader
+ifdef MUSTER_LONG
+ACCESS := $(ACCESS)|MovedAll_Running|SeatAdd_OneGrowsToThree|SeatReplace_DeadFollower|Recover_TwoOfThreeReFlashed
+ACCESS := $(ACCESS)|RestartAsked_AllAtOnce|SpaceFull_Bursts
+endif
+access: ## one scenario of each kind of repair again, with etcd's access control on (root)
+	@MUSTER_ACCESS=1 $(QUEUE) '^Test($(ACCESS))$$' $(SCENARIOS)
+
+# The further stages of a release's check
+
+BEFORE ?= $(patsubst releases/%/,%,$(wildcard releases/*/))
+upgrade: ## fleets of each release, upgraded while a client writes, rolled back, and mixed with today's; BEFORE=COMMIT for one (root)
+	@failed=; for commit in $(BEFORE); do echo "from $$commit"; \
+		MUSTER_LONG=1 MUSTER_BEFORE=$$commit $(QUEUE) 'FromTheVersionBefore|OlderReleaseIsFound|MixedVersions|Proxy_OlderBoard' \
+			$(SCENARIOS) || failed="$$failed $$commit"; \
+	done; test -z "$$failed" || { echo "failed from:$$failed"; exit 1; }
+
+speed: ## the limits on gaps and speed, one scenario at a time; needs an idle machine (root)
+	@MUSTER_LONG=1 MUSTER_SPEED=1 $(QUEUE) '$(RUN)' $(SCENARIOS) discovery
+
+applications: ## PostgreSQL, Kubernetes, locks, logins and watches through all routine work; needs an idle machine; STEPS='restart|seat' for some steps, RELEASED=1 for the last release, LARGE=1 for large values (root)
+	MUSTER_SPEED=1 $(GOTEST) -v -timeout 40m -run '^TestApplications$$' ./integration/containers \
+		$(if $(STEPS),-steps '$(STEPS)') $(if $(RELEASED),-released) $(if $(LARGE),-large)
+
+# The searches. SEED=N repeats one.
+
+SEED     ?= 1
+SOAK     ?= 1h
+LIFE     ?= 1h
+ROUNDS   ?= 50
+SEEDS    ?= 10000
+RECIPE   ?= .
+# Counted, because a fuzz run that ends by time now and then fails for just that.
+FUZZTIME ?= 20000x
+FUZZ     := $(GOTEST) -run '^$$' -fuzztime $(FUZZTIME) -fuzzminimizetime 20x -fuzz
+
+soak: ## five small boards under writers and faults for an hour, with no command typed; SOAK=10m for another length (root)
+	MUSTER_SPEED=1 $(AFRESH) -run '^TestSoak' ./integration/scenarios/soak -soak $(SOAK) -soak-seed $(SEED)
+
+life: ## the package under systemd on unequal boards, while an owner and the world act by seed; LIFE=10m for another length (root)
+	$(AFRESH) -run '^TestLife$$' ./integration/containers -life $(LIFE) -life-seed $(SEED)
+
+chaos: ## many foundings disturbed at random moments (root), and recoveries from a server killed under load; ROUNDS=1000 overnight
+	MUSTER_ROUNDS=$(ROUNDS) MUSTER_SEED=$(SEED) $(AFRESH) -run FoundingDisturbed ./integration/scenarios/founding
+	MUSTER_ROUNDS=$(ROUNDS) $(AFRESH) -run TestRemakeLosesNothing ./bootstrap/etcd
 
 fuzz: ## what is read from outside or from a disk: profiles, gossip, beacons, founding messages, requests, state files, logs
 	$(FUZZ) FuzzLog ./bootstrap/etcd
@@ -200,135 +195,40 @@ fuzz: ## what is read from outside or from a disk: profiles, gossip, beacons, fo
 	$(FUZZ) FuzzStateFile ./agent/statedir
 
 sim: ## a fleet in memory around the real decisions, with faults by seed; SEEDS=1000000 overnight
-	$(WORLDS) -v -timeout 24h -run '^TestSimulation$$' ./agent/internal/sim -seeds $(SEEDS)
+	GOGC=400 $(AFRESH) -run '^TestSimulation$$' ./agent/internal/sim -from $(SEED) -seeds $(SEEDS)
 
-sim-rollouts: ## the simulation with rollouts that are harmless, fail at once or late, or kill their board; SEEDS=1000 takes minutes
-	$(WORLDS) -v -timeout 24h -run '^Test.*Rollouts$$' ./agent/internal/sim -seeds $(if $(TREE),1000,$(SEEDS))
+sim-rollouts: ## the simulation with rollouts that are harmless, fail at once or late, or kill their board; a tenth of SEEDS
+	GOGC=400 $(AFRESH) -run '^Test.*Rollouts$$' ./agent/internal/sim -from $(SEED) -seeds $$((($(SEEDS) + 9) / 10))
 
-sim-short: ## 400 seeds, some rollouts, the fixed scenarios and the planted faults
-	$(if $(TREE),,$(MAKE) sim SEEDS=400)
-	$(WORLDS) -timeout $(PATIENCE) -parallel 4 -skip '^(TestSimulation|TestEtcdConforms$(if $(TREE),|Test.*Rollouts))$$' ./agent/internal/sim
-
-conformance: ## real etcd servers, held to the same suite as the simulation's fake etcd
-	$(GOTEST) -count=1 -parallel 4 -run '^TestEtcdConforms$$' ./agent/internal/sim
-
-boards: ## all scenarios on namespace boards (root)
-	MUSTER_LONG=1 $(GOTEST) -count=1 -timeout 120m -parallel $(PARALLEL) \
-		$(call elsewhere,Adopt|$(UPGRADES)|$(MIXED)|FoundingDisturbed|^TestSizing|^TestSoak$$) $(BOARDS)
-
-boards-short: ## boards without the scenarios that take minutes (root)
-	$(GOTEST) -count=1 -timeout 40m -parallel $(PARALLEL) $(BOARDS)
-
-soak: ## five small boards under writers and faults for an hour, with no command typed; SOAK=10m SEED=2 for another run (root)
-	$(GOTEST) -count=1 -v -timeout 0 -run '^TestSoak$$' ./integration -soak $(SOAK) -soak-seed $(SEED)
-
-life: ## the package under systemd on unequal boards, while an owner and the world act by seed; LIFE=10m SEED=2 for another run (root)
-	MUSTER_ROLLOUTS=1 MUSTER_SUITE=$(SUITE) $(GOTEST) -count=1 -v -timeout 0 -run '^TestLife$$' ./integration/containers -life $(LIFE) -life-seed $(SEED)
-
-api: ## the exported Go names against those of each release
-	@$(call need,xz,xz-utils)
-	releases/api.sh check
-
-upgrade: ## a fleet of each release, upgraded while a client writes, and rolled back; `agent upgrade` both ways; BEFORE=REVISION for another (root)
-	set -e; for revision in $(BEFORE); do \
-		$(MAKE) --no-print-directory agent-before BEFORE=$$revision; mv bin/agent-before bin/agent-$$revision; \
-	done
-	$(call from-each,$(BEFORE)) $(GOTEST) -count=1 -timeout 15m -run '$(UPGRADES)' ./integration
-	$(call from-each,$(filter-out c8966a9,$(BEFORE))) MUSTER_LONG=1 $(GOTEST) -count=1 -timeout 15m -run '$(MIXED)' ./integration
-	$(if $(TREE),,MUSTER_ROLLOUTS=1 MUSTER_SUITE=$(SUITE) $(GOTEST) -count=1 -v -timeout 15m -run TestRolloutUpgradeAll ./integration/containers)
-
-upgrade-short: ## a fleet of the last release, upgraded while a client writes, and rolled back (root)
-	@$(call need,git,git)
-	$(MAKE) --no-print-directory agent-before BEFORE=$(LAST)
-	MUSTER_BEFORE=$(CURDIR)/bin/agent-before $(GOTEST) -count=1 -run '^TestRestartAsked_FromTheVersionBefore$$' ./integration
-
-record-release: ## releases/COMMIT: the exported names and the cards of RELEASE=COMMIT, which later versions are held to (root)
-	@test -n "$(RELEASE)" || { echo "name the commit: make record-release RELEASE=COMMIT"; exit 2; }
-	releases/api.sh record $(RELEASE)
-	git grep -h '^### `' $(RELEASE) -- 'docs/*profile.md' | cut -d'`' -f2 >releases/$(RELEASE)/profile-keys.txt
-	$(MAKE) --no-print-directory agent-before BEFORE=$(RELEASE)
-	MUSTER_RECORD=$(RELEASE) MUSTER_BEFORE=$(CURDIR)/bin/agent-before \
-		$(GOTEST) -count=1 -run TestRecordRelease ./integration
-
-agent-before: ## bin/agent-before: the agent of the one revision in BEFORE
-	@$(call need,git,git)
-	@git cat-file -e '$(BEFORE)^{commit}' || \
-		{ echo "this checkout lacks $(BEFORE); use a full clone, or run: git fetch --unshallow" >&2; exit 1; }
-	rm -rf bin/before bin/agent-before
-	mkdir -p bin/before
-	git archive $(BEFORE) | tar -x -C bin/before
-	cd bin/before && $(GO) build -ldflags '-X main.version=$(BEFORE)' -o ../agent-before ./cmd/agent
-	rm -rf bin/before
-
-adoption: ## clusters made by hand with etcd 3.4 to 3.6, taken over while a client writes, with failures and power cuts (root)
-	integration/stock.sh bin/stock
-	MUSTER_STOCK=$(CURDIR)/bin/stock $(GOTEST) -count=1 -v -timeout 40m -parallel $(PARALLEL) -run Adopt ./integration
-	MUSTER_STOCK=$(CURDIR)/bin/stock $(GOTEST) -count=1 -v -timeout 15m -run '^TestAdopt|KeysOfEtcd2' ./integration/containers
-
-containers: ## boards with systemd, made of containers: the package's whole life, reboots, power cuts, the first boot (root); SUITE=trixie for all of them on that Debian
-	MUSTER_SUITE=$(SUITE) $(GOTEST) -count=1 -timeout $(if $(MUSTER_LONG),60m,25m) \
-		$(call elsewhere,^Test(Adopt|Rollout|Cards|Recipes$$|Applications$$|Life$$)|KeysOfEtcd2) ./integration/containers
-
-cards: ## stock cards with Debian's cloud-init become a fleet, get names and set up applications, with power cuts; a small release (root)
-	MUSTER_CARDS=1 $(GOTEST) -count=1 -v -timeout 45m -p 1 -run '^Test(Cards.*|Release)$$' ./integration/containers ./packaging
-
-rollouts: ## settings, upgrades, reboots and signed orders on boards with systemd and dpkg, under a writer, with power cuts (root)
-	MUSTER_ROLLOUTS=1 MUSTER_SUITE=$(SUITE) $(GOTEST) -count=1 -v -timeout 120m -parallel 5 -run TestRollout ./integration/containers
-
-arm64: ## a stock card on an emulated Raspberry Pi, with Debian's kernel and power cuts (root); MUSTER_LONG=1 adds a fleet of three
-	$(GOTEST) -count=1 -v -timeout 120m -run 'TestBoard|TestFleet' ./integration/emulated -machines
-
-arm64-demo: ## the arm64 agent's demo, its instructions emulated (root)
-	$(GOTEST) -count=1 -v -timeout 15m -run 'TestDemo|TestEmulate|TestGuestAgent' ./integration/emulated
-
-deb: ## the packages and card folders for arm64, amd64 and armhf: dist/muster_VERSION_ARCH.deb, dist/card-ARCH
-	packaging/build.sh
-
-release: ## all that an owner downloads, with checksums: dist/release; LINUX=arm64 MACOS= for fewer architectures
-	packaging/release.sh
-
-deb-test: ## contents, lintian, maintainer scripts, the package's life with dpkg, an upgrade with apt, two builds compared (root); MUSTER_LONG=1 adds armhf, and an empty build cache
-	$(GOTEST) -count=1 -timeout 30m $(call elsewhere,^TestRelease$$) ./packaging
-
-lintian: deb ## the packages of `make deb`: all tags of whatever severity
-	@$(call need,lintian,lintian)
-	packaging/lintian.sh
-
-repo: deb ## a signed apt repository of all packages in dist: dist/repo
-	packaging/repo.sh
+sizing: ## the tables of docs/start/sizing.md under real memory limits: the data, each greedy client, and a mix of all; MIX=1m for a shorter mix (root)
+	MUSTER_SEED=$(SEED) $(AFRESH) -run '^TestSizing' ./integration/scenarios/capacity -sizing $(if $(MIX),-mix $(MIX))
 
 recipes: ## docs/recipes, typed on three boards with the real programs, which it fetches; then power cuts, a move, an upgrade; RECIPE=go.md for one (root)
-	MUSTER_RECIPES=$(RECIPE) $(GOTEST) -count=1 -v -timeout 60m -run TestRecipes ./integration/containers
+	MUSTER_RECIPES='$(RECIPE)' $(AFRESH) -run '^TestRecipes$$' ./integration/containers
 
-applications: ## PostgreSQL, Kubernetes, locks, logins and watches through all of Muster's routine work; STEPS='restart|seat' for some steps, RELEASED=1 for the last release, LARGE=1 for large values (root)
-	MUSTER_ROLLOUTS=1 MUSTER_SUITE=trixie $(GOTEST) -count=1 -v -timeout 40m -run '^TestApplications$$' \
-		./integration/containers -steps '$(STEPS)' $(if $(RELEASED),-released) $(if $(LARGE),-large)
+arm64: ## a stock card on an emulated Raspberry Pi, with Debian's kernel and power cuts, and a fleet of three emulated machines (root)
+	$(AFRESH) -run 'TestBoard|TestFleet' ./integration/emulated -machines
 
-chaos: ## many foundings disturbed at random moments (root), and recoveries from a server killed under load; ROUNDS=1000 overnight
-	MUSTER_ROUNDS=$(ROUNDS) $(GOTEST) -count=1 -v -timeout 12h -run FoundingDisturbed ./integration
-	MUSTER_ROUNDS=$(ROUNDS) $(GOTEST) -count=1 -v -timeout 12h -run TestRemakeLosesNothing ./bootstrap/etcd
+rebuild: ## the package is built with an empty build cache, and must have the same bytes (root)
+	MUSTER_EMPTY_CACHE=1 $(AFRESH) -run '^TestPackages$$' ./packaging
+
+# Benchmarks
 
 bench: ## one benchmark of integration/bench, such as BENCH=Found; docs/dev/testing.md lists them (root)
 	@test -n "$(BENCH)" || { echo "name one: make bench BENCH=NAME"; sed -n 's/^func Benchmark\(\w*\).*/  \1/p' integration/bench/*.go; exit 2; }
-	$(GOTEST) -count=1 -v -timeout 3h -run '^$$' -bench '^Benchmark$(BENCH)' -benchtime 1x ./integration/bench
+	$(AFRESH) -run '^$$' -bench '^Benchmark$(BENCH)' -benchtime 1x ./integration/bench
 
 scale: ## fleets of 5, 20 and 50 boards on this machine: how long they take to be whole, and what an idle board costs; 50 on one processor; a decision with up to 5,000 boards; 200 and 500 boards that gossip for ten minutes with losses (root)
-	$(GOTEST) -count=1 -timeout 60m -run '^$$' -bench Scale -benchtime 1x ./integration/bench
-	$(GOTEST) -count=1 -timeout 20m -run '^$$' -bench Overload -benchtime 1x -exec 'taskset -c 0' ./integration/bench
-	$(GOTEST) -count=1 -run '^$$' -bench Decide ./bootstrap
-	$(GOTEST) -count=1 -timeout 20m -run '^$$' -bench ManyBoards -benchtime 1x ./discovery
-	MUSTER_BOARDS=200 MUSTER_SECONDS=600 $(GOTEST) -count=1 -v -timeout 20m -run '^TestManyBoards$$' ./discovery
-	MUSTER_BOARDS=500 MUSTER_SECONDS=600 $(GOTEST) -count=1 -v -timeout 20m -run '^TestManyBoards$$' ./discovery
+	$(AFRESH) -run '^$$' -bench Scale -benchtime 1x ./integration/bench
+	$(AFRESH) -run '^$$' -bench Overload -benchtime 1x -exec 'taskset -c 0' ./integration/bench
+	$(AFRESH) -run '^$$' -bench Decide ./bootstrap
+	$(AFRESH) -run '^$$' -bench ManyBoards -benchtime 1x ./discovery
+	MUSTER_BOARDS=200 MUSTER_SECONDS=600 $(AFRESH) -run '^TestManyBoards$$' ./discovery
+	MUSTER_BOARDS=500 MUSTER_SECONDS=600 $(AFRESH) -run '^TestManyBoards$$' ./discovery
 
 # The cards lie in memory, or all boards would wait for the journal of one disk.
 crowd: ## 150 agents, two started a second: founding, a power cut of all, idle cost, a rollout; MUSTER_BOARDS=30 for fewer (root)
-	TMPDIR=/dev/shm $(GOTEST) -count=1 -timeout 30m -run '^$$' -bench Crowd -benchtime 1x ./integration/bench
+	TMPDIR=/dev/shm $(AFRESH) -run '^$$' -bench Crowd -benchtime 1x ./integration/bench
 
 size: ## stripped arm64 binary, memory of agent, etcd child and standby
-	$(GOTEST) -count=1 -timeout 30m -v -run '^TestSize$$' ./integration/bench -size
-
-sizing: ## the tables of docs/start/sizing.md under real memory limits: the data, each greedy client, and a mix of all; MIX=1m for a shorter mix (root)
-	$(GOTEST) -count=1 -timeout 60m -v -run '^TestSizing' ./integration -sizing $(if $(MIX),-mix $(MIX))
-
-clean: ## removes bin and dist
-	rm -rf bin dist
+	$(AFRESH) -run '^TestSize$$' ./integration/bench -size

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"math/bits"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -12,6 +11,7 @@ import (
 
 	"muster/bootstrap"
 	"muster/bootstrap/judge"
+	"muster/internal/testtier"
 )
 
 // littleMiB holds 350,000 keys.
@@ -222,12 +222,12 @@ func layouts(kinds string, visit func(layout string)) {
 	extend("", 0, 4, 9)
 }
 
-// TestEveryLayoutComesToRest starts from every set of three, five or seven voters that has a quorum. That takes minutes
-// (`make layouts`). Without MUSTER_LONG, standbys that cannot vote are only added to the smallest zone, where they tempt
-// most, and at most two of five or seven voters begin absent or under never_vote.
+// TestEveryLayoutComesToRest starts from every set of three, five or seven voters that has a quorum. That takes minutes.
+// Outside the release check, standbys that cannot vote are only added to the smallest zone, where they tempt most, and
+// at most two of five or seven voters begin absent or under never_vote.
 func TestEveryLayoutComesToRest(t *testing.T) {
 	t.Parallel()
-	long, kinds, n, failed := os.Getenv("MUSTER_LONG") != "", "SNAs", 0, 0
+	long, kinds, n, failed := testtier.IsLong(), "SNAs", 0, 0
 	if long {
 		kinds += "na"
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/integration/boards"
+	"muster/internal/testtier"
 )
 
 // setting is a whole number above 0 from the environment.
@@ -64,8 +65,9 @@ func TestManyBoardsMeet(t *testing.T) {
 // dead, not even for a moment. `make scale` has ten minutes of that, with 200 and with 500 boards.
 func TestManyBoards(t *testing.T) {
 	if testing.Short() {
-		t.Skip("it needs a processor of its own; run: make gossip")
+		t.Skip("it needs a processor of its own; run: make speed")
 	}
+	testtier.Timed(t)
 	count, span := setting(t, "MUSTER_BOARDS", 40), time.Duration(setting(t, "MUSTER_SECONDS", 20))*time.Second
 	boards.Require(t, map[string]string{"nft": "nftables"})
 	inNamespaces(t, 1, func(t *testing.T, _ int) {

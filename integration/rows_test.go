@@ -30,7 +30,7 @@ func TestEveryRowHasAScenario(t *testing.T) {
 				continue
 			}
 			places = append(places, fmt.Sprintf("%s:%d", test.file, test.line))
-			if !namedAfter(test.file, row) {
+			if !namedAfter(filepath.Base(test.file), row) {
 				t.Errorf("row %s: %s is in %s, where nobody looks for it", row, test.name, test.file)
 			}
 		}
@@ -63,7 +63,7 @@ func TestReadmeShowsARealScenario(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	code, err := os.ReadFile("re_flashed_test.go")
+	code, err := os.ReadFile("scenarios/history/re_flashed_test.go")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,7 +94,7 @@ func designRows(t *testing.T) []string {
 	return rows
 }
 
-// scenario is a top-level test of this package.
+// scenario is a top-level test of a package in the folder scenarios.
 type scenario struct {
 	name, file string
 	line       int
@@ -102,7 +102,7 @@ type scenario struct {
 
 func scenarios(t *testing.T) []scenario {
 	t.Helper()
-	files, err := filepath.Glob("*_test.go")
+	files, err := filepath.Glob("scenarios/*/*_test.go")
 	if err != nil {
 		t.Fatal(err)
 	}

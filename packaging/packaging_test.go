@@ -13,7 +13,8 @@ import (
 	"time"
 
 	"muster/integration/boards"
-	"muster/integration/fleet"
+	"muster/internal/testbuild"
+	"muster/internal/testtier"
 )
 
 const (
@@ -22,18 +23,22 @@ const (
 	testEpoch   = "1772323200" // 2026-03-01T00:00:00Z
 )
 
-// arches leaves armhf to the long run, because it takes minutes to compile etcd once more.
-func arches() []string {
-	if fleet.LongRun() {
-		return []string{"arm64", "amd64", "armhf"}
+// emptyCacheEnv gives the second build of TestPackages an empty build cache, which takes minutes; see `make rebuild`.
+const emptyCacheEnv = "MUSTER_EMPTY_CACHE"
+
+// dependOnSources tells Go's test cache that the result depends on the scripts, which only other programs read.
+func dependOnSources(t *testing.T) {
+	t.Helper()
+	if _, err := testbuild.Sources(); err != nil {
+		t.Fatal(err)
 	}
-	return []string{"arm64", "amd64"}
 }
 
 // need skips a test on a machine that lacks a program, unless the machine is one
 // that must have it all.
 func need(t *testing.T, programs ...string) {
 	t.Helper()
+	dependOnSources(t)
 	packages := map[string]string{}
 	for _, p := range programs {
 		packages[p] = cmp.Or(packageOf[p], p)
@@ -58,6 +63,7 @@ func needRoot(t *testing.T) {
 // run runs a program and returns what it wrote to stdout; it must not fail.
 func run(t *testing.T, environ []string, program string, args ...string) string {
 	t.Helper()
+	dependOnSources(t)
 	cmd := exec.CommandContext(t.Context(), program, args...)
 	cmd.Env = append(os.Environ(), environ...)
 	var errs strings.Builder
@@ -94,15 +100,16 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// TestPackages builds them all once and looks at them from all sides.
-func TestPackages(t *testing.T) {
+// buildAndInspect builds the packages of some architectures, checks their contents, and returns their paths.
+func buildAndInspect(t *testing.T, arches ...string) map[string]string {
+	t.Helper()
 	if testing.Short() {
 		t.Skip("builds all packages, which takes minutes; runs without -short")
 	}
 	need(t, "dpkg-deb", "gzip", "awk", "xz", "ar")
-	dist := build(t, time.Unix(1e9, 0), "umask 022; set -- "+strings.Join(arches(), " "))
+	dist := build(t, time.Unix(1e9, 0), "umask 022; set -- "+strings.Join(arches, " "))
 	debs := map[string]string{}
-	for _, arch := range arches() {
+	for _, arch := range arches {
 		debs[arch] = filepath.Join(dist, "muster_"+testVersion+"_"+arch+".deb")
 	}
 	for arch, deb := range debs {
@@ -114,15 +121,27 @@ func TestPackages(t *testing.T) {
 			t.Run("card", func(t *testing.T) { testCardFolder(t, filepath.Join(dist, "card-"+arch), deb) })
 		})
 	}
+	t.Run("lintian", func(t *testing.T) {
+		need(t, "lintian")
+		t.Log(run(t, nil, "./lintian.sh", slices.Collect(maps.Values(debs))...))
+	})
+	return debs
+}
+
+// TestPackageForArmhf is long because it compiles etcd once more.
+func TestPackageForArmhf(t *testing.T) {
+	testtier.Long(t)
+	buildAndInspect(t, "armhf")
+}
+
+// TestPackages builds the packages once and looks at them from all sides.
+func TestPackages(t *testing.T) {
+	debs := buildAndInspect(t, "arm64", "amd64")
 	t.Run("size", func(t *testing.T) {
 		// Boards fetch it over slow links, and keep it on small cards.
 		if size := len(read(t, debs["arm64"])); size > 9_000_000 {
 			t.Errorf("the package for arm64 takes %d bytes, more than 9 MB", size)
 		}
-	})
-	t.Run("lintian", func(t *testing.T) {
-		need(t, "lintian")
-		t.Log(run(t, nil, "./lintian.sh", slices.Collect(maps.Values(debs))...))
 	})
 	own := strings.TrimSpace(run(t, nil, "dpkg", "--print-architecture"))
 	if deb, ok := debs[own]; ok {
@@ -133,8 +152,8 @@ func TestPackages(t *testing.T) {
 	t.Run("reproducible", func(t *testing.T) {
 		environ := []string{"TZ=Asia/Kolkata", "LANG=C.UTF-8", "GOAMD64=v3", "XZ_OPT=--check=sha256",
 			"GOFLAGS=-ldflags=-X=main.version=other"}
-		if fleet.LongRun() {
-			// The short form trusts Go's cache, whose keys cover all that the compiler reads, and saves minutes.
+		// Otherwise this trusts Go's cache, whose keys cover all that the compiler reads.
+		if os.Getenv(emptyCacheEnv) != "" {
 			environ = append(environ, "GOCACHE="+t.TempDir())
 		}
 		// That of the boards: what could differ is the same for all.
@@ -150,16 +169,12 @@ func TestPackages(t *testing.T) {
 func build(t *testing.T, age time.Time, before string, environ ...string) string {
 	t.Helper()
 	root := t.TempDir()
-	entries, err := os.ReadDir("..")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, e := range entries {
-		if !slices.Contains([]string{".git", "bin", "dist", "integration"}, e.Name()) {
-			run(t, nil, "cp", "-R", filepath.Join("..", e.Name()), root)
-		}
-	}
-	err = filepath.WalkDir(root, func(path string, _ os.DirEntry, err error) error {
+	// If the test listed the top directory itself, Go's test cache would repeat it after any edit there. The changelog
+	// is the one document in a package.
+	run(t, nil, "find", "..", "-mindepth", "1", "-maxdepth", "1", "!", "-name", ".git", "!", "-name", "bin",
+		"!", "-name", "dist", "!", "-name", "integration", "-exec", "cp", "-R", "-t", root, "{}", "+")
+	write(t, filepath.Join(root, "CHANGELOG.md"), read(t, "../CHANGELOG.md"), 0o644)
+	err := filepath.WalkDir(root, func(path string, _ os.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
@@ -176,6 +191,7 @@ func build(t *testing.T, age time.Time, before string, environ ...string) string
 // fails runs a program that must fail.
 func fails(t *testing.T, environ []string, program string, args ...string) {
 	t.Helper()
+	dependOnSources(t)
 	cmd := exec.CommandContext(t.Context(), program, args...)
 	cmd.Env = append(os.Environ(), environ...)
 	if out, err := cmd.CombinedOutput(); err == nil {

@@ -4,12 +4,13 @@ import (
 	"crypto/sha256"
 	"debug/macho"
 	"fmt"
-	"os"
 	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
 	"testing"
+
+	"muster/internal/testtier"
 )
 
 // testCardFolder wants a card folder to hold the package, and a boothook that knows it.
@@ -29,9 +30,7 @@ func testCardFolder(t *testing.T, folder, deb string) {
 
 // TestRelease builds a release for this machine's architecture, and opens it as an owner does.
 func TestRelease(t *testing.T) {
-	if os.Getenv("MUSTER_CARDS") != "1" {
-		t.Skip("set MUSTER_CARDS=1, or run make cards")
-	}
+	testtier.Long(t)
 	need(t, "xz", "ar", "tar", "sha256sum")
 	dist, opened := t.TempDir(), t.TempDir()
 	release := filepath.Join(dist, "release")

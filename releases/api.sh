@@ -20,7 +20,7 @@ record() {
 	git archive "$1" | tar -x -C "$work/source"
 	cd "$work/source"
 	# Programs, internal packages and the test rigs promise nothing.
-	packages=$(go list ./... | grep -Ev '^muster/(cmd|integration|packaging|tools|bootstrap/sim)(/|$)|/internal(/|$)')
+	packages=$(go list ./... | grep -Ev '^muster/(cmd|integration|packaging|releases|tools|bootstrap/sim)(/|$)|/internal(/|$)')
 	for package in $packages; do
 		"$work/apidiff" -w "$work/api/${package//\//+}" "$package"
 	done

@@ -1,11 +1,12 @@
 package founding
 
 import (
-	"flag"
 	"reflect"
 	"strings"
 	"testing"
 	"time"
+
+	"muster/internal/testtier"
 )
 
 // The worlds that are explored to their end. Two proposals are the least that
@@ -26,10 +27,8 @@ type size int
 const (
 	always  size = iota
 	usual        // not with -short, not under the race detector
-	onOrder      // only with -full: together some minutes more
+	onOrder      // only in the release check: together some minutes more
 )
-
-var full = flag.Bool("full", false, "explore the largest worlds of the founding agreement too")
 
 var worlds = []struct {
 	world
@@ -59,7 +58,7 @@ var worlds = []struct {
 		proposals: 2, proposers: 2, wipes: 1, fragile: "d", prompt: true, quietOneIn: 20}, onOrder},
 }
 
-// mostStates keeps an exploration below 2 GiB, and `make explore` runs two at once. Reaching it fails the test, since
+// mostStates keeps an exploration below 2 GiB, and `make worlds` runs two at once. Reaching it fails the test, since
 // then not all was seen.
 const mostStates = 15_000_000
 
@@ -72,8 +71,8 @@ func TestAgreement(t *testing.T) {
 			if w.size > always && (testing.Short() || raceEnabled) {
 				t.Skip("a large world: left out with -short and under the race detector")
 			}
-			if w.size == onOrder && !*full {
-				t.Skip("one of the largest worlds: explored with -full")
+			if w.size == onOrder {
+				testtier.Long(t)
 			}
 			t.Parallel()
 			w.check = everything

@@ -66,7 +66,7 @@
 //
 // # Model checking
 //
-// `make explore` checks all orders of messages, losses and crashes in small
+// `make worlds` checks all orders of messages, losses and crashes in small
 // worlds. To show that the checker can fail, faults_test.go plants bugs and
 // requires each to be found.
 //

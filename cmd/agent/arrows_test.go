@@ -144,20 +144,25 @@ var arrows = map[string]arrow{
 	"tools/typecheck":           {std: true},
 	"cmd/agent/internal/remote": {module: []string{"agent/control", "agent/wholefile", "discovery", "profiles"}},
 	"internal/testport":         {std: true},
-	"tools/testreport":          {std: true},
+	"internal/testbuild":        {std: true},
+	"internal/testtier":         {std: true},
+	"tools/testreport":          {module: []string{"internal/testbuild", "internal/testtier"}, std: true},
 	"profiles":                  {module: []string{"internal/settings"}},
 	"systemd":                   {},
-	"integration":               {module: []string{"integration/boards", "integration/fleet", "integration/outside"}},
-	"integration/bench":         {module: []string{"integration/boards", "integration/fleet", "integration/outside"}},
+	"integration":               {},
+	"integration/scenarios": {module: []string{"integration/atonce", "integration/boards", "integration/fleet",
+		"integration/outside", "integration/workload", "integration/scenarios/internal/rollout", "integration/scenarios/internal/terminal",
+		"internal/testbuild", "internal/testtier"}},
+	"integration/bench": {},
 	"integration/fleet": {module: []string{"integration/atonce", "integration/boards", "integration/outside",
-		"integration/workload"}},
+		"integration/workload", "internal/testbuild", "internal/testtier"}},
 	"integration/atonce":   {std: true},
 	"integration/attacker": {},
 	"integration/outside":  {std: true},
 	"integration/boards":   {},
-	"integration/workload": {},
+	"integration/workload": {module: []string{"internal/testtier"}},
 	"integration/containers": {module: []string{"integration/atonce", "integration/boards", "integration/outside",
-		"integration/workload"}},
+		"integration/workload", "internal/testbuild"}},
 	"integration/emulated": {module: []string{"integration/atonce", "integration/boards", "integration/outside"}},
 }
 
@@ -171,7 +176,8 @@ func folderRank(pkg string) int {
 
 // onlyIn names modules that a single package wraps for all others.
 var onlyIn = map[string][]string{
-	"go.etcd.io/":                     {"bootstrap/etcd", "bootstrap/etcd/internal/admission", "integration/workload"},
+	"go.etcd.io/": {"bootstrap/etcd", "bootstrap/etcd/internal/admission", "integration/fleet",
+		"integration/scenarios", "integration/workload"},
 	"github.com/hashicorp/memberlist": {"discovery"},
 	"github.com/hashicorp/mdns":       {"discovery"},
 	"github.com/vishvananda/netlink":  {"discovery", "agent/endpoint", "agent/hardware"},
@@ -199,6 +205,9 @@ func TestArrowsRunOneWay(t *testing.T) {
 		dir, err := filepath.Rel(root, filepath.Dir(path))
 		if err != nil {
 			return err
+		}
+		if strings.HasPrefix(dir, "integration/scenarios/") {
+			dir = "integration/scenarios" // the scenarios and their helpers have one rule
 		}
 		seen[dir] = true
 		rule, ok := arrows[dir]

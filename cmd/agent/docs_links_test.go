@@ -54,11 +54,7 @@ func TestSourcesNamePagesThatExist(t *testing.T) {
 			}
 		}
 	}
-	sources(t, func(file, text string) {
-		if !strings.HasPrefix(file, "bin/") { // `make upgrade` unpacks a release there
-			check(file, text)
-		}
-	})
+	sources(t, check)
 	for _, file := range append([]string{"Makefile", "packaging/prometheus/rules.yaml", "releases/api.sh"}, pages...) {
 		check(file, document(t, file))
 	}

@@ -41,23 +41,23 @@ var (
 var runElsewhere = map[string]struct{ file, words string }{
 	"agent adopt --profile FILE --yes": {"integration/containers/adopt_started_test.go", "--profile lab.yaml --yes"},
 	"agent adopt --undo --yes":         {"integration/containers/adopt_started_test.go", "agent adopt --undo --yes"},
-	"agent etcdctl user passwd root":   {"integration/access_test.go", "agent etcdctl user passwd root"},
+	"agent etcdctl user passwd root":   {"integration/scenarios/secrets/access_test.go", "agent etcdctl user passwd root"},
 	"agent reboot":                     {"integration/containers/rollout_reboot_test.go", `"agent", "reboot")`},
 	"systemctl reboot":                 {"integration/containers/power.go", `"systemctl", "reboot")`},
 	"dmesg":                            {"integration/emulated/memory_test.go", `Must("dmesg`},
-	"ip link set lo up":                {"integration/doctor_test.go", `"ip", "link", "set", "lo", "up"`},
-	"make deb":                         {"integration/containers/package_test.go", "packaging/build.sh"},
+	"ip link set lo up":                {"integration/scenarios/diagnosis/doctor_test.go", `"ip", "link", "set", "lo", "up"`},
+	"make deb":                         {"integration/containers/package_test.go", "packaging/release.sh"},
 
 	"agent upgrade /var/lib/muster-upgrade/muster_%s.deb": {"integration/containers/rollout_probation_test.go", `hint+" --yes"`},
-	"nft insert rule inet filter %s %s%s dport %s accept": {"integration/doctor_faults_test.go", "nft|ping"},
+	"nft insert rule inet filter %s %s%s dport %s accept": {"integration/scenarios/diagnosis/doctor_faults_test.go", "nft|ping"},
 	"agent rollout sign --cluster %s --reboot > FILE":     {"integration/containers/life_orders_test.go", `"--reboot")`},
 	"agent rollout start FILE":                            {"integration/containers/life_orders_test.go", `"agent rollout start "`},
-	"du --inodes -xS -t 5000 MOUNT":                       {"integration/disk_full_test.go", `"du")`},
-	"agent recover --gone %s":                             {"integration/etcdctl_states_test.go", `"agent recover")`},
-	"agent eject --out %s":                                {"integration/forget_test.go", `repeat+" --yes"`},
-	"ping -c 3 %s":                                        {"integration/doctor_faults_test.go", "nft|ping"},
-	"ping -q -c 50 -i 0.2 %s":                             {"integration/leader_lossy_test.go", "c.follow(e, 0, nil)"},
-	"ping -c 3 -M do -s %s %s":                            {"integration/doctor_faults_test.go", "nft|ping"},
+	"du --inodes -xS -t 5000 MOUNT":                       {"integration/scenarios/disks/disk_full_test.go", `"du")`},
+	"agent recover --gone %s":                             {"integration/scenarios/diagnosis/etcdctl_states_test.go", `"agent recover")`},
+	"agent eject --out %s":                                {"integration/scenarios/seats/forget_test.go", `repeat+" --yes"`},
+	"ping -c 3 %s":                                        {"integration/scenarios/diagnosis/doctor_faults_test.go", "nft|ping"},
+	"ping -q -c 50 -i 0.2 %s":                             {"integration/scenarios/diagnosis/leader_lossy_test.go", "c.follow(e, 0, nil)"},
+	"ping -c 3 -M do -s %s %s":                            {"integration/scenarios/diagnosis/doctor_faults_test.go", "nft|ping"},
 }
 
 // TestHintsRun runs each command of a hint against a real board, and answers every question with no. For a command

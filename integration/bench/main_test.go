@@ -15,7 +15,7 @@ import (
 // otherwise.
 func TestMain(m *testing.M) {
 	runtime.GOMAXPROCS(1)
-	os.Exit(fleet.Main(m))
+	os.Exit(m.Run())
 }
 
 const (

@@ -3,11 +3,11 @@ package containers
 import (
 	"context"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 
 	"muster/integration/outside"
+	"muster/internal/testtier"
 )
 
 // startAsOwnersDo runs Debian 12's etcd on three boards: by the package's unit, by a user's crontab, and by rc.local.
@@ -43,9 +43,7 @@ ETCD_LISTEN_CLIENT_URLS=http://%[3]s:2379
 // TestAdoptAsOwnersStartIt adopts, undoes that, and adopts again. Only etcd's own unit and process are touched, and
 // what still starts the old server at a boot does no harm.
 func TestAdoptAsOwnersStartIt(t *testing.T) {
-	if os.Getenv("MUSTER_STOCK") == "" {
-		t.Skip("it needs a root file system of its own; run: make adoption")
-	}
+	testtier.Long(t)
 	t.Parallel()
 	f := New(t, 3, packaged(t, debian{suite: bookworm, with: "etcd", more: []string{"cron", "etcd-server"}}))
 	f.PowerOn()

@@ -3,19 +3,17 @@ package containers
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"muster/integration/outside"
+	"muster/internal/testbuild"
+	"muster/internal/testtier"
 )
 
 // debianEtcd makes boards with the package and with Debian 12's stripped etcd, which is stopped and has no data.
 func debianEtcd(t *testing.T, n int) *Fleet {
-	if os.Getenv("MUSTER_STOCK") == "" {
-		t.Skip("it needs a root file system of its own; run: make adoption")
-	}
 	t.Parallel()
 	f := New(t, n, packaged(t, debian{suite: bookworm, with: "etcd", more: []string{"cron", "etcd-server"}}))
 	f.PowerOn()
@@ -32,6 +30,7 @@ func atHome(t *testing.T, b *Board, script string) string {
 
 // TestAdoptByAnyName finds the one server among processes that look like it, and runs no program to find out.
 func TestAdoptByAnyName(t *testing.T) {
+	testtier.Long(t)
 	f := debianEtcd(t, 1)
 	b := f.Board(1)
 	b.WriteFile("/etc/systemd/system/store.service", fmt.Appendf(nil,
@@ -65,6 +64,7 @@ test ! -e ran; for i in 1 3 4; do systemctl is-active other$i; done`)
 
 // TestAdoptDebianAsInstalled follows the manual with the package's own settings, and asks from another machine.
 func TestAdoptDebianAsInstalled(t *testing.T) {
+	testtier.Long(t)
 	f := debianEtcd(t, 2)
 	b, neighbour := f.Board(1), f.Board(2)
 	atHome(t, b, `systemctl enable --now etcd; etcdctl put answer 42
@@ -124,6 +124,7 @@ ETCD_LISTEN_CLIENT_URLS=https://0.0.0.0:2379
 
 // TestAdoptRefusedMovesBySnapshot follows the hint and the manual with a cluster that has its own TLS and users.
 func TestAdoptRefusedMovesBySnapshot(t *testing.T) {
+	testtier.Long(t)
 	for _, version := range []string{"3.4", "3.5.35", "3.6.16"} {
 		t.Run(version, func(t *testing.T) { moveBySnapshot(t, version) })
 	}
@@ -140,7 +141,7 @@ $ctl lease list; $ctl user get app; $ctl role get writers`
 	f := debianEtcd(t, 3)
 	all, first := f.Boards(), f.Board(1)
 	for _, b := range all {
-		b.CopyFile("/usr/bin/etcd", filepath.Join(os.Getenv("MUSTER_STOCK"), "etcd-"+version), 0o755)
+		b.CopyFile("/usr/bin/etcd", filepath.Join(testbuild.Stock(t), "etcd-"+version), 0o755)
 	}
 	runWithOwnTLS(t, all)
 	atHome(t, first, old+`$ctl user add root:first; $ctl user grant-role root root; $ctl user add app:second

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -29,10 +28,7 @@ WantedBy=multi-user.target
 // runByHand starts a cluster as its owner did, with units of systemd.
 func runByHand(t *testing.T, on []*Board) {
 	t.Helper()
-	program := filepath.Join(workshop, "etcd")
-	if err := sh(`CGO_ENABLED=0 go build -o "$1" go.etcd.io/etcd/server/v3`, program); err != nil {
-		t.Fatal(err)
-	}
+	program := stockProgram(t, "etcd", "go.etcd.io/etcd/server/v3")
 	var list []string
 	for _, b := range on {
 		list = append(list, fmt.Sprintf("machine-%d=http://%s:2380", b.Index, b.Address()))
@@ -80,14 +76,14 @@ func sectionOrders(t *testing.T, page, section string) []order {
 // TestDocumentedAdoption does what docs/start/migrating.md says, on the boards that it says it of.
 func TestDocumentedAdoption(t *testing.T) {
 	t.Parallel()
-	installed(t, suite) // for the package
-	f := New(t, 4, suite.bare())
+	installed(t, suite(t)) // for the package
+	f := New(t, 4, suite(t).bare())
 	f.PowerOn()
 	const home = "/root"
 	carry(t, f, home)
 	members := f.Boards()[:3]
 	for _, b := range f.Boards() {
-		b.CopyFile("/usr/local/bin/etcdctl", filepath.Join(workshop, "etcdctl"), 0o755)
+		b.CopyFile("/usr/local/bin/etcdctl", stockEtcdctl(t), 0o755)
 	}
 	runByHand(t, members)
 	must(t, members[1], "etcdctl", "--endpoints", members[1].Address()+":2379", "put", "answer", "42")

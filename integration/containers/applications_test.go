@@ -12,10 +12,11 @@ import (
 
 	"muster/integration/outside"
 	"muster/integration/workload"
+	"muster/internal/testtier"
 )
 
 var (
-	routineSteps    = flag.String("steps", "", "a regular expression for the steps of TestApplications")
+	routineSteps    = flag.String("steps", ".", "a regular expression for the steps of TestApplications")
 	routineReleased = flag.Bool("released", false, "TestApplications runs the last release until the step upgrade")
 	routineLarge    = flag.Bool("large", false, "TestApplications compacts among large values")
 )
@@ -58,8 +59,8 @@ var routineWork = []routineStep{
 
 // TestApplications counts what Muster's own work costs PostgreSQL, Kubernetes and plain etcd clients.
 func TestApplications(t *testing.T) {
-	if *routineSteps == "" {
-		t.Skip("make applications runs it: it takes minutes, and fetches the programs")
+	if !testtier.Measuring() {
+		t.Skip("make applications runs it: its leases of 5 s need an idle machine")
 	}
 	wanted := regexp.MustCompile(*routineSteps)
 	steps := slices.DeleteFunc(slices.Clone(routineWork), func(s routineStep) bool { return !wanted.MatchString(s.name) })
@@ -83,7 +84,7 @@ func newRoutine(t *testing.T) *routine {
 	if *routineReleased {
 		r.version = releasedVersion
 	}
-	f := New(t, 5, packaged(t, withPackagesOf(t, suite, postgresRecipe)))
+	f := New(t, 5, packaged(t, withPackagesOf(t, newest, postgresRecipe)))
 	r.all = f.Boards()
 	for _, b := range r.all {
 		b.GiveDisk(1024)
@@ -212,7 +213,7 @@ func (r *routine) issueAgain() {
 }
 
 func (r *routine) upgrade() {
-	r.owner.sign(r.all[0], "--new", furtherDeb(r.t, secondVersion), "--from", furtherDeb(r.t, r.version))
+	r.owner.sign(r.all[0], "--new", debPath(r.t, secondVersion), "--from", debPath(r.t, r.version))
 	startOrder(r.t, r.all[0], len(r.all), 0, "all boards that are on have followed")
 	awaitUpgraded(r.t, secondVersion, r.all...)
 }

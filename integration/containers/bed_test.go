@@ -4,12 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"muster/integration/outside"
 	"os"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
+
+	"muster/integration/outside"
 )
 
 // limit is for what takes a second or two on an idle machine.
@@ -49,7 +50,7 @@ func eventually(t testing.TB, what string, probe func(context.Context) error) {
 
 func TestBoardsBoot(t *testing.T) {
 	t.Parallel()
-	f := New(t, 2, suite.bare())
+	f := New(t, 2, suite(t).bare())
 	begin := time.Now()
 	f.PowerOn()
 	t.Logf("two boards on: %v", time.Since(begin).Round(time.Millisecond))
@@ -123,7 +124,7 @@ func mustKeepOnlyItsDisk(t *testing.T, one *Board) {
 
 func TestBoardsCannotSetTheClock(t *testing.T) {
 	t.Parallel()
-	f := New(t, 1, suite.bare())
+	f := New(t, 1, suite(t).bare())
 	f.PowerOn()
 	b := f.Board(1)
 	// CapEff as the kernel prints it: bit 16 sys_module, 17 sys_rawio, 25 sys_time (capability.h).
@@ -146,7 +147,7 @@ func TestNothingIsLeft(t *testing.T) {
 	var dir, network string
 	var groups []string
 	t.Run("boards", func(t *testing.T) {
-		f := New(t, 1, suite.bare())
+		f := New(t, 1, suite(t).bare())
 		f.PowerOn()
 		b := f.Board(1)
 		dir, network = b.dir, b.wired.Namespace()

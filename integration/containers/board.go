@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"sync"
 	"testing"
@@ -85,7 +86,11 @@ func (b *Board) TakeImage(dir string) Image {
 		b.t.Fatalf("board %d: its disk is not all there is over Debian: %s is below", b.Index, b.image.layer)
 	}
 	b.must(b.volume().Unpack())
-	b.must(errors.Join(os.Rename(filepath.Join(b.dir, "upper"), dir), b.empty()))
+	// mv also crosses file systems, and keeps the attributes of the overlay.
+	if out, err := exec.Command("mv", "--no-target-directory", filepath.Join(b.dir, "upper"), dir).CombinedOutput(); err != nil {
+		b.t.Fatalf("board %d: %v: %s", b.Index, err, out)
+	}
+	b.must(b.empty())
 	for _, name := range []string{"machine-id", "hostname", "hosts", "resolv.conf"} {
 		b.must(os.Remove(filepath.Join(dir, "etc", name)))
 	}

@@ -3,15 +3,16 @@ package containers
 import (
 	"context"
 	"fmt"
-	"muster/integration/outside"
 	"strings"
 	"testing"
+
+	"muster/integration/outside"
 )
 
 // TestIdle is a board with the package and no profile that can be used, until there is one, and again afterwards.
 func TestIdle(t *testing.T) {
 	t.Parallel()
-	f := New(t, 1, installed(t, suite))
+	f := New(t, 1, installed(t, suite(t)))
 	b := f.Board(1)
 	b.PowerOn()
 	awaitText(t, b, "needs a profile", "agent join --profile FILE", "muster.yaml")
@@ -87,7 +88,7 @@ func goodIsKept(t *testing.T, b *Board, bad []byte, founded []outside.Status) {
 // TestClonedMachineID is an image that somebody made of a machine which had booted: all boards have its machine-id.
 func TestClonedMachineID(t *testing.T) {
 	t.Parallel()
-	f := New(t, 3, installed(t, suite))
+	f := New(t, 3, installed(t, suite(t)))
 	all := f.Boards()
 	f.Board(1).PowerOn()
 	profile := newProfile(t, f.Board(1), "--cluster", "lab", "--boards", "3")
@@ -110,7 +111,7 @@ func TestClonedMachineID(t *testing.T) {
 // TestJoin is the command line on a board that has the package and no profile yet.
 func TestJoin(t *testing.T) {
 	t.Parallel()
-	f := New(t, 1, installed(t, suite))
+	f := New(t, 1, installed(t, suite(t)))
 	b := f.Board(1)
 	b.PowerOn()
 	lab := newProfile(t, b, "--cluster", "lab", "--boards", "1")
@@ -196,7 +197,7 @@ func (n notify) Write(p []byte) (int, error) {
 // TestSurvives is what systemd does for an agent that hangs, dies or is replaced.
 func TestSurvives(t *testing.T) {
 	t.Parallel()
-	f := New(t, 1, installed(t, suite))
+	f := New(t, 1, installed(t, suite(t)))
 	b := f.Board(1)
 	b.PowerOn()
 	b.WriteFile("/root/lab.yaml", newProfile(t, b, "--cluster", "lab", "--boards", "1"), 0o600)

@@ -10,11 +10,11 @@ import (
 // for that.
 func TestCardWaitsForDpkg(t *testing.T) {
 	t.Parallel()
-	installed(t, suite) // for the card folder
+	installed(t, suite(t)) // for the card folder
 	for _, s := range []Suite{bookworm, newest} {
 		t.Run(string(s), func(t *testing.T) {
 			b := New(t, 1, s.bare()).Board(1)
-			copyCard(b, cardPath(firstVersion))
+			copyCard(b, cardPath(t))
 			// The hook's pause says that it waits, and ends when the test has released a lock.
 			b.WriteFile("/usr/local/bin/sleep",
 				[]byte("#!/bin/sh\n: >/waits; while [ -e /waits ]; do /usr/bin/sleep 0.1; done\n"), 0o755)

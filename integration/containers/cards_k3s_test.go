@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"muster/internal/testtier"
+
 	"gopkg.in/yaml.v3"
 )
 
@@ -49,6 +51,7 @@ func (o cardOwner) prepareK3s(edits ...string) {
 
 // TestCardsK3s tests the configuration that k3s gets. The owner first forgets the host names, and follows the report.
 func TestCardsK3s(t *testing.T) {
+	testtier.Long(t)
 	o := newCardOwner(t, 3)
 	o.prepareK3s("--hostname 'lab-{id}'", "")
 	flash := func(b *Board) {

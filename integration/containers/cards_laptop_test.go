@@ -8,14 +8,16 @@ import (
 	"testing"
 
 	"muster/integration/outside"
+	"muster/internal/testtier"
 )
 
 // TestCardsFromALaptop takes blank cards without any user through every chore of the recipe, and writes SQL after each.
 func TestCardsFromALaptop(t *testing.T) {
+	testtier.Long(t)
 	o := newCardOwner(t, 4)
 	o.recipe = strings.Replace(o.recipe, "rollout: {checks:", "rollout: {healthy_for: 2s, checks:", 1)
 	_, db := o.preparePostgreSQL()
-	o.laptop.CopyFile("/root/NEW.deb", furtherDeb(t, secondVersion), 0o644)
+	o.laptop.CopyFile("/root/NEW.deb", debPath(t, secondVersion), 0o644)
 	for _, b := range o.boards { // Debian's cloud-init would add a locked user
 		b.WriteFile("/etc/cloud/cloud.cfg.d/99_users.cfg", []byte("users: []\n"), 0o644)
 	}

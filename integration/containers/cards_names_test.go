@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"muster/integration/boards"
+	"muster/internal/testtier"
 )
 
 // imagerUserData names the board as Raspberry Pi Imager does. runcmd runs in cloud-final.service.
@@ -23,11 +24,9 @@ runcmd: [hostname >/root/name]
 
 // TestCardsNames follows the names of two cards with Debian's cloud-init, Avahi and sudo.
 func TestCardsNames(t *testing.T) {
-	if os.Getenv("MUSTER_CARDS") != "1" {
-		t.Skip("set MUSTER_CARDS=1, or run make cards")
-	}
+	testtier.Long(t)
 	boards.Require(t, Needed())
-	unnamed := bytes.Replace(laptopProfile(t, furtherDeb(t, firstVersion)), []byte("boards: 3"), []byte("boards: 2"), 1)
+	unnamed := bytes.Replace(laptopProfile(t, debPath(t, firstVersion)), []byte("boards: 3"), []byte("boards: 2"), 1)
 	named := append([]byte("hostname: lab-{id}\n"), unnamed...)
 	f := New(t, 2, Image{over: debian{suite: newest, with: "names",
 		more: []string{"cloud-init", "avahi-daemon", "libnss-mdns", "sudo"}}})
@@ -107,7 +106,7 @@ func flashPi(t *testing.T, b *Board, profile []byte) {
 	b.WriteFile(bootFolder+"meta-data", []byte("instance-id: pi\nlocal-hostname: raspberrypi\ndsmode: local\n"), 0o644)
 	b.WriteFile(bootFolder+"user-data", []byte(imagerUserData), 0o644)
 	b.WriteFile(bootProfile, profile, 0o644)
-	copyCard(b, cardPath(firstVersion))
+	copyCard(b, cardPath(t))
 	bootStock(t, b)
 }
 

@@ -8,7 +8,6 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -31,11 +30,6 @@ var (
 	laptopSystem = debian{suite: newest, with: "laptop", more: []string{"postgresql-client", "avahi-daemon", "libnss-mdns"}}
 )
 
-var buildDownloads = sync.OnceValue(func() error {
-	return sh(`DEB_VERSION=$1 LINUX=$2 MACOS= MUSTER_DIST=$3 ../../packaging/release.sh`, firstVersion, runtime.GOARCH,
-		workshop)
-})
-
 // cardOwner follows the recipe for blank cards on a laptop, and never logs in to a board.
 type cardOwner struct {
 	t      *testing.T
@@ -47,14 +41,8 @@ type cardOwner struct {
 
 // newCardOwner has n boards that are off, and a release's archives on the laptop.
 func newCardOwner(t *testing.T, n int) cardOwner {
-	if os.Getenv("MUSTER_CARDS") != "1" {
-		t.Skip("set MUSTER_CARDS=1, or run make cards")
-	}
 	boards.Require(t, Needed())
 	recipe, err := os.ReadFile(filepath.Join(recipesDir, cardsRecipe))
-	if err == nil {
-		err = buildDownloads()
-	}
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,7 +54,7 @@ func newCardOwner(t *testing.T, n int) cardOwner {
 	o.laptop.Flash(Image{over: laptopSystem})
 	for _, kind := range []string{"card", "linux"} {
 		name := fmt.Sprintf("muster_%s_%s_%s.tar.gz", firstVersion, kind, runtime.GOARCH)
-		o.laptop.CopyFile("/root/"+name, filepath.Join(workshop, "release", name), 0o644)
+		o.laptop.CopyFile("/root/"+name, filepath.Join(release(t), name), 0o644)
 	}
 	o.laptop.PowerOn()
 	must(t, o.laptop, "mkdir", "-p", cardReader)

@@ -3,6 +3,8 @@ package containers
 import (
 	"strings"
 	"testing"
+
+	"muster/internal/testtier"
 )
 
 const (
@@ -19,6 +21,7 @@ const (
 // TestCardsPostgreSQLDump takes one card through true power cuts in its setup and after a dump, and restores the dump on
 // a blank card.
 func TestCardsPostgreSQLDump(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	o := newCardOwner(t, 1)
 	_, db := o.preparePostgreSQL()

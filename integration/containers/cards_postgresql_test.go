@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"muster/integration/outside"
+	"muster/internal/testtier"
 )
 
 const (
@@ -42,6 +43,7 @@ var failovers = flag.Int("failovers", 1, "how many failovers TestCardsPostgreSQL
 // TestCardsPostgreSQL takes four identical stock cards to a database, and through power cuts, new addresses, a
 // re-flashed primary and an expulsion.
 func TestCardsPostgreSQL(t *testing.T) {
+	testtier.Long(t)
 	o := newCardOwner(t, 4)
 	if typed := o.commands("PostgreSQL"); len(typed)+1 > 8 {
 		t.Errorf("with the flashing, the owner needs more than eight commands: %q", typed)

@@ -13,6 +13,7 @@ import (
 
 	"muster/integration/boards"
 	"muster/integration/outside"
+	"muster/internal/testtier"
 )
 
 const (
@@ -60,11 +61,9 @@ sleep 1000
 
 // TestCards takes three stock cards with Debian's cloud-init to one fleet. Each card has a history of its own.
 func TestCards(t *testing.T) {
-	if os.Getenv("MUSTER_CARDS") != "1" {
-		t.Skip("set MUSTER_CARDS=1, or run make cards")
-	}
+	testtier.Long(t)
 	boards.Require(t, Needed())
-	next := furtherDeb(t, secondVersion)
+	next := debPath(t, secondVersion)
 	profile := laptopProfile(t, next)
 	f := New(t, 3, Image{over: stockSystem})
 	for _, b := range f.Boards() {
@@ -186,7 +185,7 @@ func mustLog(t *testing.T, b *Board, words ...string) {
 // bootPlainCard has dsmode local, as Raspberry Pi OS: the hook runs in cloud-init's first stage.
 func bootPlainCard(t *testing.T, b *Board, profile []byte) {
 	b.WriteFile(bootFolder+"meta-data", append(onCard(t, b, bootFolder+"meta-data"), "dsmode: local\n"...), 0o644)
-	copyCard(b, cardPath(firstVersion))
+	copyCard(b, cardPath(t))
 	b.WriteFile(bootProfile, profile, 0o644)
 	bootStock(t, b)
 	mustHaveFailed(t, b)
@@ -199,7 +198,7 @@ func bootPlainCard(t *testing.T, b *Board, profile []byte) {
 
 // bootCutCard loses power twice during dpkg. Its files have been through Windows and a Mac.
 func bootCutCard(t *testing.T, b *Board, profile []byte) {
-	copyCard(b, cardPath(firstVersion))
+	copyCard(b, cardPath(t))
 	for name, text := range map[string][]byte{"vendor-data": onCard(t, b, bootFolder+"vendor-data"),
 		"muster.yaml": profile} {
 		b.WriteFile(bootFolder+name, bytes.ReplaceAll(text, []byte("\n"), []byte("\r\n")), 0o644)
@@ -235,8 +234,8 @@ func bootMendedCard(t *testing.T, b *Board, profile []byte) {
 	// cloud-init then keeps running the vendor-data of the first boot, as with an instance ID on the kernel's command
 	// line.
 	b.WriteFile("/etc/cloud/cloud.cfg.d/99_cache.cfg", []byte("manual_cache_clean: true\n"), 0o644)
-	foreign := cardPath(otherVersion)
-	b.must(sh(`../../packaging/card.sh "$1" "$2"`, furtherDeb(t, otherVersion), foreign))
+	foreign := filepath.Join(t.TempDir(), "card")
+	b.must(sh(`../../packaging/card.sh "$1" "$2"`, debPath(t, otherVersion), foreign))
 	b.CopyFile(bootFolder+"vendor-data", filepath.Join(foreign, "vendor-data"), 0o644)
 	b.WriteFile(bootFolder+"user-data", []byte("#cloud-config\nusers: []\nlocale: false\n"), 0o644)
 	b.WriteFile(bootProfile, append([]byte("quorm: 3\n"), profile...), 0o644)
@@ -255,7 +254,7 @@ func bootMendedCard(t *testing.T, b *Board, profile []byte) {
 	must(t, b, "test", "!", "-e", "/usr/bin/agent")
 
 	b.PowerCut()
-	copyCard(b, cardPath(firstVersion))
+	copyCard(b, cardPath(t))
 	bootStock(t, b)
 	mustLog(t, b, "has no profile", "muster.yaml:1: quorm")
 	if bytes.Contains(onCard(t, b, cardLog), []byte(secretOf(profile))) {
@@ -286,7 +285,7 @@ func mustBeInstalledFromCard(t *testing.T, b *Board, profile []byte) {
 	if got := must(t, b, "stat", "-c", "%a %U", upgradeDir, kept); got != "700 root\n600 root" {
 		t.Errorf("board %d: the kept package and its folder are %q", b.Index, got)
 	}
-	if err := sh(`cmp "$1" "$2"`, debPath(firstVersion), b.upper(kept)); err != nil {
+	if err := sh(`cmp "$1" "$2"`, debPath(t, firstVersion), b.upper(kept)); err != nil {
 		t.Errorf("board %d: %v", b.Index, err)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"muster/integration/boards"
 	"muster/integration/outside"
+	"muster/internal/testtier"
 )
 
 // holdOnce stands before a program that dpkg calls with this first argument. The power then fails at the worst moment:
@@ -20,15 +21,13 @@ rm "$0"; sync "${0%/*}"; touch /run/held; sleep infinity
 `
 
 func TestCardsCutInTheFirstBoot(t *testing.T) {
-	if os.Getenv("MUSTER_CARDS") != "1" {
-		t.Skip("set MUSTER_CARDS=1, or run make cards")
-	}
+	testtier.Long(t)
 	t.Parallel()
 	boards.Require(t, Needed())
-	profile := strings.Replace(string(laptopProfile(t, furtherDeb(t, secondVersion))), "boards: 3", "boards: 1", 1)
+	profile := strings.Replace(string(laptopProfile(t, debPath(t, secondVersion))), "boards: 3", "boards: 1", 1)
 	b := New(t, 1, Image{over: stockSystem}).Board(1)
 	makeStock(t, b)
-	copyCard(b, cardPath(firstVersion))
+	copyCard(b, cardPath(t))
 	b.WriteFile(bootProfile, []byte(profile), 0o644)
 	b.WriteFile(bootFolder+"user-data", []byte(strings.Replace(ownersUserData, "users: []",
 		`users: [{name: pi, sudo: "ALL=(ALL) NOPASSWD:ALL"}]`, 1)), 0o644)

@@ -3,13 +3,13 @@ package containers
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 
 	"muster/integration/outside"
+	"muster/internal/testtier"
 )
 
 // cutStep is a command with a true power cut right after it.
@@ -39,10 +39,10 @@ const asPi = "cd /home/pi; export SUDO_UID=1000 SUDO_GID=1000 HOME=/home/pi\n"
 // boardWithCard is a board with true power cuts, on which the user pi has a profile for one board.
 func boardWithCard(t *testing.T, image Image) *Board {
 	t.Helper()
-	program := filepath.Join(installed(t, suite).layer, "usr/bin/agent")
+	program := filepath.Join(installed(t, suite(t)).layer, "usr/bin/agent")
 	b := New(t, 1, image).Board(1)
 	b.CopyFile("/opt/agent", program, 0o755)
-	b.CopyFile("/opt/muster.deb", debPath(firstVersion), 0o644)
+	b.CopyFile("/opt/muster.deb", debPath(t, firstVersion), 0o644)
 	b.WriteFile("/usr/local/sbin/systemctl", []byte(holdSystemctl), 0o755)
 	b.GiveCard()
 	b.PowerOn()
@@ -116,13 +116,6 @@ func linesOnlyIn(text, other string) (lines string) {
 	return lines
 }
 
-func needLong(t *testing.T) {
-	t.Helper()
-	if os.Getenv("MUSTER_LONG") == "" {
-		t.Skip("it takes minutes; set MUSTER_LONG=1")
-	}
-}
-
 const (
 	joinLab   = "agent join --profile lab.yaml"
 	allKeys   = "agent etcdctl get --prefix app/"
@@ -132,21 +125,21 @@ const (
 // TestCutWithoutAPackage copies the program as "make install" does.
 func TestCutWithoutAPackage(t *testing.T) {
 	t.Parallel()
-	cutAfterEach(t, boardWithCard(t, suite.bare()),
+	cutAfterEach(t, boardWithCard(t, suite(t).bare()),
 		cutStep{script: "install /opt/agent /usr/local/bin/agent; " + joinLab + "; agent etcdctl put app/a 1",
 			at: []string{"enable muster.service"}, shows: allKeys},
 		cutStep{script: "agent report r.tar.gz; agent snapshot save - >s.db; agent profile new >new.yaml"})
 }
 
 func TestCutAfterEveryVerb(t *testing.T) {
-	needLong(t)
+	testtier.Long(t)
 	t.Parallel()
 	const (
 		snapshots = "agent snapshot list -o json | grep '\"name\"' || :"
 		quota     = "agent profile show | grep quota"
 	)
 	join := cutStep{script: joinLab + "; agent etcdctl put app/a 1; agent etcdctl put app/b 2", shows: allKeys}
-	bare, packaged := suite.bare(), installed(t, suite)
+	bare, packaged := suite(t).bare(), installed(t, suite(t))
 	for name, c := range map[string]struct {
 		image Image
 		steps []cutStep
@@ -207,9 +200,9 @@ func TestCutAfterEveryVerb(t *testing.T) {
 
 // dpkg does not sync a conffile, and later takes an empty one for the owner's edit.
 func TestCutInTheFirstPostinst(t *testing.T) {
-	needLong(t)
+	testtier.Long(t)
 	t.Parallel()
-	b := boardWithCard(t, suite.bare())
+	b := boardWithCard(t, suite(t).bare())
 	b.WriteFile("/usr/local/sbin/systemd-sysusers", []byte(holdPostinst), 0o755)
 	cutWhenHeld(t, b, firstVersion, "dpkg --install /opt/muster.deb")
 	cutAfterEach(t, b, cutStep{script: "dpkg --configure -a", down: true, shows: isEnabled})
@@ -218,9 +211,9 @@ func TestCutInTheFirstPostinst(t *testing.T) {
 }
 
 func TestCutInAdoptAndEject(t *testing.T) {
-	needLong(t)
+	testtier.Long(t)
 	t.Parallel()
-	b := boardWithCard(t, installed(t, suite))
+	b := boardWithCard(t, installed(t, suite(t)))
 	runByHand(t, []*Board{b})
 	must(t, b, "sh", "-ec", `etcdctl --endpoints "$1:2379" put app/a 1
 		sed -i 's/  tls: true/  tls: false/' /home/pi/lab.yaml; sync -f /`, "sh", b.Address())
@@ -239,9 +232,9 @@ func TestCutInAdoptAndEject(t *testing.T) {
 
 // The board has a profile of its own, with which an agent would found a cluster beside the old server.
 func TestCutInTheCopyAndTheUndoOfAdopt(t *testing.T) {
-	needLong(t)
+	testtier.Long(t)
 	t.Parallel()
-	b := boardWithCard(t, installed(t, suite))
+	b := boardWithCard(t, installed(t, suite(t)))
 	runByHand(t, []*Board{b})
 	must(t, b, "sh", "-ec", `etcdctl --endpoints "$1:2379" put app/a 1; systemctl stop muster
 		sed -i 's/  tls: true/  tls: false/' /home/pi/lab.yaml

@@ -3,7 +3,6 @@ package containers
 import (
 	"context"
 	"fmt"
-	"os"
 	"regexp"
 	"strconv"
 	"strings"
@@ -12,6 +11,7 @@ import (
 
 	"muster/integration/boards"
 	"muster/integration/outside"
+	"muster/internal/testtier"
 )
 
 // followDoctor runs the doctor's hints that need systemd. The scenarios on namespace boards run the others.
@@ -136,15 +136,15 @@ var hintRuns = []hintRun{
 func TestHints(t *testing.T) {
 	t.Parallel()
 	boards.Require(t, map[string]string{"dpkg-deb": "dpkg"})
-	f := New(t, 1, upgrading())
+	f := New(t, 1, upgrading(t))
 	f.PowerOn()
 	b := f.Board(1)
 	// Their hour must not come while apt is at work for the test.
 	must(t, b, "systemctl", "disable", "--now", "apt-daily.timer", "apt-daily-upgrade.timer")
 	t.Run("clock", func(t *testing.T) { followClockHint(t, b) })
 	t.Run("others", func(t *testing.T) {
-		b.CopyFile("/root/first.deb", furtherDeb(t, firstVersion), 0o644)
-		b.CopyFile("/root/second.deb", furtherDeb(t, secondVersion), 0o644)
+		b.CopyFile("/root/first.deb", debPath(t, firstVersion), 0o644)
+		b.CopyFile("/root/second.deb", debPath(t, secondVersion), 0o644)
 		for _, run := range hintRuns {
 			began := time.Now()
 			run.on(t, b)
@@ -219,9 +219,7 @@ func followClockHint(t *testing.T, b *Board) {
 
 // TestHintForKeysOfEtcd2 follows the hint of a refused adoption with the etcd 3.4 of Debian 12.
 func TestHintForKeysOfEtcd2(t *testing.T) {
-	if os.Getenv("MUSTER_STOCK") == "" {
-		t.Skip("it needs a root file system of its own; run: make adoption")
-	}
+	testtier.Long(t)
 	t.Parallel()
 	f := New(t, 1, Image{over: debian{suite: bookworm, with: "etcd2", more: []string{"etcd-server", "etcd-client"}}})
 	b := f.Board(1)

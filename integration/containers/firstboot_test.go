@@ -2,12 +2,13 @@ package containers
 
 import (
 	"bytes"
-	"muster/integration/outside"
 	"os"
 	"regexp"
 	"strconv"
 	"strings"
 	"testing"
+
+	"muster/integration/outside"
 
 	"gopkg.in/yaml.v3"
 )
@@ -62,7 +63,7 @@ func TestIndentedBlock(t *testing.T) {
 // TestDocumentedFirstBoot is the ways to a profile that others than the agent take, as the text has them.
 func TestDocumentedFirstBoot(t *testing.T) {
 	t.Parallel()
-	image := installed(t, suite)
+	image := installed(t, suite(t))
 	for _, way := range []struct {
 		heading string
 		put     func(*testing.T, *Board, []byte)
@@ -139,7 +140,7 @@ cat /root/served.yaml >"$2"
 // gone, nothing is said of it any more.
 func TestRefusedProfileRemoved(t *testing.T) {
 	t.Parallel()
-	f := New(t, 1, installed(t, suite))
+	f := New(t, 1, installed(t, suite(t)))
 	b := f.Board(1)
 	b.PowerOn()
 	good := newProfile(t, b, "--cluster", "lab", "--boards", "1")
@@ -182,7 +183,7 @@ func mustHaveFailed(t *testing.T, b *Board, units ...string) {
 // boot tells that the secret still lies there.
 func TestReadOnlyBootPartition(t *testing.T) {
 	t.Parallel()
-	f := New(t, 1, installed(t, suite))
+	f := New(t, 1, installed(t, suite(t)))
 	b := f.Board(1)
 	b.PowerOn()
 	profile := newProfile(t, b, "--cluster", "lab", "--boards", "1")

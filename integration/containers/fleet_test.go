@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"muster/integration/outside"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
+
+	"muster/integration/outside"
+	"muster/internal/testtier"
 )
 
 const (
@@ -30,8 +32,9 @@ func secretOf(profile []byte) string {
 // TestFleet is the life of four boards, from the first boot on. Each part goes on where the one before ended. Two were
 // flashed with one image and two with another, as in every fleet that changes to the next Debian board by board.
 func TestFleet(t *testing.T) {
+	testtier.Timed(t)
 	t.Parallel()
-	older, newer := installed(t, suite), installed(t, newest)
+	older, newer := installed(t, suite(t)), installed(t, newest)
 	f := New(t, 4, older)
 	all := f.Boards()
 	for _, b := range all[2:] {
@@ -212,7 +215,7 @@ func upgradeAll(t *testing.T, f *Fleet) {
 	w := f.write(f.Boards()...)
 	var onBoards []*local
 	for _, b := range f.Boards() {
-		b.CopyFile("/root/muster.deb", debPath(secondVersion), 0o644)
+		b.CopyFile("/root/muster.deb", debPath(t, secondVersion), 0o644)
 		onBoards = append(onBoards, f.writeOn(b))
 	}
 	each(t, f.Boards(), func(b *Board) error {

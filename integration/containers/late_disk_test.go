@@ -22,7 +22,7 @@ echo '/srv/disk /var/lib/muster none bind,nofail,x-systemd.requires=device.servi
 
 func TestLateDisk(t *testing.T) {
 	t.Parallel()
-	f := New(t, 1, installed(t, suite))
+	f := New(t, 1, installed(t, suite(t)))
 	f.PowerOn()
 	b := f.Board(1)
 	must(t, b, "sh", "-c", "umask 077; agent profile new --cluster lab --boards 1 >"+labProfile)
@@ -90,7 +90,7 @@ func TestLateDisk(t *testing.T) {
 // TestDocumentedMoveToAnSSD types the manual's commands. A container has no disks, so a bind mount stands for the SSD.
 func TestDocumentedMoveToAnSSD(t *testing.T) {
 	t.Parallel()
-	f := New(t, 1, installed(t, suite))
+	f := New(t, 1, installed(t, suite(t)))
 	f.PowerOn()
 	b := f.Board(1)
 	must(t, b, "sh", "-ec", "umask 077; agent profile new --cluster lab --boards 1 >"+labProfile+"; agent join --profile "+

@@ -59,7 +59,7 @@ type life struct {
 func newLife(t *testing.T, r *rand.Rand) *life {
 	l := &life{t: t, owner: newOwner(t), version: firstVersion, speed: map[*Board]int{},
 		memory: map[string]int64{}}
-	l.Fleet = New(t, 7, installed(t, suite))
+	l.Fleet = New(t, 7, installed(t, suite(t)))
 	l.all, l.laptop = l.Boards()[:6], l.Board(7)
 	l.laptop.PowerOn()
 	logRolloutsOnFailure(t, l.Fleet)
@@ -126,7 +126,7 @@ func (l *life) flash(b *Board) {
 	}
 	l.powerOn(b)
 	if l.version != firstVersion {
-		b.CopyFile(onBoard(l.version), furtherDeb(l.t, l.version), 0o644)
+		b.CopyFile(onBoard(l.version), debPath(l.t, l.version), 0o644)
 		must(l.t, b, "dpkg", "--install", onBoard(l.version))
 	}
 	must(l.t, b, "sh", "-c",

@@ -114,7 +114,7 @@ func (l *life) upgrade(on *Board) lifeCommand {
 		return l.reboot(on)
 	}
 	l.version = next
-	sign := func() { l.owner.sign(l.desk(on), "--new", furtherDeb(l.t, next), "--from", furtherDeb(l.t, from)) }
+	sign := func() { l.owner.sign(l.desk(on), "--new", debPath(l.t, next), "--from", debPath(l.t, from)) }
 	sign()
 	installed := l.onAll(`dpkg-query -Wf '${db:Status-Status} ${Version}' muster | grep -x 'installed ` + next + `'`)
 	return lifeCommand{on: l.desk(on), script: startScript, renew: sign, holds: func(ctx context.Context) error {

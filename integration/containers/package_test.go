@@ -3,14 +3,17 @@ package containers
 import (
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
 
 	"muster/integration/boards"
+	"muster/internal/testbuild"
 )
 
 // The versions of the package that the tests install: the second is an upgrade of the first.
@@ -22,90 +25,113 @@ const (
 // suiteEnv names the Debian release that boards run of which a test does not say it.
 const suiteEnv = "MUSTER_SUITE"
 
-// suite is that release.
-var suite Suite
-
-// workshop is the directory in which TestMain lets packages and images be made; a run that is killed leaves it to the
-// next one.
-var workshop string
-
-func TestMain(m *testing.M) { os.Exit(runTests(m)) }
-
-func runTests(m *testing.M) int {
-	var err error
-	if suite, err = parseSuite(os.Getenv(suiteEnv)); err != nil {
-		fmt.Fprintf(os.Stderr, "%s: %v\n", suiteEnv, err)
-		return 1
-	}
-	dir, err := boards.Scratch("packages")
+// suite returns that release. It is read within the test, because Go's test cache does not see what TestMain reads.
+func suite(t testing.TB) Suite {
+	t.Helper()
+	s, err := parseSuite(os.Getenv(suiteEnv))
 	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		return 1
+		t.Fatalf("%s: %v", suiteEnv, err)
 	}
-	workshop = dir
-	if err := hurryXZ(); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		return 1
+	return s
+}
+
+// workshop returns the directory for packages and images, which all test processes share. The scripts that make them
+// are part of the test program, so each build of that has its own directory.
+var workshop = sync.OnceValues(func() (string, error) {
+	self, err := os.ReadFile("/proc/self/exe")
+	if err != nil {
+		return "", err
 	}
-	code := m.Run()
-	if err := os.RemoveAll(dir); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		return 1
+	dir, err := testbuild.Dir(fmt.Sprintf("containers-%08x", crc32.ChecksumIEEE(self)))
+	if err != nil {
+		return "", err
 	}
-	return code
+	return dir, hurryXZ(filepath.Join(dir, "bin"))
+})
+
+// inWorkshop returns the path of a file or directory in the workshop, and makes it unless it is there.
+func inWorkshop(t testing.TB, name string, build func(to string) error) string {
+	t.Helper()
+	dir, err := workshop()
+	path := filepath.Join(dir, name)
+	if err == nil {
+		err = testbuild.Once(path, build)
+	}
+	if err != nil {
+		t.Fatalf("build %s: %v", name, err)
+	}
+	return path
 }
 
 // hurryXZ makes xz use its fastest preset, whatever a script asks for. That saves a minute for each package, also for
-// those of earlier releases. `make deb-test` checks the real compression.
-func hurryXZ() error {
+// those of earlier releases. TestPackages in packaging checks the real compression.
+func hurryXZ(bin string) error {
 	xz, err := exec.LookPath("xz")
 	if err != nil {
 		return nil // build.sh says what to install
 	}
-	bin := filepath.Join(workshop, "bin")
-	return errors.Join(os.Mkdir(bin, 0o755),
-		os.WriteFile(filepath.Join(bin, "xz"), fmt.Appendf(nil, "#!/bin/sh\nexec '%s' \"$@\" -0\n", xz), 0o755),
-		os.Setenv("PATH", bin+":"+os.Getenv("PATH")))
+	return errors.Join(testbuild.Once(bin, func(to string) error {
+		return errors.Join(os.Mkdir(to, 0o755),
+			os.WriteFile(filepath.Join(to, "xz"), fmt.Appendf(nil, "#!/bin/sh\nexec '%s' \"$@\" -0\n", xz), 0o755))
+	}), os.Setenv("PATH", bin+":"+os.Getenv("PATH")))
 }
 
-// buildPrograms makes both packages and a stock etcdctl, once and only when a test needs them.
-var buildPrograms = sync.OnceValue(func() error {
-	return errors.Join(buildDeb(), buildUpgrade(),
-		sh(`CGO_ENABLED=0 go build -o "$1" go.etcd.io/etcd/etcdctl/v3`, filepath.Join(workshop, "etcdctl")))
-})
-
-func debPath(version string) string {
-	return filepath.Join(workshop, "muster_"+version+".deb")
+// stockProgram returns the path of one of etcd's own programs.
+func stockProgram(t testing.TB, name, pkg string) string {
+	t.Helper()
+	path, err := testbuild.Program(name, pkg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return path
 }
 
-func cardPath(version string) string { return filepath.Join(workshop, "card-"+version) }
-
-// buildDeb makes the package and its card folder as `make deb` does, for this machine.
-func buildDeb() error {
-	return sh(`set -e
-arch=$(dpkg --print-architecture)
-DEB_VERSION=$1 SOURCE_DATE_EPOCH=1 MUSTER_DIST=$3 ../../packaging/build.sh "$arch"
-mv "$3/muster_$1_$arch.deb" "$2"
-mv "$3/card-$arch" "$4"
-`, firstVersion, debPath(firstVersion), workshop, cardPath(firstVersion))
+func stockEtcdctl(t testing.TB) string {
+	return stockProgram(t, "etcdctl", "go.etcd.io/etcd/etcdctl/v3")
 }
 
-// buildUpgrade makes the same with another version and a program that knows it; a second run of build.sh takes longer
-// and shows no more.
-func buildUpgrade() error { return repack(firstVersion, secondVersion, linkAgent("")) }
+// release returns the directory that `make release` writes, for the first version and this machine.
+func release(t testing.TB) string {
+	t.Helper()
+	return filepath.Join(inWorkshop(t, "first", func(to string) error {
+		return sh(`DEB_VERSION=$1 SOURCE_DATE_EPOCH=1 LINUX=$2 MACOS= MUSTER_DIST=$3 ../../packaging/release.sh`,
+			firstVersion, runtime.GOARCH, to)
+	}), "release")
+}
+
+// cardPath returns the card folder of the first version.
+func cardPath(t testing.TB) string { return filepath.Join(release(t), "card-"+runtime.GOARCH) }
+
+// debPath returns the package of any of the versions in this file. A second run of build.sh would take longer than
+// repack and show no more.
+func debPath(t testing.TB, version string) string {
+	t.Helper()
+	from, script := secondVersion, furtherScripts[version]
+	switch {
+	case version == firstVersion:
+		return filepath.Join(cardPath(t), "muster.deb")
+	case version == secondVersion:
+		from, script = firstVersion, linkAgent("")
+	case script == "":
+		t.Fatalf("no script makes version %s", version)
+	}
+	base := debPath(t, from)
+	return inWorkshop(t, "muster_"+version+".deb", func(to string) error { return repack(base, to, version, script) })
+}
 
 // repack makes the package of a version from that of another, without compression. The script first changes the
 // unpacked tree in $root; $version is the new version.
-func repack(from, version, script string) error {
+func repack(from, to, version, script string) error {
 	return sh(`set -e
 version=$2 root=$3.root
+rm -rf "$root" "$root.src"
 dpkg-deb --raw-extract "$1" "$root"
 sed -i "s/^Version: .*/Version: $version/" "$root/DEBIAN/control"
 `+script+`
 rm -f "$root/DEBIAN/md5sums"
 dpkg-deb --root-owner-group -Znone --build "$root" "$3"
 rm -r "$root"
-`, debPath(from), version, debPath(version))
+`, from, version, to)
 }
 
 // linkAgent is a script for repack: a program that knows its version, with more flags for the linker.
@@ -115,7 +141,7 @@ func linkAgent(flags string) string {
 `
 }
 
-// Further versions, for furtherDeb.
+// Further versions, for debPath.
 const (
 	thirdVersion   = "1.2"        // works
 	crashesVersion = "1.3"        // its agent cannot start
@@ -134,12 +160,10 @@ const (
 	cueBugVersion    = "3.cue"    // dies once /run/cue exists
 
 	// These are built from the history.
-	releasedVersion = "0.3.0" // the last release
+	releasedVersion = testbuild.LastVersion
 	noCauseVersion  = "0.2.0" // reports a failure without its cause
 	gateOnlyVersion = "0.1.0" // has a health gate, and no probation
 )
-
-const lastRelease = "571f567"
 
 // withBug is a script for repack: a unit stands in for a bug. Once the shell condition holds, the agent dies, and this
 // version never starts again on that board.
@@ -190,27 +214,9 @@ var furtherScripts = map[string]string{
 	voterBugVersion:  withBug(`test -d /var/lib/muster/etcd/member`),
 	lateBugVersion:   withBug(`sleep 60`),
 	cueBugVersion:    withBug(`test -e /run/cue`),
-	releasedVersion:  fromHistory(lastRelease),
+	releasedVersion:  fromHistory(testbuild.LastRelease),
 	noCauseVersion:   fromHistory("46ae6d4"),
 	gateOnlyVersion:  fromHistory("263c44d"),
-}
-
-// furtherBuilds holds a sync.OnceValue for each further version that a test has asked for.
-var furtherBuilds sync.Map
-
-// furtherDeb returns the path of the package of any of these versions, and makes it once.
-func furtherDeb(t testing.TB, version string) string {
-	t.Helper()
-	err := buildPrograms()
-	if script, further := furtherScripts[version]; err == nil && further {
-		build, _ := furtherBuilds.LoadOrStore(version,
-			sync.OnceValue(func() error { return repack(secondVersion, version, script) }))
-		err = build.(func() error)()
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	return debPath(version)
 }
 
 // sh runs a shell script on the host.
@@ -228,35 +234,26 @@ func installed(t *testing.T, on Suite) Image {
 	return packaged(t, on.bare().over)
 }
 
-// images is held while one is made: tests that run at the same time want the same.
-var images sync.Mutex
-
 // packaged is the same over a Debian that has more.
 func packaged(t *testing.T, over debian) Image {
 	t.Helper()
-	images.Lock()
-	defer images.Unlock()
 	boards.Require(t, Needed())
 	boards.Require(t, map[string]string{"dpkg-deb": "dpkg"})
-	if err := buildPrograms(); err != nil {
-		t.Fatal(err)
-	}
-	dir := filepath.Join(workshop, "installed-"+over.String())
-	if _, err := os.Stat(dir); err == nil {
-		return Image{over: over, layer: dir}
-	}
-	f := New(t, 1, Image{over: over})
-	b := f.Board(1)
-	f.PowerOn()
-	install(t, b, firstVersion)
-	b.CopyFile("/usr/local/bin/etcdctl", filepath.Join(workshop, "etcdctl"), 0o755)
-	b.ShutDown()
-	return b.TakeImage(dir)
+	return Image{over: over, layer: inWorkshop(t, "installed-"+over.String(), func(to string) error {
+		f := New(t, 1, Image{over: over})
+		b := f.Board(1)
+		f.PowerOn()
+		install(t, b, firstVersion)
+		b.CopyFile("/usr/local/bin/etcdctl", stockEtcdctl(t), 0o755)
+		b.ShutDown()
+		b.TakeImage(to)
+		return nil
+	})}
 }
 
 // install installs a version of the package, or upgrades to it, as an owner does.
 func install(t testing.TB, b *Board, version string) {
 	t.Helper()
-	b.CopyFile("/root/muster.deb", debPath(version), 0o644)
+	b.CopyFile("/root/muster.deb", debPath(t, version), 0o644)
 	must(t, b, "apt-get", "install", "--yes", "/root/muster.deb")
 }

@@ -3,7 +3,6 @@ package containers
 import (
 	"context"
 	"fmt"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -11,15 +10,14 @@ import (
 
 	"muster/bootstrap/etcd"
 	"muster/integration/outside"
+	"muster/internal/testtier"
 )
 
 // TestSwitchAllOff follows the manual while a client writes. The baseline is agents that are not told of the power-off.
 func TestSwitchAllOff(t *testing.T) {
-	if os.Getenv("MUSTER_LONG") == "" {
-		t.Skip("it takes minutes; set MUSTER_LONG=1")
-	}
+	testtier.Long(t)
 	t.Parallel()
-	f := New(t, 4, installed(t, suite))
+	f := New(t, 4, installed(t, suite(t)))
 	all := f.Boards()
 	f.PowerOn()
 	joinAll(t, all, newProfile(t, all[0], "--cluster", "lab", "--boards", "4"))

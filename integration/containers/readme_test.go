@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -133,14 +132,14 @@ func TestReadme(t *testing.T) {
 	if !slices.ContainsFunc(list, func(o order) bool { return strings.Contains(o.command, "apt install ./muster_") }) {
 		t.Fatalf("the README installs no package below the heading %q: %v", installSection, list)
 	}
-	installed(t, suite) // for the package
-	f := New(t, 4, suite.bare())
+	installed(t, suite(t)) // for the package
+	f := New(t, 4, suite(t).bare())
 	f.PowerOn()
 	const home = "/root"
 	carry(t, f, home)
 	for _, b := range f.Boards() {
 		// The README names it as a program that an owner may have.
-		b.CopyFile("/usr/local/bin/etcdctl", filepath.Join(workshop, "etcdctl"), 0o755)
+		b.CopyFile("/usr/local/bin/etcdctl", stockEtcdctl(t), 0o755)
 	}
 	for _, o := range list {
 		t.Logf("%+v", o)
@@ -158,7 +157,7 @@ func TestReadme(t *testing.T) {
 func carry(t *testing.T, f *Fleet, home string) {
 	for _, b := range f.Boards() {
 		own := must(t, b, "dpkg", "--print-architecture")
-		b.CopyFile(path.Join(home, fmt.Sprintf("muster_%s_%s.deb", firstVersion, own)), debPath(firstVersion), 0o644)
+		b.CopyFile(path.Join(home, fmt.Sprintf("muster_%s_%s.deb", firstVersion, own)), debPath(t, firstVersion), 0o644)
 		b.WriteFile(path.Join(home, fmt.Sprintf("muster_%s_armhf.deb", firstVersion)), []byte("for another machine\n"),
 			0o644)
 	}

@@ -27,7 +27,7 @@ ExecStart=!/usr/sbin/chronyd -x
 func toolFleet(t *testing.T, s Suite) *Fleet {
 	t.Helper()
 	f := New(t, 3, Image{over: debian{suite: s, with: "tools", more: []string{"ansible-core", "chrony", "jq"}}})
-	furtherDeb(t, firstVersion)
+	debPath(t, firstVersion)
 	for _, b := range f.Boards() {
 		b.WriteFile("/etc/systemd/system/chrony.service.d/test.conf", []byte(clocklessChrony), 0o644)
 		b.WriteFile("/etc/hostname", []byte("raspberrypi\n"), 0o644)

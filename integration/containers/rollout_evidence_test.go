@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"muster/internal/testtier"
 )
 
 // mustKeep wants the boards to know of a failure, to have no way back ahead of them, and to run the version still. A
@@ -19,6 +21,7 @@ func mustKeep(t *testing.T, version string, on ...*Board) {
 
 // A typing error stops one board's agent. Later the package really fails, and the owner stops the way back.
 func TestRolloutOneBoardAtFault(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	f := upgradeFleet(t, 1, firstVersion, cueBugVersion)
 	all := f.Boards()
@@ -64,6 +67,7 @@ ExecStartPre=/bin/sh -c 'until grep -q checking /var/lib/muster/rollout.json; do
 `
 
 func TestRolloutCutInDpkgTakesNoOtherBoardBack(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	for _, old := range []string{firstVersion, noCauseVersion} {
 		t.Run("from "+old, func(t *testing.T) {
@@ -91,7 +95,7 @@ func TestRolloutCutInDpkgTakesNoOtherBoardBack(t *testing.T) {
 
 // The application on the second board fails with the new version, and works again with the old one.
 func TestRolloutCheckPointsAtThePackage(t *testing.T) {
-	needRollouts(t)
+	testtier.Long(t)
 	t.Parallel()
 	f := gatedFleet(t, 0, `rollout: {healthy_for: 1s, timeout: 20s, checks: ["http://127.0.0.1:8008/"]}`, firstVersion,
 		secondVersion)

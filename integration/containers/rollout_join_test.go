@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"muster/integration/outside"
+	"muster/internal/testtier"
 )
 
 // TestRolloutJoin follows the hint that `agent profile apply` gives without a quorum.
 func TestRolloutJoin(t *testing.T) {
+	testtier.Long(t)
 	all := rebootFleet(t, 3, 3, "").Boards()
 	b, others := all[0], all[1:]
 	applyEdited(t, b, len(all), moreOperations, 0, "edition 1")
@@ -44,6 +46,7 @@ const (
 
 // TestRolloutJoinFixedKeys follows the hint that `agent profile apply` gives for the keys that no edition changes.
 func TestRolloutJoinFixedKeys(t *testing.T) {
+	testtier.Long(t)
 	for _, c := range []struct{ name, founded, edit, peer string }{
 		{"TLS off", "", withoutTLS, "http://%s:2380"},
 		{"TLS on", "etcd: {tls: false}", "/tls: false/d", "https://%s:2380"},
@@ -78,6 +81,7 @@ func TestRolloutJoinFixedKeys(t *testing.T) {
 
 // TestRolloutJoinWithoutTLSByMistake turns TLS off board by board, although access control needs it, and on again.
 func TestRolloutJoinWithoutTLSByMistake(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	all := rebootFleet(t, 5, 3, "").Boards()
 	before := awaitPlaces(t, "founded", 3, all...)
@@ -112,6 +116,7 @@ func TestRolloutJoinWithoutTLSByMistake(t *testing.T) {
 
 // The boards that still have TLS name the voters that have turned it off, and their hint ends the trouble.
 func TestRolloutJoinWithoutTLSStopsHalfway(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	all := rebootFleet(t, 5, 3, "").Boards()
 	before := awaitPlaces(t, "founded", 3, all...)

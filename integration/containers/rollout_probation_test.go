@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"muster/integration/outside"
+	"muster/internal/testtier"
 )
 
 const (
@@ -36,19 +37,6 @@ func awaitNoProbation(t *testing.T, on ...*Board) {
 	t.Helper()
 	for _, b := range on {
 		awaitShell(t, b, "! ls -d "+upgradeDir+"/probation /etc/systemd/system/{,*/}"+probationUnit+" | grep .")
-	}
-}
-
-// stopWithin ends a writer that must have lost nothing, and prints how long writes stopped.
-func (w *writer) stopWithin(gap time.Duration) {
-	w.t.Helper()
-	w.Halt()
-	ctx, cancel := context.WithTimeout(w.t.Context(), limit)
-	defer cancel()
-	r, err := w.Check(ctx)
-	w.t.Logf("writes stopped for %v at most: %v", r.Gap.Round(time.Millisecond), r)
-	if err != nil || r.Acked == 0 || r.Gap > gap {
-		w.t.Errorf("want no loss and no gap above %v: %v", gap, err)
 	}
 }
 
@@ -82,7 +70,7 @@ func offerBug(t *testing.T, standbys int, gate, version string, gap time.Duratio
 }
 
 func TestRolloutDiesAsLeader(t *testing.T) {
-	needRollouts(t)
+	testtier.Long(t)
 	t.Parallel()
 	if n := offerBug(t, 0, "20s", leaderBugVersion, electionsOnly); n != 1 {
 		t.Errorf("%d boards have installed the package, want one", n)
@@ -91,6 +79,7 @@ func TestRolloutDiesAsLeader(t *testing.T) {
 
 // This one runs in every CI: a board goes back without an agent, and the standby that has passed follows.
 func TestRolloutDiesAsVoter(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	if n := offerBug(t, 1, "3s", voterBugVersion, electionsOnly); n != 2 {
 		t.Errorf("%d boards have installed the package, want the standby and one voter", n)
@@ -98,24 +87,25 @@ func TestRolloutDiesAsVoter(t *testing.T) {
 }
 
 func TestRolloutDiesLate(t *testing.T) {
-	needRollouts(t)
+	testtier.Long(t)
 	t.Parallel()
 	t.Logf("%d boards have installed the package", offerBug(t, 1, "20s", lateBugVersion, allGoBack))
 }
 
 // The guard of 0.1.0 knows no probation, and its agent takes no report of a late failure.
 func TestRolloutFromBeforeProbation(t *testing.T) {
+	testtier.Long(t)
 	o := newOwner(t)
 	f := cardFleet(t, 1, "rollout: {healthy_for: 1s}\n"+o.keys, gateOnlyVersion)
 	all := f.Boards()
 	order := func(version, from string) {
-		o.sign(all[0], "--new", furtherDeb(t, version), "--from", furtherDeb(t, from))
+		o.sign(all[0], "--new", debPath(t, version), "--from", debPath(t, from))
 		startOrder(t, all[0], len(all), 0, "all boards that are on have followed")
 		awaitUpgraded(t, version, all...)
 		awaitPlaces(t, "on version "+version, 3, all...)
 		awaitRolloutText(t, all, nothingRolls)
 	}
-	furtherDeb(t, cueBugVersion)
+	debPath(t, cueBugVersion)
 	w := f.write(all...)
 	order(secondVersion, gateOnlyVersion)
 	order(gateOnlyVersion, secondVersion)
@@ -156,7 +146,7 @@ func passOnAll(t *testing.T, on []*Board, version string) {
 
 // Each fault lasts until the probation is over. Then no board goes back by itself, and the owner still can.
 func TestRolloutProbationEnds(t *testing.T) {
-	needRollouts(t)
+	testtier.Long(t)
 	t.Parallel()
 	f := gatedFleet(t, 1, "rollout: {healthy_for: 1s, probation: 150s}", firstVersion, cueBugVersion)
 	all := f.Boards()
@@ -200,6 +190,7 @@ func TestRolloutProbationEnds(t *testing.T) {
 
 // The agent lives and etcd crashes, after a later upgrade has failed on that board.
 func TestRolloutEtcdCrashesOnProbation(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	f := upgradeFleet(t, 0, firstVersion, secondVersion, failsVersion)
 	all := f.Boards()
@@ -220,7 +211,7 @@ func TestRolloutEtcdCrashesOnProbation(t *testing.T) {
 
 // The package has killed the first board for good, and the others wait in "agent upgrade".
 func TestRolloutCancelStopsUpgrades(t *testing.T) {
-	needRollouts(t)
+	testtier.Long(t)
 	t.Parallel()
 	f := gatedFleet(t, 1, "rollout: {healthy_for: 60s}", firstVersion, secondVersion)
 	voters, standby := boardsInRole(t, f.Boards(), "voter"), boardsInRole(t, f.Boards(), "standby")[0]
@@ -250,7 +241,7 @@ END
 systemctl start app.socket`
 
 func TestRolloutChecksAfterAReboot(t *testing.T) {
-	needRollouts(t)
+	testtier.Long(t)
 	t.Parallel()
 	const url = "http://127.0.0.1:8008/readiness"
 	f := gatedFleet(t, 0, `rollout: {healthy_for: 1s, timeout: 15s, checks: ["`+url+`"]}`, firstVersion)

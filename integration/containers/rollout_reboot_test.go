@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"muster/internal/testtier"
 )
 
 // rebootLimit is for a board that waits for all others to reboot.
@@ -18,10 +20,7 @@ const rebootLimit = 170 * time.Second
 // rebootFleet founds a fleet whose boards pass the health gate quickly. more is added to the profile.
 func rebootFleet(t *testing.T, boards, voters int, more string) *Fleet {
 	t.Helper()
-	if os.Getenv("MUSTER_ROLLOUTS") != "1" {
-		t.Skip("set MUSTER_ROLLOUTS=1, or run make rollouts")
-	}
-	f := New(t, boards, installed(t, suite))
+	f := New(t, boards, installed(t, suite(t)))
 	f.PowerOn()
 	profile := fmt.Sprintf("cluster: lab\nsecret: mst1-%s\nboards: %d\nvoters: %d\ndiscovery: {seeds: [%s]}\n"+
 		"rollout: {healthy_for: 1s, timeout: 60s}\n%s\n", secretOf(newProfile(t, f.Board(1))), boards, voters,
@@ -143,19 +142,6 @@ func awaitRolloutText(t *testing.T, on []*Board, words string) {
 
 const nothingRolls = "no rollout is in progress"
 
-// stopWithoutGap ends a writer that must have lost nothing, and never have waited for more than a second.
-func (w *writer) stopWithoutGap() {
-	w.t.Helper()
-	w.Halt()
-	ctx, cancel := context.WithTimeout(w.t.Context(), limit)
-	defer cancel()
-	r, err := w.Check(ctx)
-	w.t.Logf("%v; %q", r, r.Errors)
-	if err != nil || r.Acked == 0 || r.Gap > time.Second {
-		w.t.Errorf("want no loss and no gap above 1s: %v", err)
-	}
-}
-
 // turnOf returns when a board began its reboot and when its agent was back. All boards share one clock.
 func turnOf(t *testing.T, b *Board) (began, back string) {
 	t.Helper()
@@ -172,6 +158,8 @@ func turnOf(t *testing.T, b *Board) (began, back string) {
 
 // TestRolloutRebootAll is "agent reboot" on all boards at once, as Ansible runs it.
 func TestRolloutRebootAll(t *testing.T) {
+	testtier.Long(t)
+	testtier.Timed(t)
 	f := rebootFleet(t, 6, 3, "")
 	all := f.Boards()
 	founded, standbys, leader := awaitPlaces(t, "before", 3, all...), boardsInRole(t, all, "standby"), leaderOf(t, all)
@@ -207,6 +195,7 @@ func TestRolloutRebootAll(t *testing.T) {
 
 // TestRolloutRebootSparesTheQuorum has five voters, of which one is dead, and two more are to be powered off.
 func TestRolloutRebootSparesTheQuorum(t *testing.T) {
+	testtier.Long(t)
 	f := rebootFleet(t, 5, 5, "")
 	all, leader := f.Boards(), leaderOf(t, f.Boards())
 	followers := slices.DeleteFunc(f.Boards(), func(b *Board) bool { return b == leader })
@@ -241,6 +230,7 @@ func TestRolloutRebootSparesTheQuorum(t *testing.T) {
 
 // TestRolloutRebootFails follows each hint after a command that fails, and ends "agent reboot" in two ways.
 func TestRolloutRebootFails(t *testing.T) {
+	testtier.Long(t)
 	f := rebootFleet(t, 3, 3, "reboot: {when: required}")
 	all := f.Boards()
 	one, two := all[0], all[1]
@@ -298,6 +288,7 @@ func TestRolloutRebootFails(t *testing.T) {
 
 // TestRolloutRebootTimer lets the timer fire every two seconds, without and with the profile's leave.
 func TestRolloutRebootTimer(t *testing.T) {
+	testtier.Long(t)
 	b := rebootFleet(t, 1, 1, "").Board(1)
 	must(t, b, "systemctl", "is-active", "muster-reboot.timer")
 	b.WriteFile("/run/systemd/system/muster-reboot.timer.d/test.conf", []byte("[Timer]\nOnCalendar=*:*:0/2\n"), 0o644)
@@ -362,6 +353,7 @@ func startDpkg(t *testing.T, b *Board) (finish func()) {
 
 // TestRolloutRebootUnattended: both units wait for dpkg, and a signed reboot that systemd refuses stays open.
 func TestRolloutRebootUnattended(t *testing.T) {
+	testtier.Long(t)
 	o := newOwner(t)
 	b := rebootFleet(t, 1, 1, o.keys+"\nreboot: {when: required}").Board(1)
 	says := func(command, words string) {

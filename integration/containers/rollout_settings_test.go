@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"muster/internal/testtier"
 )
 
 // applyEdited applies the fleet's profile as a sed script leaves it, and wants an exit code and words.
@@ -46,6 +48,7 @@ func havingTried(t *testing.T, all []*Board, edition int) []*Board {
 const moreOperations = "$a etcd: {max_txn_ops: 500}"
 
 func TestRolloutSettings(t *testing.T) {
+	testtier.Timed(t)
 	f := rebootFleet(t, *rolloutBoards, 3, "")
 	all := f.Boards()
 	founded := awaitPlaces(t, "before", 3, all...)
@@ -68,6 +71,7 @@ func TestRolloutSettings(t *testing.T) {
 // TestRolloutSettingsGoBack has a setting that cuts a board's clients off, and then a harmless one with which the
 // board loses its network and its power. It tries that one again.
 func TestRolloutSettingsGoBack(t *testing.T) {
+	testtier.Long(t)
 	f := rebootFleet(t, 4, 3, "")
 	all := f.Boards()
 	standby, voters := boardsInRole(t, all, "standby")[0], boardsInRole(t, all, "voter")

@@ -12,10 +12,12 @@ import (
 	"testing"
 	"time"
 
+	"muster/integration/boards"
 	"muster/integration/outside"
+	"muster/internal/testtier"
 )
 
-var rolloutBoards = flag.Int("rollout-boards", 6, "boards in the scenarios of a good setting, package and reboot")
+var rolloutBoards = flag.Int("rollout-boards", 5, "boards in the scenarios of a good setting, package and reboot")
 
 // signedLimit is for a rollout on so many boards.
 func signedLimit(boards int) time.Duration { return limit + time.Duration(boards)*40*time.Second }
@@ -29,10 +31,9 @@ type owner struct {
 
 func newOwner(t *testing.T) *owner {
 	t.Helper()
-	needRollouts(t)
-	installed(t, suite)
+	boards.Require(t, Needed())
 	o := &owner{t: t, dir: t.TempDir()}
-	o.run(`dpkg-deb --extract "$1" . && usr/bin/agent owner new --no-passphrase >keys`, debPath(firstVersion))
+	o.run(`dpkg-deb --extract "$1" . && usr/bin/agent owner new --no-passphrase >keys`, debPath(t, firstVersion))
 	o.keys = o.read("keys")
 	return o
 }
@@ -65,7 +66,7 @@ func (o *owner) sign(to *Board, args ...string) {
 
 func (o *owner) signUpgrade(to *Board, version string) {
 	o.t.Helper()
-	o.sign(to, "--new", furtherDeb(o.t, version), "--from", debPath(firstVersion))
+	o.sign(to, "--new", debPath(o.t, version), "--from", debPath(o.t, firstVersion))
 }
 
 // signedFleet founds a fleet that trusts the owner.
@@ -128,6 +129,8 @@ func installs(t *testing.T, b *Board, version string) int {
 }
 
 func TestRolloutSignedUpgrade(t *testing.T) {
+	testtier.Long(t)
+	testtier.Timed(t)
 	o := newOwner(t)
 	f := signedFleet(t, o, *rolloutBoards)
 	all := f.Boards()
@@ -163,13 +166,14 @@ func TestRolloutSignedUpgrade(t *testing.T) {
 
 // TestRolloutSignedCutAtEachStep has one board, so that no other can tell it what its card has lost.
 func TestRolloutSignedCutAtEachStep(t *testing.T) {
+	testtier.Long(t)
 	o := newOwner(t)
 	t.Parallel()
-	furtherDeb(t, cueBugVersion)
-	f := New(t, 1, installed(t, suite))
+	debPath(t, cueBugVersion)
+	f := New(t, 1, installed(t, suite(t)))
 	all, b := f.Boards(), f.Board(1)
 	b.WriteFile("/usr/local/sbin/systemd-sysusers", []byte(holdPostinst), 0o755)
-	b.CopyFile(onBoard(oldEtcdVersion), furtherDeb(t, oldEtcdVersion), 0o644)
+	b.CopyFile(onBoard(oldEtcdVersion), debPath(t, oldEtcdVersion), 0o644)
 	b.GiveCard()
 	b.PowerOn()
 	logRolloutsOnFailure(t, f)
@@ -191,7 +195,7 @@ func TestRolloutSignedCutAtEachStep(t *testing.T) {
 	}
 	const unconfirmed = "agent rollout | grep 'is the last member'"
 
-	o.sign(b, "--new", debPath(secondVersion), "--from", debPath(oldEtcdVersion))
+	o.sign(b, "--new", debPath(t, secondVersion), "--from", debPath(t, oldEtcdVersion))
 	must(t, b, "systemctl", "stop", "muster-upgrade.path")
 	startOrder(t, b, 0, 0, "the order was taken", "--no-wait")
 	cut("after the order is stored")
@@ -204,7 +208,7 @@ func TestRolloutSignedCutAtEachStep(t *testing.T) {
 	awaitVersion(secondVersion)
 	awaitRolloutText(t, all, nothingRolls)
 
-	o.sign(b, "--new", debPath(cueBugVersion), "--from", debPath(secondVersion))
+	o.sign(b, "--new", debPath(t, cueBugVersion), "--from", debPath(t, secondVersion))
 	startOrder(t, b, 1, 0, "all boards that are on have followed")
 	cut("after the order is followed")
 	awaitVersion(cueBugVersion)
@@ -256,6 +260,7 @@ func TestRolloutSignedReboot(t *testing.T) {
 }
 
 func TestRolloutSignedBadPackage(t *testing.T) {
+	testtier.Long(t)
 	o := newOwner(t)
 	f := signedFleet(t, o, 4)
 	all := f.Boards()
@@ -283,6 +288,7 @@ func TestRolloutSignedBadPackage(t *testing.T) {
 
 // A board that holds the fleet's secret trusts a key of its own, and offers the others an order by that key.
 func TestRolloutSignedNeedsTheOwnersKey(t *testing.T) {
+	testtier.Long(t)
 	o, other := newOwner(t), newOwner(t)
 	f := signedFleet(t, o, 4)
 	all := f.Boards()

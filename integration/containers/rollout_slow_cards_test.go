@@ -3,13 +3,16 @@ package containers
 import (
 	"testing"
 	"time"
+
+	"muster/internal/testtier"
 )
 
 // All voters fetch the packages at once. A card needs 8 s for the new one, and etcd's log must not wait behind it.
 func TestRolloutSignedOnSlowCards(t *testing.T) {
-	needRollouts(t)
+	testtier.Long(t)
+	limits := testtier.Timed(t)
 	o := newOwner(t)
-	f := New(t, 3, installed(t, suite))
+	f := New(t, 3, installed(t, suite(t)))
 	all := f.Boards()
 	for _, b := range all {
 		b.GiveDisk(1024)
@@ -22,5 +25,5 @@ func TestRolloutSignedOnSlowCards(t *testing.T) {
 	}
 	w := f.write(all...)
 	startOrder(t, leader, len(all), 0, "all boards that are on have followed")
-	w.stopWithin(3 * time.Second)
+	limits.AtMost("the longest gap in writes", w.check().Gap, 3*time.Second)
 }

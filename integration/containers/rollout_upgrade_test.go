@@ -3,13 +3,13 @@ package containers
 import (
 	"context"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"muster/integration/outside"
+	"muster/internal/testtier"
 )
 
 const (
@@ -24,15 +24,13 @@ const (
 // others are on every board, as onBoard names them.
 func upgradeFleet(t *testing.T, standbys int, version string, others ...string) *Fleet {
 	t.Helper()
-	needRollouts(t)
 	return gatedFleet(t, standbys, shortGate, version, others...)
 }
 
 // cardFleet is gatedFleet with true power cuts.
 func cardFleet(t *testing.T, standbys int, lines, version string, others ...string) *Fleet {
 	t.Helper()
-	needRollouts(t)
-	f := New(t, 3+standbys, installed(t, suite))
+	f := New(t, 3+standbys, installed(t, suite(t)))
 	for _, b := range f.Boards() {
 		b.GiveCard()
 	}
@@ -40,17 +38,10 @@ func cardFleet(t *testing.T, standbys int, lines, version string, others ...stri
 	return f
 }
 
-func needRollouts(t *testing.T) {
-	t.Helper()
-	if os.Getenv("MUSTER_ROLLOUTS") != "1" {
-		t.Skip("set MUSTER_ROLLOUTS=1, or run make rollouts")
-	}
-}
-
 // gatedFleet is upgradeFleet with other lines at the end of the profile.
 func gatedFleet(t *testing.T, standbys int, lines, version string, others ...string) *Fleet {
 	t.Helper()
-	f := New(t, 3+standbys, installed(t, suite))
+	f := New(t, 3+standbys, installed(t, suite(t)))
 	foundOn(t, f, lines, version, others...)
 	return f
 }
@@ -65,7 +56,7 @@ func foundOn(t *testing.T, f *Fleet, lines, version string, others ...string) {
 	for _, b := range f.Boards() {
 		b.WriteFile("/root/lab.yaml", []byte(profile), 0o600)
 		for _, v := range append(others, version) {
-			b.CopyFile(onBoard(v), furtherDeb(t, v), 0o644)
+			b.CopyFile(onBoard(v), debPath(t, v), 0o644)
 		}
 		if version != firstVersion {
 			must(t, b, "dpkg", "--install", onBoard(version))
@@ -164,10 +155,13 @@ func hold(t *testing.T, on ...*Board) (mustBeHeld func()) {
 // putLoop runs "agent etcdctl put" on a board until stop, which wants all of them to have worked.
 func putLoop(t *testing.T, b *Board) (stop func()) {
 	must(t, b, "touch", "/run/put")
-	result := make(chan string, 1)
+	result, pause := make(chan string, 1), "1"
+	if testtier.Measuring() {
+		pause = "0.1" // this takes half a core
+	}
 	go func() {
 		stdout, stderr, _ := b.Exec(t.Context(), "sh", "-c", `n=0; while [ -e /run/put ]; do
-			out=$(agent etcdctl put loop $n 2>&1) || echo "failed: $out"; n=$((n+1)); sleep 0.1; done; echo "$n puts"`)
+			out=$(agent etcdctl put loop $n 2>&1) || echo "failed: $out"; n=$((n+1)); sleep $0; done; echo "$n puts"`, pause)
 		result <- stdout + stderr
 	}()
 	return func() {
@@ -182,6 +176,7 @@ func putLoop(t *testing.T, b *Board) (stop func()) {
 
 // TestRolloutUpgradeAll upgrades all boards at once, as Ansible does, and then takes them to the version before.
 func TestRolloutUpgradeAll(t *testing.T) {
+	testtier.Timed(t)
 	f := upgradeFleet(t, 1, firstVersion, secondVersion)
 	all, standby := f.Boards(), boardsInRole(t, f.Boards(), "standby")[0]
 	must(t, standby, "agent", "snapshot", "save")
@@ -205,6 +200,7 @@ func TestRolloutUpgradeAll(t *testing.T) {
 
 // TestRolloutUpgradeKeepsTheHold: dpkg ends a hold with every installation.
 func TestRolloutUpgradeKeepsTheHold(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	f := upgradeFleet(t, 0, firstVersion, secondVersion, thirdVersion, failsVersion)
 	b := f.Board(1)
@@ -231,6 +227,7 @@ func TestRolloutUpgradeKeepsTheHold(t *testing.T) {
 
 // TestRolloutUpgradeGoesBack offers broken packages to several boards at once.
 func TestRolloutUpgradeGoesBack(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	f := upgradeFleet(t, 1, firstVersion, crashesVersion, cutOffVersion)
 	all := f.Boards()
@@ -329,6 +326,7 @@ func cutUpgrades(t *testing.T, cuts ...upgradeCut) *Board {
 }
 
 func TestRolloutUpgradeCutAroundDpkg(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	cutUpgrades(t,
 		upgradeCut{"before the note", secondVersion, "systemd-run flock " + upgradeDir + "/guard.lock sleep infinity",
@@ -340,6 +338,7 @@ func TestRolloutUpgradeCutAroundDpkg(t *testing.T) {
 }
 
 func TestRolloutUpgradeCutAroundTheGate(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	const checked = "agent rollout | grep 'it is not healthy yet'"
 	b := cutUpgrades(t,
@@ -358,11 +357,12 @@ func TestRolloutUpgradeCutAroundTheGate(t *testing.T) {
 
 // TestRolloutUpgradeRefuses meets each refusal and follows its hint, and then upgrades while apt is at work.
 func TestRolloutUpgradeRefuses(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	f := upgradeFleet(t, 0, firstVersion)
 	b := f.Board(1)
 	for _, v := range []string{secondVersion, foreignVersion, otherVersion, skipsVersion, plainVersion, hugeVersion} {
-		b.CopyFile(onBoard(v), furtherDeb(t, v), 0o644)
+		b.CopyFile(onBoard(v), debPath(t, v), 0o644)
 	}
 	must(t, b, "sh", "-c", `cd /root; head -c 100000 1.1.deb >truncated.deb
 		cp 1.0.deb damaged.deb; printf damage | dd of=damaged.deb bs=1 seek=100000 conv=notrunc`)
@@ -413,6 +413,7 @@ func busyDeb(t *testing.T, b *Board) string {
 // TestRolloutUpgradeOfEtcd goes from an etcd that calls itself 3.6 to this one. The last member fails the gate after
 // etcd has converted the data, and a standby comes late.
 func TestRolloutUpgradeOfEtcd(t *testing.T) {
+	testtier.Long(t)
 	t.Parallel()
 	f := upgradeFleet(t, 1, oldEtcdVersion, secondVersion, failsVersion)
 	all := f.Boards()

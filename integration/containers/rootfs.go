@@ -2,14 +2,13 @@ package containers
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"time"
+
+	"muster/internal/testbuild"
 )
 
 const (
@@ -43,27 +42,11 @@ func (d debian) String() string {
 
 // rootfs returns the directory of a root file system, and makes it if this machine has none.
 func rootfs(ctx context.Context, d debian) (string, error) {
-	if err := os.MkdirAll(cacheDir, 0o755); err != nil {
-		return "", err
-	}
 	dir := filepath.Join(cacheDir, "rootfs-"+d.String())
-	// Two test processes may come at once. The kernel lets go of the lock when its holder dies.
-	lock, err := os.OpenFile(dir+".lock", os.O_CREATE|os.O_RDWR, 0o600)
-	if err != nil {
-		return "", err
+	if err := testbuild.Once(dir, func(to string) error { return debootstrap(ctx, to, d) }); err != nil {
+		return "", fmt.Errorf("root file system of %s: %w", d.suite, err)
 	}
-	defer lock.Close()
-	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
-		return "", fmt.Errorf("lock %s: %w", lock.Name(), err)
-	}
-	if _, err := os.Stat(dir); err == nil {
-		return dir, nil
-	}
-	unfinished := dir + ".unfinished"
-	if err := errors.Join(os.RemoveAll(unfinished), debootstrap(ctx, unfinished, d)); err != nil {
-		return "", errors.Join(fmt.Errorf("root file system of %s: %w", d.suite, err), os.RemoveAll(unfinished))
-	}
-	return dir, os.Rename(unfinished, dir)
+	return dir, nil
 }
 
 func debootstrap(ctx context.Context, dir string, d debian) error {

@@ -7,12 +7,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"muster/integration/boards"
 )
 
 // TestDisabled is an owner who disabled the service: an upgrade leaves it at that.
 func TestDisabled(t *testing.T) {
 	t.Parallel()
-	f := New(t, 1, installed(t, suite))
+	f := New(t, 1, installed(t, suite(t)))
 	b := f.Board(1)
 	b.PowerOn()
 	must(t, b, "systemctl", "disable", "--now", "muster")
@@ -30,7 +32,7 @@ func TestDisabled(t *testing.T) {
 // boot does not.
 func TestProgramWaitsForTheCluster(t *testing.T) {
 	t.Parallel()
-	b := New(t, 1, installed(t, suite)).Board(1)
+	b := New(t, 1, installed(t, suite(t))).Board(1)
 	b.WriteFile("/etc/systemd/system/program.service", []byte(`[Unit]
 Wants=muster-quorum.target
 After=muster-quorum.target
@@ -67,8 +69,8 @@ WantedBy=multi-user.target
 // TestFromArchive is a board without the package: the program alone, which makes itself the service.
 func TestFromArchive(t *testing.T) {
 	t.Parallel()
-	program := filepath.Join(installed(t, suite).layer, "usr/bin/agent")
-	for _, s := range slices.Compact([]Suite{suite, newest}) {
+	program := filepath.Join(installed(t, suite(t)).layer, "usr/bin/agent")
+	for _, s := range slices.Compact([]Suite{suite(t), newest}) {
 		t.Run(string(s), func(t *testing.T) { fromArchive(t, s, program) })
 	}
 }
@@ -111,7 +113,7 @@ func fromArchive(t *testing.T, on Suite, program string) {
 // TestPackageAgainstArchive is a service of the package, which the program must not shadow or remove.
 func TestPackageAgainstArchive(t *testing.T) {
 	t.Parallel()
-	f := New(t, 1, installed(t, suite))
+	f := New(t, 1, installed(t, suite(t)))
 	b := f.Board(1)
 	b.PowerOn()
 	up := map[string]string{"ActiveState": "active", "UnitFileState": "enabled",
@@ -126,13 +128,13 @@ func TestPackageAgainstArchive(t *testing.T) {
 // enabled, not started, and comes up with the first boot.
 func TestChroot(t *testing.T) {
 	t.Parallel()
-	installed(t, suite) // for the package
-	image := suite.bare()
+	boards.Require(t, Needed())
+	image := suite(t).bare()
 	base, err := image.layers(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	image.layer = filepath.Join(workshop, "chroot")
+	image.layer = filepath.Join(t.TempDir(), "chroot")
 	if err := sh(`set -e
 mkdir -p "$2" "$2.work" "$2.root"
 unshare --mount sh -e -c '
@@ -142,7 +144,7 @@ unshare --mount sh -e -c '
 	test -L "$2.root/etc/systemd/system/multi-user.target.wants/muster.service"
 ' sh "$1" "$2" "$3"
 rm -r "$2.work" "$2.root"
-`, base, image.layer, debPath(firstVersion)); err != nil {
+`, base, image.layer, debPath(t, firstVersion)); err != nil {
 		t.Fatal(err)
 	}
 	f := New(t, 1, image)

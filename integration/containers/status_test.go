@@ -5,12 +5,21 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"muster/integration/atonce"
 	"muster/integration/outside"
 )
 
 func view(ctx context.Context, b *Board) (outside.Status, error) {
+	// The socket costs far less than the command, which also explains an agent that does not answer.
+	if init := b.init(); init != 0 {
+		quick, cancel := context.WithTimeout(ctx, 2*time.Second)
+		defer cancel()
+		if s, err := outside.Ask(quick, fmt.Sprintf("/proc/%d/root/run/muster/agent.sock", init)); err == nil {
+			return s, nil
+		}
+	}
 	stdout, stderr, code := b.Exec(ctx, "agent", "status", "-o", "json")
 	if code != 0 {
 		return outside.Status{}, fmt.Errorf("board %d: status: exit %d: %s", b.Index, code, strings.TrimSpace(stderr))

@@ -5,7 +5,7 @@ import "testing"
 // The control of all true power cuts in containers.
 func TestCardLosesWhatWasNotSynced(t *testing.T) {
 	t.Parallel()
-	b := New(t, 1, suite.bare()).Board(1)
+	b := New(t, 1, suite(t).bare()).Board(1)
 	b.GiveCard()
 	b.GiveDisk(16)
 	b.PowerOn()

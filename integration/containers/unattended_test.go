@@ -24,8 +24,8 @@ const (
 
 // upgrading is a Debian that upgrades itself. Its Python serves as web server. It also has the programs that hints
 // name, because a further root file system would take half a minute to make.
-func upgrading() Image {
-	return Image{over: debian{suite: suite, with: "upkeep", more: []string{"unattended-upgrades", "curl",
+func upgrading(t *testing.T) Image {
+	return Image{over: debian{suite: suite(t), with: "upkeep", more: []string{"unattended-upgrades", "curl",
 		"systemd-timesyncd", "iputils-ping"}}}
 }
 
@@ -37,10 +37,7 @@ func TestUnattendedUpgrade(t *testing.T) {
 	boards.Require(t, Needed())
 	boards.Require(t, map[string]string{"dpkg-deb": "dpkg", "apt-ftparchive": "apt-utils", "gpg": "gpg",
 		"gpgconf": "gpgconf"})
-	if err := buildPrograms(); err != nil {
-		t.Fatal(err)
-	}
-	f := New(t, 2, upgrading())
+	f := New(t, 2, upgrading(t))
 	byHand, bySystemd := f.Board(1), f.Board(2)
 	f.PowerOn()
 	for _, b := range f.Boards() {
@@ -128,7 +125,7 @@ func (r *repository) publish(version string) {
 	err := sh(`set -e
 cp "$2" "$1/dist/muster_$4_$(dpkg --print-architecture).deb"
 MUSTER_REPO_KEY= MUSTER_REPO_URL="$3" sh "$1/packaging/repo.sh"
-`, r.tree, debPath(version), r.url, version)
+`, r.tree, debPath(r.t, version), r.url, version)
 	if err != nil {
 		r.t.Fatal(err)
 	}

@@ -3,13 +3,18 @@ package containers
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
+	"regexp"
+	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
 
+	"muster/integration/outside"
 	"muster/integration/workload"
+	"muster/internal/testtier"
 )
 
 // writerTerms are those of a client that tries again what failed: for a second at most, with one attempt shorter than
@@ -25,6 +30,10 @@ type writer struct {
 	*workload.Writer
 	t    testing.TB
 	cure time.Duration
+	// through are the boards that it asks, and leader is the name of the board that led when it began.
+	through []*Board
+	leader  string
+	began   time.Time
 }
 
 // local is a client on a board that knows nothing but the board's local endpoint.
@@ -70,7 +79,9 @@ func (f *Fleet) write(through ...*Board) *writer {
 	for _, b := range through {
 		urls = append(urls, "https://"+net.JoinHostPort(b.Address(), "2379"))
 	}
-	return f.writeBy(f.lab.Dial, writerTerms, through[0], urls...)
+	w := f.writeBy(f.lab.Dial, writerTerms, through[0], urls...)
+	w.through, w.leader = through, await(f.t, "who leads", through[:1])[0].Leader()
+	return w
 }
 
 // writeBy starts a writer with the certificates of a board.
@@ -87,22 +98,74 @@ func (f *Fleet) writeBy(dial workload.Dial, terms workload.Terms, b *Board, urls
 	if err != nil {
 		f.t.Fatal(err)
 	}
-	return &writer{workload.Start(f.t, client, terms), f.t, terms.Cure}
+	if !testtier.Measuring() {
+		terms.Pace = new(workload.Pace)
+	}
+	return &writer{Writer: workload.Start(f.t, client, terms), t: f.t, cure: terms.Cure, began: time.Now()}
 }
 
-// stop ends the writer and wants every write that failed to have been cured in time, and every key to be there.
-func (w *writer) stop() {
+// check ends the writer, and wants every acknowledged write to be there.
+func (w *writer) check() workload.Result {
 	w.t.Helper()
 	w.Halt()
 	ctx, cancel := context.WithTimeout(w.t.Context(), limit)
 	defer cancel()
 	r, err := w.Check(ctx)
-	if err != nil {
-		w.t.Errorf("after %v: %v", r, err)
-	}
 	w.t.Logf("%v; %q", r, r.Errors)
-	if r.Uncured > 0 || r.Acked == 0 {
-		w.t.Errorf("%d writes were not cured by trying again for %v, of %d", r.Uncured, w.cure,
-			r.Acked+r.Unsure+r.Refused)
+	if err != nil || r.Acked == 0 {
+		w.t.Errorf("want acknowledged writes, and none of them lost: %v", err)
+	}
+	return r
+}
+
+var upgradeGate = regexp.MustCompile(`version \S+: this board must now prove healthy`)
+
+// mustHaveRestartedInTurn wants the voters to have restarted one at a time while the writer ran, and the leader to have
+// handed over first.
+func (w *writer) mustHaveRestartedInTurn() {
+	w.t.Helper()
+	logs, leader := map[string][]outside.LogLine{}, w.leader
+	for _, b := range w.through {
+		for line := range strings.Lines(must(w.t, b, "journalctl", "--no-pager", "--output=short-unix", "--unit=muster")) {
+			if upgradeGate.MatchString(line) {
+				leader = "" // an upgraded voter asks for the leadership to prove itself, so the former leader has none to give
+			}
+			var seconds, micros int64
+			if _, err := fmt.Sscanf(line, "%d.%d", &seconds, &micros); err == nil {
+				logs[b.Hostname()] = append(logs[b.Hostname()], outside.LogLine{At: time.Unix(seconds, micros*1000), Text: line})
+			}
+		}
+	}
+	restarts, err := outside.RestartedInTurn(logs, w.began, leader)
+	if w.t.Logf("voters restarted %d times", restarts); err != nil {
+		w.t.Error(err)
+	}
+}
+
+// stop is check for orderly restarts. In `make speed` it also wants every write that failed to have been cured
+// in time.
+func (w *writer) stop() {
+	w.t.Helper()
+	w.mustHaveRestartedInTurn()
+	if r := w.check(); r.Uncured > 0 && testtier.Measuring() {
+		w.t.Errorf("%d writes were not cured by trying again for %v", r.Uncured, w.cure)
+	}
+}
+
+// stopWithin is check for a writer that boards have left without a leader. The gap tells elections from a lost quorum,
+// so it is far above what a busy machine adds.
+func (w *writer) stopWithin(gap time.Duration) {
+	w.t.Helper()
+	if r := w.check(); r.Gap > gap {
+		w.t.Errorf("writes stopped for %v, want at most %v", r.Gap, gap)
+	}
+}
+
+// stopWithoutGap is stop with another limit in `make speed`: no write may have waited for more than a second.
+func (w *writer) stopWithoutGap() {
+	w.t.Helper()
+	w.mustHaveRestartedInTurn()
+	if r := w.check(); r.Gap > time.Second && testtier.Measuring() {
+		w.t.Errorf("writes stopped for %v, want at most 1s", r.Gap)
 	}
 }

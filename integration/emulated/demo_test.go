@@ -13,7 +13,7 @@ import (
 func TestDemo(t *testing.T) {
 	requireEmulation(t)
 	agent := filepath.Join(t.TempDir(), "agent")
-	host(t, []string{"CGO_ENABLED=0", "GOARCH=arm64"}, "go", "build", "-o", agent, "./cmd/agent")
+	host(t, nil, "sh", "-ec", `. packaging/common.sh; build arm64 "$1"`, "sh", agent)
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
 	defer cancel()
 	begin := time.Now()

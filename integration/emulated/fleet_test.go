@@ -2,16 +2,12 @@ package emulated
 
 import (
 	"bytes"
-	"os"
 	"testing"
 )
 
 // TestFleet lets three machines without a clock found a fleet. Nothing but multicast tells them of each other.
 func TestFleet(t *testing.T) {
 	requireMachines(t)
-	if os.Getenv("MUSTER_LONG") == "" {
-		t.Skip("three machines take a quarter of an hour; run: MUSTER_LONG=1 make arm64")
-	}
 	p := buildPackage(t)
 	machines := New(t, 3, Since1970())
 	profile := patient(t, p.newProfile(t, "--boards", "3", "--voters", "3"))

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"muster/integration/boards"
+	"muster/internal/testbuild"
 )
 
 var machinesFlag = flag.Bool("machines", false,
@@ -32,8 +33,12 @@ const root = "../.."
 // host runs a program of this machine, at the module's root, that must succeed.
 func host(t *testing.T, env []string, name string, args ...string) string {
 	t.Helper()
-	cmd := exec.CommandContext(t.Context(), name, args...)
-	cmd.Dir, cmd.Env = root, append(os.Environ(), env...)
+	if _, err := testbuild.Sources(); err != nil {
+		t.Fatal(err)
+	}
+	// With cmd.Dir, Go's test cache would repeat the test after any edit in the root.
+	cmd := exec.CommandContext(t.Context(), "env", append([]string{"--chdir", root, name}, args...)...)
+	cmd.Env = append(os.Environ(), env...)
 	var stderr strings.Builder
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()

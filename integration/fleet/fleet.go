@@ -2,8 +2,8 @@
 // the benchmarks both need. It founds fleets, waits for what they say, writes to them all the time, and looks at what
 // only a board's owner could see: logs, disks, the member list by stock etcdctl.
 //
-// A method that begins with Must fails the test when it is not so. The agent and etcdctl are built once per run;
-// MUSTER_AGENT names a binary to be tested instead.
+// A method that begins with Must fails the test when it is not so. The agent and etcdctl come from package
+// testbuild; MUSTER_AGENT names a binary to be tested instead.
 package fleet
 
 import (
@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"muster/integration/boards"
+	"muster/integration/workload"
 )
 
 const (
@@ -36,7 +37,12 @@ const (
 type Fleet struct {
 	*boards.Lab
 	T     testing.TB
-	limit time.Duration // how long it waits for one thing
+	limit time.Duration  // how long it waits for one thing
+	pace  *workload.Pace // of its writers
+}
+
+func newFleet(t testing.TB, lab *boards.Lab) *Fleet {
+	return &Fleet{lab, t, Patience, new(workload.Pace)}
 }
 
 // New makes a lab of n boards without agents. The test runs beside others from here on.
@@ -49,28 +55,22 @@ func New(t *testing.T, n int, options ...boards.Option) *Fleet {
 // losesPower matches the scenarios about a loss of power. Their cuts are true.
 var losesPower = regexp.MustCompile(`PowerCut|Loses?(Its)?Power|_Power$`)
 
-// NewAlone is New for what must not run beside anything else: it measures, or holds puts to a time limit that a loaded
-// machine misses by itself.
+// NewAlone is New without t.Parallel, for benchmarks and for a test's further fleets.
 func NewAlone(t testing.TB, n int, options ...boards.Option) *Fleet {
 	t.Helper()
 	if losesPower.MatchString(t.Name()) {
 		options = append(options, boards.Cards())
 	}
-	// First the lab, which skips the test where there can be none: then nothing need be built.
-	lab := boards.New(t, n, append([]boards.Option{boards.WithPrograms(programs)}, options...)...)
-	if err := buildPrograms(); err != nil {
-		t.Fatal(err)
-	}
-	f := &Fleet{lab, t, Patience}
+	f := newFleet(t, boards.New(t, n, append([]boards.Option{boards.WithPrograms(programs(t))}, options...)...))
 	t.Cleanup(f.mustKeepSecrets)
 	return f
 }
 
 // In is the fleet for a subtest.
-func (f *Fleet) In(t testing.TB) *Fleet { return &Fleet{f.Lab, t, f.limit} }
+func (f *Fleet) In(t testing.TB) *Fleet { return &Fleet{f.Lab, t, f.limit, f.pace} }
 
 // Within is the fleet for what takes longer by design.
-func (f *Fleet) Within(limit time.Duration) *Fleet { return &Fleet{f.Lab, f.T, limit} }
+func (f *Fleet) Within(limit time.Duration) *Fleet { return &Fleet{f.Lab, f.T, limit, f.pace} }
 
 // Pick returns boards by their numbers.
 func (f *Fleet) Pick(numbers ...int) []*boards.Board {

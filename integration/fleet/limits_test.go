@@ -36,7 +36,7 @@ func TestWithinLimitsCommandsAndPolls(t *testing.T) {
 		}},
 	} {
 		recorder := &fatalRecorder{TB: t}
-		f := &Fleet{lab, recorder, Patience}
+		f := newFleet(recorder, lab)
 		var waiting sync.WaitGroup
 		waiting.Go(func() { c.wait(f.Within(10 * time.Millisecond)) })
 		waiting.Wait()

@@ -71,8 +71,12 @@ func parseList(text string) (MemberList, error) {
 func ReadMembers(ctx context.Context, b *boards.Board) (MemberList, error) {
 	ctx, cancel := context.WithTimeout(ctx, CallLimit)
 	defer cancel()
-	stdout, stderr, code := b.Exec(ctx, "sh", "-c",
-		`vars=$(agent env) && eval "$vars" && exec etcdctl member list -w json`)
+	return listMembers(ctx, b, `vars=$(agent env) && eval "$vars"`, "")
+}
+
+// listMembers runs stock etcdctl after a shell command that exports its settings, and that gets arg as $1.
+func listMembers(ctx context.Context, b *boards.Board, export, arg string) (MemberList, error) {
+	stdout, stderr, code := b.Exec(ctx, "sh", "-c", export+" && exec etcdctl member list -w json", "sh", arg)
 	if code != 0 {
 		return MemberList{}, fmt.Errorf("member list on board %d: exit %d: %s", b.Index, code,
 			strings.TrimSpace(stderr))
@@ -110,23 +114,26 @@ func (f *Fleet) AwaitMembers(what string, via *boards.Board, want ...MemberCondi
 // ThroughoutMembers wants every answer to meet the condition; a missing answer does not count.
 func (f *Fleet) ThroughoutMembers(what string, span time.Duration, via *boards.Board, met MemberCondition) {
 	f.T.Helper()
-	end, tick := time.After(span), time.NewTicker(200*time.Millisecond)
-	defer tick.Stop()
-	for answers := 0; ; {
-		if list, err := ReadMembers(f.T.Context(), via); err == nil {
-			if err := met(list); err != nil {
-				f.T.Fatalf("%s: %v", what, err)
-			}
-			answers++
+	answers, env := 0, ""
+	f.watch(span, func() {
+		ctx, cancel := context.WithTimeout(f.T.Context(), CallLimit)
+		defer cancel()
+		// To start the agent's command costs more than the question, so its answer is kept while it works.
+		if env == "" {
+			env, _, _ = via.Run(ctx, "env")
 		}
-		select {
-		case <-end:
-			if answers == 0 {
-				f.T.Fatalf("%s: no answer in %v", what, span)
-			}
+		list, err := listMembers(ctx, via, `[ -n "$1" ] && eval "$1"`, env)
+		if err != nil {
+			env = ""
 			return
-		case <-tick.C:
 		}
+		if err := met(list); err != nil {
+			f.T.Fatalf("%s: %v", what, err)
+		}
+		answers++
+	})
+	if answers == 0 {
+		f.T.Fatalf("%s: no answer in %v", what, span)
 	}
 }
 

@@ -5,82 +5,41 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"os/signal"
 	"path/filepath"
-	"sync"
-	"syscall"
 	"testing"
 
 	"muster/integration/boards"
+	"muster/internal/testbuild"
 )
 
-// programs is the directory with what the boards run: agent and the stock etcdctl. Main makes it; a run that is
-// killed leaves it to the next one.
-var programs string
-
-// buildPrograms fills it, once and only when a test needs it.
-var buildPrograms = sync.OnceValue(build)
-
-// Main runs the tests of a package that makes fleets; its TestMain exits with what this returns.
-func Main(m *testing.M) int {
-	signals, done, watched := make(chan os.Signal, 1), make(chan struct{}), make(chan struct{})
-	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM)
-	dir, err := boards.Scratch("programs")
-	if err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		return 1
+// programs returns the directory with what the boards run: the agent, stock etcdctl, and what Build and Give have added.
+func programs(t testing.TB) string {
+	t.Helper()
+	boards.Require(t, boards.Needed()) // where there can be no lab, nothing needs to be built
+	agent, err := testbuild.Agent()
+	if err = errors.Join(err, Build("etcdctl", "go.etcd.io/etcd/etcdctl/v3")); err != nil {
+		t.Fatal(err)
 	}
-	programs = dir
-	go func() {
-		defer close(watched)
-		select {
-		case <-done:
-		case s := <-signals:
-			_ = os.RemoveAll(dir)
-			// The last who listens to the signal is ended by it: this one or a lab that is still tidying up.
-			signal.Stop(signals)
-			_ = syscall.Kill(os.Getpid(), s.(syscall.Signal))
-		}
-	}()
-	code := m.Run()
-	close(done)
-	<-watched
-	if err := os.RemoveAll(dir); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		return 1
-	}
-	return code
-}
-
-func build() error {
-	etcdctl := Build("etcdctl", "go.etcd.io/etcd/etcdctl/v3")
-	given := os.Getenv("MUSTER_AGENT")
-	if given == "" {
-		return errors.Join(etcdctl, Build("agent", "muster/cmd/agent"))
-	}
-	return errors.Join(etcdctl, Give("agent", given))
+	return filepath.Dir(agent)
 }
 
 // Give gives all boards a copy of a program: the original may lie where no board sees it, such as in /tmp.
 func Give(name, path string) error {
-	data, err := os.ReadFile(path)
-	if err != nil {
-		return err
-	}
-	return os.WriteFile(filepath.Join(programs, name), data, 0o755)
+	_, err := testbuild.Copy(name, path)
+	return err
 }
 
 // Build gives all boards one more program, unless they have it.
 func Build(name, pkg string) error {
-	path := filepath.Join(programs, name)
-	if _, err := os.Stat(path); err == nil {
-		return nil
-	}
-	return BuildTo(path, pkg, nil)
+	_, err := testbuild.Program(name, pkg)
+	return err
 }
 
 // BuildTo builds a program of this module, or of one that it needs, with more environment and flags of `go build`.
 func BuildTo(path, pkg string, env []string, flags ...string) error {
+	if _, err := testbuild.Sources(); err != nil {
+		return err
+	}
 	cmd := exec.Command("go", append(append([]string{"build"}, flags...), "-o", path, pkg)...)
 	cmd.Env = append(os.Environ(), env...)
 	if out, err := cmd.CombinedOutput(); err != nil {
@@ -88,9 +47,6 @@ func BuildTo(path, pkg string, env []string, flags ...string) error {
 	}
 	return nil
 }
-
-// Before names the agent of an earlier version, for tests of the upgrade from it.
-const Before = "MUSTER_BEFORE"
 
 // NewFrom is a fleet whose boards have an agent of an earlier version. upgrade installs the one under test on all of
 // them, as a package does: the agents that run are not touched.
@@ -103,6 +59,7 @@ func NewFrom(t testing.TB, agent string, n int) (f *Fleet, upgrade func()) {
 // NewBetween is NewFrom with a way back: rollBack installs the earlier agent again.
 func NewBetween(t testing.TB, agent string, n int) (f *Fleet, upgrade, rollBack func()) {
 	t.Helper()
+	current := programs(t)
 	dir, err := boards.Scratch("programs-before")
 	if err != nil {
 		t.Fatal(err)
@@ -113,9 +70,6 @@ func NewBetween(t testing.TB, agent string, n int) (f *Fleet, upgrade, rollBack 
 		}
 	})
 	lab := boards.New(t, n, boards.WithPrograms(dir))
-	if err := buildPrograms(); err != nil {
-		t.Fatal(err)
-	}
 	install := func(from, name string) {
 		t.Helper()
 		data, err := os.ReadFile(from)
@@ -125,7 +79,7 @@ func NewBetween(t testing.TB, agent string, n int) (f *Fleet, upgrade, rollBack 
 		}
 	}
 	install(agent, "agent")
-	install(filepath.Join(programs, "etcdctl"), "etcdctl")
-	return &Fleet{lab, t, Patience}, func() { install(filepath.Join(programs, "agent"), "agent") },
+	install(filepath.Join(current, "etcdctl"), "etcdctl")
+	return newFleet(t, lab), func() { install(filepath.Join(current, "agent"), "agent") },
 		func() { install(agent, "agent") }
 }

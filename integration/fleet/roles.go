@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 
 	"muster/integration/atonce"
 	"muster/integration/boards"
@@ -60,7 +59,7 @@ func (f *Fleet) Found(p Profile, on ...*boards.Board) (Profile, Roles) {
 		}
 		return outside.Settled(p.Voters, len(on)-p.Voters)(said)
 	})
-	if f.guarded() && !p.NoTLS {
+	if os.Getenv(accessEnv) != "" && !p.NoTLS {
 		f.Must(c.Leader, "agent", "access", "on")
 	}
 	return p, c
@@ -117,8 +116,3 @@ func Without(on []*boards.Board, not ...*boards.Board) []*boards.Board {
 
 // accessEnv runs every scenario that founds its fleet by Found with etcd's access control on.
 const accessEnv = "MUSTER_ACCESS"
-
-// guarded reports whether the test is one of TestAccessControl, or all are asked for.
-func (f *Fleet) guarded() bool {
-	return os.Getenv(accessEnv) != "" || strings.HasPrefix(f.T.Name(), "TestAccessControl/")
-}

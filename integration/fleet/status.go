@@ -3,9 +3,6 @@ package fleet
 import (
 	"context"
 	"fmt"
-	"io"
-	"net"
-	"net/http"
 	"strings"
 	"time"
 
@@ -23,11 +20,11 @@ func View(ctx context.Context, b *boards.Board) (outside.Status, error) {
 	if err != nil {
 		return outside.Status{}, err
 	}
-	text, err := told(ctx, socket)
+	s, err := outside.Ask(ctx, socket)
 	if err != nil {
-		return outside.Status{}, fmt.Errorf("status of board %d: %w", b.Index, err)
+		return s, fmt.Errorf("status of board %d: %w", b.Index, err)
 	}
-	return parsed(b, text)
+	return s, nil
 }
 
 // Views asks several boards at once. The order is that of on.
@@ -58,28 +55,6 @@ func Printed(ctx context.Context, b *boards.Board) (outside.Status, error) {
 	return parsed(b, stdout)
 }
 
-// told is the status that an agent tells on its socket.
-func told(ctx context.Context, socket string) (string, error) {
-	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return (&net.Dialer{}).DialContext(ctx, "unix", socket)
-	}
-	client := &http.Client{Transport: &http.Transport{DialContext: dial, DisableKeepAlives: true}}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://agent/v1/status", nil)
-	if err != nil {
-		return "", err
-	}
-	answer, err := client.Do(request)
-	if err != nil {
-		return "", err
-	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(answer.Body)
-	if err == nil && answer.StatusCode != http.StatusOK {
-		err = fmt.Errorf("%s: %s", answer.Status, text)
-	}
-	return string(text), err
-}
-
 func parsed(b *boards.Board, text string) (outside.Status, error) {
 	s, err := outside.Parse(text)
 	if err != nil {
@@ -92,12 +67,16 @@ func parsed(b *boards.Board, text string) (outside.Status, error) {
 func (f *Fleet) Await(what string, on []*boards.Board, want ...outside.Condition) []outside.Status {
 	f.T.Helper()
 	ask := func(ctx context.Context) ([]outside.Status, error) { return Views(ctx, on) }
+	f.pace.Hurry()
+	defer f.pace.Hurry()
 	return outside.Await(f.T, what, f.limit, ask, want...)
 }
 
 // Eventually waits until probe returns nil and prints how long that took.
 func (f *Fleet) Eventually(what string, probe func(context.Context) error) {
 	f.T.Helper()
+	f.pace.Hurry()
+	defer f.pace.Hurry()
 	outside.Eventually(f.T, what, f.limit, probe)
 }
 
@@ -105,9 +84,7 @@ func (f *Fleet) Eventually(what string, probe func(context.Context) error) {
 // not meet the conditions.
 func (f *Fleet) Throughout(what string, span time.Duration, on []*boards.Board, want ...outside.Condition) {
 	f.T.Helper()
-	end, tick := time.After(span), time.NewTicker(200*time.Millisecond)
-	defer tick.Stop()
-	for polls := 0; ; {
+	f.watch(span, func() {
 		seen, err := Views(f.T.Context(), on)
 		if err == nil {
 			err = outside.All(want...)(seen)
@@ -115,14 +92,20 @@ func (f *Fleet) Throughout(what string, span time.Duration, on []*boards.Board, 
 		if err != nil {
 			f.T.Fatalf("%s: %v", what, err)
 		}
-		polls++
-		select {
-		case <-end:
-			f.T.Logf("%s: so for %v, %d polls", what, span, polls)
-			return
-		case <-tick.C:
-		}
+	})
+	f.T.Logf("%s: so for %v", what, span)
+}
+
+// watch calls look again and again for the time given, and once more at its end.
+func (f *Fleet) watch(span time.Duration, look func()) {
+	f.pace.Hurry()
+	defer f.pace.Hurry()
+	for begin := time.Now(); time.Since(begin) < span; {
+		look()
+		waited := time.Since(begin)
+		time.Sleep(min(outside.Pause(waited), span-waited))
 	}
+	look()
 }
 
 // Poll looks every so often until it is so.

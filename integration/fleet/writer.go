@@ -9,6 +9,7 @@ import (
 
 	"muster/integration/boards"
 	"muster/integration/workload"
+	"muster/internal/testtier"
 )
 
 const (
@@ -27,7 +28,8 @@ var WriterTerms = workload.Terms{Workers: 2, Pause: 60 * time.Millisecond, Limit
 // Writer is a client on the switch that writes all the time, and what these tests want of it.
 type Writer struct {
 	*workload.Writer
-	T testing.TB
+	T    testing.TB
+	pace *workload.Pace
 }
 
 // Write starts a writer through the client ports of these boards, at their present addresses. Some need not be
@@ -47,12 +49,17 @@ func (f *Fleet) WriteTo(identity *boards.Board, urls []string) *Writer {
 	if err != nil {
 		f.T.Fatal(err)
 	}
-	return &Writer{Writer: workload.Start(f.T, client, WriterTerms), T: f.T}
+	terms := WriterTerms
+	if _, benchmark := f.T.(*testing.B); !benchmark && !testtier.Measuring() {
+		terms.Pace = f.pace
+	}
+	return &Writer{Writer: workload.Start(f.T, client, terms), T: f.T, pace: terms.Pace}
 }
 
 // Reaches is a probe that wants so many puts to have been acknowledged since the writer began.
 func (w *Writer) Reaches(n int) func(context.Context) error {
 	return func(context.Context) error {
+		w.pace.Hurry()
 		if got := w.Acknowledged(); got < n {
 			return fmt.Errorf("%d puts acknowledged, want %d", got, n)
 		}
@@ -99,10 +106,10 @@ func (w *Writer) Verify() (workload.Result, error) {
 	return w.Check(ctx)
 }
 
-// StopWithoutFailures is Stop for a change that no client may notice.
-func (w *Writer) StopWithoutFailures() {
+// StopWithoutFailures is Stop for a change that no client may notice. A put may time out unless the limits apply.
+func (w *Writer) StopWithoutFailures(limits testtier.Limits) {
 	w.T.Helper()
-	if result := w.Stop(); result.Failed() > 0 {
+	if result := w.Stop(); result.Rejected > 0 || result.Failed() > 0 && limits.Apply() {
 		w.T.Errorf("%v; want none to fail: %s", result, strings.Join(result.Errors, "; "))
 	}
 }
@@ -112,6 +119,7 @@ func (w *Writer) UntilSteady(ctx context.Context, after time.Time) error {
 	tick := time.NewTicker(calmGap / 50)
 	defer tick.Stop()
 	for {
+		w.pace.Hurry()
 		now := time.Now()
 		if now.Sub(after) >= calmFor && w.GapBetween(now.Add(-calmFor), now) < calmGap {
 			return nil

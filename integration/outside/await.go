@@ -27,12 +27,6 @@ func Eventually(t testing.TB, what string, limit time.Duration, probe func(conte
 	begin := time.Now()
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
-	pause := 200 * time.Millisecond
-	if limit > 5*time.Minute {
-		pause = 2 * time.Second // a machine as slow as that has better things to do than to answer all the time
-	}
-	tick := time.NewTicker(pause)
-	defer tick.Stop()
 	var err error
 	for {
 		// The last error before the time is up tells more than that it is up.
@@ -45,7 +39,13 @@ func Eventually(t testing.TB, what string, limit time.Duration, probe func(conte
 		select {
 		case <-ctx.Done():
 			t.Fatalf("%s: not within %v: %v", what, limit, err)
-		case <-tick.C:
+		case <-time.After(Pause(time.Since(begin))):
 		}
 	}
+}
+
+// Pause is the time between two polls of a wait that has lasted so long. Most waits end within seconds. The others
+// last for one of the product's timers, and frequent polls would only take the processor from other scenarios.
+func Pause(waited time.Duration) time.Duration {
+	return min(max(waited/10, 200*time.Millisecond), 2*time.Second)
 }

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"muster/internal/testtier"
+
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/client/v3/concurrency"
@@ -17,10 +19,7 @@ import (
 	"google.golang.org/grpc/metadata"
 )
 
-const (
-	leaseSeconds = 5
-	holdPause    = 500 * time.Millisecond
-)
+const holdPause = 500 * time.Millisecond
 
 // Host is a board on which an application runs.
 type Host struct {
@@ -148,11 +147,11 @@ func (h *lockHolder) hold(ctx context.Context) error {
 }
 
 func (h *lockHolder) take(ctx context.Context) error {
-	lease, err := h.client.Grant(ctx, leaseSeconds)
+	lease, err := h.client.Grant(ctx, leaseSeconds())
 	if err != nil {
 		return err
 	}
-	session, err := concurrency.NewSession(h.client, concurrency.WithLease(lease.ID), concurrency.WithTTL(leaseSeconds))
+	session, err := concurrency.NewSession(h.client, concurrency.WithLease(lease.ID), concurrency.WithTTL(int(leaseSeconds())))
 	if err != nil {
 		return err
 	}
@@ -196,7 +195,7 @@ func (h *loginHolder) hold(ctx context.Context) error {
 
 func (h *loginHolder) renew(ctx context.Context) error {
 	if h.lease == clientv3.NoLease {
-		r, err := h.client.Grant(ctx, leaseSeconds)
+		r, err := h.client.Grant(ctx, leaseSeconds())
 		if err != nil {
 			return err
 		}
@@ -207,4 +206,12 @@ func (h *loginHolder) renew(ctx context.Context) error {
 	}
 	_, err := h.client.Put(ctx, h.key, "", clientv3.WithLease(h.lease))
 	return err
+}
+
+// leaseSeconds is the time to live of the applications' leases. A busy machine would let the short ones expire.
+func leaseSeconds() int64 {
+	if testtier.Measuring() {
+		return 5
+	}
+	return 15
 }

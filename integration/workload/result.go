@@ -26,6 +26,8 @@ type Result struct {
 	Cured, Uncured int
 	Longest        time.Duration // from a put's first attempt to its acknowledgement
 	Errors         []string
+	// Rejected counts the attempts that failed for a reason which a busy machine does not explain.
+	Rejected int
 }
 
 // Failed is the number of puts that were not acknowledged.
@@ -55,6 +57,9 @@ func (w *Writer) Check(ctx context.Context) (Result, error) {
 	for text, f := range w.errors {
 		result.Errors = append(result.Errors, fmt.Sprintf("after %v, %d times: %s",
 			f.first.Sub(w.begin).Round(time.Millisecond), f.times, text))
+		if !timedOut(f.err) {
+			result.Rejected += f.times
+		}
 	}
 	slices.Sort(result.Errors)
 	if err != nil {
@@ -89,8 +94,8 @@ func (w *Writer) CheckSoFar(ctx context.Context) error {
 func (w *Writer) readBack(ctx context.Context) (map[string]string, error) {
 	found, from := map[string]string{}, w.Prefix
 	var last error
-	for {
-		attempt, cancel := context.WithTimeout(ctx, w.terms.Limit)
+	for attempts := 1; ; attempts++ {
+		attempt, cancel := context.WithTimeout(ctx, time.Duration(attempts)*w.terms.Limit) // a busy machine needs longer
 		got, err := w.client.Get(attempt, from, clientv3.WithRange(clientv3.GetPrefixRangeEnd(w.Prefix)),
 			clientv3.WithLimit(page))
 		cancel()

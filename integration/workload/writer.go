@@ -4,12 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"testing"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 )
 
 // Terms say how a writer writes.
@@ -19,6 +22,8 @@ type Terms struct {
 	// Pause is from one put of a worker to its next. It keeps a writer from taking the processor from what it watches,
 	// and is how fine a gap is measured.
 	Pause time.Duration
+	// Pace lets the writer idle while nothing happens. With nil it always keeps to Pause.
+	Pace *Pace
 	// Limit bounds one attempt.
 	Limit time.Duration
 	// Cure is how long after its first failure a put that is tried again may take to be acknowledged. 0: none is tried
@@ -52,6 +57,7 @@ type Writer struct {
 
 // failure is one error that puts ended with.
 type failure struct {
+	err   error
 	first time.Time
 	times int
 }
@@ -65,6 +71,7 @@ func Start(t testing.TB, client *clientv3.Client, terms Terms) *Writer {
 		acked: map[string]string{}, unsure: map[string]string{}, refused: map[string]bool{},
 		errors: map[string]*failure{},
 	}
+	terms.Pace.Hurry()
 	for worker := range terms.Workers {
 		w.ended.Go(func() { w.work(ctx, worker) })
 	}
@@ -94,6 +101,7 @@ func (w *Writer) work(ctx context.Context, worker int) {
 		} else {
 			w.write(ctx, key)
 		}
+		w.terms.Pace.rest(ctx, time.Duration(w.terms.Workers)*idlePause)
 		select {
 		case <-ctx.Done():
 		case <-tick.C:
@@ -131,6 +139,9 @@ func (w *Writer) attempt(ctx context.Context, key, value string) error {
 	defer cancel()
 	_, err := w.client.Put(attempt, key, value)
 	w.Record(key, value, err)
+	if err != nil {
+		w.terms.Pace.Hurry()
+	}
 	return err
 }
 
@@ -147,7 +158,7 @@ func (w *Writer) Record(key, value string, err error) {
 		return
 	}
 	if w.errors[err.Error()] == nil {
-		w.errors[err.Error()] = &failure{first: now}
+		w.errors[err.Error()] = &failure{err: err, first: now}
 	}
 	w.errors[err.Error()].times++
 	if _, unsure := w.unsure[key]; !unsure && surelyNotDone(err) {
@@ -186,6 +197,14 @@ func surelyNotDone(err error) bool {
 		}
 	}
 	return false
+}
+
+// timedOut reports whether a put only took too long, or was overtaken by an election. A busy machine causes both.
+func timedOut(err error) bool {
+	return slices.ContainsFunc([]error{
+		context.DeadlineExceeded, rpctypes.ErrTimeout, rpctypes.ErrTimeoutDueToLeaderFail, rpctypes.ErrLeaderChanged,
+		rpctypes.ErrNoLeader,
+	}, func(timeout error) bool { return errors.Is(err, timeout) }) || status.Code(err) == codes.DeadlineExceeded
 }
 
 // Acknowledged is the number of puts so far that were acknowledged.

@@ -1,14 +1,14 @@
-// Testreport records the Makefile's stages, and lists the tests that were skipped in several runs of go test, which by
-// itself names them only among all the output of -v. The Makefile runs its tests through it.
+// Testreport runs the Makefile's tests and sums up their results. docs/dev/testing.md describes the checks.
 //
-//	testreport run FILE go test ARGUMENT...     runs go test and appends each test's result to FILE
-//	testreport stages [FLAG...] DIR TARGET...   makes the targets in order, and records each in DIR
-//	testreport summary DIR [TARGET...]          lists the skipped tests and the stages; fails unless all stages passed
-//	testreport idle COMMAND...                  runs a command in a session of the lowest priority
-//	testreport tree                             prints a fingerprint of the working tree, for stages -tree
+//	testreport run go test ARGUMENT...           runs go test, and lists the tests that were skipped
+//	testreport scenarios PATTERN DIR...          runs each test in the packages that matches the pattern by itself
+//	testreport stages TARGET...                  makes the targets, and prints a table of their results and times
+//	testreport search TIME FILE VERSION SUITE... makes the suites with new seeds for that time, and records them in FILE
+//	testreport agent                             builds the agent under test, and prints its path
 //
-// The run verb prints one line per package and the output of failed tests, or all output with -v or -bench. With "-" as
-// FILE it lists the skipped tests at once. It fails when go test fails, and also when no test ran.
+// Results are stored by Go's test cache alone. That cache keeps one result for each call of go test and package, so
+// `scenarios` calls go test once for each scenario. A failure, or a change to a file that one scenario reads, then
+// repeats only that scenario. `run` and `scenarios` fail if no test ran.
 package main
 
 import (
@@ -17,59 +17,130 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"os/signal"
+	"path/filepath"
+	"regexp"
+	"runtime"
 	"slices"
+	"strings"
 	"syscall"
+	"time"
+
+	"muster/internal/testbuild"
+	"muster/internal/testtier"
 )
 
-var errUsage = errors.New("usage: testreport run|stages|summary|idle|tree; see: go doc ./tools/testreport")
-
 func main() {
-	var err error
-	switch args := os.Args[1:]; {
-	case len(args) >= 4 && args[0] == "run":
-		// Ctrl-C reaches the tests too. They need this end of the pipe while they remove their boards.
-		signal.Notify(make(chan os.Signal, 1), syscall.SIGINT)
-		err = run(args[1], args[2:], os.Stdout, os.Stderr)
-	case len(args) >= 2 && args[0] == "stages":
-		ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
-		err = runStages(ctx, args[1:], os.Stdout)
-		stop()
-	case len(args) >= 2 && args[0] == "summary":
-		err = summarize(args[1], args[2:], os.Stdout)
-	case len(args) >= 2 && args[0] == "idle":
-		err = runIdle(args[1:])
-	case len(args) == 1 && args[0] == "tree":
-		var tree string
-		tree, err = fingerprint()
-		fmt.Println(tree)
-	default:
-		err = errUsage
-	}
+	// Ctrl-C reaches the tests too. They need this end of their pipes while they remove their boards.
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT)
+	err := onSources(ctx, os.Args[1:], os.Stdout)
+	stop()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "testreport:", err)
 		os.Exit(1)
 	}
 }
 
-// run runs a go test command and appends the results to the file.
-func run(file string, command []string, stdout, stderr io.Writer) error {
-	if file == "-" {
-		var results bytes.Buffer
-		err := goTest(command, &results, stdout, stderr)
-		if results.Len() == 0 {
-			return err
-		}
-		return errors.Join(err, listSkipped(&results, stdout))
+// onSources gives the tests the fingerprint of the sources, and fails if that is outdated when they end.
+func onSources(ctx context.Context, args []string, out io.Writer) error {
+	sources, err := testbuild.Fingerprint(".")
+	// Each `go run` puts Go's directory before PATH, on which stored results depend. A stage must have the same PATH
+	// whether it runs alone or within a check.
+	path := strings.Join(slices.Compact(filepath.SplitList(os.Getenv("PATH"))), ":")
+	if err = errors.Join(err, os.Setenv(testbuild.SourcesEnv, sources), os.Setenv("PATH", path)); err != nil {
+		return err
 	}
-	results, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
+	return errors.Join(dispatch(ctx, args, out), testbuild.Unchanged(".", sources))
+}
+
+func dispatch(ctx context.Context, args []string, out io.Writer) error {
+	switch {
+	case len(args) >= 3 && args[0] == "run":
+		return run(args[1:], out, os.Stderr)
+	case len(args) >= 3 && args[0] == "scenarios":
+		return runScenarios(ctx, args[1], args[2:], out)
+	case len(args) >= 2 && args[0] == "stages":
+		return runStages(ctx, withMake, args[1:], out)
+	case len(args) >= 5 && args[0] == "search":
+		span, err := time.ParseDuration(args[1])
+		if err != nil {
+			return fmt.Errorf("%w; give the time as in FOR=90m or FOR=8h", err)
+		}
+		return search{args[2], args[3], args[4:], withMake, rand.Uint32}.run(ctx, time.Now().Add(span), out)
+	case len(args) == 1 && args[0] == "agent":
+		path, err := testbuild.Agent()
+		fmt.Fprintln(out, path)
+		return err
+	}
+	return errors.New("usage: testreport run|scenarios|stages|search|agent; see: go doc ./tools/testreport")
+}
+
+// run runs a go test command, and lists the tests that it skipped.
+func run(command []string, stdout, stderr io.Writer) error {
+	var results bytes.Buffer
+	err := goTest(command, &results, stdout, stderr)
+	return errors.Join(err, listSkipped(&results, stdout))
+}
+
+// runScenarios runs those scenarios of the current tier that match the pattern.
+func runScenarios(ctx context.Context, pattern string, dirs []string, out io.Writer) error {
+	wanted, err := regexp.Compile(pattern)
 	if err != nil {
 		return err
 	}
-	defer results.Close()
-	return goTest(command, results, stdout, stderr)
+	all, err := findScenarios(dirs)
+	if err != nil {
+		return err
+	}
+	all = slices.DeleteFunc(all, func(s scenario) bool {
+		return !wanted.MatchString(s.name) || s.long && !testtier.IsLong() || !s.timed && testtier.Measuring()
+	})
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	q := queue{least: 3 * runtime.NumCPU(), most: 8 * runtime.NumCPU(), spare: watchProcessors(ctx, time.Second), start: runOne}
+	if testtier.Measuring() {
+		q.least, q.most = 1, 1
+	}
+	if err := compile(all); err != nil {
+		return err
+	}
+	r := report{out: out, verbose: testtier.Measuring()}
+	q.run(ctx, all, r.add)
+	return errors.Join(r.end(), ctx.Err())
+}
+
+// binaries is where the test programs are kept. go test links none that it finds there up to date.
+const binaries = "bin/test/"
+
+// compile builds the test programs, so that the scenarios which start together do not each do it.
+func compile(all []scenario) error {
+	var packages []string
+	for _, s := range all {
+		packages = append(packages, "./"+filepath.Clean(s.dir))
+	}
+	if len(packages) == 0 {
+		return errNothingRan
+	}
+	cmd := exec.Command("go", append([]string{"test", "-vet=off", "-c", "-o", binaries}, slices.Compact(packages)...)...)
+	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
+	return cmd.Run()
+}
+
+func runOne(s scenario) outcome {
+	o, began := outcome{scenario: s}, time.Now()
+	command := []string{"go", "test", "-vet=off", "-o", binaries, "-timeout=45m", "-parallel=3", "-run=^" + s.name + "$",
+		"./" + filepath.Clean(s.dir)}
+	if testtier.Measuring() {
+		command = append(command, "-v")
+	}
+	var stderr bytes.Buffer
+	o.err = goTest(command, &o.results, &o.output, &stderr)
+	o.took, o.cached = time.Since(began), bytes.Contains(o.output.Bytes(), []byte("\t(cached)"))
+	o.output.Write(stderr.Bytes())
+	return o
 }
 
 func goTest(command []string, results, stdout, stderr io.Writer) error {
@@ -94,13 +165,4 @@ func goTest(command []string, results, stdout, stderr io.Writer) error {
 		return errors.Join(err, fmt.Errorf("go test: %w", failed))
 	}
 	return err
-}
-
-func skipped(file string, out io.Writer) error {
-	results, err := os.Open(file)
-	if err != nil {
-		return err
-	}
-	defer results.Close()
-	return listSkipped(results, out)
 }

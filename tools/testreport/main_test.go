@@ -2,7 +2,6 @@ package main
 
 import (
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 )
@@ -53,12 +52,8 @@ func TestRun(t *testing.T) {
 			}
 			command := strings.Fields("go test -vet=off -count=1 " + tt.flag + " .")
 			var out, stderr strings.Builder
-			results := filepath.Join(t.TempDir(), "results")
-			if err := run(results, command, &out, &stderr); (err != nil) != tt.fails {
+			if err := run(command, &out, &stderr); (err != nil) != tt.fails {
 				t.Errorf("error %v, want one: %t\n%s", err, tt.fails, &stderr)
-			}
-			if err := skipped(results, &out); err != nil {
-				t.Fatal(err)
 			}
 			for _, text := range tt.want {
 				if !strings.Contains(out.String(), text) {

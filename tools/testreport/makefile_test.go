@@ -26,30 +26,55 @@ func runMake(t *testing.T, args ...string) (string, error) {
 	return string(out), err
 }
 
-func TestEverySuiteIsStrict(t *testing.T) {
+// commandsOf returns what make would run for the targets.
+func commandsOf(t *testing.T, targets ...string) string {
+	t.Helper()
+	out, err := runMake(t, append(targets, "-n", "GO=go")...)
+	if err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	return strings.ReplaceAll(out, "\\\n", " ")
+}
+
+func variable(t *testing.T, name string) []string {
+	t.Helper()
+	return strings.Fields(strings.TrimPrefix(commandsOf(t, "--eval", "list: ; echo $("+name+")", "list"), "echo"))
+}
+
+// TestEverySuiteIsInATierAndStrict finds a target that no check would run, or that passes on a machine without root.
+func TestEverySuiteIsInATierAndStrict(t *testing.T) {
 	help, err := runMake(t, "help")
 	if err != nil {
 		t.Fatalf("%v: %s", err, help)
 	}
-	suites := slices.DeleteFunc(regexp.MustCompile(`(?m)^\S+`).FindAllString(help, -1), func(target string) bool {
-		// make -n would run the recipes of install, test and test-all. The unit tests may skip.
-		return slices.Contains([]string{"install", "test", "test-all", "unit", "race"}, target)
-	})
-	commands := commandsOf(t, suites...)
-	strict := regexp.MustCompile(boards.RequireEnv + `=1 go run \S+/testreport run - go test `)
-	if n := len(strict.FindAllString(commands, -1)); n < 40 {
-		t.Errorf("only %d commands run tests", n)
-	}
-	for line := range strings.Lines(strict.ReplaceAllString(commands, "")) {
-		if strings.Contains(line, "go test ") {
-			t.Errorf("this passes even if no test can run; use $(GOTEST): %s", line)
+	tiers := append(variable(t, "RELEASE_CHECK"), variable(t, "SEARCHES")...)
+	maySkip := []string{"test", "unit", "race"}
+	checkNothing := []string{"picture", "record-release", "bench", "scale", "crowd", "size"}
+	tests, suites := regexp.MustCompile(`testreport (run|scenarios) `), 0
+	for _, target := range regexp.MustCompile(`(?m)^\S+`).FindAllString(help, -1) {
+		if target == "install" || slices.Contains(maySkip, target) { // make -n would run the recipe of install
+			continue
 		}
+		for line := range strings.Lines(commandsOf(t, target)) {
+			if !tests.MatchString(line) && !strings.Contains(line, "go test ") {
+				continue
+			}
+			if suites++; !tests.MatchString(line) || !strings.Contains(line, boards.RequireEnv+"=1 ") {
+				t.Errorf("make %s passes even if no test can run; use $(GOTEST): %s", target, line)
+			}
+			if !slices.Contains(tiers, target) && !slices.Contains(checkNothing, target) {
+				t.Errorf("make %s is in no tier", target)
+			}
+		}
+	}
+	if suites < 30 {
+		t.Errorf("only %d commands run tests", suites)
 	}
 }
 
 func TestSuiteFailsWithoutItsPrograms(t *testing.T) {
 	path := t.TempDir()
-	for _, name := range []string{"go", "grep"} {
+	for _, name := range []string{"go", "sed"} {
 		program, err := exec.LookPath(name)
 		if err == nil {
 			err = os.Symlink(program, filepath.Join(path, name))
@@ -63,7 +88,7 @@ func TestSuiteFailsWithoutItsPrograms(t *testing.T) {
 		emulator = "needs root"
 	}
 	for target, want := range map[string]string{
-		"arm64": emulator, "race": "apt-get install gcc", "upgrade-short": "apt-get install git",
+		"arm64": emulator, "race": "apt-get install gcc", "api": "apt-get install xz-utils",
 	} {
 		if out, err := runMake(t, target, "PATH="+path); err == nil || !strings.Contains(out, want) {
 			t.Errorf("make %s: %v, want a failure with %q:\n%s", target, err, want, out)

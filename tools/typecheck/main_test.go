@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"muster/internal/testbuild"
 )
 
 func TestFindsWhatOnlyAnotherSystemHas(t *testing.T) {
@@ -22,5 +24,20 @@ func TestFindsWhatOnlyAnotherSystemHas(t *testing.T) {
 	}
 	if err := check(dir, "darwin/arm64", "."); err == nil || !strings.Contains(err.Error(), "undefined: prctl") {
 		t.Errorf("for macOS: %v", err)
+	}
+}
+
+// TestAgent is a test, and no line in the Makefile, so that Go stores its result.
+func TestAgent(t *testing.T) {
+	if testing.Short() {
+		t.Skip("it reads all of etcd twice; run: make cross")
+	}
+	if _, err := testbuild.Sources(); err != nil {
+		t.Fatal(err)
+	}
+	for _, system := range []string{"linux/arm", "darwin/arm64"} {
+		if err := check(".", system, "muster/cmd/agent"); err != nil {
+			t.Errorf("%s: %v", system, err)
+		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 // breaks. A simulation that finds nothing shows nothing else.
 func TestSimulationCanFail(t *testing.T) {
 	if testing.Short() {
-		t.Skip("thousands of seeds, which make sim-short plays: the race detector has nothing to find in them")
+		t.Skip("thousands of seeds, which make worlds plays: the race detector has nothing to find in them")
 	}
 	for _, tt := range []struct {
 		name   string

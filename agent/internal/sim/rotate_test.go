@@ -47,7 +47,7 @@ func TestSecretIsChanged(t *testing.T) {
 // TestSecretRulesCanBeBroken plants faults into how boards wait for each other.
 func TestSecretRulesCanBeBroken(t *testing.T) {
 	if testing.Short() {
-		t.Skip("up to thousands of seeds, which make sim-short plays")
+		t.Skip("up to thousands of seeds, which make worlds plays")
 	}
 	const apart = "secrets: members on"
 	// Only one scenario in a thousand shows a member that dies at the wrong moment. This one does.

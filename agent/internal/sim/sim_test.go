@@ -15,7 +15,7 @@ import (
 )
 
 var (
-	seeds = flag.Uint64("seeds", 300, "how many seeds TestSimulation or TestRollouts runs")
+	seeds = flag.Uint64("seeds", 400, "how many seeds TestSimulation or TestRollouts runs")
 	from  = flag.Uint64("from", 1, "the first of them")
 	show  = flag.Bool("show", false, "print what happens in the first seed that fails")
 	all   = flag.Bool("all", false, "go on after a seed failed, and count the failures")

@@ -1,0 +1,104 @@
+package fleet
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"strings"
+	"time"
+
+	"muster/integration/boards"
+	"muster/integration/outside"
+)
+
+// UntilTold is how long a board may take to tell of a network in which something is dropped: it tries seldom, and
+// tells of nothing that may pass by itself.
+const UntilTold = 2 * time.Minute
+
+// AwaitWords waits until the boards say all of these.
+func (f *Fleet) AwaitWords(what string, on []*boards.Board, words ...string) {
+	f.T.Helper()
+	f.Within(UntilTold).Await(what, on, outside.Says(words...))
+}
+
+// AwaitDoctor waits until the doctor says all of these words on every one of the boards.
+func (f *Fleet) AwaitDoctor(what string, on []*boards.Board, words ...string) {
+	f.T.Helper()
+	f.Within(UntilTold).Eventually("the doctor says "+what, Diagnosed(on, words...))
+}
+
+// Diagnosed is met when the doctor says all of these words on every one of the boards. Its exit code is 1 while
+// anything is broken.
+func Diagnosed(on []*boards.Board, words ...string) func(context.Context) error {
+	return func(ctx context.Context) error {
+		for _, b := range on {
+			out, stderr, code := b.Run(ctx, "doctor")
+			if broken := !strings.Contains(out, " 0 broken"); broken != (code == 1) || code > 1 {
+				return fmt.Errorf("%s: exit %d: %s%s", b.Hostname, code, out, stderr)
+			}
+			for _, word := range words {
+				if !strings.Contains(Unwrapped(out), word) {
+					return fmt.Errorf("%s does not say %q:\n%s", b.Hostname, word, out)
+				}
+			}
+		}
+		return nil
+	}
+}
+
+// Prescribed waits until the doctor says these words, and returns the command that it prints with this beginning.
+func (f *Fleet) Prescribed(on *boards.Board, words, beginning string) (command string) {
+	f.T.Helper()
+	want := regexp.MustCompile(regexp.QuoteMeta(words) + ".*?`(" + beginning + "[^`]*)`")
+	f.Eventually("the doctor says: "+words, func(ctx context.Context) error {
+		out, stderr, _ := on.Run(ctx, "doctor")
+		found := want.FindStringSubmatch(Unwrapped(out))
+		if found == nil {
+			return fmt.Errorf("it says:\n%s%s", out, stderr)
+		}
+		f.T.Log(out)
+		command = found[1]
+		return nil
+	})
+	return command
+}
+
+// Unwrapped is text with single spaces for its line breaks and margins.
+func Unwrapped(text string) string { return strings.Join(strings.Fields(text), " ") }
+
+// MustReportLoss wants every board to say on every surface that holder has so many keys, and returns the commands in
+// the report: to list them, to restore them, and to dismiss the report.
+func (f *Fleet) MustReportLoss(holder *boards.Board, keys string) (list, restore, dismiss string) {
+	f.T.Helper()
+	words := holder.Hostname + " holds committed writes that the running cluster lacks: " + keys + ","
+	views := f.Await("every board reports the loss", f.Running(), outside.Says(words))
+	for _, b := range f.Running() {
+		f.MustRemember(b, "warning/lost-writes")
+		out, _, code := b.Run(f.T.Context(), "doctor")
+		if code != 1 || !regexp.MustCompile(`BROKEN .*all boards: `).MatchString(out) {
+			f.T.Errorf("doctor on board %d, exit code %d:\n%s", b.Index, code, out)
+		}
+		for path, want := range map[string]string{"/": words, "/metrics": `muster_lost_keys{archive="`} {
+			f.Eventually(path+" reports it", func(ctx context.Context) error {
+				out, stderr, _ := b.Exec(ctx, "busybox", "wget", "-qO-", "http://127.0.0.1:7980"+path)
+				if !strings.Contains(out, want) {
+					return fmt.Errorf("board %d lacks %q: %s%s", b.Index, want, out, stderr)
+				}
+				return nil
+			})
+		}
+		status, _, _ := b.Run(f.T.Context(), "status")
+		if !strings.Contains(status, "BROKEN    "+words) {
+			f.T.Errorf("the status of board %d does not call it broken", b.Index)
+		}
+		f.T.Logf("agent status on %s:\n%s", b.Hostname, status)
+		if b == holder {
+			f.T.Logf("agent doctor:\n%s", out)
+		}
+	}
+	commands := regexp.MustCompile("`(agent [^`]+)`").FindAllStringSubmatch(views[0].Board.Warnings[0], -1)
+	if len(commands) != 3 {
+		f.T.Fatalf("want three commands in %q", views[0].Board.Warnings)
+	}
+	return commands[0][1], commands[1][1], commands[2][1]
+}

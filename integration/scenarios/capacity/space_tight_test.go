@@ -1,0 +1,289 @@
+package capacity
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/client/v3/concurrency"
+
+	"muster/integration/boards"
+	"muster/integration/fleet"
+	"muster/integration/outside"
+	"muster/integration/scenarios/internal/fill"
+	"muster/internal/testtier"
+)
+
+// TestSpaceTight_GreedyWriters rewrites large values at every member's port, beside so many small keys that a
+// compaction takes seconds. No write of a modest client fails, and its lock of 5 s stays.
+func TestSpaceTight_GreedyWriters(t *testing.T) {
+	const quota = 32 << 20
+	for _, c := range []struct {
+		name           string
+		boards, voters int
+		card           int // bytes a second; 0: any
+		quotas         int // how much is written
+	}{
+		{"one voter", 1, 1, 0, 3},
+		{"three voters and two standbys", 5, 3, 0, 5},
+		{"one voter on a slow card", 1, 1, 3_000_000, 2},
+		{"three voters on slow cards", 3, 3, 3_000_000, 2},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			if c.name != "one voter" {
+				testtier.Long(t)
+			}
+			f := fleet.New(t, c.boards)
+			for _, b := range f.Boards() {
+				b.PowerCut()
+				b.GiveDisk(fleet.DiskSize)
+				b.LimitMemory(fleet.SmallBoard)
+				b.PowerOn()
+			}
+			_, roles := f.Found(fleet.Profile{Cluster: "lab", Boards: c.boards, Voters: c.voters, Quota: "32MiB"})
+			putSmallKeys(f, f.LocalClient(roles.Leader), 100_000)
+			var stops []func()
+			for _, b := range roles.Voters {
+				if c.card > 0 {
+					b.LimitDisk(c.card)
+				}
+				stops = append(stops, startModestClient(f, b))
+			}
+			rewriteGreedily(f, c.quotas*quota, roles.Voters...)
+			for _, stop := range stops {
+				stop()
+			}
+			mustNeverHaveBeenFull(f)
+			f.SameData(roles.Leader)
+		})
+	}
+}
+
+// TestSpaceTight_AmongLargeValues: each old revision lies beside a large live value, which its compaction copies. That
+// takes a slow card longer than a lock lasts.
+func TestSpaceTight_AmongLargeValues(t *testing.T) {
+	testtier.Long(t)
+	testtier.Timed(t) // for the lease in startModestClient
+	const quota = 64 << 20
+	f := fleet.New(t, 3)
+	for _, b := range f.Boards() {
+		b.PowerCut()
+		b.GiveDisk(fleet.DiskSize)
+		b.LimitMemory(fleet.SmallBoard)
+		b.PowerOn()
+	}
+	_, roles := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3, Quota: "64MiB"})
+	client, value := f.LocalClient(roles.Leader), strings.Repeat("x", 168_000)
+	var loaded int64
+	for n := range quota * 4 / 10 / len(value) {
+		put, err := client.Txn(t.Context()).Then(clientv3.OpPut(fill.Key(n), value), clientv3.OpPut("n", "")).Commit()
+		if err != nil {
+			t.Fatal(err)
+		}
+		loaded = put.Header.Revision
+	}
+	var stops []func()
+	for _, b := range roles.Voters {
+		b.LimitDisk(3_000_000)
+		stops = append(stops, startModestClient(f, b))
+	}
+	rewriteGreedily(f, quota*3/4, roles.Leader)
+	for _, stop := range stops {
+		stop()
+	}
+	mustNeverHaveBeenFull(f)
+	if _, err := client.Get(t.Context(), "n", clientv3.WithRev(loaded)); !errors.Is(err, rpctypes.ErrCompacted) {
+		t.Errorf("the history among the large values is not compacted: %v", err)
+	}
+}
+
+// TestSpaceTight_DeleteAmongOldLargeValues: the history is small, but replaces keys beside large values that an earlier
+// compaction has kept.
+func TestSpaceTight_DeleteAmongOldLargeValues(t *testing.T) {
+	testtier.Long(t)
+	testtier.Timed(t) // for the lease in startModestClient
+	f := fleet.New(t, 1)
+	b := f.Board(1)
+	b.PowerCut()
+	b.GiveDisk(fleet.DiskSize)
+	b.PowerOn()
+	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, Quota: "64MiB"})
+	client, value := f.LocalClient(b), strings.Repeat("x", 168_000)
+	commit := func(puts ...clientv3.Op) (revision int64) {
+		put, err := client.Txn(t.Context()).Then(puts...).Commit()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return put.Header.Revision
+	}
+	const values = 160
+	var loaded int64
+	for n := range values {
+		loaded = commit(clientv3.OpPut(fill.Key(n), value), clientv3.OpPut(fmt.Sprint("n/", n), ""))
+	}
+	if _, err := client.Compact(t.Context(), loaded); err != nil {
+		t.Fatal(err)
+	}
+	for n := range values {
+		commit(clientv3.OpPut(fmt.Sprint("n/", n), ""))
+	}
+	b.LimitDisk(3_000_000)
+	stop := startModestClient(f, b)
+	f.Must(b, "agent", "delete", "--compact", "--yes", "n/")
+	stop()
+	if got, err := client.Get(t.Context(), "lock/", clientv3.WithPrefix()); err != nil || got.Count != 1 {
+		t.Errorf("the lock is gone: %v, %v", got, err)
+	}
+}
+
+// TestSpaceTight_VoterReturns: a voter catches up with more than a quota of history at once, faster than it compacts.
+func TestSpaceTight_VoterReturns(t *testing.T) {
+	testtier.Long(t)
+	f := fleet.New(t, 3)
+	_, c := f.Found(fill.SmallQuota(3, 3))
+	putSmallKeys(f, f.LocalClient(c.Leader), 30_000)
+	c.Followers[0].PowerCut()
+	rewriteGreedily(f, 40<<20, c.Leader)
+	stop := startModestClient(f, c.Leader)
+	f.Start(c.Followers[0])
+	f.Await("all are back", f.Boards(), outside.Settled(3, 0))
+	stop()
+	mustNeverHaveBeenFull(f)
+	f.SameData(c.Leader)
+}
+
+// TestSpaceTight_SlowSnapshot: a snapshot that is not read on keeps freed pages in use, and the database above its
+// quota, for longer than a member waits for a compaction.
+func TestSpaceTight_SlowSnapshot(t *testing.T) {
+	testtier.Long(t)
+	f := fleet.New(t, 1)
+	_, c := f.Found(fill.SmallQuota(1, 1))
+	client, value := f.LocalClient(c.Leader), strings.Repeat("x", fill.LargeValue)
+	put := func(client *clientv3.Client, from, to int) {
+		for n := from; n < to; n++ {
+			if _, err := client.Put(t.Context(), fill.Key(n), value); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	put(client, 0, 21)
+	snapshot, err := f.LocalClient(c.Leader).Snapshot(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer snapshot.Close()
+	f.Etcdctl(c.Leader, "del", "--prefix", fill.Prefix)
+	for n := 21; n < 25; n++ {
+		put(f.LocalClient(c.Leader), n, n+1) // each client has a share of its own
+	}
+	// Small records end the copying of pages with large ones. The first writes bring the last compactions, and the long
+	// pause passes without one.
+	putSmallKeys(f, client, 256)
+	for _, pause := range []time.Duration{1, 1, 1, 6, 6, 62, 0} {
+		time.Sleep(pause * time.Second)
+		if _, err := client.Put(t.Context(), "modest", ""); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if s, err := client.Status(t.Context(), client.Endpoints()[0]); err != nil || s.DbSizeInUse < s.DbSizeQuota {
+		t.Errorf("the snapshot has not kept the quota in use: %v, %v", s, err)
+	}
+	mustNeverHaveBeenFull(f)
+}
+
+func mustNeverHaveBeenFull(f *fleet.Fleet) {
+	f.T.Helper()
+	for _, b := range f.Boards() {
+		if strings.Contains(b.Log(), "NOSPACE") {
+			f.T.Errorf("%s has seen the alarm NOSPACE", b.Hostname)
+		}
+	}
+}
+
+func putSmallKeys(f *fleet.Fleet, client *clientv3.Client, n int) {
+	f.T.Helper()
+	var puts []clientv3.Op
+	for i := range n {
+		puts = append(puts, clientv3.OpPut(fmt.Sprintf("k/%06d", i), "v"))
+	}
+	for some := range slices.Chunk(puts, 128) {
+		if _, err := client.Txn(f.T.Context()).Then(some...).Commit(); err != nil {
+			f.T.Fatal(err)
+		}
+	}
+}
+
+// rewriteGreedily overwrites a large value through each board at full speed, until so many bytes are acknowledged.
+func rewriteGreedily(f *fleet.Fleet, bytes int, through ...*boards.Board) {
+	f.T.Helper()
+	ctx, cancel := context.WithTimeout(f.T.Context(), 10*fleet.Patience)
+	defer cancel()
+	var acked atomic.Int64
+	var writers sync.WaitGroup
+	value, began := strings.Repeat("x", fill.LargeValue), time.Now()
+	for _, b := range through {
+		client := f.LocalClient(b)
+		writers.Go(func() {
+			for acked.Load() < int64(bytes) {
+				switch _, err := client.Put(ctx, fill.Prefix+b.Hostname, value); {
+				case err == nil:
+					acked.Add(fill.LargeValue)
+				case errors.Is(err, rpctypes.ErrNoSpace), ctx.Err() != nil:
+					f.T.Errorf("after %d bytes: %v", acked.Load(), err)
+					return
+				}
+			}
+		})
+	}
+	writers.Wait()
+	f.T.Logf("%d MiB took %v", bytes>>20, time.Since(began).Round(time.Second))
+}
+
+// startModestClient holds a lock, and puts a small key eight times a second. The lock has a lease of 5 s only on an
+// idle machine: a greedy writer's own puts leave that lease about a second to spare.
+func startModestClient(f *fleet.Fleet, b *boards.Board) (stop func()) {
+	t, client := f.T, f.LocalClient(b)
+	t.Helper()
+	lease := fleet.Patience
+	if testtier.Measuring() {
+		lease = 5 * time.Second
+	}
+	session, err := concurrency.NewSession(client, concurrency.WithTTL(int(lease.Seconds())))
+	if err != nil {
+		t.Fatal(err)
+	}
+	lock := concurrency.NewMutex(session, "lock/"+b.Hostname)
+	if err := lock.Lock(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	var stopped atomic.Bool
+	var writing sync.WaitGroup
+	writing.Go(func() {
+		puts, slowest := 0, time.Duration(0)
+		for tick := time.Tick(125 * time.Millisecond); !stopped.Load(); puts++ {
+			<-tick
+			began := time.Now()
+			put, err := client.Txn(t.Context()).If(lock.IsOwner()).Then(clientv3.OpPut("modest/"+b.Hostname, "")).Commit()
+			if err == nil && !put.Succeeded {
+				t.Errorf("the client on %s has lost its lock", b.Hostname)
+				return
+			}
+			// A voter that restarts to defragment ends the calls under way.
+			if errors.Is(err, rpctypes.ErrNoSpace) || errors.Is(err, rpctypes.ErrTooManyRequests) {
+				t.Errorf("the client on %s is refused: %v", b.Hostname, err)
+				return
+			}
+			slowest = max(slowest, time.Since(began))
+		}
+		t.Logf("%s: %d puts, the slowest %v", b.Hostname, puts, slowest.Round(time.Millisecond))
+	})
+	return func() { stopped.Store(true); writing.Wait() }
+}

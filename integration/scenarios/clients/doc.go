@@ -1,0 +1,2 @@
+// Package clients has the scenarios in which programs use the local endpoint or the proxy while members fail.
+package clients

@@ -1,0 +1,100 @@
+package diagnosis
+
+import (
+	"fmt"
+	"strings"
+	"syscall"
+	"testing"
+
+	"muster/integration/boards"
+	"muster/integration/fleet"
+	"muster/integration/outside"
+	"muster/internal/testtier"
+)
+
+// TestDoctor_FromEveryBoard: whichever board its owner asks, the doctor names the one that is at fault, and the remedy.
+func TestDoctor_FromEveryBoard(t *testing.T) {
+	f := fleet.New(t, 4)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
+	f.AwaitDoctor("that all is well", f.Boards(), "lab: 4 boards answered", " 0 broken")
+	shut := c.Followers[0]
+	shut.BlockPorts("tcp", 2380)
+	f.AwaitDoctor("which port is closed", f.Boards(), "TCP port 2380 of "+shut.Hostname,
+		"on "+shut.Hostname+": nft insert rule inet filter input ip saddr 10.77.0.0/24 tcp dport 2380 accept")
+	shut.UnblockPorts()
+	f.AwaitDoctor("that it is open again", f.Boards(), " 0 broken")
+	boards.Vanish(shut)
+	on := fleet.Without(f.Boards(), shut)
+	f.AwaitDoctor("which voter is dead", on, shut.Hostname+" is gone, with a seat")
+	events := f.Must(c.Leader, "agent", "events", "--fleet")
+	for _, b := range on {
+		if !strings.Contains(events, " "+b.Hostname+" ") {
+			t.Errorf("no events of %s:\n%s", b.Hostname, events)
+		}
+	}
+	f.Await("nothing was changed by asking", on, outside.HasQuorum)
+}
+
+func TestDoctor_LoopbackIsDown(t *testing.T) {
+	testtier.Long(t)
+	f := fleet.New(t, 4)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
+	for _, b := range []*boards.Board{c.Standbys[0], c.Followers[0]} {
+		f.Must(b, "ip", "link", "set", "lo", "down")
+		f.AwaitDoctor("whose endpoint is out of reach", []*boards.Board{b, c.Leader}, " 1 broken",
+			"programs on "+b.Hostname+" cannot connect", "on "+b.Hostname+": ip link set lo up")
+		f.Must(b, "ip", "link", "set", "lo", "up")
+		f.AwaitDoctor("that the hint has worked", []*boards.Board{b}, " 0 broken")
+	}
+}
+
+// TestDoctor_TwoFaultsAtOnce: one fault does not hide another, whichever board is asked.
+func TestDoctor_TwoFaultsAtOnce(t *testing.T) {
+	testtier.Long(t)
+	type plant func(f *fleet.Fleet, c fleet.Roles) (words []string, off []*boards.Board)
+	shut := func(network string, port int, follower int) plant {
+		return func(_ *fleet.Fleet, c fleet.Roles) ([]string, []*boards.Board) {
+			b := c.Followers[follower]
+			b.BlockPorts(network, port)
+			return []string{fmt.Sprintf("%s port %d of %s", strings.ToUpper(network), port, b.Hostname)}, nil
+		}
+	}
+	dead := func(of func(fleet.Roles) *boards.Board) plant {
+		return func(_ *fleet.Fleet, c fleet.Roles) ([]string, []*boards.Board) {
+			b := of(c)
+			boards.Vanish(b)
+			return []string{b.Hostname + " is gone"}, []*boards.Board{b}
+		}
+	}
+	standby := func(c fleet.Roles) *boards.Board { return c.Standbys[0] }
+	leader := func(c fleet.Roles) *boards.Board { return c.Leader }
+	narrow := func(f *fleet.Fleet, c fleet.Roles) ([]string, []*boards.Board) {
+		f.DropLarge(c.Leader.Index, c.Followers[0].Index, 1400)
+		return []string{"large packets get lost between ", c.Leader.Hostname, c.Followers[0].Hostname}, nil
+	}
+	hung := func(f *fleet.Fleet, c fleet.Roles) ([]string, []*boards.Board) {
+		for _, pid := range fleet.Etcds(c.Followers[0]) {
+			fleet.Signal(f.T, pid, syscall.SIGSTOP)
+		}
+		return []string{"etcd hangs on " + c.Followers[0].Hostname}, nil
+	}
+	for name, pair := range map[string][2]plant{
+		"a closed port, and a dead standby":         {shut("tcp", 2380, 0), dead(standby)},
+		"two closed ports on two boards":            {shut("tcp", 2380, 0), shut("tcp", 2379, 1)},
+		"gossip dropped, and the leader dead":       {shut("udp", 7946, 0), dead(leader)},
+		"large packets lost, and a closed port":     {narrow, shut("tcp", 2380, 1)},
+		"a voter that hangs, and a dead standby":    {hung, dead(standby)},
+		"a voter that hangs, and gossip is dropped": {hung, shut("udp", 7946, 1)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := fleet.New(t, 4)
+			_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
+			on, all := f.Boards(), []string(nil)
+			for _, plant := range pair {
+				words, off := plant(f, c)
+				all, on = append(all, words...), fleet.Without(on, off...)
+			}
+			f.AwaitDoctor("both", on, all...)
+		})
+	}
+}

@@ -1,0 +1,74 @@
+package diagnosis
+
+import (
+	"fmt"
+	"testing"
+
+	"muster/integration/fleet"
+	"muster/integration/outside"
+	"muster/internal/testtier"
+)
+
+func TestEtcdctl_ForgottenDowngrade(t *testing.T) {
+	testtier.Long(t)
+	f := fleet.New(t, 3)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
+	before, b := f.Members(c.Leader), c.Followers[0]
+	f.Insist(c.Leader, "etcdctl put kept yes && etcdctl downgrade enable 3.6")
+	b.PowerCut()
+	b.Wipe()
+	f.Start(b)
+	remedy := f.Prescribed(b, "downgrade is enabled", "agent etcdctl")
+	f.Await("all boards name it", f.Boards(), outside.Says("downgrade is enabled"))
+	f.AwaitDoctor("no other cause", f.Boards(), " 1 broken")
+	t.Log(f.Must(c.Leader, "sh", "-c", "agent status; true"))
+	f.AwaitMembers("no seat has changed", c.Leader, fleet.SameIDs(before))
+	f.Insist(b, remedy)
+	f.Await("the board joins", f.Boards(), outside.Settled(3, 0), outside.SaysNothingOf("downgrade"))
+	f.MustHold(b, "kept", "yes")
+	f.SameData(b)
+}
+
+// TestEtcdctl_VoterAddedByHand replaces a board by etcd's own runbook. The entry keeps the board from its seat.
+func TestEtcdctl_VoterAddedByHand(t *testing.T) {
+	testtier.Long(t)
+	f := fleet.New(t, 3)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
+	b := c.Followers[0]
+	b.PowerCut()
+	f.RemoveMember(b, false)
+	f.Insist(c.Leader, "etcdctl member add new --peer-urls "+fleet.PeerURL(b))
+	b.Wipe()
+	f.Start(b)
+	f.Insist(b, f.Prescribed(b, "was added by hand", "agent etcdctl"))
+	f.Await("the board joins", f.Boards(), outside.Settled(3, 0), outside.SaysNothingOf("by hand"))
+}
+
+// TestEtcdctl_SecondVoterAddedByHand takes the quorum from a single voter, which etcd allows.
+func TestEtcdctl_SecondVoterAddedByHand(t *testing.T) {
+	testtier.Long(t)
+	f := fleet.New(t, 1)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
+	b := c.Leader
+	f.Insist(b, "etcdctl put kept yes && etcdctl member add new --peer-urls https://"+b.Address()+":9")
+	f.Insist(b, f.Prescribed(b, "was added by hand", "agent recover")+" --yes")
+	f.Await("it works again", f.Boards(), outside.Whole(1, 0), outside.SaysNothingOf("by hand"))
+	f.MustHold(b, "kept", "yes")
+}
+
+func TestEtcdctl_HealedWithoutTheOwner(t *testing.T) {
+	testtier.Long(t)
+	f := fleet.New(t, 3).Within(fleet.UntilTold)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
+	before, nowhere := f.Members(c.Leader), " --peer-urls https://"+c.Leader.Address()+":9"
+	for _, command := range []string{
+		"member add new --learner" + nowhere,
+		fmt.Sprintf("member update %x", before.IDOf(c.Followers[0])) + nowhere,
+		fmt.Sprintf("member update %x", before.IDOf(c.Leader)) + nowhere,
+		"member add new" + nowhere,
+	} {
+		f.Insist(c.Leader, "etcdctl "+command)
+		f.AwaitMembers("undone: "+command, c.Leader, fleet.SameIDs(before), fleet.ListsOnly(f.Boards()...))
+	}
+	f.AwaitDoctor("that all is well", f.Boards(), " 0 broken")
+}

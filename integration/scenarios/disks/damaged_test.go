@@ -1,0 +1,140 @@
+package disks
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"muster/integration/boards"
+	"muster/integration/fleet"
+	"muster/integration/outside"
+	"muster/internal/testtier"
+)
+
+// damages are what is done to the disk of a board that is off.
+var damages = []struct {
+	name string
+	do   func(*fleet.Fleet, *boards.Board)
+	// mends says that etcd may mend it by itself, so that the member need not become another one.
+	mends bool
+	row   string // else: what it is set aside for; "": nothing is left to be set aside
+}{
+	{"a flipped bit in the log", func(f *fleet.Fleet, b *boards.Board) { f.EditLog(b, fleet.FlipBit) }, false,
+		"damaged"},
+	{"a zeroed database", func(_ *fleet.Fleet, b *boards.Board) {
+		b.Edit(fleet.StateDir+fleet.Database, func(data []byte) []byte { clear(data); return data })
+	}, false, "damaged"},
+	{"no log", func(_ *fleet.Fleet, b *boards.Board) { b.Remove(fleet.StateDir + fleet.WAL) }, false, "damaged"},
+	{"no database", func(_ *fleet.Fleet, b *boards.Board) { b.Remove(fleet.StateDir + fleet.Database) }, false,
+		"damaged"},
+	{"no data at all", func(_ *fleet.Fleet, b *boards.Board) { b.Remove(fleet.StateDir + "etcd") }, false, ""},
+	{"a torn tail", func(f *fleet.Fleet, b *boards.Board) { f.EditLog(b, fleet.TearLog) }, true, "damaged"},
+	{"a lost tail", func(f *fleet.Fleet, b *boards.Board) { f.EditLog(b, fleet.CutLog) }, true, "damaged"},
+}
+
+// TestDamaged damages one voter after the other while a client writes; the others have the quorum.
+func TestDamaged(t *testing.T) {
+	f := fleet.New(t, 3)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3, ArchiveKeep: 100})
+	w := f.Write(f.Boards()...)
+	for _, damage := range damages {
+		whole := false
+		t.Run(damage.name, func(t *testing.T) {
+			f := f.In(t)
+			before, printed := f.Members(c.Leader), f.Logged()
+			b := c.Followers[0]
+			aside := len(fleet.Archived(b))
+			b.PowerCut()
+			damage.do(f, b)
+			f.Start(b)
+			c = f.AwaitRoles("three voters again", f.Boards(), outside.Settled(3, 0),
+				outside.OneCluster(before.Cluster()))
+			list := f.AwaitMembers("listed", c.Leader, fleet.VotersAre(3), fleet.ListsOnly(f.Boards()...),
+				fleet.ClusterIs(before.Cluster()))
+			whole = true
+			mended := list.IDOf(b) == before.IDOf(b)
+			t.Logf("it came back as the same member: %v", mended)
+			switch {
+			case mended && !damage.mends:
+				t.Errorf("it came back as member %x, with a log that is not whole", list.IDOf(b))
+			case mended, damage.row == "":
+				f.MustKeep(aside, b)
+			default:
+				f.MustHaveSetAside(b, aside, damage.row)
+			}
+			f.MustNotHaveHeldSince(printed)
+			f.SameData(c.Leader)
+		})
+		if !whole {
+			t.FailNow() // what comes next would be of a fleet in an unknown state
+		}
+	}
+	w.Stop()
+}
+
+// TestDamaged_Majority damages two of three voters: nobody may give anything up, the third has the only whole copy.
+func TestDamaged_Majority(t *testing.T) {
+	testtier.Long(t)
+	f := fleet.New(t, 3)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
+	w := f.Write(f.Boards()...)
+	f.PowerCut()
+	kept := map[*boards.Board][]byte{}
+	for _, b := range c.Followers {
+		b.Edit(fleet.StateDir+fleet.Database, func(data []byte) []byte {
+			kept[b] = slices.Clone(data)
+			clear(data)
+			return data
+		})
+	}
+	for _, b := range f.Boards() {
+		f.Start(b)
+	}
+	hold := outside.All(outside.InState("damaged"), func(views []outside.Status) error {
+		for i, s := range views {
+			if b := c.Followers[i]; !s.Board.Holding || len(fleet.Archived(b)) > 0 {
+				return fmt.Errorf("want it to hold and keep what it has, has set aside %q: %v", fleet.Archived(b), s)
+			}
+		}
+		return nil
+	})
+	f.Await("both hold", c.Followers, hold)
+	w.MustNeverSucceed(func() { f.Throughout("they go on holding", 5*time.Second, c.Followers, hold) })
+	f.MustKeep(0, c.Leader)
+
+	// One copy that is whole again, as from a backup, is a quorum, and the rest follows by itself.
+	b := c.Followers[0]
+	b.PowerCut()
+	b.Edit(fleet.StateDir+fleet.Database, func([]byte) []byte { return kept[b] })
+	f.Start(b)
+	f.Await("all are back", f.Boards(), outside.Settled(3, 0))
+	w.Stop()
+	f.MustKeep(0, b, c.Leader)
+	f.MustHaveSetAside(c.Followers[1], 0, "damaged")
+	f.SameData(c.Leader)
+}
+
+// TestDamaged_MajorityByTheHint has no copy to put back, and follows the hints from the damage to a working cluster.
+func TestDamaged_MajorityByTheHint(t *testing.T) {
+	testtier.Long(t)
+	f := fleet.New(t, 3)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
+	f.Etcdctl(c.Leader, "put", "kept", "yes")
+	f.PowerCut()
+	for _, b := range c.Followers {
+		b.Remove(fleet.StateDir + fleet.WAL)
+	}
+	for _, b := range f.Boards() {
+		f.Start(b)
+	}
+	f.Await("the way on", c.Followers, outside.Says("run `agent yield` on those boards"),
+		outside.SaysNothingOf("switch on the other voters"))
+	for _, b := range c.Followers {
+		f.Must(b, "agent", "yield", "--yes")
+	}
+	f.Await("how to recover", []*boards.Board{c.Leader}, outside.Says("`agent recover` makes a new cluster"))
+	f.Insist(c.Leader, "agent recover --yes")
+	f.Await("all are back", f.Boards(), outside.Settled(3, 0))
+	f.MustHold(c.Followers[0], "kept", "yes")
+}

@@ -1,0 +1,144 @@
+package disks
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+
+	"muster/integration/boards"
+	"muster/integration/fleet"
+	"muster/integration/outside"
+	"muster/internal/testtier"
+)
+
+// onDisk founds a fleet of which one follower has a disk of its own, with a writer on it.
+func onDisk(t *testing.T) (f *fleet.Fleet, b *boards.Board, before fleet.MemberList, w *fleet.Writer) {
+	t.Helper()
+	f = fleet.NewWithDisks(t, 3)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
+	return f, c.Followers[0], f.Members(c.Leader), f.Write(f.Boards()...)
+}
+
+// recovers wants the board to be the member that it was, with nothing set aside.
+func recovers(f *fleet.Fleet, b *boards.Board, before fleet.MemberList, w *fleet.Writer) {
+	f.T.Helper()
+	via := fleet.Without(f.Boards(), b)[0]
+	f.Await("it is well again", f.Boards(), outside.Settled(3, 0), outside.OneCluster(before.Cluster()))
+	f.AwaitMembers("the same member", via, fleet.SameIDs(before), fleet.VotersAre(3), fleet.ListsOnly(f.Boards()...))
+	w.Stop()
+	f.MustKeep(0, f.Boards()...)
+	f.SameData(via)
+}
+
+func TestDiskFull(t *testing.T) {
+	f, b, before, w := onDisk(t)
+	b.FillDisk()
+	f.Await("it says that the disk is full", []*boards.Board{b}, outside.InState("disk/full"))
+	f.AwaitDoctor("whose disk is full", f.Boards(), b.Hostname+" needs help", "full")
+	w.Follow(fleet.Without(f.Boards(), b)...)
+	more := w.Acknowledged() + 50
+	f.Eventually("the others go on", w.Reaches(more))
+	b.FreeDisk()
+	recovers(f, b, before, w)
+}
+
+func TestDiskReadOnly(t *testing.T) {
+	f, b, before, w := onDisk(t)
+	// ext4 may have answered the sync of an entry that it loses in the very moment of its failure, and a member that
+	// lacks what it promised to have is damaged, not read-only.
+	w.Stop()
+	b.FailDisk()
+	w = f.Write(fleet.Without(f.Boards(), b)...)
+	f.Await("it says that the disk cannot be written", []*boards.Board{b}, outside.InState("disk/read-only"))
+	f.AwaitDoctor("whose disk cannot be written", f.Boards(), b.Hostname+" needs help", "read-only")
+	more := w.Acknowledged() + 50
+	f.Eventually("the others go on", w.Reaches(more))
+	b.PowerCut()
+	f.Start(b)
+	f.AwaitDoctor("whose disk had an error", f.Boards(), b.Hostname+": the kernel found")
+	recovers(f, b, before, w)
+}
+
+// namedEverywhere waits until a board is in a row, and the status and the doctor of all boards say so in these words.
+func namedEverywhere(f *fleet.Fleet, b *boards.Board, row, words string) {
+	f.T.Helper()
+	f.Await("it names the cause", []*boards.Board{b}, outside.InState(row), outside.Says(words))
+	f.Await("the others name it", fleet.Without(f.Boards(), b), outside.Says("the disk of "+b.Hostname+" "+words))
+	f.AwaitDoctor("whose disk "+words, f.Boards(), b.Hostname+" needs help", words)
+}
+
+func TestDiskFull_AtTheStart(t *testing.T) {
+	f, b, before, w := onDisk(t)
+	b.PowerCut()
+	b.PowerOn()
+	b.FillDisk()
+	f.Start(b)
+	namedEverywhere(f, b, "disk/full", "is full")
+	b.FreeDisk()
+	recovers(f, b, before, w)
+}
+
+func TestDiskReadOnly_AtTheStart(t *testing.T) {
+	testtier.Long(t)
+	f, b, before, w := onDisk(t)
+	b.PowerCut()
+	b.PowerOn()
+	b.RemountDisk("ro")
+	f.Start(b)
+	namedEverywhere(f, b, "disk/read-only", "is read-only")
+	b.RemountDisk("rw")
+	recovers(f, b, before, w)
+}
+
+// TestDiskFull_FirstBoot starts a fleet in which three boards without any state cannot write. They take no part in
+// founding, and join once their disks are mended.
+func TestDiskFull_FirstBoot(t *testing.T) {
+	testtier.Long(t)
+	f := fleet.NewWithDisks(t, 4)
+	full, readOnly, hung := f.Board(2), f.Board(3), f.Board(4)
+	full.FillDisk()
+	readOnly.RemountDisk("ro")
+	hung.HangDisk()
+	f.Run(fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 4, Voters: 3}.YAML(), f.Boards()...)
+	namedEverywhere(f, full, "disk/full", "is full")
+	namedEverywhere(f, readOnly, "disk/read-only", "is read-only")
+	namedEverywhere(f, hung, "disk/hangs", "hangs")
+	full.FreeDisk()
+	readOnly.RemountDisk("rw")
+	f.Await("three boards found the cluster", fleet.Without(f.Boards(), hung), outside.HasQuorum)
+	hung.ResumeDisk()
+	f.Await("the fourth stands by", f.Boards(), outside.Settled(3, 1), outside.SaysNothingOf("the disk of board"))
+}
+
+// TestDiskHangs freezes the leader's disk, and then a follower's as well.
+func TestDiskHangs(t *testing.T) {
+	testtier.Long(t)
+	limits := testtier.Timed(t)
+	f := fleet.NewWithDisks(t, 3)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
+	before, w := f.Members(c.Leader), f.Write(c.Followers...)
+	noBlame := outside.SaysNothingOf("firewall", "port", "MTU")
+
+	c.Leader.HangDisk()
+	hung := time.Now()
+	f.Eventually("the others go on", w.Reaches(w.Acknowledged()+10))
+	limits.AtMost("until writes went on without the leader's disk", time.Since(hung), 15*time.Second)
+	namedEverywhere(f, c.Leader, "disk/hangs", "hangs")
+	t.Logf("all boards said so after %v", time.Since(hung))
+	f.Eventually("its own clients are served by the others", f.Accepts(c.Leader, "key", "value"))
+	f.Throughout("nobody blames the network", 20*time.Second, f.Boards(), noBlame, outside.Says("hangs"))
+	f.Eventually("nor does the doctor", func(ctx context.Context) error {
+		if fleet.Diagnosed(c.Followers[:1], "firewall")(ctx) == nil {
+			return fmt.Errorf("the doctor of %s speaks of a firewall", c.Followers[0].Hostname)
+		}
+		return fleet.Diagnosed(f.Boards(), c.Leader.Hostname+" needs help")(ctx)
+	})
+
+	c.Followers[0].HangDisk()
+	f.Await("the last voter knows why it has no quorum", c.Followers[1:], outside.InState("lost-quorum"),
+		outside.WhySays("hangs"), noBlame)
+	c.Followers[0].ResumeDisk()
+	c.Leader.ResumeDisk()
+	recovers(f, c.Leader, before, w)
+}

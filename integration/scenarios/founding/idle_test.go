@@ -1,0 +1,181 @@
+package founding
+
+import (
+	"fmt"
+	"net"
+	"net/netip"
+	"strings"
+	"testing"
+	"time"
+
+	"muster/integration/boards"
+	"muster/integration/fleet"
+	"muster/integration/outside"
+)
+
+func TestIdleNoProfile_ProfileComesLater(t *testing.T) {
+	f := fleet.New(t, 1)
+	b := f.Board(1)
+	b.Start("run")
+	idle := func(views []outside.Status) error {
+		s := views[0]
+		if s.Fleet != nil || !strings.Contains(s.Board.Why, "profile") {
+			return fmt.Errorf("want no fleet and a word about the profile: %v", s)
+		}
+		return outside.NothingFounded(views)
+	}
+	f.Await("it says that it waits for a profile", f.Boards(), idle)
+	f.Throughout("it idles", 2*time.Second, f.Boards(), idle)
+
+	b.WriteFile("/etc/muster/profile.yaml", fleet.Profile{Cluster: "late", Secret: f.NewSecret(), Boards: 1,
+		Voters: 1}.YAML(), 0o640)
+	f.Await("it starts when the profile is there", f.Boards(), outside.Settled(1, 0))
+}
+
+func TestIdleNoAddress(t *testing.T) {
+	f := fleet.New(t, 3)
+	bare, address := f.Board(3), netip.MustParsePrefix("10.77.3.4/16")
+	bare.RemoveAddresses()
+	f.Join(fleet.Profile{Cluster: "dhcp", Secret: f.NewSecret(), Boards: 3, Voters: 3,
+		Seeds: []string{f.Board(1).Address()}}.YAML(), f.Boards()...)
+	noAddress := outside.All(outside.InState("idle/no-address"), outside.NothingFounded,
+		func(views []outside.Status) error {
+			if a := views[0].Board.Address; a != nil {
+				return fmt.Errorf("it says that it is at %s", *a)
+			}
+			return nil
+		})
+	f.Await("it says that it has no address", []*boards.Board{bare}, noAddress)
+	f.Await("the others wait for it", f.Pick(1, 2), outside.InState("found/waiting"), outside.SeesAlive(2),
+		outside.NothingFounded)
+	f.Throughout("it stays so", time.Second, []*boards.Board{bare}, noAddress)
+
+	bare.SetAddress(address)
+	seen := f.Await("it takes part at the address that it got", f.Boards(), outside.Settled(3, 0))
+	if got := seen[2].Address(); got != address.Addr().String() {
+		t.Errorf("it says that it is at %q, want %s", got, address.Addr())
+	}
+	conn, err := f.Board(1).Dial(net.Dialer{Timeout: fleet.CallLimit}, "tcp", net.JoinHostPort(address.Addr().String(),
+		"2380"))
+	if err != nil {
+		t.Fatalf("its etcd does not listen there: %v", err)
+	}
+	conn.Close()
+}
+
+// TestIdleNoAddress_SaysWhatIsThereAndWhatWouldFit has one board for each reason. None of them sees another one.
+func TestIdleNoAddress_SaysWhatIsThereAndWhatWouldFit(t *testing.T) {
+	cases := []struct {
+		name      string
+		p         fleet.Profile
+		spoil     func(*boards.Board)
+		why, hint string
+	}{
+		{"renamed interface", fleet.Profile{Interface: "eth0"}, func(b *boards.Board) {
+			b.IP("link set eth0 down", "link set eth0 name end0", "link set end0 up")
+		}, "there is no interface eth0; end0 has 10.77.0.11/16",
+			"set `network.interface: end0` in every profile, or `network.cidr: 10.77.0.0/16`"},
+		{"no default route", fleet.Profile{}, func(b *boards.Board) { b.IP("route del default") },
+			"no default route", "`network.cidr: 10.77.0.0/16` would fit"},
+		{"a CIDR that no address lies in", fleet.Profile{CIDR: "10.9.0.0/16"}, func(*boards.Board) {},
+			"no usable address inside network.cidr 10.9.0.0/16; eth0 has 10.77.0.13/16",
+			"`network.cidr: 10.77.0.0/16` would fit"},
+		{"no DHCP server", fleet.Profile{}, func(b *boards.Board) {
+			b.RemoveAddresses()
+			b.IP("addr add 169.254.3.4/16 dev eth0")
+		}, "eth0 has only 169.254.3.4, which a machine gives itself while no DHCP server answers",
+			"check the DHCP server"},
+		{"IPv6 link-local only", fleet.Profile{}, func(b *boards.Board) {
+			b.RemoveAddresses()
+			b.IP("addr add fe80::5/64 dev eth0 nodad")
+		}, "eth0 has only the IPv6 link-local address fe80::5", "check the cable and the DHCP server"},
+		{"cable out", fleet.Profile{}, (*boards.Board).Unplug, "no link on eth0", "check the cable"},
+	}
+	f := fleet.New(t, len(cases))
+	secret := f.NewSecret()
+	for i, c := range cases {
+		b := f.Board(i + 1)
+		c.spoil(b)
+		c.p.Cluster, c.p.Secret, c.p.Boards, c.p.Voters = "lab", secret, 3, 3
+		f.Join(c.p.YAML(), b)
+	}
+	for i, c := range cases {
+		b := f.Board(i + 1)
+		f.Await(c.name, []*boards.Board{b}, outside.InState("idle/no-address"), outside.Says(c.why, c.hint))
+		for _, verb := range []string{"status", "explain"} {
+			if said := f.Must(b, "agent", verb); !strings.Contains(said, c.why) || !strings.Contains(said, c.hint) {
+				t.Errorf("%s: agent %s does not say %q and %q:\n%s", c.name, verb, c.why, c.hint, said)
+			}
+		}
+	}
+}
+
+// inMemory starts agents on boards that keep /var/lib in memory, as log2ram and an overlay root do: a power cut takes
+// it.
+func inMemory(f *fleet.Fleet, p fleet.Profile, on ...*boards.Board) {
+	f.T.Helper()
+	for _, b := range on {
+		b.PowerOn()
+		f.Must(b, "mount", "-t", "tmpfs", "tmpfs", "/var/lib")
+	}
+	f.Join(p.YAML(), on...)
+}
+
+// Without the row three boards found a cluster, and found another one after the cut, in which all that was written is
+// gone.
+func TestIdleNoDisk_MainsCutWithStateInMemory(t *testing.T) {
+	f := fleet.New(t, 3)
+	p := fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 3, Voters: 3,
+		Seeds: []string{f.Board(1).Address()}, NoDataLoss: true}
+	holds := outside.All(outside.InState("idle/no-disk"), outside.NothingFounded,
+		outside.WhySays("lies in memory (tmpfs at /var/lib)"))
+	for _, moment := range []string{"at first", "after a mains cut"} {
+		inMemory(f, p, f.Boards()...)
+		f.Await(moment+" all say that their state lies in memory", f.Boards(), holds, outside.SeesAlive(3))
+		f.Throughout(moment+" they found nothing", 4*time.Second, f.Boards(), holds)
+		f.PowerCut()
+	}
+	f.Join(p.YAML(), f.Boards()...)
+	f.Await("with disks they found", f.Boards(), outside.Settled(3, 0))
+}
+
+// A fleet with enough disks founds without the board that has none, and gives it no seat.
+func TestIdleNoDisk_OneOfFour(t *testing.T) {
+	f := fleet.New(t, 4)
+	p := fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 4, Voters: 3,
+		Seeds: []string{f.Board(1).Address()}, NoDataLoss: true, ReplaceAfter: 10 * time.Second}
+	inMemory(f, p, f.Board(1))
+	p.NoDataLoss = false
+	f.Join(p.YAML(), f.Pick(2, 3, 4)...)
+	f.Await("three voters", f.Pick(2, 3, 4), outside.Settled(3, 0))
+	f.AwaitDoctor("which board has no disk", f.Boards(), f.Board(1).Hostname+" needs help", "lies in memory")
+	f.Board(2).PowerCut()
+	// A standby would have the dead voter's seat by then.
+	f.Throughout("no seat for the fourth", p.ReplaceAfter+8*time.Second, f.Pick(1), outside.InState("idle/no-disk"))
+	f.Etcdctl(f.Board(1), "put", "through", "the board without a disk")
+}
+
+func TestIdleNoDisk_OwnerAcceptsTheLoss(t *testing.T) {
+	f := fleet.New(t, 1)
+	inMemory(f, fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 1, Voters: 1}, f.Board(1))
+	f.Await("founded", f.Boards(), outside.Settled(1, 0))
+	if text := f.Must(f.Board(1), "agent", "status"); !strings.Contains(text, "accept_data_loss") {
+		t.Errorf("status does not warn:\n%s", text)
+	}
+}
+
+func TestIdleNoDisk_DataDirectoryIsAMountPoint(t *testing.T) {
+	f := fleet.New(t, 1)
+	b := f.Board(1)
+	b.PowerOn()
+	f.Must(b, "mkdir", "-p", "/var/lib/other", "/var/lib/muster/etcd")
+	f.Must(b, "mount", "--bind", "/var/lib/other", "/var/lib/muster/etcd")
+	p := fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 1, Voters: 1}
+	f.Join(p.YAML(), b)
+	f.Await("it says what is in the way", f.Boards(), outside.InState("idle/no-disk"), outside.NothingFounded,
+		outside.WhySays("/var/lib/muster/etcd is a mount point"))
+	f.StopAgent(b)
+	f.Must(b, "umount", "/var/lib/muster/etcd")
+	b.Start("run")
+	f.Await("founded", f.Boards(), outside.Settled(1, 0))
+}

@@ -1,0 +1,294 @@
+package laptop
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"muster/integration/fleet"
+	"muster/integration/outside"
+	"muster/integration/scenarios/internal/orders"
+	"muster/integration/scenarios/internal/rollout"
+	"muster/internal/testtier"
+)
+
+// cuts starts a command, and kills it once it has printed some words.
+func (o owner) cuts(command, words string) {
+	o.Fleet.T.Helper()
+	o.types("rm -f out pid", 0)
+	p := o.begins(command)
+	o.types(fmt.Sprintf("until grep -qs %q out; do ! grep -s ^exit out || exit 1; sleep 0.02; done; kill -KILL $(cat pid)",
+		words), 0)
+	<-p.Done()
+}
+
+func TestLaptop_RepeatedBack(t *testing.T) {
+	testtier.Long(t)
+	o := newOwner(t, 3)
+	next := o.profile
+	next.Etcd = []string{"max_txn_ops: 500"}
+	o.WriteFile("/tmp/next.yaml", next.YAML(), 0o600)
+	const apply, back = "agent profile apply next.yaml --yes $P", "agent profile back --yes $P"
+	o.cuts(apply, "is changing")
+	o.types(apply, 0, "no second order", "the boards run settings edition 1")
+
+	o.cuts(back, "is changing")
+	o.types(back+" --timeout 1ms", 4, "no second order") // while the edition rolls
+	o.patiently().Says("agent rollout --profile lab.yaml -o json | tr -d ' \n'", 0, `"number":2,"state":"done"`)
+	o.types(back, 0, "no second order", "the boards run settings edition 2")
+	o.types(back+" --no-wait", 0, "Back to edition 1")
+}
+
+func TestLaptop_RepeatedRecovery(t *testing.T) {
+	testtier.Long(t)
+	o := newOwner(t, 3)
+	o.types("agent wait --for writes $P && agent etcdctl $P put key saved && agent snapshot save lab.db $P", 0)
+	recover := "agent recover --from lab.db --replace $P" + asking(o.Leader)
+	uploads := "agent snapshot list -o json --profile lab.yaml" + asking(o.Leader) + " | grep -c 'a file'; true"
+	// The command is killed at its prompt.
+	o.types(`mkfifo keys; script -qec "echo \$\$ >pid; exec `+recover+`" /dev/null <>keys >out &
+			until grep -qs Continue out; do sleep 0.1; done; `+uploads+`; kill -KILL $(cat pid); wait`, 0, "1")
+	o.Says(uploads, 0, "0")
+
+	recover += " --yes"
+	generation := func(n int) {
+		t.Helper()
+		o.patiently().Says("agent status -o json --profile lab.yaml | tr -d ' \n'", 0, fmt.Sprintf(`"generation":%d,`, n))
+	}
+	o.types(recover+" --timeout 1ms", 4)
+	o.types(recover+" --timeout 1ms; true", 0, "no second order") // usually before the new cluster works
+	generation(2)
+	o.Fleet.Await("recovered", o.on, outside.Settled(3, 0))
+	o.types("agent etcdctl $P put key later && "+recover+" && agent etcdctl $P get key", 0,
+		"the new cluster works", "later")
+	generation(2)
+	o.types(recover+" && agent etcdctl $P get key", 0, "is replaced", "saved")
+}
+
+// slowOrders gives orders from a laptop to a standby whose link makes them take seconds.
+type slowOrders struct {
+	owner
+	*orders.Halfway
+}
+
+func newSlowOrders(t *testing.T, keys, keySize int) slowOrders {
+	o := newOwner(t, 4)
+	h := &orders.Halfway{Rig: &rollout.Rig{Fleet: o.Fleet, Profile: o.profile, Roles: o.Roles}, Caller: o.Standbys[0],
+		Client: o.Fleet.LocalClient(o.Leader),
+		Keys:   keys, KeySize: keySize}
+	o.Fleet.AwaitWrites(h.Client)
+	h.Fill()
+	return slowOrders{o, h}
+}
+
+// halfDone starts a command and calls lose once it has changed some keys. Then a client writes the last key and a new one.
+func (s slowOrders) halfDone(command string, lose func()) {
+	s.T.Helper()
+	before := s.Count()
+	s.Caller.LimitLink(8 * s.Keys * s.KeySize / 4) // all keys in four seconds
+	s.types("rm -f out pid", 0)
+	s.begins("env --default-signal=INT " + command) // a shell's background job ignores Ctrl-C
+	// The order's file and its undo snapshot cross the slow link first.
+	s.Laptop.Fleet.Within(12*fleet.Patience).Poll(10*time.Millisecond, func() bool {
+		changed := s.Count() - before
+		return max(changed, -changed) > s.Keys/20
+	})
+	lose()
+	if n := s.Count(); n == 0 || n == s.Keys {
+		s.T.Fatalf("the order was not met halfway: there are %d keys", n)
+	}
+	s.Do(clientv3.OpPut(s.Key(s.Keys-1), "client"), clientv3.OpPut("k-new", "client"))
+	s.Caller.LimitLink(0)
+}
+
+func (s slowOrders) mustSpareTheClient(keys int) {
+	s.T.Helper()
+	s.MustHold(s.on[0], s.Key(s.Keys-1), "client")
+	if s.MustHold(s.on[0], "k-new", "client"); s.Count() != keys {
+		s.T.Fatalf("there are %d keys, want %d", s.Count(), keys)
+	}
+}
+
+// outlives tries an order that leaves so many keys. reset brings back the state before it.
+func (s slowOrders) outlives(command, done string, keys int, reset func()) {
+	command += " --yes $P" + asking(s.Caller)
+	back := func() { s.Await("whole", s.on, outside.Settled(3, 1)) }
+
+	s.T.Log("the agent restarts, and the command follows")
+	s.halfDone(command, func() { s.StopAgent(s.Caller) })
+	s.Laptop.Fleet.Start(s.Caller)
+	s.patiently().Says("cat out", 0, done, "exit 0")
+	s.mustSpareTheClient(keys)
+	back()
+
+	s.T.Log("the board loses power, and then the command is killed")
+	reset()
+	s.halfDone(command, func() { s.Caller.PowerCut(); s.types("kill -KILL $(cat pid)", 0) })
+	s.Return(s.Caller)
+	s.Eventually("the board finishes the order", func(context.Context) error {
+		if n := s.Count(); n != keys {
+			return fmt.Errorf("%d keys", n)
+		}
+		return nil
+	})
+	back()
+	s.types(command, 0, "no second order", done)
+	s.mustSpareTheClient(keys)
+
+	s.T.Log("the owner stops the order, and the agent restarts")
+	reset()
+	s.halfDone(command, func() {
+		s.types("kill -INT $(cat pid)", 0)
+		s.Await("all boards warn", s.on, outside.Says(" --resume "))
+	})
+	stopped := s.Count()
+	s.StopAgent(s.Caller)
+	s.Laptop.Fleet.Start(s.Caller)
+	back()
+	s.Await("all boards have seen its board return", s.on, outside.Says(" --resume "))
+	s.Throughout("it stays stopped", 8*time.Second, s.on, outside.Says(" --resume "))
+	if n := s.Count(); n != stopped {
+		s.T.Fatalf("%d keys have become %d", stopped, n)
+	}
+	s.types(command, 0, "no second order", done)
+	s.mustSpareTheClient(keys)
+	s.Await("the warning ends", s.on, outside.SaysNothingOf("half done"))
+
+	s.T.Log("a second order, after the first was seen to end")
+	s.types(command+" && agent etcdctl $P get k-new -w json | grep -vc kvs", 0, done)
+}
+
+func TestLaptop_DeletionOutlivesAPowerCut(t *testing.T) {
+	testtier.Long(t)
+	s := newSlowOrders(t, 256, 64<<10) // a deletion lists 64 such keys at a time, which is its slow part
+	s.outlives("agent delete k", "deleted", 2, func() { s.Do(clientv3.OpDelete("k-new")); s.Fill() })
+
+	t.Log("the owner stops the order, follows the hint, and gives a second order")
+	s.Fill()
+	command := "agent delete k --yes $P" + asking(s.Caller)
+	s.halfDone(command, func() { s.types("kill -INT $(cat pid)", 0) })
+	s.Await("all boards warn", s.on, outside.Says("agent delete --resume"))
+	s.types(s.hinted(s.types("agent status $P"+asking(s.owner.Leader), 0), "agent delete")+" --yes", 0, "deleted")
+	s.mustSpareTheClient(2)
+	s.types(command, 0, "deleted 2 keys")
+}
+
+func TestLaptop_RestoreOutlivesAPowerCut(t *testing.T) {
+	testtier.Long(t)
+	s := newSlowOrders(t, 3000, 500)
+	s.types("agent snapshot save lab.db $P", 0)
+	reset := func() { s.Must(s.on[0], "agent", "delete", "k", "--yes", "--compact") }
+	reset()
+	s.outlives("agent restore lab.db", "restored: ", s.Keys+1, reset)
+}
+
+// TestLaptop_RestoreOutlivesItsLeader shuts the board of the order down while it leads, and then has the owner dismiss
+// an order whose board is off.
+func TestLaptop_RestoreOutlivesItsLeader(t *testing.T) {
+	testtier.Long(t)
+	s := newSlowOrders(t, 3000, 500)
+	s.types("agent snapshot save lab.db $P && agent delete k --yes --compact $P", 0)
+	s.Caller, s.Client = s.owner.Leader, s.Laptop.Fleet.LocalClient(s.owner.Followers[0])
+	command := "agent restore lab.db --yes $P" + asking(s.Caller)
+	s.halfDone(command, func() { s.StopAgent(s.Caller) })
+	s.Laptop.Fleet.Start(s.Caller)
+	s.patiently().Says("cat out", 0, "restored: ", "exit 0")
+	s.mustSpareTheClient(s.Keys + 1)
+
+	s.Caller = s.owner.Standbys[0]
+	s.Laptop.Fleet.Await("whole", s.on, outside.Settled(3, 1))
+	s.types("agent delete k --yes --compact $P", 0)
+	s.halfDone("agent restore lab.db --yes $P"+asking(s.Caller), func() { s.StopAgent(s.Caller) })
+	s.Laptop.Fleet.Await("the others warn", s.owner.Voters, outside.Says("salvage --dismiss"))
+	s.types(s.hinted(s.types("agent status $P", 0), "agent salvage"), 0, "dismissed")
+	left := s.Count()
+	s.Laptop.Fleet.Start(s.Caller)
+	s.Laptop.Fleet.Await("whole", s.on, outside.Settled(3, 1))
+	s.Throughout("it stays dismissed", 8*time.Second, s.on, outside.SaysNothingOf("half done"))
+	if n := s.Count(); n != left {
+		t.Errorf("%d keys have become %d", left, n)
+	}
+}
+
+// TestLaptop_AfterARotation repeats its end, and wants the certificate that another board has just renewed in a list.
+func TestLaptop_AfterARotation(t *testing.T) {
+	testtier.Long(t)
+	o := newOwner(t, 4)
+	keeper := o.Standbys[0]
+	o.types("agent wait --for writes $P", 0)
+	o.Fleet.Must(keeper, "agent", "cert", "issue", "web", "--for", "root")
+	o.types("agent rotate --finish --yes $P", 5)
+	o.types("agent rotate $P --out new.yaml --yes", 0)
+	if list := o.types("agent cert list --profile new.yaml"+asking(o.Leader), 0); !strings.Contains(list, "valid, kept") {
+		t.Error("the renewed certificate is missing")
+	}
+	o.types("agent rotate --finish --profile new.yaml --yes", 0, "is given up")
+	o.types("agent rotate --finish --profile new.yaml --yes", 0, "given up already")
+	o.types("agent rotate --finish $P --out new.yaml --yes", 0, "given up already")
+}
+
+// ages makes the laptop's remembered orders old. A file without its first key, the checksum, is taken as it is.
+func (o owner) ages() {
+	o.Fleet.T.Helper()
+	o.types(`sed -i -e 2d -e 's/"at": "[0-9]*/"at": "2001/' cache/muster/*-sent-*`, 0)
+}
+
+// TestLaptop_OrderYieldsToItsUndoing has the owner pull the plug on a wrong deletion, and restore the keys.
+func TestLaptop_OrderYieldsToItsUndoing(t *testing.T) {
+	testtier.Long(t)
+	s := newSlowOrders(t, 256, 64<<10)
+	s.types("agent snapshot save $P"+asking(s.owner.Leader)+" | cut -d: -f1 >saved", 0)
+	command := "agent delete k --yes $P" + asking(s.Caller)
+	s.halfDone(command, func() { s.Caller.PowerCut(); s.types("kill -KILL $(cat pid)", 0) })
+	s.types("agent restore $(cat saved) --missing --yes $P"+asking(s.owner.Leader)+" | cut -c1-80", 0, "restored: ")
+	s.Return(s.Caller)
+	s.Await("all boards warn", s.on, outside.Says("agent delete --resume"))
+	s.types(command, 1, "has stopped halfway", "gives a new order")
+	s.mustSpareTheClient(s.Keys + 1)
+
+	t.Log("a script's next run finds an order that has ended")
+	s.halfDone(command, func() { s.Caller.PowerCut(); s.types("kill -KILL $(cat pid)", 0) })
+	s.Return(s.Caller)
+	s.Poll(100*time.Millisecond, func() bool { return s.Count() == 2 })
+	s.Await("whole", s.on, outside.Settled(3, 1))
+	s.ages()
+	s.types(command, 1, "has run to its end", "gives a new order")
+	s.types(command, 0, "deleted 2 keys")
+
+	t.Log("the board of the order is dead for good")
+	s.Fill()
+	s.halfDone(command, func() { s.Caller.PowerCut(); s.types("kill -KILL $(cat pid)", 0) })
+	s.ages()
+	s.types("agent delete k --yes --timeout 5s $P", 1, "gives a new order")
+	s.types("agent delete k --yes $P", 0, "deleted")
+}
+
+// TestLaptop_OldOrderIsNoSuccess types the words of an order again, for another purpose.
+func TestLaptop_OldOrderIsNoSuccess(t *testing.T) {
+	testtier.Long(t)
+	o := newOwner(t, 3)
+	next := o.profile
+	next.Etcd = []string{"max_txn_ops: 500"}
+	o.WriteFile("/tmp/next.yaml", next.YAML(), 0o600)
+	o.types("agent wait --for writes $P && agent etcdctl $P put key saved && agent snapshot save lab.db $P", 0)
+	o.types("agent profile apply next.yaml --yes $P", 0)
+	o.types("agent profile back --yes $P --timeout 1ms", 4)
+	o.patiently().Says("agent rollout --profile lab.yaml -o json | tr -d ' \n'", 0, `"number":2,"state":"done"`)
+	o.ages()
+	o.types("agent profile back --yes $P", 1, "edition 2, which is done", "gives a new order")
+
+	for i, source := range []string{"lab.db", "- <lab.db"} {
+		recover := "agent recover --replace --yes $P --from " + source
+		o.types("agent etcdctl $P put key later && "+recover+" --timeout 1ms", 4)
+		o.patiently().Says("agent status -o json --profile lab.yaml | tr -d ' \n'", 0, fmt.Sprintf(`"generation":%d,`, i+2))
+		o.Fleet.Await("recovered", o.on, outside.Settled(3, 0))
+		if i == 0 { // a pipe may carry another snapshot at once
+			o.ages()
+		}
+		o.types(recover, 1, "a recovery has begun since", "gives a new order")
+	}
+}

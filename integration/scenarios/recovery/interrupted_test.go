@@ -1,0 +1,191 @@
+package recovery
+
+import (
+	"context"
+	"errors"
+	"os/exec"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"muster/integration/fleet"
+	"muster/integration/outside"
+	"muster/integration/scenarios/internal/orders"
+	"muster/integration/scenarios/internal/rollout"
+	"muster/internal/testbuild"
+	"muster/internal/testtier"
+)
+
+func newHalfway(t *testing.T, boards, voters, keys, keySize int) *orders.Halfway {
+	r := rollout.New(t, boards, func(p *fleet.Profile) { p.Voters = voters })
+	h := &orders.Halfway{Rig: r, Caller: r.Standbys[0], Client: r.LocalClient(r.Leader),
+		Keys: keys, KeySize: keySize}
+	r.AwaitWrites(h.Client)
+	h.Fill()
+	return h
+}
+
+// TestRestore_Interrupted resumes after each loss, when clients have written and the history is compacted.
+func TestRestore_Interrupted(t *testing.T) {
+	testtier.Long(t)
+	h := newHalfway(t, 2, 1, 3000, 500)
+	h.Must(h.Caller, "agent", "snapshot", "save", ownersFile)
+	first, last := h.Key(0), h.Key(h.Keys-1)
+	for name, lose := range h.Losses() {
+		t.Log(name)
+		h.Expect(h.Leader, 0, nil, "delete", "--yes", "--compact", "k")
+		id := h.Interrupt(lose, "restore", "--yes", ownersFile)
+		h.Do(clientv3.OpPut(first, "client"), clientv3.OpPut(last, "client"), clientv3.OpPut("k-new", "client"))
+		h.Expect(h.Leader, 0, nil, "delete", "--yes", "--compact", "nothing")
+		h.Expect(h.Leader, 5, []string{"was given on " + h.Caller.Hostname}, "restore", "--yes", "--resume", id)
+		h.Await("it has a cluster", h.Boards(), outside.Settled(1, 1))
+		h.Expect(h.Caller, 0, []string{"except 1 that a client changed first", "to undo it"}, "restore", "--yes",
+			"--resume", id)
+		for _, key := range []string{first, last, "k-new"} {
+			h.MustHold(h.Leader, key, "client")
+		}
+		if n := h.Count(); n != h.Keys+1 {
+			t.Errorf("%s: there are %d keys", name, n)
+		}
+		h.AwaitNoWarning()
+		h.Eventually("the board has given the file up", func(context.Context) error {
+			if list := h.Must(h.Caller, "agent", "snapshot", "list", "-o", "json"); strings.Contains(list, "a file") {
+				return errors.New(list)
+			}
+			return nil
+		})
+	}
+	if left := h.Must(h.Caller, "ls", "/var/lib/muster/orders"); left != "" {
+		t.Errorf("files are left: %s", left)
+	}
+}
+
+// TestRestore_InterruptedAndNotResumed ends the warning in each of the other ways, in a fleet with two standbys.
+func TestRestore_InterruptedAndNotResumed(t *testing.T) {
+	testtier.Long(t)
+	h := newHalfway(t, 5, 3, 3000, 500)
+	name, _, _ := strings.Cut(h.Must(h.Caller, "agent", "snapshot", "save"), ":")
+	kill := h.Losses()["SIGKILL"]
+	deleted := h.Expect(h.Leader, 0, nil, "delete", "--yes", "k")
+	history := strings.Fields(deleted[strings.Index(deleted, "restore --missing"):])
+
+	id := h.Interrupt(kill, append(history, "--yes")...)
+	h.Expect(h.Standbys[1], 1, []string{id}, "doctor")
+	if status := h.Must(h.Standbys[1], "agent", "status"); strings.Contains(status, "All is well") {
+		t.Error(status)
+	}
+	_, undo, _ := strings.Cut(h.Expect(h.Caller, 0, nil, "restore", "--resume", id, "--check"), "to undo it: agent ")
+	h.Expect(h.Caller, 0, []string{"removed"}, append(strings.Fields(undo), "--yes")...)
+	h.AwaitNoWarning()
+
+	id = h.Interrupt(kill, "restore", name, "--yes")
+	h.Expect(h.Standbys[1], 0, []string{"dismissed"}, "salvage", "--dismiss", id)
+	h.AwaitNoWarning()
+
+	h.Interrupt(kill, "restore", name, "--yes")
+	h.Expect(h.Caller, 0, nil, "restore", name, "--yes")
+	h.AwaitNoWarning()
+
+	// A closed pipe loses only the output.
+	h.Expect(h.Leader, 0, nil, "delete", "--yes", "k")
+	for _, step := range []struct {
+		order string
+		keys  int
+	}{{"restore " + name, h.Keys}, {"delete k", 0}} {
+		h.Must(h.Caller, "sh", "-c", "agent "+step.order+" --yes | true")
+		if n := h.Count(); n != step.keys {
+			t.Errorf("%s into a closed pipe: there are %d keys", step.order, n)
+		}
+	}
+}
+
+// TestRestore_InterruptedAndReplaced: the warning ends with the cluster whose keys it is about.
+func TestRestore_InterruptedAndReplaced(t *testing.T) {
+	testtier.Long(t)
+	h := newHalfway(t, 2, 1, 3000, 500)
+	h.Must(h.Caller, "agent", "snapshot", "save", ownersFile)
+	h.Expect(h.Leader, 0, nil, "delete", "--yes", "k")
+	h.Interrupt(h.Losses()["SIGKILL"], "restore", "--yes", ownersFile)
+	h.Expect(h.Caller, 0, nil, "recover", "--yes", "--replace", "--from", ownersFile)
+	h.Await("the fleet has the new cluster", h.Boards(), outside.Settled(1, 1))
+	h.AwaitNoWarning()
+}
+
+// TestDelete_Interrupted resumes after each loss, and spares what clients have written since.
+func TestDelete_Interrupted(t *testing.T) {
+	testtier.Long(t)
+	h := newHalfway(t, 2, 1, 256, 64<<10) // a deletion lists 64 such keys at a time, which is its slow part
+	last := h.Key(h.Keys - 1)
+	for name, lose := range h.Losses() {
+		t.Log(name)
+		id := h.Interrupt(lose, "delete", "--yes", "--compact", "k")
+		h.Do(clientv3.OpPut("k-new", "client"), clientv3.OpPut(last, "client"))
+		h.Expect(h.Caller, 0, []string{`prefix "k"`, "the history is compacted"}, "delete", "--yes", "--resume", id)
+		if h.MustHold(h.Leader, last, "client"); h.Count() != 2 {
+			t.Errorf("%s: %d keys are left", name, h.Count())
+		}
+		h.AwaitNoWarning()
+		h.Do(clientv3.OpDelete("k-new"))
+		h.Fill()
+	}
+	id := h.Interrupt(h.Losses()["SIGKILL"], "delete", "--yes", "k")
+	_, undo, _ := strings.Cut(h.Expect(h.Caller, 0, nil, "delete", "--yes", "--resume", id), "until then: agent ")
+	if h.Expect(h.Leader, 0, nil, append(strings.Fields(undo), "--yes")...); h.Count() != h.Keys {
+		t.Errorf("the undo has brought back %d keys", h.Count())
+	}
+}
+
+// TestOrders_GoOnWithoutTheirCaller kills each command as soon as it says that its order was taken.
+func TestOrders_GoOnWithoutTheirCaller(t *testing.T) {
+	testtier.Long(t)
+	r := rollout.New(t, 3, func(p *fleet.Profile) { p.Voters = 1 })
+	on := r.Standbys[0]
+	abandon := func(taken string, args ...string) {
+		t.Helper()
+		before := strings.Count(on.Log(), taken)
+		p := on.Start(append(args, "--yes")...)
+		r.Poll(time.Millisecond, func() bool { return strings.Count(on.Log(), taken) > before })
+		_ = p.Signal(syscall.SIGKILL) // on a busy machine it may have ended
+		<-p.Done()
+	}
+	abandon("will get another secret", "rotate")
+	r.Await("rotated", r.Boards(), outside.Settled(1, 2), outside.SecretIs("next"))
+	abandon("will give up the former secret", "rotate", "--finish")
+	r.Await("finished", r.Boards(), outside.Settled(1, 2), outside.SecretIs("settled"))
+
+	on.WriteFile("/tmp/new.yaml", r.With("max_txn_ops: 500").YAML(), 0o600)
+	abandon("rollout=ordered", "profile", "apply", "/tmp/new.yaml")
+	r.AwaitValue("max_txn_ops", "500", r.Boards()...)
+	r.AwaitState("idle", "", r.Boards()...)
+
+	abandon("is being expelled by order", "expel", r.Standbys[1].Hostname)
+	r.Await("expelled", r.Standbys[1:], outside.Says("no longer works in its fleet"))
+	r.Await("the others go on", r.Pick(on.Index, r.Leader.Index), outside.SecretIs("settled"), outside.HasQuorum)
+	abandon("and stays out", "leave")
+	r.Await("left", r.Pick(on.Index), outside.InState("leave"), outside.WaitsFor("agent join"))
+}
+
+// TestDelete_FromTheVersionBefore runs the new command while the older agent still runs.
+func TestDelete_FromTheVersionBefore(t *testing.T) {
+	testtier.Long(t)
+	before := testbuild.Before(t)
+	f, install := fleet.NewFrom(t, before, 1)
+	f.Join(f.NewProfile("--cluster", "lab", "--boards", "1"), f.Boards()...) // with the keys that this release knows
+	c := f.AwaitRoles("founded", f.Boards(), outside.Settled(1, 0))
+	f.Eventually("a key is written", f.Accepts(c.Leader, "key", "value"))
+	install()
+	if out := f.Must(c.Leader, "agent", "delete", "--yes", "--compact", "k"); !strings.Contains(out, "deleted 1 key") {
+		t.Error(out)
+	}
+	want := "older version"
+	if flags, _ := exec.Command(before, "restore", "--help").Output(); strings.Contains(string(flags), "--resume") {
+		want = "no restore order"
+	}
+	_, said, code := c.Leader.Run(t.Context(), "restore", "--yes", "--resume", "restore-k3f7qa")
+	if code == 0 || !strings.Contains(said, want) {
+		t.Errorf("exit %d: %s", code, said)
+	}
+}

@@ -1,0 +1,83 @@
+package recovery
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"muster/integration/boards"
+	"muster/integration/fleet"
+	"muster/integration/outside"
+	"muster/internal/testtier"
+)
+
+// TestLostQuorum_RefusalsAgreeWithStatus: gossip shows voters without power as healthy for a while. The fleet has the
+// default times, and the owner follows the hint.
+func TestLostQuorum_RefusalsAgreeWithStatus(t *testing.T) {
+	testtier.Long(t)
+	f := fleet.New(t, 5)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3, ReplaceAfter: 10 * time.Minute})
+	f.Eventually("a key is written", f.Accepts(c.Leader, "key", "value"))
+	boards.Vanish(c.Followers...)
+	f.Within(fleet.UntilTold).Eventually("the refusal names the voters that are off", func(ctx context.Context) error {
+		_, said, code := c.Leader.Run(ctx, "recover", "--check")
+		if said = fleet.Unwrapped(said); ctx.Err() == nil && (code != 5 || strings.Contains(said, "has a quorum")) {
+			t.Fatalf("recover --check: exit %d, %s", code, said)
+		}
+		if !strings.Contains(said, "may have newer data") {
+			return fmt.Errorf("not yet: %s", said)
+		}
+		return nil
+	})
+	f.AwaitWords("the hint is mild", []*boards.Board{c.Leader}, "switch the other voters on")
+	mustNotOfferRecovery(f, c.Leader, c.Standbys[0])
+	f.Return(c.Followers...)
+	f.Await("the cluster continues", f.Boards(), outside.Settled(3, 2))
+	f.MustHold(c.Standbys[1], "key", "value")
+}
+
+// TestLostQuorum_AStandbyFindsNobody restarts a standby behind a split and then behind a firewall, while the cluster works.
+func TestLostQuorum_AStandbyFindsNobody(t *testing.T) {
+	testtier.Long(t)
+	f := fleet.New(t, 5)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3, ReplaceAfter: 10 * time.Minute,
+		Seeds: []string{f.Board(1).Address(), f.Board(2).Address()}})
+	b := c.Standbys[0]
+	f.Await("the standby has read the members", []*boards.Board{b}, outside.WhySays("the cluster has 3 voters"))
+	f.StopAgent(b)
+	f.Split(b.Index)
+	f.Start(b)
+	voters := []string{c.Leader.Hostname, c.Followers[0].Hostname, c.Followers[1].Hostname}
+	slices.Sort(voters)
+	f.Within(fleet.UntilTold).AwaitOutput(b, "doctor", "No quorum answers this board", "the voters were "+
+		strings.Join(voters, ", "), "check that the voters are on, and the network", "`discovery.seeds`")
+	f.Show("alone", b)
+	mustNotOfferRecovery(f, b)
+	for _, each := range f.Boards() {
+		each.BlockPorts("tcp", 7946)
+	}
+	f.Heal()
+	f.Within(fleet.UntilTold).AwaitOutput(b, "doctor", "gossip does not get through", "port 7946")
+	mustNotOfferRecovery(f, b)
+	for _, each := range f.Boards() {
+		each.UnblockPorts()
+	}
+	f.Within(fleet.UntilTold).Await("the standby is back", f.Boards(), outside.Settled(3, 2))
+}
+
+func mustNotOfferRecovery(f *fleet.Fleet, on ...*boards.Board) {
+	f.T.Helper()
+	for _, b := range on {
+		status, _, _ := b.Exec(f.T.Context(), "agent", "status")
+		doctor, _, _ := b.Exec(f.T.Context(), "agent", "doctor")
+		f.T.Log(doctor)
+		for source, text := range map[string]string{"status": status, "doctor": doctor, "the log": b.Log()} {
+			if strings.Contains(fleet.Unwrapped(text), "agent recover") {
+				f.T.Errorf("%s of %s offers a recovery:\n%s", source, b.Hostname, text)
+			}
+		}
+	}
+}

@@ -1,0 +1,186 @@
+package recovery
+
+import (
+	"context"
+	"errors"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"muster/integration/boards"
+	"muster/integration/fleet"
+	"muster/integration/outside"
+	"muster/internal/testbuild"
+	"muster/internal/testtier"
+)
+
+// bootGap is the time between two boards after a power cut: longer than a board looks at a second cluster.
+const bootGap = 8 * time.Second
+
+// trial is a fleet, and a spare board behind a cut that has restored the fleet's snapshot under the fleet's profile.
+type trial struct {
+	*lostFleet
+	fleet.Roles
+	real    []*boards.Board
+	cluster string
+	spare   *boards.Board
+}
+
+// tryBackup founds a fleet of n boards, of which the next is the spare. further boards stay off.
+func tryBackup(t *testing.T, n, further int, flags func(fleet.Roles) []string) trial {
+	r := trial{lostFleet: &lostFleet{Fleet: fleet.New(t, n+1+further)}}
+	r.real, r.spare = r.Boards()[:n], r.Board(n+1)
+	r.profile, r.Roles = r.Found(fleet.Profile{Cluster: "lab", Boards: n, Voters: 3}, r.real...)
+	r.cluster = r.Members(r.Leader).Cluster()
+	r.Eventually("a key is written", r.Accepts(r.Leader, "key", "value"))
+	r.save(r.Leader)
+	r.Split(r.spare.Index)
+	r.Join(r.profile.YAML(), r.spare)
+	r.Await("the spare waits for other boards", r.Pick(r.spare.Index), outside.InState("found/waiting"))
+	r.mustRecoverFromFile(r.spare, flags(r.Roles)...)
+	return r
+}
+
+func nobodyGone(fleet.Roles) []string { return nil }
+
+func namedGone(on []*boards.Board) (flags []string) {
+	for _, b := range on {
+		flags = append(flags, "--gone", b.Hostname)
+	}
+	return flags
+}
+
+// bootBeside starts boards one by one. Each stays in its cluster after it has heard of the other one.
+func bootBeside(f *fleet.Fleet, cluster string, on ...*boards.Board) {
+	f.T.Helper()
+	for i, b := range on {
+		read := len(b.Log())
+		f.Return(b)
+		f.Eventually(b.Hostname+" hears of the other cluster", func(context.Context) error {
+			if !strings.Contains(b.Log()[read:], "two generations") {
+				return errors.New("it has not")
+			}
+			return nil
+		})
+		f.Throughout("no board leaves its cluster", bootGap, on[:i+1], outside.InCluster(cluster))
+	}
+}
+
+// mustHoldAgain waits until the voters work beside the spare, and checks that no real board has lost anything.
+func (r trial) mustHoldAgain() {
+	r.T.Helper()
+	r.Within(fleet.Vouching+fleet.Patience).Await("the voters wait for the owner", r.Voters,
+		outside.HoldsIn("two-clusters"), outside.HasQuorum, outside.InCluster(r.cluster))
+	for _, b := range r.real {
+		r.MustHold(b, "after the snapshot", "value")
+	}
+	r.MustKeep(0, r.Voters...)
+}
+
+// TestTwoClusters_ATrialIsMetAtBoot: the spare joins the network while the fleet is off. A standby is back first, and
+// the voters follow one by one. The owner then gives the trial up.
+func TestTwoClusters_ATrialIsMetAtBoot(t *testing.T) {
+	testtier.Long(t)
+	r := tryBackup(t, 5, 0, nobodyGone)
+	boards.Vanish(r.real...)
+	r.Heal()
+	bootBeside(r.Fleet, r.cluster, r.Standbys[0], r.Voters[0], r.Voters[1])
+	r.Return(r.Voters[2], r.Standbys[1])
+	r.mustHoldAgain()
+	r.Must(r.spare, "agent", "yield", "--yes")
+	r.Await("the spare stands by", r.Boards(), outside.Settled(3, 3), outside.OneCluster(r.cluster))
+}
+
+// TestTwoClusters_ATrialAndAStandbyFromTheVersionBefore: the older standby follows the trial, and hands its plan on
+// without the keys that it does not know. The voters hear that copy first.
+func TestTwoClusters_ATrialAndAStandbyFromTheVersionBefore(t *testing.T) {
+	testtier.Long(t)
+	before := testbuild.Before(t)
+	if help, _ := exec.Command(before, "--help").Output(); !strings.Contains(string(help), "hostname") {
+		t.Skip("the earlier agent is older than 0.2.0")
+	}
+	program, err := os.ReadFile(before)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := tryBackup(t, 4, 0, nobodyGone)
+	old := r.Standbys[0]
+	boards.Vanish(r.real...)
+	r.Heal()
+	old.Plug()
+	old.PowerOn()
+	old.WriteFile("/tmp/old/agent", program, 0o755)
+	old.StartCommand("/tmp/old/agent", "join", "--profile", fleet.ProfilePath, "--foreground")
+	r.Await("the older standby has met the trial", r.Pick(old.Index), outside.SeesAlive(2))
+	r.Eventually("it has taken a side", func(ctx context.Context) error {
+		views, err := fleet.Views(ctx, r.Pick(old.Index))
+		if err != nil || outside.HoldsIn("two-clusters")(views) == nil {
+			return err
+		}
+		return outside.InCluster(r.Members(r.spare).Cluster())(views)
+	})
+	bootBeside(r.Fleet, r.cluster, r.Voters[:2]...)
+	r.Return(r.Voters[2])
+	r.real = r.Voters
+	r.mustHoldAgain()
+}
+
+// TestTwoClusters_TheHoldOutlivesAPowerCut: the recovery has named the voters as gone, so only the hold protects them.
+// The owner then chooses the restored cluster, and the last voter and the standby follow by themselves.
+func TestTwoClusters_TheHoldOutlivesAPowerCut(t *testing.T) {
+	testtier.Long(t)
+	r := tryBackup(t, 4, 0, func(c fleet.Roles) []string { return namedGone(c.Voters) })
+	r.Heal()
+	r.mustHoldAgain()
+	r.Throughout("the hold lasts", bootGap, r.Voters, outside.HoldsIn("two-clusters"))
+	boards.Vanish(r.real...)
+	bootBeside(r.Fleet, r.cluster, r.Standbys[0], r.Voters[0], r.Voters[1])
+	r.Return(r.Voters[2])
+	r.mustHoldAgain()
+	for _, b := range r.Voters[:2] {
+		r.Must(b, "agent", "yield", "--yes")
+	}
+	r.Within(2*fleet.Patience).Await("all follow", r.Boards(), outside.Settled(3, 2),
+		outside.OneCluster(r.Members(r.spare).Cluster()))
+}
+
+// TestTwoClusters_AloneBesideATrial: a voter and a standby cannot tell whether the other voters are gone. Each waits
+// for the owner, who follows the hint.
+func TestTwoClusters_AloneBesideATrial(t *testing.T) {
+	testtier.Long(t)
+	r := tryBackup(t, 4, 0, nobodyGone)
+	boards.Vanish(r.real...)
+	r.Heal()
+	restored := r.Members(r.spare).Cluster()
+	for _, b := range []*boards.Board{r.Standbys[0], r.Leader} {
+		r.Return(b)
+		r.Within(fleet.Vouching+fleet.Patience).Await("it waits for the owner", r.Pick(b.Index),
+			outside.HoldsIn("two-clusters"), outside.InCluster(r.cluster), outside.Says("agent yield"))
+		r.Must(b, "agent", "yield", "--yes")
+		r.Await("it has joined", r.Pick(b.Index), outside.InState("join/standby"), outside.InCluster(restored))
+		boards.Vanish(b)
+	}
+	r.MustHaveSetAside(r.Leader, 0, "two-clusters")
+}
+
+// TestTwoClusters_ABlankBoardHasFollowedATrial: the owner ends the trial by switching it off. The board that has taken
+// its plan has no data, and follows the hint.
+func TestTwoClusters_ABlankBoardHasFollowedATrial(t *testing.T) {
+	testtier.Long(t)
+	r := tryBackup(t, 3, 1, nobodyGone)
+	blank := r.Board(5)
+	r.Heal()
+	r.Split(r.spare.Index, blank.Index)
+	r.profile.Seeds = []string{r.spare.Address()}
+	r.Join(r.profile.YAML(), blank)
+	r.Await("it follows the trial", r.Pick(5), outside.InState("join/standby"),
+		outside.InCluster(r.Members(r.spare).Cluster()))
+	r.Heal()
+	r.mustHoldAgain()
+	boards.Vanish(r.spare)
+	r.Await("it names the way back", r.Pick(5), outside.HoldsIn("two-clusters"), outside.Says("agent yield"))
+	r.Must(blank, "agent", "yield", "--yes")
+	r.Await("it stands by for the fleet", r.Pick(1, 2, 3, 5), outside.Settled(3, 1), outside.InCluster(r.cluster))
+}

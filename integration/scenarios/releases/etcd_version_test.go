@@ -1,0 +1,95 @@
+package releases
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"muster/integration/boards"
+	"muster/integration/fleet"
+	"muster/integration/outside"
+	"muster/internal/testtier"
+)
+
+// rewriteVersion changes a version in the database of a board whose agent ended in order.
+func rewriteVersion(t *testing.T, b *boards.Board, from, to string) {
+	t.Helper()
+	b.Edit(fleet.StateDir+"etcd/member/snap/db", func(data []byte) []byte {
+		if !bytes.Contains(data, []byte(from)) {
+			t.Fatalf("the database does not have %q", from)
+		}
+		return bytes.ReplaceAll(data, []byte(from), []byte(to))
+	})
+}
+
+// The other voters keep the quorum, so data that was taken for damaged would be set aside at once.
+func TestEtcdVersion_StoredData(t *testing.T) {
+	f := fleet.New(t, 3)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
+	b, members := c.Leader, f.Members(c.Leader)
+	f.Eventually("the cluster has agreed on its version", f.Accepts(b, "key", "value"))
+	f.Eventually("and stored it", func(context.Context) error {
+		data, err := b.ReadFile(fleet.StateDir + "etcd/member/snap/db")
+		if err == nil && !bytes.Contains(data, []byte("storageVersion3.7.")) {
+			err = errors.New("the database has no storage version yet")
+		}
+		return err
+	})
+	f.StopAgent(b)
+	for _, c := range []struct{ key, version, says, hint string }{
+		{"clusterVersion", "3.8.", "a downgrade is not possible", "with etcd 3.8"},
+		{"storageVersion", "3.8.", "a downgrade is not possible", "with etcd 3.8"},
+		{"clusterVersion", "3.5.", "cannot skip a minor version", "with etcd 3.6"},
+	} {
+		rewriteVersion(t, b, c.key+"3.7.", c.key+c.version)
+		f.Start(b)
+		f.Await(c.key+" "+c.version, f.Pick(b.Index), outside.HoldsIn("etcd-version"), outside.HasQuorum,
+			outside.Says(c.says, c.hint))
+		f.StopAgent(b)
+		rewriteVersion(t, b, c.key+c.version, c.key+"3.7.")
+	}
+	f.Start(b)
+	f.Await("with the right version it is back", f.Boards(), outside.Settled(3, 0))
+	f.AwaitMembers("the same", b, fleet.SameIDs(members))
+	f.MustKeep(0, b)
+	if strings.Contains(b.Log(), "etcd ended by itself") {
+		t.Error("etcd was started from data that it cannot use")
+	}
+}
+
+// The standby's agent is linked to call its etcd 3.6, which the real server then checks against the cluster.
+func TestEtcdVersion_OlderStandbyIsNoSpare(t *testing.T) {
+	testtier.Long(t)
+	path := filepath.Join(t.TempDir(), "agent")
+	if err := fleet.BuildTo(path, "muster/cmd/agent", nil, "-ldflags",
+		"-X go.etcd.io/etcd/api/v3/version.Version=3.6.0"); err != nil {
+		t.Fatal(err)
+	}
+	program, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := fleet.New(t, 4)
+	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3, ReplaceAfter: fleet.ReplaceAfter},
+		f.Pick(1, 2, 3)...)
+	members, old := f.Members(c.Leader), f.Board(4)
+	old.WriteFile("/tmp/old/agent", program, 0o755)
+	old.WriteFile(fleet.InstalledProfile, p.YAML(), 0o600)
+	old.StartCommand("/tmp/old/agent", "run")
+	f.Await("it says why", f.Pick(4), outside.HoldsIn("etcd-version"), outside.WhySays("etcd 3.6 is too old"))
+	f.AwaitDoctor("the same on the others", f.Pick(c.Leader.Index), old.Hostname+" needs help", "cannot be a standby")
+
+	c.Followers[0].PowerCut()
+	f.Await("the dead voter is due", f.Pick(c.Leader.Index), outside.Says("no standby could take its seat"))
+	f.Throughout("and keeps its seat", fleet.ReplaceAfter+5*time.Second, f.Pick(4), outside.HoldsIn("etcd-version"))
+	f.AwaitMembers("the same", c.Leader, fleet.SameIDs(members))
+
+	f.StopAgent(old)
+	old.Start("run")
+	f.Await("upgraded, it gets the seat", fleet.Without(f.Boards(), c.Followers[0]), outside.Whole(3, 0))
+}

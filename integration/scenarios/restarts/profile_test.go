@@ -1,0 +1,56 @@
+package restarts
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"muster/integration/fleet"
+	"muster/integration/outside"
+)
+
+// Each board has another fault, so the cluster is gone after the power cut if two of them drop out.
+func TestProfile_BoardsInAFleetOutliveTheirProfiles(t *testing.T) {
+	f := fleet.New(t, 3)
+	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
+	f.Etcdctl(c.Leader, "put", "before", "1")
+	f.Board(1).WriteFile(fleet.InstalledProfile, append(p.YAML(), "future_key: 1\n"...), 0o600)
+	f.Board(2).WriteFile(fleet.InstalledProfile, append(p.YAML(), "storage: [\n"...), 0o600)
+	f.Must(f.Board(3), "rm", fleet.InstalledProfile)
+	faults := []string{"future_key", "is not valid YAML", "is missing"}
+	warned := func(moment string) {
+		for i, b := range f.Boards() {
+			f.Await(moment, f.Pick(b.Index), outside.Says(faults[i]))
+		}
+		f.AwaitDoctor(moment, f.Pick(1), append(faults, " 0 broken")...)
+	}
+	warned("they warn while they run")
+
+	f.PowerCut()
+	for _, b := range f.Boards() {
+		b.Start("run")
+	}
+	f.Await("all are back", f.Boards(), outside.Settled(3, 0))
+	warned("they warn after the power cut")
+	for _, b := range f.Boards() {
+		f.MustHold(b, "before", "1")
+		said := f.Must(b, "agent", "profile", "show") + f.Must(b, "agent", "env") + f.Must(b, "agent", "status")
+		if !strings.Contains(said, `cluster: "lab"`) || strings.Contains(said, p.Secret) {
+			t.Errorf("%s says:\n%s", b.Hostname, said)
+		}
+	}
+
+	f.Board(1).WriteFile(fleet.InstalledProfile, p.YAML(), 0o600)
+	f.Board(2).WriteFile(fleet.InstalledProfile, append(p.YAML(), "storage: {endurance: 30TB}\n"...), 0o600)
+	f.Await("a corrected profile ends the warning", f.Pick(1), outside.SaysNothingOf("future_key"))
+	f.Await("a changed one needs a restart", f.Pick(2), outside.Says("`agent service restart` applies it"))
+
+	left := f.Board(3)
+	f.Must(left, "agent", "leave", "--yes")
+	f.StopAgent(left)
+	left.Start("run")
+	f.Await("a board that left stays out", f.Pick(3), outside.InState("idle/no-profile"))
+	if files := strings.Fields(f.Must(left, "ls", "/var/lib/muster")); slices.Contains(files, "profile.json") {
+		t.Error("the board that left keeps a copy of the profile")
+	}
+}

@@ -1,0 +1,291 @@
+package restarts
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"muster/bootstrap"
+	"muster/integration/boards"
+	"muster/integration/fleet"
+	"muster/integration/outside"
+	"muster/internal/testtier"
+)
+
+const (
+	// diskRecord is what an agent has measured of its disk.
+	diskRecord = fleet.StateDir + "disk.json"
+	// slowSync makes a disk for which no heartbeat of 100 ms is long enough, on a busy machine too.
+	slowSync = 130 * time.Millisecond
+	// untilPaced is how long a fleet may run at a pace that is too fast: the steward waits for a minute, and another
+	// one, if there is an election on a busy machine, starts over.
+	untilPaced = time.Minute + fleet.Patience
+)
+
+// pacing is a fleet of three voters and a standby whose heartbeat is left to it, with etcd's own lines in the logs.
+type pacing struct {
+	*fleet.Fleet
+	fleet.Roles
+	id     string
+	agents map[*boards.Board]*boards.Process
+}
+
+// newPacing founds it on disks that are known as fast: not as this machine's happens to be.
+func newPacing(t *testing.T) *pacing {
+	t.Helper()
+	f := &pacing{Fleet: fleet.New(t, 4), agents: map[*boards.Board]*boards.Process{}}
+	p := fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 4, Voters: 3,
+		Seeds: []string{f.Board(1).Address()}, AutoPace: true}
+	for _, b := range f.Boards() {
+		f.knownDisk(b, 2)
+		b.WriteFile(fleet.ProfilePath, p.YAML(), 0o600)
+		f.start(b)
+	}
+	f.Roles = f.AwaitRoles("founded", f.Boards(), outside.Settled(3, 1), paced(bootstrap.DefaultPace))
+	f.id = f.Members(f.Leader).Cluster()
+	return f
+}
+
+// knownDisk writes down that 99 of 100 writes were on the board's disk within so many milliseconds.
+func (f *pacing) knownDisk(b *boards.Board, ms int) {
+	f.T.Helper()
+	b.WriteFile(diskRecord, fmt.Appendf(nil, `{"fsync_p50_ms": 1, "fsync_p99_ms": %d, "writes": 30}`, ms), 0o600)
+}
+
+func (f *pacing) start(on ...*boards.Board) {
+	for _, b := range on {
+		f.agents[b] = b.Start("join", "--profile", fleet.ProfilePath, "--foreground", "--log-level", "debug")
+	}
+}
+
+// paced wants every board to say that this is the fleet's pace, and that no etcd is to restart for it.
+func paced(pace bootstrap.Pace) outside.Condition {
+	return func(views []outside.Status) error {
+		for _, s := range views {
+			switch {
+			case s.Fleet == nil || s.Fleet.Heartbeat == nil || s.Fleet.Election == nil:
+				return fmt.Errorf("no pace is known on %v", s)
+			case *s.Fleet.Heartbeat != pace.Heartbeat().Milliseconds() ||
+				*s.Fleet.Election != pace.Election().Milliseconds():
+				return fmt.Errorf("heartbeat %d and election %d on %v, want %v", *s.Fleet.Heartbeat, *s.Fleet.Election,
+					s, pace.Heartbeat())
+			case s.Board.RestartAsked != nil:
+				return fmt.Errorf("to restart since %v: %v", s.Board.RestartAsked, s)
+			}
+		}
+		return nil
+	}
+}
+
+// etcdStart is etcd's own word on how it is configured.
+var etcdStart = regexp.MustCompile(`starting an etcd server .*election-timeout=(\S+) .*heartbeat-interval=(\S+)`)
+
+// startsAt are the heartbeat and election with which etcd started in each line of a log that says so.
+func startsAt(log string) []string {
+	var starts []string
+	for line := range strings.Lines(log) {
+		if found := etcdStart.FindStringSubmatch(line); found != nil {
+			starts = append(starts, found[2]+" "+found[1])
+		}
+	}
+	return starts
+}
+
+// etcdRuns wants the etcd that was started last on each of these boards to run at this pace, by its own word.
+func etcdRuns(pace bootstrap.Pace, on ...*boards.Board) error {
+	want := fmt.Sprintf("%v %v", pace.Heartbeat(), pace.Election())
+	for _, b := range on {
+		starts := startsAt(b.Log())
+		if len(starts) == 0 || starts[len(starts)-1] != want {
+			return fmt.Errorf("etcd on board %d was started with %q, want the last with %q", b.Index, starts, want)
+		}
+	}
+	return nil
+}
+
+// rerun is how an agent says that it ends its etcd for another pace, by which it has its turn: while it has not, it
+// says what it waits for.
+var rerun = regexp.MustCompile(
+	` INF etcd on this board has to restart: the fleet's heartbeat is [^;]* state=restart/asked`)
+
+// reruns are the times, by a board's log, from when its etcd ended for another pace until it was ready again.
+func reruns(log string, begin time.Time) (spans [][2]time.Time) {
+	down := false
+	for line := range strings.Lines(log) {
+		at, ok := fleet.TimeOf(line, begin)
+		switch {
+		case ok && !down && rerun.MatchString(line):
+			spans, down = append(spans, [2]time.Time{at}), true
+		case ok && down && strings.Contains(line, "etcd is ready"):
+			spans[len(spans)-1][1], down = at, false
+		}
+	}
+	return spans
+}
+
+// mustRerunInTurn wants each voter's etcd to have restarted once since, and none before the last was ready again.
+func (f *pacing) mustRerunInTurn(logged []int, begin time.Time) {
+	f.T.Helper()
+	logs := f.LogsSince(logged)
+	var before [][2]time.Time
+	for _, b := range f.Voters {
+		spans := reruns(logs[b.Index-1], begin)
+		if starts := startsAt(logs[b.Index-1]); len(spans) != 1 || len(starts) != 1 || spans[0][1].IsZero() {
+			f.T.Errorf("board %d: etcd restarted at %v, and was started with %q; want both once", b.Index, spans,
+				starts)
+			continue
+		}
+		f.T.Logf("board %d: etcd restarted after %v, for %v", b.Index, spans[0][0].Sub(begin).Round(time.Millisecond),
+			spans[0][1].Sub(spans[0][0]))
+		for _, o := range before {
+			if spans[0][0].Before(o[1]) && o[0].Before(spans[0][1]) {
+				f.T.Errorf("board %d: etcd was down from %v to %v, and another from %v to %v", b.Index, spans[0][0],
+					spans[0][1], o[0], o[1])
+			}
+		}
+		before = append(before, spans[0])
+	}
+}
+
+// TestRestartAsked_PaceOfASlowDisk has a voter come back on a slow disk, while a client writes: the fleet gets the pace
+// for it, and each member's etcd restarts, alone and in its turn.
+func TestRestartAsked_PaceOfASlowDisk(t *testing.T) {
+	testtier.Long(t)
+	limits := testtier.Timed(t)
+	f := newPacing(t)
+	w := f.Write(f.Voters...)
+	slow := f.Followers[0]
+	slow.PowerCut()
+	slow.Remove(diskRecord) // so that it is measured again
+	slow.SlowDisk(slowSync)
+	f.start(slow)
+	back := f.Await("the board is back", f.Boards(), outside.Settled(3, 1), paced(bootstrap.DefaultPace))
+	begin, logged := time.Now(), f.Logged()
+	callOff := map[*boards.Board]func() fleet.Sighted{}
+	for _, b := range f.Voters {
+		callOff[b] = fleet.WatchEtcds(b, 100*time.Millisecond)
+	}
+	var pace bootstrap.Pace
+	for i, s := range back {
+		if f.Boards()[i] == slow && s.Board.Disk != nil {
+			pace, _ = bootstrap.PaceFor([]bootstrap.Measures{{Sync: int(s.Board.Disk.P99) + 1}})
+			t.Logf("a synced write takes up to %v ms on its disk, which is for %v", s.Board.Disk.P99, pace.Heartbeat())
+		}
+	}
+	if pace <= bootstrap.DefaultPace {
+		t.Fatalf("the slow disk was not measured as slow: pace %d", pace)
+	}
+
+	f.Within(untilPaced).Eventually("the first board has the slower pace", func(context.Context) error {
+		for _, text := range f.LogsSince(logged) {
+			if strings.Contains(text, "the raft timing of the fleet changed") {
+				return nil
+			}
+		}
+		return errors.New("no board does")
+	})
+	changed := time.Now()
+	var after []outside.Status
+	f.Eventually("all run at the slower pace", func(ctx context.Context) (err error) {
+		if after, err = fleet.Views(ctx, f.Boards()); err == nil {
+			err = outside.All(outside.Settled(3, 1), outside.OneCluster(f.id), paced(pace))(after)
+		}
+		if err == nil {
+			err = etcdRuns(pace, f.Voters...)
+		}
+		return err
+	})
+	f.Throughout("and go on so", 3*time.Second, f.Boards(), outside.Settled(3, 1), paced(pace))
+	gap := w.GapBetween(changed, time.Now())
+	w.Stop()
+	limits.AtMost("the longest gap in writes", gap, fleet.PutLimit+time.Second) // a retry within a second succeeds
+	for i, s := range after {
+		if !s.Board.AgentSince.Equal(back[i].Board.AgentSince) {
+			t.Errorf("%s: the agent restarted at %v", s.Board.Name, s.Board.AgentSince)
+		}
+	}
+	for b, end := range callOff {
+		if seen := end(); seen.Most != 1 || len(seen.PIDs) != 2 {
+			t.Errorf("board %d: %d etcd at once, %v over time; want one, and then one other", b.Index, seen.Most,
+				seen.PIDs)
+		}
+	}
+	f.mustRerunInTurn(logged, begin)
+	f.AwaitMembers("the same members", f.Leader, fleet.VotersAre(3), fleet.ListsOnly(f.Voters...),
+		fleet.ClusterIs(f.id))
+	f.MustNeverHaveHeld(f.Boards()...)
+	f.SameData(f.Leader)
+}
+
+// TestRestartAsked_PaceChangeCutOff kills the agent that has the turn to restart its etcd for the pace, and cuts the
+// power of the steward: what is left of the change is seen to its end.
+func TestRestartAsked_PaceChangeCutOff(t *testing.T) {
+	testtier.Long(t)
+	f := newPacing(t)
+	w := f.Write(f.Voters...)
+	slow := f.Followers[0]
+	slow.PowerCut()
+	f.knownDisk(slow, 150)
+	f.start(slow)
+	f.Await("the board is back", f.Boards(), outside.Settled(3, 1), paced(bootstrap.DefaultPace))
+	logged := f.Logged()
+
+	var first *boards.Board
+	f.Within(untilPaced).Eventually("the first ends its etcd", func(context.Context) error {
+		for i, text := range f.LogsSince(logged) {
+			if rerun.MatchString(text) {
+				first = f.Boards()[i]
+				return f.agents[first].Signal(syscall.SIGKILL)
+			}
+		}
+		return errors.New("no etcd was to restart yet")
+	})
+	steward := f.Leader
+	if steward == first {
+		steward = fleet.Without(f.Voters, first)[0]
+	}
+	steward.PowerCut()
+	t.Logf("board %d had its turn, board %d lost its power", first.Index, steward.Index)
+	<-f.agents[first].Done()
+	f.start(first, steward)
+	f.Within(untilPaced+fleet.Patience).Eventually("all run at one pace", func(ctx context.Context) error {
+		seen, err := fleet.Views(ctx, f.Boards())
+		if err == nil {
+			err = outside.All(outside.Settled(3, 1), outside.OneCluster(f.id), paced(200))(seen)
+		}
+		if err == nil {
+			err = etcdRuns(200, f.Voters...)
+		}
+		return err
+	})
+	w.Stop()
+	f.AwaitMembers("the same members", f.Leader, fleet.VotersAre(3), fleet.ListsOnly(f.Voters...),
+		fleet.ClusterIs(f.id))
+	f.MustNeverHaveHeld(f.Boards()...)
+	f.SameData(f.Leader)
+}
+
+func TestReruns(t *testing.T) {
+	begin := time.Date(2026, 3, 1, 12, 0, 0, 0, time.Local)
+	const log = "12:00:01.000 INF etcd on this board has to restart: the fleet's heartbeat is now 200ms, and this " +
+		"etcd still uses 100ms; it asks for the restart lock state=restart/asked\n" +
+		"12:00:02.000 INF etcd on this board has to restart: the fleet's heartbeat is now 200ms, and this etcd still " +
+		"uses 100ms state=restart/asked\n" +
+		"12:00:02.100 INF etcd on this board has to restart: the fleet's heartbeat is now 200ms, and this etcd still " +
+		"uses 100ms state=restart/asked\n" +
+		"12:00:02.500 DBG starting an etcd server cors=[*] election-timeout=2s from=etcd heartbeat-interval=200ms " +
+		"name=one\n" +
+		"12:00:03.000 INF etcd is ready cluster_id=1\n12:00:04.000 INF etcd is ready cluster_id=1\n"
+	spans := reruns(log, begin)
+	if len(spans) != 1 || spans[0][0] != begin.Add(2*time.Second) || spans[0][1] != begin.Add(3*time.Second) {
+		t.Errorf("%v, want one of a second", spans)
+	}
+	if starts := startsAt(log); len(starts) != 1 || starts[0] != "200ms 2s" {
+		t.Errorf("%q, want one start", starts)
+	}
+}

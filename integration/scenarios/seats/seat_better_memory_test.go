@@ -1,0 +1,51 @@
+package seats
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"muster/integration/fleet"
+	"muster/integration/outside"
+	"muster/integration/scenarios/internal/fill"
+	"muster/internal/testtier"
+)
+
+// TestSeatBetter_SmallVoter lets the data outgrow a voter that is alone in its zone.
+func TestSeatBetter_SmallVoter(t *testing.T) {
+	testtier.Long(t)
+	f := fleet.New(t, 4).Within(3 * time.Minute)
+	small, large := f.Board(3), f.Board(4)
+	limitAllBut(f, small)
+	p, _ := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, AutoPace: true,
+		Zones: "{a: [board1, board4], b: [board2], c: [board3]}"}, f.Pick(1, 2, 3)...)
+	f.Join(p.YAML(), large)
+	client := f.ClientOf(f.Board(1))
+	fill.PileUp(f, client, "pile/", tooManyKeys)
+	f.AwaitMembers("the large standby has the seat", f.Board(1), votersWith(large))
+	f.Await("the small board stands by", f.Boards(), outside.Settled(3, 1), outside.Says("board3 (128 MiB)"))
+	f.Eventually("new keys are taken", func(ctx context.Context) error { return takesNewKeys(ctx, client) })
+	f.SameData(large)
+}
+
+// TestSeatBetter_SmallVoterByTheHint follows the warning before any write is refused.
+func TestSeatBetter_SmallVoterByTheHint(t *testing.T) {
+	testtier.Long(t)
+	f := fleet.New(t, 4).Within(3 * time.Minute)
+	small, large := f.Board(3), f.Board(4)
+	limitAllBut(f, small)
+	p, _ := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, AutoPace: true, HealthyFor: 2 * time.Second},
+		f.Pick(1, 2, 3)...)
+	f.Join(p.YAML(), large)
+	fill.PileUp(f, f.ClientOf(f.Board(1)), "pile/", 43_000)
+	const hint = "name board3 under `never_vote`"
+	f.Await("all warn", f.Boards(), outside.Says("keys that board3 holds"))
+	f.Within(fleet.Patience).Await("of a seat change", f.Boards(), outside.Says(hint),
+		outside.SaysNothingOf("agent delete"))
+	f.AwaitDoctor("the same", f.Boards(), hint, " 0 broken")
+	p.NeverVote = []string{small.Hostname}
+	large.WriteFile("/tmp/new.yaml", p.YAML(), 0o600)
+	f.Within(fleet.UntilRolledOut).Must(large, "agent", "profile", "apply", "/tmp/new.yaml", "--yes")
+	f.AwaitMembers("the large standby has the seat", f.Board(1), votersWith(large))
+	f.Await("nobody warns", f.Boards(), outside.Settled(3, 1), outside.SaysNothingOf("holds with", "(128 MiB)"))
+}

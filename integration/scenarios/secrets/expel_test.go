@@ -1,0 +1,126 @@
+package secrets
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"net"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"muster/integration/boards"
+	"muster/integration/fleet"
+	"muster/integration/outside"
+	"muster/internal/testtier"
+)
+
+// TestExpel_Thief expels a voter whose card is in the hands of a thief. He stays on the network with the former secret
+// and with a connection from before, and then finds all doors shut. The board says what is the matter.
+func TestExpel_Thief(t *testing.T) {
+	f := fleet.New(t, 5)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3})
+	before := f.Members(c.Leader)
+	thief, on := c.Followers[0], fleet.Without(f.Boards(), c.Followers[0])
+	writes := f.Write(c.Leader) // by a connection of before, with a certificate of before
+	stolen := f.TLSOf(thief)
+	begin := time.Now()
+	f.OrderSecret(c.Leader, "expel", thief.Hostname, "--yes")
+	now := f.AwaitRoles("the others go on without it", on, outside.Whole(3, 1), outside.SecretIs("settled"),
+		outside.OneCluster(before.Cluster()))
+	t.Logf("out after %v", time.Since(begin).Round(100*time.Millisecond))
+	f.AwaitMembers("listed", now.Leader, fleet.VotersAre(3), fleet.ListsNot(thief))
+	writes.MustNeverSucceed(func() {
+		for _, b := range now.Voters {
+			for _, port := range []int{2379, 2380} {
+				if err := opens(f, fmt.Sprintf("%s:%d", b.Address(), port), stolen); err == nil {
+					t.Errorf("port %d of board %d takes a certificate of the former secret", port, b.Index)
+				}
+			}
+		}
+		f.Await("it is out of gossip", on, outside.SeesAlive(4))
+		f.Await("the expelled board holds and says why", f.Pick(thief.Index), outside.HoldsIn("late"),
+			outside.WhySays("no longer works in its fleet"))
+	})
+	writes.Halt()
+
+	// It was a mistake: its owner has the card back, and brings the present secret to it.
+	const file = "/run/present.yaml"
+	f.Must(c.Leader, "agent", "profile", "show", "--join-only", "--out", file)
+	profile, err := c.Leader.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	thief.WriteFile(file, profile, 0o600)
+	f.StopAgent(thief)
+	thief.Start("join", "--foreground", "--instead", "--profile", file)
+	f.AwaitRoles("it is one of the fleet again", f.Boards(), outside.Whole(3, 2), outside.OneCluster(before.Cluster()))
+}
+
+// TestExpel_Leader expels the leader while it runs, by an order on a standby.
+func TestExpel_Leader(t *testing.T) {
+	expelLeader(t, func(c fleet.Roles) *boards.Board { return c.Standbys[0] })
+}
+
+// TestExpel_Itself gives the order on the board that it names.
+func TestExpel_Itself(t *testing.T) {
+	testtier.Long(t)
+	expelLeader(t, func(c fleet.Roles) *boards.Board { return c.Leader })
+}
+
+func expelLeader(t *testing.T, orders func(fleet.Roles) *boards.Board) {
+	f := fleet.New(t, 4)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
+	before, on := f.Members(c.Leader), fleet.Without(f.Boards(), c.Leader)
+	f.Must(c.Followers[0], "agent", "cert", "issue", "laptop", "--out", "/run/laptop")
+	f.Must(c.Followers[0], "agent", "cert", "issue", "web", "--for", "nobody")
+	writes := f.WriteTo(c.Leader, fleet.ClientURLs(f.Boards())) // with the leader's certificate
+	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	defer cancel()
+	said, stderr, code := orders(c).Run(ctx, "expel", c.Leader.Hostname, "--yes")
+	t.Log(said)
+	if code != 0 || !strings.Contains(said, "laptop, serial") || !strings.Contains(said, "web, serial") {
+		t.Fatalf("exit %d, want 0 and both certificates listed: %s", code, stderr)
+	}
+	writes.MustNeverSucceed(func() {
+		now := f.AwaitRoles("the others go on without it", on, outside.Whole(3, 0), outside.SecretIs("settled"),
+			outside.OneCluster(before.Cluster()))
+		f.AwaitMembers("listed", now.Leader, fleet.VotersAre(3), fleet.ListsNot(c.Leader))
+	})
+	writes.Halt()
+	for _, b := range on {
+		list := f.Must(b, "agent", "cert", "list")
+		for _, serial := range regexp.MustCompile(`serial (\w+)`).FindAllStringSubmatch(said, -1) {
+			if !regexp.MustCompile(`ended with the former secret +` + serial[1]).MatchString(list) {
+				t.Errorf("board %d does not say that %s has ended:\n%s", b.Index, serial[1], list)
+			}
+		}
+	}
+	if list := f.Must(c.Followers[0], "agent", "cert", "list"); !strings.Contains(list, "valid, kept there") {
+		t.Errorf("the certificate that a board keeps was not renewed:\n%s", list)
+	}
+}
+
+// opens makes a TLS connection, and reads from it: a certificate that is refused shows only then.
+func opens(f *fleet.Fleet, address string, conf *tls.Config) error {
+	ctx, cancel := context.WithTimeout(f.T.Context(), fleet.CallLimit)
+	defer cancel()
+	raw, err := f.Dial(net.Dialer{}, "tcp", address)
+	if err != nil {
+		f.T.Fatal(err)
+	}
+	defer raw.Close()
+	conf = conf.Clone()
+	conf.InsecureSkipVerify = true // he does not care who answers
+	conn := tls.Client(raw, conf)
+	if err := conn.HandshakeContext(ctx); err != nil {
+		return err
+	}
+	_ = conn.SetDeadline(time.Now().Add(fleet.CallLimit))
+	if _, err := fmt.Fprint(conn, "GET /version HTTP/1.1\r\nHost: x\r\n\r\n"); err != nil {
+		return err
+	}
+	_, err = conn.Read(make([]byte, 1))
+	return err
+}

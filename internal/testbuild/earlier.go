@@ -1,0 +1,76 @@
+package testbuild
+
+import (
+	"cmp"
+	"fmt"
+	"hash/crc32"
+	"os"
+	"path/filepath"
+	"regexp"
+	"testing"
+)
+
+const (
+	// LastRelease is the commit of the newest numbered release, and LastVersion its number.
+	LastRelease = "571f567"
+	LastVersion = "0.3.0"
+
+	// BeforeEnv names the commit from which fleets are upgraded, if that is not LastRelease.
+	BeforeEnv = "MUSTER_BEFORE"
+)
+
+// buildCommit builds the agent of a commit: $1 the checkout, $2 the commit, $3 the binary.
+const buildCommit = `set -e
+git -C "$1" cat-file -e "$2^{commit}" ||
+	{ echo "this checkout lacks $2; use a full clone, or run: git fetch --unshallow"; exit 1; }
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+git -C "$1" archive "$2" | tar -x -C "$work"
+go -C "$work" build -ldflags "-X main.version=$2" -o "$3" ./cmd/agent
+`
+
+// BeforeIsNamed reports whether the caller has chosen the earlier release.
+func BeforeIsNamed() bool { return os.Getenv(BeforeEnv) != "" }
+
+// Before returns the path of the agent of an earlier release, which it builds from git's history.
+func Before(t testing.TB) string {
+	t.Helper()
+	commit := cmp.Or(os.Getenv(BeforeEnv), LastRelease)
+	// A name such as HEAD~1 can move, and then the kept binary and the stored results would be of another commit.
+	if !regexp.MustCompile(`^[0-9a-f]{7,40}$`).MatchString(commit) {
+		t.Fatalf("%s=%q: name the commit by its hash", BeforeEnv, commit)
+	}
+	root, err := Root()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return kept(t, "agent-"+commit, func(to string) error { return Shell(buildCommit, root, commit, to) })
+}
+
+// Stock returns a directory with the older etcd servers of integration/stock.sh.
+func Stock(t testing.TB) string {
+	t.Helper()
+	root, err := Root()
+	if err != nil {
+		t.Fatal(err)
+	}
+	script, err := os.ReadFile(filepath.Join(root, "integration", "stock.sh"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return kept(t, fmt.Sprintf("stock-%08x", crc32.ChecksumIEEE(script)),
+		func(to string) error { return Shell(string(script), to) })
+}
+
+// kept returns the path of something that does not depend on today's sources.
+func kept(t testing.TB, name string, build func(unfinished string) error) string {
+	t.Helper()
+	path, err := cache("earlier", name)
+	if err == nil {
+		err = Once(path, build)
+	}
+	if err != nil {
+		t.Fatalf("build %s: %v", name, err)
+	}
+	return path
+}

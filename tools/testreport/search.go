@@ -1,0 +1,77 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+	"time"
+)
+
+// search runs the open-ended suites in turn.
+type search struct {
+	// record is a file with a line for each suite whose last run passed: the suite, the version and the seed. The suite
+	// that ran last stands last.
+	record string
+	// version is that of the checkout, as packaging/version.sh prints it.
+	version string
+	suites  []string
+	build   maker
+	seed    func() uint32
+}
+
+// run starts one suite after the other until the time is over, always the one that has waited longest. A suite that
+// fails is not started again, because a pass with another seed would hide the failure.
+func (s search) run(ctx context.Context, until time.Time, out io.Writer) error {
+	text, err := os.ReadFile(s.record)
+	if err != nil {
+		return err
+	}
+	lines := slices.Collect(strings.Lines(string(text)))
+	queue := slices.Clone(s.suites)
+	slices.SortStableFunc(queue, func(a, b string) int { return lineOf(lines, a) - lineOf(lines, b) })
+	var ended []stage
+	for len(queue) > 0 && time.Now().Before(until) {
+		suite, seed := queue[0], fmt.Sprint("SEED=", s.seed())
+		result := s.build(suite, seed)
+		if ctx.Err() != nil {
+			return errInterrupted
+		}
+		ended, queue = append(ended, result), queue[1:]
+		if i := lineOf(lines, suite); i >= 0 {
+			lines = slices.Delete(lines, i, i+1)
+		}
+		if result.passed {
+			lines, queue = append(lines, fmt.Sprintln(suite, s.version, seed)), append(queue, suite)
+		} else {
+			fmt.Fprintf(out, "%s failed; to repeat it: make %s %s\n", suite, suite, seed)
+		}
+		if err := os.WriteFile(s.record, []byte(strings.Join(lines, "")), 0o644); err != nil {
+			return err
+		}
+	}
+	err = printStages(ended, out)
+	if due := s.due(lines); len(due) > 0 {
+		fmt.Fprintf(out, "\nThe next release still needs a pass of: %s\n", strings.Join(due, ", "))
+	} else {
+		fmt.Fprintf(out, "\nEvery suite has passed since the last release. Commit %s.\n", s.record)
+	}
+	return errors.Join(err, ctx.Err())
+}
+
+// due returns the suites that have not passed on a commit after the last release.
+func (s search) due(lines []string) []string {
+	release, _, _ := strings.Cut(s.version, "+")
+	return slices.DeleteFunc(slices.Clone(s.suites), func(suite string) bool {
+		i := lineOf(lines, suite)
+		return i >= 0 && strings.HasPrefix(lines[i], suite+" "+release+"+")
+	})
+}
+
+// lineOf returns the index of a suite's line, or -1.
+func lineOf(lines []string, suite string) int {
+	return slices.IndexFunc(lines, func(line string) bool { return strings.HasPrefix(line, suite+" ") })
+}
