@@ -17,6 +17,7 @@ import (
 const sampleScenarios = `package sample
 
 import (
+	"math/rand/v2"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -29,6 +30,9 @@ import (
 
 func agent(t *testing.T) {
 	os.WriteFile(filepath.Join(os.Getenv("RAN"), t.Name()), nil, 0o644)
+	for range 1 + rand.N(10000) { // like a scenario's polls, which read the environment for each command
+		os.Getenv("MUSTER_BEFORE")
+	}
 	path, err := testbuild.Agent()
 	if err == nil {
 		err = exec.Command(path).Run()
@@ -65,7 +69,8 @@ func sampleCheckout(t *testing.T) (write func(name, text string)) {
 	t.Setenv("GOCACHE", strings.TrimSpace(string(buildCache)))
 	t.Setenv("PATH", os.Getenv("PATH")) // to have it restored
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
-	for _, name := range []string{testtier.LongEnv, testtier.SpeedEnv, testbuild.SourcesEnv, testbuild.AgentEnv} {
+	for _, name := range []string{testtier.LongEnv, testtier.SpeedEnv, testbuild.SourcesEnv, testbuild.AgentEnv,
+		testbuild.BeforeEnv} {
 		t.Setenv(name, "")
 	}
 	write = func(name, text string) {
@@ -106,6 +111,9 @@ func TestOnlyWhatHasChangedOrFailedRunsAgain(t *testing.T) {
 		{name: "a document among the sources", file: "agent/DESIGN.md", text: "more"},
 		{name: "a unit test", file: "cmd/agent/main_test.go", text: "package main"},
 		{name: "the release check", env: testtier.LongEnv, want: "TestLong"},
+		{name: "another stage", env: testbuild.BeforeEnv, want: short},
+		{name: "the first stage again"},
+		{name: "the other stage again", env: testbuild.BeforeEnv},
 		{name: "the limits on speed", env: testtier.SpeedEnv, want: "TestTimed", fails: true},
 		{name: "a wrong manual", file: "docs/README.md", text: "wrong", want: "TestManual", fails: true},
 		{name: "a failure is not stored", want: "TestManual", fails: true},

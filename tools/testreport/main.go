@@ -129,12 +129,26 @@ func compile(all []scenario) error {
 	return cmd.Run()
 }
 
+// variant returns the settings with which another stage runs a scenario again, as a pattern that matches no test. Go
+// finds only the latest result for the same arguments, so without it those stages would discard each other's results.
+func variant() (label string) {
+	for _, name := range []string{testtier.SpeedEnv, testbuild.BeforeEnv, "MUSTER_ACCESS", "MUSTER_SUITE"} {
+		if value := os.Getenv(name); value != "" {
+			label += regexp.QuoteMeta(name + "=" + value + ";")
+		}
+	}
+	return label
+}
+
 func runOne(s scenario) outcome {
 	o, began := outcome{scenario: s}, time.Now()
 	command := []string{"go", "test", "-vet=off", "-o", binaries, "-timeout=45m", "-parallel=3", "-run=^" + s.name + "$",
 		"./" + filepath.Clean(s.dir)}
 	if testtier.Measuring() {
 		command = append(command, "-v")
+	}
+	if label := variant(); label != "" {
+		command = append(command, "-skip="+label)
 	}
 	var stderr bytes.Buffer
 	o.err = goTest(command, &o.results, &o.output, &stderr)
