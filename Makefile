@@ -67,11 +67,13 @@ lintian: deb ## the packages of `make deb`: all tags of whatever severity
 repo: deb ## a signed apt repository of all packages in dist: dist/repo
 	packaging/repo.sh
 
+# testreport would take the new record for an edit of the sources.
 record-release: ## releases/COMMIT: the exported names and the cards of RELEASE=COMMIT, which later versions are held to (root)
 	@test -n "$(RELEASE)" || { echo "name the commit: make record-release RELEASE=COMMIT"; exit 2; }
 	releases/api.sh record $(RELEASE)
 	git grep -h '^### `' $(RELEASE) -- 'docs/*profile.md' | cut -d'`' -f2 >releases/$(RELEASE)/profile-keys.txt
-	MUSTER_RECORD=$(RELEASE) MUSTER_BEFORE=$(RELEASE) $(AFRESH) -run TestRecordRelease ./integration/scenarios/releases
+	MUSTER_REQUIRE_BOARDS=1 MUSTER_RECORD=$(RELEASE) MUSTER_BEFORE=$(RELEASE) \
+		$(GO) test -count=1 -v -run TestRecordRelease ./integration/scenarios/releases
 
 # The checks
 
@@ -204,7 +206,7 @@ sizing: ## the tables of docs/start/sizing.md under real memory limits: the data
 	MUSTER_SEED=$(SEED) $(AFRESH) -run '^TestSizing' ./integration/scenarios/capacity -sizing $(if $(MIX),-mix $(MIX))
 
 recipes: ## docs/recipes, typed on three boards with the real programs, which it fetches; then power cuts, a move, an upgrade; RECIPE=go.md for one (root)
-	MUSTER_RECIPES='$(RECIPE)' $(AFRESH) -run '^TestRecipes$$' ./integration/containers
+	MUSTER_SPEED=1 MUSTER_RECIPES='$(RECIPE)' $(AFRESH) -run '^TestRecipes$$' ./integration/containers
 
 arm64: ## a stock card on an emulated Raspberry Pi, with Debian's kernel and power cuts, and a fleet of three emulated machines (root)
 	$(AFRESH) -run 'TestBoard|TestFleet' ./integration/emulated -machines

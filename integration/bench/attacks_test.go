@@ -2,8 +2,10 @@ package bench
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -41,7 +43,8 @@ type readings map[string]float64
 // only now and then. A time is that of the limit where what it is for did not happen at all.
 func BenchmarkAttacks(b *testing.B) {
 	f := fleet.NewAlone(b, 5)
-	if err := fleet.Build("attacker", "muster/integration/attacker"); err != nil {
+	attacker := filepath.Join(b.TempDir(), "attacker") // fleet.Build would not notice an edit of its source
+	if err := errors.Join(fleet.BuildTo(attacker, "muster/integration/attacker", nil), fleet.Give("attacker", attacker)); err != nil {
 		b.Fatal(err)
 	}
 	for _, attack := range []struct {

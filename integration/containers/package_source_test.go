@@ -12,16 +12,16 @@ import (
 	"testing"
 
 	"muster/integration/boards"
+	"muster/internal/testbuild"
 )
 
 const packageSourceAddress = boards.Switch + ":3142"
 
-// fetchPackages downloads packages and their dependencies into a flat apt repository, unless that exists: $1 the
-// repository, $2 the root file system that lacks them, $3 the archive and suite, then the packages.
+// fetchPackages downloads packages and their dependencies into a flat apt repository: $1 the repository,
+// $2 the root file system that lacks them, $3 the archive and suite, then the packages.
 const fetchPackages = `set -e
 done=$1 root=$2 source=$3
 shift 3
-[ ! -e "$done" ] || exit 0
 work=$(mktemp -d "$done.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 cd "$work"
@@ -49,7 +49,9 @@ func servePackages(t *testing.T, f *Fleet, over debian, packages []string) *pack
 		fmt.Sprintf("packages-%s-%08x", over, crc32.ChecksumIEEE([]byte(strings.Join(packages, " ")))))
 	root, err := rootfs(t.Context(), over)
 	if err == nil {
-		err = sh(fetchPackages, append([]string{dir, root, archive + " " + string(over.suite)}, packages...)...)
+		err = testbuild.Once(dir, func(to string) error {
+			return sh(fetchPackages, append([]string{to, root, archive + " " + string(over.suite)}, packages...)...)
+		})
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -55,7 +55,7 @@ func inWorkshop(t testing.TB, name string, build func(to string) error) string {
 	dir, err := workshop()
 	path := filepath.Join(dir, name)
 	if err == nil {
-		err = testbuild.Once(path, build)
+		err = testbuild.FromSources(path, build)
 	}
 	if err != nil {
 		t.Fatalf("build %s: %v", name, err)

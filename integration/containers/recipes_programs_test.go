@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"muster/integration/boards"
+	"muster/internal/testbuild"
 )
 
 // putPrograms puts on the boards what the recipes leave to their reader: the programs in the texts, those that Debian
@@ -71,11 +72,8 @@ func program(t *testing.T, name, language string) []byte {
 // built is a program that Debian does not have, from its Go module. It is kept for later runs.
 func built(name, version, script string) (string, error) {
 	kept := filepath.Join(cacheDir, name+"-"+version)
-	if _, err := os.Stat(kept); err == nil {
-		return kept, nil
-	}
-	return kept, sh(`set -e
-mkdir -p "$(dirname "$1")"
+	return kept, testbuild.Once(kept, func(to string) error {
+		return sh(`set -e
 dir=$(mktemp -d)
 trap 'rm -r "$dir"' EXIT
 cd "$dir"
@@ -83,9 +81,9 @@ export CGO_ENABLED=0
 go mod init program
 `+script+`
 go mod tidy
-go build -trimpath -ldflags "-s -w" -o "$1.new" .
-mv "$1.new" "$1"
-`, kept, version)
+go build -trimpath -ldflags "-s -w" -o "$1" .
+`, to, version)
+	})
 }
 
 // coreDNS has the one plugin that is tried.

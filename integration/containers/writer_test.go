@@ -152,8 +152,8 @@ func (w *writer) stop() {
 	}
 }
 
-// stopWithin is check for a writer that boards have left without a leader. The gap tells elections from a lost quorum,
-// so it is far above what a busy machine adds.
+// stopWithin is check with a limit on the longest gap. Outside `make speed` that limit only tells elections from a lost
+// quorum, and lies far above what a busy machine adds.
 func (w *writer) stopWithin(gap time.Duration) {
 	w.t.Helper()
 	if r := w.check(); r.Gap > gap {
@@ -161,11 +161,14 @@ func (w *writer) stopWithin(gap time.Duration) {
 	}
 }
 
-// stopWithoutGap is stop with another limit in `make speed`: no write may have waited for more than a second.
+// stopWithoutGap is stop for a rollout, during which the quorum must hold. In the scenarios of `make speed` no write may
+// have waited for more than a second.
 func (w *writer) stopWithoutGap() {
 	w.t.Helper()
 	w.mustHaveRestartedInTurn()
-	if r := w.check(); r.Gap > time.Second && testtier.Measuring() {
-		w.t.Errorf("writes stopped for %v, want at most 1s", r.Gap)
+	if testtier.Measuring() {
+		w.stopWithin(time.Second)
+	} else {
+		w.stopWithin(electionsOnly)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// What a power cut leaves is tested on boards, in integration/cut_*_test.go and integration/containers/cut_*_test.go.
+// What a power cut leaves is tested on boards, by the scenarios whose names begin with TestCut.
 
 func mustHold(t *testing.T, path, text string, mode os.FileMode) {
 	t.Helper()

@@ -23,10 +23,14 @@ import (
 const keepUnused = 24 * time.Hour
 
 // Sources returns the fingerprint of the sources. A test that builds from them without this package must call it.
-var Sources = sync.OnceValues(func() (string, error) {
+func Sources() (string, error) {
 	if given := os.Getenv(SourcesEnv); given != "" {
 		return given, nil
 	}
+	return ownFingerprint()
+}
+
+var ownFingerprint = sync.OnceValues(func() (string, error) {
 	root, err := Root()
 	if err != nil {
 		return "", err
@@ -46,15 +50,14 @@ func Dir(name string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	own, err := cache("sources", fingerprint)
+	dir, err := cache("sources", fingerprint+"-"+name)
 	if err != nil {
 		return "", err
 	}
-	dir := filepath.Join(own, name)
-	if err := errors.Join(os.MkdirAll(dir, 0o755), os.Chtimes(own, time.Time{}, time.Now())); err != nil {
+	if err := errors.Join(os.MkdirAll(dir, 0o755), os.Chtimes(dir, time.Time{}, time.Now())); err != nil {
 		return "", err
 	}
-	return dir, removeUnused(filepath.Dir(own))
+	return dir, removeUnused(filepath.Dir(dir))
 }
 
 func removeUnused(dir string) error {
@@ -95,6 +98,25 @@ func Once(path string, build func(unfinished string) error) error {
 	return os.Rename(unfinished, path)
 }
 
+// FromSources is Once for a path below Dir. It discards a build if the sources no longer have the fingerprint, because
+// that build would be used again once the edit is undone.
+func FromSources(path string, build func(unfinished string) error) error {
+	fingerprint, err := Sources()
+	if err != nil {
+		return err
+	}
+	root, err := Root()
+	if err != nil {
+		return err
+	}
+	return Once(path, func(unfinished string) error {
+		if err := build(unfinished); err != nil {
+			return err
+		}
+		return Unchanged(root, fingerprint)
+	})
+}
+
 // Programs returns the directory in which Program puts all programs.
 func Programs() (string, error) { return Dir("programs") }
 
@@ -105,7 +127,7 @@ func Program(name, pkg string) (string, error) {
 		return "", err
 	}
 	path := filepath.Join(dir, name)
-	return path, Once(path, func(to string) error { return Shell(`go build -o "$1" "$2"`, to, pkg) })
+	return path, FromSources(path, func(to string) error { return Shell(`go build -o "$1" "$2"`, to, pkg) })
 }
 
 // Agent returns the path of the agent under test.
@@ -124,7 +146,7 @@ func Copy(name, from string) (string, error) {
 		return "", err
 	}
 	path := filepath.Join(dir, name)
-	return path, Once(path, func(to string) error { return Shell(`install -m 755 "$1" "$2"`, from, to) })
+	return path, Shell(`cmp -s "$1" "$2" || { install -m 755 "$1" "$2.$$" && mv "$2.$$" "$2"; }`, from, path)
 }
 
 // Shell runs a script in which Go has the flags of a release, so that each module is compiled only once.

@@ -9,7 +9,6 @@ import (
 	"path"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 )
 
@@ -20,13 +19,12 @@ const (
 	AgentEnv = "MUSTER_AGENT"
 )
 
-var (
-	// sources are what the programs and packages are made of, and the stored data of the releases.
-	sources = []string{"agent", "bootstrap", "cmd", "discovery", "internal", "packaging", "profiles", "releases",
-		"systemd", "LICENSE", "go.mod", "go.sum", "tools/nfpm.mod", "tools/nfpm.sum"}
-	// notShipped lie among the sources, and only tests use them.
-	notShipped = []string{"agent/internal/sim", "bootstrap/judge"}
-)
+// simulation lies among the sources, but no program and no promise includes it.
+const simulation = "agent/internal/sim"
+
+// sources are what the programs and packages are made of, and the stored data of the releases.
+var sources = []string{"agent", "bootstrap", "cmd", "discovery", "internal", "packaging", "profiles", "releases",
+	"systemd", "LICENSE", "go.mod", "go.sum", "tools/nfpm.mod", "tools/nfpm.sum"}
 
 // Root returns the top of the checkout that the working directory is in.
 func Root() (string, error) {
@@ -75,7 +73,7 @@ func sourceFiles(root fs.FS) (names []string, err error) {
 				return err
 			}
 			// Editors keep their own state in hidden files.
-			ignored := slices.Contains(notShipped, name) || d.Name() == "testdata" || strings.HasPrefix(d.Name(), ".") ||
+			ignored := name == simulation || d.Name() == "testdata" || strings.HasPrefix(d.Name(), ".") ||
 				strings.HasSuffix(name, "_test.go") || path.Ext(name) == ".md"
 			switch {
 			case ignored && d.IsDir():
@@ -89,16 +87,11 @@ func sourceFiles(root fs.FS) (names []string, err error) {
 	return names, err
 }
 
-// Unchanged fails unless the sources still have the fingerprint. What was built or tested under that fingerprint may
-// then hold the edit, so it removes those builds and all of Go's stored test results.
+// Unchanged fails unless the sources still have the fingerprint.
 func Unchanged(root, fingerprint string) error {
 	now, err := Fingerprint(root)
-	if err == nil && now == fingerprint {
-		return nil
+	if err == nil && now != fingerprint {
+		return errors.New("the sources have changed while the tests ran; run them again")
 	}
-	dir, err := cache("sources", fingerprint)
-	if err == nil {
-		err = Shell(`rm -rf "$1"; go clean -testcache`, dir)
-	}
-	return errors.Join(errors.New("the sources have changed while the tests ran; run them again"), err)
+	return err
 }

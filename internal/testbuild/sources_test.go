@@ -25,7 +25,8 @@ func TestSourcesHaveAllThatTheAgentIsMadeOf(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range append(needed, "packaging/postinst", "packaging/build.sh", "packaging/man/muster.yaml.5") {
+	for _, name := range append(needed, "packaging/postinst", "packaging/build.sh", "packaging/man/muster.yaml.5",
+		"bootstrap/judge/judge.go") {
 		if !slices.Contains(names, name) {
 			t.Errorf("the fingerprint does not cover %s", name)
 		}
@@ -54,5 +55,14 @@ func TestOnce(t *testing.T) {
 	}
 	if callers.Wait(); builds.Load() != 1 {
 		t.Errorf("it was built %d times", builds.Load())
+	}
+}
+
+func TestABuildOfEditedSourcesIsNotKept(t *testing.T) {
+	t.Setenv(SourcesEnv, "before-the-edit")
+	path := filepath.Join(t.TempDir(), "program")
+	err := FromSources(path, func(to string) error { return os.WriteFile(to, nil, 0o644) })
+	if _, missing := os.Stat(path); err == nil || missing == nil {
+		t.Errorf("the build was accepted: %v, %v", err, missing)
 	}
 }

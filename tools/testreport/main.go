@@ -53,7 +53,12 @@ func onSources(ctx context.Context, args []string, out io.Writer) error {
 	if err = errors.Join(err, os.Setenv(testbuild.SourcesEnv, sources), os.Setenv("PATH", path)); err != nil {
 		return err
 	}
-	return errors.Join(dispatch(ctx, args, out), testbuild.Unchanged(".", sources))
+	err = dispatch(ctx, args, out)
+	if edited := testbuild.Unchanged(".", sources); edited != nil {
+		// A test may have run a script with the edit, and its result would count again once the edit is undone.
+		return errors.Join(err, edited, exec.Command("go", "clean", "-testcache").Run())
+	}
+	return err
 }
 
 func dispatch(ctx context.Context, args []string, out io.Writer) error {
@@ -115,7 +120,7 @@ func runScenarios(ctx context.Context, pattern string, dirs []string, out io.Wri
 // binaries is where the test programs are kept. go test links none that it finds there up to date.
 const binaries = "bin/test/"
 
-// compile builds the test programs, so that the scenarios which start together do not each do it.
+// compile builds the agent and the test programs, so that the scenarios which start together do not each do it.
 func compile(all []scenario) error {
 	var packages []string
 	for _, s := range all {
@@ -123,6 +128,9 @@ func compile(all []scenario) error {
 	}
 	if len(packages) == 0 {
 		return errNothingRan
+	}
+	if _, err := testbuild.Agent(); err != nil {
+		return err
 	}
 	cmd := exec.Command("go", append([]string{"test", "-vet=off", "-c", "-o", binaries}, slices.Compact(packages)...)...)
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr

@@ -48,11 +48,12 @@ func TestEverySuiteIsInATierAndStrict(t *testing.T) {
 		t.Fatalf("%v: %s", err, help)
 	}
 	tiers := append(variable(t, "RELEASE_CHECK"), variable(t, "SEARCHES")...)
-	maySkip := []string{"test", "unit", "race"}
-	checkNothing := []string{"picture", "record-release", "bench", "scale", "crowd", "size"}
+	// The unit tests may skip, the Makefile explains record-release, and make -n would run the recipe of install.
+	exempt := []string{"test", "unit", "race", "record-release", "install"}
+	checkNothing := []string{"picture", "bench", "scale", "crowd", "size"}
 	tests, suites := regexp.MustCompile(`testreport (run|scenarios) `), 0
 	for _, target := range regexp.MustCompile(`(?m)^\S+`).FindAllString(help, -1) {
-		if target == "install" || slices.Contains(maySkip, target) { // make -n would run the recipe of install
+		if slices.Contains(exempt, target) {
 			continue
 		}
 		for line := range strings.Lines(commandsOf(t, target)) {

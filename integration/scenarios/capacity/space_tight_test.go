@@ -55,7 +55,7 @@ func TestSpaceTight_GreedyWriters(t *testing.T) {
 				if c.card > 0 {
 					b.LimitDisk(c.card)
 				}
-				stops = append(stops, startModestClient(f, b))
+				stops = append(stops, startModestClient(f, b, modestLease))
 			}
 			rewriteGreedily(f, c.quotas*quota, roles.Voters...)
 			for _, stop := range stops {
@@ -71,7 +71,7 @@ func TestSpaceTight_GreedyWriters(t *testing.T) {
 // takes a slow card longer than a lock lasts.
 func TestSpaceTight_AmongLargeValues(t *testing.T) {
 	testtier.Long(t)
-	testtier.Timed(t) // for the lease in startModestClient
+	lease := leaseAmongLargeValues(testtier.Timed(t))
 	const quota = 64 << 20
 	f := fleet.New(t, 3)
 	for _, b := range f.Boards() {
@@ -93,7 +93,7 @@ func TestSpaceTight_AmongLargeValues(t *testing.T) {
 	var stops []func()
 	for _, b := range roles.Voters {
 		b.LimitDisk(3_000_000)
-		stops = append(stops, startModestClient(f, b))
+		stops = append(stops, startModestClient(f, b, lease))
 	}
 	rewriteGreedily(f, quota*3/4, roles.Leader)
 	for _, stop := range stops {
@@ -109,7 +109,7 @@ func TestSpaceTight_AmongLargeValues(t *testing.T) {
 // compaction has kept.
 func TestSpaceTight_DeleteAmongOldLargeValues(t *testing.T) {
 	testtier.Long(t)
-	testtier.Timed(t) // for the lease in startModestClient
+	lease := leaseAmongLargeValues(testtier.Timed(t))
 	f := fleet.New(t, 1)
 	b := f.Board(1)
 	b.PowerCut()
@@ -136,7 +136,7 @@ func TestSpaceTight_DeleteAmongOldLargeValues(t *testing.T) {
 		commit(clientv3.OpPut(fmt.Sprint("n/", n), ""))
 	}
 	b.LimitDisk(3_000_000)
-	stop := startModestClient(f, b)
+	stop := startModestClient(f, b, lease)
 	f.Must(b, "agent", "delete", "--compact", "--yes", "n/")
 	stop()
 	if got, err := client.Get(t.Context(), "lock/", clientv3.WithPrefix()); err != nil || got.Count != 1 {
@@ -152,7 +152,7 @@ func TestSpaceTight_VoterReturns(t *testing.T) {
 	putSmallKeys(f, f.LocalClient(c.Leader), 30_000)
 	c.Followers[0].PowerCut()
 	rewriteGreedily(f, 40<<20, c.Leader)
-	stop := startModestClient(f, c.Leader)
+	stop := startModestClient(f, c.Leader, modestLease)
 	f.Start(c.Followers[0])
 	f.Await("all are back", f.Boards(), outside.Settled(3, 0))
 	stop()
@@ -247,15 +247,22 @@ func rewriteGreedily(f *fleet.Fleet, bytes int, through ...*boards.Board) {
 	f.T.Logf("%d MiB took %v", bytes>>20, time.Since(began).Round(time.Second))
 }
 
-// startModestClient holds a lock, and puts a small key eight times a second. The lock has a lease of 5 s only on an
-// idle machine: a greedy writer's own puts leave that lease about a second to spare.
-func startModestClient(f *fleet.Fleet, b *boards.Board) (stop func()) {
+// modestLease is the lease of a modest client's lock.
+const modestLease = 5 * time.Second
+
+// leaseAmongLargeValues is modestLease only on an idle machine, because the greedy writer's own puts then leave that
+// lease about a second to spare.
+func leaseAmongLargeValues(limits testtier.Limits) time.Duration {
+	if limits.Apply() {
+		return modestLease
+	}
+	return fleet.Patience
+}
+
+// startModestClient holds a lock, and puts a small key eight times a second.
+func startModestClient(f *fleet.Fleet, b *boards.Board, lease time.Duration) (stop func()) {
 	t, client := f.T, f.LocalClient(b)
 	t.Helper()
-	lease := fleet.Patience
-	if testtier.Measuring() {
-		lease = 5 * time.Second
-	}
 	session, err := concurrency.NewSession(client, concurrency.WithTTL(int(lease.Seconds())))
 	if err != nil {
 		t.Fatal(err)

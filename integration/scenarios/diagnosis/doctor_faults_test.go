@@ -16,7 +16,6 @@ import (
 	"muster/integration/boards"
 	"muster/integration/fleet"
 	"muster/integration/outside"
-	"muster/internal/testbuild"
 	"muster/internal/testtier"
 )
 
@@ -355,7 +354,7 @@ func TestDoctor_NamesEachFault(t *testing.T) {
 func TestDoctor_MixedVersions(t *testing.T) {
 	testtier.Long(t)
 	testtier.Timed(t) // for the limit in clinic.names
-	before := testbuild.Before(t)
+	before := fleet.BeforeWith(t, "doctor")
 	f, upgrade := fleet.NewFrom(t, before, 4)
 	c := &clinic{Fleet: f}
 	c.profile, c.Roles = f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})

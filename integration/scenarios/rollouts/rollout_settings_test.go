@@ -2,7 +2,6 @@ package rollouts
 
 import (
 	"fmt"
-	"os/exec"
 	"strings"
 	"testing"
 	"time"
@@ -12,7 +11,6 @@ import (
 	"muster/integration/outside"
 	"muster/integration/scenarios/internal/fill"
 	"muster/integration/scenarios/internal/rollout"
-	"muster/internal/testbuild"
 	"muster/internal/testtier"
 )
 
@@ -153,10 +151,7 @@ func TestRollout_RaftTiming(t *testing.T) {
 // that has keys of this version.
 func TestRollout_SettingsFromTheVersionBefore(t *testing.T) {
 	testtier.Long(t)
-	before := testbuild.Before(t)
-	if help, _ := exec.Command(before, "--help").Output(); !strings.Contains(string(help), "rollout") {
-		t.Skip("the earlier agent has no rollouts")
-	}
+	before := fleet.BeforeWith(t, "rollout")
 	f, upgrade, rollBack := fleet.NewBetween(t, before, 3)
 	r := &rollout.Rig{Fleet: f}
 	r.Profile, r.Roles = r.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3, Quota: "16MiB",
