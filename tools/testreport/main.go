@@ -113,7 +113,11 @@ func runScenarios(ctx context.Context, pattern string, dirs []string, out io.Wri
 		return err
 	}
 	r := report{out: out, verbose: testtier.Measuring()}
-	q.run(ctx, all, r.add)
+	q.run(ctx, all, func(o *outcome) {
+		if ctx.Err() == nil { // a scenario that Ctrl-C has ended has not failed
+			r.add(o)
+		}
+	})
 	return errors.Join(r.end(), ctx.Err())
 }
 
