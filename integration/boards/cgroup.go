@@ -44,9 +44,25 @@ func (b *Board) Cgroups() ([]string, error) {
 		if err := os.Mkdir(dir, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
 			return nil, err
 		}
+		if err := lowerWeight(dir); err != nil {
+			return nil, err
+		}
 		dirs = append(dirs, dir)
 	}
 	return dirs, nil
+}
+
+// lowerWeight gives a cgroup a fifth of the usual share of the processors. The kernel shares time between cgroups first,
+// and all tests, their commands and the compiler are together in one. With the usual weight, twenty busy boards would
+// leave them a twentieth of the machine.
+func lowerWeight(dir string) error {
+	for name, weight := range map[string]string{"cpu.shares": "200", "cpu.weight": "20"} {
+		file := filepath.Join(dir, name)
+		if _, err := os.Stat(file); err == nil {
+			return os.WriteFile(file, []byte(weight), 0)
+		}
+	}
+	return nil // this hierarchy does not share out the processors
 }
 
 // memoryController names the files of the memory controller, which differ between cgroup v1 and v2.

@@ -13,8 +13,9 @@ import (
 	"muster/integration/outside"
 )
 
-// limit is for what takes a second or two on an idle machine.
-const limit = 60 * time.Second
+// limit is for what takes a second or two on an idle machine. Like the other deadlines here, it only ends a test that
+// hangs: `make speed` has the limits on speed.
+const limit = 3 * time.Minute
 
 // must runs a command that must succeed on the board.
 func must(t testing.TB, b *Board, name string, args ...string) string {

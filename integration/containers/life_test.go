@@ -112,7 +112,7 @@ func (l *life) await(c lifeCommand) {
 		l.settle()
 		return
 	}
-	for end := time.Now().Add(limit); c.holds(l.t.Context()) != nil && time.Now().Before(end); {
+	for end := time.Now().Add(time.Minute); c.holds(l.t.Context()) != nil && time.Now().Before(end); {
 		time.Sleep(3 * time.Second)
 	}
 }

@@ -17,7 +17,7 @@ import (
 
 const (
 	// bootLimit is for what takes a second on an idle machine.
-	bootLimit  = 90 * time.Second
+	bootLimit  = 3 * time.Minute
 	consoleLog = "console"
 )
 

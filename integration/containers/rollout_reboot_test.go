@@ -15,7 +15,7 @@ import (
 )
 
 // rebootLimit is for a board that waits for all others to reboot.
-const rebootLimit = 170 * time.Second
+const rebootLimit = 10 * time.Minute
 
 // rebootFleet founds a fleet whose boards pass the health gate quickly. more is added to the profile.
 func rebootFleet(t *testing.T, boards, voters int, more string) *Fleet {

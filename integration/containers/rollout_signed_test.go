@@ -20,7 +20,7 @@ import (
 var rolloutBoards = flag.Int("rollout-boards", 5, "boards in the scenarios of a good setting, package and reboot")
 
 // signedLimit is for a rollout on so many boards.
-func signedLimit(boards int) time.Duration { return limit + time.Duration(boards)*40*time.Second }
+func signedLimit(boards int) time.Duration { return limit + time.Duration(boards)*2*time.Minute }
 
 // owner is a laptop without an agent: this machine, with the program of the first package and a key.
 type owner struct {

@@ -16,7 +16,7 @@ const (
 	upgradeDir = "/var/lib/muster-upgrade"
 	guardUnit  = "muster-upgrade-guard.service"
 	// upgradeLimit is for a board that waits for all others to upgrade.
-	upgradeLimit = 170 * time.Second
+	upgradeLimit = 10 * time.Minute
 	shortGate    = "rollout: {healthy_for: 1s, timeout: 20s}"
 )
 
