@@ -12,7 +12,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -22,15 +21,12 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
-	"regexp"
-	"runtime"
 	"slices"
 	"strings"
 	"syscall"
 	"time"
 
 	"muster/internal/testbuild"
-	"muster/internal/testtier"
 )
 
 func main() {
@@ -64,7 +60,9 @@ func onSources(ctx context.Context, args []string, out io.Writer) error {
 func dispatch(ctx context.Context, args []string, out io.Writer) error {
 	switch {
 	case len(args) >= 3 && args[0] == "run":
-		return run(args[1:], out, os.Stderr)
+		tests, err := goTest(args[1:], out)
+		tests.print(out)
+		return err
 	case len(args) >= 3 && args[0] == "scenarios":
 		return runScenarios(ctx, args[1], args[2:], out)
 	case len(args) >= 2 && args[0] == "stages":
@@ -81,114 +79,4 @@ func dispatch(ctx context.Context, args []string, out io.Writer) error {
 		return err
 	}
 	return errors.New("usage: testreport run|scenarios|stages|search|agent; see: go doc ./tools/testreport")
-}
-
-// run runs a go test command, and lists the tests that it skipped.
-func run(command []string, stdout, stderr io.Writer) error {
-	var results bytes.Buffer
-	err := goTest(command, &results, stdout, stderr)
-	return errors.Join(err, listSkipped(&results, stdout))
-}
-
-// runScenarios runs those scenarios of the current tier that match the pattern.
-func runScenarios(ctx context.Context, pattern string, dirs []string, out io.Writer) error {
-	wanted, err := regexp.Compile(pattern)
-	if err != nil {
-		return err
-	}
-	all, err := findScenarios(dirs)
-	if err != nil {
-		return err
-	}
-	all = slices.DeleteFunc(all, func(s scenario) bool {
-		return !wanted.MatchString(s.name) || s.long && !testtier.IsLong() || !s.timed && testtier.Measuring()
-	})
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
-	q := queue{least: 3 * runtime.NumCPU(), most: 8 * runtime.NumCPU(), spare: watchProcessors(ctx, time.Second), start: runOne}
-	if testtier.Measuring() {
-		q.least, q.most = 1, 1
-	}
-	if err := compile(all); err != nil {
-		return err
-	}
-	r := report{out: out, verbose: testtier.Measuring()}
-	q.run(ctx, all, func(o *outcome) {
-		if ctx.Err() == nil { // a scenario that Ctrl-C has ended has not failed
-			r.add(o)
-		}
-	})
-	return errors.Join(r.end(), ctx.Err())
-}
-
-// binaries is where the test programs are kept. go test links none that it finds there up to date.
-const binaries = "bin/test/"
-
-// compile builds the agent and the test programs, so that the scenarios which start together do not each do it.
-func compile(all []scenario) error {
-	var packages []string
-	for _, s := range all {
-		packages = append(packages, "./"+filepath.Clean(s.dir))
-	}
-	if len(packages) == 0 {
-		return errNothingRan
-	}
-	if _, err := testbuild.Agent(); err != nil {
-		return err
-	}
-	cmd := exec.Command("go", append([]string{"test", "-vet=off", "-c", "-o", binaries}, slices.Compact(packages)...)...)
-	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
-	return cmd.Run()
-}
-
-// variant returns the settings with which another stage runs a scenario again, as a pattern that matches no test. Go
-// finds only the latest result for the same arguments, so without it those stages would discard each other's results.
-func variant() (label string) {
-	for _, name := range []string{testtier.SpeedEnv, testbuild.BeforeEnv, "MUSTER_ACCESS", "MUSTER_SUITE"} {
-		if value := os.Getenv(name); value != "" {
-			label += regexp.QuoteMeta(name + "=" + value + ";")
-		}
-	}
-	return label
-}
-
-func runOne(s scenario) outcome {
-	o, began := outcome{scenario: s}, time.Now()
-	command := []string{"go", "test", "-vet=off", "-o", binaries, "-timeout=45m", "-parallel=3", "-run=^" + s.name + "$",
-		"./" + filepath.Clean(s.dir)}
-	if testtier.Measuring() {
-		command = append(command, "-v")
-	}
-	if label := variant(); label != "" {
-		command = append(command, "-skip="+label)
-	}
-	var stderr bytes.Buffer
-	o.err = goTest(command, &o.results, &o.output, &stderr)
-	o.took, o.cached = time.Since(began), bytes.Contains(o.output.Bytes(), []byte("\t(cached)"))
-	o.output.Write(stderr.Bytes())
-	return o
-}
-
-func goTest(command []string, results, stdout, stderr io.Writer) error {
-	// -json is verbose by itself, and with -v it would not report the start of a benchmark.
-	args := slices.DeleteFunc(slices.Clone(command[1:]), func(arg string) bool { return arg == "-v" })
-	cmd := exec.Command(command[0], slices.Insert(args, 1, "-json")...)
-	cmd.Stderr = stderr
-	events, err := cmd.StdoutPipe()
-	if err != nil {
-		return err
-	}
-	if err := cmd.Start(); err != nil {
-		return err
-	}
-	err = filter(events, stdout, results, slices.Contains(command, "-v") || slices.Contains(command, "-bench"))
-	// After an error nobody reads the pipe any more, and go test would block on it.
-	events.Close()
-	if failed := cmd.Wait(); failed != nil {
-		if errors.Is(err, errNothingRan) {
-			err = nil // go test has said why
-		}
-		return errors.Join(err, fmt.Errorf("go test: %w", failed))
-	}
-	return err
 }

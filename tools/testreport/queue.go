@@ -1,14 +1,9 @@
 package main
 
 import (
-	"bytes"
 	"context"
-	"errors"
 	"fmt"
-	"io"
 	"os"
-	"strconv"
-	"strings"
 	"time"
 )
 
@@ -19,120 +14,46 @@ const spareShare = 0.15
 // number would either waste the machine or overload it.
 type queue struct {
 	least, most int // at a time
-	// spare reports, from time to time, that the machine has had time to spare.
-	spare <-chan struct{}
+	// spare is asked every second whether the machine has had time to spare.
+	spare func() bool
 	start func(scenario) outcome
-}
-
-// outcome is what became of a scenario.
-type outcome struct {
-	scenario
-	took    time.Duration
-	cached  bool
-	output  bytes.Buffer
-	results bytes.Buffer
-	err     error
 }
 
 // run runs each scenario once, and never repeats one that failed: a busy machine has exposed real faults. After the end
 // of ctx it only waits for those that are running.
-func (q queue) run(ctx context.Context, waiting []scenario, ended func(*outcome)) {
-	done, running := make(chan *outcome), 0
-	admit := func(limit int) bool {
-		if running >= limit || len(waiting) == 0 || ctx.Err() != nil {
-			return false
+func (q queue) run(ctx context.Context, waiting []scenario, ended func(outcome)) {
+	done, tick := make(chan outcome), time.Tick(time.Second)
+	for running, limit := 0, q.least; ; {
+		for ; running < limit && len(waiting) > 0 && ctx.Err() == nil; running++ {
+			go func(s scenario) { done <- q.start(s) }(waiting[0])
+			waiting = waiting[1:]
 		}
-		next := waiting[0]
-		waiting, running = waiting[1:], running+1
-		go func() {
-			o := q.start(next)
-			done <- &o
-		}()
-		return true
-	}
-	for {
-		for admit(q.least) {
-		}
-		if running == 0 {
+		if limit = q.least; running == 0 {
 			return
 		}
 		select {
 		case o := <-done:
 			running--
 			ended(o)
-		case <-q.spare:
-			admit(q.most)
-		}
-	}
-}
-
-// report prints each outcome as it comes, and the sum at the end.
-type report struct {
-	out            io.Writer
-	verbose        bool
-	passed, cached int
-	failed         []string
-	results        bytes.Buffer
-}
-
-func (r *report) add(o *outcome) {
-	r.results.Write(o.results.Bytes())
-	switch {
-	case errors.Is(o.err, errNothingRan): // it was skipped, and is listed at the end
-		return
-	case o.err != nil:
-		r.failed = append(r.failed, o.String())
-		fmt.Fprintf(r.out, "%sFAIL  %4.0fs  %s\n", &o.output, o.took.Seconds(), o.scenario)
-		return
-	case r.verbose:
-		fmt.Fprint(r.out, &o.output)
-	}
-	if r.passed++; o.cached {
-		r.cached++
-	} else {
-		fmt.Fprintf(r.out, "ok    %4.0fs  %s\n", o.took.Seconds(), o.scenario)
-	}
-}
-
-func (r *report) end() error {
-	err := listSkipped(&r.results, r.out)
-	fmt.Fprintf(r.out, "\nScenarios: %d passed (%d of them in an earlier run), %d failed\n", r.passed, r.cached, len(r.failed))
-	if len(r.failed) > 0 {
-		return fmt.Errorf("these scenarios failed:\n    %s", strings.Join(r.failed, "\n    "))
-	} else if r.passed == 0 {
-		return errNothingRan
-	}
-	return err
-}
-
-// watchProcessors reports after each interval in which the processors were idle for spareShare of their time.
-func watchProcessors(ctx context.Context, interval time.Duration) <-chan struct{} {
-	spare := make(chan struct{}, 1)
-	go func() {
-		idle, all := processorTime()
-		for ctx.Err() == nil {
-			time.Sleep(interval)
-			idleBefore, allBefore := idle, all
-			if idle, all = processorTime(); idle-idleBefore > spareShare*(all-allBefore) {
-				select {
-				case spare <- struct{}{}:
-				default:
-				}
+		case <-tick:
+			if q.spare() {
+				limit = min(running+1, q.most)
 			}
 		}
-	}()
-	return spare
+	}
 }
 
-// processorTime reads the first line of /proc/stat (proc_stat(5)). Without that file no time counts as idle.
-func processorTime() (idle, all float64) {
-	text, _ := os.ReadFile("/proc/stat")
-	line, _, _ := strings.Cut(string(text), "\n")
-	for column, field := range strings.Fields(line) {
-		ticks, _ := strconv.ParseFloat(field, 64)
-		if all += ticks; column == 4 {
-			idle = ticks
-		}
+// watchProcessors returns a function that reports whether the processors were idle for spareShare of their time since
+// its last call. It reads the first line of /proc/stat (proc_stat(5)). Without that file no time counts as idle.
+func watchProcessors() func() bool {
+	var idleBefore, allBefore float64
+	return func() bool {
+		text, _ := os.ReadFile("/proc/stat")
+		var user, nice, system, idle, wait float64
+		_, _ = fmt.Sscanf(string(text), "cpu %f %f %f %f %f", &user, &nice, &system, &idle, &wait)
+		all := user + nice + system + idle + wait
+		spare := idle-idleBefore > spareShare*(all-allBefore)
+		idleBefore, allBefore = idle, all
+		return spare
 	}
-	return idle, all
 }

@@ -5,23 +5,28 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 )
 
 func TestQueueGrowsOnlyWithSpareTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var started, ended atomic.Int64
-		spare, finish := make(chan struct{}), make(chan struct{})
-		q := queue{least: 2, most: 4, spare: spare, start: func(scenario) outcome {
+		var spare atomic.Bool
+		finish := make(chan struct{})
+		q := queue{least: 2, most: 4, spare: spare.Load, start: func(scenario) outcome {
 			started.Add(1)
 			<-finish
 			return outcome{}
 		}}
 		ctx, interrupt := context.WithCancel(t.Context())
-		go q.run(ctx, make([]scenario, 9), func(*outcome) { ended.Add(1) })
-		signal := func(c chan struct{}, times int) func() {
+		go q.run(ctx, make([]scenario, 9), func(outcome) { ended.Add(1) })
+		pass := func(seconds time.Duration, idle bool) func() {
+			return func() { spare.Store(idle); time.Sleep(seconds * time.Second) }
+		}
+		end := func(scenarios int) func() {
 			return func() {
-				for range times {
-					c <- struct{}{}
+				for range scenarios {
+					finish <- struct{}{}
 				}
 			}
 		}
@@ -30,12 +35,12 @@ func TestQueueGrowsOnlyWithSpareTime(t *testing.T) {
 			do             func()
 			started, ended int64
 		}{
-			{"a busy machine", func() {}, 2, 0},
-			{"spare time", signal(spare, 1), 3, 0},
-			{"more spare time than the most needs", signal(spare, 5), 4, 0},
-			{"two end on a busy machine", signal(finish, 2), 4, 2},
-			{"a third ends", signal(finish, 1), 5, 3},
-			{"an interruption", func() { interrupt(); signal(spare, 1)(); signal(finish, 2)() }, 5, 5},
+			{"a busy machine", pass(5, false), 2, 0},
+			{"spare time", pass(1, true), 3, 0},
+			{"more spare time than the most needs", pass(5, true), 4, 0},
+			{"two end on a busy machine", end(2), 4, 2},
+			{"a third ends", end(1), 5, 3},
+			{"an interruption", func() { interrupt(); pass(1, true)(); end(2)() }, 5, 5},
 		} {
 			step.do()
 			synctest.Wait()

@@ -23,7 +23,8 @@ func TestRun(t *testing.T) {
 		{name: "a subtest is skipped", body: `t.Run("sub", func(t *testing.T) { t.Parallel(); t.Skip("no root") })`,
 			fails: true, want: []string{"1 skipped: no root\n    sample TestIt/sub\n"}},
 		{name: "one subtest of two runs",
-			body: `t.Run("a", func(t *testing.T) {}); t.Run("b", func(t *testing.T) { t.Skip() })`},
+			body: `t.Run("a", func(t *testing.T) {}); t.Run("b", func(t *testing.T) { t.Skip() })`,
+			want: []string{"1 ran, 1 skipped\n\n1 skipped: no reason given\n    sample TestIt/b\n"}},
 		{name: "no test matches", flag: "-run=Other", fails: true},
 		{name: "a benchmark", flag: "-run=Other -benchtime=1x -bench Runs", want: []string{"ns/op"}},
 		{name: "a verbose benchmark", flag: "-v -run=Other -benchtime=1x -bench Runs", want: []string{"ns/op"}},
@@ -51,9 +52,9 @@ func TestRun(t *testing.T) {
 				}
 			}
 			command := strings.Fields("go test -vet=off -count=1 " + tt.flag + " .")
-			var out, stderr strings.Builder
-			if err := run(command, &out, &stderr); (err != nil) != tt.fails {
-				t.Errorf("error %v, want one: %t\n%s", err, tt.fails, &stderr)
+			var out strings.Builder
+			if err := dispatch(t.Context(), append([]string{"run"}, command...), &out); (err != nil) != tt.fails {
+				t.Errorf("error %v, want one: %t\n%s", err, tt.fails, &out)
 			}
 			for _, text := range tt.want {
 				if !strings.Contains(out.String(), text) {
@@ -72,34 +73,18 @@ func TestRun(t *testing.T) {
 func TestFilterPrintsTheOutputOfAKilledRun(t *testing.T) {
 	events := "no JSON\n" + `{"Action":"run","Package":"p","Test":"TestA"}` + "\n" +
 		`{"Action":"output","Package":"p","Test":"TestA","Output":"last words\n"}`
-	var out, results strings.Builder
-	err := filter(strings.NewReader(events), &out, &results, false)
-	if want := "no JSON\n=== p TestA\nlast words\n"; err != nil || out.String() != want || results.Len() > 0 {
-		t.Errorf("%v: printed %q, want %q; results %q", err, &out, want, &results)
+	var out strings.Builder
+	_, err := filter(strings.NewReader(events), &out, false)
+	if want := "no JSON\n=== p TestA\nlast words\n"; err != nil || out.String() != want {
+		t.Errorf("%v: printed %q, want %q", err, &out, want)
 	}
 }
 
-func TestListSkipped(t *testing.T) {
-	const results = `
-		{"package":"q","test":"TestB","skipped":true,"reason":"root"}
-		{"package":"p","test":"TestA","skipped":true,"reason":"root"}
-		{"package":"p","test":"TestA","skipped":true,"reason":"root"}
-		{"package":"p","test":"TestSilent","skipped":true}
-		{"package":"p","test":"TestRanLater","skipped":true,"reason":"short"}
-		{"package":"p","test":"TestRanLater"}
-		{"package":"p","test":"TestB"}
-		{"package":"p","test":"TestB","skipped":true,"reason":"short"}`
-	const want = `Tests and subtests: 2 ran, 3 skipped
-
-1 skipped: no reason given
-    p TestSilent
-
-2 skipped: root
-    p TestA
-    q TestB
-`
+func TestSkippedTestsAreListedByReason(t *testing.T) {
 	var out strings.Builder
-	if err := listSkipped(strings.NewReader(results), &out); err != nil || out.String() != want {
-		t.Errorf("%v:\n%s\nwant:\n%s", err, &out, want)
+	tally{"q TestB": "root", "p TestA": "root", "p TestLong": "long", "p TestB": ""}.print(&out)
+	const want = "Tests and subtests: 1 ran, 3 skipped\n\n1 skipped: long\n    p TestLong\n\n2 skipped: root\n    p TestA\n    q TestB\n"
+	if out.String() != want {
+		t.Errorf("got:\n%s\nwant:\n%s", &out, want)
 	}
 }

@@ -1,0 +1,72 @@
+package main
+
+import (
+	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// scenario is a top-level test.
+type scenario struct {
+	dir, name string
+	// long and timed say whether it calls testtier.Long unconditionally, and testtier.Timed at all.
+	long, timed bool
+}
+
+func (s scenario) String() string { return filepath.Base(s.dir) + " " + s.name }
+
+// findScenarios reads the tests of packages from their source. That saves starting those which would only skip.
+func findScenarios(dirs []string) ([]scenario, error) {
+	var found []scenario
+	for _, dir := range dirs {
+		files, err := filepath.Glob(filepath.Join(dir, "*_test.go"))
+		if err != nil {
+			return nil, err
+		}
+		for _, name := range files {
+			file, err := parser.ParseFile(token.NewFileSet(), name, nil, parser.SkipObjectResolution)
+			if err != nil {
+				return nil, err
+			}
+			for _, declaration := range file.Decls {
+				f, isFunc := declaration.(*ast.FuncDecl)
+				timed := calls(declaration, "Timed")
+				switch {
+				case isFunc && f.Recv == nil && strings.HasPrefix(f.Name.Name, "Test") && f.Name.Name != "TestMain":
+					found = append(found, scenario{dir, f.Name.Name, slices.ContainsFunc(f.Body.List, isLong), timed})
+				case timed:
+					return nil, fmt.Errorf("%s: call testtier.Timed in the test function, or make speed cannot find it", name)
+				}
+			}
+		}
+	}
+	return found, nil
+}
+
+func isLong(statement ast.Stmt) bool {
+	plain, ok := statement.(*ast.ExprStmt)
+	if !ok {
+		return false
+	}
+	call, ok := plain.X.(*ast.CallExpr)
+	return ok && names(call.Fun, "Long")
+}
+
+// calls reports whether a function of package testtier is used anywhere below the node.
+func calls(node ast.Node, function string) bool {
+	for n := range ast.Preorder(node) {
+		if names(n, function) {
+			return true
+		}
+	}
+	return false
+}
+
+func names(node ast.Node, function string) bool {
+	selector, ok := node.(*ast.SelectorExpr)
+	return ok && selector.Sel.Name == function && fmt.Sprint(selector.X) == "testtier"
+}
