@@ -17,6 +17,7 @@ import (
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/membershippb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/server/v3/storage/datadir"
 	"go.etcd.io/etcd/server/v3/storage/wal"
@@ -225,5 +226,42 @@ func TestRequestsOfVersion2AreLeftOut(t *testing.T) {
 	tail, err := readTail(dir, 1)
 	if err != nil || !slices.EqualFunc(tail, [][]byte{put("a"), put("b")}, bytes.Equal) {
 		t.Errorf("%q, %v", tail, err)
+	}
+}
+
+// A server proposes entries by itself, such as its cluster's version, and a slow one can be stopped before it has
+// applied them. Only the entries that it was started with must be in its database.
+func TestRemadeDataMayEndWithTheServersOwnEntry(t *testing.T) {
+	old, next := members(t, 1, TLSFiles{}), members(t, 1, TLSFiles{})[0]
+	children, _ := spawnAll(t, old)
+	if _, err := dial(t, old[0]).c.Put(soon(t), "key", "value"); err != nil {
+		t.Fatal(err)
+	}
+	if err := children[0].Stop(soon(t)); err != nil {
+		t.Fatal(err)
+	}
+	copied, err := apart().runJob(soon(t), next, job{Remake: old[0].Dir})
+	if err != nil {
+		t.Fatal(err)
+	}
+	appendToLog := func(r *pb.InternalRaftRequest) {
+		t.Helper()
+		r.Header = &pb.RequestHeader{ID: 1}
+		data, err := proto.Marshal(r)
+		if err = errors.Join(err, appendTail(datadir.ToWALDir(next.Dir), [][]byte{data})); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	appendToLog(&pb.InternalRaftRequest{Put: &pb.PutRequest{Key: []byte("late"), Value: []byte("value")}})
+	if err := apart().sameKeys(soon(t), next, copied.Snapshot); err == nil {
+		t.Error("the database lacks a write of the old log, and is accepted")
+	}
+	if err := apart().serveOnce(soon(t), restarted(next), func(string) error { return nil }); err != nil {
+		t.Fatal(err)
+	}
+	appendToLog(&pb.InternalRaftRequest{ClusterVersionSet: &membershippb.ClusterVersionSetRequest{Ver: "3.7.0"}})
+	if err := apart().sameKeys(soon(t), next, copied.Snapshot); err != nil {
+		t.Errorf("the database lacks only the server's own entry: %v", err)
 	}
 }

@@ -98,14 +98,20 @@ func (a Apart) sameKeys(ctx context.Context, c Config, want Snapshot) error {
 	return nil
 }
 
-// hashAt is the hash of all keys of a stopped server at a revision. Its database must have taken in the whole log.
+// restoredTerm is the term of all entries in the log of restored data (etcdutl/snapshot/v3_snapshot.go, saveWALAndSnap).
+const restoredTerm = 1
+
+// hashAt is the hash of all keys of a stopped server at a revision. Its database must have applied all entries that
+// were restored. Those of later terms are the server's own, such as its cluster's version, and it may have been stopped
+// before it applied the last of them.
 func hashAt(c Config) (s Snapshot, err error) {
 	path := DatabasePath(c.Dir)
 	done, err := readTaken(path)
 	if err != nil {
 		return s, err
 	}
-	if log, err := readLog(datadir.ToWALDir(c.Dir)); err != nil || log.end.Index > done.index {
+	if log, err := readLog(datadir.ToWALDir(c.Dir)); err != nil ||
+		log.end.Index > done.index && done.term <= restoredTerm {
 		return s, errors.Join(fmt.Errorf("the server did not stop cleanly: its database has entry %d of %d", done.index,
 			log.end.Index), err)
 	}
