@@ -20,7 +20,7 @@ const (
 	// cardReader is where the laptop mounts a card's boot partition.
 	cardReader = "/media/owner/bootfs/"
 	// setupLimit is for several boards that install an application at once.
-	setupLimit = 10 * time.Minute
+	setupLimit = 20 * time.Minute
 	// setupFinished is a board's last report.
 	setupFinished = ": the setup has finished"
 )
@@ -142,7 +142,7 @@ func (o cardOwner) awaitProgress(n int, words string) {
 // awaitOnCard waits until a file exists on a board.
 func awaitOnCard(t *testing.T, b *Board, name string) {
 	t.Helper()
-	outside.Eventually(t, fmt.Sprintf("board %d has %s", b.Index, name), cloudBootLimit, func(context.Context) error {
+	outside.Eventually(t, fmt.Sprintf("board %d has %s", b.Index, name), setupLimit, func(context.Context) error {
 		_, err := os.Stat(b.upper(name))
 		return err
 	})

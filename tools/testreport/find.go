@@ -19,6 +19,15 @@ type scenario struct {
 
 func (s scenario) String() string { return filepath.Base(s.dir) + " " + s.name }
 
+// weight says how much of the machine a scenario takes. A board with its own systemd takes more than one with only an
+// agent. Those scenarios also all wait for the same downloads and builds, which makes the machine look idle.
+func (s scenario) weight() int {
+	if filepath.Base(s.dir) == "containers" {
+		return 3
+	}
+	return 1
+}
+
 // findScenarios reads the tests of packages from their source. That saves starting those which would only skip.
 func findScenarios(dirs []string) ([]scenario, error) {
 	var found []scenario

@@ -11,9 +11,11 @@ import (
 const spareShare = 0.15
 
 // queue runs scenarios beside each other. Most of them wait most of the time, and a few take a whole core, so a fixed
-// number would either waste the machine or overload it.
+// number would either waste the machine or overload it. Overload is not free either: boards that wait still take
+// processor time, and they wait longer.
 type queue struct {
-	least, most int // at a time
+	// Another scenario starts while those that run weigh less than least, or less than most if there is time to spare.
+	least, most int
 	// spare is asked every second whether the machine has had time to spare.
 	spare func() bool
 	start func(scenario) outcome
@@ -24,16 +26,17 @@ type queue struct {
 func (q queue) run(ctx context.Context, waiting []scenario, ended func(outcome)) {
 	done, tick := make(chan outcome), time.Tick(time.Second)
 	for running, limit := 0, q.least; ; {
-		for ; running < limit && len(waiting) > 0 && ctx.Err() == nil; running++ {
-			go func(s scenario) { done <- q.start(s) }(waiting[0])
-			waiting = waiting[1:]
+		for running < limit && len(waiting) > 0 && ctx.Err() == nil {
+			next := waiting[0]
+			waiting, running = waiting[1:], running+next.weight()
+			go func() { done <- q.start(next) }()
 		}
 		if limit = q.least; running == 0 {
 			return
 		}
 		select {
 		case o := <-done:
-			running--
+			running -= o.weight()
 			ended(o)
 		case <-tick:
 			if q.spare() {

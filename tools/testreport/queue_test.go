@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -48,6 +49,28 @@ func TestQueueGrowsOnlyWithSpareTime(t *testing.T) {
 				t.Errorf("%s: %d started and %d ended, want %d and %d", step.name, started.Load(), ended.Load(),
 					step.started, step.ended)
 			}
+		}
+	})
+}
+
+func TestQueueStartsFewerContainers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var started atomic.Int64
+		finish := make(chan struct{})
+		q := queue{least: 4, most: 9, spare: func() bool { return true }, start: func(s scenario) outcome {
+			started.Add(1)
+			<-finish
+			return outcome{scenario: s}
+		}}
+		go q.run(t.Context(), slices.Repeat([]scenario{{dir: "integration/containers"}}, 9), func(outcome) {})
+		time.Sleep(time.Minute)
+		if got := started.Load(); got != 3 {
+			t.Errorf("%d scenarios run on an idle machine, want 3", got)
+		}
+		close(finish)
+		synctest.Wait()
+		if got := started.Load(); got != 9 {
+			t.Errorf("%d scenarios have run, want all 9", got)
 		}
 	})
 }
