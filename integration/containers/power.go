@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"muster/integration/boards"
+	"muster/integration/outside"
 )
 
 const (
@@ -128,8 +129,7 @@ func (b *Board) plugIn() (*power, error) {
 
 // awaitBoot waits until a container whose PID 1 is another than before has booted.
 func (b *Board) awaitBoot(before int, limit time.Duration) error {
-	deadline, tick := time.After(limit), time.NewTicker(50*time.Millisecond)
-	defer tick.Stop()
+	begin, deadline := time.Now(), time.After(limit)
 	b.mu.Lock()
 	p := b.power
 	b.mu.Unlock()
@@ -155,7 +155,7 @@ func (b *Board) awaitBoot(before int, limit time.Duration) error {
 				b.powerCut())
 		case <-deadline:
 			return fmt.Errorf("has not booted after %v: %s", limit, state)
-		case <-tick.C:
+		case <-time.After(outside.Pause(time.Since(begin))):
 		}
 	}
 }
