@@ -152,20 +152,15 @@ func replaced(keys *bolt.Bucket, compacted, at int64) (map[string]bool, error) {
 	if compacted == 0 {
 		return nil, nil
 	}
-	since, live := map[string]bool{}, false // which keys have changed since, and whether they are still there
-	from := mvcc.RevToBytes(mvcc.Revision{Main: compacted + 1}, mvcc.NewRevBytes())
-	c := keys.Cursor()
-	for k, v := c.Seek(from); k != nil && mvcc.BytesToRev(k).Main <= at; k, v = c.Next() {
-		key, err := keyIn(v)
-		if err != nil {
-			return nil, err
-		}
-		since[key] = !mvcc.IsTombstone(k)
+	since, err := changedBetween(keys, compacted, at)
+	if err != nil {
+		return nil, err
 	}
+	live := false
 	for _, there := range since {
 		live = live || there
 	}
-	old := map[string]bool{}
+	old, c := map[string]bool{}, keys.Cursor()
 	for k, v := c.First(); k != nil && mvcc.BytesToRev(k).Main <= compacted; k, v = c.Next() {
 		key, err := keyIn(v)
 		if err != nil {
@@ -183,12 +178,35 @@ func replaced(keys *bolt.Bucket, compacted, at int64) (map[string]bool, error) {
 	return old, nil
 }
 
-func keyIn(value []byte) (string, error) {
+// changedBetween finds the keys that changed after one revision and until another, and says whether each is still there.
+func changedBetween(keys *bolt.Bucket, after, until int64) (map[keyDigest]bool, error) {
+	changed, c := map[keyDigest]bool{}, keys.Cursor()
+	from := mvcc.RevToBytes(mvcc.Revision{Main: after + 1}, mvcc.NewRevBytes())
+	for k, v := c.Seek(from); k != nil && mvcc.BytesToRev(k).Main <= until; k, v = c.Next() {
+		key, err := keyIn(v)
+		if err != nil {
+			return nil, err
+		}
+		changed[key] = !mvcc.IsTombstone(k)
+	}
+	return changed, nil
+}
+
+// keyDigest stands for a key's name in a map. A snapshot is read beside the running member, and a small board has no
+// room for a second copy of all names.
+type keyDigest [16]byte
+
+func digestOf(name []byte) keyDigest {
+	sum := sha256.Sum256(name)
+	return keyDigest(sum[:])
+}
+
+func keyIn(value []byte) (keyDigest, error) {
 	var kv mvccpb.KeyValue
 	if err := proto.Unmarshal(value, &kv); err != nil {
-		return "", fmt.Errorf("a key cannot be read: %w", err)
+		return keyDigest{}, fmt.Errorf("a key cannot be read: %w", err)
 	}
-	return string(kv.Key), nil
+	return digestOf(kv.Key), nil
 }
 
 // revisionIn reads a revision of the bucket meta; 0: it is not there.
