@@ -227,6 +227,17 @@ func layouts(kinds string, visit func(layout string)) {
 // at most two of five or seven voters begin absent or under never_vote.
 func TestEveryLayoutComesToRest(t *testing.T) {
 	t.Parallel()
+	const parts = 8 // so that it uses all processors
+	for part := range parts {
+		t.Run(fmt.Sprint("part ", part+1), func(t *testing.T) {
+			t.Parallel()
+			layoutsComeToRest(t, func(n int) bool { return n%parts == part })
+		})
+	}
+}
+
+// layoutsComeToRest numbers the layouts, and checks those that are chosen.
+func layoutsComeToRest(t *testing.T, chosen func(n int) bool) {
 	long, kinds, n, failed := testtier.IsLong(), "SNAs", 0, 0
 	if long {
 		kinds += "na"
@@ -241,8 +252,10 @@ func TestEveryLayoutComesToRest(t *testing.T) {
 		if room := 9 - len(layout) + strings.Count(layout, " "); room > 0 && !long {
 			layout = "nan"[n%2:][:min(room, 2)] + layout[1:]
 		}
+		if n++; !chosen(n) {
+			return
+		}
 		f := stripsOf(layout)
-		n++
 		f.leader = f.working()[n%(seats-absent)]
 		if err := f.reachesTheBest(); err != nil {
 			if t.Errorf("%q: %v", layout, err); failed > 10 {
@@ -251,7 +264,6 @@ func TestEveryLayoutComesToRest(t *testing.T) {
 			failed++
 		}
 	})
-	t.Logf("%d layouts", n)
 }
 
 func TestSpreadAgainstOtherReasons(t *testing.T) {
