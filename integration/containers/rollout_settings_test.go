@@ -72,6 +72,7 @@ func TestRolloutSettings(t *testing.T) {
 // board loses its network and its power. It tries that one again.
 func TestRolloutSettingsGoBack(t *testing.T) {
 	testtier.Long(t)
+	testtier.Timed(t)
 	f := rebootFleet(t, 4, 3, "")
 	all := f.Boards()
 	standby, voters := boardsInRole(t, all, "standby")[0], boardsInRole(t, all, "voter")

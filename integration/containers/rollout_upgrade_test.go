@@ -228,6 +228,7 @@ func TestRolloutUpgradeKeepsTheHold(t *testing.T) {
 // TestRolloutUpgradeGoesBack offers broken packages to several boards at once.
 func TestRolloutUpgradeGoesBack(t *testing.T) {
 	testtier.Long(t)
+	testtier.Timed(t)
 	t.Parallel()
 	f := upgradeFleet(t, 1, firstVersion, crashesVersion, cutOffVersion)
 	all := f.Boards()
