@@ -1,7 +1,6 @@
 package bootstrap
 
 import (
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -198,37 +197,6 @@ func TestResumeClearsOnlyTheUnfinished(t *testing.T) {
 		s.Disk.State, s.Disk.Unlogged = d.State, d.Unlogged
 		if !Decide(s).Clear {
 			t.Errorf("%+v is in the way and stays", d)
-		}
-	}
-}
-
-// TestDesignTableListsEveryRow keeps docs/dev/design.md and the code together: the
-// table there has exactly the rows that Decide can give.
-func TestDesignTableListsEveryRow(t *testing.T) {
-	text, err := os.ReadFile("../docs/dev/design.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, table, found := strings.Cut(string(text), "| row | what is seen | action |\n|---|---|---|\n")
-	if !found {
-		t.Fatal("docs/dev/design.md has no table of rows")
-	}
-	var documented []Row
-	for line := range strings.Lines(table) {
-		cells := strings.Split(line, "|")
-		if len(cells) < 2 {
-			break
-		}
-		documented = append(documented, Row(strings.TrimSpace(cells[1])))
-	}
-	for _, r := range Rows() {
-		if !slices.Contains(documented, r) {
-			t.Errorf("row %s is not in docs/dev/design.md", r)
-		}
-	}
-	for _, r := range documented {
-		if !slices.Contains(Rows(), r) {
-			t.Errorf("docs/dev/design.md has a row %s that the code does not know", r)
 		}
 	}
 }

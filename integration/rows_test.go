@@ -15,8 +15,8 @@ import (
 // TestEveryRowHasAScenario keeps the design table and these tests together: each row has a test on namespace boards
 // under its name, in a file under its name: seat/replace for example TestSeatReplace or TestSeatReplace_…, in
 // seat_replace_test.go or, with other rows, seat_test.go. With -v it prints where the tests of each row are. That the
-// table has exactly the rows of the code, each with its unit case, is tested in bootstrap; that each is simulated, in
-// agent/internal/sim.
+// table has exactly the rows of the code is tested in cmd/agent; that each has a unit case, in bootstrap; that each is
+// simulated, in agent/internal/sim.
 func TestEveryRowHasAScenario(t *testing.T) {
 	tests := scenarios(t)
 	rows := designRows(t)

@@ -163,7 +163,8 @@ var arrows = map[string]arrow{
 	"integration/workload": {module: []string{"internal/testtier"}},
 	"integration/containers": {module: []string{"integration/atonce", "integration/boards", "integration/outside",
 		"integration/workload", "internal/testbuild"}},
-	"integration/emulated": {module: []string{"integration/atonce", "integration/boards", "integration/outside"}},
+	"internal/testbuild/unchanged": {module: []string{"internal/testbuild"}, std: true},
+	"integration/emulated":         {module: []string{"integration/atonce", "integration/boards", "integration/outside"}},
 }
 
 // folders are the product's top-level folders. Each imports only those after it.

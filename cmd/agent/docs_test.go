@@ -16,6 +16,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"muster/agent/control"
+	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 )
 
@@ -45,6 +46,30 @@ func sources(t *testing.T, f func(path, text string)) {
 	})
 	if err != nil {
 		t.Fatal(err)
+	}
+}
+
+// TestDocumentsListEveryRow requires the table in docs/dev/design.md to have exactly the rows that Decide can give. In
+// package bootstrap, it would make an edit of that page repeat minutes of other tests.
+func TestDocumentsListEveryRow(t *testing.T) {
+	_, table, _ := strings.Cut(document(t, "docs/dev/design.md"), "| row | what is seen | action |\n|---|---|---|\n")
+	var documented []bootstrap.Row
+	for line := range strings.Lines(table) {
+		cells := strings.Split(line, "|")
+		if len(cells) < 2 {
+			break
+		}
+		documented = append(documented, bootstrap.Row(strings.TrimSpace(cells[1])))
+	}
+	for _, r := range bootstrap.Rows() {
+		if !slices.Contains(documented, r) {
+			t.Errorf("row %s is not in docs/dev/design.md", r)
+		}
+	}
+	for _, r := range documented {
+		if !slices.Contains(bootstrap.Rows(), r) {
+			t.Errorf("docs/dev/design.md has a row %s that the code does not know", r)
+		}
 	}
 }
 

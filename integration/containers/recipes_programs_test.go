@@ -5,6 +5,8 @@ import (
 	"crypto/rsa"
 	"crypto/x509"
 	"encoding/pem"
+	"fmt"
+	"hash/crc32"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -71,7 +73,7 @@ func program(t *testing.T, name, language string) []byte {
 
 // built is a program that Debian does not have, from its Go module. It is kept for later runs.
 func built(name, version, script string) (string, error) {
-	kept := filepath.Join(cacheDir, name+"-"+version)
+	kept := filepath.Join(cacheDir, fmt.Sprintf("%s-%s-%08x", name, version, crc32.ChecksumIEEE([]byte(script))))
 	return kept, testbuild.Once(kept, func(to string) error {
 		return sh(`set -e
 dir=$(mktemp -d)

@@ -2,8 +2,6 @@ package containers
 
 import (
 	"context"
-	"fmt"
-	"hash/crc32"
 	"maps"
 	"net/netip"
 	"os"
@@ -121,8 +119,7 @@ func withPackagesOf(t *testing.T, s Suite, names ...string) debian {
 		}
 	}
 	slices.Sort(packages)
-	sum := crc32.ChecksumIEEE([]byte(strings.Join(packages, " ")))
-	return debian{suite: s, with: fmt.Sprintf("recipes-%08x", sum), more: packages}
+	return debian{suite: s, with: "recipes", more: packages}
 }
 
 func tryRecipes(t *testing.T, s Suite) {

@@ -113,7 +113,7 @@ func FromSources(path string, build func(unfinished string) error) error {
 		if err := build(unfinished); err != nil {
 			return err
 		}
-		return Unchanged(root, fingerprint)
+		return Shell(`go run muster/internal/testbuild/unchanged "$1" "$2"`, root, fingerprint)
 	})
 }
 

@@ -42,13 +42,21 @@ func agent(t *testing.T) {
 	}
 }
 
-func TestPlain(t *testing.T) { agent(t) }
+func TestPlain(t *testing.T) {
+	agent(t)
+	if _, err := testbuild.Program("another", "muster/cmd/agent"); err != nil {
+		t.Error(err)
+	}
+}
 func TestLong(t *testing.T)  { testtier.Long(t); agent(t) }
 func TestTimed(t *testing.T) { agent(t); testtier.Timed(t).AtMost("it", 2, 1) }
 func TestManual(t *testing.T) {
 	agent(t)
 	if text, _ := os.ReadFile("../../docs/README.md"); string(text) == "wrong" {
 		t.Error("the manual is wrong")
+	} else if string(text) == "right for now" {
+		// Go stores no result that depends on a file of the last two seconds.
+		exec.Command("sh", "-c", "printf wrong >../../docs/README.md; sleep 2.1").Run()
 	}
 }
 `
@@ -117,6 +125,8 @@ func TestOnlyWhatHasChangedOrFailedRunsAgain(t *testing.T) {
 		{name: "the limits on speed", env: testtier.SpeedEnv, want: "TestTimed", fails: true},
 		{name: "a wrong manual", file: "docs/README.md", text: "wrong", want: "TestManual", fails: true},
 		{name: "a failure is not stored", want: "TestManual", fails: true},
+		{name: "an edit while its reader runs", file: "docs/README.md", text: "right for now", want: "TestManual"},
+		{name: "that edit has not passed", want: "TestManual", fails: true},
 		{name: "a correct manual", file: "docs/README.md", text: "right", want: "TestManual"},
 		{name: "the packaging", file: "packaging/postinst", text: "exit 0", want: short},
 		{name: "the rig", file: "integration/rig/rig.go", text: "package rig\nvar Works = false", want: short, fails: true},

@@ -49,12 +49,27 @@ func onSources(ctx context.Context, args []string, out io.Writer) error {
 	if err = errors.Join(err, os.Setenv(testbuild.SourcesEnv, sources), os.Setenv("PATH", path)); err != nil {
 		return err
 	}
-	err = dispatch(ctx, args, out)
+	began := time.Now()
+	err = errors.Join(dispatch(ctx, args, out), touchEditedSince(began))
 	if edited := testbuild.Unchanged(".", sources); edited != nil {
 		// A test may have run a script with the edit, and its result would count again once the edit is undone.
 		return errors.Join(err, edited, exec.Command("go", "clean", "-testcache").Run())
 	}
 	return err
+}
+
+// touchEditedSince makes the readers of a page or of test data run again if it was edited during the tests. Go looks at
+// a file only after the test has ended, and would credit the new content with the result of the old.
+func touchEditedSince(began time.Time) error {
+	return filepath.WalkDir(".", func(path string, _ os.DirEntry, _ error) error {
+		if filepath.Ext(path) != ".md" && !strings.Contains(path, "testdata/") {
+			return nil
+		}
+		if info, err := os.Stat(path); err != nil || info.ModTime().Before(began) {
+			return nil
+		}
+		return os.Chtimes(path, time.Time{}, time.Now())
+	})
 }
 
 func dispatch(ctx context.Context, args []string, out io.Writer) error {
