@@ -102,8 +102,7 @@ func withRestart(s State, a Action) Action {
 		return mentionRestart(s, a)
 	}
 	why := RestartRefusal(s)
-	between := !s.Leaderless.IsZero() && s.Now.Sub(s.Leaderless) < electionGrace
-	if s.Restart.Down && (!able || s.Etcd.Quorum != QuorumHeld && !between || !s.Cluster.known(s.Now)) {
+	if s.Restart.Down && (!able || quorumStaysSilent(s)) {
 		// Waiting would save no quorum, and the lock cannot be requested.
 		return Action{Do: RestartAgent, Row: RestartAsked, Why: say}
 	}
@@ -158,6 +157,14 @@ func quorumPowersOff(s State) bool {
 // electionGrace is how long a board that is shutting down treats a missing leader as an election in progress. The
 // leader may just have restarted, and two voters down at once would lose the quorum.
 const electionGrace = 3 * time.Second
+
+// quorumStaysSilent reports whether a board that is shutting down has waited long enough for a sign of its quorum. One
+// missed poll or a list that has not been read yet does not show that the quorum is lost.
+func quorumStaysSilent(s State) bool {
+	// Both times are zero while the member receives the database or its disk hangs. No quorum depends on it then.
+	return s.Etcd.Quorum != QuorumHeld && s.Now.Sub(later(s.Leaderless, s.Unanswered)) >= electionGrace ||
+		!s.Cluster.known(s.Now) && lasts(s.Restart.Since, s.Now, electionGrace)
+}
 
 // restartPrefix begins every message about a requested restart.
 const restartPrefix = "restart requested: "

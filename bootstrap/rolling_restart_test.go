@@ -139,6 +139,15 @@ func restartRows() []row {
 		{"restart/asked one that is stopped waits for no lost quorum", follower, func(s *State) {
 			s.Restart.Down, s.Etcd.Quorum, s.Leaderless = true, QuorumLost, t0.Add(-electionGrace)
 		}, RestartAgent, ""},
+		{"restart/asked one that is stopped waits if its etcd has missed a poll", follower, func(s *State) {
+			s.Restart.Down, s.Etcd.Quorum, s.Unanswered = true, QuorumUnknown, t0
+		}, Wait, "no quorum answers"},
+		{"restart/asked one that is stopped does not wait for an etcd that hangs", follower, func(s *State) {
+			s.Restart.Down, s.Etcd.Quorum, s.Unanswered = true, QuorumUnknown, t0.Add(-electionGrace)
+		}, RestartAgent, ""},
+		{"restart/asked one that is stopped waits for its first member list", follower, func(s *State) {
+			s.Restart.Down, s.Restart.Since, s.Cluster = true, t0, Cluster{}
+		}, Wait, "no quorum answers"},
 		{"restart/asked a leader that goes down waits for no order of others", withLock, func(s *State) {
 			s.Restart.Down, s.Etcd.Leader, s.peer("c").Restarts = true, true, true
 		}, Transfer, ""},

@@ -18,6 +18,7 @@ func restartSweep() Sweep {
 		procs(),
 		varyWhere(runs, same, func(s *State) { s.Etcd.Leader = false },
 			func(s *State) { s.Etcd.Quorum, s.Etcd.Leader = QuorumLost, false },
+			func(s *State) { s.Etcd.Quorum, s.Etcd.Leader, s.Unanswered = QuorumUnknown, false, t0 },
 			func(s *State) { s.Etcd.Progress = nil }, func(s *State) { s.Etcd.Learner, s.Etcd.Leader = true, false }),
 		varyWhere(runs, same, func(s *State) { s.Cluster.AsOf = t0.Add(-time.Minute) },
 			func(s *State) { s.Cluster = Cluster{} }, func(s *State) { s.Cluster.Members = s.Cluster.Members[1:] }),

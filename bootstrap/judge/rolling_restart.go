@@ -25,6 +25,10 @@ func (j *Judge) restartAsked() {
 	}
 	quorum := s.Etcd.Quorum == bootstrap.QuorumHeld && j.fresh()
 	j.rule(quorum || s.Restart.Down, "a voter without a quorum stays, unless its board goes down")
+	long := func(since time.Time) bool { return s.Now.Sub(since) >= 3*time.Second }
+	silent := s.Etcd.Quorum != bootstrap.QuorumHeld && long(s.Leaderless) && long(s.Unanswered)
+	j.rule(quorum || s.Self.PeerURL == "" || silent || !j.fresh() && long(s.Restart.Since),
+		"a voter does not take a moment without an answer for a lost quorum")
 	off := 0
 	for _, m := range j.voters() {
 		if p := j.badge(m.ID); m.ID == s.Disk.Member && s.Restart.PowersOff || p != nil && p.PowersOff {

@@ -228,6 +228,9 @@ func (c *Cluster) poll(ctx context.Context, t Target, force bool) (r Reading, sk
 	if t.Local != "" {
 		if s, err := c.client.Status(ctx, t.Local); err == nil {
 			r.LocalAt, r.Local = asked, s
+		} else if ctx.Err() != nil && c.Target().Local == t.Local {
+			// SetTarget cancelled the request, so the local member has not failed to answer. The next poll follows at once.
+			r.LocalAt, r.Local = before.LocalAt, before.Local
 		}
 		// Publish now: without a quorum, reading the list blocks until its timeout.
 		c.publish(r)

@@ -1,6 +1,8 @@
 package monitor
 
 import (
+	"context"
+	"net"
 	"slices"
 	"testing"
 	"time"
@@ -142,6 +144,37 @@ func TestReturningMemberIsPolledAtOnce(t *testing.T) {
 		c.dialed, c.target = own, tc.before
 		if c.SetTarget(tc.now); len(c.Refresh) > 0 != tc.polls {
 			t.Errorf("%s: polls %t, want %t", name, !tc.polls, tc.polls)
+		}
+	}
+}
+
+// A poll is cancelled whenever a connected member goes down. That says nothing about the local member.
+func TestCancelledPollKeepsTheLocalStatus(t *testing.T) {
+	silent, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer silent.Close()
+	local := "http://" + silent.Addr().String()
+	target := Target{Cluster: "c", Local: local, Endpoints: []string{local}}
+	cancelled, cancel := context.WithCancel(t.Context())
+	cancel()
+	for name, c := range map[string]struct {
+		next   Target
+		leader string
+	}{
+		"the local member stays":       {target, "m1"},
+		"the local member has stopped": {Target{Cluster: "c"}, ""},
+	} {
+		m := NewCluster("board")
+		defer m.disconnect()
+		m.publish(Reading{LocalAt: time.Now(), Local: etcd.Status{Leader: "m1"}})
+		m.SetTarget(c.next)
+		r, _ := m.poll(cancelled, target, true)
+		for _, r := range []Reading{r, m.Read()} {
+			if r.Local.Leader != c.leader || r.LocalAt.IsZero() != (c.leader == "") {
+				t.Errorf("%s: %+v, want the leader %q", name, r, c.leader)
+			}
 		}
 	}
 }
