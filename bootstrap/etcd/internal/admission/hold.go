@@ -12,7 +12,7 @@ import (
 const holdPoll = 50 * time.Millisecond
 
 // hold asks until a write no longer has to wait, but for roomWait at most. It then returns the error that etcd gives
-// when it is overloaded, and which clients retry.
+// when it is overloaded. etcd's Go client does not retry that error, so the application has to.
 func (g *Gate) hold(ctx context.Context, c client, d *demand, ask func() (wait bool, err error)) error {
 	wait, err := ask()
 	if !wait {
