@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strings"
 	"time"
 
 	"muster/bootstrap"
@@ -40,6 +41,15 @@ type Restoring struct {
 	ID string `json:"id,omitempty"`
 }
 
+// UndoSuffix turns the name of the snapshot from before a restore into the source that undoes only that restore.
+const UndoSuffix = ".undo"
+
+// Snapshot returns From without UndoSuffix.
+func (r Restoring) Snapshot() string { return strings.TrimSuffix(r.From, UndoSuffix) }
+
+// IsUndo reports whether the order undoes a restore. With a revision it reads the snapshot's history instead.
+func (r Restoring) IsUndo() bool { return r.Snapshot() != r.From && r.Revision == 0 }
+
 // Outside is what goes before data of etcd that no board keeps, such as that on an old card.
 type Outside struct {
 	Path   string `json:"path"`   // where it lies, for messages
@@ -58,6 +68,7 @@ type Difference struct {
 	Now         []byte `json:"now"`          // null: the cluster does not have the key
 	NowRevision int64  `json:"now_revision"`
 	Left        bool   `json:"left,omitempty"` // a client wrote or deleted the key during the restore, and that stands
+	Held        bool   `json:"held,omitempty"` // a live lease holds the key, so a restore leaves it alone
 }
 
 // After reports whether the difference comes from a write or deletion that the old data made after a revision, up to
@@ -77,6 +88,10 @@ type Restored struct {
 	Revision int64  `json:"revision,omitempty"` // of the cluster, with which the old data was compared
 	// Expired counts the keys of the cluster's history that are left out because their leases have ended.
 	Expired int `json:"expired,omitempty"`
+	// Held counts the keys that are left out because a restore would take them from a live lease.
+	Held int `json:"held,omitempty"`
+	// Undo is the source of a restore that takes back only the writes of this one. An older agent sends none.
+	Undo string `json:"undo,omitempty"`
 	// Refusal says why the keys cannot be restored, and what helps; "" if they can.
 	Refusal string `json:"refusal,omitempty"`
 	// Refused has the fields of Refusal; an older agent sends none.

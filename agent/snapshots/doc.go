@@ -61,6 +61,9 @@
 // With a revision in the order, the old keys come from the cluster's own history, and no second etcd is needed. All of
 // them are read before the first write, so a compaction either stops the restore unchanged or does not affect it.
 //
+// A restore does not take a key from a live lease, and reports such keys instead. It lists its writes beside the undo
+// snapshot, so that an undo changes only the keys that are still as the restore left them (restore_undo.go).
+//
 // Clients may write meanwhile. This order ensures that the undo snapshot has every value that a restore replaces:
 //
 //  1. Compare all keys at the revision whose differences the owner confirmed. Record each needed write with the key's

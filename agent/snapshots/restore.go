@@ -54,17 +54,6 @@ func (s *Store) Restore(ctx context.Context, to Source, r Restoring) (done contr
 	return *x.done, err
 }
 
-// undoTaker returns the function that takes the undo snapshot of x.
-func (s *Store) undoTaker(ctx context.Context, to Source, x *restorer) func() error {
-	return func() error {
-		saved, err := s.add(ctx, to)
-		if x.done.Saved = saved.Name; err == nil && x.Unfinished.Saved != nil {
-			x.Unfinished.Saved(saved, x.Order.Prefix)
-		}
-		return err
-	}
-}
-
 // restore gives x the cluster and the old data, and runs it.
 func (s *Store) restore(ctx context.Context, to Source, x *restorer) (err error) {
 	if err := s.prepare(); err != nil {
@@ -90,6 +79,9 @@ func (s *Store) restore(ctx context.Context, to Source, x *restorer) (err error)
 		x.old, err = x.now, sameHistory(ctx, x.now, x.Order.Revision)
 	case x.Data == "" && x.Packed == nil:
 		x.snapshot, x.oldRevision, err = s.extract(ctx, to.Reader, x.Order)
+		if err == nil && x.Order.IsUndo() {
+			x.undone, err = s.writesAfter(x.Order.Snapshot())
+		}
 	default: // only a server can apply a member's log
 		past, err := s.past(ctx, x.Restoring)
 		if err != nil {
@@ -108,7 +100,7 @@ func (s *Store) restore(ctx context.Context, to Source, x *restorer) (err error)
 
 // extract reads the keys that an order asks for from a snapshot of the store, and returns the snapshot's revision too.
 func (s *Store) extract(ctx context.Context, reader etcd.Apart, order control.Restoring) (*etcd.KeyFile, int64, error) {
-	known, err := s.find(order.From)
+	known, err := s.find(order.Snapshot())
 	if err != nil {
 		return nil, 0, err
 	}
@@ -158,7 +150,8 @@ type restorer struct {
 	dir         string        // for the plan
 	endpoints   []string      // of now
 	growth      growth
-	deleteFirst bool // the keys fit only if the deletions come before the other writes
+	deleteFirst bool     // the keys fit only if the deletions come before the other writes
+	undone      writeSet // of the restore that this one undoes; nil: it is not an undo
 	saveUndo    func() error
 	done        *control.Restored
 	commits     int64          // transactions that were applied; each has raised the cluster's revision by one
@@ -254,6 +247,21 @@ func (x *restorer) expired(ctx context.Context, d difference) (bool, error) {
 	return !lives, nil
 }
 
+// selects reports whether a difference is within the limits of --after, and of an undo.
+func (x *restorer) selects(d difference) bool {
+	return told(d).After(x.Order.After) && (x.undone == nil || x.undone.caused(d))
+}
+
+// held reports whether the write would take a key from its lease. That lease is alive, because etcd deletes the keys of
+// one that ends. Its client may rely on the key as a lock, or as proof that it is the leader.
+func (x *restorer) held(d difference) bool {
+	if d.now == nil || d.now.Lease == 0 || d.old != nil && d.old.Lease == d.now.Lease {
+		return false
+	}
+	// A lease that the undo snapshot lacks was granted by the restore that is being undone.
+	return x.undone == nil || x.snapshot.LeaseTime(d.now.Lease) > 0
+}
+
 // differences compares the old data with the cluster as of a revision; 0: the present one.
 func (x *restorer) differences(ctx context.Context, revision int64) iter.Seq2[difference, error] {
 	// Data that ends before Order.After has changed nothing since. The keys that it lacks came later, and were not deleted.
@@ -273,7 +281,16 @@ func (x *restorer) compare(ctx context.Context, planned func(etcd.Write) error) 
 		if err != nil {
 			return err
 		}
-		if d.now != nil && x.Order.Missing || !told(d).After(x.Order.After) {
+		if d.now != nil && x.Order.Missing || !x.selects(d) {
+			continue
+		}
+		if x.held(d) {
+			x.done.Held++
+			held := told(d)
+			held.Held = true
+			if err := x.tell(held); err != nil {
+				return err
+			}
 			continue
 		}
 		if expired, err := x.expired(ctx, d); err != nil {
@@ -282,10 +299,8 @@ func (x *restorer) compare(ctx context.Context, planned func(etcd.Write) error) 
 			x.done.Expired++
 			continue
 		}
-		if x.Tell != nil {
-			if err := x.tell(told(d)); err != nil {
-				return err
-			}
+		if err := x.tell(told(d)); err != nil {
+			return err
 		}
 		x.count(d.write(), 1)
 		if d.now != nil && d.now.Changed > x.done.Revision {
@@ -433,8 +448,7 @@ func (x *restorer) tellLeft(ctx context.Context) error {
 		if x.Order.Missing && (d.old == nil || d.now != nil && d.now.Created <= x.done.Revision) {
 			continue // it was never missing
 		}
-		left := told(d)
-		if !left.After(x.Order.After) {
+		if !x.selects(d) || x.held(d) {
 			continue
 		}
 		if expired, err := x.expired(ctx, d); err != nil {
@@ -442,6 +456,7 @@ func (x *restorer) tellLeft(ctx context.Context) error {
 		} else if expired {
 			continue
 		}
+		left := told(d)
 		left.Left = true
 		if err := x.tell(left); err != nil {
 			return err
@@ -452,6 +467,9 @@ func (x *restorer) tellLeft(ctx context.Context) error {
 
 // tell reports a difference, without its values if the order asks for that.
 func (x *restorer) tell(d control.Difference) error {
+	if x.Tell == nil {
+		return nil
+	}
 	if x.Order.KeysOnly {
 		d.Old, d.Now = d.Old[:0], d.Now[:0] // nil stays nil
 	}

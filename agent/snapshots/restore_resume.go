@@ -83,7 +83,7 @@ func (s *Store) Resume(ctx context.Context, to Source, rest Unfinished, check bo
 	}
 	defer x.close()
 	if _, err := s.find(x.note.Saved); err == nil {
-		done.Saved = x.note.Saved
+		done.Saved, done.Undo = x.note.Saved, s.undoSource(x.note.Saved)
 	}
 	done.From, done.Prefix, x.Order.Prefix = x.note.From, x.note.Prefix, x.note.Prefix
 	for batch, err := range x.plan.batches() {

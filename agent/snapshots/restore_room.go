@@ -34,18 +34,14 @@ type growth struct {
 	peak    usage // the most that put has been
 	// leases has the lease of each key that is written, with the memory of the keys that are new to it.
 	leases map[int64]int64
-	freed  map[int64]int64 // by lease, the memory of the deleted keys
 }
 
 func (g *growth) add(d difference) {
 	if g.leases == nil {
-		g.leases, g.freed = map[int64]int64{}, map[int64]int64{}
+		g.leases = map[int64]int64{}
 	}
 	if d.old == nil {
 		g.deleted = g.deleted.plus(usageOf(d.now))
-		if d.now.Lease != 0 {
-			g.freed[d.now.Lease] += d.now.LeasedMemory()
-		}
 		return
 	}
 	g.put = g.put.plus(usageOf(d.old)).minus(usageOf(d.now))
@@ -152,8 +148,7 @@ func (x *restorer) leaseRefusal(ctx context.Context) (none problem.Problem, err 
 		func(memory int64) int64 { return bootstrap.LoadLimit(memory).Leases }), nil
 }
 
-// leasedKeysRefusal returns why one lease cannot have all its keys. It also notes whether they fit only if the deletions
-// come first.
+// leasedKeysRefusal returns why one lease cannot have all its keys.
 func (x *restorer) leasedKeysRefusal(ctx context.Context) (none problem.Problem, err error) {
 	taken := maps.Clone(x.growth.leases)
 	maps.DeleteFunc(taken, func(_, added int64) bool { return added == 0 })
@@ -169,9 +164,8 @@ func (x *restorer) leasedKeysRefusal(ctx context.Context) (none problem.Problem,
 		}
 	}
 	var most int64
-	for lease, memory := range taken {
-		x.deleteFirst = x.deleteFirst || memory > etcd.LeaseMemory(x.Voters.Memory)
-		most = max(most, memory-x.growth.freed[lease])
+	for _, memory := range taken {
+		most = max(most, memory)
 	}
 	short := etcd.Key{}.LeasedMemory()
 	return Limits{Voters: x.Voters}.countRefusal((most+short-1)/short, "keys on one lease"+longNames,

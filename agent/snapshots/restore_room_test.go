@@ -136,8 +136,8 @@ func TestRestore_RefusesTooManyKeysOnOneLease(t *testing.T) {
 	}
 }
 
-// The restore itself makes room on the lease, and fills it to the last key.
-func TestRestore_DeletesFirstOnAFullLease(t *testing.T) {
+// The restore must not make room by taking newer keys from the lease.
+func TestRestore_MakesNoRoomOnAFullLease(t *testing.T) {
 	b := smallCluster(t)
 	lease, err := b.c.Grant(t.Context(), 3600)
 	if err != nil {
@@ -151,18 +151,13 @@ func TestRestore_DeletesFirstOnAFullLease(t *testing.T) {
 	}
 	put("stays/", 189)
 	revision := put("a/", 10)
-	want := b.keys()
 	b.drop("a/")
-	before := put("b/", 10)
+	put("b/", 10)
 	r := Restoring{Order: control.Restoring{Revision: revision}, Voters: smallVoters(1)}
-	if done, err := b.store.Restore(t.Context(), b.to, r); err != nil {
-		t.Fatalf("%+v, %v", done, err)
-	}
-	b.mustHold("restored", want)
-	// A member refuses a whole transaction that adds to a full lease.
-	first, err := b.c.Get(t.Context(), "", clientv3.WithPrefix(), clientv3.WithCountOnly(), clientv3.WithRev(before+1))
-	if err != nil || first.Count != int64(len(want)-10) {
-		t.Errorf("after the first transaction: %v, %v; want only the deletions", first, err)
+	b.mustRefuse(r, "209 keys on one lease", "pi holds 199")
+	b.drop("b/")
+	if done, err := b.store.Restore(t.Context(), b.to, r); err != nil || done.Returned != 10 {
+		t.Errorf("up to the last key of the lease: %+v, %v", done, err)
 	}
 }
 

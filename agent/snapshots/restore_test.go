@@ -139,7 +139,7 @@ func TestRestore(t *testing.T) {
 		len(left.Keys) != 1 {
 		t.Errorf("the lease: %+v, %v", left, err)
 	}
-	if restore(control.Restoring{From: done.Saved}); contents(t, c) != "app/gone=1 "+after {
+	if restore(control.Restoring{From: done.Undo}); contents(t, c) != "app/gone=1 "+after {
 		t.Errorf("undone: %s", contents(t, c))
 	}
 	if files, err := filepath.Glob(filepath.Join(store.dir, "*"+part)); err != nil || len(files) > 0 {

@@ -158,7 +158,7 @@ func (s *Store) remove(name string) error {
 	} else if err != nil {
 		return fmt.Errorf("remove snapshot: %w", err)
 	}
-	if err := durable.Remove(path + fact); err != nil {
+	if err := errors.Join(removed(path+written), durable.Remove(path+fact)); err != nil {
 		return fmt.Errorf("remove snapshot: %w", err)
 	}
 	return nil

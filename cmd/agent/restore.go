@@ -33,7 +33,10 @@ func (a *app) restoreVerb() *cobra.Command {
 archive, shows the differences, and writes the snapshot's keys back. The cluster
 keeps working, and clients that watch keys see ordinary changes. The command
 takes a new snapshot before it changes anything, so that the restore can be
-undone.
+undone. The undo that it prints changes only the keys that the restore wrote.
+
+A restore does not take a key from the live lease that holds it, such as a lock
+or an application's leader key. It lists those keys instead.
 
 --missing restores only keys that were deleted since. Keys that a client writes
 or deletes after the comparison stay as the client left them, and are listed.
@@ -171,9 +174,14 @@ const shownKeys = 10
 func (a *app) restore(ctx context.Context, order *keysOrder, how control.Restoring, yes bool, shown string) error {
 	how.KeysOnly, how.Reuse = true, !how.Check
 	ask, n := how, 0
+	var held [][]byte
 	ask.Check = true
 	would, err := a.client().Restore(ctx, ask, func(d control.Difference) {
-		if n++; n <= shownKeys {
+		if d.Held {
+			if len(held) < shownKeys {
+				held = append(held, d.Key)
+			}
+		} else if n++; n <= shownKeys {
 			fmt.Fprintln(a.stdout, differenceText(d))
 		}
 	})
@@ -186,11 +194,18 @@ func (a *app) restore(ctx context.Context, order *keysOrder, how control.Restori
 	if err := would.Err(); err != nil {
 		return err
 	}
+	a.sayHeld(held, would.Held)
 	a.sayExpired(would)
-	if how.After == 0 && how.Revision == 0 { // a recovery is no remedy for the few writes after a fork, or a mistake
+	// A recovery is no remedy for the few writes after a fork, or for a mistake.
+	if how.After == 0 && how.Revision == 0 && !how.IsUndo() {
 		fmt.Fprintln(a.stdout, notRestoredText(shown, a.wording()))
 	}
-	if n == 0 {
+	switch {
+	case n == 0 && would.Held > 0:
+		return a.sayln("there is nothing else to restore")
+	case n == 0 && how.IsUndo():
+		return a.sayln("there is nothing to undo: none of the keys is still as that restore left it")
+	case n == 0:
 		fmt.Fprintln(a.stdout, "there is nothing to restore: the cluster has the same keys")
 		if how.Prefix != "" {
 			fmt.Fprintf(a.stdout, "only keys that begin with exactly %q were compared, and there may be none; "+
@@ -223,12 +238,12 @@ func (a *app) restore(ctx context.Context, order *keysOrder, how control.Restori
 		return err
 	}
 	a.sayRestored(done)
-	// With --missing, a second run would not overwrite them either.
-	if left = max(left, done.Left); left > 0 && !how.Missing {
+	// With --missing or in an undo, a second run would not overwrite them either.
+	if left = max(left, done.Left); left > 0 && !how.Missing && !how.IsUndo() {
 		fmt.Fprintf(a.stdout, "%s changed meanwhile and left as it is; %s if you want the old value\n",
 			output.Count(left, "key"), again(how, done.Saved))
 	}
-	a.sayUndo(how, done.Saved, "write from now on")
+	a.sayUndo(how, done, "write from now on")
 	return nil
 }
 
@@ -270,13 +285,29 @@ func (a *app) sayExpired(r control.Restored) {
 	}
 }
 
-// sayUndo names the command that undoes a restore. clientsDo says which writes of clients that would revert too.
-func (a *app) sayUndo(how control.Restoring, saved, clientsDo string) {
-	if saved != "" {
-		w := a.wording()
-		fmt.Fprintln(a.stdout, w.text("an undo works on this board only, and also reverts what clients "+clientsDo))
-		fmt.Fprintf(a.stdout, "to undo it: %s\n", w.remote(undoCommand(how, saved), w.subject))
+// sayHeld lists the first of the keys that stay with their leases, and counts all of them.
+func (a *app) sayHeld(first [][]byte, all int) {
+	for _, key := range first {
+		fmt.Fprintf(a.stdout, "  %q is left alone: a live lease holds it\n", key)
 	}
+	if all > 0 {
+		fmt.Fprintf(a.stdout, "left out: %s held by a live lease. To restore such a key, first stop its application "+
+			"and let the lease expire.\n", output.Count(all, "key"))
+	}
+}
+
+// sayUndo names the command that undoes a restore. An older agent can only restore the whole snapshot from before, and
+// clientsDo says which writes of clients that would revert too.
+func (a *app) sayUndo(how control.Restoring, done control.Restored, clientsDo string) {
+	if done.Saved == "" {
+		return
+	}
+	w, reach := a.wording(), "reverts only the restored keys that clients have not changed since"
+	if done.Undo == "" {
+		reach = "also reverts what clients " + clientsDo
+	}
+	fmt.Fprintln(a.stdout, w.text("an undo works on this board only, and "+reach))
+	fmt.Fprintf(a.stdout, "to undo it: %s\n", w.remote(undoCommand(how, cmp.Or(done.Undo, done.Saved)), w.subject))
 }
 
 // restoreFailure says what a failed restore has left behind, and how to go on.
@@ -307,7 +338,7 @@ func notRestoredText(shown string, w wording) string {
 		w.remote("agent recover --from "+quote.Text(quote.Shell(shown)), ""))
 }
 
-// undoCommand keeps the prefix: without it, the undo would also take back later writes to all other keys.
+// undoCommand keeps the prefix: without it, the undo would compare all other keys, and an older agent would revert them.
 func undoCommand(how control.Restoring, saved string) string {
 	if how.Prefix == "" {
 		return "agent restore " + saved

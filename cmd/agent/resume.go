@@ -39,7 +39,7 @@ func (a *app) resumeRestore(ctx context.Context, how control.Restoring, yes bool
 	first, rest := control.Restoring{Prefix: would.Prefix}, cmp.Or(restoredText(would), "nothing")
 	if how.Check {
 		fmt.Fprintf(a.stdout, "the rest of the restore would change at most this: %s\n", rest)
-		a.sayUndo(first, would.Saved, since)
+		a.sayUndo(first, would, since)
 		return nil
 	}
 	if err := a.confirm(ctx, yes, "The rest of the restore changes this in the running cluster, except keys that "+
@@ -56,6 +56,6 @@ func (a *app) resumeRestore(ctx context.Context, how control.Restoring, yes bool
 	}
 	a.sayExpired(done)
 	a.sayRestored(done)
-	a.sayUndo(first, done.Saved, since)
+	a.sayUndo(first, done, since)
 	return nil
 }

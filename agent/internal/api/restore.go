@@ -89,7 +89,7 @@ func (v *View) unfinished(run *longorders.Run) snapshots.Unfinished {
 
 // restoreSubject knows a snapshot by its content, because a file gets another name each time it is given.
 func (v *View) restoreSubject(how control.Restoring) string {
-	known, _ := v.Backups.Find(how.From)
+	known, _ := v.Backups.Find(how.Snapshot())
 	return subjectOf(cmp.Or(known.SHA256, how.From), how)
 }
 

@@ -28,7 +28,7 @@ func (s *Service) Restore(ctx context.Context, how control.Restoring,
 // RestoreResumably is Restore that stores its plan, so that Resume can finish it.
 func (s *Service) RestoreResumably(ctx context.Context, how control.Restoring, report func(control.Difference) error,
 	rest snapshots.Unfinished) (control.Restored, error) {
-	r, size := snapshots.Restoring{Order: how, Tell: report, Unfinished: rest}, s.DataSizeOf(how.From)
+	r, size := snapshots.Restoring{Order: how, Tell: report, Unfinished: rest}, s.DataSizeOf(how.Snapshot())
 	archived, err := s.dir.Archive().Entries()
 	if err != nil {
 		return control.Restored{}, err

@@ -1,0 +1,102 @@
+package snapshots
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"muster/agent/control"
+	"muster/agent/wholefile"
+	"muster/bootstrap/etcd"
+)
+
+// written ends the name of the file beside an undo snapshot that lists the writes of its restore.
+const written = ".written"
+
+// writeList is the content of that file. It has digests, because the writes can be larger than a board's memory.
+type writeList struct {
+	Digests []byte `json:"digests"`
+}
+
+const digestSize = 8 // bytes
+
+// digestOf identifies a key together with the state in which a write leaves it.
+func digestOf(w etcd.Write) uint64 {
+	h := sha256.New()
+	fmt.Fprintln(h, w.Delete, w.Lease, len(w.Key))
+	h.Write(w.Key)
+	h.Write(w.Value)
+	return binary.BigEndian.Uint64(h.Sum(nil))
+}
+
+// undoTaker returns the function that takes the undo snapshot of x.
+func (s *Store) undoTaker(ctx context.Context, to Source, x *restorer) func() error {
+	return func() error {
+		saved, err := s.add(ctx, to)
+		if err != nil {
+			return err
+		}
+		if err := s.listWrites(saved.Name, x.plan); err != nil {
+			return err
+		}
+		x.done.Saved, x.done.Undo = saved.Name, s.undoSource(saved.Name)
+		if x.Unfinished.Saved != nil {
+			x.Unfinished.Saved(saved, x.Order.Prefix)
+		}
+		return nil
+	}
+}
+
+// listWrites records the writes that follow an undo snapshot.
+func (s *Store) listWrites(snapshot string, p *plan) error {
+	list := writeList{Digests: make([]byte, 0, digestSize*p.writes)}
+	for batch, err := range p.batches() {
+		if err != nil {
+			return err
+		}
+		for _, w := range batch {
+			list.Digests = binary.BigEndian.AppendUint64(list.Digests, digestOf(w))
+		}
+	}
+	return wholefile.WriteSealed(wholefile.Private(), filepath.Join(s.dir, snapshot+written), list)
+}
+
+// undoSource returns the source that undoes the restore after a snapshot, or "" if an older agent began that restore.
+func (s *Store) undoSource(snapshot string) string {
+	if !wholefile.Exists(filepath.Join(s.dir, snapshot+written)) {
+		return ""
+	}
+	return snapshot + control.UndoSuffix
+}
+
+// writeSet holds the sorted digests of a restore's writes.
+type writeSet []uint64
+
+// writesAfter reads what listWrites has recorded.
+func (s *Store) writesAfter(snapshot string) (writeSet, error) {
+	var list writeList
+	err := wholefile.ReadSealed(filepath.Join(s.dir, snapshot+written), &list)
+	if err == nil && len(list.Digests)%digestSize != 0 {
+		err = errors.New("it is cut short")
+	}
+	if err != nil {
+		return nil, fmt.Errorf("the list of keys to undo cannot be read, so restore them from snapshot %s with "+
+			"--prefix instead: %w", snapshot, err)
+	}
+	set := make(writeSet, 0, len(list.Digests)/digestSize)
+	for digest := range slices.Chunk(list.Digests, digestSize) {
+		set = append(set, binary.BigEndian.Uint64(digest))
+	}
+	slices.Sort(set)
+	return set, nil
+}
+
+// caused reports whether the cluster's key is as one of the writes has left it.
+func (s writeSet) caused(d difference) bool {
+	_, found := slices.BinarySearch(s, digestOf(difference{old: d.now, now: d.old}.write()))
+	return found
+}
