@@ -150,7 +150,6 @@ type restorer struct {
 	dir         string        // for the plan
 	endpoints   []string      // of now
 	growth      growth
-	deleteFirst bool     // the keys fit only if the deletions come before the other writes
 	undone      writeSet // of the restore that this one undoes; nil: it is not an undo
 	saveUndo    func() error
 	done        *control.Restored
@@ -207,7 +206,8 @@ func (x *restorer) write(ctx context.Context) error {
 	if err := x.done.Err(); err != nil {
 		return err
 	}
-	if x.deleteFirst {
+	// A full cluster takes only deletions, and it may fill at any time before the plan is finished.
+	if x.growth.puts && x.growth.deleted != (usage{}) {
 		sorted, err := x.plan.deletionsFirst(x.dir)
 		if err != nil {
 			return err

@@ -175,7 +175,7 @@ func (p *plan) batches() iter.Seq2[[]etcd.Write, error] {
 				continue
 			}
 			more := 2*len(w.Key) + len(w.Value) // the key is also in the transaction's condition
-			// A member refuses the whole transaction that adds to a full lease, so the deletions that make room go alone.
+			// A member refuses the whole transaction if it has no room for one put, so the deletions go alone.
 			afterDeletions := leading && len(batch) > 0 && !w.Delete
 			leading = leading && w.Delete
 			if len(batch) == mostWrites || len(batch) > 0 && size+more > mostBytes || afterDeletions {

@@ -30,6 +30,7 @@ func (u usage) minus(o usage) usage { return usage{u.database - o.database, u.in
 // growth is what the writes of a plan add to the live data.
 type growth struct {
 	deleted usage // what the deletions free
+	puts    bool  // there are other writes
 	put     usage // what the other writes add
 	peak    usage // the most that put has been
 	// leases has the lease of each key that is written, with the memory of the keys that are new to it.
@@ -44,6 +45,7 @@ func (g *growth) add(d difference) {
 		g.deleted = g.deleted.plus(usageOf(d.now))
 		return
 	}
+	g.puts = true
 	g.put = g.put.plus(usageOf(d.old)).minus(usageOf(d.now))
 	g.peak = usage{max(g.peak.database, g.put.database), max(g.peak.index, g.put.index)}
 	if lease := d.old.Lease; lease != 0 {
@@ -103,17 +105,18 @@ func (x *restorer) checkRoom(ctx context.Context) error {
 	return nil
 }
 
-// keyRefusal also notes whether the keys fit only if the deletions come first.
+// keyRefusal returns why the keys do not fit, even after the deletions.
 func (x *restorer) keyRefusal(ctx context.Context) (none problem.Problem, err error) {
 	g := x.growth
-	if g.peak == (usage{}) {
+	if !g.puts {
 		return none, nil
 	}
 	least := x.leastQuota(ctx)
 	limits := Limits{Quota: least.Quota, QuotaOn: "member " + least.MemberID, Voters: x.Voters}
+	full := least.Alarms&bootstrap.AlarmSpace != 0
 	// The bytes in use bound both measures, which spares most restores from reading all keys.
 	atMost := usage{least.DBInUse, least.DBInUse / etcd.LeastStoredSize * bootstrap.KeyMemory}
-	if least.DBInUse > 0 && limits.growthRefusal(atMost, g.peak).ID == "" {
+	if !full && least.DBInUse > 0 && limits.growthRefusal(atMost, g.peak).ID == "" {
 		return none, nil
 	}
 	var live usage
@@ -123,7 +126,13 @@ func (x *restorer) keyRefusal(ctx context.Context) (none problem.Problem, err er
 		}
 		live = live.plus(usageOf(&k))
 	}
-	x.deleteFirst = g.deleted != usage{} && limits.growthRefusal(live, g.peak).ID != ""
+	if full {
+		// Under NOSPACE etcd also refuses a put that adds nothing, so the deletions alone must end the alarm.
+		after := live.minus(g.deleted).plus(g.peak)
+		if p := limits.refusal(oldKeys, after.database, mostQuota()); p.ID != "" {
+			return p, nil
+		}
+	}
 	return limits.growthRefusal(live, g.peak.minus(g.deleted)), nil
 }
 
