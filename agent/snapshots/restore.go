@@ -8,6 +8,7 @@ import (
 	"iter"
 	"os"
 	"path/filepath"
+	"time"
 
 	"muster/agent/control"
 	"muster/bootstrap"
@@ -54,12 +55,22 @@ func (s *Store) Restore(ctx context.Context, to Source, r Restoring) (done contr
 	return *x.done, err
 }
 
+// restartWait is how long one request of a restore waits for members that restart. It is short, because a recovery from
+// a lost quorum may be waiting for the store.
+const restartWait = time.Minute
+
+// dialPatiently returns a client that outlasts a rolling restart.
+func (s Source) dialPatiently() (*etcd.Client, error) {
+	return etcd.Dial(etcd.ClientConfig{Endpoints: s.Endpoints, CA: s.Files.CA, Cert: s.Files.Cert, Key: s.Files.Key,
+		Patience: restartWait, Cluster: s.Cluster})
+}
+
 // restore gives x the cluster and the old data, and runs it.
 func (s *Store) restore(ctx context.Context, to Source, x *restorer) (err error) {
 	if err := s.prepare(); err != nil {
 		return err
 	}
-	if x.now, err = to.dial(to.Endpoints); err != nil {
+	if x.now, err = to.dialPatiently(); err != nil {
 		return err
 	}
 	defer x.now.Close()
@@ -76,7 +87,7 @@ func (s *Store) restore(ctx context.Context, to Source, x *restorer) (err error)
 		}
 		return x.write(ctx)
 	case x.Order.FromHistory():
-		x.old, err = x.now, sameHistory(ctx, x.now, x.Order.Revision)
+		x.old, err = x.now, x.now.Retry(ctx, func() error { return sameHistory(ctx, x.now, x.Order.Revision) })
 	case x.Data == "" && x.Packed == nil:
 		x.snapshot, x.oldRevision, err = s.extract(ctx, to.Reader, x.Order)
 		if err == nil && x.Order.IsUndo() {
@@ -341,7 +352,7 @@ func (d difference) write() etcd.Write {
 // follow takes the undo snapshot, unless an earlier attempt has, and makes the writes of the plan.
 func (x *restorer) follow(ctx context.Context) error {
 	if x.done.Saved == "" {
-		if err := x.saveUndo(); err != nil {
+		if err := x.now.Retry(ctx, x.saveUndo); err != nil {
 			return err
 		}
 		if x.note != nil {
@@ -357,7 +368,7 @@ func (x *restorer) follow(ctx context.Context) error {
 		var writes []etcd.Write
 		for _, w := range batch {
 			if _, asked := leases[w.Lease]; w.Lease != 0 && !asked {
-				if err := x.withRoom(ctx, func() (err error) {
+				if err := x.insist(ctx, func() (err error) {
 					leases[w.Lease], err = x.copyLease(ctx, w.Lease)
 					return err
 				}); err != nil {
@@ -399,10 +410,24 @@ func (x *restorer) copyLease(ctx context.Context, id int64) (lives bool, err err
 	return true, x.now.CopyLease(ctx, x.old, id)
 }
 
+// insist repeats a write until the cluster has answered, and has had room for it.
+func (x *restorer) insist(ctx context.Context, write func() error) error {
+	return x.withRoom(ctx, func() error {
+		repeated := false
+		return x.now.Retry(ctx, func() error {
+			if repeated {
+				x.unsure = max(x.unsure, x.plan.made+1)
+			}
+			repeated = true
+			return write()
+		})
+	})
+}
+
 // commit makes those of the writes whose keys no client has changed.
 func (x *restorer) commit(ctx context.Context, writes []etcd.Write) error {
 	var done bool
-	err := x.withRoom(ctx, func() (err error) {
+	err := x.insist(ctx, func() (err error) {
 		done, err = x.now.Commit(ctx, writes)
 		return err
 	})

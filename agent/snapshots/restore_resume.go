@@ -97,7 +97,7 @@ func (s *Store) Resume(ctx context.Context, to Source, rest Unfinished, check bo
 	if check || x.plan.made == x.plan.writes {
 		return done, nil
 	}
-	if x.now, err = to.dial(to.Endpoints); err != nil {
+	if x.now, err = to.dialPatiently(); err != nil {
 		return done, err
 	}
 	defer x.now.Close()

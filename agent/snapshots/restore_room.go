@@ -207,6 +207,9 @@ func (x *restorer) withRoom(ctx context.Context, write func() error) error {
 	}
 	// A member answers nothing while it is defragmented, so any error after the first refusal is retried.
 	for end := time.Now().Add(roomWait); err != nil && !errors.Is(err, etcd.ErrLeaseEnded); err = write() {
+		if errors.Is(err, etcd.ErrReplaced) {
+			return err
+		}
 		if !errors.Is(err, etcd.ErrNoRoom) {
 			x.unsure = max(x.unsure, x.plan.made+1)
 		}

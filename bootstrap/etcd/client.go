@@ -40,6 +40,10 @@ type ClientConfig struct {
 	// RequestTimeout bounds each call of Client beside its context; 0 means 3 s.
 	// A call to endpoints that are all dead takes that long.
 	RequestTimeout time.Duration
+	// Patience is how long [Client.Retry] and the reads of keys and leases are repeated; 0 means not at all.
+	Patience time.Duration
+	// Cluster is the ID of the cluster in which they may be repeated; "" means any.
+	Cluster string
 }
 
 // Client asks the cluster about itself. It is safe for concurrent use.
@@ -47,6 +51,8 @@ type Client struct {
 	c        *clientv3.Client
 	files    TLSFiles
 	timeout  time.Duration
+	patience time.Duration
+	cluster  string
 	connPool connPool
 }
 
@@ -125,7 +131,7 @@ func Dial(cfg ClientConfig) (*Client, error) {
 		return nil, fmt.Errorf("etcd client: %w", err)
 	}
 	return &Client{c: c, files: files, timeout: cmp.Or(cfg.RequestTimeout, 3*time.Second),
-		connPool: connPool{open: map[string]*grpc.ClientConn{}}}, nil
+		patience: cfg.Patience, cluster: cfg.Cluster, connPool: connPool{open: map[string]*grpc.ClientConn{}}}, nil
 }
 
 // Close gives up the connections and ends open calls.

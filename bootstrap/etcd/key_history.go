@@ -39,9 +39,9 @@ func (c *Client) History(ctx context.Context) (oldest, present int64, err error)
 }
 
 func (c *Client) lease(ctx context.Context, id clientv3.LeaseID) (*clientv3.LeaseTimeToLiveResponse, error) {
-	ctx, cancel := context.WithTimeout(ctx, c.timeout)
-	defer cancel()
-	return c.c.TimeToLive(ctx, id)
+	return retried(ctx, c, c.timeout, func(ctx context.Context) (*clientv3.LeaseTimeToLiveResponse, error) {
+		return c.c.TimeToLive(ctx, id)
+	})
 }
 
 // LeaseLives reports whether the cluster has a lease.

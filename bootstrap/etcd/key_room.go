@@ -65,9 +65,7 @@ func roomError(err error) error {
 
 // Leases returns the IDs of the cluster's leases.
 func (c *Client) Leases(ctx context.Context) ([]int64, error) {
-	ctx, cancel := context.WithTimeout(ctx, c.timeout+heldWrite) // the list may wait for memory
-	defer cancel()
-	r, err := c.c.Leases(ctx)
+	r, err := retried(ctx, c, c.timeout+heldWrite, c.c.Leases) // the list may wait for memory
 	if err != nil {
 		return nil, fmt.Errorf("list the leases: %w", err)
 	}

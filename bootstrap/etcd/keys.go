@@ -76,10 +76,10 @@ func (c *Client) page(ctx context.Context, which *pb.RangeRequest) (*pb.RangeRes
 	if which.Limit == 1 {
 		limit, timeout = math.MaxInt32, timeout+time.Minute // one key is read whatever its size
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	r, err := clientv3.RetryKVClient(c.c).Range(ctx, which, grpc.WaitForReady(true), grpc.MaxCallRecvMsgSize(limit))
-	return r, clientv3.ContextError(ctx, err)
+	return retried(ctx, c, timeout, func(ctx context.Context) (*pb.RangeResponse, error) {
+		r, err := clientv3.RetryKVClient(c.c).Range(ctx, which, grpc.WaitForReady(true), grpc.MaxCallRecvMsgSize(limit))
+		return r, clientv3.ContextError(ctx, err)
+	})
 }
 
 // Write changes one key, unless somebody else has changed it since it was read.

@@ -2,10 +2,13 @@ package recovery
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
 	"muster/integration/fleet"
+	"muster/integration/outside"
 	"muster/integration/scenarios/internal/fill"
 	"muster/internal/testtier"
 )
@@ -29,4 +32,36 @@ func TestRestore_UnderNoSpace(t *testing.T) {
 	}
 	r.Expect(b, 0, []string{"restored: 1 key set to the old value"}, "restore", "--yes", name)
 	r.MustHold(b, "app", "old")
+}
+
+// TestRestore_WhileVotersRestart restarts one voter after the other while a standby writes the keys.
+func TestRestore_WhileVotersRestart(t *testing.T) {
+	testtier.Long(t)
+	h := newHalfway(t, 4, 3, 6000, 500)
+	name, _, _ := strings.Cut(h.Must(h.Caller, "agent", "snapshot", "save"), ":")
+	h.Expect(h.Leader, 0, nil, "delete", "--yes", "k")
+	h.Client = h.LocalClient(h.Caller)
+	h.Caller.LimitLink(16_000_000)
+	ended := make(chan string, 1)
+	go func() {
+		out, why, code := h.Caller.Run(t.Context(), "restore", "--yes", name)
+		ended <- fmt.Sprintf("%s%sexit %d", out, why, code)
+	}()
+	h.Eventually("the restore writes", func(context.Context) error {
+		if h.Count() == 0 {
+			return errors.New("no key is back")
+		}
+		return nil
+	})
+	h.Caller.LimitLink(0) // a queued packet that is larger than the next bucket would block the link
+	h.Caller.LimitLink(1_000_000)
+	for _, b := range h.Voters {
+		h.StopAgent(b)
+		h.Start(b)
+		h.Await("the voter is back", h.Boards(), outside.Settled(3, 1))
+	}
+	h.Caller.LimitLink(0)
+	if out := <-ended; !strings.Contains(out, "restored: 6000 keys brought back\n") || h.Count() != h.Keys {
+		t.Errorf("%d keys are back: %s", h.Count(), out[max(len(out)-600, 0):])
+	}
 }
