@@ -9,9 +9,11 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"muster/agent/placing"
 	"muster/agent/wholefile"
+	"muster/internal/durable"
 	"muster/profiles"
 )
 
@@ -52,6 +54,11 @@ func (h Host) Apply(ctx context.Context, chosen string) (renamed string, err err
 		return "", err
 	}
 	present := append(words(static), running)
+	if len(r.Names) > 0 && strings.Trim(static, "\x00") == "" && wholefile.Exists(filepath.Join(h.Etc, "hostname")) {
+		// A power cut has taken the file's content, so the running name is a fallback and not the owner's choice.
+		// When an owner unsets the name, hostnamectl removes the file.
+		present = nil
+	}
 	if chosen == "" && (template == "" || r.owners(present, armbian) != "") {
 		if len(r.Names) == 0 {
 			return "", nil
@@ -108,7 +115,11 @@ func (h Host) set(ctx context.Context, name, running string) error {
 			return err
 		}
 	}
-	return h.write("hostname", name+"\n")
+	if err := h.write("hostname", name+"\n"); err != nil {
+		return err
+	}
+	// The write is skipped if hostnamectl has written the same text, but hostnamectl does not sync it.
+	return durable.Settle(filepath.Join(h.Etc, "hostname"))
 }
 
 func (h Host) resolve(name string) error {

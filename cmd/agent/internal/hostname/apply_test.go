@@ -141,6 +141,39 @@ func TestTheNextBootFinishes(t *testing.T) {
 	}
 }
 
+// After a power cut, the file that hostnamectl wrote may lack its content, and the board boots under any fallback name.
+func TestALostNameIsSetAgain(t *testing.T) {
+	for _, left := range []string{"", "\x00\x00\x00\x00"} {
+		for chosen, want := range map[string]string{"": "lab-3fa9c1", "shelf": "shelf"} {
+			b := newBoard(t, "raspberrypi")
+			b.mustBecome(chosen, want)
+			b.put("hostname", left)
+			b.running = "dhcp-17"
+			if renamed, err := b.Apply(t.Context(), ""); renamed != want || err != nil {
+				t.Fatalf("with %q in the file: renamed to %q, %v; want %s", left, renamed, err, want)
+			}
+			b.mustBecome("", want)
+		}
+	}
+}
+
+func TestANameThatIsLeftToDHCPStays(t *testing.T) {
+	for name, change := range map[string]func(*board){
+		"never named by Muster": func(b *board) { b.put("hostname", "") },
+		"unset by the owner": func(b *board) {
+			b.mustBecome("", "lab-3fa9c1")
+			b.must(os.Remove(filepath.Join(b.Etc, "hostname")))
+		},
+	} {
+		b := newBoard(t, "raspberrypi")
+		change(b)
+		b.running = "mine"
+		if _, err := b.Apply(t.Context(), ""); err != nil || b.running != "mine" {
+			t.Errorf("%s: the name is %s, %v", name, b.running, err)
+		}
+	}
+}
+
 func TestBoardID(t *testing.T) {
 	here, other, stored := hardware.Labelled("here"), hardware.Labelled("other"), strings.Repeat("a", 16)
 	for name, c := range map[string]struct {
