@@ -14,22 +14,25 @@ import (
 	"muster/agent/wholefile"
 )
 
-// ErrNoMedium says that a directory for copies does not lie on another medium than the snapshots: most likely nothing
-// is mounted there.
+// ErrNoMedium says that a directory for copies lies on the file system of the snapshots or on the root file system:
+// most likely nothing is mounted there.
 var ErrNoMedium = errors.New("no other medium is mounted there")
 
-// Medium returns nil if a directory lies on another medium than this store.
+// Medium returns nil if a directory lies on another medium than this store and the operating system. Those two differ
+// if the state directory has a disk of its own, and an empty mount point is then on the system's.
 func (s *Store) Medium(dir string) error {
 	var here, there unix.Stat_t
-	// The store's own directory may not be there yet; the state directory above it is.
-	if err := unix.Stat(filepath.Dir(s.dir), &here); err != nil {
-		return fmt.Errorf("%s: %w", s.dir, err)
-	}
-	switch err := unix.Stat(dir, &there); {
-	case err != nil:
+	if err := unix.Stat(dir, &there); err != nil {
 		return fmt.Errorf("%s: %w", dir, err)
-	case here.Dev == there.Dev:
-		return fmt.Errorf("%s: %w", dir, ErrNoMedium)
+	}
+	// The store's own directory may not be there yet; the state directory above it is.
+	for _, own := range []string{filepath.Dir(s.dir), "/"} {
+		switch err := unix.Stat(own, &here); {
+		case err != nil:
+			return fmt.Errorf("%s: %w", own, err)
+		case here.Dev == there.Dev:
+			return fmt.Errorf("%s: %w", dir, ErrNoMedium)
+		}
 	}
 	return nil
 }

@@ -53,3 +53,13 @@ func TestCopyTo(t *testing.T) {
 		t.Errorf("the board does not know of the copy: %+v, %v", list, err)
 	}
 }
+
+// With the state directory on a disk of its own, an empty mount point is on another device too: the system's card.
+func TestMedium_IsNotTheRootFileSystem(t *testing.T) {
+	if _, err := os.Stat("/dev/shm"); err != nil {
+		boards.Refuse(t, "there is no /dev/shm here, a second file system")
+	}
+	if err := NewStore("/dev/shm/snapshots").Medium("/etc"); !errors.Is(err, ErrNoMedium) {
+		t.Errorf("a directory of the root file system: %v", err)
+	}
+}
