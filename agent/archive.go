@@ -18,6 +18,9 @@ func (a *Agent) archiveData(ctx context.Context, act bootstrap.Action) error {
 		}
 	}
 	if a.board.record.Aside == nil {
+		if err := a.fleet.rescueDatabase(ctx, &a.board, act); err != nil {
+			return err
+		}
 		if err := a.board.recordArchiveIntent(act, &a.recovery); err != nil {
 			return err
 		}

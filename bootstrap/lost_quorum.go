@@ -186,7 +186,7 @@ func allDataLost(s State) (Action, bool) {
 	}
 	return Action{Do: Hold, Row: PlanKnowsMeNot, WaitsFor: []string{"the owner"},
 		Why: fmt.Sprintf("this fleet has a cluster, but no known board has its data any more: it was archived or "+
-			"lost on %s", strings.Join(names, ", "))}.advise(problem.AllDataGone.Remedy()), true
+			"lost on %s", strings.Join(names, ", "))}.advise(allDataLostRemedy(s)), true
 }
 
 // hostName returns the present name of the board that started a member.

@@ -18,8 +18,8 @@ func snapshotRemedy(s State) problem.Remedy {
 		return problem.Remedy{}
 	}
 	snapshot, where, newest := "FILE", "with a snapshot that you saved", int64(0)
-	if i := slices.IndexFunc(s.Kept, func(k KeptSnapshot) bool { return k.Verified && k.Cluster == ownCluster(s) }); i >= 0 {
-		snapshot, where, newest = s.Kept[i].Name, "on "+BoardNames(s)[s.Self.ID], s.Kept[i].Revision
+	if k := newestKept(s); k.Name != "" {
+		snapshot, where, newest = k.Name, "on "+BoardNames(s)[s.Self.ID], k.Revision
 	}
 	for _, p := range s.Peers {
 		if p.Alive && p.Snapshot > newest {

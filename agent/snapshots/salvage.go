@@ -36,7 +36,7 @@ const (
 	logDir       = "wal"
 )
 
-const acceptedOutside = "accepted are a directory with member/snap/db and member/wal in it, and that member " +
+const acceptedOutside = "accepted are a directory with member/snap/db in it, and that member " +
 	"directory itself"
 
 // OpenOutside opens a data directory, or the member directory in one. It fails if a running etcd holds the database's
@@ -60,11 +60,13 @@ func OpenOutside(dir string) (*Outside, error) {
 	return o, nil
 }
 
-func (o *Outside) open() error {
-	for _, dir := range []string{path.Dir(databaseFile), logDir} {
-		if err := o.check(dir, fs.ModeDir); err != nil {
-			return err
-		}
+// findLogs lists the files of the log. The database is worth reading even if there are none.
+func (o *Outside) findLogs() error {
+	if _, err := o.root.Lstat(logDir); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err := o.check(logDir, fs.ModeDir); err != nil {
+		return err
 	}
 	entries, err := fs.ReadDir(o.root.FS(), logDir)
 	if err != nil {
@@ -75,9 +77,24 @@ func (o *Outside) open() error {
 			o.logs = append(o.logs, path.Join(logDir, e.Name()))
 		}
 	}
-	if len(o.logs) == 0 {
-		return fmt.Errorf("%s has no log of etcd: copy the files of its --wal-dir there",
-			filepath.Join(o.dir, logDir))
+	return nil
+}
+
+// Warning says what the data may lack because it has no log, or returns "".
+func (o *Outside) Warning() string {
+	if len(o.logs) > 0 {
+		return ""
+	}
+	return filepath.Join(o.dir, logDir) + " has no log of etcd, so the last writes may be missing. If etcd ran with " +
+		"--wal-dir, copy those files there."
+}
+
+func (o *Outside) open() (err error) {
+	if err := o.check(path.Dir(databaseFile), fs.ModeDir); err != nil {
+		return err
+	}
+	if err := o.findLogs(); err != nil {
+		return err
 	}
 	if o.database, o.size, err = o.file(databaseFile); err != nil {
 		return err

@@ -78,7 +78,6 @@ func TestOpenOutside_SaysWhatIsAccepted(t *testing.T) {
 			"accepted are"},
 		"no data is there":              {os.RemoveAll, "accepted are"},
 		"the database is missing":       {func(m string) error { return os.Remove(m + "/snap/db") }, "has no snap/db"},
-		"the log is elsewhere":          {func(m string) error { return os.Remove(m + "/wal/0.wal") }, "--wal-dir"},
 		"the database is a link":        {linked("snap/db"), "snap/db is not read, because it is a link"},
 		"the log's directory is a link": {linked("wal"), "wal is not read, because it is a link"},
 		"the member is a link":          {linked("."), "accepted are"},
@@ -96,6 +95,29 @@ func TestOpenOutside_SaysWhatIsAccepted(t *testing.T) {
 		if _, err := OpenOutside(dir); err == nil || !strings.Contains(err.Error(), dir) ||
 			!strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v; want the path and %q", name, err, c.want)
+		}
+	}
+}
+
+func TestOpenOutside_WarnsOfAMissingLog(t *testing.T) {
+	dir := t.TempDir()
+	if err := errors.Join(os.Mkdir(dir+"/snap", 0o700), os.Mkdir(dir+"/wal", 0o700),
+		os.WriteFile(dir+"/snap/db", nil, 0o600), os.WriteFile(dir+"/wal/0.wal", nil, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	for _, gone := range []string{"nothing", "wal/0.wal", "wal"} {
+		if err := os.RemoveAll(filepath.Join(dir, gone)); err != nil {
+			t.Fatal(err)
+		}
+		data, err := OpenOutside(dir)
+		if err != nil {
+			t.Fatalf("%s is gone: %v", gone, err)
+		}
+		if strings.Contains(data.Warning(), "--wal-dir") == (gone == "nothing") {
+			t.Errorf("%s is gone: the warning is %q", gone, data.Warning())
+		}
+		if err := data.Close(); err != nil {
+			t.Error(err)
 		}
 	}
 }

@@ -27,7 +27,7 @@ type job struct {
 	Snapshot   string            `json:"snapshot,omitempty"`   // a snapshot file, by path
 	Restore    string            `json:"restore,omitempty"`    // a snapshot file, into the configuration's Dir
 	Remake     string            `json:"remake,omitempty"`     // data to put into the configuration's Dir: [Apart.Remake]
-	NoLog      bool              `json:"no_log,omitempty"`     // with Remake: take the database alone
+	NoLog      bool              `json:"no_log,omitempty"`     // with Remake: do without a log that is gone or damaged
 	HashAt     int64             `json:"hash_at,omitempty"`    // of the keys in the configuration's Dir, at this revision
 	Raise      uint64            `json:"raise,omitempty"`      // the generation for the revisions in the Dir
 	Least      int64             `json:"least,omitempty"`      // with Raise: see [Remaking]
@@ -179,7 +179,7 @@ func serveJob(ctx context.Context, c Config, r *reporter, exit func(int)) int {
 	case c.Errand.Restore != "":
 		err = restoreFrom(path, c, false)
 	case c.Errand.Remake != "":
-		f.Snapshot, err = remake(c)
+		f.Snapshot, f.Why, err = remake(c)
 	case c.Errand.HashAt != 0:
 		f.Snapshot, err = hashAt(c)
 	case c.Errand.Raise != 0:

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"syscall"
 
 	bolt "go.etcd.io/bbolt"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -92,37 +93,44 @@ func (a Apart) RemakeRevisions(ctx context.Context, r Remaking) (made Remade, er
 }
 
 // remake is the first step of a recovery. It copies the database under new IDs, and appends the old log's unapplied
-// entries to the new log.
-func remake(c Config) (s Snapshot, err error) {
+// entries to the new log. skipped says why it did without the old log, if the job allows that.
+func remake(c Config) (s Snapshot, skipped string, err error) {
 	defer func() {
-		// A damaged record makes protobuf panic.
+		// A damaged page makes bbolt panic.
 		if p := recover(); p != nil {
-			err = fmt.Errorf("the log cannot be decoded: %v", p)
+			err = fmt.Errorf("the database cannot be read: %v", p)
 		}
 	}()
 	from := datadir.ToBackendFileName(c.Errand.Remake)
 	done, err := readTaken(from)
 	if err != nil {
-		return s, err
+		return s, "", err
 	}
-	var tail [][]byte
-	if !c.Errand.NoLog {
-		if tail, err = readTail(datadir.ToWALDir(c.Errand.Remake), done.index); err != nil {
-			return s, err
+	tail, err := readTail(datadir.ToWALDir(c.Errand.Remake), done.index)
+	if err != nil {
+		if !c.Errand.NoLog || !lostForGood(err) {
+			return s, "", err
 		}
+		skipped = err.Error()
 	}
 	err = viewDatabase(from, lockWait, func(tx *bolt.Tx) error {
 		s.Size = tx.Size()
 		return s.readKeys(tx, 0)
 	})
 	if err != nil {
-		return s, err
+		return s, "", err
 	}
 	s.InUse, _ = sizeInUse(from) // if that is unknown, the free pages stay
 	if err := restoreFrom(from, c, true); err != nil {
-		return s, err
+		return s, "", err
 	}
-	return s, appendTail(datadir.ToWALDir(c.Dir), tail)
+	return s, skipped, appendTail(datadir.ToWALDir(c.Dir), tail)
+}
+
+// lostForGood reports whether an error in reading a log means that the log is gone or damaged. After other errors, such
+// as a missing permission, its writes can still be read.
+func lostForGood(err error) bool {
+	return !unreadable(err) || errors.Is(err, syscall.ENOENT) || errors.Is(err, syscall.EIO)
 }
 
 // restoreFrom creates the data directory of a one-member cluster. copied means that the file is a plain database, which
@@ -141,7 +149,13 @@ func restoreFrom(path string, c Config, copied bool) error {
 
 // readTail returns the requests in a log after index taken, the last one that the database applied. It skips those that
 // are meaningless in another cluster.
-func readTail(dir string, taken uint64) ([][]byte, error) {
+func readTail(dir string, taken uint64) (tail [][]byte, err error) {
+	defer func() {
+		// A damaged record makes protobuf panic.
+		if p := recover(); p != nil {
+			err = fmt.Errorf("the log cannot be decoded: %v", p)
+		}
+	}()
 	lg := zap.NewNop()
 	from, err := lastSnapshot(lg, dir)
 	if err != nil {
@@ -164,7 +178,6 @@ func readTail(dir string, taken uint64) ([][]byte, error) {
 	if first > taken+1 {
 		return nil, fmt.Errorf("the database has applied entry %d, but the log begins at entry %d", taken, first)
 	}
-	var tail [][]byte
 	for _, e := range entries {
 		if e.GetIndex() <= taken || e.GetType() != raftpb.EntryNormal || len(e.GetData()) == 0 ||
 			isV2Request(e.GetData()) {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
 	"strings"
 	"syscall"
 	"time"
@@ -65,13 +64,15 @@ func (a Apart) Reopen(ctx context.Context, r Rehearsal, client TLSFiles, use fun
 	c, copied := r.server(), job{Restore: r.Snapshot}
 	if r.Data != "" {
 		// The database of a damaged member is still worth salvaging. A recovery must not do without the log.
-		_, err := os.Stat(datadir.ToWALDir(r.Data))
-		if copied = (job{Remake: r.Data, NoLog: errors.Is(err, os.ErrNotExist)}); copied.NoLog {
-			a.Log.Warn().Str("data", r.Data).Msg("the log of this data is gone, so its last writes may be missing")
-		}
+		copied = job{Remake: r.Data, NoLog: true}
 	}
-	if _, err := a.runJob(ctx, c, copied); err != nil {
+	made, err := a.runJob(ctx, c, copied)
+	if err != nil {
 		return fmt.Errorf("reopen %s: %w", cmp.Or(r.Data, r.Snapshot), err)
+	}
+	if made.Why != "" {
+		a.Log.Warn().Str("data", r.Data).Str("error", made.Why).
+			Msg("the log of this data is gone or damaged, so its last writes may be missing")
 	}
 	c.Token = ""
 	return a.serveOnce(ctx, c, func(url string) error {

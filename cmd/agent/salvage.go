@@ -22,6 +22,7 @@ import (
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/problem"
+	"muster/internal/quote"
 )
 
 func (a *app) salvageVerb() *cobra.Command {
@@ -35,7 +36,7 @@ func (a *app) salvageVerb() *cobra.Command {
 clusters met, the data goes to the archive of that board. Without an argument,
 the command lists the archive. With the name of an entry, it lists that entry's
 keys that are missing in the cluster or have another value there. Nothing is
-changed. A damaged entry whose log is gone may lack its last writes.
+changed. Data whose log is gone or damaged may lack its last writes.
 
 DIR is the data directory of a stopped etcd 3.4 or later, or the member
 directory in it, such as /mnt/var/lib/muster/etcd on an old SD card. The agent
@@ -161,6 +162,9 @@ func (a *app) salvageOutside(ctx context.Context, dir, prefix string, after int6
 		return err
 	}
 	defer data.Close()
+	if warning := data.Warning(); warning != "" {
+		fmt.Fprintln(a.stderr, "agent: warning: "+quote.Text(warning))
+	}
 	packed, w := io.Pipe()
 	sent := make(chan error, 1)
 	go func() {

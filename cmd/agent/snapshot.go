@@ -91,6 +91,8 @@ func proofWords(s control.Snapshot) string {
 		return "its record cannot be read"
 	case s.Damaged:
 		return "damaged since it was taken"
+	case s.Voters == 0 && s.Cluster != "":
+		return "from this board's stopped database, not compared with any voter"
 	case s.Voters == 0:
 		return "from a file, not compared with any voter"
 	case len(s.Differ) > 0:

@@ -17,7 +17,8 @@ func (a *app) yieldVerb() *cobra.Command {
 the agent neither starts etcd nor discards the data until a quorum or the owner
 decides. This command declares that you do not need this board's data. The data
 moves to the archive and is not deleted. The board stays in the fleet, with no
-data.
+data. If the data is damaged but its database is sound, the database is also
+saved as a snapshot, for "agent recover --from".
 
 The command describes the data and the reason for the hold before it asks for
 confirmation. Refused (exit code 5) if there is no data to archive, or if the

@@ -49,11 +49,12 @@ var (
 		"is mounted\n"+onWithoutQuorum+"\n"+yieldMost)
 	// The keys cannot be read from a member: after a start, etcd v3.7.3 serves no client until it has seen a leader
 	// (server/embed/serve.go).
-	OnlyVoterDamaged = cause("data/only-voter", "the data stays untouched, because this board is the only voter\nput a "+
-		"copy of the state directory back if there is one\nif `agent snapshot list` shows a snapshot, run `agent yield` "+
-		"and then `agent recover --from SNAPSHOT`\nelse stop the agents of all boards, move their state directories "+
-		"away and start the agents: they found a new cluster\nto get back all but the newest keys, run `agent etcdutl "+
-		"snapshot restore --skip-hash-check FILE`, where FILE is etcd/member/snap/db in the directory of this board")
+	OnlyVoterDamaged = cause("data/only-voter", "the data stays untouched, because this board is the only voter\n"+
+		"if other boards of the fleet are off, switch them on first\n"+
+		"run `agent yield` here, which archives the data and saves its database (etcd/member/snap/db) as a snapshot "+
+		"if that file is sound\nthen run `agent recover --from SNAPSHOT` with the highest revision that `agent "+
+		"snapshot list` shows here\nif there is no snapshot, put a copy of the state directory back, or see `agent "+
+		"status` for how to start with an empty cluster")
 	PlanMissing = cause("data/plan-missing",
 		"do not delete anything\nbring founding.json back to the state directory, and start the agent again")
 )

@@ -72,10 +72,15 @@ var (
 	LogCutShort     = cause("quorum/log-cut", "`agent recover` here makes a new cluster from the data of this board")
 	AllDataGone     = cause("quorum/all-data-gone", "if other boards of the fleet are off, switch them on first: one "+
 		"may have got a seat since\n"+
-		"to make a new cluster from a snapshot, find one with `agent snapshot list` and run `agent recover "+
+		"to make a new cluster from a snapshot, find the highest revision with `agent snapshot list`, also on the "+
+		"boards that had the data, and run `agent recover "+
 		"--from SNAPSHOT` on the board that keeps it; archived data is in `archive` in the state "+
 		"directories. To start over with an empty cluster, stop the agents of all boards, then move all "+
 		"their state directories away, then start them")
+	DatabaseRescued = cause("quorum/database-rescued", "if other boards of the fleet are off, switch them on first, "+
+		"because one may have become a voter since\nif other boards had damaged data too, use the one on which `agent "+
+		"snapshot list` shows the highest revision\nto make a new cluster from the copy of this board's database, run "+
+		"`agent recover --from {SNAPSHOT}` here")
 )
 
 // A board without data waits for its seat.

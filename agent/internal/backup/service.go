@@ -117,7 +117,8 @@ func (s *Service) Inventory() []bootstrap.KeptSnapshot {
 	var all []bootstrap.KeptSnapshot
 	for _, snap := range s.List() {
 		all = append(all, bootstrap.KeptSnapshot{Name: snap.Name, Cluster: snap.Cluster, Revision: snap.Revision,
-			Verified: snap.Verified(), Readable: snap.SHA256 != ""})
+			Verified: snap.Verified(), Readable: snap.SHA256 != "",
+			Stopped: snap.Cluster != "" && snap.Voters == 0 && !snap.Damaged})
 	}
 	return all
 }

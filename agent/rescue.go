@@ -1,0 +1,32 @@
+package agent
+
+import (
+	"context"
+
+	"muster/agent/control"
+	"muster/bootstrap"
+)
+
+// rescueDatabase saves the database of damaged data as a snapshot, if a recovery may need it. It blocks the loop, like
+// all work on a stopped database. A failure does not keep the data from the archive, because the database itself may
+// be what is damaged. Only the end of ctx is an error, so that the owner can repeat the command after a restart.
+func (f *fleet) rescueDatabase(ctx context.Context, b *board, act bootstrap.Action) error {
+	cluster := bootstrap.RescuedCluster(b.state, act)
+	if cluster == "" {
+		return nil
+	}
+	limit, _ := readTimeout(b.dir.Path("etcd")) // the copy reports a database that cannot be read
+	limit *= 3                                  // the file is copied, checked and compressed
+	reading, cancel := context.WithTimeoutCause(ctx, limit, errReadTimeout)
+	defer cancel()
+	restoreWatchdog := b.notify.Slow(limit)
+	defer func() { _ = restoreWatchdog() }() // best effort: systemd may be absent
+	snap, err := f.backups.Rescue(reading, control.Snapshot{Cluster: cluster, Etcd: b.disk.Etcd, From: b.host})
+	if err != nil {
+		b.log.Warn().Err(err).Msg("the database of the damaged data could not be saved as a snapshot")
+		return ctx.Err()
+	}
+	b.log.Warn().Str("snapshot", snap.Name).Int64("revision", snap.Revision).
+		Msg("the database of the damaged data was saved as a snapshot, which lacks any writes that were only in the log")
+	return nil
+}

@@ -1,0 +1,47 @@
+package bootstrap
+
+import (
+	"slices"
+
+	"muster/internal/problem"
+)
+
+// RescuedCluster returns the ID of the cluster whose database must be saved as a snapshot before the action archives
+// it, or "". The owner gives up damaged data only when no quorum replaces it. If the damage is in the log, the database
+// may then be the newest copy of the cluster.
+func RescuedCluster(s State, a Action) string {
+	own := ownCluster(s)
+	// A log whose first sector is bad does not name its cluster.
+	if a.Row != Damaged || s.Order != OrderYield || s.Disk.State != DiskDamaged ||
+		s.Disk.Cluster != "" && s.Disk.Cluster != own {
+		return ""
+	}
+	return own
+}
+
+// newestKept returns this board's best snapshot to recover its cluster from, or the zero value. That is the latest
+// verified one, unless the copy of a stopped database has a higher revision.
+func newestKept(s State) (best KeptSnapshot) {
+	for _, k := range s.Kept {
+		switch {
+		case k.Cluster != ownCluster(s):
+		case k.Verified && k.Revision >= best.Revision:
+			return k
+		case k.Verified:
+			return best // snapshotRefusal refuses all earlier ones
+		case k.Stopped && k.Revision > best.Revision:
+			best = k
+		}
+	}
+	return best
+}
+
+// allDataLostRemedy names a rescued database if that has the newest data. No other board can name it, because gossip
+// shows only verified snapshots.
+func allDataLostRemedy(s State) problem.Remedy {
+	k := newestKept(s)
+	if k.Stopped && !slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Alive && p.Snapshot > k.Revision }) {
+		return problem.DatabaseRescued.Remedy(k.Name)
+	}
+	return problem.AllDataGone.Remedy()
+}

@@ -1,0 +1,49 @@
+package bootstrap
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestRescuedCluster(t *testing.T) {
+	for name, c := range map[string]struct {
+		edit edit
+		want string
+	}{
+		"the owner gives it up":    {same, planID()},
+		"the log names no cluster": {func(s *State) { s.Disk.Cluster = "" }, planID()},
+		"another cluster's data":   {func(s *State) { s.Disk.Cluster = "ff" }, ""},
+		"another board's data":     {func(s *State) { s.Disk.Signature = MatchOther }, ""},
+		"a quorum replaces it":     {func(s *State) { s.Order, s.Cluster = "", list("b", "c") }, ""},
+	} {
+		s := stopped()
+		s.Disk.State, s.Order = DiskDamaged, OrderYield
+		c.edit(&s)
+		if got := RescuedCluster(s, Decide(s)); got != c.want {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestRescuedDatabaseIsNamedIfItIsTheNewest(t *testing.T) {
+	for name, c := range map[string]struct {
+		edit  edit
+		named bool
+	}{
+		"it is the newest":          {same, true},
+		"it is the only one":        {func(s *State) { s.Kept = s.Kept[:1] }, true},
+		"a verified one is as new":  {func(s *State) { s.Kept[1].Revision = 12 }, false},
+		"another board has a newer": {func(s *State) { s.peer("b").Snapshot = 13 }, false},
+		"it is of another cluster":  {func(s *State) { s.Kept[0].Cluster = "ff" }, false},
+	} {
+		s := emptied()
+		s.Kept = []KeptSnapshot{{Name: "0003-12", Cluster: planID(), Revision: 12, Stopped: true},
+			{Name: "0002-9", Cluster: planID(), Revision: 9, Verified: true}}
+		c.edit(&s)
+		for _, hint := range []string{allDataLostRemedy(s).String(), RecoverRefusal(s)} {
+			if strings.Contains(hint, "--from 0003-12") != c.named {
+				t.Errorf("%s: %s", name, hint)
+			}
+		}
+	}
+}
