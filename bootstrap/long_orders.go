@@ -28,6 +28,10 @@ type LongOrder struct {
 	Undo    string `json:"undo,omitempty"`
 	// Done says of an order that is over that it has run to its end.
 	Done bool `json:"done,omitempty"`
+	// PrefixLength and PrefixDigest let any board test whether a restore or a deletion concerns a given key. An empty
+	// digest means that the prefix is unknown, because an older agent has written or passed on the entry.
+	PrefixLength int    `json:"prefix_length,omitempty"`
+	PrefixDigest string `json:"prefix_digest,omitempty"`
 }
 
 // The commands that can be resumed.
@@ -60,7 +64,7 @@ func mergeOrders(a, b []LongOrder) []LongOrder {
 	slices.SortFunc(all, func(a, b LongOrder) int {
 		return cmp.Or(cmp.Compare(a.Board, b.Board), cmp.Compare(a.Slot, b.Slot), cmp.Compare(b.Seq, a.Seq),
 			cmp.Compare(b.Stage, a.Stage), cmp.Compare(a.ID, b.ID), cmp.Compare(b.Undo, a.Undo),
-			cmp.Compare(b.doneRank(), a.doneRank()))
+			cmp.Compare(b.doneRank(), a.doneRank()), cmp.Compare(b.PrefixDigest, a.PrefixDigest))
 	})
 	return slices.CompactFunc(all, func(a, b LongOrder) bool { return a.Board == b.Board && a.Slot == b.Slot })
 }

@@ -149,6 +149,9 @@ func (a *app) deleteKeys(ctx context.Context, o *deleteOptions) (control.Deleted
 	if err == nil {
 		return done.Deleted, nil
 	}
+	if !quiet && done.Deleted.Deleted > 0 && !done.Compacted {
+		fmt.Fprintln(a.stdout, output.Printable("to restore the deleted keys: "+o.undo(done.Revision, a.wording())))
+	}
 	next := problem.NothingToResume.Remedy()
 	if done.Unfinished != "" {
 		next = problem.ResumeDeletion.Remedy("this board", done.Unfinished)
@@ -223,6 +226,10 @@ func (o deleteOptions) outcome(r control.Deleted, w wording) string {
 	if o.resume == "" { // else that command would delete the spared keys
 		text += "; the same command with --compact does that now"
 	}
-	return text + "\nto undo it until then: " + w.remote(fmt.Sprintf("agent restore --missing --prefix %s --revision %d",
-		quote.Shell(o.prefix), r.Revision), "")
+	return text + "\nto undo it until then: " + o.undo(r.Revision, w)
+}
+
+// undo returns the command that restores the keys from the revision before the deletion.
+func (o deleteOptions) undo(revision int64, w wording) string {
+	return w.remote(fmt.Sprintf("agent restore --missing --prefix %s --revision %d", quote.Shell(o.prefix), revision), "")
 }

@@ -10,7 +10,8 @@ var (
 	ResumeRestore = cause("order/resume-restore",
 		"on {BOARD}, `agent restore --resume {ORDER}` finishes it and spares what clients have written since")
 	ResumeDeletion = cause("order/resume-deletion",
-		"on {BOARD}, `agent delete --resume {ORDER}` finishes it and spares what clients have written since")
+		"on {BOARD}, `agent delete --resume {ORDER}` deletes the remaining keys too, except those that clients have "+
+			"written since, so run it only if the deletion was intended")
 	OrderAwaitsBoard = cause("order/board-gone", "switch {BOARD} on: it may finish a laptop's order by itself, "+
 		"else `agent status` says how")
 	// A plain repetition of these two would undo the later writes of clients.

@@ -60,7 +60,8 @@ func (s *Server) Delete(ctx context.Context, order control.Deleting,
 	}
 	var run *longorders.Run
 	if order.Resume == "" {
-		run, note.Revision = v.Orders.BeginAs(order.ID, bootstrap.CommandDelete, subject), done.Revision
+		run = v.Orders.BeginAs(order.ID, bootstrap.CommandDelete, subject, string(note.Prefix))
+		note.Revision = done.Revision
 		// A full disk must not keep the owner from deleting keys. The warning then offers no resumption.
 		_ = wholefile.WriteSealed(wholefile.Private(), run.Note(), note)
 	} else if run, err = v.Orders.Resume(bootstrap.CommandDelete, order.Resume, false); err != nil {

@@ -36,7 +36,15 @@ func (s *Server) Restore(ctx context.Context, how control.Restoring,
 		}
 		return done, err
 	}
-	run := v.Orders.BeginAs(how.ID, bootstrap.CommandRestore, v.restoreSubject(how))
+	run := v.Orders.BeginAs(how.ID, bootstrap.CommandRestore, v.restoreSubject(how), how.Prefix)
+	if run.WatchEarlier(!how.Missing && how.After == 0 && !how.IsUndo()) {
+		how.Reuse = false // a comparison that is reused reports no keys
+		tell := report
+		report = func(d control.Difference) error {
+			run.Changes(d.Key, d.Now == nil)
+			return tell(d)
+		}
+	}
 	lastIfRemote(ctx, run)
 	done, err = v.Backups.RestoreResumably(ctx, how, report, v.unfinished(run))
 	switch {
@@ -83,6 +91,7 @@ func (v *View) resumeRestore(ctx context.Context, how control.Restoring) (contro
 // unfinished lets a restore store its rest with the order, and name the restore that undoes it.
 func (v *View) unfinished(run *longorders.Run) snapshots.Unfinished {
 	return snapshots.Unfinished{Note: run.Note(), Plan: run.Plan(), Saved: func(undo control.Snapshot, prefix string) {
+		run.Supersede()
 		run.UndoneBy(subjectOf(undo.SHA256, control.Restoring{Prefix: prefix}))
 	}}
 }

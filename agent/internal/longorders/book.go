@@ -101,10 +101,11 @@ const idLetters = 6
 
 // Begin enters a new order. A disk that takes no writes does not stop it, because a deletion may be what makes room; the
 // other boards then still hold the entry.
-func (b *Book) Begin(command, subject string) *Run { return b.BeginAs("", command, subject) }
+func (b *Book) Begin(command, subject string) *Run { return b.BeginAs("", command, subject, "") }
 
-// BeginAs is Begin with the ID that the caller has chosen, if that is well formed and not in use.
-func (b *Book) BeginAs(id, command, subject string) *Run {
+// BeginAs is Begin with the ID that the caller has chosen, if that is well formed and not in use. The order changes only
+// keys that begin with prefix.
+func (b *Book) BeginAs(id, command, subject, prefix string) *Run {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	verb, _, _ := strings.Cut(command, " ")
@@ -115,6 +116,7 @@ func (b *Book) BeginAs(id, command, subject string) *Run {
 	}
 	o := b.self
 	o.ID, o.Command, o.Subject = id, command, subject
+	o.PrefixLength, o.PrefixDigest = len(prefix), Subject(id, prefix)
 	_ = durable.MkdirAll(b.dir, 0o700) // without it the order cannot be resumed, and its warning says so
 	return b.start(o)
 }
@@ -142,7 +144,8 @@ func (b *Book) Resume(command, id string, check bool) (*Run, error) {
 	case b.running[id]:
 		return nil, problem.ResumeRefused.Found("the order " + id + " is being carried out right now").Err()
 	case open[i].Stage != bootstrap.OrderResumable && !b.lasts(open[i]):
-		why = "the order " + id + " cannot be resumed: its rest is not stored, or it was for another cluster"
+		why = "the order " + id + " cannot be resumed: its rest is not stored, it was for another cluster, " +
+			"or some of its keys have been restored since"
 	case check:
 		return &Run{book: b, order: open[i]}, nil
 	default:
@@ -189,7 +192,8 @@ func (b *Book) settle(is func(bootstrap.LongOrder) bool) (found bool) {
 type Run struct {
 	book    *Book
 	order   bootstrap.LongOrder
-	stopped func() bool // see Last
+	stopped func() bool    // see Last
+	earlier []earlierOrder // see WatchEarlier
 }
 
 // ID returns the name by which the owner knows the order.

@@ -73,7 +73,7 @@ func TestCallerChoosesTheID(t *testing.T) {
 		id    string
 		taken bool
 	}{{"delete-abc234", true}, {"delete-abc234", false}, {"delete-a/../b", false}, {"restore-abc234", false}, {"", false}} {
-		if id := k.BeginAs(c.id, "delete", "").ID(); (id == c.id) != c.taken || !bootstrap.IsOrderID(id) {
+		if id := k.BeginAs(c.id, "delete", "", "").ID(); (id == c.id) != c.taken || !bootstrap.IsOrderID(id) {
 			t.Errorf("%q has become %q", c.id, id)
 		}
 	}

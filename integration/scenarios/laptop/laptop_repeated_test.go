@@ -246,8 +246,8 @@ func TestLaptop_OrderYieldsToItsUndoing(t *testing.T) {
 	s.halfDone(command, func() { s.Caller.PowerCut(); s.types("kill -KILL $(cat pid)", 0) })
 	s.types("agent restore $(cat saved) --missing --yes $P"+asking(s.owner.Leader)+" | cut -c1-80", 0, "restored: ")
 	s.Return(s.Caller)
-	s.Await("all boards warn", s.on, outside.Says("agent delete --resume"))
-	s.types(command, 1, "has stopped halfway", "gives a new order")
+	s.Await("the restore has ended the deletion", s.on, outside.Settled(3, 1), outside.SaysNothingOf("half done"))
+	s.Throughout("it stays ended", 8*time.Second, s.on, outside.SaysNothingOf("half done"))
 	s.mustSpareTheClient(s.Keys + 1)
 
 	t.Log("a script's next run finds an order that has ended")

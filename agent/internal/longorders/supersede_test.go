@@ -1,0 +1,47 @@
+package longorders
+
+import (
+	"os"
+	"testing"
+
+	"muster/bootstrap"
+)
+
+func TestRestoreSupersedesAnEarlierOrder(t *testing.T) {
+	const resumable, stopped, over = bootstrap.OrderResumable, bootstrap.OrderStopped, bootstrap.OrderOver
+	for name, c := range map[string]struct {
+		earlier                    string // its prefix is app/
+		prefix, key                string // of the restore
+		overwrites, present, older bool
+		want                       bootstrap.OrderStage
+	}{
+		"the same prefix":        {earlier: "delete", prefix: "app/", key: "app/a", want: over},
+		"a shorter prefix":       {earlier: "delete", prefix: "a", key: "app/a", want: over},
+		"all keys":               {earlier: "delete", key: "app/a", want: over},
+		"a part of the keys":     {earlier: "delete", prefix: "app/a", key: "app/a", want: stopped},
+		"other keys":             {earlier: "delete", key: "apple", want: resumable},
+		"a short key":            {earlier: "delete", key: "a", want: resumable},
+		"no deleted key":         {earlier: "delete", key: "app/a", overwrites: true, present: true, want: resumable},
+		"an older agent's order": {earlier: "delete", key: "b", older: true, want: stopped},
+		"a restore is replaced":  {earlier: "restore", key: "app/a", overwrites: true, present: true, want: over},
+		"only its missing keys":  {earlier: "restore", key: "app/a", want: resumable},
+		"only a part of it":      {earlier: "restore", prefix: "app/a", key: "app/a", overwrites: true, want: resumable},
+		"an order without a key": {earlier: "access on", key: "app/a", overwrites: true, want: resumable},
+	} {
+		b := &board{dir: t.TempDir()}
+		first := b.start("c").BeginAs("", c.earlier, "first", "app/")
+		if err := os.WriteFile(first.Note(), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if o := &b.stored.Orders[0]; c.older {
+			o.PrefixLength, o.PrefixDigest = 0, ""
+		}
+		restore := b.start("c").BeginAs("", bootstrap.CommandRestore, "second", c.prefix)
+		restore.WatchEarlier(c.overwrites)
+		restore.Changes([]byte(c.key), !c.present)
+		restore.Supersede()
+		if got := b.start("c").All()[0]; got.ID != first.ID() || got.Stage != c.want {
+			t.Errorf("%s: %+v, want stage %d", name, got, c.want)
+		}
+	}
+}

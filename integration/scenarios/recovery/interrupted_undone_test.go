@@ -1,0 +1,44 @@
+package recovery
+
+import (
+	"strings"
+	"testing"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"muster/integration/outside"
+	"muster/internal/testtier"
+)
+
+// TestDelete_InterruptedAndUndone stops the deletion of a wrong prefix and restores the keys. Resuming the deletion
+// would then delete the keys that it had not reached.
+func TestDelete_InterruptedAndUndone(t *testing.T) {
+	testtier.Long(t)
+	h := newHalfway(t, 2, 1, 256, 64<<10)
+	h.Do(clientv3.OpPut("other", "value"))
+	snapshot, _, _ := strings.Cut(h.Must(h.Leader, "agent", "snapshot", "save"), ":")
+	h.Do(clientv3.OpDelete("other"))
+	mustBeOver := func(id string) {
+		t.Helper()
+		h.AwaitNoWarning()
+		if h.Expect(h.Caller, 5, nil, "delete", "--yes", "--resume", id); h.Count() != h.Keys {
+			t.Fatalf("%d keys are left", h.Count())
+		}
+	}
+
+	id := h.Interrupt(h.Losses()["SIGKILL"], "delete", "--yes", "k")
+	h.Must(h.Leader, "agent", "restore", "--yes", "--missing", "--prefix", "other", snapshot)
+	h.Expect(h.Leader, 0, []string{"--resume " + id}, "status", "-o", "json")
+	h.Must(h.Leader, "agent", "restore", "--yes", "--missing", snapshot)
+	mustBeOver(id)
+
+	t.Log("one key is restored first, and then the rest by the command that the deletion has printed")
+	id = h.Interrupt(h.Losses()["SIGINT"], "delete", "--yes", "k")
+	h.Must(h.Leader, "agent", "restore", "--yes", "--missing", "--prefix", "k00000", snapshot)
+	h.Await("resuming is no longer advised", h.Boards(), outside.Says("half done"), outside.SaysNothingOf("--resume"))
+	h.Expect(h.Caller, 5, nil, "delete", "--yes", "--resume", id)
+	_, undo, _ := strings.Cut(h.Caller.Log(), "to restore the deleted keys: ")
+	undo, _, _ = strings.Cut(undo, "\n")
+	h.Must(h.Leader, "sh", "-c", undo+" --yes")
+	mustBeOver(id)
+}
