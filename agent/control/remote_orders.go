@@ -119,7 +119,7 @@ func (route remoteRoute) serve(w http.ResponseWriter, r *http.Request, next http
 		lasting, stop := context.WithCancel(context.WithoutCancel(ctx))
 		defer stop()
 		defer context.AfterFunc(ctx, func() {
-			if !conn.broken.Load() { // the owner has ended the command, as by Ctrl-C on a board
+			if !conn.wire.broken.Load() { // the owner has ended the command, as by Ctrl-C on a board
 				stop()
 			}
 		})()

@@ -180,16 +180,26 @@ func TestRemoteBodiesAreBounded(t *testing.T) {
 }
 
 func TestOnlyTheCallerStopsADeletion(t *testing.T) {
-	for _, reset := range []bool{false, true} {
+	for name, c := range map[string]struct {
+		end   func(*tls.Conn)
+		stops bool
+	}{
+		"Ctrl-C":          {func(c *tls.Conn) { c.Close() }, true},
+		"a tunnel closes": {func(c *tls.Conn) { _ = c.NetConn().(*net.TCPConn).CloseWrite() }, false},
+		"a reset":         {func(c *tls.Conn) { _ = c.NetConn().(*net.TCPConn).SetLinger(0); c.NetConn().Close() }, false},
+	} {
 		d, ended := newDoor(t), make(chan error, 1)
 		d.delete = func(ctx context.Context, progress func(Deleted)) {
 			progress(Deleted{})
-			for visit := visitOf(ctx); ctx.Err() == nil && !visit.broken.Load(); {
+			for visit := visitOf(ctx); ctx.Err() == nil && !visit.wire.broken.Load(); {
 				time.Sleep(time.Millisecond)
 			}
 			select {
 			case <-ctx.Done():
 			case <-time.After(200 * time.Millisecond): // too short a wait can only make the test pass
+			}
+			if HungUp(ctx) != c.stops {
+				t.Errorf("%s: HungUp is %t", name, !c.stops)
 			}
 			ended <- ctx.Err()
 		}
@@ -198,14 +208,9 @@ func TestOnlyTheCallerStopsADeletion(t *testing.T) {
 		if _, err := conn.Read(make([]byte, 4096)); err != nil {
 			t.Fatal(err)
 		}
-		if tcp := conn.NetConn().(*net.TCPConn); reset {
-			_ = tcp.SetLinger(0)
-			tcp.Close()
-		} else {
-			conn.Close()
-		}
-		if err := <-ended; errors.Is(err, context.Canceled) == reset {
-			t.Errorf("connection reset: %t; the deletion ends with %v", reset, err)
+		c.end(conn)
+		if err := <-ended; errors.Is(err, context.Canceled) != c.stops {
+			t.Errorf("%s: the deletion ends with %v", name, err)
 		}
 	}
 }

@@ -85,7 +85,8 @@ func (s *RemoteServer) Visit(c net.Conn, trust func()) {
 		defer cancel()
 		_ = c.SetDeadline(time.Now().Add(handshakeTime)) // on a closed connection the handshake fails too
 		var own Identity
-		secure := tls.Server(c, &tls.Config{GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+		tcp := &wire{Conn: c}
+		secure := tls.Server(tcp, &tls.Config{GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 			if err := s.pace.Wait(ctx); err != nil {
 				return nil, err
 			}
@@ -98,7 +99,7 @@ func (s *RemoteServer) Visit(c net.Conn, trust func()) {
 		}
 		trust()
 		from, _ := netip.ParseAddrPort(c.RemoteAddr().String())
-		v := &visit{Conn: secure, Caller: Caller{Address: from.Addr().Unmap(), Secret: own.Secret}}
+		v := &visit{Conn: secure, wire: tcp, Caller: Caller{Address: from.Addr().Unmap(), Secret: own.Secret}}
 		_ = s.http.Serve(&single{conn: v, at: c.LocalAddr()}) // returns at once, and the request goes on
 	}()
 }

@@ -6,8 +6,8 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"os"
 	"sync/atomic"
-	"syscall"
 	"time"
 )
 
@@ -25,18 +25,35 @@ func CallerOf(ctx context.Context) (Caller, bool) {
 	return Caller{}, false
 }
 
-// HungUp reports whether the sender of a request on another machine has closed its connection, as by Ctrl-C.
+// HungUp reports whether the sender of a request on another machine has ended its TLS session, as by Ctrl-C.
 func HungUp(ctx context.Context) bool {
 	v := visitOf(ctx)
 	return v != nil && v.hungUp.Load()
+}
+
+// wire is the TCP connection below a visit's TLS session.
+//
+// A command that is stopped sends TLS's close_notify, after which the wire is not read again. A tunnel or a proxy can
+// only close the TCP connection. Package tls reports both as io.EOF, so they must be told apart below it.
+type wire struct {
+	net.Conn
+	broken atomic.Bool // it has ended before the TLS session
+}
+
+func (w *wire) Read(p []byte) (int, error) {
+	n, err := w.Conn.Read(p)
+	if err != nil && !errors.Is(err, os.ErrDeadlineExceeded) && !errors.Is(err, net.ErrClosed) { // the board's own doing
+		w.broken.Store(true)
+	}
+	return n, err
 }
 
 // visit is a caller's connection.
 type visit struct {
 	net.Conn
 	Caller
-	broken atomic.Bool // the network has ended it, not the caller
-	hungUp atomic.Bool // the caller has
+	wire   *wire
+	hungUp atomic.Bool // the caller has ended the TLS session
 	deaf   atomic.Bool // a write has failed
 }
 
@@ -49,9 +66,7 @@ func visitOf(ctx context.Context) *visit {
 
 func (v *visit) Read(p []byte) (int, error) {
 	n, err := v.Conn.Read(p)
-	if errors.As(err, new(syscall.Errno)) {
-		v.broken.Store(true)
-	} else if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+	if errors.Is(err, io.EOF) && !v.wire.broken.Load() {
 		v.hungUp.Store(true)
 	}
 	return n, err
