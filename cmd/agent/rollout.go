@@ -159,19 +159,24 @@ may be tried again.`,
 			if err != nil {
 				return err
 			}
+			passesOver := p.State == rollout.Halted && p.Holder != nil
+			if passesOver {
+				if err := rolloutResumeOnce.check(a.laptop.fleet); err != nil {
+					return err
+				}
+			}
 			// Only a person at a terminal is asked: a script has made up its mind.
-			if p.State == rollout.Halted && p.Holder != nil && a.canConfirm(yes) == nil {
+			if passesOver && a.canConfirm(yes) == nil {
 				text := "If the change has broken " + *p.Holder + ", it will break the next board too."
 				if err := a.confirm(cmd.Context(), yes, text); err != nil {
 					return err
 				}
 			}
-			if err := beginResume(a.laptop.fleet, p); err != nil {
-				return refusedRollout(err)
-			}
-			err = a.resume(cmd.Context(), false, "no rollout was halted; boards that lack the fleet's settings try again")
+			err = rolloutResumeOnce.send(a.laptop.fleet, func() error {
+				return a.resume(cmd.Context(), false, "no rollout was halted; boards that lack the fleet's settings try again")
+			})
 			if err == nil {
-				a.laptop.fleet.Forget(resumeDigest)
+				rolloutResumeOnce.seen(a.laptop.fleet)
 			}
 			return err
 		},
