@@ -72,6 +72,9 @@ func expelRefused(s State, expelled []string) problem.Problem {
 				Because(problem.ExpelTwin.Remedy())
 		}
 	}
+	if s.Secret.Epoch.Open() && !awaitsFinish(s) || peerIsAhead(s) {
+		return refuse(changingAlready).Because(rotationRemedy(s).Then(problem.ExpelLater.Remedy()))
+	}
 	voters := s.Cluster.voters()
 	s.Cluster.Members = slices.DeleteFunc(slices.Clone(s.Cluster.Members),
 		func(m Member) bool { return slices.Contains(expelled, boardOf(s, m.ID)) })
@@ -84,7 +87,19 @@ func expelRefused(s State, expelled []string) problem.Problem {
 			Because(problem.ExpelFewer.Remedy())
 	}
 	s.Peers = slices.DeleteFunc(slices.Clone(s.Peers), func(p Peer) bool { return slices.Contains(expelled, p.ID) })
-	return rotateRefused(s, problem.ExpelRefused)
+	// The last restarts of a rotation may be waiting for the very board that is expelled. They go ahead once its member
+	// is removed, and no board enters the next phase before that.
+	s.Secret.Runs = ""
+	for i := range s.Peers {
+		s.Peers[i].Unsettled = false
+	}
+	return cannotFollow(s, problem.ExpelRefused)
+}
+
+// awaitsFinish reports whether this board lacks only the owner's command to give up the former secret of a plain
+// rotation. An expulsion ends both secrets, so it counts as that command.
+func awaitsFinish(s State) bool {
+	return s.Secret.Epoch.Phase == PhaseSpeaks && s.Secret.Only == nil && len(Laggards(s)) == 0
 }
 
 // SeatedBoards returns the name of each board that holds a seat, by board ID. It includes boards that this agent

@@ -181,6 +181,8 @@ func mentionRestart(s State, a Action) Action {
 func waitToRestart(s State, say string, again time.Duration) Action {
 	a := Action{Do: Wait, Row: RestartAsked, Why: say, WaitsFor: []string{"cluster"}, Again: again}.advise(problem.AgentsTurn.Remedy())
 	switch {
+	case s.Restart.Etcd && !s.OffTrust.IsZero():
+		a = a.advise(cmp.Or(rotationRemedy(s), problem.EtcdsTurn.Remedy()))
 	case s.Restart.Etcd:
 		a = a.advise(problem.EtcdsTurn.Remedy())
 	case s.Now.Sub(s.Restart.Since) >= restartPatience:
@@ -190,11 +192,14 @@ func waitToRestart(s State, say string, again time.Duration) Action {
 }
 
 // otherwiseHealthy reports whether nothing is wrong except that etcd needs a restart. etcd works in the meantime, so
-// any other problem comes first.
+// any other problem comes first. The exception is a full database in which the leader cannot make room: the rollout of a
+// higher quota waits for a rotation, and thus for this restart.
 func otherwiseHealthy(s State, a Action) bool {
 	ordinary := a.Row == Restart || a.Row == FoundAgreed || a.Row == JoinSeated || a.Row == Resume
-	return a.Do == Wait && ordinary && s.Etcd.Proc == ProcRunning && !s.Etcd.Learner && s.Etcd.Quorum == QuorumHeld &&
-		s.Cluster.known(s.Now)
+	staysFull := a.Row == SpaceFull && (a.Do == Hold || a.Diagnosis == problem.DefragRetried.Code) &&
+		RestartRefusal(s) == ""
+	return (a.Do == Wait && ordinary || staysFull) && s.Etcd.Proc == ProcRunning && !s.Etcd.Learner &&
+		s.Etcd.Quorum == QuorumHeld && s.Cluster.known(s.Now)
 }
 
 // ownsMember reports whether the local member provably belongs to this board, so that the agent may act for it.

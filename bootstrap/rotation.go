@@ -197,7 +197,7 @@ func SecretRefusal(s State, order Order, expelled []string) problem.Problem {
 	case order == OrderExpel:
 		return expelRefused(s, expelled)
 	case order == OrderRotate:
-		return rotateRefused(s, problem.RotateRefused)
+		return rotateRefused(s)
 	case order == OrderRotateStop && (e.Phase != PhaseAlone || e.Open() && peerIsAhead(s)):
 		// Phases only rise: if a board went back, a stale view could overestimate its phase.
 		return refuse("the boards already accept both secrets, which does no harm").
@@ -208,21 +208,31 @@ func SecretRefusal(s State, order Order, expelled []string) problem.Problem {
 	return problem.Problem{}
 }
 
-func rotateRefused(s State, refusal *problem.Kind) problem.Problem {
-	switch changing := refusal.Found("the secret is being changed already"); {
+const changingAlready = "the secret is being changed already"
+
+func rotateRefused(s State) problem.Problem {
+	switch changing := problem.RotateRefused.Found(changingAlready); {
 	case s.Secret.Epoch.Open():
-		return changing.Because(problem.FinishRotation.Remedy())
+		return changing.Because(rotationRemedy(s).Then(problem.FinishRotation.Remedy()))
 	case peerIsAhead(s): // this board would refuse to finish a rotation that it has not entered
 		return changing.Because(problem.AwaitRotation.Remedy())
 	}
+	return cannotFollow(s, problem.RotateRefused)
+}
+
+// cannotFollow refuses a new secret unless every board that the change would wait for can take part.
+func cannotFollow(s State, refusal *problem.Kind) problem.Problem {
 	all := Laggards(s)
 	for _, p := range s.Peers {
 		if !p.Alive && s.seatOf(p) != "" && lags(s.Secret.Epoch, p) == "" {
 			all = append(all, called(s, p)+": it is off, and has a seat")
 		}
+		if fault := badDisk(s, p); fault != "" {
+			all = append(all, fault)
+		}
 	}
 	if len(all) > 0 {
-		return refusal.Found("not all boards can follow: " + someOf(all))
+		return refusal.Found("not all boards can follow: " + someOf(all)).Then(rotationRemedy(s))
 	}
 	return problem.Problem{}
 }
@@ -240,7 +250,8 @@ func StopRefusal(s State) string { return SecretRefusal(s, OrderRotateStop, nil)
 func secretWaits(s State) []Warning {
 	switch {
 	case lasts(s.Lagging, s.Now, churnWindow):
-		return Warn(problem.Secret.Found("the change of the secret waits for " + someOf(Laggards(s))))
+		waits := problem.Secret.Found("the change of the secret waits for " + someOf(Laggards(s)))
+		return Warn(waits.Because(rotationRemedy(s).Then(waits.Remedy)))
 	case lasts(s.Speaking, s.Now, remindAfter) && !dropsOldSecret(s):
 		return Warn(problem.Secret.Found("all boards use the new secret, and still accept the old one").
 			Because(problem.SecretAwaitsFinish.Remedy()))

@@ -86,7 +86,11 @@ func (a *app) expel(ctx context.Context, o orderOptions, out []string, file *sec
 	if self && file.path != "" {
 		return exit.Refuse("a board that is expelled must not see the new secret", problem.ExpelElsewhere.Remedy())
 	}
-	heading := secretHeading(a.ownSecret(before), append([]string{"expel"}, slices.Sorted(slices.Values(out))...)...)
+	former, rotated := a.ownSecret(before), file.otherNext(before)
+	if a.laptop.fleet == nil {
+		former = cmp.Or(rotated, former) // a repeated command finds the rotation finished
+	}
+	heading := secretHeading(former, append([]string{"expel"}, slices.Sorted(slices.Values(out))...)...)
 	given, err := file.ordered(heading, before, out)
 	edition := ""
 	if err == nil && !given {
@@ -129,8 +133,11 @@ func (a *app) expel(ctx context.Context, o orderOptions, out []string, file *sec
 				return false
 			}
 			present = s.Fleet.Secret
-			drawn = cmp.Or(drawn, present.Next)
-			return present.Name != first && present.Phase == control.SecretSettled && len(present.WaitsFor) == 0
+			if present.Next != rotated {
+				drawn = cmp.Or(drawn, present.Next)
+			}
+			return present.Name != first && present.Name != rotated && present.Phase == control.SecretSettled &&
+				len(present.WaitsFor) == 0
 		},
 		spoilt: func() error {
 			if drawn == "" || present.Name == drawn {
@@ -151,6 +158,15 @@ func (a *app) expel(ctx context.Context, o orderOptions, out []string, file *sec
 		return a.sayln(output.Printable(strings.TrimSuffix(now, "\n")))
 	}
 	return nil
+}
+
+// otherNext names the fleet's next secret, unless that is the one in the file. An expulsion passes through the secret of
+// an open rotation, which the expelled board has too.
+func (f *secretFile) otherNext(s control.Status) string {
+	if s.Fleet == nil || f.profile != nil && f.profile.SecretName() == s.Fleet.Secret.Next {
+		return ""
+	}
+	return s.Fleet.Secret.Next
 }
 
 // takerText says which board gets the new secret from a laptop, and what proves that board.
@@ -174,6 +190,9 @@ func (a *app) confirmExpulsion(ctx context.Context, o orderOptions, before contr
 	}
 	text := fmt.Sprintf("%s will be out for good. These get the new secret: %s.", strings.Join(out, ", "),
 		strings.Join(who.Follow, ", "))
+	if before.Fleet != nil && before.Fleet.Secret.Next != "" {
+		text += " This finishes the open rotation, and both of its secrets stop working."
+	}
 	if len(who.Behind) > 0 {
 		text += fmt.Sprintf(" These are off and stay behind: %s.", strings.Join(who.Behind, ", "))
 	}

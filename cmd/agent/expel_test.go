@@ -8,13 +8,26 @@ import (
 	"muster/cmd/agent/internal/exit"
 )
 
+// The lost board has the secret of an open rotation too, so the end of that rotation is not the end of the command.
+func TestExpelOutlastsAnOpenRotation(t *testing.T) {
+	open := withSecrets("former00", "rotated0", control.SecretNext)
+	a := newTestApp(t)
+	serveFake(t, a.runDir, &fakeAgent{Issuer: &fakeIssuer{}, status: []control.Status{open},
+		after: []control.Status{open, withSecrets("rotated0", "", control.SecretSettled),
+			withSecrets("rotated0", "ours0000", control.SecretComing), withSecrets("another0", "", control.SecretSettled)}})
+	code, out, errs := a.do(t, "expel", "pi-12", "--yes")
+	if code != exit.Failed || !strings.Contains(out, "finishes the open rotation") || !strings.Contains(errs, "another secret") {
+		t.Errorf("exit %d, %s%s", code, out, errs)
+	}
+}
+
+func withSecrets(name, next, phase string) control.Status {
+	return control.Status{Fleet: &control.Fleet{Cluster: "lab", Secret: control.Secret{Name: name, Next: next, Phase: phase}}}
+}
+
 // TestExpelSaysWhoseSecretItIs: a thief who still is in the fleet can have the secret changed too. Then the order has
 // not done what its owner wants.
 func TestExpelSaysWhoseSecretItIs(t *testing.T) {
-	in := func(name, next, phase string) control.Status {
-		return control.Status{Fleet: &control.Fleet{Cluster: "lab",
-			Secret: control.Secret{Name: name, Next: next, Phase: phase}}}
-	}
 	for last, want := range map[string]struct {
 		code int
 		text string
@@ -24,9 +37,9 @@ func TestExpelSaysWhoseSecretItIs(t *testing.T) {
 	} {
 		a := newTestApp(t)
 		serveFake(t, a.runDir, &fakeAgent{Issuer: &fakeIssuer{},
-			status: []control.Status{in("former00", "", control.SecretSettled)},
-			after: []control.Status{in("former00", "ours0000", control.SecretComing),
-				in(last, "", control.SecretSettled)}})
+			status: []control.Status{withSecrets("former00", "", control.SecretSettled)},
+			after: []control.Status{withSecrets("former00", "ours0000", control.SecretComing),
+				withSecrets(last, "", control.SecretSettled)}})
 		code, out, errs := a.do(t, "expel", "pi-12", "--yes")
 		if code != want.code || !strings.Contains(out+errs, want.text) {
 			t.Errorf("%s: exit %d, %s%s", last, code, out, errs)

@@ -8,7 +8,10 @@ var (
 		Remedy:  "until then the former secret works as well"})
 	SecretAwaitsFinish = cause("secret/unfinished",
 		"once no application needs the old certificates, `agent rotate --finish` gives it up")
-	SecretLost = cause("secret/lost", "if it belongs to the fleet, run `agent join --profile FILE --instead` here with "+
+	SecretAwaitsVoter = cause("secret/voter-missing", "switch {BOARD} on\nif it is gone for good, "+
+		"`agent etcdctl member remove {MEMBER}` lets the other boards change the secret without it")
+	SecretAwaitsDisk = cause("secret/disk", "fix the disk of {BOARD}, or switch {BOARD} off")
+	SecretLost       = cause("secret/lost", "if it belongs to the fleet, run `agent join --profile FILE --instead` here with "+
 		"the present profile, which `agent profile show --join-only --out FILE` writes on the other boards")
 )
 
@@ -19,6 +22,7 @@ var (
 
 	FinishRotation = cause("secret/finish", "`agent rotate --finish` gives up the former one")
 	AwaitRotation  = cause("secret/changing", "`agent status` shows how far that is")
+	ExpelLater     = cause("expel/rotating", "run the command again once all boards use the new secret")
 	ExpelElsewhere = cause("expel/self", "run `agent expel BOARD` on another board")
 	ExpelTwin      = cause("expel/twin", "switch it off")
 	ExpelOnlyVoter = cause("expel/only-voter", "set `voters: 3` in all profiles, wait until other boards vote, and run "+

@@ -168,11 +168,16 @@ func (r *Rotator) Order(b Board, kind bootstrap.Order, expelled []string,
 		case refusal.ID != "":
 		case generated.IsZero():
 			generated, err = profiles.NewSecret(nil)
-		case slices.Contains(append(r.Replaced(), s.Epoch.Secret), s.installed.With(generated).SecretName()):
+		case slices.Contains(append(r.Replaced(), s.Epoch.Secret, s.Epoch.Used()), s.installed.With(generated).SecretName()):
 			refusal = problem.SecretUsed.Refuses("the fleet has had that secret before")
 		}
+		if refusal.ID == "" && err == nil && s.Epoch.Phase == bootstrap.PhaseSpeaks {
+			// The expulsion finishes the open rotation first. After a power cut between the two writes, the owner has
+			// had no answer, and can repeat the command.
+			err = r.Advance()
+		}
 		if refusal.ID == "" && err == nil {
-			next = next.Order(s.installed.With(generated).SecretName())
+			next = s.Epoch.Order(s.installed.With(generated).SecretName())
 		}
 	case bootstrap.OrderRotateFinish:
 		refusal = bootstrap.SecretRefusal(*b.State, kind, nil)

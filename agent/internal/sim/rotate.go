@@ -166,10 +166,14 @@ func (w *World) expel(out, by *board) {
 	}
 	w.drawnKeys++
 	d := &by.disk.secrets
-	epoch, secret := d.Order(fmt.Sprintf("%08d", w.drawnKeys)), fmt.Sprintf("%08d", w.drawnKeys)
+	secret := fmt.Sprintf("%08d", w.drawnKeys)
 	only, _ := bootstrap.Followers(a.state, gone)
 	w.say("%s: the owner expels %s: only %v follow", by.name(), out.name(), only)
-	a.steps(func() { d.Epoch, d.only = epoch, only })
+	var writes []func()
+	if d.Phase == bootstrap.PhaseSpeaks {
+		writes = append(writes, func() { a.advance(bootstrap.Action{Row: bootstrap.Rotate}) })
+	}
+	a.steps(append(writes, func() { d.Epoch, d.only = d.Order(secret), only })...)
 	w.after(time.Second, func() { w.finishSecret(by) })
 	w.after(10*time.Second, func() { w.bringBack(secret) })
 }

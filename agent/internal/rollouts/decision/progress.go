@@ -150,6 +150,8 @@ func (f Facts) runningText(kind rollout.Kind, boards []board, d Decision) string
 		now = f.name(f.mayHaveBegun().ID) + " is changing"
 	case bootstrap.QuorumAnswers(*f.State) && f.unspared() != "":
 		now = "it waits, because " + f.unspared()
+	case bootstrap.QuorumAnswers(*f.State) && f.needsBothVoters() && left > 0 && (!f.full() || d.Step.Queued()):
+		now = "it waits, because " + problem.AwaitsThirdVoter.Text(whyTwoVoters)
 	case f.awaitsPaths(d) != "":
 		now = f.awaitsPaths(d)
 	case f.holdsUpUpgrade(d) != nil:

@@ -25,6 +25,10 @@ func waiting(why string) Decision { return Decision{Step: rollout.StepWaiting, W
 // nothing does.
 func (f Facts) obstacle(c rollout.Change) Decision {
 	d := f.unrest(c)
+	if d.Why == "" && f.needsBothVoters() {
+		return Decision{Step: rollout.StepWaiting, Why: "the cluster cannot spare this board: " + whyTwoVoters,
+			Hint: problem.AwaitsThirdVoter.Remedy()}
+	}
 	if d.Why == "" && !f.checksKnown() {
 		return waiting("the URLs of rollout.checks are being asked")
 	}
@@ -99,12 +103,8 @@ func (f Facts) rotates() bool {
 func (f Facts) unspared() string {
 	s := f.State
 	var reasons []string
-	voters := 0
 	for _, m := range s.Cluster.Members {
 		name := bootstrap.NameOf(*s, m)
-		if !m.Learner {
-			voters++
-		}
 		p := f.boardOf(m)
 		other := bootstrap.OtherMember{Name: name, Learner: m.Learner, Healthy: m.ID == s.Disk.Member || p != nil &&
 			p.Healthy}
@@ -118,10 +118,15 @@ func (f Facts) unspared() string {
 			reasons = append(reasons, "the voter "+why)
 		}
 	}
-	if voters == 2 && bootstrap.Role(*s) == "voter" {
-		reasons = append(reasons, "there are two voters, and a quorum needs both")
-	}
 	return strings.Join(reasons, ", ")
+}
+
+const whyTwoVoters = "there are two voters, and a quorum needs both"
+
+// needsBothVoters reports whether this board is one of two voters, whose restart would stop the writes. A full database
+// has stopped them already, so it may get a higher quota. Callers have ruled out a learner by unspared.
+func (f Facts) needsBothVoters() bool {
+	return len(f.State.Cluster.Members) == 2 && bootstrap.Role(*f.State) == "voter" && !(f.full() && f.Fit.Raises)
 }
 
 // withoutAgent says why no living board shows a voter. After an eject, its etcd may well be running.

@@ -1,0 +1,26 @@
+package bootstrap
+
+import "muster/internal/problem"
+
+// rotationRemedy returns what the owner can do about a board that would keep a change of the secret waiting for ever,
+// or the zero value if there is no such board. Without a standby, nothing else removes a lost voter.
+func rotationRemedy(s State) problem.Remedy {
+	if !s.Cluster.known(s.Now) || s.Cluster.ID != ownCluster(s) || StillLooks(s) {
+		return problem.Remedy{}
+	}
+	online := map[string]bool{s.Disk.Member: true}
+	for _, p := range s.Peers {
+		if badDisk(s, p) != "" && s.Secret.follows(p.ID) {
+			return problem.SecretAwaitsDisk.Remedy(called(s, p))
+		}
+		if p.Alive {
+			online[s.seatOf(p)] = true
+		}
+	}
+	for _, m := range s.Cluster.Members {
+		if !online[m.ID] && !m.Learner && !isExpelled(s, m.ID) {
+			return problem.SecretAwaitsVoter.Remedy(nameOf(s, &m), m.ID)
+		}
+	}
+	return problem.Remedy{}
+}

@@ -1,0 +1,82 @@
+package secrets
+
+import (
+	"context"
+	"errors"
+	"regexp"
+	"strings"
+	"testing"
+
+	"muster/integration/boards"
+	"muster/integration/fleet"
+	"muster/integration/outside"
+	"muster/integration/scenarios/internal/fill"
+	"muster/integration/scenarios/internal/rollout"
+	"muster/internal/testtier"
+)
+
+// TestExpel_FullDatabase expels one of three boards while live data fills the quota, and then raises the quota as the
+// hint says. The rollout waits for the expulsion, so the expulsion must not wait for the quota.
+func TestExpel_FullDatabase(t *testing.T) {
+	testtier.Long(t)
+	r := rollout.New(t, 3, func(p *fleet.Profile) { p.Quota = "16MiB" })
+	c := fill.Hoard(r.Fleet, r.LocalClient(r.Leader))
+	lost := c.Followers[0]
+	boards.Vanish(lost)
+	r.OrderSecret(c.Leader, "expel", lost.Hostname, "--yes", "--out", "/tmp/new.yaml")
+	r.Must(c.Leader, "sed", "-i", "s/quota: 16MiB/quota: 64MiB/", "/tmp/new.yaml")
+	r.Expect(c.Leader, 0, []string{"64MiB"}, "profile", "apply", "/tmp/new.yaml", "--yes")
+	r.Eventually("writes work again", r.Accepts(c.Leader, "room", "yes"))
+	r.AwaitState("idle", "no rollout is in progress", c.Leader, c.Followers[1])
+}
+
+// TestExpel_VoterLostDuringRotation loses one of three boards between the two steps of a rotation.
+func TestExpel_VoterLostDuringRotation(t *testing.T) {
+	testtier.Long(t)
+	finish := func(r *rollout.Rig, b *boards.Board) (hinted []string) {
+		r.Expect(b, 4, nil, "rotate", "--finish", "--yes", "--timeout", "3s")
+		r.Eventually("a hint names the way out", func(ctx context.Context) error {
+			out, _, _ := b.Run(ctx, "status", "-o", "json")
+			found := regexp.MustCompile("`agent (etcdctl member remove [0-9a-f]+)` lets").FindStringSubmatch(out)
+			if found == nil {
+				return errors.New(out)
+			}
+			hinted = strings.Fields(found[1])
+			return nil
+		})
+		return hinted
+	}
+	for name, first := range map[string]func(*rollout.Rig, *boards.Board){
+		"at once":        func(*rollout.Rig, *boards.Board) {},
+		"after finish":   func(r *rollout.Rig, b *boards.Board) { finish(r, b) },
+		"after the hint": func(r *rollout.Rig, b *boards.Board) { r.Expect(b, 0, nil, finish(r, b)...) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := rollout.New(t, 3, nil)
+			r.Etcdctl(r.Leader, "put", "kept", "1")
+			r.OrderSecret(r.Leader, "rotate", "--yes")
+			c := r.AwaitRoles("all use the next secret", r.Boards(), outside.Settled(3, 0), outside.SecretIs("next"))
+			lost, asked := c.Followers[0], c.Followers[1]
+			stolen, on := r.TLSOf(lost), fleet.Without(r.Boards(), lost)
+			boards.Vanish(lost)
+			r.Await("the board is missed", on, outside.SeesAlive(2))
+			first(r, asked)
+			r.Eventually("the expulsion is accepted", func(ctx context.Context) error {
+				// After the removal of a member, the two voters restart and have no quorum for a moment.
+				_, said, code := asked.Run(ctx, "expel", lost.Hostname, "--yes", "--out", "/tmp/new.yaml", "--timeout", "1s")
+				if code != 4 {
+					return errors.New(said)
+				}
+				return nil
+			})
+			r.OrderSecret(asked, "expel", lost.Hostname, "--yes", "--out", "/tmp/new.yaml")
+			r.Await("two voters go on", on, outside.Whole(2, 0), outside.SecretIs("settled"))
+			for _, b := range on {
+				if opens(r.Fleet, b.Address()+":2379", stolen) == nil {
+					t.Errorf("%s accepts the lost board's certificate", b.Hostname)
+				}
+			}
+			r.MustHold(asked, "kept", "1")
+		})
+	}
+}
