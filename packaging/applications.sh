@@ -1,5 +1,6 @@
 #!/bin/sh
 # applications.sh FOLDER: writes FOLDER/NAME/user-data for each application: its steps inside the common file.
+# PostgreSQL's folder also gets the script that copies a dump to another computer.
 set -eu
 
 from=$(dirname "$0")/applications
@@ -12,3 +13,4 @@ for steps in "$from"/*.sh; do
 		sed '1,/@STEPS@/d' "$from/user-data"
 	} | sed "s/@APPLICATION@/$name/g" >"$1/$name/user-data"
 done
+install -m 755 "$from/copy-dump" "$1/postgresql"

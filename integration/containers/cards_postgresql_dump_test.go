@@ -72,6 +72,8 @@ func TestCardsPostgreSQLDump(t *testing.T) {
 	must(t, b, "systemctl", "is-active", "muster-dump.timer", "muster-addresses")
 	saved := o.commands("Clients")
 	o.types(append(saved, o.commands("Copy a dump")...)...)
+	o.types(append(saved, "applications/postgresql/copy-dump named.sql.gz $(sed -n '/^host=/{s///p;q}' pg_service.conf)",
+		"cmp lab.sql.gz named.sql.gz")...)
 
 	b.WriteFile("/usr/local/bin/df", []byte("#!/bin/sh\necho size avail; echo 16000000 16000000\n"), 0o755)
 	dump("not saved: the dump needs more than the 1000000 bytes")

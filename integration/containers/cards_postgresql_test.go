@@ -87,7 +87,7 @@ func TestCardsPostgreSQL(t *testing.T) {
 
 	names := cardNames(t, o.boards)
 	for _, b := range o.boards {
-		must(t, b, "sed", "-i", `s/=10min$/=1s/; s/=1h$/=10s\nAccuracySec=1s/`, "/etc/systemd/system/muster-dump.timer")
+		must(t, b, "sed", "-i", `/^Randomized/d; s/=10min$/=1s/; s/=1h$/=10s\nAccuracySec=1s/`, "/etc/systemd/system/muster-dump.timer")
 	}
 	each(t, o.boards, (*Board).powerCut)
 	for _, b := range o.boards {

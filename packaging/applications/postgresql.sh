@@ -154,6 +154,8 @@ finish() {
   exit "$1"
 }
 size() { stat --format=%s "$1" 2>/dev/null || echo 0; }
+# Syncing a whole dump at once would stop etcd's writes on a slow card, and Patroni would demote the primary.
+write_in_pieces() { dd of="$1" bs=256K iflag=fullblock oflag=dsync status=none; }
 
 # After a power cut, this may be a second name of a finished dump.
 rm -f unfinished
@@ -163,7 +165,7 @@ limit=$(df --block-size=1 --output=size,avail . | awk 'NR == 2 { printf "%.0f", 
 failed=
 said=$({ runuser --user=postgres -- pg_dumpall --lock-wait-timeout=10min |
   sed -E '1,/^\\connect /{/^(CREATE|ALTER) ROLE (postgres|replicator)(;| WITH )/d}' |
-  gzip | head --bytes="$limit" >unfinished; } 2>&1) || failed=yes
+  gzip | head --bytes="$limit" | write_in_pieces unfinished; } 2>&1) || failed=yes
 if [ "$(size unfinished)" -ge "$limit" ]; then
   touch tried
   finish 1 "not saved: the dump needs more than the $limit bytes that this card can spare; use pg_dumpall on another computer"
@@ -194,6 +196,8 @@ save /etc/systemd/system/muster-dump.timer 644 root <<END
 [Timer]
 OnActiveSec=10min
 OnUnitInactiveSec=1h
+# Boards that boot together should not all keep their cards busy at the same time.
+RandomizedDelaySec=30min
 [Install]
 WantedBy=timers.target
 END
