@@ -101,8 +101,13 @@ func (a *app) deleteKeys(ctx context.Context, o *deleteOptions) (control.Deleted
 	tracked := &keysOrder{app: a, verb: bootstrap.CommandDelete, patience: o.timeout}
 	if o.resume == "" && !o.check {
 		tracked.digest = remote.Digest("delete", o.prefix, fmt.Sprint(o.compact))
-		if err := tracked.checkRepetition(ctx); err != nil {
+		switch f, err := tracked.repeated(ctx); {
+		case err != nil:
 			return control.Deleted{}, err
+		case f == fateResumable:
+			o.resume, tracked.digest = tracked.sent.ID, ""
+		case f == fateDone:
+			return a.followedDeletion(ctx, o, tracked)
 		}
 	}
 	order := control.Deleting{Prefix: []byte(o.prefix), All: o.all, Compact: o.compact, Resume: o.resume, Check: true,

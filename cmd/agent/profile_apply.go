@@ -15,7 +15,6 @@ import (
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
-	"muster/cmd/agent/internal/remote"
 	"muster/cmd/agent/internal/rollouts/orders"
 	"muster/internal/problem"
 	"muster/internal/rollout"
@@ -71,7 +70,7 @@ func (a *app) profileBackVerb() *cobra.Command {
 Undoing the first apply returns each board to its own profile file. A second
 "back" undoes the first. During a rollout of settings, the command cancels that
 rollout. It does nothing after a failed change, which was already rolled back.
-From another computer, a "back" that was cut off is reported, not undone.`,
+From another computer, a "back" that was cut off is followed, not undone.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.profileBack(cmd.Context(), o) },
 	}
@@ -115,6 +114,9 @@ func (a *app) applyProfile(ctx context.Context, file string, o applyOptions) err
 		return err
 	}
 	values := p.Settings().Only(settings.Rolling)
+	if over, err := a.repeatedEdition(ctx, o, control.EditionOrder{Values: values}); over {
+		return err
+	}
 	fleet, err := orders.ReadFleet(ctx, a.client())
 	if err != nil {
 		return err
@@ -140,10 +142,8 @@ func (a *app) profileBack(ctx context.Context, o applyOptions) error {
 	if err := a.checkApply(o); err != nil {
 		return err
 	}
-	if !o.check {
-		if err := profileBackOnce.check(a.laptop.fleet); err != nil {
-			return err
-		}
+	if over, err := a.repeatedEdition(ctx, o, control.EditionOrder{Back: true}); over {
+		return err
 	}
 	progress, err := a.client().Rollout(ctx)
 	if err != nil {
@@ -255,25 +255,26 @@ func (a *app) rollOut(ctx context.Context, o applyOptions, fleet orders.Fleet, o
 		return err
 	}
 	order.After = fleet.Editions.Newest
-	// Applying a file twice is harmless, because each run compares it with the boards. So that is not recorded.
-	var records *remote.Fleet
-	if order.Back {
-		records = a.laptop.fleet
-	}
-	var id string
-	if err := profileBackOnce.send(records, func() (err error) {
-		id, err = a.client().Apply(ctx, order)
+	if err := a.rememberEdition(ctx, order, fleet.Editions); err != nil {
 		return err
-	}); err != nil {
+	}
+	id, err := a.client().Apply(ctx, order)
+	if err != nil {
 		return refusedRollout(err)
 	}
+	return a.followEdition(ctx, o, fleet, order, id)
+}
+
+// followEdition reports what comes of the edition that an order has made.
+func (a *app) followEdition(ctx context.Context, o applyOptions, fleet orders.Fleet, order control.EditionOrder,
+	id string) error {
 	if o.noWait {
-		profileBackOnce.seen(records)
+		a.laptop.fleet.Forget(settingsDigest(order))
 		return a.sayln(`the order was taken; "agent rollout" shows its progress`)
 	}
 	p, err := a.awaitSettings(ctx, o, id)
 	if err == nil || p.State == rollout.Halted {
-		profileBackOnce.seen(records)
+		a.laptop.fleet.Forget(settingsDigest(order))
 	}
 	if err != nil {
 		return err
@@ -282,7 +283,7 @@ func (a *app) rollOut(ctx context.Context, o applyOptions, fleet orders.Fleet, o
 	if err != nil {
 		return err
 	}
-	text = fmt.Sprintf("the boards run settings edition %d", p.Newest.Number)
+	text := fmt.Sprintf("the boards run settings edition %d", p.Newest.Number)
 	if len(late) > 0 {
 		text += "; still to catch up: " + strings.Join(late, ", ")
 	}

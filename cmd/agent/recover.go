@@ -116,7 +116,8 @@ func (a *app) recoverable(ctx context.Context, how control.Recovery, shown strin
 
 func (a *app) recover(ctx context.Context, o orderOptions, how control.Recovery) error {
 	client, shown, given := a.client(), how.From, false
-	if err := recoverOnce.check(a.laptop.fleet); err != nil {
+	digest, piped := a.recoveryDigest(how)
+	if over, err := a.repeatedRecovery(ctx, o, digest, piped, how.Replace); over {
 		return err
 	}
 	if isFile(how.From) {
@@ -146,17 +147,19 @@ func (a *app) recover(ctx context.Context, o orderOptions, how control.Recovery)
 	if err != nil {
 		return err
 	}
+	if over, err := a.repeatedRecovery(ctx, o, digest, piped, how.Replace); over { // an upload takes time
+		return err
+	}
 	if err := a.confirm(ctx, o.yes, a.wording().about(heir.Name).text(heirText(heir, how, shown))); err != nil {
 		return err
 	}
 	progress := recoveryProgress{before: before, here: heir.Snapshot != nil}
 	err = a.order(ctx, o, before, ordered{
 		give: func(ctx context.Context) error {
-			return recoverOnce.send(a.laptop.fleet, func() error {
-				_, err := client.Recover(ctx, how)
-				given = !errors.Is(err, control.ErrRefused)
-				return err
-			})
+			a.laptop.fleet.Remember(lastRecovery, sentRecovery(digest, before))
+			_, err := client.Recover(ctx, how)
+			given = !errors.Is(err, control.ErrRefused)
+			return err
 		},
 		done: progress.over,
 		spoilt: func() error {
@@ -178,7 +181,7 @@ func (a *app) recover(ctx context.Context, o orderOptions, how control.Recovery)
 		late: heir.Name +
 			` goes on with it; "agent recover --cancel" on ` + heir.Name + " calls it off while the old data is in place"})
 	if err == nil || !given {
-		recoverOnce.seen(a.laptop.fleet)
+		a.laptop.fleet.Forget(lastRecovery)
 	}
 	return err
 }

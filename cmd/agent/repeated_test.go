@@ -6,9 +6,8 @@ import (
 
 	"muster/agent/control"
 	"muster/bootstrap"
-	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/remote"
-	"muster/internal/problem"
+	"muster/internal/rollout"
 	"muster/profiles"
 )
 
@@ -36,7 +35,7 @@ func TestFateOfASentOrder(t *testing.T) {
 	}
 }
 
-func TestAnInterruptedCommandIsReportedOnce(t *testing.T) {
+func TestRepeatedResumePassesNoSecondBoard(t *testing.T) {
 	secret, err := profiles.NewSecret(rand.Reader)
 	if err != nil {
 		t.Fatal(err)
@@ -45,25 +44,39 @@ func TestAnInterruptedCommandIsReportedOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	refusal := problem.ExpulsionOpen.Refuses("no").Err()
-	for _, command := range []unrepeatable{profileBackOnce, rolloutResumeOnce, recoverOnce} {
-		for name, c := range map[string]struct {
-			answer   error
-			reported bool
-		}{
-			"it was accepted":            {nil, true},
-			"the answer was lost":        {remote.ErrLost, true},
-			"it was refused":             {refusal, false},
-			"it was refused with a hint": {refusedRollout(refusal), false},
-			"it was not sent":            {&remote.StandInError{}, false},
-		} {
-			_ = command.send(fleet, func() error { return c.answer })
-			if err := command.check(fleet); (err != nil) != c.reported || err != nil && exit.Of(err).Code != command.code {
-				t.Errorf("%s, %s: %v", command.name, name, err)
-			}
-			if err := command.check(fleet); err != nil {
-				t.Errorf("%s, %s: the next run fails too: %v", command.name, name, err)
-			}
+	for _, step := range []struct {
+		name, holder string
+		refused      bool
+	}{
+		{"the first order", "a", false},
+		{"it never arrived", "a", false},
+		{"it has arrived, and the next board has failed", "b", true},
+		{"the owner was told", "b", false},
+	} {
+		err := beginResume(fleet, control.Rollout{State: rollout.Halted, Holder: &step.holder})
+		if (err != nil) != step.refused {
+			t.Errorf("%s: %v", step.name, err)
+		}
+	}
+}
+
+func TestSentEditionIsTheNewest(t *testing.T) {
+	ours, other := map[string]string{"a": "1"}, map[string]string{"a": "2"}
+	sent := remote.Sent{ID: valuesDigest(ours), Number: 3}
+	for name, c := range map[string]struct {
+		desired control.Edition
+		newest  rollout.EditionState
+		want    bool
+	}{
+		"it never arrived":          {control.Edition{Number: 2, Values: other}, rollout.EditionState{Number: 2}, false},
+		"before the next pass":      {control.Edition{Number: 3, Values: ours}, rollout.EditionState{Number: 2}, true},
+		"it has failed":             {control.Edition{Number: 2, Values: other}, rollout.EditionState{Number: 3, State: "failed"}, true},
+		"another has its number":    {control.Edition{Number: 3, Values: other}, rollout.EditionState{Number: 3}, false},
+		"a later one has failed":    {control.Edition{Number: 3, Values: ours}, rollout.EditionState{Number: 4, State: "failed"}, false},
+		"a later one has its value": {control.Edition{Number: 5, Values: ours}, rollout.EditionState{Number: 5}, false},
+	} {
+		if isNewest(sent, control.Editions{Desired: c.desired}, control.Rollout{Newest: &c.newest}) != c.want {
+			t.Errorf("%s: want %t", name, c.want)
 		}
 	}
 }

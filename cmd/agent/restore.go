@@ -84,12 +84,18 @@ in it.`,
 			}
 			ctx, stop := untilSignal(cmd.Context())
 			defer stop()
-			source := a.sourceName(strings.Join(args, ""))
+			source, piped := a.sourceName(strings.Join(args, ""))
 			order := a.restoreOrder(remote.Digest("restore", source, how.Prefix,
 				fmt.Sprint(how.Missing, how.After, how.Revision, ago)))
+			order.piped = piped
 			if !how.Check {
-				if err := order.checkRepetition(ctx); err != nil {
+				switch f, err := order.repeated(ctx); {
+				case err != nil:
 					return err
+				case f == fateResumable:
+					return a.resumeRestore(ctx, control.Restoring{Resume: order.sent.ID}, yes)
+				case f == fateDone:
+					return a.sayFollowed(order)
 				}
 			}
 			if len(args) == 0 {

@@ -159,24 +159,19 @@ may be tried again.`,
 			if err != nil {
 				return err
 			}
-			passesOver := p.State == rollout.Halted && p.Holder != nil
-			if passesOver {
-				if err := rolloutResumeOnce.check(a.laptop.fleet); err != nil {
-					return err
-				}
-			}
 			// Only a person at a terminal is asked: a script has made up its mind.
-			if passesOver && a.canConfirm(yes) == nil {
+			if p.State == rollout.Halted && p.Holder != nil && a.canConfirm(yes) == nil {
 				text := "If the change has broken " + *p.Holder + ", it will break the next board too."
 				if err := a.confirm(cmd.Context(), yes, text); err != nil {
 					return err
 				}
 			}
-			err = rolloutResumeOnce.send(a.laptop.fleet, func() error {
-				return a.resume(cmd.Context(), false, "no rollout was halted; boards that lack the fleet's settings try again")
-			})
+			if err := beginResume(a.laptop.fleet, p); err != nil {
+				return refusedRollout(err)
+			}
+			err = a.resume(cmd.Context(), false, "no rollout was halted; boards that lack the fleet's settings try again")
 			if err == nil {
-				rolloutResumeOnce.seen(a.laptop.fleet)
+				a.laptop.fleet.Forget(resumeDigest)
 			}
 			return err
 		},

@@ -23,11 +23,6 @@ func (l *life) chooseDesk(remote bool) {
 	}
 	l.remote = remote
 	// The last episode's order was seen to end in other ways, and this one may have the same words.
-	l.forgetInterrupted()
-}
-
-// forgetInterrupted keeps the laptop from reporting an interrupted command whose outcome the test has checked.
-func (l *life) forgetInterrupted() {
 	must(l.t, l.laptop, "sh", "-c", "rm -f /root/.cache/muster/*-sent-*")
 }
 

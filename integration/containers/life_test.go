@@ -91,7 +91,6 @@ func (l *life) live(e episode) {
 			l.t.Fatalf("the command succeeded, no board reported a failure, and yet: %v", err)
 		}
 		l.note("the owner repeats the order: %v", err)
-		l.forgetInterrupted()
 		if c = c.again(); l.typeIn(c, 0) != 0 {
 			l.t.Fatal("the repeated order fails, although the faults have ended")
 		}

@@ -6,7 +6,7 @@ var (
 	RemoteStandIn  = cause("remote/stand-in", "switch that board on, name another with --board, or leave --board out")
 	RemoteLost     = cause("remote/lost", "the board may have taken the order; see `agent status` before you give it again")
 	RemoteGoesOn   = cause("remote/goes-on", "a board that has taken the order goes on with it, also after a restart; "+
-		"`agent status` warns if it stops halfway, and says what helps")
+		"the same command follows it, and `agent status` says what else helps")
 	RemoteKept    = cause("remote/kept-certificate", "`agent cert issue NAME --out DIR` writes the files to this machine")
 	RemoteOwnData = cause("remote/own-data", "run the command on that board")
 

@@ -19,12 +19,8 @@ var (
 		"those that clients have written since, and with --missing brings back absent keys and overwrites none")
 	CountDeletion = cause("order/count-deletion", "its command with --check counts the keys that are left, including "+
 		"those that clients have written since; if none of them is needed, run it again")
-	NewOrder    = cause("order/new", "running the same command again starts a new operation")
+	NewOrder    = cause("order/new", "from now on the same command gives a new order")
 	RepeatOrder = cause("order/repeat", "run `agent {COMMAND}` again, on any board")
-
-	SeeEarlierBack = cause("order/earlier-back",
-		"check `agent rollout` and `agent profile show` first, because a second rollback undoes the first")
-	SeeEarlierRecovery = cause("order/earlier-recovery", "`agent status` shows whether the cluster has been recovered")
 
 	EjectUnfinished = warning(Kind{ID: "eject/unfinished", Grade: Broken,
 		Brief:   "an eject is unfinished",

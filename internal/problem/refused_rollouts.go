@@ -50,7 +50,7 @@ var (
 		"wait for it with `agent rollout --watch`, or stop it with `agent rollout cancel`")
 	RolloutUnsupported = cause("rollout/unsupported", "upgrade it with apt first")
 	JoinEachBoard      = cause("settings/by-hand", "run \"agent join --profile FILE\" on each board")
-	ResumeRepeated     = cause("resume/repeated", "`agent rollout` shows which board would be passed over now")
+	ResumeRepeated     = cause("resume/repeated", "nothing was changed; to pass over that board too, run the command again")
 	HolderGoesBack     = cause("resume/going-back",
 		"`agent rollout cancel` lets the boards that have not begun keep version {VERSION}")
 	HolderFinishes   = cause("resume/finishing", "run the command again afterwards")

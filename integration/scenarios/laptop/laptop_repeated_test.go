@@ -16,9 +16,6 @@ import (
 	"muster/internal/testtier"
 )
 
-// reportedOnce ends the hint of a repetition that has only reported the earlier run.
-const reportedOnce = "starts a new operation"
-
 // cuts starts a command, and kills it once it has printed some words.
 func (o owner) cuts(command, words string) {
 	o.Fleet.T.Helper()
@@ -37,11 +34,12 @@ func TestLaptop_RepeatedBack(t *testing.T) {
 	o.WriteFile("/tmp/next.yaml", next.YAML(), 0o600)
 	const apply, back = "agent profile apply next.yaml --yes $P", "agent profile back --yes $P"
 	o.cuts(apply, "is changing")
-	o.patiently().Says("agent profile apply next.yaml --yes --profile lab.yaml", 0, "with these settings already")
+	o.types(apply, 0, "no second order", "the boards run settings edition 1")
 
 	o.cuts(back, "is changing")
-	o.patiently().Says("agent profile back --check --profile lab.yaml", 0, "Back to edition 1")
-	o.types(o.hinted(o.types(back, 1, reportedOnce), "agent rollout"), 0, "edition 2")
+	o.types(back+" --timeout 1ms", 4, "no second order") // while the edition rolls
+	o.patiently().Says("agent rollout --profile lab.yaml -o json | tr -d ' \n'", 0, `"number":2,"state":"done"`)
+	o.types(back, 0, "no second order", "the boards run settings edition 2")
 	o.types(back+" --no-wait", 0, "Back to edition 1")
 }
 
@@ -62,10 +60,11 @@ func TestLaptop_RepeatedRecovery(t *testing.T) {
 		o.patiently().Says("agent status -o json --profile lab.yaml | tr -d ' \n'", 0, fmt.Sprintf(`"generation":%d,`, n))
 	}
 	o.types(recover+" --timeout 1ms", 4)
+	o.types(recover+" --timeout 1ms; true", 0, "no second order") // usually before the new cluster works
 	generation(2)
 	o.Fleet.Await("recovered", o.on, outside.Settled(3, 0))
-	o.types("agent etcdctl $P put key later && "+recover, 1, reportedOnce)
-	o.types("agent etcdctl $P get key", 0, "later")
+	o.types("agent etcdctl $P put key later && "+recover+" && agent etcdctl $P get key", 0,
+		"the new cluster works", "later")
 	generation(2)
 	o.types(recover+" && agent etcdctl $P get key", 0, "is replaced", "saved")
 }
@@ -114,16 +113,6 @@ func (s slowOrders) mustSpareTheClient(keys int) {
 	}
 }
 
-// resumed counts the orders that the board has resumed by itself and ended.
-func (s slowOrders) resumed() int {
-	return strings.Count(s.Caller.Log(), "an order was resumed after the restart")
-}
-
-// awaitResumed waits for the end of a further such order, which comes a moment after its last write.
-func (s slowOrders) awaitResumed(before int) {
-	s.Poll(100*time.Millisecond, func() bool { return s.resumed() > before })
-}
-
 // outlives tries an order that leaves so many keys. reset brings back the state before it.
 func (s slowOrders) outlives(command, done string, keys int, reset func()) {
 	command += " --yes $P" + asking(s.Caller)
@@ -138,7 +127,6 @@ func (s slowOrders) outlives(command, done string, keys int, reset func()) {
 
 	s.T.Log("the board loses power, and then the command is killed")
 	reset()
-	resumed := s.resumed()
 	s.halfDone(command, func() { s.Caller.PowerCut(); s.types("kill -KILL $(cat pid)", 0) })
 	s.Return(s.Caller)
 	s.Eventually("the board finishes the order", func(context.Context) error {
@@ -148,8 +136,7 @@ func (s slowOrders) outlives(command, done string, keys int, reset func()) {
 		return nil
 	})
 	back()
-	s.awaitResumed(resumed)
-	s.types(command, 1, "has run to its end", reportedOnce)
+	s.types(command, 0, "no second order", done)
 	s.mustSpareTheClient(keys)
 
 	s.T.Log("the owner stops the order, and the agent restarts")
@@ -167,7 +154,7 @@ func (s slowOrders) outlives(command, done string, keys int, reset func()) {
 	if n := s.Count(); n != stopped {
 		s.T.Fatalf("%d keys have become %d", stopped, n)
 	}
-	s.types(s.hinted(s.types(command, 1, "has stopped halfway"), "agent (delete|restore) --profile")+" --yes", 0, done)
+	s.types(command, 0, "no second order", done)
 	s.mustSpareTheClient(keys)
 	s.Await("the warning ends", s.on, outside.SaysNothingOf("half done"))
 
@@ -244,6 +231,12 @@ func TestLaptop_AfterARotation(t *testing.T) {
 	o.types("agent rotate --finish $P --out new.yaml --yes", 0, "given up already")
 }
 
+// ages makes the laptop's remembered orders old. A file without its first key, the checksum, is taken as it is.
+func (o owner) ages() {
+	o.Fleet.T.Helper()
+	o.types(`sed -i -e 2d -e 's/"at": "[0-9]*/"at": "2001/' cache/muster/*-sent-*`, 0)
+}
+
 // TestLaptop_OrderYieldsToItsUndoing has the owner pull the plug on a wrong deletion, and restore the keys.
 func TestLaptop_OrderYieldsToItsUndoing(t *testing.T) {
 	testtier.Long(t)
@@ -255,22 +248,47 @@ func TestLaptop_OrderYieldsToItsUndoing(t *testing.T) {
 	s.Return(s.Caller)
 	s.Await("the restore has ended the deletion", s.on, outside.Settled(3, 1), outside.SaysNothingOf("half done"))
 	s.Throughout("it stays ended", 8*time.Second, s.on, outside.SaysNothingOf("half done"))
-	s.types(command, 1, "was undone", reportedOnce)
 	s.mustSpareTheClient(s.Keys + 1)
 
 	t.Log("a script's next run finds an order that has ended")
-	resumed := s.resumed()
 	s.halfDone(command, func() { s.Caller.PowerCut(); s.types("kill -KILL $(cat pid)", 0) })
 	s.Return(s.Caller)
 	s.Poll(100*time.Millisecond, func() bool { return s.Count() == 2 })
 	s.Await("whole", s.on, outside.Settled(3, 1))
-	s.awaitResumed(resumed)
-	s.types(command, 1, "has run to its end", reportedOnce)
+	s.ages()
+	s.types(command, 1, "has run to its end", "gives a new order")
 	s.types(command, 0, "deleted 2 keys")
 
 	t.Log("the board of the order is dead for good")
 	s.Fill()
 	s.halfDone(command, func() { s.Caller.PowerCut(); s.types("kill -KILL $(cat pid)", 0) })
-	s.types("agent delete k --yes --timeout 5s $P", 1, reportedOnce)
+	s.ages()
+	s.types("agent delete k --yes --timeout 5s $P", 1, "gives a new order")
 	s.types("agent delete k --yes $P", 0, "deleted")
+}
+
+// TestLaptop_OldOrderIsNoSuccess types the words of an order again, for another purpose.
+func TestLaptop_OldOrderIsNoSuccess(t *testing.T) {
+	testtier.Long(t)
+	o := newOwner(t, 3)
+	next := o.profile
+	next.Etcd = []string{"max_txn_ops: 500"}
+	o.WriteFile("/tmp/next.yaml", next.YAML(), 0o600)
+	o.types("agent wait --for writes $P && agent etcdctl $P put key saved && agent snapshot save lab.db $P", 0)
+	o.types("agent profile apply next.yaml --yes $P", 0)
+	o.types("agent profile back --yes $P --timeout 1ms", 4)
+	o.patiently().Says("agent rollout --profile lab.yaml -o json | tr -d ' \n'", 0, `"number":2,"state":"done"`)
+	o.ages()
+	o.types("agent profile back --yes $P", 1, "edition 2, which is done", "gives a new order")
+
+	for i, source := range []string{"lab.db", "- <lab.db"} {
+		recover := "agent recover --replace --yes $P --from " + source
+		o.types("agent etcdctl $P put key later && "+recover+" --timeout 1ms", 4)
+		o.patiently().Says("agent status -o json --profile lab.yaml | tr -d ' \n'", 0, fmt.Sprintf(`"generation":%d,`, i+2))
+		o.Fleet.Await("recovered", o.on, outside.Settled(3, 0))
+		if i == 0 { // a pipe may carry another snapshot at once
+			o.ages()
+		}
+		o.types(recover, 1, "a recovery has begun since", "gives a new order")
+	}
 }

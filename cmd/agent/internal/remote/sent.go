@@ -12,15 +12,24 @@ import (
 	"muster/internal/durable"
 )
 
-// Sent is an order that this machine has sent and not seen to end. Only a restore or a deletion has more
-// than At.
+// Sent is an order that this machine has sent and not seen to end. The same command then follows that order, and gives
+// no second one.
 type Sent struct {
-	Board  control.Whereabouts `json:"board"` // that took it
-	ID     string              `json:"id"`
-	Number int64               `json:"number"`         // the ledger's last Seq before it
-	Found  control.Deleted     `json:"found,omitzero"` // by the check before a deletion
-	At     time.Time           `json:"at"`
+	Board control.Whereabouts `json:"board"` // that took it
+	// ID names a restore or a deletion; else it is a Digest of an edition's values or a recovery's arguments.
+	ID string `json:"id"`
+	// Number is the ledger's last Seq before a restore or a deletion, that of an edition, or the generation before a
+	// recovery.
+	Number int64           `json:"number"`
+	Found  control.Deleted `json:"found,omitzero"` // by the check before a deletion
+	At     time.Time       `json:"at"`
 }
+
+// retypedWithin tells a repetition from the same words with a new purpose, as in a script's next run.
+const retypedWithin = 15 * time.Minute
+
+// Recent reports whether the same command still means this order.
+func (s Sent) Recent() bool { return time.Since(s.At).Abs() < retypedWithin }
 
 // Digest stands for the parts of an order, which may be user data.
 func Digest(parts ...string) string {
@@ -73,4 +82,13 @@ func (f *Fleet) ForgetID(id string) {
 			f.Forget(order)
 		}
 	}
+}
+
+// Turn makes a board the one that gets the orders, and is asked whenever it answers, until back is called.
+func (f *Fleet) Turn(to control.Whereabouts) (back func()) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	before := f.taker
+	f.taker, f.located = to, time.Time{}
+	return func() { f.Turn(before) }
 }

@@ -24,12 +24,13 @@ import (
 // restartPatience is how long a laptop waits for the board of a restore to come back.
 const restartPatience = 5 * time.Minute
 
-// keysOrder is a restore or a deletion. A laptop follows it through the ledger when its answer is lost. On a board
-// its methods do nothing.
+// keysOrder is a restore or a deletion. A laptop follows it through the ledger when its answer is lost, and when the
+// command is repeated. On a board its methods do nothing.
 type keysOrder struct {
 	*app
 	verb     string
 	digest   string // of what the owner has asked for; "": --resume, which is safe to repeat
+	piped    bool   // the digest lacks the content of the snapshot
 	patience time.Duration
 	sent     remote.Sent
 }
@@ -71,6 +72,22 @@ func fateOf(sent remote.Sent, all control.LongOrders) fate {
 	return fateVoid
 }
 
+// overtaken reports whether a board has begun another order since this one.
+func overtaken(sent remote.Sent, all control.LongOrders) bool {
+	return slices.ContainsFunc(all.Orders, func(o bootstrap.LongOrder) bool { return o.ID != sent.ID && o.Seq > sent.Number })
+}
+
+// outdated ends a command whose remembered order may not be what the owner means now. Following that order could be a
+// false success, and a second one could take the writes of clients.
+func outdated(sent remote.Sent, what string, first ...problem.Remedy) error {
+	var hint problem.Remedy
+	for _, step := range append(first, problem.NewOrder.Remedy()) {
+		hint = hint.Then(step)
+	}
+	return exit.Fail("no order was given now: this command was cut off on "+sent.At.Local().Format("2006-01-02 at 15:04")+
+		", and "+what, hint.String())
+}
+
 // begin remembers the order that is about to be sent, and returns its ID. resumed is that of --resume, or "".
 func (k *keysOrder) begin(ctx context.Context, resumed string, found control.Deleted) (id string, err error) {
 	fleet := k.laptop.fleet
@@ -103,7 +120,6 @@ func (k *keysOrder) end(ctx context.Context, failed error, unfinished bool) (don
 		fleet.ForgetID(k.sent.ID)
 		return false, nil
 	case !unfinished && !errors.Is(failed, remote.ErrLost):
-		fleet.Forget(k.digest) // the caller reports how it has failed
 		return false, nil
 	case !unfinished:
 		k.note(failed.Error() + "; following the order " + k.sent.ID)
@@ -118,36 +134,49 @@ func (k *keysOrder) end(ctx context.Context, failed error, unfinished bool) (don
 	return true, nil
 }
 
-// checkRepetition is [unrepeatable.check] with the outcome that the ledger has. A second order would also change the keys
-// that clients have written since the first.
-func (k *keysOrder) checkRepetition(ctx context.Context) error {
-	sent, found := k.laptop.fleet.Unseen(k.digest)
-	if !found {
-		return nil
+// repeated follows the order that the same command has sent before and not seen to end. It returns fateVoid if there is
+// none, fateResumable, with the laptop turned to the order's board, or fateDone.
+func (k *keysOrder) repeated(ctx context.Context) (fate, error) {
+	fleet, found := k.laptop.fleet, false
+	if k.sent, found = fleet.Unseen(k.digest); !found {
+		return fateVoid, nil
 	}
+	back := fleet.Turn(k.sent.Board)
 	all, err := k.client().LongOrders(ctx)
 	if err != nil {
-		return err
+		return fateUnknown, err
 	}
-	compare, resume := problem.CompareRestore, problem.ResumeRestore
+	f := fateOf(k.sent, all)
+	meant := !k.piped && (f == fateRuns || k.sent.Recent()) && !overtaken(k.sent, all)
+	if f != fateVoid {
+		k.note("this command has sent the order " + k.sent.ID + " before, and gives no second order")
+		f, err = k.await(ctx)
+		if err != nil && exit.Of(err).Code == exit.Timeout && !k.sent.Recent() { // the board may be dead for good
+			f, err = fateUnknown, nil
+		}
+		if err != nil || f == fateResumable && meant {
+			return f, err
+		}
+	}
+	fleet.Forget(k.digest)
+	check, resume := problem.CompareRestore, problem.ResumeRestore
 	if k.verb == bootstrap.CommandDelete {
-		compare, resume = problem.CountDeletion, problem.ResumeDeletion
+		check, resume = problem.CountDeletion, problem.ResumeDeletion
 	}
-	outcome, next := "may have taken effect", compare.Remedy()
-	switch fateOf(sent, all) {
-	case fateVoid:
-		outcome = "did not begin, or was undone or dismissed"
-	case fateRuns:
-		outcome, next = "has not ended yet on "+sent.Board.Name, problem.RemoteGoesOn.Remedy()
-	case fateResumable:
-		outcome, next = "has stopped halfway", resume.Remedy(sent.Board.Name, sent.ID)
-	case fateStopped:
-		outcome = "has stopped and cannot be resumed"
-	case fateDone:
-		outcome = "has run to its end"
+	hint := check.Remedy().Then(problem.NewOrder.Remedy()).String()
+	switch {
+	case f == fateVoid:
+		back()
+	case f == fateDone && !meant:
+		err = outdated(k.sent, "its order "+k.sent.ID+" has run to its end", check.Remedy())
+	case f == fateResumable:
+		err = outdated(k.sent, "its order "+k.sent.ID+" has stopped halfway", resume.Remedy(k.sent.Board.Name, k.sent.ID))
+	case f == fateStopped:
+		err = exit.Fail("the order "+k.sent.ID+" has stopped before its end, and cannot be resumed", hint)
+	case f == fateUnknown:
+		err = exit.Fail("it is not known what has become of the order "+k.sent.ID, hint)
 	}
-	return unrepeatable{k.digest, k.verb, exit.Failed, next}.report(k.laptop.fleet, sent,
-		"its operation "+sent.ID+" "+outcome)
+	return f, err
 }
 
 // await waits while the order runs, and for a while if its board does not answer.
@@ -174,16 +203,16 @@ func (a *app) note(text string) { fmt.Fprintln(a.stderr, "agent: "+output.OneLin
 
 // sourceName knows a laptop's file by its content, because another snapshot may have taken its name. The content of a
 // pipe is unknown.
-func (a *app) sourceName(source string) string {
+func (a *app) sourceName(source string) (name string, piped bool) {
 	if a.laptop.fleet == nil || source == standardStream {
-		return source
+		return source, true
 	}
 	f, err := regular.Open(source)
 	if err != nil {
-		return source
+		return source, isFile(source)
 	}
 	defer f.Close()
 	sum := sha256.New()
 	_, _ = io.Copy(sum, f) // the upload reports errors
-	return string(sum.Sum(nil))
+	return string(sum.Sum(nil)), false
 }

@@ -1,0 +1,25 @@
+package main
+
+import (
+	"muster/agent/control"
+	"muster/cmd/agent/internal/remote"
+	"muster/internal/problem"
+	"muster/internal/rollout"
+)
+
+var resumeDigest = remote.Digest("rollout resume")
+
+// beginResume remembers on a laptop which board a "rollout resume" is to pass over. It refuses the repetition of a
+// command that was cut off, if the rollout has since halted at another board. fleet is nil on a board.
+func beginResume(fleet *remote.Fleet, p control.Rollout) error {
+	if p.State != rollout.Halted || p.Holder == nil {
+		return nil
+	}
+	if sent, found := fleet.Unseen(resumeDigest); found && sent.ID != *p.Holder {
+		fleet.Forget(resumeDigest)
+		return problem.ResumeRepeated.Refuses("the last resume from this machine was cut off, and was meant for " +
+			sent.ID + "; the rollout has now halted at " + *p.Holder).Err()
+	}
+	fleet.Remember(resumeDigest, remote.Sent{ID: *p.Holder})
+	return nil
+}
