@@ -41,7 +41,9 @@ func (s *Server) Restore(ctx context.Context, how control.Restoring,
 		how.Reuse = false // a comparison that is reused reports no keys
 		tell := report
 		report = func(d control.Difference) error {
-			run.Changes(d.Key, d.Now == nil)
+			if !d.Held {
+				run.Changes(d.Key, d.Now == nil)
+			}
 			return tell(d)
 		}
 	}
