@@ -90,6 +90,8 @@ type Restored struct {
 	Expired int `json:"expired,omitempty"`
 	// Held counts the keys that are left out because a restore would take them from a live lease.
 	Held int `json:"held,omitempty"`
+	// NoLog says that the log of the old data is gone or damaged, so that its last writes may be missing.
+	NoLog bool `json:"no_log,omitempty"`
 	// Undo is the source of a restore that takes back only the writes of this one. An older agent sends none.
 	Undo string `json:"undo,omitempty"`
 	// Refusal says why the keys cannot be restored, and what helps; "" if they can.

@@ -99,7 +99,7 @@ func (s *Store) restore(ctx context.Context, to Source, x *restorer) (err error)
 			return err
 		}
 		return to.Reader.Reopen(ctx, past, to.Files, func(old *etcd.Client) error {
-			x.old = old
+			x.old, x.done.NoLog = old, old.NoLog()
 			return x.run(ctx)
 		})
 	}

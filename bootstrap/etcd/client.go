@@ -54,6 +54,7 @@ type Client struct {
 	patience time.Duration
 	cluster  string
 	connPool connPool
+	noLog    bool
 }
 
 // Member is one row of a member list, with all URLs in it: PeerURL is the first of PeerURLs.

@@ -81,9 +81,13 @@ func (a Apart) Reopen(ctx context.Context, r Rehearsal, client TLSFiles, use fun
 			return err
 		}
 		defer old.Close()
+		old.noLog = made.Why != ""
 		return use(old)
 	})
 }
+
+// NoLog reports whether [Apart.Reopen] has made this client's server without the log of the old data.
+func (c *Client) NoLog() bool { return c.noLog }
 
 // sameKeys compares the database of a stopped server with what it was made from. The server itself cannot be asked:
 // where access control is on without certificates, nobody here has a password.

@@ -194,6 +194,9 @@ func (a *app) restore(ctx context.Context, order *keysOrder, how control.Restori
 	if err := would.Err(); err != nil {
 		return err
 	}
+	if would.NoLog {
+		fmt.Fprintln(a.stdout, "the log of this data is gone or damaged, so its last writes may be missing")
+	}
 	a.sayHeld(held, would.Held)
 	a.sayExpired(would)
 	// A recovery is no remedy for the few writes after a fork, or for a mistake.

@@ -176,13 +176,16 @@ func (a *Auditor) compare(ctx context.Context, w bootstrap.LostWrites) error {
 	keys := 0
 	w.Present = true
 	order := control.Restoring{From: w.Archive, After: w.Since, Check: true}
-	_, err := a.backups.Restore(ctx, order, func(d control.Difference) error {
+	read, err := a.backups.Restore(ctx, order, func(d control.Difference) error {
 		if w.Lost(d.OldRevision, d.NowRevision) {
 			keys++
 			w.Present = w.Present && d.NowRevision > 0
 		}
 		return nil
 	})
+	if err == nil && read.NoLog && keys == 0 {
+		return errors.New("the log of the archived data cannot be read, and may hold writes that its database lacks")
+	}
 	if err == nil {
 		a.report(w.Compared(keys))
 	}

@@ -95,3 +95,22 @@ func TestAnUpgradedBoardCountsAgain(t *testing.T) {
 		t.Errorf("this version's count was repeated: %+v", w)
 	}
 }
+
+// withoutLog finds no difference in a database whose log it cannot read.
+type withoutLog struct{}
+
+func (withoutLog) Restore(context.Context, control.Restoring, func(control.Difference) error) (control.Restored, error) {
+	return control.Restored{NoLog: true}, nil
+}
+
+func TestAnUnreadLogMayHoldLostWrites(t *testing.T) {
+	l, dir := openLedger(t)
+	auditor := NewAuditor(nil, l, dir, zerolog.Nop())
+	auditor.backups = withoutLog{}
+	for range quietFailures {
+		_ = auditor.examine(t.Context(), bootstrap.LostWrites{Board: "a", Archive: "0001-forked"})
+	}
+	if open := l.Read().Open(); len(open) != 1 || open[0].Counted {
+		t.Errorf("the open reports are %+v, want one without a count", open)
+	}
+}

@@ -65,6 +65,8 @@ func TestDamaged_OnlyVoterFromAnOlderSnapshot(t *testing.T) {
 			t.Errorf("salvage %s: %s", source, keys)
 		}
 	}
-	f.Must(b, "agent", "restore", "--missing", entry, "--yes")
+	if said := f.Must(b, "agent", "restore", "--missing", entry, "--yes"); !strings.Contains(said, "last writes may be missing") {
+		t.Errorf("restore does not mention the damaged log: %s", said)
+	}
 	f.MustHold(b, "late", "yes")
 }
