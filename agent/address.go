@@ -27,9 +27,9 @@ type address struct {
 }
 
 // watch begins to follow the address that the flags and the profile select.
-func (a *address) watch(ctx context.Context, b *board, p *profiles.Profile) (err error) {
+func (a *address) watch(ctx context.Context, b *board, p *profiles.Profile, search discovery.Search) (err error) {
 	others := discovery.Fleet{Cluster: p.Cluster, Port: uint16(p.Discovery.GossipPort), Boards: p.Boards,
-		Joined: b.record.Fleet != nil, KnownFile: b.dir.Path(knownPeersFile)}
+		Joined: b.record.Fleet != nil, KnownFile: b.dir.Path(knownPeersFile), Search: &search}
 	a.watched, err = others.WatchAddress(ctx, b.config.selector(p), b.record.Address, b.log)
 	return err
 }

@@ -128,7 +128,7 @@ func (a *Agent) openFleet(ctx context.Context, file *profiles.Profile) (*fleet, 
 	f.openDepartures(a.board.dir)
 	f.issuer.Open(a.board.dir.Path(), a.board.log)
 	agree.shown = f.peers.showsPlan
-	if err := f.address.watch(ctx, &a.board, p); err != nil {
+	if err := f.address.watch(ctx, &a.board, p, f.search()); err != nil {
 		cancel()
 		return nil, err
 	}

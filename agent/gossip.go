@@ -29,24 +29,17 @@ func (f *fleet) startGossip(ctx context.Context, b *board, child *supervisor.Etc
 		f.peers.failed(err)
 		return
 	}
-	ways := p.Discovery
-	if f.peers.byFile {
-		ways = widened(ways, f.file.Discovery)
-	}
-	seeds := make([]discovery.Seed, len(ways.Seeds))
-	for i, seed := range ways.Seeds {
-		seeds[i] = discovery.Seed{Host: seed.Host, Port: seed.Port}
-	}
+	search := f.search()
 	badge, err := f.badge(b, child)
 	if err != nil {
 		f.peers.failed(err)
 		return
 	}
 	g, err := discovery.Start(ctx, discovery.Config{
-		Cluster: p.Cluster, Secrets: f.rotator.Gossip(), Badge: badge, Address: f.address.ip,
+		Cluster: p.Cluster, Secrets: search.Secrets, Badge: badge, Address: f.address.ip,
 		Port:  p.Discovery.GossipPort,
-		Seeds: seeds, KnownFile: b.dir.Path(knownPeersFile), Write: b.dir.WriteFile, Expected: p.Boards,
-		MDNS: ways.MDNS, Visit: f.visit, Log: b.log,
+		Seeds: search.Seeds, KnownFile: b.dir.Path(knownPeersFile), Write: b.dir.WriteFile, Expected: p.Boards,
+		MDNS: search.MDNS, Visit: f.visit, Log: b.log,
 	})
 	if err != nil {
 		f.peers.failed(err)
@@ -56,6 +49,19 @@ func (f *fleet) startGossip(ctx context.Context, b *board, child *supervisor.Etc
 	f.peers.gossip, f.peers.id, f.peers.trouble = g, b.gossipID(), ""
 	f.router.Connect(g)
 	f.agree.share()
+}
+
+// search says how this board looks for the others.
+func (f *fleet) search() discovery.Search {
+	ways := f.profile.Discovery
+	if f.peers.byFile {
+		ways = widened(ways, f.file.Discovery)
+	}
+	seeds := make([]discovery.Seed, len(ways.Seeds))
+	for i, seed := range ways.Seeds {
+		seeds[i] = discovery.Seed{Host: seed.Host, Port: seed.Port}
+	}
+	return discovery.Search{Secrets: f.rotator.Gossip(), Seeds: seeds, MDNS: ways.MDNS}
 }
 
 // rereadHardware refreshes the identity before the board first gossips, because the network interface may appear after

@@ -20,10 +20,11 @@ const ipv4Name = "_ipv4." + beaconName
 // Fleet is what a board needs to try an address.
 type Fleet struct {
 	Cluster   string
-	Port      uint16 // of gossip
-	Boards    int    // as the profile says
-	Joined    bool   // the board has a plan or data of the fleet
-	KnownFile string // as in Config
+	Port      uint16  // of gossip
+	Boards    int     // as the profile says
+	Joined    bool    // the board has a plan or data of the fleet
+	KnownFile string  // as in Config
+	Search    *Search // nil: the board looks for its fleet only on the network of its default route
 }
 
 // KnownAddresses returns the addresses in a Config.KnownFile. Gossip warns of a file that cannot be read.

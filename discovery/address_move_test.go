@@ -17,10 +17,12 @@ type scene struct {
 	living string            // the boards that gossip shows
 	nearby string            // the boards that beacons show
 	answer map[string]string // the boards that answer, by the address that asks
-	boot   bool              // the agent starts anew, with what it has stored
-	lasts  time.Duration     // 0: two seconds
-	want   string            // the address at the end; "": none
-	says   string            // a part of the warning; "": there is none
+	heard  map[string]string // the boards whose beacons a search hears, by the address that searches
+	seeds  string
+	boot   bool          // the agent starts anew, with what it has stored
+	lasts  time.Duration // 0: two seconds
+	want   string        // the address at the end; "": none
+	says   string        // a part of the warning; "": there is none
 }
 
 func others(digits string) (at []netip.Addr) {
@@ -48,6 +50,10 @@ func TestWatchMovesOnEvidence(t *testing.T) {
 	inTunnel := scene{view: vpn, boot: true, lasts: long, want: tunnel, says: "10.0.0.5 is gone (eth0 is up, so its lease"}
 	onWiFi := scene{view: with(unplugged, wifi), living: "12", answer: all(radio), want: radio}
 	three, one := Fleet{Boards: 3, Joined: true}, Fleet{Boards: 1}
+	// A head board has its default route on Wi-Fi, and the other boards on its cable.
+	head, blank := with(cable[:1], wifi), Fleet{Boards: 3}
+	onItsSwitch := scene{view: head, heard: all(lan), answer: all(lan, radio), lasts: long, want: lan}
+	searching := scene{view: head, lasts: long, want: radio}
 	for name, test := range map[string]struct {
 		fleet  Fleet
 		known  string
@@ -104,6 +110,24 @@ func TestWatchMovesOnEvidence(t *testing.T) {
 			{view: with(cable, ipv6), nearby: "34", answer: map[string]string{lan: "34"}, want: lan}}},
 		"a board that still looks for its fleet": {Fleet{Boards: 3}, "", []scene{{view: wifi, want: radio},
 			{view: with(cable, wifi), want: lan}}},
+		"a head board finds its fleet, and stays although it is their router": {blank, "", []scene{searching, onItsSwitch,
+			{view: head, lasts: long, want: lan},
+			{view: head, living: "12", answer: all(lan, radio), lasts: long, want: lan}}},
+		"a head board whose switch starts late, and then gives it another lease": {three, "12", []scene{atHome,
+			{view: with(unplugged, wifi), boot: true, lasts: long, want: radio, says: "eth0 is down"},
+			{view: head, living: "12", answer: all(lan, radio), lasts: long, want: lan},
+			{view: with([]string{"eth0 10.0.0.6/24"}, wifi), living: "12", answer: all(radio), want: "10.0.0.6"}}},
+		"a head board without Wi-Fi": {blank, "", []scene{{view: cable[:1], lasts: long},
+			{view: cable[:1], heard: all(lan), answer: all(lan), want: lan}, onItsSwitch}},
+		"a head board with seeds": {blank, "", []scene{
+			{view: head, seeds: "1", answer: all(lan, radio), lasts: long, want: radio},
+			{view: head, seeds: "1", answer: all(lan), want: lan}}},
+		"a head board that is the only seed":   {blank, "", []scene{searching, {view: head, seeds: "5", lasts: long, want: lan}}},
+		"beacons of boards that do not answer": {blank, "", []scene{{view: head, heard: all(lan), lasts: long, want: radio}}},
+		"a head board that its fleet knows on Wi-Fi": {three, "12", []scene{
+			{view: head, living: "12", heard: all(lan), answer: all(lan, radio), lasts: long, want: radio}}},
+		"Wi-Fi on the cable's network is not searched": {blank, "", []scene{
+			{view: with(cable, []string{"wlan0 10.0.0.6/24"}), heard: all("10.0.0.6"), answer: all("10.0.0.6"), lasts: long, want: lan}}},
 		"a fleet of one": {one, "", []scene{{view: cable, want: lan},
 			{view: with(cable, vpn), lasts: long, want: lan},
 			{view: with(unplugged, wifi), lasts: long, want: radio},
@@ -128,6 +152,8 @@ func TestWatchMovesOnEvidence(t *testing.T) {
 							return !slices.Contains(at, a)
 						})
 					}
+					w.browse = func(from netip.Addr) []netip.Addr { return others(s.heard[from.String()]) }
+					w.seeds = func() []netip.Addr { return others(s.seeds) }
 					w.Others(others(s.living))
 					w.Nearby(others(s.nearby))
 					w.retry = 0

@@ -48,8 +48,11 @@ type AddressWatch struct {
 	read     func() (Network, error)
 	log      zerolog.Logger
 	fleet    Fleet
-	known    func() []netip.Addr // where boards were seen; may be nil
-	ask      askFunc             // nil: the fleet is never asked
+	known    func() []netip.Addr                // where boards were seen; may be nil
+	ask      askFunc                            // nil: the fleet is never asked
+	browse   func(from netip.Addr) []netip.Addr // the boards on the network of an address; nil: it never searches
+	seeds    func() []netip.Addr                // set with browse
+	found    netip.Addr                         // the address from which a search last found the fleet
 	current  Choice
 	beside   []netip.Addr // what else was on its link while current was there
 	subnet   netip.Prefix // of current, when it was last there
@@ -91,6 +94,10 @@ func (f Fleet) WatchAddress(ctx context.Context, s Selector, held Choice, log ze
 		w.fleet, w.known = f, func() []netip.Addr { return KnownAddresses(f.KnownFile) }
 		w.ask = func(from netip.Addr, at []netip.Addr) []netip.Addr { return f.ask(ctx, from, at) }
 		w.KnockAt(f.Port)
+		if f.Search != nil {
+			w.browse = func(from netip.Addr) []netip.Addr { return f.browse(ctx, from) }
+			w.seeds = func() []netip.Addr { return f.Search.seedAddresses(ctx) }
+		}
 	}
 	if s.Fixed.IsValid() {
 		w.News <- AddressNews{Choice: Choice{Address: s.Fixed, For: s.String()}}
@@ -167,6 +174,10 @@ func settle(ctx context.Context, events <-chan struct{}) {
 
 // look reads the kernel's view, tells what is new, and returns when to look again.
 func (w *AddressWatch) look() time.Duration {
+	again := rereadGap
+	if w.search() {
+		again = jitter(searchPause) // or two boards could keep moving to each other's network
+	}
 	v, err := w.read()
 	if err != nil {
 		w.complain(err)
@@ -176,7 +187,6 @@ func (w *AddressWatch) look() time.Duration {
 	others, knock := w.others, w.knock
 	w.mu.Unlock()
 	living := others
-	again := rereadGap
 	link, there := v.linkOf(w.current.Address)
 	switch {
 	case there:
@@ -199,7 +209,11 @@ func (w *AddressWatch) look() time.Duration {
 		}
 	}
 	ranked, none := w.selector.rank(v, w.current, others)
-	if none != nil {
+	o := w.options(v, ranked, living)
+	if w.selector == (Selector{}) && !o.redirected || o.free() {
+		o.ranked = o.preferFleetsNetwork(v, w.found, others)
+	}
+	if len(o.ranked) == 0 {
 		w.lack(none)
 		return again
 	}
@@ -207,7 +221,6 @@ func (w *AddressWatch) look() time.Duration {
 		w.lostAt = time.Now()
 	}
 	left := patience - time.Since(w.lostAt)
-	o := w.options(v, ranked, living)
 	o.waited = left <= 0
 	next := o.choose()
 	if next.unsettled {
@@ -229,18 +242,10 @@ func (w *AddressWatch) options(v Network, ranked []candidate, living []netip.Add
 	if w.ask == nil {
 		return o
 	}
-	// At an address of its own the board would answer itself.
-	without := func(at []netip.Addr) []netip.Addr {
-		at = slices.DeleteFunc(slices.Clone(at), func(a netip.Addr) bool {
-			return slices.ContainsFunc(v.Addrs, func(own Addr) bool { return own.Prefix.Addr() == a })
-		})
-		slices.SortFunc(at, netip.Addr.Compare)
-		return slices.Compact(at)
-	}
-	o.living, o.known = without(living), without(slices.Concat(living, w.known()))
+	o.living, o.known = v.withoutOwn(living), v.withoutOwn(slices.Concat(living, w.known()))
 	if w.current.Address.Is6() && len(o.living) == 0 && len(o.known) > 0 {
 		w.mu.Lock()
-		o.known = without(slices.Concat(o.known, w.nearby))
+		o.known = v.withoutOwn(slices.Concat(o.known, w.nearby))
 		w.mu.Unlock()
 	}
 	if _, there := v.linkOf(w.current.Address); there && !w.told {
@@ -248,6 +253,15 @@ func (w *AddressWatch) options(v Network, ranked []candidate, living []netip.Add
 		o.ask = func(netip.Addr, []netip.Addr) []netip.Addr { return nil }
 	}
 	return o
+}
+
+// withoutOwn sorts addresses, and removes those at which the board would answer itself.
+func (v Network) withoutOwn(at []netip.Addr) []netip.Addr {
+	at = slices.DeleteFunc(slices.Clone(at), func(a netip.Addr) bool {
+		return slices.ContainsFunc(v.Addrs, func(own Addr) bool { return own.Prefix.Addr() == a })
+	})
+	slices.SortFunc(at, netip.Addr.Compare)
+	return slices.Compact(at)
 }
 
 // take tells a verdict if it is news. It returns the latest time for the next look.

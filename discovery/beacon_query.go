@@ -87,11 +87,9 @@ func askMulticast(ctx context.Context, port *queryPort, ifi *net.Interface, six 
 		if err != nil {
 			return err
 		}
-		port = newQueryPort(conn)
-		var receiving sync.WaitGroup
-		receiving.Go(port.receive)
-		defer receiving.Wait()
-		defer conn.Close()
+		var closePort func()
+		port, closePort = ownQueryPort(conn)
+		defer closePort()
 	}
 	var err error
 	if six {

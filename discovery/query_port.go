@@ -42,6 +42,17 @@ func newQueryPort(conn *net.UDPConn) *queryPort {
 	return &queryPort{conn: conn, waiting: map[*waiter]bool{}}
 }
 
+// ownQueryPort takes over a socket that gossip does not read.
+func ownQueryPort(conn *net.UDPConn) (p *queryPort, closePort func()) {
+	p = newQueryPort(conn)
+	var receiving sync.WaitGroup
+	receiving.Go(p.receive)
+	return p, func() {
+		conn.Close()
+		receiving.Wait()
+	}
+}
+
 // take reports whether a datagram is a DNS reply, and passes it on without blocking. Queries have the ID 0, which tells
 // their replies from gossip.
 func (p *queryPort) take(b []byte, from netip.AddrPort) bool {

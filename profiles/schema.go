@@ -123,7 +123,8 @@ func schema() []key {
 		{name: "network", keys: []key{
 			{name: "cidr", kind: "network", byDefault: "none",
 				help: "Each board advertises its address in this network. Set at most one of `cidr` and " +
-					"`interface`. With neither, a board advertises the source address of its default route. Once " +
+					"`interface`. With neither, a board advertises the source address of its default route, or " +
+					"its address on another network if it finds its fleet only there. Once " +
 					"it has met its fleet, it follows a new default route only if the other boards reach it there.",
 				accepted: "a network as in 10.0.0.0/24", set: setCIDR},
 			{name: "interface", kind: "name", byDefault: "none",
