@@ -72,7 +72,14 @@ func (h Machine) BoardID() string {
 // Where nothing strong was kept, an equal weak fingerprint means the same machine.
 // If others differ, or this machine has something strong, it is MatchLikely: boot
 // loaders draw a new network address at each boot, and images get cloned.
+//
+// A label in place of the hardware's fingerprints makes another machine, because that is how an owner tells two boards
+// with the same serial number apart. The opposite stays unknown: the agent may just have been started without its label.
 func (h Machine) Matches(old []Fingerprint) bootstrap.Match {
+	isLabel := func(f Fingerprint) bool { return f.Kind == KindLabel }
+	if len(old) > 0 && slices.ContainsFunc(h.Fingerprints, isLabel) && !slices.ContainsFunc(old, isLabel) {
+		return bootstrap.MatchOther
+	}
 	strongNow, weakNow := split(h.Fingerprints)
 	strongOld, weakOld := split(h.weigh(old))
 	if match := compare(strongNow, strongOld); match != bootstrap.MatchUnknown {

@@ -58,7 +58,9 @@ func TestMatches(t *testing.T) {
 		"same label":                        {now: prints{label}, old: prints{label}, want: same},
 		"another label":                     {now: prints{label2}, old: prints{label}, want: other},
 		"one of several interfaces is left": {now: prints{mac2}, old: prints{mac1, mac2}, want: same},
-		"label given where hardware was":    {now: prints{label}, old: prints{serial, mac1, id}, want: unknown},
+		"label given where hardware was":    {now: prints{label}, old: prints{serial, mac1, id}, want: other},
+		"label given to weak hardware":      {now: prints{label}, old: prints{drawn1, id}, want: other},
+		"label forgotten":                   {now: prints{serial, mac1, id}, old: prints{label}, want: unknown},
 		"same value under different kind": {now: prints{strong(KindSerial, "1")}, old: prints{strong(KindMAC, "1")},
 			want: unknown},
 

@@ -90,7 +90,7 @@ var (
 	ClaimDisk  = cause("identity/claim-disk", "if this disk belongs to this board, run `agent claim` here")
 	ClaimData  = cause("identity/claim-data", "if this data belongs to this board, run `agent claim` here, which keeps it")
 	CardCopied = cause("identity/card", "etcd does not start from this data, and its cluster does not answer\nput the "+
-		"card back, or switch on the boards of its cluster")
+		"card back, undo a change of MUSTER_IDENTITY, or switch on the boards of its cluster")
 	DataForeign = cause("identity/data",
 		"etcd does not start from it here\nput it back on its own board, or switch on the boards of its cluster")
 	OwnerMissing = cause("identity/owner", "etcd does not start from data of unknown origin\nput the file back")
@@ -99,7 +99,7 @@ var (
 
 	TwinOrMove     = cause("twin/or-move", "if this board has just changed its address, this clears up by itself")
 	TwinAtFounding = cause("twin/founding", "if this board has just changed its address, this clears up by itself\n"+
-		"otherwise give one of the two boards an identity of its own")
+		anotherIdentity)
 	TwinUndecided = cause("twin/undecided",
 		anotherIdentity+"\nor, where one is a copy, stop its agent, remove its state directory, and start it")
 	TwinRemembered = cause("twin/remembered", anotherIdentity+"\nthis board goes on {TIME} after the other was last seen")
@@ -114,8 +114,9 @@ var (
 )
 
 const (
-	anotherIdentity = "give one of the two another identity: write MUSTER_IDENTITY=NAME, with any name, into its " +
-		"/etc/default/muster, and restart its agent"
+	anotherIdentity = "a board's ID comes from its serial number or else its MAC address, and some boot loaders give " +
+		"every board the same one\non each of these boards that does not run etcd, write MUSTER_IDENTITY=NAME into " +
+		"/etc/default/muster, with another name on each, and restart the agent"
 	copyGivesWay = "the copy gives way by itself once the other voters are a quorum without it"
 )
 

@@ -133,3 +133,32 @@ func TestTwin_CopyRanTheMember(t *testing.T) {
 	f.MustHaveSetAside(original, 0, "twin")
 	f.SameData(c.Leader)
 }
+
+// TestTwin_OneSerialNumberOnAllBoards follows the hint on boards whose boot loader gives them all the same serial number.
+func TestTwin_OneSerialNumberOnAllBoards(t *testing.T) {
+	f := fleet.New(t, 3, boards.WithSerials())
+	for _, b := range f.Boards() {
+		f.Must(b, "sh", "-c", "echo c0ffee42 >/sys/firmware/devicetree/base/serial-number")
+	}
+	f.Join(fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 3, Voters: 3}.YAML(), f.Boards()...)
+	f.Await("all are blocked", f.Boards(), outside.HoldsIn("twin"), outside.Says("MUSTER_IDENTITY=NAME", "serial number"))
+	for _, b := range f.Boards() {
+		f.StopAgent(b)
+		b.StartCommand("env", "MUSTER_IDENTITY="+b.Hostname, "agent", "run")
+		f.Await("it has restarted", f.Pick(b.Index))
+	}
+	f.Await("they create their cluster", f.Boards(), outside.Settled(3, 0))
+}
+
+// TestTwin_TheVoterGetsAnotherIdentity does the opposite of the hint. The voter's data is archived, and no write is lost.
+func TestTwin_TheVoterGetsAnotherIdentity(t *testing.T) {
+	testtier.Long(t)
+	f := fleet.New(t, 3, boards.WithSerials())
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3, ReplaceAfter: 10 * time.Second})
+	w := f.Write(c.Followers...)
+	f.StopAgent(c.Leader)
+	c.Leader.StartCommand("env", "MUSTER_IDENTITY=attic", "agent", "run")
+	f.Within(2*fleet.Patience).Await("it is a voter again", f.Boards(), outside.Whole(3, 0))
+	w.Stop()
+	f.MustHaveSetAside(c.Leader, 0, "clone")
+}
