@@ -154,7 +154,7 @@ func (c *Client) post(ctx context.Context, what bootstrap.Order, body io.Reader,
 	case http.StatusConflict:
 		return failure(resp)
 	}
-	return fmt.Errorf("order the agent to %s: %s", what, resp.Status)
+	return fromBoard(resp, fmt.Errorf("order the agent to %s: %s", what, resp.Status))
 }
 
 func (c *Client) do(ctx context.Context, method, path string, body io.Reader) (*http.Response, error) {
@@ -178,8 +178,8 @@ func (c *Client) do(ctx context.Context, method, path string, body io.Reader) (*
 	}
 	if c.socket == "" && (resp.StatusCode == http.StatusNotFound || resp.StatusCode == http.StatusMethodNotAllowed) {
 		resp.Body.Close()
-		return nil, problem.RemoteNoOrders.Refuses("the board's version of Muster does not offer " + path +
-			" to other machines").Err()
+		return nil, fromBoard(resp, problem.RemoteNoOrders.Refuses("the board's version of Muster does not offer "+path+
+			" to other machines").Err())
 	}
 	if resp.StatusCode == http.StatusNotFound {
 		// No handler answers so: the route itself is unknown.
@@ -200,7 +200,7 @@ func (c *Client) get(ctx context.Context, path string, into any) error {
 		return failure(resp)
 	}
 	if resp.StatusCode != http.StatusOK {
-		return fmt.Errorf("ask the agent for %s: %s", path, resp.Status)
+		return fromBoard(resp, fmt.Errorf("ask the agent for %s: %s", path, resp.Status))
 	}
 	if err := json.NewDecoder(resp.Body).Decode(into); err != nil {
 		return fmt.Errorf("read the agent's answer to %s: %w", path, err)
@@ -236,7 +236,7 @@ func failure(resp *http.Response) error {
 	if resp.StatusCode == http.StatusConflict {
 		var fields *problem.Fields
 		_ = json.Unmarshal([]byte(resp.Header.Get(refusalHeader)), &fields) // an older agent sends none
-		return cmp.Or(fields.Refusal(text).Err(), ErrRefused)
+		return fromBoard(resp, cmp.Or(fields.Refusal(text).Err(), ErrRefused))
 	}
-	return errors.New(text)
+	return fromBoard(resp, errors.New(text))
 }

@@ -98,13 +98,13 @@ func (c *Client) Delete(ctx context.Context, order Deleting, progress func(Delet
 		case ctx.Err() != nil && err != nil:
 			return last, ctx.Err()
 		case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-			return last, errors.New("the agent ended before it had finished")
+			return last, fromBoard(resp, errors.New("the agent ended before it had finished"))
 		case err != nil:
 			return last, fmt.Errorf("read the agent's answer: %w", err)
 		case line.Stalled:
-			return line.Deletion, MarkStalled(line.err())
+			return line.Deletion, MarkStalled(fromBoard(resp, line.err()))
 		case line.Last:
-			return line.Deletion, line.err()
+			return line.Deletion, fromBoard(resp, line.err())
 		}
 		last = line.Deletion
 		progress(last.Deleted)

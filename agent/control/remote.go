@@ -2,6 +2,7 @@ package control
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"strings"
 	"time"
@@ -23,6 +24,8 @@ type Directory struct {
 	// versions tell neither.
 	Cluster string `json:"cluster,omitempty"`
 	Quorum  bool   `json:"quorum,omitempty"`
+	// Unwritable says that the board's disk takes no writes. 0.3.0 and earlier versions do not tell.
+	Unwritable bool `json:"unwritable,omitempty"`
 	// Keys are the Ed25519 keys that the boards have shown, by ID. A board proves its own in every handshake.
 	Keys map[string][]byte `json:"keys,omitempty"`
 }
@@ -46,6 +49,17 @@ func RemoteHandler(a Agent, directory func(context.Context) (Directory, error)) 
 // time limit leaves it room to search for a board twice.
 func NewRemoteClient(transport http.RoundTripper) *Client {
 	return &Client{http: &http.Client{Transport: transport, Timeout: 90 * time.Second}}
+}
+
+// BoardHeader is the header in which the transport of a remote client names the board that an answer came from.
+const BoardHeader = "Muster-Board"
+
+// fromBoard adds the board's name to an error in its answer. It changes neither nil nor an error of the local agent.
+func fromBoard(resp *http.Response, err error) error {
+	if name := resp.Header.Get(BoardHeader); name != "" && err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	return err
 }
 
 // Repeatable reports whether a request only reads, and has an answer that fits into memory.

@@ -230,20 +230,20 @@ func (c *Client) differences(ctx context.Context, path string, body io.Reader, t
 		return Restored{}, failure(resp)
 	}
 	if resp.StatusCode != http.StatusOK {
-		return Restored{}, fmt.Errorf("ask the agent to compare keys: %s", resp.Status)
+		return Restored{}, fromBoard(resp, fmt.Errorf("ask the agent to compare keys: %s", resp.Status))
 	}
 	for lines := json.NewDecoder(resp.Body); ; {
 		var line restoreLine
 		err := lines.Decode(&line)
 		switch {
 		case errors.Is(err, io.EOF):
-			return Restored{}, errors.New("the agent ended before it had finished")
+			return Restored{}, fromBoard(resp, errors.New("the agent ended before it had finished"))
 		case err != nil:
 			return Restored{}, fmt.Errorf("read the agent's answer: %w", err)
 		case line.Difference != nil:
 			tell(*line.Difference)
 		default:
-			return *line.Done, line.err()
+			return *line.Done, fromBoard(resp, line.err())
 		}
 	}
 }

@@ -95,7 +95,7 @@ func (a *app) chooseFleet(cmd *cobra.Command, args []string) error {
 	if watch, _ := cmd.Flags().GetBool("watch"); watch && output.IsTerminal(a.stdout) {
 		notes = io.Discard
 	}
-	c := remote.Config{Profile: p, Orders: need.orders, Bound: need.bound,
+	c := remote.Config{Profile: p, Orders: need.orders, Bound: need.bound, Stored: namesStored(cmd, args),
 		Notify: func(text string) { fmt.Fprintf(notes, "agent: %s\n", output.OneLine(text)) }}
 	if l.board.given {
 		if c.Board, err = p.BoardAddress(l.board.text); err != nil {

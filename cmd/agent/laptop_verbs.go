@@ -64,6 +64,22 @@ func needsOf(cmd *cobra.Command, args []string) (needs, error) {
 	return remoteVerbs[verb], nil
 }
 
+// namesStored reports whether a command line names a snapshot or an interrupted operation that one board has stored.
+func namesStored(cmd *cobra.Command, args []string) bool {
+	switch verbName(cmd) {
+	case "snapshot verify", "snapshot rehearse", "snapshot rm":
+		return true
+	case "recover":
+		from := cmd.Flags().Lookup("from").Value.String()
+		return from != "" && !isFile(from) || cmd.Flags().Changed("cancel")
+	case "restore":
+		if len(args) > 0 {
+			return !isFile(args[0])
+		}
+	}
+	return cmd.Flags().Changed("resume")
+}
+
 // errNoBoard refuses a verb on a system that no board runs.
 func errNoBoard(verb string) error {
 	hint := consoleHint(verb)

@@ -66,6 +66,7 @@ func (v *View) directory() control.Directory {
 	d := control.Directory{Orders: true, Endpoints: slices.Clone(v.Target.Endpoints), Keys: map[string][]byte{},
 		Boards: []control.Whereabouts{{ID: self.ID, Name: names[self.ID], Address: self.Address, Alive: true}}}
 	d.Cluster, d.Quorum = v.Target.Cluster, bootstrap.QuorumAnswers(v.State)
+	d.Unwritable = v.State.Disk.Hangs || v.State.Disk.Unwritable != bootstrap.FaultNone
 	if v.Keys.Seed != nil {
 		d.Keys[v.Keys.Board] = v.Keys.Public()
 	}

@@ -26,8 +26,11 @@ type owner struct {
 	profile fleet.Profile
 }
 
-func newOwner(t *testing.T, n int) owner {
-	f := fleet.New(t, n+1)
+func newOwner(t *testing.T, n int) owner { return ownerOf(fleet.New(t, n+1)) }
+
+// ownerOf makes the last board the laptop.
+func ownerOf(f *fleet.Fleet) owner {
+	n := len(f.Boards()) - 1
 	o := owner{on: f.Boards()[:n]}
 	o.profile, o.Roles = f.Found(fleet.Profile{Cluster: "lab", Boards: n, Voters: 3, HealthyFor: time.Second,
 		RolloutTimeout: time.Minute}, o.on...)

@@ -32,6 +32,7 @@ type Config struct {
 	Notify   func(text string) // told when another board or address answers than was asked
 	Orders   bool              // the command needs a board that takes orders
 	Bound    bool              // the command concerns the board that is named, and no other may answer first
+	Stored   bool              // the command names something that an earlier command has shown on its board, such as a snapshot
 }
 
 // Fleet is the transport of a control.Client on a machine that is no board. It asks one board. If that fails it looks
@@ -110,6 +111,7 @@ func (f *Fleet) RoundTrip(req *http.Request) (*http.Response, error) {
 			f.mu.Lock()
 			defer f.mu.Unlock()
 			f.clock, _ = http.ParseTime(resp.Header.Get("Date"))
+			resp.Header.Set(control.BoardHeader, to.board().Name)
 			return resp, nil
 		}
 		if again {
@@ -203,7 +205,7 @@ func (f *Fleet) choose(ctx context.Context) (found contact, failed []error, err 
 		return found, nil, err
 	}
 	if f.home == "" && f.config.Board.Host == "" {
-		found = f.majority(ctx, found)
+		found = f.capable(ctx, f.majority(ctx, found))
 	}
 	if f.home == "" {
 		f.home = f.meant(found, len(failed) == 0)

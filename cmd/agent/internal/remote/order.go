@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"muster/agent/control"
 )
 
 // ErrLost says that a board may have taken an order, and its answer has not arrived.
@@ -62,6 +64,7 @@ func (f *Fleet) order(req *http.Request) (*http.Response, error) {
 		}
 		return nil, lost(err)
 	}
+	resp.Header.Set(control.BoardHeader, to.board().Name)
 	resp.Body = answerBody{resp.Body, lost}
 	return resp, nil
 }

@@ -32,16 +32,17 @@ type lab struct {
 	cache     string
 	notes     []string
 
-	mu       sync.Mutex
-	boards   map[string]net.Listener
-	older    string            // the board that takes no orders
-	orders   []string          // the boards that got one
-	hangsUp  bool              // before it answers an order
-	cards    map[string]string // by board, once it has another card than its first; "": a card without a key
-	apart    string            // the board that neither sees the others nor is seen
-	quorum   string            // the board that a quorum answers
-	clusters map[string]string // by board
-	poses    map[string]string // as whom a board answers
+	mu         sync.Mutex
+	boards     map[string]net.Listener
+	older      string            // the board that takes no orders
+	orders     []string          // the boards that got one
+	hangsUp    bool              // before it answers an order
+	cards      map[string]string // by board, once it has another card than its first; "": a card without a key
+	apart      string            // the board that neither sees the others nor is seen
+	quorum     string            // the board that a quorum answers
+	unwritable string            // the board whose disk takes no writes
+	clusters   map[string]string // by board
+	poses      map[string]string // as whom a board answers
 }
 
 func must[T any](v T, err error) T {
@@ -76,6 +77,8 @@ func (l *lab) start(name, address string) {
 			defer l.mu.Unlock()
 			if l.orders = append(l.orders, name); l.hangsUp {
 				panic(http.ErrAbortHandler)
+			} else if name == l.unwritable {
+				http.Error(w, "read-only file system", http.StatusInternalServerError)
 			}
 		} else {
 			json.NewEncoder(w).Encode(control.Status{Board: control.Board{Name: name}})
@@ -114,6 +117,7 @@ func (l *lab) directory(own string) (d control.Directory) {
 	defer l.mu.Unlock()
 	d.Orders, d.Keys = own != l.older, map[string][]byte{}
 	d.Cluster, d.Quorum = l.clusters[own], own == l.quorum
+	d.Unwritable = own == l.unwritable
 	for name, listener := range l.boards {
 		if l.poses[own] != "" && name != own {
 			continue // a thief hides the others

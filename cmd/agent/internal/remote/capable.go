@@ -1,0 +1,45 @@
+package remote
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+)
+
+// capable returns c, unless the command would probably fail there and another board can do better. If none can, the
+// command goes to c all the same, because some commands work without a disk or a quorum.
+func (f *Fleet) capable(ctx context.Context, c contact) contact {
+	if !f.config.Orders || f.config.Stored || f.taker.ID != "" || !c.Orders || c.Quorum && !c.Unwritable {
+		return c
+	}
+	var at []netip.AddrPort
+	for _, b := range c.Boards[1:] {
+		if b.Alive {
+			at = append(at, f.gossipPort(b.Address)...)
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, dialTime+handshakeTime)
+	defer cancel()
+	other, _ := f.first(ctx, func(o contact) error {
+		if !o.outdoes(c) {
+			return errors.New("it is no better")
+		}
+		return nil
+	}, addresses(at...))
+	if !other.at.IsValid() {
+		return c
+	}
+	trouble := "does not reach the quorum"
+	if c.Unwritable {
+		trouble = "cannot write to its disk"
+	}
+	f.config.Notify(fmt.Sprintf("%s %s; asking %s", c.board().Name, trouble, other.board().Name))
+	return other
+}
+
+// outdoes reports whether c can carry out more than a troubled board. A command never moves to another cluster.
+func (c contact) outdoes(troubled contact) bool {
+	return c.Orders && !c.Unwritable && (troubled.Cluster == "" || c.Cluster == troubled.Cluster) &&
+		(c.Quorum || troubled.Unwritable && !troubled.Quorum)
+}
