@@ -104,9 +104,9 @@ func (a *app) deleteKeys(ctx context.Context, o *deleteOptions) (control.Deleted
 		switch f, err := tracked.repeated(ctx); {
 		case err != nil:
 			return control.Deleted{}, err
-		case f == fateResumable:
+		case f == outcomeResumable:
 			o.resume, tracked.digest = tracked.sent.ID, ""
-		case f == fateDone:
+		case f == outcomeDone:
 			return a.followedDeletion(ctx, o, tracked)
 		}
 	}

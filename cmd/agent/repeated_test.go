@@ -3,6 +3,7 @@ package main
 import (
 	"crypto/rand"
 	"testing"
+	"time"
 
 	"muster/agent/control"
 	"muster/bootstrap"
@@ -11,25 +12,50 @@ import (
 	"muster/profiles"
 )
 
-func TestFateOfASentOrder(t *testing.T) {
+func TestRuleForRepeatedCommands(t *testing.T) {
+	recent := remote.Sent{At: time.Now()}
+	for name, c := range map[string]struct {
+		run  earlierRun
+		want repetition
+	}{
+		"it never arrived":                   {earlierRun{outcome: outcomeNone, piped: true}, startAgain},
+		"it is still running, however old":   {earlierRun{outcome: outcomeRunning}, followEarlier},
+		"it ended while the command waited":  {earlierRun{outcome: outcomeDone, awaited: true}, followEarlier},
+		"a script's retry":                   {earlierRun{outcome: outcomeDone, sent: recent}, followEarlier},
+		"a retry of what stopped halfway":    {earlierRun{outcome: outcomeResumable, sent: recent}, followEarlier},
+		"a script's next run":                {earlierRun{outcome: outcomeDone}, reportEarlier},
+		"another operation came between":     {earlierRun{outcome: outcomeDone, sent: recent, superseded: true}, reportEarlier},
+		"a pipe may carry other data":        {earlierRun{outcome: outcomeRunning, sent: recent, piped: true}, reportEarlier},
+		"it cannot be resumed":               {earlierRun{outcome: outcomeStopped, sent: recent}, reportEarlier},
+		"unknown is not absent":              {earlierRun{sent: recent}, reportEarlier},
+		"a finished apply compares again":    {earlierRun{outcome: outcomeDone, sent: recent, idempotent: true}, startAgain},
+		"a failed apply reports its failure": {earlierRun{outcome: outcomeRolledBack, idempotent: true}, followEarlier},
+	} {
+		if got := c.run.repetition(); got != c.want {
+			t.Errorf("%s: %d, want %d", name, got, c.want)
+		}
+	}
+}
+
+func TestOutcomeOfASentOrder(t *testing.T) {
 	type entry = bootstrap.LongOrder
 	sent := remote.Sent{Board: control.Whereabouts{ID: "a"}, ID: "x", Number: 7}
 	for name, c := range map[string]struct {
 		asked string
 		entry entry
-		want  fate
+		want  outcome
 	}{
-		"it runs":                     {"b", entry{Board: "a", ID: "x"}, fateRuns},
-		"it has stopped":              {"a", entry{Board: "a", ID: "x", Stage: bootstrap.OrderResumable}, fateResumable},
-		"without its rest":            {"a", entry{Board: "a", ID: "x", Stage: bootstrap.OrderStopped}, fateStopped},
-		"it is done":                  {"b", entry{Board: "a", ID: "x", Stage: bootstrap.OrderOver, Done: true}, fateDone},
-		"it is dismissed":             {"b", entry{Board: "a", ID: "x", Stage: bootstrap.OrderOver}, fateVoid},
-		"it never arrived":            {"a", entry{Board: "a", ID: "y", Seq: 7}, fateVoid},
-		"another board was busy":      {"a", entry{Board: "b", ID: "y", Seq: 9}, fateVoid},
-		"its slot may be taken":       {"a", entry{Board: "a", ID: "y", Seq: 9}, fateUnknown},
-		"another board has not heard": {"b", entry{}, fateUnknown},
+		"it runs":                     {"b", entry{Board: "a", ID: "x"}, outcomeRunning},
+		"it has stopped":              {"a", entry{Board: "a", ID: "x", Stage: bootstrap.OrderResumable}, outcomeResumable},
+		"without its rest":            {"a", entry{Board: "a", ID: "x", Stage: bootstrap.OrderStopped}, outcomeStopped},
+		"it is done":                  {"b", entry{Board: "a", ID: "x", Stage: bootstrap.OrderOver, Done: true}, outcomeDone},
+		"it is dismissed":             {"b", entry{Board: "a", ID: "x", Stage: bootstrap.OrderOver}, outcomeNone},
+		"it never arrived":            {"a", entry{Board: "a", ID: "y", Seq: 7}, outcomeNone},
+		"another board was busy":      {"a", entry{Board: "b", ID: "y", Seq: 9}, outcomeNone},
+		"its slot may be taken":       {"a", entry{Board: "a", ID: "y", Seq: 9}, outcomeUnknown},
+		"another board has not heard": {"b", entry{}, outcomeUnknown},
 	} {
-		if got := fateOf(sent, control.LongOrders{Board: c.asked, Orders: []entry{c.entry}}); got != c.want {
+		if got := outcomeOf(sent, control.LongOrders{Board: c.asked, Orders: []entry{c.entry}}); got != c.want {
 			t.Errorf("%s: %d, want %d", name, got, c.want)
 		}
 	}

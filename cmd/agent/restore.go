@@ -92,9 +92,9 @@ in it.`,
 				switch f, err := order.repeated(ctx); {
 				case err != nil:
 					return err
-				case f == fateResumable:
+				case f == outcomeResumable:
 					return a.resumeRestore(ctx, control.Restoring{Resume: order.sent.ID}, yes)
-				case f == fateDone:
+				case f == outcomeDone:
 					return a.sayFollowed(order)
 				}
 			}
