@@ -68,11 +68,13 @@ var (
 
 // Why a board waits for its turn.
 var (
-	AwaitsHealthyVoters = cause("rollout/voters-unwell", "it continues when all voters are healthy again")
-	AwaitsThirdVoter    = cause("rollout/two-voters", "add a board to the fleet, so that there are three voters")
-	AwaitsQuota         = cause("rollout/quota", "`agent profile apply FILE` gives all boards one quota")
-	RolloutSaysWhy      = cause("see/rollout", "`agent rollout` there says why")
-	AwaitsRoom          = cause("rollout/database-full", "`agent status` names the remedies")
+	AwaitsHealthyVoters = cause("rollout/voters-unwell", "it continues when all voters are healthy again\n"+
+		"if a voter does not recover, repair its board, or add a board that can replace it")
+	AwaitsThirdVoter = cause("rollout/two-voters", "add a board to the fleet, so that there are three voters")
+	AwaitsQuota      = cause("rollout/quota", "`agent profile apply FILE` gives all boards one quota")
+	RolloutSaysWhy   = cause("see/rollout", "`agent rollout` there says why")
+	AwaitsRoom       = cause("rollout/database-full", "`agent status` names the remedies\n"+
+		"before you raise the quota, stop this rollout with `agent rollout cancel`")
 )
 
 // Objections to the value of one key.

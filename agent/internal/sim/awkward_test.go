@@ -1,65 +1,157 @@
 package sim
 
 import (
-	"fmt"
+	"cmp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"muster/bootstrap"
 	"muster/internal/problem"
+	"muster/internal/rollout"
 )
 
-// TestSecretChangesFromAwkwardStates rotates and expels in a fleet whose trouble never ends by itself. The trouble begins
-// before the command or during its work. The command must finish, with no other help than its hints ask for.
-func TestSecretChangesFromAwkwardStates(t *testing.T) {
-	const forEver, ordered = 24 * time.Hour, 90 * time.Second
-	for _, state := range []struct {
-		name   string
-		boards int
-		fault  Fault
-		role   string // of the board that it strikes
-	}{
-		{"a full database", 4, Fault{Kind: Stock, N: 101}, "voter"},
-		{"a missing voter", 3, Fault{Kind: Dead}, "voter"},
-		{"a voter's read-only disk", 3, Fault{Kind: ReadOnly, For: forEver}, "voter"},
-		{"a standby's read-only disk", 4, Fault{Kind: ReadOnly, For: forEver}, "standby"},
-	} {
-		for _, command := range []string{"rotate", "expel", "expel in an open rotation"} {
-			for _, offset := range []time.Duration{-65 * time.Second, -20 * time.Second, 0, 4 * time.Second} {
-				t.Run(fmt.Sprint(command, "/", state.name, "/", offset), func(t *testing.T) {
-					w := newWorld(faulty(state.boards, 3), plant{})
-					w.verbose = true
-					w.playUntil(22*time.Second, func() bool { return false })
-					voters := w.inRole("voter")
-					asked, out := voters[2], voters[0]
-					if strings.HasSuffix(command, "rotation") {
-						w.orderSecret(asked, forEver)
-					}
-					state.fault.Board = w.inRole(state.role)[0].n
-					w.after(ordered+offset-w.now, func() { w.inject(state.fault) })
-					w.playUntil(ordered, func() bool { return false })
-					secret, order := fmt.Sprintf("%08d", w.drawnKeys+1), bootstrap.OrderExpel
-					if command == "rotate" {
-						order = bootstrap.OrderRotate
-					}
-					w.insist(asked, order, out)
-					done := w.playUntil(ordered+10*time.Minute, func() bool {
-						return !w.any(func(b *board) bool {
-							a := b.agent
-							return !b.dead && (a == nil || b.disk.secrets.Trusts() != secret ||
-								a.server != nil && a.server.trusts != secret)
-						})
-					})
-					if !done {
-						t.Errorf("not finished: %s\n%s\n%s\n%s", w.result.Broken, w.epochs(), w.rows(),
-							strings.Join(last(w.result.Log, 12), "\n"))
-					}
-				})
+const forEver = 24 * time.Hour
+
+// operation is a command on one board. Restores, deletions and snapshots need real keys, so only the scenarios on boards
+// play them.
+type operation struct {
+	name  string
+	rolls Kind                         // "": it is no rollout
+	start func(*agent) problem.Problem // returns the refusal, if there is one
+	done  func(*board) bool            // nil: every state here must refuse it
+}
+
+func operations() []operation {
+	order := func(o bootstrap.Order) func(*agent) problem.Problem {
+		return func(a *agent) problem.Problem {
+			refusal := bootstrap.OrderProblem(a.state, o, nil)
+			if refusal.ID == "" {
+				a.b.left = o == bootstrap.OrderLeave
+				a.orders(o)
 			}
+			return refusal
+		}
+	}
+	return []operation{
+		{"settings", RollSettings, startRollout, hasRolled},
+		{"upgrade", RollPackage, startRollout, hasRolled},
+		{"reboot", RollReboot, startRollout, hasRolled},
+		{"restart", "", func(a *agent) (none problem.Problem) {
+			a.w.inject(Fault{Kind: Restart, Board: a.b.n})
+			return none
+		}, func(b *board) bool { return b.agent != nil && b.agent.restart.Since.IsZero() && b.w.startable(b) }},
+		{"leave", "", order(bootstrap.OrderLeave), func(b *board) bool { return b.disk.Intent.Do == bootstrap.IntentLeft }},
+		{"recover", "", order(bootstrap.OrderRecover), nil},
+		{"yield", "", order(bootstrap.OrderYield), nil},
+		{"claim", "", order(bootstrap.OrderClaim), nil},
+	}
+}
+
+func startRollout(a *agent) problem.Problem {
+	r := a.roller
+	refusal := r.facts.OrderProblem(r.decision)
+	switch {
+	case refusal.ID != "":
+	case a.w.rolling.change.Kind == rollout.Settings:
+		r.storeJournal(r.facts.Record.Journal.WithEdition("new"))
+	default:
+		for _, b := range a.w.boards {
+			a.w.root(b)
+		}
+	}
+	return refusal
+}
+
+// hasRolled reports whether the rollout is over, and every board that can write runs with the change.
+func hasRolled(asked *board) bool {
+	return !asked.w.any(func(b *board) bool {
+		return b.boots > 0 && !b.dead && b.full == faultNone && (b.running() == nil || !b.running().changed)
+	}) && asked.running().progress().State == rollout.Idle
+}
+
+// haltRollout orders settings that kill the first board, and plays until the rollout has halted.
+func (w *World) haltRollout(t *testing.T, asked *board) {
+	w.rolling.change, w.rolling.harm = rollout.Change{Kind: rollout.Settings}, kills
+	startRollout(asked.agent)
+	if !w.playUntil(w.now+3*time.Minute, func() bool { return asked.running().progress().State == rollout.Halted }) {
+		t.Fatalf("the rollout has not halted: %s\n%s", w.result.Broken, w.rows())
+	}
+}
+
+// TestOperationsFromAwkwardStates starts each operation beside a trouble that never ends by itself. The operation must be
+// refused at once, or finish with no other help than its own hints ask for.
+func TestOperationsFromAwkwardStates(t *testing.T) {
+	strike := func(role string, f Fault) func(*testing.T, *World, *board) {
+		return func(_ *testing.T, w *World, _ *board) {
+			f.Board = w.inRole(role)[0].n
+			w.inject(f)
+		}
+	}
+	for _, state := range []struct {
+		name    string
+		boards  int
+		begin   func(t *testing.T, w *World, asked *board)
+		refuses []string
+	}{
+		{"a full database", 4, strike("voter", Fault{Kind: Stock, N: 101}), nil},
+		{"an open rotation", 4, func(_ *testing.T, w *World, asked *board) { w.orderSecret(asked, forEver) }, nil},
+		{"a halted rollout", 5, func(t *testing.T, w *World, asked *board) { w.haltRollout(t, asked) },
+			[]string{"settings", "upgrade", "reboot"}},
+		{"a missing voter", 3, strike("voter", Fault{Kind: Dead}), []string{"leave"}},
+		{"a voter's read-only disk", 3, strike("voter", Fault{Kind: ReadOnly, For: forEver}), []string{"leave"}},
+		{"a standby's read-only disk", 4, strike("standby", Fault{Kind: ReadOnly, For: forEver}), nil},
+	} {
+		for _, op := range operations() {
+			t.Run(op.name+"/"+state.name, func(t *testing.T) {
+				s := faulty(state.boards, 3, Fault{At: forEver, Kind: cmp.Or(op.rolls, RollSettings), For: time.Minute})
+				s.Spare = 1
+				w := newWorld(s, plant{})
+				w.verbose = true
+				w.play(22 * time.Second)
+				asked := w.inRole("voter")[2]
+				state.begin(t, w, asked)
+				w.play(time.Minute)
+				refusal := op.start(asked.agent)
+				if refused := refusal.ID != ""; refused != (op.done == nil || slices.Contains(state.refuses, op.name)) {
+					t.Fatalf("refused: %t %s", refused, refusal.Text())
+				} else if refused {
+					return
+				}
+				asked.agent.wake(0)
+				w.after(2*time.Minute, func() { w.followHintsOf(asked) })
+				if !w.playUntil(w.now+25*time.Minute, func() bool { return op.done(asked) }) {
+					t.Errorf("not finished: %s\n%s\n%s", w.result.Broken, w.rows(), strings.Join(last(w.result.Log, 12), "\n"))
+				}
+			})
 		}
 	}
 }
+
+// followHintsOf plays an owner who watches an operation on one board, and takes the steps that it names.
+func (w *World) followHintsOf(asked *board) {
+	w.after(ownerPause, func() { w.followHintsOf(asked) })
+	r := asked.running()
+	if r == nil {
+		return
+	}
+	shown := strings.Join([]string{r.progress().Text, r.progress().Hint, bootstrap.Decide(r.state).Hint}, "; ")
+	w.say("the owner reads: %s", shown)
+	names := func(c *problem.Cause) bool { return strings.Contains(shown, c.Remedy().String()) }
+	switch spare := w.boards[len(w.boards)-1]; {
+	case names(problem.AwaitsHealthyVoters) && spare.boots == 0:
+		spare.switchOn()
+	case names(problem.AwaitsRoom) && w.store.live > 0:
+		w.dropKeys()
+	case names(problem.LockStuck):
+		r.resume(false)
+	case names(problem.AgentsTurn):
+		asked.kill(time.Second)
+	}
+}
+
+func (w *World) play(long time.Duration) { w.playUntil(w.now+long, func() bool { return false }) }
 
 // playUntil plays until done, a broken rule or the limit, and reports whether it was the first of these.
 func (w *World) playUntil(limit time.Duration, done func() bool) bool {
@@ -79,45 +171,4 @@ func (w *World) inRole(role string) (found []*board) {
 		}
 	}
 	return found
-}
-
-// insist plays an owner who repeats a command until it is accepted, and follows the hints of that one board.
-func (w *World) insist(asked *board, order bootstrap.Order, out *board) {
-	accepted := false
-	var visit func()
-	visit = func() {
-		w.after(ownerPause, visit)
-		s := asked.agent.state
-		act := bootstrap.Decide(s)
-		w.giveUpBoard(act.Diagnosis, act.Hint)
-		for _, warning := range s.Warnings {
-			w.giveUpBoard(warning.Cause, warning.Remedy)
-		}
-		switch refusal := bootstrap.SecretRefusal(s, order, []string{out.disk.id}); {
-		case accepted, asked.agent.busy:
-		case refusal.ID != "":
-			w.say("refused: %s", refusal.Text())
-			w.giveUpBoard(refusal.Remedy.Cause(), refusal.Remedy.String())
-		case order == bootstrap.OrderRotate:
-			accepted = true
-			w.orderSecret(asked, 0)
-		default:
-			accepted, out.dead, out.stolen = true, true, true
-			w.expel(out, asked)
-		}
-	}
-	visit()
-}
-
-// giveUpBoard takes the step that a hint names for a board that cannot be repaired.
-func (w *World) giveUpBoard(cause, hint string) {
-	for _, b := range w.namedIn(hint) {
-		switch lead := w.leader(); {
-		case cause == problem.SecretAwaitsDisk.Code && b.power:
-			b.dead = true
-			b.switchOff()
-		case cause == problem.SecretAwaitsVoter.Code && b.dead && lead != nil:
-			w.injectBoard(b, Fault{Kind: RemoveByHand})
-		}
-	}
 }

@@ -34,8 +34,10 @@
 // fleet is quiet, no board that is too small for the data votes beside a large standby (unsuited).
 //
 // Secret rotation: no two members' cards are ever two phases apart, whether their boards are on or off (checkSecrets).
-// Once the fleet is quiet, all boards have one secret, and every etcd trusts only that one (unchanged). A rotation or an
-// expulsion also finishes beside a trouble that never ends, if the owner follows its hints (awkward_test.go).
+// Once the fleet is quiet, all boards have one secret, and every etcd trusts only that one (unchanged).
+//
+// Operations finish: beside a trouble that never ends by itself, such as a full database or a missing voter, a command
+// is refused at once, or finishes if the owner follows its hints (awkward_test.go, awkward_secrets_test.go).
 //
 // To show that the checks can fail, planted_faults_test.go plants bugs in the decision and requires each to be found.
 //

@@ -16,6 +16,8 @@ const (
 	heldTooLong = 30 * time.Minute
 	// orphanedAfter is how long a living holder may show no trial: badges lag behind the lock.
 	orphanedAfter = time.Minute
+	// adviseAfter is how long a rollout waits for a voter before it names a step. Until then the voter may be restarting.
+	adviseAfter = time.Minute
 
 	failedThere = ", and its change has failed"
 )
@@ -150,6 +152,9 @@ func (f Facts) runningText(kind rollout.Kind, boards []board, d Decision) string
 		now = f.name(f.mayHaveBegun().ID) + " is changing"
 	case bootstrap.QuorumAnswers(*f.State) && f.unspared() != "":
 		now = "it waits, because " + f.unspared()
+		if f.lasts(f.Timers.Still, adviseAfter) {
+			now = problem.AwaitsHealthyVoters.Text(now)
+		}
 	case bootstrap.QuorumAnswers(*f.State) && f.needsBothVoters() && left > 0 && (!f.full() || d.Step.Queued()):
 		now = "it waits, because " + problem.AwaitsThirdVoter.Text(whyTwoVoters)
 	case f.awaitsPaths(d) != "":
@@ -162,6 +167,8 @@ func (f Facts) runningText(kind rollout.Kind, boards []board, d Decision) string
 		now = d.Why
 	case left == 0:
 		return what + ": all boards that are on have passed"
+	case f.full() && kind != rollout.Settings:
+		now = "it waits, because " + problem.AwaitsRoom.Text(whyFull)
 	default:
 		now = "the next board is about to begin"
 	}

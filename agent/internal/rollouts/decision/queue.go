@@ -78,13 +78,15 @@ func (f Facts) unrest(c rollout.Change) Decision {
 			Hint: problem.ConfirmUpgrade.Remedy()}
 	}
 	if f.full() && c.Kind != rollout.Settings {
-		return Decision{Step: rollout.StepWaiting, Why: "etcd grants no lock while its database is full",
-			Hint: problem.AwaitsRoom.Remedy()}
+		return Decision{Step: rollout.StepWaiting, Why: whyFull, Hint: problem.AwaitsRoom.Remedy()}
 	}
 	return Decision{}
 }
 
-const whyRotates = "the fleet's secret is being changed"
+const (
+	whyRotates = "the fleet's secret is being changed"
+	whyFull    = "etcd grants no lock while its database is full"
+)
 
 // rotates reports whether a rotation may restart members. Once all boards use the new secret, it rests until the owner
 // finishes it, which may take weeks.
@@ -124,9 +126,17 @@ func (f Facts) unspared() string {
 const whyTwoVoters = "there are two voters, and a quorum needs both"
 
 // needsBothVoters reports whether this board is one of two voters, whose restart would stop the writes. A full database
-// has stopped them already, so it may get a higher quota. Callers have ruled out a learner by unspared.
+// has stopped them already, so it may get a higher quota. The first voter's restart can clear the alarm, and the second
+// must follow all the same, because its own quota is still full. Callers have ruled out a learner by unspared.
 func (f Facts) needsBothVoters() bool {
-	return len(f.State.Cluster.Members) == 2 && bootstrap.Role(*f.State) == "voter" && !(f.full() && f.Fit.Raises)
+	if len(f.State.Cluster.Members) != 2 || bootstrap.Role(*f.State) != "voter" {
+		return false
+	}
+	otherHasRaised := slices.ContainsFunc(f.peers(), func(p peer) bool {
+		return p.Alive && p.Role == "voter" && p.Step == rollout.StepNone && p.Journal == f.Record.Journal.Tag() &&
+			p.Settings != f.Settings
+	})
+	return !(f.Fit.Raises && (f.full() || otherHasRaised))
 }
 
 // withoutAgent says why no living board shows a voter. After an eject, its etcd may well be running.
