@@ -169,8 +169,8 @@ rollout:
   timeout: 5m
   # How long after that a board still takes a new version back by itself, up to 168h. 0: never.
   probation: 24h
-  # URLs on the board itself, as in ["http://127.0.0.1:8008/readiness"]. One that stops
-  # answering is a warning. One that answered before a change must answer again.
+  # URLs on the board itself, as in ["http://127.0.0.1:8008/read-only?lag=100MB"]. One
+  # that stops answering is a warning. One that answered before a change must answer again.
   checks: []
 
 reboot:

@@ -27,6 +27,8 @@ postgresql:
   data_dir: $data
   bin_dir: $bin
   use_unix_socket: true
+  # Otherwise a replica that cannot follow fills the cards of all other boards with WAL.
+  parameters: {max_slot_wal_keep_size: 1GB}
   authentication:
     superuser: {username: postgres, password: "$superuser"}
     replication: {username: replicator, password: "$replicator"}
@@ -52,6 +54,53 @@ Wants=muster-quorum.target
 After=muster-quorum.target
 [Service]
 RestartSec=5
+ExecStartPre=/usr/local/sbin/muster-replica before-start $data
+END
+
+save /usr/local/sbin/muster-replica 755 root <<'END'
+#!/bin/bash
+# Has a replica copy the database again if the primary no longer has the WAL that it needs. Patroni would wait for ever.
+# The directory DATA.stale exists from the start of a copy until the new database runs.
+set -eu
+data=$2
+cd /
+
+if [ "$1" = before-start ]; then
+  # A copy has backup_label until it is whole and has started, so this removes only what a power cut has left unfinished.
+  if [ -e "$data.stale" ] && { [ -e "$data/backup_label" ] || [ ! -s "$data/global/pg_control" ]; }; then rm -rf "$data"; fi
+  exit
+fi
+
+# This is empty while PostgreSQL accepts no connections, as on a former primary that lacks WAL after pg_rewind.
+working=$(setpriv --reuid=postgres --regid=postgres --clear-groups psql -XAtc "SELECT NOT pg_is_in_recovery() OR
+  EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming')" 2>/dev/null) || true
+if [ "$working" = t ]; then
+  rm -rf "$data.stale"
+  exit
+fi
+# Only the primary's own answer counts, never a lag or a silence. The replica asks again every five seconds.
+refusals=$(journalctl --boot --unit=patroni --since=-30s --output=cat |
+  grep -c 'could not receive data from WAL stream: .*requested WAL segment .* has already been removed') || true
+[ "$refusals" -ge 3 ] && [ -e "$data/standby.signal" ] && systemctl --quiet is-active patroni || exit 0
+
+echo 'the primary no longer has the WAL that this replica needs, so the replica copies the database again'
+trap 'systemctl --no-block start patroni' EXIT
+systemctl stop patroni
+[ -e "$data/standby.signal" ] || exit 0 # it was promoted meanwhile
+rm -rf "$data.stale"
+mv "$data" "$data.stale"
+sync "${data%/*}"
+# The old database stays in case the primary is lost during the copy, unless that would leave etcd too little room.
+free=$(df --output=avail "$data.stale" | tail -n 1) size=$(du --summarize "$data.stale" | cut -f 1)
+[ "$free" -gt $((3 * size)) ] || find "$data.stale" -mindepth 1 -delete
+END
+save /etc/systemd/system/muster-replica.service 644 root <<END
+[Unit]
+Description=Copy the database again if this replica cannot catch up
+[Service]
+ExecStart=sh -c 'while sleep 45; do /usr/local/sbin/muster-replica check $data; done'
+[Install]
+WantedBy=multi-user.target
 END
 
 save /usr/local/sbin/muster-addresses 755 root <<'END'
@@ -156,6 +205,11 @@ finish() {
 size() { stat --format=%s "$1" 2>/dev/null || echo 0; }
 # Syncing a whole dump at once would stop etcd's writes on a slow card, and Patroni would demote the primary.
 write_in_pieces() { dd of="$1" bs=256K iflag=fullblock oflag=dsync status=none; }
+
+# The dump of a replica that is far behind would look like today's data.
+ready=$(python3 -c 'import http.client; patroni = http.client.HTTPConnection("127.0.0.1", 8008, timeout=30)
+patroni.request("OPTIONS", "/read-only?lag=100MB"); print(patroni.getresponse().status)' 2>/dev/null) || true
+[ "$ready" != 503 ] || finish 1 'not saved: PostgreSQL on this board is not running, or is far behind the primary'
 
 # After a power cut, this may be a second name of a finished dump.
 rm -f unfinished
@@ -274,7 +328,7 @@ until has_database && pg_isready --quiet; do
 done
 trap - EXIT
 flush
-systemctl --quiet enable --now patroni muster-addresses muster-dump.timer
+systemctl --quiet enable --now patroni muster-addresses muster-replica muster-dump.timer
 
 until get postgresql/service | grep -q .; do
   step 'waiting for the primary to store the service file'
