@@ -177,7 +177,7 @@ func promote(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.Membe
 }
 
 // removeAtLeader sends the removal to the leader. Any member accepts the request, but checks quorum safety against its
-// own connections (etcd v3.7.3 server/etcdserver/server.go, mayRemoveMember). A leaving member would count voters that
+// own connections (etcd v3.7.5 server/etcdserver/server.go, mayRemoveMember). A leaving member would count voters that
 // are connected to it but not to each other.
 func removeAtLeader(ctx context.Context, c *etcd.Client, t monitor.Target, list etcd.MemberList, out *outcome) error {
 	id := out.action.Target

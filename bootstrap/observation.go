@@ -159,7 +159,7 @@ type Self struct {
 // DiskState is the result of inspecting the data directory.
 type DiskState int
 
-// The states of a data directory. DiskUnborn has files but no write-ahead log, so it never held a member (etcd v3.7.3
+// The states of a data directory. DiskUnborn has files but no write-ahead log, so it never held a member (etcd v3.7.5
 // creates member/snap before it validates the cluster).
 const (
 	DiskUnknown DiskState = iota

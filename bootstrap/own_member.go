@@ -212,7 +212,7 @@ func restart(s State) Action {
 	}
 	if row == Moved && healthySeen(s) && !parked(s) {
 		// Update the address first, so that the leader dials this board as soon as it listens. A member that starts
-		// earlier may wait 7 s before it publishes itself again (etcd v3.7.3 server/etcdserver/server.go publishV3).
+		// earlier may wait 7 s before it publishes itself again (etcd v3.7.5 server/etcdserver/server.go publishV3).
 		if answered(s) {
 			return updatePeerURL(s)
 		}

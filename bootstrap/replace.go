@@ -154,7 +154,7 @@ func (s State) watchSeats(prev State) State {
 	return s
 }
 
-// replace removes a dead voter so that a standby can take its seat. The removal comes first, because etcd v3.7.3 adds
+// replace removes a dead voter so that a standby can take its seat. The removal comes first, because etcd v3.7.5 adds
 // no member while a voter is down (server/etcdserver/util.go).
 func replace(s State, m *Member) (Action, bool) {
 	if noReplacement(s) != "" {

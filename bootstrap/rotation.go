@@ -318,7 +318,7 @@ func (e Epoch) Behind(other Epoch, replaced string) (Epoch, bool) {
 }
 
 // Trusts names the secrets whose certificates are accepted. etcd must restart when they change, because it reads its
-// CAs only once (v3.7.3 client/pkg/transport/listener.go).
+// CAs only once (v3.7.5 client/pkg/transport/listener.go).
 func (e Epoch) Trusts() string {
 	if e.Phase == PhaseAlone {
 		return e.Secret

@@ -8,7 +8,7 @@ import (
 
 // Stray is a member whose badge shows another peer URL than the local member list. The zero value means none. Lists can
 // differ between members: a rewritten database keeps its URLs until the next member update, and even a linearizable
-// read returns the answering member's own list (etcd v3.7.3 server/etcdserver/api/v3rpc/member.go).
+// read returns the answering member's own list (etcd v3.7.5 server/etcdserver/api/v3rpc/member.go).
 type Stray struct {
 	Member string    `json:"Member"`
 	Since  time.Time `json:"Since"`

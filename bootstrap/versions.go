@@ -57,7 +57,7 @@ func newerBadges(s State) string {
 }
 
 // etcd moves one minor version at a time, and never back. A cluster takes the lowest version among its members
-// (etcd v3.7.3 server/etcdserver/version/monitor.go, decideClusterVersion).
+// (etcd v3.7.5 server/etcdserver/version/monitor.go, decideClusterVersion).
 
 // firstMinor is the minor version of etcd in the first release of Muster.
 const firstMinor = 7

@@ -141,7 +141,7 @@ func (a *Authority) inspect(cert, key string, req Request, mode os.FileMode) (ke
 
 // keepRevoked writes a list of no certificates unless there is a list. One that names
 // some stays, whoever wrote it. The file must always be there: etcd that is
-// configured with it refuses every connection while it cannot read it (v3.7.3
+// configured with it refuses every connection while it cannot read it (v3.7.5
 // client/pkg/transport/listener_tls.go, checkCRL), and it cannot be configured later
 // without a restart.
 func (a *Authority) keepRevoked(path string, write Write) error {

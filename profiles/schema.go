@@ -278,7 +278,7 @@ func etcdSchema() []key {
 	}
 }
 
-// The limits of etcd v3.7.3 embed/config.go Validate for the two times, and a
+// The limits of etcd v3.7.5 embed/config.go Validate for the two times, and a
 // range for the heartbeat that a network can keep.
 const (
 	minHeartbeat  = 10 * time.Millisecond

@@ -162,7 +162,7 @@ func (f flags) path(cwd, name, otherwise string) string {
 }
 
 // settings reads flags and variables as etcd does: a flag counts more than its variable, and a configuration file more
-// than all of them (etcd v3.7.3 server/etcdmain/config.go). root shows the files as the server sees them.
+// than all of them (etcd v3.7.5 server/etcdmain/config.go). root shows the files as the server sees them.
 func settings(args, environ []string, cwd, root string) (flags, error) {
 	set := flags{}
 	for _, v := range environ {

@@ -125,7 +125,7 @@ func (i *Issuer) refuse() error {
 }
 
 // request is what a certificate of an application is asked for with. etcd takes the common name for the user, and
-// refuses the JSON gateway to a certificate that has one (v3.7.3 server/embed/serve.go).
+// refuses the JSON gateway to a certificate that has one (v3.7.5 server/embed/serve.go).
 func request(name string, gateway bool) profiles.Request {
 	if gateway {
 		name = ""

@@ -462,7 +462,7 @@ func (x *restorer) tellLeft(ctx context.Context) error {
 		return nil
 	}
 	// If all revisions since the comparison are this restore's, no client has written. A transaction makes one revision
-	// (etcd v3.7.3 server/storage/mvcc/kvstore_txn.go, End).
+	// (etcd v3.7.5 server/storage/mvcc/kvstore_txn.go, End).
 	if revision, err := x.now.Revision(ctx); err == nil && revision == x.done.Revision+x.commits {
 		return nil
 	}

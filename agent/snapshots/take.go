@@ -226,7 +226,7 @@ func compare(ctx context.Context, c *etcd.Client, voters []voter, known *control
 	leads := func(v voter) int { return oneIf(v.said != nil && v.said.Leader == v.ID) }
 	voters = slices.SortedStableFunc(slices.Values(voters), func(x, y voter) int { return leads(x) - leads(y) })
 	// At a compaction's own revision, as under NOSPACE, a member answers with the hash of the history that it dropped
-	// (etcd v3.7.3 server/storage/mvcc/hash.go, HashByRev). Its present hash does as well while nothing is written.
+	// (etcd v3.7.5 server/storage/mvcc/hash.go, HashByRev). Its present hash does as well while nothing is written.
 	at := known.Revision
 	if at == known.Compacted {
 		at = 0

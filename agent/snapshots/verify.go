@@ -164,7 +164,7 @@ func isPacked(from *bufio.Reader) bool {
 	return string(head) == "\x1f\x8b"
 }
 
-// A bbolt database has this number behind the header of its first page (bbolt v1.5.0 internal/common/types.go).
+// A bbolt database has this number behind the header of its first page (bbolt v1.5.1 internal/common/types.go).
 const (
 	boltMagic   = 0xED0CDAED
 	boltMagicAt = 16

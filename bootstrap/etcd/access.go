@@ -6,7 +6,7 @@ import (
 )
 
 // RootUser is etcd's administrator. Access control cannot be enabled without a user of
-// this name (v3.7.3 server/auth/store.go, AuthEnable).
+// this name (v3.7.5 server/auth/store.go, AuthEnable).
 const RootUser = "root"
 
 // access tells whether etcd's access control shuts the agent out: it may then neither

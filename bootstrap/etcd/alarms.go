@@ -13,7 +13,7 @@ import (
 	"muster/bootstrap"
 )
 
-// alarmsIn finds the alarms among what a member complains of (etcd v3.7.3
+// alarmsIn finds the alarms among what a member complains of (etcd v3.7.5
 // server/etcdserver/api/v3rpc/maintenance.go, Status): each is an AlarmMember as text,
 // "memberID:123 alarm:NOSPACE". Between fields protobuf puts one space or two, and
 // leaves out an ID of zero: that alarm is our own fence. To ask for them with their

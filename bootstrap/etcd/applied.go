@@ -14,7 +14,7 @@ const appliedEvery = 5 * time.Second
 // applied tells how far a server has applied its log, as of one look ago, and only when
 // it is further than was told. What is told is on this board's disk: others hold the disk
 // against it. A leader applies what the others have on disk before its own has it (etcd
-// v3.7.3 server/etcdserver/raft.go, start), and on a card that stalls that takes longer
+// v3.7.5 server/etcdserver/raft.go, start), and on a card that stalls that takes longer
 // than any time to wait. So it is told only when raft has had it saved, too.
 type applied struct {
 	waited time.Duration // since the last look, as polls count it

@@ -22,7 +22,7 @@ const (
 )
 
 // etcd writes an incoming database to a file with this prefix, and renames it to one with this suffix when it is whole
-// (v3.7.3 server/etcdserver/api/snap/db.go, SaveDBFrom).
+// (v3.7.5 server/etcdserver/api/snap/db.go, SaveDBFrom).
 const (
 	incomingPrefix = "tmp"
 	receivedSuffix = ".snap.db"

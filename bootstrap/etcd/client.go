@@ -71,7 +71,7 @@ func member(id uint64, name string, peerURLs, clientURLs []string, learner bool)
 		m.PeerURL = peerURLs[0]
 	}
 	// Each member publishes its client URLs when it is ready for the first time. Its name says nothing: founders have
-	// theirs from the initial cluster. etcd v3.7.3 judges alike (server/etcdserver/cluster_util.go,
+	// theirs from the initial cluster. etcd v3.7.5 judges alike (server/etcdserver/cluster_util.go,
 	// isMemberBootstrapped).
 	m.Started = len(clientURLs) > 0
 	return m
@@ -194,7 +194,7 @@ func (c *Client) Status(ctx context.Context, endpoint string) (Status, error) {
 
 // Probe asks the server behind a peer URL which cluster it is of. It needs no
 // quorum and no readiness: the peer port answers as soon as the server has
-// started (etcd v3.7.3 server/etcdserver/api/etcdhttp/peer.go). It waits up to
+// started (etcd v3.7.5 server/etcdserver/api/etcdhttp/peer.go). It waits up to
 // 2 s or until ctx ends; an error means that nothing is known.
 func Probe(ctx context.Context, peerURL string, files TLSFiles) (cluster string, err error) {
 	cluster, _, err = askPeer(ctx, peerURL, files)

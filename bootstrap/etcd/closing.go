@@ -26,7 +26,7 @@ func newClosing() *closing {
 }
 
 // hold makes s wait for the calls under way before it closes its database, and refuses later ones. The server waits for
-// its attached goroutines first (etcd v3.7.3 server/etcdserver/server.go).
+// its attached goroutines first (etcd v3.7.5 server/etcdserver/server.go).
 func (c *closing) hold(s *etcdserver.EtcdServer) {
 	s.GoAttach(func() {
 		<-s.StoppingNotify()

@@ -156,7 +156,7 @@ func (c *Config) UnmarshalJSON(b []byte) error {
 // Version is the version of the etcd that is built in, e.g. "3.7.3".
 func Version() string { return version.Version }
 
-// Unagreed is the version of a new cluster until its leader has heard from all members (etcd v3.7.3
+// Unagreed is the version of a new cluster until its leader has heard from all members (etcd v3.7.5
 // server/etcdserver/version/monitor.go, decideClusterVersion).
 func Unagreed() string { return version.MinClusterVersion }
 

@@ -122,7 +122,7 @@ func (c *Child) StepDown() error { return c.cmd.Process.Signal(stepDownSignal) }
 //
 // MoveLeader would first bring the successor's log up to date, over the link that is too slow for that. So the follower
 // is only told to campaign, as at the end of a transfer. An election is always safe: entries that it drops were never
-// committed (raft v3.7.0 raft.go, stepFollower; etcd v3.7.3 server/etcdserver/server.go, MoveLeader).
+// committed (raft v3.7.0 raft.go, stepFollower; etcd v3.7.5 server/etcdserver/server.go, MoveLeader).
 func stepDownOnRequest(ctx context.Context, transport rafthttp.Transporter) {
 	asked := make(chan os.Signal, 1)
 	signal.Notify(asked, stepDownSignal)

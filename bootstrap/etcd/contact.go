@@ -22,7 +22,7 @@ var ErrHungUp = errors.New("the member hangs up after the TLS handshake")
 // Contact is one connection to a member. It never reconnects, so all its answers come from one process.
 //
 // Its calls need no role and no login: access control accepts any certificate for them, also one without a name (etcd
-// v3.7.3 server/etcdserver/v3_server.go, requireAuthInfo).
+// v3.7.5 server/etcdserver/v3_server.go, requireAuthInfo).
 type Contact struct {
 	conn *heardConn
 	rpc  *grpc.ClientConn

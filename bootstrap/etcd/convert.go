@@ -33,7 +33,7 @@ func (a Apart) Convert(ctx context.Context, from Stock, dir string) error {
 // and etcd 3.7 dies of such a request (server/etcdserver/apply/apply.go, "unmarshal should never fail").
 func WritesV2(version string) bool { return Minor(version) > 0 && Minor(version) < 6 }
 
-// refuseOlderPeers makes this process and all servers before 3.7 reject each other's raft messages (v3.7.3
+// refuseOlderPeers makes this process and all servers before 3.7 reject each other's raft messages (v3.7.5
 // server/etcdserver/api/rafthttp/util.go, checkVersionCompatibility). To raft that is a network partition, which it
 // survives. The suffix keeps the value apart from every real cluster version: etcd does not migrate its storage while
 // the two are equal (server/etcdserver/version/monitor.go).

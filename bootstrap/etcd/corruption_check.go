@@ -37,7 +37,7 @@ func setCorruptionCheck(e *embed.Config) error {
 }
 
 // compare checks a restarted member's data against its peers', in place of the feature gate InitialCorruptCheck (etcd
-// v3.7.3 server/etcdserver/corrupt.go). That check ends a member that differs from any peer, so one corrupt member
+// v3.7.5 server/etcdserver/corrupt.go). That check ends a member that differs from any peer, so one corrupt member
 // would keep every good one from starting.
 //
 // The channel yields an error only if a majority of the voters agrees on another hash. Any other difference raises the
@@ -105,7 +105,7 @@ func tallyPeers(ctx context.Context, c Config, e *embed.Etcd) bootstrap.Tally {
 }
 
 // compacted waits for the local compaction in progress, if any. A request for a revision that is compacted already
-// changes nothing, and queues behind the others (etcd v3.7.3 server/storage/mvcc/kvstore.go, updateCompactRev).
+// changes nothing, and queues behind the others (etcd v3.7.5 server/storage/mvcc/kvstore.go, updateCompactRev).
 func compacted(ctx context.Context, e *embed.Etcd) bool {
 	var done <-chan struct{}
 	return attached(e.Server, func() { done, _ = e.Server.KV().Compact(traceutil.TODO(), -1) }) && waited(ctx, e, done)

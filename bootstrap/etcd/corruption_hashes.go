@@ -21,7 +21,7 @@ const (
 	// whole database.
 	hashConnectTimeout = 3 * time.Second
 	hashTimeout        = time.Minute
-	// keptHashes is how many compaction hashes a member keeps (etcd v3.7.3 server/storage/mvcc/hash.go).
+	// keptHashes is how many compaction hashes a member keeps (etcd v3.7.5 server/storage/mvcc/hash.go).
 	keptHashes = 10
 )
 

@@ -15,7 +15,7 @@ const (
 	writesEvery = time.Hour
 	// manyWrites is the number of writes needed for a meaningful 99th percentile.
 	manyWrites = 1000
-	// writeTimes names etcd's histogram of WAL fsync durations, in seconds (v3.7.3 server/storage/wal/metrics.go).
+	// writeTimes names etcd's histogram of WAL fsync durations, in seconds (v3.7.5 server/storage/wal/metrics.go).
 	writeTimes = "etcd_disk_wal_fsync_duration_seconds"
 )
 

@@ -203,7 +203,7 @@ func setTLS(e *embed.Config, c Config) {
 		CRLFile: c.Revoked}
 	e.PeerTLSInfo, e.ClientTLSInfo = info, info
 	// A certificate without names passes etcd's own comparison, and its holder could
-	// speak raft (v3.7.3 client/pkg/transport/listener_tls.go, checkCertSAN).
+	// speak raft (v3.7.5 client/pkg/transport/listener_tls.go, checkCertSAN).
 	if c.PeerName != "" {
 		e.PeerTLSInfo.AllowedHostnames = []string{c.PeerName}
 		// That name alone makes a peer. etcd's comparison of the caller's address with its certificate would refuse a

@@ -17,7 +17,7 @@ import (
 // Utl runs the real etcdutl with args, which exclude the program name. It returns usage errors; a failing command exits
 // the process with etcdutl's exit code.
 //
-// The root command is rebuilt here from etcdutl's subcommands, because v3.7.3 defines it in package main.
+// The root command is rebuilt here from etcdutl's subcommands, because v3.7.5 defines it in package main.
 func Utl(args []string) error {
 	root := &cobra.Command{Use: "etcdutl", Short: "An administrative command line tool for etcd3."}
 	flags := root.PersistentFlags()
@@ -31,7 +31,7 @@ func Utl(args []string) error {
 	return root.Execute()
 }
 
-// onCopy makes a read-only command work on a copy of its file. etcdutl v3.7.3 opens the file for writing in "hashkv",
+// onCopy makes a read-only command work on a copy of its file. etcdutl v3.7.5 opens the file for writing in "hashkv",
 // which breaks the checksum, so that the snapshot can no longer be restored.
 func onCopy(verb *cobra.Command) *cobra.Command {
 	run := verb.Run

@@ -12,7 +12,7 @@ import (
 
 // failover ends the calls that wait for an answer which will not come; etcd would hold them for its request timeout.
 //
-// A member's proposals reach the leader in order, and are applied in order (raft v3.7.0 node.go; etcd v3.7.3
+// A member's proposals reach the leader in order, and are applied in order (raft v3.7.0 node.go; etcd v3.7.5
 // server/etcdserver/api/rafthttp/peer.go). So a call that still waits when a later proposal of this member, the
 // barrier, has been applied was lost on its way. DESIGN.md has the reasoning.
 type failover struct {

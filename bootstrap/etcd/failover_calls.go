@@ -17,7 +17,7 @@ const (
 	mostDrops = int(5 * time.Second / dropPause)
 )
 
-// options intercepts the server's calls. The JSON gateway is a gRPC client of the same server (etcd v3.7.3
+// options intercepts the server's calls. The JSON gateway is a gRPC client of the same server (etcd v3.7.5
 // server/embed/serve.go, registerGateway), so its calls pass here too.
 func (f *failover) options() []grpc.ServerOption {
 	return []grpc.ServerOption{grpc.ChainUnaryInterceptor(f.unary), grpc.ChainStreamInterceptor(f.stream)}
@@ -111,7 +111,7 @@ type renewal struct {
 	repeats int
 }
 
-// renewals is the stream as one handler sees it. The handler receives and answers in turn (etcd v3.7.3
+// renewals is the stream as one handler sees it. The handler receives and answers in turn (etcd v3.7.5
 // server/etcdserver/api/v3rpc/lease.go), so after a sweep has ended its call, it never touches the real stream again.
 type renewals struct {
 	grpc.ServerStream

@@ -15,7 +15,7 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// callKind says how a call depends on the leader (etcd v3.7.3 server/etcdserver/v3_server.go).
+// callKind says how a call depends on the leader (etcd v3.7.5 server/etcdserver/v3_server.go).
 type callKind int
 
 const (
@@ -57,7 +57,7 @@ func proposalDropped(err error) bool {
 	return status.Convert(err).Message() == raft.ErrProposalDropped.Error()
 }
 
-// kindOf classifies a unary call. For a queueCall it also returns the key that the call writes (etcd v3.7.3
+// kindOf classifies a unary call. For a queueCall it also returns the key that the call writes (etcd v3.7.5
 // client/v3/concurrency, mutex.go and election.go).
 func kindOf(method string, request any) (kind callKind, key string) {
 	switch r := request.(type) {

@@ -68,13 +68,13 @@ var systemWords = []struct {
 const conflictWords = "conflict with committed entry"
 
 // downgradeWords are the panic of a member that learns of a newer cluster version from its log, before the database
-// has that version (etcd v3.7.3 server/etcdserver/version/downgrade.go).
+// has that version (etcd v3.7.5 server/etcdserver/version/downgrade.go).
 const downgradeWords = "invalid downgrade; server version is lower"
 
 // boundsWords are the Go runtime's, when bbolt follows a size or an offset with a flipped bit.
 var boundsWords = []string{"runtime error: slice bounds out of range", "runtime error: index out of range"}
 
-// damageWords are what etcd v3.7.3, raft v3.7.0 and bbolt v1.5.0 say when what
+// damageWords are what etcd v3.7.5, raft v3.7.0 and bbolt v1.5.1 say when what
 // they read cannot be right. Words that a full disk, missing rights or another
 // version of etcd could explain are not among them: good data would be set aside.
 var damageWords = []string{

@@ -15,7 +15,7 @@ import (
 
 const (
 	// barrierWait is how long a founder waits for the first founder's server. etcd probes its peers one by one, and
-	// loses a second on each port that is bound but not yet served (v3.7.3 server/etcdserver/cluster_util.go
+	// loses a second on each port that is bound but not yet served (v3.7.5 server/etcdserver/cluster_util.go
 	// isMemberBootstrapped). The start barrier avoids such ports.
 	barrierWait = 3 * time.Second
 	// probeInterval is the shortest pause between two probes of a peer port that is still closed.

@@ -43,7 +43,7 @@ func unhurried(cs []Config) []Config {
 }
 
 // TestFirstElectionDoesNotWaitForATimeout founds a cluster, and starts it again after a power cut. etcd by itself
-// hurries only where there are more than two members (v3.7.3 server/etcdserver/server.go, adjustTicks).
+// hurries only where there are more than two members (v3.7.5 server/etcdserver/server.go, adjustTicks).
 func TestFirstElectionDoesNotWaitForATimeout(t *testing.T) {
 	t.Parallel()
 	cs := unhurried(members(t, 2, certificates(t)))

@@ -102,7 +102,7 @@ func inspect(dir string, beside []string, read func(path string) (dbFacts, error
 	return d, nil
 }
 
-// judge is the table of what etcd v3.7.3 does with a directory at its start.
+// judge is the table of what etcd v3.7.5 does with a directory at its start.
 func judge(log logFacts, db dbFacts) (bootstrap.DiskState, string) {
 	switch {
 	case log.why != "":
@@ -120,7 +120,7 @@ func judge(log logFacts, db dbFacts) (bootstrap.DiskState, string) {
 	case db.size > 0 && db.why != "":
 		return bootstrap.DiskDamaged, db.why
 	case db.taken > log.end.Index && log.end.Index > 0:
-		// etcd starts all the same, and passes over new entries until it is as far again (v3.7.3 server/etcdserver/
+		// etcd starts all the same, and passes over new entries until it is as far again (v3.7.5 server/etcdserver/
 		// server.go, applyEntryNormal): they would be acknowledged and lost.
 		return bootstrap.DiskDamaged, fmt.Sprintf("the log was cut short: it ends at entry %d, but the database has "+
 			"applied entry %d", log.end.Index, db.taken)
@@ -175,7 +175,7 @@ type foresight struct {
 
 // foreseen tells the member and cluster ID that a start with c would have, if
 // that can be told without starting: the log has them, or they follow from the
-// initial cluster (etcd v3.7.3 membership.NewClusterFromURLsMap). A member
+// initial cluster (etcd v3.7.5 membership.NewClusterFromURLsMap). A member
 // that joins gets its cluster ID from the others.
 func foreseen(c Config, lg *zap.Logger) foresight {
 	log, err := readNewest(datadir.ToWALDir(c.Dir), true)

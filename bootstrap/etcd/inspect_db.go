@@ -81,7 +81,7 @@ func valueIn(tx *bolt.Tx, bucket, key []byte) []byte {
 	return nil
 }
 
-// clusterVersion is the lowest version among the members when they last agreed on it (etcd v3.7.3
+// clusterVersion is the lowest version among the members when they last agreed on it (etcd v3.7.5
 // server/storage/schema/membership.go).
 func clusterVersion(tx *bolt.Tx) string {
 	return string(valueIn(tx, schema.Cluster.Name(), schema.ClusterClusterVersionKeyName))

@@ -10,7 +10,7 @@ import (
 
 // logEnd finds where a log ends while its records go by. The last entry that was
 // written counts, not the one with the highest index: etcd appends what overwrites a
-// tail, and reads it back so (etcd v3.7.3 server/storage/wal/wal.go, ReadAll).
+// tail, and reads it back so (etcd v3.7.5 server/storage/wal/wal.go, ReadAll).
 type logEnd struct {
 	term, commit uint64         // of the last state
 	entry        bootstrap.Mark // the last one

@@ -186,7 +186,7 @@ func TestInspect(t *testing.T) {
 }
 
 // middleRecord is the offset of a record with half of them before it. Each begins with its length, and its padding in
-// the highest byte (etcd v3.7.3 server/storage/wal/encoder.go, encodeFrameSize).
+// the highest byte (etcd v3.7.5 server/storage/wal/encoder.go, encodeFrameSize).
 func middleRecord(t *testing.T, path string) int64 {
 	t.Helper()
 	b, err := os.ReadFile(path)

@@ -12,7 +12,7 @@ import (
 // listedAsAnother says how the IDs that a joining member would get differ from
 // those that c wants, or nothing; nothing too if no member answers or has heard
 // of this one, which is then etcd's to judge. etcd takes the ID that is listed for
-// the peer URL (v3.7.3 server/etcdserver/bootstrap.go, bootstrapExistingClusterNoWAL):
+// the peer URL (v3.7.5 server/etcdserver/bootstrap.go, bootstrapExistingClusterNoWAL):
 // if that is not the one that was added for this data directory, the directory
 // must not begin a life as somebody else.
 func listedAsAnother(ctx context.Context, c Config, seen foresight) (why string) {

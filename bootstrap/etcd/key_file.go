@@ -131,7 +131,7 @@ func (e extraction) write(tx *bolt.Tx, to *gob.Encoder) error {
 }
 
 // records replays the history as a starting server does, and returns the last record of each key that exists. Such a
-// server also finishes a scheduled compaction (v3.7.3 server/storage/mvcc/kvstore.go, restore).
+// server also finishes a scheduled compaction (v3.7.5 server/storage/mvcc/kvstore.go, restore).
 func (e extraction) records(tx *bolt.Tx) (map[string][]byte, error) {
 	meta, keys := tx.Bucket(schema.Meta.Name()), tx.Bucket(schema.Key.Name())
 	if meta == nil || keys == nil {

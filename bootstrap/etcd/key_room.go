@@ -35,7 +35,7 @@ func (k Key) StoredSize() int64 {
 	if k.Lease != 0 {
 		record += leaseField
 	}
-	// A leaf is filled to 90 %, has at least two records, and takes whole pages (etcd v3.7.3
+	// A leaf is filled to 90 %, has at least two records, and takes whole pages (etcd v3.7.5
 	// server/storage/backend/batch_tx.go, unsafePut; bbolt node.go, splitIndex).
 	records := max((page*9/10-pageHeader)/record, 2)
 	return (pageHeader + records*record + page - 1) / page * page / records

@@ -99,7 +99,7 @@ const slowestWrite = 128 << 10
 const surelyTaken = 1 << 20
 
 // Commit makes all changes in one transaction. done is false, and nothing is changed, if one of the keys is not as it
-// was seen. By default etcd takes 128 changes at once, and 1.5 MB (v3.7.3 server/embed/config.go).
+// was seen. By default etcd takes 128 changes at once, and 1.5 MB (v3.7.5 server/embed/config.go).
 func (c *Client) Commit(ctx context.Context, writes []Write) (done bool, err error) {
 	size := 0
 	for _, w := range writes {

@@ -175,7 +175,7 @@ func displayLevel(level zerolog.Level, text string, p phase) zerolog.Level {
 	}
 }
 
-// alwaysNoise lists the warnings and errors of etcd v3.7.3 that no owner can act on. A lost peer is still logged once,
+// alwaysNoise lists the warnings and errors of etcd v3.7.5 that no owner can act on. A lost peer is still logged once,
 // as "peer became inactive".
 var alwaysNoise = []string{
 	// Caused by Muster's settings: clients and health checks share a port, and JWT is unused.

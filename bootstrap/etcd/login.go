@@ -139,7 +139,7 @@ func (l *logins) drop(t ticket, s *session) {
 }
 
 // valid reports whether a session may still be used. The ticket is opened again after each change of users, because a
-// member that learns of a new password from a raft snapshot keeps the old tokens (etcd v3.7.3 server/auth/store.go,
+// member that learns of a new password from a raft snapshot keeps the old tokens (etcd v3.7.5 server/auth/store.go,
 // Recover).
 func (l *logins) valid(t ticket, s *session) bool {
 	if s.token == "" {

@@ -76,7 +76,7 @@ func (l *logins) stream(server any, s grpc.ServerStream, _ *grpc.StreamServerInf
 	return next(server, s)
 }
 
-// ticketOf returns the ticket of a call, or "". It looks where etcd looks for a token (etcd v3.7.3
+// ticketOf returns the ticket of a call, or "". It looks where etcd looks for a token (etcd v3.7.5
 // server/auth/store.go, AuthInfoFromCtx).
 func ticketOf(ctx context.Context) ticket {
 	tokens := metadata.ValueFromIncomingContext(ctx, rpctypes.TokenFieldNameGRPC)

@@ -25,7 +25,7 @@ var (
 	// ErrNotInSync: the learner lacks more than a tenth of the leader's log.
 	ErrNotInSync = errors.New("the learner is not in sync")
 	// ErrUnhealthy: the change could cost the quorum now, since members are down,
-	// not started, or connected for less than 5 s (etcd v3.7.3
+	// not started, or connected for less than 5 s (etcd v3.7.5
 	// server/etcdserver/server.go, HealthInterval). Try again later.
 	ErrUnhealthy = errors.New("the cluster is not healthy enough")
 	// ErrTooManyLearners: there is a learner already.

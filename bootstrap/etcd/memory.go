@@ -23,7 +23,7 @@ const (
 )
 
 // startMemory is how many bytes of memory a start with a data directory can need beyond leastMemory. The log is read as
-// a whole. The smallest entry of the database, 44 bytes, becomes some 170 in etcd's index (v3.7.3
+// a whole. The smallest entry of the database, 44 bytes, becomes some 170 in etcd's index (v3.7.5
 // storage/mvcc/key_index.go). An error means that nobody knows: then no start may be ended for its memory.
 func startMemory(dir string) (int64, error) {
 	size, err := DatabaseSize(dir)

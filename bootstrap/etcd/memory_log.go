@@ -14,7 +14,7 @@ import (
 )
 
 // logBound bounds the raft log by bytes. etcd counts only entries, trims at most once in 100 of them, and not at all
-// from the start of a database transfer until 30 s after it (etcd v3.7.3 server/etcdserver/server.go, compactRaftLog).
+// from the start of a database transfer until 30 s after it (etcd v3.7.5 server/etcdserver/server.go, compactRaftLog).
 //
 // Each time a quarter of the budget has been applied, logBound asks for a raft snapshot, which bounds the WAL that a
 // start reads into memory, and drops the oldest entries beyond the budget. Small values never reach the budget.

@@ -27,7 +27,7 @@ func Metrics(ctx context.Context, clientURL string, files TLSFiles, to io.Writer
 }
 
 // publishQuota makes etcd's metrics name the quota without the headroom, which the live data may not use. Alerts
-// compare the database with that metric (etcd v3.7.3 server/storage/metrics.go).
+// compare the database with that metric (etcd v3.7.5 server/storage/metrics.go).
 func publishQuota(bytes int64) {
 	all := prometheus.DefaultGatherer
 	prometheus.DefaultGatherer = prometheus.GathererFunc(func() ([]*dto.MetricFamily, error) {

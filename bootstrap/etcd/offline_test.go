@@ -44,7 +44,7 @@ func endless(t *testing.T, path, bucket string) {
 	if err := errors.Join(err, b.Close()); err != nil {
 		t.Fatal(err)
 	}
-	// bbolt v1.5.0 internal/common/page.go: ID, flags, count, overflow; then position and size of the key, and the
+	// bbolt v1.5.1 internal/common/page.go: ID, flags, count, overflow; then position and size of the key, and the
 	// page.
 	branch := make([]byte, 16+16+1)
 	binary.LittleEndian.PutUint64(branch, page)

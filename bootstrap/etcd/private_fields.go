@@ -12,7 +12,7 @@ import (
 )
 
 // privateFields are all the unexported fields of a server that Muster uses. Each is set before the server starts, and
-// is safe for concurrent use (etcd v3.7.3 server/etcdserver/server.go, NewServer).
+// is safe for concurrent use (etcd v3.7.5 server/etcdserver/server.go, NewServer).
 type privateFields struct {
 	log       raftLog
 	transport rafthttp.Transporter

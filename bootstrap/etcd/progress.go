@@ -23,11 +23,11 @@ const (
 	// how far a member has come is new: 1 s.
 	matchEvery = int(time.Second / pollEvery)
 	// readyPercent is etcd's criterion for promoting a learner
-	// (etcd v3.7.3 server/etcdserver/server.go, readyPercentThreshold).
+	// (etcd v3.7.5 server/etcdserver/server.go, readyPercentThreshold).
 	readyPercent = 0.9
 )
 
-// raftStatus is what raft says of itself. The server exports no way to it but this variable (etcd v3.7.3
+// raftStatus is what raft says of itself. The server exports no way to it but this variable (etcd v3.7.5
 // server/etcdserver/raft.go), which yields nil before raft is started. Its answer
 // comes from raft's own goroutine, or is empty when that has ended (raft v3.7.0
 // node.go, Status); no one who has to answer an order waits for it all the same.

@@ -31,7 +31,7 @@ const readdressLockWait = 2 * time.Second
 // win all the same: then [EventMembers] tells, and the second time they do not.
 // Tell the cluster by UpdatePeerURL as soon as there is a quorum.
 //
-// What holds (etcd v3.7.3): a start with a log takes members from the bucket
+// What holds (etcd v3.7.5): a start with a log takes members from the bucket
 // "members" of the database and from nowhere else (server/etcdserver/api/
 // membership/cluster.go, Recover); the keys of that bucket and isLearner are
 // raft's configuration and must not be touched; hashes that members compare do

@@ -166,7 +166,7 @@ func readTail(dir string, taken uint64) (tail [][]byte, err error) {
 		return nil, fmt.Errorf("open the log: %w", err)
 	}
 	_, _, entries, err := w.ReadAll()
-	// A log that was opened for reading always fails to close: v3.7.3 closes a directory that it has not opened.
+	// A log that was opened for reading always fails to close: v3.7.5 closes a directory that it has not opened.
 	_ = w.Close()
 	if err != nil {
 		return nil, fmt.Errorf("read the log: %w", err)
@@ -196,7 +196,7 @@ func readTail(dir string, taken uint64) (tail [][]byte, err error) {
 }
 
 // isV2Request reports whether a request belongs to etcd's v2 API. Servers before 3.6 log such requests, at least their
-// own name at each start. No v3 key depends on them, and v3.7.3 cannot decode them. Their field 2 is the method; later
+// own name at each start. No v3 key depends on them, and v3.7.5 cannot apply them. Their field 2 is the method; later
 // requests reserve that number (api/etcdserverpb/raft_internal.proto).
 func isV2Request(request []byte) bool {
 	for len(request) > 0 {
@@ -249,7 +249,7 @@ func appendTail(dir string, tail [][]byte) (err error) {
 	return w.Sync()
 }
 
-// raise bumps the revision into a generation's range and marks all history as compacted. etcdutl v3.7.3 does the same
+// raise bumps the revision into a generation's range and marks all history as compacted. etcdutl v3.7.5 does the same
 // (snapshot/v3_snapshot.go, modifyLatestRevision), but too early: before the rest of the log is applied.
 func raise(dir string, generation uint64, least int64) (made Remade, err error) {
 	err = updateDatabase(datadir.ToBackendFileName(dir), func(tx *bolt.Tx) error {

@@ -21,7 +21,7 @@ import (
 // [Readdress]. Each start replays the log from its last snapshot, and while
 // entries that the database has taken in change nothing there any more, an update
 // of a peer URL still changes the list in memory, and whom the server dials (etcd
-// v3.7.3 server/etcdserver/api/membership/cluster.go, UpdateRaftAttributes;
+// v3.7.5 server/etcdserver/api/membership/cluster.go, UpdateRaftAttributes;
 // server/etcdserver/server.go, applyConfChange).
 //
 // It changes nothing if there is no such update. It fails on a log whose last
@@ -33,8 +33,8 @@ func holdAddresses(dir string, lg *zap.Logger) error {
 }
 
 // fold keeps a stopped member from replaying what its database has taken in. The log of a server before 3.6 holds
-// requests that v3.7.3 does not know and dies of (server/etcdserver/apply/apply.go, "unmarshal should never fail"), in
-// a small cluster for years. It fails if the database lacks one of them.
+// requests of the v2 API, in a small cluster for years. v3.7.5 drops those with a member's name or the cluster's version,
+// and panics at all others (server/etcdserver/apply/apply.go, Apply). fold fails if the database lacks one of them.
 func fold(dir string) error {
 	return replayFrom(dir, 0, zap.NewNop(), func(entries []*raftpb.Entry, t taken) (last *raftpb.Entry, err error) {
 		for _, e := range entries {

@@ -14,7 +14,7 @@ import (
 	"muster/internal/problem"
 )
 
-// lockLease is the restart lock: a lease with a fixed ID, which etcd grants to only one caller (etcd v3.7.3
+// lockLease is the restart lock: a lease with a fixed ID, which etcd grants to only one caller (etcd v3.7.5
 // server/lease/lessor.go, ErrLeaseExists). A lease needs no key in the users' keyspace and expires by itself. The IDs
 // that etcd picks collide with this one as rarely as with each other.
 const lockLease clientv3.LeaseID = 0x6d75737465720001

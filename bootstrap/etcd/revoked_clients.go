@@ -15,7 +15,7 @@ import (
 )
 
 // clientConns maps connections on the client port to their certificates, so that a revocation closes only the affected
-// connections. etcd checks the revocation list only during the handshake (v3.7.3 client/pkg/transport/listener_tls.go).
+// connections. etcd checks the revocation list only during the handshake (v3.7.5 client/pkg/transport/listener_tls.go).
 //
 // Only gRPC clients can be identified. Other clients, such as those of the JSON gateway, lose their connection at every
 // revocation and reconnect.

@@ -87,7 +87,7 @@ func (s *Snapshot) checkSum(path string) error {
 	if err != nil {
 		return err
 	}
-	// Pages are multiples of 512 bytes; etcdutl v3.7.3 tells a snapshot from a copied database in the same way.
+	// Pages are multiples of 512 bytes; etcdutl v3.7.5 tells a snapshot from a copied database in the same way.
 	if s.Size = info.Size(); s.Size%512 != sha256.Size {
 		return fmt.Errorf("%w: it does not end with a checksum, so it was cut short, or it is not a snapshot",
 			ErrUnsound)
@@ -136,7 +136,7 @@ func (s *Snapshot) readKeys(tx *bolt.Tx, at int64) error {
 }
 
 // newestRevision is that of the last change. Of a store that nobody wrote to it is 1. Compaction may have removed the
-// last change, a deletion (v3.7.3 server/storage/mvcc/kvstore.go, restore).
+// last change, a deletion (v3.7.5 server/storage/mvcc/kvstore.go, restore).
 func newestRevision(keys, meta *bolt.Bucket) int64 {
 	newest := max(1, revisionIn(meta, schema.FinishedCompactKeyName), revisionIn(meta, schema.ScheduledCompactKeyName))
 	if last, _ := keys.Cursor().Last(); last != nil {
@@ -146,7 +146,7 @@ func newestRevision(keys, meta *bolt.Bucket) int64 {
 }
 
 // replaced finds the changes, up to the last compaction, of keys that changed again after it and until a revision. etcd
-// leaves them out of its hash, as long as there is any key at all (v3.7.3 server/storage/mvcc, hash.go and
+// leaves them out of its hash, as long as there is any key at all (v3.7.5 server/storage/mvcc, hash.go and
 // key_index.go, keep).
 func replaced(keys *bolt.Bucket, compacted, at int64) (map[string]bool, error) {
 	if compacted == 0 {

@@ -31,7 +31,7 @@ func (c *Client) SaveSnapshot(ctx context.Context, w io.Writer) (revision int64,
 var ErrNotThere = errors.New("the member has not reached that revision")
 
 // Hash is etcd's checksum of all keys of a member and their history at a revision. Two of them can be compared only if
-// Compacted is the same. Of the revision at which it compacted last a member gives the hash from before that (v3.7.3
+// Compacted is the same. Of the revision at which it compacted last a member gives the hash from before that (v3.7.5
 // server/storage/mvcc/hash.go, hashStorage).
 type Hash struct {
 	Sum       uint32
@@ -49,6 +49,6 @@ func (c *Client) HashAt(ctx context.Context, clientURL string, revision int64) (
 	if err != nil {
 		return Hash{}, fmt.Errorf("hash of %s: %w", clientURL, err)
 	}
-	// A member that never compacted says -1 (v3.7.3 server/storage/mvcc/kvstore.go, NewStore).
+	// A member that never compacted says -1 (v3.7.5 server/storage/mvcc/kvstore.go, NewStore).
 	return Hash{Sum: r.Hash, Compacted: max(r.CompactRevision, 0), Revision: r.HashRevision}, nil
 }

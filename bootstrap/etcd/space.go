@@ -41,7 +41,7 @@ func compactAt(ctx context.Context, conn *grpc.ClientConn, revision int64) error
 }
 
 // awaitCompactions waits until a member has carried out all compactions, and has it commit. A compaction that is
-// refused as too old does both (v3.7.3 server/storage/mvcc/kvstore.go, updateCompactRev;
+// refused as too old does both (v3.7.5 server/storage/mvcc/kvstore.go, updateCompactRev;
 // server/etcdserver/v3_server.go, Compact).
 func awaitCompactions(ctx context.Context, conn *grpc.ClientConn) error {
 	if err := compactAt(ctx, conn, -1); !errors.Is(err, rpctypes.ErrCompacted) {

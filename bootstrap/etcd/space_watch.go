@@ -31,7 +31,7 @@ const (
 // spaceWatch reports the size of the server's database, changes of its alarms, and a defragmentation. A burst fills a
 // small quota within a second, and the agent's own polls are seconds apart.
 //
-// A defragmentation locks the database, and so stops the polls (v3.7.3 server/storage/backend/backend.go, defrag). A
+// A defragmentation locks the database, and so stops the polls (v3.7.5 server/storage/backend/backend.go, defrag). A
 // timer that each poll puts off then searches for the copy.
 type spaceWatch struct {
 	dir     string
@@ -89,7 +89,7 @@ func diskFree(dir string) int64 {
 	return max(int64(disk.Bavail)*int64(disk.Bsize)>>20<<20, 1)
 }
 
-// defragmentedPrefix begins the name of a defragmentation's copy (v3.7.3 server/storage/backend/backend.go, defrag).
+// defragmentedPrefix begins the name of a defragmentation's copy (v3.7.5 server/storage/backend/backend.go, defrag).
 const defragmentedPrefix = "db.tmp"
 
 // copyExists reports whether a defragmentation is writing its copy. dropPartialCopies has removed leftovers.

@@ -54,7 +54,7 @@ func changedFlags(e *embed.Config) map[string]string {
 	return values
 }
 
-// unboundFlags returns the flags that etcd copies into its configuration by hand (v3.7.3 server/etcdmain/config.go,
+// unboundFlags returns the flags that etcd copies into its configuration by hand (v3.7.5 server/etcdmain/config.go,
 // configFromCmdLine). TestStockEnvLeavesNothingOut fails if one that the child sets is missing here.
 func unboundFlags(e *embed.Config, extra []string) map[string]string {
 	list := func(urls []url.URL, more ...string) string {

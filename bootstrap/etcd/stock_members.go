@@ -22,7 +22,7 @@ import (
 
 // roster is a cluster's membership as etcd before 3.6 keeps it: in the v2 store, which each start rebuilds from a
 // snapshot file and the log. The list in the database is only a copy there, and often wrong: it misses promotions, and
-// after a restore it still has the members of the former cluster. etcd v3.7.3 reads nothing but the database.
+// after a restore it still has the members of the former cluster. etcd v3.7.5 reads nothing but the database.
 type roster struct {
 	members map[types.ID]*membership.Member
 	removed map[types.ID]bool

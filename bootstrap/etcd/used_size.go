@@ -24,7 +24,7 @@ func SizeInUse(dir string) (int64, error) { return sizeInUse(DatabasePath(dir)) 
 // Loose reports whether a tenth of a database is free. Any other fits a quota of which its data takes 90 %.
 func Loose(size, inUse int64) bool { return inUse > 0 && inUse < size/10*9 }
 
-// metaPage is the first page of a database (bbolt v1.5.0 internal/common/meta.go).
+// metaPage is the first page of a database (bbolt v1.5.1 internal/common/meta.go).
 type metaPage struct {
 	_        [24]byte // page header, magic, version
 	PageSize uint32

@@ -77,7 +77,7 @@ func (c *Client) setUser(ctx context.Context, name, password string, grants []Gr
 	case match == passwordOther:
 		_, err = c.c.UserChangePassword(ctx, name, password)
 	default:
-		// One that was made without a password never gets any (v3.7.3 server/auth/store.go, UserChangePassword).
+		// One that was made without a password never gets any (v3.7.5 server/auth/store.go, UserChangePassword).
 		has = nil
 		if _, err = c.c.UserDelete(ctx, name); err == nil {
 			_, err = c.c.UserAdd(ctx, name, password)

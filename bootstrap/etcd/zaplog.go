@@ -95,7 +95,7 @@ func zeroLevel(l zapcore.Level) zerolog.Level {
 
 // unlistedWords are etcd's panic when a client asks for the status of a member that is not in its own list, as in the
 // moment between its removal and its stop. Only the goroutines of requests get there, and they give their lock back as
-// they end (v3.7.3 server/etcdserver/api/membership/cluster.go, IsLocalMemberLearner). So the request alone ends, and
+// they end (v3.7.5 server/etcdserver/api/membership/cluster.go, IsLocalMemberLearner). So the request alone ends, and
 // the server stops as every removed member does.
 const unlistedWords = "failed to find local ID in cluster members"
 

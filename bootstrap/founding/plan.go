@@ -92,7 +92,7 @@ func (p Plan) InitialCluster() string {
 }
 
 // MemberID is the ID that etcd will give to the member on that board, false if
-// the plan does not name it. etcd v3.7.3
+// the plan does not name it. etcd v3.7.5
 // server/etcdserver/api/membership/member.go computeMemberID: the first 8 bytes,
 // big endian, of the SHA-1 of the sorted peer URLs and the token. There is one
 // peer URL per founder.
@@ -109,7 +109,7 @@ func (p Plan) memberID(f Founder) uint64 {
 	return binary.BigEndian.Uint64(sum[:8])
 }
 
-// ClusterID is the ID that etcd will give to the cluster. etcd v3.7.3
+// ClusterID is the ID that etcd will give to the cluster. etcd v3.7.5
 // server/etcdserver/api/membership/cluster.go genID: the first 8 bytes, big
 // endian, of the SHA-1 of the member IDs in ascending order.
 func (p Plan) ClusterID() uint64 {

@@ -71,7 +71,7 @@ func testPlan() Plan {
 }
 
 // The IDs were computed with another implementation of SHA-1, after the
-// formulas of etcd v3.7.3.
+// formulas of etcd v3.7.5.
 func TestPlanIDs(t *testing.T) {
 	p := testPlan()
 	for board, want := range map[string]uint64{"b211": 0xd18a1f5e3cca7d07, "b170": 0x929952aa934b60ea,
@@ -86,7 +86,7 @@ func TestPlanIDs(t *testing.T) {
 	if id := p.ClusterID(); id != 0xf2a69645cf9fd4db {
 		t.Errorf("cluster: %x", id)
 	}
-	// etcd v3.7.3 server/etcdserver/api/membership/member_test.go TestMemberTime,
+	// etcd v3.7.5 server/etcdserver/api/membership/member_test.go TestMemberTime,
 	// the member without time and token.
 	alone := Plan{Founders: []Founder{{Board: "b8", PeerURL: "http://10.0.0.8:2379"}}}
 	if id, _ := alone.MemberID("b8"); id != 14544069596553697298 {

@@ -168,7 +168,7 @@ func (h *byHand) due(context.Context, fleet.Roles, *boards.Board) (time.Time, er
 	return time.Now(), nil
 }
 
-// replace removes the dead voter first: etcd v3.7.3 adds nobody while a voter is down.
+// replace removes the dead voter first: etcd v3.7.5 adds nobody while a voter is down.
 func (h *byHand) replace(ctx context.Context, c fleet.Roles, dead *boards.Board) error {
 	voters := fleet.Without(c.Voters, dead)
 	if _, err := h.etcdctl(ctx, voters, "member", "remove", h.ids[dead]); err != nil {

@@ -17,7 +17,7 @@ import (
 const (
 	// hopeless is how long is waited for what never comes back.
 	hopeless = 20 * time.Second
-	// connectedFor is how long members have to be connected before etcd v3.7.3 adds another one
+	// connectedFor is how long members have to be connected before etcd v3.7.5 adds another one
 	// (server/etcdserver/server.go, HealthInterval), and a little more. The events that add one begin after it, or what
 	// they measure would be how long ago the members were started.
 	connectedFor = 6 * time.Second

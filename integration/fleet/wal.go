@@ -10,7 +10,7 @@ import (
 type Record struct{ Begin, End int }
 
 // walRecords finds the records in a file of etcd's write-ahead log, which is longer than what was written: etcd
-// v3.7.3 server/storage/wal/encoder.go, encodeFrameSize: 8 bytes, little endian, of which the lower 56 bits are the
+// v3.7.5 server/storage/wal/encoder.go, encodeFrameSize: 8 bytes, little endian, of which the lower 56 bits are the
 // length of what follows and, if the highest is set, the last 3 bits of the upper byte the padding behind it.
 func walRecords(data []byte) []Record {
 	var records []Record

@@ -47,7 +47,7 @@ var (
 		"etcd does not start without its data\ncheck that the file system is mounted, or switch on the other voters")
 	DataGoneVotersOn = cause("data/gone-voters-on", "etcd does not start without its data\ncheck that the file system "+
 		"is mounted\n"+onWithoutQuorum+"\n"+yieldMost)
-	// The keys cannot be read from a member: after a start, etcd v3.7.3 serves no client until it has seen a leader
+	// The keys cannot be read from a member: after a start, etcd v3.7.5 serves no client until it has seen a leader
 	// (server/embed/serve.go).
 	OnlyVoterDamaged = cause("data/only-voter", "the data stays untouched, because this board is the only voter\n"+
 		"if other boards of the fleet are off, switch them on first\n"+

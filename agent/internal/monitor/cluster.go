@@ -263,7 +263,7 @@ func sameVoter(before, r Reading) bool {
 		len(was.Errors) == 0
 }
 
-// readKeys finds out whether any key was ever written: an unwritten store has revision 1 (etcd v3.7.3
+// readKeys finds out whether any key was ever written: an unwritten store has revision 1 (etcd v3.7.5
 // server/storage/mvcc/kvstore.go). It reads the fence first, so that no write can follow the revision of a fenced
 // cluster.
 func readKeys(ctx context.Context, c *etcd.Client, fence bool) (fenced bool, keys bootstrap.Keys) {

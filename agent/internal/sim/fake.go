@@ -30,7 +30,7 @@ var (
 )
 
 // etcd's own periods: how long a connection must stand to count for a change
-// of the membership (v3.7.3 server/etcdserver/server.go HealthInterval), an
+// of the membership (v3.7.5 server/etcdserver/server.go HealthInterval), an
 // election, and how far the database on disk may be behind
 // (server/storage/backend BatchInterval).
 const (
@@ -142,7 +142,7 @@ func newFabric(now func() time.Duration, link func(from, to string) bool, broken
 
 func hexID(sum [20]byte) string { return fmt.Sprintf("%x", binary.BigEndian.Uint64(sum[:8])) }
 
-// memberID is etcd v3.7.3 server/etcdserver/api/membership/member.go
+// memberID is etcd v3.7.5 server/etcdserver/api/membership/member.go
 // computeMemberID; what is mixed in is the token, or the second of the addition.
 func memberID(url, mixed string) string { return hexID(sha1.Sum([]byte(url + mixed))) }
 

@@ -81,7 +81,7 @@ func (f *fabric) activeVoters(s *server, l list) int {
 	return n
 }
 
-// addLearner is etcd v3.7.3 server/etcdserver/server.go AddMember and
+// addLearner is etcd v3.7.5 server/etcdserver/server.go AddMember and
 // mayAddMember; second is the wall clock of s.
 func (f *fabric) addLearner(s *server, url string, second int64) (string, error) {
 	if _, err := f.leaderOf(s); err != nil {
@@ -156,7 +156,7 @@ func (f *fabric) isActive(l *server, id string) bool {
 	return ok || l.id == id
 }
 
-// remove is etcd v3.7.3 server/etcdserver/server.go mayRemoveMember.
+// remove is etcd v3.7.5 server/etcdserver/server.go mayRemoveMember.
 func (f *fabric) remove(s *server, id string) error {
 	if _, err := f.leaderOf(s); err != nil {
 		return err

@@ -87,7 +87,7 @@ func (f *fabric) streams() {
 }
 
 // farewell is how long a member that applied its own removal goes on, so that
-// the others learn of it (etcd v3.7.3 server/etcdserver/server.go, stopWithDelay).
+// the others learn of it (etcd v3.7.5 server/etcdserver/server.go, stopWithDelay).
 const farewell = time.Second
 
 // toldRemoved reports whether a member has learned of its removal: by applying it, or

@@ -292,7 +292,7 @@ func (e *Etcd) Facts(now time.Time) bootstrap.Etcd {
 		f.Proc = bootstrap.ProcStopped
 	}
 	if f.Proc == bootstrap.ProcRunning && !e.ready {
-		// etcd is ready only when its raft group has a leader (v3.7.3 server/etcdserver/server.go publishV3).
+		// etcd is ready only when its raft group has a leader (v3.7.5 server/etcdserver/server.go publishV3).
 		f.Quorum = bootstrap.QuorumLost
 	}
 	return f

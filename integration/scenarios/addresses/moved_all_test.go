@@ -91,7 +91,7 @@ func TestMovedAll_Replayed(t *testing.T) {
 		}
 	}
 	// No disk holds a database that is older than a snapshot in its log. etcd makes one at the first restart if the
-	// cluster began with version 3.0, which it takes for a downgrade (v3.7.3 server/etcdserver/apply/backend.go,
+	// cluster began with version 3.0, which it takes for a downgrade (v3.7.5 server/etcdserver/apply/backend.go,
 	// ClusterVersionSet). So that restart comes before the databases are copied.
 	f.Eventually("the members have agreed on their version", func(ctx context.Context) error {
 		said, _, _ := c.Leader.Run(ctx, "etcdctl", "endpoint", "status", "--cluster", "-w", "json")

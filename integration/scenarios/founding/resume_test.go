@@ -113,7 +113,7 @@ func plannedCluster(f *fleet.Fleet, b *boards.Board) string {
 	return clusterIDOf(urls, file.Record.Chosen.Token)
 }
 
-// clusterIDOf is the ID of a cluster that is founded with members of one peer URL each: etcd v3.7.3
+// clusterIDOf is the ID of a cluster that is founded with members of one peer URL each: etcd v3.7.5
 // server/etcdserver/api/membership, computeMemberID in member.go and genID in cluster.go.
 func clusterIDOf(peerURLs []string, token string) string {
 	var members []uint64

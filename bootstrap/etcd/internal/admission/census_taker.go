@@ -179,7 +179,7 @@ func (t *censusTaker) update() error {
 }
 
 // fillsQuota reports whether the bytes in use reach the quota. bbolt counts freed pages only two commits later, and not
-// at all while another transaction than etcd's own reads, such as a snapshot's (etcd v3.7.3
+// at all while another transaction than etcd's own reads, such as a snapshot's (etcd v3.7.5
 // server/storage/backend/backend.go, begin).
 func (t *censusTaker) fillsQuota() (fills bool) {
 	s := t.store.server

@@ -15,7 +15,7 @@ import (
 
 // A compaction copies the records beside each one that it drops, a thousand records at a time, and the member neither
 // writes nor renews leases meanwhile. Among large values that takes a slow card longer than a lock lasts. So such a
-// compaction is made in steps (etcd v3.7.3 server/storage/mvcc/kvstore_compaction.go).
+// compaction is made in steps (etcd v3.7.5 server/storage/mvcc/kvstore_compaction.go).
 const (
 	// leastStep is the bytes that a card of 3 MB/s copies in about half a second. The writes that are under way take
 	// most of a lock's time.

@@ -161,7 +161,7 @@ func lockRange(name []byte) *pb.RangeRequest {
 }
 
 // loadedKeys returns the most keys that etcd loads for a read. It loads one beyond the limit, and the whole range to
-// sort or filter it (etcd v3.7.3 server/etcdserver/txn/range.go).
+// sort or filter it (etcd v3.7.5 server/etcdserver/txn/range.go).
 func loadedKeys(r *pb.RangeRequest) int64 {
 	switch {
 	case len(r.RangeEnd) == 0:

@@ -74,7 +74,7 @@ func (g *Gate) admitBytes(ctx context.Context, c client, d *demand) error {
 	})
 }
 
-// raiseNoSpace does what etcd does at its own limit (etcd v3.7.3 server/etcdserver/api/v3rpc/quota.go).
+// raiseNoSpace does what etcd does at its own limit (etcd v3.7.5 server/etcdserver/api/v3rpc/quota.go).
 func (g *Gate) raiseNoSpace(ctx context.Context) error {
 	s := g.store.server
 	// After a failure the next write tries again.

@@ -7,7 +7,7 @@ import (
 )
 
 // A leader that waits for its disk confirms its leadership before it renews a lease, so the renewal queues behind all
-// writes under way (etcd v3.7.3 server/etcdserver/server.go, ensureLeadership). Large writes that follow each other on
+// writes under way (etcd v3.7.5 server/etcdserver/server.go, ensureLeadership). Large writes that follow each other on
 // a slow card make that queue longer than a lock lasts.
 const (
 	// slowWrite is the time from which a large write shows that the disks are behind.

@@ -45,7 +45,7 @@ func (g *Gate) reserve(ctx context.Context, c client, d *demand) (*grant, error)
 		// etcd lists the newest revision of each key.
 		return g.await(ctx, c, s.keys*50, "try again later")
 	case defragment:
-		// etcd commits its copy every 10,000 records (etcd v3.7.3 server/storage/backend/backend.go, defragLimit). The
+		// etcd commits its copy every 10,000 records (etcd v3.7.5 server/storage/backend/backend.go, defragLimit). The
 		// census may not have seen the last compaction yet.
 		need := min(s.records.most(10_000), g.store.server.Backend().SizeInUse())
 		return g.await(ctx, c, need, "try again later, or first delete large values and compact the history")

@@ -182,7 +182,7 @@ func (s *store) records(from mvcc.Revision, upTo int64, visit func(record) bool)
 	end := mvcc.RevToBytes(mvcc.Revision{Main: upTo + 1}, mvcc.NewRevBytes())
 	err = s.view(func(tx backend.UnsafeReader) error {
 		// A limited read prefers the newest records, which are still in the write buffer, to those in the file (etcd
-		// v3.7.3 server/storage/backend/read_tx.go). So all before the first record that it offers is read first.
+		// v3.7.5 server/storage/backend/read_tx.go). So all before the first record that it offers is read first.
 		first, _ := tx.UnsafeRange(schema.Key, begin, end, 1)
 		if len(first) == 0 {
 			return nil

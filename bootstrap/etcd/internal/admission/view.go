@@ -14,7 +14,7 @@ type Server interface{ Backend() backend.Backend }
 
 // View runs read in a transaction. The caller must keep the server from stopping, and read must not call the server.
 //
-// A member that is sent a database closes its old one in the background (etcd v3.7.3 server/etcdserver/server.go,
+// A member that is sent a database closes its old one in the background (etcd v3.7.5 server/etcdserver/server.go,
 // applySnapshot). That waits for open transactions, but a later one panics at its first read. So a transaction is used
 // only if its database is still the server's after it was opened.
 func View(s Server, read func(backend.UnsafeReader) error) error {

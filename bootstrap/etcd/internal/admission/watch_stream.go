@@ -16,7 +16,7 @@ import (
 const unansweredWatches = 128
 
 // watchStream stands between etcd and a client's watches. For a watch that starts in the past or falls behind, etcd
-// loads all missed events at once, and stops all writes meanwhile (etcd v3.7.3 server/storage/mvcc/watchable_store.go,
+// loads all missed events at once, and stops all writes meanwhile (etcd v3.7.5 server/storage/mvcc/watchable_store.go,
 // syncWatchers). So etcd only sees watches that start now and never lag, and missed events are sent from here in
 // batches. etcd still checks permissions, assigns IDs and matches new events.
 type watchStream struct {
