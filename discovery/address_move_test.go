@@ -125,7 +125,11 @@ func TestWatchMovesOnEvidence(t *testing.T) {
 		"a head board that is the only seed":   {blank, "", []scene{searching, {view: head, seeds: "5", lasts: long, want: lan}}},
 		"beacons of boards that do not answer": {blank, "", []scene{{view: head, heard: all(lan), lasts: long, want: radio}}},
 		"a head board that its fleet knows on Wi-Fi": {three, "12", []scene{
-			{view: head, living: "12", heard: all(lan), answer: all(lan, radio), lasts: long, want: radio}}},
+			{view: head, living: "12", heard: all(lan), answer: all(lan, radio), lasts: long, want: radio},
+			{view: cable[:1], living: "12", answer: all(lan), want: lan}}},
+		"a service address does not replace the lease and its route": {three, "12", []scene{
+			{view: with(cable, []string{"eth0 10.0.0.9/24"}), living: "12", answer: all(lan), want: lan},
+			{view: []string{"eth0 10.0.0.9/24"}, answer: all("10.0.0.9"), lasts: long}}},
 		"Wi-Fi on the cable's network is not searched": {blank, "", []scene{
 			{view: with(cable, []string{"wlan0 10.0.0.6/24"}), heard: all("10.0.0.6"), answer: all("10.0.0.6"), lasts: long, want: lan}}},
 		"a fleet of one": {one, "", []scene{{view: cable, want: lan},

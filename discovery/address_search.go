@@ -67,11 +67,13 @@ func (o options) preferFleetsNetwork(v Network, found netip.Addr, others []netip
 	if slices.ContainsFunc(o.ranked, func(c candidate) bool { return c.metric != math.MaxInt && hasFleet(c) }) {
 		return o.ranked
 	}
-	unrouted := slices.DeleteFunc(v.lasting(), func(c candidate) bool { return slices.Contains(others, c.ip) })
+	unrouted := slices.DeleteFunc(v.lasting(), func(c candidate) bool {
+		return slices.Contains(others, c.ip) || slices.Contains(o.beside, c.ip) // the latter may float between boards
+	})
 	// The other boards often use the head board as their router, and so reach its Wi-Fi address too. That is no reason to
-	// move there. Nor does a board that has met its fleet move to a network that it has never used.
+	// move there. Nor does a board that has met its fleet move to a network that it has never used, unless it has no other.
 	for _, c := range slices.Concat(o.ranked, unrouted) {
-		used := c.link == o.held.Link || c.link == o.held.Lost.Link
+		used := c.link == o.held.Link || c.link == o.held.Lost.Link || len(o.ranked) == 0
 		// IPv6 on a link that has IPv4 too is only a stopgap until the boards have their leases.
 		stopgap := c.ip.Is6() && slices.ContainsFunc(o.ranked, func(r candidate) bool { return r.Link == c.Link && r.ip.Is4() })
 		if o.free() && c.ip == found || used && hasFleet(c) && c.grade == Ordinary && !stopgap {

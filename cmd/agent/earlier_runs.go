@@ -131,20 +131,22 @@ func (a *app) repeatedEdition(ctx context.Context, o applyOptions, order control
 		return true, err
 	}
 	p, err := a.client().Rollout(ctx)
-	if err != nil || !isNewest(sent, e, p) {
-		return err != nil, err
+	if err != nil {
+		return true, err
 	}
 	// A second back would undo the first. A second apply compares its file with the boards, whose own files may have changed.
 	run := earlierRun{key: settingsDigest(order), sent: sent, outcome: outcomeRunning, idempotent: !order.Back}
-	state := "open"
-	if p.Newest != nil && p.Newest.Number == sent.Number {
-		state = p.Newest.State
-	}
-	switch state {
-	case "done":
-		run.outcome = outcomeDone
-	case "failed":
-		run.outcome = outcomeRolledBack
+	var state string
+	switch n := p.Newest; {
+	case n != nil && n.Number > sent.Number:
+		run.outcome, run.superseded, state = outcomeUnknown, true, "no longer the newest"
+	case !isNewest(sent, e, p):
+		run.outcome = outcomeNone
+	case n == nil || n.Number < sent.Number: // the board's next pass shows it
+	case n.State == "done":
+		run.outcome, state = outcomeDone, "done"
+	case n.State == "failed":
+		run.outcome, state = outcomeRolledBack, "rolled back"
 	}
 	// --check must leave the report to the command itself.
 	if !o.check || run.repetition() == startAgain {

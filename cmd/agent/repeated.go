@@ -49,11 +49,11 @@ const (
 
 func (e earlierRun) repetition() repetition {
 	switch {
-	case e.outcome == outcomeNone, e.idempotent && e.outcome == outcomeDone:
+	case e.outcome == outcomeNone, e.idempotent && (e.outcome == outcomeDone || e.superseded):
 		return startAgain
 	case e.outcome == outcomeUnknown, e.outcome == outcomeStopped, e.superseded, e.piped:
 		return reportEarlier
-	case e.outcome == outcomeRunning, e.awaited, e.idempotent, e.sent.Recent():
+	case e.outcome == outcomeRunning, e.awaited, e.sent.Recent():
 		return followEarlier
 	}
 	return reportEarlier

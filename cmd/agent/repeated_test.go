@@ -29,7 +29,8 @@ func TestRuleForRepeatedCommands(t *testing.T) {
 		"it cannot be resumed":               {earlierRun{outcome: outcomeStopped, sent: recent}, reportEarlier},
 		"unknown is not absent":              {earlierRun{sent: recent}, reportEarlier},
 		"a finished apply compares again":    {earlierRun{outcome: outcomeDone, sent: recent, idempotent: true}, startAgain},
-		"a failed apply reports its failure": {earlierRun{outcome: outcomeRolledBack, idempotent: true}, followEarlier},
+		"a failed apply reports its failure": {earlierRun{outcome: outcomeRolledBack, sent: recent, idempotent: true}, followEarlier},
+		"an apply after other settings":      {earlierRun{superseded: true, idempotent: true}, startAgain},
 	} {
 		if got := c.run.repetition(); got != c.want {
 			t.Errorf("%s: %d, want %d", name, got, c.want)
