@@ -2,6 +2,7 @@ package snapshots
 
 import (
 	"bufio"
+	"bytes"
 	"encoding/binary"
 	"encoding/gob"
 	"errors"
@@ -24,6 +25,7 @@ type plan struct {
 	encoder *gob.Encoder
 	writes  int
 	leases  map[int64]bool // of the keys that it writes
+	prefix  []byte         // the longest one that those keys share
 	made    int            // writes that were made, or refused because of a client
 	stored  bool           // the file records made
 	room    int            // bytes that may be added before the free space is checked again
@@ -116,6 +118,12 @@ func (p *plan) add(w etcd.Write) error {
 		if err := Room(filepath.Dir(p.file.Name()), 0); err != nil {
 			return err
 		}
+	}
+	if p.writes == 0 {
+		p.prefix = bytes.Clone(w.Key)
+	}
+	for !bytes.HasPrefix(w.Key, p.prefix) {
+		p.prefix = p.prefix[:len(p.prefix)-1]
 	}
 	if p.writes++; w.Lease != 0 {
 		p.leases[w.Lease] = true

@@ -16,6 +16,7 @@ import (
 type Unfinished struct {
 	Note, Plan string
 	Saved      func(undo control.Snapshot, prefix string) // is called once the undo snapshot is taken
+	Planned    func(prefix string)                        // is called before that, with what all changed keys begin with
 }
 
 // planNote describes a stored plan. It is written after the plan.
@@ -32,6 +33,9 @@ type planNote struct {
 // keep stores the plan, so that the restore can be finished without the old data. A restore goes on without that if the
 // disk has too little room, because the undo snapshot needs the room more.
 func (x *restorer) keep(ctx context.Context) error {
+	if x.Unfinished.Planned != nil {
+		x.Unfinished.Planned(string(x.plan.prefix))
+	}
 	if x.Unfinished.Plan == "" {
 		return nil
 	}

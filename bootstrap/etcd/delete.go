@@ -44,6 +44,7 @@ type Deletion struct {
 	first, end []byte
 	patience   time.Duration
 	spared     int64 // keys that were written after this revision stay; 0: none
+	announce   func(key []byte)
 }
 
 // Deletion prepares the deletion of a prefix; "" means all keys. patience is how long a step is retried.
@@ -54,6 +55,9 @@ func (c *Client) Deletion(prefix string, patience time.Duration) *Deletion {
 
 // Spare makes Run leave the keys alone that it finds written after a revision.
 func (d *Deletion) Spare(after int64) { d.spared = after }
+
+// Announce makes Run call a function with each key that it has listed, before it deletes the key.
+func (d *Deletion) Announce(to func(key []byte)) { d.announce = to }
 
 // Count returns the number of keys below the prefix, and the cluster's revision.
 func (d *Deletion) Count(ctx context.Context) (keys, revision int64, err error) {
@@ -246,6 +250,9 @@ func (p *deletionPass) list(ctx context.Context) error {
 			if p.spares(kv.ModRevision) {
 				spared = true
 				continue
+			}
+			if p.announce != nil {
+				p.announce(kv.Key)
 			}
 			if spared {
 				span.first, spared = slices.Clone(kv.Key), false

@@ -70,6 +70,8 @@ func (s *Server) Delete(ctx context.Context, order control.Deleting,
 		d.Spare(note.Revision)
 		done.Revision = note.Revision // an undo must also bring back the keys of the earlier attempts
 	}
+	run.WatchRestores(order.Resume == "", v.State.Peers)
+	d.Announce(run.Deletes)
 	lastIfRemote(ctx, run)
 	done.Left, err = d.Complete(ctx, note.Compact, func(keys int64, compacting bool) {
 		done.Deleted.Deleted, done.Compacted = keys, compacting

@@ -95,7 +95,7 @@ func (v *View) unfinished(run *longorders.Run) snapshots.Unfinished {
 	return snapshots.Unfinished{Note: run.Note(), Plan: run.Plan(), Saved: func(undo control.Snapshot, prefix string) {
 		run.Supersede()
 		run.UndoneBy(subjectOf(undo.SHA256, control.Restoring{Prefix: prefix}))
-	}}
+	}, Planned: run.Narrow}
 }
 
 // restoreSubject knows a snapshot by its content, because a file gets another name each time it is given.

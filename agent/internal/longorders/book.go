@@ -145,7 +145,7 @@ func (b *Book) Resume(command, id string, check bool) (*Run, error) {
 		return nil, problem.ResumeRefused.Found("the order " + id + " is being carried out right now").Err()
 	case open[i].Stage != bootstrap.OrderResumable && !b.lasts(open[i]):
 		why = "the order " + id + " cannot be resumed: its rest is not stored, it was for another cluster, " +
-			"or some of its keys have been restored since"
+			"or some of its keys have been restored or deleted since"
 	case check:
 		return &Run{book: b, order: open[i]}, nil
 	default:

@@ -6,14 +6,14 @@ import (
 	"muster/bootstrap"
 )
 
-// An operator who interrupts a mistaken order repairs its first half with a restore, from any source and on any board.
+// An operator who interrupts a mistaken order repairs its first half with a restore or a deletion, on any board.
 // Resuming the order after that would carry out the second half of the mistake.
 
-// earlierOrder is an unfinished order that a restore may supersede.
+// earlierOrder is an unfinished order that a later one may supersede.
 type earlierOrder struct {
 	bootstrap.LongOrder
 	becomes bootstrap.OrderStage // if it is touched
-	touched bool                 // the restore changes one of its keys
+	touched bool                 // the later order changes one of its keys
 }
 
 // WatchEarlier finds the unfinished orders that this restore may supersede. If it reports any, the caller passes each
@@ -47,8 +47,8 @@ func (o *earlierOrder) mayConcern(key []byte) bool {
 	return o.PrefixDigest == "" || 0 <= n && n <= len(key) && Subject(o.ID, string(key[:n])) == o.PrefixDigest
 }
 
-// Supersede keeps the orders whose keys the restore changes from being resumed. It is called before the first write: if
-// the restore stops halfway, its own warning takes the place of theirs.
+// Supersede keeps the orders whose keys this one changes from being resumed. It is called before that change: if
+// this order stops halfway, its own warning takes the place of theirs.
 func (r *Run) Supersede() {
 	b := r.book
 	b.mu.Lock()
@@ -57,6 +57,38 @@ func (r *Run) Supersede() {
 		i := slices.IndexFunc(r.earlier, func(e earlierOrder) bool { return e.touched && e.ID == o.ID })
 		if i >= 0 && !b.running[o.ID] {
 			b.advance(o, r.earlier[i].becomes)
+		}
+	}
+}
+
+// Narrow says that all keys which the restore changes begin with prefix, so that orders for other keys leave it
+// resumable. The ledger gets the prefix with the entry's next change.
+func (r *Run) Narrow(prefix string) {
+	r.order.PrefixLength, r.order.PrefixDigest = len(prefix), Subject(r.order.ID, prefix)
+}
+
+// WatchRestores finds the unfinished restores that this deletion may supersede. The caller passes each key to
+// [Run.Deletes]. whole says that the deletion spares no key below its prefix.
+func (r *Run) WatchRestores(whole bool, peers []bootstrap.Peer) {
+	for _, o := range r.book.ledger.Read().OpenOrders() {
+		alive := slices.ContainsFunc(peers, func(p bootstrap.Peer) bool { return p.ID == o.Board && p.Alive })
+		switch {
+		case o.Command != bootstrap.CommandRestore:
+		case o.Stage == bootstrap.OrderRuns && alive: // it may be waiting for the room that the deletion makes
+		case whole && o.PrefixDigest != "" && r.order.PrefixLength <= o.PrefixLength:
+			r.earlier = append(r.earlier, earlierOrder{LongOrder: o, becomes: bootstrap.OrderOver})
+		default: // other keys may be half restored, so the warning stays
+			r.earlier = append(r.earlier, earlierOrder{LongOrder: o, becomes: bootstrap.OrderStopped})
+		}
+	}
+}
+
+// Deletes supersedes the restores that concern a key which is about to be deleted.
+func (r *Run) Deletes(key []byte) {
+	for i := range r.earlier {
+		if o := &r.earlier[i]; !o.touched && o.mayConcern(key) {
+			o.touched = true
+			r.Supersede()
 		}
 	}
 }

@@ -45,3 +45,34 @@ func TestRestoreSupersedesAnEarlierOrder(t *testing.T) {
 		}
 	}
 }
+
+func TestDeletionSupersedesARestore(t *testing.T) {
+	const runs, stopped, over = bootstrap.OrderRuns, bootstrap.OrderStopped, bootstrap.OrderOver
+	for name, c := range map[string]struct {
+		prefix, key           string // of the deletion; another board was restoring app/
+		resumed, alive, older bool
+		want                  bootstrap.OrderStage
+	}{
+		"the same prefix":        {prefix: "app/", key: "app/a", want: over},
+		"all keys":               {key: "app/a", want: over},
+		"a part of the keys":     {prefix: "app/a", key: "app/a", want: stopped},
+		"some keys are spared":   {prefix: "app/", key: "app/a", resumed: true, want: stopped},
+		"other keys":             {prefix: "a", key: "apple", want: runs},
+		"the restore still runs": {prefix: "app/a", key: "app/a", alive: true, want: runs},
+		"an older agent's order": {key: "b", older: true, want: stopped},
+	} {
+		b := &board{dir: t.TempDir()}
+		b.start("c").BeginAs("", bootstrap.CommandRestore, "first", "app/")
+		o := &b.stored.Orders[0]
+		if o.Board = "0"; c.older { // this ID sorts first
+			o.PrefixLength, o.PrefixDigest = 0, ""
+		}
+		book := b.start("c")
+		deletion := book.BeginAs("", bootstrap.CommandDelete, "second", c.prefix)
+		deletion.WatchRestores(!c.resumed, []bootstrap.Peer{{ID: "0", Alive: c.alive}})
+		deletion.Deletes([]byte(c.key))
+		if got := book.All()[0]; got.Board != "0" || got.Stage != c.want {
+			t.Errorf("%s: %+v, want stage %d", name, got, c.want)
+		}
+	}
+}
