@@ -43,11 +43,7 @@ func Take(ctx context.Context, from Source, path string) (known control.Snapshot
 	odd := ""
 	for try := range 2 {
 		if known, err = from.take(ctx, path, odd); err != nil {
-			err = fmt.Errorf("take snapshot: %w", err)
-			if errors.Is(err, os.ErrExist) {
-				return control.Snapshot{}, err // somebody else's
-			}
-			return control.Snapshot{}, errors.Join(err, removed(path))
+			return control.Snapshot{}, fmt.Errorf("take snapshot: %w", err)
 		}
 		if 2*len(known.Differ) > known.Voters {
 			odd = known.From
@@ -70,13 +66,15 @@ func removed(path string) error {
 	return os.Remove(path)
 }
 
-// take takes a snapshot from any voter but the one named odd, unless that is the only one.
-func (s Source) take(ctx context.Context, path, odd string) (control.Snapshot, error) {
-	all, err := s.dial(s.Endpoints)
+// take takes a snapshot from any voter but the one named odd, unless that is the only one. It starts over if that
+// voter restarts.
+func (s Source) take(ctx context.Context, path, odd string) (known control.Snapshot, err error) {
+	all, err := s.dialPatiently()
 	if err != nil {
 		return control.Snapshot{}, err
 	}
 	defer all.Close()
+	// This is not retried, so that a cluster without a quorum is reported at once. etcd's client tries other members.
 	list, err := all.Members(ctx)
 	if err != nil {
 		return control.Snapshot{}, err
@@ -84,6 +82,18 @@ func (s Source) take(ctx context.Context, path, odd string) (control.Snapshot, e
 	if s.Cluster != "" && list.ClusterID != s.Cluster {
 		return control.Snapshot{}, fmt.Errorf("cluster %s answered instead of %s", list.ClusterID, s.Cluster)
 	}
+	err = all.Retry(ctx, func() (err error) {
+		known, err = s.takeOnce(ctx, all, list, path, odd)
+		if err != nil && !errors.Is(err, os.ErrExist) { // a file that existed is somebody else's
+			err = errors.Join(err, removed(path))
+		}
+		return err
+	})
+	return known, err
+}
+
+func (s Source) takeOnce(ctx context.Context, all *etcd.Client, list etcd.MemberList,
+	path, odd string) (control.Snapshot, error) {
 	voters := askVoters(ctx, all, list.Members)
 	if len(voters) == 1 {
 		odd = "" // it contradicts its own copy if that was made in the middle of a compaction

@@ -50,7 +50,7 @@ func transient(err error) bool {
 	return fromGRPC && slices.Contains(passing, s.Code()) || errors.Is(err, context.DeadlineExceeded)
 }
 
-// retried is Retry for a read, with a time limit for each attempt.
+// retried is Retry for one request, with a time limit for each attempt.
 func retried[T any](ctx context.Context, c *Client, timeout time.Duration,
 	read func(context.Context) (T, error)) (answer T, err error) {
 	err = c.Retry(ctx, func() (err error) {

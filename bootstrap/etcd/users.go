@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"go.etcd.io/etcd/api/v3/authpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -46,14 +47,24 @@ func (c *Client) SetUser(ctx context.Context, name, password string, grants []Gr
 	if password != "" {
 		limit = passwordCalls * c.timeout
 	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
 	var roles []string // of all attempts: a user that is replaced has none for a moment
-	for {
-		if err := c.setUser(ctx, name, password, grants, &roles); !overtaken(err) && !interrupted(err) {
-			return err
+	return c.converge(ctx, limit, func(ctx context.Context) error {
+		return c.setUser(ctx, name, password, grants, &roles)
+	})
+}
+
+// converge makes a change that is safe to repeat. Within the time limit, it starts over after another board's change or
+// an election. After a member's restart, [Client.Retry] gives it that time again.
+func (c *Client) converge(ctx context.Context, limit time.Duration, change func(context.Context) error) error {
+	return c.Retry(ctx, func() error {
+		ctx, cancel := context.WithTimeout(ctx, limit)
+		defer cancel()
+		for {
+			if err := change(ctx); !overtaken(err) && !interrupted(err) {
+				return err
+			}
 		}
-	}
+	})
 }
 
 // interrupted reports whether a change of the leader has ended a call.
@@ -179,8 +190,10 @@ func grantOf(p *authpb.Permission) Grant {
 
 // RemoveUser removes a user, and the role of the same name. Nobody is missed.
 func (c *Client) RemoveUser(ctx context.Context, name string) error {
-	ctx, cancel := context.WithTimeout(ctx, accessCalls*c.timeout)
-	defer cancel()
+	return c.converge(ctx, accessCalls*c.timeout, func(ctx context.Context) error { return c.removeUser(ctx, name) })
+}
+
+func (c *Client) removeUser(ctx context.Context, name string) error {
 	if _, err := c.c.UserDelete(ctx, name); err != nil && !errors.Is(err, rpctypes.ErrUserNotFound) {
 		return fmt.Errorf("remove user %s from etcd: %w", name, err)
 	}
@@ -192,9 +205,7 @@ func (c *Client) RemoveUser(ctx context.Context, name string) error {
 
 // AccessOn reports whether etcd's access control is on.
 func (c *Client) AccessOn(ctx context.Context) (bool, error) {
-	ctx, cancel := context.WithTimeout(ctx, c.timeout)
-	defer cancel()
-	status, err := c.c.AuthStatus(ctx)
+	status, err := retried(ctx, c, c.timeout, c.c.AuthStatus)
 	if err != nil {
 		return false, fmt.Errorf("ask whether access control is on: %w", err)
 	}
@@ -239,26 +250,25 @@ const adminRole = "root"
 // EnableAccess switches etcd's access control on, unless that would shut this client out. It returns the password of the
 // user root, or "" if somebody else made that user. Several boards may call it at once, so a failure undoes nothing.
 func (c *Client) EnableAccess(ctx context.Context) (password string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, passwordCalls*c.timeout)
-	defer cancel()
-	if err := c.checkAdmin(ctx); err != nil {
+	if err := c.converge(ctx, passwordCalls*c.timeout, c.checkAdmin); err != nil {
 		return "", fmt.Errorf("switch access control on: %w", err)
 	}
 	password = rand.Text()
-	for made := false; ; {
+	made := false // in any attempt: its password is returned even if that attempt failed
+	err = c.converge(ctx, passwordCalls*c.timeout, func(ctx context.Context) error {
 		ours, err := c.enableAccess(ctx, password)
-		switch made = made || ours; {
-		case overtaken(err) || interrupted(err):
-		case err != nil && made:
-			return "", fmt.Errorf("switch access control on: %w; %s", err, problem.RootPasswordLost.Remedy())
-		case err != nil:
-			return "", fmt.Errorf("switch access control on: %w; %s", err, problem.TryAgain.Remedy())
-		case made:
-			return password, nil
-		default:
-			return "", nil
-		}
+		made = made || ours
+		return err
+	})
+	switch {
+	case err != nil && made:
+		return "", fmt.Errorf("switch access control on: %w; %s", err, problem.RootPasswordLost.Remedy())
+	case err != nil:
+		return "", fmt.Errorf("switch access control on: %w; %s", err, problem.TryAgain.Remedy())
+	case made:
+		return password, nil
 	}
+	return "", nil
 }
 
 // enableAccess also reports whether the user root was made with this password.
@@ -296,9 +306,7 @@ func (c *Client) checkAdmin(ctx context.Context) error {
 
 // DisableAccess switches etcd's access control off. Users and roles stay.
 func (c *Client) DisableAccess(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, c.timeout)
-	defer cancel()
-	if _, err := c.c.AuthDisable(ctx); err != nil {
+	if _, err := retried(ctx, c, c.timeout, c.c.AuthDisable); err != nil {
 		return fmt.Errorf("switch access control off: %w", err)
 	}
 	return nil

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"muster/agent/applications"
 	"muster/agent/control"
@@ -98,7 +99,10 @@ func (s *Server) IssueCertificate(ctx context.Context, app control.Application) 
 // fleetFile names the cluster for `agent proxy`, with the seeds and all boards: any of them may get a seat.
 func (v *View) fleetFile(ctx context.Context, c *etcd.Client) (_ []byte, err error) {
 	var f applications.Fleet
-	if f.Cluster, f.Generation, err = c.Generation(ctx); err != nil {
+	if err := c.Retry(ctx, func() (err error) {
+		f.Cluster, f.Generation, err = c.Generation(ctx)
+		return err
+	}); err != nil {
 		return nil, fmt.Errorf("read the cluster's generation: %w", err)
 	}
 	add := func(host string) {
@@ -257,6 +261,9 @@ func (s *Server) issuerView() (*View, error) {
 	return v, nil
 }
 
+// adminPatience outlasts a member's restart and an election. Without a quorum, a command fails that much later.
+const adminPatience = 20 * time.Second
+
 // adminClient is like issuerView, and also dials a client that may change etcd's users. The caller closes it.
 func (s *Server) adminClient() (*View, *etcd.Client, error) {
 	v, err := s.issuerView()
@@ -266,7 +273,9 @@ func (s *Server) adminClient() (*View, *etcd.Client, error) {
 	if len(v.Target.Endpoints) == 0 {
 		return nil, nil, errors.New("no member of the cluster answers")
 	}
-	c, err := etcd.Dial(v.Target.Client())
+	config := v.Target.Client()
+	config.Patience, config.Cluster = adminPatience, v.Target.Cluster
+	c, err := etcd.Dial(config)
 	return v, c, err
 }
 
@@ -297,7 +306,11 @@ func (v *View) olderBoards() []string {
 
 // askMembers reads the member list, and asks each member whether it serves clients.
 func askMembers(ctx context.Context, c *etcd.Client) (clusterAnswer, error) {
-	list, err := c.Members(ctx)
+	var list etcd.MemberList
+	err := c.Retry(ctx, func() (err error) {
+		list, err = c.Members(ctx)
+		return err
+	})
 	if err != nil {
 		return clusterAnswer{}, err
 	}
