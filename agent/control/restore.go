@@ -125,9 +125,17 @@ const (
 	salvagePath     = "/v1/salvage"
 )
 
+// restoreRequest is the body of a request to restore.
+type restoreRequest struct {
+	Restoring
+	// TellWaits asks for lines with Waiting, which an older command cannot read.
+	TellWaits bool `json:"tell_waits,omitempty"`
+}
+
 // restoreLine is one line of the answer to a restore: differences, then what came of it or what it failed of.
 type restoreLine struct {
 	Difference *Difference `json:"difference,omitempty"`
+	Waiting    string      `json:"waiting,omitempty"` // see OnWait
 	Done       *Restored   `json:"done,omitempty"`
 	lineFailure
 }
@@ -160,9 +168,16 @@ func (f lineFailure) err() error {
 func handleRestore(mux *http.ServeMux, k Keeper) {
 	answer(mux, archivePath, k.Archive)
 	for _, path := range []string{restorePath, restoreRestPath} {
-		receive(mux, path, maxOrder, func(ctx context.Context, w http.ResponseWriter, how Restoring) {
+		receive(mux, path, maxOrder, func(ctx context.Context, w http.ResponseWriter, how restoreRequest) {
+			if how.TellWaits {
+				ctx = OnWait(ctx, func(why string) {
+					// The restore goes on whether or not the line arrives.
+					_ = json.NewEncoder(w).Encode(restoreLine{Waiting: why})
+					_ = http.NewResponseController(w).Flush()
+				})
+			}
 			tellDifferences(w, func(tell func(Difference) error) (Restored, error) {
-				return k.Restore(ctx, how, tell)
+				return k.Restore(ctx, how.Restoring, tell)
 			})
 		})
 	}
@@ -196,7 +211,7 @@ func (c *Client) Archive(ctx context.Context) (list []Aside, err error) {
 // Restore has this board bring keys back, calls tell with each key that differs, and waits as long as ctx allows. After
 // an error some keys may have been changed: what is returned says how many.
 func (c *Client) Restore(ctx context.Context, how Restoring, tell func(Difference)) (Restored, error) {
-	body, err := json.Marshal(how)
+	body, err := json.Marshal(restoreRequest{Restoring: how, TellWaits: true})
 	if err != nil {
 		return Restored{}, fmt.Errorf("order the agent to restore: %w", err)
 	}
@@ -242,6 +257,8 @@ func (c *Client) differences(ctx context.Context, path string, body io.Reader, t
 			return Restored{}, fmt.Errorf("read the agent's answer: %w", err)
 		case line.Difference != nil:
 			tell(*line.Difference)
+		case line.Waiting != "":
+			SayWait(ctx, line.Waiting)
 		default:
 			return *line.Done, fromBoard(resp, line.err())
 		}

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"muster/agent/control"
 	"muster/agent/internal/wake"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
@@ -205,6 +206,8 @@ func (x *restorer) withRoom(ctx context.Context, write func() error) error {
 	if !errors.Is(err, etcd.ErrNoRoom) {
 		return err
 	}
+	control.SayWait(ctx, problem.RestoreNeedsRoom.Text(fmt.Sprintf("the restore is waiting for up to %.0f minutes: %v",
+		roomWait.Minutes(), err)))
 	// A member answers nothing while it is defragmented, so any error after the first refusal is retried.
 	for end := time.Now().Add(roomWait); err != nil && !errors.Is(err, etcd.ErrLeaseEnded); err = write() {
 		if errors.Is(err, etcd.ErrReplaced) {

@@ -231,7 +231,7 @@ func (a *app) restore(ctx context.Context, order *keysOrder, how control.Restori
 		return err
 	}
 	left := 0
-	done, err := a.client().Restore(ctx, how, func(d control.Difference) {
+	done, err := a.client().Restore(control.OnWait(ctx, a.progressLines()), how, func(d control.Difference) {
 		if d.Left {
 			left++
 			fmt.Fprintln(a.stdout, leftText(d))

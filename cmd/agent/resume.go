@@ -50,7 +50,7 @@ func (a *app) resumeRestore(ctx context.Context, how control.Restoring, yes bool
 	if _, err := order.begin(ctx, how.Resume, control.Deleted{}); err != nil {
 		return err
 	}
-	done, err := a.client().Restore(ctx, how, ignore)
+	done, err := a.client().Restore(control.OnWait(ctx, a.progressLines()), how, ignore)
 	if over, err := a.endRestore(ctx, order, how, done, err); over {
 		return err
 	}

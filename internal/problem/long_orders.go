@@ -12,6 +12,9 @@ var (
 	ResumeDeletion = cause("order/resume-deletion",
 		"on {BOARD}, `agent delete --resume {ORDER}` deletes the remaining keys too, except those that clients have "+
 			"written since, so run it only if the deletion was intended")
+	RestoreNeedsRoom = cause("order/restore-needs-room", "it continues once there is room, and the boards drop history "+
+		"by themselves\nif clients have filled the database, stop them and delete keys in another terminal "+
+		"(`agent delete PREFIX`; only a snapshot from before can undo that)")
 	OrderAwaitsBoard = cause("order/board-gone", "switch {BOARD} on: it may finish a laptop's order by itself, "+
 		"else `agent status` says how")
 	// A plain repetition of these two would undo the later writes of clients.

@@ -19,8 +19,13 @@ import (
 	"muster/internal/testtier"
 )
 
-func newHalfway(t *testing.T, boards, voters, keys, keySize int) *orders.Halfway {
-	r := rollout.New(t, boards, func(p *fleet.Profile) { p.Voters = voters })
+func newHalfway(t *testing.T, boards, voters, keys, keySize int, change ...func(*fleet.Profile)) *orders.Halfway {
+	r := rollout.New(t, boards, func(p *fleet.Profile) {
+		p.Voters = voters
+		for _, f := range change {
+			f(p)
+		}
+	})
 	h := &orders.Halfway{Rig: r, Caller: r.Standbys[0], Client: r.LocalClient(r.Leader),
 		Keys: keys, KeySize: keySize}
 	r.AwaitWrites(h.Client)

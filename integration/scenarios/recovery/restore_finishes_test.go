@@ -65,3 +65,28 @@ func TestRestore_WhileVotersRestart(t *testing.T) {
 		t.Errorf("%d keys are back: %s", h.Count(), out[max(len(out)-600, 0):])
 	}
 }
+
+// TestRestore_SaysThatItWaitsForRoom has a client fill the database halfway through a restore, and follows the hint.
+func TestRestore_SaysThatItWaitsForRoom(t *testing.T) {
+	testtier.Long(t)
+	h := newHalfway(t, 2, 1, 3000, 500, func(p *fleet.Profile) { p.Quota = "16MiB" })
+	name, _, _ := strings.Cut(h.Must(h.Caller, "agent", "snapshot", "save"), ":")
+	h.Must(h.Leader, "agent", "delete", "--yes", "k")
+	id := h.Interrupt(h.Losses()["SIGKILL"], "restore", "--yes", name)
+	fill.Hoard(h.Fleet, h.Client)
+
+	before := len(h.Caller.Log())
+	p := h.Caller.Start("restore", "--yes", "--resume", id)
+	h.Eventually("the restore says why it waits", func(context.Context) error {
+		_, why, _ := strings.Cut(h.Caller.Log()[before:], "the restore is waiting")
+		if !strings.Contains(why, "no room") || !strings.Contains(why, "agent delete PREFIX") {
+			return fmt.Errorf("it says %q", why)
+		}
+		return nil
+	})
+	h.Must(h.Leader, "agent", "delete", "--yes", fill.Prefix)
+	if <-p.Done(); h.Count() != h.Keys {
+		t.Errorf("%d keys are back", h.Count())
+	}
+	h.AwaitNoWarning()
+}
