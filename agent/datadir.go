@@ -62,7 +62,7 @@ func (b *board) inspect() {
 		Signature: b.dir.SignatureMatch(b.record), OtherLife: b.dir.SignedInOtherLife(b.record)}
 	d, err := b.inspectOffline()
 	if err != nil {
-		b.disk.Why = err.Error()
+		b.disk.Why, b.disk.BadSector = err.Error(), etcd.BadSector(err)
 		return
 	}
 	if d.State == bootstrap.DiskMember && d.Log == (bootstrap.Mark{}) && d.Version == "" && !d.InUse &&

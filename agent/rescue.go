@@ -1,10 +1,12 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 
 	"muster/agent/control"
 	"muster/bootstrap"
+	"muster/bootstrap/etcd"
 )
 
 // rescueDatabase saves the database of damaged data as a snapshot, if a recovery may need it. It blocks the loop, like
@@ -21,7 +23,9 @@ func (f *fleet) rescueDatabase(ctx context.Context, b *board, act bootstrap.Acti
 	defer cancel()
 	restoreWatchdog := b.notify.Slow(limit)
 	defer func() { _ = restoreWatchdog() }() // best effort: systemd may be absent
-	snap, err := f.backups.Rescue(reading, control.Snapshot{Cluster: cluster, Etcd: b.disk.Etcd, From: b.host})
+	// Unreadable data shows no version. Without one, pruning would not spare the snapshot from before an upgrade.
+	version := cmp.Or(b.disk.Etcd, etcd.Version())
+	snap, err := f.backups.Rescue(reading, control.Snapshot{Cluster: cluster, Etcd: version, From: b.host})
 	if err != nil {
 		b.log.Warn().Err(err).Msg("the database of the damaged data could not be saved as a snapshot")
 		return ctx.Err()

@@ -212,7 +212,7 @@ func Badge(s State, o Own) Peer {
 	if s.Shadow != "" {
 		p.Changes, p.Original = s.Disk.Changes, showsOriginal(s)
 	}
-	p.Cluster, p.Data = o.Disk.Cluster, o.Disk.State == DiskMember || o.Disk.State == DiskDamaged
+	p.Cluster, p.Data = o.Disk.Cluster, o.Disk.State == DiskMember || o.Disk.State == DiskDamaged || o.Disk.BadSector
 	if !p.Data {
 		// Only round trips between members affect the raft timing, and every badge change wakes all boards.
 		p.Measures.Trip = 0

@@ -29,10 +29,21 @@ func fixed(s State) Action {
 // unreadable holds a board whose data directory cannot be read. A link in its place is one cause.
 func unreadable(s State) Action {
 	why, remedy := "the data directory cannot be read: "+orUnknown(s.Disk.Why), problem.DataUnreadable.Remedy()
-	if s.Disk.Fixed != "" {
+	switch {
+	case s.Disk.Fixed != "":
 		why, remedy = why+"; "+s.Disk.Fixed, problem.MakeDirectoryPlain.Remedy()
+	case s.Disk.ownLogFails() && s.Disk.Intent.Do == IntentSetAside:
+		return resume(s)
+	case s.Disk.ownLogFails():
+		return awaitYield(s, Damaged, why, problem.LogUnreadable.Remedy())
 	}
 	return hold(Damaged, why, remedy)
+}
+
+// ownLogFails reports whether the data is this board's own, and has a bad sector in its log. A loose cable gives the
+// same error, so only the owner may give such data up, and a quorum may not.
+func (d Disk) ownLogFails() bool {
+	return d.BadSector && d.Hardware == MatchSame && d.Signature == MatchSame
 }
 
 // stateDirectory warns of problems with the state directory that do not stop the board.

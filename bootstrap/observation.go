@@ -204,6 +204,8 @@ type Disk struct {
 	State DiskState `json:"State"`
 	// With DiskDamaged: neither a log nor a readable database, as after an interrupted first start.
 	Unlogged bool `json:"Unlogged"`
+	// With DiskUnknown: there is a log, and the disk answers a read of it with an I/O error.
+	BadSector bool `json:"BadSector,omitempty"`
 	// What is damaged or unreadable.
 	Why string `json:"Why"`
 	// Cluster ID in the log, hex.

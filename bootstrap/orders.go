@@ -183,7 +183,8 @@ func leaveProblem(s State) problem.Problem {
 // yieldProblem returns why `agent yield` does not apply to this board. A healthy member must use `agent leave` instead.
 func yieldProblem(s State) problem.Problem {
 	switch {
-	case s.Disk.State == DiskUnknown || s.Row == Twin && otherHost(s) == nil && (!s.Disk.Overtaken || s.Shadow != ""):
+	case s.Disk.State == DiskUnknown && !s.Disk.ownLogFails(),
+		s.Row == Twin && otherHost(s) == nil && (!s.Disk.Overtaken || s.Shadow != ""):
 		return problem.YieldUseless.Refuses("`agent yield` does not help here")
 	case s.Disk.State == DiskEmpty && s.Disk.Intent.Do == "" && !s.Disk.Born && s.Row != TwoClusters:
 		return problem.OrderRefused.Found("there is no data on this board to give up")

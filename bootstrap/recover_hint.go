@@ -52,6 +52,9 @@ func noDataRefusal(s State) problem.Problem {
 	case s.Disk.State == DiskDamaged && !slices.ContainsFunc(holders(s), usable):
 		return problem.OrderRefused.Found("the data here is damaged, and no other board that is on has usable data").
 			Because(damageRemedy(s))
+	case s.Disk.ownLogFails() && !slices.ContainsFunc(holders(s), usable):
+		return problem.OrderRefused.Found("the log here cannot be read, and no other board that is on has usable data").
+			Because(problem.LogUnreadable.Remedy())
 	case s.Secret.Left: // the voters are out of sight, not lost
 		return problem.OrderRefused.Found(lacks + ", and has missed the fleet's new secret").
 			Because(problem.SecretLost.Remedy())

@@ -12,7 +12,7 @@ import (
 func RescuedCluster(s State, a Action) string {
 	own := ownCluster(s)
 	// A log whose first sector is bad does not name its cluster.
-	if a.Row != Damaged || s.Order != OrderYield || s.Disk.State != DiskDamaged ||
+	if a.Row != Damaged || s.Order != OrderYield || s.Disk.State != DiskDamaged && !s.Disk.ownLogFails() ||
 		s.Disk.Cluster != "" && s.Disk.Cluster != own {
 		return ""
 	}

@@ -47,3 +47,28 @@ func TestRescuedDatabaseIsNamedIfItIsTheNewest(t *testing.T) {
 		}
 	}
 }
+
+func TestBadSectorIsGivenUpOnlyByTheOwner(t *testing.T) {
+	for name, c := range map[string]struct {
+		edit               edit
+		automatic, ordered bool
+	}{
+		"no quorum answers":        {same, false, true},
+		"a quorum answers":         {func(s *State) { s.Cluster = list("b", "c") }, false, true},
+		"a power cut during yield": {func(s *State) { s.Disk.Intent.Do = IntentSetAside }, true, true},
+		"another error":            {func(s *State) { s.Disk.BadSector = false }, false, false},
+		"data of unknown origin":   {func(s *State) { s.Disk.Signature = MatchUnknown }, false, false},
+		"another board's card":     {func(s *State) { s.Disk.Hardware = MatchOther }, false, false},
+	} {
+		s := stopped()
+		s.Disk = Disk{BadSector: true, Hardware: MatchSame, Signature: MatchSame, Past: s.Disk.Past}
+		c.edit(&s)
+		if a := Decide(s); (a.Do != Hold) != c.automatic {
+			t.Errorf("%s, without the command: %+v", name, a)
+		}
+		s.Order = OrderYield
+		if a, why := Decide(s), yieldProblem(s); (a.Do == SetAside) != c.ordered || (why.ID == "") != c.ordered {
+			t.Errorf("%s, with the command: %+v, refusal %q", name, a, why.Text())
+		}
+	}
+}

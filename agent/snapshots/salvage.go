@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"muster/bootstrap/etcd"
 	"muster/internal/durable"
 )
 
@@ -27,6 +28,7 @@ type Outside struct {
 	database *os.File // locked, so that no etcd starts on the data meanwhile
 	size     int64    // of the database
 	logs     []string // names of the log's files
+	badLog   error    // why the log is left out
 }
 
 // The parts of a member directory that are read.
@@ -80,8 +82,22 @@ func (o *Outside) findLogs() error {
 	return nil
 }
 
-// Warning says what the data may lack because it has no log, or returns "".
+// dropBadLog leaves the log out if it has a bad sector. Pack would find that too late, with a part of the file sent.
+// Other errors are left for Pack to report.
+func (o *Outside) dropBadLog() {
+	for _, name := range o.logs {
+		if err := o.pack(tar.NewWriter(io.Discard), name); etcd.BadSector(err) {
+			o.logs, o.badLog = nil, err
+			return
+		}
+	}
+}
+
+// Warning says what the data may lack because it has no readable log, or returns "".
 func (o *Outside) Warning() string {
+	if o.badLog != nil {
+		return "the log of this data cannot be read, so its last writes may be missing: " + o.badLog.Error()
+	}
 	if len(o.logs) > 0 {
 		return ""
 	}
@@ -106,6 +122,7 @@ func (o *Outside) open() (err error) {
 	if err != nil {
 		return fmt.Errorf("lock %s: %w", o.database.Name(), err)
 	}
+	o.dropBadLog()
 	return nil
 }
 

@@ -210,3 +210,9 @@ func unreadable(err error) bool {
 	var number syscall.Errno
 	return errors.As(err, &path) || errors.As(err, &call) || errors.As(err, &number)
 }
+
+// BadSector reports whether a file was opened, and the disk then failed to deliver its content.
+func BadSector(err error) bool {
+	path, ok := errors.AsType[*fs.PathError](err)
+	return ok && path.Op == "read" && errors.Is(path, syscall.EIO)
+}

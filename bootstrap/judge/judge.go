@@ -103,7 +103,8 @@ func (j *Judge) unknown() {
 	gives := a.Do == bootstrap.SetAside || a.Do == bootstrap.Stop
 	begun := gives && s.Disk.Intent.Do == bootstrap.IntentSetAside
 	j.rule(!acts || s.Want.Cluster != "", "nothing is done without a profile")
-	j.rule(!acts || s.Disk.State != bootstrap.DiskUnknown, "nothing rests on a disk that could not be read")
+	yielded := s.Disk.BadSector && (begun || gives && s.Order == bootstrap.OrderYield)
+	j.rule(!acts || yielded || s.Disk.State != bootstrap.DiskUnknown, "nothing rests on a disk that could not be read")
 	j.rule(!acts || begun || s.Disk.Hardware != bootstrap.MatchUnknown, "an identity that may be copied does nothing")
 	j.rule(!acts || begun || s.Disk.Hardware != bootstrap.MatchLikely,
 		"an identity that another board may show does nothing")

@@ -37,6 +37,11 @@ var (
 	YieldBesideQuorum = cause("data/yield-beside-quorum", "or, if the other voters hold the quorum: "+yieldAdvice)
 	DataUnreadable    = cause("data/unreadable",
 		"nothing is touched while it cannot be read\ncheck the disk and its permissions")
+	LogUnreadable = cause("data/log-unreadable", "nothing is touched while it cannot be read\n"+
+		"check the disk and its cable, and replace a disk with bad sectors soon\n"+
+		"if other boards of the fleet are off, switch them on first\n"+
+		"if the error stays, run `agent yield` here, which archives the data and saves its database as a snapshot if "+
+		"that file is sound\n`agent status` here then says how to recover, unless the other voters hold the quorum")
 	DataNameless = cause("data/nameless", "look at what it holds\nnothing is touched")
 	DataStrange  = cause("data/strange", "look at what it holds")
 	DataUnjudged = cause("data/unjudged",

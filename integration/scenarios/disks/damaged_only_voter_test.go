@@ -12,15 +12,21 @@ import (
 	"muster/internal/testtier"
 )
 
-// yieldDamagedLog damages the log of a fleet's only voter, and archives its data as the hint says. The database has the
-// key "late", which the returned snapshot lacks.
-func yieldDamagedLog(f *fleet.Fleet, damage func([]byte, []fleet.Record) []byte) (b *boards.Board, older string) {
+// stoppedOnlyVoter returns a fleet's only voter with its agent stopped. The database has the key "late", which the
+// returned snapshot lacks.
+func stoppedOnlyVoter(f *fleet.Fleet) (b *boards.Board, older string) {
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
 	b = f.Board(1)
 	f.Eventually("a key is written", f.Accepts(b, "early", "yes"))
 	older, _, _ = strings.Cut(f.Must(b, "agent", "snapshot", "save"), ":")
 	f.Etcdctl(b, "put", "late", "yes")
 	f.StopAgent(b)
+	return b, older
+}
+
+// yieldDamagedLog damages the log of a stoppedOnlyVoter, and archives its data as the hint says.
+func yieldDamagedLog(f *fleet.Fleet, damage func([]byte, []fleet.Record) []byte) (b *boards.Board, older string) {
+	b, older = stoppedOnlyVoter(f)
 	b.PowerCut()
 	f.EditLog(b, damage)
 	f.Start(b)
@@ -37,6 +43,13 @@ func TestDamaged_OnlyVoterByTheHint(t *testing.T) {
 		copy(data, bytes.Repeat([]byte{0xff}, 512))
 		return data
 	})
+	recoverByTheHint(t, f, b)
+}
+
+// recoverByTheHint runs the recovery that the status names, which must bring back all keys of a stoppedOnlyVoter.
+func recoverByTheHint(t *testing.T, f *fleet.Fleet, b *boards.Board) {
+	t.Helper()
+	f.AwaitOutput(b, "status", "agent recover --from")
 	status, _, _ := b.Run(t.Context(), "status")
 	command := regexp.MustCompile(`agent recover --from \d+-\d+`).FindString(fleet.Unwrapped(status))
 	if command == "" {
@@ -68,5 +81,45 @@ func TestDamaged_OnlyVoterFromAnOlderSnapshot(t *testing.T) {
 	if said := f.Must(b, "agent", "restore", "--missing", entry, "--yes"); !strings.Contains(said, "last writes may be missing") {
 		t.Errorf("restore does not mention the damaged log: %s", said)
 	}
+	f.MustHold(b, "late", "yes")
+}
+
+// failLog makes the kernel answer reads of the log in directory $0 with EIO. It mounts a copy over the file, and then
+// shrinks the copy's loop device to nothing. The mount follows the file into the archive.
+const failLog = `log=$(echo "$0"/*.wal)
+mkdir /run/bad
+cp --sparse=always "$log" /run/bad/log
+mkfs.ext4 -q -d /run/bad /run/bad.img 128M
+mount -o loop,ro /run/bad.img /run/bad
+mount --bind /run/bad/log "$log"
+truncate --size 0 /run/bad.img
+losetup --set-capacity "$(findmnt -no SOURCE /run/bad)"`
+
+func TestDamaged_OnlyVoterCannotReadItsLog(t *testing.T) {
+	boards.Require(t, map[string]string{"mkfs.ext4": "e2fsprogs"})
+	f := fleet.New(t, 1)
+	b, _ := stoppedOnlyVoter(f)
+	f.Must(b, "sh", "-ec", failLog, fleet.StateDir+fleet.WAL)
+	f.Start(b)
+	f.Await("the fault", f.Boards(), outside.Says("input/output error"))
+	for _, command := range [][]string{{"status"}, {"recover", "--check"}} {
+		if out, why, _ := b.Exec(t.Context(), "agent", command...); !strings.Contains(fleet.Unwrapped(out+why), "agent yield") {
+			t.Fatalf("%s does not lead to the data:\n%s%s", command[0], out, why)
+		}
+	}
+	if entries := fleet.Archived(b); len(entries) > 0 {
+		t.Fatalf("unreadable data was archived without a command: %v", entries)
+	}
+	f.Must(b, "agent", "yield", "--yes")
+	recoverByTheHint(t, f, b)
+
+	f.Etcdctl(b, "del", "late")
+	entry := fleet.Archived(b)[0]
+	for _, source := range []string{entry, "/var/lib/muster/archive/" + entry} {
+		if keys := f.Must(b, "agent", "salvage", source); !strings.Contains(keys, `"late"`) {
+			t.Errorf("salvage %s: %s", source, keys)
+		}
+	}
+	f.Must(b, "agent", "restore", "--missing", entry, "--yes")
 	f.MustHold(b, "late", "yes")
 }
