@@ -9,9 +9,11 @@ import (
 	"io"
 	"io/fs"
 	"os/exec"
+	"path/filepath"
 	"time"
 
 	"muster/agent/control"
+	"muster/agent/statedir"
 )
 
 // ErrHangs says that the medium for copies has stopped answering.
@@ -33,6 +35,8 @@ type Delivery struct {
 	Missing bool   `json:"missing"` // the directory does not exist
 	Path    string `json:"path"`    // of the snapshot's copy; "" none
 	New     bool   `json:"new"`     // that copy was not there before
+	// Local says where the medium lies if its copies are not external, such as "in memory (tmpfs at /mnt)".
+	Local string `json:"local,omitempty"`
 }
 
 type errand struct {
@@ -126,6 +130,7 @@ func ServeCourier(ctx context.Context, in io.Reader, out io.Writer) error {
 	err := store.Medium(e.Dir)
 	line.Mounted, line.Missing = err == nil, errors.Is(err, fs.ErrNotExist)
 	if err == nil {
+		line.Local = statedir.LocalMedium(e.Dir, filepath.Dir(e.Store))
 		err = tell()
 	}
 	if err == nil && e.Snapshot.Name != "" {

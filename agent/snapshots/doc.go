@@ -11,8 +11,8 @@
 // With backup.to, a board also copies each snapshot to a directory under its own name there, and prunes it by the same
 // policy. All boards share one profile, but only some may have the medium. So a board with the medium is always a
 // keeper, and a board without it warns only if it had it before, or if no board has one. A directory on the board's own
-// disk is refused, because a copy on the same disk is not a backup. Only a child process touches the medium
-// ([Courier]).
+// file systems is refused, because it is most likely an empty mount point. One in memory, or on another partition of the
+// board's own disks, gets copies that do not count as external. Only a child process touches the medium ([Courier]).
 //
 // # Taking and verifying
 //

@@ -108,7 +108,7 @@ var arrows = map[string]arrow{
 	"agent/page":                {module: []string{"agent/internal/wake", "agent/control", "bootstrap", "internal/rollout"}},
 	"agent/placing":             {module: []string{"agent/statedir", "agent/wholefile", "internal/settings", "profiles"}},
 	"agent/snapshots": {module: []string{"agent/internal/wake", "agent/control", "agent/wholefile", "bootstrap",
-		"bootstrap/etcd"}},
+		"bootstrap/etcd", "agent/statedir"}},
 	"agent/statedir": {module: []string{"agent/hardware", "agent/wholefile", "bootstrap", "bootstrap/founding",
 		"discovery", "internal/format", "internal/rollout", "profiles"}},
 	"agent/wholefile":    {module: []string{"internal/format"}, std: true},

@@ -23,8 +23,8 @@ var (
 			"more are wanted"})
 
 	Medium = warning(Kind{ID: "backup/medium", Grade: Weak,
-		Brief:   "snapshots do not reach backup.to",
-		Meaning: "no board has a medium at `backup.to`; or this board's is gone, hangs or takes no copy",
+		Brief:   "snapshots do not reach an external medium",
+		Meaning: "no board has a medium at `backup.to`; or this board's is gone, hangs, takes no copy or is not external",
 		Remedy:  "mount a stick or a share there that the agent's user can write to, or remove backup.to from the profile"})
 	MediumHangs   = cause("medium/hangs", "check the stick or the server, and mount it again")
 	MediumRefuses = cause("medium/refuses", "make room there, or let the agent's user write there")

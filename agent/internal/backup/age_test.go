@@ -188,6 +188,8 @@ func TestMediumWarning(t *testing.T) {
 		"hangs":                    {v: visit{err: snapshots.ErrHangs}, fleet: other, want: "does not answer"},
 		"full": {v: visit{Delivery: snapshots.Delivery{Mounted: true}, err: errors.New("no room")}, fleet: other,
 			want: "failed: no room"},
+		"local and full": {v: visit{Delivery: snapshots.Delivery{Mounted: true, Local: "in memory"}, err: errors.New("no room")},
+			want: "do not count as external, and the last one failed"},
 	} {
 		got := mediumWarning(c.v, c.fleet, Config{To: "/mnt", Board: "a", Fleet: Fleet{Mixed: c.mixed}}, c.copied,
 			!c.starting).Text()

@@ -116,6 +116,7 @@ func (s *Service) visit(ctx context.Context, cfg Config, snap control.Snapshot, 
 	}
 	s.record.update(cfg.Target.Cluster, s.clock.now(), true, func(marks *Marks) {
 		switch known := marks.Medium; {
+		case v.Local != "": // the owner may rely on this copy, but it is not external
 		case v.Path != "" && snap.Verified() && (v.New || snap.Revision > known.Revision):
 			marks.Medium = known.merge(cfg.made(marks, snap.Revision))
 		case v.Mounted && known.Board == "":
@@ -146,7 +147,15 @@ func mountsAbove(dir string) string {
 // says that this board has made copies. A board without a medium is well as long as another has one.
 func mediumWarning(v visit, fleet Mark, cfg Config, copied, settled bool) problem.Problem {
 	switch {
-	case cfg.To == "" || v.err == nil:
+	case cfg.To == "":
+	case v.Local != "":
+		// Also if the copy failed, because write access or more room would not make it external.
+		fault := cfg.To + " (backup.to) is " + v.Local + ", so copies there do not count as external"
+		if v.err != nil {
+			fault += ", and the last one failed"
+		}
+		return problem.Medium.Found(fault)
+	case v.err == nil:
 	case v.hangs():
 		return problem.Medium.Found("the backup medium at " + cfg.To + " does not answer, so snapshots stay on this board").
 			Because(problem.MediumHangs.Remedy())

@@ -27,7 +27,7 @@ func TestSnapshots_NoMedium(t *testing.T) {
 	f.AwaitOutput(b, "status", "the newest of revision 2", "on the card that they protect")
 
 	f.Must(b, "mkdir", "/mnt/stick")
-	f.Must(b, "mount", "-t", "tmpfs", "tmpfs", "/mnt/stick")
+	mountStick(t, f, b, "/mnt/stick")
 	f.AwaitOutput(b, "status", "revision 2, copied to backup.to by "+b.Hostname)
 	f.Must(b, "test", "-s", "/mnt/stick/"+b.Hostname+"/0001-2.db.gz")
 	f.Eventually("the warning ends", func(ctx context.Context) error {
@@ -47,7 +47,7 @@ func TestSnapshots_OneMediumIsEnough(t *testing.T) {
 	voter, standby := c.Leader, c.Standbys[0]
 	f.Eventually("a key is written", f.Accepts(voter, "key", "value"))
 	f.AwaitOutput(voter, "doctor", "all boards: nothing is mounted at /mnt (backup.to) on any board")
-	f.Must(standby, "mount", "-t", "tmpfs", "tmpfs", "/mnt")
+	mountStick(t, f, standby, "/mnt")
 	f.Must(standby, "agent", "snapshot", "save")
 	f.AwaitOutput(voter, "status", "revision 2, copied to backup.to by "+standby.Hostname)
 	silent := outside.Each(func(s outside.Status) error {
@@ -69,8 +69,7 @@ func TestSnapshots_MediumHangs(t *testing.T) {
 	f := fleet.New(t, 1)
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, BackupTo: "/mnt", BackupEvery: 10 * time.Second})
 	b := f.Board(1)
-	f.Must(b, "mkfs.ext4", "-q", "/run/stick", "128M")
-	f.Must(b, "mount", "-o", "loop", "/run/stick", "/mnt")
+	mountStick(t, f, b, "/mnt")
 	f.Must(b, "fsfreeze", "--freeze", "/mnt")
 	thaw := sync.OnceFunc(func() { b.Exec(context.Background(), "fsfreeze", "--unfreeze", "/mnt") })
 	defer thaw()

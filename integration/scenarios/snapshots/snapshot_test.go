@@ -133,7 +133,7 @@ func TestSnapshots_OnAnotherMedium(t *testing.T) {
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, BackupTo: "/mnt"})
 	b := f.Board(1)
 	f.Eventually("a key is written", f.Accepts(b, "key", "value"))
-	f.Must(b, "mount", "-t", "tmpfs", "tmpfs", "/mnt")
+	mountStick(t, f, b, "/mnt")
 	said := f.Must(b, "agent", "snapshot", "save")
 	_, copied, _ := strings.Cut(strings.TrimSpace(said), "copied to ")
 	if t.Log(said); !strings.HasPrefix(copied, "/mnt/"+b.Hostname+"/") {
