@@ -92,6 +92,9 @@ func (a *Agent) handleOrder(o api.Order) {
 		if why.ID == "" && o.Kind == bootstrap.OrderLeave {
 			why = a.rollouts.LeaveProblem()
 		}
+		if why.ID == "" && o.Kind == bootstrap.OrderYield && bootstrap.YieldNeedsRescue(s) {
+			why = a.fleet.backups.RescueRefusal()
+		}
 		if why.ID == "" && o.Kind == bootstrap.OrderRecover {
 			why = a.fleet.quotaRefusal(s, &a.board)
 		}

@@ -45,3 +45,10 @@ func allDataLostRemedy(s State) problem.Remedy {
 	}
 	return problem.AllDataGone.Remedy()
 }
+
+// YieldNeedsRescue reports whether `agent yield` would archive a database that no other board is seen to replace.
+func YieldNeedsRescue(s State) bool {
+	s.Order = OrderYield
+	return RescuedCluster(s, decide(s)) != "" && !clusterSeen(s) &&
+		!slices.ContainsFunc(holders(s), func(p Peer) bool { return p.State != Damaged })
+}

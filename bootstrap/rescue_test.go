@@ -72,3 +72,14 @@ func TestBadSectorIsGivenUpOnlyByTheOwner(t *testing.T) {
 		}
 	}
 }
+
+func TestYieldNeedsRescueUnlessAnotherBoardHasTheData(t *testing.T) {
+	for other, want := range map[Row]bool{Damaged: true, LostQuorum: false} {
+		s := stopped()
+		s.Disk.State = DiskDamaged
+		s.Peers = []Peer{{ID: "b", Alive: true, Data: true, Cluster: s.Disk.Cluster, State: other}}
+		if got := YieldNeedsRescue(s); got != want {
+			t.Errorf("beside a board in state %s: %v", other, got)
+		}
+	}
+}

@@ -225,11 +225,7 @@ func (c *Client) Restore(ctx context.Context, how Restoring, tell func(Differenc
 // Salvage sends this board the data of a stopped etcd, packed by snapshots.Outside, and calls tell with each key that
 // the cluster does not hold alike. Neither of them is changed.
 func (c *Client) Salvage(ctx context.Context, what Outside, packed io.Reader, tell func(Difference)) error {
-	order, err := json.Marshal(what)
-	if err != nil {
-		return fmt.Errorf("ask the agent to salvage: %w", err)
-	}
-	_, err = c.differences(ctx, salvagePath, io.MultiReader(bytes.NewReader(order), packed), tell)
+	_, err := c.SalvageWithResult(ctx, what, packed, tell)
 	return err
 }
 

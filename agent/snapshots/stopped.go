@@ -28,7 +28,7 @@ func (s *Store) TakeStoppedWith(ctx context.Context, database string, manifest [
 	}
 	defer s.unlock()
 	path := filepath.Join(s.dir, "plain"+part)
-	err := copyStopped(ctx, database, path)
+	err := s.copyStopped(ctx, database, path)
 	if err == nil {
 		known, err = describe(ctx, path, manifest, known, reader)
 	}
@@ -50,14 +50,23 @@ func (s *Store) TakeStoppedWith(ctx context.Context, database string, manifest [
 	return known, s.prune(known.Cluster)
 }
 
+// RoomForStopped returns nil if the store has room to take a snapshot of a stopped database of size bytes.
+func (s *Store) RoomForStopped(size int64) error {
+	dir := s.dir
+	if _, err := os.Stat(dir); err != nil {
+		dir = filepath.Dir(dir) // the first snapshot creates it
+	}
+	// A copy, and the same once more while it is compressed.
+	return Room(dir, 2*size)
+}
+
 // copyStopped copies a database to path, in the form of a snapshot.
-func copyStopped(ctx context.Context, database, path string) error {
+func (s *Store) copyStopped(ctx context.Context, database, path string) error {
 	info, err := os.Stat(database)
 	if err != nil {
 		return err
 	}
-	// A copy, and the same once more while it is compressed.
-	if err := Room(filepath.Dir(path), 2*info.Size()); err != nil {
+	if err := s.RoomForStopped(info.Size()); err != nil {
 		return err
 	}
 	return convert(database, path, func(in, out *os.File) error {

@@ -78,7 +78,8 @@ any board. --dismiss also ends the warning of an unfinished order.`,
 					return a.salvageOutside(ctx, args[0], prefix, after, tell)
 				}
 				how := control.Restoring{From: args[0], Prefix: prefix, After: after, Check: true}
-				_, err := a.client().Restore(ctx, how, tell)
+				read, err := a.client().Restore(ctx, how, tell)
+				a.warnOfNoLog(read)
 				return err
 			})
 		},
@@ -89,6 +90,13 @@ any board. --dismiss also ends the warning of an unfinished order.`,
 	cmd.Flags().BoolVar(&dismiss, "dismiss", false,
 		"dismiss the warning of lost writes in ARCHIVE, or of an unfinished order; no data is changed")
 	return cmd
+}
+
+// warnOfNoLog writes to standard error, so that the list of keys stays usable for scripts.
+func (a *app) warnOfNoLog(read control.Restored) {
+	if read.NoLog {
+		fmt.Fprintln(a.stderr, "agent: warning: the log of this data is gone or damaged, so its last writes may be missing")
+	}
 }
 
 func checkAfter(revision int64) error {
@@ -173,8 +181,11 @@ func (a *app) salvageOutside(ctx context.Context, dir, prefix string, after int6
 		sent <- err
 	}()
 	what := control.Outside{Path: dir, Size: data.Size(), Prefix: prefix, After: after}
-	err = a.client().Salvage(ctx, what, packed, tell)
+	read, err := a.client().SalvageWithResult(ctx, what, packed, tell)
 	packed.Close()
+	if data.Warning() == "" {
+		a.warnOfNoLog(read)
+	}
 	// What cannot be read here is the reason for whatever the agent says of it.
 	if unread := <-sent; unread != nil && !errors.Is(unread, io.ErrClosedPipe) {
 		return unread

@@ -60,6 +60,8 @@ var (
 		"if that file is sound\nthen run `agent recover --from SNAPSHOT` with the highest revision that `agent "+
 		"snapshot list` shows here\nif there is no snapshot, put a copy of the state directory back, or see `agent "+
 		"status` for how to start with an empty cluster")
+	YieldNeedsRoom = cause("yield/no-room", "free that much space, and run `agent yield` again\n"+
+		"to do without this snapshot, first move {PATH} to another disk, where `agent salvage` can read it later")
 	PlanMissing = cause("data/plan-missing",
 		"do not delete anything\nbring founding.json back to the state directory, and start the agent again")
 )

@@ -5,6 +5,7 @@ import (
 
 	"muster/agent/control"
 	"muster/bootstrap/etcd"
+	"muster/internal/problem"
 )
 
 // Rescue saves the database of the stopped member as a snapshot, without reading its log. It fails unless all pages of
@@ -12,4 +13,19 @@ import (
 func (s *Service) Rescue(ctx context.Context, old control.Snapshot) (control.Snapshot, error) {
 	defer s.reload()
 	return s.store.TakeStoppedWith(ctx, etcd.DatabasePath(s.dir.Path("etcd")), s.Manifest(), old, s.reader)
+}
+
+// RescueRefusal refuses to give up the data while Rescue would have no room. Once the data is archived without that
+// snapshot, the hints can only lead to an older one.
+func (s *Service) RescueRefusal() problem.Problem {
+	data := s.dir.Path("etcd")
+	size, err := etcd.DatabaseSize(data)
+	if err != nil || size == 0 {
+		return problem.Problem{} // more room would not save it
+	}
+	if err := s.store.RoomForStopped(size); err != nil {
+		return problem.YieldNeedsRoom.Refuses("the database here may be newer than any snapshot, and cannot be saved: "+
+			err.Error(), data)
+	}
+	return problem.Problem{}
 }

@@ -74,9 +74,7 @@ func TestDamaged_OnlyVoterFromAnOlderSnapshot(t *testing.T) {
 	dir := "/var/lib/muster/archive/" + entry
 	f.Must(b, "sh", "-c", "mkdir /var/lib/copy && cp -r "+dir+"/member/snap /var/lib/copy")
 	for _, source := range []string{entry, dir, "/var/lib/copy"} {
-		if keys := f.Must(b, "agent", "salvage", source); !strings.Contains(keys, `"late"`) {
-			t.Errorf("salvage %s: %s", source, keys)
-		}
+		mustSalvageWithoutLog(t, b, source)
 	}
 	if said := f.Must(b, "agent", "restore", "--missing", entry, "--yes"); !strings.Contains(said, "last writes may be missing") {
 		t.Errorf("restore does not mention the damaged log: %s", said)
@@ -116,10 +114,56 @@ func TestDamaged_OnlyVoterCannotReadItsLog(t *testing.T) {
 	f.Etcdctl(b, "del", "late")
 	entry := fleet.Archived(b)[0]
 	for _, source := range []string{entry, "/var/lib/muster/archive/" + entry} {
-		if keys := f.Must(b, "agent", "salvage", source); !strings.Contains(keys, `"late"`) {
-			t.Errorf("salvage %s: %s", source, keys)
-		}
+		mustSalvageWithoutLog(t, b, source)
 	}
 	f.Must(b, "agent", "restore", "--missing", entry, "--yes")
 	f.MustHold(b, "late", "yes")
+}
+
+// mustSalvageWithoutLog expects the key "late" in the source, and one warning about its log.
+func mustSalvageWithoutLog(t *testing.T, b *boards.Board, source string) {
+	t.Helper()
+	keys, warnings, code := b.Exec(t.Context(), "agent", "salvage", source)
+	if code != 0 || !strings.Contains(keys, `"late"`) || strings.Count(warnings, "last writes may be missing") != 1 {
+		t.Errorf("salvage %s: exit code %d: %s%s", source, code, keys, warnings)
+	}
+}
+
+// Once the data is archived without its snapshot, the hints know only of older ones.
+func TestDamaged_OnlyVoterWithoutRoom(t *testing.T) {
+	testtier.Long(t)
+	for name, follow := range map[string]func(*testing.T, *fleet.Fleet, *boards.Board, string){
+		"space is freed": func(t *testing.T, f *fleet.Fleet, b *boards.Board, _ string) {
+			b.FreeDisk()
+			f.Must(b, "agent", "yield", "--yes")
+			recoverByTheHint(t, f, b)
+		},
+		"the data is moved": func(t *testing.T, f *fleet.Fleet, b *boards.Board, older string) {
+			f.Must(b, "mv", "/var/lib/muster/etcd", "/var/lib/moved")
+			f.Must(b, "agent", "yield", "--yes")
+			b.FreeDisk()
+			f.AwaitOutput(b, "status", "agent recover --from")
+			f.Must(b, "agent", "recover", "--from", older, "--yes")
+			f.MustHold(b, "early", "yes")
+			mustSalvageWithoutLog(t, b, "/var/lib/moved")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := fleet.New(t, 1)
+			f.Board(1).PowerCut()
+			f.Board(1).GiveDisk(512)
+			f.Board(1).PowerOn()
+			b, older := stoppedOnlyVoter(f)
+			f.EditLog(b, fleet.FlipBit)
+			f.Start(b)
+			f.Await("the hint", f.Boards(), outside.Says("run `agent yield`"))
+			b.FillDiskBut(32 << 20)
+			f.Await("the disk takes writes", f.Boards(), outside.Says("run `agent yield`"))
+			if out, why, code := b.Exec(t.Context(), "agent", "yield", "--yes"); code != 5 ||
+				!strings.Contains(why, "MB are needed") || len(fleet.Archived(b)) > 0 {
+				t.Fatalf("yield without room: exit code %d: %s%s", code, out, why)
+			}
+			follow(t, f, b, older)
+		})
+	}
 }

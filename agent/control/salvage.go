@@ -1,0 +1,19 @@
+package control
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+)
+
+// SalvageWithResult is [Client.Salvage] that also returns what the agent found out about the data.
+func (c *Client) SalvageWithResult(ctx context.Context, what Outside, packed io.Reader,
+	tell func(Difference)) (Restored, error) {
+	order, err := json.Marshal(what)
+	if err != nil {
+		return Restored{}, fmt.Errorf("ask the agent to salvage: %w", err)
+	}
+	return c.differences(ctx, salvagePath, io.MultiReader(bytes.NewReader(order), packed), tell)
+}
