@@ -24,8 +24,10 @@ type Directory struct {
 	// versions tell neither.
 	Cluster string `json:"cluster,omitempty"`
 	Quorum  bool   `json:"quorum,omitempty"`
-	// Unwritable says that the board's disk takes no writes. 0.3.0 and earlier versions do not tell.
-	Unwritable bool `json:"unwritable,omitempty"`
+	// BadDisk says that the board's disk is full, read-only or failing, and Left that the board has left the fleet. 0.3.0
+	// and earlier versions tell neither.
+	BadDisk bool `json:"bad_disk,omitempty"`
+	Left    bool `json:"left,omitempty"`
 	// Keys are the Ed25519 keys that the boards have shown, by ID. A board proves its own in every handshake.
 	Keys map[string][]byte `json:"keys,omitempty"`
 }

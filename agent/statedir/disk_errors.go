@@ -41,3 +41,9 @@ func (s *Storage) Errors(now time.Time) int {
 	}
 	return s.errors
 }
+
+// HasErrors reports whether the kernel has counted any such error in the file system of a path, as of now.
+func HasErrors(path string) bool {
+	s := Storage{errorsFile: errorsFile("/sys", path)}
+	return s.Errors(time.Now()) > 0
+}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"muster/agent/control"
+	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/internal/problem"
 )
@@ -58,7 +59,18 @@ func (s *Server) directory(ctx context.Context) (control.Directory, error) {
 	d, epoch := v.directory(), v.Next.Facts.Epoch
 	caller, _ := control.CallerOf(ctx)
 	d.Manifest, d.Early = access.Manifest, epoch.Open() && caller.Secret == epoch.Coming() && epoch.Used() != caller.Secret
+	d.BadDisk = v.hasBadDisk()
 	return d, nil
+}
+
+// hasBadDisk also asks the kernel, because an idle standby may write nothing for hours.
+func (v *View) hasBadDisk() bool {
+	if disk := v.State.Disk; disk.Hangs || disk.Unwritable != bootstrap.FaultNone {
+		return true
+	}
+	_, readOnly := fileSystem(v.Dir)
+	_, full := statedir.Full(v.Dir)
+	return readOnly || full || statedir.HasErrors(v.Dir)
 }
 
 func (v *View) directory() control.Directory {
@@ -66,7 +78,7 @@ func (v *View) directory() control.Directory {
 	d := control.Directory{Orders: true, Endpoints: slices.Clone(v.Target.Endpoints), Keys: map[string][]byte{},
 		Boards: []control.Whereabouts{{ID: self.ID, Name: names[self.ID], Address: self.Address, Alive: true}}}
 	d.Cluster, d.Quorum = v.Target.Cluster, bootstrap.QuorumAnswers(v.State)
-	d.Unwritable = v.State.Disk.Hangs || v.State.Disk.Unwritable != bootstrap.FaultNone
+	d.Left = v.State.Disk.Intent.Do == bootstrap.IntentLeft
 	if v.Keys.Seed != nil {
 		d.Keys[v.Keys.Board] = v.Keys.Public()
 	}

@@ -194,7 +194,7 @@ func TestLaptop_Expel(t *testing.T) {
 	o.types("! ls loot.yaml thief/key.pem && agent cert list --profile new.yaml"+asking(stay[0]), 0)
 	f.Must(slow, "rmdir", secrets)
 	for range 2 { // while it runs, and after its end
-		o.types(expel+" --yes", 0, "the former secret no longer works", "use new.yaml as the profile")
+		o.types(expel+" --yes --timeout 10m", 0, "the former secret no longer works", "use new.yaml as the profile")
 		// Until gossip misses the board, the command takes it for one that has joined again.
 		f.Await("the board has left", append(stay, o.Standbys...),
 			fleet.ListsAsOff(map[string]string{stolen.Hostname: "left"}))

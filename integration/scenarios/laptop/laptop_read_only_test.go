@@ -3,8 +3,10 @@ package laptop
 import (
 	"testing"
 
+	"muster/integration/boards"
 	"muster/integration/fleet"
 	"muster/integration/outside"
+	"muster/internal/testtier"
 )
 
 // TestLaptop_AvoidsAReadOnlyBoard lets the card of the board fail that the laptop has asked last.
@@ -17,6 +19,18 @@ func TestLaptop_AvoidsAReadOnlyBoard(t *testing.T) {
 	o.types("agent cert issue web --out web $P"+asking(b), 1, b.Hostname+": ", "read-only file system")
 	for _, command := range []string{"cert issue web --out web", "snapshot save", "delete key --yes"} {
 		o.types("agent snapshot list $P"+asking(b), 0)
-		o.types("agent "+command+" $P", 0, b.Hostname+" cannot write to its disk; asking ")
+		o.types("agent "+command+" $P", 0, b.Hostname+" has a full or failing disk; asking ")
+	}
+}
+
+// TestLaptop_AvoidsAnIdleStandbysDisk does not wait until the board has tried a write of its own.
+func TestLaptop_AvoidsAnIdleStandbysDisk(t *testing.T) {
+	testtier.Long(t)
+	o := ownerOf(fleet.NewWithDisks(t, 6))
+	for i, spoil := range []func(*boards.Board){(*boards.Board).FillDisk, (*boards.Board).FailDisk} {
+		b := o.Standbys[i]
+		o.types("agent snapshot list $P"+asking(b), 0)
+		spoil(b)
+		o.types("agent snapshot save $P", 0, b.Hostname+" has a full or failing disk; asking ")
 	}
 }

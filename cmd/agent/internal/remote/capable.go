@@ -10,7 +10,7 @@ import (
 // capable returns c, unless the command would probably fail there and another board can do better. If none can, the
 // command goes to c all the same, because some commands work without a disk or a quorum.
 func (f *Fleet) capable(ctx context.Context, c contact) contact {
-	if !f.config.Orders || f.config.Stored || f.taker.ID != "" || !c.Orders || c.Quorum && !c.Unwritable {
+	if !f.config.Orders || f.config.Stored || f.taker.ID != "" || !c.Orders || c.Quorum && c.canStore() {
 		return c
 	}
 	var at []netip.AddrPort
@@ -31,8 +31,10 @@ func (f *Fleet) capable(ctx context.Context, c contact) contact {
 		return c
 	}
 	trouble := "does not reach the quorum"
-	if c.Unwritable {
-		trouble = "cannot write to its disk"
+	if c.BadDisk {
+		trouble = "has a full or failing disk"
+	} else if c.Left {
+		trouble = "has left the fleet"
 	}
 	f.config.Notify(fmt.Sprintf("%s %s; asking %s", c.board().Name, trouble, other.board().Name))
 	return other
@@ -40,6 +42,9 @@ func (f *Fleet) capable(ctx context.Context, c contact) contact {
 
 // outdoes reports whether c can carry out more than a troubled board. A command never moves to another cluster.
 func (c contact) outdoes(troubled contact) bool {
-	return c.Orders && !c.Unwritable && (troubled.Cluster == "" || c.Cluster == troubled.Cluster) &&
-		(c.Quorum || troubled.Unwritable && !troubled.Quorum)
+	return c.Orders && c.canStore() && (troubled.Cluster == "" || c.Cluster == troubled.Cluster) &&
+		(c.Quorum || !troubled.canStore() && !troubled.Quorum)
 }
+
+// canStore reports whether the board is a good place for what a command leaves behind, such as the undo of a restore.
+func (c contact) canStore() bool { return !c.BadDisk && !c.Left }

@@ -7,12 +7,13 @@ import (
 
 func TestOrdersGoToACapableBoard(t *testing.T) {
 	for name, c := range map[string]struct {
-		unwritable, quorum, named, want string
-		clusters                        map[string]string
-		stored                          bool
+		unwritable, left, quorum, named, want string
+		clusters                              map[string]string
+		stored                                bool
 	}{
 		"a read-only disk":                  {unwritable: "one", want: "two"},
 		"only the other reaches the quorum": {quorum: "two", want: "two"},
+		"it has left":                       {left: "one", want: "two"},
 		"neither reaches it":                {want: "one"},
 		"the other cannot write":            {unwritable: "two", quorum: "two", want: "one"},
 		"the other has no quorum":           {unwritable: "one", quorum: "one", want: "one"},
@@ -23,7 +24,7 @@ func TestOrdersGoToACapableBoard(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			l := twoBoards(t, "")
 			l.mu.Lock()
-			l.unwritable, l.quorum, l.clusters = c.unwritable, c.quorum, c.clusters
+			l.unwritable, l.left, l.quorum, l.clusters = c.unwritable, c.left, c.quorum, c.clusters
 			l.mu.Unlock()
 			f, client := l.ordering(c.named)
 			f.config.Stored = c.stored

@@ -41,6 +41,7 @@ type lab struct {
 	apart      string            // the board that neither sees the others nor is seen
 	quorum     string            // the board that a quorum answers
 	unwritable string            // the board whose disk takes no writes
+	left       string            // the board that has left the fleet
 	clusters   map[string]string // by board
 	poses      map[string]string // as whom a board answers
 }
@@ -117,7 +118,7 @@ func (l *lab) directory(own string) (d control.Directory) {
 	defer l.mu.Unlock()
 	d.Orders, d.Keys = own != l.older, map[string][]byte{}
 	d.Cluster, d.Quorum = l.clusters[own], own == l.quorum
-	d.Unwritable = own == l.unwritable
+	d.BadDisk, d.Left = own == l.unwritable, own == l.left
 	for name, listener := range l.boards {
 		if l.poses[own] != "" && name != own {
 			continue // a thief hides the others
