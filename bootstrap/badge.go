@@ -87,6 +87,8 @@ type Peer struct {
 	ShutOut bool `json:"ShutOut" badge:"x"`
 	// Its member says that etcd's downgrade is enabled.
 	Downgrading bool `json:"Downgrading,omitempty" badge:"dg"`
+	// Its disk has refused a write. State does not show that for as long as its member keeps running.
+	Unwritable bool `json:"Unwritable,omitempty" badge:"dw"`
 	// What its full disk lacks.
 	Shortage Shortage `json:"Shortage,omitempty" badge:"df"`
 	// Its etcd exited because its data differs from the other members'.
@@ -225,7 +227,7 @@ func Badge(s State, o Own) Peer {
 	}
 	p.Healthy, p.Alarms, p.AlarmOf, p.ShutOut = Healthy(s), s.Etcd.Alarms, s.Etcd.AlarmOf, s.Etcd.ShutOut
 	p.Space, p.PowersOff = spaceSigns(s), s.Restart.PowersOff
-	p.Downgrading, p.Shortage = s.Etcd.Downgrading, s.Disk.Shortage
+	p.Downgrading, p.Shortage, p.Unwritable = s.Etcd.Downgrading, s.Disk.Shortage, !s.Disk.writable()
 	p.Differs = s.Etcd.Fault == FaultDiverged || s.Etcd.Fault == FaultConflict
 	p.OutOfMemory, p.Starved = ranOutOfMemory(s), s.Starvation.Lasts
 	p.Load, p.FanOut, p.TooSmallMiB = s.Strain.Signs, s.Strain.FanOut, largestTooSmall(s)

@@ -40,7 +40,8 @@ func EncodeBadge(p Peer, most int) ([]byte, error) {
 	}
 	give = append(give, func() { p.Name = "" }, func() { p.Version = "" }, func() { p.State = "" },
 		func() { p.PowersOff, p.Abrupt = false, false }, func() { p.OutOfMemory = false },
-		func() { p.Load, p.TooSmallMiB, p.Starved = 0, 0, false }, func() { p.Downgrading, p.Shortage = false, "" },
+		func() { p.Load, p.TooSmallMiB, p.Starved = 0, 0, false },
+		func() { p.Downgrading, p.Shortage, p.Unwritable = false, "", false },
 		func() { p.Snapshot, p.Measures.Used = 0, 0 }, func() { p.AlarmOf = "" }, func() { p.Missed = Missed{} },
 		func() { p.Link = LinkUnknown },
 		func() { p.MemoryMiB = 0 },  // the others remember it

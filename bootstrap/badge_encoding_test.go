@@ -189,7 +189,7 @@ func TestNameplateDisplacesNothing(t *testing.T) {
 
 func TestDiagnosesCostNoBoardItsBadge(t *testing.T) {
 	p := fullBadge()
-	p.Downgrading, p.Shortage = true, "inodes"
+	p.Downgrading, p.Shortage, p.Unwritable = true, "inodes", true
 	for most := range room {
 		_, without := EncodeBadge(fullBadge(), most)
 		if _, err := EncodeBadge(p, most); err != nil && without == nil {

@@ -8,9 +8,12 @@ func rotationRemedy(s State) problem.Remedy {
 	if !s.Cluster.known(s.Now) || s.Cluster.ID != ownCluster(s) || StillLooks(s) {
 		return problem.Remedy{}
 	}
+	if !s.Disk.writable() {
+		return problem.SecretAwaitsDisk.Remedy(s.called(s.Self.ID))
+	}
 	online := map[string]bool{s.Disk.Member: true}
 	for _, p := range s.Peers {
-		if badDisk(s, p) != "" && s.Secret.follows(p.ID) {
+		if (badDisk(s, p) != "" || p.Alive && p.Unwritable) && s.Secret.follows(p.ID) {
 			return problem.SecretAwaitsDisk.Remedy(called(s, p))
 		}
 		if p.Alive {

@@ -8,6 +8,7 @@ import (
 	"muster/agent/control"
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/poll"
+	"muster/internal/problem"
 )
 
 // pollPlaced is how often a verb that only looks on asks for the agent's reasons once the board has its place. It asks
@@ -38,8 +39,21 @@ func words(s control.Status) string {
 	}
 	if s.Fleet != nil && s.Fleet.Secret.Words() != "" {
 		text += "; " + s.Fleet.Secret.Words()
+		if step := stepForSecret(s.Board); step != "" {
+			text += "; " + step
+		}
 	}
 	return text
+}
+
+// stepForSecret returns what the owner must do before a change of the secret can go on, or "".
+func stepForSecret(b control.Board) string {
+	for _, w := range append([]control.Warning{{Cause: b.Cause, Remedy: b.Hint}}, b.GradedWarnings()...) {
+		if w.Cause == problem.SecretAwaitsVoter.Code || w.Cause == problem.SecretAwaitsDisk.Code {
+			return w.Remedy
+		}
+	}
+	return ""
 }
 
 // followOrder is follow for an order that was given at the status before. It returns the last status that is known.

@@ -12,6 +12,7 @@ import (
 	"muster/integration/outside"
 	"muster/integration/scenarios/internal/fill"
 	"muster/integration/scenarios/internal/rollout"
+	"muster/integration/scenarios/internal/terminal"
 	"muster/internal/testtier"
 )
 
@@ -79,4 +80,19 @@ func TestExpel_VoterLostDuringRotation(t *testing.T) {
 			r.MustHold(asked, "kept", "1")
 		})
 	}
+}
+
+// TestRotate_FullDiskUnderARunningVoter fills a disk on which etcd goes on in its preallocated files, so that the board
+// notices only when it stores the new secret.
+func TestRotate_FullDiskUnderARunningVoter(t *testing.T) {
+	testtier.Long(t)
+	f := fleet.NewWithDisks(t, 3)
+	_, c := f.Found(fleet.ThreeVoters)
+	full := c.Followers[0]
+	full.FillDisk()
+	c.Leader.StartCommand("sh", "-c", "agent rotate --yes --timeout 10m >/tmp/said 2>&1; echo exit $? >>/tmp/said")
+	at := terminal.At(f.Within(3*fleet.Patience), c.Leader)
+	at.Says("cat /tmp/said", 0, "fix the disk of "+full.Hostname)
+	full.FreeDisk()
+	at.Says("cat /tmp/said", 0, "exit 0")
 }
