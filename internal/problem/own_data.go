@@ -122,8 +122,8 @@ var (
 
 const (
 	anotherIdentity = "a board's ID comes from its serial number or else its MAC address, and some boot loaders give " +
-		"every board the same one\non each of these boards that does not run etcd, write MUSTER_IDENTITY=NAME into " +
-		"/etc/default/muster, with another name on each, and restart the agent"
+		"every board the same one\nleave one of these boards as it is, the voter if there is one\non each of the " +
+		"others, write MUSTER_IDENTITY=NAME with a name of its own into /etc/default/muster, and reboot it"
 	copyGivesWay = "the copy gives way by itself once the other voters are a quorum without it"
 )
 

@@ -142,7 +142,7 @@ func TestTwin_OneSerialNumberOnAllBoards(t *testing.T) {
 	}
 	f.Join(fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 3, Voters: 3}.YAML(), f.Boards()...)
 	f.Await("all are blocked", f.Boards(), outside.HoldsIn("twin"), outside.Says("MUSTER_IDENTITY=NAME", "serial number"))
-	for _, b := range f.Boards() {
+	for _, b := range f.Pick(2, 3) {
 		f.StopAgent(b)
 		b.StartCommand("env", "MUSTER_IDENTITY="+b.Hostname, "agent", "run")
 		f.Await("it has restarted", f.Pick(b.Index))
