@@ -170,7 +170,7 @@ func TestCopyThatIsRecognisedLateSpeaksForItself(t *testing.T) {
 	profile, dir := loopbackProfile(t, 3, 3, at), t.TempDir()
 	dirWithData(t, dir, profile, losses()["copied"])
 	p := openManual(t, dir, "another", at, profile)
-	p.board.record.Fingerprints = []hardware.Fingerprint{{Kind: hardware.KindMAC, Value: "1"}}
+	p.board.record.Fingerprints = nil // so there is nothing to compare yet
 	p.board.inspect()
 	if act := p.pass(); p.board.disk.Hardware != bootstrap.MatchUnknown || act.Do != bootstrap.Wait {
 		t.Fatalf("%v, %s", p.board.disk.Hardware, act.Do)

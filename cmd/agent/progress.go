@@ -48,8 +48,14 @@ func words(s control.Status) string {
 
 // stepForSecret returns what the owner must do before a change of the secret can go on, or "".
 func stepForSecret(b control.Board) string {
-	for _, w := range append([]control.Warning{{Cause: b.Cause, Remedy: b.Hint}}, b.GradedWarnings()...) {
-		if w.Cause == problem.SecretAwaitsVoter.Code || w.Cause == problem.SecretAwaitsDisk.Code {
+	blocks := func(cause string) bool {
+		return cause == problem.SecretAwaitsVoter.Code || cause == problem.SecretAwaitsDisk.Code
+	}
+	if blocks(b.Cause) {
+		return b.Hint
+	}
+	for _, w := range b.GradedWarnings() {
+		if blocks(w.Cause) {
 			return w.Remedy
 		}
 	}

@@ -83,6 +83,7 @@ up. A standby runs no etcd, and replaces a voter that fails.`,
 	root.SetErr(a.stderr)
 	root.SetIn(a.stdin)
 	root.SetUsageTemplate(usageTemplate)
+	root.SetHelpFunc(withPlainHelpFlag(root.HelpFunc()))
 	root.SetFlagErrorFunc(flagError)
 	a.addGlobalFlags(root.PersistentFlags())
 	root.Flags().BoolVar(&showVersion, "version", false, `the same as "agent version"`)
@@ -201,6 +202,17 @@ func (a *app) helpVerb() *cobra.Command {
 			verb.InitDefaultHelpFlag()
 			return verb.Help()
 		},
+	}
+}
+
+// withPlainHelpFlag keeps pflag from listing "--help[=true|false]". It does that for its own type of switch, which
+// acceptSpellings has replaced in all flags but this one: cobra adds it later.
+func withPlainHelpFlag(help func(*cobra.Command, []string)) func(*cobra.Command, []string) {
+	return func(cmd *cobra.Command, args []string) {
+		if f := cmd.Flags().Lookup("help"); f != nil {
+			f.Value = &spelledFlag{f.Value, cleanSpelling(f)}
+		}
+		help(cmd, args)
 	}
 }
 

@@ -36,7 +36,7 @@ func TestWrongUsage(t *testing.T) {
 			`--help`},
 		{"join", `agent: join: --profile FILE is missing`, `"agent profile new"`},
 		{"join --profile x --timeout soon",
-			`agent: join: invalid argument "soon" for "--timeout" flag: time: invalid duration "soon"`, `--help`},
+			`agent: join: invalid argument "soon" for "--timeout" flag: must be a duration like "30s" or "5m"`, `--help`},
 		{"join --profile x --timeout 0s", `agent: join: --timeout 0s: must be above 0`, `5m`},
 		{"join --profile x --foreground --no-wait", `agent: join: --foreground and --no-wait exclude each other`,
 			`leave`},
