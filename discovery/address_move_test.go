@@ -186,6 +186,26 @@ func TestWatchMovesOnEvidence(t *testing.T) {
 	}
 }
 
+func TestWatchSearchesOnlyWithoutASelector(t *testing.T) {
+	for selector, want := range map[Selector]string{
+		{}:                   "10.0.0.5",
+		{Interface: "wlan0"}: "10.1.0.5",
+		{CIDR: netip.MustParsePrefix("10.1.0.0/24")}: "10.1.0.5",
+	} {
+		w := newAddressWatch(selector, Choice{}, func() (Network, error) {
+			return board(t, "eth0 10.0.0.5/24", "wlan0 10.1.0.5/24", "default wlan0 o"), nil
+		}, zerolog.Nop())
+		nobody := func() []netip.Addr { return nil }
+		w.fleet, w.known, w.seeds = Fleet{Boards: 3}, nobody, nobody
+		w.browse = func(netip.Addr) []netip.Addr { return others("12") }
+		w.ask = func(_ netip.Addr, at []netip.Addr) []netip.Addr { return at }
+		w.look() // the first look never searches
+		if w.look(); w.current.Address.String() != want {
+			t.Errorf("%q: the board is at %s, want %s", selector, w.current.Address, want)
+		}
+	}
+}
+
 // An older version keeps the record of a loss while it changes the address.
 func TestWatchIgnoresAStaleLoss(t *testing.T) {
 	v := board(t, "eth0 10.0.0.5/24", "default eth0 o", "wlan0 10.1.0.5/24", "default wlan0 oo")

@@ -43,6 +43,24 @@ func TestLaptop_RepeatedBack(t *testing.T) {
 	o.types(back+" --no-wait", 0, "Back to edition 1")
 }
 
+// TestLaptop_RepeatedBackAfterOtherSettings retries a "back" that would now undo somebody else's change.
+func TestLaptop_RepeatedBackAfterOtherSettings(t *testing.T) {
+	testtier.Long(t)
+	o := newOwner(t, 3)
+	apply := func(setting string) {
+		next := o.profile
+		next.Etcd = []string{setting}
+		o.WriteFile("/tmp/next.yaml", next.YAML(), 0o600)
+		o.types("agent profile apply next.yaml --yes $P", 0)
+	}
+	apply("max_txn_ops: 500")
+	o.types("agent profile back --yes $P --timeout 1ms", 4)
+	o.patiently().Says("agent rollout --profile lab.yaml -o json | tr -d ' \n'", 0, `"number":2,"state":"done"`)
+	apply("max_txn_ops: 600")
+	o.types("agent profile back --yes --no-wait $P", 1, "edition 2, which is no longer the newest")
+	o.types("agent profile back --yes --no-wait $P", 0, "etcd.max_txn_ops  600  128")
+}
+
 func TestLaptop_RepeatedRecovery(t *testing.T) {
 	testtier.Long(t)
 	o := newOwner(t, 3)
