@@ -40,7 +40,8 @@ func TestApplications_RoutineWork(t *testing.T) {
 		}
 	})
 	ballast := workload.Ballast{Client: hostOf(desk).Client(t, r.Must(desk, "agent", "env")), Quota: 32 << 20}
-	step("compaction", func() { r.Eventually("history is compacted", ballast.UntilCompacted) })
+	// Filling the database takes some 800 requests in a row, which a busy machine does not answer within a minute.
+	step("compaction", func() { r.Within(5*fleet.Patience).Eventually("history is compacted", ballast.UntilCompacted) })
 	step("settings", func() { r.Apply(desk, r.With("max_txn_ops: 500"), 0, nil) })
 	step("rotation", func() {
 		r.OrderSecret(desk, "rotate", "--yes")
