@@ -20,11 +20,16 @@ build() { # GOARCH FILE
 	# Go derives LC_UUID from the build ID, and macOS needs it to grant access to the local network (golang/go#68678).
 	if [ "${GOOS:-}" = darwin ]; then buildid=; else buildid=-buildid=; fi
 	# Without inlining, Muster's own code takes 0.3 MB less of a package. The code that serves clients keeps it.
-	# The libraries for commands, YAML, mDNS and netlink serve no client either.
-	GOARCH=$1 go build -gcflags=muster/...=-l -gcflags=muster/bootstrap/etcd/...= -gcflags=muster/agent/endpoint= \
-		-gcflags=go.etcd.io/etcd/etcdctl/...=-l -gcflags=go.etcd.io/etcd/etcdutl/...=-l \
-		-gcflags=github.com/olekukonko/...=-l -gcflags=github.com/spf13/cobra/...=-l -gcflags=github.com/cheggaaa/...=-l \
-		-gcflags=gopkg.in/yaml.v3=-l -gcflags=go.yaml.in/...=-l -gcflags=github.com/miekg/dns=-l \
-		-gcflags=github.com/vishvananda/...=-l \
+	# The libraries in this list serve no client either. etcd's tracing is off.
+	small=
+	for library in go.etcd.io/etcd/etcdctl go.etcd.io/etcd/etcdutl github.com/olekukonko github.com/spf13 \
+		github.com/cheggaaa github.com/russross github.com/cpuguy83 gopkg.in/yaml.v3 go.yaml.in sigs.k8s.io/yaml \
+		github.com/miekg/dns github.com/vishvananda github.com/hashicorp/go-sockaddr github.com/kardianos \
+		github.com/google/go-cmp github.com/prometheus/procfs go.opentelemetry.io/otel/sdk \
+		go.opentelemetry.io/otel/exporters go.opentelemetry.io/proto go.opentelemetry.io/contrib go.opentelemetry.io/auto; do
+		small="$small -gcflags=$library/...=-l"
+	done
+	# shellcheck disable=SC2086 # each word is a flag
+	GOARCH=$1 go build -gcflags=muster/...=-l -gcflags=muster/bootstrap/etcd/...= -gcflags=muster/agent/endpoint= $small \
 		-ldflags "-s -w $buildid -X main.version=$DEB_VERSION -X main.commit=$COMMIT" -o "$2" ./cmd/agent
 }
