@@ -116,7 +116,7 @@ UNITS      = $(SLOWEST) $(filter-out $(SLOWEST) $(SCENARIOS) $(PURE),$(shell $(G
 # These tests of cmd/agent run by themselves, without the race detector. The first two take minutes with it. The others
 # read the manual or the whole tree, and would otherwise repeat the package after any edit.
 UNRACED   := ^Test(OwnerKeyWithAPassphrase|HintsRun|HintsAreFound|Arrows|Documents|SourcesName|IndexLists|GoingBackNames
-UNRACED   := $(UNRACED)|UpgradingEtcd|OwnersFind|WhatEtcdLogs|ReferenceOf|AlertsFollow|ManualLists|HintsDoNoHarm|HintsSuit)
+UNRACED   := $(UNRACED)|UpgradingEtcd|OwnersFind|WhatEtcdLogs|ReferenceOf|AlertsFollow|ManualLists|HintsSuit)
 # Tests that start etcd wait more than they work. They use a plain agent as the server, because that is much faster.
 UNIT      := MUSTER_CHILD=$$($(REPORT) agent) $(UNITTEST) -short -p 4 -parallel 6 -timeout 40m
 

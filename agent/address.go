@@ -1,9 +1,11 @@
 package agent
 
 import (
+	"cmp"
 	"context"
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 	"time"
 
@@ -24,6 +26,8 @@ type address struct {
 	ip      netip.Addr                // zero: no address yet
 	lacks   *discovery.NoAddressError // why there is no address now; nil if there is one
 	astray  *discovery.NoAddressError // the address that was lost, while the present one reaches nobody
+	detour  *discovery.NoAddressError // the route that leads away from the other boards
+	checked time.Time                 // when detour was last determined
 }
 
 // watch begins to follow the address that the flags and the profile select.
@@ -34,13 +38,35 @@ func (a *address) watch(ctx context.Context, b *board, p *profiles.Profile, sear
 	return err
 }
 
-// warnings names a lost address, while the one in its place reaches nobody.
+// routesEvery is how often a board that hears no other looks at its routes.
+const routesEvery = 5 * time.Second
+
+// checkRoutes looks for a route that explains why this board hears no other.
+func (a *address) checkRoutes(s bootstrap.State) {
+	// Gossip takes more than a minute to give up all boards at once.
+	failing := len(s.Blocked) > 0 && !bootstrap.QuorumAnswers(s)
+	if !failing && slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool { return p.Alive }) {
+		a.detour = nil
+	} else if boards := bootstrap.KnownAddresses(s); len(boards) > 0 && s.Now.Sub(a.checked) >= routesEvery {
+		network, _ := discovery.ReadNetwork() // an unknown network has no detour
+		a.detour, a.checked = network.Detour(a.ip, boards, discovery.HopTo), s.Now
+	}
+}
+
+// cutOff says why this board reaches nobody although it has an address, or returns nil.
+func (a address) cutOff() *discovery.NoAddressError { return cmp.Or(a.detour, a.astray) }
+
 func (a address) warnings() []bootstrap.Warning {
-	if a.astray == nil {
+	off := a.cutOff()
+	if off == nil {
 		return nil
 	}
-	return bootstrap.Warn(problem.AddressGone.Found("this board is cut off: " + a.astray.Why).
-		Because(problem.Relayed(problem.AddressAstray.Code, a.astray.Help)))
+	cause := problem.AddressAstray
+	if off == a.detour {
+		cause = problem.Detour
+	}
+	return bootstrap.Warn(problem.AddressGone.Found("this board is cut off: " + off.Why).
+		Because(problem.Relayed(cause.Code, off.Help)).Briefly("this board is cut off"))
 }
 
 // url returns the URL of a port on this board, or "" without an address.

@@ -22,7 +22,7 @@ func (f *fleet) distressChannel(b *board) distress.Channel {
 // address with another board.
 func (f *fleet) callInDistress(ctx context.Context, b *board) {
 	self := b.state.Self
-	if astray := f.address.astray; astray != nil {
+	if astray := f.address.cutOff(); astray != nil {
 		self.Lacks, self.Remedy = astray.Why, astray.Help
 	}
 	if _, shared := b.state.Clashes[self.Address]; !shared && self.Lacks == "" {

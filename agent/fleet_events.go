@@ -25,7 +25,7 @@ func subjectOf(e control.Event) (about, what string) {
 	if e.Kind == "writes" || e.Kind == "leader" {
 		return e.Kind, e.Name
 	}
-	return cmp.Or(e.BoardID, e.Subject()), e.Kind
+	return cmp.Or(e.BoardID, e.Subject()), cmp.Or(e.Cause, e.Kind)
 }
 
 // resumeFleetEvents restores the state from the events of earlier runs. Problems that were open then are reported
@@ -38,7 +38,7 @@ func resumeFleetEvents(events []control.Event) fleetEvents {
 		}
 		about, _ := subjectOf(e)
 		delete(s.reported, e.Subject())
-		if s.reported[about] = ""; e.Kind == string(bootstrap.Well) {
+		if s.reported[about] = e.Cause; e.Kind == string(bootstrap.Well) && e.Cause == "" {
 			delete(s.reported, about)
 		}
 	}
@@ -61,7 +61,9 @@ func (fe fleetEvents) news(now time.Time, seen []control.Event) []control.Event 
 			continue
 		}
 		// Trouble that changes its form goes on, and must not begin its wait anew.
-		good := func(what string) bool { return what == "yes" || what == string(bootstrap.Well) }
+		good := func(what string) bool {
+			return what == "yes" || what == string(bootstrap.Well) || what == string(bootstrap.Left)
+		}
 		p := fe.pending[about]
 		if goesOn := p.what != "" && e.Kind != "leader" && !good(p.what) && !good(what); p.what != what && !goesOn {
 			p.since = now

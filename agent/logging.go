@@ -15,15 +15,16 @@ import (
 
 // reporter writes the agent's state changes to the log and the event log, once per change.
 type reporter struct {
-	log         zerolog.Logger
-	row         bootstrap.Row // of the last logged decision
-	held        bool          // that decision was Hold
-	hinted      bool          // a hint was logged in that row
-	failure     string        // error of the last effect; "" on success
-	role        string        // last reported role
-	warned      []bootstrap.Warning
-	fleetEvents fleetEvents
-	events      *events.Log // read by `agent events`
+	log          zerolog.Logger
+	row          bootstrap.Row  // of the last logged decision
+	held         bool           // that decision was Hold
+	hinted       bool           // a hint was logged in that row
+	failure      string         // error of the last effect; "" on success
+	failedChange bootstrap.Verb // that effect, if it went through the quorum
+	role         string         // last reported role
+	warned       []bootstrap.Warning
+	fleetEvents  fleetEvents
+	events       *events.Log // read by `agent events`
 }
 
 // decided logs a decision when its row changes, when a hold begins or ends, and at a row's first hint. More frequent
@@ -100,7 +101,9 @@ func (r *reporter) failed(act bootstrap.Action, err error) {
 			Msg("action failed; it will be retried")
 		r.events.Add(control.Event{Kind: "failure", Name: string(act.Row), Text: text})
 	}
-	r.failure = text
+	if r.failure, r.failedChange = text, ""; text != "" && effectOf(act.Do).quorum != nil {
+		r.failedChange = act.Do
+	}
 }
 
 // warn logs each new or changed warning, and each kind of warning that is resolved.

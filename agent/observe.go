@@ -35,6 +35,7 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 		a.board.disk.Hardware = a.board.hardware.Matches(a.board.record.Fingerprints)
 	}
 	o.Local = a.localWarnings()
+	o.FailedChange = a.reports.failedChange
 	o.Failed, o.Refused = a.reports.failure, a.changer.refusal.warning(now)
 	o.Disk = a.board.disk
 	o.Disk.Past = a.board.record.Past
@@ -69,6 +70,7 @@ func (f *fleet) observe(o *bootstrap.Observation, b *board, child *supervisor.Et
 	if f.address.lacks != nil {
 		o.Self.Lacks, o.Self.Remedy = f.address.lacks.Why, f.address.lacks.Help
 	}
+	f.address.checkRoutes(b.state)
 	o.Local = append(f.address.warnings(), o.Local...)
 	o.RestoreFile = f.restoreFileFacts(b)
 	if o.Disk.State == bootstrap.DiskEmpty {

@@ -59,7 +59,9 @@ type Action struct {
 	Hint     string   // the remedy; "" if none is needed
 	WaitsFor []string // the boards or things waited for
 
-	Diagnosis string // the code of the cause that Hint is the remedy of; "": none
+	Diagnosis string        // the code of the cause that Hint is the remedy of; "": none
+	Steps     problem.Steps // Hint as data
+	Deserted  string        // the ID of a cluster that Why declares lost for good
 
 	Boards  []string          // Propose: the boards to ask
 	Plan    *founding.Plan    // Start: the plan to found from. SetAside, TakePlan: replaces the known plan
@@ -87,6 +89,8 @@ type Action struct {
 	Defragment bool     // Start: first defragment the database
 
 	Again time.Duration // decide again after this long even without an event; 0: no timer
+
+	Unanswered string // replaces Why in a report whose own read no quorum has answered; see WhyUnanswered
 }
 
 // onDisk reports whether the effect is local, and does not go through the quorum.
@@ -106,7 +110,7 @@ func hold(row Row, say string, hint problem.Remedy) Action {
 
 // advise gives the action the remedy of a cause as its hint.
 func (a Action) advise(r problem.Remedy) Action {
-	a.Hint, a.Diagnosis = r.String(), r.Cause()
+	a.Hint, a.Diagnosis, a.Steps = r.String(), r.Cause(), r.Steps()
 	return a
 }
 

@@ -146,13 +146,23 @@ func applications(s State) []Warning {
 	}
 	everywhere := problem.ApplicationDown.Found(strings.Join(down, ", and "))
 	if !everAnswered {
-		everywhere = everywhere.Because(problem.NeverAnswered.Remedy())
+		everywhere = everywhere.Because(problem.NeverAnswered.Remedy()).Briefly("an application has not started yet")
 	}
 	somewhere := problem.ApplicationFailing.Found(strings.Join(failing, ", and "))
 	if atFault = slices.Compact(atFault); len(atFault) == 1 {
 		somewhere = somewhere.On(atFault[0])
 	}
 	return Warn(everywhere, somewhere)
+}
+
+// failingBoards returns the IDs of the boards on which a URL has stopped answering.
+func failingBoards(s State) (ids []string) {
+	for _, c := range s.Checks {
+		if t := tallyCheck(s, c); !t.moved() && !outOfFleet(s) {
+			ids = append(ids, t.failing...)
+		}
+	}
+	return ids
 }
 
 // someBoards names the first boards, and counts the rest.

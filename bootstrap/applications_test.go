@@ -25,7 +25,7 @@ func checked(states string) State {
 func TestApplications(t *testing.T) {
 	const (
 		down    = "broken: the check http://app no longer answers on any board"
-		never   = "broken: the check http://app has never answered on any board"
+		never   = "weak: the check http://app has never answered on any board"
 		failsOn = "weak: the check http://app no longer answers on "
 		unsure  = ", and is not known to answer elsewhere"
 	)
@@ -129,5 +129,13 @@ func TestChecksDisplaceNothingOnTheBadge(t *testing.T) {
 	}
 	if want := map[string]bool{"": true, "0007f": true, checksMark(checks): true}; !reflect.DeepEqual(seen, want) {
 		t.Errorf("the badges had %v", seen)
+	}
+}
+
+func TestABoardWhoseCheckFailsIsNotWell(t *testing.T) {
+	for states, want := range map[string]Standing{"uuuf": Wrong, "ffff": Wrong, "uuuu": Well, "uuun": Well, "annl": Well} {
+		if got := Assess(checked(states), RollCall{}).Verdict("d", Well); got.Standing != want {
+			t.Errorf("%s: %+v", states, got)
+		}
 	}
 }

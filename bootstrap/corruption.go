@@ -84,7 +84,7 @@ func underAlarm(s State) Action {
 	if names := stillServing(s, t); len(names) > 0 {
 		return unresolved(s, fmt.Sprintf("%s; a majority agrees (%s), and the alarm waits for %s to stop or to "+
 			"agree", say, sideBySide(s), someOf(names)),
-			problem.MemberDiffers.Remedy(someOf(names)), names...)
+			problem.MemberDiffers.Remedy(someOf(names)).At(s.idsOf(names...)...), names...)
 	}
 	if !s.Etcd.Leader {
 		return Action{Do: Wait, Row: Corrupt, Why: say + "; a majority agrees, and the leader's board clears the alarm",

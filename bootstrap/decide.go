@@ -1,12 +1,16 @@
 package bootstrap
 
-import "muster/internal/problem"
+import (
+	"cmp"
+
+	"muster/internal/problem"
+)
 
 // Decide returns the one action that a board takes next. It is pure. The first matching case wins, and the cases are
 // ordered so that safety comes before progress.
 func Decide(s State) Action {
 	a := withRotation(s, withRestart(s, besideNewer(s, onBadDisk(s, decide(s)))))
-	if s.Failed != "" && (a.Do != Wait && a.Do != Hold || a.Row == FoundAgreeing) {
+	if s.Failed != "" && cmp.Or(s.FailedChange, a.Do) == a.Do && (a.Do != Wait && a.Do != Hold || a.Row == FoundAgreeing) {
 		a.Why += "; the last attempt failed: " + s.Failed
 		switch {
 		case a.Do == SetAside && s.Disk.Fixed != "":

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"muster/bootstrap/founding"
+	"muster/internal/problem"
 )
 
 var t0 = time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC)
@@ -211,5 +212,16 @@ func TestOnlyLikelyFoundersExpectAStart(t *testing.T) {
 		if got, want := FoundsSoon(large), row == FoundAgreed; got != want {
 			t.Errorf("%s in a large fleet: %v", row, got)
 		}
+	}
+}
+
+func TestAFailedChangeIsNotShownWithAnotherAction(t *testing.T) {
+	s := voter()
+	s.Etcd, s.Failed = Etcd{Proc: ProcStopped}, "it timed out"
+	if a := Decide(s); a.Diagnosis != problem.StepNeedsDisk.Code {
+		t.Fatalf("after a failed start: %+v", a)
+	}
+	if s.FailedChange = Update; Decide(s).Hint != "" {
+		t.Errorf("after a failed update: %+v", Decide(s))
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // diskWriteRows are the cases of a disk that takes no writes.
@@ -56,7 +58,8 @@ func TestAnotherBoardsDiskIsNamedAndNotItsPorts(t *testing.T) {
 		t.Fatalf("a sound board: %v", s.Warnings)
 	}
 	want := []Warning{{Name: "disk/peer", What: "the disk of b hangs", Text: "the disk of b hangs; `agent status` there says what helps",
-		Grade: "broken", Scope: "board", Board: "b", Fault: "the disk of b hangs", Remedy: "`agent status` there says what helps"}}
+		Grade: "broken", Scope: "board", Board: "b", Fault: "the disk of b hangs", Remedy: "`agent status` there says what helps",
+		Steps: problem.DiskOfPeer.Found("it hangs").On("b").Remedy.Steps()}}
 	if s := stalled(DiskHangs); !slices.Equal(s.Warnings, want) {
 		t.Errorf("got %v", s.Warnings)
 	}

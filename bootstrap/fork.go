@@ -49,8 +49,8 @@ func outvoted(s State) (by []logHolder, serving bool) {
 }
 
 func forkWhy(s State, by []logHolder) string {
-	return fmt.Sprintf("the log here has committed entries, up to %s, that are not in the history on %s: a voter "+
-		"started from an old disk while this board was away", s.Disk.History.Commit, holderNames(by))
+	return fmt.Sprintf("the log here has committed entries, up to %s, that were not found in the history on %s; a voter "+
+		"may have started from an old disk while this board was away", s.Disk.History.Commit, holderNames(by))
 }
 
 // fork checks a stopped member's log against the history of the other members. It returns false if the member can
@@ -109,7 +109,7 @@ func deferToHolder(s State, row Row) (Action, bool) {
 	}
 	return Action{Do: Wait, Row: row, WaitsFor: []string{holder.Name}, Again: recheckInterval,
 		Why: fmt.Sprintf("%s has committed entries, up to %s, that most voters lack; etcd starts here once that "+
-			"board leads a quorum", holder.Name, top)}.advise(problem.LogLongerElsewhere.Remedy(holder.Name)), true
+			"board leads a quorum", holder.Name, top)}.advise(problem.LogLongerElsewhere.Remedy(holder.Name).At(holder.ID)), true
 }
 
 // forkedRunning stops a leaderless member whose history the others do not share. It would keep winning or disrupting

@@ -122,7 +122,7 @@ func unfinishedOrders(s State) []Warning {
 		case gone:
 			remedy = problem.OrderAwaitsBoard.Remedy(o.Name).Then(repeat)
 		default:
-			remedy = resume.Remedy(o.Name, o.ID)
+			remedy = resume.Remedy(o.Name, o.ID).At(o.Board)
 		}
 		if o.Stage == OrderRuns {
 			fault = o.Name + " was lost while it carried out the order " + o.ID + ", which may be half done"

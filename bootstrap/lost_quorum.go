@@ -98,7 +98,7 @@ func lostQuorum(s State) Action {
 	default:
 		remedy = problem.VotersApart.Remedy(strconv.Itoa(e.on), strconv.Itoa(e.voters))
 	}
-	return a.advise(remedy)
+	return a.advise(remedy.At(s.idsOf(a.WaitsFor...)...))
 }
 
 // deadMembers names the members' boards that gossip has given up.
@@ -130,7 +130,7 @@ func quorumLost(s State) []Warning {
 		return nil
 	}
 	return Warn(problem.NoQuorum.Found("no quorum answers this board: etcd runs on " + someOf(without) +
-		" and finds no leader"))
+		" and finds no leader").At(s.idsOf(without...)...))
 }
 
 // memberHosts returns the known hosts of the cluster's members: the founders, and the boards that got a seat later.

@@ -59,7 +59,7 @@ func TestLostQuorumNamesItsCause(t *testing.T) {
 		{"two boards show one ID: nothing is concluded from a life", []edit{replaced("b"), replaced("c"),
 			func(s *State) { s.peer("b").Twin = true }}, "etcd does not run on b", "", []string{"b"}},
 		{"the only voter", []edit{func(s *State) { s.Disk.Members, s.Peers = list("a").Members, nil }},
-			"its log was cut short", "`agent recover` here", []string{"the owner"}},
+			"its log was cut short", "`agent recover` makes", []string{"the owner"}},
 	} {
 		s := leaderlessVoter()
 		for _, e := range tt.edits {

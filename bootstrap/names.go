@@ -3,6 +3,7 @@ package bootstrap
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -115,4 +116,17 @@ func boardName(s State, id string) string {
 		return p.Name
 	}
 	return id
+}
+
+// idsOf returns the IDs of the boards with these names. It returns none unless it knows them all.
+func (s State) idsOf(names ...string) (ids []string) {
+	for id, name := range BoardNames(s) {
+		if slices.Contains(names, name) {
+			ids = append(ids, id)
+		}
+	}
+	if slices.Sort(ids); len(ids) < len(names) {
+		return nil
+	}
+	return ids
 }

@@ -38,9 +38,11 @@ type Observation struct {
 	// Boards that gossip shows at an address where another board answers, and those other boards.
 	Contested []Beacon `json:"Contested"`
 	// The error of the last effect; "" if it succeeded.
-	Failed  string  `json:"Failed"`
-	Etcd    Etcd    `json:"Etcd"`
-	Cluster Cluster `json:"Cluster"`
+	Failed string `json:"Failed"`
+	// FailedChange is the effect of Failed if that went through the quorum. It says nothing about other effects.
+	FailedChange Verb    `json:"FailedChange,omitempty"`
+	Etcd         Etcd    `json:"Etcd"`
+	Cluster      Cluster `json:"Cluster"`
 	// The members' hashes, read under the CORRUPT alarm.
 	Comparison Comparison `json:"Comparison,omitzero"`
 	// The member list of Founding.Rival's cluster, read if this board's own cluster is deserted.

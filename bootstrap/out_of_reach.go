@@ -2,6 +2,8 @@ package bootstrap
 
 import (
 	"cmp"
+	"net/netip"
+	"net/url"
 	"slices"
 	"strconv"
 	"time"
@@ -24,17 +26,23 @@ func outOfReachOf(s State) (o outOfReach) {
 	if s.Self.Lacks != "" {
 		return outOfReach{own: s.Self.offNetwork()}
 	}
+	if i := slices.IndexFunc(s.Local, func(w Warning) bool { return w.Cause == problem.Detour.Code }); i >= 0 {
+		return outOfReach{own: problem.Received(s.Local[i].Cause, "", s.Local[i].Steps)}
+	}
 	if same, _ := strangers(s); len(same) > 0 {
 		o.clue = problem.VotersForeign.Remedy(someOf(same))
 	}
 	if hidden := hiddenClue(s); hidden.Cause() != "" {
 		return outOfReach{clue: hidden.Then(o.clue)}
 	}
+	if len(s.Peers) == 0 && s.Want.GossipPort != 0 {
+		o.clue = o.clue.Then(problem.HeardNobody.Remedy(strconv.Itoa(s.Want.GossipPort)))
+	}
 	if words := SeedWords(s.FailedSeeds); words != "" && mayNeedSeeds(s) {
 		o.clue = o.clue.Then(problem.VotersUnfound.Remedy(words))
 	}
 	if names := strayDisks(s); len(names) > 0 {
-		return outOfReach{clue: o.clue.Then(problem.DiskElsewhere.Remedy(someOf(names)))}
+		return outOfReach{clue: o.clue.Then(problem.DiskElsewhere.Remedy(someOf(names)).At(s.idsOf(names...)...))}
 	}
 	patience := min(cmp.Or(replaceAfter(s), lastResortAfter), lastResortAfter)
 	if s.Backlog || !lasts(missedSince(s), s.Now, patience) || quorumIsOn(s) || successorWorks(s) {
@@ -128,4 +136,29 @@ func hiddenClue(s State) problem.Remedy {
 		is = "is"
 	}
 	return problem.VotersHidden.Remedy(someOf(names), is, strconv.Itoa(s.Want.GossipPort))
+}
+
+// KnownAddresses returns the addresses at which other boards were seen or are expected, sorted.
+func KnownAddresses(s State) (all []netip.Addr) {
+	add := func(host string) {
+		if at, err := netip.ParseAddr(host); err == nil && host != s.Self.Address {
+			all = append(all, at)
+		}
+	}
+	for _, p := range s.Peers {
+		add(p.Address)
+	}
+	for _, b := range s.Beacons {
+		add(b.Address)
+	}
+	for _, seed := range s.FailedSeeds {
+		add(seed.Seed)
+	}
+	for _, m := range ReportedMembers(s) {
+		if u, err := url.Parse(m.PeerURL); err == nil {
+			add(u.Hostname())
+		}
+	}
+	slices.SortFunc(all, netip.Addr.Compare)
+	return slices.Compact(all)
 }

@@ -28,13 +28,15 @@ type Outage struct {
 	Need   int      // how many of Boards must work again
 	Boards []string // names
 	Hint   string
+	Steps  problem.Steps // Hint as data
+	Local  bool          // writes may still work on boards that this one does not reach
 	// Clue and LastResort are the steps at the end of Hint while boards are out of reach: what this board knows of why it
 	// does not find them, and the recovery once they have stayed away. Either may be "".
 	Clue, LastResort string
 }
 
 func (o Outage) advise(r problem.Remedy) Outage {
-	o.Hint = r.String()
+	o.Hint, o.Steps = r.String(), r.Steps()
 	return o
 }
 
@@ -54,23 +56,26 @@ const (
 // NoQuorum returns the headline of a cluster whose writes resume when need of these boards are back; need is 0 if that
 // is not known.
 func NoQuorum(need int, boards []string) string {
+	return writesStopped + untilBack(need, boards)
+}
+
+func untilBack(need int, boards []string) string {
 	if need == 0 {
-		return writesStopped
+		return ""
 	}
-	return writesStopped + " until " + areBack(need, boards)
+	return " until " + areBack(need, boards)
 }
 
 // NoQuorumHere is [NoQuorum] for a board that reaches too few voters to know whether the others work without it.
 func NoQuorumHere(need int, boards []string) string {
-	return writesStopped + onThisBoard + strings.TrimPrefix(NoQuorum(need, boards), writesStopped) +
-		"; if the missing voters are on, they may still be working"
+	return writesStopped + onThisBoard + untilBack(need, boards) + "; if the missing voters are on, they may still be working"
 }
 
 // outageOf explains why writes fail, or returns the zero value.
 func outageOf(s State, m Margin, c consensus) Outage {
 	o := outageSeen(s, m, c)
 	if s.Self.Lacks != "" && slices.Contains([]Cause{CauseVoters, CauseLeader, CauseUnanswered}, o.Cause) {
-		return Outage{Cause: CauseUnanswered, Text: unanswered}.advise(s.Self.offNetwork())
+		return Outage{Cause: CauseUnanswered, Text: unanswered, Local: true}.advise(s.Self.offNetwork())
 	}
 	return o
 }
@@ -84,7 +89,7 @@ func outageSeen(s State, m Margin, c consensus) Outage {
 	case m.stop == CauseAlarm && c.answers:
 		return Outage{Cause: CauseAlarm, Text: "Writes have stopped: " + refusal(s)}.advise(problem.WritesRefused.Remedy())
 	case m.stop == CauseLeader:
-		return Outage{Cause: CauseLeader,
+		return Outage{Cause: CauseLeader, Local: m.where() != "",
 			Text: writesStopped + m.where() + ", because the voters that are on find no leader"}.advise(problem.LeaderMissing.Remedy())
 	case m.Halted() && m.lostForGood():
 		return Outage{Cause: CauseData, Text: writesStopped + " for good, because the data is gone on " + someOf(m.Wiped)}.
@@ -94,12 +99,14 @@ func outageSeen(s State, m Margin, c consensus) Outage {
 		if len(off) == 1 {
 			first = problem.VotersMissed.Remedy("its")
 		}
-		if len(s.Peers) > 1 && len(living(s.Peers)) == 0 {
+		if slices.Equal(s.idsOf(off...), []string{s.Self.ID}) {
+			first = problem.OwnEtcdDown.Remedy()
+		} else if first = first.At(s.idsOf(off...)...); len(s.Peers) > 1 && len(living(s.Peers)) == 0 {
 			first = problem.SeesNobody.Remedy().Then(first)
 		}
 		o := Outage{Cause: CauseVoters, Need: -m.Spare, Boards: off, Text: NoQuorum(-m.Spare, off)}
 		if m.apart {
-			o.Text = NoQuorumHere(-m.Spare, off)
+			o.Text, o.Local = NoQuorumHere(-m.Spare, off), true
 		}
 		if len(missingHosts(s)) == 0 {
 			return o.advise(first) // their boards are on, with their data
@@ -107,7 +114,7 @@ func outageSeen(s State, m Margin, c consensus) Outage {
 		return o.missing(s, first)
 	case !c.answers && (!s.Cluster.AsOf.IsZero() || lasts(s.Here, s.Now, maxListAge)):
 		// A board that has just started has not had the time to ask.
-		o, first := Outage{Cause: CauseUnanswered, Text: unanswered}, problem.QuorumSilent.Remedy()
+		o, first := Outage{Cause: CauseUnanswered, Text: unanswered, Local: true}, problem.QuorumSilent.Remedy()
 		if voters := voterNames(s); len(voters) > 0 && s.Disk.State != DiskMember {
 			first = first.Then(problem.LastVotersKnown.Remedy(strings.Join(voters, ", ")))
 		}

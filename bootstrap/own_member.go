@@ -1,8 +1,8 @@
 package bootstrap
 
 import (
+	"cmp"
 	"fmt"
-	"strings"
 	"time"
 
 	"muster/internal/problem"
@@ -157,16 +157,17 @@ func running(s State) Action {
 		return Action{Do: Wait, Row: Moved, Why: fmt.Sprintf("this board moved to %s, where another member is "+
 			"listed; it waits until that one is listed elsewhere or removed", s.Self.PeerURL), Again: time.Second}
 	}
-	return Action{Do: Wait, Row: row, Why: "etcd runs as a voter" + withQuorum + openSeats(s)}
+	return runsWithQuorum(row, "voter", openSeats(s))
 }
 
-const withQuorum = " and the cluster has a quorum"
+func runsWithQuorum(row Row, role, more string) Action {
+	return Action{Do: Wait, Row: row, Why: "etcd runs as a " + role + " and the cluster has a quorum" + more,
+		Unanswered: "etcd runs as a " + role + " and had a leader a moment ago" + more}
+}
 
 // WhyUnanswered returns the reason of an action for a report whose own read no quorum has answered. etcd keeps its
 // leader for an election timeout or two after the quorum has gone.
-func WhyUnanswered(a Action) string {
-	return strings.Replace(a.Why, withQuorum, " and had a leader a moment ago", 1)
-}
+func WhyUnanswered(a Action) string { return cmp.Or(a.Unanswered, a.Why) }
 
 const (
 	// readdressAfter is how long etcd may be leaderless before its stored addresses are compared with gossip.

@@ -53,6 +53,8 @@ func recoverProblem(s State) problem.Problem {
 				e.on, e.voters, someOf(e.idle))
 		}
 		return problem.VotersSuffice.Refuses(why)
+	case len(here) > 0 && !slices.ContainsFunc(holders(s), func(p Peer) bool { return s.declaredGone(p.ID, p.Name, called(s, p)) }):
+		return goneIsOn(here).Because(problem.GoneLately.Remedy())
 	case len(here) > 0:
 		return goneIsOn(here)
 	case len(off) > 0:

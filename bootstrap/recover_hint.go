@@ -21,19 +21,21 @@ func snapshotRemedy(s State) problem.Remedy {
 	if k := newestKept(s); k.Name != "" {
 		snapshot, where, newest = k.Name, "on "+BoardNames(s)[s.Self.ID], k.Revision
 	}
+	keeper, find := s.Self.ID, problem.Remedy{}
 	for _, p := range s.Peers {
 		if p.Alive && p.Snapshot > newest {
-			snapshot, where, newest = "SNAPSHOT", "on "+called(s, p)+", where `agent snapshot list` names it", p.Snapshot
+			snapshot, where, newest = "SNAPSHOT", "on "+called(s, p), p.Snapshot
+			keeper, find = p.ID, problem.FindSnapshot.Remedy(called(s, p))
 		}
 	}
 	if len(s.Gone) == 0 {
-		return problem.RecoverFromSnapshot.Remedy(snapshot, where)
+		return problem.RecoverFromSnapshot.Remedy(snapshot, where).Then(find).At(keeper)
 	}
 	arguments := snapshot
 	for _, name := range s.Gone {
 		arguments += " --gone " + quote.Shell(name)
 	}
-	return problem.RecoverFromSnapshotWithout.Remedy(someOf(s.Gone), arguments, where)
+	return problem.RecoverFromSnapshotWithout.Remedy(someOf(s.Gone), arguments, where).Then(find).At(keeper)
 }
 
 // noDataRefusal tells a board without data where a recovery can start.

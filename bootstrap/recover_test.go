@@ -60,6 +60,9 @@ func TestRecoverRefusal(t *testing.T) {
 		"no data here, and all holders are named as gone": {[]edit{gone("b", "c"), func(s *State) {
 			s.Disk = Disk{State: DiskEmpty}
 		}}, "on now or a moment ago: b and c"},
+		"a gone board was on a moment ago": {[]edit{replaced("b"), gone("c"), func(s *State) {
+			s.peer("c").Alive, s.peer("c").Since = false, t0.Add(-time.Second)
+		}}, "ago: c; it may only be restarting; wait"},
 		"a learner has the data too": {[]edit{replaced("b"), replaced("c"), func(s *State) {
 			s.peer("c").Data, s.peer("c").Cluster = true, planID()
 		}}, "it is not known how new that data is"},

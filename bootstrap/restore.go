@@ -27,7 +27,7 @@ func restoreRefusal(s State) problem.Problem {
 		return problem.OwnDataNewer.Refuses("this board has data, which is newer than any snapshot")
 	case dataHolders(s) != nil:
 		return problem.OtherDataNewer.Refuses("data of the cluster, newer than any snapshot, is still on " +
-			someOf(dataHolders(s)))
+			someOf(dataHolders(s))).At(s.idsOf(dataHolders(s)...)...)
 	}
 	if off := mayHoldData(s); len(off) > 0 {
 		return mayHaveNewer(s, off)
@@ -217,7 +217,7 @@ func leaveDisplaced(s State) Action {
 func besideDisplaced(s State, p *Peer) Action {
 	return Action{Do: Wait, Row: startedAs(s, Restart), WaitsFor: []string{p.Name}, Again: time.Second,
 		Why: fmt.Sprintf("etcd runs in the restored cluster; %s has not left the replaced cluster %s yet",
-			called(s, *p), p.Cluster)}.advise(problem.RestoreAwaitsFollower.Remedy())
+			called(s, *p), p.Cluster)}.advise(problem.RestoreAwaitsFollower.Remedy().At(p.ID))
 }
 
 // recoveringPeer returns a board in row recover, preferably a living one; else nil.

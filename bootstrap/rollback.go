@@ -125,7 +125,7 @@ func allHeard(s State) bool {
 // behindMember describes a rollback: the position that a witness remembers, and the local one.
 func behindMember(s State, o Bearer, by string) string {
 	return fmt.Sprintf("this disk is older than its member: %s remembers entry %d of term %d, "+
-		"and the log here ends at entry %d of term %d; an old image of it was put back, or the disk lost what it had "+
+		"and the log here ends at entry %d of term %d; probably an old image was put back, or the disk lost what it had "+
 		"confirmed",
 		by, o.Log.Index, o.Log.Term, s.Disk.Log.Index, s.Disk.Log.Term)
 }
@@ -143,7 +143,7 @@ func askOthers(s State, row Row, members []Member) Action {
 	if othersMayStart(s) {
 		return a
 	}
-	return a.advise(problem.WitnessAwaited.Remedy(missing, patienceLeft(s).Round(time.Second).String()))
+	return a.advise(problem.WitnessAwaited.Remedy(missing, patienceLeft(s).Round(time.Second).String()).At(s.idsOf(a.WaitsFor...)...))
 }
 
 // othersMayStart reports whether it is too early to ask the owner for the silent boards.

@@ -9,12 +9,12 @@ func rotationRemedy(s State) problem.Remedy {
 		return problem.Remedy{}
 	}
 	if !s.Disk.writable() {
-		return problem.SecretAwaitsDisk.Remedy(s.called(s.Self.ID))
+		return problem.SecretAwaitsDisk.Remedy(s.called(s.Self.ID)).At(s.Self.ID)
 	}
 	online := map[string]bool{s.Disk.Member: true}
 	for _, p := range s.Peers {
 		if (badDisk(s, p) != "" || p.Alive && p.Unwritable) && s.Secret.follows(p.ID) {
-			return problem.SecretAwaitsDisk.Remedy(called(s, p))
+			return problem.SecretAwaitsDisk.Remedy(called(s, p)).At(p.ID)
 		}
 		if p.Alive {
 			online[s.seatOf(p)] = true
@@ -22,7 +22,7 @@ func rotationRemedy(s State) problem.Remedy {
 	}
 	for _, m := range s.Cluster.Members {
 		if !online[m.ID] && !m.Learner && !isExpelled(s, m.ID) {
-			return problem.SecretAwaitsVoter.Remedy(nameOf(s, &m), m.ID)
+			return problem.SecretAwaitsVoter.Remedy(nameOf(s, &m), m.ID).At(boardOf(s, m.ID))
 		}
 	}
 	return problem.Remedy{}

@@ -275,7 +275,7 @@ func learnersStep(s State, row Row) Action {
 		d.Member = s.Disk.Member
 		return defragment(s, SpaceLoose, d.Database)
 	}
-	return Action{Do: Wait, Row: row, Why: "etcd runs as a learner" + withQuorum}
+	return runsWithQuorum(row, "learner", "")
 }
 
 // busyDefragmenting explains a member that does not answer because it rewrites its file.

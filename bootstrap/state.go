@@ -139,6 +139,8 @@ type State struct {
 	// The IDs of the boards that flap, which may include this one.
 	Flapping []string `json:"Flapping,omitempty"`
 
+	Reversion Reversion `json:"Reversion,omitzero"`
+
 	// The most severe first.
 	Warnings []Warning `json:"Warnings"`
 }
@@ -234,7 +236,7 @@ func Fold(prev State, facts Observation) State {
 	next = next.watchTiming(prev).watchStray(prev).watchPorts(prev).watchVoterPaths(prev).watchSevered(prev)
 	next = next.watchAddresses(prev).watchSecrets(prev).watchLinks(prev)
 	next = next.watchSpace(prev).watchClaim()
-	next = next.watchStrain().watchStarvation(prev)
+	next = next.watchStrain().watchStarvation(prev).watchReversion()
 	next.Warnings = warnings(next)
 	return next
 }

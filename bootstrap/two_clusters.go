@@ -62,7 +62,7 @@ func besideRival(s State) Action {
 				"founded",
 				WaitsFor: []string{"plan"}, Again: recheckInterval}
 		}
-		return hold(TwoClusters, say, problem.BothClustersWork.Remedy(p.Name))
+		return hold(TwoClusters, say, problem.BothClustersWork.Remedy(p.Name).At(p.ID))
 	case s.Now.Sub(s.Rivaled) < rivalAfter:
 		return Action{Do: Wait, Row: TwoClusters, Why: say + "; this one has no keys and is about to give way",
 			Again: time.Second}
@@ -143,7 +143,7 @@ func leaveDeserted(s State) Action {
 	a := archiveIf(s, StaleData, keys && s.Other.known(s.Now) && s.Other.ID == theirs,
 		fmt.Sprintf("the data here belongs to cluster %s, most of whose members are gone for good; this fleet holds "+
 			"cluster %s now", s.Disk.Cluster, theirs), orYield(milder.Remedy()))
-	if a.Do == SetAside {
+	if a.Deserted = s.Disk.Cluster; a.Do == SetAside {
 		a.Plan = s.Founding.Rival
 	}
 	return a
@@ -193,7 +193,7 @@ func switchPlan(s State) (Action, bool) {
 		return Action{Do: TakePlan, Row: JoinStandby, Plan: s.Founding.Rival,
 			Why: "this board goes to cluster " + clusterID(s.Founding.Rival) + ", which holds the fleet's data"}, true
 	}
-	return Action{Do: TakePlan, Row: TwoClusters, Plan: s.Founding.Rival,
+	return Action{Do: TakePlan, Row: TwoClusters, Plan: s.Founding.Rival, Deserted: clusterID(s.Plan),
 		Why: fmt.Sprintf("most members of cluster %s are gone for good; this board goes to cluster %s",
 			clusterID(s.Plan), clusterID(s.Founding.Rival))}, true
 }

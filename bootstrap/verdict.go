@@ -37,8 +37,8 @@ type Verdict struct {
 	Trouble  string // what is amiss though the board's state does not show it, in a few words; else ""
 }
 
-// Assessment is the health of the cluster, its members and its boards as one board sees it. Every output takes its
-// verdicts from here, so that they agree.
+// Assessment is the health of the cluster, its members and its boards as one board sees it. It becomes part of the
+// status, from which package doctor decides what is wrong with the fleet.
 type Assessment struct {
 	Margin Margin
 	Outage Outage
@@ -112,6 +112,9 @@ func Assess(s State, call RollCall) Assessment {
 		default:
 			m.Unsure = append(m.Unsure, name)
 		}
+	}
+	for _, board := range failingBoards(s) {
+		a.note(board, Verdict{Wrong, "application check fails"})
 	}
 	// While the first election is due, or without the right to ask etcd, a missing leader means nothing.
 	if m.Voters == 0 && s.Plan == nil || !c.led && (beingFounded(s) || s.Warns("access") || outOfFleet(s)) {

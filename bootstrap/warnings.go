@@ -24,6 +24,7 @@ type Warning struct {
 	Fault  string        `json:"Fault,omitempty"`
 	Remedy string        `json:"Remedy,omitempty"`
 	Keys   string        `json:"Keys,omitempty"`
+	Steps  problem.Steps `json:"Steps,omitzero"`
 }
 
 // Warn turns problems into warnings, and skips those that are zero.
@@ -32,7 +33,8 @@ func Warn(problems ...problem.Problem) []Warning {
 	for _, p := range problems {
 		if p.ID != "" {
 			all = append(all, Warning{Name: p.ID, What: p.Brief, Text: p.Text(), Grade: p.Grade, Scope: p.Scope,
-				Board: p.Board, Cause: p.Remedy.Cause(), Fault: p.Fault, Remedy: p.Remedy.String(), Keys: p.Keys})
+				Board: p.Board, Cause: p.Remedy.Cause(), Fault: p.Fault, Remedy: p.Remedy.String(), Keys: p.Keys,
+				Steps: p.Remedy.Steps()})
 		}
 	}
 	return all
@@ -61,6 +63,7 @@ func warnings(s State) []Warning {
 		lossyLinks,
 		addressWarnings,
 		stateDirectory,
+		revertedDisk,
 		peerDisks,
 		flappingWarning,
 		newerBoards,
@@ -98,12 +101,12 @@ func withWarnings(s State, a Action) Action {
 // standbys warn too. The member need not look healthy, because an unauthenticated agent may not even query its health.
 func shutOut(s State) []Warning {
 	out := s.Etcd.ShutOut
-	var withoutTLS []string
+	var withoutTLS, ids []string
 	for _, p := range s.Peers {
 		if p.ShutOut && p.Alive && p.Cluster != "" && p.Cluster == ownCluster(s) {
 			out = true
 			if strings.HasPrefix(p.PeerURL, "http://") {
-				withoutTLS = append(withoutTLS, s.called(p.ID))
+				withoutTLS, ids = append(withoutTLS, s.called(p.ID)), append(ids, p.ID)
 			}
 		}
 	}
@@ -116,7 +119,7 @@ func shutOut(s State) []Warning {
 		p = p.Because(problem.AccessWithoutTLS.Remedy())
 	} else if len(withoutTLS) > 0 {
 		slices.Sort(withoutTLS)
-		p = p.Because(problem.AccessPeersWithoutTLS.Remedy(strings.Join(withoutTLS, ", ")))
+		p = p.Because(problem.AccessPeersWithoutTLS.Remedy(strings.Join(withoutTLS, ", ")).At(ids...))
 	}
 	return Warn(p)
 }

@@ -126,3 +126,18 @@ func receiveEvents(ctx context.Context, socket *nl.NetlinkSocket, events chan<- 
 		}
 	}
 }
+
+// HopTo asks the kernel for the route from one of this machine's addresses to another address. That takes policy rules
+// into account, which is how VPNs override the main table.
+func HopTo(from, to netip.Addr) Hop {
+	routes, err := netlink.RouteGetWithOptions(to.AsSlice(), &netlink.RouteGetOptions{SrcAddr: from.AsSlice()})
+	if err != nil || len(routes) == 0 {
+		return Hop{}
+	}
+	link, err := net.InterfaceByIndex(routes[0].LinkIndex)
+	if err != nil {
+		return Hop{}
+	}
+	router, _ := netip.AddrFromSlice(routes[0].Gw)
+	return Hop{link.Name, router.Unmap()}
+}

@@ -110,7 +110,10 @@ func lookupFailure(err error) string {
 	if err == nil {
 		return ""
 	}
-	if dns, ok := errors.AsType[*net.DNSError](err); ok && !dns.IsNotFound {
+	switch dns, ok := errors.AsType[*net.DNSError](err); {
+	case !ok:
+		return "cannot be looked up (" + err.Error() + ")"
+	case !dns.IsNotFound:
 		return "cannot be looked up (the DNS server fails or does not answer)"
 	}
 	return "cannot be looked up (no such name)"
@@ -126,11 +129,13 @@ func joinFailure(at netip.AddrPort, err error) string {
 	case refusal(text) == AnotherSecret:
 		return "has another secret"
 	case strings.Contains(text, "connection refused"):
-		return "refuses TCP port " + port + " (no agent with a profile listens there)"
+		return "refuses TCP port " + port + " (probably no agent with a profile listens there)"
 	case strings.Contains(text, "network is unreachable"):
 		return "is in a network to which this board has no route"
+	case strings.Contains(text, "dial ") && (strings.Contains(text, "timeout") || strings.Contains(text, "no route to host")):
+		return "does not answer on TCP port " + port // a machine that is off gives either error
 	case strings.Contains(text, "dial "):
-		return "does not answer on TCP port " + port
+		return "cannot be reached on TCP port " + port + " (" + strings.TrimSpace(text[strings.LastIndex(text, ":")+1:]) + ")"
 	}
 	return "does not answer as a board of this fleet on TCP port " + port
 }

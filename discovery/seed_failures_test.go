@@ -73,3 +73,10 @@ func TestFailedSeedOfTheOtherIPVersion(t *testing.T) {
 		}
 	})
 }
+
+func TestAnUnknownErrorOfASeedIsQuoted(t *testing.T) {
+	err := errors.New("failed to join 10.0.0.1:7946: dial tcp 10.0.0.1:7946: connect: required key not available\n\n")
+	if got := joinFailure(netip.MustParseAddrPort("10.0.0.1:7946"), err); !strings.HasSuffix(got, "(required key not available)") {
+		t.Error(got)
+	}
+}

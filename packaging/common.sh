@@ -25,6 +25,7 @@ build() { # GOARCH FILE
 	for library in go.etcd.io/etcd/etcdctl go.etcd.io/etcd/etcdutl github.com/olekukonko github.com/spf13 \
 		github.com/cheggaaa github.com/russross github.com/cpuguy83 gopkg.in/yaml.v3 go.yaml.in sigs.k8s.io/yaml \
 		github.com/miekg/dns github.com/vishvananda github.com/hashicorp/go-sockaddr github.com/kardianos \
+		github.com/hashicorp/go-msgpack github.com/clipperhouse pault.ag text/template html/template archive \
 		github.com/google/go-cmp github.com/prometheus/procfs go.opentelemetry.io/otel/sdk \
 		go.opentelemetry.io/otel/exporters go.opentelemetry.io/proto go.opentelemetry.io/contrib go.opentelemetry.io/auto; do
 		small="$small -gcflags=$library/...=-l"

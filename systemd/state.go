@@ -24,6 +24,8 @@ type State struct {
 	Text     string // what the agent says about itself
 	PID      int    // the agent's process
 	Restarts int    // how often systemd has started it again by itself
+	Status   int    // the exit status of the last run, while the agent is down
+	LastLine string // the service's last line in the journal after such a run, if the caller may read it
 
 	MissingMount string // a mount point without which the agent does not start
 	AwaitsMount  bool   // the agent starts by itself once MissingMount is there
@@ -48,6 +50,9 @@ func (s State) String() string {
 	if s.Result != "" && s.Result != "success" {
 		text += ": " + s.Result
 	}
+	if s.Status != 0 {
+		text += " " + strconv.Itoa(s.Status)
+	}
 	if s.MissingMount != "" {
 		text += "; " + s.MissingMount + " is not mounted"
 	}
@@ -56,7 +61,7 @@ func (s State) String() string {
 
 func read(ctx context.Context, name string) (State, error) {
 	p, err := properties(ctx, name, "LoadState", "FragmentPath", "UnitFileState", "ActiveState", "SubState", "Result",
-		"StatusText", "MainPID", "NRestarts", "Requires", "Job")
+		"StatusText", "MainPID", "NRestarts", "Requires", "Job", "ExecMainStatus", "ExecMainPID")
 	if err != nil {
 		return State{}, err
 	}
@@ -73,6 +78,11 @@ func read(ctx context.Context, name string) (State, error) {
 	}
 	if s.Up() {
 		return s, nil
+	}
+	if s.Result == "exit-code" {
+		s.Status, _ = strconv.Atoi(p["ExecMainStatus"])
+		line, _ := command(ctx, "", "journalctl", "--quiet", "--boot", "--lines=1", "--output=cat", "_PID="+p["ExecMainPID"])
+		s.LastLine = strings.TrimSpace(line)
 	}
 	if s.MissingMount, err = missingMount(ctx, p["Requires"]); s.MissingMount != "" {
 		s.AwaitsMount, err = startIsPending(ctx, s, p["Job"])

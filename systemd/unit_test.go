@@ -86,11 +86,18 @@ func TestWhatTheAgentRestsOn(t *testing.T) {
 			t.Errorf("%s is %q, want %q", key, got, want)
 		}
 	}
+	// A board must never give up, so muster-mount.service has to retry each status that systemd does not.
+	mount, err := os.ReadFile("muster-mount.service")
+	for _, status := range strings.Fields(strings.Join(has["[Service]RestartPreventExitStatus"], " ")) {
+		if err != nil || !strings.Contains(string(mount), "|failed/"+status) {
+			t.Errorf("nothing starts the agent after exit status %s (%v)", status, err)
+		}
+	}
 	// Each of these has kept an agent from starting, from being fed or from being
 	// asked, or does nothing on half of the boards.
 	for _, key := range []string{"PrivateUsers", "ProtectHostname", "ProcSubset", "MemoryHigh", "MemoryMax",
 		"DynamicUser", "RootDirectory",
-		"IPAddressDeny", "RestartPreventExitStatus", "LoadCredential"} {
+		"IPAddressDeny", "LoadCredential"} {
 		if got, there := has["[Service]"+key]; there {
 			t.Errorf("%s=%q", key, got)
 		}

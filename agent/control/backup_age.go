@@ -46,7 +46,7 @@ func (b BackupAge) CopyWords() string {
 	case b.OneCard:
 		return "no copy; this fleet has one board, so its backups are on the card that they protect"
 	case b.Copy.Revision == nil:
-		return "no copy; all snapshots are on the boards' own cards"
+		return "no copy since this cluster was created or recovered"
 	case b.Exported:
 		return b.Copy.words("exported on " + Known(b.Copy.Board))
 	}

@@ -21,7 +21,8 @@ type Event struct {
 	Role   string    `json:"role,omitempty"` // with a state: the board's role then; older versions leave it out
 	// BoardID is the ID of the board in an event of the kind gone, wrong or well; older versions leave it out.
 	BoardID string `json:"board_id,omitempty"`
-	// Grade and Cause are those of a [Warning], in an event of that kind; older versions leave them out.
+	// Grade and Cause are those of a [Warning], in an event of that kind. An event of the kind well has the cause "left"
+	// if the board has not recovered, but is out of the fleet. Older versions leave both out.
 	Grade problem.Grade `json:"grade,omitempty"`
 	Cause string        `json:"cause,omitempty"`
 	// LeaderID is the ID of the board in an event of the kind leader; older versions leave it out.

@@ -1,6 +1,10 @@
 package control
 
-import "strings"
+import (
+	"strings"
+
+	"muster/internal/problem"
+)
 
 // The causes of an Outage.
 const (
@@ -18,14 +22,19 @@ type Outage struct {
 	Text  string `json:"text"` // the headline: one sentence without its full stop
 	// Writes resume when Need of Boards, given by name, work again. Both are empty unless the cause is OutageVoters;
 	// with OutageMemory, Boards are those that lack it.
-	Need   int      `json:"need"`
-	Boards []string `json:"boards"`
-	Hint   string   `json:"hint"`
+	Need   int           `json:"need"`
+	Boards []string      `json:"boards"`
+	Hint   string        `json:"hint"`
+	Steps  problem.Steps `json:"steps,omitzero"`  // Hint as data
+	Local  bool          `json:"local,omitempty"` // writes may still work on boards that this one does not reach
 	// Clue and LastResort repeat the end of Hint while boards are out of reach: what this board knows of why it does not
 	// find them, and the recovery once they have stayed away. Only [Reports] has them.
 	Clue       string `json:"clue,omitempty"`
 	LastResort string `json:"last_resort,omitempty"`
 }
+
+// Advice returns the hint.
+func (o Outage) Advice() problem.Remedy { return problem.Received("", o.Hint, o.Steps) }
 
 // Headline returns the sentence that every output puts first while the cluster takes no writes; else "".
 func (s Status) Headline() string { return headline(s.Outage, s.Margin) }

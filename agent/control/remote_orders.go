@@ -112,6 +112,9 @@ func (route remoteRoute) serve(w http.ResponseWriter, r *http.Request, next http
 			_ = json.NewDecoder(bytes.NewReader(body)).Decode(&order) // the handler reports a bad body
 		}
 	}
+	if route.verb == "snapshot rm" && r.URL.Query().Has("uploaded") {
+		route.verb = "discard the uploaded file"
+	}
 	if route.verb != "" && !order.Check {
 		door.Note(conn.Caller, route.verb)
 	}

@@ -39,22 +39,25 @@ type Reports struct {
 	Distress []Distress `json:"distress,omitempty"`
 	// Outage is as in [Status].
 	Outage *Outage `json:"outage,omitempty"`
+	// Status is that of the board that asked; nil from agents up to 0.3.0.
+	Status *Status `json:"status,omitempty"`
 }
 
 // Report is how a board is, in its own words.
 type Report struct {
-	Board    string    `json:"board"`
-	Name     string    `json:"name"`
-	Host     string    `json:"host"` // as the board itself has it; Name tells boards of one name apart
-	Role     string    `json:"role"`
-	State    string    `json:"state"`
-	Why      string    `json:"why"`
-	Hint     string    `json:"hint"`
-	Cause    string    `json:"cause,omitempty"` // as in [Board]
-	Standing string    `json:"standing"`        // as in [BoardSeen]
-	Version  string    `json:"version"`
-	Warnings []Warning `json:"warnings"`
-	Blocked  []Blocked `json:"blocked"` // what it does not reach of other boards
+	Board    string        `json:"board"`
+	Name     string        `json:"name"`
+	Host     string        `json:"host"` // as the board itself has it; Name tells boards of one name apart
+	Role     string        `json:"role"`
+	State    string        `json:"state"`
+	Why      string        `json:"why"`
+	Hint     string        `json:"hint"`
+	Cause    string        `json:"cause,omitempty"` // as in [Board]
+	Steps    problem.Steps `json:"steps,omitzero"`  // likewise
+	Standing string        `json:"standing"`        // as in [BoardSeen]
+	Version  string        `json:"version"`
+	Warnings []Warning     `json:"warnings"`
+	Blocked  []Blocked     `json:"blocked"` // what it does not reach of other boards
 	// NotVoting are voters whose board is on and which its etcd does not hear, a sentence each, if that leads.
 	NotVoting []string `json:"not_voting"`
 	// NotVotingBoards are the IDs of their boards, in the same order; "" where that is not known.
@@ -91,6 +94,9 @@ type Report struct {
 	Events    []Event         `json:"events"` // its last ones, the oldest first
 }
 
+// Advice returns the hint.
+func (r Report) Advice() problem.Remedy { return problem.Received(r.Cause, r.Hint, r.Steps) }
+
 // NeedsHelp reports whether the board gets no further by itself.
 func (r Report) NeedsHelp() bool { return r.Standing == string(bootstrap.Wrong) }
 
@@ -113,16 +119,21 @@ type Warning struct {
 	Board  string        `json:"board,omitempty"`  // the ID of the board at fault, if that is one other board
 	Cause  string        `json:"cause,omitempty"`  // tells warnings of one ID apart
 	Fault  string        `json:"fault,omitempty"`  // what is wrong
+	Brief  string        `json:"brief,omitempty"`  // the same in a few words; empty up to 0.3.0
 	Remedy string        `json:"remedy,omitempty"` // what helps
 	Keys   string        `json:"keys,omitempty"`   // the profile's keys that it is about, parted by spaces
+	Steps  problem.Steps `json:"steps"`            // Remedy as data; empty up to 0.3.0
 }
+
+// Advice returns the remedy.
+func (w Warning) Advice() problem.Remedy { return problem.Received(w.Cause, w.Remedy, w.Steps) }
 
 // WarningsOf converts a board's warnings for the socket.
 func WarningsOf(warnings []bootstrap.Warning) []Warning {
 	var all []Warning
 	for _, w := range warnings {
 		all = append(all, Warning{ID: w.Name, Text: w.Text, Grade: w.Grade, Scope: w.Scope, Board: w.Board,
-			Cause: w.Cause, Fault: w.Fault, Remedy: w.Remedy, Keys: w.Keys})
+			Cause: w.Cause, Fault: w.Fault, Remedy: w.Remedy, Keys: w.Keys, Steps: w.Steps, Brief: w.What})
 	}
 	return all
 }

@@ -207,6 +207,12 @@ func (c *Client) RemoveSnapshot(ctx context.Context, name string) error {
 	return err
 }
 
+// DiscardUpload is RemoveSnapshot for a file that the same command has uploaded. The board's events tell the two apart.
+func (c *Client) DiscardUpload(ctx context.Context, name string) error {
+	_, err := call[Snapshot](ctx, c, http.MethodDelete, snapshotsPath+"/"+url.PathEscape(name)+"?uploaded", nil)
+	return err
+}
+
 // patient is a client that waits as long as the context allows.
 func (c *Client) patient() *Client {
 	http := *c.http

@@ -12,6 +12,7 @@ import (
 // cluster. What is not known is null, never a made-up zero. Names of keys are
 // a promise to owners; adding is fine.
 type Status struct {
+	Health  Health      `json:"health"` // zero from agents up to 0.3.0
 	Board   Board       `json:"board"`
 	Fleet   *Fleet      `json:"fleet"` // nil without a profile
 	Cluster Cluster     `json:"cluster"`
@@ -54,19 +55,20 @@ type Backup struct {
 // Board is this board: who and where it is, and the row of the design
 // table that applies, with its reason.
 type Board struct {
-	ID       string    `json:"id"`
-	Name     string    `json:"name"`
-	Address  *string   `json:"address"`
-	Life     string    `json:"life"`
-	Role     string    `json:"role"` // voter, learner, standby or none
-	State    string    `json:"state"`
-	Why      string    `json:"why"`
-	Hint     string    `json:"hint,omitempty"`  // what would help
-	Cause    string    `json:"cause,omitempty"` // the code of the cause that Hint is the remedy of
-	WaitsFor []string  `json:"waits_for"`
-	Since    time.Time `json:"since"`
-	Holding  bool      `json:"holding"`            // true: nothing more happens by itself
-	Warnings []string  `json:"warnings,omitempty"` // what the owner should know besides, in sentences
+	ID       string        `json:"id"`
+	Name     string        `json:"name"`
+	Address  *string       `json:"address"`
+	Life     string        `json:"life"`
+	Role     string        `json:"role"` // voter, learner, standby or none
+	State    string        `json:"state"`
+	Why      string        `json:"why"`
+	Hint     string        `json:"hint,omitempty"`  // what would help
+	Cause    string        `json:"cause,omitempty"` // the code of the cause that Hint is the remedy of
+	Steps    problem.Steps `json:"steps,omitzero"`  // Hint as data
+	WaitsFor []string      `json:"waits_for"`
+	Since    time.Time     `json:"since"`
+	Holding  bool          `json:"holding"`            // true: nothing more happens by itself
+	Warnings []string      `json:"warnings,omitempty"` // what the owner should know besides, in sentences
 	// WarningIDs name the same warnings in the same order for programs.
 	WarningIDs []string `json:"warning_ids,omitempty"`
 	// WarningDetails are the same warnings with their fields. Older agents leave them out; see GradedWarnings.
@@ -82,7 +84,14 @@ type Board struct {
 	RestartAsked *time.Time `json:"restart_asked"`
 	Disk         *Disk      `json:"disk"`
 	Power        *Power     `json:"power"` // nil without an under-voltage sensor
+	// These say that the disk takes no writes, which State shows only after the next one. See [Report].
+	ReadOnly bool               `json:"read_only,omitempty"`
+	DiskFull bool               `json:"disk_full,omitempty"`
+	Shortage bootstrap.Shortage `json:"shortage,omitempty"`
 }
+
+// Advice returns the hint.
+func (b Board) Advice() problem.Remedy { return problem.Received(b.Cause, b.Hint, b.Steps) }
 
 // GradedWarnings returns the board's warnings with their fields, whichever version its agent has.
 func (b Board) GradedWarnings() []Warning {
@@ -129,6 +138,10 @@ type Fleet struct {
 	Secret    Secret `json:"secret"`
 	// FailedSeeds are the profile's seeds that this board cannot look up or reach.
 	FailedSeeds []FailedSeed `json:"failed_seeds"`
+	GossipPort  int          `json:"gossip_port,omitempty"`
+	// Strangers and StrangersAt are as in [Report].
+	Strangers   []string `json:"strangers,omitempty"`
+	StrangersAt []string `json:"strangers_at,omitempty"`
 }
 
 // FailedSeed is a seed that led to no board at the last attempt.
@@ -210,17 +223,19 @@ func (s Status) WithoutHardwareIDs() Status {
 
 // Explanation is what `agent explain` puts into sentences.
 type Explanation struct {
-	Board    string    `json:"board"`
-	Role     string    `json:"role,omitempty"` // older versions leave it out
-	State    string    `json:"state"`
-	Why      string    `json:"why"`
-	Hint     string    `json:"hint,omitempty"`
-	WaitsFor []string  `json:"waits_for"`
-	Since    time.Time `json:"since"`
-	Margin   Margin    `json:"margin"`
-	Outage   *Outage   `json:"outage"`
-	Next     []Step    `json:"next"`
-	Saw      []string  `json:"saw"` // one sentence per fact the decision rests on
+	Board    string        `json:"board"`
+	Role     string        `json:"role,omitempty"` // older versions leave it out
+	State    string        `json:"state"`
+	Why      string        `json:"why"`
+	Hint     string        `json:"hint,omitempty"`
+	Cause    string        `json:"cause,omitempty"`
+	Steps    problem.Steps `json:"steps,omitzero"`
+	WaitsFor []string      `json:"waits_for"`
+	Since    time.Time     `json:"since"`
+	Margin   Margin        `json:"margin"`
+	Outage   *Outage       `json:"outage"`
+	Next     []Step        `json:"next"`
+	Saw      []string      `json:"saw"` // one sentence per fact the decision rests on
 }
 
 // Access says how a client reaches the cluster from this board.

@@ -19,6 +19,15 @@ type Survey struct {
 	NoAddress bool `json:"no_address,omitempty"`
 	// NoEndpoint says that the board cannot connect to its own local endpoint, although that listens.
 	NoEndpoint bool `json:"no_endpoint,omitempty"`
+	// Failed are the connections that could not be opened. Only the first is sent to another board.
+	Failed []Attempt `json:"failed,omitempty"`
+}
+
+// Attempt is the evidence of a TCP connection that has failed.
+type Attempt struct {
+	To    string `json:"to"`              // address and port
+	Route string `json:"route,omitempty"` // the interface, and the router if there is one
+	Error string `json:"error"`           // in the system's words
 }
 
 // Outcome is the result of one probe.

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"muster/agent/control"
 	"muster/internal/blame"
+	"muster/internal/older"
 	"muster/internal/problem"
 	"muster/internal/quote"
 )
@@ -20,6 +22,7 @@ const (
 	late                 // its agent seems to run
 	off                  // nothing answers at its address
 	walled               // the machine answers, but not at the gossip port
+	etcdOnly             // its member answers, and its agent does not
 	stopped              // the machine answers, and no agent listens
 	deaf                 // something listens, and gossip has given it up
 	otherSecret          // a board at its address has another secret
@@ -29,7 +32,7 @@ const (
 func (f fleet) absenceOf(b *board) absence {
 	gossip := func(o control.Outcome) bool { return f.found(b, func(p control.Path) bool { return p.Gossip == o }) }
 	switch {
-	case b.answered() || b.excused:
+	case b.answered() || b.excused || f.unasked && b.Alive:
 		return heard
 	case f.strangerAt(b.Address):
 		return otherSecret
@@ -43,6 +46,8 @@ func (f fleet) absenceOf(b *board) absence {
 		return stopped
 	case !b.Alive && !gossip(control.Dropped) && f.found(b, func(p control.Path) bool { return p.Peer == control.Rejected }):
 		return stopped // of a voter that it has never met, a board knows only the peer port
+	case b.serves && (!b.Alive || gossip(control.Dropped)):
+		return etcdOnly
 	case gossip(control.Dropped) && f.found(b, func(p control.Path) bool { return p.Host == control.Passed }):
 		return walled
 	case gossip(control.Dropped) || !b.Alive:
@@ -64,17 +69,20 @@ func (f fleet) strangerAt(address string) bool {
 	})
 }
 
+// hears reports whether a board has answered, or else whether gossip shows it if none was asked.
+func (f fleet) hears(b *board) bool { return b.answered() || f.unasked && b.Alive }
+
 // isolated finds the cause on the asking board if no other board answers it: from there, all the others look broken.
 func isolated(f fleet, known causes) causes {
 	b := f.asker
-	if b == nil || len(f.where((*board).answered)) > 1 {
+	if b == nil || len(f.where(f.hears)) > 1 {
 		return nil
 	}
 	others := f.where(func(o *board) bool { return o != b })
 	count := func(kinds ...absence) int {
 		return len(f.where(func(o *board) bool { return slices.Contains(kinds, f.absenceOf(o)) && !known.hide(o) }))
 	}
-	astray, isAstray := b.warning(problem.AddressAstray)
+	astray, isAstray := b.warning(problem.AddressAstray, problem.Detour)
 	down, isDown := b.warning(problem.GossipPortTaken)
 	var p problem.Problem
 	switch foreign := len(b.report.Strangers); {
@@ -84,12 +92,11 @@ func isolated(f fleet, known causes) causes {
 		known[i].out, known[i].hides = f.boards, f.boards
 		return nil
 	case isDown:
-		p = problem.GossipDown.Found(strings.Replace(down.Fault, "this board", b.Name, 1)).
-			Because(problem.Relayed(down.Cause, down.Remedy))
+		p = problem.GossipDown.Found(older.NameBoard(down.Fault, b.Name)).
+			Because(down.Advice())
 	case isAstray:
-		// The address that the board has now only replaces the lost one.
-		p = problem.AddressGoneCheck.Found(strings.Replace(astray.Fault, "this board", b.Name, 1)).
-			Because(problem.Relayed(astray.Cause, astray.Remedy))
+		p = problem.AddressGoneCheck.Found(older.NameBoard(astray.Fault, b.Name)).
+			Because(astray.Advice())
 	case b.survey != nil && b.survey.NoAddress, b.survey == nil && b.warns("address/gone"):
 		p = problem.AddressGoneCheck.Found(b.Name + " has lost its address " + b.Address + ", and reaches no other board")
 		if w, lacks := b.warning(problem.AddressLacking); lacks {
@@ -102,7 +109,7 @@ func isolated(f fleet, known causes) causes {
 		p = problem.SecretCheck.Found(b.Name+" has another secret than the other boards, so they ignore it", b.Name)
 	case count(late) > 1 && b.warns("port/gossip") && b.survey != nil:
 		// The others answer gossip on its own connections, and nothing arrives that they send by themselves.
-		p = problem.PortCheck.Found("a firewall blocks incoming traffic to Muster's ports on " + b.Name).
+		p = problem.PortCheck.Found("incoming traffic to Muster's ports on " + b.Name + " does not get through").
 			Because(f.acceptAll([]*board{b}))
 	case len(others) > 1 && count(off, walled) == len(others) && b.survey != nil:
 		p = problem.CutOffCheck.Found(b.Name+" reaches no other board", join(namesOf(others)))
@@ -116,10 +123,10 @@ func isolated(f fleet, known causes) causes {
 	return causes{{out: f.boards, hides: f.boards, Finding: FindingAt([]string{b.Name}, p)}}
 }
 
-// warning returns the board's warning that has this cause.
-func (b *board) warning(c *problem.Cause) (control.Warning, bool) {
+// warning returns the board's warning that has one of these causes.
+func (b *board) warning(causes ...*problem.Cause) (control.Warning, bool) {
 	for _, w := range cmp.Or(b.report, &control.Report{}).Warnings {
-		if w.Cause == c.Code {
+		if slices.ContainsFunc(causes, func(c *problem.Cause) bool { return c.Code == w.Cause }) {
 			return w, true
 		}
 	}
@@ -131,7 +138,7 @@ func ping(from, to *board) problem.Remedy {
 	if from == nil || to.Address == "" {
 		return problem.Remedy{}
 	}
-	return problem.Ping.Remedy(from.Name, to.Address)
+	return problem.Ping.Remedy(from.Name, to.Address).At(from.Board)
 }
 
 // absent are the boards that have not answered, one entry for each reason.
@@ -144,8 +151,16 @@ func absent(f fleet, known causes) (all causes) {
 		case off:
 			p = gone(f, group)
 		case walled:
-			p = problem.PortCheck.Found(join(located(group)) + is(names) + "on, but a firewall drops the traffic to " +
-				"Muster's ports").Because(f.acceptAll(group).Then(problem.FirewallOrOff.Remedy()))
+			p = problem.PortCheck.Found(join(located(group)) + is(names) + "on, but the traffic to Muster's ports gets no answer").
+				Because(f.acceptAll(group).Then(problem.FirewallOrOff.Remedy()))
+		case etcdOnly:
+			port := strconv.Itoa(group[0].GossipPort)
+			if port == "0" { // an older agent does not report it
+				port = "discovery.gossip_port"
+			}
+			p = problem.PortCheck.Found("etcd answers on " + join(located(group)) + ", but " + f.asker.Name +
+				" hears no agent there on port " + port + ", so the fleet cannot repair itself").
+				Because(problem.GossipShut.Remedy(port)).Briefly("the agents do not reach each other")
 		case stopped:
 			// An agent without a usable identity or profile opens no port either.
 			p = problem.AgentCheck.Found("the agent on " + join(names) + " is not running, or has not opened its port").
@@ -175,16 +190,12 @@ func absent(f fleet, known causes) (all causes) {
 	return all
 }
 
-// acceptAll returns the commands that open all of Muster's ports on these boards.
+// acceptAll returns the steps that open all of Muster's ports on these boards.
 func (f fleet) acceptAll(group []*board) problem.Remedy {
-	b, remedy := group[0], problem.Firewall.Remedy()
-	for _, l := range []link{{Kind: blame.GossipTCP, Port: b.GossipPort}, {Kind: blame.GossipUDP, Port: b.GossipPort},
-		{Kind: blame.ClientTCP, Port: b.ClientPort}, {Kind: blame.PeerTCP, Port: b.PeerPort}} {
-		if l.Port != 0 {
-			remedy = remedy.Then(accept(namesOf(group), f.network(), l, false))
-		}
-	}
-	return remedy
+	b := group[0]
+	return problem.Firewall.Remedy().Then(accept(group, f.network(), false, link{Kind: blame.GossipTCP, Port: b.GossipPort},
+		link{Kind: blame.GossipUDP, Port: b.GossipPort}, link{Kind: blame.ClientTCP, Port: b.ClientPort},
+		link{Kind: blame.PeerTCP, Port: b.PeerPort}))
 }
 
 // gone words the entry for boards at whose addresses nothing answers.
@@ -202,7 +213,9 @@ func gone(f fleet, group []*board) problem.Problem {
 	if len(names) > 1 {
 		remedy = problem.SeveralGone.Remedy()
 	}
-	if p := ping(f.asker, group[0]); p != (problem.Remedy{}) {
+	if f.unasked {
+		remedy = remedy.Then(problem.ProbeFleet.Remedy())
+	} else if p := ping(f.asker, group[0]); p != (problem.Remedy{}) {
 		remedy = remedy.Then(p).Then(problem.PingAnswered.Remedy())
 	}
 	if len(voters) == 0 {
@@ -212,7 +225,7 @@ func gone(f fleet, group []*board) problem.Problem {
 		}
 		remedy = remedy.Then(problem.GoneForGood.Remedy(agree(names, "it is", "they are"), strings.Join(quoted, " ")))
 	}
-	return problem.GoneCheck.Found(text).Because(remedy)
+	return problem.GoneCheck.Found(text).Because(remedy).Briefly(subject(names, " is", " are") + " gone")
 }
 
 func located(boards []*board) (names []string) {
@@ -227,7 +240,7 @@ func silent(f fleet, known causes) []Finding {
 	names := namesOf(f.where(func(b *board) bool {
 		return b.report == nil && !b.excused && f.absenceOf(b) <= late && !known.hide(b)
 	}))
-	if len(names) == 0 || f.asker == nil {
+	if len(names) == 0 || f.asker == nil || f.unasked {
 		return nil
 	}
 	return []Finding{FindingAt(names, problem.SilentCheck.Found(join(names)+" did not answer "+f.asker.Name+" in time",
@@ -236,18 +249,18 @@ func silent(f fleet, known causes) []Finding {
 
 // strangers are boards with the cluster's name and another secret that the fleet does not list.
 func strangers(f fleet, known causes) (all []Finding) {
-	if known.hide(f.asker) && len(f.where((*board).answered)) == 1 {
+	if known.hide(f.asker) && len(f.where(f.hears)) == 1 {
 		return nil // to an isolated board, the whole fleet is foreign
 	}
 	seen := map[string]bool{}
 	// A board that answers has the fleet's secret by now, though others remember its packets for minutes.
-	for _, b := range f.where(func(b *board) bool { return b.answered() || f.absenceOf(b) == otherSecret }) {
+	for _, b := range f.where(func(b *board) bool { return f.hears(b) || f.absenceOf(b) == otherSecret }) {
 		seen[b.Address] = true
 	}
 	for _, b := range f.where(func(b *board) bool { return b.report != nil }) {
 		for i, text := range b.report.Strangers {
 			if key := cmp.Or(b.report.StrangersAt[i], text); !seen[key] {
-				p := problem.SecretCheck.Found(text, "that board")
+				p := problem.SecretCheck.Found(text, "that board").Briefly("a board nearby has another secret")
 				all, seen[key] = append(all, FindingAt(nil, p.Because(p.Remedy.Then(problem.NotOfTheFleet.Remedy())))), true
 			}
 		}

@@ -39,8 +39,11 @@ func distressed(f fleet) (all causes) {
 	}
 	for _, group := range groups(lacking, func(b *board) string { return b.call.Why }) {
 		names, call := namesOf(group), group[0].call
-		p := problem.AddressGoneCheck.Found(join(names) +
-			agree(names, " is on, but has lost its address: ", " are on, but have lost their addresses: ") + call.Why).
+		fault := agree(names, " is on, but has lost its address: ", " are on, but have lost their addresses: ")
+		if slices.Contains(call.Addresses, group[0].Address) {
+			fault = is(names) + "on, but cut off: "
+		}
+		p := problem.AddressGoneCheck.Found(join(names) + fault + call.Why).
 			Because(problem.Relayed(problem.AddressLacking.Code, call.Help))
 		all = append(all, cause{out: group, hides: group, Finding: FindingAt(names, p)})
 	}

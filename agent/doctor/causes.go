@@ -42,12 +42,11 @@ func causesOf(f fleet) causes {
 	return slices.Concat(all, unserving(f, all), shutEndpoints(f))
 }
 
-// diagnose returns the causes, and then the symptoms that none of them accounts for.
-func diagnose(f fleet) []Finding {
-	all := causesOf(f)
+// failures returns the causes, and then the symptoms that none of them accounts for.
+func failures(f fleet, all causes) []Finding {
 	var found []Finding
 	for _, c := range withQuorum(f, all) {
-		found = append(found, c.Finding)
+		found = append(found, f.withEvidence(c.Finding))
 	}
 	if found = slices.Concat(found, silent(f, all), strangers(f, all)); len(found) > 0 {
 		return found
@@ -57,16 +56,24 @@ func diagnose(f fleet) []Finding {
 
 // unfounded reports a fleet in which every board waits for others, so that no cluster exists.
 func unfounded(f fleet) []Finding {
-	waiting := f.where(func(b *board) bool { return b.in("found/waiting", "found/never") })
+	states := []string{"found/waiting", "found/never"}
+	waiting := f.where(func(b *board) bool {
+		return b.in(states...) || f.unasked && slices.Contains(states, control.Known(b.seen.State))
+	})
 	if len(waiting) == 0 || len(waiting) < len(f.boards) {
 		return nil
 	}
-	r := waiting[0].report
-	return []Finding{FindingAt(namesOf(waiting), problem.NeedsHelp(r.State, "there is no cluster yet. "+r.Name+" says: "+
-		r.Why, hintOf(r)))}
+	r := f.asker.report
+	x := FindingAt(namesOf(waiting), problem.NeedsHelp(r.State, "there is no cluster yet. "+r.Name+" says: "+r.Why, r.Advice()))
+	x.quotes = true
+	return []Finding{x.from(f.asker)}
 }
 
-func hintOf(r *control.Report) problem.Remedy { return problem.Relayed(r.Cause, r.Hint) }
+// isOfCluster reports whether a state concerns the whole cluster. Each board words such a state differently.
+func isOfCluster(state string) bool {
+	kind := problem.Lookup(problem.State, state)
+	return kind != nil && kind.Scope == problem.OfCluster
+}
 
 // needy are boards that get no further by themselves. Those that say the same have one cause.
 func needy(f fleet) causes {
@@ -80,17 +87,21 @@ func needy(f fleet) causes {
 	}))
 }
 
-// ownWords quotes boards that need help. Some states concern the whole cluster, and each board words them differently.
+// ownWords quotes boards that need help.
 func ownWords(boards []*board) (all causes) {
 	for _, group := range groups(boards, func(b *board) string {
-		if b.in("lost-quorum", "two-clusters", "corrupt", "space/full") {
+		if isOfCluster(b.report.State) {
 			return b.report.State
 		}
 		return b.report.State + b.report.Why + b.report.Hint
 	}) {
 		r, names := group[0].report, namesOf(group)
-		all = append(all, cause{out: group, Finding: FindingAt(names, problem.NeedsHelp(r.State,
-			join(names)+agree(names, " needs help: ", " need help: ")+r.Why, hintOf(r)))})
+		x := FindingAt(names, problem.NeedsHelp(r.State, join(names)+agree(names, " needs help: ", " need help: ")+r.Why, r.Advice()))
+		speakers := group
+		if x.quotes = true; isOfCluster(r.State) {
+			speakers = group[:1] // what suits this board may harm another
+		}
+		all = append(all, cause{out: group, Finding: x.from(speakers...)})
 	}
 	return all
 }
@@ -109,7 +120,7 @@ func unwritable(f fleet) (all causes) {
 		case r.Room != nil && *r.Room < noRoom, r.Shortage != "":
 			fault, _ := r.Shortage.Words()
 			all = append(all, cause{out: []*board{b}, Finding: FindingAt(name,
-				problem.FoundFull.Found(b.Name+" needs help: its disk "+fault).Because(r.Shortage.Remedy()))})
+				problem.FoundFull.Found(b.Name+" needs help: its disk "+fault).Because(r.Shortage.Remedy())).from(b)})
 		}
 	}
 	return all

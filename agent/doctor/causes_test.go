@@ -221,39 +221,36 @@ func TestOneEntryForEachCause(t *testing.T) {
 			w.mute(2)
 			w.needs(2, "lost-quorum")
 			w.Surveys[1].Quorum = new(false)
-		}, []string{"broken port [pi-2] a firewall blocks incoming traffic to TCP port 2380 of pi-2"},
-			"on pi-2:  nft insert rule inet filter input ip saddr 10.0.0.0/24 tcp dport 2380 accept"},
+		}, []string{"broken port [pi-2] incoming traffic to TCP port 2380 of pi-2 does not get through"},
+			"in the firewall of pi-2, allow incoming 2380/tcp from 10.0.0.0/24"},
 		{"a standby's outgoing client port", func(w *world) { w.change(5, 0, client) },
-			[]string{"broken port [pi-5] a firewall blocks outgoing traffic from pi-5 to TCP port 2379"},
-			"on pi-5:  nft insert rule inet filter output ip daddr 10.0.0.0/24 tcp dport 2379 accept"},
+			[]string{"broken port [pi-5] outgoing traffic from pi-5 to TCP port 2379 does not get through"},
+			"in the firewall of pi-5, allow outgoing 2379/tcp to 10.0.0.0/24"},
 		{"UDP in", func(w *world) { w.dropUDP(0, 4) },
-			[]string{"broken port [pi-4] a firewall blocks incoming traffic to UDP port 7946 of pi-4"}, ""},
+			[]string{"broken port [pi-4] incoming traffic to UDP port 7946 of pi-4 does not get through"}, ""},
 		{"UDP out", func(w *world) { w.dropUDP(4, 0) },
-			[]string{"broken port [pi-4] a firewall blocks outgoing traffic from pi-4 to UDP port 7946"}, ""},
+			[]string{"broken port [pi-4] outgoing traffic from pi-4 to UDP port 7946 does not get through"}, ""},
 		{"the asker's gossip port hides all reports", func(w *world) {
 			w.change(0, 1, stream)
 			w.loseReports(2, 3, 4, 5, 6)
-		}, []string{"broken port [pi-1] a firewall blocks incoming traffic to TCP port 7946 of pi-1"}, ""},
+		}, []string{"broken port [pi-1] incoming traffic to TCP port 7946 of pi-1 does not get through"}, ""},
 		{"one firewall with two ports", func(w *world) { w.change(0, 2, peer); w.change(0, 2, client) },
-			[]string{"broken port [pi-2] a firewall blocks incoming traffic to TCP port 2379 and TCP port 2380 of pi-2"}, ""},
+			[]string{"broken port [pi-2] incoming traffic to TCP port 2379 and TCP port 2380 of pi-2 does not get through"}, ""},
 		{"one rule on all voters stops writes", func(w *world) {
 			for i := 1; i <= 3; i++ {
 				w.change(0, i, peer)
 			}
 			w.noQuorum()
-		}, []string{"broken port [pi-1 pi-2 pi-3] a firewall blocks incoming traffic to TCP port 2380 of pi-1, pi-2 " +
-			"and pi-3" + stopped}, ""},
+		}, []string{"broken port [pi-1 pi-2 pi-3] incoming traffic to TCP port 2380 of pi-1, pi-2 and pi-3 does not get through" + stopped}, ""},
 		{"two firewalls", func(w *world) { w.change(0, 2, peer); w.dropUDP(0, 5) }, []string{
-			"broken port [pi-2] a firewall blocks incoming traffic to TCP port 2380 of pi-2",
-			"broken port [pi-5] a firewall blocks incoming traffic to UDP port 7946 of pi-5"}, ""},
+			"broken port [pi-2] incoming traffic to TCP port 2380 of pi-2 does not get through",
+			"broken port [pi-5] incoming traffic to UDP port 7946 of pi-5 does not get through"}, ""},
 		{"one pair", func(w *world) { w.change(3, 2, peer) },
 			[]string{"broken port [pi-2 pi-3] pi-3 does not reach TCP port 2380 of pi-2"}, ""},
 		{"MTU", func(w *world) { w.change(0, 2, large); w.change(2, 0, large); w.loseReports(2); w.mute(2) },
-			[]string{"broken port/large [pi-2] large packets get lost between pi-2 and the other boards: its switch " +
-				"port has a smaller MTU"}, "on pi-1:  ping -c 3 -M do -s 1472 10.0.0.2"},
+			[]string{"broken port/large [pi-2] large packets get lost between pi-2 and the other boards"}, "on pi-1:  ping -c 3 -M do -s 1472 10.0.0.2"},
 		{"MTU between two", func(w *world) { w.change(1, 2, large); w.change(2, 1, large) },
-			[]string{"broken port/large [pi-1 pi-2] large packets get lost between pi-1 and pi-2: a link between them " +
-				"has a smaller MTU"}, ""},
+			[]string{"broken port/large [pi-1 pi-2] large packets get lost between pi-1 and pi-2"}, ""},
 		{"a stopped agent", func(w *world) { w.stop(control.Rejected, 2); w.mute(2) },
 			[]string{"broken agent [pi-2] the agent on pi-2 is not running, or has not opened its port"},
 			"on pi-2:  agent service start"},
@@ -421,7 +418,7 @@ func TestOneEntryForEachCause(t *testing.T) {
 				w.report(i).Blocked = []control.Blocked{{Board: id(2), Port: 7946, Loss: "udp"}}
 				w.report(2).Blocked = append(w.report(2).Blocked, control.Blocked{Board: id(i), Port: 7946, Loss: "udp"})
 			}
-		}, []string{"broken port [pi-2] a firewall blocks incoming traffic to UDP port 7946 of pi-2"}, ""},
+		}, []string{"broken port [pi-2] incoming traffic to UDP port 7946 of pi-2 does not get through"}, ""},
 		{"older voters may have a quorum", func(w *world) { w.loseSurvey(2); w.loseSurvey(3); w.noQuorum() }, nil, ""},
 		{"a busy agent is not broken", func(w *world) { w.loseReports(4); w.loseSurvey(4) },
 			[]string{"unknown silent [pi-4] pi-4 did not answer pi-1 in time"}, ""},

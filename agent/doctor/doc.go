@@ -1,6 +1,6 @@
-// Package doctor lists the problems in a fleet that need a person, each with its remedy. It is pure: it judges the
-// boards' own reports and probes ([control.Reports]), and neither asks nor repairs. `agent status` shows what the fleet
-// repairs by itself, and `agent explain` one board's decision.
+// Package doctor decides how healthy a fleet is, and lists its problems with their remedies. It is pure. Status, the
+// dashboard and the metrics call [Diagnose] with one board's status. `agent doctor` adds the reports and probes of all
+// boards, and the same rules then have more evidence.
 //
 // There is one finding for each cause, at the board that has it, because one closed port makes every board complain.
 // A cause lists the boards that it takes out of the vote and those whose answers it hides. A lost quorum, a voter that

@@ -30,40 +30,47 @@ type Finding struct {
 	// Boards have the cause, by name. It is empty if the finding is about the whole fleet.
 	Boards []string `json:"boards,omitempty"`
 	Cause  string   `json:"cause,omitempty"` // tells findings of one check apart
+	// BoardIDs are the IDs of Boards.
+	BoardIDs []string `json:"board_ids,omitempty"`
+	// Steps is Help as data.
+	Steps problem.Steps `json:"steps"`
+	// Speaker is the name of the board that "this board" means in the texts; "": several boards.
+	Speaker string `json:"-"`
+
+	brief      string // as in problem.Problem
+	precaution bool   // likewise
+	relays     bool   // a board has chosen the steps, and has said where to take them if it knows
+	quotes     bool   // it repeats the outage, or the reason and hint of a board's state
+}
+
+// Advice returns the remedy.
+func (f Finding) Advice() problem.Remedy { return problem.Received(f.Cause, "", f.Steps) }
+
+func (f *Finding) then(r problem.Remedy) { f.Steps = f.Advice().Then(r).Steps() }
+
+func (f Finding) lowersHealth() bool { return f.Grade != Fine && !f.precaution }
+
+func isBroken(f Finding) bool { return f.Grade == Broken }
+
+// from marks a finding whose words and steps these boards have reported.
+func (f Finding) from(boards ...*board) Finding {
+	if f.Steps, f.relays = f.Steps.From(idsOf(boards)...), true; len(boards) == 1 {
+		f.Speaker = boards[0].Name
+	}
+	return f
 }
 
 // FindingAt turns a problem from the catalogue into a finding at the named boards. Each step of the remedy is a line of
 // help.
 func FindingAt(boards []string, p problem.Problem) Finding {
-	return Finding{Check: p.ID, Grade: Grade(p.Grade), Text: p.Fault, Help: p.Remedy.Steps(), Boards: boards,
-		Cause: p.Remedy.Cause()}
+	return Finding{Check: p.ID, Grade: Grade(p.Grade), Text: p.Fault, Help: p.Remedy.Steps().Lines(), Boards: boards,
+		Cause: p.Remedy.Cause(), Steps: p.Remedy.Steps(), brief: p.Brief, precaution: p.Precaution}
 }
 
 const (
 	clocksApart = 10.0    // seconds from which log and events of two boards can hardly be read side by side
 	littleRoom  = 1 << 30 // bytes
 )
-
-// Examine judges what the boards of a fleet have answered. The gravest findings come first.
-func Examine(r control.Reports) []Finding {
-	r = withoutRestart(r)
-	f := fleetOf(r)
-	all := diagnose(f)
-	atWork := len(all) == 0
-	all = slices.Concat(all, older(r), differences(r), clocks(r), warned(f, all), rollouts(r), openPaths(f),
-		namesakes(r), systems(r), certificates(r), disks(r), backups(r))
-	all = slices.Concat(all, capacity(r, all), fewVoters(f, all))
-	// "None is broken" would contradict a broken finding.
-	if atWork && !slices.ContainsFunc(all, func(f Finding) bool { return f.Grade == Broken }) {
-		all = slices.Insert(all, 0, FindingAt(nil, problem.Boards.Fine(working(r))))
-	}
-	return gravestFirst(all)
-}
-
-func gravestFirst(all []Finding) []Finding {
-	slices.SortStableFunc(all, func(a, b Finding) int { return rank(a.Grade) - rank(b.Grade) })
-	return all
-}
 
 // working counts the boards at work. A board that has left answers only if doctor runs on it.
 func working(r control.Reports) string {
@@ -84,8 +91,8 @@ func hasLeft(r *control.Report) bool { return r != nil && r.State == "leave" && 
 
 func rank(g Grade) int { return slices.Index([]Grade{Broken, Weak, Unknown, Fine}, g) }
 
-// older are boards whose version cannot answer.
-func older(r control.Reports) []Finding {
+// tooOld are boards whose version cannot answer.
+func tooOld(r control.Reports) []Finding {
 	if len(r.Older) == 0 {
 		return nil
 	}

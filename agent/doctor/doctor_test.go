@@ -41,17 +41,15 @@ func TestExamine(t *testing.T) {
 			blocked(r, 1, control.Blocked{Board: "2", Port: 2380, Loss: "tcp"})
 			blocked(r, 3, control.Blocked{Board: "2", Port: 2380, Loss: "tcp"})
 			warns(r, "port/peer", "this board does not reach TCP port 2380 of pi-2", 1, 3)
-		}, Broken, []string{"a firewall blocks incoming traffic to TCP port 2380 of pi-2 | " + problem.Firewall.Advice +
-			" | on pi-2:  nft insert rule inet filter input tcp dport 2380 accept"}},
+		}, Broken, []string{"incoming traffic to TCP port 2380 of pi-2 does not get through | " + problem.Firewall.Advice +
+			" | in the firewall of pi-2, allow incoming 2380/tcp from the other boards"}},
 		{"one that others reach may be closed on either side", func(r *control.Reports) {
 			blocked(r, 3, control.Blocked{Board: "1", Port: 7946, Loss: "udp"})
-		}, Broken, []string{"UDP packets to port 7946 get lost between pi-3 and pi-1 | look for a firewall on either board or " +
-			"between them; with nftables, this works until the next boot | on pi-1:  nft insert rule inet filter " +
-			"input udp dport 7946 accept"}},
+		}, Broken, []string{"UDP packets to port 7946 get lost between pi-3 and pi-1 | the likely cause is a firewall on either board or " +
+			"between them | in the firewall of pi-1, allow incoming 7946/udp from the other boards"}},
 		{"packets that are too large", func(r *control.Reports) {
 			blocked(r, 1, control.Blocked{Board: "2", Port: 2380, Loss: "large"})
-		}, Broken, []string{"large packets get lost between pi-1 and pi-2: a link between them has a smaller MTU | " +
-			"set one MTU on all boards, switches and tunnels"}},
+		}, Broken, []string{"large packets get lost between pi-1 and pi-2 | the likely cause is a switch port or a tunnel with a smaller MTU | set one MTU on all boards, switches and tunnels"}},
 		{"what all say is said once", func(r *control.Reports) {
 			warns(r, "profiles", "the profiles differ; join again", 1, 2, 3)
 		}, Broken, []string{"all boards: the profiles differ | join again"}},
@@ -85,7 +83,7 @@ func TestExamine(t *testing.T) {
 		}, Broken, []string{"pi-4, pi-5, pi-6, pi-7 and 2 more are gone, and pi-4 and pi-5 have seats in the cluster | " +
 			"check what they share: a switch, its uplink, a power supply"}},
 		{"one that does not answer is not broken", func(r *control.Reports) { r.Silent = []string{"pi-4"} }, Unknown,
-			[]string{"pi-4 did not answer pi-1 in time | a busy board or a hanging disk does that | " +
+			[]string{"pi-4 did not answer pi-1 in time | the likely causes are a busy board and a hanging disk | " +
 				"on pi-4:  agent status"}},
 		{"one of an older version is named as such", func(r *control.Reports) { r.Older = []string{"pi-4"} }, Weak,
 			[]string{"pi-4 is on an older version of Muster, which cannot be examined from here and accepts revoked " +

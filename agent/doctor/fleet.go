@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"slices"
 
 	"muster/agent/control"
@@ -12,6 +13,8 @@ type board struct {
 	report *control.Report   // nil: none arrived
 	survey *control.Survey   // likewise
 	call   *control.Distress // likewise
+	seen   control.BoardSeen // as the status shows it; zero if it does not
+	serves bool              // its member has just answered the board that asks
 	// excused is a board whose silence is no news: it restarts for a rollout, or its version cannot answer.
 	excused bool
 }
@@ -50,11 +53,13 @@ type fleet struct {
 	// unlisted says that the asker has no member list, so there may be more voters.
 	unlisted bool
 	outage   *control.Outage // as the asker sees it
+	status   *control.Status // the asker's; nil if its version sends none
+	unasked  bool            // the status is all that was observed
 }
 
 // fleetOf joins the reports. An older agent lists no boards, and then only their names are known.
 func fleetOf(r control.Reports) fleet {
-	f := fleet{voters: r.Voters, unlisted: r.Voters == 0, outage: r.Outage}
+	f := fleet{voters: r.Voters, unlisted: r.Voters == 0, outage: r.Outage, status: r.Status}
 	for _, l := range r.Listed {
 		f.boards = append(f.boards, &board{Listed: l})
 	}
@@ -85,6 +90,13 @@ func fleetOf(r control.Reports) fleet {
 		if i := slices.IndexFunc(r.Distress, func(d control.Distress) bool { return d.Board == b.Board }); i >= 0 {
 			b.call = &r.Distress[i]
 		}
+		if s := r.Status; s != nil {
+			if i := slices.IndexFunc(s.Boards, func(x control.BoardSeen) bool { return x.ID == b.Board }); i >= 0 {
+				b.seen = s.Boards[i]
+			}
+			m := memberOf(s, b.Board)
+			b.serves = m.Started && *cmp.Or(m.Healthy, new(false))
+		}
 		spared := !b.Voter || f.voters > 1 // writes stop with the only voter
 		b.excused = slices.Contains(r.Older, b.Name) || spared && running(r) && b.Name == holder(r)
 	}
@@ -108,6 +120,13 @@ func namesOf(boards []*board) (names []string) {
 		names = append(names, b.Name)
 	}
 	return names
+}
+
+func idsOf(boards []*board) (ids []string) {
+	for _, b := range boards {
+		ids = append(ids, b.Board)
+	}
+	return ids
 }
 
 func anyVoter(boards []*board) bool {

@@ -34,9 +34,7 @@ func agree(names []string, one, several string) string {
 	return several
 }
 
-func lines(text string) []string {
-	if text == "" {
-		return nil
-	}
-	return []string{text}
+// subject names one board or counts several, with the verb that agrees.
+func subject(names []string, one, several string) string {
+	return agree(names, join(names)+one, boards(len(names))+several)
 }

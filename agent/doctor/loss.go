@@ -36,12 +36,12 @@ func lossyLinks(f fleet, known causes) (all causes) {
 		from := partners(group[0], without)[0]
 		percent, _ := lost(from, group[0])
 		if to := group[0].Address; to != "" {
-			remedy = remedy.Then(problem.CountLoss.Remedy(from.Name, to))
+			remedy = remedy.Then(problem.CountLoss.Remedy(from.Name, to).At(from.Board))
 		}
 		p := problem.LinkLossCheck.Found(fmt.Sprintf("%s: about %d %% of round trips fail", where, percent))
 		all = append(all, cause{hides: group, Finding: FindingAt(namesOf(group), p.Because(remedy))})
 	}
-	ends := f.where(func(b *board) bool { return !known.hide(b) && len(partners(b, nil)) > 0 })
+	ends := f.where(func(b *board) bool { return !f.unasked && !known.hide(b) && len(partners(b, nil)) > 0 })
 	blamed := slices.DeleteFunc(slices.Clone(ends), func(b *board) bool {
 		others := partners(b, nil)
 		return cleared(b) || len(others) < 2 || !slices.ContainsFunc(others, cleared)

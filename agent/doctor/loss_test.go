@@ -41,11 +41,11 @@ func TestLossAndClosedPorts(t *testing.T) {
 			"port[pi-2]link/loss[pi-2]", ""},
 		"and one elsewhere": {func(w *world) { w.lose(4, 0, 15); w.change(0, 2, peer) }, "port[pi-2]link/loss[pi-4]", ""},
 		"all ports dropped": {func(w *world) { w.stop(control.Dropped, 2); w.change(0, 2, on); w.mute(2) },
-			"port[pi-2]", "udp dport 7946 accept"},
+			"port[pi-2]", "7946/udp"},
 		"by the asker": {func(w *world) { w.stop(control.Dropped, 2, 3, 4); w.change(1, 0, on) }, "cut-off[pi-1]", "firewall"},
 		"on the way in": {func(w *world) { w.stop(control.Passed, 2, 3, 4); w.warn("port/gossip", "", 1) },
-			"port[pi-1]", "tcp dport 2380 accept"},
-		"closed to the laptop": {laptop, "port/remote[pi-2]", "ip saddr 10.9.0.1/32 tcp dport 2379 accept"},
+			"port[pi-1]", "2380/tcp"},
+		"closed to the laptop": {laptop, "port/remote[pi-2]", "2379/tcp from 10.9.0.1/32"},
 		"because it is off":    {func(w *world) { laptop(w); w.stop(control.Dropped, 2) }, "gone[pi-2]", ""},
 	} {
 		w, got := healthy(4), ""

@@ -19,11 +19,11 @@ func capacity(r control.Reports, found []Finding) []Finding {
 
 // starved are the voters whose lack of memory costs the quorum. Their etcd comes and goes, so probes would blame ports.
 func starved(f fleet) causes {
-	if f.outage == nil || f.outage.Cause != control.OutageMemory || len(f.where((*board).hasQuorum)) > 0 {
+	if f.unasked || f.outage == nil || f.outage.Cause != control.OutageMemory || len(f.where((*board).hasQuorum)) > 0 {
 		return nil
 	}
 	names := f.outage.Boards
 	return causes{{out: f.where(func(b *board) bool { return slices.Contains(names, b.Name) }),
 		Finding: FindingAt(names, problem.QuorumStarved.Found("memory runs out on "+join(names)+
-			", and the kernel kills etcd").Because(problem.Relayed(problem.VotersStarved.Code, f.outage.Hint)))}}
+			", and the kernel kills etcd").Because(problem.Received(problem.VotersStarved.Code, f.outage.Hint, f.outage.Steps)))}}
 }

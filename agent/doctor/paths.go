@@ -6,7 +6,6 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
-	"strconv"
 	"strings"
 
 	"muster/agent/control"
@@ -161,7 +160,7 @@ func blockedPaths(f fleet, known causes) (all causes) {
 	for _, same := range groups(between, func(c cause) string { return strings.Join(c.Boards, " ") }) {
 		c := same[0]
 		for _, more := range same[1:] {
-			c.Text, c.Help = c.Text+"; "+more.Text, append(c.Help, more.Help[1:]...)
+			c.Text, c.Steps = c.Text+"; "+more.Text, c.Steps.Union(more.Steps)
 			c.out, c.hides, c.splits = append(c.out, more.out...), append(c.hides, more.hides...), c.splits || more.splits
 		}
 		all = append(all, c)
@@ -169,7 +168,7 @@ func blockedPaths(f fleet, known causes) (all causes) {
 	return all
 }
 
-// blocks words the rules of one firewall.
+// blocks says which traffic fails at one board.
 func blocks(rules []fault, who string) string {
 	ports := map[bool][]string{}
 	for _, r := range rules {
@@ -182,7 +181,7 @@ func blocks(rules []fault, who string) string {
 	if out := ports[true]; len(out) > 0 {
 		parts = append(parts, "outgoing traffic from "+who+" to "+join(out))
 	}
-	return "a firewall blocks " + strings.Join(parts, ", and ")
+	return strings.Join(parts, ", and ") + agree(parts, " does", " do") + " not get through"
 }
 
 func (f fleet) firewall(alike [][]fault) (c cause) {
@@ -192,7 +191,7 @@ func (f fleet) firewall(alike [][]fault) (c cause) {
 	}
 	names, remedy := namesOf(boards), problem.Firewall.Remedy()
 	for _, r := range alike[0] {
-		remedy = remedy.Then(accept(names, f.network(), r.Link, r.Outgoing))
+		remedy = remedy.Then(accept(boards, f.network(), r.Outgoing, r.Link))
 		f.hinders(&c, r.Kind, boards)
 	}
 	c.Finding = FindingAt(names, problem.PortCheck.Found(blocks(alike[0], join(names))).Because(remedy))
@@ -211,19 +210,23 @@ func (f fleet) hinders(c *cause, kind blame.Traffic, boards []*board) {
 	}
 }
 
-// accept returns the nftables command that opens a port on the boards, to one network alone if n is valid.
-func accept(boards []string, n netip.Prefix, l link, outgoing bool) problem.Remedy {
-	chain, side, network := "input", "saddr", ""
+// accept returns the step that opens ports on the boards, to one network alone if n is valid. It names no command,
+// because a rule for another firewall than the board's would fail, or be lost at the next boot.
+func accept(boards []*board, n netip.Prefix, outgoing bool, links ...link) problem.Remedy {
+	var ports []string
+	for _, l := range links {
+		if l.Port != 0 {
+			ports = append(ports, fmt.Sprintf("%d/%s", l.Port, strings.ToLower(l.Kind.Protocol())))
+		}
+	}
+	rule, network := problem.AllowIncoming, "the other boards"
 	if outgoing {
-		chain, side = "output", "daddr"
+		rule = problem.AllowOutgoing
 	}
-	if n.Addr().Is4() {
-		network = fmt.Sprintf("ip %s %s ", side, n)
-	} else if n.IsValid() {
-		network = fmt.Sprintf("ip6 %s %s ", side, n)
+	if n.IsValid() {
+		network = n.String()
 	}
-	return problem.AcceptPort.Remedy(join(boards), chain, network, strings.ToLower(l.Kind.Protocol()),
-		strconv.Itoa(l.Port))
+	return rule.Remedy(join(namesOf(boards)), join(ports), network).At(idsOf(boards)...)
 }
 
 // network returns the smallest prefix with the addresses of all living boards. It is a /24 or a /64 at least, because
@@ -250,15 +253,14 @@ func (f fleet) narrow(faults []fault) (c cause) {
 		boards = append(boards, x.At)
 	}
 	names := namesOf(boards)
-	c.Finding = FindingAt(names, largeLost(faults[0].Link, join(names)+" and the other boards: "+
-		agree(names, "its switch port has", "their switch ports have")))
+	c.Finding = FindingAt(names, largeLost(faults[0].Link, join(names)+" and the other boards"))
 	f.hinders(&c, blame.LargePackets, boards)
 	return c
 }
 
 // largeLost words a smaller MTU on a link. Its remedy has a ping that fills an Ethernet packet.
 func largeLost(l link, where string) problem.Problem {
-	p := problem.PortLargeCheck.Found("large packets get lost between " + where + " a smaller MTU")
+	p := problem.PortLargeCheck.Found("large packets get lost between " + where)
 	to, err := netip.ParseAddr(l.To.Address)
 	if err != nil {
 		return p
@@ -267,7 +269,7 @@ func largeLost(l link, where string) problem.Problem {
 	if to.Is4() {
 		size = "1472"
 	}
-	return p.Because(problem.SmallerMTU.Remedy(l.From.Name, size, to.String()))
+	return p.Because(problem.SmallerMTU.Remedy(l.From.Name, size, to.String()).At(l.From.Board))
 }
 
 // ends returns the boards of these links, in the fleet's order.
@@ -305,9 +307,9 @@ func (f fleet) apart(links []link) cause {
 func (f fleet) betweenBoards(links []link) (c cause) {
 	l, ends := links[0], f.ends(links)
 	p := problem.PortCheck.Found(l.Failure(l.From.Name, l.To.Name)).
-		Because(problem.FirewallBetween.Remedy().Then(accept([]string{l.To.Name}, f.network(), l, false)))
+		Because(problem.FirewallBetween.Remedy().Then(accept([]*board{l.To}, f.network(), false, l)))
 	if l.Kind == blame.LargePackets {
-		p = largeLost(l, l.From.Name+" and "+l.To.Name+": a link between them has")
+		p = largeLost(l, l.From.Name+" and "+l.To.Name)
 	}
 	c.Finding = FindingAt(namesOf(ends), p)
 	c.Text += likewise(ends, "fail in the same way")

@@ -10,25 +10,30 @@ import (
 	"muster/internal/problem"
 )
 
-// Headline returns the sentence with which status opens while the cluster takes no writes; else "". Probes are fresher
-// than gossip, so they decide whether there is a quorum, and name the voters that the status does not miss yet.
-func Headline(r control.Reports) string {
-	f := fleetOf(withoutRestart(r))
-	all, known := causesOf(f), cmp.Or(r.Outage, &control.Outage{})
-	noQuorum := bootstrap.NoQuorum
-	if f.mayWorkElsewhere() {
-		noQuorum = bootstrap.NoQuorumHere
+// outageOf says why writes have stopped, or returns nil. Probes are fresher than gossip, so they decide whether there is
+// a quorum, and name the voters that the status does not miss yet.
+func outageOf(f fleet, all causes) *control.Outage {
+	known := cmp.Or(f.outage, &control.Outage{})
+	noQuorum := func(need int, boards []string) *control.Outage {
+		o := control.Outage{Cause: control.OutageVoters, Text: bootstrap.NoQuorum(need, boards), Local: f.mayWorkElsewhere()}
+		if o.Local {
+			o.Text = bootstrap.NoQuorumHere(need, boards)
+		}
+		return &o
 	}
-	switch {
+	switch s := f.status; {
 	case known.Cause == control.OutageAlarm:
-		return known.Text
-	case !f.lostQuorum(all):
-		return ""
+		return known
+	case f.unasked, !f.lostQuorum(all):
+		if s == nil || s.Headline() == "" || f.asker.hasQuorum() {
+			return nil
+		}
+		return cmp.Or(s.Outage, &control.Outage{Text: s.Headline()})
 	case known.Cause == control.OutageData, known.Cause == control.OutageVoters, known.Cause == control.OutageMemory:
-		return known.Text
+		return known
 	case !f.tooFew(all), all.split(), known.Text != "" && all.cutOff():
 		// Voters that are apart from each other, or from this board, need not be away.
-		return cmp.Or(known.Text, noQuorum(0, nil))
+		return cmp.Or(f.outage, noQuorum(0, nil))
 	}
 	// A board that is cut off blames all, but its own member runs.
 	out := namesOf(f.where(func(b *board) bool {
@@ -40,7 +45,10 @@ func Headline(r control.Reports) string {
 // withQuorum puts a lost quorum first: as part of the cause that explains it, or else as an entry of its own.
 func withQuorum(f fleet, all causes) causes {
 	leaderless := f.where(func(b *board) bool { return b.in("lost-quorum") && !b.hasQuorum() })
-	if !f.lostQuorum(all) {
+	if f.unasked && f.outage != nil && f.outage.Cause != control.OutageAlarm {
+		return slices.Concat(causes{{Finding: f.quoting(f.outage)}}, ownWords(leaderless), all)
+	}
+	if f.unasked || !f.lostQuorum(all) {
 		// The others have a leader, so these members are cut off from it.
 		return append(all, ownWords(slices.DeleteFunc(leaderless, all.takeOut))...)
 	}
@@ -54,31 +62,43 @@ func withQuorum(f fleet, all causes) causes {
 		} else {
 			first.Text += ". Writes " + f.haveStopped()
 		}
-		first.Help = slices.Concat(first.Help, lines(known.Clue))
+		first.then(part(known, problem.Clue, known.Clue))
 		if first.Check == "gone" || first.Check == "cut-off" { // any other cause has a repair
-			first.Help = append(first.Help, lines(known.LastResort)...)
+			first.then(part(known, problem.LastResort, known.LastResort))
 		}
 		return slices.Concat(causes{first}, all[:i], all[i+1:])
 	}
 	return append(causes{{Finding: lostQuorumFinding(f, leaderless)}}, all...)
 }
 
+// part returns the steps of an outage that have a tag. text stands in for them if the agent is older.
+func part(o *control.Outage, tag problem.Tag, text string) problem.Remedy {
+	return problem.Received("", text, o.Steps.Where(func(s problem.Step) bool { return s.Has(tag) }))
+}
+
+// quoting returns an outage as a finding.
+func (f fleet) quoting(o *control.Outage) Finding {
+	x := FindingAt(nil, problem.QuorumLost.Found(f.asker.Name+" says: "+o.Text).Because(o.Advice()))
+	x.quotes = true
+	return x.from(f.asker)
+}
+
 // lostQuorumFinding quotes the board that knows most of a lost quorum for which doctor has found no cause.
 func lostQuorumFinding(f fleet, leaderless []*board) Finding {
 	stopped := "writes " + f.haveStopped()
-	p := problem.QuorumLost.Found(stopped)
 	switch {
 	case len(leaderless) > 0:
 		b := leaderless[max(slices.Index(leaderless, f.asker), 0)]
-		remedy := problem.Relayed("", b.report.Hint)
+		remedy := problem.Received("", b.report.Hint, b.report.Steps)
 		if b != f.asker && f.outage != nil {
-			remedy = problem.Relayed("", f.outage.Clue).Then(remedy)
+			remedy = part(f.outage, problem.Clue, f.outage.Clue).Then(remedy)
 		}
-		p = problem.QuorumLost.Found(fmt.Sprintf("%s. %s says: %s", stopped, b.Name, b.report.Why)).Because(remedy)
+		p := problem.QuorumLost.Found(fmt.Sprintf("%s. %s says: %s", stopped, b.Name, b.report.Why)).Because(remedy)
+		return FindingAt(namesOf(leaderless), p).from(b)
 	case f.askerLacksQuorum():
-		p = problem.QuorumLost.Found(f.asker.Name + " says: " + f.outage.Text).Because(problem.Relayed("", f.outage.Hint))
+		return f.quoting(f.outage)
 	}
-	return FindingAt(namesOf(leaderless), p)
+	return FindingAt(nil, problem.QuorumLost.Found(stopped))
 }
 
 // askerLacksQuorum reports whether status on the asking board misses voters or their answer. It also knows of voters

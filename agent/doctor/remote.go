@@ -5,22 +5,19 @@ import (
 	"net/netip"
 	"slices"
 
-	"muster/agent/control"
 	"muster/internal/problem"
 )
 
-// ExamineFrom is Examine on a machine that is no board. closed holds the members' client ports that it does not reach,
-// each with its own address on the way there; the zero address if it has no route.
-func ExamineFrom(r control.Reports, closed map[netip.AddrPort]netip.Addr) []Finding {
-	all := Examine(r)
+// closedPorts are the client ports that only the laptop does not reach.
+func closedPorts(f fleet, closed map[netip.AddrPort]netip.Addr, found []Finding) (all []Finding) {
 	at := func(b *board) netip.AddrPort {
 		address, _ := netip.ParseAddr(b.Address)
 		return netip.AddrPortFrom(address, uint16(b.ClientPort))
 	}
 	// A member that does not serve has an entry already.
-	shut := fleetOf(r).where(func(b *board) bool {
+	shut := f.where(func(b *board) bool {
 		_, fails := closed[at(b)]
-		return fails && b.hasQuorum() && !b.excused && !slices.ContainsFunc(all, func(f Finding) bool {
+		return fails && b.hasQuorum() && !b.excused && !slices.ContainsFunc(found, func(f Finding) bool {
 			return f.Check == "link/loss" && slices.Contains(f.Boards, b.Name)
 		})
 	})
@@ -32,9 +29,9 @@ func ExamineFrom(r control.Reports, closed map[netip.AddrPort]netip.Addr) []Find
 			"cannot use etcd there", port, join(names)))
 		if own := closed[at(group[0])].WithZone(""); own.IsValid() {
 			p = p.Because(problem.RemoteFirewall.Remedy().
-				Then(accept(names, netip.PrefixFrom(own, own.BitLen()), link{Port: port}, false)))
+				Then(accept(group, netip.PrefixFrom(own, own.BitLen()), false, link{Port: port})))
 		}
 		all = append(all, FindingAt(names, p))
 	}
-	return gravestFirst(all)
+	return all
 }

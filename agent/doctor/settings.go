@@ -37,9 +37,7 @@ func differences(r control.Reports) []Finding {
 		if rank(m.Grade) < rank(all[i].Grade) {
 			all[i].Check, all[i].Grade, all[i].Cause = m.Check, m.Grade, m.Cause
 		}
-		if len(m.Help) > 0 && !slices.Contains(all[i].Help, m.Help[0]) {
-			all[i].Help = append(all[i].Help, m.Help[0])
-		}
+		all[i].Steps = all[i].Steps.Union(m.Steps)
 	}
 	return all
 }
@@ -66,7 +64,7 @@ func mismatches(r control.Reports) map[string]mismatch {
 			}
 			if len(keys) > 0 && !listed && settings.Compared(keys[0]) {
 				// The other board is silent, or its version does not report its values.
-				own.Text = b.Name + ": " + own.Text
+				own.Text, own.Speaker = b.Name+": "+own.Text, b.Name
 				byKey[keys[0]] = mismatch{Finding: own}
 			}
 		}

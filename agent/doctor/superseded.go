@@ -15,7 +15,7 @@ func superseded(f fleet, known causes) (all causes) {
 	}
 	for _, b := range f.where(func(b *board) bool { return f.absenceOf(b) == addressTaken && !known.hide(b) }) {
 		heir := f.sharing(b)[0]
-		if b.Alive || heir.report == nil {
+		if b.Alive || heir.report == nil && !f.unasked {
 			continue
 		}
 		remedy := problem.AddressPassedOn.Remedy(b.Name)
@@ -25,7 +25,8 @@ func superseded(f fleet, known causes) (all causes) {
 		case b.Member != "" && heir.in("join/standby") && slices.ContainsFunc(f.boards, (*board).hasQuorum):
 			remedy = remedy.Then(problem.RemoveFormer.Remedy(quote.Shell(b.Member)))
 		}
-		p := problem.GoneCheck.Found(b.Name + " is gone, and " + heir.Name + " now has its address, " + b.Address)
+		p := problem.GoneCheck.Found(b.Name + " is gone, and " + heir.Name + " now has its address, " + b.Address).
+			Briefly(b.Name + " is gone")
 		all = append(all, cause{out: []*board{b}, hides: []*board{b}, Finding: FindingAt([]string{b.Name},
 			p.Because(remedy))})
 	}

@@ -11,26 +11,34 @@ import (
 
 // fewVoters reports a margin below the wanted one, unless a broken finding accounts for it.
 func fewVoters(f fleet, found []Finding) []Finding {
-	if f.asker == nil || slices.ContainsFunc(found, func(x Finding) bool { return x.Grade == Broken }) {
+	if f.asker == nil || slices.ContainsFunc(found, isBroken) || f.status != nil && (!f.status.Cluster.Founded || f.unasked && f.unlisted) {
 		return nil
 	}
+	down := namesOf(f.where(func(b *board) bool {
+		return f.status != nil && slices.Contains(f.status.Margin.Down, b.Name) && !b.excused && !b.hasQuorum()
+	}))
+	if len(down) > 0 {
+		return []Finding{FindingAt(down, problem.FewVoters.Found("etcd is not voting on "+join(down)).
+			Briefly(subject(down, " is", " are")+" down"))}
+	}
 	wanted, _ := strconv.Atoi(f.asker.report.Settings["voters"]) // 0 where its version does not tell
-	working := len(f.where((*board).mayVote))
+	working := len(f.where(f.mayVote))
 	if working >= wanted {
 		return nil
 	}
 	return []Finding{FindingAt(nil, problem.FewVoters.Found(
-		fmt.Sprintf("the profile asks for `voters: %d`, and doctor finds %d at work", wanted, working)))}
+		fmt.Sprintf("the profile asks for `voters: %d`, and the cluster has %d at work", wanted, working)).
+		Briefly(fmt.Sprintf("the cluster has %d of %d voters", working, wanted)))}
 }
 
 // mayVote reports whether a board's voter works, or nothing shows that it does not.
-func (b *board) mayVote() bool {
+func (f fleet) mayVote(b *board) bool {
 	switch {
 	case b.excused:
 		return b.Voter
 	case b.survey != nil && b.survey.Quorum != nil:
 		return *b.survey.Quorum
-	case b.report != nil:
+	case b.report != nil && !f.unasked:
 		// A board makes no read while its etcd is not ready.
 		return b.report.Role == "voter" && (b.survey == nil || b.report.Standing != string(bootstrap.Busy))
 	}

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"slices"
 
 	"muster/agent/control"
@@ -37,12 +38,19 @@ func warned(f fleet, found []Finding) (all []Finding) {
 
 // commonFinding is the finding for a warning that one or more of the reporting boards have, in its gravest wording.
 func commonFinding(f fleet, group []said, reporting int) Finding {
-	var names []string
+	var speakers []*board
 	for _, same := range groups(group, func(s said) *board { return s.by }) {
-		names = append(names, same[0].by.Name)
+		speakers = append(speakers, same[0].by)
 	}
+	names := namesOf(speakers)
 	w := slices.MinFunc(group, func(a, b said) int { return rank(Grade(a.Grade)) - rank(Grade(b.Grade)) })
-	entry, who := findingOf(w.Warning), join(names)
+	if w.Scope == problem.OfCluster {
+		speakers = []*board{w.by}
+	}
+	entry, who := findingOf(w.Warning).from(speakers...), join(names)
+	if w.Scope != problem.OfCluster && !slices.Contains(speakers, f.asker) {
+		entry.brief = "" // it may speak of "this board"
+	}
 	if len(names) == reporting && len(names) > 1 {
 		who = "all boards"
 	} else if w.Scope != problem.OfCluster {
@@ -52,7 +60,7 @@ func commonFinding(f fleet, group []said, reporting int) Finding {
 		entry.Boards = namesOf(atFault)
 	}
 	// These name their boards, and the others are only witnesses.
-	if !slices.Contains([]string{problem.Flapping.ID, problem.ApplicationDown.ID, problem.ApplicationFailing.ID}, w.ID) {
+	if !f.unasked && !slices.Contains([]string{problem.Flapping.ID, problem.ApplicationDown.ID, problem.ApplicationFailing.ID}, w.ID) {
 		entry.Text = who + ": " + entry.Text
 	}
 	return entry
@@ -66,11 +74,12 @@ func repeats(f fleet, w said, found []Finding) bool {
 		})
 	}
 	switch w.ID {
-	case "quorum", "port/peer", "port/client", "port/gossip":
-		return true
+	case "quorum":
+		return !f.unasked || f.outage != nil
+	case "port/peer", "port/client", "port/gossip":
+		return !f.unasked // the probes are fresher
 	case "port/large":
-		return !stalls(w.by) || has("link/loss", "") ||
-			slices.ContainsFunc(found, func(x Finding) bool { return x.Grade == Broken })
+		return !f.unasked && (!stalls(w.by) || has("link/loss", "") || slices.ContainsFunc(found, isBroken))
 	case "disk/peer":
 		return slices.ContainsFunc(f.boards, func(b *board) bool {
 			return b.report != nil && b.Board == w.Board
@@ -95,6 +104,7 @@ func findingOf(w control.Warning) Finding {
 	if rank(Grade(w.Grade)) < 0 {
 		w.Grade = problem.Broken
 	}
-	return FindingAt(nil, problem.Problem{ID: w.ID, Grade: w.Grade, Fault: w.Fault,
-		Remedy: problem.Relayed(w.Cause, w.Remedy)})
+	kind := cmp.Or(problem.Lookup(problem.Warning, w.ID), &problem.Kind{})
+	return FindingAt(nil, problem.Problem{ID: w.ID, Grade: w.Grade, Fault: w.Fault, Brief: cmp.Or(w.Brief, kind.Brief),
+		Remedy: w.Advice()})
 }

@@ -77,6 +77,9 @@ func (f figures) Collect(to chan<- prometheus.Metric) {
 	if left {
 		return // its view of the fleet is no longer kept up, and would raise alerts
 	}
+	for _, level := range []control.Level{control.LevelOK, control.LevelBusy, control.LevelUnknown, control.LevelWeak, control.LevelBroken} {
+		gauge("health", "1 for the fleet's level of health, 0 for all others.", truth(level == s.Health.Level), "level", string(level))
+	}
 	gauge("holding", "1 while the board waits for a person, or for another board.", truth(s.Board.Holding))
 	for id, grade := range gravest(s.Board.GradedWarnings()) {
 		gauge("warning", "1 for each warning of this board.", 1, "warning", id)

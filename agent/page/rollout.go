@@ -2,6 +2,7 @@ package page
 
 import (
 	"muster/agent/control"
+	"muster/agent/doctor"
 	"muster/internal/problem"
 	"muster/internal/rollout"
 )
@@ -55,21 +56,13 @@ func stepClass(step string) string {
 	return "later"
 }
 
-// restarting returns the name of the board that a running rollout may take away for a while, or "".
-func restarting(r *control.Rollout) string {
-	if r == nil || r.State != rollout.Running || r.Holder == nil {
-		return ""
-	}
-	return *r.Holder
-}
-
-// inRolloutSection reports whether the section on the rollout already shows a warning. It shows only the last failure.
-func inRolloutSection(r *control.Rollout, w control.Warning) bool {
-	switch w.ID {
+// inRolloutSection reports whether the section on the rollout already shows a problem. It shows only the last failure.
+func inRolloutSection(r *control.Rollout, x doctor.Finding) bool {
+	switch x.Check {
 	case problem.RolloutHalted.ID, problem.RolloutConfirm.ID:
 		return r != nil && r.State == rollout.Halted
 	case problem.RolloutFailed.ID:
-		return r != nil && r.State == rollout.Stopped && w.Fault == r.Text
+		return r != nil && r.State == rollout.Stopped && x.Text == r.Text
 	}
 	return false
 }

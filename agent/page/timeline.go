@@ -29,7 +29,7 @@ const (
 // span is a period with one unchanged state.
 type span struct {
 	From, To time.Time
-	What     string // yes, no or unanswered; well, wrong or gone; unknown
+	What     string // yes, no or unanswered; well, wrong, gone or left; unknown
 }
 
 // timeline is the page's section on the past.
@@ -152,8 +152,8 @@ func (p period) spans(runs []run, subject string) []span {
 		begun := r.events[0].At
 		add(begun, unknown)
 		what := unknown
-		if last == usual && r.events[0].Kind == "agent" {
-			what = usual // no event of this run is missing
+		if (last == usual || last == "left") && r.events[0].Kind == "agent" {
+			what = last // no event of this run is missing
 		}
 		for _, e := range r.events {
 			if e.Subject() != subject {
@@ -167,7 +167,7 @@ func (p period) spans(runs []run, subject string) []span {
 			add(since, what)
 			switch {
 			case subject != "writes":
-				what = e.Kind
+				what = cmp.Or(e.Cause, e.Kind)
 			case e.Name == unknown && what != unknown:
 				what = unanswered
 			default:

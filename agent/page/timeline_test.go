@@ -11,7 +11,7 @@ import (
 )
 
 // toldAs are events as text, one a line: the hour and minute at which it became so, the run, the kind and the name.
-// A board's ID follows its name after a slash.
+// A board's ID follows its name after a slash, and so does the cause of a kind.
 func toldAs(t *testing.T, text string) []control.Event {
 	t.Helper()
 	var events []control.Event
@@ -25,6 +25,7 @@ func toldAs(t *testing.T, text string) []control.Event {
 			t.Fatal(err)
 		}
 		e := control.Event{Number: uint64(len(events) + 1), Run: run, Kind: kind}
+		e.Kind, e.Cause, _ = strings.Cut(kind, "/")
 		e.Name, e.BoardID, _ = strings.Cut(name, "/")
 		e.At = time.Date(2026, 5, clock.Day(), clock.Hour(), clock.Minute(), 0, 0, time.UTC).Add(e.Lasted())
 		events = append(events, e)
@@ -46,6 +47,13 @@ func TestTheLastDay(t *testing.T) {
 			3/09:00 a leader pi-1`,
 			[]string{"The last 24 hours, from 14:00 yesterday",
 				"Writes: No interruption seen."}},
+		{"a dead board is forgotten", `
+			3/09:00 a agent started
+			3/09:00 a writes yes
+			5/10:00 a gone pi-2
+			5/12:00 a well/left pi-2`,
+			[]string{"The last 24 hours, from 14:00 yesterday", "Writes: No interruption seen.",
+				"pi-2: Out of the fleet since 12:00. Gone for 2 hours at 10:00."}},
 		{"a board goes and comes back, another leads, and writes stop meanwhile", `
 			3/09:00 a agent started
 			3/09:00 a writes yes

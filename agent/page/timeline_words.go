@@ -64,6 +64,8 @@ func (p period) incident(s span) string {
 		what = "No quorum answered this board"
 	case s.What == "gone":
 		what = "Gone"
+	case s.What == "left":
+		what = "Out of the fleet"
 	case lasts:
 		what = "Has needed attention"
 	}

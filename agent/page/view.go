@@ -8,8 +8,10 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/agent/doctor"
 	"muster/bootstrap"
 	"muster/internal/problem"
+	"muster/internal/wording"
 )
 
 const (
@@ -54,6 +56,8 @@ type event struct{ At, Text, Class string }
 
 // look makes what the page shows of a status.
 func look(s control.Status, events []control.Event, now time.Time) fleet {
+	d := doctor.OfStatus(s)
+	s.Health = d.Health
 	f := fleet{Status: s, Cluster: clusterOf(s), Figures: figuresOf(s), Rolling: progressOf(s.Rollout),
 		Zone: now.Format("MST")}
 	if s.Outage != nil && s.Outage.Hint != "" {
@@ -62,7 +66,7 @@ func look(s control.Status, events []control.Event, now time.Time) fleet {
 	for _, l := range s.Lines(now) {
 		f.Tiles = append(f.Tiles, tileOf(l))
 	}
-	f.Repair = f.troubles()
+	f.Repair = f.troubles(d)
 	for _, step := range s.Next {
 		f.Steps = append(f.Steps, step.Words(now))
 	}
@@ -135,31 +139,20 @@ func tileOf(l control.Line) tile {
 	return t
 }
 
-// troubles lists each cause once. It leaves out the boards that merely lack the quorum of which the headline tells.
-func (f fleet) troubles() []trouble {
-	var all []trouble
-	own, lost := f.Board, string(bootstrap.LostQuorum)
-	explained := f.Outage != nil && f.Outage.Cause == control.OutageVoters
-	stuck := own.Holding || len(own.WaitsFor) > 0
-	bystander := own.State == lost || own.State == string(bootstrap.PlanKnowsMeNot) && !own.Holding
-	if stuck && !(explained && bystander) {
-		all = append(all, trouble{"wrong", own.Name + ": " + own.Why, own.Hint})
+// troubles lists this board's state if it waits for something, and the problems that no other section shows.
+func (f fleet) troubles(d doctor.Diagnosis) (all []trouble) {
+	own := f.Board
+	explained := f.Outage != nil && f.Outage.Cause == control.OutageVoters &&
+		(own.State == string(bootstrap.LostQuorum) || own.State == string(bootstrap.PlanKnowsMeNot) && !own.Holding)
+	isProblem := slices.ContainsFunc(d.Problems(), func(x doctor.Finding) bool {
+		return x.Check == own.State && slices.Contains(x.BoardIDs, own.ID)
+	})
+	if (isProblem || len(own.WaitsFor) > 0) && !explained {
+		all = append(all, trouble{"wrong", own.Name + ": " + own.Why, wording.Reader{}.Remedy(own.Advice())})
 	}
-	if gone := missing(f.Tiles, restarting(f.Rollout)); f.Outage != nil {
-		all = append(gone, all...)
-	} else {
-		all = append(all, gone...)
-	}
-	for _, t := range f.Tiles {
-		told := t.This && (stuck || len(own.Warnings) > 0) || f.Outage != nil && t.State == control.StateWords(lost, "")
-		if t.Class == "wrong" && !told {
-			all = append(all, trouble{"wrong", t.Name + " needs attention: " + t.State,
-				problem.AskDoctor.Remedy().String()})
-		}
-	}
-	for _, w := range own.GradedWarnings() {
-		if !inRolloutSection(f.Rollout, w) && !(explained && w.ID == "quorum") {
-			all = append(all, trouble{gradeClass(w.Grade), w.Fault, w.Remedy})
+	for _, x := range d.Further() {
+		if !inRolloutSection(f.Rollout, x) {
+			all = append(all, trouble{gradeClass(problem.Grade(x.Grade)), x.Text, wording.Reader{}.Remedy(x.Advice())})
 		}
 	}
 	return all
@@ -171,24 +164,6 @@ func gradeClass(g problem.Grade) string {
 		return "gone"
 	}
 	return "wrong"
-}
-
-// missing are the boards that are gone, as one trouble: a dead switch takes many. The excused board is expected back.
-func missing(tiles []tile, excused string) []trouble {
-	var names []string
-	for _, t := range tiles {
-		if t.Class == "gone" && t.Name != excused {
-			names = append(names, t.Name)
-		}
-	}
-	switch len(names) {
-	case 0:
-		return nil
-	case 1:
-		return []trouble{{"gone", names[0] + " is gone", "Check its power and its network cable."}}
-	}
-	return []trouble{{"gone", fmt.Sprintf("%d boards are gone: %s", len(names), list(names)),
-		"Check their power and network cables, and any switch that they share."}}
 }
 
 // list names the first of many boards.

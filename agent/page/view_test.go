@@ -41,6 +41,7 @@ func TestPageSaysEachThingOnce(t *testing.T) {
 	full.Boards[1].Standing, full.Boards[1].State = "wrong", new("disk/full")
 	own := four()
 	own.Boards[0].Standing, own.Boards[0].State = "wrong", new("disk/hangs")
+	own.Board.State, own.Board.Why = "disk/hangs", "the disk hangs"
 	unknown.Cluster.Quorum, unknown.Boards[1].Role, unknown.Boards[1].Version = nil, nil, nil
 	waiting, zoned, zonedOutage := withoutQuorum(), four(), withoutQuorum()
 	waiting.Board = control.Board{ID: "d", Name: "pi-4", Role: "standby", State: "found/plan-knows-me-not",
@@ -56,12 +57,12 @@ func TestPageSaysEachThingOnce(t *testing.T) {
 			[]string{"outage", "To repair", "restart", "<h3>"}},
 		"no quorum": {withoutQuorum(), []string{"<title>Writes stopped here: lab<", `class="outage"`,
 			"until pi-2 or pi-3 is back", "If not, run <code>agent recover</code>.", "To repair (1)",
-			"2 boards are gone: pi-2, pi-3", "<span>no quorum"}, []string{"must return", "no leader", "lost-quorum"}},
+			"pi-2 and pi-3 are gone", "<span>no quorum"}, []string{"must return", "no leader", "lost-quorum"}},
 		"seen by a standby": {standby, []string{`class="outage"`, "To repair (2)", "the disk is slow"},
 			[]string{"answers nobody", "needs attention:"}},
 		"the board knows more than the headline": {noLeader,
-			[]string{"find no leader", "2 boards are gone", "etcd has had no leader"}, nil},
-		"seen by a standby that waits": {waiting, []string{"To repair (1)", "2 boards are gone"}, []string{"pi-4: "}},
+			[]string{"find no leader", "etcd has had no leader", "pi-2 and pi-3 are gone"}, nil},
+		"seen by a standby that waits": {waiting, []string{"To repair (1)", "pi-2 and pi-3 are gone"}, []string{"pi-4: "}},
 		"zones": {zoned, []string{"<h3>In no zone", "board-pi-1", "<h3>Zone left", "board-pi-2", "board-pi-4",
 			"<h3>Zone not known", "board-pi-3"}, nil},
 		"zones without a quorum": {zonedOutage,
@@ -69,7 +70,7 @@ func TestPageSaysEachThingOnce(t *testing.T) {
 		"a board's trouble": {full, []string{"pi-2 needs attention: disk full"},
 			[]string{"disk/full"}},
 		"this board's trouble": {own,
-			[]string{"To repair (1)", "pi-1 needs attention: disk hangs"}, nil},
+			[]string{"To repair (1)", "pi-1: the disk hangs"}, nil},
 		"unknown values": {unknown, []string{"not known"}, []string{">?", ">-<", "outage"}},
 		"a board has left": {afterALeave(), []string{"1 left by order", `id="board-pi-4" class="left"`, "<span>left"},
 			[]string{"To repair", "gone"}},

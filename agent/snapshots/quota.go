@@ -57,7 +57,12 @@ func (l Limits) refusal(data oldData, size, most int64) problem.Problem {
 	least := mib(size*10/9) + 1
 	why := fmt.Sprintf("the data needs %dMiB and etcd.quota is %dMiB on %s, so the cluster would refuse writes",
 		mib(size), quota>>20, l.QuotaOn)
-	raise := func(to int64) problem.Remedy { return problem.QuotaForData.Remedy(fmt.Sprintf("%dMiB", to>>20)) }
+	raise := func(to int64) problem.Remedy {
+		if data == oldKeys { // they go into a running cluster, which can roll the setting out
+			return problem.QuotaForKeys.Remedy(fmt.Sprintf("%dMiB", to>>20))
+		}
+		return problem.QuotaForData.Remedy(fmt.Sprintf("%dMiB", to>>20))
+	}
 	refuse := func(more string, r problem.Remedy) problem.Problem {
 		return problem.RestoreRefused.Found(why + more).Because(r)
 	}

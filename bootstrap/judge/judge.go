@@ -2,11 +2,11 @@ package judge
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"muster/bootstrap"
 	"muster/bootstrap/founding"
+	"muster/internal/problem"
 )
 
 // Judge holds decisions against the rules, one after the other. What it keeps between them only saves time.
@@ -75,13 +75,16 @@ func (j *Judge) words() {
 	a := j.a
 	j.rule(slices.Contains(j.rows, a.Row) && a.Why != "", "every action has a row of the table and a sentence")
 	j.rule(a.Do != bootstrap.Hold || a.Hint != "", "a hold says what would help")
-	if strings.Contains(a.Hint, "agent claim") {
+	advises := func(verb string) bool {
+		return slices.ContainsFunc(a.Steps.All(), func(s problem.Step) bool { return s.Command == "agent "+verb })
+	}
+	if advises("claim") {
 		s := j.s
 		s.Order, s.Here = bootstrap.OrderClaim, s.Now.Add(-time.Hour)
 		j.rule(bootstrap.Decide(s).Do == bootstrap.Claim,
 			"who is told to run `agent claim` can claim what is on the disk by it")
 	}
-	if a.Do == bootstrap.Hold && strings.Contains(a.Hint, "agent yield") {
+	if a.Do == bootstrap.Hold && advises("yield") {
 		s := j.s
 		s.Order = bootstrap.OrderYield
 		switch did := bootstrap.Decide(s).Do; s.Etcd.Proc {

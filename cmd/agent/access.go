@@ -63,13 +63,14 @@ func (a *app) warnOfPowerless(ctx context.Context) {
 	}
 	warning := ""
 	if err != nil {
-		warning = fmt.Sprintf(`whether it shuts an application out is not known: %v; "agent access list" shows it`, err)
+		warning = fmt.Sprintf(`whether it shuts an application out is not known: %v; %s shows it`, err,
+			a.reader().Quoted("agent access list"))
 	} else if names := powerless(users, issued, a.now()); len(names) > 0 {
 		warning = "these applications have a certificate and no role, so they can no longer read or write any key: " +
-			strings.Join(names, ", ") + "; " + problem.GrantRoles.Remedy().String()
+			strings.Join(names, ", ") + "; " + a.reader().Remedy(problem.GrantRoles.Remedy())
 	}
 	if warning != "" {
-		fmt.Fprintln(a.stderr, "agent: warning: "+output.Printable(a.wording().text(warning)))
+		fmt.Fprintln(a.stderr, "agent: warning: "+output.Printable(warning))
 	}
 }
 

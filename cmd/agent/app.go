@@ -21,6 +21,7 @@ import (
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/rollouts/reboot"
 	"muster/internal/durable"
+	"muster/internal/problem"
 	"muster/profiles"
 )
 
@@ -98,15 +99,12 @@ func (a *app) run(ctx context.Context, args []string) int {
 	}
 	f := asFailure(what, err, a.started)
 	if errors.Is(err, control.ErrNoAgent) {
-		if hint := a.laptopHint(what); hint != "" {
-			f.Hint += "; " + hint
-		}
+		f.Hint = f.Hint.Then(a.laptopRemedy(what))
 		if p := a.unfinishedHandover(); p.ID != "" && f.Code == exit.NoAgent {
-			f.Hint = p.Text()
+			f.Hint = problem.Note(p.Fault).Then(p.Remedy)
 		}
 	}
-	a.rewordFailure(f)
-	f.Print(a.stderr)
+	f.Print(a.stderr, a.reader())
 	return f.Code
 }
 
@@ -118,7 +116,7 @@ func asFailure(what string, err error, started bool) *exit.Failure {
 	case !started:
 		f = exit.Usage(helpHint(what), "%w", err)
 	case newerKeyHint(problems) != "":
-		f.Hint += "; " + newerKeyHint(problems)
+		f.Hint = f.Hint.Then(problem.Note(newerKeyHint(problems)))
 	}
 	f.What = cmp.Or(f.What, what)
 	return f

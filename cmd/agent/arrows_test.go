@@ -64,7 +64,7 @@ var arrows = map[string]arrow{
 		"agent/statedir", "agent/wholefile", "bootstrap", "bootstrap/etcd", "bootstrap/founding", "discovery",
 		"agent/internal/rollouts", "internal/format", "internal/settings", "profiles", "systemd", "agent/internal/peer"}},
 	"agent/internal/api": {module: []string{"agent/internal/wake", "internal/bugreport", "internal/format", "internal/signed",
-		"agent/applications", "agent/control", "agent/events", "agent/internal/distress",
+		"agent/applications", "agent/control", "agent/doctor", "agent/events", "agent/internal/distress",
 		"agent/internal/longorders", "agent/internal/rotation", "agent/snapshots", "agent/wholefile", "internal/older",
 		"agent/internal/backup", "agent/internal/lostwrites", "agent/internal/monitor", "agent/page", "agent/placing",
 		"agent/internal/rollouts", "agent/statedir", "bootstrap", "bootstrap/etcd", "internal/rollout",
@@ -100,12 +100,12 @@ var arrows = map[string]arrow{
 		"bootstrap", "bootstrap/etcd", "profiles", "systemd"}},
 	"agent/applications":        {module: []string{"agent/control", "agent/wholefile", "profiles"}},
 	"agent/control":             {module: []string{"profiles", "bootstrap", "internal/older", "internal/rollout", "internal/signed"}},
-	"agent/doctor":              {module: []string{"internal/packetloss", "internal/blame", "agent/control", "bootstrap", "internal/rollout", "internal/settings"}, std: true},
+	"agent/doctor":              {module: []string{"internal/older", "internal/packetloss", "internal/blame", "agent/control", "bootstrap", "internal/rollout", "internal/settings"}, std: true},
 	"agent/endpoint":            {module: []string{"agent/internal/wake"}},
 	"agent/events":              {module: []string{"agent/internal/wake", "agent/control", "agent/wholefile", "internal/format"}},
 	"agent/hardware":            {module: []string{"bootstrap"}},
 	"agent/internal/etcdconfig": {module: []string{"bootstrap/etcd", "profiles"}},
-	"agent/page":                {module: []string{"agent/internal/wake", "agent/control", "bootstrap", "internal/rollout"}},
+	"agent/page":                {module: []string{"agent/internal/wake", "agent/control", "agent/doctor", "bootstrap", "internal/rollout"}},
 	"agent/placing":             {module: []string{"agent/statedir", "agent/wholefile", "internal/settings", "profiles"}},
 	"agent/snapshots": {module: []string{"agent/internal/wake", "agent/control", "agent/wholefile", "bootstrap",
 		"bootstrap/etcd", "agent/statedir"}},
@@ -135,6 +135,7 @@ var arrows = map[string]arrow{
 	"internal/packetloss":       {pure: true},
 	"internal/format":           {pure: true},
 	"internal/older":            {pure: true},
+	"internal/wording":          {module: []string{"internal/older"}, pure: true},
 	"internal/plain":            {pure: true},
 	"internal/problem":          {pure: true},
 	"internal/quote":            {pure: true},
@@ -243,7 +244,7 @@ func checkImport(t *testing.T, path, dir, imported string, rule arrow) {
 	first, _, _ := strings.Cut(imported, "/")
 	if own, ok := strings.CutPrefix(imported, "muster/"); ok {
 		forAll := own == "internal/quote" || own == "internal/duration" || own == "internal/spelling" ||
-			own == "internal/plain" || own == "internal/problem" ||
+			own == "internal/plain" || own == "internal/problem" || own == "internal/wording" ||
 			(own == "internal/regular" || own == "internal/linux" || own == "internal/durable") && !rule.pure
 		if folderRank(own) < folderRank(dir) || !forAll && !slices.Contains(rule.module, own) {
 			t.Errorf("%s: %s must not import %s", path, dir, own)

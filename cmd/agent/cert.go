@@ -16,6 +16,7 @@ import (
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/problem"
 	"muster/internal/quote"
 )
 
@@ -162,8 +163,8 @@ func (a *app) issue(ctx context.Context, o certificateOrder) error {
 			"if that is not today, set the clock and issue the certificate again\n", a.now().Format(time.DateOnly))
 	}
 	if !out.Controlled {
-		fmt.Fprintln(notes, a.wording().text("Access control is off: this certificate may read and write everything "+
-			"until \"agent access on\"."))
+		fmt.Fprintln(notes, "Access control is off: this certificate may read and write everything "+
+			"until "+a.reader().Quoted("agent access on")+".")
 	}
 	return nil
 }
@@ -227,10 +228,10 @@ still accept them.`,
 			if len(out.Unconfirmed) > 0 {
 				f := exit.Fail("these boards have not confirmed that they refuse "+
 					"it: "+strings.Join(out.Unconfirmed, ", "),
-					`run it again; "agent doctor" tells what is wrong with them`)
+					problem.Hint(`run it again; "agent doctor" tells what is wrong with them`))
 				if len(out.Older) > 0 {
-					f.Hint = "an older version of Muster, which still accepts the certificate, is on " +
-						strings.Join(out.Older, ", ") + "; upgrade there, then run this again"
+					f.Hint = problem.Note("an older version of Muster, which still accepts the certificate, is on " +
+						strings.Join(out.Older, ", ") + "; upgrade there, then run this again")
 				}
 				return f
 			}

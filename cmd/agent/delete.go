@@ -15,6 +15,7 @@ import (
 	"muster/cmd/agent/internal/remote"
 	"muster/internal/problem"
 	"muster/internal/quote"
+	"muster/internal/wording"
 )
 
 const deleteProgressEvery = 5 * time.Second
@@ -70,7 +71,7 @@ their keys again, and only a snapshot can undo the deletion.`,
 			case o.format == "json":
 				return output.WriteJSON(a.stdout, r)
 			}
-			_, err = fmt.Fprintln(a.stdout, output.Printable(o.outcome(r, a.wording())))
+			_, err = fmt.Fprintln(a.stdout, output.Printable(o.outcome(r, a.reader())))
 			return err
 		},
 	}
@@ -114,7 +115,7 @@ func (a *app) deleteKeys(ctx context.Context, o *deleteOptions) (control.Deleted
 		Patience: o.timeout}
 	would, err := a.orderDeletion(ctx, access, order, func(control.Deleted) {})
 	if err != nil {
-		return would.Deleted, deleteFailure(err, `nothing was changed; "agent status" shows whether the cluster works`)
+		return would.Deleted, deleteFailure(err, problem.Hint(`nothing was changed; "agent status" shows whether the cluster works`))
 	}
 	o.prefix, o.all, o.compact = string(would.Order.Prefix), would.Order.All, would.Order.Compact
 	if o.check || would.Found == 0 && !o.compact {
@@ -150,16 +151,16 @@ func (a *app) deleteKeys(ctx context.Context, o *deleteOptions) (control.Deleted
 		return done.Deleted, nil
 	}
 	if !quiet && done.Deleted.Deleted > 0 && !done.Compacted {
-		fmt.Fprintln(a.stdout, output.Printable("to restore the deleted keys: "+o.undo(done.Revision, a.wording())))
+		fmt.Fprintln(a.stdout, output.Printable("to restore the deleted keys: "+o.undo(done.Revision, a.reader())))
 	}
 	next := problem.NothingToResume.Remedy()
 	if done.Unfinished != "" {
-		next = problem.ResumeDeletion.Remedy("this board", done.Unfinished)
+		next = problem.ResumeDeletion.Remedy(a.reader().Board(), done.Unfinished).At(a.laptop.source())
 	} else if done.Untracked {
 		next = problem.CountDeletion.Remedy()
 	}
-	return done.Deleted, deleteFailure(err, fmt.Sprintf("at least %d of %d keys are deleted; %s", done.Deleted.Deleted,
-		would.Found, next))
+	return done.Deleted, deleteFailure(err, problem.Note(fmt.Sprintf("at least %d of %d keys are deleted", done.Deleted.Deleted,
+		would.Found)).Then(next))
 }
 
 // followedDeletion describes a deletion of which only the ledger has told the end, by the counts before and after.
@@ -167,7 +168,7 @@ func (a *app) followedDeletion(ctx context.Context, o *deleteOptions, order *key
 	now, err := a.client().Delete(ctx, control.Deleting{Prefix: []byte(o.prefix), All: o.all, Check: true,
 		Patience: o.timeout}, func(control.Deleted) {})
 	if err != nil {
-		return now.Deleted, deleteFailure(err, "the order "+order.sent.ID+" has run to its end; only the count has failed")
+		return now.Deleted, deleteFailure(err, problem.Note("the order "+order.sent.ID+" has run to its end; only the count has failed"))
 	}
 	r := order.sent.Found
 	o.resume = order.sent.ID // the board may have resumed it, and spared keys
@@ -175,7 +176,7 @@ func (a *app) followedDeletion(ctx context.Context, o *deleteOptions, order *key
 	return r, nil
 }
 
-func deleteFailure(err error, hint string) error {
+func deleteFailure(err error, hint problem.Remedy) error {
 	switch {
 	case errors.Is(err, control.ErrStalled):
 		return exit.New(exit.Timeout, err, hint)
@@ -206,7 +207,7 @@ func (o deleteOptions) question(found int64) string {
 	return text + "."
 }
 
-func (o deleteOptions) outcome(r control.Deleted, w wording) string {
+func (o deleteOptions) outcome(r control.Deleted, w wording.Reader) string {
 	switch {
 	case r.Found == 0 && !r.Compacted && !o.all && o.resume == "":
 		return "found " + o.keys(0) + "; a prefix has no wildcards"
@@ -230,6 +231,6 @@ func (o deleteOptions) outcome(r control.Deleted, w wording) string {
 }
 
 // undo returns the command that restores the keys from the revision before the deletion.
-func (o deleteOptions) undo(revision int64, w wording) string {
-	return w.remote(fmt.Sprintf("agent restore --missing --prefix %s --revision %d", quote.Shell(o.prefix), revision), "")
+func (o deleteOptions) undo(revision int64, w wording.Reader) string {
+	return w.Remote(fmt.Sprintf("agent restore --missing --prefix %s --revision %d", quote.Shell(o.prefix), revision), "")
 }

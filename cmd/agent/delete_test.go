@@ -11,6 +11,7 @@ import (
 
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
+	"muster/internal/wording"
 )
 
 // TestDelete runs the verb against a real board. Each step starts from what the one before has left.
@@ -88,7 +89,7 @@ func TestDelete_OutcomeOfAResumption(t *testing.T) {
 		{true, control.Deleted{Found: 3}, "including those that clients have written", "wildcards"},
 		{false, control.Deleted{}, "found 0 keys", "wildcards"},
 	} {
-		got := deleteOptions{prefix: "k", resume: "delete-x", check: c.check}.outcome(c.result, wording{})
+		got := deleteOptions{prefix: "k", resume: "delete-x", check: c.check}.outcome(c.result, wording.Reader{})
 		if !strings.Contains(got, c.says) || strings.Contains(got, c.not) {
 			t.Errorf("want %q without %q:\n%s", c.says, c.not, got)
 		}

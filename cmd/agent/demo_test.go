@@ -12,6 +12,7 @@ import (
 
 	"muster/cmd/agent/internal/demo"
 	"muster/cmd/agent/internal/exit"
+	"muster/internal/wording"
 )
 
 // demoProcess runs "agent demo" with stand-ins for boards.
@@ -140,7 +141,7 @@ func TestDemoNotReadyShowsTheLogs(t *testing.T) {
 		if f.Code != exit.Timeout {
 			t.Fatalf("code %d", f.Code)
 		}
-		if f.Print(a.err); strings.Contains(a.err.String(), "board-2: ended") {
+		if f.Print(a.err, wording.Reader{}); strings.Contains(a.err.String(), "board-2: ended") {
 			break
 		}
 	}

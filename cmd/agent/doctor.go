@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,13 +19,15 @@ import (
 	"muster/cmd/agent/internal/poll"
 	"muster/internal/problem"
 	"muster/internal/quote"
+	"muster/internal/wording"
 )
 
 // diagnosis is the document of `agent doctor -o json`.
 type diagnosis struct {
 	Cluster  string           `json:"cluster"`
 	From     string           `json:"from"`
-	Boards   int              `json:"boards"`             // that answered
+	Boards   int              `json:"boards"` // that answered
+	Health   control.Health   `json:"health"`
 	Headline string           `json:"headline,omitempty"` // while the cluster takes no writes
 	Findings []doctor.Finding `json:"findings"`
 }
@@ -42,25 +45,16 @@ Exit code 0 if nothing is broken, else 1.`,
 		GroupID: groupInspect,
 		Args:    noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			r, err := a.reportsAfterRestart(cmd.Context())
-			d := diagnosis{Cluster: r.Cluster, From: r.From, Boards: doctor.Answered(r),
-				Headline: doctor.Headline(r), Findings: doctor.Examine(r)}
-			if remedy := exit.RemoteRemedy(err); remedy.Cause() != "" {
-				d.Findings = findings(problem.AgentCheck.Found(err.Error()).Because(remedy))
-			} else if errors.Is(err, control.ErrNoAgent) {
-				d.Findings = a.withoutAgent(cmd.Context(), err)
-			} else if err != nil {
+			d, err := a.diagnose(cmd.Context())
+			if err != nil {
 				return err
-			} else if a.laptop.fleet != nil {
-				d.Findings = doctor.ExamineFrom(r, a.closedToLaptop(cmd.Context()))
 			}
 			if format == "json" {
 				err = output.WriteJSON(a.stdout, d)
 			} else {
-				d.Headline, d.Findings = a.wording().text(d.Headline), a.wording().findings(d.Findings)
-				_, err = io.WriteString(a.stdout, diagnosisText(d, output.Palette(a.colour(a.stdout))))
+				_, err = io.WriteString(a.stdout, diagnosisText(d, a.reader(), output.Palette(a.colour(a.stdout))))
 			}
-			if err == nil && d.Findings[0].Grade == doctor.Broken {
+			if err == nil && d.Health.Level == control.LevelBroken {
 				err = exit.Silent(exit.Failed)
 			}
 			return err
@@ -68,6 +62,34 @@ Exit code 0 if nothing is broken, else 1.`,
 	}
 	addOutputFlag(cmd, &format)
 	return cmd
+}
+
+// diagnose collects the observations and judges them.
+func (a *app) diagnose(ctx context.Context) (diagnosis, error) {
+	r, err := a.reportsAfterRestart(ctx)
+	o := doctor.Observations{Reports: r}
+	switch remedy := exit.RemoteRemedy(err); {
+	case remedy.Cause() != "":
+		o.Local = []problem.Problem{problem.AgentCheck.Found(err.Error()).Because(remedy)}
+	case errors.Is(err, control.ErrNoAgent):
+		o.Local = a.withoutAgent(ctx, err)
+	case err != nil:
+		return diagnosis{}, err
+	case a.laptop.fleet != nil:
+		o.Closed = a.closedToLaptop(ctx)
+	}
+	if len(r.Boards) > 0 && r.Status == nil { // an older agent sends it only on request
+		if s, err := a.client().Status(ctx); err == nil && s.Board.ID == r.Boards[0].Board {
+			o.Status = &s
+		}
+	}
+	return diagnosisOf(o), nil
+}
+
+func diagnosisOf(o doctor.Observations) diagnosis {
+	d := doctor.Diagnose(o)
+	return diagnosis{Cluster: o.Cluster, From: o.From, Boards: doctor.Answered(o.Reports), Health: d.Health,
+		Headline: cmp.Or(d.Outage, &control.Outage{}).Text, Findings: d.Findings}
 }
 
 // reportsAfterRestart waits for an agent that has announced its restart, as in a rollout: that board is not broken.
@@ -82,17 +104,16 @@ func (a *app) reportsAfterRestart(ctx context.Context) (r control.Reports, err e
 }
 
 // withoutAgent is what can be said where no agent answers.
-func (a *app) withoutAgent(ctx context.Context, err error) []doctor.Finding {
+func (a *app) withoutAgent(ctx context.Context, err error) []problem.Problem {
 	p := problem.AgentCheck.Found("no agent answers on this board").Because(problem.NoAgentHere.Remedy())
 	if errors.Is(err, fs.ErrPermission) {
 		p = problem.AgentCheck.Found("you may not ask the agent of this board").Because(problem.AgentNeedsRoot.Remedy())
-	} else if s, _ := a.service.state(ctx); s.MissingMount != "" {
-		p = problem.AgentCheck.Found("the agent does not run, and " + s.MissingMount + " is not mounted").
-			Because(mountRemedy(s))
+	} else if s, _ := a.service.state(ctx); a.startFailure(s).ID != "" {
+		p = a.startFailure(s)
 	} else if unfinished := a.unfinishedHandover(); unfinished.ID != "" {
-		return findings(unfinished, a.localProfile())
+		return []problem.Problem{unfinished, a.localProfile()}
 	}
-	return findings(p.Then(a.laptopRemedy("doctor")), a.localProfile())
+	return []problem.Problem{p.Then(a.laptopRemedy("doctor")), a.localProfile()}
 }
 
 // localProfile checks the profile that an agent would start with.
@@ -111,18 +132,11 @@ func (a *app) localProfile() problem.Problem {
 	return problem.LocalProfile.Fine(path + " can be used")
 }
 
-func findings(problems ...problem.Problem) (all []doctor.Finding) {
-	for _, p := range problems {
-		all = append(all, doctor.FindingAt(nil, p))
-	}
-	return all
-}
-
 // doctorWidth is how wide its lines are, on any terminal.
 const doctorWidth = 80
 
 // diagnosisText is the diagnosis for people.
-func diagnosisText(d diagnosis, p output.Palette) string {
+func diagnosisText(d diagnosis, r wording.Reader, p output.Palette) string {
 	d = printable(d)
 	n := map[doctor.Grade]int{}
 	for _, f := range d.Findings {
@@ -138,8 +152,8 @@ func diagnosisText(d diagnosis, p output.Palette) string {
 	}
 	summary := strings.Join(output.Wrap(b.String(), doctorWidth, "  "), "\n")
 	b.Reset()
-	if d.Headline != "" {
-		b.WriteString(p.Bad(strings.Join(output.Wrap(sentence(d.Headline), doctorWidth, ""), "\n")) + "\n\n")
+	if d.Health.Text != "" && d.Health.Text != d.Findings[0].Text {
+		b.WriteString(healthText(heard(r, d.Health), doctorWidth, p) + "\n")
 	}
 	b.WriteString(summary + "\n\n")
 	plain := func(s string) string { return s }
@@ -153,9 +167,10 @@ func diagnosisText(d diagnosis, p output.Palette) string {
 		case doctor.Unknown:
 			head, paint = "?", plain
 		}
-		text := strings.Join(output.Wrap(fmt.Sprintf("%-6s  %s", head, f.Text), doctorWidth, "        "), "\n")
+		r := r.Hearing(f.Speaker)
+		text := strings.Join(output.Wrap(fmt.Sprintf("%-6s  %s", head, r.Sentence(f.Text)), doctorWidth, "        "), "\n")
 		b.WriteString(paint(text[:len("BROKEN")]) + text[len("BROKEN"):] + "\n")
-		for _, help := range f.Help {
+		for _, help := range r.Lines(f.Advice()) {
 			b.WriteString(strings.Join(helpLines(help), "\n") + "\n")
 		}
 	}
@@ -164,15 +179,14 @@ func diagnosisText(d diagnosis, p output.Palette) string {
 
 // helpLines lays out a line of help. A command is never broken: if it does not fit behind its label, it gets a line of
 // its own, with as much of the indent as there is room for.
-func helpLines(help string) []string {
+func helpLines(help wording.Line) []string {
 	const indent = "          "
-	where, command, found := problem.Command(help)
-	if !found {
-		return output.Wrap(indent+help, doctorWidth, indent)
+	if help.Command == "" {
+		return output.Wrap(indent+help.Text, doctorWidth, indent)
 	}
-	if len(indent+help) <= doctorWidth {
-		return []string{indent + help}
+	if line := indent + help.Text + help.Command; len(line) <= doctorWidth || help.Text == "" {
+		return []string{line}
 	}
-	margin := min(len(indent)+2, max(doctorWidth-len(command), 0))
-	return append(output.Wrap(indent+where+":", doctorWidth, indent), strings.Repeat(" ", margin)+command)
+	margin := min(len(indent)+2, max(doctorWidth-len(help.Command), 0))
+	return append(output.Wrap(indent+strings.TrimSpace(help.Text), doctorWidth, indent), strings.Repeat(" ", margin)+help.Command)
 }

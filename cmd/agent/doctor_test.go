@@ -9,6 +9,8 @@ import (
 	"muster/agent/control"
 	"muster/agent/doctor"
 	"muster/cmd/agent/internal/exit"
+	"muster/internal/problem"
+	"muster/internal/wording"
 )
 
 func ailing() control.Reports {
@@ -67,12 +69,12 @@ func TestDoctorWithoutAnAgent(t *testing.T) {
 
 // No line passes 80 columns unless it is one command, and no command is split.
 func TestDoctorKeepsCommandsWhole(t *testing.T) {
-	const fits = "nft insert rule inet filter input ip saddr 10.77.0.0/24 tcp dport 2380 accept"
-	const long = "nft insert rule inet filter output ip6 daddr fd77:1234:5678:9abc::/64 tcp dport 2380 accept"
+	const fits = "agent cert issue kitchen-display --out kitchen-display-new --days 9 --gateway"
+	const long = "agent cert issue the-kitchen-display --out the-kitchen-display-new --days 365 --gateway"
 	text := diagnosisText(diagnosis{Cluster: strings.Repeat("lab", 18), From: "raspberrypi-kitchen", Boards: 6,
-		Findings: []doctor.Finding{{Grade: doctor.Unknown, Text: strings.Repeat("word ", 30) + "end", Help: []string{
+		Findings: []doctor.Finding{{Grade: doctor.Unknown, Text: strings.Repeat("word ", 30) + "end", Steps: problem.Hint(strings.Join([]string{
 			"on pi-2:  " + fits, "on pi-2:  " + long, "on pi-2:  agent explain", "if it is blocked:  " + fits,
-			strings.Repeat("word ", 12) + "`agent recover --check` shows it"}}}}, false)
+			strings.Repeat("word ", 12) + "`agent recover --check` shows it"}, "\n")).Steps()}}}, wording.Reader{}, false)
 	for line := range strings.Lines(text) {
 		if line = strings.TrimSuffix(line, "\n"); len(line) > 80 && line != long {
 			t.Errorf("%d columns: %s", len(line), line)

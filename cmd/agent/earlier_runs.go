@@ -71,7 +71,7 @@ func (a *app) repeatedRecovery(ctx context.Context, o orderOptions, digest strin
 	}
 	a.note("this command has ordered a recovery before, and gives no second order")
 	what := ordered{give: func(context.Context) error { return nil }, did: recovered, not: notRecovered,
-		late: "the boards go on with it", done: func(s control.Status) bool {
+		late: problem.Note("the boards go on with it"), done: func(s control.Status) bool {
 			_, works := recoveryTaken(sent, false, s)
 			return works
 		}}

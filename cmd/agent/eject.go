@@ -175,8 +175,8 @@ func (a *app) retire(ctx context.Context, dir string, hasData bool) (touched boo
 // halfEjected gives a hint to a failure that may have left the member without a program that runs it.
 func halfEjected(err error) error {
 	f := exit.Of(err)
-	f.Hint = cmp.Or(f.Hint, `this board's member may be down; run the same command again, or keep the agent with `+
-		`"agent join --profile FILE"`)
+	f.Hint = cmp.Or(f.Hint, problem.Hint(`this board's member may be down; run the same command again, or keep the agent with `+
+		`"agent join --profile FILE"`))
 	return f
 }
 
@@ -197,7 +197,7 @@ func (a *app) occupied(ctx context.Context, dir string) error {
 			return a.endEject(ctx, dir, p)
 		}
 		f.Lines = strings.Split(strings.TrimSpace(a.afterEject(dir, p)), "\n")
-		f.Hint = "an earlier eject has left the member there; go on as the lines above say"
+		f.Hint = problem.Hint("an earlier eject has left the member there; go on as the lines above say")
 	}
 	return f
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/cmd/agent/internal/exit"
+	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/internal/regular"
 )
@@ -60,7 +61,7 @@ etcd. With --cert they are the files of a certificate that was issued for one pr
 }
 
 func errNoCluster() error {
-	return exit.Fail("this board knows of no cluster yet", `"agent explain" tells what it waits for`)
+	return exit.Fail("this board knows of no cluster yet", problem.Hint(`"agent explain" tells what it waits for`))
 }
 
 // withCertificate puts a certificate that was issued for a program in the place of this board's own.

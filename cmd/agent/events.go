@@ -91,8 +91,8 @@ func (a *app) fleetEvents(ctx context.Context, format string) error {
 		return output.WriteJSON(a.stdout, all)
 	}
 	for _, e := range all {
-		w := a.wording().about(e.Board)
-		e.Text, e.Hint = fmt.Sprintf("%-*s  %s", width, e.Board, w.text(e.Text)), w.text(e.Hint)
+		w := a.reader().Hearing(e.Board)
+		e.Text, e.Hint = fmt.Sprintf("%-*s  %s", width, e.Board, w.Sentence(e.Text)), w.Sentence(e.Hint)
 		if err := a.printEvent(e.Event); err != nil {
 			return err
 		}
@@ -163,7 +163,7 @@ func showAll(events []control.Event, last uint64, show func(control.Event) error
 const titleWidth = 21
 
 func (a *app) printEvent(e control.Event) error {
-	e = printable(e)
+	e = heard(a.reader(), e)
 	sign, p := " ", output.Palette(a.colour(a.stdout))
 	paint := func(s string) string { return s }
 	if e.Bad() {
@@ -177,7 +177,7 @@ func (a *app) printEvent(e control.Event) error {
 	if e.Hint != "" {
 		text += "; " + e.Hint
 	}
-	return output.Print(a.stdout, paint(a.wording().text(text))+"\n", len(time.DateTime+" ! "))
+	return output.Print(a.stdout, paint(text)+"\n", len(time.DateTime+" ! "))
 }
 
 func (a *app) printEventJSON(e control.Event) error { return json.NewEncoder(a.stdout).Encode(e) }

@@ -8,6 +8,7 @@ import (
 	"muster/agent/control"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/settings"
+	"muster/internal/wording"
 )
 
 // survivingEdition describes the fleet's settings, which outlive an expulsion although the thief may have ordered them.
@@ -18,7 +19,8 @@ func (a *app) survivingEdition(ctx context.Context, s control.Status) string {
 	}
 	e, err := a.client().Editions(ctx)
 	if err != nil {
-		return fmt.Sprintf("The fleet's settings could not be read (%v); check them with \"agent profile show\".\n", err)
+		return fmt.Sprintf("The fleet's settings could not be read (%v); check them with %s.\n", err,
+			a.reader().Quoted("agent profile show"))
 	}
 	if len(e.Desired.Values) == 0 {
 		return ""
@@ -28,24 +30,25 @@ func (a *app) survivingEdition(ctx context.Context, s control.Status) string {
 	if file, err := a.boardFile(ctx); err == nil {
 		own = file.Settings()
 	}
-	return editionText(e.Desired, own)
+	return editionText(e.Desired, own, a.reader())
 }
 
 // editionText lists the values of an edition that differ from the profile file's; all of them if file is nil.
-func editionText(e control.Edition, file settings.Values) string {
+func editionText(e control.Edition, file settings.Values, r wording.Reader) string {
 	var lines strings.Builder
 	values := settings.Values(e.Values)
 	for _, key := range values.Keys() {
 		if own, known := file[key]; !known {
 			fmt.Fprintf(&lines, "  %s\n", output.OneLine(key+": "+values[key]))
 		} else if own != values[key] {
-			fmt.Fprintf(&lines, "  %s: %s (this board's file has %s)\n", key, output.OneLine(values[key]), own)
+			fmt.Fprintf(&lines, "  %s: %s (%s's file has %s)\n", key, output.OneLine(values[key]), r.Board(), own)
 		}
 	}
 	if lines.Len() == 0 {
-		return fmt.Sprintf("Settings edition %d stays in force; it equals this board's profile file.\n", e.Number)
+		return fmt.Sprintf("Settings edition %d stays in force; it equals %s's profile file.\n", e.Number, r.Board())
 	}
 	return fmt.Sprintf("Settings edition %d stays in force, and anybody with the old secret could have ordered it:\n%s"+
-		"If it is not yours, \"agent profile back\" afterwards shows the settings before and returns to them;\n"+
-		"if those are not yours either, run \"agent profile apply FILE\".\n", e.Number, &lines)
+		"If it is not yours, %s afterwards shows the settings before and returns to them;\n"+
+		"if those are not yours either, run %s.\n", e.Number, &lines, r.Quoted("agent profile back"),
+		r.Quoted("agent profile apply FILE"))
 }

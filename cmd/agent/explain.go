@@ -12,6 +12,8 @@ import (
 
 	"muster/agent/control"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/problem"
+	"muster/internal/wording"
 )
 
 func (a *app) explainVerb() *cobra.Command {
@@ -29,7 +31,7 @@ func (a *app) explainVerb() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return output.Print(a.stdout, a.wording().text(explainText(e, a.now())), len("  - "))
+			return output.Print(a.stdout, explainText(e, a.reader(), a.now()), len("  - "))
 		},
 	}
 	cmd.Flags().BoolVar(&dump, "dump", false,
@@ -47,7 +49,7 @@ func (a *app) explanation(ctx context.Context) (control.Explanation, error) {
 	e, err := a.client().Explain(ctx)
 	if b := s.Board; s.Cluster.Quorum != nil {
 		e.Role, e.State, e.Why, e.Hint, e.WaitsFor, e.Since = b.Role, b.State, b.Why, b.Hint, b.WaitsFor, b.Since
-		e.Margin, e.Outage, e.Next = s.Margin, s.Outage, s.Next
+		e.Margin, e.Outage, e.Next, e.Cause, e.Steps = s.Margin, s.Outage, s.Next, b.Cause, b.Steps
 	}
 	return e, err
 }
@@ -66,13 +68,17 @@ func (a *app) dumpState(ctx context.Context) error {
 }
 
 // explainText puts an explanation into plain sentences.
-func explainText(e control.Explanation, now time.Time) string {
-	e = printable(e)
+func explainText(e control.Explanation, r wording.Reader, now time.Time) string {
+	e = heard(r, e)
+	name := output.OrDash(e.Board)
+	if r.Profile == "" {
+		name = "this board, " + name
+	}
 	var b strings.Builder
 	if headline := e.Headline(); headline != "" {
 		fmt.Fprintf(&b, "%s\n\n", sentence(headline))
 	}
-	fmt.Fprintf(&b, "The state of this board, %s: %s, %s.\n", output.OrDash(e.Board),
+	fmt.Fprintf(&b, "The state of %s: %s, %s.\n", name,
 		output.OrDash(control.StateWords(e.State, e.Role)), sinceWords(e.Since, now))
 	if e.Why != "" {
 		fmt.Fprintf(&b, "The reason: %s\n", sentence(e.Why))
@@ -81,7 +87,7 @@ func explainText(e control.Explanation, now time.Time) string {
 		fmt.Fprintf(&b, "It waits for %s.\n", control.WaitWords(e.WaitsFor))
 	}
 	if e.Hint != "" {
-		fmt.Fprintf(&b, "What would help: %s\n", sentence(e.Hint))
+		fmt.Fprintf(&b, "What would help: %s\n", sentence(r.Remedy(problem.Received(e.Cause, e.Hint, e.Steps))))
 	}
 	if e.Margin.MayFail != nil {
 		fmt.Fprintf(&b, "Margin for failures: %s\n", sentence(e.Margin.Text))

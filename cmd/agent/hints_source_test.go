@@ -23,7 +23,7 @@ const programs = `agent|sudo|apt|apt-get|chmod|chown|df|dmesg|dpkg|etcdctl|hostn
 
 var (
 	product      = regexp.MustCompile(`^(agent|bootstrap|cmd|discovery|internal|profiles|systemd)/`)
-	notProduct   = regexp.MustCompile(`^internal/testbuild/|_test\.go$|^(bootstrap/judge|agent/internal/sim)/`)
+	notProduct   = regexp.MustCompile(`^internal/(testbuild|older)/|^internal/problem/command|_test\.go$|^(bootstrap/judge|agent/internal/sim)/`)
 	formatVerb   = regexp.MustCompile(`%(\[\d\])?[.\d]*[sdfqv]|\{[A-Z_]+\}`) // or a remedy's placeholder
 	quotedSpan   = regexp.MustCompile("`([^`]+)`|\"([^\"\n]+)\"")
 	quotedForm   = regexp.MustCompile(`^(` + programs + `)$|^[a-z][a-z0-9-]* `)

@@ -21,6 +21,8 @@ import (
 
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
+	"muster/internal/problem"
+	"muster/internal/wording"
 	"muster/profiles"
 )
 
@@ -49,15 +51,14 @@ var runElsewhere = map[string]struct{ file, words string }{
 	"make deb":                         {"integration/containers/package_test.go", "packaging/release.sh"},
 
 	"agent upgrade /var/lib/muster-upgrade/muster_%s.deb": {"integration/containers/rollout_probation_test.go", `hint+" --yes"`},
-	"nft insert rule inet filter %s %s%s dport %s accept": {"integration/scenarios/diagnosis/doctor_faults_test.go", "nft|ping"},
 	"agent rollout sign --cluster %s --reboot > FILE":     {"integration/containers/life_orders_test.go", `"--reboot")`},
 	"agent rollout start FILE":                            {"integration/containers/life_orders_test.go", `"agent rollout start "`},
 	"du --inodes -xS -t 5000 MOUNT":                       {"integration/scenarios/disks/disk_full_test.go", `"du")`},
 	"agent recover --gone %s":                             {"integration/scenarios/diagnosis/etcdctl_states_test.go", `"agent recover")`},
 	"agent eject --out %s":                                {"integration/scenarios/seats/forget_test.go", `repeat+" --yes"`},
-	"ping -c 3 %s":                                        {"integration/scenarios/diagnosis/doctor_faults_test.go", "nft|ping"},
+	"ping -c 3 %s":                                        {"integration/scenarios/diagnosis/doctor_faults_test.go", "(ping|ip|"},
 	"ping -q -c 50 -i 0.2 %s":                             {"integration/scenarios/diagnosis/leader_lossy_test.go", "c.follow(e, 0, nil)"},
-	"ping -c 3 -M do -s %s %s":                            {"integration/scenarios/diagnosis/doctor_faults_test.go", "nft|ping"},
+	"ping -c 3 -M do -s %s %s":                            {"integration/scenarios/diagnosis/doctor_faults_test.go", "(ping|ip|"},
 }
 
 // TestHintsRun runs each command of a hint against a real board, and answers every question with no. For a command
@@ -312,4 +313,40 @@ func (b *hintBoard) state(t *testing.T) string {
 		t.Fatal(err)
 	}
 	return fmt.Sprintf("%s of %s\n%s%s%v", s.Board.Role, *s.Cluster.ID, profile, a.out, kept.Kvs)
+}
+
+// TestHintsSuitALaptop wants every hinted command either sent to a board, or accepted where it is printed.
+func TestHintsSuitALaptop(t *testing.T) {
+	remote := 0
+	for _, h := range hintedCommands(t) {
+		command := strings.Trim(wording.Reader{Profile: "lab.yaml", Speaker: "pi-1"}.Quoted(h.command), `"`)
+		if !strings.HasPrefix(h.command, "agent ") || strings.HasPrefix(command, "ssh ") ||
+			!strings.Contains(command, "--profile lab.yaml") || problem.ParseCommand(command).Verb == "etcdctl" {
+			if verb := problem.ParseCommand(command).Verb; isRemote(verb) && !strings.Contains(command, " --profile") &&
+				!strings.Contains(command, " --help") {
+				t.Errorf("%q asks no fleet", command)
+			}
+			continue
+		}
+		remote++
+		cmd, rest, err := newTestApp(t).newRoot().Find(strings.Fields(command)[1:])
+		if err == nil {
+			_ = cmd.ParseFlags(rest) // a placeholder is no number
+			_, err = needsOf(cmd, cmd.Flags().Args())
+		}
+		if err != nil || cmd.Flags().Lookup("profile") == nil {
+			t.Errorf("%q: %v", command, err)
+		}
+	}
+	if remote < 50 {
+		t.Errorf("only %d hints were tried", remote)
+	}
+}
+
+func TestRebootHintNamesTheCluster(t *testing.T) {
+	a := newTestApp(t)
+	a.do(t, "status", "--profile", laptopProfile(t, a))
+	if got := a.reader().Remedy(problem.RebootRequired.Found("it waits").Remedy); !strings.Contains(got, "sign --cluster lab --reboot") {
+		t.Error(got)
+	}
 }

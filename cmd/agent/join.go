@@ -21,6 +21,7 @@ import (
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/poll"
 	"muster/internal/durable"
+	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/profiles"
 )
@@ -295,7 +296,7 @@ func (a *app) installService(ctx context.Context) error {
 // joinService starts the service and waits until the board has its place.
 func (a *app) joinService(ctx context.Context, o joinOptions, p *profiles.Profile, changed bool) error {
 	id := placing.ProfileID(p)
-	patience := min(o.timeout, statusPatience)
+	patience, begun := min(o.timeout, statusPatience), time.Now() // for all questions together
 	s, err := a.client().Status(ctx)
 	if !o.instead && statusUnanswered(err) {
 		if s, err = a.awaitStatus(ctx, patience); statusUnanswered(err) {
@@ -324,7 +325,7 @@ func (a *app) joinService(ctx context.Context, o joinOptions, p *profiles.Profil
 			return notTaken(err)
 		}
 	}
-	again, err := a.joinAgain(ctx, patience)
+	again, err := a.joinAgain(ctx, patience-time.Since(begun))
 	if err != nil {
 		return err
 	}
@@ -435,6 +436,9 @@ func (a *app) awaitPickup(ctx context.Context, timeout time.Duration, say func(s
 	deadline := time.Now().Add(timeout)
 	for range poll.Every(ctx, poll.Often) {
 		s, err := a.awaitStatus(ctx, time.Until(deadline))
+		if statusUnanswered(err) {
+			say("the agent does not answer, so it may not have read the profile yet")
+		}
 		if err != nil || s.Fleet != nil {
 			return
 		}
@@ -472,7 +476,7 @@ func stillWaiting(timeout time.Duration, last *control.Status) *exit.Failure {
 		return exit.New(exit.Timeout, fmt.Errorf("after %v: %s", timeout, profileUnread),
 			`if "agent status" still shows no profile, check that the service uses the same --config-dir`)
 	}
-	hint := cmp.Or(nextHint(*last), `the service goes on; "agent status --watch" shows its progress`)
+	hint := cmp.Or(nextHint(*last), problem.Hint(`the service goes on; "agent status --watch" shows its progress`))
 	return exit.New(exit.Timeout, fmt.Errorf("after %v: %s", timeout, waitText(*last)), hint)
 }
 

@@ -43,8 +43,8 @@ func (a *app) profileFromBoot(o joinOptions) error {
 	b, err := placing.FromBoot(a.global.configDir, a.global.stateDir, o.bootRoot)
 	if e := placing.Renew(a.global.configDir, a.global.stateDir); e != nil {
 		f := &exit.Failure{What: "join", Err: fmt.Errorf("the profile in place still has the fleet's old secret: %w", e),
-			Hint: "the agent uses the present one anyway"}
-		f.Print(a.stderr)
+			Hint: problem.Note("the agent uses the present one anyway")}
+		f.Print(a.stderr, a.reader())
 	}
 	var foreign *placing.ForeignFleetError
 	switch {
@@ -56,7 +56,7 @@ func (a *app) profileFromBoot(o joinOptions) error {
 	}
 	if b.Stray != "" {
 		f := &exit.Failure{What: "join", Err: errors.New(b.Stray)}
-		f.Print(a.stderr)
+		f.Print(a.stderr, a.reader())
 	}
 	if b.File == "" {
 		return a.sayln("no profile on the boot partition: looked at " + strings.Join(placing.BootPaths(o.bootRoot),
@@ -76,8 +76,8 @@ func (a *app) profileFromBoot(o joinOptions) error {
 		text += "; its secret was removed there, and the file is called .imported now"
 	} else {
 		f := &exit.Failure{What: "join", Err: b.Left,
-			Hint: "make the boot partition writable, or remove the file with the card in another machine"}
-		f.Print(a.stderr)
+			Hint: problem.Note("make the boot partition writable, or remove the file with the card in another machine")}
+		f.Print(a.stderr, a.reader())
 	}
 	return a.sayln(b.File + ": " + text)
 }

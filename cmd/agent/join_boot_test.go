@@ -9,6 +9,7 @@ import (
 
 	"muster/agent/placing"
 	"muster/cmd/agent/internal/exit"
+	"muster/internal/wording"
 	"muster/profiles"
 )
 
@@ -126,7 +127,7 @@ func TestJoinNeedsRoot(t *testing.T) {
 func TestStatusShowsWarnings(t *testing.T) {
 	s := healthy()
 	s.Board.Warnings = []string{"muster.yaml was not taken"}
-	if got := statusText(s, testNow, false); !strings.Contains(got, "\nwarning   muster.yaml was not taken\n") {
+	if got := statusText(s, wording.Reader{}, testNow, false); !strings.Contains(got, "\nwarning   muster.yaml was not taken\n") {
 		t.Errorf("got\n%s", got)
 	}
 }

@@ -152,7 +152,7 @@ func (k *keysOrder) report(run earlierRun) error {
 	case outcomeDone:
 		return run.report(order+" has run to its end", check.Remedy())
 	case outcomeResumable:
-		return run.report(order+" has stopped halfway", resume.Remedy(k.sent.Board.Name, k.sent.ID))
+		return run.report(order+" has stopped halfway", resume.Remedy(k.sent.Board.Name, k.sent.ID).At(k.sent.Board.ID))
 	case outcomeStopped:
 		return run.report(order+" has stopped before its end, and cannot be resumed", check.Remedy())
 	}
@@ -172,10 +172,10 @@ func (k *keysOrder) await(ctx context.Context) (outcome, error) {
 			return f, nil
 		case late:
 			return f, exit.New(exit.Timeout, fmt.Errorf("after %v %s, which has the order %s, does not answer", k.patience,
-				k.sent.Board.Name, k.sent.ID), problem.RemoteGoesOn.Remedy().String())
+				k.sent.Board.Name, k.sent.ID), problem.RemoteGoesOn.Remedy())
 		}
 	}
-	return outcomeUnknown, exit.Fail("interrupted", problem.RemoteGoesOn.Remedy().String())
+	return outcomeUnknown, exit.Fail("interrupted", problem.RemoteGoesOn.Remedy())
 }
 
 // note tells the owner something beside the command's output.

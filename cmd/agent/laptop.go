@@ -22,6 +22,7 @@ import (
 	"muster/cmd/agent/internal/remote"
 	"muster/internal/problem"
 	"muster/internal/quote"
+	"muster/internal/wording"
 	"muster/profiles"
 )
 
@@ -57,7 +58,7 @@ func (o *optional) Set(text string) error {
 // addLaptopFlags gives the remote verbs their flags. They may also stand before the verb.
 func (a *app) addLaptopFlags(root *cobra.Command) {
 	a.laptop = laptop{}
-	for _, verb := range append(slices.Collect(maps.Keys(remoteVerbs)), "") {
+	for _, verb := range append(slices.Collect(maps.Keys(problem.RemoteVerbs)), "") {
 		cmd, _, _ := root.Find(strings.Fields(verb))
 		flags := cmd.Flags()
 		flags.Var(&a.laptop.profile, "profile",
@@ -71,7 +72,7 @@ func (a *app) addLaptopFlags(root *cobra.Command) {
 func (a *app) chooseFleet(cmd *cobra.Command, args []string) error {
 	verb, l := verbName(cmd), &a.laptop
 	if !l.profile.given && !l.board.given {
-		if a.system != "linux" && !slices.Contains(portableVerbs, verb) {
+		if a.system != "linux" && !slices.Contains(problem.PortableVerbs, verb) {
 			return errNoBoard(verb)
 		}
 		return nil
@@ -95,7 +96,7 @@ func (a *app) chooseFleet(cmd *cobra.Command, args []string) error {
 	if watch, _ := cmd.Flags().GetBool("watch"); watch && output.IsTerminal(a.stdout) {
 		notes = io.Discard
 	}
-	c := remote.Config{Profile: p, Orders: need.orders, Bound: need.bound, Stored: namesStored(cmd, args),
+	c := remote.Config{Profile: p, Orders: need.Orders, Bound: need.Bound, Stored: namesStored(cmd, args),
 		Notify: func(text string) { fmt.Fprintf(notes, "agent: %s\n", output.OneLine(text)) }}
 	if l.board.given {
 		if c.Board, err = p.BoardAddress(l.board.text); err != nil {
@@ -141,11 +142,11 @@ func (a *app) remoteAccess(ctx context.Context) (control.Access, error) {
 	}
 	if d.Early {
 		return control.Access{}, exit.Fail("etcd does not use the profile's secret yet",
-			`use the former profile until "agent status" shows that the new secret is in use`)
+			problem.Hint(`use the former profile until "agent status" shows that the new secret is in use`))
 	}
 	if len(d.Endpoints) == 0 {
 		return control.Access{}, exit.New(exit.Failed, fmt.Errorf("%s knows of no member that runs", d.Boards[0].Name),
-			`"agent status" tells why`)
+			problem.Hint(`"agent status" tells why`))
 	}
 	return a.withCertificates(control.Access{Endpoints: d.Endpoints, Manifest: d.Manifest})
 }
@@ -192,34 +193,23 @@ func (l *laptop) unreached() error {
 	return l.fleet.Err()
 }
 
-// wording rewords the sentences of the board that answered last.
-func (a *app) wording() wording {
+// reader words what the board that answered last reports, for this machine.
+func (a *app) reader() wording.Reader {
 	l := &a.laptop
 	if l.fleet == nil {
-		return wording{}
+		return wording.Reader{}
 	}
 	path := cmp.Or(l.successor, l.profile.text)
-	w := wording{profile: quote.Text(quote.Shell(path)), boards: printable(l.fleet.Boards()), newSecret: l.successor != "",
-		cluster: l.own.Cluster, arguments: a.arguments}
+	r := wording.Reader{Profile: quote.Text(quote.Shell(path)), NewSecret: l.successor != "", Cluster: l.own.Cluster,
+		Arguments: a.arguments}
 	if path == standardStream || strings.HasPrefix(path, "/dev/") {
-		w.profile = "FILE"
+		r.Profile = "FILE"
 	}
-	if len(w.boards) > 0 {
-		w.subject = w.boards[0].Name
+	for _, b := range printable(l.fleet.Boards()) {
+		r.Boards = append(r.Boards, wording.Board{ID: b.ID, Name: b.Name, Address: b.Address})
+		r.Speaker = r.Boards[0].Name
 	}
-	return w
-}
-
-// rewordFailure makes a failure's commands those of the machine that it is printed on.
-func (a *app) rewordFailure(f *exit.Failure) {
-	if a.laptop.fleet == nil || f.Err == nil {
-		return
-	}
-	w := a.wording()
-	f.Err, f.Hint = errors.New(w.text(f.Err.Error())), w.text(f.Hint)
-	for i, line := range f.Lines {
-		f.Lines[i] = w.text(line)
-	}
+	return r
 }
 
 // source identifies the board that answered last; "" is this one.
@@ -237,15 +227,13 @@ func (l *laptop) close() {
 	}
 }
 
-// laptopHint offers --profile on a machine that has no profile of its own; "" if that would not help.
-func (a *app) laptopHint(verb string) string { return a.laptopRemedy(verb).String() }
-
+// laptopRemedy offers --profile on a machine that has no profile of its own, if that would help.
 func (a *app) laptopRemedy(verb string) problem.Remedy {
 	if a.laptop.fleet != nil || !isRemote(verb) || verb == "salvage" ||
 		wholefile.Exists(placing.ProfilePath(a.global.configDir)) {
 		return problem.Remedy{}
 	}
-	if verb == "etcdctl" || remoteVerbs[verb].orders { // most of these need their arguments too
+	if verb == "etcdctl" || problem.RemoteVerbs[verb].Orders { // most of these need their arguments too
 		return problem.AddProfileFlag.Remedy()
 	}
 	return problem.MayBeLaptop.Remedy(verb)

@@ -11,6 +11,7 @@ import (
 
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
+	"muster/internal/problem"
 	"muster/profiles"
 )
 
@@ -87,7 +88,7 @@ func TestLaptopCommandLines(t *testing.T) {
 func TestLaptopVerbsExist(t *testing.T) {
 	root := newTestApp(t).newRoot()
 	root.InitDefaultHelpCmd()
-	for _, verb := range slices.AppendSeq(slices.Clone(portableVerbs), maps.Keys(remoteVerbs)) {
+	for _, verb := range slices.AppendSeq(slices.Clone(problem.PortableVerbs), maps.Keys(problem.RemoteVerbs)) {
 		if _, rest, err := root.Find(strings.Fields(verb)); (err != nil || len(rest) > 0) && verb != "__complete" {
 			t.Errorf("%q is no verb: %v", verb, err)
 		}

@@ -13,6 +13,7 @@ import (
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/problem"
 )
 
 func (a *app) leaveVerb() *cobra.Command {
@@ -128,11 +129,9 @@ func (a *app) orderLeave(ctx context.Context, before control.Status, timeout tim
 		"after %v this board has not left yet; the order still applies: %s", timeout, waitText(last)), again)
 	if !begun {
 		f.Err = fmt.Errorf("after %v the order has not been begun: %s", timeout, waitText(last))
-		f.Hint = "the agent has dropped the order without carrying it out; run the command again later"
+		f.Hint = problem.Hint("the agent has dropped the order without carrying it out; run the command again later")
 	}
-	if last.Board.Hint != "" {
-		f.Hint = last.Board.Hint + "; " + f.Hint
-	}
+	f.Hint = last.Board.Advice().Then(f.Hint)
 	return begun, f
 }
 
@@ -168,7 +167,7 @@ func (a *app) enableAgain(ctx context.Context, disabled bool, f *exit.Failure) e
 	defer cancel()
 	if err := a.service.enable(ctx); err != nil {
 		f.Err = fmt.Errorf("%w; and the service stays disabled: %w", f.Err, err)
-		f.Hint = `this board goes on and would not come back after a power cut: as root, "systemctl enable muster"`
+		f.Hint = problem.Hint(`this board goes on and would not come back after a power cut: as root, "systemctl enable muster"`)
 	}
 	return f
 }

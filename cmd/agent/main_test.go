@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -155,6 +156,9 @@ func (f *fakeAgent) Status(context.Context) (control.Status, error) {
 	if f.unanswered > 0 {
 		f.unanswered--
 		return control.Status{}, context.DeadlineExceeded
+	}
+	if len(f.status) == 0 {
+		return control.Status{}, errors.New("no status")
 	}
 	s := f.status[0]
 	if len(f.status) > 1 {

@@ -9,6 +9,7 @@ import (
 
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/problem"
 )
 
 func (a *app) membersVerb() *cobra.Command {
@@ -29,17 +30,17 @@ func (a *app) membersVerb() *cobra.Command {
 				}
 			}
 			if s.Members == nil && s.Outage != nil {
-				return exit.Fail(outageClause(printable(s)), s.Outage.Hint)
+				return exit.Fail(outageClause(printable(s)), s.Outage.Advice())
 			}
 			if s.Members == nil {
 				return exit.New(exit.Failed, fmt.Errorf("not known, no quorum has answered: %s", s.Board.Why),
-					`"agent status" shows more`)
+					problem.Hint(`"agent status" shows more`))
 			}
 			if format == "json" {
 				return nil
 			}
 			var b strings.Builder
-			b.WriteString(a.wording().text(outageText(printable(s), output.Palette(a.colour(a.stdout)))))
+			b.WriteString(outageText(heard(a.reader(), s), a.reader(), output.Palette(a.colour(a.stdout))))
 			writeMembers(&b, printable(s))
 			_, err = io.WriteString(a.stdout, b.String())
 			return err

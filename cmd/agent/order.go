@@ -14,6 +14,7 @@ import (
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/problem"
 )
 
 // orderOptions are the flags of a verb that gives the agent an order.
@@ -65,7 +66,7 @@ func (a *app) confirm(ctx context.Context, yes bool, text string) error {
 		_ = a.sayln(text)
 		return nil
 	}
-	_ = output.Print(a.stderr, a.wording().text(text)+" Continue? [y/N] ", 0)
+	_ = output.Print(a.stderr, text+" Continue? [y/N] ", 0)
 	answer, err := bufio.NewReader(contextReader{ctx, a.stdin}).ReadString('\n')
 	switch strings.ToLower(strings.TrimSpace(answer)) {
 	case "y", "yes":
@@ -100,10 +101,10 @@ func (a *app) confirmAndOrder(ctx context.Context, o orderOptions, before contro
 type ordered struct {
 	give     func(context.Context) error
 	done     func(control.Status) bool
-	taken    func()       // nil, or called once the agent has accepted it
-	did, not string       // what to say when it was carried out, and when it was not
-	late     string       // what becomes of it when the time is up; "": it lapses if it was not begun
-	spoilt   func() error // says what else came of it; nil: nothing can
+	taken    func()         // nil, or called once the agent has accepted it
+	did, not string         // what to say when it was carried out, and when it was not
+	late     problem.Remedy // what becomes of it when the time is up; zero: it lapses if it was not begun
+	spoilt   func() error   // says what else came of it; nil: nothing can
 }
 
 // order gives an order and shows what comes of it, until it is carried out or the time is up.
@@ -128,16 +129,13 @@ func (a *app) order(ctx context.Context, o orderOptions, before control.Status, 
 		say(what.did)
 		return nil
 	case ctx.Err() != nil:
-		return exit.Fail("interrupted", `the order was taken; "agent status" shows what comes of it`)
+		return exit.Fail("interrupted", problem.Hint(`the order was taken; "agent status" shows what comes of it`))
 	}
 	if err := a.laptop.unreached(); err != nil {
 		return exit.New(exit.Timeout, fmt.Errorf("the order was taken, and after %v: %w", o.timeout, err), exit.Of(err).Hint)
 	}
-	hint := cmp.Or(what.late, "the agent has dropped the order without carrying it out; run the command again later")
-	if last.Board.Hint != "" {
-		hint = last.Board.Hint + "; " + hint
-	}
-	return exit.New(exit.Timeout, fmt.Errorf("after %v %s: %s", o.timeout, what.not, waitText(last)), hint)
+	hint := cmp.Or(what.late, problem.Hint("the agent has dropped the order without carrying it out; run the command again later"))
+	return exit.New(exit.Timeout, fmt.Errorf("after %v %s: %s", o.timeout, what.not, waitText(last)), last.Board.Advice().Then(hint))
 }
 
 // thisBoard names the board for an owner.
@@ -152,8 +150,8 @@ func thisBoard(s control.Status) string {
 // have taken.
 func notTaken(err error) *exit.Failure {
 	f := exit.Of(err)
-	if f.Code == exit.Failed && f.Hint == "" {
-		f.Hint = `it is not known whether the agent got the order; "agent status" shows it`
+	if f.Code == exit.Failed && f.Hint == (problem.Remedy{}) {
+		f.Hint = problem.Hint(`it is not known whether the agent got the order; "agent status" shows it`)
 	}
 	return f
 }

@@ -4,28 +4,30 @@ import (
 	"strings"
 
 	"muster/agent/control"
-	"muster/bootstrap"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/problem"
+	"muster/internal/wording"
 )
 
-// summaryText opens the status.
-func summaryText(s control.Status, p output.Palette) string {
-	if text := outageText(s, p); text != "" {
-		return text
+// healthText opens status and doctor. width is 0 for one line.
+func healthText(h control.Health, width int, p output.Palette) string {
+	text := sentence(h.Text)
+	if width > 0 {
+		text = strings.Join(output.Wrap(text, width, ""), "\n")
 	}
-	summary := s.Summary()
-	text := sentence(summary.Text)
-	switch summary.Standing {
-	case bootstrap.Well:
+	switch h.Level {
+	case control.LevelOK:
 		text = p.Good(text)
-	case bootstrap.Wrong:
+	case control.LevelWeak, control.LevelUnknown:
 		text = p.Warn(text)
+	case control.LevelBroken:
+		text = p.Bad(text)
 	}
 	return text + "\n"
 }
 
 // outageText opens the status while writes fail: the headline, and its remedy unless the board has one of its own.
-func outageText(s control.Status, p output.Palette) string {
+func outageText(s control.Status, r wording.Reader, p output.Palette) string {
 	headline := s.Headline()
 	if headline == "" {
 		return ""
@@ -34,7 +36,11 @@ func outageText(s control.Status, p output.Palette) string {
 	// A standby's own hint knows nothing of the voters' memory.
 	if o := s.Outage; o != nil && o.Hint != "" &&
 		(s.Board.Hint == "" || o.Cause == control.OutageMemory && s.Board.Hint != o.Hint) {
-		text += sentence(strings.ToUpper(s.Outage.Hint[:1])+s.Outage.Hint[1:]) + "\n"
+		hint := r.Remedy(o.Advice())
+		if !strings.HasPrefix(hint, r.Board()) || r.Profile == "" { // a name keeps its case
+			hint = strings.ToUpper(hint[:1]) + hint[1:]
+		}
+		text += sentence(hint) + "\n"
 	}
 	return text + "\n"
 }
@@ -57,9 +63,9 @@ func whyWithOutage(s control.Status) string {
 }
 
 // nextHint returns this board's hint, or else the remedy for an outage.
-func nextHint(s control.Status) string {
+func nextHint(s control.Status) problem.Remedy {
 	if s.Board.Hint == "" && s.Outage != nil {
-		return s.Outage.Hint
+		return s.Outage.Advice()
 	}
-	return s.Board.Hint
+	return s.Board.Advice()
 }

@@ -95,7 +95,7 @@ func (a *app) newOwnerKey(ctx context.Context, o keyOptions, plain bool) error {
 	for _, name := range []string{path, publicPath} {
 		if _, err := os.Lstat(name); err == nil {
 			return exit.New(exit.Refused, fmt.Errorf("%s exists, and is not overwritten", name),
-				problem.KeyExists.Remedy().String())
+				problem.KeyExists.Remedy())
 		}
 	}
 	public, private, err := minisign.GenerateKey(rand.Reader)

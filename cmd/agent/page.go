@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/cmd/agent/internal/exit"
+	"muster/internal/problem"
 )
 
 func (a *app) pageVerb() *cobra.Command {
@@ -34,7 +35,7 @@ keeps working on the board.`,
 			}
 			if a.laptop.fleet != nil && address.Scheme != "https" {
 				return exit.Fail("only this board itself can open its page",
-					`put "page: {listen: 0.0.0.0:7980}" into the profile, and run "agent profile apply FILE"`)
+					problem.Hint(`put "page: {listen: 0.0.0.0:7980}" into the profile, and run "agent profile apply FILE"`))
 			}
 			if address.Scheme == "https" {
 				access, err := a.client().Access(cmd.Context())
@@ -50,5 +51,5 @@ keeps working on the board.`,
 
 func errNoPage() error {
 	return exit.Fail("this board shows no page",
-		`"agent explain" tells whether it has a profile; page.listen in the profile may be off`)
+		problem.Hint(`"agent explain" tells whether it has a profile; page.listen in the profile may be off`))
 }

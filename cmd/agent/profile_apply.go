@@ -84,7 +84,7 @@ func (a *app) readApplied(ctx context.Context, file string) (p *profiles.Profile
 		file = inputName
 		text, err = a.inputProfile(ctx)
 	} else if text, err = profiles.Read(file); errors.Is(err, fs.ErrNotExist) {
-		err = exit.Usage(`"agent profile show" prints this board's settings`, "%w", err)
+		err = exit.Usage(problem.Hint(`"agent profile show" prints this board's settings`), "%w", err)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -270,7 +270,7 @@ func (a *app) followEdition(ctx context.Context, o applyOptions, fleet orders.Fl
 	id string) error {
 	if o.noWait {
 		a.laptop.fleet.Forget(settingsDigest(order))
-		return a.sayln(`the order was taken; "agent rollout" shows its progress`)
+		return a.sayln("the order was taken; " + a.reader().Quoted("agent rollout") + " shows its progress")
 	}
 	p, err := a.awaitSettings(ctx, o, id)
 	if err == nil || p.State == rollout.Halted {

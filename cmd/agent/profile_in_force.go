@@ -44,6 +44,9 @@ func (a *app) boardFile(ctx context.Context) (*profiles.Profile, error) {
 func (a *app) boardProfile(ctx context.Context) (p *profiles.Profile, origins map[string]string, err error) {
 	if a.laptop.fleet == nil {
 		if p, err = a.profileFile(); err == nil {
+			if s, err := a.client().Status(ctx); err == nil && s.Fleet != nil && s.Fleet.Profile != "" && s.Fleet.Profile != placing.ProfileID(p) {
+				a.note("warning: the profile file has changed, and the agent uses these values only after its next restart")
+			}
 			p, origins = a.storedOverlay(p)
 		}
 		return p, origins, err

@@ -122,6 +122,6 @@ func (a *app) progressLines() func(string) {
 	start := a.now()
 	return func(text string) {
 		stamp := fmt.Sprintf("%6.1fs  ", a.now().Sub(start).Seconds())
-		_ = output.Print(a.stdout, stamp+output.OneLine(a.wording().text(text))+"\n", len(stamp))
+		_ = output.Print(a.stdout, stamp+output.OneLine(a.reader().Sentence(text))+"\n", len(stamp))
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"muster/bootstrap"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/problem"
 	"muster/internal/quote"
 )
 
@@ -89,7 +90,7 @@ func (a *app) cancelRecovery(ctx context.Context) error {
 	if _, err := a.client().Recover(ctx, control.Recovery{Cancel: true}); err != nil {
 		return notTaken(err)
 	}
-	fmt.Fprintln(a.stdout, a.wording().text("the order was called off; this board goes on with its old data"))
+	fmt.Fprintln(a.stdout, "the order was called off; "+a.reader().Board()+" goes on with its old data")
 	return nil
 }
 
@@ -110,7 +111,7 @@ func (a *app) recoverable(ctx context.Context, how control.Recovery, shown strin
 		return err
 	}
 	fmt.Fprintf(a.stdout, "the cluster can be recovered: the same command without --check does it\n%s\n",
-		a.wording().about(heir.Name).text(heirText(heir, how, shown)))
+		heirText(heard(a.reader().Hearing(heir.Name), heir), how, shown))
 	return nil
 }
 
@@ -134,7 +135,7 @@ func (a *app) recover(ctx context.Context, o orderOptions, how control.Recovery)
 			if !given {
 				removing, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 				defer cancel()
-				_ = client.RemoveSnapshot(removing, s.Name) // "agent snapshot list" shows what is left
+				_ = client.DiscardUpload(removing, s.Name) // "agent snapshot list" shows what is left
 			}
 		}()
 	}
@@ -150,7 +151,7 @@ func (a *app) recover(ctx context.Context, o orderOptions, how control.Recovery)
 	if over, err := a.repeatedRecovery(ctx, o, digest, piped, how.Replace); over { // an upload takes time
 		return err
 	}
-	if err := a.confirm(ctx, o.yes, a.wording().about(heir.Name).text(heirText(heir, how, shown))); err != nil {
+	if err := a.confirm(ctx, o.yes, heirText(heard(a.reader().Hearing(heir.Name), heir), how, shown)); err != nil {
 		return err
 	}
 	progress := recoveryProgress{before: before, here: heir.Snapshot != nil}
@@ -175,11 +176,11 @@ func (a *app) recover(ctx context.Context, o orderOptions, how control.Recovery)
 			if _, err := a.checkRecovery(ctx, how); err != nil {
 				return err
 			}
-			return exit.Fail("the order was called off", `"agent events" says why`)
+			return exit.Fail("the order was called off", problem.Hint(`"agent events" says why`))
 		},
 		did: recovered, not: notRecovered,
-		late: heir.Name +
-			` goes on with it; "agent recover --cancel" on ` + heir.Name + " calls it off while the old data is in place"})
+		late: problem.Hint(`[there] {BOARD} goes on with it; "agent recover --cancel" on {BOARD} calls it off while the old `+
+			"data is in place", heir.Name).At(heir.Name)})
 	if err == nil || !given {
 		a.laptop.fleet.Forget(lastRecovery)
 	}

@@ -76,7 +76,7 @@ func (e earlierRun) follows(fleet *remote.Fleet, report error) (bool, error) {
 // report is the usual failure for reportEarlier.
 func (e earlierRun) report(what string, first problem.Remedy) error {
 	return exit.Fail("no order was given now: this command was cut off on "+e.sent.At.Local().Format("2006-01-02 at 15:04")+
-		", and "+what, first.Then(problem.NewOrder.Remedy()).String())
+		", and "+what, first.Then(problem.NewOrder.Remedy()))
 }
 
 // sourceName knows a laptop's file by its content, because another snapshot may have taken its name. The content of a

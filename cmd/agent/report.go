@@ -19,6 +19,7 @@ import (
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/durable"
+	"muster/internal/wording"
 )
 
 // boardsAtOnce bounds the dossiers that the agent and this command hold in memory.
@@ -105,7 +106,7 @@ func (a *app) writeReport(ctx context.Context, to io.Writer) (summary string, er
 	status = status.WithoutHardwareIDs()
 	archive := newReportArchive(to, a.now())
 	archive.json("status.json", status)
-	archive.text("status.txt", statusText(status, a.now(), output.Palette(false)))
+	archive.text("status.txt", statusText(status, wording.Reader{}, a.now(), output.Palette(false)))
 	archive.json("version.json", readVersions())
 	var gaps []string
 	// An agent that cannot ask the others is itself worth a report.
@@ -114,10 +115,9 @@ func (a *app) writeReport(ctx context.Context, to io.Writer) (summary string, er
 		gaps = append(gaps, "doctor: "+err.Error())
 	} else {
 		hideApplications(reports.Certificates)
-		d := diagnosis{Cluster: reports.Cluster, From: reports.From, Boards: doctor.Answered(reports),
-			Findings: doctor.Examine(reports)}
+		d := diagnosisOf(doctor.Observations{Reports: reports})
 		archive.json("doctor.json", d)
-		archive.text("doctor.txt", diagnosisText(d, output.Palette(false)))
+		archive.text("doctor.txt", diagnosisText(d, wording.Reader{}, output.Palette(false)))
 	}
 	whole, expected := 0, len(status.Boards)
 	for boards := range slices.Chunk(status.Boards, boardsAtOnce) {

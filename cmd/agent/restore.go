@@ -20,6 +20,7 @@ import (
 	"muster/internal/duration"
 	"muster/internal/problem"
 	"muster/internal/quote"
+	"muster/internal/wording"
 )
 
 func (a *app) restoreVerb() *cobra.Command {
@@ -137,7 +138,7 @@ func (a *app) given(ctx context.Context, name string, use func(name string) erro
 	removing, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(5*time.Second, cancel) })()
-	return errors.Join(err, a.client().RemoveSnapshot(removing, s.Name))
+	return errors.Join(err, a.client().DiscardUpload(removing, s.Name))
 }
 
 // holdFile hands a snapshot file to the agent by hold. ctx ends the upload; afterwards the loan lasts until release.
@@ -201,7 +202,7 @@ func (a *app) restore(ctx context.Context, order *keysOrder, how control.Restori
 	a.sayExpired(would)
 	// A recovery is no remedy for the few writes after a fork, or for a mistake.
 	if how.After == 0 && how.Revision == 0 && !how.IsUndo() {
-		fmt.Fprintln(a.stdout, notRestoredText(shown, a.wording()))
+		fmt.Fprintln(a.stdout, notRestoredText(shown, a.reader()))
 	}
 	switch {
 	case n == 0 && would.Held > 0:
@@ -263,7 +264,7 @@ func (a *app) endRestore(ctx context.Context, order *keysOrder, how control.Rest
 	case finished:
 		return true, a.sayFollowed(order)
 	case failed != nil:
-		return true, restoreFailure(failed, how, done)
+		return true, a.restoreFailure(failed, how, done)
 	}
 	return false, nil
 }
@@ -271,7 +272,7 @@ func (a *app) endRestore(ctx context.Context, order *keysOrder, how control.Rest
 // sayFollowed reports a restore of which only the ledger has told the end.
 func (a *app) sayFollowed(order *keysOrder) error {
 	return a.sayln("restored: the order " + order.sent.ID +
-		` has run to its end; the state from before is in "agent snapshot list"`)
+		" has run to its end; the state from before is in " + a.reader().Quoted("agent snapshot list"))
 }
 
 func (a *app) sayRestored(done control.Restored) {
@@ -305,40 +306,40 @@ func (a *app) sayUndo(how control.Restoring, done control.Restored, clientsDo st
 	if done.Saved == "" {
 		return
 	}
-	w, reach := a.wording(), "reverts only the restored keys that clients have not changed since"
+	w, reach := a.reader(), "reverts only the restored keys that clients have not changed since"
 	if done.Undo == "" {
 		reach = "also reverts what clients " + clientsDo
 	}
-	fmt.Fprintln(a.stdout, w.text("an undo works on this board only, and "+reach))
-	fmt.Fprintf(a.stdout, "to undo it: %s\n", w.remote(undoCommand(how, cmp.Or(done.Undo, done.Saved)), w.subject))
+	fmt.Fprintln(a.stdout, "an undo works on "+w.Board()+" only, and "+reach)
+	fmt.Fprintf(a.stdout, "to undo it: %s\n", w.Remote(undoCommand(how, cmp.Or(done.Undo, done.Saved)), w.Speaker))
 }
 
 // restoreFailure says what a failed restore has left behind, and how to go on.
-func restoreFailure(err error, how control.Restoring, done control.Restored) error {
+func (a *app) restoreFailure(err error, how control.Restoring, done control.Restored) error {
 	switch {
 	case errors.Is(err, control.ErrRefused):
 		return err
 	case errors.Is(err, remote.ErrLost):
-		return exit.New(exit.Failed, err, undoHint(done)+problem.NothingToResume.Remedy().String())
+		return exit.New(exit.Failed, err, undoHint(done).Then(problem.NothingToResume.Remedy()))
 	case done.Unfinished != "":
 		return exit.New(exit.Failed, err,
-			undoHint(done)+problem.ResumeRestore.Remedy("this board", done.Unfinished).String())
+			undoHint(done).Then(problem.ResumeRestore.Remedy(a.reader().Board(), done.Unfinished).At(a.laptop.source())))
 	case done.Saved == "" && done.Revision != 0:
-		return exit.New(exit.Failed, err, undoHint(done)+again(how, "")+" to go on")
+		return exit.New(exit.Failed, err, undoHint(done).Then(problem.Note(again(how, "")+" to go on")))
 	}
-	return exit.New(exit.Failed, err, undoHint(done)+problem.NothingToResume.Remedy().String())
+	return exit.New(exit.Failed, err, undoHint(done).Then(problem.NothingToResume.Remedy()))
 }
 
 // notRestoredText says what a restore leaves out. shown is its source as the owner named it.
-func notRestoredText(shown string, w wording) string {
+func notRestoredText(shown string, w wording.Reader) string {
 	const text = "only keys and their leases are restored: not users, roles, access control, revoked certificates " +
 		"or the revision"
 	if !isFile(shown) || shown == standardStream {
 		// Data in the archive is no source for a recovery, and standard input is used up.
-		return text + w.text(`; "agent recover --from SNAPSHOT" makes a new cluster with all of them`)
+		return text + "; " + w.Quoted("agent recover --from SNAPSHOT") + " makes a new cluster with all of them"
 	}
 	return fmt.Sprintf("%s; `%s` makes a new cluster with all of them", text,
-		w.remote("agent recover --from "+quote.Text(quote.Shell(shown)), ""))
+		w.Remote("agent recover --from "+quote.Text(quote.Shell(shown)), ""))
 }
 
 // undoCommand keeps the prefix: without it, the undo would compare all other keys, and an older agent would revert them.
@@ -350,14 +351,14 @@ func undoCommand(how control.Restoring, saved string) string {
 }
 
 // undoHint says what a failed restore has left behind.
-func undoHint(r control.Restored) string {
+func undoHint(r control.Restored) problem.Remedy {
 	switch {
 	case r.Saved != "":
-		return fmt.Sprintf("the state from before is in snapshot %s; ", r.Saved)
+		return problem.Note("the state from before is in snapshot " + r.Saved)
 	case r.Revision == 0: // the agent's last line did not arrive
-		return `if keys were changed, the state from before is the newest snapshot in "agent snapshot list"; `
+		return problem.Hint(`if keys were changed, the state from before is the newest snapshot in "agent snapshot list"`)
 	}
-	return "nothing was changed; "
+	return problem.NothingChanged.Remedy()
 }
 
 func leftText(d control.Difference) string {

@@ -10,12 +10,13 @@ import (
 
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
+	"muster/internal/problem"
 )
 
 // checkSource wants a restore to name exactly one source of old keys.
 func checkSource(cmd *cobra.Command, args []string, revision int64, ago time.Duration) error {
 	byRevision, byTime := cmd.Flags().Changed("revision"), cmd.Flags().Changed("ago")
-	const hint = `give one of them; "agent snapshot list" shows the snapshots`
+	hint := problem.Hint(`give one of them; "agent snapshot list" shows the snapshots`)
 	switch history := byRevision || byTime; {
 	case !history && len(args) == 0:
 		return exit.Usage(hint, "a restore needs a SNAPSHOT, a FILE, --revision or --ago")
@@ -24,7 +25,7 @@ func checkSource(cmd *cobra.Command, args []string, revision int64, ago time.Dur
 	case history && cmd.Flags().Changed("after"):
 		return exit.Usage("leave --after out", "--after is for snapshots and the archive, not for the cluster's history")
 	case byRevision && revision < 1:
-		return exit.Usage(`"agent status" shows the present revision`, "--revision is %d, and revisions begin at 1",
+		return exit.Usage(problem.Hint(`"agent status" shows the present revision`), "--revision is %d, and revisions begin at 1",
 			revision)
 	case byTime && ago <= 0:
 		return exit.Usage("give a time as in --ago 10m", "--ago is %v, and must be above zero", ago)

@@ -10,6 +10,7 @@ import (
 
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
+	"muster/internal/problem"
 )
 
 func addResumeFlag(cmd *cobra.Command, order *string) {
@@ -20,7 +21,7 @@ func addResumeFlag(cmd *cobra.Command, order *string) {
 func checkResume(cmd *cobra.Command, args []string, order string, choosing ...string) error {
 	switch {
 	case order == "":
-		return exit.Usage(`"agent status" names the order`, "--resume is empty")
+		return exit.Usage(problem.Hint(`"agent status" names the order`), "--resume is empty")
 	case len(args) > 0 || slices.ContainsFunc(choosing, cmd.Flags().Changed):
 		return exit.Usage("leave out the arguments and flags that choose keys",
 			"--resume finishes an order as it was given")

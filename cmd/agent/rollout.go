@@ -19,6 +19,7 @@ import (
 	"muster/cmd/agent/internal/rollouts/orders"
 	"muster/internal/problem"
 	"muster/internal/rollout"
+	"muster/internal/wording"
 )
 
 func (a *app) rolloutVerb() *cobra.Command {
@@ -51,7 +52,7 @@ The exit code is 1 if the rollout is halted or has failed.`,
 					p = last
 				}
 			}
-			if _, err := io.WriteString(a.stdout, output.Printable(a.wording().text(rolloutText(p)))); err != nil {
+			if _, err := io.WriteString(a.stdout, rolloutText(p, a.reader())); err != nil {
 				return err
 			}
 			if p.State == rollout.Halted || p.State == rollout.Stopped {
@@ -70,11 +71,14 @@ The exit code is 1 if the rollout is halted or has failed.`,
 }
 
 // rolloutText is the progress for a person.
-func rolloutText(p control.Rollout) string {
+func rolloutText(p control.Rollout, r wording.Reader) string {
+	p = heard(r, p)
 	var b strings.Builder
 	field := fieldWriter(&b, output.Palette(false))
 	field("rollout", p.Text)
-	field("hint", p.Hint)
+	if p.Hint != "" {
+		field("hint", r.Remedy(p.Advice()))
+	}
 	field("here", p.Why)
 	if p.Probation != nil {
 		field("probation", p.Probation.String())
@@ -201,7 +205,7 @@ func (a *app) resume(ctx context.Context, cancel bool, nothing string) error {
 	if err != nil {
 		return refusedRollout(err)
 	}
-	return a.sayln(output.Printable(cmp.Or(strings.Join(done, "\n"), nothing)))
+	return a.sayln(output.Printable(cmp.Or(strings.Join(heard(a.reader(), done), "\n"), nothing)))
 }
 
 func (a *app) rolloutConfirmVerb() *cobra.Command {
@@ -244,7 +248,7 @@ func (a *app) awaitRollout(ctx context.Context, timeout time.Duration, cancellin
 		waiting, cancel = context.WithTimeout(ctx, timeout)
 		defer cancel()
 	}
-	goesOn := `the rollout goes on; "agent rollout" shows it, and "agent rollout cancel" ` + cancelling
+	goesOn := problem.Hint("the rollout goes on; \"agent rollout\" shows it\n\"agent rollout cancel\" {EFFECT}", cancelling)
 	switch p := a.followRollout(waiting, ended); {
 	case ctx.Err() != nil:
 		return p, exit.Fail("interrupted", goesOn)
@@ -253,7 +257,7 @@ func (a *app) awaitRollout(ctx context.Context, timeout time.Duration, cancellin
 	case waiting.Err() != nil:
 		return p, exit.New(exit.Timeout, fmt.Errorf("after %v: %s", timeout, p.Text), goesOn)
 	case p.State == rollout.Halted:
-		return p, exit.Fail(p.Text, p.Hint)
+		return p, exit.Fail(p.Text, p.Advice())
 	default:
 		return p, nil
 	}

@@ -46,7 +46,7 @@ func (a *app) rolloutFollowVerb() *cobra.Command {
 
 // withHint puts a failure's hint into its text, which the agent shows as a warning.
 func withHint(err error) error {
-	if f, ok := errors.AsType[*exit.Failure](err); ok && f.Hint != "" {
+	if f, ok := errors.AsType[*exit.Failure](err); ok && f.Hint.String() != "" {
 		return fmt.Errorf("%w; %s", err, f.Hint)
 	}
 	return err

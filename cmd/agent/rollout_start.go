@@ -52,7 +52,7 @@ func (a *app) startOrder(ctx context.Context, file string, o applyOptions) error
 	if err := a.checkApply(o); err != nil {
 		return err
 	}
-	copyAgain := problem.OrderDamaged.Remedy().String()
+	copyAgain := problem.OrderDamaged.Remedy()
 	bundle, err := signed.ReadBundle(f)
 	if err != nil {
 		return exit.New(exit.Refused, err, copyAgain)
@@ -91,7 +91,7 @@ func (a *app) startOrder(ctx context.Context, file string, o applyOptions) error
 		return refusedRollout(err)
 	}
 	if o.noWait {
-		return a.sayln(`the order was taken; "agent rollout" shows its progress`)
+		return a.sayln("the order was taken; " + a.reader().Quoted("agent rollout") + " shows its progress")
 	}
 	return a.awaitOrder(ctx, o, order, bundle.ID(), reports)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"muster/cmd/agent/internal/exit"
+	"muster/internal/problem"
 )
 
 // globals are the flags that every verb takes.
@@ -219,7 +220,7 @@ func withPlainHelpFlag(help func(*cobra.Command, []string)) func(*cobra.Command,
 func flagError(cmd *cobra.Command, err error) error {
 	verb := verbName(cmd)
 	var unknown *pflag.NotExistError
-	if errors.As(err, &unknown) && !slices.Contains(portableVerbs, verb) &&
+	if errors.As(err, &unknown) && !slices.Contains(problem.PortableVerbs, verb) &&
 		slices.Contains([]string{"profile", "board"}, unknown.GetSpecifiedName()) {
 		return errNotRemote(verb)
 	}

@@ -111,7 +111,7 @@ func (a *app) rotate(ctx context.Context, o orderOptions, finish, stop bool, out
 			not: "not all boards have heard of it"}
 	default:
 		text += " will get another secret. etcd restarts once on each board, one at a time; the former " +
-			"secret works until \"agent rotate --finish\"."
+			"secret works until " + a.reader().Quoted("agent rotate --finish") + "."
 		what = ordered{give: client.Rotate,
 			did: "all boards use the new secret; once the applications have new certificates, " +
 				"\"agent rotate --finish\" gives up the former one", not: "not all boards use the new secret"}
@@ -138,7 +138,7 @@ func (a *app) finishedBefore(s control.Status, out *secretFile) bool {
 		strings.HasSuffix(heading, "by the order: rotate")
 }
 
-const secretGoesOn = `the boards go on with it by themselves; "agent status" shows what they wait for`
+var secretGoesOn = problem.Hint(`the boards go on with it by themselves; "agent status" shows what they wait for`)
 
 func (a *app) confirmAndStop(ctx context.Context, o orderOptions, text string) error {
 	announce, err := a.confirmOrder(ctx, o.yes, text)
@@ -185,7 +185,7 @@ func (a *app) rotateTo(ctx context.Context, o orderOptions, before control.Statu
 			return nil
 		}
 		return exit.Fail("somebody else has ordered a rotation too, so the secret in "+quote.Text(out.path)+" is not used",
-			`"agent profile show --full --out FILE" writes the profile with the secret that is`)
+			problem.Hint(`"agent profile show --full --out FILE" writes the profile with the secret that is`))
 	}
 	err = a.order(ctx, o, before, what)
 	return a.concludeSecret(out, now, err)
@@ -218,13 +218,16 @@ func (a *app) keepNextSecret(ctx context.Context, out *secretFile, before contro
 func formerCertificates(s control.Secret, issued []control.Certificate, now time.Time) string {
 	early := s.Phase != control.SecretNext // the boards still issue with the former secret
 	var lines []string
+	renewed := ""
 	for _, c := range issued {
 		next := "issue it again first"
 		switch {
 		case !c.Works(now), !c.Former && !early:
 			continue
 		case c.Kept:
-			next = c.Board + " renews the files; its program must load them again"
+			renewed = "\nThe boards renew the certificates that were issued with --for, so those need nothing, unless a " +
+				"program reads its files only when it starts."
+			continue
 		case early:
 			next = "issue it again once all boards use the new secret"
 		case slices.ContainsFunc(issued, func(o control.Certificate) bool { return o.Succeeds(c, now) }):
@@ -234,9 +237,9 @@ func formerCertificates(s control.Secret, issued []control.Certificate, now time
 	}
 	const copies = `copy of a board's certificate from before the rotation, such as the one that "agent env" names`
 	if len(lines) == 0 { // an older agent marks none
-		return "\nThat includes every " + copies + "."
+		return "\nThat includes every " + copies + "." + renewed
 	}
-	return "\nThese certificates end:\n" + strings.Join(lines, "") + "So does every " + copies + "."
+	return "\nThese certificates end:\n" + strings.Join(lines, "") + "So does every " + copies + "." + renewed
 }
 
 // fleetText is the fleet as the subject of a sentence.

@@ -14,3 +14,11 @@ func TestRotateFinish_PromisesNothingWithoutMarks(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestFinishDoesNotListWhatTheBoardsRenew(t *testing.T) {
+	got := formerCertificates(control.Secret{Phase: control.SecretNext},
+		[]control.Certificate{{Name: "patroni", Kept: true, Former: true}, {Name: "web", Former: true}}, testNow)
+	if strings.Contains(got, "patroni") || !strings.Contains(got, "web") {
+		t.Error(got)
+	}
+}

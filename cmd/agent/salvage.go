@@ -108,7 +108,7 @@ func checkAfter(revision int64) error {
 
 func (a *app) dismissLostWrites(ctx context.Context, args []string) error {
 	if len(args) == 0 {
-		return exit.New(exit.BadUsage, errors.New("--dismiss: the archive entry is missing"), "`agent status` names it")
+		return exit.New(exit.BadUsage, errors.New("--dismiss: the archive entry is missing"), problem.Hint("`agent status` names it"))
 	}
 	if err := a.client().DismissLostWrites(ctx, args[0]); err != nil {
 		return err

@@ -177,12 +177,12 @@ func (a *app) concludeSecret(f *secretFile, last control.Secret, err error) erro
 	}
 	failure, name := exit.Of(err), f.profile.SecretName()
 	if failure.Code == exit.Timeout && last.Next != name && last.Name != name {
-		failure.Hint = "the board that took the order has not passed it on, so nothing has changed yet; switch it on, " +
-			"and run the same command again"
+		failure.Hint = problem.Hint("the board that took the order has not passed it on, so nothing has changed yet; switch it on, " +
+			"and run the same command again")
 	}
 	if wholefile.Exists(f.path) {
-		failure.Hint = strings.TrimPrefix(failure.Hint+"; ", "; ") + "keep both profiles, because the fleet may still " +
-			"change to the secret in " + quote.Text(f.path)
+		failure.Hint = failure.Hint.Then(problem.Note("keep both profiles, because the fleet may still change to the secret in " +
+			quote.Text(f.path)))
 	}
 	return failure
 }

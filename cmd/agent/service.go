@@ -95,7 +95,7 @@ func serviceFailure(err error) error {
 }
 
 func (a *app) sayln(text string) error {
-	return output.Print(a.stdout, a.wording().text(text)+"\n", 2)
+	return output.Print(a.stdout, text+"\n", 2)
 }
 
 func (a *app) serviceInstallVerb() *cobra.Command {

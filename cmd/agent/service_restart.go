@@ -11,6 +11,7 @@ import (
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/problem"
 )
 
 type restartOptions struct {
@@ -93,7 +94,7 @@ func (a *app) restartWithLock(ctx context.Context, o restartOptions) error {
 		`the agent will restart when the cluster can spare it; "agent explain" shows what it waits for; `+
 			`--now does not wait`)
 	if len(last.Board.Warnings) > 0 {
-		f.Hint = strings.Join(last.Board.Warnings, "; ") + "; " + f.Hint
+		f.Hint = problem.Note(strings.Join(last.Board.Warnings, "; ")).Then(f.Hint)
 	}
 	return f
 }

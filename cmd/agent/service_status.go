@@ -1,8 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -10,6 +12,7 @@ import (
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/problem"
+	"muster/internal/wording"
 	"muster/systemd"
 )
 
@@ -63,7 +66,7 @@ func (a *app) serviceStatusVerb() *cobra.Command {
 			if format == "json" {
 				err = output.WriteJSON(a.stdout, serviceDocumentOf(s))
 			} else {
-				_, err = io.WriteString(a.stdout, serviceText(s, output.Palette(a.colour(a.stdout))))
+				_, err = io.WriteString(a.stdout, serviceText(s, a.startFailure(s), output.Palette(a.colour(a.stdout))))
 			}
 			if err == nil && !s.Up() {
 				err = exit.Silent(exit.NoAgent)
@@ -76,7 +79,7 @@ func (a *app) serviceStatusVerb() *cobra.Command {
 }
 
 // serviceText is the state of the service for a person.
-func serviceText(s systemd.State, p output.Palette) string {
+func serviceText(s systemd.State, failure problem.Problem, p output.Palette) string {
 	s = printable(s)
 	var b strings.Builder
 	field := fieldWriter(&b, p)
@@ -100,16 +103,25 @@ func serviceText(s systemd.State, p output.Palette) string {
 	if s.PID != 0 {
 		field("says", s.Text)
 	}
-	if s.MissingMount != "" {
-		field("hint", mountRemedy(s).String())
-	}
+	field("last line", s.LastLine)
+	field("hint", wording.Reader{}.Remedy(failure.Remedy))
 	return b.String()
 }
 
-// mountRemedy says what brings back an agent that lacks a mount.
-func mountRemedy(s systemd.State) problem.Remedy {
-	if s.AwaitsMount {
-		return problem.MountAwaited.Remedy()
+// startFailure says why systemd cannot start the agent, or returns no problem.
+func (a *app) startFailure(s systemd.State) problem.Problem {
+	unmounted := problem.AgentCheck.Found("the agent does not run, and " + s.MissingMount + " is not mounted")
+	failed := problem.AgentCheck.Found(fmt.Sprintf("the agent's service has failed with exit status %d: %s", s.Status,
+		cmp.Or(s.LastLine, "the journal shows no reason to this user")))
+	switch target, err := os.Readlink(a.global.stateDir); {
+	case s.AwaitsMount:
+		return unmounted.Because(problem.MountAwaited.Remedy())
+	case s.MissingMount != "":
+		return unmounted.Because(problem.MountMissing.Remedy())
+	case s.Status == 0:
+		return problem.Problem{}
+	case err == nil:
+		return failed.Because(problem.StateIsLink.Remedy(a.global.stateDir, target))
 	}
-	return problem.MountMissing.Remedy()
+	return failed.Because(problem.StartFails.Remedy())
 }

@@ -18,7 +18,9 @@ import (
 	"muster/bootstrap/etcd"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/problem"
 	"muster/internal/quote"
+	"muster/internal/wording"
 )
 
 func (a *app) snapshotVerb() *cobra.Command {
@@ -51,17 +53,17 @@ func (a *app) snapshotListVerb() *cobra.Command {
 		Use:   "list",
 		Short: "List this board's snapshots, and the newest of each other board",
 	}, (*control.Client).Snapshots, func(list control.Snapshots) error {
-		_, err := io.WriteString(a.stdout, a.wording().text(snapshotsText(list, a.now())))
+		_, err := io.WriteString(a.stdout, snapshotsText(list, a.reader(), a.now()))
 		return err
 	})
 }
 
 // snapshotsText is the list for people.
-func snapshotsText(list control.Snapshots, now time.Time) string {
+func snapshotsText(list control.Snapshots, r wording.Reader, now time.Time) string {
 	list = printable(list)
 	var b strings.Builder
 	if len(list.Here) == 0 {
-		fmt.Fprintln(&b, "this board keeps no snapshot; `agent snapshot save` takes one now")
+		fmt.Fprintln(&b, r.Board()+" keeps no snapshot; "+r.Remedy(problem.Hint("`agent snapshot save` takes one now")))
 	} else {
 		t := output.NewTable(&b)
 		fmt.Fprintln(t, "SNAPSHOT\tTAKEN\tREVISION\tSIZE\tCLUSTER\tSTATE")
@@ -92,7 +94,7 @@ func proofWords(s control.Snapshot) string {
 	case s.Damaged:
 		return "damaged since it was taken"
 	case s.Voters == 0 && s.Cluster != "":
-		return "from this board's stopped database, not compared with any voter"
+		return "from the board's stopped database, not compared with any voter"
 	case s.Voters == 0:
 		return "from a file, not compared with any voter"
 	case len(s.Differ) > 0:
@@ -203,9 +205,9 @@ func (a *app) whyNoSnapshot(ctx context.Context, err error) error {
 		return err
 	case !*s.Cluster.Quorum:
 		// On a board etcdctl uses the local endpoint, which serves nothing without a leader.
-		hint := `"agent status" tells what is missing; "agent snapshot list" shows the snapshots that boards keep`
+		hint := problem.Hint("\"agent status\" tells what is missing\n\"agent snapshot list\" shows the snapshots that boards keep")
 		if a.laptop.fleet != nil {
-			hint = `"agent etcdctl snapshot save FILE" copies what one member has, unverified`
+			hint = problem.Hint(`"agent etcdctl snapshot save FILE" copies what one member has, unverified`)
 		}
 		return exit.Fail("no quorum answers, so no snapshot is known to be current", hint)
 	case a.laptop.fleet != nil:
@@ -309,7 +311,7 @@ Prefer a standby: a voter's writes wait while its card stores the copy.`,
 					return err
 				}
 				if len(list.Here) == 0 {
-					return exit.Fail("this board keeps no snapshot", `"agent snapshot save" takes one now`)
+					return exit.Fail("this board keeps no snapshot", problem.Hint(`"agent snapshot save" takes one now`))
 				}
 				args = []string{list.Here[0].Name}
 			}

@@ -19,6 +19,7 @@ import (
 	"muster/cmd/agent/internal/exit"
 	"muster/internal/durable"
 	"muster/internal/duration"
+	"muster/internal/problem"
 	"muster/internal/quote"
 )
 
@@ -164,15 +165,15 @@ func (a *app) newestVerified(ctx context.Context, path string) (control.Snapshot
 	})
 	if i < 0 {
 		return s, exit.New(exit.Failed, fmt.Errorf("%v; and this board keeps no verified snapshot", why),
-			`"agent snapshot list" names the boards that keep one; run the export there`)
+			problem.Hint(`"agent snapshot list" names the boards that keep one; run the export there`))
 	}
 	if age := status.BackupAge; age != nil && age.Copy.Revision != nil && list.Here[i].Revision < *age.Copy.Revision {
 		// It might replace that copy at the destination.
 		return s, exit.New(exit.Failed, fmt.Errorf("%v; and this board's newest snapshot is older than the "+
-			"copy off the boards", why), `nothing was exported; "agent doctor" says what the cluster lacks`)
+			"copy off the boards", why), problem.Hint(`nothing was exported; "agent doctor" says what the cluster lacks`))
 	}
 	s = list.Here[i]
-	fmt.Fprintln(a.stderr, a.wording().text(quote.Text(why.Error()+"; exporting this board's snapshot "+s.Name+" instead")))
+	fmt.Fprintln(a.stderr, a.reader().Sentence(quote.Text(why.Error()+"; exporting this board's snapshot "+s.Name+" instead")))
 	return s, a.fetchStored(ctx, s, path)
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/agent/doctor"
 	"muster/bootstrap"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
@@ -59,6 +60,7 @@ func (a *app) statusVerb() *cobra.Command {
 			case err != nil:
 				return err
 			case format == "json":
+				s.Health = doctor.OfStatus(s).Health // an older agent reports none
 				return output.WriteJSON(a.stdout, s)
 			case watch:
 				ctx, stop := untilSignal(cmd.Context())
@@ -66,12 +68,9 @@ func (a *app) statusVerb() *cobra.Command {
 				return a.watchStatus(ctx, s)
 			}
 			if s.Board.State == string(bootstrap.NoProfile) { // the package starts an agent on a laptop too
-				if hint := a.laptopHint("status"); hint != "" {
-					s.Board.Hint += "; " + hint
-				}
+				s.Board.Steps = s.Board.Advice().Then(a.laptopRemedy("status")).Steps()
 			}
-			text := statusText(printable(s), a.now(), output.Palette(a.colour(a.stdout)))
-			return output.Print(a.stdout, a.wording().text(text), output.LabelWidth)
+			return output.Print(a.stdout, statusText(s, a.reader(), a.now(), output.Palette(a.colour(a.stdout))), output.LabelWidth)
 		},
 	}
 	addOutputFlag(cmd, &format)
@@ -88,7 +87,7 @@ func (a *app) watchStatus(ctx context.Context, s control.Status) error {
 	if output.IsTerminal(a.stdout) {
 		display := output.NewScreen(a.stdout, "")
 		show = func(s control.Status, err error) {
-			text := func(height int) string { return a.wording().text(watchText(s, err, height, a.now(), colours)) }
+			text := func(height int) string { return watchText(s, err, a.reader(), height, a.now(), colours) }
 			display.Paint(text(display.Room(text)), false)
 		}
 	}
@@ -120,7 +119,7 @@ func (a *app) printWhenNew() func(control.Status, error) {
 		if !first {
 			fmt.Fprintln(a.stdout)
 		}
-		io.WriteString(a.stdout, a.wording().text(watchText(s, err, screenLines, a.now(), output.Palette(false))))
+		io.WriteString(a.stdout, watchText(s, err, a.reader(), screenLines, a.now(), output.Palette(false)))
 		first, last, lastErr = false, settled(s), text
 	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"slices"
@@ -8,8 +9,10 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/agent/doctor"
 	"muster/bootstrap"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/wording"
 )
 
 const (
@@ -20,14 +23,14 @@ const (
 )
 
 // watchText is the fleet on one screen: whether more may fail, what happens next, and the boards, the gravest first.
-func watchText(s control.Status, err error, height int, now time.Time, p output.Palette) string {
+func watchText(s control.Status, err error, r wording.Reader, height int, now time.Time, p output.Palette) string {
 	if err != nil {
 		return now.Format(time.TimeOnly) + "  " + p.Bad(output.OneLine(err.Error())) + "\n"
 	}
-	s = printable(s)
+	s, d := heard(r, s), heard(r, doctor.OfStatus(s))
 	var b strings.Builder
 	line := fieldWriter(&b, p)
-	b.WriteString(summaryText(s, p))
+	b.WriteString(cmp.Or(outageText(s, r, p), healthText(d.Health, 0, p)))
 	name := "no profile"
 	if s.Fleet != nil {
 		name = s.Fleet.Cluster
@@ -41,14 +44,14 @@ func watchText(s control.Status, err error, height int, now time.Time, p output.
 	for _, step := range s.Next {
 		line("next", step.Words(now))
 	}
-	writeWarnings(line, s.Board, p)
+	writeProblems(line, d, true, r, p)
 	if !s.Cluster.Founded || s.Board.Holding || len(s.Board.WaitsFor) > 0 {
 		line("here", s.Board.StateWords()+": "+s.Board.Why)
-		line("hint", s.Board.Hint)
+		line("hint", r.Remedy(s.Board.Advice()))
 	}
 	b.WriteByte('\n')
 	// One line stays free, for the cursor.
-	writeBoards(&b, s, max(height-1-strings.Count(b.String(), "\n"), fewestBoards), now, p)
+	writeBoards(&b, s, r, max(height-1-strings.Count(b.String(), "\n"), fewestBoards), now, p)
 	return b.String()
 }
 
@@ -67,7 +70,7 @@ func marginWords(m control.Margin, p output.Palette) string {
 
 // writeBoards lists the boards, the gravest first, in at most that many lines, the head included. Where those do not
 // suffice, boards that are alike share one.
-func writeBoards(w io.Writer, s control.Status, lines int, now time.Time, p output.Palette) {
+func writeBoards(w io.Writer, s control.Status, reader wording.Reader, lines int, now time.Time, p output.Palette) {
 	if len(s.Boards) == 0 {
 		fmt.Fprintln(w, "boards    none seen")
 		return
@@ -76,7 +79,9 @@ func writeBoards(w io.Writer, s control.Status, lines int, now time.Time, p outp
 	clusters := map[string]bool{}
 	for i, b := range s.Boards {
 		clusters[control.Known(b.ClusterID)] = b.ClusterID != nil
-		if rows[i].This {
+		if rows[i].This && reader.Profile != "" {
+			rows[i].Name += " (asked)"
+		} else if rows[i].This {
 			rows[i].Name += " (this)"
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"muster/agent/control"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/wording"
 )
 
 // large is a fleet of so many boards, three of which vote. Some of them are not well.
@@ -28,7 +29,7 @@ func large(n int) control.Status {
 func TestWatchShowsTheWholeFleetOnOneScreen(t *testing.T) {
 	for name, s := range map[string]control.Status{"healthy": healthy(), "voter-gone": voterGone(),
 		"founding": founding(), "quorum-lost": quorumLost(), "60-boards": large(60), "200-boards": large(200)} {
-		text := watchText(s, nil, screenLines, testNow, output.Palette(false))
+		text := watchText(s, nil, wording.Reader{}, screenLines, testNow, output.Palette(false))
 		golden(t, "watch-"+name+".txt", text)
 		lines := strings.Split(strings.TrimRight(text, "\n"), "\n")
 		if len(lines) >= screenLines {

@@ -10,6 +10,7 @@ import (
 
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
+	"muster/internal/wording"
 )
 
 func situations() map[string]control.Status {
@@ -53,10 +54,10 @@ func TestStatusJSONIsOneDocumentWithNulls(t *testing.T) {
 }
 
 func TestStatusPointsABlockedBoardToDoctor(t *testing.T) {
-	for blocked, want := range []bool{true, false} {
+	for blocked := range 2 {
 		s := healthy()
 		s.Boards[blocked].Standing, s.Boards[blocked].Trouble = "wrong", new("TCP 2380 blocked")
-		if text := statusText(s, testNow, false); strings.Contains(text, "TCP 2380 blocked; `agent doctor`") != want {
+		if text := statusText(s, wording.Reader{}, testNow, false); !strings.Contains(text, "TCP 2380 blocked; `agent doctor`") {
 			t.Errorf("board %d is blocked:\n%s", blocked, text)
 		}
 	}
@@ -190,6 +191,7 @@ func TestStatusOpensWithAVerdict(t *testing.T) {
 		"Writes work, but machine-2 is gone":     func(s *control.Status) { *s = voterGone() },
 		"Writes work, but 2 boards need attention": func(s *control.Status) {
 			s.Boards[2].Standing, s.Boards[3].Standing = "wrong", "wrong"
+			s.Boards[2].State, s.Boards[3].State = new("damaged"), new("damaged")
 		},
 		"Writes work, but an application answers on no board": func(s *control.Status) {
 			*s = voterGone()
@@ -198,14 +200,18 @@ func TestStatusOpensWithAVerdict(t *testing.T) {
 		"Writes work, but an application has stopped answering on a board": func(s *control.Status) {
 			s.Board.Warnings, s.Board.WarningIDs = []string{"dead"}, []string{"application/failing"}
 		},
-		"Writes work, but this board has 1 warning":         func(s *control.Status) { s.Board.Warnings = []string{"slow"} },
-		"Writes work, but some earlier ones were lost":      func(s *control.Status) { s.LostWrites = []control.LostWrites{{}} },
-		"Writes work, but a rollout has halted":             func(s *control.Status) { s.Rollout = &control.Rollout{State: "halted"} },
+		"Writes work, but machine-1 needs attention": func(s *control.Status) { s.Board.Warnings = []string{"it is slow"} },
+		"Writes work, but acknowledged writes are missing from the cluster": func(s *control.Status) {
+			s.Board.Warnings, s.Board.WarningIDs = []string{"lost"}, []string{"lost-writes"}
+		},
+		"Writes work, but a rollout is halted": func(s *control.Status) {
+			s.Board.Warnings, s.Board.WarningIDs = []string{"halted"}, []string{"rollout/halted"}
+		},
 		"Writes work, and a rollout is running":             func(s *control.Status) { s.Rollout = &control.Rollout{State: "running"} },
 		"Writes work, and this board has only just started": func(s *control.Status) { s.Rollout = &control.Rollout{State: "idle"} },
 		"Writes work, and the secret is being changed":      func(s *control.Status) { s.Fleet.Secret.Phase = control.SecretBoth },
 		"Writes work, and the old secret is still accepted": func(s *control.Status) { s.Fleet.Secret.Phase = control.SecretNext },
-		"Writes work, but attic is down":                    func(s *control.Status) { s.Margin.Down = []string{"attic"} },
+		"Writes work, but machine-2 is down":                func(s *control.Status) { s.Margin.Down = []string{"machine-2"} },
 		"Writes work, but the safety margin is not known":   func(s *control.Status) { s.Margin.MayFail = nil },
 		"Writes work, but the cluster has 2 of 3 voters":    func(s *control.Status) { s.Members[0].Learner = true },
 		"Writes work, and machine-4 is busy":                func(s *control.Status) { s.Boards[3].Standing = "busy" },
@@ -214,7 +220,7 @@ func TestStatusOpensWithAVerdict(t *testing.T) {
 	} {
 		s := healthy()
 		change(&s)
-		for _, text := range []string{statusText(s, time.Now(), false), watchText(s, nil, screenLines, time.Now(), false)} {
+		for _, text := range []string{statusText(s, wording.Reader{}, time.Now(), false), watchText(s, nil, wording.Reader{}, screenLines, time.Now(), false)} {
 			if got, _, _ := strings.Cut(text, "\n"); got != want+"." {
 				t.Errorf("opens with %q, want %q", got, want)
 			}

@@ -9,10 +9,12 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/agent/doctor"
 	"muster/bootstrap"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/problem"
 	"muster/internal/rollout"
+	"muster/internal/wording"
 )
 
 // yesNo shows a fact that may be unknown.
@@ -36,23 +38,27 @@ func fieldWriter(w io.Writer, p output.Palette) func(name, text string) {
 	}
 }
 
-// writeWarnings gives each warning a field, under the label that doctor has for a broken one.
-func writeWarnings(field func(name, text string), b control.Board, p output.Palette) {
-	for _, w := range b.GradedWarnings() {
+// writeProblems gives each problem a field, unless the headline or the board's state shows it. terse also leaves out
+// what the table of boards shows.
+func writeProblems(field func(name, text string), d doctor.Diagnosis, terse bool, r wording.Reader, p output.Palette) {
+	for _, f := range d.Further() {
 		label := "warning"
-		if w.Grade == problem.Broken {
+		if f.Grade == doctor.Broken {
 			label = "BROKEN"
 		}
-		field(label, p.Warn(w.Text))
+		if !terse || f.Check != problem.GoneCheck.ID && f.Cause != problem.AskDoctor.Code {
+			field(label, p.Warn(strings.TrimSuffix(f.Text+"; "+r.Remedy(f.Advice()), "; ")))
+		}
 	}
 }
 
 // statusText is the status for a person at night: first this board and why it
 // is as it is, then the fleet, the cluster, and the lists.
-func statusText(s control.Status, now time.Time, p output.Palette) string {
+func statusText(s control.Status, r wording.Reader, now time.Time, p output.Palette) string {
+	s, d := heard(r, s), heard(r, doctor.OfStatus(s))
 	var b strings.Builder
 	field := fieldWriter(&b, p)
-	b.WriteString(summaryText(s, p))
+	b.WriteString(cmp.Or(outageText(s, r, p), healthText(d.Health, 0, p)))
 	field("board", fmt.Sprintf("%s, %s, at %s, id %s", output.OrDash(s.Board.Name), roleWords(s.Board),
 		control.Known(s.Board.Address), output.OrDash(s.Board.ID)))
 	state := output.OrDash(s.Board.StateWords())
@@ -62,9 +68,8 @@ func statusText(s control.Status, now time.Time, p output.Palette) string {
 	field("state", state+", "+sinceWords(s.Board.Since, now))
 	field("why", s.Board.Why)
 	field("waits for", control.WaitWords(s.Board.WaitsFor))
-	field("hint", s.Board.Hint)
-	field("trouble", ownTrouble(s, p))
-	writeWarnings(field, s.Board, p)
+	field("hint", r.Remedy(s.Board.Advice()))
+	writeProblems(field, d, d.Outage != nil, r, p)
 	if s.Cluster.Founded {
 		field("margin", marginWords(s.Margin, p))
 	}
@@ -97,7 +102,7 @@ func statusText(s control.Status, now time.Time, p output.Palette) string {
 	if len(s.Boards) > fewestBoards {
 		room -= strings.Count(hardware, "\n")
 	}
-	writeBoards(&b, s, max(room, fewestBoards), now, p)
+	writeBoards(&b, s, r, max(room, fewestBoards), now, p)
 	b.WriteString(hardware)
 	return strings.TrimRight(b.String(), "\n") + "\n"
 }
@@ -139,16 +144,6 @@ func fleetWords(f *control.Fleet, founded bool) string {
 		text += fmt.Sprintf(", heartbeat %d ms, election %d ms", *f.Heartbeat, *f.Election)
 	}
 	return text
-}
-
-// ownTrouble describes a lasting fault of this board that its state does not show, or returns "".
-func ownTrouble(s control.Status, p output.Palette) string {
-	for _, b := range s.Boards {
-		if b.ID == s.Board.ID && b.Trouble != nil && b.Standing == string(bootstrap.Wrong) {
-			return p.Warn(*b.Trouble + "; `agent doctor` says what helps")
-		}
-	}
-	return ""
 }
 
 // seedWords describes the failed seeds, unless the board still looks for its fleet: its reason names them then.

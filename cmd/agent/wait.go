@@ -112,15 +112,15 @@ func (a *app) wait(ctx context.Context, what string, timeout time.Duration, done
 	switch {
 	case last != nil && done(*last):
 		if clause := outageClause(*last); clause != "" && hasQuorum(*last) {
-			fmt.Fprint(a.stderr, a.wording().text("agent: wait: warning: "+output.OneLine(clause)+
-				"\n  hint: \"agent wait --for writes\" waits for them\n"))
+			fmt.Fprintf(a.stderr, "agent: wait: warning: %s\n  hint: %s waits for them\n", heard(a.reader(), clause),
+				a.reader().Quoted("agent wait --for writes"))
 		}
 		return nil
 	case a.laptop.unreached() != nil:
 		err := a.laptop.unreached()
 		return exit.New(exit.Timeout, fmt.Errorf("after %v: %w", timeout, err), exit.Of(err).Hint)
 	case last == nil && a.laptop.fleet != nil:
-		return exit.New(exit.Timeout, fmt.Errorf("no board answered for %v", timeout), problem.RemoteNotFound.Remedy().String())
+		return exit.New(exit.Timeout, fmt.Errorf("no board answered for %v", timeout), problem.RemoteNotFound.Remedy())
 	case last == nil:
 		return exit.New(exit.Timeout, fmt.Errorf("no agent answered for %v", timeout),
 			`"agent service status" tells whether it runs`)

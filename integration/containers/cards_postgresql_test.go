@@ -61,6 +61,12 @@ func TestCardsPostgreSQL(t *testing.T) {
 	source.down.Store(false)
 	founder := awaitHeld(t, early...)
 	o.awaitProgress(2, "waiting for "+cardNames(t, []*Board{founder})[0]+" to create the database")
+	for _, b := range early {
+		if events := must(t, b, "agent", "events", "-o", "json"); strings.Contains(events, `"grade": "broken"`) {
+			t.Errorf("a first setup counts as broken: %s", events)
+		}
+		must(t, b, "agent", "doctor")
+	}
 	founder.PowerCut()
 	for _, b := range early {
 		releaseInitdb(b)

@@ -87,6 +87,35 @@ func TestLateDisk(t *testing.T) {
 	staysOff()
 }
 
+func TestStateDirectoryIsALink(t *testing.T) {
+	t.Parallel()
+	f := New(t, 1, installed(t, suite(t)))
+	f.PowerOn()
+	b := f.Board(1)
+	must(t, b, "sh", "-c", "umask 077; agent profile new --cluster lab --boards 1 >"+labProfile)
+	must(t, b, "agent", "join", "--profile", labProfile)
+	must(t, b, "agent", "etcdctl", "put", "before", "kept")
+	const link = "systemctl stop muster && mv /var/lib/muster /srv/disk && ln -s /srv/disk /var/lib/muster && ! systemctl start muster"
+	for _, repair := range []string{
+		"rm /var/lib/muster && mv -T /srv/disk /var/lib/muster", // the start is retried without a command
+		"agent service stop && rm /var/lib/muster && mkdir /var/lib/muster && mount --bind /srv/disk /var/lib/muster && " +
+			"agent service start", // as the hint says
+	} {
+		must(t, b, "sh", "-c", link)
+		t.Log(must(t, b, "sh", "-c", "agent service status; agent doctor; true"))
+		awaitShell(t, b, "agent service status | grep -A9 'last line.*STATE_DIRECTORY' | grep 'symbolic link to /srv/disk'")
+		awaitShell(t, b, "agent doctor -o json | grep agent/state-link")
+		if restarts := must(t, b, "systemctl", "show", "--property=NRestarts", "--value", "muster"); restarts != "0" {
+			t.Errorf("systemd has restarted the agent %s times", restarts)
+		}
+		must(t, b, "sh", "-c", repair)
+		await(t, "the agent runs", f.Boards(), outside.Whole(1, 0))
+		if got := must(t, b, "agent", "etcdctl", "get", "before", "--print-value-only"); got != "kept" {
+			t.Fatalf("the key has the value %q", got)
+		}
+	}
+}
+
 // TestDocumentedMoveToAnSSD types the manual's commands. A container has no disks, so a bind mount stands for the SSD.
 func TestDocumentedMoveToAnSSD(t *testing.T) {
 	t.Parallel()

@@ -103,7 +103,7 @@ func TestRolloutJoinWithoutTLSByMistake(t *testing.T) {
 		must(t, all[i], "sh", "-c", joinEdited, "sh", withoutTLS)
 		await(t, "one more board has restarted", all[i:i+1], restartedSince(before[i:]))
 	}
-	plain := await(t, "every board warns", all, outside.Says("access control is on and shuts the agents out"))
+	plain := await(t, "every board warns", all, outside.Reports("access"))
 	each(t, all, func(b *Board) error {
 		_, err := try(t.Context(), b, "sh", "-c", joinEdited, "sh", "")
 		return err

@@ -1,9 +1,12 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,6 +22,43 @@ const UntilTold = 2 * time.Minute
 func (f *Fleet) AwaitWords(what string, on []*boards.Board, words ...string) {
 	f.T.Helper()
 	f.Within(UntilTold).Await(what, on, outside.Says(words...))
+}
+
+// Witnessed is how old the log position may be that other boards have stored of a member.
+const Witnessed = 30 * time.Second
+
+// Diagnosis is the document of `agent doctor -o json`.
+type Diagnosis struct {
+	Health   outside.Health
+	Findings []outside.Finding
+}
+
+// Doctor runs doctor once. Its exit code must be 1 exactly if something is broken.
+func Doctor(ctx context.Context, on *boards.Board) (d Diagnosis, err error) {
+	out, stderr, code := on.Run(ctx, "doctor", "-o", "json")
+	if err := json.Unmarshal([]byte(out), &d); err != nil || (code == 1) != (d.Findings[0].Grade == "broken") {
+		return d, fmt.Errorf("doctor on %s: exit %d: %s%s", on.Hostname, code, out, stderr)
+	}
+	return d, nil
+}
+
+// AwaitFinding waits until doctor, on each of the boards, finds a problem with this ID or cause that concerns all boards
+// of at. It returns the last one.
+func (f *Fleet) AwaitFinding(on []*boards.Board, code string, at ...*boards.Board) (found outside.Finding) {
+	f.T.Helper()
+	for _, b := range on {
+		f.Within(UntilTold).Eventually("doctor on "+b.Hostname+" finds "+code, func(ctx context.Context) error {
+			d, err := Doctor(ctx, b)
+			for _, found = range d.Findings {
+				if found.Grade != "ok" && (found.Check == code || found.Cause == code) &&
+					!slices.ContainsFunc(at, func(b *boards.Board) bool { return !slices.Contains(found.Boards, b.Hostname) }) {
+					return err
+				}
+			}
+			return cmp.Or(err, fmt.Errorf("%+v", d))
+		})
+	}
+	return found
 }
 
 // AwaitDoctor waits until the doctor says all of these words on every one of the boards.

@@ -10,7 +10,8 @@ import (
 // Status is `agent status -o json` as an outside program would declare it. A pointer is nil where the agent says
 // null, i.e. does not know.
 type Status struct {
-	Board struct {
+	Health Health `json:"health"`
+	Board  struct {
 		ID       string   `json:"id"`
 		Name     string   `json:"name"`
 		Address  *string  `json:"address"`
@@ -24,11 +25,14 @@ type Status struct {
 		Warnings []string `json:"warnings"`
 		Version  string   `json:"version"`
 
-		WarningIDs   []string   `json:"warning_ids"`
-		Since        time.Time  `json:"since"`
-		AgentSince   time.Time  `json:"agent_since"`
-		RestartAsked *time.Time `json:"restart_asked"`
-		Disk         *struct {
+		Cause          string     `json:"cause"`
+		Steps          []Step     `json:"steps"`
+		WarningDetails []Warning  `json:"warning_details"`
+		WarningIDs     []string   `json:"warning_ids"`
+		Since          time.Time  `json:"since"`
+		AgentSince     time.Time  `json:"agent_since"`
+		RestartAsked   *time.Time `json:"restart_asked"`
+		Disk           *struct {
 			P99 float64 `json:"fsync_p99_ms"`
 		} `json:"disk"`
 	} `json:"board"`

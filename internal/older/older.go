@@ -1,5 +1,6 @@
-// Package older reads the sentences of older boards, which send no fields beside them. No other code decides by the
-// words of Muster's messages. The wording here is fixed, because those versions are released. The package is pure.
+// Package older reads sentences that arrive without fields: those of older boards, stored events and plain errors. No
+// other code decides by the words of Muster's messages. The patterns are fixed, because those versions are released. The
+// package is pure.
 package older
 
 import (

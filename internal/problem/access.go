@@ -13,6 +13,7 @@ var (
 	AccessWithoutTLS = cause("access/no-tls", "without TLS (etcd.tls: false) they cannot prove who they are, and do "+
 		"not know whether there is a quorum; join all boards with a profile that has TLS, or switch access control off: "+
 		"`agent etcdctl --user root auth disable`")
-	AccessPeersWithoutTLS = cause("access/peers-no-tls", "without TLS (etcd.tls: false) an agent cannot prove who it "+
-		"is; on {BOARDS}, run `agent join --profile FILE` with a profile that has TLS; writes can stop meanwhile")
+	AccessPeersWithoutTLS = cause("access/peers-no-tls", "without TLS (etcd.tls: false) an agent cannot prove who "+
+		"it is\n[there] on {BOARDS}, run `agent join --profile FILE` with a profile that has TLS; writes can stop "+
+		"meanwhile")
 )

@@ -9,7 +9,7 @@ var (
 		Meaning: "a URL of `rollout.checks` answers on no board" + seeApplications,
 		Remedy:  "read the application's log on a board, and start it again. Muster restarts no application"})
 	NeverAnswered = cause("application/never-answered", "wait if the application is still being set up. Otherwise "+
-		"start it, or correct `rollout.checks` with `agent profile apply FILE`")
+		"start it, or correct `rollout.checks` with `agent profile apply FILE`").graded(Weak)
 
 	ApplicationFailing = warning(Kind{ID: "application/failing", Grade: Weak, Scope: OfCluster,
 		Brief:   "an application has stopped answering on a board",

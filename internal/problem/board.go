@@ -13,7 +13,8 @@ var (
 		Brief: "etcd's variables are ignored",
 		Meaning: "the agent's environment has `ETCD_*` variables, which " +
 			"[have no effect](../start/install.md#the-environment)",
-		Remedy: "remove them from the agent's environment (/etc/default/muster), and run `agent service restart`"})
+		Remedy: "[console] remove them from the agent's environment (/etc/default/muster), and run `agent service " +
+			"restart`"})
 	RebootAutomatic = warning(Kind{ID: "reboot/automatic", Grade: Weak,
 		Brief: "this board may reboot without waiting for its turn",
 		Meaning: "unattended-upgrades may reboot this board out of turn: see " +
@@ -22,8 +23,8 @@ var (
 	RebootRequired = warning(Kind{ID: "reboot/required", Grade: Weak,
 		Brief:   "a required reboot has waited for a week",
 		Meaning: "a required reboot has waited for a week: see [Reboots](../operate/changes.md#automatic-reboots)",
-		Remedy: "`agent reboot` does it when the cluster can spare this board, and `agent reboot --if-required` says why " +
-			"the timer has not"})
+		Remedy: "`agent reboot` does it when the cluster can spare this board\n`agent reboot --if-required` says " +
+			"why the timer has not"})
 
 	LocalEndpoint = warning(Kind{ID: "local-endpoint", Grade: Weak,
 		Brief:   "clients on this board cannot use the local endpoint",

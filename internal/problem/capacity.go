@@ -3,7 +3,8 @@ package problem
 const (
 	seeCapacity    = ": see [Capacity](../operate/maintenance.md#capacity)"
 	shortOfMemory  = "the smallest voter is short of memory"
-	compactHistory = "run `agent etcdctl compact REVISION` with the revision in `agent status`, and shorten etcd.history"
+	compactHistory = "look up the revision in `agent status`\nrun `agent etcdctl compact REVISION`, and shorten " +
+		"etcd.history"
 	neverVoteThere = "name {BOARDS} under `never_vote` in the profile and run `agent profile apply FILE`, so that only " +
 		"larger boards vote"
 )
@@ -15,9 +16,9 @@ var (
 		Meaning: "within the last day the kernel killed etcd on a board for lack of memory: see " +
 			"[Sizing](../start/sizing.md#when-memory-runs-out)",
 		Remedy: FreeMemory.Advice})
-	FreeMemory = cause("memory/free", "end other programs on the board, raise the service's MemoryMax if it has one, or "+
-		"keep less data (`agent delete --compact PREFIX`); a board with too little memory belongs under `never_vote` "+
-		"in the profile")
+	FreeMemory = cause("memory/free", "[repair] end other programs on the board, raise the service's MemoryMax if "+
+		"it has one, or keep less data (`agent delete --compact PREFIX`); a board with too little memory belongs "+
+		"under `never_vote` in the profile")
 
 	MemoryKeys = warning(Kind{ID: "memory/keys", Grade: Weak, Scope: OfCluster, Brief: shortOfMemory,
 		Meaning: "the keys are many for the smallest member's memory" + seeCapacity})
@@ -43,11 +44,12 @@ var (
 		Remedy:  "add a board with as much memory as the voters have, or give a standby more"})
 
 	ShrinkData = cause("memory/much-data", "delete keys with `agent delete --compact PREFIX`, which also drops the "+
-		"history; if most of it is history, "+compactHistory)
-	EnlargeVoters = cause("memory/small-voters", "give the voters more memory")
+		"history\nif most of it is history, "+compactHistory)
+	EnlargeVoters = cause("memory/small-voters", "[repair] give the voters more memory")
 	ReseatSmall   = cause("memory/larger-boards", neverVoteThere+"; without that, a seat moves only when writes are "+
 		"about to be refused")
-	AddLarger = cause("memory/few-larger-boards", "give {BOARDS} more memory; or add {COUNT} with more memory, then "+
+	AddLarger = cause("memory/few-larger-boards", "[repair] give {BOARDS} more memory; or add {COUNT} with more "+
+		"memory, then "+
 		neverVoteThere)
 )
 
@@ -76,13 +78,13 @@ var (
 	DeleteForSpace  = cause("space/delete", "delete keys (`agent delete PREFIX`; only a snapshot from before can undo that)")
 	BoardsMakeRoom  = cause("space/boards-go-on", "the boards do the rest")
 	BoardsEndAlarm  = cause("space/boards-clear", "the boards clear the alarm NOSPACE once there is room")
-	DefragNeedsRoom = cause("space/cramped", "a defragmentation needs room: free as much disk space on {BOARDS} as "+
-		"the database has, plus {MIB} MiB; the boards do the rest")
-	CompactByHand = cause("space/by-order", "run `agent etcdctl compact REVISION` with the revision in "+
-		"`agent status`, and `agent etcdctl defrag --cluster`")
+	DefragNeedsRoom = cause("space/cramped", "[space] a defragmentation needs room: free as much disk space on "+
+		"{BOARDS} as the database has, plus {MIB} MiB; the boards do the rest")
+	CompactByHand = cause("space/by-order", "look up the revision in `agent status`\nrun `agent etcdctl compact "+
+		"REVISION`\nthen run `agent etcdctl defrag --cluster`")
 
-	RaiseQuota       = cause("quota/raise", "raise etcd.quota"+applyQuota)
-	RaiseQuotaTo     = cause("quota/raise-to", "raise etcd.quota to at most {MIB}MiB"+applyQuota)
-	EnlargeThenRaise = cause("quota/memory-first", "give the voters more memory ({BOARD} holds {MIB} MiB of data), and "+
-		"only then raise etcd.quota"+applyQuota)
+	RaiseQuota       = cause("quota/raise", "[repair] raise etcd.quota"+applyQuota)
+	RaiseQuotaTo     = cause("quota/raise-to", "[repair] raise etcd.quota to at most {MIB}MiB"+applyQuota)
+	EnlargeThenRaise = cause("quota/memory-first", "[repair] give the voters more memory ({BOARD} holds {MIB} MiB "+
+		"of data), and only then raise etcd.quota"+applyQuota)
 )

@@ -42,6 +42,10 @@ type Kind struct {
 	Brief   string // a short clause that can follow "but": "the cluster refuses all writes"
 	Meaning string // for the manual's table, in Markdown
 	Remedy  string // the template of the usual remedy
+	// Precaution marks advice about something that has not failed. It does not lower the fleet's health.
+	Precaution bool
+
+	template template
 }
 
 // Cause is one reason for a problem. Several kinds may have the same cause.
@@ -49,6 +53,8 @@ type Cause struct {
 	Code   string
 	Grade  Grade  // replaces the kind's grade, if it is set
 	Advice string // the template of the remedy; "" if waiting is enough
+
+	template template
 }
 
 // The entries enter these lists while the package is initialized. Nothing changes them afterwards.
@@ -67,6 +73,9 @@ func define(class Class, k Kind) *Kind {
 	if k.Class = class; k.Scope == "" {
 		k.Scope = OfBoard
 	}
+	if class != State {
+		k.template = parseTemplate(k.Remedy)
+	}
 	kinds, index[kindKey{class, k.ID}] = append(kinds, &k), &k
 	return &k
 }
@@ -77,7 +86,7 @@ func warning(k Kind) *Kind { return define(Warning, k) }
 func check(k Kind) *Kind { return define(Check, k) }
 
 func cause(code, advice string) *Cause {
-	c := &Cause{Code: code, Advice: advice}
+	c := &Cause{Code: code, Advice: advice, template: parseTemplate(advice)}
 	causes = append(causes, c)
 	return c
 }

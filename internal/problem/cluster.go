@@ -1,11 +1,11 @@
 package problem
 
 // Each board that leaves lowers the number of voters, until the rest is a majority.
-const chooseData = "switch on all voters; if no majority agrees then, choose the data to keep (`agent etcdctl " +
-	"endpoint hashkv --cluster` shows the sides), remove each voter that is gone for good with `agent etcdctl " +
-	"member remove ID`, and run `agent leave` on the boards with other data, one at a time and always from " +
-	"the largest such side; their data is archived, the alarm is cleared once a majority of the rest agrees, and " +
-	"`agent join --profile FILE` brings them back"
+const chooseData = "[power] switch on all voters\nif no majority agrees then, choose the data to keep (`agent " +
+	"etcdctl endpoint hashkv --cluster` shows the sides)\nremove each voter that is gone for good with `agent " +
+	"etcdctl member remove ID`\n[chosen] run `agent leave` on the boards with other data, one at a time and " +
+	"always from the largest such side; their data is archived, and the alarm is cleared once a majority of " +
+	"the rest agrees\n[chosen] `agent join --profile FILE` brings them back"
 
 // Problems of the cluster's members and seats.
 var (
@@ -27,8 +27,8 @@ var (
 	Flapping = warning(Kind{ID: "flapping", Grade: Weak, Scope: OfCluster,
 		Brief:   "a board keeps dropping out",
 		Meaning: "a board [keeps dropping out](../operate/troubleshooting.md#a-board-keeps-dropping-out)",
-		Remedy: "check the power supply and network cable, and read `agent events` there. This warning ends {N} " +
-			"minutes after the last dropout"})
+		Remedy: "[there] check the power supply and network cable, and read `agent events` there. This warning " +
+			"ends {N} minutes after the last dropout"})
 	VotesAnyway = warning(Kind{ID: "never-vote", Grade: Weak,
 		Brief:   "this board is a voter despite its profile",
 		Meaning: "the profile names this board under `never_vote`, but no standby can take its seat",

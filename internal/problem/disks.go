@@ -28,11 +28,16 @@ var (
 	DiskOfPeer = warning(Kind{ID: "disk/peer", Grade: Broken,
 		Brief:   "the disk of another board takes no writes",
 		Meaning: "the disk of another board is full, read-only or hangs",
-		Remedy:  "`agent status` there says what helps"})
+		Remedy:  "[there] `agent status` there says what helps"})
 	DiskRolledBack = warning(Kind{ID: "disk/older", Grade: Broken,
 		Brief:   "acknowledged writes are lost",
 		Meaning: "acknowledged writes may be lost: a disk is older than what others remember",
 		Remedy:  "no other board holds its data, so what was written since is lost unless the newer disk is put back"})
+	DiskReverted = warning(Kind{ID: "disk/reverted", Grade: Weak,
+		Brief:   "this board's disk has lost writes",
+		Meaning: "this board started with older data than other boards remember; ends after a day, or when the agent restarts",
+		Remedy: "unless you put an old image back, the likely cause is a worn SD card that loses writes when the power " +
+			"goes off\n[repair] replace the card while the other voters are healthy"})
 	RunDirectoryFull = warning(Kind{ID: "disk/run", Grade: Weak,
 		Brief:   "this board's run directory is full",
 		Meaning: "`/run` is full",
@@ -40,15 +45,16 @@ var (
 	ArchiveLarge = warning(Kind{ID: "archive", Grade: Weak,
 		Brief:   "the archive takes too much of the disk",
 		Meaning: "the archive fills the disk",
-		Remedy:  "look at {DIRECTORY} ({ENTRIES}), and remove what you do not need"})
+		Remedy: "[discard] look at {DIRECTORY} ({ENTRIES}), and remove what you do not need; Muster keeps these " +
+			"entries because they may hold the only copy of some writes"})
 )
 
 const spareEtcdsFiles = "; leave etcd's own files alone; the board continues automatically"
 
 // What a full disk lacks.
 var (
-	NoBlocks = cause("disk/no-blocks", "make room on the disk: blocks reserved for root do not count, and a deleted "+
-		"file takes room until the program that has it open ends"+spareEtcdsFiles)
+	NoBlocks = cause("disk/no-blocks", "[space] make room on the disk: blocks reserved for root do not count, and "+
+		"a deleted file takes room until the program that has it open ends"+spareEtcdsFiles)
 	NoInodes = cause("disk/no-inodes", "it holds too many files, whatever their size: delete some; as root, "+
 		"`du --inodes -xS -t 5000 MOUNT` lists the directories with the most (MOUNT is usually /)"+spareEtcdsFiles)
 	OverDiskQuota = cause("disk/quota", "raise the disk quota of the agent's user or of its state directory"+

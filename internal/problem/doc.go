@@ -8,7 +8,10 @@
 //	problem.Access.Found(fault).Because(problem.AccessWithoutTLS.Remedy())
 //
 // A remedy is a template. Its placeholders are capitals in braces, such as {BOARD}, and take the values in the order in
-// which they first occur. A line break parts two steps.
+// which they first occur. Each line is a [Step] with at most one command, which stands in quotes or after a colon and
+// two spaces. A [Tag] in square brackets says where the step is taken, or what it asks for:
+//
+//	"[there power] switch {BOARD} on\n[last-resort] if it is gone for good, run `agent forget {BOARD}`"
 //
 // A problem travels with its fields, so that a reader can grade a kind of a later version. Code decides by these fields
 // and never by a sentence, which may be reworded at any time.

@@ -3,5 +3,5 @@ package problem
 // FewVoters is doctor's finding of a cluster that has less margin than its profile asks for.
 var FewVoters = check(Kind{ID: "voters", Grade: Weak, Scope: OfCluster,
 	Meaning: "fewer voters work than the profile asks for",
-	Remedy: "standbys take free seats by themselves; if this lasts, switch on or add a board\n" +
+	Remedy: "[power] standbys take free seats by themselves; if this lasts, switch on or add a board\n[chosen] " +
 		"`agent status` on a voter says what the fleet waits for"})

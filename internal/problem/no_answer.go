@@ -3,7 +3,7 @@ package problem
 // Why a command reaches no agent, or one that cannot serve it.
 var (
 	AgentSilent = cause("agent/silent",
-		`is it running? "systemctl status muster" tells; "agent join --profile FILE" starts it`)
+		"is it running? \"systemctl status muster\" tells\n\"agent join --profile FILE\" starts it")
 	SocketForbidden = cause("agent/socket",
 		"run it as root, or as a member of the group _muster; for root, put sudo before the command")
 	NeedsRoot       = cause("order/root", "run it as root")

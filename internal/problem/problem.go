@@ -15,6 +15,8 @@ type Problem struct {
 	Fault  string // what is wrong, with the facts, and without the remedy
 	Keys   string // the profile's keys that it is about, parted by spaces
 	Remedy Remedy
+
+	Precaution bool // as in [Kind]
 }
 
 // Found returns an occurrence with the usual remedy, whose placeholders take the values. An empty fault is no problem.
@@ -22,8 +24,8 @@ func (k *Kind) Found(fault string, values ...string) Problem {
 	if fault == "" {
 		return Problem{}
 	}
-	return Problem{ID: k.ID, Grade: k.Grade, Scope: k.Scope, Brief: k.Brief, Fault: fault,
-		Remedy: Remedy{steps: fill(k.Remedy, values)}}
+	return Problem{ID: k.ID, Grade: k.Grade, Scope: k.Scope, Brief: k.Brief, Fault: fault, Precaution: k.Precaution,
+		Remedy: Remedy{steps: k.template.fill(values)}}
 }
 
 // Fine returns the result of a check that has found nothing wrong.
@@ -53,13 +55,16 @@ func (p Problem) Briefly(clause string) Problem {
 	return p
 }
 
-// On names the board at fault by its ID.
+// On names the board at fault by its ID. The steps with the tag [There] are taken on that board.
 func (p Problem) On(board string) Problem {
 	if p.ID != "" {
-		p.Board = board
+		p.Board, p.Remedy = board, p.Remedy.At(board)
 	}
 	return p
 }
+
+// At is [Remedy.At] for the problem's remedy.
+func (p Problem) At(boards ...string) Problem { return p.Because(p.Remedy.At(boards...)) }
 
 // About names the profile's keys that the problem is about.
 func (p Problem) About(keys ...string) Problem {
@@ -71,7 +76,7 @@ func (p Problem) About(keys ...string) Problem {
 
 // Text returns the fault and the remedy as one sentence. Released versions split it at the first semicolon.
 func (p Problem) Text() string {
-	if p.Remedy.steps == "" {
+	if p.Remedy.steps == (Steps{}) {
 		return p.Fault
 	}
 	return p.Fault + "; " + p.Remedy.String()

@@ -7,7 +7,7 @@ import (
 
 func TestRemedy(t *testing.T) {
 	of := func(advice string, values ...string) Remedy {
-		return (&Cause{Code: advice, Advice: advice}).Remedy(values...)
+		return Hint(advice, values...)
 	}
 	for name, c := range map[string]struct {
 		remedy Remedy
@@ -20,15 +20,15 @@ func TestRemedy(t *testing.T) {
 		"a profile's own brace": {of("set `hostname: lab-{id}`", "x"), []string{"set `hostname: lab-{id}`"}},
 		"steps":                 {of("one\ntwo").Then(of("")).Then(of("three")), []string{"one", "two", "three"}},
 	} {
-		if got := c.remedy.Steps(); !slices.Equal(got, c.want) {
+		if got := c.remedy.Steps().Lines(); !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
 }
 
 func TestFound(t *testing.T) {
-	kind := Kind{ID: "disk", Grade: Weak, Remedy: "make room on {BOARD}"}
-	grave := Cause{Code: "read-only", Grade: Broken, Advice: "read the log\nchange the card"}
+	kind := Kind{ID: "disk", Grade: Weak, template: parseTemplate("make room on {BOARD}")}
+	grave := Cause{Code: "read-only", Grade: Broken, template: parseTemplate("read the log\nchange the card")}
 	for _, c := range []struct {
 		problem     Problem
 		text, cause string

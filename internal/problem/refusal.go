@@ -45,7 +45,8 @@ type Fields struct {
 	Grade  Grade    `json:"grade"`
 	Board  string   `json:"board,omitempty"`
 	Cause  string   `json:"cause,omitempty"`
-	Remedy []string `json:"remedy,omitempty"`
+	Remedy []string `json:"remedy,omitempty"` // the texts of Steps, which is all that 0.3.0 sends and reads
+	Steps  Steps    `json:"steps,omitzero"`
 }
 
 // Fields returns the part of the problem that its sentence does not tell; nil for no problem.
@@ -53,7 +54,8 @@ func (p Problem) Fields() *Fields {
 	if p.ID == "" {
 		return nil
 	}
-	return &Fields{ID: p.ID, Grade: p.Grade, Board: p.Board, Cause: p.Remedy.cause, Remedy: p.Remedy.Steps()}
+	return &Fields{ID: p.ID, Grade: p.Grade, Board: p.Board, Cause: p.Remedy.cause, Remedy: p.Remedy.steps.Lines(),
+		Steps: p.Remedy.steps}
 }
 
 // Refusal puts a refusal together again from its sentence and its fields, which are nil if an older version sent it.
@@ -61,7 +63,7 @@ func (f *Fields) Refusal(text string) Problem {
 	if f == nil || f.ID == "" || text == "" {
 		return OrderRefused.Found(text)
 	}
-	r := Remedy{cause: f.Cause, steps: strings.Join(f.Remedy, stepEnd)}
+	r := Received(f.Cause, strings.Join(f.Remedy, "; "), f.Steps)
 	fault, _ := strings.CutSuffix(text, "; "+r.String())
 	return Problem{ID: f.ID, Grade: f.Grade, Scope: OfBoard, Board: f.Board, Fault: fault, Remedy: r}
 }

@@ -7,7 +7,7 @@ import (
 )
 
 func TestRefusalSurvivesItsJourney(t *testing.T) {
-	wait := &Cause{Code: "busy", Advice: "wait for {BOARD}; or not\ntry again"}
+	wait := &Cause{Code: "busy", template: parseTemplate("wait for {BOARD}; or not\ntry again")}
 	for _, p := range []Problem{{}, OrderRefused.Found("no; really"),
 		OrderRefused.Found("a; b are busy").Because(wait.Remedy("a")).On("id")} {
 		if got := p.Fields().Refusal(p.Text()); got != p {

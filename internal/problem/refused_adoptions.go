@@ -3,9 +3,9 @@ package problem
 // Why a member is not adopted, given back or ejected.
 var (
 	AdoptByMigration = cause("adopt/migrate",
-		"stop the clients, save a snapshot with etcdctl, and stop and disable the old servers\nthen run `agent join "+
-			"--profile FILE` on every board, with `tls: true` in the profile, and `agent recover --from FILE` with the "+
-			"snapshot on one\nkeys, revisions, leases, users and roles stay")
+		"stop the clients, save a snapshot with etcdctl, and stop and disable the old servers\n[chosen] then run "+
+			"`agent join --profile FILE` on every board, with `tls: true` in the profile\nthen run `agent recover "+
+			"--from FILE` with the snapshot on one\nkeys, revisions, leases, users and roles stay")
 	AdoptNeedsNoLogin = cause("adopt/login",
 		"run `etcdctl --endpoints {URL} --user root auth disable`\nusers, roles and passwords stay, and `agent "+
 			"access on` enables it again once the adopted cluster speaks https\nuntil then everybody who reaches a "+
@@ -13,8 +13,8 @@ var (
 	AdoptMoreVoters = cause("adopt/voters",
 		"write `voters: {NUMBER}` in the profile, and no less than that for `boards`\nseats can be given up later")
 	AdoptMemberSilent = cause("adopt/silent",
-		"start it, or remove it from the cluster with `etcdctl member remove {MEMBER}`\nif `agent adopt` was "+
-			"interrupted on its board, run it there first")
+		"start it, or remove it from the cluster with `etcdctl member remove {MEMBER}`\n[mention] if `agent adopt` "+
+			"was interrupted on its board, run it there first")
 	AdoptOldKeys = cause("adopt/v2-keys",
 		"copy them to the present API first (`etcdctl migrate --data-dir DIR` of etcd 3.4 or older, on each stopped "+
 			"member), then switch off --enable-v2")
@@ -28,7 +28,7 @@ var (
 		"`etcdctl endpoint hashkv --cluster` shows it\nremove the member that is wrong and add it again")
 	AdoptRaiseLimit = cause("adopt/limit", "write `{KEY}: {VALUE}` under `etcd:` in the profile, on every board")
 	AdoptShrink     = cause("adopt/shrink",
-		"make it smaller with `etcdctl compact REVISION` and `etcdctl defrag --cluster`")
+		"make it smaller with `etcdctl compact REVISION`\nthen run `etcdctl defrag --cluster`")
 	AdoptWithTLS = cause("adopt/tls",
 		"write `tls: true` under `etcd:` in the profile, and give the clients certificates")
 	AdoptOpenly     = cause("adopt/open", "to open the keys on purpose, first let the old server listen at {URL}")
@@ -55,7 +55,7 @@ var (
 	UndoTooLate       = cause("adopt/finish-others", "run `{ADOPT}` on the boards that are not adopted yet")
 	UndoImpossible    = cause("adopt/finish",
 		"run `{ADOPT}`\nif this member's data is beyond repair, run `agent etcdctl member remove {MEMBER}` on "+
-			"another board, then --undo and `agent join --profile FILE` here")
+			"another board\nthen --undo and `agent join --profile FILE` on this board")
 	EjectInstead   = cause("adopt/finished", "`agent eject` leaves an adopted member to a stock etcd")
 	NothingChanged = cause("order/nothing-changed", "nothing was changed")
 	EjectStandby   = cause("eject/standby", "\"agent leave\" takes it out of the fleet")

@@ -2,7 +2,7 @@ package problem
 
 // Why the agent refuses an order.
 var (
-	SnapshotElsewhere = cause("recover/newer-snapshot", "run `agent recover --from SNAPSHOT` there")
+	SnapshotElsewhere = cause("recover/newer-snapshot", "[there] run `agent recover --from SNAPSHOT` there")
 	DataWithoutState  = cause("claim/data-alone",
 		"put the whole state directory of that board here, not the data directory alone")
 	VotersUnwell = cause("leave/voters-unwell",
@@ -10,7 +10,7 @@ var (
 	YieldUseless  = cause("yield/useless", "`agent explain` says what this board waits for")
 	LeaveInstead  = cause("yield/working", "to take it out run `agent leave`")
 	InAMinute     = cause("order/too-early", "try again in a minute")
-	LeaveThere    = cause("forget/on", "to take it out, run `agent leave` there")
+	LeaveThere    = cause("forget/on", "[there] to take it out, run `agent leave` there")
 	AgentLingers  = cause("forget/agent-runs", "end that agent, or switch the board off")
 	StatusSaysWhy = cause("see/status", "`agent status` says why")
 	SeatHeld      = cause("forget/seated",
@@ -25,12 +25,12 @@ var (
 	RecoverAgain     = cause("recover/source-silent", "run `agent recover` again")
 	ExpelThere       = cause("expel/no-answer", "run the command there")
 	VotersTooMany    = cause("seat/too-many",
-		"to get there, run `agent leave` on the boards that should give up their seats")
+		"[chosen] to get there, run `agent leave` on the boards that should give up their seats")
 	AlarmNamesMember = cause("see/alarms", "`agent etcdctl alarm list` names the member")
-	AskDoctor        = cause("page/doctor", "`agent doctor` says why, and what helps.")
+	AskDoctor        = cause("page/doctor", "`agent doctor` says why, and what helps")
 	// This one stands in for the remedy of a refusal that has none, or that an older agent has sent.
 	OrderChangedNothing = cause("order/refused",
-		`this order changed nothing; "agent explain" and "agent members" tell more`)
+		"this order changed nothing; \"agent explain\" tells more")
 	LastSnapshot = cause("snapshot/last",
 		"take a newer one first, or, if that cluster no longer exists, delete the two files of the snapshot by hand")
 )
@@ -45,7 +45,7 @@ var (
 	OtherFleetAtBoot = cause("join/other-fleet-at-boot",
 		"remove the file if this board stays where it is\nelse give the board an empty state directory")
 	UnitMasked       = cause("service/masked", "\"systemctl unmask {UNIT}\" ends that")
-	UnitOfPackage    = cause("service/package", "use apt: \"apt install muster\" or \"apt remove muster\"")
+	UnitOfPackage    = cause("service/package", "[mention] use apt: \"apt install muster\" or \"apt remove muster\"")
 	UnitOfOthers     = cause("service/foreign", "remove it the way it was installed")
 	UnitInTheWay     = cause("service/in-the-way", "move it away if it is not needed")
 	ProgramMisplaced = cause("service/program",

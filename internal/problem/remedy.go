@@ -2,8 +2,6 @@ package problem
 
 import (
 	"cmp"
-	"regexp"
-	"slices"
 	"strings"
 )
 
@@ -11,15 +9,12 @@ import (
 type Remedy struct {
 	cause string
 	grade Grade
-	steps string // parted by stepEnd; a string keeps Remedy comparable
+	steps Steps
 }
-
-// stepEnd cannot occur in a path or a name, as a line break can.
-const stepEnd = "\x00"
 
 // Remedy returns the cause's remedy, whose placeholders take the values.
 func (c *Cause) Remedy(values ...string) Remedy {
-	return Remedy{cause: c.Code, grade: c.Grade, steps: fill(c.Advice, values)}
+	return Remedy{cause: c.Code, grade: c.Grade, steps: c.template.fill(values)}
 }
 
 // Text returns a fault and the cause's remedy as one sentence, for an error or a line that carries no fields.
@@ -27,8 +22,30 @@ func (c *Cause) Text(fault string, values ...string) string {
 	return Problem{Fault: fault, Remedy: c.Remedy(values...)}.Text()
 }
 
-// Relayed returns a remedy that another board or process has taken from its own catalogue, and sent as text.
-func Relayed(cause, text string) Remedy { return Remedy{cause: cause, steps: text} }
+// Received returns a remedy that another board or process has taken from its own catalogue. Versions up to 0.3.0 send
+// only the text.
+func Received(cause, text string, steps Steps) Remedy {
+	if steps == (Steps{}) && text != "" {
+		steps = steps.With(Step{Text: text, Tags: string(Prose)})
+	}
+	return Remedy{cause: cause, steps: steps}
+}
+
+// Relayed is [Received] for a remedy that travels only as text.
+func Relayed(cause, text string) Remedy { return Received(cause, text, Steps{}) }
+
+// Hint returns the remedy for a command's own error, which has no entry in the catalogue. The template must be a constant.
+func Hint(template string, values ...string) Remedy {
+	return Remedy{steps: parseTemplate(template).fill(values)}
+}
+
+// Note returns a remedy that reads the same everywhere. Unlike a template, the text may contain the user's words.
+func Note(text string) (r Remedy) {
+	for line := range strings.Lines(text) {
+		r.steps = r.steps.With(Step{Text: strings.TrimSpace(line)})
+	}
+	return r
+}
 
 // Cause returns the code of the cause; "" for a kind's usual remedy.
 func (r Remedy) Cause() string { return r.cause }
@@ -36,49 +53,32 @@ func (r Remedy) Cause() string { return r.cause }
 // Then appends the steps of a further remedy. The first cause stays.
 func (r Remedy) Then(next Remedy) Remedy {
 	return Remedy{cause: cmp.Or(r.cause, next.cause), grade: cmp.Or(r.grade, next.grade),
-		steps: strings.Join(append(r.Steps(), next.Steps()...), stepEnd)}
+		steps: r.steps.With(next.steps.All()...)}
+}
+
+// After puts the steps of another remedy first. The cause stays.
+func (r Remedy) After(first Remedy) Remedy {
+	r.steps = first.Then(r).steps
+	return r
 }
 
 // Or appends an alternative. The first cause stays.
 func (r Remedy) Or(other Remedy) Remedy {
-	if r.steps != "" && other.steps != "" {
-		other.steps = "or " + other.steps
+	if steps := other.steps.All(); r.steps != (Steps{}) && len(steps) > 0 {
+		steps[0].Text = "or " + steps[0].Text
+		other.steps = Steps{}.With(steps...)
 	}
 	return r.Then(other)
 }
 
-// Steps returns one line for each step.
-func (r Remedy) Steps() []string {
-	if r.steps == "" {
-		return nil
-	}
-	return strings.Split(r.steps, stepEnd)
+// At names the boards on which the steps with the tag [There] are taken, by their IDs.
+func (r Remedy) At(boards ...string) Remedy {
+	r.steps = r.steps.At(boards...)
+	return r
 }
 
-// String returns the steps as one sentence.
-func (r Remedy) String() string { return strings.Join(r.Steps(), "; ") }
+// Steps returns the steps.
+func (r Remedy) Steps() Steps { return r.steps }
 
-// commandMark parts a step's label from a command that takes the rest of the step.
-const commandMark = ":  "
-
-// Command splits a step of the form "on BOARD:  COMMAND", whatever the words of its label.
-func Command(step string) (label, command string, found bool) { return strings.Cut(step, commandMark) }
-
-var placeholder = regexp.MustCompile(`\{[A-Z_]+\}`)
-
-// fill replaces the placeholders in one pass, so that a value stays text. One without a value shows its name.
-func fill(template string, values []string) string {
-	if template = strings.ReplaceAll(template, "\n", stepEnd); !strings.Contains(template, "{") {
-		return template
-	}
-	var names []string
-	return placeholder.ReplaceAllStringFunc(template, func(name string) string {
-		if !slices.Contains(names, name) {
-			names = append(names, name)
-		}
-		if i := slices.Index(names, name); i < len(values) {
-			return values[i]
-		}
-		return strings.Trim(name, "{}")
-	})
-}
+// String returns the steps as one sentence, for a board's console.
+func (r Remedy) String() string { return strings.Join(r.steps.Lines(), "; ") }

@@ -2,8 +2,8 @@ package problem
 
 const (
 	seeHalts       = ": see [Rollouts](../operate/changes.md#when-a-rollout-halts)"
-	resumeOrCancel = "`agent rollout resume` frees the lock and lets the next board go; `agent rollout cancel` frees it " +
-		"and stops the change"
+	resumeOrCancel = "`agent rollout resume` frees the lock and lets the next board go\n`agent rollout cancel` " +
+		"frees it and stops the change"
 	lookAtBoard = "look at {BOARD}; the rollout goes on by itself if it returns healthy; otherwise "
 )
 
@@ -14,14 +14,16 @@ var (
 		Meaning: "nothing more rolls until you act" + seeHalts})
 	LockStuck        = cause("rollout/lock", resumeOrCancel)
 	HolderGone       = cause("rollout/holder-gone", lookAtBoard+resumeOrCancel)
-	UpgradeLostBoard = cause("rollout/board-lost", lookAtBoard+"`agent rollout resume` lets the next board go, and "+
+	UpgradeLostBoard = cause("rollout/board-lost", lookAtBoard+"`agent rollout resume` lets the next board go\n"+
 		"`agent rollout cancel` stops the change")
-	LockHeldLong = cause("rollout/lock-held-long", "`agent rollout` on {BOARD} says why")
+	ForgetLostBoard = cause("rollout/forget", "[last-resort] if it is gone for good, `agent forget {BOARD}` lets the rollout "+
+		"continue, and keeps that board from halting another")
+	LockHeldLong = cause("rollout/lock-held-long", "[there] `agent rollout` on {BOARD} says why")
 	// To cancel would take back a change that works. To upgrade only the leader would pass the leadership on.
 	RolloutNotEnded = cause("rollout/not-ended", "the leader's agent ends the rollout once all voters are healthy; "+
-		"`agent status` names those that are not; if all are, run `agent upgrade FILE.deb` on every voter")
-	NoBoardBegins = cause("rollout/none-begins", "`agent rollout` on {BOARDS} says why no board begins; the rollout "+
-		"goes on by itself once that is mended; `agent rollout cancel` stops the change")
+		"`agent status` names those that are not\n[chosen] if all are, run `agent upgrade FILE.deb` on every voter")
+	NoBoardBegins = cause("rollout/none-begins", "[there] `agent rollout` on {BOARDS} says why no board begins; "+
+		"the rollout goes on by itself once that is mended\n`agent rollout cancel` stops the change")
 
 	RolloutConfirm = warning(Kind{ID: "rollout/confirm", Grade: Weak, Scope: OfCluster,
 		Brief:   "an upgrade waits for confirmation",
@@ -31,12 +33,12 @@ var (
 	RolloutFailed = warning(Kind{ID: "rollout/failed", Grade: Weak, Scope: OfCluster,
 		Brief:   "a change was taken back",
 		Meaning: "a change was taken back",
-		Remedy:  "`agent doctor` says why. Order a corrected change, or clear this with `agent rollout resume`"})
+		Remedy:  "`agent doctor` says why\norder a corrected change, or clear this with `agent rollout resume`"})
 	NotTaken       = cause("rollout/not-taken", "no other board takes it")
-	SettingsFailed = cause("rollout/settings-failed", "correct the file and run `agent profile apply FILE` again, or "+
-		"clear this report with `agent rollout resume`")
-	SettingsDoubted = cause("rollout/settings-doubted", "if the power, network or disk of {BOARD} was at fault, mend "+
-		"that, else correct the file\nthen run `agent profile apply FILE` again, or clear this report with "+
+	SettingsFailed = cause("rollout/settings-failed", "correct the file and run `agent profile apply FILE` again\n"+
+		"or clear this report with `agent rollout resume`")
+	SettingsDoubted = cause("rollout/settings-doubted", "if the power, network or disk of {BOARD} was at fault, "+
+		"mend that, else correct the file\nthen run `agent profile apply FILE` again\nor clear this report with "+
 		"`agent rollout resume`")
 	PackageFailed = cause("rollout/package-failed", "install a corrected version, or run `agent rollout resume`, which "+
 		"clears this report and allows this version again")

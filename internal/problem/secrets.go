@@ -8,11 +8,12 @@ var (
 		Remedy:  "until then the former secret works as well"})
 	SecretAwaitsFinish = cause("secret/unfinished",
 		"once no application needs the old certificates, `agent rotate --finish` gives it up")
-	SecretAwaitsVoter = cause("secret/voter-missing", "switch {BOARD} on\nif it is gone for good, "+
-		"`agent etcdctl member remove {MEMBER}` lets the other boards change the secret without it")
-	SecretAwaitsDisk = cause("secret/disk", "fix the disk of {BOARD}, or switch {BOARD} off")
-	SecretLost       = cause("secret/lost", "if it belongs to the fleet, run `agent join --profile FILE --instead` here with "+
-		"the present profile, which `agent profile show --join-only --out FILE` writes on the other boards")
+	SecretAwaitsVoter = cause("secret/voter-missing", "[there power] switch {BOARD} on\n[last-resort] if it is "+
+		"gone for good, `agent etcdctl member remove {MEMBER}` lets the other boards change the secret without it")
+	SecretAwaitsDisk = cause("secret/disk", "[there repair] fix the disk of {BOARD}, or switch {BOARD} off")
+	SecretLost       = cause("secret/lost", "if it belongs to the fleet, run `agent join --profile FILE --instead` "+
+		"on this board with the present profile\n[anywhere] `agent profile show --join-only --out FILE` writes "+
+		"that on the other boards")
 )
 
 // Refusals of orders that change the secret.
@@ -33,7 +34,7 @@ var (
 	ExpelUnknown    = cause("expel/unknown", "`agent status` lists the names, but a standby that has been off since "+
 		"this agent started may be known only by its ID")
 	ExpelOnOlder = cause("expel/older", "run the command on one of them, such as {BOARD}")
-	ExpelAlone   = cause("expel/alone", "switch one on, and run the command there")
+	ExpelAlone   = cause("expel/alone", "[power] switch one on, and run the command there")
 )
 
 // Problems of the certificates of boards and applications.
@@ -41,13 +42,13 @@ var (
 	Certificates = check(Kind{ID: "certificates", Grade: Broken,
 		Meaning: "certificates that are invalid, cannot be renewed or end with the former secret, and those issued " +
 			"with `--out` that expire within 14 days"})
-	RenewalFails = cause("certificate/renewal", "check that its disk is writable and has free space; the agent there "+
-		"retries automatically")
-	BoardCertificateExpired = cause("certificate/expired", "on {BOARD}:  agent service restart --now")
-	CertificateClock        = cause("certificate/clock", "on {BOARD}:  timedatectl set-ntp true")
+	RenewalFails = cause("certificate/renewal", "[space] check that its disk is writable and has free space; the "+
+		"agent there retries automatically")
+	BoardCertificateExpired = cause("certificate/expired", "[there] on {BOARD}:  agent service restart --now")
+	CertificateClock        = cause("certificate/clock", "[there] on {BOARD}:  timedatectl set-ntp true")
 	// FLAGS are those of the certificate at hand. Without --role the application keeps its roles.
 	IssueAgain = cause("certificate/ends",
-		"agent cert issue {NAME} --out {DIR}{FLAGS}\nthen copy the new files to where {NAME} runs").graded(Weak)
+		"issue it again:  agent cert issue {NAME} --out {DIR}{FLAGS}\nthen copy the new files to where {NAME} runs").graded(Weak)
 	RevokeUnused = cause("certificate/unused", "if {NAME} is no longer in use:  agent cert revoke {NAME}")
 
 	AccessRefused    = refusal("access")

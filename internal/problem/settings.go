@@ -9,17 +9,18 @@ var (
 		Meaning: "the installed profile is missing, unreadable, wrong or another fleet's; the board uses the last one " +
 			"that worked",
 		Remedy: "`agent join --profile FILE` puts this fleet's profile in place"})
-	ProfileDeleted = cause("profile/deleted", "`agent join --profile FILE` puts it back, `agent leave` takes this board "+
-		"out of its fleet")
-	ProfileMistakes = cause("profile/mistakes", "`agent profile check {FILE}` lists every mistake, "+
-		"`agent join --profile FILE` puts a good profile in place")
+	ProfileDeleted = cause("profile/deleted", "`agent join --profile FILE` puts it back\n`agent leave` takes this "+
+		"board out of its fleet")
+	ProfileMistakes = cause("profile/mistakes", "`agent profile check {FILE}` lists every mistake\n`agent join "+
+		"--profile FILE` puts a good profile in place")
 	ProfileNoneLeft = cause("profile/none-left", "`agent profile check {FILE}` tells why")
 	ProfileMended   = cause("profile/mended", "`agent service restart` applies it")
 
 	ProfileEdited = warning(Kind{ID: "profile/edited", Grade: Weak,
 		Brief:   "the profile file was edited and is not in force",
 		Meaning: "the profile file was edited and is not in force",
-		Remedy:  "`agent service restart` applies it on this board; `agent profile apply {FILE}` applies it on all boards"})
+		Remedy: "`agent service restart` applies it on this board\n`agent profile apply {FILE}` applies it on all " +
+			"boards"})
 	ProfileUnknownKey = warning(Kind{ID: "profile/unknown-key", Grade: Weak,
 		Brief:   "the profile has an unknown key",
 		Meaning: "the installed profile has a key that this version does not know, and ignores",
@@ -38,7 +39,7 @@ var (
 
 const (
 	applyOneProfile = "give all boards one and the same profile, with `agent profile apply FILE` on any of them"
-	joinOneProfile  = "give all boards one and the same profile, with `agent join --profile FILE` on each"
+	joinOneProfile  = "[chosen] give all boards one and the same profile, with `agent join --profile FILE` on each"
 )
 
 // Differences between the boards' settings. A rollout cannot change the ports or TLS.
@@ -63,5 +64,6 @@ var (
 		Meaning: "other boards run with another value of a key that `profiles` does not cover: see " +
 			"[Changing settings](../operate/changes.md#when-boards-differ)",
 		Remedy: "`agent profile apply FILE` gives all boards the values of one file"})
-	KeyDoesNotRoll = cause("settings/fixed", "run `agent join --profile FILE` with one and the same file on each board")
+	KeyDoesNotRoll = cause("settings/fixed", "[chosen] run `agent join --profile FILE` with one and the same file "+
+		"on each board")
 )

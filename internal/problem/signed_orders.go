@@ -1,7 +1,7 @@
 package problem
 
-const addOwnerKey = "add the owner's public key to `owner_keys` in the profile, and run `agent join --profile FILE` " +
-	"with it on each board"
+const addOwnerKey = "[chosen] add the owner's public key to `owner_keys` in the profile, and run `agent join " +
+	"--profile FILE` with it on each board"
 
 // Why a signed order does not count.
 var (
@@ -13,16 +13,17 @@ var (
 	OrderForOthers   = cause("signed/other-cluster", "sign it with --cluster {CLUSTER}")
 
 	RootLacksProfile  = cause("root/no-profile", "`agent join --profile FILE` puts the profile in place")
-	ProfileNotRoots   = cause("root/profile-writable", "run `chown root {PATH}` and `chmod go-w {PATH}`")
+	ProfileNotRoots   = cause("root/profile-writable", "run `chown root {PATH}`\nthen run `chmod go-w {PATH}`")
 	RootProfileFlawed = cause("root/profile-flawed", "`agent profile check {FILE}` says why")
 )
 
 // Why a board cannot follow a signed order.
 var (
-	TakesNoOrders    = cause("signed/older-version", "upgrade it with apt first, or see what `agent status` says there")
+	TakesNoOrders = cause("signed/older-version", "[there] upgrade it with apt first, or see what `agent "+
+		"status` says there")
 	OrderLacksNew    = cause("signed/no-package", "sign it again with that package behind --new")
 	OrderLacksOld    = cause("signed/no-way-back", "sign it again with that package behind --from")
-	DowngradeByHand  = cause("signed/downgrade", "run `agent upgrade FILE.deb` with the older package there")
+	DowngradeByHand  = cause("signed/downgrade", "[there] run `agent upgrade FILE.deb` with the older package there")
 	OrderNeedsRoom   = cause("signed/no-room", "make room on that disk")
 	PackageNotStored = cause("signed/not-stored", "make room on this board's disk")
 	PackageNotSent   = cause("signed/no-source",

@@ -221,7 +221,8 @@ func handMade(s source) (faults []string) {
 			case *ast.KeyValueExpr:
 				made = isHint(n.Key, n.Value)
 			case *ast.CallExpr:
-				made = name(n.Fun) == "problem.Relayed" && firstString(n) != ""
+				made = (name(n.Fun) == "problem.Relayed" || name(n.Fun) == "problem.Received") && firstString(n) != "" ||
+					(name(n.Fun) == "problem.Hint" || name(n.Fun) == "problem.Note") && !strings.HasPrefix(s.path, "cmd/")
 			}
 			if made {
 				faults = append(faults, s.at(n)+": take this from an entry in internal/problem")

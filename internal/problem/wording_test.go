@@ -5,11 +5,12 @@ import (
 	"go/token"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 )
 
 var (
-	search   = regexp.MustCompile(`^strings\.(Contains|HasPrefix|HasSuffix|Cut|CutPrefix|CutSuffix|Index)$`)
+	search   = regexp.MustCompile(`^strings\.(Contains|HasPrefix|HasSuffix|Cut|CutPrefix|CutSuffix|Index|Replace|ReplaceAll)$`)
 	sentence = regexp.MustCompile(`(^|\.)([Ww]hy|[Hh]int|[Hh]elp|[Ff]ault|[Rr]emedy|Text|Message)$`)
 )
 
@@ -36,10 +37,10 @@ func searchesForWords(s source) (faults []string) {
 	return faults
 }
 
-func TestOneFileReadsSentences(t *testing.T) {
+func TestOnePackageReadsSentences(t *testing.T) {
 	_, rest := product(t)
 	for _, s := range rest {
-		if s.path != "internal/older/older.go" {
+		if !strings.HasPrefix(s.path, "internal/older/") {
 			for _, fault := range searchesForWords(s) {
 				t.Error(fault)
 			}

@@ -21,12 +21,13 @@ const (
 
 // Progress is how far the fleet's rollout is, as one board sees it. Its JSON is part of the status.
 type Progress struct {
-	State  State   `json:"state"`
-	Text   string  `json:"text"`
-	Hint   string  `json:"hint,omitempty"`
-	Cause  string  `json:"cause,omitempty"` // the code of the hint
-	Kind   *Kind   `json:"kind"`            // nil while idle
-	Holder *string `json:"holder"`          // the name of the board with the lock; nil: it is free, or not known
+	State  State         `json:"state"`
+	Text   string        `json:"text"`
+	Hint   string        `json:"hint,omitempty"`
+	Cause  string        `json:"cause,omitempty"` // the code of the hint
+	Steps  problem.Steps `json:"steps,omitzero"`  // the hint as data
+	Kind   *Kind         `json:"kind"`            // nil while idle
+	Holder *string       `json:"holder"`          // the name of the board with the lock; nil: it is free, or not known
 	// HeldFor counts from when this board first saw that holder.
 	HeldFor *int64 `json:"held_seconds"`
 	// Edition is the number of the settings that all boards are to run, and Applied the one that this board has passed.
@@ -45,7 +46,12 @@ type Progress struct {
 }
 
 // Advise sets the hint and its cause.
-func (p *Progress) Advise(r problem.Remedy) { p.Hint, p.Cause = r.String(), r.Cause() }
+func (p *Progress) Advise(r problem.Remedy) {
+	p.Hint, p.Cause, p.Steps = r.String(), r.Cause(), r.Steps()
+}
+
+// Advice returns the hint.
+func (p Progress) Advice() problem.Remedy { return problem.Received(p.Cause, p.Hint, p.Steps) }
 
 // EditionState says what has become of an edition.
 type EditionState struct {

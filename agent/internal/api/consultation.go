@@ -66,7 +66,10 @@ func (s *Server) Answer(to string, q Consultation) {
 		}
 	}
 	if q.Probe || q.Consult == consultProbe {
-		s.probe(q.Number, func(survey control.Survey) { reply(Consultation{Survey: &survey}) })
+		s.probe(q.Number, func(survey control.Survey) {
+			survey.Failed = survey.Failed[:min(len(survey.Failed), 1)] // it must fit a small datagram
+			reply(Consultation{Survey: &survey})
+		})
 	}
 	switch {
 	case q.Consult != consultAsk:

@@ -18,9 +18,9 @@ func (v *View) explain() control.Explanation {
 	s, a := v.State, v.Action
 	health := bootstrap.Assess(s, bootstrap.RollCall{})
 	e := control.Explanation{Board: bootstrap.BoardNames(s)[s.Self.ID], State: string(a.Row), Why: a.Why, Hint: a.Hint,
-		WaitsFor: orEmpty(a.WaitsFor), Since: v.wallClock(s.Since), Outage: outageOf(health.Outage),
+		WaitsFor: orEmpty(a.WaitsFor), Since: v.wallClock(s.Since), Outage: v.outageOf(health.Outage),
 		Margin: marginOf(health.Margin, health.Outage.Cause != bootstrap.CauseUnanswered), Next: v.next(),
-		Role: bootstrap.Role(s)}
+		Role: bootstrap.Role(s), Cause: a.Diagnosis, Steps: a.Steps.From(s.Self.ID)}
 	e.Saw = append(e.Saw, describeProfile(s), describeAddress(s), describeBoards(s), describeDisk(s),
 		describePlan(s), describeEtcd(s), describeQuorum(s))
 	for i, stranger := range s.Strangers {
@@ -29,7 +29,7 @@ func (v *View) explain() control.Explanation {
 			e.Saw = append(e.Saw, "This board sees "+plain.Count(len(s.Strangers)-i, "more board")+" of other fleets.")
 			break
 		}
-		e.Saw = append(e.Saw, describeStranger(stranger, s.Want.Cluster))
+		e.Saw = append(e.Saw, describeStranger(stranger, s.Want.Cluster)+".")
 	}
 	e.Saw = append(e.Saw, WarningTexts(s.Warnings)...)
 	return e
@@ -38,12 +38,12 @@ func (v *View) explain() control.Explanation {
 func describeStranger(stranger bootstrap.Stranger, cluster string) string {
 	switch {
 	case stranger.Cluster != cluster:
-		return fmt.Sprintf("%s at %s belongs to another cluster, %q.", stranger.Name, stranger.Address,
+		return fmt.Sprintf("%s at %s belongs to another cluster, %q", stranger.Name, stranger.Address,
 			stranger.Cluster)
 	case stranger.Name == "":
-		return fmt.Sprintf("A board at %s uses the name of this cluster with another secret.", stranger.Address)
+		return fmt.Sprintf("A board at %s uses the name of this cluster with another secret", stranger.Address)
 	}
-	return fmt.Sprintf("%s at %s uses the name of this cluster with another secret.", stranger.Name, stranger.Address)
+	return fmt.Sprintf("%s at %s uses the name of this cluster with another secret", stranger.Name, stranger.Address)
 }
 
 func describeProfile(s bootstrap.State) string {

@@ -45,7 +45,7 @@ func (v *View) FleetEvents() []control.Event {
 		case bootstrap.Gone:
 			e.Text = e.Name + " has been gone for a minute"
 		case bootstrap.Left:
-			e.Kind, e.Text = string(bootstrap.Well), e.Name+" is out of the fleet by order"
+			e.Kind, e.Cause, e.Text = string(bootstrap.Well), string(bootstrap.Left), e.Name+" is out of the fleet by order"
 		case bootstrap.Wrong:
 			e.Text = e.Name + " has needed attention for a minute"
 		default:

@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -54,14 +53,8 @@ func (v *View) Report() control.Report {
 	b := v.board()
 	r := control.Report{Board: b.ID, Name: b.Name, Host: v.State.Self.Name, Role: b.Role, State: b.State, Why: b.Why,
 		Hint: b.Hint, Standing: v.own(bootstrap.BoardNames(v.State)).Standing, Version: b.Version, Disk: b.Disk,
-		Cause: b.Cause, Probes: true, HasDossier: true}
-	r.Warnings = control.WarningsOf(v.State.Warnings)
-	for _, x := range v.State.Strangers[:min(len(v.State.Strangers), maxStrangers)] {
-		if x.Cluster == v.State.Want.Cluster {
-			r.Strangers = append(r.Strangers, strings.TrimSuffix(describeStranger(x, x.Cluster), "."))
-			r.StrangersAt = append(r.StrangersAt, x.Address)
-		}
-	}
+		Cause: b.Cause, Steps: b.Steps, Warnings: b.WarningDetails, Probes: true, HasDossier: true}
+	r.Strangers, r.StrangersAt = v.strangers()
 	for _, port := range bootstrap.ShutPorts(v.State) {
 		loss := map[bootstrap.Loss]string{bootstrap.LossAll: "tcp", bootstrap.LossUDP: "udp",
 			bootstrap.LossLarge: "large"}
@@ -72,6 +65,16 @@ func (v *View) Report() control.Report {
 	}
 	r.NotVoting, r.NotVotingBoards = bootstrap.NotVoting(v.State), bootstrap.NotVotingBoards(v.State)
 	return r
+}
+
+// strangers describes the first boards that use this cluster's name with another secret.
+func (v *View) strangers() (texts, addresses []string) {
+	for _, x := range v.State.Strangers {
+		if x.Cluster == v.State.Want.Cluster && len(texts) < maxStrangers {
+			texts, addresses = append(texts, describeStranger(x, x.Cluster)), append(addresses, x.Address)
+		}
+	}
+	return texts, addresses
 }
 
 // askAll is like Reports, and sends certificates with the question. Each board merges them before it answers.

@@ -14,10 +14,13 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/agent/doctor"
 	"muster/agent/events"
 	"muster/agent/internal/peer"
 	"muster/agent/internal/probe"
 	"muster/agent/internal/rollouts"
+	"muster/agent/internal/wake"
+	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/internal/problem"
 )
@@ -65,9 +68,19 @@ func (s *Server) Status(ctx context.Context) (control.Status, error) {
 	if err != nil {
 		return control.Status{}, err
 	}
-	answer := v.queryCluster(ctx, &s.clients)
-	// The query may have taken seconds, so load the view again.
-	return s.view.Load().status(answer), nil
+	return s.statusWith(v.queryCluster(ctx, &s.clients)), nil
+}
+
+// statusWith loads the view again, because the cluster may have taken seconds to answer.
+func (s *Server) statusWith(answer clusterAnswer) control.Status {
+	v := s.view.Load()
+	out := v.status(answer)
+	if !v.State.Disk.Hangs { // an idle board may write nothing for hours
+		_, out.Board.ReadOnly = fileSystem(v.Dir)
+		out.Board.Shortage, out.Board.DiskFull = statedir.Full(v.Dir)
+	}
+	out.Health = doctor.OfStatus(out).Health
+	return out
 }
 
 // Explain lists the facts behind the current decision.
@@ -89,10 +102,14 @@ func (s *Server) State(context.Context) (any, error) {
 }
 
 // Access returns the endpoints and certificates for a client on this board.
-func (s *Server) Access(context.Context) (control.Access, error) {
+func (s *Server) Access(ctx context.Context) (control.Access, error) {
 	v, err := s.awaitView()
 	if err != nil {
 		return control.Access{}, err
+	}
+	// The first views of an agent that has just started lack the addresses of its cluster.
+	for len(v.access().Endpoints) == 0 && v.cluster().Founded && time.Since(v.Started) < 5*time.Second && wake.Sleep(ctx, 50*time.Millisecond) {
+		v = s.view.Load()
 	}
 	access := v.access()
 	if v.Backups != nil {

@@ -21,8 +21,9 @@ func (v *View) fleet() *control.Fleet {
 		return nil
 	}
 	f := &control.Fleet{Cluster: p.Cluster, BoardsExpected: p.Boards, BoardsAlive: 1, FoundingQuorum: p.Quorum(),
-		Voters: p.Voters, Profile: placing.ProfileID(cmp.Or(v.File, p))}
+		Voters: p.Voters, GossipPort: v.State.Want.GossipPort, Profile: placing.ProfileID(cmp.Or(v.File, p))}
 	f.Heartbeat, f.Election = raftTiming(p, v.State.Pace)
+	f.Strangers, f.StrangersAt = v.strangers()
 	f.Secret, f.FailedSeeds = secretStatus(v.State), []control.FailedSeed{}
 	for _, s := range v.State.FailedSeeds {
 		f.FailedSeeds = append(f.FailedSeeds, control.FailedSeed(s))
@@ -67,12 +68,16 @@ func (v *View) board() control.Board {
 	if restart := bootstrap.PendingRestart(s); !restart.Since.IsZero() {
 		asked = new(v.wallClock(restart.Since))
 	}
+	warnings := control.WarningsOf(s.Warnings)
+	for i, w := range warnings {
+		warnings[i].Steps = w.Steps.From(s.Self.ID)
+	}
 	return control.Board{ID: s.Self.ID, Name: bootstrap.BoardNames(s)[s.Self.ID], Address: orNull(s.Self.Address),
 		Life: s.Self.Life, Role: bootstrap.Role(s),
-		State: string(a.Row), Why: a.Why, Hint: a.Hint, Cause: a.Diagnosis,
+		State: string(a.Row), Why: a.Why, Hint: a.Hint, Cause: a.Diagnosis, Steps: a.Steps.From(s.Self.ID),
 		WaitsFor: orEmpty(a.WaitsFor), Since: v.wallClock(s.Since),
 		Holding: a.Do == bootstrap.Hold, Warnings: WarningTexts(s.Warnings), WarningIDs: warningIDs(s.Warnings),
-		WarningDetails: control.WarningsOf(s.Warnings), Page: orNull(v.Page.URL), Version: v.Version,
+		WarningDetails: warnings, Page: orNull(v.Page.URL), Version: v.Version,
 		AgentSince: v.wallClock(v.Started), AgentRun: v.Run, RestartAsked: asked, Disk: v.disk(), Power: v.Power}
 }
 
@@ -98,11 +103,12 @@ func marginOf(m bootstrap.Margin, quorum bool) control.Margin {
 	return out
 }
 
-func outageOf(o bootstrap.Outage) *control.Outage {
+func (v *View) outageOf(o bootstrap.Outage) *control.Outage {
 	if o.Cause == "" {
 		return nil
 	}
-	return &control.Outage{Cause: string(o.Cause), Text: o.Text, Need: o.Need, Boards: orEmpty(o.Boards), Hint: o.Hint}
+	return &control.Outage{Cause: string(o.Cause), Text: o.Text, Need: o.Need, Boards: orEmpty(o.Boards), Hint: o.Hint,
+		Steps: o.Steps.From(v.State.Self.ID), Local: o.Local}
 }
 
 func (v *View) next() []control.Step {
@@ -257,7 +263,7 @@ func orEmpty(s []string) []string {
 func (v *View) status(answer clusterAnswer) control.Status {
 	health := bootstrap.Assess(v.State, v.rollCall(answer))
 	out := control.Status{Board: v.board(), Fleet: v.fleet(), Cluster: v.cluster(), Boards: v.boards(health),
-		Backup: v.backup(), Margin: marginOf(health.Margin, answer.quorum), Outage: outageOf(health.Outage),
+		Backup: v.backup(), Margin: marginOf(health.Margin, answer.quorum), Outage: v.outageOf(health.Outage),
 		Next: v.next(), LostWrites: v.lostWrites(), Capacity: v.capacity()}
 	if v.Profile != nil {
 		out.Rollout = v.Rollout

@@ -18,11 +18,20 @@ func TestStatusNamesTheCauseOfItsHint(t *testing.T) {
 }
 
 func TestWhyAssertsNoQuorumThatDoesNotAnswer(t *testing.T) {
-	v := &View{Action: bootstrap.Action{Why: "etcd runs as a voter and the cluster has a quorum"}}
+	v := &View{Action: bootstrap.Action{Why: "etcd runs as a voter and the cluster has a quorum",
+		Unanswered: "etcd runs as a voter and had a leader a moment ago"}}
 	if why := v.StatusOf(nil, nil).Board.Why; why != "etcd runs as a voter and had a leader a moment ago" {
 		t.Errorf("without an answer: %q", why)
 	}
 	if why := v.StatusOf(&etcd.MemberList{}, nil).Board.Why; why != v.Action.Why {
 		t.Errorf("with an answer: %q", why)
+	}
+}
+
+func TestAForgottenBoardHasNotRecovered(t *testing.T) {
+	v := &View{}
+	v.State.Peers = []bootstrap.Peer{{ID: "b", Name: "pi-2", Left: true}}
+	if all := v.FleetEvents(); all[len(all)-1].BoardID != "b" || all[len(all)-1].Cause != "left" {
+		t.Errorf("%+v", all)
 	}
 }

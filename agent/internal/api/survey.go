@@ -14,6 +14,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/internal/peer"
 	"muster/agent/internal/probe"
+	"muster/agent/internal/wake"
 	"muster/bootstrap"
 )
 
@@ -32,6 +33,8 @@ func (s *Server) Survey(ctx context.Context) (control.Reports, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
 	defer cancel()
+	answer := make(chan clusterAnswer, 1)
+	go func() { answer <- s.awaitQuorum(ctx) }()
 	calls := make(chan []control.Distress, 1)
 	go func() { calls <- s.view.Load().Distress.Listen(ctx) }()
 	q, own := Consultation{Consult: consultAsk, Number: rand.Uint64(), Probe: true}, make(chan control.Survey, 1)
@@ -62,8 +65,19 @@ func (s *Server) Survey(ctx context.Context) (control.Reports, error) {
 	}
 	cancel()
 	out := s.view.Load().Surveyed(reports, silent, s.Report(), surveys)
-	out.Distress = <-calls
+	out.Distress, out.Status = <-calls, new(s.statusWith(<-answer))
 	return out, nil
+}
+
+// awaitQuorum asks the cluster at least once, and again while ctx lasts, so that an election is not taken for an outage.
+func (s *Server) awaitQuorum(ctx context.Context) clusterAnswer {
+	answer := s.view.Load().queryCluster(context.WithoutCancel(ctx), &s.clients)
+	for !answer.quorum && wake.Sleep(ctx, askAgainAfter) {
+		if again := s.view.Load().queryCluster(ctx, &s.clients); ctx.Err() == nil {
+			answer = again
+		}
+	}
+	return answer
 }
 
 // Surveyed joins the boards' answers, with their surveys by board ID, and what this board knows of the fleet.
@@ -71,7 +85,7 @@ func (v *View) Surveyed(reports []control.Report, silent []string, own control.R
 	surveys map[string]control.Survey) control.Reports {
 	out := v.reports(reports, silent, own)
 	outage := bootstrap.Assess(v.State, bootstrap.RollCall{}).Outage
-	if out.Outage = outageOf(outage); out.Outage != nil {
+	if out.Outage = v.outageOf(outage); out.Outage != nil {
 		out.Outage.Clue, out.Outage.LastResort = outage.Clue, outage.LastResort
 	}
 	out.Listed, out.Voters = v.listed(out.Gone)

@@ -112,18 +112,18 @@ func (p *Ports) round(ctx context.Context) {
 }
 
 // probe connects to these ports at once, for a round or a survey. Status rests on the outcomes of both.
-func (p *Ports) probe(ctx context.Context, ports map[bootstrap.Port]string) map[bootstrap.Port]control.Outcome {
-	outcomes := map[bootstrap.Port]control.Outcome{}
+func (p *Ports) probe(ctx context.Context, ports map[bootstrap.Port]string) map[bootstrap.Port]error {
+	outcomes := map[bootstrap.Port]error{}
 	var probes sync.WaitGroup
 	p.mu.Lock()
 	files := p.files
 	p.mu.Unlock()
 	for port, url := range ports {
 		probes.Go(func() {
-			o := outcome(etcd.Knock(ctx, url, files))
+			err := etcd.Knock(ctx, url, files)
 			p.mu.Lock()
 			defer p.mu.Unlock()
-			outcomes[port] = o
+			outcomes[port] = err
 		})
 	}
 	probes.Wait()
@@ -133,11 +133,11 @@ func (p *Ports) probe(ctx context.Context, ports map[bootstrap.Port]string) map[
 		port.Loss = bootstrap.LossAll
 		return ports[port] != "" || p.ports[port] == ""
 	})
-	for port, o := range outcomes {
-		if o == control.Stalled {
+	for port, err := range outcomes {
+		if outcome(err) == control.Stalled {
 			port.Loss = bootstrap.LossLarge
 		}
-		if o != control.Passed {
+		if err != nil {
 			p.blocked = append(p.blocked, port)
 		}
 	}

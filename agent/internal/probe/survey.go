@@ -102,6 +102,11 @@ func take(b Board) control.Survey {
 		set(&p)
 		out.Paths[board] = p
 	}
+	// tried is called from note, which holds the lock.
+	tried := func(err error) control.Outcome {
+		out.Failed = append(out.Failed, attempt(s.Self.Address, err)...)
+		return outcome(err)
+	}
 	for i, peer := range neighbours(s) {
 		address, err := netip.ParseAddr(peer.Address)
 		if err != nil || b.Gossip == nil {
@@ -121,17 +126,17 @@ func take(b Board) control.Survey {
 		probes.Go(func() {
 			r := b.Gossip.Probe(ctx, peer.ID, at)
 			note(peer.ID, func(p *control.Path) {
-				p.Gossip, p.UDP, p.Large, p.Back = outcome(r.Stream), echoed(r, r.Small), echoed(r, r.Large), echoed(r, r.Heard)
+				p.Gossip, p.UDP, p.Large, p.Back = tried(r.Stream), echoed(r, r.Small), echoed(r, r.Large), echoed(r, r.Heard)
 			})
 		})
 	}
 	if ports := memberPorts(s); b.Ports != nil {
 		probes.Go(func() {
-			for port, o := range b.Ports.probe(ctx, ports) {
+			for port, err := range b.Ports.probe(ctx, ports) {
 				if servesClients(s, ports[port]) {
-					note(port.Board, func(p *control.Path) { p.Client = o })
+					note(port.Board, func(p *control.Path) { p.Client = tried(err) })
 				} else {
-					note(port.Board, func(p *control.Path) { p.Peer = o })
+					note(port.Board, func(p *control.Path) { p.Peer = tried(err) })
 				}
 			}
 		})
@@ -152,7 +157,19 @@ func take(b Board) control.Survey {
 		})
 	}
 	probes.Wait()
+	slices.SortFunc(out.Failed, func(a, b control.Attempt) int { return strings.Compare(b.To, a.To) }) // gossip's port first
 	return out
+}
+
+// attempt returns the evidence of a connection that could not be opened, and nothing for any other result.
+func attempt(own string, err error) []control.Attempt {
+	dial, failed := errors.AsType[*net.OpError](err)
+	if !failed || dial.Op != "dial" || dial.Addr == nil {
+		return nil
+	}
+	from, _ := netip.ParseAddr(own)
+	to, _ := netip.ParseAddrPort(dial.Addr.String())
+	return []control.Attempt{{To: to.String(), Route: discovery.HopTo(from, to.Addr()).String(), Error: dial.Err.Error()}}
 }
 
 // knockOwn finds out whether the board's own member hangs. Without TLS there is no handshake, so that takes a request.

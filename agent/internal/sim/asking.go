@@ -79,7 +79,9 @@ func (a *agent) reports() control.Reports {
 		r.Board, survey.Board = p.ID, p.ID
 		answers, surveys[p.ID] = append(answers, r), survey
 	}
-	return planted(a.w.plant.reports, a.view().Surveyed(answers, silent, a.report(), surveys))
+	all := a.view().Surveyed(answers, silent, a.report(), surveys)
+	all.Status = new(a.status())
+	return planted(a.w.plant.reports, all)
 }
 
 // report adds to the view what the agent reads from its disk.

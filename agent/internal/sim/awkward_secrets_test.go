@@ -87,15 +87,15 @@ func (w *World) insist(asked *board, order bootstrap.Order, out *board) {
 		w.after(ownerPause, visit)
 		s := asked.agent.state
 		act := bootstrap.Decide(s)
-		w.giveUpBoard(act.Diagnosis, act.Hint)
+		w.giveUpBoard(act.Diagnosis, act.Steps)
 		for _, warning := range s.Warnings {
-			w.giveUpBoard(warning.Cause, warning.Remedy)
+			w.giveUpBoard(warning.Cause, warning.Steps)
 		}
 		switch refusal := bootstrap.SecretRefusal(s, order, []string{out.disk.id}); {
 		case accepted, asked.agent.busy:
 		case refusal.ID != "":
 			w.say("refused: %s", refusal.Text())
-			w.giveUpBoard(refusal.Remedy.Cause(), refusal.Remedy.String())
+			w.giveUpBoard(refusal.Remedy.Cause(), refusal.Remedy.Steps())
 		case order == bootstrap.OrderRotate:
 			accepted = true
 			w.orderSecret(asked, 0)
@@ -108,8 +108,12 @@ func (w *World) insist(asked *board, order bootstrap.Order, out *board) {
 }
 
 // giveUpBoard takes the step that a hint names for a board that cannot be repaired.
-func (w *World) giveUpBoard(cause, hint string) {
-	for _, b := range w.namedIn(hint) {
+func (w *World) giveUpBoard(cause string, steps problem.Steps) {
+	var ids []string
+	for _, s := range steps.All() {
+		ids = append(ids, s.Board)
+	}
+	for _, b := range w.withID(ids...) {
 		switch lead := w.leader(); {
 		case cause == problem.SecretAwaitsDisk.Code && b.power:
 			b.dead = true

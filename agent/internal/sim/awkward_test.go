@@ -136,9 +136,12 @@ func (w *World) followHintsOf(asked *board) {
 	if r == nil {
 		return
 	}
-	shown := strings.Join([]string{r.progress().Text, r.progress().Hint, bootstrap.Decide(r.state).Hint}, "; ")
-	w.say("the owner reads: %s", shown)
-	names := func(c *problem.Cause) bool { return strings.Contains(shown, c.Remedy().String()) }
+	shown := r.progress().Steps.Union(bootstrap.Decide(r.state).Steps)
+	w.say("the owner reads: %q", shown.Lines())
+	names := func(c *problem.Cause) bool {
+		steps := c.Remedy().Steps().All()
+		return slices.Contains(shown.All(), steps[len(steps)-1])
+	}
 	switch spare := w.boards[len(w.boards)-1]; {
 	case names(problem.AwaitsHealthyVoters) && spare.boots == 0:
 		spare.switchOn()

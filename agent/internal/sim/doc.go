@@ -65,7 +65,7 @@
 //     (troubles.go), such as a Wi-Fi that isolates its clients. An owner asks one board every 20 s, and does what status
 //     or doctor says (owner.go). The fleet must be whole within 10 minutes.
 //
-// Only reading.go understands sentences, so a reworded hint may need a new phrase there. TestSimulation counts each kind
+// The owner goes by the commands and tags of steps (steps.go), and never by their words. TestSimulation counts each kind
 // of statement, and TestFalseWordsAreFound plants a fault for each.
 //
 // These checks also run beside rollouts. The hints for a rollout, the words about snapshots, certificates and the machine

@@ -2,11 +2,11 @@ package sim
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"muster/agent/doctor"
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 // ownerPause is how long the owner takes to notice a trouble, and waits after each visit.
@@ -44,35 +44,27 @@ func (o *owner) ask(q question) bool {
 	}
 	o.asked[q] = true
 	a := q.board.agent
+	follows := func(f doctor.Finding) bool { return o.follow(a.b, f.Advice()) }
 	if q.doctor {
-		return slices.ContainsFunc(doctor.Examine(a.reports()), func(f doctor.Finding) bool {
-			return o.follow(a.b, f.Text+" "+strings.Join(f.Boards, " "), strings.Join(f.Help, "\n"))
-		})
+		return slices.ContainsFunc(doctor.Examine(a.reports()), follows)
 	}
 	s := a.status()
-	if s.Outage != nil && o.follow(a.b, s.Outage.Text, s.Outage.Hint) ||
-		o.follow(a.b, s.Board.Why+" "+strings.Join(s.Board.WaitsFor, " "), s.Board.Hint) ||
-		slices.ContainsFunc(s.Board.Warnings, func(text string) bool { return o.follow(a.b, text, text) }) {
-		return true
-	}
-	// A status that is not well and has no hint leaves the remedy to doctor.
-	return len(o.heard) == 0 && s.Summary().Standing == bootstrap.Wrong && o.ask(question{a.b, true})
+	return s.Outage != nil && o.follow(a.b, s.Outage.Advice()) || o.follow(a.b, s.Board.Advice()) ||
+		slices.ContainsFunc(doctor.OfStatus(s).Further(), follows)
 }
 
-// follow takes the steps of a hint in their order, up to the first that changes something.
-func (o *owner) follow(speaker *board, fault, hint string) bool {
-	if hint == "" {
-		return false
-	}
-	o.heard = append(o.heard, hint)
-	w, meant := o.w, o.w.meantBy(speaker, fault+" "+hint)
-	return slices.ContainsFunc(w.read(hint).steps, func(s step) bool {
-		done := (!s.ifGone || w.present(w.main).lost) && o.do(s.deed, speaker, meant)
-		if done {
-			w.say("the owner does %q, as %s says: %s", s.deed, speaker.name(), hint)
+// follow takes the steps of a remedy in their order, up to the first that changes something.
+func (o *owner) follow(speaker *board, r problem.Remedy) bool {
+	o.heard = append(o.heard, r.Steps().Lines()...)
+	for _, s := range r.Steps().All() {
+		for _, d := range deedsOf(s) {
+			if (!s.Has(problem.LastResort) || o.w.present(o.w.main).lost) && o.do(d, speaker, o.w.meantBy(s)) {
+				o.w.say("the owner does %q, as %s says: %s", d, speaker.name(), r)
+				return true
+			}
 		}
-		return done
-	})
+	}
+	return false
 }
 
 func (o *owner) do(d deed, speaker *board, meant []*board) (changed bool) {

@@ -8,6 +8,7 @@ import (
 
 	"muster/agent/control"
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 // TestSimulationCanFail plants faults into the world's thin parts, and into what
@@ -222,12 +223,12 @@ func TestFalseWordsAreFound(t *testing.T) {
 			s.Margin.Stopped = len(s.Margin.Down) > 0
 			return s
 		}}, fleet(3, Fault{At: 30 * s, Kind: PowerCut, Board: 2, For: 40 * s})},
-		{"recover comes first", SaidRecover, hinting(bootstrap.LostQuorum, "run `agent recover`, or switch them on"), twoOff},
+		{"recover comes first", SaidRecover, hinting(bootstrap.LostQuorum, "run `agent recover`\n[power] or switch them on"), twoOff},
 		{"yield comes first", SaidYield, hinting(bootstrap.LostQuorum, "run `agent yield` here"), twoOff},
 		{"recover is offered beside a quorum", SaidRecover,
-			hinting(bootstrap.DiskFull, "free disk space; else run `agent recover`"),
+			hinting(bootstrap.DiskFull, "[space] free disk space\nelse run `agent recover`"),
 			fleet(3, Fault{At: 30 * s, Kind: Full, For: 30 * s})},
-		{"the hint for a moved card omits the claim", SaidRemedy, hinting(bootstrap.Clone, "check the network"),
+		{"the hint for a moved card omits the claim", SaidRemedy, hinting(bootstrap.Clone, "[network] check the network"),
 			troubled(Trouble{Kind: MoveCard}, 1)},
 		{"doctor overlooks a free seat", SaidDoctorWell, plant{reports: func(r control.Reports) control.Reports {
 			for i := range r.Boards {
@@ -292,7 +293,7 @@ func hinting(row bootstrap.Row, hint string) plant {
 	return plant{worded: true, decide: func(s bootstrap.State) bootstrap.Action {
 		a := bootstrap.Decide(s)
 		if a.Row == row {
-			a.Hint = hint
+			a.Hint, a.Steps = hint, problem.Hint(hint).Steps()
 		}
 		return a
 	}}

@@ -2,7 +2,6 @@ package sim
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"muster/agent/internal/rollouts/decision"
@@ -283,8 +282,7 @@ func (r *rolling) unproven(j rollout.Journal) bool {
 		return j.Against(r.change.To) != rollout.Conclusive
 	}
 	return !slices.ContainsFunc(j.Failures, func(f rollout.Failure) bool {
-		return strings.Contains(f.Why, "crashed") || strings.Contains(f.Why, "not answer") ||
-			strings.Contains(f.Why, "the agent started")
+		return slices.Contains([]rollout.Cause{rollout.CauseCrash, rollout.CauseSilent, rollout.CauseChange}, f.Reason().Cause)
 	})
 }
 

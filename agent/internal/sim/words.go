@@ -3,12 +3,13 @@ package sim
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"muster/agent/control"
 	"muster/agent/doctor"
 	"muster/bootstrap"
+	"muster/internal/problem"
+	"muster/internal/rollout"
 )
 
 // Statement names a kind of statement that the simulation checks.
@@ -86,31 +87,29 @@ func (a *agent) isSound(r reality) bool {
 	return r.writes.has(a.b) && !r.stuck && r.margin >= (a.state.Want.Voters-1)/2
 }
 
-// stoppedAs is the truth behind a text about stopped writes. It speaks for all boards, unless it names this one.
-func (a *agent) stoppedAs(text string) func(reality) bool {
-	if strings.Contains(text, "this board") {
+// stoppedAs is the truth behind an outage.
+func (a *agent) stoppedAs(o *control.Outage) func(reality) bool {
+	if o != nil && o.Local {
 		return func(r reality) bool { return !r.writes.has(a.b) }
 	}
 	return func(r reality) bool { return r.writes == 0 }
 }
 
 func (a *agent) checkStatus(s control.Status) {
-	if summary := s.Summary(); summary.Standing == bootstrap.Well {
+	if health := doctor.OfStatus(s).Health; health.Level == control.LevelOK {
 		// The verdict speaks only of the boards that this one can see.
 		seen := slices.DeleteFunc(slices.Clone(a.w.boards), func(b *board) bool { return b != a.b && !a.w.visible(a.b, b) })
-		a.hold(SaidWell, summary.Text, func(r reality) bool { return a.isSound(r) && (r.order == "" || openOrder(seen) == "") })
+		a.hold(SaidWell, health.Text, func(r reality) bool { return a.isSound(r) && (r.order == "" || openOrder(seen) == "") })
 	}
 	if n := s.Margin.MayFail; n != nil && *n > 0 {
 		a.hold(SaidMargin, s.Margin.Text, func(r reality) bool { return r.margin >= *n })
 	}
 	if s.Margin.Stopped {
-		a.hold(SaidStopped, s.Headline(), a.stoppedAs(s.Headline()))
-		a.hold(SaidStopped, s.Margin.Text, a.stoppedAs(s.Margin.Text))
+		a.hold(SaidStopped, s.Headline(), a.stoppedAs(s.Outage))
 	}
-	a.checkText(s.Margin.Text)
 	if o := s.Outage; o != nil {
-		a.checkText(o.Text)
-		a.checkText(o.Hint)
+		a.checkOutage(o)
+		a.checkRemedy(o.Text, o.Advice())
 	}
 	if len(s.LostWrites) > 0 {
 		a.hold(SaidLost, "some earlier writes were lost", func(reality) bool {
@@ -120,16 +119,16 @@ func (a *agent) checkStatus(s control.Status) {
 }
 
 func (a *agent) checkDoctor(reports control.Reports) {
-	findings := doctor.Examine(reports)
-	if headline := doctor.Headline(reports); headline != "" {
+	d := doctor.Diagnose(doctor.Observations{Reports: reports})
+	findings := d.Findings
+	if o := d.Outage; o != nil {
 		// "No quorum answers this board" is also true of an agent that finds no member to ask.
-		o := reports.Outage
-		unanswered := o != nil && o.Cause == control.OutageUnanswered && o.Text == headline && !*a.status().Cluster.Quorum
-		a.hold(SaidDoctorStopped, headline, func(r reality) bool { return a.stoppedAs(headline)(r) || unanswered })
-		a.checkText(headline)
+		unanswered := o.Cause == control.OutageUnanswered && !*reports.Status.Cluster.Quorum
+		a.hold(SaidDoctorStopped, o.Text, func(r reality) bool { return a.stoppedAs(o)(r) || unanswered })
+		a.checkOutage(o)
 	} else if findings[0].Grade == doctor.Fine {
 		p := reports.Rollout
-		namesTurn := p != nil && p.Holder != nil && strings.Contains(findings[0].Text, *p.Holder)
+		namesTurn := p != nil && p.Holder != nil && p.State == rollout.Running
 		a.hold(SaidDoctorWell, findings[0].Text, func(r reality) bool {
 			if namesTurn {
 				r.margin++
@@ -142,13 +141,13 @@ func (a *agent) checkDoctor(reports control.Reports) {
 		if f.Check == "port" && f.Grade == doctor.Fine {
 			a.checkOpenPaths(f, reports)
 		}
-		a.subjectOf(f).checkText(f.Text + "\n" + strings.Join(f.Help, "\n"))
+		a.subjectOf(f).checkRemedy(f.Text, f.Advice())
 	}
 }
 
 // subjectOf returns the agent that a finding speaks for: one whose data or whose cluster is not this board's.
 func (a *agent) subjectOf(f doctor.Finding) *agent {
-	for _, b := range a.w.namedIn(strings.Join(f.Boards, " ")) {
+	for _, b := range a.w.withID(f.BoardIDs...) {
 		if b.answers() && (b.agent.clusterOf() != a.clusterOf() ||
 			b.agent.do == bootstrap.Hold && string(b.agent.action.Row) == f.Check) {
 			return b.agent
@@ -161,7 +160,7 @@ func (a *agent) subjectOf(f doctor.Finding) *agent {
 func (a *agent) checkOpenPaths(f doctor.Finding, reports control.Reports) {
 	var probers []*board
 	for _, r := range reports.Boards {
-		probers = append(probers, a.w.namedIn(r.Host)...)
+		probers = append(probers, slices.DeleteFunc(slices.Clone(a.w.boards), func(b *board) bool { return b.name() != r.Host })...)
 	}
 	a.hold(SaidDoctorPaths, f.Text, func(reality) bool {
 		return !slices.ContainsFunc(probers, func(b *board) bool {
@@ -175,39 +174,47 @@ func (a *agent) checkDecisionWords(act bootstrap.Action) {
 	if a.w.deaf {
 		return
 	}
-	a.checkText(act.Why)
-	a.checkText(act.Hint)
+	a.checkRemedy(act.Why, problem.Received(act.Diagnosis, "", act.Steps))
 	for _, warning := range a.state.Warnings {
-		a.checkText(warning.Text)
+		a.checkRemedy(warning.Fault, problem.Received(warning.Cause, "", warning.Steps))
+	}
+	if act.Do == bootstrap.Hold && act.Row == bootstrap.SpaceFull && a.state.Upkeep.Filled {
+		a.hold(SaidDelete, act.Why, func(r reality) bool { return r.filled })
+	}
+	if act.Deserted != "" {
+		a.hold(SaidLost, act.Why, func(reality) bool { return a.w.deserted(act.Deserted) })
 	}
 }
 
-// checkText checks the losses that a text states, and the deeds that can destroy data. Such a deed may come first only
+func (a *agent) checkOutage(o *control.Outage) {
+	if o.Cause == control.OutageData {
+		a.hold(SaidLost, o.Text, func(r reality) bool { return r.lost })
+	}
+}
+
+// checkRemedy checks the loss that a cause implies, and the deeds that can destroy data. Such a deed may come first only
 // if nothing milder works. After a milder one it may stand for as long as the board cannot tell whether that works.
-func (a *agent) checkText(text string) {
-	if !mayAlarm(text) {
+func (a *agent) checkRemedy(fault string, remedy problem.Remedy) {
+	var deeds []deed
+	for _, s := range remedy.Steps().All() {
+		deeds = append(deeds, deedsOf(s)...)
+	}
+	if !slices.ContainsFunc(deeds, deed.destroys) {
 		return
 	}
-	read := a.w.read(text)
-	if read.quorumLost {
+	text := fault + "; " + remedy.String()
+	switch remedy.Cause() {
+	case problem.DisksGone.Code:
 		a.hold(SaidLost, text, func(r reality) bool { return r.lost })
-	}
-	if read.deserted != "" {
-		a.hold(SaidLost, text, func(reality) bool { return a.w.deserted(read.deserted) })
-	}
-	if read.allLost {
+	case problem.AllDataGone.Code, problem.DatabaseRescued.Code:
 		a.hold(SaidLost, text, func(r reality) bool { return r.extinct })
-	}
-	if read.filled {
-		a.hold(SaidDelete, text, func(r reality) bool { return r.filled })
-	}
-	if read.wasFilled {
+	case problem.LiveDataFills.Code:
 		a.hold(SaidDelete, text, func(r reality) bool { return r.filled || r.emptied })
 	}
 	milder := false
-	for _, s := range read.steps {
-		milder = milder || !s.deed.destroys()
-		switch s.deed {
+	for _, d := range deeds {
+		milder = milder || !d.destroys()
+		switch d {
 		case recoverNow:
 			a.hold(SaidRecover, text, func(r reality) bool { return r.lost || milder && !r.inReach.has(a.b) })
 		case yieldData:

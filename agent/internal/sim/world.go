@@ -145,7 +145,6 @@ type World struct {
 	deaf      bool         // the words are not checked
 	chronicle chronicle
 	asks      int // how often a board was asked for its words
-	readings  map[string]reading
 	result    Result
 }
 
@@ -162,7 +161,7 @@ func play(s Scenario, p plant, verbose bool) Result {
 func newWorld(s Scenario, p plant) *World {
 	w := &World{scenario: s, plant: p, random: rand.New(rand.NewPCG(s.Seed, 7)), cut: map[[2]int]int{},
 		needed: map[bootstrap.Pace]bool{}, yielded: map[*dir]bool{}, voters: s.Voters, profile: s.Profile,
-		late: 300 * time.Millisecond, readings: map[string]reading{},
+		late:   300 * time.Millisecond,
 		result: Result{Rows: map[bootstrap.Row]int{}, Said: map[Statement]int{}}}
 	w.taping, w.skips = taped(s), rand.New(rand.NewPCG(s.Seed, 53))
 	w.rolling = newRolling(s, p)

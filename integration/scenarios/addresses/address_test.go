@@ -95,7 +95,7 @@ func TestAddress_FloatingOneWhileTheLeaseIsGone(t *testing.T) {
 	own := fleet.Prefix(b.Address() + "/16")
 	for range 2 {
 		b.IP("addr del "+own.String()+" dev eth0", "route replace default via 10.77.0.1 dev eth0 onlink")
-		m.Await("the board misses its address", []*boards.Board{b}, outside.Says("has no such address now"))
+		m.Await("the board misses its address", []*boards.Board{b}, outside.Reports("address/lacking"))
 		b.IP("addr add "+own.String()+" dev eth0", "route replace default via 10.77.0.1")
 	}
 	m.stays(2 * time.Second)

@@ -86,7 +86,7 @@ func TestSpaceFull_LiveData(t *testing.T) {
 			filled := func() {
 				c = fill.Hoard(f, client)
 				f.Await("all name both remedies", f.Boards(),
-					outside.Says("live data fills the quota", "agent delete PREFIX", "raise etcd.quota"),
+					outside.Reports("space/live-data"), outside.Advises("agent delete PREFIX", "agent profile apply"),
 					outside.SaysNothingOf("disarm"))
 			}
 			filled()
@@ -129,7 +129,7 @@ func TestSpaceFull_ByOrder(t *testing.T) {
 	useUpQuota(f, client, func(int) string { return fill.Prefix })
 	raiseNoSpace(f, client, 0xdead)
 	f.Await("the leader holds", f.Pick(c.Leader.Index), outside.HoldsIn("space/full"))
-	f.Await("all name the steps", f.Boards(), outside.Says("etcdctl compact REVISION", "etcdctl defrag --cluster"))
+	f.Await("all name the steps", f.Boards(), outside.Advises("agent etcdctl compact REVISION", "agent etcdctl defrag --cluster"))
 	first, err := client.Get(t.Context(), fill.Prefix, clientv3.WithRev(2))
 	if err != nil {
 		t.Fatalf("the history is gone: %v", err)
@@ -201,7 +201,7 @@ func TestSpaceLoose_WarnsAndShrinks(t *testing.T) {
 			_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: data.voters + 1, Voters: data.voters, Quota: data.quota})
 			client := f.LocalClient(c.Leader)
 			value := fill.NearQuota(f, client, data.bytes)
-			f.Await("all warn", f.Boards(), outside.Says("80 % of its quota", "raise etcd.quota"))
+			f.Await("all warn", f.Boards(), outside.Reports("space"), outside.Advises("agent profile apply"))
 			f.AwaitDoctor("so too", c.Standbys, "80 % of its quota", " 0 broken")
 
 			gone, err := client.Delete(t.Context(), fill.Key(int(data.kept)/len(value)), clientv3.WithFromKey())

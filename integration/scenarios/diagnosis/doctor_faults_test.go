@@ -2,7 +2,6 @@ package diagnosis
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -19,11 +18,7 @@ import (
 	"muster/internal/testtier"
 )
 
-// entry is a finding of `agent doctor -o json`.
-type entry struct {
-	Check, Grade, Text string
-	Help, Boards       []string
-}
+type entry = outside.Finding
 
 // clinic is a fleet of six in which one fault after the other is planted.
 type clinic struct {
@@ -72,10 +67,9 @@ func clockOffset() time.Duration {
 // examine runs the doctor once, and returns the entries that are not ok. A small or slow disk is no news, nor is an
 // agent that runs after another was installed.
 func (c *clinic) examine(ctx context.Context, on *boards.Board) (found []entry, err error) {
-	out, stderr, code := on.Run(ctx, "doctor", "-o", "json")
-	var d struct{ Findings []entry }
-	if err := json.Unmarshal([]byte(out), &d); err != nil || (code == 1) != (d.Findings[0].Grade == "broken") {
-		return nil, fmt.Errorf("doctor on %s: exit %d: %s%s", on.Hostname, code, out, stderr)
+	d, err := fleet.Doctor(ctx, on)
+	if err != nil {
+		return nil, err
 	}
 	return slices.DeleteFunc(d.Findings, func(e entry) bool {
 		return e.Grade == "ok" || e.Check == "disk/slow" || e.Check == "disk" || e.Check == "version" ||
@@ -123,28 +117,47 @@ func (c *clinic) names(asker *boards.Board, check, words string, victims ...*boa
 	return found[0]
 }
 
-var hinted = regexp.MustCompile("^on (\\S+):  (.*)$|`((?:agent|ping|ip|nft) [^`]*)`")
+// allowed matches the rule in a step for a firewall, for which Muster names no command.
+var allowed = regexp.MustCompile(`allow (incoming|outgoing) (.*) (?:from|to) (\S+)$`)
 
-// follow runs every command in an entry's help, on the board that it names, and wants this exit code. Namespace boards
+// follow runs every command of an entry's steps, on the board that it names, and wants this exit code. Namespace boards
 // have no systemd, so run has the commands that need it, and those that need more than to be typed.
 func (c *clinic) follow(e entry, want int, run map[string]func(*boards.Board)) {
 	c.T.Helper()
-	for _, line := range e.Help {
-		for _, m := range hinted.FindAllStringSubmatch(line, -1) {
-			b, command := c.Leader, m[2]+m[3]
-			if m[1] != "" {
-				b = c.Boards()[slices.IndexFunc(c.Boards(), func(b *boards.Board) bool { return b.Hostname == m[1] })]
-			}
-			if do := run[command]; do != nil {
-				do(b)
-			} else if !regexp.MustCompile(`^(nft|ping|ip|agent (explain|status|doctor|recover --check))\b`).
-				MatchString(command) {
-				c.T.Errorf("no test follows the hint %q", command)
-			} else if out, stderr, code := b.Exec(c.T.Context(), "sh", "-c", command); code != want {
-				c.T.Errorf("%s on %s: exit %d, want %d: %s%s", command, b.Hostname, code, want, out, stderr)
+	for _, step := range e.Steps {
+		b, command := c.Leader, step.Command
+		if step.Board != "" {
+			b = c.withID(step.Board)
+		}
+		if rule := allowed.FindStringSubmatch(step.Text); rule != nil {
+			chain := map[string]string{"incoming": "input ip saddr", "outgoing": "output ip daddr"}[rule[1]]
+			for _, port := range regexp.MustCompile(`(\d+)/(\w+)`).FindAllStringSubmatch(rule[2], -1) {
+				c.Must(b, "nft", "insert rule inet filter", chain, rule[3], port[2], "dport", port[1], "accept")
 			}
 		}
+		if command == "" {
+			continue
+		}
+		if do := run[command]; do != nil {
+			do(b)
+		} else if !regexp.MustCompile(`^(ping|ip|agent (explain|status|doctor|recover --check))\b`).MatchString(command) {
+			c.T.Errorf("no test follows the hint %q", command)
+		} else if out, stderr, code := b.Exec(c.T.Context(), "sh", "-c", command); code != want {
+			c.T.Errorf("%s on %s: exit %d, want %d: %s%s", command, b.Hostname, code, want, out, stderr)
+		}
 	}
+}
+
+// withID finds a board by the ID on its disk, because its agent may not run.
+func (c *clinic) withID(id string) *boards.Board {
+	c.T.Helper()
+	for _, b := range c.Boards() {
+		if record, _ := b.ReadFile("/var/lib/muster/board.json"); regexp.MustCompile(`"id": ?"` + id + `"`).Match(record) {
+			return b
+		}
+	}
+	c.T.Fatalf("a step is for the unknown board %s", id)
+	return nil
 }
 
 // port plants a rule in the tables of Debian's nftables.conf. The hint alone has to cure it.
@@ -168,7 +181,7 @@ func (c *clinic) port(victim, asker *boards.Board, chain, protocol string, port 
 func (c *clinic) mtu(victim, asker *boards.Board) {
 	c.T.Helper()
 	victim.SetSwitchMTU(1200)
-	e := c.names(asker, "port/large", "smaller MTU", victim)
+	e := c.names(asker, "port/large", "large packets", victim)
 	c.follow(e, 1, nil)
 	victim.SetSwitchMTU(1500)
 	c.follow(e, 0, nil)

@@ -19,13 +19,15 @@ func TestDoctor_FromEveryBoard(t *testing.T) {
 	f.AwaitDoctor("that all is well", f.Boards(), "lab: 4 boards answered", " 0 broken")
 	shut := c.Followers[0]
 	shut.BlockPorts("tcp", 2380)
-	f.AwaitDoctor("which port is closed", f.Boards(), "TCP port 2380 of "+shut.Hostname,
-		"on "+shut.Hostname+": nft insert rule inet filter input ip saddr 10.77.0.0/24 tcp dport 2380 accept")
+	mustMention(t, f.AwaitFinding(f.Boards(), "port/firewall", shut), shut.Address()+":2380 through eth0", "timeout",
+		"2380/tcp from 10.77.0.0/24")
 	shut.UnblockPorts()
 	f.AwaitDoctor("that it is open again", f.Boards(), " 0 broken")
 	boards.Vanish(shut)
 	on := fleet.Without(f.Boards(), shut)
-	f.AwaitDoctor("which voter is dead", on, shut.Hostname+" is gone, with a seat")
+	if found := f.AwaitFinding(on, "gone", shut); found.Grade != "broken" {
+		t.Errorf("a voter is gone: %+v", found)
+	}
 	events := f.Must(c.Leader, "agent", "events", "--fleet")
 	for _, b := range on {
 		if !strings.Contains(events, " "+b.Hostname+" ") {

@@ -19,7 +19,7 @@ func TestEtcdctl_ForgottenDowngrade(t *testing.T) {
 	b.Wipe()
 	f.Start(b)
 	remedy := f.Prescribed(b, "downgrade is enabled", "agent etcdctl")
-	f.Await("all boards name it", f.Boards(), outside.Says("downgrade is enabled"))
+	f.Await("all boards name it", f.Boards(), outside.Reports("downgrade"))
 	f.AwaitDoctor("no other cause", f.Boards(), " 1 broken")
 	t.Log(f.Must(c.Leader, "sh", "-c", "agent status; true"))
 	f.AwaitMembers("no seat has changed", c.Leader, fleet.SameIDs(before))

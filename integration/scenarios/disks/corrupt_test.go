@@ -215,7 +215,7 @@ func TestCorrupt_NoMajority(t *testing.T) {
 	off.PowerCut()
 	raiseCorrupt(f, c.Leader, 0)
 	f.Await("both hold", fleet.Without(c.Voters, off), outside.HoldsIn("corrupt"), outside.WhySays("no majority"))
-	f.Await("the standby warns", c.Standbys, outside.Says("CORRUPT", "agent leave"))
+	f.Await("the standby warns", c.Standbys, outside.Reports("alarm/corrupt"), outside.Advises("agent leave"))
 	f.Show("without a majority", c.Leader)
 	f.ThroughoutMembers("the seats stay", 5*time.Second, c.Leader, fleet.SameIDs(before))
 	f.MustKeep(0, f.Running()...)
@@ -234,7 +234,7 @@ func TestCorrupt_TheOwnerChooses(t *testing.T) {
 	gone.Wipe()
 	raiseCorrupt(f, right, 0)
 	f.Await("it names the steps", []*boards.Board{right}, outside.WhySays(goneID+": no answer"),
-		outside.Says("agent etcdctl member remove ID", "agent leave", "agent join"))
+		outside.Advises("agent etcdctl member remove ID", "agent leave", "agent join"))
 	f.Etcdctl(right, "member", "remove", goneID)
 	f.Must(wrong, "agent", "leave", "--yes")
 	f.Eventually("writes resume", f.Accepts(right, "after", "the choice"))

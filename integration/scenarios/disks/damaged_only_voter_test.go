@@ -30,7 +30,7 @@ func yieldDamagedLog(f *fleet.Fleet, damage func([]byte, []fleet.Record) []byte)
 	b.PowerCut()
 	f.EditLog(b, damage)
 	f.Start(b)
-	f.Await("the hint", f.Boards(), outside.Says("the only voter"), outside.Says("run `agent yield`"))
+	f.Await("the hint", f.Boards(), outside.Says("the only voter"), outside.Advises("agent yield"))
 	f.Must(b, "agent", "yield", "--yes")
 	f.AwaitOutput(b, "status", "agent recover --from")
 	return b, older
@@ -156,9 +156,9 @@ func TestDamaged_OnlyVoterWithoutRoom(t *testing.T) {
 			b, older := stoppedOnlyVoter(f)
 			f.EditLog(b, fleet.FlipBit)
 			f.Start(b)
-			f.Await("the hint", f.Boards(), outside.Says("run `agent yield`"))
+			f.Await("the hint", f.Boards(), outside.Advises("agent yield"))
 			b.FillDiskBut(32 << 20)
-			f.Await("the disk takes writes", f.Boards(), outside.Says("run `agent yield`"))
+			f.Await("the disk takes writes", f.Boards(), outside.Advises("agent yield"))
 			if out, why, code := b.Exec(t.Context(), "agent", "yield", "--yes"); code != 5 ||
 				!strings.Contains(why, "MB are needed") || len(fleet.Archived(b)) > 0 {
 				t.Fatalf("yield without room: exit code %d: %s%s", code, out, why)

@@ -73,14 +73,14 @@ func TestDamaged_IdentityOfAMajority(t *testing.T) {
 		}
 	}
 	f.Run(p.YAML(), f.Boards()...)
-	f.Await("the way on", c.Followers, outside.Says("move that file away"))
+	f.Await("the way on", c.Followers, outside.Reports("data/identity"))
 	for _, b := range c.Followers {
 		if text, _, _ := b.Run(t.Context(), "status"); strings.Contains(text, "in no fleet") {
 			t.Error(text)
 		}
 		b.Remove(fleet.StateDir + "board.json")
 	}
-	f.Await("how to keep the data", c.Followers, outside.Says("run `agent claim` here"))
+	f.Await("how to keep the data", c.Followers, outside.Advises("agent claim"))
 	f.Await("the third voter sends its owner there", []*boards.Board{c.Leader},
 		outside.Says("etcd does not run on"), outside.SaysNothingOf("for good"))
 	for _, b := range c.Followers {

@@ -133,7 +133,7 @@ func TestDamaged_MajorityByTheHint(t *testing.T) {
 	for _, b := range c.Followers {
 		f.Must(b, "agent", "yield", "--yes")
 	}
-	f.Await("how to recover", []*boards.Board{c.Leader}, outside.Says("`agent recover` makes a new cluster"))
+	f.Await("how to recover", []*boards.Board{c.Leader}, outside.Reports("quorum/disks-gone"), outside.Advises("agent recover"))
 	f.Insist(c.Leader, "agent recover --yes")
 	f.Await("all are back", f.Boards(), outside.Settled(3, 0))
 	f.MustHold(c.Followers[0], "kept", "yes")

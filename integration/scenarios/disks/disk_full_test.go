@@ -36,7 +36,7 @@ func TestDiskFull_FileSizeLimit(t *testing.T) {
 	b.StartCommand("prlimit", "--fsize=1000000", "agent", "join", "--profile", fleet.ProfilePath, "--foreground")
 	// etcd notices the limit only when its log or database reaches it.
 	f.Insist(fleet.Without(f.Boards(), b)[0], "seq 180000 | etcdctl put large")
-	f.Await("it names the limit", f.Pick(b.Index), outside.InState("disk/full"), outside.Says("LimitFSIZE"))
+	f.Await("it names the limit", f.Pick(b.Index), outside.InState("disk/full"), outside.Reports("disk/file-size"))
 	f.StopAgent(b)
 	f.Start(b)
 	recovers(f, b, before, w)
@@ -48,7 +48,7 @@ func TestDiskFull_DeletedFileHeldOpen(t *testing.T) {
 	b.FillDisk()
 	holder := b.StartCommand("sh", "-c", "cd /var/lib/muster && exec <ballast && rm ballast && exec sleep infinity")
 	f.Must(b, "sh", "-c", "while test -e /var/lib/muster/ballast; do sleep 0.1; done")
-	f.Await("it names the possibility", f.Pick(b.Index), outside.InState("disk/full"), outside.Says("a deleted file"))
+	f.Await("it names the possibility", f.Pick(b.Index), outside.InState("disk/full"), outside.Reports("disk/no-blocks"))
 	if err := holder.Signal(syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}

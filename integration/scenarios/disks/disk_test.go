@@ -35,7 +35,7 @@ func TestDiskFull(t *testing.T) {
 	f, b, before, w := onDisk(t)
 	b.FillDisk()
 	f.Await("it says that the disk is full", []*boards.Board{b}, outside.InState("disk/full"))
-	f.AwaitDoctor("whose disk is full", f.Boards(), b.Hostname+" needs help", "full")
+	f.AwaitFinding(f.Boards(), "disk/full", b)
 	w.Follow(fleet.Without(f.Boards(), b)...)
 	more := w.Acknowledged() + 50
 	f.Eventually("the others go on", w.Reaches(more))
@@ -51,12 +51,12 @@ func TestDiskReadOnly(t *testing.T) {
 	b.FailDisk()
 	w = f.Write(fleet.Without(f.Boards(), b)...)
 	f.Await("it says that the disk cannot be written", []*boards.Board{b}, outside.InState("disk/read-only"))
-	f.AwaitDoctor("whose disk cannot be written", f.Boards(), b.Hostname+" needs help", "read-only")
+	f.AwaitFinding(f.Boards(), "disk/read-only", b)
 	more := w.Acknowledged() + 50
 	f.Eventually("the others go on", w.Reaches(more))
 	b.PowerCut()
 	f.Start(b)
-	f.AwaitDoctor("whose disk had an error", f.Boards(), b.Hostname+": the kernel found")
+	f.AwaitFinding(f.Boards(), "disk/errors", b)
 	recovers(f, b, before, w)
 }
 
@@ -65,7 +65,7 @@ func namedEverywhere(f *fleet.Fleet, b *boards.Board, row, words string) {
 	f.T.Helper()
 	f.Await("it names the cause", []*boards.Board{b}, outside.InState(row), outside.Says(words))
 	f.Await("the others name it", fleet.Without(f.Boards(), b), outside.Says("the disk of "+b.Hostname+" "+words))
-	f.AwaitDoctor("whose disk "+words, f.Boards(), b.Hostname+" needs help", words)
+	f.AwaitFinding(f.Boards(), row, b)
 }
 
 func TestDiskFull_AtTheStart(t *testing.T) {

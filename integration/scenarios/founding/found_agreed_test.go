@@ -103,7 +103,7 @@ func TestFoundAgreed_SameHostnameAndMachineID(t *testing.T) {
 		}
 	}
 	mustDiffer(t, seen)
-	f.AwaitDoctor("that nobody can tell them apart", f.Boards(), "share the host name raspberrypi")
+	f.AwaitFinding(f.Boards(), "name")
 }
 
 // mustDiffer wants each board to have an ID of its own.

@@ -184,7 +184,7 @@ func TestFoundPlanKnowsMeNot_AllDataGivenUp(t *testing.T) {
 		outside.HoldsIn("found/plan-knows-me-not"), func(views []outside.Status) error {
 			for _, s := range views {
 				if !strings.Contains(s.Board.Why, "no known board has its data any more") ||
-					!strings.Contains(s.Board.Hint, "To start over") || len(s.Board.WaitsFor) != 1 {
+					s.Board.Cause != "quorum/all-data-gone" || len(s.Board.WaitsFor) != 1 {
 					return fmt.Errorf("%q, hint %q, it waits for %q", s.Board.Why, s.Board.Hint, s.Board.WaitsFor)
 				}
 			}

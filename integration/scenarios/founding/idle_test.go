@@ -148,7 +148,7 @@ func TestIdleNoDisk_OneOfFour(t *testing.T) {
 	p.NoDataLoss = false
 	f.Join(p.YAML(), f.Pick(2, 3, 4)...)
 	f.Await("three voters", f.Pick(2, 3, 4), outside.Settled(3, 0))
-	f.AwaitDoctor("which board has no disk", f.Boards(), f.Board(1).Hostname+" needs help", "lies in memory")
+	f.AwaitFinding(f.Boards(), "idle/no-disk", f.Board(1))
 	f.Board(2).PowerCut()
 	// A standby would have the dead voter's seat by then.
 	f.Throughout("no seat for the fourth", p.ReplaceAfter+8*time.Second, f.Pick(1), outside.InState("idle/no-disk"))

@@ -14,8 +14,6 @@ import (
 )
 
 const (
-	// witnessed is how old that may be which other boards have on their disks of a member.
-	witnessed = 30 * time.Second
 	// alone is how long boards are left without the one that knows more.
 	alone = 15 * time.Second
 )
@@ -42,7 +40,7 @@ func putBack(t *testing.T, standbys int) oldCard {
 	f.Eventually("two of three go on", o.w.Reaches(o.w.Acknowledged()+fleet.Flow))
 	image := o.old.CopyCard()
 	f.Eventually("they acknowledge more", o.w.Reaches(o.w.Acknowledged()+300))
-	f.Throughout("the others take note of it", witnessed, []*boards.Board{o.old, o.ahead}, outside.HasQuorum)
+	f.Throughout("the others take note of it", fleet.Witnessed, []*boards.Board{o.old, o.ahead}, outside.HasQuorum)
 	f.PowerCut()
 	o.old.InsertCard(image)
 	o.w.Follow(c.Voters...)
@@ -174,7 +172,7 @@ func TestDiskOlder_TheOthersGoOn(t *testing.T) {
 	o := oldCard{f, c.Followers[0], c.Leader, c.Followers[1], nil, f.Members(c.Leader), f.Write(c.Voters...)}
 	image := o.old.CopyCard()
 	f.Eventually("they acknowledge more", o.w.Reaches(o.w.Acknowledged()+300))
-	f.Throughout("the others take note of it", witnessed, f.Boards(), outside.HasQuorum)
+	f.Throughout("the others take note of it", fleet.Witnessed, f.Boards(), outside.HasQuorum)
 	o.old.PowerCut()
 	o.old.InsertCard(image)
 	check := o.neverStarts()
@@ -200,7 +198,7 @@ func TestDiskOlder_AllVotersByTheHint(t *testing.T) {
 		putBack = append(putBack, func() { b.InsertCard(image) })
 	}
 	f.Etcdctl(voter, "put", "last", "lost")
-	f.Throughout("the others take note of it", witnessed, f.Boards(), outside.HasQuorum)
+	f.Throughout("the others take note of it", fleet.Witnessed, f.Boards(), outside.HasQuorum)
 	f.PowerCut()
 	for _, insert := range putBack {
 		insert()
@@ -214,7 +212,7 @@ func TestDiskOlder_AllVotersByTheHint(t *testing.T) {
 	for _, b := range c.Voters {
 		f.Must(b, "agent", "yield", "--yes")
 	}
-	f.Await("how to recover", c.Voters, outside.Says("agent recover --from SNAPSHOT"))
+	f.Await("how to recover", c.Voters, outside.Advises("agent recover --from SNAPSHOT"))
 	f.Insist(keeper, "agent recover --yes --from "+snapshot)
 	f.AwaitRoles("all are back", f.Boards(), outside.Settled(3, 1))
 	f.MustHold(voter, "early", "kept")
@@ -229,7 +227,7 @@ func TestDiskOlder_MovedWhileItRuns(t *testing.T) {
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
 	b := f.Board(1)
 	f.Must(b, "sh", "-c", "cd /var/lib && cp -a muster ssd && mv muster muster.old && mv ssd muster")
-	f.Await("it warns", f.Boards(), outside.Says("was moved or replaced while the agent ran"))
+	f.Await("it warns", f.Boards(), outside.Reports("disk/replaced"))
 	f.Etcdctl(b, "put", "later", "kept")
 	f.StopAgent(b)
 	f.Must(b, "sh", "-c", "cd /var/lib && rm -r muster/etcd && cp -a muster.old/etcd muster/ && rm -r muster.old")

@@ -176,7 +176,7 @@ func TestForked_TheHolderReturnsLate(t *testing.T) {
 func TestForked_AllStartTogether(t *testing.T) {
 	testtier.Long(t)
 	k := newFork(t, fleet.ThreeVoters)
-	k.Throughout("the holder notes how far the others were", witnessed, []*boards.Board{k.holder})
+	k.Throughout("the holder notes how far the others were", fleet.Witnessed, []*boards.Board{k.holder})
 	k.holder.PowerCut()
 	k.startWithoutHolder(20)
 	stop := k.neverServesLost(clientv3.WithSerializable())
@@ -216,7 +216,7 @@ func TestForked_AStandbyHasTakenTheSeat(t *testing.T) {
 	for _, b := range others {
 		k.Start(b)
 	}
-	k.Await("the report stays without the holder", others, outside.HasQuorum, outside.Says("committed writes"))
+	k.Await("the report stays without the holder", others, outside.HasQuorum, outside.Reports("lost-writes"))
 	k.Must(k.old, "sh", "-c", dismiss)
 	k.Start(k.holder)
 	k.Await("it ends on all boards", k.Boards(), outside.Settled(3, 1), outside.SaysNothingOf("committed writes"))
@@ -258,7 +258,7 @@ func TestForked_NotWhereNoDiskWasOld(t *testing.T) {
 	for _, b := range c.Followers {
 		f.Start(b)
 	}
-	f.Await("they wait for the witness", c.Followers, outside.Says("heal.witness: optional"))
+	f.Await("they wait for the witness", c.Followers, outside.Reports("witness/required"))
 	p.WitnessRequired = false
 	f.Rejoin(p, c.Followers...)
 	f.Within(fleet.Vouching+fleet.Patience).Await("they start without it", c.Followers, outside.HasQuorum)

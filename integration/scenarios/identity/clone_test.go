@@ -305,7 +305,7 @@ func TestClone_DataMadeByHand(t *testing.T) {
 	b.Remove(fleet.StateDir + "etcd/owner.json")
 	f.Start(b)
 	f.Await("it holds and says what that probably is", f.Boards(),
-		outside.HoldsIn("clone"), outside.Says("set up by hand", "agent adopt"),
+		outside.HoldsIn("clone"), outside.Reports("identity/hand-made"),
 		outside.SaysNothingOf("yield"))
 	f.Show("with data that somebody made by hand", b)
 	if !fleet.Exists(b, "etcd/member/wal") {

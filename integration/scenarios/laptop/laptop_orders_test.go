@@ -109,6 +109,7 @@ func TestLaptop_Orders(t *testing.T) {
 	undo := o.hinted(o.types("agent delete app/ --yes $P", 0, "deleted 1 key"), "agent restore")
 	o.types(undo+" --yes && agent etcdctl $P put app/key later", 0, "1 key brought back")
 	undo = o.hinted(o.types("gzip <lab.db | agent restore - --yes $P", 0, "set to the old value"), "agent restore --profile")
+	o.types("agent events $P >events && ! grep 'snapshot rm' events && cat events", 0, "discard the uploaded file")
 	// The undo names its board, whichever answered last.
 	o.types("agent status $P"+asking(o.Leader)+" >/dev/null; "+undo+" --yes && agent etcdctl $P get app/key", 0, "later")
 	o.types("agent snapshot rm "+saved+" $P"+at, 0, "is removed")

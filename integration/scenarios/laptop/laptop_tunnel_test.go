@@ -65,6 +65,6 @@ func TestLaptop_RestoreThroughATunnel(t *testing.T) {
 	address, _ = s.tunnel(s.Caller)
 	s.halfDone(restore+address, func() {
 		s.types("kill -INT $(cat pid)", 0)
-		s.Await("all boards warn", s.on, outside.Says("agent restore --resume"))
+		s.Await("all boards warn", s.on, outside.Advises("agent restore --resume"))
 	})
 }

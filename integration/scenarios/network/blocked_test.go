@@ -161,7 +161,7 @@ func TestBlocked_OwnCable(t *testing.T) {
 	unplugged, others := f.Pick(b.Index), fleet.Without(f.Boards(), b)
 	b.Unplug()
 	f.Await("it misses its leader", unplugged, outside.InState("lost-quorum"))
-	f.Throughout("it names its own link", 40*time.Second, unplugged, outside.Says("off the network", "no link on eth0"),
+	f.Throughout("it names its own link", 40*time.Second, unplugged, outside.Reports("address/off-network"), outside.Says("eth0"),
 		outside.SaysNothingOf("peer port", "firewall", "agent recover"))
 	f.AwaitDoctor("the same", unplugged, "no link on eth0")
 	b.Plug()

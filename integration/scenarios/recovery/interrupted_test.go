@@ -167,7 +167,7 @@ func TestOrders_GoOnWithoutTheirCaller(t *testing.T) {
 	r.AwaitState("idle", "", r.Boards()...)
 
 	abandon("is being expelled by order", "expel", r.Standbys[1].Hostname)
-	r.Await("expelled", r.Standbys[1:], outside.Says("no longer works in its fleet"))
+	r.Await("expelled", r.Standbys[1:], outside.Reports("secret/lost"))
 	r.Await("the others go on", r.Pick(on.Index, r.Leader.Index), outside.SecretIs("settled"), outside.HasQuorum)
 	abandon("and stays out", "leave")
 	r.Await("left", r.Pick(on.Index), outside.InState("leave"), outside.WaitsFor("agent join"))

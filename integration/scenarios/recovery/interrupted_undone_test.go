@@ -35,7 +35,7 @@ func TestDelete_InterruptedAndUndone(t *testing.T) {
 	t.Log("one key is restored first, and then the rest by the command that the deletion has printed")
 	id = h.Interrupt(h.Losses()["SIGINT"], "delete", "--yes", "k")
 	h.Must(h.Leader, "agent", "restore", "--yes", "--missing", "--prefix", "k00000", snapshot)
-	h.Await("resuming is no longer advised", h.Boards(), outside.Says("half done"), outside.SaysNothingOf("--resume"))
+	h.Await("resuming is no longer advised", h.Boards(), outside.Reports("order/unfinished"), outside.SaysNothingOf("--resume"))
 	h.Expect(h.Caller, 5, nil, "delete", "--yes", "--resume", id)
 	_, undo, _ := strings.Cut(h.Caller.Log(), "to restore the deleted keys: ")
 	undo, _, _ = strings.Cut(undo, "\n")
@@ -58,7 +58,7 @@ func TestRestore_InterruptedAndDeleted(t *testing.T) {
 
 	h.Must(h.Caller, "agent", "delete", "--yes", "k000")
 	h.Expect(h.Caller, 5, nil, "restore", "--yes", "--resume", id)
-	h.Await("resuming is no longer advised", h.Boards(), outside.Says("half done"), outside.SaysNothingOf("--resume"))
+	h.Await("resuming is no longer advised", h.Boards(), outside.Reports("order/unfinished"), outside.SaysNothingOf("--resume"))
 
 	h.Must(h.Leader, "agent", "delete", "--yes", "k")
 	h.AwaitNoWarning()

@@ -290,7 +290,7 @@ func TestRecover_AllCardsLost_OverWrites(t *testing.T) {
 	late := l.Board(4)
 	late.WriteFile(restoreFile, l.snapshot, 0o600)
 	l.Join(l.profile.YAML(), late)
-	l.Await("the late board tells of its file", l.Pick(4), outside.Says("was not restored", "--replace"))
+	l.Await("the late board tells of its file", l.Pick(4), outside.Reports("restore-file/too-late"))
 	l.Show("with a file that came too late", late)
 	if code, said := l.recoverFromFile(c.Leader); code != 5 || !strings.Contains(said, "has taken writes") {
 		t.Errorf("over a cluster with writes: exit %d", code)

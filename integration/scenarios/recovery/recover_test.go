@@ -264,7 +264,7 @@ func TestRecover_OldOnesMeetFirst(t *testing.T) {
 	f.Within(fleet.Vouching+fleet.Patience).Await("the old cluster works again", off, outside.HasQuorum)
 	f.Etcdctl(off[0], "put", "of", "the old one")
 	f.Heal()
-	f.Await("all know of two clusters", f.Boards(), outside.InState("two-clusters"), outside.Says("agent yield"))
+	f.Await("all know of two clusters", f.Boards(), outside.InState("two-clusters"), outside.Advises("agent yield"))
 	f.MustHold(left, "of", "the new one")
 	f.MustHold(off[0], "of", "the old one")
 	f.MustKeep(0, off...)

@@ -157,7 +157,7 @@ func TestTwoClusters_AloneBesideATrial(t *testing.T) {
 	for _, b := range []*boards.Board{r.Standbys[0], r.Leader} {
 		r.Return(b)
 		r.Within(fleet.Vouching+fleet.Patience).Await("it waits for the owner", r.Pick(b.Index),
-			outside.HoldsIn("two-clusters"), outside.InCluster(r.cluster), outside.Says("agent yield"))
+			outside.HoldsIn("two-clusters"), outside.InCluster(r.cluster), outside.Advises("agent yield"))
 		r.Must(b, "agent", "yield", "--yes")
 		r.Await("it has joined", r.Pick(b.Index), outside.InState("join/standby"), outside.InCluster(restored))
 		boards.Vanish(b)
@@ -180,7 +180,7 @@ func TestTwoClusters_ABlankBoardHasFollowedATrial(t *testing.T) {
 	r.Heal()
 	r.mustHoldAgain()
 	boards.Vanish(r.spare)
-	r.Await("it names the way back", r.Pick(5), outside.HoldsIn("two-clusters"), outside.Says("agent yield"))
+	r.Await("it names the way back", r.Pick(5), outside.HoldsIn("two-clusters"), outside.Advises("agent yield"))
 	r.Must(blank, "agent", "yield", "--yes")
 	r.Await("it stands by for the fleet", r.Pick(1, 2, 3, 5), outside.Settled(3, 1), outside.InCluster(r.cluster))
 }

@@ -18,7 +18,7 @@ func TestPower_ADipOutlastsTheReboot(t *testing.T) {
 	f.Eventually("a sound supply", fleet.PageShows(b, "metrics", new(string), "\nmuster_undervoltage 0",
 		"\nmuster_temperature_celsius 61.5"))
 	f.Must(b, "sh", "-c", fleet.VoltageDip)
-	f.Await("it warns", f.Boards(), outside.Says("under-voltage"))
+	f.Await("it warns", f.Boards(), outside.Reports("power"))
 	f.Eventually("a weak supply", fleet.PageShows(b, "metrics", new(string), "\nmuster_undervoltage 1"))
 	b.PowerCut()
 	b.PowerOn()

@@ -43,7 +43,7 @@ func TestProfile_BoardsInAFleetOutliveTheirProfiles(t *testing.T) {
 	f.Board(1).WriteFile(fleet.InstalledProfile, p.YAML(), 0o600)
 	f.Board(2).WriteFile(fleet.InstalledProfile, append(p.YAML(), "storage: {endurance: 30TB}\n"...), 0o600)
 	f.Await("a corrected profile ends the warning", f.Pick(1), outside.SaysNothingOf("future_key"))
-	f.Await("a changed one needs a restart", f.Pick(2), outside.Says("`agent service restart` applies it"))
+	f.Await("a changed one needs a restart", f.Pick(2), outside.Advises("agent service restart"))
 
 	left := f.Board(3)
 	f.Must(left, "agent", "leave", "--yes")

@@ -84,7 +84,7 @@ func TestRollout_SettingFails(t *testing.T) {
 		}
 		w.StopWithoutFailures(limits)
 		r.AwaitValue("local_endpoint", `"127.0.0.1:2379"`, r.Boards()...)
-		r.Await("all report it", r.Boards(), outside.Settled(3, 2), outside.Says("no other board takes it"))
+		r.Await("all report it", r.Boards(), outside.Settled(3, 2), outside.Reports("rollout/failed"))
 		r.Expect(r.Leader, 0, []string{"taken back already"}, "profile", "back", "--yes")
 		r.Apply(r.Followers[0], r.Profile, 0, []string{"No value changes"}) // the hint, where the edit is undone
 		r.Await("the report ends", r.Boards(), outside.SaysNothingOf("failed", "differ"))
@@ -112,7 +112,7 @@ func TestRollout_SettingFails(t *testing.T) {
 		r.Apply(r.Leader, r.With(moved), 0, nil)
 		taken := r.Occupy(late, "127.0.0.1:4001")
 		r.Start(late)
-		r.Within(2*fleet.Patience).Await("it alone goes back", r.Pick(late.Index), outside.Says("failed on this board alone"))
+		r.Within(2*fleet.Patience).Await("it alone goes back", r.Pick(late.Index), outside.Reports("rollout/declined"))
 		r.AwaitState("idle", "", r.Boards()...)
 		r.AwaitValue("local_endpoint", `"127.0.0.1:4001"`, r.Voters...)
 		taken.Close()
@@ -190,7 +190,7 @@ func TestRollout_QuotaOfAFullDatabase(t *testing.T) {
 	r := rollout.New(t, 4, func(p *fleet.Profile) { p.Quota = "16MiB" })
 	client := r.LocalClient(r.Leader)
 	fill.Hoard(r.Fleet, client)
-	r.Await("the database is full", r.Boards(), outside.Says("live data fills the quota"))
+	r.Await("the database is full", r.Boards(), outside.Reports("space/live-data"))
 	larger := r.Profile
 	larger.Quota = "64MiB"
 	r.Apply(r.Standbys[0], larger, 0, []string{"16MiB", "64MiB"})

@@ -121,7 +121,7 @@ func TestEject_ListedAsLeftWhileItsMemberWorks(t *testing.T) {
 	// An eject that cannot say how to start etcd is unfinished.
 	f.StopAgent(b)
 	f.Must(b, "sh", "-c", "! agent eject --yes >/dev/full")
-	f.Await("the others say why", on, outside.Says("is down after an eject"))
+	f.Await("the others say why", on, outside.Reports("eject/down"))
 	const repeat = "agent eject --out /var/lib/etcd"
 	if _, said, _ := b.Run(t.Context(), "status"); !strings.Contains(said, repeat) {
 		t.Errorf("status: %s", said)

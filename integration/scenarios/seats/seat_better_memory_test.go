@@ -39,7 +39,7 @@ func TestSeatBetter_SmallVoterByTheHint(t *testing.T) {
 	f.Join(p.YAML(), large)
 	fill.PileUp(f, f.ClientOf(f.Board(1)), "pile/", 43_000)
 	const hint = "name board3 under `never_vote`"
-	f.Await("all warn", f.Boards(), outside.Says("keys that board3 holds"))
+	f.Await("all warn", f.Boards(), outside.Reports("memory/keys"), outside.Says("board3"))
 	f.Within(fleet.Patience).Await("of a seat change", f.Boards(), outside.Says(hint),
 		outside.SaysNothingOf("agent delete"))
 	f.AwaitDoctor("the same", f.Boards(), hint, " 0 broken")

@@ -217,7 +217,7 @@ func TestProgressOfABatch(t *testing.T) {
 		"2 standbys are changing together, under the lock of s2; 18 more to go": given("v1", batch),
 		"s2 holds the lock: its batch has not finished on t02": given("v1", batch, shows(rollout.StepNone, "", "t01"),
 			off("t02"), shows(rollout.StepHalted, rollout.Settings, "s2")),
-		"t01 shares the lock of s2, and its change has failed; `agent rollout` there says why": given("v1", batch,
+		"t01 shares the lock of s2, and its change has failed": given("v1", batch,
 			shows(rollout.StepHalted, rollout.Settings, "s2", "t01")),
 	} {
 		if p := f.Progress(Decide(f)); !strings.HasSuffix(p.Text, want) {

@@ -23,7 +23,7 @@ func (f Facts) OrderProblem(d Decision) problem.Problem {
 	case len(old) > 0:
 		return problem.RolloutUnsupported.Refuses("the version on " + strings.Join(old, ", ") + " has no rollouts")
 	case p.State == rollout.Halted:
-		return problem.OrderRefused.Found(p.Text).Because(problem.Relayed(p.Cause, p.Hint))
+		return problem.OrderRefused.Found(p.Text).Because(p.Advice())
 	case p.State == rollout.Running:
 		return problem.RolloutUnderWay.Refuses("another rollout is in progress")
 	case len(f.disagreeing()) > 0:

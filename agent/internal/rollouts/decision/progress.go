@@ -8,6 +8,7 @@ import (
 
 	"muster/bootstrap"
 	"muster/internal/problem"
+	"muster/internal/quote"
 	"muster/internal/rollout"
 )
 
@@ -60,8 +61,9 @@ func (f Facts) Progress(d Decision) rollout.Progress {
 	if kind == "" && f.Lock.Holder == 0 {
 		return p
 	}
-	p.State, p.Text = rollout.Running, f.runningText(kind, boards, d)
-	p.Advise(problem.Remedy{})
+	text, hint := f.runningText(kind, boards, d)
+	p.State, p.Text = rollout.Running, text
+	p.Hint, p.Cause, p.Steps = "", hint.Cause(), hint.Steps() // the text contains the hint
 	if kind != "" {
 		p.Kind = &kind
 	}
@@ -118,7 +120,7 @@ func (f Facts) boards(d Decision) []board {
 	return all
 }
 
-func (f Facts) runningText(kind rollout.Kind, boards []board, d Decision) string {
+func (f Facts) runningText(kind rollout.Kind, boards []board, d Decision) (text string, hint problem.Remedy) {
 	what := map[rollout.Kind]string{"": "a change", rollout.Settings: f.Record.Journal.Desired().Change().String(),
 		rollout.Package: "a new version", rollout.Reboot: "a reboot"}[kind]
 	if kind == rollout.Settings && f.Record.Journal.Newest().State == rollout.Failed {
@@ -153,10 +155,10 @@ func (f Facts) runningText(kind rollout.Kind, boards []board, d Decision) string
 	case bootstrap.QuorumAnswers(*f.State) && f.unspared() != "":
 		now = "it waits, because " + f.unspared()
 		if f.lasts(f.Timers.Still, adviseAfter) {
-			now = problem.AwaitsHealthyVoters.Text(now)
+			hint = problem.AwaitsHealthyVoters.Remedy()
 		}
 	case bootstrap.QuorumAnswers(*f.State) && f.needsBothVoters() && left > 0 && (!f.full() || d.Step.Queued()):
-		now = "it waits, because " + problem.AwaitsThirdVoter.Text(whyTwoVoters)
+		now, hint = "it waits, because "+whyTwoVoters, problem.AwaitsThirdVoter.Remedy()
 	case f.awaitsPaths(d) != "":
 		now = f.awaitsPaths(d)
 	case f.holdsUpUpgrade(d) != nil:
@@ -166,13 +168,16 @@ func (f Facts) runningText(kind rollout.Kind, boards []board, d Decision) string
 	case d.Step == rollout.StepAside:
 		now = d.Why
 	case left == 0:
-		return what + ": all boards that are on have passed"
+		return what + ": all boards that are on have passed", hint
 	case f.full() && kind != rollout.Settings:
-		now = "it waits, because " + problem.AwaitsRoom.Text(whyFull)
+		now, hint = "it waits, because "+whyFull, problem.AwaitsRoom.Remedy()
 	default:
 		now = "the next board is about to begin"
 	}
-	return fmt.Sprintf("%s: %s; %d more to go", what, now, left)
+	if hint.Cause() != "" {
+		now += "; " + hint.String()
+	}
+	return fmt.Sprintf("%s: %s; %d more to go", what, now, left), hint
 }
 
 // awaitsPaths says which voter in the queue the others cannot do without, because they do not reach each other; or "".
@@ -210,7 +215,7 @@ func (f Facts) halt(boards []board, d Decision) (why string, hint problem.Remedy
 			if b.id == f.State.Self.ID {
 				return b.Name + " shares the lock of " + name + ": " + d.Why, resume
 			}
-			return problem.RolloutSaysWhy.Text(b.Name + " shares the lock of " + name + failedThere), resume
+			return b.Name + " shares the lock of " + name + failedThere, resume.After(problem.RolloutSaysWhy.Remedy().At(b.id))
 		}
 	}
 	for _, b := range boards {
@@ -223,7 +228,7 @@ func (f Facts) halt(boards []board, d Decision) (why string, hint problem.Remedy
 		case b.step == rollout.StepHalted && len(f.lostGuests()) > 0:
 			return b.Name + " holds the lock: its batch has not finished on " + f.names(f.lostGuests()), resume
 		case b.step == rollout.StepHalted:
-			return problem.RolloutSaysWhy.Text(b.Name + " holds the lock" + failedThere), resume
+			return b.Name + " holds the lock" + failedThere, resume.After(problem.RolloutSaysWhy.Remedy().At(b.id))
 		}
 	}
 	if slices.ContainsFunc(f.State.Peers, func(p bootstrap.Peer) bool { return p.ID == holder && p.Left && !p.Alive }) {
@@ -233,7 +238,8 @@ func (f Facts) halt(boards []board, d Decision) (why string, hint problem.Remedy
 		return f.name(p.ID) + " began its change and has not come back", problem.HolderGone.Remedy(f.name(p.ID))
 	}
 	if p := f.holdsUpUpgrade(d); p != nil && f.lasts(p.Since, backWithin) {
-		return f.lostText(p), problem.UpgradeLostBoard.Remedy(f.name(p.ID))
+		return f.lostText(p), problem.UpgradeLostBoard.Remedy(f.name(p.ID)).
+			Then(problem.ForgetLostBoard.Remedy(quote.Shell(f.name(p.ID))))
 	}
 	alive := slices.ContainsFunc(boards, func(b board) bool { return b.id == holder && b.Step != "off" })
 	switch {
@@ -244,7 +250,7 @@ func (f Facts) halt(boards []board, d Decision) (why string, hint problem.Remedy
 		return name + " holds the lock and knows of no change; its card was replaced, or the cluster was restored " +
 			"from a snapshot", resume
 	case f.lasts(f.Timers.Held, heldTooLong+f.Gate.HealthyFor):
-		return name + " has held the lock for over half an hour", problem.LockHeldLong.Remedy(name)
+		return name + " has held the lock for over half an hour", problem.LockHeldLong.Remedy(name).At(holder)
 	}
 	return "", problem.Remedy{}
 }
@@ -304,7 +310,7 @@ func retryHint(x rollout.Failure) problem.Remedy {
 // Warnings returns what the owner should know of rollouts.
 func (f Facts) Warnings(p rollout.Progress) []bootstrap.Warning {
 	var all []problem.Problem
-	switch hint := problem.Relayed(p.Cause, p.Hint); {
+	switch hint := p.Advice(); {
 	case p.Cause == problem.ConfirmUpgrade.Code:
 		all = append(all, problem.RolloutConfirm.Found(p.Text).Because(hint))
 	case p.State == rollout.Halted:

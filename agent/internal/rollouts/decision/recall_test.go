@@ -1,11 +1,13 @@
 package decision
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"muster/bootstrap"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 )
 
@@ -151,5 +153,18 @@ func TestFreeingTheLockKeepsARecall(t *testing.T) {
 		if _, failed := f.Resumed().Failure(upgrade); failed != kept {
 			t.Errorf("with the holder %q, the failure is kept: %v", f.holder(), failed)
 		}
+	}
+}
+
+func TestForgettingALostBoardEndsTheHalt(t *testing.T) {
+	f := given("v2", showsPackage(rollout.StepWaiting, "v1"), showsPackage(rollout.StepNone, "s1"), off("s1"), after(backWithin))
+	if p := f.Progress(Decide(f)); !slices.ContainsFunc(p.Steps.All(), func(s problem.Step) bool { return s.Command == "agent forget s1" }) {
+		t.Errorf("%s: %s", p.State, p.Hint)
+	}
+	for i, p := range f.State.Peers {
+		f.State.Peers[i].Left = p.ID == "s1"
+	}
+	if p := f.Progress(Decide(f)); p.State != rollout.Running {
+		t.Error(p.Text)
 	}
 }

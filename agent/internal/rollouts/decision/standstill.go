@@ -37,5 +37,5 @@ func (f Facts) standstill(running string, boards []board) (why string, hint prob
 	if len(queued) == 0 {
 		return why, problem.RolloutNotEnded.Remedy()
 	}
-	return why, problem.NoBoardBegins.Remedy(f.names(queued))
+	return why, problem.NoBoardBegins.Remedy(f.names(queued)).At(queued...)
 }

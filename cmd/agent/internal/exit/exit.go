@@ -17,6 +17,7 @@ import (
 	"muster/cmd/agent/internal/remote"
 	"muster/internal/plain"
 	"muster/internal/problem"
+	"muster/internal/wording"
 	"muster/profiles"
 )
 
@@ -46,9 +47,9 @@ var Meanings = [...]string{
 //	  hint: what to do next
 type Failure struct {
 	Code  int
-	What  string   // the verb; "" for the program itself
-	Err   error    // the reason; nil prints only the lines
-	Hint  string   // "" for none
+	What  string // the verb; "" for the program itself
+	Err   error  // the reason; nil prints only the lines
+	Hint  problem.Remedy
 	Lines []string // printed before, as they are
 }
 
@@ -62,9 +63,9 @@ func (f *Failure) Error() string {
 func (f *Failure) Unwrap() error { return f.Err }
 
 // Print writes the failure for a person.
-func (f *Failure) Print(w io.Writer) {
+func (f *Failure) Print(w io.Writer, reader wording.Reader) {
 	for _, line := range f.Lines {
-		fmt.Fprintln(w, output.Printable(line))
+		fmt.Fprintln(w, output.Printable(reader.Sentence(line)))
 	}
 	if f.Err == nil {
 		return
@@ -73,29 +74,36 @@ func (f *Failure) Print(w io.Writer) {
 	if f.What != "" {
 		text += f.What + ": "
 	}
-	text += output.OneLine(plain.Error(f.Err.Error())) + "\n"
-	if f.Hint != "" {
-		text += "  hint: " + output.OneLine(f.Hint) + "\n"
+	text += output.OneLine(reader.Sentence(plain.Error(f.Err.Error()))) + "\n"
+	if hint := reader.Remedy(f.Hint); hint != "" {
+		text += "  hint: " + output.OneLine(hint) + "\n"
 	}
 	_ = output.Print(w, text, len("  hint: "))
 }
 
+// Hint is a remedy, or a text that reads the same on a board and on a laptop.
+type Hint interface{ string | problem.Remedy }
+
 // Usage is a failure of the command line itself.
-func Usage(hint, format string, args ...any) *Failure {
-	return &Failure{Code: BadUsage, Err: fmt.Errorf(format, args...), Hint: hint}
+func Usage[H Hint](hint H, format string, args ...any) *Failure {
+	return New(BadUsage, fmt.Errorf(format, args...), hint)
 }
 
 // New gives err an exit code and a hint.
-func New(code int, err error, hint string) *Failure {
-	return &Failure{Code: code, Err: err, Hint: hint}
+func New[H Hint](code int, err error, hint H) *Failure {
+	remedy, isRemedy := any(hint).(problem.Remedy)
+	if !isRemedy {
+		remedy = problem.Note(fmt.Sprint(hint))
+	}
+	return &Failure{Code: code, Err: err, Hint: remedy}
 }
 
 // Fail is a failure with exit code 1.
-func Fail(why, hint string) *Failure { return New(Failed, errors.New(why), hint) }
+func Fail[H Hint](why string, hint H) *Failure { return New(Failed, errors.New(why), hint) }
 
 // Refuse is a failure with exit code 5.
 func Refuse(why string, remedy problem.Remedy) *Failure {
-	return New(Refused, errors.New(why), remedy.String())
+	return New(Refused, errors.New(why), remedy)
 }
 
 // Decline is Refuse for a whole problem.
@@ -108,7 +116,7 @@ func OfRefusal(err error, otherwise problem.Remedy) *Failure {
 	if fault, found := strings.CutSuffix(err.Error(), "; "+remedy.String()); found {
 		return Refuse(fault, remedy)
 	}
-	return New(Refused, err, otherwise.String())
+	return New(Refused, err, otherwise)
 }
 
 // Silent ends the process with a code and says nothing: all is said.
@@ -129,34 +137,34 @@ func Of(err error) *Failure {
 			f.Lines = append(f.Lines, p.Error())
 		}
 		f.Err = fmt.Errorf("the profile is not valid: %s", output.Count(len(problems), "problem"))
-		f.Hint = `correct it and try "agent profile check FILE"`
+		f.Hint = problem.Hint(`correct it and try "agent profile check FILE"`)
 	case errors.As(err, &foreign):
 		f.Code = Refused
-		f.Hint = problem.OtherFleet.Remedy().String()
+		f.Hint = problem.OtherFleet.Remedy()
 	case errors.Is(err, statedir.ErrNewer):
 		f.Code = Refused
-		f.Hint = problem.FileTooNew.Remedy().String()
+		f.Hint = problem.FileTooNew.Remedy()
 	case errors.Is(err, placing.ErrIdentity):
-		f.Hint = problem.IdentityUnreadable.Remedy().String()
+		f.Hint = problem.IdentityUnreadable.Remedy()
 	case errors.Is(err, agent.ErrSecondAgent):
 		f.Code = Refused
-		f.Hint = problem.SecondAgent.Remedy().String()
+		f.Hint = problem.SecondAgent.Remedy()
 	case errors.Is(err, control.ErrRefused):
 		return OfRefusal(err, problem.OrderChangedNothing.Remedy())
 	case errors.Is(err, agent.ErrNoIdentity):
-		f.Hint = problem.IdentityMissing.Remedy().String()
+		f.Hint = problem.IdentityMissing.Remedy()
 	case RemoteRemedy(err).Cause() != "":
-		if f.Hint = RemoteRemedy(err).String(); errors.Is(err, control.ErrNoAgent) {
+		if f.Hint = RemoteRemedy(err); errors.Is(err, control.ErrNoAgent) {
 			f.Code = NoAgent
 		}
 	case errors.Is(err, control.ErrNoAgent):
 		f.Code = NoAgent
-		f.Hint = problem.AgentSilent.Remedy().String()
+		f.Hint = problem.AgentSilent.Remedy()
 		if errors.Is(err, fs.ErrPermission) {
-			f.Hint = problem.SocketForbidden.Remedy().String()
+			f.Hint = problem.SocketForbidden.Remedy()
 		}
 	case errors.Is(err, fs.ErrPermission):
-		f.Hint = problem.NeedsRoot.Remedy().String()
+		f.Hint = problem.NeedsRoot.Remedy()
 	}
 	return f
 }

@@ -18,7 +18,7 @@ func TestRemoteFailuresHaveCauses(t *testing.T) {
 		errors.New("another error"):              "",
 	} {
 		r := RemoteRemedy(err)
-		if strings.TrimSuffix(r.Cause(), "-macos") != want || Of(err).Hint != r.String() {
+		if strings.TrimSuffix(r.Cause(), "-macos") != want || Of(err).Hint != r {
 			t.Errorf("%v: cause %q and hint %q, want cause %q and hint %q", err, r.Cause(), Of(err).Hint, want, r)
 		}
 	}

@@ -36,9 +36,9 @@ func (a *Adoption) CanUndo(ctx context.Context, journal *adopting.Journal) error
 	}
 	resume, unfinished := statedir.Adopting(a.StateDir)
 	if !unfinished {
-		return exit.New(exit.Refused, err, problem.UndoTooLate.Remedy(a.resume(placing.ProfilePath(a.ConfigDir))).String())
+		return exit.New(exit.Refused, err, problem.UndoTooLate.Remedy(a.resume(placing.ProfilePath(a.ConfigDir))))
 	}
-	return exit.New(exit.Refused, err, problem.UndoImpossible.Remedy(resume, journal.Own).String())
+	return exit.New(exit.Refused, err, problem.UndoImpossible.Remedy(resume, journal.Own))
 }
 
 // GoBack gives the old server its data, and reports whether it runs again. If the board keeps a profile, GoBack calls

@@ -41,7 +41,7 @@ func ReadFleet(ctx context.Context, agent *control.Client) (f Fleet, err error) 
 	switch r := s.Rollout; {
 	case r == nil:
 	case r.State == rollout.Halted:
-		return f, exit.Refuse(r.Text, problem.Relayed(r.Cause, r.Hint))
+		return f, exit.Refuse(r.Text, r.Advice())
 	case r.State == rollout.Running:
 		return f, exit.Refuse("another rollout is in progress: "+r.Text,
 			problem.RolloutUnderWay.Remedy())
@@ -131,32 +131,32 @@ func WatchEdition(id string) Ended {
 }
 
 // wayBack says whether the boards run the settings that they had before the order.
-func (f Fleet) wayBack(ctx context.Context, agent *control.Client) string {
+func (f Fleet) wayBack(ctx context.Context, agent *control.Client) problem.Remedy {
 	reports, err := agent.Reports(ctx)
 	if err != nil || len(reports.Silent) > 0 || len(f.Boards) == 0 {
-		return `"agent status" shows whether all boards are back at the settings before`
+		return problem.Hint(`"agent status" shows whether all boards are back at the settings before`)
 	}
-	var kept []string
+	var kept, ids []string
 	for _, r := range reports.Boards {
 		if slices.ContainsFunc(f.Boards, func(b settings.Board) bool {
 			return b.ID == r.Board && len(b.Values.Differing(r.Settings)) > 0
 		}) {
-			kept = append(kept, r.Name)
+			kept, ids = append(kept, r.Name), append(ids, r.Board)
 		}
 	}
 	if len(kept) > 0 {
-		return settings.Some(kept) + ` did not go back; "agent status" and "agent profile show" there say why`
+		return problem.Hint(`[there] {BOARDS} did not go back; "agent status" there says why`, settings.Some(kept)).At(ids...)
 	}
-	return "all boards that are on are back at the settings before"
+	return problem.Hint("all boards that are on are back at the settings before")
 }
 
 // Outcome fails unless the edition has passed by its last progress p. It returns the boards that must still catch up.
 func (f Fleet) Outcome(ctx context.Context, agent *control.Client, id string, p control.Rollout) ([]string, error) {
 	switch {
 	case p.Newest.ID != id:
-		return nil, exit.Fail("other settings were ordered at the same time, and won", `"agent profile show" prints them`)
+		return nil, exit.Fail("other settings were ordered at the same time, and won", problem.Hint(`"agent profile show" prints them`))
 	case p.Newest.State == "failed" && p.State == rollout.Stopped:
-		return nil, exit.Fail(p.Text, f.wayBack(ctx, agent)+"; "+p.Hint)
+		return nil, exit.Fail(p.Text, f.wayBack(ctx, agent).Then(p.Advice()))
 	case p.Newest.State == "failed":
 		return nil, exit.Fail("the change was cancelled", f.wayBack(ctx, agent))
 	}

@@ -22,7 +22,7 @@ func Admit(order signed.Order, key string, reports control.Reports) ([]signed.Ca
 	boards, objections := candidates(order, reports)
 	if objections = append(objections, order.Objections(key, boards)...); len(objections) > 0 {
 		return nil, &exit.Failure{Code: exit.Refused, Lines: objections,
-			Err: errors.New("not all boards can follow this order"), Hint: problem.NoBoardChanged.Remedy().String()}
+			Err: errors.New("not all boards can follow this order"), Hint: problem.NoBoardChanged.Remedy()}
 	}
 	return boards, nil
 }
@@ -132,10 +132,10 @@ func (o *Outcome) Watch(agent *control.Client, order signed.Order, id string, be
 func (o *Outcome) Err(p control.Rollout) error {
 	switch {
 	case o.failure != "":
-		return exit.Fail(o.failure, problem.OrderEnded.Remedy().Then(problem.Relayed(p.Cause, p.Hint)).String())
+		return exit.Fail(o.failure, problem.OrderEnded.Remedy().Then(p.Advice()))
 	case len(o.unable)+len(o.lagging) > 0:
 		return &exit.Failure{Code: exit.Failed, Err: errors.New("not all boards have followed the order"),
-			Lines: append(o.unable, o.lagging...), Hint: problem.OrderStands.Remedy().String()}
+			Lines: append(o.unable, o.lagging...), Hint: problem.OrderStands.Remedy()}
 	}
 	return nil
 }

@@ -143,7 +143,7 @@ func (r *Reboot) Admit(ctx context.Context) error {
 	if err != nil {
 		f := exit.Of(err)
 		if f.Code == exit.NoAgent {
-			f.Hint = `"systemctl status muster" says why; "systemctl reboot" reboots without asking the cluster`
+			f.Hint = problem.Hint(`"systemctl status muster" says why; "systemctl reboot" reboots without asking the cluster`)
 		}
 		return f
 	}
@@ -156,7 +156,7 @@ func (r *Reboot) Admit(ctx context.Context) error {
 	case r.unattended() && slices.Contains(s.Rollout.Boards,
 		rollout.BoardProgress{Name: s.Board.Name, Step: string(rollout.StepHalted)}):
 		// A reboot takes the lock over and frees it. Only a person on this board may decide that.
-		return exit.Refuse(s.Rollout.Text, problem.Relayed(s.Rollout.Cause, s.Rollout.Hint))
+		return exit.Refuse(s.Rollout.Text, s.Rollout.Advice())
 	}
 	if cmp.Or(output.Voters(s), s.Fleet.Voters) == 1 && s.Board.Role != "standby" {
 		r.Say("this board is the only voter, so the cluster stops until it is back")

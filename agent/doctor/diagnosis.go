@@ -1,0 +1,120 @@
+package doctor
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+
+	"muster/agent/control"
+	"muster/internal/problem"
+)
+
+// Observations are all that a diagnosis rests on. `agent status`, the dashboard and the metrics set only Status.
+type Observations struct {
+	control.Reports
+	// Closed holds the members' client ports that a laptop does not reach, each with the laptop's own address on the way
+	// there. That address is zero if there is no route.
+	Closed map[netip.AddrPort]netip.Addr
+	// Local is what the command has found on its own machine, if no agent answers.
+	Local []problem.Problem
+}
+
+// Diagnosis says how healthy a fleet is, and what is wrong with it.
+type Diagnosis struct {
+	Health   control.Health
+	Outage   *control.Outage // nil unless writes have stopped; its text is then that of Health
+	Findings []Finding       // the most severe first
+}
+
+// Diagnose is the one place that decides what is wrong with a fleet.
+func Diagnose(o Observations) Diagnosis {
+	r, asked := o.Reports, o.Status == nil || len(o.Boards) > 0
+	if !asked {
+		r = reportsOf(o.Status)
+	}
+	r = withoutRestart(r)
+	f := fleetOf(r)
+	f.unasked = !asked
+	known := causesOf(f)
+	d := Diagnosis{Outage: outageOf(f, known)}
+	all := failures(f, known)
+	for _, p := range o.Local {
+		all = append(all, FindingAt(nil, p))
+	}
+	atWork := len(all) == 0
+	lesser := slices.Concat(tooOld(r), differences(r), clocks(r), warned(f, all), rollouts(r), openPaths(f),
+		namesakes(r), systems(r), certificates(r), disks(r), backups(r))
+	if d.Outage != nil && d.Outage.Cause != control.OutageAlarm {
+		lesser = withoutQuorum(lesser)
+	}
+	all = append(all, lesser...)
+	all = append(all, unexplained(f, d.Outage, all)...)
+	all = slices.Concat(all, capacity(r, all), fewVoters(f, all), closedPorts(f, o.Closed, all))
+	// "None is broken" would contradict a broken finding.
+	if atWork && asked && !slices.ContainsFunc(all, isBroken) {
+		all = slices.Insert(all, 0, FindingAt(nil, problem.Boards.Fine(working(r))))
+	}
+	slices.SortStableFunc(all, func(a, b Finding) int { return rank(a.Grade) - rank(b.Grade) })
+	for _, x := range all {
+		d.Findings = append(d.Findings, f.identified(x))
+	}
+	d.Health = healthOf(f, d)
+	return d
+}
+
+// OfStatus diagnoses a fleet by what one board sees, without asking the others.
+func OfStatus(s control.Status) Diagnosis {
+	return Diagnose(Observations{Reports: control.Reports{Status: &s}})
+}
+
+// Examine returns the findings of [Diagnose].
+func Examine(r control.Reports) []Finding { return ExamineFrom(r, nil) }
+
+// ExamineFrom is Examine on a machine that is no board. closed is as in [Observations].
+func ExamineFrom(r control.Reports, closed map[netip.AddrPort]netip.Addr) []Finding {
+	return Diagnose(Observations{Reports: r, Closed: closed}).Findings
+}
+
+// Headline returns the text of the outage that [Diagnose] finds, or "".
+func Headline(r control.Reports) string {
+	return cmp.Or(Diagnose(Observations{Reports: r}).Outage, &control.Outage{}).Text
+}
+
+// Problems returns the findings that lower the health.
+func (d Diagnosis) Problems() []Finding {
+	return slices.DeleteFunc(slices.Clone(d.Findings), func(f Finding) bool { return !f.lowersHealth() })
+}
+
+// Further returns the problems for a display that shows the outage and the board's own state already.
+func (d Diagnosis) Further() []Finding {
+	return slices.DeleteFunc(d.Problems(), func(f Finding) bool { return f.quotes })
+}
+
+// identified gives a finding and its steps the IDs of its boards.
+func (f fleet) identified(x Finding) Finding {
+	for _, name := range x.Boards {
+		if i := slices.IndexFunc(f.boards, func(b *board) bool { return b.Name == name }); i >= 0 {
+			x.BoardIDs = append(x.BoardIDs, f.boards[i].Board)
+		}
+	}
+	if !x.relays {
+		x.Steps = x.Steps.At(x.BoardIDs...)
+		if f.asker != nil {
+			x.Speaker = f.asker.Name
+		}
+	}
+	x.Help = x.Steps.Lines()
+	return x
+}
+
+// withoutQuorum ends each remedy before the first command that needs a quorum.
+func withoutQuorum(all []Finding) []Finding {
+	for i, x := range all {
+		steps := x.Steps.All()
+		if n := slices.IndexFunc(steps, func(s problem.Step) bool { return problem.ParseCommand(s.Command).NeedsQuorum() }); n >= 0 {
+			all[i].Steps = problem.Steps{}.With(steps[:n]...)
+			all[i].then(problem.QuorumFirst.Remedy())
+		}
+	}
+	return all
+}

@@ -1,0 +1,146 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"muster/agent/control"
+	"muster/bootstrap"
+	"muster/internal/problem"
+)
+
+// status returns what pi-1 knows of the world without asking another agent.
+func (w *world) status() *control.Status {
+	own := w.Boards[0]
+	s := control.Status{Cluster: control.Cluster{Founded: true, Quorum: new(w.Outage == nil)}, Outage: w.Outage,
+		Margin: control.Margin{MayFail: new(1)}, Rollout: w.Rollout,
+		Fleet: &control.Fleet{Voters: 3, GossipPort: 7946, Strangers: own.Strangers, Secret: control.Secret{Phase: control.SecretSettled}},
+		Board: control.Board{ID: own.Board, Name: own.Name, Role: own.Role, State: own.State, Why: own.Why, ReadOnly: own.ReadOnly,
+			Warnings: make([]string, len(own.Warnings)), WarningDetails: own.Warnings}}
+	for _, l := range w.Listed {
+		seen := control.BoardSeen{ID: l.Board, Name: l.Name, Address: &l.Address, Alive: l.Alive, Standing: "gone"}
+		if i := slices.IndexFunc(w.Boards, func(r control.Report) bool { return r.Board == l.Board }); i >= 0 {
+			seen.Standing, seen.State = w.Boards[i].Standing, &w.Boards[i].State
+		}
+		if s.Boards = append(s.Boards, seen); l.Voter && w.Outage == nil {
+			m := control.Member{ID: "m" + l.Board, Board: &l.Board, Started: true}
+			if w.Surveys[0].Paths[l.Board].Peer == control.Passed {
+				m.Healthy = new(true)
+			}
+			s.Members = append(s.Members, m)
+		}
+	}
+	return &s
+}
+
+func (w *world) switchOff(boards ...int) {
+	w.stop(control.Dropped, boards...)
+	for _, i := range boards {
+		w.Listed[i-1].Alive = false
+	}
+}
+
+func (w *world) warnOf(board int, p problem.Problem) {
+	w.report(board).Warnings = append(w.report(board).Warnings, control.WarningsOf(bootstrap.Warn(p))...)
+}
+
+func TestStatusAndDoctorAgree(t *testing.T) {
+	for want, plant := range map[string]func(*world){
+		"ok":                           func(w *world) { w.BackupAge = &control.BackupAge{OneCard: true} },
+		"busy":                         func(w *world) { w.report(4).Standing = "busy" },
+		"weak gone [4]":                func(w *world) { w.switchOff(4) },
+		"broken gone [2]":              func(w *world) { w.switchOff(2) },
+		"broken damaged [1]":           func(w *world) { w.needs(1, "damaged") },
+		"broken damaged [4]":           func(w *world) { w.needs(4, "damaged") },
+		"broken disk/read-only [1]":    func(w *world) { w.report(1).ReadOnly = true },
+		"weak secret []":               func(w *world) { w.report(1).Strangers = []string{"new at 10.0.0.9"} },
+		"weak power [1]":               func(w *world) { w.warnOf(1, problem.UnderVoltage.Found("low")) },
+		"weak application/failing [3]": func(w *world) { w.warnOf(1, problem.ApplicationFailing.Found("fails").On(id(3))) },
+		"broken port [2]": func(w *world) {
+			w.switchOff(2)
+			w.change(0, 2, func(p *control.Path) { p.Client, p.Peer = control.Passed, control.Passed })
+		},
+	} {
+		w := healthy(5)
+		plant(w)
+		w.Status = w.status()
+		for name, d := range map[string]Diagnosis{"status": OfStatus(*w.Status), "doctor": Diagnose(Observations{Reports: w.Reports})} {
+			got := string(d.Health.Level)
+			for _, f := range d.Problems() {
+				got += " " + f.Check + " " + strings.ReplaceAll(fmt.Sprint(f.BoardIDs), "0", "")
+			}
+			if got != want {
+				t.Errorf("%s: got %q, want %q: %+v", name, got, want, d)
+			}
+		}
+	}
+}
+
+func TestEveryWarningShowsInTheHealthOfAStatus(t *testing.T) {
+	for _, kind := range problem.Kinds(problem.Warning) {
+		w := healthy(3)
+		w.warnOf(1, kind.Found("a fault"))
+		if d := OfStatus(*w.status()); string(d.Health.Level) != string(kind.Grade) || len(d.Further()) != 1 {
+			t.Errorf("%s is %s: %+v", kind.ID, kind.Grade, d)
+		}
+	}
+}
+
+func TestStepsWithoutAQuorum(t *testing.T) {
+	w := healthy(3)
+	w.warnOf(1, problem.SnapshotOverdue.Found("overdue"))
+	w.warnOf(1, problem.Unmatched.Found("unmatched"))
+	commands := func(d Diagnosis) (all []string) {
+		for _, f := range d.Findings {
+			for _, s := range f.Steps.All() {
+				if s.Command != "" {
+					all = append(all, s.Command+"@"+strings.TrimLeft(s.Board, "0"))
+				}
+			}
+		}
+		return all
+	}
+	if got := commands(Diagnose(Observations{Reports: w.Reports})); !slices.Equal(got, []string{"agent snapshot save@1", "agent profile apply FILE@"}) {
+		t.Errorf("with a quorum: %q", got)
+	}
+	w.switchOff(2)
+	w.stop(control.Rejected, 3)
+	w.Surveys[0].Quorum = new(false)
+	w.Outage = &control.Outage{Cause: control.OutageVoters, Text: "No quorum", Steps: problem.RecoverWithout.Remedy().Steps().From(id(1))}
+	// No command is for the board that is gone.
+	want := []string{"ping -c 3 10.0.0.2@1", "agent recover --check@1", "agent service start@3", "agent status@3"}
+	if got := commands(Diagnose(Observations{Reports: w.Reports})); !slices.Equal(got, want) {
+		t.Errorf("doctor: %q", got)
+	}
+	if got := commands(OfStatus(*w.status())); slices.ContainsFunc(got, func(c string) bool {
+		return strings.HasPrefix(c, "agent snapshot") || strings.HasPrefix(c, "agent profile")
+	}) {
+		t.Errorf("status: %q", got)
+	}
+}
+
+func TestFindingsQuoteTheSystemsError(t *testing.T) {
+	w := healthy(4)
+	w.switchOff(4)
+	w.Surveys[1].Failed = []control.Attempt{{To: "10.0.0.4:7946", Route: "wg0", Error: "connect: required key not available"}}
+	if got := Examine(w.Reports)[0].Text; !strings.HasSuffix(got, "pi-2 tried 10.0.0.4:7946 through wg0: connect: required key not available") {
+		t.Error(got)
+	}
+}
+
+func TestHealthyVotersWhoseAgentsWereNeverHeard(t *testing.T) {
+	s := healthy(3).status()
+	s.Boards = s.Boards[:1]
+	for i := range s.Members {
+		s.Members[i].PeerURLs = []string{fmt.Sprintf("https://10.0.0.%d:2380", i+1)}
+	}
+	if d := OfStatus(*s); d.Health.Level != control.LevelBroken || d.Findings[0].Cause != problem.GossipShut.Code ||
+		!slices.Equal(d.Findings[0].BoardIDs, []string{id(2), id(3)}) {
+		t.Errorf("%+v", d)
+	}
+	if s.Rollout = (&control.Rollout{Informed: false}); OfStatus(*s).Health.Level != control.LevelBusy {
+		t.Errorf("just after the agent's start: %+v", OfStatus(*s))
+	}
+}

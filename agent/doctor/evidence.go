@@ -1,0 +1,55 @@
+package doctor
+
+import (
+	"fmt"
+	"net/netip"
+	"slices"
+	"strconv"
+
+	"muster/agent/control"
+	"muster/internal/problem"
+)
+
+// withEvidence adds what the probes have observed to a finding about the network.
+func (f fleet) withEvidence(x Finding) Finding {
+	if slices.Contains([]string{"gone", "port", "cut-off", "agent"}, x.Check) {
+		x.Text += f.attempt(x.Boards)
+	}
+	s := f.status
+	if s == nil || s.Fleet == nil || f.asker.survey == nil || len(f.where(f.hears)) > 1 ||
+		!slices.Contains([]string{"gone", "cut-off", "address/gone", "lost-quorum"}, x.Check) {
+		return x
+	}
+	for id, path := range f.asker.survey.Paths {
+		// Without a quorum, the voters that this agent has never met are not listed.
+		if x.Check == "lost-quorum" && id != f.asker.Board && path.Peer == control.Passed && s.Fleet.GossipPort != 0 {
+			x.Text += fmt.Sprintf(". %s reaches the etcd of another voter, but hears no agent on port %d", f.asker.Name, s.Fleet.GossipPort)
+			x.Cause, x.Steps = problem.GossipShut.Code, problem.GossipShut.Remedy(strconv.Itoa(s.Fleet.GossipPort)).Steps()
+			return x
+		}
+	}
+	if words := s.Fleet.SeedWords(); words != "" {
+		x.Steps = x.Steps.Union(problem.VotersUnfound.Remedy(words).Steps())
+	}
+	return x
+}
+
+// attempt describes a failed connection to one of the boards, or else from one, as a further sentence.
+func (f fleet) attempt(names []string) (text string) {
+	for _, from := range f.where(func(b *board) bool { return b.survey != nil }) {
+		for _, a := range from.survey.Failed {
+			to, _ := netip.ParseAddrPort(a.To)
+			if a.Route != "" {
+				a.To += " through " + a.Route
+			}
+			tried := fmt.Sprintf(". %s tried %s: %s", from.Name, a.To, a.Error)
+			if len(f.where(func(b *board) bool { return b.Address == to.Addr().String() && slices.Contains(names, b.Name) })) > 0 {
+				return tried
+			}
+			if text == "" && slices.Contains(names, from.Name) {
+				text = tried
+			}
+		}
+	}
+	return text
+}

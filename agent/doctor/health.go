@@ -1,0 +1,89 @@
+package doctor
+
+import (
+	"cmp"
+	"slices"
+
+	"muster/agent/control"
+	"muster/bootstrap"
+	"muster/internal/problem"
+	"muster/internal/rollout"
+)
+
+// healthOf sums a diagnosis up. The level is the grade of the first problem, if there is one.
+func healthOf(f fleet, d Diagnosis) control.Health {
+	var first Finding
+	if problems := d.Problems(); len(problems) > 0 {
+		first = problems[0]
+	}
+	for _, x := range d.Problems() { // these matter more than the fault behind them
+		if isBroken(x) && slices.Contains([]string{problem.LostWrites.ID, problem.ApplicationDown.ID, problem.RolloutHalted.ID}, x.Check) {
+			first = x
+			break
+		}
+	}
+	health := func(otherwise control.Level, text string) control.Health {
+		return control.Health{Level: cmp.Or(control.Level(first.Grade), otherwise), Text: text}
+	}
+	unknown := namesOf(f.where(func(b *board) bool {
+		return b.seen.ID != "" && !slices.Contains([]string{"well", "busy", "wrong", "gone", "left"}, b.seen.Standing)
+	}))
+	switch s := f.status; {
+	case d.Outage != nil:
+		return health(control.LevelBroken, d.Outage.Text)
+	case s == nil:
+		return health(control.LevelOK, cmp.Or(first.Text, "All is well")) // no agent answers, or it gives no status
+	case s.Fleet == nil && f.asker.in(string(bootstrap.Damaged), string(bootstrap.NewerVersion)):
+		return health(control.LevelBroken, "This board cannot read its own state")
+	case s.Fleet == nil:
+		return health(control.LevelBroken, "This board is in no fleet yet")
+	case f.asker.seen.Left:
+		return health(control.LevelBusy, "This board has left the fleet")
+	case !s.Cluster.Founded:
+		return health(control.LevelBusy, "There is no cluster yet")
+	case s.Cluster.Quorum == nil:
+		return health(control.LevelUnknown, "It is not known whether writes work")
+	case !*s.Cluster.Quorum && !f.asker.hasQuorum():
+		return health(control.LevelUnknown, "No quorum answers this board")
+	case first.Grade != "":
+		return health("", "Writes work, but "+first.clause())
+	case s.Margin.MayFail == nil:
+		return health(control.LevelUnknown, "Writes work, but the safety margin is not known")
+	case len(unknown) > 0:
+		return health(control.LevelUnknown, "Writes work, but "+subject(unknown, " is", " are")+" in an unknown state")
+	case activity(f) != "":
+		return health(control.LevelBusy, "Writes work, and "+activity(f))
+	case f.unasked: // the other boards may have warnings
+		return health(control.LevelOK, "All is well, as far as this board sees")
+	}
+	return health(control.LevelOK, "All is well")
+}
+
+// activity says what keeps a fleet without problems busy, or returns "".
+func activity(f fleet) string {
+	s := f.status
+	busy := namesOf(f.where(func(b *board) bool { return b.seen.Standing == string(bootstrap.Busy) }))
+	switch r := cmp.Or(s.Rollout, &control.Rollout{Informed: true}); {
+	case r.State == rollout.Running:
+		return "a rollout is running"
+	case s.Fleet.Secret.Phase == control.SecretNext && len(s.Fleet.Secret.WaitsFor) == 0:
+		return "the old secret is still accepted"
+	case s.Fleet.Secret.Words() != "":
+		return "the secret is being changed"
+	case len(busy) > 0:
+		return subject(busy, " is", " are") + " busy"
+	case len(s.Board.WaitsFor) > 0:
+		return "this board waits for " + control.WaitWords(s.Board.WaitsFor)
+	case !r.Informed:
+		return "this board has only just started" // it cannot tell yet whether a rollout is running
+	}
+	return ""
+}
+
+// clause returns the finding in a few words that can follow "but".
+func (f Finding) clause() string {
+	if f.brief == "" && len(f.Boards) > 0 {
+		return subject(f.Boards, " needs", " need") + " attention"
+	}
+	return cmp.Or(f.brief, f.Text)
+}

@@ -1,0 +1,50 @@
+package bootstrap
+
+import (
+	"fmt"
+	"time"
+
+	"muster/internal/problem"
+)
+
+// revertedFor is how long a board warns after a boot with outdated data.
+const revertedFor = 24 * time.Hour
+
+// Reversion compares the data with which the agent started with what the witnesses remember. A worn SD card can accept
+// writes, and show the same old content after every boot. The board then repairs itself each time, so only this tells
+// its owner. No decision rests on it.
+type Reversion struct {
+	Boot  Bearer    `json:"Boot,omitzero"`   // the member on the disk, until this agent starts any
+	Found string    `json:"Found,omitempty"` // the evidence
+	At    time.Time `json:"At,omitzero"`
+}
+
+// watchReversion also counts later members of this board. After the first boot with old content, the cluster has
+// replaced the member on the disk, and the witnesses have forgotten it.
+func (s State) watchReversion() State {
+	r := &s.Reversion
+	if lasts(r.At, s.Now, revertedFor) {
+		*r = Reversion{}
+	}
+	switch {
+	case s.Etcd.Proc == ProcRunning, s.Copied, s.doubled(s.Self.ID): // the witnesses may mean a twin
+		r.Boot = Bearer{}
+	case s.mayBeOlder() && s.Disk.Log.known() && !singleVoter(s):
+		r.Boot = Bearer{Member: s.Disk.Member, Life: s.Self.Life, Log: s.Disk.Log}
+	}
+	for _, recall := range s.Recalled {
+		for _, o := range recall.Bearers {
+			ofThisRun := o.Life == s.Self.Life && o.Life != r.Boot.Life
+			if r.Boot.Member != "" && r.Found == "" && !ofThisRun && (!o.Removed || o.Member == r.Boot.Member) &&
+				Era(o.Log.Term) == Era(r.Boot.Log.Term) && o.Log.Beyond(r.Boot.Log) {
+				r.At, r.Found = s.Now, fmt.Sprintf("this board started with outdated data: its log ended at entry %d, but %s "+
+					"had seen it reach entry %d", r.Boot.Log.Index, boardName(s, recall.Board), o.Log.Index)
+			}
+		}
+	}
+	return s
+}
+
+func revertedDisk(s State) []Warning {
+	return Warn(problem.DiskReverted.Found(s.Reversion.Found))
+}

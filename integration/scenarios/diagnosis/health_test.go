@@ -1,0 +1,155 @@
+package diagnosis
+
+import (
+	"context"
+	"fmt"
+	"html"
+	"slices"
+	"strings"
+	"testing"
+
+	"muster/integration/boards"
+	"muster/integration/fleet"
+	"muster/integration/outside"
+	"muster/internal/testtier"
+)
+
+// agreeOn waits until status, doctor, the dashboard and the metrics of each board show this level of health.
+func agreeOn(f *fleet.Fleet, level string, on ...*boards.Board) {
+	f.T.Helper()
+	for _, b := range on {
+		f.Within(fleet.UntilTold).Eventually("all outputs of "+b.Hostname+" are "+level, func(ctx context.Context) error {
+			s := f.Within(fleet.UntilTold).Await("the status", f.Pick(b.Index), outside.HealthIs(level))[0]
+			if d, err := fleet.Doctor(ctx, b); err != nil || d.Health.Level != level {
+				return fmt.Errorf("doctor: %+v, %v", d, err)
+			}
+			for path, want := range map[string]string{"": s.Health.Text, "metrics": `muster_health{level="` + level + `"} 1`} {
+				out, stderr, _ := b.Exec(ctx, "busybox", "wget", "-Y", "off", "-qO-", "http://127.0.0.1:7980/"+path)
+				if !strings.Contains(html.UnescapeString(out), want) {
+					return fmt.Errorf("/%s lacks %q: %s%s", path, want, out, stderr)
+				}
+			}
+			return nil
+		})
+	}
+	for _, verb := range []string{"status", "doctor"} {
+		out, _, _ := on[0].Run(f.T.Context(), verb)
+		f.T.Log(out)
+	}
+}
+
+func mustMention(t *testing.T, found outside.Finding, facts ...string) {
+	t.Helper()
+	for _, fact := range facts {
+		if !strings.Contains(found.Text+strings.Join(found.Help, " "), fact) {
+			t.Errorf("no %q in %+v", fact, found)
+		}
+	}
+}
+
+func TestHealth_OnlyTheGossipPortIsClosed(t *testing.T) {
+	testtier.Long(t)
+	f := fleet.New(t, 5)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3})
+	for _, b := range f.Boards() {
+		b.BlockPorts("tcp", 7946)
+		b.BlockPorts("udp", 7946)
+	}
+	f.Within(fleet.UntilTold).Await("only etcd works", f.Pick(c.Leader.Index), outside.SeesAlive(1), outside.HasQuorum)
+	agreeOn(f, "broken", c.Leader, c.Standbys[0])
+	mustMention(t, f.AwaitFinding(f.Pick(c.Leader.Index), "port/gossip-shut", c.Followers...), "7946/tcp", "7946/udp")
+	// If all start at once, they may not get a quorum, because they cannot compare their histories.
+	f.PowerCut()
+	for _, b := range f.Boards() {
+		b.PowerOn()
+		b.Firewall("ct state established accept", "tcp dport { 2379, 2380 } accept")
+		f.Start(b)
+	}
+	f.AwaitFinding(f.Pick(c.Leader.Index), "port/gossip-shut")
+	f.AwaitDoctor("which port is needed", c.Standbys[:1], "7946")
+	for _, b := range f.Boards() {
+		b.UnblockPorts()
+	}
+	agreeOn(f, "ok", c.Leader)
+}
+
+func TestHealth_VPNTakesTheLAN(t *testing.T) {
+	testtier.Long(t)
+	f := fleet.New(t, 5)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3})
+	b := c.Leader
+	b.IP("link add tailscale0 type veth peer name vpn0", "link set vpn0 up", "link set tailscale0 up",
+		"addr add 100.64.0.7/32 dev tailscale0", "route add 10.77.0.0/16 dev tailscale0 table 52", "rule add pref 5270 lookup 52")
+	f.Within(fleet.UntilTold).Await("the board shows the route", f.Pick(b.Index), outside.Reports("address/detour"),
+		outside.Says("tailscale0", "eth0"), outside.SaysNothingOf("firewall", "cable"))
+	for _, asker := range []*boards.Board{b, c.Standbys[0]} {
+		mustMention(t, f.AwaitFinding(f.Pick(asker.Index), "address/gone", b), "tailscale0", "10.77.0.0/16")
+		agreeOn(f, "broken", asker)
+	}
+	b.IP("route del 10.77.0.0/16 dev tailscale0 table 52")
+	agreeOn(f, "ok", b)
+}
+
+func TestHealth_SeedsAreStale(t *testing.T) {
+	testtier.Long(t)
+	f := fleet.New(t, 5)
+	seed := f.Board(1).Address()
+	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3, NoMDNS: true, Seeds: []string{seed}})
+	f.PowerCut()
+	f.Move(fleet.Prefix("192.168.7.0/24"), f.Boards()...)
+	for _, b := range f.Boards() {
+		f.Start(b)
+	}
+	for _, b := range []*boards.Board{c.Leader, c.Standbys[0]} {
+		f.AwaitDoctor("which seed fails", f.Pick(b.Index), "seed "+seed, "discovery.seeds", "agent join --profile FILE")
+		agreeOn(f, "broken", b)
+	}
+	p.Seeds = []string{f.Board(1).Address()}
+	for _, b := range f.Boards() {
+		(&clinic{Fleet: f}).restartWith(b, p)
+	}
+	agreeOn(f, "ok", c.Leader)
+}
+
+func TestHealth_NewBoardHasAnotherSecret(t *testing.T) {
+	f := fleet.New(t, 4)
+	b := f.Board(1)
+	p, _ := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 1}, f.Pick(1, 2, 3)...)
+	agreeOn(f, "ok", b)
+	odd := p
+	odd.Secret = f.NewSecret()
+	f.Join(odd.YAML(), f.Board(4))
+	agreeOn(f, "weak", b)
+	found := f.AwaitFinding(f.Pick(1), "secret/stranger")
+	if mustMention(t, found, f.Board(4).Address()); !slices.ContainsFunc(found.Steps, func(s outside.Step) bool {
+		return s.Command == "agent join --profile FILE --instead" && s.Login && s.Board == ""
+	}) {
+		t.Fatalf("steps: %+v", found.Steps)
+	}
+	(&clinic{Fleet: f}).restartWith(f.Board(4), p, "--instead")
+	agreeOn(f, "ok", b)
+}
+
+// Without a standby the board becomes a voter again after each boot.
+func TestHealth_WornCardShowsItsOldContent(t *testing.T) {
+	testtier.Long(t)
+	f := fleet.New(t, 3)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
+	b, w := c.Followers[0], f.Write(c.Leader)
+	old := b.CopyCard()
+	boot := func(level string) {
+		f.Start(b)
+		f.Within(2*fleet.UntilTold).Await("it votes again", f.Boards(), outside.Settled(3, 0))
+		agreeOn(f, level, b)
+	}
+	for range 2 {
+		f.Throughout("the others take note of its log", fleet.Witnessed, f.Boards(), outside.HasQuorum)
+		b.PowerCut()
+		b.InsertCard(old)
+		boot("weak")
+		f.AwaitFinding(f.Pick(c.Leader.Index), "disk/reverted", b)
+	}
+	w.Stop()
+	f.StopAgent(b) // this time the card has kept all
+	boot("ok")
+}

@@ -1,0 +1,123 @@
+package problem
+
+import (
+	"slices"
+	"strings"
+)
+
+// Needs says what a command requires of the board that it asks from another computer.
+type Needs struct {
+	Orders bool // routes that 0.2.0 does not offer
+	Bound  bool // the command concerns the board that it asks, so no other may stand in for the one of --board
+}
+
+// RemoteVerbs are the commands that take --profile. The others concern one board's own disk or service.
+var RemoteVerbs = map[string]Needs{
+	"status": {}, "members": {}, "doctor": {}, "events": {}, "etcdctl": {}, "wait": {}, "rollout": {},
+	"explain": {Bound: true}, "page": {true, true}, "report": {Orders: true},
+
+	"profile apply": {Orders: true}, "profile back": {Orders: true}, "profile show": {true, true},
+	"rollout start": {Orders: true}, "rollout cancel": {Orders: true}, "rollout resume": {Orders: true},
+	"rollout confirm": {Orders: true},
+
+	"cert issue": {Orders: true}, "cert list": {Orders: true}, "cert revoke": {Orders: true},
+	"access on": {Orders: true}, "access off": {Orders: true}, "access list": {Orders: true},
+	"rotate": {Orders: true}, "expel": {Orders: true}, "forget": {Orders: true},
+
+	"snapshot list": {Bound: true}, "snapshot save": {true, true}, "snapshot verify": {true, true},
+	"snapshot rehearse": {true, true}, "snapshot rm": {true, true}, "snapshot export": {Orders: true},
+	"restore": {true, true}, "delete": {true, true}, "recover": {true, true}, "salvage": {Orders: true},
+}
+
+// PortableVerbs need neither a board nor Linux. "etcd" is the process that checks a snapshot, and a shell calls
+// "__complete".
+var PortableVerbs = []string{"", "help", "version", "completion", "__complete", "man", "profile",
+	"profile new", "profile check", "profile show", "owner", "owner new", "rollout sign", "snapshot", "snapshot verify",
+	"cert", "access", "etcdctl", "etcdutl", "etcd", "proxy"}
+
+// programs are those that steps may run. All but the agent concern the machine on which they are typed.
+var programs = strings.Fields("agent apt chgrp chmod chown dmesg dpkg du etcdctl install ip journalctl ping ss systemctl timedatectl")
+
+// Command is a command line, taken apart.
+type Command struct {
+	Program string
+	Verb    string   // the agent's command, such as "snapshot save"
+	Args    []string // what follows
+}
+
+// ParseCommand splits a command line at its spaces. A quoted argument stays whole, so it cannot pass for a flag.
+func ParseCommand(line string) Command {
+	quoted, escaped := false, false
+	words := strings.FieldsFunc(line, func(r rune) bool {
+		quoted = quoted != (r == '\'' && !escaped)
+		escaped = r == '\\' && !quoted
+		return r == ' ' && !quoted
+	})
+	if len(words) == 0 {
+		return Command{}
+	}
+	c := Command{Program: words[0], Args: words[1:]}
+	for n := min(len(c.Args), 2); n > 0 && c.Program == "agent"; n-- {
+		if c.Verb = strings.Join(c.Args[:n], " "); n == 1 || c.Remote() || slices.Contains(PortableVerbs, c.Verb) {
+			c.Args = c.Args[n:]
+			break
+		}
+	}
+	return c
+}
+
+// Has reports whether the command has one of these arguments.
+func (c Command) Has(args ...string) bool {
+	return slices.ContainsFunc(c.Args, func(arg string) bool { return slices.Contains(args, arg) })
+}
+
+// Remote reports whether the command takes --profile to reach a fleet.
+func (c Command) Remote() bool {
+	_, remote := RemoteVerbs[c.Verb]
+	return remote
+}
+
+// Bound reports whether the result depends on the board that is asked. Any board can begin a deletion.
+func (c Command) Bound() bool {
+	return RemoteVerbs[c.Verb].Bound && (c.Verb != "delete" || c.Has("--resume"))
+}
+
+// File returns the first argument that is an absolute path, or "". Keys may begin with a slash too.
+func (c Command) File() string {
+	for i, arg := range c.Args {
+		key := c.Verb == "etcdctl" || c.Verb == "delete" || i > 0 && c.Args[i-1] == "--prefix"
+		if !key && strings.HasPrefix(strings.TrimPrefix(arg, "'"), "/") {
+			return arg
+		}
+	}
+	return ""
+}
+
+// NeedsQuorum reports whether the command fails while the cluster has no quorum.
+func (c Command) NeedsQuorum() bool {
+	return slices.Contains([]string{"snapshot save", "profile apply", "profile back", "rollout start", "rollout confirm",
+		"restore", "delete", "access on", "access off", "reboot", "upgrade", "leave"}, c.Verb) ||
+		c.Verb == "etcdctl" && !c.Has("endpoint", "snapshot")
+}
+
+func (c Command) needsLogin() bool {
+	switch {
+	case c.Program == "", c.Has("--help"), c.Verb == "env":
+		return false
+	case c.Verb == "", c.File() != "", c.Verb == "cert issue" && c.Has("--for"),
+		c.Verb == "restore" && c.Has("--after"), c.Verb == "salvage" && !c.Has("--dismiss"):
+		return true // another program, or a file, an account or the archive of the board
+	}
+	return !c.Remote() && !slices.Contains(PortableVerbs, c.Verb)
+}
+
+func (c Command) destroys() bool {
+	switch {
+	case c.Has("--check", "--cancel", "--missing", "--help"):
+		return false
+	case c.Program == "etcdctl", c.Verb == "etcdctl":
+		return c.Has("compact", "del", "remove", "disarm")
+	}
+	return slices.Contains([]string{"yield", "leave", "recover", "restore", "delete", "snapshot rm"}, c.Verb) ||
+		c.Has("--dismiss", "--instead")
+}

@@ -1,0 +1,146 @@
+package problem
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+)
+
+// Step is one thing to do about a problem. A step for several boards is repeated for each of them.
+type Step struct {
+	Text        string `json:"text"`              // for a board's console; it contains Command
+	Command     string `json:"command,omitempty"` // for a shell; the user fills in words in capitals
+	Board       string `json:"board,omitempty"`   // the ID of the board on which to take the step
+	Login       bool   `json:"login"`             // the command works only on the board itself
+	Destructive bool   `json:"destructive"`       // it can delete data, or take data out of use
+	Tags        string `json:"tags,omitempty"`    // separated by spaces
+}
+
+// Tag is a property of a step that its command does not show. A template writes it in square brackets.
+type Tag string
+
+// Where a step is taken. Without one of these tags, that is the board that reports the problem.
+const (
+	Here     Tag = "here"     // on that board, although another one would accept the command
+	There    Tag = "there"    // on the boards that have the problem, or those given to [Remedy.At]
+	Chosen   Tag = "chosen"   // on boards that the user has to choose
+	Anywhere Tag = "anywhere" // on any board
+)
+
+// What a step without a command asks for.
+const (
+	Power   Tag = "power"   // switch boards on
+	Network Tag = "network" // repair the network
+	Space   Tag = "space"   // free disk space
+	Agent   Tag = "agent"   // start the agent
+	Repair  Tag = "repair"  // something else that loses no data
+	Discard Tag = "discard" // delete data, or move it away
+)
+
+// The remaining tags.
+const (
+	LastResort Tag = "last-resort" // only if boards or their data are lost for good
+	Clue       Tag = "clue"        // says why the other boards may be out of reach
+	Console    Tag = "console"     // needs a login, and nothing else does its job safely
+	Mention    Tag = "mention"     // names a command without asking the user to run it
+	Prose      Tag = "prose"       // has arrived as a sentence, so its commands are not known
+)
+
+// Has reports whether the step has one of the tags.
+func (s Step) Has(tags ...Tag) bool {
+	for tag := range strings.FieldsSeq(s.Tags) {
+		if slices.Contains(tags, Tag(tag)) {
+			return true
+		}
+	}
+	return false
+}
+
+// Running returns the step with a command, and with what follows from that command.
+func (s Step) Running(command string) Step {
+	c := ParseCommand(command)
+	s.Command, s.Login, s.Destructive = command, s.Has(Console) || c.needsLogin(), s.Has(Discard) || c.destroys()
+	return s
+}
+
+// Steps is an immutable list, and an array in JSON. It is not a slice, because released types that hold one must stay
+// comparable. Go compares the values inside interfaces, so equal lists are ==.
+type Steps struct{ last interface{ all() []Step } }
+
+type link struct {
+	before Steps
+	step   Step
+}
+
+func (l link) all() []Step { return append(l.before.All(), l.step) }
+
+// All returns the steps in order.
+func (s Steps) All() []Step {
+	if s.last == nil {
+		return []Step{}
+	}
+	return s.last.all()
+}
+
+// With appends steps.
+func (s Steps) With(more ...Step) Steps {
+	for _, step := range more {
+		s = Steps{link{s, step}}
+	}
+	return s
+}
+
+// Union appends those of the other steps that the list does not have yet.
+func (s Steps) Union(other Steps) Steps {
+	have := s.All()
+	return s.With(other.Where(func(step Step) bool { return !slices.Contains(have, step) }).All()...)
+}
+
+// Where returns the steps for which keep is true.
+func (s Steps) Where(keep func(Step) bool) Steps {
+	return Steps{}.With(slices.DeleteFunc(s.All(), func(step Step) bool { return !keep(step) })...)
+}
+
+// Lines returns the text of each step, once for all of its boards.
+func (s Steps) Lines() (lines []string) {
+	for _, step := range s.All() {
+		lines = append(lines, step.Text)
+	}
+	return slices.Compact(lines)
+}
+
+// At assigns the steps with the tag [There] to these boards, unless they have a board already.
+func (s Steps) At(boards ...string) Steps {
+	return s.assign(boards, func(step Step) bool { return step.Has(There) && step.Board == "" })
+}
+
+// From assigns the steps that are meant for the reporting board to these boards.
+func (s Steps) From(boards ...string) Steps {
+	return s.assign(boards, func(step Step) bool {
+		return !step.Has(There, Chosen, Anywhere) && (step.Login || step.Has(Here, Prose) || ParseCommand(step.Command).Bound())
+	})
+}
+
+func (s Steps) assign(boards []string, applies func(Step) bool) (out Steps) {
+	for _, step := range s.All() {
+		if len(boards) == 0 || !applies(step) {
+			out = out.With(step)
+			continue
+		}
+		for _, step.Board = range boards {
+			out = out.With(step)
+		}
+	}
+	return out
+}
+
+// MarshalJSON implements [json.Marshaler].
+func (s Steps) MarshalJSON() ([]byte, error) { return json.Marshal(s.All()) }
+
+// UnmarshalJSON implements [json.Unmarshaler].
+func (s *Steps) UnmarshalJSON(data []byte) error {
+	var all []Step
+	err := json.Unmarshal(data, &all)
+	*s = Steps{}.With(all...)
+	return err
+}

@@ -1,0 +1,155 @@
+// Package wording turns steps into text for the place where they are read. On a board's console and on the dashboard a
+// command appears as it is. On a laptop it gets the flags that reach the fleet, or is sent to its board with ssh. The
+// package is pure, and nothing reads its results again.
+package wording
+
+import (
+	"cmp"
+	"strings"
+
+	"muster/internal/older"
+	"muster/internal/problem"
+	"muster/internal/quote"
+)
+
+// Board is a board that steps may refer to.
+type Board struct{ ID, Name, Address string }
+
+// Reader describes where text is read. The zero value is a board's console or the dashboard.
+type Reader struct {
+	Profile   string // on a laptop: the argument of --profile, quoted for a shell
+	NewSecret bool   // Profile is the file that --out has written
+	Cluster   string
+	Speaker   string // the name of the board that reports; "": not known
+	Boards    []Board
+	Arguments []string // of the command line
+}
+
+// Placeholders for what the user has to fill in.
+const (
+	someBoard      = "BOARD"
+	presentProfile = "PRESENT-PROFILE"
+)
+
+// mostBoards is for how many boards a command is spelled out.
+const mostBoards = 4
+
+// Hearing returns the reader for what another board reports.
+func (r Reader) Hearing(board string) Reader {
+	r.Speaker = board
+	return r
+}
+
+// Board returns what to call the board that reports.
+func (r Reader) Board() string {
+	if r.Profile == "" {
+		return "this board"
+	}
+	return cmp.Or(r.Speaker, "the board")
+}
+
+// Quoted returns a command in quotes, as the reader has to type it.
+func (r Reader) Quoted(command string) string {
+	return `"` + r.command(problem.Step{}.Running(command)) + `"`
+}
+
+// Remedy returns the steps as one sentence.
+func (r Reader) Remedy(remedy problem.Remedy) string {
+	var texts []string
+	for _, line := range r.Lines(remedy) {
+		texts = append(texts, line.Text+line.Command)
+	}
+	return strings.Join(texts, "; ")
+}
+
+// Line is the text of a step. A command that ends it without quotes is kept apart, because it must not be wrapped.
+type Line struct{ Text, Command string }
+
+// Lines returns a line for each step. On a laptop, the last line says which steps need a login.
+func (r Reader) Lines(remedy problem.Remedy) (lines []Line) {
+	r, steps := r.forCause(remedy.Cause()), remedy.Steps().All()
+	for rest := steps; len(rest) > 0; {
+		n := 1
+		for n < len(rest) && rest[n].Text == rest[0].Text {
+			n++
+		}
+		lines, rest = append(lines, r.lines(rest[:n])...), rest[n:]
+	}
+	if note := r.loginNote(steps); note != "" {
+		if last := &lines[len(lines)-1]; last.Command == "" {
+			last.Text += " (" + note + ")"
+		} else {
+			lines = append(lines, Line{Text: note})
+		}
+	}
+	for i, line := range lines {
+		lines[i] = Line{quote.Text(line.Text), quote.Text(line.Command)}
+	}
+	return lines
+}
+
+// lines words one step, which is given once for each of its boards.
+func (r Reader) lines(each []problem.Step) (lines []Line) {
+	step := each[0]
+	label, bare := strings.CutSuffix(step.Text, step.Command)
+	if len(each) > 1 {
+		step.Board, r.Speaker = "", ""
+	} else if !step.Has(problem.There) {
+		r.Speaker = cmp.Or(r.known(step.Board).Name, r.Speaker)
+	}
+	switch {
+	case step.Has(problem.Prose):
+		return []Line{{Text: r.Sentence(step.Text)}}
+	case step.Command == "" || !bare:
+		return []Line{{Text: r.named(r.inline(step), r.command(step))}}
+	case r.Profile == "", step.Login && step.Has(problem.There, problem.Chosen):
+		return []Line{{label, step.Command}} // the label says where to type it
+	case !step.Has(problem.There):
+		return []Line{{label, r.command(step)}}
+	}
+	for _, step := range each[:min(len(each), mostBoards)] {
+		lines = append(lines, Line{Command: r.command(step)})
+	}
+	return lines
+}
+
+// Sentence words text that has arrived without steps: a fact, an error, a stored event, or the hint of an older board.
+func (r Reader) Sentence(text string) string {
+	if r.Profile == "" {
+		return text
+	}
+	steps, cause := older.Steps(text)
+	r, text = r.forCause(cause), ""
+	for _, step := range steps {
+		text += r.inline(step)
+	}
+	if note := r.loginNote(steps); note != "" {
+		text += " (" + note + ")"
+	}
+	return r.named(text)
+}
+
+func (r Reader) named(text string, keep ...string) string {
+	if r.Profile == "" {
+		return text
+	}
+	return older.NameBoard(text, r.Board(), append(keep, r.Arguments...)...)
+}
+
+// forCause allows for a board that has missed a new secret. Only the former profile reaches it, so the reader's profile
+// does not reach the other boards.
+func (r Reader) forCause(code string) Reader {
+	if code == problem.SecretLost.Code && r.Profile != "" {
+		r.Profile = presentProfile
+	}
+	return r
+}
+
+// inline returns the text of a step with the command that the reader has to type.
+func (r Reader) inline(step problem.Step) string {
+	at := strings.LastIndex(step.Text, step.Command)
+	if at < 0 || step.Command == "" {
+		return step.Text
+	}
+	return step.Text[:at] + r.command(step) + step.Text[at+len(step.Command):]
+}
