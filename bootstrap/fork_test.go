@@ -43,7 +43,7 @@ func forkRows() []row {
 		s.peer("c").Alive = false
 	}
 	return []row{
-		{"forked the other side has a quorum", returning, theyServe, SetAside, "not in the history on b"},
+		{"forked the other side has a quorum", returning, theyServe, SetAside, "not found in the history on b"},
 		{"forked nobody has a quorum", returning, nil, Hold, "up to 2/300"},
 		{"forked one against one", returning, func(s *State) { s.peer("c").Alive = false }, Hold, "history on b"},
 		{"restart by order forked data goes", returning, func(s *State) { s.Order = OrderYield }, SetAside, "as ordered"},

@@ -154,13 +154,7 @@ func absent(f fleet, known causes) (all causes) {
 			p = problem.PortCheck.Found(join(located(group)) + is(names) + "on, but the traffic to Muster's ports gets no answer").
 				Because(f.acceptAll(group).Then(problem.FirewallOrOff.Remedy()))
 		case etcdOnly:
-			port := strconv.Itoa(group[0].GossipPort)
-			if port == "0" { // an older agent does not report it
-				port = "discovery.gossip_port"
-			}
-			p = problem.PortCheck.Found("etcd answers on " + join(located(group)) + ", but " + f.asker.Name +
-				" hears no agent there on port " + port + ", so the fleet cannot repair itself").
-				Because(problem.GossipShut.Remedy(port)).Briefly("the agents do not reach each other")
+			p = unheard(f, group)
 		case stopped:
 			// An agent without a usable identity or profile opens no port either.
 			p = problem.AgentCheck.Found("the agent on " + join(names) + " is not running, or has not opened its port").
@@ -188,6 +182,19 @@ func absent(f fleet, known causes) (all causes) {
 		all = append(all, cause{out: group, Finding: FindingAt(names, p)})
 	}
 	return all
+}
+
+// unheard is the problem of boards whose members work while their agents do not answer.
+func unheard(f fleet, group []*board) problem.Problem {
+	port := strconv.Itoa(group[0].GossipPort)
+	if port == "0" { // an older agent does not report it
+		port = "discovery.gossip_port"
+	}
+	fault := "etcd answers on " + join(located(group)) + ", but " + f.asker.Name + " hears no agent there on port " + port
+	if f.unasked && len(f.where(f.hears)) > 1 {
+		return problem.AgentCheck.Found(fault).Because(problem.AgentUnheard.Remedy())
+	}
+	return problem.PortCheck.Found(fault).Because(problem.GossipShut.Remedy(port)).Briefly("the agents do not reach each other")
 }
 
 // acceptAll returns the steps that open all of Muster's ports on these boards.
@@ -218,7 +225,7 @@ func gone(f fleet, group []*board) problem.Problem {
 	} else if p := ping(f.asker, group[0]); p != (problem.Remedy{}) {
 		remedy = remedy.Then(p).Then(problem.PingAnswered.Remedy())
 	}
-	if len(voters) == 0 {
+	if len(voters) == 0 && f.outage == nil { // forget needs a quorum
 		var quoted []string
 		for _, name := range names {
 			quoted = append(quoted, quote.Shell(name))

@@ -42,10 +42,12 @@ func Diagnose(o Observations) Diagnosis {
 		all = append(all, FindingAt(nil, p))
 	}
 	atWork := len(all) == 0
-	lesser := slices.Concat(tooOld(r), differences(r), clocks(r), warned(f, all), rollouts(r), openPaths(f),
+	lesser := slices.Concat(tooOld(r), differences(r), clocks(r), warned(f, all), rollouts(f, r), openPaths(f),
 		namesakes(r), systems(r), certificates(r), disks(r), backups(r))
 	if d.Outage != nil && d.Outage.Cause != control.OutageAlarm {
-		lesser = withoutQuorum(lesser)
+		for i, x := range lesser {
+			lesser[i].Steps = x.Steps.WithoutQuorum()
+		}
 	}
 	all = append(all, lesser...)
 	all = append(all, unexplained(f, d.Outage, all)...)
@@ -105,16 +107,4 @@ func (f fleet) identified(x Finding) Finding {
 	}
 	x.Help = x.Steps.Lines()
 	return x
-}
-
-// withoutQuorum ends each remedy before the first command that needs a quorum.
-func withoutQuorum(all []Finding) []Finding {
-	for i, x := range all {
-		steps := x.Steps.All()
-		if n := slices.IndexFunc(steps, func(s problem.Step) bool { return problem.ParseCommand(s.Command).NeedsQuorum() }); n >= 0 {
-			all[i].Steps = problem.Steps{}.With(steps[:n]...)
-			all[i].then(problem.QuorumFirst.Remedy())
-		}
-	}
-	return all
 }

@@ -58,9 +58,9 @@ func TestStatusAndDoctorAgree(t *testing.T) {
 		"weak secret []":               func(w *world) { w.report(1).Strangers = []string{"new at 10.0.0.9"} },
 		"weak power [1]":               func(w *world) { w.warnOf(1, problem.UnderVoltage.Found("low")) },
 		"weak application/failing [3]": func(w *world) { w.warnOf(1, problem.ApplicationFailing.Found("fails").On(id(3))) },
-		"broken port [2]": func(w *world) {
+		"broken agent [2]": func(w *world) { // it hangs, and its etcd works
 			w.switchOff(2)
-			w.change(0, 2, func(p *control.Path) { p.Client, p.Peer = control.Passed, control.Passed })
+			w.change(0, 2, func(p *control.Path) { p.Gossip, p.Client, p.Peer = control.Passed, control.Passed, control.Passed })
 		},
 	} {
 		w := healthy(5)
@@ -142,5 +142,19 @@ func TestHealthyVotersWhoseAgentsWereNeverHeard(t *testing.T) {
 	}
 	if s.Rollout = (&control.Rollout{Informed: false}); OfStatus(*s).Health.Level != control.LevelBusy {
 		t.Errorf("just after the agent's start: %+v", OfStatus(*s))
+	}
+}
+
+func TestAnOutageKeepsTheStepsThatWork(t *testing.T) {
+	w, replaced := healthy(4), problem.DiskReplaced.Found("it was replaced", "/state")
+	w.warnOf(1, replaced)
+	w.switchOff(2, 3)
+	w.Outage = &control.Outage{Cause: control.OutageVoters, Text: "No quorum"}
+	s := w.status() // which knows no roles
+	s.Margin.Down = []string{"pi-2", "pi-3"}
+	all := OfStatus(*s).Further()
+	if len(all) != 2 || all[0].Check != "gone" || !isBroken(all[0]) || !slices.Equal(all[1].Help, replaced.Remedy.Steps().Lines()) ||
+		slices.ContainsFunc(all[0].Steps.All(), func(s problem.Step) bool { return s.Has(problem.LastResort) }) {
+		t.Errorf("%+v", all)
 	}
 }

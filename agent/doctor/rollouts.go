@@ -14,26 +14,26 @@ func aboutRollout(w control.Warning) bool {
 }
 
 // rollouts reports a running rollout, a halt and each failed change once for the fleet.
-func rollouts(r control.Reports) []Finding {
-	var warnings []control.Warning
-	for _, b := range r.Boards {
-		for _, w := range b.Warnings {
+func rollouts(f fleet, r control.Reports) []Finding {
+	var warnings []said
+	for _, b := range f.where(func(b *board) bool { return b.report != nil }) {
+		for _, w := range b.report.Warnings {
 			if !aboutRollout(w) {
 				continue
 			}
-			i := slices.IndexFunc(warnings, func(o control.Warning) bool {
+			i := slices.IndexFunc(warnings, func(o said) bool {
 				return o.ID == w.ID && (w.ID != "rollout/failed" || o.Text == w.Text)
 			})
 			if i < 0 {
-				warnings = append(warnings, w)
+				warnings = append(warnings, said{w, b})
 			} else if b.Name == holder(r) {
-				warnings[i] = w // only the holder knows why its change halted
+				warnings[i] = said{w, b} // only the holder knows why its change halted
 			}
 		}
 	}
 	var all []Finding
 	for _, w := range warnings {
-		all = append(all, findingOf(w))
+		all = append(all, findingOf(w.Warning).from(w.by))
 	}
 	if running(r) && !slices.ContainsFunc(all, func(f Finding) bool { return f.Check == "rollout/halted" }) {
 		all = append(all, FindingAt(nil, problem.RolloutRuns.Fine(r.Rollout.Text)))

@@ -64,7 +64,9 @@ func mismatches(r control.Reports) map[string]mismatch {
 			}
 			if len(keys) > 0 && !listed && settings.Compared(keys[0]) {
 				// The other board is silent, or its version does not report its values.
-				own.Text, own.Speaker = b.Name+": "+own.Text, b.Name
+				if own.Speaker, own.relays = b.Name, true; len(r.Boards) > 1 || r.Status == nil {
+					own.Text = b.Name + ": " + own.Text
+				}
 				byKey[keys[0]] = mismatch{Finding: own}
 			}
 		}

@@ -31,7 +31,8 @@ func reportsOf(s *control.Status) control.Reports {
 			m := memberOf(s, seen.ID)
 			r.Listed = append(r.Listed, control.Listed{Board: seen.ID, Name: seen.Name, Alive: seen.Standing != string(bootstrap.Gone) && seen.Alive,
 				Address: *cmp.Or(seen.Address, new("")), GossipPort: fleet.GossipPort, Member: m.ID,
-				Voter: m.ID != "" && !m.Learner || s.Members == nil && control.Known(seen.Role) == "voter"})
+				Voter: m.ID != "" && !m.Learner || s.Members == nil && (control.Known(seen.Role) == "voter" ||
+					slices.Contains(s.Margin.Down, seen.Name))})
 		}
 	}
 	for _, m := range s.Members {

@@ -18,7 +18,7 @@ func fewVoters(f fleet, found []Finding) []Finding {
 		return f.status != nil && slices.Contains(f.status.Margin.Down, b.Name) && !b.excused && !b.hasQuorum()
 	}))
 	if len(down) > 0 {
-		return []Finding{FindingAt(down, problem.FewVoters.Found("etcd is not voting on "+join(down)).
+		return []Finding{FindingAt(down, problem.FewVoters.Found("etcd is not voting on "+join(down)).Because(problem.VoterDown.Remedy()).
 			Briefly(subject(down, " is", " are")+" down"))}
 	}
 	wanted, _ := strconv.Atoi(f.asker.report.Settings["voters"]) // 0 where its version does not tell

@@ -93,10 +93,10 @@ func (c Command) File() string {
 	return ""
 }
 
-// NeedsQuorum reports whether the command fails while the cluster has no quorum.
-func (c Command) NeedsQuorum() bool {
+// needsQuorum reports whether the command fails while the cluster has no quorum.
+func (c Command) needsQuorum() bool {
 	return slices.Contains([]string{"snapshot save", "profile apply", "profile back", "rollout start", "rollout confirm",
-		"restore", "delete", "access on", "access off", "reboot", "upgrade", "leave"}, c.Verb) ||
+		"restore", "delete", "access on", "access off", "reboot", "upgrade", "leave", "forget"}, c.Verb) ||
 		c.Verb == "etcdctl" && !c.Has("endpoint", "snapshot")
 }
 

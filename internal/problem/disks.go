@@ -15,8 +15,9 @@ var (
 	DiskReplaced = warning(Kind{ID: "disk/replaced", Grade: Broken,
 		Brief:   "this board's state directory was moved while it ran",
 		Meaning: "the state directory was moved or deleted while the agent ran, so its next start lacks the latest writes",
-		Remedy: "stop the agent, replace the folder etcd in {PATH} with that of the former directory, and start the " +
-			"agent; if that directory is deleted, first run `agent snapshot save FILE` with a file on another disk"})
+		Remedy: "[repair] if the former directory is deleted, first run `agent snapshot save FILE` with a file on " +
+			"another disk\n[discard console] stop the agent, replace the folder etcd in {PATH} with that of the former " +
+			"directory, and start the agent"})
 	DiskErrors = warning(Kind{ID: "disk/errors", Grade: Weak,
 		Brief:   "this board's disk has errors",
 		Meaning: "the kernel found errors in the file system of this board's data",

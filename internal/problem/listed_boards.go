@@ -11,6 +11,6 @@ var (
 	Unmatched = warning(Kind{ID: "profile/unmatched", Grade: Weak, Scope: OfCluster,
 		Brief:   "the profile lists boards that are not seen",
 		Meaning: "an entry of `never_vote`, `voters_prefer` or `zones` matches no board that has been seen",
-		Remedy: "[power] if such a board is off, switch it on; else correct or remove the entry, and run `agent " +
+		Remedy: "[power] if such a board is off, switch it on\nelse correct or remove the entry, and run `agent " +
 			"profile apply FILE`"})
 )

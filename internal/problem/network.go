@@ -83,7 +83,8 @@ var (
 	AgentCheck   = check(Kind{ID: "agent", Grade: Broken, Meaning: "an agent that does not run or hangs"})
 	AgentStopped = cause("agent/stopped", "[there] on {BOARDS}:  agent service start\n[there console] if the agent "+
 		"runs already, `agent status` there says what keeps it out")
-	AgentDeaf = cause("agent/deaf", "[there console] on {BOARDS}:  agent doctor")
+	AgentUnheard = cause("agent/unheard", "the agent may hang or be stopped, or a firewall may block its port; `agent doctor` tells which")
+	AgentDeaf    = cause("agent/deaf", "[there console] on {BOARDS}:  agent doctor")
 
 	EtcdCheck = check(Kind{ID: "etcd", Grade: Broken, Meaning: "a voter's etcd that does not run or hangs",
 		Remedy: "the agent there starts it again, or says what it waits for\n[there] on {BOARDS}:  agent explain"})

@@ -31,8 +31,8 @@ var (
 // Why a board cannot use its data.
 var (
 	IdentityUnreadable = cause("data/identity", "nothing is started, and its data is kept\n[repair] put a copy of "+
-		"that file back if there is one\nelse move that file away: beside a quorum the board joins anew, and "+
-		"without one `agent status` says how to keep the data")
+		"that file back if there is one\n[discard] else move that file away: beside a quorum the board joins anew, "+
+		"and without one `agent status` says how to keep the data")
 	StateTooNew = cause("data/newer", "nothing is started or changed\n[console repair] install the newer version "+
 		"again and run `agent service restart`\nor, "+startEmpty)
 	YieldBesideQuorum = cause("data/yield-beside-quorum", "or, if the other voters hold the quorum: "+yieldAdvice)
@@ -148,8 +148,8 @@ var (
 		"[power] switch on a board that has been in the fleet's cluster, or decide which cluster stays")
 	TwoPlans = cause("clusters/two-plans", "`boards` was too small in a profile\n[chosen] decide which cluster "+
 		"stays, and run `agent yield` on each board of the other")
-	OldCardAtFounding = cause("clusters/old-card", "[repair] if that card is an old one, switch its board off or "+
-		"empty it\nelse run `agent yield` on this board, so that this board does not found a second cluster")
+	OldCardAtFounding = cause("clusters/old-card", "[repair discard] if that card is an old one, switch its board "+
+		"off or empty it\nelse run `agent yield` on this board, so that this board does not found a second cluster")
 	BothClustersWork = cause("clusters/both-work", "[there] run `agent status` on {BOARD}\n[chosen] if it names "+
 		"the same two clusters, decide which one stays, and run `agent yield` on each board of the other")
 	BothClustersHaveKeys = cause("clusters/both-have-keys", "decide which cluster stays")

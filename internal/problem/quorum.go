@@ -10,7 +10,7 @@ var NoQuorum = warning(Kind{ID: "quorum", Grade: Broken, Scope: OfCluster,
 var (
 	QuorumLost = check(Kind{ID: "lost-quorum", Grade: Broken, Scope: OfCluster,
 		Remedy: "[chosen] an election takes seconds; if this lasts, `agent status` on a voter says why"})
-	QuorumFirst   = cause("quorum/first", "this can be fixed once the cluster has a quorum again")
+	QuorumFirst   = cause("quorum/first", "the commands for this need a quorum, so look again once the cluster has one")
 	QuorumStarved = check(Kind{ID: "memory", Grade: Broken})
 )
 

@@ -25,7 +25,7 @@ var (
 	AdoptOldEtcd     = cause("adopt/old-etcd", "upgrade it to 3.4 or later first")
 	AdoptNewEtcd     = cause("adopt/new-etcd", "install a newer version of this agent")
 	AdoptDataDiffers = cause("adopt/data-differs",
-		"`etcdctl endpoint hashkv --cluster` shows it\nremove the member that is wrong and add it again")
+		"`etcdctl endpoint hashkv --cluster` shows it\n[discard] remove the member that is wrong and add it again")
 	AdoptRaiseLimit = cause("adopt/limit", "write `{KEY}: {VALUE}` under `etcd:` in the profile, on every board")
 	AdoptShrink     = cause("adopt/shrink",
 		"make it smaller with `etcdctl compact REVISION`\nthen run `etcdctl defrag --cluster`")
@@ -43,7 +43,7 @@ var (
 	AdoptContainer   = cause("adopt/container",
 		"stop it, keep it from starting again, and name its data with --data-dir")
 	AdoptListUnreadable = cause("adopt/list-unreadable",
-		"remove this member and add it again with etcdctl, then adopt the cluster")
+		"[discard] remove this member and add it again with etcdctl, then adopt the cluster")
 	AdoptUnfinished = cause("adopt/unfinished", "leave --data-dir out to finish it, or run `{UNDO}`")
 	AdoptNoRoom     = cause("adopt/no-room", "make room there\nthe old server's data stays until you delete it")
 	AdoptBadAddress = cause("adopt/bad-address", "correct that line, or remove it")

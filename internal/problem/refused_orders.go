@@ -32,18 +32,19 @@ var (
 	OrderChangedNothing = cause("order/refused",
 		"this order changed nothing; \"agent explain\" tells more")
 	LastSnapshot = cause("snapshot/last",
-		"take a newer one first, or, if that cluster no longer exists, delete the two files of the snapshot by hand")
+		"take a newer one first\n[discard] or, if that cluster no longer exists, delete the two files of the "+
+			"snapshot by hand")
 )
 
 // Why a board does not join or start, or a file is left as it is.
 var (
 	OtherFleet = cause("join/other-fleet",
-		"give the board an empty state directory before it joins another fleet")
+		"[discard] give the board an empty state directory before it joins another fleet")
 	FileTooNew  = cause("start/newer-file", "install the newer version again\nthis one leaves that file alone")
 	SecondAgent = cause("start/second-agent",
 		"stop the other agent first, or give this one its own --state-dir and --run-dir")
 	OtherFleetAtBoot = cause("join/other-fleet-at-boot",
-		"remove the file if this board stays where it is\nelse give the board an empty state directory")
+		"remove the file if this board stays where it is\n[discard] else give the board an empty state directory")
 	UnitMasked       = cause("service/masked", "\"systemctl unmask {UNIT}\" ends that")
 	UnitOfPackage    = cause("service/package", "[mention] use apt: \"apt install muster\" or \"apt remove muster\"")
 	UnitOfOthers     = cause("service/foreign", "remove it the way it was installed")

@@ -101,6 +101,18 @@ func (s Steps) Where(keep func(Step) bool) Steps {
 	return Steps{}.With(slices.DeleteFunc(s.All(), func(step Step) bool { return !keep(step) })...)
 }
 
+// WithoutQuorum leaves out the commands that need a quorum, and says so. A step stays if it also asks for something
+// that works now.
+func (s Steps) WithoutQuorum() Steps {
+	now := s.Where(func(step Step) bool {
+		return !ParseCommand(step.Command).needsQuorum() || step.Has(Power, Network, Space, Repair)
+	})
+	if now == s {
+		return s
+	}
+	return now.Union(QuorumFirst.Remedy().steps)
+}
+
 // Lines returns the text of each step, once for all of its boards.
 func (s Steps) Lines() (lines []string) {
 	for _, step := range s.All() {

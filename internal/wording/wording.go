@@ -65,22 +65,23 @@ func (r Reader) Remedy(remedy problem.Remedy) string {
 // Line is the text of a step. A command that ends it without quotes is kept apart, because it must not be wrapped.
 type Line struct{ Text, Command string }
 
-// Lines returns a line for each step. On a laptop, the last line says which steps need a login.
+// Lines returns a line for each step. On a laptop, a note follows the first step that needs a login on some board.
 func (r Reader) Lines(remedy problem.Remedy) (lines []Line) {
-	r, steps := r.forCause(remedy.Cause()), remedy.Steps().All()
-	for rest := steps; len(rest) > 0; {
+	r, noted := r.forCause(remedy.Cause()), map[string]bool{}
+	for rest := remedy.Steps().All(); len(rest) > 0; {
 		n := 1
 		for n < len(rest) && rest[n].Text == rest[0].Text {
 			n++
 		}
-		lines, rest = append(lines, r.lines(rest[:n])...), rest[n:]
-	}
-	if note := r.loginNote(steps); note != "" {
-		if last := &lines[len(lines)-1]; last.Command == "" {
-			last.Text += " (" + note + ")"
-		} else {
-			lines = append(lines, Line{Text: note})
+		lines = append(lines, r.lines(rest[:n])...)
+		if note, board := r.loginNote(rest[:n]), r.place(rest[0]); note != "" && !noted[board] {
+			if noted[board] = true; lines[len(lines)-1].Command == "" {
+				lines[len(lines)-1].Text += " (" + note + ")"
+			} else {
+				lines = append(lines, Line{Text: note})
+			}
 		}
+		rest = rest[n:]
 	}
 	for i, line := range lines {
 		lines[i] = Line{quote.Text(line.Text), quote.Text(line.Command)}

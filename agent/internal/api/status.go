@@ -272,6 +272,9 @@ func (v *View) status(answer clusterAnswer) control.Status {
 	if !answer.quorum {
 		out.Board.Why = bootstrap.WhyUnanswered(v.Action)
 		out.Next = []control.Step{} // every step needs a quorum, and the forecast rests on an earlier read
+		for i, w := range out.Board.WarningDetails {
+			out.Board.WarningDetails[i].Steps = w.Steps.WithoutQuorum()
+		}
 		out.BackupAge = v.backupAge(nil)
 		return out
 	}
