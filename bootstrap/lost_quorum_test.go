@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"muster/bootstrap/founding"
+	"muster/internal/problem"
 )
 
 // leaderlessVoter is a voter that has had no leader for long; the boards of all others are on.
@@ -149,5 +150,13 @@ func TestDamagedDataOfTheOnlyVoter(t *testing.T) {
 		if a := Decide(s); a.Do != Hold || !strings.Contains(a.Hint, c.hint) {
 			t.Errorf("%d voters: %s, hint %q; want %q", c.voters, a.Do, a.Hint, c.hint)
 		}
+	}
+}
+
+func TestTheOnlyVoterDoesNotSuspectItsOwnPower(t *testing.T) {
+	s := voter()
+	o := outageSeen(s, Margin{Voters: 1, Spare: -1, Down: []string{s.Self.Name}}, consensus{})
+	if o.Steps != problem.OwnEtcdDown.Remedy().Steps() {
+		t.Error(o.Hint)
 	}
 }

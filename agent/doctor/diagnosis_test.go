@@ -158,3 +158,11 @@ func TestAnOutageKeepsTheStepsThatWork(t *testing.T) {
 		t.Errorf("%+v", all)
 	}
 }
+
+func TestAVoterThatIsDownNeedsNoKnownBoard(t *testing.T) {
+	s := healthy(3).status()
+	s.Members, s.Margin.Down = append(s.Members, control.Member{ID: "m4"}), []string{"m4"} // it has never started
+	if d := OfStatus(*s); d.Health.Level != control.LevelWeak {
+		t.Errorf("%+v", d)
+	}
+}

@@ -1,10 +1,12 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
 
+	"muster/agent/control"
 	"muster/bootstrap"
 	"muster/internal/problem"
 )
@@ -14,9 +16,9 @@ func fewVoters(f fleet, found []Finding) []Finding {
 	if f.asker == nil || slices.ContainsFunc(found, isBroken) || f.status != nil && (!f.status.Cluster.Founded || f.unasked && f.unlisted) {
 		return nil
 	}
-	down := namesOf(f.where(func(b *board) bool {
-		return f.status != nil && slices.Contains(f.status.Margin.Down, b.Name) && !b.excused && !b.hasQuorum()
-	}))
+	down := slices.DeleteFunc(slices.Clone(cmp.Or(f.status, &control.Status{}).Margin.Down), func(name string) bool {
+		return slices.ContainsFunc(f.boards, func(b *board) bool { return b.Name == name && (b.excused || b.hasQuorum()) })
+	})
 	if len(down) > 0 {
 		return []Finding{FindingAt(down, problem.FewVoters.Found("etcd is not voting on "+join(down)).Because(problem.VoterDown.Remedy()).
 			Briefly(subject(down, " is", " are")+" down"))}

@@ -303,6 +303,7 @@ func (a *app) joinService(ctx context.Context, o joinOptions, p *profiles.Profil
 			return notRestarted(ctx, err)
 		}
 	}
+	patience -= time.Since(begun)
 	// An earlier join may have been cut off before the agent was restarted.
 	behind := err == nil && s.Fleet != nil && s.Fleet.Profile != "" && s.Fleet.Profile != id
 	voterRestarts := (changed || behind) && err == nil && s.Board.Role == "voter" && hasQuorum(s)
@@ -325,7 +326,7 @@ func (a *app) joinService(ctx context.Context, o joinOptions, p *profiles.Profil
 			return notTaken(err)
 		}
 	}
-	again, err := a.joinAgain(ctx, patience-time.Since(begun))
+	again, err := a.joinAgain(ctx, patience)
 	if err != nil {
 		return err
 	}

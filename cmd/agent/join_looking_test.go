@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -78,5 +79,14 @@ func TestJoinWithoutWaitingSaysThatTheProfileStaysUnread(t *testing.T) {
 	code, out, errs := a.do(t, "join", "--no-wait", "--timeout", "300ms", "--profile", writeProfile(t, "lab"))
 	if code != exit.Done || !strings.Contains(out, profileUnread) {
 		t.Errorf("exit %d: %s%s", code, out, errs)
+	}
+}
+
+func TestJoinWithoutWaitingSaysThatTheAgentIsSilent(t *testing.T) {
+	a, said := newTestApp(t), false
+	a.global.runDir = a.runDir
+	serveFake(t, a.runDir, &fakeAgent{unanswered: math.MaxInt})
+	if a.awaitPickup(t.Context(), 0, func(string) { said = true }); !said {
+		t.Error("join has ended without a word")
 	}
 }

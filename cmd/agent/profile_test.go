@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
 	"muster/profiles"
 )
@@ -166,5 +167,19 @@ func TestProfileJoinOnlyKeepsTheSecretClose(t *testing.T) {
 	newTestApp(t).do(t, "profile", "show", path, "--join-only", "--out", link)
 	if _, err := os.Stat(target); err == nil {
 		t.Error("a link was followed")
+	}
+}
+
+func TestProfileShowWarnsOfValuesThatAreNotInForce(t *testing.T) {
+	installed := writeProfile(t, "lab")
+	for running, want := range map[string]bool{installed: false, writeProfile(t, "lab"): true} {
+		a := newTestApp(t)
+		if _, err := a.place(filepath.Join(a.runDir, "etc"), filepath.Join(a.runDir, "state"), installed); err != nil {
+			t.Fatal(err)
+		}
+		serveFake(t, a.runDir, &fakeAgent{status: []control.Status{runsWith(t, running)}})
+		if code, _, errs := a.do(t, "profile", "show"); code != exit.Done || strings.Contains(errs, "next restart") != want {
+			t.Errorf("exit %d: %q", code, errs)
+		}
 	}
 }

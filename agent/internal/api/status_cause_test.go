@@ -2,11 +2,14 @@ package api
 
 import (
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"muster/agent/internal/peer"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/internal/problem"
+	"muster/profiles"
 )
 
 func TestStatusNamesTheCauseOfItsHint(t *testing.T) {
@@ -34,4 +37,18 @@ func TestAForgottenBoardHasNotRecovered(t *testing.T) {
 	if all := v.FleetEvents(); all[len(all)-1].BoardID != "b" || all[len(all)-1].Cause != "left" {
 		t.Errorf("%+v", all)
 	}
+}
+
+func TestAccessWaitsForTheAddressesOfANewAgent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, first := NewServer(&peer.Router{}), View{Started: time.Now(), Profile: &profiles.Profile{}}
+		first.State.Disk.Cluster = "c1"
+		next := first
+		next.LocalEndpoint = "127.0.0.1:2379"
+		s.Publish(&first)
+		time.AfterFunc(time.Second, func() { s.Publish(&next) })
+		if access, err := s.Access(t.Context()); err != nil || len(access.Endpoints) != 1 {
+			t.Errorf("%+v, %v", access, err)
+		}
+	})
 }

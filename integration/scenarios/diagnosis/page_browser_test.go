@@ -46,7 +46,7 @@ func TestPage_FromHealthyToNoQuorum(t *testing.T) {
 	slices.Sort(dead)
 	headline := "<h2>No quorum: writes have stopped on this board until " + strings.Join(dead, " or ") + " is back"
 	for _, on := range []*boards.Board{c.Standbys[1], b} {
-		f.Eventually("the outage is the headline", fleet.PageShows(on, "", &page, headline, "2 boards are gone"))
+		f.Eventually("the outage is the headline", fleet.PageShows(on, "", &page, headline, strings.Join(dead, " and ")+" are gone"))
 	}
 	f.Within(2*fleet.Patience).Eventually("the timeline has the outage",
 		fleet.PageShows(b, "", &page, "Stopped on this board since",
