@@ -159,6 +159,6 @@ func TestFirstReleaseIsNamedAndNotReliedOn(t *testing.T) {
 	}
 	s.peer("b").Version = "0.1"
 	if why := newerDataRefusal(s); !strings.Contains(why.Text(), "b has data too, and runs an older version") {
-		t.Errorf("recover says %q", why)
+		t.Errorf("recover says %+v", why)
 	}
 }

@@ -12,7 +12,7 @@ import (
 )
 
 func TestFailedSeedsAreNamedUntilTheyWork(t *testing.T) {
-	const refuses = "refuses TCP port %d (no agent with a profile listens there)"
+	const refuses = "refuses TCP port %d (probably no agent with a profile listens there)"
 	names := func(addresses ...string) (all []netip.Addr) {
 		for _, a := range addresses {
 			all = append(all, netip.MustParseAddr(a))
@@ -67,7 +67,7 @@ func TestFailedSeedOfTheOtherIPVersion(t *testing.T) {
 	inWorld(t, 9, []Seed{{Host: "fd00::2"}, {Host: "both"}}, w, func(j *joiner) {
 		time.Sleep(time.Second)
 		want := []FailedSeed{{"fd00::2", "is given by IPv6, but this board uses IPv4 (see network.cidr)"},
-			{"both", "refuses TCP port 7946 (no agent with a profile listens there)"}}
+			{"both", "refuses TCP port 7946 (probably no agent with a profile listens there)"}}
 		if got := j.failedSeeds(); !slices.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}

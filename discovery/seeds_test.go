@@ -3,6 +3,7 @@ package discovery
 import (
 	"context"
 	"errors"
+	"net"
 	"net/netip"
 	"slices"
 	"sync"
@@ -63,7 +64,7 @@ func (w *joinWorld) lookup(_ context.Context, host string) ([]netip.Addr, error)
 	if a := w.names[host]; a != nil {
 		return a, nil
 	}
-	return nil, errors.New("no such host")
+	return nil, &net.DNSError{Err: "no such host", Name: host, IsNotFound: true}
 }
 
 func (w *joinWorld) attempts(at netip.AddrPort) []time.Duration {

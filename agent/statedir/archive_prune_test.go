@@ -174,9 +174,9 @@ func TestClearArchiveKeepsWhatIsNotProven(t *testing.T) {
 	}
 	if !strings.Contains(warning.Text(), "holds 1 MB") ||
 		!strings.Contains(warning.Text(), s.Path("archive")+" (0009-i-x, 0008-h-x, 0006-f-x and 5 more)") {
-		t.Errorf("the owner reads %q", warning)
+		t.Errorf("the owner reads %+v", warning)
 	}
 	if warning, err = s.Archive().clear(0, 10_000_000, held(), zerolog.Nop()); err != nil || warning.ID != "" {
-		t.Errorf("with room for all the owner reads %q, %v", warning, err)
+		t.Errorf("with room for all the owner reads %+v, %v", warning, err)
 	}
 }

@@ -7,14 +7,14 @@ import (
 	"testing"
 )
 
-// TestStatusIsTheDocumentedOne wants docs/reference/status.md to name every key that the tests read of the first three
+// TestStatusIsTheDocumentedOne wants docs/reference/status.md to name every key that the tests read of the first four
 // parts.
 func TestStatusIsTheDocumentedOne(t *testing.T) {
 	text, err := os.ReadFile("../../docs/reference/status.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i, part := range []string{"board", "fleet", "cluster"} {
+	for i, part := range []string{"health", "board", "fleet", "cluster"} {
 		_, row, _ := strings.Cut(string(text), "\n| `"+part+"` | ")
 		row, _, _ = strings.Cut(row, "\n")
 		keys := reflect.TypeFor[Status]().Field(i).Type

@@ -26,9 +26,9 @@ func TestAMistypedBoardGetsASuggestion(t *testing.T) {
 		}
 	}
 	if _, _, refusal := v.toForget("pi-9"); !strings.Contains(refusal.Fault, "it lists attic, pi-4 as gone or left") {
-		t.Errorf("a name that is close to several: %q", refusal)
+		t.Errorf("a name that is close to several: %+v", refusal)
 	}
 	if _, _, refusal := v.toForget("atic"); !strings.Contains(refusal.Fault, `(did you mean "attic"?)`) {
-		t.Errorf("a board that left before this agent started: %q", refusal)
+		t.Errorf("a board that left before this agent started: %+v", refusal)
 	}
 }

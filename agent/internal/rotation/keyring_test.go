@@ -95,7 +95,7 @@ func TestExpelNeedsAllKeys(t *testing.T) {
 	b.State.Peers = []bootstrap.Peer{{ID: "b", Name: "pi-2"}, {ID: "c", Name: "pi-3"}}
 	k.Keys = k.Meet("b", "b1", []byte("key"), time.Time{}, nil)
 	if only, why := k.keysOf(b, []string{"a", "b"}); why.ID != "" || len(only) != 2 {
-		t.Errorf("%v, refused: %q", only, why)
+		t.Errorf("%v, refused: %+v", only, why)
 	}
 	if _, why := k.keysOf(b, []string{"a", "b", "c"}); why.ID == "" {
 		t.Error("the order is taken, and pi-3 has shown no key")

@@ -71,9 +71,11 @@ func TestPage_DeadVotersComeFirst(t *testing.T) {
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
 	boards.Vanish(c.Followers...)
 	f.Await("the standby waits", c.Standbys, outside.WaitsFor(c.Followers[0].Hostname))
+	dead := []string{c.Followers[0].Hostname, c.Followers[1].Hostname}
+	slices.Sort(dead)
 	f.Eventually("the page begins with the dead voters", func(ctx context.Context) error {
 		page, _, _ := c.Standbys[0].Exec(ctx, "curl", "-s", "--noproxy", "*", "http://127.0.0.1:7980/")
-		if !strings.Contains(page, "<ul class=\"repair\">\n<li class=\"gone\">2 boards are gone") {
+		if !strings.Contains(page, "<ul class=\"repair\">\n<li class=\"gone\">"+dead[0]+" and "+dead[1]+" are gone") {
 			return fmt.Errorf("the page is\n%s", page)
 		}
 		return nil

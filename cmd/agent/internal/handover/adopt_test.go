@@ -42,7 +42,7 @@ func TestAdoptionThatFailsEarlyLeavesNothing(t *testing.T) {
 				return true, errors.Join(write(), errors.New("input/output error"))
 			}
 			var f *exit.Failure
-			if err := a.TakeOver(t.Context(), func(string) {}); !errors.As(err, &f) || !strings.Contains(f.Hint, "was not touched") {
+			if err := a.TakeOver(t.Context(), func(string) {}); !errors.As(err, &f) || !strings.Contains(f.Hint.String(), "was not touched") {
 				t.Errorf("%v with %+v", err, f)
 			}
 			_, unfinished := statedir.Adopting(a.StateDir)
@@ -63,7 +63,7 @@ func TestAdoptionThatFailsLateStaysUnfinished(t *testing.T) {
 	profile := placing.ProfilePath(a.ConfigDir)
 	a.Place = func(string, string, string) (bool, error) { return true, os.WriteFile(profile, nil, 0o600) }
 	var f *exit.Failure
-	if err := a.TakeOver(t.Context(), func(string) {}); !errors.As(err, &f) || !strings.Contains(f.Hint, a.resume(profile)) {
+	if err := a.TakeOver(t.Context(), func(string) {}); !errors.As(err, &f) || !strings.Contains(f.Hint.String(), a.resume(profile)) {
 		t.Fatalf("%v with %+v", err, f)
 	}
 	journal, err := a.JournalToUndo()
