@@ -205,10 +205,11 @@ func (o deleteOptions) question(found int64) string {
 	if o.resume != "" {
 		text += ", except those that clients have written since the deletion first started"
 	}
+	text += "." + keysEstimate(found, deletedPerMinute)
 	if o.compact {
-		return text + ". It will also compact the history of all keys, so you will need a snapshot to undo it."
+		text += " It will also compact the history of all keys, so you will need a snapshot to undo it."
 	}
-	return text + "."
+	return text
 }
 
 func (o deleteOptions) outcome(r control.Deleted, w wording.Reader) string {

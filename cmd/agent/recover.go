@@ -153,7 +153,8 @@ func (a *app) recover(ctx context.Context, o orderOptions, how control.Recovery)
 	if over, err := a.repeatedRecovery(ctx, o, digest, piped, how.Replace); over { // an upload takes time
 		return err
 	}
-	if err := a.confirm(ctx, o.yes, heirText(heard(a.reader().Hearing(heir.Name), heir), how, shown)); err != nil {
+	question := heirText(heard(a.reader().Hearing(heir.Name), heir), how, shown) + "\n" + recoveryEstimate(heir)
+	if err := a.confirm(ctx, o.yes, question); err != nil {
 		return err
 	}
 	progress := recoveryProgress{before: before, here: heir.Snapshot != nil}

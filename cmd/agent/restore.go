@@ -224,7 +224,7 @@ func (a *app) restore(ctx context.Context, order *keysOrder, how control.Restori
 		fmt.Fprintf(a.stdout, "Without --check, this would %s.\n", what)
 		return nil
 	}
-	if err := a.confirm(ctx, yes, "This will "+what+" in the running cluster."+restoreEstimate(n)); err != nil {
+	if err := a.confirm(ctx, yes, "This will "+what+" in the running cluster."+keysEstimate(int64(n), restoredPerMinute)); err != nil {
 		return err
 	}
 	// The owner has confirmed the differences as of that revision, and no later ones.
@@ -395,20 +395,6 @@ func keyCounts(r control.Restored, returned, changed, removed string) string {
 		return strings.Join(parts[:last], ", ") + " and " + parts[last]
 	}
 	return strings.Join(parts, "")
-}
-
-// restoreEstimate returns a sentence on how long it takes to write that many keys, or "" if they are few. The rate is
-// that of docs/reference/performance.md.
-func restoreEstimate(keys int) string {
-	const keysPerMinute = 200_000
-	if keys < 10_000 {
-		return ""
-	}
-	span := "less than a minute"
-	if keys >= keysPerMinute {
-		span = "about " + output.Count((keys+keysPerMinute/2)/keysPerMinute, "minute")
-	}
-	return " That takes " + span + " on fast disks, and longer on SD cards."
 }
 
 // differenceText is one line. Keys are any bytes, and must not reach a terminal as they are.

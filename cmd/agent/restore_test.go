@@ -74,7 +74,7 @@ func TestRestorePromptCountsAndEstimates(t *testing.T) {
 		t.Error(got)
 	}
 	for keys, want := range map[int]string{6: "", 100_000: "less than a minute", 1_000_000: "about 5 minutes"} {
-		if got := restoreEstimate(keys); !strings.Contains(got, want) || want == "" && got != "" {
+		if got := keysEstimate(int64(keys), restoredPerMinute); !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("%d keys: %q, want %q", keys, got, want)
 		}
 	}

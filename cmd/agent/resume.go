@@ -44,7 +44,7 @@ func (a *app) resumeRestore(ctx context.Context, how control.Restoring, yes bool
 		return nil
 	}
 	if err := a.confirm(ctx, yes, "Resuming the restore will "+rest+" in the running cluster. Keys that clients "+
-		since+" are skipped."+restoreEstimate(would.Returned+would.Changed+would.Removed)); err != nil {
+		since+" are skipped."+keysEstimate(int64(would.Returned+would.Changed+would.Removed), restoredPerMinute)); err != nil {
 		return err
 	}
 	order := a.restoreOrder("")

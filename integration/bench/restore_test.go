@@ -73,8 +73,8 @@ func BenchmarkRestore(b *testing.B) {
 		command("", "agent etcdutl snapshot restore "+file+" --data-dir /var/lib/by-hand"))
 	write(100, 1)
 	note("agent restore, 100 keys changed",
-		command("restored: 100 keys set to the old value\n", "agent restore --yes "+file))
-	empty()
+		command("100 changed keys reverted", "agent restore --yes "+file))
+	note("agent delete", command(fmt.Sprintf("Deleted %d keys", restoredKeys), "agent delete --yes key/"))
 	note("agent restore, all keys deleted",
 		command(fmt.Sprintf("Restore complete: %d deleted keys restored.\n", restoredKeys), "agent restore --yes "+file))
 	empty()
