@@ -30,10 +30,11 @@ replaces the board's etcd member, and all other boards get a new secret. That
 takes about as long as restarting etcd twice on each board. The old secret then
 no longer gives access to gossip or etcd, and open connections are closed.
 
---out saves the profile with the new secret before anything changes. It is
-required on a laptop. Replace your old profile with that file, including any
-copy that you keep with your snapshots. You can also run the command on any
-board, even the one to expel. If it is interrupted, run the same command again.
+On a laptop, the command puts the new secret into your default profile, and
+keeps the old profile beside it. If you use --profile, you must add --out to
+save the new profile. Replace any copy of the profile that you keep with your
+snapshots. You can also run the command on any board, even the one to expel. If
+it is interrupted, run the same command again.
 
 All certificates that were issued with the old secret stop working. The command
 lists them before it asks for confirmation.
@@ -48,9 +49,8 @@ were applied with the old secret stay in effect. The command shows them, and
 "agent profile back" rolls them back.
 
 The only voter of a cluster cannot be expelled (exit code 5).`,
-		Example: `  agent expel pi-12 --out lab-new.yaml    from a laptop
-  agent expel pi-12                       on a board
-  agent expel pi-12 pi-13 --yes           on a board, without confirmation`,
+		Example: `  agent expel pi-12                lock out one board
+  agent expel pi-12 pi-13 --yes    lock out two, without confirmation`,
 		GroupID: groupSecrets,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) == 0 {
@@ -62,9 +62,13 @@ The only voter of a cluster cannot be expelled (exit code 5).`,
 			if err := a.checkOrder(o); err != nil {
 				return err
 			}
-			file, err := a.openSecretFile(out.text)
+			file, err := a.chooseSecretFile(out, expulsionOf(args)...)
 			if err != nil {
 				return err
+			}
+			if a.laptop.fleet != nil && file.path == "" {
+				return exit.Usage("add --out FILE to save a profile with the new secret",
+					"expelling a board changes the fleet's secret, which would lock this computer out too")
 			}
 			return a.expel(cmd.Context(), o, args, file)
 		},
@@ -72,6 +76,11 @@ The only voter of a cluster cannot be expelled (exit code 5).`,
 	o.add(cmd.Flags())
 	addSecretOut(cmd, &out)
 	return cmd
+}
+
+// expulsionOf names the operation in the heading of a secret's file.
+func expulsionOf(boards []string) []string {
+	return append([]string{"expel"}, slices.Sorted(slices.Values(boards))...)
 }
 
 func (a *app) expel(ctx context.Context, o orderOptions, out []string, file *secretFile) error {
@@ -94,7 +103,7 @@ func (a *app) expel(ctx context.Context, o orderOptions, out []string, file *sec
 	if a.laptop.fleet == nil {
 		former = cmp.Or(rotated, former) // a repeated command finds the rotation finished
 	}
-	heading := secretHeading(former, append([]string{"expel"}, slices.Sorted(slices.Values(out))...)...)
+	heading := secretHeading(former, expulsionOf(out)...)
 	given, err := file.ordered(heading, before, out)
 	edition := ""
 	if err == nil && !given {

@@ -28,9 +28,6 @@ func needsOf(cmd *cobra.Command, args []string) (problem.Needs, error) {
 	case verb == "cert issue" && flags.Changed("for"):
 		return problem.Needs{}, exit.Usage("use --out DIR, or run the command on the application's board",
 			"--for works only on a board, as root")
-	case verb == "expel" && !flags.Changed("out"):
-		return problem.Needs{}, exit.Usage("add --out FILE to save a profile with the new secret",
-			"expelling a board changes the fleet's secret, which would lock this computer out too")
 	case verb == "snapshot save" && len(args) > 0: // this machine reads etcd itself
 		return problem.Needs{}, nil
 	case verb == "wait":

@@ -28,14 +28,15 @@ func (a *app) rotateVerb() *cobra.Command {
 First, "agent rotate" creates a new secret and sends it to all boards. Each etcd
 member restarts once, one at a time, and no data changes. The boards then use
 the new secret but still accept the old one, so applications keep working with
-their current certificates. --out saves the profile with the new secret before
-anything changes.
+their current certificates. On a laptop, the command puts the new secret into
+your default profile, and keeps the old profile beside it. If you use --profile,
+add --out to save the new profile.
 
 Second, when every application has a new certificate, "agent rotate --finish"
 retires the old secret. Each member restarts again, and then rejects
 certificates that were issued with the old secret. The command lists those
 before it asks for confirmation, and "agent doctor" shows which ones you still
-have to reissue. On a laptop, --finish needs either the new profile or --out.
+have to reissue. With --profile, --finish needs either the new profile or --out.
 
 A board that was offline during the rotation uses the old secret to get the new
 one when it returns. An attacker who has the old secret and can reach the
@@ -46,7 +47,7 @@ The command is refused (exit code 5) if the board of an etcd member is offline,
 or runs a version that does not support rotation. --stop cancels a rotation if
 no board accepts the new secret yet. After that, you can only complete the
 rotation. The cluster keeps working in the meantime.`,
-		Example: `  agent rotate --out lab-new.yaml   start, and save the new profile
+		Example: `  agent rotate                      start the rotation
   agent rotate --finish             once the applications have new certificates
   agent rotate --stop               cancel, if a board will not come back`,
 		GroupID: groupSecrets,
@@ -61,7 +62,7 @@ rotation. The cluster keeps working in the meantime.`,
 			if err := a.checkOrder(o); err != nil {
 				return err
 			}
-			file, err := a.openSecretFile(out.text)
+			file, err := a.chooseSecretFile(out, "rotate")
 			if err != nil {
 				return err
 			}
@@ -90,7 +91,7 @@ func (a *app) rotate(ctx context.Context, o orderOptions, finish, stop bool, out
 			did: "The old secret is already retired", not: "some boards still accept the old secret",
 			done: func(s control.Status) bool { return s.Fleet != nil && len(s.Fleet.Secret.WaitsFor) == 0 }})
 		if err == nil && out.profile != nil && a.replacesDefault(out) {
-			a.sayNewProfile(out)
+			return a.useNewProfile(out)
 		}
 		return err
 	case finish:
@@ -118,10 +119,8 @@ func (a *app) rotate(ctx context.Context, o orderOptions, finish, stop bool, out
 		what = ordered{give: client.StopRotate, did: "Cancelled the rotation",
 			not: "some boards have not cancelled the rotation yet"}
 	default:
-		r := a.reader()
-		r.NewSecret = a.replacesDefault(out)
 		text += " will get a new secret. The etcd members restart one at a time, which usually takes less than a " +
-			"minute. The old secret keeps working until you run " + r.Quoted("agent rotate --finish") + "."
+			"minute. The old secret keeps working until you run " + a.reader().Quoted("agent rotate --finish") + "."
 		what = ordered{give: client.Rotate,
 			did: newSecretInUse + ". " + finishRotation, not: "some boards do not use the new secret yet"}
 		phase = control.SecretNext
@@ -133,8 +132,8 @@ func (a *app) rotate(ctx context.Context, o orderOptions, finish, stop bool, out
 	what.done = func(s control.Status) bool {
 		return s.Fleet != nil && s.Fleet.Secret.Phase == phase && len(s.Fleet.Secret.WaitsFor) == 0
 	}
-	if err = a.confirmAndOrder(ctx, o, before, text, what); err == nil && a.replacesDefault(out) {
-		a.sayNewProfile(out)
+	if err = a.confirmAndOrder(ctx, o, before, text, what); err == nil && finish && out.profile != nil && a.replacesDefault(out) {
+		return a.useNewProfile(out)
 	}
 	return err
 }
@@ -218,7 +217,8 @@ func (a *app) rotateTo(ctx context.Context, o orderOptions, before control.Statu
 func (a *app) keepNextSecret(ctx context.Context, out *secretFile, before control.Status) error {
 	next := before.Fleet.Secret.Next
 	switch {
-	case out.path == "" && (a.laptop.fleet == nil || a.laptop.secretName() == next):
+	case (out.path == "" || out.replaces != "") && (a.laptop.fleet == nil || a.laptop.secretName() == next):
+		out.profile = nil
 		return nil
 	case out.path == "":
 		return exit.Refuse("your profile has the old secret, so finishing the rotation would lock out this computer",

@@ -33,7 +33,7 @@ func TestNewProfileReplacesOnlyADefaultOne(t *testing.T) {
 	} {
 		a := newTestApp(t)
 		a.laptop = laptop{fleet: new(remote.Fleet), profile: profile}
-		if a.sayNewProfile(&secretFile{path: next}); !strings.Contains(a.out.String(), want) {
+		if err := a.useNewProfile(&secretFile{path: next}); err != nil || !strings.Contains(a.out.String(), want) {
 			t.Errorf("%+v: %q lacks %q", profile, a.out, want)
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -25,14 +24,16 @@ import (
 // secretFile is the --out of rotate and expel. The command draws the secret and stores it before it gives the order, so
 // nothing that happens later can lock the owner out, and no board has to hand the secret of an expulsion to anybody.
 type secretFile struct {
-	path    string
-	profile *profiles.Profile // as in the file; nil while there is none
-	text    []byte
-	created bool // by this run of the command
+	path     string
+	profile  *profiles.Profile // as in the file; nil while there is none
+	text     []byte
+	created  bool   // by this run of the command
+	replaces string // the default profile that gets the secret in the end; "" with --out
 }
 
 func addSecretOut(cmd *cobra.Command, out *optional) {
-	cmd.Flags().Var(out, "out", "save the profile with the new secret to this `FILE` (mode 0600)")
+	cmd.Flags().Var(out, "out", "save the profile with the new secret to this `FILE` (default on a laptop: "+
+		"update its default profile)")
 }
 
 // openSecretFile reads the file of an earlier run. A laptop then also reaches the boards that have only its secret.
@@ -163,7 +164,10 @@ func withSecret(text []byte, p *profiles.Profile, secret profiles.Secret) []byte
 }
 
 func (a *app) sayStored(f *secretFile) {
-	if f.profile != nil {
+	if f.replaces != "" {
+		fmt.Fprintf(a.stdout, "The new secret is stored in %s until the boards use it. If this command is interrupted, "+
+			"run it again.\n", quote.Text(f.path))
+	} else if f.profile != nil {
 		fmt.Fprintf(a.stdout, "%s (mode 0600) contains the new secret of cluster %s. Keep the old profile too, until "+
 			"the boards use the new secret.\n", quote.Text(f.path), f.profile.Cluster)
 	}
@@ -179,18 +183,17 @@ func (a *app) replacesDefault(f *secretFile) bool {
 	return !os.SameFile(next, found)
 }
 
-// sayNewProfile says how to use the file once the fleet has its secret.
-func (a *app) sayNewProfile(f *secretFile) {
-	if !a.replacesDefault(f) {
-		fmt.Fprintf(a.stdout, "Use %s as the profile from now on.\n", quote.Text(f.path))
-		return
+// useNewProfile switches to the file, or says how to, once the fleet has its secret.
+func (a *app) useNewProfile(f *secretFile) error {
+	current := a.defaultProfileFile()
+	switch {
+	case f.replaces != "":
+		return a.installSecret(f)
+	case !a.replacesDefault(f) || current == "":
+		return a.sayln("Use " + quote.Text(f.path) + " as the profile from now on.")
 	}
-	current := a.laptop.profile.text
-	if target, err := filepath.EvalSymlinks(current); err == nil {
-		current = target // or the file behind a link would keep the old secret
-	}
-	fmt.Fprintf(a.stdout, "Replace this computer's profile with the new one now:\n  mv %s %s\n",
-		quote.Text(quote.Shell(f.path)), quote.Text(quote.Shell(current)))
+	return a.sayln(fmt.Sprintf("Replace this computer's profile with the new one now:\n  mv %s %s",
+		quote.Text(quote.Shell(f.path)), quote.Text(quote.Shell(current))))
 }
 
 // concludeSecret completes the result of an order whose secret is in the file. last is the last state that a board told.
@@ -199,15 +202,17 @@ func (a *app) concludeSecret(f *secretFile, last control.Secret, err error) erro
 		return err
 	}
 	if err == nil {
-		a.sayNewProfile(f)
-		return nil
+		return a.useNewProfile(f)
 	}
 	failure, name := exit.Of(err), f.profile.SecretName()
 	if failure.Code == exit.Timeout && last.Next != name && last.Name != name {
 		failure.Hint = problem.Hint("the board that received the new secret has not passed it on, so nothing has " +
 			"changed yet. Make sure that all boards that stay in the fleet are switched on, and run the same command again")
 	}
-	if wholefile.Exists(f.path) {
+	if wholefile.Exists(f.path) && f.replaces != "" {
+		failure.Hint = failure.Hint.Then(problem.Note("your profile still has the old secret. Keep " + quote.Text(f.path) +
+			", and run the same command again to update it"))
+	} else if wholefile.Exists(f.path) {
 		failure.Hint = failure.Hint.Then(problem.Note("keep both profiles, because the fleet may still change to the secret in " +
 			quote.Text(f.path)))
 	}

@@ -13,8 +13,8 @@ var (
 		"this computer")
 	RemoteOwnData = cause("remote/own-data", "run the command on that board")
 
-	ExpulsionOpen = cause("remote/expulsion", "use the new profile that the expel command wrote to its --out file, "+
-		"or wait until the expulsion has finished")
+	ExpulsionOpen = cause("remote/expulsion", "wait until the expulsion has finished, and then use the new profile. "+
+		"If your own expel command was interrupted, run it again")
 	// FILE is the laptop's cache, which has the keys.
 	NoBoardProved = cause("remote/unproved", "switch on a board that is to stay in the fleet and choose it with "+
 		"--board, or run the command on such a board. If all remaining boards are new or re-flashed, make sure that "+

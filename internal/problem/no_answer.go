@@ -15,9 +15,9 @@ var (
 
 // Why no board can be read from another machine.
 var (
-	RemoteSecret = cause("remote/secret", "use this fleet's current profile. If the secret was changed, that is the "+
-		`file that the rotate or expel command wrote with --out. You can also get it by running "sudo agent profile `+
-		`show --full --out FILE" on a board`)
+	RemoteSecret = cause("remote/secret", "use this fleet's current profile. If a rotate or expel command was "+
+		`interrupted, run it again, or use the file that it wrote with --out. You can also get the profile by running `+
+		`"sudo agent profile show --full --out FILE" on a board`)
 	RemoteOlder = cause("remote/older-version",
 		`upgrade that board, choose another one with --board, or run "ssh BOARD agent status"`)
 	RemoteNotFound      = cause("remote/not-found", nameBoard)

@@ -63,7 +63,7 @@ func (r Reader) Remote(command, board string) string {
 	if board != "" {
 		flags += " --board " + board
 	}
-	if endsSecret := c.Verb == "expel" || c.Has("--finish") && !r.NewSecret; endsSecret && !c.Has("--out") {
+	if endsSecret := c.Verb == "expel" || c.Has("--finish") && !r.NewSecret; endsSecret && !r.Default && !c.Has("--out") {
 		command += " --out FILE"
 	}
 	return strings.Replace(command, " "+c.Verb, " "+c.Verb+flags, 1)

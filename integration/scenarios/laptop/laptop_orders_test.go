@@ -331,3 +331,23 @@ func TestLaptop_GrowsAndReplaces(t *testing.T) {
 		"Removed from the fleet's list of boards")
 	o.Says("agent status --profile lab.yaml", 0, "All is well")
 }
+
+// TestLaptop_UpdatesItsDefaultProfile changes the secret without --profile and --out, and interrupts the expulsion.
+func TestLaptop_UpdatesItsDefaultProfile(t *testing.T) {
+	testtier.Long(t)
+	o := newOwner(t, 5)
+	const mine, colleague = "export MUSTER_PROFILE=/tmp/link.yaml; ", "export MUSTER_PROFILE=/tmp/second.yaml; "
+	o.types("ln -s lab.yaml link.yaml; cp lab.yaml first.yaml; cp lab.yaml second.yaml", 0)
+	o.types(mine+"agent rotate --yes && cmp first.yaml lab.yaml.old-* && ! cmp -s first.yaml lab.yaml && test -L link.yaml", 0)
+	o.types(mine+"agent rotate --yes || { ! ls lab.yaml.new-*; }", 0, "rotation is already in progress")
+	o.types(colleague+"agent rotate --finish --yes && cmp second.yaml lab.yaml", 0, "is retired")
+	o.types(mine+"agent rotate --finish --yes && cmp second.yaml lab.yaml", 0, "is already retired")
+
+	boards.Vanish(o.Standbys[1]) // or it would still answer to the old secret
+	expel := mine + "agent expel --yes " + o.Standbys[1].Hostname
+	o.types(expel+" --timeout 1s", 4, "run the same command again")
+	o.patiently().Says(mine+"agent cert list", 1, "a different secret", "run it again")
+	o.types("cmp second.yaml lab.yaml && echo '# edited' >>lab.yaml", 0)
+	o.types(expel+" && agent etcdctl put a b && grep -x '# edited' lab.yaml && ! ls lab.yaml.new-*", 0, "Expulsion complete")
+	o.types(colleague+"agent cert list", 1, "a different secret")
+}
