@@ -145,7 +145,7 @@ func (f *fleet) move(ctx context.Context, b *board, child *supervisor.Etcd, at n
 	if f.address.ip.IsValid() {
 		e = e.Stringer("before", f.address.ip)
 	}
-	e.Msg("this board now uses this address")
+	e.Msg("selected this board's IP address")
 	f.address.ip = at
 	if f.endpoint != nil {
 		f.endpoint.Moved()

@@ -60,8 +60,8 @@ func planned(s State) Action {
 	if a, ok := allDataLost(s); ok {
 		return a
 	}
-	a := Action{Do: Wait, Row: PlanKnowsMeNot, Why: "this board cannot reach a quorum. It is a standby (it has no " +
-		"etcd data), and is waiting for the cluster to respond",
+	a := Action{Do: Wait, Row: PlanKnowsMeNot, Why: "this board is a standby (it has no etcd data). It is " +
+		"waiting for the cluster to respond, which needs a quorum of the voters",
 		WaitsFor: absentHosts(s)}
 	if len(a.WaitsFor) > 0 {
 		return a.advise(outOfReachOf(s).after(problem.HoldersOff.Remedy()))

@@ -83,7 +83,7 @@ func Laggards(s State) []string {
 	case !s.Cluster.known(s.Now) || s.Cluster.ID != ownCluster(s):
 		return []string{"the cluster (no quorum is reachable)"}
 	case StillLooks(s):
-		return []string{"this board (still discovering the other boards)"}
+		return []string{"this board (still checking which boards are online)"}
 	case !s.Secret.settled():
 		return []string{"this board (etcd needs to restart, which is automatic)"}
 	}

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -35,22 +36,34 @@ func (f fleet) withEvidence(x Finding) Finding {
 	return x
 }
 
-// attempt describes a failed connection to one of the boards, or else from one, as a further sentence.
-func (f fleet) attempt(names []string) (text string) {
-	for _, from := range f.where(func(b *board) bool { return b.survey != nil }) {
-		for _, a := range from.survey.Failed {
-			to, _ := netip.ParseAddrPort(a.To)
-			if a.Route != "" {
-				a.To += " through " + a.Route
+// attempt describes a failed connection to one of the boards, or else from one, as a further sentence. It prefers the
+// path from the asking board to the first board, because that is the one that the remedy tests.
+func (f fleet) attempt(names []string) string {
+	named := f.where(func(b *board) bool { return slices.Contains(names, b.Name) })
+	return cmp.Or(failedAttempt(append([]*board{f.asker}, f.boards...), named), failedAttempt(named, f.boards),
+		failedAttempt(named, []*board{nil}))
+}
+
+// failedAttempt describes the first failed connection between the two groups. A nil target stands for any address.
+func failedAttempt(sources, targets []*board) string {
+	for _, to := range targets {
+		for _, from := range sources {
+			if from == nil || from.survey == nil {
+				continue
 			}
-			tried := fmt.Sprintf(". %s tried to connect to %s: %s", from.Name, a.To, a.Error)
-			if len(f.where(func(b *board) bool { return b.Address == to.Addr().String() && slices.Contains(names, b.Name) })) > 0 {
-				return tried
-			}
-			if text == "" && slices.Contains(names, from.Name) {
-				text = tried
+			for _, a := range from.survey.Failed {
+				if at, _ := netip.ParseAddrPort(a.To); to != nil && to.Address != at.Addr().String() {
+					continue
+				}
+				if to != nil {
+					a.To = to.Name + " at " + a.To
+				}
+				if a.Route != "" {
+					a.To += " through " + a.Route
+				}
+				return fmt.Sprintf(". %s tried to connect to %s: %s", from.Name, a.To, a.Error)
 			}
 		}
 	}
-	return text
+	return ""
 }

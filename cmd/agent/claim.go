@@ -42,7 +42,10 @@ func (a *app) claim(ctx context.Context, o orderOptions) error {
 	text := fmt.Sprintf("%s is in the state %q: %s\nThis will mark the data on its disk as belonging to this board, "+
 		"and start etcd from that data.",
 		thisBoard(before), before.Board.StateWords(), sentence(before.Board.Why))
-	if !slices.ContainsFunc(before.Boards, func(b control.BoardSeen) bool {
+	if worksNormally(before) {
+		text = thisBoard(before) + " is working normally, so it does not need this command.\nThis will ask the agent to " +
+			"mark the data on the disk as this board's, which it refuses if the data already is."
+	} else if !slices.ContainsFunc(before.Boards, func(b control.BoardSeen) bool {
 		return b.Alive && b.ID != before.Board.ID
 	}) {
 		text += "\nNo other board is reachable, so Muster cannot check whether one of them uses a copy of this data. " +

@@ -36,11 +36,14 @@ func words(s control.Status) string {
 		text += ", " + seats
 	}
 	text += ". The cluster has quorum"
-	if clause := outageClause(s); clause != "" {
+	rotates := s.Fleet != nil && s.Fleet.Secret.Words() != ""
+	switch clause := outageClause(s); {
+	case clause != "" && rotates:
+		text += ", but " + clause + ". " + secretProgress(s)
+	case clause != "":
 		text += ", but " + clause
-	}
-	if s.Fleet != nil && s.Fleet.Secret.Words() != "" {
-		text += ". " + secretProgress(s)
+	case rotates:
+		text += ", and the fleet's secret is being changed"
 	}
 	return text
 }

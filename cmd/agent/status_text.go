@@ -166,6 +166,8 @@ func backupSummary(b *control.BackupAge) string {
 	snapshot := last("snapshot", b.Snapshot)
 	if b.OutOfReach != "" {
 		snapshot = "last snapshot on " + b.OutOfReach + " (offline)"
+	} else if b.Snapshot.Revision == nil && b.Snapshot.Limit != nil {
+		snapshot = "no automatic snapshot yet"
 	}
 	return snapshot + ", " + last("external copy", b.Copy)
 }

@@ -3,10 +3,13 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/bootstrap"
+	"muster/cmd/agent/internal/output"
 )
 
 func (a *app) yieldVerb() *cobra.Command {
@@ -43,10 +46,20 @@ func (a *app) yield(ctx context.Context, o orderOptions) error {
 	text := fmt.Sprintf("%s is in the state %q: %s\nIts etcd data will be moved to the archive, not deleted. The "+
 		"board will stay in the fleet, without data.",
 		thisBoard(before), before.Board.StateWords(), sentence(before.Board.Why))
+	if worksNormally(before) {
+		text = thisBoard(before) + ` is not blocked. To remove a working board, answer no and run "agent leave".` +
+			"\nThis will ask the agent to move the board's etcd data to the archive, which it refuses for a working member."
+	}
 	return a.confirmAndOrder(ctx, o, before, text, ordered{give: client.Yield,
 		done: func(s control.Status) bool { return gaveUp(before, s) },
 		did:  "Moved the data to the archive. This board stays in the fleet, without data",
 		not:  "the data has not been moved to the archive"})
+}
+
+// worksNormally reports whether the agent will probably refuse yield and claim. Only the agent can decide that.
+func worksNormally(s control.Status) bool {
+	running := []bootstrap.Row{bootstrap.Restart, bootstrap.FoundAgreed}
+	return output.Placed(s) && !s.Board.Holding && slices.Contains(running, bootstrap.Row(s.Board.State))
 }
 
 // gaveUp tells whether the board has begun a new life since. The state alone

@@ -79,7 +79,7 @@ var (
 	SeveralGone = cause("gone/several", "[there power network] check any switch, uplink or power supply that these "+
 		"boards share")
 	ProbeFleet   = cause("gone/probe", "run `agent doctor` to look for other causes")
-	PingAnswered = cause("gone/ping-answered", "[network] if the board replies to the ping, check its firewall")
+	PingAnswered = cause("gone/ping-answered", "[network] if the ping gets replies, check the firewall of the pinged board")
 	GoneForGood  = cause("gone/for-good", "[last-resort] if {THEY_ARE} permanently lost, run `agent forget {BOARDS}`")
 	// A fleet works without its standbys.
 	OnlyStandbys = cause("only-standbys", "").graded(Weak)

@@ -67,7 +67,7 @@ func mustNeverHaveMoved(f *fleet.Fleet) {
 	f.T.Helper()
 	for _, b := range f.Boards() {
 		for line := range strings.Lines(b.Log()) {
-			if strings.Contains(line, "this board now uses this address") && strings.Contains(line, " before=") {
+			if strings.Contains(line, "selected this board's IP address") && strings.Contains(line, " before=") {
 				f.T.Errorf("board %d moved: %s", b.Index, line)
 			}
 		}
