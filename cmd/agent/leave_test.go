@@ -240,10 +240,9 @@ func TestOrdersAskOnATerminal(t *testing.T) {
 		{"leave", "n\n", gone(), nil, exit.Failed},
 		{"leave", "yeah\n", gone(), nil, exit.Failed},
 		{"leave", "y\x04", gone(), nil, exit.Failed}, // not ended by return
-		{"yield", "y\n", emptied(), []string{`machine-1, is in the state "running": etcd runs with the data of ` +
-			"this board.", "not deleted", "Continue? [y/N] "}, exit.Done},
+		{"yield", "y\n", emptied(), []string{"machine-1, is not blocked", "agent leave", "to the archive", "Continue? [y/N] "}, exit.Done},
 		{"yield", "no\n", emptied(), nil, exit.Failed},
-		{"claim", "y\n", healthy(), []string{"as belonging to this board, and start etcd from that data.", "Continue? [y/N] "},
+		{"claim", "y\n", healthy(), []string{"does not need this command", "Continue? [y/N] "},
 			exit.Done},
 		{"claim", "no\n", healthy(), nil, exit.Failed},
 	} {

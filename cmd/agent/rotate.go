@@ -12,6 +12,7 @@ import (
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/durable"
 	"muster/internal/problem"
 	"muster/internal/quote"
 )
@@ -83,6 +84,9 @@ func (a *app) rotate(ctx context.Context, o orderOptions, finish, stop bool, out
 	if err != nil {
 		return err
 	}
+	if err := out.dropIfOvertaken(before); err != nil {
+		return err
+	}
 	var what ordered
 	text, phase := fleetText(before), control.SecretSettled
 	switch {
@@ -116,8 +120,7 @@ func (a *app) rotate(ctx context.Context, o orderOptions, finish, stop bool, out
 			return a.confirmAndStop(ctx, o, text+" The profile that you are using has the new secret and will stop "+
 				"working, so you will need the old profile again.")
 		}
-		what = ordered{give: client.StopRotate, did: "Cancelled the rotation",
-			not: "some boards have not cancelled the rotation yet"}
+		return a.stopRotation(ctx, o, before, text, out)
 	default:
 		text += " will get a new secret. The etcd members restart one at a time, which usually takes less than a " +
 			"minute. The old secret keeps working until you run " + a.reader().Quoted("agent rotate --finish") + "."
@@ -155,6 +158,32 @@ const (
 )
 
 var secretGoesOn = problem.Hint(`the boards continue in the background. Run "agent status" to see what they are waiting for`)
+
+// stopRotation cancels a rotation. The board accepts that if it has not yet heard of another board that is further on,
+// but that board's progress then prevails.
+func (a *app) stopRotation(ctx context.Context, o orderOptions, before control.Status, text string, out *secretFile) error {
+	var now control.Secret
+	overtaken := func() bool { return now.Phase == control.SecretBoth || now.Phase == control.SecretNext }
+	err := a.confirmAndOrder(ctx, o, before, text, ordered{give: a.client().StopRotate, late: secretGoesOn,
+		did: "Cancelled the rotation", not: "some boards have not cancelled the rotation yet",
+		done: func(s control.Status) bool {
+			if s.Fleet != nil {
+				now = s.Fleet.Secret
+			}
+			return overtaken() || now.Phase == control.SecretSettled && len(now.WaitsFor) == 0
+		},
+		spoilt: func() error {
+			if !overtaken() {
+				return nil
+			}
+			return exit.Refuse("it is too late to stop the rotation: another board already accepted both secrets, "+
+				"which is harmless", problem.FinishRotation.Remedy())
+		}})
+	if err != nil || out.replaces == "" {
+		return err
+	}
+	return durable.Remove(out.path)
+}
 
 func (a *app) confirmAndStop(ctx context.Context, o orderOptions, text string) error {
 	announce, err := a.confirmOrder(ctx, o.yes, text)
@@ -233,6 +262,9 @@ func (a *app) keepNextSecret(ctx context.Context, out *secretFile, before contro
 		}
 	case out.profile.SecretName() != next:
 		return out.errExists()
+	}
+	if out.replaces != "" {
+		return nil
 	}
 	return a.sayln(output.Printable(out.path + " (mode 0600) contains the new secret. Only that secret works once " +
 		"the rotation is finished."))

@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
 	"muster/internal/durable"
 	"muster/internal/quote"
@@ -18,7 +19,8 @@ import (
 // defaultProfileFile returns the profile that a laptop has found by itself, or "". It follows links, because the file
 // behind a link would otherwise keep the old secret.
 func (a *app) defaultProfileFile() string {
-	if a.laptop.fleet == nil || a.laptop.profile.given {
+	// Whoever uses secret_file does not want the secret in the profile, which may be under version control.
+	if a.laptop.fleet == nil || a.laptop.profile.given || a.laptop.own.SecretFile != "" {
 		return ""
 	}
 	path, err := filepath.EvalSymlinks(a.laptop.profile.text)
@@ -42,6 +44,16 @@ func (a *app) chooseSecretFile(out optional, operation ...string) (*secretFile, 
 		f.replaces = profile
 	}
 	return f, err
+}
+
+// dropIfOvertaken removes the file of an abandoned rotation, once the boards are committed to another secret.
+func (f *secretFile) dropIfOvertaken(s control.Status) error {
+	if f.replaces == "" || f.profile == nil || f.otherNext(s) == "" || s.Fleet.Secret.Phase == control.SecretComing ||
+		s.Fleet.Secret.Name == f.profile.SecretName() {
+		return nil
+	}
+	f.profile, f.text = nil, nil
+	return durable.Remove(f.path)
 }
 
 // installSecret puts the new secret into the default profile, once the fleet uses it.

@@ -132,7 +132,7 @@ func (a *app) storeSecret(ctx context.Context, f *secretFile, heading string, se
 	}
 	if err != nil {
 		f.profile = nil
-		return exit.New(exit.Failed, err, "nothing was changed. Choose a new file for --out, in a directory that you "+
+		return exit.New(exit.Failed, err, "nothing was changed. Use --out to name a new file, in a directory that you "+
 			"can write to")
 	}
 	give()

@@ -101,7 +101,8 @@ func (a *app) export(ctx context.Context, argv []string, warnAfter time.Duration
 	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, commandGrace
 	if err := feed(cmd, f); err != nil {
 		return exit.New(exit.Failed, fmt.Errorf("%s: %w", quote.Text(argv[0]), err),
-			"no external copy was recorded. Remove any partial file that the command left, and run the export again")
+			"no external copy was recorded. Fix the command's error, and run the export again. If the command left an "+
+				"incomplete file, do not keep that as a backup")
 	}
 	done := control.Export{Cluster: s.Cluster, Revision: s.Revision, WarnAfter: warnAfter}
 	if err := a.client().NoteExport(ctx, done); err != nil {

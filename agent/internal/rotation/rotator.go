@@ -117,6 +117,13 @@ func (r *Rotator) Facts(beacons []discovery.Sighting) bootstrap.Secrets {
 	return facts
 }
 
+// refresh updates the board's state, which was observed at the start of the loop's pass. An action, a command or a
+// message may have changed the epoch since then, and a rule that was checked against the old one would not hold.
+func (r *Rotator) refresh(b Board) {
+	facts := r.Facts(nil)
+	b.State.Secret.Epoch, b.State.Secret.Only = facts.Epoch, facts.Only
+}
+
 // Sync asks other boards for their keys, and for a next secret that this board lacks.
 func (r *Rotator) Sync(b Board) error {
 	r.exchangeKeys(b)
@@ -141,6 +148,7 @@ func (r *Rotator) CatchUp(beacons []discovery.Sighting, stopEtcd func()) error {
 
 // ExpelRefusal returns why the given boards cannot be expelled now.
 func (r *Rotator) ExpelRefusal(b Board, expelled []string) problem.Problem {
+	r.refresh(b)
 	_, refusal := r.keys.followers(b, expelled)
 	return refusal
 }
@@ -154,6 +162,8 @@ func (r *Rotator) Began(kind bootstrap.Order, secret profiles.Secret) bool {
 // this board draws it. Order returns why the order was refused or failed.
 func (r *Rotator) Order(b Board, kind bootstrap.Order, expelled []string,
 	generated profiles.Secret) (refusal problem.Problem) {
+	r.refresh(b)
+	defer r.refresh(b) // the loop may decide before it observes again
 	s := &r.secrets
 	next, only := s.Epoch, s.Only
 	var err error

@@ -49,6 +49,7 @@ func Route(router *peer.Router, current func() (*Rotator, Board)) {
 
 // askSecret requests the next secret from a board that has it, if this board lacks it.
 func (r *Rotator) askSecret(b Board) error {
+	r.refresh(b)
 	s := &r.secrets
 	board, order := bootstrap.SecretSource(*b.State)
 	if board == "" || b.State.Now.Sub(r.askedAt) < secretRetry {
@@ -75,6 +76,7 @@ func (r *Rotator) askSecret(b Board) error {
 
 // receiveSecret handles a request for the next secret, or the answer to this board's request.
 func (r *Rotator) receiveSecret(b Board, from string, m secretMessage) error {
+	r.refresh(b)
 	s := &r.secrets
 	if m.Secret == secretAsk {
 		if m.Order != s.Epoch.Next || s.Coming.IsZero() || s.Only != nil && !r.keys.verify(r.log, from, s.Only[from],
