@@ -104,7 +104,7 @@ func agree(s State, able []Peer) Action {
 		if board == s.Self.ID {
 			name = "this board"
 		}
-		a.Why += fmt.Sprintf(". The last rejection came from %s: %s. The proposal is retried automatically", name, reason)
+		a.Why += fmt.Sprintf(". This board will propose them again, because %s rejected its proposal: %s", name, reason)
 		if board != s.Self.ID {
 			a.Why += ". If this persists, run `agent status` on " + name
 		}
@@ -166,7 +166,8 @@ func tooFew(s State, able []Peer, q int) Action {
 		a = a.advise(problem.TermsDiffer.Remedy(strings.Join(odd, ", ")))
 	}
 	if same, other := strangers(s); len(same) > 0 {
-		a.Why += ". A board on this network has the same cluster name but a different secret: " + someOf(same)
+		a.Why = fmt.Sprintf("creating the cluster needs %d boards with this board's secret, but only %d can take part so far. "+
+			"Check the profiles, because the following have the same cluster name but a different secret: %s", q, len(able)+1, someOf(same))
 		a = a.advise(problem.SecretDiffers.Remedy())
 	} else if len(other) > 0 && a.Hint == "" {
 		a = a.advise(problem.ClusterNameDiffers.Remedy(someOf(other), strconv.Quote(s.Want.Cluster)))

@@ -117,9 +117,9 @@ func foundingRows() []row {
 		}, Hold, "discovered 6 boards"},
 		{"found/never", empty, func(s *State) { enough(s); s.Want.JoinOnly = true }, Wait, "founding: never"},
 		{"found/plan-knows-me-not", empty, func(s *State) { s.Self.ID, s.Self.Life, s.Plan = "d", "d1", plan() }, Wait,
-			"(it has no etcd data), and is waiting for the cluster"},
+			"(it has no etcd data). It is waiting for the cluster"},
 		{"found/plan-knows-me-not earlier life", empty, func(s *State) { s.Self.Life, s.Plan = "a2", plan() }, Wait,
-			"(it has no etcd data), and is waiting for the cluster"},
+			"(it has no etcd data). It is waiting for the cluster"},
 		{"found/plan-knows-me-not data without a plan", empty, func(s *State) {
 			s.Peers = []Peer{with(peer("b", 2), func(p *Peer) { p.Data, p.Cluster = true, "77" }), peer("c", 3)}
 		}, Wait, "b already has data of cluster 77"},
@@ -344,7 +344,7 @@ func TestPlanIsToldToAFewAtATimeAndToAllInTheEnd(t *testing.T) {
 func TestRejectionFromABoardWithoutABadge(t *testing.T) {
 	var s State
 	s.Self.ID, s.Founding.Rejected = "a", "stranger: it has promised a higher ballot"
-	if a := agree(s, nil); !strings.Contains(a.Why, "from stranger: it has promised") {
+	if a := agree(s, nil); !strings.Contains(a.Why, "stranger rejected its proposal: it has promised") {
 		t.Error(a.Why)
 	}
 }

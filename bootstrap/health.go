@@ -172,6 +172,9 @@ func (m Margin) needs() string {
 	case len(off) == -m.Spare:
 		return someOf(off) + " must come back"
 	}
+	if m.Spare == -1 {
+		return strings.Join(off, " or ") + " must come back"
+	}
 	return fmt.Sprintf("%d of these voters must come back: %s", -m.Spare, strings.Join(off, ", "))
 }
 

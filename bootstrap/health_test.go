@@ -58,7 +58,7 @@ func TestMargin(t *testing.T) {
 			s.peer("c").Alive = false
 		}, "fault tolerance unknown: this board has no information about b"},
 		{"two are off", func(s *State) { leaderless(s); absent("b", "c")(s) },
-			"writes have stopped on this board: 1 of these voters must come back: b, c"},
+			"writes have stopped on this board: b or c must come back"},
 		{"the leader has just been lost", leaderless,
 			"writes have stopped on this board: the online voters have no leader"},
 		{"all are on, and no leader is found", func(s *State) { leaderless(s); givenUp(s) },

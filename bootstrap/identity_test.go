@@ -41,10 +41,10 @@ func identityRows() []row {
 			func(s *State) { s.Here = t0.Add(-peerScanTime) }, Hold,
 			"no longer has data on any known board. The data was lost or moved to the archive on a, b, c"},
 		{"found/plan-knows-me-not one that may hold the data is off", emptied,
-			func(s *State) { s.peer("c").Alive = false }, Wait, "(it has no etcd data), and is waiting for the cluster"},
+			func(s *State) { s.peer("c").Alive = false }, Wait, "(it has no etcd data). It is waiting for the cluster"},
 		{"found/plan-knows-me-not a board that came later may hold it", emptied,
 			func(s *State) { s.Bearers = []Bearer{{Member: "99", Board: "e", Life: "e1"}} }, Wait,
-			"(it has no etcd data), and is waiting for the cluster"},
+			"(it has no etcd data). It is waiting for the cluster"},
 		{"found/plan-knows-me-not all have other IDs now", emptied, func(s *State) {
 			s.Self.ID, s.Self.Was, s.Here = "x", []string{"a"}, t0.Add(-peerScanTime)
 			s.Peers = []Peer{with(peer("y", 2), func(p *Peer) { p.Was = "b" }), with(peer("z", 3),

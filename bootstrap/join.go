@@ -74,8 +74,8 @@ func planned(s State) Action {
 }
 
 func standby(s State) Action {
-	a := Action{Do: Wait, Row: JoinStandby, Why: "this board is a standby. It has not reached a quorum recently, " +
-		"although a member has reported a leader. It keeps trying automatically"}
+	a := Action{Do: Wait, Row: JoinStandby, Why: "this board is a standby. The cluster has a leader, but has not " +
+		"responded to this board recently. The board keeps trying automatically"}
 	if s.Cluster.known(s.Now) {
 		a.Why = fmt.Sprintf("the cluster has %s, and this board is a standby", count(s.Cluster.voters(), "voter"))
 	}

@@ -345,7 +345,7 @@ func openSeats(s State) string {
 			case keepsSeat(s, s.Cluster.Members[i].ID) != "":
 				text += ", but cannot be replaced yet: " + keepsSeat(s, s.Cluster.Members[i].ID)
 			default:
-				text += fmt.Sprintf(", and will be replaced after %s in that state", shortDuration(after))
+				text += fmt.Sprintf(", and will be replaced after %s in total", shortDuration(after))
 			}
 			return text
 		}

@@ -63,7 +63,7 @@ func clustersRows() []row {
 		{"found/plan-knows-me-not the founders are only off", desertedBoard, func(s *State) {
 			s.Self.Life, s.Disk = "a2", empty().Disk
 			s.peer("b").Alive, s.peer("c").Alive = false, false
-		}, Wait, "(it has no etcd data), and is waiting for the cluster"},
+		}, Wait, "(it has no etcd data). It is waiting for the cluster"},
 		{"stale-data deserted", desertedBoard, nil, Hold, "permanently lost"},
 		{"stale-data deserted, by the other quorum's word", desertedBoard, func(s *State) {
 			s.Other = Cluster{AsOf: t0, ID: FormatID(rivalPlan().ClusterID()), Members: list("a").Members}

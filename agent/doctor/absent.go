@@ -197,8 +197,7 @@ func unheard(f fleet, group []*board) problem.Problem {
 	if f.unasked && len(f.where(f.hears)) > 1 {
 		return problem.AgentCheck.Found(fault).Because(problem.AgentUnheard.Remedy())
 	}
-	return problem.PortCheck.Found(fault).Because(problem.GossipShut.Remedy(port)).Briefly("the agents cannot reach " +
-		"each other")
+	return problem.PortCheck.Found(fault).Because(problem.GossipShut.Remedy(port)).Briefly("the agent on " + join(namesOf(group)) + " is unreachable")
 }
 
 // acceptAll returns the steps that open all of Muster's ports on these boards.

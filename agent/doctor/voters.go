@@ -20,7 +20,7 @@ func fewVoters(f fleet, found []Finding) []Finding {
 		return slices.ContainsFunc(f.boards, func(b *board) bool { return b.Name == name && (b.excused || b.hasQuorum()) })
 	})
 	if len(down) > 0 {
-		return []Finding{FindingAt(down, problem.FewVoters.Found("etcd is not voting on "+join(down)).Because(problem.VoterDown.Remedy()).
+		return []Finding{FindingAt(down, problem.FewVoters.Found("etcd on "+join(down)+" is down or unreachable").Because(problem.VoterDown.Remedy()).
 			Briefly(subject(down, " is", " are")+" down"))}
 	}
 	wanted, _ := strconv.Atoi(f.asker.report.Settings["voters"]) // 0 where its version does not tell

@@ -119,8 +119,8 @@ func (a *app) newOwnerKey(ctx context.Context, o keyOptions, plain bool) error {
 		return errors.Join(err, os.Remove(path))
 	}
 	give()
-	fmt.Fprintf(a.stderr, "Your signing key is in %s. Do not copy it to the boards. Their profile needs the "+
-		"owner_keys line below, which holds only the public key:\n",
+	fmt.Fprintf(a.stderr, "Your signing key is in %s. Do not copy it to the boards. Add the owner_keys line, which "+
+		"holds only the public key, to the profile. Boards that have already joined must join again with that profile.\n",
 		quote.Text(path))
 	return a.sayln(fmt.Sprintf("owner_keys: [%q]", public))
 }

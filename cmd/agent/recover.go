@@ -288,10 +288,9 @@ func snapshotHeirText(heir control.Heir, how control.Recovery, shown string) str
 			"writes, and its data will be moved to the archive.", heir.Replaces))
 	default:
 		lines = append(lines, fmt.Sprintf("The current cluster %s will be replaced, including everything that was "+
-			"written to it. Each voter moves that data to its archive. Muster warns that the new cluster lacks those "+
-			"writes until you restore them or dismiss the warning.", heir.Replaces))
+			"written to it. Each voter keeps that data in its archive, where \"agent salvage\" can find it later.", heir.Replaces))
 	}
-	return strings.Join(append(lines, "Writes made after that snapshot will be lost"+goneText(how)+"."), "\n")
+	return strings.Join(append(lines, "The new cluster will not have the writes made after that snapshot"+goneText(how)+"."), "\n")
 }
 
 func have(boards []string) string {

@@ -52,7 +52,7 @@ func describeProfile(s bootstrap.State) string {
 	case s.Want.Cluster == "":
 		return "There is no profile."
 	}
-	return fmt.Sprintf("The profile defines cluster %q, with up to %s at bootstrap and %s.", s.Want.Cluster,
+	return fmt.Sprintf("The profile defines cluster %q, with %s and %s.", s.Want.Cluster,
 		plain.Count(s.Want.Boards, "board"), plain.Count(s.Want.Voters, "voter"))
 }
 

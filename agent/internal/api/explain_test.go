@@ -35,7 +35,7 @@ func TestOneOfAKindIsSingular(t *testing.T) {
 	var s bootstrap.State
 	s.Want = bootstrap.Want{Cluster: "lab", Boards: 1, Voters: 1}
 	s.Cluster = bootstrap.Cluster{AsOf: time.Now(), Members: make([]bootstrap.Member, 1)}
-	if got := describeProfile(s) + describeQuorum(s); !strings.Contains(got, "1 board at bootstrap and 1 voter.") ||
+	if got := describeProfile(s) + describeQuorum(s); !strings.Contains(got, "1 board and 1 voter.") ||
 		!strings.Contains(got, "1 member ") {
 		t.Error(got)
 	}

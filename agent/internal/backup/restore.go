@@ -65,7 +65,11 @@ func (s *Service) Resume(ctx context.Context, rest snapshots.Unfinished, check b
 }
 
 func (s *Service) logRestore(source string, done control.Restored, err error) {
-	text := "restored keys in the cluster"
+	text := fmt.Sprintf("a restore has finished: it restored %d deleted keys, reverted %d changed keys, removed %d newer "+
+		"keys, and skipped %d keys that clients changed meanwhile", done.Returned, done.Changed, done.Removed, done.Left)
+	if done.Saved != "" {
+		text += ". Snapshot " + done.Saved + " has the state before the restore"
+	}
 	if err != nil {
 		text = "a restore of keys failed, and may be partly applied. Run `agent status` to see whether it can be resumed"
 	}
