@@ -166,8 +166,8 @@ func tooFew(s State, able []Peer, q int) Action {
 		a = a.advise(problem.TermsDiffer.Remedy(strings.Join(odd, ", ")))
 	}
 	if same, other := strangers(s); len(same) > 0 {
-		a.Why = fmt.Sprintf("creating the cluster needs %d boards with this board's secret, but only %d can take part so far. "+
-			"Check the profiles, because the following have the same cluster name but a different secret: %s", q, len(able)+1, someOf(same))
+		a.Why = "this board cannot join or create a cluster yet. Check that all boards have the same profile, because these " +
+			"have the same cluster name but a different secret: " + someOf(same)
 		a = a.advise(problem.SecretDiffers.Remedy())
 	} else if len(other) > 0 && a.Hint == "" {
 		a = a.advise(problem.ClusterNameDiffers.Remedy(someOf(other), strconv.Quote(s.Want.Cluster)))

@@ -29,7 +29,7 @@ func fewVoters(f fleet, found []Finding) []Finding {
 		return nil
 	}
 	return []Finding{FindingAt(nil, problem.FewVoters.Found(
-		fmt.Sprintf("the profile sets `voters: %d`, but the number of working voters is only %d", wanted, working)).
+		fmt.Sprintf("the profile sets `voters: %d`, but the cluster is running with only %d", wanted, working)).
 		Briefly(fmt.Sprintf("the cluster has only %d of %d voters", working, wanted)))}
 }
 

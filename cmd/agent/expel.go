@@ -263,6 +263,6 @@ func endingCertificates(expelled []string, issued []control.Certificate, now tim
 		}
 		fmt.Fprintf(&text, "  %s, serial %s: %s\n", c.Name, c.Serial, next)
 	}
-	return text.String() + `Any copy that you made of a board's own certificate (the one in "agent env") will stop ` +
-		"working too."
+	return text.String() + `The other boards renew their own certificates automatically. If you copied one of those from "agent env" to ` +
+		"somewhere else, copy it again afterwards."
 }

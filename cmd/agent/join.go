@@ -56,10 +56,10 @@ until a majority of the voters have the new profile. If the agent is running but
 does not report its status, the command fails and restarts nothing, unless you
 use --instead.
 
-On this board, the values in the file override those of the last
-"agent profile apply", even without a quorum. --foreground is an exception,
-because containers run it at every start. With that flag, an unchanged file
-overrides only seeds and mdns, and only if no other board is discovered.
+On this board, the values in the profile override those of the last
+"agent profile apply", even without a quorum. Containers run "join --foreground"
+at every start, so with that flag an unchanged profile does not override them.
+Only its seeds and mdns settings are tried, if no other board is discovered.
 
 Use --instead on a board that was offline when "agent expel" gave the fleet a
 new secret. It installs the profile with the new secret and keeps the board's

@@ -119,7 +119,7 @@ func (a *app) orderLeave(ctx context.Context, before control.Status, timeout tim
 		}
 	}
 	announce()
-	last, done := a.followOrder(ctx, timeout, before, say, func(s control.Status) bool {
+	last, done := a.followOrder(ctx, timeout, before, orderWords, say, func(s control.Status) bool {
 		begun = begun || s.Board.State == output.StateLeave
 		return hasLeft(s)
 	})

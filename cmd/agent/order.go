@@ -116,10 +116,11 @@ func (a *app) confirmAndOrder(ctx context.Context, o orderOptions, before contro
 type ordered struct {
 	give     func(context.Context) error
 	done     func(control.Status) bool
-	taken    func()         // nil, or called once the agent has accepted it
-	did, not string         // what to say when it was carried out, and when it was not
-	late     problem.Remedy // what becomes of it when the time is up; zero: it lapses if it was not begun
-	spoilt   func() error   // says what else came of it; nil: nothing can
+	words    func(control.Status) string // the progress line; nil: orderWords
+	taken    func()                      // nil, or called once the agent has accepted it
+	did, not string                      // what to say when it was carried out, and when it was not
+	late     problem.Remedy              // what becomes of it when the time is up; zero: it lapses if it was not begun
+	spoilt   func() error                // says what else came of it; nil: nothing can
 }
 
 // order gives an order and shows what comes of it, until it is carried out or the time is up.
@@ -132,8 +133,11 @@ func (a *app) order(ctx context.Context, o orderOptions, before control.Status, 
 	if what.taken != nil {
 		what.taken()
 	}
+	if what.words == nil {
+		what.words = orderWords
+	}
 	say := a.progressLines()
-	last, done := a.followOrder(ctx, o.timeout, before, say, what.done)
+	last, done := a.followOrder(ctx, o.timeout, before, what.words, say, what.done)
 	switch {
 	case done:
 		if what.spoilt != nil {

@@ -160,9 +160,9 @@ the last "agent profile apply".
 create a cluster of their own. --full prints the complete profile, to store with
 a snapshot.
 
-Both include the fleet's current secret, so by default they print only to a
-terminal. Use --out FILE to write a new file that only you can read, or --out -
-to write to a pipe.`,
+The output of --join-only and --full includes the fleet's current secret, so by
+default it is printed only to a terminal. Use --out FILE to write a new file
+that only you can read, or --out - to write to a pipe.`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 {
 				return fmt.Errorf("takes at most one FILE, got %d", len(args))

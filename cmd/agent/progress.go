@@ -98,11 +98,11 @@ func stepForSecret(b control.Board) string {
 }
 
 // followOrder is follow for an order that was given at the status before. It returns the last status that is known.
-func (a *app) followOrder(ctx context.Context, timeout time.Duration, before control.Status, say func(string),
-	done func(control.Status) bool) (last control.Status, carriedOut bool) {
+func (a *app) followOrder(ctx context.Context, timeout time.Duration, before control.Status,
+	words func(control.Status) string, say func(string), done func(control.Status) bool) (last control.Status, carriedOut bool) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	if s := a.follow(ctx, orderWords, orderWords(before), say, done); s != nil {
+	if s := a.follow(ctx, words, words(before), say, done); s != nil {
 		return *s, done(*s)
 	}
 	return before, false

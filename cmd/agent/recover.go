@@ -165,7 +165,7 @@ func (a *app) recover(ctx context.Context, o orderOptions, how control.Recovery)
 			given = !errors.Is(err, control.ErrRefused)
 			return err
 		},
-		done: progress.over,
+		done: progress.over, words: recoveryWords,
 		spoilt: func() error {
 			if progress.overtaken {
 				given = false
@@ -196,6 +196,14 @@ const (
 	recovered    = "The new cluster is running. The other boards join it automatically"
 	notRecovered = "the new cluster is not running yet"
 )
+
+// recoveryWords leaves out that there is no quorum, because that would read as if the recovery had failed.
+func recoveryWords(s control.Status) string {
+	if output.Placed(s) {
+		return words(s)
+	}
+	return "Recovering the cluster: " + s.Board.Why
+}
 
 // recoveryProgress follows an order to recover by this board's status.
 type recoveryProgress struct {
@@ -255,10 +263,8 @@ func goneText(how control.Recovery) string {
 	if len(how.Gone) == 0 {
 		return ""
 	}
-	return fmt.Sprintf(". If %s comes back, its old data is moved to the archive. However, a majority of the old "+
-		"voters (or the only voter) would start the old cluster again if they came back, so keep the lost boards "+
-		"switched off",
-		strings.Join(how.Gone, " or "))
+	return fmt.Sprintf(". Keep %s switched off. If a majority of the old voters came back, they would start the old "+
+		"cluster again beside the new one. Fewer than that would just archive their old data and rejoin", strings.Join(how.Gone, " and "))
 }
 
 // snapshotHeirText is heirText for a snapshot: what comes back, what does not, and what gives way.

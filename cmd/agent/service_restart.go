@@ -80,7 +80,7 @@ func (a *app) restartWithLock(ctx context.Context, o restartOptions) error {
 	say := a.progressLines()
 	say("The agent will restart as soon as that is safe for the cluster")
 	restarted := func(s control.Status) bool { return s.Board.AgentRun != before.Board.AgentRun }
-	last, done := a.followOrder(ctx, o.timeout, before, say, restarted)
+	last, done := a.followOrder(ctx, o.timeout, before, orderWords, say, restarted)
 	switch {
 	case done:
 		say("The agent has restarted, version " + output.OrDash(last.Board.Version))

@@ -300,9 +300,10 @@ func (a *app) snapshotRehearseVerb() *cobra.Command {
 		Use:   "rehearse [SNAPSHOT|FILE]",
 		Short: "Test a snapshot by starting a temporary etcd from it",
 		Long: `Restores one of the board's snapshots (by default the newest) to a temporary
-directory, starts etcd from it on a loopback address, compares all keys, and
-deletes the copy. The cluster's data is not changed. A FILE is stored with the
-board's snapshots while the test runs.
+directory, and starts etcd from it on a loopback address. It then checks that
+this etcd has the same keys as the snapshot, and deletes the directory. The
+cluster's data is not changed. If you name a FILE, the board keeps a copy of it
+until the test ends.
 
 The test needs free disk space for twice the database plus 340 MB, and memory
 for a second etcd. Run it on a standby if you can. On a voter, writing the copy
