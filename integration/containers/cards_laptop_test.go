@@ -88,7 +88,7 @@ func TestCardsFromALaptop(t *testing.T) {
 	if s := o.status(); s.Board.Version != secondVersion || len(s.Members) != 1 {
 		t.Errorf("at the end: %v", s)
 	}
-	o.types("agent profile show | grep 'every: 1h'", "test -s pg/web/key.pem", "test -s pg/muster.yaml.old-*",
+	o.types("agent profile show | grep 'every: 1h'", "test -s pg/web/key.pem", "ls pg/muster.yaml.old-*",
 		"cmp first.yaml .config/muster/profile.yaml")
 }
 
