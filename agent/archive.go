@@ -48,8 +48,8 @@ func (a *Agent) archiveData(ctx context.Context, act bootstrap.Action) error {
 	}
 	if in.Remake {
 		a.board.log.Warn().Str("archive", in.Name).Str("life", next.Life).Str("cluster_id_before", in.Gone).
-			Str("cluster_id", bootstrap.FormatID(in.Plan.ClusterID())).Msg("this board has switched to the data of " +
-			"the new cluster")
+			Str("cluster_id", bootstrap.FormatID(in.Plan.ClusterID())).Msg("this board now uses the data of the " +
+			"new cluster, and has moved its old data to the archive. No action is needed")
 	} else if blank {
 		a.board.log.Info().Str("state", in.Reason.Row).Str("life", next.Life).Msg("this board has no etcd data, and " +
 			"is starting over as an empty board. No action is needed")

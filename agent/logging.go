@@ -70,7 +70,8 @@ func (r *reporter) roleChanged(role string) {
 	r.role = role
 	text := "this board is now a " + role
 	if role == "none" {
-		text = "this board has no role at the moment, for example because its etcd is restarting"
+		text = "this board is not working as a voter, learner or standby at the moment. That is normal while " +
+			"its etcd restarts"
 	}
 	r.events.Add(control.Event{Kind: "role", Name: role, Text: text})
 }
@@ -118,8 +119,8 @@ func (r *reporter) warn(now []bootstrap.Warning) {
 	for i, w := range r.warned {
 		kind := func(o bootstrap.Warning) bool { return o.Name == w.Name }
 		if !slices.ContainsFunc(now, kind) && !slices.ContainsFunc(r.warned[:i], kind) {
-			r.log.Info().Str("warning", w.Name).Msg("this warning no longer applies: " + w.What)
-			r.events.Add(control.Event{Kind: "over", Name: w.Name, Text: "this warning no longer applies: " + w.What})
+			r.log.Info().Str("warning", w.Name).Msg("an earlier warning has cleared. It was: " + w.What)
+			r.events.Add(control.Event{Kind: "over", Name: w.Name, Text: "an earlier warning has cleared. It was: " + w.What})
 		}
 	}
 	r.warned = now

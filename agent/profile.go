@@ -145,7 +145,7 @@ func (pf *profileFile) check(active *profiles.Profile) problem.Problem {
 		return problem.ProfileNotUsed.Found(pf.path + " is valid again, but differs from the profile that this board " +
 			"is running with").Because(problem.ProfileMended.Remedy())
 	case len(edited(e.Profile, active)) > 0:
-		return problem.ProfileEdited.Found(pf.path+" was edited, but this board has not applied the changes to "+
+		return problem.ProfileEdited.Found(pf.path+" was edited, but this board has not applied the new value of the setting "+
 			strings.Join(edited(e.Profile, active), ", "), quote.Shell(pf.path))
 	}
 	return e.Problem

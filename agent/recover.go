@@ -157,7 +157,8 @@ func (f *fleet) build(b *board, next statedir.Record, plan founding.Plan) (built
 			built.cluster = cmp.Or(kept.Cluster, backup.SnapshotCluster(built.origin))
 		}
 		b.log.Info().Int64("revision", built.First).Dur("took_ms", time.Since(begun)).
-			Msg("finished building the data directory of the new cluster. The agent continues automatically")
+			Msg("finished building the data directory of the new cluster. Its revision is deliberately far " +
+				"above the old one. The agent continues automatically")
 	}
 	return built, err
 }

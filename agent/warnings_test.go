@@ -63,7 +63,8 @@ func TestOwnerIsToldOfTheArchiveOnce(t *testing.T) {
 	}
 	a.pruner.done(outcome{}, zerolog.Nop())
 	a.reports.warn(a.localWarnings())
-	if len(a.reports.warned) > 0 || !strings.Contains(said.String(), "this warning no longer applies: archived etcd data uses too much") {
+	if len(a.reports.warned) > 0 || !strings.Contains(said.String(), "an earlier warning has cleared. It was: archived "+
+		"etcd data uses too much") {
 		t.Errorf("afterwards: %q, said %s", a.reports.warned, said)
 	}
 }

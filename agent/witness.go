@@ -42,8 +42,8 @@ func (w *witness) learn(o *bootstrap.Observation, b *board) {
 	}
 	err := b.dir.KeepBearers(w.Bearers)
 	if w.Wrote(err == nil); err != nil && o.Failed == "" {
-		b.log.Warn().Err(err).Msg("could not save the members' raft log positions, will fetch them from the other " +
-			"boards again. If this repeats, check this board's disk")
+		b.log.Warn().Err(err).Msg("could not save the agent's notes on the other members' progress. etcd's data " +
+			"is not affected, and the notes will be fetched again. Check this board's disk")
 	}
 }
 

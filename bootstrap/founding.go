@@ -95,8 +95,8 @@ func agree(s State, able []Peer) Action {
 	a := Action{Do: Wait, Row: FoundAgreeing, Why: "discovered " + count(len(able)+1, "board") +
 		", enough to create the cluster. Choosing the initial members", WaitsFor: []string{"plan"}}
 	if s.Founding.Proposing {
-		a.Why = fmt.Sprintf("discovered %d boards. Choosing the initial members: %d responded to this board's "+
-			"proposal and %d accepted it (%d needed)", len(able)+1,
+		a.Why = fmt.Sprintf("discovered %d boards. They are agreeing on the initial members, which normally "+
+			"takes a few seconds (so far %d responded and %d agreed, of %d needed)", len(able)+1,
 			s.Founding.Promises, s.Founding.Accepts, s.Want.terms().Quorum())
 	}
 	if board, reason, ok := strings.Cut(s.Founding.Rejected, ": "); ok {
@@ -104,7 +104,8 @@ func agree(s State, able []Peer) Action {
 		if board == s.Self.ID {
 			name = "this board"
 		}
-		a.Why += fmt.Sprintf(". This board will propose them again, because %s rejected its proposal: %s", name, reason)
+		a.Why += fmt.Sprintf(". No action is needed, because the boards retry until they agree (%s answered: "+
+			"%s)", name, reason)
 		if board != s.Self.ID {
 			a.Why += ". If this persists, run `agent status` on " + name
 		}
@@ -166,8 +167,8 @@ func tooFew(s State, able []Peer, q int) Action {
 		a = a.advise(problem.TermsDiffer.Remedy(strings.Join(odd, ", ")))
 	}
 	if same, other := strangers(s); len(same) > 0 {
-		a.Why = "this board cannot join or create a cluster yet. Check that all boards have the same profile, because these " +
-			"have the same cluster name but a different secret: " + someOf(same)
+		a.Why = "this board may have the wrong profile, so compare it with that of the other boards. It found " +
+			"boards with the same cluster name but a different secret: " + someOf(same)
 		a = a.advise(problem.SecretDiffers.Remedy())
 	} else if len(other) > 0 && a.Hint == "" {
 		a = a.advise(problem.ClusterNameDiffers.Remedy(someOf(other), strconv.Quote(s.Want.Cluster)))

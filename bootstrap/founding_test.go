@@ -344,7 +344,7 @@ func TestPlanIsToldToAFewAtATimeAndToAllInTheEnd(t *testing.T) {
 func TestRejectionFromABoardWithoutABadge(t *testing.T) {
 	var s State
 	s.Self.ID, s.Founding.Rejected = "a", "stranger: it has promised a higher ballot"
-	if a := agree(s, nil); !strings.Contains(a.Why, "stranger rejected its proposal: it has promised") {
+	if a := agree(s, nil); !strings.Contains(a.Why, "stranger answered: it has promised") {
 		t.Error(a.Why)
 	}
 }

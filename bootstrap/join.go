@@ -74,8 +74,8 @@ func planned(s State) Action {
 }
 
 func standby(s State) Action {
-	a := Action{Do: Wait, Row: JoinStandby, Why: "this board is a standby. The cluster has a leader, but has not " +
-		"responded to this board recently. The board keeps trying automatically"}
+	a := Action{Do: Wait, Row: JoinStandby, Why: "this board is a standby. Another board reports that the " +
+		"cluster has a leader, and this board is still trying to connect to the cluster"}
 	if s.Cluster.known(s.Now) {
 		a.Why = fmt.Sprintf("the cluster has %s, and this board is a standby", count(s.Cluster.voters(), "voter"))
 	}

@@ -136,7 +136,8 @@ func mayHaveNewer(s State, boards []string) problem.Problem {
 }
 
 func goneIsOn(boards []string) problem.Problem {
-	return problem.GoneIsOn.Refuses("--gone names a board that is online, or was a moment ago: " + someOf(boards))
+	return problem.GoneIsOn.Refuses("--gone is only for lost boards, but these are online or were a moment " +
+		"ago: " + someOf(boards))
 }
 
 func (s State) declaredGone(names ...string) bool {

@@ -59,7 +59,7 @@ func TestRecoverRefusal(t *testing.T) {
 			"run the command on a board that has the cluster's data (c)"},
 		"no data here, and all holders are named as gone": {[]edit{gone("b", "c"), func(s *State) {
 			s.Disk = Disk{State: DiskEmpty}
-		}}, "online, or was a moment ago: b and c"},
+		}}, "online or were a moment ago: b and c"},
 		"a gone board was on a moment ago": {[]edit{replaced("b"), gone("c"), func(s *State) {
 			s.peer("c").Alive, s.peer("c").Since = false, t0.Add(-time.Second)
 		}}, "ago: c; that board may just be restarting. Wait"},

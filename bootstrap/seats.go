@@ -345,7 +345,7 @@ func openSeats(s State) string {
 			case keepsSeat(s, s.Cluster.Members[i].ID) != "":
 				text += ", but cannot be replaced yet: " + keepsSeat(s, s.Cluster.Members[i].ID)
 			default:
-				text += fmt.Sprintf(", and will be replaced after %s in total", shortDuration(after))
+				text += fmt.Sprintf(", and a standby will replace it once that reaches %s", shortDuration(after))
 			}
 			return text
 		}
@@ -366,7 +366,8 @@ func freeSeats(s State) string {
 	}
 	switch {
 	case voters < low:
-		return nextSentence(seatsTaken(voters, low)) + ", and needs more standbys to add the rest. Power on or add " +
+		return nextSentence(seatsTaken(voters, low)) + ", which is fewer than the profile asks for. It needs " +
+			"more standbys that can become voters. Power on or add " +
 			"boards that may vote"
 	case voters > high && high < minVoters && voters <= minVoters:
 		return fmt.Sprintf(". The profile sets `voters: %d`, but Muster does not shrink the cluster that far "+

@@ -36,7 +36,7 @@ func seatRows() []row {
 			profiled(5)(s)
 		}, Wait, "needs more standbys"},
 		{"restart an even number is no gain", voter, profiled(5), Wait,
-			"3 of 5 voters, and needs more standbys"},
+			"3 of 5 voters, which is fewer than the profile asks for. It needs more standbys"},
 		{"restart not while a voter is silent", voter, func(s *State) {
 			s.Peers = append(s.Peers, standbyPeer("e", 5))
 			profiled(5)(s)
@@ -101,7 +101,7 @@ func seatRows() []row {
 		{"restart a voter is not unseen for long", voter, func(s *State) {
 			gone(s)
 			s.Unseen[memberID("b")] = t0.Add(-9 * time.Minute)
-		}, Wait, "will be replaced after 10m"},
+		}, Wait, "a standby will replace it once that reaches 10m"},
 		{"restart raft has not told of it yet", voter, func(s *State) {
 			gone(s)
 			s.Etcd.Progress = active("a", "c")
@@ -163,7 +163,7 @@ func seatRows() []row {
 		{"seat/replace one that does not vote though its board is on", voter, mute(20 * time.Minute), Remove,
 			"voter b has not responded to the leader for 20m0s although its board is online. Removing it"},
 		{"restart one that does not vote has longer than one that is gone", voter, mute(19 * time.Minute), Wait,
-			"Voter b has not responded to the leader for 19m0s although its board is online, and will be replaced after 20m"},
+			"Voter b has not responded to the leader for 19m0s although its board is online, and a standby will replace it once that reaches 20m"},
 		{"restart one that restarts is nothing to tell of", voter,
 			func(s *State) { mute(5 * time.Second)(s); s.forget("d") }, Wait, "the cluster has a quorum"},
 		{"restart one that does not vote, and nobody to take its seat", voter,
@@ -174,7 +174,7 @@ func seatRows() []row {
 			s.peer("b").Alive, s.Unseen = false, map[string]time.Time{memberID("b"): t0.Add(-time.Minute)}
 		}, Remove, "voter b has not responded to the leader for 20m0s. Removing it"},
 		{"restart the longest replace_after of all profiles counts", voter,
-			func(s *State) { gone(s); s.peer("d").ReplaceAfter = time.Hour }, Wait, "will be replaced after 1h"},
+			func(s *State) { gone(s); s.peer("d").ReplaceAfter = time.Hour }, Wait, "a standby will replace it once that reaches 1h"},
 		{"restart one profile says never", voter, func(s *State) { gone(s); s.peer("d").ReplaceAfter = -time.Second },
 			Wait, "Voter b has been offline for 11m0s"},
 		{"seat/replace a shorter replace_after of another does not count against it", voter,

@@ -93,7 +93,7 @@ func withWarnings(s State, a Action) Action {
 			wrong = append(wrong, w.What)
 		}
 	}
-	a.Why += ". However, " + strings.Join(wrong, ", and ")
+	a.Why += ". Also note: " + strings.Join(wrong, ", and ")
 	return a
 }
 

@@ -317,7 +317,8 @@ func (g *Gossip) watchView(ctx context.Context) {
 }
 
 func (g *Gossip) refused(r Rejection) {
-	g.log.Warn().Stringer("address", r.Address).Str("why", r.Why).Msg("rejected gossip from a sender. If that " +
+	g.log.Warn().Stringer("address", r.Address).Str("why", r.Why).Msg("ignored a gossip message that this board " +
+		"cannot accept, usually because its sender has a different secret. If that " +
 		"address is a board of this fleet, run `agent doctor`")
 	g.signal()
 }

@@ -54,14 +54,14 @@ secret: %q
 # How many boards you have when the cluster is created, 1 to 500. Default: the number of voters.
 boards: %d
 
-# How many of them are voting etcd members: 1, 3, 5 or 7. The others are standbys.
+# How many boards are voting etcd members: 1, 3, 5 or 7. The others are standbys.
 # Default: 3, or 1 if boards is 1 or 2.
 voters: %d
 
 # Boards that are preferred as voters, by host name or board ID. * is a wildcard, as in "nvme-*".
 voters_prefer: []
-# Boards that should never be voters, such as those on batteries or Wi-Fi. They do not help create the cluster,
-# so if they are half of the fleet or more, do not count them in "boards".
+# Boards that should never be voters, such as those on batteries or Wi-Fi. They do not help create the cluster.
+# If this list covers half of the fleet or more, set "boards" to the number of boards that are not on it.
 never_vote: []
 
 # Boards that share a power strip or a switch, as in {left: ["a-*"], right: ["b-*"], desk: [pi-9]}.
@@ -129,11 +129,12 @@ heal:
   # How long a voter may be offline before a standby replaces it, at least 10s. 0 disables replacement.
   replace_after: 10m
   # How many archived data directories a board keeps, 0 to 100, using up to an eighth of its disk.
-  # An entry is deleted only when Muster can prove that the running cluster has its data.
+  # Above these limits, Muster deletes a directory only if it can prove that the running cluster has all of its data.
   archive_keep: 3
   # If quorum is permanently lost, the cluster must be rebuilt from the remaining data. With "order", you run
-  # "agent recover" yourself. With "proven", the boards recover automatically if all voters have been online for
-  # replace_after and most of them have lost their data. Do not use "proven" if you might put an old SD card back in.
+  # "agent recover" yourself. With "proven", the boards recover automatically if a majority of the voters have lost
+  # their data and all voters have been online for the time set in replace_after.
+  # Do not use "proven" if you might put an old SD card back in.
   recover: order
   # When a voter starts, it asks the others whether its data is out of date. With "optional", it starts anyway after a
   # minute without a response, and reports any writes that turn out to be lost. With "required", it keeps waiting.
@@ -167,8 +168,8 @@ rollout:
   healthy_for: auto
   # How long a board may take to become healthy before its change is rolled back, 10s to 1h.
   timeout: 5m
-  # The rollback window: how long after its health check a board still rolls back automatically if the new version
-  # fails, up to 168h. 0 disables it.
+  # The rollback window: if the new version fails within this time, the board rolls back automatically.
+  # The window starts when the upgraded board passes its health check. The maximum is 168h, and 0 disables it.
   probation: 24h
   # Health check URLs of applications on the board itself, such as ["http://127.0.0.1:8008/read-only?lag=100MB"].
   # Muster warns if a check starts to fail. A check that passed before a change must pass again after it.

@@ -84,8 +84,8 @@ func (e Ejected) Files() (map[string]string, error) {
 // EjectNotes name the addresses that a stock etcd serves differently from the agent. The member's own stay as they are.
 func EjectNotes(p *profiles.Profile) (notes []string) {
 	for _, url := range localURL(p) {
-		notes = append(notes, url+" will reach only this member, and will no longer fail over to another one while "+
-			"it is down")
+		notes = append(notes, url+" will lead only to this board's member. Its clients will no longer be passed "+
+			"to another member when this one is down")
 	}
 	if p.Page.IsValid() {
 		notes = append(notes, fmt.Sprintf("the dashboard and the agent's metrics at %s will no longer be available. "+

@@ -65,6 +65,8 @@ func (e Event) Title() string {
 		return "rollout/" + e.Name // "checking" alone would read like a state
 	case "writes":
 		return "writes: " + e.Name
+	case "role":
+		return "role: " + e.Name
 	}
 	return e.Name
 }

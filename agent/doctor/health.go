@@ -78,7 +78,7 @@ func activity(f fleet) string {
 	case r.State == rollout.Running:
 		return "a rollout is in progress"
 	case s.Fleet.Secret.Phase == control.SecretNext && len(s.Fleet.Secret.WaitsFor) == 0:
-		return "the old secret is still accepted until the rotation is finished"
+		return "the old secret is still accepted until you finish the rotation"
 	case s.Fleet.Secret.Words() != "":
 		return "the fleet's secret is being rotated"
 	case len(busy) > 0:

@@ -79,10 +79,9 @@ func (m *Machine) objection(msg Message) (Ready, bool) {
 		return m.rejectWith(msg, m.refusal()), true
 	case msg.Ballot.Less(m.record.Promised):
 		answer := Message{
-			Type:   TypeReject,
-			Ballot: msg.Ballot,
-			Reason: fmt.Sprintf("a newer bootstrap proposal takes precedence (ballot %s), which is normal when "+
-				"boards start together", m.record.Promised),
+			Type:     TypeReject,
+			Ballot:   msg.Ballot,
+			Reason:   fmt.Sprintf("another board made a proposal at the same time, ballot %s", m.record.Promised),
 			Promised: m.record.Promised,
 		}
 		return Ready{Messages: m.address(answer, msg.From)}, true

@@ -50,7 +50,8 @@ board does not respond, or if its version of Muster is too old.`,
 			}
 			fmt.Fprintln(a.stdout, "Access control is on.")
 			if out.Password != "" {
-				fmt.Fprintf(a.stdout, "Save the password of the user root, which is shown only once: %s\n", out.Password)
+				fmt.Fprintf(a.stdout, "Save the password of the etcd user root, which is shown only once: "+
+					"%s\n", out.Password)
 			}
 			a.warnOfPowerless(cmd.Context())
 			return nil

@@ -34,22 +34,25 @@ func (a *app) adoptVerb() *cobra.Command {
 data over the network. Keys, revisions, leases, users and all IDs stay as they
 are. Run it on the board of every member.
 
-From etcd 3.6.11 on, adopt one board at a time while the cluster keeps working.
-Older members must all change at the same time: start this command on every
-board, and it waits until all are ready. Writes then pause while each board
-copies its database.
+If the members run etcd 3.6.11 or later, adopt one board at a time while the
+cluster keeps working. With an older etcd, all members must be adopted at the
+same time. Start this command on every board, and it waits until all are ready.
+Writes then pause while each board copies its database.
 
 The command stops the etcd server on this board, keeps it from starting again,
 copies its data to /var/lib/muster and starts the agent. The members must use
 plain http, so the profile needs "tls: false" at first.
 
 --check shows the member's addresses before and after the adoption. The command
-is refused (exit code 5) if it would let more computers read the keys without
-TLS. In that case, a cluster of one member can be adopted with "tls: true".
+is refused (exit code 5) if the member would serve plain HTTP on an address
+where the old server does not, because that could expose the keys. If the
+cluster has only one member, you can avoid this with "tls: true" in the profile.
 
-After a failure or a power cut, run the same command to finish the adoption. Or
-use --undo to roll back to the old server, which is possible only until the
-adopted cluster has made progress.`,
+After a failure or a power cut, run the same command to finish the adoption. To
+roll back to the old server instead, use --undo. You cannot undo once this
+member has accepted a raft entry or voted for another member in the adopted
+cluster. If the members had to be adopted at the same time, --undo is also
+refused once a majority of them are adopted.`,
 		Example: `  agent adopt --profile lab.yaml --check      can this cluster be adopted?
   agent adopt --profile lab.yaml              on every board
   agent adopt --profile lab.yaml --data-dir /home/pi/data.etcd      a member that is stopped

@@ -49,8 +49,9 @@ func (a *app) certIssueVerb() *cobra.Command {
 		Short: "Issue a certificate, and give its etcd user a role",
 		Long: `Use --out DIR for an application on another computer. To renew the certificate,
 for example after "agent rotate", run the same command again. It replaces the
-files in DIR only if they hold this cluster's certificate for the same NAME.
-The old certificate's --days and --gateway still apply.
+files in DIR only if they hold this cluster's certificate for the same NAME. The
+new certificate is valid for as many days as the old one was, unless you give
+--days. It also keeps the --gateway setting.
 
 Use --for USER, as root, for an application on this board. The files are written
 to /var/lib/muster-certs/NAME, the user's group can read them, and the agent
@@ -220,8 +221,8 @@ func (a *app) certRevokeVerb() *cobra.Command {
 		Long: `Every member rejects the certificates from now on, and closes the connections
 that use them. Other clients are not affected, except that those using JSON over
 HTTP must reconnect. An offline board learns of the revocation as soon as it
-reaches another board. The command fails if a board may still accept the
-certificates.`,
+reaches another board. If an online board or an etcd member does not confirm the
+revocation, the command fails and names that board.`,
 		Args: withUsage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			out, err := a.client().RevokeCertificates(cmd.Context(), args[0])

@@ -109,8 +109,9 @@ func TestCert(t *testing.T) {
 		"cert issue web --role app/:r --for " + me.Username: {"issue web [{app/  true false}]",
 			"this board renews it automatically.\nAccess control is off"},
 		"cert revoke web": {"revoke web", "web: 2 certificates revoked\n"},
-		"access on":       {"access true", "Access control is on.\nSave the password of the user root, which is shown only once: once\n"},
-		"access off":      {"access false", "Access control is off. Every certificate of the fleet can read and write all keys.\n"},
+		"access on": {"access true", "Access control is on.\nSave the password of the etcd user root, " +
+			"which is shown only once: once\n"},
+		"access off": {"access false", "Access control is off. Every certificate of the fleet can read and write all keys.\n"},
 	} {
 		for _, refuse := range []string{"", "a board is too old"} {
 			f := &fakeIssuer{refuse: refuse}

@@ -18,9 +18,9 @@ func (a *app) claimVerb() *cobra.Command {
 		Long: `Run this command after you move an SD card to another board, or change a board's
 hardware. The board keeps its ID, its etcd member and its data, and starts etcd.
 
-Until you claim it, the agent does not start etcd from data that was created on
-other hardware. The SD card could be a copy, and one member must never run on
-two boards. To give up the data instead, run "agent yield".
+If the etcd data was created on other hardware, the agent does not start etcd
+until you run "agent claim". The SD card could be a copy, and one member must
+never run on two boards. To give up the data instead, run "agent yield".
 
 The command is refused (exit code 5) if another online board has the same ID or
 the same member, or if the data already belongs to this board. It cannot check

@@ -39,9 +39,9 @@ The deletion is not atomic. Clients see the keys disappear in key order, and
 keys that are written during the deletion may remain.
 
 Deleted keys use memory and disk space until etcd's history is compacted.
---compact does that at the end, for all keys in the cluster. Watchers that are
-behind must then read their keys again, and you need a snapshot to undo the
-deletion.
+--compact compacts the history of all keys in the cluster after the deletion.
+Watchers that are behind must then read their keys again, and only a snapshot
+can bring the deleted keys back.
 
 The command works on any board, even when the database is full, and continues
 after a failover. If it is interrupted, every board shows a warning. --resume

@@ -59,13 +59,13 @@ func (d diagnosis) summary() (text string) {
 		n[f.Grade]++
 	}
 	if d.Boards > 0 {
-		text = fmt.Sprintf("Checked %s of %s from %s: ", output.Count(d.Boards, "board"), output.OrDash(d.Cluster), d.From)
+		text = fmt.Sprintf("Checked %s of %s from %s. ", output.Count(d.Boards, "board"), output.OrDash(d.Cluster), d.From)
 	}
-	text += fmt.Sprintf("%d broken, %d weak", n[doctor.Broken], n[doctor.Weak])
+	text += fmt.Sprintf("Problems: %d broken, %d weak", n[doctor.Broken], n[doctor.Weak])
 	if n[doctor.Unknown] > 0 {
 		text += fmt.Sprintf(", %d unknown", n[doctor.Unknown])
 	}
-	return text + ", " + output.Count(n[doctor.Fine], "check") + " passed."
+	return text + ". " + output.Count(n[doctor.Fine], "check") + " passed."
 }
 
 // helpLines lays out a line of help. A command is never broken: if it does not fit behind its label, it gets a line of

@@ -82,8 +82,8 @@ func (a *app) eject(ctx context.Context, dir string, yes bool) error {
 	for _, note := range adopting.EjectNotes(p) {
 		fmt.Fprintln(a.stdout, "note:", note)
 	}
-	if err := a.confirm(ctx, yes, "This will permanently stop the agent on this board. You then run its member with "+
-		"plain etcd from "+dir+"."); err != nil {
+	if err := a.confirm(ctx, yes, "This will permanently stop the agent on this board. Its member stays down "+
+		"until you start plain etcd with the data and configuration in "+dir+"."); err != nil {
 		return err
 	}
 	// Without an agent, or with an older one, nobody hears of it: the other boards then list this one as gone.

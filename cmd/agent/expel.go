@@ -44,9 +44,9 @@ profile with "agent profile show --join-only --out FILE", and run
 "agent join --profile FILE --instead" on that board.
 
 The lost board has full access until the command completes, so switch it off or
-unplug it if you can. It keeps its copy of the cluster's data. Settings that
-were applied with the old secret stay in effect. The command shows them, and
-"agent profile back" rolls them back.
+unplug it if you can. It keeps its copy of the cluster's data. If someone used
+the old secret to run "agent profile apply", those settings stay in effect. The
+command shows the applied settings, and "agent profile back" rolls them back.
 
 The only voter of a cluster cannot be expelled (exit code 5).`,
 		Example: `  agent expel pi-12                lock out one board
@@ -263,6 +263,7 @@ func endingCertificates(expelled []string, issued []control.Certificate, now tim
 		}
 		fmt.Fprintf(&text, "  %s, serial %s: %s\n", c.Name, c.Serial, next)
 	}
-	return text.String() + `The other boards renew their own certificates automatically. If you copied one of those from "agent env" to ` +
-		"somewhere else, copy it again afterwards."
+	return text.String() + `The remaining boards get new certificates automatically. If you have copied a ` +
+		`board's certificate to ` +
+		"another place, copy it again afterwards."
 }

@@ -89,7 +89,7 @@ func explainText(e control.Explanation, r wording.Reader, now time.Time) string 
 	if e.Hint != "" {
 		fmt.Fprintf(&b, "What to do: %s\n", sentence(r.List(problem.Received(e.Cause, e.Hint, e.Steps), 2)))
 	}
-	if e.Margin.MayFail != nil {
+	if e.Margin.MayFail != nil && !e.Margin.Stopped { // else the headline says it
 		fmt.Fprintf(&b, "Fault tolerance: %s\n", sentence(e.Margin.Text))
 	}
 	for _, step := range e.Next {
@@ -102,7 +102,8 @@ func explainText(e control.Explanation, r wording.Reader, now time.Time) string 
 		}
 	}
 	if e.State != "" {
-		fmt.Fprintf(&b, "\nThis state is called %q in JSON output, logs and docs/reference/status.md.\n", e.State)
+		fmt.Fprintf(&b, "\nFor scripts: JSON and logs identify the state above as %q (see "+
+			"docs/reference/status.md).\n", e.State)
 	}
 	return b.String()
 }

@@ -50,16 +50,15 @@ it again with the same profile changes nothing. A board that already belongs to
 a fleet does not join a different one.
 
 If you join again with a changed profile, a voter waits to restart until that is
-safe for the cluster. It restarts immediately if there is no quorum, if you use
---instead, or if the profile disables etcd.tls. Disabling TLS can stop writes
-until a majority of the voters have the new profile. If the agent is running but
-does not report its status, the command fails and restarts nothing, unless you
-use --instead.
+safe for the cluster. It does not wait if there is no quorum, or if the profile
+disables etcd.tls. Disabling TLS can stop writes until a majority of the voters
+have the new profile.
 
 On this board, the values in the profile override those of the last
-"agent profile apply", even without a quorum. Containers run "join --foreground"
-at every start, so with that flag an unchanged profile does not override them.
-Only its seeds and mdns settings are tried, if no other board is discovered.
+"agent profile apply", even without a quorum. With --foreground, which
+containers use at every start, they do so only if the profile file has changed.
+If the file is unchanged and the board cannot find any other board, it also
+tries the seeds and mdns settings in the file.
 
 Use --instead on a board that was offline when "agent expel" gave the fleet a
 new secret. It installs the profile with the new secret and keeps the board's
@@ -67,11 +66,15 @@ data. If an attacker may be on the network, you can also use --instead to change
 the secret by hand, one board at a time. Writes stop briefly when half of the
 voters have the new secret.
 
+--instead restarts the agent immediately, so it also works if the running agent
+does not respond.
+
 --from-boot installs the profile from /boot/firmware/muster.yaml or
 /boot/muster.yaml, and removes the secret from the boot partition. It does not
-start the agent. If a snapshot named restore.db is there, it is copied too, and
-a new fleet restores its data from it. muster-profile.service runs this before
-each start of the agent.`,
+start the agent. If the boot partition has a snapshot named restore.db, the
+command copies that too, and a new fleet starts with the data in the snapshot.
+muster-profile.service runs "agent join --from-boot" before each start of the
+agent.`,
 		Example: `  (umask 077; set -C; agent profile new > lab.yaml)   only once
   agent join --profile lab.yaml                on every board, in any order
   agent join --profile lab.yaml --timeout 30m  if the other boards start later

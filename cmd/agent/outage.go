@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"muster/agent/control"
+	"muster/bootstrap"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/problem"
 	"muster/internal/wording"
@@ -56,7 +57,8 @@ func outageClause(s control.Status) string {
 
 // whyWithOutage returns this board's reason, after the headline if writes fail.
 func whyWithOutage(s control.Status) string {
-	if clause := outageClause(s); clause != "" {
+	// During a recovery, the advice to bring the old voters back would be harmful.
+	if clause := outageClause(s); clause != "" && s.Board.State != string(bootstrap.Recover) {
 		return clause + ". Details from this board: " + s.Board.Why
 	}
 	return s.Board.Why

@@ -73,8 +73,8 @@ second time undoes the first "back".
 
 If settings are still being rolled out, this command cancels that rollout. If
 the last change failed, it does nothing, because that change was already rolled
-back. If a "back" from a laptop is interrupted, running it again waits for the
-same rollback instead of undoing it.`,
+back. If the command is interrupted on a laptop, you can safely run it again: it
+waits for the rollback that it already started.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return a.profileBack(cmd.Context(), o) },
 	}
@@ -169,7 +169,7 @@ func (a *app) profileBack(ctx context.Context, o applyOptions) error {
 		return err
 	}
 	if fleet.Editions.Desired.Number == 0 {
-		return exit.Refuse("there are no applied settings to roll back",
+		return exit.Refuse("there is nothing to roll back, because no settings change has been rolled out to this fleet",
 			problem.NoEarlierSettings.Remedy())
 	}
 	values := settings.Values(fleet.Editions.Previous.Values)

@@ -61,7 +61,7 @@ func secretProgress(s control.Status) string {
 	secret, phases := s.Fleet.Secret, []string{control.SecretComing, control.SecretBoth, control.SecretNext}
 	text := capitalized(secret.Words(), s)
 	if i := slices.Index(phases, secret.Phase); i >= 0 {
-		text = fmt.Sprintf("Changing the secret (%d/%d): %s", i+1, len(phases), secret.Words())
+		text = fmt.Sprintf("Changing the secret (phase %d/%d): %s", i+1, len(phases), secret.Words())
 	}
 	if step := stepForSecret(s.Board); step != "" {
 		text += ". " + capitalized(step, s)

@@ -31,8 +31,9 @@ neither this board nor the waiting ones reboot, and the exit code is 1.
 
 With --if-required the board reboots only if /run/reboot-required or Armbian's
 /run/.reboot_required exists, the profile has "reboot.when: required", and
-reboot.window is open. Otherwise the exit code is 0. muster-reboot.timer runs
-this every 15 minutes.`,
+reboot.window is open. If any of these three conditions is not met, the command
+does nothing and exits with code 0. muster-reboot.timer runs this command every
+15 minutes.`,
 		Example: `  agent reboot --all
   sudo agent reboot
   sudo agent reboot -- apt-get -y full-upgrade

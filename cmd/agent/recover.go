@@ -193,7 +193,7 @@ func (a *app) recover(ctx context.Context, o orderOptions, how control.Recovery)
 }
 
 const (
-	recovered    = "The new cluster is running. The other boards join it automatically"
+	recovered    = "The new cluster is running. Any other board that is online joins it automatically"
 	notRecovered = "the new cluster is not running yet"
 )
 
@@ -263,8 +263,8 @@ func goneText(how control.Recovery) string {
 	if len(how.Gone) == 0 {
 		return ""
 	}
-	return fmt.Sprintf(". Keep %s switched off. If a majority of the old voters came back, they would start the old "+
-		"cluster again beside the new one. Fewer than that would just archive their old data and rejoin", strings.Join(how.Gone, " and "))
+	return fmt.Sprintf(". Keep %s switched off, because a majority of the old voters would start the old cluster again "+
+		"beside the new one", strings.Join(how.Gone, " and "))
 }
 
 // snapshotHeirText is heirText for a snapshot: what comes back, what does not, and what gives way.

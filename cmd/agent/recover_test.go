@@ -28,7 +28,7 @@ func TestRecover(t *testing.T) {
 		{"another board has newer data", []string{"--gone", "pi-4"}, &fakeAgent{heir: there,
 			after: []control.Status{works}}, exit.Done, []string{"machine-2 will create a new cluster from its own data, " +
 			"whose raft log ends at term/index 2/1012. For comparison, machine-1 (2/1011) has data too.",
-			"Keep pi-4 switched off. If a majority of the old voters came back"}},
+			"Keep pi-4 switched off, because a majority of the old voters"}},
 		{"from a snapshot", []string{"--from", "0007-12"}, &fakeAgent{heir: control.Heir{Name: "machine-1",
 			Here: true}, after: []control.Status{works}}, exit.Done, []string{"from snapshot 0007-12",
 			"after that snapshot will be lost"}},

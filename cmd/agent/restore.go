@@ -38,10 +38,10 @@ FILE can be a snapshot from etcd 3.4 or later, even from another cluster, and
 may be compressed with gzip. Use - for standard input.
 
 --revision and --ago do not need a snapshot. They read the cluster's own
-history, back to the last compaction. --ago uses the last revision that the
-board saw at or before that time, and prints it. Keys whose leases have ended
-since then are skipped. With a SNAPSHOT or FILE, --revision reads the history in
-that snapshot.
+history, back to the last compaction. --ago 10m selects and prints the newest
+revision that the board had seen ten minutes ago. Keys whose leases have ended
+since the selected revision are skipped. With a SNAPSHOT or FILE, --revision
+reads the history in that snapshot.
 
 The command takes a new snapshot before it changes anything, and prints a
 command that undoes the restore. The undo changes only the keys that the restore
@@ -311,8 +311,8 @@ func (a *app) sayUndo(how control.Restoring, done control.Restored, clientsDo st
 	if done.Undo == "" {
 		reach = "also reverts what clients " + clientsDo
 	}
-	fmt.Fprintln(a.stdout, "You can undo this restore only on "+w.Board()+", which has the snapshot of the previous "+
-		"state. The undo "+reach)
+	fmt.Fprintln(a.stdout, "You can undo this restore only on "+w.Board()+", because the snapshot of the "+
+		"previous state is stored there. The undo "+reach)
 	fmt.Fprintf(a.stdout, "To undo it: %s\n", w.Remote(undoCommand(how, cmp.Or(done.Undo, done.Saved)), w.Speaker))
 }
 

@@ -177,8 +177,8 @@ command failed. The next board then applies the same change, so first make sure
 that the change did not cause the problem. To stop the rollout instead, run
 "agent rollout cancel".
 
-Resuming also clears the report of a failed change, so that you can try the same
-version again.`,
+After a failed upgrade, this command also clears the record of the failure, so
+that you can try the same version again.`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			p, err := a.client().Rollout(cmd.Context())
@@ -216,9 +216,10 @@ func (a *app) rolloutCancelVerb() *cobra.Command {
 rollout lock, the lock is released.
 
 Boards that have applied the new settings roll back, one at a time. Boards that
-have been upgraded keep the new version, even if it failed and they were waiting
-to roll back. Any waiting "agent upgrade" or "agent reboot" exits with code 5.
-All boards refuse the same change until you run "agent rollout resume".`,
+have been upgraded keep the new version. So do boards that are still waiting to
+roll back after a failed upgrade. Any waiting "agent upgrade" or "agent reboot"
+exits with code 5. All boards refuse the same change until you run
+"agent rollout resume".`,
 		Args: noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return a.resume(cmd.Context(), true, "there is nothing to cancel")

@@ -29,13 +29,13 @@ func (a *app) rolloutStartVerb() *cobra.Command {
 		Short: "Start an upgrade or a reboot that was signed earlier",
 		Long: `Checks the file from "agent rollout sign" against all online boards, asks for
 confirmation, and starts the rollout. The boards fetch the packages from each
-other, and upgrade or reboot one at a time. In a large fleet, the later standbys
-do so in batches. Offline boards catch up when they return.
+other, and upgrade or reboot one at a time. In a large fleet, most standbys
+upgrade or reboot in batches. Offline boards catch up when they return.
 
 The command returns when all online boards are done. The exit code is 1 if the
 rollout fails or halts, or a board cannot take part. It is 5 if the file was
-refused and nothing has changed. On a board, that board's reboot ends the
-command, but the rollout continues.`,
+refused and nothing has changed. If you run the command on a board, it ends when
+that board reboots, but the rollout continues.`,
 		Example: "  agent rollout start 1.4.rollout",
 		Args:    oneFile,
 		RunE:    func(cmd *cobra.Command, args []string) error { return a.startOrder(cmd.Context(), args[0], o) },

@@ -36,8 +36,9 @@ add --out to save the new profile.
 Second, when every application has a new certificate, "agent rotate --finish"
 retires the old secret. Each member restarts again, and then rejects
 certificates that were issued with the old secret. The command lists those
-before it asks for confirmation, and "agent doctor" shows which ones you still
-have to reissue. With --profile, --finish needs either the new profile or --out.
+certificates before it asks for confirmation, and "agent doctor" shows which
+ones you still have to reissue. If the file in --profile still has the old
+secret, you must add --out FILE to save the new profile.
 
 A board that was offline during the rotation uses the old secret to get the new
 one when it returns. An attacker who has the old secret and can reach the
@@ -45,9 +46,9 @@ network can do the same, so a rotation does not lock out an attacker. Use
 "agent expel" for that.
 
 The command is refused (exit code 5) if the board of an etcd member is offline,
-or runs a version that does not support rotation. --stop cancels a rotation if
-no board accepts the new secret yet. After that, you can only complete the
-rotation. The cluster keeps working in the meantime.`,
+or runs a version that does not support rotation. --stop cancels a rotation, but
+only until the first board accepts the new secret. From then on, you must
+complete the rotation. The cluster keeps working while a rotation is unfinished.`,
 		Example: `  agent rotate                      start the rotation
   agent rotate --finish             once the applications have new certificates
   agent rotate --stop               cancel, if a board will not come back`,
@@ -291,11 +292,12 @@ func formerCertificates(s control.Secret, issued []control.Certificate, now time
 		}
 		lines = append(lines, fmt.Sprintf("  %s, serial %s: %s\n", c.Name, c.Serial, next))
 	}
-	const copies = `copy of a board's own certificate (the one in "agent env") that was made before the rotation`
+	const copies = `copy of a board's own certificate that you made before the rotation`
 	if len(lines) == 0 { // an older agent marks none
 		return "\nThat includes every " + copies + "." + renewed
 	}
-	return "\nThese certificates will stop working:\n" + strings.Join(lines, "") + "So will every " + copies + "." + renewed
+	return "\nThese certificates will stop working:\n" + strings.Join(lines, "") + "Every " + copies +
+		" will stop working too." + renewed
 }
 
 // fleetText is the fleet as the subject of a sentence.

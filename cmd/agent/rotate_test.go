@@ -45,7 +45,8 @@ func TestNewProfileReplacesOnlyADefaultOne(t *testing.T) {
 func TestProgressCountsPhasesAndKeepsNames(t *testing.T) {
 	s := healthy()
 	s.Board.Name, s.Fleet.Secret = "attic", control.Secret{Phase: control.SecretBoth, WaitsFor: []string{"pi-2"}}
-	if got := orderWords(s); !strings.HasPrefix(got, "Changing the secret (2/3): ") || !strings.HasSuffix(got, "pi-2") {
+	if got := orderWords(s); !strings.HasPrefix(got, "Changing the secret (phase "+
+		"2/3): ") || !strings.HasSuffix(got, "pi-2") {
 		t.Error(got)
 	}
 	for _, clause := range []string{"", "attic is offline", "pi-2 is offline", "etcd is starting", "restore.db: damaged"} {

@@ -40,14 +40,15 @@ value. It does not change anything.
 
 A key can be missing from the cluster because a write was lost, or because a
 client deleted it later. Muster cannot tell which. To write missing keys back,
-run "agent restore --missing ARCHIVE". If the raft log of an entry is missing or
-damaged, the entry may lack its last writes.
+run "agent restore --missing ARCHIVE". If the raft log in an archived data
+directory is missing or damaged, the most recent writes may be missing from that
+data.
 
-If an entry contains committed writes that the cluster does not have, every
-board shows a warning with the revision after which they were lost. Pass that
-revision to --after to skip older keys. The warning clears when you restore the
-keys, or use --dismiss on any board. --dismiss also clears the warning about an
-interrupted restore or deletion.
+If archived data contains committed writes that the cluster does not have, every
+board shows a warning. The warning names the last revision before the lost
+writes. Pass that revision to --after to list only keys that changed later. The
+warning clears when you restore the keys, or use --dismiss on any board.
+--dismiss also clears the warning about an interrupted restore or deletion.
 
 DIR is the data directory of a stopped etcd 3.4 or later, or the member
 directory in it, such as /mnt/var/lib/muster/etcd on an old SD card. The agent

@@ -190,7 +190,7 @@ func (a *app) useNewProfile(f *secretFile) error {
 	case f.replaces != "":
 		return a.installSecret(f)
 	case !a.replacesDefault(f) || current == "":
-		return a.sayln("Use " + quote.Text(f.path) + " as the profile from now on.")
+		return a.sayln("Use " + quote.Text(f.path) + " as the profile from now on. The boards already have the new secret.")
 	}
 	return a.sayln(fmt.Sprintf("Replace this computer's profile with the new one now:\n  mv %s %s",
 		quote.Text(quote.Shell(f.path)), quote.Text(quote.Shell(current))))

@@ -101,7 +101,7 @@ func proofWords(s control.Snapshot) string {
 	case len(s.Differ) > 0:
 		return "differs from the data on " + strings.Join(s.Differ, ", ")
 	case s.Verified():
-		text := fmt.Sprintf("verified against %d of %s when taken", len(s.Same), output.Count(s.Voters, "voter"))
+		text := fmt.Sprintf("verified against a majority (%d of %s, none differed)", len(s.Same), output.Count(s.Voters, "voter"))
 		if s.Rehearsed != nil {
 			text += fmt.Sprintf(", test restore took %.1f s", *s.Rehearsed)
 		}

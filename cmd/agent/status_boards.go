@@ -91,7 +91,9 @@ func (l statusLayout) boards(s control.Status, lines int) string {
 // outage, it names only the first boards that somebody must go and find.
 func hardwareText(s control.Status, now time.Time, all bool) string {
 	rows := slices.DeleteFunc(s.Lines(now), func(l control.Line) bool { return l.Hardware == "" })
+	why := ""
 	if !all || len(s.Boards) > fewestBoards || s.Outage != nil {
+		why = " (identifies a board that needs attention)"
 		rows = slices.DeleteFunc(rows[:min(len(rows), 3)], func(l control.Line) bool {
 			return l.Sign != "x" && l.Sign != "!"
 		})
@@ -100,7 +102,7 @@ func hardwareText(s control.Status, now time.Time, all bool) string {
 	t := output.NewTable(&b)
 	label := "Hardware:"
 	for _, l := range rows {
-		fmt.Fprintf(t, "%s\t%s\t%s\n", label, l.Name, l.Hardware)
+		fmt.Fprintf(t, "%s\t%s\t%s\n", label, l.Name, l.Hardware+why)
 		label = ""
 	}
 	t.Flush()

@@ -214,7 +214,7 @@ func TestStatusOpensWithAVerdict(t *testing.T) {
 			s.Boards[2].Standing, s.Boards[3].Standing = "wrong", "wrong"
 			s.Boards[2].State, s.Boards[3].State = new("damaged"), new("damaged")
 		},
-		"Writes still work, but an application check does not pass on any board": func(s *control.Status) {
+		"Writes still work, but an application check fails on every board": func(s *control.Status) {
 			*s = voterGone()
 			s.Board.Warnings, s.Board.WarningIDs = []string{"dead"}, []string{"application/down"}
 		},
@@ -228,16 +228,17 @@ func TestStatusOpensWithAVerdict(t *testing.T) {
 		"Writes still work, but a rollout is halted": func(s *control.Status) {
 			s.Board.Warnings, s.Board.WarningIDs = []string{"halted"}, []string{"rollout/halted"}
 		},
-		"Writes work, and a rollout is in progress":                                        func(s *control.Status) { s.Rollout = &control.Rollout{State: "running"} },
-		"Writes work, and this board has only just started":                                func(s *control.Status) { s.Rollout = &control.Rollout{State: "idle"} },
-		"Writes work, and the fleet's secret is being rotated":                             func(s *control.Status) { s.Fleet.Secret.Phase = control.SecretBoth },
-		"Writes work, and the old secret is still accepted until the rotation is finished": func(s *control.Status) { s.Fleet.Secret.Phase = control.SecretNext },
-		"Writes still work, but machine-2 is down":                                         func(s *control.Status) { s.Margin.Down = []string{"machine-2"} },
-		"Writes still work, but the cluster's fault tolerance is unknown":                  func(s *control.Status) { s.Margin.MayFail = nil },
-		"Writes still work, but the cluster has only 2 of 3 voters":                        func(s *control.Status) { s.Members[0].Learner = true },
-		"Writes work, and machine-4 is busy":                                               func(s *control.Status) { s.Boards[3].Standing = "busy" },
-		"Writes still work, but machine-4 is in an unknown state":                          func(s *control.Status) { s.Boards[3].Standing = "newer" },
-		"Writes work, and this board is waiting for the leader":                            func(s *control.Status) { s.Board.WaitsFor = []string{"leader"} },
+		"Writes work, and a rollout is in progress":            func(s *control.Status) { s.Rollout = &control.Rollout{State: "running"} },
+		"Writes work, and this board has only just started":    func(s *control.Status) { s.Rollout = &control.Rollout{State: "idle"} },
+		"Writes work, and the fleet's secret is being rotated": func(s *control.Status) { s.Fleet.Secret.Phase = control.SecretBoth },
+		"Writes work, and the old secret is still accepted until you finish the " +
+			"rotation": func(s *control.Status) { s.Fleet.Secret.Phase = control.SecretNext },
+		"Writes still work, but machine-2 is down":                        func(s *control.Status) { s.Margin.Down = []string{"machine-2"} },
+		"Writes still work, but the cluster's fault tolerance is unknown": func(s *control.Status) { s.Margin.MayFail = nil },
+		"Writes still work, but the cluster has only 2 of 3 voters":       func(s *control.Status) { s.Members[0].Learner = true },
+		"Writes work, and machine-4 is busy":                              func(s *control.Status) { s.Boards[3].Standing = "busy" },
+		"Writes still work, but machine-4 is in an unknown state":         func(s *control.Status) { s.Boards[3].Standing = "newer" },
+		"Writes work, and this board is waiting for the leader":           func(s *control.Status) { s.Board.WaitsFor = []string{"leader"} },
 	} {
 		s := healthy()
 		change(&s)

@@ -123,7 +123,11 @@ func (l statusLayout) summary(s control.Status) string {
 	field("Backups:", backupSummary(s.BackupAge))
 	var checks []string
 	for _, c := range s.Checks {
-		checks = append(checks, fmt.Sprintf("%s passes on %d of %s", c.URL, c.Passing, output.Count(c.Boards, "board")))
+		text := fmt.Sprintf("%s passes on %d of %s", c.URL, c.Passing, output.Count(c.Boards, "board"))
+		if c.Passing > 0 && c.Passing < c.Boards {
+			text += " (normal if the application does not run on all)"
+		}
+		checks = append(checks, text)
 	}
 	field("Checks:", strings.Join(checks, ", "))
 	return b.String()

@@ -32,10 +32,11 @@ A rollback needs the package of the running version, so give it with --from the
 first time. Later upgrades use the copy that Muster keeps.
 
 Without --all, upgrades the board on which it runs, and needs root. It waits for
-the fleet's rollout lock, so it is safe to run on all boards at once. After a
-failure, the boards that are still waiting exit with 5. An installation that has
-begun is finished or undone even if the power fails. If the agent is not
-running, an earlier version is installed at once, without the lock.`,
+the fleet's rollout lock, so it is safe to run on all boards at once. If the
+upgrade fails on one board, the command exits with code 5 on the boards that are
+still waiting. An installation that has begun is finished or undone even if the
+power fails. If the agent is not running, a downgrade starts immediately,
+without the lock.`,
 		Example: `  agent upgrade muster_0.4.0_arm64.deb --all --from muster_0.3.0_arm64.deb
   agent upgrade muster_0.5.0_arm64.deb --all
   sudo agent upgrade muster_0.5.0_arm64.deb --yes`,

@@ -32,16 +32,17 @@ If the agent has not started yet, the command waits for it too. It normally
 prints nothing, and exits with code 4 if it times out.
 
 While an etcd alarm is active, a cluster rejects writes even if it has a quorum.
-"quorum" and "place" then succeed with a warning, because a program may need to
-read and delete keys to clear the alarm.
+Use "--for writes" to wait until the alarm is cleared. Waiting for a quorum
+succeeds with a warning, because a program may need to read and delete keys to
+clear the alarm.
 
 A systemd unit that needs the cluster can use these lines instead:
 
   Wants=muster-quorum.target
   After=muster-quorum.target
 
-At boot, the unit then starts once the cluster has a quorum, however long that
-takes. The rest of the boot does not wait.`,
+At boot, a unit that waits for muster-quorum.target starts once the cluster has
+a quorum, however long that takes. The rest of the boot does not wait.`,
 		Example: `  agent wait --for writes && my-program
   agent wait --for peers=3 --timeout 10m`,
 		GroupID: groupClients,

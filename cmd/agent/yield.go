@@ -22,14 +22,17 @@ without data. The command describes the data and why the board is blocked before
 it asks for confirmation.
 
 A board is blocked when the agent cannot tell whether its data is still needed.
-The agent then does not start etcd or discard the data until a quorum decides,
-or you do. If the data is damaged but its database is intact, this command also
-saves the database as a snapshot, for "agent recover --from".
+The agent keeps the data and leaves etcd stopped until a cluster with a quorum
+shows whether the data is needed, or until you run this command. If the data is
+damaged but its database is intact, this command also saves the database as a
+snapshot, for "agent recover --from".
 
 The command is refused (exit code 5) if there is no data to archive. It is also
-refused if the board is working in a cluster that has a quorum. Use
-"agent leave" for such a board. The exception is a fleet that has two clusters:
-run this command on every board of the cluster that you want to give up.`,
+refused on a working member of a cluster that has a quorum, so use "agent leave"
+there.
+
+If the fleet has two clusters, you can give up one of them even if it has a
+quorum. Run "agent yield" on every board of that cluster.`,
 		Example: `  agent explain               show why the board is blocked, and other fixes
   agent yield                 ask for confirmation first
   agent yield --yes           do not ask, for scripts`,

@@ -130,7 +130,7 @@ func TestCardsPostgreSQL(t *testing.T) {
 	}
 	password := regexp.MustCompile(`password=(\w{32})`).FindStringSubmatch(o.types(fetchService))[1]
 	for _, b := range o.boards {
-		mustHide(t, b, password, secretOf([]byte(o.types("cat pg/muster.yaml"))), "password of the user root")
+		mustHide(t, b, password, secretOf([]byte(o.types("cat pg/muster.yaml"))), "password of the etcd user root")
 	}
 	awaitPlaces(t, "at the end", 3, o.boards...)
 	t.Log(o.types("agent status"))

@@ -5,7 +5,7 @@ const seeApplications = ": see [Applications](../operate/monitoring.md#applicati
 // Problems of the applications that rollout.checks names. Muster only reports them.
 var (
 	ApplicationDown = warning(Kind{ID: "application/down", Grade: Broken, Scope: OfCluster,
-		Brief:   "an application check does not pass on any board",
+		Brief:   "an application check fails on every board",
 		Meaning: "a URL in `rollout.checks` does not respond successfully on any board" + seeApplications,
 		Remedy: "check the application's log on one of the boards, and restart the application. Muster does not " +
 			"restart applications"})

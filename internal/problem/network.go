@@ -41,7 +41,7 @@ var (
 	AllowIncoming   = cause("port/accept", "[there network] in the firewall of {BOARDS}, allow incoming {PORTS} from {NETWORK}")
 	AllowOutgoing   = cause("port/accept-outgoing", "[there network] in the firewall of {BOARDS}, allow outgoing {PORTS} to {NETWORK}")
 	GossipShut      = cause("port/gossip-shut", "[network] the likely cause is a firewall: allow {PORT}/tcp and "+
-		"{PORT}/udp between all boards\n[there] otherwise check that the agent is running on the affected board, "+
+		"{PORT}/udp between all boards\n[there] otherwise check that the agent is running on the unreachable board, "+
 		"with `agent service status`")
 	BoardsApart = cause("port/apart", "[network] on Wi-Fi, disable client isolation on the access point, or use a "+
 		"cable\n[network] otherwise look for a firewall or a VLAN that separates the boards")
@@ -106,7 +106,8 @@ var (
 		"a firewall\n[there] on {BOARDS}:  ip link set lo up").graded(Broken)
 
 	SecretCheck = check(Kind{ID: "secret", Grade: Broken, Meaning: "boards whose secret differs from the fleet's",
-		Remedy: "unless you expelled the board on purpose, copy the fleet's current profile to it and join it again\n" +
+		Remedy: "unless you expelled the board on purpose, copy the fleet's current profile to it, and use that " +
+			"instead of its present one\n" +
 			"[there] on {BOARDS}:  agent join --profile FILE --instead"})
 	NotOfTheFleet = cause("secret/stranger", "").graded(Weak)
 )

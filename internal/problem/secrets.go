@@ -5,7 +5,8 @@ var (
 	Secret = warning(Kind{ID: "secret", Grade: Broken, Scope: OfCluster,
 		Brief:   "the secret rotation is not finished",
 		Meaning: "a secret rotation is waiting for a board, or has been waiting a day for `agent rotate --finish`",
-		Remedy:  "the rotation continues automatically once that is fixed, and the old secret stays valid until it is finished"})
+		Remedy: "bring back the boards or the quorum that the rotation is waiting for. It then continues " +
+			"automatically, and the old secret stays valid in the meantime"})
 	SecretAwaitsFinish = cause("secret/unfinished",
 		"once your applications no longer need their old certificates, run `agent rotate --finish` to invalidate the "+
 			"old secret")

@@ -130,7 +130,7 @@ func describePlan(s bootstrap.State) string {
 	for _, f := range s.Plan.Founders {
 		founders = append(founders, f.Name)
 	}
-	return fmt.Sprintf("The bootstrap plan lists %s as the initial members of cluster %s.", strings.Join(founders, ", "),
+	return fmt.Sprintf("The boards chose %s to create cluster %s.", strings.Join(founders, ", "),
 		bootstrap.FormatID(s.Plan.ClusterID()))
 }
 

@@ -229,8 +229,8 @@ func (r *Rotator) enter(e bootstrap.Epoch, found profiles.Secret, only map[strin
 		return err
 	}
 	if r.coming = nil; e.Phase == bootstrap.PhaseAlone {
-		r.log.Info().Str("secret", e.Secret).Str("next", e.Coming()).Msg("the state of the secret rotation has " +
-			"changed on this board. No action is needed")
+		r.log.Info().Str("secret", e.Secret).Str("next", e.Coming()).Msg("the secret rotation has advanced on " +
+			"this board. No action is needed. The following values are fingerprints, not the secrets")
 	}
 	return r.host.Use(r.Profile(), s.gossip())
 }
