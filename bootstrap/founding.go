@@ -99,13 +99,13 @@ func agree(s State, able []Peer) Action {
 			"takes a few seconds (so far %d responded and %d agreed, of %d needed)", len(able)+1,
 			s.Founding.Promises, s.Founding.Accepts, s.Want.terms().Quorum())
 	}
-	if board, reason, ok := strings.Cut(s.Founding.Rejected, ": "); ok {
+	// The first proposals of boards that start together often collide, which is not worth a mention.
+	if board, reason, ok := strings.Cut(s.Founding.Rejected, ": "); ok && s.Proposals > 2 {
 		name := boardName(s, board)
 		if board == s.Self.ID {
 			name = "this board"
 		}
-		a.Why += fmt.Sprintf(". No action is needed, because the boards retry until they agree (%s answered: "+
-			"%s)", name, reason)
+		a.Why += fmt.Sprintf(". The last attempt was declined by %s: %s. The boards retry until they agree", name, reason)
 		if board != s.Self.ID {
 			a.Why += ". If this persists, run `agent status` on " + name
 		}

@@ -343,8 +343,9 @@ func TestPlanIsToldToAFewAtATimeAndToAllInTheEnd(t *testing.T) {
 // There is no plan yet from which the board's name could be taken.
 func TestRejectionFromABoardWithoutABadge(t *testing.T) {
 	var s State
+	s.Proposals = 3
 	s.Self.ID, s.Founding.Rejected = "a", "stranger: it has promised a higher ballot"
-	if a := agree(s, nil); !strings.Contains(a.Why, "stranger answered: it has promised") {
+	if a := agree(s, nil); !strings.Contains(a.Why, "declined by stranger: it has promised") {
 		t.Error(a.Why)
 	}
 }

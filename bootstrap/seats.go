@@ -366,9 +366,8 @@ func freeSeats(s State) string {
 	}
 	switch {
 	case voters < low:
-		return nextSentence(seatsTaken(voters, low)) + ", which is fewer than the profile asks for. It needs " +
-			"more standbys that can become voters. Power on or add " +
-			"boards that may vote"
+		return fmt.Sprintf(". The profile asks for %d voters, but the cluster has only %d, so it needs more standbys. "+
+			"Power on or add boards that may vote", low, voters)
 	case voters > high && high < minVoters && voters <= minVoters:
 		return fmt.Sprintf(". The profile sets `voters: %d`, but Muster does not shrink the cluster that far "+
 			"automatically: %s", high, problem.VotersTooMany.Remedy())

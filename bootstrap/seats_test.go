@@ -36,7 +36,7 @@ func seatRows() []row {
 			profiled(5)(s)
 		}, Wait, "needs more standbys"},
 		{"restart an even number is no gain", voter, profiled(5), Wait,
-			"3 of 5 voters, which is fewer than the profile asks for. It needs more standbys"},
+			"5 voters, but the cluster has only 3, so it needs more standbys"},
 		{"restart not while a voter is silent", voter, func(s *State) {
 			s.Peers = append(s.Peers, standbyPeer("e", 5))
 			profiled(5)(s)

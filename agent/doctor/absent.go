@@ -270,8 +270,8 @@ func strangers(f fleet, known causes) (all []Finding) {
 	for _, b := range f.where(func(b *board) bool { return b.report != nil }) {
 		for i, text := range b.report.Strangers {
 			if key := cmp.Or(b.report.StrangersAt[i], text); !seen[key] {
-				p := problem.SecretCheck.Found(text, "that board").Briefly("a board on this network has the " +
-					"cluster's name but a different secret")
+				p := problem.SecretCheck.Found(text, "that board").Briefly("a board on this network has a " +
+					"different secret for this cluster")
 				all, seen[key] = append(all, FindingAt(nil, p.Because(p.Remedy.Then(problem.NotOfTheFleet.Remedy())))), true
 			}
 		}

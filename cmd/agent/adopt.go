@@ -44,9 +44,9 @@ copies its data to /var/lib/muster and starts the agent. The members must use
 plain http, so the profile needs "tls: false" at first.
 
 --check shows the member's addresses before and after the adoption. The command
-is refused (exit code 5) if the member would serve plain HTTP on an address
-where the old server does not, because that could expose the keys. If the
-cluster has only one member, you can avoid this with "tls: true" in the profile.
+is refused (exit code 5) if the adoption would expose etcd's data, by serving it
+without TLS on an additional address. The refusal says how to proceed. For a
+cluster of one member, set "tls: true" in the profile.
 
 After a failure or a power cut, run the same command to finish the adoption. To
 roll back to the old server instead, use --undo. You cannot undo once this

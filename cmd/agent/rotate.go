@@ -292,12 +292,12 @@ func formerCertificates(s control.Secret, issued []control.Certificate, now time
 		}
 		lines = append(lines, fmt.Sprintf("  %s, serial %s: %s\n", c.Name, c.Serial, next))
 	}
-	const copies = `copy of a board's own certificate that you made before the rotation`
+	const copies = "The boards' own certificates are renewed automatically. If an application uses a copy of a board's own " +
+		"certificate, copy it again."
 	if len(lines) == 0 { // an older agent marks none
-		return "\nThat includes every " + copies + "." + renewed
+		return "\n" + copies + renewed
 	}
-	return "\nThese certificates will stop working:\n" + strings.Join(lines, "") + "Every " + copies +
-		" will stop working too." + renewed
+	return "\nThese certificates will stop working:\n" + strings.Join(lines, "") + copies + renewed
 }
 
 // fleetText is the fleet as the subject of a sentence.

@@ -25,8 +25,9 @@ import (
 
 func (a *app) snapshotVerb() *cobra.Command {
 	return parentVerb(&cobra.Command{
-		Use:   "snapshot",
-		Short: "Manage snapshots of the cluster's data",
+		Use:        "snapshot",
+		SuggestFor: []string{"backup"},
+		Short:      "Manage snapshots of the cluster's data",
 		Long: `Some boards, preferably standbys, store snapshots of the cluster's data. They
 take a new one every six hours if anything was written (see "backup" in the
 profile). A snapshot counts as verified if it matches the data on a majority of

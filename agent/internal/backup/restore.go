@@ -68,7 +68,7 @@ func (s *Service) logRestore(source string, done control.Restored, err error) {
 	text := fmt.Sprintf("a restore has finished: it restored %d deleted keys, reverted %d changed keys, removed %d newer "+
 		"keys, and skipped %d keys that clients changed meanwhile", done.Returned, done.Changed, done.Removed, done.Left)
 	if done.Saved != "" {
-		text += ". Snapshot " + done.Saved + " has the state before the restore"
+		text += ". The previous state was saved as snapshot " + done.Saved
 	}
 	if err != nil {
 		text = "a restore of keys failed, and may be partly applied. Run `agent status` to see whether it can be resumed"
