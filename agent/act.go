@@ -74,7 +74,7 @@ func effectOf(v bootstrap.Verb) effect {
 	case bootstrap.Update:
 		return effect{quorum: update, done: "this board's address was updated in the member list"}
 	case bootstrap.Transfer:
-		return effect{quorum: transfer, done: "leadership was transferred to the following member"}
+		return effect{quorum: transfer, done: "leadership was transferred to another voter"}
 	case bootstrap.Fence:
 		return effect{quorum: fence, done: "writes to the cluster are now blocked"}
 	case bootstrap.Unfence:

@@ -41,11 +41,11 @@ func seatRows() []row {
 			s.Peers = append(s.Peers, standbyPeer("e", 5))
 			profiled(5)(s)
 			s.progress("c").Active = false
-		}, Wait, "3 of 5 voters"},
+		}, Wait, "5 voters, but the cluster has only 3"},
 		{"restart not without raft's word", voter, func(s *State) {
 			s.Peers, s.Etcd.Progress = append(s.Peers, standbyPeer("e", 5)), nil
 			profiled(5)(s)
-		}, Wait, "3 of 5 voters"},
+		}, Wait, "5 voters, but the cluster has only 3"},
 		{"restart not on an old list", voter, func(s *State) {
 			s.Peers = append(s.Peers, standbyPeer("e", 5))
 			profiled(5)(s)

@@ -321,7 +321,7 @@ func (w *AddressWatch) complain(err error) {
 	if w.current.Address.IsValid() {
 		e = e.Stringer("last", w.current.Address)
 	}
-	e.Msg("waiting for an address that other boards can reach. The agent continues automatically once this board has one")
+	e.Msg("waiting for an address that other boards can reach. Once this board has one, the agent continues automatically")
 }
 
 // tell passes on what differs from the last news.

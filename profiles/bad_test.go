@@ -187,7 +187,7 @@ func TestBadInput(t *testing.T) {
 		{"far too many boards", head + "boards: 99999999999999999999\n",
 			`p.yaml:3: boards: "99999999999999999999" is out of range; ` + boardsWants},
 		{"voters even", head + "boards: 4\nvoters: 4\n",
-			"p.yaml:4: voters: 4 is even, and tolerates no more failures than 3; " + votersWants},
+			"p.yaml:4: voters: 4 is even, and is no safer than `voters: 3`; " + votersWants},
 		{"voters out of range", head + "boards: 9\nvoters: 9\n", "p.yaml:4: voters: 9 is out of range; " + votersWants},
 		{"an endurance in other units", head + "storage: {endurance: 30TiB}\n",
 			`p.yaml:3: storage.endurance: "30TiB" is not in TB; accepted: the disks' rated write endurance, 1TB to ` +

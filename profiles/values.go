@@ -189,7 +189,7 @@ func setVoters(p *Profile, v scalar) error {
 		return err
 	}
 	if n%2 == 0 {
-		return fmt.Errorf("%d is even, and tolerates no more failures than %d", n, n-1)
+		return fmt.Errorf("%d is even, and is no safer than `voters: %d`", n, n-1)
 	}
 	p.Voters = n
 	return nil

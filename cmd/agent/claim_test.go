@@ -33,7 +33,7 @@ func TestClaim(t *testing.T) {
 			err: "hint: the agent may or may not have received the request"},
 		"timed out": {before: copied(), fake: &fakeAgent{after: []control.Status{copied()}}, code: exit.Timeout,
 			err: "agent: claim: timed out after 300ms, and this board has not claimed the data on its disk: no quorum: writes have stopped until " +
-				"machine-2 or machine-3 is back. Details from this board: the identity"},
+				"machine-2 or machine-3 is back. Current state: the identity"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, did := newTestApp(t), new(steps)

@@ -61,11 +61,11 @@ func (d diagnosis) summary() (text string) {
 	if d.Boards > 0 {
 		text = fmt.Sprintf("Checked %s of %s from %s. ", output.Count(d.Boards, "board"), output.OrDash(d.Cluster), d.From)
 	}
-	text += fmt.Sprintf("Problems: %d broken, %d weak", n[doctor.Broken], n[doctor.Weak])
+	text += fmt.Sprintf("Checks: %d broken, %d weak", n[doctor.Broken], n[doctor.Weak])
 	if n[doctor.Unknown] > 0 {
 		text += fmt.Sprintf(", %d unknown", n[doctor.Unknown])
 	}
-	return text + ". " + output.Count(n[doctor.Fine], "check") + " passed."
+	return text + fmt.Sprintf(", %d passed.", n[doctor.Fine])
 }
 
 // helpLines lays out a line of help. A command is never broken: if it does not fit behind its label, it gets a line of

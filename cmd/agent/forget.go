@@ -17,7 +17,7 @@ func (a *app) forgetVerb() *cobra.Command {
 		Short: "Stop listing boards that are permanently offline",
 		Long: `Removes boards that are offline or have left the fleet from status, doctor, the
 dashboard and the metrics. You can send the command to any board that lists
-them. It applies to all boards, and offline boards are updated when they return.
+them. That board passes the change on to the rest of the fleet.
 
 The command does not change any data or the secret, so it does not ask for
 confirmation. If a forgotten board comes back, it rejoins and is listed again.

@@ -59,7 +59,7 @@ func outageClause(s control.Status) string {
 func whyWithOutage(s control.Status) string {
 	// During a recovery, the advice to bring the old voters back would be harmful.
 	if clause := outageClause(s); clause != "" && s.Board.State != string(bootstrap.Recover) {
-		return clause + ". Details from this board: " + s.Board.Why
+		return clause + ". Current state: " + s.Board.Why
 	}
 	return s.Board.Why
 }

@@ -102,7 +102,8 @@ func proofWords(s control.Snapshot) string {
 	case len(s.Differ) > 0:
 		return "differs from the data on " + strings.Join(s.Differ, ", ")
 	case s.Verified():
-		text := fmt.Sprintf("verified against a majority (%d of %s, none differed)", len(s.Same), output.Count(s.Voters, "voter"))
+		text := fmt.Sprintf("verified against a majority (%d of %s were "+
+			"compared)", len(s.Same), output.Count(s.Voters, "voter"))
 		if s.Rehearsed != nil {
 			text += fmt.Sprintf(", test restore took %.1f s", *s.Rehearsed)
 		}

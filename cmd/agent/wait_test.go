@@ -18,7 +18,7 @@ func TestWait(t *testing.T) {
 	}{
 		{"quorum", []control.Status{damaged(), healthy()}, exit.Done, ""},
 		{"quorum", []control.Status{damaged()}, exit.Timeout, "agent: wait: timed out after 300ms: no quorum: writes have " +
-			"stopped until machine-2 or machine-3 is back. Details from this board: the data directory"},
+			"stopped until machine-2 or machine-3 is back. Current state: the data directory"},
 		{"quorum", []control.Status{quotaReached()}, exit.Done, "warning: writes have stopped: the database has reached"},
 		{"writes", []control.Status{quotaReached()}, exit.Timeout, "timed out waiting for writes after 300ms: writes have stopped: the database"},
 		{"writes 1m", []control.Status{damaged(), quotaReached(), healthy()}, exit.Done, ""},

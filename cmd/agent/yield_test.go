@@ -35,7 +35,7 @@ func TestYield(t *testing.T) {
 			err: "hint: the agent may or may not have received the request"},
 		"timed out": {before: damaged(), fake: &fakeAgent{after: []control.Status{damaged()}}, code: exit.Timeout,
 			err: "agent: yield: timed out after 300ms, and the data has not been moved to the archive: no quorum: writes have stopped until " +
-				"machine-2 or machine-3 is back. Details from this board: the data directory is damaged: a record of the log " +
+				"machine-2 or machine-3 is back. Current state: the data directory is damaged: a record of the log " +
 				"is torn (waiting for machine-2, machine-3)\n  hint: switch them on; the agent drops"},
 		"works again": {before: damaged(), fake: &fakeAgent{after: []control.Status{well}}, code: exit.Timeout,
 			err: "timed out after 300ms, and the data has not been moved to the archive: etcd runs with the data of this board\n" +

@@ -229,8 +229,8 @@ func (r *Rotator) enter(e bootstrap.Epoch, found profiles.Secret, only map[strin
 		return err
 	}
 	if r.coming = nil; e.Phase == bootstrap.PhaseAlone {
-		r.log.Info().Str("secret", e.Secret).Str("next", e.Coming()).Msg("the secret rotation has advanced on " +
-			"this board. No action is needed. The following values are fingerprints, not the secrets")
+		r.log.Info().Str("secret", e.Secret).Str("next", e.Coming()).Msg("this board has saved the progress of " +
+			"the secret rotation (secrets appear in the log only as fingerprints)")
 	}
 	return r.host.Use(r.Profile(), s.gossip())
 }
