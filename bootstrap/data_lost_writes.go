@@ -9,15 +9,6 @@ import (
 	"muster/internal/problem"
 )
 
-// Ledger is every board's record of the fleet's past: where a cluster's history branched, and which archive entries
-// hold writes that the running cluster lacks. Boards exchange ledgers, and any order of merges gives the same result.
-type Ledger struct {
-	Branches []Branch     `json:"branches,omitempty"`
-	Lost     []LostWrites `json:"lost_writes,omitempty"`
-	Rewinds  []Rewind     `json:"rewinds,omitempty"`
-	Orders   []LongOrder  `json:"orders,omitempty"`
-}
-
 // LostWrites is the result of comparing one archive entry with the running cluster.
 type LostWrites struct {
 	Board   string `json:"board"` // ID of the board that holds the entry
@@ -35,44 +26,6 @@ type LostWrites struct {
 	Seq int `json:"seq"`
 	// Sound is the Seq of the last comparison by a version after 0.2.0; see [LostWrites.Doubtful].
 	Sound int `json:"sound,omitempty"`
-}
-
-// Merge returns the union of two ledgers.
-func (l Ledger) Merge(o Ledger) Ledger {
-	lost := slices.Concat(l.Lost, o.Lost)
-	rank := func(w LostWrites) int {
-		if w.Settled {
-			return 1
-		}
-		return 0
-	}
-	slices.SortFunc(lost, func(a, b LostWrites) int {
-		return cmp.Or(cmp.Compare(a.Board, b.Board), cmp.Compare(a.Archive, b.Archive), rank(b)-rank(a), b.Seq-a.Seq,
-			b.Keys-a.Keys, b.Sound-a.Sound) // older agents drop Sound
-	})
-	lost = slices.CompactFunc(lost, func(a, b LostWrites) bool { return a.Board == b.Board && a.Archive == b.Archive })
-	return Ledger{mergeBranches(l.Branches, o.Branches), lost, mergeRewinds(l.Rewinds, o.Rewinds),
-		mergeOrders(l.Orders, o.Orders)}
-}
-
-// Equal reports whether two merged ledgers have the same contents.
-func (l Ledger) Equal(o Ledger) bool {
-	return slices.Equal(l.Branches, o.Branches) && slices.Equal(l.Lost, o.Lost) && slices.Equal(l.Rewinds, o.Rewinds) &&
-		slices.Equal(l.Orders, o.Orders)
-}
-
-// Open lists the reports that the owner has yet to deal with.
-func (l Ledger) Open() []LostWrites {
-	return slices.DeleteFunc(slices.Clone(l.Lost), func(w LostWrites) bool { return w.Settled })
-}
-
-// Report finds the report on an archive entry of a board.
-func (l Ledger) Report(board, archive string) (LostWrites, bool) {
-	i := slices.IndexFunc(l.Lost, func(w LostWrites) bool { return w.Board == board && w.Archive == archive })
-	if i < 0 {
-		return LostWrites{}, false
-	}
-	return l.Lost[i], true
 }
 
 // Suspicion is the reason to compare an archive entry with the running cluster.

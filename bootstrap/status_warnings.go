@@ -96,30 +96,3 @@ func withWarnings(s State, a Action) Action {
 	a.Why += ". Also note: " + strings.Join(wrong, ", and ")
 	return a
 }
-
-// shutOut warns if etcd's access control keeps the agents from repairing the cluster. Any member's report counts, so
-// standbys warn too. The member need not look healthy, because an unauthenticated agent may not even query its health.
-func shutOut(s State) []Warning {
-	out := s.Etcd.ShutOut
-	var withoutTLS, ids []string
-	for _, p := range s.Peers {
-		if p.ShutOut && p.Alive && p.Cluster != "" && p.Cluster == ownCluster(s) {
-			out = true
-			if strings.HasPrefix(p.PeerURL, "http://") {
-				withoutTLS, ids = append(withoutTLS, s.called(p.ID)), append(ids, p.ID)
-			}
-		}
-	}
-	if !out {
-		return nil
-	}
-	p := problem.Access.Found("etcd's access control is enabled and denies the agents access. They cannot add, " +
-		"replace or remove members, update addresses, or transfer leadership")
-	if strings.HasPrefix(s.Self.PeerURL, "http://") {
-		p = p.Because(problem.AccessWithoutTLS.Remedy())
-	} else if len(withoutTLS) > 0 {
-		slices.Sort(withoutTLS)
-		p = p.Because(problem.AccessPeersWithoutTLS.Remedy(strings.Join(withoutTLS, ", ")).At(ids...))
-	}
-	return Warn(p)
-}

@@ -72,38 +72,6 @@ func TestWarningsComeInOrder(t *testing.T) {
 	}
 }
 
-func TestShutOut(t *testing.T) {
-	refused := func(p *Peer) { p.ShutOut = true }
-	for _, row := range []struct {
-		name  string
-		state func() State
-		edit  func(*State)
-		want  string // part of it; "" none
-	}{
-		{"access control off, or the agents are root", voter, func(*State) {}, ""},
-		{"this board's agent is shut out", voter, func(s *State) { s.Etcd.ShutOut = true }, "grant-role root root"},
-		{"without TLS", voter, func(s *State) { s.Etcd.ShutOut, s.Self.PeerURL = true, "http://10.0.0.1:2380" },
-			"auth disable"},
-		{"another member's is", voter, func(s *State) { refused(s.peer("b")) }, "grant-role root root"},
-		{"only that member is without TLS", voter,
-			func(s *State) { refused(s.peer("b")); s.peer("b").PeerURL = "http://10.0.0.2:2380" }, "b, run `agent join"},
-		{"a board without TLS that is not shut out", voter,
-			func(s *State) { s.Etcd.ShutOut, s.peer("b").PeerURL = true, "http://10.0.0.2:2380" }, "grant-role root root"},
-		{"a standby says it too", seatedBoard, func(s *State) { refused(s.peer("b")) }, "grant-role root root"},
-		{"a member that may not be asked how it is", seatedBoard,
-			func(s *State) { refused(s.peer("b")); s.peer("b").Healthy = false }, "denies the agents access"},
-		{"a dead peer's word", voter, func(s *State) { refused(s.peer("b")); s.peer("b").Alive = false }, ""},
-		{"another cluster's", voter, func(s *State) { refused(s.peer("b")); s.peer("b").Cluster = "77" }, ""},
-	} {
-		s := row.state()
-		row.edit(&s)
-		got := inWords(shutOut(s))
-		if (got == "") != (row.want == "") || !strings.Contains(got, row.want) {
-			t.Errorf("%s: %q, want %q", row.name, got, row.want)
-		}
-	}
-}
-
 func TestAlarms(t *testing.T) {
 	alarmed := func(p *Peer) { p.Alarms = AlarmSpace }
 	for _, row := range []struct {

@@ -1,10 +1,7 @@
 package bootstrap
 
 import (
-	"cmp"
 	"fmt"
-	"slices"
-	"time"
 
 	"muster/internal/problem"
 )
@@ -16,18 +13,6 @@ type Seat struct {
 	Board  string `json:"Board"`
 	Life   string `json:"Life" badge:"l"`
 }
-
-// Timeouts of a learner.
-const (
-	// A learner is removed after this long without progress, if: the board it was added for is unknown; its board is
-	// gone; its etcd does not start; its log does not grow; it is receiving or opening a snapshot. Syncing one to a slow
-	// card shows no progress, and a learner of an older version shows none at all (2 GiB at 100 Mbit/s take 3 min).
-	stallUnclaimed = 5 * time.Second
-	stallGone      = 10 * time.Second
-	stallStart     = 30 * time.Second
-	stallLog       = time.Minute
-	stallSnapshot  = 10 * time.Minute
-)
 
 // reconcileSeats runs on the leader and returns the next membership change, or false if none is needed. It makes one
 // change at a time, and none while a voter is down, except to remove that voter.
@@ -78,105 +63,6 @@ func Offer(s State) Seat {
 		return Seat{}
 	}
 	return s.Seat
-}
-
-// reconcileLearner completes the membership change in progress: it promotes or removes the learner.
-func reconcileLearner(s State, l *Member) Action {
-	p, voters := progress(s, l.ID), s.Cluster.voters()
-	low, high := voterBounds(s)
-	wait := Action{Do: Wait, Row: SeatPromote, WaitsFor: []string{nameOf(s, l)}, Again: recheckInterval,
-		Why: fmt.Sprintf("learner %s %s", nameOf(s, l), s.CatchingUp[l.ID].CatchUp)}
-	if why := stalled(s, l); why != "" {
-		if a, ok := remove(s, SeatStalled, l, fmt.Sprintf("removing learner %s, because %s", nameOf(s, l), why)); ok {
-			a.Board = boardOf(s, l.ID)
-			return a
-		}
-	}
-	if !p.InSync || !p.Active || s.copies(l.ID) {
-		return wait
-	}
-	moves := takesOver(s, l)
-	if memberPeer(s, l.ID) == nil && s.outdoneLong() && seated(s) && len(silent(s, "")) == 0 {
-		// Raft can be faster than gossip, and only the badge shows whether this learner takes over a seat.
-		wait.Why = fmt.Sprintf("learner %s is in sync. Waiting for its agent to confirm that it has joined", nameOf(s, l))
-		return wait
-	}
-	if voters >= high && targetStable(s) && !moves {
-		if a, ok := remove(s, SeatSurplus, l, fmt.Sprintf("removing learner %s, because the cluster already has "+
-			"enough voters",
-			nameOf(s, l))); ok {
-			return a
-		}
-	}
-	switch {
-	case causesRefusals(s, s.possibleNeed(), memberMemory(s, l.ID)):
-		wait.Why = fmt.Sprintf("learner %s is in sync. Checking that it has enough memory for the data before promoting it",
-			nameOf(s, l))
-		return wait
-	case voters >= low && !moves && len(silent(s, "")) == 0:
-		wait.Why = fmt.Sprintf("learner %s is in sync. If it is still needed, it will be promoted once `voters` is "+
-			"the same in all profiles", nameOf(s, l))
-		return wait
-	case restarts(s, l.ID):
-		wait.Why = fmt.Sprintf("learner %s is in sync, but its etcd needs to restart before it becomes a voter. The "+
-			"restart is automatic", nameOf(s, l))
-		return wait
-	case len(silent(s, "")) == 0:
-		return Action{Do: Promote, Row: SeatPromote, Why: fmt.Sprintf("learner %s is in sync. Promoting it to voter",
-			nameOf(s, l)),
-			Target: l.ID, Members: s.Cluster.Members, Again: recheckInterval}
-	default:
-		if m := overdueVoter(s); m != nil && lowChurn(s, boardOf(s, m.ID)) {
-			if a, ok := replace(s, m); ok {
-				return a
-			}
-		}
-	}
-	wait.Why = fmt.Sprintf("learner %s is in sync, but will not be promoted until all voters respond. The promotion "+
-		"is then automatic", nameOf(s, l))
-	wait.WaitsFor = silent(s, "")
-	return wait
-}
-
-// restarts reports whether a member's board has a restart pending.
-func restarts(s State, member string) bool {
-	p := memberPeer(s, member)
-	return p != nil && p.Alive && p.Restarts
-}
-
-// stalled returns why a learner must be removed, or "".
-func stalled(s State, l *Member) string {
-	p, idle := progress(s, l.ID), s.Now.Sub(s.Learning.Since)
-	if s.Learning.Member != l.ID {
-		return ""
-	}
-	// A busy link or card makes a learner miss heartbeats now and then.
-	unheard := s.Now.Sub(later(s.Learning.Since, s.Learning.Heard))
-	host, known := hostOf(s, l.ID)
-	board := peerByID(s.Peers, host.Board)
-	claimed := board != nil && board.Alive && board.Member == l.ID
-	switch {
-	case known && board != nil && board.Alive && !claimed && !s.doubled(host.Board) && board.Life != host.Life:
-		return "its board's disk was replaced or erased"
-	case known && board != nil && board.Alive && !claimed && !s.doubled(host.Board) && !p.Active &&
-		board.PeerURL != l.PeerURL:
-		return "its board's address has changed"
-	case causesRefusals(s, s.seatNeed(), memberMemory(s, l.ID)):
-		return "its board has too little memory for the data"
-	case s.catchesUp(l.ID) && s.Learning.Copies < maxCopies:
-		return ""
-	case !known && !l.Started && !p.Active && idle >= stallUnclaimed:
-		return "it does not belong to any known board"
-	case !p.Active && (board == nil || !board.Alive) && unheard >= stallGone:
-		return "its board is offline"
-	case !p.Active && unheard >= stallStart:
-		return "its etcd did not start"
-	case p.Active && !p.InSync && !p.Snapshot && idle >= stallLog:
-		return "it is not catching up"
-	case p.Active && !p.InSync && idle >= stallSnapshot:
-		return "it did not receive the leader's snapshot in time"
-	}
-	return ""
 }
 
 // remove removes a member if that is safe. A responsive member is removed only while all voters respond. A silent one
@@ -256,71 +142,6 @@ func add(s State, seats int) (Action, bool) {
 	return Action{Do: Add, Row: SeatAdd, Why: fmt.Sprintf("%s. Adding %s, first as a learner, once all voters have "+
 		"been connected for 5s", seatsTaken(voters, seats), p.Name),
 		Board: p.ID, Life: p.Life, PeerURL: p.PeerURL, Members: s.Cluster.Members, Again: recheckInterval}, true
-}
-
-// Back-off for a board that failed to take a seat: restFirst, doubling with each failure up to restMax.
-const (
-	restFirst = time.Minute
-	restMax   = 30 * time.Minute
-)
-
-// standbys returns the boards that could take a seat, the best candidate first.
-func standbys(s State) []Peer { return largeEnough(s, standbysOfAnySize(s)) }
-
-// largeEnough drops the boards whose seat would, or might, make the cluster refuse writes.
-func largeEnough(s State, boards []Peer) []Peer {
-	need := s.possibleNeed()
-	return slices.DeleteFunc(boards, func(p Peer) bool { return tooSmall(s, p) || causesRefusals(s, need, p.MemoryMiB) })
-}
-
-func standbysOfAnySize(s State) []Peer {
-	if s.Etcd.Downgrading {
-		return nil
-	}
-	var able []Peer
-	goes, epochs := overdueVoter(s), s.memberEpochs()
-	cluster := clusterEtcd(s, goes)
-	for _, p := range s.Peers {
-		// A member that is about to be removed may still be listed at the standby's address.
-		taken := slices.ContainsFunc(s.Cluster.Members,
-			func(m Member) bool { return m.PeerURL == p.PeerURL && (goes == nil || m.ID != goes.ID) })
-		ours := p.Plan == "" || s.Plan == nil || ownPlan(s, p.Plan)
-		// Members with and without TLS do not reach each other.
-		ours = ours && (s.Self.PeerURL == "" || tlsOf(p.PeerURL) == tlsOf(s.Self.PeerURL))
-		if p.Alive && p.Role == "standby" && !p.Data && p.Life != "" && p.PeerURL != "" && !taken && ours &&
-			p.Vote != VoteNever && !resting(s, p.ID) && s.Secret.follows(p.ID) && understood(p.Epoch, epochs) &&
-			cluster.admits(p.Etcd) {
-			able = append(able, p)
-		}
-	}
-	sortStandbys(s, rankingOf(s).vacated(""), able)
-	return able
-}
-
-// sortStandbys passes over a board with tight memory, because a seat would not move there either.
-func sortStandbys(s State, r ranking, able []Peer) {
-	slices.SortStableFunc(able, func(a, b Peer) int {
-		return cmp.Or(trueLast(r.small(a), r.small(b)), trueLast(s.flaps(a.ID), s.flaps(b.ID)),
-			s.Tried[a.ID].At.Compare(s.Tried[b.ID].At), cmp.Compare(r.fit(a), r.fit(b)), r.suited(a, b))
-	})
-}
-
-// ownPlan reports whether digest belongs to this board's plan. The first release drops the plan's ballot. A board that
-// got its plan from that release can recognise the full plan's digest only on the badges of its cluster's members.
-func ownPlan(s State, digest string) bool {
-	if digest == s.Plan.Digest() || digest == s.Plan.WithoutBallot().Digest() {
-		return true
-	}
-	return s.Plan.Ballot.IsZero() && slices.ContainsFunc(s.Peers, func(p Peer) bool {
-		return p.Plan == digest && p.runs() && p.Cluster == ownCluster(s)
-	})
-}
-
-// resting reports whether a board is in back-off after failing to take a seat. Without it, a card that is too small or
-// a port that is taken would cause an endless loop.
-func resting(s State, board string) bool {
-	t := s.Tried[board]
-	return t.Times > 0 && s.Now.Sub(t.At) < min(restFirst<<min(t.Times-1, 10), restMax)
 }
 
 // openSeats describes, on the leader, the membership changes that are pending and what they wait for.

@@ -97,17 +97,6 @@ func missedVoter(s State, m *Member) (text string, after time.Duration) {
 	return "", 0
 }
 
-// NotVoting describes each voter whose board is on but which raft does not hear. Only the leader knows.
-func NotVoting(s State) []string {
-	var all []string
-	for i, m := range s.Cluster.Members {
-		if text, _ := missedVoter(s, &s.Cluster.Members[i]); text != "" && s.Unseen[m.ID].IsZero() {
-			all = append(all, text)
-		}
-	}
-	return all
-}
-
 // watchSeats tracks boards that come and go and, on the leader, since when each member is unseen (see memberSeen) or
 // silent. replace_after counts from those times.
 func (s State) watchSeats(prev State) State {

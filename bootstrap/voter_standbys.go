@@ -1,0 +1,72 @@
+package bootstrap
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// Back-off for a board that failed to take a seat: restFirst, doubling with each failure up to restMax.
+const (
+	restFirst = time.Minute
+	restMax   = 30 * time.Minute
+)
+
+// standbys returns the boards that could take a seat, the best candidate first.
+func standbys(s State) []Peer { return largeEnough(s, standbysOfAnySize(s)) }
+
+// largeEnough drops the boards whose seat would, or might, make the cluster refuse writes.
+func largeEnough(s State, boards []Peer) []Peer {
+	need := s.possibleNeed()
+	return slices.DeleteFunc(boards, func(p Peer) bool { return tooSmall(s, p) || causesRefusals(s, need, p.MemoryMiB) })
+}
+
+func standbysOfAnySize(s State) []Peer {
+	if s.Etcd.Downgrading {
+		return nil
+	}
+	var able []Peer
+	goes, epochs := overdueVoter(s), s.memberEpochs()
+	cluster := clusterEtcd(s, goes)
+	for _, p := range s.Peers {
+		// A member that is about to be removed may still be listed at the standby's address.
+		taken := slices.ContainsFunc(s.Cluster.Members,
+			func(m Member) bool { return m.PeerURL == p.PeerURL && (goes == nil || m.ID != goes.ID) })
+		ours := p.Plan == "" || s.Plan == nil || ownPlan(s, p.Plan)
+		// Members with and without TLS do not reach each other.
+		ours = ours && (s.Self.PeerURL == "" || tlsOf(p.PeerURL) == tlsOf(s.Self.PeerURL))
+		if p.Alive && p.Role == "standby" && !p.Data && p.Life != "" && p.PeerURL != "" && !taken && ours &&
+			p.Vote != VoteNever && !resting(s, p.ID) && s.Secret.follows(p.ID) && understood(p.Epoch, epochs) &&
+			cluster.admits(p.Etcd) {
+			able = append(able, p)
+		}
+	}
+	sortStandbys(s, rankingOf(s).vacated(""), able)
+	return able
+}
+
+// sortStandbys passes over a board with tight memory, because a seat would not move there either.
+func sortStandbys(s State, r ranking, able []Peer) {
+	slices.SortStableFunc(able, func(a, b Peer) int {
+		return cmp.Or(trueLast(r.small(a), r.small(b)), trueLast(s.flaps(a.ID), s.flaps(b.ID)),
+			s.Tried[a.ID].At.Compare(s.Tried[b.ID].At), cmp.Compare(r.fit(a), r.fit(b)), r.suited(a, b))
+	})
+}
+
+// ownPlan reports whether digest belongs to this board's plan. The first release drops the plan's ballot. A board that
+// got its plan from that release can recognise the full plan's digest only on the badges of its cluster's members.
+func ownPlan(s State, digest string) bool {
+	if digest == s.Plan.Digest() || digest == s.Plan.WithoutBallot().Digest() {
+		return true
+	}
+	return s.Plan.Ballot.IsZero() && slices.ContainsFunc(s.Peers, func(p Peer) bool {
+		return p.Plan == digest && p.runs() && p.Cluster == ownCluster(s)
+	})
+}
+
+// resting reports whether a board is in back-off after failing to take a seat. Without it, a card that is too small or
+// a port that is taken would cause an endless loop.
+func resting(s State, board string) bool {
+	t := s.Tried[board]
+	return t.Times > 0 && s.Now.Sub(t.At) < min(restFirst<<min(t.Times-1, 10), restMax)
+}
