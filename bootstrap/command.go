@@ -164,13 +164,13 @@ func leaveProblem(s State) problem.Problem {
 	case s.Disk.State == DiskEmpty && s.Plan == nil && s.Founding.Promised != "":
 		return problem.OrderRefused.Found("the cluster is still being created, and this board may be chosen as an " +
 			"initial member. Try again once the cluster is running")
-	case s.Disk.State == DiskEmpty && s.Plan != nil && namesMe(s) && !s.Cluster.known(s.Now):
+	case s.Disk.State == DiskEmpty && s.Plan != nil && planNamesMe(s) && !s.Cluster.known(s.Now):
 		return problem.OrderRefused.Found("this board was chosen as an initial member, and the new cluster does not " +
 			"have a quorum without it yet. Try again once the cluster is running")
 	case s.Disk.State == DiskEmpty:
 		return problem.Problem{}
 	}
-	m := listed(s.Cluster.Members, s.Disk.Member)
+	m := findMember(s.Cluster.Members, s.Disk.Member)
 	switch {
 	case !s.Cluster.known(s.Now):
 		return problem.OrderRefused.Found("no quorum is reachable, so Muster cannot check that it is safe to remove " +
@@ -180,8 +180,8 @@ func leaveProblem(s State) problem.Problem {
 	case s.Cluster.voters() == 1:
 		return problem.OrderRefused.Found("this board is the only voter, so the cluster's data would be lost if it " +
 			"left. It can leave once other boards have become voters")
-	case len(unwell(s)) > 0:
-		return problem.VotersUnwell.Refuses(strings.Join(unwell(s), ", ") + noQuorumWithout)
+	case len(unhealthyVoters(s)) > 0:
+		return problem.VotersUnwell.Refuses(strings.Join(unhealthyVoters(s), ", ") + noQuorumWithout)
 	}
 	if why := apartWithout(s, s.Disk.Member, s.Cluster.voters()-1); why != "" {
 		return problem.BetweenOtherVoters.Refuses(why + noQuorumWithout)
@@ -197,9 +197,10 @@ func yieldProblem(s State) problem.Problem {
 		return problem.YieldUseless.Refuses("`agent yield` cannot fix this board's problem")
 	case s.Disk.State == DiskEmpty && s.Disk.Intent.Do == "" && !s.Disk.Born && s.Row != TwoClusters:
 		return problem.OrderRefused.Found("there is no data on this board to discard")
-	case s.Etcd.Proc == ProcRunning && rival(s) == nil && !s.Cluster.Fenced && s.Etcd.Quorum == QuorumHeld:
+	case s.Etcd.Proc == ProcRunning && otherClusterPeer(s) == nil && !s.Cluster.Fenced && s.Etcd.Quorum == QuorumHeld:
 		return problem.LeaveInstead.Refuses("this board is a working member of a cluster that has a quorum")
-	case s.Etcd.Proc == ProcRunning && rival(s) == nil && !s.Cluster.Fenced && !lacksData(s.Etcd.Learner, s.Disk.Log):
+	case s.Etcd.Proc == ProcRunning && otherClusterPeer(s) == nil && !s.Cluster.Fenced &&
+		!lacksData(s.Etcd.Learner, s.Disk.Log):
 		return problem.OrderRefused.Found("etcd on this board is waiting for a quorum, and discarding its data would " +
 			"not restore the quorum. Bring the other voters back instead")
 	}

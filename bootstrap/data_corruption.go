@@ -22,33 +22,34 @@ func corruptAlarm(s State) []Warning {
 		": members have different data, and etcd refuses all writes"))
 }
 
-func alarmed(e Etcd) bool { return e.Proc == ProcRunning && e.Alarms&AlarmCorrupt != 0 }
+func hasCorruptAlarm(e Etcd) bool { return e.Proc == ProcRunning && e.Alarms&AlarmCorrupt != 0 }
 
-// isOdd reports whether this board has read that a majority of the voters agrees on another hash than its member's.
-func isOdd(s State) bool {
+// inHashMinority reports whether this board has read that a majority of the voters agrees on another hash than its
+// member's.
+func inHashMinority(s State) bool {
 	return s.Comparison.recent(s.Now) && slices.Contains(s.Comparison.verdict().Odd, s.Disk.Member)
 }
 
-// odd handles data that a majority of the voters contradicts, by the agent's comparison or by etcd's after its start.
-// The member stops at once, so that it serves no wrong values and the alarm can be cleared. The leader's agent then
-// replaces it like any member whose board is back with an empty disk.
-func odd(s State) Action {
+// decideCorrupt handles data that a majority of the voters contradicts, by the agent's comparison or by etcd's after
+// its start. The member stops at once, so that it serves no wrong values and the alarm can be cleared. The leader's
+// agent then replaces it like any member whose board is back with an empty disk.
+func decideCorrupt(s State) Action {
 	say := "this board's data differs from the data on a majority of the voters"
-	if isOdd(s) {
-		say += " (" + sideBySide(s) + ")"
+	if inHashMinority(s) {
+		say += " (" + describeHashes(s) + ")"
 	} else {
 		say += ": " + s.Etcd.LastWords
 	}
 	if s.Etcd.Proc != ProcStopped && s.Etcd.Proc != ProcBackoff {
 		return archiveData(s, Corrupt, say)
 	}
-	if by, _ := outvoted(s); len(by) > 0 {
+	if by, _ := winningFork(s); len(by) > 0 {
 		// The other side of a fork has other hashes too, and its row reports the lost writes.
-		a, _ := fork(s, Corrupt)
+		a, _ := checkFork(s, Corrupt)
 		return a
 	}
 	switch {
-	case withoutMe(s):
+	case quorumWithoutMe(s):
 		return archiveData(s, Corrupt, say)
 	case s.Order != OrderYield && s.Now.Sub(s.Etcd.Ended) < corruptPatience:
 		return Action{Do: Wait, Row: Corrupt, Why: say + ". Asking the cluster whether this board's data is still needed",
@@ -70,7 +71,8 @@ func underAlarm(s State) Action {
 	}
 	t := c.verdict()
 	if t.Agree == nil {
-		return unresolved(s, say+", and there is no majority of voters with the same data hash ("+sideBySide(s)+")",
+		return awaitCorruptRepair(s,
+			say+", and there is no majority of voters with the same data hash ("+describeHashes(s)+")",
 			problem.ChooseData.Remedy(),
 			"a majority")
 	}
@@ -81,8 +83,9 @@ func underAlarm(s State) Action {
 			"board's data matches the majority, so etcd is restarting to discard the outdated hash"}
 	}
 	if names := stillServing(s, t); len(names) > 0 {
-		return unresolved(s, fmt.Sprintf("%s. A majority of the voters have the same data (%s). The alarm stays "+
-			"active until etcd on %s stops or reports the same hash", say, sideBySide(s), someOf(names)),
+		return awaitCorruptRepair(s, fmt.Sprintf(
+			"%s. A majority of the voters have the same data (%s). The alarm stays "+
+				"active until etcd on %s stops or reports the same hash", say, describeHashes(s), someOf(names)),
 			problem.MemberDiffers.Remedy(someOf(names)).At(s.idsOf(names...)...), names...)
 	}
 	if !s.Etcd.Leader {
@@ -92,7 +95,7 @@ func underAlarm(s State) Action {
 	}
 	return Action{Do: ClearCorrupt, Row: Corrupt, Target: s.Etcd.AlarmOf, Members: s.Cluster.Members,
 		Again: recheckInterval, Why: say + raisedFor(s, s.Etcd.AlarmOf) +
-			". A majority of the voters have the same data (" + sideBySide(s) +
+			". A majority of the voters have the same data (" + describeHashes(s) +
 			") and no member with different data is running. Clearing the alarm"}
 }
 
@@ -107,7 +110,7 @@ func stillServing(s State, t Tally) []string {
 		if agrees || m.Learner && !slices.Contains(t.Odd, m.ID) || lostMember(s, m.ID) {
 			continue
 		}
-		if memberRuns(s, m.ID) || s.Etcd.Leader && !reported(s, m.ID) {
+		if memberRuns(s, m.ID) || s.Etcd.Leader && !hasProgress(s, m.ID) {
 			names = append(names, nameOf(s, &s.Cluster.Members[i]))
 		}
 	}
@@ -120,7 +123,7 @@ func memberRuns(s State, member string) bool {
 	if member == s.Disk.Member {
 		return s.Etcd.Proc == ProcRunning && !s.Disk.Hangs
 	}
-	if s.Etcd.Leader && reported(s, member) {
+	if s.Etcd.Leader && hasProgress(s, member) {
 		return progress(s, member).Active
 	}
 	leaderless := s.Etcd.Proc == ProcRunning && s.Etcd.Quorum == QuorumLost || s.Warns("quorum")
@@ -132,8 +135,8 @@ func memberRuns(s State, member string) bool {
 	return false
 }
 
-// unresolved waits for corruptPatience, because a voter may only be restarting, and then holds.
-func unresolved(s State, say string, hint problem.Remedy, waitsFor ...string) Action {
+// awaitCorruptRepair waits for corruptPatience, because a voter may only be restarting, and then blocks the board.
+func awaitCorruptRepair(s State, say string, hint problem.Remedy, waitsFor ...string) Action {
 	a := Action{Do: Wait, Row: Corrupt, Why: say, WaitsFor: waitsFor, Again: recheckInterval}.advise(hint)
 	if lasts(s.Alarmed, s.Now, corruptPatience) {
 		a.Do, a.Again = Hold, time.Second
@@ -141,8 +144,8 @@ func unresolved(s State, say string, hint problem.Remedy, waitsFor ...string) Ac
 	return a
 }
 
-// sideBySide describes the comparison: which members have which hash, and which did not answer.
-func sideBySide(s State) string {
+// describeHashes describes the comparison: which members have which hash, and which did not answer.
+func describeHashes(s State) string {
 	c := s.Comparison
 	hashes := c.Present
 	if len(c.verdict().Odd) > 0 && !CountHashes(c.Present, c.Members).Differ {
@@ -155,7 +158,7 @@ func sideBySide(s State) string {
 		}
 		var names []string
 		for _, o := range hashes {
-			if m := listed(c.Members, o.Member); m != nil && h.equals(o) {
+			if m := findMember(c.Members, o.Member); m != nil && h.equals(o) {
 				names = append(names, nameOf(s, m))
 			}
 		}

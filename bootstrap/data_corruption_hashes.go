@@ -42,7 +42,7 @@ func CountHashes(hashes []Hash, members []Member) Tally {
 		var same, other []string
 		votes := 0
 		for _, o := range hashes {
-			switch m := listed(members, o.Member); {
+			switch m := findMember(members, o.Member); {
 			case m == nil:
 			case h.contradicts(o):
 				other = append(other, o.Member)
@@ -92,7 +92,7 @@ func (c Comparison) recent(now time.Time) bool {
 // ToCompare returns the members whose hashes this board must read, or nil. Hashing reads a whole database, so it is
 // done only under the CORRUPT alarm.
 func ToCompare(s State) []Member {
-	if !alarmed(s.Etcd) || isOdd(s) || !s.Cluster.known(s.Now) || s.Cluster.ID != s.Disk.Cluster {
+	if !hasCorruptAlarm(s.Etcd) || inHashMinority(s) || !s.Cluster.known(s.Now) || s.Cluster.ID != s.Disk.Cluster {
 		return nil
 	}
 	return ListeningAt(s.Cluster.Members, s.Disk.Member, s.Etcd.PeerURL)

@@ -8,15 +8,15 @@ import (
 	"muster/internal/problem"
 )
 
-// damaged handles data that etcd cannot use. The data is archived only if the other voters hold the quorum.
-func damaged(s State, why string) Action {
-	return archiveIf(s, Damaged, withoutMe(s), "the data directory is damaged: "+orUnknown(why), damageRemedy(s))
+// decideDamaged handles data that etcd cannot use. The data is archived only if the other voters hold the quorum.
+func decideDamaged(s State, why string) Action {
+	return archiveIf(s, Damaged, quorumWithoutMe(s), "the data directory is damaged: "+orUnknown(why), damageRemedy(s))
 }
 
 // damageRemedy is for damaged data that no quorum of the other voters replaces.
 func damageRemedy(s State) problem.Remedy {
 	switch {
-	case electorateOf(s).voters == 1 && singleVoter(s):
+	case tallyVoters(s).voters == 1 && singleVoter(s):
 		return problem.OnlyVoterDamaged.Remedy()
 	case otherVotersOn(s):
 		return problem.VotersDamaged.Remedy()
@@ -26,7 +26,7 @@ func damageRemedy(s State) problem.Remedy {
 
 // otherVotersOn reports whether other voters are known, and none of their boards is off.
 func otherVotersOn(s State) bool {
-	if e := electorateOf(s); e.voters > 0 {
+	if e := tallyVoters(s); e.voters > 0 {
 		return e.voters > 1 && e.off == 0
 	}
 	// The member list has gone with the data.
@@ -50,9 +50,9 @@ func goneRemedy(s State) problem.Remedy {
 	return byVoters(s, orYield(problem.DataGone.Remedy()), problem.DataGoneVotersOn.Remedy())
 }
 
-// lost handles a board whose member has run before and whose data is gone.
-func lost(s State) Action {
-	return archiveIf(s, Damaged, withoutMe(s),
+// decideDataMissing handles a board whose member has run before and whose data is gone.
+func decideDataMissing(s State) Action {
+	return archiveIf(s, Damaged, quorumWithoutMe(s),
 		"etcd has run on this board before, but its data directory is missing", goneRemedy(s))
 }
 
@@ -68,8 +68,9 @@ func logPositions(s State) string {
 	return strings.Join(parts, ", ")
 }
 
-// conflicting holds a log with committed entries that the other members lack, until the owner has chosen a side.
-func conflicting(s State) Action {
+// holdConflictingLog blocks a board whose log has committed entries that the other members lack, until the operator has
+// chosen a side.
+func holdConflictingLog(s State) Action {
 	a := awaitYield(s, Damaged, "this board's raft log has committed entries that the other members do not have. One "+
 		"side has lost writes, and this board may have the correct data. etcd reported: "+s.Etcd.LastWords,
 		orYield(problem.LogsConflict.Remedy(logPositions(s))))

@@ -22,9 +22,9 @@ func holderNames(all []logHolder) string {
 	return someOf(names)
 }
 
-// outvoted returns the boards on the other side of a fork if this member must give way to them. It need not if its own
-// side can form a quorum and the other side has none. serving reports whether the other side has a quorum.
-func outvoted(s State) (by []logHolder, serving bool) {
+// winningFork returns the boards on the other side of a fork if their history wins. This member's side wins if it can
+// form a quorum and the other side has none. serving reports whether the other side has a quorum.
+func winningFork(s State) (by []logHolder, serving bool) {
 	same, forked, unknown := byHistory(s)
 	if s.Etcd.Fault == FaultUnverified && s.Now.Sub(s.Etcd.Ended) >= unverifiedFor {
 		// The start of the leader's era is unknown. Archiving this data and rejoining is safe either way.
@@ -38,7 +38,7 @@ func outvoted(s State) (by []logHolder, serving bool) {
 	}
 	members, votes := storedMembers(s), 1
 	for _, h := range same {
-		if m := listed(members, h.Member); m != nil && !m.Learner {
+		if m := findMember(members, h.Member); m != nil && !m.Learner {
 			votes++
 		}
 	}
@@ -54,11 +54,11 @@ func forkWhy(s State, by []logHolder) string {
 		s.Disk.History.Commit, holderNames(by))
 }
 
-// fork checks a stopped member's log against the history of the other members. It returns false if the member can
+// checkFork checks a stopped member's log against the history of the other members. It returns false if the member can
 // start.
-func fork(s State, row Row) (Action, bool) {
-	if by, serving := outvoted(s); len(by) > 0 {
-		return archiveIf(s, Forked, serving && withoutMe(s), forkWhy(s, by),
+func checkFork(s State, row Row) (Action, bool) {
+	if by, serving := winningFork(s); len(by) > 0 {
+		return archiveIf(s, Forked, serving && quorumWithoutMe(s), forkWhy(s, by),
 			orYield(byVoters(s, problem.LogForked.Remedy(), problem.LogForkedVotersOn.Remedy()))), true
 	}
 	if a, ok := deferToHolder(s, row); ok {
@@ -91,7 +91,7 @@ func eraUnopened(s State) bool {
 // members could elect each other, so fewer than a majority of them start until that member leads.
 func deferToHolder(s State, row Row) (Action, bool) {
 	same, _, _ := byHistory(s)
-	if len(same) == 0 || withoutMe(s) || slices.ContainsFunc(same, serves) {
+	if len(same) == 0 || quorumWithoutMe(s) || slices.ContainsFunc(same, serves) {
 		return Action{}, false
 	}
 	holder := slices.MaxFunc(same, func(a, b logHolder) int {
@@ -99,7 +99,7 @@ func deferToHolder(s State, row Row) (Action, bool) {
 	})
 	top, members, ahead := holder.history.Commit, knownMembers(s), 0
 	for _, h := range same {
-		if m := listed(members, h.Member); m != nil && !m.Learner && top.Newer(h.history.Last) &&
+		if m := findMember(members, h.Member); m != nil && !m.Learner && top.Newer(h.history.Last) &&
 			(h.runs() || h.Member < s.Disk.Member && StandingOf(h.Peer) != Wrong) {
 			ahead++
 		}
@@ -120,7 +120,7 @@ func forkedRunning(s State) (Action, bool) {
 	if s.Etcd.Quorum != QuorumLost {
 		return Action{}, false
 	}
-	by, _ := outvoted(s)
+	by, _ := winningFork(s)
 	if len(by) == 0 {
 		return Action{}, false
 	}
@@ -240,7 +240,7 @@ func (h logHolder) continues(s State) bool {
 
 // erasOf computes Action.Eras for a start from existing data.
 func erasOf(s State) Eras {
-	e := Eras{Skip: s.mayBeOlder() && unwitnessed(s)}
+	e := Eras{Skip: s.mayBeOutdated() && unwitnessed(s)}
 	if !s.Disk.History.Commit.known() {
 		return e
 	}
@@ -253,7 +253,7 @@ func erasOf(s State) Eras {
 	slices.Sort(e.Trusted)
 	e.Trusted = slices.Compact(e.Trusted)
 	// A member that could not lead in a foreign era needs one of its own, or every election would end the same way.
-	e.Skip = e.Skip || s.Etcd.Fault == FaultUnverified && !withoutMe(s) &&
+	e.Skip = e.Skip || s.Etcd.Fault == FaultUnverified && !quorumWithoutMe(s) &&
 		!slices.Contains(e.Trusted, Era(s.Disk.Log.Term))
 	return e
 }
@@ -269,7 +269,7 @@ func dropsUnsureWrites(s State) bool {
 // unwitnessed reports whether this member, if its disk was rolled back, could join a majority that lacks committed
 // entries. That is so if a voter has not reported its log, or has committed entries that a majority lacks.
 func unwitnessed(s State) bool {
-	if withoutMe(s) {
+	if quorumWithoutMe(s) {
 		return false
 	}
 	members := knownMembers(s)

@@ -37,7 +37,8 @@ type Branch struct {
 	From Mark `json:"from,omitzero"`
 	// Revision is a lower bound on the cluster's revision at From; 0: unknown.
 	Revision int64 `json:"revision,omitempty"`
-	// Committed is set if a recovery has kept writes that were not known to be committed. It is the revision before them.
+	// Committed is set if a recovery has kept writes that were not known to be committed. It is the revision before
+	// them.
 	Committed int64 `json:"committed,omitempty"`
 	// Source is the snapshot that the cluster was made from, if the plan does not name the snapshot's cluster.
 	Source Sighting `json:"source,omitzero"`

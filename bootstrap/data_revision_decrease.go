@@ -63,8 +63,8 @@ func (l Ledger) RewindsSettled() (news Ledger) {
 	return news
 }
 
-// Rewound returns the news of a rewind that this board has found, if any. Two other reports account for rewinds: a fork,
-// whose archive still has the writes, and a corrupt member, which answers with a revision of its own.
+// Rewound returns the news of a rewind that this board has found, if any. Two other reports account for rewinds: a
+// fork, whose archive still has the writes, and a corrupt member, which answers with a revision of its own.
 func Rewound(s State, found Rewind) (news Ledger) {
 	if found != (Rewind{}) {
 		news.Rewinds = []Rewind{found}
@@ -76,8 +76,9 @@ func Rewound(s State, found Rewind) (news Ledger) {
 	return news
 }
 
-// forgottenWrites warns of the open rewinds of this board's cluster as one, since each witness has seen another revision.
-func forgottenWrites(s State) []Warning {
+// revisionDecreaseWarning warns of the open rewinds of this board's cluster as one, since each witness has seen another
+// revision.
+func revisionDecreaseWarning(s State) []Warning {
 	var all Rewind
 	for _, r := range s.Ledger.Rewinds {
 		if r.Settled || r.Cluster != ownCluster(s) {

@@ -59,7 +59,7 @@ func TestTheWarningOfForgottenWrites(t *testing.T) {
 		if !s.Ledger.Equal(backward) {
 			t.Errorf("%s: the order of merges matters: %+v, %+v", name, s.Ledger, backward)
 		}
-		got := forgottenWrites(s)
+		got := revisionDecreaseWarning(s)
 		if c.want == "" && len(got) > 0 || c.want != "" && (len(got) != 1 || !strings.Contains(got[0].Text, c.want)) {
 			t.Errorf("%s: got %+v, want %q", name, got, c.want)
 		}

@@ -9,7 +9,7 @@ import (
 // Decide returns the one action that a board takes next. It is pure. The first matching case wins, and the cases are
 // ordered so that safety comes before progress.
 func Decide(s State) Action {
-	a := withRotation(s, withRestart(s, besideNewer(s, onBadDisk(s, decide(s)))))
+	a := withRotation(s, withRestart(s, withVersionGuard(s, onBadDisk(s, decide(s)))))
 	if s.Failed != "" && cmp.Or(s.FailedChange, a.Do) == a.Do && (a.Do != Wait && a.Do != Hold || a.Row == FoundAgreeing) {
 		a.Why += ". The last attempt failed: " + s.Failed
 		switch {
@@ -42,35 +42,35 @@ func decide(s State) Action {
 	case s.Want.Cluster == "":
 		return noProfile(s)
 	case s.Disk.State == DiskUnknown:
-		return unreadable(s)
+		return decideUnreadable(s)
 	case s.Disk.Intent.Do == IntentSetAside:
 		return resume(s)
 	case s.Order == OrderClaim && !StillLooks(s) && ClaimRefusal(s) == "":
 		return claim()
 	case s.Disk.Hardware == MatchOther:
-		return copied(s)
+		return decideCopiedDisk(s)
 	case s.Disk.Hardware == MatchLikely:
-		return recognising(s)
+		return awaitIdentityCheck(s)
 	case s.Disk.Hardware == MatchUnknown:
-		return unrecognised(s)
+		return awaitFingerprint(s)
 	case s.Disk.Signature == MatchOther && s.Disk.State != DiskEmpty:
-		return foreign(s)
+		return decideForeignData(s)
 	case s.Disk.Signature == MatchUnknown && s.Disk.State == DiskMember:
-		return unmarked(s)
-	case s.twinConfirmed():
-		return besideTwin(s)
+		return decideUnownedData(s)
+	case s.duplicateConfirmed():
+		return holdDuplicateID(s)
 	case s.Disk.Intent.Do == IntentLeave && (s.Disk.State == DiskEmpty || s.Disk.State == DiskUnborn):
 		return archiveData(s, Leave, "this board is leaving the cluster as requested")
 	case s.Disk.Intent.Do == IntentLeft:
-		return left(s)
+		return decideLeft(s)
 	case s.Order == OrderLeave:
 		return Action{Do: Pledge, Row: Leave, Why: "this board was asked to leave the cluster",
 			Intent: Intent{Do: IntentLeave},
 			Again:  recheckInterval}
 	case s.Order == OrderRecover && RecoverRefusal(s) == "":
-		return pledgeRecovery(s, s.From, s.Replace && clusterSeen(s))
-	case fillsEmpty(s):
-		return pledgeRecovery(s, s.RestoreFile.Path, false)
+		return beginRecovery(s, s.From, s.Replace && clusterSeen(s))
+	case restoresLate(s):
+		return beginRecovery(s, s.RestoreFile.Path, false)
 	case s.Disk.Intent.Do == IntentYield:
 		return finishYield(s)
 	case inMemory(s.Want, s.Disk):
@@ -78,12 +78,12 @@ func decide(s State) Action {
 	case wrongEtcd(s):
 		return etcdMismatch(s)
 	case s.Disk.State == DiskDamaged && !unfinished(s.Disk):
-		return damaged(s, s.Disk.Why)
+		return decideDamaged(s, s.Disk.Why)
 	case s.Disk.Born && s.Disk.State != DiskMember:
 		// Checked before resume: a leftover intent must not restart a member with an empty log.
-		return lost(s)
+		return decideDataMissing(s)
 	}
-	if a, ok := blankRollback(s); ok {
+	if a, ok := checkOutdatedEmptyDisk(s); ok {
 		// Also checked before resume: an intent on a rolled-back disk was completed long ago.
 		return a
 	}
@@ -91,11 +91,11 @@ func decide(s State) Action {
 	case s.Disk.Intent.Do != "" && s.Disk.Intent.Do != IntentLeave:
 		return resume(s)
 	case s.Disk.State == DiskMember && s.Disk.Overtaken:
-		return overtaken(s)
+		return decideOvertaken(s)
 	case s.Disk.State == DiskMember:
-		return member(s)
+		return decideMember(s)
 	case s.Disk.Fixed != "":
-		return fixed(s)
+		return holdUnmovableDir(s)
 	case s.Disk.State == DiskUnborn:
 		return awaitYield(s, Damaged, "the data directory contains files but no write-ahead log, and this board has "+
 			"never started etcd",
@@ -105,9 +105,9 @@ func decide(s State) Action {
 	case awaitsRestore(s):
 		return awaitRestore(s)
 	case s.Plan != nil:
-		return planned(s)
+		return decideWithPlan(s)
 	}
-	return found(s)
+	return decideFounding(s)
 }
 
 func noProfile(s State) Action {

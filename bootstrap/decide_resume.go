@@ -14,7 +14,7 @@ func resume(s State) Action {
 	case IntentJoin:
 		return resumeJoin(s)
 	case IntentRecover:
-		return recovering(s)
+		return continueRecovery(s)
 	case IntentSetAside:
 		return archiveData(s, Resume, "resuming the interrupted archiving of this board's data")
 	}
@@ -26,7 +26,7 @@ func resume(s State) Action {
 // resumeFound repeats a founder's first start. That is safe, because a member without a log has answered nobody.
 func resumeFound(s State) Action {
 	if s.Disk.State == DiskMember {
-		return member(s)
+		return decideMember(s)
 	}
 	switch {
 	case s.Plan == nil || s.Plan.Digest() != s.Disk.Intent.Plan:
@@ -34,13 +34,13 @@ func resumeFound(s State) Action {
 			"etcd's first start was interrupted, and the bootstrap plan is no longer on this board. etcd cannot "+
 				"start without that list of initial members",
 			orYield(problem.PlanMissing.Remedy()))
-	case !namesMe(s):
-		return archiveIf(s, Resume, withoutMe(s),
+	case !planNamesMe(s):
+		return archiveIf(s, Resume, quorumWithoutMe(s),
 			"etcd's first start was interrupted, and the bootstrap plan does not list this installation of the board "+
 				"as an initial member",
 			unjudgedRemedy(s))
 	}
-	a := start(s, Resume, "etcd's first start was interrupted, and is being retried")
+	a := startFounder(s, Resume, "etcd's first start was interrupted, and is being retried")
 	a.Clear = a.Do == Start && s.Disk.State != DiskEmpty
 	return a
 }
@@ -49,7 +49,7 @@ func resumeFound(s State) Action {
 // offered to this life.
 func resumeJoin(s State) Action {
 	if s.Disk.State == DiskMember {
-		return member(s)
+		return decideMember(s)
 	}
 	if s.Etcd.Proc == ProcStarting || s.Etcd.Proc == ProcRunning {
 		return etcdStatus(s, startedAs(s, JoinSeated), seatedWhy)
@@ -59,14 +59,14 @@ func resumeJoin(s State) Action {
 	}
 	if !s.Cluster.known(s.Now) {
 		// The cluster that gave the seat may have been replaced. The new quorum then says that the seat is gone.
-		if a, ok := besideOtherPlan(s); ok {
+		if a, ok := checkOtherPlan(s); ok {
 			return a
 		}
 		return Action{Do: Wait, Row: Resume, Why: "this board was interrupted while joining the cluster. Waiting for " +
 			"a quorum to confirm that it is still in the member list",
 			WaitsFor: []string{"cluster"}}.advise(problem.OtherVotersOff.Remedy())
 	}
-	m := listed(s.Cluster.Members, s.Disk.Intent.Member)
+	m := findMember(s.Cluster.Members, s.Disk.Intent.Member)
 	if m == nil || m.Started || m.PeerURL != s.Self.PeerURL {
 		return archiveData(s, Resume, "this board was interrupted while joining the cluster, and its entry in the "+
 			"member list is no longer valid")

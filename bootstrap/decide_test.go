@@ -42,7 +42,7 @@ func (o *Observation) forget(board string) {
 
 // member is how the list that was read shows the member of a board.
 func (o *Observation) member(board string) *Member {
-	return listed(o.Cluster.Members, o.memberOf(board))
+	return findMember(o.Cluster.Members, o.memberOf(board))
 }
 
 // progress is what the leader's raft knows of the member of a board.
@@ -205,7 +205,7 @@ func TestResumeClearsOnlyTheUnfinished(t *testing.T) {
 func TestOnlyLikelyFoundersExpectAStart(t *testing.T) {
 	for _, row := range Rows() {
 		small, large := State{Row: row}, State{Row: row}
-		small.Peers, large.Peers = make([]Peer, largeFleet-1), make([]Peer, largeFleet)
+		small.Peers, large.Peers = make([]Peer, staggerFleetSize-1), make([]Peer, staggerFleetSize)
 		if got, want := FoundsSoon(small), row == FoundAgreeing || row == FoundAgreed; got != want {
 			t.Errorf("%s in a small fleet: %v", row, got)
 		}

@@ -2,7 +2,7 @@ package bootstrap
 
 import "time"
 
-// Durations that several files use. The raft heartbeat and election timeout are in raft_timing.go.
+// Durations that several files use. The raft heartbeat and election timeout are in member_raft_timing.go.
 const (
 	// settleTime is how long the set of boards must be stable before founding starts with a quorum but not all of them.
 	// A board that is plugged in a moment later still becomes a founder.
@@ -10,9 +10,9 @@ const (
 	// proposerStagger separates the time slots of two proposers. It lets the first one finish a few round trips and
 	// disk writes.
 	proposerStagger = 100 * time.Millisecond
-	// largeFleet is the number of peers at which the slots double; at twice that number they triple. A round with 50
-	// boards takes longer, and colliding proposals there abort each other for minutes.
-	largeFleet = 10
+	// staggerFleetSize is the number of peers at which the slots double; at twice that number they triple. A round with
+	// 50 boards takes longer, and colliding proposals there abort each other for minutes.
+	staggerFleetSize = 10
 	// proposeAgain is the timeout of a first proposal, by this board or another. With fast disks on a LAN a proposal
 	// takes milliseconds, but three synced writes to a slow card can take a second. The timeout doubles with each
 	// failed attempt, up to proposeMax.
@@ -32,7 +32,7 @@ const (
 	discoveryWait  = 2 * time.Second
 	// cloneAfter is how long this board's ID must be seen alive elsewhere before a board with only weak fingerprints
 	// counts as the copy. It is longer than gossip takes to declare this board's old address dead. It is shorter than
-	// twinAfter, so that the copy gives way before the original reports a twin.
+	// duplicateAfter, so that the copy gives way before the original reports a twin.
 	cloneAfter = 15 * time.Second
 )
 

@@ -23,16 +23,16 @@ const (
 	maxAsked = 8
 )
 
-// mayBeOlder reports whether the disk may have been rolled back: this agent has neither created the board's life nor
-// run its member. An empty board that is not in the plan begins a new life instead of asking.
-func (s State) mayBeOlder() bool {
+// mayBeOutdated reports whether the disk may be outdated: this agent has neither created the board's incarnation nor
+// run its member. An empty board that is not in the plan begins a new incarnation instead of asking.
+func (s State) mayBeOutdated() bool {
 	return !s.Disk.Watched && s.Self.Life != "" && s.Self.PeerURL != "" && s.Disk.Hardware == MatchSame &&
-		(s.Disk.State == DiskMember || s.Plan != nil && namesMe(s))
+		(s.Disk.State == DiskMember || s.Plan != nil && planNamesMe(s))
 }
 
 // Unasked lists the boards that must be asked what they remember of this board, and have not answered yet.
 func Unasked(s State) []string {
-	if boards := historyUnasked(s); len(boards) > 0 || !s.mayBeOlder() {
+	if boards := historyUnasked(s); len(boards) > 0 || !s.mayBeOutdated() {
 		return boards
 	}
 	answered := make(map[string]bool, len(s.Recalled))
@@ -53,24 +53,24 @@ func Unasked(s State) []string {
 	return all[:min(len(all), maxAsked)]
 }
 
-// checkRollback compares the local log with the positions that witnesses remember. It returns false if the data can be
-// trusted.
-func checkRollback(s State, row Row) (Action, bool) {
-	if !s.mayBeOlder() {
+// checkOutdatedDisk compares the local log with the positions that witnesses remember. It returns false if the data can
+// be trusted.
+func checkOutdatedDisk(s State, row Row) (Action, bool) {
+	if !s.mayBeOutdated() {
 		return Action{}, false
 	}
 	members := knownMembers(s)
 	if o, by := furthest(s); o.Log.Beyond(s.Disk.Log) && !singleVoter(s) {
-		if s.doubled(s.Self.ID) {
-			return awaitTwinGone(s, behindMember(s, o, by)), true
+		if s.duplicated(s.Self.ID) {
+			return awaitDuplicateGone(s, outdatedWhy(s, o, by)), true
 		}
-		return archiveIf(s, DiskOlder, withoutMe(s), behindMember(s, o, by),
+		return archiveIf(s, DiskOlder, quorumWithoutMe(s), outdatedWhy(s, o, by),
 			byVoters(s, orYield(problem.LogOlder.Remedy()), problem.LogOlderVotersOn.Remedy())), true
 	}
-	if s.Want.WitnessRequired && !witnessed(s, members) {
+	if s.Want.WitnessRequired && !enoughVoterWitnesses(s, members) {
 		return awaitWitness(s, row, members), true
 	}
-	if patienceLeft(s) <= 0 {
+	if witnessWaitLeft(s) <= 0 {
 		return Action{}, false
 	}
 	if superseded(s) {
@@ -78,9 +78,9 @@ func checkRollback(s State, row Row) (Action, bool) {
 		return Action{Do: Wait, Row: StaleData, WaitsFor: []string{"cluster"}, Again: recheckInterval,
 			Why: "this board's data is from before the cluster was last recovered or restored. Waiting for the " +
 				"current cluster to respond"}.
-			advise(problem.LogSuperseded.Remedy(patienceLeft(s).Round(time.Second).String())), true
+			advise(problem.LogSuperseded.Remedy(witnessWaitLeft(s).Round(time.Second).String())), true
 	}
-	if vouched(s, members) && allHeard(s) {
+	if enoughWitnesses(s, members) && allHeard(s) {
 		return Action{}, false
 	}
 	return askOthers(s, row, members), true
@@ -91,28 +91,28 @@ func checkRollback(s State, row Row) (Action, bool) {
 func knownMembers(s State) []Member {
 	members := slices.Clone(storedMembers(s))
 	for _, p := range s.Peers {
-		if p.Member != "" && p.Cluster == s.Disk.Cluster && listed(members, p.Member) == nil {
+		if p.Member != "" && p.Cluster == s.Disk.Cluster && findMember(members, p.Member) == nil {
 			members = append(members, Member{ID: p.Member, Name: p.Name})
 		}
 	}
 	return members
 }
 
-// patienceLeft returns how much longer this board waits for witnesses.
-func patienceLeft(s State) time.Duration {
+// witnessWaitLeft returns how much longer this board waits for witnesses.
+func witnessWaitLeft(s State) time.Duration {
 	if s.Inquiring.IsZero() {
 		return witnessWait
 	}
 	return witnessWait - s.Now.Sub(s.Inquiring)
 }
 
-// singleVoterRollback warns of the lost writes of a single voter whose disk was rolled back.
-func singleVoterRollback(s State) []Warning {
+// onlyVoterOutdatedWarning warns of the lost writes of a single voter whose disk was rolled back.
+func onlyVoterOutdatedWarning(s State) []Warning {
 	o, by := furthest(s)
 	if !s.Disk.Log.known() || !o.Log.Beyond(s.Disk.Log) || !singleVoter(s) {
 		return nil
 	}
-	return Warn(problem.DiskRolledBack.Found(behindMember(s, o, by)))
+	return Warn(problem.DiskRolledBack.Found(outdatedWhy(s, o, by)))
 }
 
 // allHeard reports whether every living board has answered or timed out. One of them may remember more
@@ -123,8 +123,8 @@ func allHeard(s State) bool {
 	})
 }
 
-// behindMember describes a rollback: the position that a witness remembers, and the local one.
-func behindMember(s State, o Bearer, by string) string {
+// outdatedWhy describes a rollback: the position that a witness remembers, and the local one.
+func outdatedWhy(s State, o Bearer, by string) string {
 	return fmt.Sprintf("this board's disk is outdated: %s saw its raft log reach entry %d of term %d, but the log "+
 		"now ends at entry %d of term %d. Probably an old disk image was restored, or the disk lost writes that it "+
 		"had confirmed",
@@ -133,7 +133,7 @@ func behindMember(s State, o Bearer, by string) string {
 
 // askOthers waits for witnesses.
 func askOthers(s State, row Row, members []Member) Action {
-	a := Action{Do: Wait, Row: row, WaitsFor: silentVoters(s, members), Again: recheckInterval,
+	a := Action{Do: Wait, Row: row, WaitsFor: missingWitnesses(s, members), Again: recheckInterval,
 		Why: "asking the other boards whether this board's disk is outdated, before starting etcd"}
 	missing := "the other boards"
 	if len(a.WaitsFor) > 0 {
@@ -144,21 +144,22 @@ func askOthers(s State, row Row, members []Member) Action {
 	if othersMayStart(s) {
 		return a
 	}
-	return a.advise(problem.WitnessAwaited.Remedy(missing, patienceLeft(s).Round(time.Second).String()).At(s.idsOf(a.WaitsFor...)...))
+	return a.advise(problem.WitnessAwaited.Remedy(missing, witnessWaitLeft(s).Round(time.Second).String()).
+		At(s.idsOf(a.WaitsFor...)...))
 }
 
 // othersMayStart reports whether it is too early to ask the owner for the silent boards.
-func othersMayStart(s State) bool { return witnessWait-patienceLeft(s) < bootSpread }
+func othersMayStart(s State) bool { return witnessWait-witnessWaitLeft(s) < bootSpread }
 
-// witnessed reports whether enough boards have answered for a start under `heal.witness: required`. Only voters count,
-// because a standby that was off has stale knowledge. A majority of voters without this one has every committed
-// entry.
-func witnessed(s State, members []Member) bool {
+// enoughVoterWitnesses reports whether enough boards have answered for a start under `heal.witness: required`. Only
+// voters count, because a standby that was off has stale knowledge. A majority of voters without this one has every
+// committed entry.
+func enoughVoterWitnesses(s State, members []Member) bool {
 	voters := voterCount(members)
 	if voters < 2 {
-		return vouched(s, members)
+		return enoughWitnesses(s, members)
 	}
-	return withoutMe(s) || voters-1-len(silentVoters(s, members)) >= min(voters/2+1, voters-1)
+	return quorumWithoutMe(s) || voters-1-len(missingWitnesses(s, members)) >= min(voters/2+1, voters-1)
 }
 
 // awaitWitness is askOthers without a time limit.
@@ -167,7 +168,7 @@ func awaitWitness(s State, row Row, members []Member) Action {
 	if !othersMayStart(s) {
 		a = a.advise(problem.WitnessRequired.Remedy(someOf(a.WaitsFor)))
 	}
-	if patienceLeft(s) <= 0 {
+	if witnessWaitLeft(s) <= 0 {
 		a.Do = Hold
 	}
 	return a
@@ -186,15 +187,15 @@ func furthest(s State) (most Bearer, by string) {
 	return most, by
 }
 
-// vouched reports whether enough witnesses have answered for the member to start. Any of these suffices:
+// enoughWitnesses reports whether enough witnesses have answered for the member to start. Any of these suffices:
 //
 //  1. A quorum answers without this board.
 //  2. A witness's present agent has seen the member run, and so has seen it until it stopped.
 //  3. So many witnesses remember the member that it cannot have committed anything with the silent boards alone.
 //  4. All voters' boards have answered, so nobody is left to wait for. One may have lost its disk, and after a power
 //     cut during founding none has seen another run.
-func vouched(s State, members []Member) bool {
-	if withoutMe(s) {
+func enoughWitnesses(s State, members []Member) bool {
+	if quorumWithoutMe(s) {
 		return true
 	}
 	remember := 0
@@ -206,7 +207,7 @@ func vouched(s State, members []Member) bool {
 			remember++
 		}
 	}
-	if voterCount(members) > 1 && len(silentVoters(s, members)) == 0 {
+	if voterCount(members) > 1 && len(missingWitnesses(s, members)) == 0 {
 		return true
 	}
 	others := 0
@@ -221,8 +222,8 @@ func vouched(s State, members []Member) bool {
 	return remember >= min(voterCount(members)/2+1, others)
 }
 
-// silentVoters names the voters whose boards have not answered as witnesses.
-func silentVoters(s State, members []Member) []string {
+// missingWitnesses names the voters whose boards have not answered as witnesses.
+func missingWitnesses(s State, members []Member) []string {
 	var names []string
 	for i, m := range members {
 		answered := slices.ContainsFunc(s.Recalled, func(r Recall) bool { return r.Board == boardOf(s, m.ID) })
@@ -245,9 +246,9 @@ func earlierMember(s State) (o Bearer, by string) {
 	return Bearer{}, ""
 }
 
-// blankRollback handles an empty board whose disk predates a member or a promise that other boards know of. The board
-// begins a new life, in which it has promised and started nothing.
-func blankRollback(s State) (Action, bool) {
+// checkOutdatedEmptyDisk handles an empty board whose disk predates a member or a promise that other boards know of.
+// The board begins a new incarnation, in which it has promised and started nothing.
+func checkOutdatedEmptyDisk(s State) (Action, bool) {
 	if s.Disk.Watched || s.Disk.State == DiskMember || s.Disk.Born {
 		return Action{}, false
 	}
@@ -263,24 +264,25 @@ func blankRollback(s State) (Action, bool) {
 	}
 	switch {
 	case s.Shadow != "":
-		return besideShadow(s, DiskOlder), true
-	case s.doubled(s.Self.ID):
-		return awaitTwinGone(s, say), true
+		return awaitDuplicateCheck(s, DiskOlder), true
+	case s.duplicated(s.Self.ID):
+		return awaitDuplicateGone(s, say), true
 	}
 	return archiveData(s, DiskOlder, say), true
 }
 
-// awaitTwinGone waits until no twin has been seen for twinWindow, because the witnesses may remember the twin.
-func awaitTwinGone(s State, say string) Action {
+// awaitDuplicateGone waits until no duplicate has been seen for duplicateWindow, because the witnesses may remember the
+// duplicate.
+func awaitDuplicateGone(s State, say string) Action {
 	return Action{Do: Wait, Row: DiskOlder, WaitsFor: []string{"the other board"},
 		Why: say + ". However, another board recently used the same board ID, so this may be a false alarm",
-	}.advise(problem.TwinRemembered.Remedy(shortDuration(twinWindow)))
+	}.advise(problem.TwinRemembered.Remedy(shortDuration(duplicateWindow)))
 }
 
 // askFounders delays a founder's first start until the other founders confirm that it has not run before. An agent that
 // created the board's life itself needs no confirmation.
 func askFounders(s State, row Row) (Action, bool) {
-	if !s.mayBeOlder() {
+	if !s.mayBeOutdated() {
 		return Action{}, false
 	}
 	answered := 0
@@ -292,7 +294,7 @@ func askFounders(s State, row Row) (Action, bool) {
 	members := planMembers(s.Plan)
 	// A quorum lists a member as started only some time after peers have seen it run.
 	enough := s.Cluster.known(s.Now) || answered >= min(len(members)/2+1, len(members)-1)
-	if enough && allHeard(s) || patienceLeft(s) <= 0 && !s.Want.WitnessRequired {
+	if enough && allHeard(s) || witnessWaitLeft(s) <= 0 && !s.Want.WitnessRequired {
 		return Action{}, false
 	}
 	a := askOthers(s, row, members)

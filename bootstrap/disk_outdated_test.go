@@ -254,15 +254,16 @@ func TestOffer(t *testing.T) {
 // TestOlderAlone tells the owner of a single voter what is lost.
 func TestOlderAlone(t *testing.T) {
 	s := single()
-	if w := singleVoterRollback(s); w != nil {
+	if w := onlyVoterOutdatedWarning(s); w != nil {
 		t.Errorf("warns without a word of others: %v", w)
 	}
 	s.Recalled = []Recall{remembers("b", Mark{5, 500})}
-	if w := singleVoterRollback(s); len(w) != 1 || !strings.Contains(w[0].Text, "b saw its raft log reach entry 500") ||
+	if w := onlyVoterOutdatedWarning(s); len(w) != 1 ||
+		!strings.Contains(w[0].Text, "b saw its raft log reach entry 500") ||
 		!strings.Contains(w[0].Text, "No other board has the data") {
 		t.Errorf("says %v", w)
 	}
-	if w := singleVoterRollback(doubting()); w != nil {
+	if w := onlyVoterOutdatedWarning(doubting()); w != nil {
 		t.Errorf("warns of a member whose data others hold: %v", w)
 	}
 }

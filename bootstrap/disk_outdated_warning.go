@@ -7,8 +7,8 @@ import (
 	"muster/internal/problem"
 )
 
-// revertedFor is how long a board warns after a boot with outdated data.
-const revertedFor = 24 * time.Hour
+// outdatedWarningFor is how long a board warns after a boot with outdated data.
+const outdatedWarningFor = 24 * time.Hour
 
 // Reversion compares the data with which the agent started with what the witnesses remember. A worn SD card can accept
 // writes, and show the same old content after every boot. The board then repairs itself each time, so only this tells
@@ -23,13 +23,13 @@ type Reversion struct {
 // replaced the member on the disk, and the witnesses have forgotten it.
 func (s State) watchReversion() State {
 	r := &s.Reversion
-	if lasts(r.At, s.Now, revertedFor) {
+	if lasts(r.At, s.Now, outdatedWarningFor) {
 		*r = Reversion{}
 	}
 	switch {
-	case s.Etcd.Proc == ProcRunning, s.Copied, s.doubled(s.Self.ID): // the witnesses may mean a twin
+	case s.Etcd.Proc == ProcRunning, s.Copied, s.duplicated(s.Self.ID): // the witnesses may mean a twin
 		r.Boot = Bearer{}
-	case s.mayBeOlder() && s.Disk.Log.known() && !singleVoter(s):
+	case s.mayBeOutdated() && s.Disk.Log.known() && !singleVoter(s):
 		r.Boot = Bearer{Member: s.Disk.Member, Life: s.Self.Life, Log: s.Disk.Log}
 	}
 	for _, recall := range s.Recalled {
@@ -46,6 +46,6 @@ func (s State) watchReversion() State {
 	return s
 }
 
-func revertedDisk(s State) []Warning {
+func outdatedDiskWarning(s State) []Warning {
 	return Warn(problem.DiskReverted.Found(s.Reversion.Found))
 }

@@ -18,10 +18,10 @@ func TestRevertedDisk(t *testing.T) {
 		s.Now, s.Self.Life = voter().Now, "3"
 		s.Reversion.Boot = Bearer{Member: "old", Life: "1", Log: at(100)}
 		s.Recalled = []Recall{{Board: "b", Bearers: []Bearer{c.remembered}}}
-		if s = s.watchReversion(); (len(revertedDisk(s)) > 0) != c.warns {
+		if s = s.watchReversion(); (len(outdatedDiskWarning(s)) > 0) != c.warns {
 			t.Errorf("%s: %+v", name, s.Reversion)
 		}
-		if s.Now = s.Now.Add(revertedFor); len(revertedDisk(s.watchReversion())) > 0 {
+		if s.Now = s.Now.Add(outdatedWarningFor); len(outdatedDiskWarning(s.watchReversion())) > 0 {
 			t.Errorf("%s: it still warns after a day", name)
 		}
 	}

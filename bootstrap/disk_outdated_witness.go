@@ -34,7 +34,7 @@ type Recall struct {
 }
 
 // Witness holds what a board remembers of its cluster's members, and what other boards remember of its own member. It
-// is the evidence that detects a rolled-back disk (rollback.go).
+// is the evidence that detects a rolled-back disk (disk_outdated.go).
 type Witness struct {
 	Bearers   []Bearer  // the host and log position of each member
 	Recalled  []Recall  // other boards' answers about this board's member, sorted by ID
@@ -161,10 +161,10 @@ func forgetHosts(hosts []Bearer, members []Member, plan *founding.Plan) (kept []
 	}
 	for _, o := range hosts {
 		switch {
-		case listed(members, o.Member) != nil:
+		case findMember(members, o.Member) != nil:
 			changed = changed || o.Removed
 			o.Removed = false
-		case listed(planned, o.Member) != nil:
+		case findMember(planned, o.Member) != nil:
 			changed = changed || !o.Removed
 			o.Removed = true
 		default:

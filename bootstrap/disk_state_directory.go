@@ -17,14 +17,14 @@ func noDisk(s State) Action {
 	return hold(NoDisk, say, problem.StateInMemory.Remedy())
 }
 
-// fixed holds a board without a member whose data directory cannot be renamed, and so could never be archived.
-func fixed(s State) Action {
+// holdUnmovableDir blocks an empty board whose data directory cannot be renamed, and so could never be archived.
+func holdUnmovableDir(s State) Action {
 	return hold(NoDisk, s.Disk.Fixed+". Data cannot be moved from there to the archive, so this board will not "+
 		"create or join a cluster", problem.MakeDirectoryPlain.Remedy())
 }
 
-// unreadable holds a board whose data directory cannot be read. A link in its place is one cause.
-func unreadable(s State) Action {
+// decideUnreadable blocks a board whose data directory cannot be read, for example because it is a link.
+func decideUnreadable(s State) Action {
 	why, remedy := "the data directory cannot be read: "+orUnknown(s.Disk.Why), problem.DataUnreadable.Remedy()
 	switch {
 	case s.Disk.Fixed != "":
@@ -43,8 +43,8 @@ func (d Disk) ownLogFails() bool {
 	return d.BadSector && d.Hardware == MatchSame && d.Signature == MatchSame
 }
 
-// stateDirectory warns of problems with the state directory that do not stop the board.
-func stateDirectory(s State) []Warning {
+// stateDirWarnings warns of problems with the state directory that do not stop the board.
+func stateDirWarnings(s State) []Warning {
 	var all []problem.Problem
 	if s.Disk.Memory != "" && s.Want.AcceptsLoss {
 		all = append(all, problem.DiskMemory.Found(fmt.Sprintf("the state directory is in RAM (%s), which the "+

@@ -141,7 +141,7 @@ func TestStateDirectory(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := voter()
 			c.edit(&s)
-			got := stateDirectory(s)
+			got := stateDirWarnings(s)
 			if c.want == "" && len(got) != 0 || c.want != "" && (len(got) != 1 ||
 				!strings.Contains(got[0].Text, c.want)) {
 				t.Errorf("got %q, want …%s…", got, c.want)
@@ -155,9 +155,9 @@ func TestStateDirectory(t *testing.T) {
 func TestWarningStaysTheSameWhileErrorsGrow(t *testing.T) {
 	s := voter()
 	s.Disk.Errors = 1
-	first := stateDirectory(s)
-	if s.Disk.Errors = 2; len(first) != 1 || !slices.Equal(stateDirectory(s), first) {
-		t.Errorf("got %q after %q", stateDirectory(s), first)
+	first := stateDirWarnings(s)
+	if s.Disk.Errors = 2; len(first) != 1 || !slices.Equal(stateDirWarnings(s), first) {
+		t.Errorf("got %q after %q", stateDirWarnings(s), first)
 	}
 }
 

@@ -49,7 +49,7 @@ func badDisk(s State, p Peer) string {
 	default:
 		return ""
 	}
-	return fmt.Sprintf("the disk of %s %s", called(s, p), fault)
+	return fmt.Sprintf("the disk of %s %s", peerName(s, p), fault)
 }
 
 // peerDisks warns of other boards whose disks take no writes.
@@ -66,7 +66,7 @@ func peerDisks(s State) []Warning {
 func votersOnBadDisks(s State) (faults, boards []string) {
 	for _, m := range storedMembers(s) {
 		if p := memberPeer(s, m.ID); p != nil && !m.Learner && badDisk(s, *p) != "" {
-			faults, boards = append(faults, badDisk(s, *p)), append(boards, called(s, *p))
+			faults, boards = append(faults, badDisk(s, *p)), append(boards, peerName(s, *p))
 		}
 	}
 	return faults, boards

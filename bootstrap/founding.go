@@ -9,8 +9,8 @@ import (
 	"muster/internal/problem"
 )
 
-// found handles an empty board that knows no plan. Only this function proposes a founding.
-func found(s State) Action {
+// decideFounding handles an empty board that knows no plan. It is the only path to proposing a new cluster.
+func decideFounding(s State) Action {
 	q, limit := s.Want.terms().Quorum(), s.Want.terms().Limit()
 	able := acceptors(s.Observation)
 	if p := dataHolder(s); p != nil {
@@ -32,7 +32,7 @@ func found(s State) Action {
 		return Action{Do: Wait, Row: FoundWaiting, Why: "another running board at " + s.Shadow +
 			" has the same board ID, so this board will not create a cluster",
 			WaitsFor: []string{s.Shadow}}.advise(problem.TwinAtFounding.Remedy())
-	case s.Secret.later():
+	case s.Secret.everRotated():
 		return withSeeds(s, Action{Do: Wait, Row: Late,
 			Why: "waiting to discover the existing cluster. The fleet's secret has been rotated, which shows " +
 				"that a cluster was already created",
@@ -53,25 +53,25 @@ func found(s State) Action {
 			Founders(s.Observation), s.Want.Boards),
 			problem.BoardsTooLow.Remedy(strconv.Itoa(Founders(s.Observation))))
 	case len(able)+1 < q:
-		return withSeeds(s, tooFew(s, able, q))
+		return withSeeds(s, awaitMoreBoards(s, able, q))
 	case len(able)+1 < s.Want.Boards && s.Now.Sub(s.Settled) < settleTime:
 		return Action{Do: Wait, Row: FoundWaiting,
 			Why: fmt.Sprintf("discovered %d of %d boards, enough to create the cluster. Waiting briefly for the others",
 				len(able)+1,
 				s.Want.Boards),
-			WaitsFor: missing(s), Again: settleTime - s.Now.Sub(s.Settled)}
+			WaitsFor: offlineNames(s), Again: settleTime - s.Now.Sub(s.Settled)}
 	}
-	return agree(s, able)
+	return proposePlan(s, able)
 }
 
-// agree proposes a plan when this board's time slot comes: the lowest board ID at once, the next one a moment later,
-// and so on. Concurrent proposers are safe, but a single one is faster. Slots are short because a board with a lower ID
-// may not see the fleet yet.
-func agree(s State, able []Peer) Action {
+// proposePlan proposes a plan when this board's time slot comes: the lowest board ID at once, the next one a moment
+// later, and so on. Concurrent proposers are safe, but a single one is faster. Slots are short because a board with a
+// lower ID may not see the fleet yet.
+func proposePlan(s State, able []Peer) Action {
 	if a, wait := beforeFounding(s); wait {
 		return a
 	}
-	slot, crowd := s.Settled, time.Duration(1+len(able)/largeFleet)
+	slot, crowd := s.Settled, time.Duration(1+len(able)/staggerFleetSize)
 	if len(able)+1 < s.Want.Boards {
 		slot = slot.Add(settleTime)
 	}
@@ -127,7 +127,7 @@ func agree(s State, able []Peer) Action {
 // FoundsSoon reports whether this board is likely to start etcd as a founder within moments. In a large fleet most
 // boards will not, so there it is false until the plan names this board.
 func FoundsSoon(s State) bool {
-	return s.Row == FoundAgreed || s.Row == FoundAgreeing && len(s.Peers) < largeFleet
+	return s.Row == FoundAgreed || s.Row == FoundAgreeing && len(s.Peers) < staggerFleetSize
 }
 
 // neverVoting names the living boards that cannot found because the profile lists them under never_vote.
@@ -135,15 +135,15 @@ func neverVoting(s State) []string {
 	var names []string
 	for _, p := range s.Peers {
 		if p.Alive && p.Vote == VoteNever {
-			names = append(names, called(s, p))
+			names = append(names, peerName(s, p))
 		}
 	}
 	return names
 }
 
-func tooFew(s State, able []Peer, q int) Action {
+func awaitMoreBoards(s State, able []Peer, q int) Action {
 	lack := q - len(able) - 1
-	a := Action{Do: Wait, Row: FoundWaiting, WaitsFor: missing(s)}
+	a := Action{Do: Wait, Row: FoundWaiting, WaitsFor: offlineNames(s)}
 	if lack == 1 {
 		a.Why = fmt.Sprintf("discovered %s, but %d are needed to create the cluster. Switch on one more",
 			count(len(able)+1, "board"), q)
@@ -164,7 +164,7 @@ func tooFew(s State, able []Peer, q int) Action {
 	if odd := otherTerms(s); len(odd) > 0 {
 		a = a.advise(problem.TermsDiffer.Remedy(strings.Join(odd, ", ")))
 	}
-	if same, other := strangers(s); len(same) > 0 {
+	if same, other := otherFleetBoards(s); len(same) > 0 {
 		a.Why = "this board may have the wrong profile, so compare it with that of the other boards. It found " +
 			"boards with the same cluster name but a different secret: " + someOf(same)
 		a = a.advise(problem.SecretDiffers.Remedy())
@@ -174,8 +174,9 @@ func tooFew(s State, able []Peer, q int) Action {
 	return a
 }
 
-// strangers names the nearby boards of other fleets: those with the same cluster name and another secret, and the rest.
-func strangers(s State) (same, other []string) {
+// otherFleetBoards names the nearby boards of other fleets: those with the same cluster name and another secret, and
+// the rest.
+func otherFleetBoards(s State) (same, other []string) {
 	for _, x := range s.Strangers {
 		switch {
 		case x.Cluster != s.Want.Cluster:
@@ -189,7 +190,7 @@ func strangers(s State) (same, other []string) {
 	return same, other
 }
 
-func missing(s State) []string {
+func offlineNames(s State) []string {
 	var names []string
 	for _, p := range s.Peers {
 		if !p.Alive {
@@ -221,10 +222,10 @@ func dataHolder(s State) *Peer {
 	return nil
 }
 
-// start starts etcd as a founder of the plan, unless that is unsafe or etcd has been started already.
-func start(s State, row Row, say string) Action {
+// startFounder starts etcd as an initial member of the plan, unless that is unsafe or etcd has been started already.
+func startFounder(s State, row Row, say string) Action {
 	id, _ := s.Plan.MemberID(s.Self.ID)
-	other := otherCluster(s, clusterID(s.Plan))
+	other := peerWithOtherData(s, clusterID(s.Plan))
 	switch {
 	case s.Self.PeerURL == "":
 		return noAddress(s)
@@ -245,10 +246,10 @@ func start(s State, row Row, say string) Action {
 		return archiveData(s, Removed, fmt.Sprintf("this board was chosen as an initial member, but is not in the "+
 			"member list of cluster %s", s.Cluster.ID))
 	case startedInList(s, FormatID(id)):
-		return archiveIf(s, Damaged, withoutMe(s),
+		return archiveIf(s, Damaged, quorumWithoutMe(s),
 			"the cluster reports that etcd has run on this board before, but the data is missing", goneRemedy(s))
 	case s.Etcd.Proc == ProcStopped && s.Shadow != "":
-		return besideShadow(s, row)
+		return awaitDuplicateCheck(s, row)
 	case s.Etcd.Proc == ProcStopped:
 		if a, ask := askFounders(s, row); ask {
 			return a
@@ -275,7 +276,7 @@ func FoundingRefusal(s State) string {
 		return "its disk is not writable, so it cannot store its bootstrap vote"
 	case !Founds(s.Want, s.Disk):
 		return "its state directory is not on persistent storage, so it cannot store its bootstrap vote"
-	case s.Secret.later() || s.Secret.Late || s.Secret.Left:
+	case s.Secret.everRotated() || s.Secret.Late || s.Secret.Left:
 		return "the fleet's secret has been rotated, which shows that a cluster already exists"
 	case s.Disk.State != DiskEmpty:
 		return "its data directory is not empty"
@@ -321,8 +322,9 @@ func acceptors(o Observation) []Peer {
 	return out
 }
 
-// namesMe reports whether the plan names this board in its present life. A founder that lost its disk no longer counts.
-func namesMe(s State) bool {
+// planNamesMe reports whether the plan names this board's current incarnation. It is false once the board has lost its
+// disk.
+func planNamesMe(s State) bool {
 	f, ok := s.Plan.Founder(s.Self.ID)
 	return ok && f.Life == s.Self.Life
 }

@@ -323,7 +323,7 @@ func TestRejectionFromABoardWithoutABadge(t *testing.T) {
 	var s State
 	s.Proposals = 3
 	s.Self.ID, s.Founding.Rejected = "a", "stranger: it has promised a higher ballot"
-	if a := agree(s, nil); !strings.Contains(a.Why, "declined by stranger: it has promised") {
+	if a := proposePlan(s, nil); !strings.Contains(a.Why, "declined by stranger: it has promised") {
 		t.Error(a.Why)
 	}
 }

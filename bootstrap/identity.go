@@ -10,9 +10,9 @@ import (
 // them within a second or two.
 const peerScanTime = 5 * time.Second
 
-// recognise resolves MatchLikely, an identity that only weak fingerprints support. The identity is this board's own
-// unless another living board shows the same ID while this one looks for it.
-func (s State) recognise(prev State) State {
+// resolveWeakIdentity resolves MatchLikely, an identity that only weak fingerprints support. The identity is this
+// board's own unless another online board shows the same ID while this one looks for it.
+func (s State) resolveWeakIdentity(prev State) State {
 	if s.Disk.Copy && s.Disk.Hardware != MatchUnknown {
 		s.Disk.Hardware = MatchOther
 	}
@@ -20,11 +20,11 @@ func (s State) recognise(prev State) State {
 		s.Copied = false
 		return s
 	}
-	s.Copied = prev.Copied || lasts(s.Shadowed, s.Now, cloneAfter) || namesake(s) != nil
+	s.Copied = prev.Copied || lasts(s.Shadowed, s.Now, cloneAfter) || peerWithOwnID(s) != nil
 	switch {
 	case s.Copied:
 		s.Disk.Hardware = MatchOther
-	case s.twinMayBeHidden():
+	case s.duplicateMayBeHidden():
 	case s.Shadow == "" && !s.Here.IsZero() && s.Now.Sub(s.Here) >= s.looksForOriginal():
 		s.Disk.Hardware = MatchSame
 	}
@@ -58,8 +58,8 @@ func Fits(s State, found Match) Match {
 // usesHardwareID reports whether this board gossips under the ID of its hardware, not the one on its disk.
 func (s State) usesHardwareID() bool { return s.Disk.Hardware == MatchOther }
 
-// recognising waits until it is clear whether another living board has this board's ID.
-func recognising(s State) Action {
+// awaitIdentityCheck waits until it is clear whether another online board has this board's ID.
+func awaitIdentityCheck(s State) Action {
 	if s.Self.PeerURL == "" {
 		return noAddress(s)
 	}
@@ -73,8 +73,8 @@ func recognising(s State) Action {
 	return a
 }
 
-// unrecognised waits while the hardware has no fingerprint to compare.
-func unrecognised(s State) Action {
+// awaitFingerprint waits while the hardware has no fingerprint to compare.
+func awaitFingerprint(s State) Action {
 	a := Action{Do: Wait, Row: Clone, WaitsFor: []string{"hardware"},
 		Why: "cannot tell yet whether this disk belongs to this board: there is no serial number or MAC address " +
 			"to compare"}
@@ -107,16 +107,17 @@ func BacklogProblem(s State) problem.Problem {
 	return problem.InAMinute.Refuses("many boards have not responded yet, so this board cannot tell which of them are online")
 }
 
-// eitherOrder offers both orders after a milder remedy, where only the owner knows whose data this is.
-func eitherOrder(s State, milder problem.Remedy) problem.Remedy {
+// orClaimOrYield offers `agent claim` and `agent yield` after a milder remedy, where only the operator knows whose data
+// this is.
+func orClaimOrYield(s State, milder problem.Remedy) problem.Remedy {
 	if ClaimRefusal(s) == "" {
 		milder = milder.Then(problem.ClaimData.Remedy())
 	}
 	return orYield(milder)
 }
 
-// copied handles a board whose identity was created on other hardware.
-func copied(s State) Action {
+// decideCopiedDisk handles a board whose identity was created on other hardware.
+func decideCopiedDisk(s State) Action {
 	const say = "this disk was copied or moved from another board (its board ID was created on different hardware)"
 	if !s.Disk.Born && (s.Disk.State == DiskEmpty || s.Disk.State == DiskUnborn) {
 		// The disk holds only founding promises, and those are kept.
@@ -126,25 +127,26 @@ func copied(s State) Action {
 	}
 	// etcd runs here only on a copy that took itself for the original. It is stopped first.
 	runs := s.Disk.Copy && (s.Etcd.Proc == ProcStarting || s.Etcd.Proc == ProcRunning) && s.Cluster.known(s.Now)
-	a := archiveIf(s, Clone, withoutMe(s) || runs, say,
-		eitherOrder(s, problem.CardCopied.Remedy()))
+	a := archiveIf(s, Clone, quorumWithoutMe(s) || runs, say,
+		orClaimOrYield(s, problem.CardCopied.Remedy()))
 	a.Copied = a.Do == SetAside
 	return a
 }
 
-// foreign handles data created by another board, or by another life of this board.
-func foreign(s State) Action {
-	return archiveIf(s, Clone, withoutMe(s), "the data directory comes from another board, or from an earlier "+
+// decideForeignData handles data created by another board, or by another incarnation of this board.
+func decideForeignData(s State) Action {
+	return archiveIf(s, Clone, quorumWithoutMe(s), "the data directory comes from another board, or from an earlier "+
 		"installation on this one",
-		eitherOrder(s, problem.DataForeign.Remedy()))
+		orClaimOrYield(s, problem.DataForeign.Remedy()))
 }
 
-// unmarked handles data without an ownership mark. If this board never started a member, a person put the data there.
-// It most likely belongs to a working cluster that was set up by hand, so the hint must not suggest giving it up.
-func unmarked(s State) Action {
+// decideUnownedData handles data without an ownership mark. If this board never started a member, a person put the data
+// there. It most likely belongs to a working cluster that was set up by hand, so the hint must not suggest giving it
+// up.
+func decideUnownedData(s State) Action {
 	const say = "cannot tell which board the data directory belongs to: its owner.json is missing or unreadable"
 	if s.Disk.Born || s.Plan != nil && clusterID(s.Plan) == s.Disk.Cluster {
-		return awaitYield(s, Clone, say, eitherOrder(s, problem.OwnerMissing.Remedy()))
+		return awaitYield(s, Clone, say, orClaimOrYield(s, problem.OwnerMissing.Remedy()))
 	}
 	return awaitYield(s, Clone, "the data directory contains an etcd member that Muster did not create (it has no "+
 		"owner.json). It probably belongs to a cluster that was set up manually",

@@ -24,17 +24,17 @@ type Origin struct {
 // noted updates the evidence after another board was seen with this board's ID.
 func (o Origin) noted(s State) Origin {
 	o.Overtaken = o.Overtaken || overtakenNow(s)
-	o.Copy = o.Copy || besideOriginal(s) && dispensable(s)
+	o.Copy = o.Copy || otherIsOriginal(s) && dispensable(s)
 	return o
 }
 
-// besideCopy reports whether the other board with this ID is a copy of this board.
-func besideCopy(s State) bool {
+// otherIsCopy reports whether the other board with this ID is a copy of this board.
+func otherIsCopy(s State) bool {
 	return s.Shadow != "" && s.Disk.Hardware == MatchSame && s.ShadowSays.Changes > s.Disk.Changes
 }
 
-// besideOriginal reports whether the other board with this ID has announced itself as the original.
-func besideOriginal(s State) bool {
+// otherIsOriginal reports whether the other board with this ID has announced itself as the original.
+func otherIsOriginal(s State) bool {
 	return s.Shadow != "" && s.Disk.Hardware == MatchSame && s.ShadowSays.Original &&
 		s.ShadowSays.Changes < s.Disk.Changes
 }
@@ -43,13 +43,13 @@ func besideOriginal(s State) bool {
 // overtaken, because no quorum of others could replace its data.
 func overtakenNow(s State) bool {
 	runs := s.Etcd.Proc == ProcStarting || s.Etcd.Proc == ProcRunning
-	return besideCopy(s) && s.Disk.State == DiskMember && s.ShadowSays.Member == s.Disk.Member && !runs &&
+	return otherIsCopy(s) && s.Disk.State == DiskMember && s.ShadowSays.Member == s.Disk.Member && !runs &&
 		!singleVoter(s)
 }
 
 // showsOriginal reports whether this board announces itself as the original. Overtaken must be on disk first: once the
 // copy has given way, nothing else shows that the local data is out of date.
-func showsOriginal(s State) bool { return besideCopy(s) && (s.Disk.Overtaken || !overtakenNow(s)) }
+func showsOriginal(s State) bool { return otherIsCopy(s) && (s.Disk.Overtaken || !overtakenNow(s)) }
 
 // dispensable reports whether the cluster keeps its quorum, and so every acknowledged write, if this board's member
 // stops for good.
@@ -66,15 +66,16 @@ func dispensable(s State) bool {
 	return s.Cluster.known(s.Now) && well > s.Cluster.voters()/2
 }
 
-// overtaken handles the original of a card whose copy has run the member. Rule 5 forbids starting that member here.
-func overtaken(s State) Action {
+// decideOvertaken handles the original of a disk whose copy has run the member. Rule 5 forbids starting that member
+// here.
+func decideOvertaken(s State) Action {
 	if s.Shadow != "" {
 		return Action{Do: Wait, Row: Twin, WaitsFor: []string{s.Shadow}, Again: recheckInterval,
 			Why: "the board at " + s.Shadow + " is running the same etcd member from a copy of " +
 				"this board's disk, so this board is not starting etcd"}.advise(problem.CopyRuns.Remedy())
 	}
-	return archiveIf(s, Twin, withoutMe(s) && s.Cluster.AsOf.After(s.Parted),
+	return archiveIf(s, Twin, quorumWithoutMe(s) && s.Cluster.AsOf.After(s.Parted),
 		"another board has run the same etcd member from a copy of this board's disk, so this board's data may be "+
 			"missing acknowledged writes",
-		eitherOrder(s, byVoters(s, problem.CopyOvertook.Remedy(), problem.CopyOvertookVotersOn.Remedy())))
+		orClaimOrYield(s, byVoters(s, problem.CopyOvertook.Remedy(), problem.CopyOvertookVotersOn.Remedy())))
 }

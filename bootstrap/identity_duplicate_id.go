@@ -8,18 +8,18 @@ import (
 	"muster/internal/problem"
 )
 
-// twinAfter is how long this board's ID may be seen alive elsewhere before the board counts as a twin. State.Shadow is
-// the other address (discovery/boards.go). It is set once a board has answered there, or at once if that board's
-// version answers no probes.
-const twinAfter = 20 * time.Second
+// duplicateAfter is how long this board's ID may be seen alive elsewhere before the board counts as a duplicate.
+// State.Shadow is the other address (discovery/boards.go). It is set once a board has answered there, or at once if
+// that board's version answers no probes.
+const duplicateAfter = 20 * time.Second
 
-// twinConfirmed reports whether another living board has shown this board's ID for twinAfter.
-func (s State) twinConfirmed() bool { return lasts(s.Shadowed, s.Now, twinAfter) }
+// duplicateConfirmed reports whether another online board has shown this board's ID for duplicateAfter.
+func (s State) duplicateConfirmed() bool { return lasts(s.Shadowed, s.Now, duplicateAfter) }
 
-// besideTwin holds until one of the two boards has an identity of its own.
-func besideTwin(s State) Action {
-	if besideCopy(s) || besideOriginal(s) {
-		which := map[bool]string{true: "That board", false: "This board"}[besideCopy(s)]
+// holdDuplicateID blocks the board until one of the two boards has an identity of its own.
+func holdDuplicateID(s State) Action {
+	if otherIsCopy(s) || otherIsOriginal(s) {
+		which := map[bool]string{true: "That board", false: "This board"}[otherIsCopy(s)]
 		return hold(Twin, "another running board at "+s.Shadow+" has the same board ID. "+which+" has the copied "+
 			"disk, which may contain the newest data", problem.CopyNeeded.Remedy())
 	}
@@ -27,10 +27,10 @@ func besideTwin(s State) Action {
 		problem.TwinUndecided.Remedy())
 }
 
-// watchTwins tracks the board IDs that two boards show, or showed within twinWindow.
-func (s State) watchTwins(prev State) State {
+// watchDuplicateIDs tracks the board IDs that two boards show, or showed within duplicateWindow.
+func (s State) watchDuplicateIDs(prev State) State {
 	twins := maps.Clone(prev.Twins)
-	maps.DeleteFunc(twins, func(_ string, at time.Time) bool { return s.Now.Sub(at) >= twinWindow })
+	maps.DeleteFunc(twins, func(_ string, at time.Time) bool { return s.Now.Sub(at) >= duplicateWindow })
 	note := func(board string) {
 		if twins == nil {
 			twins = map[string]time.Time{}
@@ -42,7 +42,8 @@ func (s State) watchTwins(prev State) State {
 			note(p.ID)
 		}
 	}
-	if s.twinConfirmed() && !s.Disk.Overtaken { // an overtaken member must be removed as soon as the copy gives way
+	if s.duplicateConfirmed() && !s.Disk.Overtaken {
+		// An overtaken member must be removed as soon as the copy gives way.
 		note(s.Self.ID)
 	}
 	if s.Twins = twins; len(twins) == 0 {
@@ -52,22 +53,23 @@ func (s State) watchTwins(prev State) State {
 }
 
 // IsTwin reports, for the badge, whether another living board shows or recently showed this board's ID.
-func IsTwin(s State) bool { return s.doubled(s.Self.ID) }
+func IsTwin(s State) bool { return s.duplicated(s.Self.ID) }
 
-// besideShadow waits until it is clear whether this board's ID at another address is a stale gossip entry or a twin.
-func besideShadow(s State, row Row) Action {
+// awaitDuplicateCheck waits until it is clear whether this board's ID at another address is a stale gossip entry or a
+// duplicate.
+func awaitDuplicateCheck(s State, row Row) Action {
 	return Action{Do: Wait, Row: row, Why: "a running board at " + s.Shadow +
 		" has the same board ID, so this board is not starting etcd",
 		WaitsFor: []string{s.Shadow}, Again: time.Second}.advise(problem.TwinOrMove.Remedy())
 }
 
-// twinWindow is how long an ID that two boards showed is no basis for irreversible steps. One of the two may only be
-// restarting.
-const twinWindow = 10 * time.Minute
+// duplicateWindow is how long an ID that two boards showed is no basis for irreversible steps. One of the two may only
+// be restarting.
+const duplicateWindow = 10 * time.Minute
 
-// namesake returns another living board that shows the ID on this board's disk, or nil. It finds one only while this
-// board gossips under the ID of its hardware.
-func namesake(s State) *Peer {
+// peerWithOwnID returns another online board that shows the ID on this board's disk, or nil. It finds one only while
+// this board gossips under the ID of its hardware.
+func peerWithOwnID(s State) *Peer {
 	if p := peerByID(s.Peers, s.Self.ID); p != nil && p.Alive {
 		return p
 	}
@@ -90,11 +92,11 @@ func livesElsewhere(s State) string {
 	if s.Shadow != "" {
 		return "another running board at " + s.Shadow + " is using the board ID that this data belongs to"
 	}
-	if s.twinMayBeHidden() {
+	if s.duplicateMayBeHidden() {
 		return "another board was recently using the board ID that this data belongs to, and may still be running " +
 			"with a different secret"
 	}
-	if p := namesake(s); p != nil {
+	if p := peerWithOwnID(s); p != nil {
 		return fmt.Sprintf("%s at %s is running with the board ID that this data belongs to", p.Name, p.Address)
 	}
 	if p := otherHost(s); p != nil {
@@ -106,23 +108,23 @@ func livesElsewhere(s State) string {
 	return ""
 }
 
-// twinMayBeHidden reports whether a twin that has just disappeared may still be on: during a rotation it may already
-// use a secret that this board lacks.
-func (s State) twinMayBeHidden() bool {
+// duplicateMayBeHidden reports whether a duplicate that has just disappeared may still be on: during a rotation it may
+// already use a secret that this board lacks.
+func (s State) duplicateMayBeHidden() bool {
 	return s.Secret.Epoch.Open() && !s.Parted.IsZero() && s.Now.Sub(s.Parted) < s.gossipTime(cloneAfter)
 }
 
-// doubled reports whether two boards show or recently showed an ID, or one of them reports a twin. The badge seen for
-// that ID then says nothing about the other board.
-func (s State) doubled(board string) bool {
+// duplicated reports whether two boards show or recently showed an ID, or one of them reports a duplicate. The gossip
+// metadata seen for that ID then says nothing about the other board.
+func (s State) duplicated(board string) bool {
 	if p := peerByID(s.Peers, board); p != nil {
 		return s.shownTwice(*p)
 	}
 	return s.shownTwice(Peer{ID: board})
 }
 
-// shownTwice is doubled for a peer that has already been looked up.
+// shownTwice is duplicated for a peer that has already been looked up.
 func (s State) shownTwice(p Peer) bool {
 	at := s.Twins[p.ID]
-	return !at.IsZero() && s.Now.Sub(at) < twinWindow || p.Alive && p.Twin
+	return !at.IsZero() && s.Now.Sub(at) < duplicateWindow || p.Alive && p.Twin
 }

@@ -59,7 +59,7 @@ func suffixed(host, id string) string {
 func nameOf(s State, m *Member) string {
 	board := boardOf(s, m.ID)
 	if board == "" {
-		board = seatedIn(s, m.ID)
+		board = offeredTo(s, m.ID)
 	}
 	host := ""
 	if board == s.Self.ID {
@@ -82,14 +82,14 @@ func memberName(s State, id string) string {
 		return s.Self.Name
 	}
 	m := Member{ID: id}
-	if known := listed(s.Cluster.Members, id); known != nil {
+	if known := findMember(s.Cluster.Members, id); known != nil {
 		m = *known
 	}
 	return nameOf(s, &m)
 }
 
-// called returns a peer's display name, with an ID prefix if another board has the same name.
-func called(s State, p Peer) string {
+// peerName returns a peer's display name, with an ID prefix if another board has the same name.
+func peerName(s State, p Peer) string {
 	shared := p.Name == "" || p.Name == s.Self.Name
 	for _, o := range s.Peers {
 		shared = shared || o.ID != p.ID && o.Name == p.Name
@@ -100,8 +100,8 @@ func called(s State, p Peer) string {
 	return p.Name
 }
 
-// called returns a board's name from its badge, else from the plan.
-func (s State) called(board string) string {
+// nameByID returns a board's name from its gossip metadata, else from the plan.
+func (s State) nameByID(board string) string {
 	if p := peerByID(s.Peers, board); p == nil || p.Name == "" {
 		if f, ok := s.Plan.Founder(board); ok {
 			return f.Name

@@ -8,20 +8,20 @@ import (
 	"muster/internal/problem"
 )
 
-// member handles a board whose data directory holds a member of this board's present life.
-func member(s State) Action {
+// decideMember handles a board whose data directory holds a member of this board's current incarnation.
+func decideMember(s State) Action {
 	switch {
 	case s.Disk.Member == "" || s.Disk.Cluster == "":
 		return hold(Damaged, "cannot determine which etcd member the data directory belongs to",
 			problem.DataNameless.Remedy())
 	case s.Plan != nil && ownCluster(s) != s.Disk.Cluster:
-		return stale(s, clusterID(s.Plan))
+		return decideStaleData(s, clusterID(s.Plan))
 	case s.Cluster.known(s.Now) && s.Cluster.ID != s.Disk.Cluster:
-		return stale(s, s.Cluster.ID)
+		return decideStaleData(s, s.Cluster.ID)
 	case Deserted(s):
 		return leaveDeserted(s)
-	case s.Plan == nil && otherCluster(s, s.Disk.Cluster) != nil && s.Etcd.Proc != ProcRunning:
-		p := otherCluster(s, s.Disk.Cluster)
+	case s.Plan == nil && peerWithOtherData(s, s.Disk.Cluster) != nil && s.Etcd.Proc != ProcRunning:
+		p := peerWithOtherData(s, s.Disk.Cluster)
 		return awaitYield(s, TwoClusters,
 			fmt.Sprintf("this board has data of cluster %s, but %s has data of cluster %s. Muster cannot tell which "+
 				"one the fleet should use", s.Disk.Cluster, p.Name, p.Cluster),
@@ -30,13 +30,14 @@ func member(s State) Action {
 		return archiveData(s, Removed,
 			fmt.Sprintf("cluster %s has removed this board's member %s", s.Cluster.ID,
 				s.Disk.Member))
-	case s.Etcd.Fault == FaultDamaged && s.Etcd.Proc != ProcRunning && withoutMe(s):
-		return damaged(s, s.Etcd.LastWords)
-	case s.Etcd.Fault == FaultDiverged && s.Etcd.Proc == ProcBackoff, isOdd(s):
-		return odd(s)
+	case s.Etcd.Fault == FaultDamaged && s.Etcd.Proc != ProcRunning && quorumWithoutMe(s):
+		return decideDamaged(s, s.Etcd.LastWords)
+	case s.Etcd.Fault == FaultDiverged && s.Etcd.Proc == ProcBackoff, inHashMinority(s):
+		return decideCorrupt(s)
 	case s.Etcd.Fault == FaultConflict && s.Etcd.Proc == ProcBackoff:
-		return conflicting(s)
-	case s.Order == OrderYield && (s.Etcd.Proc != ProcRunning || s.Etcd.Quorum != QuorumHeld) && rival(s) != nil:
+		return holdConflictingLog(s)
+	case s.Order == OrderYield && (s.Etcd.Proc != ProcRunning || s.Etcd.Quorum != QuorumHeld) &&
+		otherClusterPeer(s) != nil:
 		return yield(s, "this board is leaving its cluster to join the other one, as requested")
 	case s.Order == OrderYield && s.Etcd.Proc != ProcRunning:
 		return archiveData(s, startedAs(s, Restart), "this board is discarding its data, as requested")
@@ -45,7 +46,7 @@ func member(s State) Action {
 	}
 	switch s.Etcd.Proc {
 	case ProcStopped:
-		return restart(s)
+		return decideStopped(s)
 	case ProcStarting, ProcRunning:
 		if s.Etcd.PeerURL != "" && s.Etcd.PeerURL != s.Self.PeerURL {
 			// rafthttp would take minutes to drop its streams from the old address.
@@ -54,16 +55,16 @@ func member(s State) Action {
 					s.Self.PeerURL)}
 		}
 		if s.Etcd.Proc == ProcRunning {
-			return running(s)
+			return decideRunning(s)
 		}
 	}
 	return etcdStatus(s, startedAs(s, Restart), "this board is using its existing data")
 }
 
-// running handles a running member. On the leader it also reconciles the fleet's seats.
-func running(s State) Action {
+// decideRunning handles a running member. On the leader it also reconciles the membership.
+func decideRunning(s State) Action {
 	row := startedAs(s, Restart)
-	if (row == Moved || row == MovedAll) && s.Etcd.Quorum == QuorumHeld && !unlisted(s) {
+	if (row == Moved || row == MovedAll) && s.Etcd.Quorum == QuorumHeld && !ownURLStale(s) {
 		row = Restart
 	}
 	if a, ok := forkedRunning(s); ok {
@@ -72,13 +73,13 @@ func running(s State) Action {
 	if a, ok := stepDown(s); ok {
 		return a
 	}
-	stray := elsewhere(s)
+	stray := movedMembers(s)
 	switch {
 	case wedged(s):
 		return Action{Do: Stop, Row: Restart, Abrupt: true,
 			Why: fmt.Sprintf("etcd has not responded for %s. Killing and restarting it",
 				s.Now.Sub(s.Unanswered).Round(time.Second))}
-	case unlisted(s) && answered(s) && !parked(s):
+	case ownURLStale(s) && answered(s) && !parked(s):
 		// The other members may have formed a quorum without this board.
 		return updatePeerURL(s)
 	case len(stray) > 0 && lasts(s.Leaderless, s.Now, readdressAfter) &&
@@ -96,10 +97,10 @@ func running(s State) Action {
 		if a, ok := secondVoterByHand(s); ok {
 			return a
 		}
-		if a, ok := besideSuccessor(s); ok {
+		if a, ok := checkSuccessor(s); ok {
 			return a
 		}
-		return lostQuorum(s)
+		return decideLostQuorum(s)
 	case s.Etcd.Quorum == QuorumUnknown && defragmenting(s):
 		return busyDefragmenting(s)
 	case s.Etcd.Quorum == QuorumUnknown:
@@ -109,7 +110,7 @@ func running(s State) Action {
 	case s.Etcd.Quorum != QuorumHeld:
 		return Action{Do: Wait, Row: row, Why: "etcd is running and waiting for a leader", WaitsFor: deadMembers(s),
 			Again: time.Second}
-	case unlisted(s) && !parked(s):
+	case ownURLStale(s) && !parked(s):
 		return updatePeerURL(s)
 	}
 	if a, wanted := reannounce(s); wanted {
@@ -118,8 +119,8 @@ func running(s State) Action {
 	switch {
 	case s.Disk.Intent.Do == IntentLeave && s.Cluster.known(s.Now) && LeaveRefusal(s) == "":
 		return leave(s)
-	case rival(s) != nil:
-		return besideRival(s)
+	case otherClusterPeer(s) != nil:
+		return decideTwoClusters(s)
 	case s.Cluster.Fenced && s.Cluster.known(s.Now):
 		if s.Order == OrderYield {
 			return yield(s, "this board is abandoning its cluster, as requested")
@@ -134,7 +135,7 @@ func running(s State) Action {
 			Why: "writes are blocked: this cluster was about to be replaced by another cluster in this fleet, which " +
 				"is no longer reachable",
 			WaitsFor: []string{"the other cluster"}, Again: time.Second}.advise(problem.FencedAlone.Remedy())
-	case alarmed(s.Etcd):
+	case hasCorruptAlarm(s.Etcd):
 		return underAlarm(s)
 	case s.Etcd.Learner:
 		return learnersStep(s, row)
@@ -146,7 +147,7 @@ func running(s State) Action {
 			return a
 		}
 	default:
-		if a, ok := deposeExpelled(s); ok {
+		if a, ok := takeLeadFromExpelled(s); ok {
 			return a
 		}
 	}
@@ -155,12 +156,12 @@ func running(s State) Action {
 		return Action{Do: Wait, Row: Leave,
 			Why:      "this board was asked to leave the cluster, but cannot leave yet: " + LeaveRefusal(s),
 			WaitsFor: []string{"cluster"}, Again: recheckInterval}.advise(problem.OtherVotersOff.Remedy())
-	case unlisted(s):
+	case ownURLStale(s):
 		return Action{Do: Wait, Row: Moved, Why: fmt.Sprintf("this board moved to %s, but another member is still "+
 			"registered at that address. Waiting for that member to be updated or removed", s.Self.PeerURL),
 			Again: time.Second}
 	}
-	return runsWithQuorum(row, "voter", openSeats(s))
+	return runsWithQuorum(row, "voter", pendingChangesText(s))
 }
 
 func runsWithQuorum(row Row, role, more string) Action {

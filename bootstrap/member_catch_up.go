@@ -98,7 +98,7 @@ func learns(s State) bool {
 	if s.Etcd.Learner || s.Etcd.Quorum == QuorumHeld {
 		return s.Etcd.Learner
 	}
-	m := listed(s.Cluster.Members, s.Disk.Member)
+	m := findMember(s.Cluster.Members, s.Disk.Member)
 	return m != nil && m.Learner && (s.Cluster.known(s.Now) || s.catchesUp(m.ID))
 }
 

@@ -14,10 +14,11 @@ type Unready struct {
 	Declines bool `json:"Declines"`
 }
 
-// planned handles an empty board that knows the chosen plan: it founds, joins or stands by.
-func planned(s State) Action {
+// decideWithPlan handles an empty board that knows the chosen plan. It becomes an initial member, a learner or a
+// standby.
+func decideWithPlan(s State) Action {
 	switch {
-	case namesMe(s) && Deserted(s):
+	case planNamesMe(s) && Deserted(s):
 		a, ok := switchPlan(s)
 		if !ok {
 			a = Action{Do: Wait, Row: TwoClusters,
@@ -26,26 +27,26 @@ func planned(s State) Action {
 				Again: time.Second}
 		}
 		return a
-	case namesMe(s):
-		return start(s, FoundAgreed, agreedWhy)
+	case planNamesMe(s):
+		return startFounder(s, FoundAgreed, agreedWhy)
 	case !s.Disk.Watched && s.Etcd.Proc == ProcStopped:
 		// Begin a new life, or an old image of this card could take the seat in which a newer one has started a member.
 		// No witness is needed, because no seat was ever offered to a new life.
 		return Action{Do: SetAside, Row: PlanKnowsMeNot, Cause: PlanKnowsMeNot,
 			Why: "the cluster was created without this board, which is now preparing to join it"}
-	case unfitSpare(s):
-		return noSpare(s)
-	case seat(s) != nil && s.Unready.Why != "":
+	case etcdCannotJoin(s):
+		return holdEtcdCannotJoin(s)
+	case offeredMember(s) != nil && s.Unready.Why != "":
 		return Action{Do: Wait, Row: JoinSeated,
 			Why:   "this board was added to the cluster but cannot start etcd yet: " + s.Unready.Why,
 			Again: recheckInterval}.advise(problem.SeatAwaitsSettings.Remedy())
-	case seat(s) != nil:
-		return join(s, seat(s), JoinSeated)
-	case clusterSeen(s) && formerMemberListed(s) && s.doubled(s.Self.ID):
+	case offeredMember(s) != nil:
+		return join(s, offeredMember(s), JoinSeated)
+	case clusterSeen(s) && formerMemberListed(s) && s.duplicated(s.Self.ID):
 		return Action{Do: Wait, Row: Reflashed, WaitsFor: []string{"the other board"},
 			Why: "the cluster still has a member from another installation of this board. That member is not being " +
 				"removed yet, because another board recently used the same board ID"}.
-			advise(problem.SeatAwaitsTwin.Remedy(shortDuration(twinWindow)))
+			advise(problem.SeatAwaitsTwin.Remedy(shortDuration(duplicateWindow)))
 	case clusterSeen(s) && formerMemberListed(s):
 		return Action{Do: Wait, Row: Reflashed,
 			Why: "this board came back with an empty disk. The cluster must remove its old member before this " +
@@ -54,7 +55,7 @@ func planned(s State) Action {
 	case clusterSeen(s):
 		return standby(s)
 	}
-	if a, ok := besideOtherPlan(s); ok {
+	if a, ok := checkOtherPlan(s); ok {
 		return a
 	}
 	if a, ok := allDataLost(s); ok {
@@ -90,13 +91,14 @@ func formerMemberListed(s State) bool {
 	return ok && wasFounder(s) && s.Cluster.known(s.Now) && s.Cluster.lists(FormatID(id))
 }
 
-// seat returns the member that a leader added for this board's present life, if a quorum lists it as not started.
-func seat(s State) *Member {
+// offeredMember returns the member that a leader added for this board's current incarnation, if a quorum lists it as
+// not started.
+func offeredMember(s State) *Member {
 	if !s.Cluster.known(s.Now) || s.Self.Life == "" {
 		return nil
 	}
 	for _, p := range s.Peers {
-		m := listed(s.Cluster.Members, p.Seat.Member)
+		m := findMember(s.Cluster.Members, p.Seat.Member)
 		if m != nil && p.Alive && p.Seat.Life == s.Self.Life && m.PeerURL == s.Self.PeerURL && !m.Started {
 			return m
 		}
@@ -107,7 +109,7 @@ func seat(s State) *Member {
 // join starts etcd as the member m, with exactly the member list of the quorum.
 func join(s State, m *Member, row Row) Action {
 	if s.Etcd.Proc == ProcStopped && s.Shadow != "" {
-		return besideShadow(s, row)
+		return awaitDuplicateCheck(s, row)
 	}
 	if s.Etcd.Proc == ProcStopped {
 		return Action{Do: Start, Row: row, Why: seatedWhy, Target: m.ID, Members: s.Cluster.Members}
@@ -117,16 +119,16 @@ func join(s State, m *Member, row Row) Action {
 
 const seatedWhy = "this board was added to the cluster and is joining as a learner"
 
-// besideOtherPlan handles a board without data whose cluster does not answer, while another cluster of the fleet works.
-func besideOtherPlan(s State) (Action, bool) {
+// checkOtherPlan handles a board without data whose cluster does not answer, while another cluster of the fleet works.
+func checkOtherPlan(s State) (Action, bool) {
 	if s.Plan == nil {
 		return Action{}, false
 	}
 	if a, ok := switchPlan(s); ok {
 		return a, true
 	}
-	if a, ok := besideSuccessor(s); ok {
+	if a, ok := checkSuccessor(s); ok {
 		return a, true
 	}
-	return besidePredecessor(s)
+	return checkPredecessor(s)
 }

@@ -30,7 +30,7 @@ func AwaitsMemberList(s State, o Order, given time.Time) bool {
 	case s.Etcd.Quorum == QuorumHeld && (stale || memberJoins(s)):
 		return waited < changePatience
 	}
-	return waited < listPatience && (stale || len(unwell(s)) > 0)
+	return waited < listPatience && (stale || len(unhealthyVoters(s)) > 0)
 }
 
 // memberJoins reports whether a member is a learner, or its badge has not yet shown it as a healthy voter.
@@ -45,7 +45,7 @@ func memberJoins(s State) bool {
 // removed then archives the data.
 func leave(s State) Action {
 	if s.Etcd.Leader {
-		if m, ok := successor(s); ok {
+		if m, ok := nextLeader(s); ok {
 			return Action{Do: Transfer, Row: Leave,
 				Why:    "this board is leaving the cluster. Transferring leadership to " + nameOf(s, &m),
 				Target: m.ID, Members: s.Cluster.Members, Again: recheckInterval}
@@ -68,9 +68,9 @@ func leave(s State) Action {
 		Members: s.Cluster.Members, Again: recheckInterval}
 }
 
-// left keeps the board out of the cluster, across restarts of the service, until `agent join` is run again. With
+// decideLeft keeps the board out of the cluster, across restarts of the service, until `agent join` is run again. With
 // --foreground every start counts as such a run.
-func left(State) Action {
+func decideLeft(State) Action {
 	return Action{Do: Wait, Row: Leave, Why: "this board has left the cluster as requested, and will not rejoin " +
 		"automatically",
 		WaitsFor: []string{"agent join"}}.advise(problem.HasLeft.Remedy())

@@ -92,8 +92,8 @@ func PaceFor(boards []Measures) (p Pace, whole bool) {
 	return 500, whole
 }
 
-// paceUnderLoad is PaceFor with the latencies of etcd's own writes too. A faster timing must be known to suit those.
-func paceUnderLoad(boards []Measures) Pace {
+// timingUnderLoad is PaceFor with the latencies of etcd's own writes too. A faster timing must be known to suit those.
+func timingUnderLoad(boards []Measures) Pace {
 	var slowest Measures
 	for _, m := range boards {
 		slowest.Sync = max(slowest.Sync, m.slowness(), m.Trip)
@@ -114,7 +114,7 @@ func (s State) watchTiming(prev State) State {
 		members, present := s.memberMeasures(), cmp.Or(s.Pace, DefaultPace)
 		need, whole := PaceFor(members)
 		if need < present {
-			need = min(paceUnderLoad(members), present)
+			need = min(timingUnderLoad(members), present)
 		}
 		s.TooFast = since(prev.TooFast, s.Now, need > present)
 		s.TooSlow = since(prev.TooSlow, s.Now, whole && need < present)

@@ -14,15 +14,15 @@ func (s State) watchClaim() State {
 	// etcd checks for a holder first, so its refusal also shows that nobody has the lock.
 	refused := s.Etcd.Alarms == AlarmSpace && s.Turn.Why != "" && s.Now.Sub(s.Turn.Denied) < 3*lockRetry
 	claims := refused && !asked.Restart.Since.IsZero() && Healthy(s) && RestartRefusal(asked) == ""
-	for _, p := range showing(s, SignClaim) {
+	for _, p := range peersWithSign(s, SignClaim) {
 		claims = claims && !s.Claimed.IsZero() && s.Self.ID < p.ID
 	}
 	s.Claimed = since(s.Claimed, s.Now, claims)
 	return s
 }
 
-// hasTurn reports whether this voter may go down now, by the restart lock or by its claim.
-func hasTurn(s State) bool { return s.Turn.held(s.Now) || lasts(s.Claimed, s.Now, claimNotice) }
+// mayRestartNow reports whether this voter may go down now, by the restart lock or by its claim.
+func mayRestartNow(s State) bool { return s.Turn.held(s.Now) || lasts(s.Claimed, s.Now, claimNotice) }
 
 // claimNotice is how long a claim must stand unopposed.
 const claimNotice = 3 * time.Second

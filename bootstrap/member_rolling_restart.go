@@ -123,10 +123,10 @@ func withRestart(s State, a Action) Action {
 		}
 		return wait
 	}
-	if first := showing(s, SignClaim); len(first) > 0 {
-		return waitToRestart(s, say+". Waiting for "+called(s, first[0])+" to restart first", recheckInterval)
+	if first := peersWithSign(s, SignClaim); len(first) > 0 {
+		return waitToRestart(s, say+". Waiting for "+peerName(s, first[0])+" to restart first", recheckInterval)
 	}
-	if !hasTurn(s) && s.Cluster.voters() > 1 {
+	if !mayRestartNow(s) && s.Cluster.voters() > 1 {
 		if s.Now.Sub(s.Turn.Denied) < lockRetry {
 			return waitToRestart(s,
 				say+". The restart is waiting, because "+cmp.Or(s.Turn.Why, "another board holds the restart lock"), lockRetry)
@@ -135,7 +135,7 @@ func withRestart(s State, a Action) Action {
 			Target: s.Disk.Member, Members: s.Cluster.Members, Again: recheckInterval}
 	}
 	if s.Etcd.Leader {
-		if m, ok := successor(s); ok {
+		if m, ok := nextLeader(s); ok {
 			return Action{Do: Transfer, Row: RestartAsked, Why: say + ". Transferring leadership to " + nameOf(s, &m),
 				Target: m.ID, Members: s.Cluster.Members, Again: recheckInterval}
 		}
@@ -196,8 +196,8 @@ func waitToRestart(s State, say string, again time.Duration) Action {
 }
 
 // otherwiseHealthy reports whether nothing is wrong except that etcd needs a restart. etcd works in the meantime, so
-// any other problem comes first. The exception is a full database in which the leader cannot make room: the rollout of a
-// higher quota waits for a rotation, and thus for this restart.
+// any other problem comes first. The exception is a full database in which the leader cannot make room: the rollout of
+// a higher quota waits for a rotation, and thus for this restart.
 func otherwiseHealthy(s State, a Action) bool {
 	ordinary := a.Row == Restart || a.Row == FoundAgreed || a.Row == JoinSeated || a.Row == Resume
 	staysFull := a.Row == SpaceFull && (a.Do == Hold || a.Diagnosis == problem.DefragRetried.Code) &&
@@ -209,7 +209,7 @@ func otherwiseHealthy(s State, a Action) bool {
 // ownsMember reports whether the local member provably belongs to this board, so that the agent may act for it.
 func ownsMember(s State) bool {
 	return s.Want.Cluster != "" && s.Disk.State == DiskMember && s.Disk.Hardware == MatchSame &&
-		s.Disk.Signature == MatchSame && !s.twinConfirmed()
+		s.Disk.Signature == MatchSame && !s.duplicateConfirmed()
 }
 
 // releaseLock releases the restart lock once this board is healthy again, or must let others restart first. Only etcd
@@ -232,7 +232,7 @@ func restarting(s State) []string {
 	}
 	for _, p := range s.Peers {
 		if p.Alive && p.Restarts {
-			names = append(names, called(s, p))
+			names = append(names, peerName(s, p))
 		}
 	}
 	return names

@@ -45,11 +45,12 @@ func restartBlockers(s State) []string {
 	})
 }
 
-// unwell names the other voters that are not known to be healthy, if the healthy ones are no quorum without this board.
-func unwell(s State) []string {
+// unhealthyVoters names the other voters that are not known to be healthy, if the healthy ones are no quorum without
+// this board.
+func unhealthyVoters(s State) []string {
 	reasons := blockers(s, func(m OtherMember, _ *Peer) bool { return m.Learner || m.Healthy })
 	others := s.Cluster.voters()
-	if own := listed(s.Cluster.Members, s.Disk.Member); own != nil && !own.Learner {
+	if own := findMember(s.Cluster.Members, s.Disk.Member); own != nil && !own.Learner {
 		others--
 	}
 	if others-len(reasons) > others/2 {
@@ -64,11 +65,11 @@ func PathRefusal(s State, member string) string { return apartWithout(s, member,
 // apartWithout returns why the other voters that run, though enough, are no quorum of so many seats; or "". Unlike the
 // margin it believes a report that may be stale, which costs a wait of one probe.
 func apartWithout(s State, goes string, seats int) string {
-	if own := listed(s.Cluster.Members, goes); own == nil || own.Learner {
+	if own := findMember(s.Cluster.Members, goes); own == nil || own.Learner {
 		return ""
 	}
 	others := slices.DeleteFunc(runningVoters(s), func(member string) bool {
-		return member == goes || listed(s.Cluster.Members, member) == nil
+		return member == goes || findMember(s.Cluster.Members, member) == nil
 	})
 	pairs := unprovenPairs(s, others, nil)
 	if len(others) <= seats/2 || len(others)-fewestToOmit(pairs) > seats/2 {

@@ -15,37 +15,38 @@ const (
 	removalWait = time.Minute
 )
 
-// restart starts etcd from existing data, once the data is known to be valid and the stored peer addresses are current.
-func restart(s State) Action {
+// decideStopped starts etcd from existing data, once the data is known to be valid and the stored peer addresses are
+// current.
+func decideStopped(s State) Action {
 	row, say := Restart, "this board is using its existing data"
 	if listedURL(s) != "" && listedURL(s) != s.Self.PeerURL {
 		row, say = Moved, fmt.Sprintf("this board's member is registered at %s, but its address is now %s", listedURL(s),
 			s.Self.PeerURL)
 	}
 	if s.Shadow != "" {
-		return besideShadow(s, row)
+		return awaitDuplicateCheck(s, row)
 	}
 	if p := otherHost(s); p != nil {
 		return awaitYield(s, Twin, fmt.Sprintf("%s at %s is running the same etcd member as this board, because the "+
 			"data directory was copied. This board is not starting etcd", p.Name, p.Address),
 			problem.MemberTwice.Remedy())
 	}
-	if a, ok := fork(s, row); ok {
+	if a, ok := checkFork(s, row); ok {
 		return a
 	}
-	if a, ok := checkRollback(s, row); ok {
+	if a, ok := checkOutdatedDisk(s, row); ok {
 		return a
 	}
-	if urls := misplaced(s); len(urls) > 0 {
+	if urls := correctedURLs(s); len(urls) > 0 {
 		row = Moved
-		if !inPlace(s) {
+		if !quorumInPlace(s) {
 			row = MovedAll
 		}
 		return Action{Do: Readdress, Row: row,
 			Why: fmt.Sprintf("the member list has an outdated address for %s. Updating the list before starting etcd",
 				count(len(urls), "member")), URLs: urls}
 	}
-	if a, ask := askFirst(s, row); ask {
+	if a, ask := awaitMemberList(s, row); ask {
 		return a
 	}
 	if row == Moved && healthySeen(s) && !parked(s) {
@@ -67,8 +68,8 @@ func restart(s State) Action {
 		Defragment: s.Upkeep.Owed}
 }
 
-// askFirst waits briefly for the quorum's member list, so that a member removed in the meantime is not started.
-func askFirst(s State, row Row) (Action, bool) {
+// awaitMemberList waits briefly for the quorum's member list, so that a member removed in the meantime is not started.
+func awaitMemberList(s State, row Row) (Action, bool) {
 	others, here := 0, 0
 	for _, m := range storedMembers(s) {
 		if m.ID == s.Disk.Member {

@@ -221,6 +221,6 @@ func leaving() State {
 
 // takesPlaceOf has this board at the address where another one's member is listed.
 func takesPlaceOf(s *State, board string) {
-	m := listed(s.Cluster.Members, memberID(board))
+	m := findMember(s.Cluster.Members, memberID(board))
 	s.Self.PeerURL, s.Etcd.PeerURL, s.Here = m.PeerURL, m.PeerURL, t0.Add(-lostAfter)
 }

@@ -18,9 +18,9 @@ func newerFile(s State) Action {
 		problem.StateTooNew.Remedy())
 }
 
-// besideNewer replaces an irreversible action with a hold while a living board shows a badge of a newer format, which
+// withVersionGuard blocks irreversible actions while an online board publishes gossip metadata of a newer format, which
 // this version may misread. The member keeps running, and the board may restart for its upgrade.
-func besideNewer(s State, a Action) Action {
+func withVersionGuard(s State, a Action) Action {
 	switch a.Do {
 	case Propose, Add, Promote, Remove, SetAside, Readdress, TakePlan:
 		// Archiving that has begun was decided earlier, and must finish.
@@ -88,7 +88,7 @@ func etcdMismatch(s State) Action {
 func dataMismatch(s State) (why string, install problem.Remedy) {
 	const has = "this board's data was written by etcd %d.%d, but this version of Muster includes etcd 3.%d: %s"
 	own := s.Self.Etcd
-	major, minor := release(s.Disk.Etcd)
+	major, minor := parseVersion(s.Disk.Etcd)
 	// Adoption and snapshots bring data of 3.4 to 3.6, which keeps its version until the cluster runs.
 	imported := minor < firstMinor && (s.Plan == nil || s.Plan.Adopted != "" || s.Plan.Generation > 1)
 	switch {
@@ -107,8 +107,8 @@ func dataMismatch(s State) (why string, install problem.Remedy) {
 	return "", problem.Remedy{}
 }
 
-// release parses the major and minor number of a version such as "3.7.0"; zeros if it is invalid.
-func release(version string) (major, minor int) {
+// parseVersion parses the major and minor number of a version such as "3.7.0"; zeros if it is invalid.
+func parseVersion(version string) (major, minor int) {
 	first, rest, _ := strings.Cut(version, ".")
 	second, _, _ := strings.Cut(rest, ".")
 	major, majorErr := strconv.Atoi(first)
@@ -154,15 +154,15 @@ func (c etcdMinors) admits(minor int) bool {
 	return minor == 0 || c.lowest == 0 || (minor >= c.lowest || c.unknown) && minor <= c.lowest+1
 }
 
-// unfitSpare reports whether this board is empty and its etcd cannot join.
-func unfitSpare(s State) bool {
+// etcdCannotJoin reports whether this board is empty and its etcd cannot join.
+func etcdCannotJoin(s State) bool {
 	return s.Self.Etcd != 0 && s.Etcd.Proc != ProcRunning && s.Etcd.Proc != ProcStarting &&
 		!clusterEtcd(s, nil).admits(s.Self.Etcd)
 }
 
-// noSpare holds an empty board whose etcd cannot join. Its role is then none, so that even a leader of an older version
-// offers it no seat.
-func noSpare(s State) Action {
+// holdEtcdCannotJoin blocks an empty board whose etcd version cannot join. Its role is then none, so that even a leader
+// of an older version does not add it.
+func holdEtcdCannotJoin(s State) Action {
 	own, cluster := s.Self.Etcd, clusterEtcd(s, nil).lowest
 	if own < cluster {
 		return hold(EtcdVersion, fmt.Sprintf("this board cannot be a standby: its etcd 3.%d is too old to join a "+

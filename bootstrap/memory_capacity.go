@@ -30,12 +30,12 @@ func (c Capacity) Limit(ownMemory int64) Load {
 func CapacityOf(s State) (c Capacity) {
 	for _, m := range latestMembers(s) {
 		host, _ := hostOf(s, m.ID)
-		board := cmp.Or(host.Board, seatedIn(s, m.ID))
+		board := cmp.Or(host.Board, offeredTo(s, m.ID))
 		mib, name := host.MemoryMiB, nameOf(s, &m)
 		if p := peerByID(s.Peers, board); board == s.Self.ID {
 			mib, name, c.FanOut = s.Self.Memory>>20, s.Self.Name, max(c.FanOut, s.Strain.FanOut)
 		} else if p != nil {
-			if mib, name = cmp.Or(p.MemoryMiB, mib), called(s, *p); p.Alive {
+			if mib, name = cmp.Or(p.MemoryMiB, mib), peerName(s, *p); p.Alive {
 				c.FanOut = max(c.FanOut, p.FanOut)
 			}
 		}

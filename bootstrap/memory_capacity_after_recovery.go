@@ -12,7 +12,7 @@ func NextCapacity(s State) Capacity {
 	var others []Capacity
 	for _, p := range s.Peers {
 		if mib := memoryOf(p, s.Bearers); p.Alive && p.Vote != VoteNever && mib > 0 {
-			others = append(others, Capacity{WeakestMember: WeakestMember{Memory: mib << 20}, Board: called(s, p)})
+			others = append(others, Capacity{WeakestMember: WeakestMember{Memory: mib << 20}, Board: peerName(s, p)})
 		}
 	}
 	slices.SortFunc(others, func(a, b Capacity) int {

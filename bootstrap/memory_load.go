@@ -85,7 +85,7 @@ func strained(s State, signs LoadSigns) (names []string, shown LoadSigns) {
 	}
 	for _, p := range s.Peers {
 		if p.Load&signs != 0 && p.Alive && p.Cluster != "" && p.Cluster == ownCluster(s) {
-			names, shown = append(names, called(s, p)), shown|p.Load
+			names, shown = append(names, peerName(s, p)), shown|p.Load
 		}
 	}
 	slices.Sort(names)

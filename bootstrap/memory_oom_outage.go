@@ -9,7 +9,8 @@ const (
 	// servedAfter is how long a member must have had a leader to be over a kill. It may have one while it replays the
 	// entry that kills it.
 	servedAfter = 30 * time.Second
-	// starvedFor is how long a kill explains a missing quorum. A board near its limit crawls for minutes before the next.
+	// starvedFor is how long a kill explains a missing quorum. A board near its limit crawls for minutes before the
+	// next.
 	starvedFor = 10 * time.Minute
 )
 

@@ -20,7 +20,7 @@ func peaked(s *State) { s.Peak.Before = needOf(Load{Keys: tooManyKeys}, 0) }
 
 // noted has the worst voter outdone for a minute, if any is.
 func noted(s *State) {
-	if m, _, byWord := outdone(*s); m != nil {
+	if m, _, byWord := findBetterBoard(*s); m != nil {
 		s.Outdone = Outdone{m.ID, byWord, s.Now.Add(-time.Minute)}
 	}
 }
@@ -201,8 +201,8 @@ func smallBoards() Sweep {
 		dims = append(dims, varyWhere(func(s State) bool { return i <= len(s.Peers) }, same, size(4096), size(256)))
 	}
 	each := func(f func(State)) {
-		for _, fates := range [][]fate{{fine, fine}, {fine, dead}, {fine, wiped}, {fine, fine, fine}} {
-			product(fleet(fates), append(dims, vary(noted)), f)
+		for _, conditions := range [][]voterCondition{{fine, fine}, {fine, dead}, {fine, wiped}, {fine, fine, fine}} {
+			product(fleet(conditions), append(dims, vary(noted)), f)
 		}
 	}
 	return Sweep{"the leader and boards with little memory", each, []Verb{Wait, Add, Promote, Remove, Transfer},

@@ -7,24 +7,24 @@ import (
 	"time"
 )
 
-// misplaced returns the present peer URLs of the members whose stored URL is stale, by member ID. It trusts the quorum
-// if one answers, else the members' badges.
-func misplaced(s State) map[string]string {
+// correctedURLs returns the current peer URLs of the members whose stored URL is stale, by member ID. It trusts the
+// quorum if one answers, and otherwise gossip.
+func correctedURLs(s State) map[string]string {
 	if !answered(s) {
-		return elsewhere(s)
+		return movedMembers(s)
 	}
 	urls := map[string]string{}
 	for _, m := range s.Disk.Members {
-		if now := listed(s.Cluster.Members, m.ID); now != nil && m.ID != s.Disk.Member && now.PeerURL != m.PeerURL {
+		if now := findMember(s.Cluster.Members, m.ID); now != nil && m.ID != s.Disk.Member && now.PeerURL != m.PeerURL {
 			urls[m.ID] = now.PeerURL
 		}
 	}
 	return urls
 }
 
-// elsewhere returns the peer URLs of the living members whose badges differ from the stored member list. This board's
-// own move is included only if another member has moved too.
-func elsewhere(s State) map[string]string {
+// movedMembers returns the peer URLs in gossip that differ from the stored member list. This board's own move is
+// included only if another member has moved too.
+func movedMembers(s State) map[string]string {
 	urls := map[string]string{}
 	for _, m := range s.Disk.Members {
 		p := memberPeer(s, m.ID)
@@ -32,15 +32,15 @@ func elsewhere(s State) map[string]string {
 			urls[m.ID] = p.PeerURL
 		}
 	}
-	if me := listed(s.Disk.Members, s.Disk.Member); len(urls) > 0 && me != nil && s.Self.PeerURL != "" &&
+	if me := findMember(s.Disk.Members, s.Disk.Member); len(urls) > 0 && me != nil && s.Self.PeerURL != "" &&
 		me.PeerURL != s.Self.PeerURL {
 		urls[me.ID] = s.Self.PeerURL
 	}
 	return urls
 }
 
-// inPlace reports whether gossip shows a quorum of voters at their stored addresses.
-func inPlace(s State) bool {
+// quorumInPlace reports whether gossip shows a quorum of voters at their stored addresses.
+func quorumInPlace(s State) bool {
 	voters, there := 0, 0
 	for _, m := range s.Disk.Members {
 		if m.Learner {
@@ -55,13 +55,13 @@ func inPlace(s State) bool {
 	return there > voters/2
 }
 
-// unlisted reports whether the quorum may have a stale peer URL for this board's member. After an offline rewrite of
+// ownURLStale reports whether the quorum may have a stale peer URL for this board's member. After an offline rewrite of
 // the database, only a member update settles that.
-func unlisted(s State) bool {
+func ownURLStale(s State) bool {
 	if s.Disk.Readdressed {
 		return true
 	}
-	m := listed(s.Cluster.Members, s.Disk.Member)
+	m := findMember(s.Cluster.Members, s.Disk.Member)
 	return s.Cluster.known(s.Now) && m != nil && m.PeerURL != s.Self.PeerURL
 }
 
@@ -78,7 +78,7 @@ func updatePeerURL(s State) Action {
 	}
 	for i, m := range s.Cluster.Members {
 		if m.ID != s.Disk.Member && m.PeerURL == s.Self.PeerURL {
-			if vacated(s, m.ID) {
+			if addressVacated(s, m.ID) {
 				return Action{Do: Update, Row: row, Target: m.ID, PeerURL: atPort(s.Self.PeerURL, vacatedPort),
 					Members: s.Cluster.Members, Again: recheckInterval,
 					Why: fmt.Sprintf("this board moved to %s, but offline member %s is still registered at that "+
@@ -118,16 +118,16 @@ func atPort(peerURL, port string) string {
 // parked reports whether this board has parked its entry and must wait for another member, still listed at this
 // address, to update its own.
 func parked(s State) bool {
-	me := listed(s.Cluster.Members, s.Disk.Member)
+	me := findMember(s.Cluster.Members, s.Disk.Member)
 	return s.Cluster.known(s.Now) && me != nil && me.PeerURL == atPort(s.Self.PeerURL, parkedPort) &&
 		slices.ContainsFunc(s.Cluster.Members, func(m Member) bool {
-			return m.ID != me.ID && m.PeerURL == s.Self.PeerURL && !vacated(s, m.ID)
+			return m.ID != me.ID && m.PeerURL == s.Self.PeerURL && !addressVacated(s, m.ID)
 		})
 }
 
-// vacated reports whether a member that is listed at this board's address has been away too long to wait for. Its board
-// may be off for good and its DHCP lease reassigned. If the board returns, it registers its new address.
-func vacated(s State, member string) bool {
+// addressVacated reports whether a member that is listed at this board's address has been away too long to wait for.
+// Its board may be off for good and its DHCP lease reassigned. If the board returns, it registers its new address.
+func addressVacated(s State, member string) bool {
 	there := func(p *Peer) bool { return p != nil && (p.Alive || s.Now.Sub(p.Since) < lostAfter) }
 	return lasts(s.Here, s.Now, lostAfter) && !sharesAddress(s) && !there(memberPeer(s, member)) &&
 		!there(peerByID(s.Peers, boardOf(s, member)))
@@ -136,7 +136,7 @@ func vacated(s State, member string) bool {
 // listedURL returns the registered peer URL of this board's member: from the quorum, else from the database, else from
 // the plan. After a first start the database may not have the member list yet.
 func listedURL(s State) string {
-	if m := listed(s.Cluster.Members, s.Disk.Member); m != nil && s.Cluster.known(s.Now) {
+	if m := findMember(s.Cluster.Members, s.Disk.Member); m != nil && s.Cluster.known(s.Now) {
 		return m.PeerURL
 	}
 	if s.Disk.PeerURL != "" || s.Plan == nil {

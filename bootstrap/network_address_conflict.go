@@ -73,7 +73,7 @@ func addressWarnings(s State) []Warning {
 		all = append(all, problem.AddressGone.Found(fmt.Sprintf("the other boards expect this board at %s, but it no "+
 			"longer has that address: %s", s.Self.Address, s.Self.Lacks)).Because(s.Self.addressRemedy()))
 	}
-	from := claimed(s)
+	from := addressClaims(s)
 	for _, at := range slices.Sorted(maps.Keys(from)) {
 		if boards := claimants(s, at, from[at]); at == s.Self.Address && len(boards) > 0 {
 			all = append(all, problem.AddressShared.Found("this board's address "+at+" is also used by "+someOf(boards)))
@@ -94,8 +94,8 @@ func (s Self) offNetwork() problem.Remedy {
 	return problem.OffNetwork.Remedy(s.Lacks).Then(s.addressRemedy())
 }
 
-// claimed returns the addresses that may be shared, each with the beacons received from it.
-func claimed(s State) map[string][]Beacon {
+// addressClaims returns the addresses that may be shared, each with the beacons received from it.
+func addressClaims(s State) map[string][]Beacon {
 	from := make(map[string][]Beacon, len(s.Beacons))
 	for at := range s.Clashes {
 		from[at] = nil

@@ -49,8 +49,8 @@ func PortsToTry(s State) map[Port]string {
 		if !p.runs() || p.Cluster != ownCluster(s) {
 			continue
 		}
-		ports[Port{Board: p.ID, Number: numberOf(p.ClientURL)}] = p.ClientURL
-		ports[Port{Board: p.ID, Number: numberOf(p.PeerURL)}] = p.PeerURL
+		ports[Port{Board: p.ID, Number: portNumber(p.ClientURL)}] = p.ClientURL
+		ports[Port{Board: p.ID, Number: portNumber(p.PeerURL)}] = p.PeerURL
 	}
 	for _, r := range otherVoters(s) {
 		if port, unseen := unseenPort(s, r); unseen && port.Number != 0 {
@@ -66,7 +66,7 @@ func (p Peer) runs() bool {
 	return p.Alive && p.Cluster != "" && (p.Role == "voter" || p.Role == "learner")
 }
 
-func numberOf(memberURL string) int {
+func portNumber(memberURL string) int {
 	n, _ := strconv.Atoi(portOf(memberURL))
 	return n
 }
@@ -109,22 +109,22 @@ func ShutPorts(s State) []Port {
 		func(port Port) bool { return !lasts(s.Shut[port], s.Now, blockedFor) })
 }
 
-// shut names the boards whose port, selected by number, has been unreachable for blockedFor.
-func (s State) shut(loss Loss, number func(Peer) int) (port int, boards []string) {
+// blockedOn names the boards whose port, selected by number, has been unreachable for blockedFor.
+func (s State) blockedOn(loss Loss, number func(Peer) int) (port int, boards []string) {
 	if len(s.Shut) == 0 {
 		return 0, nil
 	}
 	for _, p := range s.Peers {
 		n := number(p)
 		if lasts(s.Shut[Port{p.ID, n, loss}], s.Now, blockedFor) {
-			port, boards = n, append(boards, called(s, p))
+			port, boards = n, append(boards, peerName(s, p))
 		}
 	}
 	return port, boards
 }
 
-func peerPort(p Peer) int   { return numberOf(p.PeerURL) }
-func clientPort(p Peer) int { return numberOf(p.ClientURL) }
+func peerPort(p Peer) int   { return portNumber(p.PeerURL) }
+func clientPort(p Peer) int { return portNumber(p.ClientURL) }
 func gossipPort(p Peer) int { return p.GossipPort }
 
 const noQuorumLater = "If the leader fails, members that cannot reach each other may lose quorum"
@@ -156,7 +156,7 @@ func blockedPorts(s State) []Warning {
 	var all []problem.Problem
 	reachesPeers := true
 	for _, path := range probedPaths {
-		if port, boards := s.shut(path.loss, path.number); len(boards) > 0 && path.warning != nil {
+		if port, boards := s.blockedOn(path.loss, path.number); len(boards) > 0 && path.warning != nil {
 			l := blame.Link[string]{Kind: path.kind, Port: port, RoundTrip: path.loss == LossUDP}
 			all = append(all, path.warning.Found(l.Failure("this board", someOf(boards))+path.effect))
 			reachesPeers = reachesPeers && !path.raft

@@ -54,10 +54,10 @@ func (s State) watchLinks(prev State) State {
 }
 
 // leaveLossyLink hands leadership to a voter whose link is known to be sound. Raft refuses writes during a transfer, so
-// one that fails is not repeated before stepDownRest.
+// one that fails is not repeated before stepDownInterval.
 func leaveLossyLink(s State) (Action, bool) {
 	if s.Link != LinkLossy || !lasts(s.BetterLink, s.Now, betterLinkFor) ||
-		lasts(s.SteppedDown, s.Now, handOverWindow) && !lasts(s.SteppedDown, s.Now, stepDownRest) {
+		lasts(s.SteppedDown, s.Now, handOverWindow) && !lasts(s.SteppedDown, s.Now, stepDownInterval) {
 		return Action{}, false
 	}
 	for _, m := range s.Cluster.Members {
@@ -77,7 +77,7 @@ func lossyLinks(s State) []Warning {
 	}
 	for _, p := range s.Peers {
 		if p.lossy() {
-			names = append(names, called(s, p))
+			names = append(names, peerName(s, p))
 		}
 	}
 	if len(names) == 0 {

@@ -41,7 +41,7 @@ func TestSuccessorAvoidsALossyLink(t *testing.T) {
 	} {
 		step.change(&s)
 		s = Fold(s, s.Observation)
-		if m, _ := successor(s); m.ID != memberID(step.want) {
+		if m, _ := nextLeader(s); m.ID != memberID(step.want) {
 			t.Errorf("%s: %q, want %s", step.name, m.Name, step.want)
 		}
 	}

@@ -57,7 +57,7 @@ func probedFaults(s State) (all []portFault, own []Port) {
 // links returns what the probes show now, and the ports that have failed for long enough to be reported.
 func (path probedPath) links(s State) (links []blame.Link[string], lasting []Port) {
 	for _, p := range s.Peers {
-		if !p.Alive || path.loss != LossUDP && !s.fellow(p) {
+		if !p.Alive || path.loss != LossUDP && !s.runsInCluster(p) {
 			continue
 		}
 		port := Port{p.ID, path.number(p), path.loss}

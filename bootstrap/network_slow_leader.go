@@ -2,14 +2,14 @@ package bootstrap
 
 import "time"
 
-// stepDownRest is the least time between two attempts of one board to give up leadership. If all links are slow,
+// stepDownInterval is the least time between two attempts of one board to give up leadership. If all links are slow,
 // another leader does no better, and each election drops the requests that are under way.
-const stepDownRest = time.Minute
+const stepDownInterval = time.Minute
 
 // stepDown gives up leadership when this board's link is too slow for the log, and the other voters can do without it.
 // The slow link may be why a follower is not heard, so one also counts if its board is on. One that is heard campaigns.
 func stepDown(s State) (Action, bool) {
-	if !s.Etcd.Congested || !s.SteppedDown.IsZero() && !lasts(s.SteppedDown, s.Now, stepDownRest) {
+	if !s.Etcd.Congested || !s.SteppedDown.IsZero() && !lasts(s.SteppedDown, s.Now, stepDownInterval) {
 		return Action{}, false
 	}
 	voters, heard, unheard := 0, 0, 0

@@ -22,7 +22,7 @@ func otherVoters(s State) []Reply {
 	if s.Etcd.Proc != ProcRunning {
 		return nil
 	}
-	members, _ := rollOf(s, RollCall{})
+	members, _ := membersToAssess(s, RollCall{})
 	return slices.DeleteFunc(members, func(r Reply) bool { return r.Learner || r.ID == s.Disk.Member })
 }
 
@@ -30,7 +30,7 @@ func otherVoters(s State) []Reply {
 // board's reach. The member's ID stands in for the ID of a board that was never met.
 func unseenPort(s State, r Reply) (port Port, unseen bool) {
 	p := peerByID(s.Peers, r.Board)
-	return Port{Board: cmp.Or(r.Board, r.ID), Number: numberOf(r.PeerURL)}, p == nil || !p.Alive
+	return Port{Board: cmp.Or(r.Board, r.ID), Number: portNumber(r.PeerURL)}, p == nil || !p.Alive
 }
 
 // watchVoterPaths tracks since when this board's member has not reached each voter.
@@ -73,7 +73,7 @@ func reportedPairs(s State, members []string, stale func(returned time.Time) boo
 	says := map[string][]string{s.Disk.Member: strings.Fields(unreachedVoters(s))}
 	ignored := map[string]bool{s.Disk.Member: stale != nil && s.Now.Sub(s.Here) < blockedFor}
 	for _, p := range s.Peers {
-		if s.fellow(p) {
+		if s.runsInCluster(p) {
 			says[p.Member] = strings.Fields(p.Unreached)
 			ignored[p.Member] = stale != nil && s.Now.Sub(p.Since) < blockedFor && stale(p.Since)
 		}
@@ -125,7 +125,7 @@ func (s State) watchSevered(prev State) State {
 	for pair, until := range prev.Severed {
 		a, b, _ := strings.Cut(pair, " ")
 		switch {
-		case listed(s.Cluster.Members, a) == nil || listed(s.Cluster.Members, b) == nil:
+		case findMember(s.Cluster.Members, a) == nil || findMember(s.Cluster.Members, b) == nil:
 		case !slices.Contains(running, a) || !slices.Contains(running, b):
 			severed[pair] = s.Now.Add(reportedAgainWithin)
 		case s.Now.Before(until):
@@ -151,7 +151,7 @@ func runningVoters(s State) (running []string) {
 		running = append(running, s.Disk.Member)
 	}
 	for _, p := range s.Peers {
-		if s.fellow(p) && p.Role == "voter" {
+		if s.runsInCluster(p) && p.Role == "voter" {
 			running = append(running, p.Member)
 		}
 	}
@@ -162,8 +162,8 @@ func runningVoters(s State) (running []string) {
 func betweenPairs(s State, pairs [][2]string) string {
 	names := map[string]string{s.Disk.Member: "this board"}
 	for _, p := range s.Peers {
-		if s.fellow(p) {
-			names[p.Member] = called(s, p)
+		if s.runsInCluster(p) {
+			names[p.Member] = peerName(s, p)
 		}
 	}
 	var between []string

@@ -18,18 +18,18 @@ func recoverProblem(s State) problem.Problem {
 	if s.From != "" {
 		return restoreRefusal(s)
 	}
-	e := electorateOf(s)
-	off, here := awaited(s)
+	e := tallyVoters(s)
+	off, here := recoveryBlockers(s)
 	switch {
 	case s.Disk.State != DiskMember || s.Disk.Cluster == "":
 		return noDataRefusal(s)
 	case superseded(s):
 		return problem.GenerationEarlier.Refuses("this board's data is from before the cluster was last recovered or " +
 			"restored")
-	case outdated(s):
+	case successorMayBeNewer(s):
 		return problem.GenerationLater.Refuses("the cluster has already been recovered or restored, and the newer " +
 			"cluster is on " +
-			called(s, *otherCluster(s, clusterID(s.Plan))))
+			peerName(s, *peerWithOtherData(s, clusterID(s.Plan))))
 	case s.Etcd.Proc != ProcRunning:
 		return problem.SourceIdle.Refuses("etcd is not running with this board's data")
 	case lacksData(s.Etcd.Learner, s.Disk.Log):
@@ -56,7 +56,9 @@ func recoverProblem(s State) problem.Problem {
 				e.on, e.voters, someOf(e.idle))
 		}
 		return problem.VotersSuffice.Refuses(why)
-	case len(here) > 0 && !slices.ContainsFunc(holders(s), func(p Peer) bool { return s.declaredGone(p.ID, p.Name, called(s, p)) }):
+	case len(here) > 0 && !slices.ContainsFunc(holders(s), func(p Peer) bool {
+		return s.declaredGone(p.ID, p.Name, peerName(s, p))
+	}):
 		return goneIsOn(here).Because(problem.GoneLately.Remedy())
 	case len(here) > 0:
 		return goneIsOn(here)
@@ -70,9 +72,9 @@ func recoverProblem(s State) problem.Problem {
 // them without their data, and the cluster has been leaderless for replace_after. It is false if the fleet has another
 // cluster, because the local data may then be of a former one, or if the member list here is known to be out of date.
 func LostForGood(s State) bool {
-	e, after := electorateOf(s), replaceAfter(s)
+	e, after := tallyVoters(s), replaceAfter(s)
 	return Survives(s) && s.Founding.Rival == nil && s.Etcd.Proc == ProcRunning && !recalledAsRemoved(s) &&
-		e.forGood() && e.on+len(e.blank) == e.voters && after > 0 && lasts(s.Leaderless, s.Now, after)
+		e.lostForGood() && e.on+len(e.blank) == e.voters && after > 0 && lasts(s.Leaderless, s.Now, after)
 }
 
 // recalledAsRemoved reports whether a witness knows that the cluster has gone on without this board's member.
@@ -85,8 +87,8 @@ func recalledAsRemoved(s State) bool {
 // Survives reports whether a new cluster may be made from the local data: it belongs to the fleet's present cluster, as
 // far as this board knows, and that cluster has no known quorum.
 func Survives(s State) bool {
-	return s.Disk.State == DiskMember && s.Plan != nil && s.Disk.Cluster == clusterID(s.Plan) && !outdated(s) &&
-		s.Etcd.Quorum != QuorumHeld && !s.Cluster.known(s.Now)
+	return s.Disk.State == DiskMember && s.Plan != nil && s.Disk.Cluster == clusterID(s.Plan) &&
+		!successorMayBeNewer(s) && s.Etcd.Quorum != QuorumHeld && !s.Cluster.known(s.Now)
 }
 
 // RecoverySource returns the board that makes the new cluster, or "". It is the survivor with the most up-to-date log,
@@ -110,14 +112,16 @@ func newerDataRefusal(s State) problem.Problem {
 		last, told := s.Survivors[p.ID]
 		switch {
 		case p.FirstRelease():
-			return problem.SourceTooOld.Refuses(called(s, p) + " also has data, but runs an older version of Muster " +
+			return problem.SourceTooOld.Refuses(peerName(s, p) +
+				" also has data, but runs an older version of Muster " +
 				"that cannot report how recent it is").On(p.ID)
 		case !known || !told:
-			return problem.SourceUnranked.Refuses(called(s, p) + " also has data, and Muster cannot tell whether it " +
+			return problem.SourceUnranked.Refuses(peerName(s, p) +
+				" also has data, and Muster cannot tell whether it " +
 				"is newer").On(p.ID)
 		case last.Newer(own):
 			return problem.OrderRefused.Found(fmt.Sprintf("%s has newer data: its raft log ends at term/index %s, "+
-				"and this board's ends at %s", called(s, p), last, own)).On(p.ID)
+				"and this board's ends at %s", peerName(s, p), last, own)).On(p.ID)
 		}
 	}
 	return problem.Problem{}
@@ -125,7 +129,8 @@ func newerDataRefusal(s State) problem.Problem {
 
 const noAddressWhy = "this board has no IP address, so it cannot check what data the other boards have"
 
-// mayHaveNewer begins its remedy with any sign that these boards are on, because --gone would then make a second cluster.
+// mayHaveNewer begins its remedy with any sign that these boards are on, because --gone would then make a second
+// cluster.
 func mayHaveNewer(s State, boards []string) problem.Problem {
 	sign := hiddenClue(s)
 	if s.Self.Lacks != "" {
@@ -144,9 +149,9 @@ func (s State) declaredGone(names ...string) bool {
 	return slices.ContainsFunc(s.Gone, func(g string) bool { return slices.Contains(names, g) })
 }
 
-// awaited names the voters' boards that block a recovery. Those in off are off, not declared gone, and may return with
-// data. Those in here were declared gone but are on, or were a moment ago.
-func awaited(s State) (off, here []string) {
+// recoveryBlockers names the voters' boards that block a recovery. Those in off are off, not declared gone, and may
+// return with data. Those in here were declared gone but are on, or were a moment ago.
+func recoveryBlockers(s State) (off, here []string) {
 	for _, m := range storedMembers(s) {
 		host, known := hostOf(s, m.ID)
 		if m.Learner || m.ID == s.Disk.Member || known && lostDisk(s, host) {
@@ -177,16 +182,16 @@ func holders(s State) (list []Peer) {
 
 func dataHolders(s State) (names []string) {
 	for _, p := range holders(s) {
-		names = append(names, called(s, p))
+		names = append(names, peerName(s, p))
 	}
 	return names
 }
 
-// recovering carries out the order to make a new cluster. The old data is untouched until the new data is complete. The
-// order is cancelled if the old cluster answers.
-func recovering(s State) Action {
+// continueRecovery returns the next step of a recovery. The old data is untouched until the new data is complete, and
+// the recovery is cancelled if the old cluster answers.
+func continueRecovery(s State) Action {
 	if s.Disk.Intent.From != "" {
-		return restoring(s)
+		return continueRestore(s)
 	}
 	if s.Cluster.known(s.Now) {
 		return Action{Do: Pledge, Row: Recover, Why: "the cluster has a quorum again, so the recovery is cancelled",
@@ -219,7 +224,7 @@ func otherRecoverer(s State) string {
 	for _, p := range s.Peers {
 		made := hasSuccessor(s) && p.Healthy && p.Cluster == clusterID(s.Founding.Rival)
 		if p.Alive && (made || p.State == Recover && p.ID < s.Self.ID) {
-			return called(s, p)
+			return peerName(s, p)
 		}
 	}
 	return ""

@@ -24,8 +24,8 @@ func snapshotRemedy(s State) problem.Remedy {
 	keeper, find := s.Self.ID, problem.Remedy{}
 	for _, p := range s.Peers {
 		if p.Alive && p.Snapshot > newest {
-			snapshot, where, newest = "SNAPSHOT", "on "+called(s, p), p.Snapshot
-			keeper, find = p.ID, problem.FindSnapshot.Remedy(called(s, p))
+			snapshot, where, newest = "SNAPSHOT", "on "+peerName(s, p), p.Snapshot
+			keeper, find = p.ID, problem.FindSnapshot.Remedy(peerName(s, p))
 		}
 	}
 	if len(s.Gone) == 0 {
@@ -43,7 +43,7 @@ func noDataRefusal(s State) problem.Problem {
 	const lacks = "this board has no cluster data"
 	var on, gone []string
 	for _, p := range holders(s) {
-		if name := called(s, p); s.declaredGone(name, p.ID) {
+		if name := peerName(s, p); s.declaredGone(name, p.ID) {
 			gone = append(gone, name) // gossip takes some seconds to give a board up
 		} else {
 			on = append(on, name)

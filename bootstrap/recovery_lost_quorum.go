@@ -11,15 +11,15 @@ import (
 	"muster/internal/problem"
 )
 
-// electorate summarises the state of the voters' boards.
-type electorate struct {
+// voterTally summarises the state of the voters' boards.
+type voterTally struct {
 	voters, on int      // all voters, and those that are on with their data; both include this board
 	off        int      // other voters whose boards are not seen
 	idle       []string // boards that are on but do not run etcd
 	blank      []string // boards that are on with another disk
 }
 
-func electorateOf(s State) (e electorate) {
+func tallyVoters(s State) (e voterTally) {
 	for _, m := range storedMembers(s) {
 		if m.Learner {
 			continue
@@ -29,14 +29,14 @@ func electorateOf(s State) (e electorate) {
 		switch p := peerByID(s.Peers, host.Board); {
 		case m.ID == s.Disk.Member:
 			e.on++
-		case known && lostDisk(s, host) && !strayDisk(s, host):
+		case known && lostDisk(s, host) && !dataAwaitsClaim(s, host):
 			e.blank = append(e.blank, hostName(s, host))
 		case p == nil || !p.Alive:
 			if host.Board != s.Self.ID { // a damaged log does not name its member
 				e.off++
 			}
 		case !p.runs():
-			e.idle = append(e.idle, called(s, *p))
+			e.idle = append(e.idle, peerName(s, *p))
 			fallthrough
 		default:
 			e.on++
@@ -45,18 +45,20 @@ func electorateOf(s State) (e electorate) {
 	return e
 }
 
-// forGood reports whether so many voters are alive without their data that no quorum can form again.
-func (e electorate) forGood() bool { return len(e.blank) > 0 && e.voters-len(e.blank) <= e.voters/2 }
+// lostForGood reports whether so many voters are alive without their data that no quorum can form again.
+func (e voterTally) lostForGood() bool {
+	return len(e.blank) > 0 && e.voters-len(e.blank) <= e.voters/2
+}
 
-// lostQuorum diagnoses why the local member has no leader, from the state of the other voters.
-func lostQuorum(s State) Action {
+// decideLostQuorum diagnoses why the local member has no leader, from the state of the other voters.
+func decideLostQuorum(s State) Action {
 	a := Action{Do: Wait, Row: LostQuorum, Why: fmt.Sprintf("etcd is running but has had no leader for %s",
 		s.Now.Sub(s.Leaderless).Round(time.Second)),
 		WaitsFor: deadMembers(s), Again: time.Second}
-	e := electorateOf(s)
+	e := tallyVoters(s)
 	enough := fmt.Sprintf("%d of %d voters are online", e.on, e.voters)
-	_, shut := s.shut(LossAll, peerPort)
-	_, narrow := s.shut(LossLarge, peerPort)
+	_, shut := s.blockedOn(LossAll, peerPort)
+	_, narrow := s.blockedOn(LossLarge, peerPort)
 	faults, onBadDisks := votersOnBadDisks(s)
 	starved := starvedQuorum(s)
 	var remedy problem.Remedy
@@ -69,7 +71,7 @@ func lostQuorum(s State) Action {
 			"missing the entry that made it a voter"
 		remedy = problem.LogCutShort.Remedy()
 		a.WaitsFor = []string{"the owner"}
-	case e.forGood() && !overtakenList(s, storedMembers(s)):
+	case e.lostForGood() && !listOutdated(s, storedMembers(s)):
 		a.Why = fmt.Sprintf("the cluster has permanently lost quorum: of its %d voters, %s came back without data. "+
 			"The remaining raft logs end at (term/index): %s", e.voters, someOf(e.blank), logPositions(s))
 		remedy = dataGoneRemedy(s, e.blank)
@@ -114,8 +116,8 @@ func deadMembers(s State) []string {
 	return names
 }
 
-// quorumLost warns a board without a running member that the running members report a lost quorum.
-func quorumLost(s State) []Warning {
+// noQuorumWarning warns a board without a running member that the running members report a lost quorum.
+func noQuorumWarning(s State) []Warning {
 	var without []string
 	for _, p := range s.Peers {
 		switch {
@@ -123,7 +125,7 @@ func quorumLost(s State) []Warning {
 		case p.Healthy:
 			return nil
 		case p.State == LostQuorum:
-			without = append(without, called(s, p))
+			without = append(without, peerName(s, p))
 		}
 	}
 	if len(without) == 0 || s.Etcd.Proc == ProcRunning || s.Cluster.known(s.Now) {
@@ -162,7 +164,7 @@ func missingHosts(s State) []Bearer {
 func absentHosts(s State) []string {
 	var names []string
 	for _, o := range missingHosts(s) {
-		if name := s.called(o.Board); !slices.Contains(names, name) {
+		if name := s.nameByID(o.Board); !slices.Contains(names, name) {
 			names = append(names, name)
 		}
 	}
@@ -174,7 +176,7 @@ func absentHosts(s State) []string {
 func allDataLost(s State) (Action, bool) {
 	var names []string
 	for _, o := range memberHosts(s) {
-		if !lostDisk(s, o) || strayDisk(s, o) {
+		if !lostDisk(s, o) || dataAwaitsClaim(s, o) {
 			return Action{}, false
 		}
 		if name := hostName(s, o); !slices.Contains(names, name) {

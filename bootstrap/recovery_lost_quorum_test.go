@@ -156,7 +156,7 @@ func TestDamagedDataOfTheOnlyVoter(t *testing.T) {
 
 func TestTheOnlyVoterDoesNotSuspectItsOwnPower(t *testing.T) {
 	s := voter()
-	o := outageSeen(s, Margin{Voters: 1, Spare: -1, Down: []string{s.Self.Name}}, consensus{})
+	o := outageSeen(s, Margin{Voters: 1, Spare: -1, Down: []string{s.Self.Name}}, leaderView{})
 	if o.Steps != problem.OwnEtcdDown.Remedy().Steps() {
 		t.Error(o.Hint)
 	}

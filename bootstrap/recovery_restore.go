@@ -10,8 +10,8 @@ import (
 	"muster/internal/problem"
 )
 
-// A restore makes a new cluster from a snapshot, by order. In restore_file.go a snapshot file beside the profile gives
-// the same order.
+// A restore makes a new cluster from a snapshot, by order. In recovery_restore_file.go a snapshot file beside the
+// profile gives the same order.
 
 // restoreRefusal is RecoverRefusal for a snapshot. Any board's data is newer than a snapshot, so either no board may
 // have data, or the cluster must be working and replaceable.
@@ -38,14 +38,14 @@ func restoreRefusal(s State) problem.Problem {
 // replaceRefusal refuses if a snapshot must not replace a cluster that has worked lately. Only s.Written comes from a
 // read that was made for this order.
 func replaceRefusal(s State) problem.Problem {
-	other := otherCluster(s, ownCluster(s))
+	other := peerWithOtherData(s, ownCluster(s))
 	switch {
 	case s.Plan == nil || s.Disk.Intent.Do != "" || s.Disk.State != DiskEmpty && s.Disk.State != DiskMember:
 		return problem.NoPlaceYet.Refuses("the cluster was working recently, and this board is not currently a " +
 			"working member or standby of it")
 	case other != nil:
 		return problem.OtherClusterNewer.Refuses(fmt.Sprintf("%s has data of another cluster (%s), which may be "+
-			"newer than the snapshot", called(s, *other), other.Cluster)).On(other.ID)
+			"newer than the snapshot", peerName(s, *other), other.Cluster)).On(other.ID)
 	case s.Replace, s.Written == KeysNone:
 		return problem.Problem{}
 	case s.Written == KeysUnknown:
@@ -64,16 +64,16 @@ func mayHoldData(s State) (off []string) {
 	}
 	for _, p := range s.Peers {
 		if !p.Alive && (s.Plan == nil && p.Data || awaitsRestore(s) && p.Life == s.Plan.Restorer) {
-			add(p.ID, called(s, p))
+			add(p.ID, peerName(s, p))
 		}
 	}
 	if s.Plan == nil || awaitsRestore(s) {
 		return off
 	}
 	for _, o := range memberHosts(s) {
-		p, name := peerByID(s.Peers, o.Board), s.called(o.Board)
+		p, name := peerByID(s.Peers, o.Board), s.nameByID(o.Board)
 		if p != nil {
-			name = called(s, *p) // boards may share a host name
+			name = peerName(s, *p) // boards may share a host name
 		}
 		if o.Board != s.Self.ID && !lostDisk(s, o) && (p == nil || !p.Alive) {
 			add(o.Board, name)
@@ -85,8 +85,8 @@ func mayHoldData(s State) (off []string) {
 // ClusterWorks reports whether a quorum of the fleet's cluster has answered, or a member reports a leader.
 func ClusterWorks(s State) bool { return clusterSeen(s) }
 
-// pledgeRecovery persists the order, so that it survives a power cut.
-func pledgeRecovery(s State, from string, displaces bool) Action {
+// beginRecovery stores the intent to recover, so that it survives a power cut.
+func beginRecovery(s State, from string, displaces bool) Action {
 	in := Intent{Do: IntentRecover, Cluster: ownCluster(s), From: from, Displaces: displaces, Gone: s.Disk.Intent.Gone}
 	if s.Order == OrderRecover {
 		in.Gone = strings.Join(s.Gone, " ")
@@ -94,26 +94,26 @@ func pledgeRecovery(s State, from string, displaces bool) Action {
 	return Action{Do: Pledge, Row: Recover, Why: recoverWhy(from), Again: recheckInterval, Intent: in}
 }
 
-// callOff cancels the order.
-func callOff(why string) Action {
+// cancelRestore clears the stored intent to restore.
+func cancelRestore(why string) Action {
 	return Action{Do: Pledge, Row: Recover, Why: why + ", so this board will not create a new cluster",
 		Again: recheckInterval}
 }
 
-// restoring carries out the order to make a new cluster from a snapshot.
-func restoring(s State) Action {
+// continueRestore returns the next step in making a new cluster from a snapshot.
+func continueRestore(s State) Action {
 	in := s.Disk.Intent
 	say := recoverWhy(in.From)
 	if by := otherRecoverer(s); by != "" {
-		return callOff(by + " is already creating the new cluster")
+		return cancelRestore(by + " is already creating the new cluster")
 	}
-	switch p := otherCluster(s, ownCluster(s)); {
+	switch p := peerWithOtherData(s, ownCluster(s)); {
 	case s.Self.PeerURL == "":
 		return noAddress(s)
 	case p != nil && (p.Healthy || hasSuccessor(s)):
-		return callOff(fmt.Sprintf("%s already belongs to cluster %s", called(s, *p), p.Cluster))
+		return cancelRestore(fmt.Sprintf("%s already belongs to cluster %s", peerName(s, *p), p.Cluster))
 	case in.FromFile() && s.RestoreFile.Path != in.From:
-		return callOff(in.From + " was removed")
+		return cancelRestore(in.From + " was removed")
 	case in.FromFile() && s.RestoreFile.Revision == 0:
 		return ownFileNotReady(s, Recover)
 	}
@@ -137,15 +137,15 @@ func fenceIfEmpty(s State, say string) (Action, bool) {
 	own := s.Disk.State == DiskMember && !lacksData(s.Etcd.Learner, s.Disk.Log)
 	switch c := s.Cluster; {
 	case c.known(s.Now) && c.Keys == KeysSome:
-		return callOff("the cluster has a quorum and clients have written to it"), true
+		return cancelRestore("the cluster has a quorum and clients have written to it"), true
 	case c.known(s.Now) && c.Keys == KeysNone && c.Fenced:
-		return pledgeRecovery(s, s.Disk.Intent.From, true), true
+		return beginRecovery(s, s.Disk.Intent.From, true), true
 	case c.known(s.Now) && c.Keys == KeysNone:
 		return Action{Do: Fence, Row: Recover, Why: say + ". Blocking writes to the current, empty cluster first",
 			Members: c.Members, Again: recheckInterval}, true
 	case own && s.Etcd.Proc != ProcRunning:
 		// After a power cut the quorum may need this member.
-		return member(s), true
+		return decideMember(s), true
 	case own, clusterSeen(s), dataHolders(s) != nil:
 		wait.Why = say + ". Waiting for a quorum to confirm that the current cluster is empty"
 		return wait.advise(problem.RestoreAwaitsQuorum.Remedy()), true
@@ -159,7 +159,7 @@ func fenceIfEmpty(s State, say string) (Action, bool) {
 // AsksForKeys reports whether the agent must read if the cluster has ever taken a write, and if it is fenced.
 func AsksForKeys(s State) (keys, fence bool) {
 	fence = s.Disk.Intent.From != "" && !s.Disk.Intent.Displaces
-	return fence || mayFill(s), fence
+	return fence || mayRestoreLate(s), fence
 }
 
 // noCluster is the placeholder in Plan.Former for an unknown predecessor, and keeps Plan.WrittenOff from being empty.
@@ -216,11 +216,11 @@ func leaveDisplaced(s State) Action {
 	return a
 }
 
-// besideDisplaced handles a member of the restored cluster while board p still runs in the replaced one.
-func besideDisplaced(s State, p *Peer) Action {
+// awaitDisplacedPeer handles a member of the restored cluster while board p still runs in the replaced one.
+func awaitDisplacedPeer(s State, p *Peer) Action {
 	return Action{Do: Wait, Row: startedAs(s, Restart), WaitsFor: []string{p.Name}, Again: time.Second,
 		Why: fmt.Sprintf("etcd is running in the restored cluster, but %s has not left the old cluster %s yet",
-			called(s, *p), p.Cluster)}.advise(problem.RestoreAwaitsFollower.Remedy().At(p.ID))
+			peerName(s, *p), p.Cluster)}.advise(problem.RestoreAwaitsFollower.Remedy().At(p.ID))
 }
 
 // recoveringPeer returns a board in row recover, preferably a living one; else nil.
@@ -241,7 +241,8 @@ func fencedForRestore(s State) (Action, bool) {
 		return Action{}, false
 	}
 	a := Action{Do: Wait, Row: startedAs(s, Restart), WaitsFor: []string{p.Name}, Again: time.Second,
-		Why: "writes are blocked: " + called(s, *p) + " is replacing this empty cluster with one restored from a snapshot"}
+		Why: "writes are blocked: " + peerName(s, *p) +
+			" is replacing this empty cluster with one restored from a snapshot"}
 	if !p.Alive {
 		a = a.advise(problem.RestorerOffBehindFence.Remedy())
 	}

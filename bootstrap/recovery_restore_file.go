@@ -69,7 +69,7 @@ func Restorer(s State) string { return bestFile(s).Life }
 func beforeFounding(s State) (Action, bool) {
 	wait := Action{Do: Wait, Row: FoundWaiting, Again: recheckInterval}
 	if p := recoveringPeer(s); p != nil {
-		wait.Why, wait.WaitsFor = called(s, *p)+" is creating the cluster from a snapshot", []string{p.Name}
+		wait.Why, wait.WaitsFor = peerName(s, *p)+" is creating the cluster from a snapshot", []string{p.Name}
 		if !p.Alive {
 			wait = wait.advise(problem.RestorerOff.Remedy())
 		}
@@ -84,14 +84,14 @@ func beforeFounding(s State) (Action, bool) {
 		case p.ID == s.Self.ID:
 			return ownFileNotReady(s, FoundWaiting), true
 		case !p.Alive:
-			wait.Why = called(s, p) + " has a snapshot to create the cluster from, but is offline"
+			wait.Why = peerName(s, p) + " has a snapshot to create the cluster from, but is offline"
 			wait = wait.advise(problem.RestorerOff.Remedy())
 		case unusable:
 			wait.Do, wait.Again = Hold, 0
-			wait.Why = called(s, p) + " has a snapshot to create the cluster from, but the snapshot cannot be used"
+			wait.Why = peerName(s, p) + " has a snapshot to create the cluster from, but the snapshot cannot be used"
 			wait = wait.advise(problem.RestoreFileOfAnother.Remedy())
 		default:
-			wait.Why = called(s, p) + " is verifying the snapshot that the cluster will be created from"
+			wait.Why = peerName(s, p) + " is verifying the snapshot that the cluster will be created from"
 		}
 		return wait, true
 	}
@@ -132,9 +132,9 @@ func awaitRestore(s State) Action {
 		return a
 	}
 	a := Action{Do: Wait, Row: FoundWaiting, WaitsFor: []string{"cluster"}, Again: time.Second}
-	if p := otherCluster(s, clusterID(s.Plan)); p != nil {
+	if p := peerWithOtherData(s, clusterID(s.Plan)); p != nil {
 		a.Why = fmt.Sprintf("%s belongs to cluster %s. This board will join that cluster once it is healthy",
-			called(s, *p), p.Cluster)
+			peerName(s, *p), p.Cluster)
 		if !p.Healthy {
 			a = a.advise(problem.RestoredClusterWaits.Remedy())
 		}
@@ -146,7 +146,8 @@ func awaitRestore(s State) Action {
 	for _, p := range s.Peers {
 		if p.Alive && (p.Life == s.Plan.Restorer || p.State == Recover) {
 			a = a.advise(problem.Remedy{})
-			a.Why = called(s, p) + " is creating the cluster from a snapshot. Clients cannot connect until it has finished"
+			a.Why = peerName(s, p) +
+				" is creating the cluster from a snapshot. Clients cannot connect until it has finished"
 			a.WaitsFor = []string{p.Name}
 			if p.State == Recover {
 				return a
@@ -163,22 +164,23 @@ func awaitRestore(s State) Action {
 	case f.Revision == 0:
 		return ownFileNotReady(s, FoundWaiting)
 	}
-	return pledgeRecovery(s, s.RestoreFile.Path, false)
+	return beginRecovery(s, s.RestoreFile.Path, false)
 }
 
-// mayFill reports whether the fleet founded its cluster without this board's file, and is not known to have written to
-// it. Only an order replaces a restored, recovered or adopted cluster, or the cluster that the snapshot came from.
-func mayFill(s State) bool {
+// mayRestoreLate reports whether the fleet created its cluster without this board's restore file, and is not known to
+// have written to it. Only a command replaces a restored, recovered or adopted cluster, or the one that the snapshot
+// came from.
+func mayRestoreLate(s State) bool {
 	f := s.RestoreFile
 	return f.Revision > 0 && !f.TooLate && s.Plan != nil && len(s.Plan.Former) == 0 && s.Plan.Adopted == "" &&
 		f.Cluster != clusterID(s.Plan)
 }
 
-// fillsEmpty reports whether this board, which missed the founding, restores its file over a cluster that has never
+// restoresLate reports whether this board, which missed the bootstrap, restores its file over a cluster that has never
 // taken a write.
-func fillsEmpty(s State) bool {
+func restoresLate(s State) bool {
 	p := recoveringPeer(s)
-	return mayFill(s) && s.Cluster.known(s.Now) && s.Cluster.Keys == KeysNone && s.Founding.Rival == nil &&
+	return mayRestoreLate(s) && s.Cluster.known(s.Now) && s.Cluster.Keys == KeysNone && s.Founding.Rival == nil &&
 		s.Disk.Intent.Do == "" && (s.Disk.State == DiskMember || s.Disk.State == DiskEmpty && !s.Disk.Born) &&
-		!inMemory(s.Want, s.Disk) && (p == nil || !p.Alive) && otherCluster(s, clusterID(s.Plan)) == nil
+		!inMemory(s.Want, s.Disk) && (p == nil || !p.Alive) && peerWithOtherData(s, clusterID(s.Plan)) == nil
 }

@@ -7,7 +7,7 @@ import "cmp"
 // each other agree on the ranks; otherwise more than n boards keep snapshots.
 func KeeperPlace(s State, n int) int {
 	own := Peer{ID: s.Self.ID, Role: Role(s)}
-	if !keeps(own) {
+	if !keepsSnapshots(own) {
 		return -1
 	}
 	// Each zone has a turn before any has a second one. Boards with different profiles could not agree on the zones.
@@ -17,7 +17,7 @@ func KeeperPlace(s State, n int) int {
 		if !zoned {
 			p.Zone = s.Want.Zone
 		}
-		if p.Alive && keeps(p) {
+		if p.Alive && keepsSnapshots(p) {
 			boards[p.Zone]++
 			if cmp.Or(cmp.Compare(p.Role, own.Role), cmp.Compare(p.ID, own.ID)) < 0 {
 				ahead[p.Zone]++
@@ -36,5 +36,7 @@ func KeeperPlace(s State, n int) int {
 	return place
 }
 
-// keeps reports whether a board can keep snapshots. KeeperPlace relies on "standby" sorting before "voter".
-func keeps(p Peer) bool { return (p.Role == "standby" || p.Role == "voter") && !p.FirstRelease() }
+// keepsSnapshots reports whether a board can keep snapshots. KeeperPlace relies on "standby" sorting before "voter".
+func keepsSnapshots(p Peer) bool {
+	return (p.Role == "standby" || p.Role == "voter") && !p.FirstRelease()
+}

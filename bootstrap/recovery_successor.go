@@ -20,10 +20,10 @@ func hasSuccessor(s State) bool {
 }
 
 // successorWorks reports whether a member of the successor has a leader.
-func successorWorks(s State) bool { return hasSuccessor(s) && rivalWorks(s) }
+func successorWorks(s State) bool { return hasSuccessor(s) && otherClusterWorks(s) }
 
-// rivalWorks reports whether a member of the other plan's cluster has a leader.
-func rivalWorks(s State) bool {
+// otherClusterWorks reports whether a member of the other plan's cluster has a leader.
+func otherClusterWorks(s State) bool {
 	if s.Founding.Rival == nil {
 		return false
 	}
@@ -35,23 +35,25 @@ func rivalWorks(s State) bool {
 // work in spite of that.
 func superseded(s State) bool { return hasSuccessor(s) && !contested(s) && writtenOff(s) }
 
-// outdated reports whether no recovery may start from the local data, because a successor may have later writes.
-func outdated(s State) bool {
-	return superseded(s) || hasSuccessor(s) && otherCluster(s, clusterID(s.Plan)) != nil
+// successorMayBeNewer reports whether no recovery may start from the local data, because a successor may have later
+// writes.
+func successorMayBeNewer(s State) bool {
+	return superseded(s) || hasSuccessor(s) && peerWithOtherData(s, clusterID(s.Plan)) != nil
 }
 
-// succeeded reports whether a successor works and this board's cluster must give way to it. A working cluster gives way
-// only by order. A cluster that was written off does not work if too few of its boards are on, or if none of them has
-// started etcd. Without the second case, two boards that return together would wait for each other and revive it.
-func succeeded(s State) bool {
+// mustJoinSuccessor reports whether this board must leave its cluster for a working successor. Leaving a working
+// cluster takes a command. A cluster that was written off does not count as working if too few of its boards are
+// online, or if none has started etcd. Without the second case, two boards that return together would wait for each
+// other and revive it.
+func mustJoinSuccessor(s State) bool {
 	if !successorWorks(s) || clusterSeen(s) {
 		return false
 	}
-	all := censusOf(s)
+	all := tallyKnownVoters(s)
 	if !superseded(s) {
-		return all.forGood() || !contested(s) && outnumbered(s, all)
+		return all.lostForGood() || !contested(s) && outnumbered(s, all)
 	}
-	e := electorateOf(s)
+	e := tallyVoters(s)
 	idle := s.Etcd.Proc == ProcStopped && len(e.idle) == e.on-1
 	return all.on <= all.voters/2 || idle
 }
@@ -96,7 +98,8 @@ func writesOff(s State) []string {
 }
 
 // knownVoters returns the voters of this board's cluster as it last knew them. Decisions rest on it, so a board without
-// data ignores its Roster. It goes by the members that it has seen run, and adds the other founders if those are too few.
+// data ignores its Roster. It goes by the members that it has seen run, and adds the other founders if those are too
+// few.
 func knownVoters(s State) []Member {
 	if s.Disk.State == DiskMember {
 		return slices.DeleteFunc(slices.Clone(storedMembers(s)), func(m Member) bool { return m.Learner })
@@ -106,7 +109,7 @@ func knownVoters(s State) []Member {
 	var seen []Member
 	for _, o := range s.Bearers {
 		voters = slices.DeleteFunc(voters, func(m Member) bool { return m.ID == o.Member })
-		foreign := listed(theirs, o.Member) != nil ||
+		foreign := findMember(theirs, o.Member) != nil ||
 			slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Member == o.Member && p.Cluster != mine })
 		if !o.Removed && !foreign {
 			seen = append(seen, Member{ID: o.Member})
@@ -118,8 +121,8 @@ func knownVoters(s State) []Member {
 	return append(seen, voters...)
 }
 
-// censusOf is electorateOf for any board that knows two plans, also one without data. It does not fill idle.
-func censusOf(s State) (e electorate) {
+// tallyKnownVoters is tallyVoters for any board that knows two plans, also one without data. It does not fill idle.
+func tallyKnownVoters(s State) (e voterTally) {
 	for _, m := range knownVoters(s) {
 		e.voters++
 		host, known := hostOf(s, m.ID)
@@ -137,7 +140,7 @@ func censusOf(s State) (e electorate) {
 // worth of boards, and more than a spare one, has followed the successor for as long as boards take to return from a
 // power cut, and no quorum of the voters here has come. The voters that are off must remain a quorum, so that boards
 // which start slowly cannot give their cluster up one by one.
-func outnumbered(s State, e electorate) bool {
+func outnumbered(s State, e voterTally) bool {
 	followers, plan := 0, s.Founding.Rival.Digest()
 	for _, p := range s.Peers {
 		if p.Alive && p.Plan == plan && lasts(p.Since, s.Now, witnessWait) {
@@ -170,12 +173,12 @@ func contests(s State, known string) string {
 	return known
 }
 
-// besideSuccessor handles a board whose cluster has no quorum, while a successor works that may be only a trial.
-func besideSuccessor(s State) (Action, bool) {
+// checkSuccessor handles a board whose cluster has no quorum, while a successor works that may be only a trial.
+func checkSuccessor(s State) (Action, bool) {
 	if !successorWorks(s) || superseded(s) || Deserted(s) {
 		return Action{}, false
 	}
-	e := censusOf(s)
+	e := tallyKnownVoters(s)
 	if e.on > e.voters/2 && s.Order != OrderYield {
 		return Action{}, false // the usual rows say what keeps these voters apart
 	}
@@ -184,11 +187,11 @@ func besideSuccessor(s State) (Action, bool) {
 		clusterID(s.Plan), clusterID(s.Founding.Rival))), true
 }
 
-// besidePredecessor handles a board without data that has followed a successor, which is off while the earlier cluster
+// checkPredecessor handles a board without data that has followed a successor, which is off while the earlier cluster
 // works.
-func besidePredecessor(s State) (Action, bool) {
-	if !rivalWorks(s) || !slices.Contains(s.Plan.Former, clusterID(s.Founding.Rival)) || Deserted(s) ||
-		otherCluster(s, clusterID(s.Founding.Rival)) != nil {
+func checkPredecessor(s State) (Action, bool) {
+	if !otherClusterWorks(s) || !slices.Contains(s.Plan.Former, clusterID(s.Founding.Rival)) || Deserted(s) ||
+		peerWithOtherData(s, clusterID(s.Founding.Rival)) != nil {
 		return Action{}, false
 	}
 	return awaitChoice(s, fmt.Sprintf("this board's cluster %s is offline. It may have been only a test restore of "+

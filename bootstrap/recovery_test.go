@@ -122,8 +122,9 @@ func TestSurvives(t *testing.T) {
 	}
 }
 
-// TestHeir: the board whose log wins an election has every write that was acknowledged and that any of them has.
-func TestHeir(t *testing.T) {
+// TestRecoverySource: the board whose log wins an election has every write that was acknowledged and that any of them
+// has.
+func TestRecoverySource(t *testing.T) {
 	for name, c := range map[string]struct {
 		of   map[string]Mark
 		want string

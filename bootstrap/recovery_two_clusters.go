@@ -9,16 +9,16 @@ import (
 )
 
 const (
-	// rivalAfter is how long a second cluster must be visible before a board reacts. A board that has just archived its
-	// data shows its old badge for a moment.
-	rivalAfter = 5 * time.Second
+	// twoClustersAfter is how long a second cluster must be visible before a board reacts. A board that has just
+	// archived its data shows its old gossip metadata for a moment.
+	twoClustersAfter = 5 * time.Second
 	// yieldGrace is how long a yielding board waits for the other boards of its cluster, so that each can still read
 	// from their quorum.
 	yieldGrace = 15 * time.Second
 )
 
 // ClusterOf returns the ID of this board's cluster: the plan's, else the data's, else "". If that cluster is deserted,
-// it returns the rival's ID. disk and plan may be newer than s.
+// it returns the other cluster's ID. disk and plan may be newer than s.
 func ClusterOf(s State, disk Disk, plan *founding.Plan) string {
 	switch {
 	case Deserted(s):
@@ -32,39 +32,39 @@ func ClusterOf(s State, disk Disk, plan *founding.Plan) string {
 // OthersSeen reports whether a living board holds data of another cluster. The agent must then read whether clients
 // ever wrote to this one.
 func OthersSeen(s State) bool {
-	return s.Disk.Cluster != "" && otherCluster(s, s.Disk.Cluster) != nil
+	return s.Disk.Cluster != "" && peerWithOtherData(s, s.Disk.Cluster) != nil
 }
 
-// besideRival handles a running member while another cluster of the fleet also works. A cluster that no client ever
-// wrote to gives way. It is fenced first, so that no write arrives after the check.
-func besideRival(s State) Action {
-	p := rival(s)
+// decideTwoClusters handles a running member while another cluster of the fleet also works. A cluster that no client
+// ever wrote to is abandoned. It is fenced first, so that no write arrives after the check.
+func decideTwoClusters(s State) Action {
+	p := otherClusterPeer(s)
 	say := fmt.Sprintf("the fleet has two clusters: this board is in cluster %s, and %s is in cluster %s",
 		s.Disk.Cluster, p.Name, p.Cluster)
 	switch {
 	case s.Order == OrderYield:
 		return yield(s, say)
-	case !givesWay(s, p):
+	case !mustYield(s, p):
 		if a, ok := unfence(s); ok {
 			return a
 		}
 		if s.Etcd.Leader && s.Cluster.known(s.Now) {
 			// The leader keeps reconciling the seats meanwhile.
-			if a, open := reconcileSeats(s); open {
+			if a, open := reconcileVoters(s); open {
 				return a
 			}
 		}
 		if displaces(s.Plan, p.Cluster) {
-			return besideDisplaced(s, p)
+			return awaitDisplacedPeer(s, p)
 		}
-		if s.Founding.Rival == nil && p.Plan != "" && s.Now.Sub(s.Rivaled) < rivalAfter {
+		if s.Founding.Rival == nil && p.Plan != "" && s.Now.Sub(s.Rivaled) < twoClustersAfter {
 			// The badge arrives before the plan, which may say that this cluster was replaced.
 			return Action{Do: Wait, Row: TwoClusters, Why: say + ". Waiting for the other cluster's bootstrap plan " +
 				"(its list of initial members) to arrive",
 				WaitsFor: []string{"plan"}, Again: recheckInterval}
 		}
 		return hold(TwoClusters, say, problem.BothClustersWork.Remedy(p.Name).At(p.ID))
-	case s.Now.Sub(s.Rivaled) < rivalAfter:
+	case s.Now.Sub(s.Rivaled) < twoClustersAfter:
 		return Action{Do: Wait, Row: TwoClusters, Why: say + ". This board's cluster is empty, so its boards are " +
 			"about to join the other one",
 			Again: time.Second}
@@ -94,9 +94,9 @@ func unfence(s State) (Action, bool) {
 		Members: s.Cluster.Members, Again: time.Second}, true
 }
 
-// givesWay reports whether this board's cluster is the one to yield: its quorum has just reported no keys, and the
+// mustYield reports whether this board's cluster is the one to yield: its quorum has just reported no keys, and the
 // other cluster has some. If both are empty, the higher cluster ID yields.
-func givesWay(s State, p *Peer) bool {
+func mustYield(s State, p *Peer) bool {
 	if s.Plan != nil && s.Founding.Rival == nil || !s.Cluster.known(s.Now) || s.Cluster.Keys != KeysNone {
 		// Without the other plan this board would have no cluster to join.
 		return false
@@ -119,7 +119,7 @@ func Deserted(s State) bool {
 		return false
 	}
 	if hasSuccessor(s) {
-		return succeeded(s)
+		return mustJoinSuccessor(s)
 	}
 	works := false
 	for _, p := range s.Peers {
@@ -128,7 +128,7 @@ func Deserted(s State) bool {
 		}
 		works = works || p.Alive && p.Healthy && p.Cluster == theirs
 	}
-	return works && censusOf(s).forGood()
+	return works && tallyKnownVoters(s).lostForGood()
 }
 
 // leaveDeserted archives the data of a deserted cluster once a quorum of the other cluster has answered and has keys.
@@ -184,7 +184,7 @@ func finishYield(s State) Action {
 	}
 	for _, p := range s.Peers {
 		if p.Alive && p.Role == "voter" && p.Cluster == s.Disk.Intent.Cluster && s.Row == TwoClusters &&
-			s.Now.Sub(s.Since) < yieldGrace+rivalAfter {
+			s.Now.Sub(s.Since) < yieldGrace+twoClustersAfter {
 			return Action{Do: Wait, Row: TwoClusters, Why: say + ". Waiting briefly for the empty cluster's other " +
 				"boards to switch too",
 				WaitsFor: []string{p.Name}, Again: time.Second}
@@ -193,9 +193,9 @@ func finishYield(s State) Action {
 	return yield(s, say)
 }
 
-// switchPlan moves an empty board from the plan of a deserted cluster to the rival's plan.
+// switchPlan moves an empty board from the plan of a deserted cluster to the other cluster's plan.
 func switchPlan(s State) (Action, bool) {
-	if !Deserted(s) || s.Now.Sub(s.Settled) < rivalAfter {
+	if !Deserted(s) || s.Now.Sub(s.Settled) < twoClustersAfter {
 		return Action{}, false
 	}
 	if displaced(s) {
@@ -208,8 +208,8 @@ func switchPlan(s State) (Action, bool) {
 			clusterID(s.Plan), clusterID(s.Founding.Rival))}, true
 }
 
-// stale handles data of a cluster other than the fleet's.
-func stale(s State, fleets string) Action {
+// decideStaleData handles data of a cluster other than the fleet's.
+func decideStaleData(s State, fleets string) Action {
 	confirmed := s.Cluster.known(s.Now) && s.Cluster.ID != s.Disk.Cluster
 	return archiveIf(s, StaleData, confirmed, fmt.Sprintf("this board's data belongs to cluster %s, but the fleet "+
 		"uses cluster %s",
@@ -217,8 +217,8 @@ func stale(s State, fleets string) Action {
 		orYield(problem.FleetsClusterSilent.Remedy()))
 }
 
-// otherCluster returns a living peer with data of a cluster other than id, or nil.
-func otherCluster(s State, id string) *Peer {
+// peerWithOtherData returns an online peer with data of a cluster other than id, or nil.
+func peerWithOtherData(s State, id string) *Peer {
 	for i, p := range s.Peers {
 		if p.Alive && p.Cluster != "" && p.Cluster != id {
 			return &s.Peers[i]
@@ -227,8 +227,9 @@ func otherCluster(s State, id string) *Peer {
 	return nil
 }
 
-// rival returns a healthy member of another cluster, or nil. An old card that merely holds such data is not a rival.
-func rival(s State) *Peer {
+// otherClusterPeer returns a healthy member of another cluster, or nil. An old disk that merely holds such data does
+// not count.
+func otherClusterPeer(s State) *Peer {
 	for i, p := range s.Peers {
 		if p.Alive && p.Healthy && p.Cluster != "" && s.Disk.Cluster != "" && p.Cluster != s.Disk.Cluster {
 			return &s.Peers[i]
@@ -237,9 +238,9 @@ func rival(s State) *Peer {
 	return nil
 }
 
-// TellApart moves a member list of the rival's cluster from Cluster to Other.
+// TellApart moves a member list of the other cluster from Cluster to Other.
 func (o *Observation) TellApart() {
-	if rival := o.Founding.Rival; rival != nil && o.Cluster.ID == clusterID(rival) {
+	if other := o.Founding.Rival; other != nil && o.Cluster.ID == clusterID(other) {
 		o.Other, o.Cluster = o.Cluster, Cluster{}
 	}
 }

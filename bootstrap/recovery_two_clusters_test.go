@@ -15,7 +15,8 @@ func clustersRows() []row {
 		{"two-clusters founding beside data", empty, func(s *State) {
 			s.Plan, s.Peers = plan(), []Peer{with(peer("b", 2), func(p *Peer) { p.Data, p.Cluster = true, "77" })}
 		}, Hold, "but b already has data of cluster 77"},
-		{"two-clusters two plans", empty, func(s *State) { s.Plan, s.Founding.Rival = plan(), rivalPlan() }, Hold,
+		{"two-clusters two plans", empty, func(s *State) { s.Plan, s.Founding.Rival = plan(), otherClusterPlan() },
+			Hold,
 			"was bootstrapped twice"},
 		{"two-clusters and no plan", voter, func(s *State) {
 			s.Plan, s.Etcd, s.Cluster, s.peer("b").Cluster = nil, Etcd{Proc: ProcStopped}, Cluster{}, "77"
@@ -66,10 +67,10 @@ func clustersRows() []row {
 		}, Wait, "(it has no etcd data). It is waiting for the cluster"},
 		{"stale-data deserted", desertedBoard, nil, Hold, "permanently lost"},
 		{"stale-data deserted, by the other quorum's word", desertedBoard, func(s *State) {
-			s.Other = Cluster{AsOf: t0, ID: FormatID(rivalPlan().ClusterID()), Members: list("a").Members}
+			s.Other = Cluster{AsOf: t0, ID: FormatID(otherClusterPlan().ClusterID()), Members: list("a").Members}
 		}, SetAside, "permanently lost"},
 		{"stale-data deserted for a cluster without keys", desertedBoard, func(s *State) {
-			s.Other = Cluster{AsOf: t0, ID: FormatID(rivalPlan().ClusterID()), Members: list("a").Members}
+			s.Other = Cluster{AsOf: t0, ID: FormatID(otherClusterPlan().ClusterID()), Members: list("a").Members}
 			s.peer("b").Keys = KeysNone
 		}, Hold, "permanently lost"},
 		{"restart beside a cluster at work, the others are only off", desertedBoard,
@@ -77,7 +78,7 @@ func clustersRows() []row {
 	}
 }
 
-func rivalPlan() *founding.Plan {
+func otherClusterPlan() *founding.Plan {
 	p := plan()
 	p.Token = "another"
 	return p
@@ -89,9 +90,9 @@ func pledge() Intent { return Intent{Do: IntentYield, Cluster: planID()} }
 // cluster of another plan, which has some.
 func unwritten() State {
 	s := voter()
-	s.Founding.Rival, s.Rivaled, s.Cluster.Keys = rivalPlan(), t0.Add(-time.Minute), KeysNone
+	s.Founding.Rival, s.Rivaled, s.Cluster.Keys = otherClusterPlan(), t0.Add(-time.Minute), KeysNone
 	*s.peer("d") = with(peer("e", 5), func(p *Peer) {
-		holding(FormatID(rivalPlan().ClusterID()))(p)
+		holding(FormatID(otherClusterPlan().ClusterID()))(p)
 		p.Keys = KeysSome
 	})
 	return s
@@ -101,10 +102,10 @@ func unwritten() State {
 // disks, b as a member of another cluster.
 func desertedBoard() State {
 	s := stopped()
-	s.Founding.Rival = rivalPlan()
+	s.Founding.Rival = otherClusterPlan()
 	s.Peers = []Peer{
 		with(peer("b", 2), func(p *Peer) {
-			holding(FormatID(rivalPlan().ClusterID()))(p)
+			holding(FormatID(otherClusterPlan().ClusterID()))(p)
 			p.Life, p.Keys = "b2", KeysSome
 		}),
 		with(peer("c", 3), func(p *Peer) { p.Life = "c2" }),

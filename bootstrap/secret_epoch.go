@@ -138,11 +138,11 @@ type Secrets struct {
 	Replaced bool `json:"Replaced"`
 }
 
-// later reports whether the secret has been rotated. The fleet then has a cluster, and must never found another.
-func (s Secrets) later() bool { return s.Replaced || s.Epoch.Phase != PhaseAlone }
+// everRotated reports whether the secret has been rotated. The fleet then has a cluster, and must never found another.
+func (s Secrets) everRotated() bool { return s.Replaced || s.Epoch.Phase != PhaseAlone }
 
-// follows reports whether a board may receive the next secret.
-func (s Secrets) follows(board string) bool { return s.Only == nil || slices.Contains(s.Only, board) }
+// getsNext reports whether a board may receive the next secret.
+func (s Secrets) getsNext(board string) bool { return s.Only == nil || slices.Contains(s.Only, board) }
 
 // settled reports whether the running etcd, if any, trusts the CAs of the present epoch.
 func (s Secrets) settled() bool { return s.Runs == "" || s.Runs == s.Epoch.Trusts() }

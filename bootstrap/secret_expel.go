@@ -12,15 +12,15 @@ func isExpelled(s State, member string) bool {
 		return false
 	}
 	board := boardOf(s, member)
-	return board != "" && board != s.Self.ID && !s.Secret.follows(board)
+	return board != "" && board != s.Self.ID && !s.Secret.getsNext(board)
 }
 
-// unseatExpelled removes one member of an expelled board. It tries them all, because a responsive member can be removed
+// removeExpelled removes one member of an expelled board. It tries them all, because a responsive member can be removed
 // only after the unresponsive ones.
-func unseatExpelled(s State) (Action, bool) {
+func removeExpelled(s State) (Action, bool) {
 	for i := range s.Cluster.Members {
 		if m := &s.Cluster.Members[i]; isExpelled(s, m.ID) {
-			if a, ok := remove(s, SeatSurplus, m,
+			if a, ok := removeMember(s, SeatSurplus, m,
 				nameOf(s, m)+" has been expelled, and is being removed from the cluster"); ok {
 				return a, true
 			}
@@ -29,10 +29,10 @@ func unseatExpelled(s State) (Action, bool) {
 	return Action{}, false
 }
 
-// deposeExpelled takes leadership from an expelled board. That board never receives the order, so as leader it would
-// keep its own seat for ever. Every voter requests the transfer; the leader refuses all requests but the first.
-func deposeExpelled(s State) (Action, bool) {
-	leader, own := listed(s.Cluster.Members, s.Etcd.LedBy), listed(s.Cluster.Members, s.Disk.Member)
+// takeLeadFromExpelled takes leadership from an expelled board. That board never learns of its expulsion, so as leader
+// it would never be removed. Every voter requests the transfer, and the leader refuses all requests but the first.
+func takeLeadFromExpelled(s State) (Action, bool) {
+	leader, own := findMember(s.Cluster.Members, s.Etcd.LedBy), findMember(s.Cluster.Members, s.Disk.Member)
 	if leader == nil || own == nil || own.Learner || !s.Cluster.known(s.Now) || !isExpelled(s, leader.ID) {
 		return Action{}, false
 	}
@@ -50,7 +50,7 @@ func Followers(s State, expelled []string) (follow, behind []string) {
 	for _, p := range s.Peers {
 		switch {
 		case slices.Contains(expelled, p.ID):
-		case p.Alive || s.seatOf(p) != "":
+		case p.Alive || s.memberOf(p) != "":
 			follow = append(follow, p.ID)
 		default:
 			behind = append(behind, p.ID)
@@ -69,7 +69,7 @@ func expelRefused(s State, expelled []string) problem.Problem {
 	}
 	for _, p := range s.Peers {
 		if p.Alive && s.shownTwice(p) {
-			return refuse("two boards are using the board ID of " + called(s, p) +
+			return refuse("two boards are using the board ID of " + peerName(s, p) +
 				", and one of them may be using a stolen disk").
 				Because(problem.ExpelTwin.Remedy())
 		}
@@ -117,7 +117,8 @@ func SeatedBoards(s State) map[string]string {
 }
 
 // HolderRefusal returns why a machine that is no board, and has proved the named secret, may give no order now. During
-// an expulsion the present secret may be the thief's, who could otherwise stop it, or get a certificate that outlives it.
+// an expulsion the present secret may be the thief's, who could otherwise stop it, or get a certificate that outlives
+// it.
 func HolderRefusal(s Secrets, secret string) problem.Problem {
 	switch {
 	case secret != "" && secret == s.Epoch.Coming():

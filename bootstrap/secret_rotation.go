@@ -86,21 +86,21 @@ func Laggards(s State) []string {
 	}
 	var all []string
 	for i, m := range s.Cluster.Members {
-		if m.ID != s.Disk.Member && !slices.ContainsFunc(s.Peers, func(p Peer) bool { return s.seatOf(p) == m.ID }) {
+		if m.ID != s.Disk.Member && !slices.ContainsFunc(s.Peers, func(p Peer) bool { return s.memberOf(p) == m.ID }) {
 			all = append(all, nameOf(s, &s.Cluster.Members[i])+" (not discovered)")
 		}
 	}
 	for _, p := range s.Peers {
 		why := lags(s.Secret.Epoch, p)
-		switch seat := s.seatOf(p) != ""; {
-		case !s.Secret.follows(p.ID) && seat:
-			all = append(all, called(s, p)+" (expelled, but still a cluster member)")
-		case !s.Secret.follows(p.ID):
+		switch seat := s.memberOf(p) != ""; {
+		case !s.Secret.getsNext(p.ID) && seat:
+			all = append(all, peerName(s, p)+" (expelled, but still a cluster member)")
+		case !s.Secret.getsNext(p.ID):
 		case why != "" && seat && slices.Contains(s.Secret.Strange, p.ID):
-			all = append(all, called(s, p)+" (a request in its name did not use its key, so its disk was erased or "+
+			all = append(all, peerName(s, p)+" (a request in its name did not use its key, so its disk was erased or "+
 				"another machine may be impersonating it. If its disk was erased, expel it too and let it join again)")
 		case why != "" && (p.Alive || seat || s.Now.Sub(p.Since) < standbyTimeout && !leftBehind(s.Secret.Epoch, p)):
-			all = append(all, called(s, p)+" ("+why+")")
+			all = append(all, peerName(s, p)+" ("+why+")")
 		}
 	}
 	return all
@@ -112,8 +112,8 @@ func leftBehind(own Epoch, p Peer) bool {
 	return p.Epoch.Secret != "" && !related
 }
 
-// seatOf returns the member on a peer's badge if the quorum lists it, else "".
-func (s State) seatOf(p Peer) string {
+// memberOf returns the member in a peer's gossip metadata if the quorum lists it, else "".
+func (s State) memberOf(p Peer) string {
 	if p.Cluster == s.Cluster.ID && s.Cluster.lists(p.Member) {
 		return p.Member
 	}
@@ -124,16 +124,16 @@ func (s State) seatOf(p Peer) string {
 func (s State) memberEpochs() []Epoch {
 	all := []Epoch{s.Secret.Epoch}
 	for _, p := range s.Peers {
-		if s.seatOf(p) != "" && !slices.Contains(all, p.Epoch) {
+		if s.memberOf(p) != "" && !slices.Contains(all, p.Epoch) {
 			all = append(all, p.Epoch)
 		}
 	}
 	return all
 }
 
-// understood reports whether a board is at most one phase from every member, as a new member must be to talk to them.
-// Versions without an epoch are ignored.
-func understood(board Epoch, members []Epoch) bool {
+// epochCompatible reports whether a board is at most one phase from every member, as a new member must be to talk to
+// them. Versions without an epoch are ignored.
+func epochCompatible(board Epoch, members []Epoch) bool {
 	return !slices.ContainsFunc(members, func(e Epoch) bool {
 		phases, related := e.ahead(board)
 		return e.Secret != "" && board.Secret != "" && (!related || phases < -1 || phases > 1)
@@ -171,7 +171,7 @@ func SecretSource(s State) (board, next string) {
 	var sources []string
 	for _, p := range s.Peers {
 		began := p.Epoch.Phase != PhaseAlone
-		if !p.Alive || !s.Secret.follows(p.ID) || p.Epoch.Secret != own.Secret || begun && !began {
+		if !p.Alive || !s.Secret.getsNext(p.ID) || p.Epoch.Secret != own.Secret || begun && !began {
 			continue
 		}
 		if began && !begun || p.Epoch.Next > next {
@@ -221,8 +221,8 @@ func rotateRefused(s State) problem.Problem {
 func cannotFollow(s State, refusal *problem.Kind) problem.Problem {
 	all := Laggards(s)
 	for _, p := range s.Peers {
-		if !p.Alive && s.seatOf(p) != "" && lags(s.Secret.Epoch, p) == "" {
-			all = append(all, called(s, p)+" (offline, and a cluster member)")
+		if !p.Alive && s.memberOf(p) != "" && lags(s.Secret.Epoch, p) == "" {
+			all = append(all, peerName(s, p)+" (offline, and a cluster member)")
 		}
 		if fault := badDisk(s, p); fault != "" {
 			all = append(all, fault)
@@ -243,8 +243,8 @@ func FinishRefusal(s State) string { return SecretRefusal(s, OrderRotateFinish, 
 // StopRefusal returns why a rotation can no longer be cancelled, or "".
 func StopRefusal(s State) string { return SecretRefusal(s, OrderRotateStop, nil).Text() }
 
-// secretWaits warns of a rotation that is stuck, or that awaits `agent rotate --finish`.
-func secretWaits(s State) []Warning {
+// rotationWarning warns of a rotation that is stuck, or that awaits `agent rotate --finish`.
+func rotationWarning(s State) []Warning {
 	switch {
 	case lasts(s.Lagging, s.Now, churnWindow):
 		waits := problem.Secret.Found("the secret rotation is waiting for " + someOf(Laggards(s)))

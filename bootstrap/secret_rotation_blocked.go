@@ -9,15 +9,15 @@ func rotationRemedy(s State) problem.Remedy {
 		return problem.Remedy{}
 	}
 	if !s.Disk.writable() {
-		return problem.SecretAwaitsDisk.Remedy(s.called(s.Self.ID)).At(s.Self.ID)
+		return problem.SecretAwaitsDisk.Remedy(s.nameByID(s.Self.ID)).At(s.Self.ID)
 	}
 	online := map[string]bool{s.Disk.Member: true}
 	for _, p := range s.Peers {
-		if (badDisk(s, p) != "" || p.Alive && p.Unwritable) && s.Secret.follows(p.ID) {
-			return problem.SecretAwaitsDisk.Remedy(called(s, p)).At(p.ID)
+		if (badDisk(s, p) != "" || p.Alive && p.Unwritable) && s.Secret.getsNext(p.ID) {
+			return problem.SecretAwaitsDisk.Remedy(peerName(s, p)).At(p.ID)
 		}
 		if p.Alive {
-			online[s.seatOf(p)] = true
+			online[s.memberOf(p)] = true
 		}
 	}
 	for _, m := range s.Cluster.Members {

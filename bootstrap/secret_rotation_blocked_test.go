@@ -52,7 +52,7 @@ func TestRotationNamesTheWayOut(t *testing.T) {
 	hint := func(s State) string { return Decide(s).Hint }
 	warning := func(s State) string {
 		s.Lagging = t0.Add(-time.Hour)
-		return inWords(secretWaits(s))
+		return inWords(rotationWarning(s))
 	}
 	for _, c := range []struct {
 		name  string

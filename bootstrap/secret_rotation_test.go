@@ -160,7 +160,7 @@ func TestSeatsAreForBoardsThatAllUnderstand(t *testing.T) {
 	}
 }
 
-func TestTeller(t *testing.T) {
+func TestSecretSource(t *testing.T) {
 	higher := "00000002cccccccc"
 	for _, tt := range []struct {
 		name        string

@@ -7,8 +7,8 @@ import (
 
 // Thresholds, in percent of a member's quota. Only a defragmentation shrinks the file.
 const (
-	lowPercent  = 80 // of the file: a loose one is defragmented. Boards warn by nearsQuota
-	roomPercent = 90 // of the file: below it on all members, NOSPACE is cleared
+	nearQuotaPercent  = 80 // of the file: a loose one is defragmented. Boards warn by nearsQuota
+	clearAlarmPercent = 90 // of the file: below it on all members, NOSPACE is cleared
 )
 
 const (
@@ -24,8 +24,8 @@ const (
 
 	// lowAfter keeps the warning quiet about history that is compacted, and a file that is defragmented at once.
 	lowAfter = 10 * time.Second
-	// looseAfter is how long a file with much data must be loose before its member restarts for it.
-	looseAfter = time.Minute
+	// fragmentedAfter is how long a file with much data must be fragmented before its member restarts to defragment it.
+	fragmentedAfter = time.Minute
 	// handOverLimit is how long a leader tries to hand over before it defragments all the same.
 	handOverLimit = 3 * time.Second
 	// defragmentLimit is how long a defragmentation excuses a member's silence: 2 GiB at under 1 MB/s.
@@ -45,8 +45,8 @@ type Database struct {
 // reaches reports whether the file has reached a percentage of the quota.
 func (d Database) reaches(percent int64) bool { return d.Quota > 0 && d.Size*100 >= d.Quota*percent }
 
-// loose reports whether the file nears the quota although a quarter of it is free.
-func (d Database) loose() bool { return d.reaches(lowPercent) && d.InUse*4 <= d.Size*3 }
+// fragmented reports whether the file nears the quota although a quarter of it is free.
+func (d Database) fragmented() bool { return d.reaches(nearQuotaPercent) && d.InUse*4 <= d.Size*3 }
 
 // Sizable reports whether the file is large enough for the disk's free space and the revision to matter.
 func (d Database) Sizable() bool { return d.reaches(50) || d.Size >= reclaimable }
@@ -60,18 +60,19 @@ type LocalSpace struct {
 	Headroom int64 `json:"Headroom,omitempty"`
 }
 
-// roomy reports whether the file is far from the size at which etcd raises NOSPACE, although it may near the quota.
-func (l LocalSpace) roomy() bool {
-	return l.Headroom > 0 && l.Size*100 < (l.Quota+l.Headroom)*lowPercent
+// hasHeadroom reports whether the file is far from the size at which etcd raises NOSPACE, although it may near the
+// quota.
+func (l LocalSpace) hasHeadroom() bool {
+	return l.Headroom > 0 && l.Size*100 < (l.Quota+l.Headroom)*nearQuotaPercent
 }
 
 // nearsQuota reports whether the owner should be warned. The free pages of a roomy file stop no write.
 func (l LocalSpace) nearsQuota() bool {
-	return l.reaches(lowPercent) && (!l.roomy() || l.cramped() || l.InUse*100 >= l.Quota*lowPercent)
+	return l.reaches(nearQuotaPercent) && (!l.hasHeadroom() || l.lacksDisk() || l.InUse*100 >= l.Quota*nearQuotaPercent)
 }
 
-// cramped reports whether the disk has no room for the copy that a defragmentation makes.
-func (l LocalSpace) cramped() bool {
+// lacksDisk reports whether the disk has no room for the copy that a defragmentation makes.
+func (l LocalSpace) lacksDisk() bool {
 	return l.Sizable() && l.DiskFree > 0 && l.DiskFree < l.InUse+diskSpare
 }
 
@@ -85,7 +86,7 @@ const (
 	SignCramped                              // its disk has no room for a defragmentation
 	SignDefragmenting                        // its member is busy with a defragmentation
 	SignClaim                                // it restarts next, while NOSPACE leaves no restart lock
-	signRoomy                                // its file is sizable, but has headroom left
+	signHeadroom                             // its file is sizable, but has headroom left
 )
 
 // Upkeep is what Fold remembers about space.
@@ -113,7 +114,7 @@ type Upkeep struct {
 	Deposed time.Time `json:"Deposed,omitzero"`
 }
 
-// watchSpace updates Upkeep. It runs after watchSeats, because a defragmentation stops the timers that would kill a
+// watchSpace updates Upkeep. It runs after watchMembers, because a defragmentation stops the timers that would kill a
 // member or take its seat.
 func (s State) watchSpace(prev State) State {
 	u := &s.Upkeep
@@ -132,7 +133,7 @@ func (s State) watchSpace(prev State) State {
 	u.Unsurveyed = unsurveyed(s)
 	// All members hold the same data, so one small file shows that enough keys were deleted.
 	shrunk := slices.ContainsFunc(s.Chores.Survey.Databases, func(d Database) bool {
-		return d.Size > 0 && !d.reaches(roomPercent)
+		return d.Size > 0 && !d.reaches(clearAlarmPercent)
 	})
 	u.Filled = s.Etcd.Leader && s.Etcd.Alarms&AlarmSpace != 0 && (u.Filled && !shrunk || liveDataFills(s))
 	if !s.Etcd.Leader || !s.Space.reaches(TightPercent) {
@@ -142,8 +143,8 @@ func (s State) watchSpace(prev State) State {
 	if defragmenting(s) {
 		s.Unanswered = time.Time{}
 	}
-	for _, p := range showing(s, SignDefragmenting) {
-		delete(s.Silent, p.Member) // watchSeats has just made the map
+	for _, p := range peersWithSign(s, SignDefragmenting) {
+		delete(s.Silent, p.Member) // watchMembers has just made the map
 		if s.Learning.Member == p.Member && p.Member != "" {
 			s.Learning.Since = s.Now
 		}
@@ -172,14 +173,14 @@ func restartPeriods(s State) (delay, rest time.Duration) {
 	if s.Space.InUse <= smallCopy && s.Cluster.voters() >= minVoters {
 		return recentHistory, 5 * time.Minute
 	}
-	return looseAfter, time.Hour
+	return fragmentedAfter, time.Hour
 }
 
 // worthRestart reports whether this voter should restart to defragment, which moves its clients and leadership first.
 // Each rewrite wears the card, so far below the quota it happens at most once a day.
 func worthRestart(s State, rest time.Duration) bool {
 	d := s.Space
-	if s.Want.SpaceByOrder || !Healthy(s) || s.Etcd.Alarms != 0 || d.cramped() {
+	if s.Want.SpaceByOrder || !Healthy(s) || s.Etcd.Alarms != 0 || d.lacksDisk() {
 		return false
 	}
 	rested := func(rest time.Duration) bool {
@@ -187,7 +188,7 @@ func worthRestart(s State, rest time.Duration) bool {
 	}
 	// A single voter's restart stops the cluster, which free disk space alone does not justify.
 	wasteful := d.Size-d.InUse >= max(d.InUse, reclaimable) && s.Cluster.voters() > 1
-	return d.loose() && rested(rest) || wasteful && rested(24*time.Hour)
+	return d.fragmented() && rested(rest) || wasteful && rested(24*time.Hour)
 }
 
 // tooFewVotersLeft reports whether gossip lacks the boards of so many voters that one more would cost the quorum.
@@ -222,15 +223,15 @@ func spaceSigns(s State) (signs SpaceSigns) {
 	}
 	show(SignLow, lasts(s.Upkeep.Low, s.Now, lowAfter))
 	show(SignFilled, s.Upkeep.Filled)
-	show(SignCramped, s.Space.cramped())
+	show(SignCramped, s.Space.lacksDisk())
 	show(SignDefragmenting, defragmenting(s))
 	show(SignClaim, !s.Claimed.IsZero())
-	show(signRoomy, s.Space.Sizable() && s.Space.roomy())
+	show(signHeadroom, s.Space.Sizable() && s.Space.hasHeadroom())
 	return signs
 }
 
-// showing returns the living boards of this cluster whose badge has a sign.
-func showing(s State, sign SpaceSigns) (boards []Peer) {
+// peersWithSign returns the online boards of this cluster that publish the given flag.
+func peersWithSign(s State, sign SpaceSigns) (boards []Peer) {
 	for _, p := range s.Peers {
 		if p.Space&sign != 0 && p.Alive && p.Cluster != "" && p.Cluster == ownCluster(s) {
 			boards = append(boards, p)

@@ -37,26 +37,26 @@ func waypoints(s, prev State) (grown int64, points []Waypoint) {
 	if s.Etcd.Load != prev.Etcd.Load && prev.Etcd.Load.Revisions > 0 { // the first count after a start is no growth
 		limit = LoadLimit(CapacityOf(s).Memory)
 	}
-	growth := roomOf(d, s.Etcd.Load, limit).growthSince(roomOf(prev.Space.Database, prev.Etcd.Load, limit))
+	growth := usageOf(d, s.Etcd.Load, limit).growthSince(usageOf(prev.Space.Database, prev.Etcd.Load, limit))
 	grown, points = s.Upkeep.Grown+growth, s.Upkeep.Waypoints
 	if n := len(points); n > 0 {
 		last := points[n-1]
-		if d.Revision <= last.Revision || grown-last.Grown < d.Quota/roomSteps && !lasts(last.At, s.Now, agedHistory) {
+		if d.Revision <= last.Revision || grown-last.Grown < d.Quota/usageSteps && !lasts(last.At, s.Now, agedHistory) {
 			return grown, points
 		}
 	}
-	return grown, append(slices.Clone(points[max(0, len(points)-roomSteps+1):]), Waypoint{d.Revision, grown, s.Now})
+	return grown, append(slices.Clone(points[max(0, len(points)-usageSteps+1):]), Waypoint{d.Revision, grown, s.Now})
 }
 
 // compactable returns the revision to compact to under pressure, or 0. The compaction begins so that it ends at
 // TightPercent, if the writes go on and it lasts as long as the last one.
 //
-// The history that is kept is as large as the room left below roomPercent: a fifth of the bound at TightPercent, and
-// nothing in the end. A fixed time would keep all of a burst, and needlessly little of slow writes. Recent history is spared,
-// except in a burst, whose writers would have to wait for it to age.
+// The history that is kept is as large as the room left below clearAlarmPercent: a fifth of the bound at TightPercent,
+// and nothing in the end. A fixed time would keep all of a burst, and needlessly little of slow writes. Recent history
+// is spared, except in a burst, whose writers would have to wait for it to age.
 func compactable(s State) (revision int64) {
-	d, counts, took := s.Space, takenByCounts(s), s.Chores.CompactionTook
-	taken, roomy := max(d.InUse, counts), d.Quota*roomPercent/100
+	d, counts, took := s.Space, usageByCounts(s), s.Chores.CompactionTook
+	taken, roomy := max(d.InUse, counts), d.Quota*clearAlarmPercent/100
 	if (counts >= roomy || d.InUse >= d.Quota && d.Quota > 0) && d.Revision > s.Chores.Compacted {
 		// No waypoint may follow: the writers wait, and neither a deletion nor a write into freed pages is growth.
 		return d.Revision

@@ -11,9 +11,9 @@ import (
 // signDelay is how long a voter that stops answering may take to show on its badge that it defragments.
 const signDelay = 5 * time.Second
 
-// tendsSpace reports whether this agent makes room for the cluster. Under CORRUPT etcd refuses to compact, and the
+// maintainsSpace reports whether this agent makes room for the cluster. Under CORRUPT etcd refuses to compact, and the
 // files are evidence.
-func tendsSpace(s State) bool {
+func maintainsSpace(s State) bool {
 	return Healthy(s) && s.Etcd.Leader && s.Cluster.known(s.Now) && !s.Etcd.ShutOut &&
 		s.Etcd.Alarms&AlarmCorrupt == 0
 }
@@ -21,26 +21,26 @@ func tendsSpace(s State) bool {
 // leadersStep returns the next action of the leader's agent, for space or for seats. Chores run in the background and
 // seats can change under NOSPACE, so neither waits for the other.
 func leadersStep(s State) (Action, bool) {
-	room, needed := makeRoom(s)
+	room, needed := reclaimSpace(s)
 	if needed && room.Do != Wait && room.Do != Hold {
 		return room, true
 	}
-	if seat, open := reconcileSeats(s); open && (seat.Do != Wait || !needed) {
+	if seat, open := reconcileVoters(s); open && (seat.Do != Wait || !needed) {
 		return seat, true
 	}
 	return room, needed
 }
 
-// makeRoom returns the next step against a database that fills, or false if none is needed.
-func makeRoom(s State) (Action, bool) {
+// reclaimSpace returns the next step against a database that fills, or false if none is needed.
+func reclaimSpace(s State) (Action, bool) {
 	c := s.Chores
 	switch {
-	case !tendsSpace(s):
+	case !maintainsSpace(s):
 		return Action{}, false
 	case c.Doing.Row != "":
-		return awaitChore(c.Doing.Row, c.Doing.Why), true
+		return awaitMaintenance(c.Doing.Row, c.Doing.Why), true
 	case s.Etcd.Alarms&AlarmSpace != 0:
-		return endAlarm(s), true
+		return resolveNoSpace(s), true
 	case s.Want.SpaceByOrder:
 		return Action{}, false
 	}
@@ -53,7 +53,7 @@ func makeRoom(s State) (Action, bool) {
 	d, found := nextToDefragment(s, func(d Database) bool {
 		// All members hold the same data, and the figure of one may lag.
 		d.InUse = min(d.InUse, c.Survey.of(s.Disk.Member).InUse)
-		return d.loose() && cannotAwaitRestart(s, d) && c.Defragmented[d.Member].rested(s.Now)
+		return d.fragmented() && cannotAwaitRestart(s, d) && c.Defragmented[d.Member].mayRetry(s.Now)
 	})
 	if !found || defragmentRefusal(s, d.Member) != "" {
 		return Action{}, false
@@ -64,7 +64,7 @@ func makeRoom(s State) (Action, bool) {
 // compactEarly waits for all voters that run, so that no compaction queues behind another on a slow card.
 func compactEarly(s State, revision int64) Action {
 	cause := fmt.Sprintf("the database uses %s of its %s quota", mebibytes(s.Space.InUse), mebibytes(s.Space.Quota))
-	if load := s.Etcd.Load; takenByCounts(s) > s.Space.InUse {
+	if load := s.Etcd.Load; usageByCounts(s) > s.Space.InUse {
 		// DeletedKeys is no number to show, because it counts a long name as several keys.
 		cause = fmt.Sprintf("%d old revisions and the deleted keys are using up the members' memory", load.OldRevisions)
 	}
@@ -77,17 +77,17 @@ func compactEarly(s State, revision int64) Action {
 // waited for until the file is nearly full. While a file has headroom, it is not worth a pause that can end a lease.
 func cannotAwaitRestart(s State, d Database) bool {
 	most := int64(smallCopy)
-	if shows(s, d.Member, signRoomy) {
+	if memberHasSign(s, d.Member, signHeadroom) {
 		most = tinyCopy
 	}
-	return d.InUse <= most && (s.Cluster.voters() < minVoters || tooFewVotersLeft(s) && d.reaches(roomPercent))
+	return d.InUse <= most && (s.Cluster.voters() < minVoters || tooFewVotersLeft(s) && d.reaches(clearAlarmPercent))
 }
 
 // toRecount returns the members whose bytes in use decide the next step under NOSPACE: this one, and the voters whose
 // disks seem too small for a copy.
 func toRecount(s State) (members []string) {
 	for _, m := range s.Cluster.Members {
-		if m.ID == s.Disk.Member || !m.Learner && isCramped(s, m.ID) {
+		if m.ID == s.Disk.Member || !m.Learner && memberLacksDisk(s, m.ID) {
 			members = append(members, m.ID)
 		}
 	}
@@ -95,22 +95,22 @@ func toRecount(s State) (members []string) {
 }
 
 // backsOff reports whether a compaction or a clearing of alarms has just failed.
-func (c Chores) backsOff(now time.Time) bool { return c.Last.Failures > 0 && !c.Last.rested(now) }
+func (c Chores) backsOff(now time.Time) bool { return c.Last.Failures > 0 && !c.Last.mayRetry(now) }
 
-func awaitChore(row Row, why string) Action {
+func awaitMaintenance(row Row, why string) Action {
 	return Action{Do: Wait, Row: row, Why: why, WaitsFor: []string{"etcd"}, Again: time.Second}
 }
 
-// endAlarm returns the next step from NOSPACE back to writes: compact all history, defragment each large file once,
-// clear the alarms. It goes by the sizes of the files alone, because the bytes in use are stale while nothing is
+// resolveNoSpace returns the next step from NOSPACE back to writes: compact all history, defragment each large file
+// once, clear the alarms. It goes by the sizes of the files alone, because the bytes in use are stale while nothing is
 // written.
 //
 // Only voters that answer count. One that returns with a full file raises the alarm again, and is defragmented then.
-func endAlarm(s State) Action {
+func resolveNoSpace(s State) Action {
 	c, v := s.Chores, s.Chores.Survey
 	const full = "the database has reached its quota. "
 	wait := func(why string) Action {
-		a := awaitChore(SpaceFull, full+why)
+		a := awaitMaintenance(SpaceFull, full+why)
 		a.Again = recheckInterval
 		return a
 	}
@@ -146,7 +146,7 @@ func endAlarm(s State) Action {
 	case s.Want.SpaceByOrder:
 		return hold(SpaceFull, full+"Space is not reclaimed automatically, because the profile sets `heal.space: order`", spaceByHand(s))
 	case revision > c.Compacted:
-		if slices.ContainsFunc(over, func(d Database) bool { return !c.Defragmented[d.Member].rested(s.Now) }) {
+		if slices.ContainsFunc(over, func(d Database) bool { return !c.Defragmented[d.Member].mayRetry(s.Now) }) {
 			return wait("Keys were deleted, and their space will be reclaimed within a minute")
 		}
 		return compact
@@ -157,7 +157,7 @@ func endAlarm(s State) Action {
 	}
 	for _, d := range over {
 		name := memberName(s, d.Member)
-		if isCramped(s, d.Member) {
+		if memberLacksDisk(s, d.Member) {
 			return hold(SpaceFull, full+"Member "+name+" has too little free disk space to defragment",
 				freeDisk([]string{name}))
 		}
@@ -170,7 +170,7 @@ func endAlarm(s State) Action {
 
 // overQuota returns the databases that leave too little room to clear NOSPACE.
 func overQuota(v Survey) []Database {
-	return slices.DeleteFunc(slices.Clone(v.Databases), func(d Database) bool { return !d.reaches(roomPercent) })
+	return slices.DeleteFunc(slices.Clone(v.Databases), func(d Database) bool { return !d.reaches(clearAlarmPercent) })
 }
 
 // unshrunk returns a file that is still too large after all history was compacted and the file was defragmented.
@@ -195,7 +195,7 @@ func nextInRound(s State) (Database, bool) {
 	return nextToDefragment(s, func(d Database) bool {
 		last := c.Defragmented[d.Member]
 		return !c.Round.IsZero() && d.reaches(TightPercent) &&
-			(!last.Ended.After(c.Round) || last.Failures > 0 && last.rested(s.Now))
+			(!last.Ended.After(c.Round) || last.Failures > 0 && last.mayRetry(s.Now))
 	})
 }
 
@@ -203,8 +203,8 @@ func nextInRound(s State) (Database, bool) {
 // cannot go on while its own member is busy.
 func nextToDefragment(s State, needs func(Database) bool) (next Database, found bool) {
 	for _, d := range s.Chores.Survey.Databases {
-		m := listed(s.Cluster.Members, d.Member)
-		if m != nil && !m.Learner && needs(d) && !isCramped(s, d.Member) && !lostMember(s, d.Member) &&
+		m := findMember(s.Cluster.Members, d.Member)
+		if m != nil && !m.Learner && needs(d) && !memberLacksDisk(s, d.Member) && !lostMember(s, d.Member) &&
 			(!found || next.Member == s.Disk.Member) {
 			next, found = d, true
 		}
@@ -212,14 +212,14 @@ func nextToDefragment(s State, needs func(Database) bool) (next Database, found 
 	return next, found
 }
 
-func isCramped(s State, member string) bool { return shows(s, member, SignCramped) }
+func memberLacksDisk(s State, member string) bool { return memberHasSign(s, member, SignCramped) }
 
-// shows reports whether a member's board shows a sign.
-func shows(s State, member string, sign SpaceSigns) bool {
+// memberHasSign reports whether a member's board publishes the given flag.
+func memberHasSign(s State, member string, sign SpaceSigns) bool {
 	if member == s.Disk.Member {
 		return spaceSigns(s)&sign != 0
 	}
-	return slices.ContainsFunc(showing(s, sign), func(p Peer) bool { return p.Member == member })
+	return slices.ContainsFunc(peersWithSign(s, sign), func(p Peer) bool { return p.Member == member })
 }
 
 // defragmentRefusal returns why a voter may not be defragmented now, or "". Another one may be busy by order of the
@@ -273,8 +273,8 @@ func defragment(s State, row Row, d Database) Action {
 // takes no such request for a learner from outside. It has no clients and no vote, so it waits for nobody.
 func learnersStep(s State, row Row) Action {
 	d := s.Space
-	if d.loose() && !d.cramped() && !d.Defragmenting && !s.Want.SpaceByOrder && s.Etcd.Alarms&AlarmCorrupt == 0 &&
-		s.Chores.Defragmented[s.Disk.Member].rested(s.Now) {
+	if d.fragmented() && !d.lacksDisk() && !d.Defragmenting && !s.Want.SpaceByOrder &&
+		s.Etcd.Alarms&AlarmCorrupt == 0 && s.Chores.Defragmented[s.Disk.Member].mayRetry(s.Now) {
 		d.Member = s.Disk.Member
 		return defragment(s, SpaceLoose, d.Database)
 	}
@@ -287,7 +287,7 @@ func busyDefragmenting(s State) Action {
 	if s.Warns("alarm/space") {
 		row = SpaceFull
 	}
-	return awaitChore(row, "etcd is defragmenting its database, and will not respond to clients until it has "+
+	return awaitMaintenance(row, "etcd is defragmenting its database, and will not respond to clients until it has "+
 		"finished. No action is needed")
 }
 

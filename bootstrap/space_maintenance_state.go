@@ -11,13 +11,13 @@ import (
 const (
 	// maxSurveyAge is how long a survey counts as current.
 	maxSurveyAge = 5 * time.Second
-	// alarmYoung is how long surveys follow each other quickly under NOSPACE.
-	alarmYoung = 10 * time.Second
+	// fastPollWindow is how long the leader polls the database sizes rapidly after NOSPACE is raised.
+	fastPollWindow = 10 * time.Second
 )
 
 // Survey is what the voters said about their databases when the leader's agent last asked.
 type Survey struct {
-	AsOf      time.Time  `json:"AsOf"`           // zero: none since the last chore
+	AsOf      time.Time  `json:"AsOf"`           // zero: none since the last maintenance step
 	Databases []Database `json:"Databases"`      // of the voters that answered
 	Alarmed   []string   `json:"Alarmed"`        // the members for which NOSPACE stands; never the fence
 	Term      uint64     `json:"Term,omitempty"` // the local member's raft term; 0: it did not answer
@@ -41,14 +41,14 @@ func surveyed(s State) bool {
 // alarms have changed since the last survey. A cluster with room is never surveyed.
 func SurveyDue(s State, changed bool) (voters []string) {
 	alarmed := s.Etcd.Alarms&AlarmSpace != 0
-	if !tendsSpace(s) || !alarmed && (s.Want.SpaceByOrder || !s.Space.reaches(TightPercent)) {
+	if !maintainsSpace(s) || !alarmed && (s.Want.SpaceByOrder || !s.Space.reaches(TightPercent)) {
 		return nil
 	}
 	every := 30 * time.Second
 	if alarmed {
 		every = 2 * time.Second
 	}
-	if s.Row == SpaceFull && s.Now.Sub(s.Since) < alarmYoung {
+	if s.Row == SpaceFull && s.Now.Sub(s.Since) < fastPollWindow {
 		every = recheckInterval
 	}
 	if !changed && s.Now.Sub(s.Chores.Survey.AsOf) < every {
@@ -71,7 +71,7 @@ func reachableVoters(s State) (voters []string) {
 // mayRun reports whether the leader hears a member, or does not know yet. Raft takes seconds to miss a member whose
 // board has archived it.
 func mayRun(s State, member string) bool {
-	return (!reported(s, member) || progress(s, member).Active) && !lostMember(s, member)
+	return (!hasProgress(s, member) || progress(s, member).Active) && !lostMember(s, member)
 }
 
 // unsurveyed tracks the voters that surveys lack.
@@ -116,7 +116,7 @@ type Chore struct {
 	Why string `json:"Why"`
 }
 
-// Attempt is a finished chore.
+// Attempt is a finished maintenance step.
 type Attempt struct {
 	Ended    time.Time     `json:"Ended"`
 	Took     time.Duration `json:"Took"`
@@ -124,8 +124,9 @@ type Attempt struct {
 	Failures int           `json:"Failures"` // in a row
 }
 
-// rested reports whether the chore may be repeated. The rest keeps a member from being busy most of the time.
-func (a Attempt) rested(now time.Time) bool {
+// mayRetry reports whether the maintenance step may be repeated. The pause keeps a member from being busy most of the
+// time.
+func (a Attempt) mayRetry(now time.Time) bool {
 	rest := max(4*a.Took, time.Second)
 	if a.Failures > 0 {
 		rest = recheckInterval << min(a.Failures, 10)

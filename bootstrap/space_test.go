@@ -155,7 +155,7 @@ func spaceRows() []row {
 			"defragmenting the database on a"},
 		{"space/loose the headroom runs out", voter, inTurn(sized(20, 132), only(1), withHeadroom), Defragment,
 			"defragmenting the database on a"},
-		{"space/loose beside a voter with headroom", voter, inTurn(loose, signed("b", signRoomy)), Defragment,
+		{"space/loose beside a voter with headroom", voter, inTurn(loose, signed("b", signHeadroom)), Defragment,
 			"defragmenting the database on a"},
 		{"space/loose two voters", voter, inTurn(sized(20, 85, 85), only(2)), Defragment,
 			"defragmenting the database on b"},
@@ -287,11 +287,11 @@ func TestLooseFileRestartsItsMemberOnce(t *testing.T) {
 		"without free disk":   func(s *State) { s.Space.DiskFree = 50 << 20 },
 		"beside a dead voter": func(s *State) { s.peer("b").Alive = false },
 	} {
-		if !PendingRestart(s.later(looseAfter, edit)).Since.IsZero() {
+		if !PendingRestart(s.later(fragmentedAfter, edit)).Since.IsZero() {
 			t.Errorf("it restarts %s", name)
 		}
 	}
-	s = s.later(looseAfter)
+	s = s.later(fragmentedAfter)
 	runs := s.Etcd
 	if a := Decide(s); a.Do != RestartEtcd {
 		t.Fatalf("%+v", a)
@@ -305,7 +305,7 @@ func TestLooseFileRestartsItsMemberOnce(t *testing.T) {
 		s = s.Note(a)
 	}
 	s = s.later(time.Second, func(s *State) { s.Etcd = runs }).later(30 * time.Minute)
-	if !PendingRestart(s).Since.IsZero() || PendingRestart(s.later(time.Hour).later(looseAfter)).Since.IsZero() {
+	if !PendingRestart(s).Since.IsZero() || PendingRestart(s.later(time.Hour).later(fragmentedAfter)).Since.IsZero() {
 		t.Error("want the next attempt after an hour")
 	}
 }
@@ -342,7 +342,7 @@ func TestFailedHandOverDoesNotProlongNoSpace(t *testing.T) {
 
 func TestClaimReplacesTheLockUnderNoSpace(t *testing.T) {
 	denied := func(s *State) { s.Turn = Turn{}.After(TakeTurn, s.Now, time.Time{}, ErrNoTurns) }
-	rival := func(id string) func(*State) {
+	claimBy := func(id string) func(*State) {
 		return func(s *State) { s.peer("b").Space, s.Self.ID = SignClaim, id }
 	}
 	start := follower()
@@ -358,9 +358,9 @@ func TestClaimReplacesTheLockUnderNoSpace(t *testing.T) {
 		state State
 		stays bool
 	}{
-		"another claimed first":     {start.later(0, denied, rival("a")).later(claimNotice), false},
-		"claims cross, a lower ID":  {claimed.later(claimNotice, rival("a")), true},
-		"claims cross, a higher ID": {claimed.later(claimNotice, rival("z")), false},
+		"another claimed first":     {start.later(0, denied, claimBy("a")).later(claimNotice), false},
+		"claims cross, a lower ID":  {claimed.later(claimNotice, claimBy("a")), true},
+		"claims cross, a higher ID": {claimed.later(claimNotice, claimBy("z")), false},
 		"a voter is down": {claimed.later(claimNotice, func(s *State) { s.peer("c").Healthy = false }),
 			false},
 		"the alarm has ended": {claimed.later(claimNotice, func(s *State) { s.Etcd.Alarms = 0 }), false},

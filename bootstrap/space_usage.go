@@ -22,41 +22,41 @@ func (l Load) Live() Load {
 	return l
 }
 
-// roomSteps is the resolution of the measure: less than this part of a bound is not worth a compaction.
-const roomSteps = 32
+// usageSteps is the resolution of the measure: less than this part of a bound is not worth a compaction.
+const usageSteps = 32
 
-// takenRoom is the part of each bound that the data takes. Keys and revisions are scaled, so that the quota stands for
+// usage is the part of each bound that the data takes. Keys and revisions are scaled, so that the quota stands for
 // their bounds too. A bound that is unknown takes 0.
-type takenRoom struct{ bytes, keys, revisions int64 }
+type usage struct{ bytes, keys, revisions int64 }
 
-func roomOf(d Database, load, limit Load) takenRoom {
+func usageOf(d Database, load, limit Load) usage {
 	scaled := func(count, bound int64) int64 {
 		if bound == 0 {
 			return 0
 		}
 		return d.Quota * count / bound
 	}
-	return takenRoom{d.InUse, scaled(load.Keys, limit.Keys), scaled(load.Revisions, limit.Revisions)}
+	return usage{d.InUse, scaled(load.Keys, limit.Keys), scaled(load.Revisions, limit.Revisions)}
 }
 
 // growthSince returns the largest increase since an earlier measure.
-func (r takenRoom) growthSince(before takenRoom) int64 {
+func (r usage) growthSince(before usage) int64 {
 	return max(0, r.bytes-before.bytes, r.keys-before.keys, r.revisions-before.revisions)
 }
 
-// takenByCounts returns the room of the keys or of the revisions, whichever is more. One without history takes none,
+// usageByCounts returns the room of the keys or of the revisions, whichever is more. One without history takes none,
 // because no compaction would make room there.
-func takenByCounts(s State) (taken int64) {
+func usageByCounts(s State) (taken int64) {
 	d, load := s.Space.Database, s.Etcd.Load
 	if load == load.Live() {
 		return 0
 	}
 	limit := LoadLimit(CapacityOf(s).Memory)
-	all, live := roomOf(d, load, limit), roomOf(d, load.Live(), limit)
-	if all.keys-live.keys >= d.Quota/roomSteps {
+	all, live := usageOf(d, load, limit), usageOf(d, load.Live(), limit)
+	if all.keys-live.keys >= d.Quota/usageSteps {
 		taken = all.keys
 	}
-	if all.revisions-live.revisions >= d.Quota/roomSteps {
+	if all.revisions-live.revisions >= d.Quota/usageSteps {
 		taken = max(taken, all.revisions)
 	}
 	return taken

@@ -22,7 +22,8 @@ func freeDisk(boards []string) problem.Remedy {
 // spaceAlarm warns of etcd's alarm NOSPACE, and of a database that nears its quota.
 func spaceAlarm(s State) []Warning {
 	active, member := activeAlarms(s)
-	// A member answers nobody while it defragments, which shows no end of the alarm. s.Warnings are still the last ones.
+	// A member answers nobody while it defragments, which shows no end of the alarm. s.Warnings are still the last
+	// ones.
 	unknown := s.Etcd.Proc == ProcRunning && s.Etcd.Quorum == QuorumUnknown && !healthySeen(s)
 	if active&AlarmSpace == 0 && !(unknown && s.Warns("alarm/space")) {
 		return spaceLow(s)
@@ -33,8 +34,8 @@ func spaceAlarm(s State) []Warning {
 	p := problem.SpaceAlarm.Found("etcd has raised the NOSPACE alarm" + raisedFor(s, member) +
 		": the cluster refuses all " +
 		"writes, because a member's database has reached its quota (etcd.quota)")
-	switch cramped := signedBy(s, SignCramped); {
-	case len(signedBy(s, SignFilled)) > 0:
+	switch cramped := namesWithSign(s, SignCramped); {
+	case len(namesWithSign(s, SignFilled)) > 0:
 		p = p.Because(problem.LiveDataFills.Remedy().Then(spaceRemedies(s)))
 	case s.Want.SpaceByOrder:
 		p = p.Because(spaceByHand(s))
@@ -44,9 +45,9 @@ func spaceAlarm(s State) []Warning {
 	return Warn(p)
 }
 
-// spaceLow warns while any member's file is above lowPercent of its quota.
+// spaceLow warns while any member's file is above nearQuotaPercent of its quota.
 func spaceLow(s State) []Warning {
-	if len(signedBy(s, SignLow)) == 0 {
+	if len(namesWithSign(s, SignLow)) == 0 {
 		return nil
 	}
 	when := "if live data fills the quota"
@@ -54,8 +55,8 @@ func spaceLow(s State) []Warning {
 		when = "at 100%"
 	}
 	p := problem.SpaceLow.Found(fmt.Sprintf("the database has exceeded %d%% of its quota (etcd.quota). The cluster "+
-		"will refuse all writes %s", lowPercent, when))
-	switch cramped := signedBy(s, SignCramped); {
+		"will refuse all writes %s", nearQuotaPercent, when))
+	switch cramped := namesWithSign(s, SignCramped); {
 	case s.Want.SpaceByOrder:
 		return Warn(p.Because(problem.CompactByHand.Remedy().Or(raiseQuota(s)).Or(problem.DeleteForSpace.Remedy())))
 	case len(cramped) > 0:
@@ -64,13 +65,13 @@ func spaceLow(s State) []Warning {
 	return Warn(p.Then(spaceRemedies(s)))
 }
 
-// signedBy names the boards that show a sign, this one included.
-func signedBy(s State, sign SpaceSigns) (names []string) {
+// namesWithSign names the boards that publish the given flag, including this one.
+func namesWithSign(s State, sign SpaceSigns) (names []string) {
 	if spaceSigns(s)&sign != 0 {
 		names = append(names, s.Self.Name)
 	}
-	for _, p := range showing(s, sign) {
-		names = append(names, called(s, p))
+	for _, p := range peersWithSign(s, sign) {
+		names = append(names, peerName(s, p))
 	}
 	return names
 }

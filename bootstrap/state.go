@@ -219,20 +219,20 @@ func Fold(prev State, facts Observation) State {
 		next.Shadowed = time.Time{}
 	}
 	next.Shadowed = since(next.Shadowed, facts.Now, facts.Shadow != "")
-	next = next.recognise(prev)
+	next = next.resolveWeakIdentity(prev)
 	if next.usesHardwareID() != prev.usesHardwareID() {
 		// Under its new ID the board has seen no peer yet, not even the original of its card.
 		next.Here = since(time.Time{}, facts.Now, facts.Self.PeerURL != "")
 	}
-	next.Inquiring = since(prev.Inquiring, facts.Now, next.mayBeOlder())
-	next.Alarmed = since(prev.Alarmed, facts.Now, alarmed(facts.Etcd))
-	next.Rivaled = since(prev.Rivaled, facts.Now, rival(next) != nil)
+	next.Inquiring = since(prev.Inquiring, facts.Now, next.mayBeOutdated())
+	next.Alarmed = since(prev.Alarmed, facts.Now, hasCorruptAlarm(facts.Etcd))
+	next.Rivaled = since(prev.Rivaled, facts.Now, otherClusterPeer(next) != nil)
 	if facts.Etcd.Proc == ProcStopped {
 		next.StartedAs = ""
 	}
 	next = next.watchCatchUp(prev)
-	next = next.watchTwins(prev).watchProfiles(prev).watchHeard(prev).watchSeats(prev)
-	next = next.watchDropouts(prev).watchNeed(prev).watchSuited(prev)
+	next = next.watchDuplicateIDs(prev).watchProfiles(prev).watchAbsences(prev).watchMembers(prev)
+	next = next.watchDropouts(prev).watchNeed(prev).watchPlacement(prev)
 	next = next.watchTiming(prev).watchStray(prev).watchPorts(prev).watchVoterPaths(prev).watchSevered(prev)
 	next = next.watchAddresses(prev).watchSecrets(prev).watchLinks(prev)
 	next = next.watchSpace(prev).watchClaim()
@@ -256,7 +256,7 @@ func (s State) Note(a Action) State {
 	case StepDown:
 		s.SteppedDown = s.Now
 	case Transfer:
-		if a.Row == LeaderLossy && s.Now.Sub(s.SteppedDown) >= stepDownRest {
+		if a.Row == LeaderLossy && s.Now.Sub(s.SteppedDown) >= stepDownInterval {
 			s.SteppedDown = s.Now
 		}
 		if a.Row == SeatReplace && !s.handingOver() {

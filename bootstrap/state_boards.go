@@ -41,13 +41,14 @@ func lowChurn(s State, but string) bool {
 // concludes nothing from an ID that two boards show.
 func lostDisk(s State, o Bearer) bool {
 	if o.Board == s.Self.ID {
-		return o.Life != s.Self.Life && !s.doubled(o.Board)
+		return o.Life != s.Self.Life && !s.duplicated(o.Board)
 	}
 	if slices.Contains(s.Self.Was, o.Board) {
 		return true
 	}
 	return slices.ContainsFunc(s.Peers, func(p Peer) bool {
-		return p.Alive && (p.Was == o.Board || p.ID == o.Board && p.Life != "" && p.Life != o.Life && !s.doubled(p.ID))
+		return p.Alive &&
+			(p.Was == o.Board || p.ID == o.Board && p.Life != "" && p.Life != o.Life && !s.duplicated(p.ID))
 	})
 }
 
@@ -84,8 +85,8 @@ func boardOf(s State, member string) string {
 	return o.Board
 }
 
-// seatedIn returns the board for which another leader added a member that has not started yet, or "".
-func seatedIn(s State, member string) string {
+// offeredTo returns the board for which another leader added a member that has not started yet, or "".
+func offeredTo(s State, member string) string {
 	for _, leader := range s.Peers {
 		life := leader.Seat.Life
 		if leader.Seat.Member != member || life == "" {

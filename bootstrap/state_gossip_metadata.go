@@ -4,8 +4,9 @@ import "time"
 
 // Peer is another board of the fleet: the fields of its badge, followed by gossip's view of the board.
 //
-// The badge tags are the wire keys (badge_encoding.go), short because a badge has 512 bytes. A new key must differ from
-// all others by more than case, because older versions match keys case-insensitively (package encoding/json).
+// The badge tags are the wire keys (state_gossip_encoding.go), short because a badge has 512 bytes. A new key must
+// differ from all others by more than case, because older versions match keys case-insensitively (package
+// encoding/json).
 type Peer struct {
 	// Board ID, 16 hex digits.
 	ID string `json:"ID" badge:"b"`
@@ -100,7 +101,7 @@ type Peer struct {
 	Heartbeat time.Duration `json:"Heartbeat" badge:"4,ms"`
 	// Revision of its newest verified snapshot; 0: none.
 	Snapshot int64 `json:"Snapshot" badge:"6"`
-	// Revision of the snapshot file beside its profile (restore_file.go).
+	// Revision of the snapshot file beside its profile (recovery_restore_file.go).
 	Restore int64 `json:"Restore" badge:"rf"`
 	// The kernel has lately killed its etcd for lack of memory.
 	OutOfMemory bool `json:"OutOfMemory" badge:"mo"`
@@ -208,7 +209,7 @@ func Badge(s State, o Own) Peer {
 		return p
 	}
 	if o.Want.Boards > Crowd {
-		p.State = crowdRow(p)
+		p.State = largeFleetRow(p)
 	}
 	p.Twin, p.Missed, p.Seat, p.Measures, p.Snapshot = IsTwin(s), LongestMissing(s), Offer(s), o.Measures, o.Snapshot
 	if s.Shadow != "" {

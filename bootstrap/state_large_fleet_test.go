@@ -35,7 +35,7 @@ func TestACrowdWaitsLongerForAHiddenTwin(t *testing.T) {
 		{Crowd + 1, time.Minute, false}} {
 		s := seenFrom("e")
 		s.Want.Boards, s.Parted, s.Secret.Epoch = c.boards, s.Now.Add(-c.gone), Epoch{Secret: formerSecret, Next: order1}
-		if got := s.twinMayBeHidden(); got != c.want {
+		if got := s.duplicateMayBeHidden(); got != c.want {
 			t.Errorf("one of %d boards, %v after its twin disappeared: %v", c.boards, c.gone, got)
 		}
 	}

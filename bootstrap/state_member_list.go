@@ -38,7 +38,7 @@ func planMembers(p *founding.Plan) []Member {
 	return out
 }
 
-func listed(members []Member, id string) *Member {
+func findMember(members []Member, id string) *Member {
 	for i := range members {
 		if members[i].ID == id && id != "" {
 			return &members[i]
@@ -89,9 +89,9 @@ type hashedPlan struct {
 	cluster string
 }
 
-// withoutMe reports whether a quorum has answered without this board's vote: the local etcd had stopped before the
-// read, and is still stopped.
-func withoutMe(s State) bool {
+// quorumWithoutMe reports whether a quorum has answered without this board's vote: the local etcd had stopped before
+// the read, and is still stopped.
+func quorumWithoutMe(s State) bool {
 	running := s.Etcd.Proc == ProcStarting || s.Etcd.Proc == ProcRunning
 	return s.Cluster.known(s.Now) && !running && s.Cluster.AsOf.After(s.Etcd.Ended)
 }
@@ -123,8 +123,8 @@ func (s State) isLeader() bool {
 		s.Cluster.lists(s.Disk.Member)
 }
 
-// silent names the voters, except but, that raft has not heard for some seconds.
-func silent(s State, but string) []string {
+// unheardVoters names the voters, except but, that raft has not heard for some seconds.
+func unheardVoters(s State, but string) []string {
 	var names []string
 	for i, m := range s.Cluster.Members {
 		if !m.Learner && m.ID != but && m.ID != s.Disk.Member && !progress(s, m.ID).Active {
@@ -134,17 +134,17 @@ func silent(s State, but string) []string {
 	return names
 }
 
-// memberSeen reports whether raft or a living board's badge shows the member. A member whose board ID is doubled counts
-// as seen, because the twin's badge may hide it.
+// memberSeen reports whether raft or a living board's badge shows the member. A member whose board ID is duplicated
+// counts as seen, because the twin's badge may hide it.
 func memberSeen(s State, m Member) bool {
-	if m.ID == s.Disk.Member || progress(s, m.ID).Active || s.doubled(boardOf(s, m.ID)) {
+	if m.ID == s.Disk.Member || progress(s, m.ID).Active || s.duplicated(boardOf(s, m.ID)) {
 		return true
 	}
 	return slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Alive && p.Member == m.ID })
 }
 
-// reported reports whether raft has progress for a member. A member without any is unknown, not silent.
-func reported(s State, member string) bool {
+// hasProgress reports whether raft has progress for a member. A member without any is unknown, not silent.
+func hasProgress(s State, member string) bool {
 	return slices.ContainsFunc(s.Etcd.Progress, func(p Progress) bool { return p.Member == member })
 }
 

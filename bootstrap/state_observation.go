@@ -305,8 +305,8 @@ type Founding struct {
 }
 
 // FoundingOf converts the status of board self's founding machine.
-func FoundingOf(m founding.Status, rival *founding.Plan, self string) Founding {
-	f := Founding{Rival: rival, Proposing: !m.Ballot.IsZero(), Promises: m.Promises, Accepts: m.Accepts,
+func FoundingOf(m founding.Status, otherPlan *founding.Plan, self string) Founding {
+	f := Founding{Rival: otherPlan, Proposing: !m.Ballot.IsZero(), Promises: m.Promises, Accepts: m.Accepts,
 		Forgot: m.Forgot}
 	if !m.Promised.IsZero() {
 		f.Promised, f.Own = m.Promised.String(), m.Promised.Board == self

@@ -57,7 +57,7 @@ func Begins(a Action) Intent {
 
 // Confirmed clears Readdressed if list, read from the quorum after the member update, shows the member at peerURL.
 func (r Record) Confirmed(list []Member, member, peerURL string) Record {
-	if m := listed(list, member); m != nil && m.PeerURL == peerURL {
+	if m := findMember(list, member); m != nil && m.PeerURL == peerURL {
 		r.Readdressed = false
 	}
 	return r

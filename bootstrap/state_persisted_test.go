@@ -9,7 +9,7 @@ import (
 
 // TestReplaced: a cluster that a board gives up is not taken from gossip again.
 func TestReplaced(t *testing.T) {
-	known, next := plan(), rivalPlan()
+	known, next := plan(), otherClusterPlan()
 	recovered := *next
 	recovered.Former = []string{"1", "2"}
 	for name, c := range map[string]struct {

@@ -76,9 +76,9 @@ func TestFoldKeepsTime(t *testing.T) {
 		{"shadowed starts over at another address", []edit{shadow("10.0.0.7"), shadow("10.0.0.8")}, shadowedSince,
 			at(1)},
 		{"not shadowed any more", []edit{shadow("10.0.0.7"), same}, shadowedSince, time.Time{}},
-		{"rivaled since the other cluster is seen at work", []edit{same, rivaled, rivaled}, rivaledSince, at(1)},
-		{"not rivaled when it is gone", []edit{rivaled, same}, rivaledSince, time.Time{}},
-		{"rivaled starts over when it is back", []edit{rivaled, same, rivaled}, rivaledSince, at(2)},
+		{"rivaled since the other cluster is seen at work", []edit{same, rivaled, rivaled}, twoClustersSince, at(1)},
+		{"not rivaled when it is gone", []edit{rivaled, same}, twoClustersSince, time.Time{}},
+		{"rivaled starts over when it is back", []edit{rivaled, same, rivaled}, twoClustersSince, at(2)},
 		{"bound to another's ballot", []edit{promised("1@b", false), promised("1@b", false)}, bound, at(0)},
 		{"bound starts over with a higher ballot", []edit{promised("1@b", false), promised("2@b", false)}, bound,
 			at(1)},
@@ -92,12 +92,12 @@ func TestFoldKeepsTime(t *testing.T) {
 	}
 }
 
-func here(s State) time.Time            { return s.Here }
-func settled(s State) time.Time         { return s.Settled }
-func leaderlessSince(s State) time.Time { return s.Leaderless }
-func shadowedSince(s State) time.Time   { return s.Shadowed }
-func rivaledSince(s State) time.Time    { return s.Rivaled }
-func bound(s State) time.Time           { return s.Bound }
+func here(s State) time.Time             { return s.Here }
+func settled(s State) time.Time          { return s.Settled }
+func leaderlessSince(s State) time.Time  { return s.Leaderless }
+func shadowedSince(s State) time.Time    { return s.Shadowed }
+func twoClustersSince(s State) time.Time { return s.Rivaled }
+func bound(s State) time.Time            { return s.Bound }
 
 // silence lets voter b be seen by nobody.
 func silence(s *State) {

@@ -7,16 +7,17 @@ import (
 	"muster/internal/problem"
 )
 
-// shutOut warns if etcd's access control keeps the agents from repairing the cluster. Any member's report counts, so
-// standbys warn too. The member need not look healthy, because an unauthenticated agent may not even query its health.
-func shutOut(s State) []Warning {
+// accessControlWarning warns if etcd's access control keeps the agents from repairing the cluster. Any member's report
+// counts, so standbys warn too. The member need not look healthy, because an unauthenticated agent may not even query
+// its health.
+func accessControlWarning(s State) []Warning {
 	out := s.Etcd.ShutOut
 	var withoutTLS, ids []string
 	for _, p := range s.Peers {
 		if p.ShutOut && p.Alive && p.Cluster != "" && p.Cluster == ownCluster(s) {
 			out = true
 			if strings.HasPrefix(p.PeerURL, "http://") {
-				withoutTLS, ids = append(withoutTLS, s.called(p.ID)), append(ids, p.ID)
+				withoutTLS, ids = append(withoutTLS, s.nameByID(p.ID)), append(ids, p.ID)
 			}
 		}
 	}

@@ -30,7 +30,7 @@ func TestShutOut(t *testing.T) {
 	} {
 		s := row.state()
 		row.edit(&s)
-		got := inWords(shutOut(s))
+		got := inWords(accessControlWarning(s))
 		if (got == "") != (row.want == "") || !strings.Contains(got, row.want) {
 			t.Errorf("%s: %q, want %q", row.name, got, row.want)
 		}

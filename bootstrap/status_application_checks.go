@@ -120,9 +120,9 @@ func knowsAllBoards(s State) bool {
 		})
 }
 
-// applications warns of URLs that have stopped answering on any board, or answer on none. Each kind is one warning,
-// because doctor shows one wording of a warning about the cluster.
-func applications(s State) []Warning {
+// applicationWarnings warns of URLs that have stopped answering on any board, or answer on none. Each kind is one
+// warning, because doctor shows one wording of a warning about the cluster.
+func applicationWarnings(s State) []Warning {
 	if outOfFleet(s) {
 		return nil
 	}

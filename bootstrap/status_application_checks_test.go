@@ -69,22 +69,22 @@ func TestApplications(t *testing.T) {
 			c.edit(&s)
 		}
 		var got []string
-		for _, w := range applications(s) {
+		for _, w := range applicationWarnings(s) {
 			got = append(got, string(w.Grade)+": "+w.Fault)
 		}
 		if text := strings.Join(got, "|"); text != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, text, c.want)
 		}
 	}
-	if w := applications(checked("ufuu"))[0]; w.Board != "b" {
+	if w := applicationWarnings(checked("ufuu"))[0]; w.Board != "b" {
 		t.Errorf("the board at fault is %q", w.Board)
 	}
-	if w := applications(checked("nnnn"))[0]; w.Cause != problem.NeverAnswered.Code {
+	if w := applicationWarnings(checked("nnnn"))[0]; w.Cause != problem.NeverAnswered.Code {
 		t.Errorf("the remedy is %q", w.Remedy)
 	}
 	s := checked("ffff")
 	s.Checks = append(s.Checks, Check{"else", "http://other", CheckFails})
-	if w := applications(s); len(w) != 1 || strings.Count(w[0].Fault, "now fails") != 2 {
+	if w := applicationWarnings(s); len(w) != 1 || strings.Count(w[0].Fault, "now fails") != 2 {
 		t.Errorf("two dead applications: %+v", w)
 	}
 }

@@ -192,7 +192,8 @@ func (ds Departures) Mark(s State, peers []Peer) []Peer {
 	return peers
 }
 
-// missedMember reports whether a board has a seat whose member may be down, as after an eject. That must raise an alert.
+// missedMember reports whether a board has a seat whose member may be down, as after an eject. That must raise an
+// alert.
 func missedMember(s State, board string) bool {
 	members := s.Cluster.Members
 	if len(members) == 0 {
@@ -285,7 +286,7 @@ func ForgetProblem(s State, board Departure, given time.Time) problem.Problem {
 			" is still a cluster member")
 	}
 	for i, m := range s.Cluster.Members {
-		switch cmp.Or(boardOf(s, m.ID), seatedIn(s, m.ID)) {
+		switch cmp.Or(boardOf(s, m.ID), offeredTo(s, m.ID)) {
 		case board.Board:
 			return problem.SeatHeld.Refuses(name+" is still a cluster member", m.ID).On(board.Board)
 		case "":

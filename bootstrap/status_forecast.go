@@ -14,7 +14,7 @@ type Outlook struct {
 }
 
 // Forecast returns the fault tolerance and the next steps as this board sees them.
-func Forecast(s State) Outlook { return Outlook{Assess(s, RollCall{}).Margin, next(s)} }
+func Forecast(s State) Outlook { return Outlook{Assess(s, RollCall{}).Margin, nextSteps(s)} }
 
 // Step is a change that the fleet will make by itself.
 type Step struct {
@@ -22,11 +22,11 @@ type Step struct {
 	At   time.Time // when; zero: as soon as the condition in What is met
 }
 
-func next(s State) []Step {
+func nextSteps(s State) []Step {
 	if !s.Cluster.known(s.Now) || s.Warns("alarm/corrupt") { // no seat changes under that alarm
 		return nil
 	}
-	steps := seatsToMove(s)
+	steps := plannedReplacements(s)
 	slices.SortStableFunc(steps, func(a, b Step) int { return a.At.Compare(b.At) })
 	if l := learner(s); l != nil {
 		steps = append(steps, Step{What: nameOf(s, l) + " will become a voter once it has caught up"})
@@ -34,7 +34,7 @@ func next(s State) []Step {
 		if to := seatCandidates(s); to != "" {
 			steps = append(steps, Step{What: to + " will be added as a voter"})
 		}
-	} else if m, to, byWord := outdone(s); m != nil && s.Cluster.voters() >= minVoters && len(steps) == 0 {
+	} else if m, to, byWord := findBetterBoard(s); m != nil && s.Cluster.voters() >= minVoters && len(steps) == 0 {
 		reason := "if its disk stays much faster for a day"
 		if byWord {
 			reason = "because the profile prefers it"
@@ -46,7 +46,7 @@ func next(s State) []Step {
 			reason = forMemory
 		}
 		steps = append(steps, Step{
-			What: fmt.Sprintf("%s will take over as a voter from %s, %s", called(s, to), nameOf(s, m), reason)})
+			What: fmt.Sprintf("%s will take over as a voter from %s, %s", peerName(s, to), nameOf(s, m), reason)})
 	}
 	if names := restarting(s); len(names) == 1 {
 		steps = append(steps, Step{What: "the agent or etcd on " + names[0] + " will restart as soon as it is safe"})
@@ -56,8 +56,8 @@ func next(s State) []Step {
 	return steps
 }
 
-// seatsToMove forecasts the replacement of missing voters, if a standby could take their seats.
-func seatsToMove(s State) []Step {
+// plannedReplacements forecasts the replacement of missing voters, if a standby is available.
+func plannedReplacements(s State) []Step {
 	after, to := replaceAfter(s), seatCandidates(s)
 	if after <= 0 || to == "" || profileForbidsReplacement(s) != "" {
 		return nil

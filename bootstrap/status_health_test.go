@@ -86,7 +86,7 @@ func TestEveryRowHasItsStanding(t *testing.T) {
 	}
 	for _, row := range Rows() {
 		if !judged[row] {
-			t.Errorf("health.go has to say how a board is doing in row %s, and this test as well", row)
+			t.Errorf("status_health.go has to say how a board is doing in row %s, and this test as well", row)
 		}
 	}
 }

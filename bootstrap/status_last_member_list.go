@@ -38,8 +38,8 @@ func ReportedMembers(s State) []Member {
 	return members
 }
 
-// reportedMembers returns the best member list at hand, or nil. It is current if this agent has read it, or if it is that
-// of the board's own member. Any other may have missed changes that no living board shows.
+// reportedMembers returns the best member list at hand, or nil. It is current if this agent has read it, or if it is
+// that of the board's own member. Any other may have missed changes that no living board shows.
 func reportedMembers(s State) (members []Member, current bool) {
 	switch {
 	case s.Cluster.known(s.Now):
@@ -49,7 +49,7 @@ func reportedMembers(s State) (members []Member, current bool) {
 	default:
 		members, current = membersOnDisk(s), s.Disk.State == DiskMember
 	}
-	if overtakenList(s, members) {
+	if listOutdated(s, members) {
 		return nil, false
 	}
 	return members, current
@@ -66,18 +66,18 @@ func membersOnDisk(s State) (members []Member) {
 			members = append(members, Member{ID: m.ID, Name: m.Name, Learner: m.Learner})
 		}
 		return members
-	case s.Plan != nil && !s.Disk.Born && namesMe(s):
+	case s.Plan != nil && !s.Disk.Born && planNamesMe(s):
 		return planMembers(s.Plan)
 	}
 	return s.Disk.Members
 }
 
-// overtakenList reports whether the cluster is known to have changed its seats since this list. A removed member that
-// still has its data is no such sign, if this board knows of the removal.
-func overtakenList(s State, members []Member) bool {
-	return recalledAsRemoved(s) && listed(members, s.Disk.Member) != nil ||
+// listOutdated reports whether the membership is known to have changed since this list. A removed member that still has
+// its data does not prove that, if this board knows of the removal.
+func listOutdated(s State, members []Member) bool {
+	return recalledAsRemoved(s) && findMember(members, s.Disk.Member) != nil ||
 		slices.ContainsFunc(s.Peers, func(p Peer) bool {
-			return p.Alive && p.Member != "" && p.Cluster == ownCluster(s) && listed(members, p.Member) == nil &&
+			return p.Alive && p.Member != "" && p.Cluster == ownCluster(s) && findMember(members, p.Member) == nil &&
 				!replacedFounder(s, members, p.Member)
 		})
 }
@@ -85,6 +85,6 @@ func overtakenList(s State, members []Member) bool {
 // replacedFounder reports whether a founder's member has lost its seat. Even an outdated list proves that, because a
 // removed ID never returns.
 func replacedFounder(s State, members []Member, member string) bool {
-	return s.Plan != nil && len(members) > 0 && listed(members, member) == nil &&
-		listed(planMembers(s.Plan), member) != nil
+	return s.Plan != nil && len(members) > 0 && findMember(members, member) == nil &&
+		findMember(planMembers(s.Plan), member) != nil
 }

@@ -110,7 +110,7 @@ func TestVoterWithAnOvertakenListCallsNoDataLost(t *testing.T) {
 	} {
 		s := leaderlessVoter()
 		edits(replaced("b"), replaced("c"), sign)(&s)
-		if a, o := lostQuorum(s), Assess(s, RollCall{}).Outage; strings.Contains(a.Why, "permanently lost") ||
+		if a, o := decideLostQuorum(s), Assess(s, RollCall{}).Outage; strings.Contains(a.Why, "permanently lost") ||
 			o.Cause == CauseData {
 			t.Errorf("%s: %q, %+v", name, a.Why, o)
 		}

@@ -10,23 +10,24 @@ import (
 // This file names the states that etcdctl can leave behind and that the fleet does not undo at once, because the owner
 // may be moving to a stock etcd.
 
-// downgrading reports whether a member says that a downgrade is enabled. etcd then refuses a new member of this version.
+// downgrading reports whether a member says that a downgrade is enabled. etcd then refuses a new member of this
+// version.
 func downgrading(s State) bool {
 	return s.Etcd.Downgrading ||
-		slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Downgrading && p.Healthy && s.fellow(p) })
+		slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Downgrading && p.Healthy && s.runsInCluster(p) })
 }
 
 // addedByHand reports whether a voter has never started and belongs to no board. Muster adds only learners.
 func addedByHand(s State, m Member) bool {
-	return !m.Learner && !m.Started && m.Name == "" && boardOf(s, m.ID) == "" && seatedIn(s, m.ID) == ""
+	return !m.Learner && !m.Started && m.Name == "" && boardOf(s, m.ID) == "" && offeredTo(s, m.ID) == ""
 }
 
 func neverStarted(m Member) string {
 	return "voter " + m.ID + " at " + Printable(m.PeerURL) + " was added manually and has never started"
 }
 
-// leftByHand warns of a downgrade and of voters that never started.
-func leftByHand(s State) (all []Warning) {
+// manualChangeWarnings warns of a downgrade and of voters that never started.
+func manualChangeWarnings(s State) (all []Warning) {
 	if downgrading(s) {
 		all = Warn(problem.Downgrade.Found("an etcd downgrade is enabled, so boards cannot join the cluster or " +
 			"replace a voter"))
@@ -45,7 +46,7 @@ func leftByHand(s State) (all []Warning) {
 func secondVoterByHand(s State) (Action, bool) {
 	for _, m := range s.Disk.Members {
 		// The stored list does not follow a member's start, so the last list from a quorum has a say.
-		read := listed(s.Cluster.Members, m.ID)
+		read := findMember(s.Cluster.Members, m.ID)
 		if voterCount(s.Disk.Members) == 2 && addedByHand(s, m) && (read == nil || !read.Started) {
 			return Action{Do: Wait, Row: LostQuorum, WaitsFor: []string{"the owner"}, Again: time.Second,
 				Why: neverStarted(m) + ", and there is no quorum without it",

@@ -25,7 +25,7 @@ func TestLeftByHand(t *testing.T) {
 	} {
 		s := voter()
 		c.change(&s)
-		if got := inWords(leftByHand(s)); got != "" != (c.want != "") || !strings.Contains(got, c.want) {
+		if got := inWords(manualChangeWarnings(s)); got != "" != (c.want != "") || !strings.Contains(got, c.want) {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}

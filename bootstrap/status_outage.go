@@ -30,8 +30,8 @@ type Outage struct {
 	Hint   string
 	Steps  problem.Steps // Hint as data
 	Local  bool          // writes may still work on boards that this one does not reach
-	// Clue and LastResort are the steps at the end of Hint while boards are out of reach: what this board knows of why it
-	// does not find them, and the recovery once they have stayed away. Either may be "".
+	// Clue and LastResort are the steps at the end of Hint while boards are out of reach: what this board knows of why
+	// it does not find them, and the recovery once they have stayed away. Either may be "".
 	Clue, LastResort string
 }
 
@@ -73,7 +73,7 @@ func NoQuorumHere(need int, boards []string) string {
 }
 
 // outageOf explains why writes fail, or returns the zero value.
-func outageOf(s State, m Margin, c consensus) Outage {
+func outageOf(s State, m Margin, c leaderView) Outage {
 	o := outageSeen(s, m, c)
 	if s.Self.Lacks != "" && slices.Contains([]Cause{CauseVoters, CauseLeader, CauseUnanswered}, o.Cause) {
 		return Outage{Cause: CauseUnanswered, Text: unanswered, Local: true}.advise(s.Self.offNetwork())
@@ -81,7 +81,7 @@ func outageOf(s State, m Margin, c consensus) Outage {
 	return o
 }
 
-func outageSeen(s State, m Margin, c consensus) Outage {
+func outageSeen(s State, m Margin, c leaderView) Outage {
 	off, starved := m.mayReturn(), starvedQuorum(s)
 	switch {
 	case len(starved) > 0 && (!c.answers || m.Halted() && m.stop != CauseAlarm):
@@ -89,7 +89,8 @@ func outageSeen(s State, m Margin, c consensus) Outage {
 			Text: writesStopped + ", because memory is running out on " + someOf(starved)}.
 			advise(problem.VotersStarved.Remedy())
 	case m.stop == CauseAlarm && c.answers:
-		return Outage{Cause: CauseAlarm, Text: "Writes have stopped: " + refusal(s)}.advise(problem.WritesRefused.Remedy())
+		return Outage{Cause: CauseAlarm, Text: "Writes have stopped: " + writeRefusal(s)}.
+			advise(problem.WritesRefused.Remedy())
 	case m.stop == CauseLeader:
 		return Outage{Cause: CauseLeader, Local: m.where() != "",
 			Text: writesStopped + m.where() + ", because the online voters cannot elect a leader"}.
@@ -143,8 +144,8 @@ func voterNames(s State) (names []string) {
 	return names
 }
 
-// refusal returns why a cluster with a quorum refuses writes, or "".
-func refusal(s State) string {
+// writeRefusal returns why a cluster with a quorum refuses writes, or "".
+func writeRefusal(s State) string {
 	switch {
 	case s.Warns("alarm/corrupt"):
 		return "members have different data (CORRUPT alarm)"

@@ -57,7 +57,7 @@ func count(n int, noun string) string {
 	return fmt.Sprintf("%d %ss", n, noun)
 }
 
-func seatsTaken(voters, seats int) string {
+func voterCountClause(voters, seats int) string {
 	if voters > seats {
 		return fmt.Sprintf("the cluster has %d voters instead of %d", voters, seats)
 	}

@@ -29,7 +29,7 @@ func outOfReachOf(s State) (o outOfReach) {
 	if i := slices.IndexFunc(s.Local, func(w Warning) bool { return w.Cause == problem.Detour.Code }); i >= 0 {
 		return outOfReach{own: problem.Received(s.Local[i].Cause, "", s.Local[i].Steps)}
 	}
-	if same, _ := strangers(s); len(same) > 0 {
+	if same, _ := otherFleetBoards(s); len(same) > 0 {
 		o.clue = problem.VotersForeign.Remedy(someOf(same))
 	}
 	if hidden := hiddenClue(s); hidden.Cause() != "" {
@@ -41,7 +41,7 @@ func outOfReachOf(s State) (o outOfReach) {
 	if words := SeedWords(s.FailedSeeds); words != "" && mayNeedSeeds(s) {
 		o.clue = o.clue.Then(problem.VotersUnfound.Remedy(words))
 	}
-	if names := strayDisks(s); len(names) > 0 {
+	if names := boardsOnOtherDisks(s); len(names) > 0 {
 		return outOfReach{clue: o.clue.Then(problem.DiskElsewhere.Remedy(someOf(names)).At(s.idsOf(names...)...))}
 	}
 	patience := min(cmp.Or(replaceAfter(s), lastResortAfter), lastResortAfter)
@@ -54,11 +54,12 @@ func outOfReachOf(s State) (o outOfReach) {
 	return o
 }
 
-// strayDisks names the living boards that hold because their disk is another board's, which may be a missing one's.
-func strayDisks(s State) (names []string) {
+// boardsOnOtherDisks names the online boards that hold because their disk is another board's, which may be a missing
+// one's.
+func boardsOnOtherDisks(s State) (names []string) {
 	for _, p := range s.Peers {
 		if p.Alive && p.State == Clone {
-			names = append(names, called(s, p))
+			names = append(names, peerName(s, p))
 		}
 	}
 	return names
@@ -107,8 +108,8 @@ func missedSince(s State) time.Time {
 	return since
 }
 
-// mayNeedSeeds is false for a board that has met all missing boards and still sees others. A seed then fails because its
-// board is one of the missing.
+// mayNeedSeeds is false for a board that has met all missing boards and still sees others. A seed then fails because
+// its board is one of the missing.
 func mayNeedSeeds(s State) bool {
 	return len(living(s.Peers)) == 0 ||
 		slices.ContainsFunc(missingHosts(s), func(o Bearer) bool { return peerByID(s.Peers, o.Board) == nil })

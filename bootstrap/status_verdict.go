@@ -70,7 +70,7 @@ func (a Assessment) note(board string, v Verdict) {
 // Assess combines badges, raft, port probes and a roll call. It serves display only: no decision rests on it.
 func Assess(s State, call RollCall) Assessment {
 	a := Assessment{healthy: map[string]bool{}, troubles: map[string]Verdict{}}
-	c := consensusOf(s, call)
+	c := leaderViewOf(s, call)
 	unreachable := map[string]bool{}
 	for _, f := range portFaults(s) {
 		a.note(f.board, Verdict{Wrong, f.trouble})
@@ -79,7 +79,7 @@ func Assess(s State, call RollCall) Assessment {
 	for _, board := range s.Flapping {
 		a.note(board, Verdict{Wrong, "keeps dropping out"})
 	}
-	members, current := rollOf(s, call)
+	members, current := membersToAssess(s, call)
 	var m Margin
 	var working []string
 	unseen := 0
@@ -99,7 +99,7 @@ func Assess(s State, call RollCall) Assessment {
 		case works:
 			m.Spare++
 			working = append(working, r.ID)
-		case lostMember(s, r.ID) && strayMember(s, r.ID):
+		case lostMember(s, r.ID) && memberAwaitsClaim(s, r.ID):
 			m.Down = append(m.Down, name)
 		case lostMember(s, r.ID):
 			m.Down, m.Wiped = append(m.Down, name), append(m.Wiped, name)
@@ -137,7 +137,7 @@ func Assess(s State, call RollCall) Assessment {
 	switch {
 	case c.leaderless && (m.Spare >= 0 || len(m.Unsure) > 0 && seesMember(s)):
 		m.stoppedBy(CauseLeader)
-	case refusal(s) != "":
+	case writeRefusal(s) != "":
 		m.stoppedBy(CauseAlarm)
 	}
 	m.Spare = spareOverPaths(s, working, m.Spare)
@@ -165,15 +165,15 @@ func mayRunUnseen(s State, r Reply) bool {
 // an even count is about to grow, and the list may have missed that.
 func MayBeQuorum(some, voters int) bool { return 2*some >= voters }
 
-// consensus is what a board knows of its cluster's leader. If neither led nor leaderless holds, that is unknown.
-type consensus struct {
+// leaderView is what a board knows of its cluster's leader. If neither led nor leaderless holds, that is unknown.
+type leaderView struct {
 	answers    bool // a quorum answers this board
 	led        bool // some member has a leader
 	leaderless bool
 }
 
-func consensusOf(s State, call RollCall) consensus {
-	c := consensus{answers: call.Members != nil}
+func leaderViewOf(s State, call RollCall) leaderView {
+	c := leaderView{answers: call.Members != nil}
 	if !call.Asked {
 		c.answers = QuorumAnswers(s) && s.Cluster.AsOf.After(s.Leaderless) && !s.Warns("quorum")
 	}
@@ -181,21 +181,21 @@ func consensusOf(s State, call RollCall) consensus {
 	// A board with this board's ID is not among the peers.
 	original := s.Shadow != "" && s.ShadowSays.Healthy && s.ShadowSays.Cluster == ownCluster(s)
 	c.led = c.answers || runs && s.Etcd.Quorum == QuorumHeld || original ||
-		slices.ContainsFunc(s.Peers, func(p Peer) bool { return s.fellow(p) && p.Healthy })
+		slices.ContainsFunc(s.Peers, func(p Peer) bool { return s.runsInCluster(p) && p.Healthy })
 	c.leaderless = !c.led && !(runs && s.Etcd.Quorum == QuorumUnknown)
 	return c
 }
 
-// fellow reports whether a board runs a member of this board's cluster.
-func (s State) fellow(p Peer) bool { return p.runs() && p.Cluster == ownCluster(s) }
+// runsInCluster reports whether a board runs a member of this board's cluster.
+func (s State) runsInCluster(p Peer) bool { return p.runs() && p.Cluster == ownCluster(s) }
 
 // seesMember reports whether a member runs on this board or on a peer.
 func seesMember(s State) bool {
-	return s.Etcd.Proc == ProcRunning || slices.ContainsFunc(s.Peers, s.fellow)
+	return s.Etcd.Proc == ProcRunning || slices.ContainsFunc(s.Peers, s.runsInCluster)
 }
 
-// rollOf returns the members that have just answered, else those of reportedMembers.
-func rollOf(s State, call RollCall) (members []Reply, current bool) {
+// membersToAssess returns the members that have just answered, else those of reportedMembers.
+func membersToAssess(s State, call RollCall) (members []Reply, current bool) {
 	if call.Members != nil {
 		return call.Members, true
 	}
@@ -208,7 +208,7 @@ func rollOf(s State, call RollCall) (members []Reply, current bool) {
 
 // memberWorks reports whether a member takes part in raft, and its trouble. Without a leader no etcd is healthy, so
 // running is then enough.
-func memberWorks(s State, r Reply, c consensus) (works, known bool, trouble Verdict) {
+func memberWorks(s State, r Reply, c leaderView) (works, known bool, trouble Verdict) {
 	switch silence, unheard := unheardFor(s, r.ID); {
 	case unheard && silence >= time.Minute:
 		return false, true, Verdict{Wrong, "not heard by the leader"}
@@ -216,9 +216,9 @@ func memberWorks(s State, r Reply, c consensus) (works, known bool, trouble Verd
 		return false, true, Verdict{Busy, "etcd does not answer"}
 	case r.Answer == AnswersNoLeader:
 		return false, true, Verdict{Busy, "has no leader"}
-	case s.Etcd.Leader && r.ID != s.Disk.Member && reported(s, r.ID) && !progress(s, r.ID).Active:
+	case s.Etcd.Leader && r.ID != s.Disk.Member && hasProgress(s, r.ID) && !progress(s, r.ID).Active:
 		return false, true, Verdict{Busy, "not heard by the leader"}
-	case r.Answer == AnswersAlarm, r.Answer == NotAsked && refusal(s) != "":
+	case r.Answer == AnswersAlarm, r.Answer == NotAsked && writeRefusal(s) != "":
 		trouble = Verdict{Busy, "refuses writes"}
 	}
 	if r.Answer != NotAsked {
@@ -228,7 +228,7 @@ func memberWorks(s State, r Reply, c consensus) (works, known bool, trouble Verd
 		cutOff := c.led && s.Etcd.Quorum == QuorumLost
 		return s.Etcd.Proc == ProcRunning && !s.Disk.Hangs && !cutOff, true, trouble
 	}
-	if s.Etcd.Leader && reported(s, r.ID) {
+	if s.Etcd.Leader && hasProgress(s, r.ID) {
 		return true, true, trouble
 	}
 	for _, p := range s.Peers {

@@ -67,7 +67,7 @@ func TestFenceOfAFormerClusterStopsNoWrites(t *testing.T) {
 		if s.Cluster.Fenced = true; !own {
 			s.Cluster.ID = "01d"
 		}
-		if why := refusal(s); (why != "") != own {
+		if why := writeRefusal(s); (why != "") != own {
 			t.Errorf("the fenced cluster is its own: %v; refusal %q", own, why)
 		}
 	}

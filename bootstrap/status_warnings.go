@@ -45,16 +45,16 @@ func Warn(problems ...problem.Problem) []Warning {
 func warnings(s State) []Warning {
 	var all []Warning
 	for _, find := range []func(State) []Warning{
-		quorumLost,
+		noQuorumWarning,
 		lostWrites,
 		unfinishedOrders,
-		forgottenWrites,
+		revisionDecreaseWarning,
 		spaceAlarm,
 		corruptAlarm,
-		shutOut,
-		leftByHand,
-		singleVoterRollback,
-		applications,
+		accessControlWarning,
+		manualChangeWarnings,
+		onlyVoterOutdatedWarning,
+		applicationWarnings,
 		outOfMemory,
 		nearCapacity,
 		smallStandbys,
@@ -62,14 +62,14 @@ func warnings(s State) []Warning {
 		blockedPorts,
 		lossyLinks,
 		addressWarnings,
-		stateDirectory,
-		revertedDisk,
+		stateDirWarnings,
+		outdatedDiskWarning,
 		peerDisks,
 		flappingWarning,
 		newerBoards,
 		profilesDiffer,
-		votesAnyway,
-		secretWaits,
+		neverVoteWarning,
+		rotationWarning,
 	} {
 		all = append(all, find(s)...)
 	}

@@ -71,8 +71,8 @@ func views(id string, n byte) []Peer {
 		with(p, func(p *Peer) { p.PeerURL = "" })}
 }
 
-// places is a board that may have been given a seat.
-func places() Sweep {
+// joinSweep covers a board that may have been added as a learner.
+func joinSweep() Sweep {
 	badge := func(f func(*Peer)) []Peer {
 		return []Peer{with(peer("b", 2), func(p *Peer) {
 			holding(planID())(p)
@@ -80,7 +80,7 @@ func places() Sweep {
 			f(p)
 		})}
 	}
-	base, rival := seatedBoard(), rivalPlan()
+	base, otherPlan := seatedBoard(), otherClusterPlan()
 	given := func(s State) bool {
 		return len(s.Peers) > 0 && s.Peers[0].Seat == base.Peers[0].Seat && s.Peers[0].Alive
 	}
@@ -110,7 +110,7 @@ func places() Sweep {
 			func(s *State) { s.Disk.Hardware = MatchOther }, func(s *State) { s.Disk.Born = true }),
 		intents(Intent{}, Intent{Do: IntentJoin, Member: "99"}, Intent{Do: IntentJoin, Member: "98"},
 			Intent{Do: IntentJoin}, begun()),
-		varyWhere(given, same, func(s *State) { s.Plan = nil }, func(s *State) { s.Plan = rival }),
+		varyWhere(given, same, func(s *State) { s.Plan = nil }, func(s *State) { s.Plan = otherPlan }),
 		varyWhere(given, same, func(s *State) { s.Self.PeerURL = "" },
 			func(s *State) { s.Self.PeerURL = "https://10.0.0.5:2380" },
 			func(s *State) { s.Shadow, s.Shadowed = "10.0.0.7", s.Now }),
@@ -125,8 +125,8 @@ func places() Sweep {
 			PlanKnowsMeNot}}
 }
 
-// rivals is a board of one cluster beside boards of another.
-func rivals() Sweep {
+// twoClusterSweep is a board of one cluster beside boards of another.
+func twoClusterSweep() Sweep {
 	base := unwritten()
 	theirs := *base.peer("e")
 	beside := func(f func(*Peer)) []Peer {

@@ -6,19 +6,19 @@ import (
 	"time"
 )
 
-// fate is what became of a voter, by raft and by gossip.
-type fate int
+// voterCondition is how a voter looks in raft and in gossip.
+type voterCondition int
 
 const (
-	fine  fate = iota
-	quiet      // its board is there, raft does not hear of it
+	fine  voterCondition = iota
+	quiet                // its board is there, raft does not hear of it
 	dead
 	wiped // its board is there with another disk
 )
 
-// seats is the board beside the leader: clusters of up to five voters of every
-// fate, a learner in every stage, standbys, and all that holds a change back.
-func seats() Sweep {
+// membershipSweep covers the leader: clusters of up to five voters in every condition, a learner in every stage,
+// standbys, and everything that delays a change.
+func membershipSweep() Sweep {
 	dims := []dim{
 		learners(),
 		standbyBoards(),
@@ -36,9 +36,10 @@ func seats() Sweep {
 			idleFor(0), idleFor(6*time.Second), idleFor(2*time.Minute)),
 	}
 	each := func(f func(State)) {
-		for _, fates := range append(fatesOf(3), []fate{fine, fine, fine, fine}, []fate{fine, fine, fine, dead},
-			[]fate{fine, fine, fine, wiped}, []fate{fine, fine, dead, dead}) {
-			product(fleet(fates), dims, f)
+		for _, conditions := range append(conditionsOf(3), []voterCondition{fine, fine, fine, fine},
+			[]voterCondition{fine, fine, fine, dead}, []voterCondition{fine, fine, fine, wiped},
+			[]voterCondition{fine, fine, dead, dead}) {
+			product(fleet(conditions), dims, f)
 		}
 	}
 	return Sweep{"the leader", each, []Verb{Wait, Add, Promote, Remove, Update},
@@ -54,9 +55,9 @@ func missed(s State) bool {
 	return slices.ContainsFunc(s.Peers, func(p Peer) bool { return !p.Alive && p.Member != "" })
 }
 
-// fatesOf lists what may have become of up to n other voters, in one order each.
-func fatesOf(n int) [][]fate {
-	out := [][]fate{nil}
+// conditionsOf lists the combinations of conditions for up to n other voters, ignoring their order.
+func conditionsOf(n int) [][]voterCondition {
+	out := [][]voterCondition{nil}
 	for i := 0; i < len(out); i++ {
 		last := fine
 		if k := len(out[i]); k > 0 {
@@ -69,11 +70,11 @@ func fatesOf(n int) [][]fate {
 	return out
 }
 
-// fleet is a leader on board a, beside voters of these fates on b, c, d, e.
-func fleet(fates []fate) State {
+// fleet is a leader on board a, beside voters in these conditions on b, c, d, e.
+func fleet(conditions []voterCondition) State {
 	s := voter()
 	s.Peers, s.Cluster.Members, s.Etcd.Progress = nil, []Member{s.Cluster.Members[0]}, active("a")
-	for i, x := range fates {
+	for i, x := range conditions {
 		id, n := string(rune('b'+i)), byte(i+2)
 		m := Member{ID: fmt.Sprintf("%d%d", n, n), Name: id, Started: true, PeerURL: peer(id, n).PeerURL}
 		p := with(peer(id, n), holding(planID()))
@@ -154,8 +155,8 @@ func idleFor(d time.Duration) edit {
 	return func(s *State) { s.Learning.Since = s.Now.Add(-d) }
 }
 
-// leavings is a board that was asked to leave fleets of every health.
-func leavings() Sweep {
+// leaveSweep is a board that was asked to leave fleets of every health.
+func leaveSweep() Sweep {
 	learner := func(s *State) {
 		s.Cluster.Members = slices.Clone(s.Cluster.Members)
 		s.Cluster.Members[0].Learner, s.Etcd.Learner, s.Etcd.Leader = true, true, false
@@ -179,8 +180,8 @@ func leavings() Sweep {
 			func(s *State) { s.Row, s.Since = Leave, s.Now.Add(-leaveNotice) }),
 	}
 	each := func(f func(State)) {
-		for _, fates := range fatesOf(3) {
-			product(fleet(fates), dims, f)
+		for _, conditions := range conditionsOf(3) {
+			product(fleet(conditions), dims, f)
 		}
 	}
 	return Sweep{"a board that leaves", each, []Verb{Wait, Start, Stop, SetAside, Pledge, Transfer, Remove},

@@ -33,8 +33,8 @@ func restartSweep() Sweep {
 		vary(listening),
 	}
 	each := func(f func(State)) {
-		for _, fates := range fatesOf(2) {
-			s := fleet(fates)
+		for _, conditions := range conditionsOf(2) {
+			s := fleet(conditions)
 			s.Want.Voters = len(s.Cluster.Members)
 			product(s, dims, f)
 		}

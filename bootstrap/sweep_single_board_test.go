@@ -5,11 +5,11 @@ import "time"
 // foundings is a board without data: with and without a profile, an address, a
 // plan, leftovers, a list, a child.
 func foundings() Sweep {
-	born, other, former, elsewhere, rival := plan(), plan(), plan(), plan(), rivalPlan()
+	born, other, former, elsewhere, otherPlan := plan(), plan(), plan(), plan(), otherClusterPlan()
 	other.Founders = other.Founders[1:]
 	former.Founders[0].Life = "a0"
 	elsewhere.Founders[0].PeerURL = "https://10.0.0.0:2380"
-	theirs := FormatID(rival.ClusterID())
+	theirs := FormatID(otherPlan.ClusterID())
 	usual := func(s State) bool { return s.Want.Cluster != "" && !s.Want.JoinOnly && s.Disk.Hardware == MatchSame }
 	planned := func(s State) bool { return s.Plan != nil && usual(s) }
 	plans := varyWhere(func(s State) bool { return s.Disk.State != DiskUnknown }, same,
@@ -33,7 +33,7 @@ func foundings() Sweep {
 			Intent{Do: "dance"}),
 		vary(same, func(s *State) { s.Disk.Born = true }),
 		plans,
-		varyWhere(planned, same, func(s *State) { s.Founding.Rival = rival }),
+		varyWhere(planned, same, func(s *State) { s.Founding.Rival = otherPlan }),
 		peers(func(s State) bool {
 			return s.Want.Cluster != "" && s.Disk.Hardware == MatchSame && s.Disk.State != DiskUnknown && !s.Disk.Born
 		}, nil,
@@ -102,7 +102,7 @@ func diskless() Sweep {
 // disks is a board with whatever may be on its disk: any data, of whom or of
 // what else, with any intent, beside any word of a quorum and any order.
 func disks() Sweep {
-	former, others, rival := plan(), list("b", "c"), rivalPlan()
+	former, others, otherPlan := plan(), list("b", "c"), otherClusterPlan()
 	former.Founders[0].Life = "a0"
 	seat := list("a", "b", "c")
 	seat.Members = append(seat.Members, Member{ID: "99", PeerURL: "https://10.0.0.1:2380", Learner: true})
@@ -131,7 +131,7 @@ func disks() Sweep {
 		varyWhere(func(s State) bool { return !member(s) }, func(s *State) { s.Disk.Born = member(*s) },
 			func(s *State) { s.Disk.Born = true }),
 		varyWhere(usual, same, func(s *State) { s.Plan = nil }, func(s *State) { s.Plan = former },
-			func(s *State) { s.Founding.Rival = rival }),
+			func(s *State) { s.Founding.Rival = otherPlan }),
 		peers(usual, base.Peers, nil,
 			[]Peer{with(peer("b", 2), mute), with(peer("c", 3), mute)},
 			[]Peer{with(peer("b", 2), holding("77")), with(peer("c", 3), holding(planID()))}),

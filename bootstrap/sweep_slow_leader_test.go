@@ -2,8 +2,8 @@ package bootstrap
 
 import "time"
 
-// hindrances is a leader whose link is too slow or lossy, or whose disk hangs, among voters that answer or not.
-func hindrances() Sweep {
+// slowLeaderSweep is a leader whose link is too slow or lossy, or whose disk hangs, among voters that answer or not.
+func slowLeaderSweep() Sweep {
 	dims := []dim{
 		vary(same, func(s *State) { s.Etcd.Congested = true }),
 		vary(same, func(s *State) { s.Disk.Hangs = true }),

@@ -11,10 +11,10 @@ type Sweep struct {
 
 // Sweeps are all of them, for a test outside this package: the judge imports it.
 func Sweeps() []Sweep {
-	return []Sweep{foundings(), diskless(), disks(), addresses(), places(), rivals(), seats(), doubts(), betterPlaces(),
-		leavings(), restartSweep(), olderDisks(), forks(), newerFormats(), olderBlanks(), identities(),
-		recoveries(), restorations(), flappers(), smallBoards(),
-		rotateSweep(), etcdVersions(), corruptions(), spaceSweep(), hindrances()}
+	return []Sweep{foundings(), diskless(), disks(), addresses(), joinSweep(), twoClusterSweep(), membershipSweep(),
+		uncertainVoterSweep(), placementSweep(), leaveSweep(), restartSweep(), olderDisks(), forks(), newerFormats(),
+		olderBlanks(), identities(), recoveries(), restorations(), flappers(), smallBoards(),
+		rotateSweep(), etcdVersions(), corruptions(), spaceSweep(), slowLeaderSweep()}
 }
 
 // edit is one small value that a board may see.

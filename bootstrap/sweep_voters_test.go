@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// doubts is the board beside the leader where the profiles differ, where raft does not
-// hear of whom gossip shows, where gossip shows nobody, and where IDs are seen twice.
-func doubts() Sweep {
+// uncertainVoterSweep covers a leader with conflicting evidence: profiles differ, raft and gossip disagree, gossip
+// shows nobody, or board IDs are duplicated.
+func uncertainVoterSweep() Sweep {
 	profiles := []edit{same, profiled(1), profiled(5), others(0, 1), others(1, 5), others(0, 0),
 		func(s *State) { profiled(1)(s); s.Asks.Since = s.Now.Add(-59 * time.Second) },
 		func(s *State) { s.Asks = Asks{} }}
@@ -24,10 +24,10 @@ func doubts() Sweep {
 			twins(9*time.Minute), twins(11*time.Minute), sayTwins),
 	}
 	each := func(f func(State)) {
-		for _, fates := range [][]fate{{fine}, {fine, fine}, {fine, quiet}, {fine, dead}, {fine, wiped},
+		for _, conditions := range [][]voterCondition{{fine}, {fine, fine}, {fine, quiet}, {fine, dead}, {fine, wiped},
 			{fine, fine, fine}, {fine, fine, dead}, {fine, fine, fine, fine}, {fine, fine, fine, quiet},
 			{fine, fine, fine, wiped}, {fine, fine, dead, quiet}} {
-			s := fleet(fates)
+			s := fleet(conditions)
 			profiled(3)(&s)
 			product(s, dims, f)
 		}
@@ -36,8 +36,8 @@ func doubts() Sweep {
 		[]Row{SeatAdd, SeatPromote, SeatStalled, SeatReplace, SeatSurplus, Reflashed, Restart}}
 }
 
-// betterPlaces is the board beside the leader where another board may suit a seat more than a voter does.
-func betterPlaces() Sweep {
+// placementSweep covers a leader that sees a standby which may be better than a voter.
+func placementSweep() Sweep {
 	board := func(i int, v Vote, m Measures) edit {
 		return func(s *State) {
 			s.Peers = slices.Clone(s.Peers)
@@ -46,7 +46,7 @@ func betterPlaces() Sweep {
 	}
 	since := func(byWord bool, long time.Duration) edit {
 		return func(s *State) {
-			if m, _, _ := outdone(*s); m != nil {
+			if m, _, _ := findBetterBoard(*s); m != nil {
 				s.Outdone = Outdone{m.ID, byWord, s.Now.Add(-long)}
 			}
 		}
@@ -70,8 +70,8 @@ func betterPlaces() Sweep {
 			since(false, 24*time.Hour)),
 	}
 	each := func(f func(State)) {
-		for _, fates := range [][]fate{{fine, fine}, {fine, quiet}, {fine, fine, fine, fine}} {
-			s := fleet(fates)
+		for _, conditions := range [][]voterCondition{{fine, fine}, {fine, quiet}, {fine, fine, fine, fine}} {
+			s := fleet(conditions)
 			profiled(len(s.Cluster.Members))(&s)
 			product(s, dims, f)
 		}

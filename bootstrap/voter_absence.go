@@ -24,9 +24,9 @@ type Absence struct {
 	Omitted time.Time `json:"Omitted,omitzero"`
 }
 
-// watchHeard remembers the missing voters that this cluster's leaders report, including this board. The next leader
+// watchAbsences remembers the missing voters that this cluster's leaders report, including this board. The next leader
 // continues these counts, so a report ends with the first sign that the voter has been back.
-func (s State) watchHeard(prev State) State {
+func (s State) watchAbsences(prev State) State {
 	heard := map[string]Absence{}
 	if prev.Unseen == nil {
 		for id, a := range prev.Heard {

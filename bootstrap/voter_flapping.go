@@ -126,9 +126,9 @@ func flappingBoards(s State) (boards []string) {
 
 func (s State) flaps(board string) bool { return slices.Contains(s.Flapping, board) }
 
-// unseatFlapping removes a flapping voter while it is away, which costs no vote. A standby then gets the free seat. The
-// other order would need the voter to stay until the standby has all data.
-func unseatFlapping(s State) (Action, bool) {
+// removeFlapping removes a flapping voter while it is offline, which costs no vote. A standby is added afterwards. The
+// opposite order would need the voter to stay online until the standby has all data.
+func removeFlapping(s State) (Action, bool) {
 	if len(s.Flapping) == 0 || replaceAfter(s) <= 0 || profileForbidsReplacement(s) != "" {
 		return Action{}, false
 	}
@@ -157,8 +157,9 @@ func unseatFlapping(s State) (Action, bool) {
 	if goes == nil || spare < 0 || sound <= (s.Cluster.voters()-1)/2 {
 		return Action{}, false
 	}
-	return remove(s, SeatFlapping, goes, "voter "+nameOf(s, goes)+" has gone offline again. Removing it so that a "+
-		"standby can replace it")
+	return removeMember(s, SeatFlapping, goes,
+		"voter "+nameOf(s, goes)+" has gone offline again. Removing it so that a "+
+			"standby can replace it")
 }
 
 // flappingWarning has the same text on every board, so that doctor reports it once.

@@ -57,9 +57,9 @@ func flappers() Sweep {
 	dims := []dim{standbyBoards(), vary(same, settledPeers), vary(same, profiled(1), replacing(0, -time.Second)),
 		varyWhere(missed, func(s *State) { unseenFor(s, time.Second) })}
 	each := func(f func(State)) {
-		for _, fates := range [][]fate{{fine, fine}, {fine, quiet}, {fine, dead}, {fine, fine, dead},
+		for _, conditions := range [][]voterCondition{{fine, fine}, {fine, quiet}, {fine, dead}, {fine, fine, dead},
 			{fine, fine, fine, dead}, {fine, fine, dead, dead}, {fine, fine, dead, quiet}} {
-			s := fleet(fates)
+			s := fleet(conditions)
 			profiled(len(s.Cluster.Members) | 1)(&s)
 			product(s, dims, func(s State) {
 				boards := Suited(s)

@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// successor returns a healthy voter to transfer leadership to, if possible one that has not lost packets lately.
-func successor(s State) (next Member, found bool) {
+// nextLeader returns a healthy voter to transfer leadership to, if possible one that has not lost packets lately.
+func nextLeader(s State) (next Member, found bool) {
 	for _, m := range s.Cluster.Members {
 		switch {
 		case !canLead(s, m):
@@ -26,9 +26,9 @@ func canLead(s State, m Member) bool {
 		(s.Etcd.Progress == nil || progress(s, m.ID).Active)
 }
 
-// handOver transfers leadership when a voter is overdue, no standby is visible, and this board may be cut off from
-// gossip: at least half of the responsive voters' boards are not seen. The target is one of those voters.
-func handOver(s State, m *Member) (Action, bool) {
+// transferIfIsolated transfers leadership when a voter is overdue, no standby is visible, and this board may be cut off
+// from gossip: at least half of the responsive voters' boards are not seen. The target is one of those voters.
+func transferIfIsolated(s State, m *Member) (Action, bool) {
 	there, hidden := 0, (*Member)(nil)
 	missed := 0
 	for i, o := range s.Cluster.Members {

@@ -8,8 +8,9 @@ import (
 // Timeouts of a learner.
 const (
 	// A learner is removed after this long without progress, if: the board it was added for is unknown; its board is
-	// gone; its etcd does not start; its log does not grow; it is receiving or opening a snapshot. Syncing one to a slow
-	// card shows no progress, and a learner of an older version shows none at all (2 GiB at 100 Mbit/s take 3 min).
+	// gone; its etcd does not start; its log does not grow; it is receiving or opening a snapshot. Syncing one to a
+	// slow card shows no progress, and a learner of an older version shows none at all (2 GiB at 100 Mbit/s take 3
+	// min).
 	stallUnclaimed = 5 * time.Second
 	stallGone      = 10 * time.Second
 	stallStart     = 30 * time.Second
@@ -24,7 +25,8 @@ func reconcileLearner(s State, l *Member) Action {
 	wait := Action{Do: Wait, Row: SeatPromote, WaitsFor: []string{nameOf(s, l)}, Again: recheckInterval,
 		Why: fmt.Sprintf("learner %s %s", nameOf(s, l), s.CatchingUp[l.ID].CatchUp)}
 	if why := stalled(s, l); why != "" {
-		if a, ok := remove(s, SeatStalled, l, fmt.Sprintf("removing learner %s, because %s", nameOf(s, l), why)); ok {
+		if a, ok := removeMember(s, SeatStalled, l,
+			fmt.Sprintf("removing learner %s, because %s", nameOf(s, l), why)); ok {
 			a.Board = boardOf(s, l.ID)
 			return a
 		}
@@ -33,13 +35,13 @@ func reconcileLearner(s State, l *Member) Action {
 		return wait
 	}
 	moves := takesOver(s, l)
-	if memberPeer(s, l.ID) == nil && s.outdoneLong() && seated(s) && len(silent(s, "")) == 0 {
+	if memberPeer(s, l.ID) == nil && s.outdoneLong() && atTargetSize(s) && len(unheardVoters(s, "")) == 0 {
 		// Raft can be faster than gossip, and only the badge shows whether this learner takes over a seat.
 		wait.Why = fmt.Sprintf("learner %s is in sync. Waiting for its agent to confirm that it has joined", nameOf(s, l))
 		return wait
 	}
 	if voters >= high && targetStable(s) && !moves {
-		if a, ok := remove(s, SeatSurplus, l, fmt.Sprintf("removing learner %s, because the cluster already has "+
+		if a, ok := removeMember(s, SeatSurplus, l, fmt.Sprintf("removing learner %s, because the cluster already has "+
 			"enough voters",
 			nameOf(s, l))); ok {
 			return a
@@ -50,7 +52,7 @@ func reconcileLearner(s State, l *Member) Action {
 		wait.Why = fmt.Sprintf("learner %s is in sync. Checking that it has enough memory for the data before promoting it",
 			nameOf(s, l))
 		return wait
-	case voters >= low && !moves && len(silent(s, "")) == 0:
+	case voters >= low && !moves && len(unheardVoters(s, "")) == 0:
 		wait.Why = fmt.Sprintf("learner %s is in sync. If it is still needed, it will be promoted once `voters` is "+
 			"the same in all profiles", nameOf(s, l))
 		return wait
@@ -58,20 +60,20 @@ func reconcileLearner(s State, l *Member) Action {
 		wait.Why = fmt.Sprintf("learner %s is in sync, but its etcd needs to restart before it becomes a voter. The "+
 			"restart is automatic", nameOf(s, l))
 		return wait
-	case len(silent(s, "")) == 0:
+	case len(unheardVoters(s, "")) == 0:
 		return Action{Do: Promote, Row: SeatPromote, Why: fmt.Sprintf("learner %s is in sync. Promoting it to voter",
 			nameOf(s, l)),
 			Target: l.ID, Members: s.Cluster.Members, Again: recheckInterval}
 	default:
 		if m := overdueVoter(s); m != nil && lowChurn(s, boardOf(s, m.ID)) {
-			if a, ok := replace(s, m); ok {
+			if a, ok := replaceVoter(s, m); ok {
 				return a
 			}
 		}
 	}
 	wait.Why = fmt.Sprintf("learner %s is in sync, but will not be promoted until all voters respond. The promotion "+
 		"is then automatic", nameOf(s, l))
-	wait.WaitsFor = silent(s, "")
+	wait.WaitsFor = unheardVoters(s, "")
 	return wait
 }
 
@@ -93,9 +95,9 @@ func stalled(s State, l *Member) string {
 	board := peerByID(s.Peers, host.Board)
 	claimed := board != nil && board.Alive && board.Member == l.ID
 	switch {
-	case known && board != nil && board.Alive && !claimed && !s.doubled(host.Board) && board.Life != host.Life:
+	case known && board != nil && board.Alive && !claimed && !s.duplicated(host.Board) && board.Life != host.Life:
 		return "its board's disk was replaced or erased"
-	case known && board != nil && board.Alive && !claimed && !s.doubled(host.Board) && !p.Active &&
+	case known && board != nil && board.Alive && !claimed && !s.duplicated(host.Board) && !p.Active &&
 		board.PeerURL != l.PeerURL:
 		return "its board's address has changed"
 	case causesRefusals(s, s.seatNeed(), memberMemory(s, l.ID)):

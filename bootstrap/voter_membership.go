@@ -14,46 +14,47 @@ type Seat struct {
 	Life   string `json:"Life" badge:"l"`
 }
 
-// reconcileSeats runs on the leader and returns the next membership change, or false if none is needed. It makes one
+// reconcileVoters runs on the leader and returns the next membership change, or false if none is needed. It makes one
 // change at a time, and none while a voter is down, except to remove that voter.
-func reconcileSeats(s State) (Action, bool) {
+func reconcileVoters(s State) (Action, bool) {
 	if s.Etcd.Progress == nil || s.Want.Voters < 1 {
 		return Action{}, false
 	}
 	if m, board := reflashed(s); m != nil {
-		if a, ok := remove(s, Reflashed, m, fmt.Sprintf("board %s came back with an empty disk. Removing its old "+
-			"member %s", board, m.ID)); ok {
+		if a, ok := removeMember(s, Reflashed, m,
+			fmt.Sprintf("board %s came back with an empty disk. Removing its old "+
+				"member %s", board, m.ID)); ok {
 			return a, true
 		}
 	}
-	if a, ok := unseatExpelled(s); ok {
+	if a, ok := removeExpelled(s); ok {
 		return a, true
 	}
 	if l := learner(s); l != nil {
 		return reconcileLearner(s, l), true
 	}
-	if a, ok := unseatFlapping(s); ok {
+	if a, ok := removeFlapping(s); ok {
 		return a, true
 	}
 	switch m := overdueVoter(s); {
 	case m == nil:
 	case len(standbys(s)) == 0:
-		if a, ok := handOver(s, m); ok {
+		if a, ok := transferIfIsolated(s, m); ok {
 			return a, true
 		}
 	case lowChurn(s, boardOf(s, m.ID)):
-		if a, ok := replace(s, m); ok {
+		if a, ok := replaceVoter(s, m); ok {
 			return a, true
 		}
 	}
 	low, high := voterBounds(s)
 	switch voters := s.Cluster.voters(); {
 	case voters > max(high, minVoters) && targetStable(s):
-		return surplus(s, max(high, minVoters))
+		return removeSurplus(s, max(high, minVoters))
 	case voters < low:
-		return add(s, low)
+		return addLearner(s, low)
 	}
-	return better(s)
+	return moveToBetterBoard(s)
 }
 
 // Offer returns the seat that this board publishes as leader. The offer is withdrawn once the learner has received
@@ -65,10 +66,10 @@ func Offer(s State) Seat {
 	return s.Seat
 }
 
-// remove removes a member if that is safe. A responsive member is removed only while all voters respond. A silent one
-// is removed once the responsive voters are a quorum of the rest: their number stays the same, and the quorum size does
-// not grow.
-func remove(s State, row Row, m *Member, say string) (Action, bool) {
+// removeMember removes a member if that is safe. A responsive member is removed only while all voters respond. A silent
+// one is removed once the responsive voters are a quorum of the rest: their number stays the same, and the quorum size
+// does not grow.
+func removeMember(s State, row Row, m *Member, say string) (Action, bool) {
 	rest, well := 0, 0
 	for _, o := range s.Cluster.Members {
 		if o.Learner || o.ID == m.ID {
@@ -79,16 +80,16 @@ func remove(s State, row Row, m *Member, say string) (Action, bool) {
 			well++
 		}
 	}
-	if m.ID == s.Disk.Member || !reported(s, m.ID) || well <= rest/2 || well < rest && progress(s, m.ID).Active {
+	if m.ID == s.Disk.Member || !hasProgress(s, m.ID) || well <= rest/2 || well < rest && progress(s, m.ID).Active {
 		return Action{}, false
 	}
 	return Action{Do: Remove, Row: row, Why: say, Target: m.ID, Members: s.Cluster.Members,
 		Again: recheckInterval}, true
 }
 
-// surplus removes a voter after `voters` was lowered in all profiles, or after a better board got a seat. It never
-// removes the leader. A voter that has been silent for a minute is removed first.
-func surplus(s State, seats int) (Action, bool) {
+// removeSurplus removes a voter after `voters` was lowered in all profiles, or after a better board was promoted. It
+// never removes the leader. A voter that has been silent for a minute is removed first.
+func removeSurplus(s State, seats int) (Action, bool) {
 	var spare *Member
 	var worst Peer
 	for i, m := range s.Cluster.Members {
@@ -104,15 +105,15 @@ func surplus(s State, seats int) (Action, bool) {
 		// The voter may only be restarting. It would lose its seat and then win it back from a worse board.
 		return Action{}, false
 	}
-	taken := seatsTaken(s.Cluster.voters(), seats)
-	if len(silent(s, "")) == 0 && s.leaderGoesFirst(worst) {
+	taken := voterCountClause(s.Cluster.voters(), seats)
+	if len(unheardVoters(s, "")) == 0 && s.leaderGoesFirst(worst) {
 		// Otherwise a better voter would be removed instead of the leader, and then be added again.
-		next, ok := successor(s)
+		next, ok := nextLeader(s)
 		return Action{Do: Transfer, Row: SeatBetter, Target: next.ID, Members: s.Cluster.Members,
 			Again: recheckInterval,
 			Why:   taken + ". Transferring leadership so that " + s.Self.Name + " can be removed as a voter"}, ok
 	}
-	return remove(s, SeatSurplus, spare, taken+". Removing voter "+nameOf(s, spare))
+	return removeMember(s, SeatSurplus, spare, taken+". Removing voter "+nameOf(s, spare))
 }
 
 // goesBefore reports whether voter m loses its seat before voter other; a and b are their boards. The voter that has
@@ -128,11 +129,11 @@ func (s State) goesBefore(m Member, a Peer, other Member, b Peer) bool {
 	return s.worse(a, b) >= 0
 }
 
-// add gives a free seat to a standby. Four voters tolerate no more failures than three, so the cluster grows through an
-// even count only if a second standby is ready.
-func add(s State, seats int) (Action, bool) {
+// addLearner adds a standby because a voter is missing. Four voters tolerate no more failures than three, so the
+// cluster grows to an even size only if a second standby is ready.
+func addLearner(s State, seats int) (Action, bool) {
 	able, voters := standbys(s), s.Cluster.voters()
-	if len(able) == 0 || len(silent(s, "")) > 0 {
+	if len(able) == 0 || len(unheardVoters(s, "")) > 0 {
 		return Action{}, false
 	}
 	if (voters+1)%2 == 0 && voters+1 < seats && len(able) < 2 {
@@ -140,12 +141,12 @@ func add(s State, seats int) (Action, bool) {
 	}
 	p := able[0]
 	return Action{Do: Add, Row: SeatAdd, Why: fmt.Sprintf("%s. Adding %s, first as a learner, once all voters have "+
-		"been connected for 5s", seatsTaken(voters, seats), p.Name),
+		"been connected for 5s", voterCountClause(voters, seats), p.Name),
 		Board: p.ID, Life: p.Life, PeerURL: p.PeerURL, Members: s.Cluster.Members, Again: recheckInterval}, true
 }
 
-// openSeats describes, on the leader, the membership changes that are pending and what they wait for.
-func openSeats(s State) string {
+// pendingChangesText describes, on the leader, the membership changes that are pending and what they wait for.
+func pendingChangesText(s State) string {
 	if !s.Etcd.Leader || !s.Cluster.known(s.Now) || downgrading(s) { // its warning says why seats wait
 		return ""
 	}
@@ -163,24 +164,24 @@ func openSeats(s State) string {
 			case after == 0:
 			case len(standbys(s)) == 0:
 				text += ", and " + noStandby
-			case keepsSeat(s, s.Cluster.Members[i].ID) != "":
-				text += ", but cannot be replaced yet: " + keepsSeat(s, s.Cluster.Members[i].ID)
+			case whyNotReplaced(s, s.Cluster.Members[i].ID) != "":
+				text += ", but cannot be replaced yet: " + whyNotReplaced(s, s.Cluster.Members[i].ID)
 			default:
 				text += fmt.Sprintf(", and a standby will replace it once that reaches %s", shortDuration(after))
 			}
 			return text
 		}
 	}
-	return text + freeSeats(s)
+	return text + voterCountText(s)
 }
 
-// freeSeats explains why the number of voters differs from the profile.
-func freeSeats(s State) string {
+// voterCountText explains why the number of voters differs from the profile.
+func voterCountText(s State) string {
 	voters := s.Cluster.voters()
 	low, high := voterBounds(s)
 	seats := max(high, minVoters)
 	for _, p := range s.Peers {
-		if p.Alive && p.Role == "standby" && resting(s, p.ID) && voters < low {
+		if p.Alive && p.Role == "standby" && inJoinBackoff(s, p.ID) && voters < low {
 			return fmt.Sprintf(". Standby %s failed to join the cluster %s, and will be tried again later", p.Name,
 				times(s.Tried[p.ID].Times))
 		}
@@ -193,7 +194,8 @@ func freeSeats(s State) string {
 		return fmt.Sprintf(". The profile sets `voters: %d`, but Muster does not shrink the cluster that far "+
 			"automatically: %s", high, problem.VotersTooMany.Remedy())
 	case voters > seats && !targetStable(s):
-		return nextSentence(seatsTaken(voters, seats)) + ". One will be removed once all profiles have had the same " +
+		return nextSentence(voterCountClause(voters, seats)) +
+			". One will be removed once all profiles have had the same " +
 			"`voters` for a minute"
 	}
 	return ""

@@ -79,8 +79,8 @@ func (r ranking) byProfile(a, b Peer) int {
 	return cmp.Or(cmp.Compare(a.unfit(), b.unfit()), r.spread(a, b), cmp.Compare(a.Vote.rank(), b.Vote.rank()))
 }
 
-// suited is compare, with ties decided by disk and then by ID.
-func (r ranking) suited(a, b Peer) int {
+// compareWithDisks is compare, with ties decided by disk and then by ID.
+func (r ranking) compareWithDisks(a, b Peer) int {
 	return cmp.Or(r.compare(a, b), cmp.Compare(a.diskGrade(), b.diskGrade()), cmp.Compare(a.ID, b.ID))
 }
 
@@ -95,7 +95,7 @@ func (p Peer) diskGrade() int {
 // Suited returns the IDs of all boards, including this one, the best founders first.
 func Suited(s State) []string {
 	all := append(slices.Clone(s.Peers), ownPeer(s))
-	slices.SortStableFunc(all, ranking{}.suited)
+	slices.SortStableFunc(all, ranking{}.compareWithDisks)
 	interleave(s, all)
 	ids := make([]string, len(all))
 	for i, p := range all {
@@ -126,12 +126,13 @@ func boardOfVoter(s State, member string) (Peer, bool) {
 // moves no seat, and a seat moves at most once a day.
 const betterAfter = 24 * time.Hour
 
-// better moves a seat to a much better board. That board joins as a learner and is promoted; only then is a surplus
-// voter removed. The cluster's fault tolerance therefore never drops.
-func better(s State) (Action, bool) {
-	m, to, byWord := outdone(s)
+// moveToBetterBoard replaces a voter with a much better board. That board joins and is promoted before the surplus
+// voter is removed, so the fault tolerance never drops.
+func moveToBetterBoard(s State) (Action, bool) {
+	m, to, byWord := findBetterBoard(s)
 	if m == nil || s.Outdone.Member != m.ID || s.Outdone.ByWord != byWord || !s.outdoneLong() ||
-		!seated(s) || !targetStable(s) || !lowChurn(s, "") || len(silent(s, "")) > 0 || len(restarting(s)) > 0 {
+		!atTargetSize(s) || !targetStable(s) || !lowChurn(s, "") || len(unheardVoters(s, "")) > 0 ||
+		len(restarting(s)) > 0 {
 		return Action{}, false
 	}
 	why := fmt.Sprintf("%s has a much faster disk than %s, and will replace it as a voter", to.Name, nameOf(s, m))
@@ -152,7 +153,7 @@ func better(s State) (Action, bool) {
 			Members: s.Cluster.Members, Again: recheckInterval}, true
 	}
 	// A leader is never removed. The next leader sees the same facts, and moves the seat.
-	next, ok := successor(s)
+	next, ok := nextLeader(s)
 	if !ok {
 		return Action{}, false
 	}
@@ -167,9 +168,9 @@ func outgrown(s State, voter *Member) bool {
 	return s.peakNeed().fit(memberMemory(s, voter.ID)) == fitNone
 }
 
-// outdone returns the worst voter that a standby should replace, and the best such standby. byWord is true if the
-// profile or the memory is the reason, and false if the disks are. Disks go last, because they must wait for a day.
-func outdone(s State) (voter *Member, to Peer, byWord bool) {
+// findBetterBoard returns the worst voter that a standby should replace, and the best such standby. byWord is true if
+// the profile or the memory is the reason, and false if the disks are. Disks go last, because they must wait for a day.
+func findBetterBoard(s State) (voter *Member, to Peer, byWord bool) {
 	var worst Peer
 	able, r, differ := standbys(s), rankingOf(s), len(preferOthers(s)) > 0
 	for i, m := range s.Cluster.Members {
@@ -223,9 +224,9 @@ func (r ranking) outdoes(s State, p, voter Peer) (byWord, ok bool) {
 	})
 }
 
-// watchSuited tracks since when a voter has been outdone. Every voter tracks this, or each leader change would restart
-// the timer.
-func (s State) watchSuited(prev State) State {
+// watchPlacement tracks since when a voter has been outdone. Every voter tracks this, or each leader change would
+// restart the timer.
+func (s State) watchPlacement(prev State) State {
 	s.Outdone = prev.Outdone
 	if prev.Etcd.Leader && !s.Etcd.Leader && s.Outdone.Member == s.Disk.Member && s.outdoneLong() {
 		// This board has handed over because of its own seat. The next leader may rate its own seat the worst, and
@@ -244,7 +245,7 @@ func (s State) watchSuited(prev State) State {
 		s.Outdone = Outdone{}
 		return s
 	}
-	switch m, _, byWord := outdone(s); {
+	switch m, _, byWord := findBetterBoard(s); {
 	case m == nil:
 		if !s.outdoneAsLastSeen() {
 			s.Outdone = Outdone{}
@@ -313,7 +314,7 @@ func (s State) worse(a, b Peer) int {
 }
 
 // leaderGoesFirst reports whether the surplus seat is the leader's own, not that of the worst other voter. Its disk and
-// its memory count only through the timer of watchSuited, which a hand-over resets. A full badge omits the disk
+// its memory count only through the timer of watchPlacement, which a hand-over resets. A full badge omits the disk
 // figures, and each voter has its own peak of the data, so two leaders could otherwise each rate themselves worse for
 // ever.
 func (s State) leaderGoesFirst(worst Peer) bool {
@@ -322,8 +323,8 @@ func (s State) leaderGoesFirst(worst Peer) bool {
 	return order > 0 && r.byProfile(own, worst) > 0 || order >= 0 && s.Outdone.Member == s.Disk.Member && s.outdoneLong()
 }
 
-// votesAnyway warns if this board votes although the profile forbids that, and no standby is about to take its seat.
-func votesAnyway(s State) []Warning {
+// neverVoteWarning warns if this board votes although the profile forbids that, and no standby is about to replace it.
+func neverVoteWarning(s State) []Warning {
 	_, high := voterBounds(s)
 	moves := s.Outdone.Member != "" || learner(s) != nil || s.Cluster.voters() > max(high, minVoters)
 	if s.Want.Vote != VoteNever || s.Etcd.Proc != ProcRunning || moves || !lasts(s.Here, s.Now, churnWindow) {
@@ -334,9 +335,9 @@ func votesAnyway(s State) []Warning {
 		"all boards"))
 }
 
-// seated reports whether all profiles agree on `voters` and the cluster has that many. A value below three counts as
-// three.
-func seated(s State) bool {
+// atTargetSize reports whether all profiles agree on `voters` and the cluster has that many. A value below three counts
+// as three.
+func atTargetSize(s State) bool {
 	low, high := voterBounds(s)
 	return low == high && s.Cluster.voters() == max(high, minVoters)
 }
@@ -345,7 +346,7 @@ func seated(s State) bool {
 func takesOver(s State, l *Member) bool {
 	p := memberPeer(s, l.ID)
 	r, differ := rankingOf(s), len(preferOthers(s)) > 0
-	return p != nil && seated(s) && slices.ContainsFunc(s.Cluster.Members, func(m Member) bool {
+	return p != nil && atTargetSize(s) && slices.ContainsFunc(s.Cluster.Members, func(m Member) bool {
 		v, seen := boardOfVoter(s, m.ID)
 		if !seen || m.Learner {
 			return false

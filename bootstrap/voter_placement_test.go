@@ -141,7 +141,7 @@ func TestSlowVoter(t *testing.T) {
 		profiled(3)(&s)
 		s.Pacing.Own, s.peer("b").Measures, s.peer("c").Measures = c.other, c.voter, c.other
 		s.peer("d").Measures = c.standby
-		if m, _, byWord := outdone(s); (m != nil) != c.want || byWord {
+		if m, _, byWord := findBetterBoard(s); (m != nil) != c.want || byWord {
 			t.Errorf("%s: %v", name, m)
 		}
 	}
@@ -281,7 +281,7 @@ func TestSeatsComeToRest(t *testing.T) {
 				s.Peers = append(s.Peers, with(standbyPeer("s"+b.ID, byte(10+i)),
 					func(p *Peer) { p.Vote, p.Measures = b.Vote, measured(b.Measures) }))
 			}
-			m, to, _ := outdone(s)
+			m, to, _ := findBetterBoard(s)
 			if m == nil {
 				continue
 			}
@@ -336,7 +336,7 @@ func TestFoundingNamesBoardsThatNeverVoteOnceAllAreOn(t *testing.T) {
 			}
 			s.Peers = append(s.Peers, p)
 		}
-		a := found(s)
+		a := decideFounding(s)
 		if !strings.Contains(a.Why, c.why) || !strings.Contains(a.Hint, c.hint) || c.hint == "" && a.Hint != "" {
 			t.Errorf("%+v: %s; %s", c, a.Why, a.Hint)
 		}
@@ -347,5 +347,5 @@ func TestFoundingNamesBoardsThatNeverVoteOnceAllAreOn(t *testing.T) {
 func FoldSeats(prev State, facts Observation) State {
 	s := prev
 	s.Observation, s.Asks = facts, Asks{facts.Want.Voters, facts.Now.Add(-time.Hour)}
-	return s.watchSeats(prev).watchNeed(prev).watchSuited(prev)
+	return s.watchMembers(prev).watchNeed(prev).watchPlacement(prev)
 }

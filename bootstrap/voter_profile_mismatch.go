@@ -129,7 +129,7 @@ func preferOthers(s State) []string {
 	var names []string
 	for _, p := range s.Peers {
 		if p.Alive && p.Voters > 0 && p.Preferences != s.Want.Preferences {
-			names = append(names, called(s, p))
+			names = append(names, peerName(s, p))
 		}
 	}
 	return names
@@ -150,7 +150,7 @@ func (v fleetwide) differs(s State) string {
 		if boards[x] == nil {
 			values = append(values, x)
 		}
-		boards[x] = append(boards[x], called(s, p))
+		boards[x] = append(boards[x], peerName(s, p))
 	}
 	if len(values) == 0 {
 		return ""

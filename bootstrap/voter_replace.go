@@ -87,7 +87,7 @@ func missedVoter(s State, m *Member) (text string, after time.Duration) {
 		return fmt.Sprintf("voter %s has been offline for %s", nameOf(s, m), s.Now.Sub(unseen).Round(time.Second)), after
 	case lasts(silent, s.Now, reportSilenceAfter):
 		on := ""
-		if unseen.IsZero() && !s.doubled(boardOf(s, m.ID)) {
+		if unseen.IsZero() && !s.duplicated(boardOf(s, m.ID)) {
 			on = " although its board is online"
 		}
 		text = fmt.Sprintf("voter %s has not responded to the leader for %s%s", nameOf(s, m),
@@ -97,9 +97,9 @@ func missedVoter(s State, m *Member) (text string, after time.Duration) {
 	return "", 0
 }
 
-// watchSeats tracks boards that come and go and, on the leader, since when each member is unseen (see memberSeen) or
+// watchMembers tracks boards that come and go and, on the leader, since when each member is unseen (see memberSeen) or
 // silent. replace_after counts from those times.
-func (s State) watchSeats(prev State) State {
+func (s State) watchMembers(prev State) State {
 	s.Moves = nil
 	for _, m := range prev.Moves {
 		if s.Now.Sub(m.At) < churnWindow {
@@ -132,7 +132,7 @@ func (s State) watchSeats(prev State) State {
 		if !memberSeen(s, m) {
 			unseen[m.ID] = since(cmp.Or(prev.Unseen[m.ID], heard.Unseen), s.Now, true)
 		}
-		if !m.Learner && m.ID != s.Disk.Member && reported(s, m.ID) && !progress(s, m.ID).Active &&
+		if !m.Learner && m.ID != s.Disk.Member && hasProgress(s, m.ID) && !progress(s, m.ID).Active &&
 			!s.catchesUp(m.ID) {
 			silent[m.ID] = since(cmp.Or(prev.Silent[m.ID], heard.Silent), s.Now, true)
 		}
@@ -144,9 +144,9 @@ func (s State) watchSeats(prev State) State {
 	return s
 }
 
-// replace removes a dead voter so that a standby can take its seat. The removal comes first, because etcd v3.7.5 adds
+// replaceVoter removes a dead voter so that a standby can replace it. The removal comes first, because etcd v3.7.5 adds
 // no member while a voter is down (server/etcdserver/util.go).
-func replace(s State, m *Member) (Action, bool) {
+func replaceVoter(s State, m *Member) (Action, bool) {
 	if noReplacement(s) != "" {
 		return Action{}, false
 	}
@@ -154,22 +154,25 @@ func replace(s State, m *Member) (Action, bool) {
 	after := s
 	after.Cluster.Members = slices.DeleteFunc(slices.Clone(s.Cluster.Members),
 		func(o Member) bool { return o.ID == m.ID })
-	if refuses(s, *m) && len(standbys(after)) == 0 && learner(s) == nil {
-		return remove(s, SeatReplace, m, text+". Removing it without a replacement, because its board has so little "+
-			"memory that the cluster refuses writes")
+	if blocksWrites(s, *m) && len(standbys(after)) == 0 && learner(s) == nil {
+		return removeMember(s, SeatReplace, m,
+			text+". Removing it without a replacement, because its board has so little "+
+				"memory that the cluster refuses writes")
 	}
-	return remove(s, SeatReplace, m, text+". Removing it so that a standby can replace it")
+	return removeMember(s, SeatReplace, m, text+". Removing it so that a standby can replace it")
 }
 
-// refuses reports whether the cluster refuses writes now because of a member's memory.
-func refuses(s State, m Member) bool { return s.presentNeed().fit(memberMemory(s, m.ID)) == fitNone }
+// blocksWrites reports whether the cluster refuses writes now because of a member's memory.
+func blocksWrites(s State, m Member) bool {
+	return s.presentNeed().fit(memberMemory(s, m.ID)) == fitNone
+}
 
 // noReplacement returns why no board could take the seat of an unresponsive voter, or "". Such a voter keeps its seat:
 // it may return, and without it the cluster would stay smaller for good.
 //
-// The conditions are those of add and reconcileLearner, applied to the member list after the removal. One is omitted:
-// add may wait for a second standby if the count would become even. Four voters of which one is dead tolerate no
-// further failure, but three do.
+// The conditions are those of addLearner and reconcileLearner, applied to the member list after the removal. One is
+// omitted: addLearner may wait for a second standby if the count would become even. Four voters of which one is dead
+// tolerate no further failure, but three do.
 func noReplacement(s State) string {
 	if _, high := voterBounds(s); s.Cluster.voters() > max(high, minVoters) && targetStable(s) {
 		return "" // the seat is surplus
@@ -192,7 +195,7 @@ func noReplacement(s State) string {
 		}
 	}
 	spares := len(standbys(after))
-	if slices.ContainsFunc(s.Cluster.Members, func(m Member) bool { return refuses(s, m) }) {
+	if slices.ContainsFunc(s.Cluster.Members, func(m Member) bool { return blocksWrites(s, m) }) {
 		// A silent voter that is as small as the standby causes the refusals, so it goes even if its seat stays empty.
 		spares = len(largeEnough(s, standbysOfAnySize(after)))
 	}
@@ -208,8 +211,8 @@ func noReplacement(s State) string {
 	return ""
 }
 
-// keepsSeat returns why a missing voter will not be replaced when it becomes overdue, or "".
-func keepsSeat(s State, member string) string {
+// whyNotReplaced returns why a missing voter will not be replaced when it becomes overdue, or "".
+func whyNotReplaced(s State, member string) string {
 	if overdue(s, member) || reflashedBoard(s, member) != nil {
 		return noReplacement(s)
 	}
@@ -231,7 +234,7 @@ func profileForbidsReplacement(s State) string {
 	}
 	for _, p := range s.Peers {
 		if p.Alive && p.Voters == low {
-			boards = append(boards, called(s, p))
+			boards = append(boards, peerName(s, p))
 		}
 	}
 	return fmt.Sprintf("a replacement cannot be added while the profile on %s sets `voters: %d`", someOf(boards), low)
@@ -251,7 +254,7 @@ func reflashedBoard(s State, member string) *Peer {
 	host, known := hostOf(s, member)
 	p := peerByID(s.Peers, host.Board)
 	if known && p != nil && p.Alive && p.Life != "" && p.Life != host.Life && p.Member != member &&
-		!s.doubled(p.ID) && !progress(s, member).Active {
+		!s.duplicated(p.ID) && !progress(s, member).Active {
 		return p
 	}
 	return nil

@@ -155,14 +155,14 @@ func TestFoldRemembersTwins(t *testing.T) {
 		{0, func(*Observation) {}, false, false},
 		{time.Second, func(o *Observation) { o.peer("b").Doubled = true }, true, false},
 		{2 * time.Second, func(o *Observation) { o.peer("b").Doubled = false }, true, false},
-		{twinWindow, func(o *Observation) { o.peer("b").Twin = true }, true, false},
-		{2 * twinWindow, func(*Observation) {}, true, false},
-		{2*twinWindow + time.Second, func(o *Observation) { o.peer("b").Alive = false }, false, false},
-		{3 * twinWindow, func(o *Observation) { o.Shadow = "10.0.0.7" }, false, false},
-		{3*twinWindow + twinAfter - time.Second, func(*Observation) {}, false, false},
-		{3*twinWindow + twinAfter, func(*Observation) {}, false, true},
-		{3*twinWindow + twinAfter + time.Second, func(o *Observation) { o.Shadow = "" }, false, true},
-		{4*twinWindow + twinAfter, func(*Observation) {}, false, false},
+		{duplicateWindow, func(o *Observation) { o.peer("b").Twin = true }, true, false},
+		{2 * duplicateWindow, func(*Observation) {}, true, false},
+		{2*duplicateWindow + time.Second, func(o *Observation) { o.peer("b").Alive = false }, false, false},
+		{3 * duplicateWindow, func(o *Observation) { o.Shadow = "10.0.0.7" }, false, false},
+		{3*duplicateWindow + duplicateAfter - time.Second, func(*Observation) {}, false, false},
+		{3*duplicateWindow + duplicateAfter, func(*Observation) {}, false, true},
+		{3*duplicateWindow + duplicateAfter + time.Second, func(o *Observation) { o.Shadow = "" }, false, true},
+		{4*duplicateWindow + duplicateAfter, func(*Observation) {}, false, false},
 	} {
 		step.edit(&facts)
 		facts.Now = t0.Add(step.after)
@@ -171,8 +171,8 @@ func TestFoldRemembersTwins(t *testing.T) {
 		if !maps.Equal(before, s.Twins) {
 			t.Errorf("after %v: Fold wrote to the state before", step.after)
 		}
-		if s = next; s.doubled("b") != step.b || IsTwin(s) != step.itself {
-			t.Errorf("after %v: b is a twin: %v, this board: %v", step.after, s.doubled("b"), IsTwin(s))
+		if s = next; s.duplicated("b") != step.b || IsTwin(s) != step.itself {
+			t.Errorf("after %v: b is a twin: %v, this board: %v", step.after, s.duplicated("b"), IsTwin(s))
 		}
 	}
 }

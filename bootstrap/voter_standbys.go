@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// Back-off for a board that failed to take a seat: restFirst, doubling with each failure up to restMax.
+// Back-off for a board that failed to take a seat: joinBackoffFirst, doubling with each failure up to joinBackoffMax.
 const (
-	restFirst = time.Minute
-	restMax   = 30 * time.Minute
+	joinBackoffFirst = time.Minute
+	joinBackoffMax   = 30 * time.Minute
 )
 
 // standbys returns the boards that could take a seat, the best candidate first.
@@ -36,8 +36,8 @@ func standbysOfAnySize(s State) []Peer {
 		// Members with and without TLS do not reach each other.
 		ours = ours && (s.Self.PeerURL == "" || tlsOf(p.PeerURL) == tlsOf(s.Self.PeerURL))
 		if p.Alive && p.Role == "standby" && !p.Data && p.Life != "" && p.PeerURL != "" && !taken && ours &&
-			p.Vote != VoteNever && !resting(s, p.ID) && s.Secret.follows(p.ID) && understood(p.Epoch, epochs) &&
-			cluster.admits(p.Etcd) {
+			p.Vote != VoteNever && !inJoinBackoff(s, p.ID) && s.Secret.getsNext(p.ID) &&
+			epochCompatible(p.Epoch, epochs) && cluster.admits(p.Etcd) {
 			able = append(able, p)
 		}
 	}
@@ -49,7 +49,7 @@ func standbysOfAnySize(s State) []Peer {
 func sortStandbys(s State, r ranking, able []Peer) {
 	slices.SortStableFunc(able, func(a, b Peer) int {
 		return cmp.Or(trueLast(r.small(a), r.small(b)), trueLast(s.flaps(a.ID), s.flaps(b.ID)),
-			s.Tried[a.ID].At.Compare(s.Tried[b.ID].At), cmp.Compare(r.fit(a), r.fit(b)), r.suited(a, b))
+			s.Tried[a.ID].At.Compare(s.Tried[b.ID].At), cmp.Compare(r.fit(a), r.fit(b)), r.compareWithDisks(a, b))
 	})
 }
 
@@ -64,9 +64,9 @@ func ownPlan(s State, digest string) bool {
 	})
 }
 
-// resting reports whether a board is in back-off after failing to take a seat. Without it, a card that is too small or
-// a port that is taken would cause an endless loop.
-func resting(s State, board string) bool {
+// inJoinBackoff reports whether a board is in back-off after failing to join. Without it, a disk that is too small or a
+// port that is taken would cause an endless loop.
+func inJoinBackoff(s State, board string) bool {
 	t := s.Tried[board]
-	return t.Times > 0 && s.Now.Sub(t.At) < min(restFirst<<min(t.Times-1, 10), restMax)
+	return t.Times > 0 && s.Now.Sub(t.At) < min(joinBackoffFirst<<min(t.Times-1, 10), joinBackoffMax)
 }

@@ -69,13 +69,14 @@ func (r ranking) amongVoters() ranking {
 	return r
 }
 
-// sharing returns how many voters would share p's zone if p had a seat and rival had none. An unknown zone is the worst.
-func (r ranking) sharing(p, rival Peer) (n int) {
+// sharing returns how many voters would share p's zone if p had a seat and other had none. An unknown zone is the
+// worst.
+func (r ranking) sharing(p, other Peer) (n int) {
 	if r.digest != "" && p.Preferences != r.digest {
 		return math.MaxInt
 	}
 	for _, v := range r.voters {
-		if v.zone == p.Zone && v.board != p.ID && v.board != rival.ID {
+		if v.zone == p.Zone && v.board != p.ID && v.board != other.ID {
 			n++
 		}
 	}

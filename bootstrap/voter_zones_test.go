@@ -203,8 +203,8 @@ func (f *strips) reachesTheBest() error {
 	return nil
 }
 
-// layouts visits each way to put up to nine boards of these kinds into up to four zones. Layouts that differ only in the
-// order of zones or of boards count as one.
+// layouts visits each way to put up to nine boards of these kinds into up to four zones. Layouts that differ only in
+// the order of zones or of boards count as one.
 func layouts(kinds string, visit func(layout string)) {
 	words := strings.Split(kinds, "")
 	for i := 0; len(words[i]) < 9; i++ {
@@ -222,9 +222,9 @@ func layouts(kinds string, visit func(layout string)) {
 	extend("", 0, 4, 9)
 }
 
-// TestEveryLayoutComesToRest starts from every set of three, five or seven voters that has a quorum. That takes minutes.
-// Outside the release check, standbys that cannot vote are only added to the smallest zone, where they tempt most, and
-// at most two of five or seven voters begin absent or under never_vote.
+// TestEveryLayoutComesToRest starts from every set of three, five or seven voters that has a quorum. That takes
+// minutes. Outside the release check, standbys that cannot vote are only added to the smallest zone, where they tempt
+// most, and at most two of five or seven voters begin absent or under never_vote.
 func TestEveryLayoutComesToRest(t *testing.T) {
 	t.Parallel()
 	const parts = 8 // so that it uses all processors

@@ -197,11 +197,11 @@ func TestPlanThatLostItsBallotIsNoRival(t *testing.T) {
 	other.Token = "u"
 	for _, c := range []struct {
 		here, told *Plan
-		rival      bool
+		conflict   bool
 	}{{&whole, &stripped, false}, {&stripped, &whole, false}, {&whole, &other, true}} {
 		m := newMachine(t, three, founder(4), Record{Chosen: c.here})
 		r := m.Step(Message{Type: TypeChosen, From: "b2", To: "b4", Terms: three, Plan: c.told})
-		if (r.Conflict != nil) != c.rival || r.Record != nil {
+		if (r.Conflict != nil) != c.conflict || r.Record != nil {
 			t.Errorf("%+v, told of %+v: %+v", c.here, c.told, r)
 		}
 	}

@@ -6,7 +6,7 @@ import "muster/bootstrap"
 func (j *Judge) archiveData() {
 	s, a := &j.s, &j.a
 	j.proof()
-	j.rule(j.wanted() || j.useless(),
+	j.rule(j.archiveRequested() || j.useless(),
 		"nothing is set aside but by order, as it was begun, or where a live quorum of others does not need it")
 	j.rule(!a.Remake || s.Disk.Intent.Do == bootstrap.IntentRecover && !j.fresh(),
 		"another cluster is made of a board's data only by order, and while no quorum answers")
@@ -50,8 +50,8 @@ func (j *Judge) proof() {
 		"only data whose own quorum does not list its member may be proven to be redundant")
 }
 
-// wanted reports whether the owner, or what was begun, gives up what is on the disk.
-func (j *Judge) wanted() bool {
+// archiveRequested reports whether a command or a stored intent gives up the data on disk.
+func (j *Judge) archiveRequested() bool {
 	s, d := &j.s, &j.s.Disk
 	nothing := d.State == bootstrap.DiskEmpty || d.State == bootstrap.DiskUnborn
 	switch {

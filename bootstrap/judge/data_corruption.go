@@ -84,7 +84,7 @@ func (j *Judge) corruption() {
 
 // archived reports whether the machine that ran a member shows another life or board ID, and so has given it up.
 func (j *Judge) archived(member string) bool {
-	host := j.bearer(member)
+	host := j.hostOf(member)
 	return host.Board != "" && slices.ContainsFunc(j.s.Peers, func(p bootstrap.Peer) bool {
 		return p.Alive && (p.Was == host.Board || p.ID == host.Board && p.Life != "" && p.Life != host.Life)
 	})

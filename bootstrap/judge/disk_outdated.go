@@ -7,8 +7,8 @@ import (
 	"muster/bootstrap"
 )
 
-// older holds the decision to what other boards remember of this one.
-func (j *Judge) older() {
+// outdatedDisk checks the decision against what the witnesses remember of this board.
+func (j *Judge) outdatedDisk() {
 	s, a := &j.s, &j.a
 	j.rule(a.Do != bootstrap.Readdress && a.Do != bootstrap.Start || j.behind() == nil,
 		"a disk that is older than its member is not started, and nothing in it is rewritten")
@@ -42,13 +42,14 @@ func (j *Judge) older() {
 		}
 		saw = saw || a.Plan == nil && slices.Contains(r.Saw, s.Disk.Member)
 	}
-	j.rule(saw || remember >= j.enough() || since(time.Minute) || j.allAnswered(),
+	j.rule(saw || remember >= j.witnessesNeeded() || since(time.Minute) || j.allAnswered(),
 		"a disk that may be older starts only on the word of the others, or after a minute")
 }
 
-// enough is how many other boards have to remember this one before it starts: a majority of the voters, or as many as
-// there are besides it. A single voter asks nobody, unless the profile wants more voters: there may be some by now.
-func (j *Judge) enough() int {
+// witnessesNeeded is how many other boards have to remember this one before it starts: a majority of the voters, or as
+// many as there are besides it. A single voter asks nobody, unless the profile wants more voters: there may be some by
+// now.
+func (j *Judge) witnessesNeeded() int {
 	voters := j.storedVoters()
 	if j.a.Plan != nil {
 		voters = len(j.a.Plan.Founders)
@@ -69,7 +70,7 @@ func (j *Judge) allAnswered() bool {
 	var boards []string
 	for _, m := range s.Disk.Members {
 		if !m.Learner && m.ID != s.Disk.Member {
-			boards = append(boards, j.bearer(m.ID).Board)
+			boards = append(boards, j.hostOf(m.ID).Board)
 		}
 	}
 	if len(s.Disk.Members) == 0 && s.Plan != nil {

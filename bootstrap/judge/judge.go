@@ -25,7 +25,7 @@ func New() *Judge { return &Judge{rows: bootstrap.Rows(), clusters: map[*foundin
 // next call. The state is the one that was decided on, before State.Note.
 func (j *Judge) Broken(s bootstrap.State, a bootstrap.Action) []string {
 	j.s, j.a, j.broken = s, a, j.broken[:0]
-	j.words()
+	j.messages()
 	j.unknown()
 	if j.restore() {
 		return j.broken
@@ -41,7 +41,7 @@ func (j *Judge) Broken(s bootstrap.State, a bootstrap.Action) []string {
 	case bootstrap.Readdress:
 		j.readdress()
 	case bootstrap.Pledge, bootstrap.TakePlan:
-		j.promises()
+		j.intents()
 	case bootstrap.Claim:
 		j.claim()
 	case bootstrap.StepDown:
@@ -52,14 +52,14 @@ func (j *Judge) Broken(s bootstrap.State, a bootstrap.Action) []string {
 		bootstrap.Fence, bootstrap.Unfence, bootstrap.ClearCorrupt, bootstrap.TakeTurn, bootstrap.ReleaseTurn:
 		j.throughTheQuorum()
 	case bootstrap.Compact, bootstrap.Defragment, bootstrap.ClearSpace:
-		j.makeRoom()
+		j.reclaimSpace()
 	case bootstrap.RestartAgent, bootstrap.RestartEtcd:
 		if a.Row != bootstrap.Corrupt {
 			j.restartAsked()
 		}
 	}
 	j.corruption()
-	j.older()
+	j.outdatedDisk()
 	j.fork()
 	return j.broken
 }
@@ -70,8 +70,8 @@ func (j *Judge) rule(ok bool, text string) {
 	}
 }
 
-// words holds what an owner reads to what it promises.
-func (j *Judge) words() {
+// messages checks the texts that the operator reads.
+func (j *Judge) messages() {
 	a := j.a
 	j.rule(slices.Contains(j.rows, a.Row) && a.Why != "", "every action has a row of the table and a sentence")
 	j.rule(a.Do != bootstrap.Hold || a.Hint != "", "a hold says what would help")
@@ -144,7 +144,7 @@ func (j *Judge) child() {
 	j.rule(s.Etcd.Proc == bootstrap.ProcStarting || s.Etcd.Proc == bootstrap.ProcRunning, "only a child is stopped")
 	if a.Abrupt {
 		moved := s.Etcd.PeerURL != "" && s.Self.PeerURL != "" && s.Etcd.PeerURL != s.Self.PeerURL
-		stranded := !s.Leaderless.IsZero() && s.Now.Sub(s.Leaderless) >= 3*time.Second && j.strays() > 0
+		stranded := !s.Leaderless.IsZero() && s.Now.Sub(s.Leaderless) >= 3*time.Second && j.movedMembers() > 0
 		hangs := j.hangs()
 		j.rule(moved || stranded || hangs,
 			"a child is cut off only where its address is gone, it hangs, or it has no leader and members moved")
@@ -153,7 +153,7 @@ func (j *Judge) child() {
 			"addresses are not corrected at once where a quorum answers: it may be about to find this member")
 		return
 	}
-	j.rule(j.useless() || j.wanted() || j.otherHistory(false) || j.contradicted(s.Disk.Member),
+	j.rule(j.useless() || j.archiveRequested() || j.otherHistory(false) || j.contradicted(s.Disk.Member),
 		"a child is ended only where its data is given up, or is of another history than a peer's")
 	ended := *s
 	ended.Etcd.Proc, ended.Etcd.Ended = bootstrap.ProcStopped, s.Now

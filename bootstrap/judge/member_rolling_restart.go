@@ -40,18 +40,18 @@ func (j *Judge) restartAsked() {
 	}
 	j.rule(j.restartLock() || len(j.voters()) <= 1, "a voter goes down in its turn")
 	j.rule(j.othersWork(), "a voter goes down while the others work")
-	heir := false
+	canTransfer := false
 	for _, m := range j.voters() {
 		p := j.badge(m.ID)
-		heir = heir || m.ID != s.Disk.Member && p != nil && p.Alive && p.Healthy &&
+		canTransfer = canTransfer || m.ID != s.Disk.Member && p != nil && p.Alive && p.Healthy &&
 			(s.Etcd.Progress == nil || j.active(m.ID))
 	}
-	j.rule(!s.Etcd.Leader || !heir, "a leader hands over before it goes down")
+	j.rule(!s.Etcd.Leader || !canTransfer, "a leader hands over before it goes down")
 }
 
-// wish reports whether the agent was asked to restart, or that its etcd runs at another
-// pace than the fleet's, trusts another secret or has a loose file, for which a learner asks nobody.
-func (j *Judge) wish() bool {
+// restartPending reports whether the agent was asked to restart, or etcd needs a restart for new raft timing, a new
+// secret or a defragmentation. A learner does not request the latter kind.
+func (j *Judge) restartPending() bool {
 	s := &j.s
 	etcd := !s.OffPace.IsZero() || !s.OffTrust.IsZero() || !s.Upkeep.Due.IsZero()
 	return !s.Restart.Since.IsZero() || etcd && !s.Etcd.Learner

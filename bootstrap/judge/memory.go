@@ -12,7 +12,7 @@ func (j *Judge) memory(member string) int64 {
 	if member == j.s.Disk.Member {
 		return j.s.Self.Memory >> 20
 	}
-	host := j.bearer(member)
+	host := j.hostOf(member)
 	for _, p := range j.s.Peers {
 		if p.Member == member || p.ID == host.Board {
 			return cmp.Or(p.MemoryMiB, host.MemoryMiB)
@@ -51,7 +51,7 @@ func (j *Judge) refusesWith(mib int64, doubt bool) bool {
 // seatsByMemory holds the choice of a learner to rule 8.
 func (j *Judge) seatsByMemory(p bootstrap.Peer) {
 	j.rule(!j.refusesWith(p.MemoryMiB, true), "no board that would make the cluster refuse writes gets a seat")
-	j.rule(!j.small(p.MemoryMiB) || !slices.ContainsFunc(j.able(""), func(o bootstrap.Peer) bool {
+	j.rule(!j.small(p.MemoryMiB) || !slices.ContainsFunc(j.standbys(""), func(o bootstrap.Peer) bool {
 		return !j.small(o.MemoryMiB) && j.s.Tried[o.ID].Times == 0
 	}), "a board that cannot hold the data comes last")
 }

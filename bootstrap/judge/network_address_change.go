@@ -40,7 +40,7 @@ func (j *Judge) update() {
 	s, a := &j.s, &j.a
 	m := j.member(a.Target)
 	if m != nil && a.Target != s.Disk.Member {
-		j.giveWay(m)
+		j.vacateAddress(m)
 		return
 	}
 	taken := slices.ContainsFunc(s.Cluster.Members,
@@ -57,9 +57,9 @@ func (j *Judge) update() {
 	j.rule(s.Etcd.PeerURL == "" || s.Etcd.PeerURL == s.Self.PeerURL, "a board is listed only where its etcd listens")
 }
 
-// giveWay holds a change of another member's address to the rules: only this board can know
-// that nobody else is at its own.
-func (j *Judge) giveWay(m *bootstrap.Member) {
+// vacateAddress checks a change of another member's peer URL. Only this board can know that no other board is at its
+// address.
+func (j *Judge) vacateAddress(m *bootstrap.Member) {
 	s, a := &j.s, &j.a
 	away := !slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool { return p.Alive && p.Member == m.ID })
 	j.rule(m.PeerURL == s.Self.PeerURL && a.PeerURL != s.Self.PeerURL && away && s.Now.Sub(s.Here) >= 10*time.Second,
@@ -69,9 +69,8 @@ func (j *Judge) giveWay(m *bootstrap.Member) {
 		"a board that gossip still shows at this board's address keeps its entry")
 }
 
-// strays counts the members that living boards show elsewhere than the database
-// lists them.
-func (j *Judge) strays() int {
+// movedMembers counts the members that online boards show elsewhere than the database lists them.
+func (j *Judge) movedMembers() int {
 	n := 0
 	for _, m := range j.s.Disk.Members {
 		if p := j.badge(m.ID); p != nil && p.PeerURL != "" && p.PeerURL != m.PeerURL {

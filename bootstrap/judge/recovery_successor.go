@@ -11,8 +11,9 @@ import (
 // voter is a voter of the plan's cluster, with the board and life that ran it as far as they are known.
 type voter struct{ member, name, board, life string }
 
-// electors lists the voters on this board's disk. A board without data knows the founders and the members that it saw run.
-func (j *Judge) electors() (all []voter) {
+// knownVoters lists the voters on this board's disk. A board without data knows the initial members and the members
+// that it saw run.
+func (j *Judge) knownVoters() (all []voter) {
 	s := &j.s
 	var founders, seen []voter
 	for _, f := range s.Plan.Founders {
@@ -21,7 +22,7 @@ func (j *Judge) electors() (all []voter) {
 	}
 	for _, o := range s.Bearers {
 		founders = slices.DeleteFunc(founders, func(v voter) bool { return v.member == o.Member })
-		if !o.Removed && !j.ofTheRival(o.Member) {
+		if !o.Removed && !j.inOtherCluster(o.Member) {
 			seen = append(seen, voter{member: o.Member, board: o.Board, life: o.Life})
 		}
 	}
@@ -44,10 +45,10 @@ func (j *Judge) electors() (all []voter) {
 	return all
 }
 
-func (j *Judge) ofTheRival(member string) bool {
-	rival := j.s.Founding.Rival
-	for _, f := range rival.Founders {
-		if id, _ := rival.MemberID(f.Board); bootstrap.FormatID(id) == member {
+func (j *Judge) inOtherCluster(member string) bool {
+	otherPlan := j.s.Founding.Rival
+	for _, f := range otherPlan.Founders {
+		if id, _ := otherPlan.MemberID(f.Board); bootstrap.FormatID(id) == member {
 			return true
 		}
 	}
@@ -66,18 +67,18 @@ func (j *Judge) blank(v voter) bool {
 
 // mostVoters reports whether so holds of more than half of the voters.
 func (j *Judge) mostVoters(so func(voter) bool) bool {
-	all := j.electors()
+	all := j.knownVoters()
 	n := len(all)
 	return len(slices.DeleteFunc(all, func(v voter) bool { return !so(v) })) > n/2
 }
 
 // lostForGood reports whether the voters that may still have their data are no quorum.
 func (j *Judge) lostForGood() bool {
-	return len(j.electors()) > 0 && !j.mostVoters(func(v voter) bool { return !j.blank(v) })
+	return len(j.knownVoters()) > 0 && !j.mostVoters(func(v voter) bool { return !j.blank(v) })
 }
 
-// outdone holds a successor to rule 8: this board may go to it by itself only with evidence against its own cluster.
-func (j *Judge) outdone() bool {
+// successorProven applies rule 8: a board joins a successor by itself only with evidence against its own cluster.
+func (j *Judge) successorProven() bool {
 	s, next := &j.s, j.s.Founding.Rival
 	switch {
 	case next == nil || !slices.Contains(next.Former, j.cluster(s.Plan)):
@@ -96,7 +97,7 @@ func (j *Judge) outdone() bool {
 		}
 	}
 	// A leftover may join a whole fleet, if its cluster can have a quorum without it.
-	return followers >= 2 && followers > len(j.electors())/2 && s.Now.Sub(s.Here) >= time.Minute &&
+	return followers >= 2 && followers > len(j.knownVoters())/2 && s.Now.Sub(s.Here) >= time.Minute &&
 		j.mostVoters(func(v voter) bool { return v.member != s.Disk.Member && !j.blank(v) && j.badge(v.member) == nil })
 }
 

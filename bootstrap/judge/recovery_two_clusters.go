@@ -7,8 +7,8 @@ import (
 	"muster/bootstrap"
 )
 
-// promises holds what is written down to the rules.
-func (j *Judge) promises() {
+// intents checks the intents that a board stores.
+func (j *Judge) intents() {
 	s, a := &j.s, &j.a
 	if a.Do == bootstrap.TakePlan {
 		j.takePlan()
@@ -23,7 +23,7 @@ func (j *Judge) promises() {
 		j.rule(a.Intent.Cluster == s.Disk.Cluster && a.Intent.Cluster != "",
 			"a board gives way only for its own cluster")
 		j.rule(s.Cluster.Fenced, "a cluster gives way only behind a fence")
-		j.givesWay()
+		j.yields()
 	case bootstrap.IntentRecover:
 		j.rule(s.Order == bootstrap.OrderRecover, "another cluster is made of a board's data only by order")
 		here := a.Intent.Cluster == s.Disk.Cluster && s.Disk.State == bootstrap.DiskMember
@@ -46,8 +46,9 @@ func (j *Judge) promises() {
 	}
 }
 
-// few reports whether the voters that are on with their data are no majority, by the list on this board's disk.
-func (j *Judge) few() bool {
+// tooFewVoters reports whether the voters that are on with their data are no majority, by the list on this board's
+// disk.
+func (j *Judge) tooFewVoters() bool {
 	on, voters := 0, 0
 	for _, m := range j.s.Disk.Members {
 		if m.Learner {
@@ -79,11 +80,11 @@ func (j *Judge) noQuorum() {
 		p := j.badge(m.ID)
 		j.rule(p == nil || !p.Healthy, "a cluster in which a member finds a leader is not recovered")
 	}
-	j.rule(j.few(), "a cluster whose voters are on with their data is not recovered")
+	j.rule(j.tooFewVoters(), "a cluster whose voters are on with their data is not recovered")
 }
 
-// givesWay holds the first step out of a second cluster to the rules.
-func (j *Judge) givesWay() {
+// yields checks the first step in leaving one of two clusters.
+func (j *Judge) yields() {
 	s, p := &j.s, j.atWork()
 	j.rule(p != nil && s.Now.Sub(s.Rivaled) >= 5*time.Second && !s.Rivaled.IsZero(),
 		"a cluster gives way only to another one at work, seen for a while")
@@ -106,7 +107,7 @@ func (j *Judge) takePlan() {
 		"only a board without data takes another plan")
 	j.rule(!j.fresh(), "no plan is given up while its quorum answers")
 	// An owner who recovers a cluster has decided which data counts: what is left of the old one is no reason to wait.
-	recovered := j.outdone()
+	recovered := j.successorProven()
 	theirs, data := false, 0
 	for _, p := range s.Peers {
 		if p.Alive && p.Cluster != "" && p.Cluster == j.cluster(s.Plan) {
@@ -131,7 +132,7 @@ func (j *Judge) deserted() bool {
 		return false
 	}
 	theirs, keys := j.cluster(s.Founding.Rival), false
-	succeeded := j.outdone() && (j.few() || j.idle())
+	succeeded := j.successorProven() && (j.tooFewVoters() || j.idle())
 	for _, p := range s.Peers {
 		if p.Alive && p.Cluster == s.Disk.Cluster && !succeeded {
 			return false

@@ -7,8 +7,8 @@ import (
 	"muster/bootstrap"
 )
 
-// makeRoom holds compactions, defragmentations and the clearing of NOSPACE to their rules.
-func (j *Judge) makeRoom() {
+// reclaimSpace checks compactions, defragmentations and the clearing of NOSPACE.
+func (j *Judge) reclaimSpace() {
 	s, a := &j.s, &j.a
 	j.rule(s.Etcd.Proc == bootstrap.ProcRunning && s.Etcd.Quorum == bootstrap.QuorumHeld,
 		"room is made only while etcd runs here and has a leader")
@@ -61,9 +61,9 @@ func (j *Judge) defragmentsNext() bool {
 // claimStands reports whether this board has claimed the turn to restart under NOSPACE, for long enough and alone.
 func (j *Judge) claimStands() bool {
 	s := &j.s
-	rival := slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool {
+	otherClaim := slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool {
 		return p.Alive && p.Cluster == s.Disk.Cluster && p.Space&bootstrap.SignClaim != 0
 	})
 	return s.Etcd.Alarms == bootstrap.AlarmSpace && !s.Claimed.IsZero() && s.Now.Sub(s.Claimed) >= 3*time.Second &&
-		!rival
+		!otherClaim
 }

@@ -10,10 +10,10 @@ import (
 func (j *Judge) add() {
 	s, a := &j.s, &j.a
 	voters := len(j.voters())
-	j.rule(s.Etcd.Progress != nil && j.whole(""), "nobody is added while a voter does not answer")
+	j.rule(s.Etcd.Progress != nil && j.allVotersActive(""), "nobody is added while a voter does not answer")
 	j.rule(!s.Etcd.Downgrading, "nobody is added while a downgrade is enabled")
 	j.rule(!j.learning(), "one change at a time: nobody is added beside a learner")
-	least, _ := j.asked()
+	least, _ := j.voterBounds()
 	moves := a.Row == bootstrap.SeatBetter
 	j.rule(!moves || !j.flaps(a.Board), "no seat moves to a flapping board")
 	for _, p := range s.Peers {
@@ -23,17 +23,17 @@ func (j *Judge) add() {
 	}
 	j.rule(voters < least && !moves || moves && j.moves(a.Board), "nobody is added beyond the seats of any profile, "+
 		"but to take the seat of a voter that has long suited it less")
-	i := slices.IndexFunc(j.able(""),
+	i := slices.IndexFunc(j.standbys(""),
 		func(p bootstrap.Peer) bool { return p.ID == a.Board && p.Life == a.Life && p.PeerURL == a.PeerURL })
 	j.rule(a.Board != "" && i >= 0,
 		"a seat goes only to a living standby without data, where it is, in its present life")
-	j.rule(voters%2 == 0 || voters+1 == least || len(j.able("")) > 1 || moves,
+	j.rule(voters%2 == 0 || voters+1 == least || len(j.standbys("")) > 1 || moves,
 		"an even number of voters is only passed through")
 }
 
 func (j *Judge) promote() {
 	s := &j.s
-	least, _ := j.asked()
+	least, _ := j.voterBounds()
 	m := j.member(j.a.Target)
 	synced := slices.ContainsFunc(s.Etcd.Progress,
 		func(p bootstrap.Progress) bool { return p.Member == j.a.Target && p.Active && p.InSync })
@@ -42,14 +42,14 @@ func (j *Judge) promote() {
 	j.rule(!j.refusesWith(j.memory(j.a.Target), true),
 		"no learner that would make the cluster refuse writes gets a vote")
 	moves := board != nil && len(j.voters()) == max(least, 3) && j.suitsMore(*board)
-	j.rule(j.whole("") && (len(j.voters()) < least || moves),
+	j.rule(j.allVotersActive("") && (len(j.voters()) < least || moves),
 		"nobody becomes a voter beyond the seats, or while a voter does not answer")
 }
 
 // moves: a seat moves, while all is well, only for what all profiles, or the disks, have said for long.
 func (j *Judge) moves(board string) bool {
 	s := &j.s
-	least, most := j.asked()
+	least, most := j.voterBounds()
 	i := slices.IndexFunc(s.Peers, func(p bootstrap.Peer) bool { return p.ID == board })
 	return i >= 0 && least == most && len(j.voters()) == max(least, 3) && j.suitsMore(s.Peers[i]) &&
 		j.outdoneLong()
@@ -117,7 +117,7 @@ func (j *Judge) removeOther() {
 	m := j.member(a.Target)
 	j.rule(s.Etcd.Progress != nil, "others are removed only by raft's word")
 	j.rule(m != nil && (m.Learner || len(j.voters()) > 1), "only who is listed is removed, and the last voter stays")
-	j.rule(j.whole(a.Target) || !j.active(a.Target) && j.quorumWithout(a.Target),
+	j.rule(j.allVotersActive(a.Target) || !j.active(a.Target) && j.quorumWithout(a.Target),
 		"nobody that answers is removed while another does not, and nobody at all from under the quorum")
 	if m == nil {
 		return
@@ -126,24 +126,24 @@ func (j *Judge) removeOther() {
 	case bootstrap.SeatReplace:
 		j.replace(m)
 		j.rule(j.replaceable(), "a voter is removed only where a replacement may be added")
-		j.rule(j.came(a.Target) < max(2, (len(s.Peers)+1)/4), "nobody is replaced while boards come and go")
+		j.rule(j.churn(a.Target) < max(2, (len(s.Peers)+1)/4), "nobody is replaced while boards come and go")
 	case bootstrap.SeatFlapping:
-		j.unseatFlapping(m)
+		j.removeFlapping(m)
 	case bootstrap.Reflashed:
 		j.rule(!j.active(a.Target) && j.otherLife(a.Target),
 			"only a member whose board lives on with another disk is removed for that")
-		j.rule(!j.twinned(j.bearer(a.Target).Board),
+		j.rule(!j.duplicated(j.hostOf(a.Target).Board),
 			"nothing is concluded from an ID that two boards show or lately showed")
-		_, most := j.asked()
+		_, most := j.voterBounds()
 		left := slices.ContainsFunc(s.Peers,
-			func(p bootstrap.Peer) bool { return p.ID == j.bearer(a.Target).Board && p.State == bootstrap.Leave })
+			func(p bootstrap.Peer) bool { return p.ID == j.hostOf(a.Target).Board && p.State == bootstrap.Leave })
 		j.rule(m.Learner || left || len(j.voters()) > most || j.replaceable(),
 			"a voter is removed only where a replacement may be added")
 	case bootstrap.SeatStalled:
 		j.rule(m.Learner && (j.waited(m) || j.refusesWith(j.memory(m.ID), false)),
 			"only a learner that does not come further, or cannot hold the data, gives up its seat")
 	case bootstrap.SeatSurplus:
-		if x := s.Secret.Only; x == nil || slices.Contains(x, j.bearer(a.Target).Board) {
+		if x := s.Secret.Only; x == nil || slices.Contains(x, j.hostOf(a.Target).Board) {
 			j.surplus(m)
 			j.keepsSpread(m)
 			j.keepsCapacity(m)
@@ -157,7 +157,7 @@ func (j *Judge) removeOther() {
 // are surplus.
 func (j *Judge) replaceable() bool {
 	s, voters := &j.s, len(j.voters())
-	least, most := j.asked()
+	least, most := j.voterBounds()
 	if voters > max(most, 3) {
 		return true
 	}
@@ -172,7 +172,7 @@ func (j *Judge) replaceable() bool {
 			if s.Unseen[m.ID].IsZero() && s.Silent[m.ID].IsZero() && !j.otherLife(m.ID) {
 				return false // nobody is added before that one is back
 			}
-			for _, p := range j.able(m.ID) {
+			for _, p := range j.standbys(m.ID) {
 				spares[p.ID] = true
 			}
 		}
@@ -200,7 +200,7 @@ func (j *Judge) replace(m *bootstrap.Member) {
 // surplus: what is taken from the fleet rests on all profiles, for a minute.
 func (j *Judge) surplus(m *bootstrap.Member) {
 	s, voters := &j.s, len(j.voters())
-	_, most := j.asked()
+	_, most := j.voterBounds()
 	j.rule(s.Want.Voters > 0 && (voters > most || m.Learner && voters == most),
 		"only what is beyond the seats of every profile is surplus")
 	j.rule(m.Learner || voters > 3, "for surplus nothing is taken from three")
@@ -225,7 +225,7 @@ func (j *Judge) handOver(m *bootstrap.Member) {
 	}
 	j.rule(s.Etcd.Leader && m != nil && !m.Learner && m.ID != s.Disk.Member && j.active(m.ID) && !shown(m.ID),
 		"who may be blind hands over to a voter that answers and that it does not see")
-	j.rule(len(j.able("")) == 0 && !j.learning(), "leadership is not given away where a standby is at hand")
+	j.rule(len(j.standbys("")) == 0 && !j.learning(), "leadership is not given away where a standby is at hand")
 	j.rule(s.Handed.IsZero() || s.Now.Sub(s.Handed) < 5*time.Second || s.Now.Sub(s.Handed) >= 10*time.Minute,
 		"leadership is given away for that once in ten minutes")
 	waits := slices.ContainsFunc(j.voters(), func(o bootstrap.Member) bool {
@@ -254,15 +254,15 @@ func (j *Judge) waited(m *bootstrap.Member) bool {
 	owned := s.Seat.Member == m.ID ||
 		slices.ContainsFunc(s.Bearers, func(o bootstrap.Bearer) bool { return o.Member == m.ID })
 	moved := slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool {
-		return p.Alive && p.ID == j.bearer(m.ID).Board && p.PeerURL != m.PeerURL && !j.twinned(p.ID)
+		return p.Alive && p.ID == j.hostOf(m.ID).Board && p.PeerURL != m.PeerURL && !j.duplicated(p.ID)
 	})
 	return j.otherLife(m.ID) || moved || idle >= 10*time.Second || !owned && !j.seen(m.ID) && !m.Started &&
 		idle >= 5*time.Second
 }
 
-// came counts the boards, but for a member's own, that came or went a moment ago.
-func (j *Judge) came(but string) int {
-	own, boards := j.bearer(but).Board, map[string]bool{}
+// churn counts the boards that came or went recently, except the given member's.
+func (j *Judge) churn(but string) int {
+	own, boards := j.hostOf(but).Board, map[string]bool{}
 	for _, m := range j.s.Moves {
 		if m.Board != own && j.s.Now.Sub(m.At) < min(time.Minute, j.s.Want.ReplaceAfter) {
 			boards[m.Board] = true
@@ -271,8 +271,8 @@ func (j *Judge) came(but string) int {
 	return len(boards)
 }
 
-// able are the living boards that could take a seat once the member goes is listed no more.
-func (j *Judge) able(goes string) []bootstrap.Peer {
+// standbys returns the online boards that could be added once the given member is removed.
+func (j *Judge) standbys(goes string) []bootstrap.Peer {
 	if j.s.Etcd.Downgrading {
 		return nil
 	}
@@ -290,8 +290,8 @@ func (j *Judge) able(goes string) []bootstrap.Peer {
 
 func (j *Judge) learning() bool { return len(j.voters()) < len(j.s.Cluster.Members) }
 
-// asked are the fewest and the most voters that a living board's profile asks for.
-func (j *Judge) asked() (least, most int) {
+// voterBounds are the fewest and the most voters that an online board's profile asks for.
+func (j *Judge) voterBounds() (least, most int) {
 	all := []int{j.s.Want.Voters}
 	for _, p := range j.s.Peers {
 		if p.Alive && p.Voters > 0 {
@@ -301,9 +301,9 @@ func (j *Judge) asked() (least, most int) {
 	return slices.Min(all), slices.Max(all)
 }
 
-// bearer is the board that started a member, or for which it was added, in its life of then; of founders the plan
-// tells. The zero value is not known.
-func (j *Judge) bearer(member string) bootstrap.Bearer {
+// hostOf returns the board and incarnation that started a member, or for which it was added. The plan gives those of
+// the initial members. The zero value means unknown.
+func (j *Judge) hostOf(member string) bootstrap.Bearer {
 	s := &j.s
 	if i := slices.IndexFunc(s.Bearers, func(o bootstrap.Bearer) bool { return o.Member == member }); i >= 0 {
 		return s.Bearers[i]
@@ -326,16 +326,16 @@ func (j *Judge) bearer(member string) bootstrap.Bearer {
 
 // otherLife reports whether the board that owns a member shows another life, and no badge shows the member.
 func (j *Judge) otherLife(member string) bool {
-	bearer := j.bearer(member)
+	bearer := j.hostOf(member)
 	shown := slices.ContainsFunc(j.s.Peers, func(p bootstrap.Peer) bool { return p.Alive && p.Member == member })
-	return bearer.Board != "" && !shown && !j.twinned(bearer.Board) &&
+	return bearer.Board != "" && !shown && !j.duplicated(bearer.Board) &&
 		slices.ContainsFunc(j.s.Peers, func(p bootstrap.Peer) bool {
 			return p.ID == bearer.Board && p.Alive && p.Life != "" && p.Life != bearer.Life
 		})
 }
 
-// twinned reports whether two boards show an ID, or lately did.
-func (j *Judge) twinned(board string) bool {
+// duplicated reports whether two boards show an ID, or lately did.
+func (j *Judge) duplicated(board string) bool {
 	at, ok := j.s.Twins[board]
 	says := slices.ContainsFunc(j.s.Peers, func(p bootstrap.Peer) bool { return p.ID == board && p.Alive && p.Twin })
 	return says || ok && j.s.Now.Sub(at) < 10*time.Minute

@@ -41,7 +41,7 @@ func (j *Judge) throughTheQuorum() {
 		m := j.member(a.Target)
 		p := j.badge(a.Target)
 		if deposes {
-			board := j.bearer(a.From).Board
+			board := j.hostOf(a.From).Board
 			j.rule(a.From == s.Etcd.LedBy && board != "" && s.Secret.Only != nil &&
 				!slices.Contains(s.Secret.Only, board), "leadership is taken only from a board that is expelled")
 			j.rule(a.Target == s.Disk.Member && m != nil && !m.Learner, "a voter takes leadership only for itself")
@@ -56,11 +56,11 @@ func (j *Judge) throughTheQuorum() {
 			return
 		}
 		if a.Row == bootstrap.SeatBetter {
-			able := slices.ContainsFunc(j.able(""), func(p bootstrap.Peer) bool { return j.moves(p.ID) })
-			_, most := j.asked()
+			able := slices.ContainsFunc(j.standbys(""), func(p bootstrap.Peer) bool { return j.moves(p.ID) })
+			_, most := j.voterBounds()
 			surplus, own := len(j.voters()) > max(most, 3), s.Outdone.Member == s.Disk.Member
 			goes := own && (able || surplus && j.outdoneLong()) || surplus && j.leastWanted()
-			j.rule(goes && a.Target != s.Disk.Member && j.whole(""),
+			j.rule(goes && a.Target != s.Disk.Member && j.allVotersActive(""),
 				"a leader gives leadership away for a better seat only where its own seat is to move")
 			return
 		}
@@ -68,15 +68,15 @@ func (j *Judge) throughTheQuorum() {
 			"only a leader that leaves, goes down in its turn or is defragmented next hands over")
 		j.rule(m != nil && !m.Learner && p != nil && p.Healthy, "leadership goes to a voter that works")
 	case bootstrap.TakeTurn:
-		j.rule(j.wish() && !j.restartLock() && j.othersWork() && a.Target == s.Disk.Member,
+		j.rule(j.restartPending() && !j.restartLock() && j.othersWork() && a.Target == s.Disk.Member,
 			"a turn is taken for a wish, once, and while the others work")
 	case bootstrap.ReleaseTurn:
 		j.rule((j.restartLock() || s.Turn.Unknown) && a.Target == s.Disk.Member && (j.goesLast() ||
-			!(j.wish() && (!s.Restart.Since.IsZero() || len(j.voters()) > 1))),
+			!(j.restartPending() && (!s.Restart.Since.IsZero() || len(j.voters()) > 1))),
 			"who gives a turn back has it, or may have it, and needs it no more, or leads and goes last")
 	case bootstrap.Fence:
 		j.rule(!s.Cluster.Fenced, "a cluster is fenced once")
-		j.givesWay()
+		j.yields()
 	case bootstrap.Unfence:
 		j.rule(s.Cluster.Fenced && s.Cluster.Keys == bootstrap.KeysSome,
 			"a fence falls only where keys were found behind it: a board may have pledged itself on none")
@@ -117,8 +117,8 @@ func (j *Judge) voters() []bootstrap.Member {
 	return out
 }
 
-// whole reports whether raft hears from every voter, but for one.
-func (j *Judge) whole(but string) bool {
+// allVotersActive reports whether raft hears from every voter except the given one.
+func (j *Judge) allVotersActive(but string) bool {
 	for _, m := range j.voters() {
 		if m.ID != but && !j.active(m.ID) {
 			return false
