@@ -1,24 +1,48 @@
-// Package bootstrap decides what one board does next. It is pure: standard library only, no clock, no I/O, no
-// goroutines. DESIGN.md gives the reasons behind the decisions.
+// Package bootstrap decides what one board does next. Despite its name, it covers the whole life of a cluster:
+// creating it, replacing voters, maintenance and recovery. DESIGN.md explains the reasons behind the decisions.
 //
-// A board observes facts ([Observation]), folds them into its timers ([Fold], [State]), decides on exactly one [Action]
-// with its reason ([Decide], [Row]), and acts. Decide is a flat list of cases. The first match wins, and safety comes
-// before progress:
+// The package is pure: it has no clock, I/O or goroutines, so any decision can be replayed from its input. The agent
+// collects facts in an [Observation]. [Fold] merges them into a [State], which adds timers and counters. [Decide]
+// returns one [Action], with its reason and its [Row] of the decision table, and the agent carries it out.
 //
-//  1. Anything unknown or foreign stops the board: no profile, an unreadable disk, an identity or data created
-//     elsewhere, a twin.
+// # Files
+//
+// Nearly everything here works on State, so this is one package. A file's prefix gives its subject:
+//
+//	decide    the entry point, actions, rows and shared timeouts: start reading here
+//	state     the input: observations, timers, gossip metadata, and lookups in them
+//	founding  when to create the cluster (package founding has the agreement itself)
+//	member    this board's own etcd member: joining, starting, restarting and leaving
+//	voter     the leader's membership changes: which boards vote, and when they are replaced
+//	network   address changes, blocked ports and bad links
+//	identity  board IDs and names, and disks that were copied or moved
+//	disk      disks that are unsuitable, full, unwritable or outdated
+//	data      damaged, corrupt or forked data, the archive, and lost writes
+//	recovery  a lost quorum, new clusters from old data, and the choice between two clusters
+//	memory    how much data and how many clients the boards' memory allows
+//	space     the database quota, compaction and defragmentation
+//	secret    rotating the fleet's secret, and expelling boards
+//	command   which of the operator's commands ([Order]) a board accepts, and unfinished ones
+//	status    what people are told: health, fault tolerance, outages and warnings
+//	sweep     tests that pass every combination of a few values to package judge
+//
+// A subject's file also contains its timers (the watch methods, which Fold calls), its messages and its warnings.
+//
+// # Order of decisions
+//
+// Decide is a list of cases. The first match wins, and safety comes before progress:
+//
+//  1. Anything unknown or foreign stops the board: a missing profile, an unreadable disk, an identity or data from
+//     another board, or a duplicate board ID.
 //  2. An interrupted operation is finished ([Resume]).
-//  3. Data of this board's present life is started, or held with a reason.
-//  4. An empty board founds the cluster if the plan names it, and otherwise stands by.
-//  5. Only an empty board that knows of no plan and no data anywhere, and sees a founding quorum, proposes a plan.
+//  3. A board with its own data starts etcd, or reports why it cannot.
+//  4. An empty board starts as an initial member if the bootstrap plan names it, and otherwise becomes a standby.
+//  5. An empty board proposes a plan only if it knows of no plan and no data anywhere, and sees enough other boards.
 //
-// Whatever is observed, these invariants hold:
+// # Invariants
 //
-//   - etcd starts with state "new" only from a chosen plan that names this board's present life, on a directory without
-//     a log, and before any member was started in this life.
-//   - Data never starts on other hardware, or for another board or life.
-//   - Only [Wait] and [Hold] may be based on an unknown.
-//
-// A cluster that has lost its quorum for good is recognised, and its boards say so. On the owner's order, or if the
-// profile allows it, the survivor with the newest data then makes a new cluster (recover.go).
+//   - etcd starts with the cluster state "new" only from a chosen plan that names this board's current incarnation
+//     ([Record.Life]), in a directory without a log, and before any member has run in that incarnation.
+//   - Data is never started on other hardware, or for another board or incarnation.
+//   - Only [Wait] and [Hold], which change nothing, may be based on a fact that is unknown.
 package bootstrap
