@@ -14,8 +14,8 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/agent/control"
+	"muster/agent/internal/debstore"
 	"muster/agent/internal/monitor"
-	"muster/agent/internal/parcels"
 	"muster/agent/internal/peer"
 	"muster/agent/internal/rollouts/decision"
 	"muster/agent/internal/wake"
@@ -52,7 +52,7 @@ type Service struct {
 	inForce rollout.Overlay // the edition that this agent started with
 	Changed wake.Signal     // fires when the loop should make a pass
 	Record  func(control.Event)
-	Parcels *parcels.Store
+	Parcels *debstore.Store
 
 	mu       sync.Mutex
 	facts    decision.Facts // State is nil before the first pass
@@ -81,7 +81,7 @@ type Service struct {
 // Open reads the record and counts this start of the agent.
 func Open(c Config) *Service {
 	s := &Service{config: c, Changed: wake.New(), Record: func(control.Event) {}, exchange: newExchange()}
-	s.Parcels = parcels.Open(c.Dir.Path(signed.PackagesDir), c.Router, s.Changed.Send)
+	s.Parcels = debstore.Open(c.Dir.Path(signed.PackagesDir), c.Router, s.Changed.Send)
 	s.follower.readRecord(s)
 	s.checker.readRecord(c)
 	stored, err := statedir.RolloutOf(c.Dir.Path())

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"muster/agent/control"
-	"muster/agent/internal/parcels"
+	"muster/agent/internal/debstore"
 	"muster/agent/internal/rollouts/decision"
 	"muster/agent/wholefile"
 	"muster/bootstrap"
@@ -55,7 +55,7 @@ func (f *follower) follow(s *Service) {
 	if slices.ContainsFunc(f.orders, func(v signed.Verified) bool { return f.open(s, v) }) {
 		f.readRecord(s)
 	}
-	plan := parcels.Plan{Sources: s.sources()}
+	plan := debstore.Plan{Sources: s.sources()}
 	troubles := map[string]string{}
 	var request signed.Request
 	var next, aside decision.Pending

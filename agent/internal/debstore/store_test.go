@@ -1,4 +1,4 @@
-package parcels
+package debstore
 
 import (
 	"bytes"

@@ -1,8 +1,8 @@
-// Package parcels keeps the packages of the newest signed order, fetches those that the board lacks from other boards,
+// Package debstore keeps the packages of the newest signed order, fetches those that the board lacks from other boards,
 // and serves them in pieces over gossip's reliable channel. Only a file with the signed hash gets its final name.
 //
 // The agent's loop calls Update, Has and Trouble, which never wait for the disk or the network.
-package parcels
+package debstore
 
 import (
 	"context"
