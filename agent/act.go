@@ -64,7 +64,7 @@ func effectOf(v bootstrap.Verb) effect {
 	case bootstrap.Advance:
 		return effect{local: (*Agent).advance, despiteErrors: true}
 	case bootstrap.Compact, bootstrap.Defragment, bootstrap.ClearSpace:
-		return effect{local: (*Agent).startChore, despiteErrors: true}
+		return effect{local: (*Agent).startMaintenance, despiteErrors: true}
 	case bootstrap.Add:
 		return effect{quorum: addLearner, done: "a learner was added"}
 	case bootstrap.Promote:
@@ -137,9 +137,9 @@ func (a *Agent) reconcile(ctx context.Context) error {
 		a.watch.shows(f.peers.gossip, f.peers.shown)
 		f.agree.acceptConfirmedPlans()
 		f.agree.spreadPlan(a.board.state.Now, f.peers.list())
-		a.witness.askRecall(a.board.state, f)
+		a.witness.askWitnesses(a.board.state, f)
 		f.ledger.Spread(a.board.state.Peers)
-		f.complain(a.board.state)
+		f.reportBlockedPorts(a.board.state)
 		f.spreadBackups()
 		f.updateDepartures(&a.board)
 		err = errors.Join(err, f.rotator.Sync(a.board.forRotation()))

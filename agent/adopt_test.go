@@ -142,12 +142,12 @@ func TestPlanThatWasAdopted(t *testing.T) {
 	g := open()
 	g.setRefusal("its data directory is not empty")
 	hears(g, theirs)
-	if g.rival == nil || !g.rival.Equal(*theirs) || !g.machine.Chosen().Equal(*ours) {
-		t.Fatalf("rival %v, chosen %v", g.rival, g.machine.Chosen())
+	if g.otherPlan == nil || !g.otherPlan.Equal(*theirs) || !g.machine.Chosen().Equal(*ours) {
+		t.Fatalf("rival %v, chosen %v", g.otherPlan, g.machine.Chosen())
 	}
 
 	undo := block(t, s, "founding.json")
-	if err := g.takePlan(*theirs); err == nil || !g.machine.Chosen().Equal(*ours) || g.rival == nil {
+	if err := g.takePlan(*theirs); err == nil || !g.machine.Chosen().Equal(*ours) || g.otherPlan == nil {
 		t.Errorf("adopted without the disk: %v, %v", err, g.machine.Chosen())
 	}
 	undo()
@@ -161,8 +161,8 @@ func TestPlanThatWasAdopted(t *testing.T) {
 	}
 	for name, g := range map[string]*agreement{"at once": g, "after a restart": open()} {
 		r := g.machine.Record()
-		if p := g.machine.Chosen(); p == nil || !p.Equal(*theirs) || g.rival != nil {
-			t.Errorf("%s: chosen %v, rival %v", name, p, g.rival)
+		if p := g.machine.Chosen(); p == nil || !p.Equal(*theirs) || g.otherPlan != nil {
+			t.Errorf("%s: chosen %v, rival %v", name, p, g.otherPlan)
 		}
 		if r.Promised != promised || r.Accepted == nil || r.Accepted.Ballot != accepted.Ballot ||
 			!r.Accepted.Plan.Equal(*ours) {
@@ -171,9 +171,9 @@ func TestPlanThatWasAdopted(t *testing.T) {
 		before := filesOf(t, s)
 		hears(g, ours)
 		hears(g, theirs)
-		if !g.machine.Chosen().Equal(*theirs) || g.rival != nil || !maps.Equal(before, filesOf(t, s)) {
+		if !g.machine.Chosen().Equal(*theirs) || g.otherPlan != nil || !maps.Equal(before, filesOf(t, s)) {
 			t.Errorf("%s: after gossip told of the plan that was given up: chosen %v, rival %v", name,
-				g.machine.Chosen(), g.rival)
+				g.machine.Chosen(), g.otherPlan)
 		}
 	}
 }

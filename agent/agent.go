@@ -57,7 +57,7 @@ type Agent struct {
 	etcd        *supervisor.Etcd
 	changer     memberChanger // runs changes through the quorum
 	pruner      pruner
-	janitor     janitor
+	maintenance maintenance
 	witness     witness
 	ledger      lostwrites.Ledger
 	orders      orders

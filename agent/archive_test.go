@@ -21,22 +21,22 @@ import (
 
 // loss is one way to give data up.
 type loss struct {
-	identity string // of the hardware; the record is of "one"
-	act      bootstrap.Action
-	rival    *founding.Plan // is adopted, if not nil
+	identity  string // of the hardware; the record is of "one"
+	act       bootstrap.Action
+	otherPlan *founding.Plan // is adopted, if not nil
 }
 
 func losses() map[string]loss {
-	rival := planOf("other", founderAt("two", "b1", "10.0.0.2"), founderAt("three", "c1", "10.0.0.3"),
+	otherPlan := planOf("other", founderAt("two", "b1", "10.0.0.2"), founderAt("three", "c1", "10.0.0.3"),
 		founderAt("four", "d1", "10.0.0.4"))
 	aside := bootstrap.Action{Do: bootstrap.SetAside, Row: bootstrap.Removed, Why: "the quorum does not list it"}
 	left, copied, yields := aside, aside, aside
 	left.Row, left.Leaves = bootstrap.Leave, true
 	copied.Row, copied.Copied = bootstrap.Clone, true
-	yields.Row, yields.Plan = bootstrap.TwoClusters, rival
+	yields.Row, yields.Plan = bootstrap.TwoClusters, otherPlan
 	return map[string]loss{
 		"removed": {"one", aside, nil}, "left": {"one", left, nil}, "copied": {"another", copied, nil},
-		"yields": {"one", yields, rival},
+		"yields": {"one", yields, otherPlan},
 	}
 }
 
@@ -75,8 +75,8 @@ func mustBeArchived(t *testing.T, dir *statedir.Dir, l loss, plan *founding.Plan
 	if l.act.Copied {
 		id, marks = boardID(l.identity), hardware.Labelled(l.identity).Fingerprints
 	}
-	if l.rival != nil {
-		plan, gone = l.rival, append(gone, clusterOf(plan))
+	if l.otherPlan != nil {
+		plan, gone = l.otherPlan, append(gone, clusterOf(plan))
 	}
 	if b.ID != id || !slices.Equal(b.Fingerprints, marks) {
 		t.Errorf("board %s with %v, want %s with %v", b.ID, b.Fingerprints, id, marks)
@@ -271,7 +271,7 @@ func TestGiveUpGoesOnAfterAFailedWrite(t *testing.T) {
 			if in == nil {
 				t.Fatal("no intent")
 			}
-			if l.rival != nil {
+			if l.otherPlan != nil {
 				fails("founding.json", func() { p.pass() })
 			}
 			fails("board.json", func() { p.pass() })

@@ -10,10 +10,10 @@ import (
 )
 
 const (
-	// A complaint is repeated while the fault lasts, and expires if its retraction gets lost.
-	complainEvery = 20 * time.Second
-	complaintTTL  = 50 * time.Second
-	// mostPorts bounds a complaint: a board has two etcd ports, each with two kinds of loss.
+	// A report is repeated while the fault lasts, and expires if its retraction gets lost.
+	portReportEvery = 20 * time.Second
+	portReportTTL   = 50 * time.Second
+	// mostPorts bounds a report: a board has two etcd ports, each with two kinds of loss.
 	mostPorts = 4
 )
 
@@ -24,17 +24,17 @@ var (
 	admittedPorts = peer.Kind[[]bootstrap.Port]{Key: "consult", Value: "admitted", Field: "unreached"}.ByDatagram()
 )
 
-// complaint is such a message, and when it was sent or received.
-type complaint struct {
+// portReport is a list of unreachable ports, with the time at which it was sent or received.
+type portReport struct {
 	ports []bootstrap.Port
 	at    time.Time
 }
 
-// complaints lets a board learn of a firewall in front of its own ports. Both maps are by the other board's ID.
-type complaints struct{ sent, heard map[string]complaint }
+// portReports lets a board learn of a firewall in front of its own ports. Both maps are by the other board's ID.
+type portReports struct{ sent, heard map[string]portReport }
 
 // due returns the messages to send now, by board ID, given the ports that are unreachable.
-func (c *complaints) due(now time.Time, unreachable map[string][]bootstrap.Port) map[string][]bootstrap.Port {
+func (c *portReports) due(now time.Time, unreachable map[string][]bootstrap.Port) map[string][]bootstrap.Port {
 	messages := map[string][]bootstrap.Port{}
 	for board := range c.sent {
 		if unreachable[board] == nil {
@@ -43,28 +43,28 @@ func (c *complaints) due(now time.Time, unreachable map[string][]bootstrap.Port)
 		}
 	}
 	for board, ports := range unreachable {
-		if last := c.sent[board]; slices.Equal(last.ports, ports) && now.Sub(last.at) < complainEvery {
+		if last := c.sent[board]; slices.Equal(last.ports, ports) && now.Sub(last.at) < portReportEvery {
 			continue
 		}
 		if c.sent == nil {
-			c.sent = map[string]complaint{}
+			c.sent = map[string]portReport{}
 		}
-		c.sent[board], messages[board] = complaint{ports, now}, ports
+		c.sent[board], messages[board] = portReport{ports, now}, ports
 	}
 	return messages
 }
 
 // hear records another board's message.
-func (c *complaints) hear(now time.Time, from string, ports []bootstrap.Port) {
+func (c *portReports) hear(now time.Time, from string, ports []bootstrap.Port) {
 	if c.heard == nil {
-		c.heard = map[string]complaint{}
+		c.heard = map[string]portReport{}
 	}
-	c.heard[from] = complaint{ports[:min(len(ports), mostPorts)], now}
+	c.heard[from] = portReport{ports[:min(len(ports), mostPorts)], now}
 }
 
-// standing returns this board's ports that others cannot reach, each with the complaining board's ID.
-func (c *complaints) standing(now time.Time) []bootstrap.Port {
-	maps.DeleteFunc(c.heard, func(_ string, x complaint) bool { return now.Sub(x.at) >= complaintTTL })
+// active returns this board's ports that others cannot reach, each with the reporting board's ID.
+func (c *portReports) active(now time.Time) []bootstrap.Port {
+	maps.DeleteFunc(c.heard, func(_ string, x portReport) bool { return now.Sub(x.at) >= portReportTTL })
 	var all []bootstrap.Port
 	for from, x := range c.heard {
 		for _, port := range x.ports {
@@ -76,13 +76,14 @@ func (c *complaints) standing(now time.Time) []bootstrap.Port {
 	return all
 }
 
-// complain tells other members which of their ports this board cannot reach. If it reaches nobody's, it tells all
-// boards, since their own probes of this board pass. That goes by datagram, which also fits a link with a small MTU.
-func (f *fleet) complain(s bootstrap.State) {
+// reportBlockedPorts tells other members which of their ports this board cannot reach. If it cannot reach any member,
+// it tells all boards, because their own probes of this board succeed. That report is sent as a datagram, so that it
+// also passes a link with a small MTU.
+func (f *fleet) reportBlockedPorts(s bootstrap.State) {
 	for board, m := range f.admissions.due(s.Now, bootstrap.Admissions(s)) {
 		peer.Post(f.router, board, admittedPorts, m)
 	}
-	for board, m := range f.complaints.due(s.Now, bootstrap.Unreachable(s)) {
+	for board, m := range f.portReports.due(s.Now, bootstrap.Unreachable(s)) {
 		if slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool {
 			return p.ID == board && p.Alive && !p.FirstRelease()
 		}) {

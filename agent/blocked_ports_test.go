@@ -8,10 +8,10 @@ import (
 	"muster/bootstrap"
 )
 
-func TestComplaintsLastAsLongAsTheFault(t *testing.T) {
+func TestPortReportsLastAsLongAsTheFault(t *testing.T) {
 	blocked := map[string][]bootstrap.Port{"b": {{Board: "b", Number: 2380}}}
 	told := []bootstrap.Port{{Board: "a", Number: 2380}}
-	var a, b complaints
+	var a, b portReports
 	for _, step := range []struct {
 		name   string
 		second int
@@ -36,7 +36,7 @@ func TestComplaintsLastAsLongAsTheFault(t *testing.T) {
 		if m, sent := messages["b"]; sent && !step.lost {
 			b.hear(now, "a", m)
 		}
-		if got := b.standing(now); len(messages) != step.sent || !slices.Equal(got, step.want) {
+		if got := b.active(now); len(messages) != step.sent || !slices.Equal(got, step.want) {
 			t.Errorf("%s: %d messages, and b knows %v", step.name, len(messages), got)
 		}
 	}

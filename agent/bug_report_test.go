@@ -12,15 +12,15 @@ import (
 	"muster/agent/control"
 )
 
-func TestLargeDossierArrives(t *testing.T) {
-	d, want, err := largeDossier(t, func() string { return strings.Repeat("a long event ", 60) })
+func TestLargeBugReportArrives(t *testing.T) {
+	d, want, err := largeBugReport(t, func() string { return strings.Repeat("a long event ", 60) })
 	if err != nil || len(d.Events) < want {
 		t.Errorf("%d bytes of events, want %d or more: %v", len(d.Events), want, err)
 	}
 }
 
-func TestDossierThatStaysTooLargeSaysSo(t *testing.T) {
-	_, _, err := largeDossier(t, func() (noise string) {
+func TestBugReportThatStaysTooLargeSaysSo(t *testing.T) {
+	_, _, err := largeBugReport(t, func() (noise string) {
 		for range 200 {
 			noise += rand.Text()[:5] + " "
 		}
@@ -31,8 +31,8 @@ func TestDossierThatStaysTooLargeSaysSo(t *testing.T) {
 	}
 }
 
-// largeDossier fetches the dossier of a board whose long events stand in for the state of a large fleet.
-func largeDossier(t *testing.T, text func() string) (d control.Dossier, eventBytes int, err error) {
+// largeBugReport fetches the bug report of a board whose long events stand in for the state of a large fleet.
+func largeBugReport(t *testing.T, text func() string) (d control.Dossier, eventBytes int, err error) {
 	at, dir := loopback(t, 2), t.TempDir()
 	var events []byte
 	for n := range 900 {

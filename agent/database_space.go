@@ -16,45 +16,46 @@ import (
 )
 
 const (
-	// choreTimeout bounds a compaction or a defragmentation, which take minutes on a slow card. A member that dies
-	// meanwhile ends the call within seconds.
-	choreTimeout = time.Hour
+	// maintenanceTimeout bounds a compaction or a defragmentation, which take minutes on a slow card. A member that
+	// dies meanwhile ends the call within seconds.
+	maintenanceTimeout = time.Hour
 	// recountTimeout bounds the wait for another member's compaction, so that a stuck member stops no further ones.
 	recountTimeout = 10 * time.Second
-	// surveyTimeout bounds a survey. A member that is busy does not answer at all.
-	surveyTimeout = time.Second
+	// sizePollTimeout bounds a poll of the database sizes. A busy member does not answer at all.
+	sizePollTimeout = time.Second
 	// earlyEventEvery is the least time between two events about early compactions. A fast writer causes several a
 	// second, which would replace all other events within minutes.
 	earlyEventEvery = 10 * time.Minute
 )
 
-// janitor makes room in the database, one chore or survey at a time and beside the changes of membership.
-type janitor struct {
+// maintenance frees space in the database. It runs one operation or poll of the sizes at a time, independently of
+// membership changes.
+type maintenance struct {
 	task
-	chores  bootstrap.Chores
-	changed bool   // the local database or the alarms have changed since the last survey began
-	failure string // the last error that was logged
+	progress bootstrap.Chores
+	changed  bool   // the local database or the alarms have changed since the last poll began
+	failure  string // the last error that was logged
 
 	earlyEvent time.Time // of the last event about an early compaction
 }
 
-func newJanitor() janitor {
-	return janitor{task: task{timeout: choreTimeout, results: make(chan outcome, 1), cancel: func() {}}}
+func newMaintenance() maintenance {
+	return maintenance{task: task{timeout: maintenanceTimeout, results: make(chan outcome, 1), cancel: func() {}}}
 }
 
-// startChore begins a Compact, Defragment or ClearSpace in the background.
-func (a *Agent) startChore(ctx context.Context, act bootstrap.Action) error {
+// startMaintenance begins a Compact, Defragment or ClearSpace in the background.
+func (a *Agent) startMaintenance(ctx context.Context, act bootstrap.Action) error {
 	t, read := a.fleet.monitor.Target(), a.fleet.monitor.Read()
 	if a.board.state.Etcd.Learner {
-		a.finishChore(outcome{action: act, from: time.Now(), err: a.etcd.Defragment()})
+		a.finishMaintenance(outcome{action: act, from: time.Now(), err: a.etcd.Defragment()})
 		return nil
 	}
-	if a.janitor.begin(ctx, func(ctx context.Context) outcome {
+	if a.maintenance.begin(ctx, func(ctx context.Context) outcome {
 		out := outcome{action: act, from: time.Now()}
-		out.idle, out.err = doChore(ctx, t, read, act)
+		out.idle, out.err = runMaintenance(ctx, t, read, act)
 		return out
 	}) {
-		a.janitor.chores = a.janitor.chores.Begin(act)
+		a.maintenance.progress = a.maintenance.progress.Begin(act)
 	}
 	return nil
 }
@@ -72,8 +73,10 @@ func memberURL(t monitor.Target, read monitor.Reading, member string) string {
 	return ""
 }
 
-// doChore carries out an action at its target, or else at the local member. idle says that there was nothing to do.
-func doChore(ctx context.Context, t monitor.Target, read monitor.Reading, act bootstrap.Action) (idle bool, err error) {
+// runMaintenance carries out an action on its target, or on the local member if it has none. idle reports that there
+// was nothing to do.
+func runMaintenance(ctx context.Context, t monitor.Target, read monitor.Reading,
+	act bootstrap.Action) (idle bool, err error) {
 	url := memberURL(t, read, cmp.Or(act.Target, read.Local.MemberID))
 	c, _, err := reachMember(ctx, t, url, act.Target)
 	if err != nil {
@@ -138,23 +141,26 @@ func reachMember(ctx context.Context, t monitor.Target, url, member string) (*et
 	return c, s, nil
 }
 
-// surveySpace asks the voters for their sizes if that is due. Call it after act, so that a chore goes first.
-func (a *Agent) surveySpace(ctx context.Context) {
-	if a.fleet == nil || a.janitor.busy {
+// pollDatabaseSizes asks the voters for their database sizes if a poll is due. Call it after act, so that maintenance
+// takes precedence.
+func (a *Agent) pollDatabaseSizes(ctx context.Context) {
+	if a.fleet == nil || a.maintenance.busy {
 		return
 	}
-	voters := bootstrap.SurveyDue(a.board.state, a.janitor.changed)
+	voters := bootstrap.SurveyDue(a.board.state, a.maintenance.changed)
 	if len(voters) == 0 {
 		return
 	}
 	t, read := a.fleet.monitor.Target(), a.fleet.monitor.Read()
-	a.janitor.changed = false
-	a.janitor.begin(ctx, func(ctx context.Context) outcome { return outcome{survey: survey(ctx, t, read, voters)} })
+	a.maintenance.changed = false
+	a.maintenance.begin(ctx, func(ctx context.Context) outcome {
+		return outcome{survey: readDatabaseSizes(ctx, t, read, voters)}
+	})
 }
 
-// survey asks the voters at the same time. The alarms are those of the local member.
-func survey(ctx context.Context, t monitor.Target, read monitor.Reading, voters []string) bootstrap.Survey {
-	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
+// readDatabaseSizes asks the voters at the same time. The alarms are those of the local member.
+func readDatabaseSizes(ctx context.Context, t monitor.Target, read monitor.Reading, voters []string) bootstrap.Survey {
+	ctx, cancel := context.WithTimeout(ctx, sizePollTimeout)
 	defer cancel()
 	v := bootstrap.Survey{AsOf: time.Now(), Databases: make([]bootstrap.Database, len(voters))}
 	var asking sync.WaitGroup
@@ -177,60 +183,60 @@ func survey(ctx context.Context, t monitor.Target, read monitor.Reading, voters 
 	return v
 }
 
-// handleJanitorResult records a finished chore or survey.
-func (a *Agent) handleJanitorResult(out outcome) {
-	a.janitor.busy = false
+// handleMaintenanceResult records a finished maintenance operation or poll of the database sizes.
+func (a *Agent) handleMaintenanceResult(out outcome) {
+	a.maintenance.busy = false
 	if out.action.Do == "" {
-		a.janitor.chores = a.janitor.chores.Surveyed(out.survey)
+		a.maintenance.progress = a.maintenance.progress.Surveyed(out.survey)
 		return
 	}
-	a.finishChore(out)
+	a.finishMaintenance(out)
 	if out.action.Do == bootstrap.ClearSpace {
 		a.fleet.refreshMembers()
 	}
 }
 
-// isEvent reports whether a chore that has just ended becomes an event, and notes that. Each is worth one, because it
-// makes watchers read again or pauses a member.
-func (j *janitor) isEvent(row bootstrap.Row, now time.Time) bool {
+// isEvent reports whether an operation that has just ended becomes an event, and notes that. Each is worth one, because
+// it makes watchers read again or pauses a member.
+func (m *maintenance) isEvent(row bootstrap.Row, now time.Time) bool {
 	if row != bootstrap.SpaceTight {
 		return true
 	}
-	if now.Sub(j.earlyEvent) < earlyEventEvery {
+	if now.Sub(m.earlyEvent) < earlyEventEvery {
 		return false
 	}
-	j.earlyEvent = now
+	m.earlyEvent = now
 	return true
 }
 
-// finishChore records a chore.
-func (a *Agent) finishChore(out outcome) {
-	j, act, now := &a.janitor, out.action, time.Now()
-	j.chores = j.chores.After(act, out.from, now, out.err)
+// finishMaintenance records and logs the result of a maintenance operation.
+func (a *Agent) finishMaintenance(out outcome) {
+	m, act, now := &a.maintenance, out.action, time.Now()
+	m.progress = m.progress.After(act, out.from, now, out.err)
 	switch {
 	case out.err == nil && !out.idle:
-		j.failure = ""
+		m.failure = ""
 		a.board.log.Info().Str("state", string(act.Row)).Str("do", string(act.Do)).Dur("took_ms", now.Sub(out.from)).
 			Msg(act.Why)
-		if j.isEvent(act.Row, now) {
+		if m.isEvent(act.Row, now) {
 			a.reports.events.Add(control.Event{Kind: "space", Name: string(act.Do), Text: act.Why})
 		}
-	case out.err != nil && out.err.Error() != j.failure:
-		j.failure = out.err.Error()
+	case out.err != nil && out.err.Error() != m.failure:
+		m.failure = out.err.Error()
 		a.reports.failed(act, out.err)
 	}
 }
 
 // handleSpaceReport reacts to a change of the local database.
 func (a *Agent) handleSpaceReport(e etcd.Event) {
-	a.janitor.changed = true
+	a.maintenance.changed = true
 	if e.Alarmed {
 		a.fleet.refreshMembers()
 	}
 }
 
-// reset forgets all chores when etcd has ended. Its next start may be in another cluster, with lower revisions.
-func (j *janitor) reset() {
-	j.cancel()
-	j.chores = bootstrap.Chores{}
+// reset forgets all maintenance when etcd has ended. Its next start may be in another cluster, with lower revisions.
+func (m *maintenance) reset() {
+	m.cancel()
+	m.progress = bootstrap.Chores{}
 }

@@ -55,7 +55,7 @@ func TestWearOfAStandby(t *testing.T) {
 // children.
 func TestWearCountsEveryProcessOnce(t *testing.T) {
 	const told, byAnEnded = 300e6, 1200e6
-	a := &Agent{board: board{dir: newDir(t)}, etcd: supervisor.New(nil, zerolog.Nop()), janitor: newJanitor(),
+	a := &Agent{board: board{dir: newDir(t)}, etcd: supervisor.New(nil, zerolog.Nop()), maintenance: newMaintenance(),
 		rollouts: new(rollouts.Service)}
 	a.board.wear = wear{since: time.Now().Add(-2 * time.Hour), before: etcd.Written()}
 	a.handleEtcdReport(supervisor.Report{Event: etcd.Event{Kind: etcd.EventDisk, Written: told}})

@@ -137,7 +137,7 @@ func (a *Agent) handleEtcdReport(n supervisor.Report) {
 		a.board.wear = a.board.wear.count(time.Now(), etcd.Written())
 		begun := time.Now()
 		a.board.probeAfter(n.Exit)
-		a.janitor.reset()
+		a.maintenance.reset()
 		a.board.inspect()
 		// Inspection does not count as backoff: the status must show why etcd is down for a while.
 		a.etcd.DelayRetry(time.Since(begun))

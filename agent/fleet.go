@@ -41,14 +41,14 @@ type fleet struct {
 	page         *page.Server    // nil: page.listen is off
 	visit        discovery.Visit // serves machines that are no boards
 	ports        probe.Ports
-	complaints   complaints // of other boards' ports
-	admissions   complaints // of this board's own paths
+	portReports  portReports // of other boards' ports
+	admissions   portReports // of this board's own paths
 	distress     distress.Caller
 	backups      *backup.Service
 	restoreFile  *backup.RestoreFile
 	auditor      *lostwrites.Auditor
 	ledger       *lostwrites.Ledger
-	longOrders   *longorders.Book
+	longOrders   *longorders.Tracker
 	departures   departures
 	issuer       applications.Issuer
 

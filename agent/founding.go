@@ -32,10 +32,10 @@ type agreement struct {
 	refuse  string
 	// bind persists the board's fleet. It precedes the first promise, because a board that has promised must not join
 	// another fleet.
-	bind    func() error
-	failure string         // why the last write failed, "" if it worked
-	broken  string         // why the machine is permanently unusable
-	rival   *founding.Plan // a conflicting plan that was also chosen
+	bind      func() error
+	failure   string         // why the last write failed, "" if it worked
+	broken    string         // why the machine is permanently unusable
+	otherPlan *founding.Plan // a conflicting plan that was also chosen
 	// givenUp reports whether this board abandoned a plan's cluster. It may be nil.
 	givenUp func(*founding.Plan) bool
 	// shown reports whether a live peer's badge shows the plan with this digest.
@@ -102,7 +102,7 @@ func (ag *agreement) setLife(f founding.Founder) error {
 }
 
 func (ag *agreement) status() bootstrap.Founding {
-	return bootstrap.FoundingOf(ag.machine.Status(), ag.rival, ag.config.Self.Board)
+	return bootstrap.FoundingOf(ag.machine.Status(), ag.otherPlan, ag.config.Self.Board)
 }
 
 func (ag *agreement) propose(boards []string) {
@@ -143,7 +143,7 @@ func (ag *agreement) takePlan(p founding.Plan) error {
 	if err := ag.dir.KeepFounding(statedir.Founding{Generation: ag.machine.Terms().Generation, Record: r}); err != nil {
 		return err
 	}
-	ag.durable, ag.rival = r, nil
+	ag.durable, ag.otherPlan = r, nil
 	return ag.rebuild()
 }
 
@@ -177,16 +177,16 @@ func (ag *agreement) processReady(r founding.Ready) {
 	}
 }
 
-// conflict handles a chosen plan that differs from this board's. It is a rival only if its cluster ID differs: an
+// conflict handles a chosen plan that differs from this board's. It is a conflict only if its cluster ID differs: an
 // adopted member may belong to a cluster that the fleet founded, and the founding plan is then the more complete one.
 func (ag *agreement) conflict(other *founding.Plan) {
 	switch own := ag.machine.Chosen(); {
 	case own.ClusterID() != other.ClusterID():
-		if ag.rival == nil || !ag.rival.Equal(*other) {
-			ag.rival = other
-			ag.logRival()
-		} else if len(ag.rival.WrittenOff) == 0 {
-			ag.rival = other // an older board may have passed the first copy on
+		if ag.otherPlan == nil || !ag.otherPlan.Equal(*other) {
+			ag.otherPlan = other
+			ag.logOtherPlan()
+		} else if len(ag.otherPlan.WrittenOff) == 0 {
+			ag.otherPlan = other // an older board may have passed the first copy on
 		}
 	case own.Adopted != "" && other.Adopted == "":
 		if err := ag.takePlan(*other); err != nil {
@@ -198,16 +198,16 @@ func (ag *agreement) conflict(other *founding.Plan) {
 	}
 }
 
-// logRival logs the second plan. A plan created by `agent recover` is not an error.
-func (ag *agreement) logRival() {
+// logOtherPlan logs the second plan. A plan created by `agent recover` is not an error.
+func (ag *agreement) logOtherPlan() {
 	here := ag.machine.Chosen()
 	e, text := ag.log.Error(), "two groups of boards in this fleet each bootstrapped a cluster, because `boards` in "+
 		"a profile was too low. Run `agent status` for the next step"
-	if len(here.Former) != len(ag.rival.Former) {
+	if len(here.Former) != len(ag.otherPlan.Former) {
 		e, text = ag.log.Info(), "this fleet has both a recovered cluster and the cluster from before the recovery. "+
 			"Run `agent status` to see whether you need to act"
 	}
-	e.Str("here", here.Digest()).Str("there", ag.rival.Digest()).Msg(text)
+	e.Str("here", here.Digest()).Str("there", ag.otherPlan.Digest()).Msg(text)
 }
 
 // persist writes a record and reports success. After a failure the machine is ahead of the disk, so its messages must

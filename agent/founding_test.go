@@ -283,8 +283,8 @@ func TestToldPlanWaitsForALivingBoard(t *testing.T) {
 	}
 }
 
-// TestRivalKeepsWhomItWroteOff: an older board passes a plan on without that list, before or after its author.
-func TestRivalKeepsWhomItWroteOff(t *testing.T) {
+// TestOtherPlanKeepsWhomItWroteOff: an older board passes a plan on without that list, before or after its author.
+func TestOtherPlanKeepsWhomItWroteOff(t *testing.T) {
 	own := founding.Plan{Cluster: "lab", Generation: 1, Token: "t",
 		Founders: []founding.Founder{{Board: "a", Life: "a1", Name: "a", PeerURL: "https://10.0.0.1:2380"}}}
 	passedOn := own
@@ -299,15 +299,15 @@ func TestRivalKeepsWhomItWroteOff(t *testing.T) {
 		for _, p := range plans {
 			g.processReady(g.machine.Step(g.chosen(&p, "b", "a")))
 		}
-		if g.rival == nil || len(g.rival.WrittenOff) == 0 {
-			t.Errorf("with %+v first: rival %+v", plans[0], g.rival)
+		if g.otherPlan == nil || len(g.otherPlan.WrittenOff) == 0 {
+			t.Errorf("with %+v first: rival %+v", plans[0], g.otherPlan)
 		}
 	}
 }
 
-// TestAPlanOfTheSameClusterIsNoRival: a member that was ejected and adopted again brings a plan that names only the
-// cluster. As a rival it would hide every answer of the quorum from the decision, on all boards.
-func TestAPlanOfTheSameClusterIsNoRival(t *testing.T) {
+// TestAPlanOfTheSameClusterIsNoConflict: a member that was ejected and adopted again brings a plan that names only the
+// cluster. As a conflicting plan it would hide every answer of the quorum from the decision, on all boards.
+func TestAPlanOfTheSameClusterIsNoConflict(t *testing.T) {
 	founded := founding.Plan{Cluster: "lab", Generation: 1, Token: "t",
 		Founders: []founding.Founder{{Board: "a", Life: "a1", Name: "a", PeerURL: "https://10.0.0.1:2380"}}}
 	adopted := founding.Adoption("lab", founded.ClusterID())
@@ -317,8 +317,8 @@ func TestAPlanOfTheSameClusterIsNoRival(t *testing.T) {
 			t.Fatal(err)
 		}
 		g.processReady(g.machine.Step(g.chosen(&plans[1], "b", "a")))
-		if g.rival != nil || !g.machine.Chosen().Equal(founded) {
-			t.Errorf("with %+v first: plan %+v, rival %+v", plans[0], g.machine.Chosen(), g.rival)
+		if g.otherPlan != nil || !g.machine.Chosen().Equal(founded) {
+			t.Errorf("with %+v first: plan %+v, rival %+v", plans[0], g.machine.Chosen(), g.otherPlan)
 		}
 	}
 }
@@ -384,8 +384,8 @@ func TestPlanThatWasGivenUpIsNotHandedOn(t *testing.T) {
 				continue
 			}
 			var plan founding.Plan
-			if err := json.Unmarshal(m.Payload, &plan); err != nil || !plan.Equal(*l.rival) {
-				t.Errorf("it hands on plan %s (%v), and holds %s", plan.Token, err, l.rival.Token)
+			if err := json.Unmarshal(m.Payload, &plan); err != nil || !plan.Equal(*l.otherPlan) {
+				t.Errorf("it hands on plan %s (%v), and holds %s", plan.Token, err, l.otherPlan.Token)
 			}
 			return
 		case <-late:

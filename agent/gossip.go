@@ -108,8 +108,9 @@ func (f *fleet) badge(b *board, child *supervisor.Etcd) (discovery.Badge, error)
 		Self: bootstrap.Self{ID: b.gossipID(), Life: b.record.Life, Name: b.host, PeerURL: f.peerURL(),
 			ClientURL: f.clientURL(), Memory: b.memory},
 		Seq: b.record.Seq, Version: b.config.Version, Etcd: etcd.Minor(etcd.Version()),
-		Want: b.want(f.profile), Disk: disk, Fits: b.fits(), Measures: measures(b.speed, b.state.Pacing.Own.Trip),
-		Kept: b.record.Pace, Log: child.Applied(), Plan: plan, Was: formerID(b.was, b.state.Plan),
+		Want: b.want(f.profile), Disk: disk, Fits: b.matchesHardware(),
+		Measures: measures(b.speed, b.state.Pacing.Own.Trip),
+		Kept:     b.record.Pace, Log: child.Applied(), Plan: plan, Was: formerID(b.was, b.state.Plan),
 		Snapshot: f.backups.Newest(b.cluster()), Secret: f.secretFacts(child), Restore: f.restoreFileFacts(b),
 		Rollout: f.rolloutMark, Nameplate: b.plate, Abrupt: b.abrupt,
 	}), discovery.MaxBadge)

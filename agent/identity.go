@@ -7,13 +7,13 @@ import (
 	"muster/bootstrap/founding"
 )
 
-// fits reports whether the identity on disk was created on this machine.
-func (b *board) fits() bootstrap.Match { return bootstrap.Fits(b.state, b.disk.Hardware) }
+// matchesHardware reports whether the identity on disk was created on this machine.
+func (b *board) matchesHardware() bootstrap.Match { return bootstrap.Fits(b.state, b.disk.Hardware) }
 
 // updateFingerprints persists this machine's fingerprints once the identity is known to be its own, because the weak
 // ones may change again at the next boot.
 func (b *board) updateFingerprints() error {
-	if b.disk.Hardware != bootstrap.MatchLikely || b.fits() != bootstrap.MatchSame {
+	if b.disk.Hardware != bootstrap.MatchLikely || b.matchesHardware() != bootstrap.MatchSame {
 		return nil
 	}
 	next := b.record
@@ -50,7 +50,7 @@ func (b *board) claim(o *orders) error {
 
 // gossipID returns the ID under which this board gossips. A card from other hardware must not use that board's ID.
 func (b *board) gossipID() string {
-	if b.fits() == bootstrap.MatchOther && b.hardware.BoardID() != "" {
+	if b.matchesHardware() == bootstrap.MatchOther && b.hardware.BoardID() != "" {
 		return b.hardware.BoardID()
 	}
 	return b.record.ID
@@ -59,7 +59,7 @@ func (b *board) gossipID() string {
 // noteFormerID records an ID under which this board gossiped before it claimed its current one. Peers remember that ID
 // as a board that never returns. A copy that used another board's ID does not record it.
 func (b *board) noteFormerID(id string) {
-	if id == "" || id == b.gossipID() || b.fits() != bootstrap.MatchSame {
+	if id == "" || id == b.gossipID() || b.matchesHardware() != bootstrap.MatchSame {
 		return
 	}
 	b.was = append(slices.DeleteFunc(slices.Clone(b.was), func(o string) bool { return o == id || o == b.gossipID() }),

@@ -26,7 +26,7 @@ func (a *Agent) joinHere() {
 	a.profile.seeking = true
 	last, err := statedir.LastProfile(c.StateDir)
 	if file, fileErr := profiles.Load(a.profile.path); err == nil && fileErr == nil && len(edited(file, last)) > 0 {
-		a.prevail(file, "")
+		a.overrideSettings(file, "")
 	}
 }
 
@@ -39,7 +39,7 @@ func (a *Agent) seekByFile(ctx context.Context) {
 	case f.peers.byFile:
 		if f.file.Discovery.MDNS && !f.profile.Discovery.MDNS && metByBeacon(*s, f.peers.knew) {
 			a.profile.seeking = false
-			if a.prevail(f.file, "discovery.mdns") {
+			if a.overrideSettings(f.file, "discovery.mdns") {
 				a.restart.ask(s.Now, "it found the other boards only through mDNS, so it is enabling mDNS as set in "+
 					"its profile file")
 			}
@@ -80,8 +80,8 @@ func metByBeacon(s bootstrap.State, knew []netip.Addr) bool {
 	})
 }
 
-// prevail reports whether placing.Prevail changes a value.
-func (a *Agent) prevail(file *profiles.Profile, prefix string) bool {
+// overrideSettings lets the profile file override the fleet's settings, and reports whether that changes a value.
+func (a *Agent) overrideSettings(file *profiles.Profile, prefix string) bool {
 	keys, warning, err := placing.Prevail(a.board.config.StateDir, file, prefix, 0)
 	if err != nil {
 		warning = err.Error() + ". Check the disk, and run `agent join --profile FILE` again"

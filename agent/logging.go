@@ -32,7 +32,7 @@ type reporter struct {
 func (r *reporter) decided(act bootstrap.Action, role string, warnings []bootstrap.Warning) {
 	r.warn(warnings)
 	if (act.Row == bootstrap.SpaceTight || act.Row == bootstrap.SpaceLoose) && act.Hint == "" {
-		return // each chore is an event of its own, and frequent ones would push all others out of the log
+		return // maintenance records its own events, and frequent ones would push all others out of the log
 	}
 	holds := act.Do == bootstrap.Hold
 	if act.Do == bootstrap.TakeTurn || act.Do == bootstrap.ReleaseTurn {

@@ -39,7 +39,7 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 		a.board.notifySystemd(action)
 		a.reports.decided(action, role, a.board.state.Warnings)
 		a.reports.roleChanged(role)
-		a.roll(ctx)
+		a.stepRollout(ctx)
 		if a.fleet != nil {
 			a.fleet.longOrders.EndVoid(a.board.state)
 			a.fleet.longOrders.Check(a.board.state.Self.ID, a.board.state.Self.Name, a.board.cluster())
@@ -48,7 +48,7 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 		a.publish(action)
 		a.reports.logFleetEvents(a.server.Current())
 		a.act(ctx, action)
-		a.surveySpace(ctx)
+		a.pollDatabaseSizes(ctx)
 		a.seekByFile(ctx)
 		if a.restart.due(now) {
 			if !a.restart.over {
@@ -106,8 +106,8 @@ func (a *Agent) sleep(ctx context.Context, down <-chan struct{}, d, debounce tim
 			a.handleChangeResult(out)
 		case out := <-a.pruner.results:
 			a.pruner.done(out, a.board.log)
-		case out := <-a.janitor.results:
-			a.handleJanitorResult(out)
+		case out := <-a.maintenance.results:
+			a.handleMaintenanceResult(out)
 		case o := <-a.server.Orders:
 			a.handleOrder(o)
 		case boards := <-a.server.RollCalls:

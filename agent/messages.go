@@ -24,13 +24,15 @@ func (a *Agent) route() {
 		a.hearCertificates(m.Certificates)
 		a.fleet.agree.receive(from, m.Message)
 	})
-	peer.Serve(r, api.Consultations, func(from string, m api.Consultation) {
+	peer.Serve(r, api.PeerQueries, func(from string, m api.PeerQuery) {
 		a.hearCertificates(m.Certificates) // before the answer acknowledges them
 		a.server.Answer(from, m)
 	})
-	peer.Handle(r, recallQuestions, a.answerRecall)
-	peer.Handle(r, recallAnswers, a.hearRecall)
-	peer.Handle(r, unreachedPorts, func(from string, p []bootstrap.Port) { a.fleet.complaints.hear(time.Now(), from, p) })
+	peer.Handle(r, recallQuestions, a.answerAsWitness)
+	peer.Handle(r, recallAnswers, a.receiveWitnessAnswer)
+	peer.Handle(r, unreachedPorts, func(from string, p []bootstrap.Port) {
+		a.fleet.portReports.hear(time.Now(), from, p)
+	})
 	peer.Handle(r, admittedPorts, func(from string, p []bootstrap.Port) { a.fleet.admissions.hear(time.Now(), from, p) })
 	peer.Handle(r, rollouts.Messages, a.rollouts.Hear)
 	rotation.Route(r, func() (*rotation.Rotator, rotation.Board) { return a.fleet.rotator, a.board.forRotation() })

@@ -20,15 +20,15 @@ import (
 // TestReportsComeWithoutControlCharacters: a peer's report is printed on a terminal.
 func TestReportsComeWithoutControlCharacters(t *testing.T) {
 	hostile := "\x1b[2Jpi\u202e-2\u009b1m\n"
-	sent, err := json.Marshal(api.Consultation{Consult: "answer", Number: 1<<63 + 1,
+	sent, err := json.Marshal(api.PeerQuery{Consult: "answer", Number: 1<<63 + 1,
 		Report: &control.Report{Name: hostile, Warnings: []control.Warning{{Text: hostile}},
 			Events: []control.Event{{Number: 1<<63 + 1, Text: hostile}}}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	var m api.Consultation
+	var m api.PeerQuery
 	var r peer.Router
-	peer.Handle(&r, api.Consultations, func(_ string, got api.Consultation) { m = got })
+	peer.Handle(&r, api.PeerQueries, func(_ string, got api.PeerQuery) { m = got })
 	if err := r.Receive(discovery.Message{Payload: sent}); err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +61,7 @@ func TestMessagesKeepTheirBytes(t *testing.T) {
 	peertest.RoundTrip(t, unreachedPorts, golden["unreached"]...)
 	peertest.RoundTrip(t, admittedPorts, golden["admitted"]...)
 	peertest.RoundTrip(t, rollouts.Messages, golden["rollout"]...)
-	peertest.RoundTrip(t, api.Consultations, golden["consult"]...)
+	peertest.RoundTrip(t, api.PeerQueries, golden["consult"]...)
 	peertest.RoundTrip(t, newsOf(lostwrites.Record), golden["ledger"]...)
 	peertest.RoundTrip(t, newsOf(backupsRecord), golden["backups"]...)
 	peertest.RoundTrip(t, newsOf(departuresRecord), golden["departures"]...)

@@ -51,7 +51,7 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 		a.ledger.Add(o.Disk.History.Ledger())
 	}
 	o.Ledger = a.ledger.Read()
-	o.Space, o.Chores = a.etcd.Space(), a.janitor.chores
+	o.Space, o.Chores = a.etcd.Space(), a.maintenance.progress
 	o.Restart, o.Turn = a.restartWish(), a.restart.lock
 	if a.fleet == nil {
 		return o
@@ -81,7 +81,7 @@ func (f *fleet) observe(o *bootstrap.Observation, b *board, child *supervisor.Et
 		o.Failed = f.agree.failure
 	}
 	o.Secret, o.Blocked = f.secretFacts(child), slices.Clone(f.ports.Blocked())
-	o.Unreached, o.Admitted = f.complaints.standing(o.Now), f.admissions.standing(o.Now)
+	o.Unreached, o.Admitted = f.portReports.active(o.Now), f.admissions.active(o.Now)
 	if f.peers.gossip != nil {
 		f.peers.observe(o, f.profile, f.rotator.Gossip())
 		o.Link = f.peers.link(b.state)

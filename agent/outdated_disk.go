@@ -7,15 +7,15 @@ import (
 	"muster/bootstrap"
 )
 
-// recallAnswer is what a peer remembers of the members that a board started.
-type recallAnswer struct {
+// witnessAnswer is what a peer remembers of the members that a board started.
+type witnessAnswer struct {
 	Answer bootstrap.Recall `json:"answer,omitzero"`
 	Ledger bootstrap.Ledger `json:"ledger,omitzero"`
 }
 
 var (
 	recallQuestions = peer.Kind[struct{}]{Key: "recall", Value: "ask"}
-	recallAnswers   = peer.Kind[recallAnswer]{Key: "recall", Value: "answer"}
+	recallAnswers   = peer.Kind[witnessAnswer]{Key: "recall", Value: "answer"}
 )
 
 // recallRetry is how long to wait for an answer before asking a peer again.
@@ -47,8 +47,8 @@ func (w *witness) learn(o *bootstrap.Observation, b *board) {
 	}
 }
 
-// askRecall asks the peers that have not answered yet what they remember of this board.
-func (w *witness) askRecall(s bootstrap.State, f *fleet) {
+// askWitnesses asks the peers that have not answered yet what they remember of this board.
+func (w *witness) askWitnesses(s bootstrap.State, f *fleet) {
 	for _, board := range bootstrap.Unasked(s) {
 		if s.Now.Sub(w.asked[board]) < recallRetry {
 			continue
@@ -58,17 +58,17 @@ func (w *witness) askRecall(s bootstrap.State, f *fleet) {
 	}
 }
 
-func (a *Agent) answerRecall(to string, _ struct{}) {
+func (a *Agent) answerAsWitness(to string, _ struct{}) {
 	answer := bootstrap.Remember(a.witness.Bearers, a.witness.Seen, to)
 	answer.History = bootstrap.OwnHistory(a.board.disk)
 	if a.fleet != nil {
 		seen := a.fleet.monitor.Revision()
 		answer.Seen = bootstrap.Sighting{Revision: seen.Number, Cluster: seen.Cluster}
 	}
-	peer.Post(&a.router, to, recallAnswers, recallAnswer{answer, a.ledger.Read()})
+	peer.Post(&a.router, to, recallAnswers, witnessAnswer{answer, a.ledger.Read()})
 }
 
-func (a *Agent) hearRecall(from string, m recallAnswer) {
+func (a *Agent) receiveWitnessAnswer(from string, m witnessAnswer) {
 	a.ledger.Merge(m.Ledger)
 	m.Answer.Board, m.Answer.At = from, time.Now()
 	a.witness.Hear(m.Answer)

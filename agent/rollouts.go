@@ -7,8 +7,8 @@ import (
 	"muster/bootstrap"
 )
 
-// roll makes the pass's step in the fleet's rollout. It follows the decision, and is independent of it.
-func (a *Agent) roll(ctx context.Context) {
+// stepRollout advances the fleet's rollout by one step. It runs after the loop's decision, and is independent of it.
+func (a *Agent) stepRollout(ctx context.Context) {
 	var fleet rollouts.Fleet
 	if f := a.fleet; f != nil {
 		fleet = rollouts.Fleet{File: f.file, Profile: f.profile, Monitor: f.monitor, Gossips: f.peers.gossip != nil}

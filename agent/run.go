@@ -95,7 +95,7 @@ func newAgent(c Config, dir *statedir.Dir) (*Agent, error) {
 	a.server = api.NewServer(&a.router)
 	a.server.Started, a.server.Run, a.server.RecentLog = time.Now(), randomHex(4), c.RecentLog
 	a.board.wear = wear{since: a.server.Started, before: etcd.Written()}
-	a.janitor = newJanitor()
+	a.maintenance = newMaintenance()
 	a.board.readHardware()
 	if a.board.hardware.BoardID() == "" {
 		return nil, ErrNoIdentity
@@ -192,7 +192,7 @@ func (a *Agent) shutdown() error {
 	// An etcd that survives SIGKILL still holds the state directory's lock, so the next agent waits for it.
 	stopped := awaitShutdown(a.board.log, "etcd", supervisor.StopGrace+shutdownTimeout, a.etcd.Shutdown)
 	pruned := awaitShutdown(a.board.log, "pruning the archive", shutdownTimeout, a.pruner.end)
-	tidied := awaitShutdown(a.board.log, "freeing space in the database", shutdownTimeout, a.janitor.end)
+	tidied := awaitShutdown(a.board.log, "freeing space in the database", shutdownTimeout, a.maintenance.end)
 	rolled := awaitShutdown(a.board.log, "a request for the rollout lock", shutdownTimeout, a.rollouts.Close)
 	var closed error
 	if a.fleet != nil {

@@ -9,7 +9,7 @@ import (
 
 func TestEarlyCompactionsDoNotCrowdOutOtherEvents(t *testing.T) {
 	for row, want := range map[bootstrap.Row]int{bootstrap.SpaceTight: 6, bootstrap.SpaceFull: 3600} {
-		var j janitor
+		var j maintenance
 		events, began := 0, time.Now()
 		for second := range 3600 {
 			if j.isEvent(row, began.Add(time.Duration(second)*time.Second)) {

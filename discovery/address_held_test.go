@@ -218,14 +218,15 @@ func TestWatchWaitsForItsAddress(t *testing.T) {
 			{four, time.Second, "10.0.0.5"},
 			{six, time.Second,
 				"the board lost its address 10.0.0.5, and will switch to fd00::5 unless the old address returns shortly"},
-			{six, patience - 2*time.Second, ""},
+			{six, lostAddressWait - 2*time.Second, ""},
 			{six, 2 * time.Second, "fd00::5"},
 			{four, time.Second, "10.0.0.5"},
 			{four + "," + floats, time.Second, ""},
-			{floats, patience - time.Second, "the board lost its address 10.0.0.5, and will switch to 10.0.0.100 unless " +
-				"the old address returns shortly"},
+			{floats, lostAddressWait - time.Second,
+				"the board lost its address 10.0.0.5, and will switch to 10.0.0.100 unless " +
+					"the old address returns shortly"},
 			{floats + "," + four, time.Second, "10.0.0.5"},
-			{floats, patience + time.Second, "10.0.0.100"},
+			{floats, lostAddressWait + time.Second, "10.0.0.100"},
 			{floats + "," + four, time.Second, "10.0.0.5"},
 			{"eth0 10.0.0.9/24", time.Second, "10.0.0.9"},
 		} {
@@ -245,7 +246,7 @@ func TestWatchWaitsForItsAddress(t *testing.T) {
 func TestWatchKeepsClearOfOtherBoards(t *testing.T) {
 	for name, then := range map[string]func(*AddressWatch){
 		"the other one went":    func(w *AddressWatch) { w.Others(nil); time.Sleep(time.Second) },
-		"nothing more is heard": func(*AddressWatch) { time.Sleep(patience) },
+		"nothing more is heard": func(*AddressWatch) { time.Sleep(lostAddressWait) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

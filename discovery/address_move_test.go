@@ -74,7 +74,7 @@ func TestWatchMovesOnEvidence(t *testing.T) {
 		"only the better address reaches anybody": {three, "12", []scene{{view: wifi, want: radio},
 			{view: with(cable, wifi), answer: map[string]string{lan: "1"}, want: lan}}},
 		"the lease comes soon after the VPN": {three, "12", []scene{atHome,
-			{view: vpn, boot: true, lasts: patience - time.Second},
+			{view: vpn, boot: true, lasts: lostAddressWait - time.Second},
 			{view: with(cable, vpn), want: lan}}},
 		"the lease comes late, after another boot": {three, "12", []scene{atHome, inTunnel, inTunnel,
 			{view: with(cable, vpn), lasts: long, want: lan}}},

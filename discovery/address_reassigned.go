@@ -9,20 +9,20 @@ import (
 	"time"
 )
 
-// knockEvery is the timeout of one knock at a lost address, and the pause before the next.
-const knockEvery = 300 * time.Millisecond
+// addressProbeEvery is the timeout of one probe of a lost address, and the pause before the next.
+const addressProbeEvery = 300 * time.Millisecond
 
 // KnockAt lets the watch find out whether another machine has got this board's lost address, by connecting to a TCP
 // port there. Firewalls must let the port pass between boards. Nothing need listen on it.
 func (w *AddressWatch) KnockAt(port uint16) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.knock = func(at netip.Addr) bool { return answers(netip.Addr{}, netip.AddrPortFrom(at, port)) }
+	w.probeAddress = func(at netip.Addr) bool { return answers(netip.Addr{}, netip.AddrPortFrom(at, port)) }
 }
 
 // answers reports whether a machine accepts or refuses a connection. from may be zero.
 func answers(from netip.Addr, at netip.AddrPort) bool {
-	d := net.Dialer{Timeout: knockEvery}
+	d := net.Dialer{Timeout: addressProbeEvery}
 	if from.IsValid() {
 		d.LocalAddr = net.TCPAddrFromAddrPort(netip.AddrPortFrom(from, 0))
 	}

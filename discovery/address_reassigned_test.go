@@ -23,8 +23,8 @@ func TestWatchFollowsASwap(t *testing.T) {
 	}{
 		{"at the same moment", false, 0, 0, time.Second},
 		{"the other board follows later", false, 5 * time.Second, 5 * time.Second, 6 * time.Second},
-		{"a conflict, no swap", false, never, patience, patience + time.Second},
-		{"the board would answer itself", true, 0, patience, patience + time.Second},
+		{"a conflict, no swap", false, never, lostAddressWait, lostAddressWait + time.Second},
+		{"the board would answer itself", true, 0, lostAddressWait, lostAddressWait + time.Second},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -36,9 +36,9 @@ func TestWatchFollowsASwap(t *testing.T) {
 				w := newAddressWatch(Selector{}, Choice{Address: own}, func() (Network, error) { return v, nil },
 					zerolog.Nop())
 				begin := time.Now()
-				var knocks atomic.Int64
-				w.knock = func(at netip.Addr) bool {
-					knocks.Add(1)
+				var addressProbes atomic.Int64
+				w.probeAddress = func(at netip.Addr) bool {
+					addressProbes.Add(1)
 					return at == own && time.Since(begin) >= test.reassigned
 				}
 				w.Others([]netip.Addr{other})
@@ -50,9 +50,9 @@ func TestWatchFollowsASwap(t *testing.T) {
 				if took := time.Since(begin); took < test.least || took > test.most {
 					t.Errorf("moved after %v, want %v to %v", took, test.least, test.most)
 				}
-				before := knocks.Load()
+				before := addressProbes.Load()
 				time.Sleep(time.Minute)
-				if more := knocks.Load() - before; more > 0 {
+				if more := addressProbes.Load() - before; more > 0 {
 					t.Errorf("%d knocks after the move", more)
 				}
 			})
@@ -78,14 +78,14 @@ func TestWatchWaitsForAnAddressThatItHasSeenOnce(t *testing.T) {
 					t.Fatalf("began at %v", w.current.Address)
 				}
 				w.Others(test.others)
-				time.Sleep(patience + time.Second)
+				time.Sleep(lostAddressWait + time.Second)
 				v = board(t, "eth0 10.0.0.9/24", "default eth0 1")
 				if w.look(); w.current.Address != own {
 					t.Errorf("moved to %v at once", w.current.Address)
 				}
-				time.Sleep(patience)
+				time.Sleep(lostAddressWait)
 				if w.look(); w.current.Address != other {
-					t.Errorf("still at %v after %v", w.current.Address, patience)
+					t.Errorf("still at %v after %v", w.current.Address, lostAddressWait)
 				}
 			})
 		})

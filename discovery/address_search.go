@@ -68,7 +68,7 @@ func (o options) preferFleetsNetwork(v Network, found netip.Addr, others []netip
 	if slices.ContainsFunc(o.ranked, func(c candidate) bool { return c.metric != math.MaxInt && hasFleet(c) }) {
 		return o.ranked
 	}
-	unrouted := slices.DeleteFunc(v.lasting(), func(c candidate) bool {
+	unrouted := slices.DeleteFunc(v.stableAddresses(), func(c candidate) bool {
 		return slices.Contains(others, c.ip) || slices.Contains(o.beside, c.ip) // the latter may float between boards
 	})
 	// The other boards often use the head board as their router, and so reach its Wi-Fi address too. That is no reason to
@@ -85,15 +85,15 @@ func (o options) preferFleetsNetwork(v Network, found netip.Addr, others []netip
 	return o.ranked
 }
 
-// lasting returns the addresses that stay with this board, whether or not a default route uses them.
-func (v Network) lasting() []candidate {
+// stableAddresses returns the addresses that stay with this board, whether or not a default route uses them.
+func (v Network) stableAddresses() []candidate {
 	return slices.DeleteFunc(Selector{}.candidates(v, v.Addresses()), func(c candidate) bool { return c.grade != Ordinary })
 }
 
 // elsewhere returns the lasting addresses on networks to which the interface of present is not connected.
 func (v Network) elsewhere(present netip.Addr) []candidate {
 	link, there := v.linkOf(present)
-	return slices.DeleteFunc(v.lasting(), func(c candidate) bool {
+	return slices.DeleteFunc(v.stableAddresses(), func(c candidate) bool {
 		return there && slices.ContainsFunc(v.on(link), c.Prefix.Contains)
 	})
 }

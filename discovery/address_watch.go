@@ -17,16 +17,16 @@ const (
 	// quietTime is how long the kernel must be silent before a change is believed:
 	// an address that moves is first gone and then there.
 	quietTime = 300 * time.Millisecond
-	// maxUnrest ends the wait for silence on a machine that is never silent.
-	maxUnrest = 2 * time.Second
-	rereadGap = 30 * time.Second
+	// maxSettleTime limits the wait for network changes to stop, which on some machines they never do.
+	maxSettleTime = 2 * time.Second
+	rereadGap     = 30 * time.Second
 	// firstRetry is the pause before the fleet is asked again about an address; it doubles up to rereadGap. A switch
 	// may pass nothing for half a minute after a cable is plugged in.
 	firstRetry = time.Second
-	// patience is how long a board waits for an address that is gone before a doubtful one takes its place. A DHCP
-	// client that takes an address away and puts it back needs some seconds, and a router's advertisement or a VPN
+	// lostAddressWait is how long a board waits for an address that is gone before a doubtful one takes its place. A
+	// DHCP client that takes an address away and puts it back needs some seconds, and a router's advertisement or a VPN
 	// may come before a lease.
-	patience = 15 * time.Second
+	lostAddressWait = 15 * time.Second
 )
 
 // AddressNews is what an AddressWatch has to tell: the address to advertise, or why there is
@@ -66,10 +66,10 @@ type AddressWatch struct {
 	retry    time.Duration // the last pause between two questions to the fleet
 	wake     chan struct{}
 
-	mu     sync.Mutex
-	others []netip.Addr
-	nearby []netip.Addr          // IPv4 addresses in the fleet's beacons
-	knock  func(netip.Addr) bool // whether a machine answers at an address; nil: that is never asked
+	mu           sync.Mutex
+	others       []netip.Addr
+	nearby       []netip.Addr          // IPv4 addresses in the fleet's beacons
+	probeAddress func(netip.Addr) bool // whether a machine answers at an address; nil: that is never asked
 }
 
 func newAddressWatch(s Selector, held Choice, read func() (Network, error), log zerolog.Logger) *AddressWatch {
@@ -158,7 +158,7 @@ func (w *AddressWatch) run(ctx context.Context) {
 
 // settle returns when there was no event for quietTime.
 func settle(ctx context.Context, events <-chan struct{}) {
-	limit := time.After(maxUnrest)
+	limit := time.After(maxSettleTime)
 	for {
 		select {
 		case <-ctx.Done():
@@ -180,11 +180,11 @@ func (w *AddressWatch) look() time.Duration {
 	}
 	v, err := w.read()
 	if err != nil {
-		w.complain(err)
+		w.logProblem(err)
 		return rereadGap
 	}
 	w.mu.Lock()
-	others, knock := w.others, w.knock
+	others, probeAddress := w.others, w.probeAddress
 	w.mu.Unlock()
 	living := others
 	link, there := v.linkOf(w.current.Address)
@@ -194,19 +194,19 @@ func (w *AddressWatch) look() time.Duration {
 	case w.goneAt.IsZero():
 		w.goneAt = time.Now()
 	}
-	if left := patience - time.Since(w.goneAt); !there && w.current.Address.IsValid() && len(others) > 0 {
+	if left := lostAddressWait - time.Since(w.goneAt); !there && w.current.Address.IsValid() && len(others) > 0 {
 		// A board without its address hears nothing of the others: two that swap theirs would wait for each other.
 		switch {
 		case left <= 0:
 			others, living = nil, nil
-		case knock == nil || !v.mayHaveSwapped(w.current.Address, others):
+		case probeAddress == nil || !v.mayHaveSwapped(w.current.Address, others):
 			again = left
-		case knock(w.current.Address):
+		case probeAddress(w.current.Address):
 			w.log.Info().Stringer("last", w.current.Address).Msg("another machine is using this board's previous " +
 				"address, so this board stops waiting to get it back and chooses a new one automatically")
 			others = nil
 		default:
-			again = min(left, knockEvery)
+			again = min(left, addressProbeEvery)
 		}
 	}
 	ranked, none := w.selector.rank(v, w.current, others)
@@ -221,7 +221,7 @@ func (w *AddressWatch) look() time.Duration {
 	if !there && w.lostAt.IsZero() {
 		w.lostAt = time.Now()
 	}
-	left := patience - time.Since(w.lostAt)
+	left := lostAddressWait - time.Since(w.lostAt)
 	o.waited = left <= 0
 	next := o.choose()
 	if next.unsettled {
@@ -292,7 +292,7 @@ func (w *AddressWatch) take(v Network, next verdict, o options) time.Duration {
 	met := slices.ContainsFunc(o.living, func(a netip.Addr) bool { return a.Is4() == next.ip.Is4() })
 	if _, back := v.linkOf(next.lost.Address); next.lost.Alone && !back && !met && w.fleet.Boards > 1 {
 		// Boards that have all moved need some seconds to meet.
-		if left := patience - time.Since(w.missedAt); left > 0 {
+		if left := lostAddressWait - time.Since(w.missedAt); left > 0 {
 			again = left
 		} else {
 			news.Astray = v.whyLost(next.lost, next.candidate)
@@ -307,12 +307,12 @@ func (w *AddressWatch) take(v Network, next verdict, o options) time.Duration {
 
 // lack tells why there is no address.
 func (w *AddressWatch) lack(none *NoAddressError) {
-	w.complain(none)
+	w.logProblem(none)
 	w.tell(AddressNews{Choice: w.current, None: none})
 }
 
-// complain logs a trouble when it begins.
-func (w *AddressWatch) complain(err error) {
+// logProblem logs a problem when it first appears.
+func (w *AddressWatch) logProblem(err error) {
 	if w.trouble == err.Error() {
 		return
 	}

@@ -103,9 +103,9 @@ func (v *view) at(board string) (netip.AddrPort, bool) {
 	return netip.AddrPortFrom(all[i].Address, uint16(all[i].Port)), true
 }
 
-// census says how many boards live, this one included, and at which addresses the
+// countBoards says how many boards live, this one included, and at which addresses the
 // others live and were last seen alive.
-func (v *view) census() (boards int, alive, absent []netip.AddrPort) {
+func (v *view) countBoards() (boards int, alive, absent []netip.AddrPort) {
 	boards = 1
 	for _, p := range v.read() {
 		at := netip.AddrPortFrom(p.Address, uint16(p.Port))

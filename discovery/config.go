@@ -128,7 +128,7 @@ func (g *Gossip) memberlistConfig(self netip.AddrPort, t *transport) *memberlist
 func (g *Gossip) joinerConfig(self netip.AddrPort) joinerConfig {
 	return joinerConfig{
 		self: self, seeds: g.config.Seeds, expected: g.config.Expected, log: g.config.Log,
-		known: g.known.addresses, census: g.view.census,
+		known: g.known.addresses, countBoards: g.view.countBoards,
 		pending: func() []netip.AddrPort { return g.liveness.pending() },
 		spent:   func() bool { return !g.liveness.budget.mayJoin() },
 		lookup: func(ctx context.Context, host string) ([]netip.Addr, error) {

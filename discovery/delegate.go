@@ -62,7 +62,7 @@ func (d delegate) NotifyUpdate(n *memberlist.Node) { d.g.seen(n) }
 
 func (d delegate) NotifyLeave(n *memberlist.Node) {
 	d.g.rtts.forget(n.Name)
-	d.g.liveness.bury(n.Name)
+	d.g.liveness.markDead(n.Name)
 }
 
 func (d delegate) NotifyConflict(existing, other *memberlist.Node) {

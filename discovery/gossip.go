@@ -96,7 +96,7 @@ func Start(ctx context.Context, c Config) (*Gossip, error) {
 	g.beacons.found = g.joiner.offer
 	g.beacons.changed, g.beacons.backlog = g.signal, g.view.backlog
 	g.beacons.living = func() int {
-		boards, _, _ := g.view.census()
+		boards, _, _ := g.view.countBoards()
 		return boards
 	}
 

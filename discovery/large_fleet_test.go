@@ -101,7 +101,8 @@ func TestManyCandidatesAreJoinedOneAfterTheOther(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var joins atomic.Int32
 			w := &joinWorld{}
-			j := newJoiner(joinerConfig{census: w.census, pending: w.waiting, known: w.waiting, join: slowly(&joins)})
+			j := newJoiner(joinerConfig{countBoards: w.countBoards, pending: w.waiting, known: w.waiting,
+				join: slowly(&joins)})
 			var all []netip.AddrPort
 			for i := range maxJoins {
 				all = append(all, netip.AddrPortFrom(manyAddress(i), testPort))
@@ -125,7 +126,8 @@ func TestSeedsNeitherWaitNorDelayOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var joins atomic.Int32
 		w := &joinWorld{}
-		j := newJoiner(joinerConfig{census: w.census, pending: w.waiting, known: w.waiting, join: slowly(&joins)})
+		j := newJoiner(joinerConfig{countBoards: w.countBoards, pending: w.waiting, known: w.waiting,
+			join: slowly(&joins)})
 		for i := range 2 * eagerJoins {
 			j.seeds = append(j.seeds, Seed{manyAddress(i).String(), testPort})
 		}
@@ -173,7 +175,7 @@ func TestACrowdsBoardSlowsItsJoinsOnlyOnceItHasReachedAnother(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var joins atomic.Int32
 			w := &joinWorld{}
-			j := newJoiner(joinerConfig{expected: gossipCrowd + 1, census: w.census, pending: w.waiting,
+			j := newJoiner(joinerConfig{expected: gossipCrowd + 1, countBoards: w.countBoards, pending: w.waiting,
 				known: addresses(gossipCrowd), join: slowly(&joins), reached: func() bool { return reached }})
 			j.round(t.Context(), 0)
 			if time.Sleep(2*time.Second - time.Millisecond); int(joins.Load()) != want {
@@ -189,7 +191,7 @@ func TestDeadAddressesLeaveRoomForNamesAndBeacons(t *testing.T) {
 	named, offered := at("10.0.0.2:7946"), at("10.0.0.3:7946")
 	synctest.Test(t, func(t *testing.T) {
 		w := &joinWorld{tried: map[netip.AddrPort][]time.Duration{}}
-		j := newJoiner(joinerConfig{seeds: []Seed{{"seed", 7946}}, census: w.census, pending: w.waiting,
+		j := newJoiner(joinerConfig{seeds: []Seed{{"seed", 7946}}, countBoards: w.countBoards, pending: w.waiting,
 			known: addresses(2 * maxJoins),
 			lookup: func(context.Context, string) ([]netip.Addr, error) {
 				time.Sleep(time.Millisecond)

@@ -22,7 +22,7 @@ func TestLargestFleetRemembersItsDead(t *testing.T) {
 		last = n.Name
 	}
 	v.gone(last)
-	if boards, _, absent := v.census(); boards != largestFleet-1 || len(absent) != 1 {
+	if boards, _, absent := v.countBoards(); boards != largestFleet-1 || len(absent) != 1 {
 		t.Errorf("%d boards live, and %d are missed", boards, len(absent))
 	}
 }

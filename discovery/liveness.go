@@ -12,7 +12,8 @@ import (
 )
 
 // liveness finds out which boards live, where memberlist's own datagrams do not tell for certain. It asks boards that
-// are shown, and those that are about to be buried. It tells those that are suspected, and answers when it is asked.
+// are shown, and those that are about to be declared dead. It tells those that are suspected, and answers when it is
+// asked.
 type liveness struct {
 	board      string // this one
 	self       netip.AddrPort

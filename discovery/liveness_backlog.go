@@ -19,7 +19,7 @@ func (g *Gossip) Backlog() bool { return g.view.backlog() >= maxAsking }
 
 // pace says how a node is asked, and how long its answer may take. crowded: all places for questions are taken.
 func (l *liveness) pace(n unproven, crowded bool) (way byte, wait time.Duration) {
-	patience := l.patience()
+	patience := l.timeoutFactor()
 	if strings.HasPrefix(n.name, l.board+"@") {
 		// A possible twin gets no brakes: this board starts its member once it has seen none for two seconds
 		// (discoveryWait in bootstrap/periods.go).
@@ -34,8 +34,8 @@ func (l *liveness) pace(n unproven, crowded bool) (way byte, wait time.Duration)
 	return byStream, patience * proofAgain
 }
 
-// patience is the factor on the wait for an answer. It is 1 in a small fleet.
-func (l *liveness) patience() time.Duration {
+// timeoutFactor is the factor on the wait for an answer. It is 1 in a small fleet.
+func (l *liveness) timeoutFactor() time.Duration {
 	return max(l.slower, time.Duration(min(1+l.view.backlog()/maxAsking, mostPatience)))
 }
 

@@ -25,7 +25,7 @@ func TestBacklogSlowsQuestionsJoinsAndBeacons(t *testing.T) {
 		g := withBacklog(t, backlog)
 		eventually(t, time.Minute, "each was asked", func() bool { return len(g.liveness.unasked()) == 0 })
 		got := want
-		got.patience, got.notJoined, got.crowd = int(g.liveness.patience()), len(g.joiner.met()), g.beacons.crowd()
+		got.patience, got.notJoined, got.crowd = int(g.liveness.timeoutFactor()), len(g.joiner.met()), g.beacons.crowd()
 		if got != want {
 			t.Errorf("with a backlog of %d: %+v, want %+v", backlog, got, want)
 		}

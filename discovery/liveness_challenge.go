@@ -116,7 +116,7 @@ func (l *liveness) ask(ctx context.Context, n unproven, crowded bool) {
 	})
 	defer free()
 	defer time.AfterFunc(l.slower*proofFirst, free).Stop() // a stream to a dead board takes longer even to fail
-	forget, err := l.pose(n.name, n.at, way)
+	forget, err := l.sendChallenge(n.name, n.at, way)
 	defer forget()
 	if err != nil {
 		l.bridge.log.Trace().Err(err).Str("node", n.name).Msg("could not send a liveness probe to a board, which may " +
@@ -140,8 +140,8 @@ func (l *liveness) pingOlder(n unproven) {
 	}
 }
 
-// pose sends a fresh question to a node. Its answer counts until forget is called.
-func (l *liveness) pose(name string, at netip.AddrPort, way byte) (forget func(), err error) {
+// sendChallenge sends a fresh question to a node. Its answer counts until forget is called.
+func (l *liveness) sendChallenge(name string, at netip.AddrPort, way byte) (forget func(), err error) {
 	var question nonce
 	rand.Read(question[:])
 	l.mu.Lock()

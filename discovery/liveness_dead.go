@@ -19,9 +19,9 @@ const (
 	crowdConfirm = 6 * time.Second
 )
 
-// bury handles a node that memberlist has declared dead, or that has left.
-func (l *liveness) bury(name string) {
-	if l.view.bury(name) {
+// markDead handles a node that memberlist has declared dead, or that has left.
+func (l *liveness) markDead(name string) {
+	if l.view.markDead(name) {
 		l.background.start(func(ctx context.Context) { l.confirmDead(ctx, name) })
 	} else if l.view.gone(name) {
 		l.news()
@@ -47,7 +47,7 @@ func (l *liveness) confirmDead(ctx context.Context, name string) {
 			return
 		}
 	}
-	if ctx.Err() == nil && l.view.buried(name) && l.view.gone(name) {
+	if ctx.Err() == nil && l.view.markedDead(name) && l.view.gone(name) {
 		l.news()
 	}
 }
@@ -55,11 +55,11 @@ func (l *liveness) confirmDead(ctx context.Context, name string) {
 // answers challenges a node over TCP and waits up to proofAgain. It also returns false if the node says that it is
 // leaving.
 func (l *liveness) answers(ctx context.Context, name string, at netip.AddrPort) bool {
-	forget, err := l.pose(name, at, byStream)
+	forget, err := l.sendChallenge(name, at, byStream)
 	defer forget()
 	if err != nil {
 		return false
 	}
 	l.await(ctx, name, proofAgain)
-	return l.view.buried(name) && !l.view.waits(name)
+	return l.view.markedDead(name) && !l.view.waits(name)
 }

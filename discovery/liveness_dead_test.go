@@ -36,8 +36,8 @@ func TestWhoLeavesSaysSo(t *testing.T) {
 	b.background.end() // as Close does first
 	name := nodeName(boardID(2), b.config.self())
 	// The question of confirmDead without its timeout, so that only the answer can end the wait.
-	a.view.bury(name)
-	forget, err := a.liveness.pose(name, b.config.self(), byStream)
+	a.view.markDead(name)
+	forget, err := a.liveness.sendChallenge(name, b.config.self(), byStream)
 	defer forget()
 	if err != nil {
 		t.Fatal(err)

@@ -78,7 +78,7 @@ func TestManyBoards(t *testing.T) {
 			stalled := manyAddress(rand.IntN(count))
 			nft(t, fmt.Sprintf("add element ip lossy stalled { %s timeout 2s }", stalled))
 		}
-		if n := buried(all, whole); n > 0 {
+		if n := markedDead(all, whole); n > 0 {
 			t.Errorf("in %v living boards were taken for dead %d times", span, n)
 		}
 	})
@@ -122,8 +122,8 @@ func missing(all []*Gossip) (n int) {
 	return n
 }
 
-// buried counts the boards that others take for dead, or have taken for dead since a time at which all were seen.
-func buried(all []*Gossip, since time.Time) (n int) {
+// markedDead counts the boards that others take for dead, or have taken for dead since a time at which all were seen.
+func markedDead(all []*Gossip, since time.Time) (n int) {
 	for _, g := range all {
 		for _, p := range g.Peers() {
 			if p.Alive && p.Since.After(since) {

@@ -64,17 +64,17 @@ const (
 )
 
 type joinerConfig struct {
-	self     netip.AddrPort
-	seeds    []Seed
-	expected int
-	log      zerolog.Logger
-	known    func() []netip.AddrPort
-	census   func() (boards int, alive, absent []netip.AddrPort)
-	pending  func() []netip.AddrPort // boards that gossip shows, and whose answer is worth waiting for
-	lookup   func(ctx context.Context, host string) ([]netip.Addr, error)
-	join     func(netip.AddrPort) error
-	spent    func() bool // the budget has no join left; may be nil
-	reached  func() bool // a connection to another board has been made; may be nil up to gossipCrowd
+	self        netip.AddrPort
+	seeds       []Seed
+	expected    int
+	log         zerolog.Logger
+	known       func() []netip.AddrPort
+	countBoards func() (boards int, alive, absent []netip.AddrPort)
+	pending     func() []netip.AddrPort // boards that gossip shows, and whose answer is worth waiting for
+	lookup      func(ctx context.Context, host string) ([]netip.Addr, error)
+	join        func(netip.AddrPort) error
+	spent       func() bool // the budget has no join left; may be nil
+	reached     func() bool // a connection to another board has been made; may be nil up to gossipCrowd
 }
 
 // joiner contacts seeds, known peers and boards seen by beacon until the fleet is complete.
@@ -135,7 +135,7 @@ func (j *joiner) withdraw(at netip.AddrPort) {
 // The second half matters for fleets larger than expected: two halves of a cut
 // network may be complete each and still have to find each other again.
 func (j *joiner) whole() bool {
-	boards, _, absent := j.census()
+	boards, _, absent := j.countBoards()
 	return boards >= j.expected && len(absent) == 0
 }
 
@@ -179,7 +179,7 @@ func (j *joiner) run(ctx context.Context) {
 // hasTurn counts a slow round, and reports whether this board makes an attempt in it. The boards of a large fleet take
 // turns: each attempt at a dead address is a broadcast, and what one board finds, gossip tells all.
 func (j *joiner) hasTurn() bool {
-	boards, _, _ := j.census()
+	boards, _, _ := j.countBoards()
 	j.slowRounds++
 	return j.slowRounds%min(max(boards/slowJoiners, 1), rarestTurn) == 0
 }
@@ -192,7 +192,7 @@ func jitter(d time.Duration) time.Duration {
 // round starts a join with every candidate that is not a living member already.
 // It waits for none, so that a dead one holds up nobody.
 func (j *joiner) round(ctx context.Context, attempt int) {
-	_, alive, absent := j.census()
+	_, alive, absent := j.countBoards()
 	pending := j.pending()
 	met := slices.Concat(alive, pending)
 	for _, s := range j.seeds {
@@ -299,7 +299,7 @@ func (j *joiner) mayJoin() bool { return j.spent == nil || !j.spent() }
 
 // met gives the addresses that need no join.
 func (j *joiner) met() []netip.AddrPort {
-	_, alive, _ := j.census()
+	_, alive, _ := j.countBoards()
 	return slices.Concat(alive, j.pending())
 }
 

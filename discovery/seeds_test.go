@@ -27,7 +27,7 @@ type joinWorld struct {
 	begun   time.Time
 }
 
-func (w *joinWorld) census() (int, []netip.AddrPort, []netip.AddrPort) {
+func (w *joinWorld) countBoards() (int, []netip.AddrPort, []netip.AddrPort) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return 1 + len(w.alive), slices.Clone(w.alive), slices.Clone(w.absent)
@@ -81,7 +81,7 @@ func inWorld(t *testing.T, expected int, seeds []Seed, w *joinWorld, body func(j
 		w.tried, w.begun = make(map[netip.AddrPort][]time.Duration), time.Now()
 		j := newJoiner(joinerConfig{
 			self: at("10.0.0.1:7946"), seeds: seeds, expected: expected, log: zerolog.Nop(),
-			known: func() []netip.AddrPort { return nil }, census: w.census, pending: w.waiting, lookup: w.lookup,
+			known: func() []netip.AddrPort { return nil }, countBoards: w.countBoards, pending: w.waiting, lookup: w.lookup,
 			join: func(a netip.AddrPort) error { err := w.join(a); return err },
 		})
 		ctx, cancel := context.WithCancel(t.Context())
@@ -170,7 +170,7 @@ func TestJoinerLooksNamesUpAgain(t *testing.T) {
 			netip.MustParseAddr("::ffff:10.0.0.5")}
 		w.mu.Unlock()
 		time.Sleep(10 * time.Second)
-		if boards, _, _ := w.census(); boards != 2 {
+		if boards, _, _ := w.countBoards(); boards != 2 {
 			t.Error("the board behind the name was not found")
 		}
 		if len(w.attempts(at("10.0.0.4:7000"))) == 0 {

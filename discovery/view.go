@@ -230,9 +230,9 @@ func (v *view) keep(name string, badge Badge, address netip.Addr, port int) bool
 	return !known || old != p
 }
 
-// bury notes that memberlist takes a node for dead. It reports whether the node is to be asked first: it lives as far
-// as is known here, and its version answers.
-func (v *view) bury(name string) bool {
+// markDead notes that memberlist takes a node for dead. It reports whether the node is to be asked first: it lives as
+// far as is known here, and its version answers.
+func (v *view) markDead(name string) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if p := v.entries[name]; !p.Alive || !v.proves[p.Board] {
@@ -242,13 +242,13 @@ func (v *view) bury(name string) bool {
 	return true
 }
 
-func (v *view) buried(name string) bool {
+func (v *view) markedDead(name string) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	return v.graves[name]
 }
 
-// asks opens the last question to a buried node. It is false if memberlist has seen that one again.
+// asks opens the last question to a node that is marked dead. It is false if memberlist has seen that one again.
 func (v *view) asks(name string) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()

@@ -48,12 +48,12 @@ func (e Entry) number() *big.Int {
 func (e Entry) sound() bool {
 	odd := func(r rune) bool { return !unicode.IsPrint(r) }
 	return e.number() != nil && control.CheckApplication(e.Name) == nil && len(e.Board) <= 64 &&
-		!strings.ContainsFunc(e.Board, odd) && drawn(e.Password) && len(e.Authority) <= authorityDigits
+		!strings.ContainsFunc(e.Board, odd) && isSafePassword(e.Password) && len(e.Authority) <= authorityDigits
 }
 
-// drawn reports whether a password has only the characters of rand.Text, or none. Shells read it, and it
-// may come from another board.
-func drawn(password string) bool {
+// isSafePassword reports whether a password is empty or has only the characters of rand.Text. That matters because the
+// password may come from another board, and shells read it.
+func isSafePassword(password string) bool {
 	return len(password) <= 64 && !strings.ContainsFunc(password,
 		func(r rune) bool { return (r < 'A' || r > 'Z') && (r < '2' || r > '7') })
 }
@@ -79,10 +79,10 @@ func (r Register) Merge(other Register) Register {
 // endedFor is how long a certificate has ended before it leaves the register.
 const endedFor = 24 * time.Hour
 
-// lasting is the register without what has ended. A board whose clock is ahead may forget a revocation too early, but
-// by that clock it does not take the certificate any more either.
-// One entry stays for each password, which outlasts its certificates until it is revoked, and is never given again.
-func (r Register) lasting(now time.Time) Register {
+// unexpired returns the register without its expired entries. A board whose clock is ahead may drop a revocation too
+// early, but by that clock it also rejects the certificate as expired. One entry stays for each password, because a
+// password outlasts its certificates until it is revoked, and must never be issued again.
+func (r Register) unexpired(now time.Time) Register {
 	kept := map[Entry]bool{}
 	return slices.DeleteFunc(slices.Clone(r), func(e Entry) bool {
 		if p := (Entry{Password: e.Password, Revoked: e.Revoked}); p.Password != "" && !kept[p] {

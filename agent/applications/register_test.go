@@ -45,7 +45,7 @@ func TestEndedCertificatesLeaveTheRegister(t *testing.T) {
 		return Entry{Serial: serial(n), Name: "web", Until: now.Add(-ago).Unix(), Revoked: true}
 	}
 	ended, justEnded, endless := until(1, 25*time.Hour), until(2, 23*time.Hour), Entry{Serial: serial(3), Name: "web"}
-	got := Register{ended, justEnded, endless}.lasting(now)
+	got := Register{ended, justEnded, endless}.unexpired(now)
 	if !slices.Equal(got, Register{justEnded, endless}) {
 		t.Errorf("%+v", got)
 	}
@@ -100,7 +100,8 @@ func TestBoardsAgreeOnAPasswordWithoutTalking(t *testing.T) {
 	used := []string{first.Password("web"), newBoard(t, "other").Password("patroni")}
 	for round := range 3 {
 		password := first.Password("patroni")
-		if other := second.Password("patroni"); other != password || slices.Contains(used, password) || !drawn(password) {
+		if other := second.Password("patroni"); other != password || slices.Contains(used, password) ||
+			!isSafePassword(password) {
 			t.Fatalf("after %d revocations the boards give %q and %q; used before: %q", round, password, other, used)
 		}
 		used = append(used, password)

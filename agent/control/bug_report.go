@@ -18,21 +18,21 @@ type Dossier struct {
 	Log      []json.RawMessage `json:"log"` // the recent lines of agent and etcd, the oldest first
 }
 
-// Collector is an Agent that can fetch the dossier of any living board.
+// Collector is an Agent that can fetch the bug report of any living board.
 type Collector interface {
 	Dossier(ctx context.Context, board string) (Dossier, error)
 }
 
-const dossierPath = "/v1/dossier"
+const bugReportPath = "/v1/dossier"
 
-func handleDossier(mux *http.ServeMux, c Collector) {
-	mux.HandleFunc("GET "+dossierPath, func(w http.ResponseWriter, r *http.Request) {
+func handleBugReport(mux *http.ServeMux, c Collector) {
+	mux.HandleFunc("GET "+bugReportPath, func(w http.ResponseWriter, r *http.Request) {
 		d, err := c.Dossier(r.Context(), r.URL.Query().Get("board"))
 		reply(w, d, err)
 	})
 }
 
-// Dossier fetches the dossier of the board with that ID through this one. It takes up to ten seconds.
+// Dossier fetches the bug report of the board with that ID through this one. It takes up to ten seconds.
 func (c *Client) Dossier(ctx context.Context, board string) (Dossier, error) {
-	return call[Dossier](ctx, c, http.MethodGet, dossierPath+"?board="+url.QueryEscape(board), nil)
+	return call[Dossier](ctx, c, http.MethodGet, bugReportPath+"?board="+url.QueryEscape(board), nil)
 }

@@ -213,7 +213,7 @@ func (c *Client) get(ctx context.Context, path string, into any) error {
 // and wraps ErrRefused if it is a refusal.
 func call[T any](ctx context.Context, c *Client, method, path string, body io.Reader) (said T, err error) {
 	var none T
-	resp, err := c.patient().do(ctx, method, path, body)
+	resp, err := c.withoutTimeout().do(ctx, method, path, body)
 	if err != nil {
 		return none, err
 	}

@@ -84,7 +84,7 @@ func (c *Client) Delete(ctx context.Context, order Deleting, progress func(Delet
 	if err != nil {
 		return last, fmt.Errorf("internal error: cannot encode the delete request to the agent: %w", err)
 	}
-	resp, err := c.patient().do(ctx, http.MethodPost, deletePath, bytes.NewReader(body))
+	resp, err := c.withoutTimeout().do(ctx, http.MethodPost, deletePath, bytes.NewReader(body))
 	if err != nil {
 		return last, err
 	}

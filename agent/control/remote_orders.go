@@ -37,7 +37,7 @@ func remoteRoutes() []remoteRoute {
 	return []remoteRoute{
 		{pattern: "GET " + statePath},
 		{pattern: "GET " + accessPath},
-		{pattern: "GET " + dossierPath},
+		{pattern: "GET " + bugReportPath},
 		{pattern: "GET " + profilePath},
 		{pattern: "GET " + editionsPath},
 		{pattern: "POST " + editionsPath, verb: "settings"},

@@ -100,7 +100,7 @@ func (s *RemoteServer) Visit(c net.Conn, trust func()) {
 		trust()
 		from, _ := netip.ParseAddrPort(c.RemoteAddr().String())
 		v := &visit{Conn: secure, wire: tcp, Caller: Caller{Address: from.Addr().Unmap(), Secret: own.Secret}}
-		_ = s.http.Serve(&single{conn: v, at: c.LocalAddr()}) // returns at once, and the request goes on
+		_ = s.http.Serve(&singleConnListener{conn: v, at: c.LocalAddr()}) // returns at once, and the request goes on
 	}()
 }
 
@@ -159,18 +159,18 @@ func mutualTLS(authority *profiles.Authority, own profiles.Request, key crypto.S
 		ClientCAs: trusted, ClientAuth: tls.RequireAndVerifyClientCert, SessionTicketsDisabled: true}, nil
 }
 
-// single is a listener of one connection.
-type single struct {
+// singleConnListener is a listener that returns one existing connection.
+type singleConnListener struct {
 	conn net.Conn
 	at   net.Addr
 }
 
-func (l *single) Accept() (c net.Conn, err error) {
+func (l *singleConnListener) Accept() (c net.Conn, err error) {
 	if c, l.conn = l.conn, nil; c == nil {
 		return nil, net.ErrClosed
 	}
 	return c, nil
 }
 
-func (l *single) Close() error   { return nil }
-func (l *single) Addr() net.Addr { return l.at }
+func (l *singleConnListener) Close() error   { return nil }
+func (l *singleConnListener) Addr() net.Addr { return l.at }

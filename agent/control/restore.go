@@ -232,7 +232,7 @@ func (c *Client) Salvage(ctx context.Context, what Outside, packed io.Reader, te
 // differences sends a request, and reads what tellDifferences answers.
 func (c *Client) differences(ctx context.Context, path string, body io.Reader, tell func(Difference)) (Restored,
 	error) {
-	resp, err := c.patient().do(ctx, http.MethodPost, path, body)
+	resp, err := c.withoutTimeout().do(ctx, http.MethodPost, path, body)
 	if err != nil {
 		return Restored{}, err
 	}

@@ -109,7 +109,7 @@ func Handler(a Agent) *http.ServeMux {
 		handleDismiss(mux, d)
 	}
 	if c, ok := a.(Collector); ok {
-		handleDossier(mux, c)
+		handleBugReport(mux, c)
 	}
 	if r, ok := a.(Rekeyer); ok {
 		handleNextSecret(mux, r)

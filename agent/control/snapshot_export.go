@@ -44,7 +44,7 @@ func handleExport(mux *http.ServeMux, e Exporter) {
 
 // ReadSnapshot writes a snapshot of this board as etcd's own file.
 func (c *Client) ReadSnapshot(ctx context.Context, name string, to io.Writer) error {
-	resp, err := c.patient().do(ctx, http.MethodGet, snapshotsPath+"/"+url.PathEscape(name)+"/file", nil)
+	resp, err := c.withoutTimeout().do(ctx, http.MethodGet, snapshotsPath+"/"+url.PathEscape(name)+"/file", nil)
 	if err != nil {
 		return err
 	}

@@ -176,7 +176,7 @@ func (c *Client) HoldForRecovery(ctx context.Context, file io.Reader) (Snapshot,
 }
 
 func (c *Client) hold(ctx context.Context, query string, file io.Reader) (s Snapshot, err error) {
-	resp, err := c.patient().do(ctx, http.MethodPut, snapshotsPath+query, file)
+	resp, err := c.withoutTimeout().do(ctx, http.MethodPut, snapshotsPath+query, file)
 	if err != nil {
 		return s, err
 	}
@@ -213,8 +213,8 @@ func (c *Client) DiscardUpload(ctx context.Context, name string) error {
 	return err
 }
 
-// patient is a client that waits as long as the context allows.
-func (c *Client) patient() *Client {
+// withoutTimeout returns a client whose requests are limited only by their context.
+func (c *Client) withoutTimeout() *Client {
 	http := *c.http
 	http.Timeout = 0
 	return &Client{socket: c.socket, http: &http}

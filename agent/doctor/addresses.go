@@ -7,8 +7,8 @@ import (
 	"muster/internal/problem"
 )
 
-// rivals returns the boards that run and gossip at an address which the distress call of b shows as its own.
-func (f fleet) rivals(b *board) []*board {
+// addressConflicts returns the running boards that gossip at an address which b claims in its distress broadcast.
+func (f fleet) addressConflicts(b *board) []*board {
 	return f.where(func(o *board) bool {
 		return o != b && (o.Alive || o.answered() || o.call != nil) && slices.Contains(b.call.Addresses, o.Address)
 	})
@@ -19,7 +19,7 @@ func (f fleet) rivals(b *board) []*board {
 func distressed(f fleet) (all causes) {
 	var lacking []*board
 	for _, b := range f.where(func(b *board) bool { return b.call != nil && !b.answered() }) {
-		switch rivals := f.rivals(b); {
+		switch rivals := f.addressConflicts(b); {
 		case all.hide(b):
 		case len(rivals) > 0:
 			both := append([]*board{b}, rivals...)

@@ -31,15 +31,15 @@ func (all causes) split() bool {
 
 // causesOf finds what keeps boards from working.
 func causesOf(f fleet) causes {
-	all := slices.Concat(starved(f), needy(f), unwritable(f), distressed(f))
+	all := slices.Concat(outOfMemory(f), blockedBoards(f), unwritable(f), distressed(f))
 	all = append(all, isolated(f, all)...)
 	all = append(all, stoppedEtcds(f, all)...)
 	all = append(all, lossyLinks(f, all)...)
 	all = append(all, blockedPaths(f, all)...)
 	all = append(all, superseded(f, all)...)
 	all = append(all, absent(f, all)...)
-	all = append(all, mute(f, all)...)
-	return slices.Concat(all, unserving(f, all), shutEndpoints(f))
+	all = append(all, unheardVoters(f, all)...)
+	return slices.Concat(all, unresponsiveVoters(f, all), shutEndpoints(f))
 }
 
 // failures returns the causes, and then the symptoms that none of them accounts for.
@@ -51,11 +51,11 @@ func failures(f fleet, all causes) []Finding {
 	if found = slices.Concat(found, silent(f, all), strangers(f, all)); len(found) > 0 {
 		return found
 	}
-	return unfounded(f)
+	return notBootstrapped(f)
 }
 
-// unfounded reports a fleet in which every board waits for others, so that no cluster exists.
-func unfounded(f fleet) []Finding {
+// notBootstrapped reports a fleet in which every board waits for others, so that no cluster exists.
+func notBootstrapped(f fleet) []Finding {
 	states := []string{"found/waiting", "found/never"}
 	waiting := f.where(func(b *board) bool {
 		return b.in(states...) || f.unasked && slices.Contains(states, control.Known(b.seen.State))
@@ -76,8 +76,9 @@ func isOfCluster(state string) bool {
 	return kind != nil && kind.Scope == problem.OfCluster
 }
 
-// needy are boards that get no further by themselves. Those that say the same have one cause.
-func needy(f fleet) causes {
+// blockedBoards finds the boards that cannot continue without the operator. Boards with the same message share one
+// cause.
+func blockedBoards(f fleet) causes {
 	alarmed := len(f.where(func(b *board) bool { return b.warns("alarm/space") })) > 0
 	return ownWords(f.where(func(b *board) bool {
 		if b.report != nil && b.report.Cause == problem.EtcdPortTaken.Code {
@@ -128,8 +129,8 @@ func unwritable(f fleet) (all causes) {
 	return all
 }
 
-// mute are voters that the leader does not hear, for no reason that is known.
-func mute(f fleet, known causes) (all causes) {
+// unheardVoters finds the voters that the leader does not hear from, where no known cause explains that.
+func unheardVoters(f fleet, known causes) (all causes) {
 	for _, leader := range f.where(func(b *board) bool { return b.report != nil && !known.takeOut(b) }) {
 		for i, text := range leader.report.NotVoting {
 			voter := f.where(func(b *board) bool { return b.Board == leader.report.NotVotingBoards[i] })

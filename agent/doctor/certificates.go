@@ -54,7 +54,7 @@ func present(r control.Reports) time.Time {
 	if len(r.Boards) == 0 {
 		return time.Time{}
 	}
-	return r.Boards[0].Clock.Add(time.Duration(middle(r) * float64(time.Second)))
+	return r.Boards[0].Clock.Add(time.Duration(medianOffset(r) * float64(time.Second)))
 }
 
 // ofBoard is what is wrong with a board's own certificates. Its agent renews them.

@@ -43,7 +43,7 @@ func Diagnose(o Observations) Diagnosis {
 	}
 	atWork := len(all) == 0
 	lesser := slices.Concat(tooOld(r), differences(r), clocks(r), warned(f, all), rollouts(f, r), openPaths(f),
-		namesakes(r), systems(r), certificates(r), disks(r), backups(r))
+		duplicateNames(r), systems(r), certificates(r), disks(r), backups(r))
 	if d.Outage != nil && d.Outage.Cause != control.OutageAlarm {
 		for i, x := range lesser {
 			lesser[i].Steps = x.Steps.WithoutQuorum()

@@ -100,8 +100,9 @@ func tooOld(r control.Reports) []Finding {
 		"version of Muster, which doctor cannot check remotely and which still accepts revoked certificates"))}
 }
 
-// namesakes are boards with one host name: nothing rests on it, but an owner cannot tell which one is meant.
-func namesakes(r control.Reports) []Finding {
+// duplicateNames finds boards that share a host name. Muster does not depend on the names, but the operator cannot tell
+// which board a message means.
+func duplicateNames(r control.Reports) []Finding {
 	by := map[string][]string{}
 	first := map[string]problem.Remedy{}
 	for _, b := range r.Boards {
@@ -120,8 +121,8 @@ func namesakes(r control.Reports) []Finding {
 	return all
 }
 
-// aheads are by how many seconds the clocks are ahead of that of the board that asks, sorted.
-func aheads(r control.Reports) []float64 {
+// clockOffsets returns how many seconds each board's clock is ahead of the asking board's, in ascending order.
+func clockOffsets(r control.Reports) []float64 {
 	ahead := make([]float64, len(r.Boards))
 	for i, b := range r.Boards {
 		ahead[i] = b.Ahead
@@ -130,16 +131,17 @@ func aheads(r control.Reports) []float64 {
 	return ahead
 }
 
-// middle is the one of them in the middle: the board that asks may be the one that is wrong.
-func middle(r control.Reports) float64 { return aheads(r)[(len(r.Boards)-1)/2] }
+// medianOffset returns the median of clockOffsets. It is the reference because the asking board's own clock may be
+// wrong.
+func medianOffset(r control.Reports) float64 { return clockOffsets(r)[(len(r.Boards)-1)/2] }
 
 // clocks are compared with the one in the middle.
 func clocks(r control.Reports) []Finding {
-	ahead := aheads(r)
+	ahead := clockOffsets(r)
 	if len(ahead) < 2 {
 		return nil
 	}
-	middle, apart := middle(r), false
+	middle, apart := medianOffset(r), false
 	var all []Finding
 	for _, b := range r.Boards {
 		if off := b.Ahead - middle; math.Abs(off) > clocksApart {

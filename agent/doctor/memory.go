@@ -17,8 +17,9 @@ func capacity(r control.Reports, found []Finding) []Finding {
 	return []Finding{FindingAt(nil, problem.SmallestVoter.Fine(r.Capacity.Words()))}
 }
 
-// starved are the voters whose lack of memory costs the quorum. Their etcd comes and goes, so probes would blame ports.
-func starved(f fleet) causes {
+// outOfMemory finds the voters whose lack of memory has cost the quorum. Their etcd keeps restarting, so the probes
+// alone would blame their ports.
+func outOfMemory(f fleet) causes {
 	if f.unasked || f.outage == nil || f.outage.Cause != control.OutageMemory || len(f.where((*board).hasQuorum)) > 0 {
 		return nil
 	}

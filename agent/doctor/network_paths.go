@@ -136,7 +136,7 @@ func blockedPaths(f fleet, known causes) (all causes) {
 		if links[0].Kind != blame.LargePackets {
 			walls = append(walls, faults...)
 		} else if len(faults) > 0 {
-			all = append(all, f.narrow(faults))
+			all = append(all, f.smallMTU(faults))
 		}
 		for _, some := range groups(rest, func(l link) bool { return joined[[2]*board{l.From, l.To}] }) {
 			if joined[[2]*board{some[0].From, some[0].To}] {
@@ -247,7 +247,7 @@ func (f fleet) network() (n netip.Prefix) {
 	return n
 }
 
-func (f fleet) narrow(faults []fault) (c cause) {
+func (f fleet) smallMTU(faults []fault) (c cause) {
 	var boards []*board
 	for _, x := range faults {
 		boards = append(boards, x.At)
@@ -333,7 +333,7 @@ const fullSurvey = 9
 func openPaths(f fleet) []Finding {
 	probers := f.where(func(b *board) bool { return b.survey != nil && !hasLeft(b.report) })
 	if len(probers) < 2 || len(f.where(etcdDown)) > 0 || len(f.where(stalls)) > 0 ||
-		slices.ContainsFunc(f.links(), func(l link) bool { return l.Result == blame.Blocked || losing(l.From, l.To) }) {
+		slices.ContainsFunc(f.links(), func(l link) bool { return l.Result == blame.Blocked || isLossy(l.From, l.To) }) {
 		return nil
 	}
 	small := len(f.where(func(b *board) bool { return b.Alive })) <= fullSurvey

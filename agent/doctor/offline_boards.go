@@ -168,14 +168,14 @@ func absent(f fleet, known causes) (all causes) {
 			p = problem.SecretCheck.Found(join(located(group))+agree(names, " has", " have")+
 				" a different secret from the rest of the fleet", join(names))
 		case addressTaken:
-			taker := f.sharing(group[0])[0]
+			addressHolder := f.sharing(group[0])[0]
 			p = problem.AddressSharedCheck.Found(fmt.Sprintf("%s is not responding, and %s has the same address (%s)",
-				names[0], taker.Name, taker.Address))
+				names[0], addressHolder.Name, addressHolder.Address))
 			if !f.conflict() {
 				p = p.Because(problem.PerhapsPassedOn.Remedy(names[0]))
 			}
-			if !slices.Contains(group, taker) {
-				names = append([]string{taker.Name}, names...)
+			if !slices.Contains(group, addressHolder) {
+				names = append([]string{addressHolder.Name}, names...)
 			}
 		}
 		if !anyVoter(group) {
@@ -319,8 +319,9 @@ func shutEndpoints(f fleet) causes {
 	return causes{{Finding: FindingAt(names, p.Because(problem.LoopbackShut.Remedy(join(names))))}}
 }
 
-// unserving are voters that work, and left a connection from their own board unanswered. No network accounts for that.
-func unserving(f fleet, known causes) causes {
+// unresponsiveVoters finds running voters that did not answer a connection from their own board, which no network fault
+// can explain.
+func unresponsiveVoters(f fleet, known causes) causes {
 	names := namesOf(f.where(func(b *board) bool {
 		return b.path(b).Peer == control.Stalled && b.hasQuorum() && !b.pauses() && !known.takeOut(b)
 	}))

@@ -15,7 +15,7 @@ func lost(a, b *board) (percent int, counted bool) {
 	return max(there.Lost, back.Lost), there.Counted || back.Counted
 }
 
-func losing(a, b *board) bool {
+func isLossy(a, b *board) bool {
 	percent, _ := lost(a, b)
 	return percent >= packetloss.High
 }
@@ -24,7 +24,7 @@ func losing(a, b *board) bool {
 // remaining lossy paths share an entry.
 func lossyLinks(f fleet, known causes) (all causes) {
 	partners := func(a *board, without []*board) []*board {
-		return f.where(func(b *board) bool { return losing(a, b) && !known.hide(b) && !slices.Contains(without, b) })
+		return f.where(func(b *board) bool { return isLossy(a, b) && !known.hide(b) && !slices.Contains(without, b) })
 	}
 	cleared := func(a *board) bool {
 		return slices.ContainsFunc(f.boards, func(b *board) bool {

@@ -141,7 +141,7 @@ func (f fleet) tooFew(all causes) bool {
 
 // lostQuorum reports whether the cluster is known to have no quorum. A read that was just made outranks any state.
 func (f fleet) lostQuorum(all causes) bool {
-	if len(starved(f)) > 0 {
+	if len(outOfMemory(f)) > 0 {
 		return true // a member that is about to be killed again makes no read
 	}
 	if len(f.where((*board).answered)) == 1 && all.hide(f.asker) && !all.cutOff() {

@@ -15,19 +15,19 @@ func aboutRollout(w control.Warning) bool {
 
 // rollouts reports a running rollout, a halt and each failed change once for the fleet.
 func rollouts(f fleet, r control.Reports) []Finding {
-	var warnings []said
+	var warnings []boardWarning
 	for _, b := range f.where(func(b *board) bool { return b.report != nil }) {
 		for _, w := range b.report.Warnings {
 			if !aboutRollout(w) {
 				continue
 			}
-			i := slices.IndexFunc(warnings, func(o said) bool {
+			i := slices.IndexFunc(warnings, func(o boardWarning) bool {
 				return o.ID == w.ID && (w.ID != "rollout/failed" || o.Text == w.Text)
 			})
 			if i < 0 {
-				warnings = append(warnings, said{w, b})
+				warnings = append(warnings, boardWarning{w, b})
 			} else if b.Name == holder(r) {
-				warnings[i] = said{w, b} // only the holder knows why its change halted
+				warnings[i] = boardWarning{w, b} // only the holder knows why its change halted
 			}
 		}
 	}

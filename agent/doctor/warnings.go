@@ -8,24 +8,24 @@ import (
 	"muster/internal/problem"
 )
 
-// said is a warning of one board.
-type said struct {
+// boardWarning is a warning of one board.
+type boardWarning struct {
 	control.Warning
 	by *board
 }
 
 // warned is what boards warn of, each thing once, without the warnings that repeat an entry.
 func warned(f fleet, found []Finding) (all []Finding) {
-	var warnings []said
+	var warnings []boardWarning
 	reporting := f.where(func(b *board) bool { return b.report != nil })
 	for _, b := range reporting {
 		for _, w := range b.report.Warnings {
-			if s := (said{w, b}); !repeats(f, s, found) {
+			if s := (boardWarning{w, b}); !repeats(f, s, found) {
 				warnings = append(warnings, s)
 			}
 		}
 	}
-	for _, group := range groups(warnings, func(s said) [2]string {
+	for _, group := range groups(warnings, func(s boardWarning) [2]string {
 		if s.Scope == problem.OfCluster {
 			return [2]string{s.ID} // each board words it from its own view
 		}
@@ -37,13 +37,13 @@ func warned(f fleet, found []Finding) (all []Finding) {
 }
 
 // commonFinding is the finding for a warning that one or more of the reporting boards have, in its gravest wording.
-func commonFinding(f fleet, group []said, reporting int) Finding {
+func commonFinding(f fleet, group []boardWarning, reporting int) Finding {
 	var speakers []*board
-	for _, same := range groups(group, func(s said) *board { return s.by }) {
+	for _, same := range groups(group, func(s boardWarning) *board { return s.by }) {
 		speakers = append(speakers, same[0].by)
 	}
 	names := namesOf(speakers)
-	w := slices.MinFunc(group, func(a, b said) int { return rank(Grade(a.Grade)) - rank(Grade(b.Grade)) })
+	w := slices.MinFunc(group, func(a, b boardWarning) int { return rank(Grade(a.Grade)) - rank(Grade(b.Grade)) })
 	if w.Scope == problem.OfCluster {
 		speakers = []*board{w.by}
 	}
@@ -67,7 +67,7 @@ func commonFinding(f fleet, group []said, reporting int) Finding {
 }
 
 // repeats reports whether another check has the cause of a warning.
-func repeats(f fleet, w said, found []Finding) bool {
+func repeats(f fleet, w boardWarning, found []Finding) bool {
 	has := func(check string, board string) bool {
 		return slices.ContainsFunc(found, func(x Finding) bool {
 			return x.Check == check && (board == "" || slices.Contains(x.Boards, board))

@@ -19,10 +19,10 @@ func (u users) remove(r *relay) {
 	}
 }
 
-// spare is the connection that makes room for one more of a user; nil if none does. It belongs to the user with the
-// most of them: the oldest that has not finished its handshake. One that has is closed only for the sake of another
-// user, and then the youngest.
-func (u users) spare(user int) *relay {
+// evictionCandidate returns the connection to close so that user can open another, or nil. It picks from the user with
+// the most connections, and prefers the oldest one with an unfinished handshake. An established connection is closed
+// only in favour of another user, and then the newest goes first.
+func (u users) evictionCandidate(user int) *relay {
 	most := user
 	for other, open := range u {
 		if len(open) > len(u[most]) {

@@ -205,7 +205,7 @@ func (e *Proxy) serve(ctx context.Context, l net.Listener) {
 }
 
 func (e *Proxy) forward(ctx context.Context, r *relay) {
-	if !r.spoken(endpointHello) {
+	if !r.awaitFirstByte(endpointHello) {
 		return
 	}
 	member, backend := e.reach(ctx)
@@ -242,7 +242,7 @@ func (e *Proxy) admit(ctx context.Context, r *relay) bool {
 
 // evict makes room for a client of a user, if it can.
 func (e *Proxy) evict(user int) bool {
-	r := e.users.spare(user)
+	r := e.users.evictionCandidate(user)
 	if r == nil {
 		return false
 	}

@@ -99,8 +99,8 @@ func gone(local net.Addr, present []net.Addr) bool {
 	})
 }
 
-// spoken waits until the client has sent something, and reports whether it did so in time. Nothing is read.
-func (r *relay) spoken(limit time.Duration) bool {
+// awaitFirstByte waits until the client has sent something, and reports whether it did so in time. Nothing is read.
+func (r *relay) awaitFirstByte(limit time.Duration) bool {
 	raw, err := r.client.SyscallConn()
 	if err != nil || r.client.SetReadDeadline(time.Now().Add(limit)) != nil {
 		return false

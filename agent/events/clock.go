@@ -13,10 +13,10 @@ const clockSet = 2 * time.Second
 // uptime is for how long the board has been on, in whole milliseconds; 0 if the kernel does not say.
 func uptime() time.Duration { return linux.Uptime().Truncate(time.Millisecond) }
 
-// setRight corrects the times of events, the oldest first, by the last clock that their run of the agent has seen: a
-// board without a clock battery starts in 1970, or when it was last switched off, and learns the time later. run is the
-// one that goes on, on a board that was switched on at booted by the clock of now.
-func setRight(events []control.Event, run string, booted time.Time) {
+// correctTimes adjusts the times of events, given oldest first, to the last clock reading of the agent process that
+// recorded them. A board without a clock battery starts in 1970 or at the time of its shutdown, and learns the real
+// time later. run identifies the current process, and booted is the boot time according to the current clock.
+func correctTimes(events []control.Event, run string, booted time.Time) {
 	for i := len(events) - 1; i >= 0; i-- {
 		e := &events[i]
 		up := time.Duration(e.Up * float64(time.Second)).Round(time.Millisecond)

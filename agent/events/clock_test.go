@@ -22,7 +22,7 @@ func TestTimesAreThoseOfTheLastClock(t *testing.T) {
 		{Run: "now", At: at(1), Up: 60}, // a second late
 	}
 	want := []time.Time{at(-900), at(-800), at(-700), at(-600), never, at(-53), at(1)}
-	setRight(events, "now", at(-60))
+	correctTimes(events, "now", at(-60))
 	for i, e := range events {
 		if !e.At.Equal(want[i]) {
 			t.Errorf("event %d: %v, want %v", i, e.At, want[i])

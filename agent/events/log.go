@@ -93,7 +93,7 @@ func (l *Log) After(number uint64) []control.Event {
 		return int(int64(e.Number) - int64(n))
 	})
 	news := slices.Clone(l.events[first:])
-	setRight(news, l.run, time.Now().Add(-uptime()))
+	correctTimes(news, l.run, time.Now().Add(-uptime()))
 	return news
 }
 

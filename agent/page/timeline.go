@@ -204,7 +204,7 @@ func (p period) leaders(runs []run) (changes []time.Time, leader string) {
 
 // boards returns the strips of the boards of which there is news.
 func (p period) boards(runs []run) []strip {
-	type fate struct {
+	type boardHistory struct {
 		names []string
 		spans []span
 	}
@@ -217,26 +217,26 @@ func (p period) boards(runs []run) []strip {
 		}
 	}
 	slices.Sort(subjects)
-	var fates []fate
+	var histories []boardHistory
 	for _, subject := range slices.Compact(subjects) {
-		f := fate{[]string{strings.TrimPrefix(subject, "board ")}, p.spans(runs, subject)}
+		f := boardHistory{[]string{strings.TrimPrefix(subject, "board ")}, p.spans(runs, subject)}
 		if !p.news(f.spans) {
 			continue
 		}
-		if i := slices.IndexFunc(fates, func(o fate) bool { return alike(o.spans, f.spans) }); i >= 0 {
-			fates[i].names = append(fates[i].names, f.names...)
+		if i := slices.IndexFunc(histories, func(o boardHistory) bool { return alike(o.spans, f.spans) }); i >= 0 {
+			histories[i].names = append(histories[i].names, f.names...)
 		} else {
-			fates = append(fates, f)
+			histories = append(histories, f)
 		}
 	}
-	slices.SortStableFunc(fates, func(a, b fate) int {
+	slices.SortStableFunc(histories, func(a, b boardHistory) int {
 		return b.spans[len(b.spans)-1].From.Compare(a.spans[len(a.spans)-1].From)
 	})
 	var strips []strip
-	for _, f := range fates[:min(len(fates), maxStrips)] {
+	for _, f := range histories[:min(len(histories), maxStrips)] {
 		strips = append(strips, strip{Name: list(f.names), Text: p.incidents(f.spans), Bars: p.bars(f.spans)})
 	}
-	if len(fates) > maxStrips {
+	if len(histories) > maxStrips {
 		strips = append(strips, strip{Name: "Other boards", Text: "`agent events` lists what happened to them."})
 	}
 	return strips

@@ -72,7 +72,7 @@ func (p period) incident(s span) string {
 	if lasts || !s.From.After(p.from) {
 		return what + " " + p.during(s) + "."
 	}
-	return fmt.Sprintf("%s for %s at %s.", what, lasting(s.To.Sub(s.From)), p.clock(s.From))
+	return fmt.Sprintf("%s for %s at %s.", what, durationText(s.To.Sub(s.From)), p.clock(s.From))
 }
 
 // during names those ends of a span that lie within the period.
@@ -117,8 +117,8 @@ func (p period) format(at time.Time, layout string) string {
 	return at.Format(layout)
 }
 
-// lasting spells a duration out: in seconds below a minute, else to the minute.
-func lasting(d time.Duration) string {
+// durationText spells a duration out: in seconds below a minute, else to the minute.
+func durationText(d time.Duration) string {
 	if d.Round(time.Second) < time.Minute {
 		return plain.Count(max(int(d.Round(time.Second).Seconds()), 1), "second")
 	}

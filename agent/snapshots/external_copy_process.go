@@ -39,7 +39,7 @@ type Delivery struct {
 	Local string `json:"local,omitempty"`
 }
 
-type errand struct {
+type copyRequest struct {
 	Store    string           `json:"store"`
 	Dir      string           `json:"dir"`
 	Board    string           `json:"board"`
@@ -69,7 +69,7 @@ func (c *Courier) Deliver(ctx context.Context, from *Store, known control.Snapsh
 	dir, board string) (Delivery, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	order, err := json.Marshal(errand{from.dir, dir, board, known})
+	order, err := json.Marshal(copyRequest{from.dir, dir, board, known})
 	if err != nil {
 		return Delivery{}, err
 	}
@@ -121,7 +121,7 @@ func (c *Courier) Deliver(ctx context.Context, from *Store, known control.Snapsh
 
 // ServeCourier is the child process of a [Courier].
 func ServeCourier(ctx context.Context, in io.Reader, out io.Writer) error {
-	var e errand
+	var e copyRequest
 	if err := json.NewDecoder(in).Decode(&e); err != nil {
 		return fmt.Errorf("internal error: the process that copies snapshots cannot read the agent's request: %w", err)
 	}

@@ -45,7 +45,7 @@ func (s *Store) Restore(ctx context.Context, to Source, r Restoring) (done contr
 		x = &restorer{dir: s.dir, done: &control.Restored{Revision: r.Order.Since}, living: map[int64]bool{}}
 	}
 	x.Restoring, x.endpoints = r, to.Endpoints
-	x.saveUndo = s.undoTaker(ctx, to, x)
+	x.saveUndo = s.undoSnapshotFunc(ctx, to, x)
 	err = errors.Join(s.restore(ctx, to, x), s.clean())
 	if err == nil && x.reusable() {
 		s.keepPreview(x, to.Cluster)
@@ -369,7 +369,7 @@ func (x *restorer) follow(ctx context.Context) error {
 		var writes []etcd.Write
 		for _, w := range batch {
 			if _, asked := leases[w.Lease]; w.Lease != 0 && !asked {
-				if err := x.insist(ctx, func() (err error) {
+				if err := x.retryWrite(ctx, func() (err error) {
 					leases[w.Lease], err = x.copyLease(ctx, w.Lease)
 					return err
 				}); err != nil {
@@ -411,8 +411,8 @@ func (x *restorer) copyLease(ctx context.Context, id int64) (lives bool, err err
 	return true, x.now.CopyLease(ctx, x.old, id)
 }
 
-// insist repeats a write until the cluster has answered, and has had room for it.
-func (x *restorer) insist(ctx context.Context, write func() error) error {
+// retryWrite repeats a write until the cluster has answered, and has had room for it.
+func (x *restorer) retryWrite(ctx context.Context, write func() error) error {
 	return x.withRoom(ctx, func() error {
 		repeated := false
 		return x.now.Retry(ctx, func() error {
@@ -428,7 +428,7 @@ func (x *restorer) insist(ctx context.Context, write func() error) error {
 // commit makes those of the writes whose keys no client has changed.
 func (x *restorer) commit(ctx context.Context, writes []etcd.Write) error {
 	var done bool
-	err := x.insist(ctx, func() (err error) {
+	err := x.retryWrite(ctx, func() (err error) {
 		done, err = x.now.Commit(ctx, writes)
 		return err
 	})

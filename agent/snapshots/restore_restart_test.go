@@ -97,7 +97,7 @@ func TestRestore_RepeatsOnlyWhatARestartBroke(t *testing.T) {
 		}
 		defer now.Close()
 		x, next := &restorer{now: now, plan: &plan{}}, fmt.Errorf("write keys: %w", c.first)
-		err = x.insist(t.Context(), func() (err error) {
+		err = x.retryWrite(t.Context(), func() (err error) {
 			err, next = next, nil
 			return err
 		})

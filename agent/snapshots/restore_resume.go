@@ -107,7 +107,7 @@ func (s *Store) Resume(ctx context.Context, to Source, rest Unfinished, check bo
 		return done, err
 	}
 	defer x.now.Close()
-	x.saveUndo, x.unsure = s.undoTaker(ctx, to, x), x.plan.made+syncEvery+mostWrites
+	x.saveUndo, x.unsure = s.undoSnapshotFunc(ctx, to, x), x.plan.made+syncEvery+mostWrites
 	err = errors.Join(x.follow(ctx), s.clean())
 	return done, err
 }

@@ -33,8 +33,8 @@ func digestOf(w etcd.Write) uint64 {
 	return binary.BigEndian.Uint64(h.Sum(nil))
 }
 
-// undoTaker returns the function that takes the undo snapshot of x.
-func (s *Store) undoTaker(ctx context.Context, to Source, x *restorer) func() error {
+// undoSnapshotFunc returns the function that takes the undo snapshot of x.
+func (s *Store) undoSnapshotFunc(ctx context.Context, to Source, x *restorer) func() error {
 	return func() error {
 		saved, err := s.add(ctx, to)
 		if err != nil {

@@ -196,7 +196,7 @@ func (s Source) copy(ctx context.Context, urls []string, path string) (revision 
 	}
 	var to io.Writer = f
 	if s.Pace > 0 {
-		to = paced{ctx, f, rate.NewLimiter(rate.Limit(s.Pace), paceBurst)}
+		to = throttledWriter{ctx, f, rate.NewLimiter(rate.Limit(s.Pace), paceBurst)}
 	}
 	revision, err = member.SaveSnapshot(ctx, to)
 	return revision, errors.Join(err, f.Close())
@@ -205,14 +205,14 @@ func (s Source) copy(ctx context.Context, urls []string, path string) (revision 
 // paceBurst is how much may be written at once.
 const paceBurst = 256 << 10
 
-// paced is a writer that takes its time.
-type paced struct {
+// throttledWriter limits the rate of writes.
+type throttledWriter struct {
 	ctx     context.Context
 	to      io.Writer
 	limiter *rate.Limiter
 }
 
-func (p paced) Write(b []byte) (n int, err error) {
+func (p throttledWriter) Write(b []byte) (n int, err error) {
 	for part := range slices.Chunk(b, paceBurst) {
 		if err := p.limiter.WaitN(p.ctx, len(part)); err != nil {
 			return n, err

@@ -24,23 +24,23 @@ import (
 )
 
 const (
-	// dossierTimeout covers a status without a quorum, and a send in each direction.
-	dossierTimeout = 10 * time.Second
-	// A dossier grows with the fleet. Beyond maxPlain it is compressed, which 0.1.0 cannot read.
-	maxPlain, maxDossier = discovery.MaxMessage - 1<<10, 16 << 20
+	// bugReportTimeout covers a status without a quorum, and a send in each direction.
+	bugReportTimeout = 10 * time.Second
+	// A bug report grows with the fleet. Beyond maxPlain it is compressed, which 0.1.0 cannot read.
+	maxPlain, maxBugReport = discovery.MaxMessage - 1<<10, 16 << 20
 )
 
-// dossierMessage asks a board for its dossier. The answer has one of the other fields.
-type dossierMessage struct {
+// bugReportMessage asks a board for its part of a bug report. The answer sets one of the other fields.
+type bugReportMessage struct {
 	Number  uint64          `json:"number"`
 	Dossier json.RawMessage `json:"dossier,omitempty"`
 	Gzip    []byte          `json:"gzip,omitempty"`
 	Failure string          `json:"failure,omitempty"`
 }
 
-var dossiers = peer.Kind[dossierMessage]{Key: "recall", Value: "dossier", Field: "dossier", Workers: 4}
+var bugReports = peer.Kind[bugReportMessage]{Key: "recall", Value: "dossier", Field: "dossier", Workers: 4}
 
-func (m dossierMessage) Call() (id string, isAnswer bool) {
+func (m bugReportMessage) Call() (id string, isAnswer bool) {
 	return fmt.Sprint(m.Number), m.Dossier != nil || m.Gzip != nil || m.Failure != ""
 }
 
@@ -50,13 +50,13 @@ func (s *Server) Dossier(ctx context.Context, board string) (d control.Dossier, 
 	if err != nil {
 		return d, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, dossierTimeout)
+	ctx, cancel := context.WithTimeout(ctx, bugReportTimeout)
 	defer cancel()
 	var document json.RawMessage
 	if board == v.State.Self.ID {
-		document, err = s.ownDossier(ctx)
+		document, err = s.ownBugReport(ctx)
 	} else {
-		document, err = s.fetchDossier(ctx, board)
+		document, err = s.fetchBugReport(ctx, board)
 	}
 	if err != nil {
 		return d, err
@@ -64,8 +64,8 @@ func (s *Server) Dossier(ctx context.Context, board string) (d control.Dossier, 
 	return d, json.Unmarshal(document, &d)
 }
 
-func (s *Server) fetchDossier(ctx context.Context, board string) (json.RawMessage, error) {
-	m, err := peer.Call(ctx, s.router, board, dossiers, dossierMessage{Number: rand.Uint64()})
+func (s *Server) fetchBugReport(ctx context.Context, board string) (json.RawMessage, error) {
+	m, err := peer.Call(ctx, s.router, board, bugReports, bugReportMessage{Number: rand.Uint64()})
 	if m.Failure != "" {
 		return nil, errors.New(bootstrap.Printable(m.Failure))
 	}
@@ -76,21 +76,21 @@ func (s *Server) fetchDossier(ctx context.Context, board string) (json.RawMessag
 	if err != nil {
 		return nil, err
 	}
-	return io.ReadAll(io.LimitReader(r, maxDossier))
+	return io.ReadAll(io.LimitReader(r, maxBugReport))
 }
 
-func (s *Server) serveDossier(to string, m dossierMessage) {
-	ctx, cancel := context.WithTimeout(context.Background(), dossierTimeout)
+func (s *Server) serveBugReport(to string, m bugReportMessage) {
+	ctx, cancel := context.WithTimeout(context.Background(), bugReportTimeout)
 	defer cancel()
 	var err error
-	if m.Dossier, err = s.ownDossier(ctx); len(m.Dossier) > maxPlain {
+	if m.Dossier, err = s.ownBugReport(ctx); len(m.Dossier) > maxPlain {
 		m.Dossier, m.Gzip = nil, compress(m.Dossier)
 	}
 	if err == nil {
-		err = peer.Send(s.router, to, dossiers, m)
+		err = peer.Send(s.router, to, bugReports, m)
 	}
 	if err != nil {
-		peer.Post(s.router, to, dossiers, dossierMessage{Number: m.Number, Failure: err.Error()})
+		peer.Post(s.router, to, bugReports, bugReportMessage{Number: m.Number, Failure: err.Error()})
 	}
 }
 
@@ -102,8 +102,8 @@ func compress(document []byte) []byte {
 	return packed.Bytes()
 }
 
-// ownDossier returns this board's dossier as JSON. It is scrubbed here, where the secrets are known.
-func (s *Server) ownDossier(ctx context.Context) (json.RawMessage, error) {
+// ownBugReport returns this board's part of a bug report as JSON. It is scrubbed here, where the secrets are known.
+func (s *Server) ownBugReport(ctx context.Context) (json.RawMessage, error) {
 	status, err := s.Status(ctx)
 	if err != nil {
 		return nil, err

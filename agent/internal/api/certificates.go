@@ -130,13 +130,14 @@ func (s *Server) RevokeCertificates(ctx context.Context, name string) (control.R
 	if err != nil {
 		return control.Revoked{}, err
 	}
-	return seeThrough(ctx, v.Orders.Begin("cert revoke "+quote.Shell(name), longorders.Subject("cert", name)),
+	return runToCompletion(ctx, v.Orders.Begin("cert revoke "+quote.Shell(name), longorders.Subject("cert", name)),
 		func(ctx context.Context) (control.Revoked, error) { return s.revoke(ctx, v, name) })
 }
 
-// seeThrough carries out an order of a few steps to its end, with or without its caller. Each step needs a time limit of
-// its own. The order counts as unfinished if it fails with nobody to tell.
-func seeThrough[T any](caller context.Context, run *longorders.Run, do func(context.Context) (T, error)) (T, error) {
+// runToCompletion finishes an operation of a few steps even if its caller disconnects, so each step needs its own
+// timeout. If the operation fails after the caller has gone, it is recorded as unfinished.
+func runToCompletion[T any](caller context.Context, run *longorders.Run,
+	do func(context.Context) (T, error)) (T, error) {
 	out, err := do(context.WithoutCancel(caller))
 	switch {
 	case err == nil:
@@ -224,7 +225,7 @@ func (s *Server) SwitchAccess(ctx context.Context, on bool) (control.Switched, e
 		command = "access off"
 		do = func(ctx context.Context) (control.Switched, error) { return control.Switched{}, c.DisableAccess(ctx) }
 	}
-	return seeThrough(ctx, v.Orders.Begin(command, longorders.Subject("access")), do)
+	return runToCompletion(ctx, v.Orders.Begin(command, longorders.Subject("access")), do)
 }
 
 func (s *Server) enableAccess(ctx context.Context, v *View, c *etcd.Client) (control.Switched, error) {

@@ -141,13 +141,13 @@ func (s *Server) forwardExpulsion(ctx context.Context, state bootstrap.State, e 
 		return refuseExpulsion("none of the boards that would remain in the fleet is online", problem.ExpelAlone.Remedy())
 	}
 	name := bootstrap.BoardNames(state)[state.Peers[i].ID]
-	to, q := state.Peers[i].ID, Consultation{Expel: &e}
-	err := s.passOn(ctx, to, q)
+	to, q := state.Peers[i].ID, PeerQuery{Expel: &e}
+	err := s.forwardOrder(ctx, to, q)
 	for tries := 0; problem.Refused(err).Remedy.Cause() == problem.JustStarted.Code && tries < 10; tries++ {
 		if !wake.Sleep(ctx, time.Second) {
 			return ctx.Err()
 		}
-		err = s.passOn(ctx, to, q)
+		err = s.forwardOrder(ctx, to, q)
 	}
 	if errors.Is(err, errUnanswered) {
 		err = fmt.Errorf("%s did not respond to the request to create the new secret; %s", name,

@@ -28,19 +28,19 @@ func (s *Server) LongOrders(context.Context) (control.LongOrders, error) {
 // lastIfRemote lets an order from another machine outlive this agent. A command on the board ends with the board.
 func lastIfRemote(ctx context.Context, run *longorders.Run) {
 	if _, remote := control.CallerOf(ctx); remote {
-		run.Last(func() bool { return control.HungUp(ctx) })
+		run.EnableAutoResume(func() bool { return control.HungUp(ctx) })
 	}
 }
 
 // ResumeLeft resumes the orders from other machines that an earlier run of the agent has left, and returns when there
 // are none.
-func (s *Server) ResumeLeft(ctx context.Context, book *longorders.Book, log zerolog.Logger) {
+func (s *Server) ResumeLeft(ctx context.Context, tracker *longorders.Tracker, log zerolog.Logger) {
 	for wake.Sleep(ctx, time.Second) {
 		v := s.Current()
-		if v == nil || v.Orders != book {
+		if v == nil || v.Orders != tracker {
 			continue
 		}
-		left := book.Left()
+		left := tracker.Interrupted()
 		if len(left) == 0 {
 			return
 		}
@@ -48,7 +48,7 @@ func (s *Server) ResumeLeft(ctx context.Context, book *longorders.Book, log zero
 			continue
 		}
 		o := left[0]
-		book.TakeUp(o.ID, func() {
+		tracker.ResumeInterrupted(o.ID, func() {
 			var err error
 			if o.Command == bootstrap.CommandDelete {
 				_, err = s.Delete(ctx, control.Deleting{Resume: o.ID, Patience: resumedPatience}, func(control.Deleted) {})

@@ -17,46 +17,47 @@ import (
 	"muster/internal/problem"
 )
 
-// Consultation is an owner's question to another board, a forwarded order, or the answer to one.
-type Consultation struct {
-	Consult string              `json:"consult"` // consultAsk, consultProbe or consultAnswer
+// PeerQuery is a request to another board on the operator's behalf, or the answer to one. The request asks for a report
+// or forwards a command.
+type PeerQuery struct {
+	Consult string              `json:"consult"` // queryAsk, queryProbe or queryAnswer
 	Number  uint64              `json:"number"`  // random ID of the question
 	Report  *control.Report     `json:"report,omitempty"`
-	Recover *ForwardedRecovery  `json:"recover,omitempty"` // consultAsk: an order instead of a question
+	Recover *ForwardedRecovery  `json:"recover,omitempty"` // queryAsk: an order instead of a question
 	Expel   *ForwardedExpulsion `json:"expel,omitempty"`   // likewise
-	Refusal *string             `json:"refusal,omitempty"` // consultAnswer: why the order was refused, or ""
+	Refusal *string             `json:"refusal,omitempty"` // queryAnswer: why the order was refused, or ""
 	Refused *problem.Fields     `json:"refused,omitempty"` // the fields of Refusal; older versions send none
-	Probe   bool                `json:"probe,omitempty"`   // consultAsk: send a survey after the report
+	Probe   bool                `json:"probe,omitempty"`   // queryAsk: send a survey after the report
 	Survey  *control.Survey     `json:"survey,omitempty"`
 	// The receiver applies the certificates before it answers.
 	Certificates applications.Register `json:"certificates,omitempty"`
 }
 
-// Consultations is their kind.
-var Consultations = peer.Kind[Consultation]{Key: "consult", Printable: true}
+// PeerQueries is the message kind of [PeerQuery].
+var PeerQueries = peer.Kind[PeerQuery]{Key: "consult", Printable: true}
 
 const (
-	consultAsk    = "ask"
-	consultProbe  = "probe" // a datagram that asks for a survey alone
-	consultAnswer = "answer"
+	queryAsk    = "ask"
+	queryProbe  = "probe" // a datagram that asks for a survey alone
+	queryAnswer = "answer"
 )
 
 // Call implements peer.Exchange. A survey is a call of its own, with the number of its report.
-func (c Consultation) Call() (id string, isAnswer bool) {
-	return fmt.Sprint(c.Number, c.Consult == consultProbe || c.Survey != nil), c.Consult == consultAnswer
+func (c PeerQuery) Call() (id string, isAnswer bool) {
+	return fmt.Sprint(c.Number, c.Consult == queryProbe || c.Survey != nil), c.Consult == queryAnswer
 }
 
 // Answer answers another board. The loop calls it, so it does not wait.
-func (s *Server) Answer(to string, q Consultation) {
-	reply := func(a Consultation) {
-		kind := Consultations
-		if q.Consult == consultProbe {
+func (s *Server) Answer(to string, q PeerQuery) {
+	reply := func(a PeerQuery) {
+		kind := PeerQueries
+		if q.Consult == queryProbe {
 			kind = kind.ByDatagram()
 		}
-		a.Consult, a.Number = consultAnswer, q.Number
+		a.Consult, a.Number = queryAnswer, q.Number
 		peer.Post(s.router, to, kind, a)
 	}
-	refuse := func(p problem.Problem) { reply(Consultation{Refusal: new(p.Text()), Refused: p.Fields()}) }
+	refuse := func(p problem.Problem) { reply(PeerQuery{Refusal: new(p.Text()), Refused: p.Fields()}) }
 	order := func(o Order) {
 		ctx, cancel := context.WithTimeout(context.Background(), questionTimeout)
 		defer cancel()
@@ -65,18 +66,18 @@ func (s *Server) Answer(to string, q Consultation) {
 			refuse(problem.Refused(err))
 		}
 	}
-	if q.Probe || q.Consult == consultProbe {
+	if q.Probe || q.Consult == queryProbe {
 		s.probe(q.Number, func(survey control.Survey) {
 			survey.Failed = survey.Failed[:min(len(survey.Failed), 1)] // it must fit a small datagram
-			reply(Consultation{Survey: &survey})
+			reply(PeerQuery{Survey: &survey})
 		})
 	}
 	switch {
-	case q.Consult != consultAsk:
+	case q.Consult != queryAsk:
 	case q.Recover != nil:
 		go order(Order{Kind: bootstrap.OrderRecover, Check: q.Recover.Check, Succession: q.Recover.Succession})
 	case q.Expel == nil:
-		reply(Consultation{Report: new(s.Report())})
+		reply(PeerQuery{Report: new(s.Report())})
 	case !slices.Contains(q.Expel.Boards, to):
 		refuse(problem.OrderRefused.Found("internal error: an expel request can only be forwarded by a board that is " +
 			"being expelled"))
@@ -88,22 +89,22 @@ func (s *Server) Answer(to string, q Consultation) {
 	}
 }
 
-// passOn sends an order to another board. That board's refusal is an error: see [problem.Refused].
-func (s *Server) passOn(ctx context.Context, to string, q Consultation) error {
+// forwardOrder sends a command to another board. If that board refuses, it returns an error: see [problem.Refused].
+func (s *Server) forwardOrder(ctx context.Context, to string, q PeerQuery) error {
 	ctx, cancel := context.WithTimeout(ctx, questionTimeout)
 	defer cancel()
-	q.Consult, q.Number = consultAsk, rand.Uint64()
-	a, err := peer.Call(ctx, s.router, to, Consultations, q)
+	q.Consult, q.Number = queryAsk, rand.Uint64()
+	a, err := peer.Call(ctx, s.router, to, PeerQueries, q)
 	if a.Refusal == nil {
 		return errors.Join(errUnanswered, err)
 	}
 	return older.Refusal(*a.Refusal, a.Refused).On(to).Err()
 }
 
-// consultAll runs ask for all living boards at once. It returns their reports, and the IDs of those for which ask has
+// queryAll runs ask for all living boards at once. It returns their reports, and the IDs of those for which ask has
 // none. Boards that have left or run the first release only get the question.
-func (s *Server) consultAll(ctx context.Context, q Consultation,
-	ask func(ctx context.Context, board string, q Consultation) *control.Report) (reports []control.Report,
+func (s *Server) queryAll(ctx context.Context, q PeerQuery,
+	ask func(ctx context.Context, board string, q PeerQuery) *control.Report) (reports []control.Report,
 	silent []string, err error) {
 	living := make(chan []string, 1)
 	select {
@@ -116,7 +117,7 @@ func (s *Server) consultAll(ctx context.Context, q Consultation,
 	var asking sync.WaitGroup
 	for _, board := range slices.Compact(slices.Sorted(slices.Values(boards))) {
 		if slices.ContainsFunc(peers, func(p bootstrap.Peer) bool { return p.ID == board && (p.FirstRelease() || p.Left) }) {
-			peer.Post(s.router, board, Consultations, q)
+			peer.Post(s.router, board, PeerQueries, q)
 			continue
 		}
 		asking.Go(func() {
@@ -136,9 +137,9 @@ func (s *Server) consultAll(ctx context.Context, q Consultation,
 }
 
 // askReport returns a board's report, or nil.
-func (s *Server) askReport(ctx context.Context, board string, q Consultation) *control.Report {
+func (s *Server) askReport(ctx context.Context, board string, q PeerQuery) *control.Report {
 	asked := time.Now()
-	a, _ := peer.Call(ctx, s.router, board, Consultations, q) // the board is listed as silent
+	a, _ := peer.Call(ctx, s.router, board, PeerQueries, q) // the board is listed as silent
 	if r := a.Report; r != nil {
 		// Assume that the board read its clock halfway through the round trip.
 		r.Board, r.Ahead = board, r.Clock.Sub(asked.Add(time.Since(asked)/2)).Round(100*time.Millisecond).Seconds()

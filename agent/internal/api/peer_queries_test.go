@@ -12,14 +12,14 @@ import (
 )
 
 // amid gives a server living boards. others gets each question to one of them, and may answer in any board's name.
-func amid(s *Server, living []string, others func(to string, datagram bool, answer func(string, Consultation))) {
+func amid(s *Server, living []string, others func(to string, datagram bool, answer func(string, PeerQuery))) {
 	go func() { <-s.RollCalls <- living }()
-	peer.Serve(s.router, Consultations, s.Answer)
+	peer.Serve(s.router, PeerQueries, s.Answer)
 	s.router.Connect(peertest.Link(func(to string, payload []byte, datagram bool) error {
-		var q Consultation
+		var q PeerQuery
 		err := json.Unmarshal(payload, &q)
-		others(to, datagram, func(from string, a Consultation) {
-			a.Consult, a.Number = consultAnswer, q.Number
+		others(to, datagram, func(from string, a PeerQuery) {
+			a.Consult, a.Number = queryAnswer, q.Number
 			text, _ := json.Marshal(a)
 			_ = s.router.Receive(discovery.Message{From: from, Payload: text})
 		})
@@ -32,7 +32,7 @@ func TestForwardedOrderDoesNotHoldTheLoop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		router, sent := peertest.Capture()
 		s := NewServer(router)
-		s.Answer("b", Consultation{Consult: consultAsk, Number: 7, Recover: &ForwardedRecovery{}})
+		s.Answer("b", PeerQuery{Consult: queryAsk, Number: 7, Recover: &ForwardedRecovery{}})
 		(<-s.Orders).Answer <- problem.OrderRefused.Found("no")
 		if got := <-sent; got != `{"format":1,"consult":"answer","number":7,"refusal":"no",`+
 			`"refused":{"id":"order","grade":"weak"}}` {
@@ -41,7 +41,7 @@ func TestForwardedOrderDoesNotHoldTheLoop(t *testing.T) {
 	})
 }
 
-func TestDossiersKeepTheirBytes(t *testing.T) {
-	peertest.RoundTrip(t, dossiers, `{"format":1,"recall":"dossier","dossier":{"number":7}}`,
+func TestBugReportsKeepTheirBytes(t *testing.T) {
+	peertest.RoundTrip(t, bugReports, `{"format":1,"recall":"dossier","dossier":{"number":7}}`,
 		`{"format":1,"recall":"dossier","dossier":{"number":7,"dossier":{"log":[]}}}`)
 }

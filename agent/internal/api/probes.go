@@ -37,11 +37,11 @@ func (s *Server) Survey(ctx context.Context) (control.Reports, error) {
 	go func() { answer <- s.awaitQuorum(ctx) }()
 	calls := make(chan []control.Distress, 1)
 	go func() { calls <- s.view.Load().Distress.Listen(ctx) }()
-	q, own := Consultation{Consult: consultAsk, Number: rand.Uint64(), Probe: true}, make(chan control.Survey, 1)
+	q, own := PeerQuery{Consult: queryAsk, Number: rand.Uint64(), Probe: true}, make(chan control.Survey, 1)
 	s.probe(q.Number, func(survey control.Survey) { own <- survey })
 	var mu sync.Mutex
 	surveys := map[string]control.Survey{}
-	reports, silent, err := s.consultAll(ctx, q, func(ctx context.Context, board string, q Consultation) *control.Report {
+	reports, silent, err := s.queryAll(ctx, q, func(ctx context.Context, board string, q PeerQuery) *control.Report {
 		report, survey := s.askSurvey(ctx, board, q)
 		if survey != nil {
 			mu.Lock()
@@ -96,9 +96,9 @@ func (v *View) Surveyed(reports []control.Report, silent []string, own control.R
 }
 
 // askSurvey returns what a board answers in time. While streams bring nothing, it asks for the survey by datagram.
-func (s *Server) askSurvey(ctx context.Context, board string, q Consultation) (r *control.Report, survey *control.Survey) {
-	again := Consultation{Consult: consultProbe, Number: q.Number}
-	surveyed, forget := peer.Expect(s.router, board, Consultations, again)
+func (s *Server) askSurvey(ctx context.Context, board string, q PeerQuery) (r *control.Report, survey *control.Survey) {
+	again := PeerQuery{Consult: queryProbe, Number: q.Number}
+	surveyed, forget := peer.Expect(s.router, board, PeerQueries, again)
 	defer forget()
 	reported := make(chan *control.Report, 1)
 	go func() { reported <- s.askReport(ctx, board, q) }()
@@ -113,7 +113,7 @@ func (s *Server) askSurvey(ctx context.Context, board string, q Consultation) (r
 			survey = a.Survey
 		case <-tick:
 			if r == nil {
-				peer.Post(s.router, board, Consultations.ByDatagram(), again)
+				peer.Post(s.router, board, PeerQueries.ByDatagram(), again)
 			}
 		case <-ctx.Done():
 			return r, survey
@@ -144,7 +144,7 @@ func (v *View) listed(gone []string) (all []control.Listed, voters int) {
 			Voter: voter, GossipPort: p.GossipPort, ClientPort: portOf(p.ClientURL), PeerPort: portOf(p.PeerURL),
 			Member: p.Member})
 	}
-	all = append(all, v.unmet(all)...)
+	all = append(all, v.unseenBoards(all)...)
 	slices.SortFunc(all, func(a, b control.Listed) int { return cmp.Compare(a.Name, b.Name) })
 	for _, m := range seats {
 		if !m.Learner {

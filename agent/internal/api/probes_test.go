@@ -20,11 +20,11 @@ func TestSurveyAsksSilentBoardsAgain(t *testing.T) {
 		v.State.Peers = append(v.State.Peers, bootstrap.Peer{ID: id, Name: id, Alive: true, Left: id == "left"})
 	}
 	s.Publish(v)
-	amid(s, []string{"left", "older", "walled"}, func(to string, datagram bool, answer func(string, Consultation)) {
+	amid(s, []string{"left", "older", "walled"}, func(to string, datagram bool, answer func(string, PeerQuery)) {
 		if to == "older" && !datagram {
-			answer(to, Consultation{Report: &control.Report{Name: to}})
+			answer(to, PeerQuery{Report: &control.Report{Name: to}})
 		} else if to == "walled" && datagram {
-			answer(to, Consultation{Survey: &control.Survey{}})
+			answer(to, PeerQuery{Survey: &control.Survey{}})
 		}
 	})
 	began := time.Now()
@@ -45,7 +45,7 @@ func TestEjectedVoterIsNotMissed(t *testing.T) {
 		v.State.Now = time.Now()
 		v.State.Cluster = bootstrap.Cluster{ID: "c", AsOf: v.State.Now,
 			Members: []bootstrap.Member{{ID: "m", PeerURL: "https://10.0.0.2:2380"}}}
-		if got := v.unmet(nil); len(got) != want {
+		if got := v.unseenBoards(nil); len(got) != want {
 			t.Errorf("left %v: %+v", left, got)
 		}
 	}

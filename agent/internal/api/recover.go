@@ -59,7 +59,8 @@ func (s *Server) orderRecovery(ctx context.Context, r control.Recovery) (by cont
 	if by.Here {
 		return by, s.confirmQuorum(ctx, s.give(ctx, o))
 	}
-	err = s.confirmQuorum(ctx, s.passOn(ctx, source.Board, Consultation{Recover: &ForwardedRecovery{r.Check, o.Succession}}))
+	err = s.confirmQuorum(ctx,
+		s.forwardOrder(ctx, source.Board, PeerQuery{Recover: &ForwardedRecovery{r.Check, o.Succession}}))
 	switch p := problem.Refused(err); {
 	case errors.Is(err, errUnanswered):
 		err = fmt.Errorf("%s has the newest data, but did not respond; %s", source.Name, problem.RecoverAgain.Remedy())

@@ -84,8 +84,8 @@ func (s *Server) askAll(ctx context.Context, certificates applications.Register)
 	}
 	ctx, cancel := context.WithTimeout(ctx, questionTimeout)
 	defer cancel()
-	q := Consultation{Consult: consultAsk, Number: rand.Uint64(), Certificates: certificates}
-	reports, silent, err := s.consultAll(ctx, q, s.askReport)
+	q := PeerQuery{Consult: queryAsk, Number: rand.Uint64(), Certificates: certificates}
+	reports, silent, err := s.queryAll(ctx, q, s.askReport)
 	if err != nil {
 		return control.Reports{}, err
 	}

@@ -23,9 +23,9 @@ func TestReportsNameEveryBoard(t *testing.T) {
 	v.State.Cluster = bootstrap.Cluster{ID: "1", AsOf: v.State.Now}
 	v.State.Cluster.Members = []bootstrap.Member{{ID: "member of b"}, {ID: "member of e"}} // another board has f's seat
 	s.Publish(v)
-	amid(s, []string{"b", "c", "d"}, func(to string, _ bool, answer func(string, Consultation)) {
+	amid(s, []string{"b", "c", "d"}, func(to string, _ bool, answer func(string, PeerQuery)) {
 		for _, board := range map[string][]string{"b": {"b"}, "c": {"c", "c"}, "d": {"stranger"}}[to] {
-			answer(board, Consultation{Report: &control.Report{Name: "of " + board}})
+			answer(board, PeerQuery{Report: &control.Report{Name: "of " + board}})
 		}
 	})
 	r, err := s.Reports(t.Context())

@@ -13,7 +13,7 @@ import (
 	"muster/bootstrap"
 )
 
-func TestSeeThrough(t *testing.T) {
+func TestRunToCompletion(t *testing.T) {
 	for _, c := range []struct {
 		lost, fails, reported bool
 	}{{false, false, false}, {false, true, false}, {true, false, false}, {true, true, true}} {
@@ -22,7 +22,7 @@ func TestSeeThrough(t *testing.T) {
 			func() (bootstrap.Ledger, error) { return bootstrap.Ledger{}, nil }, func(bootstrap.Ledger) error { return nil })
 		caller, lose := context.WithCancel(t.Context())
 		run := longorders.New(&ledger, t.TempDir()).Begin("access on", "access")
-		_, err := seeThrough(caller, run, func(ctx context.Context) (struct{}, error) {
+		_, err := runToCompletion(caller, run, func(ctx context.Context) (struct{}, error) {
 			if c.lost {
 				lose()
 			}

@@ -48,7 +48,7 @@ type Server struct {
 // NewServer returns a server without a view. Set Started, Run and EventLog before serving.
 func NewServer(router *peer.Router) *Server {
 	s := &Server{router: router, decided: make(chan struct{}), Orders: make(chan Order), RollCalls: make(chan chan<- []string)}
-	peer.Serve(router, dossiers, s.serveDossier)
+	peer.Serve(router, bugReports, s.serveBugReport)
 	return s
 }
 

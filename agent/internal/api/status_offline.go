@@ -18,10 +18,10 @@ func (v *View) goneEarlier() []bootstrap.Peer {
 	})
 }
 
-// unmet returns the voters of a working cluster whose boards are not among those listed, and the other boards that were
-// gone earlier. Gossip has not shown them since this agent started, so they are off or out of this board's reach.
-// Without a quorum the seats are not known, and the outage names the voters.
-func (v *View) unmet(listed []control.Listed) (all []control.Listed) {
+// unseenBoards returns the boards that gossip has not shown since this agent started, and that are therefore offline or
+// unreachable. These are the voters of a working cluster that are missing from listed, and the other boards that went
+// offline earlier. Without a quorum the member list is unknown, and the outage report names the voters instead.
+func (v *View) unseenBoards(listed []control.Listed) (all []control.Listed) {
 	s := v.State
 	if !bootstrap.QuorumAnswers(s) {
 		return nil

@@ -48,7 +48,7 @@ type View struct {
 	Archive          statedir.Archive
 	Backups          *backup.Service      // nil without a fleet
 	Auditor          *lostwrites.Auditor  // nil without a fleet
-	Orders           *longorders.Book     // nil without a fleet
+	Orders           *longorders.Tracker  // nil without a fleet
 	Issuer           *applications.Issuer // nil without a fleet
 	Keys             statedir.Keys        // the signing keys of this board and the others
 	Gossip           *discovery.Gossip    // nil while it does not run

@@ -51,9 +51,9 @@ func (m *medium) open(child []string) {
 
 func (m *medium) last() visit { return *m.visited.Load() }
 
-// tendMedium keeps the newest snapshot on the medium, until ctx ends. A medium that is mounted late gets its copy
-// without a new snapshot.
-func (s *Service) tendMedium(ctx context.Context) {
+// runExternalCopies keeps a copy of the newest snapshot on the backup medium until ctx ends. A medium that is mounted
+// late gets its copy without waiting for a new snapshot.
+func (s *Service) runExternalCopies(ctx context.Context) {
 	ticker := time.NewTicker(mediumPoll)
 	defer ticker.Stop()
 	for {

@@ -143,8 +143,8 @@ func (k Mark) merge(o Mark) Mark {
 // lasting is the lag from which it is stored. A shorter one is not worth a write to the card.
 const lasting = time.Hour
 
-// essence returns the part of the marks whose change is worth storing and telling.
-func (m Marks) essence() (all []Mark) {
+// significant returns the part of m in which a change is worth storing and sending to other boards.
+func (m Marks) significant() (all []Mark) {
 	for _, k := range m.all() {
 		if lags := k.Lag >= lasting; k.Board != "" || lags {
 			all = append(all, Mark{Revision: k.Revision, Serial: k.Serial, Board: k.Board, Behind: lags})

@@ -102,7 +102,7 @@ func (r *record) offer(now instant) (m Marks, renewed, news bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	m = r.known.at(now)
-	essence := m.essence()
+	essence := m.significant()
 	if m.Cluster == "" || !r.news && slices.Equal(essence, r.told) && now.since(r.offered) < offerInterval {
 		return Marks{}, false, false
 	}
@@ -116,7 +116,7 @@ func (r *record) save(now instant) error {
 	r.mu.Lock()
 	next := dated{now, r.known.at(now), r.wait}
 	r.mu.Unlock()
-	if slices.Equal(next.Marks.essence(), r.stored.Marks.essence()) && next.Wait == r.stored.Wait &&
+	if slices.Equal(next.Marks.significant(), r.stored.Marks.significant()) && next.Wait == r.stored.Wait &&
 		!now.stepped(r.stored.At) {
 		return nil
 	}

@@ -29,7 +29,7 @@ const (
 func (s *Service) Run(ctx context.Context) {
 	var others sync.WaitGroup
 	defer others.Wait()
-	others.Go(func() { s.tendMedium(ctx) })
+	others.Go(func() { s.runExternalCopies(ctx) })
 	others.Go(func() { s.follow(ctx) })
 	if err := s.store.Tidy(ctx); err != nil {
 		s.log.Warn().Err(err).Msg("could not remove the files of an interrupted snapshot, will retry at the next snapshot")
@@ -120,7 +120,7 @@ func (s *Service) takeIfDue(ctx context.Context) time.Duration {
 	if left > 0 {
 		return min(left, recheckInterval)
 	}
-	if last.Verified() && s.revision(ctx, cfg.Target) == last.Revision && s.stillSound(ctx, last, cfg.Every) {
+	if last.Verified() && s.revision(ctx, cfg.Target) == last.Revision && s.reverify(ctx, last, cfg.Every) {
 		s.record.endWait()
 		return min(cfg.Every, recheckInterval)
 	}
@@ -137,9 +137,9 @@ func (s *Service) takeIfDue(ctx context.Context) time.Duration {
 	return min(cfg.Every, recheckInterval)
 }
 
-// stillSound reads a snapshot again, at most once per interval. While the data does not change no other is taken, so it
+// reverify reads a snapshot again, at most once per interval. While the data does not change no other is taken, so it
 // could rot unnoticed.
-func (s *Service) stillSound(ctx context.Context, snap control.Snapshot, interval time.Duration) bool {
+func (s *Service) reverify(ctx context.Context, snap control.Snapshot, interval time.Duration) bool {
 	if !s.reread.IsZero() && time.Since(s.reread) < interval {
 		return true
 	}

@@ -62,7 +62,7 @@ type Service struct {
 	medium   medium
 	record   record
 	timeline timeline
-	reread   time.Time // when stillSound last succeeded; owned by Run
+	reread   time.Time // when reverify last succeeded; owned by Run
 
 	mu              sync.Mutex
 	config          Config

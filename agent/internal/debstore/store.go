@@ -29,7 +29,7 @@ type Store struct {
 	dir     string
 	router  *peer.Router
 	changed func() // a package has arrived, or Trouble has changed
-	pace    pace
+	pace    fetchTiming
 
 	ctx     context.Context
 	close   context.CancelFunc

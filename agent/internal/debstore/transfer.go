@@ -23,15 +23,15 @@ const (
 	minPiece = 16 << 10
 )
 
-// pace has the fetcher's times.
-type pace struct {
+// fetchTiming holds the timing of a download.
+type fetchTiming struct {
 	answer   time.Duration // the wait for one piece
 	retry    time.Duration // after all sources were asked in vain; it doubles
 	longest  time.Duration // of those pauses
 	patience time.Duration // without a piece, until Trouble says so
 }
 
-var usualPace = pace{answer: 8 * time.Second, retry: 250 * time.Millisecond, longest: 30 * time.Second,
+var usualPace = fetchTiming{answer: 8 * time.Second, retry: 250 * time.Millisecond, longest: 30 * time.Second,
 	patience: time.Minute}
 
 // pieces has few workers, because the pieces on their way out share the link with etcd.

@@ -12,71 +12,74 @@ import (
 // mostRestarts ends an order that may be the cause of the restarts.
 const mostRestarts = 5
 
-// lasting is the file whose presence lets the next agent resume an order without being asked.
-type lasting struct {
+// autoResume is the file that lets the next agent process resume an operation automatically.
+type autoResume struct {
 	Restarts int `json:"restarts"`
 }
 
-func (b *Book) lastingFile(id string) string { return filepath.Join(b.dir, id+".lasting.json") }
+func (t *Tracker) autoResumeFile(id string) string { return filepath.Join(t.dir, id+".lasting.json") }
 
-// lasts reports whether an order goes on after a restart. It does not after any later order: that may have undone the
-// first half, and the ledger does not tell its keys. The caller holds b.mu.
-func (b *Book) lasts(o bootstrap.LongOrder) bool {
-	return o.Board == b.self.Board && o.Stage == bootstrap.OrderRuns &&
-		b.stoppedStage(o) == bootstrap.OrderResumable && wholefile.Exists(b.lastingFile(o.ID)) &&
-		!slices.ContainsFunc(b.All(), func(x bootstrap.LongOrder) bool { return x.ID != o.ID && x.Seq >= o.Seq })
+// resumesAfterRestart reports whether an operation continues automatically after a restart. It does not if a later
+// operation exists, because that may have undone the first half, and the ledger does not record which keys it touched.
+// The caller holds t.mu.
+func (t *Tracker) resumesAfterRestart(o bootstrap.LongOrder) bool {
+	return o.Board == t.self.Board && o.Stage == bootstrap.OrderRuns &&
+		t.stoppedStage(o) == bootstrap.OrderResumable && wholefile.Exists(t.autoResumeFile(o.ID)) &&
+		!slices.ContainsFunc(t.All(), func(x bootstrap.LongOrder) bool { return x.ID != o.ID && x.Seq >= o.Seq })
 }
 
-// Left returns the lasting orders that an earlier run of the agent has left.
-func (b *Book) Left() []bootstrap.LongOrder {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return slices.DeleteFunc(b.ledger.Read().OpenOrders(), func(o bootstrap.LongOrder) bool {
-		return b.running[o.ID] || !b.lasts(o)
+// Interrupted returns the operations that an earlier agent process left unfinished and that resume automatically.
+func (t *Tracker) Interrupted() []bootstrap.LongOrder {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.DeleteFunc(t.ledger.Read().OpenOrders(), func(o bootstrap.LongOrder) bool {
+		return t.running[o.ID] || !t.resumesAfterRestart(o)
 	})
 }
 
-// TakeUp calls resume for an order of Left, once. If that fails, the order is reported like any that has stopped.
-func (b *Book) TakeUp(id string, resume func()) {
-	var l lasting
-	err := wholefile.ReadSealed(b.lastingFile(id), &l)
+// ResumeInterrupted calls resume once for an operation from [Tracker.Interrupted]. If that fails, the operation is
+// reported like any other that has stopped.
+func (t *Tracker) ResumeInterrupted(id string, resume func()) {
+	var l autoResume
+	err := wholefile.ReadSealed(t.autoResumeFile(id), &l)
 	if l.Restarts++; err == nil && l.Restarts <= mostRestarts &&
-		wholefile.WriteSealed(wholefile.Private(), b.lastingFile(id), l) == nil {
+		wholefile.WriteSealed(wholefile.Private(), t.autoResumeFile(id), l) == nil {
 		resume()
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if !b.closed && !b.running[id] {
-		_ = durable.Remove(b.lastingFile(id)) // if the file stays, the caller tries again
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if !t.closed && !t.running[id] {
+		_ = durable.Remove(t.autoResumeFile(id)) // if the file stays, the caller tries again
 	}
 }
 
-// Close says that the agent ends. A lasting order that stops from now on is left to the next agent.
-func (b *Book) Close() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.closed = true
+// Close says that the agent ends. An auto-resuming operation that stops from now on is left to the next agent.
+func (t *Tracker) Close() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.closed = true
 }
 
-// Last makes the order outlive this agent, unless stopped reports by then that its owner has stopped it.
-func (r *Run) Last(stopped func() bool) {
+// EnableAutoResume lets the next agent process resume the operation, unless stopped reports by then that the operator
+// has cancelled it.
+func (r *Run) EnableAutoResume(stopped func() bool) {
 	r.stopped = stopped
 	// Without the file, a restart stops the order and the boards warn of it.
-	_ = wholefile.WriteSealed(wholefile.Private(), r.book.lastingFile(r.order.ID), lasting{})
+	_ = wholefile.WriteSealed(wholefile.Private(), r.tracker.autoResumeFile(r.order.ID), autoResume{})
 }
 
 // Outlives reports whether the next agent would resume the order if it stopped now.
 func (r *Run) Outlives() bool {
-	r.book.mu.Lock()
-	defer r.book.mu.Unlock()
+	r.tracker.mu.Lock()
+	defer r.tracker.mu.Unlock()
 	return r.stopStage() == bootstrap.OrderRuns
 }
 
-// stopStage is the stage of an order that stops now. The caller holds the book's lock.
+// stopStage is the stage of an order that stops now. The caller holds the tracker's lock.
 func (r *Run) stopStage() bootstrap.OrderStage {
-	b := r.book
-	if b.closed && b.lasts(r.order) && (r.stopped == nil || !r.stopped()) {
+	t := r.tracker
+	if t.closed && t.resumesAfterRestart(r.order) && (r.stopped == nil || !r.stopped()) {
 		return bootstrap.OrderRuns
 	}
-	return b.stoppedStage(r.order)
+	return t.stoppedStage(r.order)
 }

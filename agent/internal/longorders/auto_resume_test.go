@@ -11,42 +11,42 @@ func TestLastingOrder(t *testing.T) {
 	var hungUp bool
 	restartAndResume := func(b *board, r *Run) {
 		k := b.start("c")
-		k.TakeUp(r.ID(), func() {
+		k.ResumeInterrupted(r.ID(), func() {
 			if _, err := k.Resume("restore", r.ID(), false); err != nil {
 				t.Error(err)
 			}
 		})
 	}
-	restarts := func(n int) func(*board, *Book, *Run) {
-		return func(b *board, _ *Book, r *Run) {
+	restarts := func(n int) func(*board, *Tracker, *Run) {
+		return func(b *board, _ *Tracker, r *Run) {
 			for range n {
 				restartAndResume(b, r)
 			}
 		}
 	}
 	for name, c := range map[string]struct {
-		then func(*board, *Book, *Run)
+		then func(*board, *Tracker, *Run)
 		left bool // for the next agent
 	}{
-		"the agent is killed":      {func(*board, *Book, *Run) {}, true},
-		"the agent shuts down":     {func(_ *board, k *Book, r *Run) { k.Close(); r.Stop() }, true},
-		"it fails":                 {func(_ *board, _ *Book, r *Run) { r.Stop() }, false},
-		"Ctrl-C during a shutdown": {func(_ *board, k *Book, r *Run) { k.Close(); hungUp = true; r.Stop() }, false},
-		"it has no note":           {func(_ *board, _ *Book, r *Run) { os.Remove(r.Note()) }, false},
-		"the cluster is made anew": {func(b *board, _ *Book, _ *Run) { b.start("next") }, false},
-		"it is dismissed":          {func(b *board, _ *Book, r *Run) { _ = b.start("c").Dismiss(r.ID()) }, false},
-		"a later order may undo it": {func(b *board, _ *Book, r *Run) {
+		"the agent is killed":      {func(*board, *Tracker, *Run) {}, true},
+		"the agent shuts down":     {func(_ *board, k *Tracker, r *Run) { k.Close(); r.Stop() }, true},
+		"it fails":                 {func(_ *board, _ *Tracker, r *Run) { r.Stop() }, false},
+		"Ctrl-C during a shutdown": {func(_ *board, k *Tracker, r *Run) { k.Close(); hungUp = true; r.Stop() }, false},
+		"it has no note":           {func(_ *board, _ *Tracker, r *Run) { os.Remove(r.Note()) }, false},
+		"the cluster is made anew": {func(b *board, _ *Tracker, _ *Run) { b.start("next") }, false},
+		"it is dismissed":          {func(b *board, _ *Tracker, r *Run) { _ = b.start("c").Dismiss(r.ID()) }, false},
+		"a later order may undo it": {func(b *board, _ *Tracker, r *Run) {
 			b.stored.Orders = append(b.stored.Orders, bootstrap.LongOrder{Board: "b", Seq: r.order.Seq + 1,
 				Stage: bootstrap.OrderOver})
 		}, false},
-		"another board had an earlier one": {func(b *board, _ *Book, r *Run) {
+		"another board had an earlier one": {func(b *board, _ *Tracker, r *Run) {
 			b.stored.Orders = append(b.stored.Orders, bootstrap.LongOrder{Board: "b", Seq: r.order.Seq - 1,
 				Stage: bootstrap.OrderOver})
 		}, true},
-		"its resumption fails":      {func(b *board, _ *Book, r *Run) { b.start("c").TakeUp(r.ID(), func() {}) }, false},
+		"its resumption fails":      {func(b *board, _ *Tracker, r *Run) { b.start("c").ResumeInterrupted(r.ID(), func() {}) }, false},
 		"the agent is killed again": {restarts(mostRestarts), true},
 		"and once too often":        {restarts(mostRestarts + 1), false},
-		"it is resumed on the board": {func(_ *board, k *Book, r *Run) {
+		"it is resumed on the board": {func(_ *board, k *Tracker, r *Run) {
 			r.Stop()
 			_, _ = k.Resume("restore", r.ID(), false)
 		}, false},
@@ -55,13 +55,13 @@ func TestLastingOrder(t *testing.T) {
 		k := b.start("c")
 		r := k.Begin("restore", "subject")
 		hungUp = false
-		r.Last(func() bool { return hungUp })
+		r.EnableAutoResume(func() bool { return hungUp })
 		if err := os.WriteFile(r.Note(), nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
 		c.then(b, k, r)
 		k = b.start("c")
-		if left := len(k.Left()) == 1; left != c.left || left != (k.All()[0].Stage == bootstrap.OrderRuns) {
+		if left := len(k.Interrupted()) == 1; left != c.left || left != (k.All()[0].Stage == bootstrap.OrderRuns) {
 			t.Errorf("%s: left %t, %+v", name, left, k.All())
 		}
 	}

@@ -19,7 +19,7 @@ type earlierOrder struct {
 // WatchEarlier finds the unfinished orders that this restore may supersede. If it reports any, the caller passes each
 // differing key to [Run.Changes]. overwrites says that the restore sets every key below its prefix.
 func (r *Run) WatchEarlier(overwrites bool) bool {
-	for _, o := range r.book.ledger.Read().OpenOrders() {
+	for _, o := range r.tracker.ledger.Read().OpenOrders() {
 		// If two prefixes have a key in common, the shorter one includes the other.
 		covers := r.order.PrefixLength <= o.PrefixLength
 		switch deletion := o.Command == bootstrap.CommandDelete; {
@@ -50,13 +50,13 @@ func (o *earlierOrder) mayConcern(key []byte) bool {
 // Supersede keeps the orders whose keys this one changes from being resumed. It is called before that change: if
 // this order stops halfway, its own warning takes the place of theirs.
 func (r *Run) Supersede() {
-	b := r.book
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for _, o := range b.ledger.Read().OpenOrders() {
+	t := r.tracker
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, o := range t.ledger.Read().OpenOrders() {
 		i := slices.IndexFunc(r.earlier, func(e earlierOrder) bool { return e.touched && e.ID == o.ID })
-		if i >= 0 && !b.running[o.ID] {
-			b.advance(o, r.earlier[i].becomes)
+		if i >= 0 && !t.running[o.ID] {
+			t.advance(o, r.earlier[i].becomes)
 		}
 	}
 }
@@ -70,7 +70,7 @@ func (r *Run) Narrow(prefix string) {
 // WatchRestores finds the unfinished restores that this deletion may supersede. The caller passes each key to
 // [Run.Deletes]. whole says that the deletion spares no key below its prefix.
 func (r *Run) WatchRestores(whole bool, peers []bootstrap.Peer) {
-	for _, o := range r.book.ledger.Read().OpenOrders() {
+	for _, o := range r.tracker.ledger.Read().OpenOrders() {
 		alive := slices.ContainsFunc(peers, func(p bootstrap.Peer) bool { return p.ID == o.Board && p.Alive })
 		switch {
 		case o.Command != bootstrap.CommandRestore:

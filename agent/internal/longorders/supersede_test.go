@@ -67,11 +67,11 @@ func TestDeletionSupersedesARestore(t *testing.T) {
 		if o.Board = "0"; c.older { // this ID sorts first
 			o.PrefixLength, o.PrefixDigest = 0, ""
 		}
-		book := b.start("c")
-		deletion := book.BeginAs("", bootstrap.CommandDelete, "second", c.prefix)
+		tracker := b.start("c")
+		deletion := tracker.BeginAs("", bootstrap.CommandDelete, "second", c.prefix)
 		deletion.WatchRestores(!c.resumed, []bootstrap.Peer{{ID: "0", Alive: c.alive}})
 		deletion.Deletes([]byte(c.key))
-		if got := book.All()[0]; got.Board != "0" || got.Stage != c.want {
+		if got := tracker.All()[0]; got.Board != "0" || got.Stage != c.want {
 			t.Errorf("%s: %+v, want stage %d", name, got, c.want)
 		}
 	}

@@ -118,7 +118,7 @@ func take(b Board) control.Survey {
 				lost, counted := b.Gossip.Loss(own, peer.ID, at)
 				host := control.NotProbed
 				if !counted {
-					host = knockHost(ctx, address)
+					host = probeHost(ctx, address)
 				}
 				note(peer.ID, func(p *control.Path) { p.Lost, p.Counted, p.Host = lost, counted, host })
 			})
@@ -143,7 +143,7 @@ func take(b Board) control.Survey {
 	}
 	if s.Disk.Member != "" && s.Self.PeerURL != "" {
 		probes.Go(func() {
-			o := knockOwn(own, s.Self.PeerURL, b.Node)
+			o := probeOwnMember(own, s.Self.PeerURL, b.Node)
 			note(s.Self.ID, func(p *control.Path) { p.Peer = o })
 		})
 	}
@@ -172,8 +172,9 @@ func attempt(own string, err error) []control.Attempt {
 	return []control.Attempt{{To: to.String(), Route: discovery.HopTo(from, to.Addr()).String(), Error: dial.Err.Error()}}
 }
 
-// knockOwn finds out whether the board's own member hangs. Without TLS there is no handshake, so that takes a request.
-func knockOwn(ctx context.Context, url string, files etcd.TLSFiles) control.Outcome {
+// probeOwnMember finds out whether the board's own member hangs. Without TLS there is no handshake to wait for, so it
+// sends a request.
+func probeOwnMember(ctx context.Context, url string, files etcd.TLSFiles) control.Outcome {
 	if o := outcome(etcd.Knock(ctx, url, files)); o != control.Passed || !strings.HasPrefix(url, "http://") {
 		return o
 	}
@@ -189,9 +190,9 @@ func knockOwn(ctx context.Context, url string, files etcd.TLSFiles) control.Outc
 	return control.Passed
 }
 
-// knockHost tells a machine that drops Muster's ports from one that is off: it refuses a connection to an unused port.
-// A ping would need a capability.
-func knockHost(ctx context.Context, address netip.Addr) control.Outcome {
+// probeHost distinguishes a machine that filters Muster's ports from one that is off: only the former refuses a
+// connection to an unused port. A ping would need a capability.
+func probeHost(ctx context.Context, address netip.Addr) control.Outcome {
 	const discardPort = 9
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", netip.AddrPortFrom(address, discardPort).String())
 	if err == nil {

@@ -87,7 +87,7 @@ func changeLock(ctx context.Context, m *monitor.Cluster, token rollout.Token,
 
 // Close waits for the requests and transfers in the background, which time out within seconds.
 func (s *Service) Close() error {
-	s.Parcels.Close()
+	s.Packages.Close()
 	s.background.Wait()
 	return nil
 }

@@ -48,11 +48,11 @@ type Fleet struct {
 
 // Service is a board's part in rollouts.
 type Service struct {
-	config  Config
-	inForce rollout.Overlay // the edition that this agent started with
-	Changed wake.Signal     // fires when the loop should make a pass
-	Record  func(control.Event)
-	Parcels *debstore.Store
+	config   Config
+	inForce  rollout.Overlay // the edition that this agent started with
+	Changed  wake.Signal     // fires when the loop should make a pass
+	Record   func(control.Event)
+	Packages *debstore.Store
 
 	mu       sync.Mutex
 	facts    decision.Facts // State is nil before the first pass
@@ -81,7 +81,7 @@ type Service struct {
 // Open reads the record and counts this start of the agent.
 func Open(c Config) *Service {
 	s := &Service{config: c, Changed: wake.New(), Record: func(control.Event) {}, exchange: newExchange()}
-	s.Parcels = debstore.Open(c.Dir.Path(signed.PackagesDir), c.Router, s.Changed.Send)
+	s.Packages = debstore.Open(c.Dir.Path(signed.PackagesDir), c.Router, s.Changed.Send)
 	s.follower.readRecord(s)
 	s.checker.readRecord(c)
 	stored, err := statedir.RolloutOf(c.Dir.Path())

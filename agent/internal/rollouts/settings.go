@@ -21,7 +21,7 @@ import (
 func (s *Service) Profile(file *profiles.Profile) *profiles.Profile {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.keepWayBack(file)
+	s.keepRollbackSettings(file)
 	s.takeJoin()
 	p, err := overlaid(file, s.inForce)
 	if s.conflict = ""; err != nil {
@@ -32,9 +32,9 @@ func (s *Service) Profile(file *profiles.Profile) *profiles.Profile {
 	return p
 }
 
-// keepWayBack serves an owner who has edited the installed file and applied it. The trial's restart reads that edit
-// for the first time, and it would stay in force when the board goes back.
-func (s *Service) keepWayBack(file *profiles.Profile) {
+// keepRollbackSettings preserves the old settings when the operator has edited the installed profile and then applied
+// it. The restart for the change reads that edit for the first time, and it would otherwise survive a rollback.
+func (s *Service) keepRollbackSettings(file *profiles.Profile) {
 	r := s.facts.Record
 	tried := &r.Trial.Overlay
 	if r.Trial.Phase != rollout.Checking || r.Trial.Starts > 1 || !r.Journal.Desired().Fresh() {

@@ -83,10 +83,10 @@ func (s *Service) StartOrder(r io.Reader) (err error) {
 	}
 	defer func() {
 		if err != nil && len(v.Packages) > 0 {
-			s.Parcels.Prune()
+			s.Packages.Prune()
 		}
 	}()
-	if err := bundle.Packages(v.Order, s.Parcels.Put); errors.Is(err, signed.ErrMismatch) {
+	if err := bundle.Packages(v.Order, s.Packages.Put); errors.Is(err, signed.ErrMismatch) {
 		return refused(err.Error())
 	} else if err != nil {
 		return err

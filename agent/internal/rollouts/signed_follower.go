@@ -78,7 +78,7 @@ func (f *follower) follow(s *Service) {
 		}
 	}
 	f.troubles, s.facts.Pending = troubles, cmp.Or(next, aside)
-	s.Parcels.Update(plan)
+	s.Packages.Update(plan)
 	f.leave(s, request)
 }
 
@@ -130,8 +130,8 @@ func (f *follower) step(s *Service, v signed.Verified, duty signed.Duty, q signe
 	case f.record.Refuses(q):
 		return unable(problem.RootRefused.Text("muster-upgrade.service reported an error: " +
 			bootstrap.Printable(f.record.Refused.Why))), false
-	case duty.Upgrade && !(s.Parcels.Has(duty.New) && s.Parcels.Has(duty.Old)):
-		if why := s.Parcels.Trouble(); why != "" {
+	case duty.Upgrade && !(s.Packages.Has(duty.New) && s.Packages.Has(duty.Old)):
+		if why := s.Packages.Trouble(); why != "" {
 			return unable(why), false
 		}
 		p.Why = "downloading the packages from the other boards"

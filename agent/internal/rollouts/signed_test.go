@@ -104,8 +104,8 @@ func TestRequestsToRoot(t *testing.T) {
 	}
 	expect("without the packages", 0, false, "preparing")
 	for _, p := range order.Packages {
-		for !b.Parcels.Has(p) { // the first pass prunes in the background
-			_ = b.Parcels.Put(p, bytes.NewReader(b.owner.Content[p]))
+		for !b.Packages.Has(p) { // the first pass prunes in the background
+			_ = b.Packages.Put(p, bytes.NewReader(b.owner.Content[p]))
 		}
 	}
 	expect("with them", 0, true, "preparing")

@@ -32,16 +32,16 @@ type agent struct {
 	peers      map[string]*heard
 	planTo     bootstrap.Spread
 	shown      bootstrap.Peer
-	rival      *founding.Plan
+	otherPlan  *founding.Plan
 	remade     *founding.Plan // of the data that lies ready beside the present, by order
 	failed     string
 	patience   time.Duration
-	given      []word        // lists that quorums gave
-	blind      bool          // the disk could not be read when it was looked at
-	unsure     bool          // nor what hardware this is
-	archivedAt time.Duration // when it last set data aside
-	clearAt    time.Duration // when it last looked through its archive
-	mute       time.Duration // since when it waits for something that it does not name; -1: it does not
+	given      []quorumAnswer // lists that quorums gave
+	blind      bool           // the disk could not be read when it was looked at
+	unsure     bool           // nor what hardware this is
+	archivedAt time.Duration  // when it last set data aside
+	clearAt    time.Duration  // when it last looked through its archive
+	mute       time.Duration  // since when it waits for something that it does not name; -1: it does not
 
 	busy    bool     // in the middle of an effect
 	waiting []func() // what comes meanwhile
@@ -57,7 +57,7 @@ type agent struct {
 	child
 	watch
 	witness
-	janitor
+	maintenance
 	prober prober
 }
 
@@ -143,7 +143,7 @@ func (a *agent) loop() {
 	spoke := a.gossipID()
 	a.state = bootstrap.Fold(a.state, a.observe())
 	if a.w.plant.keepsRound && a.state.Space.Quota > 0 {
-		a.state.Chores = a.chores
+		a.state.Chores = a.spaceWork
 	}
 	a.recognised()
 	a.renamed(spoke)

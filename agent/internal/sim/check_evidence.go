@@ -9,8 +9,8 @@ import (
 	"muster/bootstrap/founding"
 )
 
-// word is a member list that a quorum really gave to an agent.
-type word struct {
+// quorumAnswer is a member list that a quorum really gave to an agent.
+type quorumAnswer struct {
 	at      time.Duration
 	cluster string
 	list    list
@@ -19,14 +19,14 @@ type word struct {
 // lasts is how old the word of a quorum may be when something rests on it.
 const lasts = 15 * time.Second
 
-// hearWord keeps a word.
-func (a *agent) hearWord(cluster string, l list) {
-	a.given = slices.DeleteFunc(a.given, func(o word) bool { return o.cluster == cluster })
-	a.given = append(a.given, word{a.w.now, cluster, l})
+// noteQuorumAnswer records a member list that a quorum gave to this agent.
+func (a *agent) noteQuorumAnswer(cluster string, l list) {
+	a.given = slices.DeleteFunc(a.given, func(o quorumAnswer) bool { return o.cluster == cluster })
+	a.given = append(a.given, quorumAnswer{a.w.now, cluster, l})
 }
 
 // said is what the quorum of a cluster said to an agent since a time, and lately.
-func (a *agent) said(cluster string, since time.Duration) *word {
+func (a *agent) said(cluster string, since time.Duration) *quorumAnswer {
 	for i, o := range a.given {
 		if o.cluster == cluster && o.at >= since && a.w.now-o.at <= lasts {
 			return &a.given[i]
@@ -96,7 +96,7 @@ func (w *World) unproven(a *agent, x *dir) string {
 		if a.said(fleets, b.ended) == nil {
 			return fmt.Sprintf("no quorum has answered since its etcd ended, %v ago", w.now-b.ended)
 		}
-	case w.deserted(x.cluster) && slices.ContainsFunc(a.given, func(o word) bool {
+	case w.deserted(x.cluster) && slices.ContainsFunc(a.given, func(o quorumAnswer) bool {
 		return o.cluster != x.cluster &&
 			w.now-o.at <= lasts
 	}):

@@ -192,14 +192,15 @@ func (a *agent) checkOutage(o *control.Outage) {
 	}
 }
 
-// checkRemedy checks the loss that a cause implies, and the deeds that can destroy data. Such a deed may come first only
-// if nothing milder works. After a milder one it may stand for as long as the board cannot tell whether that works.
+// checkRemedy checks the loss that a cause implies, and the actions that can destroy data. Such an action may come
+// first only if nothing milder works. After a milder one it may stand for as long as the board cannot tell whether that
+// works.
 func (a *agent) checkRemedy(fault string, remedy problem.Remedy) {
-	var deeds []deed
+	var actions []ownerAction
 	for _, s := range remedy.Steps().All() {
-		deeds = append(deeds, deedsOf(s)...)
+		actions = append(actions, ownerActionsOf(s)...)
 	}
-	if !slices.ContainsFunc(deeds, deed.destroys) {
+	if !slices.ContainsFunc(actions, ownerAction.destroys) {
 		return
 	}
 	text := fault + "; " + remedy.String()
@@ -212,14 +213,14 @@ func (a *agent) checkRemedy(fault string, remedy problem.Remedy) {
 		a.hold(SaidDelete, text, func(r reality) bool { return r.filled || r.emptied })
 	}
 	milder := false
-	for _, d := range deeds {
+	for _, d := range actions {
 		milder = milder || !d.destroys()
 		switch d {
 		case recoverNow:
 			a.hold(SaidRecover, text, func(r reality) bool { return r.lost || milder && !r.inReach.has(a.b) })
 		case yieldData:
 			a.hold(SaidYield, text, func(r reality) bool {
-				return r.lost || r.rivaled || milder && (!r.inReach.has(a.b) || !r.fit.has(a.b))
+				return r.lost || r.otherCluster || milder && (!r.inReach.has(a.b) || !r.fit.has(a.b))
 			})
 		case deleteKeys:
 			a.hold(SaidDelete, text, func(r reality) bool { return r.filled || milder })

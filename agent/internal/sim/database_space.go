@@ -58,7 +58,8 @@ func bursts(r *rand.Rand, s Scenario) []Fault {
 	}
 	for range r.IntN(4) {
 		kind := []Kind{Kill, PowerCut, Mains, Part, Restart, Wipe, Voters}[r.IntN(7)]
-		faults = append(faults, fault1(r, kind, at+time.Duration(r.IntN(40000))*time.Millisecond, s.Boards+s.Spare, s))
+		faults = append(faults,
+			fillFault(r, kind, at+time.Duration(r.IntN(40000))*time.Millisecond, s.Boards+s.Spare, s))
 	}
 	if r.IntN(2) == 0 {
 		// A leader hands over before its own defragmentation only if there is something to copy.
@@ -129,20 +130,20 @@ func (st *store) database(s *server) bootstrap.Database {
 	return bootstrap.Database{Member: s.id, Size: size, InUse: min(st.stale, size), Quota: quota, Revision: st.revision}
 }
 
-// janitor is the agent's side of making room.
-type janitor struct {
-	chores     bootstrap.Chores
+// maintenance is the agent's side of making room.
+type maintenance struct {
+	spaceWork  bootstrap.Chores
 	surveyedAt bootstrap.Database // the local one at the last survey
 	of         int                // the start of etcd that they belong to
 }
 
 func (a *agent) observeSpace(o *bootstrap.Observation) {
-	if a.janitor.of != a.turn {
-		a.janitor = janitor{of: a.turn}
+	if a.maintenance.of != a.turn {
+		a.maintenance = maintenance{of: a.turn}
 	}
 	if st := &a.w.store; st.files != nil && a.server != nil && a.wasReady {
 		o.Space = bootstrap.LocalSpace{Database: st.database(a.server), Defragmenting: st.busy[a.server]}
-		o.Chores = a.chores
+		o.Chores = a.spaceWork
 	}
 }
 
@@ -158,7 +159,7 @@ func (a *agent) reach(member string) *server {
 
 func (a *agent) survey() {
 	st := &a.w.store
-	if st.files == nil || a.chores.Doing.Row != "" {
+	if st.files == nil || a.spaceWork.Doing.Row != "" {
 		return
 	}
 	voters := bootstrap.SurveyDue(a.state, a.state.Space.Database != a.surveyedAt)
@@ -174,12 +175,12 @@ func (a *agent) survey() {
 			}
 		}
 	}
-	a.chores, a.surveyedAt = a.chores.Surveyed(v), a.state.Space.Database
+	a.spaceWork, a.surveyedAt = a.spaceWork.Surveyed(v), a.state.Space.Database
 	a.wake(20 * time.Millisecond)
 }
 
-// doChore carries out Compact, Defragment or ClearSpace.
-func (a *agent) doChore(act bootstrap.Action) {
+// runMaintenance carries out Compact, Defragment or ClearSpace.
+func (a *agent) runMaintenance(act bootstrap.Action) {
 	st, began, turn, took := &a.w.store, a.w.time(), a.turn, 50*time.Millisecond
 	var err error
 	s := a.reach(act.Target)
@@ -198,13 +199,13 @@ func (a *agent) doChore(act bootstrap.Action) {
 			delete(st.alarmed, member)
 		}
 	}
-	a.chores = a.chores.Begin(act)
+	a.spaceWork = a.spaceWork.Begin(act)
 	a.later(took, func() {
 		if err == nil && act.Do == bootstrap.Defragment && s.stopped {
 			err = errors.New("the connection ended") // and the file is as large as before
 		}
 		if a.turn == turn {
-			a.chores = a.chores.After(act, began, a.w.time(), err)
+			a.spaceWork = a.spaceWork.After(act, began, a.w.time(), err)
 			a.watchNow()
 			a.wake(0)
 		}

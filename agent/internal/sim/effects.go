@@ -61,7 +61,7 @@ func (a *agent) act(act bootstrap.Action) {
 		gone := bootstrap.Replaced(act.Plan, a.b.disk.founding.Chosen, false)
 		a.steps(func() { a.b.disk.Record = a.b.disk.Forgoes(gone) }, func() { a.takePlan(act.Plan) })
 	case bootstrap.Compact, bootstrap.Defragment, bootstrap.ClearSpace:
-		a.doChore(act)
+		a.runMaintenance(act)
 	case bootstrap.Advance:
 		a.steps(func() { a.advance(act) })
 	default:
@@ -201,7 +201,7 @@ func (a *agent) archiveData(act bootstrap.Action) {
 // takePlan takes a plan for the one that was known here.
 func (a *agent) takePlan(p *founding.Plan) {
 	a.b.disk.founding.Chosen = p
-	a.rival = nil
+	a.otherPlan = nil
 	a.makeMachine()
 }
 
@@ -258,7 +258,7 @@ func (a *agent) call(act bootstrap.Action) (answer, error) {
 	for _, s := range a.endpoints() {
 		l, err := f.read(s)
 		if err == nil {
-			a.hearWord(s.dir.cluster, l)
+			a.noteQuorumAnswer(s.dir.cluster, l)
 		}
 		if err != nil && a.w.plant.staleList {
 			l, err = f.stale(s), nil

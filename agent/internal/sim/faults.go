@@ -111,7 +111,7 @@ type Fault struct {
 // inject plays a fault, if that is within the limits.
 func (w *World) inject(f Fault) {
 	b := w.boards[f.Board]
-	if !w.bearable(f) {
+	if !w.survivable(f) {
 		w.result.Skipped++
 		w.say("skipped: %+v", f)
 		return

@@ -50,7 +50,7 @@ func forks(r *rand.Rand, s Scenario) []Fault {
 	}
 	for range r.IntN(5) {
 		kind := []Kind{Kill, KillAtStep, PowerCut, Mains, Mains, Part, PartOneWay, Split, Late, Loss, Move}[r.IntN(11)]
-		faults = append(faults, fault1(r, kind, back+some(0, 260), s.Boards, s))
+		faults = append(faults, fillFault(r, kind, back+some(0, 260), s.Boards, s))
 	}
 	return faults
 }

@@ -48,7 +48,7 @@ func Generate(seed uint64) Scenario {
 	}
 	if r := rand.New(rand.NewPCG(seed, 23)); r.IntN(8) == 0 && !s.TwoClusters {
 		at := time.Duration(20000+r.IntN(100000)) * time.Millisecond
-		s.Faults = append(s.Faults, fault1(r, Claim, at, s.Boards+s.Spare, s))
+		s.Faults = append(s.Faults, fillFault(r, Claim, at, s.Boards+s.Spare, s))
 	}
 	if r := rand.New(rand.NewPCG(seed, 31)); r.IntN(8) == 0 {
 		s.Faults = append(s.Faults, recordings(r, s)...)
@@ -119,7 +119,7 @@ func generate(seed uint64) Scenario {
 				break
 			}
 		}
-		s.Faults = append(s.Faults, fault1(r, kind, at, all, s))
+		s.Faults = append(s.Faults, fillFault(r, kind, at, all, s))
 		at += time.Duration(r.IntN(4)) * time.Duration(r.IntN(15000)) * time.Millisecond
 	}
 	return s
@@ -142,14 +142,14 @@ func overfull(r *rand.Rand, seed uint64) Scenario {
 	at := time.Duration(0)
 	for range r.IntN(4) {
 		at += time.Duration(r.IntN(40000)) * time.Millisecond
-		s.Faults = append(s.Faults, fault1(r, plain[r.IntN(len(plain))], at, s.Boards, s))
+		s.Faults = append(s.Faults, fillFault(r, plain[r.IntN(len(plain))], at, s.Boards, s))
 	}
 	s.Faults = append(s.Faults, Fault{At: at + time.Duration(30+r.IntN(60))*time.Second, Kind: Boards, N: s.Boards})
 	return s
 }
 
-// fault1 fills in one fault.
-func fault1(r *rand.Rand, kind Kind, at time.Duration, all int, s Scenario) Fault {
+// fillFault fills in one fault.
+func fillFault(r *rand.Rand, kind Kind, at time.Duration, all int, s Scenario) Fault {
 	f := Fault{At: at, Kind: kind, Board: r.IntN(all)}
 	long := time.Duration(1+r.IntN(40)) * time.Second
 	switch kind {

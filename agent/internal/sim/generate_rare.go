@@ -19,7 +19,7 @@ func preferred(r *rand.Rand, s Scenario) []Fault {
 		at += time.Duration(r.IntN(100000)) * time.Millisecond
 		if r.IntN(2) == 0 {
 			kind := []Kind{Kill, KillAtStep, PowerCut, Restart, Move, Mains, Part}[r.IntN(7)]
-			faults = append(faults, fault1(r, kind, at, s.Boards+s.Spare, s))
+			faults = append(faults, fillFault(r, kind, at, s.Boards+s.Spare, s))
 		}
 	}
 	return faults
@@ -35,7 +35,7 @@ func rotations(r *rand.Rand, s Scenario) (faults []Fault) {
 		for range r.IntN(4) {
 			kind := []Kind{Kill, KillAtStep, PowerCut, Mains, Part, PartOneWay, Split, Loss, Late, Wipe, Move, Restart,
 				Leave}[r.IntN(13)]
-			faults = append(faults, fault1(r, kind, at+time.Duration(r.IntN(60000))*time.Millisecond, all, s))
+			faults = append(faults, fillFault(r, kind, at+time.Duration(r.IntN(60000))*time.Millisecond, all, s))
 		}
 		at += time.Duration(r.IntN(300000)) * time.Millisecond
 	}
@@ -57,7 +57,7 @@ func recovered(r *rand.Rand, s Scenario) []Fault {
 	for range r.IntN(5) {
 		kind := []Kind{Kill, KillAtStep, PowerCut, Mains, Part, PartOneWay, Late, Loss, Move, MoveAll, Slow,
 			Clock}[r.IntN(12)]
-		faults = append(faults, fault1(r, kind, at+time.Duration(r.IntN(300000))*time.Millisecond, all, s))
+		faults = append(faults, fillFault(r, kind, at+time.Duration(r.IntN(300000))*time.Millisecond, all, s))
 	}
 	return faults
 }
@@ -97,19 +97,19 @@ func forgetful(r *rand.Rand, s Scenario) []Fault {
 func odd(r *rand.Rand, s Scenario) []Fault {
 	all := s.Boards + s.Spare
 	at := time.Duration(10000+r.IntN(60000)) * time.Millisecond
-	f := fault1(r, []Kind{Profile, Profile, Wedge, Wedge, Twin, Dead, Dead, Alarm}[r.IntN(8)], at, all, s)
+	f := fillFault(r, []Kind{Profile, Profile, Wedge, Wedge, Twin, Dead, Dead, Alarm}[r.IntN(8)], at, all, s)
 	faults := []Fault{f}
 	if f.Kind == Twin {
 		faults[0].N, faults[0].For = 1, time.Duration(60+r.IntN(120))*time.Second
-		original := fault1(r, []Kind{Kill, PowerCut}[r.IntN(2)], at+time.Duration(36000+r.IntN(30000))*time.Millisecond,
-			all, s)
+		original := fillFault(r, []Kind{Kill, PowerCut}[r.IntN(2)],
+			at+time.Duration(36000+r.IntN(30000))*time.Millisecond, all, s)
 		original.Board = f.Other
 		faults = append(faults, original)
 	}
 	for range r.IntN(4) {
 		kind := []Kind{Kill, KillAtStep, PowerCut, Part, PartOneWay, Mains, Voters, Restart, Wedge, Profile, Leave,
 			Wipe, OutOfMemory, Congest, LossyLink}[r.IntN(15)]
-		next := fault1(r, kind, at+time.Duration(r.IntN(100000))*time.Millisecond, all, s)
+		next := fillFault(r, kind, at+time.Duration(r.IntN(100000))*time.Millisecond, all, s)
 		faults = append(faults, next)
 	}
 	if at.Milliseconds()%4 == 0 {
@@ -128,15 +128,15 @@ func oldCards(r *rand.Rand, s Scenario) []Fault {
 	}
 	var faults []Fault
 	if r.IntN(2) == 0 {
-		f := fault1(r, PowerCut, at-time.Duration(r.IntN(60000))*time.Millisecond, all, s)
+		f := fillFault(r, PowerCut, at-time.Duration(r.IntN(60000))*time.Millisecond, all, s)
 		f.At = max(f.At, 0)
 		faults = append(faults, f)
 	}
-	faults = append(faults, fault1(r, OldCard, at, all, s))
+	faults = append(faults, fillFault(r, OldCard, at, all, s))
 	for range r.IntN(3) {
 		kind := []Kind{Mains, PowerCut, Kill, KillAtStep, Part, Split, Move, MoveOff, Leave, Voters, OldCard,
 			TailLost}[r.IntN(12)]
-		faults = append(faults, fault1(r, kind, at+time.Duration(r.IntN(20000))*time.Millisecond, all, s))
+		faults = append(faults, fillFault(r, kind, at+time.Duration(r.IntN(20000))*time.Millisecond, all, s))
 	}
 	return faults
 }
@@ -168,14 +168,14 @@ func slowDisk(r *rand.Rand, s Scenario) []Fault {
 	if r.IntN(4) == 0 {
 		at = 0 // before there is a plan
 	}
-	faults := []Fault{fault1(r, Pace, at, all, s)}
+	faults := []Fault{fillFault(r, Pace, at, all, s)}
 	kinds := append(slices.Clone(plain), Pace, KillAtStep)
 	if !s.TwoClusters {
 		kinds = append(kinds, Pace, KillAtStep, Split, MoveAll, Damage, Restart, Leave, Voters)
 	}
 	for range r.IntN(5) {
 		at := max(at+slowDownAfter+time.Duration(r.IntN(30000)-10000)*time.Millisecond, 0)
-		faults = append(faults, fault1(r, kinds[r.IntN(len(kinds))], at, all, s))
+		faults = append(faults, fillFault(r, kinds[r.IntN(len(kinds))], at, all, s))
 	}
 	return faults
 }

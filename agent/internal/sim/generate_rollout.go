@@ -21,7 +21,7 @@ func generateLargeRollout(seed uint64) Scenario {
 	kinds := []Kind{CutAtWrite, CutHolder, CutHolder, CutLeader, Depose, PowerCut, PowerCut, Mains, Kill, Part, Loss, Late}
 	for range r.IntN(5) {
 		at := order.At + time.Duration(60+r.IntN(120))*time.Second
-		f := fault1(r, kinds[r.IntN(len(kinds))], at, s.Boards+s.Spare, s)
+		f := fillFault(r, kinds[r.IntN(len(kinds))], at, s.Boards+s.Spare, s)
 		switch f.Kind {
 		case CutAtWrite:
 			f.N, f.For = 1+r.IntN(100), time.Duration(1+r.IntN(60))*time.Second
@@ -122,7 +122,7 @@ func generateRollout(seed uint64) Scenario {
 		span = 20 * all
 	}
 	for range r.IntN(7) {
-		f := fault1(r, kinds[r.IntN(len(kinds))], order.At+seconds(-5, span), all, s)
+		f := fillFault(r, kinds[r.IntN(len(kinds))], order.At+seconds(-5, span), all, s)
 		switch f.Kind {
 		case CutAtWrite:
 			f.At, f.N, f.For = order.At-time.Second, 1+r.IntN(2*all+span/3), seconds(1, 60)
@@ -174,7 +174,7 @@ func generateUnrelatedFaults(seed uint64) Scenario {
 		Faults: []Fault{{At: 30 * time.Second, Kind: RollPackage, For: 75 * time.Second}}}
 	kinds := []Kind{PowerCut, Mains, Part, Split, Unplug, Full, ReadOnly, Hang, OutOfMemory, Move, Restart, Loss}
 	for range 1 + r.IntN(8) {
-		f := fault1(r, kinds[r.IntN(len(kinds))], time.Duration(180+r.IntN(120))*time.Second, s.Boards, s)
+		f := fillFault(r, kinds[r.IntN(len(kinds))], time.Duration(180+r.IntN(120))*time.Second, s.Boards, s)
 		f.For *= 3
 		s.Faults = append(s.Faults, f)
 	}

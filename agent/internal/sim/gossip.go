@@ -65,7 +65,7 @@ func (a *agent) show() {
 			}
 		}
 	}
-	a.askRecall()
+	a.askWitnesses()
 	a.askSecret()
 	p := a.plan
 	if p == nil {
@@ -265,7 +265,7 @@ func (a *agent) carryOut(r founding.Ready) {
 			a.know()
 		}
 		if r.Conflict != nil {
-			a.rival = r.Conflict
+			a.otherPlan = r.Conflict
 		}
 		for _, m := range r.Messages {
 			a.w.deliver(a, m)

@@ -74,7 +74,7 @@ func (a *agent) overhear(c bootstrap.Peer, seq int) {
 	}
 }
 
-// taped reports whether a scenario plays packets again.
-func taped(s Scenario) bool {
+// replaysPackets reports whether a scenario plays packets again.
+func replaysPackets(s Scenario) bool {
 	return slices.ContainsFunc(s.Faults, func(f Fault) bool { return f.Kind == Replay })
 }

@@ -26,20 +26,20 @@ func (s boardSet) has(b *board) bool { return s>>b.n&1 == 1 }
 
 // reality is what is so of one cluster at one moment. No board knows it.
 type reality struct {
-	cluster string
-	at      time.Duration // by chronicle.clock
-	voters  int
-	margin  int      // any so many voters can fail; below 0: there is no quorum
-	writes  boardSet // the boards whose clients can write
-	inReach boardSet // the boards that reach a quorum of voters that are on, and can read their sound data
-	fit     boardSet // the boards that can start their data, and can tell that it is theirs
-	lost    bool     // too few voters have sound data for a quorum
-	extinct bool     // no voter has
-	rivaled bool     // a board has data of another cluster
-	filled  bool     // live keys fill the quota, or the memory of a board
-	emptied bool     // keys were deleted since NOSPACE was last raised
-	stuck   bool     // orders have made no progress for longer than orderTime
-	order   string   // an order that is stuck or half done; "": none
+	cluster      string
+	at           time.Duration // by chronicle.clock
+	voters       int
+	margin       int      // any so many voters can fail; below 0: there is no quorum
+	writes       boardSet // the boards whose clients can write
+	inReach      boardSet // the boards that reach a quorum of voters that are on, and can read their sound data
+	fit          boardSet // the boards that can start their data, and can tell that it is theirs
+	lost         bool     // too few voters have sound data for a quorum
+	extinct      bool     // no voter has
+	otherCluster bool     // a board has data of another cluster
+	filled       bool     // live keys fill the quota, or the memory of a board
+	emptied      bool     // keys were deleted since NOSPACE was last raised
+	stuck        bool     // orders have made no progress for longer than orderTime
+	order        string   // an order that is stuck or half done; "": none
 }
 
 // chronicle keeps the realities of the last timeToKnow.
@@ -117,7 +117,7 @@ func (w *World) realityOf(p *past, apart map[[2]*server]time.Duration) reality {
 	var sound []*board
 	for _, b := range w.boards {
 		d := b.disk.dir
-		r.rivaled = r.rivaled || d != nil && d.logged && d.cluster != p.cluster
+		r.otherCluster = r.otherCluster || d != nil && d.logged && d.cluster != p.cluster
 		if b.holdsSound(p.cluster) && p.list.votes(d.member) {
 			sound = append(sound, b)
 			if !b.unknown() && !b.downgraded && !w.inTwoBoards(b, d) && !p.forked && len(d.log) >= w.chronicle.reached[d.member] {

@@ -40,9 +40,9 @@ func trouble(r *rand.Rand) Trouble {
 	return Trouble{troubleKinds[r.IntN(len(troubleKinds))], r.IntN(5), r.IntN(8), r.IntN(2) == 0}
 }
 
-// flaw is a lasting fault of some boards, and the deed that ends it.
+// flaw is a lasting fault of some boards, and the action that ends it.
 type flaw struct {
-	deed   deed
+	fix    ownerAction
 	boards []*board
 	mend   func()
 }
@@ -64,7 +64,7 @@ func (w *World) playTrouble() {
 			continue
 		}
 		checked = w.now
-		why := w.unmended(w.now - began)
+		why := w.unfixed(w.now - began)
 		if why == "" {
 			if w.atEnd(); o.acted {
 				w.result.Said[SaidRemedy]++
@@ -77,10 +77,10 @@ func (w *World) playTrouble() {
 	}
 }
 
-// unmended says what is left of a trouble, or "". A flaw may stay if the fleet has moved its seats away from it.
-func (w *World) unmended(age time.Duration) string {
+// unfixed describes what is left of a lasting fault, or returns "". A board may stay faulty once it no longer votes.
+func (w *World) unfixed(age time.Duration) string {
 	if len(w.flaws) > 0 && (age < timeToKnowPath+timeToKnow || w.present(w.main).margin < (w.voters-1)/2) {
-		return "nobody has told the owner to " + string(w.flaws[0].deed) + " at " + w.flaws[0].boards[0].name()
+		return "nobody has told the owner to " + string(w.flaws[0].fix) + " at " + w.flaws[0].boards[0].name()
 	}
 	return w.unfinished()
 }
@@ -186,7 +186,7 @@ func (w *World) block(from, to, at []*board) {
 		w.topology()
 	}
 	change(1)
-	w.flaws = append(w.flaws, flaw{mendLink, at, func() { change(-1) }})
+	w.flaws = append(w.flaws, flaw{fixLink, at, func() { change(-1) }})
 }
 
 // breakAndMove puts the card of a board that breaks into a standby, if there is one.

@@ -10,7 +10,7 @@ import (
 
 func itoa(n int) string { return strconv.Itoa(n) }
 
-// bearable reports whether a fault stays within what the design promises to survive.
+// survivable reports whether a fault stays within what the design promises to survive.
 // It is asked when the fault's time has come, because what can be borne depends
 // on what happened before:
 //
@@ -58,7 +58,7 @@ func itoa(n int) string { return strconv.Itoa(n) }
 //   - The profiles exclude boards from the seats only where enough others are left.
 //   - The voters asked for are not more than the boards there are, and stay what
 //     they are until the fleet is founded; so does a profile of one board.
-func (w *World) bearable(f Fault) bool {
+func (w *World) survivable(f Fault) bool {
 	b := w.boards[f.Board]
 	if !w.twinsSeen(f) || !w.spared(f) {
 		return false
@@ -185,7 +185,7 @@ func (w *World) ageable(b *board, image *disk) bool {
 	case w.caughtUp(b):
 		if ours(then) && w.aged(then) && !w.noticed(b, then.member, then.mark()) {
 			// What went back by less than the others write down is told by those alone who hold the data.
-			w.knowing = append(w.knowing, knowing{of: b, needed: true})
+			w.knowing = append(w.knowing, soleWitness{of: b, needed: true})
 		}
 		return true
 	case ours(then):

@@ -140,7 +140,7 @@ func (a *agent) remember() {
 }
 
 func (a *agent) founding() bootstrap.Founding {
-	return bootstrap.FoundingOf(a.machine.Status(), a.rival, a.gossipID())
+	return bootstrap.FoundingOf(a.machine.Status(), a.otherPlan, a.gossipID())
 }
 
 // shadow is where another living board shows this board's ID, and its badge.

@@ -57,8 +57,8 @@ func (a *agent) tellMark(turn int) {
 	a.later(markEvery, func() { a.tellMark(turn) })
 }
 
-// askRecall asks the boards that have not said yet what they remember of this one.
-func (a *agent) askRecall() {
+// askWitnesses asks the boards that have not said yet what they remember of this one.
+func (a *agent) askWitnesses() {
 	for _, id := range bootstrap.Unasked(a.state) {
 		if at, asked := a.asked[id]; asked && a.w.now-at < askAgain {
 			continue
@@ -183,7 +183,7 @@ func (w *World) noticed(b *board, id string, end bootstrap.Mark) bool {
 		if slices.ContainsFunc(o.disk.bearers, func(m bootstrap.Bearer) bool {
 			return m.Member == id && m.Log.Beyond(end)
 		}) {
-			w.knowing = append(w.knowing, knowing{b, o, w.ignorant(id, end) >= min(w.truth(w.main).voters()/2+1, 2)})
+			w.knowing = append(w.knowing, soleWitness{b, o, w.ignorant(id, end) >= min(w.truth(w.main).voters()/2+1, 2)})
 			return true
 		}
 	}
@@ -204,9 +204,9 @@ func (w *World) ignorant(id string, end bootstrap.Mark) int {
 	return n
 }
 
-// knowing is a board that alone may know that another one's disk is old. It is not to be away at all where enough
+// soleWitness is a board that alone may know that another one's disk is old. It is not to be away at all where enough
 // others would vouch for that disk in good faith. Without who nobody knows, and all others stay on.
-type knowing struct {
+type soleWitness struct {
 	of, who *board
 	needed  bool
 }
@@ -215,7 +215,7 @@ type knowing struct {
 // until it was given up or has caught up: they are switched on, and reached, within the
 // minute that the old disk waits for them.
 func (w *World) spared(f Fault) bool {
-	w.knowing = slices.DeleteFunc(w.knowing, func(k knowing) bool {
+	w.knowing = slices.DeleteFunc(w.knowing, func(k soleWitness) bool {
 		d := k.of.disk.dir
 		return d == nil || len(d.log) >= d.cut
 	})

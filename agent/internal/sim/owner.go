@@ -13,7 +13,7 @@ import (
 const ownerPause = 20 * time.Second
 
 // owner does what the hints say, and nothing else. Of the world it knows only what a person at the boards finds out:
-// whether a deed changes anything, whether a board is broken, and which cluster its users write to.
+// whether an action changes anything, whether a board is broken, and which cluster its users write to.
 type owner struct {
 	Trouble
 	w     *World
@@ -27,7 +27,7 @@ type question struct {
 	doctor bool
 }
 
-// visit asks one board, and follows its hints until one deed has changed something.
+// visit asks one board, and follows its hints until one action has changed something.
 func (o *owner) visit() {
 	o.w.after(ownerPause, o.visit)
 	o.asked, o.heard = map[question]bool{}, nil
@@ -57,7 +57,7 @@ func (o *owner) ask(q question) bool {
 func (o *owner) follow(speaker *board, r problem.Remedy) bool {
 	o.heard = append(o.heard, r.Steps().Lines()...)
 	for _, s := range r.Steps().All() {
-		for _, d := range deedsOf(s) {
+		for _, d := range ownerActionsOf(s) {
 			if (!s.Has(problem.LastResort) || o.w.present(o.w.main).lost) && o.do(d, speaker, o.w.meantBy(s)) {
 				o.w.say("the owner does %q, as %s says: %s", d, speaker.name(), r)
 				return true
@@ -67,7 +67,7 @@ func (o *owner) follow(speaker *board, r problem.Remedy) bool {
 	return false
 }
 
-func (o *owner) do(d deed, speaker *board, meant []*board) (changed bool) {
+func (o *owner) do(d ownerAction, speaker *board, meant []*board) (changed bool) {
 	w := o.w
 	switch d {
 	case askDoctor:
@@ -84,7 +84,7 @@ func (o *owner) do(d deed, speaker *board, meant []*board) (changed bool) {
 		})
 	}
 	w.flaws = slices.DeleteFunc(w.flaws, func(f flaw) bool {
-		found := f.deed == d && slices.ContainsFunc(f.boards, func(b *board) bool { return slices.Contains(meant, b) })
+		found := f.fix == d && slices.ContainsFunc(f.boards, func(b *board) bool { return slices.Contains(meant, b) })
 		if found {
 			f.mend()
 		}

@@ -6,48 +6,48 @@ import (
 	"muster/internal/problem"
 )
 
-// deed is something that a step tells the owner to do.
-type deed string
+// ownerAction is something that a step tells the owner to do.
+type ownerAction string
 
 const (
-	switchOn   deed = "switch on"
-	mendLink   deed = "mend the network"
-	freeDisk   deed = "free the disk"
-	startAgent deed = "start the agent"
-	giveFile   deed = "give a profile"
-	askDoctor  deed = "ask doctor"
-	askThere   deed = "ask another board"
-	lookFirst  deed = "do something else that is harmless"
-	claimData  deed = "claim"
-	recoverNow deed = "recover"
-	yieldData  deed = "yield"
-	deleteKeys deed = "delete keys"
+	switchOn   ownerAction = "switch on"
+	fixLink    ownerAction = "mend the network"
+	freeDisk   ownerAction = "free the disk"
+	startAgent ownerAction = "start the agent"
+	giveFile   ownerAction = "give a profile"
+	askDoctor  ownerAction = "ask doctor"
+	askThere   ownerAction = "ask another board"
+	lookFirst  ownerAction = "do something else that is harmless"
+	claimData  ownerAction = "claim"
+	recoverNow ownerAction = "recover"
+	yieldData  ownerAction = "yield"
+	deleteKeys ownerAction = "delete keys"
 )
 
-func (d deed) destroys() bool { return d == recoverNow || d == yieldData || d == deleteKeys }
+func (d ownerAction) destroys() bool { return d == recoverNow || d == yieldData || d == deleteKeys }
 
 var (
-	deedOfTag = []struct {
-		tag  problem.Tag
-		deed deed
-	}{{problem.Power, switchOn}, {problem.Network, mendLink}, {problem.Space, freeDisk}, {problem.Agent, startAgent},
+	actionOfTag = []struct {
+		tag    problem.Tag
+		action ownerAction
+	}{{problem.Power, switchOn}, {problem.Network, fixLink}, {problem.Space, freeDisk}, {problem.Agent, startAgent},
 		{problem.Repair, lookFirst}}
-	deedOfVerb = map[string]deed{"service": startAgent, "join": giveFile, "doctor": askDoctor, "status": askThere,
-		"explain": askThere, "profile apply": lookFirst, "claim": claimData, "recover": recoverNow, "yield": yieldData,
+	actionOfVerb = map[string]ownerAction{"service": startAgent, "join": giveFile, "doctor": askDoctor,
+		"status": askThere, "explain": askThere, "profile apply": lookFirst, "claim": claimData, "recover": recoverNow, "yield": yieldData,
 		"delete": deleteKeys}
 )
 
-// deedsOf returns what a step asks for: first by hand, then by its command.
-func deedsOf(s problem.Step) (deeds []deed) {
-	for _, x := range deedOfTag {
+// ownerActionsOf returns what a step asks for: first by hand, then by its command.
+func ownerActionsOf(s problem.Step) (actions []ownerAction) {
+	for _, x := range actionOfTag {
 		if s.Has(x.tag) {
-			deeds = append(deeds, x.deed)
+			actions = append(actions, x.action)
 		}
 	}
-	if c := problem.ParseCommand(s.Command); deedOfVerb[c.Verb] != "" && !c.Has("--cancel", "status") {
-		deeds = append(deeds, deedOfVerb[c.Verb])
+	if c := problem.ParseCommand(s.Command); actionOfVerb[c.Verb] != "" && !c.Has("--cancel", "status") {
+		actions = append(actions, actionOfVerb[c.Verb])
 	}
-	return deeds
+	return actions
 }
 
 // withID returns the boards that have one of the IDs.

@@ -41,7 +41,7 @@ func (a *agent) blockedPorts() []bootstrap.Port {
 	}
 	p.probed, p.found, p.probedAt = ports, nil, now
 	for port, url := range ports {
-		outcome := a.knock(hostOf(url))
+		outcome := a.probeEtcd(hostOf(url))
 		if outcome == control.Stalled {
 			port.Loss = bootstrap.LossLarge
 		}
@@ -85,14 +85,14 @@ func (a *agent) probeNow() control.Survey {
 	for port, url := range bootstrap.PortsToTry(s) {
 		path := out.Paths[port.Board]
 		if port.Number == clientPort {
-			path.Client = a.knock(hostOf(url))
+			path.Client = a.probeEtcd(hostOf(url))
 		} else {
-			path.Peer = a.knock(hostOf(url))
+			path.Peer = a.probeEtcd(hostOf(url))
 		}
 		out.Paths[port.Board] = path
 	}
 	if s.Disk.Member != "" && s.Self.PeerURL != "" {
-		out.Paths[s.Self.ID] = control.Path{Peer: a.knock(a.b.host)}
+		out.Paths[s.Self.ID] = control.Path{Peer: a.probeEtcd(a.b.host)}
 	}
 	if bootstrap.Role(s) == "voter" && a.server != nil && a.wasReady {
 		_, err := w.fabric.read(a.server)
@@ -101,8 +101,8 @@ func (a *agent) probeNow() control.Survey {
 	return out
 }
 
-// knock connects to the etcd at an address.
-func (a *agent) knock(host string) control.Outcome {
+// probeEtcd connects to the etcd at an address.
+func (a *agent) probeEtcd(host string) control.Outcome {
 	w := a.w
 	o := w.at(host)
 	if o == nil || a.b.host == "" || !w.near(a.b, o) {

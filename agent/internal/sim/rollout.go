@@ -43,7 +43,7 @@ type rolling struct {
 	trigger    Fault
 	see        func(rollout.Watch, time.Time, rollout.Sight) (rollout.Watch, rollout.Reason)
 	leaderless time.Duration
-	mendedAt   time.Duration // the end of boardFails; 0: it has not begun
+	fixedAt    time.Duration // the end of boardFails; 0: it has not begun
 
 	disturbances int // faults that could be blamed on the change
 

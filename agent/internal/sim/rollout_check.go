@@ -46,20 +46,20 @@ func (w *World) checkTrial(r *roller, next rollout.Trial) {
 	if next.Phase == rollout.Granted {
 		w.checkHalt(b)
 	}
-	patron := b
+	coveringHolder := b
 	if next.Host != "" {
-		patron = w.boardOf(next.Host)
-		w.checkGuest(r, patron)
+		coveringHolder = w.boardOf(next.Host)
+		w.checkGuest(r, coveringHolder)
 	}
 	if w.plant.lockExpires || w.plant.roll != nil {
 		return
 	}
-	if w.holder() != patron && !(next.Claimed && r.state.Warns("alarm/space")) {
+	if w.holder() != coveringHolder && !(next.Claimed && r.state.Warns("alarm/space")) {
 		w.broke(fmt.Sprintf("rollout: %s begins without the lock", b.name()))
 	}
 	for _, o := range w.boards {
 		t := o.disk.rollout.Trial
-		together := next.Host != "" && (o == patron || t.Host == next.Host)
+		together := next.Host != "" && (o == coveringHolder || t.Host == next.Host)
 		if underWay(t) && !together && !(o.dead && w.rolling.freed) {
 			w.broke(fmt.Sprintf("rollout: %s begins while %s changes", b.name(), o.name()))
 		}

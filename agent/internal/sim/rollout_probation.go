@@ -28,7 +28,7 @@ const boardFailsFor = 45 * time.Second
 
 // isFaulty reports whether no agent can start on a board.
 func (w *World) isFaulty(b *board) bool {
-	return w.now < w.rolling.mendedAt && b.n == w.rolling.trigger.Board
+	return w.now < w.rolling.fixedAt && b.n == w.rolling.trigger.Board
 }
 
 // installed is what a card holds of the new package.
@@ -45,7 +45,7 @@ type installed struct {
 // strike is a second in the life of a package that fails late.
 func (w *World) strike(b *board) {
 	in, t, r := &b.disk.installed, w.rolling.trigger, b.running()
-	boardsTurn := t.Other == boardFails && b.n == t.Board && w.rolling.mendedAt == 0
+	boardsTurn := t.Other == boardFails && b.n == t.Board && w.rolling.fixedAt == 0
 	if w.rolling.harm != failsLate && !boardsTurn || r == nil || !r.changed {
 		return
 	}
@@ -60,7 +60,7 @@ func (w *World) strike(b *board) {
 	w.say("%s: the trigger strikes", b.name())
 	switch in.inRole = 0; {
 	case boardsTurn:
-		w.rolling.mendedAt = w.now + boardFailsFor
+		w.rolling.fixedAt = w.now + boardFailsFor
 		b.kill(time.Second)
 	case t.Other == agentDies:
 		in.diedAt = w.now

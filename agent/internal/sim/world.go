@@ -129,7 +129,7 @@ type World struct {
 	slowAt    time.Duration           // when the first did
 	byHand    bool                    // a person changes the membership
 	images    map[Fault]*disk         // of cards that are put back later
-	knowing   []knowing
+	knowing   []soleWitness
 	taping    bool // what boards say is recorded
 	tape      []packet
 	alarm     bootstrap.Alarms // that stand in the cluster
@@ -163,7 +163,7 @@ func newWorld(s Scenario, p plant) *World {
 		needed: map[bootstrap.Pace]bool{}, yielded: map[*dir]bool{}, voters: s.Voters, profile: s.Profile,
 		late:   300 * time.Millisecond,
 		result: Result{Rows: map[bootstrap.Row]int{}, Said: map[Statement]int{}}}
-	w.taping, w.skips = taped(s), rand.New(rand.NewPCG(s.Seed, 53))
+	w.taping, w.skips = replaysPackets(s), rand.New(rand.NewPCG(s.Seed, 53))
 	w.rolling = newRolling(s, p)
 	w.deaf = p.decide != nil && !p.worded
 	if w.plant.decide == nil {

@@ -54,7 +54,8 @@ func (f Facts) hasPassed(p peer, c rollout.Change) bool {
 // candidates returns the IDs of the standbys that may take a change together now; none before all voters have passed.
 func (f Facts) candidates(c rollout.Change) (ids []string) {
 	if _, failed := f.Record.Journal.Failure(c); failed || bootstrap.Role(*f.State) != "standby" || f.full() ||
-		f.unrest(c).Why != "" || c.Kind == rollout.Settings && c.ID != f.Record.Journal.Desired().Change().ID {
+		f.obstacleAfterPass(c).Why != "" ||
+		c.Kind == rollout.Settings && c.ID != f.Record.Journal.Desired().Change().ID {
 		return nil
 	}
 	for _, m := range f.State.Cluster.Members {
@@ -192,5 +193,5 @@ func (f Facts) follow() (d Decision, called bool) {
 	return d, true
 }
 
-// patron returns the ID of the board whose lock covers this board's trial.
-func (f Facts) patron() string { return cmp.Or(f.Record.Trial.Host, f.State.Self.ID) }
+// coveringHolder returns the ID of the board under whose rollout lock this board makes its change.
+func (f Facts) coveringHolder() string { return cmp.Or(f.Record.Trial.Host, f.State.Self.ID) }

@@ -91,7 +91,7 @@ func (f Facts) enter(p rollout.Phase, why string) Decision {
 func (f Facts) end(result rollout.Result) Decision {
 	d := f.enter(rollout.Releasing, f.Record.Trial.Why)
 	t := f.Record.Trial
-	freed := !t.Claimed && f.Lock.notHeldBy(f.patron(), f.State.Now)
+	freed := !t.Claimed && f.Lock.notHeldBy(f.coveringHolder(), f.State.Now)
 	if d.Store.Trial.Result = result; t.Phase == rollout.Asking || freed {
 		d.Step = rollout.StepAside // if the disk refuses the record, the others need not wait
 	}
@@ -113,7 +113,7 @@ func (f Facts) abandoned() bool { return f.stage() == "" && f.lasts(f.Started, r
 // for root for ever, and refuse every later change on this board. Phase Back ends when another version is installed.
 func (f Facts) unguarded() rollout.Result {
 	t, s := f.Record.Trial, f.State
-	if t.Change.Kind != rollout.Package || !f.abandoned() || !f.Lock.notHeldBy(f.patron(), s.Now) {
+	if t.Change.Kind != rollout.Package || !f.abandoned() || !f.Lock.notHeldBy(f.coveringHolder(), s.Now) {
 		return ""
 	}
 	if t.Phase == rollout.Back && !t.Undone && rollout.IsRecall(t.Attempt) {
@@ -166,7 +166,7 @@ func (f Facts) wait(c rollout.Change) Decision {
 func (f Facts) allPassed() bool {
 	s, e := f.State, f.Record.Journal.Newest()
 	if e.ID == "" || e.State != rollout.Open || !s.Etcd.Leader || !f.Lock.free(s.Now) || f.busy() != nil ||
-		!f.lasts(s.Settled, notice) || f.unrest(e.Change()).Why != "" {
+		!f.lasts(s.Settled, notice) || f.obstacleAfterPass(e.Change()).Why != "" {
 		return false
 	}
 	own := f.Record.Journal.Tag()
@@ -223,10 +223,10 @@ func (f Facts) begin(t rollout.Trial, claimed bool) Decision {
 func granted(f Facts) Decision {
 	_, failed := f.Record.Journal.Failure(f.Record.Trial.Change)
 	switch stage, s := f.stage(), f.State; {
-	case failed || f.abandoned() || f.Lock.notHeldBy(f.patron(), s.Now),
+	case failed || f.abandoned() || f.Lock.notHeldBy(f.coveringHolder(), s.Now),
 		stage != "" && stage != rollout.StageWait && stage != rollout.StageBegin:
 		return f.end(rollout.ResultWithdrawn)
-	case !f.Lock.heldBy(f.patron(), s.Now):
+	case !f.Lock.heldBy(f.coveringHolder(), s.Now):
 		// The owner may have freed the lock while this board was away.
 		return Decision{Step: rollout.StepChanging, Why: "checking that this board still holds the rollout lock"}
 	case stage == rollout.StageBegin:
@@ -325,7 +325,7 @@ func checking(f Facts) Decision {
 		return Decision{Step: rollout.StepChecking, Why: fmt.Sprintf("the board is in its health check, where it "+
 			"must stay healthy for %v", plain.Duration(t.Gate.HealthyFor))}
 	case f.overdue():
-		return f.halted("the board has not become healthy since its reboot: " + f.sickness())
+		return f.halted("the board has not become healthy since its reboot: " + f.whyUnhealthy())
 	case f.lasts(f.Started, t.Gate.Timeout):
 		sick := f.diagnosis()
 		if t.Change.Kind == rollout.Settings && sick.Cause == rollout.CauseCluster && f.EtcdCrashes > 0 {
@@ -334,7 +334,7 @@ func checking(f Facts) Decision {
 		sick.Why = fmt.Sprintf("not healthy within %v: %s", plain.Duration(t.Gate.Timeout), sick.Why)
 		return f.fail(sick)
 	}
-	return Decision{Step: rollout.StepChecking, Why: "the board is not healthy yet: " + f.sickness()}
+	return Decision{Step: rollout.StepChecking, Why: "the board is not healthy yet: " + f.whyUnhealthy()}
 }
 
 func back(f Facts) Decision {
@@ -343,10 +343,10 @@ func back(f Facts) Decision {
 		r.Applied = f.Fit.Widened
 		return Decision{Store: &r, Step: rollout.StepBack}
 	}
-	if f.weighs() && t.Undone {
-		return weigh(f)
+	if f.awaitsVerdict() && t.Undone {
+		return judgeEdition(f)
 	}
-	if r := f.Record.WithFailure(t.Change, f.name(f.State.Self.ID), t.Why); !f.weighs() && !r.Equal(f.Record) {
+	if r := f.Record.WithFailure(t.Change, f.name(f.State.Self.ID), t.Why); !f.awaitsVerdict() && !r.Equal(f.Record) {
 		return Decision{Store: &r, Step: rollout.StepBack}
 	}
 	d := Decision{Step: rollout.StepBack, Why: t.Why}
@@ -366,13 +366,13 @@ func stuck(f Facts) Decision { return f.halted(f.Record.Trial.Why) }
 // halted keeps the lock until the owner frees it, or runs another command on this board.
 func (f Facts) halted(why string) Decision {
 	r, s := f.Record, f.State
-	if f.Lock.notHeldBy(f.patron(), s.Now) {
+	if f.Lock.notHeldBy(f.coveringHolder(), s.Now) {
 		d := f.end(rollout.ResultFailed)
 		d.Store.Trial.Why = why
 		return d
 	}
 	if change, attempt := f.wish(); attempt != "" && attempt != r.Trial.Attempt && !rollout.IsRecall(attempt) {
-		if d := f.obstacle(change); d.Why != "" || !f.Lock.heldBy(f.patron(), s.Now) {
+		if d := f.obstacle(change); d.Why != "" || !f.Lock.heldBy(f.coveringHolder(), s.Now) {
 			return Decision{Step: rollout.StepHalted, Why: cmp.Or(d.Why, why), Hint: d.Hint}
 		}
 		return f.begin(rollout.Trial{Change: change, Attempt: attempt, Host: r.Trial.Host}, false)

@@ -55,7 +55,7 @@ func TestEjectedVoterIsNotCalledDown(t *testing.T) {
 		"the voter v2 has left the fleet but is still an etcd member": ejected,
 		"the voter v2 is offline or its agent is not running":         unseen("v2"),
 	} {
-		if got := given("v1", edit).unspared(); got != want {
+		if got := given("v1", edit).whyIndispensable(); got != want {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}

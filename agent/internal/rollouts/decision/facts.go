@@ -93,7 +93,7 @@ func (f Facts) Fold() Facts {
 	since(&t.Hosting, hosting)
 	since(&t.Stalled, hosting && f.stalled())
 	since(&t.Wished, change.ID != "")
-	since(&t.Healthy, f.sickness() == "")
+	since(&t.Healthy, f.whyUnhealthy() == "")
 	if !f.State.Etcd.Leader || t.Healthy.IsZero() {
 		t.leading = time.Time{}
 	} else {

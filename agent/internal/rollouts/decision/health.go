@@ -12,10 +12,10 @@ import (
 // gateWarnings are the warnings that fail the health gate, unless the board had them before the change.
 func gateWarnings() []string { return []string{"local-endpoint", "page"} }
 
-// sickness returns why this board does not pass the health gate now, or "".
-func (f Facts) sickness() string { return f.diagnosis().Why }
+// whyUnhealthy returns why this board currently fails the health check, or "".
+func (f Facts) whyUnhealthy() string { return f.diagnosis().Why }
 
-// diagnosis is sickness with its cause.
+// diagnosis is whyUnhealthy with its cause.
 func (f Facts) diagnosis() rollout.Reason {
 	if why := f.outOfCluster(); why != "" {
 		return rollout.Reason{Cause: rollout.CauseCluster, Why: why}
@@ -43,7 +43,7 @@ func (f Facts) diagnosis() rollout.Reason {
 // the gate and gone back.
 func (f Facts) gated() bool {
 	t := f.Record.Trial
-	return t.Phase == rollout.Checking || t.Undone && f.weighs() || f.owesProof()
+	return t.Phase == rollout.Checking || t.Undone && f.awaitsVerdict() || f.owesProof()
 }
 
 // outOfCluster returns why this board does not play its part in the cluster, or "". Older boards grade failures by

@@ -14,20 +14,21 @@ import (
 // curedWithin is how soon after going back a board must be healthy for that to count as the cure.
 const curedWithin = time.Minute
 
-// weighs reports whether this board goes back from an edition that has no verdict yet.
-func (f Facts) weighs() bool {
+// awaitsVerdict reports whether this board is rolling back a settings revision that has no verdict yet.
+func (f Facts) awaitsVerdict() bool {
 	t, e := f.Record.Trial, f.Record.Journal.Newest()
 	return t.Phase == rollout.Back && t.Change.Kind == rollout.Settings && e.ID == t.Change.ID && e.State == rollout.Open
 }
 
-// weigh fails the edition if going back has cured a fault on this board, or if the edition has missed the gate twice.
-// Otherwise the board tries again, once it is healthy without the edition. The old settings are in force.
-func weigh(f Facts) Decision {
+// judgeEdition runs once the old settings are back in force. It marks the settings revision as failed if the rollback
+// fixed a fault on this board, or if the revision has failed the health check twice. Otherwise the board tries again as
+// soon as it is healthy with the old settings.
+func judgeEdition(f Facts) Decision {
 	r, s := f.Record, f.State
-	t, sick := r.Trial, f.sickness()
+	t, sick := r.Trial, f.whyUnhealthy()
 	suspect := t.Reason().Cause.Evidence() >= rollout.Suspect && f.Boot == t.Boot
 	works := f.lasts(f.Timers.Healthy, notice)
-	hasTurn := f.Lock.heldBy(f.patron(), s.Now) || t.Claimed && f.full() && !f.lasts(f.Started, t.Gate.Timeout)
+	hasTurn := f.Lock.heldBy(f.coveringHolder(), s.Now) || t.Claimed && f.full() && !f.lasts(f.Started, t.Gate.Timeout)
 	switch {
 	case r.Applied.Edition.ID == t.Change.ID:
 		return f.end(rollout.ResultWithdrawn) // it has taken the edition for a seat, so there is nothing to compare
@@ -37,7 +38,7 @@ func weigh(f Facts) Decision {
 	case sick != "" && suspect && f.lasts(f.Started, min(curedWithin, t.Gate.Timeout)):
 		r.Trial = t.Failed(rollout.Back, rollout.Reason{Cause: rollout.CauseUnknown, Why: t.Why})
 		return Decision{Store: &r, Step: rollout.StepBack}
-	case !hasTurn && !suspect && f.Lock.notHeldBy(f.patron(), s.Now):
+	case !hasTurn && !suspect && f.Lock.notHeldBy(f.coveringHolder(), s.Now):
 		return f.end(rollout.ResultWithdrawn) // the owner has resumed; the board queues again
 	case sick != "" && f.lasts(f.Started, t.Gate.Timeout):
 		return Decision{Step: rollout.StepHalted, Hint: problem.LockStuck.Remedy(), Why: fmt.Sprintf(

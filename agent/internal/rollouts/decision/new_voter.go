@@ -23,8 +23,9 @@ func (f Facts) members() []peer {
 	return slices.DeleteFunc(f.peers(), func(p peer) bool { return !p.Alive || !p.Healthy })
 }
 
-// owed returns the edition that this board lacks for a seat, and why it cannot run it, or "".
-func (f Facts) owed() (e rollout.Edition, flaw string, lacks bool) {
+// missingEdition returns the settings revision that this board must apply before it becomes a member. flaw says why it
+// cannot run that revision, or is "".
+func (f Facts) missingEdition() (e rollout.Edition, flaw string, lacks bool) {
 	r, j := f.Record, f.Record.Journal
 	if r.Applied.Edition.ID == j.Desired().ID || f.outgrown(f.Fit.Quota) {
 		return rollout.Edition{}, "", false
@@ -48,7 +49,7 @@ func (f Facts) missed() bool {
 // vacancy reports whether the cluster lacks a voter. This board's own `voters` may be outdated.
 func (f Facts) vacancy() bool {
 	s := f.State
-	return bootstrap.QuorumAnswers(*s) && (f.unspared() != "" ||
+	return bootstrap.QuorumAnswers(*s) && (f.whyIndispensable() != "" ||
 		slices.ContainsFunc(f.members(), func(p peer) bool { return p.Voters > len(s.Cluster.Members) }))
 }
 
@@ -58,7 +59,7 @@ func (f Facts) Unready() bootstrap.Unready {
 		return bootstrap.Unready{}
 	}
 	own := f.Record.Journal.Tag()
-	switch e, flaw, lacks := f.owed(); {
+	switch e, flaw, lacks := f.missingEdition(); {
 	case slices.ContainsFunc(f.members(), func(p peer) bool {
 		return p.Journal != "" && p.Journal != own && p.Settings != f.Settings
 	}):
@@ -84,7 +85,7 @@ func (f Facts) prepareForSeat() (d Decision, settled bool) {
 		return Decision{}, false
 	}
 	restarts := r.Trial.Phase == rollout.Back && r.Trial.Change.Kind == rollout.Settings && !r.Trial.Undone
-	switch e, flaw, lacks := f.owed(); {
+	switch e, flaw, lacks := f.missingEdition(); {
 	case lacks && flaw == "" && f.State.Row == bootstrap.JoinSeated:
 		r = r.WithApplied(r.OverlayOf(e, f.Fit.Base))
 	case lacks && f.missed() && f.Fit.FinishedProblem == "" && f.vacancy():

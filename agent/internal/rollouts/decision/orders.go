@@ -44,8 +44,8 @@ func (f Facts) ResumeProblem(d Decision, cancel bool) problem.Problem {
 	case !bootstrap.QuorumAnswers(*f.State):
 		return problem.StatusSaysWhy.Refuses("cannot reach a quorum of the cluster")
 	case cancel:
-	case board != "" && len(f.waysBack()) > 0:
-		return problem.HolderGoesBack.Refuses(board+atWork, f.waysBack()[0])
+	case board != "" && len(f.pendingRollbacks()) > 0:
+		return problem.HolderGoesBack.Refuses(board+atWork, f.pendingRollbacks()[0])
 	case board != "" && !f.cancellable(d):
 		return problem.HolderFinishes.Refuses(board + atWork)
 	case board != "":
@@ -101,7 +101,7 @@ func (f Facts) Cancelled(d Decision) (j rollout.Journal, stopped []rollout.Chang
 	if _, failed := j.Failure(local); !failed && f.reboots(d) {
 		stopped = append(stopped, local)
 	}
-	for _, version := range f.waysBack() {
+	for _, version := range f.pendingRollbacks() {
 		stopped = append(stopped, rollout.WayBack(version))
 	}
 	for _, c := range stopped {

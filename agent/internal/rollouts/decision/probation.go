@@ -108,7 +108,7 @@ func (f Facts) converted(old int) bool {
 
 func (f Facts) vitals(watch rollout.Request) rollout.Vitals {
 	s, t := f.State, f.Record.Trial
-	return rollout.Vitals{Board: f.name(s.Self.ID), Healthy: f.sickness() == "", Crashes: f.EtcdCrashes + s.Wedged,
+	return rollout.Vitals{Board: f.name(s.Self.ID), Healthy: f.whyUnhealthy() == "", Crashes: f.EtcdCrashes + s.Wedged,
 		Excused: s.Disk.Unwritable != bootstrap.FaultNone || s.Disk.Hangs ||
 			t.Change.Kind == rollout.Settings && (t.Phase == rollout.Changing || t.Phase == rollout.Checking ||
 				t.Phase == rollout.Back && !t.Undone),

@@ -187,11 +187,11 @@ func (f Facts) working(n tally) (name string, step rollout.Step) {
 // delay says why no board is in its change; "" if all have passed.
 func (f Facts) delay(kind rollout.Kind, left int, d Decision) (why string, hint problem.Remedy) {
 	switch quorum := bootstrap.QuorumAnswers(*f.State); {
-	case quorum && f.unspared() != "":
+	case quorum && f.whyIndispensable() != "":
 		if f.lasts(f.Timers.Still, adviseAfter) {
 			hint = problem.AwaitsHealthyVoters.Remedy()
 		}
-		return f.unspared(), hint
+		return f.whyIndispensable(), hint
 	case quorum && f.needsBothVoters() && left > 0 && (!f.full() || d.Step.Queued()):
 		return whyTwoVoters, problem.AwaitsThirdVoter.Remedy()
 	case f.awaitsPaths(d) != "":

@@ -24,7 +24,7 @@ func waiting(why string) Decision { return Decision{Step: rollout.StepWaiting, W
 // obstacle returns what keeps a change from beginning on this board, apart from the queue and the lock. Why is "" if
 // nothing does.
 func (f Facts) obstacle(c rollout.Change) Decision {
-	d := f.unrest(c)
+	d := f.obstacleAfterPass(c)
 	if d.Why == "" && f.needsBothVoters() {
 		return Decision{Step: rollout.StepWaiting, Why: "this board cannot restart safely: " + whyTwoVoters,
 			Hint: problem.AwaitsThirdVoter.Remedy()}
@@ -35,11 +35,11 @@ func (f Facts) obstacle(c rollout.Change) Decision {
 	return d
 }
 
-// unrest is obstacle for a board that has passed, and closes the edition or hosts a batch. Such a board gets no Answers any
-// more (ChecksDue), so it must not wait for one.
-func (f Facts) unrest(c rollout.Change) Decision {
+// obstacleAfterPass is like obstacle, for a board that has passed its health check and now completes the settings
+// revision or hosts a batch. Such a board no longer gets Answers (see ChecksDue), so it must not wait for one.
+func (f Facts) obstacleAfterPass(c rollout.Change) Decision {
 	s := f.State
-	switch sick := f.sickness(); {
+	switch sick := f.whyUnhealthy(); {
 	case !bootstrap.QuorumAnswers(*s) && s.Want.Boards > bootstrap.Crowd && s.Now.Sub(s.Cluster.AsOf) < queuePatience:
 		// All boards would step aside and back at once, and that much news prolongs the outage.
 		return waiting("this board cannot reach a quorum of the cluster")
@@ -60,7 +60,7 @@ func (f Facts) unrest(c rollout.Change) Decision {
 			return waiting(f.lostText(p))
 		}
 	}
-	if why := f.unspared(); why != "" {
+	if why := f.whyIndispensable(); why != "" {
 		return Decision{Step: rollout.StepWaiting, Why: "this board cannot restart safely: " + why,
 			Hint: problem.AwaitsHealthyVoters.Remedy()}
 	}
@@ -71,7 +71,7 @@ func (f Facts) unrest(c rollout.Change) Decision {
 	if names := f.disagreeing(); len(names) > 0 {
 		return waiting("this board is still synchronizing its rollout history with " + strings.Join(names, ", "))
 	}
-	if f.endsWayBack(c) && !f.confirmed(c) {
+	if f.preventsRollback(c) && !f.confirmed(c) {
 		return Decision{Step: rollout.StepConfirm,
 			Why: fmt.Sprintf("this board is the last member without etcd 3.%d. Once it is upgraded, or replaced by "+
 				"an upgraded board, etcd converts its data and the upgrade cannot be rolled back on any board", c.Etcd),
@@ -100,9 +100,9 @@ func (f Facts) rotates() bool {
 	return bootstrap.Rotates(*s) && !rests
 }
 
-// unspared returns why the cluster cannot do without this board for a while, or "". A standby waits too, because it
-// may be needed for a seat.
-func (f Facts) unspared() string {
+// whyIndispensable returns why the cluster cannot do without this board for a while, or "". A standby waits too,
+// because it may have to replace a voter.
+func (f Facts) whyIndispensable() string {
 	s := f.State
 	var reasons []string
 	for _, m := range s.Cluster.Members {
@@ -188,8 +188,8 @@ func (f Facts) Agreed() bool {
 	return bootstrap.QuorumAnswers(*s) && len(f.disagreeing()) == 0 && told > len(s.Cluster.Members)/2
 }
 
-// endsWayBack reports whether a package makes this member the last to get a new minor version of etcd.
-func (f Facts) endsWayBack(c rollout.Change) bool {
+// preventsRollback reports whether a package makes this member the last to get a new minor version of etcd.
+func (f Facts) preventsRollback(c rollout.Change) bool {
 	s := f.State
 	if c.Kind != rollout.Package || c.Etcd <= s.Self.Etcd || bootstrap.Role(*s) != "voter" {
 		return false

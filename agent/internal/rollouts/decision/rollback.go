@@ -10,7 +10,7 @@ import (
 func (f Facts) cured(cause rollout.Cause) bool {
 	switch cause {
 	case rollout.CauseCrash:
-		return f.sickness() == "" && f.EtcdCrashes+f.State.Wedged == 0
+		return f.whyUnhealthy() == "" && f.EtcdCrashes+f.State.Wedged == 0
 	case rollout.CauseEndpoint, rollout.CauseCheck:
 		// A warning takes a moment to appear.
 		return f.owesProof() && f.lasts(f.Timers.Healthy, notice)
@@ -28,8 +28,8 @@ func (f Facts) owesProof() bool {
 		!f.lasts(f.Started, rollout.ProofPatience) && f.Record.Journal.Against(t.Change.To) != rollout.Conclusive
 }
 
-// waysBack returns the versions from which boards have yet to go back.
-func (f Facts) waysBack() (versions []string) {
+// pendingRollbacks returns the versions that some boards still have to roll back.
+func (f Facts) pendingRollbacks() (versions []string) {
 	for _, x := range f.Record.Journal.Failures {
 		here := f.Version == x.To && f.recalled() && f.Record.Trial.Phase != rollout.Back
 		// A board shows the tag of its own version while that is on probation.
