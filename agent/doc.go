@@ -1,21 +1,27 @@
-// Package agent is the daemon of one board. Its reconcile loop joins the packages that find other boards, decide, and
-// run etcd:
+// Package agent is the daemon that runs on every board. It connects the packages that discover other boards, decide
+// what to do, and run etcd.
+//
+// The daemon may be killed at any moment, so it does not follow a script. It runs a reconcile loop, which looks at the
+// current situation and takes one step that is safe to repeat:
 //
 //	facts := observe()               bounded reads; what failed stays unknown
 //	state  = bootstrap.Fold(state, facts)
 //	action := bootstrap.Decide(state)
 //	act(action)                      one idempotent effect; the intent goes to disk first
 //
-// Start with loop.go, observe.go and act.go. Subjects with state and goroutines of their own are packages under
+// Start reading at loop.go, observe.go and act.go. Features that have their own state and goroutines are packages under
 // agent/internal.
 //
-// Most events only wake the loop. An address change, a peer's message and an owner's order are handled between two
-// passes; docs/dev/design.md lists what they may change without Decide.
+// Three types hold the state. A board describes this machine alone: its hardware, its record and its disk. A fleet
+// holds everything that runs once there is a profile. An [Agent] runs the loop, and the effects that need both.
 //
-// Slow work runs beside the loop and comes back as a fact, so that status and watchdog wait for no disk or network. The
-// exception is the database of a stopped etcd. The loop itself reads, rewrites and copies that, which may take minutes,
-// because nothing else may touch the database meanwhile; it extends the watchdog's timeout first.
+// # Concurrency
 //
-// Three types divide the state. A board is this machine alone: hardware, record and disk. A fleet is all that runs once
-// there is a profile. An [Agent] has the loop, and the effects that need both.
+// Most events only wake the loop. Address changes, messages from other boards and the operator's commands are handled
+// between two passes. agent/DESIGN.md lists what they may change without going through Decide.
+//
+// Slow work runs in the background and returns its result as a fact, so that the status and the watchdog never wait for
+// the disk or the network. The exception is the database of a stopped etcd. The loop reads, rewrites and copies it
+// directly, because nothing else may touch it meanwhile. That can take minutes, so the loop first extends the
+// watchdog's timeout.
 package agent

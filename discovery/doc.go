@@ -1,7 +1,11 @@
-// Package discovery answers two questions about the neighbourhood of a board: who else is there (gossip by memberlist,
-// seeds, beacons by mDNS), and which address is ours (netlink).
+// Package discovery finds the other boards of a fleet, and chooses the address that this board advertises. All boards
+// share one profile and their addresses may change, so both have to be found out at run time.
 //
-// Nothing here decides anything. Gossip is a rumour: a board that is seen alive
-// may be gone, one that is not seen may live behind a broken cable. Callers rest
-// no destructive act on it.
+// Boards first meet through seeds, remembered addresses or mDNS beacons. They then stay in touch by gossip
+// (hashicorp/memberlist), in which each board publishes its metadata ([Badge]). The board's own addresses are read and
+// watched through netlink. DESIGN.md explains the choice of an address and the detection of failures.
+//
+// Gossip is not reliable. A board that appears online may have died, and one that appears offline may be running behind
+// a broken cable. The package therefore makes no decisions about the cluster, and callers must not base a destructive
+// action on it.
 package discovery

@@ -1,21 +1,25 @@
-// Package profiles defines the YAML profile that all boards of a fleet share, the fleet's secret, the keys derived from
-// it, and the certificates that a board issues to itself. It does not know which board it runs on.
+// Package profiles defines the profile, the one YAML file that configures all boards of a fleet. The profile contains a
+// secret, from which each board derives the fleet's keys and issues its own certificates, so boards need no individual
+// setup. The package does not depend on which board it runs on.
 //
 // [Parse] is strict and reports all mistakes at once, each with file, line, key and the accepted values. A typo must be
 // found before a board acts on it, because the board has no keyboard.
 //
 // # Spellings
 //
-// Each key first tries the clean spelling, which the first releases demanded, and only then the other usual ones
-// ("1 day", "no", "2 GiB"). So no profile changes its meaning. Whatever a board stores or sends has the clean spelling
-// ([Clean], [Profile.YAML]), because an older version may have to read it. [Flaws] finds valid settings that cannot work.
+// A value is first parsed in the strict ("clean") spelling that the first releases required, and only then in other
+// common spellings ("1 day", "no", "2 GiB"). An existing profile therefore never changes its meaning. Boards store and
+// send only the clean spelling ([Clean], [Profile.YAML]), because an older version may have to read it. [Flaws] finds
+// settings that are valid but cannot work.
 //
 // # The secret
 //
-// The boards share only one 256-bit secret. HKDF-SHA256 (RFC 5869) derives from it, bound to the cluster's name and
-// under separate labels, the gossip key (AES-256), the key of the certificate authority (ECDSA P-256), and a
-// fingerprint. Every board computes the same authority, so nothing has to be distributed; its key and subject depend
-// only on the secret and the cluster's name. Whoever holds the secret is the authority: see docs/operate/security.md.
+// The boards share a single 256-bit secret. HKDF-SHA256 (RFC 5869) derives the gossip key (AES-256), the key of the
+// certificate authority (ECDSA P-256) and a fingerprint from it. Each has its own label, and is bound to the cluster's
+// name. The authority's key and subject depend only on the secret and that name, so every board computes the same
+// authority and nothing has to be distributed. It also means that anyone who has the secret can issue certificates (see
+// docs/operate/security.md).
+//
 // Beacons carry the cluster's name and a truncated fingerprint, so that a board with a wrong secret can report that
 // instead of being silently ignored.
 //

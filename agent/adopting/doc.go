@@ -1,37 +1,38 @@
-// Package adopting takes over a member of an etcd cluster that was set up by hand. `agent adopt` finds the server on
-// this board, checks that Muster can continue with its data, stops it, and hands a converted copy of the data to the
-// agent. The cluster keeps its members and its data. `agent eject` does the reverse: it writes the files that a stock
-// etcd needs to run the member.
+// Package adopting moves an etcd cluster that was set up by hand to Muster, keeping its members and its data.
+//
+// `agent adopt` finds the etcd server on this board, checks that Muster can use its data, stops it, and gives the agent
+// a converted copy. The original data is only read and renamed, so the adoption can be undone. `agent eject` goes the
+// other way, and writes the files that a stock etcd needs to run the member.
 //
 // # Steps on one board
 //
-//  1. Survey the cluster and refuse it if it is unfit (survey.go, refusal.go, settings.go, addresses.go). Nothing is
-//     written.
-//  2. Begin (journal.go): write adoption.json beside the profile, adopting.json in the state directory, then the
-//     profile.
-//  3. Wait for the restart lock, or for all boards (barrier.go).
-//  4. Fence the old server (fence.go).
+//  1. Inspect the cluster, and refuse it if it is unsuitable (preflight.go, refusal.go, settings.go, addresses.go).
+//     This step writes nothing.
+//  2. Record the adoption (journal.go). Write adoption.json beside the profile, then adopting.json in the state
+//     directory, then the profile.
+//  3. Wait for the restart lock, or for all other boards (barrier.go).
+//  4. Fence the old server, so that it cannot start again (fence.go).
 //  5. Stop the server and disable its unit (takeover.go).
 //  6. Convert a copy of the data into etcd.staging, and rename that to etcd.given. The agent continues from there.
 //
-// An error in steps 2 and 3 rolls everything back; after a power cut there, the agent holds and prints the command to
-// repeat. From step 4 on the old server cannot start, and the same command resumes. The original data is only read and
-// renamed. The journal is in the configuration directory because `--undo` runs the program that it names as root, and
-// the service can write to the state directory.
+// An error in step 2 or 3 rolls everything back. After a power cut in those steps, the agent waits and prints the
+// command to repeat. From step 4 on, repeating the command resumes the adoption. The journal is in the configuration
+// directory, which the service cannot write to, because `--undo` runs the program named in it as root.
 //
-// The fence is a text file in the place of the directory "member", because etcd founds a new cluster on an empty or
-// missing one. One renameat2 swaps the two, so no boot finds the name missing.
+// The fence is a text file that replaces the directory "member". Moving the directory away would not be enough, because
+// etcd creates a new cluster if it is empty or missing. A single renameat2 swaps the two, so the name always exists.
 //
-// A systemd unit is stopped only if it is etcd's own: a system service that has etcd in its name or starts the server, and
-// whose control group holds only the server and the scripts that wait for it. Otherwise only the process gets a signal.
-// That signal is SIGTERM, because etcd 3.5.0 to 3.5.2 can lose a write when killed. A leader then spends some seconds
-// looking for a successor while the other boards continue without it.
+// A systemd unit is stopped only if it belongs to etcd alone. It must be a system service that has etcd in its name or
+// starts the server, and its control group must contain only the server and the scripts that wait for it. Otherwise
+// only the process gets a signal. The signal is SIGTERM, because etcd 3.5.0 to 3.5.2 can lose a write when killed. A
+// leader then spends some seconds looking for a successor, while the other boards continue without it.
 //
 // # Who can reach the data
 //
-// Without TLS the member may only take an address at which the old server already serves clients by http. Any port
-// counts, because Muster cannot see a firewall; a changed port and a newly opened peer port are only announced. A
-// single member that is private may go straight to https, because it has no peer that would lose it.
+// An adoption must not expose the data to a new network. Without TLS, the member may therefore only use an address at
+// which the old server already serves clients over http. Any port counts, because Muster cannot see firewalls. A
+// changed port or a newly opened peer port is only announced. A private single member may switch straight to https,
+// because it has no peer that would lose contact.
 //
 // # Why boards need not agree on the outcome
 //
@@ -44,20 +45,23 @@
 // members are two sides of a partition, and the majority side works. A member may change sides at any time if it takes
 // its log and its vote along:
 //
-//   - Forward is always safe. A board that finds an adopted peer, or resumes without a whole cluster, does not wait.
-//   - Back is safe while the copy has accepted no entry and voted for no other member (etcd.Stock.Overtaken). A
-//     minority does neither, because PreVote keeps it from starting an election. Each board decides from its own disk.
+//   - Adopting is always safe. A board does not wait if it finds an adopted peer, or if it resumes while the cluster is
+//     incomplete.
+//   - Undoing is safe as long as the copy has not accepted an entry or voted for another member (etcd.Stock.Overtaken).
+//     A minority does neither, because PreVote keeps it from starting an election. Each board decides from its own
+//     disk.
 //
 // `--undo` is also refused while a majority is adopted. It would be safe, but would leave the old server without a
 // cluster.
 //
 // # The conversion
 //
-// etcd 3.7 reads the member list from the database. Before 3.6 the v2 store holds the true list; the database's copy
-// misses promotions and retains members from before a restore. The conversion rebuilds the list as the old server does,
-// from its snapshot file and its log, and `--check` compares the result with the server's own answer. The new log
-// begins where the database ends, and v2 requests after that point become empty entries.
+// etcd 3.7 reads the member list from the database. Before 3.6 the authoritative list is in the v2 store, and the
+// database's copy misses promotions and keeps members from before a restore. The conversion therefore rebuilds the list
+// from the snapshot file and the log, as the old server does. `--check` compares the result with the server's own
+// answer. The new log begins where the database ends, and v2 requests after that point become empty entries.
 //
 // Copying through the API, as `etcdctl make-mirror` does, would need the memory of two clusters, change every revision,
-// and end all watches and leases. Converting in place would save the time and space of one copy, but leave no way back.
+// and end all watches and leases. Converting in place would save the time and space of one copy, but could not be
+// undone.
 package adopting

@@ -1,6 +1,8 @@
-// Package applications issues, renews and revokes the certificates of applications: clients of etcd that are not boards
-// and have only the rights that their owner grants. [Issuer.Renew] reconciles the files on this board with the register
-// and the certificate authority; call it whenever the authority or its file may have changed.
+// Package applications issues, renews and revokes client certificates for applications. With its own certificate, an
+// application has only the rights that the operator grants it, and can be locked out without affecting the boards.
+//
+// [Issuer.Renew] brings the files on this board in line with the register and the certificate authority. Call it
+// whenever the authority or its file may have changed.
 //
 // # The register
 //

@@ -1,24 +1,26 @@
-// Package endpoint is the TCP proxy behind local_endpoint, through which programs on a board reach the cluster wherever
-// its voters are. It runs on every board, so clients are served even if the local etcd is down. It only forwards bytes,
-// so TLS stays end to end. The agent tells it which members are healthy ([Proxy.Aim]). `agent proxy` runs it on
-// machines that are no boards.
+// Package endpoint gives the programs on a board one fixed address for etcd (local_endpoint), although the voters
+// change over time. It is a TCP proxy that only forwards bytes, so TLS stays end to end.
+//
+// The proxy runs on every board, and serves clients even while the local etcd is down. The agent tells it which members
+// are healthy ([Proxy.Aim]). `agent proxy` runs it on computers outside the fleet.
 //
 // # Choosing a member
 //
-// The board's own member is preferred if it is healthy. Otherwise the proxy draws two healthy members and picks the one
-// with the lower latency; always picking the best would send all standbys to the same member. Members that wait for the
-// restart lock are used only if there are no others, and members that served a moment ago are tried last. While no
-// member accepts, a client is held for up to five seconds, because gRPC backs off further after each refusal.
+// The board's own member is preferred if it is healthy. Otherwise the proxy picks two healthy members at random, and
+// uses the one with the lower latency. Always using the fastest would send all standbys to the same member. Members
+// that wait for the restart lock are used only if there are no others, and members that were serving until a moment ago
+// are tried last. While no member accepts connections, a client is kept waiting for up to five seconds, because gRPC
+// backs off further after each refusal.
 //
-// An address is dropped at once when gossip shows a member of another cluster there. An old card of the same fleet has
-// a certificate that clients trust, and would accept their writes.
+// An address is dropped as soon as gossip shows a member of another cluster there. A board with an old SD card of the
+// same fleet has a certificate that clients trust, and would accept their writes.
 //
-// A member whose access control locks the agent out counts as healthy, because its owner must get through to fix that.
-// The agent cannot ask such a member whether it has a leader, so its clients do not fail over when it loses one.
+// A member whose access control locks the agent out counts as healthy, because the operator must get through to fix
+// that. The agent cannot ask such a member whether it has a leader, so its clients do not fail over when it loses one.
 //
 // # Failover
 //
-// A connection is closed:
+// The proxy moves a client to another member by closing its connection. It does so:
 //
 //   - at once, if it uses an address that this board no longer has, or the member's board is dead or in another
 //     cluster;

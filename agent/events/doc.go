@@ -1,15 +1,18 @@
-// Package events stores a board's last 1,000 events for `agent events` and the page's timeline. The journal has the
-// same information, but many images keep it in memory and lose it in the very power cut that an owner wants to
-// understand. A board stores only its own events; `agent events --fleet` asks each board.
+// Package events stores a board's last 1,000 events, so that the operator can find out later what happened. The systemd
+// journal has the same information, but many images keep it in memory, and lose it in the very power cut that needs
+// explaining.
 //
-// The agent decides what becomes an event. An observation about another board must first last for some time
-// (control.Event.Lasted), or one flapping board would push everything else out of every log.
+// `agent events` and the dashboard's timeline read the log. A board stores only its own events, and
+// `agent events --fleet` asks each board.
+//
+// The agent decides what becomes an event. An observation about another board is recorded only after it has lasted for
+// some time (control.Event.Lasted). Otherwise one flapping board would push everything else out of every log.
 //
 // # Storage
 //
-// The file has one line per event. To spare the card, lines are appended at most once a second, and the file is
-// rewritten when it holds twice as many as are retained. A power cut loses the last second and may leave half a line,
-// which the next start skips.
+// The file has one line per event. To limit wear on the SD card, lines are appended at most once a second, and the file
+// is rewritten only when it has twice as many lines as are retained. A power cut loses the last second and may leave
+// half a line, which the next start skips.
 //
 // # Order and time
 //

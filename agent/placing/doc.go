@@ -1,9 +1,9 @@
-// Package placing installs a profile on a board, from a file that the owner names or from the boot partition. It works
-// without an agent, because a new board has none running. Only root may write the profile, so the unit muster-profile
-// runs this code before each start of the agent, and also updates the secret after `agent rotate`.
+// Package placing installs a profile on a board, from a file that the operator names or from the boot partition. It
+// works without a running agent, because a new board has none. Only root may write the profile, so the unit
+// muster-profile runs this code before each start of the agent. It also updates the secret after `agent rotate`.
 //
-// The whole profile is validated before anything changes. A board in a fleet refuses the profile of another fleet,
-// which would end a voter's membership. The one exception is `agent join --instead` ([Instead]).
+// The whole profile is validated before anything changes. A board that belongs to a fleet refuses the profile of
+// another fleet, because that would end a voter's membership. The one exception is `agent join --instead` ([Instead]).
 //
 // # A bad profile does not stop a board in a fleet
 //
@@ -14,10 +14,10 @@
 //
 // # The boot partition
 //
-// Every laptop can write to a card's boot partition, and anyone who finds the card can read it. So [FromBoot] installs
-// the profile first, and then overwrites the secret in its very blocks; renaming or rewriting the file would leave it
-// on the card. In this order each step is safe to repeat after a power cut. Muster does not rely on cloud-init or a
-// first-boot script: many images lack the former, and the latter differs for each image.
+// The boot partition is convenient because every laptop can write to it, but anyone who finds the SD card can also read
+// it. So [FromBoot] first installs the profile, and then overwrites the secret in place. Renaming or replacing the file
+// would leave the secret in the old blocks. In this order, each step is safe to repeat after a power cut. Muster does
+// not rely on cloud-init, which many images lack, or on a first-boot script, which differs for each image.
 //
 //   - boot-profile.json records the digest of the installed file. On a read-only partition the file remains, and must
 //     not replace a profile that the board got later.
@@ -27,6 +27,6 @@
 //   - A new file name to look for also needs a condition in muster-profile.service.
 //
 // A snapshot on the boot partition (restore.db) is copied to the configuration directory before the profile is
-// installed. The copy starts as an empty file, so after a failure the fleet holds instead of founding an empty cluster.
-// The original is only renamed, because it may be the owner's last backup.
+// installed. The copy starts as an empty file, so that after a failure the fleet waits for the operator instead of
+// creating an empty cluster. The original is only renamed, because it may be the last backup.
 package placing

@@ -1,18 +1,25 @@
-// Package snapshots takes, verifies, prunes and restores snapshots of the cluster's data. Package bootstrap chooses the
-// boards that store them (the keepers), and the agent schedules them. The retention policy is in retention.go.
+// Package snapshots takes, verifies, prunes and restores snapshots of the cluster's data. Replication does not protect
+// against a mistaken delete or the loss of all voters, and snapshots cover those cases. Each one is verified when it is
+// taken, so that a bad backup is found before it is needed.
+//
+// Package bootstrap chooses the boards that store snapshots (the keepers), and agent/internal/backup schedules them.
+// The retention policy is in retention.go.
 //
 // # Where snapshots are stored
 //
-// backup.keepers boards store snapshots. Standbys are preferred, because a snapshot on a voter's card is lost with that
-// voter's data. A fleet without standbys has no other place, and a single board needs a copy on another medium to have
-// a backup at all. Keepers do not coordinate: each takes its own through etcd's client port at its own time, so two
-// keepers with `every: 6h` yield one every three hours. Boards that cannot see each other choose more keepers.
+// backup.keepers sets how many boards store snapshots. Standbys are preferred, because a snapshot on a voter's disk is
+// lost together with that voter's data. A fleet without standbys has to use voters, and a single board has no real
+// backup without an external copy. Keepers do not coordinate. Each takes its own snapshots through etcd's client port
+// at its own time, so two keepers with `every: 6h` produce one every three hours. Boards that cannot see each other
+// choose additional keepers.
 //
-// With backup.to, a board also copies each snapshot to a directory under its own name there, and prunes it by the same
-// policy. All boards share one profile, but only some may have the medium. So a board with the medium is always a
-// keeper, and a board without it warns only if it had it before, or if no board has one. A directory on the board's own
-// file systems is refused, because it is most likely an empty mount point. One in memory, or on another partition of the
-// board's own disks, gets copies that do not count as external. Only a child process touches the medium ([Courier]).
+// With backup.to, a board also copies each snapshot to a subdirectory with its own name, and prunes the copies by the
+// same policy. All boards share one profile, but only some may have the medium attached. So a board with the medium is
+// always a keeper. A board without it warns only if it had the medium before, or if no board has one.
+//
+// A directory on the board's own file systems is refused, because it is most likely an empty mount point. A directory
+// in memory, or on another partition of the board's own disks, gets copies, but they do not count as external. Only a
+// child process touches the medium ([Courier]).
 //
 // # Taking and verifying
 //
@@ -21,16 +28,16 @@
 // first read from a quorum, and an older copy is rejected.
 //
 // The whole file is then read to compute etcd's hash of all keys, and every voter is asked for its hash at the same
-// revision. A snapshot is verified if a majority reports the same hash and no voter reports another. If one differs,
-// the snapshot is retained and `agent status` names the member. The first snapshot and every 28th is also restored and
-// served briefly as a rehearsal, if the board has the memory. `agent snapshot rm` refuses only the last verified
-// snapshot of a cluster. One that [Store.Verify] finds damaged is not verified any more.
+// revision. A snapshot is verified if a majority reports the same hash and no voter reports a different one. If one
+// differs, the snapshot is kept and `agent status` names the member. As a test, the first snapshot and every 28th are
+// also restored and served briefly, if the board has enough memory. `agent snapshot rm` refuses only to remove a
+// cluster's last verified snapshot. A snapshot that [Store.Verify] finds damaged no longer counts as verified.
 //
 // # Files
 //
-// snapshots/NUMBER-REVISION.db.gz is etcd's own format behind gzip, so it can be restored without Muster. Its metadata
-// is in the .json beside it, which is written first. The uncompressed copy serves only for verification and is never
-// synced, so a small one is deleted before it reaches the card.
+// snapshots/NUMBER-REVISION.db.gz is etcd's own format, compressed with gzip, so it can be restored without Muster. Its
+// metadata is in the .json file beside it, which is written first. The uncompressed copy is needed only for
+// verification and is never synced, so a small one is deleted before it reaches the disk.
 //
 // Revocations are stored outside etcd, so each snapshot gets a manifest before it is verified: the register of
 // certificates without passwords, the fleet's name, its clusters and the public names of its secrets. The manifest is a
@@ -49,25 +56,29 @@
 //
 // # Restoring
 //
-// `agent restore` has a child process sort the snapshot's keys into a temporary file, compares them with the cluster's
-// in order, and writes the differences as ordinary transactions. Clients see ordinary changes, and a restore can be
-// limited to some keys. It cannot change many keys atomically, or restore users and roles. A new cluster, as `agent
-// recover --from` makes, would instead stop service for seconds, break every watch and lose later writes. The
-// comparison that the owner is shown is kept for the restore itself (restore_preview.go).
+// `agent restore` writes old keys into the running cluster as ordinary transactions. Clients see ordinary changes, and
+// a restore can be limited to some keys. In return, it cannot change many keys atomically, or restore users and roles.
+// Creating a new cluster, as `agent recover --from` does, would stop service for seconds, break every watch and lose
+// later writes.
 //
-// Archived or external data has a log to apply, so a second etcd on loopback serves it, anew for each comparison.
-// `agent salvage` streams the differences.
+// A child process sorts the snapshot's keys into a temporary file. They are compared with the cluster's keys in order,
+// and only the differences are written. The comparison that the operator confirms is reused for the restore itself
+// (restore_preview.go).
 //
-// With a revision in the order, the old keys come from the cluster's own history, and no second etcd is needed. All of
-// them are read before the first write, so a compaction either stops the restore unchanged or does not affect it.
+// An archived or external data directory has a log that must be applied first, so a second etcd is started on loopback
+// for each comparison. `agent salvage` streams the differences.
+//
+// If the request names a revision, the old keys come from the cluster's own history, and no second etcd is needed. They
+// are all read before the first write, so a compaction either stops the restore before it has changed anything, or does
+// not affect it.
 //
 // A restore does not take a key from a live lease, and reports such keys instead. It lists its writes beside the undo
 // snapshot, so that an undo changes only the keys that are still as the restore left them (restore_undo.go).
 //
 // Clients may write meanwhile. This order ensures that the undo snapshot has every value that a restore replaces:
 //
-//  1. Compare all keys at the revision whose differences the owner confirmed. Record each needed write with the key's
-//     last modification revision (restore_plan.go).
+//  1. Compare all keys at the revision whose differences the operator confirmed. Record each needed write with the
+//     key's last modification revision (restore_plan.go).
 //  2. Take the undo snapshot.
 //  3. Apply each write only if its key still has that revision.
 //  4. Compare again and list the keys that still differ: clients wrote or deleted those meanwhile. This is skipped

@@ -1,5 +1,6 @@
-// Package blame is the model of the paths between boards: each is open, blocked or unknown. It answers who blocks a
-// port. A board asks with its own probes, and the doctor with those of all boards.
+// Package blame works out which board is blocking a port. One failed probe does not show which end is at fault, so
+// [Locate] looks at all paths, each open, blocked or unknown, and explains the failures with as few boards as possible.
+// A board calls it with its own probes, and doctor with those of all boards.
 package blame
 
 import (

@@ -1,8 +1,8 @@
-// Package bugreport prepares what `agent report` hands to strangers: it keeps the recent log without user data, and
+// Package bugreport makes the output of `agent report` safe to share. It keeps the recent log without user data, and
 // removes secrets from documents.
 //
-// The service cannot read the journal, so the log is kept in memory. etcd's lines quote keys, values and user names in
-// fields that change between its releases, so only fields that are known to be harmless keep their text.
+// The log is kept in memory, because the service cannot read the systemd journal. etcd logs keys, values and user names
+// in fields that change between its releases, so only fields that are known to be harmless keep their text.
 package bugreport
 
 import (

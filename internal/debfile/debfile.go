@@ -1,7 +1,8 @@
-// Package debfile reads what a Debian package says about itself. It needs no dpkg, so it also works on a laptop.
+// Package debfile reads the control file of a Debian package, and compares versions. It does not use dpkg, so that it
+// also works on a laptop that has none.
 //
-// It checks the archive's structure and the checksum of the control part. It does not unpack the files: on a board,
-// dpkg-deb checks those.
+// It checks the archive's structure and the checksum of the control part, but does not unpack the package's files.
+// dpkg-deb checks those on the board.
 package debfile
 
 import (

@@ -1,7 +1,8 @@
-// Package durable changes files so that a power cut takes nothing back. When a function returns no error, the content,
-// name, owner and mode are on the disk.
+// Package durable makes changes to files survive a power cut. That takes several syncs in the right order, which
+// callers should not have to repeat. When a function returns without an error, the file's content, name, owner and mode
+// are on the disk.
 //
-// [Replace] is for Muster's own files, [Create] and [Place] for those that an owner names, and [FileSystems] for what
+// Use [Replace] for Muster's own files, [Create] and [Place] for files that the user names, and [FileSystems] for what
 // another program has written.
 package durable
 

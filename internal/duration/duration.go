@@ -1,4 +1,5 @@
-// Package duration reads lengths of time as owners write them.
+// Package duration parses durations on the command line, so that flags accept the same spellings as the profile, such
+// as 7d or "10 min".
 package duration
 
 import (

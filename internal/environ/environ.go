@@ -1,7 +1,8 @@
-// Package environ keeps variables that libraries act on away from the daemon and from etcd.
+// Package environ removes the environment variables that would change how the daemon or etcd behaves, because only the
+// profile should configure Muster.
 //
-// A host sets such variables for other programs: a proxy for apt, the settings of a stock etcd, debugging switches. The
-// profile alone configures Muster. Go's own limits (GOMEMLIMIT, GOGC, GOMAXPROCS) are the owner's, and stay.
+// A host often sets such variables for other programs: a proxy for apt, the settings of a stock etcd, or debugging
+// switches. Go's own limits (GOMEMLIMIT, GOGC, GOMAXPROCS) are kept, so that the operator can set them.
 package environ
 
 import (

@@ -1,5 +1,6 @@
-// Package format gives files and messages their format version, and lets one version of the agent rewrite a file
-// without losing what a newer version put there. docs/dev/formats.md lists the formats and the rules for changing them.
+// Package format lets different versions of the agent share files and messages, as they must during an upgrade or after
+// a rollback. It adds a format version to each, and lets an older agent rewrite a file without losing the fields of a
+// newer one. docs/dev/formats.md lists the formats and the rules for changing them.
 package format
 
 import (

@@ -1,6 +1,6 @@
-// Package older reads sentences that arrive without fields: those of older boards, stored events and plain errors. No
-// other code decides by the words of Muster's messages. The patterns are fixed, because those versions are released. The
-// package is pure.
+// Package older recovers structured fields from messages that arrive as plain text: those of older boards, stored
+// events and plain errors. It is the only code that depends on the wording of Muster's messages, so that current
+// messages can be reworded freely. Its patterns match released versions, and must not change. The package does no I/O.
 package older
 
 import (

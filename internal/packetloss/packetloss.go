@@ -1,4 +1,6 @@
-// Package packetloss tells a link that loses packets from a board that is busy, restarts or is off.
+// Package packetloss decides whether a network link loses packets. A board that is busy, restarting or off also leaves
+// probes unanswered, so the package looks at the pattern: a lossy link leaves many separate gaps, and does not delay
+// the other answers.
 package packetloss
 
 import (

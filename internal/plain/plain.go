@@ -1,7 +1,8 @@
-// Package plain rewords the errors of Go and gRPC for an owner.
+// Package plain rewords the errors of Go and gRPC so that users can understand them. It also formats counts and
+// durations for messages.
 //
 // It works on text, because errors reach the command line as text: over the socket, from other boards, and from stored
-// events. etcd's own errors stay as they are, because clients show the same ones and the docs list them.
+// events. etcd's own errors are left unchanged, because clients show the same ones and the manual lists them.
 package plain
 
 import "regexp"

@@ -1,5 +1,5 @@
-// Package quote writes text from outside (paths, names, keys) so that a shell, systemd or a terminal reads it as text
-// and nothing else. Every package may import it.
+// Package quote escapes untrusted text, such as paths, names and keys, so that a shell, systemd or a terminal cannot
+// interpret it as a command or a control sequence. Every package may import it.
 package quote
 
 import (

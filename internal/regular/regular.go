@@ -1,5 +1,5 @@
-// Package regular opens files that an owner has named, and only regular ones: a pipe may never begin, and a device may
-// never end. Every package may import it.
+// Package regular opens a file that the user has named, and refuses anything but a regular file. Reading a pipe could
+// block for ever, and a device could deliver data without end. Every package may import it.
 package regular
 
 import (

@@ -1,17 +1,19 @@
-// Package rollout has the records and messages of a rollout, which the agent and root's commands share. It is pure.
-// The rules are in agent/internal/rollouts/decision, and root's side is in cmd/agent/internal/rollouts.
+// Package rollout defines the records and messages of a rollout. They have their own package because two processes
+// share them: the unprivileged agent decides when to change (agent/internal/rollouts/decision), and root installs
+// packages and reboots (cmd/agent/internal/rollouts). The package does no I/O.
 //
 // # Where the state is
 //
-//   - The lock is an etcd lease, which names its holder by a [Token].
-//   - The [Journal] holds the fleet's orders and failures. Every board stores a copy, and boards whose copies differ
-//     merge them. It is not in etcd's keys: a restore would undo it, and a board needs its settings before its cluster.
-//   - The [Record] on the board's disk holds the journal and the [Trial] in progress. Each phase is stored before it
-//     takes effect.
-//   - The [Mark] on the badge shows digests of settings and journal, and the board's step.
+//   - The rollout lock is an etcd lease, which identifies its holder by a [Token].
+//   - The [Journal] lists the requested changes and their failures. Every board stores a copy, and boards merge copies
+//     that differ. It is not stored in etcd, because a restore would undo it, and because a board needs its settings
+//     before it can reach the cluster.
+//   - The [Record] on the board's disk contains the journal and the change in progress ([Trial]). Each phase is stored
+//     before it takes effect.
+//   - The gossip metadata carries a [Mark], with digests of the settings and the journal, and the board's current step.
 //
-// # Root
+// # The agent and root
 //
-// The agent restarts for new settings by itself. Only root installs a package or reboots, and it leads the trial with a
-// [Request] that it repeats until the [Reply] shows the expected phase. So either side may restart at any time.
+// The agent restarts by itself to apply new settings. For an upgrade or a reboot, root drives the change: it repeats a
+// [Request] until the [Reply] shows the expected phase. Either side can therefore restart at any time.
 package rollout

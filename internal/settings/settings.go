@@ -1,4 +1,6 @@
-// Package settings compares profiles as keys with values. Package profiles converts between the two forms.
+// Package settings treats a profile as a flat set of keys and values, which makes it easy to find what differs between
+// boards and what a rollout would change. It also defines which keys can be rolled out. Package profiles converts
+// between the two forms.
 package settings
 
 import (

@@ -1,11 +1,12 @@
-// Package signed is the owner's order to upgrade or reboot all boards: its text and signature, the file that carries it
-// with its packages, and what it asks of a board.
+// Package signed defines signed upgrades and reboots ([Order]): their text and signature, the file that carries them
+// with their packages, and what they require of a board.
 //
-// The fleet's secret lies on every card and must never give root, so nothing here rests on it. An order passes three
-// checks, each by [Verify]: on the board that starts it, on each board that hears of it, and by root on that board.
-// Only the last one protects the board; the others keep a forged order from displacing a true one.
+// Both need root on every board. The fleet's secret is on every SD card and must never grant root, so they are
+// authorized by the operator's signing key instead. [Verify] checks the signature three times: on the board that starts
+// the rollout, on each board that receives it, and again as root on that board. Only the last check protects the board.
+// The others keep a forged request from displacing a real one.
 //
-// The agent and root share two files, and neither writes the other's: the agent's [Request] and root's [Record].
+// The agent and root communicate through two files, each with one writer: the agent's [Request] and root's [Record].
 package signed
 
 import (

@@ -1,7 +1,9 @@
-// Package spelling reads booleans, numbers, sizes and durations as people type them, for the profile and for flags.
+// Package spelling parses booleans, numbers, sizes and durations in the ways that people usually type them, so that the
+// profile and the flags need no special syntax. It refuses input that has two plausible meanings. It also suggests
+// corrections for mistyped names.
 //
-// A text with two plausible meanings is refused. An error is the rest of a sentence that begins with the text, and never
-// repeats the text, which may be a misplaced secret.
+// An error never contains the input, which may be a misplaced secret. It is worded as the rest of a sentence, so that
+// the caller can put the input in front.
 package spelling
 
 import (

@@ -1,10 +1,10 @@
-// Package testbuild builds the programs and packages that scenarios run. Each is built once for a state of the sources,
-// and shared by all test processes.
+// Package testbuild builds the programs and packages that scenarios run. Builds are slow, so each is made once per
+// state of the sources, and shared by all test processes.
 //
-// It also makes Go's test cache safe for scenarios. That cache knows the files and variables which a test has read, but
-// not what `go build` has read on the test's behalf. So whatever is built here first reads the fingerprint of the
-// sources from SourcesEnv, or else reads the sources themselves. Either way a change to the agent or its packaging
-// discards the stored result.
+// The package also keeps Go's test cache from returning stale results. That cache tracks the files and variables that a
+// test reads, but not what `go build` reads on the test's behalf. So every build first reads the fingerprint of the
+// sources from SourcesEnv, or else reads the sources themselves. Either way, a change to the agent or its packaging
+// invalidates the cached result.
 package testbuild
 
 import (

@@ -1,4 +1,4 @@
-// Package testport gives tests loopback addresses on which nothing listens.
+// Package testport gives each test its own unused loopback addresses, so that parallel tests never compete for a port.
 package testport
 
 import (

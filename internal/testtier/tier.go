@@ -1,5 +1,5 @@
-// Package testtier says in which check a scenario runs. A scenario that calls nothing here belongs to the check of
-// every commit. docs/dev/testing.md describes the checks.
+// Package testtier lets a scenario declare that it is slow or measures time, so that the commit check can stay short. A
+// scenario that calls nothing here runs for every commit. docs/dev/testing.md describes the checks.
 //
 // tools/testreport finds the calls of Long and Timed in the source, so make them in the test function itself.
 package testtier

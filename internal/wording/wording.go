@@ -1,6 +1,8 @@
-// Package wording turns steps into text for the place where they are read. On a board's console and on the dashboard a
-// command appears as it is. On a laptop it gets the flags that reach the fleet, or is sent to its board with ssh. The
-// package is pure, and nothing reads its results again.
+// Package wording turns the steps of a remedy into text whose commands work where the user reads them. On a board's
+// console and on the dashboard, a command appears unchanged. On a laptop, it gets the flags that reach the fleet, or is
+// wrapped in ssh to run on its board.
+//
+// This is the last stage before output, and no code parses its results. The package does no I/O.
 package wording
 
 import (

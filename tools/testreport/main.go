@@ -1,4 +1,5 @@
-// Testreport runs the Makefile's tests and sums up their results. docs/dev/testing.md describes the checks.
+// Testreport runs the Makefile's tests and summarizes their results, so that a skipped or failed test is not lost in
+// the output. docs/dev/testing.md describes the checks.
 //
 //	testreport run go test ARGUMENT...           runs go test, and lists the tests that were skipped
 //	testreport scenarios PATTERN DIR...          runs each test in the packages that matches the pattern by itself
@@ -6,9 +7,9 @@
 //	testreport search TIME FILE VERSION SUITE... makes the suites with new seeds for that time, and records them in FILE
 //	testreport agent                             builds the agent under test, and prints its path
 //
-// Results are stored by Go's test cache alone. That cache keeps one result for each call of go test and package, so
-// `scenarios` calls go test once for each scenario. A failure, or a change to a file that one scenario reads, then
-// repeats only that scenario. `run` and `scenarios` fail if no test ran.
+// Results are stored only in Go's test cache, which keeps one result per package and call of go test. `scenarios`
+// therefore calls go test once for each scenario. After a failure, or a change to a file that one scenario reads, only
+// that scenario runs again. `run` and `scenarios` fail if no test ran.
 package main
 
 import (

@@ -1,5 +1,5 @@
-// Command typecheck checks packages and all that they import for the system that its first argument names, without
-// compiling them:
+// Typecheck quickly finds code that would not build on another system. It type-checks packages and all their imports
+// for the system named by its first argument, without compiling them:
 //
 //	typecheck darwin/arm64 ./cmd/agent
 //

@@ -1,9 +1,11 @@
-// Package api serves the agent's control socket, status socket and web page. It answers queries from an immutable
-// [View] that the agent's loop publishes, and passes orders to the loop over channels. Package control defines the wire
-// format, and the loop accepts or refuses the orders.
+// Package api is the daemon's side of the control socket, the status socket and the dashboard. Package control defines
+// the wire format.
 //
-// Requests run concurrently on their own goroutines. Only the loop may call [Server.Publish] and receive from
-// Server.Orders and Server.RollCalls.
+// Requests run concurrently, so they must not touch the state of the agent's loop. Queries are answered from an
+// immutable [View], which the loop publishes after each decision. Commands go to the loop over channels, and the loop
+// accepts or refuses them.
+//
+// Only the loop may call [Server.Publish] and receive from Server.Orders and Server.RollCalls.
 package api
 
 import (

@@ -1,8 +1,12 @@
-// Package backup schedules a board's snapshots and restores data from them. [Service] takes snapshots periodically, on
-// request and before an etcd upgrade, and writes old keys back into the cluster. [RestoreFile] watches for a snapshot
-// beside the profile. The Service also copies snapshots to the backup medium (medium.go), and knows how old the fleet's
-// backups are (record.go) and which revision the cluster had when (timeline.go). Package snapshots stores, verifies and
-// prunes the files; package bootstrap chooses the keepers, the boards that take periodic snapshots.
+// Package backup decides when a board takes snapshots, and runs restores. It connects the running agent to package
+// snapshots, which stores, verifies and prunes the files. Package bootstrap chooses the boards that take periodic
+// snapshots (the keepers).
+//
+// [Service] takes snapshots on a schedule, on request and before an etcd upgrade, and copies them to the backup medium
+// (external_copy.go). It tracks the fleet's latest backups, so that it can warn when they are overdue (age.go,
+// latest.go). It also records which revision the cluster had at which time, because etcd stores no times
+// (history_timeline.go). [RestoreFile] watches for a snapshot beside the profile, from which a new cluster can be
+// created.
 //
 // Each Run method needs a goroutine of its own. Service is safe for concurrent use. Only the agent's loop may call
 // Facts, Restored and Warnings of RestoreFile.

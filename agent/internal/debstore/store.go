@@ -1,5 +1,8 @@
-// Package debstore keeps the packages of the newest signed order, fetches those that the board lacks from other boards,
-// and serves them in pieces over gossip's reliable channel. Only a file with the signed hash gets its final name.
+// Package debstore distributes the Debian packages of the newest signed upgrade, so that the operator has to upload
+// them to only one board.
+//
+// Each board stores the packages, downloads missing ones from other boards, and serves them in pieces over gossip's
+// reliable channel. A file gets its final name only if it has the signed hash.
 //
 // The agent's loop calls Update, Has and Trouble, which never wait for the disk or the network.
 package debstore

@@ -1,6 +1,9 @@
-// Package distress lets a board without a usable address tell its fleet why. Such a board cannot gossip, and nobody
-// can log in to it. It broadcasts a sealed call on its network segment instead, as a DHCP client does. Other boards
-// listen only while `agent doctor` asks, and no decision rests on a call.
+// Package distress lets a board that has no usable address report the reason. Such a board cannot gossip and nobody can
+// log in to it, so it would look as if it were switched off. It therefore broadcasts an encrypted message on its
+// network segment, in the way that a DHCP client does.
+//
+// Other boards listen only while `agent doctor` is running. The messages serve diagnosis alone, and no decision depends
+// on them.
 package distress
 
 import (

@@ -1,5 +1,5 @@
-// Package etcdconfig turns a profile and a board's certificates into etcd's configuration. The agent starts its
-// member with it, and `agent eject` hands the same to a stock etcd.
+// Package etcdconfig builds etcd's configuration from the profile and the board's certificates. The agent and
+// `agent eject` both use it, so that an ejected member keeps its settings under a stock etcd.
 package etcdconfig
 
 import (

@@ -1,10 +1,13 @@
-// Package longorders keeps an order of several steps from stopping halfway unnoticed. [Tracker.Begin] enters the order
-// in the fleet's ledger before its first step. Every board warns of an entry whose order has stopped, until the order
-// is resumed, replaced or dismissed; package bootstrap has the entries and the warning.
+// Package longorders makes sure that an operation of several steps, such as a restore, cannot stop halfway without
+// anyone noticing.
 //
-// What a resumption needs stays on the order's board, in files that are named after the order: a note, and for a
-// restore the plan. The tracker removes them when the order is over. An order that is marked by [Run.EnableAutoResume]
-// is resumed after a restart of the agent.
+// [Tracker.Begin] records the operation in the fleet's replicated ledger before its first step. If the operation stops,
+// every board warns about it until it is resumed, superseded or dismissed. Package bootstrap defines the entries
+// (LongOrder) and the warning.
+//
+// The data needed to resume stays on the board that ran the operation, in files named after it: a note and, for a
+// restore, the plan. The tracker removes them when the operation is over. After [Run.EnableAutoResume], an operation
+// resumes by itself when the agent restarts.
 package longorders
 
 import (

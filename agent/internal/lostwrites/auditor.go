@@ -1,6 +1,9 @@
-// Package lostwrites finds writes that exist only in a board's archived data, as after a fork or a recovery, and
-// records them for the whole fleet. [Auditor] compares archive entries with the running cluster; [Ledger] stores its
-// reports. Package bootstrap decides which entries are suspect, and the agent's loop exchanges ledgers between boards.
+// Package lostwrites tells the operator about writes that the cluster has lost. After a fork or a recovery, committed
+// writes may exist only in one board's archive, where nobody would look for them.
+//
+// [Auditor] compares archive entries with the running cluster, and [Ledger] stores its reports. Package bootstrap
+// decides which entries need checking. The agent's loop exchanges the ledger with other boards, so that all of them
+// show the loss.
 //
 // [Auditor.Run] needs a goroutine of its own, and only the loop may call [Auditor.Check]. Once the ledger is open, all
 // other methods are safe for concurrent use.

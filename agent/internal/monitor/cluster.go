@@ -1,9 +1,10 @@
-// Package monitor polls the cluster in the background, so that the agent's loop never waits for the network. [Cluster]
-// reads the member list and the local member's status; [Ports] probes the etcd ports of other boards; [Hashes] compares
-// the members' data. The loop chooses the targets, and package bootstrap interprets the results.
+// Package monitor polls etcd in the background, so that the agent's loop never waits for the network. The loop says
+// what to poll and reads the latest results, which package bootstrap interprets.
 //
-// Each Run method needs a goroutine of its own. Only the loop may call [Cluster.SeatOffered]; the other methods are
-// safe for concurrent use.
+// [Cluster] reads the member list and the local member's status. [Hashes] compares the members' data.
+//
+// Each Run method needs its own goroutine. Only the loop may call [Cluster.SeatOffered]. The other methods are safe for
+// concurrent use.
 package monitor
 
 import (

@@ -1,8 +1,12 @@
-// Package peer is how boards talk to each other over gossip. A message is a [Kind] and a call of [Handle]; a question
-// is a Kind, [Serve] and [Call]; data that all boards share is a [Record], and a [Replica] if it is stored as it is.
+// Package peer carries messages between boards over gossip, so that each feature does not need its own encoding and
+// routing. It supports three patterns:
 //
-// The agent's loop registers all kinds at its start, and calls [Router.Receive]. It must not use [Send] or [Call], which
-// wait. Any goroutine may use the rest.
+//   - For a one-way message, declare a [Kind] and register its receiver with [Handle].
+//   - For a request with an answer, declare a Kind, and use [Serve] and [Call].
+//   - For data that all boards share, declare a [Record]. Use a [Replica] if the data is also stored in the same form.
+//
+// The agent's loop registers all kinds when it starts, and calls [Router.Receive]. It must not use [Send] or [Call],
+// because they block. Any goroutine may use the rest.
 package peer
 
 import (

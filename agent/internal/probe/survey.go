@@ -1,5 +1,9 @@
-// Package probe tests a board's paths to the rest of its fleet: etcd's ports in the background, and all paths in a
-// survey when an owner asks. It only measures: package doctor compares the surveys, and finds the board at fault.
+// Package probe tests whether this board can reach the others. Working gossip does not prove that, because a firewall
+// may pass gossip and block etcd.
+//
+// [Ports] probes etcd's ports in the background. [Runner] probes all paths when the operator asks, and returns a
+// control.Survey. The package only measures. Package doctor compares the results of all boards to find the one at
+// fault.
 package probe
 
 import (

@@ -1,5 +1,9 @@
-// Package rollouts carries out the decisions of package rollout on one board: it stores the record, takes and releases
-// the lock, exchanges the journal with other boards, and answers root and the owner.
+// Package rollouts runs this board's part of a rollout, which takes new settings, an upgrade or a reboot through the
+// fleet board by board.
+//
+// The rules are in package decision, which does no I/O so that it can be simulated. This package does the I/O: it
+// stores the record, takes and releases the rollout lock, exchanges the journal with other boards, and answers requests
+// from root's commands and the operator.
 //
 // The agent's loop calls [Service.Pass] after each of its own decisions. All methods are safe for concurrent use.
 package rollouts

@@ -1,7 +1,10 @@
-// Package rotation replaces the fleet's secret without downtime. It stores the secrets, derives certificate authorities
-// and gossip keys from them, and passes the next secret between boards, encrypted to an ephemeral key. It also
-// exchanges the signing keys that keep the next secret from an expelled board. Package bootstrap decides when a board
-// enters the next phase, and the [Host] applies the result to certificates and gossip.
+// Package rotation replaces the fleet's secret without downtime. The certificate authority and the gossip key both
+// derive from the secret, so the boards switch in phases, during which they can still talk to each other. Package
+// bootstrap decides when a board enters the next phase, and the [Host] applies the result to certificates and gossip.
+//
+// This package stores the secrets, derives the authorities and keys, and passes the next secret between boards,
+// encrypted to an ephemeral key. An expelled board still has the old secret, so the boards also exchange signing keys,
+// which let them withhold the next secret from it.
 //
 // Only the agent's loop may use a [Rotator]. The package starts no goroutines.
 package rotation

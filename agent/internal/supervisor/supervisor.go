@@ -1,9 +1,9 @@
-// Package supervisor runs the etcd child process of a board: it starts and stops the child, tracks its state, and
-// computes the back-off after a crash. Package bootstrap decides when etcd runs, and package bootstrap/etcd implements
-// the child.
+// Package supervisor runs etcd as a child process, without making the agent's loop wait for it. It starts and stops the
+// child, tracks its state, and computes the back-off after a crash. Package bootstrap decides when etcd should run, and
+// package bootstrap/etcd implements the child.
 //
-// Only the agent's loop may call the methods of [Etcd]. Slow work runs in background goroutines, which send their
-// results on Etcd.Reports; the loop passes each to [Etcd.Handle].
+// Only the loop may call the methods of [Etcd]. Slow work runs in background goroutines, which send their results on
+// Etcd.Reports. The loop passes each result to [Etcd.Handle].
 package supervisor
 
 import (

@@ -1,4 +1,5 @@
-// Package wake lets one goroutine wake another without waiting for it, and has a sleep that a context ends.
+// Package wake has two helpers for background loops. A [Signal] wakes another goroutine without blocking the sender,
+// and [Sleep] ends early when its context is cancelled.
 package wake
 
 import (

@@ -1,4 +1,4 @@
-// Package signedtest makes keys, packages and orders for tests.
+// Package signedtest creates signing keys, Debian packages, and signed upgrades and reboots for tests.
 package signedtest
 
 import (

@@ -1,4 +1,5 @@
-// Unchanged fails unless the sources in a checkout still have a fingerprint:
+// Unchanged detects that the sources were edited during a test run. It fails unless a checkout still has the given
+// fingerprint:
 //
 //	unchanged CHECKOUT FINGERPRINT
 //

@@ -1,4 +1,4 @@
-// Package peertest connects routers in memory.
+// Package peertest connects routers in memory, so that tests can exchange messages between boards without a network.
 package peertest
 
 import (
