@@ -22,9 +22,9 @@ type Badge struct {
 	Name  string // for reading only
 	Seq   uint64 // of two badges of one board the higher is the present one
 	text  string // all of it
-	// proves says that the board's version answers questions: see proof.go.
+	// proves says that the board's version answers questions: see liveness_challenge.go.
 	proves bool
-	// bears says that the board has a member: see vouch.go.
+	// bears says that the board has a member: see liveness_vouch.go.
 	bears bool
 }
 

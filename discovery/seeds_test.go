@@ -81,7 +81,8 @@ func inWorld(t *testing.T, expected int, seeds []Seed, w *joinWorld, body func(j
 		w.tried, w.begun = make(map[netip.AddrPort][]time.Duration), time.Now()
 		j := newJoiner(joinerConfig{
 			self: at("10.0.0.1:7946"), seeds: seeds, expected: expected, log: zerolog.Nop(),
-			known: func() []netip.AddrPort { return nil }, countBoards: w.countBoards, pending: w.waiting, lookup: w.lookup,
+			known:       func() []netip.AddrPort { return nil },
+			countBoards: w.countBoards, pending: w.waiting, lookup: w.lookup,
 			join: func(a netip.AddrPort) error { err := w.join(a); return err },
 		})
 		ctx, cancel := context.WithCancel(t.Context())

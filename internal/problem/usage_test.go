@@ -179,7 +179,7 @@ var carriers = []string{
 	"bootstrap/warnings.go Warn",
 	"agent/control/reports.go WarningsOf",
 	"agent/control/status.go GradedWarnings",
-	"agent/control/reports_completed.go completed",
+	"agent/control/reports_older.go completed",
 	"agent/doctor/doctor.go FindingAt",
 	"agent/doctor/warnings.go findingOf",
 }

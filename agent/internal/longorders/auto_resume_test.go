@@ -43,7 +43,8 @@ func TestLastingOrder(t *testing.T) {
 			b.stored.Orders = append(b.stored.Orders, bootstrap.LongOrder{Board: "b", Seq: r.order.Seq - 1,
 				Stage: bootstrap.OrderOver})
 		}, true},
-		"its resumption fails":      {func(b *board, _ *Tracker, r *Run) { b.start("c").ResumeInterrupted(r.ID(), func() {}) }, false},
+		"its resumption fails": {func(b *board, _ *Tracker, r *Run) { b.start("c").ResumeInterrupted(r.ID(), func() {}) },
+			false},
 		"the agent is killed again": {restarts(mostRestarts), true},
 		"and once too often":        {restarts(mostRestarts + 1), false},
 		"it is resumed on the board": {func(_ *board, k *Tracker, r *Run) {

@@ -41,7 +41,8 @@ func TestBook(t *testing.T) {
 		"the agent is killed": {func(b *board, _ *Tracker, _ *Run) { b.start("") }, bootstrap.OrderResumable},
 		"before it has a note": {func(b *board, _ *Tracker, r *Run) { os.Remove(r.Note()); b.start("c") },
 			bootstrap.OrderStopped},
-		"the cluster is made anew": {func(b *board, _ *Tracker, r *Run) { r.Stop(); b.start("next") }, bootstrap.OrderStopped},
+		"the cluster is made anew": {func(b *board, _ *Tracker, r *Run) { r.Stop(); b.start("next") },
+			bootstrap.OrderStopped},
 		"the cluster is replaced": {func(_ *board, k *Tracker, r *Run) {
 			r.Stop()
 			var s bootstrap.State
@@ -56,7 +57,8 @@ func TestBook(t *testing.T) {
 			bootstrap.OrderResumable},
 		"a repetition is refused": {func(_ *board, k *Tracker, r *Run) { r.Stop(); k.Begin("restore", subject).Drop() },
 			bootstrap.OrderResumable},
-		"it is dismissed":   {func(_ *board, k *Tracker, r *Run) { r.Stop(); _ = k.Dismiss(r.ID()) }, bootstrap.OrderOver},
+		"it is dismissed": {func(_ *board, k *Tracker, r *Run) { r.Stop(); _ = k.Dismiss(r.ID()) },
+			bootstrap.OrderOver},
 		"not while it runs": {func(_ *board, k *Tracker, r *Run) { _ = k.Dismiss(r.ID()) }, bootstrap.OrderRuns},
 	} {
 		b := &board{dir: t.TempDir()}

@@ -76,7 +76,7 @@ const (
 	InMemory     Kind = "in-memory"   // a new board keeps its state in memory, and gets a disk after For
 	Replay       Kind = "replay"      // ten seconds of gossip from N ms before are played again for For
 	Recover      Kind = "recover"     // all other voters lose their cards, and Board goes on; with N one finds its own
-	Trial        Kind = "trial"       // a spare board comes with a restored snapshot, and yields after For; see trial.go
+	Trial        Kind = "trial"       // a spare board has a restored snapshot, and yields after For (test_restore.go)
 	RemoveByHand Kind = "remove"      // somebody removes the board's member with etcdctl
 	Downgrade    Kind = "downgrade"   // somebody enables etcd's downgrade, and cancels it after For
 	Expel        Kind = "expel"       // the board is stolen, and its owner expels it; with N it goes on running

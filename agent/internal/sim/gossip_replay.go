@@ -60,7 +60,7 @@ func (w *World) playAgain(p packet) {
 }
 
 // overhear takes a badge that may be a recording. One that brings a board back to life, or shows another life of it,
-// only leads to a question to its address: see discovery/proof.go.
+// only leads to a question to its address: see discovery/liveness_challenge.go.
 func (a *agent) overhear(c bootstrap.Peer, seq int) {
 	v := a.peers[c.ID]
 	switch o := a.w.at(c.Address); {
