@@ -111,9 +111,9 @@ SCENARIOS := integration/containers packaging integration/emulated $(filter-out 
 	integration/boards integration/fleet
 PURE      := bootstrap agent/internal/sim
 # The slowest packages start first.
-SLOWEST   := bootstrap/etcd agent cmd/agent discovery
+SLOWEST   := bootstrap/etcd agent cmd/agent discovery cmd/agent/internal/commands/start
 UNITS      = $(SLOWEST) $(filter-out $(SLOWEST) $(SCENARIOS) $(PURE),$(shell $(GO) list ./... | cut -d/ -f2-))
-# These tests of cmd/agent run by themselves, without the race detector. The first two take minutes with it. The others
+# These tests below cmd/agent run separately, without the race detector. The first two take minutes with it. The others
 # read the manual or the whole tree, and would otherwise repeat the package after any edit.
 UNRACED   := ^Test(OwnerKeyWithAPassphrase|HintsRun|HintsAreFound|Arrows|Documents|SourcesName|IndexLists|GoingBackNames
 UNRACED   := $(UNRACED)|UpgradingEtcd|OwnersFind|WhatEtcdLogs|ReferenceOf|AlertsFollow|ManualLists|HintsSuit)
@@ -126,7 +126,7 @@ unit: ## the tests of all packages but the scenarios and the simulation, with -s
 race: ## unit with the race detector, which needs a C compiler
 	@$(call need,cc,gcc libc6-dev)
 	CGO_ENABLED=1 $(UNIT) -race -skip '$(UNRACED)' $(addprefix ./,$(UNITS))
-	$(UNIT) -run '$(UNRACED)' ./cmd/agent
+	$(UNIT) -run '$(UNRACED)' ./cmd/agent ./cmd/agent/internal/commands/change
 
 # The worlds are garbage soon. To collect it less often takes a third less time.
 WORLDS := GOGC=400 $(GOTEST) -timeout 2h

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"encoding/json"
 	"strings"
 	"testing"
@@ -9,9 +8,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
-	"muster/internal/wording"
 )
 
 // TestDelete runs the verb against a real board. Each step starts from what the one before has left.
@@ -53,8 +50,8 @@ func TestDelete(t *testing.T) {
 		{"delete --yes --all", exit.Done, "Deleted 2 keys in the whole cluster", 0},
 	} {
 		a := newTestApp(t)
-		a.environ, a.now = b.environ, time.Now
-		code, out, errs := a.do(t, strings.Split(step.line, " ")...)
+		a.Environ, a.Now = b.environ, time.Now
+		code, out, errs := a.Do(t, strings.Split(step.line, " ")...)
 		left, err := b.etcd.Get(t.Context(), "", clientv3.WithPrefix())
 		if err != nil {
 			t.Fatal(err)
@@ -62,36 +59,6 @@ func TestDelete(t *testing.T) {
 		if code != step.code || !strings.Contains(out+errs, step.says) || left.Count != step.keys ||
 			strings.Contains(step.line, "json") && !json.Valid([]byte(out)) {
 			t.Fatalf("%s: exit %d, and %d keys are left:\n%s%s", step.line, code, left.Count, out, errs)
-		}
-	}
-}
-
-func TestDelete_AwaitsARestartingAgent(t *testing.T) {
-	a := newTestApp(t)
-	a.global.runDir = a.runDir
-	control.AnnounceRestart(a.runDir)
-	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
-	defer cancel()
-	_, err := a.deleteKeys(ctx, &deleteOptions{prefix: "logs/", check: true})
-	if err == nil || ctx.Err() == nil {
-		t.Errorf("the command did not wait: %v", err)
-	}
-}
-
-// A resumed deletion spares keys that the first command would delete, so its output must not advise that command.
-func TestDelete_OutcomeOfAResumption(t *testing.T) {
-	for _, c := range []struct {
-		check     bool
-		result    control.Deleted
-		says, not string
-	}{
-		{false, control.Deleted{Found: 3, Deleted: 2, Left: 1, Revision: 7}, "--revision 7", "--compact"},
-		{true, control.Deleted{Found: 3}, "including those that clients have written", "wildcards"},
-		{false, control.Deleted{}, "Found 0 keys", "wildcards"},
-	} {
-		got := deleteOptions{prefix: "k", resume: "delete-x", check: c.check}.outcome(c.result, wording.Reader{})
-		if !strings.Contains(got, c.says) || strings.Contains(got, c.not) {
-			t.Errorf("want %q without %q:\n%s", c.says, c.not, got)
 		}
 	}
 }

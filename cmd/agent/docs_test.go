@@ -146,7 +146,7 @@ func keysOf(t reflect.Type) (keys []string) {
 // TestOwnersFindEveryVerb holds docs/reference/commands.md to the command line.
 func TestOwnersFindEveryVerb(t *testing.T) {
 	listed := document(t, "docs/reference/commands.md")
-	for _, verb := range (&app{}).newRoot().Commands() {
+	for _, verb := range newTestApp(t).Root().Commands() {
 		if verb.IsAvailableCommand() && !strings.Contains(listed, "\n## agent "+verb.Name()+"\n") {
 			t.Errorf("docs/reference/commands.md does not name the verb %s", verb.Name())
 		}

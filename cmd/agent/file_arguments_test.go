@@ -1,21 +1,23 @@
 package main
 
 import (
-	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"muster/agent"
-	"muster/agent/placing"
+	"muster/cmd/agent/internal/agenttest"
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/clitest"
 	"muster/cmd/agent/internal/exit"
-	"muster/internal/signed"
+	"muster/cmd/agent/internal/program"
 	"muster/internal/signed/signedtest"
 )
 
@@ -31,7 +33,7 @@ func pathPlaces(cmd *cobra.Command, visit func(verb, flag string)) {
 		})
 	}
 	if mayBePath(regexp.MustCompile(`--[a-z-]+ [A-Z]+`).ReplaceAllString(cmd.Use, "")) {
-		visit(verbName(cmd), "")
+		visit(cli.CommandName(cmd), "")
 	}
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
 		if slices.Contains([]string{"bool", "int", "int64", "duration", "word"}, f.Value.Type()) || f.Name == "profile" &&
@@ -41,7 +43,7 @@ func pathPlaces(cmd *cobra.Command, visit func(verb, flag string)) {
 		name, _ := pflag.UnquoteUsage(f)
 		if mayBePath(name) || name == strings.ToLower(name) && !slices.Contains(noPaths, "--"+f.Name) ||
 			name == "stringArray" || strings.Contains(f.Usage, " file") {
-			visit(verbName(cmd), "--"+f.Name)
+			visit(cli.CommandName(cmd), "--"+f.Name)
 		}
 	})
 	for _, below := range cmd.Commands() {
@@ -49,31 +51,24 @@ func pathPlaces(cmd *cobra.Command, visit func(verb, flag string)) {
 	}
 }
 
-// piped runs a command line with text on standard input.
-func (a *testApp) piped(t *testing.T, text, line string) (code int, stdout, stderr string) {
-	t.Helper()
-	a.stdin = strings.NewReader(text)
-	return a.do(t, strings.Fields(line)...)
-}
-
 // TestDashes_CoverAllVerbs gives "-" to every path of every verb.
 func TestDashes_CoverAllVerbs(t *testing.T) {
 	t.Chdir(t.TempDir())
 	deb := filepath.Join(t.TempDir(), "a.deb")
-	mustWrite(t, deb, signedtest.Deb("muster", "1.1", "arm64"))
+	clitest.MustWrite(t, deb, signedtest.Deb("muster", "1.1", "arm64"))
 	needs := map[string]string{
 		"upgrade --key": deb + " --all --yes", "upgrade --profile": deb + " --all", "reboot --key": "--all --yes",
 		"reboot --profile": "--all",
-		"cert issue --out": "web", "etcdctl --profile": "get a", "profile show --out": "--full " + writeProfile(t, "lab"),
+		"cert issue --out": "web", "etcdctl --profile": "get a", "profile show --out": "--full " + clitest.WriteProfile(t, "lab"),
 		"recover --from": "--yes", "restore ": "--yes", "snapshot save --profile": "a.db", "upgrade --from": "a.deb",
 		"rollout sign --key": "--cluster lab --reboot", "owner new --passphrase-file": "--key a.key",
 		"profile apply --profile": "a.yaml", "rollout start --profile": "a.rollout", "snapshot rm --profile": "0001",
 		"cert issue --profile": "web", "cert revoke --profile": "web", "expel --profile": "pi --out a.yaml",
 		"expel --out": "pi", "forget --profile": "pi", "salvage --profile": "--dismiss a",
 	}
-	pathPlaces(newTestApp(t).newRoot(), func(verb, flag string) {
+	pathPlaces(newTestApp(t).Root(), func(verb, flag string) {
 		place := verb + " " + flag
-		d, ok := dashOf(verb, flag)
+		d, ok := program.DashOf(verb, flag)
 		if !ok {
 			t.Errorf("%s: add it to dashes, or to noPaths", place)
 			return
@@ -82,18 +77,18 @@ func TestDashes_CoverAllVerbs(t *testing.T) {
 		switch {
 		case flag == "--passphrase-file" && verb != "owner new": // the same code, but it takes 1 GiB to get there
 			return
-		case d.refusal != "":
-			want = d.refusal
-		case d.writes && d.noTerminal != "":
-			_, a.stdout = openTerminal(t)
+		case d.Refusal != "":
+			want = d.Refusal
+		case d.Writes && d.NoTerminal != "":
+			_, a.Stdout = clitest.OpenTerminal(t)
 			want = "standard output is a terminal"
-		case d.writes:
+		case d.Writes:
 			want = "secret: "
 		}
-		code, out, errs := a.piped(t, "", place+" - "+needs[place])
+		code, out, errs := a.Piped(t, "", place+" - "+needs[place])
 		here, _ := os.ReadDir(".")
-		there, _ := os.ReadDir(a.runDir)
-		if !strings.Contains(out+errs, want) || len(here)+len(there) > 0 || d.refusal != "" && code != exit.BadUsage {
+		there, _ := os.ReadDir(a.RunDir)
+		if !strings.Contains(out+errs, want) || len(here)+len(there) > 0 || d.Refusal != "" && code != exit.BadUsage {
 			t.Errorf("%s -: exit %d, made %v %v, want %q: %s", place, code, here, there, want, errs)
 		}
 	})
@@ -115,48 +110,31 @@ func TestDashes_Refusals(t *testing.T) {
 		"etcdutl snapshot restore a.db --data-dir=-":      "only on files",
 		"profile check ./-":                               "no such file",
 	} {
-		if code, _, errs := newTestApp(t).piped(t, "no: 1", line); code != exit.BadUsage || !strings.Contains(errs, want) {
+		if code, _, errs := newTestApp(t).Piped(t, "no: 1", line); code != exit.BadUsage || !strings.Contains(errs, want) {
 			t.Errorf("%s: exit %d: %s", line, code, errs)
 		}
 	}
 }
 
-func TestJoin_ProfileFromInput(t *testing.T) {
-	text, err := os.ReadFile(writeProfile(t, "lab"))
-	if err != nil {
+func TestFileArguments_RefuseWhatIsNoFile(t *testing.T) {
+	t.Chdir(agenttest.ShortDir(t))
+	if err := errors.Join(syscall.Mkfifo("fifo", 0o600), os.Mkdir("dir", 0o700)); err != nil {
 		t.Fatal(err)
 	}
-	for _, mode := range []string{"--no-wait", "--foreground"} {
-		a := newTestApp(t)
-		installed, again := placing.ProfilePath(a.runDir+"/etc"), []string(nil)
-		a.service.installed = func(context.Context) (bool, error) { return true, nil }
-		a.service.enableStart = func(context.Context, bool) error { return nil }
-		a.daemon = func(context.Context, agent.Config) error { return agent.ErrRestart }
-		a.exec = func(_ string, args, _ []string) error { again = args; return os.ErrClosed }
-		_, _, errs := a.piped(t, string(text), "join --profile - "+mode)
-		if got, err := os.ReadFile(installed); string(got) != string(text) {
-			t.Errorf("%s: the profile is not installed: %v: %s", mode, err, errs)
+	for _, verb := range []string{"restore --yes", "restore --check", "recover --yes --from", "recover --check --from",
+		"snapshot verify", "etcdutl hashkv", "profile check", "profile show", "join --profile", "salvage"} {
+		for _, path := range []string{"./fifo", "/dev/null", "./dir"} {
+			t.Run(verb+" "+path, func(t *testing.T) {
+				a := newTestApp(t) // no agent answers: the file is refused before it is asked
+				want := "not a regular file"
+				if verb == "salvage" {
+					want = "specify an etcd data directory"
+				}
+				code := a.Start(t.Context(), t, append(strings.Fields(verb), path)...)()
+				if code != exit.Failed || !strings.Contains(a.Err.String(), want) {
+					t.Errorf("exit %d: %s", code, a.Err)
+				}
+			})
 		}
-		if mode == "--foreground" && !slices.Contains(again, installed) {
-			t.Errorf("the agent restarts as %q", again)
-		}
-	}
-}
-
-func TestOrder_FromInput(t *testing.T) {
-	t.Chdir(t.TempDir())
-	onLaptop(t, "owner new --no-passphrase --key a.key")
-	key, _ := os.ReadFile("a.key")
-	_, order, errs := newTestApp(t).piped(t, string(key), "rollout sign --cluster lab --reboot --key -")
-	a := newTestApp(t)
-	a.stdin, a.environ = strings.NewReader(order), []string{"TMPDIR=" + a.runDir}
-	f, err := a.openOrder(t.Context(), "-")
-	if err != nil {
-		t.Fatal(err, errs)
-	}
-	defer f.Close()
-	left, _ := os.ReadDir(a.runDir)
-	if _, err := signed.ReadBundle(f); err != nil || len(left) > 0 {
-		t.Errorf("%v; left %v", err, left)
 	}
 }

@@ -7,18 +7,21 @@ import (
 	"syscall"
 	"testing"
 
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/clitest"
 	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/sudo"
 )
 
 const callerID = 4321
 
-func sudoApp(t *testing.T) *testApp {
+func sudoApp(t *testing.T) *clitest.Harness {
 	if os.Geteuid() != 0 {
 		t.Skip("needs root")
 	}
-	a, _ := issuingApp(t)
-	a.environ = append(a.environ, "SUDO_UID=4321", "SUDO_GID=4321")
-	a.global = globals{stateDir: "state", configDir: "config", runDir: "run"}
+	a, _ := newTestApp(t).WithIssuer(t)
+	a.Environ = append(a.Environ, "SUDO_UID=4321", "SUDO_GID=4321")
+	a.Global = cli.Globals{StateDir: "state", ConfigDir: "config", RunDir: "run"}
 	return a
 }
 
@@ -34,22 +37,22 @@ func wantOwner(t *testing.T, id uint32, paths string) {
 
 func TestSudo_GivesNewFilesToTheCaller(t *testing.T) {
 	for args, c := range map[string]struct{ given, kept string }{
-		"cert issue web --out a/b":                              {given: "a a/b a/b/key.pem"},
-		"owner new --no-passphrase --key a/b.key":               {given: "a a/b.key a/b.pub"},
-		"report old/r":                                          {given: "old/r"},
-		"profile show --full --out p " + writeProfile(t, "lab"): {given: "p"},
-		"cert issue web --out old":                              {given: "old/key.pem"},
-		"cert issue web --out link/a":                           {given: "old/a old/a/key.pem"},
-		"cert issue web --out link/a --config-dir old":          {kept: "old/a old/a/key.pem"},
-		"cert issue web --out old/a --state-dir link":           {kept: "old/a old/a/key.pem"},
-		"cert issue web --out s-certs/a --state-dir s":          {kept: "s-certs s-certs/a/key.pem"},
+		"cert issue web --out a/b":                {given: "a a/b a/b/key.pem"},
+		"owner new --no-passphrase --key a/b.key": {given: "a a/b.key a/b.pub"},
+		"report old/r":                            {given: "old/r"},
+		"profile show --full --out p " + clitest.WriteProfile(t, "lab"): {given: "p"},
+		"cert issue web --out old":                                      {given: "old/key.pem"},
+		"cert issue web --out link/a":                                   {given: "old/a old/a/key.pem"},
+		"cert issue web --out link/a --config-dir old":                  {kept: "old/a old/a/key.pem"},
+		"cert issue web --out old/a --state-dir link":                   {kept: "old/a old/a/key.pem"},
+		"cert issue web --out s-certs/a --state-dir s":                  {kept: "s-certs s-certs/a/key.pem"},
 	} {
 		t.Run(args, func(t *testing.T) {
 			a := sudoApp(t)
 			if err := errors.Join(os.Mkdir("old", 0o755), os.Symlink("old", "link")); err != nil {
 				t.Fatal(err)
 			}
-			if code, _, errs := a.do(t, strings.Fields(args)...); code != exit.Done || strings.Contains(errs, "warning") {
+			if code, _, errs := a.Do(t, strings.Fields(args)...); code != exit.Done || strings.Contains(errs, "warning") {
 				t.Fatalf("exit %d: %s", code, errs)
 			}
 			wantOwner(t, callerID, c.given)
@@ -69,29 +72,12 @@ func TestSudo_GivesNothingThatExisted(t *testing.T) {
 		t.Run(path, func(t *testing.T) {
 			a := sudoApp(t)
 			err := errors.Join(os.MkdirAll("a/old", 0o755), os.Mkdir("old", 0o755), os.WriteFile("old/file", nil, 0o600))
-			give := a.forCaller(path)
+			give := sudo.ForCaller(a.App, path)
 			if err := errors.Join(err, meanwhile()); err != nil {
 				t.Fatal(err)
 			}
 			give()
 			wantOwner(t, 0, "old old/file")
 		})
-	}
-}
-
-func TestSudo_LeavesSystemDirectoriesToRoot(t *testing.T) {
-	a := &app{global: globals{stateDir: "/srv/state", configDir: "/srv/config", runDir: "/srv/run"}}
-	for _, c := range []struct {
-		dir   string
-		owner uint32
-		want  bool
-	}{
-		{"/etc/muster", 0, false}, {"/var/lib/muster", 105, false}, {"/root", 0, false}, {"/srv/config", callerID, false},
-		{"/var/lib/jenkins", callerID, true}, {"/mnt/usb", 0, true}, {"/etcd", 0, true}, {"/srv/state2", 0, true},
-	} {
-		p := newPath{base: c.dir, missing: []string{"file"}}
-		if p.stat.Uid = c.owner; a.mayGive(p, callerID) != c.want {
-			t.Errorf("want %+v", c)
-		}
 	}
 }

@@ -22,8 +22,9 @@ const programs = `agent|sudo|apt|apt-get|chmod|chown|df|dmesg|dpkg|etcdctl|hostn
 	`mount|nft|ping|ss|systemctl|timedatectl|ufw`
 
 var (
-	product      = regexp.MustCompile(`^(agent|bootstrap|cmd|discovery|internal|profiles|systemd)/`)
-	notProduct   = regexp.MustCompile(`^internal/(testbuild|older)/|^internal/problem/command|_test\.go$|^(bootstrap/judge|agent/internal/sim)/`)
+	product    = regexp.MustCompile(`^(agent|bootstrap|cmd|discovery|internal|profiles|systemd)/`)
+	notProduct = regexp.MustCompile(`^internal/(testbuild|older)/|^internal/problem/command|_test\.go$|` +
+		`^(bootstrap/judge|agent/internal/sim|cmd/agent/internal/(clitest|agenttest))/`)
 	formatVerb   = regexp.MustCompile(`%(\[\d\])?[.\d]*[sdfqv]|\{[A-Z_]+\}`) // or a remedy's placeholder
 	quotedSpan   = regexp.MustCompile("`([^`]+)`|\"([^\"\n]+)\"")
 	quotedForm   = regexp.MustCompile(`^(` + programs + `)$|^[a-z][a-z0-9-]* `)
@@ -122,34 +123,34 @@ func salvageCommands() (all []string) {
 
 // completed gives the whole commands where the source holds only a part, and none where a text merely names a verb.
 var completed = map[hinted][]string{
-	{"agent restore ", "bootstrap/lost_writes.go"}:                               salvageCommands(),
-	{"agent restore --missing ", "bootstrap/lost_writes.go"}:                     salvageCommands(),
-	{"agent salvage %s%s", "bootstrap/lost_writes.go"}:                           salvageCommands(),
-	{"agent adopt --profile %s --yes%s", "cmd/agent/internal/handover/adopt.go"}: {"agent adopt --profile FILE --yes"},
-	{"agent adopt --undo --yes%s", "cmd/agent/internal/handover/adopt.go"}:       {"agent adopt --undo --yes"},
-	{"sudo agent adopt %s", "cmd/agent/adopt.go"}:                                {"agent adopt --profile FILE"},
-	{"sudo agent hostname %s", "cmd/agent/hostname.go"}:                          {"agent hostname NAME"},
-	{"sudo agent join %s", "cmd/agent/join.go"}:                                  {"agent join --profile FILE"},
-	{"sudo agent service %s", "cmd/agent/service.go"}:                            {"agent service start"},
-	{"systemctl unmask %s", "internal/problem/refused_orders.go"}:                {"systemctl unmask muster"},
-	{"agent adopt", "internal/problem/refused_adoptions.go"}:                     nil,
-	{"agent adopt", "internal/problem/own_data.go"}:                              nil,
-	{"agent adopt", "agent/adopt.go"}:                                            nil,
-	{"agent forget", "agent/departures.go"}:                                      nil,
-	{"agent join", "agent/internal/rollouts/settings.go"}:                        nil,
-	{"agent cert issue", "agent/applications/issuer.go"}:                         nil,
-	{"agent cert revoke", "cmd/agent/cert.go"}:                                   nil,
-	{"agent etcdctl", "profiles/schema.go"}:                                      nil,
-	{"agent join", "cmd/agent/leave.go"}:                                         nil,
-	{"agent join", "profiles/schema.go"}:                                         nil,
-	{"agent profile apply", "cmd/agent/internal/demo/tour_rollouts.go"}:          nil,
-	{"agent profile apply", "cmd/agent/join.go"}:                                 nil,
-	{"agent rollout sign", "internal/problem/refused_rollouts.go"}:               nil,
-	{"agent rollout sign", "cmd/agent/rollout_start.go"}:                         nil,
-	{"agent rollout sign", "internal/problem/signed_orders.go"}:                  nil,
-	{"agent snapshot export", "internal/problem/backups.go"}:                     nil,
-	{"agent upgrade", "cmd/agent/internal/rollouts/upgrade/dir.go"}:              nil,
-	{"agent upgrade", "cmd/agent/internal/rollouts/upgrade/unit.go"}:             nil,
+	{"agent restore ", "bootstrap/lost_writes.go"}:                                salvageCommands(),
+	{"agent restore --missing ", "bootstrap/lost_writes.go"}:                      salvageCommands(),
+	{"agent salvage %s%s", "bootstrap/lost_writes.go"}:                            salvageCommands(),
+	{"agent adopt --profile %s --yes%s", "cmd/agent/internal/handover/adopt.go"}:  {"agent adopt --profile FILE --yes"},
+	{"agent adopt --undo --yes%s", "cmd/agent/internal/handover/adopt.go"}:        {"agent adopt --undo --yes"},
+	{"sudo agent adopt %s", "cmd/agent/internal/commands/start/adopt.go"}:         {"agent adopt --profile FILE"},
+	{"sudo agent hostname %s", "cmd/agent/internal/commands/service/hostname.go"}: {"agent hostname NAME"},
+	{"sudo agent join %s", "cmd/agent/internal/commands/start/join.go"}:           {"agent join --profile FILE"},
+	{"sudo agent service %s", "cmd/agent/internal/commands/service/service.go"}:   {"agent service start"},
+	{"systemctl unmask %s", "internal/problem/refused_orders.go"}:                 {"systemctl unmask muster"},
+	{"agent adopt", "internal/problem/refused_adoptions.go"}:                      nil,
+	{"agent adopt", "internal/problem/own_data.go"}:                               nil,
+	{"agent adopt", "agent/adopt.go"}:                                             nil,
+	{"agent forget", "agent/departures.go"}:                                       nil,
+	{"agent join", "agent/internal/rollouts/settings.go"}:                         nil,
+	{"agent cert issue", "agent/applications/issuer.go"}:                          nil,
+	{"agent cert revoke", "cmd/agent/internal/commands/secrets/cert.go"}:          nil,
+	{"agent etcdctl", "profiles/schema.go"}:                                       nil,
+	{"agent join", "cmd/agent/internal/output/status.go"}:                         nil,
+	{"agent join", "profiles/schema.go"}:                                          nil,
+	{"agent profile apply", "cmd/agent/internal/demo/tour_rollouts.go"}:           nil,
+	{"agent profile apply", "cmd/agent/internal/commands/start/join.go"}:          nil,
+	{"agent rollout sign", "internal/problem/refused_rollouts.go"}:                nil,
+	{"agent rollout sign", "cmd/agent/internal/commands/change/rollout_start.go"}: nil,
+	{"agent rollout sign", "internal/problem/signed_orders.go"}:                   nil,
+	{"agent snapshot export", "internal/problem/backups.go"}:                      nil,
+	{"agent upgrade", "cmd/agent/internal/rollouts/upgrade/dir.go"}:               nil,
+	{"agent upgrade", "cmd/agent/internal/rollouts/upgrade/unit.go"}:              nil,
 }
 
 func TestHintsAreFound(t *testing.T) {

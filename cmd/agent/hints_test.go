@@ -20,7 +20,11 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/agenttest"
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/clitest"
 	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/program"
 	"muster/internal/problem"
 	"muster/internal/wording"
 	"muster/profiles"
@@ -104,17 +108,17 @@ type hintBoard struct {
 
 func startHintBoard(t *testing.T) *hintBoard {
 	t.Helper()
-	t.Setenv(fakeVariable, "real") // for the process that checks a snapshot
+	t.Setenv(clitest.FakeVariable, "real") // for the process that checks a snapshot
 	me, err := user.Current()
 	if err != nil {
 		t.Fatal(err)
 	}
-	dir := shortDir(t)
+	dir := agenttest.ShortDir(t)
 	// Tests that run at the same time have the same ports.
 	b := &hintBoard{dir: dir, user: me.Username,
 		address: fmt.Sprintf("127.201.%d.%d", rand.IntN(256), 1+rand.IntN(254)),
 		client:  control.NewClient(control.SocketPath(dir)),
-		environ: []string{fakeVariable + "=real", "MUSTER_RUN_DIR=" + dir, "MUSTER_CONFIG_DIR=" + dir + "/etc",
+		environ: []string{clitest.FakeVariable + "=real", "MUSTER_RUN_DIR=" + dir, "MUSTER_CONFIG_DIR=" + dir + "/etc",
 			"MUSTER_STATE_DIR=" + dir + "/state", "XDG_CACHE_HOME=" + dir, "TMPDIR=" + dir}}
 	text, err := profiles.New(profiles.NewOptions{Cluster: "lab", Boards: 1, Seeds: []string{b.address}})
 	if err != nil {
@@ -130,7 +134,7 @@ func startHintBoard(t *testing.T) *hintBoard {
 	}
 	daemon := b.process(t.Context(), "join", "--foreground", "--exit-with-stdin", "--profile", "lab.yaml",
 		"--address", b.address, "--identity", "hints", "--name", "one")
-	log := new(buffer)
+	log := new(clitest.Buffer)
 	daemon.Stdout, daemon.Stderr = log, log
 	cord, err := daemon.StdinPipe()
 	if err != nil {
@@ -141,7 +145,7 @@ func startHintBoard(t *testing.T) *hintBoard {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = daemon.Wait() })
-	eventually(t, "a quorum", func() bool {
+	clitest.Eventually(t, "a quorum", func() bool {
 		s, err := b.client.Status(t.Context())
 		return err == nil && s.Board.Role == "voter" && s.Cluster.Quorum != nil && *s.Cluster.Quorum
 	})
@@ -255,20 +259,20 @@ func (cancel interrupter) Write(p []byte) (int, error) {
 
 // runVerb runs a verb at a terminal, in an app that cannot reach the host's systemd.
 func (b *hintBoard) runVerb(t *testing.T, args []string) error {
-	viewer, terminal := openTerminal(t)
-	seen := watchTerminal(t, viewer, terminal)
+	viewer, terminal := clitest.OpenTerminal(t)
+	seen := clitest.WatchTerminal(t, viewer, terminal)
 	fmt.Fprintln(viewer, "n")
 	a := newTestApp(t)
-	a.environ, a.now, a.executable, a.stdin, a.stderr = b.environ, time.Now, os.Executable, terminal, terminal
+	a.Environ, a.Now, a.Executable, a.Stdin, a.Stderr = b.environ, time.Now, os.Executable, terminal, terminal
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	if slices.Contains(args, "--watch") {
-		a.stdout = interrupter(cancel)
+		a.Stdout = interrupter(cancel)
 	}
-	code := a.run(ctx, args)
+	code := a.Run(ctx, args)
 	const end = "<end>"
 	fmt.Fprintln(terminal, end)
-	eventually(t, "the verb's last line", func() bool { return strings.Contains(seen.String(), end) })
+	clitest.Eventually(t, "the verb's last line", func() bool { return strings.Contains(seen.String(), end) })
 	t.Logf("%s: exit %d", args, code)
 	if code == exit.BadUsage || code == exit.NoAgent || code == exit.Timeout {
 		return fmt.Errorf("exit %d: %s", code, seen)
@@ -302,9 +306,9 @@ func (b *hintBoard) state(t *testing.T) string {
 		t.Fatal(err)
 	}
 	a := newTestApp(t)
-	a.environ = b.environ
+	a.Environ = b.environ
 	for _, line := range []string{"profile show", "cert list", "access list"} {
-		if code, _, errs := a.do(t, strings.Fields(line)...); code != exit.Done {
+		if code, _, errs := a.Do(t, strings.Fields(line)...); code != exit.Done {
 			t.Fatalf("%s: exit %d: %s", line, code, errs)
 		}
 	}
@@ -312,7 +316,7 @@ func (b *hintBoard) state(t *testing.T) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return fmt.Sprintf("%s of %s\n%s%s%v", s.Board.Role, *s.Cluster.ID, profile, a.out, kept.Kvs)
+	return fmt.Sprintf("%s of %s\n%s%s%v", s.Board.Role, *s.Cluster.ID, profile, a.Out, kept.Kvs)
 }
 
 // TestHintsSuitALaptop wants every hinted command either sent to a board, or accepted where it is printed.
@@ -322,17 +326,17 @@ func TestHintsSuitALaptop(t *testing.T) {
 		command := strings.Trim(wording.Reader{Profile: "lab.yaml", Speaker: "pi-1"}.Quoted(h.command), `"`)
 		if !strings.HasPrefix(h.command, "agent ") || strings.HasPrefix(command, "ssh ") ||
 			!strings.Contains(command, "--profile lab.yaml") || problem.ParseCommand(command).Verb == "etcdctl" {
-			if verb := problem.ParseCommand(command).Verb; isRemote(verb) && !strings.Contains(command, " --profile") &&
+			if verb := problem.ParseCommand(command).Verb; cli.IsRemote(verb) && !strings.Contains(command, " --profile") &&
 				!strings.Contains(command, " --help") {
 				t.Errorf("%q asks no fleet", command)
 			}
 			continue
 		}
 		remote++
-		cmd, rest, err := newTestApp(t).newRoot().Find(strings.Fields(command)[1:])
+		cmd, rest, err := newTestApp(t).Root().Find(strings.Fields(command)[1:])
 		if err == nil {
 			_ = cmd.ParseFlags(rest) // a placeholder is no number
-			_, err = needsOf(cmd, cmd.Flags().Args())
+			_, err = program.NeedsOf(cmd, cmd.Flags().Args())
 		}
 		if err != nil || cmd.Flags().Lookup("profile") == nil {
 			t.Errorf("%q: %v", command, err)
@@ -345,8 +349,8 @@ func TestHintsSuitALaptop(t *testing.T) {
 
 func TestRebootHintReachesTheFleet(t *testing.T) {
 	a := newTestApp(t)
-	a.do(t, "status", "--profile", laptopProfile(t, a))
-	if got := a.reader().Remedy(problem.RebootRequired.Found("it waits").Remedy); !strings.Contains(got, "agent reboot --profile "+a.laptop.profile.text+" --all") {
+	a.Do(t, "status", "--profile", laptopProfile(t, a))
+	if got := a.Reader().Remedy(problem.RebootRequired.Found("it waits").Remedy); !strings.Contains(got, "agent reboot --profile "+a.Laptop.ProfileFlag.Text+" --all") {
 		t.Error(got)
 	}
 }

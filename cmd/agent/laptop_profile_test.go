@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/agenttest"
+	"muster/cmd/agent/internal/clitest"
 )
 
 func TestDefaultProfile(t *testing.T) {
@@ -41,50 +43,50 @@ func TestDefaultProfile(t *testing.T) {
 		t.Run(c.has+": "+c.command, func(t *testing.T) {
 			t.Chdir(t.TempDir())
 			a := newTestApp(t)
-			a.environ, a.etcdctl = append(a.environ, "HOME=."), func(_, _ []string) {}
+			a.Environ, a.Etcdctl = append(a.Environ, "HOME=."), func(_, _ []string) {}
 			text, _ := os.ReadFile(laptopProfile(t, a))
 			write := func(path, cluster string) string {
 				if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 					t.Fatal(err)
 				}
 				own := strings.Replace(string(text), "lab", cluster, 1)
-				mustWrite(t, path, []byte(own))
+				clitest.MustWrite(t, path, []byte(own))
 				return own
 			}
-			onLaptop(t, "owner new --no-passphrase")
+			newTestApp(t).OnLaptop(t, "owner new --no-passphrase")
 			write("variable", "variable")
-			a.stdin = strings.NewReader(write("named", "named"))
+			a.Stdin = strings.NewReader(write("named", "named"))
 			for what := range strings.FieldsSeq(c.has) {
 				switch what {
 				case "saved":
 					write(".config/muster/profile.yaml", what)
 				case "variable", "typo":
-					a.environ = append(a.environ, "MUSTER_PROFILE="+what)
+					a.Environ = append(a.Environ, "MUSTER_PROFILE="+what)
 				case "run-dir":
-					a.environ = append(a.environ, "MUSTER_CONFIG_DIR=")
+					a.Environ = append(a.Environ, "MUSTER_CONFIG_DIR=")
 				case "endpoints":
-					a.environ = append(a.environ, "ETCDCTL_ENDPOINTS=127.0.0.1:1")
+					a.Environ = append(a.Environ, "ETCDCTL_ENDPOINTS=127.0.0.1:1")
 				case "installed":
-					write(a.runDir+"/etc/profile.yaml", what)
+					write(a.RunDir+"/etc/profile.yaml", what)
 				case "data":
-					write(a.runDir+"/state/founding.json", what)
+					write(a.RunDir+"/state/founding.json", what)
 				case "agent":
-					serveFake(t, a.runDir, &fakeAgent{status: []control.Status{healthy()}})
+					agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.Healthy()}})
 				case "idle-agent":
-					serveFake(t, a.runDir, &fakeAgent{status: []control.Status{noProfile()}})
+					agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.NoProfile()}})
 				}
 			}
-			_, _, errs := a.do(t, strings.Fields(c.command)...)
+			_, _, errs := a.Do(t, strings.Fields(c.command)...)
 			if c.cluster == "" {
-				if a.laptop.fleet != nil {
-					t.Errorf("went to the fleet %s", a.laptop.own.Cluster)
+				if a.Laptop.Fleet != nil {
+					t.Errorf("went to the fleet %s", a.Laptop.Profile.Cluster)
 				}
 				return
 			}
-			if !strings.Contains(errs, "cluster "+c.cluster) || !strings.HasPrefix(a.fleetLine(), "Fleet: "+c.cluster) {
-				t.Errorf("prompts begin with %q: %s", a.fleetLine(), errs)
+			if !strings.Contains(errs, "cluster "+c.cluster) || !strings.HasPrefix(a.FleetLine(), "Fleet: "+c.cluster) {
+				t.Errorf("prompts begin with %q: %s", a.FleetLine(), errs)
 			}
-			if hint := a.reader().Quoted("agent doctor"); strings.Contains(hint, "--profile") != (c.cluster == "named") {
+			if hint := a.Reader().Quoted("agent doctor"); strings.Contains(hint, "--profile") != (c.cluster == "named") {
 				t.Errorf("a hint would say %s", hint)
 			}
 		})
@@ -95,10 +97,10 @@ func TestApplyWarnsOfAnotherFleetsFile(t *testing.T) {
 	for _, foreign := range []bool{false, true} {
 		a := newTestApp(t)
 		file := laptopProfile(t, a)
-		if a.environ = append(a.environ, "MUSTER_PROFILE="+file); foreign {
+		if a.Environ = append(a.Environ, "MUSTER_PROFILE="+file); foreign {
 			file = laptopProfile(t, a)
 		}
-		if _, _, errs := a.do(t, "profile", "apply", file, "--yes"); strings.Contains(errs, "different secret") != foreign {
+		if _, _, errs := a.Do(t, "profile", "apply", file, "--yes"); strings.Contains(errs, "different secret") != foreign {
 			t.Errorf("foreign is %v: %s", foreign, errs)
 		}
 	}

@@ -10,13 +10,15 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/agenttest"
+	"muster/cmd/agent/internal/clitest"
 	"muster/cmd/agent/internal/exit"
 	"muster/internal/problem"
 	"muster/profiles"
 )
 
 // laptopProfile writes a profile that leads nowhere: it has neither seeds nor mDNS.
-func laptopProfile(t *testing.T, a *testApp) string {
+func laptopProfile(t *testing.T, a *clitest.Harness) string {
 	secret, err := profiles.NewSecret(rand.Reader)
 	if err != nil {
 		t.Fatal(err)
@@ -26,7 +28,7 @@ func laptopProfile(t *testing.T, a *testApp) string {
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	a.cacheDir = func() (string, error) { return filepath.Dir(path), nil }
+	a.CacheDir = func() (string, error) { return filepath.Dir(path), nil }
 	return path
 }
 
@@ -80,8 +82,8 @@ func TestLaptopCommandLines(t *testing.T) {
 	} {
 		t.Run(c.system+" "+c.args, func(t *testing.T) {
 			a := newTestApp(t)
-			a.system = c.system
-			code, out, errs := a.do(t, strings.Fields(strings.ReplaceAll(c.args, "P", laptopProfile(t, a)))...)
+			a.System = c.system
+			code, out, errs := a.Do(t, strings.Fields(strings.ReplaceAll(c.args, "P", laptopProfile(t, a)))...)
 			if code != c.code || !strings.Contains(out+errs, c.want) {
 				t.Errorf("exit %d, want %d and %q:\n%s%s", code, c.code, c.want, out, errs)
 			}
@@ -90,7 +92,7 @@ func TestLaptopCommandLines(t *testing.T) {
 }
 
 func TestLaptopVerbsExist(t *testing.T) {
-	root := newTestApp(t).newRoot()
+	root := newTestApp(t).Root()
 	root.InitDefaultHelpCmd()
 	for _, verb := range slices.AppendSeq(slices.Clone(problem.PortableVerbs), maps.Keys(problem.RemoteVerbs)) {
 		if _, rest, err := root.Find(strings.Fields(verb)); (err != nil || len(rest) > 0) && verb != "__complete" {
@@ -104,19 +106,19 @@ func TestNoBoardSuggestsAProfile(t *testing.T) {
 		for _, board := range []bool{false, true} {
 			a := newTestApp(t)
 			if board {
-				if _, err := a.place(a.runDir+"/etc", a.runDir+"/state", writeProfile(t, "lab")); err != nil {
+				if _, err := a.Daemon.Place(a.RunDir+"/etc", a.RunDir+"/state", clitest.WriteProfile(t, "lab")); err != nil {
 					t.Fatal(err)
 				}
 			}
-			_, out, errs := a.piped(t, "", strings.Replace(verb, "etcdctl", "etcdctl get a", 1))
+			_, out, errs := a.Piped(t, "", strings.Replace(verb, "etcdctl", "etcdctl get a", 1))
 			if strings.Contains(out+errs, "if this computer is not a board") == board {
 				t.Errorf("%s, on a board %v: %s%s", verb, board, out, errs)
 			}
 		}
 	}
 	a := newTestApp(t)
-	serveFake(t, a.runDir, &fakeAgent{status: []control.Status{noProfile()}})
-	if _, out, _ := a.do(t, "status"); !strings.Contains(out, "agent status --profile FILE") {
+	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.NoProfile()}})
+	if _, out, _ := a.Do(t, "status"); !strings.Contains(out, "agent status --profile FILE") {
 		t.Errorf("with an idle agent: %s", out)
 	}
 }
@@ -124,43 +126,18 @@ func TestNoBoardSuggestsAProfile(t *testing.T) {
 // etcdctl returns after one member's answer, and its handshakes with the others may still read the key.
 func TestEtcdctlKeepsItsKeyUntilTheProcessEnds(t *testing.T) {
 	a := newTestApp(t)
-	a.environ = append(a.environ, "TMPDIR="+t.TempDir())
+	a.Environ = append(a.Environ, "TMPDIR="+t.TempDir())
 	var key string
-	a.etcdctl = func(presets, _ []string) {
+	a.Etcdctl = func(presets, _ []string) {
 		for _, preset := range presets {
 			if path, ok := strings.CutPrefix(preset, "ETCDCTL_KEY="); ok {
 				key = path
 			}
 		}
 	}
-	a.do(t, "etcdctl", "--profile", laptopProfile(t, a), "--endpoints", "https://127.0.0.1:1", "get", "a")
+	a.Do(t, "etcdctl", "--profile", laptopProfile(t, a), "--endpoints", "https://127.0.0.1:1", "get", "a")
 	if _, err := os.Stat(key); err != nil {
 		t.Fatalf("when the verb has returned: %v", err)
 	}
-	a.laptop.removeKey()
-}
-
-func TestNewProfileKeepsTheOwnersText(t *testing.T) {
-	old, _ := profiles.NewSecret(nil)
-	next, _ := profiles.NewSecret(nil)
-	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "secret"), []byte(old.Reveal()), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	for text, kept := range map[string]string{
-		"cluster: lab # mine\r\nsecret: '" + old.Reveal() + "'\r\n":                          "# mine",
-		secretHeading("01234567", "rotate") + "cluster: lab # mine\nsecret: " + old.Reveal(): "# mine",
-		"cluster: lab\nboards: 7\nsecret_file: " + filepath.Join(dir, "secret"):              "boards: 7",
-	} {
-		p, err := profiles.Parse("", []byte(text))
-		if err != nil {
-			t.Fatal(err)
-		}
-		made := withSecret([]byte(text), p, next)
-		got, err := profiles.Parse("", made)
-		if err != nil || !got.Equal(p.With(next)) || !strings.Contains(string(made), kept) ||
-			strings.Contains(string(made), "replaces") {
-			t.Errorf("%v:\n%s", err, made)
-		}
-	}
+	a.Laptop.RemoveKey()
 }

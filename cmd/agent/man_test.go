@@ -15,8 +15,8 @@ import (
 func TestManualHasEveryVerb(t *testing.T) {
 	dir := t.TempDir()
 	a := newTestApp(t)
-	a.environ = append(a.environ, "SOURCE_DATE_EPOCH=1772323200")
-	if code, out, errs := a.do(t, "man", dir); code != exit.Done || out != "" || errs != "" {
+	a.Environ = append(a.Environ, "SOURCE_DATE_EPOCH=1772323200")
+	if code, out, errs := a.Do(t, "man", dir); code != exit.Done || out != "" || errs != "" {
 		t.Fatalf("exit %d, stdout %q, stderr %q", code, out, errs)
 	}
 	want := map[string]bool{}
@@ -29,7 +29,7 @@ func TestManualHasEveryVerb(t *testing.T) {
 			}
 		}
 	}
-	visit(newTestApp(t).newRoot())
+	visit(newTestApp(t).Root())
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		t.Fatal(err)
@@ -81,8 +81,8 @@ func TestManualRefuses(t *testing.T) {
 		{[]string{"/does/not/exist"}, "", exit.Failed, "agent: man: cannot write a manual page: open /does/not/exist/agent-"},
 	} {
 		a := newTestApp(t)
-		a.environ = append(a.environ, c.environ)
-		code, _, errs := a.do(t, append([]string{"man"}, c.args...)...)
+		a.Environ = append(a.Environ, c.environ)
+		code, _, errs := a.Do(t, append([]string{"man"}, c.args...)...)
 		if code != c.code || !strings.HasPrefix(errs, c.want) {
 			t.Errorf("%q: exit %d: %s", c.args, code, errs)
 		}

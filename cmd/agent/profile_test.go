@@ -1,75 +1,62 @@
 package main
 
 import (
+	"context"
+	"fmt"
+	"io/fs"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
-	"muster/agent/control"
+	"muster/agent"
+	"muster/agent/placing"
+	"muster/cmd/agent/internal/clitest"
 	"muster/cmd/agent/internal/exit"
 	"muster/profiles"
 )
 
-func TestProfileNew(t *testing.T) {
-	code, out, errs := newTestApp(t).do(t, "profile", "new", "--cluster", "barn", "--boards", "5", "--voters", "5",
-		"--seed", "10.0.0.211", "--seed", "barn.example:7000", "--hostname", "barn-{id}")
-	if code != exit.Done || errs != "" {
-		t.Fatalf("exit %d: %s", code, errs)
-	}
-	p, err := profiles.Parse("new", []byte(out))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if p.Cluster != "barn" || p.Boards != 5 || p.Voters != 5 || len(p.Discovery.Seeds) != 2 ||
-		p.Discovery.Seeds[1].Port != 7000 || p.Hostname != "barn-{id}" {
-		t.Errorf("profile: %+v", p)
-	}
-	_, out, _ = newTestApp(t).do(t, "profile", "new")
-	if p, err = profiles.Parse("new", []byte(out)); err != nil || p.Cluster != "lab" {
-		t.Errorf("by default: %+v, %v", p, err)
-	}
-}
-
-func TestProfileNewRefusesWhatNoProfileTakes(t *testing.T) {
-	code, out, errs := newTestApp(t).do(t, "profile", "new", "--cluster", "-x", "--boards", "2", "--voters", "3")
-	if code != exit.BadUsage || out != "" {
-		t.Errorf("exit %d, stdout %q", code, out)
-	}
-	for _, want := range []string{`cluster: "-x" begins or ends`, "voters: ",
-		"agent: profile new: cannot create a profile from these flags: 2 problems"} {
-		if !strings.Contains(errs, want) {
-			t.Errorf("stderr lacks %q:\n%s", want, errs)
+// Before the daemon holds the state directory nothing may be touched: another
+// agent could be running on it.
+func TestJoinForegroundLeavesTheProfileToTheDaemon(t *testing.T) {
+	path := clitest.WriteProfile(t, "lab")
+	for _, c := range []struct {
+		err  error
+		code int
+		want string
+	}{
+		{nil, exit.Done, ""},
+		{fmt.Errorf("control socket: %w", &fs.PathError{Op: "open", Path: "/run/x", Err: fs.ErrNotExist}), exit.Failed,
+			"control socket"},
+		{profiles.Problems{{File: "f", Line: 1, What: "is wrong"}, {File: "f", Line: 2, What: "is odd"}}, exit.BadUsage,
+			"f:1: is wrong\nf:2: is odd\nagent: join: the profile is not valid: 2 problems\n"},
+		{&placing.ForeignFleetError{Has: profiles.Fleet{Cluster: "barn"}, Wants: profiles.Fleet{Cluster: "lab"}},
+			exit.Refused, "agent: join: this board belongs to cluster \"barn\""},
+		{fmt.Errorf("%w: /s", agent.ErrSecondAgent), exit.Refused,
+			"agent: join: another agent is already using this state directory: /s\n"},
+	} {
+		a := newTestApp(t)
+		a.Daemon.Place = func(string, string, string) (bool, error) { t.Error("the profile was placed"); return false, nil }
+		given := ""
+		a.Daemon.RunAgent = func(_ context.Context, config agent.Config) error { given = config.Profile; return c.err }
+		code, _, errs := a.Do(t, "join", "--foreground", "--profile", path)
+		if code != c.code || given != path || !strings.Contains(errs, c.want) || c.want == "" && errs != "" {
+			t.Errorf("%v: exit %d, want %d; profile %q, stderr %q", c.err, code, c.code, given, errs)
 		}
 	}
-}
-
-func TestProfileCheck(t *testing.T) {
-	path := writeProfile(t, "lab")
-	code, out, errs := newTestApp(t).do(t, "profile", "check", path)
-	if code != exit.Done || errs != "" || !strings.HasPrefix(out,
-		path+": ok: cluster lab, 4 boards, 3 voters, bootstrap mode auto, fingerprint ") {
-		t.Errorf("exit %d, stdout %q, stderr %q", code, out, errs)
-	}
-
-	bad := filepath.Join(t.TempDir(), "bad.yaml")
-	if err := os.WriteFile(bad, []byte("clutser: lab\nboards: three\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	code, out, errs = newTestApp(t).do(t, "profile", "check", bad)
-	lines := strings.Split(strings.TrimSuffix(errs, "\n"), "\n")
-	if code != exit.BadUsage || out != "" || len(lines) != 4 {
-		t.Errorf("exit %d, stdout %q, stderr:\n%s", code, out, errs)
-	}
-	for _, line := range lines {
-		if !strings.HasPrefix(line, bad+":") {
-			t.Errorf("not FILE:LINE: %s", line)
+	a := newTestApp(t)
+	a.Daemon.RunAgent = func(_ context.Context, config agent.Config) error {
+		if config.Profile != "" {
+			t.Errorf("run brings the profile %q", config.Profile)
 		}
+		return nil
+	}
+	if code, _, errs := a.Do(t, "run"); code != exit.Done {
+		t.Errorf("exit %d: %s", code, errs)
 	}
 }
 
 func TestUnknownKeyIsRefusedWithAWordOnVersions(t *testing.T) {
-	path := writeProfile(t, "lab")
+	path := clitest.WriteProfile(t, "lab")
 	text, err := os.ReadFile(path)
 	if err == nil {
 		err = os.WriteFile(path, append(text, "future_key: 1\n"...), 0o600)
@@ -78,108 +65,10 @@ func TestUnknownKeyIsRefusedWithAWordOnVersions(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, args := range [][]string{{"profile", "check", path}, {"join", "--profile", path}} {
-		code, _, errs := newTestApp(t).do(t, args...)
+		code, _, errs := newTestApp(t).Do(t, args...)
 		if code != exit.BadUsage || !strings.Contains(errs, "future_key: unknown key") ||
 			!strings.Contains(errs, "newer version of Muster than this one ("+buildVersion()+")") {
 			t.Errorf("%q: exit %d: %s", args, code, errs)
-		}
-	}
-}
-
-func TestProfileShow(t *testing.T) {
-	path := writeProfile(t, "lab")
-	p, err := profiles.Load(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	a := newTestApp(t)
-	if code, _, errs := a.do(t, "profile", "show"); code != exit.Failed || !strings.Contains(errs,
-		"this board has no profile") {
-		t.Errorf("exit %d: %s", code, errs)
-	}
-	if _, err := a.place(filepath.Join(a.runDir, "etc"), filepath.Join(a.runDir, "state"), path); err != nil {
-		t.Fatal(err)
-	}
-	for _, args := range [][]string{{"profile", "show"}, {"profile", "show", path}} {
-		code, out, _ := a.do(t, args...)
-		if code != exit.Done || !strings.Contains(out, "gossip_port: 7946") || strings.Contains(out, p.Secret.Reveal()) {
-			t.Errorf("%q: exit %d:\n%s", args, code, out)
-		}
-	}
-}
-
-// TestProfileFullCanFoundAgain: the profile that is kept beside a snapshot must be able to start a fleet.
-func TestProfileFullCanFoundAgain(t *testing.T) {
-	path, out := writeProfile(t, "lab"), filepath.Join(t.TempDir(), "kept.yaml")
-	a := newTestApp(t)
-	if code, text, _ := a.do(t, "profile", "show", "--full", path); code != exit.BadUsage || text != "" {
-		t.Errorf("into a pipe: exit %d: %s", code, text)
-	}
-	if code, _, errs := a.do(t, "profile", "show", "--full", "--out", out, path); code != exit.Done {
-		t.Fatalf("exit %d: %s", code, errs)
-	}
-	want, err := profiles.Load(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got, err := profiles.Load(out); err != nil || string(got.YAML(true)) != string(want.YAML(true)) {
-		t.Errorf("the kept profile is not the fleet's: %v", err)
-	}
-}
-
-func TestProfileJoinOnlyKeepsTheSecretClose(t *testing.T) {
-	path := writeProfile(t, "lab")
-	p, err := profiles.Load(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	code, out, errs := newTestApp(t).do(t, "profile", "show", path, "--join-only")
-	if code != exit.BadUsage || out != "" || !strings.Contains(errs, "standard output is not a terminal\n  hint: add --out FILE") {
-		t.Errorf("exit %d, stdout %q, stderr %q", code, out, errs)
-	}
-
-	file := filepath.Join(t.TempDir(), "join.yaml")
-	code, out, errs = newTestApp(t).do(t, "profile", "show", path, "--join-only", "--out", file)
-	if code != exit.Done || errs != "" || strings.Contains(out, p.Secret.Reveal()) {
-		t.Errorf("exit %d, stdout %q, stderr %q", code, out, errs)
-	}
-	joins, err := profiles.Load(file)
-	if err != nil || !joins.Equal(p.JoinOnly()) || joins.Founding != profiles.FoundingNever {
-		t.Errorf("join-only profile: %v, %v", joins, err)
-	}
-	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("mode %v, %v", info.Mode(), err)
-	}
-
-	if err := os.WriteFile(file, []byte("mine"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	code, _, errs = newTestApp(t).do(t, "profile", "show", path, "--join-only", "--out", file)
-	if kept, _ := os.ReadFile(file); code != exit.Failed || string(kept) != "mine" ||
-		!strings.Contains(errs, "never overwritten") {
-		t.Errorf("exit %d, file %q, stderr %q", code, kept, errs)
-	}
-	link := filepath.Join(t.TempDir(), "link.yaml")
-	target := filepath.Join(t.TempDir(), "target")
-	if err := os.Symlink(target, link); err != nil {
-		t.Fatal(err)
-	}
-	newTestApp(t).do(t, "profile", "show", path, "--join-only", "--out", link)
-	if _, err := os.Stat(target); err == nil {
-		t.Error("a link was followed")
-	}
-}
-
-func TestProfileShowWarnsOfValuesThatAreNotInForce(t *testing.T) {
-	installed := writeProfile(t, "lab")
-	for running, want := range map[string]bool{installed: false, writeProfile(t, "lab"): true} {
-		a := newTestApp(t)
-		if _, err := a.place(filepath.Join(a.runDir, "etc"), filepath.Join(a.runDir, "state"), installed); err != nil {
-			t.Fatal(err)
-		}
-		serveFake(t, a.runDir, &fakeAgent{status: []control.Status{runsWith(t, running)}})
-		if code, _, errs := a.do(t, "profile", "show"); code != exit.Done || strings.Contains(errs, "only when the agent restarts") != want {
-			t.Errorf("exit %d: %q", code, errs)
 		}
 	}
 }

@@ -8,16 +8,18 @@ import (
 	"strings"
 	"testing"
 
-	"muster/cmd/agent/internal/output"
-
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/clitest"
 	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/output"
+	"muster/cmd/agent/internal/sudo"
 )
 
 func TestReferenceOfTheCommands(t *testing.T) {
-	generated(t, "../../docs/reference/commands.md", commandsMarkdown(newTestApp(t).newRoot()))
+	clitest.Generated(t, "../../docs/reference/commands.md", commandsMarkdown(newTestApp(t).Root()))
 }
 
 // referencePage is a generated document.
@@ -66,7 +68,7 @@ func commandsMarkdown(root *cobra.Command) string {
 	for _, group := range root.Groups() {
 		p.line("| %s | |\n|---|---|", strings.TrimSuffix(group.Title, ":"))
 		for _, verb := range documented(root) {
-			if cmp.Or(verb.GroupID, groupService) == group.ID {
+			if verb.GroupID == group.ID {
 				p.line("| [`%s`](#agent-%[1]s) | %s |", verb.Name(), markdown(verb.Short))
 				verbs = append(verbs, verb)
 			}
@@ -76,7 +78,7 @@ func commandsMarkdown(root *cobra.Command) string {
 
 	p.line("## Global flags\n\n| flag | variable | default | meaning |\n|---|---|---|---|")
 	root.PersistentFlags().VisitAll(func(f *pflag.Flag) {
-		p.line("| `--%s` | `%s` | `%s` | %s |", f.Name, variableOf(f), f.DefValue, markdown(f.Usage))
+		p.line("| `--%s` | `%s` | `%s` | %s |", f.Name, cli.VariableOf(f), f.DefValue, markdown(f.Usage))
 	})
 	p.line("")
 	p.paragraph("A flag overrides its variable. Colour and cursor movement are used only when standard output is a " +
@@ -88,7 +90,7 @@ func commandsMarkdown(root *cobra.Command) string {
 		"cannot prompt you, so it needs `--yes` or `--passphrase-file`. Archives and snapshots are not written to a terminal.")
 	p.paragraph("Under `sudo`, new certificates, snapshots, reports, profiles and keys belong to the user who called " +
 		"it, and so do the directories created for them. They still belong to root in Muster's own directories, and below " +
-		markdown(strings.Join(systemDirs, ", ")) + " unless that user owns the directory.")
+		markdown(strings.Join(sudo.SystemDirs, ", ")) + " unless that user owns the directory.")
 
 	p.line("## Exit codes\n\n| code | meaning |\n|---|---|")
 	for code, meaning := range exit.Meanings {

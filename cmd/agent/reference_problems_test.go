@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"muster/cmd/agent/internal/clitest"
+	"muster/cmd/agent/internal/output"
 	"muster/internal/problem"
 )
 
@@ -50,7 +52,7 @@ func TestOwnersFindEveryProblem(t *testing.T) {
 	}
 	page := withTable(t, document(t, name), []string{"warning", "grade", "meaning", "usual remedy"}, warnings)
 	page = withTable(t, page, []string{"check", "usual grade", "what it finds"}, checks)
-	generated(t, filepath.Join(root, name), page)
+	clitest.Generated(t, filepath.Join(root, name), page)
 }
 
 // TestAlertsFollowTheCatalogue holds the alerts that stand for warnings to the catalogue. Each such alert names its
@@ -66,7 +68,7 @@ func TestAlertsFollowTheCatalogue(t *testing.T) {
 	}
 	rules := regexp.MustCompile(`(unless ignoring \(grade\) muster_warning\{warning=~)".*"`).
 		ReplaceAllString(strings.Join(alerts, begin), `$1"`+strings.Join(taken, "|")+`"`)
-	generated(t, filepath.Join(root, name), rules)
+	clitest.Generated(t, filepath.Join(root, name), rules)
 }
 
 // alertFor gives an alert the gravest grade of its warnings. One for a single warning gets the remedy too, unless that
@@ -88,7 +90,7 @@ func alertFor(t *testing.T, alert, warnings string) string {
 	}
 	alert = regexp.MustCompile(`(labels: \{severity: \w+).*`).ReplaceAllString(alert, "$1, grade: "+string(grade)+"}")
 	if k := kinds[0]; len(kinds) == 1 && k.Remedy != "" && usualRemedy(k) == k.Remedy {
-		text := strings.NewReplacer("`", `"`, "'", "''").Replace(sentence(strings.ToUpper(k.Remedy[:1]) + k.Remedy[1:]))
+		text := strings.NewReplacer("`", `"`, "'", "''").Replace(output.Sentence(strings.ToUpper(k.Remedy[:1]) + k.Remedy[1:]))
 		alert = regexp.MustCompile(`description: .*`).ReplaceAllLiteralString(alert, fmt.Sprintf("description: '%s'", text))
 	}
 	return alert

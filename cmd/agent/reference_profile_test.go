@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"muster/cmd/agent/internal/clitest"
 	"muster/profiles"
 )
 
@@ -60,8 +61,8 @@ func TestReferenceOfTheProfile(t *testing.T) {
 			t.Errorf("profiles/schema.go describes a key only in part: %+v", k)
 		}
 	}
-	generated(t, "../../docs/reference/profile.md", profileMarkdown())
-	generated(t, "../../packaging/man/muster.yaml.5", profileManual())
+	clitest.Generated(t, "../../docs/reference/profile.md", profileMarkdown())
+	clitest.Generated(t, "../../packaging/man/muster.yaml.5", profileManual())
 }
 
 func fullName(k profiles.Key) string { return strings.TrimPrefix(k.Section+"."+k.Name, ".") }

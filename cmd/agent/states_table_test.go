@@ -9,6 +9,8 @@ import (
 	"testing"
 
 	"muster/bootstrap"
+	"muster/cmd/agent/internal/clitest"
+	"muster/cmd/agent/internal/commands/inspect"
 	"muster/internal/problem"
 )
 
@@ -28,7 +30,7 @@ func TestManualListsTheStates(t *testing.T) {
 				shown = append(shown, words)
 			}
 		}
-		if slices.ContainsFunc(shown, func(words string) bool { return len(words) > titleWidth }) {
+		if slices.ContainsFunc(shown, func(words string) bool { return len(words) > inspect.TitleWidth }) {
 			t.Errorf("one of %q does not fit the column of agent events", shown)
 		}
 		table += fmt.Sprintf("| %s | %s | %s | %s |\n", row, strings.Join(shown, "; "), kind.Meaning,
@@ -39,5 +41,5 @@ func TestManualListsTheStates(t *testing.T) {
 	}
 	before, rest, _ := strings.Cut(document(t, page), head)
 	_, after, _ := strings.Cut(rest, "\n\n")
-	generated(t, filepath.Join(root, page), before+table+"\n"+after)
+	clitest.Generated(t, filepath.Join(root, page), before+table+"\n"+after)
 }

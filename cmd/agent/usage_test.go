@@ -11,6 +11,9 @@ import (
 	"muster/agent"
 	"muster/agent/control"
 	"muster/agent/placing"
+	"muster/cmd/agent/internal/agenttest"
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/clitest"
 	"muster/cmd/agent/internal/exit"
 	"muster/profiles"
 )
@@ -74,7 +77,7 @@ func TestWrongUsage(t *testing.T) {
 		{"demo --boards 99", `agent: demo: --boards 99: must be between 1 and 15`, `--help`},
 	} {
 		t.Run(c.args, func(t *testing.T) {
-			code, out, errs := newTestApp(t).do(t, strings.Fields(c.args)...)
+			code, out, errs := newTestApp(t).Do(t, strings.Fields(c.args)...)
 			lines := strings.Split(strings.TrimSuffix(errs, "\n"), "\n")
 			if code != exit.BadUsage || out != "" || len(lines) != 2 {
 				t.Fatalf("exit %d, stdout %q, stderr:\n%s", code, out, errs)
@@ -91,8 +94,8 @@ func TestWrongUsage(t *testing.T) {
 
 func TestEnvironmentVariables(t *testing.T) {
 	a := newTestApp(t)
-	a.environ = append(a.environ, "MUSTER_LOG_LEVEL=loud")
-	code, _, errs := a.do(t, "version")
+	a.Environ = append(a.Environ, "MUSTER_LOG_LEVEL=loud")
+	code, _, errs := a.Do(t, "version")
 	if code != exit.BadUsage || !strings.HasPrefix(errs,
 		`agent: version: environment variable MUSTER_LOG_LEVEL="loud": accepted: trace`) {
 		t.Errorf("exit %d: %s", code, errs)
@@ -100,30 +103,34 @@ func TestEnvironmentVariables(t *testing.T) {
 
 	for _, c := range []struct {
 		environ, args []string
-		want          globals
+		want          cli.Globals
 	}{
-		{nil, nil, globals{"/var/lib/muster", "/etc/muster", "/run/muster", "info", "auto"}},
+		{nil, nil, cli.Globals{StateDir: "/var/lib/muster", ConfigDir: "/etc/muster", RunDir: "/run/muster",
+			LogLevel: "info", LogFormat: "auto"}},
 		{[]string{"MUSTER_STATE_DIR=/s", "MUSTER_CONFIG_DIR=/c", "MUSTER_RUN_DIR=/r", "MUSTER_LOG_LEVEL=debug",
 			"MUSTER_LOG_FORMAT=json"}, nil,
-			globals{"/s", "/c", "/r", "debug", "json"}},
+			cli.Globals{StateDir: "/s", ConfigDir: "/c", RunDir: "/r",
+				LogLevel: "debug", LogFormat: "json"}},
 		{[]string{"MUSTER_STATE_DIR=/s", "MUSTER_LOG_LEVEL=debug"}, []string{"--state-dir", "/flag",
 			"--log-level=warn"},
-			globals{"/flag", "/etc/muster", "/run/muster", "warn", "auto"}},
+			cli.Globals{StateDir: "/flag", ConfigDir: "/etc/muster", RunDir: "/run/muster",
+				LogLevel: "warn", LogFormat: "auto"}},
 		{[]string{"MUSTER_STATE_DIR=/old", "MUSTER_STATE_DIR=/s", "MUSTER_RUN_DIR="}, nil,
-			globals{"/s", "/etc/muster", "/run/muster", "info", "auto"}},
+			cli.Globals{StateDir: "/s", ConfigDir: "/etc/muster", RunDir: "/run/muster",
+				LogLevel: "info", LogFormat: "auto"}},
 	} {
 		for _, before := range []bool{true, false} { // the flags may stand on either side of the verb
 			a := newTestApp(t)
-			a.environ = c.environ
+			a.Environ = c.environ
 			args := append([]string{"version"}, c.args...)
 			if before {
 				args = append(append([]string{}, c.args...), "version")
 			}
-			if code, _, errs := a.do(t, args...); code != exit.Done {
+			if code, _, errs := a.Do(t, args...); code != exit.Done {
 				t.Fatalf("%q: exit %d: %s", args, code, errs)
 			}
-			if a.global != c.want {
-				t.Errorf("%q %q:\ngot  %+v\nwant %+v", c.environ, args, a.global, c.want)
+			if a.Global != c.want {
+				t.Errorf("%q %q:\ngot  %+v\nwant %+v", c.environ, args, a.Global, c.want)
 			}
 		}
 	}
@@ -147,8 +154,8 @@ func TestExitCodes(t *testing.T) {
 		{exit.New(exit.Timeout, errors.New("late"), "wait"), exit.Timeout, "wait"},
 	} {
 		a := newTestApp(t)
-		a.daemon = func(context.Context, agent.Config) error { return c.err }
-		code, _, errs := a.do(t, "run")
+		a.Daemon.RunAgent = func(context.Context, agent.Config) error { return c.err }
+		code, _, errs := a.Do(t, "run")
 		if code != c.code || !strings.Contains(errs, "agent: run: ") || !strings.Contains(errs, c.hint) {
 			t.Errorf("%v: exit %d, want %d; stderr %q", c.err, code, c.code, errs)
 		}
@@ -162,8 +169,8 @@ func TestNamesThatBoardsMayHave(t *testing.T) {
 	for _, name := range []string{"a", "kitchen-1", "Kitchen_1.lan", "0", "-", strings.Repeat("a", 63)} {
 		a := newTestApp(t)
 		got := ""
-		a.daemon = func(_ context.Context, c agent.Config) error { got = c.Name; return nil }
-		if code, _, errs := a.do(t, "run", "--name", name); code != exit.Done || got != name {
+		a.Daemon.RunAgent = func(_ context.Context, c agent.Config) error { got = c.Name; return nil }
+		if code, _, errs := a.Do(t, "run", "--name", name); code != exit.Done || got != name {
 			t.Errorf("%s: exit %d, name %q: %s", name, code, got, errs)
 		}
 	}
@@ -172,7 +179,7 @@ func TestNamesThatBoardsMayHave(t *testing.T) {
 		want := fmt.Sprintf("invalid argument %q for \"--name\" flag: must be 1 to 63 characters from a-z, A-Z, 0-9, '-', '_' "+
 			"and '.'\n  hint: ", name)
 		for _, verb := range []string{"run", "join --foreground --profile x"} {
-			code, _, errs := newTestApp(t).do(t, append(strings.Fields(verb), "--name", name)...)
+			code, _, errs := newTestApp(t).Do(t, append(strings.Fields(verb), "--name", name)...)
 			if code != exit.BadUsage || !strings.Contains(errs, want) {
 				t.Errorf("%s: exit %d\ngot  %s\nwant %s", verb, code, errs, want)
 			}
@@ -195,8 +202,8 @@ func TestErrorsAreOneLine(t *testing.T) {
 			agent.ErrNoIdentity),
 	} {
 		a := newTestApp(t)
-		a.daemon = func(context.Context, agent.Config) error { return err }
-		if code, _, got := a.do(t, "run"); code != exit.Failed || got != want {
+		a.Daemon.RunAgent = func(context.Context, agent.Config) error { return err }
+		if code, _, got := a.Do(t, "run"); code != exit.Failed || got != want {
 			t.Errorf("%q: exit %d\ngot  %q\nwant %q", err, code, got, want)
 		}
 	}
@@ -205,7 +212,7 @@ func TestErrorsAreOneLine(t *testing.T) {
 func TestNoAgent(t *testing.T) {
 	for _, verb := range []string{"status", "status -o json", "status --watch", "members", "explain", "env",
 		"etcdctl get a", "leave --yes", "yield --yes", "claim --yes"} {
-		code, out, errs := newTestApp(t).do(t, strings.Fields(verb)...)
+		code, out, errs := newTestApp(t).Do(t, strings.Fields(verb)...)
 		if code != exit.NoAgent || out != "" || !strings.Contains(errs, "the agent is not responding on this board") ||
 			!strings.Contains(errs, "  hint: ") {
 			t.Errorf("%s: exit %d, stdout %q, stderr %q", verb, code, out, errs)
@@ -218,15 +225,56 @@ func TestHelp(t *testing.T) {
 		"help-profile.txt": {"profile"},
 		"help-leave.txt":   {"leave", "--help"}, "help-yield.txt": {"yield", "--help"},
 		"help-claim.txt": {"claim", "--help"}} {
-		code, out, errs := newTestApp(t).do(t, args...)
+		code, out, errs := newTestApp(t).Do(t, args...)
 		if code != exit.Done || errs != "" {
 			t.Errorf("%q: exit %d, stderr %q", args, code, errs)
 		}
-		golden(t, name, out)
+		clitest.Golden(t, name, out)
 	}
-	_, noVerb, _ := newTestApp(t).do(t)
-	_, help, _ := newTestApp(t).do(t, "--help")
+	_, noVerb, _ := newTestApp(t).Do(t)
+	_, help, _ := newTestApp(t).Do(t, "--help")
 	if noVerb != help {
 		t.Error("no verb at all does not show the help")
+	}
+}
+
+func TestARefusedOrderPrintsNoPlan(t *testing.T) {
+	for _, verb := range []string{"leave", "yield", "claim", "rotate", "rotate --finish", "rotate --stop"} {
+		a := newTestApp(t)
+		agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.Healthy()}, Refuse: agenttest.OnlyVoter})
+		if code, out, errs := a.Do(t, append(strings.Fields(verb), "--yes")...); code != exit.Refused || out != "" {
+			t.Errorf("%s: exit %d\nstdout: %s\nstderr: %s", verb, code, out, errs)
+		}
+	}
+}
+
+func TestFlagsTakeTheSpellingsOfAProfile(t *testing.T) {
+	for _, c := range []struct{ verb, flag, typed, want string }{
+		{"join", "timeout", "1d", "24h0m0s"},
+		{"wait", "timeout", "10 min", "10m0s"},
+		{"wait", "timeout", "infinity", "infinity"},
+		{"snapshot save", "timeout", "1.500s", "1.5s"},
+		{"restore", "ago", "2 hours", "2h0m0s"},
+		{"restore", "revision", "10,000", "10000"},
+		{"leave", "yes", "no", "false"},
+		{"status", "output", "JSON", "json"},
+		{"run", "address", "10.0.0.7/24", "10.0.0.7"},
+		{"run", "address", "[fd00::1]", "fd00::1"},
+		{"join", "timeout", "10M", "minutes or months"},
+		{"profile new", "boards", "010", "octal"},
+	} {
+		verb, _, err := newTestApp(t).Root().Find(strings.Fields(c.verb))
+		if err != nil {
+			t.Fatal(err)
+		}
+		value := verb.Flags().Lookup(c.flag).Value
+		if err := value.Set(c.typed); err == nil && value.String() != c.want ||
+			err != nil && !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%s --%s %s: %s, %v; want %s", c.verb, c.flag, c.typed, value, err, c.want)
+		}
+	}
+	_, out, _ := newTestApp(t).Do(t, "profile", "new", "--seed", "10.0.0.1,10.0.0.2")
+	if !strings.Contains(out, `seeds: ["10.0.0.1", "10.0.0.2"]`) {
+		t.Errorf("profile new wrote\n%s", out)
 	}
 }

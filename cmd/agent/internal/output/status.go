@@ -1,6 +1,8 @@
 package output
 
 import (
+	"slices"
+
 	"muster/agent/control"
 )
 
@@ -48,4 +50,13 @@ func Voters(s control.Status) (n int) {
 		}
 	}
 	return n
+}
+
+func HasQuorum(s control.Status) bool { return s.Cluster.Quorum != nil && *s.Cluster.Quorum }
+
+// HasLeft tells whether the board has left: nothing of it runs, and it stays out
+// until it is told to join.
+func HasLeft(s control.Status) bool {
+	return s.Board.State == StateLeave && s.Board.Role == "none" && !s.Board.Holding &&
+		slices.Contains(s.Board.WaitsFor, "agent join")
 }

@@ -1,0 +1,137 @@
+package agenttest
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"os"
+	"sync"
+	"testing"
+
+	"muster/agent/control"
+	"muster/bootstrap"
+)
+
+// ShortDir is a temporary folder whose path leaves room for a socket.
+func ShortDir(t *testing.T) string {
+	t.Helper()
+	dir, err := os.MkdirTemp("", "mt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	return dir
+}
+
+// Agent answers on a control socket with whatever a test puts into it.
+type Agent struct {
+	Mu           sync.Mutex
+	Statuses     []control.Status // the last one stays
+	Unanswered   int              // how many status calls fail first
+	Explanation  control.Explanation
+	EtcdAccess   control.Access
+	EventLog     []control.Event
+	BoardReports control.Reports
+
+	Heir    control.Heir     // who makes a new cluster
+	Refuse  string           // why every order is refused; "" to take it
+	Fails   bool             // what comes of an order is not told
+	After   []control.Status // what status says once an order was taken
+	OnOrder func(string)     // hears each order; may be nil
+
+	control.Keeper
+	control.Issuer
+}
+
+func Serve(t *testing.T, runDir string, f *Agent) *Agent {
+	t.Helper()
+	l, err := net.Listen("unix", control.SocketPath(runDir))
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := &http.Server{Handler: control.Handler(f)}
+	done := make(chan struct{})
+	go func() { defer close(done); _ = server.Serve(l) }()
+	t.Cleanup(func() { server.Close(); <-done })
+	return f
+}
+
+func (f *Agent) Status(context.Context) (control.Status, error) {
+	f.Mu.Lock()
+	defer f.Mu.Unlock()
+	if f.Unanswered > 0 {
+		f.Unanswered--
+		return control.Status{}, context.DeadlineExceeded
+	}
+	if len(f.Statuses) == 0 {
+		return control.Status{}, errors.New("no status")
+	}
+	s := f.Statuses[0]
+	if len(f.Statuses) > 1 {
+		f.Statuses = f.Statuses[1:]
+	}
+	return s, nil
+}
+
+func (f *Agent) Explain(context.Context) (control.Explanation, error) {
+	f.Mu.Lock()
+	defer f.Mu.Unlock()
+	return f.Explanation, nil
+}
+
+func (f *Agent) State(context.Context) (any, error) {
+	return map[string]string{"Row": "restart"}, nil
+}
+
+func (f *Agent) Events(_ context.Context, after uint64) ([]control.Event, error) {
+	f.Mu.Lock()
+	defer f.Mu.Unlock()
+	return f.EventLog[min(int(after), len(f.EventLog)):], nil
+}
+
+func (f *Agent) Reports(context.Context) (control.Reports, error) { return f.BoardReports, nil }
+
+func (f *Agent) Access(context.Context) (control.Access, error) { return f.EtcdAccess, nil }
+
+func (f *Agent) Expel(ctx context.Context, e control.Expulsion) (who control.Followers, refusal string, err error) {
+	who.Follow = []string{"board1"}
+	if e.Check {
+		return who, f.Refuse, nil
+	}
+	refusal, err = f.Order(ctx, bootstrap.OrderExpel)
+	return who, refusal, err
+}
+
+func (f *Agent) Recover(ctx context.Context, r control.Recovery) (by control.Heir, refusal string, err error) {
+	if r.Check {
+		return f.Heir, f.Refuse, nil
+	}
+	refusal, err = f.Order(ctx, bootstrap.OrderRecover)
+	return f.Heir, refusal, err
+}
+
+// Order takes or refuses an order as the real agent does.
+func (f *Agent) Order(_ context.Context, what bootstrap.Order) (refusal string, err error) {
+	f.Mu.Lock()
+	defer f.Mu.Unlock()
+	if f.OnOrder != nil {
+		f.OnOrder(string(what))
+	}
+	switch {
+	case f.Refuse != "":
+		return f.Refuse, nil
+	case f.Fails:
+		return "", context.Canceled
+	case f.After != nil:
+		f.Statuses = f.After
+	}
+	return "", nil
+}
+
+// Says changes what status says from now on.
+func (f *Agent) Says(s ...control.Status) {
+	f.Mu.Lock()
+	defer f.Mu.Unlock()
+	f.Statuses = s
+}

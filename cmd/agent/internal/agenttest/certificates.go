@@ -1,0 +1,56 @@
+package agenttest
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"muster/agent/control"
+)
+
+// Issuer issues anything, writes down what it was asked for, and refuses with a reason.
+type Issuer struct {
+	control.Issuer
+	Asked       []string
+	Refuse      string
+	Unconfirmed []string
+	On          bool
+	Last        control.Application
+}
+
+func (f *Issuer) did(what string, args ...any) error {
+	f.Asked = append(f.Asked, strings.TrimSpace(what+" "+fmt.Sprint(args...)))
+	if f.Refuse != "" {
+		return fmt.Errorf("%w: %s", control.ErrRefused, f.Refuse)
+	}
+	return nil
+}
+
+func (f *Issuer) IssueCertificate(_ context.Context, app control.Application) (control.Issued, error) {
+	f.Last = app
+	return control.Issued{Dir: "/var/lib/muster-certs/web", Files: map[string][]byte{"key.pem": []byte("k")},
+		Controlled: f.On}, f.did("issue "+app.Name, app.Grants)
+}
+
+func (f *Issuer) RevokeCertificates(_ context.Context, name string) (control.Revoked, error) {
+	return control.Revoked{Certificates: 2, Unconfirmed: f.Unconfirmed}, f.did("revoke " + name)
+}
+
+func (f *Issuer) SwitchAccess(_ context.Context, on bool) (control.Switched, error) {
+	return control.Switched{Password: "once"}, f.did("access", on)
+}
+
+func (f *Issuer) Certificates(context.Context) ([]control.Certificate, error) {
+	until := Now.Add(24 * time.Hour)
+	return []control.Certificate{{Name: "laptop", Serial: "4a", Board: "pi-2", Issued: Now, Until: &until},
+		{Name: "web", Serial: "4b", Board: "pi-1", Issued: Now, Kept: true},
+		{Name: "web", Serial: "4c", Board: "pi-1", Issued: Now, Revoked: true}}, nil
+}
+
+func (f *Issuer) Users(ctx context.Context) (control.Users, error) {
+	issued, err := f.Certificates(ctx)
+	return control.Users{On: f.On, Users: []control.User{{Name: "root", Admin: true},
+		{Name: "web", Grants: []control.Grant{{Prefix: "app/", Read: true, Write: true}, {Prefix: "one", End: "one\x00",
+			Read: true}, {Read: true}, {Prefix: "a", End: "c", Write: true}}, Certificates: issued[1:2]}}}, err
+}

@@ -1,0 +1,86 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/output"
+)
+
+// CommandName is a command's path without the program's name.
+func CommandName(cmd *cobra.Command) string {
+	return strings.TrimPrefix(strings.TrimPrefix(cmd.CommandPath(), "agent"), " ")
+}
+
+// ParentCommand completes a verb that only holds others.
+func ParentCommand(cmd *cobra.Command, verbs ...*cobra.Command) *cobra.Command {
+	cmd.Args, cmd.SuggestionsMinimumDistance = KnownCommand, 2
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
+	cmd.AddCommand(verbs...)
+	return cmd
+}
+
+// KnownCommand refuses words that are no verb, and suggests the nearest ones.
+func KnownCommand(cmd *cobra.Command, args []string) error {
+	if len(args) == 0 {
+		return nil
+	}
+	hint := HelpHint(CommandName(cmd))
+	if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
+		for i := range near {
+			near[i] = fmt.Sprintf("%q", cmd.CommandPath()+" "+near[i])
+		}
+		hint = "did you mean " + strings.Join(near, " or ") + "? Otherwise, " + hint
+	}
+	return exit.Usage(hint, "unknown command %q", args[0])
+}
+
+// NoArgs refuses arguments behind a verb that takes none.
+func NoArgs(_ *cobra.Command, args []string) error {
+	if len(args) > 0 {
+		return fmt.Errorf("takes no argument, got %q", args[0])
+	}
+	return nil
+}
+
+// WithUsage replaces cobra's "accepts 1 arg(s), received 0", which does not say what the argument is.
+func WithUsage(count cobra.PositionalArgs) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		if count(cmd, args) != nil {
+			return fmt.Errorf("got %s, but the usage is: %s", output.Count(len(args), "argument"), cmd.UseLine())
+		}
+		return nil
+	}
+}
+
+// ListCommand completes a verb that prints one answer of the agent, as JSON or by show.
+func ListCommand[T any](a *App, cmd *cobra.Command, ask func(*control.Client, context.Context) (T, error),
+	show func(T) error) *cobra.Command {
+	var format string
+	AddOutputFlag(cmd, &format)
+	cmd.Args = NoArgs
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		answer, err := ask(a.Client(), cmd.Context())
+		if err != nil {
+			return err
+		}
+		if format == "json" {
+			return output.WriteJSON(a.Stdout, answer)
+		}
+		return show(answer)
+	}
+	return cmd
+}
+
+// HelpHint names the help text of a verb; "" is the program itself.
+func HelpHint(what string) string {
+	if what == "" {
+		return `run "agent --help" for a list of commands`
+	}
+	return fmt.Sprintf(`run "agent %s --help" for its usage`, what)
+}

@@ -1,0 +1,24 @@
+package backup
+
+import (
+	"github.com/spf13/cobra"
+
+	"muster/cmd/agent/internal/cli"
+)
+
+// Group holds what these commands need.
+type Group struct {
+	*cli.App
+	Etcdutl func(args []string) error
+}
+
+// Commands returns the commands in the order in which the help lists them.
+func (a *Group) Commands() []*cobra.Command {
+	return []*cobra.Command{
+		a.snapshotVerb(),
+		a.restoreVerb(),
+		a.recoverVerb(),
+		a.salvageVerb(),
+		a.etcdutlVerb(),
+	}
+}

@@ -1,0 +1,308 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"muster/agent/control"
+	"muster/bootstrap"
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/estimate"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/output"
+	"muster/internal/problem"
+	"muster/internal/quote"
+)
+
+func (a *Group) recoverVerb() *cobra.Command {
+	var o cli.OperationOptions
+	var how control.Recovery
+	cmd := &cobra.Command{
+		Use:   "recover",
+		Short: "Rebuild a cluster that has permanently lost its quorum",
+		Long: `A cluster works only while a majority of its voters have their data. If too many
+voters are permanently lost, this command creates a new cluster from the
+surviving data. All keys, leases and users in that data are kept. Writes that
+reached only the lost boards are lost.
+
+You can send the command to any board. The board with the newest data performs
+the recovery. The other boards join the new cluster automatically, and some
+become voters. Their old data is moved to the archive.
+
+The command is refused (exit code 5) if the cluster has a quorum or can still
+regain it. It is also refused while a board that may have newer data is offline.
+Switch that board on, or name it with --gone if it will never come back.
+
+If all SD cards are lost, --from FILE creates the cluster from a snapshot. That
+restores keys, leases, users, roles, access control and the list of revoked
+certificates. The new revision is higher than the old one. This works on any
+board, even if the boards have already created a new cluster. If that cluster
+has accepted writes, you must add --replace.`,
+		Example: `  agent recover                       recover from the newest surviving data
+  agent recover --check               only check whether that is possible
+  agent recover --gone board4 --yes   board4 will never come back
+  agent recover --from board2         use its data, even if it is not the newest
+  agent recover --from 0007-1234      use a snapshot from "agent snapshot list"
+  agent recover --from /mnt/lab.db    use a snapshot file, if all cards are lost
+  agent recover --cancel              cancel, because the old boards came back`,
+		Args: cli.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			switch {
+			case how.Cancel && (how.Check || how.From != "" || len(how.Gone) > 0 || how.Replace ||
+				how.OtherFleet):
+				return exit.Usage("use --cancel by itself", "--cancel cannot be used together with other recovery flags")
+			case how.Cancel:
+				return a.cancelRecovery(cmd.Context())
+			case how.From == "" && (how.Replace || how.OtherFleet):
+				return exit.Usage("specify the snapshot with --from", "--replace and --other-fleet need a snapshot")
+			case how.Check:
+				ctx, stop := cli.UntilSignal(cmd.Context())
+				defer stop()
+				shown := how.From
+				return a.given(ctx, how.From, func(name string) error {
+					how.From = name
+					return a.recoverable(ctx, how, shown)
+				})
+			}
+			if err := a.CheckOperation(o); err != nil {
+				return err
+			}
+			return a.recover(cmd.Context(), o, how)
+		},
+	}
+	f := cmd.Flags()
+	o.Add(f)
+	f.StringArrayVar(&how.Gone, "gone", nil, "name or ID of a `BOARD` that is permanently lost (can be repeated)")
+	f.StringVar(&how.From, "from", "",
+		"recover from `BOARD|SNAPSHOT`: a board's data, a stored snapshot or a snapshot file")
+	f.BoolVar(&how.Replace, "replace", false, "let the snapshot replace a working cluster that has accepted writes "+
+		"(its data is moved to the archive)")
+	f.BoolVar(&how.OtherFleet, "other-fleet", false, "accept a snapshot from a fleet with a different name")
+	f.BoolVar(&how.Check, "check", false, "only check whether a recovery is possible")
+	f.BoolVar(&how.Cancel, "cancel", false, "cancel the recovery, if the old data has not been archived yet")
+	return cmd
+}
+
+func (a *Group) cancelRecovery(ctx context.Context) error {
+	if _, err := a.Client().Recover(ctx, control.Recovery{Cancel: true}); err != nil {
+		return cli.NotAccepted(err)
+	}
+	fmt.Fprintln(a.Stdout, "Cancelled the recovery, so "+a.Reader().Board()+" keeps its old data.")
+	return nil
+}
+
+// checkRecovery asks who would recover the cluster. A laptop may also reach boards that the asked one takes for gone.
+func (a *Group) checkRecovery(ctx context.Context, how control.Recovery) (control.Heir, error) {
+	if fleet := a.Laptop.Fleet; fleet != nil {
+		if err := fleet.NoQuorumApart(ctx); err != nil {
+			return control.Heir{}, err
+		}
+	}
+	how.Check = true
+	return a.Client().Recover(ctx, how)
+}
+
+func (a *Group) recoverable(ctx context.Context, how control.Recovery, shown string) error {
+	heir, err := a.checkRecovery(ctx, how)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(a.Stdout, "The cluster can be recovered. To start, run the same command without --check.\n%s\n",
+		heirText(output.ForReader(a.Reader().Hearing(heir.Name), heir), how, shown))
+	return nil
+}
+
+func (a *Group) recover(ctx context.Context, o cli.OperationOptions, how control.Recovery) error {
+	client, shown, given := a.Client(), how.From, false
+	digest, piped := a.recoveryDigest(how)
+	if over, err := a.repeatedRecovery(ctx, o, digest, piped, how.Replace); over {
+		return err
+	}
+	if cli.IsFile(how.From) {
+		importing, stop := cli.UntilSignal(ctx)
+		s, release, err := a.holdFile(importing, how.From, client.HoldForRecovery)
+		defer release()
+		stop()
+		if err != nil {
+			return err
+		}
+		how.From = s.Name
+		defer func() {
+			// Once the order is given, the board may need its copy after this command has ended.
+			if !given {
+				removing, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
+				defer cancel()
+				_ = client.DiscardUpload(removing, s.Name) // "agent snapshot list" shows what is left
+			}
+		}()
+	}
+	before, err := client.StatusToOrder(ctx)
+	if err != nil {
+		return err
+	}
+	// Check first, so that the owner is not asked to confirm an order that would be refused.
+	heir, err := a.checkRecovery(ctx, how)
+	if err != nil {
+		return err
+	}
+	if over, err := a.repeatedRecovery(ctx, o, digest, piped, how.Replace); over { // an upload takes time
+		return err
+	}
+	question := heirText(output.ForReader(a.Reader().Hearing(heir.Name), heir), how, shown) + "\n" + estimate.Recovery(heir)
+	if err := a.Confirm(ctx, o.Yes, question); err != nil {
+		return err
+	}
+	progress := recoveryProgress{before: before, here: heir.Snapshot != nil}
+	err = a.Perform(ctx, o, before, cli.Operation{
+		Send: func(ctx context.Context) error {
+			a.Laptop.Fleet.Remember(lastRecovery, sentRecovery(digest, before))
+			_, err := client.Recover(ctx, how)
+			given = !errors.Is(err, control.ErrRefused)
+			return err
+		},
+		Done: progress.over, Progress: recoveryWords,
+		Verify: func() error {
+			if progress.overtaken {
+				given = false
+				return exit.Fail("this snapshot was not used, because a separate recovery on another board created "+
+					"the new cluster",
+					"find out who started that recovery before you run this command again")
+			}
+			if !progress.calledOff {
+				return nil
+			}
+			given = false
+			if _, err := a.checkRecovery(ctx, how); err != nil {
+				return err
+			}
+			return exit.Fail("the recovery was cancelled before it created a new cluster",
+				problem.Hint(`run "agent events" to see why`))
+		},
+		Success: recovered, Incomplete: notRecovered,
+		TimeoutHint: problem.Hint("[there] the recovery continues on {BOARD}. Until the old data is archived, you can "+
+			`cancel it with "agent recover --cancel" on {BOARD}`, heir.Name).At(heir.Name)})
+	if err == nil || !given {
+		a.Laptop.Fleet.Forget(lastRecovery)
+	}
+	return err
+}
+
+const (
+	recovered    = "The new cluster is running. Any other board that is online joins it automatically"
+	notRecovered = "the new cluster is not running yet"
+)
+
+// recoveryWords leaves out that there is no quorum, because that would read as if the recovery had failed.
+func recoveryWords(s control.Status) string {
+	if output.Placed(s) {
+		return output.BoardProgress(s)
+	}
+	return "Recovering the cluster: " + s.Board.Why
+}
+
+// recoveryProgress follows an order to recover by this board's status.
+type recoveryProgress struct {
+	before    control.Status
+	here      bool // this board makes the new cluster from a snapshot
+	begun     bool
+	calledOff bool // it has stopped without a new cluster, for example because a client wrote to the present one
+	overtaken bool // another board has made the new cluster
+}
+
+// madeElsewhere reports whether the cluster's founder has neither the name nor the address of the board.
+func madeElsewhere(c control.Cluster, b control.Board) bool {
+	if c.InitialCluster == nil || b.Address == nil {
+		return false
+	}
+	name, peer, _ := strings.Cut(*c.InitialCluster, "=")
+	at, err := url.Parse(peer)
+	return err == nil && name != b.Name && at.Hostname() != *b.Address
+}
+
+// over reports whether the new cluster works, or the order was called off.
+func (p *recoveryProgress) over(s control.Status) bool {
+	was, is := p.before.Cluster, s.Cluster
+	// Other boards may found a cluster meanwhile. That has generation 1, and is not the one that was ordered.
+	made := is.Generation != nil && *is.Generation > 1 && (was.Generation == nil || *is.Generation > *was.Generation)
+	if made || !p.here {
+		p.overtaken = p.here && madeElsewhere(is, p.before.Board)
+		return is.ID != nil && (was.ID == nil || *is.ID != *was.ID) && is.Quorum != nil && *is.Quorum
+	}
+	if s.Board.ID != p.before.Board.ID { // a laptop asks another board meanwhile
+		return false
+	}
+	busy := s.Board.State == string(bootstrap.Recover) || s.Board.State == string(bootstrap.Resume)
+	p.calledOff = p.begun && !busy && s.Board.AgentSince.Equal(p.before.Board.AgentSince)
+	p.begun = p.begun || busy
+	return p.calledOff
+}
+
+// heirText tells the owner what the order does, and what is lost by it. shown is the snapshot as the owner named it.
+func heirText(heir control.Heir, how control.Recovery, shown string) string {
+	heir, how = output.Escaped(heir), output.Escaped(how)
+	from, lost := "its own data", "Writes that reached only other boards will be lost"
+	switch {
+	case heir.Snapshot != nil:
+		return snapshotHeirText(heir, how, shown)
+	case how.From != "" && heir.Entry == "":
+		from, lost = "snapshot "+how.From, "Writes made after that snapshot will be lost"
+	case len(heir.Others) > 0:
+		from = fmt.Sprintf("its own data, whose raft log ends at term/index %s. For comparison, %s too", heir.Entry,
+			have(heir.Others))
+	}
+	return fmt.Sprintf("%s will create a new cluster from %s.\n%s reports: %s\n%s%s.", heir.Name, from, heir.Name,
+		output.Sentence(heir.Why), lost, goneText(how))
+}
+
+func goneText(how control.Recovery) string {
+	if len(how.Gone) == 0 {
+		return ""
+	}
+	return fmt.Sprintf(". Keep %s switched off, because a majority of the old voters would start the old cluster again "+
+		"beside the new one", strings.Join(how.Gone, " and "))
+}
+
+// snapshotHeirText is heirText for a snapshot: what comes back, what does not, and what gives way.
+func snapshotHeirText(heir control.Heir, how control.Recovery, shown string) string {
+	back := "This restores keys, leases, users, roles and access control"
+	if heir.Snapshot.AccessOff {
+		back = "This restores keys, leases, users and roles"
+	}
+	if o := heir.Snapshot.Origin; o != nil && o.Revoked > 0 {
+		back += ", as well as the list of " + output.Count(o.Revoked, "revoked certificate")
+	}
+	source := "snapshot " + quote.Text(shown)
+	if shown == cli.StandardStream {
+		source = "the snapshot on " + cli.InputName
+	}
+	lines := []string{fmt.Sprintf("%s will create a new cluster from %s, at revision %d.", heir.Name,
+		source, heir.Snapshot.Revision), back + "."}
+	for _, lack := range heir.Lacks {
+		lines = append(lines, "Warning: "+quote.Text(lack)+".")
+	}
+	switch {
+	case heir.Replaces == "":
+		lines = append(lines, "None of the online boards has etcd data. If an offline board has newer data than the "+
+			"snapshot, switch that board on instead.")
+	case heir.Empty && !how.Replace:
+		lines = append(lines, fmt.Sprintf("The current cluster %s has never stored a key. It will stop accepting "+
+			"writes, and its data will be moved to the archive.", heir.Replaces))
+	default:
+		lines = append(lines, fmt.Sprintf("The current cluster %s will be replaced, including everything that was "+
+			"written to it. Each voter keeps that data in its archive, where \"agent salvage\" can find it later.", heir.Replaces))
+	}
+	return strings.Join(append(lines, "The new cluster will not have the writes made after that snapshot"+goneText(how)+"."), "\n")
+}
+
+func have(boards []string) string {
+	if len(boards) == 1 {
+		return boards[0] + " has data"
+	}
+	return strings.Join(boards, " and ") + " have data"
+}

@@ -1,0 +1,80 @@
+package backup
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"muster/agent/control"
+	"muster/bootstrap"
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/remote"
+	"muster/cmd/agent/internal/retry"
+	"muster/internal/problem"
+)
+
+// lastRecovery is the one place for all recoveries: the cluster of a later one must not count for an earlier one.
+const lastRecovery = "recovery"
+
+// recoveryDigest leaves --gone out: the owner may have to name further boards.
+func (a *Group) recoveryDigest(how control.Recovery) (digest string, piped bool) {
+	source, piped := a.sourceName(how.From)
+	return remote.Digest("recover", source, fmt.Sprint(how.Replace)), piped
+}
+
+// sentRecovery notes the cluster that a recovery is to succeed.
+func sentRecovery(digest string, before control.Status) remote.Sent {
+	sent := remote.Sent{ID: digest, Board: control.Whereabouts{ID: before.Board.ID, Name: before.Board.Name}}
+	if generation := before.Cluster.Generation; generation != nil {
+		sent.Number = int64(*generation)
+	}
+	return sent
+}
+
+// recoveryTaken reports whether a recovery that was sent is under way, or has made its cluster. Without --replace a
+// cluster that does not work may be recovered again: the boards refuse that while it can do harm.
+func recoveryTaken(sent remote.Sent, replace bool, s control.Status) (underWay, made bool) {
+	c := s.Cluster
+	made = c.Generation != nil && int64(*c.Generation) > max(sent.Number, 1) && (replace || c.Quorum != nil && *c.Quorum)
+	return s.Board.State == string(bootstrap.Recover) || slices.ContainsFunc(s.Boards, func(b control.BoardSeen) bool {
+		return b.Alive && b.State != nil && *b.State == string(bootstrap.Recover)
+	}), made
+}
+
+// repeatedRecovery follows the recovery that the same command on this laptop has ordered and not seen to end. Unless
+// that or an error ends the command, it returns false.
+func (a *Group) repeatedRecovery(ctx context.Context, o cli.OperationOptions, digest string, piped, replace bool) (bool, error) {
+	fleet := a.Laptop.Fleet
+	sent, found := fleet.Unseen(lastRecovery)
+	if !found || sent.ID != digest {
+		return false, nil
+	}
+	back := fleet.Turn(sent.Board) // which knows first
+	now, err := a.Client().StatusToOrder(ctx)
+	if err != nil {
+		return true, err
+	}
+	run := retry.EarlierRun{Key: lastRecovery, Sent: sent, Outcome: retry.Running, Piped: piped}
+	switch underWay, made := recoveryTaken(sent, replace, now); {
+	case made:
+		run.Outcome, run.Superseded = retry.Done, int64(*now.Cluster.Generation) > max(sent.Number, 1)+1
+	case !underWay:
+		run.Outcome = retry.NoEffect
+	}
+	if follows, err := run.Follows(fleet, run.Report("a recovery has started since then", problem.Remedy{})); !follows {
+		back()
+		return err != nil, err
+	}
+	a.Note("an earlier run of this command already requested a recovery, so a second one is not started. Waiting for " +
+		"that recovery")
+	what := cli.Operation{Send: func(context.Context) error { return nil }, Success: recovered, Incomplete: notRecovered,
+		TimeoutHint: problem.Note("the recovery continues on the boards"), Done: func(s control.Status) bool {
+			_, works := recoveryTaken(sent, false, s)
+			return works
+		}}
+	// If the new cluster has failed since, a recovery needs no --replace, and so is another command.
+	if err = a.Perform(ctx, o, now, what); err == nil {
+		fleet.Forget(lastRecovery)
+	}
+	return true, err
+}

@@ -1,0 +1,209 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"muster/agent/control"
+	"muster/agent/snapshots"
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/host"
+	"muster/cmd/agent/internal/output"
+	"muster/internal/durable"
+	"muster/internal/duration"
+	"muster/internal/problem"
+	"muster/internal/quote"
+)
+
+// commandGrace is how long the command of an export has to end after SIGTERM.
+const commandGrace = 5 * time.Second
+
+func (a *Group) snapshotExportVerb() *cobra.Command {
+	timeout, warnAfter, stop := time.Hour, 48*time.Hour, false
+	cmd := &cobra.Command{
+		Use:   "export -- COMMAND [ARGUMENT]...",
+		Short: "Pipe a verified snapshot into a command, to make an external copy",
+		Long: `Takes a snapshot, verifies it, and pipes it into COMMAND. COMMAND runs as your
+user, without a shell. It gets the cluster ID in $MUSTER_SNAPSHOT_CLUSTER and
+the revision in $MUSTER_SNAPSHOT_REVISION.
+
+The export succeeds only if COMMAND reads the whole snapshot and exits with 0.
+Every board then shows it as the fleet's newest external copy, and warns if the
+next export does not follow within --warn-after.
+
+The snapshot is a standard etcd snapshot, and is not compressed or encrypted. It
+is first checked in $TMPDIR or /var/tmp, which needs free space for twice the
+database. If a verified snapshot cannot be taken now, the command exports the
+newest verified one that is stored on the board.`,
+		Example: `  agent snapshot export -- ssh nas 'cat > lab-$(date +%FT%T).db && sync'
+  agent snapshot export --warn-after 0 -- dd of=/mnt/usb/lab.db conv=excl,fsync
+  agent snapshot export --stop      stop warning about overdue exports`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			const form = "usage: agent snapshot export -- COMMAND [ARGUMENT]..."
+			switch {
+			case stop && len(args) > 0:
+				return exit.Usage("remove one of them", "--stop cannot be used together with a COMMAND")
+			case stop:
+				if err := a.Client().NoteExport(cmd.Context(), control.Export{}); err != nil {
+					return err
+				}
+				_, err := fmt.Fprintln(a.Stdout, "The fleet will no longer warn about overdue exports.")
+				return err
+			case len(args) == 0:
+				return exit.Usage(form, "specify the COMMAND that receives the snapshot")
+			case cmd.ArgsLenAtDash() != 0:
+				return exit.Usage(form, "put -- before COMMAND")
+			case warnAfter < 0 || timeout <= 0:
+				return exit.Usage("specify a duration, such as 2h",
+					"--warn-after must not be negative, and --timeout must be greater than 0")
+			}
+			if _, err := exec.LookPath(args[0]); err != nil {
+				return exit.Usage("COMMAND runs without a shell. For a pipeline, use: bash -o pipefail -c '…'", "%v", err)
+			}
+			ctx, end := cli.UntilSignal(cmd.Context())
+			defer end()
+			ctx, cancel := context.WithTimeout(ctx, timeout)
+			defer cancel()
+			err := a.export(ctx, args, warnAfter)
+			if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+				return exit.New(exit.Timeout, fmt.Errorf("the export timed out after %v", timeout),
+					"no external copy was recorded. For a large database or a slow connection, try a longer --timeout")
+			}
+			return err
+		},
+	}
+	f := cmd.Flags()
+	f.DurationVar(&timeout, "timeout", timeout, "time limit for the command")
+	f.Var((*duration.Flag)(&warnAfter), "warn-after", "warn if the next export does not follow within this time (0 "+
+		"never warns)")
+	f.BoolVar(&stop, "stop", false, "stop warning about overdue exports, without exporting")
+	return cmd
+}
+
+func (a *Group) export(ctx context.Context, argv []string, warnAfter time.Duration) error {
+	s, f, err := a.spool(ctx, a.newestVerified)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
+	cmd.Stdout, cmd.Stderr = a.Stdout, a.Stderr
+	cmd.Env = append(cmd.Environ(), "MUSTER_SNAPSHOT_CLUSTER="+s.Cluster,
+		fmt.Sprintf("MUSTER_SNAPSHOT_REVISION=%d", s.Revision))
+	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, commandGrace
+	if err := feed(cmd, f); err != nil {
+		return exit.New(exit.Failed, fmt.Errorf("%s: %w", quote.Text(argv[0]), err),
+			"no external copy was recorded. Fix the command's error, and run the export again. If the command left an "+
+				"incomplete file, do not keep that as a backup")
+	}
+	done := control.Export{Cluster: s.Cluster, Revision: s.Revision, WarnAfter: warnAfter}
+	if err := a.Client().NoteExport(ctx, done); err != nil {
+		return fmt.Errorf("the snapshot was exported, but the agent could not record the export. The copy is usable, "+
+			"although the status may not show it: %w", err)
+	}
+	s = output.Escaped(s)
+	_, err = fmt.Fprintf(a.Stderr, "Exported revision %d of cluster %s, %s\n", s.Revision, s.Cluster, proofWords(s))
+	return err
+}
+
+// feed runs a command with a file piped into it, and fails unless it reads all of that and exits with 0. A small
+// snapshot fits into the pipe, so a completed write proves nothing: feed keeps the reading end, and looks what is left.
+func feed(cmd *exec.Cmd, file io.Reader) error {
+	r, w, err := os.Pipe()
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	defer w.Close()
+	cmd.Stdin = r
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	written := make(chan error, 1)
+	go func() {
+		_, err := io.Copy(w, file)
+		written <- errors.Join(err, w.Close())
+	}()
+	if err := cmd.Wait(); err != nil {
+		return err
+	}
+	if n, _ := r.Read(make([]byte, 1)); n > 0 {
+		return errors.New("exited before it had read the whole snapshot")
+	}
+	// The output may be the copy, which must be on the disk before the export counts.
+	if out, ok := cmd.Stdout.(*os.File); ok {
+		if err := durable.SettleOpen(out); err != nil {
+			return fmt.Errorf("could not sync its output to disk: %w", err)
+		}
+	}
+	return <-written
+}
+
+// newestVerified writes a new verified snapshot to a file, or else the newest one that this board keeps: a cluster in
+// trouble needs its backup most.
+func (a *Group) newestVerified(ctx context.Context, path string) (control.Snapshot, error) {
+	s, why := a.takeFile(ctx, path)
+	if why == nil && s.Verified() {
+		return s, nil
+	}
+	if why == nil {
+		why = errors.Join(errors.New("cannot use the new snapshot: "+proofWords(output.Escaped(s))), os.Remove(path))
+	}
+	status, serr := a.Client().Status(ctx)
+	list, lerr := a.Client().Snapshots(ctx)
+	if serr != nil || lerr != nil {
+		return s, why
+	}
+	// One of an earlier cluster would pass for the newest at the destination.
+	i := slices.IndexFunc(list.Here, func(k control.Snapshot) bool {
+		return k.Verified() && k.Cluster == control.Known(status.Cluster.ID)
+	})
+	if i < 0 {
+		return s, exit.New(exit.Failed, fmt.Errorf("%v. This board has no verified snapshot to export instead, so "+
+			"nothing was exported", why),
+			problem.Hint(`find a board that has one with "agent snapshot list", and run the export on that board`))
+	}
+	if age := status.BackupAge; age != nil && age.Copy.Revision != nil && list.Here[i].Revision < *age.Copy.Revision {
+		// It might replace that copy at the destination.
+		return s, exit.New(exit.Failed, fmt.Errorf("%v. The newest verified snapshot on this board is older than the "+
+			"existing external copy", why), problem.Hint(`nothing was exported. Run "agent doctor" to see what is wrong `+
+			"with the cluster"))
+	}
+	s = list.Here[i]
+	fmt.Fprintln(a.Stderr, a.Reader().Sentence(quote.Text(why.Error()+". Exporting this board's snapshot "+s.Name+" instead")))
+	return s, a.fetchStored(ctx, s, path)
+}
+
+// fetchStored writes a snapshot of this board to a new file, and checks that it is still what was verified.
+func (a *Group) fetchStored(ctx context.Context, s control.Snapshot, path string) error {
+	if err := snapshots.Room(filepath.Dir(path), s.Size); err != nil {
+		return err
+	}
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(a.Client().ReadSnapshot(ctx, s.Name, f), f.Close()); err != nil {
+		return err
+	}
+	reader, err := host.DatabaseReader(a.App)
+	if err != nil {
+		return err
+	}
+	read, err := reader.ReadSnapshot(ctx, path)
+	if err == nil && read.SHA256 != s.SHA256 {
+		err = fmt.Errorf("%w: %s", snapshots.ErrChanged, s.Name)
+	}
+	return err
+}

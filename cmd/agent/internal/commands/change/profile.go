@@ -1,0 +1,254 @@
+package change
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+
+	"github.com/spf13/cobra"
+
+	"muster/agent/control"
+	"muster/agent/statedir"
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/output"
+	"muster/cmd/agent/internal/profilefile"
+	"muster/cmd/agent/internal/sudo"
+	"muster/internal/durable"
+	"muster/internal/quote"
+	"muster/profiles"
+)
+
+func (a *Group) profileVerb() *cobra.Command {
+	return cli.ParentCommand(&cobra.Command{
+		Use:   "profile",
+		Short: "Create, check, show and change a fleet's profile",
+	}, a.profileNewVerb(), a.profileCheckVerb(), a.profileShowVerb(), a.profileApplyVerb(),
+		a.profileBackVerb())
+}
+
+func (a *Group) profileNewVerb() *cobra.Command {
+	o := profiles.NewOptions{}
+	cmd := &cobra.Command{
+		Use:   "new",
+		Short: "Print a commented profile with a new secret",
+		Long: `Prints a commented profile with a new secret. Anyone who can read the profile
+can join the fleet, so the examples use umask to make the file readable only by
+you. "set -C" keeps the shell from overwriting an existing profile.`,
+		Example: `  (umask 077; set -C; agent profile new --boards 4 --seed 10.0.0.211 > lab.yaml)
+  (umask 077; set -C; agent profile new --cluster barn --voters 5 > barn.yaml)`,
+		Args: cli.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			for _, name := range []string{"boards", "voters"} {
+				// To package profiles 0 is "as in a profile that leaves it out".
+				if f := cmd.Flags().Lookup(name); f.Changed && f.Value.String() == "0" {
+					return exit.Usage(cli.HelpHint("profile new"), "--%s 0: must be greater than 0", name)
+				}
+			}
+			text, err := profiles.New(o)
+			if problems, ok := errors.AsType[profiles.Problems](err); ok {
+				return optionProblems(problems)
+			}
+			if err != nil {
+				return err
+			}
+			_, err = a.Stdout.Write(text)
+			return err
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&o.Cluster, "cluster", "lab", "name of the cluster")
+	f.IntVar(&o.Boards, "boards", 0, "how many boards you have (default: the number of voters)")
+	f.IntVar(&o.Voters, "voters", 0, "how many of them vote: 1, 3, 5 or 7 (default: 3, or 1 for one or two boards)")
+	f.StringVar(&o.Hostname, "hostname", "", "host name `TEMPLATE`, such as lab-{id}, for boards that still have a "+
+		"default name")
+	f.StringArrayVar(&o.Seeds, "seed", nil, "`HOST` or HOST:PORT of a board to contact for discovery (can be repeated)")
+	return cmd
+}
+
+// optionProblems tells what is wrong with the flags of "profile new". The file
+// and line of a problem mean nothing here: there is no file yet.
+func optionProblems(problems profiles.Problems) error {
+	f := exit.New(exit.BadUsage, fmt.Errorf("cannot create a profile from these flags: %s",
+		output.Count(len(problems), "problem")), cli.HelpHint("profile new"))
+	for _, p := range problems {
+		line := p.What
+		if p.Key != "" {
+			line = p.Key + ": " + line
+		}
+		if p.Accepted != "" {
+			line += "; accepted: " + p.Accepted
+		}
+		f.Lines = append(f.Lines, line)
+	}
+	return f
+}
+
+func (a *Group) profileCheckVerb() *cobra.Command {
+	return &cobra.Command{
+		Use:   "check FILE",
+		Short: "Validate a profile, and list all its errors",
+		Long: `Lists every error in FILE, and exits with code 2 if there are any. A setting
+that cannot work is an error, such as a seed with etcd's port. A setting that
+works only in an unusual setup gets a warning.`,
+		Args: oneFile,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			p, err := profilefile.FromArgument(cmd.Context(), a.App, args[0])
+			if err == nil {
+				err = a.refuseFlaws(args[0])
+			}
+			if problems, ok := errors.AsType[profiles.Problems](err); ok {
+				// The lines are all there is to say.
+				f := exit.Silent(exit.BadUsage)
+				f.Lines = exit.Of(problems).Lines
+				if newer := profilefile.NewerKeyHint(problems, a.Version); newer != "" {
+					f.Lines = append(f.Lines, "  hint: "+newer)
+				}
+				return f
+			}
+			if err != nil {
+				return err
+			}
+			_, err = fmt.Fprintf(a.Stdout, "%s: ok: cluster %s, %s, %s, bootstrap mode %s, fingerprint %s\n",
+				quote.Text(cli.FileName(args[0])), p.Cluster,
+				output.Count(p.Boards, "board"), output.Count(p.Voters, "voter"), p.Founding, p.Fleet().Fingerprint)
+			return err
+		},
+	}
+}
+
+func oneFile(_ *cobra.Command, args []string) error {
+	if len(args) != 1 {
+		return fmt.Errorf("takes one FILE, got %d arguments", len(args))
+	}
+	return nil
+}
+
+func (a *Group) profileShowVerb() *cobra.Command {
+	var joinOnly, full bool
+	var out string
+	cmd := &cobra.Command{
+		Use:   "show [FILE]",
+		Short: "Show the effective profile, with the secret masked",
+		Long: `Shows a board's profile, or FILE, with all defaults filled in and the secret
+masked. A comment marks each value that differs between the board's own file and
+the last "agent profile apply".
+
+--join-only prints a profile for boards that you add later. Those boards never
+create a cluster of their own. --full prints the complete profile, to store with
+a snapshot.
+
+The output of --join-only and --full includes the fleet's current secret, so by
+default it is printed only to a terminal. Use --out FILE to write a new file
+that only you can read, or --out - to write to a pipe.`,
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) > 1 {
+				return fmt.Errorf("takes at most one FILE, got %d", len(args))
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if out != "" && !joinOnly && !full {
+				return exit.Usage(cli.HelpHint("profile show"), "--out needs --join-only or --full")
+			}
+			p, origins, err := a.profileToShow(cmd.Context(), args)
+			if err != nil {
+				return err
+			}
+			if joinOnly || full {
+				if p, err = a.withSecretInUse(cmd.Context(), p); err != nil {
+					return err
+				}
+				if joinOnly {
+					p = p.JoinOnly()
+				}
+				return a.showWithSecret(p, out)
+			}
+			_, err = io.WriteString(a.Stdout, p.Annotated(origins))
+			return err
+		},
+	}
+	cmd.Flags().BoolVar(&joinOnly, "join-only", false, "print a profile for boards that you add later, including the secret")
+	cmd.Flags().BoolVar(&full, "full", false, "print the complete profile, including the current secret")
+	cmd.Flags().StringVar(&out, "out", "", "with --join-only or --full: write to this new `FILE`, mode 0600")
+	return cmd
+}
+
+func (a *Group) profileToShow(ctx context.Context, args []string) (*profiles.Profile, map[string]string, error) {
+	if len(args) == 1 {
+		p, err := profilefile.FromArgument(ctx, a.App, args[0])
+		return p, nil, err
+	}
+	p, origins, err := profilefile.BoardProfile(ctx, a.App)
+	if errors.Is(err, fs.ErrNotExist) {
+		// An agent with directories of its own, of which only --run-dir was given. "join" would set up a second one.
+		if s, asked := a.Client().Status(ctx); asked == nil && s.Fleet != nil {
+			return nil, nil, exit.New(exit.Failed,
+				fmt.Errorf("the agent with the run directory %s uses a different config directory: %w",
+					quote.Text(a.Global.RunDir), err),
+				"add the --config-dir and --state-dir that this agent runs with")
+		}
+		return nil, nil, exit.New(exit.Failed, fmt.Errorf("this board has no profile: %w", err),
+			`install one with "agent join --profile FILE", or view a file with "agent profile show FILE"`)
+	}
+	return p, origins, err
+}
+
+// withSecretInUse gives a profile the secret that a new board needs now. It may have changed since the file was written.
+func (a *Group) withSecretInUse(ctx context.Context, p *profiles.Profile) (*profiles.Profile, error) {
+	if a.Laptop.Fleet == nil {
+		return statedir.InUse(a.Global.StateDir, p)
+	}
+	s, err := a.Client().StatusToOrder(ctx)
+	if err != nil || s.Fleet == nil || s.Fleet.Secret.Phase != control.SecretNext || s.Fleet.Secret.Next == p.SecretName() ||
+		p.Secret != a.Laptop.Profile.Secret {
+		return p, err
+	}
+	next, err := a.Client().NextSecret(ctx)
+	return p.With(next), err
+}
+
+// showWithSecret hands out the secret: to a terminal, which somebody looks at,
+// or into a new file of the owner's. A pipe or a redirection ends up anywhere,
+// so it takes --out -.
+func (a *Group) showWithSecret(p *profiles.Profile, out string) error {
+	text := p.Portable()
+	if out == "" || out == cli.StandardStream {
+		if out == "" && !output.IsTerminal(a.Stdout) {
+			return exit.Usage("add --out FILE to write a file that only you can read, or --out - to write to a pipe",
+				"refusing to print the profile's secret, because standard output is not a terminal")
+		}
+		_, err := a.Stdout.Write(text)
+		return err
+	}
+	give := sudo.ForCaller(a.App, out)
+	if err := durable.Create(out, 0o600, durable.Bytes(text)); err != nil {
+		if errors.Is(err, fs.ErrExist) {
+			return exit.New(exit.Failed, err, "existing files are never overwritten. Choose another name, or remove "+
+				"that file")
+		}
+		return err
+	}
+	give()
+	_, err := fmt.Fprintf(a.Stdout, "Wrote %s (mode 0600). It contains the secret of cluster %s.\n", quote.Text(out),
+		p.Cluster)
+	return err
+}
+
+// refuseFlaws returns the flaws that are certain as profiles.Problems, and warns of the others.
+func (a *Group) refuseFlaws(path string) error {
+	var certain profiles.Problems
+	for _, f := range profilefile.FlawsOfArgument(a.App, path, true) {
+		if f.Certain {
+			certain = append(certain, f.Problem)
+		} else {
+			profilefile.WarnOfFlaws(a.App, []profiles.Flaw{f})
+		}
+	}
+	if len(certain) > 0 {
+		return certain
+	}
+	return nil
+}

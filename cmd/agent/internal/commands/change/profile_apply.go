@@ -1,0 +1,347 @@
+package change
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"muster/agent/control"
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/output"
+	"muster/cmd/agent/internal/profilefile"
+	"muster/cmd/agent/internal/rollouts/orders"
+	"muster/internal/problem"
+	"muster/internal/quote"
+	"muster/internal/rollout"
+	"muster/internal/settings"
+	"muster/profiles"
+)
+
+type applyOptions struct {
+	check, yes, noWait bool
+	timeout            time.Duration
+}
+
+// onlyChecked ends the output of --check.
+const onlyChecked = "This was only a check: nothing was changed."
+
+func (o *applyOptions) add(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.BoolVar(&o.check, "check", false, "only show what would change")
+	f.BoolVarP(&o.yes, "yes", "y", false, "do not ask for confirmation")
+	f.BoolVar(&o.noWait, "no-wait", false, "start the rollout without waiting for it to finish")
+	f.DurationVar(&o.timeout, "timeout", 0, "how long to wait for the rollout to finish (default: no limit)")
+}
+
+func (a *Group) profileApplyVerb() *cobra.Command {
+	var o applyOptions
+	cmd := &cobra.Command{
+		Use:   "apply FILE|-",
+		Short: "Change the settings of the whole fleet, with rollback",
+		Long: `Shows how FILE differs from the fleet's current settings, asks for confirmation,
+and rolls out the new values. The agents restart one at a time, and each must
+pass a health check. If one fails, all boards roll back and the exit code is 1.
+In a large fleet, most standbys restart in batches. Offline boards apply the
+settings when they come back.
+
+Applied settings override each board's profile file, but do not modify it. A key
+that is missing from FILE is reset to its default. The secret in FILE is not
+applied. This command cannot change the cluster name, the ports, etcd.tls,
+owner_keys or per-board keys such as hostname.`,
+		Example: `  agent profile apply lab.yaml
+  agent profile apply lab.yaml --check      only show what would change`,
+		Args: oneFile,
+		RunE: func(cmd *cobra.Command, args []string) error { return a.applyProfile(cmd.Context(), args[0], o) },
+	}
+	o.add(cmd)
+	return cmd
+}
+
+func (a *Group) profileBackVerb() *cobra.Command {
+	var o applyOptions
+	cmd := &cobra.Command{
+		Use:   "back",
+		Short: "Roll the whole fleet back to its previous settings",
+		Long: `Restores the settings from before the last "agent profile apply". If that was
+the first apply, each board returns to its own profile file. Running "back" a
+second time undoes the first "back".
+
+If settings are still being rolled out, this command cancels that rollout. If
+the last change failed, it does nothing, because that change was already rolled
+back. If the command is interrupted on a laptop, you can safely run it again: it
+waits for the rollback that it already started.`,
+		Args: cli.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return a.profileBack(cmd.Context(), o) },
+	}
+	o.add(cmd)
+	return cmd
+}
+
+// readApplied reads and checks the profile to apply, from a file or from standard input.
+func (a *Group) readApplied(ctx context.Context, file string) (p *profiles.Profile, text []byte, err error) {
+	if file == cli.StandardStream {
+		file = cli.InputName
+		text, err = a.InputProfile(ctx)
+	} else if text, err = profiles.Read(file); errors.Is(err, fs.ErrNotExist) {
+		err = exit.Usage(problem.Hint(`check the file name, or run "agent profile show" to print this board's `+
+			"settings"), "%w", err)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	if p, err = profiles.ParseSettings(file, text); err == nil {
+		// The file's secret_file is not read on any board.
+		profilefile.WarnOfFlaws(a.App, slices.DeleteFunc(profiles.Flaws(file, text), func(f profiles.Flaw) bool {
+			return f.Key == "secret_file"
+		}))
+	}
+	return p, text, err
+}
+
+func (a *Group) checkApply(o applyOptions) error {
+	if o.timeout < 0 {
+		return cli.BadTimeout(o.timeout)
+	}
+	return a.CanConfirm(o.yes || o.check)
+}
+
+func (a *Group) applyProfile(ctx context.Context, file string, o applyOptions) error {
+	p, text, err := a.readApplied(ctx, file)
+	if err == nil {
+		err = a.checkApply(o)
+	}
+	if err != nil {
+		return err
+	}
+	a.warnOfOtherFleet(file, text)
+	values := p.Settings().Only(settings.Rolling)
+	if over, err := a.repeatedEdition(ctx, o, control.EditionOrder{Values: values}); over {
+		return err
+	}
+	fleet, err := orders.ReadFleet(ctx, a.Client())
+	if err != nil {
+		return err
+	}
+	if err := orders.AdmitSettings(p, cli.FileName(file), profiles.KeyLines(text), fleet); err != nil {
+		return err
+	}
+	differences := values.Differences(fleet.Boards)
+	desired := fleet.Editions.Desired
+	// An edition that changes no living board still reaches those that are off, and ends the report of a failure.
+	lateToo := len(fleet.Gone) == 0 && desired.Number == 0 || maps.Equal(values, settings.Values(desired.Values))
+	if len(differences) == 0 && lateToo && !fleet.Failed {
+		return a.Println("Nothing to change: the boards already use these settings")
+	}
+	shown := changesText(differences, fleet)
+	for _, caution := range p.Cautions(fleet.Boards, fleet.Voters) {
+		shown += caution + ".\n"
+	}
+	return a.rollOut(ctx, o, fleet, control.EditionOrder{Values: values}, shown)
+}
+
+func (a *Group) profileBack(ctx context.Context, o applyOptions) error {
+	if err := a.checkApply(o); err != nil {
+		return err
+	}
+	if over, err := a.repeatedEdition(ctx, o, control.EditionOrder{Back: true}); over {
+		return err
+	}
+	progress, err := a.Client().Rollout(ctx)
+	if err != nil {
+		return err
+	}
+	switch e := progress.Newest; {
+	case e != nil && e.State == "open":
+		return a.cancelEdition(ctx, o, *e)
+	case e != nil && e.State == "failed":
+		// One more step back would undo a good change.
+		return a.Println(fmt.Sprintf("Settings revision %d has already been rolled back. To restore older settings, "+
+			"apply a profile file that has them",
+			e.Number))
+	}
+	fleet, err := orders.ReadFleet(ctx, a.Client())
+	if err != nil {
+		return err
+	}
+	if fleet.Editions.Desired.Number == 0 {
+		return exit.Refuse("there is nothing to roll back, because no settings change has been rolled out to this fleet",
+			problem.NoEarlierSettings.Remedy())
+	}
+	values := settings.Values(fleet.Editions.Previous.Values)
+	file, err := profilefile.BoardFile(ctx, a.App)
+	if err != nil {
+		return err
+	}
+	restored := settings.Values(fleet.Editions.Restored)
+	if restored == nil {
+		restored = values // an older agent
+	}
+	p, err := file.Overlaid(file.Ruling(restored, nil))
+	if err != nil {
+		return fmt.Errorf("nothing was rolled back, because the previous settings conflict with this board's profile "+
+			"file: %w", err)
+	}
+	before := fmt.Sprint("settings revision ", fleet.Editions.Previous.Number)
+	boards := fleet.Boards
+	if len(values) == 0 {
+		before, boards = "each board's profile file", boards[:1] // the other files are not known here
+	} else if len(restored.Differing(values)) > 0 {
+		before, boards = before+" plus the local edits in each board's profile file", boards[:1]
+	}
+	if err := orders.AdmitSettings(p, before, nil, fleet); err != nil {
+		return err
+	}
+	shown := fleet
+	shown.Boards = boards
+	text := changesText(p.Settings().Only(settings.Rolling).Differences(boards), shown)
+	return a.rollOut(ctx, o, fleet, control.EditionOrder{Values: values, Back: true}, "Roll back to "+before+".\n"+text)
+}
+
+// cancelEdition takes back an edition that is still rolling out.
+func (a *Group) cancelEdition(ctx context.Context, o applyOptions, e rollout.EditionState) error {
+	text := fmt.Sprintf("Settings revision %d is still being rolled out. This will cancel it, and roll back the "+
+		"boards that have applied it.",
+		e.Number)
+	if o.check {
+		return a.Println(text + "\n" + onlyChecked)
+	}
+	if err := a.Confirm(ctx, o.yes, text); err != nil {
+		return err
+	}
+	if err := a.resume(ctx, true, "the rollout had already ended"); err != nil || o.noWait {
+		return err
+	}
+	_, err := a.awaitSettings(ctx, o, e.ID)
+	return err
+}
+
+// changesText shows what will change, and what the owner should know of it.
+func changesText(differences []settings.Difference, fleet orders.Fleet) string {
+	var b strings.Builder
+	t := output.NewTable(&b)
+	fmt.Fprintln(t, "KEY\tNOW\tNEW")
+	var notes []string
+	for _, d := range differences {
+		fmt.Fprintf(t, "%s\t%s\t%s\n", d.Key, d.Before(len(fleet.Boards)), d.To)
+		if why := settings.Unproven(d.Key); why != "" {
+			notes = append(notes, "Check this setting yourself. The health check cannot detect a wrong value of "+d.Key+": "+why+".")
+		}
+	}
+	t.Flush()
+	if len(differences) == 0 {
+		b.Reset()
+		notes = append(notes, "The online boards already use these values.")
+	} else if fleet.Voters == 1 {
+		notes = append(notes, "There is only one voter, so the cluster is unavailable while its etcd restarts.")
+	}
+	if len(fleet.Gone) > 0 {
+		notes = append(notes, "These boards are offline, and will apply the settings when they come back: "+
+			strings.Join(fleet.Gone, ", ")+".")
+	}
+	return b.String() + strings.Join(append(notes, ""), "\n")
+}
+
+// batchNote tells the owner of a fleet with so many standbys that not all go one at a time; else it is "".
+func batchNote(standbys int) string {
+	if standbys < rollout.BatchesFrom {
+		return ""
+	}
+	return "\nOnce the voters have passed their health checks, the remaining standbys follow in batches of increasing size."
+}
+
+// restartText says how many boards restart for an edition, and how long that takes. What a way back changes depends on
+// each board's file, so it counts them all.
+func restartText(order control.EditionOrder, boards []control.Report) string {
+	boards = slices.DeleteFunc(slices.Clone(boards), func(b control.Report) bool {
+		return !order.Back && len(settings.Values(order.Values).Differing(b.Settings)) == 0
+	})
+	if len(boards) == 0 {
+		return "This will save the settings as a new revision, without restarting the online boards."
+	}
+	which, standbys := output.Count(len(boards), "board"), 0
+	if len(boards) > 1 {
+		which += ", one at a time"
+	}
+	for _, b := range boards {
+		if b.Role == "standby" {
+			standbys++
+		}
+	}
+	return fmt.Sprintf("This will restart the agent on %s (%s).\nIf a board fails its health check, the change is "+
+		"rolled back on all boards.%s", which, rolloutEstimate(rollout.Settings, boards), batchNote(standbys))
+}
+
+// rollOut shows text, asks, orders the edition and follows it.
+func (a *Group) rollOut(ctx context.Context, o applyOptions, fleet orders.Fleet, order control.EditionOrder,
+	text string) error {
+	if o.check {
+		return a.Println(output.Printable(text + onlyChecked))
+	}
+	if err := a.Confirm(ctx, o.yes, text+restartText(order, fleet.Reports)); err != nil {
+		return err
+	}
+	order.After = fleet.Editions.Newest
+	if err := a.rememberEdition(ctx, order, fleet.Editions); err != nil {
+		return err
+	}
+	id, err := a.Client().Apply(ctx, order)
+	if err != nil {
+		return refusedRollout(err)
+	}
+	return a.followEdition(ctx, o, fleet, order, id)
+}
+
+// followEdition reports what comes of the edition that an order has made.
+func (a *Group) followEdition(ctx context.Context, o applyOptions, fleet orders.Fleet, order control.EditionOrder,
+	id string) error {
+	if o.noWait {
+		a.Laptop.Fleet.Forget(settingsDigest(order))
+		return a.Println("The rollout has started. Run " + a.Reader().Quoted("agent rollout") + " to see its progress.")
+	}
+	p, err := a.awaitSettings(ctx, o, id)
+	if err == nil || p.State == rollout.Halted {
+		a.Laptop.Fleet.Forget(settingsDigest(order))
+	}
+	if err != nil {
+		return err
+	}
+	late, err := fleet.Outcome(ctx, a.Client(), id, p)
+	if err != nil {
+		return err
+	}
+	return a.Println(output.Printable(appliedText(p, late)))
+}
+
+// appliedText is the result of an edition that has passed on all boards but the late ones.
+func appliedText(p control.Rollout, late []string) string {
+	passed := slices.DeleteFunc(slices.Clone(p.Boards), func(b rollout.BoardProgress) bool {
+		return b.Step == "unsupported" || slices.Contains(late, b.Name)
+	})
+	text := fmt.Sprintf("Settings applied to %s (revision %d)", output.Count(len(passed), "board"), p.Newest.Number)
+	if len(late) > 0 {
+		text += ". Not yet applied to these boards, which will catch up when they are online and healthy: " +
+			strings.Join(late, ", ")
+	}
+	return text
+}
+
+func (a *Group) awaitSettings(ctx context.Context, o applyOptions, id string) (control.Rollout, error) {
+	return a.awaitRollout(ctx, o.timeout, "rolls it back", orders.WatchEdition(id))
+}
+
+// warnOfOtherFleet matters because the secret of an applied profile is ignored, and many fleets are called "lab".
+func (a *Group) warnOfOtherFleet(file string, text []byte) {
+	l := a.Laptop
+	if p, err := profiles.Parse(file, text); err == nil && l.Fleet != nil && !l.ProfileFlag.Given && p.Secret != l.Profile.Secret {
+		fmt.Fprintf(a.Stderr, "agent: warning: this changes the fleet of %s, but %s has a different secret and may "+
+			"be meant for another fleet. To change that fleet instead, also pass the second file as --profile\n", quote.Text(l.ProfileFlag.Text), quote.Text(cli.FileName(file)))
+	}
+}

@@ -1,0 +1,95 @@
+package change
+
+import (
+	"context"
+	"fmt"
+
+	"muster/agent/control"
+	"muster/cmd/agent/internal/remote"
+	"muster/cmd/agent/internal/retry"
+	"muster/cmd/agent/internal/rollouts/orders"
+	"muster/internal/problem"
+	"muster/internal/settings"
+)
+
+// settingsDigest stands for "profile back", or for "profile apply" with these values.
+func settingsDigest(order control.EditionOrder) string {
+	if order.Back {
+		return remote.Digest("profile back")
+	}
+	return remote.Digest("profile apply", settings.Values(order.Values).String())
+}
+
+func valuesDigest(values map[string]string) string {
+	return remote.Digest(settings.Values(values).String())
+}
+
+// rememberEdition notes on a laptop which edition an order is to make.
+func (a *Group) rememberEdition(ctx context.Context, order control.EditionOrder, before control.Editions) error {
+	if a.Laptop.Fleet == nil {
+		return nil
+	}
+	p, err := a.Client().Rollout(ctx)
+	if err != nil {
+		return err
+	}
+	last := before.Desired.Number
+	if p.Newest != nil { // it may have failed
+		last = max(last, p.Newest.Number)
+	}
+	a.Laptop.Fleet.Remember(settingsDigest(order), remote.Sent{ID: valuesDigest(order.Values), Number: last + 1})
+	return nil
+}
+
+// isNewest reports whether the fleet's last edition is the one that was sent. The values of a failed one are unknown.
+func isNewest(sent remote.Sent, e control.Editions, p control.Rollout) bool {
+	if n := p.Newest; n != nil && (n.Number > sent.Number || n.State == "failed" && n.Number == sent.Number) {
+		return n.Number == sent.Number
+	}
+	return e.Desired.Number == sent.Number && valuesDigest(e.Desired.Values) == sent.ID
+}
+
+// repeatedEdition follows the edition that the same command on this laptop has ordered and not seen to end. Unless
+// that or an error ends the command, it returns false.
+func (a *Group) repeatedEdition(ctx context.Context, o applyOptions, order control.EditionOrder) (bool, error) {
+	sent, found := a.Laptop.Fleet.Unseen(settingsDigest(order))
+	if !found {
+		return false, nil
+	}
+	e, err := a.Client().Editions(ctx)
+	if err != nil {
+		return true, err
+	}
+	p, err := a.Client().Rollout(ctx)
+	if err != nil {
+		return true, err
+	}
+	// A second back would undo the first. A second apply compares its file with the boards, whose own files may have changed.
+	run := retry.EarlierRun{Key: settingsDigest(order), Sent: sent, Outcome: retry.Running, Idempotent: !order.Back}
+	var state string
+	switch n := p.Newest; {
+	case n != nil && n.Number > sent.Number:
+		run.Outcome, run.Superseded, state = retry.Unknown, true, "superseded by a newer one"
+	case !isNewest(sent, e, p):
+		run.Outcome = retry.NoEffect
+	case n == nil || n.Number < sent.Number: // the board's next pass shows it
+	case n.State == "done":
+		run.Outcome, state = retry.Done, "done"
+	case n.State == "failed":
+		run.Outcome, state = retry.RolledBack, "rolled back"
+	}
+	// --check must leave the report to the command itself.
+	if !o.check || run.Action() == retry.StartAgain {
+		report := run.Report(fmt.Sprintf("it had requested settings revision %d, which is now %s", sent.Number, state),
+			problem.Remedy{})
+		if follows, err := run.Follows(a.Laptop.Fleet, report); !follows {
+			return err != nil, err
+		}
+	}
+	a.Note(fmt.Sprintf("an earlier run of this command already requested settings revision %d, so a second one is "+
+		"not created", sent.Number))
+	if o.check {
+		return true, a.Println(onlyChecked)
+	}
+	return true, a.followEdition(ctx, o, orders.Fleet{}, order, e.Newest)
+}

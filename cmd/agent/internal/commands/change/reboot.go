@@ -1,0 +1,125 @@
+package change
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os/exec"
+
+	"github.com/spf13/cobra"
+
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/profilefile"
+	"muster/cmd/agent/internal/rollouts/reboot"
+	"muster/profiles"
+	"muster/systemd"
+)
+
+func (a *Group) rebootVerb() *cobra.Command {
+	var o reboot.Options
+	var fleet allOptions
+	cmd := &cobra.Command{
+		Use:   "reboot [flags] [-- PRE_REBOOT_COMMAND]",
+		Short: "Reboot all boards, or this one, without losing the quorum",
+		Long: `With --all, signs a reboot with your key from "agent owner new", and reboots all
+boards one at a time. Each board must be healthy again before the next one
+reboots. Run this on your laptop.
+
+Without --all, reboots the board on which it runs. It needs root, and does not
+ask for confirmation. It waits for the fleet's rollout lock and for a running
+apt or dpkg, and hands over leadership first, so it is safe to run on all boards
+at once. PRE_REBOOT_COMMAND runs while the board holds the lock. If it fails,
+neither this board nor the waiting ones reboot, and the exit code is 1.
+
+With --if-required the board reboots only if /run/reboot-required or Armbian's
+/run/.reboot_required exists, the profile has "reboot.when: required", and
+reboot.window is open. If any of these three conditions is not met, the command
+does nothing and exits with code 0. muster-reboot.timer runs this command every
+15 minutes.`,
+		Example: `  agent reboot --all
+  sudo agent reboot
+  sudo agent reboot -- apt-get -y full-upgrade
+  sudo agent reboot --poweroff`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 && cmd.ArgsLenAtDash() != 0 {
+				return exit.Usage(`put "--" before a command, as in "agent reboot -- apt-get -y full-upgrade"`,
+					"takes no argument, got %q", args[0])
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			o.Command, fleet.start.timeout = args, o.Timeout
+			switch {
+			case !fleet.all:
+				return a.reboot(cmd.Context(), o)
+			case o.IfRequired || o.Poweroff || len(args) > 0:
+				return exit.Usage("run the command on each board instead, without --all",
+					"--all cannot be used with --if-required, --poweroff or a COMMAND")
+			}
+			return a.rebootAll(cmd.Context(), fleet)
+		},
+	}
+	f := cmd.Flags()
+	f.BoolVar(&o.IfRequired, "if-required", false, "reboot only if the system needs it and the profile allows it now")
+	f.BoolVar(&o.Poweroff, "poweroff", false, "power the board off instead")
+	f.DurationVar(&o.Timeout, "timeout", 0, "how long to wait for the rollout lock, or with --all for all boards "+
+		"(default: no limit)")
+	fleet.add(cmd)
+	f.BoolVarP(&fleet.start.yes, "yes", "y", false, "with --all: do not ask for confirmation")
+	return cmd
+}
+
+// reboot takes this board down in its turn. It returns when the shutdown has begun, or with IfRequired when no reboot
+// is due.
+func (a *Group) reboot(ctx context.Context, o reboot.Options) error {
+	if err := a.checkReboot(o); err != nil {
+		return err
+	}
+	r := reboot.Reboot{Options: o, Host: a.Power, Agent: a.Client(), InUnit: a.UnderJournal(),
+		Profile: func() (*profiles.Profile, error) { return profilefile.InEffect(a.App) }, Now: a.Now, Say: a.ProgressLines(),
+		Attach: func(c *exec.Cmd) { c.Env, c.Stdin, c.Stdout, c.Stderr = a.Environ, a.Stdin, a.Stdout, a.Stderr }}
+	err := r.Admit(ctx)
+	if err == nil {
+		ctx, stop := cli.UntilSignal(ctx)
+		defer stop()
+		err = r.Run(ctx)
+	}
+	if notDue, ok := errors.AsType[reboot.NotDueError](err); ok {
+		return a.sayNotDue(notDue)
+	}
+	return err
+}
+
+// checkReboot refuses what would otherwise fail under the lock.
+func (a *Group) checkReboot(o reboot.Options) error {
+	if o.Timeout < 0 {
+		return cli.BadTimeout(o.Timeout)
+	}
+	if !a.Service.IsRoot() {
+		return exit.Fail("only root may reboot the board",
+			"to reboot this board, run the command with sudo. Or, "+cli.AllHint("reboot"))
+	}
+	if len(o.Command) > 0 {
+		if _, err := exec.LookPath(o.Command[0]); err != nil {
+			return exit.Usage("give a program and its arguments. For a shell command, use: -- sh -c 'LINE'",
+				"cannot run %q: %w", o.Command[0], errors.Unwrap(err))
+		}
+	}
+	if !a.Power.Booted() {
+		return exit.New(exit.Failed, systemd.ErrNoSystemd,
+			"stop the agent first, which hands over etcd leadership, and then reboot with the system's own command")
+	}
+	return nil
+}
+
+// sayNotDue keeps the timer's ordinary runs out of the journal.
+func (a *Group) sayNotDue(e reboot.NotDueError) error {
+	switch {
+	case e.Warn:
+		fmt.Fprintln(a.Stderr, "agent: warning: "+e.Why)
+	case !a.UnderJournal():
+		return a.Println(e.Why)
+	}
+	return nil
+}

@@ -1,0 +1,55 @@
+package change
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/rollouts/follower"
+	"muster/cmd/agent/internal/rollouts/reboot"
+	"muster/cmd/agent/internal/rollouts/upgrade"
+	"muster/systemd"
+)
+
+// rolloutFollowVerb is the process of muster-upgrade.service.
+func (a *Group) rolloutFollowVerb() *cobra.Command {
+	return &cobra.Command{
+		Use:    "follow",
+		Short:  "Verify and run the signed upgrade or reboot that the agent has received",
+		Hidden: true,
+		Args:   cli.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if !a.Service.IsRoot() {
+				return exit.Fail("this command must run as root", "muster-upgrade.service runs this command "+
+					"automatically, so you do not need to run it")
+			}
+			ctx, stop := cli.UntilSignal(cmd.Context())
+			defer stop()
+			err := follower.Follower{ConfigDir: a.Global.ConfigDir, StateDir: a.Global.StateDir,
+				RunDir: a.Global.RunDir, Version: a.Version, Boot: systemd.BootID(),
+				Upgrade: func(ctx context.Context, id, newDeb, oldDeb string) error {
+					return withHint(a.upgrade(ctx, upgrade.Options{NewDeb: newDeb, OldDeb: oldDeb, ID: id}, true))
+				},
+				Reboot: func(ctx context.Context, id string, before func() error) error {
+					return withHint(a.reboot(ctx, reboot.Options{ID: id, Before: before}))
+				},
+			}.Run(ctx)
+			if err != nil {
+				return &exit.Failure{Code: exit.Failed, Err: err}
+			}
+			return nil
+		},
+	}
+}
+
+// withHint puts a failure's hint into its text, which the agent shows as a warning.
+func withHint(err error) error {
+	if f, ok := errors.AsType[*exit.Failure](err); ok && f.Hint.String() != "" {
+		return fmt.Errorf("%w; %s", err, f.Hint)
+	}
+	return err
+}

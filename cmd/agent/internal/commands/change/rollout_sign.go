@@ -1,0 +1,222 @@
+package change
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"aead.dev/minisign"
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/output"
+	"muster/cmd/agent/internal/rollouts/kept"
+	"muster/internal/debfile"
+	"muster/internal/regular"
+	"muster/internal/rollout"
+	"muster/internal/signed"
+)
+
+type signOptions struct {
+	keyOptions
+	cluster    string
+	serial     int64
+	reboot     bool
+	news, olds []string
+}
+
+// fileList is a flag that also takes the arguments that follow it, as a shell's glob leaves them.
+type fileList struct {
+	files  *[]string
+	flags  *pflag.FlagSet
+	owners *[]fileOwner // shared by the lists of one command
+}
+
+// fileOwner says that the arguments from an index on belong to a list.
+type fileOwner struct {
+	from  int
+	files *[]string
+}
+
+func (l fileList) String() string { return "" }
+func (l fileList) Type() string   { return "files" }
+
+// Files lets package program check each file for "-".
+func (l fileList) Files() []string { return *l.files }
+
+func (l fileList) Set(file string) error {
+	*l.files = append(*l.files, file)
+	*l.owners = append(*l.owners, fileOwner{l.flags.NArg(), l.files})
+	return nil
+}
+
+func (a *Group) rolloutSignVerb() *cobra.Command {
+	var o signOptions
+	var owners []fileOwner
+	cmd := &cobra.Command{
+		Use:   "sign",
+		Short: "Sign an upgrade or a reboot now, to start it later",
+		Long: `Writes a rollout file to standard output. It holds an upgrade with its packages,
+or a reboot, signed with your key from "agent owner new". Use this if the key is
+on a computer that cannot reach the fleet, and then pass the file to
+"agent rollout start". Otherwise "agent upgrade NEW.deb --all" and
+"agent reboot --all" do both steps at once.
+
+--new takes the new version's package for each architecture in the fleet. --from
+takes the packages that the boards run now, which a rollback needs.`,
+		Example: `  (set -C; agent rollout sign --cluster lab \
+    --new NEW/*.deb --from OLD/*.deb > 1.4.rollout)
+  (set -C; agent rollout sign --cluster lab --reboot > reboot.rollout)`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			for _, owner := range slices.Backward(owners) {
+				*owner.files, args = append(*owner.files, args[owner.from:]...), args[:owner.from]
+			}
+			if len(args) > 0 {
+				return exit.Usage(cli.HelpHint("rollout sign"), "unexpected argument %q: packages must follow --new or --from", args[0])
+			}
+			if !cmd.Flags().Changed("serial") {
+				o.serial = a.Now().Unix()
+			}
+			return a.signOrder(cmd.Context(), o)
+		},
+	}
+	f := cmd.Flags()
+	f.StringVar(&o.cluster, "cluster", "", "the cluster's `NAME`, as in the profile")
+	f.Var(fileList{&o.news, f, &owners}, "new", "the `PACKAGES` to install")
+	f.Var(fileList{&o.olds, f, &owners}, "from", "the `PACKAGES` of the running versions")
+	f.BoolVar(&o.reboot, "reboot", false, "sign a reboot instead of an upgrade")
+	f.Int64Var(&o.serial, "serial", 0, "a serial `NUMBER` higher than that of the last rollout (default: the Unix time)")
+	o.add(cmd)
+	return cmd
+}
+
+func (a *Group) signOrder(ctx context.Context, o signOptions) error {
+	switch {
+	case o.cluster == "":
+		return exit.Usage(`use the value of "cluster:" in the boards' profile`, "--cluster NAME is missing")
+	case o.reboot && len(o.news)+len(o.olds) > 0:
+		return exit.Usage("sign the upgrade and the reboot separately", "--reboot cannot be used with --new or --from")
+	case !o.reboot && len(o.news) == 0:
+		return exit.Usage(cli.HelpHint("rollout sign"), "--new or --reboot is missing")
+	case !o.reboot && len(o.olds) == 0:
+		return exit.Usage("add --from with the packages that the boards run now, which a rollback needs", "--from is missing")
+	case output.IsTerminal(a.Stdout):
+		return exit.Usage(`end the command with "> FILE"`, "a rollout file is binary, so it cannot be written to a terminal")
+	}
+	order, files, err := describeOrder(o)
+	if err != nil {
+		return err
+	}
+	key, err := a.ownerKey(ctx, o.keyOptions)
+	if err != nil {
+		return err
+	}
+	if _, err := a.writeSigned(a.Stdout, order, files, key); err != nil {
+		return err
+	}
+	fmt.Fprintf(a.Stderr, "Signed for cluster %s with serial number %d: %s\n", order.Cluster, order.Serial,
+		orderText(order))
+	return nil
+}
+
+// writeSigned signs an order, writes its rollout file, and keeps its packages for the next upgrade.
+func (a *Group) writeSigned(w io.Writer, order signed.Order, files map[signed.Package]string,
+	key minisign.PrivateKey) (signed.Envelope, error) {
+	envelope, err := signed.Sign(order, key)
+	if err != nil {
+		return envelope, err
+	}
+	open := func(p signed.Package) (io.ReadCloser, error) { return regular.Open(files[p]) }
+	if err := signed.WriteBundle(w, envelope, a.Now(), open); err != nil {
+		return envelope, fmt.Errorf("cannot write the rollout file: %w", err)
+	}
+	if store := a.keptPackages(order.Cluster); store != "" {
+		for p, file := range files {
+			err = cmp.Or(err, store.Add(p, file))
+		}
+	}
+	if err != nil {
+		fmt.Fprintf(a.Stderr, "agent: warning: could not keep a copy of the packages. This rollout is not affected, "+
+			"but the next upgrade needs --from with the package that the boards run then: %s\n",
+			output.OneLine(err.Error()))
+	}
+	return envelope, nil
+}
+
+// keptPackages returns "" for a user without a home.
+func (a *Group) keptPackages(cluster string) kept.Packages {
+	return kept.Packages(a.UserFile("XDG_DATA_HOME", ".local/share", filepath.Join("packages", cluster)))
+}
+
+func describePackage(file string) (signed.Package, error) {
+	p, err := signed.Describe(file)
+	if hint := debfile.Hint(err); hint.Cause() != "" {
+		return p, exit.New(exit.Refused, err, hint.String())
+	} else if err != nil {
+		return p, exit.Usage("give the path of one of Muster's .deb packages", "%w", err)
+	}
+	return p, nil
+}
+
+func errTwoVersions(one, other string) error {
+	return exit.Usage("give the packages of only one new version", "the new packages have different versions, %s and %s",
+		one, other)
+}
+
+func errSameVersion(version string) error {
+	return exit.Usage("give a package of a different version to install. --from takes the packages that the boards run now",
+		"the new package and --from are both version %s", version)
+}
+
+// describeOrder returns the order, and the file of each package.
+func describeOrder(o signOptions) (order signed.Order, files map[signed.Package]string, err error) {
+	order, files = signed.Order{Kind: rollout.Package, Cluster: o.cluster, Serial: o.serial}, map[signed.Package]string{}
+	if o.reboot {
+		order.Kind = rollout.Reboot
+	}
+	for i, file := range slices.Concat(o.news, o.olds) {
+		p, err := describePackage(file)
+		if err != nil {
+			return order, nil, err
+		}
+		if i == 0 {
+			order.Version = p.Version
+		}
+		if i < len(o.news) && p.Version != order.Version {
+			return order, nil, errTwoVersions(order.Version, p.Version)
+		}
+		if files[p] == "" {
+			order.Packages, files[p] = append(order.Packages, p), file
+		}
+	}
+	isOld := func(p signed.Package) bool { return p.Version != order.Version }
+	if !o.reboot && !slices.ContainsFunc(order.Packages, isOld) {
+		return order, nil, errSameVersion(order.Version)
+	}
+	if err := order.Check(); err != nil {
+		return order, nil, exit.Usage(cli.HelpHint("rollout sign"), "%w", err)
+	}
+	return order, files, nil
+}
+
+// orderText describes an order in a few words.
+func orderText(o signed.Order) string {
+	if o.Kind == rollout.Reboot {
+		return "a reboot of all boards"
+	}
+	var arches, olds []string
+	for _, p := range o.Packages {
+		if p.Version == o.Version {
+			arches = append(arches, p.Arch)
+		} else if !slices.Contains(olds, p.Version) {
+			olds = append(olds, p.Version)
+		}
+	}
+	return fmt.Sprintf("an upgrade to %s (%s) from %s", o.Version, strings.Join(arches, ", "), strings.Join(olds, ", "))
+}

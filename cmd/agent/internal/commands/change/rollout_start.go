@@ -1,0 +1,181 @@
+package change
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"muster/agent/control"
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/output"
+	"muster/cmd/agent/internal/rollouts/orders"
+	"muster/internal/debfile"
+	"muster/internal/problem"
+	"muster/internal/regular"
+	"muster/internal/rollout"
+	"muster/internal/signed"
+)
+
+func (a *Group) rolloutStartVerb() *cobra.Command {
+	var o applyOptions
+	cmd := &cobra.Command{
+		Use:   "start FILE",
+		Short: "Start an upgrade or a reboot that was signed earlier",
+		Long: `Checks the file from "agent rollout sign" against all online boards, asks for
+confirmation, and starts the rollout. The boards fetch the packages from each
+other, and upgrade or reboot one at a time. In a large fleet, most standbys
+upgrade or reboot in batches. Offline boards catch up when they return.
+
+The command returns when all online boards are done. The exit code is 1 if the
+rollout fails or halts, or a board cannot take part. It is 5 if the file was
+refused and nothing has changed. If you run the command on a board, it ends when
+that board reboots, but the rollout continues.`,
+		Example: "  agent rollout start 1.4.rollout",
+		Args:    oneFile,
+		RunE:    func(cmd *cobra.Command, args []string) error { return a.startOrder(cmd.Context(), args[0], o) },
+	}
+	o.add(cmd)
+	return cmd
+}
+
+func (a *Group) startOrder(ctx context.Context, file string, o applyOptions) error {
+	f, err := a.openOrder(ctx, file)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	if err := a.checkApply(o); err != nil {
+		return err
+	}
+	copyAgain := problem.OrderDamaged.Remedy()
+	bundle, err := signed.ReadBundle(f)
+	if err != nil {
+		return exit.New(exit.Refused, err, copyAgain)
+	}
+	orders.AwaitPrevious(ctx, a.Client().Rollout)
+	key, err := a.Client().CheckOrder(ctx, bundle.Envelope)
+	if err != nil {
+		return refusedRollout(err)
+	}
+	order, err := bundle.Unverified() // the agent has just verified it
+	if err == nil {
+		err = bundle.Packages(order, orders.CheckPackage)
+	}
+	if err != nil {
+		return exit.New(exit.Refused, err, copyAgain)
+	}
+	reports, err := a.Client().Reports(ctx)
+	if err != nil {
+		return err
+	}
+	boards, err := orders.Admit(order, key, reports)
+	if err != nil {
+		return err
+	}
+	text := startText(order, boards, reports, a.Laptop.Fleet == nil)
+	if o.check {
+		return a.Println(output.Printable(text + "\n" + onlyChecked))
+	}
+	if err := a.Confirm(ctx, o.yes, text); err != nil {
+		return err
+	}
+	if _, err := f.Seek(0, io.SeekStart); err != nil {
+		return err
+	}
+	if err := a.Client().StartOrder(ctx, f); err != nil {
+		return refusedRollout(err)
+	}
+	if o.noWait {
+		return a.Println("The rollout has started. Run " + a.Reader().Quoted("agent rollout") + " to see its progress.")
+	}
+	return a.awaitOrder(ctx, o, order, bundle.ID(), reports)
+}
+
+// openOrder opens a rollout file so that it can be read twice: to check it, and to send it.
+func (a *Group) openOrder(ctx context.Context, file string) (*os.File, error) {
+	if file == cli.StandardStream {
+		f, err := a.CopyInput(ctx, exit.Refused)
+		if err == nil {
+			_ = os.Remove(f.Name()) // at once, because the order may reboot this board
+		}
+		return f, err
+	}
+	f, err := regular.Open(file)
+	if err != nil {
+		return nil, exit.Usage(`name the file that "agent rollout sign" wrote`, "%w", err)
+	}
+	return f, nil
+}
+
+// startText says what the order will do. boards are in the order of their reports.
+func startText(order signed.Order, boards []signed.Candidate, reports control.Reports, onBoard bool) string {
+	var changing []control.Report
+	var idle, from []string
+	action := "upgrade"
+	for i, b := range boards {
+		if order.DutyOf(b.Board) == (signed.Duty{}) {
+			idle = append(idle, b.Name)
+			continue
+		}
+		changing, from = append(changing, reports.Boards[i]), append(from, b.Version)
+		if direction, _ := debfile.Compare(order.Version, b.Version); direction < 0 {
+			action = "downgrade"
+		}
+	}
+	slices.Sort(from)
+	count, estimate := output.Count(len(changing), "board"), rolloutEstimate(order.Kind, changing)
+	var lines []string
+	switch {
+	case len(changing) == 0:
+		lines = append(lines, "This will start "+orderText(order)+", which no online board needs.")
+	case order.Kind == rollout.Reboot:
+		lines = append(lines, fmt.Sprintf("This will reboot %s, one at a time (%s).", count, estimate))
+		if onBoard {
+			lines = append(lines, "This board's reboot ends the command, but the rollout continues.")
+		}
+	default:
+		lines = append(lines, fmt.Sprintf("This will %s %s from %s to %s, one at a time (%s).", action, count,
+			strings.Join(slices.Compact(from), " and "), order.Version, estimate),
+			"If a board fails its health check, it is rolled back and the "+action+" stops.")
+	}
+	if len(idle) > 0 {
+		lines = append(lines, "These boards already run this version or a newer one: "+strings.Join(idle, ", ")+".")
+	}
+	if len(reports.Gone) > 0 {
+		lines = append(lines, catchUpNote(reports.Gone))
+	}
+	voters := slices.DeleteFunc(slices.Clone(reports.Boards), func(r control.Report) bool { return r.Role != "voter" })
+	if len(voters)+len(reports.GoneVoters) == 1 {
+		lines = append(lines, "There is only one voter, so the cluster stops while its etcd restarts.")
+	}
+	return strings.Join(lines, "\n") + batchNote(len(reports.Boards)-len(voters))
+}
+
+func catchUpNote(offline []string) string {
+	return "Offline boards will catch up when they return: " + strings.Join(offline, ", ") + "."
+}
+
+// awaitOrder follows the rollout until the living boards have followed the order, or no more of them will.
+func (a *Group) awaitOrder(ctx context.Context, o applyOptions, order signed.Order, id string,
+	before control.Reports) error {
+	var last orders.Outcome
+	p, err := a.awaitRollout(ctx, o.timeout, "stops it", last.Watch(a.Client(), order, id, before))
+	if err := cmp.Or(err, last.Err(p)); err != nil {
+		return err
+	}
+	text := "The rollout of version " + order.Version + " has finished on all online boards."
+	if order.Kind == rollout.Reboot {
+		text = "All online boards have rebooted."
+	}
+	if len(last.Gone) > 0 {
+		text += " " + catchUpNote(last.Gone)
+	}
+	return a.Println(output.Printable(text))
+}

@@ -1,0 +1,57 @@
+package change
+
+import (
+	"context"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"muster/bootstrap/etcd"
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/host"
+	"muster/cmd/agent/internal/logging"
+	"muster/cmd/agent/internal/rollouts/upgrade"
+)
+
+// upgradeUnit holds the hidden flags with which root's units and the package's postinst call `agent upgrade`.
+type upgradeUnit struct {
+	guard, addProbation bool
+	probation           string
+}
+
+func (u *upgradeUnit) addFlags(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.BoolVar(&u.guard, "guard", false, "supervise the upgrade in progress, and roll it back if it fails")
+	f.StringVar(&u.probation, "probation", "", "monitor the version installed by this `ATTEMPT` during its rollback window")
+	f.BoolVar(&u.addProbation, "add-probation", false, "set up monitoring for the rollback window, unless the "+
+		"upgrade has already done so")
+	for _, name := range []string{"guard", "probation", "add-probation"} {
+		f.Lookup(name).Hidden = true
+	}
+}
+
+func (a *Group) runUpgradeUnit(ctx context.Context, u upgradeUnit) error {
+	if !a.Service.IsRoot() {
+		return errUpgradeNeedsRoot()
+	}
+	ctx, stop := cli.UntilSignal(ctx)
+	defer stop()
+	run := upgrade.DefaultDir.AddProbation
+	if u.guard {
+		run = (&upgrade.Runner{Dir: upgrade.DefaultDir, StateDir: a.Global.StateDir, Agent: a.Client(), Log: a.Stdout,
+			DataEtcd: a.dataEtcd}).Run
+	} else if u.probation != "" {
+		run = (&upgrade.Watcher{Dir: upgrade.DefaultDir, Attempt: u.probation, Agent: a.Client(),
+			StateDir: a.Global.StateDir, RunDir: a.Global.RunDir, Log: a.Stdout}).Run
+	}
+	if err := run(ctx); ctx.Err() == nil {
+		return err
+	}
+	return nil
+}
+
+func (a *Group) dataEtcd(ctx context.Context) (int, error) {
+	reader := etcd.Apart{Argv: []string{host.Self, "etcd"}, Log: logging.New(a.App)}
+	data, err := reader.Inspect(ctx, filepath.Join(a.Global.StateDir, "etcd"))
+	return etcd.Minor(data.Version), err
+}

@@ -1,0 +1,24 @@
+package clients
+
+import (
+	"github.com/spf13/cobra"
+
+	"muster/cmd/agent/internal/cli"
+)
+
+// Group holds what these commands need.
+type Group struct {
+	*cli.App
+	Etcdctl func(presets, args []string)
+}
+
+// Commands returns the commands in the order in which the help lists them.
+func (a *Group) Commands() []*cobra.Command {
+	return []*cobra.Command{
+		a.envVerb(),
+		a.proxyVerb(),
+		a.waitVerb(),
+		a.etcdctlVerb(),
+		a.deleteVerb(),
+	}
+}

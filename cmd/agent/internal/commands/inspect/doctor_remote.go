@@ -1,0 +1,53 @@
+package inspect
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/netip"
+	"strings"
+	"sync"
+	"time"
+
+	"muster/bootstrap/etcd"
+)
+
+// knockTimeout leaves room for TCP to repeat a lost SYN.
+const knockTimeout = 2500 * time.Millisecond
+
+// closedToLaptop probes the members' client ports for doctor.ExamineFrom. No board can test that path.
+func (a *Group) closedToLaptop(ctx context.Context) map[netip.AddrPort]netip.Addr {
+	access, _ := a.RemoteAccess(ctx) // the boards say why no member runs, and a probe can do without a certificate
+	ctx, cancel := context.WithTimeout(ctx, knockTimeout)
+	defer cancel()
+	var mu sync.Mutex
+	var probes sync.WaitGroup
+	closed := map[netip.AddrPort]netip.Addr{}
+	for _, url := range access.Endpoints {
+		_, host, _ := strings.Cut(url, "://")
+		at, err := netip.ParseAddrPort(host)
+		if err != nil {
+			continue
+		}
+		probes.Go(func() {
+			err := etcd.Knock(ctx, url, etcd.TLSFiles{CA: access.CA, Cert: access.Cert, Key: access.Key})
+			if err != nil && !errors.Is(err, etcd.ErrStalled) {
+				mu.Lock()
+				defer mu.Unlock()
+				closed[at] = sourceFor(at)
+			}
+		})
+	}
+	probes.Wait()
+	return closed
+}
+
+// sourceFor asks the routing table for this machine's address, and sends nothing.
+func sourceFor(to netip.AddrPort) netip.Addr {
+	conn, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(to))
+	if err != nil {
+		return netip.Addr{}
+	}
+	defer conn.Close()
+	return conn.LocalAddr().(*net.UDPAddr).AddrPort().Addr().Unmap()
+}

@@ -1,0 +1,27 @@
+package inspect
+
+import (
+	"github.com/spf13/cobra"
+
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/host"
+)
+
+// Group holds what these commands need.
+type Group struct {
+	*cli.App
+	Service *host.Service
+}
+
+// Commands returns the commands in the order in which the help lists them.
+func (a *Group) Commands() []*cobra.Command {
+	return []*cobra.Command{
+		a.statusVerb(),
+		a.doctorVerb(),
+		a.membersVerb(),
+		a.explainVerb(),
+		a.eventsVerb(),
+		a.pageVerb(),
+		a.reportVerb(),
+	}
+}

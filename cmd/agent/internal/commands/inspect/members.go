@@ -1,0 +1,52 @@
+package inspect
+
+import (
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/output"
+	"muster/internal/problem"
+)
+
+func (a *Group) membersVerb() *cobra.Command {
+	var format string
+	cmd := &cobra.Command{
+		Use:   "members",
+		Short: "List the etcd members and the boards that run them",
+		Args:  cli.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			s, err := a.Client().Status(cmd.Context())
+			if err != nil {
+				return err
+			}
+			if format == "json" {
+				if err := output.WriteJSON(a.Stdout, s.Members); err != nil {
+					return err
+				}
+			}
+			if s.Members == nil && s.Outage != nil {
+				return exit.Fail(output.OutageClause(output.Escaped(s)), s.Outage.Advice())
+			}
+			if s.Members == nil {
+				return exit.New(exit.Failed,
+					fmt.Errorf("cannot list the members without a response from a quorum: %s", s.Board.Why),
+					problem.Hint(`run "agent status" for details`))
+			}
+			if format == "json" {
+				return nil
+			}
+			var b strings.Builder
+			b.WriteString(outageText(output.ForReader(a.Reader(), s), a.Reader(), output.Palette(a.Colour(a.Stdout))))
+			writeMembers(&b, output.Escaped(s))
+			_, err = io.WriteString(a.Stdout, b.String())
+			return err
+		},
+	}
+	cli.AddOutputFlag(cmd, &format)
+	return cmd
+}

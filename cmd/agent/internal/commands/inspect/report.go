@@ -1,0 +1,206 @@
+package inspect
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/spf13/cobra"
+
+	"muster/agent/control"
+	"muster/agent/doctor"
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/output"
+	"muster/cmd/agent/internal/sudo"
+	"muster/internal/durable"
+	"muster/internal/wording"
+)
+
+// boardsAtOnce bounds the dossiers that the agent and this command hold in memory.
+const boardsAtOnce = 8
+
+func (a *Group) reportVerb() *cobra.Command {
+	return &cobra.Command{
+		Use:   "report [FILE]",
+		Short: "Collect a bug report from all boards, without secrets or data",
+		Long: `Writes a .tar.gz file with the fleet's status and the findings of doctor. Every
+online board adds its own status, events, versions, effective settings, and the
+recent logs of its agent and etcd. The included README.txt lists the boards that
+are offline, did not respond, or run a version that does not keep a log.
+
+The report does not contain secrets, tokens, private keys or passwords, or any
+keys, values or user names from etcd. It does contain the names and addresses of
+the boards, and file paths on them.
+
+FILE defaults to muster-report-TIME.tar.gz. Use - for standard output. An
+existing file is never overwritten.`,
+		Example: `  agent report           from a laptop
+  sudo agent report      on a board`,
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) > 1 || slices.Contains(args, "") {
+				return errors.New("takes at most one FILE, whose name must not be empty")
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx, stop := cli.UntilSignal(cmd.Context())
+			defer stop()
+			path := "muster-report-" + a.Now().UTC().Format("20060102-150405") + ".tar.gz"
+			if len(args) == 1 {
+				path = args[0]
+			}
+			if path == cli.StandardStream {
+				return a.reportToStdout(ctx)
+			}
+			return a.reportToFile(ctx, path)
+		},
+	}
+}
+
+func (a *Group) reportToStdout(ctx context.Context) error {
+	summary, err := a.writeReport(ctx, cli.ContextWriter(ctx, a.Stdout))
+	if err == nil {
+		fmt.Fprintln(a.Stderr, summary)
+	}
+	return err
+}
+
+func (a *Group) reportToFile(ctx context.Context, path string) error {
+	give := sudo.ForCaller(a.App, path)
+	summary, opened := "", false
+	err := durable.Create(path, 0o600, func(f *os.File) (err error) {
+		opened = true
+		summary, err = a.writeReport(ctx, f)
+		return err
+	})
+	switch {
+	case err == nil:
+	case opened:
+		return err
+	case errors.Is(err, fs.ErrExist):
+		return exit.New(exit.Failed, fmt.Errorf("%s already exists", path), "choose another file name")
+	default:
+		return exit.New(exit.Failed, err, "choose a FILE in a directory that you can write to")
+	}
+	give()
+	return a.Println(output.Printable("Wrote "+path+": ") + summary)
+}
+
+// writeReport writes the archive, and returns which boards it covers.
+func (a *Group) writeReport(ctx context.Context, to io.Writer) (summary string, err error) {
+	status, err := a.Client().StatusToOrder(ctx)
+	if errors.Is(err, control.ErrNoAgent) && !errors.Is(err, fs.ErrPermission) && a.Laptop.Fleet == nil {
+		return "", exit.New(exit.NoAgent, err,
+			`run the command on another board. To see why this agent stopped, run "journalctl -u muster" on this `+
+				"board (a reboot may have cleared the journal)")
+	} else if err != nil {
+		return "", err
+	}
+	status = status.WithoutHardwareIDs()
+	archive := newReportArchive(to, a.Now())
+	archive.json("status.json", status)
+	archive.text("status.txt", statusText(status, wording.Reader{}, a.Now(), output.Palette(false)))
+	archive.json("version.json", a.ReadVersions())
+	var gaps []string
+	// An agent that cannot ask the others is itself worth a report.
+	reports, err := a.reportsAfterRestart(ctx)
+	if err != nil {
+		gaps = append(gaps, "the findings of doctor are missing: "+err.Error())
+	} else {
+		hideApplications(reports.Certificates)
+		d := diagnosisOf(doctor.Observations{Reports: reports})
+		archive.json("doctor.json", d)
+		archive.text("doctor.txt", diagnosisText(d, true, wording.Reader{}, output.Palette(false)))
+	}
+	whole, expected := 0, len(status.Boards)
+	for boards := range slices.Chunk(status.Boards, boardsAtOnce) {
+		parts := make([]boardPart, len(boards))
+		var fetching sync.WaitGroup
+		for i, b := range boards {
+			fetching.Go(func() { parts[i] = a.fetchPart(ctx, b, reports) })
+		}
+		fetching.Wait()
+		for i, part := range parts {
+			archive.board(boards[i], part.Dossier)
+			switch {
+			case boards[i].Left:
+				expected--
+				gaps = append(gaps, boards[i].Name+": has left the fleet, and is not counted")
+			case part.gap == "":
+				whole++
+			default:
+				gaps = append(gaps, boards[i].Name+": "+part.gap)
+			}
+		}
+	}
+	if ctx.Err() != nil {
+		return "", errors.New("interrupted")
+	}
+	summary = fmt.Sprintf("complete for %d of %s", whole, output.Count(expected, "board"))
+	summary = output.Printable(strings.Join(append([]string{summary}, gaps...), "\n  "))
+	archive.text("README.txt", fmt.Sprintf(reportReadme, output.Printable(status.Board.Name), summary))
+	return summary, archive.close()
+}
+
+// hideApplications replaces the names of applications, which are users of etcd, by numbers.
+func hideApplications(certificates []control.Certificate) {
+	aliases := map[string]string{}
+	for i, c := range certificates {
+		if aliases[c.Name] == "" {
+			aliases[c.Name] = fmt.Sprintf("application-%d", len(aliases)+1)
+		}
+		certificates[i].Name = aliases[c.Name]
+	}
+}
+
+// boardPart is what a board has contributed, and why that is not all.
+type boardPart struct {
+	control.Dossier
+	gap string
+}
+
+// fetchPart fetches a board's dossier. Failing that, it keeps what the board has told doctor.
+func (a *Group) fetchPart(ctx context.Context, b control.BoardSeen, reports control.Reports) (part boardPart) {
+	older := "runs an older version of Muster (" + control.Known(b.Version) + "), which "
+	i := slices.IndexFunc(reports.Boards, func(r control.Report) bool { return r.Board == b.ID })
+	switch {
+	case !b.Alive:
+		return boardPart{gap: "is offline"}
+	case slices.Contains(reports.Older, b.Name):
+		return boardPart{gap: older + "cannot contribute to a report"}
+	case i >= 0 && !reports.Boards[i].HasDossier:
+		part.gap = older + "does not keep a log"
+	default:
+		d, err := a.Client().Dossier(ctx, b.ID)
+		if err == nil {
+			return boardPart{Dossier: d}
+		}
+		part.gap = "did not respond: " + err.Error()
+	}
+	if i >= 0 {
+		r := reports.Boards[i]
+		part.Settings, part.Versions = r.Settings, map[string]string{"agent": r.Version}
+		part.Events, _ = json.Marshal(r.Events) // they came as JSON
+	}
+	return part
+}
+
+const reportReadme = `A Muster bug report, created by "agent report" on %s.
+It is %s
+
+status.*, doctor.*   the fleet as that board sees it
+version.json         the version of the program that created this report
+boards/NAME-ID/      the files from each board: status.json, events.json, versions.json,
+                     settings.txt, state.json (as "agent explain --dump"), and log.jsonl
+                     (agent and etcd, since the agent started)
+
+"(omitted)" replaces text that may contain a secret or user data.
+`

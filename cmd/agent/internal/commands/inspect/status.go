@@ -1,0 +1,123 @@
+package inspect
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"muster/agent/control"
+	"muster/agent/doctor"
+	"muster/bootstrap"
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/output"
+	"muster/cmd/agent/internal/poll"
+)
+
+func (a *Group) statusVerb() *cobra.Command {
+	var format string
+	layout := statusLayout{height: screenLines}
+	cmd := &cobra.Command{
+		Use:   "status",
+		Short: "Show the health of the fleet, its problems, and its boards",
+		Args:  cli.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if layout.live && format == "json" {
+				return exit.Usage("leave one of them out", "--watch and -o json cannot be used together")
+			}
+			s, err := a.Client().Status(cmd.Context())
+			switch {
+			case err != nil:
+				return err
+			case format == "json":
+				s.Health = doctor.OfStatus(s).Health // an older agent reports none
+				return output.WriteJSON(a.Stdout, s)
+			case layout.live:
+				ctx, stop := cli.UntilSignal(cmd.Context())
+				defer stop()
+				return a.watchStatus(ctx, s, layout)
+			}
+			if s.Board.State == string(bootstrap.NoProfile) { // the package starts an agent on a laptop too
+				s.Board.Steps = s.Board.Advice().Then(a.LaptopRemedy("status")).Steps()
+			}
+			return output.Print(a.Stdout, a.layOutStatus(s, nil, layout), output.LabelWidth)
+		},
+	}
+	cli.AddOutputFlag(cmd, &format)
+	cmd.Flags().BoolVarP(&layout.live, "watch", "w", false,
+		"refresh every second (in a pipe, print the status again when it changes)")
+	cmd.Flags().BoolVarP(&layout.verbose, "verbose", "v", false, "also show etcd's members, disks, capacity and hardware")
+	return cmd
+}
+
+// layOutStatus returns the status for standard output, or else the error of a refresh.
+func (a *Group) layOutStatus(s control.Status, err error, layout statusLayout) string {
+	p := output.Palette(a.Colour(a.Stdout))
+	if err != nil {
+		return a.Now().Format(time.TimeOnly) + "  " + p.Bad(output.OneLine(err.Error())) + "\n"
+	}
+	layout.reader, layout.now, layout.palette = a.Reader(), a.Now(), p
+	return layout.text(s)
+}
+
+// watchStatus shows the status until ctx ends: repainted on a terminal, else
+// again whenever it says something new.
+func (a *Group) watchStatus(ctx context.Context, s control.Status, layout statusLayout) error {
+	client, show := a.Client(), a.printWhenNew(layout)
+	if output.IsTerminal(a.Stdout) {
+		display := output.NewScreen(a.Stdout, "")
+		show = func(s control.Status, err error) {
+			text := func(height int) string {
+				layout.height = height
+				return a.layOutStatus(s, err, layout)
+			}
+			display.Paint(text(display.Room(text)), false)
+		}
+	}
+	var err error
+	fresh := true // the caller has just read s
+	for range poll.Every(ctx, time.Second) {
+		if !fresh {
+			s, err = client.Status(ctx)
+		}
+		if fresh = false; ctx.Err() == nil {
+			show(s, err)
+		}
+	}
+	return nil
+}
+
+// printWhenNew prints a status unless it says the same as the one before.
+func (a *Group) printWhenNew(layout statusLayout) func(control.Status, error) {
+	var last control.Status
+	lastErr, first := "", true
+	return func(s control.Status, err error) {
+		text := ""
+		if err != nil {
+			text = err.Error()
+		}
+		if !first && text == lastErr && (err != nil || reflect.DeepEqual(settled(s), last)) {
+			return
+		}
+		if !first {
+			fmt.Fprintln(a.Stdout)
+		}
+		io.WriteString(a.Stdout, a.layOutStatus(s, err, layout))
+		first, last, lastErr = false, settled(s), text
+	}
+}
+
+// settled is a status without the figures that move while nothing happens.
+func settled(s control.Status) control.Status {
+	s.Cluster.Revision, s.BackupAge, s.Capacity = nil, nil, nil
+	s.Members = slices.Clone(s.Members)
+	for i := range s.Members {
+		s.Members[i].DBSize, s.Members[i].DBInUse = nil, nil
+	}
+	return s
+}

@@ -1,0 +1,60 @@
+package membership
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"muster/agent/control"
+	"muster/bootstrap"
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/output"
+)
+
+func (a *Group) claimVerb() *cobra.Command {
+	return a.OperationCommand(a.claim, &cobra.Command{
+		Use:   "claim",
+		Short: "Use this board's data after moving its SD card to new hardware",
+		Long: `Run this command after you move an SD card to another board, or change a board's
+hardware. The board keeps its ID, its etcd member and its data, and starts etcd.
+
+If the etcd data was created on other hardware, the agent does not start etcd
+until you run "agent claim". The SD card could be a copy, and one member must
+never run on two boards. To give up the data instead, run "agent yield".
+
+The command is refused (exit code 5) if another online board has the same ID or
+the same member, or if the data already belongs to this board. It cannot check
+offline boards, so make sure that the board the SD card came from stays off or
+gets a different card.`,
+		Example: `  agent explain               show why the board is blocked
+  agent claim                 ask for confirmation first
+  agent claim --yes           do not ask, for scripts`,
+	})
+}
+
+func (a *Group) claim(ctx context.Context, o cli.OperationOptions) error {
+	client := a.Client()
+	before, err := client.StatusToOrder(ctx)
+	if err != nil {
+		return err
+	}
+	text := fmt.Sprintf("%s is in the state %q: %s\nThis will mark the data on its disk as belonging to this board, "+
+		"and start etcd from that data.",
+		output.ThisBoard(before), before.Board.StateWords(), output.Sentence(before.Board.Why))
+	if worksNormally(before) {
+		text = output.ThisBoard(before) + " is working normally, so it does not need this command.\nThis will ask the agent to " +
+			"mark the data on the disk as this board's, which it refuses if the data already is."
+	} else if !slices.ContainsFunc(before.Boards, func(b control.BoardSeen) bool {
+		return b.Alive && b.ID != before.Board.ID
+	}) {
+		text += "\nNo other board is reachable, so Muster cannot check whether one of them uses a copy of this data. " +
+			"Make sure that none does: if this SD card is a copy, the board with the original must stay off."
+	}
+	return a.ConfirmAndPerform(ctx, o, before, text, cli.Operation{Send: client.Claim, Done: claimed,
+		Success: "The data now belongs to this board", Incomplete: "this board has not claimed the data on its disk"})
+}
+
+// claimed tells whether the board takes the data on its disk for its own.
+func claimed(s control.Status) bool { return s.Board.State != string(bootstrap.Clone) }

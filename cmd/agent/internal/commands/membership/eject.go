@@ -1,0 +1,206 @@
+package membership
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"muster/agent/adopting"
+	"muster/agent/control"
+	"muster/agent/placing"
+	"muster/agent/statedir"
+	"muster/agent/wholefile"
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/handover"
+	"muster/cmd/agent/internal/host"
+	"muster/cmd/agent/internal/profilefile"
+	"muster/internal/durable"
+	"muster/internal/problem"
+	"muster/internal/quote"
+	"muster/profiles"
+)
+
+func (a *Group) ejectVerb() *cobra.Command {
+	var out string
+	var yes bool
+	cmd := &cobra.Command{
+		Use:   "eject",
+		Short: "Hand this board's member over to a plain etcd without the agent",
+		Long: `Permanently stops the agent on this board, and prepares its member to run under
+plain etcd 3.7 or later. The output directory gets the data, the certificates,
+etcd.env and a systemd unit. The member keeps its ID, data and settings, and the
+cluster keeps working. A standby has no member to eject (exit code 5).
+
+The member keeps rejecting certificates that are already revoked, but does not
+learn of later revocations. Muster no longer repairs it, so you must update its
+address or replace it yourself. Boards that still run an agent replace the
+member with a standby once it has been down for "heal.replace_after". So start
+etcd soon, and eject one board at a time.`,
+		Example: `  agent eject                              into /var/lib/etcd
+  agent eject --out /mnt/data/etcd --yes`,
+		Args: cli.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if err := a.CanConfirm(yes); err != nil {
+				return err
+			}
+			ctx, stop := cli.UntilSignal(cmd.Context())
+			defer stop()
+			dir, err := filepath.Abs(out)
+			if err != nil {
+				return err
+			}
+			return a.eject(ctx, dir, yes)
+		},
+	}
+	cmd.Flags().StringVar(&out, "out", "/var/lib/etcd", "the `DIR` for etcd's data, certificates and configuration")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
+	return cmd
+}
+
+func (a *Group) eject(ctx context.Context, dir string, yes bool) error {
+	if !a.Service.IsRoot() {
+		return exit.Fail("only root can eject an etcd member", "sudo agent eject")
+	}
+	if err := adopting.CheckDir(dir); err != nil {
+		return exit.Usage("choose another directory", "--out: %w", err)
+	}
+	if _, err := os.Lstat(filepath.Join(dir, adopting.DataName)); err == nil {
+		return a.occupied(ctx, dir)
+	}
+	p, err := profilefile.InEffect(a.App)
+	if err != nil {
+		return err
+	}
+	if err := handover.CheckEjectable(ctx, a.Client()); err != nil {
+		return err
+	}
+	for _, note := range adopting.EjectNotes(p) {
+		fmt.Fprintln(a.Stdout, "note:", note)
+	}
+	if err := a.Confirm(ctx, yes, "This will permanently stop the agent on this board. Its member stays down "+
+		"until you start plain etcd with the data and configuration in "+dir+"."); err != nil {
+		return err
+	}
+	// Without an agent, or with an older one, nobody hears of it: the other boards then list this one as gone.
+	_ = a.Client().AnnounceEject(ctx)
+	reader, err := host.DatabaseReader(a.App)
+	if err != nil {
+		return err
+	}
+	earlier := placing.Ejecting(a.Global.ConfigDir)
+	if err := placing.NoteEject(a.Global.ConfigDir, dir); err != nil {
+		fmt.Fprintf(a.Stderr, "agent: warning: cannot record that the eject has started. The command continues, but "+
+			"if it is interrupted, this board will not remind you to run it again: %v\n", err)
+	}
+	data, _ := statedir.MemberData(a.Global.StateDir) // handover.Eject reports a directory that cannot be read
+	retired, err := a.retire(ctx, dir, data != "")
+	if err == nil {
+		if err = handover.Eject(ctx, a.Global.StateDir, dir, earlier == dir, p, reader); err == nil {
+			return a.endEject(ctx, dir, p)
+		}
+		err = halfEjected(err)
+	}
+	if _, missing := os.Lstat(filepath.Join(dir, adopting.DataName)); !retired && missing != nil {
+		_ = placing.NoteEject(a.Global.ConfigDir, earlier) // this attempt has changed nothing, and err says why
+	}
+	return err
+}
+
+// endEject takes the last steps. The eject is unfinished until the owner has been told how to start etcd.
+func (a *Group) endEject(ctx context.Context, dir string, p *profiles.Profile) error {
+	_, err := fmt.Fprint(a.Stdout, a.afterEject(dir, p))
+	if err = errors.Join(err, a.disableStopped(ctx)); err != nil {
+		return err
+	}
+	return placing.NoteEject(a.Global.ConfigDir, "")
+}
+
+// afterEject says how the member in dir goes on.
+func (a *Group) afterEject(dir string, p *profiles.Profile) string {
+	return fmt.Sprintf(
+		`%[1]s has everything etcd needs. Install etcd 3.7 or later (github.com/etcd-io/etcd/releases) as
+/usr/local/bin/etcd, then run:
+  systemctl enable --now %[2]s
+To bring this board back to its fleet while that etcd runs:
+  agent adopt --profile %[3]s --data-dir %[4]s
+`, dir, quote.Shell(filepath.Join(dir, adopting.UnitName(p))),
+		quote.Shell(placing.ProfilePath(a.Global.ConfigDir)), quote.Shell(filepath.Join(dir, adopting.DataName)))
+}
+
+// hasService reports whether an installed service would run on this state directory.
+func (a *Group) hasService(ctx context.Context) bool {
+	// The service uses the default directories. Any other belongs to an agent that is started by hand.
+	if a.Global.StateDir != cli.DefaultStateDir {
+		return false
+	}
+	installed, err := a.Service.Installed(ctx)
+	return installed && err == nil // it fails without systemd
+}
+
+// disableStopped keeps a service that was only stopped from starting at the next boot, and taking etcd's local port.
+func (a *Group) disableStopped(ctx context.Context) error {
+	if !a.hasService(ctx) {
+		return nil
+	}
+	if _, err := a.Service.Disable(ctx); err != nil {
+		return exit.New(exit.Failed, fmt.Errorf("cannot disable the service: %w", err),
+			`the member has been ejected. To finish, run "systemctl disable muster"`)
+	}
+	return nil
+}
+
+// retire stops the service under the restart lock, as a shutdown does, after checking that dir can be created.
+// touched says that the service may have changed.
+func (a *Group) retire(ctx context.Context, dir string, hasData bool) (touched bool, err error) {
+	// A service that is only stopped would start after a power cut, and take the moved data for lost.
+	if !host.AgentIsService(ctx, a.App, a.Service) && !(hasData && a.hasService(ctx)) {
+		return false, nil
+	}
+	if err := durable.MkdirAll(dir, 0o700); err != nil {
+		return false, err
+	}
+	if _, err := a.Service.Disable(ctx); err != nil {
+		return true, halfEjected(fmt.Errorf("cannot disable the service: %w", err))
+	}
+	if err := a.Service.Stop(ctx); err != nil {
+		return true, halfEjected(err)
+	}
+	return true, nil
+}
+
+// halfEjected gives a hint to a failure that may have left the member without a program that runs it.
+func halfEjected(err error) error {
+	f := exit.Of(err)
+	f.Hint = cmp.Or(f.Hint, problem.Hint("this board's etcd member may be down. Run the same command again to "+
+		`finish, or go back to the agent with "agent join --profile FILE"`))
+	return f
+}
+
+// occupied refuses a dir that has data. If an eject has left the member there, occupied finishes that eject or repeats
+// its output. If the board has an agent or a member again, the data is out of date and must not be started.
+func (a *Group) occupied(ctx context.Context, dir string) error {
+	f := exit.Usage("choose another directory with --out", "%s already contains data", dir)
+	p, err := profilefile.InEffect(a.App)
+	if err != nil || !wholefile.Exists(filepath.Join(dir, adopting.UnitName(p))) ||
+		wholefile.Exists(filepath.Join(a.Global.StateDir, "etcd")) {
+		return f
+	}
+	if _, err := a.Client().Status(ctx); errors.Is(err, control.ErrNoAgent) {
+		if placing.Ejecting(a.Global.ConfigDir) == dir {
+			if err := handover.EndEject(a.Global.StateDir); err != nil {
+				return halfEjected(err)
+			}
+			return a.endEject(ctx, dir, p)
+		}
+		f.Lines = strings.Split(strings.TrimSpace(a.afterEject(dir, p)), "\n")
+		f.Hint = problem.Hint("the member has already been ejected to that directory. Follow the instructions above")
+	}
+	return f
+}

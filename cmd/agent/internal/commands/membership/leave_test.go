@@ -1,0 +1,239 @@
+package membership
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"muster/agent/control"
+	"muster/cmd/agent/internal/agenttest"
+	"muster/cmd/agent/internal/clitest"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/output"
+)
+
+func TestLeave(t *testing.T) {
+	standby := agenttest.Healthy()
+	standby.Board.Role, standby.Board.State = "standby", "join/standby"
+	lapsed := agenttest.Healthy()
+	lapsed.Board.Hint, lapsed.Board.WaitsFor = "look at the disk", []string{"disk"}
+	for name, c := range map[string]struct {
+		before   control.Status
+		fake     *agenttest.Agent
+		args     string
+		service  bool
+		disabled bool // before
+		steps    []string
+		code     int
+		out      string
+		err      string
+	}{
+		"a service": {before: agenttest.Healthy(),
+			fake: &agenttest.Agent{After: []control.Status{agenttest.Healthy(), agenttest.Leaving(), agenttest.Gone()}}, service: true,
+			steps: []string{"disable", "leave", "stop"}, out: "Stopped and disabled the service"},
+		"says what happens": {before: agenttest.Healthy(), fake: &agenttest.Agent{After: []control.Status{agenttest.Leaving(), agenttest.Gone()}},
+			service: true, steps: []string{"disable", "leave", "stop"},
+			out: "   0.0s  This board leaves; its member is removed\n   0.0s  This board has left the cluster"},
+		"announces a voter": {before: agenttest.Healthy(), fake: &agenttest.Agent{After: []control.Status{agenttest.Gone()}},
+			steps: []string{"leave"}, out: "This board, machine-1, will stop being an etcd member of cluster lab (3 voters, 1 " +
+				"standby). It will not rejoin automatically.\n"},
+		"announces a standby": {before: standby, fake: &agenttest.Agent{After: []control.Status{agenttest.Gone()}},
+			steps: []string{"leave"}, out: "This board, machine-1, will leave cluster lab (3 voters, 1 standby). It will " +
+				"not rejoin automatically.\n"},
+		"in the foreground": {before: agenttest.Healthy(), fake: &agenttest.Agent{After: []control.Status{agenttest.Leaving(), agenttest.Gone()}},
+			steps: []string{"leave"}, out: "not running as a service, so it stays idle"},
+		"disabled before": {before: agenttest.Healthy(), fake: &agenttest.Agent{After: []control.Status{agenttest.Gone()}}, service: true,
+			disabled: true, steps: []string{"leave", "stop"}},
+		"left already": {before: agenttest.Gone(), service: true, steps: []string{"disable", "stop"},
+			out: "This board has already left the fleet"},
+		"left in the foreground": {before: agenttest.Gone(), out: "This board has already left the fleet"},
+		"refused": {before: agenttest.Healthy(), fake: &agenttest.Agent{Refuse: agenttest.OnlyVoter}, service: true,
+			steps: []string{"disable", "leave", "enable"}, code: exit.Refused, err: "agent: leave: refused: " +
+				agenttest.OnlyVoter + "\n  hint: nothing was changed"},
+		"refused, disabled before": {before: agenttest.Healthy(), fake: &agenttest.Agent{Refuse: agenttest.OnlyVoter}, service: true,
+			disabled: true, steps: []string{"leave"}, code: exit.Refused, err: "refused: "},
+		"no profile": {before: agenttest.NoProfile(),
+			fake: &agenttest.Agent{Refuse: "this board has no profile and belongs to no fleet"}, steps: []string{"leave"},
+			code: exit.Refused, err: "belongs to no fleet"},
+		"not known": {before: agenttest.Healthy(), fake: &agenttest.Agent{Fails: true}, service: true,
+			steps: []string{"disable", "leave", "enable"}, code: exit.Failed,
+			err: "hint: the agent may or may not have received the request"},
+		"timed out": {before: agenttest.Healthy(), fake: &agenttest.Agent{After: []control.Status{agenttest.Stuck()}},
+			args: "--timeout 300ms", service: true, steps: []string{"disable", "leave"}, code: exit.Timeout,
+			err: "agent: leave: timed out after 300ms, but this board is still in the process of leaving: this board was " +
+				"asked to leave and cannot yet: machine-2 is not healthy (waiting for the cluster)\n  hint: switch on " +
+				"the other voters; run \"agent leave\" again"},
+		"never begun": {before: agenttest.Healthy(), fake: &agenttest.Agent{After: []control.Status{lapsed}},
+			args: "--timeout 300ms", service: true, steps: []string{"disable", "leave", "enable"}, code: exit.Timeout,
+			err: "timed out after 300ms before this board started to leave: etcd runs with the data of this board (waiting for the " +
+				"disk)\n  hint: look at the disk; the agent drops a request that it cannot start"},
+		"again, while it goes on": {before: agenttest.Stuck(),
+			fake: &agenttest.Agent{Statuses: []control.Status{agenttest.Stuck(), agenttest.Stuck(), agenttest.Gone()}}, service: true, disabled: true,
+			steps: []string{"stop"}, out: "This board has left the cluster"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a, did := newTestApp(t), new(clitest.Steps)
+			if c.service {
+				a.AsService(did, !c.disabled)
+			}
+			f := c.fake
+			if f == nil {
+				f = new(agenttest.Agent)
+			}
+			f.OnOrder = did.Note
+			if f.Statuses == nil {
+				f.Statuses = []control.Status{c.before}
+			}
+			agenttest.Serve(t, a.RunDir, f)
+			code, out, errs := a.Do(t, append([]string{"leave", "--yes"}, strings.Fields(c.args)...)...)
+			if code != c.code || !strings.Contains(out, c.out) || !strings.Contains(errs, c.err) || code == exit.Done &&
+				errs != "" {
+				t.Errorf("exit %d, want %d\nstdout: %s\nstderr: %s", code, c.code, out, errs)
+			}
+			if !slices.Equal(did.List(), c.steps) {
+				t.Errorf("did %q, want %q", did.List(), c.steps)
+			}
+		})
+	}
+}
+
+// Where the service can't be told to stay down nothing is ordered.
+func TestLeaveWithoutPowerOverTheService(t *testing.T) {
+	for name, c := range map[string]struct {
+		serves, disable, enable, stop error
+		refuse                        string
+		code                          int
+		steps                         []string
+		err                           string
+	}{
+		"unknown": {serves: errors.New("no answer"), code: exit.Failed,
+			err: "agent: leave: cannot determine whether systemd runs the agent: no answer\n"},
+		"not disabled": {disable: errors.New("access denied"), code: exit.Failed,
+			err: "agent: leave: cannot disable the service: access denied\n  hint: this board has not started to leave. Run the command as root"},
+		"not stopped": {stop: errors.New("time is up"), code: exit.Failed, steps: []string{"leave"},
+			err: "agent: leave: cannot stop the service: time is up\n  hint: this board has left the fleet. To keep it out"},
+		"not put back": {enable: errors.New("access denied"), refuse: agenttest.OnlyVoter, code: exit.Refused,
+			steps: []string{"leave"}, err: "if it left, the data would be gone. The service also could not be enabled again: " +
+				"access denied\n  hint: this board is still in the fleet, but its agent will not start"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a, did := newTestApp(t), new(clitest.Steps)
+			a.Service.Serves = func(context.Context, string) (bool, error) { return true, c.serves }
+			a.Service.Disable = func(context.Context) (bool, error) { return true, c.disable }
+			a.Service.Enable = func(context.Context) error { return c.enable }
+			a.Service.Stop = func(context.Context) error { return c.stop }
+			agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.Healthy()},
+				After: []control.Status{agenttest.Leaving(), agenttest.Gone()}, Refuse: c.refuse, OnOrder: did.Note})
+			code, _, errs := a.Do(t, "leave", "--yes")
+			if code != c.code || !strings.Contains(errs, c.err) || !slices.Equal(did.List(), c.steps) {
+				t.Errorf("exit %d, want %d; did %q, want %q\nstderr: %s", code, c.code, did.List(), c.steps, errs)
+			}
+		})
+	}
+}
+
+func TestLeaveInterrupted(t *testing.T) {
+	for name, c := range map[string]struct {
+		after control.Status
+		steps []string
+	}{
+		"once begun":      {agenttest.Stuck(), []string{"disable", "leave"}},
+		"before it began": {agenttest.QuorumLost(), []string{"disable", "leave", "enable"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a, did := newTestApp(t), new(clitest.Steps)
+			a.AsService(did, true)
+			agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.Healthy()}, After: []control.Status{c.after},
+				OnOrder: did.Note})
+			ctx, cancel := context.WithCancel(t.Context())
+			defer cancel()
+			done := make(chan int)
+			go func() { done <- a.Run(ctx, []string{"leave", "--yes"}) }()
+			clitest.Eventually(t, "progress", func() bool { return strings.Contains(a.Out.String(), output.BoardProgress(c.after)) })
+			cancel()
+			if code := <-done; code != exit.Failed || !strings.Contains(a.Err.String(),
+				"agent: leave: interrupted\n  hint: ") {
+				t.Errorf("exit %d: %s", code, a.Err)
+			}
+			if !slices.Equal(did.List(), c.steps) {
+				t.Errorf("did %q, want %q", did.List(), c.steps)
+			}
+		})
+	}
+}
+
+// A second agent beside the service must not take the service down.
+func TestLeaveAsksWhoAnswers(t *testing.T) {
+	a := newTestApp(t)
+	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.Gone()}})
+	asked := ""
+	a.Service.Serves = func(_ context.Context, socket string) (bool, error) { asked = socket; return false, nil }
+	if code, _, errs := a.Do(t, "leave", "--yes"); code != exit.Done || asked != control.SocketPath(a.RunDir) {
+		t.Errorf("exit %d, asked %q: %s", code, asked, errs)
+	}
+}
+
+func TestLeaveWithoutAnAgent(t *testing.T) {
+	code, _, errs := newTestApp(t).Do(t, "leave", "--yes")
+	if code != exit.NoAgent || !strings.Contains(errs, "this is normal if the board has already left") {
+		t.Errorf("exit %d: %s", code, errs)
+	}
+}
+
+func TestOrdersAskOnATerminal(t *testing.T) {
+	for _, c := range []struct {
+		verb, answer string
+		after        control.Status
+		question     []string
+		code         int
+	}{
+		{"leave", "y\n", agenttest.Gone(), []string{"machine-1, will stop being an etcd member of cluster lab (3 voters, 1 standby). It will " +
+			"not rejoin automatically. Continue? [y/N] "}, exit.Done},
+		{"leave", "Yes\n", agenttest.Gone(), nil, exit.Done},
+		{"leave", "\n", agenttest.Gone(), nil, exit.Failed},
+		{"leave", "n\n", agenttest.Gone(), nil, exit.Failed},
+		{"leave", "yeah\n", agenttest.Gone(), nil, exit.Failed},
+		{"leave", "y\x04", agenttest.Gone(), nil, exit.Failed}, // not ended by return
+		{"yield", "y\n", agenttest.Emptied(), []string{"machine-1, is not blocked", "agent leave", "to the archive", "Continue? [y/N] "}, exit.Done},
+		{"yield", "no\n", agenttest.Emptied(), nil, exit.Failed},
+		{"claim", "y\n", agenttest.Healthy(), []string{"does not need this command", "Continue? [y/N] "},
+			exit.Done},
+		{"claim", "no\n", agenttest.Healthy(), nil, exit.Failed},
+	} {
+		t.Run(fmt.Sprintf("%s %q", c.verb, c.answer), func(t *testing.T) {
+			viewer, terminal := clitest.OpenTerminal(t)
+			seen := clitest.WatchTerminal(t, viewer, terminal)
+			a, did := newTestApp(t), new(clitest.Steps)
+			a.Stdin, a.Stderr = terminal, terminal
+			agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.Healthy()}, After: []control.Status{c.after},
+				OnOrder: did.Note})
+			done := make(chan int)
+			go func() { done <- a.Run(t.Context(), []string{c.verb}) }()
+			clitest.Eventually(t, "the question", func() bool { return strings.Contains(seen.String(), "[y/N] ") })
+			for _, want := range c.question {
+				if !strings.Contains(seen.String(), want) {
+					t.Errorf("the question lacks %q: %s", want, seen)
+				}
+			}
+			if got := did.List(); len(got) > 0 {
+				t.Errorf("ordered before the answer: %q", got)
+			}
+			fmt.Fprint(viewer, c.answer)
+			if c.answer == "y\x04" {
+				fmt.Fprint(viewer, "\x04") // the first one only hands over the y
+			}
+			if code := <-done; code != c.code {
+				t.Errorf("exit %d, want %d: %s", code, c.code, seen)
+			}
+			if got := did.List(); (len(got) == 1) != (c.code == exit.Done) {
+				t.Errorf("ordered %q", got)
+			}
+			if c.code == exit.Failed {
+				clitest.Eventually(t, "the reason", func() bool { return strings.Contains(seen.String(), "not confirmed") })
+			}
+		})
+	}
+}

@@ -1,0 +1,177 @@
+package secrets
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"muster/agent/control"
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/output"
+	"muster/internal/problem"
+	"muster/internal/quote"
+)
+
+func (a *Group) accessVerb() *cobra.Command {
+	return cli.ParentCommand(&cobra.Command{
+		Use:   "access",
+		Short: "Turn etcd's access control on or off, and list permissions",
+		Long: `Without access control, every certificate of the fleet can read and write all
+keys. With access control, etcd uses the name in a certificate as the user name,
+and limits each user to its roles. The agents connect as root, so they can still
+repair the cluster.`,
+	}, a.accessOnVerb(), a.accessOffVerb(), a.accessListVerb())
+}
+
+func (a *Group) accessOnVerb() *cobra.Command {
+	return &cobra.Command{
+		Use:   "on",
+		Short: "Turn access control on, unless that would lock out a board",
+		Long: `Turns on etcd's access control, and lists the applications that lose access
+because they have no role.
+
+If the etcd user root does not exist, the command creates it and prints its
+password, only once. You need that password to use etcdctl on a computer that
+does not have a board's certificate.
+
+It is safe to repeat the command, and to run it on all boards at once. Only one
+of them prints the password. The command is refused (exit code 5) if an online
+board does not respond, or if its version of Muster is too old.`,
+		Args: cli.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			out, err := a.Client().SwitchAccess(cmd.Context(), true)
+			if err != nil {
+				return err
+			}
+			fmt.Fprintln(a.Stdout, "Access control is on.")
+			if out.Password != "" {
+				fmt.Fprintf(a.Stdout, "Save the password of the etcd user root, which is shown only once: "+
+					"%s\n", out.Password)
+			}
+			a.warnOfPowerless(cmd.Context())
+			return nil
+		},
+	}
+}
+
+// warnOfPowerless names the applications that access control has shut out.
+func (a *Group) warnOfPowerless(ctx context.Context) {
+	users, err := a.Client().Users(ctx)
+	var issued []control.Certificate
+	if err == nil {
+		issued, err = a.Client().Certificates(ctx)
+	}
+	warning := ""
+	if err != nil {
+		warning = fmt.Sprintf("could not check whether any application has lost access: %v. Check with %s", err,
+			a.Reader().Quoted("agent access list"))
+	} else if names := powerless(users, issued, a.Now()); len(names) > 0 {
+		warning = "these applications have a certificate but no etcd role, so they can no longer read or write any key: " +
+			quote.Text(strings.Join(names, ", ")) + "\n  hint: " + a.Reader().Remedy(problem.GrantRoles.Remedy())
+	}
+	if warning != "" {
+		fmt.Fprintln(a.Stderr, "agent: warning: "+output.Printable(warning))
+	}
+}
+
+// powerless names the applications whose certificates work and whose users may do nothing. issued is sorted by name.
+func powerless(users control.Users, issued []control.Certificate, now time.Time) (names []string) {
+	for _, c := range issued {
+		if c.Works(now) && !slices.ContainsFunc(users.Users, func(u control.User) bool {
+			return u.Name == c.Name && (u.Admin || len(u.Grants) > 0)
+		}) {
+			names = append(names, c.Name)
+		}
+	}
+	return slices.Compact(names)
+}
+
+func (a *Group) accessOffVerb() *cobra.Command {
+	return &cobra.Command{
+		Use:   "off",
+		Short: "Turn access control off, but keep the users and roles",
+		Args:  cli.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if _, err := a.Client().SwitchAccess(cmd.Context(), false); err != nil {
+				return err
+			}
+			fmt.Fprintln(a.Stdout, "Access control is off. Every certificate of the fleet can read and write all keys.")
+			return nil
+		},
+	}
+}
+
+func (a *Group) accessListVerb() *cobra.Command {
+	return cli.ListCommand(a.App, &cobra.Command{
+		Use:   "list",
+		Short: "List etcd's users with their permissions and certificates",
+	}, (*control.Client).Users, func(users control.Users) error {
+		state := "off. Every certificate of the fleet can read and write all keys"
+		if users.On {
+			state = "on"
+		}
+		fmt.Fprintln(a.Stdout, "Access control is "+state+".")
+		t := output.NewTable(a.Stdout)
+		fmt.Fprintln(t, "USER\tREADS\tWRITES\tCERTIFICATES")
+		for _, u := range users.Users {
+			reads, writes := grantWords(u)
+			fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", quote.Word(u.Name), reads, writes, quote.Text(outFor(u)))
+		}
+		return t.Flush()
+	})
+}
+
+// grantWords are the keys that a user may read and write.
+func grantWords(u control.User) (reads, writes string) {
+	if u.Admin {
+		return "all", "all"
+	}
+	var r, w []string
+	for _, g := range u.Grants {
+		keys := keysText(g)
+		if g.Read {
+			r = append(r, keys)
+		}
+		if g.Write {
+			w = append(w, keys)
+		}
+	}
+	return output.OrDash(strings.Join(r, " ")), output.OrDash(strings.Join(w, " "))
+}
+
+// keysText shows the keys of a grant as PREFIX*, KEY or FIRST..END. Text that could be mistaken for another form is in
+// quotes.
+func keysText(g control.Grant) string {
+	key := func(s string) string {
+		if s == "-" || strings.Contains(s, "..") || g.End != "" && strings.HasSuffix(s, "*") {
+			return strconv.Quote(s)
+		}
+		return quote.Word(s)
+	}
+	switch {
+	case g.End == g.Prefix+"\x00":
+		return key(g.Prefix)
+	case g.End != "":
+		return key(g.Prefix) + ".." + key(g.End)
+	case g.Prefix == "":
+		return "*"
+	}
+	return key(g.Prefix) + "*"
+}
+
+// outFor says which certificates are out for a user.
+func outFor(u control.User) string {
+	if u.Name == "root" {
+		return "one on each board"
+	}
+	var out []string
+	for _, c := range u.Certificates {
+		out = append(out, fmt.Sprintf("%s, %s", c.Board, c.Issued.Format("2006-01-02")))
+	}
+	return output.OrDash(strings.Join(out, "; "))
+}

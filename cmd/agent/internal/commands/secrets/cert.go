@@ -1,0 +1,247 @@
+package secrets
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+
+	"muster/agent/applications"
+	"muster/agent/control"
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/output"
+	"muster/internal/problem"
+	"muster/internal/quote"
+)
+
+func (a *Group) certVerb() *cobra.Command {
+	return cli.ParentCommand(&cobra.Command{
+		Use:   "cert",
+		Short: "Issue, list and revoke client certificates for applications",
+		Long: `Each application gets its own certificate, and an etcd user with the same name.
+Every certificate can read and write all keys until you run "agent access on",
+which makes etcd enforce each user's role. These certificates give no access to
+etcd's peer port.`,
+		Example: `  agent cert issue web --role app/:rw --role config/:r --for www-data
+  agent cert issue laptop --role app/:r --out laptop --days 90
+  agent cert revoke laptop`,
+	}, a.certIssueVerb(), a.certListVerb(), a.certRevokeVerb())
+}
+
+// certificateOrder is what an owner says of a certificate.
+type certificateOrder struct {
+	control.Application
+	roles   []string
+	account string // whom an application on this board runs as
+}
+
+func (a *Group) certIssueVerb() *cobra.Command {
+	var o certificateOrder
+	cmd := &cobra.Command{
+		Use:   "issue NAME",
+		Short: "Issue a certificate, and give its etcd user a role",
+		Long: `Use --out DIR for an application on another computer. To renew the certificate,
+for example after "agent rotate", run the same command again. It replaces the
+files in DIR only if they hold this cluster's certificate for the same NAME. The
+new certificate is valid for as many days as the old one was, unless you give
+--days. It also keeps the --gateway setting.
+
+Use --for USER, as root, for an application on this board. The files are written
+to /var/lib/muster-certs/NAME, the user's group can read them, and the agent
+renews them automatically.
+
+The files are ca.pem, cert.pem, key.pem and env, which holds the cluster's
+endpoints. systemd reads env with EnvironmentFile=, and a shell with ". env".
+--out also writes fleet.json for "agent proxy". --out - writes a tar archive to
+standard output, with paths in env that are relative to where you unpack it.
+
+--role replaces the roles that NAME had before. Without it, they are kept.`,
+		Example: `  agent cert issue web --role app/:rw --out web
+  agent cert issue web --role app/:rw --role config/:r --for www-data
+  agent cert issue patroni --gateway --role /service/:rw --for postgres`,
+		Args: cli.WithUsage(cobra.ExactArgs(1)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			o.Name = args[0]
+			if err := o.check(); err != nil {
+				return err
+			}
+			return a.issue(cmd.Context(), o)
+		},
+	}
+	flags := cmd.Flags()
+	flags.StringArrayVar(&o.roles, "role", nil,
+		"`PREFIX:rw`, :r or :w gives access to the keys with this prefix (app/* means app/); repeatable")
+	flags.StringVar(&o.account, "for", "", "the `USER` that runs the application on this board")
+	flags.StringVar(&o.Dir, "out", "", "write the files to `DIR`, for another computer (- writes a tar archive)")
+	flags.IntVar(&o.Days, "days", 0, "with --out: days until the certificate expires (default: never)")
+	flags.BoolVar(&o.Gateway, "gateway", false, "for clients that speak JSON over HTTP, such as Patroni and APISIX")
+	return cmd
+}
+
+// check reads the roles and says what is wrong, before anything is touched.
+func (o *certificateOrder) check() error {
+	if err := control.CheckApplication(o.Name); err != nil {
+		return exit.Usage(`use the application's name, such as "web"`, "%w", err)
+	}
+	switch {
+	case (o.account == "") == (o.Dir == ""):
+		return exit.Usage("use --for USER for an application on this board, or --out DIR for another computer",
+			"exactly one of --for and --out is required")
+	case o.Days < 0 || o.Days > 0 && o.Dir == "":
+		return exit.Usage(`leave --days out for a certificate that is valid until you run "agent cert revoke"`,
+			"--days %d: must be greater than 0, and works only with --out", o.Days)
+	}
+	o.Grants = nil
+	for _, role := range o.roles {
+		g, err := parseGrant(role)
+		if err != nil {
+			return err
+		}
+		o.Grants = append(o.Grants, g)
+	}
+	return nil
+}
+
+// parseGrant reads PREFIX:rw. The prefix may hold colons. One * at its end is dropped, because "agent access list"
+// shows the prefix app/ as app/*.
+func parseGrant(role string) (control.Grant, error) {
+	i := strings.LastIndex(role, ":")
+	// The order travels as JSON, which would replace other bytes, and so grant another prefix.
+	if may := role[i+1:]; i >= 0 && utf8.ValidString(role) && slices.Contains([]string{"r", "w", "rw"}, may) {
+		return control.Grant{Prefix: strings.TrimSuffix(role[:i], "*"), Read: may != "w", Write: may != "r"}, nil
+	}
+	return control.Grant{}, exit.Usage(`for example, app/:rw allows reading and writing keys below app/, and ":r" `+
+		"allows reading all keys",
+		"--role %q: expected a key prefix in UTF-8, followed by :r, :w or :rw", role)
+}
+
+func (a *Group) issue(ctx context.Context, o certificateOrder) error {
+	made, stream, notes := false, o.Dir == cli.StandardStream, a.Stdout
+	var err error
+	if stream {
+		o.Dir, notes = ".", a.Stderr
+	} else if o.Dir != "" {
+		if o.Dir, err = filepath.Abs(o.Dir); err != nil {
+			return err
+		}
+		if err := a.checkCertificateDir(ctx, &o.Application); err != nil {
+			return err
+		}
+	} else if made, err = applications.MakeRoom(a.Global.StateDir, o.Name, o.account); err != nil {
+		return err
+	}
+	out, err := a.Client().IssueCertificate(ctx, o.Application)
+	if err != nil {
+		if made {
+			// Whatever the agent wrote in it keeps it.
+			_ = os.Remove(applications.Room(a.Global.StateDir, o.Name))
+		}
+		return err
+	}
+	where := "was written to " + quote.Text(out.Dir)
+	switch {
+	case stream:
+		where = "was written to standard output. Load its env file from the directory that you unpack it into"
+		err = a.certificateToStdout(ctx, out.Files)
+	case o.Dir != "":
+		err = a.certificateToDir(o.Dir, out.Files)
+	default:
+		where += ". The group of " + o.account + " can read it, and this board renews it automatically"
+	}
+	if err != nil {
+		return fmt.Errorf("the certificate was issued, but not saved: %w. Run the command again to get a new one. "+
+			`The lost certificate stays valid unless you run "agent cert revoke %s", which also revokes all other `+
+			"certificates of %[2]s", err, o.Name)
+	}
+	fmt.Fprintf(notes, "The certificate for %s %s.\n", o.Name, where)
+	if fleet := a.Laptop.Fleet; fleet != nil && o.Days > 0 {
+		if clock := fleet.Clock(); a.Now().Sub(clock).Abs() > 24*time.Hour {
+			fmt.Fprintf(a.Stderr, "agent: warning: --days counts from %s, which is the date on the board. If that is "+
+				"not today, set the board's clock and issue the certificate again\n", clock.Format(time.DateOnly))
+		}
+	} else if o.Days > 0 && a.ClockUnset() {
+		fmt.Fprintf(a.Stderr, "agent: warning: this board's clock is not synchronized, and --days counts from %s. If "+
+			"that is not today, set the clock and issue the certificate again\n", a.Now().Format(time.DateOnly))
+	}
+	if !out.Controlled {
+		fmt.Fprintln(notes, "Access control is off, so this certificate can read and write all keys until you run "+a.Reader().Quoted("agent access on")+".")
+	}
+	return nil
+}
+
+func (a *Group) certListVerb() *cobra.Command {
+	return cli.ListCommand(a.App, &cobra.Command{
+		Use:   "list",
+		Short: "List the certificates issued to applications",
+	}, (*control.Client).Certificates, func(list []control.Certificate) error {
+		if len(list) == 0 {
+			fmt.Fprintln(a.Stdout, `No certificates have been issued to applications. See "agent cert issue --help".`)
+			return nil
+		}
+		t := output.NewTable(a.Stdout)
+		fmt.Fprintln(t, "NAME\tISSUED\tBY\tSTATE\tSERIAL")
+		for _, c := range output.Escaped(list) {
+			fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", c.Name, c.Issued.In(a.Now().Location()).Format(time.DateTime),
+				c.Board, certificateWords(c, a.Now()), c.Serial)
+		}
+		return t.Flush()
+	})
+}
+
+// certificateWords says what a certificate is good for now.
+func certificateWords(c control.Certificate, now time.Time) string {
+	switch {
+	case c.Revoked:
+		return "revoked"
+	case c.Ended:
+		return "invalid since the secret changed"
+	case c.Until != nil && c.Until.Before(now):
+		return "expired " + c.Until.Format(time.DateOnly)
+	case c.Former:
+		return "valid until the secret rotation finishes"
+	case c.Until != nil:
+		return "valid until " + c.Until.Format(time.DateOnly)
+	case c.Kept:
+		return "valid, renewed automatically"
+	}
+	return "valid"
+}
+
+func (a *Group) certRevokeVerb() *cobra.Command {
+	return &cobra.Command{
+		Use:   "revoke NAME",
+		Short: "Revoke the certificates of NAME on all boards, and remove its etcd user",
+		Long: `Every member rejects the certificates from now on, and closes the connections
+that use them. Other clients are not affected, except that those using JSON over
+HTTP must reconnect. An offline board learns of the revocation as soon as it
+reaches another board. If an online board or an etcd member does not confirm the
+revocation, the command fails and names that board.`,
+		Args: cli.WithUsage(cobra.ExactArgs(1)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			out, err := a.Client().RevokeCertificates(cmd.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			fmt.Fprintf(a.Stdout, "%s: %s revoked\n", quote.Text(args[0]),
+				output.Count(out.Certificates, "certificate"))
+			if len(out.Unconfirmed) > 0 {
+				f := exit.Fail("these boards have not confirmed the revocation, and may still accept the "+
+					"certificate: "+strings.Join(out.Unconfirmed, ", "),
+					problem.Hint(`check those boards with "agent doctor", and then run this command again`))
+				if len(out.Older) > 0 {
+					f.Hint = problem.Note("an older version of Muster, which still accepts the certificate, runs on " +
+						strings.Join(out.Older, ", ") + ". Upgrade Muster there, and then run this command again")
+				}
+				return f
+			}
+			return nil
+		},
+	}
+}

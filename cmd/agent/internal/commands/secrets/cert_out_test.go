@@ -1,0 +1,107 @@
+package secrets
+
+import (
+	"archive/tar"
+	"cmp"
+	"crypto/ed25519"
+	"crypto/rand"
+	"crypto/x509"
+	"crypto/x509/pkix"
+	"encoding/pem"
+	"io"
+	"math/big"
+	"os"
+	"strings"
+	"testing"
+
+	"muster/cmd/agent/internal/agenttest"
+	"muster/cmd/agent/internal/clitest"
+	"muster/cmd/agent/internal/exit"
+)
+
+func TestCertOut_Stream(t *testing.T) {
+	a, _ := newTestApp(t).WithIssuer(t)
+	code, out, errs := a.Do(t, "cert", "issue", "laptop", "--out", "-")
+	if left, _ := os.ReadDir("."); code != exit.Done || len(left) > 0 || !strings.Contains(errs, "Access control is off") {
+		t.Fatalf("exit %d, files %v: %s", code, left, errs)
+	}
+	stream := strings.NewReader(out)
+	archive := tar.NewReader(stream)
+	h, err := archive.Next()
+	if key, _ := io.ReadAll(archive); err != nil || h.Name != "key.pem" || h.Mode != 0o600 || string(key) != "k" {
+		t.Errorf("%+v, %q, %v", h, key, err)
+	}
+	if _, err := archive.Next(); err != io.EOF || stream.Len() > 0 {
+		t.Errorf("after the files: %v, and %d bytes", err, stream.Len())
+	}
+}
+
+func TestCertOut_Terminal(t *testing.T) {
+	a, f := newTestApp(t).WithIssuer(t)
+	_, a.Stdout = clitest.OpenTerminal(t)
+	if code, _, errs := a.Do(t, "cert", "issue", "laptop", "--out", "-"); code != exit.BadUsage || len(f.Asked) > 0 {
+		t.Errorf("exit %d, the agent heard %q: %s", code, f.Asked, errs)
+	}
+	a.Do(t, "cert", "issue", "laptop", "--out", "./-")
+	if _, err := os.Stat("-/key.pem"); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestCertOut_ClosedPipe(t *testing.T) {
+	a, _ := newTestApp(t).WithIssuer(t)
+	r, w := clitest.NewPipe(t)
+	r.Close()
+	a.Stdout = w
+	if code, _, errs := a.Do(t, "cert", "issue", "laptop", "--out", "-"); code != exit.Failed ||
+		!strings.Contains(errs, "cert revoke laptop") || !strings.Contains(errs, "all other certificates of laptop") {
+		t.Errorf("exit %d: %s", code, errs)
+	}
+}
+
+func TestCertOut_RenewsOnlyItsOwnFiles(t *testing.T) {
+	const ofLaptop, ofWeb = 0x4a, 0x4b // as Issuer lists them
+	for name, c := range map[string]struct {
+		serial int64
+		env    string
+		code   int
+	}{
+		"its own":                  {ofLaptop, "", exit.Done},
+		"its own, for the gateway": {ofLaptop, "ETCDCTL_USER=laptop\n", exit.Done},
+		"of another application":   {ofWeb, "", exit.BadUsage},
+		"of another fleet":         {7, "", exit.BadUsage},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a, f := newTestApp(t).WithIssuer(t)
+			public, private, _ := ed25519.GenerateKey(nil)
+			template := &x509.Certificate{SerialNumber: big.NewInt(c.serial), Subject: pkix.Name{CommonName: "laptop"}}
+			der, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
+			clitest.MustWrite(t, "cert.pem", pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}))
+			clitest.MustWrite(t, "ca.pem", nil)
+			clitest.MustWrite(t, "key.pem", []byte("old"))
+			clitest.MustWrite(t, "env", []byte(c.env))
+			if err := cmp.Or(err, os.Chmod("key.pem", 0o640)); err != nil {
+				t.Fatal(err)
+			}
+			code, _, errs := a.Do(t, "cert", "issue", "laptop", "--out", ".")
+			key, _ := os.ReadFile("key.pem")
+			if renewed := c.code == exit.Done; code != c.code || (string(key) == "k") != renewed || (len(f.Asked) > 0) != renewed {
+				t.Errorf("exit %d, the key is %q, the agent heard %q: %s", code, key, f.Asked, errs)
+			}
+			if code == exit.Done && (f.Last.Days != 1 || f.Last.Gateway != (c.env != "")) {
+				t.Errorf("the renewal differs from the old certificate: %+v", f.Last)
+			}
+			if info, err := os.Stat("key.pem"); err != nil || info.Mode() != 0o640 {
+				t.Errorf("the application's group has lost the key: %v, %v", info, err)
+			}
+		})
+	}
+}
+
+func TestCertOut_RefusesAPathThatTheEnvFileCannotHold(t *testing.T) {
+	a, f := newTestApp(t), &agenttest.Issuer{}
+	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Issuer: f})
+	if code, _, errs := a.Do(t, "cert", "issue", "web", "--out", a.RunDir+"/a\nB=c"); code != exit.BadUsage || f.Asked != nil {
+		t.Errorf("exit %d: %s; the agent heard %q", code, errs, f.Asked)
+	}
+}

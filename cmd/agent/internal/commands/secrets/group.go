@@ -1,0 +1,23 @@
+package secrets
+
+import (
+	"github.com/spf13/cobra"
+
+	"muster/cmd/agent/internal/cli"
+)
+
+// Group holds what these commands need.
+type Group struct {
+	*cli.App
+	ClockUnset func() bool
+}
+
+// Commands returns the commands in the order in which the help lists them.
+func (a *Group) Commands() []*cobra.Command {
+	return []*cobra.Command{
+		a.certVerb(),
+		a.accessVerb(),
+		a.rotateVerb(),
+		a.expelVerb(),
+	}
+}

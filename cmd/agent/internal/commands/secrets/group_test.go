@@ -1,0 +1,16 @@
+package secrets
+
+import (
+	"testing"
+
+	"muster/cmd/agent/internal/clitest"
+)
+
+func groupOf(a *clitest.Harness) *Group {
+	return &Group{App: a.App, ClockUnset: a.ClockUnset}
+}
+
+func newTestApp(t *testing.T) *clitest.Harness {
+	t.Helper()
+	return clitest.ForGroup(t, groupOf)
+}

@@ -1,0 +1,309 @@
+package secrets
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"muster/agent/control"
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/output"
+	"muster/internal/durable"
+	"muster/internal/problem"
+	"muster/internal/quote"
+)
+
+func (a *Group) rotateVerb() *cobra.Command {
+	var o cli.OperationOptions
+	var finish, stop bool
+	var out cli.OptionalFlag
+	cmd := &cobra.Command{
+		Use:   "rotate",
+		Short: "Rotate the fleet's secret without downtime",
+		Long: `Replaces the fleet's secret in two steps, from a laptop or on any board.
+
+First, "agent rotate" creates a new secret and sends it to all boards. Each etcd
+member restarts once, one at a time, and no data changes. The boards then use
+the new secret but still accept the old one, so applications keep working with
+their current certificates. On a laptop, the command puts the new secret into
+your default profile, and keeps the old profile beside it. If you use --profile,
+add --out to save the new profile.
+
+Second, when every application has a new certificate, "agent rotate --finish"
+retires the old secret. Each member restarts again, and then rejects
+certificates that were issued with the old secret. The command lists those
+certificates before it asks for confirmation, and "agent doctor" shows which
+ones you still have to reissue. If the file in --profile still has the old
+secret, you must add --out FILE to save the new profile.
+
+A board that was offline during the rotation uses the old secret to get the new
+one when it returns. An attacker who has the old secret and can reach the
+network can do the same, so a rotation does not lock out an attacker. Use
+"agent expel" for that.
+
+The command is refused (exit code 5) if the board of an etcd member is offline,
+or runs a version that does not support rotation. --stop cancels a rotation, but
+only until the first board accepts the new secret. From then on, you must
+complete the rotation. The cluster keeps working while a rotation is unfinished.`,
+		Example: `  agent rotate                      start the rotation
+  agent rotate --finish             once the applications have new certificates
+  agent rotate --stop               cancel, if a board will not come back`,
+		Args: cli.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if finish && stop {
+				return exit.Usage("remove one of them", "--finish and --stop cannot be used together")
+			}
+			if stop && out.Given {
+				return exit.Usage("remove --out", "--stop does not create a new secret, so --out has nothing to write")
+			}
+			if err := a.CheckOperation(o); err != nil {
+				return err
+			}
+			file, err := a.chooseSecretFile(out, "rotate")
+			if err != nil {
+				return err
+			}
+			return a.rotate(cmd.Context(), o, finish, stop, file)
+		},
+	}
+	f := cmd.Flags()
+	o.Add(f)
+	addSecretOut(cmd, &out)
+	f.BoolVar(&finish, "finish", false, "retire the old secret")
+	f.BoolVar(&stop, "stop", false, "cancel the rotation before any board accepts the new secret")
+	return cmd
+}
+
+func (a *Group) rotate(ctx context.Context, o cli.OperationOptions, finish, stop bool, out *secretFile) error {
+	client := a.Client()
+	before, err := client.StatusToOrder(ctx)
+	if err != nil {
+		return err
+	}
+	if err := out.dropIfOvertaken(before); err != nil {
+		return err
+	}
+	var what cli.Operation
+	text, phase := fleetText(before), control.SecretSettled
+	switch {
+	case finish && a.finishedBefore(before, out):
+		err = a.Perform(ctx, o, before, cli.Operation{Send: func(context.Context) error { return nil }, TimeoutHint: secretGoesOn,
+			Success: "The old secret is already retired", Incomplete: "some boards still accept the old secret",
+			Done: func(s control.Status) bool { return s.Fleet != nil && len(s.Fleet.Secret.WaitsFor) == 0 }})
+		if err == nil && out.profile != nil && a.replacesDefault(out) {
+			return a.useNewProfile(out)
+		}
+		return err
+	case finish:
+		text += " will retire the old secret. The etcd members restart one at a time, which usually takes less than " +
+			"a minute. Applications whose certificates were issued with the old secret will lose access."
+		if before.Fleet != nil && before.Fleet.Secret.Next != "" { // else the order is refused
+			issued, err := client.Certificates(ctx)
+			if err != nil {
+				return err
+			}
+			text += formerCertificates(before.Fleet.Secret, issued, a.Now())
+			if err := a.keepNextSecret(ctx, out, before); err != nil {
+				return err
+			}
+		}
+		what = cli.Operation{Send: client.FinishRotate, Success: "Rotation complete. The old secret is retired",
+			Incomplete: "some boards still accept the old secret"}
+	case stop:
+		text += " will cancel the rotation and keep the old secret."
+		if before.Fleet != nil && a.Laptop.Fleet != nil && a.Laptop.SecretName() == before.Fleet.Secret.Next {
+			// No board admits this machine afterwards, so the command cannot follow the order.
+			return a.confirmAndStop(ctx, o, text+" The profile that you are using has the new secret and will stop "+
+				"working, so you will need the old profile again.")
+		}
+		return a.stopRotation(ctx, o, before, text, out)
+	default:
+		text += " will get a new secret. The etcd members restart one at a time, which usually takes less than a " +
+			"minute. The old secret keeps working until you run " + a.Reader().Quoted("agent rotate --finish") + "."
+		what = cli.Operation{Send: client.Rotate,
+			Success: newSecretInUse + ". " + finishRotation, Incomplete: "some boards do not use the new secret yet"}
+		phase = control.SecretNext
+		if out.path != "" {
+			return a.rotateTo(ctx, o, before, text, what, out)
+		}
+	}
+	what.TimeoutHint = secretGoesOn
+	what.Done = func(s control.Status) bool {
+		return s.Fleet != nil && s.Fleet.Secret.Phase == phase && len(s.Fleet.Secret.WaitsFor) == 0
+	}
+	if err = a.ConfirmAndPerform(ctx, o, before, text, what); err == nil && finish && out.profile != nil && a.replacesDefault(out) {
+		return a.useNewProfile(out)
+	}
+	return err
+}
+
+// finishedBefore reports whether the fleet has only the secret that a rotation has written to a laptop's file.
+func (a *Group) finishedBefore(s control.Status, out *secretFile) bool {
+	text, p := a.Laptop.ProfileText, a.Laptop.Profile
+	if out.profile != nil {
+		text, p = out.text, out.profile
+	}
+	heading, _, _ := strings.Cut(string(text), "\n")
+	return a.Laptop.Fleet != nil && s.Fleet != nil && s.Fleet.Secret.Next == "" && s.Fleet.Secret.Name == p.SecretName() &&
+		strings.HasSuffix(heading, "by the order: rotate")
+}
+
+const (
+	newSecretInUse = "All boards use the new secret"
+	finishRotation = `Once your applications have new certificates, retire the old secret with "agent rotate --finish"`
+)
+
+var secretGoesOn = problem.Hint(`the boards continue in the background. Run "agent status" to see what they are waiting for`)
+
+// stopRotation cancels a rotation. The board accepts that if it has not yet heard of another board that is further on,
+// but that board's progress then prevails.
+func (a *Group) stopRotation(ctx context.Context, o cli.OperationOptions, before control.Status, text string, out *secretFile) error {
+	var now control.Secret
+	overtaken := func() bool { return now.Phase == control.SecretBoth || now.Phase == control.SecretNext }
+	err := a.ConfirmAndPerform(ctx, o, before, text, cli.Operation{Send: a.Client().StopRotate, TimeoutHint: secretGoesOn,
+		Success: "Cancelled the rotation", Incomplete: "some boards have not cancelled the rotation yet",
+		Done: func(s control.Status) bool {
+			if s.Fleet != nil {
+				now = s.Fleet.Secret
+			}
+			return overtaken() || now.Phase == control.SecretSettled && len(now.WaitsFor) == 0
+		},
+		Verify: func() error {
+			if !overtaken() {
+				return nil
+			}
+			return exit.Refuse("it is too late to stop the rotation: another board already accepted both secrets, "+
+				"which is harmless", problem.FinishRotation.Remedy())
+		}})
+	if err != nil || out.replaces == "" {
+		return err
+	}
+	return durable.Remove(out.path)
+}
+
+func (a *Group) confirmAndStop(ctx context.Context, o cli.OperationOptions, text string) error {
+	announce, err := a.ConfirmOperation(ctx, o.Yes, text)
+	if err != nil {
+		return err
+	}
+	if err := a.Client().StopRotate(ctx); err != nil {
+		return cli.NotAccepted(err)
+	}
+	announce()
+	return a.Println("Cancelled the rotation. Use the old profile from now on.")
+}
+
+// rotateTo starts a rotation to the secret of a file, or follows the one that an earlier run has started.
+func (a *Group) rotateTo(ctx context.Context, o cli.OperationOptions, before control.Status, text string, what cli.Operation,
+	out *secretFile) error {
+	heading := secretHeading(a.ownSecret(before), "rotate")
+	given, err := out.ordered(heading, before, nil)
+	if err != nil {
+		return err
+	}
+	if a.replacesDefault(out) { // the second step follows the move of the file, and then needs no flags
+		what.Success = newSecretInUse
+	}
+	announce := func() {}
+	if what.Send = func(context.Context) error { return nil }; !given {
+		if announce, err = a.ConfirmOperation(ctx, o.Yes, text); err != nil {
+			return err
+		}
+		what.Send = func(ctx context.Context) error { return a.changeSecret(ctx, out, heading, nil) }
+	} else if before.Fleet.Secret.Name == out.profile.SecretName() {
+		what.Success = "Rotation complete. The old secret is retired"
+	}
+	what.OnAccepted = func() { announce(); a.sayStored(out) }
+	what.TimeoutHint = secretGoesOn
+	var now control.Secret
+	what.Done = func(s control.Status) bool {
+		if s.Fleet == nil {
+			return false
+		}
+		now = s.Fleet.Secret
+		return len(now.WaitsFor) == 0 && (now.Phase == control.SecretNext || now.Name == out.profile.SecretName())
+	}
+	what.Verify = func() error {
+		if name := out.profile.SecretName(); now.Next == name || now.Name == name {
+			a.Laptop.NewProfile = out.path
+			return nil
+		}
+		return exit.Fail("someone else started a rotation too, so the secret in "+quote.Text(out.path)+" is not used",
+			problem.Hint(`save a profile with the fleet's actual secret by running "agent profile show --full --out FILE"`))
+	}
+	err = a.Perform(ctx, o, before, what)
+	if err = a.concludeSecret(out, now, err); err != nil || what.Success != newSecretInUse {
+		return err
+	}
+	return a.Println(finishRotation + ".")
+}
+
+// keepNextSecret makes sure that the owner has the next secret before the former one ends.
+func (a *Group) keepNextSecret(ctx context.Context, out *secretFile, before control.Status) error {
+	next := before.Fleet.Secret.Next
+	switch {
+	case (out.path == "" || out.replaces != "") && (a.Laptop.Fleet == nil || a.Laptop.SecretName() == next):
+		out.profile = nil
+		return nil
+	case out.path == "":
+		return exit.Refuse("your profile has the old secret, so finishing the rotation would lock out this computer",
+			problem.FinishLocksOut.Remedy())
+	case out.profile == nil:
+		secret, err := a.Client().NextSecret(ctx)
+		if err == nil {
+			err = a.storeSecret(ctx, out, secretHeading(before.Fleet.Secret.Name, "rotate"), secret)
+		}
+		if err != nil {
+			return err
+		}
+	case out.profile.SecretName() != next:
+		return out.errExists()
+	}
+	if out.replaces != "" {
+		return nil
+	}
+	return a.Println(output.Printable(out.path + " (mode 0600) contains the new secret. Only that secret works once " +
+		"the rotation is finished."))
+}
+
+// formerCertificates lists the certificates that work now and end with the former secret, each on a new line.
+func formerCertificates(s control.Secret, issued []control.Certificate, now time.Time) string {
+	early := s.Phase != control.SecretNext // the boards still issue with the former secret
+	var lines []string
+	renewed := ""
+	for _, c := range issued {
+		next := "reissue it before you continue"
+		switch {
+		case !c.Works(now), !c.Former && !early:
+			continue
+		case c.Kept:
+			renewed = "\nThe boards automatically renew certificates that were issued with --for. You only need to " +
+				"restart applications that read their certificate files just once, at startup."
+			continue
+		case early:
+			next = "reissue it once all boards use the new secret"
+		case slices.ContainsFunc(issued, func(o control.Certificate) bool { return o.Succeeds(c, now) }):
+			next = "a newer one was issued, so make sure that the application uses it"
+		}
+		lines = append(lines, fmt.Sprintf("  %s, serial %s: %s\n", c.Name, c.Serial, next))
+	}
+	const copies = "The boards' own certificates are renewed automatically. If an application uses a copy of a board's own " +
+		"certificate, copy it again."
+	if len(lines) == 0 { // an older agent marks none
+		return "\n" + copies + renewed
+	}
+	return "\nThese certificates will stop working:\n" + strings.Join(lines, "") + copies + renewed
+}
+
+// fleetText is the fleet as the subject of a sentence.
+func fleetText(s control.Status) string {
+	if s.Fleet == nil {
+		return "The fleet"
+	}
+	return fmt.Sprintf("Cluster %s (%s online)", s.Fleet.Cluster, output.Count(s.Fleet.BoardsAlive, "board"))
+}

@@ -1,0 +1,33 @@
+package service
+
+import (
+	"context"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/daemon"
+	"muster/cmd/agent/internal/host"
+)
+
+// Group holds what these commands need.
+type Group struct {
+	*cli.App
+	Service   *host.Service
+	Daemon    *daemon.Runner
+	ServeEtcd func(context.Context, io.Reader, io.Writer, io.Writer, func(int)) int
+}
+
+// Commands returns the commands in the order in which the help lists them.
+func (a *Group) Commands() []*cobra.Command {
+	return []*cobra.Command{
+		a.serviceVerb(),
+		a.hostnameVerb(),
+		a.runVerb(),
+		a.versionVerb(),
+		a.completionVerb(),
+		a.manVerb(),
+		a.etcdVerb(),
+	}
+}

@@ -1,0 +1,16 @@
+package service
+
+import (
+	"testing"
+
+	"muster/cmd/agent/internal/clitest"
+)
+
+func groupOf(a *clitest.Harness) *Group {
+	return &Group{App: a.App, Service: a.Service, Daemon: a.Daemon, ServeEtcd: a.ServeEtcd}
+}
+
+func newTestApp(t *testing.T) *clitest.Harness {
+	t.Helper()
+	return clitest.ForGroup(t, groupOf)
+}

@@ -1,0 +1,25 @@
+package start
+
+import (
+	"github.com/spf13/cobra"
+
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/daemon"
+	"muster/cmd/agent/internal/host"
+)
+
+// Group holds what these commands need.
+type Group struct {
+	*cli.App
+	Service *host.Service
+	Daemon  *daemon.Runner
+}
+
+// Commands returns the commands in the order in which the help lists them.
+func (a *Group) Commands() []*cobra.Command {
+	return []*cobra.Command{
+		a.demoVerb(),
+		a.joinVerb(),
+		a.adoptVerb(),
+	}
+}

@@ -1,0 +1,88 @@
+package start
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"muster/agent/placing"
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/daemon"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/profilefile"
+	"muster/internal/problem"
+)
+
+// checkFromBoot refuses flags that mean nothing to --from-boot.
+func (o *joinOptions) checkFromBoot(cmd *cobra.Command) error {
+	for _, name := range append([]string{"profile", "timeout", "no-wait", "foreground", "instead", "exit-with-stdin"},
+		daemon.BoardFlagNames[:]...) {
+		if cmd.Flags().Changed(name) {
+			return exit.Usage(cli.HelpHint("join"), "--from-boot and --%s cannot be used together", name)
+		}
+	}
+	return nil
+}
+
+// joinFromBoot takes the profile that lies on the boot partition, and starts
+// nothing: it runs before the service does. A secret that cannot be removed from
+// there is told, and is no failure: the board goes on.
+func (a *Group) joinFromBoot(o joinOptions) error {
+	if err := a.needRootToJoin("--from-boot"); err != nil {
+		return err
+	}
+	// The snapshot first: a board with a profile and without it would help to found an empty cluster. After a failed
+	// copy the board needs its profile all the same, to make the others wait.
+	snapshot, failed := placing.RestoreFromBoot(a.Global.ConfigDir, o.bootRoot)
+	if failed == nil && snapshot != "" {
+		failed = a.Println(snapshot + ": copied the snapshot to the profile's directory")
+	}
+	return errors.Join(failed, a.profileFromBoot(o))
+}
+
+func (a *Group) profileFromBoot(o joinOptions) error {
+	b, err := placing.FromBoot(a.Global.ConfigDir, a.Global.StateDir, o.bootRoot)
+	if e := placing.Renew(a.Global.ConfigDir, a.Global.StateDir); e != nil {
+		f := &exit.Failure{What: "join", Err: fmt.Errorf("could not replace the fleet's old secret in the installed "+
+			"profile: %w", e),
+			Hint: problem.Note("the agent uses the current secret anyway, so this board keeps working")}
+		f.Print(a.Stderr, a.Reader())
+	}
+	var foreign *placing.ForeignFleetError
+	switch {
+	case errors.As(err, &foreign):
+		return exit.New(exit.Refused, err,
+			problem.OtherFleetAtBoot.Remedy().String())
+	case err != nil:
+		return err
+	}
+	if b.Stray != "" {
+		f := &exit.Failure{What: "join", Err: errors.New(b.Stray)}
+		f.Print(a.Stderr, a.Reader())
+	}
+	if b.File == "" {
+		return a.Println("No profile on the boot partition. Looked for " + strings.Join(placing.BootPaths(o.bootRoot),
+			" and "))
+	}
+	if b.Changed {
+		profilefile.WarnOfFlaws(a.App, profilefile.FlawsOf(placing.ProfilePath(a.Global.ConfigDir), true))
+	}
+	text := "this profile was already imported"
+	switch {
+	case b.Changed:
+		text = fmt.Sprintf("installed the profile of cluster %s", b.Cluster)
+	case b.Cluster != "":
+		text = fmt.Sprintf("the profile of cluster %s was already installed", b.Cluster)
+	}
+	if b.Left == nil {
+		text += ". Removed the secret from this file, and added .imported to its name"
+	} else {
+		f := &exit.Failure{What: "join", Err: b.Left,
+			Hint: problem.Note("make the boot partition writable, or put the SD card in another computer and delete " +
+				"the file there")}
+		f.Print(a.Stderr, a.Reader())
+	}
+	return a.Println(b.File + ": " + text)
+}

@@ -1,0 +1,42 @@
+package output
+
+import (
+	"reflect"
+
+	"muster/internal/quote"
+	"muster/internal/wording"
+)
+
+// Escaped returns a copy of an agent's answer in which every string is safe to show on a terminal. Names, paths and
+// messages in an answer come from owners, clients and other boards. Functions that lay out text for people call it
+// first, so that a field added later is covered too; JSON output does not.
+func Escaped[T any](answer T) T { return ForReader(wording.Reader{}, answer) }
+
+// ForReader is printable, and also words the board's sentences for the reader.
+func ForReader[T any](r wording.Reader, answer T) T {
+	escapeStrings(r, reflect.ValueOf(&answer).Elem())
+	return answer
+}
+
+// escapeStrings copies whatever v refers to before it changes that. Answers hold no maps or interfaces with text.
+func escapeStrings(r wording.Reader, v reflect.Value) {
+	switch kind := v.Kind(); {
+	case !v.CanSet():
+	case kind == reflect.String:
+		v.SetString(r.Sentence(quote.Text(v.String())))
+	case kind == reflect.Struct:
+		for i := range v.NumField() {
+			escapeStrings(r, v.Field(i))
+		}
+	case kind == reflect.Pointer && !v.IsNil():
+		own := reflect.New(v.Type().Elem())
+		own.Elem().Set(v.Elem())
+		v.Set(own)
+		escapeStrings(r, v.Elem())
+	case kind == reflect.Slice && !v.IsNil():
+		v.Set(reflect.AppendSlice(reflect.MakeSlice(v.Type(), 0, v.Len()), v))
+		for i := range v.Len() {
+			escapeStrings(r, v.Index(i))
+		}
+	}
+}

@@ -1,0 +1,104 @@
+package output
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"muster/agent/control"
+	"muster/internal/problem"
+)
+
+// BoardProgress tells an owner how this board is doing, in one sentence.
+func BoardProgress(s control.Status) string {
+	if !Placed(s) {
+		return Capitalized(whyWithOutage(s), s)
+	}
+	text := "This board is a " + s.Board.Role
+	if s.Fleet != nil {
+		text += " of cluster " + s.Fleet.Cluster
+	}
+	if s.Cluster.ID != nil {
+		text += " (id " + *s.Cluster.ID + ")"
+	}
+	if seats := SeatCount(s); seats != "" {
+		text += ", " + seats
+	}
+	text += ". The cluster has quorum"
+	rotates := s.Fleet != nil && s.Fleet.Secret.Words() != ""
+	switch clause := OutageClause(s); {
+	case clause != "" && rotates:
+		text += ", but " + clause + ". " + secretProgress(s)
+	case clause != "":
+		text += ", but " + clause
+	case rotates:
+		text += ", and the fleet's secret is being changed"
+	}
+	return text
+}
+
+// OperationProgress is words, without the board's role while a change of the secret is the only news.
+func OperationProgress(s control.Status) string {
+	if Placed(s) && OutageClause(s) == "" && s.Fleet != nil && s.Fleet.Secret.Words() != "" {
+		return secretProgress(s)
+	}
+	return BoardProgress(s)
+}
+
+// secretProgress counts phases, because WaitsFor need not name every board that is behind.
+func secretProgress(s control.Status) string {
+	secret, phases := s.Fleet.Secret, []string{control.SecretComing, control.SecretBoth, control.SecretNext}
+	text := Capitalized(secret.Words(), s)
+	if i := slices.Index(phases, secret.Phase); i >= 0 {
+		text = fmt.Sprintf("Changing the secret (phase %d/%d): %s", i+1, len(phases), secret.Words())
+	}
+	if step := stepForSecret(s.Board); step != "" {
+		text += ". " + Capitalized(step, s)
+	}
+	return text
+}
+
+// Capitalized makes a clause the start of a sentence, unless it begins with a name, a path or the like.
+func Capitalized(clause string, s control.Status) string {
+	first, _, _ := strings.Cut(clause, " ")
+	first = strings.TrimRight(first, ":,")
+	if first == "" || strings.ContainsFunc(first, func(r rune) bool { return r < 'a' || r > 'z' }) ||
+		first == "etcd" || first == s.Board.Name ||
+		slices.ContainsFunc(s.Boards, func(b control.BoardSeen) bool { return b.Name == first }) {
+		return clause
+	}
+	return strings.ToUpper(clause[:1]) + clause[1:]
+}
+
+// stepForSecret returns what the owner must do before a change of the secret can go on, or "".
+func stepForSecret(b control.Board) string {
+	blocks := func(cause string) bool {
+		return cause == problem.SecretAwaitsVoter.Code || cause == problem.SecretAwaitsDisk.Code
+	}
+	if blocks(b.Cause) {
+		return b.Hint
+	}
+	for _, w := range b.GradedWarnings() {
+		if blocks(w.Cause) {
+			return w.Remedy
+		}
+	}
+	return ""
+}
+
+// WaitText says why this board is as it is, and what it waits for.
+func WaitText(s control.Status) string {
+	text := whyWithOutage(s)
+	if len(s.Board.WaitsFor) > 0 {
+		text += " (waiting for " + control.WaitWords(s.Board.WaitsFor) + ")"
+	}
+	return text
+}
+
+// ThisBoard names the board for an owner.
+func ThisBoard(s control.Status) string {
+	if s.Board.Name == "" {
+		return "This board"
+	}
+	return "This board, " + s.Board.Name + ","
+}
