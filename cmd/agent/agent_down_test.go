@@ -21,13 +21,13 @@ func TestUnfinishedHandoverIsReported(t *testing.T) {
 	reports := func(t *testing.T, a *clitest.Harness, command string, want bool) {
 		t.Helper()
 		_ = os.Remove(control.SocketPath(a.RunDir))
-		for _, verb := range []string{"status", "doctor"} {
+		for _, subcommand := range []string{"status", "doctor"} {
 			asking := newTestApp(t)
 			asking.Environ = a.Environ
-			code, out, errs := asking.Do(t, verb)
+			code, out, errs := asking.Do(t, subcommand)
 			if said := strings.Join(strings.Fields(out+errs), " "); code == exit.Done ||
 				strings.Contains(said, command) != want {
-				t.Errorf("%s: exit %d, and %q is wanted: %v: %s", verb, code, command, want, said)
+				t.Errorf("%s: exit %d, and %q is wanted: %v: %s", subcommand, code, command, want, said)
 			}
 		}
 	}
@@ -74,7 +74,7 @@ func TestUnfinishedHandoverIsReported(t *testing.T) {
 
 func TestMissingMountIsNamed(t *testing.T) {
 	for hint, awaits := range map[string]bool{"starts automatically": true, "agent service start": false} {
-		for verb, words := range map[string][]string{
+		for command, words := range map[string][]string{
 			"service status":         {"/var/lib/muster is not mounted", hint},
 			"service status -o json": {`"missing_mount": "/var/lib/muster"`},
 			"doctor -o json":         {"/var/lib/muster is not mounted", hint},
@@ -84,10 +84,10 @@ func TestMissingMountIsNamed(t *testing.T) {
 				return systemd.State{Load: "loaded", Active: "inactive", Sub: "dead", MissingMount: "/var/lib/muster",
 					AwaitsMount: awaits}, nil
 			}
-			code, out, _ := a.Do(t, strings.Fields(verb)...)
+			code, out, _ := a.Do(t, strings.Fields(command)...)
 			for _, word := range words {
 				if code == exit.Done || !strings.Contains(out, word) {
-					t.Errorf("%s: exit %d, want a failure and %q:\n%s", verb, code, word, out)
+					t.Errorf("%s: exit %d, want a failure and %q:\n%s", command, code, word, out)
 				}
 			}
 		}

@@ -11,7 +11,7 @@ import (
 	"muster/cmd/agent/internal/exit"
 )
 
-// TestDelete runs the verb against a real board. Each step starts from what the one before has left.
+// TestDelete runs the command against a real board. Each step starts from what the one before has left.
 func TestDelete(t *testing.T) {
 	b := startHintBoard(t)
 	for _, key := range []string{"logs/1", "logs/2", "logs0"} {
@@ -19,7 +19,7 @@ func TestDelete(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := b.runVerb(t, []string{"delete", "logs/"}); err != nil { // answers no
+	if err := b.runCommand(t, []string{"delete", "logs/"}); err != nil { // answers no
 		t.Fatal(err)
 	}
 	const undo = "restore --missing --prefix logs/ --revision 6"

@@ -146,9 +146,9 @@ func keysOf(t reflect.Type) (keys []string) {
 // TestOwnersFindEveryVerb holds docs/reference/commands.md to the command line.
 func TestOwnersFindEveryVerb(t *testing.T) {
 	listed := document(t, "docs/reference/commands.md")
-	for _, verb := range newTestApp(t).Root().Commands() {
-		if verb.IsAvailableCommand() && !strings.Contains(listed, "\n## agent "+verb.Name()+"\n") {
-			t.Errorf("docs/reference/commands.md does not name the verb %s", verb.Name())
+	for _, command := range newTestApp(t).Root().Commands() {
+		if command.IsAvailableCommand() && !strings.Contains(listed, "\n## agent "+command.Name()+"\n") {
+			t.Errorf("docs/reference/commands.md does not name the verb %s", command.Name())
 		}
 	}
 }

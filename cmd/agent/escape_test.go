@@ -52,17 +52,17 @@ func serveOdd(t *testing.T, a *clitest.Harness) {
 }
 
 func TestVerbs_EscapeControlCharacters(t *testing.T) {
-	for _, verb := range []string{"status", "members", "explain", "doctor", "events", "events --fleet", "access list",
+	for _, command := range []string{"status", "members", "explain", "doctor", "events", "events --fleet", "access list",
 		"cert list", "snapshot list", "salvage", "salvage 0001-removed", "restore --check 0001-7",
 		"recover --check", "restore --check ./ODD", "profile check ODD"} {
 		a := newTestApp(t)
 		serveOdd(t, a)
-		args := strings.Fields(verb)
+		args := strings.Fields(command)
 		args[len(args)-1] = strings.Replace(args[len(args)-1], "ODD", agenttest.ControlCharacters, 1)
 		_, out, errs := a.Do(t, args...)
 		if text := out + errs; strings.ContainsAny(text, "\x1b\a\u009b\r\t") || strings.Contains(text, "\nforged") ||
 			!strings.Contains(text, `odd\x1b[2J\a\u009b\r\tforged`) {
-			t.Errorf("agent %s prints %q", verb, text)
+			t.Errorf("agent %s prints %q", command, text)
 		}
 	}
 }

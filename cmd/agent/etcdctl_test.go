@@ -17,7 +17,7 @@ func TestEtcdctlIsTheRealOne(t *testing.T) {
 		want string
 	}{
 		{"etcdctl version", 0, "etcdctl version: 3."},
-		{"etcdctl mem --help", 0, "Adds a member into the cluster"}, // a shortened verb
+		{"etcdctl mem --help", 0, "Adds a member into the cluster"}, // a shortened command
 		{"etcdctl frobnicate", 1, `unknown command "frobnicate"`},
 		{"etcdctl get", 128, "get command needs one argument"}, // cobrautl.ExitBadArgs
 	} {

@@ -26,7 +26,7 @@ var noPaths = strings.Fields(`ADDRESS ARGUMENT ATTEMPT BOARD COMMAND CONDITION H
 	PRE_REBOOT_COMMAND SNAPSHOT TEMPLATE TIME USER --cluster --identity --interface --name`)
 
 // pathPlaces calls visit for each argument ("") and flag that is not known to be something else than a path.
-func pathPlaces(cmd *cobra.Command, visit func(verb, flag string)) {
+func pathPlaces(cmd *cobra.Command, visit func(command, flag string)) {
 	mayBePath := func(text string) bool {
 		return slices.ContainsFunc(regexp.MustCompile(`[A-Z][A-Z_]*`).FindAllString(text, -1), func(word string) bool {
 			return !slices.Contains(noPaths, word)
@@ -51,7 +51,7 @@ func pathPlaces(cmd *cobra.Command, visit func(verb, flag string)) {
 	}
 }
 
-// TestDashes_CoverAllVerbs gives "-" to every path of every verb.
+// TestDashes_CoverAllVerbs gives "-" to every path of every command.
 func TestDashes_CoverAllVerbs(t *testing.T) {
 	t.Chdir(t.TempDir())
 	deb := filepath.Join(t.TempDir(), "a.deb")
@@ -66,16 +66,16 @@ func TestDashes_CoverAllVerbs(t *testing.T) {
 		"cert issue --profile": "web", "cert revoke --profile": "web", "expel --profile": "pi --out a.yaml",
 		"expel --out": "pi", "forget --profile": "pi", "salvage --profile": "--dismiss a",
 	}
-	pathPlaces(newTestApp(t).Root(), func(verb, flag string) {
-		place := verb + " " + flag
-		d, ok := program.DashOf(verb, flag)
+	pathPlaces(newTestApp(t).Root(), func(command, flag string) {
+		place := command + " " + flag
+		d, ok := program.DashOf(command, flag)
 		if !ok {
 			t.Errorf("%s: add it to dashes, or to noPaths", place)
 			return
 		}
 		a, want := newTestApp(t), "is empty"
 		switch {
-		case flag == "--passphrase-file" && verb != "owner new": // the same code, but it takes 1 GiB to get there
+		case flag == "--passphrase-file" && command != "owner new": // the same code, but it takes 1 GiB to get there
 			return
 		case d.Refusal != "":
 			want = d.Refusal
@@ -121,16 +121,16 @@ func TestFileArguments_RefuseWhatIsNoFile(t *testing.T) {
 	if err := errors.Join(syscall.Mkfifo("fifo", 0o600), os.Mkdir("dir", 0o700)); err != nil {
 		t.Fatal(err)
 	}
-	for _, verb := range []string{"restore --yes", "restore --check", "recover --yes --from", "recover --check --from",
+	for _, command := range []string{"restore --yes", "restore --check", "recover --yes --from", "recover --check --from",
 		"snapshot verify", "etcdutl hashkv", "profile check", "profile show", "join --profile", "salvage"} {
 		for _, path := range []string{"./fifo", "/dev/null", "./dir"} {
-			t.Run(verb+" "+path, func(t *testing.T) {
+			t.Run(command+" "+path, func(t *testing.T) {
 				a := newTestApp(t) // no agent answers: the file is refused before it is asked
 				want := "not a regular file"
-				if verb == "salvage" {
+				if command == "salvage" {
 					want = "specify an etcd data directory"
 				}
-				code := a.Start(t.Context(), t, append(strings.Fields(verb), path)...)()
+				code := a.Start(t.Context(), t, append(strings.Fields(command), path)...)()
 				if code != exit.Failed || !strings.Contains(a.Err.String(), want) {
 					t.Errorf("exit %d: %s", code, a.Err)
 				}

@@ -121,7 +121,7 @@ func salvageCommands() (all []string) {
 	return all
 }
 
-// completed gives the whole commands where the source holds only a part, and none where a text merely names a verb.
+// completed gives the whole commands where the source holds only a part, and none where a text merely names a command.
 var completed = map[hinted][]string{
 	{"agent restore ", "bootstrap/lost_writes.go"}:                                salvageCommands(),
 	{"agent restore --missing ", "bootstrap/lost_writes.go"}:                      salvageCommands(),

@@ -224,7 +224,7 @@ func (b *hintBoard) follow(t *testing.T, command string) error {
 	if left := regexp.MustCompile(`%s|\b[A-Z]{2,}\b`).FindString(strings.ReplaceAll(line, b.dir, "")); left != "" {
 		return fmt.Errorf("has the placeholder %s, which fill does not know", left)
 	}
-	args, run := strings.Fields(line)[1:], b.runVerb
+	args, run := strings.Fields(line)[1:], b.runCommand
 	if args[0] == "etcdctl" || args[0] == "etcdutl" {
 		run = b.runEtcdTool
 	}
@@ -257,8 +257,8 @@ func (cancel interrupter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// runVerb runs a verb at a terminal, in an app that cannot reach the host's systemd.
-func (b *hintBoard) runVerb(t *testing.T, args []string) error {
+// runCommand runs a command at a terminal, in an app that cannot reach the host's systemd.
+func (b *hintBoard) runCommand(t *testing.T, args []string) error {
 	viewer, terminal := clitest.OpenTerminal(t)
 	seen := clitest.WatchTerminal(t, viewer, terminal)
 	fmt.Fprintln(viewer, "n")
@@ -326,7 +326,7 @@ func TestHintsSuitALaptop(t *testing.T) {
 		command := strings.Trim(wording.Reader{Profile: "lab.yaml", Speaker: "pi-1"}.Quoted(h.command), `"`)
 		if !strings.HasPrefix(h.command, "agent ") || strings.HasPrefix(command, "ssh ") ||
 			!strings.Contains(command, "--profile lab.yaml") || problem.ParseCommand(command).Verb == "etcdctl" {
-			if verb := problem.ParseCommand(command).Verb; cli.IsRemote(verb) && !strings.Contains(command, " --profile") &&
+			if subcommand := problem.ParseCommand(command).Verb; cli.IsRemote(subcommand) && !strings.Contains(command, " --profile") &&
 				!strings.Contains(command, " --help") {
 				t.Errorf("%q asks no fleet", command)
 			}

@@ -94,15 +94,15 @@ func TestLaptopCommandLines(t *testing.T) {
 func TestLaptopVerbsExist(t *testing.T) {
 	root := newTestApp(t).Root()
 	root.InitDefaultHelpCmd()
-	for _, verb := range slices.AppendSeq(slices.Clone(problem.PortableVerbs), maps.Keys(problem.RemoteVerbs)) {
-		if _, rest, err := root.Find(strings.Fields(verb)); (err != nil || len(rest) > 0) && verb != "__complete" {
-			t.Errorf("%q is no verb: %v", verb, err)
+	for _, command := range slices.AppendSeq(slices.Clone(problem.PortableVerbs), maps.Keys(problem.RemoteVerbs)) {
+		if _, rest, err := root.Find(strings.Fields(command)); (err != nil || len(rest) > 0) && command != "__complete" {
+			t.Errorf("%q is no verb: %v", command, err)
 		}
 	}
 }
 
 func TestNoBoardSuggestsAProfile(t *testing.T) {
-	for _, verb := range []string{"status", "members", "doctor", "events", "etcdctl", "snapshot save", "cert list"} {
+	for _, command := range []string{"status", "members", "doctor", "events", "etcdctl", "snapshot save", "cert list"} {
 		for _, board := range []bool{false, true} {
 			a := newTestApp(t)
 			if board {
@@ -110,9 +110,9 @@ func TestNoBoardSuggestsAProfile(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			_, out, errs := a.Piped(t, "", strings.Replace(verb, "etcdctl", "etcdctl get a", 1))
+			_, out, errs := a.Piped(t, "", strings.Replace(command, "etcdctl", "etcdctl get a", 1))
 			if strings.Contains(out+errs, "if this computer is not a board") == board {
-				t.Errorf("%s, on a board %v: %s%s", verb, board, out, errs)
+				t.Errorf("%s, on a board %v: %s%s", command, board, out, errs)
 			}
 		}
 	}

@@ -21,9 +21,9 @@ func TestManualHasEveryVerb(t *testing.T) {
 	}
 	want := map[string]bool{}
 	var visit func(*cobra.Command)
-	visit = func(verb *cobra.Command) {
-		want[strings.ReplaceAll(verb.CommandPath(), " ", "-")+".8"] = true
-		for _, below := range verb.Commands() {
+	visit = func(command *cobra.Command) {
+		want[strings.ReplaceAll(command.CommandPath(), " ", "-")+".8"] = true
+		for _, below := range command.Commands() {
 			if below.IsAvailableCommand() {
 				visit(below)
 			}

@@ -50,7 +50,7 @@ func markdown(text string) string {
 	})
 }
 
-// documented returns the verbs below a command. Of the hidden ones, only man is meant to be typed.
+// documented returns the commands below a command. Of the hidden ones, only man is meant to be typed.
 func documented(cmd *cobra.Command) []*cobra.Command {
 	return slices.DeleteFunc(slices.Clone(cmd.Commands()), func(c *cobra.Command) bool {
 		return !c.IsAvailableCommand() && c.Name() != "man"
@@ -64,13 +64,13 @@ func commandsMarkdown(root *cobra.Command) string {
 	p.paragraph("Run `agent COMMAND [flags]`. The program is also installed as `muster`. `agent COMMAND --help` and " +
 		"`agent help COMMAND` print the texts below, and `agent --version` is `agent version`. " +
 		"[Global flags](#global-flags) and [exit codes](#exit-codes) apply to all commands.")
-	var verbs []*cobra.Command
+	var commands []*cobra.Command
 	for _, group := range root.Groups() {
 		p.line("| %s | |\n|---|---|", strings.TrimSuffix(group.Title, ":"))
-		for _, verb := range documented(root) {
-			if verb.GroupID == group.ID {
-				p.line("| [`%s`](#agent-%[1]s) | %s |", verb.Name(), markdown(verb.Short))
-				verbs = append(verbs, verb)
+		for _, command := range documented(root) {
+			if command.GroupID == group.ID {
+				p.line("| [`%s`](#agent-%[1]s) | %s |", command.Name(), markdown(command.Short))
+				commands = append(commands, command)
 			}
 		}
 		p.line("")
@@ -100,22 +100,22 @@ func commandsMarkdown(root *cobra.Command) string {
 	p.paragraph("An error goes to standard error as `agent: COMMAND: reason`, followed by `hint: next step` where " +
 		"there is one. With `-o json`, standard output holds only JSON. `agent etcdctl` exits with etcdctl's codes.")
 
-	for _, verb := range verbs {
-		p.verb(verb, "##")
+	for _, command := range commands {
+		p.command(command, "##")
 	}
 	return p.text()
 }
 
-func (p *referencePage) verb(verb *cobra.Command, heading string) {
-	p.line("%s %s\n", heading, verb.CommandPath())
-	p.paragraph(markdown(verb.Short) + ".")
-	if verb.HasAvailableSubCommands() {
-		p.code(verb.CommandPath() + " COMMAND [flags]")
+func (p *referencePage) command(command *cobra.Command, heading string) {
+	p.line("%s %s\n", heading, command.CommandPath())
+	p.paragraph(markdown(command.Short) + ".")
+	if command.HasAvailableSubCommands() {
+		p.code(command.CommandPath() + " COMMAND [flags]")
 	} else {
-		p.code(verb.UseLine())
+		p.code(command.UseLine())
 	}
 	// Indented lines are a block of their own, even without blank lines around them.
-	long := regexp.MustCompile(`(?m)(^  .*\n?)+`).ReplaceAllString(verb.Long, "\n$0\n")
+	long := regexp.MustCompile(`(?m)(^  .*\n?)+`).ReplaceAllString(command.Long, "\n$0\n")
 	for _, block := range regexp.MustCompile(`\n\n+`).Split(strings.Trim(long, "\n"), -1) {
 		if strings.HasPrefix(block, "  ") {
 			p.code(unindent(block))
@@ -123,17 +123,17 @@ func (p *referencePage) verb(verb *cobra.Command, heading string) {
 			p.paragraph(markdown(block))
 		}
 	}
-	if verb.HasAvailableLocalFlags() {
+	if command.HasAvailableLocalFlags() {
 		p.line("| flag | default | meaning |\n|---|---|---|")
-		verb.LocalFlags().VisitAll(p.flag)
+		command.LocalFlags().VisitAll(p.flag)
 		p.line("")
 	}
-	if verb.HasExample() {
+	if command.HasExample() {
 		p.line("Examples:\n")
-		p.code(unindent(verb.Example))
+		p.code(unindent(command.Example))
 	}
-	for _, below := range documented(verb) {
-		p.verb(below, heading+"#")
+	for _, below := range documented(command) {
+		p.command(below, heading+"#")
 	}
 }
 

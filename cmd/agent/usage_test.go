@@ -119,7 +119,7 @@ func TestEnvironmentVariables(t *testing.T) {
 			cli.Globals{StateDir: "/s", ConfigDir: "/etc/muster", RunDir: "/run/muster",
 				LogLevel: "info", LogFormat: "auto"}},
 	} {
-		for _, before := range []bool{true, false} { // the flags may stand on either side of the verb
+		for _, before := range []bool{true, false} { // the flags may stand on either side of the command
 			a := newTestApp(t)
 			a.Environ = c.environ
 			args := append([]string{"version"}, c.args...)
@@ -178,10 +178,10 @@ func TestNamesThatBoardsMayHave(t *testing.T) {
 		strings.Repeat("a", 64)} {
 		want := fmt.Sprintf("invalid argument %q for \"--name\" flag: must be 1 to 63 characters from a-z, A-Z, 0-9, '-', '_' "+
 			"and '.'\n  hint: ", name)
-		for _, verb := range []string{"run", "join --foreground --profile x"} {
-			code, _, errs := newTestApp(t).Do(t, append(strings.Fields(verb), "--name", name)...)
+		for _, command := range []string{"run", "join --foreground --profile x"} {
+			code, _, errs := newTestApp(t).Do(t, append(strings.Fields(command), "--name", name)...)
 			if code != exit.BadUsage || !strings.Contains(errs, want) {
-				t.Errorf("%s: exit %d\ngot  %s\nwant %s", verb, code, errs, want)
+				t.Errorf("%s: exit %d\ngot  %s\nwant %s", command, code, errs, want)
 			}
 		}
 	}
@@ -210,12 +210,12 @@ func TestErrorsAreOneLine(t *testing.T) {
 }
 
 func TestNoAgent(t *testing.T) {
-	for _, verb := range []string{"status", "status -o json", "status --watch", "members", "explain", "env",
+	for _, command := range []string{"status", "status -o json", "status --watch", "members", "explain", "env",
 		"etcdctl get a", "leave --yes", "yield --yes", "claim --yes"} {
-		code, out, errs := newTestApp(t).Do(t, strings.Fields(verb)...)
+		code, out, errs := newTestApp(t).Do(t, strings.Fields(command)...)
 		if code != exit.NoAgent || out != "" || !strings.Contains(errs, "the agent is not responding on this board") ||
 			!strings.Contains(errs, "  hint: ") {
-			t.Errorf("%s: exit %d, stdout %q, stderr %q", verb, code, out, errs)
+			t.Errorf("%s: exit %d, stdout %q, stderr %q", command, code, out, errs)
 		}
 	}
 }
@@ -231,25 +231,25 @@ func TestHelp(t *testing.T) {
 		}
 		clitest.Golden(t, name, out)
 	}
-	_, noVerb, _ := newTestApp(t).Do(t)
+	_, noCommand, _ := newTestApp(t).Do(t)
 	_, help, _ := newTestApp(t).Do(t, "--help")
-	if noVerb != help {
+	if noCommand != help {
 		t.Error("no verb at all does not show the help")
 	}
 }
 
 func TestARefusedOrderPrintsNoPlan(t *testing.T) {
-	for _, verb := range []string{"leave", "yield", "claim", "rotate", "rotate --finish", "rotate --stop"} {
+	for _, command := range []string{"leave", "yield", "claim", "rotate", "rotate --finish", "rotate --stop"} {
 		a := newTestApp(t)
 		agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.Healthy()}, Refuse: agenttest.OnlyVoter})
-		if code, out, errs := a.Do(t, append(strings.Fields(verb), "--yes")...); code != exit.Refused || out != "" {
-			t.Errorf("%s: exit %d\nstdout: %s\nstderr: %s", verb, code, out, errs)
+		if code, out, errs := a.Do(t, append(strings.Fields(command), "--yes")...); code != exit.Refused || out != "" {
+			t.Errorf("%s: exit %d\nstdout: %s\nstderr: %s", command, code, out, errs)
 		}
 	}
 }
 
 func TestFlagsTakeTheSpellingsOfAProfile(t *testing.T) {
-	for _, c := range []struct{ verb, flag, typed, want string }{
+	for _, c := range []struct{ command, flag, typed, want string }{
 		{"join", "timeout", "1d", "24h0m0s"},
 		{"wait", "timeout", "10 min", "10m0s"},
 		{"wait", "timeout", "infinity", "infinity"},
@@ -263,14 +263,14 @@ func TestFlagsTakeTheSpellingsOfAProfile(t *testing.T) {
 		{"join", "timeout", "10M", "minutes or months"},
 		{"profile new", "boards", "010", "octal"},
 	} {
-		verb, _, err := newTestApp(t).Root().Find(strings.Fields(c.verb))
+		command, _, err := newTestApp(t).Root().Find(strings.Fields(c.command))
 		if err != nil {
 			t.Fatal(err)
 		}
-		value := verb.Flags().Lookup(c.flag).Value
+		value := command.Flags().Lookup(c.flag).Value
 		if err := value.Set(c.typed); err == nil && value.String() != c.want ||
 			err != nil && !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s --%s %s: %s, %v; want %s", c.verb, c.flag, c.typed, value, err, c.want)
+			t.Errorf("%s --%s %s: %s, %v; want %s", c.command, c.flag, c.typed, value, err, c.want)
 		}
 	}
 	_, out, _ := newTestApp(t).Do(t, "profile", "new", "--seed", "10.0.0.1,10.0.0.2")

@@ -10,10 +10,10 @@ import (
 func TestVersionFlagAndLinkedCommit(t *testing.T) {
 	version, commit = "1.2.3+5.g0123456789ab", "0123456789abcdef"
 	t.Cleanup(func() { version, commit = "", "" })
-	_, verb, _ := newTestApp(t).Do(t, "version")
+	_, command, _ := newTestApp(t).Do(t, "version")
 	code, flag, errs := newTestApp(t).Do(t, "--version")
-	if code != exit.Done || flag != verb || !strings.HasPrefix(flag, "agent  "+version+"\ncommit "+commit+"\n") {
-		t.Errorf("exit %d: %s%s\nthe verb prints:\n%s", code, flag, errs, verb)
+	if code != exit.Done || flag != command || !strings.HasPrefix(flag, "agent  "+version+"\ncommit "+commit+"\n") {
+		t.Errorf("exit %d: %s%s\nthe verb prints:\n%s", code, flag, errs, command)
 	}
 }
 

@@ -73,7 +73,7 @@ func (a *App) Colour(w io.Writer) bool {
 	return no == "" && kind != "dumb" && output.IsTerminal(w)
 }
 
-// Globals are the flags that every verb takes.
+// Globals are the flags that every command takes.
 type Globals struct {
 	StateDir, ConfigDir, RunDir string
 	LogLevel, LogFormat         string

@@ -17,15 +17,15 @@ func CommandName(cmd *cobra.Command) string {
 	return strings.TrimPrefix(strings.TrimPrefix(cmd.CommandPath(), "agent"), " ")
 }
 
-// ParentCommand completes a verb that only holds others.
-func ParentCommand(cmd *cobra.Command, verbs ...*cobra.Command) *cobra.Command {
+// ParentCommand completes a command that only holds others.
+func ParentCommand(cmd *cobra.Command, commands ...*cobra.Command) *cobra.Command {
 	cmd.Args, cmd.SuggestionsMinimumDistance = KnownCommand, 2
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
-	cmd.AddCommand(verbs...)
+	cmd.AddCommand(commands...)
 	return cmd
 }
 
-// KnownCommand refuses words that are no verb, and suggests the nearest ones.
+// KnownCommand refuses words that are no command, and suggests the nearest ones.
 func KnownCommand(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
@@ -40,7 +40,7 @@ func KnownCommand(cmd *cobra.Command, args []string) error {
 	return exit.Usage(hint, "unknown command %q", args[0])
 }
 
-// NoArgs refuses arguments behind a verb that takes none.
+// NoArgs refuses arguments behind a command that takes none.
 func NoArgs(_ *cobra.Command, args []string) error {
 	if len(args) > 0 {
 		return fmt.Errorf("takes no argument, got %q", args[0])
@@ -58,7 +58,7 @@ func WithUsage(count cobra.PositionalArgs) cobra.PositionalArgs {
 	}
 }
 
-// ListCommand completes a verb that prints one answer of the agent, as JSON or by show.
+// ListCommand completes a command that prints one answer of the agent, as JSON or by show.
 func ListCommand[T any](a *App, cmd *cobra.Command, ask func(*control.Client, context.Context) (T, error),
 	show func(T) error) *cobra.Command {
 	var format string
@@ -77,7 +77,7 @@ func ListCommand[T any](a *App, cmd *cobra.Command, ask func(*control.Client, co
 	return cmd
 }
 
-// HelpHint names the help text of a verb; "" is the program itself.
+// HelpHint names the help text of a command; "" is the program itself.
 func HelpHint(what string) string {
 	if what == "" {
 		return `run "agent --help" for a list of commands`

@@ -84,7 +84,7 @@ func Drain(ctx context.Context, r io.Reader) {
 }
 
 // UntilSignal returns a context that ends with SIGINT or SIGTERM, or with the
-// session of its terminal (unless nohup took that on). Verbs that clean up ask for
+// session of its terminal (unless nohup took that on). Commands that clean up ask for
 // it; the others keep the default, which is to die at once. Nor must it die at a
 // line that nobody reads any more.
 func UntilSignal(ctx context.Context) (context.Context, context.CancelFunc) {

@@ -56,7 +56,7 @@ func ErrNoCluster() error {
 		problem.Hint(`run "agent explain" to see what it is waiting for`))
 }
 
-// RemoteAccess returns the members' addresses, and a certificate that lasts until the verb ends.
+// RemoteAccess returns the members' addresses, and a certificate that lasts until the command ends.
 func (a *App) RemoteAccess(ctx context.Context) (control.Access, error) {
 	d, err := a.Laptop.Fleet.Directory(ctx)
 	if err != nil {

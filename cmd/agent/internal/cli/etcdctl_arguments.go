@@ -7,7 +7,7 @@ import (
 	"muster/cmd/agent/internal/exit"
 )
 
-// AfterSnapshotSave returns the arguments that follow etcdctl's "snapshot save"; nil for another verb.
+// AfterSnapshotSave returns the arguments that follow etcdctl's "snapshot save"; nil for another command.
 func AfterSnapshotSave(args []string) []string {
 	if i := slices.Index(args, "snapshot"); i >= 0 && slices.Index(args, "save") == i+1 {
 		return args[i+2:]

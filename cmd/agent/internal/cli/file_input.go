@@ -37,7 +37,7 @@ func (a *App) WhyNoPrompt() string {
 	return "not running in a terminal"
 }
 
-// OpenInput reads standard input until ctx ends. ifEmpty is the verb's exit code for an empty file.
+// OpenInput reads standard input until ctx ends. ifEmpty is the command's exit code for an empty file.
 func (a *App) OpenInput(ctx context.Context, ifEmpty int) (io.ReadCloser, error) {
 	r := bufio.NewReader(ContextReader(ctx, a.Stdin))
 	if _, err := r.Peek(1); err == io.EOF {
@@ -64,7 +64,7 @@ func (a *App) InputProfile(ctx context.Context) ([]byte, error) {
 	return a.Input.Profile, err
 }
 
-// CopyInput copies standard input to a temporary file, for a verb that must seek. The caller removes the file.
+// CopyInput copies standard input to a temporary file, for a command that must seek. The caller removes the file.
 func (a *App) CopyInput(ctx context.Context, ifEmpty int) (*os.File, error) {
 	ctx, stop := UntilSignal(ctx)
 	defer stop()

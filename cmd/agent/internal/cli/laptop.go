@@ -15,10 +15,10 @@ import (
 	"muster/profiles"
 )
 
-// Laptop is the state of a verb that asks a fleet over the network.
+// Laptop is the state of a command that asks a fleet over the network.
 type Laptop struct {
 	ProfileFlag, BoardFlag OptionalFlag      // the flags; a default profile has a text, but is not given
-	Fleet                  *remote.Fleet     // nil: the verb asks this board's agent
+	Fleet                  *remote.Fleet     // nil: the command asks this board's agent
 	Profile                *profiles.Profile // of --profile
 	ProfileText            []byte            // of that profile
 	NewProfile             string            // the file of --out, once the fleet uses its secret
@@ -86,26 +86,26 @@ func (l *Laptop) Close() {
 }
 
 // LaptopRemedy offers --profile on a machine that has no profile of its own, if that would help.
-func (a *App) LaptopRemedy(verb string) problem.Remedy {
-	all := ChangesBoards(verb) && slices.Contains(a.Arguments, "--all")
-	if a.Laptop.Fleet != nil || !IsRemote(verb) && !all || verb == "salvage" ||
+func (a *App) LaptopRemedy(command string) problem.Remedy {
+	all := ChangesBoards(command) && slices.Contains(a.Arguments, "--all")
+	if a.Laptop.Fleet != nil || !IsRemote(command) && !all || command == "salvage" ||
 		wholefile.Exists(placing.ProfilePath(a.Global.ConfigDir)) {
 		return problem.Remedy{}
 	}
-	if verb == "etcdctl" || all || problem.RemoteVerbs[verb].Orders { // most of these need their arguments too
+	if command == "etcdctl" || all || problem.RemoteVerbs[command].Orders { // most of these need their arguments too
 		return problem.AddProfileFlag.Remedy()
 	}
-	return problem.MayBeLaptop.Remedy(verb)
+	return problem.MayBeLaptop.Remedy(command)
 }
 
-func IsRemote(verb string) bool {
-	_, ok := problem.RemoteVerbs[verb]
+func IsRemote(command string) bool {
+	_, ok := problem.RemoteVerbs[command]
 	return ok
 }
 
 // ChangesBoards reports whether a command acts on this board, or with --all on the fleet.
-func ChangesBoards(verb string) bool { return verb == "upgrade" || verb == "reboot" }
+func ChangesBoards(command string) bool { return command == "upgrade" || command == "reboot" }
 
-func AllHint(verb string) string {
-	return "to " + verb + " the whole fleet from this computer, add --all"
+func AllHint(command string) string {
+	return "to " + command + " the whole fleet from this computer, add --all"
 }

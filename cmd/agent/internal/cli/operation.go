@@ -15,7 +15,7 @@ import (
 	"muster/internal/problem"
 )
 
-// OperationOptions are the flags of a verb that gives the agent an order.
+// OperationOptions are the flags of a command that gives the agent an order.
 type OperationOptions struct {
 	Yes     bool
 	Timeout time.Duration
@@ -26,7 +26,7 @@ func (o *OperationOptions) Add(flags *pflag.FlagSet) {
 	flags.DurationVar(&o.Timeout, "timeout", 2*time.Minute, "how long to wait for completion")
 }
 
-// OperationCommand completes a verb that takes nothing but OperationOptions.
+// OperationCommand completes a command that takes nothing but OperationOptions.
 func (a *App) OperationCommand(run func(context.Context, OperationOptions) error, cmd *cobra.Command) *cobra.Command {
 	var o OperationOptions
 	o.Add(cmd.Flags())

@@ -10,7 +10,7 @@ import (
 	"muster/cmd/agent/internal/poll"
 )
 
-// pollPlaced is how often a verb that only looks on asks for the agent's reasons once the board has its place. It asks
+// pollPlaced is how often a command that only looks on asks for the agent's reasons once the board has its place. It asks
 // for the status, which costs each member a new connection, when they have changed or pollMembers has passed.
 const (
 	pollPlaced  = 5 * time.Second
@@ -19,10 +19,10 @@ const (
 
 // FollowOperation is follow for an order that was given at the status before. It returns the last status that is known.
 func (a *App) FollowOperation(ctx context.Context, timeout time.Duration, before control.Status,
-	words func(control.Status) string, say func(string), done func(control.Status) bool) (last control.Status, carriedOut bool) {
+	describe func(control.Status) string, say func(string), done func(control.Status) bool) (last control.Status, carriedOut bool) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	if s := a.Follow(ctx, words, words(before), say, done); s != nil {
+	if s := a.Follow(ctx, describe, describe(before), say, done); s != nil {
 		return *s, done(*s)
 	}
 	return before, false
@@ -31,7 +31,7 @@ func (a *App) FollowOperation(ctx context.Context, timeout time.Duration, before
 // Follow asks the agent again and again, and calls say whenever words gives another text than said, the last that was
 // shown; "" says nothing. It ends when done says so or ctx ends; with done nil, when ctx ends. It returns the last
 // status that was read; nil if the agent never answered.
-func (a *App) Follow(ctx context.Context, words func(control.Status) string, said string, say func(string),
+func (a *App) Follow(ctx context.Context, describe func(control.Status) string, said string, say func(string),
 	done func(control.Status) bool) *control.Status {
 	client := a.Client()
 	var last *control.Status
@@ -45,7 +45,7 @@ func (a *App) Follow(ctx context.Context, words func(control.Status) string, sai
 			pause = pollPlaced
 		} else if s, err := client.Status(ctx); err == nil {
 			last, asked = &s, time.Now()
-			if text := words(s); text != said && text != "" {
+			if text := describe(s); text != said && text != "" {
 				say(text)
 				said = text
 			}

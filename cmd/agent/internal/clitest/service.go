@@ -28,7 +28,7 @@ func (a *Harness) BesideService(t *testing.T, status control.Status) (*Harness, 
 	return a, did
 }
 
-// Steps are the effects of a verb in the order in which they happened.
+// Steps are the effects of a command in the order in which they happened.
 type Steps struct {
 	mu   sync.Mutex
 	done []string

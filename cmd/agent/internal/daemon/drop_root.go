@@ -18,8 +18,8 @@ import (
 // becomeService gives up root for the service's account, if the state directory is the service's. First it installs the
 // profile, which needs root; config then names the installed one. So it does for any user if the profile came from
 // standard input, which the daemon cannot read again.
-func (a *Runner) becomeService(config *agent.Config) error {
-	uid, gid, ok := host.ServiceAccount(a.App)
+func (r *Runner) becomeService(config *agent.Config) error {
+	uid, gid, ok := host.ServiceAccount(r.App)
 	if !ok && config.Profile != cli.StandardStream {
 		return nil
 	}
@@ -37,7 +37,7 @@ func (a *Runner) becomeService(config *agent.Config) error {
 	defer dir.Close()
 	if config.Profile != "" {
 		if dir.CheckFormats() == nil {
-			_, err = a.Placer(config.Instead)(config.ConfigDir, config.StateDir, config.Profile)
+			_, err = r.Placer(config.Instead)(config.ConfigDir, config.StateDir, config.Profile)
 		}
 		config.Profile = placing.ProfilePath(config.ConfigDir)
 	}

@@ -42,23 +42,23 @@ const patience = 15 * time.Second
 const restartedVariable = "MUSTER_STARTED_ANEW"
 
 // Run runs the daemon. To restart, it exits under systemd, and otherwise re-executes the installed binary.
-func (a *Runner) Run(ctx context.Context, config agent.Config) (failed error) {
-	if config.Ignored, failed = a.ShedEnvironment(); failed != nil {
+func (r *Runner) Run(ctx context.Context, config agent.Config) (failed error) {
+	if config.Ignored, failed = r.ShedEnvironment(); failed != nil {
 		return failed
 	}
 	if config.Profile != "" {
 		// Not earlier: ShedEnvironment may run the whole command again.
-		profilefile.WarnOfFlaws(a.App, profilefile.FlawsOfArgument(a.App, config.Profile, false))
+		profilefile.WarnOfFlaws(r.App, profilefile.FlawsOfArgument(r.App, config.Profile, false))
 	}
 	args, given := os.Args, config.Profile
-	if err := a.becomeService(&config); err != nil {
+	if err := r.becomeService(&config); err != nil {
 		return err
 	}
 	if config.Profile != given {
 		args = append(slices.Clip(args), "--profile", config.Profile) // the given one cannot be read again
 	}
-	_, config.Restarted = a.Getenv(restartedVariable)
-	_, supervised := a.Getenv("NOTIFY_SOCKET")
+	_, config.Restarted = r.Getenv(restartedVariable)
+	_, supervised := r.Getenv("NOTIFY_SOCKET")
 	if supervised {
 		config.Patience = patience
 		ended, err := systemd.Begin(ctx, config.RunDir)
@@ -72,16 +72,16 @@ func (a *Runner) Run(ctx context.Context, config agent.Config) (failed error) {
 			}
 		}()
 	}
-	err := a.RunAgent(ctx, config)
+	err := r.RunAgent(ctx, config)
 	if !errors.Is(err, agent.ErrRestart) {
 		return err
 	}
 	if supervised || ctx.Err() != nil {
 		return nil
 	}
-	file, err := a.Executable()
+	file, err := r.Executable()
 	if err == nil {
-		err = a.Exec(file, args, append(slices.Clip(a.Environ), restartedVariable+"=1"))
+		err = r.Exec(file, args, append(slices.Clip(r.Environ), restartedVariable+"=1"))
 	}
 	return fmt.Errorf("the agent could not restart itself, and stays stopped until you start it: %w", err)
 }
@@ -95,24 +95,24 @@ func onOneProcessor(ctx context.Context, c agent.Config) error {
 }
 
 // Config is what the flags say about the daemon.
-func (a *Runner) Config(board BoardFlags) (agent.Config, error) {
+func (r *Runner) Config(board BoardFlags) (agent.Config, error) {
 	address, err := board.parseAddress()
 	if err != nil {
 		return agent.Config{}, err
 	}
 	recent := new(bugreport.Log)
 	return agent.Config{
-		StateDir: a.Global.StateDir, ConfigDir: a.Global.ConfigDir, RunDir: a.Global.RunDir,
+		StateDir: r.Global.StateDir, ConfigDir: r.Global.ConfigDir, RunDir: r.Global.RunDir,
 		Name: board.name, Address: address, Interface: board.iface, Identity: board.identity,
 		Child:   []string{host.Self, "etcd"},
-		Version: a.Version,
-		Log:     logging.New(a.App, recent), RecentLog: recent.Lines,
+		Version: r.Version,
+		Log:     logging.New(r.App, recent), RecentLog: recent.Lines,
 	}, nil
 }
 
 // Placer returns the function that installs a profile, with or without --instead.
-func (a *Runner) Placer(instead bool) func(configDir, stateDir, file string) (bool, error) {
-	if text := a.Input.Profile; text != nil {
+func (r *Runner) Placer(instead bool) func(configDir, stateDir, file string) (bool, error) {
+	if text := r.Input.Profile; text != nil {
 		return func(configDir, stateDir, _ string) (bool, error) {
 			return placing.FromText(configDir, stateDir, cli.InputName, text, instead)
 		}
@@ -120,5 +120,5 @@ func (a *Runner) Placer(instead bool) func(configDir, stateDir, file string) (bo
 	if instead {
 		return placing.Instead
 	}
-	return a.Place
+	return r.Place
 }

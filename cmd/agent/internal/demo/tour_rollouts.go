@@ -59,20 +59,20 @@ func (f *fleet) tourRollouts(ctx context.Context, w *workspace) error {
 	}
 	f.detail(s.Rollout.Text)
 	f.say("The first board failed its health check and rolled back automatically.")
-	if out, err := from.verb(ctx, "rollout", "resume", "--yes").CombinedOutput(); err != nil {
+	if out, err := from.command(ctx, "rollout", "resume", "--yes").CombinedOutput(); err != nil {
 		return fmt.Errorf("cannot clear the failed rollout: %w: %s", err, lastLine(string(out)))
 	}
 	f.say(`No other board tried it. The demo ran "agent rollout resume" to clear the failure.`)
 	return nil
 }
 
-// progressLine is a line of a verb's progress, after its own time stamp.
+// progressLine is a line of a command's progress, after its own time stamp.
 var progressLine = regexp.MustCompile(`^ *\d+\.\ds  (.*)`)
 
 // apply runs "agent profile apply" on a board, as an owner would, and passes its progress on.
 func (f *fleet) apply(ctx context.Context, b *board, p *profiles.Profile) error {
 	limit := tourTimeout * time.Duration(len(f.boards)+1)
-	cmd := b.verb(ctx, "profile", "apply", "-", "--yes", "--timeout", limit.String())
+	cmd := b.command(ctx, "profile", "apply", "-", "--yes", "--timeout", limit.String())
 	var stderr strings.Builder
 	cmd.Stdin, cmd.Stderr = bytes.NewReader(p.YAML(true)), &stderr
 	stdout, err := cmd.StdoutPipe()
@@ -94,8 +94,8 @@ func (f *fleet) apply(ctx context.Context, b *board, p *profiles.Profile) error 
 	return nil
 }
 
-// verb prepares a command of the agent on this board.
-func (b *board) verb(ctx context.Context, args ...string) *exec.Cmd {
+// command prepares a command of the agent on this board.
+func (b *board) command(ctx context.Context, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, b.argv[0], append(b.folderFlags(), args...)...)
 	cmd.Env = b.environ
 	return cmd

@@ -41,13 +41,13 @@ var Meanings = [...]string{
 	Refused:  "refused because it is not safe",
 }
 
-// Failure is how a verb ends when it does not end well. It is printed as
+// Failure is how a command ends when it does not end well. It is printed as
 //
 //	agent: what: why
 //	  hint: what to do next
 type Failure struct {
 	Code  int
-	What  string // the verb; "" for the program itself
+	What  string // the command; "" for the program itself
 	Err   error  // the reason; nil prints only the lines
 	Hint  problem.Remedy
 	Lines []string // printed before, as they are

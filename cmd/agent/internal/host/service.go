@@ -11,7 +11,7 @@ import (
 	"muster/systemd"
 )
 
-// Service is what verbs read of this host's service and do to it.
+// Service is what commands read of this host's service and do to it.
 type Service struct {
 	IsRoot               func() bool
 	Runnable             func(bin string) error

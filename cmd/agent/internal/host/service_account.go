@@ -13,7 +13,7 @@ import (
 )
 
 // The service runs as ServiceUser, and cannot use files that root leaves in its state directory. So a daemon that root
-// starts there becomes that user, and other verbs give their files back.
+// starts there becomes that user, and other commands give their files back.
 const ServiceUser = "_muster"
 
 // ServiceAccount returns the service's user and group, if root works on a state directory that belongs to them.
@@ -30,10 +30,10 @@ func ServiceAccount(a *cli.App) (uid, gid int, ok bool) {
 	return uid, gid, err == nil && gidErr == nil && uid != 0 && strconv.Itoa(uid) == account.Uid
 }
 
-// GiveBackAfter gives the service the files that a verb may have left in the state directory. Most verbs never write
+// RestoreOwnership gives the service the files that a command may have left in the state directory. Most commands never write
 // there, and must answer also while its disk hangs.
-func GiveBackAfter(a *cli.App, verb string, args []string) error {
-	if !slices.Contains([]string{"adopt", "eject", "etcdutl"}, verb) && !namesPathIn(a.Global.StateDir, args) {
+func RestoreOwnership(a *cli.App, command string, args []string) error {
+	if !slices.Contains([]string{"adopt", "eject", "etcdutl"}, command) && !namesPathIn(a.Global.StateDir, args) {
 		return nil
 	}
 	if _, _, ok := ServiceAccount(a); !ok {

@@ -1,3 +1,3 @@
-// Package output holds the formatting code that the verbs and the demo share: colours, wrapping, in-place repainting,
+// Package output holds the formatting code that the commands and the demo share: colours, wrapping, in-place repainting,
 // tables, JSON, new files, and summaries of a status.
 package output

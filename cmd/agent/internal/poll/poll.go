@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Often is how often a verb that waits asks the agent.
+// Often is how often a command that waits asks the agent.
 const Often = 200 * time.Millisecond
 
 // Every runs the body of a range loop at once, and then at each interval until ctx ends.

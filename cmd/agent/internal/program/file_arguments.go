@@ -27,7 +27,7 @@ var (
 	dashPackage   = Dash{Refusal: "the package has to be read more than once"}
 )
 
-// dashes lists every argument ("VERB") and flag ("VERB --FLAG", or "--FLAG" for all verbs) that names a file or a
+// dashes lists every argument ("COMMAND") and flag ("COMMAND --FLAG", or "--FLAG" for all commands) that names a file or a
 // directory. TestDashes_CoverAllVerbs finds those that are missing.
 var dashes = map[string]Dash{
 	"--config-dir":        dashDirectory,
@@ -70,23 +70,23 @@ var dashes = map[string]Dash{
 	"upgrade --from":      dashPackage,
 }
 
-// DashOf looks up a flag such as "--out", or the verb's arguments for "".
-func DashOf(verb, flag string) (Dash, bool) {
-	d, ok := dashes[strings.TrimSpace(verb+" "+flag)]
+// DashOf looks up a flag such as "--out", or the command's arguments for "".
+func DashOf(command, flag string) (Dash, bool) {
+	d, ok := dashes[strings.TrimSpace(command+" "+flag)]
 	if !ok {
 		d, ok = dashes[flag]
 	}
 	return d, ok
 }
 
-// checkDashes refuses each "-" that cannot work, before the verb touches anything.
-func (a *Program) checkDashes(cmd *cobra.Command, args []string) error {
-	verb := cli.CommandName(cmd)
-	if verb == "etcdctl" {
+// checkDashes refuses each "-" that cannot work, before the command touches anything.
+func (p *Program) checkDashes(cmd *cobra.Command, args []string) error {
+	command := cli.CommandName(cmd)
+	if command == "etcdctl" {
 		args = cli.AfterSnapshotSave(args) // elsewhere - is a key or a value
 	}
 	var places []string
-	cmd.InheritedFlags() // adds the global flags also to a verb that parses none
+	cmd.InheritedFlags() // adds the global flags also to a command that parses none
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
 		list, isList := f.Value.(interface{ Files() []string })
 		if f.Value.String() == cli.StandardStream || isList && slices.Contains(list.Files(), cli.StandardStream) {
@@ -99,24 +99,24 @@ func (a *Program) checkDashes(cmd *cobra.Command, args []string) error {
 		}
 	}
 	for _, flag := range places {
-		switch d, isPath := DashOf(verb, flag); {
+		switch d, isPath := DashOf(command, flag); {
 		case !isPath:
 		case d.Refusal != "":
 			return exit.Usage("give a path instead (use ./- for a file that is named -)", "%q cannot mean standard input or output here: %s",
 				strings.TrimSpace(flag+" -"), d.Refusal)
 		case d.Writes:
-			if d.NoTerminal != "" && output.IsTerminal(a.Stdout) {
+			if d.NoTerminal != "" && output.IsTerminal(p.Stdout) {
 				return exit.Usage("redirect the output to a file or a command, or give a path. Over ssh, leave out -t",
 					"%s, and standard output is a terminal", d.NoTerminal)
 			}
-		case a.Input.Taken:
+		case p.Input.Taken:
 			return exit.Usage("use - for only one file, and give paths for the others", "- is given twice, but only one file can be read from "+
 				"standard input")
-		case d.NoTerminal != "" && output.IsTerminal(a.Stdin):
+		case d.NoTerminal != "" && output.IsTerminal(p.Stdin):
 			return exit.Usage("name the file, or redirect standard input", "%s, so it cannot be read from a terminal",
 				d.NoTerminal)
 		default:
-			a.Input.Taken = true
+			p.Input.Taken = true
 		}
 	}
 	return nil

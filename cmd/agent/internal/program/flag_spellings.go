@@ -14,7 +14,7 @@ import (
 	"muster/internal/spelling"
 )
 
-// acceptSpellings lets the flags of a verb, and of all verbs below it, take values as a profile does.
+// acceptSpellings lets the flags of a command, and of all commands below it, take values as a profile does.
 func acceptSpellings(cmd *cobra.Command) {
 	wrap := func(f *pflag.Flag) {
 		if clean := cleanSpelling(f); clean != nil {
@@ -26,8 +26,8 @@ func acceptSpellings(cmd *cobra.Command) {
 	}
 	cmd.Flags().VisitAll(wrap)
 	cmd.PersistentFlags().VisitAll(wrap)
-	for _, verb := range cmd.Commands() {
-		acceptSpellings(verb)
+	for _, command := range cmd.Commands() {
+		acceptSpellings(command)
 	}
 }
 

@@ -13,23 +13,23 @@ import (
 
 // NeedsOf returns the needs of a command line, or refuses one that concerns a board's own disk.
 func NeedsOf(cmd *cobra.Command, args []string) (problem.Needs, error) {
-	verb, flags := cli.CommandName(cmd), cmd.Flags()
+	command, flags := cli.CommandName(cmd), cmd.Flags()
 	switch {
 	case forAllBoards(cmd):
 		return problem.RemoteVerbs["rollout start"], nil
-	case verb == "page" && flags.Changed("serve"): // any board will do, and it is only read
+	case command == "page" && flags.Changed("serve"): // any board will do, and it is only read
 		return problem.RemoteVerbs["status"], nil
-	case !cli.IsRemote(verb), verb == "salvage" && !flags.Changed("dismiss"):
-		return problem.Needs{}, errNotRemote(verb)
-	case verb == "cert issue" && flags.Changed("for"):
+	case !cli.IsRemote(command), command == "salvage" && !flags.Changed("dismiss"):
+		return problem.Needs{}, errNotRemote(command)
+	case command == "cert issue" && flags.Changed("for"):
 		return problem.Needs{}, exit.Usage("use --out DIR, or run the command on the application's board",
 			"--for works only on a board, as root")
-	case verb == "snapshot save" && len(args) > 0: // this machine reads etcd itself
+	case command == "snapshot save" && len(args) > 0: // this machine reads etcd itself
 		return problem.Needs{}, nil
-	case verb == "wait":
+	case command == "wait":
 		return problem.Needs{Bound: flags.Lookup("for").Value.String() == "place"}, nil
 	}
-	return problem.RemoteVerbs[verb], nil
+	return problem.RemoteVerbs[command], nil
 }
 
 // namesStored reports whether a command line names a snapshot or an interrupted operation that one board has stored.
@@ -48,34 +48,34 @@ func namesStored(cmd *cobra.Command, args []string) bool {
 	return cmd.Flags().Changed("resume")
 }
 
-// errNoBoard refuses a verb on a system that no board runs.
+// errNoBoard refuses a command on a system that no board runs.
 func errNoBoard(cmd *cobra.Command) error {
-	verb := cli.CommandName(cmd)
-	hint := consoleHint(verb)
-	if cli.IsRemote(verb) || forAllBoards(cmd) {
+	command := cli.CommandName(cmd)
+	hint := consoleHint(command)
+	if cli.IsRemote(command) || forAllBoards(cmd) {
 		return exit.Usage("add --profile FILE, or save the fleet's profile as ~/.config/muster/profile.yaml",
 			"this computer needs a profile to connect to the fleet")
-	} else if verb == "demo" {
+	} else if command == "demo" {
 		hint = "run it on Linux, for example in a virtual machine"
 	}
 	return exit.Usage(hint, "this command needs a board, and this computer does not run Linux")
 }
 
 // consoleHint sends a command to a board, unless --all does its job without a login.
-func consoleHint(verb string) string {
-	hint := fmt.Sprintf(`run it on the board: "ssh BOARD sudo agent %s"`, verb)
-	if cli.ChangesBoards(verb) {
-		return cli.AllHint(verb) + ". For a single board, " + hint
+func consoleHint(command string) string {
+	hint := fmt.Sprintf(`run it on the board: "ssh BOARD sudo agent %s"`, command)
+	if cli.ChangesBoards(command) {
+		return cli.AllHint(command) + ". For a single board, " + hint
 	}
 	return hint
 }
 
-func errNotRemote(verb string) error {
-	if slices.Contains(problem.PortableVerbs, verb) {
+func errNotRemote(command string) error {
+	if slices.Contains(problem.PortableVerbs, command) {
 		return exit.Usage("leave out --profile and --board",
 			"this command does not connect to a fleet")
 	}
-	return exit.Usage(consoleHint(verb), "this command acts on the board on which it runs, so it cannot be used from "+
+	return exit.Usage(consoleHint(command), "this command acts on the board on which it runs, so it cannot be used from "+
 		"another computer")
 }
 

@@ -21,31 +21,31 @@ import (
 	"muster/profiles"
 )
 
-// addLaptopFlags gives the remote verbs their flags. They may also stand before the verb.
-func (a *Program) addLaptopFlags(root *cobra.Command) {
-	a.Laptop = cli.Laptop{}
-	for _, verb := range append(slices.Collect(maps.Keys(problem.RemoteVerbs)), "upgrade", "reboot", "") {
-		cmd, _, _ := root.Find(strings.Fields(verb))
-		if cmd == root && verb != "" {
+// addLaptopFlags gives the remote commands their flags. They may also stand before the command.
+func (p *Program) addLaptopFlags(root *cobra.Command) {
+	p.Laptop = cli.Laptop{}
+	for _, command := range append(slices.Collect(maps.Keys(problem.RemoteVerbs)), "upgrade", "reboot", "") {
+		cmd, _, _ := root.Find(strings.Fields(command))
+		if cmd == root && command != "" {
 			continue // the tests of one group run without the others
 		}
 		flags := cmd.Flags()
-		flags.Var(&a.Laptop.ProfileFlag, "profile",
+		flags.Var(&p.Laptop.ProfileFlag, "profile",
 			"connect to the fleet of this profile `FILE` (default on a laptop: $MUSTER_PROFILE, then "+
 				"~/.config/muster/profile.yaml)")
-		flags.Var(&a.Laptop.BoardFlag, "board", "on a laptop: the `ADDRESS` or name of the board to connect to (default: any)")
+		flags.Var(&p.Laptop.BoardFlag, "board", "on a laptop: the `ADDRESS` or name of the board to connect to (default: any)")
 		flags.Lookup("profile").Hidden, flags.Lookup("board").Hidden = cmd == root, cmd == root
 	}
 }
 
-// chooseFleet decides whether a verb asks this board's agent or a fleet over the network.
-func (a *Program) chooseFleet(cmd *cobra.Command, args []string) error {
-	verb, l := cli.CommandName(cmd), &a.Laptop
+// chooseFleet decides whether a command asks this board's agent or a fleet over the network.
+func (p *Program) chooseFleet(cmd *cobra.Command, args []string) error {
+	command, l := cli.CommandName(cmd), &p.Laptop
 	if !l.ProfileFlag.Given {
-		l.ProfileFlag = a.defaultProfile(cmd, args)
+		l.ProfileFlag = p.defaultProfile(cmd, args)
 	}
 	if l.ProfileFlag.Text == "" && !l.BoardFlag.Given {
-		if a.System != "linux" && !slices.Contains(problem.PortableVerbs, verb) {
+		if p.System != "linux" && !slices.Contains(problem.PortableVerbs, command) {
 			return errNoBoard(cmd)
 		}
 		return nil
@@ -58,28 +58,28 @@ func (a *Program) chooseFleet(cmd *cobra.Command, args []string) error {
 		return exit.Usage("add --profile FILE, with the same profile as the boards have", "--board needs the fleet's "+
 			"profile, because the connection uses its secret")
 	}
-	p, err := profilefile.FromArgument(cmd.Context(), a.App, l.ProfileFlag.Text)
+	profile, err := profilefile.FromArgument(cmd.Context(), p.App, l.ProfileFlag.Text)
 	if errors.Is(err, fs.ErrNotExist) && !l.ProfileFlag.Given {
 		return exit.Usage("set "+profileVariable+" to the path of the fleet's profile", "%w", err)
 	} else if err != nil {
 		return err
 	}
-	if l.Profile, l.ProfileText = p, a.Input.Profile; l.ProfileFlag.Text != cli.StandardStream {
+	if l.Profile, l.ProfileText = profile, p.Input.Profile; l.ProfileFlag.Text != cli.StandardStream {
 		l.ProfileText, _ = profiles.Read(l.ProfileFlag.Text) // without it, a new profile only lacks the comments
 	}
 	// A line would spoil a screen that is repainted, and that names the board anyway.
-	notes := a.Stderr
-	if watch, _ := cmd.Flags().GetBool("watch"); watch && output.IsTerminal(a.Stdout) {
+	notes := p.Stderr
+	if watch, _ := cmd.Flags().GetBool("watch"); watch && output.IsTerminal(p.Stdout) {
 		notes = io.Discard
 	}
-	c := remote.Config{Profile: p, Orders: need.Orders, Bound: need.Bound, Stored: namesStored(cmd, args),
+	c := remote.Config{Profile: profile, Orders: need.Orders, Bound: need.Bound, Stored: namesStored(cmd, args),
 		Notify: func(text string) { fmt.Fprintf(notes, "agent: %s\n", output.OneLine(text)) }}
 	if l.BoardFlag.Given {
-		if c.Board, err = p.BoardAddress(l.BoardFlag.Text); err != nil {
+		if c.Board, err = profile.BoardAddress(l.BoardFlag.Text); err != nil {
 			return exit.Usage("give a host, host:port or [IPv6]:port, or leave --board out", "--board %w", err)
 		}
 	}
-	if dir, err := a.CacheDir(); err == nil {
+	if dir, err := p.CacheDir(); err == nil {
 		c.CacheDir = filepath.Join(dir, "muster")
 	}
 	l.Fleet, err = remote.Open(c)

@@ -20,20 +20,20 @@ const profileVariable = "MUSTER_PROFILE"
 
 // defaultProfile returns what stands in for a missing --profile. Its text is "" if the command does not need a fleet, if
 // there is no such profile, and always on a board.
-func (a *Program) defaultProfile(cmd *cobra.Command, args []string) (found cli.OptionalFlag) {
-	if !a.needsFleet(cmd, args) {
+func (p *Program) defaultProfile(cmd *cobra.Command, args []string) (found cli.OptionalFlag) {
+	if !p.needsFleet(cmd, args) {
 		return cli.OptionalFlag{}
 	}
-	named, _ := a.Getenv(profileVariable)
-	home, _ := a.Getenv("HOME")
-	switch saved := a.UserFile("XDG_CONFIG_HOME", ".config", "profile.yaml"); {
+	named, _ := p.Getenv(profileVariable)
+	home, _ := p.Getenv("HOME")
+	switch saved := p.UserFile("XDG_CONFIG_HOME", ".config", "profile.yaml"); {
 	case named == cli.StandardStream:
 		found.Text = "./-" // the command's own input must not be taken for a profile
 	case strings.HasPrefix(named, "~/"): // a shell does not expand it within quotes
 		found.Text = filepath.Join(home, named[2:])
 	case named != "":
 		found.Text = named
-	case a.Global.RunDir != cli.DefaultRunDir && a.Global.ConfigDir == cli.DefaultConfigDir:
+	case p.Global.RunDir != cli.DefaultRunDir && p.Global.ConfigDir == cli.DefaultConfigDir:
 		// MUSTER_RUN_DIR selects an agent whose other directories are not known, so isBoard cannot tell.
 	case saved != "" && wholefile.Exists(saved):
 		found.Text = saved
@@ -43,17 +43,17 @@ func (a *Program) defaultProfile(cmd *cobra.Command, args []string) (found cli.O
 	// A directory on the command line selects an agent on this computer, such as one of the demo. If that agent has
 	// ended, the command must not go to the real fleet instead.
 	local := slices.ContainsFunc([]string{"run-dir", "config-dir", "state-dir"}, cmd.Root().PersistentFlags().Changed)
-	if found.Text == "" || local || a.isBoard(cmd.Context()) {
+	if found.Text == "" || local || p.isBoard(cmd.Context()) {
 		return cli.OptionalFlag{}
 	}
 	return found
 }
 
 // needsFleet reports whether a command line cannot do its job without a fleet.
-func (a *Program) needsFleet(cmd *cobra.Command, args []string) bool {
-	switch verb := cli.CommandName(cmd); verb {
+func (p *Program) needsFleet(cmd *cobra.Command, args []string) bool {
+	switch command := cli.CommandName(cmd); command {
 	case "etcdctl":
-		return !cli.NeedsNoCluster(args) && !a.OwnEndpoints(args)
+		return !cli.NeedsNoCluster(args) && !p.OwnEndpoints(args)
 	case "profile show":
 		return len(args) == 0
 	case "snapshot verify":
@@ -62,23 +62,23 @@ func (a *Program) needsFleet(cmd *cobra.Command, args []string) bool {
 		return cmd.Flags().Changed("dismiss")
 	case "upgrade", "reboot":
 		// Without --all these are refused with a hint, unless one of root's units runs them.
-		return forAllBoards(cmd) || !a.UnderJournal()
+		return forAllBoards(cmd) || !p.UnderJournal()
 	default:
-		return cli.IsRemote(verb)
+		return cli.IsRemote(command)
 	}
 }
 
 // isBoard reports whether this computer is, or may be, a board of some fleet. The package starts an agent on a laptop
 // too, but that one has no profile.
-func (a *Program) isBoard(ctx context.Context) bool {
+func (p *Program) isBoard(ctx context.Context) bool {
 	switch {
-	case wholefile.Exists(placing.ProfilePath(a.Global.ConfigDir)):
+	case wholefile.Exists(placing.ProfilePath(p.Global.ConfigDir)):
 		return true
-	case wholefile.Exists(control.SocketPath(a.Global.RunDir)):
-		s, err := a.Client().Status(ctx)
+	case wholefile.Exists(control.SocketPath(p.Global.RunDir)):
+		s, err := p.Client().Status(ctx)
 		return err != nil || s.Board.State != string(bootstrap.NoProfile)
 	}
 	// A board outlives the loss of its profile. A user who may not look for that gets the profile that they have set up.
-	_, err := os.Stat(filepath.Join(a.Global.StateDir, "founding.json"))
+	_, err := os.Stat(filepath.Join(p.Global.StateDir, "founding.json"))
 	return err == nil
 }

@@ -12,10 +12,10 @@ import (
 	"muster/internal/problem"
 )
 
-func (a *Program) Root() *cobra.Command {
+func (p *Program) Root() *cobra.Command {
 	// The etcdctl library turns prefix matching on for the whole process. Here
-	// "agent st" must not work until a later release adds a verb that makes it
-	// ambiguous. The verbs stand in the order in which an owner needs them.
+	// "agent st" must not work until a later release adds a command that makes it
+	// ambiguous. The commands stand in the order in which an owner needs them.
 	cobra.EnablePrefixMatching = false
 	cobra.EnableCommandSorting = false
 	var showVersion bool
@@ -40,44 +40,44 @@ up. A standby does not run etcd, and replaces a voter that fails.`,
 		Args: cli.KnownCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if showVersion {
-				return a.PrintVersions()
+				return p.PrintVersions()
 			}
 			return cmd.Help()
 		},
 		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
-			if err := a.applyEnvironment(cmd.Root().PersistentFlags()); err != nil {
+			if err := p.applyEnvironment(cmd.Root().PersistentFlags()); err != nil {
 				return err
 			}
 			if cli.CommandName(cmd) == "etcdctl" {
 				var err error
-				if args, err = a.Laptop.TakeFlags(args); err != nil {
+				if args, err = p.Laptop.TakeFlags(args); err != nil {
 					return err
 				}
 			}
-			if err := a.checkDashes(cmd, args); err != nil {
+			if err := p.checkDashes(cmd, args); err != nil {
 				return err
 			}
-			a.started = true
-			return a.chooseFleet(cmd, args)
+			p.started = true
+			return p.chooseFleet(cmd, args)
 		},
 		SilenceErrors: true,
 		SilenceUsage:  true,
-		// Flags before the verb are parsed as flags of the program, so that
+		// Flags before the command are parsed as flags of the program, so that
 		// they also reach etcdctl, whose own flags are not ours to parse.
 		TraverseChildren:           true,
 		SuggestionsMinimumDistance: 2,
 	}
 	root.CompletionOptions.DisableDefaultCmd = true
-	root.SetOut(a.Stdout)
-	root.SetErr(a.Stderr)
-	root.SetIn(a.Stdin)
+	root.SetOut(p.Stdout)
+	root.SetErr(p.Stderr)
+	root.SetIn(p.Stdin)
 	root.SetUsageTemplate(usageTemplate)
 	root.SetHelpFunc(withPlainHelpFlag(root.HelpFunc()))
 	root.SetFlagErrorFunc(flagError)
-	a.addGlobalFlags(root.PersistentFlags())
+	p.addGlobalFlags(root.PersistentFlags())
 	root.Flags().BoolVar(&showVersion, "version", false, `the same as "agent version"`)
-	help := a.helpVerb()
-	for _, group := range a.Groups {
+	help := p.helpCommand()
+	for _, group := range p.Groups {
 		root.AddGroup(&cobra.Group{ID: group.ID, Title: group.Title})
 		for _, cmd := range group.Commands() {
 			cmd.GroupID = group.ID
@@ -86,13 +86,13 @@ up. A standby does not run etcd, and replaces a voter that fails.`,
 		help.GroupID = group.ID // it belongs to the last group
 	}
 	root.SetHelpCommand(help)
-	a.addLaptopFlags(root)
+	p.addLaptopFlags(root)
 	acceptSpellings(root)
 	return root
 }
 
-func (a *Program) addGlobalFlags(flags *pflag.FlagSet) {
-	g := &a.Global
+func (p *Program) addGlobalFlags(flags *pflag.FlagSet) {
+	g := &p.Global
 	flags.StringVar(&g.StateDir, "state-dir", cli.DefaultStateDir, "directory for this board's identity and data")
 	flags.StringVar(&g.ConfigDir, "config-dir", cli.DefaultConfigDir, "directory of profile.yaml")
 	flags.StringVar(&g.RunDir, "run-dir", cli.DefaultRunDir, "directory of the control socket")
@@ -104,11 +104,11 @@ func (a *Program) addGlobalFlags(flags *pflag.FlagSet) {
 
 // applyEnvironment gives every global flag that was not on the command line
 // the value of its MUSTER_ variable, if that is set.
-func (a *Program) applyEnvironment(flags *pflag.FlagSet) error {
+func (p *Program) applyEnvironment(flags *pflag.FlagSet) error {
 	var err error
 	flags.VisitAll(func(f *pflag.Flag) {
 		if err == nil {
-			err = a.FromEnvironment(f)
+			err = p.FromEnvironment(f)
 		}
 		if f.Value.Type() == "string" && f.Value.String() == "" && err == nil {
 			err = exit.Usage(cli.HelpHint(""), "--%s is empty", f.Name)
@@ -117,22 +117,22 @@ func (a *Program) applyEnvironment(flags *pflag.FlagSet) error {
 	return err
 }
 
-// helpVerb is "agent help VERB". The one that cobra brings calls an unknown verb
+// helpCommand is "agent help COMMAND". The one that cobra brings calls an unknown command
 // a success.
-func (a *Program) helpVerb() *cobra.Command {
+func (p *Program) helpCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "help [COMMAND]",
 		Short: "Show the help for a command",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			verb, rest, err := cmd.Root().Find(args)
+			command, rest, err := cmd.Root().Find(args)
 			if err != nil {
 				return err
 			}
 			if len(rest) > 0 {
-				return cli.KnownCommand(verb, rest)
+				return cli.KnownCommand(command, rest)
 			}
-			verb.InitDefaultHelpFlag()
-			return verb.Help()
+			command.InitDefaultHelpFlag()
+			return command.Help()
 		},
 	}
 }
@@ -149,13 +149,13 @@ func withPlainHelpFlag(help func(*cobra.Command, []string)) func(*cobra.Command,
 }
 
 func flagError(cmd *cobra.Command, err error) error {
-	verb := cli.CommandName(cmd)
+	command := cli.CommandName(cmd)
 	var unknown *pflag.NotExistError
-	if errors.As(err, &unknown) && !slices.Contains(problem.PortableVerbs, verb) &&
+	if errors.As(err, &unknown) && !slices.Contains(problem.PortableVerbs, command) &&
 		slices.Contains([]string{"profile", "board"}, unknown.GetSpecifiedName()) {
-		return errNotRemote(verb)
+		return errNotRemote(command)
 	}
-	return exit.Usage(cli.HelpHint(verb), "%w", err)
+	return exit.Usage(cli.HelpHint(command), "%w", err)
 }
 
 const usageTemplate = `Usage:

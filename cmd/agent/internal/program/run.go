@@ -35,19 +35,19 @@ type Group struct {
 
 // Run carries out one command line (without the program's name) and returns
 // the exit code. It does not end the process; only etcdctl does, by itself.
-func (a *Program) Run(ctx context.Context, args []string) int {
-	root := a.Root()
-	a.Input, a.Arguments = cli.Input{}, args
-	defer a.Laptop.Close()
+func (p *Program) Run(ctx context.Context, args []string) int {
+	root := p.Root()
+	p.Input, p.Arguments = cli.Input{}, args
+	defer p.Laptop.Close()
 	// To cobra nil means the arguments of the process.
 	root.SetArgs(append([]string{}, args...))
-	verb, err := root.ExecuteContextC(ctx)
-	what := cli.CommandName(verb)
-	if left := host.GiveBackAfter(a.App, what, args); left != nil {
-		fmt.Fprintf(a.Stderr, "agent: %v. The service may not start until these files belong to %s, so change their "+
+	command, err := root.ExecuteContextC(ctx)
+	what := cli.CommandName(command)
+	if left := host.RestoreOwnership(p.App, what, args); left != nil {
+		fmt.Fprintf(p.Stderr, "agent: %v. The service may not start until these files belong to %s, so change their "+
 			"owner with chown\n", left, host.ServiceUser)
 	}
-	if out, ok := a.Stdout.(*os.File); ok {
+	if out, ok := p.Stdout.(*os.File); ok {
 		if lost := durable.SettleOpen(out); lost != nil && err == nil {
 			err = exit.New(exit.Failed, fmt.Errorf("the output could not be written to disk: %w", lost),
 				"check the disk that holds the output file, and run the command again")
@@ -56,21 +56,21 @@ func (a *Program) Run(ctx context.Context, args []string) int {
 	if err == nil {
 		return exit.Done
 	}
-	if a.System != "linux" && a.Laptop.Fleet == nil && errors.Is(err, control.ErrNoAgent) {
-		err = errNoBoard(verb)
+	if p.System != "linux" && p.Laptop.Fleet == nil && errors.Is(err, control.ErrNoAgent) {
+		err = errNoBoard(command)
 	}
-	f := a.AsFailure(what, err, a.started)
+	f := p.AsFailure(what, err, p.started)
 	if errors.Is(err, control.ErrNoAgent) {
-		f.Hint = f.Hint.Then(a.LaptopRemedy(what))
-		if p := host.UnfinishedHandover(a.App); p.ID != "" && f.Code == exit.NoAgent {
-			f.Hint = problem.Note(p.Fault).Then(p.Remedy)
+		f.Hint = f.Hint.Then(p.LaptopRemedy(what))
+		if unfinished := host.UnfinishedHandover(p.App); unfinished.ID != "" && f.Code == exit.NoAgent {
+			f.Hint = problem.Note(unfinished.Fault).Then(unfinished.Remedy)
 		}
 	}
 	if unexplained(f) && cli.IsRemote(what) && what != "doctor" && what != "report" {
 		f.Hint = problem.Hint("if you cannot fix this directly, check the fleet with `agent doctor`\n" +
 			"if that finds nothing and the error recurs, collect the logs for a bug report with `agent report`")
 	}
-	f.Print(a.Stderr, a.Reader())
+	f.Print(p.Stderr, p.Reader())
 	return f.Code
 }
 
@@ -79,15 +79,15 @@ func unexplained(f *exit.Failure) bool {
 	return f.Code == exit.Failed && f.Err != nil && f.Hint == (problem.Remedy{}) && !errors.As(f.Err, new(*fs.PathError))
 }
 
-// AsFailure is the failure of a verb. started tells its own errors from those of the command line.
-func (a *Program) AsFailure(what string, err error, started bool) *exit.Failure {
+// AsFailure is the failure of a command. started tells its own errors from those of the command line.
+func (p *Program) AsFailure(what string, err error, started bool) *exit.Failure {
 	f := exit.Of(err)
 	switch problems, _ := errors.AsType[profiles.Problems](err); {
-	case errors.Is(err, f): // the verb has chosen the code and the hint
+	case errors.Is(err, f): // the command has chosen the code and the hint
 	case !started:
 		f = exit.Usage(cli.HelpHint(what), "%w", err)
-	case profilefile.NewerKeyHint(problems, a.Version) != "":
-		f.Hint = f.Hint.Then(problem.Note(profilefile.NewerKeyHint(problems, a.Version)))
+	case profilefile.NewerKeyHint(problems, p.Version) != "":
+		f.Hint = f.Hint.Then(problem.Note(profilefile.NewerKeyHint(problems, p.Version)))
 	}
 	f.What = cmp.Or(f.What, what)
 	return f

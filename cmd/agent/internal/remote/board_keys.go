@@ -89,7 +89,7 @@ func (f *Fleet) Distrust(ctx context.Context, boards []string) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.trusted.Store(new(f.memory.Keys.without(boards).oldest(f.opened)))
-	f.lost, f.taker, f.home = boards, control.Whereabouts{}, ""
+	f.lost, f.target, f.home = boards, control.Whereabouts{}, ""
 	err := f.locate(ctx)
 	if none, ok := errors.AsType[*NotFoundError](err); ok {
 		cache := append([]string{"the cache"}, f.files...)
@@ -116,11 +116,11 @@ func (f *Fleet) distrust(at netip.AddrPort, leaf *x509.Certificate) error {
 	return nil
 }
 
-// TakerKnownSince returns when this machine learned the key of the board that gets the orders; zero: in this command.
-func (f *Fleet) TakerKnownSince() time.Time {
+// TargetKnownSince returns when this machine learned the key of the board that gets the orders; zero: in this command.
+func (f *Fleet) TargetKnownSince() time.Time {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if since := f.memory.Keys[f.taker.ID].Since; !since.Equal(f.opened) {
+	if since := f.memory.Keys[f.target.ID].Since; !since.Equal(f.opened) {
 		return since
 	}
 	return time.Time{}

@@ -22,7 +22,7 @@ func (l *lab) change(of map[string]string, board, to string) {
 	of[board] = to
 }
 
-// expel does what the verb does with the fleet, in a new run.
+// expel does what the command does with the fleet, in a new run.
 func (l *lab) expel(board string) (*Fleet, error) {
 	f, client := l.ordering("127.0.34.1")
 	if err := f.Distrust(l.t.Context(), []string{board}); err != nil {
@@ -52,7 +52,7 @@ func TestALostBoardGetsNoSecretUnderAnotherID(t *testing.T) {
 			l.profile.Discovery.Seeds = []profiles.Seed{{Host: "127.0.34.2", Port: l.profile.Discovery.GossipPort}}
 			cache := l.command("").files[0]
 			before := must(os.ReadFile(cache))
-			if f, err := l.expel("one"); err != nil || f.TakerKnownSince().IsZero() {
+			if f, err := l.expel("one"); err != nil || f.TargetKnownSince().IsZero() {
 				t.Errorf("beside a board that stays: %v", err)
 			}
 			l.mustHaveOrdered("two")
@@ -92,8 +92,8 @@ func TestAReFlashedBoardKeepsItsOldKeyUntilTheCacheIsDeleted(t *testing.T) {
 		t.Error(hint)
 	}
 	os.Remove(f.files[0])
-	if f, err = l.expel("one"); err != nil || !f.TakerKnownSince().IsZero() {
-		t.Errorf("with an empty cache: %v, known since %v", err, f.TakerKnownSince())
+	if f, err = l.expel("one"); err != nil || !f.TargetKnownSince().IsZero() {
+		t.Errorf("with an empty cache: %v, known since %v", err, f.TargetKnownSince())
 	}
 	l.mustHaveOrdered("two")
 }

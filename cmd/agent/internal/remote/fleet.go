@@ -49,7 +49,7 @@ type Fleet struct {
 	files   []string // the memory, under the name of each secret
 	memory  memory
 	lost    []string            // the names and IDs of the boards that the command expels
-	taker   control.Whereabouts // the board that gets the orders; zero: none has answered yet
+	target  control.Whereabouts // the board that gets the orders; zero: none has answered yet
 	failure error               // of the last search
 	home    string              // the ID of the board to ask whenever it can be reached; "": not known yet
 	current contact
@@ -87,7 +87,7 @@ func (f *Fleet) AddSecret(secret profiles.Secret) error {
 		return nil
 	}
 	file := filepath.Join(f.config.CacheDir, p.Cluster+"-"+p.SecretName()+".json")
-	if f.files = append(f.files, file); f.taker.ID != "" {
+	if f.files = append(f.files, file); f.target.ID != "" {
 		f.memory.Keys = f.memory.Keys.without(f.lost)
 		f.memory.keep(file)
 	} else if known := recall(file); known.Last != "" {
@@ -152,11 +152,11 @@ func (f *Fleet) Board() string {
 	return f.current.board().ID
 }
 
-// Taker returns the board that gets the orders.
-func (f *Fleet) Taker() control.Whereabouts {
+// Target returns the board that gets the orders.
+func (f *Fleet) Target() control.Whereabouts {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.taker
+	return f.target
 }
 
 // Err returns why the last search that ran to its end found no board, or nil.
@@ -183,8 +183,8 @@ func (f *Fleet) locate(ctx context.Context) error {
 	if f.failure = err; err != nil {
 		return err
 	}
-	if f.taker.ID == "" {
-		f.taker = found.board()
+	if f.target.ID == "" {
+		f.target = found.board()
 	}
 	f.announce(found, failed)
 	next := f.memory.with(found.Boards)
@@ -213,7 +213,7 @@ func (f *Fleet) choose(ctx context.Context) (found contact, failed []error, err 
 	}
 	home := f.home
 	if f.config.Orders {
-		home = cmp.Or(f.taker.ID, home)
+		home = cmp.Or(f.target.ID, home)
 	}
 	var others []netip.AddrPort
 	for _, b := range found.Boards[1:] {
@@ -227,7 +227,7 @@ func (f *Fleet) choose(ctx context.Context) (found contact, failed []error, err 
 			}
 		}
 	}
-	named, first := f.config.Board.Host != "", f.taker.ID == ""
+	named, first := f.config.Board.Host != "", f.target.ID == ""
 	if first && named && f.config.Bound && found.board().ID != f.home {
 		return found, nil, &StandInError{Meant: f.config.Board.Host}
 	}
@@ -250,7 +250,7 @@ func (f *Fleet) choose(ctx context.Context) (found contact, failed []error, err 
 
 // objection returns why a board does not suit the command.
 func (f *Fleet) objection(c contact) error {
-	if f.config.Orders && !c.Orders && f.taker.ID == "" {
+	if f.config.Orders && !c.Orders && f.target.ID == "" {
 		return problem.RemoteNoOrders.Refuses(c.board().Name + " runs an older version of Muster, which does not " +
 			"accept changes from another computer").Err()
 	}

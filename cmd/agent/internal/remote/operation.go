@@ -33,9 +33,9 @@ func (f *Fleet) order(req *http.Request) (*http.Response, error) {
 		if to, err = f.contact(req.Context(), again); err != nil {
 			return nil, err
 		}
-		if taker := f.Taker(); to.board().ID != taker.ID && again {
-			return nil, &StandInError{Meant: taker.Name}
-		} else if to.board().ID != taker.ID {
+		if target := f.Target(); to.board().ID != target.ID && again {
+			return nil, &StandInError{Meant: target.Name}
+		} else if to.board().ID != target.ID {
 			continue
 		}
 		if conn, err = f.connect(req.Context(), to.at, to.board().ID, orderProbes); err != nil && again {

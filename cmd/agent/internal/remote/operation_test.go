@@ -8,7 +8,7 @@ import (
 	"muster/agent/control"
 )
 
-// ordering is a new run of a verb that gives orders.
+// ordering is a new run of a command that gives orders.
 func (l *lab) ordering(board string) (*Fleet, *control.Client) {
 	f := l.command(board)
 	f.config.Orders = true

@@ -90,7 +90,7 @@ func (f *Fleet) ForgetID(id string) {
 func (f *Fleet) Turn(to control.Whereabouts) (back func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	before := f.taker
-	f.taker, f.located = to, time.Time{}
+	before := f.target
+	f.target, f.located = to, time.Time{}
 	return func() { f.Turn(before) }
 }

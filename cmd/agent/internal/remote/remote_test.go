@@ -137,7 +137,7 @@ func (l *lab) directory(own string) (d control.Directory) {
 	return d
 }
 
-// command is a new run of a verb.
+// command is a new run of a command.
 func (l *lab) command(board string) *Fleet {
 	l.notes = nil
 	return must(Open(Config{Profile: l.profile, CacheDir: l.cache,

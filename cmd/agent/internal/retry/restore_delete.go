@@ -69,7 +69,7 @@ func (k *KeyOperation) Begin(ctx context.Context, resumed string, found control.
 	if err != nil {
 		return "", err
 	}
-	k.Sent = remote.Sent{Board: fleet.Taker(), ID: resumed, Found: found}
+	k.Sent = remote.Sent{Board: fleet.Target(), ID: resumed, Found: found}
 	for _, o := range all.Orders {
 		k.Sent.Number = max(k.Sent.Number, o.Seq)
 	}

@@ -22,7 +22,7 @@ import (
 // caller's own, as a home below /var/lib is.
 var SystemDirs = []string{"/bin", "/boot", "/etc", "/lib", "/root", "/run", "/sbin", "/usr", "/var/lib", "/var/spool"}
 
-// ForCaller notes which of the paths, and of the directories above them, do not exist yet. Once the verb has written
+// ForCaller notes which of the paths, and of the directories above them, do not exist yet. Once the command has written
 // them, give hands those to the user who called sudo. The files are complete by then, so a failure is only a warning.
 func ForCaller(a *cli.App, paths ...string) (give func()) {
 	uid, gid := sudoID(a, "SUDO_UID"), sudoID(a, "SUDO_GID")

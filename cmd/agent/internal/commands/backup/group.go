@@ -13,12 +13,12 @@ type Group struct {
 }
 
 // Commands returns the commands in the order in which the help lists them.
-func (a *Group) Commands() []*cobra.Command {
+func (g *Group) Commands() []*cobra.Command {
 	return []*cobra.Command{
-		a.snapshotVerb(),
-		a.restoreVerb(),
-		a.recoverVerb(),
-		a.salvageVerb(),
-		a.etcdutlVerb(),
+		g.snapshotCommand(),
+		g.restoreCommand(),
+		g.recoverCommand(),
+		g.salvageCommand(),
+		g.etcdutlCommand(),
 	}
 }

@@ -20,7 +20,7 @@ import (
 	"muster/internal/quote"
 )
 
-func (a *Group) recoverVerb() *cobra.Command {
+func (g *Group) recoverCommand() *cobra.Command {
 	var o cli.OperationOptions
 	var how control.Recovery
 	cmd := &cobra.Command{
@@ -58,22 +58,22 @@ has accepted writes, you must add --replace.`,
 				how.OtherFleet):
 				return exit.Usage("use --cancel by itself", "--cancel cannot be used together with other recovery flags")
 			case how.Cancel:
-				return a.cancelRecovery(cmd.Context())
+				return g.cancelRecovery(cmd.Context())
 			case how.From == "" && (how.Replace || how.OtherFleet):
 				return exit.Usage("specify the snapshot with --from", "--replace and --other-fleet need a snapshot")
 			case how.Check:
 				ctx, stop := cli.UntilSignal(cmd.Context())
 				defer stop()
 				shown := how.From
-				return a.given(ctx, how.From, func(name string) error {
+				return g.withSnapshot(ctx, how.From, func(name string) error {
 					how.From = name
-					return a.recoverable(ctx, how, shown)
+					return g.recoverable(ctx, how, shown)
 				})
 			}
-			if err := a.CheckOperation(o); err != nil {
+			if err := g.CheckOperation(o); err != nil {
 				return err
 			}
-			return a.recover(cmd.Context(), o, how)
+			return g.recover(cmd.Context(), o, how)
 		},
 	}
 	f := cmd.Flags()
@@ -89,44 +89,44 @@ has accepted writes, you must add --replace.`,
 	return cmd
 }
 
-func (a *Group) cancelRecovery(ctx context.Context) error {
-	if _, err := a.Client().Recover(ctx, control.Recovery{Cancel: true}); err != nil {
+func (g *Group) cancelRecovery(ctx context.Context) error {
+	if _, err := g.Client().Recover(ctx, control.Recovery{Cancel: true}); err != nil {
 		return cli.NotAccepted(err)
 	}
-	fmt.Fprintln(a.Stdout, "Cancelled the recovery, so "+a.Reader().Board()+" keeps its old data.")
+	fmt.Fprintln(g.Stdout, "Cancelled the recovery, so "+g.Reader().Board()+" keeps its old data.")
 	return nil
 }
 
 // checkRecovery asks who would recover the cluster. A laptop may also reach boards that the asked one takes for gone.
-func (a *Group) checkRecovery(ctx context.Context, how control.Recovery) (control.Heir, error) {
-	if fleet := a.Laptop.Fleet; fleet != nil {
+func (g *Group) checkRecovery(ctx context.Context, how control.Recovery) (control.Heir, error) {
+	if fleet := g.Laptop.Fleet; fleet != nil {
 		if err := fleet.NoQuorumApart(ctx); err != nil {
 			return control.Heir{}, err
 		}
 	}
 	how.Check = true
-	return a.Client().Recover(ctx, how)
+	return g.Client().Recover(ctx, how)
 }
 
-func (a *Group) recoverable(ctx context.Context, how control.Recovery, shown string) error {
-	heir, err := a.checkRecovery(ctx, how)
+func (g *Group) recoverable(ctx context.Context, how control.Recovery, shown string) error {
+	heir, err := g.checkRecovery(ctx, how)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(a.Stdout, "The cluster can be recovered. To start, run the same command without --check.\n%s\n",
-		heirText(output.ForReader(a.Reader().Hearing(heir.Name), heir), how, shown))
+	fmt.Fprintf(g.Stdout, "The cluster can be recovered. To start, run the same command without --check.\n%s\n",
+		recoveryPlanText(output.ForReader(g.Reader().Hearing(heir.Name), heir), how, shown))
 	return nil
 }
 
-func (a *Group) recover(ctx context.Context, o cli.OperationOptions, how control.Recovery) error {
-	client, shown, given := a.Client(), how.From, false
-	digest, piped := a.recoveryDigest(how)
-	if over, err := a.repeatedRecovery(ctx, o, digest, piped, how.Replace); over {
+func (g *Group) recover(ctx context.Context, o cli.OperationOptions, how control.Recovery) error {
+	client, shown, given := g.Client(), how.From, false
+	digest, piped := g.recoveryDigest(how)
+	if over, err := g.followEarlierRecovery(ctx, o, digest, piped, how.Replace); over {
 		return err
 	}
 	if cli.IsFile(how.From) {
 		importing, stop := cli.UntilSignal(ctx)
-		s, release, err := a.holdFile(importing, how.From, client.HoldForRecovery)
+		s, release, err := g.holdFile(importing, how.From, client.HoldForRecovery)
 		defer release()
 		stop()
 		if err != nil {
@@ -147,26 +147,26 @@ func (a *Group) recover(ctx context.Context, o cli.OperationOptions, how control
 		return err
 	}
 	// Check first, so that the owner is not asked to confirm an order that would be refused.
-	heir, err := a.checkRecovery(ctx, how)
+	heir, err := g.checkRecovery(ctx, how)
 	if err != nil {
 		return err
 	}
-	if over, err := a.repeatedRecovery(ctx, o, digest, piped, how.Replace); over { // an upload takes time
+	if over, err := g.followEarlierRecovery(ctx, o, digest, piped, how.Replace); over { // an upload takes time
 		return err
 	}
-	question := heirText(output.ForReader(a.Reader().Hearing(heir.Name), heir), how, shown) + "\n" + estimate.Recovery(heir)
-	if err := a.Confirm(ctx, o.Yes, question); err != nil {
+	question := recoveryPlanText(output.ForReader(g.Reader().Hearing(heir.Name), heir), how, shown) + "\n" + estimate.Recovery(heir)
+	if err := g.Confirm(ctx, o.Yes, question); err != nil {
 		return err
 	}
 	progress := recoveryProgress{before: before, here: heir.Snapshot != nil}
-	err = a.Perform(ctx, o, before, cli.Operation{
+	err = g.Perform(ctx, o, before, cli.Operation{
 		Send: func(ctx context.Context) error {
-			a.Laptop.Fleet.Remember(lastRecovery, sentRecovery(digest, before))
+			g.Laptop.Fleet.Remember(lastRecovery, sentRecovery(digest, before))
 			_, err := client.Recover(ctx, how)
 			given = !errors.Is(err, control.ErrRefused)
 			return err
 		},
-		Done: progress.over, Progress: recoveryWords,
+		Done: progress.over, Progress: recoveryProgressText,
 		Verify: func() error {
 			if progress.overtaken {
 				given = false
@@ -178,7 +178,7 @@ func (a *Group) recover(ctx context.Context, o cli.OperationOptions, how control
 				return nil
 			}
 			given = false
-			if _, err := a.checkRecovery(ctx, how); err != nil {
+			if _, err := g.checkRecovery(ctx, how); err != nil {
 				return err
 			}
 			return exit.Fail("the recovery was cancelled before it created a new cluster",
@@ -188,7 +188,7 @@ func (a *Group) recover(ctx context.Context, o cli.OperationOptions, how control
 		TimeoutHint: problem.Hint("[there] the recovery continues on {BOARD}. Until the old data is archived, you can "+
 			`cancel it with "agent recover --cancel" on {BOARD}`, heir.Name).At(heir.Name)})
 	if err == nil || !given {
-		a.Laptop.Fleet.Forget(lastRecovery)
+		g.Laptop.Fleet.Forget(lastRecovery)
 	}
 	return err
 }
@@ -198,8 +198,8 @@ const (
 	notRecovered = "the new cluster is not running yet"
 )
 
-// recoveryWords leaves out that there is no quorum, because that would read as if the recovery had failed.
-func recoveryWords(s control.Status) string {
+// recoveryProgressText leaves out that there is no quorum, because that would read as if the recovery had failed.
+func recoveryProgressText(s control.Status) string {
 	if output.Placed(s) {
 		return output.BoardProgress(s)
 	}
@@ -243,18 +243,18 @@ func (p *recoveryProgress) over(s control.Status) bool {
 	return p.calledOff
 }
 
-// heirText tells the owner what the order does, and what is lost by it. shown is the snapshot as the owner named it.
-func heirText(heir control.Heir, how control.Recovery, shown string) string {
+// recoveryPlanText tells the owner what the order does, and what is lost by it. shown is the snapshot as the owner named it.
+func recoveryPlanText(heir control.Heir, how control.Recovery, shown string) string {
 	heir, how = output.Escaped(heir), output.Escaped(how)
 	from, lost := "its own data", "Writes that reached only other boards will be lost"
 	switch {
 	case heir.Snapshot != nil:
-		return snapshotHeirText(heir, how, shown)
+		return snapshotPlanText(heir, how, shown)
 	case how.From != "" && heir.Entry == "":
 		from, lost = "snapshot "+how.From, "Writes made after that snapshot will be lost"
 	case len(heir.Others) > 0:
 		from = fmt.Sprintf("its own data, whose raft log ends at term/index %s. For comparison, %s too", heir.Entry,
-			have(heir.Others))
+			haveDataText(heir.Others))
 	}
 	return fmt.Sprintf("%s will create a new cluster from %s.\n%s reports: %s\n%s%s.", heir.Name, from, heir.Name,
 		output.Sentence(heir.Why), lost, goneText(how))
@@ -268,8 +268,8 @@ func goneText(how control.Recovery) string {
 		"beside the new one", strings.Join(how.Gone, " and "))
 }
 
-// snapshotHeirText is heirText for a snapshot: what comes back, what does not, and what gives way.
-func snapshotHeirText(heir control.Heir, how control.Recovery, shown string) string {
+// snapshotPlanText is recoveryPlanText for a snapshot: what comes back, what does not, and what gives way.
+func snapshotPlanText(heir control.Heir, how control.Recovery, shown string) string {
 	back := "This restores keys, leases, users, roles and access control"
 	if heir.Snapshot.AccessOff {
 		back = "This restores keys, leases, users and roles"
@@ -300,7 +300,7 @@ func snapshotHeirText(heir control.Heir, how control.Recovery, shown string) str
 	return strings.Join(append(lines, "The new cluster will not have the writes made after that snapshot"+goneText(how)+"."), "\n")
 }
 
-func have(boards []string) string {
+func haveDataText(boards []string) string {
 	if len(boards) == 1 {
 		return boards[0] + " has data"
 	}

@@ -17,8 +17,8 @@ import (
 const lastRecovery = "recovery"
 
 // recoveryDigest leaves --gone out: the owner may have to name further boards.
-func (a *Group) recoveryDigest(how control.Recovery) (digest string, piped bool) {
-	source, piped := a.sourceName(how.From)
+func (g *Group) recoveryDigest(how control.Recovery) (digest string, piped bool) {
+	source, piped := g.sourceName(how.From)
 	return remote.Digest("recover", source, fmt.Sprint(how.Replace)), piped
 }
 
@@ -41,16 +41,16 @@ func recoveryTaken(sent remote.Sent, replace bool, s control.Status) (underWay, 
 	}), made
 }
 
-// repeatedRecovery follows the recovery that the same command on this laptop has ordered and not seen to end. Unless
+// followEarlierRecovery follows the recovery that the same command on this laptop has ordered and not seen to end. Unless
 // that or an error ends the command, it returns false.
-func (a *Group) repeatedRecovery(ctx context.Context, o cli.OperationOptions, digest string, piped, replace bool) (bool, error) {
-	fleet := a.Laptop.Fleet
+func (g *Group) followEarlierRecovery(ctx context.Context, o cli.OperationOptions, digest string, piped, replace bool) (bool, error) {
+	fleet := g.Laptop.Fleet
 	sent, found := fleet.Unseen(lastRecovery)
 	if !found || sent.ID != digest {
 		return false, nil
 	}
 	back := fleet.Turn(sent.Board) // which knows first
-	now, err := a.Client().StatusToOrder(ctx)
+	now, err := g.Client().StatusToOrder(ctx)
 	if err != nil {
 		return true, err
 	}
@@ -65,7 +65,7 @@ func (a *Group) repeatedRecovery(ctx context.Context, o cli.OperationOptions, di
 		back()
 		return err != nil, err
 	}
-	a.Note("an earlier run of this command already requested a recovery, so a second one is not started. Waiting for " +
+	g.Note("an earlier run of this command already requested a recovery, so a second one is not started. Waiting for " +
 		"that recovery")
 	what := cli.Operation{Send: func(context.Context) error { return nil }, Success: recovered, Incomplete: notRecovered,
 		TimeoutHint: problem.Note("the recovery continues on the boards"), Done: func(s control.Status) bool {
@@ -73,7 +73,7 @@ func (a *Group) repeatedRecovery(ctx context.Context, o cli.OperationOptions, di
 			return works
 		}}
 	// If the new cluster has failed since, a recovery needs no --replace, and so is another command.
-	if err = a.Perform(ctx, o, now, what); err == nil {
+	if err = g.Perform(ctx, o, now, what); err == nil {
 		fleet.Forget(lastRecovery)
 	}
 	return true, err

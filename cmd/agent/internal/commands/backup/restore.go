@@ -25,7 +25,7 @@ import (
 	"muster/internal/wording"
 )
 
-func (a *Group) restoreVerb() *cobra.Command {
+func (g *Group) restoreCommand() *cobra.Command {
 	var yes bool
 	var how control.Restoring
 	var ago time.Duration
@@ -69,12 +69,12 @@ control, revoked certificates and the revision, create a new cluster with
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("resume") {
 				if err := cmp.Or(retry.CheckResume(cmd, args, how.Resume, "prefix", "missing", "after", "revision", "ago"),
-					a.CanConfirm(yes || how.Check)); err != nil {
+					g.CanConfirm(yes || how.Check)); err != nil {
 					return err
 				}
 				ctx, stop := cli.UntilSignal(cmd.Context())
 				defer stop()
-				return a.resumeRestore(ctx, how, yes)
+				return g.resumeRestore(ctx, how, yes)
 			}
 			if err := checkSource(cmd, args, how.Revision, ago); err != nil {
 				return err
@@ -82,13 +82,13 @@ control, revoked certificates and the revision, create a new cluster with
 			if err := checkAfter(how.After); err != nil {
 				return err
 			}
-			if err := a.CanConfirm(yes || how.Check); err != nil {
+			if err := g.CanConfirm(yes || how.Check); err != nil {
 				return err
 			}
 			ctx, stop := cli.UntilSignal(cmd.Context())
 			defer stop()
-			source, piped := a.sourceName(strings.Join(args, ""))
-			order := a.restoreOrder(remote.Digest("restore", source, how.Prefix,
+			source, piped := g.sourceName(strings.Join(args, ""))
+			order := g.restoreOperation(remote.Digest("restore", source, how.Prefix,
 				fmt.Sprint(how.Missing, how.After, how.Revision, ago)))
 			order.Piped = piped
 			if !how.Check {
@@ -96,17 +96,17 @@ control, revoked certificates and the revision, create a new cluster with
 				case err != nil:
 					return err
 				case f == retry.Resumable:
-					return a.resumeRestore(ctx, control.Restoring{Resume: order.Sent.ID}, yes)
+					return g.resumeRestore(ctx, control.Restoring{Resume: order.Sent.ID}, yes)
 				case f == retry.Done:
-					return a.sayFollowed(order)
+					return g.sayFollowed(order)
 				}
 			}
 			if len(args) == 0 {
-				return a.restoreHistory(ctx, order, how, ago, yes)
+				return g.restoreHistory(ctx, order, how, ago, yes)
 			}
-			return a.given(ctx, args[0], func(name string) error {
+			return g.withSnapshot(ctx, args[0], func(name string) error {
 				how.From = name
-				return a.restore(ctx, order, how, yes, args[0])
+				return g.restore(ctx, order, how, yes, args[0])
 			})
 		},
 	}
@@ -122,42 +122,42 @@ control, revoked certificates and the revision, create a new cluster with
 	return cmd
 }
 
-// given calls use with the name of a snapshot of this board. One that is named as a file is lent to the board
+// withSnapshot calls use with the name of a snapshot of this board. One that is named as a file is lent to the board
 // meanwhile. If this process is killed, the agent removes its copy.
-func (a *Group) given(ctx context.Context, name string, use func(name string) error) error {
+func (g *Group) withSnapshot(ctx context.Context, name string, use func(name string) error) error {
 	if !cli.IsFile(name) {
 		return use(name)
 	}
-	s, release, err := a.holdFile(ctx, name, a.Client().HoldSnapshot)
+	s, release, err := g.holdFile(ctx, name, g.Client().HoldSnapshot)
 	defer release()
 	if err != nil {
 		return err
 	}
-	if err = use(s.Name); a.Laptop.Followed { // the loan may have ended, and another snapshot have taken its name
+	if err = use(s.Name); g.Laptop.Followed { // the loan may have ended, and another snapshot have taken its name
 		return err
 	}
 	// Also after a signal, but then not for long: another snapshot may keep the store busy.
 	removing, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(5*time.Second, cancel) })()
-	return errors.Join(err, a.Client().DiscardUpload(removing, s.Name))
+	return errors.Join(err, g.Client().DiscardUpload(removing, s.Name))
 }
 
 // holdFile hands a snapshot file to the agent by hold. ctx ends the upload; afterwards the loan lasts until release.
-func (a *Group) holdFile(ctx context.Context, path string,
+func (g *Group) holdFile(ctx context.Context, path string,
 	hold func(context.Context, io.Reader) (control.Snapshot, error)) (s control.Snapshot, release func(), err error) {
 	holding, release := context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, release)()
-	s, err = a.importFile(ctx, path, func(_ context.Context, file io.Reader) (control.Snapshot, error) {
+	s, err = g.importFile(ctx, path, func(_ context.Context, file io.Reader) (control.Snapshot, error) {
 		return hold(holding, file)
 	})
 	return s, release, err
 }
 
 // importFile hands a snapshot file to the agent by send.
-func (a *Group) importFile(ctx context.Context, path string,
+func (g *Group) importFile(ctx context.Context, path string,
 	send func(context.Context, io.Reader) (control.Snapshot, error)) (control.Snapshot, error) {
-	f, err := a.openSnapshot(ctx, path)
+	f, err := g.openSnapshot(ctx, path)
 	if err != nil {
 		return control.Snapshot{}, err
 	}
@@ -168,58 +168,58 @@ func (a *Group) importFile(ctx context.Context, path string,
 // shownKeys is how many keys are named before the rest is only counted.
 const shownKeys = 10
 
-func (a *Group) restore(ctx context.Context, order *retry.KeyOperation, how control.Restoring, yes bool, shown string) error {
+func (g *Group) restore(ctx context.Context, order *retry.KeyOperation, how control.Restoring, yes bool, shown string) error {
 	how.KeysOnly, how.Reuse = true, !how.Check
 	ask, n := how, 0
 	var held [][]byte
 	ask.Check = true
-	would, err := a.Client().Restore(ctx, ask, func(d control.Difference) {
+	would, err := g.Client().Restore(ctx, ask, func(d control.Difference) {
 		if d.Held {
 			if len(held) < shownKeys {
 				held = append(held, d.Key)
 			}
 		} else if n++; n <= shownKeys {
-			fmt.Fprintln(a.Stdout, differenceText(d))
+			fmt.Fprintln(g.Stdout, differenceText(d))
 		}
 	})
 	if err != nil {
 		return err
 	}
 	if n > shownKeys {
-		fmt.Fprintf(a.Stdout, "  … and %d more\n", n-shownKeys)
+		fmt.Fprintf(g.Stdout, "  … and %d more\n", n-shownKeys)
 	}
 	if err := would.Err(); err != nil {
 		return err
 	}
 	if would.NoLog {
-		fmt.Fprintln(a.Stdout, "The raft log of the old data is missing or damaged, so its last writes may be missing.")
+		fmt.Fprintln(g.Stdout, "The raft log of the old data is missing or damaged, so its last writes may be missing.")
 	}
-	a.sayHeld(held, would.Held)
-	a.sayExpired(would)
+	g.sayHeld(held, would.Held)
+	g.sayExpired(would)
 	// A recovery is no remedy for the few writes after a fork, or for a mistake.
 	if how.After == 0 && how.Revision == 0 && !how.IsUndo() {
-		fmt.Fprintln(a.Stdout, notRestoredText(shown, a.Reader()))
+		fmt.Fprintln(g.Stdout, notRestoredText(shown, g.Reader()))
 	}
 	switch {
 	case n == 0 && would.Held > 0:
-		return a.Println("There is nothing else to restore.")
+		return g.Println("There is nothing else to restore.")
 	case n == 0 && how.IsUndo():
-		return a.Println("There is nothing to undo: all keys that the restore wrote have changed since, and an undo " +
+		return g.Println("There is nothing to undo: all keys that the restore wrote have changed since, and an undo " +
 			"keeps such changes.")
 	case n == 0:
-		fmt.Fprintln(a.Stdout, "There is nothing to restore: the cluster already has the same keys.")
+		fmt.Fprintln(g.Stdout, "There is nothing to restore: the cluster already has the same keys.")
 		if how.Prefix != "" {
-			fmt.Fprintf(a.Stdout, "Only keys that begin with exactly %q were compared, and there may be none. The "+
+			fmt.Fprintf(g.Stdout, "Only keys that begin with exactly %q were compared, and there may be none. The "+
 				"prefix is matched literally, without wildcards.\n", how.Prefix)
 		}
 		return nil
 	}
 	what := plannedText(would)
 	if how.Check {
-		fmt.Fprintf(a.Stdout, "Without --check, this would %s.\n", what)
+		fmt.Fprintf(g.Stdout, "Without --check, this would %s.\n", what)
 		return nil
 	}
-	if err := a.Confirm(ctx, yes, "This will "+what+" in the running cluster."+estimate.Keys(int64(n), estimate.RestoredPerMinute)); err != nil {
+	if err := g.Confirm(ctx, yes, "This will "+what+" in the running cluster."+estimate.Keys(int64(n), estimate.RestoredPerMinute)); err != nil {
 		return err
 	}
 	// The owner has confirmed the differences as of that revision, and no later ones.
@@ -228,91 +228,91 @@ func (a *Group) restore(ctx context.Context, order *retry.KeyOperation, how cont
 		return err
 	}
 	left := 0
-	done, err := a.Client().Restore(control.OnWait(ctx, a.ProgressLines()), how, func(d control.Difference) {
+	done, err := g.Client().Restore(control.OnWait(ctx, g.ProgressLines()), how, func(d control.Difference) {
 		if d.Left {
 			left++
-			fmt.Fprintln(a.Stdout, leftText(d))
+			fmt.Fprintln(g.Stdout, leftText(d))
 		}
 	})
-	if over, err := a.endRestore(ctx, order, how, done, err); over {
+	if over, err := g.endRestore(ctx, order, how, done, err); over {
 		return err
 	}
-	a.sayRestored(done)
+	g.sayRestored(done)
 	// With --missing or in an undo, a second run would not overwrite them either.
 	if left = max(left, done.Left); left > 0 && !how.Missing && !how.IsUndo() {
-		fmt.Fprintf(a.Stdout, "Skipped %s that clients changed during the restore. To overwrite those changes, %s.\n",
-			output.Count(left, "key"), again(how, done.Saved))
+		fmt.Fprintf(g.Stdout, "Skipped %s that clients changed during the restore. To overwrite those changes, %s.\n",
+			output.Count(left, "key"), repeatHint(how, done.Saved))
 	}
-	a.sayUndo(how, done, "write from now on")
+	g.sayUndo(how, done, "write from now on")
 	return nil
 }
 
-func (a *Group) restoreOrder(digest string) *retry.KeyOperation {
-	return &retry.KeyOperation{App: a.App, Command: bootstrap.CommandRestore, Digest: digest, Patience: restartPatience}
+func (g *Group) restoreOperation(digest string) *retry.KeyOperation {
+	return &retry.KeyOperation{App: g.App, Command: bootstrap.CommandRestore, Digest: digest, Patience: restartPatience}
 }
 
 // endRestore reports a restore whose request has failed. It returns false for one that has answered to the end.
-func (a *Group) endRestore(ctx context.Context, order *retry.KeyOperation, how control.Restoring, done control.Restored,
+func (g *Group) endRestore(ctx context.Context, order *retry.KeyOperation, how control.Restoring, done control.Restored,
 	failed error) (bool, error) {
 	switch finished, err := order.End(ctx, failed, done.Unfinished != ""); {
 	case err != nil:
 		return true, err
 	case finished:
-		return true, a.sayFollowed(order)
+		return true, g.sayFollowed(order)
 	case failed != nil:
-		return true, a.restoreFailure(failed, how, done)
+		return true, g.restoreFailure(failed, how, done)
 	}
 	return false, nil
 }
 
 // sayFollowed reports a restore of which only the ledger has told the end.
-func (a *Group) sayFollowed(order *retry.KeyOperation) error {
-	return a.Println("Restore complete (operation " + order.Sent.ID +
-		"). To find the snapshot of the previous state, run " + a.Reader().Quoted("agent snapshot list"))
+func (g *Group) sayFollowed(order *retry.KeyOperation) error {
+	return g.Println("Restore complete (operation " + order.Sent.ID +
+		"). To find the snapshot of the previous state, run " + g.Reader().Quoted("agent snapshot list"))
 }
 
-func (a *Group) sayRestored(done control.Restored) {
+func (g *Group) sayRestored(done control.Restored) {
 	what := cmp.Or(restoredText(done), "no keys changed")
 	if done.Left > 0 {
 		what += fmt.Sprintf(", except %d that a client changed first", done.Left)
 	}
-	fmt.Fprintf(a.Stdout, "Restore complete: %s.\n", what)
+	fmt.Fprintf(g.Stdout, "Restore complete: %s.\n", what)
 }
 
-func (a *Group) sayExpired(r control.Restored) {
+func (g *Group) sayExpired(r control.Restored) {
 	if r.Expired > 0 {
-		fmt.Fprintf(a.Stdout, "Skipping %s whose lease has since ended.\n", output.Count(r.Expired, "key"))
+		fmt.Fprintf(g.Stdout, "Skipping %s whose lease has since ended.\n", output.Count(r.Expired, "key"))
 	}
 }
 
 // sayHeld lists the first of the keys that stay with their leases, and counts all of them.
-func (a *Group) sayHeld(first [][]byte, all int) {
+func (g *Group) sayHeld(first [][]byte, all int) {
 	for _, key := range first {
-		fmt.Fprintf(a.Stdout, "  %q is skipped: it belongs to an active lease\n", key)
+		fmt.Fprintf(g.Stdout, "  %q is skipped: it belongs to an active lease\n", key)
 	}
 	if all > 0 {
-		fmt.Fprintf(a.Stdout, "Skipping %s with an active lease. To restore such a key, first stop its application "+
+		fmt.Fprintf(g.Stdout, "Skipping %s with an active lease. To restore such a key, first stop its application "+
 			"and let the lease expire.\n", output.Count(all, "key"))
 	}
 }
 
 // sayUndo names the command that undoes a restore. An older agent can only restore the whole snapshot from before, and
 // clientsDo says which writes of clients that would revert too.
-func (a *Group) sayUndo(how control.Restoring, done control.Restored, clientsDo string) {
+func (g *Group) sayUndo(how control.Restoring, done control.Restored, clientsDo string) {
 	if done.Saved == "" {
 		return
 	}
-	w, reach := a.Reader(), "reverts only the restored keys that clients have not changed since"
+	w, reach := g.Reader(), "reverts only the restored keys that clients have not changed since"
 	if done.Undo == "" {
 		reach = "also reverts what clients " + clientsDo
 	}
-	fmt.Fprintln(a.Stdout, "You can undo this restore only on "+w.Board()+", because the snapshot of the "+
+	fmt.Fprintln(g.Stdout, "You can undo this restore only on "+w.Board()+", because the snapshot of the "+
 		"previous state is stored there. The undo "+reach)
-	fmt.Fprintf(a.Stdout, "To undo it: %s\n", w.Remote(undoCommand(how, cmp.Or(done.Undo, done.Saved)), w.Speaker))
+	fmt.Fprintf(g.Stdout, "To undo it: %s\n", w.Remote(undoCommand(how, cmp.Or(done.Undo, done.Saved)), w.Speaker))
 }
 
 // restoreFailure says what a failed restore has left behind, and how to go on.
-func (a *Group) restoreFailure(err error, how control.Restoring, done control.Restored) error {
+func (g *Group) restoreFailure(err error, how control.Restoring, done control.Restored) error {
 	switch {
 	case errors.Is(err, control.ErrRefused):
 		return err
@@ -320,9 +320,9 @@ func (a *Group) restoreFailure(err error, how control.Restoring, done control.Re
 		return exit.New(exit.Failed, err, undoHint(done).Then(problem.NothingToResume.Remedy()))
 	case done.Unfinished != "":
 		return exit.New(exit.Failed, err,
-			undoHint(done).Then(problem.ResumeRestore.Remedy(a.Reader().Board(), done.Unfinished).At(a.Laptop.Source())))
+			undoHint(done).Then(problem.ResumeRestore.Remedy(g.Reader().Board(), done.Unfinished).At(g.Laptop.Source())))
 	case done.Saved == "" && done.Revision != 0:
-		return exit.New(exit.Failed, err, undoHint(done).Then(problem.Note(again(how, "")+" to continue")))
+		return exit.New(exit.Failed, err, undoHint(done).Then(problem.Note(repeatHint(how, "")+" to continue")))
 	}
 	return exit.New(exit.Failed, err, undoHint(done).Then(problem.NothingToResume.Remedy()))
 }

@@ -37,25 +37,25 @@ func checkSource(cmd *cobra.Command, args []string, revision int64, ago time.Dur
 
 // restoreHistory restores from the cluster's own history. A time is turned into a revision once, so that the owner
 // confirms and gets the same state.
-func (a *Group) restoreHistory(ctx context.Context, order *retry.KeyOperation, how control.Restoring, ago time.Duration,
+func (g *Group) restoreHistory(ctx context.Context, order *retry.KeyOperation, how control.Restoring, ago time.Duration,
 	yes bool) error {
-	m, err := a.Client().Moment(ctx, how.Revision, ago)
+	m, err := g.Client().Moment(ctx, how.Revision, ago)
 	if err != nil {
 		return err
 	}
 	when := ""
 	if m.Ago != nil {
-		when = fmt.Sprintf(", which the cluster had at %s (%s ago)", a.Now().Add(-*m.Ago).Format(time.DateTime),
+		when = fmt.Sprintf(", which the cluster had at %s (%s ago)", g.Now().Add(-*m.Ago).Format(time.DateTime),
 			control.Span(*m.Ago))
 	}
-	fmt.Fprintf(a.Stdout, "Comparing the current keys with revision %d%s\n", m.Revision, when)
+	fmt.Fprintf(g.Stdout, "Comparing the current keys with revision %d%s\n", m.Revision, when)
 	how.Revision = m.Revision
-	return a.restore(ctx, order, how, yes, "")
+	return g.restore(ctx, order, how, yes, "")
 }
 
-// again says how to repeat a restore. The same --ago would mean a later state by then, and the cluster may have
+// repeatHint says how to repeat a restore. The same --ago would mean a later state by then, and the cluster may have
 // compacted the revision, which the undo snapshot still has.
-func again(how control.Restoring, saved string) string {
+func repeatHint(how control.Restoring, saved string) string {
 	if how.FromHistory() {
 		return fmt.Sprintf("run the command again with `%s` as its source",
 			strings.TrimSpace(fmt.Sprintf("%s --revision %d", saved, how.Revision)))

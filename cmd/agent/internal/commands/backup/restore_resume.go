@@ -9,33 +9,33 @@ import (
 )
 
 // resumeRestore finishes a restore that has stopped halfway.
-func (a *Group) resumeRestore(ctx context.Context, how control.Restoring, yes bool) error {
+func (g *Group) resumeRestore(ctx context.Context, how control.Restoring, yes bool) error {
 	ignore := func(control.Difference) {}
-	would, err := a.Client().Restore(ctx, control.Restoring{Resume: how.Resume, Check: true}, ignore)
+	would, err := g.Client().Restore(ctx, control.Restoring{Resume: how.Resume, Check: true}, ignore)
 	if err != nil {
 		return err
 	}
 	const since = "have written since the restore began"
 	first, rest := control.Restoring{Prefix: would.Prefix}, plannedText(would)
 	if how.Check {
-		fmt.Fprintf(a.Stdout, "At most, resuming the restore would %s.\n", rest)
-		a.sayUndo(first, would, since)
+		fmt.Fprintf(g.Stdout, "At most, resuming the restore would %s.\n", rest)
+		g.sayUndo(first, would, since)
 		return nil
 	}
-	if err := a.Confirm(ctx, yes, "Resuming the restore will "+rest+" in the running cluster. Keys that clients "+
+	if err := g.Confirm(ctx, yes, "Resuming the restore will "+rest+" in the running cluster. Keys that clients "+
 		since+" are skipped."+estimate.Keys(int64(would.Returned+would.Changed+would.Removed), estimate.RestoredPerMinute)); err != nil {
 		return err
 	}
-	order := a.restoreOrder("")
+	order := g.restoreOperation("")
 	if _, err := order.Begin(ctx, how.Resume, control.Deleted{}); err != nil {
 		return err
 	}
-	done, err := a.Client().Restore(control.OnWait(ctx, a.ProgressLines()), how, ignore)
-	if over, err := a.endRestore(ctx, order, how, done, err); over {
+	done, err := g.Client().Restore(control.OnWait(ctx, g.ProgressLines()), how, ignore)
+	if over, err := g.endRestore(ctx, order, how, done, err); over {
 		return err
 	}
-	a.sayExpired(done)
-	a.sayRestored(done)
-	a.sayUndo(first, done, since)
+	g.sayExpired(done)
+	g.sayRestored(done)
+	g.sayUndo(first, done, since)
 	return nil
 }

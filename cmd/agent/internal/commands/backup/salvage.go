@@ -26,7 +26,7 @@ import (
 	"muster/internal/quote"
 )
 
-func (a *Group) salvageVerb() *cobra.Command {
+func (g *Group) salvageCommand() *cobra.Command {
 	var format, prefix string
 	var after int64
 	var dismiss bool
@@ -67,22 +67,22 @@ and its raft log, plus 130 MB.`,
 				return err
 			}
 			if dismiss {
-				return a.dismissLostWrites(ctx, args)
+				return g.dismissLostWrites(ctx, args)
 			}
 			if len(args) == 0 {
-				return a.listArchive(ctx, format)
+				return g.listArchive(ctx, format)
 			}
-			outside, err := a.isOutside(ctx, args[0])
+			outside, err := g.isOutside(ctx, args[0])
 			if err != nil {
 				return err
 			}
-			return a.salvage(ctx, format, after, func(ctx context.Context, tell func(control.Difference)) error {
+			return g.salvage(ctx, format, after, func(ctx context.Context, tell func(control.Difference)) error {
 				if outside {
-					return a.salvageOutside(ctx, args[0], prefix, after, tell)
+					return g.salvageOutside(ctx, args[0], prefix, after, tell)
 				}
 				how := control.Restoring{From: args[0], Prefix: prefix, After: after, Check: true}
-				read, err := a.Client().Restore(ctx, how, tell)
-				a.warnOfNoLog(read)
+				read, err := g.Client().Restore(ctx, how, tell)
+				g.warnOfNoLog(read)
 				return err
 			})
 		},
@@ -97,9 +97,9 @@ and its raft log, plus 130 MB.`,
 }
 
 // warnOfNoLog writes to standard error, so that the list of keys stays usable for scripts.
-func (a *Group) warnOfNoLog(read control.Restored) {
+func (g *Group) warnOfNoLog(read control.Restored) {
 	if read.NoLog {
-		fmt.Fprintln(a.Stderr, "agent: warning: the raft log of the old data is missing or damaged, so its last "+
+		fmt.Fprintln(g.Stderr, "agent: warning: the raft log of the old data is missing or damaged, so its last "+
 			"writes may be missing from this comparison")
 	}
 }
@@ -111,40 +111,40 @@ func checkAfter(revision int64) error {
 	return nil
 }
 
-func (a *Group) dismissLostWrites(ctx context.Context, args []string) error {
+func (g *Group) dismissLostWrites(ctx context.Context, args []string) error {
 	if len(args) == 0 {
 		return exit.New(exit.BadUsage, errors.New("--dismiss needs the name of an archive entry or the ID of an "+
 			"operation"), problem.Hint("run `agent status` to find it in the warning that you want to dismiss"))
 	}
-	if err := a.Client().DismissLostWrites(ctx, args[0]); err != nil {
+	if err := g.Client().DismissLostWrites(ctx, args[0]); err != nil {
 		return err
 	}
 	if args[0] == problem.ForgottenWrites.ID || bootstrap.IsOrderID(args[0]) {
-		return a.Println("Dismissed the warning on all boards.")
+		return g.Println("Dismissed the warning on all boards.")
 	}
-	fmt.Fprintf(a.Stdout, "Dismissed the warning on all boards. Archive entry %s is kept.\n", args[0])
+	fmt.Fprintf(g.Stdout, "Dismissed the warning on all boards. Archive entry %s is kept.\n", args[0])
 	return nil
 }
 
-func (a *Group) listArchive(ctx context.Context, format string) error {
-	list, err := a.Client().Archive(ctx)
+func (g *Group) listArchive(ctx context.Context, format string) error {
+	list, err := g.Client().Archive(ctx)
 	switch {
 	case err != nil:
 		return err
 	case format == "json":
-		return output.WriteJSON(a.Stdout, list)
+		return output.WriteJSON(g.Stdout, list)
 	case len(list) == 0:
-		fmt.Fprintln(a.Stdout, "The archive is empty: this board keeps no old etcd data. It never had any, or "+
+		fmt.Fprintln(g.Stdout, "The archive is empty: this board keeps no old etcd data. It never had any, or "+
 			"deleted it because the cluster has all of it. Each board has its own archive.")
 		return nil
 	}
-	t := output.NewTable(a.Stdout)
+	t := output.NewTable(g.Stdout)
 	defer t.Flush()
 	fmt.Fprintln(t, "ARCHIVE\tARCHIVED\tSTATE\tCLUSTER\tSIZE")
 	for _, e := range output.Escaped(list) {
 		at, why := "?", output.OrDash(control.StateWords(e.Why, "none"))
 		if !e.At.IsZero() {
-			at = e.At.In(a.Now().Location()).Format(time.DateTime)
+			at = e.At.In(g.Now().Location()).Format(time.DateTime)
 		}
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", e.Name, at, why, output.OrDash(e.Cluster),
 			output.Size(&e.Size))
@@ -153,19 +153,19 @@ func (a *Group) listArchive(ctx context.Context, format string) error {
 }
 
 // isOutside reports whether an argument is a directory and no entry of the archive.
-func (a *Group) isOutside(ctx context.Context, name string) (bool, error) {
+func (g *Group) isOutside(ctx context.Context, name string) (bool, error) {
 	if strings.ContainsRune(name, filepath.Separator) {
 		return true, nil
 	}
 	if info, err := os.Stat(name); err != nil || !info.IsDir() {
 		return false, nil
 	}
-	list, err := a.Client().Archive(ctx)
+	list, err := g.Client().Archive(ctx)
 	return !slices.ContainsFunc(list, func(e control.Aside) bool { return e.Name == name }), err
 }
 
 // salvageOutside sends the agent what is in a directory: its own account may not read that.
-func (a *Group) salvageOutside(ctx context.Context, dir, prefix string, after int64,
+func (g *Group) salvageOutside(ctx context.Context, dir, prefix string, after int64,
 	tell func(control.Difference)) error {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -177,7 +177,7 @@ func (a *Group) salvageOutside(ctx context.Context, dir, prefix string, after in
 	}
 	defer data.Close()
 	if warning := data.Warning(); warning != "" {
-		fmt.Fprintln(a.Stderr, "agent: warning: "+quote.Text(warning))
+		fmt.Fprintln(g.Stderr, "agent: warning: "+quote.Text(warning))
 	}
 	packed, w := io.Pipe()
 	sent := make(chan error, 1)
@@ -187,10 +187,10 @@ func (a *Group) salvageOutside(ctx context.Context, dir, prefix string, after in
 		sent <- err
 	}()
 	what := control.Outside{Path: dir, Size: data.Size(), Prefix: prefix, After: after}
-	read, err := a.Client().SalvageWithResult(ctx, what, packed, tell)
+	read, err := g.Client().SalvageWithResult(ctx, what, packed, tell)
 	packed.Close()
 	if data.Warning() == "" {
-		a.warnOfNoLog(read)
+		g.warnOfNoLog(read)
 	}
 	// What cannot be read here is the reason for whatever the agent says of it.
 	if unread := <-sent; unread != nil && !errors.Is(unread, io.ErrClosedPipe) {
@@ -201,11 +201,11 @@ func (a *Group) salvageOutside(ctx context.Context, dir, prefix string, after in
 
 // salvage prints the keys that only the old data has, each as soon as find tells it: their values can be larger than
 // this board's memory.
-func (a *Group) salvage(ctx context.Context, format string, after int64,
+func (g *Group) salvage(ctx context.Context, format string, after int64,
 	find func(context.Context, func(control.Difference)) error) error {
 	finding, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	out, n := bufio.NewWriter(cli.ContextWriter(ctx, a.Stdout)), 0
+	out, n := bufio.NewWriter(cli.ContextWriter(ctx, g.Stdout)), 0
 	write := writeSalvagedLine
 	if format == "json" {
 		write = writeSalvagedJSON

@@ -26,7 +26,7 @@ import (
 	"muster/internal/wording"
 )
 
-func (a *Group) snapshotVerb() *cobra.Command {
+func (g *Group) snapshotCommand() *cobra.Command {
 	return cli.ParentCommand(&cobra.Command{
 		Use:        "snapshot",
 		SuggestFor: []string{"backup"},
@@ -47,16 +47,16 @@ and then "etcdutl snapshot restore".`,
   agent snapshot save                     take one now, and store it on a board
   agent snapshot save /mnt/usb/lab.db     write one to a file
   agent snapshot save - | gzip > lab-$(date +%FT%T).gz`,
-	}, a.snapshotListVerb(), a.snapshotSaveVerb(), a.snapshotVerifyVerb(), a.snapshotRehearseVerb(),
-		a.snapshotRemoveVerb(), a.snapshotExportVerb(), a.snapshotCourierVerb())
+	}, g.snapshotListCommand(), g.snapshotSaveCommand(), g.snapshotVerifyCommand(), g.snapshotRehearseCommand(),
+		g.snapshotRemoveCommand(), g.snapshotExportCommand(), g.snapshotCourierCommand())
 }
 
-func (a *Group) snapshotListVerb() *cobra.Command {
-	return cli.ListCommand(a.App, &cobra.Command{
+func (g *Group) snapshotListCommand() *cobra.Command {
+	return cli.ListCommand(g.App, &cobra.Command{
 		Use:   "list",
 		Short: "List a board's snapshots, and the newest one on each other board",
 	}, (*control.Client).Snapshots, func(list control.Snapshots) error {
-		_, err := io.WriteString(a.Stdout, snapshotsText(list, a.Reader(), a.Now()))
+		_, err := io.WriteString(g.Stdout, snapshotsText(list, g.Reader(), g.Now()))
 		return err
 	})
 }
@@ -77,7 +77,7 @@ func snapshotsText(list control.Snapshots, r wording.Reader, now time.Time) stri
 				taken, revision = s.Taken.In(now.Location()).Format(time.DateTime), fmt.Sprint(s.Revision)
 			}
 			fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\n", s.Name, taken, revision, output.Size(&s.Packed),
-				output.OrDash(s.Cluster), proofWords(s))
+				output.OrDash(s.Cluster), verificationText(s))
 		}
 		t.Flush()
 	}
@@ -90,8 +90,8 @@ func snapshotsText(list control.Snapshots, r wording.Reader, now time.Time) stri
 	return b.String()
 }
 
-// proofWords says how far the members vouch for a snapshot.
-func proofWords(s control.Snapshot) string {
+// verificationText says how far the members vouch for a snapshot.
+func verificationText(s control.Snapshot) string {
 	switch {
 	case s.SHA256 == "":
 		return "not verified, because its metadata cannot be read"
@@ -118,7 +118,7 @@ func proofWords(s control.Snapshot) string {
 	}
 }
 
-func (a *Group) snapshotSaveVerb() *cobra.Command {
+func (g *Group) snapshotSaveCommand() *cobra.Command {
 	timeout := 10 * time.Minute
 	cmd := &cobra.Command{
 		Use:   "save [FILE|-]",
@@ -136,15 +136,15 @@ in $TMPDIR or /var/tmp, which needs free space for twice the database.`,
 			defer cancel()
 			var s control.Snapshot
 			var err error
-			summary := a.Stdout
+			summary := g.Stdout
 			switch {
 			case len(args) == 0:
-				s, err = a.Client().TakeSnapshot(ctx)
+				s, err = g.Client().TakeSnapshot(ctx)
 			case args[0] == cli.StandardStream:
-				s, err = a.saveToStdout(ctx)
-				s.Name, summary = "standard output", a.Stderr
+				s, err = g.saveToStdout(ctx)
+				s.Name, summary = "standard output", g.Stderr
 			default:
-				s, err = a.saveTo(ctx, args[0])
+				s, err = g.saveTo(ctx, args[0])
 				s.Name = args[0]
 			}
 			if errors.Is(ctx.Err(), context.DeadlineExceeded) {
@@ -156,7 +156,7 @@ in $TMPDIR or /var/tmp, which needs free space for twice the database.`,
 			}
 			s = output.Escaped(s)
 			_, err = fmt.Fprintf(summary, "%s: revision %d of cluster %s, %s\n", s.Name, s.Revision, s.Cluster,
-				proofWords(s))
+				verificationText(s))
 			return err
 		},
 	}
@@ -165,13 +165,13 @@ in $TMPDIR or /var/tmp, which needs free space for twice the database.`,
 }
 
 // saveTo writes a snapshot to a new file, which gets its name when it is whole.
-func (a *Group) saveTo(ctx context.Context, path string) (control.Snapshot, error) {
+func (g *Group) saveTo(ctx context.Context, path string) (control.Snapshot, error) {
 	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
 		return control.Snapshot{}, exit.Usage("choose another name, remove that file, or use - for standard output",
 			"%s already exists", path)
 	}
-	give := sudo.ForCaller(a.App, path)
-	s, err := a.takeFile(ctx, path+".part")
+	give := sudo.ForCaller(g.App, path)
+	s, err := g.takeFile(ctx, path+".part")
 	if err != nil {
 		return control.Snapshot{}, err
 	}
@@ -182,29 +182,29 @@ func (a *Group) saveTo(ctx context.Context, path string) (control.Snapshot, erro
 }
 
 // takeFile copies the cluster's data to a new file and checks it.
-func (a *Group) takeFile(ctx context.Context, path string) (control.Snapshot, error) {
-	access, err := a.EtcdAccess(ctx)
+func (g *Group) takeFile(ctx context.Context, path string) (control.Snapshot, error) {
+	access, err := g.EtcdAccess(ctx)
 	if err == nil {
 		err = cli.CheckEtcdAccess(access)
 	}
 	if err != nil {
 		return control.Snapshot{}, err
 	}
-	reader, err := host.DatabaseReader(a.App)
+	reader, err := host.DatabaseReader(g.App)
 	if err != nil {
 		return control.Snapshot{}, err
 	}
 	s, err := snapshots.Take(ctx, snapshots.Source{Endpoints: access.Endpoints, Reader: reader,
 		Files: etcd.TLSFiles{CA: access.CA, Cert: access.Cert, Key: access.Key}, Manifest: access.Manifest}, path)
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
-		err = a.whyNoSnapshot(ctx, err)
+		err = g.whyNoSnapshot(ctx, err)
 	}
 	return s, err
 }
 
 // whyNoSnapshot explains members that did not answer in time.
-func (a *Group) whyNoSnapshot(ctx context.Context, err error) error {
-	s, unknown := a.Client().Status(ctx)
+func (g *Group) whyNoSnapshot(ctx context.Context, err error) error {
+	s, unknown := g.Client().Status(ctx)
 	switch {
 	case unknown != nil || s.Cluster.Quorum == nil:
 		return err
@@ -212,18 +212,18 @@ func (a *Group) whyNoSnapshot(ctx context.Context, err error) error {
 		// On a board etcdctl uses the local endpoint, which serves nothing without a leader.
 		hint := problem.Hint("run \"agent status\" to see why there is no quorum\nrun \"agent snapshot list\" to see " +
 			"the existing snapshots")
-		if a.Laptop.Fleet != nil {
+		if g.Laptop.Fleet != nil {
 			hint = problem.Hint(`to save an unverified copy of one member's data, run "agent etcdctl snapshot save FILE"`)
 		}
 		return exit.Fail("cannot take an up-to-date snapshot, because no quorum is responding", hint)
-	case a.Laptop.Fleet != nil:
+	case g.Laptop.Fleet != nil:
 		return exit.New(exit.Failed, err, "check that firewalls allow this computer to reach etcd's client port on "+
 			"the boards")
 	}
 	return err
 }
 
-func (a *Group) snapshotVerifyVerb() *cobra.Command {
+func (g *Group) snapshotVerifyCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "verify [SNAPSHOT|FILE]...",
 		Short: "Verify the named snapshots, or all snapshots on a board",
@@ -237,7 +237,7 @@ $TMPDIR or /var/tmp.`,
 			ctx, stop := cli.UntilSignal(cmd.Context())
 			defer stop()
 			if len(args) == 0 {
-				list, err := a.Client().Snapshots(ctx)
+				list, err := g.Client().Snapshots(ctx)
 				if err != nil {
 					return err
 				}
@@ -247,7 +247,7 @@ $TMPDIR or /var/tmp.`,
 			}
 			var all error
 			for _, name := range args {
-				err := a.verify(ctx, name)
+				err := g.verify(ctx, name)
 				all = errors.Join(all, err)
 			}
 			return all
@@ -255,10 +255,10 @@ $TMPDIR or /var/tmp.`,
 	}
 }
 
-func (a *Group) verify(ctx context.Context, name string) error {
+func (g *Group) verify(ctx context.Context, name string) error {
 	shown := cli.FileName(name)
 	if name == cli.StandardStream {
-		f, err := a.CopyInput(ctx, exit.Failed)
+		f, err := g.CopyInput(ctx, exit.Failed)
 		if err != nil {
 			return err
 		}
@@ -268,13 +268,13 @@ func (a *Group) verify(ctx context.Context, name string) error {
 	}
 	var revision int64
 	if !cli.IsFile(name) {
-		s, err := a.Client().VerifySnapshot(ctx, name)
+		s, err := g.Client().VerifySnapshot(ctx, name)
 		if err != nil {
 			return err
 		}
 		revision = s.Revision
 	} else {
-		reader, err := host.DatabaseReader(a.App)
+		reader, err := host.DatabaseReader(g.App)
 		if err != nil {
 			return err
 		}
@@ -286,11 +286,11 @@ func (a *Group) verify(ctx context.Context, name string) error {
 		}
 		revision = s.Revision
 	}
-	_, err := fmt.Fprintf(a.Stdout, "%s: intact, revision %d\n", quote.Text(shown), revision)
+	_, err := fmt.Fprintf(g.Stdout, "%s: intact, revision %d\n", quote.Text(shown), revision)
 	return err
 }
 
-func (a *Group) snapshotRehearseVerb() *cobra.Command {
+func (g *Group) snapshotRehearseCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "rehearse [SNAPSHOT|FILE]",
 		Short: "Test a snapshot by starting a temporary etcd from it",
@@ -308,7 +308,7 @@ to the SD card delays etcd's writes.`,
 			ctx, stop := cli.UntilSignal(cmd.Context())
 			defer stop()
 			if len(args) == 0 {
-				list, err := a.Client().Snapshots(ctx)
+				list, err := g.Client().Snapshots(ctx)
 				if err != nil {
 					return err
 				}
@@ -319,12 +319,12 @@ to the SD card delays etcd's writes.`,
 				}
 				args = []string{list.Here[0].Name}
 			}
-			return a.given(ctx, args[0], func(name string) error {
-				s, err := a.Client().RehearseSnapshot(ctx, name)
+			return g.withSnapshot(ctx, args[0], func(name string) error {
+				s, err := g.Client().RehearseSnapshot(ctx, name)
 				if err != nil {
 					return err
 				}
-				_, err = fmt.Fprintf(a.Stdout, "%s: test restore succeeded. A temporary etcd was ready after %.1f s, "+
+				_, err = fmt.Fprintf(g.Stdout, "%s: test restore succeeded. A temporary etcd was ready after %.1f s, "+
 					"and had the same keys as the snapshot.\n", quote.Text(cli.FileName(args[0])), *s.Rehearsed)
 				return err
 			})
@@ -332,31 +332,31 @@ to the SD card delays etcd's writes.`,
 	}
 }
 
-func (a *Group) snapshotRemoveVerb() *cobra.Command {
+func (g *Group) snapshotRemoveCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "rm SNAPSHOT...",
 		Short: "Delete snapshots from a board, except its last verified one",
 		Args:  cli.WithUsage(cobra.MinimumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			for _, name := range args {
-				if err := a.Client().RemoveSnapshot(cmd.Context(), name); err != nil {
+				if err := g.Client().RemoveSnapshot(cmd.Context(), name); err != nil {
 					return err
 				}
-				fmt.Fprintf(a.Stdout, "Deleted snapshot %s\n", quote.Text(name))
+				fmt.Fprintf(g.Stdout, "Deleted snapshot %s\n", quote.Text(name))
 			}
 			return nil
 		},
 	}
 }
 
-func (a *Group) snapshotCourierVerb() *cobra.Command {
+func (g *Group) snapshotCourierCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:    "courier",
 		Short:  "Copy a snapshot to backup.to (internal)",
 		Hidden: true,
 		Args:   cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return snapshots.ServeCourier(cmd.Context(), a.Stdin, a.Stdout)
+			return snapshots.ServeCourier(cmd.Context(), g.Stdin, g.Stdout)
 		},
 	}
 }

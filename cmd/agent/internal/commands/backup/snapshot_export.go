@@ -29,7 +29,7 @@ import (
 // commandGrace is how long the command of an export has to end after SIGTERM.
 const commandGrace = 5 * time.Second
 
-func (a *Group) snapshotExportVerb() *cobra.Command {
+func (g *Group) snapshotExportCommand() *cobra.Command {
 	timeout, warnAfter, stop := time.Hour, 48*time.Hour, false
 	cmd := &cobra.Command{
 		Use:   "export -- COMMAND [ARGUMENT]...",
@@ -55,10 +55,10 @@ newest verified one that is stored on the board.`,
 			case stop && len(args) > 0:
 				return exit.Usage("remove one of them", "--stop cannot be used together with a COMMAND")
 			case stop:
-				if err := a.Client().NoteExport(cmd.Context(), control.Export{}); err != nil {
+				if err := g.Client().NoteExport(cmd.Context(), control.Export{}); err != nil {
 					return err
 				}
-				_, err := fmt.Fprintln(a.Stdout, "The fleet will no longer warn about overdue exports.")
+				_, err := fmt.Fprintln(g.Stdout, "The fleet will no longer warn about overdue exports.")
 				return err
 			case len(args) == 0:
 				return exit.Usage(form, "specify the COMMAND that receives the snapshot")
@@ -75,7 +75,7 @@ newest verified one that is stored on the board.`,
 			defer end()
 			ctx, cancel := context.WithTimeout(ctx, timeout)
 			defer cancel()
-			err := a.export(ctx, args, warnAfter)
+			err := g.export(ctx, args, warnAfter)
 			if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 				return exit.New(exit.Timeout, fmt.Errorf("the export timed out after %v", timeout),
 					"no external copy was recorded. For a large database or a slow connection, try a longer --timeout")
@@ -91,14 +91,14 @@ newest verified one that is stored on the board.`,
 	return cmd
 }
 
-func (a *Group) export(ctx context.Context, argv []string, warnAfter time.Duration) error {
-	s, f, err := a.spool(ctx, a.newestVerified)
+func (g *Group) export(ctx context.Context, argv []string, warnAfter time.Duration) error {
+	s, f, err := g.spool(ctx, g.newestVerified)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
 	cmd := exec.CommandContext(ctx, argv[0], argv[1:]...)
-	cmd.Stdout, cmd.Stderr = a.Stdout, a.Stderr
+	cmd.Stdout, cmd.Stderr = g.Stdout, g.Stderr
 	cmd.Env = append(cmd.Environ(), "MUSTER_SNAPSHOT_CLUSTER="+s.Cluster,
 		fmt.Sprintf("MUSTER_SNAPSHOT_REVISION=%d", s.Revision))
 	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, commandGrace
@@ -108,12 +108,12 @@ func (a *Group) export(ctx context.Context, argv []string, warnAfter time.Durati
 				"incomplete file, do not keep that as a backup")
 	}
 	done := control.Export{Cluster: s.Cluster, Revision: s.Revision, WarnAfter: warnAfter}
-	if err := a.Client().NoteExport(ctx, done); err != nil {
+	if err := g.Client().NoteExport(ctx, done); err != nil {
 		return fmt.Errorf("the snapshot was exported, but the agent could not record the export. The copy is usable, "+
 			"although the status may not show it: %w", err)
 	}
 	s = output.Escaped(s)
-	_, err = fmt.Fprintf(a.Stderr, "Exported revision %d of cluster %s, %s\n", s.Revision, s.Cluster, proofWords(s))
+	_, err = fmt.Fprintf(g.Stderr, "Exported revision %d of cluster %s, %s\n", s.Revision, s.Cluster, verificationText(s))
 	return err
 }
 
@@ -152,16 +152,16 @@ func feed(cmd *exec.Cmd, file io.Reader) error {
 
 // newestVerified writes a new verified snapshot to a file, or else the newest one that this board keeps: a cluster in
 // trouble needs its backup most.
-func (a *Group) newestVerified(ctx context.Context, path string) (control.Snapshot, error) {
-	s, why := a.takeFile(ctx, path)
+func (g *Group) newestVerified(ctx context.Context, path string) (control.Snapshot, error) {
+	s, why := g.takeFile(ctx, path)
 	if why == nil && s.Verified() {
 		return s, nil
 	}
 	if why == nil {
-		why = errors.Join(errors.New("cannot use the new snapshot: "+proofWords(output.Escaped(s))), os.Remove(path))
+		why = errors.Join(errors.New("cannot use the new snapshot: "+verificationText(output.Escaped(s))), os.Remove(path))
 	}
-	status, serr := a.Client().Status(ctx)
-	list, lerr := a.Client().Snapshots(ctx)
+	status, serr := g.Client().Status(ctx)
+	list, lerr := g.Client().Snapshots(ctx)
 	if serr != nil || lerr != nil {
 		return s, why
 	}
@@ -181,12 +181,12 @@ func (a *Group) newestVerified(ctx context.Context, path string) (control.Snapsh
 			"with the cluster"))
 	}
 	s = list.Here[i]
-	fmt.Fprintln(a.Stderr, a.Reader().Sentence(quote.Text(why.Error()+". Exporting this board's snapshot "+s.Name+" instead")))
-	return s, a.fetchStored(ctx, s, path)
+	fmt.Fprintln(g.Stderr, g.Reader().Sentence(quote.Text(why.Error()+". Exporting this board's snapshot "+s.Name+" instead")))
+	return s, g.fetchStored(ctx, s, path)
 }
 
 // fetchStored writes a snapshot of this board to a new file, and checks that it is still what was verified.
-func (a *Group) fetchStored(ctx context.Context, s control.Snapshot, path string) error {
+func (g *Group) fetchStored(ctx context.Context, s control.Snapshot, path string) error {
 	if err := snapshots.Room(filepath.Dir(path), s.Size); err != nil {
 		return err
 	}
@@ -194,10 +194,10 @@ func (a *Group) fetchStored(ctx context.Context, s control.Snapshot, path string
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(a.Client().ReadSnapshot(ctx, s.Name, f), f.Close()); err != nil {
+	if err := errors.Join(g.Client().ReadSnapshot(ctx, s.Name, f), f.Close()); err != nil {
 		return err
 	}
-	reader, err := host.DatabaseReader(a.App)
+	reader, err := host.DatabaseReader(g.App)
 	if err != nil {
 		return err
 	}

@@ -18,9 +18,9 @@ import (
 
 // openSnapshot opens a regular file, standard input, or a pipe that a shell has made, as for <(…) and /dev/stdin. A FIFO
 // is refused: nobody may ever write to it. Reads end with ctx.
-func (a *Group) openSnapshot(ctx context.Context, path string) (io.ReadCloser, error) {
+func (g *Group) openSnapshot(ctx context.Context, path string) (io.ReadCloser, error) {
 	if path == cli.StandardStream {
-		return a.OpenInput(ctx, exit.Failed)
+		return g.OpenInput(ctx, exit.Failed)
 	}
 	f, err := regular.Open(path)
 	if errors.Is(err, regular.ErrOtherKind) && linux.IsPipe(path) {
@@ -40,13 +40,13 @@ func (a *Group) openSnapshot(ctx context.Context, path string) (io.ReadCloser, e
 
 // saveToStdout writes a snapshot to standard output. It goes through a temporary file, so that no byte is written before
 // the snapshot has been checked.
-func (a *Group) saveToStdout(ctx context.Context) (control.Snapshot, error) {
-	s, f, err := a.spool(ctx, a.takeFile)
+func (g *Group) saveToStdout(ctx context.Context) (control.Snapshot, error) {
+	s, f, err := g.spool(ctx, g.takeFile)
 	if err != nil {
 		return s, err
 	}
 	defer f.Close()
-	if _, err := io.Copy(cli.ContextWriter(ctx, a.Stdout), f); err != nil {
+	if _, err := io.Copy(cli.ContextWriter(ctx, g.Stdout), f); err != nil {
 		return s, fmt.Errorf("cannot write the snapshot to standard output: %w", err)
 	}
 	return s, nil
@@ -54,9 +54,9 @@ func (a *Group) saveToStdout(ctx context.Context) (control.Snapshot, error) {
 
 // spool has write make a snapshot in a temporary file, and opens that. The file has no name by then, so that nothing
 // stays behind if the command is killed while it waits for its reader.
-func (a *Group) spool(ctx context.Context, write func(ctx context.Context, path string) (control.Snapshot, error)) (
+func (g *Group) spool(ctx context.Context, write func(ctx context.Context, path string) (control.Snapshot, error)) (
 	control.Snapshot, *os.File, error) {
-	dir, err := os.MkdirTemp(a.ScratchDir(), "muster-snapshot-")
+	dir, err := os.MkdirTemp(g.ScratchDir(), "muster-snapshot-")
 	if err != nil {
 		return control.Snapshot{}, nil, exit.New(exit.Failed,
 			fmt.Errorf("cannot create a temporary copy of the snapshot: %w", err),
@@ -74,8 +74,8 @@ func (a *Group) spool(ctx context.Context, write func(ctx context.Context, path 
 
 // sourceName knows a laptop's file by its content, because another snapshot may have taken its name. The content of a
 // pipe is unknown.
-func (a *Group) sourceName(source string) (name string, piped bool) {
-	if a.Laptop.Fleet == nil || source == cli.StandardStream {
+func (g *Group) sourceName(source string) (name string, piped bool) {
+	if g.Laptop.Fleet == nil || source == cli.StandardStream {
 		return source, true
 	}
 	f, err := regular.Open(source)

@@ -16,12 +16,12 @@ type Group struct {
 }
 
 // Commands returns the commands in the order in which the help lists them.
-func (a *Group) Commands() []*cobra.Command {
+func (g *Group) Commands() []*cobra.Command {
 	return []*cobra.Command{
-		a.profileVerb(),
-		a.upgradeVerb(),
-		a.rebootVerb(),
-		a.rolloutVerb(),
-		a.ownerVerb(),
+		g.profileCommand(),
+		g.upgradeCommand(),
+		g.rebootCommand(),
+		g.rolloutCommand(),
+		g.ownerCommand(),
 	}
 }

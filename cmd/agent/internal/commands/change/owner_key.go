@@ -38,14 +38,14 @@ func (o *keyOptions) add(cmd *cobra.Command) {
 		"read the key's passphrase from the first line of `FILE`, or of standard input for -")
 }
 
-func (a *Group) ownerVerb() *cobra.Command {
+func (g *Group) ownerCommand() *cobra.Command {
 	return cli.ParentCommand(&cobra.Command{
 		Use:   "owner",
 		Short: "Create the key that signs fleet-wide upgrades and reboots",
-	}, a.ownerNewVerb())
+	}, g.ownerNewCommand())
 }
 
-func (a *Group) ownerNewVerb() *cobra.Command {
+func (g *Group) ownerNewCommand() *cobra.Command {
 	var o keyOptions
 	var plain bool
 	cmd := &cobra.Command{
@@ -65,7 +65,7 @@ created or used.`,
 			if plain && o.passphraseFile != "" {
 				return exit.Usage("leave one of them out", "--no-passphrase and --passphrase-file cannot be used together")
 			}
-			return a.newOwnerKey(cmd.Context(), o, plain)
+			return g.newOwnerKey(cmd.Context(), o, plain)
 		},
 	}
 	o.add(cmd)
@@ -74,16 +74,16 @@ created or used.`,
 }
 
 // keyPath returns the private key's file.
-func (a *Group) keyPath(o keyOptions) (string, error) {
-	if path := cmp.Or(o.key, a.UserFile("XDG_CONFIG_HOME", ".config", "owner.key")); path != "" {
+func (g *Group) keyPath(o keyOptions) (string, error) {
+	if path := cmp.Or(o.key, g.UserFile("XDG_CONFIG_HOME", ".config", "owner.key")); path != "" {
 		return path, nil
 	}
 	return "", exit.Usage("name the key's file with --key", "cannot determine the default path of the signing key, "+
 		"because HOME is not set")
 }
 
-func (a *Group) newOwnerKey(ctx context.Context, o keyOptions, plain bool) error {
-	path, err := a.keyPath(o)
+func (g *Group) newOwnerKey(ctx context.Context, o keyOptions, plain bool) error {
+	path, err := g.keyPath(o)
 	if err != nil {
 		return err
 	}
@@ -101,7 +101,7 @@ func (a *Group) newOwnerKey(ctx context.Context, o keyOptions, plain bool) error
 	secret, err := private.MarshalText()
 	if !plain {
 		var passphrase string
-		if passphrase, err = a.newPassphrase(ctx, o); err == nil {
+		if passphrase, err = g.newPassphrase(ctx, o); err == nil {
 			secret, err = minisign.EncryptKey(passphrase, private)
 		}
 	}
@@ -109,7 +109,7 @@ func (a *Group) newOwnerKey(ctx context.Context, o keyOptions, plain bool) error
 		return err
 	}
 	publicText, _ := public.MarshalText() // cannot fail
-	give := sudo.ForCaller(a.App, path, publicPath)
+	give := sudo.ForCaller(g.App, path, publicPath)
 	if err := durable.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
@@ -120,25 +120,25 @@ func (a *Group) newOwnerKey(ctx context.Context, o keyOptions, plain bool) error
 		return errors.Join(err, os.Remove(path))
 	}
 	give()
-	fmt.Fprintf(a.Stderr, "Your signing key is in %s. Do not copy it to the boards. Add the owner_keys line, which "+
+	fmt.Fprintf(g.Stderr, "Your signing key is in %s. Do not copy it to the boards. Add the owner_keys line, which "+
 		"holds only the public key, to the profile. Boards that have already joined must join again with that profile.\n",
 		quote.Text(path))
-	return a.Println(fmt.Sprintf("owner_keys: [%q]", public))
+	return g.Println(fmt.Sprintf("owner_keys: [%q]", public))
 }
 
-func (a *Group) newPassphrase(ctx context.Context, o keyOptions) (string, error) {
+func (g *Group) newPassphrase(ctx context.Context, o keyOptions) (string, error) {
 	const other = "or create a key without one by adding --no-passphrase"
-	passphrase, err := a.passphrase(ctx, o, "Passphrase for the new key: ", ", "+other)
+	passphrase, err := g.passphrase(ctx, o, "Passphrase for the new key: ", ", "+other)
 	if err != nil {
 		return "", err
 	}
 	if passphrase == "" {
 		return "", exit.Usage("give a passphrase, "+other, "the passphrase is empty")
 	}
-	if !a.asksPassphrase(o) {
+	if !g.asksPassphrase(o) {
 		return passphrase, nil
 	}
-	again, err := a.passphrase(ctx, o, "Repeat the passphrase: ", "")
+	again, err := g.passphrase(ctx, o, "Repeat the passphrase: ", "")
 	if err == nil && again != passphrase {
 		err = exit.Fail("the passphrases do not match", "no key was created. Try again")
 	}
@@ -146,19 +146,19 @@ func (a *Group) newPassphrase(ctx context.Context, o keyOptions) (string, error)
 }
 
 // asksPassphrase reports whether the passphrase is typed. Read as a file, a terminal would show it.
-func (a *Group) asksPassphrase(o keyOptions) bool {
-	return cmp.Or(o.passphraseFile, cli.StandardStream) == cli.StandardStream && output.IsTerminal(a.Stdin)
+func (g *Group) asksPassphrase(o keyOptions) bool {
+	return cmp.Or(o.passphraseFile, cli.StandardStream) == cli.StandardStream && output.IsTerminal(g.Stdin)
 }
 
 // passphrase reads it from its file, or asks on the terminal. more continues the hint for scripts.
-func (a *Group) passphrase(ctx context.Context, o keyOptions, prompt, more string) (string, error) {
-	from := cli.ContextReader(ctx, a.Stdin)
-	switch terminal, _ := a.Stdin.(*os.File); {
-	case o.passphraseFile == "" && !output.IsTerminal(a.Stdin):
+func (g *Group) passphrase(ctx context.Context, o keyOptions, prompt, more string) (string, error) {
+	from := cli.ContextReader(ctx, g.Stdin)
+	switch terminal, _ := g.Stdin.(*os.File); {
+	case o.passphraseFile == "" && !output.IsTerminal(g.Stdin):
 		return "", exit.Usage("give it with --passphrase-file FILE"+more, "cannot ask for the passphrase: %s",
-			a.WhyNoPrompt())
-	case a.asksPassphrase(o):
-		return a.askUnseen(ctx, int(terminal.Fd()), prompt)
+			g.WhyNoPrompt())
+	case g.asksPassphrase(o):
+		return g.askUnseen(ctx, int(terminal.Fd()), prompt)
 	case o.passphraseFile != cli.StandardStream:
 		f, err := os.Open(o.passphraseFile) // may be a pipe, as from <(pass show muster)
 		if err != nil {
@@ -175,7 +175,7 @@ func (a *Group) passphrase(ctx context.Context, o keyOptions, prompt, more strin
 }
 
 // askUnseen reads a line without an echo, and leaves the terminal as it was even after Ctrl-C.
-func (a *Group) askUnseen(ctx context.Context, fd int, prompt string) (string, error) {
+func (g *Group) askUnseen(ctx context.Context, fd int, prompt string) (string, error) {
 	before, err := term.MakeRaw(fd)
 	if err != nil {
 		return "", err
@@ -186,7 +186,7 @@ func (a *Group) askUnseen(ctx context.Context, fd int, prompt string) (string, e
 	line, err := term.NewTerminal(struct {
 		io.Reader
 		io.Writer
-	}{cli.ContextReader(ctx, a.Stdin), a.Stderr}, "").ReadPassword(prompt)
+	}{cli.ContextReader(ctx, g.Stdin), g.Stderr}, "").ReadPassword(prompt)
 	if err != nil {
 		return "", &exit.Failure{Code: exit.Failed, Err: errors.New("no passphrase was given")}
 	}
@@ -194,15 +194,15 @@ func (a *Group) askUnseen(ctx context.Context, fd int, prompt string) (string, e
 }
 
 // ownerKey reads the private key, and asks for its passphrase if it has one.
-func (a *Group) ownerKey(ctx context.Context, o keyOptions) (key minisign.PrivateKey, err error) {
-	path, err := a.keyPath(o)
+func (g *Group) ownerKey(ctx context.Context, o keyOptions) (key minisign.PrivateKey, err error) {
+	path, err := g.keyPath(o)
 	if err != nil {
 		return key, err
 	}
 	var f io.ReadCloser
 	if path == cli.StandardStream {
 		path = cli.InputName
-		f, err = a.OpenInput(ctx, exit.BadUsage)
+		f, err = g.OpenInput(ctx, exit.BadUsage)
 	} else {
 		f, err = regular.Open(path)
 	}
@@ -223,7 +223,7 @@ func (a *Group) ownerKey(ctx context.Context, o keyOptions) (key minisign.Privat
 		}
 		return key, nil
 	}
-	passphrase, err := a.passphrase(ctx, o, "Passphrase for "+quote.Text(path)+": ", "")
+	passphrase, err := g.passphrase(ctx, o, "Passphrase for "+quote.Text(path)+": ", "")
 	if err != nil {
 		return key, err
 	}

@@ -21,15 +21,15 @@ import (
 	"muster/profiles"
 )
 
-func (a *Group) profileVerb() *cobra.Command {
+func (g *Group) profileCommand() *cobra.Command {
 	return cli.ParentCommand(&cobra.Command{
 		Use:   "profile",
 		Short: "Create, check, show and change a fleet's profile",
-	}, a.profileNewVerb(), a.profileCheckVerb(), a.profileShowVerb(), a.profileApplyVerb(),
-		a.profileBackVerb())
+	}, g.profileNewCommand(), g.profileCheckCommand(), g.profileShowCommand(), g.profileApplyCommand(),
+		g.profileBackCommand())
 }
 
-func (a *Group) profileNewVerb() *cobra.Command {
+func (g *Group) profileNewCommand() *cobra.Command {
 	o := profiles.NewOptions{}
 	cmd := &cobra.Command{
 		Use:   "new",
@@ -54,7 +54,7 @@ you. "set -C" keeps the shell from overwriting an existing profile.`,
 			if err != nil {
 				return err
 			}
-			_, err = a.Stdout.Write(text)
+			_, err = g.Stdout.Write(text)
 			return err
 		},
 	}
@@ -86,7 +86,7 @@ func optionProblems(problems profiles.Problems) error {
 	return f
 }
 
-func (a *Group) profileCheckVerb() *cobra.Command {
+func (g *Group) profileCheckCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "check FILE",
 		Short: "Validate a profile, and list all its errors",
@@ -95,15 +95,15 @@ that cannot work is an error, such as a seed with etcd's port. A setting that
 works only in an unusual setup gets a warning.`,
 		Args: oneFile,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			p, err := profilefile.FromArgument(cmd.Context(), a.App, args[0])
+			p, err := profilefile.FromArgument(cmd.Context(), g.App, args[0])
 			if err == nil {
-				err = a.refuseFlaws(args[0])
+				err = g.refuseFlaws(args[0])
 			}
 			if problems, ok := errors.AsType[profiles.Problems](err); ok {
 				// The lines are all there is to say.
 				f := exit.Silent(exit.BadUsage)
 				f.Lines = exit.Of(problems).Lines
-				if newer := profilefile.NewerKeyHint(problems, a.Version); newer != "" {
+				if newer := profilefile.NewerKeyHint(problems, g.Version); newer != "" {
 					f.Lines = append(f.Lines, "  hint: "+newer)
 				}
 				return f
@@ -111,7 +111,7 @@ works only in an unusual setup gets a warning.`,
 			if err != nil {
 				return err
 			}
-			_, err = fmt.Fprintf(a.Stdout, "%s: ok: cluster %s, %s, %s, bootstrap mode %s, fingerprint %s\n",
+			_, err = fmt.Fprintf(g.Stdout, "%s: ok: cluster %s, %s, %s, bootstrap mode %s, fingerprint %s\n",
 				quote.Text(cli.FileName(args[0])), p.Cluster,
 				output.Count(p.Boards, "board"), output.Count(p.Voters, "voter"), p.Founding, p.Fleet().Fingerprint)
 			return err
@@ -126,7 +126,7 @@ func oneFile(_ *cobra.Command, args []string) error {
 	return nil
 }
 
-func (a *Group) profileShowVerb() *cobra.Command {
+func (g *Group) profileShowCommand() *cobra.Command {
 	var joinOnly, full bool
 	var out string
 	cmd := &cobra.Command{
@@ -153,20 +153,20 @@ that only you can read, or --out - to write to a pipe.`,
 			if out != "" && !joinOnly && !full {
 				return exit.Usage(cli.HelpHint("profile show"), "--out needs --join-only or --full")
 			}
-			p, origins, err := a.profileToShow(cmd.Context(), args)
+			p, origins, err := g.profileToShow(cmd.Context(), args)
 			if err != nil {
 				return err
 			}
 			if joinOnly || full {
-				if p, err = a.withSecretInUse(cmd.Context(), p); err != nil {
+				if p, err = g.withSecretInUse(cmd.Context(), p); err != nil {
 					return err
 				}
 				if joinOnly {
 					p = p.JoinOnly()
 				}
-				return a.showWithSecret(p, out)
+				return g.showWithSecret(p, out)
 			}
-			_, err = io.WriteString(a.Stdout, p.Annotated(origins))
+			_, err = io.WriteString(g.Stdout, p.Annotated(origins))
 			return err
 		},
 	}
@@ -176,18 +176,18 @@ that only you can read, or --out - to write to a pipe.`,
 	return cmd
 }
 
-func (a *Group) profileToShow(ctx context.Context, args []string) (*profiles.Profile, map[string]string, error) {
+func (g *Group) profileToShow(ctx context.Context, args []string) (*profiles.Profile, map[string]string, error) {
 	if len(args) == 1 {
-		p, err := profilefile.FromArgument(ctx, a.App, args[0])
+		p, err := profilefile.FromArgument(ctx, g.App, args[0])
 		return p, nil, err
 	}
-	p, origins, err := profilefile.BoardProfile(ctx, a.App)
+	p, origins, err := profilefile.BoardProfile(ctx, g.App)
 	if errors.Is(err, fs.ErrNotExist) {
 		// An agent with directories of its own, of which only --run-dir was given. "join" would set up a second one.
-		if s, asked := a.Client().Status(ctx); asked == nil && s.Fleet != nil {
+		if s, asked := g.Client().Status(ctx); asked == nil && s.Fleet != nil {
 			return nil, nil, exit.New(exit.Failed,
 				fmt.Errorf("the agent with the run directory %s uses a different config directory: %w",
-					quote.Text(a.Global.RunDir), err),
+					quote.Text(g.Global.RunDir), err),
 				"add the --config-dir and --state-dir that this agent runs with")
 		}
 		return nil, nil, exit.New(exit.Failed, fmt.Errorf("this board has no profile: %w", err),
@@ -197,33 +197,33 @@ func (a *Group) profileToShow(ctx context.Context, args []string) (*profiles.Pro
 }
 
 // withSecretInUse gives a profile the secret that a new board needs now. It may have changed since the file was written.
-func (a *Group) withSecretInUse(ctx context.Context, p *profiles.Profile) (*profiles.Profile, error) {
-	if a.Laptop.Fleet == nil {
-		return statedir.InUse(a.Global.StateDir, p)
+func (g *Group) withSecretInUse(ctx context.Context, p *profiles.Profile) (*profiles.Profile, error) {
+	if g.Laptop.Fleet == nil {
+		return statedir.InUse(g.Global.StateDir, p)
 	}
-	s, err := a.Client().StatusToOrder(ctx)
+	s, err := g.Client().StatusToOrder(ctx)
 	if err != nil || s.Fleet == nil || s.Fleet.Secret.Phase != control.SecretNext || s.Fleet.Secret.Next == p.SecretName() ||
-		p.Secret != a.Laptop.Profile.Secret {
+		p.Secret != g.Laptop.Profile.Secret {
 		return p, err
 	}
-	next, err := a.Client().NextSecret(ctx)
+	next, err := g.Client().NextSecret(ctx)
 	return p.With(next), err
 }
 
 // showWithSecret hands out the secret: to a terminal, which somebody looks at,
 // or into a new file of the owner's. A pipe or a redirection ends up anywhere,
 // so it takes --out -.
-func (a *Group) showWithSecret(p *profiles.Profile, out string) error {
+func (g *Group) showWithSecret(p *profiles.Profile, out string) error {
 	text := p.Portable()
 	if out == "" || out == cli.StandardStream {
-		if out == "" && !output.IsTerminal(a.Stdout) {
+		if out == "" && !output.IsTerminal(g.Stdout) {
 			return exit.Usage("add --out FILE to write a file that only you can read, or --out - to write to a pipe",
 				"refusing to print the profile's secret, because standard output is not a terminal")
 		}
-		_, err := a.Stdout.Write(text)
+		_, err := g.Stdout.Write(text)
 		return err
 	}
-	give := sudo.ForCaller(a.App, out)
+	give := sudo.ForCaller(g.App, out)
 	if err := durable.Create(out, 0o600, durable.Bytes(text)); err != nil {
 		if errors.Is(err, fs.ErrExist) {
 			return exit.New(exit.Failed, err, "existing files are never overwritten. Choose another name, or remove "+
@@ -232,19 +232,19 @@ func (a *Group) showWithSecret(p *profiles.Profile, out string) error {
 		return err
 	}
 	give()
-	_, err := fmt.Fprintf(a.Stdout, "Wrote %s (mode 0600). It contains the secret of cluster %s.\n", quote.Text(out),
+	_, err := fmt.Fprintf(g.Stdout, "Wrote %s (mode 0600). It contains the secret of cluster %s.\n", quote.Text(out),
 		p.Cluster)
 	return err
 }
 
 // refuseFlaws returns the flaws that are certain as profiles.Problems, and warns of the others.
-func (a *Group) refuseFlaws(path string) error {
+func (g *Group) refuseFlaws(path string) error {
 	var certain profiles.Problems
-	for _, f := range profilefile.FlawsOfArgument(a.App, path, true) {
+	for _, f := range profilefile.FlawsOfArgument(g.App, path, true) {
 		if f.Certain {
 			certain = append(certain, f.Problem)
 		} else {
-			profilefile.WarnOfFlaws(a.App, []profiles.Flaw{f})
+			profilefile.WarnOfFlaws(g.App, []profiles.Flaw{f})
 		}
 	}
 	if len(certain) > 0 {

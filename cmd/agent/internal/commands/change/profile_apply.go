@@ -41,7 +41,7 @@ func (o *applyOptions) add(cmd *cobra.Command) {
 	f.DurationVar(&o.timeout, "timeout", 0, "how long to wait for the rollout to finish (default: no limit)")
 }
 
-func (a *Group) profileApplyVerb() *cobra.Command {
+func (g *Group) profileApplyCommand() *cobra.Command {
 	var o applyOptions
 	cmd := &cobra.Command{
 		Use:   "apply FILE|-",
@@ -59,13 +59,13 @@ owner_keys or per-board keys such as hostname.`,
 		Example: `  agent profile apply lab.yaml
   agent profile apply lab.yaml --check      only show what would change`,
 		Args: oneFile,
-		RunE: func(cmd *cobra.Command, args []string) error { return a.applyProfile(cmd.Context(), args[0], o) },
+		RunE: func(cmd *cobra.Command, args []string) error { return g.applyProfile(cmd.Context(), args[0], o) },
 	}
 	o.add(cmd)
 	return cmd
 }
 
-func (a *Group) profileBackVerb() *cobra.Command {
+func (g *Group) profileBackCommand() *cobra.Command {
 	var o applyOptions
 	cmd := &cobra.Command{
 		Use:   "back",
@@ -79,17 +79,17 @@ the last change failed, it does nothing, because that change was already rolled
 back. If the command is interrupted on a laptop, you can safely run it again: it
 waits for the rollback that it already started.`,
 		Args: cli.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return a.profileBack(cmd.Context(), o) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return g.profileBack(cmd.Context(), o) },
 	}
 	o.add(cmd)
 	return cmd
 }
 
 // readApplied reads and checks the profile to apply, from a file or from standard input.
-func (a *Group) readApplied(ctx context.Context, file string) (p *profiles.Profile, text []byte, err error) {
+func (g *Group) readApplied(ctx context.Context, file string) (p *profiles.Profile, text []byte, err error) {
 	if file == cli.StandardStream {
 		file = cli.InputName
-		text, err = a.InputProfile(ctx)
+		text, err = g.InputProfile(ctx)
 	} else if text, err = profiles.Read(file); errors.Is(err, fs.ErrNotExist) {
 		err = exit.Usage(problem.Hint(`check the file name, or run "agent profile show" to print this board's `+
 			"settings"), "%w", err)
@@ -99,34 +99,34 @@ func (a *Group) readApplied(ctx context.Context, file string) (p *profiles.Profi
 	}
 	if p, err = profiles.ParseSettings(file, text); err == nil {
 		// The file's secret_file is not read on any board.
-		profilefile.WarnOfFlaws(a.App, slices.DeleteFunc(profiles.Flaws(file, text), func(f profiles.Flaw) bool {
+		profilefile.WarnOfFlaws(g.App, slices.DeleteFunc(profiles.Flaws(file, text), func(f profiles.Flaw) bool {
 			return f.Key == "secret_file"
 		}))
 	}
 	return p, text, err
 }
 
-func (a *Group) checkApply(o applyOptions) error {
+func (g *Group) checkApply(o applyOptions) error {
 	if o.timeout < 0 {
 		return cli.BadTimeout(o.timeout)
 	}
-	return a.CanConfirm(o.yes || o.check)
+	return g.CanConfirm(o.yes || o.check)
 }
 
-func (a *Group) applyProfile(ctx context.Context, file string, o applyOptions) error {
-	p, text, err := a.readApplied(ctx, file)
+func (g *Group) applyProfile(ctx context.Context, file string, o applyOptions) error {
+	p, text, err := g.readApplied(ctx, file)
 	if err == nil {
-		err = a.checkApply(o)
+		err = g.checkApply(o)
 	}
 	if err != nil {
 		return err
 	}
-	a.warnOfOtherFleet(file, text)
+	g.warnOfOtherFleet(file, text)
 	values := p.Settings().Only(settings.Rolling)
-	if over, err := a.repeatedEdition(ctx, o, control.EditionOrder{Values: values}); over {
+	if over, err := g.followEarlierSettings(ctx, o, control.EditionOrder{Values: values}); over {
 		return err
 	}
-	fleet, err := orders.ReadFleet(ctx, a.Client())
+	fleet, err := orders.ReadFleet(ctx, g.Client())
 	if err != nil {
 		return err
 	}
@@ -138,36 +138,36 @@ func (a *Group) applyProfile(ctx context.Context, file string, o applyOptions) e
 	// An edition that changes no living board still reaches those that are off, and ends the report of a failure.
 	lateToo := len(fleet.Gone) == 0 && desired.Number == 0 || maps.Equal(values, settings.Values(desired.Values))
 	if len(differences) == 0 && lateToo && !fleet.Failed {
-		return a.Println("Nothing to change: the boards already use these settings")
+		return g.Println("Nothing to change: the boards already use these settings")
 	}
 	shown := changesText(differences, fleet)
 	for _, caution := range p.Cautions(fleet.Boards, fleet.Voters) {
 		shown += caution + ".\n"
 	}
-	return a.rollOut(ctx, o, fleet, control.EditionOrder{Values: values}, shown)
+	return g.rollOut(ctx, o, fleet, control.EditionOrder{Values: values}, shown)
 }
 
-func (a *Group) profileBack(ctx context.Context, o applyOptions) error {
-	if err := a.checkApply(o); err != nil {
+func (g *Group) profileBack(ctx context.Context, o applyOptions) error {
+	if err := g.checkApply(o); err != nil {
 		return err
 	}
-	if over, err := a.repeatedEdition(ctx, o, control.EditionOrder{Back: true}); over {
+	if over, err := g.followEarlierSettings(ctx, o, control.EditionOrder{Back: true}); over {
 		return err
 	}
-	progress, err := a.Client().Rollout(ctx)
+	progress, err := g.Client().Rollout(ctx)
 	if err != nil {
 		return err
 	}
 	switch e := progress.Newest; {
 	case e != nil && e.State == "open":
-		return a.cancelEdition(ctx, o, *e)
+		return g.cancelSettings(ctx, o, *e)
 	case e != nil && e.State == "failed":
 		// One more step back would undo a good change.
-		return a.Println(fmt.Sprintf("Settings revision %d has already been rolled back. To restore older settings, "+
+		return g.Println(fmt.Sprintf("Settings revision %d has already been rolled back. To restore older settings, "+
 			"apply a profile file that has them",
 			e.Number))
 	}
-	fleet, err := orders.ReadFleet(ctx, a.Client())
+	fleet, err := orders.ReadFleet(ctx, g.Client())
 	if err != nil {
 		return err
 	}
@@ -176,7 +176,7 @@ func (a *Group) profileBack(ctx context.Context, o applyOptions) error {
 			problem.NoEarlierSettings.Remedy())
 	}
 	values := settings.Values(fleet.Editions.Previous.Values)
-	file, err := profilefile.BoardFile(ctx, a.App)
+	file, err := profilefile.BoardFile(ctx, g.App)
 	if err != nil {
 		return err
 	}
@@ -202,24 +202,24 @@ func (a *Group) profileBack(ctx context.Context, o applyOptions) error {
 	shown := fleet
 	shown.Boards = boards
 	text := changesText(p.Settings().Only(settings.Rolling).Differences(boards), shown)
-	return a.rollOut(ctx, o, fleet, control.EditionOrder{Values: values, Back: true}, "Roll back to "+before+".\n"+text)
+	return g.rollOut(ctx, o, fleet, control.EditionOrder{Values: values, Back: true}, "Roll back to "+before+".\n"+text)
 }
 
-// cancelEdition takes back an edition that is still rolling out.
-func (a *Group) cancelEdition(ctx context.Context, o applyOptions, e rollout.EditionState) error {
+// cancelSettings takes back an edition that is still rolling out.
+func (g *Group) cancelSettings(ctx context.Context, o applyOptions, e rollout.EditionState) error {
 	text := fmt.Sprintf("Settings revision %d is still being rolled out. This will cancel it, and roll back the "+
 		"boards that have applied it.",
 		e.Number)
 	if o.check {
-		return a.Println(text + "\n" + onlyChecked)
+		return g.Println(text + "\n" + onlyChecked)
 	}
-	if err := a.Confirm(ctx, o.yes, text); err != nil {
+	if err := g.Confirm(ctx, o.yes, text); err != nil {
 		return err
 	}
-	if err := a.resume(ctx, true, "the rollout had already ended"); err != nil || o.noWait {
+	if err := g.resume(ctx, true, "the rollout had already ended"); err != nil || o.noWait {
 		return err
 	}
-	_, err := a.awaitSettings(ctx, o, e.ID)
+	_, err := g.awaitSettings(ctx, o, e.ID)
 	return err
 }
 
@@ -280,44 +280,44 @@ func restartText(order control.EditionOrder, boards []control.Report) string {
 }
 
 // rollOut shows text, asks, orders the edition and follows it.
-func (a *Group) rollOut(ctx context.Context, o applyOptions, fleet orders.Fleet, order control.EditionOrder,
+func (g *Group) rollOut(ctx context.Context, o applyOptions, fleet orders.Fleet, order control.EditionOrder,
 	text string) error {
 	if o.check {
-		return a.Println(output.Printable(text + onlyChecked))
+		return g.Println(output.Printable(text + onlyChecked))
 	}
-	if err := a.Confirm(ctx, o.yes, text+restartText(order, fleet.Reports)); err != nil {
+	if err := g.Confirm(ctx, o.yes, text+restartText(order, fleet.Reports)); err != nil {
 		return err
 	}
 	order.After = fleet.Editions.Newest
-	if err := a.rememberEdition(ctx, order, fleet.Editions); err != nil {
+	if err := g.rememberSettings(ctx, order, fleet.Editions); err != nil {
 		return err
 	}
-	id, err := a.Client().Apply(ctx, order)
+	id, err := g.Client().Apply(ctx, order)
 	if err != nil {
 		return refusedRollout(err)
 	}
-	return a.followEdition(ctx, o, fleet, order, id)
+	return g.followSettings(ctx, o, fleet, order, id)
 }
 
-// followEdition reports what comes of the edition that an order has made.
-func (a *Group) followEdition(ctx context.Context, o applyOptions, fleet orders.Fleet, order control.EditionOrder,
+// followSettings reports what comes of the edition that an order has made.
+func (g *Group) followSettings(ctx context.Context, o applyOptions, fleet orders.Fleet, order control.EditionOrder,
 	id string) error {
 	if o.noWait {
-		a.Laptop.Fleet.Forget(settingsDigest(order))
-		return a.Println("The rollout has started. Run " + a.Reader().Quoted("agent rollout") + " to see its progress.")
+		g.Laptop.Fleet.Forget(settingsDigest(order))
+		return g.Println("The rollout has started. Run " + g.Reader().Quoted("agent rollout") + " to see its progress.")
 	}
-	p, err := a.awaitSettings(ctx, o, id)
+	p, err := g.awaitSettings(ctx, o, id)
 	if err == nil || p.State == rollout.Halted {
-		a.Laptop.Fleet.Forget(settingsDigest(order))
+		g.Laptop.Fleet.Forget(settingsDigest(order))
 	}
 	if err != nil {
 		return err
 	}
-	late, err := fleet.Outcome(ctx, a.Client(), id, p)
+	late, err := fleet.Outcome(ctx, g.Client(), id, p)
 	if err != nil {
 		return err
 	}
-	return a.Println(output.Printable(appliedText(p, late)))
+	return g.Println(output.Printable(appliedText(p, late)))
 }
 
 // appliedText is the result of an edition that has passed on all boards but the late ones.
@@ -333,15 +333,15 @@ func appliedText(p control.Rollout, late []string) string {
 	return text
 }
 
-func (a *Group) awaitSettings(ctx context.Context, o applyOptions, id string) (control.Rollout, error) {
-	return a.awaitRollout(ctx, o.timeout, "rolls it back", orders.WatchEdition(id))
+func (g *Group) awaitSettings(ctx context.Context, o applyOptions, id string) (control.Rollout, error) {
+	return g.awaitRollout(ctx, o.timeout, "rolls it back", orders.WatchEdition(id))
 }
 
 // warnOfOtherFleet matters because the secret of an applied profile is ignored, and many fleets are called "lab".
-func (a *Group) warnOfOtherFleet(file string, text []byte) {
-	l := a.Laptop
+func (g *Group) warnOfOtherFleet(file string, text []byte) {
+	l := g.Laptop
 	if p, err := profiles.Parse(file, text); err == nil && l.Fleet != nil && !l.ProfileFlag.Given && p.Secret != l.Profile.Secret {
-		fmt.Fprintf(a.Stderr, "agent: warning: this changes the fleet of %s, but %s has a different secret and may "+
+		fmt.Fprintf(g.Stderr, "agent: warning: this changes the fleet of %s, but %s has a different secret and may "+
 			"be meant for another fleet. To change that fleet instead, also pass the second file as --profile\n", quote.Text(l.ProfileFlag.Text), quote.Text(cli.FileName(file)))
 	}
 }

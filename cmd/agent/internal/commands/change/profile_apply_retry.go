@@ -24,12 +24,12 @@ func valuesDigest(values map[string]string) string {
 	return remote.Digest(settings.Values(values).String())
 }
 
-// rememberEdition notes on a laptop which edition an order is to make.
-func (a *Group) rememberEdition(ctx context.Context, order control.EditionOrder, before control.Editions) error {
-	if a.Laptop.Fleet == nil {
+// rememberSettings notes on a laptop which edition an order is to make.
+func (g *Group) rememberSettings(ctx context.Context, order control.EditionOrder, before control.Editions) error {
+	if g.Laptop.Fleet == nil {
 		return nil
 	}
-	p, err := a.Client().Rollout(ctx)
+	p, err := g.Client().Rollout(ctx)
 	if err != nil {
 		return err
 	}
@@ -37,7 +37,7 @@ func (a *Group) rememberEdition(ctx context.Context, order control.EditionOrder,
 	if p.Newest != nil { // it may have failed
 		last = max(last, p.Newest.Number)
 	}
-	a.Laptop.Fleet.Remember(settingsDigest(order), remote.Sent{ID: valuesDigest(order.Values), Number: last + 1})
+	g.Laptop.Fleet.Remember(settingsDigest(order), remote.Sent{ID: valuesDigest(order.Values), Number: last + 1})
 	return nil
 }
 
@@ -49,18 +49,18 @@ func isNewest(sent remote.Sent, e control.Editions, p control.Rollout) bool {
 	return e.Desired.Number == sent.Number && valuesDigest(e.Desired.Values) == sent.ID
 }
 
-// repeatedEdition follows the edition that the same command on this laptop has ordered and not seen to end. Unless
+// followEarlierSettings follows the edition that the same command on this laptop has ordered and not seen to end. Unless
 // that or an error ends the command, it returns false.
-func (a *Group) repeatedEdition(ctx context.Context, o applyOptions, order control.EditionOrder) (bool, error) {
-	sent, found := a.Laptop.Fleet.Unseen(settingsDigest(order))
+func (g *Group) followEarlierSettings(ctx context.Context, o applyOptions, order control.EditionOrder) (bool, error) {
+	sent, found := g.Laptop.Fleet.Unseen(settingsDigest(order))
 	if !found {
 		return false, nil
 	}
-	e, err := a.Client().Editions(ctx)
+	e, err := g.Client().Editions(ctx)
 	if err != nil {
 		return true, err
 	}
-	p, err := a.Client().Rollout(ctx)
+	p, err := g.Client().Rollout(ctx)
 	if err != nil {
 		return true, err
 	}
@@ -82,14 +82,14 @@ func (a *Group) repeatedEdition(ctx context.Context, o applyOptions, order contr
 	if !o.check || run.Action() == retry.StartAgain {
 		report := run.Report(fmt.Sprintf("it had requested settings revision %d, which is now %s", sent.Number, state),
 			problem.Remedy{})
-		if follows, err := run.Follows(a.Laptop.Fleet, report); !follows {
+		if follows, err := run.Follows(g.Laptop.Fleet, report); !follows {
 			return err != nil, err
 		}
 	}
-	a.Note(fmt.Sprintf("an earlier run of this command already requested settings revision %d, so a second one is "+
+	g.Note(fmt.Sprintf("an earlier run of this command already requested settings revision %d, so a second one is "+
 		"not created", sent.Number))
 	if o.check {
-		return true, a.Println(onlyChecked)
+		return true, g.Println(onlyChecked)
 	}
-	return true, a.followEdition(ctx, o, orders.Fleet{}, order, e.Newest)
+	return true, g.followSettings(ctx, o, orders.Fleet{}, order, e.Newest)
 }

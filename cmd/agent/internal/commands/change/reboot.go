@@ -16,7 +16,7 @@ import (
 	"muster/systemd"
 )
 
-func (a *Group) rebootVerb() *cobra.Command {
+func (g *Group) rebootCommand() *cobra.Command {
 	var o reboot.Options
 	var fleet allOptions
 	cmd := &cobra.Command{
@@ -52,12 +52,12 @@ does nothing and exits with code 0. muster-reboot.timer runs this command every
 			o.Command, fleet.start.timeout = args, o.Timeout
 			switch {
 			case !fleet.all:
-				return a.reboot(cmd.Context(), o)
+				return g.reboot(cmd.Context(), o)
 			case o.IfRequired || o.Poweroff || len(args) > 0:
 				return exit.Usage("run the command on each board instead, without --all",
 					"--all cannot be used with --if-required, --poweroff or a COMMAND")
 			}
-			return a.rebootAll(cmd.Context(), fleet)
+			return g.rebootAll(cmd.Context(), fleet)
 		},
 	}
 	f := cmd.Flags()
@@ -72,13 +72,13 @@ does nothing and exits with code 0. muster-reboot.timer runs this command every
 
 // reboot takes this board down in its turn. It returns when the shutdown has begun, or with IfRequired when no reboot
 // is due.
-func (a *Group) reboot(ctx context.Context, o reboot.Options) error {
-	if err := a.checkReboot(o); err != nil {
+func (g *Group) reboot(ctx context.Context, o reboot.Options) error {
+	if err := g.checkReboot(o); err != nil {
 		return err
 	}
-	r := reboot.Reboot{Options: o, Host: a.Power, Agent: a.Client(), InUnit: a.UnderJournal(),
-		Profile: func() (*profiles.Profile, error) { return profilefile.InEffect(a.App) }, Now: a.Now, Say: a.ProgressLines(),
-		Attach: func(c *exec.Cmd) { c.Env, c.Stdin, c.Stdout, c.Stderr = a.Environ, a.Stdin, a.Stdout, a.Stderr }}
+	r := reboot.Reboot{Options: o, Host: g.Power, Agent: g.Client(), InUnit: g.UnderJournal(),
+		Profile: func() (*profiles.Profile, error) { return profilefile.InEffect(g.App) }, Now: g.Now, Say: g.ProgressLines(),
+		Attach: func(c *exec.Cmd) { c.Env, c.Stdin, c.Stdout, c.Stderr = g.Environ, g.Stdin, g.Stdout, g.Stderr }}
 	err := r.Admit(ctx)
 	if err == nil {
 		ctx, stop := cli.UntilSignal(ctx)
@@ -86,17 +86,17 @@ func (a *Group) reboot(ctx context.Context, o reboot.Options) error {
 		err = r.Run(ctx)
 	}
 	if notDue, ok := errors.AsType[reboot.NotDueError](err); ok {
-		return a.sayNotDue(notDue)
+		return g.sayNotDue(notDue)
 	}
 	return err
 }
 
 // checkReboot refuses what would otherwise fail under the lock.
-func (a *Group) checkReboot(o reboot.Options) error {
+func (g *Group) checkReboot(o reboot.Options) error {
 	if o.Timeout < 0 {
 		return cli.BadTimeout(o.Timeout)
 	}
-	if !a.Service.IsRoot() {
+	if !g.Service.IsRoot() {
 		return exit.Fail("only root may reboot the board",
 			"to reboot this board, run the command with sudo. Or, "+cli.AllHint("reboot"))
 	}
@@ -106,7 +106,7 @@ func (a *Group) checkReboot(o reboot.Options) error {
 				"cannot run %q: %w", o.Command[0], errors.Unwrap(err))
 		}
 	}
-	if !a.Power.Booted() {
+	if !g.Power.Booted() {
 		return exit.New(exit.Failed, systemd.ErrNoSystemd,
 			"stop the agent first, which hands over etcd leadership, and then reboot with the system's own command")
 	}
@@ -114,12 +114,12 @@ func (a *Group) checkReboot(o reboot.Options) error {
 }
 
 // sayNotDue keeps the timer's ordinary runs out of the journal.
-func (a *Group) sayNotDue(e reboot.NotDueError) error {
+func (g *Group) sayNotDue(e reboot.NotDueError) error {
 	switch {
 	case e.Warn:
-		fmt.Fprintln(a.Stderr, "agent: warning: "+e.Why)
-	case !a.UnderJournal():
-		return a.Println(e.Why)
+		fmt.Fprintln(g.Stderr, "agent: warning: "+e.Why)
+	case !g.UnderJournal():
+		return g.Println(e.Why)
 	}
 	return nil
 }

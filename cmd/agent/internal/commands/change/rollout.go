@@ -23,7 +23,7 @@ import (
 	"muster/internal/wording"
 )
 
-func (a *Group) rolloutVerb() *cobra.Command {
+func (g *Group) rolloutCommand() *cobra.Command {
 	var format string
 	var watch bool
 	cmd := &cobra.Command{
@@ -40,22 +40,22 @@ To start a rollout, run "agent profile apply FILE",
 			if watch && format == "json" {
 				return exit.Usage("use only one of them", "--watch cannot be combined with -o json")
 			}
-			p, err := a.Client().Rollout(cmd.Context())
+			p, err := g.Client().Rollout(cmd.Context())
 			if err != nil {
 				return err
 			}
 			if format == "json" {
-				return output.WriteJSON(a.Stdout, p)
+				return output.WriteJSON(g.Stdout, p)
 			}
-			if p.State == rollout.Running && (watch || output.IsTerminal(a.Stdout)) {
+			if p.State == rollout.Running && (watch || output.IsTerminal(g.Stdout)) {
 				ctx, stop := cli.UntilSignal(cmd.Context())
 				defer stop()
 				ended := func(_ context.Context, p control.Rollout) bool { return p.State != rollout.Running }
-				if last := a.followRollout(ctx, ended); last.Informed {
+				if last := g.followRollout(ctx, ended); last.Informed {
 					p = last
 				}
 			}
-			if _, err := io.WriteString(a.Stdout, rolloutText(p, a.Reader())); err != nil {
+			if _, err := io.WriteString(g.Stdout, rolloutText(p, g.Reader())); err != nil {
 				return err
 			}
 			if p.State == rollout.Halted || p.State == rollout.Stopped {
@@ -68,8 +68,8 @@ To start a rollout, run "agent profile apply FILE",
 	}
 	cli.AddOutputFlag(cmd, &format)
 	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "follow the rollout even if stdout is not a terminal")
-	cmd.AddCommand(a.rolloutSignVerb(), a.rolloutStartVerb(), a.rolloutFollowVerb())
-	cmd.AddCommand(a.rolloutResumeVerb(), a.rolloutCancelVerb(), a.rolloutConfirmVerb())
+	cmd.AddCommand(g.rolloutSignCommand(), g.rolloutStartCommand(), g.rolloutFollowCommand())
+	cmd.AddCommand(g.rolloutResumeCommand(), g.rolloutCancelCommand(), g.rolloutConfirmCommand())
 	return cmd
 }
 
@@ -104,14 +104,14 @@ func rolloutText(p control.Rollout, r wording.Reader) string {
 
 // followRollout prints the rollout's news until done is true or ctx ends, and returns the last progress. The agent
 // restarts meanwhile, so errors are ignored.
-func (a *Group) followRollout(ctx context.Context, done orders.Ended) (last control.Rollout) {
-	say, news := a.ProgressLines(), rolloutNews{said: map[string]bool{}, busy: a.Now()}
+func (g *Group) followRollout(ctx context.Context, done orders.Ended) (last control.Rollout) {
+	say, news := g.ProgressLines(), rolloutProgress{said: map[string]bool{}, busy: g.Now()}
 	for range poll.Every(ctx, poll.Often) {
-		if p, err := a.Client().Rollout(ctx); err == nil && p.Informed {
+		if p, err := g.Client().Rollout(ctx); err == nil && p.Informed {
 			if last = p; done(ctx, p) {
 				return last
 			}
-			for _, line := range news.of(p, a.Now()) {
+			for _, line := range news.of(p, g.Now()) {
 				say(plain.Capital(line))
 			}
 		}
@@ -119,15 +119,15 @@ func (a *Group) followRollout(ctx context.Context, done orders.Ended) (last cont
 	return last
 }
 
-// rolloutNews picks the lines worth printing: one per board, batch or rollback, each failure, and a wait that lasts.
+// rolloutProgress picks the lines worth printing: one per board, batch or rollback, each failure, and a wait that lasts.
 // Badges and readings of the lock arrive in any order, so the text alone would go back and forth.
-type rolloutNews struct {
+type rolloutProgress struct {
 	said    map[string]bool
 	busy    time.Time // when a board last held the lock
 	edition int64     // the highest so far; a lower one is a rollback
 }
 
-func (n *rolloutNews) of(p control.Rollout, now time.Time) (lines []string) {
+func (n *rolloutProgress) of(p control.Rollout, now time.Time) (lines []string) {
 	const worthALine = 5 * time.Second
 	once := func(subject, line string) {
 		if !n.said[subject] {
@@ -167,7 +167,7 @@ func boardAtWork(p control.Rollout) (board rollout.BoardProgress, batch bool) {
 	return board, others > 1
 }
 
-func (a *Group) rolloutResumeVerb() *cobra.Command {
+func (g *Group) rolloutResumeCommand() *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use:   "resume",
@@ -181,25 +181,25 @@ After a failed upgrade, this command also clears the record of the failure, so
 that you can try the same version again.`,
 		Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			p, err := a.Client().Rollout(cmd.Context())
+			p, err := g.Client().Rollout(cmd.Context())
 			if err != nil {
 				return err
 			}
 			// Only a person at a terminal is asked: a script has made up its mind.
-			if p.State == rollout.Halted && p.Holder != nil && a.CanConfirm(yes) == nil {
+			if p.State == rollout.Halted && p.Holder != nil && g.CanConfirm(yes) == nil {
 				text := "This will resume the rollout with the next board. If the change is what broke " + *p.Holder +
 					", it will break the next board too."
-				if err := a.Confirm(cmd.Context(), yes, text); err != nil {
+				if err := g.Confirm(cmd.Context(), yes, text); err != nil {
 					return err
 				}
 			}
-			if err := beginResume(a.Laptop.Fleet, p); err != nil {
+			if err := beginResume(g.Laptop.Fleet, p); err != nil {
 				return refusedRollout(err)
 			}
-			err = a.resume(cmd.Context(), false, "no rollout was halted. Any board that has not applied the fleet's "+
+			err = g.resume(cmd.Context(), false, "no rollout was halted. Any board that has not applied the fleet's "+
 				"settings will try again")
 			if err == nil {
-				a.Laptop.Fleet.Forget(resumeDigest)
+				g.Laptop.Fleet.Forget(resumeDigest)
 			}
 			return err
 		},
@@ -208,7 +208,7 @@ that you can try the same version again.`,
 	return cmd
 }
 
-func (a *Group) rolloutCancelVerb() *cobra.Command {
+func (g *Group) rolloutCancelCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "cancel",
 		Short: "Cancel the running rollout",
@@ -222,23 +222,23 @@ exits with code 5. All boards refuse the same change until you run
 "agent rollout resume".`,
 		Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return a.resume(cmd.Context(), true, "there is nothing to cancel")
+			return g.resume(cmd.Context(), true, "there is nothing to cancel")
 		},
 	}
 }
 
-func (a *Group) resume(ctx context.Context, cancel bool, nothing string) error {
-	done, err := a.Client().Resume(ctx, cancel)
+func (g *Group) resume(ctx context.Context, cancel bool, nothing string) error {
+	done, err := g.Client().Resume(ctx, cancel)
 	if err != nil {
 		return refusedRollout(err)
 	}
 	for i, line := range done {
 		done[i] = plain.Capital(line)
 	}
-	return a.Println(output.Printable(cmp.Or(strings.Join(output.ForReader(a.Reader(), done), "\n"), plain.Capital(nothing))))
+	return g.Println(output.Printable(cmp.Or(strings.Join(output.ForReader(g.Reader(), done), "\n"), plain.Capital(nothing))))
 }
 
-func (a *Group) rolloutConfirmVerb() *cobra.Command {
+func (g *Group) rolloutConfirmCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "confirm",
 		Short: "Allow the last member to upgrade to a new minor version of etcd",
@@ -248,11 +248,11 @@ last member. This command saves a verified snapshot on this board, and then lets
 the upgrade continue.`,
 		Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			saved, err := a.Client().Confirm(cmd.Context())
+			saved, err := g.Client().Confirm(cmd.Context())
 			if err != nil {
 				return refusedRollout(err)
 			}
-			return a.Println(fmt.Sprintf("Saved and verified snapshot %s (revision %d). The last member will now be "+
+			return g.Println(fmt.Sprintf("Saved and verified snapshot %s (revision %d). The last member will now be "+
 				"upgraded", saved.Name,
 				saved.Revision))
 		},
@@ -270,7 +270,7 @@ func refusedRollout(err error) error {
 }
 
 // awaitRollout follows a rollout that this command has ordered. cancelling says what "agent rollout cancel" would do.
-func (a *Group) awaitRollout(ctx context.Context, timeout time.Duration, cancelling string,
+func (g *Group) awaitRollout(ctx context.Context, timeout time.Duration, cancelling string,
 	ended orders.Ended) (control.Rollout, error) {
 	ctx, stop := cli.UntilSignal(ctx)
 	defer stop()
@@ -282,12 +282,12 @@ func (a *Group) awaitRollout(ctx context.Context, timeout time.Duration, cancell
 	}
 	goesOn := problem.Hint("the rollout continues in the background. Run \"agent rollout\" to see its progress\n"+
 		`"agent rollout cancel" {EFFECT}`, cancelling)
-	switch p := a.followRollout(waiting, ended); {
+	switch p := g.followRollout(waiting, ended); {
 	case ctx.Err() != nil:
 		return p, exit.Fail("interrupted", goesOn)
-	case waiting.Err() != nil && a.Laptop.Unreached() != nil:
+	case waiting.Err() != nil && g.Laptop.Unreached() != nil:
 		return p, exit.New(exit.Timeout, fmt.Errorf("timed out after %v: %w", plain.Duration(timeout),
-			a.Laptop.Unreached()), goesOn)
+			g.Laptop.Unreached()), goesOn)
 	case waiting.Err() != nil:
 		return p, exit.New(exit.Timeout, fmt.Errorf("timed out after %v: %s", plain.Duration(timeout), p.Text), goesOn)
 	case p.State == rollout.Halted:

@@ -15,27 +15,27 @@ import (
 	"muster/systemd"
 )
 
-// rolloutFollowVerb is the process of muster-upgrade.service.
-func (a *Group) rolloutFollowVerb() *cobra.Command {
+// rolloutFollowCommand is the process of muster-upgrade.service.
+func (g *Group) rolloutFollowCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:    "follow",
 		Short:  "Verify and run the signed upgrade or reboot that the agent has received",
 		Hidden: true,
 		Args:   cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if !a.Service.IsRoot() {
+			if !g.Service.IsRoot() {
 				return exit.Fail("this command must run as root", "muster-upgrade.service runs this command "+
 					"automatically, so you do not need to run it")
 			}
 			ctx, stop := cli.UntilSignal(cmd.Context())
 			defer stop()
-			err := follower.Follower{ConfigDir: a.Global.ConfigDir, StateDir: a.Global.StateDir,
-				RunDir: a.Global.RunDir, Version: a.Version, Boot: systemd.BootID(),
+			err := follower.Follower{ConfigDir: g.Global.ConfigDir, StateDir: g.Global.StateDir,
+				RunDir: g.Global.RunDir, Version: g.Version, Boot: systemd.BootID(),
 				Upgrade: func(ctx context.Context, id, newDeb, oldDeb string) error {
-					return withHint(a.upgrade(ctx, upgrade.Options{NewDeb: newDeb, OldDeb: oldDeb, ID: id}, true))
+					return withHint(g.upgrade(ctx, upgrade.Options{NewDeb: newDeb, OldDeb: oldDeb, ID: id}, true))
 				},
 				Reboot: func(ctx context.Context, id string, before func() error) error {
-					return withHint(a.reboot(ctx, reboot.Options{ID: id, Before: before}))
+					return withHint(g.reboot(ctx, reboot.Options{ID: id, Before: before}))
 				},
 			}.Run(ctx)
 			if err != nil {

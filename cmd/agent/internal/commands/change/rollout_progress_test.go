@@ -37,7 +37,7 @@ func TestRolloutNewsHasOneLineForEachStep(t *testing.T) {
 			at(1, "d", "changing waiting waiting checking"), at(1, "d", "changing changing waiting checking"),
 			at(1, "d", "done checking checking checking"), at(1, "d", "done done checking checking")}, "02"},
 	} {
-		news, got := rolloutNews{said: map[string]bool{}}, ""
+		news, got := rolloutProgress{said: map[string]bool{}}, ""
 		for i, p := range c.seen {
 			p.Text = fmt.Sprint(i)
 			got += strings.Join(news.of(p, time.Time{}), "")

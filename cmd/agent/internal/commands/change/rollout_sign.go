@@ -56,7 +56,7 @@ func (l fileList) Set(file string) error {
 	return nil
 }
 
-func (a *Group) rolloutSignVerb() *cobra.Command {
+func (g *Group) rolloutSignCommand() *cobra.Command {
 	var o signOptions
 	var owners []fileOwner
 	cmd := &cobra.Command{
@@ -81,9 +81,9 @@ takes the packages that the boards run now, which a rollback needs.`,
 				return exit.Usage(cli.HelpHint("rollout sign"), "unexpected argument %q: packages must follow --new or --from", args[0])
 			}
 			if !cmd.Flags().Changed("serial") {
-				o.serial = a.Now().Unix()
+				o.serial = g.Now().Unix()
 			}
-			return a.signOrder(cmd.Context(), o)
+			return g.signRollout(cmd.Context(), o)
 		},
 	}
 	f := cmd.Flags()
@@ -96,7 +96,7 @@ takes the packages that the boards run now, which a rollback needs.`,
 	return cmd
 }
 
-func (a *Group) signOrder(ctx context.Context, o signOptions) error {
+func (g *Group) signRollout(ctx context.Context, o signOptions) error {
 	switch {
 	case o.cluster == "":
 		return exit.Usage(`use the value of "cluster:" in the boards' profile`, "--cluster NAME is missing")
@@ -106,43 +106,43 @@ func (a *Group) signOrder(ctx context.Context, o signOptions) error {
 		return exit.Usage(cli.HelpHint("rollout sign"), "--new or --reboot is missing")
 	case !o.reboot && len(o.olds) == 0:
 		return exit.Usage("add --from with the packages that the boards run now, which a rollback needs", "--from is missing")
-	case output.IsTerminal(a.Stdout):
+	case output.IsTerminal(g.Stdout):
 		return exit.Usage(`end the command with "> FILE"`, "a rollout file is binary, so it cannot be written to a terminal")
 	}
-	order, files, err := describeOrder(o)
+	order, files, err := describeRollout(o)
 	if err != nil {
 		return err
 	}
-	key, err := a.ownerKey(ctx, o.keyOptions)
+	key, err := g.ownerKey(ctx, o.keyOptions)
 	if err != nil {
 		return err
 	}
-	if _, err := a.writeSigned(a.Stdout, order, files, key); err != nil {
+	if _, err := g.writeSigned(g.Stdout, order, files, key); err != nil {
 		return err
 	}
-	fmt.Fprintf(a.Stderr, "Signed for cluster %s with serial number %d: %s\n", order.Cluster, order.Serial,
-		orderText(order))
+	fmt.Fprintf(g.Stderr, "Signed for cluster %s with serial number %d: %s\n", order.Cluster, order.Serial,
+		rolloutSummary(order))
 	return nil
 }
 
 // writeSigned signs an order, writes its rollout file, and keeps its packages for the next upgrade.
-func (a *Group) writeSigned(w io.Writer, order signed.Order, files map[signed.Package]string,
+func (g *Group) writeSigned(w io.Writer, order signed.Order, files map[signed.Package]string,
 	key minisign.PrivateKey) (signed.Envelope, error) {
 	envelope, err := signed.Sign(order, key)
 	if err != nil {
 		return envelope, err
 	}
 	open := func(p signed.Package) (io.ReadCloser, error) { return regular.Open(files[p]) }
-	if err := signed.WriteBundle(w, envelope, a.Now(), open); err != nil {
+	if err := signed.WriteBundle(w, envelope, g.Now(), open); err != nil {
 		return envelope, fmt.Errorf("cannot write the rollout file: %w", err)
 	}
-	if store := a.keptPackages(order.Cluster); store != "" {
+	if store := g.keptPackages(order.Cluster); store != "" {
 		for p, file := range files {
 			err = cmp.Or(err, store.Add(p, file))
 		}
 	}
 	if err != nil {
-		fmt.Fprintf(a.Stderr, "agent: warning: could not keep a copy of the packages. This rollout is not affected, "+
+		fmt.Fprintf(g.Stderr, "agent: warning: could not keep a copy of the packages. This rollout is not affected, "+
 			"but the next upgrade needs --from with the package that the boards run then: %s\n",
 			output.OneLine(err.Error()))
 	}
@@ -150,8 +150,8 @@ func (a *Group) writeSigned(w io.Writer, order signed.Order, files map[signed.Pa
 }
 
 // keptPackages returns "" for a user without a home.
-func (a *Group) keptPackages(cluster string) kept.Packages {
-	return kept.Packages(a.UserFile("XDG_DATA_HOME", ".local/share", filepath.Join("packages", cluster)))
+func (g *Group) keptPackages(cluster string) kept.Packages {
+	return kept.Packages(g.UserFile("XDG_DATA_HOME", ".local/share", filepath.Join("packages", cluster)))
 }
 
 func describePackage(file string) (signed.Package, error) {
@@ -174,8 +174,8 @@ func errSameVersion(version string) error {
 		"the new package and --from are both version %s", version)
 }
 
-// describeOrder returns the order, and the file of each package.
-func describeOrder(o signOptions) (order signed.Order, files map[signed.Package]string, err error) {
+// describeRollout returns the order, and the file of each package.
+func describeRollout(o signOptions) (order signed.Order, files map[signed.Package]string, err error) {
 	order, files = signed.Order{Kind: rollout.Package, Cluster: o.cluster, Serial: o.serial}, map[signed.Package]string{}
 	if o.reboot {
 		order.Kind = rollout.Reboot
@@ -205,8 +205,8 @@ func describeOrder(o signOptions) (order signed.Order, files map[signed.Package]
 	return order, files, nil
 }
 
-// orderText describes an order in a few words.
-func orderText(o signed.Order) string {
+// rolloutSummary describes an order in a few words.
+func rolloutSummary(o signed.Order) string {
 	if o.Kind == rollout.Reboot {
 		return "a reboot of all boards"
 	}

@@ -187,7 +187,7 @@ func TestOrder_FromInput(t *testing.T) {
 	_, order, errs := newTestApp(t).Piped(t, string(key), "rollout sign --cluster lab --reboot --key -")
 	a := newTestApp(t)
 	a.Stdin, a.Environ = strings.NewReader(order), []string{"TMPDIR=" + a.RunDir}
-	f, err := groupOf(a).openOrder(t.Context(), "-")
+	f, err := groupOf(a).openRolloutFile(t.Context(), "-")
 	if err != nil {
 		t.Fatal(err, errs)
 	}

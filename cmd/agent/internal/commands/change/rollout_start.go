@@ -23,7 +23,7 @@ import (
 	"muster/internal/signed"
 )
 
-func (a *Group) rolloutStartVerb() *cobra.Command {
+func (g *Group) rolloutStartCommand() *cobra.Command {
 	var o applyOptions
 	cmd := &cobra.Command{
 		Use:   "start FILE",
@@ -39,19 +39,19 @@ refused and nothing has changed. If you run the command on a board, it ends when
 that board reboots, but the rollout continues.`,
 		Example: "  agent rollout start 1.4.rollout",
 		Args:    oneFile,
-		RunE:    func(cmd *cobra.Command, args []string) error { return a.startOrder(cmd.Context(), args[0], o) },
+		RunE:    func(cmd *cobra.Command, args []string) error { return g.startRollout(cmd.Context(), args[0], o) },
 	}
 	o.add(cmd)
 	return cmd
 }
 
-func (a *Group) startOrder(ctx context.Context, file string, o applyOptions) error {
-	f, err := a.openOrder(ctx, file)
+func (g *Group) startRollout(ctx context.Context, file string, o applyOptions) error {
+	f, err := g.openRolloutFile(ctx, file)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	if err := a.checkApply(o); err != nil {
+	if err := g.checkApply(o); err != nil {
 		return err
 	}
 	copyAgain := problem.OrderDamaged.Remedy()
@@ -59,8 +59,8 @@ func (a *Group) startOrder(ctx context.Context, file string, o applyOptions) err
 	if err != nil {
 		return exit.New(exit.Refused, err, copyAgain)
 	}
-	orders.AwaitPrevious(ctx, a.Client().Rollout)
-	key, err := a.Client().CheckOrder(ctx, bundle.Envelope)
+	orders.AwaitPrevious(ctx, g.Client().Rollout)
+	key, err := g.Client().CheckOrder(ctx, bundle.Envelope)
 	if err != nil {
 		return refusedRollout(err)
 	}
@@ -71,7 +71,7 @@ func (a *Group) startOrder(ctx context.Context, file string, o applyOptions) err
 	if err != nil {
 		return exit.New(exit.Refused, err, copyAgain)
 	}
-	reports, err := a.Client().Reports(ctx)
+	reports, err := g.Client().Reports(ctx)
 	if err != nil {
 		return err
 	}
@@ -79,29 +79,29 @@ func (a *Group) startOrder(ctx context.Context, file string, o applyOptions) err
 	if err != nil {
 		return err
 	}
-	text := startText(order, boards, reports, a.Laptop.Fleet == nil)
+	text := startText(order, boards, reports, g.Laptop.Fleet == nil)
 	if o.check {
-		return a.Println(output.Printable(text + "\n" + onlyChecked))
+		return g.Println(output.Printable(text + "\n" + onlyChecked))
 	}
-	if err := a.Confirm(ctx, o.yes, text); err != nil {
+	if err := g.Confirm(ctx, o.yes, text); err != nil {
 		return err
 	}
 	if _, err := f.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
-	if err := a.Client().StartOrder(ctx, f); err != nil {
+	if err := g.Client().StartOrder(ctx, f); err != nil {
 		return refusedRollout(err)
 	}
 	if o.noWait {
-		return a.Println("The rollout has started. Run " + a.Reader().Quoted("agent rollout") + " to see its progress.")
+		return g.Println("The rollout has started. Run " + g.Reader().Quoted("agent rollout") + " to see its progress.")
 	}
-	return a.awaitOrder(ctx, o, order, bundle.ID(), reports)
+	return g.awaitSignedRollout(ctx, o, order, bundle.ID(), reports)
 }
 
-// openOrder opens a rollout file so that it can be read twice: to check it, and to send it.
-func (a *Group) openOrder(ctx context.Context, file string) (*os.File, error) {
+// openRolloutFile opens a rollout file so that it can be read twice: to check it, and to send it.
+func (g *Group) openRolloutFile(ctx context.Context, file string) (*os.File, error) {
 	if file == cli.StandardStream {
-		f, err := a.CopyInput(ctx, exit.Refused)
+		f, err := g.CopyInput(ctx, exit.Refused)
 		if err == nil {
 			_ = os.Remove(f.Name()) // at once, because the order may reboot this board
 		}
@@ -134,7 +134,7 @@ func startText(order signed.Order, boards []signed.Candidate, reports control.Re
 	var lines []string
 	switch {
 	case len(changing) == 0:
-		lines = append(lines, "This will start "+orderText(order)+", which no online board needs.")
+		lines = append(lines, "This will start "+rolloutSummary(order)+", which no online board needs.")
 	case order.Kind == rollout.Reboot:
 		lines = append(lines, fmt.Sprintf("This will reboot %s, one at a time (%s).", count, estimate))
 		if onBoard {
@@ -162,11 +162,11 @@ func catchUpNote(offline []string) string {
 	return "Offline boards will catch up when they return: " + strings.Join(offline, ", ") + "."
 }
 
-// awaitOrder follows the rollout until the living boards have followed the order, or no more of them will.
-func (a *Group) awaitOrder(ctx context.Context, o applyOptions, order signed.Order, id string,
+// awaitSignedRollout follows the rollout until the living boards have followed the order, or no more of them will.
+func (g *Group) awaitSignedRollout(ctx context.Context, o applyOptions, order signed.Order, id string,
 	before control.Reports) error {
 	var last orders.Outcome
-	p, err := a.awaitRollout(ctx, o.timeout, "stops it", last.Watch(a.Client(), order, id, before))
+	p, err := g.awaitRollout(ctx, o.timeout, "stops it", last.Watch(g.Client(), order, id, before))
 	if err := cmp.Or(err, last.Err(p)); err != nil {
 		return err
 	}
@@ -177,5 +177,5 @@ func (a *Group) awaitOrder(ctx context.Context, o applyOptions, order signed.Ord
 	if len(last.Gone) > 0 {
 		text += " " + catchUpNote(last.Gone)
 	}
-	return a.Println(output.Printable(text))
+	return g.Println(output.Printable(text))
 }

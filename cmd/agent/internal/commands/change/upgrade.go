@@ -15,7 +15,7 @@ import (
 	"muster/internal/debfile"
 )
 
-func (a *Group) upgradeVerb() *cobra.Command {
+func (g *Group) upgradeCommand() *cobra.Command {
 	var o upgrade.Options
 	var fleet allOptions
 	var unit upgradeUnit
@@ -50,10 +50,10 @@ without the lock.`,
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if unit != (upgradeUnit{}) {
-				return a.runUpgradeUnit(cmd.Context(), unit)
+				return g.runUpgradeUnit(cmd.Context(), unit)
 			}
 			if fleet.all {
-				return a.upgradeAll(cmd.Context(), fleet, args)
+				return g.upgradeAll(cmd.Context(), fleet, args)
 			}
 			ctx, stop := cli.UntilSignal(cmd.Context())
 			defer stop()
@@ -61,7 +61,7 @@ without the lock.`,
 			if olds := fleet.sign.olds; len(olds) > 0 {
 				o.OldDeb = olds[len(olds)-1]
 			}
-			return a.upgrade(ctx, o, fleet.start.yes)
+			return g.upgrade(ctx, o, fleet.start.yes)
 		},
 	}
 	f := cmd.Flags()
@@ -77,12 +77,12 @@ func errUpgradeNeedsRoot() error {
 		cli.AllHint("upgrade"))
 }
 
-func (a *Group) upgrade(ctx context.Context, o upgrade.Options, yes bool) error {
-	if !a.Service.IsRoot() {
+func (g *Group) upgrade(ctx context.Context, o upgrade.Options, yes bool) error {
+	if !g.Service.IsRoot() {
 		return errUpgradeNeedsRoot()
 	}
-	c := upgrade.Command{Options: o, Dir: upgrade.DefaultDir, RunDir: a.Global.RunDir, Agent: a.Client(),
-		Owner: upgradePrompts{a.App, yes}, Say: a.ProgressLines()}
+	c := upgrade.Command{Options: o, Dir: upgrade.DefaultDir, RunDir: g.Global.RunDir, Agent: g.Client(),
+		Owner: upgradePrompts{g.App, yes}, Say: g.ProgressLines()}
 	err := c.Run(ctx)
 	if refusal, ok := errors.AsType[*upgrade.Refusal](err); ok {
 		return exit.New(exit.Refused, err, refusal.Remedy.String())
@@ -107,20 +107,20 @@ func (u upgradePrompts) InstalledAlready(version string) error {
 	return u.Println("Version " + version + " is already installed.")
 }
 
-func (u upgradePrompts) ConfirmTakeBack(ctx context.Context, old, failed string) error {
+func (u upgradePrompts) ConfirmRollback(ctx context.Context, old, failed string) error {
 	return u.ask(ctx, fmt.Sprintf("The agent does not respond, so this board will be rolled back to version %s "+
 		"immediately. Version %s will be marked as failed. If the older version starts, other boards that are still "+
 		"within the rollback window of %[2]s will roll back too.", old, failed))
 }
 
 func (u upgradePrompts) ConfirmUpgrade(ctx context.Context, s control.Status, old, next debfile.Package) error {
-	verb := "will be upgraded"
+	action := "will be upgraded"
 	if order, err := debfile.Compare(next.Version, old.Version); err == nil && order < 0 {
-		verb = "will be downgraded"
+		action = "will be downgraded"
 	}
 	text := fmt.Sprintf("%s %s from version %s to %s as soon as no other board holds the rollout lock, which makes "+
 		"boards take turns. If it fails its health check, it is rolled back automatically.", output.ThisBoard(s),
-		verb, old.Version, next.Version)
+		action, old.Version, next.Version)
 	if s.Board.Role == "voter" && len(s.Members) == 1 {
 		text += " It is the only voter, so the cluster stops while its etcd restarts."
 	}

@@ -37,29 +37,29 @@ func (o *allOptions) add(cmd *cobra.Command) {
 	}
 }
 
-func (a *Group) rebootAll(ctx context.Context, o allOptions) error {
-	reports, err := a.fleetToChange(ctx, &o)
+func (g *Group) rebootAll(ctx context.Context, o allOptions) error {
+	reports, err := g.fleetToChange(ctx, &o)
 	if err != nil {
 		return err
 	}
 	o.sign.reboot = true
-	return a.signAndStart(ctx, o, reports)
+	return g.signAndStart(ctx, o, reports)
 }
 
-func (a *Group) upgradeAll(ctx context.Context, o allOptions, files []string) error {
+func (g *Group) upgradeAll(ctx context.Context, o allOptions, files []string) error {
 	news, olds, err := sortPackages(&o.sign, files)
 	if err != nil {
 		return err
 	}
-	reports, err := a.fleetToChange(ctx, &o)
+	reports, err := g.fleetToChange(ctx, &o)
 	if err != nil {
 		return err
 	}
-	s, err := a.Client().Status(ctx)
+	s, err := g.Client().Status(ctx)
 	if err != nil {
 		return err
 	}
-	target, store := news[0].Version, a.keptPackages(o.sign.cluster)
+	target, store := news[0].Version, g.keptPackages(o.sign.cluster)
 	var newer, missing []string
 	for _, run := range runningPackages(news, reports, s.Boards) {
 		_, named := signed.Order{Packages: olds}.Find(run.Version, run.Arch)
@@ -80,7 +80,7 @@ func (a *Group) upgradeAll(ctx context.Context, o allOptions, files []string) er
 	})
 	switch {
 	case upToDate:
-		return a.Println(output.Printable("All online boards already run version " + target + "."))
+		return g.Println(output.Printable("All online boards already run version " + target + "."))
 	case len(missing) > 0:
 		return exit.Usage("run the command again, and add --from with that package file. Later upgrades from this "+
 			"computer will not need --from",
@@ -92,7 +92,7 @@ func (a *Group) upgradeAll(ctx context.Context, o allOptions, files []string) er
 		return exit.Usage("give a new package for each architecture in the fleet, and the current ones with --from",
 			"found no board that can be upgraded with %s", strings.Join(o.sign.news, ", "))
 	}
-	return a.signAndStart(ctx, o, reports)
+	return g.signAndStart(ctx, o, reports)
 }
 
 // sortPackages adds the arguments to the new or the old files of o. After "--from OLD/*.deb", a shell leaves all old
@@ -150,25 +150,25 @@ func runningPackages(news []signed.Package, reports control.Reports, seen []cont
 }
 
 // fleetToChange returns the boards' reports, and completes o. A board must not choose which cluster a laptop signs for.
-func (a *Group) fleetToChange(ctx context.Context, o *allOptions) (control.Reports, error) {
-	err := a.checkApply(o.start)
+func (g *Group) fleetToChange(ctx context.Context, o *allOptions) (control.Reports, error) {
+	err := g.checkApply(o.start)
 	if err == nil {
-		o.key, err = a.ownerKey(ctx, o.sign.keyOptions)
+		o.key, err = g.ownerKey(ctx, o.sign.keyOptions)
 	}
 	if err != nil {
 		return control.Reports{}, err
 	}
-	orders.AwaitPrevious(ctx, a.Client().Rollout)
-	reports, err := a.Client().Reports(ctx)
-	if o.sign.cluster, o.sign.serial = reports.Cluster, a.Now().Unix(); a.Laptop.Fleet != nil {
-		o.sign.cluster = a.Laptop.Profile.Cluster
+	orders.AwaitPrevious(ctx, g.Client().Rollout)
+	reports, err := g.Client().Reports(ctx)
+	if o.sign.cluster, o.sign.serial = reports.Cluster, g.Now().Unix(); g.Laptop.Fleet != nil {
+		o.sign.cluster = g.Laptop.Profile.Cluster
 	}
 	return reports, err
 }
 
 // signAndStart asks before it signs, because any board that has seen a signature could start the rollout.
-func (a *Group) signAndStart(ctx context.Context, o allOptions, reports control.Reports) error {
-	order, files, err := describeOrder(o.sign)
+func (g *Group) signAndStart(ctx context.Context, o allOptions, reports control.Reports) error {
+	order, files, err := describeRollout(o.sign)
 	if err != nil {
 		return err
 	}
@@ -176,19 +176,19 @@ func (a *Group) signAndStart(ctx context.Context, o allOptions, reports control.
 	if err != nil {
 		return err
 	}
-	if err := a.Confirm(ctx, o.start.yes, startText(order, boards, reports, a.Laptop.Fleet == nil)); err != nil {
+	if err := g.Confirm(ctx, o.start.yes, startText(order, boards, reports, g.Laptop.Fleet == nil)); err != nil {
 		return err
 	}
 	var bundle bytes.Buffer
-	envelope, err := a.writeSigned(&bundle, order, files, o.key)
+	envelope, err := g.writeSigned(&bundle, order, files, o.key)
 	if err != nil {
 		return err
 	}
-	if _, err := a.Client().CheckOrder(ctx, envelope); err != nil { // a refusal need not wait for the upload
+	if _, err := g.Client().CheckOrder(ctx, envelope); err != nil { // a refusal need not wait for the upload
 		return refusedRollout(err)
 	}
-	if err := a.Client().StartOrder(ctx, &bundle); err != nil {
+	if err := g.Client().StartOrder(ctx, &bundle); err != nil {
 		return refusedRollout(err)
 	}
-	return a.awaitOrder(ctx, o.start, order, envelope.ID(), reports)
+	return g.awaitSignedRollout(ctx, o.start, order, envelope.ID(), reports)
 }

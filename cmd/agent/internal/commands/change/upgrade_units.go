@@ -30,19 +30,19 @@ func (u *upgradeUnit) addFlags(cmd *cobra.Command) {
 	}
 }
 
-func (a *Group) runUpgradeUnit(ctx context.Context, u upgradeUnit) error {
-	if !a.Service.IsRoot() {
+func (g *Group) runUpgradeUnit(ctx context.Context, u upgradeUnit) error {
+	if !g.Service.IsRoot() {
 		return errUpgradeNeedsRoot()
 	}
 	ctx, stop := cli.UntilSignal(ctx)
 	defer stop()
 	run := upgrade.DefaultDir.AddProbation
 	if u.guard {
-		run = (&upgrade.Runner{Dir: upgrade.DefaultDir, StateDir: a.Global.StateDir, Agent: a.Client(), Log: a.Stdout,
-			DataEtcd: a.dataEtcd}).Run
+		run = (&upgrade.Runner{Dir: upgrade.DefaultDir, StateDir: g.Global.StateDir, Agent: g.Client(), Log: g.Stdout,
+			DataEtcd: g.dataEtcd}).Run
 	} else if u.probation != "" {
-		run = (&upgrade.Watcher{Dir: upgrade.DefaultDir, Attempt: u.probation, Agent: a.Client(),
-			StateDir: a.Global.StateDir, RunDir: a.Global.RunDir, Log: a.Stdout}).Run
+		run = (&upgrade.Watcher{Dir: upgrade.DefaultDir, Attempt: u.probation, Agent: g.Client(),
+			StateDir: g.Global.StateDir, RunDir: g.Global.RunDir, Log: g.Stdout}).Run
 	}
 	if err := run(ctx); ctx.Err() == nil {
 		return err
@@ -50,8 +50,8 @@ func (a *Group) runUpgradeUnit(ctx context.Context, u upgradeUnit) error {
 	return nil
 }
 
-func (a *Group) dataEtcd(ctx context.Context) (int, error) {
-	reader := etcd.Apart{Argv: []string{host.Self, "etcd"}, Log: logging.New(a.App)}
-	data, err := reader.Inspect(ctx, filepath.Join(a.Global.StateDir, "etcd"))
+func (g *Group) dataEtcd(ctx context.Context) (int, error) {
+	reader := etcd.Apart{Argv: []string{host.Self, "etcd"}, Log: logging.New(g.App)}
+	data, err := reader.Inspect(ctx, filepath.Join(g.Global.StateDir, "etcd"))
 	return etcd.Minor(data.Version), err
 }

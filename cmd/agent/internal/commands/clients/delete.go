@@ -29,7 +29,7 @@ type deleteOptions struct {
 	all, check, compact    bool
 }
 
-func (a *Group) deleteVerb() *cobra.Command {
+func (g *Group) deleteCommand() *cobra.Command {
 	var o deleteOptions
 	cmd := &cobra.Command{
 		Use:   "delete PREFIX|--all|--resume ID",
@@ -64,19 +64,19 @@ then finishes the deletion, and skips keys that clients have written since.`,
 			} else if o.all == (o.prefix != "") {
 				return exit.Usage(cli.HelpHint("delete"), "specify either a non-empty PREFIX, or --all to delete every key")
 			}
-			if err := a.CheckOperation(cli.OperationOptions{Yes: o.Yes || o.check, Timeout: o.Timeout}); err != nil {
+			if err := g.CheckOperation(cli.OperationOptions{Yes: o.Yes || o.check, Timeout: o.Timeout}); err != nil {
 				return err
 			}
 			ctx, stop := cli.UntilSignal(cmd.Context())
 			defer stop()
-			r, err := a.deleteKeys(ctx, &o)
+			r, err := g.deleteKeys(ctx, &o)
 			switch {
 			case err != nil:
 				return err
 			case o.format == "json":
-				return output.WriteJSON(a.Stdout, r)
+				return output.WriteJSON(g.Stdout, r)
 			}
-			_, err = fmt.Fprintln(a.Stdout, output.Printable(o.outcome(r, a.Reader())))
+			_, err = fmt.Fprintln(g.Stdout, output.Printable(o.outcome(r, g.Reader())))
 			return err
 		},
 	}
@@ -92,19 +92,19 @@ then finishes the deletion, and skips keys that clients have written since.`,
 }
 
 // deleteKeys returns what `-o json` prints. For a resumption it completes o with the first order.
-func (a *Group) deleteKeys(ctx context.Context, o *deleteOptions) (control.Deleted, error) {
+func (g *Group) deleteKeys(ctx context.Context, o *deleteOptions) (control.Deleted, error) {
 	var access control.Access
-	if a.Laptop.Fleet == nil {
+	if g.Laptop.Fleet == nil {
 		// This waits for an agent that restarts, and refuses a user who may not read the board's key.
 		var err error
-		if access, err = a.EtcdAccess(ctx); err == nil {
+		if access, err = g.EtcdAccess(ctx); err == nil {
 			err = cli.CheckEtcdAccess(access)
 		}
 		if err != nil {
 			return control.Deleted{}, err
 		}
 	}
-	tracked := &retry.KeyOperation{App: a.App, Command: bootstrap.CommandDelete, Patience: o.Timeout}
+	tracked := &retry.KeyOperation{App: g.App, Command: bootstrap.CommandDelete, Patience: o.Timeout}
 	if o.resume == "" && !o.check {
 		tracked.Digest = remote.Digest("delete", o.prefix, fmt.Sprint(o.compact))
 		switch f, err := tracked.FollowEarlier(ctx); {
@@ -113,12 +113,12 @@ func (a *Group) deleteKeys(ctx context.Context, o *deleteOptions) (control.Delet
 		case f == retry.Resumable:
 			o.resume, tracked.Digest = tracked.Sent.ID, ""
 		case f == retry.Done:
-			return a.followedDeletion(ctx, o, tracked)
+			return g.followedDeletion(ctx, o, tracked)
 		}
 	}
 	order := control.Deleting{Prefix: []byte(o.prefix), All: o.all, Compact: o.compact, Resume: o.resume, Check: true,
 		Patience: o.Timeout}
-	would, err := a.orderDeletion(ctx, access, order, func(control.Deleted) {})
+	would, err := g.requestDeletion(ctx, access, order, func(control.Deleted) {})
 	if err != nil {
 		return would.Deleted, deleteFailure(err, problem.Hint(`nothing was changed. Check the cluster with "agent status"`))
 	}
@@ -128,39 +128,39 @@ func (a *Group) deleteKeys(ctx context.Context, o *deleteOptions) (control.Delet
 	}
 	quiet := o.format == "json"
 	if !quiet || !o.Yes {
-		if err := a.Confirm(ctx, o.Yes, o.question(would.Found)); err != nil {
+		if err := g.Confirm(ctx, o.Yes, o.question(would.Found)); err != nil {
 			return would.Deleted, err
 		}
 	}
-	say, said := a.ProgressLines(), a.Now()
+	say, said := g.ProgressLines(), g.Now()
 	order.Check = false
 	if order.ID, err = tracked.Begin(ctx, o.resume, would.Deleted); err != nil {
 		return would.Deleted, err
 	}
-	done, err := a.orderDeletion(ctx, access, order, func(r control.Deleted) {
+	done, err := g.requestDeletion(ctx, access, order, func(r control.Deleted) {
 		switch {
 		case quiet:
 		case r.Compacted:
 			say("Compacting etcd's history, which can take several minutes")
-		case a.Now().Sub(said) >= deleteProgressEvery:
+		case g.Now().Sub(said) >= deleteProgressEvery:
 			say(fmt.Sprintf("Deleting keys (%d/%d)", r.Deleted, r.Found))
-			said = a.Now()
+			said = g.Now()
 		}
 	})
 	if finished, err := tracked.End(ctx, err, done.Unfinished != ""); err != nil {
 		return done.Deleted, err
 	} else if finished {
-		return a.followedDeletion(ctx, o, tracked)
+		return g.followedDeletion(ctx, o, tracked)
 	}
 	if err == nil {
 		return done.Deleted, nil
 	}
 	if !quiet && done.Deleted.Deleted > 0 && !done.Compacted {
-		fmt.Fprintln(a.Stdout, output.Printable("To restore the deleted keys: "+o.undo(done.Revision, a.Reader())))
+		fmt.Fprintln(g.Stdout, output.Printable("To restore the deleted keys: "+o.undo(done.Revision, g.Reader())))
 	}
 	next := problem.NothingToResume.Remedy()
 	if done.Unfinished != "" {
-		next = problem.ResumeDeletion.Remedy(a.Reader().Board(), done.Unfinished).At(a.Laptop.Source())
+		next = problem.ResumeDeletion.Remedy(g.Reader().Board(), done.Unfinished).At(g.Laptop.Source())
 	} else if done.Untracked {
 		next = problem.CountDeletion.Remedy()
 	}
@@ -169,8 +169,8 @@ func (a *Group) deleteKeys(ctx context.Context, o *deleteOptions) (control.Delet
 }
 
 // followedDeletion describes a deletion of which only the ledger has told the end, by the counts before and after.
-func (a *Group) followedDeletion(ctx context.Context, o *deleteOptions, order *retry.KeyOperation) (control.Deleted, error) {
-	now, err := a.Client().Delete(ctx, control.Deleting{Prefix: []byte(o.prefix), All: o.all, Check: true,
+func (g *Group) followedDeletion(ctx context.Context, o *deleteOptions, order *retry.KeyOperation) (control.Deleted, error) {
+	now, err := g.Client().Delete(ctx, control.Deleting{Prefix: []byte(o.prefix), All: o.all, Check: true,
 		Patience: o.Timeout}, func(control.Deleted) {})
 	if err != nil {
 		return now.Deleted, deleteFailure(err, problem.Note("operation "+order.Sent.ID+" has completed, but the "+

@@ -16,7 +16,7 @@ import (
 	"muster/internal/regular"
 )
 
-func (a *Group) envVerb() *cobra.Command {
+func (g *Group) envCommand() *cobra.Command {
 	format, cert := envFormats[0].name, ""
 	cmd := &cobra.Command{
 		Use:   "env",
@@ -32,16 +32,16 @@ issued for one application.`,
   agent env --format k3s`,
 		Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			access, err := a.EtcdAccess(cmd.Context())
+			access, err := g.EtcdAccess(cmd.Context())
 			if err != nil {
 				return err
 			}
 			if len(access.Endpoints) == 0 {
 				return cli.ErrNoCluster()
 			}
-			r, err := reachOf(access)
+			r, err := connectionOf(access)
 			if err == nil && cert != "" {
-				err = a.withCertificate(&r, cert)
+				err = g.withCertificate(&r, cert)
 			}
 			if err != nil {
 				return err
@@ -50,7 +50,7 @@ issued for one application.`,
 			if err != nil {
 				return err
 			}
-			_, err = io.WriteString(a.Stdout, text)
+			_, err = io.WriteString(g.Stdout, text)
 			return err
 		},
 	}
@@ -60,7 +60,7 @@ issued for one application.`,
 }
 
 // withCertificate puts a certificate that was issued for a program in the place of this board's own.
-func (a *Group) withCertificate(r *reach, name string) error {
+func (g *Group) withCertificate(r *connection, name string) error {
 	if r.CA == "" {
 		return exit.Fail("this fleet does not use certificates, because TLS is disabled",
 			"remove --cert, or enable etcd.tls in the profile")
@@ -68,7 +68,7 @@ func (a *Group) withCertificate(r *reach, name string) error {
 	if name != filepath.Base(name) {
 		return exit.Usage("specify only the certificate's name", "--cert %s: expected a name, not a path", name)
 	}
-	file, err := regular.Open(filepath.Join(a.Global.StateDir+"-certs", name, "env"))
+	file, err := regular.Open(filepath.Join(g.Global.StateDir+"-certs", name, "env"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return exit.New(exit.Failed, fmt.Errorf("no certificate named %s was issued on this board with --for", name),
 			fmt.Sprintf(`issue it with "agent cert issue %s --for USER"`, quote.Shell(name)))

@@ -120,8 +120,8 @@ func envFormatHelp() string {
 	return b.String()
 }
 
-// reach is what the templates may use: the access to the cluster in the forms in which programs ask for it.
-type reach struct {
+// connection is what the templates may use: the access to the cluster in the forms in which programs ask for it.
+type connection struct {
 	URLs []string `json:"endpoints"`
 	CA   string   `json:"ca"` // file paths; "" where the profile says tls: false
 	Cert string   `json:"cert"`
@@ -136,12 +136,12 @@ type reach struct {
 	page   string
 }
 
-func reachOf(access control.Access) (reach, error) {
-	r := reach{URLs: access.Endpoints, CA: access.CA, Cert: access.Cert, Key: access.Key, page: access.Page}
+func connectionOf(access control.Access) (connection, error) {
+	r := connection{URLs: access.Endpoints, CA: access.CA, Cert: access.Cert, Key: access.Key, page: access.Page}
 	for _, text := range r.URLs {
 		u, err := url.Parse(text)
 		if err != nil {
-			return reach{}, fmt.Errorf("internal error: invalid cluster endpoint: %w", err)
+			return connection{}, fmt.Errorf("internal error: invalid cluster endpoint: %w", err)
 		}
 		at, err := netip.ParseAddrPort(u.Host)
 		r.Local = err == nil && at.Addr().IsLoopback() && len(r.URLs) == 1
@@ -151,7 +151,7 @@ func reachOf(access control.Access) (reach, error) {
 }
 
 // Targets is where the board's page lists all boards for Prometheus.
-func (r reach) Targets() (string, error) {
+func (r connection) Targets() (string, error) {
 	if r.page == "" {
 		return "", cli.ErrNoDashboard()
 	}
@@ -164,10 +164,10 @@ func (r reach) Targets() (string, error) {
 }
 
 // PageTLS tells whether one needs a certificate for that.
-func (r reach) PageTLS() bool { return strings.HasPrefix(r.page, "https:") }
+func (r connection) PageTLS() bool { return strings.HasPrefix(r.page, "https:") }
 
 // envText says in one of the formats how the cluster is reached.
-func envText(format string, r reach) (string, error) {
+func envText(format string, r connection) (string, error) {
 	for _, f := range envFormats {
 		if f.name != format {
 			continue

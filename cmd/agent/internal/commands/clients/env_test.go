@@ -92,7 +92,7 @@ func TestEnvFormats(t *testing.T) {
 // TestEnvIsReadAsItWasMeant lets the parser of each grammar read paths that need quotes. Formats that have no common
 // rule for quotes refuse them.
 func TestEnvIsReadAsItWasMeant(t *testing.T) {
-	odd, err := reachOf(control.Access{Endpoints: []string{"https://[fd77::1]:2379", "https://10.0.0.2:2379"},
+	odd, err := connectionOf(control.Access{Endpoints: []string{"https://[fd77::1]:2379", "https://10.0.0.2:2379"},
 		CA: `/my state/it's "$HOME": #1`, Cert: "/größe/- a", Key: "/k\\n\tx", Page: "https://[fd77::1]:7980/"})
 	if err != nil {
 		t.Fatal(err)
@@ -131,7 +131,7 @@ func TestEnvIsReadAsItWasMeant(t *testing.T) {
 		}
 	}
 	// A shell reads variables as systemd does, where none is quoted.
-	members, err := reachOf(envAccesses[1].access)
+	members, err := connectionOf(envAccesses[1].access)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -206,7 +206,7 @@ func TestEnvWithCertificate(t *testing.T) {
 func TestEnv_OddPathsStayText(t *testing.T) {
 	for _, path := range []string{`/my state/$(echo ran)/it's "#: {x}" \`, "/del\x7f/nel\u0085/" + agenttest.ControlCharacters} {
 		for _, format := range envFormatNames() {
-			text, err := envText(format, reach{URLs: []string{"https://a:1"}, Hosts: []string{"a:1"}, CA: path, Cert: path,
+			text, err := envText(format, connection{URLs: []string{"https://a:1"}, Hosts: []string{"a:1"}, CA: path, Cert: path,
 				Key: path, page: "https://a:2/"})
 			switch format {
 			case "sh": // see TestShellQuote

@@ -16,7 +16,7 @@ import (
 	"muster/internal/durable"
 )
 
-func (a *Group) etcdctlVerb() *cobra.Command {
+func (g *Group) etcdctlCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "etcdctl …",
 		Short: "Run etcdctl with this cluster's endpoints and certificates",
@@ -25,21 +25,21 @@ on your laptop and on every board, including standbys. Put the agent's global
 flags before the word etcdctl.`,
 		Example: `  agent etcdctl put greeting hello
   agent etcdctl endpoint status --cluster -w table`,
-		// Every flag behind the verb is etcdctl's. Ours stand before it.
+		// Every flag behind the command is etcdctl's. Ours stand before it.
 		DisableFlagParsing: true,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			// Only etcdctl knows which of these words is the file. If it fails, it ends the process.
-			defer sudo.ForCaller(a.App, cli.AfterSnapshotSave(args)...)()
+			defer sudo.ForCaller(g.App, cli.AfterSnapshotSave(args)...)()
 			defer func() {
 				if err == nil { // etcdctl syncs the snapshot, but not its name
 					err = durable.FileSystems(cli.AfterSnapshotSave(args)...)
 				}
 			}()
-			if a.Laptop.Fleet != nil {
-				return a.remoteEtcdctl(cmd.Context(), args)
+			if g.Laptop.Fleet != nil {
+				return g.remoteEtcdctl(cmd.Context(), args)
 			}
-			access, err := a.EtcdAccess(cmd.Context())
-			if cli.NeedsNoCluster(args) || a.OwnEndpoints(args) {
+			access, err := g.EtcdAccess(cmd.Context())
+			if cli.NeedsNoCluster(args) || g.OwnEndpoints(args) {
 				// Whatever the agent could add is welcome, but not needed.
 				err = nil
 			} else if err == nil {
@@ -48,11 +48,11 @@ flags before the word etcdctl.`,
 			if err != nil {
 				return err
 			}
-			if !a.OwnEndpoints(args) {
+			if !g.OwnEndpoints(args) {
 				bypassProxy()
 			}
-			a.Etcdctl(etcd.CtlEnv(strings.Join(access.Endpoints, ","), access.CA, access.Cert, access.Key, args,
-				a.Environ...), args)
+			g.Etcdctl(etcd.CtlEnv(strings.Join(access.Endpoints, ","), access.CA, access.Cert, access.Key, args,
+				g.Environ...), args)
 			return nil
 		},
 	}
@@ -60,16 +60,16 @@ flags before the word etcdctl.`,
 
 // remoteEtcdctl runs etcdctl for the fleet of --profile. Variables such as ETCDCTL_ENDPOINTS give way to it: left over
 // from "agent env", they would lead to another cluster.
-func (a *Group) remoteEtcdctl(ctx context.Context, args []string) error {
-	args, err := a.Laptop.TakeFlags(args)
+func (g *Group) remoteEtcdctl(ctx context.Context, args []string) error {
+	args, err := g.Laptop.TakeFlags(args)
 	var access control.Access
 	switch {
 	case err != nil, cli.NeedsNoCluster(args):
 	case cli.NamesEndpoints(args):
-		access, err = a.WithCertificates(access)
+		access, err = g.WithCertificates(access)
 	default:
 		bypassProxy()
-		access, err = a.RemoteAccess(ctx)
+		access, err = g.RemoteAccess(ctx)
 	}
 	if err != nil {
 		return err
@@ -78,19 +78,19 @@ func (a *Group) remoteEtcdctl(ctx context.Context, args []string) error {
 		access.Endpoints = access.Endpoints[:1] // etcdctl refuses several
 	}
 	// etcdctl returns after one member's answer, while its handshakes with the others may still read the files.
-	a.Laptop.KeyInUse = true
-	a.Etcdctl(etcd.CtlEnv(strings.Join(access.Endpoints, ","), access.CA, access.Cert, access.Key, args), args)
+	g.Laptop.KeyInUse = true
+	g.Etcdctl(etcd.CtlEnv(strings.Join(access.Endpoints, ","), access.CA, access.Cert, access.Key, args), args)
 	return nil
 }
 
-// RunEtcdctl becomes etcdctl. A verb of it that fails ends the process.
+// RunEtcdctl becomes etcdctl. A command of it that fails ends the process.
 func RunEtcdctl(presets, args []string) {
 	for _, preset := range presets {
 		name, value, _ := strings.Cut(preset, "=")
 		// It fails for names that hold "=" or NUL only, which these do not.
 		_ = os.Setenv(name, value)
 	}
-	// The stock etcdctl takes shortened verbs; this one does too.
+	// The stock etcdctl takes shortened commands; this one does too.
 	cobra.EnablePrefixMatching = true
 	etcd.Ctl(args)
 }

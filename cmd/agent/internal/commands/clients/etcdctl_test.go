@@ -57,7 +57,7 @@ func TestEtcdctlPresets(t *testing.T) {
 					t.Errorf("presets %q, args %q", presets, args)
 				}
 			}
-			// Global flags work before the verb; behind it all flags are etcdctl's.
+			// Global flags work before the command; behind it all flags are etcdctl's.
 			code, _, errs := a.Do(t, append([]string{"--run-dir", a.RunDir, "etcdctl"}, c.args...)...)
 			if code != c.code || ran != (c.code == exit.Done) {
 				t.Errorf("exit %d, want %d, ran %v: %s", code, c.code, ran, errs)

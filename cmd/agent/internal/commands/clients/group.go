@@ -13,12 +13,12 @@ type Group struct {
 }
 
 // Commands returns the commands in the order in which the help lists them.
-func (a *Group) Commands() []*cobra.Command {
+func (g *Group) Commands() []*cobra.Command {
 	return []*cobra.Command{
-		a.envVerb(),
-		a.proxyVerb(),
-		a.waitVerb(),
-		a.etcdctlVerb(),
-		a.deleteVerb(),
+		g.envCommand(),
+		g.proxyCommand(),
+		g.waitCommand(),
+		g.etcdctlCommand(),
+		g.deleteCommand(),
 	}
 }

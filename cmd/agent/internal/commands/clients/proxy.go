@@ -19,7 +19,7 @@ import (
 	"muster/profiles"
 )
 
-func (a *Group) proxyVerb() *cobra.Command {
+func (g *Group) proxyCommand() *cobra.Command {
 	var c proxy.Config
 	var port int
 	var format string
@@ -54,12 +54,12 @@ otherwise in the user's cache directory.`,
 			// No other address: clients check it against the certificate of whichever board they reach.
 			c.Listen = netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), uint16(port))
 			if format != "" {
-				return a.printProxyEnv(format, c.Listen, cert)
+				return g.printProxyEnv(format, c.Listen, cert)
 			}
-			c.Log, c.StateDir = logging.New(a.App), args[0] // for a service without a home
-			if a.Global.StateDir != cli.DefaultStateDir || cmd.Flags().Changed("state-dir") {
-				c.StateDir = a.Global.StateDir
-			} else if cache, err := a.CacheDir(); err == nil {
+			c.Log, c.StateDir = logging.New(g.App), args[0] // for a service without a home
+			if g.Global.StateDir != cli.DefaultStateDir || cmd.Flags().Changed("state-dir") {
+				c.StateDir = g.Global.StateDir
+			} else if cache, err := g.CacheDir(); err == nil {
 				c.StateDir = filepath.Join(cache, "muster")
 			}
 			ctx, stop := cli.UntilSignal(cmd.Context())
@@ -98,8 +98,8 @@ func loadExported(dir string) (*proxy.Certificate, error) {
 	return cert, nil
 }
 
-func (a *Group) printProxyEnv(format string, at netip.AddrPort, cert *proxy.Certificate) error {
-	r, err := reachOf(control.Access{Endpoints: []string{fmt.Sprint("https://", at)}, CA: cert.CA.Path,
+func (g *Group) printProxyEnv(format string, at netip.AddrPort, cert *proxy.Certificate) error {
+	r, err := connectionOf(control.Access{Endpoints: []string{fmt.Sprint("https://", at)}, CA: cert.CA.Path,
 		Cert: cert.Cert.Path, Key: cert.Key.Path})
 	if err != nil {
 		return err
@@ -107,7 +107,7 @@ func (a *Group) printProxyEnv(format string, at netip.AddrPort, cert *proxy.Cert
 	r.User, r.Password = cert.User, cert.Password
 	text, err := envText(format, r)
 	if err == nil {
-		_, err = io.WriteString(a.Stdout, text)
+		_, err = io.WriteString(g.Stdout, text)
 	}
 	return err
 }

@@ -17,7 +17,7 @@ import (
 	"muster/internal/problem"
 )
 
-func (a *Group) waitVerb() *cobra.Command {
+func (g *Group) waitCommand() *cobra.Command {
 	what, timeout := "quorum", waitLimit(5*time.Minute)
 	cmd := &cobra.Command{
 		Use:   "wait",
@@ -55,7 +55,7 @@ a quorum, however long that takes. The rest of the boot does not wait.`,
 			if timeout <= 0 {
 				return cli.BadTimeout(time.Duration(timeout))
 			}
-			return a.wait(cmd.Context(), what, time.Duration(timeout), done)
+			return g.wait(cmd.Context(), what, time.Duration(timeout), done)
 		},
 	}
 	cmd.Flags().StringVar(&what, "for", what, "the `CONDITION`: quorum, writes, place or peers=N")
@@ -105,25 +105,25 @@ func awaited(what string) (func(control.Status) bool, error) {
 		"--for %s: invalid condition", what)
 }
 
-func (a *Group) wait(ctx context.Context, what string, timeout time.Duration, done func(control.Status) bool) error {
+func (g *Group) wait(ctx context.Context, what string, timeout time.Duration, done func(control.Status) bool) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	if fleet := a.Laptop.Fleet; fleet != nil && what == "place" { // another board may have taken over the answers
-		done = func(s control.Status) bool { return s.Board.ID == fleet.Taker().ID && output.Placed(s) }
+	if fleet := g.Laptop.Fleet; fleet != nil && what == "place" { // another board may have taken over the answers
+		done = func(s control.Status) bool { return s.Board.ID == fleet.Target().ID && output.Placed(s) }
 	}
-	last := a.Follow(ctx, output.BoardProgress, "", func(string) {}, done)
+	last := g.Follow(ctx, output.BoardProgress, "", func(string) {}, done)
 	switch {
 	case last != nil && done(*last):
 		if clause := output.OutageClause(*last); clause != "" && output.HasQuorum(*last) {
-			fmt.Fprintf(a.Stderr, "agent: wait: warning: %s\n  hint: to wait until writes work, run %s\n",
-				output.ForReader(a.Reader(), clause),
-				a.Reader().Quoted("agent wait --for writes"))
+			fmt.Fprintf(g.Stderr, "agent: wait: warning: %s\n  hint: to wait until writes work, run %s\n",
+				output.ForReader(g.Reader(), clause),
+				g.Reader().Quoted("agent wait --for writes"))
 		}
 		return nil
-	case a.Laptop.Unreached() != nil:
-		err := a.Laptop.Unreached()
+	case g.Laptop.Unreached() != nil:
+		err := g.Laptop.Unreached()
 		return exit.New(exit.Timeout, fmt.Errorf("timed out after %v: %w", timeout, err), exit.Of(err).Hint)
-	case last == nil && a.Laptop.Fleet != nil:
+	case last == nil && g.Laptop.Fleet != nil:
 		return exit.New(exit.Timeout, fmt.Errorf("no board responded within %v", timeout), problem.RemoteNotFound.Remedy())
 	case last == nil:
 		return exit.New(exit.Timeout, fmt.Errorf("the agent did not respond within %v", timeout),

@@ -31,7 +31,7 @@ type diagnosis struct {
 	Findings []doctor.Finding `json:"findings"`
 }
 
-func (a *Group) doctorVerb() *cobra.Command {
+func (g *Group) doctorCommand() *cobra.Command {
 	var format string
 	var verbose bool
 	cmd := &cobra.Command{
@@ -44,14 +44,14 @@ agent does not respond, doctor checks the local setup instead.
 The exit code is 1 if something is broken, and 0 otherwise.`,
 		Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			d, err := a.diagnose(cmd.Context())
+			d, err := g.diagnose(cmd.Context())
 			if err != nil {
 				return err
 			}
 			if format == "json" {
-				err = output.WriteJSON(a.Stdout, d)
+				err = output.WriteJSON(g.Stdout, d)
 			} else {
-				_, err = io.WriteString(a.Stdout, diagnosisText(d, verbose, a.Reader(), output.Palette(a.Colour(a.Stdout))))
+				_, err = io.WriteString(g.Stdout, diagnosisText(d, verbose, g.Reader(), output.Palette(g.Colour(g.Stdout))))
 			}
 			if err == nil && d.Health.Level == control.LevelBroken {
 				err = exit.Silent(exit.Failed)
@@ -65,21 +65,21 @@ The exit code is 1 if something is broken, and 0 otherwise.`,
 }
 
 // diagnose collects the observations and judges them.
-func (a *Group) diagnose(ctx context.Context) (diagnosis, error) {
-	r, err := a.reportsAfterRestart(ctx)
+func (g *Group) diagnose(ctx context.Context) (diagnosis, error) {
+	r, err := g.reportsAfterRestart(ctx)
 	o := doctor.Observations{Reports: r}
 	switch remedy := exit.RemoteRemedy(err); {
 	case remedy.Cause() != "":
 		o.Local = []problem.Problem{problem.AgentCheck.Found(err.Error()).Because(remedy)}
 	case errors.Is(err, control.ErrNoAgent):
-		o.Local = a.withoutAgent(ctx, err)
+		o.Local = g.withoutAgent(ctx, err)
 	case err != nil:
 		return diagnosis{}, err
-	case a.Laptop.Fleet != nil:
-		o.Closed = a.closedToLaptop(ctx)
+	case g.Laptop.Fleet != nil:
+		o.Closed = g.closedToLaptop(ctx)
 	}
 	if len(r.Boards) > 0 && r.Status == nil { // an older agent sends it only on request
-		if s, err := a.Client().Status(ctx); err == nil && s.Board.ID == r.Boards[0].Board {
+		if s, err := g.Client().Status(ctx); err == nil && s.Board.ID == r.Boards[0].Board {
 			o.Status = &s
 		}
 	}
@@ -93,10 +93,10 @@ func diagnosisOf(o doctor.Observations) diagnosis {
 }
 
 // reportsAfterRestart waits for an agent that has announced its restart, as in a rollout: that board is not broken.
-func (a *Group) reportsAfterRestart(ctx context.Context) (r control.Reports, err error) {
+func (g *Group) reportsAfterRestart(ctx context.Context) (r control.Reports, err error) {
 	for range poll.Every(ctx, poll.Often) {
-		r, err = a.Client().Survey(ctx)
-		if err == nil || errors.Is(err, fs.ErrPermission) || !control.Restarting(a.Global.RunDir) {
+		r, err = g.Client().Survey(ctx)
+		if err == nil || errors.Is(err, fs.ErrPermission) || !control.Restarting(g.Global.RunDir) {
 			return r, err
 		}
 	}
@@ -104,22 +104,22 @@ func (a *Group) reportsAfterRestart(ctx context.Context) (r control.Reports, err
 }
 
 // withoutAgent is what can be said where no agent answers.
-func (a *Group) withoutAgent(ctx context.Context, err error) []problem.Problem {
+func (g *Group) withoutAgent(ctx context.Context, err error) []problem.Problem {
 	p := problem.AgentCheck.Found("the agent on this board does not respond").Because(problem.NoAgentHere.Remedy())
 	if errors.Is(err, fs.ErrPermission) {
 		p = problem.AgentCheck.Found("you do not have permission to query the agent on this board").Because(problem.AgentNeedsRoot.Remedy())
-	} else if s, _ := a.Service.State(ctx); host.StartFailure(a.App, s).ID != "" {
-		p = host.StartFailure(a.App, s)
-	} else if unfinished := host.UnfinishedHandover(a.App); unfinished.ID != "" {
-		return []problem.Problem{unfinished, a.localProfile()}
+	} else if s, _ := g.Service.State(ctx); host.StartFailure(g.App, s).ID != "" {
+		p = host.StartFailure(g.App, s)
+	} else if unfinished := host.UnfinishedHandover(g.App); unfinished.ID != "" {
+		return []problem.Problem{unfinished, g.localProfile()}
 	}
-	return []problem.Problem{p.Then(a.LaptopRemedy("doctor")), a.localProfile()}
+	return []problem.Problem{p.Then(g.LaptopRemedy("doctor")), g.localProfile()}
 }
 
 // localProfile checks the profile that an agent would start with.
-func (a *Group) localProfile() problem.Problem {
-	path := placing.ProfilePath(a.Global.ConfigDir)
-	switch e, err := placing.InEffect(path, a.Global.StateDir); {
+func (g *Group) localProfile() problem.Problem {
+	path := placing.ProfilePath(g.Global.ConfigDir)
+	switch e, err := placing.InEffect(path, g.Global.StateDir); {
 	case errors.Is(err, fs.ErrNotExist):
 		return problem.LocalProfile.Found("there is no profile at " + path).Because(problem.NoProfileHere.Remedy())
 	case errors.Is(err, fs.ErrPermission):

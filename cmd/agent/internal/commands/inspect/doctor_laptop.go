@@ -12,13 +12,13 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// knockTimeout leaves room for TCP to repeat a lost SYN.
-const knockTimeout = 2500 * time.Millisecond
+// probeTimeout leaves room for TCP to repeat a lost SYN.
+const probeTimeout = 2500 * time.Millisecond
 
 // closedToLaptop probes the members' client ports for doctor.ExamineFrom. No board can test that path.
-func (a *Group) closedToLaptop(ctx context.Context) map[netip.AddrPort]netip.Addr {
-	access, _ := a.RemoteAccess(ctx) // the boards say why no member runs, and a probe can do without a certificate
-	ctx, cancel := context.WithTimeout(ctx, knockTimeout)
+func (g *Group) closedToLaptop(ctx context.Context) map[netip.AddrPort]netip.Addr {
+	access, _ := g.RemoteAccess(ctx) // the boards say why no member runs, and a probe can do without a certificate
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	var mu sync.Mutex
 	var probes sync.WaitGroup

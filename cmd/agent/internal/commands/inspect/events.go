@@ -20,7 +20,7 @@ import (
 	"muster/internal/wording"
 )
 
-func (a *Group) eventsVerb() *cobra.Command {
+func (g *Group) eventsCommand() *cobra.Command {
 	var format string
 	var follow, fleet bool
 	cmd := &cobra.Command{
@@ -42,24 +42,24 @@ order in which they happened, even if the board's clock was wrong.`,
 				return exit.Usage("remove one of them", "--fleet and --follow cannot be used together")
 			}
 			if fleet {
-				return a.fleetEvents(cmd.Context(), format)
+				return g.fleetEvents(cmd.Context(), format)
 			}
-			events, err := a.Client().Events(cmd.Context(), 0)
+			events, err := g.Client().Events(cmd.Context(), 0)
 			if err != nil {
 				return err
 			}
 			if format == "json" && !follow {
-				return output.WriteJSON(a.Stdout, events)
+				return output.WriteJSON(g.Stdout, events)
 			}
-			show := a.printEvent
+			show := g.printEvent
 			if format == "json" {
-				show = a.printEventJSON
+				show = g.printEventJSON
 			}
 			last, err := showAll(events, 0, show)
 			if err != nil || !follow {
 				return err
 			}
-			return a.followEvents(cmd, last, show)
+			return g.followEvents(cmd, last, show)
 		},
 	}
 	cli.AddOutputFlag(cmd, &format)
@@ -75,8 +75,8 @@ type fleetEvent struct {
 }
 
 // fleetEvents shows the last events of all boards, by the clock of this one.
-func (a *Group) fleetEvents(ctx context.Context, format string) error {
-	r, err := a.Client().Reports(ctx)
+func (g *Group) fleetEvents(ctx context.Context, format string) error {
+	r, err := g.Client().Reports(ctx)
 	if err != nil {
 		return err
 	}
@@ -91,45 +91,45 @@ func (a *Group) fleetEvents(ctx context.Context, format string) error {
 	// Stable: the events of one board stay in the order in which they happened.
 	slices.SortStableFunc(all, func(x, y fleetEvent) int { return x.At.Compare(y.At) })
 	if format == "json" {
-		return output.WriteJSON(a.Stdout, all)
+		return output.WriteJSON(g.Stdout, all)
 	}
 	for _, e := range all {
-		if err := a.printEventOf(a.Reader().Hearing(e.Board), fmt.Sprintf("%-*s  ", width, e.Board), e.Event); err != nil {
+		if err := g.printEventOf(g.Reader().Hearing(e.Board), fmt.Sprintf("%-*s  ", width, e.Board), e.Event); err != nil {
 			return err
 		}
 	}
 	if len(r.Older) > 0 {
-		if err := a.Println("\nThese boards run an older version of Muster, which does not record events: " +
+		if err := g.Println("\nThese boards run an older version of Muster, which does not record events: " +
 			strings.Join(r.Older, ", ")); err != nil {
 			return err
 		}
 	}
 	if away := slices.Concat(r.Silent, r.Gone); len(away) > 0 {
-		return a.Println("\nEvents are missing from boards that did not respond: " + strings.Join(output.Escaped(away), ", "))
+		return g.Println("\nEvents are missing from boards that did not respond: " + strings.Join(output.Escaped(away), ", "))
 	}
 	return nil
 }
 
 // followEvents asks for news every second until the command is interrupted. An agent that restarts is waited for.
-func (a *Group) followEvents(cmd *cobra.Command, last uint64, show func(control.Event) error) error {
+func (g *Group) followEvents(cmd *cobra.Command, last uint64, show func(control.Event) error) error {
 	ctx, stop := cli.UntilSignal(cmd.Context())
 	defer stop()
 	// Each board numbers its own events, and over the network another one may take over.
-	board := a.Laptop.Source()
+	board := g.Laptop.Source()
 	shown := map[string]uint64{board: last}
 	heard := time.Now()
 	for range poll.Every(ctx, time.Second) {
 		last, followed := shown[board]
 		asked := time.Now()
-		events, err := a.Client().Events(ctx, last)
+		events, err := g.Client().Events(ctx, last)
 		switch {
 		case err != nil && !errors.Is(err, control.ErrNoAgent) && ctx.Err() == nil:
 			return err
 		case err != nil:
-		case a.Laptop.Source() != board:
-			board = a.Laptop.Source()
+		case g.Laptop.Source() != board:
+			board = g.Laptop.Source()
 		case !followed: // its events since the other's last answer may tell of the outage; earlier ones are no news
-			shown[board] = lastBefore(events, a.Laptop.Fleet.Clock().Add(-time.Since(heard)))
+			shown[board] = lastBefore(events, g.Laptop.Fleet.Clock().Add(-time.Since(heard)))
 		default:
 			heard = asked
 			if shown[board], err = showAll(events, last, show); err != nil {
@@ -163,12 +163,12 @@ func showAll(events []control.Event, last uint64, show func(control.Event) error
 // TitleWidth is the length of the longest title, so that later events line up with those already printed.
 const TitleWidth = 21
 
-func (a *Group) printEvent(e control.Event) error { return a.printEventOf(a.Reader(), "", e) }
+func (g *Group) printEvent(e control.Event) error { return g.printEventOf(g.Reader(), "", e) }
 
 // printEventOf prints an event of the reader's board, with a label before its text.
-func (a *Group) printEventOf(r wording.Reader, label string, e control.Event) error {
+func (g *Group) printEventOf(r wording.Reader, label string, e control.Event) error {
 	fact, remedy := e.Parts()
-	sign, p := " ", output.Palette(a.Colour(a.Stdout))
+	sign, p := " ", output.Palette(g.Colour(g.Stdout))
 	paint := func(s string) string { return s }
 	if e.Bad() {
 		sign, paint = "!", p.Warn
@@ -176,12 +176,12 @@ func (a *Group) printEventOf(r wording.Reader, label string, e control.Event) er
 	if e.Kind == "failure" {
 		fact = plain.Error(fact) // an older version stored it unchanged
 	}
-	text := fmt.Sprintf("%s %s %-*s %s", e.At.In(a.Now().Location()).Format(time.DateTime), sign, TitleWidth,
+	text := fmt.Sprintf("%s %s %-*s %s", e.At.In(g.Now().Location()).Format(time.DateTime), sign, TitleWidth,
 		output.Escaped(e).Title(), output.Escaped(label)+output.ForReader(r, fact))
 	if hint := r.Remedy(remedy); hint != "" {
 		text += "; " + hint
 	}
-	return output.Print(a.Stdout, paint(text)+"\n", len(time.DateTime+" ! "))
+	return output.Print(g.Stdout, paint(text)+"\n", len(time.DateTime+" ! "))
 }
 
-func (a *Group) printEventJSON(e control.Event) error { return json.NewEncoder(a.Stdout).Encode(e) }
+func (g *Group) printEventJSON(e control.Event) error { return json.NewEncoder(g.Stdout).Encode(e) }

@@ -17,7 +17,7 @@ import (
 	"muster/internal/wording"
 )
 
-func (a *Group) explainVerb() *cobra.Command {
+func (g *Group) explainCommand() *cobra.Command {
 	dump := false
 	cmd := &cobra.Command{
 		Use:   "explain",
@@ -25,13 +25,13 @@ func (a *Group) explainVerb() *cobra.Command {
 		Args:  cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if dump {
-				return a.dumpState(cmd.Context())
+				return g.dumpState(cmd.Context())
 			}
-			e, err := a.explanation(cmd.Context())
+			e, err := g.explanation(cmd.Context())
 			if err != nil {
 				return err
 			}
-			return output.Print(a.Stdout, explainText(e, a.Reader(), a.Now()), len("  - "))
+			return output.Print(g.Stdout, explainText(e, g.Reader(), g.Now()), len("  - "))
 		},
 	}
 	cmd.Flags().BoolVar(&dump, "dump", false,
@@ -41,12 +41,12 @@ func (a *Group) explainVerb() *cobra.Command {
 
 // explanation takes the verdict from the status, which asks the cluster. The agent's own knowledge lags behind by
 // seconds when a quorum is lost or returns.
-func (a *Group) explanation(ctx context.Context) (control.Explanation, error) {
-	s, err := a.Client().Status(ctx)
+func (g *Group) explanation(ctx context.Context) (control.Explanation, error) {
+	s, err := g.Client().Status(ctx)
 	if err != nil {
 		return control.Explanation{}, err
 	}
-	e, err := a.Client().Explain(ctx)
+	e, err := g.Client().Explain(ctx)
 	if b := s.Board; s.Cluster.Quorum != nil {
 		e.Role, e.State, e.Why, e.Hint, e.WaitsFor, e.Since = b.Role, b.State, b.Why, b.Hint, b.WaitsFor, b.Since
 		e.Margin, e.Outage, e.Next, e.Cause, e.Steps = s.Margin, s.Outage, s.Next, b.Cause, b.Steps
@@ -54,8 +54,8 @@ func (a *Group) explanation(ctx context.Context) (control.Explanation, error) {
 	return e, err
 }
 
-func (a *Group) dumpState(ctx context.Context) error {
-	state, err := a.Client().State(ctx)
+func (g *Group) dumpState(ctx context.Context) error {
+	state, err := g.Client().State(ctx)
 	if err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func (a *Group) dumpState(ctx context.Context) error {
 	if err := json.Indent(&out, state, "", "  "); err != nil {
 		return fmt.Errorf("internal error: the agent's state is not valid JSON: %w", err)
 	}
-	_, err = fmt.Fprintln(a.Stdout, out.String())
+	_, err = fmt.Fprintln(g.Stdout, out.String())
 	return err
 }
 
@@ -79,7 +79,7 @@ func explainText(e control.Explanation, r wording.Reader, now time.Time) string 
 		fmt.Fprintf(&b, "%s\n\n", output.Sentence(headline))
 	}
 	fmt.Fprintf(&b, "State of %s: %s, %s.\n", name,
-		output.OrDash(control.StateWords(e.State, e.Role)), sinceWords(e.Since, now))
+		output.OrDash(control.StateWords(e.State, e.Role)), sinceText(e.Since, now))
 	if e.Why != "" {
 		fmt.Fprintf(&b, "Reason: %s\n", output.Sentence(e.Why))
 	}

@@ -14,14 +14,14 @@ type Group struct {
 }
 
 // Commands returns the commands in the order in which the help lists them.
-func (a *Group) Commands() []*cobra.Command {
+func (g *Group) Commands() []*cobra.Command {
 	return []*cobra.Command{
-		a.statusVerb(),
-		a.doctorVerb(),
-		a.membersVerb(),
-		a.explainVerb(),
-		a.eventsVerb(),
-		a.pageVerb(),
-		a.reportVerb(),
+		g.statusCommand(),
+		g.doctorCommand(),
+		g.membersCommand(),
+		g.explainCommand(),
+		g.eventsCommand(),
+		g.pageCommand(),
+		g.reportCommand(),
 	}
 }

@@ -13,19 +13,19 @@ import (
 	"muster/internal/problem"
 )
 
-func (a *Group) membersVerb() *cobra.Command {
+func (g *Group) membersCommand() *cobra.Command {
 	var format string
 	cmd := &cobra.Command{
 		Use:   "members",
 		Short: "List the etcd members and the boards that run them",
 		Args:  cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			s, err := a.Client().Status(cmd.Context())
+			s, err := g.Client().Status(cmd.Context())
 			if err != nil {
 				return err
 			}
 			if format == "json" {
-				if err := output.WriteJSON(a.Stdout, s.Members); err != nil {
+				if err := output.WriteJSON(g.Stdout, s.Members); err != nil {
 					return err
 				}
 			}
@@ -41,9 +41,9 @@ func (a *Group) membersVerb() *cobra.Command {
 				return nil
 			}
 			var b strings.Builder
-			b.WriteString(outageText(output.ForReader(a.Reader(), s), a.Reader(), output.Palette(a.Colour(a.Stdout))))
+			b.WriteString(outageText(output.ForReader(g.Reader(), s), g.Reader(), output.Palette(g.Colour(g.Stdout))))
 			writeMembers(&b, output.Escaped(s))
-			_, err = io.WriteString(a.Stdout, b.String())
+			_, err = io.WriteString(g.Stdout, b.String())
 			return err
 		},
 	}

@@ -17,7 +17,7 @@ import (
 	"muster/internal/problem"
 )
 
-func (a *Group) pageVerb() *cobra.Command {
+func (g *Group) pageCommand() *cobra.Command {
 	var serve bool
 	cmd := &cobra.Command{
 		Use:   "page",
@@ -38,13 +38,13 @@ all boards. "http://127.0.0.1:7980/" keeps working on the board.`,
 		Args:    cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if serve {
-				return a.servePage(cmd.Context())
+				return g.servePage(cmd.Context())
 			}
-			s, err := a.Client().Status(cmd.Context())
+			s, err := g.Client().Status(cmd.Context())
 			if err != nil {
 				return err
 			}
-			if a.Laptop.Fleet != nil && (s.Board.Page == nil || !strings.HasPrefix(*s.Board.Page, "https:")) {
+			if g.Laptop.Fleet != nil && (s.Board.Page == nil || !strings.HasPrefix(*s.Board.Page, "https:")) {
 				return exit.Fail("this board does not serve its dashboard to the network",
 					problem.Hint(`to open the dashboard on this computer, run "agent page --serve"`))
 			}
@@ -56,17 +56,17 @@ all boards. "http://127.0.0.1:7980/" keeps working on the board.`,
 				return err
 			}
 			if address.Scheme == "https" {
-				access, err := a.Client().Access(cmd.Context())
+				access, err := g.Client().Access(cmd.Context())
 				if err != nil {
 					return err
 				}
 				address.RawQuery = url.Values{"token": {access.PageToken}}.Encode()
 			}
-			if a.Laptop.Fleet != nil {
-				fmt.Fprintf(a.Stderr, "agent: to open the dashboard without a certificate warning, run %s\n",
-					a.Reader().Quoted("agent page --serve"))
+			if g.Laptop.Fleet != nil {
+				fmt.Fprintf(g.Stderr, "agent: to open the dashboard without a certificate warning, run %s\n",
+					g.Reader().Quoted("agent page --serve"))
 			}
-			return a.Println(address.String())
+			return g.Println(address.String())
 		},
 	}
 	cmd.Flags().BoolVar(&serve, "serve", false, "serve the dashboard on 127.0.0.1 until interrupted")
@@ -74,35 +74,35 @@ all boards. "http://127.0.0.1:7980/" keeps working on the board.`,
 }
 
 // servePage fails at once if the fleet cannot be read at the start. Later failures are shown in the browser.
-func (a *Group) servePage(ctx context.Context) error {
+func (g *Group) servePage(ctx context.Context) error {
 	ctx, stop := cli.UntilSignal(ctx)
 	defer stop()
-	if _, err := a.Client().Status(ctx); ctx.Err() != nil {
+	if _, err := g.Client().Status(ctx); ctx.Err() != nil {
 		return nil
 	} else if err != nil {
 		return err
 	}
-	return page.ServePrivate(ctx, a.pageReport, func(url string) error {
-		_, err := fmt.Fprintln(a.Stdout, url)
-		fmt.Fprintln(a.Stderr, "Open this URL in a browser on this computer. Press Ctrl-C to stop.")
+	return page.ServePrivate(ctx, g.pageReport, func(url string) error {
+		_, err := fmt.Fprintln(g.Stdout, url)
+		fmt.Fprintln(g.Stderr, "Open this URL in a browser on this computer. Press Ctrl-C to stop.")
 		return err
 	})
 }
 
-func (a *Group) pageReport(ctx context.Context) (page.Report, error) {
-	s, err := a.Client().Status(ctx)
+func (g *Group) pageReport(ctx context.Context) (page.Report, error) {
+	s, err := g.Client().Status(ctx)
 	if errors.Is(err, remote.ErrSecret) {
 		err = fmt.Errorf("%w. After a secret rotation, restart `agent page --serve` with the new profile", err)
 	}
 	if err != nil {
 		return page.Report{}, err
 	}
-	r, source := page.Report{Status: s, Now: a.Now(), Reader: a.Reader()}, a.Laptop.Source()
-	if fleet := a.Laptop.Fleet; fleet != nil && !fleet.Clock().IsZero() {
+	r, source := page.Report{Status: s, Now: g.Now(), Reader: g.Reader()}, g.Laptop.Source()
+	if fleet := g.Laptop.Fleet; fleet != nil && !fleet.Clock().IsZero() {
 		r.Now = fleet.Clock().Add(time.Second).Local() // rounded up, so that no event lies in the future
 	}
 	// The status is worth showing without events, but not with those of another board.
-	if events, err := a.Client().Events(ctx, 0); err == nil && a.Laptop.Source() == source {
+	if events, err := g.Client().Events(ctx, 0); err == nil && g.Laptop.Source() == source {
 		r.Events = events
 	}
 	return r, nil

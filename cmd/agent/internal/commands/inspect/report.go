@@ -27,7 +27,7 @@ import (
 // boardsAtOnce bounds the dossiers that the agent and this command hold in memory.
 const boardsAtOnce = 8
 
-func (a *Group) reportVerb() *cobra.Command {
+func (g *Group) reportCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "report [FILE]",
 		Short: "Collect a bug report from all boards, without secrets or data",
@@ -53,32 +53,32 @@ existing file is never overwritten.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ctx, stop := cli.UntilSignal(cmd.Context())
 			defer stop()
-			path := "muster-report-" + a.Now().UTC().Format("20060102-150405") + ".tar.gz"
+			path := "muster-report-" + g.Now().UTC().Format("20060102-150405") + ".tar.gz"
 			if len(args) == 1 {
 				path = args[0]
 			}
 			if path == cli.StandardStream {
-				return a.reportToStdout(ctx)
+				return g.reportToStdout(ctx)
 			}
-			return a.reportToFile(ctx, path)
+			return g.reportToFile(ctx, path)
 		},
 	}
 }
 
-func (a *Group) reportToStdout(ctx context.Context) error {
-	summary, err := a.writeReport(ctx, cli.ContextWriter(ctx, a.Stdout))
+func (g *Group) reportToStdout(ctx context.Context) error {
+	summary, err := g.writeReport(ctx, cli.ContextWriter(ctx, g.Stdout))
 	if err == nil {
-		fmt.Fprintln(a.Stderr, summary)
+		fmt.Fprintln(g.Stderr, summary)
 	}
 	return err
 }
 
-func (a *Group) reportToFile(ctx context.Context, path string) error {
-	give := sudo.ForCaller(a.App, path)
+func (g *Group) reportToFile(ctx context.Context, path string) error {
+	give := sudo.ForCaller(g.App, path)
 	summary, opened := "", false
 	err := durable.Create(path, 0o600, func(f *os.File) (err error) {
 		opened = true
-		summary, err = a.writeReport(ctx, f)
+		summary, err = g.writeReport(ctx, f)
 		return err
 	})
 	switch {
@@ -91,13 +91,13 @@ func (a *Group) reportToFile(ctx context.Context, path string) error {
 		return exit.New(exit.Failed, err, "choose a FILE in a directory that you can write to")
 	}
 	give()
-	return a.Println(output.Printable("Wrote "+path+": ") + summary)
+	return g.Println(output.Printable("Wrote "+path+": ") + summary)
 }
 
 // writeReport writes the archive, and returns which boards it covers.
-func (a *Group) writeReport(ctx context.Context, to io.Writer) (summary string, err error) {
-	status, err := a.Client().StatusToOrder(ctx)
-	if errors.Is(err, control.ErrNoAgent) && !errors.Is(err, fs.ErrPermission) && a.Laptop.Fleet == nil {
+func (g *Group) writeReport(ctx context.Context, to io.Writer) (summary string, err error) {
+	status, err := g.Client().StatusToOrder(ctx)
+	if errors.Is(err, control.ErrNoAgent) && !errors.Is(err, fs.ErrPermission) && g.Laptop.Fleet == nil {
 		return "", exit.New(exit.NoAgent, err,
 			`run the command on another board. To see why this agent stopped, run "journalctl -u muster" on this `+
 				"board (a reboot may have cleared the journal)")
@@ -105,13 +105,13 @@ func (a *Group) writeReport(ctx context.Context, to io.Writer) (summary string, 
 		return "", err
 	}
 	status = status.WithoutHardwareIDs()
-	archive := newReportArchive(to, a.Now())
+	archive := newReportArchive(to, g.Now())
 	archive.json("status.json", status)
-	archive.text("status.txt", statusText(status, wording.Reader{}, a.Now(), output.Palette(false)))
-	archive.json("version.json", a.ReadVersions())
+	archive.text("status.txt", statusText(status, wording.Reader{}, g.Now(), output.Palette(false)))
+	archive.json("version.json", g.ReadVersions())
 	var gaps []string
 	// An agent that cannot ask the others is itself worth a report.
-	reports, err := a.reportsAfterRestart(ctx)
+	reports, err := g.reportsAfterRestart(ctx)
 	if err != nil {
 		gaps = append(gaps, "the findings of doctor are missing: "+err.Error())
 	} else {
@@ -125,7 +125,7 @@ func (a *Group) writeReport(ctx context.Context, to io.Writer) (summary string, 
 		parts := make([]boardPart, len(boards))
 		var fetching sync.WaitGroup
 		for i, b := range boards {
-			fetching.Go(func() { parts[i] = a.fetchPart(ctx, b, reports) })
+			fetching.Go(func() { parts[i] = g.fetchPart(ctx, b, reports) })
 		}
 		fetching.Wait()
 		for i, part := range parts {
@@ -168,7 +168,7 @@ type boardPart struct {
 }
 
 // fetchPart fetches a board's dossier. Failing that, it keeps what the board has told doctor.
-func (a *Group) fetchPart(ctx context.Context, b control.BoardSeen, reports control.Reports) (part boardPart) {
+func (g *Group) fetchPart(ctx context.Context, b control.BoardSeen, reports control.Reports) (part boardPart) {
 	older := "runs an older version of Muster (" + control.Known(b.Version) + "), which "
 	i := slices.IndexFunc(reports.Boards, func(r control.Report) bool { return r.Board == b.ID })
 	switch {
@@ -179,7 +179,7 @@ func (a *Group) fetchPart(ctx context.Context, b control.BoardSeen, reports cont
 	case i >= 0 && !reports.Boards[i].HasDossier:
 		part.gap = older + "does not keep a log"
 	default:
-		d, err := a.Client().Dossier(ctx, b.ID)
+		d, err := g.Client().Dossier(ctx, b.ID)
 		if err == nil {
 			return boardPart{Dossier: d}
 		}

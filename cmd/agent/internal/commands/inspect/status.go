@@ -19,7 +19,7 @@ import (
 	"muster/cmd/agent/internal/poll"
 )
 
-func (a *Group) statusVerb() *cobra.Command {
+func (g *Group) statusCommand() *cobra.Command {
 	var format string
 	layout := statusLayout{height: screenLines}
 	cmd := &cobra.Command{
@@ -30,22 +30,22 @@ func (a *Group) statusVerb() *cobra.Command {
 			if layout.live && format == "json" {
 				return exit.Usage("leave one of them out", "--watch and -o json cannot be used together")
 			}
-			s, err := a.Client().Status(cmd.Context())
+			s, err := g.Client().Status(cmd.Context())
 			switch {
 			case err != nil:
 				return err
 			case format == "json":
 				s.Health = doctor.OfStatus(s).Health // an older agent reports none
-				return output.WriteJSON(a.Stdout, s)
+				return output.WriteJSON(g.Stdout, s)
 			case layout.live:
 				ctx, stop := cli.UntilSignal(cmd.Context())
 				defer stop()
-				return a.watchStatus(ctx, s, layout)
+				return g.watchStatus(ctx, s, layout)
 			}
 			if s.Board.State == string(bootstrap.NoProfile) { // the package starts an agent on a laptop too
-				s.Board.Steps = s.Board.Advice().Then(a.LaptopRemedy("status")).Steps()
+				s.Board.Steps = s.Board.Advice().Then(g.LaptopRemedy("status")).Steps()
 			}
-			return output.Print(a.Stdout, a.layOutStatus(s, nil, layout), output.LabelWidth)
+			return output.Print(g.Stdout, g.layOutStatus(s, nil, layout), output.LabelWidth)
 		},
 	}
 	cli.AddOutputFlag(cmd, &format)
@@ -56,25 +56,25 @@ func (a *Group) statusVerb() *cobra.Command {
 }
 
 // layOutStatus returns the status for standard output, or else the error of a refresh.
-func (a *Group) layOutStatus(s control.Status, err error, layout statusLayout) string {
-	p := output.Palette(a.Colour(a.Stdout))
+func (g *Group) layOutStatus(s control.Status, err error, layout statusLayout) string {
+	p := output.Palette(g.Colour(g.Stdout))
 	if err != nil {
-		return a.Now().Format(time.TimeOnly) + "  " + p.Bad(output.OneLine(err.Error())) + "\n"
+		return g.Now().Format(time.TimeOnly) + "  " + p.Bad(output.OneLine(err.Error())) + "\n"
 	}
-	layout.reader, layout.now, layout.palette = a.Reader(), a.Now(), p
+	layout.reader, layout.now, layout.palette = g.Reader(), g.Now(), p
 	return layout.text(s)
 }
 
 // watchStatus shows the status until ctx ends: repainted on a terminal, else
 // again whenever it says something new.
-func (a *Group) watchStatus(ctx context.Context, s control.Status, layout statusLayout) error {
-	client, show := a.Client(), a.printWhenNew(layout)
-	if output.IsTerminal(a.Stdout) {
-		display := output.NewScreen(a.Stdout, "")
+func (g *Group) watchStatus(ctx context.Context, s control.Status, layout statusLayout) error {
+	client, show := g.Client(), g.printWhenNew(layout)
+	if output.IsTerminal(g.Stdout) {
+		display := output.NewScreen(g.Stdout, "")
 		show = func(s control.Status, err error) {
 			text := func(height int) string {
 				layout.height = height
-				return a.layOutStatus(s, err, layout)
+				return g.layOutStatus(s, err, layout)
 			}
 			display.Paint(text(display.Room(text)), false)
 		}
@@ -93,7 +93,7 @@ func (a *Group) watchStatus(ctx context.Context, s control.Status, layout status
 }
 
 // printWhenNew prints a status unless it says the same as the one before.
-func (a *Group) printWhenNew(layout statusLayout) func(control.Status, error) {
+func (g *Group) printWhenNew(layout statusLayout) func(control.Status, error) {
 	var last control.Status
 	lastErr, first := "", true
 	return func(s control.Status, err error) {
@@ -105,9 +105,9 @@ func (a *Group) printWhenNew(layout statusLayout) func(control.Status, error) {
 			return
 		}
 		if !first {
-			fmt.Fprintln(a.Stdout)
+			fmt.Fprintln(g.Stdout)
 		}
-		io.WriteString(a.Stdout, a.layOutStatus(s, err, layout))
+		io.WriteString(g.Stdout, g.layOutStatus(s, err, layout))
 		first, last, lastErr = false, settled(s), text
 	}
 }

@@ -17,8 +17,8 @@ const (
 	fewestBoards = 8
 )
 
-// marginWords colours what must not be read over.
-func marginWords(m control.Margin, p output.Palette) string {
+// faultToleranceText colours what must not be read over.
+func faultToleranceText(m control.Margin, p output.Palette) string {
 	switch {
 	case m.MayFail == nil:
 		return m.Text

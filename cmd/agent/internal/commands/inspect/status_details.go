@@ -15,19 +15,19 @@ import (
 func statusDetails(s control.Status, now time.Time, p output.Palette) string {
 	var b strings.Builder
 	field := output.FieldWriter(&b, p)
-	field("Board:", fmt.Sprintf("%s, %s, at %s, ID %s", output.OrDash(s.Board.Name), roleWords(s.Board),
+	field("Board:", fmt.Sprintf("%s, %s, at %s, ID %s", output.OrDash(s.Board.Name), roleText(s.Board),
 		control.Known(s.Board.Address), output.OrDash(s.Board.ID)))
-	field("State:", output.OrDash(s.Board.StateWords())+", "+sinceWords(s.Board.Since, now))
+	field("State:", output.OrDash(s.Board.StateWords())+", "+sinceText(s.Board.Since, now))
 	field("Reason:", s.Board.Why)
-	field("Disk:", diskWords(s.Board.Disk))
+	field("Disk:", diskText(s.Board.Disk))
 	field("Power:", s.Board.Power.Words())
-	field("Fleet:", fleetWords(s.Fleet, s.Cluster.Founded))
+	field("Fleet:", fleetText(s.Fleet, s.Cluster.Founded))
 	if s.Fleet != nil {
-		field("Seeds:", seedWords(s))
+		field("Seeds:", seedText(s))
 	}
-	field("etcd:", clusterWords(s, p))
+	field("etcd:", clusterText(s, p))
 	field("Capacity:", s.Capacity.Words())
-	field("Snapshot:", backupWords(s.Backup, s.BackupAge))
+	field("Snapshot:", backupText(s.Backup, s.BackupAge))
 	if s.BackupAge != nil {
 		field("External:", s.BackupAge.CopyWords())
 	}
@@ -38,7 +38,7 @@ func statusDetails(s control.Status, now time.Time, p output.Palette) string {
 	return b.String()
 }
 
-func roleWords(b control.Board) string {
+func roleText(b control.Board) string {
 	switch {
 	case b.Role != "" && b.Role != "none":
 		return b.Role
@@ -48,9 +48,9 @@ func roleWords(b control.Board) string {
 	return "no role yet"
 }
 
-// sinceWords says since when, and for how long. The clock of a board without a
+// sinceText says since when, and for how long. The clock of a board without a
 // battery may have been set back in between; then only since when.
-func sinceWords(since, now time.Time) string {
+func sinceText(since, now time.Time) string {
 	if since.IsZero() {
 		return "since ?"
 	}
@@ -61,8 +61,8 @@ func sinceWords(since, now time.Time) string {
 	return text
 }
 
-// fleetWords counts the boards. `boards` in the profile matters only for the founding, and a fleet may outgrow it.
-func fleetWords(f *control.Fleet, founded bool) string {
+// fleetText counts the boards. `boards` in the profile matters only for the founding, and a fleet may outgrow it.
+func fleetText(f *control.Fleet, founded bool) string {
 	if f == nil {
 		return "no profile yet"
 	}
@@ -77,8 +77,8 @@ func fleetWords(f *control.Fleet, founded bool) string {
 	return text
 }
 
-// seedWords describes the failed seeds, unless the board still looks for its fleet: its reason names them then.
-func seedWords(s control.Status) string {
+// seedText describes the failed seeds, unless the board still looks for its fleet: its reason names them then.
+func seedText(s control.Status) string {
 	looking := []bootstrap.Row{bootstrap.FoundWaiting, bootstrap.FoundNever, bootstrap.Late}
 	if !s.Cluster.Founded && slices.Contains(looking, bootstrap.Row(s.Board.State)) {
 		return ""
@@ -86,9 +86,9 @@ func seedWords(s control.Status) string {
 	return s.Fleet.SeedWords()
 }
 
-// diskWords says how fast the board's disk was when it was measured; "" if it was
+// diskText says how fast the board's disk was when it was measured; "" if it was
 // not.
-func diskWords(d *control.Disk) string {
+func diskText(d *control.Disk) string {
 	if d == nil {
 		return ""
 	}
@@ -102,13 +102,13 @@ func diskWords(d *control.Disk) string {
 	return words
 }
 
-func clusterWords(s control.Status, p output.Palette) string {
+func clusterText(s control.Status, p output.Palette) string {
 	c := s.Cluster
 	if !c.Founded && c.ID == nil {
 		return "not created yet"
 	}
 	words := fmt.Sprintf("cluster ID %s, %s, leader %s, revision %s, term %s",
-		control.Known(c.ID), quorumWords(c, p), leaderName(s), control.Known(c.Revision), control.Known(c.RaftTerm))
+		control.Known(c.ID), quorumText(c, p), leaderName(s), control.Known(c.Revision), control.Known(c.RaftTerm))
 	if c.Generation != nil { // only the founding plan tells it
 		words += fmt.Sprintf(", generation %d", *c.Generation)
 	}
@@ -124,7 +124,7 @@ func leaderName(s control.Status) string {
 	return control.Known(s.Cluster.Leader)
 }
 
-func quorumWords(c control.Cluster, p output.Palette) string {
+func quorumText(c control.Cluster, p output.Palette) string {
 	switch {
 	case c.Quorum == nil:
 		return p.Warn("quorum unknown")
@@ -134,8 +134,8 @@ func quorumWords(c control.Cluster, p output.Palette) string {
 	return p.Bad("NO QUORUM")
 }
 
-// backupWords says where snapshots of the cluster's data are, and how old the newest is; "" if nothing is known.
-func backupWords(b *control.Backup, age *control.BackupAge) string {
+// backupText says where snapshots of the cluster's data are, and how old the newest is; "" if nothing is known.
+func backupText(b *control.Backup, age *control.BackupAge) string {
 	switch {
 	case b == nil && age == nil:
 		return ""

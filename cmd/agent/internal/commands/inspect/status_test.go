@@ -289,7 +289,7 @@ func TestStatusShowsWarnings(t *testing.T) {
 
 func TestFleetWordsOfAFleetThatHasGrown(t *testing.T) {
 	f := &control.Fleet{Cluster: "lab", BoardsExpected: 4, BoardsAlive: 6, FoundingQuorum: 3, Voters: 3}
-	if got, want := fleetWords(f, true), "lab, 6 boards online, 3 voters configured"; got != want {
+	if got, want := fleetText(f, true), "lab, 6 boards online, 3 voters configured"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -114,11 +114,11 @@ func (l statusLayout) summary(s control.Status) string {
 	switch {
 	case s.Fleet == nil:
 	case s.Cluster.Founded:
-		field("Cluster:", strings.TrimSuffix(s.Fleet.Cluster+", "+marginWords(s.Margin, l.palette), ", "))
+		field("Cluster:", strings.TrimSuffix(s.Fleet.Cluster+", "+faultToleranceText(s.Margin, l.palette), ", "))
 	default:
 		field("Cluster:", s.Fleet.Cluster+", not created yet")
 	}
-	field("Database:", databaseWords(s))
+	field("Database:", databaseText(s))
 	field("Backups:", backupSummary(s.BackupAge))
 	var checks []string
 	for _, c := range s.Checks {
@@ -132,8 +132,8 @@ func (l statusLayout) summary(s control.Status) string {
 	return b.String()
 }
 
-// databaseWords compares the largest member's database with the limit that it would reach first.
-func databaseWords(s control.Status) string {
+// databaseText compares the largest member's database with the limit that it would reach first.
+func databaseText(s control.Status) string {
 	var largest int64
 	for _, m := range s.Members {
 		largest = max(largest, *cmp.Or(m.DBSize, new(int64)))

@@ -13,8 +13,8 @@ import (
 	"muster/cmd/agent/internal/output"
 )
 
-func (a *Group) claimVerb() *cobra.Command {
-	return a.OperationCommand(a.claim, &cobra.Command{
+func (g *Group) claimCommand() *cobra.Command {
+	return g.OperationCommand(g.claim, &cobra.Command{
 		Use:   "claim",
 		Short: "Use this board's data after moving its SD card to new hardware",
 		Long: `Run this command after you move an SD card to another board, or change a board's
@@ -34,8 +34,8 @@ gets a different card.`,
 	})
 }
 
-func (a *Group) claim(ctx context.Context, o cli.OperationOptions) error {
-	client := a.Client()
+func (g *Group) claim(ctx context.Context, o cli.OperationOptions) error {
+	client := g.Client()
 	before, err := client.StatusToOrder(ctx)
 	if err != nil {
 		return err
@@ -52,7 +52,7 @@ func (a *Group) claim(ctx context.Context, o cli.OperationOptions) error {
 		text += "\nNo other board is reachable, so Muster cannot check whether one of them uses a copy of this data. " +
 			"Make sure that none does: if this SD card is a copy, the board with the original must stay off."
 	}
-	return a.ConfirmAndPerform(ctx, o, before, text, cli.Operation{Send: client.Claim, Done: claimed,
+	return g.ConfirmAndPerform(ctx, o, before, text, cli.Operation{Send: client.Claim, Done: claimed,
 		Success: "The data now belongs to this board", Incomplete: "this board has not claimed the data on its disk"})
 }
 

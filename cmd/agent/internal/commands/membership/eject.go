@@ -27,7 +27,7 @@ import (
 	"muster/profiles"
 )
 
-func (a *Group) ejectVerb() *cobra.Command {
+func (g *Group) ejectCommand() *cobra.Command {
 	var out string
 	var yes bool
 	cmd := &cobra.Command{
@@ -47,7 +47,7 @@ etcd soon, and eject one board at a time.`,
   agent eject --out /mnt/data/etcd --yes`,
 		Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := a.CanConfirm(yes); err != nil {
+			if err := g.CanConfirm(yes); err != nil {
 				return err
 			}
 			ctx, stop := cli.UntilSignal(cmd.Context())
@@ -56,7 +56,7 @@ etcd soon, and eject one board at a time.`,
 			if err != nil {
 				return err
 			}
-			return a.eject(ctx, dir, yes)
+			return g.eject(ctx, dir, yes)
 		},
 	}
 	cmd.Flags().StringVar(&out, "out", "/var/lib/etcd", "the `DIR` for etcd's data, certificates and configuration")
@@ -64,66 +64,66 @@ etcd soon, and eject one board at a time.`,
 	return cmd
 }
 
-func (a *Group) eject(ctx context.Context, dir string, yes bool) error {
-	if !a.Service.IsRoot() {
+func (g *Group) eject(ctx context.Context, dir string, yes bool) error {
+	if !g.Service.IsRoot() {
 		return exit.Fail("only root can eject an etcd member", "sudo agent eject")
 	}
 	if err := adopting.CheckDir(dir); err != nil {
 		return exit.Usage("choose another directory", "--out: %w", err)
 	}
 	if _, err := os.Lstat(filepath.Join(dir, adopting.DataName)); err == nil {
-		return a.occupied(ctx, dir)
+		return g.occupied(ctx, dir)
 	}
-	p, err := profilefile.InEffect(a.App)
+	p, err := profilefile.InEffect(g.App)
 	if err != nil {
 		return err
 	}
-	if err := handover.CheckEjectable(ctx, a.Client()); err != nil {
+	if err := handover.CheckEjectable(ctx, g.Client()); err != nil {
 		return err
 	}
 	for _, note := range adopting.EjectNotes(p) {
-		fmt.Fprintln(a.Stdout, "note:", note)
+		fmt.Fprintln(g.Stdout, "note:", note)
 	}
-	if err := a.Confirm(ctx, yes, "This will permanently stop the agent on this board. Its member stays down "+
+	if err := g.Confirm(ctx, yes, "This will permanently stop the agent on this board. Its member stays down "+
 		"until you start plain etcd with the data and configuration in "+dir+"."); err != nil {
 		return err
 	}
 	// Without an agent, or with an older one, nobody hears of it: the other boards then list this one as gone.
-	_ = a.Client().AnnounceEject(ctx)
-	reader, err := host.DatabaseReader(a.App)
+	_ = g.Client().AnnounceEject(ctx)
+	reader, err := host.DatabaseReader(g.App)
 	if err != nil {
 		return err
 	}
-	earlier := placing.Ejecting(a.Global.ConfigDir)
-	if err := placing.NoteEject(a.Global.ConfigDir, dir); err != nil {
-		fmt.Fprintf(a.Stderr, "agent: warning: cannot record that the eject has started. The command continues, but "+
+	earlier := placing.Ejecting(g.Global.ConfigDir)
+	if err := placing.NoteEject(g.Global.ConfigDir, dir); err != nil {
+		fmt.Fprintf(g.Stderr, "agent: warning: cannot record that the eject has started. The command continues, but "+
 			"if it is interrupted, this board will not remind you to run it again: %v\n", err)
 	}
-	data, _ := statedir.MemberData(a.Global.StateDir) // handover.Eject reports a directory that cannot be read
-	retired, err := a.retire(ctx, dir, data != "")
+	data, _ := statedir.MemberData(g.Global.StateDir) // handover.Eject reports a directory that cannot be read
+	retired, err := g.retire(ctx, dir, data != "")
 	if err == nil {
-		if err = handover.Eject(ctx, a.Global.StateDir, dir, earlier == dir, p, reader); err == nil {
-			return a.endEject(ctx, dir, p)
+		if err = handover.Eject(ctx, g.Global.StateDir, dir, earlier == dir, p, reader); err == nil {
+			return g.endEject(ctx, dir, p)
 		}
 		err = halfEjected(err)
 	}
 	if _, missing := os.Lstat(filepath.Join(dir, adopting.DataName)); !retired && missing != nil {
-		_ = placing.NoteEject(a.Global.ConfigDir, earlier) // this attempt has changed nothing, and err says why
+		_ = placing.NoteEject(g.Global.ConfigDir, earlier) // this attempt has changed nothing, and err says why
 	}
 	return err
 }
 
 // endEject takes the last steps. The eject is unfinished until the owner has been told how to start etcd.
-func (a *Group) endEject(ctx context.Context, dir string, p *profiles.Profile) error {
-	_, err := fmt.Fprint(a.Stdout, a.afterEject(dir, p))
-	if err = errors.Join(err, a.disableStopped(ctx)); err != nil {
+func (g *Group) endEject(ctx context.Context, dir string, p *profiles.Profile) error {
+	_, err := fmt.Fprint(g.Stdout, g.afterEject(dir, p))
+	if err = errors.Join(err, g.disableStopped(ctx)); err != nil {
 		return err
 	}
-	return placing.NoteEject(a.Global.ConfigDir, "")
+	return placing.NoteEject(g.Global.ConfigDir, "")
 }
 
 // afterEject says how the member in dir goes on.
-func (a *Group) afterEject(dir string, p *profiles.Profile) string {
+func (g *Group) afterEject(dir string, p *profiles.Profile) string {
 	return fmt.Sprintf(
 		`%[1]s has everything etcd needs. Install etcd 3.7 or later (github.com/etcd-io/etcd/releases) as
 /usr/local/bin/etcd, then run:
@@ -131,25 +131,25 @@ func (a *Group) afterEject(dir string, p *profiles.Profile) string {
 To bring this board back to its fleet while that etcd runs:
   agent adopt --profile %[3]s --data-dir %[4]s
 `, dir, quote.Shell(filepath.Join(dir, adopting.UnitName(p))),
-		quote.Shell(placing.ProfilePath(a.Global.ConfigDir)), quote.Shell(filepath.Join(dir, adopting.DataName)))
+		quote.Shell(placing.ProfilePath(g.Global.ConfigDir)), quote.Shell(filepath.Join(dir, adopting.DataName)))
 }
 
 // hasService reports whether an installed service would run on this state directory.
-func (a *Group) hasService(ctx context.Context) bool {
+func (g *Group) hasService(ctx context.Context) bool {
 	// The service uses the default directories. Any other belongs to an agent that is started by hand.
-	if a.Global.StateDir != cli.DefaultStateDir {
+	if g.Global.StateDir != cli.DefaultStateDir {
 		return false
 	}
-	installed, err := a.Service.Installed(ctx)
+	installed, err := g.Service.Installed(ctx)
 	return installed && err == nil // it fails without systemd
 }
 
 // disableStopped keeps a service that was only stopped from starting at the next boot, and taking etcd's local port.
-func (a *Group) disableStopped(ctx context.Context) error {
-	if !a.hasService(ctx) {
+func (g *Group) disableStopped(ctx context.Context) error {
+	if !g.hasService(ctx) {
 		return nil
 	}
-	if _, err := a.Service.Disable(ctx); err != nil {
+	if _, err := g.Service.Disable(ctx); err != nil {
 		return exit.New(exit.Failed, fmt.Errorf("cannot disable the service: %w", err),
 			`the member has been ejected. To finish, run "systemctl disable muster"`)
 	}
@@ -158,18 +158,18 @@ func (a *Group) disableStopped(ctx context.Context) error {
 
 // retire stops the service under the restart lock, as a shutdown does, after checking that dir can be created.
 // touched says that the service may have changed.
-func (a *Group) retire(ctx context.Context, dir string, hasData bool) (touched bool, err error) {
+func (g *Group) retire(ctx context.Context, dir string, hasData bool) (touched bool, err error) {
 	// A service that is only stopped would start after a power cut, and take the moved data for lost.
-	if !host.AgentIsService(ctx, a.App, a.Service) && !(hasData && a.hasService(ctx)) {
+	if !host.AgentIsService(ctx, g.App, g.Service) && !(hasData && g.hasService(ctx)) {
 		return false, nil
 	}
 	if err := durable.MkdirAll(dir, 0o700); err != nil {
 		return false, err
 	}
-	if _, err := a.Service.Disable(ctx); err != nil {
+	if _, err := g.Service.Disable(ctx); err != nil {
 		return true, halfEjected(fmt.Errorf("cannot disable the service: %w", err))
 	}
-	if err := a.Service.Stop(ctx); err != nil {
+	if err := g.Service.Stop(ctx); err != nil {
 		return true, halfEjected(err)
 	}
 	return true, nil
@@ -185,21 +185,21 @@ func halfEjected(err error) error {
 
 // occupied refuses a dir that has data. If an eject has left the member there, occupied finishes that eject or repeats
 // its output. If the board has an agent or a member again, the data is out of date and must not be started.
-func (a *Group) occupied(ctx context.Context, dir string) error {
+func (g *Group) occupied(ctx context.Context, dir string) error {
 	f := exit.Usage("choose another directory with --out", "%s already contains data", dir)
-	p, err := profilefile.InEffect(a.App)
+	p, err := profilefile.InEffect(g.App)
 	if err != nil || !wholefile.Exists(filepath.Join(dir, adopting.UnitName(p))) ||
-		wholefile.Exists(filepath.Join(a.Global.StateDir, "etcd")) {
+		wholefile.Exists(filepath.Join(g.Global.StateDir, "etcd")) {
 		return f
 	}
-	if _, err := a.Client().Status(ctx); errors.Is(err, control.ErrNoAgent) {
-		if placing.Ejecting(a.Global.ConfigDir) == dir {
-			if err := handover.EndEject(a.Global.StateDir); err != nil {
+	if _, err := g.Client().Status(ctx); errors.Is(err, control.ErrNoAgent) {
+		if placing.Ejecting(g.Global.ConfigDir) == dir {
+			if err := handover.EndEject(g.Global.StateDir); err != nil {
 				return halfEjected(err)
 			}
-			return a.endEject(ctx, dir, p)
+			return g.endEject(ctx, dir, p)
 		}
-		f.Lines = strings.Split(strings.TrimSpace(a.afterEject(dir, p)), "\n")
+		f.Lines = strings.Split(strings.TrimSpace(g.afterEject(dir, p)), "\n")
 		f.Hint = problem.Hint("the member has already been ejected to that directory. Follow the instructions above")
 	}
 	return f

@@ -11,7 +11,7 @@ import (
 	"muster/cmd/agent/internal/output"
 )
 
-func (a *Group) forgetVerb() *cobra.Command {
+func (g *Group) forgetCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "forget BOARD…",
 		Short: "Stop listing boards that are permanently offline",
@@ -35,11 +35,11 @@ forgotten in that case.`,
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			done, err := a.Client().Forget(cmd.Context(), control.Forgetting{Boards: args})
+			done, err := g.Client().Forget(cmd.Context(), control.Forgetting{Boards: args})
 			if err != nil {
 				return err
 			}
-			return a.Println(output.Printable("Removed from the fleet's list of boards: " + strings.Join(done.Boards, ", ") +
+			return g.Println(output.Printable("Removed from the fleet's list of boards: " + strings.Join(done.Boards, ", ") +
 				". If a board comes back online, it is listed again."))
 		},
 	}

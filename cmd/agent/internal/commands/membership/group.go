@@ -14,12 +14,12 @@ type Group struct {
 }
 
 // Commands returns the commands in the order in which the help lists them.
-func (a *Group) Commands() []*cobra.Command {
+func (g *Group) Commands() []*cobra.Command {
 	return []*cobra.Command{
-		a.leaveVerb(),
-		a.forgetVerb(),
-		a.yieldVerb(),
-		a.claimVerb(),
-		a.ejectVerb(),
+		g.leaveCommand(),
+		g.forgetCommand(),
+		g.yieldCommand(),
+		g.claimCommand(),
+		g.ejectCommand(),
 	}
 }

@@ -16,8 +16,8 @@ import (
 	"muster/internal/problem"
 )
 
-func (a *Group) leaveVerb() *cobra.Command {
-	return a.OperationCommand(a.leave, &cobra.Command{
+func (g *Group) leaveCommand() *cobra.Command {
+	return g.OperationCommand(g.leave, &cobra.Command{
 		Use:   "leave",
 		Short: "Remove this board from the cluster, and disable its service",
 		Long: `Removes this board from the cluster. The command transfers leadership, removes
@@ -40,8 +40,8 @@ stays idle after its board has left, until you stop it.`,
 	})
 }
 
-func (a *Group) leave(ctx context.Context, o cli.OperationOptions) error {
-	before, err := a.Client().StatusToOrder(ctx)
+func (g *Group) leave(ctx context.Context, o cli.OperationOptions) error {
+	before, err := g.Client().StatusToOrder(ctx)
 	if errors.Is(err, control.ErrNoAgent) && !errors.Is(err, fs.ErrPermission) {
 		return exit.New(exit.NoAgent, err,
 			`this is normal if the board has already left the fleet. Otherwise, start the agent with "systemctl `+
@@ -50,17 +50,17 @@ func (a *Group) leave(ctx context.Context, o cli.OperationOptions) error {
 	if err != nil {
 		return err
 	}
-	service, err := a.Service.Serves(ctx, control.SocketPath(a.Global.RunDir))
+	service, err := g.Service.Serves(ctx, control.SocketPath(g.Global.RunDir))
 	if err != nil {
 		return exit.New(exit.Failed, fmt.Errorf("cannot determine whether systemd runs the agent: %w", err),
 			`nothing was changed. Run the command again. If it still fails, check "systemctl status muster"`)
 	}
 	if output.HasLeft(before) {
-		say := a.ProgressLines()
+		say := g.ProgressLines()
 		say("This board has already left the fleet")
-		return a.stayOut(ctx, service, say)
+		return g.stayOut(ctx, service, say)
 	}
-	announce, err := a.ConfirmOperation(ctx, o.Yes, leaveText(before))
+	announce, err := g.ConfirmOperation(ctx, o.Yes, leaveText(before))
 	if err != nil {
 		return err
 	}
@@ -68,17 +68,17 @@ func (a *Group) leave(ctx context.Context, o cli.OperationOptions) error {
 	defer stop()
 	disabled := false
 	if service {
-		if disabled, err = a.Service.Disable(ctx); err != nil {
+		if disabled, err = g.Service.Disable(ctx); err != nil {
 			f := exit.New(exit.Failed, fmt.Errorf("cannot disable the service: %w", err),
 				"this board has not started to leave. Run the command as root")
-			return a.enableAgain(ctx, disabled && ctx.Err() != nil, f)
+			return g.enableAgain(ctx, disabled && ctx.Err() != nil, f)
 		}
 	}
-	say := a.ProgressLines()
-	if begun, failed := a.orderLeave(ctx, before, o.Timeout, announce, say); failed != nil {
-		return a.enableAgain(ctx, disabled && !begun, failed)
+	say := g.ProgressLines()
+	if begun, failed := g.requestLeave(ctx, before, o.Timeout, announce, say); failed != nil {
+		return g.enableAgain(ctx, disabled && !begun, failed)
 	}
-	return a.stayOut(ctx, service, say)
+	return g.stayOut(ctx, service, say)
 }
 
 // leaveText says what is about to happen to whom.
@@ -99,19 +99,19 @@ func leaveText(s control.Status) string {
 	return output.ThisBoard(s) + " " + does + cluster + ". It will not rejoin automatically."
 }
 
-// orderLeave gives the order, unless an earlier one is being carried out, and
+// requestLeave gives the order, unless an earlier one is being carried out, and
 // follows it to its end. begun tells whether the board was seen to carry it out:
 // such an order stands.
-func (a *Group) orderLeave(ctx context.Context, before control.Status, timeout time.Duration, announce func(),
+func (g *Group) requestLeave(ctx context.Context, before control.Status, timeout time.Duration, announce func(),
 	say func(string)) (begun bool, failed *exit.Failure) {
 	begun = before.Board.State == output.StateLeave
 	if !begun {
-		if err := a.Client().Leave(ctx); err != nil {
+		if err := g.Client().Leave(ctx); err != nil {
 			return false, cli.NotAccepted(err)
 		}
 	}
 	announce()
-	last, done := a.FollowOperation(ctx, timeout, before, output.OperationProgress, say, func(s control.Status) bool {
+	last, done := g.FollowOperation(ctx, timeout, before, output.OperationProgress, say, func(s control.Status) bool {
 		begun = begun || s.Board.State == output.StateLeave
 		return output.HasLeft(s)
 	})
@@ -134,15 +134,15 @@ func (a *Group) orderLeave(ctx context.Context, before control.Status, timeout t
 }
 
 // stayOut makes sure that a board that has left stays out.
-func (a *Group) stayOut(ctx context.Context, service bool, say func(string)) error {
+func (g *Group) stayOut(ctx context.Context, service bool, say func(string)) error {
 	if !service {
 		say("The agent is not running as a service, so it stays idle until you stop it. To rejoin the fleet, run " +
 			`"agent join --profile FILE"`)
 		return nil
 	}
-	_, err := a.Service.Disable(ctx)
+	_, err := g.Service.Disable(ctx)
 	if err == nil {
-		err = a.Service.Stop(ctx)
+		err = g.Service.Stop(ctx)
 	}
 	if err != nil {
 		return exit.New(exit.Failed, fmt.Errorf("cannot stop the service: %w", err),
@@ -157,13 +157,13 @@ const enableLimit = 10 * time.Second
 
 // enableAgain undoes the disabling of a board that goes on: after the next power
 // cut its seat must not stay empty.
-func (a *Group) enableAgain(ctx context.Context, disabled bool, f *exit.Failure) error {
+func (g *Group) enableAgain(ctx context.Context, disabled bool, f *exit.Failure) error {
 	if !disabled {
 		return f
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), enableLimit)
 	defer cancel()
-	if err := a.Service.Enable(ctx); err != nil {
+	if err := g.Service.Enable(ctx); err != nil {
 		f.Err = fmt.Errorf("%w. The service also could not be enabled again: %w", f.Err, err)
 		f.Hint = problem.Hint("this board is still in the fleet, but its agent will not start after a reboot. Run " +
 			`"systemctl enable muster" as root`)

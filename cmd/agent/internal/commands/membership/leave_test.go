@@ -185,10 +185,10 @@ func TestLeaveWithoutAnAgent(t *testing.T) {
 
 func TestOrdersAskOnATerminal(t *testing.T) {
 	for _, c := range []struct {
-		verb, answer string
-		after        control.Status
-		question     []string
-		code         int
+		command, answer string
+		after           control.Status
+		question        []string
+		code            int
 	}{
 		{"leave", "y\n", agenttest.Gone(), []string{"machine-1, will stop being an etcd member of cluster lab (3 voters, 1 standby). It will " +
 			"not rejoin automatically. Continue? [y/N] "}, exit.Done},
@@ -203,7 +203,7 @@ func TestOrdersAskOnATerminal(t *testing.T) {
 			exit.Done},
 		{"claim", "no\n", agenttest.Healthy(), nil, exit.Failed},
 	} {
-		t.Run(fmt.Sprintf("%s %q", c.verb, c.answer), func(t *testing.T) {
+		t.Run(fmt.Sprintf("%s %q", c.command, c.answer), func(t *testing.T) {
 			viewer, terminal := clitest.OpenTerminal(t)
 			seen := clitest.WatchTerminal(t, viewer, terminal)
 			a, did := newTestApp(t), new(clitest.Steps)
@@ -211,7 +211,7 @@ func TestOrdersAskOnATerminal(t *testing.T) {
 			agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.Healthy()}, After: []control.Status{c.after},
 				OnOrder: did.Note})
 			done := make(chan int)
-			go func() { done <- a.Run(t.Context(), []string{c.verb}) }()
+			go func() { done <- a.Run(t.Context(), []string{c.command}) }()
 			clitest.Eventually(t, "the question", func() bool { return strings.Contains(seen.String(), "[y/N] ") })
 			for _, want := range c.question {
 				if !strings.Contains(seen.String(), want) {

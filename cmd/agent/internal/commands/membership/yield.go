@@ -13,8 +13,8 @@ import (
 	"muster/cmd/agent/internal/output"
 )
 
-func (a *Group) yieldVerb() *cobra.Command {
-	return a.OperationCommand(a.yield, &cobra.Command{
+func (g *Group) yieldCommand() *cobra.Command {
+	return g.OperationCommand(g.yield, &cobra.Command{
 		Use:   "yield",
 		Short: "Unblock this board by moving its data to the archive",
 		Long: `Run this command when a board is blocked and you do not need its etcd data. The
@@ -40,8 +40,8 @@ quorum. Run "agent yield" on every board of that cluster.`,
 	})
 }
 
-func (a *Group) yield(ctx context.Context, o cli.OperationOptions) error {
-	client := a.Client()
+func (g *Group) yield(ctx context.Context, o cli.OperationOptions) error {
+	client := g.Client()
 	before, err := client.StatusToOrder(ctx)
 	if err != nil {
 		return err
@@ -53,7 +53,7 @@ func (a *Group) yield(ctx context.Context, o cli.OperationOptions) error {
 		text = output.ThisBoard(before) + ` is not blocked. To remove a working board, answer no and run "agent leave".` +
 			"\nThis will ask the agent to move the board's etcd data to the archive, which it refuses for a working member."
 	}
-	return a.ConfirmAndPerform(ctx, o, before, text, cli.Operation{Send: client.Yield,
+	return g.ConfirmAndPerform(ctx, o, before, text, cli.Operation{Send: client.Yield,
 		Done:       func(s control.Status) bool { return gaveUp(before, s) },
 		Success:    "Moved the data to the archive. This board stays in the fleet, without data",
 		Incomplete: "the data has not been moved to the archive"})

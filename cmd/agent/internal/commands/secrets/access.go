@@ -17,7 +17,7 @@ import (
 	"muster/internal/quote"
 )
 
-func (a *Group) accessVerb() *cobra.Command {
+func (g *Group) accessCommand() *cobra.Command {
 	return cli.ParentCommand(&cobra.Command{
 		Use:   "access",
 		Short: "Turn etcd's access control on or off, and list permissions",
@@ -25,10 +25,10 @@ func (a *Group) accessVerb() *cobra.Command {
 keys. With access control, etcd uses the name in a certificate as the user name,
 and limits each user to its roles. The agents connect as root, so they can still
 repair the cluster.`,
-	}, a.accessOnVerb(), a.accessOffVerb(), a.accessListVerb())
+	}, g.accessOnCommand(), g.accessOffCommand(), g.accessListCommand())
 }
 
-func (a *Group) accessOnVerb() *cobra.Command {
+func (g *Group) accessOnCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "on",
 		Short: "Turn access control on, unless that would lock out a board",
@@ -44,43 +44,43 @@ of them prints the password. The command is refused (exit code 5) if an online
 board does not respond, or if its version of Muster is too old.`,
 		Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			out, err := a.Client().SwitchAccess(cmd.Context(), true)
+			out, err := g.Client().SwitchAccess(cmd.Context(), true)
 			if err != nil {
 				return err
 			}
-			fmt.Fprintln(a.Stdout, "Access control is on.")
+			fmt.Fprintln(g.Stdout, "Access control is on.")
 			if out.Password != "" {
-				fmt.Fprintf(a.Stdout, "Save the password of the etcd user root, which is shown only once: "+
+				fmt.Fprintf(g.Stdout, "Save the password of the etcd user root, which is shown only once: "+
 					"%s\n", out.Password)
 			}
-			a.warnOfPowerless(cmd.Context())
+			g.warnOfMissingRoles(cmd.Context())
 			return nil
 		},
 	}
 }
 
-// warnOfPowerless names the applications that access control has shut out.
-func (a *Group) warnOfPowerless(ctx context.Context) {
-	users, err := a.Client().Users(ctx)
+// warnOfMissingRoles names the applications that access control has shut out.
+func (g *Group) warnOfMissingRoles(ctx context.Context) {
+	users, err := g.Client().Users(ctx)
 	var issued []control.Certificate
 	if err == nil {
-		issued, err = a.Client().Certificates(ctx)
+		issued, err = g.Client().Certificates(ctx)
 	}
 	warning := ""
 	if err != nil {
 		warning = fmt.Sprintf("could not check whether any application has lost access: %v. Check with %s", err,
-			a.Reader().Quoted("agent access list"))
-	} else if names := powerless(users, issued, a.Now()); len(names) > 0 {
+			g.Reader().Quoted("agent access list"))
+	} else if names := withoutRole(users, issued, g.Now()); len(names) > 0 {
 		warning = "these applications have a certificate but no etcd role, so they can no longer read or write any key: " +
-			quote.Text(strings.Join(names, ", ")) + "\n  hint: " + a.Reader().Remedy(problem.GrantRoles.Remedy())
+			quote.Text(strings.Join(names, ", ")) + "\n  hint: " + g.Reader().Remedy(problem.GrantRoles.Remedy())
 	}
 	if warning != "" {
-		fmt.Fprintln(a.Stderr, "agent: warning: "+output.Printable(warning))
+		fmt.Fprintln(g.Stderr, "agent: warning: "+output.Printable(warning))
 	}
 }
 
-// powerless names the applications whose certificates work and whose users may do nothing. issued is sorted by name.
-func powerless(users control.Users, issued []control.Certificate, now time.Time) (names []string) {
+// withoutRole names the applications whose certificates work and whose users may do nothing. issued is sorted by name.
+func withoutRole(users control.Users, issued []control.Certificate, now time.Time) (names []string) {
 	for _, c := range issued {
 		if c.Works(now) && !slices.ContainsFunc(users.Users, func(u control.User) bool {
 			return u.Name == c.Name && (u.Admin || len(u.Grants) > 0)
@@ -91,23 +91,23 @@ func powerless(users control.Users, issued []control.Certificate, now time.Time)
 	return slices.Compact(names)
 }
 
-func (a *Group) accessOffVerb() *cobra.Command {
+func (g *Group) accessOffCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "off",
 		Short: "Turn access control off, but keep the users and roles",
 		Args:  cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if _, err := a.Client().SwitchAccess(cmd.Context(), false); err != nil {
+			if _, err := g.Client().SwitchAccess(cmd.Context(), false); err != nil {
 				return err
 			}
-			fmt.Fprintln(a.Stdout, "Access control is off. Every certificate of the fleet can read and write all keys.")
+			fmt.Fprintln(g.Stdout, "Access control is off. Every certificate of the fleet can read and write all keys.")
 			return nil
 		},
 	}
 }
 
-func (a *Group) accessListVerb() *cobra.Command {
-	return cli.ListCommand(a.App, &cobra.Command{
+func (g *Group) accessListCommand() *cobra.Command {
+	return cli.ListCommand(g.App, &cobra.Command{
 		Use:   "list",
 		Short: "List etcd's users with their permissions and certificates",
 	}, (*control.Client).Users, func(users control.Users) error {
@@ -115,19 +115,19 @@ func (a *Group) accessListVerb() *cobra.Command {
 		if users.On {
 			state = "on"
 		}
-		fmt.Fprintln(a.Stdout, "Access control is "+state+".")
-		t := output.NewTable(a.Stdout)
+		fmt.Fprintln(g.Stdout, "Access control is "+state+".")
+		t := output.NewTable(g.Stdout)
 		fmt.Fprintln(t, "USER\tREADS\tWRITES\tCERTIFICATES")
 		for _, u := range users.Users {
-			reads, writes := grantWords(u)
-			fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", quote.Word(u.Name), reads, writes, quote.Text(outFor(u)))
+			reads, writes := grantText(u)
+			fmt.Fprintf(t, "%s\t%s\t%s\t%s\n", quote.Word(u.Name), reads, writes, quote.Text(certificatesOf(u)))
 		}
 		return t.Flush()
 	})
 }
 
-// grantWords are the keys that a user may read and write.
-func grantWords(u control.User) (reads, writes string) {
+// grantText are the keys that a user may read and write.
+func grantText(u control.User) (reads, writes string) {
 	if u.Admin {
 		return "all", "all"
 	}
@@ -164,8 +164,8 @@ func keysText(g control.Grant) string {
 	return key(g.Prefix) + "*"
 }
 
-// outFor says which certificates are out for a user.
-func outFor(u control.User) string {
+// certificatesOf says which certificates are out for a user.
+func certificatesOf(u control.User) string {
 	if u.Name == "root" {
 		return "one on each board"
 	}

@@ -18,7 +18,7 @@ func TestGrantWords_AreUnambiguous(t *testing.T) {
 		`"-"`:       {Prefix: "-", End: "-\x00"},
 	} {
 		g.Read = true
-		if got, _ := grantWords(control.User{Grants: []control.Grant{g}}); got != want {
+		if got, _ := grantText(control.User{Grants: []control.Grant{g}}); got != want {
 			t.Errorf("%+v is shown as %s, want %s", g, got, want)
 		}
 	}

@@ -21,7 +21,7 @@ import (
 	"muster/internal/quote"
 )
 
-func (a *Group) certVerb() *cobra.Command {
+func (g *Group) certCommand() *cobra.Command {
 	return cli.ParentCommand(&cobra.Command{
 		Use:   "cert",
 		Short: "Issue, list and revoke client certificates for applications",
@@ -32,18 +32,18 @@ etcd's peer port.`,
 		Example: `  agent cert issue web --role app/:rw --role config/:r --for www-data
   agent cert issue laptop --role app/:r --out laptop --days 90
   agent cert revoke laptop`,
-	}, a.certIssueVerb(), a.certListVerb(), a.certRevokeVerb())
+	}, g.certIssueCommand(), g.certListCommand(), g.certRevokeCommand())
 }
 
-// certificateOrder is what an owner says of a certificate.
-type certificateOrder struct {
+// issueOptions is what an owner says of a certificate.
+type issueOptions struct {
 	control.Application
 	roles   []string
 	account string // whom an application on this board runs as
 }
 
-func (a *Group) certIssueVerb() *cobra.Command {
-	var o certificateOrder
+func (g *Group) certIssueCommand() *cobra.Command {
+	var o issueOptions
 	cmd := &cobra.Command{
 		Use:   "issue NAME",
 		Short: "Issue a certificate, and give its etcd user a role",
@@ -72,7 +72,7 @@ standard output, with paths in env that are relative to where you unpack it.
 			if err := o.check(); err != nil {
 				return err
 			}
-			return a.issue(cmd.Context(), o)
+			return g.issue(cmd.Context(), o)
 		},
 	}
 	flags := cmd.Flags()
@@ -86,7 +86,7 @@ standard output, with paths in env that are relative to where you unpack it.
 }
 
 // check reads the roles and says what is wrong, before anything is touched.
-func (o *certificateOrder) check() error {
+func (o *issueOptions) check() error {
 	if err := control.CheckApplication(o.Name); err != nil {
 		return exit.Usage(`use the application's name, such as "web"`, "%w", err)
 	}
@@ -122,26 +122,26 @@ func parseGrant(role string) (control.Grant, error) {
 		"--role %q: expected a key prefix in UTF-8, followed by :r, :w or :rw", role)
 }
 
-func (a *Group) issue(ctx context.Context, o certificateOrder) error {
-	made, stream, notes := false, o.Dir == cli.StandardStream, a.Stdout
+func (g *Group) issue(ctx context.Context, o issueOptions) error {
+	made, stream, notes := false, o.Dir == cli.StandardStream, g.Stdout
 	var err error
 	if stream {
-		o.Dir, notes = ".", a.Stderr
+		o.Dir, notes = ".", g.Stderr
 	} else if o.Dir != "" {
 		if o.Dir, err = filepath.Abs(o.Dir); err != nil {
 			return err
 		}
-		if err := a.checkCertificateDir(ctx, &o.Application); err != nil {
+		if err := g.checkCertificateDir(ctx, &o.Application); err != nil {
 			return err
 		}
-	} else if made, err = applications.MakeRoom(a.Global.StateDir, o.Name, o.account); err != nil {
+	} else if made, err = applications.MakeRoom(g.Global.StateDir, o.Name, o.account); err != nil {
 		return err
 	}
-	out, err := a.Client().IssueCertificate(ctx, o.Application)
+	out, err := g.Client().IssueCertificate(ctx, o.Application)
 	if err != nil {
 		if made {
 			// Whatever the agent wrote in it keeps it.
-			_ = os.Remove(applications.Room(a.Global.StateDir, o.Name))
+			_ = os.Remove(applications.Room(g.Global.StateDir, o.Name))
 		}
 		return err
 	}
@@ -149,9 +149,9 @@ func (a *Group) issue(ctx context.Context, o certificateOrder) error {
 	switch {
 	case stream:
 		where = "was written to standard output. Load its env file from the directory that you unpack it into"
-		err = a.certificateToStdout(ctx, out.Files)
+		err = g.certificateToStdout(ctx, out.Files)
 	case o.Dir != "":
-		err = a.certificateToDir(o.Dir, out.Files)
+		err = g.certificateToDir(o.Dir, out.Files)
 	default:
 		where += ". The group of " + o.account + " can read it, and this board renews it automatically"
 	}
@@ -161,42 +161,42 @@ func (a *Group) issue(ctx context.Context, o certificateOrder) error {
 			"certificates of %[2]s", err, o.Name)
 	}
 	fmt.Fprintf(notes, "The certificate for %s %s.\n", o.Name, where)
-	if fleet := a.Laptop.Fleet; fleet != nil && o.Days > 0 {
-		if clock := fleet.Clock(); a.Now().Sub(clock).Abs() > 24*time.Hour {
-			fmt.Fprintf(a.Stderr, "agent: warning: --days counts from %s, which is the date on the board. If that is "+
+	if fleet := g.Laptop.Fleet; fleet != nil && o.Days > 0 {
+		if clock := fleet.Clock(); g.Now().Sub(clock).Abs() > 24*time.Hour {
+			fmt.Fprintf(g.Stderr, "agent: warning: --days counts from %s, which is the date on the board. If that is "+
 				"not today, set the board's clock and issue the certificate again\n", clock.Format(time.DateOnly))
 		}
-	} else if o.Days > 0 && a.ClockUnset() {
-		fmt.Fprintf(a.Stderr, "agent: warning: this board's clock is not synchronized, and --days counts from %s. If "+
-			"that is not today, set the clock and issue the certificate again\n", a.Now().Format(time.DateOnly))
+	} else if o.Days > 0 && g.ClockUnset() {
+		fmt.Fprintf(g.Stderr, "agent: warning: this board's clock is not synchronized, and --days counts from %s. If "+
+			"that is not today, set the clock and issue the certificate again\n", g.Now().Format(time.DateOnly))
 	}
 	if !out.Controlled {
-		fmt.Fprintln(notes, "Access control is off, so this certificate can read and write all keys until you run "+a.Reader().Quoted("agent access on")+".")
+		fmt.Fprintln(notes, "Access control is off, so this certificate can read and write all keys until you run "+g.Reader().Quoted("agent access on")+".")
 	}
 	return nil
 }
 
-func (a *Group) certListVerb() *cobra.Command {
-	return cli.ListCommand(a.App, &cobra.Command{
+func (g *Group) certListCommand() *cobra.Command {
+	return cli.ListCommand(g.App, &cobra.Command{
 		Use:   "list",
 		Short: "List the certificates issued to applications",
 	}, (*control.Client).Certificates, func(list []control.Certificate) error {
 		if len(list) == 0 {
-			fmt.Fprintln(a.Stdout, `No certificates have been issued to applications. See "agent cert issue --help".`)
+			fmt.Fprintln(g.Stdout, `No certificates have been issued to applications. See "agent cert issue --help".`)
 			return nil
 		}
-		t := output.NewTable(a.Stdout)
+		t := output.NewTable(g.Stdout)
 		fmt.Fprintln(t, "NAME\tISSUED\tBY\tSTATE\tSERIAL")
 		for _, c := range output.Escaped(list) {
-			fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", c.Name, c.Issued.In(a.Now().Location()).Format(time.DateTime),
-				c.Board, certificateWords(c, a.Now()), c.Serial)
+			fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", c.Name, c.Issued.In(g.Now().Location()).Format(time.DateTime),
+				c.Board, certificateState(c, g.Now()), c.Serial)
 		}
 		return t.Flush()
 	})
 }
 
-// certificateWords says what a certificate is good for now.
-func certificateWords(c control.Certificate, now time.Time) string {
+// certificateState says what a certificate is good for now.
+func certificateState(c control.Certificate, now time.Time) string {
 	switch {
 	case c.Revoked:
 		return "revoked"
@@ -214,7 +214,7 @@ func certificateWords(c control.Certificate, now time.Time) string {
 	return "valid"
 }
 
-func (a *Group) certRevokeVerb() *cobra.Command {
+func (g *Group) certRevokeCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "revoke NAME",
 		Short: "Revoke the certificates of NAME on all boards, and remove its etcd user",
@@ -225,11 +225,11 @@ reaches another board. If an online board or an etcd member does not confirm the
 revocation, the command fails and names that board.`,
 		Args: cli.WithUsage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			out, err := a.Client().RevokeCertificates(cmd.Context(), args[0])
+			out, err := g.Client().RevokeCertificates(cmd.Context(), args[0])
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(a.Stdout, "%s: %s revoked\n", quote.Text(args[0]),
+			fmt.Fprintf(g.Stdout, "%s: %s revoked\n", quote.Text(args[0]),
 				output.Count(out.Certificates, "certificate"))
 			if len(out.Unconfirmed) > 0 {
 				f := exit.Fail("these boards have not confirmed the revocation, and may still accept the "+

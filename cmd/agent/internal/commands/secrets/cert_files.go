@@ -24,7 +24,7 @@ import (
 // checkCertificateDir accepts a directory without a certificate, or with one that this fleet has issued for the same name.
 // The fleet's list decides that, because the authority changes with the secret, and two fleets may have one name.
 // A renewal inherits the kind and the lifetime of the old certificate.
-func (a *Group) checkCertificateDir(ctx context.Context, app *control.Application) error {
+func (g *Group) checkCertificateDir(ctx context.Context, app *control.Application) error {
 	occupied := applications.CheckOut(app.Dir)
 	if occupied == nil {
 		return nil
@@ -37,7 +37,7 @@ func (a *Group) checkCertificateDir(ctx context.Context, app *control.Applicatio
 	} else if err != nil || block == nil {
 		return exit.Usage(elsewhere, "%w, and the directory does not hold a complete certificate to renew", occupied)
 	}
-	issued, err := a.Client().Certificates(ctx)
+	issued, err := g.Client().Certificates(ctx)
 	if err != nil {
 		return err
 	}
@@ -56,12 +56,12 @@ func (a *Group) checkCertificateDir(ctx context.Context, app *control.Applicatio
 }
 
 // certificateToDir writes the files of a certificate for the user who called the command.
-func (a *Group) certificateToDir(dir string, files map[string][]byte) error {
+func (g *Group) certificateToDir(dir string, files map[string][]byte) error {
 	var paths []string
 	for name := range files {
 		paths = append(paths, filepath.Join(dir, filepath.Base(name)))
 	}
-	give := sudo.ForCaller(a.App, paths...)
+	give := sudo.ForCaller(g.App, paths...)
 	if err := applications.PutOut(dir, files); err != nil {
 		return err
 	}
@@ -71,12 +71,12 @@ func (a *Group) certificateToDir(dir string, files map[string][]byte) error {
 
 // certificateToStdout writes the files of a certificate as a tar archive. It has no entry for the directory, whose
 // mode tar would apply to the one that it unpacks into.
-func (a *Group) certificateToStdout(ctx context.Context, files map[string][]byte) error {
+func (g *Group) certificateToStdout(ctx context.Context, files map[string][]byte) error {
 	var archive bytes.Buffer
 	w := tar.NewWriter(&archive)
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		err := w.WriteHeader(&tar.Header{Name: filepath.Base(name), Mode: 0o600, Size: int64(len(files[name])),
-			ModTime: a.Now().Truncate(time.Second)})
+			ModTime: g.Now().Truncate(time.Second)})
 		if err == nil {
 			_, err = w.Write(files[name])
 		}
@@ -89,7 +89,7 @@ func (a *Group) certificateToStdout(ctx context.Context, files map[string][]byte
 	}
 	ctx, stop := cli.UntilSignal(ctx) // a closed pipe must be reported: the certificate is issued
 	defer stop()
-	if _, err := archive.WriteTo(cli.ContextWriter(ctx, a.Stdout)); err != nil {
+	if _, err := archive.WriteTo(cli.ContextWriter(ctx, g.Stdout)); err != nil {
 		return fmt.Errorf("cannot write the certificate to standard output: %w", err)
 	}
 	return nil

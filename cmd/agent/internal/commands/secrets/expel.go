@@ -20,7 +20,7 @@ import (
 	"muster/internal/problem"
 )
 
-func (a *Group) expelVerb() *cobra.Command {
+func (g *Group) expelCommand() *cobra.Command {
 	var o cli.OperationOptions
 	var out cli.OptionalFlag
 	cmd := &cobra.Command{
@@ -59,18 +59,18 @@ The only voter of a cluster cannot be expelled (exit code 5).`,
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := a.CheckOperation(o); err != nil {
+			if err := g.CheckOperation(o); err != nil {
 				return err
 			}
-			file, err := a.chooseSecretFile(out, expulsionOf(args)...)
+			file, err := g.chooseSecretFile(out, expulsionOf(args)...)
 			if err != nil {
 				return err
 			}
-			if a.Laptop.Fleet != nil && file.path == "" {
+			if g.Laptop.Fleet != nil && file.path == "" {
 				return exit.Usage("add --out FILE to save a profile with the new secret",
 					"expelling a board changes the fleet's secret, which would lock this computer out too")
 			}
-			return a.expel(cmd.Context(), o, args, file)
+			return g.expel(cmd.Context(), o, args, file)
 		},
 	}
 	o.Add(cmd.Flags())
@@ -83,9 +83,9 @@ func expulsionOf(boards []string) []string {
 	return append([]string{"expel"}, slices.Sorted(slices.Values(boards))...)
 }
 
-func (a *Group) expel(ctx context.Context, o cli.OperationOptions, out []string, file *secretFile) error {
-	client := a.Client()
-	if fleet := a.Laptop.Fleet; fleet != nil { // the board that takes the order learns the new secret
+func (g *Group) expel(ctx context.Context, o cli.OperationOptions, out []string, file *secretFile) error {
+	client := g.Client()
+	if fleet := g.Laptop.Fleet; fleet != nil { // the board that takes the order learns the new secret
 		if err := fleet.Distrust(ctx, out); err != nil {
 			return err
 		}
@@ -99,15 +99,15 @@ func (a *Group) expel(ctx context.Context, o cli.OperationOptions, out []string,
 		return exit.Refuse("cannot use --out on the board that is being expelled, because it must not see the new secret",
 			problem.ExpelElsewhere.Remedy())
 	}
-	former, rotated := a.ownSecret(before), file.otherNext(before)
-	if a.Laptop.Fleet == nil {
+	former, rotated := g.ownSecret(before), file.otherNext(before)
+	if g.Laptop.Fleet == nil {
 		former = cmp.Or(rotated, former) // a repeated command finds the rotation finished
 	}
 	heading := secretHeading(former, expulsionOf(out)...)
-	given, err := file.ordered(heading, before, out)
+	given, err := file.alreadyRequested(heading, before, out)
 	edition := ""
 	if err == nil && !given {
-		edition, err = a.confirmExpulsion(ctx, o, before, out)
+		edition, err = g.confirmExpulsion(ctx, o, before, out)
 	}
 	if err != nil {
 		return err
@@ -118,20 +118,20 @@ func (a *Group) expel(ctx context.Context, o cli.OperationOptions, out []string,
 	if before.Fleet != nil && !(given && before.Fleet.Secret.Next == "") { // else an earlier run has completed it
 		first = before.Fleet.Secret.Name
 	}
-	err = a.Perform(ctx, o, before, cli.Operation{
+	err = g.Perform(ctx, o, before, cli.Operation{
 		Send: func(ctx context.Context) (err error) {
 			switch {
 			case file.path == "":
 				_, err = client.Expel(ctx, control.Expulsion{Boards: out})
 			case !given:
-				err = a.changeSecret(ctx, file, heading, out)
+				err = g.changeSecret(ctx, file, heading, out)
 			}
 			if file.profile != nil {
 				drawn = file.profile.SecretName()
 			}
 			return err
 		},
-		OnAccepted: func() { a.sayStored(file) },
+		OnAccepted: func() { g.sayStored(file) },
 		Done: func(s control.Status) bool {
 			if self {
 				// This board hears nothing of the change: it only finds that the others have gone, and then refuse it.
@@ -140,7 +140,7 @@ func (a *Group) expel(ctx context.Context, o cli.OperationOptions, out []string,
 				}
 				slices.Sort(members)
 				members = slices.Compact(members)
-				return s.Board.State == string(bootstrap.Late) && s.Board.Holding && a.refusedByAll(ctx, members)
+				return s.Board.State == string(bootstrap.Late) && s.Board.Holding && g.refusedByAll(ctx, members)
 			}
 			if s.Fleet == nil {
 				return false
@@ -162,13 +162,13 @@ func (a *Group) expel(ctx context.Context, o cli.OperationOptions, out []string,
 		},
 		Success: "Expulsion complete. The old secret no longer works", Incomplete: "some boards still accept the old secret",
 		TimeoutHint: secretGoesOn})
-	if err = a.concludeSecret(file, present, err); err != nil || self {
+	if err = g.concludeSecret(file, present, err); err != nil || self {
 		return err
 	}
-	a.Laptop.NewProfile = file.path
+	g.Laptop.NewProfile = file.path
 	// The thief could order settings until now.
-	if now := a.survivingEdition(ctx, before); now != edition && now != "" {
-		return a.Println(output.Printable(strings.TrimSuffix(now, "\n")))
+	if now := g.survivingSettings(ctx, before); now != edition && now != "" {
+		return g.Println(output.Printable(strings.TrimSuffix(now, "\n")))
 	}
 	return nil
 }
@@ -182,9 +182,9 @@ func (f *secretFile) otherNext(s control.Status) string {
 	return s.Fleet.Secret.Next
 }
 
-// takerText says which board gets the new secret from a laptop, and what proves that board.
-func takerText(taker control.Whereabouts, known time.Time) string {
-	text := fmt.Sprintf("\nThis computer will send the new secret to %s at %s", taker.Name, taker.Address)
+// recipientText says which board gets the new secret from a laptop, and what proves that board.
+func recipientText(target control.Whereabouts, known time.Time) string {
+	text := fmt.Sprintf("\nThis computer will send the new secret to %s at %s", target.Name, target.Address)
 	if known.IsZero() {
 		return text + ". It has not seen that board's identity key before, so an attacker on the network could pose " +
 			"as that board. Disconnect the stolen board first, or run this command on a board."
@@ -196,8 +196,8 @@ func takerText(taker control.Whereabouts, known time.Time) string {
 }
 
 // confirmExpulsion shows what an expulsion does, and asks. It returns its text about the fleet's settings.
-func (a *Group) confirmExpulsion(ctx context.Context, o cli.OperationOptions, before control.Status, out []string) (string, error) {
-	client := a.Client()
+func (g *Group) confirmExpulsion(ctx context.Context, o cli.OperationOptions, before control.Status, out []string) (string, error) {
+	client := g.Client()
 	// Check first, so that the owner is not asked to confirm an order that would be refused.
 	who, err := client.Expel(ctx, control.Expulsion{Boards: out, Check: true})
 	if err != nil {
@@ -218,20 +218,20 @@ func (a *Group) confirmExpulsion(ctx context.Context, o cli.OperationOptions, be
 			"device is using its name. If you did not erase or replace that disk, expel that board too.",
 			name, who.Renewed[name].Format(time.DateOnly))
 	}
-	if fleet := a.Laptop.Fleet; fleet != nil {
-		text += takerText(fleet.Taker(), fleet.TakerKnownSince())
+	if fleet := g.Laptop.Fleet; fleet != nil {
+		text += recipientText(fleet.Target(), fleet.TargetKnownSince())
 	}
 	issued, err := client.Certificates(ctx)
 	if err != nil {
 		return "", err
 	}
-	edition := a.survivingEdition(ctx, before)
-	return edition, a.Confirm(ctx, o.Yes, text+"\n"+edition+endingCertificates(out, issued, a.Now()))
+	edition := g.survivingSettings(ctx, before)
+	return edition, g.Confirm(ctx, o.Yes, text+"\n"+edition+endingCertificates(out, issued, g.Now()))
 }
 
 // refusedByAll reports whether no member answers this board's certificate any more.
-func (a *Group) refusedByAll(ctx context.Context, members []string) bool {
-	access, err := a.Client().Access(ctx)
+func (g *Group) refusedByAll(ctx context.Context, members []string) bool {
+	access, err := g.Client().Access(ctx)
 	if err != nil {
 		return false
 	}

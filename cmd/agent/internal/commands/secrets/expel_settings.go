@@ -12,30 +12,30 @@ import (
 	"muster/internal/wording"
 )
 
-// survivingEdition describes the fleet's settings, which outlive an expulsion although the thief may have ordered them.
+// survivingSettings describes the fleet's settings, which outlive an expulsion although the thief may have ordered them.
 // It returns "" if there are none. Nothing here may stop an expulsion, so errors become part of the text.
-func (a *Group) survivingEdition(ctx context.Context, s control.Status) string {
+func (g *Group) survivingSettings(ctx context.Context, s control.Status) string {
 	if s.Rollout == nil {
 		return "" // this agent has no editions
 	}
-	e, err := a.Client().Editions(ctx)
+	e, err := g.Client().Editions(ctx)
 	if err != nil {
 		return fmt.Sprintf("Cannot read the fleet's settings (%v). Check them with %s.\n", err,
-			a.Reader().Quoted("agent profile show"))
+			g.Reader().Quoted("agent profile show"))
 	}
 	if len(e.Desired.Values) == 0 {
 		return ""
 	}
 	// The file is the yardstick, because only root can write it. The edition before may be the thief's too.
 	var own settings.Values
-	if file, err := profilefile.BoardFile(ctx, a.App); err == nil {
+	if file, err := profilefile.BoardFile(ctx, g.App); err == nil {
 		own = file.Settings()
 	}
-	return editionText(e.Desired, own, a.Reader())
+	return settingsText(e.Desired, own, g.Reader())
 }
 
-// editionText lists the values of an edition that differ from the profile file's; all of them if file is nil.
-func editionText(e control.Edition, file settings.Values, r wording.Reader) string {
+// settingsText lists the values of an edition that differ from the profile file's; all of them if file is nil.
+func settingsText(e control.Edition, file settings.Values, r wording.Reader) string {
 	var lines strings.Builder
 	values := settings.Values(e.Values)
 	for _, key := range values.Keys() {

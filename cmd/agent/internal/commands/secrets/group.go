@@ -13,11 +13,11 @@ type Group struct {
 }
 
 // Commands returns the commands in the order in which the help lists them.
-func (a *Group) Commands() []*cobra.Command {
+func (g *Group) Commands() []*cobra.Command {
 	return []*cobra.Command{
-		a.certVerb(),
-		a.accessVerb(),
-		a.rotateVerb(),
-		a.expelVerb(),
+		g.certCommand(),
+		g.accessCommand(),
+		g.rotateCommand(),
+		g.expelCommand(),
 	}
 }

@@ -18,7 +18,7 @@ import (
 	"muster/internal/quote"
 )
 
-func (a *Group) rotateVerb() *cobra.Command {
+func (g *Group) rotateCommand() *cobra.Command {
 	var o cli.OperationOptions
 	var finish, stop bool
 	var out cli.OptionalFlag
@@ -61,14 +61,14 @@ complete the rotation. The cluster keeps working while a rotation is unfinished.
 			if stop && out.Given {
 				return exit.Usage("remove --out", "--stop does not create a new secret, so --out has nothing to write")
 			}
-			if err := a.CheckOperation(o); err != nil {
+			if err := g.CheckOperation(o); err != nil {
 				return err
 			}
-			file, err := a.chooseSecretFile(out, "rotate")
+			file, err := g.chooseSecretFile(out, "rotate")
 			if err != nil {
 				return err
 			}
-			return a.rotate(cmd.Context(), o, finish, stop, file)
+			return g.rotate(cmd.Context(), o, finish, stop, file)
 		},
 	}
 	f := cmd.Flags()
@@ -79,8 +79,8 @@ complete the rotation. The cluster keeps working while a rotation is unfinished.
 	return cmd
 }
 
-func (a *Group) rotate(ctx context.Context, o cli.OperationOptions, finish, stop bool, out *secretFile) error {
-	client := a.Client()
+func (g *Group) rotate(ctx context.Context, o cli.OperationOptions, finish, stop bool, out *secretFile) error {
+	client := g.Client()
 	before, err := client.StatusToOrder(ctx)
 	if err != nil {
 		return err
@@ -91,12 +91,12 @@ func (a *Group) rotate(ctx context.Context, o cli.OperationOptions, finish, stop
 	var what cli.Operation
 	text, phase := fleetText(before), control.SecretSettled
 	switch {
-	case finish && a.finishedBefore(before, out):
-		err = a.Perform(ctx, o, before, cli.Operation{Send: func(context.Context) error { return nil }, TimeoutHint: secretGoesOn,
+	case finish && g.finishedBefore(before, out):
+		err = g.Perform(ctx, o, before, cli.Operation{Send: func(context.Context) error { return nil }, TimeoutHint: secretGoesOn,
 			Success: "The old secret is already retired", Incomplete: "some boards still accept the old secret",
 			Done: func(s control.Status) bool { return s.Fleet != nil && len(s.Fleet.Secret.WaitsFor) == 0 }})
-		if err == nil && out.profile != nil && a.replacesDefault(out) {
-			return a.useNewProfile(out)
+		if err == nil && out.profile != nil && g.replacesDefault(out) {
+			return g.useNewProfile(out)
 		}
 		return err
 	case finish:
@@ -107,8 +107,8 @@ func (a *Group) rotate(ctx context.Context, o cli.OperationOptions, finish, stop
 			if err != nil {
 				return err
 			}
-			text += formerCertificates(before.Fleet.Secret, issued, a.Now())
-			if err := a.keepNextSecret(ctx, out, before); err != nil {
+			text += formerCertificates(before.Fleet.Secret, issued, g.Now())
+			if err := g.keepNextSecret(ctx, out, before); err != nil {
 				return err
 			}
 		}
@@ -116,40 +116,40 @@ func (a *Group) rotate(ctx context.Context, o cli.OperationOptions, finish, stop
 			Incomplete: "some boards still accept the old secret"}
 	case stop:
 		text += " will cancel the rotation and keep the old secret."
-		if before.Fleet != nil && a.Laptop.Fleet != nil && a.Laptop.SecretName() == before.Fleet.Secret.Next {
+		if before.Fleet != nil && g.Laptop.Fleet != nil && g.Laptop.SecretName() == before.Fleet.Secret.Next {
 			// No board admits this machine afterwards, so the command cannot follow the order.
-			return a.confirmAndStop(ctx, o, text+" The profile that you are using has the new secret and will stop "+
+			return g.confirmAndStop(ctx, o, text+" The profile that you are using has the new secret and will stop "+
 				"working, so you will need the old profile again.")
 		}
-		return a.stopRotation(ctx, o, before, text, out)
+		return g.stopRotation(ctx, o, before, text, out)
 	default:
 		text += " will get a new secret. The etcd members restart one at a time, which usually takes less than a " +
-			"minute. The old secret keeps working until you run " + a.Reader().Quoted("agent rotate --finish") + "."
+			"minute. The old secret keeps working until you run " + g.Reader().Quoted("agent rotate --finish") + "."
 		what = cli.Operation{Send: client.Rotate,
 			Success: newSecretInUse + ". " + finishRotation, Incomplete: "some boards do not use the new secret yet"}
 		phase = control.SecretNext
 		if out.path != "" {
-			return a.rotateTo(ctx, o, before, text, what, out)
+			return g.rotateTo(ctx, o, before, text, what, out)
 		}
 	}
 	what.TimeoutHint = secretGoesOn
 	what.Done = func(s control.Status) bool {
 		return s.Fleet != nil && s.Fleet.Secret.Phase == phase && len(s.Fleet.Secret.WaitsFor) == 0
 	}
-	if err = a.ConfirmAndPerform(ctx, o, before, text, what); err == nil && finish && out.profile != nil && a.replacesDefault(out) {
-		return a.useNewProfile(out)
+	if err = g.ConfirmAndPerform(ctx, o, before, text, what); err == nil && finish && out.profile != nil && g.replacesDefault(out) {
+		return g.useNewProfile(out)
 	}
 	return err
 }
 
 // finishedBefore reports whether the fleet has only the secret that a rotation has written to a laptop's file.
-func (a *Group) finishedBefore(s control.Status, out *secretFile) bool {
-	text, p := a.Laptop.ProfileText, a.Laptop.Profile
+func (g *Group) finishedBefore(s control.Status, out *secretFile) bool {
+	text, p := g.Laptop.ProfileText, g.Laptop.Profile
 	if out.profile != nil {
 		text, p = out.text, out.profile
 	}
 	heading, _, _ := strings.Cut(string(text), "\n")
-	return a.Laptop.Fleet != nil && s.Fleet != nil && s.Fleet.Secret.Next == "" && s.Fleet.Secret.Name == p.SecretName() &&
+	return g.Laptop.Fleet != nil && s.Fleet != nil && s.Fleet.Secret.Next == "" && s.Fleet.Secret.Name == p.SecretName() &&
 		strings.HasSuffix(heading, "by the order: rotate")
 }
 
@@ -162,10 +162,10 @@ var secretGoesOn = problem.Hint(`the boards continue in the background. Run "age
 
 // stopRotation cancels a rotation. The board accepts that if it has not yet heard of another board that is further on,
 // but that board's progress then prevails.
-func (a *Group) stopRotation(ctx context.Context, o cli.OperationOptions, before control.Status, text string, out *secretFile) error {
+func (g *Group) stopRotation(ctx context.Context, o cli.OperationOptions, before control.Status, text string, out *secretFile) error {
 	var now control.Secret
 	overtaken := func() bool { return now.Phase == control.SecretBoth || now.Phase == control.SecretNext }
-	err := a.ConfirmAndPerform(ctx, o, before, text, cli.Operation{Send: a.Client().StopRotate, TimeoutHint: secretGoesOn,
+	err := g.ConfirmAndPerform(ctx, o, before, text, cli.Operation{Send: g.Client().StopRotate, TimeoutHint: secretGoesOn,
 		Success: "Cancelled the rotation", Incomplete: "some boards have not cancelled the rotation yet",
 		Done: func(s control.Status) bool {
 			if s.Fleet != nil {
@@ -186,39 +186,39 @@ func (a *Group) stopRotation(ctx context.Context, o cli.OperationOptions, before
 	return durable.Remove(out.path)
 }
 
-func (a *Group) confirmAndStop(ctx context.Context, o cli.OperationOptions, text string) error {
-	announce, err := a.ConfirmOperation(ctx, o.Yes, text)
+func (g *Group) confirmAndStop(ctx context.Context, o cli.OperationOptions, text string) error {
+	announce, err := g.ConfirmOperation(ctx, o.Yes, text)
 	if err != nil {
 		return err
 	}
-	if err := a.Client().StopRotate(ctx); err != nil {
+	if err := g.Client().StopRotate(ctx); err != nil {
 		return cli.NotAccepted(err)
 	}
 	announce()
-	return a.Println("Cancelled the rotation. Use the old profile from now on.")
+	return g.Println("Cancelled the rotation. Use the old profile from now on.")
 }
 
 // rotateTo starts a rotation to the secret of a file, or follows the one that an earlier run has started.
-func (a *Group) rotateTo(ctx context.Context, o cli.OperationOptions, before control.Status, text string, what cli.Operation,
+func (g *Group) rotateTo(ctx context.Context, o cli.OperationOptions, before control.Status, text string, what cli.Operation,
 	out *secretFile) error {
-	heading := secretHeading(a.ownSecret(before), "rotate")
-	given, err := out.ordered(heading, before, nil)
+	heading := secretHeading(g.ownSecret(before), "rotate")
+	given, err := out.alreadyRequested(heading, before, nil)
 	if err != nil {
 		return err
 	}
-	if a.replacesDefault(out) { // the second step follows the move of the file, and then needs no flags
+	if g.replacesDefault(out) { // the second step follows the move of the file, and then needs no flags
 		what.Success = newSecretInUse
 	}
 	announce := func() {}
 	if what.Send = func(context.Context) error { return nil }; !given {
-		if announce, err = a.ConfirmOperation(ctx, o.Yes, text); err != nil {
+		if announce, err = g.ConfirmOperation(ctx, o.Yes, text); err != nil {
 			return err
 		}
-		what.Send = func(ctx context.Context) error { return a.changeSecret(ctx, out, heading, nil) }
+		what.Send = func(ctx context.Context) error { return g.changeSecret(ctx, out, heading, nil) }
 	} else if before.Fleet.Secret.Name == out.profile.SecretName() {
 		what.Success = "Rotation complete. The old secret is retired"
 	}
-	what.OnAccepted = func() { announce(); a.sayStored(out) }
+	what.OnAccepted = func() { announce(); g.sayStored(out) }
 	what.TimeoutHint = secretGoesOn
 	var now control.Secret
 	what.Done = func(s control.Status) bool {
@@ -230,33 +230,33 @@ func (a *Group) rotateTo(ctx context.Context, o cli.OperationOptions, before con
 	}
 	what.Verify = func() error {
 		if name := out.profile.SecretName(); now.Next == name || now.Name == name {
-			a.Laptop.NewProfile = out.path
+			g.Laptop.NewProfile = out.path
 			return nil
 		}
 		return exit.Fail("someone else started a rotation too, so the secret in "+quote.Text(out.path)+" is not used",
 			problem.Hint(`save a profile with the fleet's actual secret by running "agent profile show --full --out FILE"`))
 	}
-	err = a.Perform(ctx, o, before, what)
-	if err = a.concludeSecret(out, now, err); err != nil || what.Success != newSecretInUse {
+	err = g.Perform(ctx, o, before, what)
+	if err = g.concludeSecret(out, now, err); err != nil || what.Success != newSecretInUse {
 		return err
 	}
-	return a.Println(finishRotation + ".")
+	return g.Println(finishRotation + ".")
 }
 
 // keepNextSecret makes sure that the owner has the next secret before the former one ends.
-func (a *Group) keepNextSecret(ctx context.Context, out *secretFile, before control.Status) error {
+func (g *Group) keepNextSecret(ctx context.Context, out *secretFile, before control.Status) error {
 	next := before.Fleet.Secret.Next
 	switch {
-	case (out.path == "" || out.replaces != "") && (a.Laptop.Fleet == nil || a.Laptop.SecretName() == next):
+	case (out.path == "" || out.replaces != "") && (g.Laptop.Fleet == nil || g.Laptop.SecretName() == next):
 		out.profile = nil
 		return nil
 	case out.path == "":
 		return exit.Refuse("your profile has the old secret, so finishing the rotation would lock out this computer",
 			problem.FinishLocksOut.Remedy())
 	case out.profile == nil:
-		secret, err := a.Client().NextSecret(ctx)
+		secret, err := g.Client().NextSecret(ctx)
 		if err == nil {
-			err = a.storeSecret(ctx, out, secretHeading(before.Fleet.Secret.Name, "rotate"), secret)
+			err = g.storeSecret(ctx, out, secretHeading(before.Fleet.Secret.Name, "rotate"), secret)
 		}
 		if err != nil {
 			return err
@@ -267,7 +267,7 @@ func (a *Group) keepNextSecret(ctx context.Context, out *secretFile, before cont
 	if out.replaces != "" {
 		return nil
 	}
-	return a.Println(output.Printable(out.path + " (mode 0600) contains the new secret. Only that secret works once " +
+	return g.Println(output.Printable(out.path + " (mode 0600) contains the new secret. Only that secret works once " +
 		"the rotation is finished."))
 }
 

@@ -20,12 +20,12 @@ import (
 
 // defaultProfileFile returns the profile that a laptop has found by itself, or "". It follows links, because the file
 // behind a link would otherwise keep the old secret.
-func (a *Group) defaultProfileFile() string {
+func (g *Group) defaultProfileFile() string {
 	// Whoever uses secret_file does not want the secret in the profile, which may be under version control.
-	if a.Laptop.Fleet == nil || a.Laptop.ProfileFlag.Given || a.Laptop.Profile.SecretFile != "" {
+	if g.Laptop.Fleet == nil || g.Laptop.ProfileFlag.Given || g.Laptop.Profile.SecretFile != "" {
 		return ""
 	}
-	path, err := filepath.EvalSymlinks(a.Laptop.ProfileFlag.Text)
+	path, err := filepath.EvalSymlinks(g.Laptop.ProfileFlag.Text)
 	if info, statErr := os.Stat(path); err != nil || statErr != nil || !info.Mode().IsRegular() {
 		return ""
 	}
@@ -35,13 +35,13 @@ func (a *Group) defaultProfileFile() string {
 // chooseSecretFile opens the file of --out. Without that flag, the new secret is saved beside the default profile until
 // the fleet uses it. The name depends on the operation, so a repeated command finds its file, and the file of an
 // abandoned operation does not block another one.
-func (a *Group) chooseSecretFile(out cli.OptionalFlag, operation ...string) (*secretFile, error) {
-	profile := a.defaultProfileFile()
+func (g *Group) chooseSecretFile(out cli.OptionalFlag, operation ...string) (*secretFile, error) {
+	profile := g.defaultProfileFile()
 	if out.Given || profile == "" {
-		return a.openSecretFile(out.Text)
+		return g.openSecretFile(out.Text)
 	}
-	sum := sha256.Sum256([]byte(secretHeading(a.Laptop.SecretName(), operation...)))
-	f, err := a.openSecretFile(fmt.Sprintf("%s.new-%x", profile, sum[:4]))
+	sum := sha256.Sum256([]byte(secretHeading(g.Laptop.SecretName(), operation...)))
+	f, err := g.openSecretFile(fmt.Sprintf("%s.new-%x", profile, sum[:4]))
 	if err == nil {
 		f.replaces = profile
 	}
@@ -59,15 +59,15 @@ func (f *secretFile) dropIfOvertaken(s control.Status) error {
 }
 
 // installSecret puts the new secret into the default profile, once the fleet uses it.
-func (a *Group) installSecret(f *secretFile) error {
-	old := f.replaces + ".old-" + a.Laptop.SecretName()
-	give := sudo.ForCaller(a.App, old)
-	if err := f.install(a.Laptop.Profile.Secret, old); err != nil {
+func (g *Group) installSecret(f *secretFile) error {
+	old := f.replaces + ".old-" + g.Laptop.SecretName()
+	give := sudo.ForCaller(g.App, old)
+	if err := f.install(g.Laptop.Profile.Secret, old); err != nil {
 		return exit.New(exit.Failed, fmt.Errorf("the fleet has the new secret, but %s could not be updated: %w",
 			quote.Text(f.replaces), err), "use "+quote.Text(f.path)+" as the fleet's profile from now on")
 	}
 	give()
-	return a.Println(fmt.Sprintf("Saved the new secret in %s, and kept the old profile as %s.\n"+
+	return g.Println(fmt.Sprintf("Saved the new secret in %s, and kept the old profile as %s.\n"+
 		"Also replace the copy of the profile that you keep with your backups.",
 		quote.Text(f.replaces), quote.Text(filepath.Base(old))))
 }

@@ -40,7 +40,7 @@ func addSecretOut(cmd *cobra.Command, out *cli.OptionalFlag) {
 }
 
 // openSecretFile reads the file of an earlier run. A laptop then also reaches the boards that have only its secret.
-func (a *Group) openSecretFile(path string) (*secretFile, error) {
+func (g *Group) openSecretFile(path string) (*secretFile, error) {
 	f := &secretFile{path: path}
 	if path == "" {
 		return f, nil
@@ -54,7 +54,7 @@ func (a *Group) openSecretFile(path string) (*secretFile, error) {
 	if f.profile, err = profiles.Parse(path, f.text); err != nil {
 		return nil, f.errExists()
 	}
-	return f, a.Laptop.AddSecret(f.profile.Secret)
+	return f, g.Laptop.AddSecret(f.profile.Secret)
 }
 
 func (f *secretFile) errExists() error {
@@ -70,15 +70,15 @@ func secretHeading(former string, order ...string) string {
 }
 
 // ownSecret names the secret that the command began with. On a laptop the fleet may have left it by an earlier run.
-func (a *Group) ownSecret(before control.Status) string {
-	if a.Laptop.Fleet != nil || before.Fleet == nil {
-		return a.Laptop.SecretName()
+func (g *Group) ownSecret(before control.Status) string {
+	if g.Laptop.Fleet != nil || before.Fleet == nil {
+		return g.Laptop.SecretName()
 	}
 	return before.Fleet.Secret.Name
 }
 
-// ordered reports whether an earlier run has given the order already. It refuses the file of another order.
-func (f *secretFile) ordered(heading string, before control.Status, expelled []string) (bool, error) {
+// alreadyRequested reports whether an earlier run has given the order already. It refuses the file of another order.
+func (f *secretFile) alreadyRequested(heading string, before control.Status, expelled []string) (bool, error) {
 	if f.profile == nil {
 		return false, nil
 	}
@@ -102,17 +102,17 @@ func (f *secretFile) ordered(heading string, before control.Status, expelled []s
 }
 
 // changeSecret stores a new secret, unless the file has one, and orders the change to it.
-func (a *Group) changeSecret(ctx context.Context, f *secretFile, heading string, expelled []string) error {
+func (g *Group) changeSecret(ctx context.Context, f *secretFile, heading string, expelled []string) error {
 	if f.profile == nil {
 		secret, err := profiles.NewSecret(nil)
 		if err == nil {
-			err = a.storeSecret(ctx, f, heading, secret)
+			err = g.storeSecret(ctx, f, heading, secret)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	err := a.Client().ChangeSecret(ctx, f.profile.Secret, expelled)
+	err := g.Client().ChangeSecret(ctx, f.profile.Secret, expelled)
 	// A board also refuses when it fails to store the secret, and may have stored it nonetheless.
 	refusal := problem.Refused(err)
 	untouched := refusal.ID != "" && (refusal.ID != problem.OrderRefused.ID || refusal.Remedy.Cause() != "")
@@ -123,13 +123,13 @@ func (a *Group) changeSecret(ctx context.Context, f *secretFile, heading string,
 }
 
 // storeSecret writes the file. On a laptop it is the owner's profile with its comments, else the board's.
-func (a *Group) storeSecret(ctx context.Context, f *secretFile, heading string, secret profiles.Secret) error {
-	text, err := a.profileWith(ctx, secret)
+func (g *Group) storeSecret(ctx context.Context, f *secretFile, heading string, secret profiles.Secret) error {
+	text, err := g.profileWith(ctx, secret)
 	if err == nil {
 		f.text = append([]byte(heading), text...)
 		f.profile, err = profiles.Parse(f.path, f.text)
 	}
-	give := sudo.ForCaller(a.App, f.path)
+	give := sudo.ForCaller(g.App, f.path)
 	if err == nil {
 		err = durable.Create(f.path, 0o600, durable.Bytes(f.text))
 	}
@@ -140,14 +140,14 @@ func (a *Group) storeSecret(ctx context.Context, f *secretFile, heading string, 
 	}
 	give()
 	f.created = true
-	return a.Laptop.AddSecret(secret)
+	return g.Laptop.AddSecret(secret)
 }
 
-func (a *Group) profileWith(ctx context.Context, secret profiles.Secret) ([]byte, error) {
-	if l := a.Laptop; l.Fleet != nil {
+func (g *Group) profileWith(ctx context.Context, secret profiles.Secret) ([]byte, error) {
+	if l := g.Laptop; l.Fleet != nil {
 		return withSecret(l.ProfileText, l.Profile, secret), nil
 	}
-	p, _, err := profilefile.BoardProfile(ctx, a.App)
+	p, _, err := profilefile.BoardProfile(ctx, g.App)
 	if err != nil {
 		return nil, err
 	}
@@ -166,46 +166,46 @@ func withSecret(text []byte, p *profiles.Profile, secret profiles.Secret) []byte
 	return text
 }
 
-func (a *Group) sayStored(f *secretFile) {
+func (g *Group) sayStored(f *secretFile) {
 	if f.replaces != "" {
-		fmt.Fprintf(a.Stdout, "The new secret is stored in %s until the boards use it. If this command is interrupted, "+
+		fmt.Fprintf(g.Stdout, "The new secret is stored in %s until the boards use it. If this command is interrupted, "+
 			"run it again.\n", quote.Text(f.path))
 	} else if f.profile != nil {
-		fmt.Fprintf(a.Stdout, "%s (mode 0600) contains the new secret of cluster %s. Keep the old profile too, until "+
+		fmt.Fprintf(g.Stdout, "%s (mode 0600) contains the new secret of cluster %s. Keep the old profile too, until "+
 			"the boards use the new secret.\n", quote.Text(f.path), f.profile.Cluster)
 	}
 }
 
 // replacesDefault reports whether the file has to take the place of a profile that a laptop has found by itself.
-func (a *Group) replacesDefault(f *secretFile) bool {
-	if f.path == "" || a.Laptop.Fleet == nil || a.Laptop.ProfileFlag.Given {
+func (g *Group) replacesDefault(f *secretFile) bool {
+	if f.path == "" || g.Laptop.Fleet == nil || g.Laptop.ProfileFlag.Given {
 		return false
 	}
 	next, _ := os.Stat(f.path)
-	found, _ := os.Stat(a.Laptop.ProfileFlag.Text)
+	found, _ := os.Stat(g.Laptop.ProfileFlag.Text)
 	return !os.SameFile(next, found)
 }
 
 // useNewProfile switches to the file, or says how to, once the fleet has its secret.
-func (a *Group) useNewProfile(f *secretFile) error {
-	current := a.defaultProfileFile()
+func (g *Group) useNewProfile(f *secretFile) error {
+	current := g.defaultProfileFile()
 	switch {
 	case f.replaces != "":
-		return a.installSecret(f)
-	case !a.replacesDefault(f) || current == "":
-		return a.Println("Use " + quote.Text(f.path) + " as the profile from now on. The boards already have the new secret.")
+		return g.installSecret(f)
+	case !g.replacesDefault(f) || current == "":
+		return g.Println("Use " + quote.Text(f.path) + " as the profile from now on. The boards already have the new secret.")
 	}
-	return a.Println(fmt.Sprintf("Replace this computer's profile with the new one now:\n  mv %s %s",
+	return g.Println(fmt.Sprintf("Replace this computer's profile with the new one now:\n  mv %s %s",
 		quote.Text(quote.Shell(f.path)), quote.Text(quote.Shell(current))))
 }
 
 // concludeSecret completes the result of an order whose secret is in the file. last is the last state that a board told.
-func (a *Group) concludeSecret(f *secretFile, last control.Secret, err error) error {
+func (g *Group) concludeSecret(f *secretFile, last control.Secret, err error) error {
 	if f.profile == nil {
 		return err
 	}
 	if err == nil {
-		return a.useNewProfile(f)
+		return g.useNewProfile(f)
 	}
 	failure, name := exit.Of(err), f.profile.SecretName()
 	if failure.Code == exit.Timeout && last.Next != name && last.Name != name {

@@ -9,7 +9,7 @@ import (
 // secondName is a link to the program. Help and hints say "agent" under either name; only completions depend on it.
 const secondName = "muster"
 
-func (a *Group) completionVerb() *cobra.Command {
+func (g *Group) completionCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "completion bash|zsh|fish",
 		Short: "Print a shell completion script",
@@ -26,17 +26,17 @@ muster. Run "muster completion" to get the script for that name.`,
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			root := cmd.Root()
-			if a.CalledAs == secondName {
+			if g.CalledAs == secondName {
 				defer func(use string) { root.Use = use }(root.Use)
 				root.Use = secondName
 			}
 			switch args[0] {
 			case "bash":
-				return root.GenBashCompletionV2(a.Stdout, true)
+				return root.GenBashCompletionV2(g.Stdout, true)
 			case "zsh":
-				return root.GenZshCompletion(a.Stdout)
+				return root.GenZshCompletion(g.Stdout)
 			default:
-				return root.GenFishCompletion(a.Stdout, true)
+				return root.GenFishCompletion(g.Stdout, true)
 			}
 		},
 	}

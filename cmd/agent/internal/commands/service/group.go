@@ -20,14 +20,14 @@ type Group struct {
 }
 
 // Commands returns the commands in the order in which the help lists them.
-func (a *Group) Commands() []*cobra.Command {
+func (g *Group) Commands() []*cobra.Command {
 	return []*cobra.Command{
-		a.serviceVerb(),
-		a.hostnameVerb(),
-		a.runVerb(),
-		a.versionVerb(),
-		a.completionVerb(),
-		a.manVerb(),
-		a.etcdVerb(),
+		g.serviceCommand(),
+		g.hostnameCommand(),
+		g.runCommand(),
+		g.versionCommand(),
+		g.completionCommand(),
+		g.manCommand(),
+		g.etcdCommand(),
 	}
 }

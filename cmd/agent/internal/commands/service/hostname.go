@@ -10,7 +10,7 @@ import (
 	"muster/profiles"
 )
 
-func (a *Group) hostnameVerb() *cobra.Command {
+func (g *Group) hostnameCommand() *cobra.Command {
 	var fromProfile bool
 	cmd := &cobra.Command{
 		Use:   "hostname {NAME | --from-profile}",
@@ -30,10 +30,10 @@ board ID. NAME overrides the profile's hostname on this board.`,
 					return exit.Usage(cli.HelpHint("hostname"), "NAME %w", err)
 				}
 			}
-			if !a.Service.IsRoot() {
+			if !g.Service.IsRoot() {
 				return exit.Fail("only root can set the host name", "sudo agent hostname "+typed)
 			}
-			return host.SetHostname(cmd.Context(), a.App, a.Service, chosen)
+			return host.SetHostname(cmd.Context(), g.App, g.Service, chosen)
 		},
 	}
 	cmd.Flags().BoolVar(&fromProfile, "from-profile", false, "apply the profile's hostname as at boot, without "+

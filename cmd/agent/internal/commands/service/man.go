@@ -16,7 +16,7 @@ import (
 	"muster/cmd/agent/internal/exit"
 )
 
-func (a *Group) manVerb() *cobra.Command {
+func (g *Group) manCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "man DIR",
 		Short: "Write the manual pages of all commands to a directory",
@@ -31,7 +31,7 @@ dated today, unless SOURCE_DATE_EPOCH is set (in seconds since 1970).`,
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			date, err := a.sourceDate()
+			date, err := g.sourceDate()
 			if err != nil {
 				return err
 			}
@@ -42,10 +42,10 @@ dated today, unless SOURCE_DATE_EPOCH is set (in seconds since 1970).`,
 
 // sourceDate is when what is built was last changed, so that two builds of it
 // are equal: see reproducible-builds.org/specs/source-date-epoch.
-func (a *Group) sourceDate() (time.Time, error) {
-	value, ok := a.Getenv("SOURCE_DATE_EPOCH")
+func (g *Group) sourceDate() (time.Time, error) {
+	value, ok := g.Getenv("SOURCE_DATE_EPOCH")
 	if !ok || value == "" {
-		return a.Now().UTC(), nil
+		return g.Now().UTC(), nil
 	}
 	seconds, err := strconv.ParseInt(value, 10, 64)
 	if err != nil {
@@ -55,40 +55,40 @@ func (a *Group) sourceDate() (time.Time, error) {
 	return time.Unix(seconds, 0).UTC(), nil
 }
 
-// writeManual writes one page for a verb and each that is below it.
-func writeManual(verb *cobra.Command, dir string, date time.Time) error {
-	for _, below := range verb.Commands() {
+// writeManual writes one page for a command and each that is below it.
+func writeManual(command *cobra.Command, dir string, date time.Time) error {
+	for _, below := range command.Commands() {
 		if below.IsAvailableCommand() {
 			if err := writeManual(below, dir, date); err != nil {
 				return err
 			}
 		}
 	}
-	page, err := manualPage(verb, date)
+	page, err := manualPage(command, date)
 	if err != nil {
 		return err
 	}
-	name := strings.ReplaceAll(verb.CommandPath(), " ", "-") + ".8"
+	name := strings.ReplaceAll(command.CommandPath(), " ", "-") + ".8"
 	if err := os.WriteFile(filepath.Join(dir, name), page, 0o644); err != nil {
 		return fmt.Errorf("cannot write a manual page: %w", err)
 	}
 	return nil
 }
 
-func manualPage(verb *cobra.Command, date time.Time) ([]byte, error) {
+func manualPage(command *cobra.Command, date time.Time) ([]byte, error) {
 	// The tool that made a page is of no interest to who reads it.
-	verb.DisableAutoGenTag = true
+	command.DisableAutoGenTag = true
 	var page bytes.Buffer
-	err := doc.GenMan(verb, &doc.GenManHeader{Section: "8", Date: &date, Source: "Muster", Manual: "Muster"}, &page)
+	err := doc.GenMan(command, &doc.GenManHeader{Section: "8", Date: &date, Source: "Muster", Manual: "Muster"}, &page)
 	if err != nil {
-		return nil, fmt.Errorf("internal error: cannot generate the manual page of %s: %w", verb.CommandPath(), err)
+		return nil, fmt.Errorf("internal error: cannot generate the manual page of %s: %w", command.CommandPath(), err)
 	}
-	if verb.HasParent() {
+	if command.HasParent() {
 		return page.Bytes(), nil
 	}
 	at := bytes.Index(page.Bytes(), []byte(".SH SEE ALSO\n"))
 	if at < 0 {
-		return nil, fmt.Errorf("internal error: the manual page of %s has no SEE ALSO section", verb.CommandPath())
+		return nil, fmt.Errorf("internal error: the manual page of %s has no SEE ALSO section", command.CommandPath())
 	}
 	var codes strings.Builder
 	for code, meaning := range exit.Meanings {

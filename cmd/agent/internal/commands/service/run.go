@@ -10,7 +10,7 @@ import (
 	"muster/cmd/agent/internal/exit"
 )
 
-func (a *Group) runVerb() *cobra.Command {
+func (g *Group) runCommand() *cobra.Command {
 	var board daemon.BoardFlags
 	cmd := &cobra.Command{
 		Use:   "run",
@@ -21,32 +21,32 @@ func (a *Group) runVerb() *cobra.Command {
 		Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			for _, name := range daemon.BoardFlagNames {
-				if err := a.FromEnvironment(cmd.Flags().Lookup(name)); err != nil {
+				if err := g.FromEnvironment(cmd.Flags().Lookup(name)); err != nil {
 					return err
 				}
 			}
-			config, err := a.Daemon.Config(board)
+			config, err := g.Daemon.Config(board)
 			if err != nil {
 				return err
 			}
 			ctx, stop := cli.UntilSignal(cmd.Context())
 			defer stop()
-			return a.Daemon.Run(ctx, config)
+			return g.Daemon.Run(ctx, config)
 		},
 	}
 	board.Add(cmd.Flags())
 	return cmd
 }
 
-// etcdVerb is the process that etcd runs in. The agent starts it, nobody else.
-func (a *Group) etcdVerb() *cobra.Command {
+// etcdCommand is the process that etcd runs in. The agent starts it, nobody else.
+func (g *Group) etcdCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:    "etcd [database]",
 		Short:  "Run etcd, or read a stopped member's database (internal)",
 		Hidden: true,
 		Args:   cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if code := a.ServeEtcd(cmd.Context(), a.Stdin, a.Stdout, a.Stderr, os.Exit); code != exit.Done {
+			if code := g.ServeEtcd(cmd.Context(), g.Stdin, g.Stdout, g.Stderr, os.Exit); code != exit.Done {
 				return exit.Silent(code)
 			}
 			return nil

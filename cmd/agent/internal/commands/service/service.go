@@ -13,7 +13,7 @@ import (
 	"muster/systemd"
 )
 
-func (a *Group) serviceVerb() *cobra.Command {
+func (g *Group) serviceCommand() *cobra.Command {
 	return cli.ParentCommand(&cobra.Command{
 		Use:   "service",
 		Short: "Manage this board's systemd service",
@@ -25,24 +25,24 @@ _muster, and starts the service now and at each boot.`,
   sudo /usr/local/bin/agent service install
   agent service status`,
 	},
-		a.serviceInstallVerb(), a.serviceUninstallVerb(),
-		a.servicePlainVerb("start", "Start the service, and return when its agent is ready", "The service is running",
-			a.Service.Start),
-		a.servicePlainVerb("stop", "Stop the service until the next start, upgrade or boot (the board remains a member)",
-			"The service is stopped", a.Service.Stop),
-		a.serviceRestartVerb(), a.serviceStatusVerb(), a.servicePrintVerb(),
+		g.serviceInstallCommand(), g.serviceUninstallCommand(),
+		g.servicePlainCommand("start", "Start the service, and return when its agent is ready", "The service is running",
+			g.Service.Start),
+		g.servicePlainCommand("stop", "Stop the service until the next start, upgrade or boot (the board remains a member)",
+			"The service is stopped", g.Service.Stop),
+		g.serviceRestartCommand(), g.serviceStatusCommand(), g.servicePrintCommand(),
 	)
 }
 
 // needRoot refuses early, with a reason, what would fail halfway.
-func (a *Group) needRoot(verb string) error {
-	if a.Service.IsRoot() {
+func (g *Group) needRoot(command string) error {
+	if g.Service.IsRoot() {
 		return nil
 	}
-	return exit.Fail("only root can change the service", "sudo agent service "+verb)
+	return exit.Fail("only root can change the service", "sudo agent service "+command)
 }
 
-func (a *Group) serviceInstallVerb() *cobra.Command {
+func (g *Group) serviceInstallCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "install",
 		Short: "Install this binary as the service, on a board without the package",
@@ -55,27 +55,27 @@ After you replace the binary, run install again to update the units, and
 code 5) if a package has installed the service.`,
 		Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := a.needRoot("install"); err != nil {
+			if err := g.needRoot("install"); err != nil {
 				return err
 			}
-			bin, err := a.Executable()
+			bin, err := g.Executable()
 			if err != nil {
 				return fmt.Errorf("cannot find the path of this program: %w", err)
 			}
-			changed, err := a.Service.Install(cmd.Context(), bin)
+			changed, err := g.Service.Install(cmd.Context(), bin)
 			switch {
 			case err != nil:
 				return host.ServiceFailure(err)
 			case !changed:
-				return a.Println("The service is already installed and running. Nothing was changed.")
+				return g.Println("The service is already installed and running. Nothing was changed.")
 			}
-			return a.Println("The service is installed and running, and will start at every boot. To join a fleet, run " +
+			return g.Println("The service is installed and running, and will start at every boot. To join a fleet, run " +
 				`"agent join --profile FILE".`)
 		},
 	}
 }
 
-func (a *Group) serviceUninstallVerb() *cobra.Command {
+func (g *Group) serviceUninstallCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "uninstall",
 		Short: "Stop the service and remove its units, but keep all data",
@@ -85,39 +85,39 @@ the cluster. To remove the member, use "agent leave". The command is refused
 (exit code 5) if a package has installed the service.`,
 		Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := a.needRoot("uninstall"); err != nil {
+			if err := g.needRoot("uninstall"); err != nil {
 				return err
 			}
-			changed, err := a.Service.Uninstall(cmd.Context())
+			changed, err := g.Service.Uninstall(cmd.Context())
 			switch {
 			case err != nil:
 				return host.ServiceFailure(err)
 			case !changed:
-				return a.Println("The service is not installed. Nothing was changed.")
+				return g.Println("The service is not installed. Nothing was changed.")
 			}
-			return a.Println("The service was stopped and removed. /etc/muster and /var/lib/muster were kept.")
+			return g.Println("The service was stopped and removed. /etc/muster and /var/lib/muster were kept.")
 		},
 	}
 }
 
-func (a *Group) servicePlainVerb(verb, short, done string, do func(context.Context) error) *cobra.Command {
+func (g *Group) servicePlainCommand(command, short, done string, do func(context.Context) error) *cobra.Command {
 	return &cobra.Command{
-		Use:   verb,
+		Use:   command,
 		Short: short,
 		Args:  cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := a.needRoot(verb); err != nil {
+			if err := g.needRoot(command); err != nil {
 				return err
 			}
 			if err := do(cmd.Context()); err != nil {
 				return host.ServiceFailure(err)
 			}
-			return a.Println(done)
+			return g.Println(done)
 		},
 	}
 }
 
-func (a *Group) servicePrintVerb() *cobra.Command {
+func (g *Group) servicePrintCommand() *cobra.Command {
 	bin, unit := "", systemd.Unit
 	cmd := &cobra.Command{
 		Use:     "print",
@@ -127,7 +127,7 @@ func (a *Group) servicePrintVerb() *cobra.Command {
 		RunE: func(*cobra.Command, []string) error {
 			if bin == "" {
 				var err error
-				if bin, err = a.Executable(); err != nil {
+				if bin, err = g.Executable(); err != nil {
 					return fmt.Errorf("cannot find the path of this program: %w", err)
 				}
 			}
@@ -135,7 +135,7 @@ func (a *Group) servicePrintVerb() *cobra.Command {
 			if err != nil {
 				return exit.Usage("give the path that the program will have, such as --bin /usr/bin/agent", "%w", err)
 			}
-			_, err = io.WriteString(a.Stdout, text)
+			_, err = io.WriteString(g.Stdout, text)
 			return err
 		},
 	}

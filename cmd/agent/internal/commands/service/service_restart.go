@@ -21,7 +21,7 @@ type restartOptions struct {
 	timeout     time.Duration
 }
 
-func (a *Group) serviceRestartVerb() *cobra.Command {
+func (g *Group) serviceRestartCommand() *cobra.Command {
 	var o restartOptions
 	cmd := &cobra.Command{
 		Use:   "restart",
@@ -32,18 +32,18 @@ voters restart one at a time, only while all of them respond, and the leader
 goes last. --now restarts the service immediately, without the lock.`,
 		Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			host.SyncExecutable(a.App)
+			host.SyncExecutable(g.App)
 			switch {
 			case o.timeout <= 0:
 				return cli.BadTimeout(o.timeout)
 			case o.now && o.noWait:
 				return exit.Usage("use only one of these flags", "--now and --no-wait cannot be combined")
 			case o.now:
-				return a.restartNow(cmd.Context())
+				return g.restartNow(cmd.Context())
 			}
 			ctx, stop := cli.UntilSignal(cmd.Context())
 			defer stop()
-			return a.restartWithLock(ctx, o)
+			return g.restartWithLock(ctx, o)
 		},
 	}
 	f := cmd.Flags()
@@ -53,36 +53,36 @@ goes last. --now restarts the service immediately, without the lock.`,
 	return cmd
 }
 
-func (a *Group) restartNow(ctx context.Context) error {
-	if err := a.needRoot("restart --now"); err != nil {
+func (g *Group) restartNow(ctx context.Context) error {
+	if err := g.needRoot("restart --now"); err != nil {
 		return err
 	}
-	if err := a.Service.Restart(ctx); err != nil {
+	if err := g.Service.Restart(ctx); err != nil {
 		return host.ServiceFailure(err)
 	}
-	return a.Println("The service was restarted")
+	return g.Println("The service was restarted")
 }
 
 // restartWithLock leaves the request with the agent and waits for the next one.
-func (a *Group) restartWithLock(ctx context.Context, o restartOptions) error {
-	before, err := a.Client().StatusToOrder(ctx)
+func (g *Group) restartWithLock(ctx context.Context, o restartOptions) error {
+	before, err := g.Client().StatusToOrder(ctx)
 	if err != nil {
 		return err
 	}
-	ask := a.Client().RestartAwaited
+	ask := g.Client().RestartAwaited
 	if o.noWait {
-		ask = a.Client().Restart
+		ask = g.Client().Restart
 	}
 	if err := ask(ctx); err != nil {
 		return cli.NotAccepted(err)
 	}
 	if o.noWait {
-		return a.Println("The agent will restart as soon as that is safe for the cluster")
+		return g.Println("The agent will restart as soon as that is safe for the cluster")
 	}
-	say := a.ProgressLines()
+	say := g.ProgressLines()
 	say("The agent will restart as soon as that is safe for the cluster")
 	restarted := func(s control.Status) bool { return s.Board.AgentRun != before.Board.AgentRun }
-	last, done := a.FollowOperation(ctx, o.timeout, before, output.OperationProgress, say, restarted)
+	last, done := g.FollowOperation(ctx, o.timeout, before, output.OperationProgress, say, restarted)
 	switch {
 	case done:
 		say("The agent has restarted, version " + output.OrDash(last.Board.Version))

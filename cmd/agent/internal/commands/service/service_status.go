@@ -52,21 +52,21 @@ func unlessZero[T comparable](v T) *T {
 	return &v
 }
 
-func (a *Group) serviceStatusVerb() *cobra.Command {
+func (g *Group) serviceStatusCommand() *cobra.Command {
 	var format string
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show the service's state (exit code 0 if it is running, 3 if not)",
 		Args:  cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			s, err := a.Service.State(cmd.Context())
+			s, err := g.Service.State(cmd.Context())
 			if err != nil {
 				return host.ServiceFailure(err)
 			}
 			if format == "json" {
-				err = output.WriteJSON(a.Stdout, serviceDocumentOf(s))
+				err = output.WriteJSON(g.Stdout, serviceDocumentOf(s))
 			} else {
-				_, err = io.WriteString(a.Stdout, serviceText(s, host.StartFailure(a.App, s), output.Palette(a.Colour(a.Stdout))))
+				_, err = io.WriteString(g.Stdout, serviceText(s, host.StartFailure(g.App, s), output.Palette(g.Colour(g.Stdout))))
 			}
 			if err == nil && !s.Up() {
 				err = exit.Silent(exit.NoAgent)

@@ -14,7 +14,7 @@ import (
 	"muster/systemd"
 )
 
-// asRoot lets the verbs through to a host that notes what is done to it.
+// asRoot lets the commands through to a host that notes what is done to it.
 func asRoot(a *clitest.Harness, s *clitest.Steps, err error) {
 	a.Service.IsRoot = func() bool { return true }
 	note := func(what string) func(context.Context) error {
@@ -76,32 +76,32 @@ func TestServiceVerbs(t *testing.T) {
 }
 
 func TestServiceNothingChanged(t *testing.T) {
-	for verb, want := range map[string]string{"install": "already installed and running. Nothing was changed.\n",
+	for command, want := range map[string]string{"install": "already installed and running. Nothing was changed.\n",
 		"uninstall": "not installed. Nothing was changed.\n"} {
 		a := newTestApp(t)
 		asRoot(a, new(clitest.Steps), nil)
 		a.Service.Install = func(context.Context, string) (bool, error) { return false, nil }
 		a.Service.Uninstall = func(context.Context) (bool, error) { return false, nil }
-		if code, out, errs := a.Do(t, "service", verb); code != exit.Done || !strings.HasSuffix(out, want) ||
+		if code, out, errs := a.Do(t, "service", command); code != exit.Done || !strings.HasSuffix(out, want) ||
 			errs != "" {
-			t.Errorf("%s: exit %d, stdout %q, stderr %q", verb, code, out, errs)
+			t.Errorf("%s: exit %d, stdout %q, stderr %q", command, code, out, errs)
 		}
 	}
 }
 
 func TestServiceNeedsRoot(t *testing.T) {
-	for _, verb := range []string{"install", "uninstall", "start", "stop", "restart --now"} {
+	for _, command := range []string{"install", "uninstall", "start", "stop", "restart --now"} {
 		a, did := newTestApp(t), new(clitest.Steps)
 		asRoot(a, did, nil)
 		a.Service.IsRoot = func() bool { return false }
-		code, out, errs := a.Do(t, strings.Fields("service "+verb)...)
-		what, _, _ := strings.Cut(verb, " ")
-		if want := "agent: service " + what + ": only root can change the service\n  hint: sudo agent service " + verb +
+		code, out, errs := a.Do(t, strings.Fields("service "+command)...)
+		what, _, _ := strings.Cut(command, " ")
+		if want := "agent: service " + what + ": only root can change the service\n  hint: sudo agent service " + command +
 			"\n"; code != exit.Failed || out != "" || errs != want {
-			t.Errorf("%s: exit %d, stdout %q\ngot  %q\nwant %q", verb, code, out, errs, want)
+			t.Errorf("%s: exit %d, stdout %q\ngot  %q\nwant %q", command, code, out, errs, want)
 		}
 		if got := did.List(); got != nil {
-			t.Errorf("%s: did %q", verb, got)
+			t.Errorf("%s: did %q", command, got)
 		}
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"muster/cmd/agent/internal/output"
 )
 
-func (a *Group) versionVerb() *cobra.Command {
+func (g *Group) versionCommand() *cobra.Command {
 	var format string
 	cmd := &cobra.Command{
 		Use:   "version",
@@ -15,9 +15,9 @@ func (a *Group) versionVerb() *cobra.Command {
 		Args:  cli.NoArgs,
 		RunE: func(*cobra.Command, []string) error {
 			if format == "json" {
-				return output.WriteJSON(a.Stdout, a.ReadVersions())
+				return output.WriteJSON(g.Stdout, g.ReadVersions())
 			}
-			return a.PrintVersions()
+			return g.PrintVersions()
 		},
 	}
 	cli.AddOutputFlag(cmd, &format)

@@ -29,7 +29,7 @@ type adoptOptions struct {
 	check, undo, yes bool
 }
 
-func (a *Group) adoptVerb() *cobra.Command {
+func (g *Group) adoptCommand() *cobra.Command {
 	var o adoptOptions
 	cmd := &cobra.Command{
 		Use:   "adopt {--profile FILE | --undo}",
@@ -66,17 +66,17 @@ refused once a majority of them are adopted.`,
 			if err := o.validate(cmd); err != nil {
 				return err
 			}
-			if err := a.CanConfirm(o.yes || o.check); err != nil {
+			if err := g.CanConfirm(o.yes || o.check); err != nil {
 				return err
 			}
 			ctx, stop := cli.UntilSignal(cmd.Context())
 			defer stop()
-			o.ConfigDir, o.StateDir, o.Profile, o.Place = a.Global.ConfigDir, a.Global.StateDir, o.join.profile, a.Daemon.Place
-			o.Variables = filepath.Join(a.Service.Etc, "default", "muster")
+			o.ConfigDir, o.StateDir, o.Profile, o.Place = g.Global.ConfigDir, g.Global.StateDir, o.join.profile, g.Daemon.Place
+			o.Variables = filepath.Join(g.Service.Etc, "default", "muster")
 			if o.undo {
-				return a.undoAdoption(ctx, o)
+				return g.undoAdoption(ctx, o)
 			}
-			return a.adopt(ctx, o)
+			return g.adopt(ctx, o)
 		},
 	}
 	f := cmd.Flags()
@@ -108,15 +108,15 @@ func (o *adoptOptions) validate(cmd *cobra.Command) error {
 	return nil
 }
 
-func (a *Group) adopt(ctx context.Context, o adoptOptions) error {
+func (g *Group) adopt(ctx context.Context, o adoptOptions) error {
 	p, err := profilefile.Load(o.join.profile)
 	if err != nil {
 		return err
 	}
-	if err := a.needRootToAdopt("--profile " + quote.Shell(o.join.profile)); err != nil {
+	if err := g.needRootToAdopt("--profile " + quote.Shell(o.join.profile)); err != nil {
 		return err
 	}
-	if o.Reader, err = host.DatabaseReader(a.App); err != nil {
+	if o.Reader, err = host.DatabaseReader(g.App); err != nil {
 		return err
 	}
 	handedOver, err := o.FindServer()
@@ -124,44 +124,44 @@ func (a *Group) adopt(ctx context.Context, o adoptOptions) error {
 		return err
 	}
 	if handedOver {
-		fmt.Fprintln(a.Stdout, "The member on this board has already been taken over, so its data is not copied again")
-		return a.startAdopted(ctx, o)
+		fmt.Fprintln(g.Stdout, "The member on this board has already been taken over, so its data is not copied again")
+		return g.startAdopted(ctx, o)
 	}
 	// A board that returns after an eject still has the fleet's edition, and its agent will run with that.
-	p, _ = profilefile.StoredOverlay(a.App, p)
-	give := sudo.ForCaller(a.App, o.Snapshot)
+	p, _ = profilefile.StoredOverlay(g.App, p)
+	give := sudo.ForCaller(g.App, o.Snapshot)
 	saved := func() {
 		give()
-		fmt.Fprintln(a.Stdout, "Snapshot saved as", quote.Text(o.Snapshot))
+		fmt.Fprintln(g.Stdout, "Snapshot saved as", quote.Text(o.Snapshot))
 	}
 	if err := o.Judge(ctx, p, saved); err != nil {
 		return err
 	}
-	fmt.Fprint(a.Stdout, adoptionText(o.Facts, p))
+	fmt.Fprint(g.Stdout, adoptionText(o.Facts, p))
 	if o.check {
-		fmt.Fprintln(a.Stdout, "This member can be adopted. To adopt it, run the same command without --check.")
+		fmt.Fprintln(g.Stdout, "This member can be adopted. To adopt it, run the same command without --check.")
 		return nil
 	}
 	if !o.NoStart {
 		// Without a service nothing could go on with the member.
-		if _, err := a.serviceThere(ctx); err != nil {
+		if _, err := g.serviceInstalled(ctx); err != nil {
 			return err
 		}
 	}
-	if err := a.Confirm(ctx, o.yes, "This will stop the old etcd server on this board, and run its member under Muster."); err != nil {
+	if err := g.Confirm(ctx, o.yes, "This will stop the old etcd server on this board, and run its member under Muster."); err != nil {
 		return err
 	}
-	stopped, err := a.stopIdle(ctx)
+	stopped, err := g.stopIdle(ctx)
 	if err != nil {
 		return err
 	}
-	if err := o.TakeOver(ctx, a.ProgressLines()); err != nil {
+	if err := o.TakeOver(ctx, g.ProgressLines()); err != nil {
 		if stopped && o.FoundsNothing() {
-			err = errors.Join(err, a.Service.EnableStart(context.WithoutCancel(ctx), false))
+			err = errors.Join(err, g.Service.EnableStart(context.WithoutCancel(ctx), false))
 		}
 		return err
 	}
-	return a.startAdopted(ctx, o)
+	return g.startAdopted(ctx, o)
 }
 
 func adoptionText(f adopting.Facts, p *profiles.Profile) string {
@@ -196,11 +196,11 @@ func adoptionText(f adopting.Facts, p *profiles.Profile) string {
 }
 
 // stopIdle stops the service that the package has started. It would found another cluster as soon as it had a profile.
-func (a *Group) stopIdle(ctx context.Context) (stopped bool, err error) {
-	if !host.AgentIsService(ctx, a.App, a.Service) {
+func (g *Group) stopIdle(ctx context.Context) (stopped bool, err error) {
+	if !host.AgentIsService(ctx, g.App, g.Service) {
 		return false, nil
 	}
-	s, err := a.Client().Status(ctx)
+	s, err := g.Client().Status(ctx)
 	if err != nil {
 		return false, err
 	}
@@ -208,22 +208,22 @@ func (a *Group) stopIdle(ctx context.Context) (stopped bool, err error) {
 		return false, exit.Refuse("this board belongs to fleet "+s.Fleet.Cluster+", which already has a cluster",
 			problem.SeeCluster.Remedy())
 	}
-	return true, a.Service.Stop(ctx)
+	return true, g.Service.Stop(ctx)
 }
 
 // startAdopted starts the agent on the data that was handed over, and waits until the board has its place.
-func (a *Group) startAdopted(ctx context.Context, o adoptOptions) error {
+func (g *Group) startAdopted(ctx context.Context, o adoptOptions) error {
 	if o.NoStart || o.check {
 		return nil
 	}
-	o.join.keepEdition = true // the member was judged with it
+	o.join.keepAppliedSettings = true // the member was judged with it
 	// The old server has ended: an order to stop must not keep the agent from starting.
-	return o.Finish(a.join(context.WithoutCancel(ctx), o.join))
+	return o.Finish(g.join(context.WithoutCancel(ctx), o.join))
 }
 
 // undoAdoption goes back to the old server. After a power cut it can be run again.
-func (a *Group) undoAdoption(ctx context.Context, o adoptOptions) error {
-	if err := a.needRootToAdopt("--undo"); err != nil {
+func (g *Group) undoAdoption(ctx context.Context, o adoptOptions) error {
+	if err := g.needRootToAdopt("--undo"); err != nil {
 		return err
 	}
 	journal, err := o.JournalToUndo()
@@ -235,40 +235,40 @@ func (a *Group) undoAdoption(ctx context.Context, o adoptOptions) error {
 		return err
 	}
 	if o.check {
-		fmt.Fprintln(a.Stdout, "The adoption can be undone. To undo it, run the same command without --check.")
+		fmt.Fprintln(g.Stdout, "The adoption can be undone. To undo it, run the same command without --check.")
 		return nil
 	}
 	question := "This will undo the adoption, and return the member to the old etcd server in " + quote.Text(journal.Server.Data) + "."
-	if err := a.Confirm(ctx, o.yes, question); err != nil {
+	if err := g.Confirm(ctx, o.yes, question); err != nil {
 		return err
 	}
 	ctx = context.WithoutCancel(ctx)
-	service := host.AgentIsService(ctx, a.App, a.Service)
+	service := host.AgentIsService(ctx, g.App, g.Service)
 	if service {
-		if err := a.Service.Stop(ctx); err != nil {
+		if err := g.Service.Stop(ctx); err != nil {
 			return err
 		}
 	}
 	runs, err := o.GoBack(ctx, journal, func() (err error) {
-		if installed, _ := a.Service.Installed(ctx); installed {
-			_, err = a.Service.Disable(ctx)
+		if installed, _ := g.Service.Installed(ctx); installed {
+			_, err = g.Service.Disable(ctx)
 		}
 		return err
 	})
 	if runs {
-		fmt.Fprintln(a.Stdout, "The old server is running again. Undo the adoption on the boards of the other members too.")
+		fmt.Fprintln(g.Stdout, "The old server is running again. Undo the adoption on the boards of the other members too.")
 	} else if err == nil {
-		fmt.Fprintln(a.Stdout, "The data is back in "+quote.Text(journal.Server.Data)+". No server was started, so "+
+		fmt.Fprintln(g.Stdout, "The data is back in "+quote.Text(journal.Server.Data)+". No server was started, so "+
 			"start the old etcd server yourself, as you did before the adoption.")
 	}
 	if service && (err != nil || !journal.HadProfile) {
-		err = errors.Join(err, a.Service.EnableStart(ctx, false))
+		err = errors.Join(err, g.Service.EnableStart(ctx, false))
 	}
 	return err
 }
 
-func (a *Group) needRootToAdopt(flags string) error {
-	if a.Service.IsRoot() {
+func (g *Group) needRootToAdopt(flags string) error {
+	if g.Service.IsRoot() {
 		return nil
 	}
 	return exit.Fail("only root can adopt an etcd member", "sudo agent adopt "+flags)

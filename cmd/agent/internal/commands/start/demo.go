@@ -14,7 +14,7 @@ import (
 	"muster/cmd/agent/internal/output"
 )
 
-func (a *Group) demoVerb() *cobra.Command {
+func (g *Group) demoCommand() *cobra.Command {
 	var o demo.Options
 	cmd := &cobra.Command{
 		Use:   "demo",
@@ -37,7 +37,7 @@ stops it and cleans up.`,
 			}
 			ctx, stop := cli.UntilSignal(cmd.Context())
 			defer stop()
-			return a.runDemo(ctx, o)
+			return g.runDemo(ctx, o)
 		},
 	}
 	cmd.Flags().IntVar(&o.Boards, "boards", 0, "how many boards (default: 4)")
@@ -49,15 +49,15 @@ stops it and cleans up.`,
 }
 
 // runDemo runs the demo on the app's streams.
-func (a *Group) runDemo(ctx context.Context, o demo.Options) error {
-	executable, err := a.Executable()
+func (g *Group) runDemo(ctx context.Context, o demo.Options) error {
+	executable, err := g.Executable()
 	if err != nil {
 		return fmt.Errorf("cannot find the agent executable for the demo boards: %w", err)
 	}
-	host := demo.Host{Executable: executable, Environ: a.Environ, Now: a.Now, Stdout: a.Stdout,
-		Colour: a.Colour(a.Stdout)}
-	if output.IsTerminal(a.Stdin) {
-		host.Keyboard = func(ctx context.Context) io.Reader { return cli.ContextReader(ctx, a.Stdin) }
+	host := demo.Host{Executable: executable, Environ: g.Environ, Now: g.Now, Stdout: g.Stdout,
+		Colour: g.Colour(g.Stdout)}
+	if output.IsTerminal(g.Stdin) {
+		host.Keyboard = func(ctx context.Context) io.Reader { return cli.ContextReader(ctx, g.Stdin) }
 	}
 	return demo.Run(ctx, host, o)
 }

@@ -16,10 +16,10 @@ type Group struct {
 }
 
 // Commands returns the commands in the order in which the help lists them.
-func (a *Group) Commands() []*cobra.Command {
+func (g *Group) Commands() []*cobra.Command {
 	return []*cobra.Command{
-		a.demoVerb(),
-		a.joinVerb(),
-		a.adoptVerb(),
+		g.demoCommand(),
+		g.joinCommand(),
+		g.adoptCommand(),
 	}
 }

@@ -30,19 +30,19 @@ import (
 )
 
 type joinOptions struct {
-	profile       string
-	timeout       time.Duration
-	noWait        bool
-	foreground    bool
-	instead       bool
-	exitWithStdin bool
-	fromBoot      bool
-	keepEdition   bool   // the file's values do not replace those of the fleet's edition
-	bootRoot      string // "/" but in tests
-	board         daemon.BoardFlags
+	profile             string
+	timeout             time.Duration
+	noWait              bool
+	foreground          bool
+	instead             bool
+	exitWithStdin       bool
+	fromBoot            bool
+	keepAppliedSettings bool   // the file's values do not replace those of the fleet's edition
+	bootRoot            string // "/" but in tests
+	board               daemon.BoardFlags
 }
 
-func (a *Group) joinVerb() *cobra.Command {
+func (g *Group) joinCommand() *cobra.Command {
 	var o joinOptions
 	cmd := &cobra.Command{
 		Use:   "join {--profile FILE | --from-boot}",
@@ -89,9 +89,9 @@ agent.`,
 				return err
 			}
 			if o.fromBoot {
-				return a.joinFromBoot(o)
+				return g.joinFromBoot(o)
 			}
-			return a.join(cmd.Context(), o)
+			return g.join(cmd.Context(), o)
 		},
 	}
 	f := cmd.Flags()
@@ -135,19 +135,19 @@ func (o *joinOptions) check(cmd *cobra.Command) error {
 	return nil
 }
 
-func (a *Group) join(ctx context.Context, o joinOptions) error {
-	config, err := a.Daemon.Config(o.board)
+func (g *Group) join(ctx context.Context, o joinOptions) error {
+	config, err := g.Daemon.Config(o.board)
 	if err != nil {
 		return err
 	}
 	if o.foreground && o.profile == cli.StandardStream {
 		// This may run the command again, which must find its input unread.
-		if _, err := a.Daemon.ShedEnvironment(); err != nil {
+		if _, err := g.Daemon.ShedEnvironment(); err != nil {
 			return err
 		}
 	}
 	// Checked first: also who may not write here learns what is wrong with it.
-	p, err := profilefile.FromArgument(ctx, a.App, o.profile)
+	p, err := profilefile.FromArgument(ctx, g.App, o.profile)
 	if err != nil {
 		return err
 	}
@@ -155,69 +155,69 @@ func (a *Group) join(ctx context.Context, o joinOptions) error {
 		// Only the daemon can tell whether another agent runs on the state
 		// directory, whose profile must stay.
 		config.Profile, config.Instead = o.profile, o.instead
-		_ = placing.NoteEject(a.Global.ConfigDir, "") // if the note stays, the agent warns of it
+		_ = placing.NoteEject(g.Global.ConfigDir, "") // if the note stays, the agent warns of it
 		ctx, stop := cli.UntilSignal(ctx)
 		defer stop()
-		return a.joinHere(ctx, config, o.exitWithStdin)
+		return g.joinForeground(ctx, config, o.exitWithStdin)
 	}
-	profilefile.WarnOfFlaws(a.App, profilefile.FlawsOfArgument(a.App, o.profile, true))
+	profilefile.WarnOfFlaws(g.App, profilefile.FlawsOfArgument(g.App, o.profile, true))
 	flags := "--profile " + quote.Shell(o.profile)
 	if o.profile == cli.StandardStream {
 		flags += " < FILE"
 	}
-	if err := a.needRootToJoin(flags); err != nil {
+	if err := g.needRootToJoin(flags); err != nil {
 		return err
 	}
-	there, err := a.serviceThere(ctx)
+	there, err := g.serviceInstalled(ctx)
 	if err != nil {
 		return err
 	}
-	host.SyncExecutable(a.App)
-	place := a.Daemon.Placer(o.instead)
-	changed, err := place(a.Global.ConfigDir, a.Global.StateDir, o.profile)
+	host.SyncExecutable(g.App)
+	place := g.Daemon.Placer(o.instead)
+	changed, err := place(g.Global.ConfigDir, g.Global.StateDir, o.profile)
 	if err != nil {
 		return err
 	}
 	if !there {
-		if err := a.installService(ctx); err != nil {
+		if err := g.installService(ctx); err != nil {
 			return err
 		}
 		// The account that may read it is there only now.
-		if _, err := place(a.Global.ConfigDir, a.Global.StateDir, o.profile); err != nil {
+		if _, err := place(g.Global.ConfigDir, g.Global.StateDir, o.profile); err != nil {
 			return err
 		}
 	}
 	if p.Hostname != "" {
-		if err := host.SetHostname(ctx, a.App, a.Service, ""); err != nil { // the cluster works under any name
-			fmt.Fprintln(a.Stderr, "agent: warning: "+output.OneLine(err.Error()))
+		if err := host.SetHostname(ctx, g.App, g.Service, ""); err != nil { // the cluster works under any name
+			fmt.Fprintln(g.Stderr, "agent: warning: "+output.OneLine(err.Error()))
 		}
 	}
-	if p, err = statedir.InForce(a.Global.StateDir, p); err != nil {
+	if p, err = statedir.InForce(g.Global.StateDir, p); err != nil {
 		return err
 	}
 	ctx, stop := cli.UntilSignal(ctx)
 	defer stop()
 	prevails := false
-	if !o.keepEdition {
-		if prevails, err = a.prevail(ctx, p); err != nil {
+	if !o.keepAppliedSettings {
+		if prevails, err = g.overrideAppliedSettings(ctx, p); err != nil {
 			return err
 		}
 	}
-	return a.joinService(ctx, o, p, changed || prevails)
+	return g.joinService(ctx, o, p, changed || prevails)
 }
 
-// prevail puts the file's values in force where an edition overrides them, and reports whether that needs a restart.
-func (a *Group) prevail(ctx context.Context, file *profiles.Profile) (bool, error) {
-	if running, _ := profilefile.StoredOverlay(a.App, file); running.Equal(file) {
+// overrideAppliedSettings puts the file's values in force where an edition overrides them, and reports whether that needs a restart.
+func (g *Group) overrideAppliedSettings(ctx context.Context, file *profiles.Profile) (bool, error) {
+	if running, _ := profilefile.StoredOverlay(g.App, file); running.Equal(file) {
 		return false, nil
 	}
-	s, _ := a.Client().Status(ctx) // without an answer the database's size is unknown
-	keys, warning, err := placing.Prevail(a.Global.StateDir, file, "", s.QuotaNeeded(!file.Heal.SpaceByOrder))
+	s, _ := g.Client().Status(ctx) // without an answer the database's size is unknown
+	keys, warning, err := placing.Prevail(g.Global.StateDir, file, "", s.QuotaNeeded(!file.Heal.SpaceByOrder))
 	if warning != "" {
-		fmt.Fprintln(a.Stderr, "agent: warning: "+output.OneLine(warning))
+		fmt.Fprintln(g.Stderr, "agent: warning: "+output.OneLine(warning))
 	}
 	if len(keys) > 0 {
-		fmt.Fprintf(a.Stderr, "agent: warning: on this board, the profile file now overrides these settings of the "+
+		fmt.Fprintf(g.Stderr, "agent: warning: on this board, the profile file now overrides these settings of the "+
 			"last \"agent profile apply\": %s\n",
 			strings.Join(keys, ", "))
 	}
@@ -225,42 +225,42 @@ func (a *Group) prevail(ctx context.Context, file *profiles.Profile) (bool, erro
 }
 
 // needRootToJoin refuses, before anything is touched, what would fail halfway.
-func (a *Group) needRootToJoin(flags string) error {
-	if a.Service.IsRoot() {
+func (g *Group) needRootToJoin(flags string) error {
+	if g.Service.IsRoot() {
 		return nil
 	}
 	return exit.Fail("installing a profile requires root", "sudo agent join "+flags)
 }
 
-// joinHere runs the daemon in this process and tells on stdout how it fares.
-func (a *Group) joinHere(ctx context.Context, config agent.Config, exitWithStdin bool) error {
+// joinForeground runs the daemon in this process and tells on stdout how it fares.
+func (g *Group) joinForeground(ctx context.Context, config agent.Config, exitWithStdin bool) error {
 	ctx, cancel := context.WithCancel(ctx)
 	var beside sync.WaitGroup
 	defer beside.Wait()
 	defer cancel()
 	if exitWithStdin {
 		beside.Go(func() {
-			cli.Drain(ctx, a.Stdin)
+			cli.Drain(ctx, g.Stdin)
 			cancel()
 		})
 	}
 	beside.Go(func() {
-		a.Follow(ctx, output.BoardProgress, "", a.ProgressLines(), nil)
+		g.Follow(ctx, output.BoardProgress, "", g.ProgressLines(), nil)
 	})
-	return a.Daemon.Run(ctx, config)
+	return g.Daemon.Run(ctx, config)
 }
 
-// serviceThere tells, before anything is touched, whether the service is
+// serviceInstalled tells, before anything is touched, whether the service is
 // installed, and fails where it cannot be.
-func (a *Group) serviceThere(ctx context.Context) (bool, error) {
-	there, err := a.Service.Installed(ctx)
+func (g *Group) serviceInstalled(ctx context.Context) (bool, error) {
+	there, err := g.Service.Installed(ctx)
 	if err == nil && !there {
-		_, err = a.Service.State(ctx)
+		_, err = g.Service.State(ctx)
 	}
 	if err == nil && !there {
 		var bin string
-		if bin, err = a.Executable(); err == nil {
-			err = a.Service.Runnable(bin)
+		if bin, err = g.Executable(); err == nil {
+			err = g.Service.Runnable(bin)
 		}
 	}
 	if err != nil {
@@ -270,24 +270,24 @@ func (a *Group) serviceThere(ctx context.Context) (bool, error) {
 }
 
 // installService makes this program the service, where no package has.
-func (a *Group) installService(ctx context.Context) error {
-	bin, err := a.Executable()
+func (g *Group) installService(ctx context.Context) error {
+	bin, err := g.Executable()
 	if err != nil {
 		return fmt.Errorf("cannot find the path of this program, so the service was not installed: %w", err)
 	}
-	if _, err := a.Service.Install(ctx, bin); err != nil {
+	if _, err := g.Service.Install(ctx, bin); err != nil {
 		return host.ServiceFailure(fmt.Errorf("cannot install the service: %w", err))
 	}
 	return nil
 }
 
 // joinService starts the service and waits until the board has its place.
-func (a *Group) joinService(ctx context.Context, o joinOptions, p *profiles.Profile, changed bool) error {
+func (g *Group) joinService(ctx context.Context, o joinOptions, p *profiles.Profile, changed bool) error {
 	id := placing.ProfileID(p)
 	patience, begun := min(o.timeout, statusPatience), time.Now() // for all questions together
-	s, err := a.Client().Status(ctx)
+	s, err := g.Client().Status(ctx)
 	if !o.instead && statusUnanswered(err) {
-		if s, err = a.awaitStatus(ctx, patience); statusUnanswered(err) {
+		if s, err = g.awaitStatus(ctx, patience); statusUnanswered(err) {
 			return notRestarted(ctx, err)
 		}
 	}
@@ -300,27 +300,27 @@ func (a *Group) joinService(ctx context.Context, o joinOptions, p *profiles.Prof
 	inTurn := voterRestarts && !o.instead && !dropsTLS
 	// An agent without a profile looks for one all the time.
 	looking := err == nil && s.Fleet == nil
-	if err := a.Service.EnableStart(ctx, (changed || behind) && !inTurn && !looking); err != nil {
+	if err := g.Service.EnableStart(ctx, (changed || behind) && !inTurn && !looking); err != nil {
 		if ctx.Err() != nil {
 			return exit.Fail("interrupted while starting the service", "run the same command again")
 		}
 		return exit.New(exit.Failed, fmt.Errorf("cannot start the service: %w", err),
 			`the profile is installed. Look for the cause with "journalctl -u muster", then run the same command again`)
 	}
-	if err := placing.NoteEject(a.Global.ConfigDir, ""); err != nil {
+	if err := placing.NoteEject(g.Global.ConfigDir, ""); err != nil {
 		return fmt.Errorf("the service is running, but may wrongly warn that a handover to plain etcd (eject) is "+
 			"unfinished, because that warning could not be cleared: %w. Run the same command again", err)
 	}
 	if inTurn {
-		if err := a.Client().Restart(ctx); err != nil {
+		if err := g.Client().Restart(ctx); err != nil {
 			return cli.NotAccepted(err)
 		}
 	}
-	again, err := a.joinAgain(ctx, patience)
+	again, err := g.joinAgain(ctx, patience)
 	if err != nil {
 		return err
 	}
-	say := a.ProgressLines()
+	say := g.ProgressLines()
 	switch {
 	case inTurn:
 		say("Installed the profile. The agent will restart to apply it as soon as that is safe for the cluster")
@@ -337,10 +337,10 @@ func (a *Group) joinService(ctx context.Context, o joinOptions, p *profiles.Prof
 		say("The profile was already installed. The service is running")
 	}
 	if o.noWait {
-		a.awaitPickup(ctx, min(o.timeout, profilePickup), say)
+		g.awaitPickup(ctx, min(o.timeout, profilePickup), say)
 		return nil
 	}
-	return a.awaitPlace(ctx, o.timeout, id, say)
+	return g.awaitRole(ctx, o.timeout, id, say)
 }
 
 // statusPatience is how long join asks a busy agent for its role.
@@ -350,10 +350,10 @@ const statusPatience = 30 * time.Second
 func statusUnanswered(err error) bool { return err != nil && !errors.Is(err, control.ErrNoAgent) }
 
 // awaitStatus asks until the agent answers or is gone, or the time is up.
-func (a *Group) awaitStatus(ctx context.Context, timeout time.Duration) (control.Status, error) {
+func (g *Group) awaitStatus(ctx context.Context, timeout time.Duration) (control.Status, error) {
 	deadline := time.Now().Add(timeout)
 	for range poll.Every(ctx, poll.Often) {
-		if s, err := a.Client().Status(ctx); !statusUnanswered(err) || time.Now().After(deadline) {
+		if s, err := g.Client().Status(ctx); !statusUnanswered(err) || time.Now().After(deadline) {
 			return s, err
 		}
 	}
@@ -380,36 +380,36 @@ func listedWithTLS(s control.Status) bool {
 
 // joinAgain lets a board that has left take part again: its agent stays out,
 // however often it starts, until it is told.
-func (a *Group) joinAgain(ctx context.Context, patience time.Duration) (bool, error) {
-	s, err := a.awaitStatus(ctx, patience)
+func (g *Group) joinAgain(ctx context.Context, patience time.Duration) (bool, error) {
+	s, err := g.awaitStatus(ctx, patience)
 	if ctx.Err() != nil {
 		return false, exit.Fail("interrupted while starting the service", "run the same command again")
 	}
 	if statusUnanswered(err) {
-		fmt.Fprintln(a.Stderr, "agent: warning: the agent did not report its status. If this board had left the "+
+		fmt.Fprintln(g.Stderr, "agent: warning: the agent did not report its status. If this board had left the "+
 			"fleet, run the same command again to rejoin")
 	}
 	if err != nil || !output.HasLeft(s) {
 		return false, nil
 	}
-	if err := a.Client().Join(ctx); err != nil {
+	if err := g.Client().Join(ctx); err != nil {
 		return false, cli.NotAccepted(err)
 	}
 	return true, nil
 }
 
-// awaitPlace waits until the board has its place with that profile.
-func (a *Group) awaitPlace(ctx context.Context, timeout time.Duration, id string, say func(string)) error {
+// awaitRole waits until the board has its place with that profile.
+func (g *Group) awaitRole(ctx context.Context, timeout time.Duration, id string, say func(string)) error {
 	waiting, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	done := func(s control.Status) bool {
 		// The ID is the same before and after a restart that puts an unchanged file in force.
-		pending, _ := statedir.JoinOf(a.Global.StateDir)
+		pending, _ := statedir.JoinOf(g.Global.StateDir)
 		return len(pending.Keys) == 0 && output.Placed(s) && (s.Fleet == nil || s.Fleet.Profile == "" || s.Fleet.Profile == id)
 	}
-	placed := a.Now()
-	describe := func(s control.Status) string { return joinWords(s, a.Now().Sub(placed)) }
-	last := a.Follow(waiting, describe, "", say, done)
+	placed := g.Now()
+	describe := func(s control.Status) string { return joinProgress(s, g.Now().Sub(placed)) }
+	last := g.Follow(waiting, describe, "", say, done)
 	switch {
 	case last != nil && done(*last):
 		return nil
@@ -424,10 +424,10 @@ func (a *Group) awaitPlace(ctx context.Context, timeout time.Duration, id string
 const profilePickup = 10 * time.Second
 
 // awaitPickup waits until an idle agent has read the profile. Until then the agent refuses orders with "no profile".
-func (a *Group) awaitPickup(ctx context.Context, timeout time.Duration, say func(string)) {
+func (g *Group) awaitPickup(ctx context.Context, timeout time.Duration, say func(string)) {
 	deadline := time.Now().Add(timeout)
 	for range poll.Every(ctx, poll.Often) {
-		s, err := a.awaitStatus(ctx, time.Until(deadline))
+		s, err := g.awaitStatus(ctx, time.Until(deadline))
 		if statusUnanswered(err) {
 			say(`The agent is not responding, so it may not have read the profile yet. Check later with "agent status"`)
 		}
@@ -435,15 +435,15 @@ func (a *Group) awaitPickup(ctx context.Context, timeout time.Duration, say func
 			return
 		}
 		if time.Now().After(deadline) {
-			say(joinWords(s, profilePickup))
+			say(joinProgress(s, profilePickup))
 			return
 		}
 	}
 }
 
-// joinWords describes a board whose profile was put in place that long ago. Until its agent has read the file, the
+// joinProgress describes a board whose profile was put in place that long ago. Until its agent has read the file, the
 // status is about the time before: no profile, or the mistakes of the former one.
-func joinWords(s control.Status, since time.Duration) string {
+func joinProgress(s control.Status, since time.Duration) string {
 	switch {
 	case s.Board.State != string(bootstrap.NoProfile):
 		return output.BoardProgress(s)

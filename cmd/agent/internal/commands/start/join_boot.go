@@ -29,26 +29,26 @@ func (o *joinOptions) checkFromBoot(cmd *cobra.Command) error {
 // joinFromBoot takes the profile that lies on the boot partition, and starts
 // nothing: it runs before the service does. A secret that cannot be removed from
 // there is told, and is no failure: the board goes on.
-func (a *Group) joinFromBoot(o joinOptions) error {
-	if err := a.needRootToJoin("--from-boot"); err != nil {
+func (g *Group) joinFromBoot(o joinOptions) error {
+	if err := g.needRootToJoin("--from-boot"); err != nil {
 		return err
 	}
 	// The snapshot first: a board with a profile and without it would help to found an empty cluster. After a failed
 	// copy the board needs its profile all the same, to make the others wait.
-	snapshot, failed := placing.RestoreFromBoot(a.Global.ConfigDir, o.bootRoot)
+	snapshot, failed := placing.RestoreFromBoot(g.Global.ConfigDir, o.bootRoot)
 	if failed == nil && snapshot != "" {
-		failed = a.Println(snapshot + ": copied the snapshot to the profile's directory")
+		failed = g.Println(snapshot + ": copied the snapshot to the profile's directory")
 	}
-	return errors.Join(failed, a.profileFromBoot(o))
+	return errors.Join(failed, g.profileFromBoot(o))
 }
 
-func (a *Group) profileFromBoot(o joinOptions) error {
-	b, err := placing.FromBoot(a.Global.ConfigDir, a.Global.StateDir, o.bootRoot)
-	if e := placing.Renew(a.Global.ConfigDir, a.Global.StateDir); e != nil {
+func (g *Group) profileFromBoot(o joinOptions) error {
+	b, err := placing.FromBoot(g.Global.ConfigDir, g.Global.StateDir, o.bootRoot)
+	if e := placing.Renew(g.Global.ConfigDir, g.Global.StateDir); e != nil {
 		f := &exit.Failure{What: "join", Err: fmt.Errorf("could not replace the fleet's old secret in the installed "+
 			"profile: %w", e),
 			Hint: problem.Note("the agent uses the current secret anyway, so this board keeps working")}
-		f.Print(a.Stderr, a.Reader())
+		f.Print(g.Stderr, g.Reader())
 	}
 	var foreign *placing.ForeignFleetError
 	switch {
@@ -60,14 +60,14 @@ func (a *Group) profileFromBoot(o joinOptions) error {
 	}
 	if b.Stray != "" {
 		f := &exit.Failure{What: "join", Err: errors.New(b.Stray)}
-		f.Print(a.Stderr, a.Reader())
+		f.Print(g.Stderr, g.Reader())
 	}
 	if b.File == "" {
-		return a.Println("No profile on the boot partition. Looked for " + strings.Join(placing.BootPaths(o.bootRoot),
+		return g.Println("No profile on the boot partition. Looked for " + strings.Join(placing.BootPaths(o.bootRoot),
 			" and "))
 	}
 	if b.Changed {
-		profilefile.WarnOfFlaws(a.App, profilefile.FlawsOf(placing.ProfilePath(a.Global.ConfigDir), true))
+		profilefile.WarnOfFlaws(g.App, profilefile.FlawsOf(placing.ProfilePath(g.Global.ConfigDir), true))
 	}
 	text := "this profile was already imported"
 	switch {
@@ -82,7 +82,7 @@ func (a *Group) profileFromBoot(o joinOptions) error {
 		f := &exit.Failure{What: "join", Err: b.Left,
 			Hint: problem.Note("make the boot partition writable, or put the SD card in another computer and delete " +
 				"the file there")}
-		f.Print(a.Stderr, a.Reader())
+		f.Print(g.Stderr, g.Reader())
 	}
-	return a.Println(b.File + ": " + text)
+	return g.Println(b.File + ": " + text)
 }

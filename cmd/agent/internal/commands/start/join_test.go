@@ -52,7 +52,7 @@ func TestJoinDoesNotDenyTheProfileThatItPlaced(t *testing.T) {
 		agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: append([]control.Status{idle, idle}, later...)})
 		a.Global.RunDir = a.RunDir
 		limit, _ := time.ParseDuration(timeout)
-		err := groupOf(a).awaitPlace(t.Context(), limit, "", a.ProgressLines())
+		err := groupOf(a).awaitRole(t.Context(), limit, "", a.ProgressLines())
 		if later == nil && (err == nil || !strings.Contains(err.Error(), profileUnread)) || later != nil && err != nil {
 			t.Errorf("within %s: %v", timeout, err)
 		}
@@ -62,10 +62,10 @@ func TestJoinDoesNotDenyTheProfileThatItPlaced(t *testing.T) {
 	}
 	bad := idle
 	bad.Board.Holding, bad.Board.Why = true, "profile.yaml: permission denied"
-	if early, late := joinWords(bad, time.Second), joinWords(bad, time.Minute); early != "" || late != bad.Board.Why {
+	if early, late := joinProgress(bad, time.Second), joinProgress(bad, time.Minute); early != "" || late != bad.Board.Why {
 		t.Errorf("a profile that stays unusable: first %q, then %q", early, late)
 	}
-	if got := joinWords(idle, time.Minute); got != "The agent has not read the profile yet" {
+	if got := joinProgress(idle, time.Minute); got != "The agent has not read the profile yet" {
 		t.Errorf("a profile that stays unread: %q", got)
 	}
 }

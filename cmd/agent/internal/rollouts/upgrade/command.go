@@ -28,7 +28,7 @@ type Options struct {
 // Owner is who has asked for the upgrade. A method's error ends the command.
 type Owner interface {
 	ConfirmUpgrade(ctx context.Context, s control.Status, old, next debfile.Package) error
-	ConfirmTakeBack(ctx context.Context, old, failed string) error
+	ConfirmRollback(ctx context.Context, old, failed string) error
 	InstalledAlready(version string) error
 }
 
@@ -70,7 +70,7 @@ func (c *Command) Run(ctx context.Context) error {
 		return err
 	case note.Attempt.Change.From == next.Version && c.ID == "" && (note.Step == Checking ||
 		note.Step == Passed) && c.agentIsDead(ctx):
-		return c.takeBack(ctx, note, next)
+		return c.rollBack(ctx, note, next)
 	case note.Attempt.Change.To != next.Version:
 		return refuse(problem.UpgradeUnderWay.Remedy(Unit), "the upgrade to %s is in progress on this board",
 			note.Attempt.Change)
@@ -97,7 +97,7 @@ func (c *Command) Run(ctx context.Context) error {
 	}
 	// Only root's own command may skip the lock, never a signed order.
 	if order, _ := debfile.Compare(next.Version, board.Version); order < 0 && c.ID == "" && c.agentIsDead(ctx) {
-		return c.takeBack(ctx, c.Dir.NoteOfInstalled(board, next), next)
+		return c.rollBack(ctx, c.Dir.NoteOfInstalled(board, next), next)
 	}
 	old, err := c.prepare(ctx, board, next)
 	if err != nil {

@@ -29,12 +29,12 @@ func (c *Command) agentIsDead(ctx context.Context) bool {
 	return false
 }
 
-// takeBack installs an earlier version without the rollout lock: the cluster does without this board already.
-func (c *Command) takeBack(ctx context.Context, note Note, old debfile.Package) error {
+// rollBack installs an earlier version without the rollout lock: the cluster does without this board already.
+func (c *Command) rollBack(ctx context.Context, note Note, old debfile.Package) error {
 	if err := c.Dir.Room(old, old, old.Size); err != nil {
 		return err
 	}
-	if err := c.Owner.ConfirmTakeBack(ctx, old.Version, note.Attempt.Change.To); err != nil {
+	if err := c.Owner.ConfirmRollback(ctx, old.Version, note.Attempt.Change.To); err != nil {
 		return err
 	}
 	if err := c.Dir.Keep(ctx, c.NewDeb, old); err != nil {

@@ -32,14 +32,14 @@ func (w *Watcher) look(ctx context.Context, watch rollout.Watch) rollout.Sight {
 	}
 	shown, err := output(ctx, "systemctl", "show", "--property=ActiveState,SubState,Result,NRestarts,Restart",
 		"muster.service")
-	s := sightOfUnit(shown)
+	s := observeUnit(shown)
 	s.Reply, s.Announced = reply, control.RestartAnnounced(w.RunDir)
 	s.Excused = s.Excused || err != nil || !takesWrites(w.StateDir)
 	return s
 }
 
-// sightOfUnit reads the output of `systemctl show`.
-func sightOfUnit(shown string) (s rollout.Sight) {
+// observeUnit reads the output of `systemctl show`.
+func observeUnit(shown string) (s rollout.Sight) {
 	p := map[string]string{}
 	for line := range strings.Lines(shown) {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")

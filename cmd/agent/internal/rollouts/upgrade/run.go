@@ -54,7 +54,7 @@ func (r *Runner) Run(ctx context.Context) error {
 		if _, err := g.Attempt.UntilFor(ctx, r.Agent, stage, g.reason(), func(reply rollout.Reply, _ error) bool {
 			// The proof comes second, so that the agent hears its result before the guard ends.
 			if g, do = g.next(time.Now(), reply); g.proves() {
-				g = g.witness(time.Now(), lookAfterWayBack(ctx, g.Note, reply))
+				g = g.witness(time.Now(), observeAfterRollback(ctx, g.Note, reply))
 			}
 			return do != wait || g.Note != r.stored
 		}); err != nil {
