@@ -1,29 +1,32 @@
-// Command agent makes a pile of boards one etcd cluster and keeps it one.
+// Command agent turns a fleet of boards into one etcd cluster, and keeps that cluster healthy.
 //
-// This package holds the commands, flags, output and exit codes. Packages agent and bootstrap decide what a board does.
-// Most commands query the daemon over its control socket; join, adopt and eject also work while no daemon runs. Client and
-// daemon are one binary, so that they are installed in the same version and a board needs only one file.
+// The client and the daemon are one binary, so that they always have the same version and a board needs only one file.
+// This folder holds the command line. Packages agent and bootstrap decide what a board does. Most commands query the
+// daemon over its control socket, or over the network from a laptop. Some, such as join, adopt and eject, also work
+// while no daemon runs.
 //
 // # Layout
 //
-// A command is declared in the file of its name and registered in root.go. Its help, completions, manual page and entry in
-// docs/reference/commands.md are generated from that declaration. The demo is in internal/demo, and formatting code
-// that it shares with the commands in internal/output. VERSION names the release.
+// Each section of "agent --help" is a package in internal/commands. A command is declared in the file that begins with
+// its name, and is listed in that package's group.go. Its help, completions, manual page and entry in
+// docs/reference/commands.md are generated from the declaration. Groups never import each other. What all of them need
+// is in internal/cli, and what happens before and after every command is in internal/program. VERSION names the
+// release.
 //
 // # Conventions
 //
-// A person gets sentences and a hint. A script gets -o json and an exit code, and both are stable. exit.go derives the
-// code and hint from the wrapped error unless the command sets them, so that one fault is reported alike by all commands.
+// People get sentences and a hint. Scripts get -o json and an exit code, and both are stable. Package exit derives the
+// code and the hint from the error unless the command sets them, so that all commands report a fault in the same way.
 //
-// An irreversible order describes its effect and asks for confirmation (order.go). Without a terminal it fails and
-// names --yes, because a script that hangs at a prompt goes unnoticed.
+// An irreversible command describes its effect and asks for confirmation. Without a terminal it fails and suggests
+// --yes, because a script that hangs at a prompt goes unnoticed.
 //
 // # Tests
 //
-// The type app holds the environment, the clock, systemd and the daemon. Tests replace them and call a command with
-// arguments, so none needs a service. testdata holds the expected output of status and other reports, and a few help
-// texts. "go test ./cmd/agent -update" rewrites those files, docs/reference/commands.md, docs/reference/profile.md and
-// muster.yaml(5).
+// Tests run command lines with a fake environment, clock, systemd and daemon (internal/clitest), so none needs a
+// service. Those in this folder cover several groups or the whole program. "go test ./cmd/agent -update" rewrites the
+// expected help texts, the generated pages in docs/reference, and muster.yaml(5). To rewrite the expected output of
+// status and other commands, run "go test ./cmd/agent/internal/commands/... -update".
 package main
 
 import (

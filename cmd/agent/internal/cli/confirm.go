@@ -51,8 +51,8 @@ func (a *App) FleetLine() string {
 	return ""
 }
 
-// ConfirmOperation is confirm for an order that the agent may still refuse. With yes it prints nothing yet: the caller
-// calls announce once the order is accepted.
+// ConfirmOperation is Confirm for a request that the agent may still refuse. With yes it prints nothing yet: the caller
+// calls announce once the request is accepted.
 func (a *App) ConfirmOperation(ctx context.Context, yes bool, text string) (announce func(), err error) {
 	if yes {
 		return func() { _ = a.Confirm(ctx, true, text) }, nil

@@ -15,7 +15,7 @@ import (
 	"muster/internal/problem"
 )
 
-// OperationOptions are the flags of a command that gives the agent an order.
+// OperationOptions are the flags of a command that asks the agent for an operation.
 type OperationOptions struct {
 	Yes     bool
 	Timeout time.Duration
@@ -49,7 +49,7 @@ func (a *App) CheckOperation(o OperationOptions) error {
 	return a.CanConfirm(o.Yes)
 }
 
-// ConfirmAndPerform is ConfirmOperation and order, for an order that has no dry run.
+// ConfirmAndPerform is ConfirmOperation followed by Perform, for an operation that has no dry run.
 func (a *App) ConfirmAndPerform(ctx context.Context, o OperationOptions, before control.Status, text string,
 	what Operation) error {
 	announce, err := a.ConfirmOperation(ctx, o.Yes, text)
@@ -60,18 +60,18 @@ func (a *App) ConfirmAndPerform(ctx context.Context, o OperationOptions, before 
 	return a.Perform(ctx, o, before, what)
 }
 
-// Operation is an order to the agent, and how to tell that it was carried out.
+// Operation is a request to the agent, and how to tell that it was carried out.
 type Operation struct {
 	Send                func(context.Context) error
 	Done                func(control.Status) bool
 	Progress            func(control.Status) string // the progress line; nil: OperationProgress
 	OnAccepted          func()                      // nil, or called once the agent has accepted it
 	Success, Incomplete string                      // what to say when it was carried out, and when it was not
-	TimeoutHint         problem.Remedy              // what becomes of it when the time is up; zero: it lapses if it was not begun
-	Verify              func() error                // says what else came of it; nil: nothing can
+	TimeoutHint         problem.Remedy              // zero: say that the agent drops a request that it cannot start
+	Verify              func() error                // nil, or checks after Done that the result is the intended one
 }
 
-// Perform gives an order and shows what comes of it, until it is carried out or the time is up.
+// Perform sends the request and shows its progress, until it is carried out or the time is up.
 func (a *App) Perform(ctx context.Context, o OperationOptions, before control.Status, what Operation) error {
 	ctx, stop := UntilSignal(ctx)
 	defer stop()
@@ -108,8 +108,7 @@ func (a *App) Perform(ctx context.Context, o OperationOptions, before control.St
 	return exit.New(exit.Timeout, fmt.Errorf("timed out after %v, and %s: %s", o.Timeout, what.Incomplete, output.WaitText(last)), last.Board.Advice().Then(hint))
 }
 
-// NotAccepted is the failure of an order that the agent did not take, or may not
-// have taken.
+// NotAccepted is the failure of a request that the agent did not accept, or may not have received.
 func NotAccepted(err error) *exit.Failure {
 	f := exit.Of(err)
 	if f.Code == exit.Failed && f.Hint == (problem.Remedy{}) {

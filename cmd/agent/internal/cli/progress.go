@@ -17,7 +17,7 @@ const (
 	pollMembers = time.Minute
 )
 
-// FollowOperation is follow for an order that was given at the status before. It returns the last status that is known.
+// FollowOperation is Follow for an operation that was requested at the status before. It returns the last status that is known.
 func (a *App) FollowOperation(ctx context.Context, timeout time.Duration, before control.Status,
 	describe func(control.Status) string, say func(string), done func(control.Status) bool) (last control.Status, carriedOut bool) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
@@ -28,7 +28,7 @@ func (a *App) FollowOperation(ctx context.Context, timeout time.Duration, before
 	return before, false
 }
 
-// Follow asks the agent again and again, and calls say whenever words gives another text than said, the last that was
+// Follow asks the agent again and again, and calls say whenever describe gives another text than said, the last that was
 // shown; "" says nothing. It ends when done says so or ctx ends; with done nil, when ctx ends. It returns the last
 // status that was read; nil if the agent never answered.
 func (a *App) Follow(ctx context.Context, describe func(control.Status) string, said string, say func(string),

@@ -1,3 +1,5 @@
+// Package estimate tells the user roughly how long a restore, a deletion or a recovery will take, before they confirm
+// it.
 package estimate
 
 import (

@@ -1,4 +1,5 @@
-// Package exit gives an error its exit code and its hint, and prints it.
+// Package exit turns an error into an exit code, a message and a hint. Doing that in one place makes all commands
+// report the same fault in the same way.
 package exit
 
 import (

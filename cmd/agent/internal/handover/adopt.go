@@ -1,4 +1,5 @@
-// Package handover moves a member between a stock etcd and the agent: adoption, its undoing, and ejection.
+// Package handover moves an etcd member between a plain etcd server and the agent, so that a cluster can start or stop
+// using Muster and keep its data. It holds the steps of "agent adopt", "agent adopt --undo" and "agent eject".
 package handover
 
 import (

@@ -1,8 +1,9 @@
-// Package hostname gives a board its host name, as root: from the profile's template, or one that the owner chooses.
+// Package hostname sets a board's host name, either from the profile's template or as the operator chooses. It needs
+// root.
 //
-// cloud-init restores its own name at each boot unless a file in cloud.cfg.d forbids that. The owner's user-data
-// overrides that file, and with manage_etc_hosts it also rewrites /etc/hosts. So muster-hostname.service repeats the
-// work at each boot, and writes only what differs.
+// Setting the name once is not enough. cloud-init restores its own name at each boot unless a file in cloud.cfg.d
+// forbids that. The operator's user-data overrides that file, and with manage_etc_hosts it also rewrites /etc/hosts. So
+// muster-hostname.service repeats the work at each boot, and writes only what differs.
 package hostname
 
 import (

@@ -1,3 +1,4 @@
+// Package logging formats the log for a terminal, for the systemd journal or as JSON, according to --log-format.
 package logging
 
 import (

@@ -12,7 +12,7 @@ import (
 // first, so that a field added later is covered too; JSON output does not.
 func Escaped[T any](answer T) T { return ForReader(wording.Reader{}, answer) }
 
-// ForReader is printable, and also words the board's sentences for the reader.
+// ForReader is Escaped, and also words the board's sentences for the reader.
 func ForReader[T any](r wording.Reader, answer T) T {
 	escapeStrings(r, reflect.ValueOf(&answer).Elem())
 	return answer

@@ -37,7 +37,7 @@ func BoardProgress(s control.Status) string {
 	return text
 }
 
-// OperationProgress is words, without the board's role while a change of the secret is the only news.
+// OperationProgress is BoardProgress, without the board's role while a change of the secret is the only news.
 func OperationProgress(s control.Status) string {
 	if Placed(s) && OutageClause(s) == "" && s.Fleet != nil && s.Fleet.Secret.Words() != "" {
 		return secretProgress(s)

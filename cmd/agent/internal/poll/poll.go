@@ -1,4 +1,4 @@
-// Package poll is the loop of every command that waits.
+// Package poll provides the loop with which a command checks a condition repeatedly until its context ends.
 package poll
 
 import (

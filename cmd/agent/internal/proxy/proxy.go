@@ -1,10 +1,13 @@
-// Package proxy runs the local endpoint on a machine that has only an application's certificate. In place of gossip, it
-// asks each voter for the member list every second. While none answers, it tries every address that it knows, the seeds
-// and the beacons. Those are anybody's word: only a member's answer over TLS counts.
+// Package proxy gives applications a fixed local address for the cluster, on a computer that has only an application's
+// certificate.
 //
-// An old card may serve another cluster under the same CA, so the cluster's ID is pinned. The pin moves only to a later
-// cluster that has taken the pinned one's place (pin.go). Each connection is checked against the pin after it is opened,
-// and before it carries a byte. All this needs only etcd's client port, and so works with the boards of every release.
+// Such a computer cannot join gossip, so the proxy asks each voter for the member list every second. While no voter
+// answers, it tries every known address, the seeds and the discovery beacons. Anyone could forge those, so only a
+// member's answer over TLS is trusted.
+//
+// An old SD card may serve another cluster under the same CA, so the proxy pins the cluster's ID. The pin moves only to
+// a later cluster that has replaced the pinned one (pin.go). Each connection is checked against the pin before it
+// carries any data. All this needs only etcd's client port, so it works with boards of every release.
 package proxy
 
 import (

@@ -6,10 +6,6 @@ import (
 	"muster/internal/problem"
 )
 
-// A laptop remembers each operation until it has seen its end. If the same command is typed meanwhile, it may be a retry
-// or have a new purpose. Following the earlier operation could then be a false success, and starting a second one could
-// destroy what clients have written since. One rule decides that for all commands: EarlierRun.repetition.
-
 // Outcome is what has become of an operation that was sent.
 type Outcome int
 
@@ -43,6 +39,7 @@ const (
 	ReportEarlier        // change nothing, and fail once
 )
 
+// Action is the one rule for all repeated commands.
 func (e EarlierRun) Action() Action {
 	switch {
 	case e.Outcome == NoEffect, e.Idempotent && (e.Outcome == Done || e.Superseded):

@@ -1,3 +1,5 @@
+// Package sudo gives the files that a command creates to the user who called sudo, who otherwise could not read their
+// own snapshot or certificate. Files that already existed, and those in system directories, keep their owner.
 package sudo
 
 import (

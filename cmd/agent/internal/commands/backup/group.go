@@ -1,3 +1,5 @@
+// Package backup holds the commands that save data and bring it back: snapshot, restore, recover, salvage and etcdutl.
+// A restore writes keys into the running cluster, whereas a recovery creates a new cluster.
 package backup
 
 import (

@@ -1,3 +1,5 @@
+// Package change holds the commands for settings, upgrades and reboots: profile, upgrade, reboot, rollout and owner. It
+// has their flags, prompts and progress. The procedures behind them are in cmd/agent/internal/rollouts.
 package change
 
 import (

@@ -1,3 +1,4 @@
+// Package clients holds the commands for applications and their data: env, proxy, wait, etcdctl and delete.
 package clients
 
 import (

@@ -1,3 +1,5 @@
+// Package inspect holds the commands that show a fleet without changing it: status, doctor, members, explain, events,
+// page (the dashboard) and report. They collect facts and lay them out. Package doctor decides what is wrong.
 package inspect
 
 import (

@@ -1,3 +1,5 @@
+// Package membership holds the commands that remove a board from the fleet or decide what happens to its data: leave,
+// forget, yield, claim and eject.
 package membership
 
 import (

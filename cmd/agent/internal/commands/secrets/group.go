@@ -1,3 +1,4 @@
+// Package secrets holds the commands that control who can use the cluster: cert, access, rotate and expel.
 package secrets
 
 import (

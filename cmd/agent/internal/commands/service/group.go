@@ -1,3 +1,5 @@
+// Package service holds the commands for the systemd service and the program itself: service, hostname, run, version
+// and completion, and the hidden man and etcd.
 package service
 
 import (

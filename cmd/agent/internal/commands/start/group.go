@@ -1,3 +1,4 @@
+// Package start holds the commands that set up a fleet: demo, join and adopt.
 package start
 
 import (

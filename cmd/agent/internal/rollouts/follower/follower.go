@@ -1,6 +1,8 @@
-// Package follower is root's side of a signed order. It trusts its own files and the profile, and nothing that the
-// agent has written: it copies the request and the packages, verifies the copies, and writes only below its own
-// directory. Every step can be repeated after a power cut.
+// Package follower carries out, as root, a signed upgrade or reboot that the unprivileged agent has received.
+//
+// A compromised agent must not gain root this way, so the follower trusts only its own files and the profile. It copies
+// the request and the packages, verifies the copies, and writes only below its own directory. Every step can be
+// repeated after a power cut.
 package follower
 
 import (

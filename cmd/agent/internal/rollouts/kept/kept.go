@@ -1,8 +1,8 @@
 // Package kept stores the packages that a user has signed, so that the next upgrade finds the one to roll back to.
 //
-// The boards have those packages too, but a signature gives root on every board, and anyone with the fleet's secret can
-// pose as a board. So only files that the user has named enter the store. What boards report selects among them, and
-// never becomes part of a path.
+// The boards have those packages too, but it is not safe to fetch them from there. A signature gives root on every
+// board, and anyone with the fleet's secret can pose as a board. So only files that the user has named enter the store.
+// A version that a board reports only selects among them, and never becomes part of a path.
 package kept
 
 import (

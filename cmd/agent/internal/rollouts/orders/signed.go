@@ -1,4 +1,5 @@
-// Package orders admits a fleet-wide change before it is ordered, and judges its outcome.
+// Package orders checks that the fleet can accept a settings change, a signed upgrade or a signed reboot before the
+// rollout starts. Afterwards it works out from the boards' reports whether the rollout has succeeded.
 package orders
 
 import (

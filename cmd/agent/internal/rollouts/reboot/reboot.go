@@ -1,4 +1,5 @@
-// Package reboot takes this board down in its turn.
+// Package reboot reboots or powers off this board while it holds the rollout lock, so that boards go down one at a
+// time. It first waits for a running apt or dpkg.
 package reboot
 
 import (

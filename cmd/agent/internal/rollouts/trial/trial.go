@@ -1,5 +1,5 @@
-// Package trial is root's side of a reboot or an upgrade: it repeats one request to the agent until the reply shows the
-// expected phase. Package rollout describes the stages.
+// Package trial keeps root's reboot or upgrade in step with the agent, which may restart meanwhile. It repeats one
+// request until the agent's reply shows the expected phase. Package rollout describes the stages.
 package trial
 
 import (

@@ -1,11 +1,13 @@
-// Package upgrade installs a package under the rollout lock, and takes it back if the board fails the health gate.
+// Package upgrade installs a package under the rollout lock, and rolls it back if the board fails its health check.
+//
+// A version that cannot start cannot undo its own installation. So the work is done by the guard, a copy of the old
+// program in a separate systemd unit. No package can replace the guard, and it outlives the command, the agent's
+// restart and a power cut.
 //
 // A [Command] checks and copies both packages (check.go), waits for the lock, and leaves a [Note] for the guard.
-// The guard is a copy of the old program in a systemd unit of its own. So it outlives the command, the restart of the
-// agent and a power cut, no package can replace it, and a version that cannot start never has to undo itself.
+// guard.go decides the guard's steps without any I/O, and run.go carries them out. dir.go describes the files that root
+// keeps.
 //
-// guard.go decides the guard's steps and is pure. run.go carries them out, with dpkg.go and unit.go. dir.go describes
-// root's directory.
-//
-// A second unit runs the [Watcher] until the probation is over. rollout.Watch decides for it, on what sight.go sees.
+// A second unit runs the [Watcher] until the rollback window (probation) ends. It passes its observations (observe.go)
+// to rollout.Watch, which decides whether to roll back.
 package upgrade
