@@ -44,7 +44,8 @@ func TestUnfinishedHandoverIsReported(t *testing.T) {
 		a.Service.Installed = func(context.Context) (bool, error) { return true, nil }
 		a.Service.EnableStart = func(context.Context, bool) error { return nil }
 		a.Daemon.Place = func(_, _, _ string) (bool, error) { return false, nil }
-		if code, _, errs := a.Do(t, "join", "--no-wait", "--profile", clitest.WriteProfile(t, "lab")); code != exit.Done {
+		if code, _, errs := a.Do(t, "join", "--no-wait", "--profile",
+			clitest.WriteProfile(t, "lab")); code != exit.Done {
 			t.Fatal(errs)
 		}
 		reports(t, a, "agent eject", false)

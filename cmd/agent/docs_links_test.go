@@ -74,7 +74,8 @@ func TestIndexListsEveryPage(t *testing.T) {
 func manualPages(t *testing.T) []string {
 	t.Helper()
 	var pages []string
-	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "*/DESIGN.md", "*/*/DESIGN.md", "*/*/*/DESIGN.md",
+	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md", "*/DESIGN.md", "*/*/DESIGN.md",
+		"*/*/*/DESIGN.md",
 		"integration/README.md", "packaging/README.md", "bootstrap/etcd/UPGRADING.md"} {
 		found, err := fs.Glob(os.DirFS(root), pattern)
 		if err != nil {

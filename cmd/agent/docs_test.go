@@ -157,7 +157,8 @@ func TestOwnersFindEveryVerb(t *testing.T) {
 // it also holds Muster's own copies of etcd's messages.
 func etcdStrings(t *testing.T) string {
 	t.Helper()
-	dir, err := exec.CommandContext(t.Context(), "go", "list", "-m", "-f", "{{.Dir}}", "go.etcd.io/etcd/server/v3").Output()
+	dir, err := exec.CommandContext(t.Context(), "go", "list", "-m", "-f", "{{.Dir}}",
+		"go.etcd.io/etcd/server/v3").Output()
 	if err != nil {
 		t.Fatalf("find the source of etcd: %v", err)
 	}

@@ -19,7 +19,8 @@ type oddAgent struct {
 }
 
 func (oddAgent) Snapshots(context.Context) (control.Snapshots, error) {
-	return control.Snapshots{Here: []control.Snapshot{{Name: agenttest.ControlCharacters}}, Elsewhere: []control.KeptBy{{Board: agenttest.ControlCharacters}}}, nil
+	return control.Snapshots{Here: []control.Snapshot{{Name: agenttest.ControlCharacters}},
+		Elsewhere: []control.KeptBy{{Board: agenttest.ControlCharacters}}}, nil
 }
 
 func (oddAgent) Archive(context.Context) ([]control.Aside, error) {
@@ -28,7 +29,8 @@ func (oddAgent) Archive(context.Context) ([]control.Aside, error) {
 
 func (oddAgent) Restore(_ context.Context, _ control.Restoring, tell func(control.Difference) error) (control.Restored,
 	error) {
-	return control.Restored{Returned: 1}, tell(control.Difference{Key: []byte(agenttest.ControlCharacters), Old: []byte(agenttest.ControlCharacters)})
+	return control.Restored{Returned: 1},
+		tell(control.Difference{Key: []byte(agenttest.ControlCharacters), Old: []byte(agenttest.ControlCharacters)})
 }
 
 func (oddAgent) Certificates(context.Context) ([]control.Certificate, error) {
@@ -36,23 +38,32 @@ func (oddAgent) Certificates(context.Context) ([]control.Certificate, error) {
 }
 
 func (oddAgent) Users(context.Context) (control.Users, error) {
-	return control.Users{Users: []control.User{{Name: agenttest.ControlCharacters, Certificates: []control.Certificate{{Board: agenttest.ControlCharacters}},
-		Grants: []control.Grant{{Prefix: agenttest.ControlCharacters, Read: true}, {Prefix: "a", End: agenttest.ControlCharacters, Write: true}}}}}, nil
+	return control.Users{Users: []control.User{{Name: agenttest.ControlCharacters,
+		Certificates: []control.Certificate{{Board: agenttest.ControlCharacters}},
+		Grants: []control.Grant{{Prefix: agenttest.ControlCharacters, Read: true},
+			{Prefix: "a", End: agenttest.ControlCharacters, Write: true}}}}}, nil
 }
 
 func serveOdd(t *testing.T, a *clitest.Harness) {
 	s := agenttest.Healthy()
-	s.Board.Why, s.Board.Hint, s.Board.Warnings = agenttest.ControlCharacters, agenttest.ControlCharacters, []string{agenttest.ControlCharacters}
-	s.Members[0].Name, s.Members[0].PeerURLs, s.Cluster.Leader, s.Boards[0].Name = agenttest.ControlCharacters, []string{agenttest.ControlCharacters}, new(agenttest.ControlCharacters), agenttest.ControlCharacters
-	events := []control.Event{{Number: 1, Name: "restart", Text: agenttest.ControlCharacters, Hint: agenttest.ControlCharacters}}
-	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{s}, EventLog: events, Keeper: oddAgent{}, Issuer: oddAgent{},
-		Explanation: control.Explanation{Why: agenttest.ControlCharacters, Saw: []string{agenttest.ControlCharacters}}, Heir: control.Heir{Name: agenttest.ControlCharacters, Why: agenttest.ControlCharacters},
-		BoardReports: control.Reports{Silent: []string{agenttest.ControlCharacters}, Boards: []control.Report{{Name: agenttest.ControlCharacters, Events: events,
-			Warnings: []control.Warning{{ID: "odd", Text: agenttest.ControlCharacters}}}}}})
+	s.Board.Why, s.Board.Hint, s.Board.Warnings = agenttest.ControlCharacters, agenttest.ControlCharacters,
+		[]string{agenttest.ControlCharacters}
+	s.Members[0].Name, s.Members[0].PeerURLs, s.Cluster.Leader, s.Boards[0].Name = agenttest.ControlCharacters,
+		[]string{agenttest.ControlCharacters}, new(agenttest.ControlCharacters), agenttest.ControlCharacters
+	events := []control.Event{{Number: 1, Name: "restart", Text: agenttest.ControlCharacters,
+		Hint: agenttest.ControlCharacters}}
+	agenttest.Serve(t, a.RunDir,
+		&agenttest.Agent{Statuses: []control.Status{s}, EventLog: events, Keeper: oddAgent{}, Issuer: oddAgent{},
+			Explanation: control.Explanation{Why: agenttest.ControlCharacters, Saw: []string{agenttest.ControlCharacters}},
+			Heir:        control.Heir{Name: agenttest.ControlCharacters, Why: agenttest.ControlCharacters},
+			BoardReports: control.Reports{Silent: []string{agenttest.ControlCharacters},
+				Boards: []control.Report{{Name: agenttest.ControlCharacters, Events: events,
+					Warnings: []control.Warning{{ID: "odd", Text: agenttest.ControlCharacters}}}}}})
 }
 
 func TestVerbs_EscapeControlCharacters(t *testing.T) {
-	for _, command := range []string{"status", "members", "explain", "doctor", "events", "events --fleet", "access list",
+	for _, command := range []string{"status", "members", "explain", "doctor", "events", "events --fleet",
+		"access list",
 		"cert list", "snapshot list", "salvage", "salvage 0001-removed", "restore --check 0001-7",
 		"recover --check", "restore --check ./ODD", "profile check ODD"} {
 		a := newTestApp(t)
@@ -71,7 +82,8 @@ func TestStatusJSON_KeepsControlCharacters(t *testing.T) {
 	a := newTestApp(t)
 	serveOdd(t, a)
 	var s control.Status
-	if _, out, _ := a.Do(t, "status", "-o", "json"); json.Unmarshal([]byte(out), &s) != nil || s.Board.Why != agenttest.ControlCharacters {
+	if _, out, _ := a.Do(t, "status", "-o", "json"); json.Unmarshal([]byte(out), &s) != nil ||
+		s.Board.Why != agenttest.ControlCharacters {
 		t.Errorf("the reason is %q", s.Board.Why)
 	}
 }

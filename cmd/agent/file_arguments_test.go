@@ -36,8 +36,9 @@ func pathPlaces(cmd *cobra.Command, visit func(command, flag string)) {
 		visit(cli.CommandName(cmd), "")
 	}
 	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		if slices.Contains([]string{"bool", "int", "int64", "duration", "word"}, f.Value.Type()) || f.Name == "profile" &&
-			!cmd.HasParent() {
+		if slices.Contains([]string{"bool", "int", "int64", "duration", "word"}, f.Value.Type()) ||
+			f.Name == "profile" &&
+				!cmd.HasParent() {
 			return
 		}
 		name, _ := pflag.UnquoteUsage(f)
@@ -59,8 +60,9 @@ func TestDashes_CoverAllVerbs(t *testing.T) {
 	needs := map[string]string{
 		"upgrade --key": deb + " --all --yes", "upgrade --profile": deb + " --all", "reboot --key": "--all --yes",
 		"reboot --profile": "--all",
-		"cert issue --out": "web", "etcdctl --profile": "get a", "profile show --out": "--full " + clitest.WriteProfile(t, "lab"),
-		"recover --from": "--yes", "restore ": "--yes", "snapshot save --profile": "a.db", "upgrade --from": "a.deb",
+		"cert issue --out": "web", "etcdctl --profile": "get a",
+		"profile show --out": "--full " + clitest.WriteProfile(t, "lab"),
+		"recover --from":     "--yes", "restore ": "--yes", "snapshot save --profile": "a.db", "upgrade --from": "a.deb",
 		"rollout sign --key": "--cluster lab --reboot", "owner new --passphrase-file": "--key a.key",
 		"profile apply --profile": "a.yaml", "rollout start --profile": "a.rollout", "snapshot rm --profile": "0001",
 		"cert issue --profile": "web", "cert revoke --profile": "web", "expel --profile": "pi --out a.yaml",
@@ -110,7 +112,8 @@ func TestDashes_Refusals(t *testing.T) {
 		"etcdutl snapshot restore a.db --data-dir=-":      "only on files",
 		"profile check ./-":                               "no such file",
 	} {
-		if code, _, errs := newTestApp(t).Piped(t, "no: 1", line); code != exit.BadUsage || !strings.Contains(errs, want) {
+		if code, _, errs := newTestApp(t).Piped(t, "no: 1", line); code != exit.BadUsage ||
+			!strings.Contains(errs, want) {
 			t.Errorf("%s: exit %d: %s", line, code, errs)
 		}
 	}
@@ -121,7 +124,8 @@ func TestFileArguments_RefuseWhatIsNoFile(t *testing.T) {
 	if err := errors.Join(syscall.Mkfifo("fifo", 0o600), os.Mkdir("dir", 0o700)); err != nil {
 		t.Fatal(err)
 	}
-	for _, command := range []string{"restore --yes", "restore --check", "recover --yes --from", "recover --check --from",
+	for _, command := range []string{"restore --yes", "restore --check", "recover --yes --from",
+		"recover --check --from",
 		"snapshot verify", "etcdutl hashkv", "profile check", "profile show", "join --profile", "salvage"} {
 		for _, path := range []string{"./fifo", "/dev/null", "./dir"} {
 			t.Run(command+" "+path, func(t *testing.T) {

@@ -52,7 +52,8 @@ func TestSudo_GivesNewFilesToTheCaller(t *testing.T) {
 			if err := errors.Join(os.Mkdir("old", 0o755), os.Symlink("old", "link")); err != nil {
 				t.Fatal(err)
 			}
-			if code, _, errs := a.Do(t, strings.Fields(args)...); code != exit.Done || strings.Contains(errs, "warning") {
+			if code, _, errs := a.Do(t, strings.Fields(args)...); code != exit.Done ||
+				strings.Contains(errs, "warning") {
 				t.Fatalf("exit %d: %s", code, errs)
 			}
 			wantOwner(t, callerID, c.given)
@@ -71,7 +72,8 @@ func TestSudo_GivesNothingThatExisted(t *testing.T) {
 	} {
 		t.Run(path, func(t *testing.T) {
 			a := sudoApp(t)
-			err := errors.Join(os.MkdirAll("a/old", 0o755), os.Mkdir("old", 0o755), os.WriteFile("old/file", nil, 0o600))
+			err := errors.Join(os.MkdirAll("a/old", 0o755), os.Mkdir("old", 0o755),
+				os.WriteFile("old/file", nil, 0o600))
 			give := sudo.ForCaller(a.App, path)
 			if err := errors.Join(err, meanwhile()); err != nil {
 				t.Fatal(err)

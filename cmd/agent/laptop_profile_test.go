@@ -86,7 +86,8 @@ func TestDefaultProfile(t *testing.T) {
 			if !strings.Contains(errs, "cluster "+c.cluster) || !strings.HasPrefix(a.FleetLine(), "Fleet: "+c.cluster) {
 				t.Errorf("prompts begin with %q: %s", a.FleetLine(), errs)
 			}
-			if hint := a.Reader().Quoted("agent doctor"); strings.Contains(hint, "--profile") != (c.cluster == "named") {
+			if hint := a.Reader().Quoted("agent doctor"); strings.Contains(hint,
+				"--profile") != (c.cluster == "named") {
 				t.Errorf("a hint would say %s", hint)
 			}
 		})
@@ -100,7 +101,8 @@ func TestApplyWarnsOfAnotherFleetsFile(t *testing.T) {
 		if a.Environ = append(a.Environ, "MUSTER_PROFILE="+file); foreign {
 			file = laptopProfile(t, a)
 		}
-		if _, _, errs := a.Do(t, "profile", "apply", file, "--yes"); strings.Contains(errs, "different secret") != foreign {
+		if _, _, errs := a.Do(t, "profile", "apply", file, "--yes"); strings.Contains(errs,
+			"different secret") != foreign {
 			t.Errorf("foreign is %v: %s", foreign, errs)
 		}
 	}

@@ -95,7 +95,8 @@ func TestLaptopVerbsExist(t *testing.T) {
 	root := newTestApp(t).Root()
 	root.InitDefaultHelpCmd()
 	for _, command := range slices.AppendSeq(slices.Clone(problem.PortableVerbs), maps.Keys(problem.RemoteVerbs)) {
-		if _, rest, err := root.Find(strings.Fields(command)); (err != nil || len(rest) > 0) && command != "__complete" {
+		if _, rest, err := root.Find(strings.Fields(command)); (err != nil || len(rest) > 0) &&
+			command != "__complete" {
 			t.Errorf("%q is no verb: %v", command, err)
 		}
 	}
@@ -106,7 +107,8 @@ func TestNoBoardSuggestsAProfile(t *testing.T) {
 		for _, board := range []bool{false, true} {
 			a := newTestApp(t)
 			if board {
-				if _, err := a.Daemon.Place(a.RunDir+"/etc", a.RunDir+"/state", clitest.WriteProfile(t, "lab")); err != nil {
+				if _, err := a.Daemon.Place(a.RunDir+"/etc", a.RunDir+"/state",
+					clitest.WriteProfile(t, "lab")); err != nil {
 					t.Fatal(err)
 				}
 			}

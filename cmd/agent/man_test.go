@@ -78,7 +78,8 @@ func TestManualRefuses(t *testing.T) {
 		{nil, "", exit.BadUsage, "agent: man: takes one DIR, got 0 arguments"},
 		{[]string{t.TempDir()}, "SOURCE_DATE_EPOCH=today", exit.BadUsage,
 			`agent: man: environment variable SOURCE_DATE_EPOCH="today": not a number`},
-		{[]string{"/does/not/exist"}, "", exit.Failed, "agent: man: cannot write a manual page: open /does/not/exist/agent-"},
+		{[]string{"/does/not/exist"}, "", exit.Failed,
+			"agent: man: cannot write a manual page: open /does/not/exist/agent-"},
 	} {
 		a := newTestApp(t)
 		a.Environ = append(a.Environ, c.environ)

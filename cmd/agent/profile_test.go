@@ -35,7 +35,11 @@ func TestJoinForegroundLeavesTheProfileToTheDaemon(t *testing.T) {
 			"agent: join: another agent is already using this state directory: /s\n"},
 	} {
 		a := newTestApp(t)
-		a.Daemon.Place = func(string, string, string) (bool, error) { t.Error("the profile was placed"); return false, nil }
+		a.Daemon.Place = func(string, string, string) (bool, error) {
+			t.Error("the profile was placed")
+			return false,
+				nil
+		}
 		given := ""
 		a.Daemon.RunAgent = func(_ context.Context, config agent.Config) error { given = config.Profile; return c.err }
 		code, _, errs := a.Do(t, "join", "--foreground", "--profile", path)

@@ -90,8 +90,10 @@ func alertFor(t *testing.T, alert, warnings string) string {
 	}
 	alert = regexp.MustCompile(`(labels: \{severity: \w+).*`).ReplaceAllString(alert, "$1, grade: "+string(grade)+"}")
 	if k := kinds[0]; len(kinds) == 1 && k.Remedy != "" && usualRemedy(k) == k.Remedy {
-		text := strings.NewReplacer("`", `"`, "'", "''").Replace(output.Sentence(strings.ToUpper(k.Remedy[:1]) + k.Remedy[1:]))
-		alert = regexp.MustCompile(`description: .*`).ReplaceAllLiteralString(alert, fmt.Sprintf("description: '%s'", text))
+		text := strings.NewReplacer("`", `"`, "'",
+			"''").Replace(output.Sentence(strings.ToUpper(k.Remedy[:1]) + k.Remedy[1:]))
+		alert = regexp.MustCompile(`description: .*`).ReplaceAllLiteralString(alert,
+			fmt.Sprintf("description: '%s'", text))
 	}
 	return alert
 }

@@ -32,19 +32,22 @@ func TestWrongUsage(t *testing.T) {
 		{"status extra", `agent: status: takes no argument, got "extra"`, `"agent status --help"`},
 		{"status -o xml", `agent: status: invalid argument "xml" for "-o, --output" flag: accepted: table, json`,
 			`"agent status --help"`},
-		{"status -o json --watch", `agent: status: --watch and -o json cannot be used together`, `leave one of them out`},
+		{"status -o json --watch", `agent: status: --watch and -o json cannot be used together`,
+			`leave one of them out`},
 		{"status --run-dir=", `agent: status: --run-dir is empty`, `--help`},
 		{"status --log-level loud",
 			`agent: status: invalid argument "loud" for "--log-level" flag: accepted: trace, debug, info, warn, error`,
 			`--help`},
 		{"join", `agent: join: --profile FILE is missing`, `"agent profile new"`},
 		{"join --profile x --timeout soon",
-			`agent: join: invalid argument "soon" for "--timeout" flag: must be a duration like "30s" or "5m"`, `--help`},
+			`agent: join: invalid argument "soon" for "--timeout" flag: must be a duration like "30s" or "5m"`,
+			`--help`},
 		{"join --profile x --timeout 0s", `agent: join: --timeout 0s: must be greater than 0`, `5m`},
 		{"join --profile x --foreground --no-wait", `agent: join: --foreground and --no-wait cannot be used together`,
 			`remove`},
 		{"join --profile x --name a", `agent: join: --name needs --foreground`, `--foreground`},
-		{"join --profile /does/not/exist", `agent: join: cannot read profile: stat /does/not/exist: no such file or directory`,
+		{"join --profile /does/not/exist",
+			`agent: join: cannot read profile: stat /does/not/exist: no such file or directory`,
 			`"agent profile new"`},
 		{"join --from-boot --profile x", `agent: join: --from-boot and --profile cannot be used together`,
 			`"agent join --help"`},
@@ -241,7 +244,8 @@ func TestHelp(t *testing.T) {
 func TestARefusedOrderPrintsNoPlan(t *testing.T) {
 	for _, command := range []string{"leave", "yield", "claim", "rotate", "rotate --finish", "rotate --stop"} {
 		a := newTestApp(t)
-		agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.Healthy()}, Refuse: agenttest.OnlyVoter})
+		agenttest.Serve(t, a.RunDir,
+			&agenttest.Agent{Statuses: []control.Status{agenttest.Healthy()}, Refuse: agenttest.OnlyVoter})
 		if code, out, errs := a.Do(t, append(strings.Fields(command), "--yes")...); code != exit.Refused || out != "" {
 			t.Errorf("%s: exit %d\nstdout: %s\nstderr: %s", command, code, out, errs)
 		}

@@ -89,7 +89,8 @@ func QuorumLost() control.Status {
 // QuotaReached has a quorum that refuses writes, and a seed that is off.
 func QuotaReached() control.Status {
 	s := Healthy()
-	s.Margin = control.Margin{Text: "writes have stopped: the cluster refuses all writes", MayFail: new(0), Stopped: true}
+	s.Margin = control.Margin{Text: "writes have stopped: the cluster refuses all writes", MayFail: new(0),
+		Stopped: true}
 	s.Outage = &control.Outage{Cause: control.OutageAlarm, Hint: "`agent doctor` says what helps",
 		Text: "Writes have stopped: the database has reached its quota (alarm NOSPACE)"}
 	for i := range s.Members {

@@ -15,7 +15,8 @@ import (
 
 func (a *App) CanConfirm(yes bool) error {
 	if !yes && !(output.IsTerminal(a.Stdin) && output.IsTerminal(a.Stderr)) {
-		return exit.Usage("add --yes to continue without confirmation", "cannot ask for confirmation: %s", a.WhyNoPrompt())
+		return exit.Usage("add --yes to continue without confirmation", "cannot ask for confirmation: %s",
+			a.WhyNoPrompt())
 	}
 	return nil
 }

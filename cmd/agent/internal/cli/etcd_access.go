@@ -68,8 +68,9 @@ func (a *App) RemoteAccess(ctx context.Context) (control.Access, error) {
 			problem.Hint(`use the old profile until "agent status" shows that the new secret is in use`))
 	}
 	if len(d.Endpoints) == 0 {
-		return control.Access{}, exit.New(exit.Failed, fmt.Errorf("%s reports that no etcd member is running", d.Boards[0].Name),
-			problem.Hint(`run "agent status" to see why`))
+		return control.Access{},
+			exit.New(exit.Failed, fmt.Errorf("%s reports that no etcd member is running", d.Boards[0].Name),
+				problem.Hint(`run "agent status" to see why`))
 	}
 	return a.WithCertificates(control.Access{Endpoints: d.Endpoints, Manifest: d.Manifest})
 }

@@ -71,7 +71,8 @@ func (a *App) FromEnvironment(f *pflag.Flag) error {
 		return nil
 	}
 	if err := f.Value.Set(value); err != nil {
-		return exit.Usage("correct or unset the variable, or "+HelpHint(""), "environment variable %s=%q: %w", name, value, err)
+		return exit.Usage("correct or unset the variable, or "+HelpHint(""), "environment variable %s=%q: %w", name,
+			value, err)
 	}
 	return nil
 }

@@ -100,12 +100,14 @@ func (a *App) Perform(ctx context.Context, o OperationOptions, before control.St
 			`"agent status" to see the result`))
 	}
 	if err := a.Laptop.Unreached(); err != nil {
-		return exit.New(exit.Timeout, fmt.Errorf("the request was accepted, but its result is unknown after %v: %w", o.Timeout, err), exit.Of(err).Hint)
+		return exit.New(exit.Timeout, fmt.Errorf("the request was accepted, but its result is unknown after %v: %w",
+			o.Timeout, err), exit.Of(err).Hint)
 	}
 	hint := cmp.Or(what.TimeoutHint, problem.Hint("the agent drops a request that it cannot start within 30s. Check "+
 		`the result with "agent status". If nothing has changed, run the `+
 		"command again later"))
-	return exit.New(exit.Timeout, fmt.Errorf("timed out after %v, and %s: %s", o.Timeout, what.Incomplete, output.WaitText(last)), last.Board.Advice().Then(hint))
+	return exit.New(exit.Timeout, fmt.Errorf("timed out after %v, and %s: %s", o.Timeout, what.Incomplete,
+		output.WaitText(last)), last.Board.Advice().Then(hint))
 }
 
 // NotAccepted is the failure of a request that the agent did not accept, or may not have received.

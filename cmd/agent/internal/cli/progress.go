@@ -10,16 +10,18 @@ import (
 	"muster/cmd/agent/internal/poll"
 )
 
-// pollPlaced is how often a command that only looks on asks for the agent's reasons once the board has its place. It asks
-// for the status, which costs each member a new connection, when they have changed or pollMembers has passed.
+// pollPlaced is how often a command that only looks on asks for the agent's reasons once the board has its place. It
+// asks for the status, which costs each member a new connection, when they have changed or pollMembers has passed.
 const (
 	pollPlaced  = 5 * time.Second
 	pollMembers = time.Minute
 )
 
-// FollowOperation is Follow for an operation that was requested at the status before. It returns the last status that is known.
+// FollowOperation is Follow for an operation that was requested at the status before. It returns the last status that
+// is known.
 func (a *App) FollowOperation(ctx context.Context, timeout time.Duration, before control.Status,
-	describe func(control.Status) string, say func(string), done func(control.Status) bool) (last control.Status, carriedOut bool) {
+	describe func(control.Status) string, say func(string), done func(control.Status) bool) (last control.Status,
+	carriedOut bool) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	if s := a.Follow(ctx, describe, describe(before), say, done); s != nil {
@@ -28,8 +30,8 @@ func (a *App) FollowOperation(ctx context.Context, timeout time.Duration, before
 	return before, false
 }
 
-// Follow asks the agent again and again, and calls say whenever describe gives another text than said, the last that was
-// shown; "" says nothing. It ends when done says so or ctx ends; with done nil, when ctx ends. It returns the last
+// Follow asks the agent again and again, and calls say whenever describe gives another text than said, the last that
+// was shown; "" says nothing. It ends when done says so or ctx ends; with done nil, when ctx ends. It returns the last
 // status that was read; nil if the agent never answered.
 func (a *App) Follow(ctx context.Context, describe func(control.Status) string, said string, say func(string),
 	done func(control.Status) bool) *control.Status {

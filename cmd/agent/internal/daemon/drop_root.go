@@ -56,8 +56,8 @@ func (r *Runner) becomeService(config *agent.Config) error {
 	return linux.SetDumpable(false)
 }
 
-// giveRunDir makes the run directory as systemd would. One that exists under a name of the owner's choice may be shared,
-// as /tmp is, and stays as it is.
+// giveRunDir makes the run directory as systemd would. One that exists under a name of the owner's choice may be
+// shared, as /tmp is, and stays as it is.
 func giveRunDir(dir string, uid, gid int) error {
 	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) && dir != cli.DefaultRunDir {
 		return err

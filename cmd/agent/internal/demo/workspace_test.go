@@ -30,7 +30,8 @@ func TestKeep(t *testing.T) {
 	if err != nil || !again.profile.Equal(p) || fmt.Sprint(again.addresses) != fmt.Sprint(first.addresses) {
 		t.Errorf("taken up: %+v, %v", again, err)
 	}
-	if _, err := openWorkspace(dir, 4); err == nil || !strings.Contains(err.Error(), "already contains a fleet of 5 boards") {
+	if _, err := openWorkspace(dir, 4); err == nil ||
+		!strings.Contains(err.Error(), "already contains a fleet of 5 boards") {
 		t.Errorf("another number of boards: %v", err)
 	}
 	if err := first.remove(); err != nil {

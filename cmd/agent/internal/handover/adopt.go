@@ -287,6 +287,7 @@ func (a *Adoption) Finish(err error) error {
 	}
 	return exit.New(exit.Of(err).Code, errors.New(err.Error()),
 		"the agent has already taken over the member. To finish, run `"+a.resume(placing.ProfilePath(a.ConfigDir))+
-			"` on this board and on the boards of the other members. If the adoption cannot be finished, run `"+a.undoCommand()+
+			"` on this board and on the boards of the other members. If the adoption cannot be finished, run `"+
+			a.undoCommand()+
 			"` on each board to roll back to the old cluster")
 }

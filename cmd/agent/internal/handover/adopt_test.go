@@ -42,14 +42,16 @@ func TestAdoptionThatFailsEarlyLeavesNothing(t *testing.T) {
 				return true, errors.Join(write(), errors.New("input/output error"))
 			}
 			var f *exit.Failure
-			if err := a.TakeOver(t.Context(), func(string) {}); !errors.As(err, &f) || !strings.Contains(f.Hint.String(), "was not touched") {
+			if err := a.TakeOver(t.Context(), func(string) {}); !errors.As(err, &f) ||
+				!strings.Contains(f.Hint.String(), "was not touched") {
 				t.Errorf("%v with %+v", err, f)
 			}
 			_, unfinished := statedir.Adopting(a.StateDir)
 			journal, err := adopting.ReadJournal(a.ConfigDir)
 			files, _ := os.ReadDir(a.server.Data)
 			if a.hasProfile() != before || unfinished || journal != nil || err != nil || len(files) != 1 {
-				t.Errorf("profile %t, unfinished %t, journal %v (%v), files %v", a.hasProfile(), unfinished, journal, err,
+				t.Errorf("profile %t, unfinished %t, journal %v (%v), files %v", a.hasProfile(), unfinished, journal,
+					err,
 					files)
 			}
 		})
@@ -63,7 +65,8 @@ func TestAdoptionThatFailsLateStaysUnfinished(t *testing.T) {
 	profile := placing.ProfilePath(a.ConfigDir)
 	a.Place = func(string, string, string) (bool, error) { return true, os.WriteFile(profile, nil, 0o600) }
 	var f *exit.Failure
-	if err := a.TakeOver(t.Context(), func(string) {}); !errors.As(err, &f) || !strings.Contains(f.Hint.String(), a.resume(profile)) {
+	if err := a.TakeOver(t.Context(), func(string) {}); !errors.As(err, &f) ||
+		!strings.Contains(f.Hint.String(), a.resume(profile)) {
 		t.Fatalf("%v with %+v", err, f)
 	}
 	journal, err := a.JournalToUndo()

@@ -93,8 +93,8 @@ func Eject(ctx context.Context, stateDir, dir string, again bool, p *profiles.Pr
 	return d.Eject(&board, dir, adopting.DataName, files)
 }
 
-// fitFile defragments a loose database that nears the quota. A stock etcd compares the quota with the whole file, and no
-// agent would end its alarm.
+// fitFile defragments a loose database that nears the quota. A stock etcd compares the quota with the whole file, and
+// no agent would end its alarm.
 func fitFile(ctx context.Context, data string, quota int64, reader etcd.Apart) error {
 	size, err := etcd.UsedSize(data)
 	if err != nil || size*100 < min(quota, etcd.MostQuota(strconv.IntSize))*bootstrap.TightPercent {

@@ -68,7 +68,8 @@ func (a *Adoption) GoBack(ctx context.Context, journal *adopting.Journal, disabl
 	}
 	if err != nil {
 		return false, exit.New(exit.Failed, err,
-			"no data was lost, but the rollback to the old server is not finished. Fix the cause, then run `"+a.undoCommand()+"`")
+			"no data was lost, but the rollback to the old server is not finished. Fix the cause, then run `"+
+				a.undoCommand()+"`")
 	}
 	return runs, nil
 }

@@ -30,8 +30,8 @@ func ServiceAccount(a *cli.App) (uid, gid int, ok bool) {
 	return uid, gid, err == nil && gidErr == nil && uid != 0 && strconv.Itoa(uid) == account.Uid
 }
 
-// RestoreOwnership gives the service the files that a command may have left in the state directory. Most commands never write
-// there, and must answer also while its disk hangs.
+// RestoreOwnership gives the service the files that a command may have left in the state directory. Most commands never
+// write there, and must answer also while its disk hangs.
 func RestoreOwnership(a *cli.App, command string, args []string) error {
 	if !slices.Contains([]string{"adopt", "eject", "etcdutl"}, command) && !namesPathIn(a.Global.StateDir, args) {
 		return nil

@@ -16,7 +16,8 @@ func TestPrintable_LeavesItsArgumentAlone(t *testing.T) {
 		return s
 	}
 	given := with(agenttest.ControlCharacters)
-	if got := Escaped(given); !reflect.DeepEqual(got, with(quote.Text(agenttest.ControlCharacters))) || !reflect.DeepEqual(given, with(agenttest.ControlCharacters)) {
+	if got := Escaped(given); !reflect.DeepEqual(got, with(quote.Text(agenttest.ControlCharacters))) ||
+		!reflect.DeepEqual(given, with(agenttest.ControlCharacters)) {
 		t.Errorf("%+v became %+v", given, got)
 	}
 }

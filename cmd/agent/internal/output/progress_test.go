@@ -34,7 +34,8 @@ func TestProgressCountsPhasesAndKeepsNames(t *testing.T) {
 		"2/3): ") || !strings.HasSuffix(got, "pi-2") {
 		t.Error(got)
 	}
-	for _, clause := range []string{"", "attic is offline", "pi-2 is offline", "etcd is starting", "restore.db: damaged"} {
+	for _, clause := range []string{"", "attic is offline", "pi-2 is offline", "etcd is starting",
+		"restore.db: damaged"} {
 		if got := Capitalized(clause, s); got != clause {
 			t.Error(got)
 		}

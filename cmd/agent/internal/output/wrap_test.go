@@ -33,8 +33,9 @@ func TestFit(t *testing.T) {
 		"an indented one": {"    agent restore --missing 0007-1234", "    agent restore --missing 0007-1234"},
 		"the word agent":  {"look whether the agent runs here", "look whether the agent\n  runs here"},
 		"a long word":     {strings.Repeat("x", 30) + " and more", strings.Repeat("x", 30) + "\n  and more"},
-		"colours":         {"\x1b[1mtwenty-two\x1b[0m columns fit here", "\x1b[1mtwenty-two\x1b[0m columns fit\n  here"},
-		"a prompt":        {"it is kept. Continue? [y/N] ", "it is kept. Continue?\n  [y/N] "},
+		"colours": {"\x1b[1mtwenty-two\x1b[0m columns fit here",
+			"\x1b[1mtwenty-two\x1b[0m columns fit\n  here"},
+		"a prompt": {"it is kept. Continue? [y/N] ", "it is kept. Continue?\n  [y/N] "},
 	} {
 		if got := Fit(c.text, 22, 2); got != c.want {
 			t.Errorf("%s:\ngot  %q\nwant %q", name, got, c.want)

@@ -45,7 +45,8 @@ func BoardFile(ctx context.Context, a *cli.App) (*profiles.Profile, error) {
 func BoardProfile(ctx context.Context, a *cli.App) (p *profiles.Profile, origins map[string]string, err error) {
 	if a.Laptop.Fleet == nil {
 		if p, err = profileFile(a); err == nil {
-			if s, err := a.Client().Status(ctx); err == nil && s.Fleet != nil && s.Fleet.Profile != "" && s.Fleet.Profile != placing.ProfileID(p) {
+			if s, err := a.Client().Status(ctx); err == nil && s.Fleet != nil && s.Fleet.Profile != "" &&
+				s.Fleet.Profile != placing.ProfileID(p) {
 				a.Note("warning: the profile file has changed, and these values take effect only when the agent " +
 					`restarts. To apply them, run "agent service restart"`)
 			}
@@ -90,7 +91,8 @@ func overlay(a *cli.App, file *profiles.Profile, o rollout.Overlay, err error) (
 	}
 	if err != nil {
 		fmt.Fprintln(a.Stderr, "agent: warning: "+output.OneLine("this command is using only the profile file, which "+
-			"may differ from the settings in effect, because the fleet's applied settings cannot be loaded: "+err.Error()))
+			"may differ from the settings in effect, because the fleet's applied settings cannot be loaded: "+
+			err.Error()))
 		return file, nil
 	}
 	own := file.Settings()
@@ -99,7 +101,8 @@ func overlay(a *cli.App, file *profiles.Profile, o rollout.Overlay, err error) (
 		if _, rules := ruling[key]; rules && o.Edition.Number == 0 {
 			origins[key] = "kept after a rollback of the settings, overriding the file's " + own[key]
 		} else if rules {
-			origins[key] = fmt.Sprintf("from settings revision %d, overriding the file's %s", o.Edition.Number, own[key])
+			origins[key] = fmt.Sprintf("from settings revision %d, overriding the file's %s", o.Edition.Number,
+				own[key])
 		} else {
 			origins[key] = fmt.Sprintf("from a later edit of the file, overriding settings revision %d, which has %s",
 				o.Edition.Number,

@@ -27,8 +27,8 @@ var (
 	dashPackage   = Dash{Refusal: "the package has to be read more than once"}
 )
 
-// dashes lists every argument ("COMMAND") and flag ("COMMAND --FLAG", or "--FLAG" for all commands) that names a file or a
-// directory. TestDashes_CoverAllVerbs finds those that are missing.
+// dashes lists every argument ("COMMAND") and flag ("COMMAND --FLAG", or "--FLAG" for all commands) that names a file
+// or a directory. TestDashes_CoverAllVerbs finds those that are missing.
 var dashes = map[string]Dash{
 	"--config-dir":        dashDirectory,
 	"--key":               {NoTerminal: "a private key is secret"},
@@ -102,7 +102,8 @@ func (p *Program) checkDashes(cmd *cobra.Command, args []string) error {
 		switch d, isPath := DashOf(command, flag); {
 		case !isPath:
 		case d.Refusal != "":
-			return exit.Usage("give a path instead (use ./- for a file that is named -)", "%q cannot mean standard input or output here: %s",
+			return exit.Usage("give a path instead (use ./- for a file that is named -)",
+				"%q cannot mean standard input or output here: %s",
 				strings.TrimSpace(flag+" -"), d.Refusal)
 		case d.Writes:
 			if d.NoTerminal != "" && output.IsTerminal(p.Stdout) {
@@ -110,8 +111,9 @@ func (p *Program) checkDashes(cmd *cobra.Command, args []string) error {
 					"%s, and standard output is a terminal", d.NoTerminal)
 			}
 		case p.Input.Taken:
-			return exit.Usage("use - for only one file, and give paths for the others", "- is given twice, but only one file can be read from "+
-				"standard input")
+			return exit.Usage("use - for only one file, and give paths for the others",
+				"- is given twice, but only one file can be read from "+
+					"standard input")
 		case d.NoTerminal != "" && output.IsTerminal(p.Stdin):
 			return exit.Usage("name the file, or redirect standard input", "%s, so it cannot be read from a terminal",
 				d.NoTerminal)

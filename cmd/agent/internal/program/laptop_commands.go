@@ -75,8 +75,9 @@ func errNotRemote(command string) error {
 		return exit.Usage("leave out --profile and --board",
 			"this command does not connect to a fleet")
 	}
-	return exit.Usage(consoleHint(command), "this command acts on the board on which it runs, so it cannot be used from "+
-		"another computer")
+	return exit.Usage(consoleHint(command),
+		"this command acts on the board on which it runs, so it cannot be used from "+
+			"another computer")
 }
 
 func forAllBoards(cmd *cobra.Command) bool {

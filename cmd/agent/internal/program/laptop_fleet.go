@@ -33,7 +33,8 @@ func (p *Program) addLaptopFlags(root *cobra.Command) {
 		flags.Var(&p.Laptop.ProfileFlag, "profile",
 			"connect to the fleet of this profile `FILE` (default on a laptop: $MUSTER_PROFILE, then "+
 				"~/.config/muster/profile.yaml)")
-		flags.Var(&p.Laptop.BoardFlag, "board", "on a laptop: the `ADDRESS` or name of the board to connect to (default: any)")
+		flags.Var(&p.Laptop.BoardFlag, "board",
+			"on a laptop: the `ADDRESS` or name of the board to connect to (default: any)")
 		flags.Lookup("profile").Hidden, flags.Lookup("board").Hidden = cmd == root, cmd == root
 	}
 }

@@ -18,8 +18,8 @@ import (
 
 const profileVariable = "MUSTER_PROFILE"
 
-// defaultProfile returns what stands in for a missing --profile. Its text is "" if the command does not need a fleet, if
-// there is no such profile, and always on a board.
+// defaultProfile returns what stands in for a missing --profile. Its text is "" if the command does not need a fleet,
+// if there is no such profile, and always on a board.
 func (p *Program) defaultProfile(cmd *cobra.Command, args []string) (found cli.OptionalFlag) {
 	if !p.needsFleet(cmd, args) {
 		return cli.OptionalFlag{}
@@ -78,7 +78,8 @@ func (p *Program) isBoard(ctx context.Context) bool {
 		s, err := p.Client().Status(ctx)
 		return err != nil || s.Board.State != string(bootstrap.NoProfile)
 	}
-	// A board outlives the loss of its profile. A user who may not look for that gets the profile that they have set up.
+	// A board outlives the loss of its profile. A user who may not look for that gets the profile that they have set
+	// up.
 	_, err := os.Stat(filepath.Join(p.Global.StateDir, "founding.json"))
 	return err == nil
 }

@@ -76,7 +76,8 @@ func (p *Program) Run(ctx context.Context, args []string) int {
 
 // unexplained reports whether a failure lacks a next step. The system's error for a file needs none.
 func unexplained(f *exit.Failure) bool {
-	return f.Code == exit.Failed && f.Err != nil && f.Hint == (problem.Remedy{}) && !errors.As(f.Err, new(*fs.PathError))
+	return f.Code == exit.Failed && f.Err != nil && f.Hint == (problem.Remedy{}) &&
+		!errors.As(f.Err, new(*fs.PathError))
 }
 
 // AsFailure is the failure of a command. started tells its own errors from those of the command line.

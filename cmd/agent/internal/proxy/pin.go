@@ -81,7 +81,8 @@ func (p pin) precedes(a answer) bool {
 // board of the fleet, or be as large.
 func (p pin) replacedBy(a answer, silent time.Duration, boards []string) bool {
 	runsOn := func(addresses []string) bool {
-		return slices.ContainsFunc(addresses, func(at string) bool { return at == a.at || slices.Contains(a.voters, at) })
+		return slices.ContainsFunc(addresses,
+			func(at string) bool { return at == a.at || slices.Contains(a.voters, at) })
 	}
 	return runsOn(p.voters) || silent >= bootTime && (runsOn(boards) || len(a.voters) >= len(p.voters))
 }

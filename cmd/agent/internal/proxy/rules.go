@@ -74,7 +74,8 @@ func (all answers) trouble(pinned cluster, cert *x509.Certificate, now time.Time
 		return fmt.Sprintf("the proxy cannot connect, because the certificate expired on %s. To get a new one, %s",
 			cert.NotAfter.Format(time.DateOnly), Reissue)
 	case refusing.at != "":
-		return fmt.Sprintf("%s rejects the certificate, which has probably been revoked. To get a new one, %s", refusing.at, Reissue)
+		return fmt.Sprintf("%s rejects the certificate, which has probably been revoked. To get a new one, %s",
+			refusing.at, Reissue)
 	case foreign.at != "" && pinned.id == "":
 		return "two clusters of this fleet respond, and the certificate directory does not say which one to use, so " +
 			"the proxy uses neither. Switch the wrong one off. Or, in the right cluster, " + Reissue

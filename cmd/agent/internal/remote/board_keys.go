@@ -19,7 +19,8 @@ import (
 const (
 	// A thief can invent boards until the owner notices the loss, so keys of this age are preferred.
 	settledAge = 24 * time.Hour
-	// Any holder of the secret can invent boards and names. Beyond these bounds nothing is learned, so nothing is displaced.
+	// Any holder of the secret can invent boards and names. Beyond these bounds nothing is learned, so nothing is
+	// displaced.
 	maxKeys, maxNames = 2000, 8
 )
 
@@ -110,7 +111,8 @@ func (f *Fleet) distrust(at netip.AddrPort, leaf *x509.Certificate) error {
 	case !known:
 		return fmt.Errorf("%s is being expelled from the fleet, or this computer has not seen it before", at.Addr())
 	case !ed25519.PublicKey(m.Key).Equal(leaf.PublicKey):
-		return fmt.Errorf("%s does not have the identity key of %s (it was re-flashed, or is impersonating that board)", at.Addr(),
+		return fmt.Errorf("%s does not have the identity key of %s (it was re-flashed, or is impersonating that board)",
+			at.Addr(),
 			cmp.Or(m.Names...))
 	}
 	return nil

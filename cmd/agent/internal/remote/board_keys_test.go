@@ -127,7 +127,8 @@ func TestWhichKeysCount(t *testing.T) {
 	for i := range 2 * maxNames {
 		meet(0, "a", fmt.Sprint("alias-", i))
 	}
-	for lost, want := range map[string]string{"": "a b", "pi-1": "b", "b": "a", "a pi-2": "c", "a b c": "d", "a b c d": ""} {
+	for lost, want := range map[string]string{"": "a b", "pi-1": "b", "b": "a", "a pi-2": "c", "a b c": "d",
+		"a b c d": ""} {
 		got := slices.Sorted(maps.Keys(k.without(strings.Fields(lost)).oldest(now)))
 		if strings.Join(got, " ") != want {
 			t.Errorf("without %q: %q, want %q", lost, got, want)

@@ -14,8 +14,8 @@ import (
 // maxRemembered is more than the largest fleet.
 const maxRemembered = 512
 
-// memory is where the boards of one fleet were last seen, and their keys. Addresses are only a cache, and TLS decides whom
-// to believe.
+// memory is where the boards of one fleet were last seen, and their keys. Addresses are only a cache, and TLS decides
+// whom to believe.
 type memory struct {
 	Last   string       `json:"last"` // the ID of the board that answered last
 	Boards []remembered `json:"boards"`

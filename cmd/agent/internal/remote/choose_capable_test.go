@@ -17,9 +17,10 @@ func TestOrdersGoToACapableBoard(t *testing.T) {
 		"neither reaches it":                {want: "one"},
 		"the other cannot write":            {unwritable: "two", quorum: "two", want: "one"},
 		"the other has no quorum":           {unwritable: "one", quorum: "one", want: "one"},
-		"the other has another cluster":     {quorum: "two", clusters: map[string]string{"one": "a", "two": "b"}, want: "one"},
-		"the board is named":                {unwritable: "one", named: "127.0.34.1", want: "one"},
-		"its snapshot is named":             {unwritable: "one", stored: true, want: "one"},
+		"the other has another cluster": {quorum: "two", clusters: map[string]string{"one": "a", "two": "b"},
+			want: "one"},
+		"the board is named":    {unwritable: "one", named: "127.0.34.1", want: "one"},
+		"its snapshot is named": {unwritable: "one", stored: true, want: "one"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := twoBoards(t, "")

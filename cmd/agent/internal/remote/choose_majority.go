@@ -23,7 +23,8 @@ func (f *Fleet) majority(ctx context.Context, c contact) contact {
 	if !found {
 		return c
 	}
-	f.config.Notify(fmt.Sprintf("%s is cut off from other boards, asking %s instead", c.board().Name, other.board().Name))
+	f.config.Notify(fmt.Sprintf("%s is cut off from other boards, asking %s instead", c.board().Name,
+		other.board().Name))
 	return other
 }
 

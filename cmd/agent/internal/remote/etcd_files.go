@@ -22,7 +22,8 @@ func (f *Fleet) EtcdFiles(tmp, user string) (files profiles.Files, remove func()
 		return files, nil, fmt.Errorf("cannot create a temporary client certificate: %w", err)
 	}
 	if remove, err = removeAtExit(dir); err != nil {
-		return files, nil, errors.Join(fmt.Errorf("cannot create a temporary client certificate: %w", err), os.Remove(dir))
+		return files, nil, errors.Join(fmt.Errorf("cannot create a temporary client certificate: %w", err),
+			os.Remove(dir))
 	}
 	files = profiles.FilesIn(dir)
 	if err := errors.Join(os.WriteFile(files.CA, f.authority.Cert(), 0o600),

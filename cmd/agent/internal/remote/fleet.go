@@ -238,7 +238,8 @@ func (f *Fleet) choose(ctx context.Context) (found contact, failed []error, err 
 	other, errs := f.first(ctx, f.objection, addresses(others...))
 	if other.at.IsValid() {
 		if !f.current.at.IsValid() && !named { // announce names all other changes
-			f.config.Notify(fmt.Sprintf("%s does not accept changes from another computer, asking %s instead", found.board().Name, other.board().Name))
+			f.config.Notify(fmt.Sprintf("%s does not accept changes from another computer, asking %s instead",
+				found.board().Name, other.board().Name))
 		}
 		return other, failed, nil
 	}

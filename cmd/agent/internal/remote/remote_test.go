@@ -87,7 +87,8 @@ func (l *lab) start(name, address string) {
 	}), func(string) control.Identity {
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		return control.Identity{Board: "id-" + cmp.Or(l.poses[name], name), Authority: l.authority.Load(), Seed: l.seed(name)}
+		return control.Identity{Board: "id-" + cmp.Or(l.poses[name], name), Authority: l.authority.Load(),
+			Seed: l.seed(name)}
 	})
 	go func() {
 		for c, err := listener.Accept(); err == nil; c, err = listener.Accept() {

@@ -99,7 +99,8 @@ func (f *Fleet) search(ctx context.Context, preferred source) (c contact, failed
 }
 
 // first returns the first board of the fleet that answers, or why none did. objection may be nil.
-func (f *Fleet) first(ctx context.Context, objection func(contact) error, sources ...source) (found contact, errs []error) {
+func (f *Fleet) first(ctx context.Context, objection func(contact) error,
+	sources ...source) (found contact, errs []error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var mu sync.Mutex

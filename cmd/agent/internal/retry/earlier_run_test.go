@@ -15,19 +15,21 @@ func TestRuleForRepeatedCommands(t *testing.T) {
 		run  EarlierRun
 		want Action
 	}{
-		"it never arrived":                   {EarlierRun{Outcome: NoEffect, Piped: true}, StartAgain},
-		"it is still running, however old":   {EarlierRun{Outcome: Running}, FollowEarlier},
-		"it ended while the command waited":  {EarlierRun{Outcome: Done, awaited: true}, FollowEarlier},
-		"a script's retry":                   {EarlierRun{Outcome: Done, Sent: recent}, FollowEarlier},
-		"a retry of what stopped halfway":    {EarlierRun{Outcome: Resumable, Sent: recent}, FollowEarlier},
-		"a script's next run":                {EarlierRun{Outcome: Done}, ReportEarlier},
-		"another operation came between":     {EarlierRun{Outcome: Done, Sent: recent, Superseded: true}, ReportEarlier},
-		"a pipe may carry other data":        {EarlierRun{Outcome: Running, Sent: recent, Piped: true}, ReportEarlier},
-		"it cannot be resumed":               {EarlierRun{Outcome: Stopped, Sent: recent}, ReportEarlier},
-		"unknown is not absent":              {EarlierRun{Sent: recent}, ReportEarlier},
-		"a finished apply compares again":    {EarlierRun{Outcome: Done, Sent: recent, Idempotent: true}, StartAgain},
-		"a failed apply reports its failure": {EarlierRun{Outcome: RolledBack, Sent: recent, Idempotent: true}, FollowEarlier},
-		"an apply after other settings":      {EarlierRun{Superseded: true, Idempotent: true}, StartAgain},
+		"it never arrived":                  {EarlierRun{Outcome: NoEffect, Piped: true}, StartAgain},
+		"it is still running, however old":  {EarlierRun{Outcome: Running}, FollowEarlier},
+		"it ended while the command waited": {EarlierRun{Outcome: Done, awaited: true}, FollowEarlier},
+		"a script's retry":                  {EarlierRun{Outcome: Done, Sent: recent}, FollowEarlier},
+		"a retry of what stopped halfway":   {EarlierRun{Outcome: Resumable, Sent: recent}, FollowEarlier},
+		"a script's next run":               {EarlierRun{Outcome: Done}, ReportEarlier},
+		"another operation came between": {EarlierRun{Outcome: Done, Sent: recent, Superseded: true},
+			ReportEarlier},
+		"a pipe may carry other data":     {EarlierRun{Outcome: Running, Sent: recent, Piped: true}, ReportEarlier},
+		"it cannot be resumed":            {EarlierRun{Outcome: Stopped, Sent: recent}, ReportEarlier},
+		"unknown is not absent":           {EarlierRun{Sent: recent}, ReportEarlier},
+		"a finished apply compares again": {EarlierRun{Outcome: Done, Sent: recent, Idempotent: true}, StartAgain},
+		"a failed apply reports its failure": {EarlierRun{Outcome: RolledBack, Sent: recent, Idempotent: true},
+			FollowEarlier},
+		"an apply after other settings": {EarlierRun{Superseded: true, Idempotent: true}, StartAgain},
 	} {
 		if got := c.run.Action(); got != c.want {
 			t.Errorf("%s: %d, want %d", name, got, c.want)

@@ -56,7 +56,8 @@ func outcomeOf(sent remote.Sent, all control.LongOrders) Outcome {
 
 // overtaken reports whether a board has begun another order since this one.
 func overtaken(sent remote.Sent, all control.LongOrders) bool {
-	return slices.ContainsFunc(all.Orders, func(o bootstrap.LongOrder) bool { return o.ID != sent.ID && o.Seq > sent.Number })
+	return slices.ContainsFunc(all.Orders,
+		func(o bootstrap.LongOrder) bool { return o.ID != sent.ID && o.Seq > sent.Number })
 }
 
 // Begin remembers the order that is about to be sent, and returns its ID. resumed is that of --resume, or "".
@@ -105,8 +106,8 @@ func (k *KeyOperation) End(ctx context.Context, failed error, unfinished bool) (
 	return true, nil
 }
 
-// FollowEarlier follows the order that the same command has sent before and not seen to end. It returns NoEffect if there is
-// none, Resumable, with the laptop turned to the order's board, or Done.
+// FollowEarlier follows the order that the same command has sent before and not seen to end. It returns NoEffect if
+// there is none, Resumable, with the laptop turned to the order's board, or Done.
 func (k *KeyOperation) FollowEarlier(ctx context.Context) (Outcome, error) {
 	fleet, found := k.Laptop.Fleet, false
 	if k.Sent, found = fleet.Unseen(k.Digest); !found {
@@ -121,7 +122,8 @@ func (k *KeyOperation) FollowEarlier(ctx context.Context) (Outcome, error) {
 		Piped: k.Piped}
 	run.awaited = run.Outcome == Running
 	if run.Outcome != NoEffect {
-		k.Note("an earlier run of this command already started operation " + k.Sent.ID + ", so a second one is not started")
+		k.Note("an earlier run of this command already started operation " + k.Sent.ID +
+			", so a second one is not started")
 		run.Outcome, err = k.await(ctx)
 		if err != nil && exit.Of(err).Code == exit.Timeout && !k.Sent.Recent() { // the board may be dead for good
 			run.Outcome = Unknown
@@ -149,7 +151,8 @@ func (k *KeyOperation) report(run EarlierRun) error {
 	case Done:
 		return run.Report(order+" has completed", check.Remedy())
 	case Resumable:
-		return run.Report(order+" stopped partway through", resume.Remedy(k.Sent.Board.Name, k.Sent.ID).At(k.Sent.Board.ID))
+		return run.Report(order+" stopped partway through",
+			resume.Remedy(k.Sent.Board.Name, k.Sent.ID).At(k.Sent.Board.ID))
 	case Stopped:
 		return run.Report(order+" stopped partway through and cannot be resumed", check.Remedy())
 	}

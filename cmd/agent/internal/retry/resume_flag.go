@@ -18,7 +18,8 @@ func AddResumeFlag(cmd *cobra.Command, order *string) {
 func CheckResume(cmd *cobra.Command, args []string, order string, choosing ...string) error {
 	switch {
 	case order == "":
-		return exit.Usage(problem.Hint(`run "agent status" to see the ID of the interrupted operation`), "--resume is empty")
+		return exit.Usage(problem.Hint(`run "agent status" to see the ID of the interrupted operation`),
+			"--resume is empty")
 	case len(args) > 0 || slices.ContainsFunc(choosing, cmd.Flags().Changed):
 		return exit.Usage("remove the arguments and flags that select keys",
 			"--resume cannot change which keys the interrupted operation applies to")

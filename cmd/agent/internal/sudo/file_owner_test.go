@@ -15,7 +15,8 @@ func TestSudo_LeavesSystemDirectoriesToRoot(t *testing.T) {
 		owner uint32
 		want  bool
 	}{
-		{"/etc/muster", 0, false}, {"/var/lib/muster", 105, false}, {"/root", 0, false}, {"/srv/config", callerID, false},
+		{"/etc/muster", 0, false}, {"/var/lib/muster", 105, false}, {"/root", 0, false},
+		{"/srv/config", callerID, false},
 		{"/var/lib/jenkins", callerID, true}, {"/mnt/usb", 0, true}, {"/etcd", 0, true}, {"/srv/state2", 0, true},
 	} {
 		p := newPath{base: c.dir, missing: []string{"file"}}

@@ -56,7 +56,8 @@ has accepted writes, you must add --replace.`,
 			switch {
 			case how.Cancel && (how.Check || how.From != "" || len(how.Gone) > 0 || how.Replace ||
 				how.OtherFleet):
-				return exit.Usage("use --cancel by itself", "--cancel cannot be used together with other recovery flags")
+				return exit.Usage("use --cancel by itself",
+					"--cancel cannot be used together with other recovery flags")
 			case how.Cancel:
 				return g.cancelRecovery(cmd.Context())
 			case how.From == "" && (how.Replace || how.OtherFleet):
@@ -154,7 +155,8 @@ func (g *Group) recover(ctx context.Context, o cli.OperationOptions, how control
 	if over, err := g.followEarlierRecovery(ctx, o, digest, piped, how.Replace); over { // an upload takes time
 		return err
 	}
-	question := recoveryPlanText(output.ForReader(g.Reader().Hearing(heir.Name), heir), how, shown) + "\n" + estimate.Recovery(heir)
+	question := recoveryPlanText(output.ForReader(g.Reader().Hearing(heir.Name), heir), how, shown) + "\n" +
+		estimate.Recovery(heir)
 	if err := g.Confirm(ctx, o.Yes, question); err != nil {
 		return err
 	}
@@ -243,7 +245,8 @@ func (p *recoveryProgress) over(s control.Status) bool {
 	return p.calledOff
 }
 
-// recoveryPlanText tells the owner what the order does, and what is lost by it. shown is the snapshot as the owner named it.
+// recoveryPlanText tells the owner what the order does, and what is lost by it. shown is the snapshot as the owner
+// named it.
 func recoveryPlanText(heir control.Heir, how control.Recovery, shown string) string {
 	heir, how = output.Escaped(heir), output.Escaped(how)
 	from, lost := "its own data", "Writes that reached only other boards will be lost"
@@ -295,9 +298,11 @@ func snapshotPlanText(heir control.Heir, how control.Recovery, shown string) str
 			"writes, and its data will be moved to the archive.", heir.Replaces))
 	default:
 		lines = append(lines, fmt.Sprintf("The current cluster %s will be replaced, including everything that was "+
-			"written to it. Each voter keeps that data in its archive, where \"agent salvage\" can find it later.", heir.Replaces))
+			"written to it. Each voter keeps that data in its archive, where \"agent salvage\" can find it later.",
+			heir.Replaces))
 	}
-	return strings.Join(append(lines, "The new cluster will not have the writes made after that snapshot"+goneText(how)+"."), "\n")
+	return strings.Join(append(lines,
+		"The new cluster will not have the writes made after that snapshot"+goneText(how)+"."), "\n")
 }
 
 func haveDataText(boards []string) string {

@@ -35,15 +35,17 @@ func sentRecovery(digest string, before control.Status) remote.Sent {
 // cluster that does not work may be recovered again: the boards refuse that while it can do harm.
 func recoveryTaken(sent remote.Sent, replace bool, s control.Status) (underWay, made bool) {
 	c := s.Cluster
-	made = c.Generation != nil && int64(*c.Generation) > max(sent.Number, 1) && (replace || c.Quorum != nil && *c.Quorum)
+	made = c.Generation != nil && int64(*c.Generation) > max(sent.Number, 1) &&
+		(replace || c.Quorum != nil && *c.Quorum)
 	return s.Board.State == string(bootstrap.Recover) || slices.ContainsFunc(s.Boards, func(b control.BoardSeen) bool {
 		return b.Alive && b.State != nil && *b.State == string(bootstrap.Recover)
 	}), made
 }
 
-// followEarlierRecovery follows the recovery that the same command on this laptop has ordered and not seen to end. Unless
-// that or an error ends the command, it returns false.
-func (g *Group) followEarlierRecovery(ctx context.Context, o cli.OperationOptions, digest string, piped, replace bool) (bool, error) {
+// followEarlierRecovery follows the recovery that the same command on this laptop has ordered and not seen to end.
+// Unless that or an error ends the command, it returns false.
+func (g *Group) followEarlierRecovery(ctx context.Context, o cli.OperationOptions, digest string, piped,
+	replace bool) (bool, error) {
 	fleet := g.Laptop.Fleet
 	sent, found := fleet.Unseen(lastRecovery)
 	if !found || sent.ID != digest {
@@ -67,7 +69,8 @@ func (g *Group) followEarlierRecovery(ctx context.Context, o cli.OperationOption
 	}
 	g.Note("an earlier run of this command already requested a recovery, so a second one is not started. Waiting for " +
 		"that recovery")
-	what := cli.Operation{Send: func(context.Context) error { return nil }, Success: recovered, Incomplete: notRecovered,
+	what := cli.Operation{Send: func(context.Context) error { return nil }, Success: recovered,
+		Incomplete:  notRecovered,
 		TimeoutHint: problem.Note("the recovery continues on the boards"), Done: func(s control.Status) bool {
 			_, works := recoveryTaken(sent, false, s)
 			return works

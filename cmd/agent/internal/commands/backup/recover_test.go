@@ -23,21 +23,25 @@ func TestRecover(t *testing.T) {
 		code int
 		want []string
 	}{
-		{"the only one with data", nil, &agenttest.Agent{Heir: here, After: []control.Status{works}}, exit.Done, []string{
-			"machine-1 will create a new cluster from its own data.\nmachine-1 reports: it has had no leader for 1m0s.\n" +
-				"Writes that reached only other boards will be lost.", "The new cluster is running"}},
+		{"the only one with data", nil, &agenttest.Agent{Heir: here, After: []control.Status{works}}, exit.Done,
+			[]string{
+				"machine-1 will create a new cluster from its own data.\nmachine-1 reports: it has had no leader for 1m0s.\n" +
+					"Writes that reached only other boards will be lost.", "The new cluster is running"}},
 		{"another board has newer data", []string{"--gone", "pi-4"}, &agenttest.Agent{Heir: there,
-			After: []control.Status{works}}, exit.Done, []string{"machine-2 will create a new cluster from its own data, " +
-			"whose raft log ends at term/index 2/1012. For comparison, machine-1 (2/1011) has data too.",
-			"Keep pi-4 switched off, because a majority of the old voters"}},
+			After: []control.Status{works}}, exit.Done,
+			[]string{"machine-2 will create a new cluster from its own data, " +
+				"whose raft log ends at term/index 2/1012. For comparison, machine-1 (2/1011) has data too.",
+				"Keep pi-4 switched off, because a majority of the old voters"}},
 		{"from a snapshot", []string{"--from", "0007-12"}, &agenttest.Agent{Heir: control.Heir{Name: "machine-1",
 			Here: true}, After: []control.Status{works}}, exit.Done, []string{"from snapshot 0007-12",
 			"after that snapshot will be lost"}},
-		{"only asked", []string{"--check"}, &agenttest.Agent{Heir: there}, exit.Done, []string{"the same command without " +
-			"--check.", "machine-2 will create"}},
+		{"only asked", []string{"--check"}, &agenttest.Agent{Heir: there}, exit.Done,
+			[]string{"the same command without " +
+				"--check.", "machine-2 will create"}},
 		{"refused", nil, &agenttest.Agent{Refuse: "the cluster has a quorum"}, exit.Refused,
 			[]string{"refused: the cluster has a quorum"}},
-		{"it takes long", []string{"--timeout", "300ms"}, &agenttest.Agent{Heir: there, After: []control.Status{agenttest.Damaged()}},
+		{"it takes long", []string{"--timeout", "300ms"},
+			&agenttest.Agent{Heir: there, After: []control.Status{agenttest.Damaged()}},
 			exit.Timeout, []string{"the recovery continues on machine-2", "--cancel"}},
 	} {
 		a := newTestApp(t)
@@ -71,10 +75,11 @@ func TestRecoveryProgress(t *testing.T) {
 		seen      []control.Status // the first is from before the order, and the last ends the wait
 		calledOff bool
 	}{
-		"over an empty cluster":          {[]control.Status{empty, empty, busy, restored}, false},
-		"others found one meanwhile":     {[]control.Status{blank, busy, restored}, false},
-		"the old ID is shown for a time": {[]control.Status{empty, busy, status("restart", "e", 2, true), restored}, false},
-		"a client wrote first":           {[]control.Status{empty, busy, empty}, true},
+		"over an empty cluster":      {[]control.Status{empty, empty, busy, restored}, false},
+		"others found one meanwhile": {[]control.Status{blank, busy, restored}, false},
+		"the old ID is shown for a time": {[]control.Status{empty, busy, status("restart", "e", 2, true), restored},
+			false},
+		"a client wrote first": {[]control.Status{empty, busy, empty}, true},
 	} {
 		p := recoveryProgress{before: c.seen[0], here: true}
 		for i, s := range c.seen[1:] {

@@ -68,7 +68,8 @@ control, revoked certificates and the revision, create a new cluster with
 		Args: cli.WithUsage(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("resume") {
-				if err := cmp.Or(retry.CheckResume(cmd, args, how.Resume, "prefix", "missing", "after", "revision", "ago"),
+				if err := cmp.Or(retry.CheckResume(cmd, args, how.Resume, "prefix", "missing", "after", "revision",
+					"ago"),
 					g.CanConfirm(yes || how.Check)); err != nil {
 					return err
 				}
@@ -113,7 +114,8 @@ control, revoked certificates and the revision, create a new cluster with
 	f := cmd.Flags()
 	f.StringVar(&how.Prefix, "prefix", "", "restore only keys that begin with `KEY`")
 	f.BoolVar(&how.Missing, "missing", false, "restore only missing keys, and do not overwrite or remove any")
-	f.Int64Var(&how.After, "after", 0, "restore only keys that were written or deleted in the old data after `REVISION`")
+	f.Int64Var(&how.After, "after", 0,
+		"restore only keys that were written or deleted in the old data after `REVISION`")
 	f.Int64Var(&how.Revision, "revision", 0, "restore the keys as they were at revision `N` of the cluster")
 	f.Var((*duration.Flag)(&ago), "ago", "restore the keys as they were this `TIME` ago, such as 10m")
 	retry.AddResumeFlag(cmd, &how.Resume)
@@ -168,7 +170,8 @@ func (g *Group) importFile(ctx context.Context, path string,
 // shownKeys is how many keys are named before the rest is only counted.
 const shownKeys = 10
 
-func (g *Group) restore(ctx context.Context, order *retry.KeyOperation, how control.Restoring, yes bool, shown string) error {
+func (g *Group) restore(ctx context.Context, order *retry.KeyOperation, how control.Restoring, yes bool,
+	shown string) error {
 	how.KeysOnly, how.Reuse = true, !how.Check
 	ask, n := how, 0
 	var held [][]byte
@@ -219,7 +222,8 @@ func (g *Group) restore(ctx context.Context, order *retry.KeyOperation, how cont
 		fmt.Fprintf(g.Stdout, "Without --check, this would %s.\n", what)
 		return nil
 	}
-	if err := g.Confirm(ctx, yes, "This will "+what+" in the running cluster."+estimate.Keys(int64(n), estimate.RestoredPerMinute)); err != nil {
+	if err := g.Confirm(ctx, yes,
+		"This will "+what+" in the running cluster."+estimate.Keys(int64(n), estimate.RestoredPerMinute)); err != nil {
 		return err
 	}
 	// The owner has confirmed the differences as of that revision, and no later ones.
@@ -320,7 +324,8 @@ func (g *Group) restoreFailure(err error, how control.Restoring, done control.Re
 		return exit.New(exit.Failed, err, undoHint(done).Then(problem.NothingToResume.Remedy()))
 	case done.Unfinished != "":
 		return exit.New(exit.Failed, err,
-			undoHint(done).Then(problem.ResumeRestore.Remedy(g.Reader().Board(), done.Unfinished).At(g.Laptop.Source())))
+			undoHint(done).Then(problem.ResumeRestore.Remedy(g.Reader().Board(),
+				done.Unfinished).At(g.Laptop.Source())))
 	case done.Saved == "" && done.Revision != 0:
 		return exit.New(exit.Failed, err, undoHint(done).Then(problem.Note(repeatHint(how, "")+" to continue")))
 	}
@@ -339,7 +344,8 @@ func notRestoredText(shown string, w wording.Reader) string {
 		w.Remote("agent recover --from "+quote.Text(quote.Shell(shown)), ""))
 }
 
-// undoCommand keeps the prefix: without it, the undo would compare all other keys, and an older agent would revert them.
+// undoCommand keeps the prefix: without it, the undo would compare all other keys, and an older agent would revert
+// them.
 func undoCommand(how control.Restoring, saved string) string {
 	if how.Prefix == "" {
 		return "agent restore " + saved

@@ -27,7 +27,8 @@ func checkSource(cmd *cobra.Command, args []string, revision int64, ago time.Dur
 		return exit.Usage("remove --after", "--after works only with a snapshot or an archive entry, not with "+
 			"--revision or --ago")
 	case byRevision && revision < 1:
-		return exit.Usage(problem.Hint(`run "agent status -v" to see the current revision`), "--revision %d: must be at least 1",
+		return exit.Usage(problem.Hint(`run "agent status -v" to see the current revision`),
+			"--revision %d: must be at least 1",
 			revision)
 	case byTime && ago <= 0:
 		return exit.Usage("specify a duration, such as --ago 10m", "--ago %v: must be greater than 0", ago)

@@ -23,7 +23,8 @@ func (g *Group) resumeRestore(ctx context.Context, how control.Restoring, yes bo
 		return nil
 	}
 	if err := g.Confirm(ctx, yes, "Resuming the restore will "+rest+" in the running cluster. Keys that clients "+
-		since+" are skipped."+estimate.Keys(int64(would.Returned+would.Changed+would.Removed), estimate.RestoredPerMinute)); err != nil {
+		since+" are skipped."+estimate.Keys(int64(would.Returned+would.Changed+would.Removed),
+		estimate.RestoredPerMinute)); err != nil {
 		return err
 	}
 	order := g.restoreOperation("")

@@ -64,7 +64,8 @@ func TestRestore_SaysWhatAFailureLeftBehind(t *testing.T) {
 			order: func(control.Restoring, func(control.Difference) error) (control.Restored, error) {
 				return end(), errors.New("no leader")
 			}}})
-		if code, _, errs := a.Do(t, "restore", "--yes", "0001-7"); code != exit.Failed || !strings.Contains(errs, want) {
+		if code, _, errs := a.Do(t, "restore", "--yes", "0001-7"); code != exit.Failed ||
+			!strings.Contains(errs, want) {
 			t.Errorf("exit %d, %s; want %q", code, errs, want)
 		}
 	}
@@ -76,7 +77,8 @@ func TestRestorePromptCountsAndEstimates(t *testing.T) {
 		t.Error(got)
 	}
 	for keys, want := range map[int]string{6: "", 100_000: "less than a minute", 1_000_000: "about 5 minutes"} {
-		if got := estimate.Keys(int64(keys), estimate.RestoredPerMinute); !strings.Contains(got, want) || want == "" && got != "" {
+		if got := estimate.Keys(int64(keys), estimate.RestoredPerMinute); !strings.Contains(got, want) || want == "" &&
+			got != "" {
 			t.Errorf("%d keys: %q, want %q", keys, got, want)
 		}
 	}

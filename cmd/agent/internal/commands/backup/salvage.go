@@ -89,7 +89,8 @@ and its raft log, plus 130 MB.`,
 	}
 	cli.AddOutputFlag(cmd, &format)
 	cmd.Flags().StringVar(&prefix, "prefix", "", "list only keys that begin with `KEY`")
-	cmd.Flags().Int64Var(&after, "after", 0, "list only keys that were written or deleted in the old data after `REVISION`")
+	cmd.Flags().Int64Var(&after, "after", 0,
+		"list only keys that were written or deleted in the old data after `REVISION`")
 	cmd.Flags().BoolVar(&dismiss, "dismiss", false,
 		`clear the "agent status" warning that archived data has writes which the cluster lacks, or that a restore `+
 			"or deletion was interrupted. Give the name or ID from the warning as ARCHIVE. No data is changed")
@@ -106,7 +107,8 @@ func (g *Group) warnOfNoLog(read control.Restored) {
 
 func checkAfter(revision int64) error {
 	if revision < 0 {
-		return &exit.Failure{Code: exit.BadUsage, Err: fmt.Errorf("--after %d: a revision cannot be negative", revision)}
+		return &exit.Failure{Code: exit.BadUsage,
+			Err: fmt.Errorf("--after %d: a revision cannot be negative", revision)}
 	}
 	return nil
 }
@@ -236,7 +238,8 @@ func (g *Group) salvage(ctx context.Context, format string, after int64,
 
 func writeSalvagedLine(w io.Writer, d control.Difference, _ bool) error {
 	if d.Old == nil {
-		_, err := fmt.Fprintf(w, "%q  deleted in the old data, but still in the cluster (at revision %d)\n", d.Key, d.NowRevision)
+		_, err := fmt.Fprintf(w, "%q  deleted in the old data, but still in the cluster (at revision %d)\n", d.Key,
+			d.NowRevision)
 		return err
 	}
 	where := "only in the old data"

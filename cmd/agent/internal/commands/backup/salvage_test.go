@@ -80,7 +80,8 @@ func TestSalvage_FromADirectoryOrTheArchive(t *testing.T) {
 	} {
 		f.asked = nil
 		code, out, errs := salvage(arg)
-		if code != exit.Done || out != "\"lost\"  revision 7, only in the old data\n" || !slices.Equal(f.asked, []string{want}) {
+		if code != exit.Done || out != "\"lost\"  revision 7, only in the old data\n" ||
+			!slices.Equal(f.asked, []string{want}) {
 			t.Errorf("%s: exit %d, %q, %s; asked for %q, want %q", arg, code, out, errs, f.asked, want)
 		}
 	}

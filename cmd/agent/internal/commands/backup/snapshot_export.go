@@ -69,7 +69,8 @@ newest verified one that is stored on the board.`,
 					"--warn-after must not be negative, and --timeout must be greater than 0")
 			}
 			if _, err := exec.LookPath(args[0]); err != nil {
-				return exit.Usage("COMMAND runs without a shell. For a pipeline, use: bash -o pipefail -c '…'", "%v", err)
+				return exit.Usage("COMMAND runs without a shell. For a pipeline, use: bash -o pipefail -c '…'", "%v",
+					err)
 			}
 			ctx, end := cli.UntilSignal(cmd.Context())
 			defer end()
@@ -113,7 +114,8 @@ func (g *Group) export(ctx context.Context, argv []string, warnAfter time.Durati
 			"although the status may not show it: %w", err)
 	}
 	s = output.Escaped(s)
-	_, err = fmt.Fprintf(g.Stderr, "Exported revision %d of cluster %s, %s\n", s.Revision, s.Cluster, verificationText(s))
+	_, err = fmt.Fprintf(g.Stderr, "Exported revision %d of cluster %s, %s\n", s.Revision, s.Cluster,
+		verificationText(s))
 	return err
 }
 
@@ -158,7 +160,8 @@ func (g *Group) newestVerified(ctx context.Context, path string) (control.Snapsh
 		return s, nil
 	}
 	if why == nil {
-		why = errors.Join(errors.New("cannot use the new snapshot: "+verificationText(output.Escaped(s))), os.Remove(path))
+		why = errors.Join(errors.New("cannot use the new snapshot: "+verificationText(output.Escaped(s))),
+			os.Remove(path))
 	}
 	status, serr := g.Client().Status(ctx)
 	list, lerr := g.Client().Snapshots(ctx)
@@ -177,11 +180,13 @@ func (g *Group) newestVerified(ctx context.Context, path string) (control.Snapsh
 	if age := status.BackupAge; age != nil && age.Copy.Revision != nil && list.Here[i].Revision < *age.Copy.Revision {
 		// It might replace that copy at the destination.
 		return s, exit.New(exit.Failed, fmt.Errorf("%v. The newest verified snapshot on this board is older than the "+
-			"existing external copy", why), problem.Hint(`nothing was exported. Run "agent doctor" to see what is wrong `+
-			"with the cluster"))
+			"existing external copy", why),
+			problem.Hint(`nothing was exported. Run "agent doctor" to see what is wrong `+
+				"with the cluster"))
 	}
 	s = list.Here[i]
-	fmt.Fprintln(g.Stderr, g.Reader().Sentence(quote.Text(why.Error()+". Exporting this board's snapshot "+s.Name+" instead")))
+	fmt.Fprintln(g.Stderr, g.Reader().Sentence(quote.Text(why.Error()+". Exporting this board's snapshot "+s.Name+
+		" instead")))
 	return s, g.fetchStored(ctx, s, path)
 }
 

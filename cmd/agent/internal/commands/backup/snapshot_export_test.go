@@ -44,8 +44,9 @@ func TestBackupVerbsCheckTheirArgumentsFirst(t *testing.T) {
 		"restore --yes --ago 10":                  "missing unit",
 		"restore --yes --revision 5 --after 3":    "--after",
 	} {
-		if code, _, errs := newTestApp(t).Do(t, strings.Fields(args)...); code != exit.BadUsage || !strings.Contains(errs,
-			want) {
+		if code, _, errs := newTestApp(t).Do(t, strings.Fields(args)...); code != exit.BadUsage ||
+			!strings.Contains(errs,
+				want) {
 			t.Errorf("%s: exit %d, %s; want %q", args, code, errs, want)
 		}
 	}

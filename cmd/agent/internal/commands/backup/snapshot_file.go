@@ -16,8 +16,8 @@ import (
 	"muster/internal/regular"
 )
 
-// openSnapshot opens a regular file, standard input, or a pipe that a shell has made, as for <(…) and /dev/stdin. A FIFO
-// is refused: nobody may ever write to it. Reads end with ctx.
+// openSnapshot opens a regular file, standard input, or a pipe that a shell has made, as for <(…) and /dev/stdin. A
+// FIFO is refused: nobody may ever write to it. Reads end with ctx.
 func (g *Group) openSnapshot(ctx context.Context, path string) (io.ReadCloser, error) {
 	if path == cli.StandardStream {
 		return g.OpenInput(ctx, exit.Failed)
@@ -38,8 +38,8 @@ func (g *Group) openSnapshot(ctx context.Context, path string) (io.ReadCloser, e
 	}{cli.ContextReader(ctx, f), f}, nil
 }
 
-// saveToStdout writes a snapshot to standard output. It goes through a temporary file, so that no byte is written before
-// the snapshot has been checked.
+// saveToStdout writes a snapshot to standard output. It goes through a temporary file, so that no byte is written
+// before the snapshot has been checked.
 func (g *Group) saveToStdout(ctx context.Context) (control.Snapshot, error) {
 	s, f, err := g.spool(ctx, g.takeFile)
 	if err != nil {

@@ -63,7 +63,8 @@ created or used.`,
 		Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if plain && o.passphraseFile != "" {
-				return exit.Usage("leave one of them out", "--no-passphrase and --passphrase-file cannot be used together")
+				return exit.Usage("leave one of them out",
+					"--no-passphrase and --passphrase-file cannot be used together")
 			}
 			return g.newOwnerKey(cmd.Context(), o, plain)
 		},
@@ -208,7 +209,8 @@ func (g *Group) ownerKey(ctx context.Context, o keyOptions) (key minisign.Privat
 	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return key, exit.Usage(`name your key with --key. If you have none, create one with "agent owner new", and `+
-			"add the owner_keys line that it prints to the profile on every board", "there is no signing key at %s", path)
+			"add the owner_keys line that it prints to the profile on every board", "there is no signing key at %s",
+			path)
 	} else if err != nil {
 		return key, err
 	}
@@ -219,7 +221,8 @@ func (g *Group) ownerKey(ctx context.Context, o keyOptions) (key minisign.Privat
 	}
 	if text = bytes.TrimSpace(text); !minisign.IsEncrypted(text) {
 		if key.UnmarshalText(text) != nil {
-			return key, exit.Usage("set --key to your private signing key, usually the file that ends in .key", "%s is not a private key in minisign's format", path)
+			return key, exit.Usage("set --key to your private signing key, usually the file that ends in .key",
+				"%s is not a private key in minisign's format", path)
 		}
 		return key, nil
 	}

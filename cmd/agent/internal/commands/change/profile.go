@@ -170,7 +170,8 @@ that only you can read, or --out - to write to a pipe.`,
 			return err
 		},
 	}
-	cmd.Flags().BoolVar(&joinOnly, "join-only", false, "print a profile for boards that you add later, including the secret")
+	cmd.Flags().BoolVar(&joinOnly, "join-only", false,
+		"print a profile for boards that you add later, including the secret")
 	cmd.Flags().BoolVar(&full, "full", false, "print the complete profile, including the current secret")
 	cmd.Flags().StringVar(&out, "out", "", "with --join-only or --full: write to this new `FILE`, mode 0600")
 	return cmd
@@ -196,13 +197,15 @@ func (g *Group) profileToShow(ctx context.Context, args []string) (*profiles.Pro
 	return p, origins, err
 }
 
-// withSecretInUse gives a profile the secret that a new board needs now. It may have changed since the file was written.
+// withSecretInUse gives a profile the secret that a new board needs now. It may have changed since the file was
+// written.
 func (g *Group) withSecretInUse(ctx context.Context, p *profiles.Profile) (*profiles.Profile, error) {
 	if g.Laptop.Fleet == nil {
 		return statedir.InUse(g.Global.StateDir, p)
 	}
 	s, err := g.Client().StatusToOrder(ctx)
-	if err != nil || s.Fleet == nil || s.Fleet.Secret.Phase != control.SecretNext || s.Fleet.Secret.Next == p.SecretName() ||
+	if err != nil || s.Fleet == nil || s.Fleet.Secret.Phase != control.SecretNext ||
+		s.Fleet.Secret.Next == p.SecretName() ||
 		p.Secret != g.Laptop.Profile.Secret {
 		return p, err
 	}

@@ -232,7 +232,8 @@ func changesText(differences []settings.Difference, fleet orders.Fleet) string {
 	for _, d := range differences {
 		fmt.Fprintf(t, "%s\t%s\t%s\n", d.Key, d.Before(len(fleet.Boards)), d.To)
 		if why := settings.Unproven(d.Key); why != "" {
-			notes = append(notes, "Check this setting yourself. The health check cannot detect a wrong value of "+d.Key+": "+why+".")
+			notes = append(notes,
+				"Check this setting yourself. The health check cannot detect a wrong value of "+d.Key+": "+why+".")
 		}
 	}
 	t.Flush()
@@ -340,8 +341,10 @@ func (g *Group) awaitSettings(ctx context.Context, o applyOptions, id string) (c
 // warnOfOtherFleet matters because the secret of an applied profile is ignored, and many fleets are called "lab".
 func (g *Group) warnOfOtherFleet(file string, text []byte) {
 	l := g.Laptop
-	if p, err := profiles.Parse(file, text); err == nil && l.Fleet != nil && !l.ProfileFlag.Given && p.Secret != l.Profile.Secret {
+	if p, err := profiles.Parse(file, text); err == nil && l.Fleet != nil && !l.ProfileFlag.Given &&
+		p.Secret != l.Profile.Secret {
 		fmt.Fprintf(g.Stderr, "agent: warning: this changes the fleet of %s, but %s has a different secret and may "+
-			"be meant for another fleet. To change that fleet instead, also pass the second file as --profile\n", quote.Text(l.ProfileFlag.Text), quote.Text(cli.FileName(file)))
+			"be meant for another fleet. To change that fleet instead, also pass the second file as --profile\n",
+			quote.Text(l.ProfileFlag.Text), quote.Text(cli.FileName(file)))
 	}
 }

@@ -49,8 +49,8 @@ func isNewest(sent remote.Sent, e control.Editions, p control.Rollout) bool {
 	return e.Desired.Number == sent.Number && valuesDigest(e.Desired.Values) == sent.ID
 }
 
-// followEarlierSettings follows the edition that the same command on this laptop has ordered and not seen to end. Unless
-// that or an error ends the command, it returns false.
+// followEarlierSettings follows the edition that the same command on this laptop has ordered and not seen to end.
+// Unless that or an error ends the command, it returns false.
 func (g *Group) followEarlierSettings(ctx context.Context, o applyOptions, order control.EditionOrder) (bool, error) {
 	sent, found := g.Laptop.Fleet.Unseen(settingsDigest(order))
 	if !found {
@@ -64,7 +64,8 @@ func (g *Group) followEarlierSettings(ctx context.Context, o applyOptions, order
 	if err != nil {
 		return true, err
 	}
-	// A second back would undo the first. A second apply compares its file with the boards, whose own files may have changed.
+	// A second back would undo the first. A second apply compares its file with the boards, whose own files may have
+	// changed.
 	run := retry.EarlierRun{Key: settingsDigest(order), Sent: sent, Outcome: retry.Running, Idempotent: !order.Back}
 	var state string
 	switch n := p.Newest; {

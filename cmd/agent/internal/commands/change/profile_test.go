@@ -86,7 +86,8 @@ func TestProfileShow(t *testing.T) {
 	}
 	for _, args := range [][]string{{"profile", "show"}, {"profile", "show", path}} {
 		code, out, _ := a.Do(t, args...)
-		if code != exit.Done || !strings.Contains(out, "gossip_port: 7946") || strings.Contains(out, p.Secret.Reveal()) {
+		if code != exit.Done || !strings.Contains(out, "gossip_port: 7946") ||
+			strings.Contains(out, p.Secret.Reveal()) {
 			t.Errorf("%q: exit %d:\n%s", args, code, out)
 		}
 	}
@@ -118,7 +119,8 @@ func TestProfileJoinOnlyKeepsTheSecretClose(t *testing.T) {
 		t.Fatal(err)
 	}
 	code, out, errs := newTestApp(t).Do(t, "profile", "show", path, "--join-only")
-	if code != exit.BadUsage || out != "" || !strings.Contains(errs, "standard output is not a terminal\n  hint: add --out FILE") {
+	if code != exit.BadUsage || out != "" ||
+		!strings.Contains(errs, "standard output is not a terminal\n  hint: add --out FILE") {
 		t.Errorf("exit %d, stdout %q, stderr %q", code, out, errs)
 	}
 
@@ -158,11 +160,13 @@ func TestProfileShowWarnsOfValuesThatAreNotInForce(t *testing.T) {
 	installed := clitest.WriteProfile(t, "lab")
 	for running, want := range map[string]bool{installed: false, clitest.WriteProfile(t, "lab"): true} {
 		a := newTestApp(t)
-		if _, err := a.Daemon.Place(filepath.Join(a.RunDir, "etc"), filepath.Join(a.RunDir, "state"), installed); err != nil {
+		if _, err := a.Daemon.Place(filepath.Join(a.RunDir, "etc"), filepath.Join(a.RunDir, "state"),
+			installed); err != nil {
 			t.Fatal(err)
 		}
 		agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.RunsWith(t, running)}})
-		if code, _, errs := a.Do(t, "profile", "show"); code != exit.Done || strings.Contains(errs, "only when the agent restarts") != want {
+		if code, _, errs := a.Do(t, "profile", "show"); code != exit.Done ||
+			strings.Contains(errs, "only when the agent restarts") != want {
 			t.Errorf("exit %d: %q", code, errs)
 		}
 	}

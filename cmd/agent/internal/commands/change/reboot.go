@@ -77,7 +77,8 @@ func (g *Group) reboot(ctx context.Context, o reboot.Options) error {
 		return err
 	}
 	r := reboot.Reboot{Options: o, Host: g.Power, Agent: g.Client(), InUnit: g.UnderJournal(),
-		Profile: func() (*profiles.Profile, error) { return profilefile.InEffect(g.App) }, Now: g.Now, Say: g.ProgressLines(),
+		Profile: func() (*profiles.Profile, error) { return profilefile.InEffect(g.App) }, Now: g.Now,
+		Say:    g.ProgressLines(),
 		Attach: func(c *exec.Cmd) { c.Env, c.Stdin, c.Stdout, c.Stderr = g.Environ, g.Stdin, g.Stdout, g.Stderr }}
 	err := r.Admit(ctx)
 	if err == nil {

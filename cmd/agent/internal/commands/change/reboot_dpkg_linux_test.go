@@ -112,7 +112,8 @@ func TestRebootWaitsForALockThatCannotBeRead(t *testing.T) {
 			t.Fatal(err)
 		}
 		r.serve(t)
-		if code, _, errs := r.Do(t, "reboot", "--timeout", "1ms"); code != exit.Timeout || !strings.Contains(errs, "cannot check") {
+		if code, _, errs := r.Do(t, "reboot", "--timeout", "1ms"); code != exit.Timeout ||
+			!strings.Contains(errs, "cannot check") {
 			t.Errorf("exit %d: %s", code, errs)
 		}
 	})

@@ -89,7 +89,8 @@ func (r *rebootRig) requires(t *testing.T, section string) {
 	profile, _, _ = strings.Cut(profile, "\nreboot:")
 	dir := filepath.Join(r.RunDir, "etc")
 	if err := errors.Join(os.Mkdir(dir, 0o755),
-		os.WriteFile(filepath.Join(dir, "profile.yaml"), []byte(profile+"\nreboot: "+section+"\n"), 0o600)); err != nil {
+		os.WriteFile(filepath.Join(dir, "profile.yaml"), []byte(profile+"\nreboot: "+section+"\n"),
+			0o600)); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -124,7 +125,8 @@ func TestReboot(t *testing.T) {
 			"systemctl reboot"},
 		"an older agent": {"", func(_ *testing.T, r *rebootRig) { r.status.Rollout = nil }, exit.Refused, "",
 			"agent service restart"},
-		"one voter": {"", func(_ *testing.T, r *rebootRig) { r.status.Members = r.status.Members[:1] }, exit.Done, whole,
+		"one voter": {"", func(_ *testing.T, r *rebootRig) { r.status.Members = r.status.Members[:1] }, exit.Done,
+			whole,
 			"The cluster will be unavailable"},
 		"never its turn": {"--timeout 1s", func(_ *testing.T, r *rebootRig) { r.answer = neverItsTurn }, exit.Timeout,
 			"wait withdraw", "Waiting: the voter b is down; switch it on"},
@@ -179,7 +181,8 @@ func TestReboot(t *testing.T) {
 			r.serve(t)
 			code, out, errs := r.Do(t, strings.Fields("reboot "+c.args)...)
 			if code != c.code || r.noted() != c.steps || !strings.Contains(out+errs, c.says) {
-				t.Errorf("exit %d after %q; want %d after %q, and %q in:\n%s%s", code, r.noted(), c.code, c.steps, c.says,
+				t.Errorf("exit %d after %q; want %d after %q, and %q in:\n%s%s", code, r.noted(), c.code, c.steps,
+					c.says,
 					out, errs)
 			}
 		})
@@ -187,7 +190,8 @@ func TestReboot(t *testing.T) {
 }
 
 func TestRebootWithoutAgent(t *testing.T) {
-	if code, _, errs := newTestApp(t).Do(t, "reboot"); code != exit.NoAgent || !strings.Contains(errs, "systemctl reboot") {
+	if code, _, errs := newTestApp(t).Do(t, "reboot"); code != exit.NoAgent ||
+		!strings.Contains(errs, "systemctl reboot") {
 		t.Errorf("exit %d: %s", code, errs)
 	}
 }

@@ -119,8 +119,8 @@ func (g *Group) followRollout(ctx context.Context, done orders.Ended) (last cont
 	return last
 }
 
-// rolloutProgress picks the lines worth printing: one per board, batch or rollback, each failure, and a wait that lasts.
-// Badges and readings of the lock arrive in any order, so the text alone would go back and forth.
+// rolloutProgress picks the lines worth printing: one per board, batch or rollback, each failure, and a wait that
+// lasts. Badges and readings of the lock arrive in any order, so the text alone would go back and forth.
 type rolloutProgress struct {
 	said    map[string]bool
 	busy    time.Time // when a board last held the lock
@@ -235,7 +235,8 @@ func (g *Group) resume(ctx context.Context, cancel bool, nothing string) error {
 	for i, line := range done {
 		done[i] = plain.Capital(line)
 	}
-	return g.Println(output.Printable(cmp.Or(strings.Join(output.ForReader(g.Reader(), done), "\n"), plain.Capital(nothing))))
+	return g.Println(output.Printable(cmp.Or(strings.Join(output.ForReader(g.Reader(), done), "\n"),
+		plain.Capital(nothing))))
 }
 
 func (g *Group) rolloutConfirmCommand() *cobra.Command {

@@ -31,7 +31,8 @@ func TestRolloutEstimate(t *testing.T) {
 		{"a reboot", rollout.Reboot, gatedBoards(3, 1, "auto"), 720, "about 12 minutes"},
 		{"no settings reported", rollout.Settings, make([]control.Report, 2), 80, "about 1 minute"},
 		{"a short check", rollout.Settings, gatedBoards(3, 1, "1s"), 44, "less than a minute"},
-		{"boards differ", rollout.Reboot, append(gatedBoards(3, 0, "1m"), gatedBoards(0, 1, "2h")...), 7620, "about 2 hours"},
+		{"boards differ", rollout.Reboot, append(gatedBoards(3, 0, "1m"), gatedBoards(0, 1, "2h")...), 7620,
+			"about 2 hours"},
 		{"the longest check", rollout.Settings, gatedBoards(3, 0, "24h"), 259230, "about 3 days"},
 		{"too few for batches", rollout.Reboot, gatedBoards(3, 19, "auto"), 22 * 180, "about 65 minutes"},
 		// The standbys go as 1, 1+2, 1+5, 1+5 and 1+3.

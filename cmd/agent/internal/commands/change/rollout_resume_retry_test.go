@@ -15,7 +15,8 @@ func TestRepeatedResumePassesNoSecondBoard(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	fleet, err := remote.Open(remote.Config{Profile: &profiles.Profile{Cluster: "lab", Secret: secret}, CacheDir: t.TempDir()})
+	fleet, err := remote.Open(remote.Config{Profile: &profiles.Profile{Cluster: "lab", Secret: secret},
+		CacheDir: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -78,7 +78,8 @@ takes the packages that the boards run now, which a rollback needs.`,
 				*owner.files, args = append(*owner.files, args[owner.from:]...), args[:owner.from]
 			}
 			if len(args) > 0 {
-				return exit.Usage(cli.HelpHint("rollout sign"), "unexpected argument %q: packages must follow --new or --from", args[0])
+				return exit.Usage(cli.HelpHint("rollout sign"),
+					"unexpected argument %q: packages must follow --new or --from", args[0])
 			}
 			if !cmd.Flags().Changed("serial") {
 				o.serial = g.Now().Unix()
@@ -91,7 +92,8 @@ takes the packages that the boards run now, which a rollback needs.`,
 	f.Var(fileList{&o.news, f, &owners}, "new", "the `PACKAGES` to install")
 	f.Var(fileList{&o.olds, f, &owners}, "from", "the `PACKAGES` of the running versions")
 	f.BoolVar(&o.reboot, "reboot", false, "sign a reboot instead of an upgrade")
-	f.Int64Var(&o.serial, "serial", 0, "a serial `NUMBER` higher than that of the last rollout (default: the Unix time)")
+	f.Int64Var(&o.serial, "serial", 0,
+		"a serial `NUMBER` higher than that of the last rollout (default: the Unix time)")
 	o.add(cmd)
 	return cmd
 }
@@ -105,9 +107,11 @@ func (g *Group) signRollout(ctx context.Context, o signOptions) error {
 	case !o.reboot && len(o.news) == 0:
 		return exit.Usage(cli.HelpHint("rollout sign"), "--new or --reboot is missing")
 	case !o.reboot && len(o.olds) == 0:
-		return exit.Usage("add --from with the packages that the boards run now, which a rollback needs", "--from is missing")
+		return exit.Usage("add --from with the packages that the boards run now, which a rollback needs",
+			"--from is missing")
 	case output.IsTerminal(g.Stdout):
-		return exit.Usage(`end the command with "> FILE"`, "a rollout file is binary, so it cannot be written to a terminal")
+		return exit.Usage(`end the command with "> FILE"`,
+			"a rollout file is binary, so it cannot be written to a terminal")
 	}
 	order, files, err := describeRollout(o)
 	if err != nil {
@@ -165,7 +169,8 @@ func describePackage(file string) (signed.Package, error) {
 }
 
 func errTwoVersions(one, other string) error {
-	return exit.Usage("give the packages of only one new version", "the new packages have different versions, %s and %s",
+	return exit.Usage("give the packages of only one new version",
+		"the new packages have different versions, %s and %s",
 		one, other)
 }
 
@@ -176,7 +181,8 @@ func errSameVersion(version string) error {
 
 // describeRollout returns the order, and the file of each package.
 func describeRollout(o signOptions) (order signed.Order, files map[signed.Package]string, err error) {
-	order, files = signed.Order{Kind: rollout.Package, Cluster: o.cluster, Serial: o.serial}, map[signed.Package]string{}
+	order, files = signed.Order{Kind: rollout.Package, Cluster: o.cluster, Serial: o.serial},
+		map[signed.Package]string{}
 	if o.reboot {
 		order.Kind = rollout.Reboot
 	}

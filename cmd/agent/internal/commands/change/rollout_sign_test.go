@@ -162,8 +162,9 @@ func TestStartOrder(t *testing.T) {
 		"is truncated":          {good[:len(good)-1500], here, nil, exit.Refused},
 		"that was signed":       {bytes.Replace(good, []byte("..YZ"), []byte("!.YZ"), 1), here, nil, exit.Refused},
 		"not a Muster package":  {owner.Bundle(foreign), here, nil, exit.Refused},
-		"b1: the signed upgrade does not include a package": {good, &control.Following{Arch: "s390x"}, nil, exit.Refused},
-		"b1: the agent is too old":                          {good, nil, nil, exit.Refused},
+		"b1: the signed upgrade does not include a package": {good, &control.Following{Arch: "s390x"}, nil,
+			exit.Refused},
+		"b1: the agent is too old": {good, nil, nil, exit.Refused},
 	} {
 		a := newTestApp(t)
 		f := &fakeStarter{Agent: &agenttest.Agent{}, key: owner.Public,

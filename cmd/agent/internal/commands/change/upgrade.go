@@ -65,7 +65,8 @@ without the lock.`,
 		},
 	}
 	f := cmd.Flags()
-	f.Var(fileList{&fleet.sign.olds, f, new([]fileOwner)}, "from", "the package `OLD.deb` of the running version, for a rollback")
+	f.Var(fileList{&fleet.sign.olds, f, new([]fileOwner)}, "from",
+		"the package `OLD.deb` of the running version, for a rollback")
 	f.BoolVarP(&fleet.start.yes, "yes", "y", false, "do not ask for confirmation")
 	fleet.add(cmd)
 	unit.addFlags(cmd)

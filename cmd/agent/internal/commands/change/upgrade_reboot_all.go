@@ -75,9 +75,10 @@ func (g *Group) upgradeAll(ctx context.Context, o allOptions, files []string) er
 			missing = append(missing, run.Name())
 		}
 	}
-	upToDate := len(reports.Silent)+len(reports.Older) == 0 && !slices.ContainsFunc(s.Boards, func(b control.BoardSeen) bool {
-		return !b.Left && b.Version != nil && *b.Version != target
-	})
+	upToDate := len(reports.Silent)+len(reports.Older) == 0 &&
+		!slices.ContainsFunc(s.Boards, func(b control.BoardSeen) bool {
+			return !b.Left && b.Version != nil && *b.Version != target
+		})
 	switch {
 	case upToDate:
 		return g.Println(output.Printable("All online boards already run version " + target + "."))

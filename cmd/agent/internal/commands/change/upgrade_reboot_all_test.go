@@ -34,7 +34,8 @@ func fleetRunning(t *testing.T, key string, versions ...string) (*clitest.Harnes
 		s.Boards = append(s.Boards, control.BoardSeen{Alive: i == 0, Version: &versions[i]})
 	}
 	f := &fakeStarter{Agent: &agenttest.Agent{Statuses: []control.Status{s}}, key: key,
-		after: control.Report{Name: "b1", Following: &control.Following{Package: agenttest.Now.Unix(), Reboot: agenttest.Now.Unix()}},
+		after: control.Report{Name: "b1",
+			Following: &control.Following{Package: agenttest.Now.Unix(), Reboot: agenttest.Now.Unix()}},
 		before: control.Report{Name: "b1", Version: versions[0], Following: &control.Following{Arch: "arm64"},
 			Settings: map[string]string{"owner_keys": key}}}
 	f.serve(t, a)
@@ -75,7 +76,8 @@ func TestUpgradeAll(t *testing.T) {
 				signs = []string{string(order.Kind)}
 			}
 		}
-		if code != step.code || !strings.Contains(out+errs, step.says) || !slices.Equal(signs, strings.Fields(step.signs)) ||
+		if code != step.code || !strings.Contains(out+errs, step.says) ||
+			!slices.Equal(signs, strings.Fields(step.signs)) ||
 			f.started.Load() != (signs != nil) {
 			t.Errorf("%+v: exit %d, signed %q: %s%s", step, code, signs, out, errs)
 		}

@@ -22,7 +22,8 @@ type upgradeUnit struct {
 func (u *upgradeUnit) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.BoolVar(&u.guard, "guard", false, "supervise the upgrade in progress, and roll it back if it fails")
-	f.StringVar(&u.probation, "probation", "", "monitor the version installed by this `ATTEMPT` during its rollback window")
+	f.StringVar(&u.probation, "probation", "",
+		"monitor the version installed by this `ATTEMPT` during its rollback window")
 	f.BoolVar(&u.addProbation, "add-probation", false, "set up monitoring for the rollback window, unless the "+
 		"upgrade has already done so")
 	for _, name := range []string{"guard", "probation", "add-probation"} {

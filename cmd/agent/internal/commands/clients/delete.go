@@ -62,7 +62,8 @@ then finishes the deletion, and skips keys that clients have written since.`,
 					return err
 				}
 			} else if o.all == (o.prefix != "") {
-				return exit.Usage(cli.HelpHint("delete"), "specify either a non-empty PREFIX, or --all to delete every key")
+				return exit.Usage(cli.HelpHint("delete"),
+					"specify either a non-empty PREFIX, or --all to delete every key")
 			}
 			if err := g.CheckOperation(cli.OperationOptions{Yes: o.Yes || o.check, Timeout: o.Timeout}); err != nil {
 				return err
@@ -120,7 +121,8 @@ func (g *Group) deleteKeys(ctx context.Context, o *deleteOptions) (control.Delet
 		Patience: o.Timeout}
 	would, err := g.requestDeletion(ctx, access, order, func(control.Deleted) {})
 	if err != nil {
-		return would.Deleted, deleteFailure(err, problem.Hint(`nothing was changed. Check the cluster with "agent status"`))
+		return would.Deleted, deleteFailure(err,
+			problem.Hint(`nothing was changed. Check the cluster with "agent status"`))
 	}
 	o.prefix, o.all, o.compact = string(would.Order.Prefix), would.Order.All, would.Order.Compact
 	if o.check || would.Found == 0 && !o.compact {
@@ -164,12 +166,14 @@ func (g *Group) deleteKeys(ctx context.Context, o *deleteOptions) (control.Delet
 	} else if done.Untracked {
 		next = problem.CountDeletion.Remedy()
 	}
-	return done.Deleted, deleteFailure(err, problem.Note(fmt.Sprintf("at least %d of %d keys were deleted", done.Deleted.Deleted,
-		would.Found)).Then(next))
+	return done.Deleted, deleteFailure(err,
+		problem.Note(fmt.Sprintf("at least %d of %d keys were deleted", done.Deleted.Deleted,
+			would.Found)).Then(next))
 }
 
 // followedDeletion describes a deletion of which only the ledger has told the end, by the counts before and after.
-func (g *Group) followedDeletion(ctx context.Context, o *deleteOptions, order *retry.KeyOperation) (control.Deleted, error) {
+func (g *Group) followedDeletion(ctx context.Context, o *deleteOptions,
+	order *retry.KeyOperation) (control.Deleted, error) {
 	now, err := g.Client().Delete(ctx, control.Deleting{Prefix: []byte(o.prefix), All: o.all, Check: true,
 		Patience: o.Timeout}, func(control.Deleted) {})
 	if err != nil {
@@ -219,7 +223,8 @@ func (o deleteOptions) outcome(r control.Deleted, w wording.Reader) string {
 	case r.Found == 0 && !r.Compacted && !o.all && o.resume == "":
 		return "Found " + o.keys(0) + ". The prefix is matched literally, without wildcards"
 	case r.Found > 0 && o.check && o.resume != "":
-		return "Found " + o.keys(r.Found) + ", including those that clients have written since the deletion first started"
+		return "Found " + o.keys(r.Found) +
+			", including those that clients have written since the deletion first started"
 	case r.Found == 0 && !r.Compacted, o.check:
 		return "Found " + o.keys(r.Found)
 	}
@@ -239,5 +244,6 @@ func (o deleteOptions) outcome(r control.Deleted, w wording.Reader) string {
 
 // undo returns the command that restores the keys from the revision before the deletion.
 func (o deleteOptions) undo(revision int64, w wording.Reader) string {
-	return w.Remote(fmt.Sprintf("agent restore --missing --prefix %s --revision %d", quote.Shell(o.prefix), revision), "")
+	return w.Remote(fmt.Sprintf("agent restore --missing --prefix %s --revision %d", quote.Shell(o.prefix),
+		revision), "")
 }

@@ -8,11 +8,12 @@ import (
 	"muster/bootstrap/etcd"
 )
 
-// requestDeletion has the agent delete keys. An older agent, which still runs after an upgrade, takes no such order. The
-// command then does the work itself, and nobody reports an interruption.
+// requestDeletion has the agent delete keys. An older agent, which still runs after an upgrade, takes no such order.
+// The command then does the work itself, and nobody reports an interruption.
 func (g *Group) requestDeletion(ctx context.Context, access control.Access, order control.Deleting,
 	progress func(control.Deleted)) (done control.Deletion, err error) {
-	if done, err = g.Client().Delete(ctx, order, progress); !errors.Is(err, control.ErrOlderAgent) || order.Resume != "" {
+	if done, err = g.Client().Delete(ctx, order, progress); !errors.Is(err, control.ErrOlderAgent) ||
+		order.Resume != "" {
 		return done, err
 	}
 	c, err := etcd.Dial(etcd.ClientConfig{Endpoints: access.Endpoints, CA: access.CA, Cert: access.Cert,

@@ -204,10 +204,12 @@ func TestEnvWithCertificate(t *testing.T) {
 
 // TestEnv_OddPathsStayText: each format has the path as it is, or refuses it.
 func TestEnv_OddPathsStayText(t *testing.T) {
-	for _, path := range []string{`/my state/$(echo ran)/it's "#: {x}" \`, "/del\x7f/nel\u0085/" + agenttest.ControlCharacters} {
+	for _, path := range []string{`/my state/$(echo ran)/it's "#: {x}" \`,
+		"/del\x7f/nel\u0085/" + agenttest.ControlCharacters} {
 		for _, format := range envFormatNames() {
-			text, err := envText(format, connection{URLs: []string{"https://a:1"}, Hosts: []string{"a:1"}, CA: path, Cert: path,
-				Key: path, page: "https://a:2/"})
+			text, err := envText(format,
+				connection{URLs: []string{"https://a:1"}, Hosts: []string{"a:1"}, CA: path, Cert: path,
+					Key: path, page: "https://a:2/"})
 			switch format {
 			case "sh": // see TestShellQuote
 				if !strings.Contains(text, "ETCDCTL_KEY="+quote.Shell(path)+"\n") {

@@ -76,7 +76,8 @@ otherwise in the user's cache directory.`,
 	cmd.Flags().Var(cli.OneOf(&format, formats...), "env",
 		"only print the endpoint and paths for an application, in a `FORMAT` of \"agent env\"")
 	cmd.Flags().IntVar(&port, "port", 2379, "the `PORT` to listen on")
-	cmd.Flags().StringArrayVar(&c.Seeds, "seed", nil, "an additional `HOST` at which to look for a voter (can be repeated)")
+	cmd.Flags().StringArrayVar(&c.Seeds, "seed", nil,
+		"an additional `HOST` at which to look for a voter (can be repeated)")
 	return cmd
 }
 

@@ -124,7 +124,8 @@ func (g *Group) wait(ctx context.Context, what string, timeout time.Duration, do
 		err := g.Laptop.Unreached()
 		return exit.New(exit.Timeout, fmt.Errorf("timed out after %v: %w", timeout, err), exit.Of(err).Hint)
 	case last == nil && g.Laptop.Fleet != nil:
-		return exit.New(exit.Timeout, fmt.Errorf("no board responded within %v", timeout), problem.RemoteNotFound.Remedy())
+		return exit.New(exit.Timeout, fmt.Errorf("no board responded within %v", timeout),
+			problem.RemoteNotFound.Remedy())
 	case last == nil:
 		return exit.New(exit.Timeout, fmt.Errorf("the agent did not respond within %v", timeout),
 			`check whether it is running with "agent service status"`)

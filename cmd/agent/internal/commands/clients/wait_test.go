@@ -18,11 +18,15 @@ func TestWait(t *testing.T) {
 		err   string
 	}{
 		{"quorum", []control.Status{agenttest.Damaged(), agenttest.Healthy()}, exit.Done, ""},
-		{"quorum", []control.Status{agenttest.Damaged()}, exit.Timeout, "agent: wait: timed out after 300ms: no quorum: writes have " +
-			"stopped until machine-2 or machine-3 is back. Current state: the data directory"},
-		{"quorum", []control.Status{agenttest.QuotaReached()}, exit.Done, "warning: writes have stopped: the database has reached"},
-		{"writes", []control.Status{agenttest.QuotaReached()}, exit.Timeout, "timed out waiting for writes after 300ms: writes have stopped: the database"},
-		{"writes 1m", []control.Status{agenttest.Damaged(), agenttest.QuotaReached(), agenttest.Healthy()}, exit.Done, ""},
+		{"quorum", []control.Status{agenttest.Damaged()}, exit.Timeout,
+			"agent: wait: timed out after 300ms: no quorum: writes have " +
+				"stopped until machine-2 or machine-3 is back. Current state: the data directory"},
+		{"quorum", []control.Status{agenttest.QuotaReached()}, exit.Done,
+			"warning: writes have stopped: the database has reached"},
+		{"writes", []control.Status{agenttest.QuotaReached()}, exit.Timeout,
+			"timed out waiting for writes after 300ms: writes have stopped: the database"},
+		{"writes 1m", []control.Status{agenttest.Damaged(), agenttest.QuotaReached(), agenttest.Healthy()}, exit.Done,
+			""},
 		{"place", []control.Status{agenttest.Healthy()}, exit.Done, ""},
 		{"place", []control.Status{agenttest.Damaged()}, exit.Timeout, "timed out waiting for place after 300ms"},
 		{"peers=1", []control.Status{agenttest.Healthy()}, exit.Done, ""},

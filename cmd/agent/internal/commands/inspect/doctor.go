@@ -51,7 +51,8 @@ The exit code is 1 if something is broken, and 0 otherwise.`,
 			if format == "json" {
 				err = output.WriteJSON(g.Stdout, d)
 			} else {
-				_, err = io.WriteString(g.Stdout, diagnosisText(d, verbose, g.Reader(), output.Palette(g.Colour(g.Stdout))))
+				_, err = io.WriteString(g.Stdout,
+					diagnosisText(d, verbose, g.Reader(), output.Palette(g.Colour(g.Stdout))))
 			}
 			if err == nil && d.Health.Level == control.LevelBroken {
 				err = exit.Silent(exit.Failed)
@@ -123,7 +124,8 @@ func (g *Group) localProfile() problem.Problem {
 	case errors.Is(err, fs.ErrNotExist):
 		return problem.LocalProfile.Found("there is no profile at " + path).Because(problem.NoProfileHere.Remedy())
 	case errors.Is(err, fs.ErrPermission):
-		return problem.LocalProfile.Found("you do not have permission to read " + path).Because(problem.ProfileUnreadable.Remedy())
+		return problem.LocalProfile.Found("you do not have permission to read " +
+			path).Because(problem.ProfileUnreadable.Remedy())
 	case err != nil:
 		return problem.LocalProfile.Found(err.Error(), quote.Shell(path))
 	case e.Warning != "":

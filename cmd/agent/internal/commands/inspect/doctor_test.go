@@ -38,7 +38,8 @@ func TestDoctor(t *testing.T) {
 	}
 
 	a = newTestApp(t)
-	agenttest.Serve(t, a.RunDir, &agenttest.Agent{BoardReports: control.Reports{From: "pi-1", Boards: []control.Report{{Name: "pi-1"}}}})
+	agenttest.Serve(t, a.RunDir,
+		&agenttest.Agent{BoardReports: control.Reports{From: "pi-1", Boards: []control.Report{{Name: "pi-1"}}}})
 	code, out, _ = a.Do(t, "doctor", "-o", "json")
 	var d diagnosis
 	if err := json.Unmarshal([]byte(out), &d); err != nil || code != exit.Done || len(d.Findings) == 0 {
@@ -56,7 +57,8 @@ func TestDoctorWaitsForAnAgentThatRestarts(t *testing.T) {
 		t.Fatalf("exit %d before the agent is back:\n%s", code, a.Out)
 	case <-time.After(300 * time.Millisecond):
 	}
-	agenttest.Serve(t, a.RunDir, &agenttest.Agent{BoardReports: control.Reports{From: "pi-1", Boards: []control.Report{{Name: "pi-1"}}}})
+	agenttest.Serve(t, a.RunDir,
+		&agenttest.Agent{BoardReports: control.Reports{From: "pi-1", Boards: []control.Report{{Name: "pi-1"}}}})
 	if code := <-done; code != exit.Done {
 		t.Errorf("exit %d:\n%s", code, a.Out)
 	}
@@ -77,9 +79,11 @@ func TestDoctorKeepsCommandsWhole(t *testing.T) {
 	const fits = "agent cert issue kitchen-display --out kitchen-display-new --days 9 --gateway"
 	const long = "agent cert issue the-kitchen-display --out the-kitchen-display-new --days 365 --gateway"
 	text := diagnosisText(diagnosis{Cluster: strings.Repeat("lab", 18), From: "raspberrypi-kitchen", Boards: 6,
-		Findings: []doctor.Finding{{Grade: doctor.Unknown, Text: strings.Repeat("word ", 30) + "end", Steps: problem.Hint(strings.Join([]string{
-			"on pi-2:  " + fits, "on pi-2:  " + long, "on pi-2:  agent explain", "if it is blocked:  " + fits,
-			strings.Repeat("word ", 12) + "`agent recover --check` shows it"}, "\n")).Steps()}}}, false, wording.Reader{}, false)
+		Findings: []doctor.Finding{{Grade: doctor.Unknown, Text: strings.Repeat("word ", 30) + "end",
+			Steps: problem.Hint(strings.Join([]string{
+				"on pi-2:  " + fits, "on pi-2:  " + long, "on pi-2:  agent explain", "if it is blocked:  " + fits,
+				strings.Repeat("word ", 12) + "`agent recover --check` shows it"}, "\n")).Steps()}}}, false,
+		wording.Reader{}, false)
 	for line := range strings.Lines(text) {
 		if line = strings.TrimSuffix(line, "\n"); len(line) > 80 && line != long {
 			t.Errorf("%d columns: %s", len(line), line)

@@ -19,7 +19,8 @@ const doctorWidth = 80
 func diagnosisText(d diagnosis, verbose bool, r wording.Reader, p output.Palette) string {
 	d = output.Escaped(d)
 	headline := ""
-	if d.Health.Level == control.LevelOK && slices.ContainsFunc(d.Findings, func(f doctor.Finding) bool { return f.Grade == doctor.Weak }) {
+	if d.Health.Level == control.LevelOK &&
+		slices.ContainsFunc(d.Findings, func(f doctor.Finding) bool { return f.Grade == doctor.Weak }) {
 		d.Health.Text += ". The following are only precautions"
 	}
 	if d.Health.Text != "" && d.Health.Text != d.Findings[0].Text {
@@ -32,7 +33,8 @@ func diagnosisText(d diagnosis, verbose bool, r wording.Reader, p output.Palette
 		}
 		label, paint := gradeLabel(f.Grade, p)
 		r := r.Hearing(f.Speaker)
-		text := strings.Join(output.Wrap(fmt.Sprintf("%-6s  %s", label, r.Sentence(f.Text)), doctorWidth, "        "), "\n")
+		text := strings.Join(output.Wrap(fmt.Sprintf("%-6s  %s", label, r.Sentence(f.Text)), doctorWidth, "        "),
+			"\n")
 		b.WriteString(paint(label) + text[len(label):] + "\n")
 		for _, help := range r.Lines(f.Advice()) {
 			b.WriteString(strings.Join(helpLines(help), "\n") + "\n")
@@ -59,7 +61,8 @@ func (d diagnosis) summary() (text string) {
 		n[f.Grade]++
 	}
 	if d.Boards > 0 {
-		text = fmt.Sprintf("Checked %s of %s from %s. ", output.Count(d.Boards, "board"), output.OrDash(d.Cluster), d.From)
+		text = fmt.Sprintf("Checked %s of %s from %s. ", output.Count(d.Boards, "board"), output.OrDash(d.Cluster),
+			d.From)
 	}
 	text += fmt.Sprintf("Checks: %d broken, %d weak", n[doctor.Broken], n[doctor.Weak])
 	if n[doctor.Unknown] > 0 {
@@ -79,5 +82,6 @@ func helpLines(help wording.Line) []string {
 		return []string{line}
 	}
 	margin := min(len(indent)+2, max(doctorWidth-len(help.Command), 0))
-	return append(output.Wrap(indent+strings.TrimSpace(help.Text), doctorWidth, indent), strings.Repeat(" ", margin)+help.Command)
+	return append(output.Wrap(indent+strings.TrimSpace(help.Text), doctorWidth, indent),
+		strings.Repeat(" ", margin)+help.Command)
 }

@@ -94,7 +94,8 @@ func (g *Group) fleetEvents(ctx context.Context, format string) error {
 		return output.WriteJSON(g.Stdout, all)
 	}
 	for _, e := range all {
-		if err := g.printEventOf(g.Reader().Hearing(e.Board), fmt.Sprintf("%-*s  ", width, e.Board), e.Event); err != nil {
+		if err := g.printEventOf(g.Reader().Hearing(e.Board), fmt.Sprintf("%-*s  ", width, e.Board),
+			e.Event); err != nil {
 			return err
 		}
 	}
@@ -105,7 +106,8 @@ func (g *Group) fleetEvents(ctx context.Context, format string) error {
 		}
 	}
 	if away := slices.Concat(r.Silent, r.Gone); len(away) > 0 {
-		return g.Println("\nEvents are missing from boards that did not respond: " + strings.Join(output.Escaped(away), ", "))
+		return g.Println("\nEvents are missing from boards that did not respond: " +
+			strings.Join(output.Escaped(away), ", "))
 	}
 	return nil
 }

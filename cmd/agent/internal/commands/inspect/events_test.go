@@ -88,11 +88,13 @@ func TestEventsFollow(t *testing.T) {
 	defer cancel()
 	done := make(chan int)
 	go func() { done <- a.Run(ctx, []string{"events", "-f"}) }()
-	clitest.Eventually(t, "what has happened", func() bool { return strings.Contains(a.Out.String(), "waiting to bootstrap") })
+	clitest.Eventually(t, "what has happened",
+		func() bool { return strings.Contains(a.Out.String(), "waiting to bootstrap") })
 	f.Mu.Lock()
 	f.EventLog = someEvents()
 	f.Mu.Unlock()
-	clitest.Eventually(t, "what happens next", func() bool { return strings.Contains(a.Out.String(), "the profiles differ") })
+	clitest.Eventually(t, "what happens next",
+		func() bool { return strings.Contains(a.Out.String(), "the profiles differ") })
 	cancel()
 	if code := <-done; code != exit.Done || strings.Count(a.Out.String(), "\n") != 3 {
 		t.Errorf("exit %d\n%s", code, a.Out)
@@ -101,10 +103,12 @@ func TestEventsFollow(t *testing.T) {
 
 // Nothing in the sentence says that the command is for another board, so only the step can send it there.
 func TestEventsShowTheirSteps(t *testing.T) {
-	step := problem.Step{Text: "run `agent service start`", Board: "b2", Tags: string(problem.There)}.Running("agent service start")
+	step := problem.Step{Text: "run `agent service start`", Board: "b2",
+		Tags: string(problem.There)}.Running("agent service start")
 	steps := problem.Steps{}.With(step)
 	laptop := wording.Reader{Profile: "lab.yaml", Speaker: "pi-1",
-		Boards: []wording.Board{{ID: "b1", Name: "pi-1", Address: "10.0.0.1"}, {ID: "b2", Name: "pi-2", Address: "10.0.0.2"}}}
+		Boards: []wording.Board{{ID: "b1", Name: "pi-1", Address: "10.0.0.1"},
+			{ID: "b2", Name: "pi-2", Address: "10.0.0.2"}}}
 	for _, e := range []control.Event{
 		{Kind: "state", Text: "an agent is down", Hint: step.Text, Steps: steps},
 		{Kind: "warning", Text: "an agent is down; " + step.Text, Steps: steps},
@@ -113,7 +117,8 @@ func TestEventsShowTheirSteps(t *testing.T) {
 		if err := (&Group{App: cli.New(nil, nil, &out, &out)}).printEventOf(laptop, "", e); err != nil {
 			t.Fatal(err)
 		}
-		if got := out.String(); !strings.Contains(got, "ssh 10.0.0.2 sudo "+step.Command) || strings.Count(got, step.Command) != 1 {
+		if got := out.String(); !strings.Contains(got, "ssh 10.0.0.2 sudo "+step.Command) ||
+			strings.Count(got, step.Command) != 1 {
 			t.Errorf("%s: want the command once, for pi-2; got %s", e.Kind, got)
 		}
 	}

@@ -45,7 +45,8 @@ func TestReportNamesOlderBoardsAndKeepsWhatTheyTold(t *testing.T) {
 	first := groupOf(a).fetchPart(t.Context(), control.BoardSeen{ID: "1", Name: "first", Alive: true}, reports)
 	board := control.BoardSeen{ID: "2", Name: "../second", Alive: true, Version: new("0.0.9")}
 	second := groupOf(a).fetchPart(t.Context(), board, reports)
-	if !strings.Contains(first.gap, "older version") || !strings.Contains(second.gap, "older version of Muster (0.0.9)") {
+	if !strings.Contains(first.gap, "older version") ||
+		!strings.Contains(second.gap, "older version of Muster (0.0.9)") {
 		t.Errorf("%q, %q", first.gap, second.gap)
 	}
 	var packed, events bytes.Buffer

@@ -51,7 +51,8 @@ func (g *Group) statusCommand() *cobra.Command {
 	cli.AddOutputFlag(cmd, &format)
 	cmd.Flags().BoolVarP(&layout.live, "watch", "w", false,
 		"refresh every second (in a pipe, print the status again when it changes)")
-	cmd.Flags().BoolVarP(&layout.verbose, "verbose", "v", false, "also show etcd's members, disks, capacity and hardware")
+	cmd.Flags().BoolVarP(&layout.verbose, "verbose", "v", false,
+		"also show etcd's members, disks, capacity and hardware")
 	return cmd
 }
 

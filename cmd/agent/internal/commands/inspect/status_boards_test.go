@@ -28,7 +28,8 @@ func large(n int) control.Status {
 
 func TestWatchShowsTheWholeFleetOnOneScreen(t *testing.T) {
 	for name, s := range map[string]control.Status{"healthy": agenttest.Healthy(), "voter-gone": agenttest.VoterGone(),
-		"founding": agenttest.Founding(), "quorum-lost": agenttest.QuorumLost(), "60-boards": large(60), "200-boards": large(200)} {
+		"founding": agenttest.Founding(), "quorum-lost": agenttest.QuorumLost(), "60-boards": large(60),
+		"200-boards": large(200)} {
 		text := liveStatus(s)
 		clitest.Golden(t, "watch-"+name+".txt", text)
 		lines := strings.Split(strings.TrimRight(text, "\n"), "\n")

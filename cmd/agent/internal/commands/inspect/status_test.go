@@ -18,8 +18,10 @@ import (
 )
 
 func situations() map[string]control.Status {
-	return map[string]control.Status{"no-profile": agenttest.NoProfile(), "founding": agenttest.Founding(), "healthy": agenttest.Healthy(),
-		"voter-gone": agenttest.VoterGone(), "quorum-lost": agenttest.QuorumLost(), "unknowns": agenttest.Unknowns(), "quota": agenttest.QuotaReached()}
+	return map[string]control.Status{"no-profile": agenttest.NoProfile(), "founding": agenttest.Founding(),
+		"healthy":    agenttest.Healthy(),
+		"voter-gone": agenttest.VoterGone(), "quorum-lost": agenttest.QuorumLost(), "unknowns": agenttest.Unknowns(),
+		"quota": agenttest.QuotaReached()}
 }
 
 func liveStatus(s control.Status) string {
@@ -34,7 +36,8 @@ func TestStatusOfAHealthyFleetIsShort(t *testing.T) {
 	a := newTestApp(t)
 	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{s}})
 	_, out, _ := a.Do(t, "status")
-	if n := strings.Count(strings.ReplaceAll(out, "\n\n", "\n"), "\n"); n > 12 || !strings.HasPrefix(out, "All is well") {
+	if n := strings.Count(strings.ReplaceAll(out, "\n\n", "\n"), "\n"); n > 12 ||
+		!strings.HasPrefix(out, "All is well") {
 		t.Errorf("%d lines:\n%s", n, out)
 	}
 	clitest.Golden(t, "status-short.txt", out)
@@ -109,12 +112,14 @@ func TestMembersJSON(t *testing.T) {
 	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.Healthy()}})
 	code, out, errs := a.Do(t, "members", "-o", "json")
 	var members []control.Member
-	if err := json.Unmarshal([]byte(out), &members); err != nil || code != exit.Done || errs != "" || len(members) != 3 {
+	if err := json.Unmarshal([]byte(out), &members); err != nil || code != exit.Done || errs != "" ||
+		len(members) != 3 {
 		t.Errorf("exit %d, %v, %d members, stderr %q", code, err, len(members), errs)
 	}
 
 	// A list that is not known is a document as well, but no success.
-	for name, s := range map[string]control.Status{"no profile": agenttest.NoProfile(), "founding": agenttest.Founding(),
+	for name, s := range map[string]control.Status{"no profile": agenttest.NoProfile(),
+		"founding":    agenttest.Founding(),
 		"quorum lost": agenttest.QuorumLost()} {
 		a := newTestApp(t)
 		agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{s}})
@@ -137,8 +142,9 @@ func TestExplain(t *testing.T) {
 			Saw: []string{"the disk is empty", "machine-2 at 10.0.0.212 is alive"}},
 		"settled": {Board: "machine-1", State: "restart", Why: "etcd runs", Since: agenttest.Now.Add(time.Hour),
 			Margin: agenttest.VoterGone().Margin, Next: agenttest.VoterGone().Next},
-		"no-quorum": {Board: "machine-4", State: "join/standby", Margin: agenttest.QuorumLost().Margin, Outage: agenttest.QuorumLost().Outage},
-		"empty":     {},
+		"no-quorum": {Board: "machine-4", State: "join/standby", Margin: agenttest.QuorumLost().Margin,
+			Outage: agenttest.QuorumLost().Outage},
+		"empty": {},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a := newTestApp(t)
@@ -154,7 +160,8 @@ func TestExplain(t *testing.T) {
 
 // TestExplainAgreesWithStatus: the agent's own knowledge lags behind a read of the cluster, in both directions.
 func TestExplainAgreesWithStatus(t *testing.T) {
-	for _, c := range [][2]control.Status{{agenttest.Healthy(), agenttest.QuorumLost()}, {agenttest.QuorumLost(), agenttest.Healthy()}} {
+	for _, c := range [][2]control.Status{{agenttest.Healthy(), agenttest.QuorumLost()},
+		{agenttest.QuorumLost(), agenttest.Healthy()}} {
 		a, before, now := newTestApp(t), c[0], c[1]
 		before.Board.Why, now.Board.Why = "as it was", "as it is"
 		agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{now}, Explanation: control.Explanation{
@@ -185,7 +192,8 @@ func TestStatusWatchPrintsWhatChanged(t *testing.T) {
 	a := newTestApp(t)
 	grown := agenttest.Healthy()
 	grown.Cluster.Revision, grown.Members[0].DBSize = new(int64(12)), new(int64(999999))
-	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.Founding(), agenttest.Healthy(), grown, agenttest.QuorumLost()}})
+	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.Founding(), agenttest.Healthy(),
+		grown, agenttest.QuorumLost()}})
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	done := make(chan int)
@@ -268,7 +276,8 @@ func TestLeaderIsCalledAsItsBoardIsNow(t *testing.T) {
 func TestSummaryWithAndWithoutHealth(t *testing.T) {
 	busy := agenttest.Healthy()
 	busy.Boards[3].Standing = "busy"
-	for want, all := range map[bootstrap.Standing][]control.Status{bootstrap.Well: {agenttest.Healthy()}, bootstrap.Busy: {busy},
+	for want, all := range map[bootstrap.Standing][]control.Status{bootstrap.Well: {agenttest.Healthy()},
+		bootstrap.Busy:  {busy},
 		bootstrap.Wrong: {agenttest.NoProfile(), agenttest.VoterGone(), agenttest.QuorumLost()}} {
 		for _, s := range all {
 			estimated := s.Summary()
@@ -282,7 +291,8 @@ func TestSummaryWithAndWithoutHealth(t *testing.T) {
 func TestStatusShowsWarnings(t *testing.T) {
 	s := agenttest.Healthy()
 	s.Board.Warnings = []string{"muster.yaml was not taken"}
-	if got := statusText(s, wording.Reader{}, agenttest.Now, false); !strings.Contains(got, "\n?         muster.yaml was not taken\n") {
+	if got := statusText(s, wording.Reader{}, agenttest.Now, false); !strings.Contains(got,
+		"\n?         muster.yaml was not taken\n") {
 		t.Errorf("got\n%s", got)
 	}
 }

@@ -34,7 +34,8 @@ func statusText(s control.Status, r wording.Reader, now time.Time, p output.Pale
 // text shows the headline, the problems with their next steps, the boards, and a summary.
 func (l statusLayout) text(s control.Status) string {
 	s, d := output.ForReader(l.reader, s), output.ForReader(l.reader, doctor.OfStatus(s))
-	above := paragraphs(cmp.Or(outageText(s, l.reader, l.palette), healthText(d.Health, 0, l.palette)), l.problems(s, d))
+	above := paragraphs(cmp.Or(outageText(s, l.reader, l.palette), healthText(d.Health, 0, l.palette)),
+		l.problems(s, d))
 	below := l.summary(s)
 	const spare = 3 // a blank line on each side of the table, and one for the cursor
 	room := max(l.height-strings.Count(above+below, "\n")-spare, fewestBoards)

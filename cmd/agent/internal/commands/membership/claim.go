@@ -44,7 +44,8 @@ func (g *Group) claim(ctx context.Context, o cli.OperationOptions) error {
 		"and start etcd from that data.",
 		output.ThisBoard(before), before.Board.StateWords(), output.Sentence(before.Board.Why))
 	if worksNormally(before) {
-		text = output.ThisBoard(before) + " is working normally, so it does not need this command.\nThis will ask the agent to " +
+		text = output.ThisBoard(before) +
+			" is working normally, so it does not need this command.\nThis will ask the agent to " +
 			"mark the data on the disk as this board's, which it refuses if the data already is."
 	} else if !slices.ContainsFunc(before.Boards, func(b control.BoardSeen) bool {
 		return b.Alive && b.ID != before.Board.ID

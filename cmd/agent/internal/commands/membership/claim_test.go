@@ -23,17 +23,19 @@ func TestClaim(t *testing.T) {
 		out    []string
 		err    string
 	}{
-		"held": {before: agenttest.Copied(), fake: &agenttest.Agent{After: []control.Status{agenttest.Copied(), agenttest.Healthy()}}, out: []string{
-			`This board, machine-1, is in the state "other board's disk": the identity on this disk was made on ` +
-				"other hardware.\nThis will mark the data on its disk as belonging to this board",
-			"The data now belongs to this board"}},
+		"held": {before: agenttest.Copied(),
+			fake: &agenttest.Agent{After: []control.Status{agenttest.Copied(), agenttest.Healthy()}}, out: []string{
+				`This board, machine-1, is in the state "other board's disk": the identity on this disk was made on ` +
+					"other hardware.\nThis will mark the data on its disk as belonging to this board",
+				"The data now belongs to this board"}},
 		"nobody is seen": {before: alone, fake: &agenttest.Agent{After: []control.Status{agenttest.Healthy()}},
 			out: []string{"cannot check whether one of them uses a copy of this data"}},
 		"lives elsewhere": {before: agenttest.Copied(), fake: &agenttest.Agent{Refuse: lives}, code: exit.Refused,
 			err: "agent: claim: refused: " + lives + "\n  hint: "},
 		"not known": {before: agenttest.Copied(), fake: &agenttest.Agent{Fails: true}, code: exit.Failed,
 			err: "hint: the agent may or may not have received the request"},
-		"timed out": {before: agenttest.Copied(), fake: &agenttest.Agent{After: []control.Status{agenttest.Copied()}}, code: exit.Timeout,
+		"timed out": {before: agenttest.Copied(), fake: &agenttest.Agent{After: []control.Status{agenttest.Copied()}},
+			code: exit.Timeout,
 			err: "agent: claim: timed out after 300ms, and this board has not claimed the data on its disk: no quorum: writes have stopped until " +
 				"machine-2 or machine-3 is back. Current state: the identity"},
 	} {

@@ -25,8 +25,9 @@ func TestEjectRefusesBeforeItTouchesAnything(t *testing.T) {
 		code int
 		says string
 	}{
-		"standby":    {func(s *control.Status) { s.Board.Role = "standby" }, "etcd", exit.Refused, "is a standby"},
-		"learner":    {func(s *control.Status) { s.Board.Role = "learner" }, "etcd", exit.Refused, "not running as a voter"},
+		"standby": {func(s *control.Status) { s.Board.Role = "standby" }, "etcd", exit.Refused, "is a standby"},
+		"learner": {func(s *control.Status) { s.Board.Role = "learner" }, "etcd", exit.Refused,
+			"not running as a voter"},
 		"rotation":   {func(s *control.Status) { s.Fleet.Secret.Next = "0a" }, "etcd", exit.Refused, "rotate --finish"},
 		"line break": {func(*control.Status) {}, "a\nExecStart=x", exit.BadUsage, "not allowed in"},
 		"pattern":    {func(*control.Status) {}, "etcd*", exit.BadUsage, "cannot be used in"},

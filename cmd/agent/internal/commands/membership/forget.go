@@ -39,7 +39,8 @@ forgotten in that case.`,
 			if err != nil {
 				return err
 			}
-			return g.Println(output.Printable("Removed from the fleet's list of boards: " + strings.Join(done.Boards, ", ") +
+			return g.Println(output.Printable("Removed from the fleet's list of boards: " +
+				strings.Join(done.Boards, ", ") +
 				". If a board comes back online, it is listed again."))
 		},
 	}

@@ -123,7 +123,8 @@ func (g *Group) requestLeave(ctx context.Context, before control.Status, timeout
 		return begun, exit.Fail("interrupted", "the request to leave is still active, so "+again)
 	}
 	f := exit.New(exit.Timeout, fmt.Errorf(
-		"timed out after %v, but this board is still in the process of leaving: %s", timeout, output.WaitText(last)), again)
+		"timed out after %v, but this board is still in the process of leaving: %s", timeout, output.WaitText(last)),
+		again)
 	if !begun {
 		f.Err = fmt.Errorf("timed out after %v before this board started to leave: %s", timeout, output.WaitText(last))
 		f.Hint = problem.Hint("the agent drops a request that it cannot start within 30s, and the board then stays " +

@@ -32,20 +32,27 @@ func TestLeave(t *testing.T) {
 		err      string
 	}{
 		"a service": {before: agenttest.Healthy(),
-			fake: &agenttest.Agent{After: []control.Status{agenttest.Healthy(), agenttest.Leaving(), agenttest.Gone()}}, service: true,
-			steps: []string{"disable", "leave", "stop"}, out: "Stopped and disabled the service"},
-		"says what happens": {before: agenttest.Healthy(), fake: &agenttest.Agent{After: []control.Status{agenttest.Leaving(), agenttest.Gone()}},
+			fake:    &agenttest.Agent{After: []control.Status{agenttest.Healthy(), agenttest.Leaving(), agenttest.Gone()}},
+			service: true,
+			steps:   []string{"disable", "leave", "stop"}, out: "Stopped and disabled the service"},
+		"says what happens": {before: agenttest.Healthy(),
+			fake:    &agenttest.Agent{After: []control.Status{agenttest.Leaving(), agenttest.Gone()}},
 			service: true, steps: []string{"disable", "leave", "stop"},
 			out: "   0.0s  This board leaves; its member is removed\n   0.0s  This board has left the cluster"},
-		"announces a voter": {before: agenttest.Healthy(), fake: &agenttest.Agent{After: []control.Status{agenttest.Gone()}},
-			steps: []string{"leave"}, out: "This board, machine-1, will stop being an etcd member of cluster lab (3 voters, 1 " +
+		"announces a voter": {before: agenttest.Healthy(),
+			fake:  &agenttest.Agent{After: []control.Status{agenttest.Gone()}},
+			steps: []string{"leave"},
+			out: "This board, machine-1, will stop being an etcd member of cluster lab (3 voters, 1 " +
 				"standby). It will not rejoin automatically.\n"},
 		"announces a standby": {before: standby, fake: &agenttest.Agent{After: []control.Status{agenttest.Gone()}},
-			steps: []string{"leave"}, out: "This board, machine-1, will leave cluster lab (3 voters, 1 standby). It will " +
+			steps: []string{"leave"},
+			out: "This board, machine-1, will leave cluster lab (3 voters, 1 standby). It will " +
 				"not rejoin automatically.\n"},
-		"in the foreground": {before: agenttest.Healthy(), fake: &agenttest.Agent{After: []control.Status{agenttest.Leaving(), agenttest.Gone()}},
+		"in the foreground": {before: agenttest.Healthy(),
+			fake:  &agenttest.Agent{After: []control.Status{agenttest.Leaving(), agenttest.Gone()}},
 			steps: []string{"leave"}, out: "not running as a service, so it stays idle"},
-		"disabled before": {before: agenttest.Healthy(), fake: &agenttest.Agent{After: []control.Status{agenttest.Gone()}}, service: true,
+		"disabled before": {before: agenttest.Healthy(),
+			fake: &agenttest.Agent{After: []control.Status{agenttest.Gone()}}, service: true,
 			disabled: true, steps: []string{"leave", "stop"}},
 		"left already": {before: agenttest.Gone(), service: true, steps: []string{"disable", "stop"},
 			out: "This board has already left the fleet"},
@@ -53,11 +60,13 @@ func TestLeave(t *testing.T) {
 		"refused": {before: agenttest.Healthy(), fake: &agenttest.Agent{Refuse: agenttest.OnlyVoter}, service: true,
 			steps: []string{"disable", "leave", "enable"}, code: exit.Refused, err: "agent: leave: refused: " +
 				agenttest.OnlyVoter + "\n  hint: nothing was changed"},
-		"refused, disabled before": {before: agenttest.Healthy(), fake: &agenttest.Agent{Refuse: agenttest.OnlyVoter}, service: true,
+		"refused, disabled before": {before: agenttest.Healthy(), fake: &agenttest.Agent{Refuse: agenttest.OnlyVoter},
+			service:  true,
 			disabled: true, steps: []string{"leave"}, code: exit.Refused, err: "refused: "},
 		"no profile": {before: agenttest.NoProfile(),
-			fake: &agenttest.Agent{Refuse: "this board has no profile and belongs to no fleet"}, steps: []string{"leave"},
-			code: exit.Refused, err: "belongs to no fleet"},
+			fake:  &agenttest.Agent{Refuse: "this board has no profile and belongs to no fleet"},
+			steps: []string{"leave"},
+			code:  exit.Refused, err: "belongs to no fleet"},
 		"not known": {before: agenttest.Healthy(), fake: &agenttest.Agent{Fails: true}, service: true,
 			steps: []string{"disable", "leave", "enable"}, code: exit.Failed,
 			err: "hint: the agent may or may not have received the request"},
@@ -71,7 +80,8 @@ func TestLeave(t *testing.T) {
 			err: "timed out after 300ms before this board started to leave: etcd runs with the data of this board (waiting for the " +
 				"disk)\n  hint: look at the disk; the agent drops a request that it cannot start"},
 		"again, while it goes on": {before: agenttest.Stuck(),
-			fake: &agenttest.Agent{Statuses: []control.Status{agenttest.Stuck(), agenttest.Stuck(), agenttest.Gone()}}, service: true, disabled: true,
+			fake:    &agenttest.Agent{Statuses: []control.Status{agenttest.Stuck(), agenttest.Stuck(), agenttest.Gone()}},
+			service: true, disabled: true,
 			steps: []string{"stop"}, out: "This board has left the cluster"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -116,7 +126,8 @@ func TestLeaveWithoutPowerOverTheService(t *testing.T) {
 		"not stopped": {stop: errors.New("time is up"), code: exit.Failed, steps: []string{"leave"},
 			err: "agent: leave: cannot stop the service: time is up\n  hint: this board has left the fleet. To keep it out"},
 		"not put back": {enable: errors.New("access denied"), refuse: agenttest.OnlyVoter, code: exit.Refused,
-			steps: []string{"leave"}, err: "if it left, the data would be gone. The service also could not be enabled again: " +
+			steps: []string{"leave"},
+			err: "if it left, the data would be gone. The service also could not be enabled again: " +
 				"access denied\n  hint: this board is still in the fleet, but its agent will not start"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -146,13 +157,15 @@ func TestLeaveInterrupted(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			a, did := newTestApp(t), new(clitest.Steps)
 			a.AsService(did, true)
-			agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.Healthy()}, After: []control.Status{c.after},
-				OnOrder: did.Note})
+			agenttest.Serve(t, a.RunDir,
+				&agenttest.Agent{Statuses: []control.Status{agenttest.Healthy()}, After: []control.Status{c.after},
+					OnOrder: did.Note})
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			done := make(chan int)
 			go func() { done <- a.Run(ctx, []string{"leave", "--yes"}) }()
-			clitest.Eventually(t, "progress", func() bool { return strings.Contains(a.Out.String(), output.BoardProgress(c.after)) })
+			clitest.Eventually(t, "progress",
+				func() bool { return strings.Contains(a.Out.String(), output.BoardProgress(c.after)) })
 			cancel()
 			if code := <-done; code != exit.Failed || !strings.Contains(a.Err.String(),
 				"agent: leave: interrupted\n  hint: ") {
@@ -190,14 +203,16 @@ func TestOrdersAskOnATerminal(t *testing.T) {
 		question        []string
 		code            int
 	}{
-		{"leave", "y\n", agenttest.Gone(), []string{"machine-1, will stop being an etcd member of cluster lab (3 voters, 1 standby). It will " +
-			"not rejoin automatically. Continue? [y/N] "}, exit.Done},
+		{"leave", "y\n", agenttest.Gone(),
+			[]string{"machine-1, will stop being an etcd member of cluster lab (3 voters, 1 standby). It will " +
+				"not rejoin automatically. Continue? [y/N] "}, exit.Done},
 		{"leave", "Yes\n", agenttest.Gone(), nil, exit.Done},
 		{"leave", "\n", agenttest.Gone(), nil, exit.Failed},
 		{"leave", "n\n", agenttest.Gone(), nil, exit.Failed},
 		{"leave", "yeah\n", agenttest.Gone(), nil, exit.Failed},
 		{"leave", "y\x04", agenttest.Gone(), nil, exit.Failed}, // not ended by return
-		{"yield", "y\n", agenttest.Emptied(), []string{"machine-1, is not blocked", "agent leave", "to the archive", "Continue? [y/N] "}, exit.Done},
+		{"yield", "y\n", agenttest.Emptied(),
+			[]string{"machine-1, is not blocked", "agent leave", "to the archive", "Continue? [y/N] "}, exit.Done},
 		{"yield", "no\n", agenttest.Emptied(), nil, exit.Failed},
 		{"claim", "y\n", agenttest.Healthy(), []string{"does not need this command", "Continue? [y/N] "},
 			exit.Done},
@@ -208,8 +223,9 @@ func TestOrdersAskOnATerminal(t *testing.T) {
 			seen := clitest.WatchTerminal(t, viewer, terminal)
 			a, did := newTestApp(t), new(clitest.Steps)
 			a.Stdin, a.Stderr = terminal, terminal
-			agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.Healthy()}, After: []control.Status{c.after},
-				OnOrder: did.Note})
+			agenttest.Serve(t, a.RunDir,
+				&agenttest.Agent{Statuses: []control.Status{agenttest.Healthy()}, After: []control.Status{c.after},
+					OnOrder: did.Note})
 			done := make(chan int)
 			go func() { done <- a.Run(t.Context(), []string{c.command}) }()
 			clitest.Eventually(t, "the question", func() bool { return strings.Contains(seen.String(), "[y/N] ") })
@@ -232,7 +248,8 @@ func TestOrdersAskOnATerminal(t *testing.T) {
 				t.Errorf("ordered %q", got)
 			}
 			if c.code == exit.Failed {
-				clitest.Eventually(t, "the reason", func() bool { return strings.Contains(seen.String(), "not confirmed") })
+				clitest.Eventually(t, "the reason",
+					func() bool { return strings.Contains(seen.String(), "not confirmed") })
 			}
 		})
 	}

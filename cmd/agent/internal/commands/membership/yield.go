@@ -50,7 +50,8 @@ func (g *Group) yield(ctx context.Context, o cli.OperationOptions) error {
 		"board will stay in the fleet, without data.",
 		output.ThisBoard(before), before.Board.StateWords(), output.Sentence(before.Board.Why))
 	if worksNormally(before) {
-		text = output.ThisBoard(before) + ` is not blocked. To remove a working board, answer no and run "agent leave".` +
+		text = output.ThisBoard(before) +
+			` is not blocked. To remove a working board, answer no and run "agent leave".` +
 			"\nThis will ask the agent to move the board's etcd data to the archive, which it refuses for a working member."
 	}
 	return g.ConfirmAndPerform(ctx, o, before, text, cli.Operation{Send: client.Yield,

@@ -27,20 +27,24 @@ func TestYield(t *testing.T) {
 		out    []string
 		err    string
 	}{
-		"held": {before: agenttest.Damaged(), fake: &agenttest.Agent{After: []control.Status{agenttest.Damaged(), during, agenttest.Emptied()}},
+		"held": {before: agenttest.Damaged(),
+			fake: &agenttest.Agent{After: []control.Status{agenttest.Damaged(), during, agenttest.Emptied()}},
 			out: []string{
 				"This board, machine-1, is in the state \"data damaged\": the data directory is damaged: a record of the log " +
 					"is torn.\nIts etcd data will be moved to the archive, not deleted",
-				"This board is a standby of cluster lab", "Moved the data to the archive. This board stays in the fleet"}},
+				"This board is a standby of cluster lab",
+				"Moved the data to the archive. This board stays in the fleet"}},
 		"nothing to give up": {before: agenttest.Healthy(), fake: &agenttest.Agent{Refuse: nothing}, code: exit.Refused,
 			err: "agent: yield: refused: " + nothing + "\n  hint: nothing was changed"},
 		"not known": {before: agenttest.Damaged(), fake: &agenttest.Agent{Fails: true}, code: exit.Failed,
 			err: "hint: the agent may or may not have received the request"},
-		"timed out": {before: agenttest.Damaged(), fake: &agenttest.Agent{After: []control.Status{agenttest.Damaged()}}, code: exit.Timeout,
+		"timed out": {before: agenttest.Damaged(), fake: &agenttest.Agent{After: []control.Status{agenttest.Damaged()}},
+			code: exit.Timeout,
 			err: "agent: yield: timed out after 300ms, and the data has not been moved to the archive: no quorum: writes have stopped until " +
 				"machine-2 or machine-3 is back. Current state: the data directory is damaged: a record of the log " +
 				"is torn (waiting for machine-2, machine-3)\n  hint: switch them on; the agent drops"},
-		"works again": {before: agenttest.Damaged(), fake: &agenttest.Agent{After: []control.Status{well}}, code: exit.Timeout,
+		"works again": {before: agenttest.Damaged(), fake: &agenttest.Agent{After: []control.Status{well}},
+			code: exit.Timeout,
 			err: "timed out after 300ms, and the data has not been moved to the archive: etcd runs with the data of this board\n" +
 				"  hint: the agent drops a request that it cannot start"},
 	} {
@@ -73,12 +77,14 @@ func TestYieldInterrupted(t *testing.T) {
 	a := newTestApp(t)
 	during := agenttest.Damaged()
 	during.Board.Why = "the data directory is damaged; whether etcd runs is not known yet"
-	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.Damaged()}, After: []control.Status{during}})
+	agenttest.Serve(t, a.RunDir,
+		&agenttest.Agent{Statuses: []control.Status{agenttest.Damaged()}, After: []control.Status{during}})
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	done := make(chan int)
 	go func() { done <- a.Run(ctx, []string{"yield", "--yes"}) }()
-	clitest.Eventually(t, "progress", func() bool { return strings.Contains(a.Out.String(), output.BoardProgress(during)) })
+	clitest.Eventually(t, "progress",
+		func() bool { return strings.Contains(a.Out.String(), output.BoardProgress(during)) })
 	cancel()
 	if code := <-done; code != exit.Failed || !strings.Contains(a.Err.String(),
 		"agent: yield: interrupted\n  hint: the agent has accepted the request") {

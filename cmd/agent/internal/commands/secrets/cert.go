@@ -171,7 +171,8 @@ func (g *Group) issue(ctx context.Context, o issueOptions) error {
 			"that is not today, set the clock and issue the certificate again\n", g.Now().Format(time.DateOnly))
 	}
 	if !out.Controlled {
-		fmt.Fprintln(notes, "Access control is off, so this certificate can read and write all keys until you run "+g.Reader().Quoted("agent access on")+".")
+		fmt.Fprintln(notes, "Access control is off, so this certificate can read and write all keys until you run "+
+			g.Reader().Quoted("agent access on")+".")
 	}
 	return nil
 }

@@ -21,8 +21,8 @@ import (
 	"muster/internal/quote"
 )
 
-// checkCertificateDir accepts a directory without a certificate, or with one that this fleet has issued for the same name.
-// The fleet's list decides that, because the authority changes with the secret, and two fleets may have one name.
+// checkCertificateDir accepts a directory without a certificate, or with one that this fleet has issued for the same
+// name. The fleet's list decides that, because the authority changes with the secret, and two fleets may have one name.
 // A renewal inherits the kind and the lifetime of the old certificate.
 func (g *Group) checkCertificateDir(ctx context.Context, app *control.Application) error {
 	occupied := applications.CheckOut(app.Dir)

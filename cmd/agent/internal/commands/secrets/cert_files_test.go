@@ -22,7 +22,8 @@ import (
 func TestCertOut_Stream(t *testing.T) {
 	a, _ := newTestApp(t).WithIssuer(t)
 	code, out, errs := a.Do(t, "cert", "issue", "laptop", "--out", "-")
-	if left, _ := os.ReadDir("."); code != exit.Done || len(left) > 0 || !strings.Contains(errs, "Access control is off") {
+	if left, _ := os.ReadDir("."); code != exit.Done || len(left) > 0 ||
+		!strings.Contains(errs, "Access control is off") {
 		t.Fatalf("exit %d, files %v: %s", code, left, errs)
 	}
 	stream := strings.NewReader(out)
@@ -85,7 +86,8 @@ func TestCertOut_RenewsOnlyItsOwnFiles(t *testing.T) {
 			}
 			code, _, errs := a.Do(t, "cert", "issue", "laptop", "--out", ".")
 			key, _ := os.ReadFile("key.pem")
-			if renewed := c.code == exit.Done; code != c.code || (string(key) == "k") != renewed || (len(f.Asked) > 0) != renewed {
+			if renewed := c.code == exit.Done; code != c.code || (string(key) == "k") != renewed ||
+				(len(f.Asked) > 0) != renewed {
 				t.Errorf("exit %d, the key is %q, the agent heard %q: %s", code, key, f.Asked, errs)
 			}
 			if code == exit.Done && (f.Last.Days != 1 || f.Last.Gateway != (c.env != "")) {
@@ -101,7 +103,8 @@ func TestCertOut_RenewsOnlyItsOwnFiles(t *testing.T) {
 func TestCertOut_RefusesAPathThatTheEnvFileCannotHold(t *testing.T) {
 	a, f := newTestApp(t), &agenttest.Issuer{}
 	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Issuer: f})
-	if code, _, errs := a.Do(t, "cert", "issue", "web", "--out", a.RunDir+"/a\nB=c"); code != exit.BadUsage || f.Asked != nil {
+	if code, _, errs := a.Do(t, "cert", "issue", "web", "--out", a.RunDir+"/a\nB=c"); code != exit.BadUsage ||
+		f.Asked != nil {
 		t.Errorf("exit %d: %s; the agent heard %q", code, errs, f.Asked)
 	}
 }

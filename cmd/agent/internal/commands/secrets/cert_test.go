@@ -65,7 +65,8 @@ func TestCert(t *testing.T) {
 		"cert revoke web": {"revoke web", "web: 2 certificates revoked\n"},
 		"access on": {"access true", "Access control is on.\nSave the password of the etcd user root, " +
 			"which is shown only once: once\n"},
-		"access off": {"access false", "Access control is off. Every certificate of the fleet can read and write all keys.\n"},
+		"access off": {"access false",
+			"Access control is off. Every certificate of the fleet can read and write all keys.\n"},
 	} {
 		for _, refuse := range []string{"", "a board is too old"} {
 			f := &agenttest.Issuer{Refuse: refuse}

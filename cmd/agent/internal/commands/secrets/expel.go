@@ -160,7 +160,8 @@ func (g *Group) expel(ctx context.Context, o cli.OperationOptions, out []string,
 				"someone else changed the secret too, possibly an attacker. Unplug any device that is not yours, and "+
 					"run the command again")
 		},
-		Success: "Expulsion complete. The old secret no longer works", Incomplete: "some boards still accept the old secret",
+		Success:     "Expulsion complete. The old secret no longer works",
+		Incomplete:  "some boards still accept the old secret",
 		TimeoutHint: secretGoesOn})
 	if err = g.concludeSecret(file, present, err); err != nil || self {
 		return err
@@ -173,8 +174,8 @@ func (g *Group) expel(ctx context.Context, o cli.OperationOptions, out []string,
 	return nil
 }
 
-// otherNext names the fleet's next secret, unless that is the one in the file. An expulsion passes through the secret of
-// an open rotation, which the expelled board has too.
+// otherNext names the fleet's next secret, unless that is the one in the file. An expulsion passes through the secret
+// of an open rotation, which the expelled board has too.
 func (f *secretFile) otherNext(s control.Status) string {
 	if s.Fleet == nil || f.profile != nil && f.profile.SecretName() == s.Fleet.Secret.Next {
 		return ""
@@ -196,7 +197,8 @@ func recipientText(target control.Whereabouts, known time.Time) string {
 }
 
 // confirmExpulsion shows what an expulsion does, and asks. It returns its text about the fleet's settings.
-func (g *Group) confirmExpulsion(ctx context.Context, o cli.OperationOptions, before control.Status, out []string) (string, error) {
+func (g *Group) confirmExpulsion(ctx context.Context, o cli.OperationOptions, before control.Status,
+	out []string) (string, error) {
 	client := g.Client()
 	// Check first, so that the owner is not asked to confirm an order that would be refused.
 	who, err := client.Expel(ctx, control.Expulsion{Boards: out, Check: true})
@@ -252,7 +254,8 @@ func (g *Group) refusedByAll(ctx context.Context, members []string) bool {
 // endingCertificates lists the certificates that work now and end with the present secret.
 func endingCertificates(expelled []string, issued []control.Certificate, now time.Time) string {
 	var text strings.Builder
-	fmt.Fprintf(&text, "These certificates will stop working:\n  the board certificates of %s\n", strings.Join(expelled, ", "))
+	fmt.Fprintf(&text, "These certificates will stop working:\n  the board certificates of %s\n",
+		strings.Join(expelled, ", "))
 	for _, c := range issued {
 		if !c.Works(now) {
 			continue

@@ -12,8 +12,8 @@ import (
 	"muster/internal/wording"
 )
 
-// survivingSettings describes the fleet's settings, which outlive an expulsion although the thief may have ordered them.
-// It returns "" if there are none. Nothing here may stop an expulsion, so errors become part of the text.
+// survivingSettings describes the fleet's settings, which outlive an expulsion although the thief may have ordered
+// them. It returns "" if there are none. Nothing here may stop an expulsion, so errors become part of the text.
 func (g *Group) survivingSettings(ctx context.Context, s control.Status) string {
 	if s.Rollout == nil {
 		return "" // this agent has no editions
@@ -42,7 +42,8 @@ func settingsText(e control.Edition, file settings.Values, r wording.Reader) str
 		if own, known := file[key]; !known {
 			fmt.Fprintf(&lines, "  %s\n", output.OneLine(key+": "+values[key]))
 		} else if own != values[key] {
-			fmt.Fprintf(&lines, "  %s: %s (%s's profile file has %s)\n", key, output.OneLine(values[key]), r.Board(), own)
+			fmt.Fprintf(&lines, "  %s: %s (%s's profile file has %s)\n", key, output.OneLine(values[key]), r.Board(),
+				own)
 		}
 	}
 	if lines.Len() == 0 {

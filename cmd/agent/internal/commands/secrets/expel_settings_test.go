@@ -50,7 +50,8 @@ func TestExpelShowsTheEditionThatStays(t *testing.T) {
 	}{
 		"none": {want: []string{done}, never: []string{"revision", "profile back"}},
 		"one": {[2]control.Edition{edition(2, "16MiB"), edition(2, "16MiB")},
-			[]string{"revision 2 stays", "etcd.quota: 16MiB (this board's profile file has 2GiB)", `"agent profile back"`, done},
+			[]string{"revision 2 stays", "etcd.quota: 16MiB (this board's profile file has 2GiB)",
+				`"agent profile back"`, done},
 			[]string{"voters"}},
 		"one like the file": {[2]control.Edition{edition(2, "2GiB"), edition(2, "2GiB")},
 			[]string{"revision 2 stays in effect. It matches", done}, []string{"profile back"}},
@@ -70,7 +71,8 @@ func TestExpelShowsTheEditionThatStays(t *testing.T) {
 			t.Fatal(err)
 		}
 		server := &http.Server{Handler: control.Handler(&editedAgent{editions: tt.editions,
-			Agent: &agenttest.Agent{Issuer: &agenttest.Issuer{}, Statuses: secret("former00"), After: secret("ours0000")}})}
+			Agent: &agenttest.Agent{Issuer: &agenttest.Issuer{}, Statuses: secret("former00"),
+				After: secret("ours0000")}})}
 		go func() { _ = server.Serve(l) }()
 		code, out, errs := a.Do(t, "expel", "pi-12", "--yes")
 		server.Close()

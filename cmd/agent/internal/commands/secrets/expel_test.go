@@ -15,15 +15,18 @@ func TestExpelOutlastsAnOpenRotation(t *testing.T) {
 	a := newTestApp(t)
 	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Issuer: &agenttest.Issuer{}, Statuses: []control.Status{open},
 		After: []control.Status{open, withSecrets("rotated0", "", control.SecretSettled),
-			withSecrets("rotated0", "ours0000", control.SecretComing), withSecrets("another0", "", control.SecretSettled)}})
+			withSecrets("rotated0", "ours0000", control.SecretComing),
+			withSecrets("another0", "", control.SecretSettled)}})
 	code, out, errs := a.Do(t, "expel", "pi-12", "--yes")
-	if code != exit.Failed || !strings.Contains(out, "ends the secret rotation that is in progress") || !strings.Contains(errs, "secret has changed") {
+	if code != exit.Failed || !strings.Contains(out, "ends the secret rotation that is in progress") ||
+		!strings.Contains(errs, "secret has changed") {
 		t.Errorf("exit %d, %s%s", code, out, errs)
 	}
 }
 
 func withSecrets(name, next, phase string) control.Status {
-	return control.Status{Fleet: &control.Fleet{Cluster: "lab", Secret: control.Secret{Name: name, Next: next, Phase: phase}}}
+	return control.Status{Fleet: &control.Fleet{Cluster: "lab",
+		Secret: control.Secret{Name: name, Next: next, Phase: phase}}}
 }
 
 // TestExpelSaysWhoseSecretItIs: a thief who still is in the fleet can have the secret changed too. Then the order has

@@ -92,9 +92,10 @@ func (g *Group) rotate(ctx context.Context, o cli.OperationOptions, finish, stop
 	text, phase := fleetText(before), control.SecretSettled
 	switch {
 	case finish && g.finishedBefore(before, out):
-		err = g.Perform(ctx, o, before, cli.Operation{Send: func(context.Context) error { return nil }, TimeoutHint: secretGoesOn,
-			Success: "The old secret is already retired", Incomplete: "some boards still accept the old secret",
-			Done: func(s control.Status) bool { return s.Fleet != nil && len(s.Fleet.Secret.WaitsFor) == 0 }})
+		err = g.Perform(ctx, o, before,
+			cli.Operation{Send: func(context.Context) error { return nil }, TimeoutHint: secretGoesOn,
+				Success: "The old secret is already retired", Incomplete: "some boards still accept the old secret",
+				Done: func(s control.Status) bool { return s.Fleet != nil && len(s.Fleet.Secret.WaitsFor) == 0 }})
 		if err == nil && out.profile != nil && g.replacesDefault(out) {
 			return g.useNewProfile(out)
 		}
@@ -136,7 +137,8 @@ func (g *Group) rotate(ctx context.Context, o cli.OperationOptions, finish, stop
 	what.Done = func(s control.Status) bool {
 		return s.Fleet != nil && s.Fleet.Secret.Phase == phase && len(s.Fleet.Secret.WaitsFor) == 0
 	}
-	if err = g.ConfirmAndPerform(ctx, o, before, text, what); err == nil && finish && out.profile != nil && g.replacesDefault(out) {
+	if err = g.ConfirmAndPerform(ctx, o, before, text, what); err == nil && finish && out.profile != nil &&
+		g.replacesDefault(out) {
 		return g.useNewProfile(out)
 	}
 	return err
@@ -149,7 +151,8 @@ func (g *Group) finishedBefore(s control.Status, out *secretFile) bool {
 		text, p = out.text, out.profile
 	}
 	heading, _, _ := strings.Cut(string(text), "\n")
-	return g.Laptop.Fleet != nil && s.Fleet != nil && s.Fleet.Secret.Next == "" && s.Fleet.Secret.Name == p.SecretName() &&
+	return g.Laptop.Fleet != nil && s.Fleet != nil && s.Fleet.Secret.Next == "" &&
+		s.Fleet.Secret.Name == p.SecretName() &&
 		strings.HasSuffix(heading, "by the order: rotate")
 }
 
@@ -162,24 +165,26 @@ var secretGoesOn = problem.Hint(`the boards continue in the background. Run "age
 
 // stopRotation cancels a rotation. The board accepts that if it has not yet heard of another board that is further on,
 // but that board's progress then prevails.
-func (g *Group) stopRotation(ctx context.Context, o cli.OperationOptions, before control.Status, text string, out *secretFile) error {
+func (g *Group) stopRotation(ctx context.Context, o cli.OperationOptions, before control.Status, text string,
+	out *secretFile) error {
 	var now control.Secret
 	overtaken := func() bool { return now.Phase == control.SecretBoth || now.Phase == control.SecretNext }
-	err := g.ConfirmAndPerform(ctx, o, before, text, cli.Operation{Send: g.Client().StopRotate, TimeoutHint: secretGoesOn,
-		Success: "Cancelled the rotation", Incomplete: "some boards have not cancelled the rotation yet",
-		Done: func(s control.Status) bool {
-			if s.Fleet != nil {
-				now = s.Fleet.Secret
-			}
-			return overtaken() || now.Phase == control.SecretSettled && len(now.WaitsFor) == 0
-		},
-		Verify: func() error {
-			if !overtaken() {
-				return nil
-			}
-			return exit.Refuse("it is too late to stop the rotation: another board already accepted both secrets, "+
-				"which is harmless", problem.FinishRotation.Remedy())
-		}})
+	err := g.ConfirmAndPerform(ctx, o, before, text,
+		cli.Operation{Send: g.Client().StopRotate, TimeoutHint: secretGoesOn,
+			Success: "Cancelled the rotation", Incomplete: "some boards have not cancelled the rotation yet",
+			Done: func(s control.Status) bool {
+				if s.Fleet != nil {
+					now = s.Fleet.Secret
+				}
+				return overtaken() || now.Phase == control.SecretSettled && len(now.WaitsFor) == 0
+			},
+			Verify: func() error {
+				if !overtaken() {
+					return nil
+				}
+				return exit.Refuse("it is too late to stop the rotation: another board already accepted both secrets, "+
+					"which is harmless", problem.FinishRotation.Remedy())
+			}})
 	if err != nil || out.replaces == "" {
 		return err
 	}
@@ -199,7 +204,8 @@ func (g *Group) confirmAndStop(ctx context.Context, o cli.OperationOptions, text
 }
 
 // rotateTo starts a rotation to the secret of a file, or follows the one that an earlier run has started.
-func (g *Group) rotateTo(ctx context.Context, o cli.OperationOptions, before control.Status, text string, what cli.Operation,
+func (g *Group) rotateTo(ctx context.Context, o cli.OperationOptions, before control.Status, text string,
+	what cli.Operation,
 	out *secretFile) error {
 	heading := secretHeading(g.ownSecret(before), "rotate")
 	given, err := out.alreadyRequested(heading, before, nil)

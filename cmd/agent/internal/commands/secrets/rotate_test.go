@@ -16,7 +16,8 @@ import (
 
 // An older agent marks no certificate as made with the former secret, so no mark does not mean that none ends.
 func TestRotateFinish_PromisesNothingWithoutMarks(t *testing.T) {
-	got := formerCertificates(control.Secret{Phase: control.SecretNext}, []control.Certificate{{Name: "web"}}, agenttest.Now)
+	got := formerCertificates(control.Secret{Phase: control.SecretNext}, []control.Certificate{{Name: "web"}},
+		agenttest.Now)
 	if strings.Contains(got, "No listed") || !strings.Contains(got, "copy of a board's own certificate") {
 		t.Error(got)
 	}
@@ -39,7 +40,8 @@ func TestNewProfileReplacesOnlyADefaultOne(t *testing.T) {
 	} {
 		a := newTestApp(t)
 		a.Laptop = cli.Laptop{Fleet: new(remote.Fleet), ProfileFlag: profile, Profile: new(profiles.Profile)}
-		if err := groupOf(a).useNewProfile(&secretFile{path: next}); err != nil || !strings.Contains(a.Out.String(), want) {
+		if err := groupOf(a).useNewProfile(&secretFile{path: next}); err != nil ||
+			!strings.Contains(a.Out.String(), want) {
 			t.Errorf("%+v: %q lacks %q", profile, a.Out, want)
 		}
 	}
@@ -48,8 +50,9 @@ func TestNewProfileReplacesOnlyADefaultOne(t *testing.T) {
 func TestRotateStop_SaysWhenItCameTooLate(t *testing.T) {
 	for phase, want := range map[string]int{control.SecretSettled: exit.Done, control.SecretBoth: exit.Refused} {
 		a := newTestApp(t)
-		agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{withSecrets("former00", "rotated0", control.SecretComing)},
-			After: []control.Status{withSecrets("former00", "", phase)}})
+		agenttest.Serve(t, a.RunDir,
+			&agenttest.Agent{Statuses: []control.Status{withSecrets("former00", "rotated0", control.SecretComing)},
+				After: []control.Status{withSecrets("former00", "", phase)}})
 		if code, out, errs := a.Do(t, "rotate", "--stop", "--yes"); code != want {
 			t.Errorf("%s: exit %d, want %d: %s%s", phase, code, want, out, errs)
 		}
@@ -60,9 +63,11 @@ func TestAProfileWithASecretFileIsNotRewritten(t *testing.T) {
 	for secretFile, rewritten := range map[string]bool{"": true, "lab.secret": false} {
 		secret, _ := profiles.NewSecret(nil)
 		a := newTestApp(t)
-		a.Laptop = cli.Laptop{Fleet: new(remote.Fleet), ProfileFlag: cli.OptionalFlag{Text: clitest.WriteProfile(t, "lab")},
-			Profile: &profiles.Profile{Cluster: "lab", Secret: secret, SecretFile: secretFile}}
-		if f, err := groupOf(a).chooseSecretFile(cli.OptionalFlag{}, "rotate"); err != nil || (f.replaces != "") != rewritten {
+		a.Laptop = cli.Laptop{Fleet: new(remote.Fleet),
+			ProfileFlag: cli.OptionalFlag{Text: clitest.WriteProfile(t, "lab")},
+			Profile:     &profiles.Profile{Cluster: "lab", Secret: secret, SecretFile: secretFile}}
+		if f, err := groupOf(a).chooseSecretFile(cli.OptionalFlag{}, "rotate"); err != nil ||
+			(f.replaces != "") != rewritten {
 			t.Errorf("%q: %+v, %v", secretFile, f, err)
 		}
 	}
@@ -82,7 +87,8 @@ func TestOnlyASecretThatCannotComeIntoUseIsDropped(t *testing.T) {
 		{"former00", "another0", control.SecretNext, false},
 	} {
 		f := &secretFile{path: clitest.WriteProfile(t, "lab"), profile: p, replaces: "profile.yaml"}
-		if err := f.dropIfOvertaken(withSecrets(c.present, c.next, c.phase)); err != nil || wholefile.Exists(f.path) != c.kept {
+		if err := f.dropIfOvertaken(withSecrets(c.present, c.next, c.phase)); err != nil ||
+			wholefile.Exists(f.path) != c.kept {
 			t.Errorf("%+v: %v", c, err)
 		}
 	}

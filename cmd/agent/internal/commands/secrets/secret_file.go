@@ -62,8 +62,8 @@ func (f *secretFile) errExists() error {
 		"existing files are never overwritten. Choose another file for --out")
 }
 
-// secretHeading is the file's first line. Only the same order may use the file again: a board to be expelled may know the
-// secret of any other.
+// secretHeading is the file's first line. Only the same order may use the file again: a board to be expelled may know
+// the secret of any other.
 func secretHeading(former string, order ...string) string {
 	return fmt.Sprintf("# The secret in this file replaces secret %s, by the order: %s\n", former,
 		quote.Text(strings.Join(order, " ")))
@@ -193,13 +193,15 @@ func (g *Group) useNewProfile(f *secretFile) error {
 	case f.replaces != "":
 		return g.installSecret(f)
 	case !g.replacesDefault(f) || current == "":
-		return g.Println("Use " + quote.Text(f.path) + " as the profile from now on. The boards already have the new secret.")
+		return g.Println("Use " + quote.Text(f.path) +
+			" as the profile from now on. The boards already have the new secret.")
 	}
 	return g.Println(fmt.Sprintf("Replace this computer's profile with the new one now:\n  mv %s %s",
 		quote.Text(quote.Shell(f.path)), quote.Text(quote.Shell(current))))
 }
 
-// concludeSecret completes the result of an order whose secret is in the file. last is the last state that a board told.
+// concludeSecret completes the result of an order whose secret is in the file. last is the last state that a board
+// told.
 func (g *Group) concludeSecret(f *secretFile, last control.Secret, err error) error {
 	if f.profile == nil {
 		return err
@@ -213,7 +215,8 @@ func (g *Group) concludeSecret(f *secretFile, last control.Secret, err error) er
 			"changed yet. Make sure that all boards that stay in the fleet are switched on, and run the same command again")
 	}
 	if wholefile.Exists(f.path) && f.replaces != "" {
-		failure.Hint = failure.Hint.Then(problem.Note("your profile still has the old secret. Keep " + quote.Text(f.path) +
+		failure.Hint = failure.Hint.Then(problem.Note("your profile still has the old secret. Keep " +
+			quote.Text(f.path) +
 			", and run the same command again to update it"))
 	} else if wholefile.Exists(f.path) {
 		failure.Hint = failure.Hint.Then(problem.Note("keep both profiles, because the fleet may still change to the secret in " +

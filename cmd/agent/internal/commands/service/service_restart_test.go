@@ -40,7 +40,8 @@ func TestServiceRestartInTurn(t *testing.T) {
 			"The agent will restart as soon as that is safe for the cluster\n   0.0s  The agent has restarted, version 1.3.0\n", ""},
 		"leaves the request": {"--no-wait", &agenttest.Agent{After: []control.Status{waits}}, []string{"restart"},
 			exit.Done, "The agent will restart as soon as that is safe for the cluster\n", ""},
-		"does not get the lock": {"--timeout 300ms", &agenttest.Agent{After: []control.Status{waits}}, []string{"restart"},
+		"does not get the lock": {"--timeout 300ms", &agenttest.Agent{After: []control.Status{waits}},
+			[]string{"restart"},
 			exit.Timeout, "", "agent: service restart: the agent has not restarted after 300ms: etcd runs with the " +
 				"data of this board (waiting for the turn of machine-2)\n  hint: it runs the old version since 02:00; " +
 				"the agent will still restart as soon as that is safe for the cluster. "},

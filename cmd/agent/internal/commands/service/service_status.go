@@ -66,7 +66,8 @@ func (g *Group) serviceStatusCommand() *cobra.Command {
 			if format == "json" {
 				err = output.WriteJSON(g.Stdout, serviceDocumentOf(s))
 			} else {
-				_, err = io.WriteString(g.Stdout, serviceText(s, host.StartFailure(g.App, s), output.Palette(g.Colour(g.Stdout))))
+				_, err = io.WriteString(g.Stdout,
+					serviceText(s, host.StartFailure(g.App, s), output.Palette(g.Colour(g.Stdout))))
 			}
 			if err == nil && !s.Up() {
 				err = exit.Silent(exit.NoAgent)

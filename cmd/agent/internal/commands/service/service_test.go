@@ -96,7 +96,8 @@ func TestServiceNeedsRoot(t *testing.T) {
 		a.Service.IsRoot = func() bool { return false }
 		code, out, errs := a.Do(t, strings.Fields("service "+command)...)
 		what, _, _ := strings.Cut(command, " ")
-		if want := "agent: service " + what + ": only root can change the service\n  hint: sudo agent service " + command +
+		if want := "agent: service " + what + ": only root can change the service\n  hint: sudo agent service " +
+			command +
 			"\n"; code != exit.Failed || out != "" || errs != want {
 			t.Errorf("%s: exit %d, stdout %q\ngot  %q\nwant %q", command, code, out, errs, want)
 		}
@@ -214,7 +215,8 @@ func TestServiceWrongUsage(t *testing.T) {
 		"service status -o xml":           `accepted: table, json`,
 	} {
 		code, out, errs := newTestApp(t).Do(t, strings.Fields(args)...)
-		if code != exit.BadUsage || out != "" || !strings.Contains(errs, want) || !strings.Contains(errs, "\n  hint: ") {
+		if code != exit.BadUsage || out != "" || !strings.Contains(errs, want) ||
+			!strings.Contains(errs, "\n  hint: ") {
 			t.Errorf("%s: exit %d, stdout %q, stderr %q", args, code, out, errs)
 		}
 	}

@@ -71,7 +71,8 @@ refused once a majority of them are adopted.`,
 			}
 			ctx, stop := cli.UntilSignal(cmd.Context())
 			defer stop()
-			o.ConfigDir, o.StateDir, o.Profile, o.Place = g.Global.ConfigDir, g.Global.StateDir, o.join.profile, g.Daemon.Place
+			o.ConfigDir, o.StateDir, o.Profile, o.Place = g.Global.ConfigDir, g.Global.StateDir, o.join.profile,
+				g.Daemon.Place
 			o.Variables = filepath.Join(g.Service.Etc, "default", "muster")
 			if o.undo {
 				return g.undoAdoption(ctx, o)
@@ -81,7 +82,8 @@ refused once a majority of them are adopted.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.join.profile, "profile", "", "the fleet's profile, the same `FILE` on every board")
-	f.StringVar(&o.Data, "data-dir", "", "the member's data `DIR`, if it is stopped or if several members run on this board")
+	f.StringVar(&o.Data, "data-dir", "",
+		"the member's data `DIR`, if it is stopped or if several members run on this board")
 	f.StringVar(&o.Snapshot, "snapshot", "", "first save a snapshot of the running cluster as `FILE`")
 	f.BoolVar(&o.check, "check", false, "only check whether the member can be adopted")
 	f.BoolVar(&o.undo, "undo", false, "roll back to the old server after an adoption that did not finish")
@@ -103,7 +105,8 @@ func (o *adoptOptions) validate(cmd *cobra.Command) error {
 		return o.join.check(cmd)
 	}
 	if o.Data != "" || o.Snapshot != "" {
-		return exit.Usage("run the command without those flags", "--undo cannot be combined with --data-dir or --snapshot")
+		return exit.Usage("run the command without those flags",
+			"--undo cannot be combined with --data-dir or --snapshot")
 	}
 	return nil
 }
@@ -148,7 +151,8 @@ func (g *Group) adopt(ctx context.Context, o adoptOptions) error {
 			return err
 		}
 	}
-	if err := g.Confirm(ctx, o.yes, "This will stop the old etcd server on this board, and run its member under Muster."); err != nil {
+	if err := g.Confirm(ctx, o.yes,
+		"This will stop the old etcd server on this board, and run its member under Muster."); err != nil {
 		return err
 	}
 	stopped, err := g.stopIdle(ctx)
@@ -238,7 +242,8 @@ func (g *Group) undoAdoption(ctx context.Context, o adoptOptions) error {
 		fmt.Fprintln(g.Stdout, "The adoption can be undone. To undo it, run the same command without --check.")
 		return nil
 	}
-	question := "This will undo the adoption, and return the member to the old etcd server in " + quote.Text(journal.Server.Data) + "."
+	question := "This will undo the adoption, and return the member to the old etcd server in " +
+		quote.Text(journal.Server.Data) + "."
 	if err := g.Confirm(ctx, o.yes, question); err != nil {
 		return err
 	}

@@ -30,7 +30,8 @@ stops it and cleans up.`,
 		Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if cmd.Flags().Changed("boards") && (o.Boards < 1 || o.Boards > demo.MaxBoards) {
-				return exit.Usage(cli.HelpHint("demo"), "--boards %d: must be between 1 and %d", o.Boards, demo.MaxBoards)
+				return exit.Usage(cli.HelpHint("demo"), "--boards %d: must be between 1 and %d", o.Boards,
+					demo.MaxBoards)
 			}
 			if o.Timeout <= 0 {
 				return cli.BadTimeout(o.Timeout)

@@ -28,7 +28,8 @@ type demoProcess struct {
 
 func startDemo(t *testing.T, boards string, args ...string) *demoProcess {
 	t.Helper()
-	d := &demoProcess{mark: fmt.Sprintf("%d-%s", os.Getpid(), t.Name()), tmp: agenttest.ShortDir(t), errs: new(clitest.Buffer)}
+	d := &demoProcess{mark: fmt.Sprintf("%d-%s", os.Getpid(), t.Name()), tmp: agenttest.ShortDir(t),
+		errs: new(clitest.Buffer)}
 	d.cmd = exec.Command(os.Args[0], append([]string{"demo"}, args...)...)
 	d.cmd.Env = append(os.Environ(), clitest.FakeVariable+"="+d.mark, "FAKE_BOARDS="+boards, "TMPDIR="+d.tmp)
 	d.cmd.Stderr = d.errs

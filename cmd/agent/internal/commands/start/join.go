@@ -206,7 +206,8 @@ func (g *Group) join(ctx context.Context, o joinOptions) error {
 	return g.joinService(ctx, o, p, changed || prevails)
 }
 
-// overrideAppliedSettings puts the file's values in force where an edition overrides them, and reports whether that needs a restart.
+// overrideAppliedSettings puts the file's values in force where an edition overrides them, and reports whether that
+// needs a restart.
 func (g *Group) overrideAppliedSettings(ctx context.Context, file *profiles.Profile) (bool, error) {
 	if running, _ := profilefile.StoredOverlay(g.App, file); running.Equal(file) {
 		return false, nil
@@ -363,7 +364,8 @@ func (g *Group) awaitStatus(ctx context.Context, timeout time.Duration) (control
 // notRestarted is the failure of a join that could not learn whether the agent needs a restart, or a turn for it.
 func notRestarted(ctx context.Context, err error) *exit.Failure {
 	if ctx.Err() != nil {
-		return exit.Fail("interrupted. The profile is installed, but may not be in effect yet", "run the same command again")
+		return exit.Fail("interrupted. The profile is installed, but may not be in effect yet",
+			"run the same command again")
 	}
 	return exit.New(exit.Timeout, fmt.Errorf("the profile is installed, but may not be in effect yet. The agent was "+
 		"not restarted, because it did not report its status: %w", err),
@@ -374,7 +376,8 @@ func notRestarted(ctx context.Context, err error) *exit.Failure {
 // listedWithTLS reports whether the member of this board is known to speak TLS.
 func listedWithTLS(s control.Status) bool {
 	return slices.ContainsFunc(s.Members, func(m control.Member) bool {
-		return control.Known(m.Board) == s.Board.ID && len(m.PeerURLs) > 0 && strings.HasPrefix(m.PeerURLs[0], "https://")
+		return control.Known(m.Board) == s.Board.ID && len(m.PeerURLs) > 0 &&
+			strings.HasPrefix(m.PeerURLs[0], "https://")
 	})
 }
 
@@ -405,7 +408,8 @@ func (g *Group) awaitRole(ctx context.Context, timeout time.Duration, id string,
 	done := func(s control.Status) bool {
 		// The ID is the same before and after a restart that puts an unchanged file in force.
 		pending, _ := statedir.JoinOf(g.Global.StateDir)
-		return len(pending.Keys) == 0 && output.Placed(s) && (s.Fleet == nil || s.Fleet.Profile == "" || s.Fleet.Profile == id)
+		return len(pending.Keys) == 0 && output.Placed(s) &&
+			(s.Fleet == nil || s.Fleet.Profile == "" || s.Fleet.Profile == id)
 	}
 	placed := g.Now()
 	describe := func(s control.Status) string { return joinProgress(s, g.Now().Sub(placed)) }
@@ -468,7 +472,8 @@ func stillWaiting(timeout time.Duration, last *control.Status) *exit.Failure {
 		return exit.New(exit.Timeout, fmt.Errorf("timed out after %v: %s", timeout, profileUnread),
 			`if "agent status" still shows no profile, check that the service uses the same --config-dir as this command`)
 	}
-	hint := cmp.Or(output.NextHint(*last), problem.Hint(`the service keeps running. Follow its progress with "agent status `+
-		`--watch"`))
+	hint := cmp.Or(output.NextHint(*last),
+		problem.Hint(`the service keeps running. Follow its progress with "agent status `+
+			`--watch"`))
 	return exit.New(exit.Timeout, fmt.Errorf("timed out after %v: %s", timeout, output.WaitText(*last)), hint)
 }

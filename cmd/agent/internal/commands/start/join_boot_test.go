@@ -96,14 +96,16 @@ func TestJoinFromBootRefused(t *testing.T) {
 	a = newTestApp(t)
 	code, _, errs = a.Do(t, "join", "--from-boot", "--boot-root", root, "--state-dir", state)
 	if want := "agent: join: " + file + `: this board belongs to cluster "home", but the profile is for cluster "lab"` +
-		"\n  hint: to keep this board in its current fleet, remove the file"; code != exit.Refused || !strings.HasPrefix(errs, want) {
+		"\n  hint: to keep this board in its current fleet, remove the file"; code != exit.Refused ||
+		!strings.HasPrefix(errs, want) {
 		t.Errorf("another fleet: exit %d\n%s", code, errs)
 	}
 }
 
 func TestJoinNeedsRoot(t *testing.T) {
 	root, file := bootPartition(t, "")
-	for _, args := range [][]string{{"--profile", clitest.WriteProfile(t, "lab")}, {"--from-boot", "--boot-root", root}} {
+	for _, args := range [][]string{{"--profile", clitest.WriteProfile(t, "lab")},
+		{"--from-boot", "--boot-root", root}} {
 		a := newTestApp(t)
 		a.Service.IsRoot = func() bool { return false }
 		a.Service.Installed = func(context.Context) (bool, error) {

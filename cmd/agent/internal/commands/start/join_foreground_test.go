@@ -25,7 +25,8 @@ import (
 
 func TestJoinForegroundTellsHowItGoes(t *testing.T) {
 	a := newTestApp(t)
-	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.Founding(), agenttest.Founding(), agenttest.Healthy()}})
+	agenttest.Serve(t, a.RunDir,
+		&agenttest.Agent{Statuses: []control.Status{agenttest.Founding(), agenttest.Founding(), agenttest.Healthy()}})
 	var config agent.Config
 	a.Daemon.RunAgent = func(ctx context.Context, c agent.Config) error {
 		config = c
@@ -36,10 +37,12 @@ func TestJoinForegroundTellsHowItGoes(t *testing.T) {
 	defer cancel()
 	done := make(chan int)
 	go func() {
-		done <- a.Run(ctx, []string{"join", "--profile", clitest.WriteProfile(t, "lab"), "--foreground", "--name", "machine-1",
+		done <- a.Run(ctx, []string{"join", "--profile", clitest.WriteProfile(t, "lab"), "--foreground", "--name",
+			"machine-1",
 			"--address", "10.0.0.211", "--identity", "one", "--log-format", "json"})
 	}()
-	clitest.Eventually(t, "the board's place", func() bool { return strings.Contains(a.Out.String(), "The cluster has quorum") })
+	clitest.Eventually(t, "the board's place",
+		func() bool { return strings.Contains(a.Out.String(), "The cluster has quorum") })
 	cancel()
 	if code := <-done; code != exit.Done || a.Err.String() != "" {
 		t.Fatalf("exit %d: %s", code, a.Err)
@@ -68,11 +71,13 @@ func TestJoinForegroundRefusedTouchesNothing(t *testing.T) {
 		code          int
 		want          string
 	}{
-		{"second agent", clitest.WriteProfile(t, "lab"), true, exit.Refused, "another agent is already using this state directory"},
+		{"second agent", clitest.WriteProfile(t, "lab"), true, exit.Refused,
+			"another agent is already using this state directory"},
 		{"bad profile", bad, false, exit.BadUsage, "secret: is missing"},
 		{"no profile", filepath.Join(t.TempDir(), "none.yaml"), false, exit.BadUsage,
 			"none.yaml: no such file or directory\n  hint: check the path, or create a profile"},
-		{"foreign fleet", clitest.WriteProfile(t, "barn"), false, exit.Refused, "this board belongs to cluster \"lab\""},
+		{"foreign fleet", clitest.WriteProfile(t, "barn"), false, exit.Refused,
+			"this board belongs to cluster \"lab\""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			a := newTestApp(t)

@@ -66,7 +66,8 @@ func TestJoinWithoutWaitingEndsWhenTheAgentHasTheProfile(t *testing.T) {
 func TestJoinWithoutWaitingOutlastsAnUnansweredStatus(t *testing.T) {
 	a := newTestApp(t)
 	a.Global.RunDir = a.RunDir
-	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.NoProfile(), agenttest.Founding()}, Unanswered: 1})
+	agenttest.Serve(t, a.RunDir,
+		&agenttest.Agent{Statuses: []control.Status{agenttest.NoProfile(), agenttest.Founding()}, Unanswered: 1})
 	groupOf(a).awaitPickup(t.Context(), time.Minute, func(line string) { t.Errorf("join said %q", line) })
 	if s, err := a.Client().Status(t.Context()); err != nil || s.Fleet == nil {
 		t.Errorf("the next command finds the state %q: %v", s.Board.State, err)

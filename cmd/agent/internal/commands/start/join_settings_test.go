@@ -27,7 +27,8 @@ func TestJoinPutsAnUnchangedFileInForce(t *testing.T) {
 		{name: "joined before", edition: "discovery.mdns: false", base: "discovery.mdns: (joined)"},
 		{name: "a larger quota", edition: "etcd.quota: 1GiB", keys: "etcd.quota"},
 		{name: "the data fits", edition: "etcd.quota: 4GiB", database: 1 << 30, keys: "etcd.quota"},
-		{name: "it does not", edition: "etcd.quota: 4GiB", database: 3 << 30, warning: "stays at the fleet's value of 4GiB"},
+		{name: "it does not", edition: "etcd.quota: 4GiB", database: 3 << 30,
+			warning: "stays at the fleet's value of 4GiB"},
 		{name: "its size is unknown", edition: "etcd.quota: 4GiB", warning: "stays at the fleet's value of 4GiB"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -62,7 +62,8 @@ func TestJoinDoesNotDenyTheProfileThatItPlaced(t *testing.T) {
 	}
 	bad := idle
 	bad.Board.Holding, bad.Board.Why = true, "profile.yaml: permission denied"
-	if early, late := joinProgress(bad, time.Second), joinProgress(bad, time.Minute); early != "" || late != bad.Board.Why {
+	if early, late := joinProgress(bad, time.Second), joinProgress(bad, time.Minute); early != "" ||
+		late != bad.Board.Why {
 		t.Errorf("a profile that stays unusable: first %q, then %q", early, late)
 	}
 	if got := joinProgress(idle, time.Minute); got != "The agent has not read the profile yet" {
@@ -94,10 +95,12 @@ func TestJoinService(t *testing.T) {
 			err: "agent: join: cannot start the service: unit is masked"},
 		"no wait": {installed: true, args: "--no-wait", code: exit.Done,
 			out: "Installed the profile. The service is running"},
-		"place found": {installed: true, status: []control.Status{agenttest.Founding(), agenttest.Healthy()}, code: exit.Done,
-			out: "This board is a voter of cluster lab"},
+		"place found": {installed: true, status: []control.Status{agenttest.Founding(), agenttest.Healthy()},
+			code: exit.Done,
+			out:  "This board is a voter of cluster lab"},
 		"timed out": {installed: true, args: "--timeout 300ms", status: []control.Status{agenttest.Founding()},
-			code: exit.Timeout, err: "agent: join: timed out after 300ms: 2 boards here, 3 are needed; switch on one more " +
+			code: exit.Timeout,
+			err: "agent: join: timed out after 300ms: 2 boards here, 3 are needed; switch on one more " +
 				"(waiting for one more board)\n  hint: switch on another board"},
 		"without a hint": {installed: true, args: "--timeout 300ms", status: []control.Status{late}, code: exit.Timeout,
 			err: "  hint: the service keeps running"},
@@ -163,7 +166,8 @@ func TestJoinAgainChangesNothing(t *testing.T) {
 	a := newTestApp(t)
 	path := clitest.WriteProfile(t, "lab")
 	did := new(clitest.Steps)
-	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.RunsWith(t, path)}, OnOrder: did.Note})
+	agenttest.Serve(t, a.RunDir,
+		&agenttest.Agent{Statuses: []control.Status{agenttest.RunsWith(t, path)}, OnOrder: did.Note})
 	a.Service.Installed = func(context.Context) (bool, error) { return true, nil }
 	var restarts []bool
 	a.Service.EnableStart = func(_ context.Context, restart bool) error {
@@ -220,17 +224,20 @@ func TestJoinWritesPlainLines(t *testing.T) {
 	for name, out := range map[string]io.Writer{"pipe": new(clitest.Buffer), "terminal": terminal} {
 		a := newTestApp(t)
 		a.Environ, a.Stdout = append(a.Environ, "TERM=xterm"), out
-		agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.Founding(), agenttest.Healthy()}})
+		agenttest.Serve(t, a.RunDir,
+			&agenttest.Agent{Statuses: []control.Status{agenttest.Founding(), agenttest.Healthy()}})
 		a.Service.Installed = func(context.Context) (bool, error) { return true, nil }
 		a.Service.EnableStart = func(context.Context, bool) error { return nil }
-		if code := a.Run(t.Context(), []string{"join", "--profile", clitest.WriteProfile(t, "lab")}); code != exit.Done {
+		if code := a.Run(t.Context(),
+			[]string{"join", "--profile", clitest.WriteProfile(t, "lab")}); code != exit.Done {
 			t.Fatalf("%s: exit %d: %s", name, code, a.Err)
 		}
 		text := func() string { return seen.String() }
 		if b, ok := out.(*clitest.Buffer); ok {
 			text = b.String
 		}
-		clitest.Eventually(t, name, func() bool { return strings.Contains(text(), "This board is a voter of cluster lab") })
+		clitest.Eventually(t, name,
+			func() bool { return strings.Contains(text(), "This board is a voter of cluster lab") })
 		if strings.ContainsAny(strings.ReplaceAll(text(), "\r\n", "\n"), "\x1b\r\b") {
 			t.Errorf("%s: %q", name, text())
 		}
@@ -242,8 +249,9 @@ func TestJoinOfAVoterWaitsForItsTurn(t *testing.T) {
 	a, did := newTestApp(t), new(clitest.Steps)
 	path := clitest.WriteProfile(t, "lab")
 	before, after := agenttest.RunsWith(t, clitest.WriteProfile(t, "lab")), agenttest.RunsWith(t, path)
-	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{before}, After: []control.Status{before, after},
-		OnOrder: did.Note})
+	agenttest.Serve(t, a.RunDir,
+		&agenttest.Agent{Statuses: []control.Status{before}, After: []control.Status{before, after},
+			OnOrder: did.Note})
 	a.Service.Installed = func(context.Context) (bool, error) { return true, nil }
 	a.Service.EnableStart = func(_ context.Context, restart bool) error {
 		if restart {
@@ -252,8 +260,9 @@ func TestJoinOfAVoterWaitsForItsTurn(t *testing.T) {
 		return nil
 	}
 	code, out, errs := a.Do(t, "join", "--profile", path, "--timeout", "20s")
-	if code != exit.Done || !strings.Contains(out, "as soon as that is safe for the cluster") || !slices.Equal(did.List(),
-		[]string{"restart"}) {
+	if code != exit.Done || !strings.Contains(out, "as soon as that is safe for the cluster") ||
+		!slices.Equal(did.List(),
+			[]string{"restart"}) {
 		t.Errorf("exit %d, orders %v\n%s%s", code, did.List(), out, errs)
 	}
 }
@@ -276,8 +285,9 @@ func TestJoinRestartsNoAgentOfUnknownRole(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, did, path := newTestApp(t), new(clitest.Steps), clitest.WriteProfile(t, "lab")
-			agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.RunsWith(t, path)}, Unanswered: c.unanswered,
-				OnOrder: did.Note})
+			agenttest.Serve(t, a.RunDir,
+				&agenttest.Agent{Statuses: []control.Status{agenttest.RunsWith(t, path)}, Unanswered: c.unanswered,
+					OnOrder: did.Note})
 			a.Service.Installed = func(context.Context) (bool, error) { return true, nil }
 			restarted := false
 			a.Service.EnableStart = func(_ context.Context, restart bool) error {
@@ -296,8 +306,9 @@ func TestJoinRestartsNoAgentOfUnknownRole(t *testing.T) {
 // The hint says to run the command again, which finds the file already in place.
 func TestJoinAgainAfterAnUnansweredStatus(t *testing.T) {
 	a, did, path := newTestApp(t), new(clitest.Steps), clitest.WriteProfile(t, "lab")
-	f := agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.RunsWith(t, clitest.WriteProfile(t, "lab"))},
-		Unanswered: math.MaxInt, OnOrder: did.Note})
+	f := agenttest.Serve(t, a.RunDir,
+		&agenttest.Agent{Statuses: []control.Status{agenttest.RunsWith(t, clitest.WriteProfile(t, "lab"))},
+			Unanswered: math.MaxInt, OnOrder: did.Note})
 	a.Service.Installed = func(context.Context) (bool, error) { return true, nil }
 	a.Service.EnableStart = func(_ context.Context, restart bool) error {
 		if restart {
@@ -342,7 +353,8 @@ func TestJoinWithoutTLS(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := os.WriteFile(path, []byte(strings.Replace(string(text), "tls: true", "tls: false", 1)), 0o600); err != nil {
+			if err := os.WriteFile(path, []byte(strings.Replace(string(text), "tls: true", "tls: false", 1)),
+				0o600); err != nil {
 				t.Fatal(err)
 			}
 			agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{before}, OnOrder: did.Note})
@@ -365,8 +377,9 @@ func TestJoinWithoutTLS(t *testing.T) {
 func TestJoinBringsABoardBack(t *testing.T) {
 	a := newTestApp(t)
 	did := new(clitest.Steps)
-	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.Gone()}, After: []control.Status{agenttest.Emptied()},
-		OnOrder: did.Note})
+	agenttest.Serve(t, a.RunDir,
+		&agenttest.Agent{Statuses: []control.Status{agenttest.Gone()}, After: []control.Status{agenttest.Emptied()},
+			OnOrder: did.Note})
 	path := clitest.WriteProfile(t, "lab")
 	if _, err := a.Daemon.Place(filepath.Join(a.RunDir, "etc"), filepath.Join(a.RunDir, "state"), path); err != nil {
 		t.Fatal(err)
@@ -393,12 +406,14 @@ func TestJoinBringsABusyBoardBack(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, did, path := newTestApp(t), new(clitest.Steps), clitest.WriteProfile(t, "lab")
-			if _, err := a.Daemon.Place(filepath.Join(a.RunDir, "etc"), filepath.Join(a.RunDir, "state"), path); err != nil {
+			if _, err := a.Daemon.Place(filepath.Join(a.RunDir, "etc"), filepath.Join(a.RunDir, "state"),
+				path); err != nil {
 				t.Fatal(err)
 			}
 			a.Service.Installed = func(context.Context) (bool, error) { return true, nil }
 			a.Service.EnableStart = func(context.Context, bool) error {
-				agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.Gone()}, After: []control.Status{agenttest.Emptied()},
+				agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.Gone()},
+					After:      []control.Status{agenttest.Emptied()},
 					Unanswered: c.unanswered, OnOrder: did.Note})
 				return nil
 			}
@@ -420,7 +435,8 @@ func TestJoinInterruptedBeforeAStatus(t *testing.T) {
 		cancel()
 		return nil
 	}
-	if code := a.Run(ctx, []string{"join", "--no-wait", "--profile", clitest.WriteProfile(t, "lab")}); code != exit.Failed {
+	if code := a.Run(ctx, []string{"join", "--no-wait", "--profile",
+		clitest.WriteProfile(t, "lab")}); code != exit.Failed {
 		t.Errorf("exit %d", code)
 	}
 }

@@ -109,7 +109,8 @@ func TestRootRefuses(t *testing.T) {
 			b.order.Cluster = "other"
 			b.offer(b.order)
 		}, "signed for cluster other"},
-		"a replay":      {func(b *board) { b.must(b.keep(signed.Record{Package: 6})) }, "higher than the previous rollout's, 6"},
+		"a replay": {func(b *board) { b.must(b.keep(signed.Record{Package: 6})) },
+			"higher than the previous rollout's, 6"},
 		"no way back":   {func(b *board) { b.Version = "0.9" }, "running version 0.9"},
 		"other bytes":   {func(b *board) { b.must(os.WriteFile(b.newDeb(), []byte("x"), 0o600)) }, "not the package"},
 		"a huge file":   {func(b *board) { b.must(os.Truncate(b.newDeb(), 1<<36)) }, "not the package"},
@@ -187,7 +188,8 @@ func TestOnlyANewBootProvesAReboot(t *testing.T) {
 		}
 		b.offer(signedtest.Reboot(3))
 		err := b.Run(t.Context())
-		if r := b.record(); !errors.Is(err, c.systemd) || r.Reboot != c.stored || (r.Refused.Why != "") != (err != nil) {
+		if r := b.record(); !errors.Is(err, c.systemd) || r.Reboot != c.stored ||
+			(r.Refused.Why != "") != (err != nil) {
 			t.Errorf("%s: %v, %+v", name, err, r)
 		}
 		b.Boot, c.systemd = c.boot, nil

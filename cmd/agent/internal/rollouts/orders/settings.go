@@ -70,8 +70,8 @@ func ReadFleet(ctx context.Context, agent *control.Client) (f Fleet, err error) 
 	return f, nil
 }
 
-// statusWithMembers refuses without a quorum. It asks for 3 s, because a status gives the cluster only 2 s, which a busy
-// board can miss, and fails at once while the only voter restarts.
+// statusWithMembers refuses without a quorum. It asks for 3 s, because a status gives the cluster only 2 s, which a
+// busy board can miss, and fails at once while the only voter restarts.
 func statusWithMembers(ctx context.Context, ask func(context.Context) (control.Status, error)) (control.Status, error) {
 	asking, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
@@ -112,7 +112,8 @@ func WatchEdition(id string) Ended {
 	var number int64
 	rolled := time.Now()
 	return func(_ context.Context, p control.Rollout) bool {
-		if begun = begun || p.Newest != nil && (p.Newest.ID == id || p.Newest.State == "open"); !begun || p.Newest == nil {
+		if begun = begun || p.Newest != nil && (p.Newest.ID == id || p.Newest.State == "open"); !begun ||
+			p.Newest == nil {
 			return false
 		}
 		if p.Newest.ID != id {

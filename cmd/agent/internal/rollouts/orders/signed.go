@@ -96,7 +96,8 @@ func outcomeOf(order signed.Order, id string, before, reports control.Reports) O
 		case f != nil && f.Troubles[id] != "":
 			out.unable = append(out.unable, r.Name+": "+f.Troubles[id])
 		default:
-			out.lagging = append(out.lagging, problem.RolloutSaysWhy.Text(r.Name+": has not started the upgrade or reboot"))
+			out.lagging = append(out.lagging,
+				problem.RolloutSaysWhy.Text(r.Name+": has not started the upgrade or reboot"))
 		}
 	}
 	return out

@@ -41,8 +41,9 @@ type Host struct {
 
 // ThisHost returns the real host.
 func ThisHost() Host {
-	return Host{Booted: systemd.Booted, Required: rebootRequired, ClockSet: systemd.ClockSet, Shutdown: systemd.Shutdown,
-		Flush: func() error { return durable.FileSystems("/", "/etc", "/usr", "/var/lib", "/boot", "/boot/firmware") }}
+	return Host{Booted: systemd.Booted, Required: rebootRequired, ClockSet: systemd.ClockSet,
+		Shutdown: systemd.Shutdown,
+		Flush:    func() error { return durable.FileSystems("/", "/etc", "/usr", "/var/lib", "/boot", "/boot/firmware") }}
 }
 
 // Options say which reboot is wanted.

@@ -27,7 +27,8 @@ func TestRequestAndReplyAreFrozen(t *testing.T) {
 		string(reply): `{"phase":"back","result":"failed","refusal":"r","why":"w","hint":"h","spared":true,` +
 			`"gate":{"healthy_for":1,"timeout":2},"version":"2","run":"x","serves":true}`,
 		fmt.Sprint([]rollout.Stage{rollout.StageWait, rollout.StageBegin, rollout.StageLeave, rollout.StageCommit,
-			rollout.StageFail, rollout.StageHalt, rollout.StageWithdraw}): "[wait begin leave commit fail halt withdraw]",
+			rollout.StageFail, rollout.StageHalt,
+			rollout.StageWithdraw}): "[wait begin leave commit fail halt withdraw]",
 		fmt.Sprint([]rollout.Phase{rollout.Granted, rollout.Changing, rollout.Checking, rollout.Passed, rollout.Back,
 			rollout.Stuck, rollout.Releasing}): "[granted changing checking passed back stuck releasing]",
 		fmt.Sprint([]rollout.Result{rollout.ResultPassed, rollout.ResultFailed,

@@ -13,8 +13,8 @@ import (
 	"muster/internal/durable"
 )
 
-// `dpkg --install` ends an `apt-mark hold`. So the guard looks for one before each installation, and sets it again before
-// it lets apt in. A file marks the time between, for the guard that starts after a power cut.
+// `dpkg --install` ends an `apt-mark hold`. So the guard looks for one before each installation, and sets it again
+// before it lets apt in. A file marks the time between, for the guard that starts after a power cut.
 
 // holdPatience is how long a guard that has nothing else to do waits for apt, to set the hold.
 const holdPatience = 10 * time.Minute

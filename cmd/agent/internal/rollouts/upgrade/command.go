@@ -130,7 +130,8 @@ func (c *Command) prepare(ctx context.Context, board Board, next debfile.Package
 	if err != nil {
 		return old, err
 	}
-	if err := cmp.Or(board.Check(old, next, status.Board.Version), c.Dir.Room(old, next, old.Size+next.Size)); err != nil {
+	if err := cmp.Or(board.Check(old, next, status.Board.Version),
+		c.Dir.Room(old, next, old.Size+next.Size)); err != nil {
 		return old, err
 	}
 	if err := c.Owner.ConfirmUpgrade(ctx, status, old, next); err != nil {
@@ -212,7 +213,8 @@ func (c *Command) followGuard(ctx context.Context, wanted string) error {
 }
 
 func (c *Command) verdict(n Note, wanted string) error {
-	const logs = "run `journalctl -u muster -u " + Unit + "` to see what happened (a reboot may have cleared the journal)"
+	const logs = "run `journalctl -u muster -u " + Unit +
+		"` to see what happened (a reboot may have cleared the journal)"
 	switch change := n.Attempt.Change; n.Step {
 	case Passed:
 		c.say(n.String())

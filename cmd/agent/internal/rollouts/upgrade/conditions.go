@@ -35,7 +35,8 @@ func digestOf(boot []byte, patterns ...string) string {
 	return fmt.Sprintf("%.8x", sum.Sum(nil))
 }
 
-// observeAfterRollback adds to the agent's reply what the proof needs. If systemd does not answer, nothing can be proved.
+// observeAfterRollback adds to the agent's reply what the proof needs. If systemd does not answer, nothing can be
+// proved.
 func observeAfterRollback(ctx context.Context, n Note, r rollout.Reply) rollout.ProofSight {
 	shown, err := output(ctx, "systemctl", "show", "--property=NRestarts", "muster.service")
 	return rollout.ProofSight{Reply: r, Restarts: observeUnit(shown).Restarts,

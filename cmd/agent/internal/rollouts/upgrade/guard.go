@@ -240,7 +240,8 @@ func (g guard) check(now time.Time, r rollout.Reply) (guard, action) {
 			"without giving a reason")), wait
 	case r.Phase == rollout.Changing && g.oldRun != "" && r.Run != g.oldRun:
 		return g.goBack(now, rollout.CauseInstall,
-			"after its restart the agent runs version "+r.Version+" instead of the version that was just installed"), wait
+				"after its restart the agent runs version "+r.Version+" instead of the version that was just installed"),
+			wait
 	case r.Phase == rollout.Changing:
 		// The old agent waits for the restart lock, and the new version is not to blame for that time.
 		if g.since = now; g.oldRun == "" {

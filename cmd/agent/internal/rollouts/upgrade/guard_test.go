@@ -29,7 +29,8 @@ func ended(r rollout.Reply, result rollout.Result) rollout.Reply {
 
 // The gate and the margin add up to 100 s.
 func noteAt(s Step) Note {
-	return Note{Attempt: trial.Attempt{ID: "x", Change: rollout.Change{Kind: rollout.Package, From: "1", To: "2", Etcd: 7}},
+	return Note{Attempt: trial.Attempt{ID: "x",
+		Change: rollout.Change{Kind: rollout.Package, From: "1", To: "2", Etcd: 7}},
 		Gate: rollout.Gate{HealthyFor: 20 * time.Second, Timeout: time.Minute}, OldEtcd: 7, Step: s}
 }
 

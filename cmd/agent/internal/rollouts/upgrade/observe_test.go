@@ -22,7 +22,8 @@ func TestSightOfUnit(t *testing.T) {
 		"a start limit":     {"failed", "failed", "start-limit-hit", "always", rollout.Sight{GaveUp: true}},
 		"no restart":        {"failed", "failed", "exit-code", "no", rollout.Sight{GaveUp: true}},
 	} {
-		if got := observeUnit(fmt.Sprintf("ActiveState=%s\nSubState=%s\nResult=%s\nRestart=%s\nNRestarts=%d\n", c.active,
+		if got := observeUnit(fmt.Sprintf("ActiveState=%s\nSubState=%s\nResult=%s\nRestart=%s\nNRestarts=%d\n",
+			c.active,
 			c.sub, c.result, c.restart, c.want.Restarts)); got != c.want {
 			t.Errorf("%s: excused %v, given up %v, %d restarts", name, got.Excused, got.GaveUp, got.Restarts)
 		}

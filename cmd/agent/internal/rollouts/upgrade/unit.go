@@ -68,7 +68,8 @@ func (d Dir) Hand(ctx context.Context, n Note) error {
 	// The new guard waits for the lock, so a start that fails can still be taken back.
 	defer unlock()
 	if err = d.hand(ctx, n); err != nil {
-		return errors.Join(err, durable.Remove(d.path("note.json")), d.uninstall(context.WithoutCancel(ctx), guardHelper))
+		return errors.Join(err, durable.Remove(d.path("note.json")),
+			d.uninstall(context.WithoutCancel(ctx), guardHelper))
 	}
 	return nil
 }
