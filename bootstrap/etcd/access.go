@@ -3,6 +3,8 @@ package etcd
 import (
 	"go.etcd.io/etcd/server/v3/auth"
 	"go.etcd.io/etcd/server/v3/etcdserver"
+
+	"muster/bootstrap/etcd/internal/embedded"
 )
 
 // RootUser is etcd's administrator. Access control cannot be enabled without a user of
@@ -27,7 +29,7 @@ func newAccess(c Config) access {
 func (a *access) look(s *etcdserver.EtcdServer, r *reporter) {
 	out := false
 	if s.AuthStore().IsAuthEnabled() {
-		done := attached(s, func() {
+		done := embedded.Attached(s, func() {
 			out = s.AuthStore().IsAdminPermitted(&auth.AuthInfo{Username: a.user}) != nil
 		})
 		if !done {

@@ -6,6 +6,7 @@ import (
 	"go.etcd.io/etcd/server/v3/etcdserver"
 
 	"muster/bootstrap"
+	"muster/bootstrap/etcd/internal/embedded"
 )
 
 // appliedEvery is how often a server is asked how far it has applied its log.
@@ -60,6 +61,6 @@ func (a *applied) see(now bootstrap.Mark, saved uint64) (mark bootstrap.Mark, ne
 // known: raft counts as applied what was handed out before its last Advance, and etcd
 // calls that when the log is synced.
 func savedUpTo() uint64 {
-	status, _ := raftStatus()
+	status, _ := embedded.RaftStatus()
 	return status.Applied
 }

@@ -12,6 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"muster/bootstrap"
+	"muster/bootstrap/etcd/internal/datafile"
+	"muster/bootstrap/etcd/internal/embedded"
 )
 
 // Each report changes the board's badge, which wakes all boards. So a member that catches up quickly makes none, and
@@ -55,8 +57,8 @@ type catchUpWatch struct {
 }
 
 func (w *catchUpWatch) look(s *etcdserver.EtcdServer, r *reporter) {
-	l := lag{applied: s.AppliedIndex(), pending: !closed(s.ApplyWaitCommit()),
-		starting: s.Leader() != 0 && s.Leader() != s.MemberID() && !closed(s.ReadyNotify())}
+	l := lag{applied: s.AppliedIndex(), pending: !embedded.IsClosed(s.ApplyWaitCommit()),
+		starting: s.Leader() != 0 && s.Leader() != s.MemberID() && !embedded.IsClosed(s.ReadyNotify())}
 	if s.Leader() != s.MemberID() {
 		l.file = newestCopy(w.dir)
 	}
@@ -66,15 +68,6 @@ func (w *catchUpWatch) look(s *etcdserver.EtcdServer, r *reporter) {
 	}
 	if c, due := w.see(time.Now(), l); due {
 		r.say(message{Event: EventCatchUp, CatchUp: c})
-	}
-}
-
-func closed(c <-chan struct{}) bool {
-	select {
-	case <-c:
-		return true
-	default:
-		return false
 	}
 }
 
@@ -136,7 +129,7 @@ func dropPartialCopies(data string) (err error) {
 	dir := datadir.ToSnapDir(data)
 	entries, _ := os.ReadDir(dir) // a new member has no such directory
 	for _, e := range entries {
-		if strings.HasPrefix(e.Name(), incomingPrefix) || strings.HasPrefix(e.Name(), defragmentedPrefix) {
+		if strings.HasPrefix(e.Name(), incomingPrefix) || strings.HasPrefix(e.Name(), datafile.DefragmentedPrefix) {
 			err = errors.Join(err, os.Remove(filepath.Join(dir, e.Name())))
 		}
 	}

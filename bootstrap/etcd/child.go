@@ -17,6 +17,8 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/bootstrap"
+	"muster/bootstrap/etcd/internal/etcdlog"
+	"muster/bootstrap/etcd/internal/memlimit"
 	"muster/internal/environ"
 )
 
@@ -93,8 +95,9 @@ type Child struct {
 	stdin     io.WriteCloser
 	events    chan Event
 	done      chan struct{}
-	logFilter *logFilter
-	oom       *oomWatch // used by the reader of standard output, and then by own
+	log       zerolog.Logger
+	logFilter *etcdlog.Filter
+	oom       *memlimit.OOMWatch // used by the reader of standard output, and then by own
 
 	started bool // it has said so; used like oom
 
@@ -139,12 +142,12 @@ func Launch(argv []string, log zerolog.Logger, inherit ...*os.File) (*Child, err
 	if err := cmp.Or(errIn, errOut, errLog); err != nil {
 		return nil, fmt.Errorf("cannot start etcd: %w", err)
 	}
-	oom := watchOOM("/", time.Now())
+	oom := memlimit.WatchOOM("/", time.Now())
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("cannot start etcd: %w", err)
 	}
 	ch := &Child{
-		cmd: cmd, stdin: stdin, logFilter: newLogFilter(log), oom: oom,
+		cmd: cmd, stdin: stdin, log: log, logFilter: etcdlog.NewFilter(log), oom: oom,
 		events: make(chan Event, eventRoom), done: make(chan struct{}),
 	}
 	go ch.own(stdout, stderr)
@@ -154,7 +157,7 @@ func Launch(argv []string, log zerolog.Logger, inherit ...*os.File) (*Child, err
 // Configure tells a launched child which server to run. Call it once. After an error the child has ended.
 func (c *Child) Configure(config Config) error {
 	if config.LogLevel == "" {
-		config.LogLevel = childLevel(c.logFilter.log)
+		config.LogLevel = etcdlog.ChildLevel(c.log)
 	}
 	text, err := json.Marshal(config)
 	if err != nil {
@@ -171,19 +174,19 @@ func (c *Child) Configure(config Config) error {
 // closes done.
 func (c *Child) own(stdout, stderr io.Reader) {
 	var readers sync.WaitGroup
-	readers.Go(func() { lines(stdout, c.hear) })
-	readers.Go(func() { lines(stderr, c.logFilter.line) })
+	readers.Go(func() { etcdlog.Lines(stdout, c.hear) })
+	readers.Go(func() { etcdlog.Lines(stderr, c.logFilter.Line) })
 	// Wait closes the pipes, so all must be read before.
 	readers.Wait()
 	_ = c.cmd.Wait() // the process state tells it all
-	words, crashed := c.logFilter.lastWords()
-	stack := c.logFilter.logStack()
+	words, crashed := c.logFilter.LastWords()
+	stack := c.logFilter.LogStack()
 
 	c.mu.Lock()
 	c.exit = exitOf(c.cmd.ProcessState, c.ordered, crashed, words)
 	c.exit.Starting, c.exit.Stack = c.exit.Kind == ExitPanic && !c.started, stack
-	if c.exit.Signal == syscall.SIGKILL.String() && !c.ordered && !c.killed && c.oom.struck() {
-		c.exit.OutOfMemory, c.exit.LastWords = true, outOfMemoryWords
+	if c.exit.Signal == syscall.SIGKILL.String() && !c.ordered && !c.killed && c.oom.Killed() {
+		c.exit.OutOfMemory, c.exit.LastWords = true, memlimit.OOMMessage
 	}
 	exit := c.exit
 	c.mu.Unlock()
@@ -194,17 +197,17 @@ func (c *Child) own(stdout, stderr io.Reader) {
 
 // hear takes one line of the child's standard output.
 func (c *Child) hear(line []byte) {
-	c.oom.alive(time.Now())
+	c.oom.Alive(time.Now())
 	var m message
 	if err := json.Unmarshal(line, &m); err != nil {
-		c.logFilter.line(line)
+		c.logFilter.Line(line)
 		return
 	}
 	switch m.Event {
 	case EventStarted, EventReady:
 		c.started = true
 		if m.Event == EventReady {
-			c.logFilter.enter(serving)
+			c.logFilter.Enter(etcdlog.Serving)
 		}
 		c.push(Event{Kind: m.Event, MemberID: m.Member, ClusterID: m.Cluster, Members: m.Members})
 	case EventMembers, EventProgress, EventMark, EventAccess, EventDisk:
@@ -223,8 +226,8 @@ func (c *Child) hear(line []byte) {
 	case eventFound:
 		c.push(Event{Kind: m.Event, found: m.Found})
 	case EventStopped:
-		c.logFilter.final(m.Why)
-		c.logFilter.panicked(m.Stack)
+		c.logFilter.SetExitReason(m.Why)
+		c.logFilter.SetPanic(m.Stack)
 	}
 }
 
@@ -284,7 +287,7 @@ func (c *Child) Stop(ctx context.Context) error {
 	c.ordered = true
 	c.mu.Unlock()
 	if first {
-		c.logFilter.enter(ending)
+		c.logFilter.Enter(etcdlog.Ending)
 		if err := c.cmd.Process.Signal(syscall.SIGTERM); err != nil && !errors.Is(err, os.ErrProcessDone) {
 			// The end of its input is the same order.
 			_ = c.stdin.Close()
@@ -310,7 +313,7 @@ func (c *Child) Kill() {
 	c.mu.Lock()
 	c.killed = true
 	c.mu.Unlock()
-	c.logFilter.enter(ending)
+	c.logFilter.Enter(etcdlog.Ending)
 	// Its only error is that the child has ended already.
 	_ = c.cmd.Process.Kill()
 	<-c.done

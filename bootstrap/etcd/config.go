@@ -4,10 +4,11 @@ import (
 	"encoding/json"
 	"fmt"
 	"strconv"
-	"strings"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/version"
+
+	"muster/bootstrap/etcd/internal/datafile"
 )
 
 // Config is what the child is fed with on standard input, as one JSON
@@ -160,20 +161,6 @@ func Version() string { return version.Version }
 // server/etcdserver/version/monitor.go, decideClusterVersion).
 func Unagreed() string { return version.MinClusterVersion }
 
-// Minor is the 6 in 3.6.1, or 0 if the version is not known: all versions that matter begin with 3. Members whose
-// versions differ only behind it read each other's data.
-func Minor(version string) int {
-	parts := strings.Split(version, ".")
-	if len(parts) < 2 || parts[0] != "3" {
-		return 0
-	}
-	n, err := strconv.Atoi(parts[1])
-	if err != nil {
-		return 0
-	}
-	return n
-}
-
 // numberOf reads a member's ID as etcdctl prints it.
 func numberOf(id string) (uint64, error) {
 	n, err := strconv.ParseUint(id, 16, 64)
@@ -190,3 +177,17 @@ func sameID(a, b string) bool {
 	y, errY := numberOf(b)
 	return errX == nil && errY == nil && x == y
 }
+
+// Eras is the part of a configuration that keeps a member out of a history that lacks its committed entries.
+type Eras struct {
+	// Trusted are the eras in which the member follows a leader. Empty means that it follows the first one that it meets.
+	Trusted []uint64 `json:"trusted,omitempty"`
+	// Own is the era of the member's last committed entry.
+	Own uint64 `json:"own,omitempty"`
+	// Skip is the number of eras by which the term on disk is raised before the start.
+	Skip uint64 `json:"skip,omitempty"`
+}
+
+// Minor is the 6 in 3.6.1, or 0 if the version is not known: all versions that matter begin with 3. Members whose
+// versions differ only behind it read each other's data.
+func Minor(version string) int { return datafile.Minor(version) }

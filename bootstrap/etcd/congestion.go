@@ -15,6 +15,8 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"muster/bootstrap"
+	"muster/bootstrap/etcd/internal/embedded"
+	"muster/bootstrap/etcd/internal/tcpsock"
 	"muster/internal/linux"
 )
 
@@ -59,7 +61,7 @@ func spareFollowers(members []bootstrap.Progress) int {
 // congestionWatch reports whether a leader's link is too slow for the log.
 type congestionWatch struct {
 	peerURL string
-	log     raftLog
+	log     embedded.RaftLog
 	commit  uint64     // at the last poll
 	first   sendQueues // the beginning of the present window; zero: no commit is awaited
 	told    bool
@@ -91,12 +93,12 @@ func (w *congestionWatch) queues(s *etcdserver.EtcdServer, members []bootstrap.P
 		return q, false
 	}
 	// All of them count: a small entry waits for the large ones before it, and for those in its message.
-	open := w.log.between(w.commit, math.MaxUint64)
+	open := w.log.Between(w.commit, math.MaxUint64)
 	if len(open) == 0 {
 		return q, false
 	}
 	// A follower opens the connections over which it receives entries.
-	sockets, err := socketsAt(w.peerURL)
+	sockets, err := tcpsock.At(w.peerURL)
 	if err != nil {
 		return q, false
 	}
@@ -132,7 +134,7 @@ func stepDownOnRequest(ctx context.Context, transport rafthttp.Transporter) {
 			return
 		case <-asked:
 		}
-		status, _ := raftStatus()
+		status, _ := embedded.RaftStatus()
 		if to := successor(status); to != 0 {
 			transport.Send([]*raftpb.Message{{Type: raftpb.MsgTimeoutNow.Enum(), From: &status.ID, To: &to,
 				Term: new(status.GetTerm())}})

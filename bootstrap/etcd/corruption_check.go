@@ -13,6 +13,7 @@ import (
 	"go.etcd.io/etcd/server/v3/embed"
 
 	"muster/bootstrap"
+	"muster/bootstrap/etcd/internal/embedded"
 )
 
 // A comparison is repeated while no majority could be compared: peers may lag, or compact meanwhile. After startTries
@@ -96,7 +97,7 @@ func tallyPeers(ctx context.Context, c Config, e *embed.Etcd) bootstrap.Tally {
 	}
 	defer h.client.CloseIdleConnections()
 	var revision, compaction int64
-	if !attached(e.Server, func() { revision, compaction = e.Server.KV().Rev(), e.Server.KV().FirstRev() }) {
+	if !embedded.Attached(e.Server, func() { revision, compaction = e.Server.KV().Rev(), e.Server.KV().FirstRev() }) {
 		return bootstrap.Tally{}
 	}
 	if revision == compaction {
@@ -109,7 +110,7 @@ func tallyPeers(ctx context.Context, c Config, e *embed.Etcd) bootstrap.Tally {
 // changes nothing, and queues behind the others (etcd v3.7.5 server/storage/mvcc/kvstore.go, updateCompactRev).
 func compacted(ctx context.Context, e *embed.Etcd) bool {
 	var done <-chan struct{}
-	return attached(e.Server, func() { done, _ = e.Server.KV().Compact(traceutil.TODO(), -1) }) && waited(ctx, e, done)
+	return embedded.Attached(e.Server, func() { done, _ = e.Server.KV().Compact(traceutil.TODO(), -1) }) && waited(ctx, e, done)
 }
 
 // raiseCorrupt raises the alarm as etcd does: for an odd member, or for member 0 if there is no majority.

@@ -13,12 +13,13 @@ import (
 	"testing"
 	"time"
 
-	"muster/bootstrap"
-	"muster/integration/boards"
-
 	"github.com/rs/zerolog"
 	"go.etcd.io/etcd/server/v3/storage/datadir"
 	"golang.org/x/sys/unix"
+
+	"muster/bootstrap"
+	"muster/bootstrap/etcd/internal/datafile"
+	"muster/integration/boards"
 )
 
 // mounted starts a child in a mount namespace of its own, after script has run
@@ -122,7 +123,7 @@ func TestForgotten(t *testing.T) {
 // forget overwrites the last n records of the newest log file with zeros.
 func forget(t *testing.T, dir string, n int) {
 	t.Helper()
-	names, err := logFiles(datadir.ToWALDir(dir))
+	names, err := datafile.LogFiles(datadir.ToWALDir(dir))
 	if err != nil || len(names) == 0 {
 		t.Fatal(names, err)
 	}

@@ -19,6 +19,8 @@ import (
 
 	"muster/bootstrap"
 	"muster/bootstrap/etcd/internal/admission"
+	"muster/bootstrap/etcd/internal/datafile"
+	"muster/bootstrap/etcd/internal/memlimit"
 	"muster/internal/linux"
 )
 
@@ -35,18 +37,13 @@ const (
 // etcd's ten minutes it would resume at a revision that an early compaction has dropped.
 const watchProgress = 5 * time.Second
 
-// segmentBytes is the size of one file of the write-ahead log. etcd allocates
-// the next one ahead: with its own 64 MB an empty member takes 128 MB of a small
-// card, with 8 MB it takes 16.
-const segmentBytes = 8_000_000
-
 // tuneProcess sets what holds for the whole process and therefore belongs into
 // the child only.
 func tuneProcess(c Config) {
 	// The variable must be set before StartEtcd opens the log; etcd has no
 	// setting for it (storage/wal/wal.go).
-	wal.SegmentSizeBytes = segmentBytes
-	debug.SetGCPercent(sizingFor(c.BoardMemory).gcPercent)
+	wal.SegmentSizeBytes = datafile.SegmentBytes
+	debug.SetGCPercent(memlimit.SizingFor(c.BoardMemory).GCPercent)
 	if c.MemoryLimit > 0 {
 		// Admitted responses may fill half of the board. A limit below the live heap keeps the collector running.
 		LimitMemory(max(c.MemoryLimit, c.BoardMemory*7/10))
@@ -110,8 +107,8 @@ func settings(c Config, lg *zap.Logger) (*embed.Config, error) {
 	e.PreVote = true
 	e.InitialElectionTickAdvance = true
 
-	sizing := sizingFor(c.BoardMemory)
-	e.SnapshotCount, e.SnapshotCatchUpEntries = sizing.snapshotCount, sizing.catchUpEntries
+	sizing := memlimit.SizingFor(c.BoardMemory)
+	e.SnapshotCount, e.SnapshotCatchUpEntries = sizing.SnapshotCount, sizing.CatchUpEntries
 	// Files beyond these are removed. Snapshot files are not read by 3.7.
 	e.MaxSnapFiles = 2
 	e.MaxWalFiles = 3

@@ -1,7 +1,6 @@
 package etcd
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -10,46 +9,6 @@ import (
 
 	"muster/bootstrap"
 )
-
-func TestEraGuard(t *testing.T) {
-	const self, other, third = 0xa, 0xb, 0xc
-	era := func(n uint64) uint64 { return bootstrap.SkipTerm(0, n) + 1 }
-	elected := func(leader, term uint64) string { return fmt.Sprintf(electedLine, self, leader, term) }
-	voted := func(logTerm, term uint64) string {
-		return fmt.Sprintf(votedLine, self, 2, 300, 0, other, logTerm, 310, term)
-	}
-	higher := func(kind string) string { return fmt.Sprintf(higherLine, self, 2, kind, other, era(5)) }
-	for _, tt := range []struct {
-		name    string
-		trusted []uint64
-		lines   []string
-		refuses bool
-	}{
-		{"a leader of its own era", []uint64{0}, []string{elected(other, 3)}, false},
-		{"a leader of another era", []uint64{0}, []string{elected(other, era(5))}, true},
-		{"a leader of a trusted era", []uint64{0, 5}, []string{elected(other, era(5))}, false},
-		{"one leader after the other", []uint64{0}, []string{fmt.Sprintf(changedLine, self, other, third, era(5))}, true},
-		{"the same leader again", []uint64{0}, []string{higher("MsgHeartbeat")}, true},
-		{"a later term without a leader", []uint64{0}, []string{higher("MsgPreVoteResp")}, false},
-		{"itself", []uint64{0}, []string{elected(self, era(5))}, false},
-		{"itself, after another may have begun the era", []uint64{0}, []string{elected(self, era(5)+1)}, true},
-		{"itself, later in a trusted era", []uint64{0, 5}, []string{elected(self, era(5)+1)}, false},
-		{"it voted for a log of its own era", []uint64{0}, []string{voted(2, era(5)), elected(other, era(5))}, false},
-		{"and another one won", []uint64{0}, []string{voted(2, era(5)), elected(third, era(5))}, true},
-		{"it voted for a log of another era", []uint64{0}, []string{voted(era(5), era(6)), elected(other, era(6))}, true},
-		{"an empty log follows the first leader", nil, []string{elected(other, era(5))}, false},
-		{"and no other era after that", nil, []string{elected(other, era(5)), elected(third, era(7))}, true},
-	} {
-		refused := false
-		g := &eraGuard{trusted: tt.trusted, refuse: func(string) { refused = true }}
-		for _, line := range tt.lines {
-			g.read(line)
-		}
-		if refused != tt.refuses {
-			t.Errorf("%s: refused %v", tt.name, refused)
-		}
-	}
-}
 
 // await skips a child's events up to the first of a kind.
 func await(t *testing.T, ch *Child, kind EventKind, is func(Event) bool) Event {
@@ -132,35 +91,5 @@ func TestAForkedMemberRefusesTheLeader(t *testing.T) {
 	kill(t, old)
 	if b := inspect(1).History.Branches; len(b) != 1 || b[0].From != told.Branches[0].From {
 		t.Errorf("the stopped log shows %+v, the running one showed %+v", b, told.Branches)
-	}
-}
-
-func TestTermsOfALog(t *testing.T) {
-	mark := func(term, index uint64) bootstrap.Mark { return bootstrap.Mark{Term: term, Index: index} }
-	late := bootstrap.SkipTerm(0, 5)
-	for _, tt := range []struct {
-		name     string
-		entries  []bootstrap.Mark
-		snapshot bootstrap.Mark
-		commit   bootstrap.Mark
-		branches []bootstrap.Branch
-	}{
-		{"the commit has the term of its entry", []bootstrap.Mark{mark(1, 1), mark(2, 2), mark(3, 3)}, bootstrap.Mark{},
-			mark(2, 2), nil},
-		{"an era overwrites a tail", []bootstrap.Mark{mark(1, 1), mark(2, 2), mark(2, 3), mark(late, 2)}, bootstrap.Mark{},
-			mark(late, 2), []bootstrap.Branch{{Era: 5, From: mark(1, 1)}}},
-		{"a snapshot hides where the era began", []bootstrap.Mark{mark(1, 1), mark(late, 91)}, mark(late, 90),
-			mark(late, 90), nil},
-	} {
-		var end logEnd
-		for _, e := range tt.entries {
-			end.entry = e
-			end.extend(e)
-		}
-		end.sawSnapshot(tt.snapshot.Index, tt.snapshot.Term)
-		h := logFacts{end: end.mark(), last: end.last(), terms: end}.history(tt.commit.Index)
-		if h.Commit != tt.commit || !slices.Equal(h.Branches, tt.branches) {
-			t.Errorf("%s: %+v", tt.name, h)
-		}
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"strings"
 
 	"muster/bootstrap"
+	"muster/bootstrap/etcd/internal/etcdlog"
+	"muster/bootstrap/etcd/internal/memlimit"
 )
 
 // Fault is what an end tells of the board, by its kind and by etcd's words. It is FaultNone if there is nothing
@@ -20,7 +22,7 @@ func (e Exit) Fault() bootstrap.Fault {
 	case ExitUnverified:
 		return bootstrap.FaultUnverified
 	case ExitFatal, ExitPanic, ExitStartError:
-		if e.Starting && contains(boundsWords, e.LastWords) {
+		if e.Starting && etcdlog.ContainsAny(boundsWords, e.LastWords) {
 			return bootstrap.FaultDamaged
 		}
 		return faultOf(e.LastWords)
@@ -43,7 +45,7 @@ func faultOf(words string) bootstrap.Fault {
 	if strings.Contains(words, downgradeWords) {
 		return bootstrap.FaultDowngrade
 	}
-	if contains(damageWords, words) {
+	if etcdlog.ContainsAny(damageWords, words) {
 		return bootstrap.FaultDamaged
 	}
 	return bootstrap.FaultNone
@@ -129,5 +131,5 @@ var damageWords = []string{
 	"failed to unmarshal 'authpb.",
 	"failed to parse member id from key",
 	"Cannot unmarshal confState json",
-	endlessWords,
+	memlimit.RunawayMessage,
 }

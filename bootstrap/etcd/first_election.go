@@ -11,6 +11,7 @@ import (
 	"go.etcd.io/raft/v3/raftpb"
 
 	"muster/bootstrap"
+	"muster/bootstrap/etcd/internal/embedded"
 )
 
 const (
@@ -90,7 +91,7 @@ func hastenElection(ctx context.Context, c Config, e *embed.Etcd) {
 // reachesCommit waits until the applied index reaches raft's commit index. It returns false if ctx ends first.
 func reachesCommit(ctx context.Context, applied func(raft.Status) uint64) bool {
 	for {
-		if status, ok := raftStatus(); ok && applied(status) >= status.GetCommit() {
+		if status, ok := embedded.RaftStatus(); ok && applied(status) >= status.GetCommit() {
 			return true
 		}
 		select {

@@ -15,6 +15,7 @@ import (
 	"go.uber.org/zap"
 
 	"muster/bootstrap"
+	"muster/bootstrap/etcd/internal/datafile"
 )
 
 // Data is what a look at a data directory found.
@@ -79,7 +80,7 @@ func inspect(dir string, beside []string, read func(path string) (dbFacts, error
 		d.State = bootstrap.DiskEmpty
 		return d, nil
 	}
-	log, err := readLog(datadir.ToWALDir(dir))
+	log, err := datafile.ReadLog(datadir.ToWALDir(dir))
 	if err != nil {
 		return d, err
 	}
@@ -91,40 +92,40 @@ func inspect(dir string, beside []string, read func(path string) (dbFacts, error
 			return d, err
 		}
 	}
-	if !log.exists && db.inUse {
+	if !log.Exists && db.inUse {
 		return d, errors.New("the database is in use, and there is no raft log yet, so etcd is probably still starting")
 	}
-	d.ClusterID, d.MemberID, d.Torn = log.cluster, log.member, log.torn
-	d.Log, d.Members, d.InUse, d.Version = log.end, db.members, db.inUse, db.version
-	d.History = log.history(db.taken)
+	d.ClusterID, d.MemberID, d.Torn = log.Cluster, log.Member, log.Torn
+	d.Log, d.Members, d.InUse, d.Version = log.End, db.members, db.inUse, db.version
+	d.History = log.History(db.taken)
 	d.State, d.Why = judge(log, db)
-	d.Unlogged = !log.exists && log.why == "" && db.why != ""
+	d.Unlogged = !log.Exists && log.Damage == "" && db.why != ""
 	return d, nil
 }
 
 // judge is the table of what etcd v3.7.5 does with a directory at its start.
-func judge(log logFacts, db dbFacts) (bootstrap.DiskState, string) {
+func judge(log datafile.Log, db dbFacts) (bootstrap.DiskState, string) {
 	switch {
-	case log.why != "":
-		return bootstrap.DiskDamaged, log.why
-	case !log.exists && db.why != "":
+	case log.Damage != "":
+		return bootstrap.DiskDamaged, log.Damage
+	case !log.Exists && db.why != "":
 		// Whether there ever was a log cannot be told any more.
 		return bootstrap.DiskDamaged, "the raft log is missing, and " + db.why
-	case !log.exists && len(db.members) > 0:
+	case !log.Exists && len(db.members) > 0:
 		return bootstrap.DiskDamaged, "the raft log is missing, although the database lists members"
-	case !log.exists:
+	case !log.Exists:
 		return bootstrap.DiskUnborn, ""
-	case db.size == 0 && log.snapshots:
+	case db.size == 0 && log.Snapshots:
 		// Without a snapshot the log is replayed from its beginning.
 		return bootstrap.DiskDamaged, "the database is missing or empty, and cannot be rebuilt because the raft log " +
 			"starts at a snapshot"
 	case db.size > 0 && db.why != "":
 		return bootstrap.DiskDamaged, db.why
-	case db.taken > log.end.Index && log.end.Index > 0:
+	case db.taken > log.End.Index && log.End.Index > 0:
 		// etcd starts all the same, and passes over new entries until it is as far again (v3.7.5 server/etcdserver/
 		// server.go, applyEntryNormal): they would be acknowledged and lost.
 		return bootstrap.DiskDamaged, fmt.Sprintf("the raft log is truncated: it ends at entry %d, but the database "+
-			"has applied entry %d", log.end.Index, db.taken)
+			"has applied entry %d", log.End.Index, db.taken)
 	case db.inUse:
 		return bootstrap.DiskMember, "the database is in use"
 	default:
@@ -179,12 +180,12 @@ type foresight struct {
 // initial cluster (etcd v3.7.5 membership.NewClusterFromURLsMap). A member
 // that joins gets its cluster ID from the others.
 func foreseen(c Config, lg *zap.Logger) foresight {
-	log, err := readNewest(datadir.ToWALDir(c.Dir), true)
+	log, err := datafile.ReadNewestLog(datadir.ToWALDir(c.Dir), true)
 	if err != nil {
 		return foresight{}
 	}
-	if log.exists {
-		return foresight{haveLog: true, known: log.member != "", member: log.member, cluster: log.cluster}
+	if log.Exists {
+		return foresight{haveLog: true, known: log.Member != "", member: log.Member, cluster: log.Cluster}
 	}
 	if c.State != "new" {
 		return foresight{}
@@ -204,16 +205,13 @@ func foreseen(c Config, lg *zap.Logger) foresight {
 	return foresight{known: true, member: m.ID.String(), cluster: cl.ID().String()}
 }
 
-// unreadable reports whether err is the disk's or the system's, not the content's.
-func unreadable(err error) bool {
-	var path *fs.PathError
-	var call *os.SyscallError
-	var number syscall.Errno
-	return errors.As(err, &path) || errors.As(err, &call) || errors.As(err, &number)
-}
-
 // BadSector reports whether a file was opened, and the disk then failed to deliver its content.
 func BadSector(err error) bool {
 	path, ok := errors.AsType[*fs.PathError](err)
 	return ok && path.Op == "read" && errors.Is(path, syscall.EIO)
 }
+
+// LastEntry is the last entry in the log of a member, whether that runs or not: with its own term, and not committed
+// perhaps. It is zero if there is none. Mostly only the newest file is read: expect the time that the card needs for up
+// to 64 MB.
+func LastEntry(dir string) (bootstrap.Mark, error) { return datafile.LastEntry(dir) }

@@ -1,23 +1,17 @@
 package etcd
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	"runtime/debug"
-	"time"
 
 	bolt "go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
-	"go.etcd.io/etcd/server/v3/etcdserver/api/membership"
-	"go.etcd.io/etcd/server/v3/storage/schema"
-)
 
-// lockWait is how long to wait for the lock of a database; a server that is
-// just ending gives it up within it.
-const lockWait = 300 * time.Millisecond
+	"muster/bootstrap/etcd/internal/datafile"
+)
 
 // dbFacts is what the database says.
 type dbFacts struct {
@@ -55,12 +49,12 @@ func readDatabase(path string) (db dbFacts, err error) {
 			err = nil
 		}
 	}()
-	b, err := bolt.Open(path, 0o600, &bolt.Options{ReadOnly: true, Timeout: lockWait})
+	b, err := bolt.Open(path, 0o600, &bolt.Options{ReadOnly: true, Timeout: datafile.LockWait})
 	switch {
 	case errors.Is(err, berrors.ErrTimeout):
 		db.inUse = true
 		return db, nil
-	case err != nil && unreadable(err):
+	case err != nil && datafile.Unreadable(err):
 		return dbFacts{}, err
 	case err != nil:
 		db.why = fmt.Sprintf("the database cannot be opened: %v", err)
@@ -73,41 +67,12 @@ func readDatabase(path string) (db dbFacts, err error) {
 	return db, nil
 }
 
-// valueIn returns nil if the bucket or the key is missing. The value is valid until tx ends.
-func valueIn(tx *bolt.Tx, bucket, key []byte) []byte {
-	if b := tx.Bucket(bucket); b != nil {
-		return b.Get(key)
-	}
-	return nil
-}
-
-// clusterVersion is the lowest version among the members when they last agreed on it (etcd v3.7.5
-// server/storage/schema/membership.go).
-func clusterVersion(tx *bolt.Tx) string {
-	return string(valueIn(tx, schema.Cluster.Name(), schema.ClusterClusterVersionKeyName))
-}
-
-// storageVersion is the version of the database's schema. It follows the cluster's, so it is the newer one only in a
-// downgrade that is not finished. etcd refuses a schema that is newer than itself.
-func storageVersion(tx *bolt.Tx) string {
-	return string(valueIn(tx, schema.Meta.Name(), schema.MetaStorageVersionName))
-}
-
 func (db *dbFacts) read(tx *bolt.Tx) error {
-	db.taken, db.version = takenIndex(tx), clusterVersion(tx)
-	if stored := storageVersion(tx); Minor(stored) > max(Minor(Version()), Minor(db.version)) {
+	db.taken, db.version = datafile.AppliedIndex(tx), datafile.ClusterVersion(tx)
+	if stored := datafile.StorageVersion(tx); Minor(stored) > max(Minor(Version()), Minor(db.version)) {
 		db.version = stored
 	}
-	bucket := tx.Bucket(schema.Members.Name())
-	if bucket == nil {
-		return nil
-	}
-	return bucket.ForEach(func(k, v []byte) error {
-		var m membership.Member
-		if err := json.Unmarshal(v, &m); err != nil {
-			return fmt.Errorf("the database has an invalid record of member %s: %w", k, err)
-		}
-		db.members = append(db.members, member(uint64(m.ID), m.Name, m.PeerURLs, m.ClientURLs, m.IsLearner))
-		return nil
-	})
+	members, err := datafile.Members(tx)
+	db.members = fromEtcdMembers(members)
+	return err
 }

@@ -13,6 +13,7 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/schema"
 
 	"muster/bootstrap"
+	"muster/bootstrap/etcd/internal/datafile"
 )
 
 // made is the data directory of a stopped single member, and its IDs.
@@ -33,7 +34,7 @@ func TestInspect(t *testing.T) {
 	db := func(dir string) string { return datadir.ToBackendFileName(dir) }
 	log := func(t *testing.T, dir string) string {
 		t.Helper()
-		names, err := logFiles(datadir.ToWALDir(dir))
+		names, err := datafile.LogFiles(datadir.ToWALDir(dir))
 		if err != nil || len(names) == 0 {
 			t.Fatal(names, err)
 		}
@@ -106,7 +107,7 @@ func TestInspect(t *testing.T) {
 			must(t, os.Truncate(log(t, dir), 0))
 		}, state: bootstrap.DiskDamaged, why: "is empty", members: 1},
 		{name: "log of zeros", harm: func(t *testing.T, dir string) {
-			overwrite(t, log(t, dir), 0, make([]byte, segmentBytes))
+			overwrite(t, log(t, dir), 0, make([]byte, datafile.SegmentBytes))
 		}, state: bootstrap.DiskDamaged, why: "no member ID", members: 1},
 		{name: "bit flip", harm: func(t *testing.T, dir string) {
 			overwrite(t, log(t, dir), lastRecord(t, dir)-12, []byte{0xff, 0xfe, 0xfd})
@@ -207,7 +208,7 @@ func middleRecord(t *testing.T, path string) int64 {
 // lastRecord is the offset behind the last record of the newest log file.
 func lastRecord(t *testing.T, dir string) int64 {
 	t.Helper()
-	names, err := logFiles(datadir.ToWALDir(dir))
+	names, err := datafile.LogFiles(datadir.ToWALDir(dir))
 	if err != nil || len(names) != 1 {
 		t.Fatal(names, err)
 	}
@@ -225,15 +226,15 @@ func lastRecord(t *testing.T, dir string) int64 {
 
 // TestJudge are the cases that a directory of one short-lived member cannot show.
 func TestJudge(t *testing.T) {
-	log := logFacts{exists: true, member: "1", cluster: "2", snapshots: true}
-	whole := func(end uint64) logFacts {
+	log := datafile.Log{Exists: true, Member: "1", Cluster: "2", Snapshots: true}
+	whole := func(end uint64) datafile.Log {
 		l := log
-		l.end = bootstrap.Mark{Term: 2, Index: end}
+		l.End = bootstrap.Mark{Term: 2, Index: end}
 		return l
 	}
 	for _, row := range []struct {
 		name  string
-		log   logFacts
+		log   datafile.Log
 		db    dbFacts
 		state bootstrap.DiskState
 	}{
@@ -245,11 +246,11 @@ func TestJudge(t *testing.T) {
 		{"the log ends before what the database has taken in", whole(8), dbFacts{size: 1, taken: 9},
 			bootstrap.DiskDamaged},
 		{"the end of the log is not known", log, dbFacts{size: 1, taken: 9}, bootstrap.DiskMember},
-		{"running, damaged log", logFacts{exists: true, why: "x"}, dbFacts{size: 1, inUse: true},
+		{"running, damaged log", datafile.Log{Exists: true, Damage: "x"}, dbFacts{size: 1, inUse: true},
 			bootstrap.DiskDamaged},
 	} {
 		if state, why := judge(row.log, row.db); state != row.state || (state == bootstrap.DiskDamaged) != (why != "" &&
-			!row.db.inUse || row.log.why != "") {
+			!row.db.inUse || row.log.Damage != "") {
 			t.Errorf("%s: %v, %q; want %v", row.name, state, why, row.state)
 		}
 	}

@@ -2,7 +2,6 @@ package etcd
 
 import (
 	"bufio"
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/gob"
@@ -18,11 +17,10 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/mvccpb"
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-	"go.etcd.io/etcd/server/v3/lease/leasepb"
-	"go.etcd.io/etcd/server/v3/storage/mvcc"
-	"go.etcd.io/etcd/server/v3/storage/schema"
 	"google.golang.org/protobuf/proto"
+
+	"muster/bootstrap/etcd/internal/datafile"
+	"muster/bootstrap/etcd/internal/offline"
 )
 
 // KeyFile is a temporary file with the sorted keys of a snapshot. It replaces a server for those who only read them.
@@ -100,18 +98,18 @@ func (e extraction) run(snapshot string) error {
 		return err
 	}
 	sound := make(chan error, 1)
-	go func() { sound <- new(Snapshot).checkSum(snapshot) }()
+	go func() { sound <- offline.VerifyChecksum(snapshot) }()
 	buffer := bufio.NewWriterSize(out, keyFileBuffer)
-	err = viewDatabase(snapshot, lockWait, func(tx *bolt.Tx) error { return e.write(tx, gob.NewEncoder(buffer)) })
+	err = datafile.View(snapshot, datafile.LockWait, func(tx *bolt.Tx) error { return e.write(tx, gob.NewEncoder(buffer)) })
 	return cmp.Or(<-sound, err, buffer.Flush(), out.Close())
 }
 
 func (e extraction) write(tx *bolt.Tx, to *gob.Encoder) error {
-	records, err := e.records(tx)
+	records, err := offline.LiveRecords(tx, e.Prefix, e.Revision)
 	if err != nil {
 		return err
 	}
-	leases, err := leaseTimes(tx)
+	leases, err := offline.LeaseTimes(tx)
 	if err != nil {
 		return err
 	}
@@ -128,53 +126,4 @@ func (e extraction) write(tx *bolt.Tx, to *gob.Encoder) error {
 		}
 	}
 	return nil
-}
-
-// records replays the history as a starting server does, and returns the last record of each key that exists. Such a
-// server also finishes a scheduled compaction (v3.7.5 server/storage/mvcc/kvstore.go, restore).
-func (e extraction) records(tx *bolt.Tx) (map[string][]byte, error) {
-	meta, keys := tx.Bucket(schema.Meta.Name()), tx.Bucket(schema.Key.Name())
-	if meta == nil || keys == nil {
-		return nil, errors.New("the file is not an etcd database")
-	}
-	newest := newestRevision(keys, meta)
-	oldest := max(1, revisionIn(meta, schema.FinishedCompactKeyName), revisionIn(meta, schema.ScheduledCompactKeyName))
-	at := cmp.Or(max(e.Revision, 0), newest)
-	if at < oldest || at > newest {
-		why := rpctypes.ErrFutureRev
-		if at < oldest {
-			why = ErrCompacted
-		}
-		return nil, fmt.Errorf("%w (the snapshot has revisions %d to %d)", why, oldest, newest)
-	}
-	records := map[string][]byte{} // the values point into the mapped file
-	var kv mvccpb.KeyValue
-	c := keys.Cursor()
-	for k, v := c.First(); k != nil && mvcc.BytesToRev(k).Main <= at; k, v = c.Next() {
-		switch err := proto.Unmarshal(v, &kv); {
-		case err != nil:
-			return nil, fmt.Errorf("a key cannot be read: %w", err)
-		case len(kv.Key) == 0 || !bytes.HasPrefix(kv.Key, e.Prefix): // a raised revision leaves an empty record
-		case mvcc.IsTombstone(k):
-			delete(records, string(kv.Key))
-		default:
-			records[string(kv.Key)] = v
-		}
-	}
-	return records, nil
-}
-
-func leaseTimes(tx *bolt.Tx) (map[int64]time.Duration, error) {
-	times, leases := map[int64]time.Duration{}, tx.Bucket(schema.Lease.Name())
-	if leases == nil {
-		return times, nil
-	}
-	return times, leases.ForEach(func(_, v []byte) error {
-		var l leasepb.Lease
-		if err := proto.Unmarshal(v, &l); err != nil {
-			return fmt.Errorf("a lease cannot be read: %w", err)
-		}
-		times[l.ID] = time.Duration(l.TTL) * time.Second
-		return nil
-	})
 }

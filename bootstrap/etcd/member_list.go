@@ -4,13 +4,18 @@ import (
 	"slices"
 
 	"go.etcd.io/etcd/server/v3/etcdserver"
+	"go.etcd.io/etcd/server/v3/etcdserver/api/membership"
+
+	"muster/bootstrap/etcd/internal/embedded"
 )
 
 // listOf returns a server's current member list. It starts as the initial cluster or the database's list, and follows
 // the log as the server applies it.
-func listOf(s *etcdserver.EtcdServer) []Member {
+func listOf(s *etcdserver.EtcdServer) []Member { return fromEtcdMembers(s.Cluster().Members()) }
+
+func fromEtcdMembers(members []*membership.Member) []Member {
 	var list []Member
-	for _, m := range s.Cluster().Members() {
+	for _, m := range members {
 		list = append(list, member(uint64(m.ID), m.Name, m.PeerURLs, m.ClientURLs, m.IsLearner))
 	}
 	return list
@@ -40,21 +45,5 @@ func sameMember(a, b Member) bool {
 // commit flushes the applied state to the database. It runs attached because a server that stops by itself, as a
 // removed member does, closes the database, and etcd's commit hook would then panic.
 func commit(s *etcdserver.EtcdServer) {
-	attached(s, func() { s.KV().Commit() })
-}
-
-// attached runs do while the server's database is guaranteed to stay open. It reports whether do finished; a stopping
-// server does not start it.
-func attached(s *etcdserver.EtcdServer, do func()) bool {
-	done := make(chan struct{})
-	s.GoAttach(func() {
-		defer close(done)
-		do()
-	})
-	select {
-	case <-done:
-		return true
-	case <-s.StoppingNotify():
-		return false
-	}
+	embedded.Attached(s, func() { s.KV().Commit() })
 }

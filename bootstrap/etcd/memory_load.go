@@ -3,12 +3,13 @@ package etcd
 import (
 	"muster/bootstrap"
 	"muster/bootstrap/etcd/internal/admission"
+	"muster/bootstrap/etcd/internal/memlimit"
 )
 
 // loadWatch reports the member's load.
 type loadWatch struct {
 	gate    *admission.Gate
-	shedder *shedder
+	shedder *memlimit.Shedder
 	told    bootstrap.Load
 }
 
@@ -18,7 +19,7 @@ func (w *loadWatch) look(r *reporter) bool {
 	if !known {
 		return false
 	}
-	if now.Connections = w.shedder.connections(); !loadChanged(w.told, now) {
+	if now.Connections = w.shedder.Connections(); !loadChanged(w.told, now) {
 		return false
 	}
 	w.told = now

@@ -9,6 +9,8 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/datadir"
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.uber.org/zap"
+
+	"muster/bootstrap/etcd/internal/datafile"
 )
 
 // TestLogIsBoundedByBytes: with a budget of 4 MiB, a follower that missed many small entries gets them from the log,
@@ -65,8 +67,8 @@ func TestLogIsBoundedByBytes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	log, err := readLog(datadir.ToWALDir(cs[0].Dir))
-	if behind := log.end.Index - snapshots[len(snapshots)-1].GetIndex(); err != nil || behind > 20 {
+	log, err := datafile.ReadLog(datadir.ToWALDir(cs[0].Dir))
+	if behind := log.End.Index - snapshots[len(snapshots)-1].GetIndex(); err != nil || behind > 20 {
 		t.Errorf("a start would read %d entries, %v", behind, err)
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
 	"go.uber.org/zap"
+
+	"muster/bootstrap/etcd/internal/datafile"
 )
 
 // TestLongLogIsNotReplayed: a member with ample memory leaves 28 MB of entries after its last raft snapshot, and starts
@@ -33,7 +35,7 @@ func TestLongLogIsNotReplayed(t *testing.T) {
 		t.Fatal(err)
 	}
 	kill(t, children[0])
-	before, err := readTaken(DatabasePath(cs[0].Dir))
+	before, err := datafile.ReadApplied(DatabasePath(cs[0].Dir))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,7 +50,7 @@ func TestLongLogIsNotReplayed(t *testing.T) {
 	kill(t, children[0])
 	snapshots, err := wal.ValidSnapshotEntries(zap.NewNop(), datadir.ToWALDir(small.Dir))
 	first := slices.IndexFunc(snapshots, func(s *walpb.Snapshot) bool { return s.GetIndex() > 0 })
-	if err != nil || first < 0 || snapshots[first].GetIndex() != before.index {
-		t.Errorf("the start did not begin at entry %d: the snapshots are %v, %v", before.index, snapshots, err)
+	if err != nil || first < 0 || snapshots[first].GetIndex() != before.Index {
+		t.Errorf("the start did not begin at entry %d: the snapshots are %v, %v", before.Index, snapshots, err)
 	}
 }

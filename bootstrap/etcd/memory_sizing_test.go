@@ -10,14 +10,18 @@ import (
 
 	"go.etcd.io/etcd/server/v3/storage/datadir"
 	"go.uber.org/zap"
+
+	"muster/bootstrap/etcd/internal/memlimit"
 )
 
 func TestScale(t *testing.T) {
-	small, middle, large := sizing{1000, 500, 50}, sizing{2000, 1000, 50}, sizing{5000, 5000, 100}
+	small := memlimit.Sizing{SnapshotCount: 1000, CatchUpEntries: 500, GCPercent: 50}
+	middle := memlimit.Sizing{SnapshotCount: 2000, CatchUpEntries: 1000, GCPercent: 50}
+	large := memlimit.Sizing{SnapshotCount: 5000, CatchUpEntries: 5000, GCPercent: 100}
 	for _, tt := range []struct {
 		name   string
 		memory int64
-		want   sizing
+		want   memlimit.Sizing
 	}{
 		{"not known", 0, middle},
 		{"512 MB, less what the firmware takes", 426 << 20, small},
@@ -28,13 +32,13 @@ func TestScale(t *testing.T) {
 		{"4 GB", 3793 << 20, large},
 		{"a server", 64 << 30, large},
 	} {
-		if got := sizingFor(tt.memory); got != tt.want {
+		if got := memlimit.SizingFor(tt.memory); got != tt.want {
 			t.Errorf("%s: %+v, want %+v", tt.name, got, tt.want)
 		}
 		e, err := settings(Config{Name: "one", PeerURL: "http://127.0.0.1:2380", ClientURL: "http://127.0.0.1:2379",
 			BoardMemory: tt.memory}, zap.NewNop())
-		if err != nil || e.SnapshotCount != tt.want.snapshotCount ||
-			e.SnapshotCatchUpEntries != tt.want.catchUpEntries {
+		if err != nil || e.SnapshotCount != tt.want.SnapshotCount ||
+			e.SnapshotCatchUpEntries != tt.want.CatchUpEntries {
 			t.Errorf("%s: etcd is set to %d and %d, %v", tt.name, e.SnapshotCount, e.SnapshotCatchUpEntries, err)
 		}
 	}
@@ -117,25 +121,5 @@ func TestChildDiesFirst(t *testing.T) {
 	agent := score("self")
 	if etcd := score(strconv.Itoa(ch.cmd.Process.Pid)); etcd <= agent && agent < 1000 {
 		t.Errorf("etcd's score is %d, its agent's %d", etcd, agent)
-	}
-}
-
-func TestGCPercent(t *testing.T) {
-	for _, tt := range []struct {
-		name               string
-		memory, live, rate int64 // in MiB
-		want               int
-	}{
-		{"idle", 512, 16, 0, 50},
-		{"idle on a large board", 8192, 16, 0, 100},
-		{"busy", 512, 16, 8, 200},
-		{"saturated", 512, 16, 900, 400},
-		{"saturated on a large board", 8192, 16, 900, 800},
-		{"large responses", 1024, 200, 900, 100},
-		{"a large heap", 512, 256, 900, 25},
-	} {
-		if got := gcPercent(tt.memory<<20, tt.live<<20, tt.rate<<20); got != tt.want {
-			t.Errorf("%s: %d, want %d", tt.name, got, tt.want)
-		}
 	}
 }

@@ -11,6 +11,10 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/bootstrap"
+	"muster/bootstrap/etcd/internal/adopt"
+	"muster/bootstrap/etcd/internal/datafile"
+	"muster/bootstrap/etcd/internal/memlimit"
+	"muster/bootstrap/etcd/internal/offline"
 )
 
 // Apart runs offline jobs, which read or change a database that no server has open, in a child process. A damaged page
@@ -60,7 +64,7 @@ func (a Apart) Inspect(ctx context.Context, dir string, beside ...string) (Data,
 		f, err := a.runJob(ctx, Config{}, job{Inspect: path})
 		switch death, died := errors.AsType[jobDeath](err); {
 		case died && diedOfDamage(death.Exit):
-			size, err := fileSize(path)
+			size, err := datafile.FileSize(path)
 			return dbFacts{size: size, why: "the database cannot be read: " + death.LastWords}, err
 		case died:
 			return dbFacts{}, fmt.Errorf("cannot read the database: %w", err)
@@ -75,27 +79,6 @@ func (a Apart) Inspect(ctx context.Context, dir string, beside ...string) (Data,
 func diedOfDamage(e Exit) bool {
 	return e.Fault() == bootstrap.FaultDamaged || e.Kind == ExitPanic &&
 		strings.Contains(e.LastWords, "runtime error: ")
-}
-
-// ReadSnapshot reads all of a snapshot file and does not change it. Errors wrap [ErrUnsound], or say why the file could
-// not be read.
-func (a Apart) ReadSnapshot(ctx context.Context, path string) (Snapshot, error) {
-	s, err := a.snapshotJob(ctx, job{Snapshot: path})
-	if err != nil {
-		return Snapshot{}, fmt.Errorf("cannot read snapshot %s: %w", path, err)
-	}
-	return s, nil
-}
-
-func (a Apart) snapshotJob(ctx context.Context, j job) (Snapshot, error) {
-	f, err := a.runJob(ctx, Config{}, j)
-	switch death, died := errors.AsType[jobDeath](err); {
-	case died && diedOfDamage(death.Exit):
-		err = fmt.Errorf("%w: %s", ErrUnsound, death.LastWords)
-	case f.Why != "":
-		err = fmt.Errorf("%w: %s", ErrUnsound, f.Why)
-	}
-	return f.Snapshot, err
 }
 
 // Readdress runs [Readdress] in a child. If ctx ends first, the child is killed and has changed all URLs or none.
@@ -160,10 +143,12 @@ func serveJob(ctx context.Context, c Config, r *reporter, exit func(int)) int {
 	if c.Errand.Convert != nil {
 		path = c.Errand.Convert.Database()
 	}
-	if size, err := fileSize(path); err == nil {
-		watchMemory(ctx, 8*size, func(why string) { exit(r.end(CodeStartError, why)) })
+	if size, err := datafile.FileSize(path); err == nil {
+		memlimit.WatchRunaway(ctx, 8*size, func(why string) { exit(r.end(CodeStartError, why)) })
 	}
+	target := offline.Target{Name: c.Name, Dir: c.Dir, PeerURL: c.PeerURL, Token: c.Token}
 	var f jobResult
+	var snapshot offline.Snapshot
 	var err error
 	switch {
 	case c.Errand.Inspect != "":
@@ -174,29 +159,38 @@ func serveJob(ctx context.Context, c Config, r *reporter, exit func(int)) int {
 	case c.Errand.Extract != nil:
 		err = c.Errand.Extract.run(path)
 	case c.Errand.Snapshot != "":
-		if f.Snapshot, err = readSnapshot(path, c.Errand.Manifest); errors.Is(err, ErrUnsound) {
+		if snapshot, err = offline.ReadSnapshot(path, c.Errand.Manifest); errors.Is(err, ErrUnsound) {
 			f.Why, err = strings.TrimPrefix(err.Error(), ErrUnsound.Error()+": "), nil
 		}
 	case c.Errand.Restore != "":
-		err = restoreFrom(path, c, false)
+		err = offline.Restore(path, target, false)
 	case c.Errand.Remake != "":
-		f.Snapshot, f.Why, err = remake(c)
+		snapshot, f.Why, err = offline.Remake(c.Errand.Remake, target, c.Errand.NoLog)
 	case c.Errand.HashAt != 0:
-		f.Snapshot, err = hashAt(c)
+		snapshot, err = offline.HashAt(c.Dir, c.Errand.HashAt)
 	case c.Errand.Raise != 0:
-		f.Remade, err = raise(c.Dir, c.Errand.Raise, c.Errand.Least)
+		f.Remade.Last, f.Remade.First, err = offline.RaiseRevision(c.Dir, c.Errand.Raise, Leap, c.Errand.Least)
 	case c.Errand.Convert != nil:
-		err = convert(*c.Errand.Convert, c.Dir)
+		err = adopt.Convert(adopt.Source(*c.Errand.Convert), c.Dir)
 	case c.Errand.Defragment:
-		err = defragmentFile(path)
+		err = offline.Defragment(path)
 	case c.Errand.Fold:
-		err = fold(c.Dir)
+		err = offline.Fold(c.Dir)
 	default:
 		f.Changed, err = Readdress(c.Dir, c.Errand.Readdress)
 	}
+	f.Snapshot = Snapshot(snapshot)
 	if err != nil {
 		f.Err = err.Error()
 	}
 	r.say(message{Event: eventFound, Found: &f})
 	return r.end(CodeOrdered, "")
+}
+
+// Defragment rewrites the database of a stopped member without its free pages. If it fails, the database is as before.
+func (a Apart) Defragment(ctx context.Context, dir string) error {
+	if _, err := a.runJob(ctx, Config{Dir: dir}, job{Defragment: true}); err != nil {
+		return fmt.Errorf("cannot defragment the database in %s: %w", dir, err)
+	}
+	return nil
 }

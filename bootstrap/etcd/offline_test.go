@@ -11,10 +11,11 @@ import (
 	"testing"
 	"time"
 
-	"muster/bootstrap"
-
 	"github.com/rs/zerolog"
 	bolt "go.etcd.io/bbolt"
+
+	"muster/bootstrap"
+	"muster/bootstrap/etcd/internal/memlimit"
 )
 
 func apart() Apart { return Apart{Argv: childArgs(), Log: zerolog.Nop()} }
@@ -70,7 +71,7 @@ func TestPagesThatPointAtEachOther(t *testing.T) {
 	}
 	endless(t, db, "key")
 	ch := spawn(t, restarted(c))
-	if e := ended(t, ch); e.Fault() != bootstrap.FaultDamaged || !strings.Contains(e.LastWords, endlessWords) {
+	if e := ended(t, ch); e.Fault() != bootstrap.FaultDamaged || !strings.Contains(e.LastWords, memlimit.RunawayMessage) {
 		t.Errorf("a start with endless keys ended as %v, cause %v", e, e.Fault())
 	}
 	if err := os.WriteFile(db, whole, 0o600); err != nil {
@@ -78,7 +79,7 @@ func TestPagesThatPointAtEachOther(t *testing.T) {
 	}
 	endless(t, db, "")
 	d, err := apart().Inspect(t.Context(), c.Dir)
-	if err != nil || d.State != bootstrap.DiskDamaged || d.MemberID == "" || !strings.Contains(d.Why, endlessWords) {
+	if err != nil || d.State != bootstrap.DiskDamaged || d.MemberID == "" || !strings.Contains(d.Why, memlimit.RunawayMessage) {
 		t.Errorf("an endless top: %+v, %v", d, err)
 	}
 	if n, err := apart().Readdress(t.Context(), c.Dir, map[string]string{"1": c.PeerURL}); err == nil {
@@ -135,5 +136,17 @@ func TestApartChangesAddresses(t *testing.T) {
 	after, failed := apart().Inspect(t.Context(), c.Dir)
 	if err != nil || failed != nil || n != 1 || fmt.Sprint(after.Members[0].PeerURLs) != "["+moved+"]" {
 		t.Errorf("changed %d (%v): %+v (%v)", n, err, after.Members, failed)
+	}
+}
+
+// TestDamageOfADatabaseThatGoes: its reader calls it damaged, and its size cannot be read any more.
+func TestDamageOfADatabaseThatGoes(t *testing.T) {
+	c, _ := made(t)
+	snap := filepath.Dir(DatabasePath(c.Dir))
+	loop := "rm -r " + snap + " && ln -s " + snap + " " + snap
+	gone := Apart{Argv: []string{"sh", "-c", loop + " && echo 'panic: runtime error: index out of range' >&2; exit 2"},
+		Log: zerolog.Nop()}
+	if d, err := gone.Inspect(t.Context(), c.Dir); err == nil || d.State != bootstrap.DiskUnknown {
+		t.Errorf("%+v, %v; want no word on the data", d, err)
 	}
 }

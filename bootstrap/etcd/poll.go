@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"go.etcd.io/etcd/server/v3/embed"
+
+	"muster/bootstrap/etcd/internal/embedded"
 )
 
 // How often a server is asked for what it tells nobody by itself. A follower knows
@@ -31,7 +33,7 @@ func pollServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientCon
 	log, access, disk := applied{}, newAccess(c), newWriteStats(c.WritesEvery)
 	lagging := catchUpWatch{dir: c.Dir}
 	space := newSpaceWatch(c.Dir, quota(c.QuotaBytes, strconv.IntSize), r)
-	link := congestionWatch{peerURL: cmp.Or(c.ListenPeerURL, c.PeerURL), log: h.log}
+	link := congestionWatch{peerURL: cmp.Or(c.ListenPeerURL, c.PeerURL), log: h.Log}
 	every := pollEvery
 	timer := time.NewTimer(every)
 	defer timer.Stop()
@@ -67,7 +69,7 @@ func pollServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientCon
 		if members.look(e.Server, r) {
 			unrest = time.Now()
 		}
-		if !closed(ready) {
+		if !embedded.IsClosed(ready) {
 			unrest = time.Now()
 			continue
 		}

@@ -2,15 +2,14 @@ package etcd
 
 import (
 	"cmp"
-	"expvar"
 	"slices"
 	"time"
 
 	"go.etcd.io/etcd/server/v3/etcdserver"
-	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/tracker"
 
 	"muster/bootstrap"
+	"muster/bootstrap/etcd/internal/embedded"
 )
 
 // All periods are counted in polls, so that a process that was stopped for a while
@@ -27,26 +26,13 @@ const (
 	readyPercent = 0.9
 )
 
-// raftStatus is what raft says of itself. The server exports no way to it but this variable (etcd v3.7.5
-// server/etcdserver/raft.go), which yields nil before raft is started. Its answer
-// comes from raft's own goroutine, or is empty when that has ended (raft v3.7.0
-// node.go, Status); no one who has to answer an order waits for it all the same.
-func raftStatus() (status raft.Status, ok bool) {
-	f, ok := expvar.Get("raft.status").(expvar.Func)
-	if !ok {
-		return raft.Status{}, false
-	}
-	status, ok = f.Value().(raft.Status)
-	return status, ok
-}
-
 // leaderView is what the raft of a leading server knows of the members; peers is
 // nil if the server does not lead.
 func leaderView(s *etcdserver.EtcdServer) (leader uint64, peers map[uint64]tracker.Progress) {
 	if s.Leader() != s.MemberID() {
 		return 0, nil
 	}
-	status, _ := raftStatus()
+	status, _ := embedded.RaftStatus()
 	return status.ID, status.Progress
 }
 

@@ -1,7 +1,6 @@
 package etcd
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha256"
@@ -11,7 +10,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -20,11 +18,10 @@ import (
 	"go.etcd.io/etcd/api/v3/membershippb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/server/v3/storage/datadir"
-	"go.etcd.io/etcd/server/v3/storage/wal"
-	"go.etcd.io/raft/v3/raftpb"
-	"go.uber.org/zap"
-	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
+
+	"muster/bootstrap/etcd/internal/datafile"
+	"muster/bootstrap/etcd/internal/offline"
 )
 
 // writeUntilKilled writes one key after the other, kills the server after a while, and returns how many were
@@ -66,12 +63,12 @@ func TestRemakeLosesNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 		acked := writeUntilKilled(t, c.c, children[0], time.Duration(200+round%10*70)*time.Millisecond)
-		taken, err := readTaken(DatabasePath(cs[0].Dir))
+		taken, err := datafile.ReadApplied(DatabasePath(cs[0].Dir))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if d, err := Inspect(cs[0].Dir); err != nil || d.Log.Index > taken.index {
-			behind, fewer = behind+1, fewer+int(d.Log.Index-taken.index)
+		if d, err := Inspect(cs[0].Dir); err != nil || d.Log.Index > taken.Index {
+			behind, fewer = behind+1, fewer+int(d.Log.Index-taken.Index)
 		}
 
 		next := members(t, 1, files)[0]
@@ -192,43 +189,6 @@ func TestRemakeFromASnapshot(t *testing.T) {
 	}
 }
 
-// TestRequestsOfVersion2AreLeftOut: etcd 3.4 and 3.5 write them to the end of the log at each start, and keys around
-// them count.
-func TestRequestsOfVersion2AreLeftOut(t *testing.T) {
-	put := func(key string) []byte {
-		data, err := proto.Marshal(&pb.InternalRaftRequest{ID: 7, Put: &pb.PutRequest{Key: []byte(key)}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		return data
-	}
-	var publish []byte
-	publish = protowire.AppendTag(publish, 1, protowire.VarintType)
-	publish = protowire.AppendVarint(publish, 7)
-	for i, text := range []string{"PUT", "/0/members/8e9e05c52164694d/attributes", `{"name":"default"}`} {
-		publish = protowire.AppendTag(publish, protowire.Number(i+2), protowire.BytesType)
-		publish = protowire.AppendString(publish, text)
-	}
-	dir := filepath.Join(t.TempDir(), "wal")
-	w, err := wal.Create(zap.NewNop(), dir, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var entries []*raftpb.Entry
-	for i, data := range [][]byte{put("taken"), put("a"), publish, put("b")} {
-		entries = append(entries, &raftpb.Entry{Type: raftpb.EntryNormal.Enum(), Term: new(uint64(1)),
-			Index: new(uint64(i + 1)), Data: data})
-	}
-	if err := errors.Join(w.Save(&raftpb.HardState{Term: new(uint64(1)), Commit: new(uint64(4))}, entries),
-		w.Close()); err != nil {
-		t.Fatal(err)
-	}
-	tail, err := readTail(dir, 1)
-	if err != nil || !slices.EqualFunc(tail, [][]byte{put("a"), put("b")}, bytes.Equal) {
-		t.Errorf("%q, %v", tail, err)
-	}
-}
-
 // A server proposes entries by itself, such as its cluster's version, and a slow one can be stopped before it has
 // applied them. Only the entries that it was started with must be in its database.
 func TestRemadeDataMayEndWithTheServersOwnEntry(t *testing.T) {
@@ -248,7 +208,7 @@ func TestRemadeDataMayEndWithTheServersOwnEntry(t *testing.T) {
 		t.Helper()
 		r.Header = &pb.RequestHeader{ID: 1}
 		data, err := proto.Marshal(r)
-		if err = errors.Join(err, appendTail(datadir.ToWALDir(next.Dir), [][]byte{data})); err != nil {
+		if err = errors.Join(err, offline.AppendTail(datadir.ToWALDir(next.Dir), [][]byte{data})); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -9,9 +9,6 @@ import (
 	"strings"
 	"syscall"
 	"time"
-
-	bolt "go.etcd.io/bbolt"
-	"go.etcd.io/etcd/server/v3/storage/datadir"
 )
 
 // Rehearsal is what Rehearse and Reopen work with.
@@ -102,28 +99,6 @@ func (a Apart) sameKeys(ctx context.Context, c Config, want Snapshot) error {
 		return fmt.Errorf("%w: hash %d at revision %d, expected %d", ErrRehearsal, is.Hash, want.Revision, want.Hash)
 	}
 	return nil
-}
-
-// restoredTerm is the term of all entries in the log of restored data (etcdutl/snapshot/v3_snapshot.go, saveWALAndSnap).
-const restoredTerm = 1
-
-// hashAt is the hash of all keys of a stopped server at a revision. Its database must have applied all entries that
-// were restored. Those of later terms are the server's own, such as its cluster's version, and it may have been stopped
-// before it applied the last of them.
-func hashAt(c Config) (s Snapshot, err error) {
-	path := DatabasePath(c.Dir)
-	done, err := readTaken(path)
-	if err != nil {
-		return s, err
-	}
-	if log, err := readLog(datadir.ToWALDir(c.Dir)); err != nil ||
-		log.end.Index > done.index && done.term <= restoredTerm {
-		return s, errors.Join(fmt.Errorf("the temporary etcd did not stop cleanly: its database has only applied "+
-			"entry %d of %d", done.index,
-			log.end.Index), err)
-	}
-	err = viewDatabase(path, lockWait, func(tx *bolt.Tx) error { return s.readKeys(tx, c.Errand.HashAt) })
-	return s, err
 }
 
 // listenOnLoopback gives a server two ports that nobody uses now. Its member keeps the peer URL that it has.

@@ -8,10 +8,11 @@ import (
 	"sync"
 
 	"go.uber.org/zap"
-	"golang.org/x/sys/unix"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/peer"
+
+	"muster/bootstrap/etcd/internal/tcpsock"
 )
 
 // clientConns maps connections on the client port to their certificates, so that a revocation closes only the affected
@@ -86,7 +87,7 @@ func (c *clientConns) look() {
 	here := map[string]*caller{}
 	_ = c.connections(func(fd int, _ uint64, k *caller) {
 		if k != nil {
-			here[callerOf(fd)] = k
+			here[tcpsock.RemoteAddress(fd)] = k
 		}
 	}) // on failure no caller is known, so the next revocation closes all connections
 	c.known = here
@@ -94,12 +95,12 @@ func (c *clientConns) look() {
 
 // sockets calls do with each connection to the client port.
 func (c *clientConns) sockets(do func(fd int)) error {
-	sockets, err := socketsAt(c.url)
+	sockets, err := tcpsock.At(c.url)
 	if err != nil {
 		return err
 	}
 	for fd := range sockets {
-		if !listens(fd) {
+		if !tcpsock.Listens(fd) {
 			do(fd)
 		}
 	}
@@ -109,7 +110,7 @@ func (c *clientConns) sockets(do func(fd int)) error {
 // connections calls do with each connection to the client port, its inode, and its caller if that is known.
 func (c *clientConns) connections(do func(fd int, socket uint64, k *caller)) error {
 	return c.sockets(func(fd int) {
-		k, socket := c.known[callerOf(fd)], inode(fd)
+		k, socket := c.known[tcpsock.RemoteAddress(fd)], tcpsock.Inode(fd)
 		if k != nil && k.socket == 0 {
 			k.socket = socket
 		}
@@ -118,15 +119,6 @@ func (c *clientConns) connections(do func(fd int, socket uint64, k *caller)) err
 		}
 		do(fd, socket, k)
 	})
-}
-
-// inode returns the inode of an open file, or 0 if it is closed.
-func inode(fd int) uint64 {
-	var file unix.Stat_t
-	if unix.Fstat(fd, &file) != nil {
-		return 0
-	}
-	return uint64(file.Ino)
 }
 
 // cutRevoked serves [Child.CutRevoked].
@@ -159,22 +151,9 @@ func (c *clientConns) cut() (ended int, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	err = c.connections(func(fd int, socket uint64, k *caller) {
-		if (k == nil || revoked[k.certificate.SerialNumber.String()]) && end(fd, socket) {
+		if (k == nil || revoked[k.certificate.SerialNumber.String()]) && tcpsock.Shutdown(fd, socket) {
 			ended++
 		}
 	})
 	return ended, err
-}
-
-// end shuts a connection down, unless its descriptor has been reused meanwhile.
-//
-// A socket without a peer is spared: it may be the client port between bind(2) and listen(2). Linux refuses to shut
-// that down with ENOTCONN, but marks it all the same, and every connection that it accepts inherits the mark.
-func end(fd int, socket uint64) bool {
-	own, err := unix.FcntlInt(uintptr(fd), unix.F_DUPFD_CLOEXEC, 0)
-	if err != nil {
-		return false
-	}
-	defer unix.Close(own)
-	return socket != 0 && inode(own) == socket && callerOf(own) != "" && unix.Shutdown(own, unix.SHUT_RDWR) == nil
 }

@@ -20,6 +20,13 @@ import (
 
 	"muster/bootstrap"
 	"muster/bootstrap/etcd/internal/admission"
+	"muster/bootstrap/etcd/internal/embedded"
+	"muster/bootstrap/etcd/internal/etcdlog"
+	"muster/bootstrap/etcd/internal/failover"
+	"muster/bootstrap/etcd/internal/forkguard"
+	"muster/bootstrap/etcd/internal/login"
+	"muster/bootstrap/etcd/internal/memlimit"
+	"muster/bootstrap/etcd/internal/offline"
 )
 
 // stopLimit is how long an ordered stop may take before the child leaves all
@@ -113,11 +120,11 @@ func serveWith(ctx context.Context, start starter, in io.Reader, out, logs io.Wr
 	if err != nil || c.LogLevel == "" {
 		level = zerolog.InfoLevel
 	}
-	lg := newZap(logs, level, lastLine{r, exit, CodeFatal}, lastLine{r, exit, CodePanic})
+	lg := etcdlog.NewZap(logs, level, lastLine{r, exit, CodeFatal}, lastLine{r, exit, CodePanic})
 	clients, gate := newClientConns(c), admission.New(c.BoardMemory, c.space(strconv.IntSize))
 	go func() {
 		// This goroutine ends with the pipe or with the process.
-		lines(io.MultiReader(dec.Buffered(), in), func(line []byte) {
+		etcdlog.Lines(io.MultiReader(dec.Buffered(), in), func(line []byte) {
 			if weakest := (bootstrap.WeakestMember{}); json.Unmarshal(line, &weakest) == nil {
 				gate.SetWeakest(weakest)
 			} else if len(line) > 0 {
@@ -126,7 +133,7 @@ func serveWith(ctx context.Context, start starter, in io.Reader, out, logs io.Wr
 		})
 		cancel()
 	}()
-	if err := checkRaftLines(); err != nil {
+	if err := forkguard.CheckRaftLines(); err != nil {
 		return r.end(CodeStartError, unsupportedEtcd(err))
 	}
 	return run(ctx, start, c, clients, gate, r, lg, exit)
@@ -136,21 +143,21 @@ func serveWith(ctx context.Context, start starter, in io.Reader, out, logs io.Wr
 func run(ctx context.Context, start starter, c Config, clients *clientConns, gate *admission.Gate, r *reporter,
 	lg *zap.Logger, exit func(int)) int {
 	eras := *cmp.Or(c.Eras, &Eras{})
-	guard := &eraGuard{trusted: eras.Trusted, refuse: func(why string) { exit(r.end(CodeUnverified, why)) }}
-	bound := &logBound{budget: logBudgetFor(c.BoardMemory)}
-	cfg, err := settings(c, bound.watch(guard.watch(lg)))
+	guard := forkguard.New(eras.Trusted, func(why string) { exit(r.end(CodeUnverified, why)) })
+	bound := &memlimit.LogBound{Budget: memlimit.LogBudgetFor(c.BoardMemory)}
+	cfg, err := settings(c, bound.Watch(guard.Watch(lg)))
 	if err != nil {
 		return r.end(CodeStartError, err.Error())
 	}
 	// The failover comes last: a call that waits for admission has not turned to the leader yet.
-	calls := newFailover()
-	users, database := newLogins(calls), newClosing()
-	cfg.GRPCAdditionalServerOptions = slices.Concat(database.options(), clients.options(), users.options(),
-		gate.Options(), calls.options())
+	calls := failover.New()
+	users, database := login.New(calls), newClosing()
+	cfg.GRPCAdditionalServerOptions = slices.Concat(database.options(), clients.options(), users.Options(),
+		gate.Options(), calls.Options())
 	tuneProcess(c)
-	load := &loadWatch{gate: gate, shedder: &shedder{memory: c.BoardMemory, clients: clients, gate: gate, lg: lg}}
+	load := &loadWatch{gate: gate, shedder: memlimit.NewShedder(c.BoardMemory, clients.sockets, gate, lg)}
 	if c.BoardMemory > 0 {
-		go steerCollector(c.BoardMemory, load.shedder.look)
+		go memlimit.TuneGC(c.BoardMemory, load.shedder.Shed)
 	}
 	go watchDiskWaits(ctx, r)
 	// Before StartEtcd: a start with foreign IDs writes them into the data
@@ -170,8 +177,8 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 	began := make(chan result, 1)
 	starting, started := context.WithCancel(ctx)
 	defer started()
-	if most, err := startMemory(c.Dir); seen.haveLog && err == nil {
-		watchMemory(starting, most, func(why string) { exit(r.end(CodeStartError, why)) })
+	if most, err := memlimit.StartMemory(c.Dir); seen.haveLog && err == nil {
+		memlimit.WatchRunaway(starting, most, func(why string) { exit(r.end(CodeStartError, why)) })
 	}
 	go func() {
 		if why := listedAsAnother(ctx, c, seen); why != "" {
@@ -183,19 +190,19 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 				"retry when etcd next starts", zap.Error(err))
 		}
 		if seen.haveLog {
-			if err := shortenReplay(c.Dir, bound.budget.transfer, lg); err != nil {
+			if err := offline.ShortenReplay(c.Dir, bound.Budget.Transfer, lg); err != nil {
 				lg.Warn("could not shorten the raft log replay, so etcd may use more memory while it starts. No "+
 					"action is needed if it starts", zap.Error(err))
 			}
 		}
 		if eras.Skip > 0 {
-			if err := skipEras(c.Dir, eras.Skip, lg); err != nil {
+			if err := forkguard.SkipEras(c.Dir, eras.Skip, lg); err != nil {
 				began <- result{err: err}
 				return
 			}
 		}
 		if c.HoldAddresses {
-			if err := holdAddresses(c.Dir, lg); err != nil {
+			if err := offline.HoldAddresses(c.Dir, lg); err != nil {
 				// The list that is told shows what comes of it.
 				lg.Warn("old member addresses in the raft log may override the current ones in the database. "+
 					"Starting etcd anyway. If it finds no leader, run `agent doctor`", zap.Error(err))
@@ -225,16 +232,16 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 		started()
 	}
 	database.hold(e.Server)
-	gate.Start(e.Server, load.shedder.closeStalled)
-	go users.run(ctx, e.Server)
-	go calls.run(ctx, failoverMemberOf(e.Server))
-	private, err := privateFieldsOf(e.Server)
+	gate.Start(e.Server, load.shedder.CloseStalled)
+	go users.Run(ctx, e.Server)
+	go calls.Run(ctx, failover.MemberOf(e.Server))
+	private, err := embedded.PrivateFieldsOf(e.Server)
 	if err != nil {
 		return r.end(CodeStartError, unsupportedEtcd(err))
 	}
-	go bound.run(e.Server, private.log)
-	h := hooks{privateFields: private, history: &eraWatch{guard: guard, dir: c.Dir, told: eras.Own}, verify: func() {
-		if err := cmp.Or(guard.verify(), bound.verify(e.Server)); err != nil {
+	go bound.Run(e.Server, private.Log)
+	h := hooks{PrivateFields: private, history: &eraWatch{guard: guard, dir: c.Dir, told: eras.Own}, verify: func() {
+		if err := cmp.Or(guard.Verify(), bound.Verify(e.Server)); err != nil {
 			exit(r.end(CodeFatal, unsupportedEtcd(err)))
 		}
 	}}
@@ -243,7 +250,7 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 
 // hooks are a running server's private fields, and the readers of its log lines.
 type hooks struct {
-	privateFields
+	embedded.PrivateFields
 	history *eraWatch
 	verify  func() // ends the process if a reader has missed a line
 }
@@ -280,7 +287,7 @@ func accompany(ctx context.Context, c Config, e *embed.Etcd, clients *clientConn
 	h.history.look(e.Server, r)
 	go hastenElection(ctx, c, e) // nobody waits for it, as for the polls below
 	go defragmentOnRequest(ctx, e.Server, lg)
-	go stepDownOnRequest(ctx, h.transport)
+	go stepDownOnRequest(ctx, h.Transport)
 	saidReady := make(chan struct{})
 	// It ends with the order to stop or with the server. Nobody waits for it: the
 	// process ends at once, and must not hang because it does.

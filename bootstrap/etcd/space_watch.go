@@ -17,6 +17,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"muster/bootstrap"
+	"muster/bootstrap/etcd/internal/datafile"
+	"muster/bootstrap/etcd/internal/embedded"
 )
 
 const (
@@ -60,7 +62,7 @@ func newSpaceWatch(dir string, quota int64, r *reporter) *spaceWatch {
 // look reports news. counted says that a new count of keys or revisions was reported, which needs its revision.
 func (w *spaceWatch) look(s *etcdserver.EtcdServer, r *reporter, counted bool) {
 	w.overdue.Reset(pollOverdue)
-	attached(s, func() { w.measure(s, r, counted) })
+	embedded.Attached(s, func() { w.measure(s, r, counted) })
 }
 
 func (w *spaceWatch) measure(s *etcdserver.EtcdServer, r *reporter, counted bool) {
@@ -89,13 +91,10 @@ func diskFree(dir string) int64 {
 	return max(int64(disk.Bavail)*int64(disk.Bsize)>>20<<20, 1)
 }
 
-// defragmentedPrefix begins the name of a defragmentation's copy (v3.7.5 server/storage/backend/backend.go, defrag).
-const defragmentedPrefix = "db.tmp"
-
 // copyExists reports whether a defragmentation is writing its copy. dropPartialCopies has removed leftovers.
 func copyExists(dir string) bool {
 	files, _ := os.ReadDir(filepath.Dir(DatabasePath(dir))) // unreadable: no excuse for silence
-	return slices.ContainsFunc(files, func(f os.DirEntry) bool { return strings.HasPrefix(f.Name(), defragmentedPrefix) })
+	return slices.ContainsFunc(files, func(f os.DirEntry) bool { return strings.HasPrefix(f.Name(), datafile.DefragmentedPrefix) })
 }
 
 // defragmentSignal asks a child to defragment. A learner refuses that request from clients.
@@ -114,7 +113,7 @@ func defragmentOnRequest(ctx context.Context, s *etcdserver.EtcdServer, lg *zap.
 			return
 		case <-asked:
 		}
-		attached(s, func() {
+		embedded.Attached(s, func() {
 			if err := s.Defragment(); err != nil {
 				lg.Warn("could not defragment the database on this board, so its unused space was not reclaimed. "+
 					"Check that the disk has room for a second copy of the database", zap.Error(err))

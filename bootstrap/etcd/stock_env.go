@@ -11,6 +11,8 @@ import (
 
 	"go.etcd.io/etcd/server/v3/embed"
 	"go.uber.org/zap"
+
+	"muster/bootstrap/etcd/internal/memlimit"
 )
 
 // StockEnv returns the environment variables, by name, with which a stock etcd runs like a child with c. It also
@@ -24,7 +26,7 @@ func StockEnv(c Config, extra ...string) (map[string]string, error) {
 	}
 	values := changedFlags(ours)
 	maps.Copy(values, unboundFlags(ours, extra))
-	env := map[string]string{"GOGC": strconv.Itoa(sizingFor(c.BoardMemory).gcPercent)}
+	env := map[string]string{"GOGC": strconv.Itoa(memlimit.SizingFor(c.BoardMemory).GCPercent)}
 	if c.MemoryLimit > 0 {
 		env["GOMEMLIMIT"] = strconv.FormatInt(c.MemoryLimit, 10)
 	}

@@ -9,12 +9,10 @@ import (
 	"strings"
 	"time"
 
-	bolt "go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"go.etcd.io/etcd/api/v3/version"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/membership"
-	"go.etcd.io/etcd/server/v3/storage/schema"
 )
 
 // PeerView is what a server tells on its peer port, which needs neither a quorum nor a login.
@@ -63,17 +61,4 @@ func (c *Client) NeedsLogin(ctx context.Context) (bool, error) {
 		return true, nil
 	}
 	return false, err
-}
-
-// NeedsLogin reports whether authentication is enabled in the database of a stopped member.
-func (s Stock) NeedsLogin() (enabled bool, err error) {
-	err = viewDatabase(s.Database(), lockWait, func(tx *bolt.Tx) error {
-		enabled = accessOnIn(tx)
-		return nil
-	})
-	return enabled, err
-}
-
-func accessOnIn(tx *bolt.Tx) bool {
-	return string(valueIn(tx, schema.Auth.Name(), schema.AuthEnabledKeyName)) == "\x01"
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"muster/bootstrap/etcd/internal/tcpsock"
 	"muster/internal/linux"
 )
 
@@ -24,12 +25,12 @@ const minTCPTimeout = 2 * time.Second
 func setTCPTimeout(peerURL string, election time.Duration) error {
 	_, want, _ := strings.Cut(peerURL, "://")
 	limit := max(minTCPTimeout, 2*election)
-	sockets, err := socketsAt(peerURL)
+	sockets, err := tcpsock.At(peerURL)
 	if err != nil {
 		return err
 	}
 	for fd := range sockets {
-		if !listens(fd) {
+		if !tcpsock.Listens(fd) {
 			continue
 		}
 		if err := linux.SetUserTimeout(fd, limit); err != nil {

@@ -10,9 +10,13 @@ import (
 	"time"
 
 	"go.etcd.io/etcd/api/v3/authpb"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
 
+	"muster/bootstrap/etcd/internal/login"
 	"muster/internal/problem"
 )
 
@@ -84,8 +88,8 @@ func (c *Client) setUser(ctx context.Context, name, password string, grants []Gr
 	switch {
 	case errors.Is(err, rpctypes.ErrUserNotFound):
 		_, err = c.c.UserAddWithOptions(ctx, name, password, &clientv3.UserAddOptions{NoPassword: password == ""})
-	case err != nil || password == "" || match == passwordSame:
-	case match == passwordOther:
+	case err != nil || password == "" || match == login.PasswordSame:
+	case match == login.PasswordOther:
 		_, err = c.c.UserChangePassword(ctx, name, password)
 	default:
 		// One that was made without a password never gets any (v3.7.5 server/auth/store.go, UserChangePassword).
@@ -284,7 +288,7 @@ func (c *Client) enableAccess(ctx context.Context, password string) (made bool, 
 	if err == nil {
 		_, err = c.c.AuthEnable(ctx)
 	}
-	return made || match == passwordSame, err
+	return made || match == login.PasswordSame, err
 }
 
 // checkAdmin returns an error unless this client's certificate names an administrator.
@@ -310,4 +314,26 @@ func (c *Client) DisableAccess(ctx context.Context) error {
 		return fmt.Errorf("cannot disable access control: %w", err)
 	}
 	return nil
+}
+
+// readUser returns a user's roles and, unless password is "", how the user's password compares.
+func (c *Client) readUser(ctx context.Context, name, password string) ([]string, login.PasswordMatch, error) {
+	asking := ctx
+	if password != "" {
+		asking = metadata.AppendToOutgoingContext(ctx, login.PasswordQuestion, password)
+	}
+	var trailer metadata.MD
+	user, err := clientv3.RetryAuthClient(c.c).UserGet(asking, &pb.AuthUserGetRequest{Name: name},
+		grpc.WaitForReady(true), grpc.Trailer(&trailer))
+	if err != nil || password == "" {
+		return user.GetRoles(), login.PasswordUnknown, rpctypes.Error(err)
+	}
+	if answer := trailer.Get(login.PasswordAnswer); len(answer) > 0 {
+		return user.Roles, login.PasswordMatch(answer[0]), nil
+	}
+	// A member of 0.1.0 or older ignores the question.
+	if _, err := c.c.Authenticate(ctx, name, password); err == nil {
+		return user.Roles, login.PasswordSame, nil
+	}
+	return user.Roles, login.PasswordUnknown, nil
 }

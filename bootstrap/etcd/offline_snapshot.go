@@ -1,0 +1,67 @@
+package etcd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"muster/bootstrap/etcd/internal/offline"
+)
+
+// ErrUnsound reports a file that is not a whole snapshot: cut short, changed since, or something else.
+var ErrUnsound = offline.ErrUnsound
+
+// Snapshot is what a snapshot file of etcd says about itself. Such a file is a member's database with its SHA-256
+// behind it.
+type Snapshot struct {
+	Size      int64  `json:"size"`             // bytes of the file
+	InUse     int64  `json:"in_use,omitempty"` // of those, the bytes that are not free pages; 0: unknown
+	SHA256    string `json:"sha256"`           // of the database, hex
+	Revision  int64  `json:"revision"`         // of the newest change
+	Compacted int64  `json:"compacted"`        // the revision up to which history was removed; 0: never
+	Changes   int64  `json:"changes"`          // that are still in the history
+	Hash      uint32 `json:"hash"`             // what members say at Revision, if Compacted is theirs too: [Hash]
+	// AccessOff says that access control was off.
+	AccessOff bool `json:"access_off,omitempty"`
+}
+
+// ReadSnapshot reads all of a snapshot file and does not change it. Errors wrap [ErrUnsound], or say why the file could
+// not be read.
+func (a Apart) ReadSnapshot(ctx context.Context, path string) (Snapshot, error) {
+	s, err := a.snapshotJob(ctx, job{Snapshot: path})
+	if err != nil {
+		return Snapshot{}, fmt.Errorf("cannot read snapshot %s: %w", path, err)
+	}
+	return s, nil
+}
+
+func (a Apart) snapshotJob(ctx context.Context, j job) (Snapshot, error) {
+	f, err := a.runJob(ctx, Config{}, j)
+	switch death, died := errors.AsType[jobDeath](err); {
+	case died && diedOfDamage(death.Exit):
+		err = fmt.Errorf("%w: %s", ErrUnsound, death.LastWords)
+	case f.Why != "":
+		err = fmt.Errorf("%w: %s", ErrUnsound, f.Why)
+	}
+	return f.Snapshot, err
+}
+
+// WriteManifest stores a manifest in a snapshot file, in place of an earlier one, and renews the file's checksum. A
+// file whose checksum does not fit is left alone. After any other error the file must be removed.
+func (a Apart) WriteManifest(ctx context.Context, path string, manifest []byte) error {
+	_, err := a.SealSnapshot(ctx, path, manifest)
+	return err
+}
+
+// SealSnapshot is WriteManifest followed by ReadSnapshot, without verifying the checksum that it has just computed.
+func (a Apart) SealSnapshot(ctx context.Context, path string, manifest []byte) (Snapshot, error) {
+	s, err := a.snapshotJob(ctx, job{Snapshot: path, Manifest: manifest})
+	if err != nil {
+		return Snapshot{}, fmt.Errorf("cannot add the fleet's metadata to snapshot %s: %w", path, err)
+	}
+	return s, nil
+}
+
+// ReadManifest returns the manifest of a snapshot file, or nil if it has none. It reads in this process, so
+// [Apart.ReadSnapshot] must have found the file sound.
+func ReadManifest(path string) (manifest []byte, err error) { return offline.ReadManifest(path) }
