@@ -48,7 +48,7 @@ func TestStackOfAPanicInAnOrderedStop(t *testing.T) {
 			if err := ch.Stop(soon(t)); err != nil {
 				t.Fatal(err)
 			}
-			const frame = "etcd.followNil stack_test.go:"
+			const frame = "etcd.followNil server_panic_test.go:"
 			if !strings.Contains(ch.Exit().Stack, frame) || !strings.Contains(l.String(), frame) {
 				t.Errorf("it ended as %v with the stack\n%s\nand the log\n%s", ch.Exit(), ch.Exit().Stack, l)
 			}
