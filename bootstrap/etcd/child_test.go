@@ -291,3 +291,15 @@ func gone(pid int) bool {
 	_, after, _ := strings.Cut(string(b), ") ")
 	return strings.HasPrefix(after, "Z") || strings.HasPrefix(after, "X")
 }
+
+func TestChildEnv(t *testing.T) {
+	got := childEnv([]string{
+		"PATH=/bin", "ETCD_NAME=x", "ETCDCTL_API=3", "HTTP_PROXY=x", "http_proxy=x", "HTTPS_PROXY=x", "https_proxy=x",
+		"all_proxy=x", "NOTIFY_SOCKET=x", "WATCHDOG_USEC=1", "WATCHDOG_PID=1", "LISTEN_FDS=1", "HOME=/",
+		"GODEBUG=gctrace=1",
+	})
+	if want := []string{"PATH=/bin", "ETCDCTL_API=3", "HOME=/", "GODEBUG=multipathtcp=0,gctrace=1"}; !slices.Equal(got,
+		want) {
+		t.Errorf("%v, want %v", got, want)
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"muster/bootstrap"
 )
@@ -104,4 +105,47 @@ func hexOf(decimal string) string {
 		return ""
 	}
 	return bootstrap.FormatID(id)
+}
+
+// fenceMember marks our own alarm: no member has this ID, and etcd raises an
+// alarm for lack of space under the ID of the member that lacks it.
+const fenceMember = 0
+
+// Fence makes the cluster refuse writes: puts, transactions with a put, and new
+// leases fail on every member ("database space exceeded"), from one place of the
+// log on. Deletions and changes of the membership still go. It outlives restarts,
+// until Unfence or "etcdctl alarm disarm". Repeating it is no error.
+func (c *Client) Fence(ctx context.Context) error {
+	return c.alarm(ctx, "block writes to the cluster",
+		&pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, MemberID: fenceMember, Alarm: pb.AlarmType_NOSPACE})
+}
+
+// Unfence ends Fence. An alarm of a member that is really full stays.
+func (c *Client) Unfence(ctx context.Context) error {
+	return c.alarm(ctx, "unblock writes to the cluster",
+		&pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE, MemberID: fenceMember, Alarm: pb.AlarmType_NOSPACE})
+}
+
+func (c *Client) alarm(ctx context.Context, what string, request *pb.AlarmRequest) error {
+	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+	defer cancel()
+	// clientv3 can only list and disarm.
+	if _, err := pb.NewMaintenanceClient(c.c.ActiveConnection()).Alarm(ctx, request); err != nil {
+		return fmt.Errorf("%s: %w", what, clientv3.ContextError(ctx, err))
+	}
+	return nil
+}
+
+// Fenced says whether Fence is in force. The question goes through the log, so a
+// quorum agrees with the answer.
+func (c *Client) Fenced(ctx context.Context) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+	defer cancel()
+	r, err := c.c.AlarmList(ctx)
+	if err != nil {
+		return false, fmt.Errorf("cannot list alarms: %w", err)
+	}
+	return slices.ContainsFunc(r.Alarms, func(a *pb.AlarmMember) bool {
+		return a.GetMemberID() == fenceMember && a.GetAlarm() == pb.AlarmType_NOSPACE
+	}), nil
 }

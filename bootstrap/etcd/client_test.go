@@ -44,3 +44,28 @@ func checkStarted(t *testing.T, whose string, list []Member, cs []Config) {
 		}
 	}
 }
+
+// TestDeadEndpoints: calls to nobody end soon, with an error.
+func TestDeadEndpoints(t *testing.T) {
+	dead := members(t, 1, TLSFiles{})[0]
+	c := dial(t, dead)
+	if _, err := c.Members(t.Context()); err == nil {
+		t.Error("a member list from nobody")
+	}
+	if _, err := c.Status(t.Context(), dead.ClientURL); err == nil {
+		t.Error("a status from nobody")
+	}
+	if _, err := Probe(t.Context(), dead.PeerURL, TLSFiles{}); err == nil {
+		t.Error("a cluster ID from nobody")
+	}
+	if _, err := Dial(ClientConfig{Endpoints: []string{"https://127.0.0.1:1"}, CA: "/no/such/file"}); err == nil {
+		t.Error("a client without its CA")
+	}
+	live := members(t, 1, TLSFiles{})[0]
+	ch := spawn(t, live)
+	next(t, ch, EventStarted)
+	next(t, ch, EventReady)
+	if _, err := Probe(t.Context(), live.ClientURL, TLSFiles{}); err == nil {
+		t.Error("a client port passes for a peer port")
+	}
+}

@@ -123,3 +123,24 @@ func TestChildDiesFirst(t *testing.T) {
 		t.Errorf("etcd's score is %d, its agent's %d", etcd, agent)
 	}
 }
+
+func TestQuota(t *testing.T) {
+	// 2 GiB is the value for which etcd maps 10 GiB.
+	for in, want := range map[int64]int64{0: DefaultQuota, 1 << 20: 1 << 20, 2 << 30: 2<<30 - 4096, 8 << 30: 8 << 30} {
+		if got := quota(in, 64); got != want {
+			t.Errorf("quota %d becomes %d, want %d", in, got, want)
+		}
+	}
+}
+
+// TestQuotaFitsTheAddressSpace: the same profile serves boards of 32 and of 64 bits.
+func TestQuotaFitsTheAddressSpace(t *testing.T) {
+	const step = 512 << 20 // of bbolt, see MostQuota
+	for in, want := range map[int64]int64{0: min(DefaultQuota, MostQuota(32)), 16 << 20: 16 << 20,
+		2 << 30: MostQuota(32), 8 << 30: MostQuota(32)} {
+		got := quota(in, 32)
+		if got != want || got+got/10 > step {
+			t.Errorf("quota %d becomes %d on 32 bits, want %d, and with etcd's 10 %% at most %d", in, got, want, step)
+		}
+	}
+}

@@ -9,10 +9,7 @@ import (
 	"slices"
 	"syscall"
 
-	"go.etcd.io/etcd/client/pkg/v3/types"
-	"go.etcd.io/etcd/server/v3/etcdserver/api/membership"
 	"go.etcd.io/etcd/server/v3/storage/datadir"
-	"go.uber.org/zap"
 
 	"muster/bootstrap"
 	"muster/bootstrap/etcd/internal/datafile"
@@ -166,43 +163,6 @@ func measure(dir string, beside []string, size *int64) (files int, err error) {
 		return nil
 	})
 	return files, err
-}
-
-// foresight is what can be told of a start beforehand.
-type foresight struct {
-	haveLog         bool
-	known           bool // the IDs are
-	member, cluster string
-}
-
-// foreseen tells the member and cluster ID that a start with c would have, if
-// that can be told without starting: the log has them, or they follow from the
-// initial cluster (etcd v3.7.5 membership.NewClusterFromURLsMap). A member
-// that joins gets its cluster ID from the others.
-func foreseen(c Config, lg *zap.Logger) foresight {
-	log, err := datafile.ReadNewestLog(datadir.ToWALDir(c.Dir), true)
-	if err != nil {
-		return foresight{}
-	}
-	if log.Exists {
-		return foresight{haveLog: true, known: log.Member != "", member: log.Member, cluster: log.Cluster}
-	}
-	if c.State != "new" {
-		return foresight{}
-	}
-	urls, err := types.NewURLsMap(c.InitialCluster)
-	if err != nil {
-		return foresight{}
-	}
-	cl, err := membership.NewClusterFromURLsMap(lg, c.Token, urls)
-	if err != nil {
-		return foresight{}
-	}
-	m := cl.MemberByName(c.Name)
-	if m == nil {
-		return foresight{}
-	}
-	return foresight{known: true, member: m.ID.String(), cluster: cl.ID().String()}
 }
 
 // BadSector reports whether a file was opened, and the disk then failed to deliver its content.

@@ -3,11 +3,15 @@ package etcd
 import (
 	"cmp"
 	"context"
+	"encoding/json"
+	"io"
 	"strconv"
+	"sync"
 	"time"
 
 	"go.etcd.io/etcd/server/v3/embed"
 
+	"muster/bootstrap"
 	"muster/bootstrap/etcd/internal/embedded"
 )
 
@@ -86,4 +90,47 @@ func pollServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientCon
 			timer.Reset(every)
 		}
 	}
+}
+
+// message is one line of the child's standard output.
+type message struct {
+	Event     EventKind            `json:"event"`
+	Member    string               `json:"member,omitempty"`
+	Cluster   string               `json:"cluster,omitempty"`
+	Members   []Member             `json:"members,omitempty"`
+	Progress  []bootstrap.Progress `json:"progress,omitempty"`
+	Mark      bootstrap.Mark       `json:"mark,omitzero"`
+	History   bootstrap.History    `json:"history,omitzero"`
+	ShutOut   bool                 `json:"shut_out,omitempty"`
+	Used      int                  `json:"used,omitempty"`
+	Written   int64                `json:"written,omitempty"`
+	CatchUp   bootstrap.CatchUp    `json:"catch_up,omitzero"`
+	Waits     bool                 `json:"waits,omitempty"`
+	Why       string               `json:"why,omitempty"`
+	Stack     string               `json:"stack,omitempty"`
+	Congested bool                 `json:"congested,omitempty"`
+	Found     *jobResult           `json:"found,omitempty"`
+
+	Space   bootstrap.LocalSpace `json:"space,omitzero"`
+	Alarmed bool                 `json:"alarmed,omitempty"`
+	Load    bootstrap.Load       `json:"load,omitzero"`
+}
+
+// reporter writes messages; etcd's goroutines use it too, from the fatal hooks.
+type reporter struct {
+	mu  sync.Mutex
+	out io.Writer
+}
+
+func (r *reporter) say(m message) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	// Nobody is there to be told of a failure: the reader is the parent, and the
+	// end of standard input tells of its death.
+	_ = json.NewEncoder(r.out).Encode(m)
+}
+
+func (r *reporter) end(code int, why string) int {
+	r.say(message{Event: EventStopped, Why: why})
+	return code
 }

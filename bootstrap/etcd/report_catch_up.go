@@ -1,9 +1,7 @@
 package etcd
 
 import (
-	"errors"
 	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -12,7 +10,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"muster/bootstrap"
-	"muster/bootstrap/etcd/internal/datafile"
 	"muster/bootstrap/etcd/internal/embedded"
 )
 
@@ -121,17 +118,4 @@ func newestCopy(data string) (newest copyFile) {
 		}
 	}
 	return newest
-}
-
-// dropPartialCopies removes the databases that an earlier process was receiving or defragmenting. etcd's start removes
-// neither, so each power cut during a copy would cost the card up to the size of the database.
-func dropPartialCopies(data string) (err error) {
-	dir := datadir.ToSnapDir(data)
-	entries, _ := os.ReadDir(dir) // a new member has no such directory
-	for _, e := range entries {
-		if strings.HasPrefix(e.Name(), incomingPrefix) || strings.HasPrefix(e.Name(), datafile.DefragmentedPrefix) {
-			err = errors.Join(err, os.Remove(filepath.Join(dir, e.Name())))
-		}
-	}
-	return err
 }

@@ -1,19 +1,15 @@
 package etcd
 
 import (
-	"context"
 	"math"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"go.etcd.io/etcd/server/v3/etcdserver"
-	"go.uber.org/zap"
 	"golang.org/x/sys/unix"
 
 	"muster/bootstrap"
@@ -95,33 +91,4 @@ func diskFree(dir string) int64 {
 func copyExists(dir string) bool {
 	files, _ := os.ReadDir(filepath.Dir(DatabasePath(dir))) // unreadable: no excuse for silence
 	return slices.ContainsFunc(files, func(f os.DirEntry) bool { return strings.HasPrefix(f.Name(), datafile.DefragmentedPrefix) })
-}
-
-// defragmentSignal asks a child to defragment. A learner refuses that request from clients.
-const defragmentSignal = syscall.SIGUSR1
-
-// Defragment has the child defragment its database, and does not wait for it.
-func (c *Child) Defragment() error { return c.cmd.Process.Signal(defragmentSignal) }
-
-// defragmentOnRequest serves [Child.Defragment] until ctx ends.
-func defragmentOnRequest(ctx context.Context, s *etcdserver.EtcdServer, lg *zap.Logger) {
-	asked := make(chan os.Signal, 1)
-	signal.Notify(asked, defragmentSignal)
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-asked:
-		}
-		embedded.Attached(s, func() {
-			if err := s.Defragment(); err != nil {
-				lg.Warn("could not defragment the database on this board, so its unused space was not reclaimed. "+
-					"Check that the disk has room for a second copy of the database", zap.Error(err))
-			}
-		})
-		select {
-		case <-asked: // a request during the defragmentation is fulfilled by it
-		default:
-		}
-	}
 }

@@ -10,7 +10,6 @@ import (
 	"os/signal"
 	"slices"
 	"strconv"
-	"sync"
 	"syscall"
 	"time"
 
@@ -34,49 +33,6 @@ import (
 // does not answer (etcdserver.TryTransferLeadershipOnShutdown); the log on disk
 // is safe at any moment, so there is nothing to lose but an election.
 const stopLimit = 2 * time.Second
-
-// message is one line of the child's standard output.
-type message struct {
-	Event     EventKind            `json:"event"`
-	Member    string               `json:"member,omitempty"`
-	Cluster   string               `json:"cluster,omitempty"`
-	Members   []Member             `json:"members,omitempty"`
-	Progress  []bootstrap.Progress `json:"progress,omitempty"`
-	Mark      bootstrap.Mark       `json:"mark,omitzero"`
-	History   bootstrap.History    `json:"history,omitzero"`
-	ShutOut   bool                 `json:"shut_out,omitempty"`
-	Used      int                  `json:"used,omitempty"`
-	Written   int64                `json:"written,omitempty"`
-	CatchUp   bootstrap.CatchUp    `json:"catch_up,omitzero"`
-	Waits     bool                 `json:"waits,omitempty"`
-	Why       string               `json:"why,omitempty"`
-	Stack     string               `json:"stack,omitempty"`
-	Congested bool                 `json:"congested,omitempty"`
-	Found     *jobResult           `json:"found,omitempty"`
-
-	Space   bootstrap.LocalSpace `json:"space,omitzero"`
-	Alarmed bool                 `json:"alarmed,omitempty"`
-	Load    bootstrap.Load       `json:"load,omitzero"`
-}
-
-// reporter writes messages; etcd's goroutines use it too, from the fatal hooks.
-type reporter struct {
-	mu  sync.Mutex
-	out io.Writer
-}
-
-func (r *reporter) say(m message) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	// Nobody is there to be told of a failure: the reader is the parent, and the
-	// end of standard input tells of its death.
-	_ = json.NewEncoder(r.out).Encode(m)
-}
-
-func (r *reporter) end(code int, why string) int {
-	r.say(message{Event: EventStopped, Why: why})
-	return code
-}
 
 // Serve is the child: it reads a [Config] from in, runs etcd and returns the
 // exit code, one of the Code constants, which its caller must pass to os.Exit at
@@ -362,15 +318,4 @@ func within(limit time.Duration, f func()) bool {
 	case <-time.After(limit):
 		return false
 	}
-}
-
-// foreign says how IDs differ from those that c wants, or nothing.
-func foreign(c Config, member, cluster string) string {
-	if c.WantCluster != "" && !sameID(c.WantCluster, cluster) {
-		return fmt.Sprintf("etcd must not run in the wrong cluster: the cluster ID is %s, but %s was expected", cluster, c.WantCluster)
-	}
-	if c.WantMember != "" && !sameID(c.WantMember, member) {
-		return fmt.Sprintf("etcd must not run as the wrong member: the member ID is %s, but %s was expected", member, c.WantMember)
-	}
-	return ""
 }
