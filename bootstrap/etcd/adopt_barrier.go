@@ -21,7 +21,7 @@ const (
 )
 
 func (f Flag) of(member string) (clientv3.LeaseID, error) {
-	id, err := numberOf(member)
+	id, err := parseID(member)
 	return clientv3.LeaseID((id ^ uint64(f)) &^ (1 << 63)), err
 }
 

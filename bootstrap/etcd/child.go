@@ -48,8 +48,8 @@ const (
 	EventLoad          EventKind = "load"          // its keys or its clients have changed by a part of their limit
 )
 
-// eventRoom is how many events a child keeps for a slow reader.
-const eventRoom = 32
+// eventBuffer is how many events a child keeps for a slow reader.
+const eventBuffer = 32
 
 // Event is one report of a child.
 type Event struct {
@@ -148,9 +148,9 @@ func Launch(argv []string, log zerolog.Logger, inherit ...*os.File) (*Child, err
 	}
 	ch := &Child{
 		cmd: cmd, stdin: stdin, log: log, logFilter: etcdlog.NewFilter(log), oom: oom,
-		events: make(chan Event, eventRoom), done: make(chan struct{}),
+		events: make(chan Event, eventBuffer), done: make(chan struct{}),
 	}
-	go ch.own(stdout, stderr)
+	go ch.supervise(stdout, stderr)
 	return ch, nil
 }
 
@@ -170,11 +170,11 @@ func (c *Child) Configure(config Config) error {
 	return nil
 }
 
-// own is the child's owner: it reads what the child says, waits for its end and
+// supervise is the child's owner: it reads what the child says, waits for its end and
 // closes done.
-func (c *Child) own(stdout, stderr io.Reader) {
+func (c *Child) supervise(stdout, stderr io.Reader) {
 	var readers sync.WaitGroup
-	readers.Go(func() { etcdlog.Lines(stdout, c.hear) })
+	readers.Go(func() { etcdlog.Lines(stdout, c.handleMessage) })
 	readers.Go(func() { etcdlog.Lines(stderr, c.logFilter.Line) })
 	// Wait closes the pipes, so all must be read before.
 	readers.Wait()
@@ -195,8 +195,8 @@ func (c *Child) own(stdout, stderr io.Reader) {
 	close(c.done)
 }
 
-// hear takes one line of the child's standard output.
-func (c *Child) hear(line []byte) {
+// handleMessage takes one line of the child's standard output.
+func (c *Child) handleMessage(line []byte) {
 	c.oom.Alive(time.Now())
 	var m message
 	if err := json.Unmarshal(line, &m); err != nil {

@@ -108,7 +108,7 @@ func TestForgotten(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// What the database has taken in meanwhile tells; it takes in all that is new ten times a second.
+	// What the database has applied meanwhile tells; it takes in all that is new ten times a second.
 	if noticed := strings.Contains(d.Why, "truncated"); noticed != (d.State == bootstrap.DiskDamaged) || !noticed &&
 		d.State != bootstrap.DiskMember {
 		t.Errorf("inspect: %+v", d)

@@ -22,8 +22,8 @@ import (
 	"muster/bootstrap"
 )
 
-// mostSent lifts a client's own limit of 2 MiB on a request, so that the server's limit decides.
-const mostSent = 1 << 30
+// maxSendBytes lifts a client's own limit of 2 MiB on a request, so that the server's limit decides.
+const maxSendBytes = 1 << 30
 
 // TLSFiles names PEM files. The zero value means plain http.
 type TLSFiles struct{ CA, Cert, Key string }
@@ -107,7 +107,7 @@ func Dial(cfg ClientConfig) (*Client, error) {
 		Endpoints:          cfg.Endpoints,
 		TLS:                t,
 		Logger:             zap.NewNop(),
-		MaxCallSendMsgSize: mostSent,
+		MaxCallSendMsgSize: maxSendBytes,
 		// A board that lost its power leaves a connection that looks alive;
 		// these bound how long a call believes in it. Keep-alives flow only while
 		// a call is open, so an idle client is silent. The server takes a ping

@@ -70,7 +70,7 @@ func fullMembers(complaints []string) (members []string) {
 // ClearAlarm clears one kind of alarm of one member, which need not be listed any more. All other alarms stay, and it
 // refuses to lift the fence. Repeating it is no error.
 func (c *Client) ClearAlarm(ctx context.Context, member string, kind bootstrap.Alarms) error {
-	id, err := numberOf(member)
+	id, err := parseID(member)
 	if err != nil {
 		return fmt.Errorf("cannot clear the etcd alarm of %w", err)
 	}

@@ -44,7 +44,7 @@ func TestAlarmsOfAMember(t *testing.T) {
 	t.Parallel()
 	c, ready := made(t)
 	_, client := lone(t, restarted(c))
-	member, err := numberOf(ready.MemberID)
+	member, err := parseID(ready.MemberID)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -150,7 +150,7 @@ func TestStartDefragmentsOnRequest(t *testing.T) {
 func TestHistoryIsTheRetention(t *testing.T) {
 	c := members(t, 1, TLSFiles{})[0]
 	c.History = 90 * time.Minute
-	if e, err := settings(c, zap.NewNop()); err != nil || e.AutoCompactionRetention != "1h30m0s" {
+	if e, err := embedConfig(c, zap.NewNop()); err != nil || e.AutoCompactionRetention != "1h30m0s" {
 		t.Errorf("%+v, %v", e, err)
 	}
 }

@@ -95,8 +95,8 @@ type Write struct {
 // longer than a usual request.
 const slowestWrite = 128 << 10
 
-// surelyTaken is the least etcd.max_request_size.
-const surelyTaken = 1 << 20
+// minRequestLimit is the least etcd.max_request_size.
+const minRequestLimit = 1 << 20
 
 // Commit makes all changes in one transaction. done is false, and nothing is changed, if one of the keys is not as it
 // was seen. By default etcd takes 128 changes at once, and 1.5 MB (v3.7.5 server/embed/config.go).
@@ -117,7 +117,7 @@ func (c *Client) Commit(ctx context.Context, writes []Write) (done bool, err err
 	}
 	r, err := c.c.Txn(ctx).If(asSeen...).Then(changes...).Commit()
 	switch {
-	case size > surelyTaken && status.Code(err) == codes.ResourceExhausted: // gRPC's answer to a message that is too large
+	case size > minRequestLimit && status.Code(err) == codes.ResourceExhausted: // gRPC's answer to a message that is too large
 		return false, fmt.Errorf("cannot write %d bytes, which may exceed etcd.max_request_size: %w", size, err)
 	case err != nil:
 		return false, fmt.Errorf("cannot write keys: %w", roomError(refusal(err)))

@@ -114,7 +114,7 @@ func (c *Client) MoveLeader(ctx context.Context, clientURL, id string) error {
 }
 
 func (c *Client) change(ctx context.Context, what, id string, call func(context.Context, uint64) error) error {
-	n, err := numberOf(id)
+	n, err := parseID(id)
 	if err != nil {
 		return fmt.Errorf("%s: %w", what, err)
 	}

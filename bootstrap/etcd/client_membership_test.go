@@ -232,7 +232,7 @@ func TestUnreadEventsDoNotBlockTheChild(t *testing.T) {
 	for e := range ch.Events() {
 		got = append(got, e)
 	}
-	if len(got) != eventRoom || got[len(got)-1].Kind != EventStopped {
+	if len(got) != eventBuffer || got[len(got)-1].Kind != EventStopped {
 		t.Fatalf("%d events, the last %+v", len(got), got[len(got)-1])
 	}
 	for i, e := range got[:len(got)-1] {

@@ -28,12 +28,12 @@ const RestartLockTTL = 75 * time.Second
 // can be in flight after the lock's, and the lock's revocation after the mark's. A request times out after 3 s.
 const lockMargin = 15 * time.Second
 
-// markOf returns the ID of the mark: a second lease that names the member as the lock's owner. The mark is granted
+// ownerLeaseOf returns the ID of the mark: a second lease that names the member as the lock's owner. The mark is granted
 // after the lock and revoked before it. One leader's clock counts both down, and a new leader resets both to their full
 // TTL (server/lease/lessor.go, Promote). So the member holds the lock while its mark lives, regardless of its board's
 // clock and across reboots.
-func markOf(member string) (clientv3.LeaseID, error) {
-	id, err := numberOf(member)
+func ownerLeaseOf(member string) (clientv3.LeaseID, error) {
+	id, err := parseID(member)
 	if err != nil {
 		return 0, fmt.Errorf("cannot use the restart lock of %w", err)
 	}
@@ -50,7 +50,7 @@ func markOf(member string) (clientv3.LeaseID, error) {
 // expire, and [bootstrap.ErrNoTurns] while an etcd alarm blocks all writes. After any other error the member may hold
 // the lock.
 func (c *Client) TakeTurn(ctx context.Context, member string, hold time.Duration) (left time.Duration, err error) {
-	mark, err := markOf(member)
+	mark, err := ownerLeaseOf(member)
 	if err != nil {
 		return 0, err
 	}
@@ -85,7 +85,7 @@ func (c *Client) TakeTurn(ctx context.Context, member string, hold time.Duration
 // [bootstrap.ErrTurnTaken] if the member has a mark that does not match the lock, for example after an election between
 // the two reads; the caller then retries.
 func (c *Client) ReleaseTurn(ctx context.Context, member string) (had bool, err error) {
-	mark, err := markOf(member)
+	mark, err := ownerLeaseOf(member)
 	if err != nil {
 		return false, err
 	}

@@ -64,7 +64,7 @@ func (c *Client) converge(ctx context.Context, limit time.Duration, change func(
 		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
 		for {
-			if err := change(ctx); !overtaken(err) && !interrupted(err) {
+			if err := change(ctx); !changedConcurrently(err) && !interrupted(err) {
 				return err
 			}
 		}
@@ -76,8 +76,8 @@ func interrupted(err error) bool {
 	return errors.Is(err, rpctypes.ErrTimeoutDueToLeaderFail) || errors.Is(err, rpctypes.ErrTimeout)
 }
 
-// overtaken reports whether somebody else changed a user or a role between reading and changing it.
-func overtaken(err error) bool {
+// changedConcurrently reports whether somebody else changed a user or a role between reading and changing it.
+func changedConcurrently(err error) bool {
 	return errors.Is(err, rpctypes.ErrUserAlreadyExist) || errors.Is(err, rpctypes.ErrUserNotFound) ||
 		errors.Is(err, rpctypes.ErrPermissionNotGranted)
 }

@@ -39,7 +39,7 @@ type Config struct {
 	StartAfter string `json:"start_after,omitempty"`
 
 	// HoldAddresses: the peer URLs in the database are the ones to start with, as
-	// after [Readdress], whatever the log says that the database has taken in.
+	// after [Readdress], whatever the log says that the database has applied.
 	HoldAddresses bool `json:"hold_addresses,omitempty"`
 
 	// Eras keeps a member that restarts out of a forked history; nil means that it follows the first leader it meets.
@@ -161,8 +161,8 @@ func Version() string { return version.Version }
 // server/etcdserver/version/monitor.go, decideClusterVersion).
 func Unagreed() string { return version.MinClusterVersion }
 
-// numberOf reads a member's ID as etcdctl prints it.
-func numberOf(id string) (uint64, error) {
+// parseID reads a member's ID as etcdctl prints it.
+func parseID(id string) (uint64, error) {
 	n, err := strconv.ParseUint(id, 16, 64)
 	if err != nil {
 		return 0, fmt.Errorf("member %q: not a valid member ID", id)
@@ -173,8 +173,8 @@ func numberOf(id string) (uint64, error) {
 // sameID compares two IDs in hexadecimal as numbers, so that padding and case
 // do not matter. What is not a number is equal to nothing.
 func sameID(a, b string) bool {
-	x, errX := numberOf(a)
-	y, errY := numberOf(b)
+	x, errX := parseID(a)
+	y, errY := parseID(b)
 	return errX == nil && errY == nil && x == y
 }
 

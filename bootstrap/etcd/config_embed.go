@@ -54,12 +54,12 @@ func tuneProcess(c Config) {
 	if c.RefuseOlderPeers {
 		refuseOlderPeers()
 	}
-	dieFirst()
+	raiseOOMScore()
 }
 
-// dieFirst makes the kernel kill etcd rather than its agent when memory runs out, because the agent restarts etcd and
+// raiseOOMScore makes the kernel kill etcd rather than its agent when memory runs out, because the agent restarts etcd and
 // reports the cause. It is only a preference, so errors are ignored.
-func dieFirst() {
+func raiseOOMScore() {
 	const file = "/proc/self/oom_score_adj"
 	// With core dumps off, the file belongs to root (proc_pid(5)). The process has not read any key yet.
 	if !linux.Dumpable() {
@@ -83,9 +83,9 @@ func LimitMemory(bytes int64) {
 	}
 }
 
-// settings turns c into etcd's configuration. Everything that differs from
+// embedConfig turns c into etcd's configuration. Everything that differs from
 // embed.NewConfig is in this function and the set functions it calls.
-func settings(c Config, lg *zap.Logger) (*embed.Config, error) {
+func embedConfig(c Config, lg *zap.Logger) (*embed.Config, error) {
 	e := embed.NewConfig()
 	e.ZapLoggerBuilder = embed.NewZapLoggerBuilder(lg)
 	e.Name, e.Dir = c.Name, c.Dir

@@ -35,7 +35,7 @@ func TestScale(t *testing.T) {
 		if got := memlimit.SizingFor(tt.memory); got != tt.want {
 			t.Errorf("%s: %+v, want %+v", tt.name, got, tt.want)
 		}
-		e, err := settings(Config{Name: "one", PeerURL: "http://127.0.0.1:2380", ClientURL: "http://127.0.0.1:2379",
+		e, err := embedConfig(Config{Name: "one", PeerURL: "http://127.0.0.1:2380", ClientURL: "http://127.0.0.1:2379",
 			BoardMemory: tt.memory}, zap.NewNop())
 		if err != nil || e.SnapshotCount != tt.want.SnapshotCount ||
 			e.SnapshotCatchUpEntries != tt.want.CatchUpEntries {
@@ -46,7 +46,7 @@ func TestScale(t *testing.T) {
 
 // TestHistoryDoesNotFillTheCard: without the setting a key that changes often fills the database up to its quota.
 func TestHistoryDoesNotFillTheCard(t *testing.T) {
-	e, err := settings(Config{Name: "one", PeerURL: "http://127.0.0.1:2380", ClientURL: "http://127.0.0.1:2379"},
+	e, err := embedConfig(Config{Name: "one", PeerURL: "http://127.0.0.1:2380", ClientURL: "http://127.0.0.1:2379"},
 		zap.NewNop())
 	if err != nil {
 		t.Fatal(err)

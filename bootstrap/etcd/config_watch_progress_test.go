@@ -77,7 +77,7 @@ func memberWithProgress(b *testing.B, interval time.Duration) string {
 	peer, client := ports()
 	c := Config{Name: "board", Dir: b.TempDir(), State: "new", Token: "token",
 		PeerURL: fmt.Sprintf("http://%s:%d", address(0), peer), ClientURL: fmt.Sprintf("http://%s:%d", address(0), client)}
-	config, err := settings(c, zap.NewNop())
+	config, err := embedConfig(c, zap.NewNop())
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -32,18 +32,18 @@ func setCorruptionCheck(e *embed.Config) error {
 	// Cards rot. The leader compares hashes after each compaction; off by default.
 	// InitialCorruptCheck, its companion for the start, stays off: it asks the
 	// peers between binding the peer port and serving it, so members that start
-	// together wait for each other until the requests time out. compare makes that
+	// together wait for each other until the requests time out. startCorruptionCheck makes that
 	// check right after the start instead.
 	return gate.Set("CompactHashCheck=true")
 }
 
-// compare checks a restarted member's data against its peers', in place of the feature gate InitialCorruptCheck (etcd
+// startCorruptionCheck checks a restarted member's data against its peers', in place of the feature gate InitialCorruptCheck (etcd
 // v3.7.5 server/etcdserver/corrupt.go). That check ends a member that differs from any peer, so one corrupt member
 // would keep every good one from starting.
 //
 // The channel yields an error only if a majority of the voters agrees on another hash. Any other difference raises the
 // CORRUPT alarm, under which the agents decide.
-func compare(ctx context.Context, c Config, e *embed.Etcd) <-chan error {
+func startCorruptionCheck(ctx context.Context, c Config, e *embed.Etcd) <-chan error {
 	result := make(chan error, 1)
 	go func() {
 		// A ready member has caught up: its member list is current, and its revision is not compacted elsewhere.
@@ -84,7 +84,7 @@ func compareWithPeers(ctx context.Context, c Config, e *embed.Etcd) error {
 // tallyPeers compares all members at this member's revision.
 func tallyPeers(ctx context.Context, c Config, e *embed.Etcd) bootstrap.Tally {
 	var members []bootstrap.Member
-	for _, m := range listOf(e.Server) {
+	for _, m := range serverMembers(e.Server) {
 		members = append(members, m.Member)
 	}
 	members = bootstrap.ListeningAt(members, e.Server.MemberID().String(), cmp.Or(c.ListenPeerURL, c.PeerURL))
@@ -117,7 +117,7 @@ func compacted(ctx context.Context, e *embed.Etcd) bool {
 func raiseCorrupt(ctx context.Context, e *embed.Etcd, odd []string) (err error) {
 	request := &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, Alarm: pb.AlarmType_CORRUPT}
 	if len(odd) > 0 {
-		if request.MemberID, err = numberOf(odd[0]); err != nil {
+		if request.MemberID, err = parseID(odd[0]); err != nil {
 			return err
 		}
 	}

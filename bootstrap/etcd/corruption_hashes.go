@@ -49,7 +49,7 @@ type hasher struct {
 }
 
 func newHasher(cluster string, members []bootstrap.Member, files TLSFiles) (hasher, error) {
-	id, err := numberOf(cluster)
+	id, err := parseID(cluster)
 	if err != nil {
 		return hasher{}, fmt.Errorf("cannot compare hashes of the members' data: %w", err)
 	}

@@ -20,7 +20,7 @@ import (
 //
 // The values are read from the child's own settings through etcd's flags, so a new setting is carried over by itself.
 func StockEnv(c Config, extra ...string) (map[string]string, error) {
-	ours, err := settings(c, zap.NewNop())
+	ours, err := embedConfig(c, zap.NewNop())
 	if err != nil {
 		return nil, err
 	}

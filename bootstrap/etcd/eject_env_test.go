@@ -27,30 +27,30 @@ func TestStockEnvLeavesNothingOut(t *testing.T) {
 	for name, value := range env {
 		t.Setenv(name, value)
 	}
-	stock, set := embed.NewConfig(), flag.NewFlagSet("etcd", flag.ContinueOnError)
-	stock.AddFlags(set)
-	set.StringVar(&stock.ClusterState, "initial-cluster-state", stock.ClusterState, "")
+	usage, set := embed.NewConfig(), flag.NewFlagSet("etcd", flag.ContinueOnError)
+	usage.AddFlags(set)
+	set.StringVar(&usage.ClusterState, "initial-cluster-state", usage.ClusterState, "")
 	if err := flags.SetFlagsFromEnv(zap.NewNop(), "ETCD", set); err != nil {
 		t.Fatal(err)
 	}
-	stock.ListenPeerUrls = flags.UniqueURLsFromFlag(set, "listen-peer-urls")
-	stock.AdvertisePeerUrls = flags.UniqueURLsFromFlag(set, "initial-advertise-peer-urls")
-	stock.ListenClientUrls = flags.UniqueURLsFromFlag(set, "listen-client-urls")
-	stock.AdvertiseClientUrls = flags.UniqueURLsFromFlag(set, "advertise-client-urls")
-	stock.PeerTLSInfo.AllowedHostnames = flags.StringsFromFlag(set, "peer-cert-allowed-hostname")
+	usage.ListenPeerUrls = flags.UniqueURLsFromFlag(set, "listen-peer-urls")
+	usage.AdvertisePeerUrls = flags.UniqueURLsFromFlag(set, "initial-advertise-peer-urls")
+	usage.ListenClientUrls = flags.UniqueURLsFromFlag(set, "listen-client-urls")
+	usage.AdvertiseClientUrls = flags.UniqueURLsFromFlag(set, "advertise-client-urls")
+	usage.PeerTLSInfo.AllowedHostnames = flags.StringsFromFlag(set, "peer-cert-allowed-hostname")
 
-	child, err := settings(c, zap.NewNop())
+	child, err := embedConfig(c, zap.NewNop())
 	if err != nil {
 		t.Fatal(err)
 	}
 	for gate := range strings.SplitSeq(fmt.Sprint(child.ServerFeatureGate), ",") {
-		if got := fmt.Sprint(stock.ServerFeatureGate); gate == "" || !strings.Contains(got, gate) {
+		if got := fmt.Sprint(usage.ServerFeatureGate); gate == "" || !strings.Contains(got, gate) {
 			t.Errorf("feature gates %q, want %q among them", got, gate)
 		}
 	}
 	// The token counts only for a founding, and the log of a stock etcd is its own.
 	exempt := map[string]bool{"ServerFeatureGate": true, "InitialClusterToken": true, "ZapLoggerBuilder": true}
-	got, want := reflect.ValueOf(stock).Elem(), reflect.ValueOf(child).Elem()
+	got, want := reflect.ValueOf(usage).Elem(), reflect.ValueOf(child).Elem()
 	for i := range want.NumField() {
 		f := want.Type().Field(i)
 		if f.IsExported() && !exempt[f.Name] && !reflect.DeepEqual(got.Field(i).Interface(), want.Field(i).Interface()) {

@@ -16,7 +16,7 @@ import (
 // verbs unless main resets it. etcdctl's root command is unexported and reads os.Args, which Ctl therefore replaces.
 func Ctl(args []string) {
 	if name := "ETCDCTL_MAX_REQUEST_BYTES"; !hasFlag(args, "max-request-bytes") && os.Getenv(name) == "" {
-		_ = os.Setenv(name, strconv.Itoa(mostSent)) // the name is a valid one
+		_ = os.Setenv(name, strconv.Itoa(maxSendBytes)) // the name is a valid one
 	}
 	os.Args = append([]string{"etcdctl"}, args...)
 	ctlv3.MustStart()

@@ -59,7 +59,7 @@ func Inspect(dir string, beside ...string) (Data, error) {
 	return inspectWith(dir, beside, readDatabase)
 }
 
-func inspectWith(dir string, beside []string, read func(path string) (dbFacts, error)) (Data, error) {
+func inspectWith(dir string, beside []string, read func(path string) (databaseInfo, error)) (Data, error) {
 	d, err := inspect(dir, beside, read)
 	if err != nil {
 		return Data{}, fmt.Errorf("cannot inspect %s: %w", dir, err)
@@ -67,9 +67,9 @@ func inspectWith(dir string, beside []string, read func(path string) (dbFacts, e
 	return d, nil
 }
 
-func inspect(dir string, beside []string, read func(path string) (dbFacts, error)) (Data, error) {
+func inspect(dir string, beside []string, read func(path string) (databaseInfo, error)) (Data, error) {
 	var d Data
-	files, err := measure(dir, beside, &d.Size)
+	files, err := countFiles(dir, beside, &d.Size)
 	if err != nil {
 		return d, err
 	}
@@ -81,7 +81,7 @@ func inspect(dir string, beside []string, read func(path string) (dbFacts, error
 	if err != nil {
 		return d, err
 	}
-	var db dbFacts
+	var db databaseInfo
 	// No process is started for nothing.
 	path := datadir.ToBackendFileName(dir)
 	if _, missing := os.Lstat(path); !errors.Is(missing, fs.ErrNotExist) {
@@ -94,20 +94,20 @@ func inspect(dir string, beside []string, read func(path string) (dbFacts, error
 	}
 	d.ClusterID, d.MemberID, d.Torn = log.Cluster, log.Member, log.Torn
 	d.Log, d.Members, d.InUse, d.Version = log.End, db.members, db.inUse, db.version
-	d.History = log.History(db.taken)
-	d.State, d.Why = judge(log, db)
-	d.Unlogged = !log.Exists && log.Damage == "" && db.why != ""
+	d.History = log.History(db.applied)
+	d.State, d.Why = diskStateOf(log, db)
+	d.Unlogged = !log.Exists && log.Damage == "" && db.damage != ""
 	return d, nil
 }
 
-// judge is the table of what etcd v3.7.5 does with a directory at its start.
-func judge(log datafile.Log, db dbFacts) (bootstrap.DiskState, string) {
+// diskStateOf is the table of what etcd v3.7.5 does with a directory at its start.
+func diskStateOf(log datafile.Log, db databaseInfo) (bootstrap.DiskState, string) {
 	switch {
 	case log.Damage != "":
 		return bootstrap.DiskDamaged, log.Damage
-	case !log.Exists && db.why != "":
+	case !log.Exists && db.damage != "":
 		// Whether there ever was a log cannot be told any more.
-		return bootstrap.DiskDamaged, "the raft log is missing, and " + db.why
+		return bootstrap.DiskDamaged, "the raft log is missing, and " + db.damage
 	case !log.Exists && len(db.members) > 0:
 		return bootstrap.DiskDamaged, "the raft log is missing, although the database lists members"
 	case !log.Exists:
@@ -116,13 +116,13 @@ func judge(log datafile.Log, db dbFacts) (bootstrap.DiskState, string) {
 		// Without a snapshot the log is replayed from its beginning.
 		return bootstrap.DiskDamaged, "the database is missing or empty, and cannot be rebuilt because the raft log " +
 			"starts at a snapshot"
-	case db.size > 0 && db.why != "":
-		return bootstrap.DiskDamaged, db.why
-	case db.taken > log.End.Index && log.End.Index > 0:
+	case db.size > 0 && db.damage != "":
+		return bootstrap.DiskDamaged, db.damage
+	case db.applied > log.End.Index && log.End.Index > 0:
 		// etcd starts all the same, and passes over new entries until it is as far again (v3.7.5 server/etcdserver/
 		// server.go, applyEntryNormal): they would be acknowledged and lost.
 		return bootstrap.DiskDamaged, fmt.Sprintf("the raft log is truncated: it ends at entry %d, but the database "+
-			"has applied entry %d", log.End.Index, db.taken)
+			"has applied entry %d", log.End.Index, db.applied)
 	case db.inUse:
 		return bootstrap.DiskMember, "the database is in use"
 	default:
@@ -130,9 +130,9 @@ func judge(log datafile.Log, db dbFacts) (bootstrap.DiskState, string) {
 	}
 }
 
-// measure counts the files below dir but those beside. A missing dir has none; a dir that cannot
+// countFiles counts the files below dir but those beside. A missing dir has none; a dir that cannot
 // be read is an error, and so is anything in it: unknown is not absent.
-func measure(dir string, beside []string, size *int64) (files int, err error) {
+func countFiles(dir string, beside []string, size *int64) (files int, err error) {
 	err = filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
 		if err != nil {
 			// Files come and go while a server runs; the top must be seen missing by

@@ -13,29 +13,29 @@ import (
 	"muster/bootstrap/etcd/internal/datafile"
 )
 
-// dbFacts is what the database says.
-type dbFacts struct {
+// databaseInfo is what the database says.
+type databaseInfo struct {
 	size    int64
 	members []Member // nil: not known
 	inUse   bool
-	taken   uint64 // the last entry of the log that it has taken in; 0: not known
+	applied uint64 // the last entry of the log that it has applied; 0: not known
 	version string // of etcd, that the whole cluster had; "" not known
-	why     string // what is damaged
+	damage  string // what is damaged
 }
 
 // readDatabase reads the member list. A missing file is a size of 0. Errors are
-// those of the disk; damage is in why.
-func readDatabase(path string) (db dbFacts, err error) {
+// those of the disk; damage is in the result.
+func readDatabase(path string) (db databaseInfo, err error) {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return dbFacts{}, nil
+		return databaseInfo{}, nil
 	}
 	if err != nil {
-		return dbFacts{}, err
+		return databaseInfo{}, err
 	}
 	if info.Size() == 0 {
 		// bbolt would refuse it here and initialise it when etcd opens it.
-		return dbFacts{why: "the database is empty"}, nil
+		return databaseInfo{damage: "the database is empty"}, nil
 	}
 	db.size = info.Size()
 
@@ -45,7 +45,7 @@ func readDatabase(path string) (db dbFacts, err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if p := recover(); p != nil {
-			db = dbFacts{size: info.Size(), why: fmt.Sprintf("the database cannot be read, and appears to be damaged: %v", p)}
+			db = databaseInfo{size: info.Size(), damage: fmt.Sprintf("the database cannot be read, and appears to be damaged: %v", p)}
 			err = nil
 		}
 	}()
@@ -55,20 +55,20 @@ func readDatabase(path string) (db dbFacts, err error) {
 		db.inUse = true
 		return db, nil
 	case err != nil && datafile.Unreadable(err):
-		return dbFacts{}, err
+		return databaseInfo{}, err
 	case err != nil:
-		db.why = fmt.Sprintf("the database cannot be opened: %v", err)
+		db.damage = fmt.Sprintf("the database cannot be opened: %v", err)
 		return db, nil
 	}
 	defer b.Close()
 	if err := b.View(db.read); err != nil {
-		db.why, db.members = err.Error(), nil
+		db.damage, db.members = err.Error(), nil
 	}
 	return db, nil
 }
 
-func (db *dbFacts) read(tx *bolt.Tx) error {
-	db.taken, db.version = datafile.AppliedIndex(tx), datafile.ClusterVersion(tx)
+func (db *databaseInfo) read(tx *bolt.Tx) error {
+	db.applied, db.version = datafile.AppliedIndex(tx), datafile.ClusterVersion(tx)
 	if stored := datafile.StorageVersion(tx); Minor(stored) > max(Minor(Version()), Minor(db.version)) {
 		db.version = stored
 	}

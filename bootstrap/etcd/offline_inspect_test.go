@@ -235,21 +235,21 @@ func TestJudge(t *testing.T) {
 	for _, row := range []struct {
 		name  string
 		log   datafile.Log
-		db    dbFacts
+		db    databaseInfo
 		state bootstrap.DiskState
 	}{
-		{"snapshot and no database", log, dbFacts{}, bootstrap.DiskDamaged},
-		{"snapshot and an empty database", log, dbFacts{why: "the database is empty"}, bootstrap.DiskDamaged},
-		{"snapshot and a database", log, dbFacts{size: 1}, bootstrap.DiskMember},
-		{"running", log, dbFacts{size: 1, inUse: true}, bootstrap.DiskMember},
-		{"the log is as long as the database knows", whole(9), dbFacts{size: 1, taken: 9}, bootstrap.DiskMember},
-		{"the log ends before what the database has taken in", whole(8), dbFacts{size: 1, taken: 9},
+		{"snapshot and no database", log, databaseInfo{}, bootstrap.DiskDamaged},
+		{"snapshot and an empty database", log, databaseInfo{damage: "the database is empty"}, bootstrap.DiskDamaged},
+		{"snapshot and a database", log, databaseInfo{size: 1}, bootstrap.DiskMember},
+		{"running", log, databaseInfo{size: 1, inUse: true}, bootstrap.DiskMember},
+		{"the log is as long as the database knows", whole(9), databaseInfo{size: 1, applied: 9}, bootstrap.DiskMember},
+		{"the log ends before what the database has taken in", whole(8), databaseInfo{size: 1, applied: 9},
 			bootstrap.DiskDamaged},
-		{"the end of the log is not known", log, dbFacts{size: 1, taken: 9}, bootstrap.DiskMember},
-		{"running, damaged log", datafile.Log{Exists: true, Damage: "x"}, dbFacts{size: 1, inUse: true},
+		{"the end of the log is not known", log, databaseInfo{size: 1, applied: 9}, bootstrap.DiskMember},
+		{"running, damaged log", datafile.Log{Exists: true, Damage: "x"}, databaseInfo{size: 1, inUse: true},
 			bootstrap.DiskDamaged},
 	} {
-		if state, why := judge(row.log, row.db); state != row.state || (state == bootstrap.DiskDamaged) != (why != "" &&
+		if state, why := diskStateOf(row.log, row.db); state != row.state || (state == bootstrap.DiskDamaged) != (why != "" &&
 			!row.db.inUse || row.log.Damage != "") {
 			t.Errorf("%s: %v, %q; want %v", row.name, state, why, row.state)
 		}

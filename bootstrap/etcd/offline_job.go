@@ -60,17 +60,17 @@ type jobResult struct {
 
 // Inspect runs [Inspect] in a child. If ctx ends first, it returns an error and bootstrap.DiskUnknown.
 func (a Apart) Inspect(ctx context.Context, dir string, beside ...string) (Data, error) {
-	return inspectWith(dir, beside, func(path string) (dbFacts, error) {
+	return inspectWith(dir, beside, func(path string) (databaseInfo, error) {
 		f, err := a.runJob(ctx, Config{}, job{Inspect: path})
-		switch death, died := errors.AsType[jobDeath](err); {
+		switch death, died := errors.AsType[jobExitError](err); {
 		case died && diedOfDamage(death.Exit):
 			size, err := datafile.FileSize(path)
-			return dbFacts{size: size, why: "the database cannot be read: " + death.LastWords}, err
+			return databaseInfo{size: size, damage: "the database cannot be read: " + death.LastWords}, err
 		case died:
-			return dbFacts{}, fmt.Errorf("cannot read the database: %w", err)
+			return databaseInfo{}, fmt.Errorf("cannot read the database: %w", err)
 		}
-		return dbFacts{size: f.Size, members: f.Members, inUse: f.InUse, taken: f.Taken, version: f.Version,
-			why: f.Why}, err
+		return databaseInfo{size: f.Size, members: f.Members, inUse: f.InUse, applied: f.Taken, version: f.Version,
+			damage: f.Why}, err
 	})
 }
 
@@ -101,10 +101,10 @@ func (a Apart) Fold(ctx context.Context, dir string) error {
 	return nil
 }
 
-// jobDeath is the error of a job whose child did not end in order.
-type jobDeath struct{ Exit }
+// jobExitError is the error of a job whose child did not end in order.
+type jobExitError struct{ Exit }
 
-func (d jobDeath) Error() string { return d.String() }
+func (d jobExitError) Error() string { return d.String() }
 
 // runJob runs a job in a child. After an error the result has nothing but the child's own Err, if any.
 func (a Apart) runJob(ctx context.Context, c Config, j job) (f jobResult, err error) {
@@ -126,7 +126,7 @@ func (a Apart) runJob(ctx context.Context, c Config, j job) (f jobResult, err er
 	case ctx.Err() != nil:
 		return jobResult{}, context.Cause(ctx)
 	case exit.Kind != ExitOrdered:
-		return jobResult{}, jobDeath{exit}
+		return jobResult{}, jobExitError{exit}
 	case !told:
 		// An empty result would be mistaken for a missing database.
 		return jobResult{}, errors.New("the process that reads the database exited without a result. This is an " +
@@ -144,7 +144,7 @@ func serveJob(ctx context.Context, c Config, r *reporter, exit func(int)) int {
 		path = c.Errand.Convert.Database()
 	}
 	if size, err := datafile.FileSize(path); err == nil {
-		memlimit.WatchRunaway(ctx, 8*size, func(why string) { exit(r.end(CodeStartError, why)) })
+		memlimit.WatchRunaway(ctx, 8*size, func(why string) { exit(r.stopped(CodeStartError, why)) })
 	}
 	target := offline.Target{Name: c.Name, Dir: c.Dir, PeerURL: c.PeerURL, Token: c.Token}
 	var f jobResult
@@ -152,10 +152,10 @@ func serveJob(ctx context.Context, c Config, r *reporter, exit func(int)) int {
 	var err error
 	switch {
 	case c.Errand.Inspect != "":
-		var db dbFacts
+		var db databaseInfo
 		db, err = readDatabase(path)
-		f = jobResult{Size: db.size, Members: db.members, InUse: db.inUse, Taken: db.taken, Version: db.version,
-			Why: db.why}
+		f = jobResult{Size: db.size, Members: db.members, InUse: db.inUse, Taken: db.applied, Version: db.version,
+			Why: db.damage}
 	case c.Errand.Extract != nil:
 		err = c.Errand.Extract.run(path)
 	case c.Errand.Snapshot != "":
@@ -183,8 +183,8 @@ func serveJob(ctx context.Context, c Config, r *reporter, exit func(int)) int {
 	if err != nil {
 		f.Err = err.Error()
 	}
-	r.say(message{Event: eventFound, Found: &f})
-	return r.end(CodeOrdered, "")
+	r.send(message{Event: eventFound, Found: &f})
+	return r.stopped(CodeOrdered, "")
 }
 
 // Defragment rewrites the database of a stopped member without its free pages. If it fails, the database is as before.

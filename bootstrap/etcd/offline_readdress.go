@@ -17,7 +17,7 @@ import (
 // that is missing or damaged, which stays as it is.
 //
 // The next start must be one with [Config].HoldAddresses, or updates in the log
-// win again. Those that the database has not taken in yet, as after a power cut,
+// win again. Those that the database has not applied yet, as after a power cut,
 // win all the same: then [EventMembers] tells, and the second time they do not.
 // Tell the cluster by UpdatePeerURL as soon as there is a quorum.
 //
@@ -42,7 +42,7 @@ func Readdress(dir string, urls map[string]string) (changed int, err error) {
 func peerURLs(urls map[string]string) (map[types.ID]json.RawMessage, error) {
 	want := map[types.ID]json.RawMessage{}
 	for id, url := range urls {
-		n, err := numberOf(id)
+		n, err := parseID(id)
 		if err != nil {
 			return nil, err
 		}

@@ -123,7 +123,7 @@ func TestReaddressAfterACutBeforeTheFirstCommit(t *testing.T) {
 	}
 	there, urls := moved(t, cs, ready)
 	for i, c := range there {
-		// etcd makes a new one, which has taken in nothing.
+		// etcd makes a new one, which has applied nothing.
 		if err := os.Remove(DatabasePath(c.Dir)); err != nil {
 			t.Fatal(err)
 		}
@@ -136,7 +136,7 @@ func TestReaddressAfterACutBeforeTheFirstCommit(t *testing.T) {
 	backAgain(t, there, urls)
 }
 
-// TestHoldAddresses: the database has taken in an update that is in the log, and
+// TestHoldAddresses: the database has applied an update that is in the log, and
 // was rewritten since.
 func TestHoldAddresses(t *testing.T) {
 	t.Parallel()

@@ -37,7 +37,7 @@ func (a Apart) ReadSnapshot(ctx context.Context, path string) (Snapshot, error) 
 
 func (a Apart) snapshotJob(ctx context.Context, j job) (Snapshot, error) {
 	f, err := a.runJob(ctx, Config{}, j)
-	switch death, died := errors.AsType[jobDeath](err); {
+	switch death, died := errors.AsType[jobExitError](err); {
 	case died && diedOfDamage(death.Exit):
 		err = fmt.Errorf("%w: %s", ErrUnsound, death.LastWords)
 	case f.Why != "":

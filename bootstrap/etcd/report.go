@@ -23,8 +23,8 @@ const (
 	pollFollower = time.Second
 	// pollLearner is how often a leader looks at raft alone while a promotion waits for a learner to catch up.
 	pollLearner = 25 * time.Millisecond
-	// peaceAfter is how long a follower must be ready, and its list as it is.
-	peaceAfter = 10 * time.Second
+	// settledAfter is how long a follower must be ready, and its list as it is.
+	settledAfter = 10 * time.Second
 )
 
 // pollServer tells of a running server what its parent has to know: the member list when it is not as told any more,
@@ -33,15 +33,15 @@ const (
 // server.
 func pollServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientConns, load *loadWatch, h hooks,
 	told []Member, ready <-chan struct{}, r *reporter) {
-	members, peers := lists{told}, newVitals(time.Duration(e.Config().ElectionMs)*time.Millisecond)
-	log, access, disk := applied{}, newAccess(c), newWriteStats(c.WritesEvery)
+	members, peers := memberListWatch{told}, newProgressWatch(time.Duration(e.Config().ElectionMs)*time.Millisecond)
+	log, access, disk := appliedWatch{}, newAccessWatch(c), newWriteStats(c.WritesEvery)
 	lagging := catchUpWatch{dir: c.Dir}
 	space := newSpaceWatch(c.Dir, quota(c.QuotaBytes, strconv.IntSize), r)
 	link := congestionWatch{peerURL: cmp.Or(c.ListenPeerURL, c.PeerURL), log: h.Log}
 	every := pollEvery
 	timer := time.NewTimer(every)
 	defer timer.Stop()
-	unrest := time.Now()
+	lastChange := time.Now()
 	changed := e.Server.LeaderChangedNotify()
 	for {
 		h.verify()
@@ -51,7 +51,7 @@ func pollServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientCon
 		}
 		select {
 		case <-glance:
-			peers.glance(e.Server, r)
+			peers.pollLearners(e.Server, r)
 			continue
 		case <-ctx.Done():
 			return
@@ -65,27 +65,27 @@ func pollServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientCon
 			continue
 		case <-timer.C:
 		}
-		log.look(every, e.Server, r)
-		h.history.look(e.Server, r)
-		lagging.look(e.Server, r)
+		log.poll(every, e.Server, r)
+		h.history.poll(e.Server, r)
+		lagging.poll(e.Server, r)
 		every = pollEvery
 		timer.Reset(every)
-		if members.look(e.Server, r) {
-			unrest = time.Now()
+		if members.poll(e.Server, r) {
+			lastChange = time.Now()
 		}
 		if !embedded.IsClosed(ready) {
-			unrest = time.Now()
+			lastChange = time.Now()
 			continue
 		}
-		peers.look(e.Server, r)
-		link.look(e.Server, peers.told, r)
-		space.look(e.Server, r, load.look(r))
-		access.look(e.Server, r)
-		disk.look(r)
-		clients.look()
+		peers.poll(e.Server, r)
+		link.poll(e.Server, peers.reported, r)
+		space.poll(e.Server, r, load.poll(r))
+		access.poll(e.Server, r)
+		disk.poll(r)
+		clients.poll()
 		changed = e.Server.LeaderChangedNotify() // before the look at who leads
 		leader := e.Server.Leader()
-		if leader != 0 && leader != e.Server.MemberID() && time.Since(unrest) > peaceAfter {
+		if leader != 0 && leader != e.Server.MemberID() && time.Since(lastChange) > settledAfter {
 			every = pollFollower
 			timer.Reset(every)
 		}
@@ -122,7 +122,7 @@ type reporter struct {
 	out io.Writer
 }
 
-func (r *reporter) say(m message) {
+func (r *reporter) send(m message) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	// Nobody is there to be told of a failure: the reader is the parent, and the
@@ -130,7 +130,7 @@ func (r *reporter) say(m message) {
 	_ = json.NewEncoder(r.out).Encode(m)
 }
 
-func (r *reporter) end(code int, why string) int {
-	r.say(message{Event: EventStopped, Why: why})
+func (r *reporter) stopped(code int, why string) int {
+	r.send(message{Event: EventStopped, Why: why})
 	return code
 }

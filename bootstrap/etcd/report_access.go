@@ -11,22 +11,22 @@ import (
 // this name (v3.7.5 server/auth/store.go, AuthEnable).
 const RootUser = "root"
 
-// access tells whether etcd's access control shuts the agent out: it may then neither
+// accessWatch tells whether etcd's access control shuts the agent out: it may then neither
 // change the membership nor move leadership. The server is asked inside this process,
 // because the same question of a client is an entry in everybody's log.
-type access struct {
-	user string // who the agent is to etcd: the common name of its certificate; "" without TLS
-	told bool
+type accessWatch struct {
+	user     string // who the agent is to etcd: the common name of its certificate; "" without TLS
+	reported bool
 }
 
-func newAccess(c Config) access {
+func newAccessWatch(c Config) accessWatch {
 	if c.CA == "" {
-		return access{}
+		return accessWatch{}
 	}
-	return access{user: RootUser}
+	return accessWatch{user: RootUser}
 }
 
-func (a *access) look(s *etcdserver.EtcdServer, r *reporter) {
+func (a *accessWatch) poll(s *etcdserver.EtcdServer, r *reporter) {
 	out := false
 	if s.AuthStore().IsAuthEnabled() {
 		done := embedded.Attached(s, func() {
@@ -36,8 +36,8 @@ func (a *access) look(s *etcdserver.EtcdServer, r *reporter) {
 			return
 		}
 	}
-	if out != a.told {
-		a.told = out
-		r.say(message{Event: EventAccess, ShutOut: out})
+	if out != a.reported {
+		a.reported = out
+		r.send(message{Event: EventAccess, ShutOut: out})
 	}
 }

@@ -10,32 +10,32 @@ import (
 
 func TestApplied(t *testing.T) {
 	at := func(index uint64) bootstrap.Mark { return bootstrap.Mark{Term: 2, Index: index} }
-	type look struct {
+	type sample struct {
 		now   bootstrap.Mark
 		saved uint64
 		want  bootstrap.Mark // zero: nothing
 	}
 	for _, row := range []struct {
 		name  string
-		looks []look
+		looks []sample
 	}{
-		{"idle", []look{{at(5), 5, bootstrap.Mark{}}, {at(5), 5, at(5)}, {at(5), 5, bootstrap.Mark{}},
+		{"idle", []sample{{at(5), 5, bootstrap.Mark{}}, {at(5), 5, at(5)}, {at(5), 5, bootstrap.Mark{}},
 			{at(5), 5, bootstrap.Mark{}}}},
-		{"writes", []look{{at(5), 5, bootstrap.Mark{}}, {at(10), 10, at(5)}, {at(20), 20, at(10)}, {at(20), 20, at(20)},
+		{"writes", []sample{{at(5), 5, bootstrap.Mark{}}, {at(10), 10, at(5)}, {at(20), 20, at(10)}, {at(20), 20, at(20)},
 			{at(20), 20, bootstrap.Mark{}}}},
-		{"nothing applied yet", []look{{bootstrap.Mark{}, 5, bootstrap.Mark{}}, {bootstrap.Mark{}, 5, bootstrap.Mark{}},
+		{"nothing applied yet", []sample{{bootstrap.Mark{}, 5, bootstrap.Mark{}}, {bootstrap.Mark{}, 5, bootstrap.Mark{}},
 			{at(6), 6, bootstrap.Mark{}}, {at(6), 6, at(6)}}},
-		{"a card that stalls", []look{{at(5), 5, bootstrap.Mark{}}, {at(9), 5, at(5)}, {at(9), 5, bootstrap.Mark{}},
+		{"a card that stalls", []sample{{at(5), 5, bootstrap.Mark{}}, {at(9), 5, at(5)}, {at(9), 5, bootstrap.Mark{}},
 			{at(9), 9, at(9)}}},
-		{"how much is saved is not known", []look{{at(5), 0, bootstrap.Mark{}}, {at(5), 0, bootstrap.Mark{}},
+		{"how much is saved is not known", []sample{{at(5), 0, bootstrap.Mark{}}, {at(5), 0, bootstrap.Mark{}},
 			{at(5), 5, at(5)}}},
-		{"a new term alone", []look{{at(5), 5, bootstrap.Mark{}}, {bootstrap.Mark{Term: 3, Index: 6}, 6, at(5)},
+		{"a new term alone", []sample{{at(5), 5, bootstrap.Mark{}}, {bootstrap.Mark{Term: 3, Index: 6}, 6, at(5)},
 			{bootstrap.Mark{Term: 3, Index: 6}, 6, bootstrap.Mark{Term: 3, Index: 6}}}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			var a applied
+			var a appliedWatch
 			for i, l := range row.looks {
-				if got, news := a.see(l.now, l.saved); got != l.want || news != (l.want != bootstrap.Mark{}) {
+				if got, news := a.observe(l.now, l.saved); got != l.want || news != (l.want != bootstrap.Mark{}) {
 					t.Errorf("look %d: told %v (%v), want %v", i+1, got, news, l.want)
 				}
 			}
@@ -46,7 +46,7 @@ func TestApplied(t *testing.T) {
 // TestAppliedDue: polls of either kind add up to one look in 5 s.
 func TestAppliedDue(t *testing.T) {
 	for _, every := range []time.Duration{pollEvery, pollFollower} {
-		var a applied
+		var a appliedWatch
 		looks := 0
 		for range 20 * time.Second / every {
 			if a.due(every) {

@@ -33,7 +33,7 @@ type copyFile struct {
 	size int64
 }
 
-// lag is one look at a server.
+// lag is one sample of a server.
 type lag struct {
 	file     copyFile
 	applied  uint64
@@ -44,16 +44,16 @@ type lag struct {
 
 // catchUpWatch reports how far a member that lags has come.
 type catchUpWatch struct {
-	dir     string
-	file    copyFile
-	copying bool      // a database has been arriving, and nothing was applied since
-	applied uint64    // when that database last grew
-	since   time.Time // since when the member has been in any stage
-	told    bootstrap.CatchUp
-	toldAt  time.Time
+	dir        string
+	file       copyFile
+	copying    bool      // a database has been arriving, and nothing was applied since
+	applied    uint64    // when that database last grew
+	since      time.Time // since when the member has been in any stage
+	reported   bootstrap.CatchUp
+	reportedAt time.Time
 }
 
-func (w *catchUpWatch) look(s *etcdserver.EtcdServer, r *reporter) {
+func (w *catchUpWatch) poll(s *etcdserver.EtcdServer, r *reporter) {
 	l := lag{applied: s.AppliedIndex(), pending: !embedded.IsClosed(s.ApplyWaitCommit()),
 		starting: s.Leader() != 0 && s.Leader() != s.MemberID() && !embedded.IsClosed(s.ReadyNotify())}
 	if s.Leader() != s.MemberID() {
@@ -63,24 +63,24 @@ func (w *catchUpWatch) look(s *etcdserver.EtcdServer, r *reporter) {
 	if w.copying && unix.Getrusage(unix.RUSAGE_SELF, &used) == nil {
 		l.read = uint64(used.Inblock) * blockBytes >> 10
 	}
-	if c, due := w.see(time.Now(), l); due {
-		r.say(message{Event: EventCatchUp, CatchUp: c})
+	if c, due := w.observe(time.Now(), l); due {
+		r.send(message{Event: EventCatchUp, CatchUp: c})
 	}
 }
 
-// see takes one look, and returns a report if one is due.
-func (w *catchUpWatch) see(now time.Time, l lag) (c bootstrap.CatchUp, due bool) {
+// observe takes one sample, and returns a report if one is due.
+func (w *catchUpWatch) observe(now time.Time, l lag) (c bootstrap.CatchUp, due bool) {
 	c = w.stage(l)
 	if c.Stage == bootstrap.StageNone || w.since.IsZero() {
 		w.since = now
 	}
 	switch {
-	case c == w.told,
-		w.told.Stage == bootstrap.StageNone && now.Sub(w.since) < catchUpAfter,
-		w.told.Stage == c.Stage && now.Sub(w.toldAt) < catchUpEvery:
+	case c == w.reported,
+		w.reported.Stage == bootstrap.StageNone && now.Sub(w.since) < catchUpAfter,
+		w.reported.Stage == c.Stage && now.Sub(w.reportedAt) < catchUpEvery:
 		return bootstrap.CatchUp{}, false
 	}
-	w.told, w.toldAt = c, now
+	w.reported, w.reportedAt = c, now
 	return c, true
 }
 

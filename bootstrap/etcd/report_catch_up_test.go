@@ -8,7 +8,7 @@ import (
 )
 
 func TestCatchUpReports(t *testing.T) {
-	type look struct {
+	type sample struct {
 		second int
 		lag    lag
 		want   *bootstrap.CatchUp // nil: no report
@@ -17,7 +17,7 @@ func TestCatchUpReports(t *testing.T) {
 	report := func(stage bootstrap.Stage, done uint64) *bootstrap.CatchUp {
 		return &bootstrap.CatchUp{Stage: stage, Done: done}
 	}
-	for name, looks := range map[string][]look{
+	for name, looks := range map[string][]sample{
 		"a quick start": {{0, lag{starting: true}, nil}, {2, lag{starting: true, applied: 9}, nil}, {3, lag{}, nil}},
 		"a slow copy": {
 			{0, lag{starting: true, file: file(1)}, nil},
@@ -44,7 +44,7 @@ func TestCatchUpReports(t *testing.T) {
 		var w catchUpWatch
 		begin := time.Now()
 		for _, l := range looks {
-			got, due := w.see(begin.Add(time.Duration(l.second)*time.Second), l.lag)
+			got, due := w.observe(begin.Add(time.Duration(l.second)*time.Second), l.lag)
 			if due != (l.want != nil) || due && got != *l.want {
 				t.Errorf("%s, second %d: got %v (due: %v), want %v", name, l.second, got, due, l.want)
 			}

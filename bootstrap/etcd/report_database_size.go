@@ -37,9 +37,9 @@ type spaceWatch struct {
 	overdue *time.Timer
 	busy    atomic.Bool // a defragmentation was reported
 
-	told   bootstrap.LocalSpace
-	alarms int
-	at     time.Time
+	reported bootstrap.LocalSpace
+	alarms   int
+	at       time.Time
 }
 
 func newSpaceWatch(dir string, quota int64, r *reporter) *spaceWatch {
@@ -49,14 +49,14 @@ func newSpaceWatch(dir string, quota int64, r *reporter) *spaceWatch {
 			w.overdue.Reset(pollOverdue)
 			return
 		}
-		r.say(message{Event: EventDefragmenting})
-		w.busy.Store(true) // after the report, so that a later look revokes it
+		r.send(message{Event: EventDefragmenting})
+		w.busy.Store(true) // after the report, so that a later poll revokes it
 	})
 	return w
 }
 
-// look reports news. counted says that a new count of keys or revisions was reported, which needs its revision.
-func (w *spaceWatch) look(s *etcdserver.EtcdServer, r *reporter, counted bool) {
+// poll reports news. counted says that a new count of keys or revisions was reported, which needs its revision.
+func (w *spaceWatch) poll(s *etcdserver.EtcdServer, r *reporter, counted bool) {
 	w.overdue.Reset(pollOverdue)
 	embedded.Attached(s, func() { w.measure(s, r, counted) })
 }
@@ -66,16 +66,16 @@ func (w *spaceWatch) measure(s *etcdserver.EtcdServer, r *reporter, counted bool
 	now := bootstrap.LocalSpace{Database: bootstrap.Database{Member: s.MemberID().String(), Size: file.Size(),
 		InUse: file.SizeInUse(), Quota: w.quota}, Headroom: s.Cfg.QuotaBackendBytes - w.quota}
 	step := max(now.Quota/spaceSteps, 1)
-	news := w.busy.Swap(false) || counted || w.at.IsZero() || alarms != w.alarms || now.Size/step != w.told.Size/step ||
-		max(now.InUse-w.told.InUse, w.told.InUse-now.InUse) >= step
+	news := w.busy.Swap(false) || counted || w.at.IsZero() || alarms != w.alarms || now.Size/step != w.reported.Size/step ||
+		max(now.InUse-w.reported.InUse, w.reported.InUse-now.InUse) >= step
 	if !news && (!now.Sizable() || time.Since(w.at) < spaceEvery) {
 		return
 	}
 	now.Revision, now.DiskFree = s.KV().Rev(), diskFree(w.dir)
-	if news || now != w.told {
-		r.say(message{Event: EventSpace, Space: now, Alarmed: alarms+w.alarms > 0})
+	if news || now != w.reported {
+		r.send(message{Event: EventSpace, Space: now, Alarmed: alarms+w.alarms > 0})
 	}
-	w.told, w.alarms, w.at = now, alarms, time.Now()
+	w.reported, w.alarms, w.at = now, alarms, time.Now()
 }
 
 // diskFree returns the free bytes, in whole MiB so that a report is not always new; at least 1, and 0 if unknown.

@@ -29,7 +29,7 @@ func watchDiskWaits(ctx context.Context, r *reporter) {
 		now := waitingThreads("/proc/self/task")
 		if waits := stillWaiting(before, now); waits != told {
 			told = waits
-			r.say(message{Event: EventDiskWait, Waits: waits})
+			r.send(message{Event: EventDiskWait, Waits: waits})
 		}
 		before = now
 	}

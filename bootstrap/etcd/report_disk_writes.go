@@ -19,8 +19,8 @@ const (
 	writeTimes = "etcd_disk_wal_fsync_duration_seconds"
 )
 
-// step is a cumulative histogram bucket: done writes took at most bound seconds.
-type step struct {
+// histogramBucket is a cumulative histogram bucket: done writes took at most bound seconds.
+type histogramBucket struct {
 	bound float64
 	done  uint64
 }
@@ -29,7 +29,7 @@ type step struct {
 type writeStats struct {
 	every time.Duration
 	since time.Time
-	last  []step // at since
+	last  []histogramBucket // at since
 }
 
 func newWriteStats(every time.Duration) writeStats {
@@ -52,18 +52,18 @@ func Written() (bytes int64) {
 	return bytes
 }
 
-func (w *writeStats) look(r *reporter) {
+func (w *writeStats) poll(r *reporter) {
 	now := time.Now()
 	if now.Sub(w.since) < w.every {
 		return
 	}
 	next := writeStats{w.every, now, histogram(prometheus.DefaultGatherer, writeTimes)}
-	r.say(message{Event: EventDisk, Used: slowest(w.last, next.last), Written: Written()})
+	r.send(message{Event: EventDisk, Used: percentile99(w.last, next.last), Written: Written()})
 	*w = next
 }
 
 // histogram returns the buckets of the named metric, or nil if there is no such metric.
-func histogram(from prometheus.Gatherer, name string) (steps []step) {
+func histogram(from prometheus.Gatherer, name string) (steps []histogramBucket) {
 	// Gather returns partial results along with an error.
 	all, _ := from.Gather()
 	for _, family := range all {
@@ -72,16 +72,16 @@ func histogram(from prometheus.Gatherer, name string) (steps []step) {
 		}
 		h := family.GetMetric()[0].GetHistogram()
 		for _, b := range h.GetBucket() {
-			steps = append(steps, step{b.GetUpperBound(), b.GetCumulativeCount()})
+			steps = append(steps, histogramBucket{b.GetUpperBound(), b.GetCumulativeCount()})
 		}
-		return append(steps, step{math.Inf(1), h.GetSampleCount()})
+		return append(steps, histogramBucket{math.Inf(1), h.GetSampleCount()})
 	}
 	return nil
 }
 
-// slowest returns the 99th percentile, in ms, of the writes between two states of a histogram. The result is a bucket
+// percentile99 returns the 99th percentile, in ms, of the writes between two states of a histogram. The result is a bucket
 // bound, at most the last finite one. It is 0 if there were too few writes.
-func slowest(before, after []step) int {
+func percentile99(before, after []histogramBucket) int {
 	since := func(i int) uint64 {
 		if i < len(before) {
 			return after[i].done - before[i].done

@@ -119,16 +119,16 @@ func TestChildTellsWhatItHasWritten(t *testing.T) {
 }
 
 func TestSlowestWrite(t *testing.T) {
-	steps := func(done ...uint64) []step {
+	steps := func(done ...uint64) []histogramBucket {
 		bounds := []float64{0.001, 0.008, 0.512, math.Inf(1)}
-		var all []step
+		var all []histogramBucket
 		for i, n := range done {
-			all = append(all, step{bounds[i], n})
+			all = append(all, histogramBucket{bounds[i], n})
 		}
 		return all
 	}
 	for name, c := range map[string]struct {
-		before, after []step
+		before, after []histogramBucket
 		want          int
 	}{
 		"all are fast":                  {nil, steps(1000, 1000, 1000, 1000), 1},
@@ -140,7 +140,7 @@ func TestSlowestWrite(t *testing.T) {
 		"nothing was written":           {nil, steps(0, 0, 0, 0), 0},
 		"the server has no such metric": {nil, nil, 0},
 	} {
-		if got := slowest(c.before, c.after); got != c.want {
+		if got := percentile99(c.before, c.after); got != c.want {
 			t.Errorf("%s: %d ms, want %d", name, got, c.want)
 		}
 	}

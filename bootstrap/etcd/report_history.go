@@ -9,27 +9,27 @@ import (
 	"muster/bootstrap/etcd/internal/forkguard"
 )
 
-// eraWatch reports the history of a running server when it enters another era. Clusters that never start without
+// historyWatch reports the history of a running server when it enters another era. Clusters that never start without
 // witnesses never read their log here.
-type eraWatch struct {
+type historyWatch struct {
 	guard *forkguard.Guard
 	dir   string
 
-	told     uint64 // the era of the last committed entry that was reported
+	reported uint64 // the era of the last committed entry that was reported
 	scanned  uint64 // the leader's term at the last read of the log
 	revision int64  // the last one that was seen before the era changed
 }
 
-func (w *eraWatch) look(s *etcdserver.EtcdServer, r *reporter) {
+func (w *historyWatch) poll(s *etcdserver.EtcdServer, r *reporter) {
 	// In this order: a revision that is read before a term of the old era belongs to that era.
 	revision, applied := s.KV().Rev(), bootstrap.Mark{Term: s.Term()}
 	applied.Index = s.AppliedIndex()
 	term, leads := w.guard.LastLeader()
 	era := bootstrap.Era(term)
-	if term == 0 || era == w.told || bootstrap.Era(applied.Term) != era {
+	if term == 0 || era == w.reported || bootstrap.Era(applied.Term) != era {
 		w.revision = revision
 	}
-	if term == 0 || era == w.told || !leads && term == w.scanned {
+	if term == 0 || era == w.reported || !leads && term == w.scanned {
 		return
 	}
 	log, err := datafile.ReadLog(datadir.ToWALDir(w.dir))
@@ -38,12 +38,12 @@ func (w *eraWatch) look(s *etcdserver.EtcdServer, r *reporter) {
 	}
 	h := log.History(applied.Index)
 	for i, b := range h.Branches {
-		if b.Era == era && bootstrap.Era(b.From.Term) == w.told {
+		if b.Era == era && bootstrap.Era(b.From.Term) == w.reported {
 			h.Branches[i].Revision = w.revision
 		}
 	}
 	if w.scanned = term; bootstrap.Era(h.Commit.Term) == era {
-		w.told = era
+		w.reported = era
 	}
-	r.say(message{Event: EventHistory, History: h})
+	r.send(message{Event: EventHistory, History: h})
 }

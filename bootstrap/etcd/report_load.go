@@ -8,22 +8,22 @@ import (
 
 // loadWatch reports the member's load.
 type loadWatch struct {
-	gate    *admission.Gate
-	shedder *memlimit.Shedder
-	told    bootstrap.Load
+	gate     *admission.Gate
+	shedder  *memlimit.Shedder
+	reported bootstrap.Load
 }
 
-// look reports the load if it has changed, and returns whether it has.
-func (w *loadWatch) look(r *reporter) bool {
+// poll reports the load if it has changed, and returns whether it has.
+func (w *loadWatch) poll(r *reporter) bool {
 	now, known := w.gate.Load()
 	if !known {
 		return false
 	}
-	if now.Connections = w.shedder.Connections(); !loadChanged(w.told, now) {
+	if now.Connections = w.shedder.Connections(); !loadChanged(w.reported, now) {
 		return false
 	}
-	w.told = now
-	r.say(message{Event: EventLoad, Load: now})
+	w.reported = now
+	r.send(message{Event: EventLoad, Load: now})
 	return true
 }
 

@@ -9,9 +9,9 @@ import (
 	"muster/bootstrap/etcd/internal/embedded"
 )
 
-// listOf returns a server's current member list. It starts as the initial cluster or the database's list, and follows
+// serverMembers returns a server's current member list. It starts as the initial cluster or the database's list, and follows
 // the log as the server applies it.
-func listOf(s *etcdserver.EtcdServer) []Member { return fromEtcdMembers(s.Cluster().Members()) }
+func serverMembers(s *etcdserver.EtcdServer) []Member { return fromEtcdMembers(s.Cluster().Members()) }
 
 func fromEtcdMembers(members []*membership.Member) []Member {
 	var list []Member
@@ -21,20 +21,20 @@ func fromEtcdMembers(members []*membership.Member) []Member {
 	return list
 }
 
-// lists reports the member list to the parent whenever IDs, peer URLs or learner flags change. The parent has no other
+// memberListWatch reports the member list to the parent whenever IDs, peer URLs or learner flags change. The parent has no other
 // way to notice that log replay has undone a [Readdress].
-type lists struct{ told []Member }
+type memberListWatch struct{ reported []Member }
 
-func (l *lists) look(s *etcdserver.EtcdServer, r *reporter) (news bool) {
-	list := listOf(s)
-	if slices.EqualFunc(list, l.told, sameMember) {
+func (l *memberListWatch) poll(s *etcdserver.EtcdServer, r *reporter) (news bool) {
+	list := serverMembers(s)
+	if slices.EqualFunc(list, l.reported, sameMember) {
 		return false
 	}
 	// Commit the list and the applied index before reporting. Otherwise, if the parent killed this process now and
 	// rewrote the addresses, the next start would replay the old ones over them.
 	commit(s)
-	l.told = list
-	r.say(message{Event: EventMembers, Members: list})
+	l.reported = list
+	r.send(message{Event: EventMembers, Members: list})
 	return true
 }
 

@@ -12,7 +12,7 @@ import (
 func TestServerThatStopped(t *testing.T) {
 	m := members(t, 1, TLSFiles{})[0]
 	m.State, m.InitialCluster = "new", m.Name+"="+m.PeerURL
-	cfg, err := settings(m, zap.NewNop())
+	cfg, err := embedConfig(m, zap.NewNop())
 	if err != nil {
 		t.Fatal(err)
 	}

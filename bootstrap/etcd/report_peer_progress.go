@@ -36,67 +36,67 @@ func leaderView(s *etcdserver.EtcdServer) (leader uint64, peers map[uint64]track
 	return status.ID, status.Progress
 }
 
-// vitals tells what a leader sees of its peers, while the server leads and only
+// progressWatch tells what a leader sees of its peers, while the server leads and only
 // when it changes: it folds polls of raft into reports. raft forgets who was active
 // at each check of the quorum, once per election timeout, and hears of them again
 // with their next answers; and under load a healthy member may lag for an
 // instant. So what was seen at any poll of the window counts.
-type vitals struct {
-	window int // polls
-	polls  int // since the server leads
-	seen   map[uint64]lastSeen
-	told   []bootstrap.Progress // the last report of this leadership, nil before the first
-	toldAt int                  // its poll
+type progressWatch struct {
+	window     int // polls
+	polls      int // since the server leads
+	seen       map[uint64]lastSeen
+	reported   []bootstrap.Progress // the last report of this leadership, nil before the first
+	reportedAt int                  // its poll
 }
 
 // lastSeen are the numbers of polls at which a member was so; 0 is never.
 type lastSeen struct{ active, inSync int }
 
-func (v *vitals) look(s *etcdserver.EtcdServer, r *reporter) {
-	if report, due := v.see(leaderView(s)); due {
-		r.say(message{Event: EventProgress, Progress: report})
+func (v *progressWatch) poll(s *etcdserver.EtcdServer, r *reporter) {
+	if report, due := v.observe(leaderView(s)); due {
+		r.send(message{Event: EventProgress, Progress: report})
 	}
 }
 
 // awaitsLearner reports whether the last report showed a learner that is not in sync.
-func (v *vitals) awaitsLearner() bool {
-	return slices.ContainsFunc(v.told, func(p bootstrap.Progress) bool { return p.Learner && !p.InSync })
+func (v *progressWatch) awaitsLearner() bool {
+	return slices.ContainsFunc(v.reported, func(p bootstrap.Progress) bool { return p.Learner && !p.InSync })
 }
 
-// glance is a look between two polls. It does not count as one, so the windows keep their length.
-func (v *vitals) glance(s *etcdserver.EtcdServer, r *reporter) {
-	if report, due := v.seeAgain(leaderView(s)); due {
-		r.say(message{Event: EventProgress, Progress: report})
+// pollLearners samples raft between two polls. It does not count as one, so the windows keep their length.
+func (v *progressWatch) pollLearners(s *etcdserver.EtcdServer, r *reporter) {
+	if report, due := v.observeAgain(leaderView(s)); due {
+		r.send(message{Event: EventProgress, Progress: report})
 	}
 }
 
-func newVitals(election time.Duration) *vitals {
+func newProgressWatch(election time.Duration) *progressWatch {
 	window := max(2*election, shortestWindow)
-	return &vitals{window: int((window + pollEvery - 1) / pollEvery), seen: map[uint64]lastSeen{}}
+	return &progressWatch{window: int((window + pollEvery - 1) / pollEvery), seen: map[uint64]lastSeen{}}
 }
 
-// see takes one poll, and says what is to be told, if anything is.
-func (v *vitals) see(leader uint64, peers map[uint64]tracker.Progress) (report []bootstrap.Progress, due bool) {
+// observe takes one poll, and returns a report if one is due.
+func (v *progressWatch) observe(leader uint64, peers map[uint64]tracker.Progress) (report []bootstrap.Progress, due bool) {
 	v.polls++
-	return v.seeAgain(leader, peers)
+	return v.observeAgain(leader, peers)
 }
 
-// seeAgain is see without counting a poll.
-func (v *vitals) seeAgain(leader uint64, peers map[uint64]tracker.Progress) (report []bootstrap.Progress, due bool) {
+// observeAgain is observe without counting a poll.
+func (v *progressWatch) observeAgain(leader uint64, peers map[uint64]tracker.Progress) (report []bootstrap.Progress, due bool) {
 	if peers == nil {
-		due = v.told != nil
-		*v = vitals{window: v.window, seen: map[uint64]lastSeen{}}
+		due = v.reported != nil
+		*v = progressWatch{window: v.window, seen: map[uint64]lastSeen{}}
 		return nil, due
 	}
-	report = v.fold(peers[leader].Match, peers)
-	if !v.news(report) {
+	report = v.summarize(peers[leader].Match, peers)
+	if !v.changed(report) {
 		return nil, false
 	}
-	v.told, v.toldAt = report, v.polls
+	v.reported, v.reportedAt = report, v.polls
 	return report, true
 }
 
-func (v *vitals) fold(leaderMatch uint64, peers map[uint64]tracker.Progress) []bootstrap.Progress {
+func (v *progressWatch) summarize(leaderMatch uint64, peers map[uint64]tracker.Progress) []bootstrap.Progress {
 	report := make([]bootstrap.Progress, 0, len(peers))
 	seen := make(map[uint64]lastSeen, len(peers))
 	for id, p := range peers {
@@ -119,23 +119,23 @@ func (v *vitals) fold(leaderMatch uint64, peers map[uint64]tracker.Progress) []b
 	return report
 }
 
-func (v *vitals) fresh(poll int) bool { return poll > 0 && v.polls-poll < v.window }
+func (v *progressWatch) fresh(poll int) bool { return poll > 0 && v.polls-poll < v.window }
 
-// news says whether report differs from what was told in a way that matters.
-func (v *vitals) news(report []bootstrap.Progress) bool {
-	if v.told == nil {
+// changed says whether report differs from what was told in a way that matters.
+func (v *progressWatch) changed(report []bootstrap.Progress) bool {
+	if v.reported == nil {
 		// A new leader knows of nobody yet: for one window, silence is not absence.
 		well := !slices.ContainsFunc(report, func(p bootstrap.Progress) bool { return !p.Active || !p.InSync })
 		return well || v.polls >= v.window
 	}
-	if !slices.EqualFunc(report, v.told, sameState) {
+	if !slices.EqualFunc(report, v.reported, sameState) {
 		return true
 	}
-	if v.polls-v.toldAt < matchEvery {
+	if v.polls-v.reportedAt < matchEvery {
 		return false
 	}
 	for i, p := range report {
-		if !p.InSync && p.Match > v.told[i].Match {
+		if !p.InSync && p.Match > v.reported[i].Match {
 			return true
 		}
 	}

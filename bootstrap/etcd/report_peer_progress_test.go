@@ -138,10 +138,10 @@ func TestVitals(t *testing.T) {
 		}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			v := newVitals(row.election)
+			v := newProgressWatch(row.election)
 			for i, s := range row.steps {
 				for n := 1; n <= s.times; n++ {
-					report, due := v.see(1, s.poll.peers())
+					report, due := v.observe(1, s.poll.peers())
 					want, wanted := s.want[n]
 					if due != wanted || told(report) != want {
 						t.Errorf("step %d, poll %d: told %q (%v), want %q (%v)", i+1, n, told(report), due, want,
@@ -260,19 +260,19 @@ func silent(t *testing.T, ch *Child, f func(until time.Time)) {
 
 // TestGlancesAtALearner: between two polls a learner's progress is told at once, and nobody's silence grows.
 func TestGlancesAtALearner(t *testing.T) {
-	v := newVitals(time.Second)
-	if v.see(1, poll{"aa", []uint64{10, 10}}.peers()); v.awaitsLearner() {
+	v := newProgressWatch(time.Second)
+	if v.observe(1, poll{"aa", []uint64{10, 10}}.peers()); v.awaitsLearner() {
 		t.Error("a leader without a learner glances")
 	}
-	if v.see(1, poll{"aal", []uint64{10, 10, 0}}.peers()); !v.awaitsLearner() {
+	if v.observe(1, poll{"aal", []uint64{10, 10, 0}}.peers()); !v.awaitsLearner() {
 		t.Error("the learner is not awaited")
 	}
 	for range 10 * v.window {
-		if report, due := v.seeAgain(1, poll{"a-l", []uint64{10, 10, 0}}.peers()); due {
+		if report, due := v.observeAgain(1, poll{"a-l", []uint64{10, 10, 0}}.peers()); due {
 			t.Fatalf("a glance tells %q", told(report))
 		}
 	}
-	report, _ := v.seeAgain(1, poll{"a-l", []uint64{10, 10, 10}}.peers())
+	report, _ := v.observeAgain(1, poll{"a-l", []uint64{10, 10, 10}}.peers())
 	if told(report) != "a a al" || v.awaitsLearner() {
 		t.Errorf("told %q, still awaited: %v", told(report), v.awaitsLearner())
 	}

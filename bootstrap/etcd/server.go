@@ -64,10 +64,10 @@ func serveWith(ctx context.Context, start starter, in io.Reader, out, logs io.Wr
 	var c Config
 	dec := json.NewDecoder(in)
 	if err := dec.Decode(&c); errors.Is(err, io.EOF) {
-		return r.end(CodeOrdered, "etcd was not started, because its standard input was closed before the "+
+		return r.stopped(CodeOrdered, "etcd was not started, because its standard input was closed before the "+
 			"configuration arrived from the agent")
 	} else if err != nil {
-		return r.end(CodeStartError, fmt.Sprintf("etcd cannot read configuration data from the agent: %v", err))
+		return r.stopped(CodeStartError, fmt.Sprintf("etcd cannot read configuration data from the agent: %v", err))
 	}
 	if c.Errand != nil {
 		return serveJob(ctx, c, r, exit)
@@ -76,7 +76,7 @@ func serveWith(ctx context.Context, start starter, in io.Reader, out, logs io.Wr
 	if err != nil || c.LogLevel == "" {
 		level = zerolog.InfoLevel
 	}
-	lg := etcdlog.NewZap(logs, level, lastLine{r, exit, CodeFatal}, lastLine{r, exit, CodePanic})
+	lg := etcdlog.NewZap(logs, level, fatalHook{r, exit, CodeFatal}, fatalHook{r, exit, CodePanic})
 	clients, gate := newClientConns(c), admission.New(c.BoardMemory, c.space(strconv.IntSize))
 	go func() {
 		// This goroutine ends with the pipe or with the process.
@@ -90,7 +90,7 @@ func serveWith(ctx context.Context, start starter, in io.Reader, out, logs io.Wr
 		cancel()
 	}()
 	if err := forkguard.CheckRaftLines(); err != nil {
-		return r.end(CodeStartError, unsupportedEtcd(err))
+		return r.stopped(CodeStartError, unsupportedEtcd(err))
 	}
 	return run(ctx, start, c, clients, gate, r, lg, exit)
 }
@@ -99,15 +99,15 @@ func serveWith(ctx context.Context, start starter, in io.Reader, out, logs io.Wr
 func run(ctx context.Context, start starter, c Config, clients *clientConns, gate *admission.Gate, r *reporter,
 	lg *zap.Logger, exit func(int)) int {
 	eras := *cmp.Or(c.Eras, &Eras{})
-	guard := forkguard.New(eras.Trusted, func(why string) { exit(r.end(CodeUnverified, why)) })
+	guard := forkguard.New(eras.Trusted, func(why string) { exit(r.stopped(CodeUnverified, why)) })
 	bound := &memlimit.LogBound{Budget: memlimit.LogBudgetFor(c.BoardMemory)}
-	cfg, err := settings(c, bound.Watch(guard.Watch(lg)))
+	cfg, err := embedConfig(c, bound.Watch(guard.Watch(lg)))
 	if err != nil {
-		return r.end(CodeStartError, err.Error())
+		return r.stopped(CodeStartError, err.Error())
 	}
 	// The failover comes last: a call that waits for admission has not turned to the leader yet.
 	calls := failover.New()
-	users, database := login.New(calls), newClosing()
+	users, database := login.New(calls), newStopGuard()
 	cfg.GRPCAdditionalServerOptions = slices.Concat(database.options(), clients.options(), users.Options(),
 		gate.Options(), calls.Options())
 	tuneProcess(c)
@@ -118,10 +118,10 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 	go watchDiskWaits(ctx, r)
 	// Before StartEtcd: a start with foreign IDs writes them into the data
 	// directory and speaks to other members.
-	seen := foreseen(c, lg)
+	seen := predictIDs(c, lg)
 	if seen.known {
-		if why := foreign(c, seen.member, seen.cluster); why != "" {
-			return r.end(CodeForeignIDs, why)
+		if why := idMismatch(c, seen.member, seen.cluster); why != "" {
+			return r.stopped(CodeForeignIDs, why)
 		}
 	}
 
@@ -134,10 +134,10 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 	starting, started := context.WithCancel(ctx)
 	defer started()
 	if most, err := memlimit.StartMemory(c.Dir); seen.haveLog && err == nil {
-		memlimit.WatchRunaway(starting, most, func(why string) { exit(r.end(CodeStartError, why)) })
+		memlimit.WatchRunaway(starting, most, func(why string) { exit(r.stopped(CodeStartError, why)) })
 	}
 	go func() {
-		if why := listedAsAnother(ctx, c, seen); why != "" {
+		if why := joinIDMismatch(ctx, c, seen); why != "" {
 			began <- result{foreign: why}
 			return
 		}
@@ -164,7 +164,7 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 					"Starting etcd anyway. If it finds no leader, run `agent doctor`", zap.Error(err))
 			}
 		}
-		if awaitFirstFounder(ctx, c); ctx.Err() != nil {
+		if awaitFirstMember(ctx, c); ctx.Err() != nil {
 			return // run has seen it
 		}
 		awaitKeyPair(ctx, c.files())
@@ -176,38 +176,38 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 	case <-ctx.Done():
 		// A start cannot be called off, and can hang for ever on a damaged
 		// database. Leaving now is a power cut to etcd, and those are survived.
-		return r.end(CodeOrdered, "etcd was stopped while starting")
+		return r.stopped(CodeOrdered, "etcd was stopped while starting")
 	case b := <-began:
 		if b.foreign != "" {
-			return r.end(CodeForeignIDs, b.foreign)
+			return r.stopped(CodeForeignIDs, b.foreign)
 		}
 		if b.err != nil {
-			return r.end(CodeStartError, b.err.Error())
+			return r.stopped(CodeStartError, b.err.Error())
 		}
 		e = b.e
 		started()
 	}
-	database.hold(e.Server)
+	database.attach(e.Server)
 	gate.Start(e.Server, load.shedder.CloseStalled)
 	go users.Run(ctx, e.Server)
 	go calls.Run(ctx, failover.MemberOf(e.Server))
 	private, err := embedded.PrivateFieldsOf(e.Server)
 	if err != nil {
-		return r.end(CodeStartError, unsupportedEtcd(err))
+		return r.stopped(CodeStartError, unsupportedEtcd(err))
 	}
 	go bound.Run(e.Server, private.Log)
-	h := hooks{PrivateFields: private, history: &eraWatch{guard: guard, dir: c.Dir, told: eras.Own}, verify: func() {
+	h := hooks{PrivateFields: private, history: &historyWatch{guard: guard, dir: c.Dir, reported: eras.Own}, verify: func() {
 		if err := cmp.Or(guard.Verify(), bound.Verify(e.Server)); err != nil {
-			exit(r.end(CodeFatal, unsupportedEtcd(err)))
+			exit(r.stopped(CodeFatal, unsupportedEtcd(err)))
 		}
 	}}
-	return accompany(ctx, c, e, clients, load, h, seen.haveLog, r, lg)
+	return superviseServer(ctx, c, e, clients, load, h, seen.haveLog, r, lg)
 }
 
 // hooks are a running server's private fields, and the readers of its log lines.
 type hooks struct {
 	embedded.PrivateFields
-	history *eraWatch
+	history *historyWatch
 	verify  func() // ends the process if a reader has missed a line
 }
 
@@ -216,12 +216,12 @@ func unsupportedEtcd(err error) string {
 	return fmt.Sprintf("%v: this build contains an etcd version that Muster does not support. Install a released package", err)
 }
 
-// accompany says what has started and stays with it.
-func accompany(ctx context.Context, c Config, e *embed.Etcd, clients *clientConns, load *loadWatch, h hooks,
+// superviseServer reports that the server has started, launches its background tasks, and returns the exit code.
+func superviseServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientConns, load *loadWatch, h hooks,
 	haveLog bool, r *reporter, lg *zap.Logger) int {
 	member, cluster := e.Server.MemberID().String(), e.Server.Cluster().ID().String()
-	if why := foreign(c, member, cluster); why != "" {
-		return r.end(CodeForeignIDs, why)
+	if why := idMismatch(c, member, cluster); why != "" {
+		return r.stopped(CodeForeignIDs, why)
 	}
 	if err := setTCPTimeout(cmp.Or(c.ListenPeerURL, c.PeerURL),
 		time.Duration(e.Config().ElectionMs)*time.Millisecond); err != nil {
@@ -229,44 +229,44 @@ func accompany(ctx context.Context, c Config, e *embed.Etcd, clients *clientConn
 			"etcd keeps running", zap.Error(err))
 	}
 	// The agent never repeats a first start that was reported, so the log must have the founders by then.
-	for !haveLog && c.State == embed.ClusterStateFlagNew && savedUpTo() == 0 {
+	for !haveLog && c.State == embed.ClusterStateFlagNew && syncedIndex() == 0 {
 		if h.verify(); !waited(ctx, e, time.After(2*time.Millisecond)) {
-			return attend(ctx, e, r, lg, nil, func() {})
+			return awaitExit(ctx, e, r, lg, nil, func() {})
 		}
 	}
-	list := listOf(e.Server)
+	list := serverMembers(e.Server)
 	if haveLog {
 		// It has begun to replay the log.
 		commit(e.Server)
 	}
-	r.say(message{Event: EventStarted, Member: member, Cluster: cluster, Members: list})
-	h.history.look(e.Server, r)
-	go hastenElection(ctx, c, e) // nobody waits for it, as for the polls below
+	r.send(message{Event: EventStarted, Member: member, Cluster: cluster, Members: list})
+	h.history.poll(e.Server, r)
+	go campaignEarly(ctx, c, e) // nobody waits for it, as for the polls below
 	go defragmentOnRequest(ctx, e.Server, lg)
 	go stepDownOnRequest(ctx, h.Transport)
-	saidReady := make(chan struct{})
+	readyReported := make(chan struct{})
 	// It ends with the order to stop or with the server. Nobody waits for it: the
 	// process ends at once, and must not hang because it does.
-	go pollServer(ctx, c, e, clients, load, h, list, saidReady, r)
+	go pollServer(ctx, c, e, clients, load, h, list, readyReported, r)
 	var intact <-chan error
 	if haveLog {
-		intact = compare(ctx, c, e)
+		intact = startCorruptionCheck(ctx, c, e)
 	}
-	sayReady := func() {
+	reportReady := func() {
 		if !haveLog {
 			// etcd commits every 100 ms, and a first start can take less. After a power cut the database would list
 			// nobody, and [Readdress] would find nothing to correct.
 			commit(e.Server)
 		}
-		r.say(message{Event: EventReady, Member: member, Cluster: cluster})
-		close(saidReady)
+		r.send(message{Event: EventReady, Member: member, Cluster: cluster})
+		close(readyReported)
 	}
-	return attend(ctx, e, r, lg, intact, sayReady)
+	return awaitExit(ctx, e, r, lg, intact, reportReady)
 }
 
-// attend waits until the server is ready, says so, and waits for its end, or for
+// awaitExit waits until the server is ready, reports that, and waits for its end, or for
 // the news on intact that its data differs from its peers'.
-func attend(ctx context.Context, e *embed.Etcd, r *reporter, lg *zap.Logger, intact <-chan error, sayReady func()) int {
+func awaitExit(ctx context.Context, e *embed.Etcd, r *reporter, lg *zap.Logger, intact <-chan error, reportReady func()) int {
 	// Before it is ready, a server has no leadership to hand over; and embed's
 	// Close would not return (etcd issue 9533), so it is never called.
 	stop := e.Server.HardStop
@@ -275,28 +275,28 @@ func attend(ctx context.Context, e *embed.Etcd, r *reporter, lg *zap.Logger, int
 		select {
 		case <-readyc:
 			readyc, stop = nil, e.Server.Stop
-			sayReady()
+			reportReady()
 		case <-ctx.Done():
 			if !within(stopLimit, stop) {
 				lg.Warn("etcd took too long to stop, and is exiting without a clean shutdown. No committed writes "+
 					"are lost, and no action is needed", zap.Duration("limit", stopLimit))
 			}
-			return r.end(CodeOrdered, "")
+			return r.stopped(CodeOrdered, "")
 		case err := <-intact:
 			if err != nil && ctx.Err() == nil {
-				return r.end(CodeDiverged, err.Error())
+				return r.stopped(CodeDiverged, err.Error())
 			}
 			intact = nil
 		case <-e.Server.StopNotify():
-			return r.end(CodeStopped, stoppedWords)
+			return r.stopped(CodeStopped, stoppedWords)
 		case err := <-e.Err():
 			// A server that was removed closes its listeners' errors and
 			// StopNotify in no particular order.
 			select {
 			case <-e.Server.StopNotify():
-				return r.end(CodeStopped, stoppedWords)
+				return r.stopped(CodeStopped, stoppedWords)
 			case <-time.After(stopLimit):
-				return r.end(CodeFatal, fmt.Sprintf("etcd stopped because of an error in a peer or client listener: %v", err))
+				return r.stopped(CodeFatal, fmt.Sprintf("etcd stopped because of an error in a peer or client listener: %v", err))
 			}
 		}
 	}

@@ -215,8 +215,8 @@ func TestLeaseIsMeasuredByItsOwnKeys(t *testing.T) {
 // TestStreamedReadsEqualEtcds also wants small chunks where small values are followed by large ones.
 func TestStreamedReadsEqualEtcds(t *testing.T) {
 	_, _, ours := memberWith(t, 512<<20)
-	_, _, stock := memberWith(t, 0)
-	for _, client := range []*clientv3.Client{ours, stock} {
+	_, _, usage := memberWith(t, 0)
+	for _, client := range []*clientv3.Client{ours, usage} {
 		mustDo(t, client, clientv3.OpPut("0", ""), clientv3.OpPut("0", ""))
 		compactAll(t, client)
 		if err := errors.Join(putKeys(t, client, "a", 1100, 1), putKeys(t, client, "b", 20, 150_000)); err != nil {
@@ -245,13 +245,13 @@ func TestStreamedReadsEqualEtcds(t *testing.T) {
 		{Key: a, RangeEnd: end, SortOrder: pb.RangeRequest_DESCEND}, {Key: a, RangeEnd: end, MinModRevision: 5},
 	} {
 		got, largest, err := read(ours, r)
-		want, _, wantErr := read(stock, r)
+		want, _, wantErr := read(usage, r)
 		if !proto.Equal(got, want) || err.Error() != wantErr.Error() || largest > 1<<20 {
 			t.Errorf("%v: %d of %d keys in chunks of up to %d bytes, %v; want %d of %d, %v", r, len(got.Kvs), got.Count, largest,
 				err, len(want.Kvs), want.Count, wantErr)
 		}
 	}
-	if all, largest, err := read(stock, &pb.RangeRequest{Key: a, RangeEnd: end}); err != io.EOF || largest < 2<<20 {
+	if all, largest, err := read(usage, &pb.RangeRequest{Key: a, RangeEnd: end}); err != io.EOF || largest < 2<<20 {
 		t.Errorf("etcd itself sends %d keys in chunks of up to %d bytes: %v", len(all.Kvs), largest, err)
 	}
 }

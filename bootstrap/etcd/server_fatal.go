@@ -10,16 +10,16 @@ import (
 	"muster/bootstrap/etcd/internal/etcdlog"
 )
 
-// lastLine is zap's hook for entries after which etcd cannot go on. It ends the
+// fatalHook is zap's hook for entries after which etcd cannot go on. It ends the
 // process rather than the goroutine: a server that lost one of its goroutines
 // can neither work nor be closed.
-type lastLine struct {
+type fatalHook struct {
 	r    *reporter
 	exit func(int)
 	code int
 }
 
-func (l lastLine) OnWrite(e *zapcore.CheckedEntry, fields []zapcore.Field) {
+func (l fatalHook) OnWrite(e *zapcore.CheckedEntry, fields []zapcore.Field) {
 	if e.Message == etcdlog.UnlistedPanic {
 		runtime.Goexit()
 	}
@@ -36,7 +36,7 @@ func (l lastLine) OnWrite(e *zapcore.CheckedEntry, fields []zapcore.Field) {
 	if _, recovered := m.Fields["panic"]; recovered || l.code == CodePanic {
 		last.Stack = string(debug.Stack())
 	}
-	l.r.say(last)
+	l.r.send(last)
 	l.exit(l.code)
 	runtime.Goexit()
 }

@@ -17,7 +17,7 @@ func TestLastLine(t *testing.T) {
 	var out bytes.Buffer
 	codes := make(chan int, 1)
 	lg := etcdlog.NewZap(&bytes.Buffer{}, zerolog.InfoLevel,
-		lastLine{&reporter{out: &out}, func(c int) { codes <- c }, CodeFatal}, zapcore.WriteThenPanic)
+		fatalHook{&reporter{out: &out}, func(c int) { codes <- c }, CodeFatal}, zapcore.WriteThenPanic)
 	done := make(chan struct{})
 	go func() {
 		defer close(done)

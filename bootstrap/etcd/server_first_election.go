@@ -26,9 +26,9 @@ const (
 	candidacyTicks = 3
 )
 
-// answers waits until the server behind a peer URL answers, and returns false if ctx ends first. The probes back off to
+// awaitPeer waits until the server behind a peer URL answers, and returns false if ctx ends first. The probes back off to
 // one a second, because a board may be off for days.
-func answers(ctx context.Context, peerURL string, files TLSFiles) bool {
+func awaitPeer(ctx context.Context, peerURL string, files TLSFiles) bool {
 	for begun := time.Now(); ; {
 		if _, err := Probe(ctx, peerURL, files); err == nil {
 			return true
@@ -41,29 +41,29 @@ func answers(ctx context.Context, peerURL string, files TLSFiles) bool {
 	}
 }
 
-// awaitFirstFounder is the start barrier: it waits up to barrierWait for the first founder's server.
-func awaitFirstFounder(ctx context.Context, c Config) {
+// awaitFirstMember is the start barrier: it waits up to barrierWait for the first founder's server.
+func awaitFirstMember(ctx context.Context, c Config) {
 	if c.StartAfter == "" {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, barrierWait)
 	defer cancel()
-	answers(ctx, c.StartAfter, c.files())
+	awaitPeer(ctx, c.StartAfter, c.files())
 }
 
-// hastenElection campaigns as soon as a quorum is reachable and there is no leader. After a start raft would otherwise
+// campaignEarly campaigns as soon as a quorum is reachable and there is no leader. After a start raft would otherwise
 // sleep for up to two election timeouts. Votes can be lost, because a peer port answers shortly before its streams are
 // up. The member therefore campaigns again after each other voter's slot, for one election timeout; then raft's own
 // timer takes over.
 //
 // Raft treats the campaign as an ordinary timeout and runs PreVote first. Members that hear from a leader refuse the
 // pre-vote, so a returning member does not disturb a working cluster.
-func hastenElection(ctx context.Context, c Config, e *embed.Etcd) {
+func campaignEarly(ctx context.Context, c Config, e *embed.Etcd) {
 	// After a power cut the database may list no member until the log is replayed.
 	if !reachesCommit(ctx, func(raft.Status) uint64 { return e.Server.AppliedIndex() }) {
 		return
 	}
-	place, others := candidates(listOf(e.Server), bootstrap.FormatID(uint64(e.Server.MemberID())))
+	place, others := candidates(serverMembers(e.Server), bootstrap.FormatID(uint64(e.Server.MemberID())))
 	if len(others) == 0 {
 		return // etcd elects a single voter at once
 	}
@@ -120,7 +120,7 @@ func awaitQuorum(ctx context.Context, c Config, s *etcdserver.EtcdServer, others
 	}
 	there := make(chan bool, len(others))
 	for _, url := range others {
-		go func() { there <- answers(ctx, url, c.files()) }()
+		go func() { there <- awaitPeer(ctx, url, c.files()) }()
 	}
 	for range (len(others) + 1) / 2 {
 		select {

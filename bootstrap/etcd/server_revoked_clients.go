@@ -24,9 +24,9 @@ type clientConns struct {
 	revoked string // path of the revocation list
 	url     string // of the client port
 
-	mu    sync.Mutex
-	known map[string]*caller // by remote address
-	news  bool               // some callers are not yet bound to their socket
+	mu      sync.Mutex
+	known   map[string]*caller // by remote address
+	unbound bool               // some callers are not yet bound to their socket
 }
 
 // caller is a client that has sent a request.
@@ -72,18 +72,18 @@ func (c *clientConns) note(request context.Context) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if k := c.known[at]; k == nil || k.certificate != certificate {
-		c.known[at], c.news = &caller{certificate: certificate}, true
+		c.known[at], c.unbound = &caller{certificate: certificate}, true
 	}
 }
 
-// look binds new callers to their sockets and forgets those that have disconnected.
-func (c *clientConns) look() {
+// poll binds new callers to their sockets and forgets those that have disconnected.
+func (c *clientConns) poll() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !c.news {
+	if !c.unbound {
 		return
 	}
-	c.news = false
+	c.unbound = false
 	here := map[string]*caller{}
 	_ = c.connections(func(fd int, _ uint64, k *caller) {
 		if k != nil {

@@ -23,7 +23,7 @@ import (
 // congestionWindow is how long a commit must be awaited before the rate of the leader's streams is trusted.
 const congestionWindow = 750 * time.Millisecond
 
-// sendQueues is one look at a leader that awaits a commit.
+// sendQueues is one sample of a leader that awaits a commit.
 type sendQueues struct {
 	at      time.Time
 	commit  uint64
@@ -60,14 +60,14 @@ func spareFollowers(members []bootstrap.Progress) int {
 
 // congestionWatch reports whether a leader's link is too slow for the log.
 type congestionWatch struct {
-	peerURL string
-	log     embedded.RaftLog
-	commit  uint64     // at the last poll
-	first   sendQueues // the beginning of the present window; zero: no commit is awaited
-	told    bool
+	peerURL  string
+	log      embedded.RaftLog
+	commit   uint64     // at the last poll
+	first    sendQueues // the beginning of the present window; zero: no commit is awaited
+	reported bool
 }
 
-func (w *congestionWatch) look(s *etcdserver.EtcdServer, members []bootstrap.Progress, r *reporter) {
+func (w *congestionWatch) poll(s *etcdserver.EtcdServer, members []bootstrap.Progress, r *reporter) {
 	is := false
 	switch now, waits := w.queues(s, members); {
 	case !waits:
@@ -75,13 +75,13 @@ func (w *congestionWatch) look(s *etcdserver.EtcdServer, members []bootstrap.Pro
 	case w.first.at.IsZero() || w.first.commit != now.commit:
 		w.first = now
 	case now.at.Sub(w.first.at) < congestionWindow:
-		is = w.told
+		is = w.reported
 	default:
 		is, w.first = congested(w.first, now, s.Cfg.ReqTimeout()), now
 	}
-	if is != w.told {
-		w.told = is
-		r.say(message{Event: EventCongestion, Congested: is})
+	if is != w.reported {
+		w.reported = is
+		r.send(message{Event: EventCongestion, Congested: is})
 	}
 }
 

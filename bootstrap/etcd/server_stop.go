@@ -11,23 +11,23 @@ import (
 	"google.golang.org/grpc"
 )
 
-// closing keeps clients' calls off a database that etcd has closed, where each would panic. A stock etcd first stops
-// its gRPC servers in embed's Close, which the child cannot use; see attend.
-type closing struct {
+// stopGuard keeps clients' calls off a database that etcd has closed, where each would panic. A stock etcd first stops
+// its gRPC servers in embed's Close, which the child cannot use; see awaitExit.
+type stopGuard struct {
 	calls    sync.RWMutex // each call reads; a stopping server takes it for good
 	stopping context.Context
 	stop     context.CancelFunc
 }
 
-func newClosing() *closing {
-	c := new(closing)
+func newStopGuard() *stopGuard {
+	c := new(stopGuard)
 	c.stopping, c.stop = context.WithCancel(context.Background())
 	return c
 }
 
-// hold makes s wait for the calls under way before it closes its database, and refuses later ones. The server waits for
+// attach makes s wait for the calls under way before it closes its database, and refuses later ones. The server waits for
 // its attached goroutines first (etcd v3.7.5 server/etcdserver/server.go).
-func (c *closing) hold(s *etcdserver.EtcdServer) {
+func (c *stopGuard) attach(s *etcdserver.EtcdServer) {
 	s.GoAttach(func() {
 		<-s.StoppingNotify()
 		c.stop() // a call that waits for raft would wait until the database is closed
@@ -35,11 +35,11 @@ func (c *closing) hold(s *etcdserver.EtcdServer) {
 	})
 }
 
-func (c *closing) options() []grpc.ServerOption {
+func (c *stopGuard) options() []grpc.ServerOption {
 	return []grpc.ServerOption{grpc.ChainUnaryInterceptor(c.unary), grpc.ChainStreamInterceptor(c.stream)}
 }
 
-func (c *closing) unary(ctx context.Context, request any, info *grpc.UnaryServerInfo,
+func (c *stopGuard) unary(ctx context.Context, request any, info *grpc.UnaryServerInfo,
 	next grpc.UnaryHandler) (any, error) {
 	// A cancelled call for a lock or an election would hold the stop up: it tries to delete its key.
 	if !strings.HasPrefix(info.FullMethod, "/etcdserverpb.") {
@@ -59,7 +59,7 @@ func (c *closing) unary(ctx context.Context, request any, info *grpc.UnaryServer
 	return response, err
 }
 
-func (c *closing) stream(server any, s grpc.ServerStream, info *grpc.StreamServerInfo, next grpc.StreamHandler) error {
+func (c *stopGuard) stream(server any, s grpc.ServerStream, info *grpc.StreamServerInfo, next grpc.StreamHandler) error {
 	// The other streams last as long as their clients.
 	if info.FullMethod != pb.Maintenance_Snapshot_FullMethodName {
 		return next(server, s)

@@ -81,7 +81,7 @@ func TestStopWhileCallsUseTheDatabase(t *testing.T) {
 // TestStopEndsCallsThatWait: a write without a quorum must not hold the stop up, and its client must learn that another
 // member is worth a try.
 func TestStopEndsCallsThatWait(t *testing.T) {
-	c := newClosing()
+	c := newStopGuard()
 	began, ended := make(chan struct{}), make(chan error)
 	put := func(ctx context.Context, _ any) (any, error) {
 		close(began)

@@ -2,8 +2,8 @@ package admission
 
 import "sync"
 
-// quota counts what clients hold. Beyond its limit it has a reserve of a third for modest clients.
-type quota struct {
+// clientLimit counts what clients hold. Beyond its limit it has a reserve of a third for modest clients.
+type clientLimit struct {
 	limit   int64
 	modest  int64 // the most that a modest client holds
 	assured int64 // what each client gets in any case; the limit on connections bounds the sum
@@ -14,7 +14,7 @@ type quota struct {
 }
 
 // take reports whether the client may hold n more. If so, it must give them back.
-func (q *quota) take(c client, n int64) bool {
+func (q *clientLimit) take(c client, n int64) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	used, held := q.used+n, q.held[c]+n
@@ -28,7 +28,7 @@ func (q *quota) take(c client, n int64) bool {
 	return true
 }
 
-func (q *quota) give(c client, n int64) {
+func (q *clientLimit) give(c client, n int64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.used -= n
@@ -39,7 +39,7 @@ func (q *quota) give(c client, n int64) {
 	}
 }
 
-func (q *quota) inUse() int64 {
+func (q *clientLimit) inUse() int64 {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.used

@@ -11,7 +11,7 @@ import (
 )
 
 func TestQuota(t *testing.T) {
-	q := quota{limit: 30, modest: 8, assured: 1}
+	q := clientLimit{limit: 30, modest: 8, assured: 1}
 	for i, step := range []struct {
 		client string
 		n      int64
@@ -31,18 +31,18 @@ func TestQuota(t *testing.T) {
 
 func TestGrowthSlowsAndStops(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var g growth
+		var g growthLimit
 		for i, step := range []struct {
 			after    time.Duration
 			client   client
-			n, stock int64
+			n, usage int64
 			want     bool
 		}{
 			{0, greedy, 1000, 299, true}, {0, greedy, modestRate, 300, true}, {0, greedy, 1, 300, false},
 			{0, modest, 1, 399, true}, {0, modest, 1, 400, false}, {0, modest, 0, 400, true},
 			{time.Second, greedy, assuredChanges, 300, true},
 		} {
-			if time.Sleep(step.after); g.allows(step.client, step.n, step.stock, 300) != step.want {
+			if time.Sleep(step.after); g.allows(step.client, step.n, step.usage, 300) != step.want {
 				t.Errorf("step %d: want %+v", i, step)
 			}
 		}
@@ -55,7 +55,7 @@ func TestLargeWritesTakeTurns(t *testing.T) {
 		ctx, giveUp := context.WithCancel(t.Context())
 		running := make(chan func(), 100)
 		write := func(ctx context.Context, c client) {
-			if done, err := q.await(ctx, c, &demand{bytes: 1 << 20}); err == nil {
+			if done, err := q.await(ctx, c, &requestCost{bytes: 1 << 20}); err == nil {
 				running <- done
 			}
 		}
@@ -65,7 +65,7 @@ func TestLargeWritesTakeTurns(t *testing.T) {
 		if synctest.Wait(); len(running) != 4 {
 			t.Errorf("%d writes run at once, want 4", len(running))
 		}
-		if _, err := q.await(ctx, greedy, &demand{bytes: 1 << 20}); !errors.Is(err, rpctypes.ErrGRPCRequestTooManyRequests) {
+		if _, err := q.await(ctx, greedy, &requestCost{bytes: 1 << 20}); !errors.Is(err, rpctypes.ErrGRPCRequestTooManyRequests) {
 			t.Errorf("a write beyond an eighth of the memory: %v", err)
 		}
 		go write(t.Context(), modest)

@@ -113,16 +113,16 @@ func (p *compactionPlan) charge(records ...int32) {
 	}
 }
 
-// approachCompaction makes the steps before a compaction whose caller waits for its end. etcd answers any other call
+// compactInSteps makes the steps before a compaction whose caller waits for its end. etcd answers any other call
 // at once, and refuses one that is not allowed.
-func (g *Gate) approachCompaction(ctx context.Context, r *pb.CompactionRequest,
+func (g *Gate) compactInSteps(ctx context.Context, r *pb.CompactionRequest,
 	compact func(*pb.CompactionRequest) error) error {
 	user, err := g.store.server.AuthInfoFromCtx(ctx)
 	if err != nil || g.store.server.AuthStore().IsAdminPermitted(cmp.Or(user, &auth.AuthInfo{})) != nil ||
 		!r.Physical || r.Revision <= g.store.compacted() || r.Revision > g.store.revision() {
 		return nil
 	}
-	plan := newCompactionPlan(g.store.compacted(), max(leastStep, g.pipe.Quota/stepsPerQuota), stepOfFew)
+	plan := newCompactionPlan(g.store.compacted(), max(leastStep, g.throttle.Quota/stepsPerQuota), stepOfFew)
 	for from, more := (mvcc.Revision{}), true; more; {
 		if from, more, err = g.store.records(from, r.Revision, func(r record) bool { plan.add(r); return true }); err != nil {
 			return nil // the server stops, or etcd will meet the same damaged record
@@ -138,7 +138,7 @@ func (g *Gate) approachCompaction(ctx context.Context, r *pb.CompactionRequest,
 		select {
 		case <-time.After(time.Since(began)):
 		case <-ctx.Done():
-			return endOf(ctx)
+			return contextError(ctx)
 		}
 	}
 	return nil

@@ -23,19 +23,19 @@ type Gate struct {
 	memory int64 // of the board, in bytes
 	others atomic.Pointer[bootstrap.WeakestMember]
 
-	started chan struct{} // closed once store and census are set
+	started chan struct{} // closed once store and scanner are set
 	store   *store
-	census  *censusTaker
+	scanner *keyScanner
 
-	calls, streams *quota
-	backlog        *quota // bytes of events that wait for their clients
+	calls, streams *clientLimit
+	backlog        *clientLimit // bytes of events that wait for their clients
 	watches        *watchSet
-	room           *room
+	pool           *memoryPool
 	writes         *writeQueue
 	pacing         pacing
-	pipe           pipe
+	throttle       throttle
 
-	keys, revisions, leases, uncounted growth
+	keys, revisions, leases, uncounted growthLimit
 
 	gateway atomic.Pointer[string] // the address of the JSON gateway's own connection
 }
@@ -43,13 +43,13 @@ type Gate struct {
 // New returns the gate for a board with that many bytes of memory. If that is unknown, 0, all is admitted.
 func New(memory int64, space Space) *Gate {
 	limit := bootstrap.LoadLimit(memory)
-	g := &Gate{memory: memory, started: make(chan struct{}), room: newRoom(memory), writes: newWriteQueue(memory),
-		calls:   &quota{limit: limit.Streams, modest: 8, assured: 2},
-		streams: &quota{limit: limit.Streams, modest: 8},
-		backlog: &quota{limit: memory / 32, modest: 256 << 10},
-		watches: &watchSet{quota: quota{limit: limit.Watches, modest: 32}},
+	g := &Gate{memory: memory, started: make(chan struct{}), pool: newMemoryPool(memory), writes: newWriteQueue(memory),
+		calls:   &clientLimit{limit: limit.Streams, modest: 8, assured: 2},
+		streams: &clientLimit{limit: limit.Streams, modest: 8},
+		backlog: &clientLimit{limit: memory / 32, modest: 256 << 10},
+		watches: &watchSet{quota: clientLimit{limit: limit.Watches, modest: 32}},
 	}
-	g.pipe.Space = space
+	g.throttle.Space = space
 	g.SetWeakest(bootstrap.WeakestMember{})
 	return g
 }
@@ -57,9 +57,9 @@ func New(memory int64, space Space) *Gate {
 // Start lets calls through to s. disconnect closes the connections of clients that keep memory from others because they
 // do not read. It gets their addresses, without a port for clients of the JSON gateway.
 func (g *Gate) Start(s *etcdserver.EtcdServer, disconnect func(addresses map[string]bool)) {
-	g.room.disconnect = disconnect
+	g.pool.disconnect = disconnect
 	g.store = openStore(s)
-	g.census = startCensus(g.store, g.pipe.Quota, g.weakestMemory)
+	g.scanner = startKeyScanner(g.store, g.throttle.Quota, g.weakestMemory)
 	close(g.started)
 }
 
@@ -68,18 +68,18 @@ func (g *Gate) SetWeakest(w bootstrap.WeakestMember) { g.others.Store(&w) }
 
 func (g *Gate) weakestMemory() int64 { return min(g.memory, cmp.Or(g.others.Load().Memory, g.memory)) }
 
-// Load returns the member's load, without its connections. It also has the census updated in the background, so it must
-// be called about once a second. known is false until the first census has ended.
+// Load returns the member's load, without its connections. It also has the statistics updated in the background, so it must
+// be called about once a second. known is false until the first scan has ended.
 func (g *Gate) Load() (load bootstrap.Load, known bool) {
 	if g.memory == 0 {
 		return load, false
 	}
-	g.census.refresh()
-	stock := g.census.stock.Load()
-	if stock == nil {
+	g.scanner.refresh()
+	usage := g.scanner.usage.Load()
+	if usage == nil {
 		return load, false
 	}
-	load = stock.Load
+	load = usage.Load
 	load.Streams, load.Watches, load.FanOut = g.streams.inUse(), g.watches.quota.inUse(), g.watches.fanOut()
 	return load, true
 }
@@ -102,7 +102,7 @@ func (g *Gate) Options() []grpc.ServerOption {
 
 func (g *Gate) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
 	<-g.started
-	c, d := g.clientOf(ctx), demandOf(request)
+	c, d := g.clientOf(ctx), costOf(request)
 	switch {
 	case d.queues && g.streams.take(c, 1):
 		defer g.streams.give(c, 1)
@@ -115,7 +115,7 @@ func (g *Gate) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, 
 	}
 	if r, ok := request.(*pb.CompactionRequest); ok {
 		compact := func(step *pb.CompactionRequest) error { _, err := next(ctx, step); return err }
-		if err := g.approachCompaction(ctx, r, compact); err != nil {
+		if err := g.compactInSteps(ctx, r, compact); err != nil {
 			return nil, err
 		}
 	}
@@ -127,8 +127,8 @@ func (g *Gate) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, 
 		return nil, err
 	}
 	if !d.queues {
-		g.pipe.flying.Add(d.stored)
-		defer g.pipe.flying.Add(-d.stored)
+		g.throttle.inFlight.Add(d.stored)
+		defer g.throttle.inFlight.Add(-d.stored)
 	}
 	if d.latest && d.hasRange() {
 		// A member that lags would size the range by old data.
@@ -171,7 +171,7 @@ func (g *Gate) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, 
 }
 
 // admit checks what a call costs every member, and then waits for the memory that it takes on this one.
-func (g *Gate) admit(ctx context.Context, c client, d *demand) (*grant, error) {
+func (g *Gate) admit(ctx context.Context, c client, d *requestCost) (*grant, error) {
 	if err := g.admitApply(ctx, d); err != nil {
 		return nil, err
 	}

@@ -27,20 +27,20 @@ func LeaseMemory(memory int64) int64 { return applyLimit(memory) / 2 }
 // fillsLease reports whether keys that take so much leave no room for another.
 func fillsLease(taken, memory int64) bool { return taken+LeasedKeyMemory(0) > LeaseMemory(memory) }
 
-// growth slows the clients down once the data has reached a limit, and stops them at a third more.
-type growth struct {
+// growthLimit slows the clients down once the data has reached a limit, and stops them at a third more.
+type growthLimit struct {
 	mu    sync.Mutex
 	since time.Time
 	added map[client]int64
 }
 
-// allows reports whether a client may add n to a stock.
-func (g *growth) allows(c client, n, stock, limit int64) bool {
-	return n == 0 || stock < limit || stock < limit+limit/3 && g.trickles(c, n)
+// allows reports whether a client may add n to the present usage.
+func (g *growthLimit) allows(c client, n, usage, limit int64) bool {
+	return n == 0 || usage < limit || usage < limit+limit/3 && g.allowsSlowly(c, n)
 }
 
-// trickles reports whether a client may add n at the modest rate.
-func (g *growth) trickles(c client, n int64) bool {
+// allowsSlowly reports whether a client may add n at the modest rate.
+func (g *growthLimit) allowsSlowly(c client, n int64) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if time.Since(g.since) >= time.Second {
@@ -55,52 +55,52 @@ func (g *growth) trickles(c client, n int64) bool {
 
 // admitGrowth bounds what writes add to every member's memory: the index and the leases. A write waits if a compaction
 // will make room for it, and is refused otherwise.
-func (g *Gate) admitGrowth(ctx context.Context, c client, d *demand) error {
+func (g *Gate) admitGrowth(ctx context.Context, c client, d *requestCost) error {
 	if len(d.puts) == 0 && d.grant == nil {
 		return nil
 	}
 	return g.hold(ctx, c, d, func() (wait bool, err error) {
-		stock := g.census.stock.Load()
-		if stock == nil {
-			// Until the first census has ended, the data may be at any limit.
-			return !g.uncounted.trickles(c, max(int64(len(d.puts)), 1)), nil
+		usage := g.scanner.usage.Load()
+		if usage == nil {
+			// Until the first scan has ended, the data may be at any limit.
+			return !g.uncounted.allowsSlowly(c, max(int64(len(d.puts)), 1)), nil
 		}
-		history, err := g.growthRefusal(ctx, c, d, stock)
-		return history && g.pipe.Quota > 0, err
+		history, err := g.growthRefusal(ctx, c, d, usage)
+		return history && g.throttle.Quota > 0, err
 	})
 }
 
-// growthRefusal returns why a write may not add to a stock now, and whether history is the cause.
-func (g *Gate) growthRefusal(ctx context.Context, c client, d *demand, stock *stock) (history bool, err error) {
+// growthRefusal returns why a write may not add to the usage now, and whether history is the cause.
+func (g *Gate) growthRefusal(ctx context.Context, c client, d *requestCost, usage *usage) (history bool, err error) {
 	memory := g.weakestMemory()
 	limit := bootstrap.LoadLimit(memory)
 	const full = "the cluster has %d %s, which is the limit for a member with %d MiB of memory. "
 	if d.grant != nil {
-		leases := stock.Leases
+		leases := usage.Leases
 		if d.grant.ID != 0 {
 			leases = min(leases, limit.Leases) // the agents' locks have fixed IDs, and must not be stopped
 		}
 		if !g.leases.allows(c, 1, leases, limit.Leases) {
-			return false, refusal(full+"Let keys share a lease, and revoke unused leases", stock.Leases, "leases", memory>>20)
+			return false, refusal(full+"Let keys share a lease, and revoke unused leases", usage.Leases, "leases", memory>>20)
 		}
 	}
 	var created int64
 	for _, put := range d.puts {
-		if stock.fullLeases[put.Lease] && !g.hasLease(ctx, put) {
+		if usage.fullLeases[put.Lease] && !g.hasLease(ctx, put) {
 			return false, refusal("the lease has more keys than a member with %d MiB of memory can delete at once. "+
 				"Use a new lease", memory>>20)
 		}
-		if stock.Keys >= limit.Keys && g.store.count(ctx, &pb.RangeRequest{Key: put.Key}) == 0 {
+		if usage.Keys >= limit.Keys && g.store.count(ctx, &pb.RangeRequest{Key: put.Key}) == 0 {
 			created++
 		}
 	}
-	if !g.keys.allows(c, created, stock.Keys, limit.Keys) {
-		return stock.Live().Keys < limit.Keys, refusal(full+"Run `agent status` to see which board that is, or "+
-			"delete keys and their history with `agent delete --compact PREFIX`", stock.Keys, "keys", memory>>20)
+	if !g.keys.allows(c, created, usage.Keys, limit.Keys) {
+		return usage.Live().Keys < limit.Keys, refusal(full+"Run `agent status` to see which board that is, or "+
+			"delete keys and their history with `agent delete --compact PREFIX`", usage.Keys, "keys", memory>>20)
 	}
 	// Revisions go by themselves with the next compaction, so modest clients are never stopped.
-	if !g.revisions.allows(c, int64(len(d.puts)), min(stock.Revisions, limit.Revisions), limit.Revisions) {
-		return true, refusal(full+"Write more slowly, compact the history, or shorten etcd.history", stock.Revisions,
+	if !g.revisions.allows(c, int64(len(d.puts)), min(usage.Revisions, limit.Revisions), limit.Revisions) {
+		return true, refusal(full+"Write more slowly, compact the history, or shorten etcd.history", usage.Revisions,
 			"revisions", memory>>20)
 	}
 	return false, nil

@@ -20,20 +20,20 @@ import (
 // leaseRecheck is the least time between two counts of the keys of leases that seem full.
 const leaseRecheck = 5 * time.Second
 
-// censusTaker keeps the census up to date. It reads each new record once, and all records after a compaction.
-type censusTaker struct {
+// keyScanner keeps the statistics up to date. It reads each new record once, and all records after a compaction.
+type keyScanner struct {
 	store   *store
 	quota   int64        // 0: etcd alone watches it
 	weakest func() int64 // the memory of the weakest member
 	wake    chan struct{}
 	tried   chan struct{} // closed when the first count has ended or failed
 
-	mu     sync.Mutex
-	census *census         // nil until the first count has ended
-	file   backend.Backend // that the census has counted
+	mu    sync.Mutex
+	stats *keyStats       // nil until the first count has ended
+	file  backend.Backend // that the scanner has counted
 
 	latest atomic.Pointer[appliedSizes]
-	stock  atomic.Pointer[stock]
+	usage  atomic.Pointer[usage]
 }
 
 // appliedSizes includes all entries of the raft log up to an index.
@@ -42,8 +42,8 @@ type appliedSizes struct {
 	position
 }
 
-// stock is the room that the data takes. It lags by a second or two.
-type stock struct {
+// usage counts the keys, revisions and leases. It lags by a second or two.
+type usage struct {
 	bootstrap.Load // without the member's own clients
 	fullLeases     map[int64]bool
 	finished       int64 // the revision of the last compaction that has ended
@@ -55,8 +55,8 @@ type stock struct {
 	leasesChecked time.Time
 }
 
-func startCensus(s *store, quota int64, weakest func() int64) *censusTaker {
-	t := &censusTaker{store: s, quota: quota, weakest: weakest, wake: make(chan struct{}, 1), tried: make(chan struct{})}
+func startKeyScanner(s *store, quota int64, weakest func() int64) *keyScanner {
+	t := &keyScanner{store: s, quota: quota, weakest: weakest, wake: make(chan struct{}, 1), tried: make(chan struct{})}
 	go func() {
 		_ = t.update()
 		close(t.tried)
@@ -72,9 +72,9 @@ func startCensus(s *store, quota int64, weakest func() int64) *censusTaker {
 	return t
 }
 
-// refresh has the census and the stock updated in the background.
-func (t *censusTaker) refresh() {
-	if s := t.stock.Load(); s != nil && s.settled && s.at == t.store.position() && !t.mayHaveFilled(s) {
+// refresh has the statistics and the usage updated in the background.
+func (t *keyScanner) refresh() {
+	if s := t.usage.Load(); s != nil && s.settled && s.at == t.store.position() && !t.mayHaveFilled(s) {
 		return
 	}
 	select {
@@ -83,20 +83,20 @@ func (t *censusTaker) refresh() {
 	}
 }
 
-// mayHaveFilled reports whether a stock needs another look, although no entry was applied since. The bytes in use follow
+// mayHaveFilled reports whether the usage must be checked again, although no entry was applied since. The bytes in use follow
 // an entry only with its commit, and a reader can end at any time.
-func (t *censusTaker) mayHaveFilled(s *stock) bool {
+func (t *keyScanner) mayHaveFilled(s *usage) bool {
 	return !s.filled && time.Since(s.taken) >= time.Second && t.aboveQuota()
 }
 
 // aboveQuota reports whether the bytes in use reach the quota, and no alarm stands.
-func (t *censusTaker) aboveQuota() bool {
+func (t *keyScanner) aboveQuota() bool {
 	s := t.store.server
 	return t.quota > 0 && s.Backend().SizeInUse() >= t.quota && len(s.Alarms()) == 0
 }
 
-// sizes returns the present sizes, or nil if the census is far behind.
-func (t *censusTaker) sizes() *sizes {
+// sizes returns the present sizes, or nil if the scanner is far behind.
+func (t *keyScanner) sizes() *sizes {
 	now := t.store.position()
 	for pages := 0; ; pages++ {
 		switch s := t.latest.Load(); {
@@ -112,18 +112,18 @@ func (t *censusTaker) sizes() *sizes {
 	}
 }
 
-// advance adds a page to the census, and publishes its sizes if no more follow.
-func (t *censusTaker) advance() (more bool, err error) {
+// advance adds a page to the statistics, and publishes their sizes if no more follow.
+func (t *keyScanner) advance() (more bool, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := t.store.position()
-	if more, err = t.countPage(t.census); !more && err == nil && now.file == t.file {
-		t.latest.Store(&appliedSizes{t.census.sizes, now})
+	if more, err = t.countPage(t.stats); !more && err == nil && now.file == t.file {
+		t.latest.Store(&appliedSizes{t.stats.sizes, now})
 	}
 	return more, err
 }
 
-func (t *censusTaker) countPage(c *census) (more bool, err error) {
+func (t *keyScanner) countPage(c *keyStats) (more bool, err error) {
 	c.next, more, err = t.store.records(c.next, math.MaxInt64-1, func(r record) bool {
 		c.add(r)
 		return true
@@ -131,9 +131,9 @@ func (t *censusTaker) countPage(c *census) (more bool, err error) {
 	return more, err
 }
 
-func (t *censusTaker) update() error {
-	var now stock
-	if before := t.stock.Load(); before != nil {
+func (t *keyScanner) update() error {
+	var now usage
+	if before := t.usage.Load(); before != nil {
 		now = *before
 	}
 	now.at, now.taken = t.store.position(), time.Now()
@@ -142,10 +142,10 @@ func (t *censusTaker) update() error {
 		finished, _ = mvcc.UnsafeReadFinishedCompact(tx)
 		return tx.UnsafeForEach(schema.Lease, func(_, _ []byte) error { leases++; return nil })
 	})
-	// The old census remains an upper bound while a compaction runs.
+	// The old statistics remain an upper bound while a compaction runs.
 	compacted := max(t.store.compacted(), 0)
-	if now.settled = finished >= compacted; err == nil && (t.file != now.at.file || finished > t.census.finished) {
-		err = t.recount(newCensus(compacted, finished), now.at.file)
+	if now.settled = finished >= compacted; err == nil && (t.file != now.at.file || finished > t.stats.finished) {
+		err = t.recount(newKeyStats(compacted, finished), now.at.file)
 	}
 	for more := true; more && err == nil; {
 		more, err = t.advance()
@@ -156,11 +156,11 @@ func (t *censusTaker) update() error {
 	var suspects []int64
 	t.mu.Lock()
 	memory := t.weakest()
-	now.Load = t.census.load()
+	now.Load = t.stats.load()
 	now.Leases, now.finished = leases, finished
-	compact := now.settled && !t.census.hasHistory()
-	for id, puts := range t.census.leased {
-		if atMost := puts*LeasedKeyMemory(0) + changeMemory(0, t.census.names.most(puts), 0); fillsLease(atMost, memory) {
+	compact := now.settled && !t.stats.hasHistory()
+	for id, puts := range t.stats.leased {
+		if atMost := puts*LeasedKeyMemory(0) + changeMemory(0, t.stats.names.sumLargest(puts), 0); fillsLease(atMost, memory) {
 			suspects = append(suspects, id)
 		}
 	}
@@ -174,14 +174,14 @@ func (t *censusTaker) update() error {
 	default:
 		now.settled = false
 	}
-	t.stock.Store(&now)
+	t.usage.Store(&now)
 	return nil
 }
 
 // fillsQuota reports whether the bytes in use reach the quota. bbolt counts freed pages only two commits later, and not
 // at all while another transaction than etcd's own reads, such as a snapshot's (etcd v3.7.5
 // server/storage/backend/backend.go, begin).
-func (t *censusTaker) fillsQuota() (fills bool) {
+func (t *keyScanner) fillsQuota() (fills bool) {
 	s := t.store.server
 	if !t.aboveQuota() {
 		return false
@@ -195,7 +195,7 @@ func (t *censusTaker) fillsQuota() (fills bool) {
 	return fills
 }
 
-func (t *censusTaker) recount(c *census, file backend.Backend) (err error) {
+func (t *keyScanner) recount(c *keyStats, file backend.Backend) (err error) {
 	for more := true; more; {
 		if more, err = t.countPage(c); err != nil {
 			return err
@@ -203,12 +203,12 @@ func (t *censusTaker) recount(c *census, file backend.Backend) (err error) {
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.census, t.file = c, file
+	t.stats, t.file = c, file
 	return nil
 }
 
-// fullLeases asks etcd for the real number of keys of some leases, and corrects the census.
-func (t *censusTaker) fullLeases(suspects []int64, memory int64) map[int64]bool {
+// fullLeases asks etcd for the real number of keys of some leases, and corrects the statistics.
+func (t *keyScanner) fullLeases(suspects []int64, memory int64) map[int64]bool {
 	s, full := t.store.server, map[int64]bool{}
 	ctx, cancel := context.WithTimeout(context.Background(), leaseRecheck)
 	defer cancel()
@@ -229,18 +229,18 @@ func (t *censusTaker) fullLeases(suspects []int64, memory int64) map[int64]bool 
 		}
 		full[id] = fillsLease(taken, memory)
 		t.mu.Lock()
-		t.census.leased[id] += int64(len(found.GetKeys())) - counted
+		t.stats.leased[id] += int64(len(found.GetKeys())) - counted
 		t.mu.Unlock()
 	}
 	return full
 }
 
 // leasedKeys returns about the most keys that a lease has.
-func (t *censusTaker) leasedKeys(id int64) int64 {
+func (t *keyScanner) leasedKeys(id int64) int64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.census == nil {
+	if t.stats == nil {
 		return 0
 	}
-	return t.census.leased[id]
+	return t.stats.leased[id]
 }

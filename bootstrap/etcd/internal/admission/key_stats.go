@@ -20,8 +20,8 @@ func (h *histogram) add(size int) {
 	class.largest = max(class.largest, int64(size))
 }
 
-// most returns an upper bound of the sum of any n sizes.
-func (h *histogram) most(n int64) (bytes int64) {
+// sumLargest returns an upper bound of the sum of any n sizes.
+func (h *histogram) sumLargest(n int64) (bytes int64) {
 	for i := len(h) - 1; i >= 0 && n > 0; i-- {
 		bytes += min(h[i].bytes, min(n, h[i].count)*h[i].largest)
 		n -= h[i].count
@@ -29,8 +29,8 @@ func (h *histogram) most(n int64) (bytes int64) {
 	return bytes
 }
 
-// least returns about the sum of the n smallest sizes.
-func (h *histogram) least(n int64) (bytes int64) {
+// sumSmallest returns about the sum of the n smallest sizes.
+func (h *histogram) sumSmallest(n int64) (bytes int64) {
 	for i := 0; i < len(h) && n > 0; i++ {
 		bytes += h[i].bytes / max(h[i].count, 1) * min(n, h[i].count)
 		n -= h[i].count
@@ -58,7 +58,7 @@ func (s *sizes) span(n int64, namesOnly bool) (least, most int64) {
 	if n = min(n, s.keys); namesOnly {
 		h = &s.names
 	}
-	return responseMemory(n, h.least(n)), responseMemory(n, h.most(n))
+	return responseMemory(n, h.sumSmallest(n)), responseMemory(n, h.sumLargest(n))
 }
 
 // step returns how many keys certainly fit into so much memory, and at least 1. s may be nil.
@@ -72,11 +72,11 @@ func (s *sizes) step(memory int64, namesOnly bool) int64 {
 	}))
 }
 
-// trackedLeases is how many leases a census follows before it forgets those with few keys.
+// trackedLeases is how many leases the statistics track before they drop those with few keys.
 const trackedLeases = 1 << 14
 
-// census is a count of the history up to a position.
-type census struct {
+// keyStats counts and sizes the records up to a position.
+type keyStats struct {
 	sizes
 	// The revisions of the last compaction that had begun before the count, and of the last that had ended.
 	compacted, finished int64
@@ -92,11 +92,11 @@ type census struct {
 	leased map[int64]int64
 }
 
-func newCensus(compacted, finished int64) *census {
-	return &census{compacted: compacted, finished: finished, leased: map[int64]int64{}}
+func newKeyStats(compacted, finished int64) *keyStats {
+	return &keyStats{compacted: compacted, finished: finished, leased: map[int64]int64{}}
 }
 
-func (c *census) add(r record) {
+func (c *keyStats) add(r record) {
 	c.records.add(len(r.encoded))
 	// A compaction leaves one record of each key.
 	if c.revisions++; r.version == 1 || r.at.Main <= c.compacted {
@@ -124,10 +124,10 @@ func (c *census) add(r record) {
 }
 
 // load returns the keys and revisions. A compaction under way can have left a key's deletion without its creation.
-func (c *census) load() bootstrap.Load {
+func (c *keyStats) load() bootstrap.Load {
 	return bootstrap.Load{Keys: c.index / bootstrap.KeyMemory, DeletedKeys: min(c.deleted, c.index) / bootstrap.KeyMemory,
 		Revisions: c.revisions, OldRevisions: c.revisions - max(c.live, 0)}
 }
 
 // hasHistory reports whether a compaction could free more than a sixteenth of the bytes, apart from deleted keys.
-func (c *census) hasHistory() bool { return c.recent > c.bytes/16 }
+func (c *keyStats) hasHistory() bool { return c.recent > c.bytes/16 }

@@ -21,14 +21,14 @@ func TestHistogramBoundsAnyChoice(t *testing.T) {
 	slices.Sort(all)
 	var n, sum int64
 	for _, size := range slices.Backward(all) {
-		if n, sum = n+1, sum+int64(size); h.most(n) < sum || h.most(n) > 2*sum {
-			t.Fatalf("the %d largest have %d bytes, and the bound is %d", n, sum, h.most(n))
+		if n, sum = n+1, sum+int64(size); h.sumLargest(n) < sum || h.sumLargest(n) > 2*sum {
+			t.Fatalf("the %d largest have %d bytes, and the bound is %d", n, sum, h.sumLargest(n))
 		}
 	}
 }
 
 func TestCensusCountsEachKeyOnce(t *testing.T) {
-	c := newCensus(10, 10)
+	c := newKeyStats(10, 10)
 	at := func(revision int64) mvcc.Revision { return mvcc.Revision{Main: revision} }
 	for _, r := range []record{
 		{at: at(5), key: []byte("old"), version: 7},
@@ -47,7 +47,7 @@ func TestCensusCountsEachKeyOnce(t *testing.T) {
 }
 
 func TestCensusKeepsTheLargeLeases(t *testing.T) {
-	c := newCensus(0, 0)
+	c := newKeyStats(0, 0)
 	const puts = 3 * trackedLeases
 	for n := range int64(puts) {
 		c.add(record{lease: 1})
@@ -59,7 +59,7 @@ func TestCensusKeepsTheLargeLeases(t *testing.T) {
 }
 
 func TestUnfinishedCompactionAddsNoKeysToTheIndex(t *testing.T) {
-	c := newCensus(100, 0)
+	c := newKeyStats(100, 0)
 	for n := range int64(100) {
 		c.add(record{at: mvcc.Revision{Main: n + 1}, version: n + 1})
 	}

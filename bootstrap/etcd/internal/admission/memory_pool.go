@@ -28,7 +28,7 @@ const (
 	reserveLane      // a sixteenth beyond that, for clients that hold little
 )
 
-// occupancy is the state of the room, in bytes.
+// occupancy is the state of the pool, in bytes.
 type occupancy struct {
 	memory, live     int64 // live includes the granted responses that exist already
 	general, reserve int64 // granted
@@ -69,8 +69,8 @@ func Live() int64 {
 	return int64(live[0].Value.Uint64() + live[1].Value.Uint64())
 }
 
-// room grants claims. It goes by the real heap, which also holds the index, the raft log and unread responses.
-type room struct {
+// memoryPool grants claims. It goes by the real heap, which also holds the index, the raft log and unread responses.
+type memoryPool struct {
 	memory     int64
 	live       func() int64
 	collect    func()
@@ -88,19 +88,19 @@ type room struct {
 // grant is a claim that waits or was granted.
 type grant struct {
 	claim
-	room  *room
+	pool  *memoryPool
 	lane  lane
 	ready chan struct{}
 }
 
-func newRoom(memory int64) *room {
-	return &room{memory: memory, live: Live, collect: runtime.GC, held: map[client]int64{},
+func newMemoryPool(memory int64) *memoryPool {
+	return &memoryPool{memory: memory, live: Live, collect: runtime.GC, held: map[client]int64{},
 		sent: map[*grant]time.Time{}}
 }
 
 // try grants a claim at once, or returns nil.
-func (r *room) try(c claim) *grant {
-	g, live := &grant{claim: c, room: r}, r.live()
+func (r *memoryPool) try(c claim) *grant {
+	g, live := &grant{claim: c, pool: r}, r.live()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !r.place(g, live) {
@@ -111,11 +111,11 @@ func (r *room) try(c claim) *grant {
 
 // await waits for room. It returns nil if ctx ends first, or if the claim can never fit. A claim that fits passes those
 // that wait.
-func (r *room) await(ctx context.Context, c claim) *grant {
+func (r *memoryPool) await(ctx context.Context, c claim) *grant {
 	if g := r.try(c); g != nil || c.bytes > r.memory/2 {
 		return g
 	}
-	g := &grant{claim: c, room: r, ready: make(chan struct{})}
+	g := &grant{claim: c, pool: r, ready: make(chan struct{})}
 	r.mu.Lock()
 	r.waiting = append(r.waiting, g)
 	if !r.collecting {
@@ -137,7 +137,7 @@ func (r *room) await(ctx context.Context, c claim) *grant {
 	return nil
 }
 
-func (r *room) place(g *grant, live int64) bool {
+func (r *memoryPool) place(g *grant, live int64) bool {
 	g.lane = occupancy{r.memory, live, r.granted[generalLane], r.granted[reserveLane], r.held[g.client]}.laneFor(g.claim)
 	if g.lane != noLane {
 		r.granted[g.lane] += g.bytes
@@ -149,14 +149,14 @@ func (r *room) place(g *grant, live int64) bool {
 // sending notes that the grant now waits for its client to read.
 func (g *grant) sending() {
 	if g != nil {
-		g.room.mu.Lock()
-		defer g.room.mu.Unlock()
-		g.room.sent[g] = time.Now()
+		g.pool.mu.Lock()
+		defer g.pool.mu.Unlock()
+		g.pool.sent[g] = time.Now()
 	}
 }
 
 // stalled returns the clients that have had 10 s to read a message, and a second more for each MiB of its claim.
-func (r *room) stalled() map[string]bool {
+func (r *memoryPool) stalled() map[string]bool {
 	addresses := map[string]bool{}
 	for g, since := range r.sent {
 		if time.Since(since) > time.Duration(10+g.bytes>>20)*time.Second {
@@ -171,7 +171,7 @@ func (g *grant) release() {
 	if g == nil {
 		return
 	}
-	r := g.room
+	r := g.pool
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.sent, g)
@@ -183,7 +183,7 @@ func (g *grant) release() {
 }
 
 // serve grants the waiting claims that fit, the oldest first.
-func (r *room) serve() {
+func (r *memoryPool) serve() {
 	if len(r.waiting) == 0 {
 		return
 	}
@@ -199,7 +199,7 @@ func (r *room) serve() {
 
 // collectWhileStuck collects garbage while claims wait and none is served: only a collection shows that earlier
 // responses are gone. If that does not help, the clients that do not read must go.
-func (r *room) collectWhileStuck(served int) {
+func (r *memoryPool) collectWhileStuck(served int) {
 	const shortest, longest = 100 * time.Millisecond, 2 * time.Second
 	r.mu.Lock()
 	defer r.mu.Unlock()

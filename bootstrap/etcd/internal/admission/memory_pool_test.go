@@ -36,7 +36,7 @@ func TestLanes(t *testing.T) {
 func TestClaimWaitsForRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var live atomic.Int64
-		r := newRoom(512)
+		r := newMemoryPool(512)
 		r.live, r.collect = live.Load, func() { live.Store(0) }
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
@@ -72,7 +72,7 @@ func TestClaimWaitsForRoom(t *testing.T) {
 
 func TestStalledClientGoesOnlyForOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := newRoom(512)
+		r := newMemoryPool(512)
 		r.live, r.collect = func() int64 { return 0 }, func() {}
 		r.try(claim{client: client{address: "still at work"}, bytes: 100})
 		stalled := r.try(claim{client: greedy, bytes: 100})
@@ -85,7 +85,7 @@ func TestStalledClientGoesOnlyForOthers(t *testing.T) {
 		if time.Sleep(time.Hour); closed != nil {
 			t.Errorf("%v was closed while nobody waited", closed)
 		}
-		ctx, cancel := context.WithTimeout(t.Context(), roomWait)
+		ctx, cancel := context.WithTimeout(t.Context(), maxWait)
 		defer cancel()
 		if r.await(ctx, claim{client: modest, bytes: 100}) == nil || len(closed) != 1 || !closed[greedy.address] {
 			t.Errorf("closed: %v, %v", closed, ctx.Err())

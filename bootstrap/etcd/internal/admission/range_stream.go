@@ -46,7 +46,7 @@ func (g *Gate) serveRange(s grpc.ServerStream, c client, handle func(grpc.Server
 // streamMemory returns what a streamed read of so many keys holds at once: a chunk with one key too many, and the keys
 // that were read with that one.
 func (g *Gate) streamMemory(r *pb.RangeRequest, keys int64) int64 {
-	s := g.census.sizes()
+	s := g.scanner.sizes()
 	if s == nil {
 		return chunkMemory + responseMemory(1, int64(g.store.server.Cfg.MaxRequestBytes))
 	}
@@ -58,12 +58,12 @@ func (g *Gate) streamMemory(r *pb.RangeRequest, keys int64) int64 {
 // sendChunks sends so many keys, except for the last chunk, which it returns.
 func (g *Gate) sendChunks(s grpc.ServerStream, r *pb.RangeRequest, left int64) (chunk []*mvccpb.KeyValue, _ error) {
 	var memory int64
-	for kv, err := range g.store.keys(s.Context(), r, g.census.sizes().step(chunkMemory, namesOnly(r))) {
+	for kv, err := range g.store.keys(s.Context(), r, g.scanner.sizes().step(chunkMemory, namesOnly(r))) {
 		switch {
 		case errors.Is(err, mvcc.ErrCompacted):
 			return nil, rpctypes.ErrGRPCCompacted
 		case err != nil && s.Context().Err() != nil:
-			return nil, endOf(s.Context())
+			return nil, contextError(s.Context())
 		case err != nil:
 			return nil, err
 		case r.KeysOnly:

@@ -15,56 +15,56 @@ import (
 const (
 	// smallResponse is the memory of a response that needs no claim. The limit on calls bounds their sum.
 	smallResponse = 32 << 10
-	// roomWait is how long a call waits for others to free memory before it is refused.
-	roomWait = 20 * time.Second
+	// maxWait is how long a call waits for others to free memory before it is refused.
+	maxWait = 20 * time.Second
 
 	readLess = "Read fewer keys at a time (with a limit, sorted by key), or read them as a stream"
 )
 
 // reserve claims the memory that a call takes on this member. A small call gets no grant.
-func (g *Gate) reserve(ctx context.Context, c client, d *demand) (*grant, error) {
+func (g *Gate) reserve(ctx context.Context, c client, d *requestCost) (*grant, error) {
 	if len(d.reads) > 0 {
 		return g.reserveReads(ctx, c, d.reads)
 	}
-	if d.pass == noPass && d.leaseKeys == 0 {
+	if d.scan == noScan && d.leaseKeys == 0 {
 		return nil, nil
 	}
 	select {
-	case <-g.census.tried:
+	case <-g.scanner.tried:
 	case <-ctx.Done():
-		return nil, endOf(ctx)
+		return nil, contextError(ctx)
 	}
-	s, stock := g.census.latest.Load(), g.census.stock.Load()
-	if s == nil || stock == nil {
+	s, usage := g.scanner.latest.Load(), g.scanner.usage.Load()
+	if s == nil || usage == nil {
 		return nil, nil // a record is damaged, and a comparison of hashes must be able to show that
 	}
-	switch d.pass {
+	switch d.scan {
 	case listLeases:
-		return g.await(ctx, c, c.costs(stock.Leases*100), "Try again later")
+		return g.await(ctx, c, c.costs(usage.Leases*100), "Try again later")
 	case hashKeys:
 		// etcd lists the newest revision of each key.
 		return g.await(ctx, c, s.keys*50, "Try again later")
 	case defragment:
 		// etcd commits its copy every 10,000 records (etcd v3.7.5 server/storage/backend/backend.go, defragLimit). The
-		// census may not have seen the last compaction yet.
-		need := min(s.records.most(10_000), g.store.server.Backend().SizeInUse())
+		// scanner may not have seen the last compaction yet.
+		need := min(s.records.sumLargest(10_000), g.store.server.Backend().SizeInUse())
 		return g.await(ctx, c, need, "Try again later, or first delete large values and compact the history")
 	}
-	_, need := s.span(g.census.leasedKeys(d.leaseKeys), true)
+	_, need := s.span(g.scanner.leasedKeys(d.leaseKeys), true)
 	return g.await(ctx, c, c.costs(need), "Repeat the request without listing the lease's keys")
 }
 
-// reserveReads tries the cheapest estimate first: the census alone, then a count from the index, and only then the keys
+// reserveReads tries the cheapest estimate first: the statistics alone, then a count from the index, and only then the keys
 // themselves.
 func (g *Gate) reserveReads(ctx context.Context, c client, reads []*pb.RangeRequest) (*grant, error) {
 	guess := func(most int64) (*grant, bool) {
 		if most = c.costs(most); most <= smallResponse || most > g.memory/16 {
 			return nil, most <= smallResponse
 		}
-		held := g.room.try(claim{client: c, bytes: most, guessed: true})
+		held := g.pool.try(claim{client: c, bytes: most, guessed: true})
 		return held, held != nil
 	}
-	s := g.census.sizes()
+	s := g.scanner.sizes()
 	if s != nil {
 		_, most := spanOf(s, reads, loadedKeys)
 		if held, ok := guess(most); ok {
@@ -89,20 +89,20 @@ func (g *Gate) await(ctx context.Context, c client, need int64, advice string) (
 	if need <= smallResponse {
 		return nil, nil
 	}
-	waiting, cancel := context.WithTimeout(ctx, roomWait)
+	waiting, cancel := context.WithTimeout(ctx, maxWait)
 	defer cancel()
-	if held := g.room.await(waiting, claim{client: c, bytes: need}); held != nil {
+	if held := g.pool.await(waiting, claim{client: c, bytes: need}); held != nil {
 		return held, nil
 	}
 	if ctx.Err() != nil {
-		return nil, endOf(ctx)
+		return nil, contextError(ctx)
 	}
 	return nil, refusal("the response needs at least %d MiB of memory, more than this member can spare of its %d MiB. %s",
 		need>>20+1, g.memory>>20, advice)
 }
 
-// endOf returns the error for a call whose context has ended.
-func endOf(ctx context.Context) error {
+// contextError returns the error for a call whose context has ended.
+func contextError(ctx context.Context) error {
 	if _, ok := status.FromError(ctx.Err()); ok {
 		return ctx.Err() // "no leader", for a stream that requires one
 	}
@@ -124,7 +124,7 @@ func (g *Gate) permitted(ctx context.Context, reads []*pb.RangeRequest) []*pb.Ra
 
 // measure reads the ranges, and returns the memory for their response or a number above limit.
 func (g *Gate) measure(ctx context.Context, reads []*pb.RangeRequest, limit int64) (need int64) {
-	s := g.census.sizes()
+	s := g.scanner.sizes()
 	for _, r := range reads {
 		left := loadedKeys(r)
 		for kv, err := range g.store.keys(ctx, r, s.step(smallResponse, namesOnly(r))) {
@@ -146,7 +146,7 @@ func memoryOf(kv *mvccpb.KeyValue) int64 {
 
 // fit reports whether a response to the reads takes no more memory than limit.
 func (g *Gate) fit(ctx context.Context, reads []*pb.RangeRequest, limit int64) bool {
-	if s := g.census.sizes(); s != nil {
+	if s := g.scanner.sizes(); s != nil {
 		if _, most := spanOf(s, reads, loadedKeys); most <= limit {
 			return true
 		}

@@ -22,13 +22,13 @@ const (
 // refusals holds refused calls and streams for a moment. Those that it has no memory for are answered at once. A refused
 // watch waits in its stream's [watchQueue].
 type refusals struct {
-	bytes          quota
+	bytes          clientLimit
 	clientOf       func(context.Context) client
 	tooManyStreams error
 }
 
 func newRefusals(g *Gate) *refusals {
-	return &refusals{bytes: quota{limit: g.memory / 32, modest: 8 * heldCall}, clientOf: g.clientOf,
+	return &refusals{bytes: clientLimit{limit: g.memory / 32, modest: 8 * heldCall}, clientOf: g.clientOf,
 		tooManyStreams: g.tooManyStreams()}
 }
 

@@ -23,7 +23,7 @@ func TestRefusalsAreHeld(t *testing.T) {
 		"no memory":        {refusal("no"), 0, time.Hour, refusalPause},
 		"too many calls":   {rpctypes.ErrGRPCRequestTooManyRequests, 0, time.Hour, refusalPause},
 		"too many locks":   {g.tooManyStreams(), 0, time.Hour, refusalPause},
-		"it has waited":    {refusal("no"), roomWait, time.Hour, roomWait},
+		"it has waited":    {refusal("no"), maxWait, time.Hour, maxWait},
 		"a short deadline": {refusal("no"), 0, 200 * time.Millisecond, 100 * time.Millisecond},
 		"success":          {nil, 0, time.Hour, 0},
 		"NOSPACE":          {rpctypes.ErrGRPCNoSpace, 0, time.Hour, 0},

@@ -11,8 +11,8 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// demand is what a unary call asks of the member's memory. Both branches of a transaction count.
-type demand struct {
+// requestCost is what a unary call asks of the member's memory. Both branches of a transaction count.
+type requestCost struct {
 	reads   []*pb.RangeRequest // loaded at once, for the response or for a comparison
 	deletes []*pb.RangeRequest
 	puts    []*pb.PutRequest
@@ -28,20 +28,20 @@ type demand struct {
 
 	grant     *pb.LeaseGrantRequest
 	leaseKeys int64 // the lease whose keys are listed
-	pass      pass
+	scan      fullScan
 }
 
-// pass is a call that goes through all data.
-type pass int
+// fullScan is a call that goes through all data.
+type fullScan int
 
 const (
-	noPass pass = iota
+	noScan fullScan = iota
 	listLeases
 	hashKeys
 	defragment
 )
 
-func demandOf(request any) (d demand) {
+func costOf(request any) (d requestCost) {
 	switch r := request.(type) {
 	case *pb.RangeRequest:
 		d.addRead(r)
@@ -65,11 +65,11 @@ func demandOf(request any) (d demand) {
 			d.leaseKeys = r.ID
 		}
 	case *pb.LeaseLeasesRequest:
-		d.pass = listLeases
+		d.scan = listLeases
 	case *pb.HashKVRequest:
-		d.pass = hashKeys
+		d.scan = hashKeys
 	case *pb.DefragmentRequest:
-		d.pass = defragment
+		d.scan = defragment
 	case *v3lockpb.LockRequest:
 		d.lock, d.queues = lockRange(r.Name), true
 	case *v3electionpb.CampaignRequest:
@@ -85,15 +85,15 @@ func demandOf(request any) (d demand) {
 	return d
 }
 
-func (d *demand) write(bytes int) { d.writes, d.latest, d.bytes = true, true, int64(bytes) }
+func (d *requestCost) write(bytes int) { d.writes, d.latest, d.bytes = true, true, int64(bytes) }
 
-func (d *demand) hasRange() bool {
+func (d *requestCost) hasRange() bool {
 	isRange := func(r *pb.RangeRequest) bool { return len(r.RangeEnd) > 0 }
 	return slices.ContainsFunc(d.reads, isRange) || slices.ContainsFunc(d.deletes, isRange)
 }
 
-// echoed returns the bytes that a transaction writes and then reads, which no census has seen.
-func (d *demand) echoed() (bytes int64) {
+// echoed returns the bytes that a transaction writes and then reads, which no scan has seen.
+func (d *requestCost) echoed() (bytes int64) {
 	for _, r := range d.reads {
 		keys := keyRange{string(r.Key), string(r.RangeEnd)}
 		for _, put := range d.puts {
@@ -105,7 +105,7 @@ func (d *demand) echoed() (bytes int64) {
 	return bytes
 }
 
-func (d *demand) addRead(r *pb.RangeRequest) {
+func (d *requestCost) addRead(r *pb.RangeRequest) {
 	if !r.CountOnly {
 		d.reads = append(d.reads, r)
 	}
@@ -114,7 +114,7 @@ func (d *demand) addRead(r *pb.RangeRequest) {
 // recordOverhead is about what a record takes in the database beyond its name and value.
 const recordOverhead = 64
 
-func (d *demand) addPut(r *pb.PutRequest) {
+func (d *requestCost) addPut(r *pb.PutRequest) {
 	d.stored += recordOverhead + int64(len(r.Key)+len(r.Value))
 	if d.puts = append(d.puts, r); r.IgnoreValue {
 		d.copied++
@@ -125,14 +125,14 @@ func (d *demand) addPut(r *pb.PutRequest) {
 	}
 }
 
-func (d *demand) addDelete(r *pb.DeleteRangeRequest) {
+func (d *requestCost) addDelete(r *pb.DeleteRangeRequest) {
 	keys := &pb.RangeRequest{Key: r.Key, RangeEnd: r.RangeEnd}
 	if d.deletes = append(d.deletes, keys); r.PrevKv {
 		d.addRead(keys)
 	}
 }
 
-func (d *demand) addTxn(r *pb.TxnRequest) {
+func (d *requestCost) addTxn(r *pb.TxnRequest) {
 	for _, c := range r.Compare {
 		// Single keys are compared one after the other.
 		if len(c.GetRangeEnd()) > 0 {

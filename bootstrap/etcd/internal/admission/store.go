@@ -71,7 +71,7 @@ func (s *store) catchUp(ctx context.Context) error {
 		case err == nil:
 			return nil
 		case ctx.Err() != nil:
-			return endOf(ctx)
+			return contextError(ctx)
 		case errors.Is(err, servererrors.ErrStopped):
 			return rpctypes.ErrGRPCStopped
 		case !errors.Is(err, servererrors.ErrLeaderChanged):

@@ -14,7 +14,7 @@ import (
 
 func TestCandidatesCountAsWrites(t *testing.T) {
 	q := newWriteQueue(512 << 20)
-	d := demandOf(&v3electionpb.CampaignRequest{Name: []byte("e"), Value: make([]byte, 1<<20)})
+	d := costOf(&v3electionpb.CampaignRequest{Name: []byte("e"), Value: make([]byte, 1<<20)})
 	for n := range 16 {
 		if _, err := q.await(t.Context(), client{address: "greedy"}, &d); err != nil {
 			t.Fatalf("candidate %d: %v", n, err)
@@ -23,7 +23,7 @@ func TestCandidatesCountAsWrites(t *testing.T) {
 	if _, err := q.await(t.Context(), client{address: "greedy"}, &d); !errors.Is(err, rpctypes.ErrGRPCRequestTooManyRequests) {
 		t.Errorf("one more candidate: %v", err)
 	}
-	put := demandOf(&pb.PutRequest{Value: make([]byte, 1<<20)})
+	put := costOf(&pb.PutRequest{Value: make([]byte, 1<<20)})
 	if _, err := q.await(t.Context(), client{address: "modest"}, &put); err != nil {
 		t.Errorf("another client's write: %v", err)
 	}

@@ -49,14 +49,14 @@ func (s *watchStream) sendBatch(d delivery, all events, last, wished int64) (rea
 	var held *grant
 	defer func() { held.release() }()
 	if wished > memory {
-		if held = s.gate.room.try(claim{client: s.client, bytes: s.client.costs(wished), guessed: true}); held != nil {
+		if held = s.gate.pool.try(claim{client: s.client, bytes: s.client.costs(wished), guessed: true}); held != nil {
 			memory = wished
 		}
 	}
 	b, err := firstBatch(all, last, memory)
 	for err == nil && b.need > 0 {
 		held.release()
-		if held = s.awaitRoom(b.need); held == nil {
+		if held = s.awaitMemory(b.need); held == nil {
 			// Clients know what to do about a compaction: read the keys again, and watch from there.
 			return 0, s.cancel(d, b.reached+1, fmt.Sprintf("muster: the events of revision %d need more memory than "+
 				"this member can spare of its %d MiB. Read the keys again, and watch from the revision of that read", b.reached, s.gate.memory>>20))
@@ -78,14 +78,14 @@ func (s *watchStream) sendBatch(d delivery, all events, last, wished int64) (rea
 	return b.reached, err
 }
 
-func (s *watchStream) awaitRoom(memory int64) *grant {
+func (s *watchStream) awaitMemory(memory int64) *grant {
 	c := claim{client: s.client, bytes: s.client.costs(memory), lingers: true}
 	if memory <= modestBytes(s.gate.memory) {
-		return s.gate.room.await(s.ctx, c)
+		return s.gate.pool.await(s.ctx, c)
 	}
 	ctx, cancel := context.WithTimeout(s.ctx, revisionWait)
 	defer cancel()
-	return s.gate.room.await(ctx, c)
+	return s.gate.pool.await(ctx, c)
 }
 
 // cancel ends a watch whose events before a revision cannot be sent.

@@ -36,7 +36,7 @@ type delivery struct {
 // notification passes an event.
 type watchQueue struct {
 	client  client
-	backlog *quota
+	backlog *clientLimit
 	all     *watchSet
 
 	asked      []*watch // etcd answers requests for new watches in their order

@@ -22,7 +22,7 @@ func (r keyRange) contains(key []byte) bool {
 
 // watchSet counts the member's watches.
 type watchSet struct {
-	quota quota
+	quota clientLimit
 
 	mu      sync.Mutex
 	ranges  map[keyRange]int64 // a watch of a single key gets one event at most from each write

@@ -32,7 +32,7 @@ func TestWatchQueue(t *testing.T) {
 		"progress after the replay":         {"d0@10 p1@10 p-1@10", "1@10 -1@10"},
 		"progress that the replay overtook": {"d0@10 p1@9 p-1@9", ""},
 	} {
-		q := watchQueue{backlog: &quota{limit: 6 * keyOverhead}, all: &watchSet{quota: quota{limit: 2}},
+		q := watchQueue{backlog: &clientLimit{limit: 6 * keyOverhead}, all: &watchSet{quota: clientLimit{limit: 2}},
 			asked: []*watch{{}, {history: 5}}, watches: map[int64]*watch{}}
 		for id := range int64(2) {
 			q.all.add(q.client, keyRange{})

@@ -27,7 +27,7 @@ func (p *pacing) around(ctx context.Context, write func() error) error {
 		select {
 		case <-time.After(wait):
 		case <-ctx.Done():
-			return endOf(ctx)
+			return contextError(ctx)
 		}
 	}
 	began := time.Now()

@@ -16,19 +16,19 @@ type Space struct {
 }
 
 const (
-	// pipeShare is the part of the free room that one client may add in a round. However many clients take their share,
+	// roundShare is the part of the free room that one client may add in a round. However many clients take their share,
 	// some room stays free, and a client that has written little finds it.
-	pipeShare = 16
+	roundShare = 16
 	// modestShare is the part of its share that a client may add in each idleRound for as long as no round begins.
 	modestShare = 8
 	// idleRound is how long a round lasts in which no compaction begins.
 	idleRound = 2 * time.Second
-	// unhelped is how long a database may stay above its quota without any compaction. NOSPACE then calls for help.
-	unhelped = time.Minute
+	// maxOverQuota is how long a database may stay above its quota without any compaction. NOSPACE then calls for help.
+	maxOverQuota = time.Minute
 )
 
-// level is the state of the database.
-type level struct {
+// databaseState is the state of the database.
+type databaseState struct {
 	inUse int64
 	// The revisions of the last compaction that has begun, and of the last that has ended.
 	compacted, finished int64
@@ -52,29 +52,29 @@ type account struct {
 	small bool
 }
 
-// pipe slows the writers down to the pace of the compactions. Once the database is tight, each client may add its share
+// throttle slows the writers down to the pace of the compactions. Once the database is tight, each client may add its share
 // of the free room, and then waits until a compaction ends the round.
-type pipe struct {
+type throttle struct {
 	Space
-	flying atomic.Int64 // bytes that were admitted, and are not applied yet
+	inFlight atomic.Int64 // bytes that were admitted, and are not applied yet
 
-	mu       sync.Mutex
-	began    time.Time // of the round
-	finished int64     // the last compaction that had ended by then
-	spent    map[account]int64
-	forgave  time.Time // when the modest accounts were last cleared
+	mu        sync.Mutex
+	began     time.Time // of the round
+	finished  int64     // the last compaction that had ended by then
+	spent     map[account]int64
+	lastReset time.Time // when the modest accounts were last cleared
 	// Since when the database has been above its quota, with this compaction as the last.
 	over          time.Time
 	overCompacted int64
 }
 
 // tight reports whether writes must ask for a verdict.
-func (p *pipe) tight(inUse int64) bool {
-	return p.Quota > 0 && (inUse+p.flying.Load())*100 >= p.Quota*bootstrap.TightPercent
+func (p *throttle) tight(inUse int64) bool {
+	return p.Quota > 0 && (inUse+p.inFlight.Load())*100 >= p.Quota*bootstrap.TightPercent
 }
 
-// judge answers a write of so many bytes, and charges one that passes.
-func (p *pipe) judge(a account, bytes int64, l level, now time.Time) verdict {
+// decide answers a write of so many bytes, and charges one that passes.
+func (p *throttle) decide(a account, bytes int64, l databaseState, now time.Time) verdict {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	above := l.inUse >= p.Quota
@@ -86,7 +86,7 @@ func (p *pipe) judge(a account, bytes int64, l level, now time.Time) verdict {
 	if above && l.filled {
 		return noSpace
 	}
-	if above && now.Sub(p.over) >= unhelped {
+	if above && now.Sub(p.over) >= maxOverQuota {
 		p.over = now
 		return overdue
 	}
@@ -96,10 +96,10 @@ func (p *pipe) judge(a account, bytes int64, l level, now time.Time) verdict {
 		p.began, p.finished, p.spent = now, l.finished, map[account]int64{}
 	}
 	// The other half of the headroom is for free pages that fit no record, and for members that lag.
-	used, top := l.inUse+p.flying.Load(), (p.Quota+p.Limit)/2
-	share := (top - used) / pipeShare
-	if above && now.Sub(p.forgave) >= idleRound {
-		p.forgave = now
+	used, top := l.inUse+p.inFlight.Load(), (p.Quota+p.Limit)/2
+	share := (top - used) / roundShare
+	if above && now.Sub(p.lastReset) >= idleRound {
+		p.lastReset = now
 		maps.DeleteFunc(p.spent, func(_ account, spent int64) bool { return spent <= share/modestShare })
 	}
 	first := p.spent[a] == 0 && used < p.Quota // a single write may exceed any share

@@ -29,7 +29,7 @@ func changeMemory(keys, names, fanOut int64) int64 {
 
 // admitApply refuses a write that the weakest member could not apply. Once in the raft log, it would kill that member
 // again at every start.
-func (g *Gate) admitApply(ctx context.Context, d *demand) error {
+func (g *Gate) admitApply(ctx context.Context, d *requestCost) error {
 	if !d.writes {
 		return nil
 	}
@@ -37,8 +37,8 @@ func (g *Gate) admitApply(ctx context.Context, d *demand) error {
 	left := applyLimit(memory)
 	if keys := g.changedKeys(ctx, d); keys > assuredChanges {
 		names := keys * bootstrap.ShortName
-		if s := g.census.latest.Load(); s != nil {
-			names = s.names.most(keys)
+		if s := g.scanner.latest.Load(); s != nil {
+			names = s.names.sumLargest(keys)
 		}
 		if left -= changeMemory(keys, names, max(g.watches.fanOut(), g.others.Load().FanOut)); left < 0 {
 			return refusal("changing %d keys at once and notifying their watchers needs more memory than a member "+
@@ -54,7 +54,7 @@ func (g *Gate) admitApply(ctx context.Context, d *demand) error {
 	return nil
 }
 
-func (g *Gate) changedKeys(ctx context.Context, d *demand) int64 {
+func (g *Gate) changedKeys(ctx context.Context, d *requestCost) int64 {
 	keys := int64(len(d.puts))
 	for _, r := range d.deletes {
 		if len(r.RangeEnd) == 0 {
@@ -68,19 +68,19 @@ func (g *Gate) changedKeys(ctx context.Context, d *demand) int64 {
 
 // writeQueue limits the bytes of the writes under way. Each is held several times on each member.
 type writeQueue struct {
-	bytes         quota
+	bytes         clientLimit
 	medium, large chan struct{} // one element for each write under way
 }
 
 func newWriteQueue(memory int64) *writeQueue {
 	turns := max(memory>>27, 4)
-	return &writeQueue{bytes: quota{limit: memory / 8, modest: 2 << 20}, medium: make(chan struct{}, 32*turns),
+	return &writeQueue{bytes: clientLimit{limit: memory / 8, modest: 2 << 20}, medium: make(chan struct{}, 32*turns),
 		large: make(chan struct{}, turns)}
 }
 
 // enter counts the bytes of a write that waits. If they are too many, it returns the error that etcd gives when it is
 // overloaded.
-func (q *writeQueue) enter(c client, d *demand) (leave func(), err error) {
+func (q *writeQueue) enter(c client, d *requestCost) (leave func(), err error) {
 	// A write of any size passes if it is alone.
 	bytes := min(c.costs(d.bytes), q.bytes.limit)
 	if !q.bytes.take(c, bytes) {
@@ -90,7 +90,7 @@ func (q *writeQueue) enter(c client, d *demand) (leave func(), err error) {
 }
 
 // await waits for a write's turn.
-func (q *writeQueue) await(ctx context.Context, c client, d *demand) (done func(), err error) {
+func (q *writeQueue) await(ctx context.Context, c client, d *requestCost) (done func(), err error) {
 	turns := q.medium
 	if d.bytes >= largeWrite {
 		turns = q.large
@@ -107,6 +107,6 @@ func (q *writeQueue) await(ctx context.Context, c client, d *demand) (done func(
 		}, nil
 	case <-ctx.Done():
 		leave()
-		return nil, endOf(ctx)
+		return nil, contextError(ctx)
 	}
 }

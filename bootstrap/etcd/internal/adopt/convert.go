@@ -49,13 +49,13 @@ func Convert(from Source, dir string) error {
 	}
 	// The commit index is synced later than the database.
 	commit := max(l.state.GetCommit(), applied)
-	var members *roster
+	var members *memberSet
 	if datafile.Minor(version) < 6 {
-		r, err := from.roster(l, commit)
+		r, err := from.membersAt(l, commit)
 		switch {
 		case err == nil:
 			members = &r
-		case !errors.Is(err, errNoRoster): // else the data was converted before, and ejected since
+		case !errors.Is(err, errNoMemberList): // else the data was converted before, and ejected since
 			return err
 		}
 	}
@@ -65,7 +65,7 @@ func Convert(from Source, dir string) error {
 	}
 	var done datafile.Applied
 	err = datafile.Update(datadir.ToBackendFileName(dir), func(tx *bolt.Tx) error {
-		return errors.Join(members.store(tx), storeTaken(tx, begin), done.DeriveConf(tx))
+		return errors.Join(members.store(tx), storeApplied(tx, begin), done.DeriveConf(tx))
 	})
 	if err != nil {
 		return fmt.Errorf("cannot write the member list to %s: %w", datadir.ToBackendFileName(dir), err)
@@ -126,7 +126,7 @@ func (l *stockLog) write(dir string, begin *walpb.Snapshot, tail []*raftpb.Entry
 	return nil
 }
 
-func storeTaken(tx *bolt.Tx, at bootstrap.Mark) error {
+func storeApplied(tx *bolt.Tx, at bootstrap.Mark) error {
 	meta := tx.Bucket(schema.Meta.Name())
 	if meta == nil {
 		return errors.New("the file is not an etcd database")
@@ -138,14 +138,14 @@ func storeTaken(tx *bolt.Tx, at bootstrap.Mark) error {
 	return err
 }
 
-// store replaces the membership in a database. A nil roster changes nothing.
-func (r *roster) store(tx *bolt.Tx) error {
+// store replaces the membership in a database. A nil set changes nothing.
+func (r *memberSet) store(tx *bolt.Tx) error {
 	if r == nil {
 		return nil
 	}
 	if old := tx.Bucket(schema.Members.Name()); old != nil {
 		for id, m := range r.members {
-			// Names and client URLs come from v2 requests, which the roster does not replay.
+			// Names and client URLs come from v2 requests, which the set does not replay.
 			var known membership.Member
 			if json.Unmarshal(old.Get(schema.BackendMemberKey(id)), &known) == nil && len(known.ClientURLs) > 0 {
 				m.Attributes = known.Attributes

@@ -18,10 +18,10 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// roster is a cluster's membership as etcd before 3.6 keeps it: in the v2 store, which each start rebuilds from a
+// memberSet is a cluster's membership as etcd before 3.6 keeps it: in the v2 store, which each start rebuilds from a
 // snapshot file and the log. The list in the database is only a copy there, and often wrong: it misses promotions, and
 // after a restore it still has the members of the former cluster. etcd v3.7.5 reads nothing but the database.
-type roster struct {
+type memberSet struct {
 	members map[types.ID]*membership.Member
 	removed map[types.ID]bool
 }
@@ -32,16 +32,16 @@ func (s Source) Members() (members []*membership.Member, ids *pb.Metadata, err e
 	if err != nil {
 		return nil, nil, err
 	}
-	r, err := s.roster(l, l.end().Index)
+	r, err := s.membersAt(l, l.end().Index)
 	if err != nil {
 		return nil, nil, err
 	}
 	return slices.Collect(maps.Values(r.members)), &l.ids, nil
 }
 
-// roster is the membership after the entry with index upTo.
-func (s Source) roster(l *stockLog, upTo uint64) (roster, error) {
-	r := roster{members: map[types.ID]*membership.Member{}, removed: map[types.ID]bool{}}
+// membersAt is the membership after the entry with index upTo.
+func (s Source) membersAt(l *stockLog, upTo uint64) (memberSet, error) {
+	r := memberSet{members: map[types.ID]*membership.Member{}, removed: map[types.ID]bool{}}
 	var from uint64
 	for _, mark := range slices.Backward(l.snapshots) {
 		if mark.Index == 0 || mark.Index > upTo {
@@ -57,13 +57,13 @@ func (s Source) roster(l *stockLog, upTo uint64) (roster, error) {
 			err = r.load(file.GetData())
 		}
 		if err != nil {
-			return roster{}, fmt.Errorf("cannot read the snapshot file of entry %d in %s: %w", mark.Index, s.Snap, err)
+			return memberSet{}, fmt.Errorf("cannot read the snapshot file of entry %d in %s: %w", mark.Index, s.Snap, err)
 		}
 		from = mark.Index
 		break
 	}
 	if from == 0 && (len(l.changes) == 0 || l.changes[0].GetIndex() != 1) {
-		return roster{}, fmt.Errorf("%s: %w", s.Snap, errNoRoster)
+		return memberSet{}, fmt.Errorf("%s: %w", s.Snap, errNoMemberList)
 	}
 	var changes []*raftpb.ConfChange
 	for _, e := range l.changes {
@@ -72,14 +72,14 @@ func (s Source) roster(l *stockLog, upTo uint64) (roster, error) {
 		}
 		change := &raftpb.ConfChange{}
 		if err := proto.Unmarshal(e.GetData(), change); err != nil {
-			return roster{}, fmt.Errorf("cannot decode entry %d of the raft log: %w", e.GetIndex(), err)
+			return memberSet{}, fmt.Errorf("cannot decode entry %d of the raft log: %w", e.GetIndex(), err)
 		}
 		changes = append(changes, change)
 	}
 	return r, r.replay(changes)
 }
 
-var errNoRoster = errors.New("cannot find the member list in a snapshot file or in the raft log")
+var errNoMemberList = errors.New("cannot find the member list in a snapshot file or in the raft log")
 
 // v2Node is a key or a directory of the v2 store, as a snapshot file has it.
 type v2Node struct {
@@ -87,7 +87,7 @@ type v2Node struct {
 	Children map[string]v2Node
 }
 
-func (r roster) load(v2Store []byte) error {
+func (r memberSet) load(v2Store []byte) error {
 	var store struct{ Root v2Node }
 	if err := json.Unmarshal(v2Store, &store); err != nil {
 		return err
@@ -119,7 +119,7 @@ func (r roster) load(v2Store []byte) error {
 
 // replay applies changes by the server's rules, because the log also has those that the server rejected (etcd v3.5.2
 // server/etcdserver/api/membership/cluster.go, ValidateConfigurationChange).
-func (r roster) replay(changes []*raftpb.ConfChange) error {
+func (r memberSet) replay(changes []*raftpb.ConfChange) error {
 	for i, change := range changes {
 		id := types.ID(change.GetNodeId())
 		var asked membership.ConfigChangeContext

@@ -48,7 +48,7 @@ func Update(path string, f func(*bolt.Tx) error) error {
 }
 
 // WithDatabase opens a database that must be there, calls f and closes it. What
-// bbolt answers with panics and faults becomes an error, see readDatabase.
+// bbolt answers with panics and faults becomes an error.
 func WithDatabase(path string, o *bolt.Options, f func(*bolt.DB) error) (err error) {
 	info, err := os.Stat(path)
 	if err != nil {

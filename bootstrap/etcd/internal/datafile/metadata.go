@@ -50,14 +50,14 @@ func AuthEnabled(tx *bolt.Tx) bool {
 	return string(Value(tx, schema.Auth.Name(), schema.AuthEnabledKeyName)) == "\x01"
 }
 
-// Applied is how far a database has taken in the log.
+// Applied is how far a database has applied the log.
 type Applied struct {
 	Index uint64 // of the last entry; 0: none
 	Term  uint64 // of that entry; 0: unknown
 	Conf  *raftpb.ConfState
 }
 
-// AppliedIndex is the last entry of the log that a database has taken in; 0: none.
+// AppliedIndex is the last entry of the log that a database has applied; 0: none.
 func AppliedIndex(tx *bolt.Tx) uint64 {
 	if v := Value(tx, schema.Meta.Name(), schema.MetaConsistentIndexKeyName); len(v) == 8 {
 		return binary.BigEndian.Uint64(v)

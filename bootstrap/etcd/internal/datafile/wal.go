@@ -58,7 +58,7 @@ func (l Log) History(applied uint64) bootstrap.History {
 
 // ReadLog decodes every record of the log in dir and checks the checksums, as
 // etcd does (storage/wal/wal.go: ValidSnapshotEntries). Errors are those of the
-// disk; damage is in why.
+// disk; damage is in Damage.
 func ReadLog(dir string) (Log, error) {
 	names, err := LogFiles(dir)
 	if err != nil || len(names) == 0 {

@@ -35,13 +35,13 @@ const (
 type Filter struct {
 	log zerolog.Logger
 
-	mu      sync.Mutex
-	phase   Phase
-	words   string // the last line at level warn or above
-	verdict string // the reason for the exit, from the child or the Go runtime
-	crashed bool   // verdict comes from the Go runtime
-	stack   stack  // of a crash
-	told    repeats
+	mu         sync.Mutex
+	phase      Phase
+	words      string // the last line at level warn or above
+	exitReason string // the reason for the exit, from the child or the Go runtime
+	crashed    bool   // exitReason comes from the Go runtime
+	stack      stack  // of a crash
+	told       repeats
 }
 
 func NewFilter(log zerolog.Logger) *Filter { return &Filter{log: log, told: repeats{}} }
@@ -96,8 +96,8 @@ func (r *Filter) text(s string) {
 	r.stack.read(s)
 	crash := strings.HasPrefix(s, "panic:") || strings.HasPrefix(s, "fatal error:") ||
 		strings.HasPrefix(s, "unexpected fault address") || strings.HasPrefix(s, "SIG")
-	if crash && r.verdict == "" {
-		r.verdict, r.crashed = s, true
+	if crash && r.exitReason == "" {
+		r.exitReason, r.crashed = s, true
 	}
 	level := zerolog.DebugLevel
 	if crash {
@@ -116,7 +116,7 @@ func (r *Filter) text(s string) {
 func (r *Filter) SetExitReason(why string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.verdict = cmp.Or(r.verdict, why)
+	r.exitReason = cmp.Or(r.exitReason, why)
 }
 
 // SetPanic records the stack that the child gave for its exit, in the words of the Go runtime.
@@ -149,7 +149,7 @@ func (r *Filter) Enter(p Phase) {
 func (r *Filter) LastWords() (words string, crashed bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	words = cmp.Or(r.verdict, r.words)
+	words = cmp.Or(r.exitReason, r.words)
 	if len(words) > maxWords {
 		words = strings.ToValidUTF8(words[:maxWords], "") + "…"
 	}

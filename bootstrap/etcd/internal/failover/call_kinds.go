@@ -96,7 +96,7 @@ func queued(name []byte, lease int64) (callKind, string) {
 	return queueCall, fmt.Sprintf("%s/%x", name, lease)
 }
 
-// sweep is one look at the calls that wait.
+// sweep is one sample of the calls that wait.
 type sweep struct {
 	begun    time.Time     // before its first barrier was proposed
 	elected  time.Time     // when this member last learned of a new leader

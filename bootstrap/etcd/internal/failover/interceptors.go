@@ -9,12 +9,12 @@ import (
 )
 
 const (
-	// mostRepeats is how often a read, a login or a renewal of a lease is repeated at a failover.
-	mostRepeats = 3
+	// maxRepeats is how often a read, a login or a renewal of a lease is repeated at a failover.
+	maxRepeats = 3
 	// A dropped proposal is sent again after dropPause, for as long as the slowest automatic election timeout, after
 	// which raft gives a hand-over up.
 	dropPause = 20 * time.Millisecond
-	mostDrops = int(5 * time.Second / dropPause)
+	maxDrops  = int(5 * time.Second / dropPause)
 )
 
 // Options intercepts the server's calls. The JSON gateway is a gRPC client of the same server (etcd v3.7.5
@@ -38,7 +38,7 @@ func (f *Tracker) Unary(ctx context.Context, request any, info *grpc.UnaryServer
 		var response any
 		var err, ended error
 		// The last question about a lease is left to etcd, because the leader may only be slow.
-		if kind == localCall || kind == readCall || kind == leaseCall && repeats == mostRepeats {
+		if kind == localCall || kind == readCall || kind == leaseCall && repeats == maxRepeats {
 			response, err = next(ctx, request)
 		} else {
 			c := &waitingCall{kind: kind, key: key}
@@ -49,14 +49,14 @@ func (f *Tracker) Unary(ctx context.Context, request any, info *grpc.UnaryServer
 		case err == nil || ctx.Err() != nil:
 			return response, err
 		case kind.resendable() && usersChanged(err):
-		case kind.resendable() && proposalDropped(err) && drops < mostDrops:
+		case kind.resendable() && proposalDropped(err) && drops < maxDrops:
 			drops++
 			select {
 			case <-time.After(dropPause):
 			case <-ctx.Done():
 				return nil, err
 			}
-		case kind.idempotent() && repeats < mostRepeats && (ended != nil || leaderChanged(err)):
+		case kind.idempotent() && repeats < maxRepeats && (ended != nil || leaderChanged(err)):
 			repeats++
 		default:
 			return response, err
@@ -133,7 +133,7 @@ func (r *renewals) RecvMsg(m any) error {
 	} else if err := r.ServerStream.RecvMsg(m); err != nil {
 		return err
 	}
-	if r.open.lease = request.ID; r.open.repeats < mostRepeats {
+	if r.open.lease = request.ID; r.open.repeats < maxRepeats {
 		r.failover.add(r.ctx, &r.call)
 	}
 	return nil

@@ -20,7 +20,7 @@ func repeatRangeStream(server any, s grpc.ServerStream, next grpc.StreamHandler)
 		case r.begun:
 			return err
 		case usersChanged(err):
-		case leaderChanged(err) && repeats < mostRepeats:
+		case leaderChanged(err) && repeats < maxRepeats:
 			repeats++
 		default:
 			return err

@@ -20,7 +20,7 @@ import (
 type Tracker struct {
 	mu      sync.Mutex
 	waiting map[*waitingCall]time.Time // when each turned to the leader
-	asleep  bool                       // run waits for wake
+	asleep  bool                       // Run waits for wake
 	wake    chan struct{}
 }
 
@@ -29,10 +29,10 @@ type waitingCall struct {
 	kind   callKind
 	key    string // of a queueCall
 	cancel context.CancelFunc
-	ended  error // why a sweep has ended the call; under the lock of failover
+	ended  error // why a sweep has ended the call; under the lock of Tracker
 }
 
-// Member is what [failover] needs of the server.
+// Member is what [Tracker] needs of the server.
 type Member struct {
 	leaderChanged func() <-chan struct{}
 	// barrier proposes an entry that changes nothing, and waits until this member has applied it.
@@ -112,7 +112,7 @@ func (f *Tracker) Run(ctx context.Context, m Member) {
 	}
 }
 
-// fallAsleep reports whether no call waits. The next one then wakes run.
+// fallAsleep reports whether no call waits. The next one then wakes Run.
 func (f *Tracker) fallAsleep() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

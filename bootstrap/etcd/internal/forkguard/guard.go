@@ -16,7 +16,7 @@ import (
 // this member's committed entries as its own, or replace its database with a snapshot.
 //
 // embed offers no hook into raft. But raft logs each vote and each new leader from its own goroutine, before it hands
-// out anything to store or send (raft v3.7.0 node.go, run). So the guard is a log core. era_guard_check.go makes
+// out anything to store or send (raft v3.7.0 node.go, run). So the guard is a log core. self_check.go makes
 // sure that it still understands those lines.
 type Guard struct {
 	refuse func(why string) // must not return

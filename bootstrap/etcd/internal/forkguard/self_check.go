@@ -14,7 +14,7 @@ import (
 )
 
 // CheckRaftLines makes a raft node in memory log each line that the guard reads, and returns an error if a guard misses
-// one. It runs before the member starts, because [eraGuard.verify] comes too late for the entries that a leader has
+// one. It runs before the member starts, because [Guard.Verify] comes too late for the entries that a leader has
 // already replaced. The node has no clock, so the result depends on the build alone.
 func CheckRaftLines(options ...zap.Option) error {
 	g := &Guard{trusted: []uint64{0}}

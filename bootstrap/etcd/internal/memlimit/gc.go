@@ -10,7 +10,7 @@ import (
 // garbageLimit is the most that a small heap grows for the sake of speed. More saves next to nothing.
 const garbageLimit = 128 << 20
 
-// gcPercent returns GOGC for a live heap that allocates so many bytes a second. An idle member keeps its heap small. A
+// GCPercent returns GOGC for a live heap that allocates so many bytes a second. An idle member keeps its heap small. A
 // busy one aims at a collection in 4 s, with garbage of at most an eighth of the board's memory. Below half of the
 // memory it may also double its heap, as plain etcd does.
 func gcPercent(memory, live, rate int64) int {

@@ -16,13 +16,13 @@ import (
 // LogBound bounds the raft log by bytes. etcd counts only entries, trims at most once in 100 of them, and not at all
 // from the start of a database transfer until 30 s after it (etcd v3.7.5 server/etcdserver/server.go, compactRaftLog).
 //
-// Each time a quarter of the budget has been applied, logBound asks for a raft snapshot, which bounds the WAL that a
+// Each time a quarter of the budget has been applied, LogBound asks for a raft snapshot, which bounds the WAL that a
 // start reads into memory, and drops the oldest entries beyond the budget. Small values never reach the budget.
 type LogBound struct {
 	Budget LogBudget
 	// wanted is the server that is to take a raft snapshot; nil: none is due.
 	wanted atomic.Pointer[etcdserver.EtcdServer]
-	heard  atomic.Bool // applyingLine was logged
+	heard  atomic.Bool // ApplyingLine was logged
 }
 
 // ApplyingLine is logged at level debug by the goroutine that applies entries.
@@ -39,7 +39,7 @@ type snapshotCore struct {
 	bound *LogBound
 }
 
-// Enabled admits debug lines only while applyingLine is awaited, because etcd formats more for them.
+// Enabled admits debug lines only while ApplyingLine is awaited, because etcd formats more for them.
 func (c snapshotCore) Enabled(l zapcore.Level) bool {
 	return c.bound.wanted.Load() != nil || !c.bound.heard.Load() || c.Core.Enabled(l)
 }
@@ -58,7 +58,7 @@ func (c snapshotCore) Check(e zapcore.Entry, ce *zapcore.CheckedEntry) *zapcore.
 	return c.Core.Check(e, ce)
 }
 
-// Verify returns an error if s has applied an entry without applyingLine. A ready server has applied at least one.
+// Verify returns an error if s has applied an entry without ApplyingLine. A ready server has applied at least one.
 func (b *LogBound) Verify(s *etcdserver.EtcdServer) error {
 	if embedded.IsClosed(s.ReadyNotify()) && !b.heard.Load() {
 		return fmt.Errorf("etcd does not log %q, which Muster needs to limit the memory used by the raft log", ApplyingLine)

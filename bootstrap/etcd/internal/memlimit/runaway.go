@@ -12,15 +12,15 @@ import (
 )
 
 const (
-	// leastMemory is what this process needs without any data.
-	leastMemory = 64 << 20
+	// baseMemory is what this process needs without any data.
+	baseMemory  = 64 << 20
 	memoryEvery = 100 * time.Millisecond
 	// RunawayMessage are said of a database with pages that point at each other. bbolt's cursor goes round and round in
 	// them, and etcd's index grows without end.
 	RunawayMessage = "the database is damaged: reading it uses far more memory than expected for its size"
 )
 
-// StartMemory is how many bytes of memory a start with a data directory can need beyond leastMemory. The log is read as
+// StartMemory is how many bytes of memory a start with a data directory can need beyond baseMemory. The log is read as
 // a whole. The smallest entry of the database, 44 bytes, becomes some 170 in etcd's index (v3.7.5
 // storage/mvcc/key_index.go). An error means that nobody knows: then no start may be ended for its memory.
 func StartMemory(dir string) (int64, error) {
@@ -32,9 +32,9 @@ func StartMemory(dir string) (int64, error) {
 	return 8*size + 2*log, err
 }
 
-// WatchRunaway calls outgrown if this process holds more than most bytes beyond leastMemory before ctx ends.
+// WatchRunaway calls outgrown if this process holds more than most bytes beyond baseMemory before ctx ends.
 func WatchRunaway(ctx context.Context, most int64, outgrown func(why string)) {
-	most += leastMemory
+	most += baseMemory
 	go func() {
 		tick := time.NewTicker(memoryEvery)
 		defer tick.Stop()

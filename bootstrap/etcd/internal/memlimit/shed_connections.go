@@ -32,7 +32,7 @@ type Shedder struct {
 	lg      *zap.Logger
 
 	mu       sync.Mutex
-	received map[uint64]uint64 // by socket, at the last look
+	received map[uint64]uint64 // by socket, at the last poll
 	at       time.Time
 }
 
@@ -46,7 +46,7 @@ type connection struct {
 	fd     int
 	socket uint64 // the inode, which is higher for a newer one
 	host   string
-	// traffic is what the client has sent since the last look, and what it has not read yet.
+	// traffic is what the client has sent since the last poll, and what it has not read yet.
 	traffic uint64
 }
 

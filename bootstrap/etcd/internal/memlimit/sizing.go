@@ -6,7 +6,7 @@ import "cmp"
 type Sizing struct {
 	// SnapshotCount is the number of entries between two raft snapshots. Older WAL files can be deleted only after a
 	// snapshot, and a start reads all entries since the last one into memory. A running server holds the last
-	// catchUpEntries in memory; a member that lags further is sent the whole database.
+	// CatchUpEntries in memory; a member that lags further is sent the whole database.
 	SnapshotCount, CatchUpEntries uint64
 	// GCPercent is GOGC: how far the heap may grow, in percent of the live heap, before the next collection.
 	GCPercent int

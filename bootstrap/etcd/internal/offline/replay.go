@@ -17,7 +17,7 @@ import (
 
 // HoldAddresses keeps a stopped member from going back to addresses of before a
 // [Readdress]. Each start replays the log from its last snapshot, and while
-// entries that the database has taken in change nothing there any more, an update
+// entries that the database has applied change nothing there any more, an update
 // of a peer URL still changes the list in memory, and whom the server dials (etcd
 // v3.7.5 server/etcdserver/api/membership/cluster.go, UpdateRaftAttributes;
 // server/etcdserver/server.go, applyConfChange).
@@ -30,9 +30,9 @@ func HoldAddresses(dir string, lg *zap.Logger) error {
 	})
 }
 
-// Fold keeps a stopped member from replaying what its database has taken in. The log of a server before 3.6 holds
+// Fold keeps a stopped member from replaying what its database has applied. The log of a server before 3.6 holds
 // requests of the v2 API, in a small cluster for years. v3.7.5 drops those with a member's name or the cluster's version,
-// and panics at all others (server/etcdserver/apply/apply.go, Apply). fold fails if the database lacks one of them.
+// and panics at all others (server/etcdserver/apply/apply.go, Apply). Fold fails if the database lacks one of them.
 func Fold(dir string) error {
 	return replayFrom(dir, 0, zap.NewNop(), func(entries []*raftpb.Entry, t datafile.Applied) (last *raftpb.Entry, err error) {
 		for _, e := range entries {
@@ -87,7 +87,7 @@ func replayFrom(dir string, skip uint64, lg *zap.Logger,
 		return err
 	}
 	if state.GetCommit() < last.GetIndex() {
-		// What the database has taken in was committed; that is synced later only.
+		// What the database has applied was committed; that is synced later only.
 		// A snapshot beyond the commit would not count.
 		state.Commit = last.Index
 		if err := w.Save(state, nil); err != nil {
