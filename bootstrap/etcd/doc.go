@@ -1,16 +1,19 @@
-// Package etcd contains etcd: the server as a child process, its settings, its
-// data directory seen from outside, a client for the membership, and etcdctl.
-// No other package of this module imports anything of etcd.
+// Package etcd is Muster's only interface to etcd. It runs a member, talks to the cluster, and works on the data of a
+// stopped member. It never decides whether a member should start, join or leave: package bootstrap does that.
 //
-// The server is go.etcd.io/etcd/server/v3/embed. It runs in a process of its
-// own because it ends its process on several faults (a damaged database, a lost
-// tail of the log, a full disk), from goroutines that the embedder does not own,
-// and because a server that is wedged can neither be closed nor started again.
-// The parent feeds the child with a [Config] on standard input and keeps that
-// pipe open: its end means that the parent is gone. The child answers with
-// events on standard output and with log lines on standard error, and ends
-// with an exit code that tells how it died, see [ExitKind].
+// There are three entry points:
 //
-// IDs are lower-case hexadecimal without padding everywhere, as etcdctl prints
-// them; [muster/bootstrap.FormatID] makes one from a number.
+//   - [Spawn] runs a member as a [Child] process, in which [Serve] runs etcd's embedded server.
+//   - [Dial] returns a [Client] for the membership, keys, users, locks and maintenance.
+//   - [Apart] runs offline jobs, such as inspecting a data directory or recovering from a snapshot.
+//
+// The server needs its own process because etcd exits on faults such as a damaged database or a full disk, from
+// goroutines that the embedding program does not control. A server that hangs also cannot be closed or started again.
+//
+// The parent writes a [Config] to the child's standard input and keeps that pipe open, so end of file means that the
+// parent is gone. The child writes events to standard output and log lines to standard error. Its exit code says why it
+// ended: see [ExitKind].
+//
+// Member and cluster IDs are always lower-case hexadecimal without padding, as etcdctl prints them.
+// [muster/bootstrap.FormatID] makes one from a number. DESIGN.md explains the layout and the hooks inside the server.
 package etcd

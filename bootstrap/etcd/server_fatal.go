@@ -32,7 +32,8 @@ func (l fatalHook) OnWrite(e *zapcore.CheckedEntry, fields []zapcore.Field) {
 		why = fmt.Sprintf("%s: %v", why, err)
 	}
 	last := message{Event: EventStopped, Why: why}
-	// Where etcd has recovered a panic, it logs from the deferred call, so the frames of the panic are still there.
+	// Where etcd has recovered a panic, it logs from the deferred call, so the frames of the panic are still there
+	// (etcd v3.7.5).
 	if _, recovered := m.Fields["panic"]; recovered || l.code == CodePanic {
 		last.Stack = string(debug.Stack())
 	}
