@@ -117,7 +117,8 @@ func (c *Client) Commit(ctx context.Context, writes []Write) (done bool, err err
 	}
 	r, err := c.c.Txn(ctx).If(asSeen...).Then(changes...).Commit()
 	switch {
-	case size > minRequestLimit && status.Code(err) == codes.ResourceExhausted: // gRPC's answer to a message that is too large
+	case size > minRequestLimit && status.Code(err) == codes.ResourceExhausted:
+		// gRPC's answer to a message that is too large
 		return false, fmt.Errorf("cannot write %d bytes, which may exceed etcd.max_request_size: %w", size, err)
 	case err != nil:
 		return false, fmt.Errorf("cannot write keys: %w", roomError(refusal(err)))

@@ -28,10 +28,10 @@ const RestartLockTTL = 75 * time.Second
 // can be in flight after the lock's, and the lock's revocation after the mark's. A request times out after 3 s.
 const lockMargin = 15 * time.Second
 
-// ownerLeaseOf returns the ID of the mark: a second lease that names the member as the lock's owner. The mark is granted
-// after the lock and revoked before it. One leader's clock counts both down, and a new leader resets both to their full
-// TTL (server/lease/lessor.go, Promote). So the member holds the lock while its mark lives, regardless of its board's
-// clock and across reboots.
+// ownerLeaseOf returns the ID of the mark: a second lease that names the member as the lock's owner. The mark is
+// granted after the lock and revoked before it. One leader's clock counts both down, and a new leader resets both to
+// their full TTL (server/lease/lessor.go, Promote). So the member holds the lock while its mark lives, regardless of
+// its board's clock and across reboots.
 func ownerLeaseOf(member string) (clientv3.LeaseID, error) {
 	id, err := parseID(member)
 	if err != nil {

@@ -180,7 +180,8 @@ func sameID(a, b string) bool {
 
 // Eras is the part of a configuration that keeps a member out of a history that lacks its committed entries.
 type Eras struct {
-	// Trusted are the eras in which the member follows a leader. Empty means that it follows the first one that it meets.
+	// Trusted are the eras in which the member follows a leader. Empty means that it follows the first one that it
+	// meets.
 	Trusted []uint64 `json:"trusted,omitempty"`
 	// Own is the era of the member's last committed entry.
 	Own uint64 `json:"own,omitempty"`

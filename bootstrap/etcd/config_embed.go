@@ -57,8 +57,8 @@ func tuneProcess(c Config) {
 	raiseOOMScore()
 }
 
-// raiseOOMScore makes the kernel kill etcd rather than its agent when memory runs out, because the agent restarts etcd and
-// reports the cause. It is only a preference, so errors are ignored.
+// raiseOOMScore makes the kernel kill etcd rather than its agent when memory runs out, because the agent restarts etcd
+// and reports the cause. It is only a preference, so errors are ignored.
 func raiseOOMScore() {
 	const file = "/proc/self/oom_score_adj"
 	// With core dumps off, the file belongs to root (proc_pid(5)). The process has not read any key yet.

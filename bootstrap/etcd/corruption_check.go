@@ -37,9 +37,9 @@ func setCorruptionCheck(e *embed.Config) error {
 	return gate.Set("CompactHashCheck=true")
 }
 
-// startCorruptionCheck checks a restarted member's data against its peers', in place of the feature gate InitialCorruptCheck (etcd
-// v3.7.5 server/etcdserver/corrupt.go). That check ends a member that differs from any peer, so one corrupt member
-// would keep every good one from starting.
+// startCorruptionCheck checks a restarted member's data against its peers', in place of the feature gate
+// InitialCorruptCheck (etcd v3.7.5 server/etcdserver/corrupt.go). That check ends a member that differs from any peer,
+// so one corrupt member would keep every good one from starting.
 //
 // The channel yields an error only if a majority of the voters agrees on another hash. Any other difference raises the
 // CORRUPT alarm, under which the agents decide.
@@ -110,7 +110,8 @@ func tallyPeers(ctx context.Context, c Config, e *embed.Etcd) bootstrap.Tally {
 // changes nothing, and queues behind the others (etcd v3.7.5 server/storage/mvcc/kvstore.go, updateCompactRev).
 func compacted(ctx context.Context, e *embed.Etcd) bool {
 	var done <-chan struct{}
-	return embedded.Attached(e.Server, func() { done, _ = e.Server.KV().Compact(traceutil.TODO(), -1) }) && waited(ctx, e, done)
+	return embedded.Attached(e.Server, func() { done, _ = e.Server.KV().Compact(traceutil.TODO(), -1) }) &&
+		waited(ctx, e, done)
 }
 
 // raiseCorrupt raises the alarm as etcd does: for an odd member, or for member 0 if there is no majority.

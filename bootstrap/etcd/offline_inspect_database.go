@@ -45,7 +45,8 @@ func readDatabase(path string) (db databaseInfo, err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if p := recover(); p != nil {
-			db = databaseInfo{size: info.Size(), damage: fmt.Sprintf("the database cannot be read, and appears to be damaged: %v", p)}
+			db = databaseInfo{size: info.Size(),
+				damage: fmt.Sprintf("the database cannot be read, and appears to be damaged: %v", p)}
 			err = nil
 		}
 	}()

@@ -249,8 +249,9 @@ func TestJudge(t *testing.T) {
 		{"running, damaged log", datafile.Log{Exists: true, Damage: "x"}, databaseInfo{size: 1, inUse: true},
 			bootstrap.DiskDamaged},
 	} {
-		if state, why := diskStateOf(row.log, row.db); state != row.state || (state == bootstrap.DiskDamaged) != (why != "" &&
-			!row.db.inUse || row.log.Damage != "") {
+		if state, why := diskStateOf(row.log, row.db); state != row.state ||
+			(state == bootstrap.DiskDamaged) != (why != "" &&
+				!row.db.inUse || row.log.Damage != "") {
 			t.Errorf("%s: %v, %q; want %v", row.name, state, why, row.state)
 		}
 	}

@@ -15,7 +15,9 @@ import (
 
 // TestLogEndNotKnown: half a log tells nothing of its end.
 func TestLogEndNotKnown(t *testing.T) {
-	whole := etcdtest.WriteLog(t, func(w *wal.WAL) { etcdtest.Save(t, w, etcdtest.HardState(2, 4), etcdtest.Entries(2, 1, 7)...) })
+	whole := etcdtest.WriteLog(t, func(w *wal.WAL) {
+		etcdtest.Save(t, w, etcdtest.HardState(2, 4), etcdtest.Entries(2, 1, 7)...)
+	})
 	file := func(dir string) string {
 		names, err := datafile.LogFiles(datadir.ToWALDir(dir))
 		if err != nil || len(names) != 1 {

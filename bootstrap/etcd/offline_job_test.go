@@ -71,7 +71,8 @@ func TestPagesThatPointAtEachOther(t *testing.T) {
 	}
 	endless(t, db, "key")
 	ch := spawn(t, restarted(c))
-	if e := ended(t, ch); e.Fault() != bootstrap.FaultDamaged || !strings.Contains(e.LastWords, memlimit.RunawayMessage) {
+	if e := ended(t, ch); e.Fault() != bootstrap.FaultDamaged ||
+		!strings.Contains(e.LastWords, memlimit.RunawayMessage) {
 		t.Errorf("a start with endless keys ended as %v, cause %v", e, e.Fault())
 	}
 	if err := os.WriteFile(db, whole, 0o600); err != nil {
@@ -79,7 +80,8 @@ func TestPagesThatPointAtEachOther(t *testing.T) {
 	}
 	endless(t, db, "")
 	d, err := apart().Inspect(t.Context(), c.Dir)
-	if err != nil || d.State != bootstrap.DiskDamaged || d.MemberID == "" || !strings.Contains(d.Why, memlimit.RunawayMessage) {
+	if err != nil || d.State != bootstrap.DiskDamaged || d.MemberID == "" ||
+		!strings.Contains(d.Why, memlimit.RunawayMessage) {
 		t.Errorf("an endless top: %+v, %v", d, err)
 	}
 	if n, err := apart().Readdress(t.Context(), c.Dir, map[string]string{"1": c.PeerURL}); err == nil {

@@ -16,7 +16,8 @@ func (a Apart) Reopen(ctx context.Context, r Rehearsal, client TLSFiles, use fun
 	}
 	made, err := a.runJob(ctx, c, copied)
 	if err != nil {
-		return fmt.Errorf("cannot reopen %s to read its keys (the original is unchanged): %w", cmp.Or(r.Data, r.Snapshot), err)
+		return fmt.Errorf("cannot reopen %s to read its keys (the original is unchanged): %w",
+			cmp.Or(r.Data, r.Snapshot), err)
 	}
 	if made.Why != "" {
 		a.Log.Warn().Str("data", r.Data).Str("error", made.Why).

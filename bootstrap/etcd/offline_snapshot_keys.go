@@ -100,7 +100,9 @@ func (e extraction) run(snapshot string) error {
 	sound := make(chan error, 1)
 	go func() { sound <- offline.VerifyChecksum(snapshot) }()
 	buffer := bufio.NewWriterSize(out, keyFileBuffer)
-	err = datafile.View(snapshot, datafile.LockWait, func(tx *bolt.Tx) error { return e.write(tx, gob.NewEncoder(buffer)) })
+	err = datafile.View(snapshot, datafile.LockWait, func(tx *bolt.Tx) error {
+		return e.write(tx, gob.NewEncoder(buffer))
+	})
 	return cmp.Or(<-sound, err, buffer.Flush(), out.Close())
 }
 

@@ -21,9 +21,11 @@ func TestApplied(t *testing.T) {
 	}{
 		{"idle", []sample{{at(5), 5, bootstrap.Mark{}}, {at(5), 5, at(5)}, {at(5), 5, bootstrap.Mark{}},
 			{at(5), 5, bootstrap.Mark{}}}},
-		{"writes", []sample{{at(5), 5, bootstrap.Mark{}}, {at(10), 10, at(5)}, {at(20), 20, at(10)}, {at(20), 20, at(20)},
+		{"writes", []sample{{at(5), 5, bootstrap.Mark{}}, {at(10), 10, at(5)}, {at(20), 20, at(10)},
+			{at(20), 20, at(20)},
 			{at(20), 20, bootstrap.Mark{}}}},
-		{"nothing applied yet", []sample{{bootstrap.Mark{}, 5, bootstrap.Mark{}}, {bootstrap.Mark{}, 5, bootstrap.Mark{}},
+		{"nothing applied yet", []sample{{bootstrap.Mark{}, 5, bootstrap.Mark{}},
+			{bootstrap.Mark{}, 5, bootstrap.Mark{}},
 			{at(6), 6, bootstrap.Mark{}}, {at(6), 6, at(6)}}},
 		{"a card that stalls", []sample{{at(5), 5, bootstrap.Mark{}}, {at(9), 5, at(5)}, {at(9), 5, bootstrap.Mark{}},
 			{at(9), 9, at(9)}}},

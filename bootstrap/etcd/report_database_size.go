@@ -66,7 +66,8 @@ func (w *spaceWatch) measure(s *etcdserver.EtcdServer, r *reporter, counted bool
 	now := bootstrap.LocalSpace{Database: bootstrap.Database{Member: s.MemberID().String(), Size: file.Size(),
 		InUse: file.SizeInUse(), Quota: w.quota}, Headroom: s.Cfg.QuotaBackendBytes - w.quota}
 	step := max(now.Quota/spaceSteps, 1)
-	news := w.busy.Swap(false) || counted || w.at.IsZero() || alarms != w.alarms || now.Size/step != w.reported.Size/step ||
+	news := w.busy.Swap(false) || counted || w.at.IsZero() || alarms != w.alarms ||
+		now.Size/step != w.reported.Size/step ||
 		max(now.InUse-w.reported.InUse, w.reported.InUse-now.InUse) >= step
 	if !news && (!now.Sizable() || time.Since(w.at) < spaceEvery) {
 		return
@@ -90,5 +91,7 @@ func diskFree(dir string) int64 {
 // copyExists reports whether a defragmentation is writing its copy. dropPartialCopies has removed leftovers.
 func copyExists(dir string) bool {
 	files, _ := os.ReadDir(filepath.Dir(DatabasePath(dir))) // unreadable: no excuse for silence
-	return slices.ContainsFunc(files, func(f os.DirEntry) bool { return strings.HasPrefix(f.Name(), datafile.DefragmentedPrefix) })
+	return slices.ContainsFunc(files, func(f os.DirEntry) bool {
+		return strings.HasPrefix(f.Name(), datafile.DefragmentedPrefix)
+	})
 }

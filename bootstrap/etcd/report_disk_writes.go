@@ -79,8 +79,8 @@ func histogram(from prometheus.Gatherer, name string) (steps []histogramBucket) 
 	return nil
 }
 
-// percentile99 returns the 99th percentile, in ms, of the writes between two states of a histogram. The result is a bucket
-// bound, at most the last finite one. It is 0 if there were too few writes.
+// percentile99 returns the 99th percentile, in ms, of the writes between two states of a histogram. The result is a
+// bucket bound, at most the last finite one. It is 0 if there were too few writes.
 func percentile99(before, after []histogramBucket) int {
 	since := func(i int) uint64 {
 		if i < len(before) {

@@ -9,8 +9,8 @@ import (
 	"muster/bootstrap/etcd/internal/embedded"
 )
 
-// serverMembers returns a server's current member list. It starts as the initial cluster or the database's list, and follows
-// the log as the server applies it.
+// serverMembers returns a server's current member list. It starts as the initial cluster or the database's list, and
+// follows the log as the server applies it.
 func serverMembers(s *etcdserver.EtcdServer) []Member { return fromEtcdMembers(s.Cluster().Members()) }
 
 func fromEtcdMembers(members []*membership.Member) []Member {
@@ -21,8 +21,8 @@ func fromEtcdMembers(members []*membership.Member) []Member {
 	return list
 }
 
-// memberListWatch reports the member list to the parent whenever IDs, peer URLs or learner flags change. The parent has no other
-// way to notice that log replay has undone a [Readdress].
+// memberListWatch reports the member list to the parent whenever IDs, peer URLs or learner flags change. The parent has
+// no other way to notice that log replay has undone a [Readdress].
 type memberListWatch struct{ reported []Member }
 
 func (l *memberListWatch) poll(s *etcdserver.EtcdServer, r *reporter) (news bool) {

@@ -76,13 +76,15 @@ func newProgressWatch(election time.Duration) *progressWatch {
 }
 
 // observe takes one poll, and returns a report if one is due.
-func (v *progressWatch) observe(leader uint64, peers map[uint64]tracker.Progress) (report []bootstrap.Progress, due bool) {
+func (v *progressWatch) observe(leader uint64, peers map[uint64]tracker.Progress) (report []bootstrap.Progress,
+	due bool) {
 	v.polls++
 	return v.observeAgain(leader, peers)
 }
 
 // observeAgain is observe without counting a poll.
-func (v *progressWatch) observeAgain(leader uint64, peers map[uint64]tracker.Progress) (report []bootstrap.Progress, due bool) {
+func (v *progressWatch) observeAgain(leader uint64, peers map[uint64]tracker.Progress) (report []bootstrap.Progress,
+	due bool) {
 	if peers == nil {
 		due = v.reported != nil
 		*v = progressWatch{window: v.window, seen: map[uint64]lastSeen{}}

@@ -196,11 +196,12 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 		return r.stopped(CodeStartError, unsupportedEtcd(err))
 	}
 	go bound.Run(e.Server, private.Log)
-	h := hooks{PrivateFields: private, history: &historyWatch{guard: guard, dir: c.Dir, reported: eras.Own}, verify: func() {
-		if err := cmp.Or(guard.Verify(), bound.Verify(e.Server)); err != nil {
-			exit(r.stopped(CodeFatal, unsupportedEtcd(err)))
-		}
-	}}
+	h := hooks{PrivateFields: private, history: &historyWatch{guard: guard, dir: c.Dir, reported: eras.Own},
+		verify: func() {
+			if err := cmp.Or(guard.Verify(), bound.Verify(e.Server)); err != nil {
+				exit(r.stopped(CodeFatal, unsupportedEtcd(err)))
+			}
+		}}
 	return superviseServer(ctx, c, e, clients, load, h, seen.haveLog, r, lg)
 }
 
@@ -266,7 +267,8 @@ func superviseServer(ctx context.Context, c Config, e *embed.Etcd, clients *clie
 
 // awaitExit waits until the server is ready, reports that, and waits for its end, or for
 // the news on intact that its data differs from its peers'.
-func awaitExit(ctx context.Context, e *embed.Etcd, r *reporter, lg *zap.Logger, intact <-chan error, reportReady func()) int {
+func awaitExit(ctx context.Context, e *embed.Etcd, r *reporter, lg *zap.Logger, intact <-chan error,
+	reportReady func()) int {
 	// Before it is ready, a server has no leadership to hand over; and embed's
 	// Close would not return (etcd issue 9533), so it is never called.
 	stop := e.Server.HardStop
@@ -296,7 +298,8 @@ func awaitExit(ctx context.Context, e *embed.Etcd, r *reporter, lg *zap.Logger, 
 			case <-e.Server.StopNotify():
 				return r.stopped(CodeStopped, stoppedWords)
 			case <-time.After(stopLimit):
-				return r.stopped(CodeFatal, fmt.Sprintf("etcd stopped because of an error in a peer or client listener: %v", err))
+				return r.stopped(CodeFatal,
+					fmt.Sprintf("etcd stopped because of an error in a peer or client listener: %v", err))
 			}
 		}
 	}

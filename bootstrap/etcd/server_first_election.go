@@ -26,8 +26,8 @@ const (
 	candidacyTicks = 3
 )
 
-// awaitPeer waits until the server behind a peer URL answers, and returns false if ctx ends first. The probes back off to
-// one a second, because a board may be off for days.
+// awaitPeer waits until the server behind a peer URL answers, and returns false if ctx ends first. The probes back off
+// to one a second, because a board may be off for days.
 func awaitPeer(ctx context.Context, peerURL string, files TLSFiles) bool {
 	for begun := time.Now(); ; {
 		if _, err := Probe(ctx, peerURL, files); err == nil {

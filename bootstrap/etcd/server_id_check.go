@@ -90,10 +90,12 @@ func predictIDs(c Config, lg *zap.Logger) predictedIDs {
 // idMismatch describes how IDs differ from those that c wants, or nothing.
 func idMismatch(c Config, member, cluster string) string {
 	if c.WantCluster != "" && !sameID(c.WantCluster, cluster) {
-		return fmt.Sprintf("etcd must not run in the wrong cluster: the cluster ID is %s, but %s was expected", cluster, c.WantCluster)
+		return fmt.Sprintf("etcd must not run in the wrong cluster: the cluster ID is %s, but %s was expected",
+			cluster, c.WantCluster)
 	}
 	if c.WantMember != "" && !sameID(c.WantMember, member) {
-		return fmt.Sprintf("etcd must not run as the wrong member: the member ID is %s, but %s was expected", member, c.WantMember)
+		return fmt.Sprintf("etcd must not run as the wrong member: the member ID is %s, but %s was expected", member,
+			c.WantMember)
 	}
 	return ""
 }

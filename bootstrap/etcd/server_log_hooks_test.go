@@ -38,7 +38,8 @@ func endsUnsupported(t *testing.T, ch *Child, words string) {
 
 func TestMissedLogLineEndsTheMember(t *testing.T) {
 	t.Parallel()
-	for pattern, words := range map[string]string{"elected leader": "diverged data", memlimit.ApplyingLine: "limit the memory"} {
+	for pattern, words := range map[string]string{"elected leader": "diverged data",
+		memlimit.ApplyingLine: "limit the memory"} {
 		t.Run(pattern, func(t *testing.T) {
 			t.Parallel()
 			endsUnsupported(t, spawnReworded(t, pattern, members(t, 1, TLSFiles{})[0]), words)

@@ -25,8 +25,8 @@ func newStopGuard() *stopGuard {
 	return c
 }
 
-// attach makes s wait for the calls under way before it closes its database, and refuses later ones. The server waits for
-// its attached goroutines first (etcd v3.7.5 server/etcdserver/server.go).
+// attach makes s wait for the calls under way before it closes its database, and refuses later ones. The server waits
+// for its attached goroutines first (etcd v3.7.5 server/etcdserver/server.go).
 func (c *stopGuard) attach(s *etcdserver.EtcdServer) {
 	s.GoAttach(func() {
 		<-s.StoppingNotify()
@@ -59,7 +59,8 @@ func (c *stopGuard) unary(ctx context.Context, request any, info *grpc.UnaryServ
 	return response, err
 }
 
-func (c *stopGuard) stream(server any, s grpc.ServerStream, info *grpc.StreamServerInfo, next grpc.StreamHandler) error {
+func (c *stopGuard) stream(server any, s grpc.ServerStream, info *grpc.StreamServerInfo,
+	next grpc.StreamHandler) error {
 	// The other streams last as long as their clients.
 	if info.FullMethod != pb.Maintenance_Snapshot_FullMethodName {
 		return next(server, s)

@@ -65,7 +65,8 @@ func TestLargeWritesTakeTurns(t *testing.T) {
 		if synctest.Wait(); len(running) != 4 {
 			t.Errorf("%d writes run at once, want 4", len(running))
 		}
-		if _, err := q.await(ctx, greedy, &requestCost{bytes: 1 << 20}); !errors.Is(err, rpctypes.ErrGRPCRequestTooManyRequests) {
+		if _, err := q.await(ctx, greedy, &requestCost{bytes: 1 << 20}); !errors.Is(err,
+			rpctypes.ErrGRPCRequestTooManyRequests) {
 			t.Errorf("a write beyond an eighth of the memory: %v", err)
 		}
 		go write(t.Context(), modest)

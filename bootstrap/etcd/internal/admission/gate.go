@@ -68,8 +68,8 @@ func (g *Gate) SetWeakest(w bootstrap.WeakestMember) { g.others.Store(&w) }
 
 func (g *Gate) weakestMemory() int64 { return min(g.memory, cmp.Or(g.others.Load().Memory, g.memory)) }
 
-// Load returns the member's load, without its connections. It also has the statistics updated in the background, so it must
-// be called about once a second. known is false until the first scan has ended.
+// Load returns the member's load, without its connections. It also has the statistics updated in the background, so it
+// must be called about once a second. known is false until the first scan has ended.
 func (g *Gate) Load() (load bootstrap.Load, known bool) {
 	if g.memory == 0 {
 		return load, false

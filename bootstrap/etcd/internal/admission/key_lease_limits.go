@@ -81,7 +81,8 @@ func (g *Gate) growthRefusal(ctx context.Context, c client, d *requestCost, usag
 			leases = min(leases, limit.Leases) // the agents' locks have fixed IDs, and must not be stopped
 		}
 		if !g.leases.allows(c, 1, leases, limit.Leases) {
-			return false, refusal(full+"Let keys share a lease, and revoke unused leases", usage.Leases, "leases", memory>>20)
+			return false, refusal(full+"Let keys share a lease, and revoke unused leases", usage.Leases, "leases",
+				memory>>20)
 		}
 	}
 	var created int64

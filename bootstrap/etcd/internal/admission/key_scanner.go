@@ -83,8 +83,8 @@ func (t *keyScanner) refresh() {
 	}
 }
 
-// mayHaveFilled reports whether the usage must be checked again, although no entry was applied since. The bytes in use follow
-// an entry only with its commit, and a reader can end at any time.
+// mayHaveFilled reports whether the usage must be checked again, although no entry was applied since. The bytes in use
+// follow an entry only with its commit, and a reader can end at any time.
 func (t *keyScanner) mayHaveFilled(s *usage) bool {
 	return !s.filled && time.Since(s.taken) >= time.Second && t.aboveQuota()
 }
@@ -160,7 +160,8 @@ func (t *keyScanner) update() error {
 	now.Leases, now.finished = leases, finished
 	compact := now.settled && !t.stats.hasHistory()
 	for id, puts := range t.stats.leased {
-		if atMost := puts*LeasedKeyMemory(0) + changeMemory(0, t.stats.names.sumLargest(puts), 0); fillsLease(atMost, memory) {
+		if atMost := puts*LeasedKeyMemory(0) + changeMemory(0, t.stats.names.sumLargest(puts), 0); fillsLease(atMost,
+			memory) {
 			suspects = append(suspects, id)
 		}
 	}

@@ -54,8 +54,8 @@ func (g *Gate) reserve(ctx context.Context, c client, d *requestCost) (*grant, e
 	return g.await(ctx, c, c.costs(need), "Repeat the request without listing the lease's keys")
 }
 
-// reserveReads tries the cheapest estimate first: the statistics alone, then a count from the index, and only then the keys
-// themselves.
+// reserveReads tries the cheapest estimate first: the statistics alone, then a count from the index, and only then the
+// keys themselves.
 func (g *Gate) reserveReads(ctx context.Context, c client, reads []*pb.RangeRequest) (*grant, error) {
 	guess := func(most int64) (*grant, bool) {
 		if most = c.costs(most); most <= smallResponse || most > g.memory/16 {

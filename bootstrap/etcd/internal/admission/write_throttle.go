@@ -16,8 +16,8 @@ type Space struct {
 }
 
 const (
-	// roundShare is the part of the free room that one client may add in a round. However many clients take their share,
-	// some room stays free, and a client that has written little finds it.
+	// roundShare is the part of the free room that one client may add in a round. However many clients take their
+	// share, some room stays free, and a client that has written little finds it.
 	roundShare = 16
 	// modestShare is the part of its share that a client may add in each idleRound for as long as no round begins.
 	modestShare = 8
@@ -52,8 +52,8 @@ type account struct {
 	small bool
 }
 
-// throttle slows the writers down to the pace of the compactions. Once the database is tight, each client may add its share
-// of the free room, and then waits until a compaction ends the round.
+// throttle slows the writers down to the pace of the compactions. Once the database is tight, each client may add its
+// share of the free room, and then waits until a compaction ends the round.
 type throttle struct {
 	Space
 	inFlight atomic.Int64 // bytes that were admitted, and are not applied yet

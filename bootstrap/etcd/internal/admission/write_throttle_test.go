@@ -30,14 +30,17 @@ func TestRoundsOfThePipe(t *testing.T) {
 		after time.Duration
 		want  verdict
 	}{
-		"nothing has changed":               {databaseState{inUse: 26 * mib}, time.Second, waits},
-		"a compaction runs":                 {databaseState{inUse: 26 * mib, compacted: 5}, time.Hour, waits},
-		"a compaction has ended":            {databaseState{inUse: 26 * mib, compacted: 5, finished: 5}, 0, passes},
-		"the next one has begun":            {databaseState{inUse: 26 * mib, compacted: 9, finished: 5}, 0, passes},
-		"no compaction comes":               {databaseState{inUse: 26 * mib}, idleRound, passes},
-		"it has left more than the quota":   {databaseState{inUse: 32 * mib, compacted: 5, finished: 5}, time.Hour, waits},
-		"live data fills the quota":         {databaseState{inUse: 32 * mib, compacted: 5, finished: 5, filled: true}, 0, noSpace},
-		"live data has filled it until now": {databaseState{inUse: 26 * mib, compacted: 5, finished: 5, filled: true}, 0, passes},
+		"nothing has changed":    {databaseState{inUse: 26 * mib}, time.Second, waits},
+		"a compaction runs":      {databaseState{inUse: 26 * mib, compacted: 5}, time.Hour, waits},
+		"a compaction has ended": {databaseState{inUse: 26 * mib, compacted: 5, finished: 5}, 0, passes},
+		"the next one has begun": {databaseState{inUse: 26 * mib, compacted: 9, finished: 5}, 0, passes},
+		"no compaction comes":    {databaseState{inUse: 26 * mib}, idleRound, passes},
+		"it has left more than the quota": {databaseState{inUse: 32 * mib, compacted: 5, finished: 5}, time.Hour,
+			waits},
+		"live data fills the quota": {databaseState{inUse: 32 * mib, compacted: 5, finished: 5, filled: true},
+			0, noSpace},
+		"live data has filled it until now": {databaseState{inUse: 26 * mib, compacted: 5, finished: 5, filled: true},
+			0, passes},
 	} {
 		p, l := tightPipe()
 		if passed := drain(p, greedy, mib/2, &l, t0); passed != 3*mib/2 {

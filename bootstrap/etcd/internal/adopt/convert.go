@@ -21,6 +21,7 @@ import (
 	"muster/internal/durable"
 )
 
+// Convert copies a stopped member's data into the new data directory dir, in the built-in etcd's format.
 func Convert(from Source, dir string) error {
 	if err := durable.MkdirAll(datadir.ToSnapDir(dir), 0o700); err != nil {
 		return err

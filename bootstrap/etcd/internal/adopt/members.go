@@ -57,7 +57,8 @@ func (s Source) membersAt(l *stockLog, upTo uint64) (memberSet, error) {
 			err = r.load(file.GetData())
 		}
 		if err != nil {
-			return memberSet{}, fmt.Errorf("cannot read the snapshot file of entry %d in %s: %w", mark.Index, s.Snap, err)
+			return memberSet{}, fmt.Errorf("cannot read the snapshot file of entry %d in %s: %w", mark.Index, s.Snap,
+				err)
 		}
 		from = mark.Index
 		break

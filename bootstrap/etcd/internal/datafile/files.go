@@ -26,6 +26,7 @@ func LogSize(dir string) (all int64, err error) {
 	return all, nil
 }
 
+// FileSize returns the size of a file, or 0 if it does not exist.
 func FileSize(path string) (int64, error) {
 	info, err := os.Stat(path)
 	if errors.Is(err, fs.ErrNotExist) {

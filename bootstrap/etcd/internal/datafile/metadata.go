@@ -46,6 +46,7 @@ func Minor(version string) int {
 	return n
 }
 
+// AuthEnabled reports whether access control is on in a database.
 func AuthEnabled(tx *bolt.Tx) bool {
 	return string(Value(tx, schema.Auth.Name(), schema.AuthEnabledKeyName)) == "\x01"
 }
@@ -65,6 +66,7 @@ func AppliedIndex(tx *bolt.Tx) uint64 {
 	return 0
 }
 
+// ReadApplied returns how far the database at path has applied the log.
 func ReadApplied(path string) (t Applied, err error) {
 	err = View(path, LongLockWait, func(tx *bolt.Tx) error {
 		t.Index = AppliedIndex(tx)

@@ -28,7 +28,8 @@ func TestTermsOfALog(t *testing.T) {
 	}{
 		{"the commit has the term of its entry", []bootstrap.Mark{mark(1, 1), mark(2, 2), mark(3, 3)}, bootstrap.Mark{},
 			mark(2, 2), nil},
-		{"an era overwrites a tail", []bootstrap.Mark{mark(1, 1), mark(2, 2), mark(2, 3), mark(late, 2)}, bootstrap.Mark{},
+		{"an era overwrites a tail", []bootstrap.Mark{mark(1, 1), mark(2, 2), mark(2, 3), mark(late, 2)},
+			bootstrap.Mark{},
 			mark(late, 2), []bootstrap.Branch{{Era: 5, From: mark(1, 1)}}},
 		{"a snapshot hides where the era began", []bootstrap.Mark{mark(1, 1), mark(late, 91)}, mark(late, 90),
 			mark(late, 90), nil},

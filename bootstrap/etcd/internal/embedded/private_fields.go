@@ -18,6 +18,7 @@ type PrivateFields struct {
 	Transport rafthttp.Transporter
 }
 
+// PrivateFieldsOf returns an error if this release of etcd lacks a field, or has changed its type.
 func PrivateFieldsOf(s *etcdserver.EtcdServer) (PrivateFields, error) {
 	storage, errStorage := serverField[*raft.MemoryStorage](s, "r", "raftStorage")
 	transfers, errTransfers := serverField[atomic.Int64](s, "inflightSnapshots")

@@ -14,7 +14,8 @@ type RaftLog struct {
 	Transfers *atomic.Int64 // of the database, under way or ended within 30 s
 }
 
-// Between returns the stored entries after one index, up to another. Those that are not committed may be replaced later.
+// Between returns the stored entries after one index, up to another. Those that are not committed may be replaced
+// later.
 func (l RaftLog) Between(after, upTo uint64) []*raftpb.Entry {
 	first, _ := l.Storage.FirstIndex() // MemoryStorage never fails here
 	last, _ := l.Storage.LastIndex()

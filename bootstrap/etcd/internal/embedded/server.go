@@ -36,6 +36,7 @@ func RaftStatus() (status raft.Status, ok bool) {
 	return status, ok
 }
 
+// IsClosed reports whether one of the server's notification channels is closed, without waiting.
 func IsClosed(c <-chan struct{}) bool {
 	select {
 	case <-c:

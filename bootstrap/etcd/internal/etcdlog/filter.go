@@ -44,6 +44,7 @@ type Filter struct {
 	told       repeats
 }
 
+// NewFilter returns a filter that forwards to log.
 func NewFilter(log zerolog.Logger) *Filter { return &Filter{log: log, told: repeats{}} }
 
 // ChildLevel returns the level at which a child must log so that log misses no line; see displayLevel.
@@ -146,6 +147,7 @@ func (r *Filter) Enter(p Phase) {
 	r.phase = max(r.phase, p)
 }
 
+// LastWords returns the message that best explains the exit, and whether it is a crash report of the Go runtime.
 func (r *Filter) LastWords() (words string, crashed bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -217,6 +219,7 @@ var startNoise = []string{
 	"rejected connection",
 }
 
+// ContainsAny reports whether text contains one of the known messages.
 func ContainsAny(known []string, text string) bool {
 	return slices.ContainsFunc(known, func(k string) bool { return strings.Contains(text, k) })
 }

@@ -22,6 +22,7 @@ func (c rewordedCore) Check(e zapcore.Entry, ce *zapcore.CheckedEntry) *zapcore.
 	return c.Core.Check(e, ce)
 }
 
+// Reword replaces what matches pattern in each log message.
 func Reword(pattern string) zap.Option {
 	return zap.WrapCore(func(c zapcore.Core) zapcore.Core { return rewordedCore{c, regexp.MustCompile(pattern)} })
 }

@@ -43,11 +43,13 @@ func Entries(term, first, last uint64) (list []*raftpb.Entry) {
 	return list
 }
 
+// HardState returns a state with a vote for member 1.
 func HardState(term, commit uint64) *raftpb.HardState {
 	vote := uint64(1)
 	return &raftpb.HardState{Term: &term, Vote: &vote, Commit: &commit}
 }
 
+// Save appends a state and entries to a log.
 func Save(t *testing.T, w *wal.WAL, s *raftpb.HardState, list ...*raftpb.Entry) {
 	t.Helper()
 	if err := w.Save(s, list); err != nil {

@@ -23,6 +23,7 @@ func (f *Tracker) Options() []grpc.ServerOption {
 	return []grpc.ServerOption{grpc.ChainUnaryInterceptor(f.Unary), grpc.ChainStreamInterceptor(f.stream)}
 }
 
+// Unary runs one call, and repeats it after a failover where that is safe.
 func (f *Tracker) Unary(ctx context.Context, request any, info *grpc.UnaryServerInfo,
 	next grpc.UnaryHandler) (any, error) {
 	kind, key := kindOf(info.FullMethod, request)

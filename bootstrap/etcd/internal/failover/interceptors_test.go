@@ -26,10 +26,11 @@ func TestDroppedProposalsAreSentAgain(t *testing.T) {
 		want     error
 		repeated bool
 	}{
-		"a put":                  {&pb.PutRequest{}, dropped, time.Second, nil, true},
-		"a lock":                 {&v3lockpb.LockRequest{Lease: 1}, dropped, time.Second, nil, true},
-		"raft goes on dropping":  {&pb.PutRequest{}, dropped, time.Hour, dropped, true},
-		"an unknown outcome":     {&pb.PutRequest{}, rpctypes.ErrGRPCTimeout, time.Second, rpctypes.ErrGRPCTimeout, false},
+		"a put":                 {&pb.PutRequest{}, dropped, time.Second, nil, true},
+		"a lock":                {&v3lockpb.LockRequest{Lease: 1}, dropped, time.Second, nil, true},
+		"raft goes on dropping": {&pb.PutRequest{}, dropped, time.Hour, dropped, true},
+		"an unknown outcome": {&pb.PutRequest{}, rpctypes.ErrGRPCTimeout, time.Second, rpctypes.ErrGRPCTimeout,
+			false},
 		"a lock without a lease": {&v3lockpb.LockRequest{}, dropped, time.Second, dropped, false},
 		// etcd's handler erases the password, so a second attempt would set an empty one.
 		"a new user": {&pb.AuthUserAddRequest{Password: "p"}, dropped, time.Second, dropped, false},

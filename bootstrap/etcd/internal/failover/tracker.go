@@ -41,6 +41,7 @@ type Member struct {
 	heartbeat, election time.Duration
 }
 
+// MemberOf adapts a running server.
 func MemberOf(s *etcdserver.EtcdServer) Member {
 	return Member{
 		leaderChanged: s.LeaderChangedNotify,
@@ -60,6 +61,7 @@ func MemberOf(s *etcdserver.EtcdServer) Member {
 	}
 }
 
+// New returns a tracker, which ends no calls until [Tracker.Run] is running.
 func New() *Tracker {
 	return &Tracker{waiting: map[*waitingCall]time.Time{}, wake: make(chan struct{}, 1)}
 }

@@ -17,7 +17,8 @@ func (l *Sessions) Options() []grpc.ServerOption {
 	return []grpc.ServerOption{grpc.ChainUnaryInterceptor(l.unary), grpc.ChainStreamInterceptor(l.stream)}
 }
 
-func (l *Sessions) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
+func (l *Sessions) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any,
+	error) {
 	if r, ok := request.(*pb.AuthenticateRequest); ok {
 		return l.authenticate(ctx, r, next)
 	}

@@ -28,9 +28,9 @@ import (
 // touchEvery is well below the five minutes after which etcd forgets an unused token.
 const touchEvery = time.Minute
 
-// Sessions makes a login outlive its member. etcd keeps its tokens in each member's memory, and loses them at a restart.
-// So clients get a [ticket] instead, with which any member can log in again for them. etcd still checks the password
-// and the roles.
+// Sessions makes a login outlive its member. etcd keeps its tokens in each member's memory, and loses them at a
+// restart. So clients get a [ticket] instead, with which any member can log in again for them. etcd still checks the
+// password and the roles.
 type Sessions struct {
 	calls   *failover.Tracker
 	started chan struct{} // closed once server is set
@@ -50,6 +50,7 @@ type session struct {
 	opened atomic.Uint64
 }
 
+// New returns sessions that log in through calls. Logins wait until [Sessions.Run] has the server.
 func New(calls *failover.Tracker) *Sessions {
 	return &Sessions{calls: calls, started: make(chan struct{}), sessions: map[ticket]*session{}}
 }
@@ -173,9 +174,10 @@ func (l *Sessions) logIn(t ticket) (string, error) {
 	if request == nil {
 		return "", err
 	}
-	response, err := l.calls.Unary(ctx, request, &grpc.UnaryServerInfo{}, func(ctx context.Context, r any) (any, error) {
-		return v3rpc.NewAuthServer(l.server).Authenticate(ctx, r.(*pb.AuthenticateRequest))
-	})
+	response, err := l.calls.Unary(ctx, request, &grpc.UnaryServerInfo{},
+		func(ctx context.Context, r any) (any, error) {
+			return v3rpc.NewAuthServer(l.server).Authenticate(ctx, r.(*pb.AuthenticateRequest))
+		})
 	switch {
 	case err == nil:
 		return response.(*pb.AuthenticateResponse).Token, nil

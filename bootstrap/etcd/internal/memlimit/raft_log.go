@@ -61,7 +61,8 @@ func (c snapshotCore) Check(e zapcore.Entry, ce *zapcore.CheckedEntry) *zapcore.
 // Verify returns an error if s has applied an entry without ApplyingLine. A ready server has applied at least one.
 func (b *LogBound) Verify(s *etcdserver.EtcdServer) error {
 	if embedded.IsClosed(s.ReadyNotify()) && !b.heard.Load() {
-		return fmt.Errorf("etcd does not log %q, which Muster needs to limit the memory used by the raft log", ApplyingLine)
+		return fmt.Errorf("etcd does not log %q, which Muster needs to limit the memory used by the raft log",
+			ApplyingLine)
 	}
 	return nil
 }

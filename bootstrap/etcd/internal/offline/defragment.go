@@ -13,6 +13,7 @@ import (
 	"muster/internal/durable"
 )
 
+// Defragment replaces a database with a copy that has no free pages.
 func Defragment(path string) error {
 	// With this name, dropPartialCopies removes a leftover.
 	copied := filepath.Join(filepath.Dir(path), datafile.DefragmentedPrefix+".offline")
@@ -20,23 +21,24 @@ func Defragment(path string) error {
 		return err
 	}
 	defer os.Remove(copied)
-	return datafile.WithDatabase(path, &bolt.Options{ReadOnly: true, Timeout: datafile.LongLockWait}, func(from *bolt.DB) error {
-		options := datafile.Writable()
-		options.NoSync = true
-		options.OpenFile = func(name string, flag int, mode os.FileMode) (*os.File, error) {
-			return createLike(path, name, flag, mode)
-		}
-		to, err := bolt.Open(copied, 0o600, options)
-		if err != nil {
-			return err
-		}
-		const transactionBytes = 8 << 20 // held in memory
-		if err := errors.Join(bolt.Compact(to, from, transactionBytes), to.Close()); err != nil {
-			return err
-		}
-		// A power cut must not bring the old file back after a server has written to the new one.
-		return durable.Place(copied, path)
-	})
+	return datafile.WithDatabase(path, &bolt.Options{ReadOnly: true, Timeout: datafile.LongLockWait},
+		func(from *bolt.DB) error {
+			options := datafile.Writable()
+			options.NoSync = true
+			options.OpenFile = func(name string, flag int, mode os.FileMode) (*os.File, error) {
+				return createLike(path, name, flag, mode)
+			}
+			to, err := bolt.Open(copied, 0o600, options)
+			if err != nil {
+				return err
+			}
+			const transactionBytes = 8 << 20 // held in memory
+			if err := errors.Join(bolt.Compact(to, from, transactionBytes), to.Close()); err != nil {
+				return err
+			}
+			// A power cut must not bring the old file back after a server has written to the new one.
+			return durable.Place(copied, path)
+		})
 }
 
 // createLike creates a file with the owner of another one, because root may work on the service's data.

@@ -166,8 +166,8 @@ func AppendTail(dir string, tail [][]byte) (err error) {
 	return w.Sync()
 }
 
-// RaiseRevision bumps the revision into a generation's range and marks all history as compacted. etcdutl v3.7.5 does the same
-// (snapshot/v3_snapshot.go, modifyLatestRevision), but too early: before the rest of the log is applied.
+// RaiseRevision bumps the revision into a generation's range and marks all history as compacted. etcdutl v3.7.5 does
+// the same (snapshot/v3_snapshot.go, modifyLatestRevision), but too early: before the rest of the log is applied.
 // Generations are leap revisions apart. It returns the last old revision and the first new one.
 func RaiseRevision(dir string, generation uint64, leap, least int64) (last, first int64, err error) {
 	err = datafile.Update(datadir.ToBackendFileName(dir), func(tx *bolt.Tx) error {
@@ -186,7 +186,8 @@ func RaiseRevision(dir string, generation uint64, leap, least int64) (last, firs
 	return last, first, err
 }
 
-// restoredTerm is the term of all entries in the log of restored data (etcdutl/snapshot/v3_snapshot.go, saveWALAndSnap).
+// restoredTerm is the term of all entries in the log of restored data (etcdutl/snapshot/v3_snapshot.go,
+// saveWALAndSnap).
 const restoredTerm = 1
 
 // HashAt is the hash of all keys of a stopped server at a revision. Its database must have applied all entries that

@@ -12,9 +12,10 @@ import (
 	"muster/bootstrap/etcd/internal/datafile"
 )
 
-// ShortenReplay keeps a start from reading a log into memory that may not fit. A server without a bound on its log, or one on
-// a larger board, leaves up to thousands of large entries after its last raft snapshot, and its member would be killed
-// at every start. If the log's files exceed most bytes, a snapshot is recorded at the last entry that the database has.
+// ShortenReplay keeps a start from reading a log into memory that may not fit. A server without a bound on its log, or
+// one on a larger board, leaves up to thousands of large entries after its last raft snapshot, and its member would be
+// killed at every start. If the log's files exceed most bytes, a snapshot is recorded at the last entry that the
+// database has.
 func ShortenReplay(dir string, most int64, lg *zap.Logger) error {
 	if size, err := datafile.LogSize(dir); err != nil || size <= most {
 		return err

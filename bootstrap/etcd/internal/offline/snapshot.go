@@ -34,8 +34,8 @@ type Snapshot struct {
 }
 
 // ReadSnapshot reads a snapshot file: its checksum, all pages, the history of all keys. It changes the file only to add
-// a manifest that is not nil. Errors wrap ErrUnsound, or are the disk's. It may panic on damaged pages: a child process is for
-// files that nobody vouches for.
+// a manifest that is not nil. Errors wrap ErrUnsound, or are the disk's. It may panic on damaged pages: a child process
+// is for files that nobody vouches for.
 func ReadSnapshot(path string, manifest []byte) (s Snapshot, err error) {
 	if err := s.checkSum(path); err != nil {
 		return Snapshot{}, err

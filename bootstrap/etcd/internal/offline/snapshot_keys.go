@@ -16,8 +16,8 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// LiveRecords replays the history as a starting server does, and returns the last record of each key that exists. Such a
-// server also finishes a scheduled compaction (v3.7.5 server/storage/mvcc/kvstore.go, restore).
+// LiveRecords replays the history as a starting server does, and returns the last record of each key that exists. Such
+// a server also finishes a scheduled compaction (v3.7.5 server/storage/mvcc/kvstore.go, restore).
 func LiveRecords(tx *bolt.Tx, prefix []byte, revision int64) (map[string][]byte, error) {
 	meta, keys := tx.Bucket(schema.Meta.Name()), tx.Bucket(schema.Key.Name())
 	if meta == nil || keys == nil {
@@ -50,6 +50,7 @@ func LiveRecords(tx *bolt.Tx, prefix []byte, revision int64) (map[string][]byte,
 	return records, nil
 }
 
+// LeaseTimes returns the granted TTL of each lease, by ID.
 func LeaseTimes(tx *bolt.Tx) (map[int64]time.Duration, error) {
 	times, leases := map[int64]time.Duration{}, tx.Bucket(schema.Lease.Name())
 	if leases == nil {
