@@ -95,7 +95,6 @@ type Child struct {
 	stdin     io.WriteCloser
 	events    chan Event
 	done      chan struct{}
-	log       zerolog.Logger
 	logFilter *etcdlog.Filter
 	oom       *memlimit.OOMWatch // used by the reader of standard output, and then by own
 
@@ -147,7 +146,7 @@ func Launch(argv []string, log zerolog.Logger, inherit ...*os.File) (*Child, err
 		return nil, fmt.Errorf("cannot start etcd: %w", err)
 	}
 	ch := &Child{
-		cmd: cmd, stdin: stdin, log: log, logFilter: etcdlog.NewFilter(log), oom: oom,
+		cmd: cmd, stdin: stdin, logFilter: etcdlog.NewFilter(log), oom: oom,
 		events: make(chan Event, eventBuffer), done: make(chan struct{}),
 	}
 	go ch.supervise(stdout, stderr)
@@ -157,7 +156,7 @@ func Launch(argv []string, log zerolog.Logger, inherit ...*os.File) (*Child, err
 // Configure tells a launched child which server to run. Call it once. After an error the child has ended.
 func (c *Child) Configure(config Config) error {
 	if config.LogLevel == "" {
-		config.LogLevel = etcdlog.ChildLevel(c.log)
+		config.LogLevel = c.logFilter.ChildLevel()
 	}
 	text, err := json.Marshal(config)
 	if err != nil {

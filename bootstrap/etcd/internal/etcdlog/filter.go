@@ -47,9 +47,9 @@ type Filter struct {
 // NewFilter returns a filter that forwards to log.
 func NewFilter(log zerolog.Logger) *Filter { return &Filter{log: log, told: repeats{}} }
 
-// ChildLevel returns the level at which a child must log so that log misses no line; see displayLevel.
-func ChildLevel(log zerolog.Logger) string {
-	if max(log.GetLevel(), zerolog.GlobalLevel()) <= zerolog.DebugLevel {
+// ChildLevel returns the level at which a child must log so that the filter misses no line; see displayLevel.
+func (r *Filter) ChildLevel() string {
+	if max(r.log.GetLevel(), zerolog.GlobalLevel()) <= zerolog.DebugLevel {
 		return zerolog.InfoLevel.String()
 	}
 	return zerolog.WarnLevel.String()

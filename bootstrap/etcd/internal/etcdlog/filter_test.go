@@ -98,7 +98,7 @@ func TestChildLevel(t *testing.T) {
 	for level, want := range map[zerolog.Level]string{
 		zerolog.TraceLevel: "info", zerolog.DebugLevel: "info", zerolog.InfoLevel: "warn", zerolog.ErrorLevel: "warn",
 	} {
-		if got := ChildLevel(zerolog.Nop().Level(level)); got != want {
+		if got := NewFilter(zerolog.Nop().Level(level)).ChildLevel(); got != want {
 			t.Errorf("%v: child writes from %s, want %s", level, got, want)
 		}
 	}
