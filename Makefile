@@ -185,7 +185,7 @@ chaos: ## many foundings disturbed at random moments (root), and recoveries from
 	MUSTER_ROUNDS=$(ROUNDS) $(AFRESH) -run TestRemakeLosesNothing ./bootstrap/etcd
 
 fuzz: ## what is read from outside or from a disk: profiles, gossip, beacons, founding messages, requests, state files, logs
-	$(FUZZ) FuzzLog ./bootstrap/etcd
+	$(FUZZ) FuzzLog ./bootstrap/etcd/internal/datafile
 	$(FUZZ) FuzzParse ./profiles
 	$(FUZZ) FuzzMaskSecrets ./profiles
 	$(FUZZ) FuzzReadBadge ./discovery

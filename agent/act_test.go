@@ -10,7 +10,7 @@ import (
 
 // TestEveryVerbHasAnEffect reads the verbs where they are declared.
 func TestEveryVerbHasAnEffect(t *testing.T) {
-	text, err := os.ReadFile("../bootstrap/action.go")
+	text, err := os.ReadFile("../bootstrap/decide_action.go")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,7 +22,7 @@ func (l *liveness) pace(n unproven, crowded bool) (way byte, wait time.Duration)
 	patience := l.timeoutFactor()
 	if strings.HasPrefix(n.name, l.board+"@") {
 		// A possible twin gets no brakes: this board starts its member once it has seen none for two seconds
-		// (discoveryWait in bootstrap/periods.go).
+		// (discoveryWait in bootstrap/decide_timeouts.go).
 		crowded, patience = false, 1
 	}
 	if n.tries == 0 || crowded && n.tries < 3 {

@@ -18,6 +18,6 @@
 // # Open connections
 //
 // etcd checks the revocation list only during the handshake, so its child process closes the connections of revoked
-// certificates (bootstrap/etcd/revoked_clients.go). Closing all connections would be simpler, but would cost other
+// certificates (bootstrap/etcd/server_revoked_clients.go). Closing all connections would be simpler, but would cost other
 // clients their writes in flight.
 package applications

@@ -123,9 +123,9 @@ func salvageCommands() (all []string) {
 
 // completed gives the whole commands where the source holds only a part, and none where a text merely names a command.
 var completed = map[hinted][]string{
-	{"agent restore ", "bootstrap/lost_writes.go"}:                                salvageCommands(),
-	{"agent restore --missing ", "bootstrap/lost_writes.go"}:                      salvageCommands(),
-	{"agent salvage %s%s", "bootstrap/lost_writes.go"}:                            salvageCommands(),
+	{"agent restore ", "bootstrap/data_lost_writes.go"}:                           salvageCommands(),
+	{"agent restore --missing ", "bootstrap/data_lost_writes.go"}:                 salvageCommands(),
+	{"agent salvage %s%s", "bootstrap/data_lost_writes.go"}:                       salvageCommands(),
 	{"agent adopt --profile %s --yes%s", "cmd/agent/internal/handover/adopt.go"}:  {"agent adopt --profile FILE --yes"},
 	{"agent adopt --undo --yes%s", "cmd/agent/internal/handover/adopt.go"}:        {"agent adopt --undo --yes"},
 	{"sudo agent adopt %s", "cmd/agent/internal/commands/start/adopt.go"}:         {"agent adopt --profile FILE"},

@@ -24,7 +24,7 @@ const (
 	// ProfilePath lies outside /etc/muster, so that a wiped board still has its profile, as after flashing.
 	ProfilePath = "/etc/lab.yaml"
 
-	// Large is a number of boards at which they vouch for each other (discovery/vouch.go).
+	// Large is a number of boards at which they vouch for each other (discovery/liveness_vouch.go).
 	Large = 14
 
 	// Patience is for what takes a second or two on an idle machine: the tests run beside each other on few cores.

@@ -40,7 +40,7 @@ func product(t *testing.T) (catalogue, rest []source) {
 	t.Helper()
 	root := os.DirFS("../..")
 	shipped := regexp.MustCompile(`^(agent|bootstrap|cmd|discovery|internal|profiles|systemd)/.*\.go$`)
-	forTests := regexp.MustCompile(`_test\.go$|^(bootstrap/judge|agent/internal/sim)/`)
+	forTests := regexp.MustCompile(`_test\.go$|^(bootstrap/judge|agent/internal/sim)/|/(cli|agent|etcd)test/`)
 	err := fs.WalkDir(root, ".", func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || !shipped.MatchString(path) || forTests.MatchString(path) {
 			return err
@@ -174,9 +174,9 @@ func TestEveryPlaceholderGetsAValue(t *testing.T) {
 
 // carriers copy a problem's fields from one type to another, or grade what another version has sent.
 var carriers = []string{
-	"bootstrap/action.go advise",
-	"bootstrap/outage.go advise",
-	"bootstrap/warnings.go Warn",
+	"bootstrap/decide_action.go advise",
+	"bootstrap/status_outage.go advise",
+	"bootstrap/status_warnings.go Warn",
 	"agent/control/reports.go WarningsOf",
 	"agent/control/status.go GradedWarnings",
 	"agent/control/reports_older.go completed",

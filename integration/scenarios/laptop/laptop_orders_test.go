@@ -251,12 +251,12 @@ func TestLaptop_ExpelsByKeys(t *testing.T) {
 func TestLaptop_FollowsThroughAnotherBoard(t *testing.T) {
 	testtier.Long(t)
 	o := newOwner(t, 5)
-	taker, next := o.Followers[0], o.profile
+	recipient, next := o.Followers[0], o.profile
 	next.Etcd = []string{"max_txn_ops: 500"}
 	o.WriteFile("/tmp/lab.yaml", next.YAML(), 0o600)
-	o.begins("agent profile apply lab.yaml --yes $P" + asking(taker))
+	o.begins("agent profile apply lab.yaml --yes $P" + asking(recipient))
 	o.patiently().Says("cat out", 0, "Applying ")
-	o.Firewall("ip saddr != " + taker.Address() + " accept")
+	o.Firewall("ip saddr != " + recipient.Address() + " accept")
 	o.patiently().Says("cat out", 0, ", asking ", "Settings applied to", "(revision 1)", "exit 0")
 	o.types("agent profile apply lab.yaml --yes $P", 0, "already use these settings")
 }
@@ -283,19 +283,19 @@ func TestLaptop_DeletionOutlivesItsConnection(t *testing.T) {
 func TestLaptop_OrderStaysOnOneBoard(t *testing.T) {
 	testtier.Long(t)
 	o := newOwner(t, 4)
-	taker, others := o.Standbys[0], append(o.Followers, o.Leader)
+	recipient, others := o.Standbys[0], append(o.Followers, o.Leader)
 	const secrets = "/var/lib/muster/epoch.json"
 	for _, b := range others {
 		o.Fleet.Must(b, "mkdir", secrets)
 	}
-	o.begins("agent rotate $P --out new.yaml --yes --timeout 30s" + asking(taker))
+	o.begins("agent rotate $P --out new.yaml --yes --timeout 30s" + asking(recipient))
 	o.Says("cat out", 0, "new.yaml (mode 0600)")
-	taker.PowerCut()
+	recipient.PowerCut()
 	o.Says("cat out", 0, "has not passed it on", "keep both profiles", "exit 4")
 
-	taker.PowerOn()
-	o.Fleet.Start(taker)
-	o.Says("agent rotate --stop --profile new.yaml --yes"+asking(taker), 0, "you will need the old profile again")
+	recipient.PowerOn()
+	o.Fleet.Start(recipient)
+	o.Says("agent rotate --stop --profile new.yaml --yes"+asking(recipient), 0, "you will need the old profile again")
 	for _, b := range others {
 		o.Fleet.Must(b, "rmdir", secrets)
 	}
