@@ -32,7 +32,7 @@ const stockEtcd = "go.etcd.io/etcd/server/v3"
 type plain struct {
 	*fleet.Fleet
 	members []*boards.Board
-	client  *tls.Config
+	client  *tls.Config // nil: the members use no TLS
 }
 
 // newPlain makes the certificates on a lab of four boards, whose programs include etcd; nothing is started. The
@@ -71,11 +71,22 @@ func (p *plain) start(b *boards.Board) *boards.Process {
 		"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
 		"--listen-client-urls", client, "--advertise-client-urls", client,
 	}
+	if p.client == nil {
+		return b.StartCommand("etcd", withoutTLS(args)...)
+	}
 	for _, prefix := range []string{"--", "--peer-"} {
 		args = append(args, prefix+"trusted-ca-file", plainDir+"ca.pem", prefix+"cert-file", plainDir+"node.pem",
 			prefix+"key-file", plainDir+"node-key.pem", prefix+"client-cert-auth")
 	}
 	return b.StartCommand("etcd", args...)
+}
+
+// withoutTLS changes the scheme of all URLs in the texts.
+func withoutTLS(texts []string) (changed []string) {
+	for _, text := range texts {
+		changed = append(changed, strings.ReplaceAll(text, "https://", "http://"))
+	}
+	return changed
 }
 
 // identity is the client's, for a prober.

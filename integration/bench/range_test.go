@@ -8,12 +8,15 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"muster/integration/fleet"
 )
 
 // toolEnv names etcd's tools/benchmark, whose module Muster does not depend on.
 const toolEnv = "MUSTER_ETCD_BENCHMARK"
 
 // BenchmarkThroughputByEtcdsTool reads pages with `benchmark range`, in short runs that each find the member at rest.
+// It is the least favourable comparison: no TLS hides Muster's cost, and only Muster has a memory limit.
 func BenchmarkThroughputByEtcdsTool(b *testing.B) {
 	if os.Getenv(toolEnv) == "" {
 		fmt.Printf("%s=FILE adds a run of etcd's own benchmark\n", toolEnv)
@@ -23,22 +26,15 @@ func BenchmarkThroughputByEtcdsTool(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	sides := [2]loaded{loadedOurs(b, 2), loadedPlain(b)}
-	env := sides[0].Must(sides[0].Board(1), "agent", "env")
-	own := func(name string) string {
-		return regexp.MustCompile(`ETCDCTL_` + name + `='?([^'\n]+)`).FindStringSubmatch(env)[1]
-	}
-	files := [2][3]string{{own("CACERT"), own("CERT"), own("KEY")},
-		{plainDir + "ca.pem", plainDir + "node.pem", plainDir + "node-key.pem"}}
-	for i, s := range sides {
+	f := fleet.NewAlone(b, 2)
+	f.Board(1).LimitMemory(loadedMemory)
+	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, Quota: "2GiB", AutoPace: true, NoTLS: true}, f.Board(1))
+	p := onePlain(b)
+	p.client = nil
+	p.start(p.Board(1))
+	sides := [2]loaded{filled(b, f, nil), filled(b, p.Fleet, nil)}
+	for _, s := range sides {
 		s.Board(2).WriteFile("/var/lib/benchmark", tool, 0o755)
-		for n, name := range files[i] {
-			pem, err := s.Board(1).ReadFile(name)
-			if err != nil {
-				b.Fatal(err)
-			}
-			s.Board(2).WriteFile(fmt.Sprint("/var/lib/pem", n), pem, 0o600)
-		}
 	}
 	var rates [2][]float64
 	for round := range setting(b, roundsEnv, loadRounds) {
@@ -53,8 +49,8 @@ func BenchmarkThroughputByEtcdsTool(b *testing.B) {
 }
 
 func (s loaded) pagesASecond(b *testing.B) float64 {
-	out := s.Must(s.Board(2), "/var/lib/benchmark", "range", "key/", "key0", "--limit", "500", "--total", "300",
-		"--endpoints", s.client.Endpoints()[0], "--cacert", "/var/lib/pem0", "--cert", "/var/lib/pem1", "--key", "/var/lib/pem2")
+	out := s.Must(s.Board(2), "/var/lib/benchmark", "range", "", "--prefix", "--limit=500", "--conns=1", "--clients=1",
+		"--total=300", "--endpoints", s.client.Endpoints()[0])
 	found := regexp.MustCompile(`Requests/sec:\s*(\S+)`).FindStringSubmatch(out)
 	if found == nil || strings.Contains(out, "Error distribution") {
 		b.Fatal(out)

@@ -59,9 +59,14 @@ func recoverOnce(b *testing.B, megabytes int) (r recovery) {
 	saved := make(chan time.Time)
 	go func() {
 		defer close(saved)
-		f.Must(c.Standbys[0], "agent", "snapshot", "save", file)
+		// Must would give up after a minute, which a large snapshot can exceed.
+		if _, errs, code := c.Standbys[0].Exec(b.Context(), "agent", "snapshot", "save", file); code != 0 {
+			b.Error(errs)
+		}
 	}()
-	r.beside = putsUntil(b, client, saved)
+	if r.beside = putsUntil(b, client, saved); b.Failed() {
+		b.FailNow()
+	}
 
 	left := c.Leader
 	for _, gone := range c.Followers {

@@ -107,20 +107,28 @@ func loadedOurs(b *testing.B, machines int) loaded {
 	return filled(b, f, f.TLSOf(f.Board(1)))
 }
 
-func loadedPlain(b *testing.B) loaded {
+func onePlain(b *testing.B) *plain {
 	if err := fleet.Build("etcd", stockEtcd); err != nil {
 		b.Fatal(err)
 	}
 	p := newPlain(fleet.NewAlone(b, 4))
 	p.members = p.members[:1]
+	return p
+}
+
+func loadedPlain(b *testing.B) loaded {
+	p := onePlain(b)
 	p.Board(1).LimitMemory(loadedMemory)
 	p.start(p.Board(1))
 	return filled(b, p.Fleet, p.identity())
 }
 
 func filled(b *testing.B, f *fleet.Fleet, identity *tls.Config) loaded {
-	client, err := workload.Client(b.Context(), f.Dial, identity, time.Minute,
-		fleet.ClientURLs([]*boards.Board{f.Board(1)}))
+	urls := fleet.ClientURLs([]*boards.Board{f.Board(1)})
+	if identity == nil {
+		urls = withoutTLS(urls)
+	}
+	client, err := workload.Client(b.Context(), f.Dial, identity, time.Minute, urls)
 	if err != nil {
 		b.Fatal(err)
 	}
