@@ -16,6 +16,7 @@ import (
 	"github.com/rs/zerolog"
 	"go.etcd.io/etcd/server/v3/embed"
 	"go.uber.org/zap"
+	"google.golang.org/grpc"
 
 	"muster/bootstrap"
 	"muster/bootstrap/etcd/internal/admission"
@@ -27,6 +28,11 @@ import (
 	"muster/bootstrap/etcd/internal/memlimit"
 	"muster/bootstrap/etcd/internal/offline"
 )
+
+// callWorkers is how many goroutines gRPC reuses for calls. A new goroutine has to grow its stack several times on its way
+// through the interceptors, which takes a seventh of the processor time of a put. This does not limit the calls: when all
+// workers are busy, gRPC starts a new goroutine as usual.
+const callWorkers = 64
 
 // stopLimit is how long an ordered stop may take before the child leaves all
 // the same. A leader waits up to 5 s + 2 election timeouts for a successor that
@@ -109,7 +115,7 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 	calls := failover.New()
 	users, database := login.New(calls), newStopGuard()
 	cfg.GRPCAdditionalServerOptions = slices.Concat(database.options(), clients.options(), users.Options(),
-		gate.Options(), calls.Options())
+		gate.Options(), calls.Options(), []grpc.ServerOption{grpc.NumStreamWorkers(callWorkers)})
 	tuneProcess(c)
 	load := &loadWatch{gate: gate, shedder: memlimit.NewShedder(c.BoardMemory, clients.sockets, gate, lg)}
 	if c.BoardMemory > 0 {
