@@ -286,12 +286,12 @@ func TestSeatsComeToRest(t *testing.T) {
 				continue
 			}
 			from := slices.IndexFunc(s.Cluster.Members, func(o Member) bool { return o.ID == m.ID })
-			taker := slices.IndexFunc(boards, func(b Peer) bool { return "s"+b.ID == to.ID })
-			if moves++; gave[[2]string{boards[taker].ID, boards[from].ID}] || moves > 2*len(boards) {
-				t.Fatalf("after %v board %s takes the seat of %s", gave, boards[taker].ID, boards[from].ID)
+			successor := slices.IndexFunc(boards, func(b Peer) bool { return "s"+b.ID == to.ID })
+			if moves++; gave[[2]string{boards[successor].ID, boards[from].ID}] || moves > 2*len(boards) {
+				t.Fatalf("after %v board %s takes the seat of %s", gave, boards[successor].ID, boards[from].ID)
 			}
-			gave[[2]string{boards[from].ID, boards[taker].ID}] = true
-			boards[from], boards[taker] = boards[taker], boards[from]
+			gave[[2]string{boards[from].ID, boards[successor].ID}] = true
+			boards[from], boards[successor] = boards[successor], boards[from]
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"path"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 )
 
@@ -19,8 +20,9 @@ const (
 	AgentEnv = "MUSTER_AGENT"
 )
 
-// simulation lies among the sources, but no program and no promise includes it.
-const simulation = "agent/internal/sim"
+// forUnitTests lie among the sources, but no program and no promise includes them.
+var forUnitTests = []string{"agent/internal/sim", "bootstrap/etcd/internal/etcdtest", "cmd/agent/internal/agenttest",
+	"cmd/agent/internal/clitest"}
 
 // sources are what the programs and packages are made of, and the stored data of the releases.
 var sources = []string{"agent", "bootstrap", "cmd", "discovery", "internal", "packaging", "profiles", "releases",
@@ -73,7 +75,7 @@ func sourceFiles(root fs.FS) (names []string, err error) {
 				return err
 			}
 			// Editors keep their own state in hidden files.
-			ignored := name == simulation || d.Name() == "testdata" || strings.HasPrefix(d.Name(), ".") ||
+			ignored := slices.Contains(forUnitTests, name) || d.Name() == "testdata" || strings.HasPrefix(d.Name(), ".") ||
 				strings.HasSuffix(name, "_test.go") || path.Ext(name) == ".md"
 			switch {
 			case ignored && d.IsDir():
