@@ -346,8 +346,29 @@ func TestLaptop_UpdatesItsDefaultProfile(t *testing.T) {
 	boards.Vanish(o.Standbys[1]) // or it would still answer to the old secret
 	expel := mine + "agent expel --yes " + o.Standbys[1].Hostname
 	o.types(expel+" --timeout 1s", 4, "run the same command again")
-	o.patiently().Says(mine+"agent cert list", 1, "a different secret", "run it again")
+	o.patiently().Says(colleague+"agent cert list", 1, "a different secret", "run it again")
+	// Without the new secret, this computer could not even repair whatever the expulsion is waiting for.
+	o.patiently().Says(mine+"agent recover --check"+asking(o.Leader), 5, "cluster has a quorum",
+		`"agent expel `+o.Standbys[1].Hostname+`" has not finished`)
 	o.types("cmp second.yaml lab.yaml && echo '# edited' >>lab.yaml", 0)
 	o.types(expel+" && agent etcdctl put a b && grep -x '# edited' lab.yaml && ! ls lab.yaml.new-*", 0, "Expulsion complete")
 	o.types(colleague+"agent cert list", 1, "a different secret")
+}
+
+// TestLaptop_FinishesAnExpulsionWhoseBoardIsListedAgain must neither report success nor leave the laptop locked out.
+func TestLaptop_FinishesAnExpulsionWhoseBoardIsListedAgain(t *testing.T) {
+	testtier.Long(t)
+	o := newOwner(t, 4)
+	const mine = "export MUSTER_PROFILE=/tmp/lab.yaml; "
+	lost := o.Standbys[0]
+	lost.PowerCut()
+	expel := mine + "agent expel --yes " + lost.Hostname
+	o.types(expel+" --timeout 1s", 4)
+	o.patiently().Says("agent cert list --profile lab.yaml", 1, "a different secret")
+	lost.Wipe()
+	lost.PowerOn()
+	o.Fleet.Run([]byte(o.Fleet.Must(o.Board, "sh", "-c", "cat /tmp/lab.yaml.new-*")), lost)
+	o.Fleet.Await("the board has joined again", o.on, outside.Settled(3, 1), outside.SecretIs("settled"))
+	o.types(expel, 1, "still lists "+lost.Hostname)
+	o.types("agent etcdctl --profile lab.yaml put a b", 0, "OK")
 }

@@ -18,6 +18,7 @@ import (
 	"muster/cmd/agent/internal/profilefile"
 	"muster/cmd/agent/internal/remote"
 	"muster/internal/problem"
+	"muster/internal/quote"
 	"muster/profiles"
 )
 
@@ -83,6 +84,23 @@ func (p *Program) chooseFleet(cmd *cobra.Command, args []string) error {
 	if dir, err := p.CacheDir(); err == nil {
 		c.CacheDir = filepath.Join(dir, "muster")
 	}
-	l.Fleet, err = remote.Open(c)
-	return err
+	if l.Fleet, err = remote.Open(c); err != nil || l.ProfileFlag.Given {
+		return err
+	}
+	return p.usePendingSecrets(command)
+}
+
+// usePendingSecrets lets a command reach boards that already require the secret of an interrupted rotation or expulsion.
+func (p *Program) usePendingSecrets(command string) error {
+	for _, s := range profilefile.PendingSecrets(p.Laptop.ProfileFlag.Text, p.Laptop.Profile) {
+		fmt.Fprintf(p.Stderr, "agent: warning: an earlier %q has not finished on this computer, so your profile may have "+
+			"an outdated secret. Repeating that command updates the profile from %s\n", "agent "+s.Operation, quote.Text(s.Path))
+		if command == "rotate" || command == "expel" {
+			continue // these use only the file of their own operation
+		}
+		if err := p.Laptop.AddSecret(s.Secret); err != nil {
+			return err
+		}
+	}
+	return nil
 }

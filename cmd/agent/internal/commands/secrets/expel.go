@@ -105,6 +105,11 @@ func (g *Group) expel(ctx context.Context, o cli.OperationOptions, out []string,
 	}
 	heading := secretHeading(former, expulsionOf(out)...)
 	given, err := file.alreadyRequested(heading, before, out)
+	if err != nil && file.replaces != "" && before.Fleet != nil && before.Fleet.Secret.Name == file.profile.SecretName() {
+		// The profile needs that secret in any case, or this computer would stay locked out.
+		return cmp.Or[error](g.installSecret(file), exit.Fail("the earlier expulsion is complete, but the fleet still lists "+
+			strings.Join(out, " or "), "if that board has joined again since then, run the same command once more"))
+	}
 	edition := ""
 	if err == nil && !given {
 		edition, err = g.confirmExpulsion(ctx, o, before, out)

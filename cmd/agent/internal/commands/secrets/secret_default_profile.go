@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -12,6 +13,7 @@ import (
 	"muster/agent/control"
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/profilefile"
 	"muster/cmd/agent/internal/sudo"
 	"muster/internal/durable"
 	"muster/internal/quote"
@@ -41,11 +43,16 @@ func (g *Group) chooseSecretFile(out cli.OptionalFlag, operation ...string) (*se
 		return g.openSecretFile(out.Text)
 	}
 	sum := sha256.Sum256([]byte(secretHeading(g.Laptop.SecretName(), operation...)))
-	f, err := g.openSecretFile(fmt.Sprintf("%s.new-%x", profile, sum[:4]))
-	if err == nil {
-		f.replaces = profile
+	f, err := g.openSecretFile(fmt.Sprintf("%s%s%x", profile, profilefile.PendingMark, sum[:4]))
+	if err != nil {
+		return nil, err
 	}
-	return f, err
+	isFile := func(s profilefile.PendingSecret) bool { return s.Path == f.path }
+	if f.profile != nil && !slices.ContainsFunc(profilefile.PendingSecrets(profile, g.Laptop.Profile), isFile) {
+		return nil, f.errExists()
+	}
+	f.replaces = profile
+	return f, nil
 }
 
 // dropIfOvertaken removes the file of an abandoned rotation, once the boards are committed to another secret.

@@ -65,8 +65,7 @@ func (f *secretFile) errExists() error {
 // secretHeading is the file's first line. Only the same order may use the file again: a board to be expelled may know
 // the secret of any other.
 func secretHeading(former string, order ...string) string {
-	return fmt.Sprintf("# The secret in this file replaces secret %s, by the order: %s\n", former,
-		quote.Text(strings.Join(order, " ")))
+	return profilefile.SecretHeading(former) + quote.Text(strings.Join(order, " ")) + "\n"
 }
 
 // ownSecret names the secret that the command began with. On a laptop the fleet may have left it by an earlier run.
