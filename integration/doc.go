@@ -1,13 +1,11 @@
-// Package integration checks that every row of the design table has a scenario. The scenarios are in the folder
-// scenarios, in one package for each subject. README.md says how to find, run and write one.
+// Package integration checks that every row of the decision table has a scenario. The scenarios are in the folder
+// scenarios, with one package for each subject. README.md says how to find, run and write one.
 //
-// In a scenario the built agent runs on boards made of network namespaces (package boards) and is looked at from
-// outside, as an owner does: the command line, the JSON of `agent status` (package outside), the stock etcdctl, a
-// client.
+// A scenario runs the real agent on boards in network namespaces (package boards). It observes them only as an operator
+// could: through the command line, the JSON of `agent status` (package outside), the stock etcdctl and a client. In
+// most scenarios a client writes throughout (fleet.Writer), and the test fails if an acknowledged write is missing at
+// the end.
 //
-// Each scenario bears the name of the row that it shows, and so does its file. Scenarios need root; without it, or
-// where no namespaces can be made, they are skipped with the reason, unless MUSTER_REQUIRE_BOARDS is set.
-//
-// Through most scenarios of a board's later life a client writes all the time (fleet.Writer); an acknowledged write
-// that is missing at the end fails the test, and `member list` by stock etcdctl is what is compared.
+// A scenario and its file are named after the row that they test. Scenarios need root and namespaces. Without those
+// they are skipped, unless MUSTER_REQUIRE_BOARDS is set.
 package integration

@@ -1,5 +1,5 @@
-// Package bench measures fleets beside stock etcd that is run by hand on the same kind of boards: how long a founding
-// takes, how long writes stop when something happens, what an idle and a busy fleet cost, how large the agent is. It
-// prints and judges nothing, but for an acknowledged write that is missing. `make bench BENCH=Found` runs one of
-// them.
+// Package bench compares Muster with stock etcd on the same kind of boards. It measures the time to bootstrap, the
+// pause in writes after a fault, throughput, the cost of a fleet, and the size of the agent. Timings depend on the
+// machine, so a benchmark only prints ratios. It does fail if an acknowledged write is missing. Run one with `make
+// bench BENCH=Found`.
 package bench

@@ -1,13 +1,13 @@
-// Package boards makes boards out of Linux namespaces: a lab is one Ethernet switch with a number of boards on
-// it, each with its own network, mount, UTS, PID and IPC namespaces, host name, machine-id, /etc, /var/lib, /run
-// and /tmp. What a test sees is what an owner sees: cables, power, a command line.
+// Package boards builds boards from Linux namespaces, so that tests can run real agents without hardware. A lab is one
+// Ethernet switch with several boards. Each has its own network, mount, UTS, PID and IPC namespaces, host name,
+// machine-id, /etc, /var/lib, /run and /tmp. A test controls what an operator would: cables, power and a command line.
 //
-// It needs root (CAP_SYS_ADMIN, CAP_NET_ADMIN) and the programs in Needed. The boards share the host's kernel,
-// clock and, read-only, its root file system. A power cut loses no byte that was written, because the page cache is
-// the host's: for torn writes one needs a real disk.
+// It needs root (CAP_SYS_ADMIN and CAP_NET_ADMIN) and the programs in Needed. The boards share the host's kernel and
+// clock, and see its root file system read-only. They also share its page cache, so a power cut loses unsynced writes
+// only on a board that has its own disk.
 //
-// A lab belongs to the process that made it. Its boards read from a pipe of that process and switch off when it
-// ends, however it ends; the namespaces and files that are left then are removed by the next New on the machine.
+// The boards read from a pipe of the process that made the lab, and switch off when that process ends in any way. The
+// next call of New on the machine removes any namespaces and files that are left.
 package boards
 
 import (

@@ -1,11 +1,11 @@
-// Package containers makes boards with a real systemd as their PID 1: each is a container of systemd-nspawn on an
-// overlay over a Debian root file system, on the network of a lab of package boards. What a package, a unit and a
-// maintainer script do is what they do on a machine.
+// Package containers builds boards that run a real systemd, so that tests can check the package, its units and its
+// maintainer scripts. Each board is a systemd-nspawn container on an overlay over a Debian root file system, and is
+// connected to a lab of package boards.
 //
-// It needs root and the programs in Needed; a root file system is made once per machine and Debian release, from
-// Debian's archive. Boards of several releases may be in one fleet. They share the host's kernel and clock, which they
-// cannot set. Limits of memory and processor are those of the host's cgroups: where it has none of v2, what a unit says
-// of them is not enforced. A power cut loses no byte that was written, because the page cache is the host's.
+// It needs root and the programs in Needed. The root file system of each Debian release is built once per machine, from
+// Debian's archive, and a fleet may mix releases. The boards share the host's kernel and clock, and cannot set the
+// clock. A unit's limits on memory and CPU are enforced only if the host has cgroup v2. A plain power cut does not lose
+// unsynced writes, because the page cache is the host's.
 //
-// The boards belong to the process that made them and end with it, however it ends.
+// The boards stop when the process that made them ends in any way.
 package containers

@@ -1,14 +1,14 @@
-// Package emulated makes arm64 machines out of qemu: Debian's own arm64 kernel and systemd, 512 MB of memory, a card
-// with a FAT boot partition whose unsynced writes are lost in a power cut, and a clock that need not be right. A machine
-// is qemu's own model, or with StockPi a Raspberry Pi that runs cloud-init. Where package boards shows how the agent
-// behaves on a network, this one shows that the package an owner installs works on the kind of machine he has.
+// Package emulated checks that the package works on the kind of machine that people install it on. It runs arm64
+// machines in qemu, with Debian's kernel and systemd, 512 MB of memory, and a clock that may be wrong. The SD card has
+// a FAT boot partition, and loses unsynced writes in a power cut. A machine is qemu's generic model or, with StockPi, a
+// Raspberry Pi that runs cloud-init.
 //
-// Each machine hangs on one board of a boards.Lab, which is its power supply and its cable: what cuts, splits or
-// unplugs the board does it to the machine. Commands reach it by qemu's guest agent, without any network.
+// Each machine gets its power and its network from one board of a boards.Lab, so a fault of that board affects the
+// machine. Commands reach it through qemu's guest agent, which does not need the network.
 //
-// The system is made by mmdebstrap, qemu-user and apt from Debian's mirror when it is needed first (some minutes)
-// and kept in CacheDir. Nothing on the host is changed: its dpkg and apt do not see the other architecture, and arm64
-// programs can be executed only in the user namespace that Emulate makes.
+// The system is built from Debian's mirror on first use, which takes some minutes, and is kept in CacheDir. The host is
+// not changed. Its dpkg and apt do not see the other architecture, and arm64 programs run only in the user namespace
+// that Emulate creates.
 package emulated
 
 // CacheDir keeps what was made from Debian's packages, some 400 MB. It can be removed at any time.

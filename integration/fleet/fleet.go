@@ -1,9 +1,8 @@
-// Package fleet is a lab of package boards on which the built agent runs: what the scenarios of package integration and
-// the benchmarks both need. It founds fleets, waits for what they say, writes to them all the time, and looks at what
-// only a board's owner could see: logs, disks, the member list by stock etcdctl.
+// Package fleet runs the agent on a lab of package boards, for the scenarios and the benchmarks. It creates clusters,
+// waits for conditions in their status, writes to them continuously, and inspects their logs, disks and member lists.
 //
-// A method that begins with Must fails the test when it is not so. The agent and etcdctl come from package
-// testbuild; MUSTER_AGENT names a binary to be tested instead.
+// A method whose name begins with Must fails the test if its condition does not hold. The agent and etcdctl come from
+// package testbuild. Set MUSTER_AGENT to test another binary.
 package fleet
 
 import (

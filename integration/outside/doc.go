@@ -1,4 +1,4 @@
-// Package outside is a fleet as a program outside of it sees it: the JSON of `agent status` (docs/reference/status.md),
-// read with types of its own, and conditions on what several boards say at about one time. It knows no agent and no
-// kind of board: each rig brings its own way to ask.
+// Package outside reads the JSON of `agent status` as an external program would (docs/reference/status.md). It has its
+// own types, so that a change to the agent's JSON makes tests fail. It also provides conditions on the status of
+// several boards. Each test rig supplies its own way to query a board.
 package outside

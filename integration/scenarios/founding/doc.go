@@ -1,3 +1,3 @@
-// Package founding has the scenarios in which blank boards find each other and found a cluster, or join one, also when
-// the first start is interrupted.
+// Package founding has the scenarios in which blank boards discover each other and create or join a cluster, even if
+// their first start is interrupted.
 package founding

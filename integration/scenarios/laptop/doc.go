@@ -1,3 +1,2 @@
-// Package laptop has the scenarios in which the owner asks and gives orders from a machine that is not part of the
-// fleet.
+// Package laptop has the scenarios in which the operator runs commands on a computer that is not part of the fleet.
 package laptop

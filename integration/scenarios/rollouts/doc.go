@@ -1,3 +1,3 @@
-// Package rollouts has the scenarios in which new settings reach one board after the other, and are taken back if they
+// Package rollouts has the scenarios in which new settings reach one board after another, and are rolled back if they
 // fail.
 package rollouts

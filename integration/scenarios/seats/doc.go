@@ -1,3 +1,3 @@
-// Package seats has the scenarios in which the fleet decides which boards vote: seats are added, promoted, replaced and
-// spread over zones, and boards leave or are forgotten.
+// Package seats has the scenarios in which voters are added, promoted, replaced and spread over zones, and boards leave
+// or are forgotten.
 package seats
