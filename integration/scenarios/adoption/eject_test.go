@@ -47,7 +47,7 @@ func ejectAndReturn(t *testing.T, stopped bool) {
 	f.StopAgent(b)
 	said := f.Must(b, "agent", "eject", "--yes", "--out", dir)
 	t.Log(said, f.Must(b, "cat", dir+"/etcd.env"))
-	for _, note := range []string{"https://127.0.0.1:2379 will reach only this member", "metrics at 127.0.0.1:7980"} {
+	for _, note := range []string{"https://127.0.0.1:2379 will lead only to this board's member", "metrics at 127.0.0.1:7980"} {
 		if !strings.Contains(said, note) {
 			t.Errorf("eject does not say %q", note)
 		}

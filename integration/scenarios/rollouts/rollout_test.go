@@ -246,7 +246,7 @@ func TestRollout_Refusals(t *testing.T) {
 	other.Cluster = "barn"
 	r.Apply(r.Leader, other, 5, []string{"/tmp/new.yaml:1: cluster"})
 	r.Apply(r.Leader, r.With("quota: 1"), 2, []string{"etcd.quota"})
-	r.Expect(r.Leader, 5, []string{"no applied settings to roll back"}, "profile", "back", "--yes")
+	r.Expect(r.Leader, 5, []string{"there is nothing to roll back"}, "profile", "back", "--yes")
 	r.Expect(r.Leader, 2, []string{"no such file"}, "profile", "apply", "/tmp/none.yaml")
 	shown := r.Must(r.Leader, "agent", "profile", "show")
 	r.Leader.WriteFile("/tmp/shown.yaml", []byte(strings.Replace(shown, "history: 1h", "history: 3h", 1)), 0o600)

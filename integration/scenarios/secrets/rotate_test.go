@@ -124,7 +124,7 @@ func TestRotate_NamesTheCertificatesThatEnd(t *testing.T) {
 		t.Fatal(out)
 	}
 	out := r.Expect(other, 0, []string{"These certificates will stop working"}, "rotate", "--finish", "--yes")
-	if !regexp.MustCompile(`working:\s+laptop, serial \w+: a newer one.*\s+phone, serial \w+: reissue it before you continue\s+So will`).
+	if !regexp.MustCompile(`working:\s+laptop, serial \w+: a newer one.*\s+phone, serial \w+: reissue it before you continue\s+The boards' own certificates`).
 		MatchString(out) {
 		t.Error("the list is wrong")
 	}
