@@ -11,7 +11,8 @@ import (
 	"muster/internal/plain"
 )
 
-// These rates are rounded down from the figures in docs/reference/performance.md.
+// The rates for keys are rounded down from docs/reference/performance.md. The rate of a recovery is an assumption, which
+// "make bench BENCH=Recover" can check.
 const (
 	RestoredPerMinute       = 200_000
 	DeletedPerMinute        = 1_000_000
