@@ -11,12 +11,11 @@ import (
 	"muster/internal/plain"
 )
 
-// The rates for keys are rounded down from docs/reference/performance.md. The rate of a recovery is an assumption, which
-// "make bench BENCH=Recover" can check.
+// The rates are rounded down from docs/reference/performance.md. That of a recovery leaves time to unpack a snapshot.
 const (
 	RestoredPerMinute       = 200_000
 	DeletedPerMinute        = 1_000_000
-	RecoveredBytesPerMinute = 1 << 30
+	RecoveredBytesPerMinute = 2 << 30
 )
 
 // Keys returns a sentence on how long it takes to change that many keys, or "" if they are few.
