@@ -32,7 +32,11 @@ func nextSteps(s State) []Step {
 		steps = append(steps, Step{What: nameOf(s, l) + " will become a voter once it has caught up"})
 	} else if low, _ := voterBounds(s); s.Cluster.voters() < low {
 		if to := seatCandidates(s); to != "" {
-			steps = append(steps, Step{What: to + " will be added as a voter"})
+			what := to + " will be added as a voter"
+			if needsSecondStandby(s.Cluster.voters(), low, len(eligibleStandbys(s))) {
+				what += " once a second standby is online, to keep the number of voters odd"
+			}
+			steps = append(steps, Step{What: what})
 		}
 	} else if m, to, byWord := findBetterBoard(s); m != nil && s.Cluster.voters() >= minVoters && len(steps) == 0 {
 		reason := "if its disk stays much faster for a day"
@@ -87,13 +91,7 @@ func plannedReplacements(s State) []Step {
 // seatCandidates names the standby that would get a seat, or returns "". Among several, only the leader can name one,
 // because only the leader remembers which boards failed to take a seat.
 func seatCandidates(s State) string {
-	var boards []string
-	if Role(s) == "standby" && !tooSmall(s, ownPeer(s)) {
-		boards = append(boards, s.Self.ID)
-	}
-	for _, p := range standbys(s) {
-		boards = append(boards, p.ID)
-	}
+	boards := eligibleStandbys(s)
 	switch {
 	case len(boards) == 0 || downgrading(s):
 		return ""
@@ -101,4 +99,15 @@ func seatCandidates(s State) string {
 		return BoardNames(s)[boards[0]]
 	}
 	return "a standby"
+}
+
+// eligibleStandbys returns the IDs of the standbys that could become voters, including this board.
+func eligibleStandbys(s State) (boards []string) {
+	if Role(s) == "standby" && !tooSmall(s, ownPeer(s)) {
+		boards = append(boards, s.Self.ID)
+	}
+	for _, p := range standbys(s) {
+		boards = append(boards, p.ID)
+	}
+	return boards
 }

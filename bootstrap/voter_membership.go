@@ -129,14 +129,19 @@ func (s State) goesBefore(m Member, a Peer, other Member, b Peer) bool {
 	return s.worse(a, b) >= 0
 }
 
-// addLearner adds a standby because a voter is missing. Four voters tolerate no more failures than three, so the
-// cluster grows to an even size only if a second standby is ready.
+// needsSecondStandby reports whether adding a voter would leave the cluster at an even size. Four voters tolerate no
+// more failures than three.
+func needsSecondStandby(voters, wanted, standbys int) bool {
+	return (voters+1)%2 == 0 && voters+1 < wanted && standbys < 2
+}
+
+// addLearner adds a standby because a voter is missing.
 func addLearner(s State, seats int) (Action, bool) {
 	able, voters := standbys(s), s.Cluster.voters()
 	if len(able) == 0 || len(unheardVoters(s, "")) > 0 {
 		return Action{}, false
 	}
-	if (voters+1)%2 == 0 && voters+1 < seats && len(able) < 2 {
+	if needsSecondStandby(voters, seats, len(able)) {
 		return Action{}, false
 	}
 	p := able[0]
