@@ -76,7 +76,7 @@ func (a *Agent) handleOrder(o api.Order) {
 		o.Answer <- why
 		return
 	case o.Cancel:
-		o.Answer <- refuse(a.cancelRecovery())
+		o.Answer <- a.cancelRecovery()
 		return
 	case o.Kind == bootstrap.OrderRecover && a.board.record.Intent.Do == bootstrap.IntentRecover &&
 		o.From != a.board.record.Intent.From:

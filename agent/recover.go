@@ -216,13 +216,21 @@ func (f *fleet) quotaRefusal(s bootstrap.State, b *board) problem.Problem {
 	return judge(snapshots.Limits.MemberRefusal, size)
 }
 
-// cancelRecovery cancels an ordered recovery, and returns why it cannot, or "".
-func (a *Agent) cancelRecovery() string {
+// cancelRecovery cancels an ordered recovery, or returns why it cannot.
+func (a *Agent) cancelRecovery() problem.Problem {
 	switch {
 	case a.board.record.Intent.Do != bootstrap.IntentRecover && a.orders.Order != bootstrap.OrderRecover:
-		return "no recovery is in progress on this board"
+		for _, p := range a.board.state.Peers {
+			if p.Alive && p.State == bootstrap.Recover {
+				name := bootstrap.BoardNames(a.board.state)[p.ID]
+				return problem.CancelThere.Refuses(name + " is performing the recovery").On(p.ID)
+			}
+		}
+		return problem.NothingToCancel.Refuses("no recovery is in progress on this board. If you started one, it " +
+			"may have finished already")
 	case a.board.record.Aside != nil:
-		return "it is too late to cancel: the recovered cluster is already replacing the old one"
+		return problem.NothingToCancel.Refuses("it is too late to cancel: the recovered cluster is already " +
+			"replacing the old one")
 	}
 	a.orders.Order = ""
 	next := a.board.record
@@ -230,10 +238,10 @@ func (a *Agent) cancelRecovery() string {
 		next.Intent = bootstrap.Intent{}
 	}
 	if err := errors.Join(a.board.dir.Keep(&a.board.record, next), a.recovery.drop(a.board.dir)); err != nil {
-		return err.Error()
+		return problem.OrderRefused.Found(err.Error())
 	}
 	a.board.log.Warn().Msg("the recovery was cancelled")
-	return ""
+	return problem.Problem{}
 }
 
 // recoverRetry is the interval between recovery orders given by the profile.

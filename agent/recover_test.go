@@ -15,7 +15,7 @@ func TestAnOrderToRecoverIsCalledOff(t *testing.T) {
 	s := newDir(t)
 	a := &Agent{board: board{dir: s, record: statedir.Record{ID: boardID("one"),
 		Record: bootstrap.Record{Life: "a1a1a1a1a1a1a1a1"}}}}
-	if why := a.cancelRecovery(); why == "" {
+	if why := a.cancelRecovery(); why.ID == "" {
 		t.Error("an order that nobody gave was called off")
 	}
 	next := a.board.record
@@ -26,11 +26,11 @@ func TestAnOrderToRecoverIsCalledOff(t *testing.T) {
 	put(t, s.Path("etcd", "member", "wal", "0.wal"), "log")
 	put(t, s.Path("etcd.next", "member", "wal", "0.wal"), "new")
 	a.board.record.Aside = &statedir.Aside{Remake: true}
-	if why := a.cancelRecovery(); why == "" || !wholefile.Exists(s.Path("etcd.next")) {
+	if why := a.cancelRecovery(); why.ID == "" || !wholefile.Exists(s.Path("etcd.next")) {
 		t.Errorf("%q: it was called off while the new data takes its place", why)
 	}
 	a.board.record.Aside = nil
-	if why := a.cancelRecovery(); why != "" || a.board.record.Intent != (bootstrap.Intent{}) ||
+	if why := a.cancelRecovery(); why.ID != "" || a.board.record.Intent != (bootstrap.Intent{}) ||
 		onDisk(t, s).Intent != a.board.record.Intent {
 		t.Errorf("%q, intent %+v", why, a.board.record.Intent)
 	}

@@ -100,7 +100,8 @@ func (route remoteRoute) serve(w http.ResponseWriter, r *http.Request, next http
 	r = r.WithContext(ctx) // a copy, whose body may be replaced
 	r.Body = http.MaxBytesReader(w, &admittedBody{ReadCloser: r.Body, conn: conn, admit: admit}, maxUpload)
 	var order struct {
-		Check bool `json:"check"`
+		Check  bool `json:"check"`
+		Cancel bool `json:"cancel"`
 	}
 	if !route.upload {
 		body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxRollout))
@@ -114,6 +115,9 @@ func (route remoteRoute) serve(w http.ResponseWriter, r *http.Request, next http
 	}
 	if route.verb == "snapshot rm" && r.URL.Query().Has("uploaded") {
 		route.verb = "discard the uploaded file"
+	}
+	if route.verb == "recover" && order.Cancel {
+		route.verb, order.Check = "recover --cancel", false // a cancellation ignores "check"
 	}
 	if route.verb != "" && !order.Check {
 		door.Note(conn.Caller, route.verb)

@@ -20,8 +20,10 @@ var (
 	SeatUnknown      = cause("forget/seat-unknown", "run the command on another board")
 	RecoveryUnderWay = cause("recover/under-way", "wait for that recovery to finish, or cancel it with `agent "+
 		"recover --cancel`")
-	NameAmbiguous = cause("order/same-name", "specify the board by its ID, which `agent status -o json` shows")
-	NameUnknown   = cause("forget/unknown", "check the name, or run the command on a board where `agent status` "+
+	CancelThere     = cause("recover/cancel-there", "[there] run `agent recover --cancel` on that board")
+	NothingToCancel = cause("recover/not-running", "run `agent status` to see the state of the cluster")
+	NameAmbiguous   = cause("order/same-name", "specify the board by its ID, which `agent status -o json` shows")
+	NameUnknown     = cause("forget/unknown", "check the name, or run the command on a board where `agent status` "+
 		"lists that name")
 	TryAgain      = cause("order/retry", "try again")
 	RecoverAgain  = cause("recover/source-silent", "run `agent recover` again")

@@ -95,8 +95,9 @@ var (
 // Objections to the value of one key.
 var (
 	KeepClusterName = cause("objection/cluster", "set it to {VALUE}, the value that this board uses")
-	KeepFixedValue  = cause("objection/fixed", "[chosen] to apply the other settings, change this one back to "+
-		"{VALUE}, which this board uses. If you do want to change it, run `agent join --profile FILE` on each board")
+	KeepFixedValue  = cause("objection/fixed", "[chosen] to apply the other settings, set this key back to its "+
+		"current value, {VALUE}. To change the key itself, copy the profile to the boards, and run "+
+		"`agent join --profile FILE` on each board")
 	KeyTooNew      = cause("objection/older-version", "upgrade all boards first, or remove the key from the profile")
 	QuotaBelowData = cause("objection/quota", "choose a larger quota, or delete keys first with "+
 		"`agent delete --compact PREFIX`")

@@ -23,8 +23,8 @@ var (
 	RotateRefused = refusal("rotate")
 	ExpelRefused  = refusal("expel")
 
-	FinishRotation = cause("secret/finish", "run `agent rotate --finish` to complete the rotation and invalidate the "+
-		"old secret")
+	FinishRotation = cause("secret/finish", "once your applications no longer need their old certificates, run "+
+		"`agent rotate --finish` to complete the rotation and invalidate the old secret")
 	AwaitRotation  = cause("secret/changing", "run `agent status` to see the progress")
 	ExpelLater     = cause("expel/rotating", "run the command again once all boards use the new secret")
 	ExpelElsewhere = cause("expel/self", "run `agent expel BOARD` on another board")

@@ -160,7 +160,7 @@ func (g *Group) recover(ctx context.Context, o cli.OperationOptions, how control
 	if err := g.Confirm(ctx, o.Yes, question); err != nil {
 		return err
 	}
-	progress := recoveryProgress{before: before, here: heir.Snapshot != nil}
+	progress := recoveryProgress{before: before, source: heir.Name, here: heir.Snapshot != nil}
 	err = g.Perform(ctx, o, before, cli.Operation{
 		Send: func(ctx context.Context) error {
 			g.Laptop.Fleet.Remember(lastRecovery, sentRecovery(digest, before))
@@ -211,7 +211,8 @@ func recoveryProgressText(s control.Status) string {
 // recoveryProgress follows an order to recover by this board's status.
 type recoveryProgress struct {
 	before    control.Status
-	here      bool // this board makes the new cluster from a snapshot
+	source    string // the name of the board that performs the recovery
+	here      bool   // this board makes the new cluster from a snapshot
 	begun     bool
 	calledOff bool // it has stopped without a new cluster, for example because a client wrote to the present one
 	overtaken bool // another board has made the new cluster
@@ -232,6 +233,10 @@ func (p *recoveryProgress) over(s control.Status) bool {
 	was, is := p.before.Cluster, s.Cluster
 	// Other boards may found a cluster meanwhile. That has generation 1, and is not the one that was ordered.
 	made := is.Generation != nil && *is.Generation > 1 && (was.Generation == nil || *is.Generation > *was.Generation)
+	if !made && !p.here && p.abandoned(s) {
+		p.calledOff = true
+		return true
+	}
 	if made || !p.here {
 		p.overtaken = p.here && madeElsewhere(is, p.before.Board)
 		return is.ID != nil && (was.ID == nil || *is.ID != *was.ID) && is.Quorum != nil && *is.Quorum
@@ -243,6 +248,30 @@ func (p *recoveryProgress) over(s control.Status) bool {
 	p.calledOff = p.begun && !busy && s.Board.AgentSince.Equal(p.before.Board.AgentSince)
 	p.begun = p.begun || busy
 	return p.calledOff
+}
+
+// abandoned reports whether a recovery from a board's data has begun, and that board has since returned to the old
+// cluster without leaving the recovery to another board.
+func (p *recoveryProgress) abandoned(s control.Status) bool {
+	old := p.before.Cluster.ID
+	if old == nil || s.Board.ID != p.before.Board.ID { // another board may have older gossip
+		return false
+	}
+	returned, continues := false, false
+	for _, b := range s.Boards {
+		if !b.Alive || b.State == nil {
+			continue
+		}
+		switch state := bootstrap.Row(*b.State); {
+		case state == bootstrap.Recover || state == bootstrap.Resume:
+			p.begun, continues = p.begun || b.Name == p.source, true
+		case b.ClusterID != nil && *b.ClusterID != *old:
+			continues = true
+		case b.ClusterID != nil && b.Name == p.source:
+			returned = state == bootstrap.LostQuorum || s.Cluster.Quorum != nil && *s.Cluster.Quorum
+		}
+	}
+	return p.begun && returned && !continues
 }
 
 // recoveryPlanText tells the owner what the order does, and what is lost by it. shown is the snapshot as the owner

@@ -93,6 +93,36 @@ func TestRecoveryProgress(t *testing.T) {
 	}
 }
 
+// TestRecoveryAbandoned follows a recovery from the data of pi-1, whose cluster is "old".
+func TestRecoveryAbandoned(t *testing.T) {
+	board := func(name, state, cluster string) control.BoardSeen {
+		return control.BoardSeen{Name: name, Alive: true, State: &state, ClusterID: &cluster}
+	}
+	status := func(quorum bool, boards ...control.BoardSeen) control.Status {
+		return control.Status{Cluster: control.Cluster{ID: new("old"), Quorum: &quorum}, Boards: boards}
+	}
+	lost := board("pi-1", "lost-quorum", "old")
+	for name, c := range map[string]struct {
+		after control.Status
+		want  bool
+	}{
+		"cancelled":                  {status(false, lost), true},
+		"the quorum has returned":    {status(true, board("pi-1", "restart", "old")), true},
+		"the source is restarting":   {status(false, board("pi-1", "restart", "old")), false},
+		"the source is not listed":   {status(false, board("pi-2", "lost-quorum", "old")), false},
+		"another board recovers":     {status(false, lost, board("pi-2", "recover", "old")), false},
+		"another board has finished": {status(false, lost, board("pi-2", "restart", "new")), false},
+	} {
+		p := recoveryProgress{before: status(false, lost), source: "pi-1"}
+		if p.over(p.before) || p.over(status(false, board("pi-1", "recover", "old"))) {
+			t.Errorf("%s: the wait ends too early", name)
+		}
+		if over := p.over(c.after); over != c.want || p.calledOff != c.want {
+			t.Errorf("%s: over %t, cancelled %t", name, over, p.calledOff)
+		}
+	}
+}
+
 // TestRecoveryOvertaken: two boards got orders with different snapshots at the same time.
 func TestRecoveryOvertaken(t *testing.T) {
 	before := control.Status{Board: control.Board{Name: "pi-1", Address: new("10.0.0.1")}}

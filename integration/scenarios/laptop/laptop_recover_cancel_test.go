@@ -1,0 +1,64 @@
+package laptop
+
+import (
+	"fmt"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"muster/integration/boards"
+	"muster/integration/fleet"
+	"muster/integration/outside"
+	"muster/internal/testtier"
+)
+
+// TestLaptop_CancelsARecovery cancels while the new data is being built, and then switches the old voters on again.
+func TestLaptop_CancelsARecovery(t *testing.T) {
+	testtier.Long(t)
+	o := newOwner(t, 5)
+	f, survivor := o.Fleet, o.Leader
+	f.Eventually("a key is written", f.Accepts(survivor, "key", "value"))
+	cluster := f.Members(survivor).Cluster()
+	boards.Vanish(o.Followers...)
+	gone := []string{"--gone", o.Followers[0].Hostname, "--gone", o.Followers[1].Hostname}
+	f.Within(2*fleet.Patience).MayRecover(survivor, gone...)
+
+	recovery := o.StartCommand("sh", "-c", ownerEnv+"agent recover --yes $P "+strings.Join(gone, " ")+
+		asking(survivor)+` >recovery 2>&1; echo "exit $?" >>recovery`)
+	builder := pauseBuild(f, survivor)
+	o.Says("cat recovery", 0, "is creating a new cluster")
+
+	// Any board accepts a recovery, so the owner may not know which one performs it.
+	elsewhere := "agent recover --cancel --profile lab.yaml" + asking(o.Standbys[0])
+	o.Says(elsewhere, 5, survivor.Hostname+" is performing the recovery")
+	cancel := o.begins(o.hinted(o.types(elsewhere, 5), "agent recover --"))
+	f.AwaitOutput(survivor, "events", "sent a remote command: recover --cancel")
+	fleet.Signal(t, builder, syscall.SIGCONT)
+	<-cancel.Done()
+	o.types("cat out", 0, fmt.Sprintf("Cancelled the recovery, so %s keeps its old data", survivor.Hostname), "exit 0")
+	o.Says("cat recovery", 0, "the recovery was cancelled", "exit 1")
+	<-recovery.Done()
+
+	f.Return(o.Followers...)
+	f.Await("the old cluster works again", o.on, outside.Settled(3, 2), outside.OneCluster(cluster))
+	f.MustKeep(0, o.Voters...)
+	f.MustHold(survivor, "key", "value")
+	o.types("agent recover --cancel $P", 5, "may have finished already")
+}
+
+// pauseBuild stops a process that works on the new cluster's data, and returns its ID.
+func pauseBuild(f *fleet.Fleet, b *boards.Board) (paused int) {
+	f.Poll(time.Millisecond, func() bool {
+		if !fleet.Exists(b, "etcd.part") {
+			return false
+		}
+		for _, pid := range fleet.Etcds(b) {
+			if syscall.Kill(pid, syscall.SIGSTOP) == nil {
+				paused = pid
+			}
+		}
+		return paused != 0
+	})
+	return paused
+}
