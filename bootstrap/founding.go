@@ -145,10 +145,12 @@ func awaitMoreBoards(s State, able []Peer, q int) Action {
 	lack := q - len(able) - 1
 	a := Action{Do: Wait, Row: FoundWaiting, WaitsFor: offlineNames(s)}
 	if lack == 1 {
-		a.Why = fmt.Sprintf("discovered %s, but %d are needed to create the cluster. Switch on one more",
+		a.Why = fmt.Sprintf("discovered %s, but %d are needed to create the cluster. Waiting for one more board "+
+			"to run Muster with this profile",
 			count(len(able)+1, "board"), q)
 	} else {
-		a.Why = fmt.Sprintf("discovered %s, but %d are needed to create the cluster. Switch on the others",
+		a.Why = fmt.Sprintf("discovered %s, but %d are needed to create the cluster. Waiting for more boards to "+
+			"run Muster with this profile",
 			count(len(able)+1, "board"), q)
 	}
 	if never := neverVoting(s); len(never) > 0 && len(able)+1+len(never) >= s.Want.Boards {

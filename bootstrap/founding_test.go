@@ -47,9 +47,11 @@ func foundingRows() []row {
 			func(s *State) { s.Disk.Fixed = "/var/lib/muster/etcd is a mount point" }, Start, ""},
 
 		{"found/waiting alone", empty, nil, Wait,
-			"discovered 1 board, but 3 are needed to create the cluster. Switch on the others"},
+			"discovered 1 board, but 3 are needed to create the cluster. Waiting for more boards to run Muster " +
+				"with this profile"},
 		{"found/waiting one", empty, func(s *State) { s.Peers = []Peer{peer("b", 2)} }, Wait,
-			"discovered 2 boards, but 3 are needed to create the cluster. Switch on one more"},
+			"discovered 2 boards, but 3 are needed to create the cluster. Waiting for one more board to run " +
+				"Muster with this profile"},
 		{"found/waiting dead do not count", empty, func(s *State) {
 			s.Peers = []Peer{peer("b", 2), with(peer("c", 3), func(p *Peer) { p.Alive = false })}
 		}, Wait, "discovered 2 boards, but 3 are needed"},
@@ -60,7 +62,8 @@ func foundingRows() []row {
 			s.Strangers = []Stranger{{"pi", "10.0.0.9", "lab"}, {"", "10.0.0.8", "lab"}}
 		}, Wait, "a different secret: pi at 10.0.0.9 and 10.0.0.8"},
 		{"found/waiting another cluster is no wrong secret", empty,
-			func(s *State) { s.Strangers = []Stranger{{"pi", "10.0.0.9", "other"}} }, Wait, "Switch on the others"},
+			func(s *State) { s.Strangers = []Stranger{{"pi", "10.0.0.9", "other"}} }, Wait, "Waiting for more " +
+				"boards to run Muster with this profile"},
 		{"found/waiting not settled", empty, func(s *State) {
 			s.Peers = []Peer{peer("b", 2), peer("c", 3)}
 			s.Settled = t0.Add(-time.Second)

@@ -180,12 +180,22 @@ func (s Status) Lines(now time.Time) []Line {
 	return lines
 }
 
+func hardwareIDText(id *string) string {
+	switch {
+	case id == nil || *id == "":
+		return ""
+	case strings.Count(*id, ":") == 5:
+		return "MAC " + *id
+	}
+	return "serial " + *id
+}
+
 func (s Status) line(b BoardSeen, now time.Time) Line {
 	l := Line{Sign: " ", Name: cmp.Or(b.Name, "-"), Address: Known(b.Address), Role: Known(b.Role),
 		State: Known(b.State), Disk: "-", Version: Known(b.Version), Data: Known(b.ClusterID)}
 	// A copied or swapped card shows this board's ID at another address too.
 	l.This = b.ID == s.Board.ID && l.Address == Known(s.Board.Address)
-	l.Hardware = strings.Trim(*cmp.Or(b.Model, new(""))+", "+*cmp.Or(b.HardwareID, new("")), ", ")
+	l.Hardware = strings.Trim(*cmp.Or(b.Model, new(""))+", "+hardwareIDText(b.HardwareID), ", ")
 	if b.State != nil {
 		l.State = StateWords(*b.State, *cmp.Or(b.Role, new("")))
 	}

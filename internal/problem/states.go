@@ -135,7 +135,7 @@ var _ = states([]Kind{
 	{ID: "leave", Grade: Fine, Brief: "leaving",
 		Meaning: "the board is leaving the cluster, or has left",
 		Remedy:  "to add it back, run `agent join --profile FILE`"},
-	{ID: "rotate", Grade: Fine, Brief: "rotating the secret",
+	{ID: "rotate", Grade: Fine, Brief: "secret rotation",
 		Meaning: "the fleet's [secret](../operate/security.md#changing-the-secret) is being rotated"},
 	{ID: "late", Grade: Fine, Brief: "secret out of date",
 		Meaning: "the secret was rotated while this board was offline, and the board is catching up",

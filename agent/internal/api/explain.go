@@ -52,7 +52,7 @@ func describeProfile(s bootstrap.State) string {
 	case s.Want.Cluster == "":
 		return "There is no profile."
 	}
-	return fmt.Sprintf("The profile defines cluster %q, with %s and %s.", s.Want.Cluster,
+	return fmt.Sprintf("The profile of cluster %q asks for %s and %s.", s.Want.Cluster,
 		plain.Count(s.Want.Boards, "board"), plain.Count(s.Want.Voters, "voter"))
 }
 
@@ -129,6 +129,10 @@ func describePlan(s bootstrap.State) string {
 	var founders []string
 	for _, f := range s.Plan.Founders {
 		founders = append(founders, f.Name)
+	}
+	if s.Plan.Generation > 1 {
+		return fmt.Sprintf("A recovery on %s created cluster %s, which started with that one member.",
+			strings.Join(founders, ", "), bootstrap.FormatID(s.Plan.ClusterID()))
 	}
 	return fmt.Sprintf("The boards chose %s to create cluster %s.", strings.Join(founders, ", "),
 		bootstrap.FormatID(s.Plan.ClusterID()))

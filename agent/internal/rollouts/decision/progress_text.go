@@ -206,6 +206,8 @@ func (f Facts) delay(kind rollout.Kind, left int, d Decision) (why string, hint 
 		return "", hint
 	case f.full() && kind != rollout.Settings:
 		return whyFull, problem.AwaitsRoom.Remedy()
+	case kind == rollout.Package:
+		return "the next board starts once it has received and verified the package", hint
 	}
 	return "the next board is about to start", hint
 }
