@@ -307,7 +307,7 @@ func TestExplainTellsWhatTheDecisionRestsOn(t *testing.T) {
 			t.Errorf("%q is not among %q", want, e.Saw)
 		}
 	}
-	if e.Why != "discovered 1 board, but 3 are needed to create the cluster. Waiting for more boards to run "+
+	if e.Why != "discovered 1 board (counting this board), but 3 are needed to create the cluster. Waiting for more boards to run "+
 		"Muster with this profile" {
 		t.Errorf("why: %q", e.Why)
 	}

@@ -25,6 +25,9 @@ func archiveData(s State, row Row, say string) Action {
 		Cause: row}
 }
 
+const awaitsQuorumRead = ". Within a minute, Muster will either fix this automatically or show the next step in " +
+	"the status"
+
 // archiveIf archives the data once a live quorum or the owner has confirmed that it is obsolete. Otherwise the board
 // waits quorumReadWait for the quorum, and then holds.
 func archiveIf(s State, row Row, confirmed bool, say string, hint problem.Remedy) Action {
@@ -32,7 +35,7 @@ func archiveIf(s State, row Row, confirmed bool, say string, hint problem.Remedy
 		return archiveData(s, row, say)
 	}
 	if s.Order != OrderYield && !s.Here.IsZero() && s.Now.Sub(s.Here) < quorumReadWait {
-		return Action{Do: Wait, Row: row, Why: say + ". Asking the cluster whether this board's data is still needed",
+		return Action{Do: Wait, Row: row, Why: say + awaitsQuorumRead,
 			WaitsFor: []string{"cluster"}, Again: recheckInterval}
 	}
 	return awaitYield(s, row, say, hint)

@@ -52,7 +52,7 @@ func decideCorrupt(s State) Action {
 	case quorumWithoutMe(s):
 		return archiveData(s, Corrupt, say)
 	case s.Order != OrderYield && s.Now.Sub(s.Etcd.Ended) < corruptPatience:
-		return Action{Do: Wait, Row: Corrupt, Why: say + ". Asking the cluster whether this board's data is still needed",
+		return Action{Do: Wait, Row: Corrupt, Why: say + awaitsQuorumRead,
 			WaitsFor: []string{"cluster"}, Again: recheckInterval}
 	}
 	return awaitYield(s, Corrupt, say, unjudgedRemedy(s))

@@ -102,7 +102,7 @@ func corruptRows() []row {
 		{"corrupt stopped, and the others have a quorum", comparing, edits(hashed(2, 1, 1), endedAgo(time.Second)),
 			SetAside, "majority"},
 		{"corrupt stopped, and the quorum is asked", comparing, edits(hashed(2, 1, 1), endedAgo(0)), Wait,
-			"Asking the cluster"},
+			"Within a minute, Muster will"},
 		{"corrupt stopped, and no quorum answers", comparing, edits(hashed(2, 1, 1), endedAgo(time.Minute), noQuorum),
 			Hold, "majority"},
 		{"restart an old comparison keeps nothing stopped", comparing, edits(hashed(2, 1, 1), endedAgo(time.Minute),

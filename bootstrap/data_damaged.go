@@ -10,7 +10,7 @@ import (
 
 // decideDamaged handles data that etcd cannot use. The data is archived only if the other voters hold the quorum.
 func decideDamaged(s State, why string) Action {
-	return archiveIf(s, Damaged, quorumWithoutMe(s), "the data directory is damaged: "+orUnknown(why), damageRemedy(s))
+	return archiveIf(s, Damaged, quorumWithoutMe(s), "the data directory is damaged ("+orUnknown(why)+")", damageRemedy(s))
 }
 
 // damageRemedy is for damaged data that no quorum of the other voters replaces.

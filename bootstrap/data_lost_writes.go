@@ -197,11 +197,11 @@ func lostWrites(s State) []Warning {
 		if w.Doubtful() || !w.Counted && !w.Forked {
 			holds = " may have" // most entries of an earlier generation have nothing that the cluster lacks
 		}
-		p := problem.LostWrites.Found(w.Name + holds + " committed writes that are missing from the running cluster: " +
+		p := problem.LostWrites.Found(w.Name + holds + " committed writes that are missing from the current cluster: " +
 			where)
 		if w.Unsure {
 			p = problem.UnsureWrites.Found(w.Name + " has writes that were in flight when the cluster stopped, and " +
-				"are missing from the running cluster: " + where)
+				"are missing from the current cluster: " + where)
 			remedy = remedy.Then(problem.KeysUnanswered.Remedy())
 		}
 		all = append(all, Warn(p.Because(remedy).On(w.Board))...)

@@ -60,7 +60,7 @@ func olderRows() []row {
 		{"disk/older a quorum without it lets it go", doubting, both(short, answers), SetAside,
 			"this board's disk is outdated:"},
 		{"disk/older the quorum is given time to answer", doubting, func(s *State) { short(s); s.Here = t0 }, Wait,
-			"Asking the cluster"},
+			"Within a minute, Muster will"},
 		{"restart by order an older disk goes", doubting, both(short, func(s *State) { s.Order = OrderYield }),
 			SetAside, ""},
 		{"disk/older most of what is remembered counts", doubting, recalled(remembers("c", same, memberID("a")),

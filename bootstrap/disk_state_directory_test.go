@@ -49,7 +49,7 @@ func diskRows() []row {
 		{"damaged who this board is", voter, func(s *State) { s.Self.Damage = "board.json: damaged" }, Hold,
 			"cannot read its stored identity"},
 		{"damaged the quorum is asked first", stopped, func(s *State) { s.Disk.State, s.Here = DiskDamaged, t0 }, Wait,
-			"Asking the cluster"},
+			"Within a minute, Muster will"},
 		{"damaged and a quorum of others", stopped, func(s *State) {
 			s.Disk.State, s.Disk.Why, s.Cluster = DiskDamaged, "crc mismatch", list("a", "b", "c")
 		}, SetAside, "crc mismatch"},

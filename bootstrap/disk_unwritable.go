@@ -27,7 +27,7 @@ func onBadDisk(s State, a Action) Action {
 		a.Row, a.Why = DiskFull, "the disk "+fault+": "+s.Disk.WriteError
 		return a.advise(s.Disk.Shortage.Remedy())
 	case s.Disk.Unwritable == FaultReadOnly:
-		a.Row, a.Why = DiskReadOnly, "the disk is read-only: "+s.Disk.WriteError
+		a.Row, a.Why = DiskReadOnly, "the disk is read-only ("+s.Disk.WriteError+")"
 	default:
 		a.Row, a.Why = DiskReadOnly, "writes to the disk are failing: "+s.Disk.WriteError
 	}

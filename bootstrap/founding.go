@@ -145,11 +145,11 @@ func awaitMoreBoards(s State, able []Peer, q int) Action {
 	lack := q - len(able) - 1
 	a := Action{Do: Wait, Row: FoundWaiting, WaitsFor: offlineNames(s)}
 	if lack == 1 {
-		a.Why = fmt.Sprintf("discovered %s, but %d are needed to create the cluster. Waiting for one more board "+
+		a.Why = fmt.Sprintf("discovered %s (counting this board), but %d are needed to create the cluster. Waiting for one more board "+
 			"to run Muster with this profile",
 			count(len(able)+1, "board"), q)
 	} else {
-		a.Why = fmt.Sprintf("discovered %s, but %d are needed to create the cluster. Waiting for more boards to "+
+		a.Why = fmt.Sprintf("discovered %s (counting this board), but %d are needed to create the cluster. Waiting for more boards to "+
 			"run Muster with this profile",
 			count(len(able)+1, "board"), q)
 	}

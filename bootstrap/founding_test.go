@@ -47,17 +47,17 @@ func foundingRows() []row {
 			func(s *State) { s.Disk.Fixed = "/var/lib/muster/etcd is a mount point" }, Start, ""},
 
 		{"found/waiting alone", empty, nil, Wait,
-			"discovered 1 board, but 3 are needed to create the cluster. Waiting for more boards to run Muster " +
+			"discovered 1 board (counting this board), but 3 are needed to create the cluster. Waiting for more boards to run Muster " +
 				"with this profile"},
 		{"found/waiting one", empty, func(s *State) { s.Peers = []Peer{peer("b", 2)} }, Wait,
-			"discovered 2 boards, but 3 are needed to create the cluster. Waiting for one more board to run " +
+			"discovered 2 boards (counting this board), but 3 are needed to create the cluster. Waiting for one more board to run " +
 				"Muster with this profile"},
 		{"found/waiting dead do not count", empty, func(s *State) {
 			s.Peers = []Peer{peer("b", 2), with(peer("c", 3), func(p *Peer) { p.Alive = false })}
-		}, Wait, "discovered 2 boards, but 3 are needed"},
+		}, Wait, "discovered 2 boards (counting this board), but 3 are needed"},
 		{"found/waiting other profile does not count", empty, func(s *State) {
 			s.Peers = []Peer{peer("b", 2), with(peer("c", 3), func(p *Peer) { p.Boards = 9 })}
-		}, Wait, "discovered 2 boards, but 3 are needed"},
+		}, Wait, "discovered 2 boards (counting this board), but 3 are needed"},
 		{"found/waiting wrong secret", empty, func(s *State) {
 			s.Strangers = []Stranger{{"pi", "10.0.0.9", "lab"}, {"", "10.0.0.8", "lab"}}
 		}, Wait, "a different secret: pi at 10.0.0.9 and 10.0.0.8"},

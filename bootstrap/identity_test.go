@@ -22,7 +22,7 @@ func identityRows() []row {
 		{"clone of nobody knows whom, claimed by order", stopped,
 			func(s *State) { order(s); s.Disk.Signature = MatchUnknown }, Claim, "assigning the data"},
 		{"clone claimed before there was time to look", cloned,
-			func(s *State) { order(s); s.Here = t0.Add(-time.Second) }, Wait, "Asking the cluster"},
+			func(s *State) { order(s); s.Here = t0.Add(-time.Second) }, Wait, "Within a minute, Muster will"},
 		{"clone claimed while its ID lives", cloned,
 			func(s *State) { order(s); s.Peers = append(s.Peers, peer("a", 7)) }, Hold, "copied or moved"},
 		{"clone claimed while its member lives", cloned, func(s *State) {

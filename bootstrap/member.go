@@ -166,7 +166,7 @@ func decideRunning(s State) Action {
 
 func runsWithQuorum(row Row, role, more string) Action {
 	return Action{Do: Wait, Row: row, Why: "etcd is running as a " + role + " and the cluster has a quorum" + more,
-		Unanswered: "etcd is running as a " + role + " and had a leader a moment ago" + more}
+		Unanswered: "etcd is running as a " + role + ", but the cluster has not answered the latest request" + more}
 }
 
 // WhyUnanswered returns the reason of an action for a report whose own read no quorum has answered. etcd keeps its

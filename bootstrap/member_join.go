@@ -79,6 +79,7 @@ func standby(s State) Action {
 		"cluster has a leader, and this board is still trying to connect to the cluster"}
 	if s.Cluster.known(s.Now) {
 		a.Why = fmt.Sprintf("the cluster has %s, and this board is a standby", count(s.Cluster.voters(), "voter"))
+		a.Unanswered = "this board is a standby, and has just lost contact with the voters"
 	}
 	if s.Unready.Declines {
 		a.Why += ". It cannot become a voter for now, because " + s.Unready.Why

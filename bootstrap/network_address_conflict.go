@@ -70,8 +70,8 @@ func sharesAddress(s State) bool {
 func addressWarnings(s State) []Warning {
 	var all []problem.Problem
 	if s.Self.Address != "" && s.Self.Lacks != "" {
-		all = append(all, problem.AddressGone.Found(fmt.Sprintf("the other boards expect this board at %s, but it no "+
-			"longer has that address: %s", s.Self.Address, s.Self.Lacks)).Because(s.Self.addressRemedy()))
+		all = append(all, problem.AddressGone.Found(fmt.Sprintf("this board no longer has its address %s, where "+
+			"the other boards look for it: %s", s.Self.Address, s.Self.Lacks)).Because(s.Self.addressRemedy()))
 	}
 	from := addressClaims(s)
 	for _, at := range slices.Sorted(maps.Keys(from)) {

@@ -29,7 +29,7 @@ func TestAddressWarnings(t *testing.T) {
 			s.Here, s.Beacons = t0.Add(-time.Minute), []Beacon{seen("bb", s.Self.Address, time.Minute)}
 		}, ""},
 		"its address is gone": {func(s *State) { s.Self.Lacks, s.Self.Remedy = "no link on eth0", "check the cable" },
-			"but it no longer has that address: no link on eth0; check the cable"},
+			"no longer has its address 10.0.0.1, where the other boards look for it: no link on eth0; check the cable"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := empty()

@@ -31,7 +31,8 @@ func recoverProblem(s State) problem.Problem {
 			"cluster is on " +
 			peerName(s, *peerWithOtherData(s, clusterID(s.Plan))))
 	case s.Etcd.Proc != ProcRunning:
-		return problem.SourceIdle.Refuses("etcd is not running with this board's data")
+		return problem.SourceIdle.Refuses("etcd is not running on this board, and a recovery from the board's " +
+			"data needs it")
 	case lacksData(s.Etcd.Learner, s.Disk.Log):
 		return problem.OrderRefused.Found("this board is a learner and has not received the cluster's data yet. " +
 			"Recover from a voter or a snapshot instead")

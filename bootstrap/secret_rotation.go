@@ -156,7 +156,7 @@ func lags(own Epoch, p Peer) string {
 	case p.Unsettled:
 		return "etcd needs to restart, which is automatic"
 	}
-	return "has not reached this phase yet"
+	return "still in progress"
 }
 
 // SecretSource returns the living board to ask for the next secret, and that secret's Epoch.Next; "" if this board

@@ -265,7 +265,7 @@ func defragmentVoter(s State, row Row, d Database) Action {
 
 func defragment(s State, row Row, d Database) Action {
 	return Action{Do: Defragment, Row: row, Target: d.Member, Again: recheckInterval,
-		Why: fmt.Sprintf("defragmenting the database on %s (file size %s, quota %s)",
+		Why: fmt.Sprintf("defragmenting the database on %s to free up space (file size %s, quota %s)",
 			memberName(s, d.Member), mebibytes(d.Size), mebibytes(d.Quota))}
 }
 

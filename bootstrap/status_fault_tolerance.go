@@ -64,7 +64,7 @@ func (m Margin) String() string {
 	case m.Voters == 0:
 		return "fault tolerance unknown"
 	case !known:
-		return "fault tolerance unknown: this board has no information about " + someOf(m.Unsure)
+		return "fault tolerance unknown: cannot determine the state of etcd on " + someOf(m.Unsure)
 	case m.Stopped != "":
 		return "writes have stopped" + m.where() + ": " + m.Stopped
 	case m.Spare < 0:

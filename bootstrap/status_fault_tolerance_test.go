@@ -22,7 +22,7 @@ func TestMargin(t *testing.T) {
 			followed(s)
 			s.peer("b").Member = ""
 			s.peer("c").Alive = false
-		}, "fault tolerance unknown: this board has no information about b"},
+		}, "fault tolerance unknown: cannot determine the state of etcd on b"},
 		{"two are off", func(s *State) { leaderless(s); absent("b", "c")(s) },
 			"writes have stopped on this board: b or c must come back"},
 		{"the leader has just been lost", leaderless,

@@ -29,7 +29,7 @@ func nextSteps(s State) []Step {
 	steps := plannedReplacements(s)
 	slices.SortStableFunc(steps, func(a, b Step) int { return a.At.Compare(b.At) })
 	if l := learner(s); l != nil {
-		steps = append(steps, Step{What: nameOf(s, l) + " will become a voter once it has caught up"})
+		steps = append(steps, Step{What: "the learner " + nameOf(s, l) + " will become a voter once it has caught up"})
 	} else if low, _ := voterBounds(s); s.Cluster.voters() < low {
 		if to := seatCandidates(s); to != "" {
 			what := to + " will be added as a voter"

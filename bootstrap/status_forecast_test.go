@@ -49,7 +49,7 @@ func TestNext(t *testing.T) {
 			t.Errorf("%s: %v, want %v", tt.name, got, tt.want)
 		}
 	}
-	if got := Forecast(learning()).Next; len(got) != 1 || got[0].What != "d will become a voter once it has caught up" {
+	if got := Forecast(learning()).Next; len(got) != 1 || got[0].What != "the learner d will become a voter once it has caught up" {
 		t.Errorf("a learner: %v", got)
 	}
 	// Until its etcd has told its name to the others, only the seat tells whose member it is.
@@ -57,7 +57,7 @@ func TestNext(t *testing.T) {
 		s := learning()
 		s.peer("d").Member = ""
 		s.peer("b").Seat = Seat{Member: "99", Life: of + "1"}
-		if got := Forecast(s).Next; len(got) != 1 || got[0].What != of+" will become a voter once it has caught up" {
+		if got := Forecast(s).Next; len(got) != 1 || got[0].What != "the learner "+of+" will become a voter once it has caught up" {
 			t.Errorf("a learner that has not started, on %s: %v", of, got)
 		}
 	}

@@ -104,14 +104,15 @@ func outageSeen(s State, m Margin, c leaderView) Outage {
 		if len(off) == 1 {
 			first = problem.VotersMissed.Remedy("its")
 		}
+		missing := off
 		if slices.Equal(s.idsOf(off...), []string{s.Self.ID}) {
-			first = problem.OwnEtcdDown.Remedy()
+			first, missing = problem.OwnEtcdDown.Remedy(), []string{"etcd on " + off[0]}
 		} else if first = first.At(s.idsOf(off...)...); len(s.Peers) > 1 && len(living(s.Peers)) == 0 {
 			first = problem.SeesNobody.Remedy().Then(first)
 		}
-		o := Outage{Cause: CauseVoters, Need: -m.Spare, Boards: off, Text: NoQuorum(-m.Spare, off)}
+		o := Outage{Cause: CauseVoters, Need: -m.Spare, Boards: off, Text: NoQuorum(-m.Spare, missing)}
 		if m.apart {
-			o.Text, o.Local = NoQuorumHere(-m.Spare, off), true
+			o.Text, o.Local = NoQuorumHere(-m.Spare, missing), true
 		}
 		if len(missingHosts(s)) == 0 {
 			return o.advise(first) // their boards are on, with their data

@@ -93,6 +93,6 @@ func withWarnings(s State, a Action) Action {
 			wrong = append(wrong, w.What)
 		}
 	}
-	a.Why += ". Also note: " + strings.Join(wrong, ", and ")
+	a.Why += ". Warning: " + strings.Join(wrong, ", and ")
 	return a
 }

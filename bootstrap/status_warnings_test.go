@@ -35,15 +35,15 @@ func TestWhyIsNeverAllWellBesideAWarning(t *testing.T) {
 	}{
 		{"nothing is wrong", voter, same, "the cluster has a quorum"},
 		{"a follower", voter, func(s *State) { s.Etcd.Leader, s.Etcd.Alarms = false, AlarmSpace },
-			"the cluster has a quorum. Also note: the cluster refuses all writes"},
+			"the cluster has a quorum. Warning: the cluster refuses all writes"},
 		{"a standby", seatedBoard, func(s *State) {
 			s.peer("b").Seat, s.peer("b").Alarms = Seat{}, AlarmSpace
-		}, "Also note: the cluster refuses all writes"},
+		}, "Warning: the cluster refuses all writes"},
 		{"two of one kind are one", voter, func(s *State) { s.peer("b").Alarms = AlarmSpace | AlarmCorrupt },
-			"quorum. Also note: the cluster refuses all writes"},
+			"quorum. Warning: the cluster refuses all writes"},
 		{"what is wrong with the machine", voter,
 			func(s *State) { s.Etcd.Leader, s.Etcd.Alarms, s.Local = false, AlarmSpace, []Warning{slow} },
-			". Also note: the cluster refuses all writes, and this board's disk is slow"},
+			". Warning: the cluster refuses all writes, and this board's disk is slow"},
 		{"one that waits says for what", voter,
 			func(s *State) { s.Etcd.Quorum, s.Local = QuorumLost, []Warning{slow}; s.peer("b").Alive = false },
 			"waiting for a leader"},

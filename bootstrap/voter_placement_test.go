@@ -325,7 +325,7 @@ func TestFoundingNamesBoardsThatNeverVoteOnceAllAreOn(t *testing.T) {
 		{6, 3, "3 boards that may vote, but 4 are needed to create the cluster. The profile lists d, e and f",
 			"`boards: 3` in every board's profile, but only if the fleet has no other boards"},
 		{6, 4, "2 boards that may vote, but 4 are needed", "list fewer boards under `never_vote`"},
-		{7, 3, "discovered 3 boards, but 4 are needed to create the cluster. Waiting for one more board to run " +
+		{7, 3, "discovered 3 boards (counting this board), but 4 are needed to create the cluster. Waiting for one more board to run " +
 			"Muster with this profile", ""},
 	} {
 		var s State

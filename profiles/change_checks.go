@@ -31,7 +31,7 @@ func (p *Profile) Objections(set map[string]int, boards []settings.Board, databa
 			if key == "cluster" {
 				remedy = problem.KeepClusterName.Remedy(boards[0].Values[key])
 			}
-			all = append(all, settings.Objection{Key: key, Why: "cannot be changed for the whole fleet: " + why,
+			all = append(all, settings.Objection{Key: key, Why: "cannot be rolled out: " + why,
 				Remedy: remedy.String()})
 		case inFile && len(lacking) > 0 && wanted[key] != defaultSettings()[key]:
 			all = append(all, settings.Objection{Key: key,

@@ -46,7 +46,7 @@ func (d *decoder) zones(line int, v *yaml.Node) {
 		case slices.ContainsFunc(p.Zones, func(o Zone) bool { return o.Name == z.Name }):
 			d.reject(name.Line, path, "is set twice", "each zone once")
 		}
-		d.value(name.Line, path, v.Content[i+1], &key{list: true, accepted: acceptedBoard,
+		d.value(name.Line, path, v.Content[i+1], &key{list: true, accepted: "each board in one zone only, given as " + acceptedBoard,
 			set: func(p *Profile, v scalar) error {
 				v.text = strings.ToLower(v.text)
 				for _, o := range p.Zones {

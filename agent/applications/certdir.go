@@ -27,7 +27,7 @@ func MakeRoom(stateDir, name, account string) (made bool, err error) {
 	}
 	who, err := user.Lookup(account)
 	if err != nil {
-		return false, fmt.Errorf("cannot look up the application's user: %w", err)
+		return false, fmt.Errorf("cannot find the application's Linux account: %w", err)
 	}
 	group, err := strconv.Atoi(who.Gid)
 	if err != nil {

@@ -36,7 +36,7 @@ func (s Secret) Words() string {
 	case len(s.WaitsFor) == 0:
 		return text
 	case text == "":
-		text = "some boards have not finished changing the secret" // a board that has not begun is settled too
+		text = "the secret rotation is not finished yet" // a board that has not begun is settled too
 	}
 	return text + ", waiting for " + strings.Join(s.WaitsFor, ", ")
 }

@@ -43,7 +43,7 @@ func WaitWords(waitsFor []string) string {
 		case "profile":
 			words[i] = "a profile"
 		case "address":
-			words[i] = "an address"
+			words[i] = "a usable IP address and port"
 		case "boards":
 			words[i] = "other boards"
 		}

@@ -34,7 +34,7 @@ func backups(r control.Reports) []Finding {
 	case b.Copy.Overdue():
 	case b.OneCard:
 		// CopyWords would repeat the finding's remedy.
-		found(problem.NewestCopy.Found("external copy of the snapshots: none. This fleet has only one board, so its " +
+		found(problem.NewestCopy.Found("the snapshots have no external copy. This fleet has only one board, so its " +
 			"snapshots are on the same disk as its data"))
 	default:
 		found(problem.NewestCopy.Fine(text))

@@ -99,7 +99,7 @@ func ownWords(boards []*board) (all causes) {
 	}) {
 		r, names := group[0].report, namesOf(group)
 		x := FindingAt(names, problem.NeedsHelp(r.State,
-			join(names)+agree(names, " needs attention: ", " need attention: ")+r.Why, r.Advice()))
+			join(names)+agree(names, " has a problem: ", " have a problem: ")+r.Why, r.Advice()))
 		speakers := group
 		if x.quotes = true; isOfCluster(r.State) {
 			speakers = group[:1] // what suits this board may harm another
@@ -119,11 +119,11 @@ func unwritable(f fleet) (all causes) {
 		case b.in("disk/full", "disk/read-only", "disk/hangs"):
 		case r.ReadOnly:
 			all = append(all, cause{out: []*board{b}, Finding: FindingAt(name,
-				problem.FoundReadOnly.Found(b.Name+" needs attention: its disk is read-only"))})
+				problem.FoundReadOnly.Found(b.Name+" has a problem: its disk is read-only"))})
 		case r.Room != nil && *r.Room < noRoom, r.Shortage != "":
 			fault, _ := r.Shortage.Words()
 			all = append(all, cause{out: []*board{b}, Finding: FindingAt(name,
-				problem.FoundFull.Found(b.Name+" needs attention: its disk "+fault).Because(r.Shortage.Remedy())).from(b)})
+				problem.FoundFull.Found(b.Name+" has a problem: its disk "+fault).Because(r.Shortage.Remedy())).from(b)})
 		}
 	}
 	return all

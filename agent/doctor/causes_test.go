@@ -292,7 +292,7 @@ func TestOneEntryForEachCause(t *testing.T) {
 			w.stop(control.Dropped, 1, 2, 3)
 			w.needs(5, "clone")
 		}, []string{"broken gone [pi-1 pi-2 pi-3] voters pi-1, pi-2 and pi-3 are offline" + stoppedOn("pi-4"),
-			"broken clone [pi-5] pi-5 needs attention: clone on board 5"}, ""},
+			"broken clone [pi-5] pi-5 has a problem: clone on board 5"}, ""},
 		{"one dead voter does not explain a lost quorum", func(w *world) { w.stop(control.Dropped, 3); w.noQuorum() },
 			[]string{"broken lost-quorum [] writes have stopped: the cluster has no quorum",
 				"broken gone [pi-3] voter pi-3 is offline"}, ""},
@@ -314,7 +314,7 @@ func TestOneEntryForEachCause(t *testing.T) {
 			w.needs(1, "late")
 			w.noQuorum()
 			w.report(1).Strangers, w.report(1).StrangersAt = []string{"pi-2 has another secret"}, []string{"10.0.0.2"}
-		}, []string{"broken late [pi-1] pi-1 needs attention: late on board 1"}, ""},
+		}, []string{"broken late [pi-1] pi-1 has a problem: late on board 1"}, ""},
 		{"and does not know it yet", func(w *world) {
 			w.stop(control.Passed, 2, 3, 4, 5, 6)
 			for i := 1; i < 6; i++ {
@@ -358,7 +358,7 @@ func TestOneEntryForEachCause(t *testing.T) {
 		}, []string{"weak gone [pi-4] pi-4 is offline, and pi-5 now has its address, 10.0.0.4"},
 			"if the board was re-flashed or is permanently lost, remove its old name from the fleet with `agent forget pi-4`"},
 		{"no inodes", func(w *world) { w.report(4).Shortage = "inodes" },
-			[]string{"broken disk/full [pi-4] pi-4 needs attention: its disk has no inodes left"}, ""},
+			[]string{"broken disk/full [pi-4] pi-4 has a problem: its disk has no inodes left"}, ""},
 		{"a board calls without an address", func(w *world) { w.stop(control.Dropped, 2); w.mute(2); w.calls(2, "no lease") },
 			[]string{"broken address/gone [pi-2] pi-2 is powered on, but has lost its IP address: no lease"}, "check DHCP"},
 		{"all others call", func(w *world) {
@@ -394,19 +394,19 @@ func TestOneEntryForEachCause(t *testing.T) {
 			w.calls(5, "", "10.0.0.5")
 		}, []string{"broken address/shared [pi-4 pi-5] pi-4 has the same address as pi-5 (10.0.0.5)"}, ""},
 		{"a full disk before the next write", func(w *world) { w.report(4).Room = new(int64(0)) },
-			[]string{"broken disk/full [pi-4] pi-4 needs attention: its disk is full"}, ""},
+			[]string{"broken disk/full [pi-4] pi-4 has a problem: its disk is full"}, ""},
 		{"and after it", func(w *world) {
 			w.report(2).Room = new(int64(0))
 			w.needs(2, "disk/full")
 			w.warn("disk/peer", "the disk of pi-2 is full; look there", 1, 3)
 			w.change(2, 2, func(p *control.Path) { p.Peer = control.Rejected })
 			w.mute(2)
-		}, []string{"broken disk/full [pi-2] pi-2 needs attention: disk/full on board 2"}, ""},
+		}, []string{"broken disk/full [pi-2] pi-2 has a problem: disk/full on board 2"}, ""},
 		{"a full database", func(w *world) {
 			w.needs(1, "space/full")
 			w.warn("alarm/space", "NOSPACE for this board; delete keys", 1)
 			w.warn("alarm/space", "NOSPACE for pi-1; delete keys", 2, 3, 4, 5, 6)
-		}, []string{"broken alarm/space [] all boards: NOSPACE for this board"}, "delete keys"},
+		}, []string{"broken alarm/space [] all boards report: NOSPACE for this board"}, "delete keys"},
 		{"one odd profile", func(w *world) {
 			for i := 1; i <= 6; i++ {
 				w.report(i).Settings = map[string]string{"etcd.quota": "2GiB", "etcd.history": "1h", "backup.to": `""`}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"time"
 
 	"muster/agent/control"
@@ -91,7 +92,7 @@ func ofApplication(c control.Certificate, now time.Time) []Finding {
 	if !c.Until.After(now) {
 		verb = "expired"
 	}
-	fault := fmt.Sprintf("the certificate of the application %s %s on %s, and is not renewed automatically", c.Name, verb,
+	fault := fmt.Sprintf("the certificate of the application %q %s on %s, and is not renewed automatically", c.Name, verb,
 		c.Until.Format(time.DateOnly))
 	return []Finding{FindingAt(nil, problem.Certificates.Found(fault).Because(issueAgain(c)))}
 }
@@ -101,7 +102,7 @@ func ofFormerSecret(c control.Certificate, all []control.Certificate, now time.T
 	if !c.Works(now) || slices.ContainsFunc(all, func(o control.Certificate) bool { return o.Succeeds(c, now) }) {
 		return nil
 	}
-	fault := "the certificate of the application " + c.Name + " was issued under the old secret, so it will stop " +
+	fault := "the certificate of the application " + strconv.Quote(c.Name) + " was issued under the old secret, so it will stop " +
 		"working after `agent rotate --finish`"
 	return []Finding{FindingAt(nil, problem.Certificates.Found(fault).
 		Because(issueAgain(c).Then(problem.RevokeUnused.Remedy(c.Name))))}

@@ -55,17 +55,17 @@ func TestCertificates(t *testing.T) {
 			"check that the board's disk is writable and has free space. Its agent retries automatically"},
 		"an application's ends soon": {func(r *control.Reports) {
 			r.Certificates = []control.Certificate{issued("laptop", 14)}
-		}, Weak, "the certificate of the application laptop expires on 2027-03-15, and is not renewed automatically | " +
+		}, Weak, "the certificate of the application \"laptop\" expires on 2027-03-15, and is not renewed automatically | " +
 			"issue a new certificate:  agent cert issue laptop --out laptop --days 90" + copyIt},
 		"an application's has ended": {func(r *control.Reports) {
 			r.Certificates = []control.Certificate{issued("laptop", 0)}
 			r.Certificates[0].Gateway = true
-		}, Weak, "the certificate of the application laptop expired on 2027-03-01, and is not renewed automatically | " +
+		}, Weak, "the certificate of the application \"laptop\" expired on 2027-03-01, and is not renewed automatically | " +
 			"issue a new certificate:  agent cert issue laptop --out laptop --days 90 --gateway" + copyIt},
 		"an application's is of the former secret": {func(r *control.Reports) {
 			r.Certificates = []control.Certificate{{Name: "laptop", Former: true}, {Name: "laptop", Former: true},
 				{Name: "laptop", Gateway: true}}
-		}, Weak, "the certificate of the application laptop was issued under the old secret, so it will stop " +
+		}, Weak, "the certificate of the application \"laptop\" was issued under the old secret, so it will stop " +
 			"working after `agent rotate --finish` | issue a new certificate:  agent cert issue laptop --out " +
 			"laptop" + copyIt +
 			" | if laptop is no longer in use:  agent cert revoke laptop"},
@@ -80,7 +80,7 @@ func TestCertificates(t *testing.T) {
 		}, Fine, "no certificate has an expiry date"},
 		"that of another application does not replace it": {func(r *control.Reports) {
 			r.Certificates = []control.Certificate{issued("laptop", 3), issued("phone", 88)}
-		}, Weak, "the certificate of the application laptop expires on 2027-03-04, and is not renewed automatically | " +
+		}, Weak, "the certificate of the application \"laptop\" expires on 2027-03-04, and is not renewed automatically | " +
 			"issue a new certificate:  agent cert issue laptop --out laptop --days 90" + copyIt},
 	} {
 		r := three()

@@ -54,7 +54,7 @@ func TestExamine(t *testing.T) {
 			"port or a tunnel with a smaller MTU | set the same MTU on all boards, switches and tunnels"}},
 		{"what all say is said once", func(r *control.Reports) {
 			warns(r, "profiles", "the profiles differ; join again", 1, 2, 3)
-		}, Broken, []string{"all boards: the profiles differ | join again"}},
+		}, Broken, []string{"all boards report: the profiles differ | join again"}},
 		{"a slow card is no emergency", func(r *control.Reports) { warns(r, "disk/slow", "it is slow", 2) }, Weak,
 			[]string{"pi-2: it is slow"}},
 		{"nor is a vote against the profile", func(r *control.Reports) { warns(r, "never-vote", "it votes", 2) }, Weak,
@@ -65,7 +65,7 @@ func TestExamine(t *testing.T) {
 		{"a board that gets no further by itself", func(r *control.Reports) {
 			b := &r.Boards[2]
 			b.Standing, b.State, b.Why, b.Hint = "wrong", "clone", "its disk was in another board", "agent claim"
-		}, Broken, []string{"pi-3 needs attention: its disk was in another board | agent claim"}},
+		}, Broken, []string{"pi-3 has a problem: its disk was in another board | agent claim"}},
 		{"a voter whose etcd hangs", func(r *control.Reports) {
 			r.Boards[1].NotVoting = []string{"voter pi-3 has not voted for 13s though its board is on"}
 		}, Broken, []string{"voter pi-3 has not voted for 13s though its board is on | on pi-3:  agent explain"}},

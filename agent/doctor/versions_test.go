@@ -38,14 +38,14 @@ func TestAKindOfALaterVersionIsGradedByItsFields(t *testing.T) {
 		{"the fault of another board", `"id":"fan","grade":"weak","board":"2","fault":"b hums"`, "",
 			"weak fan() [b] a: b hums | "},
 		{"the cluster's, in two wordings", `"id":"heat","text":"warm","grade":"weak","scope":"cluster","fault":"warm"`,
-			`"id":"heat","text":"hot","grade":"weak","scope":"cluster","fault":"hot"`, "weak heat() [] all boards: warm | "},
+			`"id":"heat","text":"hot","grade":"weak","scope":"cluster","fault":"hot"`, "weak heat() [] all boards report: warm | "},
 		{"the same, with the graver grade second", `"id":"heat","grade":"weak","scope":"cluster","fault":"warm"`,
-			`"id":"heat","grade":"broken","scope":"cluster","fault":"hot"`, "broken heat() [] all boards: hot | "},
+			`"id":"heat","grade":"broken","scope":"cluster","fault":"hot"`, "broken heat() [] all boards report: hot | "},
 		{"passed on by an older agent", `"id":"fan","text":"the fan is slow; clean it"`, "",
 			"broken fan() [a] a: the fan is slow | clean it"},
 		{"one warning from an older and a newer board", `"id":"power","text":"a dip; buy a supply"`,
 			`"id":"power","text":"a dip; buy a supply","grade":"weak","scope":"board","fault":"a dip","remedy":"buy a supply"`,
-			"weak power() [] all boards: a dip | buy a supply"},
+			"weak power() [] all boards report: a dip | buy a supply"},
 	} {
 		if c.second != "" {
 			c.second = "{" + c.second + "}"
@@ -85,7 +85,7 @@ func TestReportsOfEachRelease(t *testing.T) {
 		return with(voters+","+quota+","+disk+more, full, `,"settings":{"voters":"3","etcd.quota":"2GiB"}`,
 			`,"settings":{"voters":"5","etcd.quota":"1GiB"}`)
 	}
-	const fullFound = "broken disk/full() [pi] pi needs attention: the disk is full | make room"
+	const fullFound = "broken disk/full() [pi] pi has a problem: the disk is full | make room"
 	for release, c := range map[string]struct {
 		reports string
 		want    []string

@@ -52,7 +52,7 @@ func commonFinding(f fleet, group []boardWarning, reporting int) Finding {
 		entry.brief = "" // it may speak of "this board"
 	}
 	if len(names) == reporting && len(names) > 1 {
-		who = "all boards"
+		who = "all boards report"
 	} else if w.Scope != problem.OfCluster {
 		entry.Boards = names
 	}

@@ -131,7 +131,7 @@ func (o *Outside) check(name string, kind fs.FileMode) error {
 	info, err := o.root.Lstat(name)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("%s does not contain %s; %s", o.dir, name, acceptedOutside)
+		return fmt.Errorf("%s does not look like etcd data, because %q is missing; %s", o.dir, name, acceptedOutside)
 	case err != nil:
 		return fmt.Errorf("cannot read etcd data in %s: %w", o.dir, err)
 	case info.Mode().Type() != kind:

@@ -77,7 +77,7 @@ func TestOpenOutside_SaysWhatIsAccepted(t *testing.T) {
 		"nothing is there": {func(m string) error { return os.RemoveAll(filepath.Dir(m)) },
 			"specify an etcd data directory"},
 		"no data is there":              {os.RemoveAll, "specify an etcd data directory"},
-		"the database is missing":       {func(m string) error { return os.Remove(m + "/snap/db") }, "does not contain snap/db"},
+		"the database is missing":       {func(m string) error { return os.Remove(m + "/snap/db") }, `"snap/db" is missing`},
 		"the database is a link":        {linked("snap/db"), "snap/db, because it is a symbolic link"},
 		"the log's directory is a link": {linked("wal"), "wal, because it is a symbolic link"},
 		"the member is a link":          {linked("."), "specify an etcd data directory"},

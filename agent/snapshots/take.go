@@ -175,7 +175,7 @@ const spare = 64 << 20
 func Room(dir string, size int64) error {
 	var disk unix.Statfs_t
 	if err := unix.Statfs(dir, &disk); err != nil {
-		return fmt.Errorf("cannot read the free space in %s: %w", dir, err)
+		return fmt.Errorf("cannot use the directory %s: %w", dir, err)
 	}
 	if free, needs := int64(disk.Bavail)*int64(disk.Bsize), size+spare; free < needs {
 		return fmt.Errorf("not enough disk space in %s: %d MB needed, %d MB free", dir, needs/1e6, free/1e6)

@@ -121,7 +121,7 @@ func (f *Fleet) MustReportLoss(holder *boards.Board, keys string) (list, restore
 	for _, b := range f.Running() {
 		f.MustRemember(b, "warning/lost-writes")
 		out, _, code := b.Run(f.T.Context(), "doctor")
-		if code != 1 || !regexp.MustCompile(`BROKEN .*all boards: `).MatchString(out) {
+		if code != 1 || !regexp.MustCompile(`BROKEN .*all boards report: `).MatchString(out) {
 			f.T.Errorf("doctor on board %d, exit code %d:\n%s", b.Index, code, out)
 		}
 		for path, want := range map[string]string{"/": words, "/metrics": `muster_lost_keys{archive="`} {

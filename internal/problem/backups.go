@@ -64,7 +64,7 @@ var (
 
 	LostWrites = warning(Kind{ID: "lost-writes", Grade: Broken,
 		Brief: "acknowledged writes are missing from the cluster",
-		Meaning: "a board's archive contains committed writes that are missing from the running cluster: see [Lost " +
+		Meaning: "a board's archive contains committed writes that are missing from the current cluster: see [Lost " +
 			"writes](../operate/backup.md#lost-writes)"})
 	UnsureWrites = warning(Kind{ID: "unsure-writes", Grade: Weak,
 		Brief: "writes that were in flight were dropped",
@@ -73,10 +73,10 @@ var (
 	// These three take the commands of bootstrap.LostWrites.SalvageCommands, which the status shows too.
 	KeysMissing = cause("writes/missing", "[there] on {BOARD}, `{LIST}` lists the affected keys\n[there] to restore "+
 		"the missing keys, run `{RESTORE}`. This also restores any that a client has deleted since\nto clear this "+
-		"warning without restoring anything more, run `{DISMISS}`")
+		"warning and accept the loss, run `{DISMISS}`")
 	KeysOverwritten = cause("writes/overwritten", "[there] on {BOARD}, `{LIST}` lists the affected keys\n[there] to "+
 		"restore them, run `{RESTORE}`. This overwrites the cluster's current values, which may be newer (use "+
-		"--prefix to select keys)\nto clear this warning without restoring anything more, run `{DISMISS}`")
+		"--prefix to select keys)\nto clear this warning and accept the loss, run `{DISMISS}`")
 	KeysUnanswered = cause("writes/unanswered",
 		"you normally do not need to restore anything: these writes were never acknowledged to a client, unless a "+
 			"voter restarted from an outdated SD card")

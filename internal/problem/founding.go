@@ -29,12 +29,13 @@ var (
 	BoardsTooHigh = cause("found/boards-too-high",
 		"you can also set `boards: {NUMBER}` in every board's profile, but only if the fleet has no other boards")
 	TermsDiffer = cause("found/terms-differ",
-		"the profile on {BOARDS} has a different value for `boards` or `voters` than this board's profile\nuse the "+
+		"the profile on {BOARDS} has a different value for `boards` or `voters` than this board's profile, so "+
+			"they cannot create a cluster together\nuse the "+
 			"same profile on all boards")
 	SecretDiffers = cause("found/secret-differs",
 		"compare `secret` in the boards' profiles. All boards of a fleet need the same secret")
 	ClusterNameDiffers = cause("found/name-differs", "found boards with a different cluster name on the network: "+
-		"{BOARDS}\nif they should belong to {CLUSTER}, give them the same profile as this board")
+		"{BOARDS}\nif they should belong to this board's cluster {CLUSTER}, give them the same profile as this board")
 	HasLeft = cause("leave/left", "[console] to have it back, run `agent join --profile FILE`")
 )
 

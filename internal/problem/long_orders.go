@@ -32,7 +32,7 @@ var (
 	EjectUnfinished = warning(Kind{ID: "eject/unfinished", Grade: Broken,
 		Brief:   "the handover of a member to standalone etcd (eject) did not finish",
 		Meaning: "`agent eject` was started on this board but did not finish, and may have disabled the service",
-		Remedy: "on that board, `agent eject --out {DIR}` finishes the handover to standalone etcd\n[console] to " +
+		Remedy: "on the same board, `agent eject --out {DIR}` finishes the handover to standalone etcd\n[console] to " +
 			"keep the agent instead, run `agent join --profile FILE` there"})
 	EjectedDown = warning(Kind{ID: "eject/down", Grade: Broken,
 		Brief:   "a member that was being handed to standalone etcd is down",

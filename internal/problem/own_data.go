@@ -3,7 +3,7 @@ package problem
 // GiveUpData is the last step of a remedy for a board that holds because of its data. It never stands alone or first.
 var GiveUpData = cause("data/yield", yieldAdvice)
 
-const yieldAdvice = "to discard the local etcd data and continue as an empty board, run `agent yield` on this board " +
+const yieldAdvice = "to give up any local etcd data and continue as an empty board, run `agent yield` on this board " +
 	"(the data is moved to the archive, not deleted)"
 
 // For a board that cannot use its data while no other voter is off.
@@ -59,7 +59,7 @@ var (
 	VotersDamaged = cause("data/voters-damaged", "the data is left untouched, because "+onWithoutQuorum+"\n"+yieldMost)
 	DataGone      = cause("data/gone",
 		"etcd cannot start without its data\n[power network] check that the file system is mounted (the data is "+
-			"normally in /var/lib/muster/etcd), or power on the other voters")
+			"normally in /var/lib/muster/etcd), or power on the other voters so that this board can copy their data")
 	DataGoneVotersOn = cause("data/gone-voters-on", "etcd cannot start without its data\ncheck that the file system "+
 		"is mounted (the data is normally in /var/lib/muster/etcd)\n"+onWithoutQuorum+"\n"+yieldMost)
 	// The keys cannot be read from a member: after a start, etcd v3.7.5 serves no client until it has seen a leader
@@ -118,7 +118,8 @@ var (
 	ClaimData = cause("identity/claim-data", "as a last resort, if this data belongs to this board (no other "+
 		"board will run this etcd member again), run `agent claim` on this board to keep using it")
 	CardCopied = cause("identity/card", "etcd is not started from this data, and the cluster it belongs to does not "+
-		"respond\n[power repair] put the SD card back in its original board, undo any change to MUSTER_IDENTITY, or "+
+		"respond\n[power repair] put the SD card back in its original board, undo any change to MUSTER_IDENTITY "+
+		"in /etc/default/muster, or "+
 		"power on the other boards of that cluster")
 	DataForeign = cause("identity/data",
 		"this board does not start etcd from that data\n[power repair] move the data back to its original board, or "+

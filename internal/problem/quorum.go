@@ -12,7 +12,8 @@ var (
 	QuorumLost = check(Kind{ID: "lost-quorum", Grade: Broken, Scope: OfCluster,
 		Remedy: "[chosen] a leader election normally takes seconds. If this persists, run `agent status` on a voter " +
 			"to see why"})
-	QuorumFirst   = cause("quorum/first", "the commands that fix this need a quorum, so check again once the cluster has one")
+	QuorumFirst = cause("quorum/first", "you cannot fix this while the cluster has no quorum. Once it has one "+
+		"again, this hint will show the fix")
 	QuorumStarved = check(Kind{ID: "memory", Grade: Broken})
 )
 

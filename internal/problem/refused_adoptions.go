@@ -70,8 +70,8 @@ var (
 	NothingChanged = cause("order/nothing-changed", "nothing was changed")
 	EjectStandby   = cause("eject/standby", `to remove a standby from the fleet, run "agent leave"`)
 	EjectNoVoter   = cause("eject/no-voter",
-		"wait until \"agent status\" shows the board as a voter, then run the command again\nto hand the data to "+
-			"standalone etcd in its current state, stop the agent first")
+		"wait until \"agent status\" shows the board as a voter, then run the command again\nor, to eject a "+
+			"member that cannot start, stop the agent and run the command again")
 	EjectRotating = cause("eject/rotating", `run "agent rotate --finish" first, then repeat the command`)
 	EjectNoMember = cause("eject/no-member",
 		"nothing was handed to standalone etcd and the board's data was not changed, but the agent is now stopped\n"+

@@ -10,7 +10,7 @@ var (
 	YieldUseless  = cause("yield/useless", "run `agent explain` to see what this board is waiting for")
 	LeaveInstead  = cause("yield/working", "to remove the board from the cluster, run `agent leave`")
 	InAMinute     = cause("order/too-early", "try again in a minute")
-	LeaveThere    = cause("forget/on", "[there] to remove a running board from the fleet, run `agent leave` on it")
+	LeaveThere    = cause("forget/on", "[there] to remove a running board from the fleet, run `agent leave` on that board")
 	AgentLingers  = cause("forget/agent-runs", "stop that agent, or power off the board. Then run the command again")
 	StatusSaysWhy = cause("see/status", "run `agent status` to see why")
 	SeatHeld      = cause("forget/seated",

@@ -9,8 +9,8 @@ var _ = states([]Kind{
 			"interrupted",
 		Remedy: "run `agent join --profile FILE`. `agent profile check FILE` lists the errors in a profile. To " +
 			"finish an adoption, run the command shown in `why`"},
-	{ID: "idle/no-address", Grade: Broken, Brief: "no IP address",
-		Meaning: "this board has no IP address that other boards could reach",
+	{ID: "idle/no-address", Grade: Broken, Brief: "network problem",
+		Meaning: "this board has no IP address that other boards could reach, or cannot open its gossip port",
 		Remedy:  "check the network cable, the DHCP server, and `network:` in the profile, as the hint describes"},
 	{ID: "idle/no-disk", Grade: Broken, Brief: "needs a disk",
 		Meaning: "`/var/lib/muster` is in RAM, or its `etcd` or `archive` directory is a mount point or a symbolic link",
@@ -75,7 +75,7 @@ var _ = states([]Kind{
 	{ID: "stale-data", Grade: Broken, Brief: "other cluster's data",
 		Meaning: "the data on this board belongs to another cluster",
 		Remedy:  "power on the other boards of this fleet, or discard the data with `agent yield`"},
-	{ID: "clone", Grade: Broken, Brief: "other board's disk",
+	{ID: "clone", Grade: Broken, Brief: "disk copied or moved",
 		Meaning: "the disk was used in another board",
 		Remedy: "put the disk back in its original board, keep the data with `agent claim`, or discard it with " +
 			"`agent yield`"},

@@ -153,6 +153,9 @@ func runToCompletion[T any](caller context.Context, run *longorders.Run,
 func (s *Server) revoke(ctx context.Context, v *View, name string) (control.Revoked, error) {
 	had, err := v.Issuer.Revoke(name)
 	if err != nil {
+		if errors.Is(err, applications.ErrNone) {
+			err = fmt.Errorf("%w. To see the names, run `agent cert list`", err)
+		}
 		return control.Revoked{}, fmt.Errorf("cannot revoke certificates of %s: %w", name, err)
 	}
 	known, _ := v.Issuer.Known()

@@ -30,7 +30,9 @@ func (v *View) explain() control.Explanation {
 		}
 		e.Saw = append(e.Saw, describeStranger(stranger, s.Want.Cluster)+".")
 	}
-	e.Saw = append(e.Saw, WarningTexts(s.Warnings)...)
+	for _, text := range WarningTexts(s.Warnings) {
+		e.Saw = append(e.Saw, "Warning: "+text)
+	}
 	return e
 }
 
@@ -77,6 +79,9 @@ func describeBoards(s bootstrap.State) string {
 		}
 	}
 	text := "No other board of the fleet is reachable."
+	if s.Want.Boards == 1 && len(gone) == 0 {
+		text = "This is the only known board of the fleet."
+	}
 	if len(alive) > 0 {
 		text = fmt.Sprintf("Other boards online: %s.", strings.Join(alive, ", "))
 	}
@@ -134,7 +139,7 @@ func describePlan(s bootstrap.State) string {
 		return fmt.Sprintf("A recovery on %s created cluster %s, which started with that one member.",
 			strings.Join(founders, ", "), bootstrap.FormatID(s.Plan.ClusterID()))
 	}
-	return fmt.Sprintf("The boards chose %s to create cluster %s.", strings.Join(founders, ", "),
+	return fmt.Sprintf("The initial members of cluster %[2]s: %[1]s.", strings.Join(founders, ", "),
 		bootstrap.FormatID(s.Plan.ClusterID()))
 }
 

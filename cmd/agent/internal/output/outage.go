@@ -21,7 +21,7 @@ func OutageClause(s control.Status) string {
 func whyWithOutage(s control.Status) string {
 	// During a recovery, the advice to bring the old voters back would be harmful.
 	if clause := OutageClause(s); clause != "" && s.Board.State != string(bootstrap.Recover) {
-		return clause + ". Current state: " + s.Board.Why
+		return clause + ". In addition, " + s.Board.Why
 	}
 	return s.Board.Why
 }

@@ -18,7 +18,8 @@ func TestWords(t *testing.T) {
 		"This board is a standby of cluster lab (id 4886a0bd2ae03355). The cluster has quorum": standby,
 		"This board is a learner of cluster lab (id 4886a0bd2ae03355), 2 voters, 1 learner, 1 standby. " +
 			"The cluster has quorum": learner,
-		"No quorum: writes have stopped until machine-2 or machine-3 is back. Current state: no leader for 40 s: " +
+		"No quorum: writes have stopped until machine-2 or machine-3 is back. In addition, no leader " +
+			"for 40 s: " +
 			"machine-2 and machine-3 do not answer": agenttest.QuorumLost(),
 	} {
 		if got := BoardProgress(s); got != want {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -67,17 +68,17 @@ func (p *Program) Run(ctx context.Context, args []string) int {
 		}
 	}
 	if unexplained(f) && cli.IsRemote(what) && what != "doctor" && what != "report" {
-		f.Hint = problem.Hint("if you cannot fix this directly, check the fleet with `agent doctor`\n" +
-			"if that finds nothing and the error recurs, collect the logs for a bug report with `agent report`")
+		f.Hint = problem.Hint("if the cause is unclear, run `agent doctor`, or collect the logs with `agent report`")
 	}
 	f.Print(p.Stderr, p.Reader())
 	return f.Code
 }
 
-// unexplained reports whether a failure lacks a next step. The system's error for a file needs none.
+// unexplained reports whether a failure lacks a next step. The system's error for a file needs none, and an
+// error from the agent may name a command in its text.
 func unexplained(f *exit.Failure) bool {
 	return f.Code == exit.Failed && f.Err != nil && f.Hint == (problem.Remedy{}) &&
-		!errors.As(f.Err, new(*fs.PathError))
+		!errors.As(f.Err, new(*fs.PathError)) && !strings.Contains(f.Err.Error(), "run `agent ")
 }
 
 // AsFailure is the failure of a command. started tells its own errors from those of the command line.

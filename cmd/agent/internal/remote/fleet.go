@@ -293,7 +293,7 @@ func (f *Fleet) announce(found contact, failed []error) {
 		for _, b := range found.Boards {
 			names = append(names, b.Name)
 		}
-		f.config.Notify(fmt.Sprintf("%v%s, %s", failed[0], spelling.Suggest(f.config.Board.Host, names), asking))
+		f.config.Notify(fmt.Sprintf("%v%s, %s instead", failed[0], spelling.Suggest(f.config.Board.Host, names), asking))
 	case len(failed) > 0:
 		f.config.Notify(fmt.Sprintf("%v, %s", failed[0], asking))
 	default:

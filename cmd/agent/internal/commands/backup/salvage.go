@@ -46,10 +46,11 @@ directory is missing or damaged, the most recent writes may be missing from that
 data.
 
 If archived data contains committed writes that the cluster does not have, every
-board shows a warning. The warning names the last revision before the lost
-writes. Pass that revision to --after to list only keys that changed later. The
-warning clears when you restore the keys, or use --dismiss on any board.
---dismiss also clears the warning about an interrupted restore or deletion.
+board shows a warning with the command that lists them. That command uses
+--after to leave out older keys. The warning clears when you restore the keys.
+
+To clear the warning without restoring anything, use --dismiss on any board. You
+can do the same for the warning about an interrupted restore or deletion.
 
 DIR is the data directory of a stopped etcd 3.4 or later, or the member
 directory in it, such as /mnt/var/lib/muster/etcd on an old SD card. The agent

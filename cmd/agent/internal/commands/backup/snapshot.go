@@ -106,6 +106,9 @@ func verificationText(s control.Snapshot) string {
 	case s.Verified():
 		text := fmt.Sprintf("verified against a majority (%d of %s were "+
 			"compared)", len(s.Same), output.Count(s.Voters, "voter"))
+		if s.Voters == 1 {
+			text = "verified against the only voter"
+		}
 		if s.Rehearsed != nil {
 			text += fmt.Sprintf(", test restore took %.1f s", *s.Rehearsed)
 		}

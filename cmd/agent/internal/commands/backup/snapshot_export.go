@@ -63,7 +63,9 @@ newest verified one that is stored on the board.`,
 			case len(args) == 0:
 				return exit.Usage(form, "specify the COMMAND that receives the snapshot")
 			case cmd.ArgsLenAtDash() != 0:
-				return exit.Usage(form, "put -- before COMMAND")
+				return exit.Usage(problem.Note(form+"\nto write the snapshot to a file, run `agent snapshot "+
+					"save FILE` instead"),
+					"this command pipes a snapshot into a program, which you must name after --")
 			case warnAfter < 0 || timeout <= 0:
 				return exit.Usage("specify a duration, such as 2h",
 					"--warn-after must not be negative, and --timeout must be greater than 0")

@@ -32,7 +32,7 @@ func TestFeed(t *testing.T) {
 func TestBackupVerbsCheckTheirArgumentsFirst(t *testing.T) {
 	for args, want := range map[string]string{
 		"snapshot export":                         "specify the COMMAND",
-		"snapshot export cat":                     "put -- before",
+		"snapshot export cat":                     "you must name after --",
 		"snapshot export -- no-such-program":      "without a shell",
 		"snapshot export --stop -- cat":           "together with a COMMAND",
 		"snapshot export --warn-after -1s -- cat": "must not be negative",

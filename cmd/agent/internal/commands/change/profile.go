@@ -61,7 +61,7 @@ you. "set -C" keeps the shell from overwriting an existing profile.`,
 	f := cmd.Flags()
 	f.StringVar(&o.Cluster, "cluster", "lab", "name of the cluster")
 	f.IntVar(&o.Boards, "boards", 0, "how many boards you have (default: the number of voters)")
-	f.IntVar(&o.Voters, "voters", 0, "how many of them vote: 1, 3, 5 or 7 (default: 3, or 1 for one or two boards)")
+	f.IntVar(&o.Voters, "voters", 0, "how many boards vote: 1, 3, 5 or 7 (default: 3, or 1 for one or two boards)")
 	f.StringVar(&o.Hostname, "hostname", "", "host name `TEMPLATE`, such as lab-{id}, for boards that still have a "+
 		"default name")
 	f.StringArrayVar(&o.Seeds, "seed", nil, "`HOST` or HOST:PORT of a board to contact for discovery (can be repeated)")

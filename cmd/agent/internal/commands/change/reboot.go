@@ -22,9 +22,9 @@ func (g *Group) rebootCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "reboot [flags] [-- PRE_REBOOT_COMMAND]",
 		Short: "Reboot all boards, or this one, without losing the quorum",
-		Long: `With --all, signs a reboot with your key from "agent owner new", and reboots all
-boards one at a time. Each board must be healthy again before the next one
-reboots. Run this on your laptop.
+		Long: `With --all, reboots all boards one at a time. Each board must be healthy again
+before the next one reboots. Run this on your laptop, because the request is
+signed with your key from "agent owner new".
 
 Without --all, reboots the board on which it runs. It needs root, and does not
 ask for confirmation. It waits for the fleet's rollout lock and for a running

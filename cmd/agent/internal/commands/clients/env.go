@@ -70,8 +70,9 @@ func (g *Group) withCertificate(r *connection, name string) error {
 	}
 	file, err := regular.Open(filepath.Join(g.Global.StateDir+"-certs", name, "env"))
 	if errors.Is(err, fs.ErrNotExist) {
-		return exit.New(exit.Failed, fmt.Errorf("no certificate named %s was issued on this board with --for", name),
-			fmt.Sprintf(`issue it with "agent cert issue %s --for USER"`, quote.Shell(name)))
+		return exit.New(exit.Failed, fmt.Errorf("this board does not store a certificate named %s", name),
+			fmt.Sprintf(`issue it with "agent cert issue %s --for USER", where USER is the Linux user that runs `+
+				`the application`, quote.Shell(name)))
 	}
 	var text []byte
 	if err == nil {

@@ -20,7 +20,7 @@ func TestWait(t *testing.T) {
 		{"quorum", []control.Status{agenttest.Damaged(), agenttest.Healthy()}, exit.Done, ""},
 		{"quorum", []control.Status{agenttest.Damaged()}, exit.Timeout,
 			"agent: wait: timed out after 300ms: no quorum: writes have " +
-				"stopped until machine-2 or machine-3 is back. Current state: the data directory"},
+				"stopped until machine-2 or machine-3 is back. In addition, the data directory"},
 		{"quorum", []control.Status{agenttest.QuotaReached()}, exit.Done,
 			"warning: writes have stopped: the database has reached"},
 		{"writes", []control.Status{agenttest.QuotaReached()}, exit.Timeout,

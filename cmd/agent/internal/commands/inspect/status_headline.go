@@ -35,11 +35,17 @@ func outageText(s control.Status, r wording.Reader, p output.Palette) string {
 	// A standby's own hint knows nothing of the voters' memory.
 	if o := s.Outage; o != nil && o.Hint != "" &&
 		(s.Board.Hint == "" || o.Cause == control.OutageMemory && s.Board.Hint != o.Hint) {
-		hint := r.List(o.Advice(), 2)
-		if !strings.HasPrefix(hint, r.Board()) || r.Profile == "" { // a name keeps its case
-			hint = strings.ToUpper(hint[:1]) + hint[1:]
+		for step := range strings.Lines(r.List(o.Advice(), 0)) {
+			text += output.Sentence(capitalized(step, r)) + "\n"
 		}
-		text += output.Sentence(hint) + "\n"
 	}
 	return text + "\n"
+}
+
+// capitalized begins a sentence with a capital letter, unless its first word is a name.
+func capitalized(text string, r wording.Reader) string {
+	if strings.HasPrefix(text, "etcd") || r.Profile != "" && strings.HasPrefix(text, r.Board()) {
+		return text
+	}
+	return strings.ToUpper(text[:1]) + text[1:]
 }

@@ -2,7 +2,6 @@ package membership
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -10,7 +9,7 @@ import (
 	"muster/agent/control"
 	"muster/bootstrap"
 	"muster/cmd/agent/internal/cli"
-	"muster/cmd/agent/internal/output"
+	"muster/internal/problem"
 )
 
 func (g *Group) claimCommand() *cobra.Command {
@@ -40,14 +39,13 @@ func (g *Group) claim(ctx context.Context, o cli.OperationOptions) error {
 	if err != nil {
 		return err
 	}
-	text := fmt.Sprintf("%s is in the state %q: %s\nThis will mark the data on its disk as belonging to this board, "+
-		"and start etcd from that data.",
-		output.ThisBoard(before), before.Board.StateWords(), output.Sentence(before.Board.Why))
-	if worksNormally(before) {
-		text = output.ThisBoard(before) +
-			" is working normally, so it does not need this command.\nThis will ask the agent to " +
-			"mark the data on the disk as this board's, which it refuses if the data already is."
-	} else if !slices.ContainsFunc(before.Boards, func(b control.BoardSeen) bool {
+	onlyIfMoved := problem.Hint("you need this command only after moving an SD card to another board")
+	if err := needless(before, "claim", onlyIfMoved); err != nil && !o.Yes {
+		return err
+	}
+	text := dataQuestion(before, "If you continue, this command will mark the data on the disk as belonging to this board, and start etcd from "+
+		"that data.")
+	if !slices.ContainsFunc(before.Boards, func(b control.BoardSeen) bool {
 		return b.Alive && b.ID != before.Board.ID
 	}) {
 		text += "\nNo other board is reachable, so Muster cannot check whether one of them uses a copy of this data. " +

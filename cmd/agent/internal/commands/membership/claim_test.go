@@ -25,8 +25,8 @@ func TestClaim(t *testing.T) {
 	}{
 		"held": {before: agenttest.Copied(),
 			fake: &agenttest.Agent{After: []control.Status{agenttest.Copied(), agenttest.Healthy()}}, out: []string{
-				`This board, machine-1, is in the state "other board's disk": the identity on this disk was made on ` +
-					"other hardware.\nThis will mark the data on its disk as belonging to this board",
+				`This board, machine-1, reports: the identity on this disk was made on ` +
+					"other hardware.\nIf you continue, this command will mark the data on the disk as belonging to this board",
 				"The data now belongs to this board"}},
 		"nobody is seen": {before: alone, fake: &agenttest.Agent{After: []control.Status{agenttest.Healthy()}},
 			out: []string{"cannot check whether one of them uses a copy of this data"}},
@@ -37,7 +37,7 @@ func TestClaim(t *testing.T) {
 		"timed out": {before: agenttest.Copied(), fake: &agenttest.Agent{After: []control.Status{agenttest.Copied()}},
 			code: exit.Timeout,
 			err: "agent: claim: timed out after 300ms, and this board has not claimed the data on its disk: no quorum: writes have stopped until " +
-				"machine-2 or machine-3 is back. Current state: the identity"},
+				"machine-2 or machine-3 is back. In addition, the identity"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, did := newTestApp(t), new(clitest.Steps)

@@ -13,8 +13,9 @@ import (
 
 func (g *Group) forgetCommand() *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "forget BOARD…",
-		Short: "Stop listing boards that are permanently offline",
+		Use:        "forget BOARD…",
+		Short:      "Stop listing boards that are permanently offline",
+		SuggestFor: []string{"remove"},
 		Long: `Removes boards that are offline or have left the fleet from status, doctor, the
 dashboard and the metrics. You can send the command to any board that lists
 them. That board passes the change on to the rest of the fleet.

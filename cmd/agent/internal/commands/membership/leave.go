@@ -18,8 +18,9 @@ import (
 
 func (g *Group) leaveCommand() *cobra.Command {
 	return g.OperationCommand(g.leave, &cobra.Command{
-		Use:   "leave",
-		Short: "Remove this board from the cluster, and disable its service",
+		Use:        "leave",
+		Short:      "Remove this board from the cluster, and disable its service",
+		SuggestFor: []string{"remove"},
 		Long: `Removes this board from the cluster. The command transfers leadership, removes
 the etcd member, moves its data to the archive, and stops and disables the
 service. If there is a standby, it replaces the member automatically.
@@ -45,7 +46,7 @@ func (g *Group) leave(ctx context.Context, o cli.OperationOptions) error {
 	if errors.Is(err, control.ErrNoAgent) && !errors.Is(err, fs.ErrPermission) {
 		return exit.New(exit.NoAgent, err,
 			`this is normal if the board has already left the fleet. Otherwise, start the agent with "systemctl `+
-				`start muster"`)
+				`start muster". If this is your laptop, run the command on the board that should leave instead`)
 	}
 	if err != nil {
 		return err

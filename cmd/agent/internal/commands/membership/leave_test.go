@@ -197,6 +197,8 @@ func TestLeaveWithoutAnAgent(t *testing.T) {
 }
 
 func TestOrdersAskOnATerminal(t *testing.T) {
+	before := map[string]control.Status{"leave": agenttest.Healthy(), "yield": agenttest.Damaged(),
+		"claim": agenttest.Copied()}
 	for _, c := range []struct {
 		command, answer string
 		after           control.Status
@@ -212,9 +214,9 @@ func TestOrdersAskOnATerminal(t *testing.T) {
 		{"leave", "yeah\n", agenttest.Gone(), nil, exit.Failed},
 		{"leave", "y\x04", agenttest.Gone(), nil, exit.Failed}, // not ended by return
 		{"yield", "y\n", agenttest.Emptied(),
-			[]string{"machine-1, is not blocked", "agent leave", "to the archive", "Continue? [y/N] "}, exit.Done},
+			[]string{"machine-1, reports: the data directory is damaged", "to its archive", "Continue? [y/N] "}, exit.Done},
 		{"yield", "no\n", agenttest.Emptied(), nil, exit.Failed},
-		{"claim", "y\n", agenttest.Healthy(), []string{"does not need this command", "Continue? [y/N] "},
+		{"claim", "y\n", agenttest.Healthy(), []string{"as belonging to this board", "Continue? [y/N] "},
 			exit.Done},
 		{"claim", "no\n", agenttest.Healthy(), nil, exit.Failed},
 	} {
@@ -224,7 +226,7 @@ func TestOrdersAskOnATerminal(t *testing.T) {
 			a, did := newTestApp(t), new(clitest.Steps)
 			a.Stdin, a.Stderr = terminal, terminal
 			agenttest.Serve(t, a.RunDir,
-				&agenttest.Agent{Statuses: []control.Status{agenttest.Healthy()}, After: []control.Status{c.after},
+				&agenttest.Agent{Statuses: []control.Status{before[c.command]}, After: []control.Status{c.after},
 					OnOrder: did.Note})
 			done := make(chan int)
 			go func() { done <- a.Run(t.Context(), []string{c.command}) }()

@@ -2,15 +2,12 @@ package membership
 
 import (
 	"context"
-	"fmt"
-	"slices"
 
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
-	"muster/bootstrap"
 	"muster/cmd/agent/internal/cli"
-	"muster/cmd/agent/internal/output"
+	"muster/internal/problem"
 )
 
 func (g *Group) yieldCommand() *cobra.Command {
@@ -46,24 +43,15 @@ func (g *Group) yield(ctx context.Context, o cli.OperationOptions) error {
 	if err != nil {
 		return err
 	}
-	text := fmt.Sprintf("%s is in the state %q: %s\nIts etcd data will be moved to the archive, not deleted. The "+
-		"board will stay in the fleet, without data.",
-		output.ThisBoard(before), before.Board.StateWords(), output.Sentence(before.Board.Why))
-	if worksNormally(before) {
-		text = output.ThisBoard(before) +
-			` is not blocked. To remove a working board, answer no and run "agent leave".` +
-			"\nThis will ask the agent to move the board's etcd data to the archive, which it refuses for a working member."
+	if err := needless(before, "archive", problem.LeaveInstead.Remedy()); err != nil && !o.Yes {
+		return err
 	}
+	text := dataQuestion(before, "If you continue, this command will move any etcd data that is still on this board to its archive, without "+
+		"deleting it. The board then stays in the fleet as an empty board.")
 	return g.ConfirmAndPerform(ctx, o, before, text, cli.Operation{Send: client.Yield,
 		Done:       func(s control.Status) bool { return gaveUp(before, s) },
 		Success:    "Moved the data to the archive. This board stays in the fleet, without data",
 		Incomplete: "the data has not been moved to the archive"})
-}
-
-// worksNormally reports whether the agent will probably refuse yield and claim. Only the agent can decide that.
-func worksNormally(s control.Status) bool {
-	running := []bootstrap.Row{bootstrap.Restart, bootstrap.FoundAgreed}
-	return output.Placed(s) && !s.Board.Holding && slices.Contains(running, bootstrap.Row(s.Board.State))
 }
 
 // gaveUp tells whether the board has begun a new life since. The state alone

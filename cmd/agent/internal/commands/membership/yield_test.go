@@ -30,8 +30,8 @@ func TestYield(t *testing.T) {
 		"held": {before: agenttest.Damaged(),
 			fake: &agenttest.Agent{After: []control.Status{agenttest.Damaged(), during, agenttest.Emptied()}},
 			out: []string{
-				"This board, machine-1, is in the state \"data damaged\": the data directory is damaged: a record of the log " +
-					"is torn.\nIts etcd data will be moved to the archive, not deleted",
+				"This board, machine-1, reports: the data directory is damaged: a record of the log " +
+					"is torn.\nIf you continue, this command will move any etcd data that is still on this board to its archive, without deleting it",
 				"This board is a standby of cluster lab",
 				"Moved the data to the archive. This board stays in the fleet"}},
 		"nothing to give up": {before: agenttest.Healthy(), fake: &agenttest.Agent{Refuse: nothing}, code: exit.Refused,
@@ -41,7 +41,8 @@ func TestYield(t *testing.T) {
 		"timed out": {before: agenttest.Damaged(), fake: &agenttest.Agent{After: []control.Status{agenttest.Damaged()}},
 			code: exit.Timeout,
 			err: "agent: yield: timed out after 300ms, and the data has not been moved to the archive: no quorum: writes have stopped until " +
-				"machine-2 or machine-3 is back. Current state: the data directory is damaged: a record of the log " +
+				"machine-2 or machine-3 is back. In addition, the data directory is damaged: a " +
+				"record of the log " +
 				"is torn (waiting for machine-2, machine-3)\n  hint: switch them on; the agent drops"},
 		"works again": {before: agenttest.Damaged(), fake: &agenttest.Agent{After: []control.Status{well}},
 			code: exit.Timeout,

@@ -171,7 +171,7 @@ func certificatesOf(u control.User) string {
 	}
 	var out []string
 	for _, c := range u.Certificates {
-		out = append(out, fmt.Sprintf("%s, %s", c.Board, c.Issued.Format("2006-01-02")))
+		out = append(out, fmt.Sprintf("issued by %s on %s", c.Board, c.Issued.Format("2006-01-02")))
 	}
 	return output.OrDash(strings.Join(out, "; "))
 }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -59,12 +60,16 @@ renews them automatically.
 
 The files are ca.pem, cert.pem, key.pem and env, which holds the cluster's
 endpoints. systemd reads env with EnvironmentFile=, and a shell with ". env".
---out also writes fleet.json for "agent proxy". --out - writes a tar archive to
-standard output, with paths in env that are relative to where you unpack it.
+With --out, there is also fleet.json, which "agent proxy" reads. If DIR is a
+single dash, the command writes a tar archive to standard output instead. The
+paths in env are then relative to where you unpack it.
 
 --role replaces the roles that NAME had before. Without it, they are kept.`,
-		Example: `  agent cert issue web --role app/:rw --out web
+		Example: `  # Read and write the keys below app/, from another computer:
+  agent cert issue web --role app/:rw --out web
+  # Also read config/, as the Linux user www-data on this board:
   agent cert issue web --role app/:rw --role config/:r --for www-data
+  # For a client that uses etcd's JSON gateway instead of gRPC:
   agent cert issue patroni --gateway --role /service/:rw --for postgres`,
 		Args: cli.WithUsage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -153,7 +158,7 @@ func (g *Group) issue(ctx context.Context, o issueOptions) error {
 	case o.Dir != "":
 		err = g.certificateToDir(o.Dir, out.Files)
 	default:
-		where += ". The group of " + o.account + " can read it, and this board renews it automatically"
+		where += ". The Linux user " + strconv.Quote(o.account) + " and its group can read it, and this board renews it automatically"
 	}
 	if err != nil {
 		return fmt.Errorf("the certificate was issued, but not saved: %w. Run the command again to get a new one. "+
