@@ -13,14 +13,7 @@ import (
 // the next start resumes from the recorded intent.
 func (a *Agent) archiveData(ctx context.Context, act bootstrap.Action) error {
 	if a.board.record.Aside == nil && act.Remake {
-		// Building the data blocks the loop. A cancellation that arrived meanwhile must come before the swap.
-		select {
-		case o := <-a.server.Orders:
-			a.handleOrder(o)
-			return nil
-		default:
-		}
-		if ready, err := a.recovery.prepare(&a.board, a.fleet); err != nil || !ready {
+		if ready, err := a.prepareRecovery(); err != nil || !ready {
 			return err
 		}
 	}

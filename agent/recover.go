@@ -11,6 +11,7 @@ import (
 
 	"muster/agent/applications"
 	"muster/agent/control"
+	"muster/agent/internal/api"
 	"muster/agent/internal/backup"
 	"muster/agent/snapshots"
 	"muster/agent/statedir"
@@ -36,9 +37,35 @@ type recovery struct {
 	wait    time.Duration
 }
 
+// prepareRecovery is recovery.prepare, but lets the operator cancel the build, which can block the loop for minutes.
+func (a *Agent) prepareRecovery() (ready bool, err error) {
+	ctx, abort := context.WithCancel(context.Background())
+	defer abort()
+	if a.recovery.plan != nil { // the data is built already
+		return a.recovery.prepare(ctx, &a.board, a.fleet)
+	}
+	cancellation := make(chan api.Order, 1)
+	go func() {
+		defer close(cancellation)
+		select {
+		case o := <-a.server.Cancellations:
+			cancellation <- o
+			abort()
+		case <-ctx.Done():
+		}
+	}()
+	ready, err = a.recovery.prepare(ctx, &a.board, a.fleet)
+	abort()
+	if o, cancelled := <-cancellation; cancelled {
+		a.handleOrder(o)
+		return false, nil
+	}
+	return ready, err
+}
+
 // prepare builds the data of an ordered recovery, and reports whether it was already complete before this call. The
 // loop thus decides once more after the build, because the old cluster may be back by then.
-func (r *recovery) prepare(b *board, f *fleet) (ready bool, err error) {
+func (r *recovery) prepare(ctx context.Context, b *board, f *fleet) (ready bool, err error) {
 	switch {
 	case r.plan != nil:
 		if b.record.Intent.From != "" {
@@ -66,7 +93,7 @@ func (r *recovery) prepare(b *board, f *fleet) (ready bool, err error) {
 		PeerURL: f.peerURL()}, founding.RecoveryToken(randomHex(16)))
 	next := b.record
 	next.Record = next.Next(life, false)
-	source, err := f.build(b, next, plan)
+	source, err := f.build(ctx, b, next, plan)
 	if err != nil {
 		r.wait = min(max(2*r.wait, minRebuildDelay), maxRebuildDelay)
 		r.failed, r.retryAt = err, time.Now().Add(r.wait)
@@ -101,7 +128,8 @@ const newWALSize = 128 << 20
 
 // build creates the data of a plan's only member from the local data or a snapshot. It blocks the loop, like all work
 // on a stopped database.
-func (f *fleet) build(b *board, next statedir.Record, plan founding.Plan) (built builtData, err error) {
+func (f *fleet) build(ctx context.Context, b *board, next statedir.Record,
+	plan founding.Plan) (built builtData, err error) {
 	from, begun := b.record.Intent.From, time.Now()
 	if err := f.certify(b); err != nil {
 		return built, err
@@ -129,7 +157,7 @@ func (f *fleet) build(b *board, next statedir.Record, plan founding.Plan) (built
 	}
 	// The database is copied, perhaps defragmented, served, and read twice.
 	limit := 3*time.Minute + 6*time.Duration(size/slowestRead)*time.Second
-	ctx, cancel := context.WithTimeoutCause(context.Background(), limit, errReadTimeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, errReadTimeout)
 	defer cancel()
 	restoreWatchdog := b.notify.Slow(limit)
 	defer func() { _ = restoreWatchdog() }() // best effort: systemd may be absent

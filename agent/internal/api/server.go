@@ -5,7 +5,7 @@
 // immutable [View], which the loop publishes after each decision. Commands go to the loop over channels, and the loop
 // accepts or refuses them.
 //
-// Only the loop may call [Server.Publish] and receive from Server.Orders and Server.RollCalls.
+// Only the loop may call [Server.Publish] and receive from the server's channels.
 package api
 
 import (
@@ -32,24 +32,27 @@ const firstViewTimeout = 5 * time.Second
 
 // Server implements control.Agent. It is the only link between request goroutines and the loop.
 type Server struct {
-	view      atomic.Pointer[View]
-	decided   chan struct{} // closed by the first Publish
-	Orders    chan Order
-	RollCalls chan chan<- []string // the loop answers each with the IDs of the living boards
-	Started   time.Time            // when the agent started
-	Run       string               // a random ID of this run of the agent
-	EventLog  *events.Log
-	Rollouts  *rollouts.Service        // nil in safe mode
-	RecentLog func() []json.RawMessage // may be nil
-	clients   clientCache
-	router    *peer.Router
-	surveys   probe.Runner
-	uploads   uploads
+	view    atomic.Pointer[View]
+	decided chan struct{} // closed by the first Publish
+	Orders  chan Order
+	// Cancellations also offers the orders that cancel a recovery, for a loop that is busy with one.
+	Cancellations chan Order
+	RollCalls     chan chan<- []string // the loop answers each with the IDs of the living boards
+	Started       time.Time            // when the agent started
+	Run           string               // a random ID of this run of the agent
+	EventLog      *events.Log
+	Rollouts      *rollouts.Service        // nil in safe mode
+	RecentLog     func() []json.RawMessage // may be nil
+	clients       clientCache
+	router        *peer.Router
+	surveys       probe.Runner
+	uploads       uploads
 }
 
 // NewServer returns a server without a view. Set Started, Run and EventLog before serving.
 func NewServer(router *peer.Router) *Server {
-	s := &Server{router: router, decided: make(chan struct{}), Orders: make(chan Order), RollCalls: make(chan chan<- []string)}
+	s := &Server{router: router, decided: make(chan struct{}), Orders: make(chan Order),
+		Cancellations: make(chan Order), RollCalls: make(chan chan<- []string)}
 	peer.Serve(router, bugReports, s.serveBugReport)
 	return s
 }
@@ -151,8 +154,13 @@ func (s *Server) give(ctx context.Context, o Order) error {
 		o.Holder = caller.Secret
 	}
 	o.Answer = make(chan problem.Problem, 1)
+	var cancellations chan<- Order
+	if o.Cancel {
+		cancellations = s.Cancellations
+	}
 	select {
 	case s.Orders <- o:
+	case cancellations <- o:
 	case <-ctx.Done():
 		return ctx.Err()
 	}

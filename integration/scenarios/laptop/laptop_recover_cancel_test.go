@@ -2,6 +2,7 @@ package laptop
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -26,17 +27,16 @@ func TestLaptop_CancelsARecovery(t *testing.T) {
 
 	recovery := o.StartCommand("sh", "-c", ownerEnv+"agent recover --yes $P "+strings.Join(gone, " ")+
 		asking(survivor)+` >recovery 2>&1; echo "exit $?" >>recovery`)
-	builder := pauseBuild(f, survivor)
+	pauseBuild(f, survivor)
 	o.Says("cat recovery", 0, "is creating a new cluster")
 
 	// Any board accepts a recovery, so the owner may not know which one performs it.
 	elsewhere := "agent recover --cancel --profile lab.yaml" + asking(o.Standbys[0])
 	o.Says(elsewhere, 5, survivor.Hostname+" is performing the recovery")
-	cancel := o.begins(o.hinted(o.types(elsewhere, 5), "agent recover --"))
+	// The build stays paused, as if it took minutes.
+	o.types(o.hinted(o.types(elsewhere, 5), "agent recover --"), 0,
+		fmt.Sprintf("Cancelled the recovery, so %s keeps its old data", survivor.Hostname))
 	f.AwaitOutput(survivor, "events", "sent a remote command: recover --cancel")
-	fleet.Signal(t, builder, syscall.SIGCONT)
-	<-cancel.Done()
-	o.types("cat out", 0, fmt.Sprintf("Cancelled the recovery, so %s keeps its old data", survivor.Hostname), "exit 0")
 	o.Says("cat recovery", 0, "the recovery was cancelled", "exit 1")
 	<-recovery.Done()
 
@@ -47,18 +47,27 @@ func TestLaptop_CancelsARecovery(t *testing.T) {
 	o.types("agent recover --cancel $P", 5, "may have finished already")
 }
 
-// pauseBuild stops a process that works on the new cluster's data, and returns its ID.
-func pauseBuild(f *fleet.Fleet, b *boards.Board) (paused int) {
+// TestLaptop_CancelsARestoreOverAnEmptyCluster follows the command's advice to let that cluster accept writes again.
+func TestLaptop_CancelsARestoreOverAnEmptyCluster(t *testing.T) {
+	testtier.Long(t)
+	o := newOwner(t, 3)
+	o.types("agent wait --for writes $P && agent snapshot save lab.db $P", 0)
+	recovery := o.begins("agent recover --from lab.db --yes $P" + asking(o.Leader))
+	pauseBuild(o.Fleet, o.Leader)
+	o.Says("cat out", 0, "is creating a new cluster")
+	said := o.types("agent recover --cancel $P"+asking(o.Leader), 0, "Cancelled")
+	<-recovery.Done()
+	o.types("cat out", 0, "the recovery was cancelled")
+	o.Says(o.hinted(said, "agent etcdctl ")+" && agent etcdctl --profile lab.yaml put key value", 0, "OK")
+	o.Fleet.MustKeep(0, o.on...)
+}
+
+// pauseBuild stops a process that works on the new cluster's data.
+func pauseBuild(f *fleet.Fleet, b *boards.Board) {
 	f.Poll(time.Millisecond, func() bool {
 		if !fleet.Exists(b, "etcd.part") {
 			return false
 		}
-		for _, pid := range fleet.Etcds(b) {
-			if syscall.Kill(pid, syscall.SIGSTOP) == nil {
-				paused = pid
-			}
-		}
-		return paused != 0
+		return slices.ContainsFunc(fleet.Etcds(b), func(pid int) bool { return syscall.Kill(pid, syscall.SIGSTOP) == nil })
 	})
-	return paused
 }

@@ -95,6 +95,8 @@ func (g *Group) cancelRecovery(ctx context.Context) error {
 		return cli.NotAccepted(err)
 	}
 	fmt.Fprintln(g.Stdout, "Cancelled the recovery, so "+g.Reader().Board()+" keeps its old data.")
+	fmt.Fprintf(g.Stdout, "If the recovery was replacing an empty cluster, that cluster may still refuse writes. To "+
+		"allow them, run %s.\n", g.Reader().Quoted("agent etcdctl alarm disarm"))
 	return nil
 }
 
@@ -181,6 +183,7 @@ func (g *Group) recover(ctx context.Context, o cli.OperationOptions, how control
 			}
 			given = false
 			if _, err := g.checkRecovery(ctx, how); err != nil {
+				g.Note("the recovery was cancelled before it created a new cluster, and cannot be started again now")
 				return err
 			}
 			return exit.Fail("the recovery was cancelled before it created a new cluster",

@@ -71,7 +71,7 @@ func (g *Group) followEarlierRecovery(ctx context.Context, o cli.OperationOption
 		"that recovery")
 	what := cli.Operation{Send: func(context.Context) error { return nil }, Success: recovered,
 		Incomplete:  notRecovered,
-		TimeoutHint: problem.Note("the recovery continues on the boards"), Done: func(s control.Status) bool {
+		TimeoutHint: problem.Note("the recovery continues on the boards, unless it was cancelled"), Done: func(s control.Status) bool {
 			_, works := recoveryTaken(sent, false, s)
 			return works
 		}}
