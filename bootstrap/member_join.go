@@ -83,6 +83,7 @@ func standby(s State) Action {
 	}
 	if s.Unready.Declines {
 		a.Why += ". It cannot become a voter for now, because " + s.Unready.Why
+		a.Unanswered = ""
 	}
 	return a
 }

@@ -121,6 +121,11 @@ func differences(s State) []problem.Problem {
 			About("zones", "voters_prefer", "never_vote").
 			Because(problem.OtherPreferences.Remedy()))
 	}
+	if s.Plan == nil && s.Disk.State == DiskEmpty { // a rollout needs a cluster
+		for i := range told {
+			told[i] = told[i].Because(problem.KeyDoesNotRoll.Remedy())
+		}
+	}
 	return told
 }
 

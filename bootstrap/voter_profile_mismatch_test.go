@@ -31,6 +31,9 @@ func TestDifferences(t *testing.T) {
 				"Give all boards the same profile by running `agent profile apply FILE` on any of them"}},
 		{"no rollout changes a port", func(s *State) { s.peer("b").GossipPort = 7947 }, []string{
 			"Give all boards the same profile by running `agent join --profile FILE` on each"}},
+		{"no rollout works before the cluster exists", func(s *State) {
+			s.Plan, s.Disk.State, s.peer("b").Boards = nil, DiskEmpty, 9
+		}, []string{"run `agent join --profile FILE` with the same file on each board"}},
 		{"two values", func(s *State) { s.peer("b").Voters, s.peer("d").Voters = 1, 5 },
 			[]string{"b has `voters: 1`, d has `voters: 5`, but this board has `voters: 3`"}},
 		{"a board without a profile has no say",

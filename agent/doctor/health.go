@@ -84,7 +84,7 @@ func activity(f fleet) string {
 	case len(busy) > 0:
 		return subject(busy, " is", " are") + " busy"
 	case s.Board.State == string(bootstrap.SeatPromote):
-		return "a new member is catching up" // it may have no name yet
+		return "a new member is not a voter yet" // it may have no name yet
 	case len(s.Board.WaitsFor) > 0:
 		return "this board is waiting for " + control.WaitWords(s.Board.WaitsFor)
 	case !r.Informed:

@@ -270,9 +270,10 @@ func strangers(f fleet, known causes) (all []Finding) {
 	for _, b := range f.where(func(b *board) bool { return b.report != nil }) {
 		for i, text := range b.report.Strangers {
 			if key := cmp.Or(b.report.StrangersAt[i], text); !seen[key] {
-				p := problem.SecretCheck.Found(text, "that board").Briefly("a board on this network has a " +
+				p := problem.SecretCheck.Found(text, "the board with the wrong profile").Briefly("a board on this network has a " +
 					"different secret for this cluster")
-				all, seen[key] = append(all, FindingAt(nil, p.Because(p.Remedy.Then(problem.NotOfTheFleet.Remedy())))), true
+				remedy := p.Remedy.Then(problem.NotOfTheFleet.Remedy()).After(problem.WhoseSecret.Remedy())
+				all, seen[key] = append(all, FindingAt(nil, p.Because(remedy))), true
 			}
 		}
 	}

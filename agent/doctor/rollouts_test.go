@@ -120,3 +120,14 @@ func TestExamine_RolloutsAndSettings(t *testing.T) {
 		}
 	}
 }
+
+func TestNoRolloutIsAdvisedBeforeTheClusterExists(t *testing.T) {
+	for founded, want := range map[bool]string{true: "agent profile apply", false: "agent join"} {
+		found := differences(control.Reports{Status: &control.Status{Cluster: control.Cluster{Founded: founded}},
+			Boards: []control.Report{{Name: "a", Settings: map[string]string{"voters": "3"}},
+				{Name: "b", Settings: map[string]string{"voters": "5"}}}})
+		if len(found) != 1 || !strings.Contains(found[0].Advice().String(), want) {
+			t.Errorf("founded %t: %+v", founded, found)
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"muster/agent/control"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 	"muster/internal/settings"
 )
@@ -47,7 +48,7 @@ func mismatches(r control.Reports) map[string]mismatch {
 	byKey := map[string]mismatch{}
 	for key, byValue := range valuesOf(r) {
 		if len(byValue) > 1 {
-			byKey[key] = difference(key, byValue)
+			byKey[key] = difference(key, byValue, r.Status == nil || r.Status.Cluster.Founded)
 		}
 	}
 	for _, b := range r.Boards {
@@ -92,7 +93,7 @@ func valuesOf(r control.Reports) map[string]map[string][]string {
 }
 
 // difference describes one key. The rarest value comes first, because it is probably the mistake.
-func difference(key string, byValue map[string][]string) mismatch {
+func difference(key string, byValue map[string][]string, hasCluster bool) mismatch {
 	values := slices.Sorted(maps.Keys(byValue))
 	slices.SortStableFunc(values, func(a, b string) int { return len(byValue[a]) - len(byValue[b]) })
 	var parts []string
@@ -106,7 +107,11 @@ func difference(key string, byValue map[string][]string) mismatch {
 	}
 	slices.Sort(odd)
 	clause := fmt.Sprintf("`%s` is %s", key, strings.Join(parts, ", "))
-	return mismatch{FindingAt(odd, settings.Differ(key, "the boards have different settings: "+clause)), clause}
+	p := settings.Differ(key, "the boards have different settings: "+clause)
+	if !hasCluster { // a rollout needs one
+		p = p.Because(problem.KeyDoesNotRoll.Remedy())
+	}
+	return mismatch{FindingAt(odd, p), clause}
 }
 
 // differingKeys returns the keys that a warning of differing settings is about; none for other warnings.

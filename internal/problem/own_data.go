@@ -198,8 +198,9 @@ var (
 	CardFails   = cause("disk/io", "the SD card or disk reports I/O errors. Replace it soon")
 	EtcdCrashes = cause("etcd/crashes",
 		"etcd restarts automatically\nrun `journalctl -u muster` to see its last log lines")
-	BoardContinues = cause("disk/continues", "this board then resumes automatically")
-	CardHangs      = cause("disk/hangs",
+	BoardContinues = cause("disk/continues", "this board resumes automatically once its disk is writable. A new "+
+		"SD card needs Muster and the profile")
+	CardHangs = cause("disk/hangs",
 		"check the kernel log (`dmesg`)\nthis board resumes automatically when the disk responds again\nif the disk "+
 			"does not recover, power off the board and replace its SD card")
 	StateInMemory = cause("disk/in-memory",

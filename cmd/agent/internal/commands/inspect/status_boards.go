@@ -93,7 +93,7 @@ func hardwareText(s control.Status, now time.Time, all bool) string {
 	rows := slices.DeleteFunc(s.Lines(now), func(l control.Line) bool { return l.Hardware == "" })
 	why := ""
 	if !all || len(s.Boards) > fewestBoards || s.Outage != nil {
-		why = ", in case you need to find this machine"
+		why = ", to help you find it"
 		rows = slices.DeleteFunc(rows[:min(len(rows), 3)], func(l control.Line) bool {
 			return l.Sign != "x" && l.Sign != "!"
 		})

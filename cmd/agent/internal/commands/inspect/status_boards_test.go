@@ -63,8 +63,7 @@ func TestAlikeBoardsShareALine(t *testing.T) {
 }
 
 func TestALargeFleetShowsTheHardwareOfBoardsInTrouble(t *testing.T) {
-	const want = "Hardware:  machine-2  Raspberry Pi 4 Model B, MAC dc:a6:32:01:02:02, in case you need to find " +
-		"this machine\n"
+	const want = "Hardware:  machine-2  Raspberry Pi 4 Model B, MAC dc:a6:32:01:02:02, to help you find it\n"
 	if got := hardwareText(large(60), agenttest.Now, true); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
