@@ -106,7 +106,7 @@ func corruptRows() []row {
 		{"corrupt stopped, and no quorum answers", comparing, edits(hashed(2, 1, 1), endedAgo(time.Minute), noQuorum),
 			Hold, "majority"},
 		{"restart an old comparison keeps nothing stopped", comparing, edits(hashed(2, 1, 1), endedAgo(time.Minute),
-			func(s *State) { s.Comparison.AsOf = t0.Add(-time.Hour) }), Start, "is using its existing data"},
+			func(s *State) { s.Comparison.AsOf = t0.Add(-time.Hour) }), Start, "is using the data on its disk"},
 		{"corrupt found at the start", voter, edits(endedAgo(time.Second), diverged), SetAside, "its words"},
 		{"corrupt found at the start, and no quorum answers", voter, edits(endedAgo(time.Minute), diverged, noQuorum),
 			Hold, "its words"},

@@ -56,13 +56,13 @@ func forkRows() []row {
 			both(both(theyServe, refusedLeader(unverifiedFor)), func(s *State) { s.Ledger = Ledger{} }), SetAside, ""},
 		{"restart the majority side of a fork starts", returning, func(s *State) {
 			s.Recalled[1] = logAt("c", in(0, 290))
-		}, Start, "is using its existing data"},
+		}, Start, "is using the data on its disk"},
 		{"restart uncommitted entries beyond the branch are no fork", returning, both(theyServe, missedNothing), Start, ""},
 		{"restart what is remembered from before a fork does not count", returning, func(s *State) {
 			s.Disk.Log, s.Disk.History = in(5, 110), History{Last: in(5, 110), Commit: in(5, 110)}
 			s.Recalled[0].Bearers[0].Log = in(0, 300)
 			s.Recalled[1].Bearers[0].Log = in(9, 310)
-		}, Start, "is using its existing data"},
+		}, Start, "is using the data on its disk"},
 		{"restart after an unverified leader it asks again", returning,
 			both(both(theyServe, missedNothing), refusedLeader(0)), Wait, "Checking that the other members have all"},
 		{"restart and follows once it is verified", returning,
@@ -70,7 +70,7 @@ func forkRows() []row {
 		{"restart at once if the era's first election has failed", returning, both(refusedLeader(time.Second),
 			func(s *State) {
 				s.Disk.Log, s.Recalled[0], s.Recalled[1] = in(5, 300), logAt("b", in(0, 300)), logAt("c", in(0, 300))
-			}), Start, "is using its existing data"},
+			}), Start, "is using the data on its disk"},
 		{"restart a majority that lags lets the holder lead", returning, lagBehindB, Wait, "b has committed entries"},
 		{"restart but one of it starts", returning, both(lagBehindB, func(s *State) { s.Recalled[1] = logAt("c", in(0, 310)) }),
 			Start, ""},

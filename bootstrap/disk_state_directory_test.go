@@ -118,7 +118,7 @@ func diskRows() []row {
 			"this version of Muster cannot resume"},
 		{"restart after the intent is done", voter, func(s *State) {
 			s.Etcd.Proc, s.Disk.Intent = ProcStopped, begun()
-		}, Start, "is using its existing data"},
+		}, Start, "is using the data on its disk"},
 	}
 }
 

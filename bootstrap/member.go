@@ -58,7 +58,7 @@ func decideMember(s State) Action {
 			return decideRunning(s)
 		}
 	}
-	return etcdStatus(s, startedAs(s, Restart), "this board is using its existing data")
+	return etcdStatus(s, startedAs(s, Restart), "this board is using the data on its disk")
 }
 
 // decideRunning handles a running member. On the leader it also reconciles the membership.

@@ -18,7 +18,7 @@ const (
 // decideStopped starts etcd from existing data, once the data is known to be valid and the stored peer addresses are
 // current.
 func decideStopped(s State) Action {
-	row, say := Restart, "this board is using its existing data"
+	row, say := Restart, "this board is using the data on its disk"
 	if listedURL(s) != "" && listedURL(s) != s.Self.PeerURL {
 		row, say = Moved, fmt.Sprintf("this board's member is registered at %s, but its address is now %s", listedURL(s),
 			s.Self.PeerURL)

@@ -28,7 +28,7 @@ func lifeRows() []row {
 		{"join/standby a seat of an old list", seatedBoard, func(s *State) { s.Cluster.AsOf = t0.Add(-time.Minute) },
 			Wait, "is a standby"},
 
-		{"restart", stopped, nil, Start, "is using its existing data"},
+		{"restart", stopped, nil, Start, "is using the data on its disk"},
 		{"restart asks the quorum first", stopped, func(s *State) { s.Here = t0 }, Wait, "asking the cluster"},
 		{"restart looks for the others first", stopped, func(s *State) {
 			s.Here = t0
@@ -38,9 +38,9 @@ func lifeRows() []row {
 		}, Wait, "is looking for the other members"},
 		{"restart all are here and none works", stopped, func(s *State) {
 			s.Here, s.peer("b").Healthy, s.peer("c").Healthy = t0, false, false
-		}, Start, "is using its existing data"},
+		}, Start, "is using the data on its disk"},
 		{"restart alone", stopped, func(s *State) { s.Here, s.Disk.Members = t0, list("a").Members }, Start,
-			"is using its existing data"},
+			"is using the data on its disk"},
 		{"restart not on the word of a server that was removed", stopped, func(s *State) {
 			s.Cluster, s.Etcd.Fault, s.Etcd.Ended = list("a", "b", "c"), FaultRemoved, t0.Add(time.Second)
 			s.Now = t0.Add(2 * time.Second)
@@ -88,7 +88,7 @@ func lifeRows() []row {
 			s.Self.PeerURL, s.peer("b").PeerURL = "https://10.0.0.9:2380", "https://10.0.0.8:2380"
 		}, Readdress, "an outdated address for 2 members"},
 		{"moved/all starts after the rewriting", stopped, func(s *State) { s.Disk.Readdressed = true }, Start,
-			"is using its existing data"},
+			"is using the data on its disk"},
 		{"moved/all tells the quorum", voter, func(s *State) { s.Disk.Readdressed = true }, Update,
 			"updating its peer URL in the member list"},
 		{"moved/all stranded", voter, func(s *State) {

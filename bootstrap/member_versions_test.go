@@ -52,11 +52,11 @@ func etcdVersionRows() []row {
 		{"leave with newer data, once the seat is gone", stopped, wrote("3.8.0", 7, unlisted, func(s *State) {
 			s.Disk.Intent.Do = IntentLeave
 		}), SetAside, "completes leaving"},
-		{"restart one minor version up", stopped, wrote("3.7.0", 8), Start, "is using its existing data"},
+		{"restart one minor version up", stopped, wrote("3.7.0", 8), Start, "is using the data on its disk"},
 		{"restart before the founders agreed on a version", stopped, wrote("3.0.0", 7), Start,
-			"is using its existing data"},
+			"is using the data on its disk"},
 		{"restart from a snapshot of etcd 3.4", stopped, wrote("3.4.0", 7, func(s *State) { s.Plan.Generation = 2 }),
-			Start, "is using its existing data"},
+			Start, "is using the data on its disk"},
 		{"etcd-version too old for a seat", emptyBeside, beside(7, 8, 8), Hold, "3.7 is too old to join"},
 		{"etcd-version too new for a seat", emptyBeside, beside(9, 7, 8), Hold, "more than one minor version ahead"},
 		{"join/standby while one voter is as old", emptyBeside, beside(7, 7, 8), Wait, "is a standby"},
@@ -101,7 +101,7 @@ func newerRows() []row {
 			newer(s)
 		}, Hold, say},
 		{"restart beside a newer badge", stopped, func(s *State) { s.Cluster = list("a", "b", "c"); newer(s) }, Start,
-			"is using its existing data"},
+			"is using the data on its disk"},
 		{"restart/asked for the upgrade beside a newer badge", voter, func(s *State) {
 			s.Cluster.Members, s.Restart = s.Cluster.Members[:1], RestartWish{Since: t0, Why: "upgraded"}
 			newer(s)

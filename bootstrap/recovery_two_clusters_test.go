@@ -24,13 +24,13 @@ func clustersRows() []row {
 		{"restart beside another cluster", voter, func(s *State) {
 			s.Etcd, s.Cluster, s.Here = Etcd{Proc: ProcStopped}, Cluster{}, t0.Add(-time.Minute)
 			holding("77")(s.peer("d"))
-		}, Start, "is using its existing data"},
+		}, Start, "is using the data on its disk"},
 		{"two-clusters while it runs", voter, func(s *State) { holding("77")(s.peer("d")) }, Hold,
 			"two clusters: this board is in cluster"},
 		{"restart beside an old card", voter, func(s *State) {
 			s.Etcd, s.Cluster, s.Here = Etcd{Proc: ProcStopped}, Cluster{}, t0.Add(-time.Minute)
 			s.peer("d").Data, s.peer("d").Cluster = true, "77"
-		}, Start, "is using its existing data"},
+		}, Start, "is using the data on its disk"},
 		{"restart not beside its own ID", voter,
 			func(s *State) { s.Etcd, s.Shadow = Etcd{Proc: ProcStopped}, "10.0.0.7" }, Wait, "has the same board ID"},
 		{"two-clusters", unwritten, nil, Fence, "This board's cluster is empty"},
@@ -74,7 +74,7 @@ func clustersRows() []row {
 			s.peer("b").Keys = KeysNone
 		}, Hold, "permanently lost"},
 		{"restart beside a cluster at work, the others are only off", desertedBoard,
-			func(s *State) { s.peer("c").Alive = false }, Start, "is using its existing data"},
+			func(s *State) { s.peer("c").Alive = false }, Start, "is using the data on its disk"},
 	}
 }
 

@@ -125,6 +125,9 @@ func outageSeen(s State, m Margin, c leaderView) Outage {
 			first = first.Then(problem.LastVotersKnown.Remedy(strings.Join(voters, ", ")))
 		}
 		if c.led || len(missingHosts(s)) == 0 {
+			if same, _ := otherFleetBoards(s); len(same) > 0 {
+				first = first.After(problem.PerhapsExpelled.Remedy(someOf(same)))
+			}
 			return o.advise(first)
 		}
 		return o.missing(s, first)

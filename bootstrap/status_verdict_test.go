@@ -350,3 +350,15 @@ func TestOutageMayEndAtThisBoard(t *testing.T) {
 		}
 	}
 }
+
+// An expelled board takes a minute to conclude that it is locked out.
+func TestOutageMentionsAnotherSecret(t *testing.T) {
+	for _, cluster := range []string{"lab", "shop"} {
+		s := seenFrom("e")
+		s.Strangers = []Stranger{{Cluster: cluster, Address: "10.0.0.1"}}
+		o := Assess(s, RollCall{Asked: true}).Outage
+		if o.Cause != CauseUnanswered || strings.Contains(o.Hint, "expelled") != (cluster == s.Want.Cluster) {
+			t.Errorf("beside a board of %s: %+v", cluster, o)
+		}
+	}
+}

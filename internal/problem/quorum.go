@@ -40,6 +40,8 @@ var (
 		"its agent started. If the other boards are running, check that TCP and UDP port {PORT} is open between them")
 	VotersForeign = cause("quorum/secret", "[clue] some boards on the network have the same cluster name but a "+
 		"different secret ({BOARDS}). If they have the cluster's data, give all boards the same profile")
+	PerhapsExpelled = cause("quorum/expelled", "[clue] this board may have been expelled, because other boards use a "+
+		"different secret for this cluster ({BOARDS})")
 	DiskElsewhere = cause("quorum/disk-elsewhere", "[clue there] the disk of a missing board may have been moved to "+
 		"{BOARDS}. Run `agent status` there to see what to do")
 	VotersUnfound = cause("quorum/seeds", "[clue chosen] {SEEDS}. If the other boards are running, correct "+

@@ -83,6 +83,10 @@ func (k *keyring) verify(log zerolog.Logger, board string, key []byte, text stri
 	}
 	if !slices.Contains(k.impersonated, board) {
 		k.impersonated = append(slices.Clone(k.impersonated), board)
+		if key == nil {
+			log.Info().Str("board", board).Msg("refused to send the new secret to a board that the expulsion locks out")
+			return false
+		}
 		log.Warn().Str("board", board).Msg("refused a request for the new secret, because its signature does not " +
 			"match the board named in it. That board's disk may have been replaced, or someone with the old secret " +
 			"may be impersonating it. Run `agent status` to see whether the secret rotation is waiting for that board")
