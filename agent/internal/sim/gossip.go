@@ -14,6 +14,8 @@ import (
 type heard struct {
 	bootstrap.Peer
 	seq int
+	// beside is the life that this board still took for alive when it heard the present one.
+	beside string
 }
 
 func (a *agent) sortedPeers() []*heard {
@@ -114,6 +116,9 @@ func (a *agent) hear(c bootstrap.Peer, seq int) {
 		v.PeerURL != c.PeerURL || v.Seat != c.Seat || v.Restarts != c.Restarts || v.Mislists != c.Mislists ||
 		v.Data != c.Data || v.Member != c.Member || v.Voters != c.Voters || v.Twin != c.Twin || v.Epoch != c.Epoch ||
 		v.Unsettled != c.Unsettled || v.Rollout != c.Rollout
+	if was && v.Life != c.Life {
+		v.beside = v.Life
+	}
 	v.Peer, v.seq = c, seq
 	v.Alive, v.Since = true, since
 	if !was {

@@ -153,12 +153,16 @@ func (a *agent) shadow() (string, bootstrap.Peer) {
 	return "", bootstrap.Peer{}
 }
 
-// doubled reports whether two living boards in sight show an ID, in different lives.
+// doubled reports whether two living boards in sight show an ID, in different lives. Real gossip has an
+// entry for each, so a board that has heard both knows at once. Others find out within two seconds.
 func (a *agent) doubled(id string) bool {
-	life := ""
+	life, v := "", a.peers[id]
+	heardBoth := v != nil && slices.ContainsFunc(a.w.boards, func(o *board) bool {
+		return o.agent != nil && o.disk.Life == v.beside
+	})
 	for _, o := range a.w.boards {
 		if o == a.b || o.agent == nil || o.agent.gossipID() != id || !a.w.visible(a.b, o) ||
-			a.w.now-o.agent.bootedAt < 2*time.Second {
+			!heardBoth && a.w.now-o.agent.bootedAt < 2*time.Second {
 			continue
 		}
 		if life != "" && life != o.disk.Life {

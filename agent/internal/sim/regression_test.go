@@ -12,6 +12,13 @@ var replays = []struct {
 	name string
 	Scenario
 }{
+	{"an empty board with a voter's ID starts while there is no quorum",
+		Scenario{Seed: 2790575904, Boards: 3, Voters: 3, Faults: []Fault{
+			{At: 45216 * time.Millisecond, Kind: Full, For: 31 * time.Second},
+			{At: 54171 * time.Millisecond, Kind: Twin, Board: 2, Other: 1, N: 1, For: 109 * time.Second},
+			{At: 33074 * time.Millisecond, Kind: SlowCopy, Board: 2, N: 105, For: 180 * time.Second},
+			{At: 34074 * time.Millisecond, Kind: Wipe, Board: 2, For: 5 * time.Second},
+		}}},
 	{"a standby sees the badge of the only voter's copy",
 		Scenario{Seed: 4707, Boards: 3, Voters: 1, Faults: []Fault{
 			{At: 51056 * time.Millisecond, Kind: Twin, Board: 1, For: 20 * time.Second},
