@@ -85,8 +85,13 @@ func outageSeen(s State, m Margin, c leaderView) Outage {
 	off, starved := m.mayReturn(), starvedQuorum(s)
 	switch {
 	case len(starved) > 0 && (!c.answers || m.Halted() && m.stop != CauseAlarm):
-		return Outage{Cause: CauseMemory, Boards: starved,
-			Text: writesStopped + ", because memory is running out on " + someOf(starved)}.
+		// If a voter still has a leader, it may have a quorum with one that this board takes for offline.
+		local, where := c.led && !c.answers, ""
+		if local {
+			where = onThisBoard
+		}
+		return Outage{Cause: CauseMemory, Boards: starved, Local: local,
+			Text: writesStopped + where + ", because memory is running out on " + someOf(starved)}.
 			advise(problem.VotersStarved.Remedy())
 	case m.stop == CauseAlarm && c.answers:
 		return Outage{Cause: CauseAlarm, Text: "Writes have stopped: " + writeRefusal(s)}.

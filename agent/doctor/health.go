@@ -77,6 +77,8 @@ func activity(f fleet) string {
 	switch r := cmp.Or(s.Rollout, &control.Rollout{Informed: true}); {
 	case r.State == rollout.Running:
 		return "a rollout is in progress"
+	case r.State == rollout.Halted, r.State == rollout.Stopped:
+		return "a rollout has just stopped" // its warning follows with the agent's next decision
 	case s.Fleet.Secret.Phase == control.SecretNext && len(s.Fleet.Secret.WaitsFor) == 0:
 		return "the old secret is still accepted until you finish the rotation"
 	case s.Fleet.Secret.Words() != "":

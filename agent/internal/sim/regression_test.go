@@ -12,6 +12,19 @@ var replays = []struct {
 	name string
 	Scenario
 }{
+	{"status is asked just as a rollout halts",
+		Scenario{Seed: 2955610088, Boards: 3, Spare: 6, Voters: 3, Faults: []Fault{
+			{At: 34429 * time.Millisecond, Kind: RollSettings, Board: 5, N: 3, For: 30 * time.Second},
+			{At: 15854 * time.Millisecond, Kind: Plug, Board: 5},
+			{At: 16310 * time.Millisecond, Kind: Plug, Board: 7},
+			{At: 91871 * time.Millisecond, Kind: Mains, Board: 1, For: 29 * time.Second},
+		}}},
+	{"a voter that is short of memory is cut off",
+		Scenario{Seed: 2955610119, Boards: 3, Voters: 3, Faults: []Fault{
+			{At: 188 * time.Second, Kind: Move, Board: 2},
+			{At: 209 * time.Second, Kind: OutOfMemory, Board: 1},
+			{At: 239 * time.Second, Kind: Part, Board: 1, For: time.Minute},
+		}}},
 	{"an empty board with a voter's ID starts while there is no quorum",
 		Scenario{Seed: 2790575904, Boards: 3, Voters: 3, Faults: []Fault{
 			{At: 45216 * time.Millisecond, Kind: Full, For: 31 * time.Second},
