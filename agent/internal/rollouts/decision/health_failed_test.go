@@ -54,7 +54,10 @@ func TestOnlyEvidenceFailsAnEdition(t *testing.T) {
 		{"and the cable is still out", all(cable, second, noQuorum), "going-back"},
 		{"the data has outgrown the edition", all(cable, storing(20<<20), func(c *scene) { c.Fit.Quota = 16 << 20 }), "fails"},
 		{"only the edition ends NOSPACE", all(cable, claimed, full, checkFails, raisesQuota), "tries again"},
-		{"a claim ends with NOSPACE", all(cable, claimed), "store releasing withdrawn"},
+		{"the lock replaces a claim after NOSPACE", all(cable, claimed), "take-lock"},
+		{"but not while a voter is down", all(cable, claimed, off("v2")), "going-back"},
+		{"nor while another board has the lock", all(cable, claimed, heldBy("v2")), "going-back"},
+		{"a claim ends with the timeout", all(cable, claimed, after(gate.Timeout)), "store releasing withdrawn"},
 	} {
 		f := given("s1", tt.edit)
 		d := Decide(f)

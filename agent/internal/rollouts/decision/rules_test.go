@@ -119,7 +119,8 @@ var rules = []struct {
 	{"a board asks for the lock only after it has stored that, and while it knows what all members know",
 		func(f Facts, d Decision) (bool, bool) {
 			same, _ := informed(f)
-			return d.Do == TakeLock, f.Record.Trial.Phase == rollout.Asking && same == 3 &&
+			t := f.Record.Trial
+			return d.Do == TakeLock, (t.Phase == rollout.Asking || t.Phase == rollout.Back && t.Claimed) && same == 3 &&
 				!f.State.Cluster.AsOf.IsZero()
 		}},
 	{"a board passes only after it was healthy for long enough", func(f Facts, d Decision) (bool, bool) {
