@@ -189,9 +189,10 @@ func leaderViewOf(s State, call RollCall) leaderView {
 // runsInCluster reports whether a board runs a member of this board's cluster.
 func (s State) runsInCluster(p Peer) bool { return p.runs() && p.Cluster == ownCluster(s) }
 
-// seesMember reports whether a member runs on this board or on a peer.
+// seesMember reports whether a member runs on this board or on a peer. Peers count only once this board has had
+// time to meet them all, because the first one may be the only member without a leader.
 func seesMember(s State) bool {
-	return s.Etcd.Proc == ProcRunning || slices.ContainsFunc(s.Peers, s.runsInCluster)
+	return s.Etcd.Proc == ProcRunning || !StillLooks(s) && slices.ContainsFunc(s.Peers, s.runsInCluster)
 }
 
 // membersToAssess returns the members that have just answered, else those of reportedMembers.

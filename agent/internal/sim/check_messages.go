@@ -97,8 +97,10 @@ func (a *agent) stoppedAs(o *control.Outage) func(reality) bool {
 
 func (a *agent) checkStatus(s control.Status) {
 	if health := doctor.OfStatus(s).Health; health.Level == control.LevelOK {
-		// The verdict speaks only of the boards that this one can see.
-		seen := slices.DeleteFunc(slices.Clone(a.w.boards), func(b *board) bool { return b != a.b && !a.w.visible(a.b, b) })
+		// The verdict speaks only of the boards that this one can see, and gossip takes a moment after a partition.
+		seen := slices.DeleteFunc(slices.Clone(a.w.boards), func(b *board) bool {
+			return b != a.b && (!a.w.visible(a.b, b) || !a.w.knows(a.b, b))
+		})
 		a.hold(SaidWell, health.Text, func(r reality) bool { return a.isSound(r) && (r.order == "" || openOrder(seen) == "") })
 	}
 	if n := s.Margin.MayFail; n != nil && *n > 0 {

@@ -12,6 +12,31 @@ var replays = []struct {
 	name string
 	Scenario
 }{
+	{"a standby starts, and first meets a voter that is restarting",
+		Scenario{Seed: 2790578113, Boards: 4, Spare: 1, Voters: 3, Faults: []Fault{
+			{At: 11596 * time.Millisecond, Kind: Unreadable, Board: 3, For: 37000 * time.Millisecond},
+			{At: 37718 * time.Millisecond, Kind: Plug, Board: 4},
+			{At: 12723 * time.Millisecond, Kind: Pace, Board: 2, N: 900, For: 83000 * time.Millisecond},
+			{At: 66174 * time.Millisecond, Kind: PowerCut, Board: 3, For: 16000 * time.Millisecond},
+			{At: 83024 * time.Millisecond, Kind: Kill, Board: 4, For: 4000 * time.Millisecond},
+		}}},
+	{"the database stops being full while a board tries harmful settings",
+		Scenario{Seed: 2955610434, Boards: 3, Voters: 3, Faults: []Fault{
+			{At: 33144 * time.Millisecond, Kind: RollSettings, N: 1, For: 30 * time.Second},
+			{At: 25 * time.Second, Kind: Alarm, N: 1, For: 44363 * time.Millisecond},
+			{At: 53441 * time.Millisecond, Kind: Depose, Board: 2},
+		}}},
+	{"a board rolls back harmful settings before it has heard that the database is full",
+		Scenario{Seed: 2955610533, Boards: 5, Voters: 5, Faults: []Fault{
+			{At: 30292 * time.Millisecond, Kind: RollSettings, Board: 3, N: 1, For: 75 * time.Second},
+			{At: 25 * time.Second, Kind: Alarm, N: 1, For: 134824 * time.Millisecond},
+			{At: 33693 * time.Millisecond, Kind: Depose, Board: 4, N: 1},
+		}}},
+	{"status is asked just as a partition ends, behind which a board waits to restart",
+		Scenario{Seed: 2955610227, Boards: 4, Voters: 3, Faults: []Fault{
+			{At: 205 * time.Second, Kind: Split, Board: 2, For: 99 * time.Second},
+			{At: 276 * time.Second, Kind: Restart, N: 1},
+		}}},
 	{"status is asked just as a rollout halts",
 		Scenario{Seed: 2955610088, Boards: 3, Spare: 6, Voters: 3, Faults: []Fault{
 			{At: 34429 * time.Millisecond, Kind: RollSettings, Board: 5, N: 3, For: 30 * time.Second},
