@@ -27,12 +27,12 @@ func TestAnOrderToRecoverIsCalledOff(t *testing.T) {
 	put(t, s.Path("etcd.next", "member", "wal", "0.wal"), "new")
 	a.board.record.Aside = &statedir.Aside{Remake: true}
 	if why := a.cancelRecovery(); why.ID == "" || !wholefile.Exists(s.Path("etcd.next")) {
-		t.Errorf("%q: it was called off while the new data takes its place", why)
+		t.Errorf("%q: it was called off while the new data takes its place", why.Fault)
 	}
 	a.board.record.Aside = nil
 	if why := a.cancelRecovery(); why.ID != "" || a.board.record.Intent != (bootstrap.Intent{}) ||
 		onDisk(t, s).Intent != a.board.record.Intent {
-		t.Errorf("%q, intent %+v", why, a.board.record.Intent)
+		t.Errorf("%q, intent %+v", why.Fault, a.board.record.Intent)
 	}
 	if wholefile.Exists(s.Path("etcd.next")) || !wholefile.Exists(s.Path("etcd", "member", "wal", "0.wal")) {
 		t.Error("want the old data alone")
