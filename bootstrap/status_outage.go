@@ -109,15 +109,19 @@ func outageSeen(s State, m Margin, c leaderView) Outage {
 		if len(off) == 1 {
 			first = problem.VotersMissed.Remedy("its")
 		}
-		missing := off
-		if slices.Equal(s.idsOf(off...), []string{s.Self.ID}) {
+		missing, own := off, slices.Equal(s.idsOf(off...), []string{s.Self.ID})
+		if own {
 			first, missing = problem.OwnEtcdDown.Remedy(), []string{"etcd on " + off[0]}
 		} else if first = first.At(s.idsOf(off...)...); len(s.Peers) > 1 && len(living(s.Peers)) == 0 {
 			first = problem.SeesNobody.Remedy().Then(first)
 		}
-		o := Outage{Cause: CauseVoters, Need: -m.Spare, Boards: off, Text: NoQuorum(-m.Spare, missing)}
-		if m.apart {
-			o.Text, o.Local = NoQuorumHere(-m.Spare, missing), true
+		o := Outage{Cause: CauseVoters, Need: -m.Spare, Boards: off, Text: NoQuorum(-m.Spare, missing), Local: m.apart}
+		switch {
+		case m.apart && own && m.Voters == 1:
+			o.Text = writesStopped + onThisBoard + ", whose disk may be a copy of the only voter's. If the original " +
+				"board is running, it may still be accepting writes"
+		case m.apart:
+			o.Text = NoQuorumHere(-m.Spare, missing)
 		}
 		if len(missingHosts(s)) == 0 {
 			return o.advise(first) // their boards are on, with their data

@@ -35,7 +35,7 @@ func outOfReachOf(s State) (o outOfReach) {
 	if hidden := hiddenClue(s); hidden.Cause() != "" {
 		return outOfReach{clue: hidden.Then(o.clue)}
 	}
-	if len(s.Peers) == 0 && s.Want.GossipPort != 0 {
+	if len(s.Peers) == 0 && s.Want.GossipPort != 0 && !StillLooks(s) {
 		o.clue = o.clue.Then(problem.HeardNobody.Remedy(strconv.Itoa(s.Want.GossipPort)))
 	}
 	if words := SeedWords(s.FailedSeeds); words != "" && mayNeedSeeds(s) {

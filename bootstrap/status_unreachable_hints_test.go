@@ -124,3 +124,13 @@ func TestNoSecondRecoveryBesideARecoveredCluster(t *testing.T) {
 		}
 	}
 }
+
+func TestFirewallIsSuspectedOnlyAfterDiscovery(t *testing.T) {
+	for running, want := range map[time.Duration]bool{0: false, peerScanTime: true} {
+		s := seenFrom("e")
+		s.Peers, s.Want.GossipPort, s.Here = nil, 7946, s.Now.Add(-running)
+		if clue := outOfReachOf(s).clue.String(); strings.Contains(clue, "7946") != want {
+			t.Errorf("after %v: %q", running, clue)
+		}
+	}
+}

@@ -345,7 +345,8 @@ func TestOutageMayEndAtThisBoard(t *testing.T) {
 		s.Etcd.Quorum, s.Etcd.Leader, s.Peers = QuorumLost, false, nil
 		tt.edit(&s)
 		a := Assess(s, RollCall{Asked: true})
-		if !a.Margin.Halted() || strings.Contains(a.Outage.Text, onThisBoard) != tt.here {
+		if !a.Margin.Halted() || strings.Contains(a.Outage.Text, onThisBoard) != tt.here ||
+			a.Margin.Voters == 1 && strings.Contains(a.Outage.Text, "voters") {
 			t.Errorf("%s: %q, %+v", name, a.Outage.Text, a.Margin)
 		}
 	}

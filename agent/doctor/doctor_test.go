@@ -96,8 +96,7 @@ func TestExamine(t *testing.T) {
 			r.Boards[0].Strangers, r.Boards[1].Strangers = []string{"pi-9 has another secret"},
 				[]string{"pi-9 has another secret"}
 		}, Weak, []string{"pi-9 has another secret | " + problem.WhoseSecret.Remedy().String() + " | " +
-			"unless you expelled the board on purpose, copy the fleet's current profile to it, and use that " +
-			"instead of its present one | " +
+			"copy the fleet's current profile to the board, unless you expelled it on purpose | " +
 			"on the board with the wrong profile:  agent join --profile FILE --instead"}},
 		{"two boards of one name", func(r *control.Reports) {
 			r.Boards[0].Host, r.Boards[2].Host = "pi", "pi"

@@ -106,11 +106,10 @@ var (
 		"a firewall\n[there] on {BOARDS}:  ip link set lo up").graded(Broken)
 
 	SecretCheck = check(Kind{ID: "secret", Grade: Broken, Meaning: "boards whose secret differs from the fleet's",
-		Remedy: "unless you expelled the board on purpose, copy the fleet's current profile to it, and use that " +
-			"instead of its present one\n" +
+		Remedy: "copy the fleet's current profile to the board, unless you expelled it on purpose\n" +
 			"[there] on {BOARDS}:  agent join --profile FILE --instead"})
 	// A board that sees a stranger cannot tell which of the two has the wrong profile.
-	WhoseSecret = cause("secret/whose", "first run `agent status` on both boards, to see which one is in the fleet that "+
+	WhoseSecret = cause("secret/whose", "first check the status of both boards, to see which one is in the fleet that "+
 		"you want to keep. Only the other one needs a new profile")
 	NotOfTheFleet = cause("secret/stranger", "").graded(Weak)
 )

@@ -130,6 +130,24 @@ func TestHealth_NewBoardHasAnotherSecret(t *testing.T) {
 	agreeOn(f, "ok", b)
 }
 
+// No rollout can align the profiles before the cluster exists.
+func TestHealth_ProfilesDifferBeforeTheClusterExists(t *testing.T) {
+	f := fleet.New(t, 3)
+	p := fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 3, Voters: 3, Seeds: []string{f.Board(1).Address()}}
+	odd := p
+	odd.Voters = 1
+	f.Join(p.YAML(), f.Pick(1, 2)...)
+	f.Join(odd.YAML(), f.Board(3))
+	found := f.AwaitFinding(f.Pick(1), "settings/fixed")
+	if !slices.ContainsFunc(found.Steps, func(s outside.Step) bool { return s.Command == "agent join --profile FILE" }) {
+		t.Fatalf("steps: %+v", found.Steps)
+	}
+	for _, b := range f.Boards() {
+		(&clinic{Fleet: f}).restartWith(b, p)
+	}
+	f.Await("the cluster is created", f.Boards(), outside.Settled(3, 0))
+}
+
 // Without a standby the board becomes a voter again after each boot.
 func TestHealth_WornCardShowsItsOldContent(t *testing.T) {
 	testtier.Long(t)

@@ -198,10 +198,15 @@ that you can try the same version again.`,
 			}
 			err = g.resume(cmd.Context(), false, "no rollout was halted. Any board that has not applied the fleet's "+
 				"settings will try again")
-			if err == nil {
-				g.Laptop.Fleet.Forget(resumeDigest)
+			if err != nil {
+				return err
 			}
-			return err
+			g.Laptop.Fleet.Forget(resumeDigest)
+			if len(p.Failures) > 0 && p.Holder == nil {
+				return g.Println("If the fleet has rolled the change back, it will not try again on its own. Fix the " +
+					"cause, and then repeat the command that started the change")
+			}
+			return nil
 		},
 	}
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")

@@ -65,11 +65,11 @@ func (l statusLayout) problems(s control.Status, d doctor.Diagnosis) string {
 	hints := func(remedy problem.Remedy) { field("  hint:", l.reader.List(remedy, output.LabelWidth)) }
 	if own := s.Board; !atRest(s) {
 		state := output.OrDash(own.StateWords())
-		if own.Holding {
-			state = l.palette.Warn(state + ". This needs your help")
-		}
 		if lasts := l.now.Sub(own.Since); !own.Since.IsZero() && lasts >= 0 {
 			state += " (for " + control.Span(lasts) + ")"
+		}
+		if own.Holding {
+			state = l.palette.Warn(state + ". This needs your help")
 		}
 		field("Board:", cmp.Or(own.Name, l.reader.Board())+": "+state)
 		field("  why:", own.Why)
