@@ -58,6 +58,11 @@ func decideWithPlan(s State) Action {
 	if a, ok := checkOtherPlan(s); ok {
 		return a
 	}
+	if Deserted(s) {
+		return Action{Do: Wait, Row: PlanKnowsMeNot, Again: time.Second,
+			Why: "this board is a standby of a cluster that the fleet no longer uses. It will switch to the fleet's " +
+				"cluster automatically"}
+	}
 	if a, ok := allDataLost(s); ok {
 		return a
 	}

@@ -41,7 +41,7 @@ func lowChurn(s State, but string) bool {
 // concludes nothing from an ID that two boards show.
 func lostDisk(s State, o Bearer) bool {
 	if o.Board == s.Self.ID {
-		return o.Life != s.Self.Life && !s.duplicated(o.Board)
+		return o.Life != s.Self.Life && s.Shadow == "" && !s.duplicated(o.Board)
 	}
 	if slices.Contains(s.Self.Was, o.Board) {
 		return true

@@ -235,8 +235,9 @@ func memberWorks(s State, r Reply, c leaderView) (works, known bool, trouble Ver
 	for _, p := range s.Peers {
 		if p.Member == r.ID && p.Cluster == ownCluster(s) {
 			works = p.runs() && p.State != DiskHangs && (p.Healthy || !c.led)
-			// Of two boards with one ID, gossip may show the copy, which runs nothing and at first seems to have moved.
-			return works, works || p.State != Moved && !s.shownTwice(p), trouble
+			// Of two boards with one ID, gossip may show the copy, which runs nothing. At first it seems to have moved,
+			// or cannot tell whether the disk is its own.
+			return works, works || p.State != Moved && p.State != Clone && !s.shownTwice(p), trouble
 		}
 	}
 	_, missed := s.Heard[r.ID]

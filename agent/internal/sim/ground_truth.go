@@ -3,6 +3,7 @@ package sim
 import (
 	"math/bits"
 	"slices"
+	"strings"
 	"time"
 
 	"muster/bootstrap"
@@ -16,6 +17,7 @@ const (
 	// (20 s), their timeout (5 s), and the time for which a port must fail (15 s). timeToKnow comes on top.
 	timeToKnowPath = 40 * time.Second
 	// orderTime is how long a fleet may work on orders, without reaching another board, before they count as stuck.
+	// Time without a quorum does not count, because orders rightly wait then.
 	orderTime = 3 * time.Minute
 )
 
@@ -39,7 +41,7 @@ type reality struct {
 	filled       bool     // live keys fill the quota, or the memory of a board
 	emptied      bool     // keys were deleted since NOSPACE was last raised
 	stuck        bool     // orders have made no progress for longer than orderTime
-	order        string   // an order that is stuck or half done; "": none
+	order        string   // the orders that are stuck or half done; "": none
 }
 
 // chronicle keeps the realities of the last timeToKnow.
@@ -60,6 +62,9 @@ func (w *World) chronicleNow() {
 	}
 	c := &w.chronicle
 	if w.lossy == 0 && w.late < time.Second {
+		if !slices.ContainsFunc(c.moments, func(r reality) bool { return r.at == c.clock && r.margin >= 0 }) {
+			c.ordered += w.now - c.last
+		}
 		c.clock += w.now - c.last
 	}
 	c.last = w.now
@@ -221,21 +226,22 @@ func (w *World) keysFill() bool {
 		w.pile.keys >= tightKeys && w.any(func(b *board) bool { return b.mib == smallMiB })
 }
 
-// openOrder names an order that one of these boards has accepted and not finished, or returns "".
+// openOrder names the orders that these boards have accepted and not finished, or returns "".
 func openOrder(boards []*board) string {
+	var open []string
 	for _, b := range boards {
 		a := b.agent
 		switch do := b.disk.Intent.Do; {
 		case a == nil || b.dead:
 		case do == bootstrap.IntentLeave, do == bootstrap.IntentRecover, do == bootstrap.IntentYield:
-			return b.name() + " has begun to " + do
+			open = append(open, b.name()+" has begun to "+do)
 		case !a.restart.Since.IsZero():
-			return b.name() + " is to restart"
+			open = append(open, b.name()+" is to restart")
 		case b.disk.secrets.Open():
-			return b.name() + " changes the secret"
+			open = append(open, b.name()+" changes the secret")
 		case b.disk.rollout.Trial.Phase != "":
-			return b.name() + " tries a rollout's change"
+			open = append(open, b.name()+" tries a rollout's change")
 		}
 	}
-	return ""
+	return strings.Join(open, ", ")
 }

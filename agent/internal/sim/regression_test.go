@@ -12,6 +12,41 @@ var replays = []struct {
 	name string
 	Scenario
 }{
+	{"a blank board has the ID of the only voter",
+		Scenario{Seed: 2790579391, Boards: 3, Voters: 1, Faults: []Fault{
+			{At: 53259 * time.Millisecond, Kind: Twin, Board: 2, Other: 1, N: 1, For: 134 * time.Second},
+		}}},
+	{"a standby is about to follow the voters that abandoned its empty cluster",
+		Scenario{Seed: 2790579198, Boards: 7, Voters: 3, Profile: 3, TwoClusters: true, Unwritten: true, Faults: []Fault{
+			{Kind: Split, Board: 2, For: 27 * time.Second},
+			{At: 37849 * time.Millisecond, Kind: PowerCut, Board: 5, For: 10 * time.Second},
+		}}},
+	{"a standby sees the copy of the only voter, which cannot identify its hardware",
+		Scenario{Seed: 2790578697, Boards: 3, Voters: 1, Trouble: Trouble{"pull-cables", 2, 1, true}, Faults: []Fault{
+			{At: 11422 * time.Millisecond, Kind: Unsure, Board: 1, For: 24 * time.Second},
+			{At: 26698 * time.Millisecond, Kind: Twin, Board: 1, For: 36 * time.Second},
+		}}},
+	{"a restart waits through an outage, and then for the lock of a wiped board",
+		Scenario{Seed: 2790579425, Boards: 4, Voters: 3, Faults: []Fault{
+			{At: 7 * time.Second, Kind: Leave, Board: 1},
+			{At: 98585 * time.Millisecond, Kind: Restart, Board: 3, N: 1},
+			{At: 98629 * time.Millisecond, Kind: Wipe, Board: 2, For: 34 * time.Second},
+			{At: 88502 * time.Millisecond, Kind: Zones, N: 13440},
+			{At: 174488 * time.Millisecond, Kind: CutZone, For: 124 * time.Second},
+		}}},
+	{"the leader waits to restart while the others do so in turn",
+		Scenario{Seed: 2790577981, Boards: 6, Voters: 5, Faults: []Fault{
+			{At: 2500 * time.Millisecond, Kind: Move, Board: 2},
+			{Kind: Pace, Board: 4, N: 201},
+			{At: 63173 * time.Millisecond, Kind: Restart, N: 1},
+			{At: 62951 * time.Millisecond, Kind: Pace, Board: 5, N: 150},
+			{At: 32184 * time.Millisecond, Kind: Wedge, For: 138 * time.Second},
+			{At: 130084 * time.Millisecond, Kind: PartOneWay, Board: 2, Other: 4, For: 7 * time.Second},
+			{At: 50244 * time.Millisecond, Kind: PartOneWay, Board: 1, Other: 4, For: 39 * time.Second},
+			{At: 32184 * time.Millisecond, Kind: Downgrade, For: 64368 * time.Millisecond},
+			{At: 39292 * time.Millisecond, Kind: Zones, N: 9969},
+			{At: 90904 * time.Millisecond, Kind: CutZone, Board: 5, For: 180 * time.Second},
+		}}},
 	{"a standby starts, and first meets a voter that is restarting",
 		Scenario{Seed: 2790578113, Boards: 4, Spare: 1, Voters: 3, Faults: []Fault{
 			{At: 11596 * time.Millisecond, Kind: Unreadable, Board: 3, For: 37000 * time.Millisecond},
