@@ -96,7 +96,7 @@ func TestSizingGrowth(t *testing.T) {
 		listed := s.clients(ctx, 24, func(c *clientv3.Client) error {
 			return inTurn(func() error { return fleet.ErrorOf(c.TimeToLive(ctx, lease.ID, clientv3.WithAttachedKeys())) })
 		})
-		return errors.Join(wantRefusal(full, "Use a new lease"), listed, fleet.ErrorOf(s.client.Revoke(ctx, lease.ID)))
+		return errors.Join(wantRefusal(full, "Use a new lease"), listed, s.revoke(ctx, lease.ID, "/leased/"))
 	})
 	s.compact()
 	s.row("leases", func(s *siege, ctx context.Context) error {
@@ -195,6 +195,19 @@ func putModestly(ctx context.Context, t *testing.T, client *clientv3.Client) {
 	}
 }
 
+// revoke revokes a lease, and checks that its keys are gone. If that takes longer than etcd's request timeout, the client
+// repeats the call and is told that the lease does not exist.
+func (s *siege) revoke(ctx context.Context, lease clientv3.LeaseID, prefix string) error {
+	if _, err := s.client.Revoke(ctx, lease); err != nil && !errors.Is(err, rpctypes.ErrLeaseNotFound) {
+		return err
+	}
+	left, err := s.client.Get(ctx, prefix, asPrefix, clientv3.WithCountOnly())
+	if err == nil && left.Count > 0 {
+		return fmt.Errorf("%d keys have outlived their lease", left.Count)
+	}
+	return err
+}
+
 func (s *siege) store(prefix string, keys, bytes int) {
 	s.Eventually("keys are written", func(ctx context.Context) error { return putMany(ctx, s.client, prefix, keys, bytes) })
 }
@@ -218,14 +231,23 @@ func (s *siege) dial(d net.Dialer, network, _ string) (net.Conn, error) {
 	if s.dialed.Add(1)%2 == 0 {
 		return s.target.Dial(d, network, "127.0.0.1:2379")
 	}
+	return s.dialMember(d, network, "")
+}
+
+// dialMember is for maintenance calls. They block the member, so the local endpoint may move their clients to another.
+func (s *siege) dialMember(d net.Dialer, network, _ string) (net.Conn, error) {
 	return s.Dial(d, network, net.JoinHostPort(s.target.Address(), "2379"))
 }
 
 // clients runs n clients at once. Each has its own connection, which stays open until ctx ends.
 func (s *siege) clients(ctx context.Context, n int, do func(*clientv3.Client) error) error {
+	return s.clientsThrough(ctx, s.dial, n, do)
+}
+
+func (s *siege) clientsThrough(ctx context.Context, dial workload.Dial, n int, do func(*clientv3.Client) error) error {
 	return atOnce(n, func(int) error {
 		c, err := clientv3.New(clientv3.Config{Endpoints: []string{"https://127.0.0.1:2379"}, TLS: s.identity, Context: ctx,
-			Logger: zap.NewNop(), DialOptions: []grpc.DialOption{workload.Dial(s.dial).Option()}})
+			Logger: zap.NewNop(), DialOptions: []grpc.DialOption{dial.Option()}})
 		if err != nil {
 			return err
 		}

@@ -136,7 +136,7 @@ func locksAboveData(s *siege, ctx context.Context) error {
 }
 
 func hashesAndSnapshots(s *siege, ctx context.Context) error {
-	return s.clients(ctx, 4, func(c *clientv3.Client) error {
+	return s.clientsThrough(ctx, s.dialMember, 4, func(c *clientv3.Client) error {
 		snapshot, err := c.Snapshot(ctx)
 		if err != nil {
 			return err
@@ -151,7 +151,7 @@ func hashesAndSnapshots(s *siege, ctx context.Context) error {
 }
 
 func defragmentation(s *siege, ctx context.Context) error {
-	return s.clients(ctx, 1, func(c *clientv3.Client) error {
+	return s.clientsThrough(ctx, s.dialMember, 1, func(c *clientv3.Client) error {
 		return fleet.ErrorOf(pb.NewMaintenanceClient(c.ActiveConnection()).Defragment(ctx, &pb.DefragmentRequest{}))
 	})
 }
