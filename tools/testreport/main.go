@@ -17,7 +17,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -88,7 +87,11 @@ func dispatch(ctx context.Context, args []string, out io.Writer) error {
 		if err != nil {
 			return fmt.Errorf("%w; give the time as in FOR=90m or FOR=8h", err)
 		}
-		return search{args[2], args[3], args[4:], withMake, rand.Uint32}.run(ctx, time.Now().Add(span), out)
+		seed, err := seeds(os.Getenv("SEED"))
+		if err != nil {
+			return err
+		}
+		return search{args[2], args[3], args[4:], withMake, seed}.run(ctx, time.Now().Add(span), out)
 	case len(args) == 1 && args[0] == "agent":
 		path, err := testbuild.Agent()
 		fmt.Fprintln(out, path)

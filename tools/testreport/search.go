@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math/rand/v2"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -21,6 +23,22 @@ type search struct {
 	suites  []string
 	build   maker
 	seed    func() uint32
+}
+
+// seeds returns the source of a search's seeds. They are random, except that the first can repeat a run that failed.
+func seeds(first string) (func() uint32, error) {
+	if first == "" {
+		return rand.Uint32, nil
+	}
+	n, err := strconv.ParseUint(first, 10, 32)
+	if err != nil {
+		return nil, fmt.Errorf("SEED=%s is not a seed; use the number that the failed run printed", first)
+	}
+	next := uint32(n)
+	return func() (seed uint32) {
+		seed, next = next, rand.Uint32()
+		return seed
+	}, nil
 }
 
 // run starts one suite after the other until the time is over, always the one that has waited longest. A suite that

@@ -60,3 +60,16 @@ func TestStagesGoOnAfterAFailure(t *testing.T) {
 		t.Errorf("%v:\n%s", err, &out)
 	}
 }
+
+func TestOnlyTheFirstSeedIsRepeated(t *testing.T) {
+	seed, err := seeds("7")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if first, second := seed(), seed(); first != 7 || second == 7 {
+		t.Errorf("seeds %d and %d", first, second)
+	}
+	if _, err := seeds("seven"); err == nil {
+		t.Error("a word was taken for a seed")
+	}
+}
