@@ -1,0 +1,101 @@
+package etcd
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/rs/zerolog"
+)
+
+// TestMain runs this binary as what the tests start: the child, an agent that
+// has a child, etcdctl.
+func TestMain(m *testing.M) {
+	if len(os.Args) > 1 {
+		switch os.Args[1] {
+		case "as-child":
+			os.Exit(Serve(context.Background(), os.Stdin, os.Stdout, os.Stderr, os.Exit))
+		case "as-reworded-child":
+			os.Exit(serveWith(context.Background(), startReworded(os.Args[2]), os.Stdin, os.Stdout, os.Stderr, os.Exit))
+		case "as-panicking-child":
+			os.Exit(serveWith(context.Background(), startToPanic(os.Args[2]), os.Stdin, os.Stdout, os.Stderr, os.Exit))
+		case "as-agent":
+			os.Exit(asAgent(os.Args[2:]))
+		case "as-etcdctl":
+			Ctl(os.Args[2:])
+			os.Exit(0)
+		case "as-etcdutl":
+			if Utl(os.Args[2:]) != nil {
+				os.Exit(1)
+			}
+			os.Exit(0)
+		}
+	}
+	code := m.Run()
+	if left := leftBehind(); left != "" {
+		fmt.Println("FAIL: left behind after all tests:", left)
+		code = 1
+	}
+	os.Exit(code)
+}
+
+// asAgent starts a child with the configuration from standard input that inherits
+// locks on these files, tells its PID and waits to be killed.
+func asAgent(locks []string) int {
+	var inherit []*os.File
+	for _, path := range locks {
+		f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
+		if err != nil || syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) != nil {
+			return 1
+		}
+		inherit = append(inherit, f)
+	}
+	var c Config
+	if err := json.NewDecoder(os.Stdin).Decode(&c); err != nil {
+		return 1
+	}
+	ch, err := Spawn(childArgs(), c, zerolog.Nop(), inherit...)
+	if err != nil {
+		return 1
+	}
+	for e := range ch.Events() {
+		if e.Kind == EventReady {
+			fmt.Println(ch.PID())
+		}
+	}
+	return 0
+}
+
+// leftBehind waits for goroutines of this package and for child processes to
+// end, and names those that do not.
+func leftBehind() string {
+	left := ""
+	for end := time.Now().Add(10 * time.Second); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
+		left = ""
+		buf := make([]byte, 1<<20)
+		stacks := strings.Split(string(buf[:runtime.Stack(buf, true)]), "\n\n")
+		for _, s := range stacks[1:] { // the first is this one
+			if strings.Contains(s, "muster/") || strings.Contains(s, "go.etcd.io/") {
+				left += s + "\n\n"
+			}
+		}
+		files, _ := filepath.Glob("/proc/self/task/*/children")
+		for _, f := range files {
+			if b, err := os.ReadFile(f); err == nil && len(bytes.TrimSpace(b)) > 0 {
+				left += "processes " + string(b)
+			}
+		}
+		if left == "" {
+			return ""
+		}
+	}
+	return left
+}
