@@ -71,7 +71,7 @@ func decideLostQuorum(s State) Action {
 			"missing the entry that made it a voter"
 		remedy = problem.LogCutShort.Remedy()
 		a.WaitsFor = []string{"the owner"}
-	case e.lostForGood() && !listOutdated(s, storedMembers(s)):
+	case e.lostForGood() && !listOutdated(s, storedMembers(s)) && !clusterSeen(s):
 		a.Why = fmt.Sprintf("the cluster has permanently lost quorum: of its %d voters, %s came back without data. "+
 			"The remaining raft logs end at (term/index): %s", e.voters, someOf(e.blank), logPositions(s))
 		remedy = dataGoneRemedy(s, e.blank)

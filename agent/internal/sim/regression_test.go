@@ -12,6 +12,12 @@ var replays = []struct {
 	name string
 	Scenario
 }{
+	{"a learner without a leader has missed the removal of a voter",
+		Scenario{Seed: 2790581761, Boards: 5, Voters: 3, Faults: []Fault{
+			{At: 11556 * time.Millisecond, Kind: Slow, Board: 2, N: 11, For: 24 * time.Second},
+			{At: 25322 * time.Millisecond, Kind: Wipe, Board: 3, For: 2 * time.Second},
+			{At: 42857 * time.Millisecond, Kind: RemoveByHand},
+		}}},
 	{"a blank board has the ID of the only voter",
 		Scenario{Seed: 2790579391, Boards: 3, Voters: 1, Faults: []Fault{
 			{At: 53259 * time.Millisecond, Kind: Twin, Board: 2, Other: 1, N: 1, For: 134 * time.Second},
