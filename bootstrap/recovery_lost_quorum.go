@@ -14,6 +14,7 @@ import (
 // voterTally summarises the state of the voters' boards.
 type voterTally struct {
 	voters, on int      // all voters, and those that are on with their data; both include this board
+	others     int      // the voters other than this board
 	off        int      // other voters whose boards are not seen
 	idle       []string // boards that are on but do not run etcd
 	blank      []string // boards that are on with another disk
@@ -25,6 +26,9 @@ func tallyVoters(s State) (e voterTally) {
 			continue
 		}
 		e.voters++
+		if m.ID != s.Disk.Member {
+			e.others++
+		}
 		host, known := hostOf(s, m.ID)
 		switch p := peerByID(s.Peers, host.Board); {
 		case m.ID == s.Disk.Member:
@@ -66,7 +70,7 @@ func decideLostQuorum(s State) Action {
 	case len(starved) > 0:
 		a.Why += ": memory is running out on " + someOf(starved) + ", so the kernel keeps killing etcd"
 		remedy, a.WaitsFor = problem.VotersStarved.Remedy(), starved
-	case e.voters < 2 && singleVoter(s):
+	case e.others == 0 && singleVoter(s):
 		a.Why = "this board is the only voter, but it cannot become leader: its raft log was truncated and is " +
 			"missing the entry that made it a voter"
 		remedy = problem.LogCutShort.Remedy()

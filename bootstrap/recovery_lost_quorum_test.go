@@ -60,6 +60,10 @@ func TestLostQuorumNamesItsCause(t *testing.T) {
 			"no leader", "power on the other voters", []string{"c"}},
 		{"two boards show one ID: nothing is concluded from a life", []edit{replaced("b"), replaced("c"),
 			func(s *State) { s.peer("b").Twin = true }}, "etcd is not running on b", "", []string{"b"}},
+		{"a learner whose only voter is off", []edit{func(s *State) {
+			s.Disk.Members = list("a", "b").Members
+			s.Disk.Members[0].Learner, s.peer("b").Alive = true, false
+		}}, "no leader", "power on the other voters", []string{"b"}},
 		{"the only voter", []edit{func(s *State) { s.Disk.Members, s.Peers = list("a").Members, nil }},
 			"its raft log was truncated", "`agent recover` to create", []string{"the owner"}},
 	} {

@@ -161,6 +161,10 @@ func (f fleet) lostQuorum(all causes) bool {
 		}
 		said = said || b.in("lost-quorum") || b.warns("quorum")
 	}
+	if !said && f.status != nil && f.outage == nil {
+		// An agent that has just started has not met all voters, and does not miss them yet.
+		untested += f.voters - len(f.where(func(b *board) bool { return b.Voter }))
+	}
 	if failed || said || f.askerLacksQuorum() {
 		return untested <= f.voters/2
 	}

@@ -12,6 +12,33 @@ var replays = []struct {
 	name string
 	Scenario
 }{
+	{"a copy gives way to its original, and cannot archive its data because its disk hangs",
+		Scenario{Seed: 2790585068, Boards: 4, Spare: 1, Voters: 3, Stable: true, Weak: true, Faults: []Fault{
+			{At: 85677 * time.Millisecond, Kind: CopyFirst, Other: 1, For: 19636 * time.Millisecond},
+			{At: 71586 * time.Millisecond, Kind: Hang, Board: 2, For: 124 * time.Second},
+		}}},
+	{"doctor runs on a new agent that has met only a cut-off voter",
+		Scenario{Seed: 2790584871, Boards: 4, Spare: 1, Voters: 3, Faults: []Fault{
+			{At: 4500 * time.Millisecond, Kind: ReadOnly, Board: 2, For: 24 * time.Second},
+			{At: 15528 * time.Millisecond, Kind: Loss, Board: 1, N: 26, For: 28 * time.Second},
+			{At: 15528 * time.Millisecond, Kind: Swap, Other: 2},
+			{At: 15678 * time.Millisecond, Kind: Bare, Board: 2, N: 1, For: 3 * time.Second},
+			{At: 56991 * time.Millisecond, Kind: Unreadable, Board: 2, For: 24 * time.Second},
+			{At: 98658 * time.Millisecond, Kind: Kill, Board: 1, For: 1 * time.Second},
+			{At: 111262 * time.Millisecond, Kind: Move, Board: 1},
+			{At: 25593 * time.Millisecond, Kind: Rotate, Board: 1, N: 1, For: 49 * time.Second},
+			{At: 294780 * time.Millisecond, Kind: Rotate, Board: 3, For: 34 * time.Second},
+			{At: 327792 * time.Millisecond, Kind: Restart, Board: 1, N: 1},
+			{At: 325277 * time.Millisecond, Kind: PartOneWay, Board: 1, Other: 3, For: 32 * time.Second},
+		}}},
+	{"a learner of a single voter is slow to find its leader",
+		Scenario{Seed: 2790584817, Boards: 4, Voters: 3, Faults: []Fault{
+			{At: 68823 * time.Millisecond, Kind: RemoveByHand},
+			{At: 61264 * time.Millisecond, Kind: Slow, Board: 2, N: 16, For: 35 * time.Second},
+			{At: 60630 * time.Millisecond, Kind: Wipe, Board: 3, For: 5 * time.Second},
+			{At: 19227 * time.Millisecond, Kind: Zones, N: 7569},
+			{At: 22563 * time.Millisecond, Kind: CutZone, For: 19 * time.Second},
+		}}},
 	{"a learner without a leader has missed the removal of a voter",
 		Scenario{Seed: 2790581761, Boards: 5, Voters: 3, Faults: []Fault{
 			{At: 11556 * time.Millisecond, Kind: Slow, Board: 2, N: 11, For: 24 * time.Second},

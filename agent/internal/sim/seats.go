@@ -81,6 +81,9 @@ func (w *World) checkRemoval(l *server, before list, m member) {
 	if d.damage != "" || d.rotten || len(d.log) < d.cut || b.disk.Intent.Do == bootstrap.IntentSetAside || w.aged(d) {
 		return
 	}
+	if b.double != nil && b.disk.Origin.Copy {
+		return // a copy that has given way never starts this data, even if it has yet to archive it
+	}
 	away, grace := w.now-p.heard[m.id], replaceAfter
 	on := b.agent != nil && b.agent.bootedAt <= p.heard[m.id] && w.visible(w.boards[l.machine], b)
 	if on && w.whole() && !w.doubled(b) {
