@@ -66,6 +66,7 @@ func TestSizingGreedyClients(t *testing.T) {
 	for _, load := range greedyLoads {
 		s.row(load.name, load.run)
 	}
+	s.row("requests without end beside reads", endlessBesideReads)
 	s.row("mix", func(s *siege, ctx context.Context) error {
 		end, seed := time.Now().Add(*mixFor), fleet.Seed(t, 1)
 		return atOnce(3, func(n int) error {

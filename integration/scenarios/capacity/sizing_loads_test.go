@@ -316,3 +316,17 @@ func endlessJSON(s *siege, ctx context.Context) error {
 	}
 	return unless(fleet.ErrorOf(s.post(ctx, "kv/put", io.MultiReader(body...))), cutOff...)
 }
+
+// endlessBesideReads sends endless requests while responses fill the heap and make garbage collections frequent. Only
+// the member's survival counts, since each load is cut off at the end.
+func endlessBesideReads(s *siege, ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	loads := []func(*siege, context.Context) error{endlessJSON, jsonReads, streamedReads}
+	return atOnce(len(loads), func(n int) error {
+		for ctx.Err() == nil {
+			_ = loads[n](s, ctx)
+		}
+		return nil
+	})
+}
