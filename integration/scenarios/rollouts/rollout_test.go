@@ -106,6 +106,14 @@ func TestRollout_SettingFails(t *testing.T) {
 		r.Apply(r.Leader, r.With("max_txn_ops: 500"), 0, []string{"revision 2"})
 		r.Await("a good edition ends the report", r.Boards(), sameSettings)
 	})
+	t.Run("and is repeated once the cause is gone", func(t *testing.T) {
+		r := rollout.New(t, 4, shortTimeout)
+		taken := r.Occupy(r.Standbys[0], "127.0.0.1:4001")
+		r.Apply(r.Leader, r.With(moved), 1, []string{"failed on " + r.Standbys[0].Hostname})
+		r.Expect(r.Leader, 0, []string{"repeat the command that started the change"}, "rollout", "resume")
+		taken.Close()
+		r.Apply(r.Leader, r.With(moved), 0, []string{"Settings applied to 4 boards"})
+	})
 	t.Run("on a board that returns late", func(t *testing.T) {
 		r := rollout.New(t, 4, shortTimeout)
 		late := r.Standbys[0]
