@@ -54,7 +54,7 @@ func (m *Machine) provision(p debianPackage, profile []byte) {
 	m.want("the service at boot", "systemctl is-enabled muster", "enabled")
 }
 
-// patient gives a leader more time than a board needs: six emulated processors that share two are late by seconds, and
+// patient gives a leader more time than a board needs: three emulators on two processors are late by seconds, and
 // a fleet that holds one election after the other would show no more than that.
 func patient(t *testing.T, profile []byte) []byte {
 	t.Helper()

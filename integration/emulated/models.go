@@ -7,10 +7,13 @@ import "fmt"
 type hardware struct{ qemu, kernel []string }
 
 // virt is qemu's own model, and the fastest. Its system is one that an owner has set up: cloud-init does not run.
+//
+// It has a single processor. With more emulated processors than the host has, each spins on locks whose holder is not
+// running, and the machine almost stops.
 func virt(m *Machine) hardware {
 	i := m.Board.Index
 	return hardware{
-		qemu: []string{"-M", "virt", "-cpu", "cortex-a72", "-smp", "2", "-accel", "tcg,thread=multi,tb-size=128",
+		qemu: []string{"-M", "virt", "-cpu", "cortex-a72", "-smp", "1", "-accel", "tcg,thread=single,tb-size=512",
 			"-drive", "if=none,id=card,format=raw,file=" + cardFile, "-device", "virtio-blk-pci,drive=card",
 			"-device", fmt.Sprintf("virtio-net-pci,netdev=cable,romfile=,mac=02:78:00:00:00:%02x", i),
 			"-device", "virtio-rng-pci", "-device", "virtio-serial-pci",

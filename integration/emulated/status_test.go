@@ -4,10 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"muster/integration/atonce"
-	"muster/integration/outside"
 	"testing"
 	"time"
+
+	"muster/integration/atonce"
+	"muster/integration/outside"
 )
 
 // patience is for what takes a machine with nothing else to do a minute at most.
@@ -24,7 +25,11 @@ func awaitCluster(t testing.TB, what string, machines ...*Machine) outside.Statu
 			}
 		}
 	}()
+	// An emulated command takes seconds to start. The pause leaves the agents at least half of the time.
+	var lastPoll time.Duration
 	return outside.Await(t, what, patience, func(ctx context.Context) ([]outside.Status, error) {
+		time.Sleep(lastPoll)
+		defer func(began time.Time) { lastPoll = time.Since(began) }(time.Now())
 		return atonce.Ask(machines, func(m *Machine) (outside.Status, error) { return m.view(ctx) })
 	}, outside.Settled(len(machines), 0))[0]
 }
