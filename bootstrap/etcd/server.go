@@ -116,7 +116,9 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 	users, database := login.New(calls), newStopGuard()
 	cfg.GRPCAdditionalServerOptions = slices.Concat(database.options(), clients.options(), users.Options(),
 		gate.Options(), calls.Options(), []grpc.ServerOption{grpc.NumStreamWorkers(callWorkers)})
-	cfg.UserHandlers = memlimit.LimitJSON(int64(cfg.MaxRequestBytes))
+	if c.Gateway {
+		cfg.UserHandlers = memlimit.LimitJSON(int64(cfg.MaxRequestBytes))
+	}
 	tuneProcess(c)
 	load := &loadWatch{gate: gate, shedder: memlimit.NewShedder(c.BoardMemory, clients.sockets, gate, lg)}
 	if c.BoardMemory > 0 {

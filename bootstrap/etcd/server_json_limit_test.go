@@ -5,16 +5,17 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestOversizedJSONIsNotBuffered(t *testing.T) {
-	start := func(maxRequestBytes int64) string {
+	start := func(gateway bool, maxRequestBytes int64) string {
 		config := members(t, 1, TLSFiles{})[0]
-		config.Gateway, config.MaxRequestBytes = true, maxRequestBytes
+		config.Gateway, config.MaxRequestBytes = gateway, maxRequestBytes
 		spawnAll(t, []Config{config})
 		return config.ClientURL
 	}
-	usual, raised := start(0), start(8<<20)
+	usual, raised, off := start(true, 0), start(true, 8<<20), start(false, 0)
 	put := func(value string) *strings.Reader { return strings.NewReader(`{"key":"aw==","value":"` + value + `"}`) }
 	huge := strings.Repeat("x", 8<<20)
 	// Blanks make a request long without making it large for etcd, which would accept it.
@@ -31,13 +32,15 @@ func TestOversizedJSONIsNotBuffered(t *testing.T) {
 		"after following the advice":      {raised + "/v3/kv/put", put(huge), 200, `"revision"`},
 		"under the old prefix":            {usual + "/v3beta/kv/put", put(huge), 429, "Store smaller values"},
 		"with a longer path":              {usual + "/v3/auth/user/add", put(huge), 429, "Store smaller values"},
-		"of unknown length":               {usual + "/v3/lease/leases", io.MultiReader(strings.NewReader(padded)), 400, "too large"},
+		"of unknown length":               {usual + "/v3/kv/put", io.MultiReader(put(huge)), 400, "Store smaller values"},
 		"a stream, which has no end":      {usual + "/v3/lease/keepalive", strings.NewReader(padded), 200, `"result"`},
+		"without the gateway":             {off + "/v3/kv/put", put(huge), 404, "not found"},
 		"an unknown path":                 {usual + "/v3/kv/a%20b%2F%25", put(""), 404, "Not Found"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			request, _ := http.NewRequestWithContext(soon(t), http.MethodPost, tt.url, tt.body)
-			transport := &http.Transport{}
+			request.Header.Set("Expect", "100-continue") // as curl does
+			transport := &http.Transport{ExpectContinueTimeout: time.Minute}
 			defer transport.CloseIdleConnections()
 			response, err := transport.RoundTrip(request)
 			if err != nil {
