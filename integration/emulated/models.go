@@ -7,9 +7,7 @@ import "fmt"
 type hardware struct{ qemu, kernel []string }
 
 // virt is qemu's own model, and the fastest. Its system is one that an owner has set up: cloud-init does not run.
-//
-// It has a single processor. With more emulated processors than the host has, each spins on locks whose holder is not
-// running, and the machine almost stops.
+// It has a single processor, because three machines share the host.
 func virt(m *Machine) hardware {
 	i := m.Board.Index
 	return hardware{
@@ -18,8 +16,10 @@ func virt(m *Machine) hardware {
 			"-device", fmt.Sprintf("virtio-net-pci,netdev=cable,romfile=,mac=02:78:00:00:00:%02x", i),
 			"-device", "virtio-rng-pci", "-device", "virtio-serial-pci",
 			"-device", "virtserialport,chardev=agent,name=org.qemu.guest_agent.0", "-serial", "chardev:console"},
-		kernel: []string{"console=ttyAMA0", "cloud-init=disabled", fmt.Sprintf("systemd.hostname=machine%d", i),
-			fmt.Sprintf("systemd.machine_id=78%030x", i)},
+		// KASLR turns page table isolation on despite mitigations=off, and qemu then flushes its TLB at each system call.
+		// With precise timers, Go's monitor thread wakes so often that it takes a third of a program's time.
+		kernel: []string{"console=ttyAMA0", "cloud-init=disabled", "nokaslr", "kpti=0", "highres=off",
+			fmt.Sprintf("systemd.hostname=machine%d", i), fmt.Sprintf("systemd.machine_id=78%030x", i)},
 	}
 }
 
