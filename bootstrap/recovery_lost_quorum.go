@@ -70,7 +70,7 @@ func decideLostQuorum(s State) Action {
 	case len(starved) > 0:
 		a.Why += ": memory is running out on " + someOf(starved) + ", so the kernel keeps killing etcd"
 		remedy, a.WaitsFor = problem.VotersStarved.Remedy(), starved
-	case e.others == 0 && singleVoter(s):
+	case len(storedMembers(s)) > 0 && e.others == 0 && singleVoter(s):
 		a.Why = "this board is the only voter, but it cannot become leader: its raft log was truncated and is " +
 			"missing the entry that made it a voter"
 		remedy = problem.LogCutShort.Remedy()

@@ -64,6 +64,8 @@ func TestLostQuorumNamesItsCause(t *testing.T) {
 			s.Disk.Members = list("a", "b").Members
 			s.Disk.Members[0].Learner, s.peer("b").Alive = true, false
 		}}, "no leader", "power on the other voters", []string{"b"}},
+		{"the member list is unknown", []edit{func(s *State) { s.Disk.Members, s.Plan, s.Peers = nil, nil, nil }},
+			"no leader", "power on the other voters", nil},
 		{"the only voter", []edit{func(s *State) { s.Disk.Members, s.Peers = list("a").Members, nil }},
 			"its raft log was truncated", "`agent recover` to create", []string{"the owner"}},
 	} {
