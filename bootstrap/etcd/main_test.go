@@ -1,19 +1,16 @@
 package etcd
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
 	"os"
-	"path/filepath"
-	"runtime"
-	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/rs/zerolog"
+
+	"muster/bootstrap/etcd/internal/etcdtest"
 )
 
 // TestMain runs this binary as what the tests start: the child, an agent that
@@ -39,12 +36,7 @@ func TestMain(m *testing.M) {
 			os.Exit(0)
 		}
 	}
-	code := m.Run()
-	if left := leftBehind(); left != "" {
-		fmt.Println("FAIL: left behind after all tests:", left)
-		code = 1
-	}
-	os.Exit(code)
+	os.Exit(etcdtest.RunWithoutLeaks(m))
 }
 
 // asAgent starts a child with the configuration from standard input that inherits
@@ -72,30 +64,4 @@ func asAgent(locks []string) int {
 		}
 	}
 	return 0
-}
-
-// leftBehind waits for goroutines of this package and for child processes to
-// end, and names those that do not.
-func leftBehind() string {
-	left := ""
-	for end := time.Now().Add(10 * time.Second); time.Now().Before(end); time.Sleep(20 * time.Millisecond) {
-		left = ""
-		buf := make([]byte, 1<<20)
-		stacks := strings.Split(string(buf[:runtime.Stack(buf, true)]), "\n\n")
-		for _, s := range stacks[1:] { // the first is this one
-			if strings.Contains(s, "muster/") || strings.Contains(s, "go.etcd.io/") {
-				left += s + "\n\n"
-			}
-		}
-		files, _ := filepath.Glob("/proc/self/task/*/children")
-		for _, f := range files {
-			if b, err := os.ReadFile(f); err == nil && len(bytes.TrimSpace(b)) > 0 {
-				left += "processes " + string(b)
-			}
-		}
-		if left == "" {
-			return ""
-		}
-	}
-	return left
 }
