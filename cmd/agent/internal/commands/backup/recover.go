@@ -186,8 +186,7 @@ func (g *Group) recover(ctx context.Context, o cli.OperationOptions, how control
 				g.Note("the recovery was cancelled before it created a new cluster, and cannot be started again now")
 				return err
 			}
-			return exit.Fail("the recovery was cancelled before it created a new cluster",
-				problem.Hint(`run "agent events" to see why`))
+			return recoveryCancelled()
 		},
 		Success: recovered, Incomplete: notRecovered,
 		TimeoutHint: problem.Hint("[there] the recovery continues on {BOARD}. Until the old data is archived, you can "+
@@ -202,6 +201,11 @@ const (
 	recovered    = "The new cluster is running. Any other board that is online joins it automatically"
 	notRecovered = "the new cluster is not running yet"
 )
+
+func recoveryCancelled() error {
+	return exit.Fail("the recovery was cancelled before it created a new cluster",
+		problem.Hint(`run "agent events" to see why`))
+}
 
 // recoveryProgressText leaves out that there is no quorum, because that would read as if the recovery had failed.
 func recoveryProgressText(s control.Status) string {

@@ -3,7 +3,6 @@ package backup
 import (
 	"context"
 	"fmt"
-	"slices"
 
 	"muster/agent/control"
 	"muster/bootstrap"
@@ -37,9 +36,17 @@ func recoveryTaken(sent remote.Sent, replace bool, s control.Status) (underWay, 
 	c := s.Cluster
 	made = c.Generation != nil && int64(*c.Generation) > max(sent.Number, 1) &&
 		(replace || c.Quorum != nil && *c.Quorum)
-	return s.Board.State == string(bootstrap.Recover) || slices.ContainsFunc(s.Boards, func(b control.BoardSeen) bool {
-		return b.Alive && b.State != nil && *b.State == string(bootstrap.Recover)
-	}), made
+	return s.Board.State == string(bootstrap.Recover) || recoveringBoard(s) != "", made
+}
+
+// recoveringBoard returns the name of a board that is performing a recovery, or "".
+func recoveringBoard(s control.Status) string {
+	for _, b := range s.Boards {
+		if b.Alive && b.State != nil && *b.State == string(bootstrap.Recover) {
+			return b.Name
+		}
+	}
+	return ""
 }
 
 // followEarlierRecovery follows the recovery that the same command on this laptop has ordered and not seen to end.
@@ -69,14 +76,26 @@ func (g *Group) followEarlierRecovery(ctx context.Context, o cli.OperationOption
 	}
 	g.Note("an earlier run of this command already requested a recovery, so a second one is not started. Waiting for " +
 		"that recovery")
-	what := cli.Operation{Send: func(context.Context) error { return nil }, Success: recovered,
-		Incomplete:  notRecovered,
-		TimeoutHint: problem.Note("the recovery continues on the boards, unless it was cancelled"), Done: func(s control.Status) bool {
+	source := recoveringBoard(now)
+	progress := recoveryProgress{before: now, source: source, begun: source != ""}
+	what := cli.Operation{
+		Send: func(context.Context) error { return nil },
+		Done: func(s control.Status) bool {
+			_, made := recoveryTaken(sent, true, s)
 			_, works := recoveryTaken(sent, false, s)
-			return works
-		}}
+			progress.calledOff = !made && progress.abandoned(s)
+			return works || progress.calledOff
+		},
+		Verify: func() error {
+			if progress.calledOff {
+				return recoveryCancelled()
+			}
+			return nil
+		},
+		Success: recovered, Incomplete: notRecovered,
+		TimeoutHint: problem.Note("the recovery continues on the boards, unless it was cancelled")}
 	// If the new cluster has failed since, a recovery needs no --replace, and so is another command.
-	if err = g.Perform(ctx, o, now, what); err == nil {
+	if err = g.Perform(ctx, o, now, what); err == nil || progress.calledOff {
 		fleet.Forget(lastRecovery)
 	}
 	return true, err
