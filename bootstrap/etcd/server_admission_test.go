@@ -1,12 +1,14 @@
 package etcd
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -129,6 +131,35 @@ func TestWritesGoByTheWeakestMember(t *testing.T) {
 	child.SetWeakest(bootstrap.WeakestMember{FanOut: 1 << 20})
 	eventually(t, "not for the watches of another member", deletion)
 	mustDo(t, client, clientv3.OpDelete("k/0000", prefix))
+}
+
+// A client that gives up interrupts the sizing of its call, and etcd may still propose a call that has been cancelled.
+func TestCancelledCallIsNotAdmitted(t *testing.T) {
+	_, _, client := memberWith(t, 64<<20)
+	const keys = 10_000
+	if err := putKeys(t, client, "k/", keys, 2000); err != nil {
+		t.Fatal(err)
+	}
+	prefix := clientv3.WithPrefix()
+	for name, op := range map[string]clientv3.Op{
+		"a deletion that returns its keys": clientv3.OpDelete("k/", prefix, clientv3.WithPrevKV()),
+		"a read within a write": clientv3.OpTxn(nil,
+			[]clientv3.Op{clientv3.OpGet("k/", prefix), clientv3.OpPut("k/new", "")}, nil),
+	} {
+		// The deadlines range from too short to reach the member, to long enough for the refusal.
+		for patience := 500 * time.Microsecond; patience < 200*time.Millisecond; patience += patience / 8 {
+			ctx, cancel := context.WithTimeout(t.Context(), patience)
+			_, _ = client.Do(ctx, op)
+			cancel()
+		}
+		found, err := client.Get(soon(t), "k/", prefix, clientv3.WithCountOnly())
+		if err != nil || found.Count != keys {
+			t.Fatalf("after %s: %d keys, want %d; %v", name, (*pb.RangeResponse)(found).GetCount(), keys, err)
+		}
+		if _, err := client.Do(soon(t), op); !advises(err, "fewer keys") {
+			t.Errorf("%s, with patience: %v", name, err)
+		}
+	}
 }
 
 func TestKeysStopGrowingAtTheLimit(t *testing.T) {

@@ -173,6 +173,10 @@ func (s *siege) history(ctx context.Context) (int64, error) {
 		if err != nil {
 			return 0, err
 		}
+		if len(first.Kvs) == 0 {
+			s.T.Error("the large values are gone, so a deletion that had to be refused was applied")
+			return 0, errors.New("no large values")
+		}
 		revision := first.Kvs[0].ModRevision
 		if _, err := s.client.Get(ctx, "any", clientv3.WithRev(revision)); err == nil {
 			return revision, nil

@@ -150,6 +150,9 @@ func (g *Gate) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, 
 			context.AfterFunc(ctx, held.release)
 		}()
 	}
+	if err := g.sizingInterrupted(ctx, &d); err != nil {
+		return nil, err
+	}
 	if d.bytes < mediumWrite {
 		return g.withQuota(next(ctx, request))
 	}
@@ -179,6 +182,18 @@ func (g *Gate) admit(ctx context.Context, c client, d *requestCost) (*grant, err
 		return nil, g.admitLock(ctx, d.lock)
 	}
 	return g.reserve(ctx, c, d)
+}
+
+// sizingInterrupted returns an error if the call may have been admitted because only a part of its keys was read. That
+// happens when its client gives up or the server stops, and etcd may still propose the call in both cases.
+func (g *Gate) sizingInterrupted(ctx context.Context, d *requestCost) error {
+	switch {
+	case len(d.reads) == 0 && len(d.deletes) == 0 && d.lock == nil:
+		return nil
+	case ctx.Err() != nil:
+		return contextError(ctx)
+	}
+	return g.store.whileOpen(func() error { return nil })
 }
 
 func (g *Gate) stream(server any, s grpc.ServerStream, info *grpc.StreamServerInfo, next grpc.StreamHandler) error {

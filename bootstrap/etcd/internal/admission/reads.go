@@ -130,7 +130,7 @@ func (g *Gate) measure(ctx context.Context, reads []*pb.RangeRequest, limit int6
 		for kv, err := range g.store.keys(ctx, r, s.step(smallResponse, namesOnly(r))) {
 			need += memoryOf(kv)
 			if left--; err != nil || left == 0 || need > limit {
-				break // etcd will report the error
+				break // etcd or sizingInterrupted will report the error
 			}
 		}
 	}
