@@ -49,6 +49,21 @@ func recoveringBoard(s control.Status) string {
 	return ""
 }
 
+// earlierProgress begins to follow a recovery that another run of the command has requested.
+func earlierProgress(now control.Status) *recoveryProgress {
+	source := recoveringBoard(now)
+	return &recoveryProgress{before: now, source: source, begun: source != ""}
+}
+
+// earlierOver reports whether that recovery's cluster works, or the recovery was cancelled. An agent that has restarted
+// may show the old cluster before it resumes the recovery, so that does not count as a cancellation.
+func (p *recoveryProgress) earlierOver(sent remote.Sent, s control.Status) bool {
+	_, made := recoveryTaken(sent, true, s)
+	_, works := recoveryTaken(sent, false, s)
+	p.calledOff = !made && s.Board.AgentRun == p.before.Board.AgentRun && p.abandoned(s)
+	return works || p.calledOff
+}
+
 // followEarlierRecovery follows the recovery that the same command on this laptop has ordered and not seen to end.
 // Unless that or an error ends the command, it returns false.
 func (g *Group) followEarlierRecovery(ctx context.Context, o cli.OperationOptions, digest string, piped,
@@ -76,16 +91,10 @@ func (g *Group) followEarlierRecovery(ctx context.Context, o cli.OperationOption
 	}
 	g.Note("an earlier run of this command already requested a recovery, so a second one is not started. Waiting for " +
 		"that recovery")
-	source := recoveringBoard(now)
-	progress := recoveryProgress{before: now, source: source, begun: source != ""}
+	progress := earlierProgress(now)
 	what := cli.Operation{
 		Send: func(context.Context) error { return nil },
-		Done: func(s control.Status) bool {
-			_, made := recoveryTaken(sent, true, s)
-			_, works := recoveryTaken(sent, false, s)
-			progress.calledOff = !made && progress.abandoned(s)
-			return works || progress.calledOff
-		},
+		Done: func(s control.Status) bool { return progress.earlierOver(sent, s) },
 		Verify: func() error {
 			if progress.calledOff {
 				return recoveryCancelled()
