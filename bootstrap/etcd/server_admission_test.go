@@ -162,6 +162,24 @@ func TestCancelledCallIsNotAdmitted(t *testing.T) {
 	}
 }
 
+// etcd loads the value that a put keeps, even for a user who may not read it.
+func TestKeptValuesCountForAUserWhoOnlyWrites(t *testing.T) {
+	g := newGuardedCluster(t, 1)
+	g.must(g.admin.SetUser(soon(t), "web", "secret", []Grant{{Prefix: "app/", Write: true}}))
+	g.must(putKeys(t, g.admin.c, "app/", 20, 200_000))
+	var keep []*pb.RequestOp
+	for n := range 20 {
+		put := &pb.PutRequest{Key: fmt.Appendf(nil, "app/%06d", n), IgnoreValue: true}
+		keep = append(keep, &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: put}})
+	}
+	token := g.logIn(0, "secret")
+	g.children[0].SetWeakest(bootstrap.WeakestMember{Memory: 8 << 20})
+	eventually(t, "the transaction is refused", func() bool {
+		_, err := pb.NewKVClient(g.conns[0]).Txn(g.with(token), &pb.TxnRequest{Failure: keep})
+		return advises(err, "fewer keys")
+	})
+}
+
 func TestKeysStopGrowingAtTheLimit(t *testing.T) {
 	child, _, client := memberWith(t, 1<<30)
 	const memory = 2 << 20

@@ -72,6 +72,16 @@ func startKeyScanner(s *store, quota int64, weakest func() int64) *keyScanner {
 	return t
 }
 
+// awaitFirstScan waits until the first count has ended. If that has failed, there are still no statistics.
+func (t *keyScanner) awaitFirstScan(ctx context.Context) error {
+	select {
+	case <-t.tried:
+		return nil
+	case <-ctx.Done():
+		return contextError(ctx)
+	}
+}
+
 // refresh has the statistics and the usage updated in the background.
 func (t *keyScanner) refresh() {
 	if s := t.usage.Load(); s != nil && s.settled && s.at == t.store.position() && !t.mayHaveFilled(s) {
@@ -213,16 +223,19 @@ func (t *keyScanner) fullLeases(suspects []int64, memory int64) map[int64]bool {
 	s, full := t.store.server, map[int64]bool{}
 	ctx, cancel := context.WithTimeout(context.Background(), leaseRecheck)
 	defer cancel()
-	ctx = s.AuthStore().WithRoot(ctx)
 	for _, id := range suspects {
 		counted := t.leasedKeys(id)
 		var found *pb.LeaseTimeToLiveResponse
 		err := t.store.whileOpen(func() (err error) {
-			found, err = s.LeaseTimeToLive(ctx, &pb.LeaseTimeToLiveRequest{ID: id, Keys: true})
+			found, err = s.LeaseTimeToLive(s.AuthStore().WithRoot(ctx), &pb.LeaseTimeToLiveRequest{ID: id, Keys: true})
 			return err
 		})
 		if err != nil && !errors.Is(err, lease.ErrLeaseNotFound) {
-			continue // a lease whose one key is rewritten all day must not be refused on suspicion
+			// The last verdict stands. A lease whose one key is rewritten all day must not be refused on suspicion.
+			if before := t.usage.Load(); before != nil {
+				full[id] = before.fullLeases[id]
+			}
+			continue
 		}
 		var taken int64
 		for _, name := range found.GetKeys() {

@@ -29,10 +29,8 @@ func (g *Gate) reserve(ctx context.Context, c client, d *requestCost) (*grant, e
 	if d.scan == noScan && d.leaseKeys == 0 {
 		return nil, nil
 	}
-	select {
-	case <-g.scanner.tried:
-	case <-ctx.Done():
-		return nil, contextError(ctx)
+	if err := g.scanner.awaitFirstScan(ctx); err != nil {
+		return nil, err
 	}
 	s, usage := g.scanner.latest.Load(), g.scanner.usage.Load()
 	if s == nil || usage == nil {
@@ -117,9 +115,11 @@ func spanOf(s *sizes, reads []*pb.RangeRequest, keys func(*pb.RangeRequest) int6
 	return least, most
 }
 
-// permitted leaves out the reads that etcd will refuse.
+// permitted leaves out the reads that etcd will refuse. A put that keeps its value loads it without permission to read.
 func (g *Gate) permitted(ctx context.Context, reads []*pb.RangeRequest) []*pb.RangeRequest {
-	return slices.DeleteFunc(slices.Clone(reads), func(r *pb.RangeRequest) bool { return !g.store.permits(ctx, r) })
+	return slices.DeleteFunc(slices.Clone(reads), func(r *pb.RangeRequest) bool {
+		return !g.store.permits(ctx, r) && !g.store.permitsPut(ctx, r)
+	})
 }
 
 // measure reads the ranges, and returns the memory for their response or a number above limit.

@@ -98,6 +98,13 @@ func (s *store) permits(ctx context.Context, r *pb.RangeRequest) bool {
 	return err == nil && allowed(s.server.AuthStore().IsRangePermitted, user, r)
 }
 
+// permitsPut is like permits, for a request that names a single key.
+func (s *store) permitsPut(ctx context.Context, r *pb.RangeRequest) bool {
+	check := func(user *auth.AuthInfo, key, _ []byte) error { return s.server.AuthStore().IsPutPermitted(user, key) }
+	user, err := s.server.AuthInfoFromCtx(ctx)
+	return err == nil && len(r.RangeEnd) == 0 && allowed(check, user, r)
+}
+
 // permitsDeletion is like permits.
 func (s *store) permitsDeletion(ctx context.Context, r *pb.RangeRequest) bool {
 	user, err := s.server.AuthInfoFromCtx(ctx)

@@ -36,6 +36,9 @@ func (g *Gate) admitApply(ctx context.Context, d *requestCost) error {
 	memory := g.weakestMemory()
 	left := applyLimit(memory)
 	if keys := g.changedKeys(ctx, d); keys > assuredChanges {
+		if err := g.scanner.awaitFirstScan(ctx); err != nil {
+			return err
+		}
 		names := keys * bootstrap.ShortName
 		if s := g.scanner.latest.Load(); s != nil {
 			names = s.names.sumLargest(keys)
