@@ -131,6 +131,14 @@ func TestSpaceFull_ByOrder(t *testing.T) {
 	raiseNoSpace(f, client, 0xdead)
 	f.Await("the leader holds", f.Pick(c.Leader.Index), outside.HoldsIn("space/full"))
 	f.Await("all name the steps", f.Boards(), outside.Advises("agent etcdctl compact REVISION", "agent etcdctl defrag --cluster"))
+	f.Eventually("all have logged the alarm", func(context.Context) error {
+		for _, b := range f.Boards() {
+			if !fill.SawAlarm(b) {
+				return fmt.Errorf("%s has not", b.Hostname)
+			}
+		}
+		return nil
+	})
 	first, err := client.Get(t.Context(), fill.Prefix, clientv3.WithRev(2))
 	if err != nil {
 		t.Fatalf("the history is gone: %v", err)

@@ -202,7 +202,7 @@ func TestSpaceTight_SlowSnapshot(t *testing.T) {
 func mustNeverHaveBeenFull(f *fleet.Fleet) {
 	f.T.Helper()
 	for _, b := range f.Boards() {
-		if strings.Contains(b.Log(), "NOSPACE") {
+		if fill.SawAlarm(b) {
 			f.T.Errorf("%s has seen the alarm NOSPACE", b.Hostname)
 		}
 	}

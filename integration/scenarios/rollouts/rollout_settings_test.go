@@ -41,7 +41,7 @@ func mustHaveRoom(r *rollout.Rig, on ...*boards.Board) {
 	r.Within(fleet.UntilReplaced).Await("three voters", on, outside.Whole(3, len(on)-3))
 	for _, b := range on {
 		r.Eventually(b.Hostname+" takes a write", r.Accepts(b, "room", "yes"))
-		if strings.Contains(b.Log(), "NOSPACE") {
+		if fill.SawAlarm(b) {
 			r.T.Fatalf("%s has seen the alarm NOSPACE", b.Hostname)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"muster/integration/boards"
 	"muster/integration/fleet"
 	"muster/integration/outside"
 )
@@ -27,6 +28,12 @@ func Key(n int) string { return fmt.Sprintf("%s%04d", Prefix, n) }
 // SmallQuota is a fleet that 24 large values fill.
 func SmallQuota(boards, voters int) fleet.Profile {
 	return fleet.Profile{Cluster: "lab", Boards: boards, Voters: voters, Quota: "16MiB"}
+}
+
+// SawAlarm reports whether a board has logged the NOSPACE alarm. The advice for a database that is only near its quota
+// names that alarm too, and does not count.
+func SawAlarm(b *boards.Board) bool {
+	return strings.Contains(strings.ReplaceAll(b.Log(), "NOSPACE alarm automatically", ""), "NOSPACE")
 }
 
 // NearQuota fills the database to just above the warning, and returns the value of each Key.
