@@ -280,7 +280,8 @@ func startModestClient(f *fleet.Fleet, b *boards.Board, lease time.Duration) (st
 			began := time.Now()
 			put, err := client.Txn(t.Context()).If(lock.IsOwner()).Then(clientv3.OpPut("modest/"+b.Hostname, "")).Commit()
 			if err == nil && !put.Succeeded {
-				t.Errorf("the client on %s has lost its lock", b.Hostname)
+				t.Errorf("the client on %s has lost its lock at %s; its slowest put took %v", b.Hostname,
+					time.Now().Format(time.TimeOnly), max(slowest, time.Since(began)).Round(time.Millisecond))
 				return
 			}
 			// A voter that restarts to defragment ends the calls under way.
