@@ -61,7 +61,7 @@ func TestOperationsFromAwkwardStates(t *testing.T) {
 			run(restore, 0)
 			r.MustHold(asked, "app/key", "kept")
 			if name == "a read-only disk" {
-				run("cert revoke web", 1, r.Followers[1].Hostname, "Run the command again")
+				run("cert revoke web", 1, r.Followers[1].Hostname, "run this command again")
 				r.Followers[1].PowerCut() // the next boot repairs its file system
 				r.Return(r.Followers[1])
 				r.Await("the voter is back", r.Voters, outside.Whole(3, 0))
