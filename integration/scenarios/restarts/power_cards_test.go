@@ -46,7 +46,7 @@ func TestPower_CardsForgetTheirLastWrites(t *testing.T) {
 	f.Await("every board warns", f.Boards(), fleet.Warns("forgotten-writes", true))
 	f.Show("after the loss", c.Standbys[0])
 	diagnosis.Await(f, "the loss, once", f.Pick(c.Leader.Index), diagnosis.Count("forgotten-writes", 1),
-		diagnosis.Count("disk/older", 0), diagnosis.Finds("broken"))
+		diagnosis.Count("disk/older", 0), diagnosis.FindsBroken("forgotten-writes"))
 	f.Must(c.Standbys[0], "agent", "salvage", "--dismiss", "forgotten-writes")
 	f.Await("dismissed on all boards", f.Boards(), fleet.Warns("forgotten-writes", false))
 }

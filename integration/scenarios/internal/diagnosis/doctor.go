@@ -34,6 +34,11 @@ func Finds(code string, facts ...string) Want {
 	})
 }
 
+// FindsBroken wants a problem with this code and the grade broken.
+func FindsBroken(code string) Want {
+	return some(code+" as broken", func(x outside.Finding) bool { return x.Grade == "broken" && matches(x, code, nil) })
+}
+
 // Blames is [Finds] for a problem that concerns this board and no other.
 func Blames(b *boards.Board, code string, facts ...string) Want {
 	return some(fmt.Sprintf("%s at %s with %q", code, b.Hostname, facts), func(x outside.Finding) bool {
