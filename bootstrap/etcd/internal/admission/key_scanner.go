@@ -231,7 +231,8 @@ func (t *keyScanner) fullLeases(suspects []int64, memory int64) map[int64]bool {
 			return err
 		})
 		if err != nil && !errors.Is(err, lease.ErrLeaseNotFound) {
-			// The last verdict stands. A lease whose one key is rewritten all day must not be refused on suspicion.
+			// Keep the result of the last check. The statistics alone would also refuse a lease whose one key is
+			// rewritten all day.
 			if before := t.usage.Load(); before != nil {
 				full[id] = before.fullLeases[id]
 			}

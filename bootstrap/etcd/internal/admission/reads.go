@@ -115,7 +115,8 @@ func spanOf(s *sizes, reads []*pb.RangeRequest, keys func(*pb.RangeRequest) int6
 	return least, most
 }
 
-// permitted leaves out the reads that etcd will refuse. A put that keeps its value loads it without permission to read.
+// permitted leaves out the reads that etcd will refuse. It keeps a single key that the caller may only write, because a
+// put with IgnoreValue loads that key's value.
 func (g *Gate) permitted(ctx context.Context, reads []*pb.RangeRequest) []*pb.RangeRequest {
 	return slices.DeleteFunc(slices.Clone(reads), func(r *pb.RangeRequest) bool {
 		return !g.store.permits(ctx, r) && !g.store.permitsPut(ctx, r)
