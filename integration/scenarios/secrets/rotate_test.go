@@ -120,7 +120,7 @@ func TestRotate_NamesTheCertificatesThatEnd(t *testing.T) {
 	}
 	r.Expect(other, 0, nil, "cert", "issue", "laptop", "--out", "/tmp/laptop-new")
 	r.Expect(other, 0, nil, "cert", "revoke", "unused")
-	if out := doctor(); strings.Count(out, "WEAK the certificate of") != 1 || !strings.Contains(out, "application phone") {
+	if out := doctor(); strings.Count(out, "WEAK the certificate of") != 1 || !strings.Contains(out, `application "phone"`) {
 		t.Fatal(out)
 	}
 	out := r.Expect(other, 0, []string{"These certificates will stop working"}, "rotate", "--finish", "--yes")
