@@ -35,6 +35,10 @@
 // time permits, a connection is drained: it is closed between requests, so that the client loses no response. A new
 // connection first gets 200 ms for the request that follows its handshake.
 //
+// The proxy cannot read the encrypted requests, so it takes a connection for idle when the member has sent the last
+// bytes. That is wrong if those bytes were an event of a watch, the response to another request, or HTTP/2's
+// acknowledgement of a large request. The request that is still in progress then fails with Unavailable.
+//
 // # Dead boards
 //
 // A short TCP timeout cannot tell a dead board from a poor link, because it rests on one or two packets. The proxy

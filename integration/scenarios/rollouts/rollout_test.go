@@ -208,6 +208,8 @@ func TestRollout_QuotaOfAFullDatabase(t *testing.T) {
 	r.Apply(r.Standbys[0], larger, 0, []string{"16MiB", "64MiB"})
 	r.AwaitWrites(client)
 	r.MustHaveRestartedInTurn(r.Voters)
+	// The local endpoint is about to move its clients back to the restarted member, which can interrupt a large put.
+	client = r.ClientOf(r.Voters...)
 	for n := range 5 {
 		if _, err := client.Put(t.Context(), fmt.Sprint("more/", n), strings.Repeat("x", fill.LargeValue)); err != nil {
 			t.Fatal(err)
