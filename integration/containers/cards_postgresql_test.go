@@ -275,7 +275,7 @@ func (n *notes) failOver() *Board {
 	defer clients.Wait()
 	client := func(what, script string, want int) {
 		clients.Go(func() {
-			_, stderr, code := o.laptop.Exec(ctx, "env", "--chdir=/root", "PGAPPNAME=client", "bash", "-c",
+			_, stderr, code := o.laptop.Exec(ctx, "env", "--chdir=/root", "HOME=/root", "PGAPPNAME=client", "bash", "-c",
 				saved[len(saved)-1]+"\n"+script)
 			if since := cut.Load(); since == nil || code != want {
 				o.t.Errorf("%s: exit %d, want %d after the power cut: %s", what, code, want, stderr)
