@@ -55,7 +55,7 @@ func TestOlderPeer_FromTheVersionBefore(t *testing.T) {
 	}
 	f.AwaitAnswer(here, "cert revoke web", 1, old.Hostname, "older version")
 	f.AwaitAnswer(here, "access on", 5, old.Hostname, "older version")
-	f.AwaitAnswer(here, "rotate --yes", 5, old.Hostname+": needs an upgrade", "cannot rotate the secret")
+	f.AwaitAnswer(here, "rotate --yes", 5, old.Hostname+" (needs an upgrade", "cannot rotate the secret")
 	f.AwaitAnswer(here, "snapshot list", 0, "older version", old.Hostname)
 	f.AwaitAnswer(here, "recover --check --from "+old.Hostname, 5, old.Hostname+" runs an older version")
 	f.AwaitAnswer(old, "doctor", 1, "the running agent is an older version")
