@@ -31,11 +31,12 @@ func TestSpaceTight_GreedyWriters(t *testing.T) {
 		boards, voters int
 		card           int // bytes a second; 0: any
 		quotas         int // how much is written
+		lease          time.Duration
 	}{
-		{"one voter", 1, 1, 0, 3},
-		{"three voters and two standbys", 5, 3, 0, 5},
-		{"one voter on a slow card", 1, 1, 3_000_000, 2},
-		{"three voters on slow cards", 3, 3, 3_000_000, 2},
+		{"one voter", 1, 1, 0, 3, modestLease},
+		{"three voters and two standbys", 5, 3, 0, 5, modestLease},
+		{"one voter on a slow card", 1, 1, 3_000_000, 2, modestLease},
+		{"three voters on slow cards", 3, 3, 3_000_000, 2, leaseAmongLargeValues(testtier.Timed(t))},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			if c.name != "one voter" {
@@ -55,7 +56,7 @@ func TestSpaceTight_GreedyWriters(t *testing.T) {
 				if c.card > 0 {
 					b.LimitDisk(c.card)
 				}
-				stops = append(stops, startModestClient(f, b, modestLease))
+				stops = append(stops, startModestClient(f, b, c.lease))
 			}
 			rewriteGreedily(f, c.quotas*quota, roles.Voters...)
 			for _, stop := range stops {
@@ -250,8 +251,9 @@ func rewriteGreedily(f *fleet.Fleet, bytes int, through ...*boards.Board) {
 // modestLease is the lease of a modest client's lock.
 const modestLease = 5 * time.Second
 
-// leaseAmongLargeValues is modestLease only on an idle machine, because the greedy writer's own puts then leave that
-// lease about a second to spare.
+// leaseAmongLargeValues is modestLease only on an idle machine. The Go client renews that lease about 3 s before it
+// expires, and the renewal waits behind the greedy writers' puts. On slow cards, those take up to 2.8 s when the machine
+// is idle, and more than 3 s when it is busy.
 func leaseAmongLargeValues(limits testtier.Limits) time.Duration {
 	if limits.Apply() {
 		return modestLease
