@@ -22,50 +22,59 @@ import (
 	"muster/internal/testtier"
 )
 
-// TestSpaceTight_GreedyWriters rewrites large values at every member's port, beside so many small keys that a
-// compaction takes seconds. No write of a modest client fails, and its lock of 5 s stays.
-func TestSpaceTight_GreedyWriters(t *testing.T) {
+// greedyWriters rewrite large values at every member's port, beside so many small keys that a compaction takes seconds.
+type greedyWriters struct {
+	boards, voters int
+	card           int // bytes a second; 0: any
+	quotas         int // how much is written
+}
+
+// run checks that no write of a modest client is refused, and that the client keeps a lock with this lease.
+func (g greedyWriters) run(t *testing.T, lease time.Duration) {
 	const quota = 32 << 20
-	for _, c := range []struct {
-		name           string
-		boards, voters int
-		card           int // bytes a second; 0: any
-		quotas         int // how much is written
-		lease          time.Duration
-	}{
-		{"one voter", 1, 1, 0, 3, modestLease},
-		{"three voters and two standbys", 5, 3, 0, 5, modestLease},
-		{"one voter on a slow card", 1, 1, 3_000_000, 2, modestLease},
-		{"three voters on slow cards", 3, 3, 3_000_000, 2, leaseAmongLargeValues(testtier.Timed(t))},
+	f := fleet.New(t, g.boards)
+	for _, b := range f.Boards() {
+		b.PowerCut()
+		b.GiveDisk(fleet.DiskSize)
+		b.LimitMemory(fleet.SmallBoard)
+		b.PowerOn()
+	}
+	_, roles := f.Found(fleet.Profile{Cluster: "lab", Boards: g.boards, Voters: g.voters, Quota: "32MiB"})
+	putSmallKeys(f, f.LocalClient(roles.Leader), 100_000)
+	var stops []func()
+	for _, b := range roles.Voters {
+		if g.card > 0 {
+			b.LimitDisk(g.card)
+		}
+		stops = append(stops, startModestClient(f, b, lease))
+	}
+	rewriteGreedily(f, g.quotas*quota, roles.Voters...)
+	for _, stop := range stops {
+		stop()
+	}
+	mustNeverHaveBeenFull(f)
+	f.SameData(roles.Leader)
+}
+
+func TestSpaceTight_GreedyWriters(t *testing.T) {
+	for name, writers := range map[string]greedyWriters{
+		"one voter":                     {boards: 1, voters: 1, quotas: 3},
+		"three voters and two standbys": {boards: 5, voters: 3, quotas: 5},
+		"one voter on a slow card":      {boards: 1, voters: 1, card: 3_000_000, quotas: 2},
 	} {
-		t.Run(c.name, func(t *testing.T) {
-			if c.name != "one voter" {
+		t.Run(name, func(t *testing.T) {
+			if name != "one voter" {
 				testtier.Long(t)
 			}
-			f := fleet.New(t, c.boards)
-			for _, b := range f.Boards() {
-				b.PowerCut()
-				b.GiveDisk(fleet.DiskSize)
-				b.LimitMemory(fleet.SmallBoard)
-				b.PowerOn()
-			}
-			_, roles := f.Found(fleet.Profile{Cluster: "lab", Boards: c.boards, Voters: c.voters, Quota: "32MiB"})
-			putSmallKeys(f, f.LocalClient(roles.Leader), 100_000)
-			var stops []func()
-			for _, b := range roles.Voters {
-				if c.card > 0 {
-					b.LimitDisk(c.card)
-				}
-				stops = append(stops, startModestClient(f, b, c.lease))
-			}
-			rewriteGreedily(f, c.quotas*quota, roles.Voters...)
-			for _, stop := range stops {
-				stop()
-			}
-			mustNeverHaveBeenFull(f)
-			f.SameData(roles.Leader)
+			writers.run(t, modestLease)
 		})
 	}
+}
+
+// TestSpaceTight_GreedyWritersOnSlowCards is a scenario of its own, so that `make speed` runs nothing beside it.
+func TestSpaceTight_GreedyWritersOnSlowCards(t *testing.T) {
+	testtier.Long(t)
+	greedyWriters{boards: 3, voters: 3, card: 3_000_000, quotas: 2}.run(t, leaseAmongLargeValues(testtier.Timed(t)))
 }
 
 // TestSpaceTight_AmongLargeValues: each old revision lies beside a large live value, which its compaction copies. That
@@ -252,8 +261,8 @@ func rewriteGreedily(f *fleet.Fleet, bytes int, through ...*boards.Board) {
 const modestLease = 5 * time.Second
 
 // leaseAmongLargeValues is modestLease only on an idle machine. The Go client renews that lease about 3 s before it
-// expires, and the renewal waits behind the greedy writers' puts. On slow cards, those take up to 2.8 s when the machine
-// is idle, and more than 3 s when it is busy.
+// expires, and the renewal waits behind the greedy writers' puts. On slow cards, those take nearly that long even when
+// the machine is idle.
 func leaseAmongLargeValues(limits testtier.Limits) time.Duration {
 	if limits.Apply() {
 		return modestLease
