@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os/exec"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -187,10 +188,10 @@ func TestDelete_FromTheVersionBefore(t *testing.T) {
 	}
 	want := "older version"
 	if flags, _ := exec.Command(before, "restore", "--help").Output(); strings.Contains(string(flags), "--resume") {
-		want = "no restore order"
+		want = "no restore order|no unfinished restore operation" // in 0.3.0, and after it
 	}
 	_, said, code := c.Leader.Run(t.Context(), "restore", "--yes", "--resume", "restore-k3f7qa")
-	if code == 0 || !strings.Contains(said, want) {
+	if code == 0 || !regexp.MustCompile(want).MatchString(said) {
 		t.Errorf("exit %d: %s", code, said)
 	}
 }
