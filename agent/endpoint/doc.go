@@ -32,10 +32,10 @@
 // A member whose board has been silent is tried last for ten seconds, because gossip shows it healthy for a while.
 //
 // While no member is healthy, connections stay open: no other member would answer, and theirs may regain its leader. If
-// time permits, a connection is drained: it is closed between requests, so that the client loses no response. A new
-// connection first gets 200 ms for the request that follows its handshake.
+// time permits, a connection is drained: it is closed once it seems idle, so that the client rarely loses a response.
+// A new connection first gets 200 ms for the request that follows its handshake.
 //
-// The proxy cannot read the encrypted requests, so it takes a connection for idle when the member has sent the last
+// The proxy cannot read the encrypted requests, so it considers a connection idle when the member has sent the last
 // bytes. That is wrong if those bytes were an event of a watch, the response to another request, or HTTP/2's
 // acknowledgement of a large request. The request that is still in progress then fails with Unavailable.
 //
