@@ -1,6 +1,7 @@
 #!/bin/sh
 # changelog.sh VERSION MAINTAINER: prints the list items of the newest release in CHANGELOG.md as the Debian changelog
-# of that version, dated SOURCE_DATE_EPOCH. A subheading becomes an item, with its list below it.
+# of that version, dated SOURCE_DATE_EPOCH. The lists may be numbered. A subheading becomes an item, with its list
+# below it.
 set -eu
 
 echo "muster ($1) stable; urgency=medium"
@@ -28,7 +29,7 @@ function flush(    n, words, i, line, link) {
 { flush() }
 /^## / && ++release > 1 { exit }
 release && /^### / { bullet = "  * "; item = substr($0, 5) ":"; nested = 1 }
-release && /^- / { bullet = nested ? "    - " : "  * "; item = substr($0, 3) }
+release && /^(-|[0-9]+\.) / { bullet = nested ? "    - " : "  * "; item = substr($0, length($1) + 2) }
 END { flush() }
 ' CHANGELOG.md
 echo
