@@ -30,7 +30,10 @@ build() { # GOARCH FILE
 		go.opentelemetry.io/otel/exporters go.opentelemetry.io/proto go.opentelemetry.io/contrib go.opentelemetry.io/auto \
 		go.etcd.io/etcd/server/v3/etcdserver/api/v2store go.etcd.io/etcd/server/v3/etcdserver/api/v3discovery \
 		github.com/sirupsen github.com/prometheus/common github.com/hashicorp/mdns github.com/coreos golang.org/x/term \
-		github.com/rs/zerolog go.etcd.io/etcd/client/v3; do
+		github.com/rs/zerolog go.etcd.io/etcd/client/v3 github.com/hashicorp/memberlist github.com/hashicorp/go-metrics \
+		encoding/gob internal/profile runtime/pprof log/slog regexp/syntax golang.org/x/net/trace \
+		google.golang.org/protobuf/types/descriptorpb google.golang.org/genproto/googleapis/api/annotations \
+		github.com/grpc-ecosystem/grpc-gateway/v2/protoc-gen-openapiv2; do
 		small="$small -gcflags=$library/...=-l"
 	done
 	# shellcheck disable=SC2086 # each word is a flag
