@@ -13,6 +13,7 @@ function flush(    n, words, i, line, link) {
 		link = substr(item, RSTART, RLENGTH)
 		item = substr(item, 1, RSTART - 1) substr(link, 2, index(link, "]") - 2) substr(item, RSTART + RLENGTH)
 	}
+	gsub(/\*\*/, "", item)
 	n = split(item, words, " ")
 	line = bullet words[1]
 	for (i = 2; i <= n; i++) {

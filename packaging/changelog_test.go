@@ -18,7 +18,7 @@ func TestChangelogKeepsTheTextOfItems(t *testing.T) {
 		"sh", "-c", `cd "$0" && sh changelog.sh 2 M`, dir)
 	want := "muster (2) stable; urgency=medium\n\n  * An item on two lines.\n  * Upgrading:\n    -" +
 		strings.Repeat(" word", 14) + "\n      word\n" +
-		"  * Steps:\n    - **First step.** Why.\n    - Last step.\n\n -- M  Sun, 01 Mar 2026 00:00:00 +0000\n"
+		"  * Steps:\n    - First step. Why.\n    - Last step.\n\n -- M  Sun, 01 Mar 2026 00:00:00 +0000\n"
 	if got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
