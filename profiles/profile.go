@@ -196,6 +196,14 @@ func (p *Profile) JoinOnly() *Profile {
 	return &joins
 }
 
+// ForBackup is the profile to keep with a snapshot. After the loss of all SD cards, new boards have to create a cluster
+// with it, even if it was read from a board that only ever joins.
+func (p *Profile) ForBackup() *Profile {
+	backup := *p
+	backup.Founding = FoundingAuto
+	return &backup
+}
+
 // Equal reports whether both profiles want the same, in whatever spelling. Where the secret was read
 // from is left out, the secret itself is not.
 func (p *Profile) Equal(other *Profile) bool {

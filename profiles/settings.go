@@ -91,6 +91,13 @@ func (p *Profile) Overlaid(v settings.Values) (*Profile, error) {
 	return next, nil
 }
 
+// WithFleetSettings returns the profile with the fleet's values of the keys that a rollout may change. The secret and
+// all other keys stay as they are. Whoever has a stolen SD card can answer for the fleet, and must not choose a key
+// such as owner_keys for the next board.
+func (p *Profile) WithFleetSettings(fleet settings.Values) (*Profile, error) {
+	return p.Overlaid(fleet.Only(settings.Rolling))
+}
+
 // Annotated prints a profile with the secret masked, and a comment behind each key that comments has one for.
 func (p *Profile) Annotated(comments map[string]string) string {
 	var text strings.Builder

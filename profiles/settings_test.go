@@ -73,6 +73,56 @@ func TestEditionReachesOnlyRollingKeys(t *testing.T) {
 	}
 }
 
+func TestWithFleetSettings(t *testing.T) {
+	const (
+		ownKeys   = "owner_keys: [RWQf6LRCGA9i53mlYecO4IzT51TGPpvWucNSCh1CBM0QTaLn73Y7GFO3]\n"
+		otherKeys = "owner_keys: [RWQf6LRCGA9i53mlYecO4IzT51TGPpvWucNSCh1CBM0QTaLn73Y7GFO4]\n"
+		perBoard  = "founding: never\naccept_data_loss: true\nhostname: 'a-{id}'\nnetwork: {interface: eth9}\n"
+		ports     = "discovery: {gossip_port: 7000}\netcd: {client_port: 7001, peer_port: 7002, tls: false}\n"
+		oddPath   = "backup: {to: '/mnt/a\", owner_keys: [b] #c'}\n"
+		refused   = "refused"
+	)
+	of := func(text string) settings.Values { return profile(t, text).Settings() }
+	for _, c := range []struct {
+		name, own string
+		fleet     settings.Values
+		want      string
+	}{
+		{"an applied setting", ownKeys, of("etcd: {quota: 4GiB}\n"), ownKeys + "etcd: {quota: 4GiB}\n"},
+		{"a setting that is back at its default", "etcd: {quota: 4GiB}\n", of(""), ""},
+		{"another signing key", ownKeys, of(otherKeys), ownKeys},
+		{"a signing key where there was none", "", of(otherKeys), ""},
+		{"the board's own keys", "", of(perBoard), ""},
+		{"the profile's own keys", perBoard, of(""), perBoard},
+		{"ports and TLS", "", of(ports), ""},
+		{"the name and the secret", "", settings.Values{"cluster": "other", "secret": "x", "secret_file": "/x"}, ""},
+		{"a key that the fleet lacks", "etcd: {history: 2h}\n", settings.Values{"boards": "5"},
+			"boards: 5\netcd: {history: 2h}\n"},
+		{"a key of a newer version", "", settings.Values{"etcd.future": "1"}, ""},
+		{"a value that looks like YAML", "", of(oddPath), oddPath},
+		{"an invalid value", "", settings.Values{"voters": "2"}, refused},
+		{"a key after a line feed", "", settings.Values{"voters": "3\n" + otherKeys}, refused},
+		{"a key after a carriage return", "", settings.Values{"voters": "3\r" + otherKeys}, refused},
+		{"a key after a line separator", "", settings.Values{"voters": "3\u2028" + otherKeys}, refused},
+		{"a second document", ownKeys, settings.Values{"zones": "{}\n" + otherKeys + "---"}, refused},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			got, err := profile(t, c.own).WithFleetSettings(c.fleet)
+			if (err != nil) != (c.want == refused) {
+				t.Fatalf("got %+v, %v", got, err)
+			}
+			if err != nil {
+				return
+			}
+			// The file is what reaches the next board.
+			saved, err := profiles.Parse("", got.Portable())
+			if err != nil || !saved.Equal(profile(t, c.want)) {
+				t.Errorf("%v:\n%s", err, got.YAML(false))
+			}
+		})
+	}
+}
+
 func TestObjections(t *testing.T) {
 	board := func(name, text string) settings.Board {
 		return settings.Board{ID: name, Name: name, Host: name, Values: profile(t, text).Settings()}

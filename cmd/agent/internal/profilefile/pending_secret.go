@@ -6,6 +6,7 @@ import (
 	"strings"
 	"syscall"
 
+	"muster/internal/quote"
 	"muster/profiles"
 )
 
@@ -13,8 +14,9 @@ import (
 const PendingMark = ".new-"
 
 // SecretHeading begins the first line of a profile whose secret replaces the named one. The operation follows.
+// The name may come from a board, and a line break in it would add keys to the profile.
 func SecretHeading(former string) string {
-	return "# The secret in this file replaces secret " + former + ", by the order: "
+	return "# The secret in this file replaces secret " + quote.Text(former) + ", by the order: "
 }
 
 // PendingSecret is what an interrupted rotation or expulsion has left beside a default profile.

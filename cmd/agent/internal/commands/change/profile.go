@@ -138,7 +138,9 @@ the last "agent profile apply".
 
 --join-only prints a profile for boards that you add later. Those boards never
 create a cluster of their own. --full prints the complete profile, to store with
-a snapshot.
+a snapshot. It always lets new boards create a cluster. On a laptop, both take
+the keys that a rollout cannot change, such as owner_keys, from your own
+profile, and warn if the board has other values.
 
 The output of --join-only and --full includes the fleet's current secret, so by
 default it is printed only to a terminal. Use --out FILE to write a new file
@@ -157,17 +159,22 @@ that only you can read, or --out - to write to a pipe.`,
 			if err != nil {
 				return err
 			}
-			if joinOnly || full {
-				if p, err = g.withSecretInUse(cmd.Context(), p); err != nil {
+			if !joinOnly && !full {
+				_, err = io.WriteString(g.Stdout, p.Annotated(origins))
+				return err
+			}
+			if len(args) == 0 {
+				if p, err = profilefile.ForNewBoards(g.App, p); err != nil {
 					return err
 				}
-				if joinOnly {
-					p = p.JoinOnly()
-				}
-				return g.showWithSecret(p, out)
 			}
-			_, err = io.WriteString(g.Stdout, p.Annotated(origins))
-			return err
+			if p, err = g.withSecretInUse(cmd.Context(), p); err != nil {
+				return err
+			}
+			if joinOnly {
+				return g.showWithSecret(p.JoinOnly(), out)
+			}
+			return g.showWithSecret(p.ForBackup(), out)
 		},
 	}
 	cmd.Flags().BoolVar(&joinOnly, "join-only", false,

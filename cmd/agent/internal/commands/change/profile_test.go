@@ -112,6 +112,25 @@ func TestProfileFullCanFoundAgain(t *testing.T) {
 	}
 }
 
+func TestProfileFullOfALaterBoardCanFoundAgain(t *testing.T) {
+	first, err := profiles.Load(clitest.WriteProfile(t, "lab"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	later := filepath.Join(t.TempDir(), "later.yaml")
+	clitest.MustWrite(t, later, first.JoinOnly().Portable())
+	for _, file := range []string{"", later} {
+		a := newTestApp(t)
+		if _, err := a.Daemon.Place(a.RunDir+"/etc", a.RunDir+"/state", later); err != nil {
+			t.Fatal(err)
+		}
+		_, out, errs := a.Do(t, strings.Fields("profile show --full --out - "+file)...)
+		if got, err := profiles.Parse("", []byte(out)); err != nil || !got.Equal(first) {
+			t.Errorf("file %q: the backup is not the profile of the first boards: %v %s", file, err, errs)
+		}
+	}
+}
+
 func TestProfileJoinOnlyKeepsTheSecretClose(t *testing.T) {
 	path := clitest.WriteProfile(t, "lab")
 	p, err := profiles.Load(path)

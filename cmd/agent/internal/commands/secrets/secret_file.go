@@ -150,7 +150,7 @@ func (g *Group) profileWith(ctx context.Context, secret profiles.Secret) ([]byte
 	if err != nil {
 		return nil, err
 	}
-	return p.With(secret).Portable(), nil
+	return p.With(secret).ForBackup().Portable(), nil // it replaces the copy that is kept with the snapshots
 }
 
 // withSecret replaces the secret in the text of the profile p, and drops the heading of an earlier change.

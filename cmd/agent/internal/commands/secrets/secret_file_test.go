@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"muster/cmd/agent/internal/clitest"
 	"muster/profiles"
 )
 
@@ -31,5 +32,40 @@ func TestNewProfileKeepsTheOwnersText(t *testing.T) {
 			strings.Contains(string(made), "replaces") {
 			t.Errorf("%v:\n%s", err, made)
 		}
+	}
+}
+
+// In "rotate --finish", the name of the former secret in the file's heading comes from the board that answers.
+func TestABoardCannotAddKeysThroughTheHeading(t *testing.T) {
+	const keys = "owner_keys: [RWQf6LRCGA9i53mlYecO4IzT51TGPpvWucNSCh1CBM0QTaLn73Y7GFO3]"
+	next, _ := profiles.NewSecret(nil)
+	for _, lineBreak := range []string{"\n", "\r", "\u0085", "\u2028"} {
+		heading := secretHeading("01234567"+lineBreak+keys+lineBreak+"#", "rotate")
+		got, err := profiles.Parse("", []byte(heading+"cluster: lab\nsecret: "+next.Reveal()))
+		if err != nil {
+			t.Fatalf("%q: %v", lineBreak, err)
+		}
+		if len(got.OwnerKeys) > 0 {
+			t.Errorf("%q: the profile has the signing keys %v", lineBreak, got.OwnerKeys)
+		}
+	}
+}
+
+func TestNewProfileOfALaterBoardCanCreateACluster(t *testing.T) {
+	first, err := profiles.Load(clitest.WriteProfile(t, "lab"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	a := newTestApp(t)
+	a.Global.ConfigDir, a.Global.StateDir = t.TempDir(), t.TempDir()
+	a.Global.RunDir = a.RunDir
+	clitest.MustWrite(t, filepath.Join(a.Global.ConfigDir, "profile.yaml"), first.JoinOnly().Portable())
+	next, _ := profiles.NewSecret(nil)
+	text, err := groupOf(a).profileWith(t.Context(), next)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := profiles.Parse("", text); err != nil || !got.Equal(first.With(next)) {
+		t.Errorf("got %+v, %v", got, err)
 	}
 }

@@ -1,0 +1,40 @@
+package profilefile
+
+import (
+	"fmt"
+
+	"muster/cmd/agent/internal/cli"
+	"muster/internal/settings"
+	"muster/profiles"
+)
+
+// ForNewBoards returns the profile that new boards may be given, from the result of BoardProfile. A board trusts its own
+// file, which only root can write. A laptop cannot tell who has answered, so it starts from its own profile, and warns
+// of each value that it did not take from the board.
+func ForNewBoards(a *cli.App, board *profiles.Profile) (*profiles.Profile, error) {
+	if a.Laptop.Fleet == nil {
+		return board, nil
+	}
+	theirs := board.Settings()
+	p, err := a.Laptop.Profile.WithFleetSettings(theirs)
+	if err != nil {
+		return nil, fmt.Errorf("the settings of %s conflict with your profile: %w. Compare your profile with the "+
+			"output of %s", a.Reader().Board(), err, a.Reader().Quoted("agent profile show"))
+	}
+	ours := p.Settings()
+	for _, key := range ours.Only(settings.Fixed, settings.PerBoard).Differing(theirs) {
+		if key != "founding" { // boards that were added later always differ in this
+			a.Note("warning: " + notTaken(key, ours[key], theirs[key], a.Reader().Board()))
+		}
+	}
+	return p, nil
+}
+
+func notTaken(key, ours, theirs, board string) string {
+	text := fmt.Sprintf("%s is %s in your profile, but %s on %s. This command uses your value.", key, ours, theirs, board)
+	if key == "owner_keys" {
+		return text + " Add a key to your profile only if it is in one of your own .pub files, because it gives " +
+			"root access. A key that is not yours can mean that somebody has a stolen SD card"
+	}
+	return text + " If new boards need the other one, edit your profile and run the command again"
+}
