@@ -106,17 +106,28 @@ func (a *Authority) KeepPair(cert, key string, req Request, mode os.FileMode, wr
 	if err != nil {
 		return err
 	}
-	// A power cut in between leaves a key without its certificate, which is not
-	// current, so that the board issues again.
 	if kept == nil {
-		if err := write(key, pair.Key, mode); err != nil {
-			return fmt.Errorf("cannot write certificates: %w", err)
-		}
+		err = replacePair(cert, key, pair, mode, write)
+	} else {
+		err = write(cert, pair.Cert, mode)
 	}
-	if err := write(cert, pair.Cert, mode); err != nil {
+	if err != nil {
 		return fmt.Errorf("cannot write certificates: %w", err)
 	}
 	return nil
+}
+
+// replacePair replaces the key only once the new certificate is on the disk, so that the old pair still works if a
+// write fails. A power cut before the rename leaves a key without its certificate, and the board then issues again.
+func replacePair(cert, key string, pair Pair, mode os.FileMode, write Write) error {
+	next := cert + ".new"
+	if err := write(next, pair.Cert, mode); err != nil {
+		return err
+	}
+	if err := write(key, pair.Key, mode); err != nil {
+		return errors.Join(err, os.Remove(next))
+	}
+	return durable.Rename(next, cert)
 }
 
 // inspect returns the key in the files if it may stay, and whether they are what Issue would make of the request. A key

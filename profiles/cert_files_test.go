@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -47,7 +48,7 @@ func TestCertify(t *testing.T) {
 		}
 	}
 	files := certify(a, request())
-	all := []string{"ca.pem", "revoked.crl", "node-key.pem", "node.pem", "agent-key.pem", "agent.pem"}
+	all := []string{"ca.pem", "revoked.crl", "node.pem.new", "node-key.pem", "agent.pem.new", "agent-key.pem"}
 	mustWrite("an empty folder", all...)
 	if certify(a, request()) != files || files != profiles.FilesIn(dir) {
 		t.Errorf("got %v, want %v", files, profiles.FilesIn(dir))
@@ -85,7 +86,7 @@ func TestCertify(t *testing.T) {
 	clone := request()
 	clone.CommonName = "b"
 	certify(a, clone)
-	mustWrite("another board", "node-key.pem", "node.pem")
+	mustWrite("another board", "node.pem.new", "node-key.pem")
 	certify(a, request())
 
 	foreign := authority(t, strings.Replace(head, fixed, newSecret(t, 1).Reveal(), 1))
@@ -97,7 +98,7 @@ func TestCertify(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	node, agent := []string{"node-key.pem", "node.pem"}, []string{"agent-key.pem", "agent.pem"}
+	node, agent := []string{"node.pem.new", "node-key.pem"}, []string{"agent.pem.new", "agent-key.pem"}
 	for name, row := range map[string]struct {
 		damage func() error
 		mended []string
@@ -137,7 +138,7 @@ func TestCertify(t *testing.T) {
 		mustWrite("after " + name)
 	}
 	certify(authority(t, strings.Replace(head, "lab", "b", 1)), request())
-	mustWrite("another authority", "ca.pem", "node-key.pem", "node.pem", "agent-key.pem", "agent.pem")
+	mustWrite("another authority", "ca.pem", "node.pem.new", "node-key.pem", "agent.pem.new", "agent-key.pem")
 	entries, err := os.ReadDir(dir)
 	if err != nil || len(entries) != len(all) {
 		t.Errorf("left in the folder: %v, %v", entries, err)
@@ -180,6 +181,34 @@ func TestCertifyFails(t *testing.T) {
 	bad.IPs = []netip.Addr{{}}
 	if files, err := a.Certify(t.TempDir(), bad, client(), replace); err == nil || files != (profiles.Files{}) {
 		t.Errorf("got %v, %v", files, err)
+	}
+}
+
+// A new secret replaces both halves of a pair, while etcd reads them at every handshake.
+func TestKeepPairLeavesTheOldPairIfAWriteFails(t *testing.T) {
+	old, next := authority(t, head), authority(t, strings.Replace(head, "lab", "b", 1))
+	for _, failing := range []int{1, 2} {
+		dir := t.TempDir()
+		cert, key := filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem")
+		if err := old.KeepPair(cert, key, client(), 0o600, replace); err != nil {
+			t.Fatal(err)
+		}
+		writes := 0
+		diskFills := func(path string, data []byte, mode os.FileMode) error {
+			if writes++; writes >= failing {
+				return syscall.ENOSPC
+			}
+			return replace(path, data, mode)
+		}
+		if err := next.KeepPair(cert, key, client(), 0o600, diskFills); !errors.Is(err, syscall.ENOSPC) {
+			t.Errorf("write %d fails, but the error is %v", failing, err)
+		}
+		if _, err := tls.LoadX509KeyPair(cert, key); err != nil {
+			t.Errorf("write %d fails: %v", failing, err)
+		}
+		if left, _ := os.ReadDir(dir); len(left) != 2 {
+			t.Errorf("write %d fails, and leaves %v", failing, left)
+		}
 	}
 }
 

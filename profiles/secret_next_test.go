@@ -94,7 +94,7 @@ func TestCertifyFollowsTheSecret(t *testing.T) {
 		written = append(written, filepath.Base(path))
 		return replace(path, data, mode)
 	}
-	leaves := []string{"node-key.pem", "node.pem", "agent-key.pem", "agent.pem"}
+	leaves := []string{"node.pem.new", "node-key.pem", "agent.pem.new", "agent-key.pem"}
 	for _, tt := range []struct {
 		name string
 		*profiles.Authority

@@ -47,6 +47,20 @@ func CheckDir(dir string) error {
 	return err
 }
 
+// ForeignFile returns the path of something in dir that an eject would replace, and that no earlier eject has written.
+// It returns "" if there is none. Other programs have a pki directory too, as in /etc/kubernetes.
+func ForeignFile(dir string, p *profiles.Profile) string {
+	if _, err := os.Lstat(filepath.Join(dir, UnitName(p))); err == nil {
+		return ""
+	}
+	for _, name := range []string{pkiName, envName} {
+		if _, err := os.Lstat(filepath.Join(dir, name)); err == nil {
+			return filepath.Join(dir, name)
+		}
+	}
+	return ""
+}
+
 // Files are the texts with which a stock etcd goes on with the member, by their names in e.Dir.
 func (e Ejected) Files() (map[string]string, error) {
 	if len(e.Member.PeerURLs) == 0 || len(e.Member.ClientURLs) == 0 {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"os/user"
 	"path/filepath"
@@ -59,13 +60,16 @@ func MakeRoom(stateDir, name, account string) (made bool, err error) {
 // Room returns the directory that MakeRoom creates.
 func Room(stateDir, name string) string { return filepath.Join(Dir(stateDir), name) }
 
+// OutNames returns the names of the files of a certificate for another machine.
+func OutNames() []string { return []string{caFile, certFile, keyFile, envFile, FleetFile} }
+
 // CheckOut fails if dir already holds one of a certificate's files, or if the path of dir cannot be quoted in the env
 // file.
 func CheckOut(dir string) error {
 	if _, err := quote.Env(dir); err != nil {
 		return err
 	}
-	for _, name := range []string{caFile, certFile, keyFile, envFile, FleetFile} {
+	for _, name := range OutNames() {
 		if path := filepath.Join(dir, name); wholefile.Exists(path) {
 			return fmt.Errorf("%s already exists", path)
 		}
@@ -73,35 +77,30 @@ func CheckOut(dir string) error {
 	return nil
 }
 
-// PutOut writes the files of a certificate for another machine into dir. New files are readable only by the caller.
+// PutOut writes the files of a certificate for another machine into dir. New files are readable only by the caller. If
+// it fails, dir still holds the certificate that it had.
 func PutOut(dir string, files map[string][]byte) error {
 	if err := durable.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	var names []string
-	for name := range files {
-		names = append(names, filepath.Base(name))
+	var set []durable.File
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		set = append(set, outFile(dir, filepath.Base(name), files[name]))
 	}
-	slices.Sort(names)
-	for _, name := range names {
-		if err := putFile(filepath.Join(dir, name), files[name]); err != nil {
-			return err
-		}
-	}
-	return nil
+	return durable.ReplaceSet(dir, set)
 }
 
-// putFile keeps the owner and the mode of a file that it renews, so that the application can still read it.
-func putFile(path string, data []byte) error {
-	old, err := os.Lstat(path)
+// outFile keeps the owner and the mode of a file that it renews, so that the application can still read it.
+func outFile(dir, name string, data []byte) durable.File {
+	old, err := os.Lstat(filepath.Join(dir, name))
 	if err != nil || !old.Mode().IsRegular() {
-		return wholefile.Write(path, data, 0o600)
+		return durable.File{Name: name, Mode: 0o600, Fill: durable.Bytes(data)}
 	}
-	return durable.Replace(path, old.Mode().Perm(), func(f *os.File) error {
+	return durable.File{Name: name, Mode: old.Mode().Perm(), Fill: func(f *os.File) error {
 		owner := old.Sys().(*syscall.Stat_t)
 		if err := f.Chown(int(owner.Uid), int(owner.Gid)); err != nil {
 			return err
 		}
 		return durable.Bytes(data)(f)
-	})
+	}}
 }

@@ -80,7 +80,11 @@ func FromText(configDir, stateDir, file string, data []byte, instead bool) (chan
 	if err := statedir.BringSecret(stateDir, foreign.Has, p, serviceReader()); err != nil {
 		return false, fmt.Errorf("cannot install the profile: %w", err)
 	}
-	return placeClean(configDir, stateDir, file, data)
+	if changed, err = placeClean(configDir, stateDir, file, data); err != nil {
+		return false, fmt.Errorf("%w. The new secret is already stored, and the agent uses it from its next start. "+
+			"Fix the cause, and run the same command again", err)
+	}
+	return changed, nil
 }
 
 // Renew writes the fleet's current secret into the installed profile, which removes the previous secret from the card.

@@ -83,6 +83,35 @@ func TestInstead(t *testing.T) {
 	}
 }
 
+// The secret and the profile are two files, and only the first can be written.
+func TestInsteadThatFailsHalfwayCanBeRepeated(t *testing.T) {
+	config, state := filepath.Join(t.TempDir(), "etc"), filepath.Join(t.TempDir(), "state")
+	lab := profiles.NewOptions{Cluster: "lab", Boards: 4, Voters: 3}
+	former, next := writeProfile(t, lab), writeProfile(t, lab)
+	p, err := profiles.Load(former)
+	if err != nil {
+		t.Fatal(err)
+	}
+	belongTo(t, state, p.Fleet())
+	obstacle := ProfilePath(config) + ".tmp"
+	_, err = FromFile(config, state, former)
+	if err = errors.Join(err, os.MkdirAll(filepath.Join(obstacle, "in the way"), 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Instead(config, state, next); err == nil || !strings.Contains(err.Error(), "same command again") {
+		t.Errorf("the error is %v", err)
+	}
+	if _, err := InEffect(ProfilePath(config), state); err != nil {
+		t.Errorf("the agent could not start now: %v", err)
+	}
+	if err := os.RemoveAll(obstacle); err != nil {
+		t.Fatal(err)
+	}
+	if changed, err := Instead(config, state, next); err != nil || !changed {
+		t.Errorf("the second attempt: changed %v, %v", changed, err)
+	}
+}
+
 func TestFromFile(t *testing.T) {
 	config, state := filepath.Join(t.TempDir(), "etc"), filepath.Join(t.TempDir(), "state")
 	lab := writeProfile(t, profiles.NewOptions{Cluster: "lab", Boards: 4, Voters: 3})

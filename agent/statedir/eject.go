@@ -3,8 +3,10 @@ package statedir
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"golang.org/x/sys/unix"
 
@@ -17,12 +19,16 @@ import (
 // [Dir.PlaceEjected] and [Dir.EndEject].
 func (d *Dir) Eject(b *Record, dir, name string, files map[string]string) error {
 	err := durable.MkdirAll(dir, 0o700)
-	pki := filepath.Join(dir, "pki")
-	if err == nil && wholefile.Exists(d.Path("pki")) {
-		err = errors.Join(os.RemoveAll(pki), copyPrivate(pki, d.Path("pki")))
+	// The files come first and together, because they tell a repeated eject that the certificates in dir are its own.
+	var set []durable.File
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		set = append(set, durable.File{Name: name, Mode: 0o644, Fill: durable.Bytes([]byte(files[name]))})
 	}
-	for name, text := range files {
-		err = errors.Join(err, wholefile.Write(filepath.Join(dir, name), []byte(text), 0o644))
+	if err == nil {
+		err = durable.ReplaceSet(dir, set)
+	}
+	if err == nil && wholefile.Exists(d.Path("pki")) {
+		err = copyAnew(filepath.Join(dir, "pki"), d.Path("pki"))
 	}
 	if err == nil {
 		err = d.moveOut(*b, filepath.Join(dir, name))

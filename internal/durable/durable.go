@@ -2,8 +2,8 @@
 // callers should not have to repeat. When a function returns without an error, the file's content, name, owner and mode
 // are on the disk.
 //
-// Use [Replace] for Muster's own files, [Create] and [Place] for files that the user names, and [FileSystems] for what
-// another program has written.
+// Use [Replace] for Muster's own files, [ReplaceSet] for files that only work together, [Create] and [Place] for files
+// that the user names, and [FileSystems] for what another program has written.
 package durable
 
 import (
@@ -31,18 +31,22 @@ func Bytes(data []byte) Fill {
 // last step fails, the new file is in place and the caller still gets an error.
 func Replace(path string, mode os.FileMode, fill Fill) error {
 	part := path + Temporary
-	// A leftover may have another mode, or be a link.
-	if err := os.Remove(part); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	// The umask may have cut the mode.
-	if err := write(part, mode, func(f *os.File) error { return errors.Join(f.Chmod(mode), fill(f)) }); err != nil {
+	if err := writeTemporary(part, mode, fill); err != nil {
 		return err
 	}
 	if err := os.Rename(part, path); err != nil {
 		return errors.Join(err, os.Remove(part))
 	}
 	return syncName(path)
+}
+
+func writeTemporary(part string, mode os.FileMode, fill Fill) error {
+	// A leftover may have another mode, or be a link.
+	if err := os.Remove(part); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	// The umask may have cut the mode.
+	return write(part, mode, func(f *os.File) error { return errors.Join(f.Chmod(mode), fill(f)) })
 }
 
 // Create writes a new file, under the umask. It fails if the path exists, even as a link, and removes a partly written

@@ -127,7 +127,7 @@ func TestHost_RootLeavesNothing(t *testing.T) {
 	asRoot("agent cert issue web --role app/:rw --for app", 0)
 	f.Must(b, "setpriv", "--reuid=971", "--regid=971", "--clear-groups", "cat", "/var/lib/muster-certs/web/cert.pem")
 	f.StopAgent(b)
-	asRoot("rm "+fleet.StateDir+"lock; agent eject --yes --out /dev/null/etcd", 1)
+	asRoot("rm "+fleet.StateDir+"lock; mkdir -p /tmp/out/etcd.env.tmp/in-the-way; agent eject --yes --out /tmp/out", 1)
 	service()
 	f.MustHold(b, "greeting", "hello")
 }

@@ -17,6 +17,7 @@ type Issuer struct {
 	Unconfirmed []string
 	On          bool
 	Last        control.Application
+	Files       map[string][]byte // of each certificate; nil: only a key
 }
 
 func (f *Issuer) did(what string, args ...any) error {
@@ -29,8 +30,11 @@ func (f *Issuer) did(what string, args ...any) error {
 
 func (f *Issuer) IssueCertificate(_ context.Context, app control.Application) (control.Issued, error) {
 	f.Last = app
-	return control.Issued{Dir: "/var/lib/muster-certs/web", Files: map[string][]byte{"key.pem": []byte("k")},
-		Controlled: f.On}, f.did("issue "+app.Name, app.Grants)
+	files := f.Files
+	if files == nil {
+		files = map[string][]byte{"key.pem": []byte("k")}
+	}
+	return control.Issued{Dir: "/var/lib/muster-certs/web", Files: files, Controlled: f.On}, f.did("issue "+app.Name, app.Grants)
 }
 
 func (f *Issuer) RevokeCertificates(_ context.Context, name string) (control.Revoked, error) {

@@ -81,6 +81,12 @@ func (g *Group) eject(ctx context.Context, dir string, yes bool) error {
 	if err := handover.CheckEjectable(ctx, g.Client()); err != nil {
 		return err
 	}
+	earlier := placing.Ejecting(g.Global.ConfigDir)
+	if earlier != dir { // otherwise its files, and a part of its copy, may already be there
+		if err := handover.CheckEjectDir(g.Global.StateDir, dir, p); err != nil {
+			return err
+		}
+	}
 	for _, note := range adopting.EjectNotes(p) {
 		fmt.Fprintln(g.Stdout, "note:", note)
 	}
@@ -94,7 +100,6 @@ func (g *Group) eject(ctx context.Context, dir string, yes bool) error {
 	if err != nil {
 		return err
 	}
-	earlier := placing.Ejecting(g.Global.ConfigDir)
 	if err := placing.NoteEject(g.Global.ConfigDir, dir); err != nil {
 		fmt.Fprintf(g.Stderr, "agent: warning: cannot record that the eject has started. The command continues, but "+
 			"if it is interrupted, this board will not remind you to run it again: %v\n", err)

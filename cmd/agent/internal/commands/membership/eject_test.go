@@ -48,6 +48,21 @@ func TestEjectRefusesBeforeItTouchesAnything(t *testing.T) {
 	}
 }
 
+func TestEjectLeavesOtherProgramsFilesAlone(t *testing.T) {
+	for _, name := range []string{"pki/ca.key", "etcd.env"} {
+		a, did := newTestApp(t).BesideService(t, agenttest.Healthy())
+		out := t.TempDir()
+		if err := os.MkdirAll(filepath.Dir(filepath.Join(out, name)), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		clitest.MustWrite(t, filepath.Join(out, name), []byte("mine"))
+		code, _, errs := a.Do(t, "eject", "--yes", "--out", out)
+		if code != exit.BadUsage || !strings.Contains(errs, "already exists") || len(did.List()) > 0 {
+			t.Errorf("%s: exit %d after %v: %s", name, code, did.List(), errs)
+		}
+	}
+}
+
 // TestEjectInterrupted wants to be told how to start the member, which is down in both cases.
 func TestEjectInterrupted(t *testing.T) {
 	t.Run("while the service stops", func(t *testing.T) {

@@ -3,6 +3,7 @@ package secrets
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -150,6 +151,10 @@ func (g *Group) issue(ctx context.Context, o issueOptions) error {
 		}
 		return err
 	}
+	// Whoever answers a laptop must not be able to replace other files in the directory, such as a profile.
+	maps.DeleteFunc(out.Files, func(name string, _ []byte) bool {
+		return !slices.Contains(applications.OutNames(), name)
+	})
 	where := "was written to " + quote.Text(out.Dir)
 	switch {
 	case stream:
@@ -161,9 +166,9 @@ func (g *Group) issue(ctx context.Context, o issueOptions) error {
 		where += ". The Linux user " + strconv.Quote(o.account) + " and its group can read it, and this board renews it automatically"
 	}
 	if err != nil {
-		return fmt.Errorf("the certificate was issued, but not saved: %w. Run the command again to get a new one. "+
-			`The lost certificate stays valid unless you run "agent cert revoke %s", which also revokes all other `+
-			"certificates of %[2]s", err, o.Name)
+		return fmt.Errorf("the certificate was issued, but not saved: %w. Fix that, and run the command again to get "+
+			`a new one. The lost certificate stays valid unless you run "agent cert revoke %s", which also revokes `+
+			"all other certificates of %[2]s", err, o.Name)
 	}
 	fmt.Fprintf(notes, "The certificate for %s %s.\n", o.Name, where)
 	if fleet := g.Laptop.Fleet; fleet != nil && o.Days > 0 {

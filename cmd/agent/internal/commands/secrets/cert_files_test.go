@@ -108,3 +108,13 @@ func TestCertOut_RefusesAPathThatTheEnvFileCannotHold(t *testing.T) {
 		t.Errorf("exit %d: %s; the agent heard %q", code, errs, f.Asked)
 	}
 }
+
+func TestCertOut_WritesOnlyTheFilesOfACertificate(t *testing.T) {
+	a, f := newTestApp(t).WithIssuer(t)
+	f.Files = map[string][]byte{"key.pem": []byte("k"), "profile.yaml": []byte("the board's")}
+	clitest.MustWrite(t, "profile.yaml", []byte("mine"))
+	code, _, errs := a.Do(t, "cert", "issue", "laptop", "--out", ".")
+	if text, _ := os.ReadFile("profile.yaml"); code != exit.Done || string(text) != "mine" {
+		t.Errorf("exit %d, the profile is %q: %s", code, text, errs)
+	}
+}

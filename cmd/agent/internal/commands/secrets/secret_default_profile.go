@@ -71,7 +71,8 @@ func (g *Group) installSecret(f *secretFile) error {
 	give := sudo.ForCaller(g.App, old)
 	if err := f.install(g.Laptop.Profile.Secret, old); err != nil {
 		return exit.New(exit.Failed, fmt.Errorf("the fleet has the new secret, but %s could not be updated: %w",
-			quote.Text(f.replaces), err), "use "+quote.Text(f.path)+" as the fleet's profile from now on")
+			quote.Text(f.replaces), err), "fix that and run the same command again, or use "+quote.Text(f.path)+
+			" as the fleet's profile from now on")
 	}
 	give()
 	return g.Println(fmt.Sprintf("Saved the new secret in %s, and kept the old profile as %s.\n"+
