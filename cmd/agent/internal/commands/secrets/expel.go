@@ -38,7 +38,9 @@ snapshots. You can also run the command on any board, even the one to expel. If
 it is interrupted, run the same command again.
 
 All certificates that were issued with the old secret stop working. The command
-lists them before it asks for confirmation.
+lists them before it asks for confirmation. Afterwards it names the applications
+on the boards, which need a restart if they read their certificates only at
+startup.
 
 Boards that are offline are locked out too. To bring one back, save the current
 profile with "agent profile show --join-only --out FILE", and run
@@ -110,12 +112,18 @@ func (g *Group) expel(ctx context.Context, o cli.OperationOptions, out []string,
 		return cmp.Or[error](g.installSecret(file), exit.Fail("the earlier expulsion is complete, but the fleet still lists "+
 			strings.Join(out, " or "), "if that board has joined again since then, run the same command once more"))
 	}
-	edition := ""
-	if err == nil && !given {
-		edition, err = g.confirmExpulsion(ctx, o, before, out)
-	}
 	if err != nil {
 		return err
+	}
+	issued, err := client.Certificates(ctx)
+	if err != nil {
+		return err
+	}
+	edition := ""
+	if !given {
+		if edition, err = g.confirmExpulsion(ctx, o, before, out, issued); err != nil {
+			return err
+		}
 	}
 	var members []string // client URLs
 	var present control.Secret
@@ -172,6 +180,9 @@ func (g *Group) expel(ctx context.Context, o cli.OperationOptions, out []string,
 		return err
 	}
 	g.Laptop.NewProfile = file.path
+	if err := g.sayRestarts(issued, out); err != nil {
+		return err
+	}
 	// The thief could order settings until now.
 	if now := g.survivingSettings(ctx, before); now != edition && now != "" {
 		return g.Println(output.Printable(strings.TrimSuffix(now, "\n")))
@@ -203,10 +214,9 @@ func recipientText(target control.Whereabouts, known time.Time) string {
 
 // confirmExpulsion shows what an expulsion does, and asks. It returns its text about the fleet's settings.
 func (g *Group) confirmExpulsion(ctx context.Context, o cli.OperationOptions, before control.Status,
-	out []string) (string, error) {
-	client := g.Client()
+	out []string, issued []control.Certificate) (string, error) {
 	// Check first, so that the owner is not asked to confirm an order that would be refused.
-	who, err := client.Expel(ctx, control.Expulsion{Boards: out, Check: true})
+	who, err := g.Client().Expel(ctx, control.Expulsion{Boards: out, Check: true})
 	if err != nil {
 		return "", err
 	}
@@ -227,10 +237,6 @@ func (g *Group) confirmExpulsion(ctx context.Context, o cli.OperationOptions, be
 	}
 	if fleet := g.Laptop.Fleet; fleet != nil {
 		text += recipientText(fleet.Target(), fleet.TargetKnownSince())
-	}
-	issued, err := client.Certificates(ctx)
-	if err != nil {
-		return "", err
 	}
 	edition := g.survivingSettings(ctx, before)
 	return edition, g.Confirm(ctx, o.Yes, text+"\n"+edition+endingCertificates(out, issued, g.Now()))

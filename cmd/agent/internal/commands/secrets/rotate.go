@@ -1,6 +1,7 @@
 package secrets
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -38,8 +39,10 @@ Second, when every application has a new certificate, "agent rotate --finish"
 retires the old secret. Each member restarts again, and then rejects
 certificates that were issued with the old secret. The command lists those
 certificates before it asks for confirmation, and "agent doctor" shows which
-ones you still have to reissue. If the file in --profile still has the old
-secret, you must add --out FILE to save the new profile.
+ones you still have to reissue. The command also names the applications on the
+boards, which need a restart if they read their certificates only at startup. If
+the file in --profile still has the old secret, you must add --out FILE to save
+the new profile.
 
 A board that was offline during the rotation uses the old secret to get the new
 one when it returns. An attacker who has the old secret and can reach the
@@ -89,6 +92,7 @@ func (g *Group) rotate(ctx context.Context, o cli.OperationOptions, finish, stop
 		return err
 	}
 	var what cli.Operation
+	var issued []control.Certificate
 	text, phase := fleetText(before), control.SecretSettled
 	switch {
 	case finish && g.finishedBefore(before, out):
@@ -104,8 +108,7 @@ func (g *Group) rotate(ctx context.Context, o cli.OperationOptions, finish, stop
 		text += " will retire the old secret. The etcd members restart one at a time, which usually takes less than " +
 			"a minute. Applications whose certificates were issued with the old secret will lose access."
 		if before.Fleet != nil && before.Fleet.Secret.Next != "" { // else the order is refused
-			issued, err := client.Certificates(ctx)
-			if err != nil {
+			if issued, err = client.Certificates(ctx); err != nil {
 				return err
 			}
 			text += formerCertificates(before.Fleet.Secret, issued, g.Now())
@@ -137,11 +140,13 @@ func (g *Group) rotate(ctx context.Context, o cli.OperationOptions, finish, stop
 	what.Done = func(s control.Status) bool {
 		return s.Fleet != nil && s.Fleet.Secret.Phase == phase && len(s.Fleet.Secret.WaitsFor) == 0
 	}
-	if err = g.ConfirmAndPerform(ctx, o, before, text, what); err == nil && finish && out.profile != nil &&
-		g.replacesDefault(out) {
-		return g.useNewProfile(out)
+	if err := g.ConfirmAndPerform(ctx, o, before, text, what); err != nil || !finish {
+		return err
 	}
-	return err
+	if out.profile != nil && g.replacesDefault(out) {
+		err = g.useNewProfile(out)
+	}
+	return cmp.Or(err, g.sayRestarts(issued, nil))
 }
 
 // finishedBefore reports whether the fleet has only the secret that a rotation has written to a laptop's file.
@@ -281,15 +286,10 @@ func (g *Group) keepNextSecret(ctx context.Context, out *secretFile, before cont
 func formerCertificates(s control.Secret, issued []control.Certificate, now time.Time) string {
 	early := s.Phase != control.SecretNext // the boards still issue with the former secret
 	var lines []string
-	renewed := ""
 	for _, c := range issued {
 		next := "reissue it before you continue"
 		switch {
-		case !c.Works(now), !c.Former && !early:
-			continue
-		case c.Kept:
-			renewed = "\nThe boards automatically renew certificates that were issued with --for. You only need to " +
-				"restart applications that read their certificate files just once, at startup."
+		case !c.Works(now), !c.Former && !early, c.Kept:
 			continue
 		case early:
 			next = "reissue it once all boards use the new secret"
@@ -300,6 +300,11 @@ func formerCertificates(s control.Secret, issued []control.Certificate, now time
 	}
 	const copies = "The boards' own certificates are renewed automatically. If an application uses a copy of a board's own " +
 		"certificate, copy it again."
+	renewed := renewedApplications(issued, nil, now)
+	if renewed != "" {
+		renewed = "\nThe boards also renew the certificates of these applications. Those that read their certificates " +
+			"only at startup need a restart once all boards use the new secret:" + renewed
+	}
 	if len(lines) == 0 { // an older agent marks none
 		return "\n" + copies + renewed
 	}

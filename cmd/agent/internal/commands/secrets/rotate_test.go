@@ -23,11 +23,41 @@ func TestRotateFinish_PromisesNothingWithoutMarks(t *testing.T) {
 	}
 }
 
-func TestFinishDoesNotListWhatTheBoardsRenew(t *testing.T) {
-	got := formerCertificates(control.Secret{Phase: control.SecretNext},
-		[]control.Certificate{{Name: "patroni", Kept: true, Former: true}, {Name: "web", Former: true}}, agenttest.Now)
-	if strings.Contains(got, "patroni") || !strings.Contains(got, "web") {
+func TestFinishTellsReissuesFromRestarts(t *testing.T) {
+	got := formerCertificates(control.Secret{Phase: control.SecretNext}, []control.Certificate{
+		{Name: "coredns", Board: "pi-2", Kept: true, Former: true},
+		{Name: "coredns", Board: "pi-2", Kept: true},
+		{Name: "coredns", Board: "pi-1", Kept: true},
+		{Name: "removed", Board: "pi-1", Kept: true, Ended: true},
+		{Name: "revoked", Board: "pi-1", Kept: true, Revoked: true},
+		{Name: "web", Board: "pi-1", Former: true},
+	}, agenttest.Now)
+	reissues, restarts, _ := strings.Cut(got, "need a restart")
+	if strings.Contains(reissues, "coredns") || !strings.Contains(reissues, "web") ||
+		!strings.HasSuffix(restarts, ":\n  coredns on pi-1, pi-2") {
 		t.Error(got)
+	}
+}
+
+func TestTheEndOfASecretNamesTheApplicationsToRestart(t *testing.T) {
+	settled := withSecrets("ours0000", "", control.SecretSettled)
+	for _, c := range []struct {
+		command string
+		before  control.Status
+		named   bool
+	}{
+		{"rotate --finish", withSecrets("former00", "ours0000", control.SecretNext), true},
+		{"expel pi-12", withSecrets("former00", "", control.SecretSettled), true},
+		{"expel pi-1", withSecrets("former00", "", control.SecretSettled), false}, // the application's own board
+	} {
+		a := newTestApp(t)
+		agenttest.Serve(t, a.RunDir, &agenttest.Agent{Issuer: &agenttest.Issuer{},
+			Statuses: []control.Status{c.before}, After: []control.Status{settled}})
+		code, out, errs := a.Do(t, strings.Fields(c.command+" --yes")...)
+		_, advice, _ := strings.Cut(out, "restart it now")
+		if code != exit.Done || strings.Contains(advice, "\n  web on pi-1\n") != c.named {
+			t.Errorf("%s: exit %d: %s%s", c.command, code, out, errs)
+		}
 	}
 }
 
