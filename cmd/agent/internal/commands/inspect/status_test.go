@@ -43,6 +43,16 @@ func TestStatusOfAHealthyFleetIsShort(t *testing.T) {
 	clitest.Golden(t, "status-short.txt", out)
 }
 
+// Muster cannot know whether the application is meant to run on a board where its check has never passed.
+func TestStatusDoesNotCallAFailingCheckNormal(t *testing.T) {
+	s := agenttest.Healthy()
+	s.Checks = []control.Check{{URL: "http://127.0.0.1:8008/readiness", Passing: 3, Boards: 4}}
+	out := strings.Join(strings.Fields(statusLayout{now: agenttest.Now}.text(s)), " ")
+	if strings.Contains(out, "normal") || !strings.Contains(out, "passes on 3 of 4 boards (if it should pass on all, check") {
+		t.Error(out)
+	}
+}
+
 func TestStatusTable(t *testing.T) {
 	for name, s := range situations() {
 		t.Run(name, func(t *testing.T) {

@@ -125,7 +125,7 @@ func (l statusLayout) summary(s control.Status) string {
 	for _, c := range s.Checks {
 		text := fmt.Sprintf("%s passes on %d of %s", c.URL, c.Passing, output.Count(c.Boards, "board"))
 		if c.Passing > 0 && c.Passing < c.Boards {
-			text += " (normal if the application does not run on all)"
+			text += " (if it should pass on all, check the application's setup and log on the others)"
 		}
 		checks = append(checks, text)
 	}
