@@ -139,6 +139,14 @@ func (j *joiner) whole() bool {
 	return boards >= j.expected && len(absent) == 0
 }
 
+// cutOff reports whether this board has lost all the boards that it had met, as when the router restarts. Joining does
+// not become slow then: no other board can reach it either, and the fleet should meet again soon after its network is
+// back. A crowd is exempt, because all of its boards would join each other at once.
+func (j *joiner) cutOff() bool {
+	_, alive, absent := j.countBoards()
+	return len(alive) == 0 && len(absent) > 0 && j.expected <= gossipCrowd
+}
+
 func (j *joiner) run(ctx context.Context) {
 	defer j.tasks.Wait()
 	timer := time.NewTimer(0)
@@ -149,6 +157,9 @@ func (j *joiner) run(ctx context.Context) {
 		whole := j.whole()
 		if whole {
 			attempt, fast = 0, fastLater
+		}
+		if j.cutOff() {
+			attempt = min(attempt, fast-1)
 		}
 		// A view that has just shrunk is worth an attempt at once; a grown one is not.
 		switch due = due || (wasWhole && !whole); {

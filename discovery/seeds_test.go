@@ -162,6 +162,29 @@ func TestJoinerHealsASplit(t *testing.T) {
 	})
 }
 
+// The boards of a fleet whose network is off all slow down at the same time, so they would all be late.
+func TestJoinerKeepsTryingWhileItsNetworkIsOff(t *testing.T) {
+	other := at("10.0.0.2:7946")
+	w := &joinWorld{alive: []netip.AddrPort{other}}
+	inWorld(t, 2, nil, w, func(j *joiner) {
+		time.Sleep(time.Minute)
+		w.mu.Lock()
+		w.alive, w.absent = nil, []netip.AddrPort{other}
+		w.mu.Unlock()
+		j.viewChanged()
+		time.Sleep(time.Hour)
+		tries := append(w.attempts(other), time.Since(w.begun))
+		for i := 1; i < len(tries); i++ {
+			if pause := tries[i] - tries[i-1]; pause > 7*time.Second {
+				t.Fatalf("after %v, it paused for %v", tries[i-1], pause)
+			}
+		}
+		if len(tries) < 500 || len(tries) > 1000 {
+			t.Errorf("%d attempts in an hour", len(tries))
+		}
+	})
+}
+
 func TestJoinerLooksNamesUpAgain(t *testing.T) {
 	w := &joinWorld{up: []netip.AddrPort{at("10.0.0.5:7000")}, names: map[string][]netip.Addr{}}
 	inWorld(t, 2, []Seed{{"lab.example", 7000}}, w, func(*joiner) {
