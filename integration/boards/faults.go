@@ -125,6 +125,23 @@ func (b *Board) cable(state string) {
 	}
 }
 
+// SwitchOff takes the network from all boards at once, as when the router restarts. Their addresses stay.
+func (l *Lab) SwitchOff() { l.cables("down") }
+
+// SwitchOn brings the network back.
+func (l *Lab) SwitchOn() { l.cables("up") }
+
+func (l *Lab) cables(state string) {
+	l.t.Helper()
+	var lines []string
+	for _, b := range l.boards {
+		lines = append(lines, fmt.Sprintf("link set p%d %s", b.Index, state))
+	}
+	if err := l.ip(lines...); err != nil {
+		l.t.Fatal(err)
+	}
+}
+
 // Flap pulls the board's cable and puts it back again and again, every so often, until span is over. It ends plugged.
 func (b *Board) Flap(span, every time.Duration) {
 	b.lab.t.Helper()

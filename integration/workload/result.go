@@ -163,6 +163,16 @@ func (w *Writer) GapBetween(event, end time.Time) time.Duration {
 	return gapBetween(w.at, event, end)
 }
 
+// WroteAfter is a probe that wants a put to have been acknowledged after a moment.
+func (w *Writer) WroteAfter(moment time.Time) func(context.Context) error {
+	return func(context.Context) error {
+		if w.FirstAfter(moment) < 0 {
+			return fmt.Errorf("no put was acknowledged in %v", time.Since(moment).Round(time.Second))
+		}
+		return nil
+	}
+}
+
 // gapBetween is the longest time without an acknowledgement between from and end, the one before from included. at is
 // in order.
 func gapBetween(at []time.Time, from, end time.Time) time.Duration {
