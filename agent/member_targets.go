@@ -67,8 +67,11 @@ func (f *fleet) updateTargets(b *board, child *supervisor.Etcd) {
 func serving(s bootstrap.State, cluster, own string) (m endpoint.Members, others []string) {
 	// A member that rejects the agents still serves clients with a password, and the owner must reach it to disable
 	// access control.
-	if bootstrap.Healthy(s) || s.Etcd.ShutOut {
-		m.Own = host(own)
+	switch at := host(own); {
+	case bootstrap.Healthy(s) || s.Etcd.ShutOut:
+		m.Own = at
+	case at != "" && !s.Etcd.Learner:
+		m.LastResort = []string{at}
 	}
 	if m.Own != "" && s.Row == bootstrap.Leave {
 		m.Own, m.Leaving = "", []string{m.Own}
@@ -84,6 +87,9 @@ func serving(s bootstrap.State, cluster, own string) (m endpoint.Members, others
 			continue
 		}
 		if !p.Healthy && !p.ShutOut {
+			if p.Role == "voter" {
+				m.LastResort = append(m.LastResort, host(p.ClientURL))
+			}
 			continue
 		}
 		peers = append(peers, p)

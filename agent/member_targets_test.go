@@ -28,11 +28,16 @@ func TestClientsGoWhereTheyAreServed(t *testing.T) {
 		change func(*bootstrap.Peer)
 		want   endpoint.Members
 	}{
-		"a healthy member":                    {func(*bootstrap.Peer) {}, others},
-		"one that restarts soon":              {func(p *bootstrap.Peer) { p.Restarts = true }, leaving},
-		"one that leaves the cluster":         {func(p *bootstrap.Peer) { p.State = bootstrap.Leave }, leaving},
-		"one that is not seen":                {func(p *bootstrap.Peer) { p.Alive = false }, none},
-		"one without a leader":                {func(p *bootstrap.Peer) { p.Healthy = false }, none},
+		"a healthy member":              {func(*bootstrap.Peer) {}, others},
+		"one that restarts soon":        {func(p *bootstrap.Peer) { p.Restarts = true }, leaving},
+		"one that leaves the cluster":   {func(p *bootstrap.Peer) { p.State = bootstrap.Leave }, leaving},
+		"one that is not seen":          {func(p *bootstrap.Peer) { p.Alive = false }, none},
+		"one whose etcd is not running": {func(p *bootstrap.Peer) { p.Healthy = false }, none},
+		"a voter without a leader": {func(p *bootstrap.Peer) { p.Healthy, p.Role = false, "voter" },
+			endpoint.Members{LastResort: []string{at}}},
+		"a learner": {func(p *bootstrap.Peer) { p.Healthy, p.Role = false, "learner" }, none},
+		"a voter of another cluster without a leader": {
+			func(p *bootstrap.Peer) { p.Healthy, p.Role, p.Cluster = false, "voter", "old" }, foreign},
 		"one that serves only with passwords": {func(p *bootstrap.Peer) { p.Healthy, p.ShutOut = false, true }, others},
 		"one of another cluster":              {func(p *bootstrap.Peer) { p.Cluster = "old" }, foreign},
 		"one of another cluster that is off":  {func(p *bootstrap.Peer) { p.Cluster, p.Alive = "old", false }, none},
@@ -42,12 +47,25 @@ func TestClientsGoWhereTheyAreServed(t *testing.T) {
 		c.change(&p)
 		got, urls := serving(bootstrap.State{Observation: bootstrap.Observation{Peers: []bootstrap.Peer{p}}}, "lab",
 			"https://10.0.0.1:2379")
+		c.want.LastResort = slices.Concat([]string{"10.0.0.1:2379"}, c.want.LastResort)
 		if !reflect.DeepEqual(got, c.want) {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)
 		}
 		if known := len(c.want.Others)+len(c.want.Leaving) > 0; known != (len(urls) == 1) {
 			t.Errorf("%s: the agent itself asks %q", name, urls)
 		}
+	}
+}
+
+// A learner answers no request of an ordinary client, and a member that is stopping should get no new one.
+func TestNoLastResortThatCannotServe(t *testing.T) {
+	var learner bootstrap.State
+	learner.Etcd.Learner = true
+	if got, _ := serving(learner, "lab", "https://10.0.0.1:2379"); len(got.LastResort) > 0 {
+		t.Errorf("with a learner: %+v", got)
+	}
+	if got, _ := serving(bootstrap.State{}, "lab", ""); len(got.LastResort) > 0 {
+		t.Errorf("without a member: %+v", got)
 	}
 }
 

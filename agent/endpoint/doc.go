@@ -8,9 +8,9 @@
 //
 // The board's own member is preferred if it is healthy. Otherwise the proxy picks two healthy members at random, and
 // uses the one with the lower latency. Always using the fastest would send all standbys to the same member. Members
-// that wait for the restart lock are used only if there are no others, and members that were serving until a moment ago
-// are tried last. While no member accepts connections, a client is kept waiting for up to five seconds, because gRPC
-// backs off further after each refusal.
+// that wait for the restart lock are used only if there are no others. If no healthy member accepts a connection, the
+// proxy tries the running voters that have no leader, and then the members that were serving until a moment ago. A
+// voter without a leader still answers serializable reads and sends snapshots, and serves as soon as the quorum is back.
 //
 // An address is dropped as soon as gossip shows a member of another cluster there. A board with an old SD card of the
 // same fleet has a certificate that clients trust, and would accept their writes.
@@ -22,10 +22,11 @@
 //
 // The proxy moves a client to another member by closing its connection. It does so:
 //
-//   - at once, if it uses an address that this board no longer has, or the member's board is dead or in another
-//     cluster;
-//   - when its member has been unhealthy for three election timeouts while others are healthy, so that an election
-//     alone closes nothing;
+//   - at once, if the member's board is in another cluster;
+//   - as soon as any member accepts connections, if the member's board is dead, or the connection uses an address that
+//     this board no longer has;
+//   - when its member has been unhealthy for three election timeouts and a healthy member accepts connections, so
+//     that an election alone closes nothing;
 //   - when its member is about to stop or restart;
 //   - when this board's own member has been healthy again for ten seconds.
 //
@@ -46,7 +47,19 @@
 // due, the proxy probes it with ten TCP handshakes over one election timeout: one to two seconds, and at least four
 // round trips. The board counts as dead if it answers nothing meanwhile, while another member's board does.
 //
-// Otherwise a connection ends after three unanswered retransmissions, or after eight seconds of silence.
+// Otherwise the member is given up after three unanswered retransmissions, or after eight seconds of silence.
+//
+// # Outages
+//
+// gRPC backs off further after each connection that fails, up to two minutes. If the proxy turned clients away during
+// an outage, they would still be asleep long after it. So the proxy behaves like the dead network behind it:
+//
+//   - When a member's board goes silent, the client's connection stays open until any member accepts connections, for
+//     up to 15 minutes. The client then reconnects without a back-off. What it sent meanwhile is discarded.
+//   - A new connection waits for a member until the client gives up, for up to 150 s.
+//
+// A client that gives up its connection by itself, because of its keep-alives, does back off. It then spends at least
+// half of its time in an attempt that succeeds as soon as a member is back.
 //
 // # Agent restarts
 //

@@ -20,7 +20,7 @@ func (e *Proxy) drain(which func(*relay) bool, must bool) (done <-chan struct{})
 	var leaving []*relay
 	for r := range e.open {
 		// A forced drain includes connections that are already draining, because the earlier drain may spare them.
-		if r.member != nil && (must || !r.draining) && which(r) {
+		if r.attached() && (must || !r.draining) && which(r) {
 			r.draining = true
 			leaving = append(leaving, r)
 		}
@@ -43,6 +43,9 @@ func (e *Proxy) closeWhenIdle(leaving []*relay, must bool) {
 		over := time.Now().After(end)
 		e.mu.Lock()
 		leaving = slices.DeleteFunc(leaving, func(r *relay) bool {
+			if !r.attached() {
+				return true
+			}
 			before, looked := carried[r]
 			carried[r] = r.carried.Load()
 			quiet := looked && before == carried[r] && !r.asked.Load()

@@ -35,26 +35,29 @@ type Proxy struct {
 
 	slot    Slot
 	log     zerolog.Logger
-	limit   int // connections at a time
+	limit   int           // connections at a time
+	hold    time.Duration // how long a new connection waits for a member
 	user    func(*net.TCPConn) int
 	buffers sync.Pool // of *[]byte, for relays that have something to carry
 
 	connected wake.Signal // wakes watchBoards
 
-	mu        sync.Mutex
-	own       string               // host:port of this board's own member, "" if it has none that is healthy
-	others    []string             // of the other healthy members
-	aimed     chan struct{}        // closed when these change
-	homeSince time.Time            // when own became what it is, or clients were last moved to it
-	served    map[string]time.Time // since when each of them is well no more; zero: it is
-	latencies map[string]latency   // the last one of each member
-	silent    map[string]time.Time // when a member's board last left a connection unanswered
-	election  time.Duration        // raft's election timeout
-	open      map[*relay]struct{}
-	users     users
-	full      bool // clients were refused, and it is still more than half full
-	bound     bool
-	fault     error // why it cannot listen; nil if it does
+	mu         sync.Mutex
+	own        string               // host:port of this board's own member, "" if it has none that is healthy
+	others     []string             // of the other healthy members
+	aimed      chan struct{}        // closed when these change
+	lastResort []string             // the running voters that are not healthy
+	homeSince  time.Time            // when own became what it is, or clients were last moved to it
+	served     map[string]time.Time // since when each of them is well no more; zero: it is
+	latencies  map[string]latency   // the last one of each member
+	silent     map[string]time.Time // when a member's board last left a connection unanswered
+	election   time.Duration        // raft's election timeout
+	dropping   bool                 // dropMissing is checking the healthy members
+	open       map[*relay]struct{}
+	users      users
+	full       bool // clients were refused, and it is still more than half full
+	bound      bool
+	fault      error // why it cannot listen; nil if it does
 }
 
 // New makes a proxy that listens at an address once it runs, on the socket in the slot if that is the one.
@@ -62,7 +65,7 @@ func New(address netip.AddrPort, slot Slot, log zerolog.Logger) *Proxy {
 	e := &Proxy{Address: address, slot: slot, log: log, limit: connectionLimit(descriptors()), user: userOf,
 		aimed: make(chan struct{}), served: map[string]time.Time{}, latencies: map[string]latency{},
 		silent: map[string]time.Time{}, open: map[*relay]struct{}{}, users: users{},
-		connected: wake.New()}
+		connected: wake.New(), hold: newClientHold}
 	e.buffers.New = func() any { b := make([]byte, relayBuffer); return &b }
 	return e
 }
@@ -82,7 +85,7 @@ func descriptors() uint64 {
 	return l.Cur
 }
 
-// Moved closes the connections from or to addresses that this board no longer has. The kernel keeps them, and whoever
+// Moved ends the connections from or to addresses that this board no longer has. The kernel keeps them, and whoever
 // reads from one waits until TCP gives up.
 func (e *Proxy) Moved() {
 	present, err := net.InterfaceAddrs()
@@ -94,8 +97,11 @@ func (e *Proxy) Moved() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for r := range e.open {
-		if r.stranded(present) {
+		switch {
+		case gone(r.client.LocalAddr(), present):
 			r.close()
+		case r.attached() && gone(r.member.LocalAddr(), present):
+			r.detach() // DHCP clients give up the address while the network is off
 		}
 	}
 }
@@ -208,7 +214,7 @@ func (e *Proxy) forward(ctx context.Context, r *relay) {
 	if !r.awaitFirstByte(endpointHello) {
 		return
 	}
-	member, backend := e.reach(ctx)
+	member, backend := e.reach(ctx, r, e.hold)
 	if member == nil {
 		return
 	}
@@ -217,6 +223,9 @@ func (e *Proxy) forward(ctx context.Context, r *relay) {
 		return
 	}
 	r.carry()
+	if r.detached.Load() {
+		e.holdDetached(ctx, r)
+	}
 }
 
 // admit counts a new connection, and reports whether there is room for it.

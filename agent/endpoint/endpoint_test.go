@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -127,10 +128,10 @@ func TestStandbySpreadsItsClients(t *testing.T) {
 }
 
 func TestWithoutMembersCloses(t *testing.T) {
-	e := startEndpoint(t)
-	if got, _ := says(t, e); got != "" {
-		t.Errorf("somebody said %q", got)
-	}
+	e, _ := startEndpointUntil(t, endpointMost, func(e *Proxy) { e.hold = 2 * retryEvery })
+	c := connect(t, e.Address.String())
+	io.WriteString(c, "who?\n")
+	mustEndSoon(t, c)
 }
 
 func TestDropsAMemberThatLostItsLeader(t *testing.T) {
@@ -195,6 +196,49 @@ func TestFallsBackToAMemberWithoutALeader(t *testing.T) {
 	}
 }
 
+func TestUsesAVoterWithoutALeaderAsALastResort(t *testing.T) {
+	e := startEndpoint(t)
+	own, _ := member(t, "own")
+	other, stop := member(t, "other")
+	members := Members{Others: []string{other}, LastResort: []string{own}}
+	e.Aim(members, 0)
+	got, c := says(t, e)
+	if got != "other\n" {
+		t.Errorf("beside a healthy member it went to %q", got)
+	}
+	c.Close()
+	stop()
+	if got, c = says(t, e); got != "own\n" {
+		t.Fatalf("without another member it went to %q", got)
+	}
+	if !e.Aim(members, 0) { // gossip has not noticed yet
+		t.Error("the endpoint does not ask to be aimed again")
+	}
+	mustStay(t, c)
+	eventually(t, "the check of the healthy members ends", func() bool {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		return !e.dropping
+	})
+	back, _ := member(t, "back")
+	e.Aim(Members{Others: []string{back}, LastResort: []string{own}}, 0)
+	mustEndSoon(t, c)
+}
+
+func TestFallbacks(t *testing.T) {
+	for name, c := range map[string]struct{ served, running, want string }{
+		"none":                          {"", "", ""},
+		"all boards are silent":         {"a b", "", "a b"},
+		"the last voter":                {"a b", "c", "c a b"},
+		"an election beside a hung one": {"dead electing", "hung electing", "electing hung dead"},
+		"the board's own comes first":   {"other own", "own other", "own other"},
+	} {
+		if got := strings.Join(fallbacks(strings.Fields(c.served), strings.Fields(c.running)), " "); got != c.want {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}
+
 // eventually waits for a condition.
 func eventually(t testing.TB, what string, ok func() bool) {
 	t.Helper()
@@ -215,7 +259,7 @@ func TestNeverFallsBackToAMemberOfAnotherCluster(t *testing.T) {
 	e.Aim(Members{Others: []string{at}, Foreign: []string{at}}, time.Minute) // one that has moved away
 	mustStay(t, before)
 	e.Aim(Members{}, time.Minute) // all voters are off
-	e.Aim(Members{Foreign: []string{at}}, time.Minute)
+	e.Aim(Members{Foreign: []string{at}, LastResort: []string{at}}, time.Minute)
 	if tried := e.backends(); len(tried) > 0 {
 		t.Errorf("new clients are sent to %q", tried)
 	}

@@ -49,6 +49,8 @@ func inOwnNetwork(t *testing.T) bool {
 // addresses swapped, because not every kernel has netem.
 type link struct {
 	backend   string
+	device    netlink.Link
+	local     *netlink.Addr
 	delay     atomic.Int64 // nanoseconds, each way
 	loseEvery atomic.Int64 // 1 loses all packets, 0 none
 	downUntil atomic.Int64 // Unix nanoseconds
@@ -70,7 +72,7 @@ func newLink(t *testing.T) *link {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { tun.Fds[0].Close() })
-	l := &link{backend: fmt.Sprintf("10.78.%d.2:2379", subnet)}
+	l := &link{backend: fmt.Sprintf("10.78.%d.2:2379", subnet), device: tun, local: &netlink.Addr{IPNet: local}}
 	go l.reflect(tun.Fds[0])
 	acceptAt(t, local.IP.String()+":2379", func(c net.Conn) {
 		for b := make([]byte, relayBuffer); ; {
@@ -238,10 +240,6 @@ func TestLeavesADeadBoardWithoutTheKernelsTimeout(t *testing.T) {
 			s.used.lastAck.Store(true)
 			io.WriteString(s.client, "?")
 		},
-		"with all others": func(s standby) {
-			interrupt(time.Hour, s.used, s.other)
-			io.WriteString(s.client, "?")
-		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -262,5 +260,61 @@ func TestLeavesADeadBoardWithoutTheKernelsTimeout(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// A client whose connection is closed during an outage would fail to reconnect, and back off.
+func TestHoldsAClientUntilTheNetworkIsBack(t *testing.T) {
+	if !inOwnNetwork(t) {
+		return
+	}
+	for name, notice := range map[string]func(*testing.T, standby){
+		"an idle connection times out": func(*testing.T, standby) {},
+		"a request is not acknowledged": func(t *testing.T, s standby) {
+			raw, _ := s.memberSocket().SyscallConn()
+			if err := limitSilence(time.Hour)("", "", raw); err != nil {
+				t.Fatal(err)
+			}
+			io.WriteString(s.client, "?")
+		},
+		"gossip gives up its member first": func(_ *testing.T, s standby) {
+			s.Aim(Members{Others: []string{s.other.backend}}, 0)
+		},
+		"the board loses its address": func(t *testing.T, s standby) {
+			s.used.withoutAddress(t, s.Moved)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newStandby(t, time.Second)
+			interrupt(time.Hour, s.used, s.other)
+			notice(t, s)
+			eventually(t, "the member is given up", func() bool { return s.memberSocket() == nil })
+			s.client.SetDeadline(time.Now().Add(2 * endpointDial))
+			if _, err := s.client.Read(make([]byte, 1)); !os.IsTimeout(err) {
+				t.Fatalf("during the outage, the client reads %v", err)
+			}
+			interrupt(0, s.other)
+			s.client.SetDeadline(time.Now().Add(time.Minute))
+			if _, err := s.client.Read(make([]byte, 1)); err == nil || os.IsTimeout(err) {
+				t.Fatalf("the connection stays open after the outage: %v", err)
+			}
+			s.client = connect(t, s.Address.String())
+			if err := s.echo(1); err != nil {
+				t.Errorf("the client's next connection: %v", err)
+			}
+		})
+	}
+}
+
+// withoutAddress takes this end's address away while do runs.
+func (l *link) withoutAddress(t *testing.T, do func()) {
+	t.Helper()
+	if err := netlink.AddrDel(l.device, l.local); err != nil {
+		t.Fatal(err)
+	}
+	do()
+	if err := netlink.AddrAdd(l.device, l.local); err != nil {
+		t.Fatal(err)
 	}
 }

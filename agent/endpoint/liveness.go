@@ -70,7 +70,7 @@ func (e *Proxy) sweep() map[string]contact {
 	defer e.mu.Unlock()
 	contacts := map[string]contact{}
 	for r := range e.open {
-		if r.member == nil || r.backend == e.own {
+		if !r.attached() || r.backend == e.own {
 			continue
 		}
 		switch s, err := tcpState(r.member); {
@@ -107,18 +107,16 @@ func (e *Proxy) check(ctx context.Context, backend string, c contact) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	for r := range e.open {
-		if r.backend == backend {
+		if r.attached() && r.backend == backend {
 			e.abandon(r)
 		}
 	}
 }
 
-// abandon closes a connection and discards its unsent data: a request must not reach the member long after its client
-// has repeated it elsewhere. The caller holds e.mu.
+// abandon takes a client away from a member whose board is silent. The caller holds e.mu.
 func (e *Proxy) abandon(r *relay) {
 	e.silent[r.backend] = time.Now()
-	_ = r.member.SetLinger(0) // it fails only if the connection is closed already
-	r.close()
+	r.detach()
 }
 
 // aloneSilent reports whether a member's board misses all probes, although one of the others answers in the first half
@@ -150,6 +148,24 @@ func aloneSilent(ctx context.Context, backend string, others []string, window ti
 		}
 	}
 	return ctx.Err() == nil
+}
+
+// anyAccepts reports whether one of the members accepts a connection. It allows for one lost packet.
+func anyAccepts(backends []string) bool {
+	ctx, cancel := context.WithTimeout(context.Background(), maxProbeWindow)
+	defer cancel()
+	var dials sync.WaitGroup
+	var accepted atomic.Bool
+	for _, b := range backends {
+		dials.Go(func() {
+			if probe(ctx, b) == nil {
+				accepted.Store(true)
+				cancel()
+			}
+		})
+	}
+	dials.Wait()
+	return accepted.Load()
 }
 
 // probe opens a TCP connection and closes it. The board's kernel answers however busy etcd is.

@@ -1,21 +1,13 @@
 package endpoint
 
 import (
-	"context"
 	"maps"
 	"math/rand/v2"
-	"net"
 	"slices"
 	"time"
 )
 
 const (
-	// endpointDial is how long one member may take to accept. It is short: after the others it will be retried.
-	endpointDial = 500 * time.Millisecond
-	// endpointHold is how long a client waits while no member accepts. gRPC clients wait longer after each connection
-	// that fails, so refusing them at once makes a short outage a long one.
-	endpointHold = 5 * time.Second
-	retryEvery   = 200 * time.Millisecond
 	// homeAfter is how long this board's own member must be well before clients that have another one are moved to it,
 	// and how long those stay that could not be moved then.
 	homeAfter = 10 * time.Second
@@ -29,6 +21,9 @@ type Members struct {
 	Others  []string // on other boards
 	Leaving []string // about to end: they count where there are no others
 	Foreign []string // members of other clusters: they get no client, whoever served at their address before
+	// LastResort are the cluster's other running voters, this board's own first. They have no leader, or are unhealthy
+	// in another way, and get a client only if no healthy member accepts it.
+	LastResort []string
 }
 
 // foreign reports whether only a member of another cluster is shown at an address. Gossip shows a board at its former
@@ -53,6 +48,7 @@ func (e *Proxy) Aim(to Members, patience time.Duration) (missing bool) {
 		to.Others, to.Leaving = to.Leaving, nil
 	}
 	e.aimAt(to.Own, to.Others)
+	e.lastResort = slices.DeleteFunc(slices.Clone(to.LastResort), to.foreign)
 	maps.DeleteFunc(e.served, func(backend string, _ time.Time) bool { return to.foreign(backend) })
 	for r := range e.open {
 		if r.member != nil && to.foreign(r.backend) {
@@ -81,7 +77,7 @@ func (e *Proxy) Aim(to Members, patience time.Duration) (missing bool) {
 	maps.DeleteFunc(e.served, func(_ string, missing time.Time) bool {
 		return !missing.IsZero() && now.Sub(missing) >= patience
 	})
-	e.drain(func(r *relay) bool { _, serves := e.served[r.backend]; return !serves }, true)
+	missing = e.dropMissing(well)
 	e.drain(func(r *relay) bool { return slices.Contains(to.Leaving, r.backend) }, false)
 	if to.Own != "" && now.Sub(e.homeSince) > homeAfter {
 		e.homeSince = now
@@ -91,6 +87,30 @@ func (e *Proxy) Aim(to Members, patience time.Duration) (missing bool) {
 		missing = missing || !since.IsZero()
 	}
 	return missing
+}
+
+// dropMissing moves the clients of the members that no longer serve, and reports whether there are any. It first checks
+// that one of the healthy members accepts connections. When the whole network fails, gossip goes on showing them as
+// healthy for a while, and the clients would lose a member that can still be reached. The caller holds e.mu.
+func (e *Proxy) dropMissing(healthy []string) (found bool) {
+	missing := func(r *relay) bool { _, serves := e.served[r.backend]; return !serves }
+	for r := range e.open {
+		found = found || r.attached() && missing(r)
+	}
+	if !found || e.dropping {
+		return found
+	}
+	e.dropping = true
+	go func() {
+		reachable := anyAccepts(healthy)
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		e.dropping = false
+		if reachable {
+			e.drain(missing, true)
+		}
+	}()
+	return true
 }
 
 // aimAt is called with the lock.
@@ -106,46 +126,9 @@ func (e *Proxy) aimAt(own string, others []string) {
 	e.aimed = make(chan struct{})
 }
 
-// reach connects to a member. It goes on trying for endpointHold.
-func (e *Proxy) reach(ctx context.Context) (*net.TCPConn, string) {
-	ctx, cancel := context.WithTimeout(ctx, endpointHold)
-	defer cancel()
-	for {
-		e.mu.Lock()
-		aimed := e.aimed
-		e.mu.Unlock()
-		if member, backend := e.dial(ctx); member != nil {
-			return member, backend
-		}
-		select {
-		case <-ctx.Done():
-			return nil, ""
-		case <-aimed:
-		case <-time.After(retryEvery):
-		}
-	}
-}
-
-// dial tries the members in their order.
-func (e *Proxy) dial(ctx context.Context) (*net.TCPConn, string) {
-	d := net.Dialer{Timeout: endpointDial, KeepAliveConfig: memberProbes, Control: limitSilence(memberSilence)}
-	for _, b := range e.backends() {
-		c, err := d.DialContext(ctx, "tcp", b)
-		if err != nil {
-			continue
-		}
-		// After the dial: if another server takes the address from now on, it resets this connection.
-		if e.Verify == nil || e.Verify(ctx, b) {
-			return c.(*net.TCPConn), b
-		}
-		c.Close()
-	}
-	return nil, ""
-}
-
 // backends are the members in the order in which they are tried: this board's own first, then the better one of two
-// drawn from the others. Those that served until a moment ago follow: during an election the only member that still
-// seems well may be the leader that died. Those whose boards have just been silent come last.
+// drawn from the others. The fallbacks follow: during an election the only member that still seems well may be the
+// leader that died. Those whose boards have just been silent come last.
 func (e *Proxy) backends() []string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -158,10 +141,26 @@ func (e *Proxy) backends() []string {
 	if e.own != "" {
 		all = slices.Insert(all, 0, e.own)
 	}
-	for b := range e.served {
+	for _, b := range fallbacks(slices.Collect(maps.Keys(e.served)), e.lastResort) {
 		if !slices.Contains(all, b) {
 			all = append(all, b)
 		}
 	}
 	return e.silentLast(all)
+}
+
+// fallbacks orders the members that are tried if no healthy one accepts. A running voter that served until a moment ago
+// is probably in an election, while one that has been unhealthy for longer may hang. A member that served but is not
+// known to run any more comes last, because its board is probably off.
+func fallbacks(served, running []string) []string {
+	var recent, earlier []string
+	for _, b := range running {
+		if slices.Contains(served, b) {
+			recent = append(recent, b)
+		} else {
+			earlier = append(earlier, b)
+		}
+	}
+	gone := slices.DeleteFunc(slices.Clone(served), func(b string) bool { return slices.Contains(running, b) })
+	return slices.Concat(recent, earlier, gone)
 }

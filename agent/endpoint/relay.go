@@ -54,8 +54,8 @@ func limitSilence(limit time.Duration) func(string, string, syscall.RawConn) err
 // and sent more. With TLS that is the handshake, and a member closes the connection of whoever has no certificate.
 const acquainted = 3
 
-// relay is one client's connection and the one to its member. Both are closed together: whoever waits on the one would
-// wait for ever if only the other were closed.
+// relay is one client's connection and the one to its member. Both are closed together, because whoever waits on the
+// one would otherwise wait for ever. The exception is a member that has gone silent (detach).
 type relay struct {
 	client        *net.TCPConn
 	buffers       *sync.Pool
@@ -63,12 +63,13 @@ type relay struct {
 	turns         atomic.Int32 // how often the one spoke after the other, up to acquainted
 	asked         atomic.Bool  // the client spoke last: it may wait for an answer
 	carried       atomic.Int64 // bytes, both ways
+	detached      atomic.Bool  // its member went silent, and the client is held until any member accepts connections
 	spokeAt       time.Time    // when the client's first words went to its member
 	recordLatency func(backend string, after time.Duration)
 	recordSilence func(backend string)
 
 	// Under the endpoint's lock:
-	member      *net.TCPConn // nil until the client has spoken
+	member      *net.TCPConn // nil while the client waits for a member
 	backend     string       // host:port of the member
 	connectedAt time.Time    // when it got its member
 	draining    bool         // it is to be closed soon
@@ -84,9 +85,23 @@ func (r *relay) close() {
 	}
 }
 
-// stranded reports whether one of the connections uses a local address that is not present any more.
-func (r *relay) stranded(present []net.Addr) bool {
-	return gone(r.client.LocalAddr(), present) || r.member != nil && gone(r.member.LocalAddr(), present)
+// attached reports whether the client has a member. The caller holds the endpoint's lock.
+func (r *relay) attached() bool { return r.member != nil && !r.detached.Load() }
+
+// detach closes the connection to the member and ends carry, but leaves the client's connection open. Unsent data is
+// discarded: a request must not reach the member long after its client has repeated it elsewhere.
+func (r *relay) detach() {
+	r.detached.Store(true)
+	// These fail only if the connection is closed already.
+	_ = r.member.SetLinger(0)
+	_ = r.client.SetDeadline(time.Now())
+	r.member.Close()
+}
+
+// clientLeft reports whether the client's connection is known to have ended, even if some of its bytes are unread.
+func (r *relay) clientLeft() bool {
+	s, err := tcpState(r.client)
+	return s.PeerClosed || errors.Is(err, net.ErrClosed)
 }
 
 // gone reports whether the address of a TCP connection is not among those present, which are net.InterfaceAddrs.
@@ -137,8 +152,12 @@ func (r *relay) pipe(to, from *net.TCPConn) {
 		}
 		if err != nil && failed != r.client && unanswered(err) {
 			r.recordSilence(r.backend)
+			r.detach()
 		}
 		data.release()
+	}
+	if r.detached.Load() {
+		return
 	}
 	if errors.Is(err, io.EOF) {
 		err = to.CloseWrite()

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
@@ -98,6 +99,26 @@ func TestHoldsAClientUntilAMemberAccepts(t *testing.T) {
 	if line, err := bufio.NewReader(c).ReadString('\n'); line != "late\n" {
 		t.Errorf("%q, %v", line, err)
 	}
+}
+
+// Without TLS, a held request would otherwise be applied minutes after its client gave up.
+func TestForgetsAHeldClientThatHasLeft(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux reports the state of a connection")
+	}
+	e := startEndpoint(t)
+	open := func(n int) func() bool {
+		return func() bool {
+			e.mu.Lock()
+			defer e.mu.Unlock()
+			return len(e.open) == n
+		}
+	}
+	c := connect(t, e.Address.String())
+	io.WriteString(c, "a write\n")
+	eventually(t, "the client is held", open(1))
+	c.Close()
+	eventually(t, "the client is forgotten", open(0))
 }
 
 func TestClosesAClientThatSaysNothing(t *testing.T) {

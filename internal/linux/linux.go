@@ -118,6 +118,7 @@ func TCPStateOf(fd int) (TCPState, error) {
 		RTT:         time.Duration(info.Rtt) * time.Microsecond,
 		RTO:         time.Duration(info.Rto) * time.Microsecond,
 		Unacked:     info.Unacked > 0 || info.Probes > 0,
+		PeerClosed:  info.State == unix.BPF_TCP_CLOSE_WAIT || info.State == unix.BPF_TCP_CLOSE,
 		Retransmits: int(info.Retransmits),
 		Received:    info.Bytes_received,
 		Unsent:      uint64(info.Notsent_bytes),

@@ -8,6 +8,7 @@ type TCPState struct {
 	SinceSent        time.Duration // since data was last sent or retransmitted
 	RTT, RTO         time.Duration // the smoothed round trip, and the retransmission timeout with its back-off
 	Unacked          bool          // data or a keepalive probe awaits its acknowledgement
+	PeerClosed       bool          // the peer has closed or reset the connection, although data may be left to read
 	Retransmits      int           // consecutive retransmission timeouts
 	Received, Unsent uint64        // bytes from the peer so far, and bytes that wait for it
 }

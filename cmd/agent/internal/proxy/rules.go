@@ -50,6 +50,20 @@ func (all answers) members(pinned cluster) (m endpoint.Members, voters []string)
 	return m, slices.Compact(voters)
 }
 
+// failedVoters returns the pinned cluster's voters whose polls fail. A poll needs a quorum, but a voter without one
+// still answers serializable reads. Whether it belongs to the pinned cluster is verified for each connection.
+func (all answers) failedVoters(pinned pin) (failed []string) {
+	if pinned.id == "" {
+		return nil
+	}
+	for _, at := range pinned.voters {
+		if all[at].err != nil {
+			failed = append(failed, at)
+		}
+	}
+	return failed
+}
+
 // Reissue is the remedy for a certificate that does not work. A revocation removes the roles too.
 const Reissue = `run "agent cert issue NAME --out DIR" on a board, and copy that directory to this computer. If the ` +
 	"previous certificate was issued with --role (access to keys) or --gateway (JSON over HTTP), repeat those flags"

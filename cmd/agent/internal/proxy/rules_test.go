@@ -37,6 +37,18 @@ func TestMembers(t *testing.T) {
 	}
 }
 
+func TestFailedVoters(t *testing.T) {
+	failed := answer{err: context.DeadlineExceeded}
+	all := answered(of(a1), failed, of(b1), failed)
+	voters := []string{"A", "B", "C", "never polled"}
+	if got := all.failedVoters(pin{cluster: a1, voters: voters}); strings.Join(got, "") != "B" {
+		t.Errorf("%q, want only B", got)
+	}
+	if got := all.failedVoters(pin{voters: voters}); len(got) > 0 {
+		t.Errorf("without a pinned cluster: %q", got)
+	}
+}
+
 func TestTrouble(t *testing.T) {
 	end := time.Date(2030, 1, 2, 0, 0, 0, 0, time.UTC)
 	issuedBy := func(fleet string) *x509.Certificate {

@@ -136,6 +136,7 @@ func (t *tracker) aim() {
 	next := t.pinned.Load().next(t.answers, time.Since(t.served), slices.Concat(t.memory.Addresses, t.cert.addresses()))
 	pinned := next.cluster
 	members, voters := t.answers.members(pinned)
+	members.LastResort = t.answers.failedVoters(next)
 	if t.serving = len(members.Others) > 0; t.serving {
 		t.voters, t.served = voters, time.Now()
 		t.memory.keep(next)
