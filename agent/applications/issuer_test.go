@@ -271,3 +271,35 @@ func TestCertificatesEndWithTheirAuthority(t *testing.T) {
 	b.Renew(next)
 	expect("the former one is given up", "ancient", "before")
 }
+
+// A new secret replaces the key too. While the certificate cannot be written, the old key has to stay.
+func TestKeptCertificateOutlastsAFailedRenewal(t *testing.T) {
+	b := newBoard(t, "lab")
+	dir := b.room(t, "web")
+	if _, err := b.Issue(control.Application{Name: "web"}, "", nil); err != nil {
+		t.Fatal(err)
+	}
+	old, former := client(t, dir), b.ground.Authority
+	next := b.groundOf(t, "next")
+	next.Authority = next.Authority.Beside(former)
+	obstacles := []string{filepath.Join(dir, "cert.pem.tmp"), filepath.Join(dir, "cert.pem.new.tmp")}
+	for _, path := range obstacles {
+		if err := os.MkdirAll(filepath.Join(path, "in the way"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := os.WriteFile(next.Files.CA, next.Authority.Cert(), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	b.Renew(next)
+	if !client(t, dir).Equal(old) || b.Trouble() == "" {
+		t.Errorf("want the old certificate and a report, but the report is %q", b.Trouble())
+	}
+	if err := errors.Join(os.RemoveAll(obstacles[0]), os.RemoveAll(obstacles[1])); err != nil {
+		t.Fatal(err)
+	}
+	b.Renew(next)
+	if client(t, dir).Equal(old) || b.Trouble() != "" {
+		t.Errorf("want a new certificate and no report, but the report is %q", b.Trouble())
+	}
+}

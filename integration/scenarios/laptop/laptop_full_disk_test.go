@@ -33,9 +33,9 @@ func TestLaptop_DiskFillsBetweenTwoFiles(t *testing.T) {
 
 	const issue = "agent cert issue web --out small/web $P"
 	const asWeb = "(set -a; . small/web/env; agent etcdctl put key value)"
-	withRoomFor(2, issue, "run the command again")
+	withRoomFor(2, issue, "the command again")
 	o.types(issue+" && "+asWeb, 0, "OK")
-	withRoomFor(2, issue, "run the command again")
+	withRoomFor(2, issue, "the command again")
 	o.types(asWeb+" && "+issue+" && "+asWeb, 0, "OK")
 
 	withRoomFor(0, "agent rotate --yes --out small/new.yaml $P", "nothing was changed")
