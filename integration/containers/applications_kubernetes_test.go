@@ -30,6 +30,8 @@ type kubernetes struct {
 func installKubernetes(t *testing.T, l *workload.Ledger, on *Board) *kubernetes {
 	putKubernetes(t, on)
 	typeOnEach(t, kubernetesRecipe, "", on)
+	// A restart ends the server's watches, so the test has to choose its moment: see restart.
+	must(t, on, "systemctl", "disable", "--now", "kube-apiserver-muster-ca.path")
 	// The server has made its certificate itself.
 	way := &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true},
 		DialContext: func(_ context.Context, network, address string) (net.Conn, error) {

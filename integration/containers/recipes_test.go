@@ -177,6 +177,12 @@ func tryRecipes(t *testing.T, s Suite) {
 	upgradeAll(t, f)
 	mustWork(t, f, "Muster is upgraded", all...)
 
+	// A program that has read its certificates only once keeps working until the old secret is retired.
+	must(t, all[0], "agent", "rotate", "--yes")
+	t.Log(must(t, all[0], "agent", "rotate", "--finish", "--yes"))
+	mustWork(t, f, "the secret has changed", all...)
+	profile = []byte(must(t, all[0], "agent", "profile", "show", "--full", "--out", "-") + "\n")
+
 	if recipes[s3Recipe] != nil {
 		mustRecoverFromS3(t, f, profile, ageKey)
 	}
