@@ -38,3 +38,8 @@ func Protocol(int) (int, error)                { return 0, errors.ErrUnsupported
 func SetUserTimeout(int, time.Duration) error  { return errors.ErrUnsupported }
 func SendQueue(int) (uint64, uint64, error)    { return 0, 0, errors.ErrUnsupported }
 func TCPStateOf(int) (TCPState, error)         { return TCPState{}, errors.ErrUnsupported }
+
+func OpenTerminal() (_, _ *os.File, _ error) { return nil, nil, errors.ErrUnsupported }
+func CopyTerminalSize(_, _ *os.File)         {}
+func ProcessOutput(*os.File)                 {}
+func Interrupts(*os.File, []byte) bool       { return false }

@@ -1,35 +1,22 @@
 package clitest
 
 import (
-	"fmt"
 	"io"
 	"os"
 	"testing"
 
-	"golang.org/x/sys/unix"
+	"muster/internal/linux"
 )
 
 // OpenTerminal makes a pseudo terminal: what is typed into one end and seen
 // there, and the other end, which programs take for a terminal (pty(7)).
 func OpenTerminal(t *testing.T) (viewer, terminal *os.File) {
 	t.Helper()
-	viewer, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
+	viewer, terminal, err := linux.OpenTerminal()
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { viewer.Close() })
-	number, err := unix.IoctlGetInt(int(viewer.Fd()), unix.TIOCGPTN)
-	if err == nil {
-		err = unix.IoctlSetPointerInt(int(viewer.Fd()), unix.TIOCSPTLCK, 0)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	terminal, err = os.OpenFile(fmt.Sprintf("/dev/pts/%d", number), os.O_RDWR|unix.O_NOCTTY, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { terminal.Close() })
+	t.Cleanup(func() { terminal.Close(); viewer.Close() })
 	return viewer, terminal
 }
 

@@ -30,7 +30,8 @@ Without --all, reboots the board on which it runs. It needs root, and does not
 ask for confirmation. It waits for the fleet's rollout lock and for a running
 apt or dpkg, and hands over leadership first, so it is safe to run on all boards
 at once. PRE_REBOOT_COMMAND runs while the board holds the lock. If it fails,
-neither this board nor the waiting ones reboot, and the exit code is 1.
+neither this board nor the waiting ones reboot, and the exit code is 1. Once it
+has begun, a dropped ssh session stops neither it nor the reboot.
 
 With --if-required the board reboots only if /run/reboot-required or Armbian's
 /run/.reboot_required exists, the profile has "reboot.when: required", and

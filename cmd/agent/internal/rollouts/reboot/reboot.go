@@ -7,11 +7,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"os/exec"
-	"os/signal"
 	"slices"
-	"syscall"
 	"time"
 
 	"muster/agent/control"
@@ -23,7 +20,6 @@ import (
 	"muster/internal/durable"
 	"muster/internal/plain"
 	"muster/internal/problem"
-	"muster/internal/quote"
 	"muster/internal/rollout"
 	"muster/profiles"
 	"muster/systemd"
@@ -270,36 +266,6 @@ func (r *Reboot) showWait(p rollout.Reply) {
 		p.Why += "; " + p.Hint
 	}
 	r.Say("Waiting: " + p.Why)
-}
-
-func (r *Reboot) commandLine() string {
-	line := quote.Shell(r.Command[0])
-	for _, arg := range r.Command[1:] {
-		line += " " + quote.Shell(arg)
-	}
-	return line
-}
-
-// runCommand runs the owner's command to its end. An interruption is passed on, and never becomes a kill.
-func (r *Reboot) runCommand(ctx context.Context) error {
-	// The command would inherit an ignored SIGPIPE, which breaks its pipelines.
-	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
-	cmd := exec.CommandContext(ctx, r.Command[0], r.Command[1:]...)
-	r.Attach(cmd)
-	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
-	if err := cmd.Start(); err != nil {
-		return exit.New(exit.Failed, err, "nothing was changed")
-	}
-	r.changed = true
-	// The error is shown on other users' screens, so it leaves out the arguments, which may hold a password.
-	switch err := cmd.Wait(); {
-	case ctx.Err() != nil:
-		return fmt.Errorf("%s was interrupted", r.Command[0])
-	case err != nil:
-		return fmt.Errorf("%s failed: %w", r.Command[0], err)
-	}
-	// A power cut from here on counts as the reboot, so it must not take the command's work back.
-	return r.Host.Flush()
 }
 
 func (r *Reboot) goDown(ctx context.Context) error {
