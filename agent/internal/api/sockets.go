@@ -80,10 +80,13 @@ func (s Sockets) Serve(ctx context.Context, a daemon, runDir string, log zerolog
 
 // listenAt creates a socket under a temporary name, and renames it to path once its mode is set.
 func listenAt(path string, mode fs.FileMode) (net.Listener, error) {
-	if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return nil, err
-	}
 	tmp := filepath.Join(filepath.Dir(path), fmt.Sprintf(".agent.%d", os.Getpid()))
+	// A killed agent may have left either name. In a container, the next one has the same process ID.
+	for _, name := range []string{path, tmp} {
+		if err := os.Remove(name); err != nil && !errors.Is(err, os.ErrNotExist) {
+			return nil, err
+		}
+	}
 	l, err := net.Listen("unix", tmp)
 	if err != nil {
 		return nil, err

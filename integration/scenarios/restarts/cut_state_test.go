@@ -106,6 +106,44 @@ func TestCut_AroundACopyToTheMedium(t *testing.T) {
 	}
 }
 
+func TestPowerCut_DuringASaveToAFile(t *testing.T) {
+	const file = "/var/lib/lab.db"
+	f := fleet.New(t, 1)
+	b := f.Board(1)
+	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
+	f.Etcdctl(b, "put", "key", "value")
+	// On a busy machine the save may end before it is stopped.
+	for try := 0; !fleet.HasFile(b, file+".part"); try++ {
+		if try == 20 {
+			t.Fatal("no save was stopped halfway")
+		}
+		f.Must(b, "rm", "-f", file)
+		save := b.Start("snapshot", "save", file)
+		f.Poll(time.Millisecond, func() bool { return fleet.HasFile(b, file+".part") || fleet.HasFile(b, file) })
+		_ = save.Signal(syscall.SIGSTOP)
+		f.Must(b, "sync", "-f", "/var/lib")
+		if !fleet.HasFile(b, file+".part") {
+			_ = save.Signal(syscall.SIGCONT)
+			<-save.Done()
+		}
+	}
+	if _, said, code := b.Exec(t.Context(), "agent", "snapshot", "save", file); code != 1 ||
+		!strings.Contains(said, "is already writing") {
+		t.Errorf("a second save at the same time: exit %d: %s", code, said)
+	}
+	b.PowerCut()
+	f.Return(b)
+	f.Await("back", f.Boards(), outside.Settled(1, 0))
+	if !fleet.HasFile(b, file+".part") {
+		t.Fatal("the power cut has left no partial file")
+	}
+	f.Must(b, "agent", "snapshot", "save", file)
+	f.Must(b, "agent", "snapshot", "verify", file)
+	if left := strings.TrimSpace(f.Must(b, "sh", "-c", "echo "+file+"*")); left != file {
+		t.Errorf("the save has left %s", left)
+	}
+}
+
 func TestCut_AfterTheProxyHasKeptItsState(t *testing.T) {
 	f := fleet.New(t, 2)
 	f.Board(2).PowerCut()

@@ -169,16 +169,23 @@ in $TMPDIR or /var/tmp, which needs free space for twice the database.`,
 
 // saveTo writes a snapshot to a new file, which gets its name when it is whole.
 func (g *Group) saveTo(ctx context.Context, path string) (control.Snapshot, error) {
+	part := path + ".part"
+	release, err := claimPart(part)
+	if err != nil {
+		return control.Snapshot{}, err
+	}
+	defer release()
+	// Under the lock, so that no other save can finish after this check.
 	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
 		return control.Snapshot{}, exit.Usage("choose another name, remove that file, or use - for standard output",
 			"%s already exists", path)
 	}
 	give := sudo.ForCaller(g.App, path)
-	s, err := g.takeFile(ctx, path+".part")
+	s, err := g.takeFile(ctx, part)
 	if err != nil {
 		return control.Snapshot{}, err
 	}
-	if err = snapshots.Place(path+".part", path); err == nil {
+	if err = snapshots.Place(part, path); err == nil {
 		give()
 	}
 	return s, err

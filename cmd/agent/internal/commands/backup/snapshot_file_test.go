@@ -4,7 +4,10 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"errors"
 	"io"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -68,5 +71,69 @@ func TestSnapshotSave_RefusesATerminal(t *testing.T) {
 	_, a.Stdout = clitest.OpenTerminal(t)
 	if code, _, errs := a.Do(t, "snapshot", "save", "-"); code != exit.BadUsage || !strings.Contains(errs, "terminal") {
 		t.Errorf("exit %d: %s", code, errs)
+	}
+}
+
+// No agent answers here, so a save that gets as far as asking for etcd ends with NoAgent.
+func TestSnapshotSave_ReplacesALeftover(t *testing.T) {
+	for name, leave := range map[string]func(part, other string) error{
+		"a file":          func(part, _ string) error { return os.WriteFile(part, []byte("half"), 0o600) },
+		"a symbolic link": func(part, other string) error { return os.Symlink(other, part) },
+		"a hard link":     func(part, other string) error { return os.Link(other, part) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			file, other := filepath.Join(t.TempDir(), "lab.db"), filepath.Join(t.TempDir(), "other")
+			if err := errors.Join(os.WriteFile(other, []byte("other"), 0o600), leave(file+".part", other),
+				os.WriteFile(file+".part.lock", nil, 0o600)); err != nil {
+				t.Fatal(err)
+			}
+			code, _, errs := newTestApp(t).Do(t, "snapshot", "save", file)
+			if left, _ := os.ReadDir(filepath.Dir(file)); code != exit.NoAgent || len(left) > 0 {
+				t.Errorf("exit %d, and %v is left: %s", code, left, errs)
+			}
+			if text, _ := os.ReadFile(other); string(text) != "other" {
+				t.Errorf("the other file now contains %q", text)
+			}
+		})
+	}
+}
+
+func TestSnapshotSave_LeavesARunningSaveAlone(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "lab.db")
+	release, err := claimPart(file + ".part")
+	if err == nil {
+		err = os.WriteFile(file+".part", []byte("half"), 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer release()
+	for range 2 { // the first must not take the lock file away
+		code, _, errs := newTestApp(t).Do(t, "snapshot", "save", file)
+		if text, _ := os.ReadFile(file + ".part"); code != exit.Failed || string(text) != "half" ||
+			!strings.Contains(errs, "is already writing") {
+			t.Errorf("exit %d, and the first save's file contains %q: %s", code, text, errs)
+		}
+	}
+}
+
+// A link stands for any lock that cannot be had, as on a share without locks.
+func TestSnapshotSave_WithoutItsLock(t *testing.T) {
+	file, target := filepath.Join(t.TempDir(), "lab.db"), filepath.Join(t.TempDir(), "target")
+	if err := errors.Join(os.Symlink(target, file+".part.lock"), os.WriteFile(file+".part", nil, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	code, _, errs := newTestApp(t).Do(t, "snapshot", "save", file)
+	if code != exit.Failed || !strings.Contains(errs, "hint: if no other") {
+		t.Errorf("exit %d: %s", code, errs)
+	}
+	if err := os.Remove(file + ".part"); err != nil { // as the hint says
+		t.Fatal(err)
+	}
+	if code, _, errs := newTestApp(t).Do(t, "snapshot", "save", file); code != exit.NoAgent {
+		t.Errorf("after following the hint: exit %d: %s", code, errs)
+	}
+	if _, err := os.Lstat(target); err == nil {
+		t.Error("the link was followed")
 	}
 }
