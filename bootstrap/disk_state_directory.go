@@ -14,7 +14,11 @@ func noDisk(s State) Action {
 	if s.Disk.State == DiskMember {
 		say += ". etcd will not be started from the existing data"
 	}
-	return hold(NoDisk, say, problem.StateInMemory.Remedy())
+	if s.Plan == nil && !s.Disk.Born && (s.Disk.State == DiskEmpty || s.Disk.State == DiskUnborn) {
+		return hold(NoDisk, say, problem.StateInMemory.Remedy())
+	}
+	// An empty disk would hide the data, and boards that all follow such advice would create a second cluster.
+	return hold(NoDisk, say, problem.DataInMemory.Remedy())
 }
 
 // holdUnmovableDir blocks an empty board whose data directory cannot be renamed, and so could never be archived.

@@ -150,6 +150,31 @@ func TestStateDirectory(t *testing.T) {
 	}
 }
 
+func TestOnlyABoardWithoutDataIsToldToMountADisk(t *testing.T) {
+	const mount, keep = "disk/in-memory", "disk/data-in-memory"
+	for name, c := range map[string]struct {
+		start func() State
+		edit  func(*State)
+		want  string
+	}{
+		"a new board":               {empty, same, mount},
+		"a member":                  {stopped, same, keep},
+		"a member without its plan": {stopped, func(s *State) { s.Plan = nil }, keep},
+		"damaged data":              {empty, func(s *State) { s.Disk.State = DiskDamaged }, keep},
+		"data that is hidden":       {empty, func(s *State) { s.Disk.Born = true }, keep},
+		"a standby":                 {empty, func(s *State) { s.Plan = plan() }, keep},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := c.start()
+			s.Disk.Memory = "tmpfs at /media/root-rw under the overlay at /"
+			c.edit(&s)
+			if a := Decide(s); a.Row != NoDisk || a.Diagnosis != c.want {
+				t.Errorf("%s with %s, want %s: %s", a.Row, a.Diagnosis, c.want, a.Hint)
+			}
+		})
+	}
+}
+
 // TestWarningStaysTheSameWhileErrorsGrow: each other text would be one more line in the log, and one more write to a
 // disk that fails.
 func TestWarningStaysTheSameWhileErrorsGrow(t *testing.T) {

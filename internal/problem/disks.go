@@ -11,8 +11,9 @@ var (
 			"symbolic link",
 		Remedy: MakeDirectoryPlain.Advice})
 	MakeDirectoryPlain = cause("disk/fixed", "stop the agent, replace the mount point or link with an ordinary "+
-		"directory that has the same contents, and start the agent. To keep the data on another disk, mount that "+
-		"disk on the state directory itself (normally /var/lib/muster)")
+		"directory that has the same contents, and start the agent. To keep the data on another disk, first copy "+
+		"the whole state directory (normally /var/lib/muster) to that disk while the agent is stopped, and then mount "+
+		"the disk on the state directory itself")
 	DiskReplaced = warning(Kind{ID: "disk/replaced", Grade: Broken,
 		Brief: "this board's state directory was moved while the agent was running",
 		Meaning: "the state directory was moved or deleted while the agent was running, so the latest writes will be " +

@@ -134,8 +134,8 @@ var (
 	TwinAtFounding = cause("twin/founding", "if this board's IP address has just changed, no action is needed\n"+
 		anotherIdentity)
 	TwinUndecided = cause("twin/undecided",
-		anotherIdentity+"\n[discard] or, if one board is a clone of the other, stop the clone's agent, remove its "+
-			"state directory, and start the agent again")
+		anotherIdentity+"\n[discard] or, if one board is a clone of the other, stop the clone's agent, move its "+
+			"state directory elsewhere (it may hold data that no other board has), and start the agent again")
 	TwinRemembered = cause("twin/remembered", anotherIdentity+"\nthis board continues once the duplicate has not "+
 		"been seen for {TIME}")
 	CopyRuns   = cause("twin/copy-runs", copyGivesWay)
@@ -205,8 +205,15 @@ var (
 			"does not recover, power off the board and replace its SD card")
 	StateInMemory = cause("disk/in-memory",
 		"put the state directory (normally /var/lib/muster) on a disk: exclude it from the overlay or tmpfs, or "+
-			"mount a file system on it. Then restart the agent\nfor a test setup where losing all data is "+
-			"acceptable, set `accept_data_loss: true` in the profile")
+			"mount a file system on it. If this board has had data before, copy that to the new file system first. "+
+			"With overlayroot, also set its option recurse=0. Then restart the agent\nfor a test setup where losing "+
+			"all data is acceptable, set `accept_data_loss: true` in the profile")
+	DataInMemory = cause("disk/data-in-memory",
+		"if you have switched on an overlay root since this board last ran, switch it off again and reboot. The "+
+			"data is still on the disk below it\notherwise stop the agent, copy the whole state directory (normally "+
+			"/var/lib/muster) with its owners to a disk, mount that copy in its place at every boot, and start the agent. With "+
+			"overlayroot, also set its option recurse=0\ndo not mount an empty file system there, because boards "+
+			"without their data can create a new, empty cluster")
 	DefragRetried = cause("space/defragment-failed",
 		"defragmentation is retried automatically\ncheck the disk and the agent's log on {BOARD}")
 	InstallVotersVersion = cause("etcd/voters-version", "[repair] on this board, install the version of Muster that "+

@@ -22,8 +22,9 @@ var (
 		"is waiting for")
 	RestoreByHand = cause("recover/by-hand", "[last-resort anywhere] if that snapshot is permanently lost, run "+
 		"`agent recover --from FILE` on any board to restore another one manually\n[discard] to start with an empty "+
-		"cluster, stop the agent on all boards, remove the snapshot file and their state directories (normally "+
-		"/var/lib/muster), and start the agents again")
+		"cluster, stop the agent on all boards, move the snapshot file and their state directories (normally "+
+		"/var/lib/muster) elsewhere, and start the agents again. Keep those directories, which hold any remaining "+
+		"data and snapshots")
 )
 
 // Refusals of a recovery, because the cluster works or still could.

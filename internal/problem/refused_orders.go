@@ -44,15 +44,16 @@ var (
 var (
 	OtherFleet = cause("join/other-fleet",
 		"[discard] give the board an empty state directory before it joins another fleet: stop the agent, and move "+
-			"the existing one (normally /var/lib/muster) elsewhere. If you did not mean to change fleets, use the "+
-			"current fleet's profile instead")
+			"the existing one (normally /var/lib/muster) elsewhere. Keep it, because it holds this board's data and "+
+			"snapshots. If you did not mean to change fleets, use the current fleet's profile instead")
 	FileTooNew  = cause("start/newer-file", "reinstall the newer version of Muster\nthis version leaves that file unchanged")
 	SecondAgent = cause("start/second-agent",
 		"stop the other agent first, or give this one its own --state-dir and --run-dir")
 	OtherFleetAtBoot = cause("join/other-fleet-at-boot",
 		"to keep this board in its current fleet, remove the file\n[discard] to move it to the other fleet, give "+
 			"the board an empty state directory: stop the agent, move the existing one (normally "+
-			"/var/lib/muster) elsewhere, and reboot")
+			"/var/lib/muster) elsewhere, and reboot. Keep that directory, because it holds this board's data and "+
+			"snapshots")
 	UnitMasked    = cause("service/masked", `unmask it with "systemctl unmask {UNIT}"`)
 	UnitOfPackage = cause("service/package", `[mention] the package manages the service, so use apt: "apt install `+
 		`muster" or "apt remove muster"`)

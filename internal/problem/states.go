@@ -14,7 +14,8 @@ var _ = states([]Kind{
 		Remedy:  "check the network cable, the DHCP server, and `network:` in the profile, as the hint describes"},
 	{ID: "idle/no-disk", Grade: Broken, Brief: "needs a disk",
 		Meaning: "`/var/lib/muster` is in RAM, or its `etcd` or `archive` directory is a mount point or a symbolic link",
-		Remedy:  "put the directory on a disk. For a test setup, set `accept_data_loss: true`"},
+		Remedy: "put the directory on a disk. If the board has data, switch the overlay off or copy the data first. " +
+			"For a test setup, set `accept_data_loss: true`"},
 	{ID: "found/waiting", Grade: Fine, Brief: "waiting to bootstrap",
 		Meaning: "too few boards are online to create the cluster, or the boards are waiting for the snapshot to " +
 			"create it from",

@@ -155,6 +155,34 @@ func TestIdleNoDisk_OneOfFour(t *testing.T) {
 	f.Etcdctl(f.Board(1), "put", "through", "the board without a disk")
 }
 
+// Both steps of the hint keep the cluster and its keys.
+func TestIdleNoDisk_OverlayIsSwitchedOn(t *testing.T) {
+	f := fleet.New(t, 1)
+	b := f.Board(1)
+	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, NoDataLoss: true})
+	f.Etcdctl(b, "put", "written", "before the overlay")
+	cluster := f.Members(b).Cluster()
+	f.Must(b, "sh", "-ec", "mkdir /var/lib/partition /run/partition; mount --bind /var/lib/partition /run/partition")
+	for _, step := range []string{
+		"umount /var/lib",
+		"cp -a /var/lib/muster/. /run/partition; mount --bind /run/partition /var/lib/muster",
+	} {
+		f.StopAgent(b)
+		f.Must(b, "sh", "-ec", `ram=$(mktemp -d -p /run); mkdir $ram/upper $ram/work
+			mount -t overlay overlay -o lowerdir=/var/lib,upperdir=$ram/upper,workdir=$ram/work /var/lib`)
+		b.Start("run")
+		f.Await("it advises to keep the data", f.Boards(), outside.InState("idle/no-disk"),
+			outside.Reports("disk/data-in-memory"))
+		f.StopAgent(b)
+		f.Must(b, "sh", "-ec", step)
+		b.Start("run")
+		f.Await("the same cluster after "+step, f.Boards(), outside.Settled(1, 0), outside.OneCluster(cluster))
+		if got := f.Etcdctl(b, "get", "written"); !strings.Contains(got, "before the overlay") {
+			t.Errorf("after %s the key is %q", step, got)
+		}
+	}
+}
+
 func TestIdleNoDisk_OwnerAcceptsTheLoss(t *testing.T) {
 	f := fleet.New(t, 1)
 	inMemory(f, fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 1, Voters: 1}, f.Board(1))
