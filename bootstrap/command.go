@@ -72,6 +72,7 @@ type KeptSnapshot struct {
 	Readable bool   `json:"Readable"` // its record could be read
 	// Stopped says that it is a sound copy of a stopped member's database, which no voter could verify.
 	Stopped bool `json:"Stopped,omitempty"`
+	Applied Mark `json:"Applied,omitzero"` // the last log entry in it; zero: unknown
 }
 
 // OrderWaits reports whether an order must be put off, because this board has not finished looking for its peers.
@@ -106,7 +107,8 @@ func snapshotRefusal(s State, kept []KeptSnapshot) problem.Problem {
 	for _, k := range kept {
 		switch {
 		case k.Name != s.From && k.Verified && k.Cluster == present:
-			return problem.OrderRefused.Found("this board has a newer snapshot, " + k.Name + ". Recover from that one")
+			return cmp.Or(rescueInstead(s, k.Revision),
+				problem.OrderRefused.Found("this board has a newer snapshot, "+k.Name+". Recover from that one"))
 		case k.Name != s.From:
 			continue
 		case !k.Readable:
@@ -118,8 +120,9 @@ func snapshotRefusal(s State, kept []KeptSnapshot) problem.Problem {
 		}
 		for _, p := range s.Peers {
 			if p.Alive && p.Snapshot > k.Revision {
-				return problem.SnapshotElsewhere.Refuses(fmt.Sprintf("%s has a newer snapshot, at revision %d",
-					BoardNames(s)[p.ID], p.Snapshot)).On(p.ID)
+				return cmp.Or(rescueInstead(s, p.Snapshot),
+					problem.SnapshotElsewhere.Refuses(fmt.Sprintf("%s has a newer snapshot, at revision %d",
+						BoardNames(s)[p.ID], p.Snapshot)).On(p.ID))
 			}
 		}
 		return problem.Problem{}

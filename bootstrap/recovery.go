@@ -103,7 +103,7 @@ func RecoverySource(survivors map[string]Mark) (board string) {
 	return board
 }
 
-// newerDataRefusal refuses if another living board may have newer data than this one.
+// newerDataRefusal refuses if another living board, or a rescued database, may have newer data than this board.
 func newerDataRefusal(s State) problem.Problem {
 	if s.Chosen {
 		return problem.Problem{}
@@ -125,7 +125,7 @@ func newerDataRefusal(s State) problem.Problem {
 				"and this board's ends at %s", peerName(s, p), last, own)).On(p.ID)
 		}
 	}
-	return problem.Problem{}
+	return RescueBeyondLog(s, s.Self.ID, own)
 }
 
 const noAddressWhy = "this board has no IP address, so it cannot check what data the other boards have"

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"muster/internal/problem"
+	"muster/internal/quote"
 )
 
 // RescuedCluster returns the ID of the cluster whose database must be saved as a snapshot before the action archives
@@ -36,14 +37,16 @@ func newestKept(s State) (best KeptSnapshot) {
 	return best
 }
 
-// allDataLostRemedy names a rescued database if that has the newest data. No other board can name it, because gossip
-// shows only verified snapshots.
+// allDataLostRemedy names a rescued database if that has the newest data.
 func allDataLostRemedy(s State) problem.Remedy {
-	k := newestKept(s)
-	if k.Stopped && !slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Alive && p.Snapshot > k.Revision }) {
-		return problem.DatabaseRescued.Remedy(k.Name)
+	remedy := problem.AllDataGone.Remedy()
+	switch r, found := usableRescue(s); {
+	case found && r.Board == s.Self.ID:
+		remedy = problem.DatabaseRescued.Remedy(r.Snapshot)
+	case found:
+		remedy = problem.DatabaseRescuedThere.Remedy(quote.Shell(r.Snapshot), r.Name).At(r.Board)
 	}
-	return problem.AllDataGone.Remedy()
+	return remedy.After(powerOnRescuer(s))
 }
 
 // YieldNeedsRescue reports whether `agent yield` would archive a database that no other board is seen to replace.

@@ -28,14 +28,19 @@ func snapshotRemedy(s State) problem.Remedy {
 			keeper, find = p.ID, problem.FindSnapshot.Remedy(peerName(s, p))
 		}
 	}
+	if r, found := usableRescue(s); found {
+		snapshot, where = quote.Shell(r.Snapshot), "on "+r.Name
+		keeper, find = r.Board, problem.Remedy{}
+	}
 	if len(s.Gone) == 0 {
-		return problem.RecoverFromSnapshot.Remedy(snapshot, where).Then(find).At(keeper)
+		return problem.RecoverFromSnapshot.Remedy(snapshot, where).Then(find).At(keeper).After(powerOnRescuer(s))
 	}
 	arguments := snapshot
 	for _, name := range s.Gone {
 		arguments += " --gone " + quote.Shell(name)
 	}
-	return problem.RecoverFromSnapshotWithout.Remedy(someOf(s.Gone), arguments, where).Then(find).At(keeper)
+	return problem.RecoverFromSnapshotWithout.Remedy(someOf(s.Gone), arguments, where).Then(find).At(keeper).
+		After(powerOnRescuer(s))
 }
 
 // noDataRefusal tells a board without data where a recovery can start.

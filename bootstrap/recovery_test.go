@@ -15,6 +15,12 @@ func TestRecoverRefusal(t *testing.T) {
 		return func(s *State) { p := s.peer(board); p.Alive, p.Since = false, t0.Add(-time.Hour) }
 	}
 	gone := func(boards ...string) edit { return func(s *State) { s.Gone = boards } }
+	rescued := func(applied Mark) edit {
+		return func(s *State) {
+			s.Survivors, s.Ledger.Rescues = map[string]Mark{"a": {3, 70}}, []Rescue{rescueOn("b", 41)}
+			s.Ledger.Rescues[0].Applied = applied
+		}
+	}
 	for name, c := range map[string]struct {
 		edits []edit
 		want  string // "" for an order that is taken
@@ -70,6 +76,15 @@ func TestRecoverRefusal(t *testing.T) {
 		"and the same":             {[]edit{replaced("b"), survives("c", Mark{3, 70})}, ""},
 		"and it is newer": {[]edit{replaced("b"), survives("c", Mark{3, 71})},
 			"c has newer data: its raft log ends at term/index 3/71, and this board's ends at 3/70"},
+		"a board has rescued newer data": {[]edit{replaced("b"), replaced("c"), rescued(Mark{3, 71})},
+			"at revision 41, which is newer than the data on a"},
+		"it has rescued no more than is here": {[]edit{replaced("b"), replaced("c"), rescued(Mark{3, 70})}, ""},
+		"an older version has rescued it": {[]edit{replaced("b"), replaced("c"), rescued(Mark{})},
+			"may be newer than the data on a"},
+		"it has rescued newer data, and is gone": {[]edit{off("b"), gone("b"), replaced("c"), rescued(Mark{3, 71})},
+			"power on b if it still works"},
+		"it has rescued newer data, and the owner wants this one": {[]edit{replaced("b"), replaced("c"),
+			rescued(Mark{3, 71}), func(s *State) { s.Chosen = true }}, ""},
 		"nobody knows, and the owner wants this one": {[]edit{replaced("b"), replaced("c"), func(s *State) {
 			s.peer("c").Data, s.peer("c").Cluster, s.Chosen = true, planID(), true
 		}}, ""},

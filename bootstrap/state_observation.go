@@ -51,7 +51,7 @@ type Observation struct {
 	Succession
 	// RestoreFile is the snapshot beside the profile.
 	RestoreFile RestoreFile `json:"RestoreFile,omitzero"`
-	// The snapshots of a board without data, newest first. Only hints use them.
+	// The snapshots of a board without data, newest first. Only hints and warnings use them.
 	Kept []KeptSnapshot `json:"Kept,omitempty"`
 
 	Space  LocalSpace `json:"Space,omitzero"`

@@ -28,10 +28,10 @@ type Heir struct {
 	// Others are the boards that have data as well, with the last entry of each log, such as "pi-2 (2/1011)".
 	Others []string `json:"others"`
 	Entry  string   `json:"entry"` // the last one of its own log: term/index; "" not known
+	Lacks  []string `json:"lacks"` // what the new cluster will not have, a sentence each
 
 	// Of an order to start from a snapshot:
 	Snapshot *Snapshot `json:"snapshot"`
-	Lacks    []string  `json:"lacks"`    // what does not come back with it, a sentence each
 	Replaces string    `json:"replaces"` // the ID of a cluster that works and gives way; "" none
 	Empty    bool      `json:"empty"`    // no key was ever written to that cluster
 }

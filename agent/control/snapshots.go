@@ -16,6 +16,8 @@ type Snapshots struct {
 	Here      []Snapshot `json:"here"`      // on this board, the newest first
 	Elsewhere []KeptBy   `json:"elsewhere"` // the newest one of each other living board that has any
 	Older     []string   `json:"older"`     // living boards whose version of Muster keeps no snapshots, by name
+	// Rescued are the copies that other boards, online or not, have made of their stopped databases, the newest first.
+	Rescued []RescuedBy `json:"rescued,omitempty"`
 }
 
 // Snapshot is a copy of the cluster's data, as the file beside it tells.
@@ -47,6 +49,9 @@ type Snapshot struct {
 	AccessOff bool `json:"access_off,omitempty"`
 	// Damaged says that the file was not what had been taken when it was last read in full.
 	Damaged bool `json:"damaged,omitempty"`
+	// Term and Index name the last entry of the raft log in it; 0 if an older agent has read the file.
+	Term  uint64 `json:"term,omitempty"`
+	Index uint64 `json:"index,omitempty"`
 }
 
 // DataSize returns the bytes that the snapshot takes of a quota: those in use, if they are known.
@@ -61,6 +66,13 @@ func (s Snapshot) Verified() bool {
 // KeptBy is the newest verified snapshot of another board, as gossip tells.
 type KeptBy struct {
 	Board    string `json:"board"` // its name
+	Revision int64  `json:"revision"`
+}
+
+// RescuedBy is another board's copy of its stopped database, which no voter has verified.
+type RescuedBy struct {
+	Board    string `json:"board"` // its name
+	Snapshot string `json:"snapshot"`
 	Revision int64  `json:"revision"`
 }
 

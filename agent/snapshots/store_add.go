@@ -70,6 +70,7 @@ func holds(known control.Snapshot, read etcd.Snapshot) control.Snapshot {
 		time.Now(), read.Revision, read.Compacted, read.Changes
 	known.Size, known.InUse, known.SHA256, known.Hash = read.Size, read.InUse, read.SHA256, read.Hash
 	known.AccessOff = read.AccessOff
+	known.Term, known.Index = read.Term, read.Index
 	known.Same, known.Differ = []string{}, []string{}
 	return known
 }

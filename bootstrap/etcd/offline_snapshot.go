@@ -23,6 +23,9 @@ type Snapshot struct {
 	Hash      uint32 `json:"hash"`             // what members say at Revision, if Compacted is theirs too: [Hash]
 	// AccessOff says that access control was off.
 	AccessOff bool `json:"access_off,omitempty"`
+	// Term and Index name the last entry of the raft log that the database had applied; 0: unknown.
+	Term  uint64 `json:"term,omitempty"`
+	Index uint64 `json:"index,omitempty"`
 }
 
 // ReadSnapshot reads all of a snapshot file and does not change it. Errors wrap [ErrUnsound], or say why the file could

@@ -80,3 +80,14 @@ var (
 	ClusterWritten = cause("recover/written", "add --replace to move the current data to each board's archive and "+
 		"start over from the snapshot. Or use `agent restore SNAPSHOT` to write the snapshot's keys into the running cluster")
 )
+
+// A board has saved its database as a snapshot, which is newer than the data that a recovery would use.
+var (
+	// RescuerOff stands before advice to recover, and is shown together with it.
+	RescuerOff = cause("recover/rescuer-off", "[last-resort power] before any recovery, power on {BOARD} if it still "+
+		"works, because it has saved newer data (revision {REVISION})")
+	UseRescue = cause("recover/use-rescue", "[there] to keep that data, run `agent recover --from {SNAPSHOT}` on "+
+		"{BOARD}")
+	RestoreRescue = cause("recover/restore-rescue", "[anywhere] to keep that data, stop your applications and run "+
+		"`agent recover --from {SOURCE}`\n[there] before you start them again, run `agent restore {SNAPSHOT}` on {BOARD}")
+)

@@ -56,6 +56,9 @@ func (s *Server) orderRecovery(ctx context.Context, r control.Recovery) (by cont
 			return by, refusal.Err()
 		}
 	}
+	if newer := passedOver(s.view.Load().State, source, by.Snapshot); newer.ID != "" {
+		by.Lacks = append(by.Lacks, newer.Text())
+	}
 	if by.Here {
 		return by, s.confirmQuorum(ctx, s.give(ctx, o))
 	}
@@ -69,6 +72,18 @@ func (s *Server) orderRecovery(ctx context.Context, r control.Recovery) (by cont
 		err = p.Err()
 	}
 	return by, err
+}
+
+// passedOver describes rescued data that is newer than the snapshot or, if that is nil, than the source's own data.
+func passedOver(s bootstrap.State, source control.Report, snapshot *control.Snapshot) problem.Problem {
+	if snapshot != nil {
+		return bootstrap.RescueBeyondSnapshot(s, snapshot.Revision)
+	}
+	var last bootstrap.Mark
+	if source.LastEntry != nil {
+		last = *source.LastEntry
+	}
+	return bootstrap.RescueBeyondLog(s, source.Board, last)
 }
 
 // confirmQuorum rewords a refusal that asserts a quorum, unless one answers the read that status makes. A member keeps

@@ -176,6 +176,11 @@ func (v *View) snapshots() control.Snapshots {
 			all.Elsewhere = append(all.Elsewhere, control.KeptBy{Board: names[p.ID], Revision: p.Snapshot})
 		}
 	}
+	for _, r := range bootstrap.Rescues(v.State) {
+		if r.Board != v.State.Self.ID {
+			all.Rescued = append(all.Rescued, control.RescuedBy{Board: r.Name, Snapshot: r.Snapshot, Revision: r.Revision})
+		}
+	}
 	return all
 }
 

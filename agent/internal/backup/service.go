@@ -75,6 +75,7 @@ type Service struct {
 	takenOf         string             // the cluster of that snapshot
 	upgradeAttempts int                // see BeforeUpgrade; set to maxUpgradeAttempts on success
 	stored          []control.Snapshot // newest first
+	listed          bool               // stored has been read
 	warning         problem.Problem    // of the last scheduled snapshot
 }
 
@@ -122,9 +123,17 @@ func (s *Service) Inventory() []bootstrap.KeptSnapshot {
 	for _, snap := range s.List() {
 		all = append(all, bootstrap.KeptSnapshot{Name: snap.Name, Cluster: snap.Cluster, Revision: snap.Revision,
 			Verified: snap.Verified(), Readable: snap.SHA256 != "",
-			Stopped: snap.Cluster != "" && snap.Voters == 0 && !snap.Damaged})
+			Stopped: snap.Cluster != "" && snap.Voters == 0 && !snap.Damaged,
+			Applied: bootstrap.Mark{Term: snap.Term, Index: snap.Index}})
 	}
 	return all
+}
+
+// Listed reports whether the store could be read. Until then an empty list does not mean that there are no snapshots.
+func (s *Service) Listed() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.listed
 }
 
 // Verify reads a snapshot again and compares it with its record.
@@ -167,6 +176,7 @@ func (s *Service) reload() {
 	defer s.mu.Unlock()
 	if err == nil {
 		s.stored = list
+		s.listed = true
 	}
 }
 

@@ -66,6 +66,14 @@ func AppliedIndex(tx *bolt.Tx) uint64 {
 	return 0
 }
 
+// AppliedTerm is the term of that entry; 0: unknown.
+func AppliedTerm(tx *bolt.Tx) uint64 {
+	if v := Value(tx, schema.Meta.Name(), schema.MetaTermKeyName); len(v) == 8 {
+		return binary.BigEndian.Uint64(v)
+	}
+	return 0
+}
+
 // ReadApplied returns how far the database at path has applied the log.
 func ReadApplied(path string) (t Applied, err error) {
 	err = View(path, LongLockWait, func(tx *bolt.Tx) error {
@@ -74,9 +82,7 @@ func ReadApplied(path string) (t Applied, err error) {
 		if meta == nil {
 			return nil
 		}
-		if v := meta.Get(schema.MetaTermKeyName); len(v) == 8 {
-			t.Term = binary.BigEndian.Uint64(v)
-		}
+		t.Term = AppliedTerm(tx)
 		if v := meta.Get(schema.MetaConfStateName); v != nil {
 			t.Conf = &raftpb.ConfState{}
 			return json.Unmarshal(v, t.Conf)

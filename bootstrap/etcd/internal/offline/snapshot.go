@@ -31,6 +31,7 @@ type Snapshot struct {
 	Revision, Compacted, Changes int64
 	Hash                         uint32
 	AccessOff                    bool
+	Term, Index                  uint64
 }
 
 // ReadSnapshot reads a snapshot file: its checksum, all pages, the history of all keys. It changes the file only to add
@@ -64,6 +65,7 @@ func ReadSnapshot(path string, manifest []byte) (s Snapshot, err error) {
 			return damage
 		}
 		s.AccessOff = !datafile.AuthEnabled(tx)
+		s.Term, s.Index = datafile.AppliedTerm(tx), datafile.AppliedIndex(tx)
 		return s.readKeys(tx, 0)
 	})
 	if err != nil {

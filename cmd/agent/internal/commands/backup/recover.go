@@ -295,9 +295,15 @@ func recoveryPlanText(heir control.Heir, how control.Recovery, shown string) str
 		from = fmt.Sprintf("its own data, whose raft log ends at term/index %s. For comparison, %s too", heir.Entry,
 			haveDataText(heir.Others))
 	}
-	return fmt.Sprintf("%s will create a new cluster from %s.\n%s reports: %s\n%s%s.", heir.Name, from, heir.Name,
-		output.Sentence(heir.Why), lost, goneText(how))
+	lines := []string{fmt.Sprintf("%s will create a new cluster from %s.", heir.Name, from),
+		heir.Name + " reports: " + output.Sentence(heir.Why)}
+	for _, lack := range heir.Lacks {
+		lines = append(lines, warningText(lack))
+	}
+	return strings.Join(append(lines, lost+goneText(how)+"."), "\n")
 }
+
+func warningText(lack string) string { return "Warning: " + quote.Text(lack) + "." }
 
 func goneText(how control.Recovery) string {
 	if len(how.Gone) == 0 {
@@ -323,7 +329,7 @@ func snapshotPlanText(heir control.Heir, how control.Recovery, shown string) str
 	lines := []string{fmt.Sprintf("%s will create a new cluster from %s, at revision %d.", heir.Name,
 		source, heir.Snapshot.Revision), back + "."}
 	for _, lack := range heir.Lacks {
-		lines = append(lines, "Warning: "+quote.Text(lack)+".")
+		lines = append(lines, warningText(lack))
 	}
 	switch {
 	case heir.Replaces == "":

@@ -1,0 +1,151 @@
+package disks
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"muster/integration/boards"
+	"muster/integration/fleet"
+	"muster/integration/outside"
+	"muster/integration/scenarios/internal/terminal"
+	"muster/internal/testtier"
+)
+
+// rescue is a fleet of two boards and a laptop. The voter has archived its data and rescued the database, which has the
+// key "late". The standby has a verified snapshot without that key.
+type rescue struct {
+	*fleet.Fleet
+	voter, standby *boards.Board
+	laptop         terminal.Laptop
+	older          string // the standby's snapshot
+}
+
+func newRescue(t *testing.T) rescue {
+	f := fleet.New(t, 3)
+	profile, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 2, Voters: 1}, f.Pick(1, 2)...)
+	r := rescue{Fleet: f, voter: c.Leader, standby: c.Standbys[0], laptop: terminal.NewLaptop(f, f.Board(3), profile)}
+	f.Eventually("a key is written", f.Accepts(r.standby, "early", "yes"))
+	r.older, _, _ = strings.Cut(f.Must(r.standby, "agent", "snapshot", "save"), ":")
+	f.Etcdctl(r.voter, "put", "late", "yes")
+	f.StopAgent(r.voter)
+	f.EditLog(r.voter, fleet.FlipBit)
+	f.Start(r.voter)
+	f.Await("the hint", []*boards.Board{r.voter}, outside.Advises("agent yield"))
+	f.Must(r.voter, "agent", "yield", "--yes")
+	f.Await("the data is gone", f.Pick(1, 2), outside.HoldsIn("found/plan-knows-me-not"))
+	return r
+}
+
+// rescued is the command that recovers from the voter's only snapshot.
+const rescued = "agent recover --from 0001-3"
+
+func (r rescue) mustHaveAllKeys() {
+	r.T.Helper()
+	r.Await("both are back", r.Pick(1, 2), outside.Settled(1, 1))
+	r.MustHold(r.standby, "early", "yes")
+	r.MustHold(r.standby, "late", "yes")
+}
+
+func TestDamaged_StandbyLeadsToTheRescuedData(t *testing.T) {
+	r := newRescue(t)
+	there := rescued + "` on " + r.voter.Hostname
+	r.AwaitWords("the standby's hint", []*boards.Board{r.standby}, there)
+	r.AwaitDoctor("doctor's hint", r.Pick(1, 2), rescued)
+	r.AwaitAnswer(r.voter, "recover --check", 5, there)
+	r.AwaitAnswer(r.standby, "recover --check", 5, there)
+	r.AwaitAnswer(r.standby, "snapshot list", 0, r.voter.Hostname+" saved its database as snapshot 0001-3")
+	r.AwaitAnswer(r.standby, "recover --check --from "+r.older, 0, "Warning: newer data exists", there)
+	if said := r.AwaitAnswer(r.voter, "recover --check --from 0001-3", 0); strings.Contains(said, "newer data exists") {
+		t.Errorf("a false alarm: %s", said)
+	}
+
+	// On a laptop, each hint must carry the board that has the snapshot.
+	ask := " --profile lab.yaml --board " + r.standby.Address()
+	hint := fmt.Sprintf("agent recover --profile lab.yaml --board %s --from 0001-3", r.voter.Hostname)
+	r.laptop.Says("agent doctor"+ask, 1, hint)
+	r.laptop.Says("agent recover --check"+ask, 5, hint)
+	r.laptop.Says("agent recover --check --from "+r.older+ask, 0, hint)
+	r.Must(r.laptop.Board, "sh", "-c", terminal.Env+hint+" --yes")
+	r.mustHaveAllKeys()
+}
+
+func TestDamaged_RescuedDataOnAnOfflineBoard(t *testing.T) {
+	testtier.Long(t)
+	r := newRescue(t)
+	r.AwaitWords("the standby's hint", []*boards.Board{r.standby}, rescued)
+	boards.Vanish(r.voter)
+	r.StopAgent(r.standby)
+	r.Start(r.standby)
+	powerOn := "power on " + r.voter.Hostname + " if it still works"
+	r.AwaitAnswer(r.standby, "recover --check", 5, powerOn)
+	r.AwaitAnswer(r.standby, "recover --check --from "+r.older+" --gone "+r.voter.Hostname, 0,
+		"Warning: newer data exists", powerOn)
+
+	r.Return(r.voter)
+	r.AwaitWords("both boards' hints", r.Pick(1, 2), rescued)
+	r.Insist(r.voter, r.Prescribed(r.voter, "saved copy", "agent recover")+" --yes")
+	r.mustHaveAllKeys()
+}
+
+func TestDamaged_RescuedDataIsDeleted(t *testing.T) {
+	testtier.Long(t)
+	r := newRescue(t)
+	r.AwaitWords("the standby's hint", []*boards.Board{r.standby}, rescued)
+	r.Must(r.voter, "agent", "snapshot", "rm", "0001-3")
+	r.Await("nobody names it", r.Pick(1, 2), outside.SaysNothingOf(rescued))
+	r.AwaitAnswer(r.standby, "recover --check", 5, "agent recover --from "+r.older)
+}
+
+// The only voter with a sound log was off during the last write. With `heal.recover: proven` it would recover by itself.
+func TestDamaged_RescuedDataIsNewerThanTheSurvivor(t *testing.T) {
+	testtier.Long(t)
+	f := fleet.New(t, 3)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3, ReplaceAfter: fleet.ReplaceAfter,
+		RecoverProven: true})
+	survivor, damaged := c.Followers[0], []*boards.Board{c.Leader, c.Followers[1]}
+	f.Eventually("a key is written", f.Accepts(survivor, "early", "yes"))
+	survivor.PowerCut()
+	f.Etcdctl(c.Leader, "put", "late", "yes")
+	for _, b := range damaged {
+		f.MustHold(b, "late", "yes")
+	}
+	// A defragmentation commits what the database has so far.
+	f.Etcdctl(c.Leader, "defrag", "--endpoints", strings.Join(fleet.ClientURLs(damaged), ","))
+	f.PowerCut()
+	for _, b := range damaged {
+		f.EditLog(b, fleet.FlipBit)
+	}
+	f.Return(f.Boards()...)
+	f.Await("the hint", damaged, outside.Advises("agent yield"))
+	for _, b := range damaged {
+		f.Must(b, "agent", "yield", "--yes")
+	}
+	f.Within(fleet.UntilReplaced).Eventually("the automatic recovery is refused", func(context.Context) error {
+		if !strings.Contains(survivor.Log(), "which is newer than the data on") {
+			return errors.New("the log does not say so")
+		}
+		return nil
+	})
+
+	said := fleet.Unwrapped(f.AwaitAnswer(c.Leader, "recover --yes", 5, "newer than the data on "+survivor.Hostname))
+	steps := regexp.MustCompile("`(agent recover [^`]*)`.*`(agent restore [^`]*)` on (\\S+)").FindStringSubmatch(said)
+	if steps == nil {
+		t.Fatalf("the hint lacks a step: %s", said)
+	}
+	if said := f.Must(c.Leader, "sh", "-c", steps[1]+" --yes"); !strings.Contains(said, "Warning: ") {
+		t.Errorf("the recovery does not warn: %s", said)
+	}
+	f.Await("all are back", f.Boards(), outside.Settled(3, 0))
+	f.MustHold(survivor, "late", "")
+	for _, b := range damaged {
+		if b.Hostname == steps[3] {
+			f.Must(b, "sh", "-c", steps[2]+" --yes")
+		}
+	}
+	f.MustHold(survivor, "early", "yes")
+	f.MustHold(survivor, "late", "yes")
+}
