@@ -303,6 +303,11 @@ func (f *fleet) origin(b *board) control.Origin {
 	if p := b.state.Plan; p != nil {
 		o.Clusters = append(slices.Clone(p.Former), bootstrap.FormatID(p.ClusterID()))
 	}
+	for _, branch := range b.state.Ledger.Branches {
+		if branch.Source.Cluster != "" && slices.Contains(o.Clusters, branch.Cluster) {
+			o.Sources = append(o.Sources, branch.Source.Cluster)
+		}
+	}
 	if e.Open() {
 		o.Secrets = append(o.Secrets, e.Coming())
 	}

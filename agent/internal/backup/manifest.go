@@ -146,8 +146,9 @@ func originLacks(o *control.Origin, now control.Origin) problem.Problem {
 	switch {
 	case o == nil:
 		return found("the snapshot does not include the list of issued certificates, because it was written by plain " +
-			"etcd or an older version of Muster. Unless a board still has that list, revoked certificates will work " +
-			"again, and existing certificates cannot be listed or revoked").Because(problem.LacksRegister.Remedy())
+			"etcd or an older version of Muster, and it does not say which fleet it comes from. Unless a board still " +
+			"has that list, revoked certificates will work again, and existing certificates cannot be listed or " +
+			"revoked").Because(problem.LacksRegister.Remedy())
 	case o.Fleet != now.Fleet:
 		return found(fmt.Sprintf("the snapshot belongs to fleet %q. That fleet's certificates will not work in this "+
 			"fleet, but its etcd users and their passwords will", o.Fleet))
@@ -158,8 +159,12 @@ func originLacks(o *control.Origin, now control.Origin) problem.Problem {
 			"Certificates issued since that rotation will not work. Certificates issued under the old secret will " +
 			"work again, including those of expelled boards").
 			Because(problem.LacksRotation.Remedy())
+	case now.Recognizes(*o):
+		return found("the snapshot was taken under a different secret from the one in the profile, which has been " +
+			"changed since. Certificates issued under that secret will not work").Because(problem.LacksSecret.Remedy())
 	}
-	return found("the snapshot was taken under a different secret from the one in the profile, either before a " +
-		"rotation or in another fleet with the same name. Certificates issued under that secret will not work").
+	return found("the snapshot may come from another fleet with the same name, because neither its cluster nor its " +
+		"secret is known here. It may also be from before a rotation. Certificates issued under that secret will not " +
+		"work").
 		Because(problem.LacksSecret.Remedy())
 }

@@ -23,13 +23,15 @@ func TestWhatASnapshotLacks(t *testing.T) {
 		"of this fleet":        {of("lab", "b", "a"), "", ""},
 		"during a rotation":    {of("lab", "a b", ""), "", ""},
 		"before a rotation":    {of("lab", "a", ""), "", "issue those certificates again"},
+		"before a known one":   {of("lab", "y", ""), "", "has been changed since"},
+		"of a namesake":        {of("lab", "x", ""), "", "may come from another fleet with the same name"},
 		"the profile is older": {of("lab", "c", "b a"), "", "including those of expelled boards"},
 		"without a manifest":   {nil, "", "revoked certificates will work again"},
 		"of another fleet":     {of("prod", "x", ""), "--from 'my file' --other-fleet", `fleet "prod"`},
 		"of a newer version":   {&control.Origin{Format: snapshots.ManifestFormat + 1}, "newer version", "fleet"},
 	} {
 		refusal := originRefusal(c.origin, "lab", "my file", false).Text()
-		lacks := originLacks(c.origin, *of("lab", "b", "")).Text()
+		lacks := originLacks(c.origin, *of("lab", "b", "y")).Text()
 		for _, is := range [][2]string{{refusal, c.refusal}, {lacks, c.lacks}} {
 			if got, want := is[0], is[1]; !strings.Contains(got, want) || want == "" && got != "" {
 				t.Errorf("%s: %q, want %q", name, got, want)

@@ -37,7 +37,8 @@ differences, and writes the old keys back. The cluster keeps running, and
 watchers see ordinary changes. --missing restores only deleted keys.
 
 FILE can be a snapshot from etcd 3.4 or later, even from another cluster, and
-may be compressed with gzip. Use - for standard input.
+may be compressed with gzip. Use - for standard input. The command warns if the
+file comes from another fleet, or does not say where it comes from.
 
 --revision and --ago do not need a snapshot. They read the cluster's own
 history, back to the last compaction. --ago 10m selects and prints the newest
@@ -203,6 +204,7 @@ func (g *Group) restore(ctx context.Context, order *retry.KeyOperation, how cont
 	if how.After == 0 && how.Revision == 0 && !how.IsUndo() {
 		fmt.Fprintln(g.Stdout, notRestoredText(shown, g.Reader()))
 	}
+	g.warnOfOrigin(ctx, how)
 	switch {
 	case n == 0 && would.Held > 0:
 		return g.Println("There is nothing else to restore.")

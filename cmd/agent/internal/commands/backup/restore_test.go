@@ -16,7 +16,12 @@ import (
 // fakeRestore finds two keys to set back at revision 42, and lets a test answer the order itself.
 type fakeRestore struct {
 	control.Keeper
-	order func(control.Restoring, func(control.Difference) error) (control.Restored, error)
+	origin *control.Origin // of its snapshot
+	order  func(control.Restoring, func(control.Difference) error) (control.Restored, error)
+}
+
+func (f fakeRestore) Snapshots(context.Context) (control.Snapshots, error) {
+	return control.Snapshots{Here: []control.Snapshot{{Name: "0001-7", Origin: f.origin}}}, nil
 }
 
 func (f fakeRestore) Restore(_ context.Context, how control.Restoring, tell func(control.Difference) error) (
