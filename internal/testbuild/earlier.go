@@ -19,14 +19,14 @@ const (
 	BeforeEnv = "MUSTER_BEFORE"
 )
 
-// buildCommit builds the agent of a commit: $1 the checkout, $2 the commit, $3 the binary.
+// buildCommit builds the agent of a commit: $1 the checkout, $2 the commit, $3 the binary, $4 its version.
 const buildCommit = `set -e
 git -C "$1" cat-file -e "$2^{commit}" ||
 	{ echo "this checkout lacks $2; use a full clone, or run: git fetch --unshallow"; exit 1; }
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 git -C "$1" archive "$2" | tar -x -C "$work"
-go -C "$work" build -ldflags "-X main.version=$2" -o "$3" ./cmd/agent
+go -C "$work" build -ldflags "-X main.version=$4" -o "$3" ./cmd/agent
 `
 
 // BeforeIsNamed reports whether the caller has chosen the earlier release.
@@ -40,11 +40,21 @@ func Before(t testing.TB) string {
 	if !regexp.MustCompile(`^[0-9a-f]{7,40}$`).MatchString(commit) {
 		t.Fatalf("%s=%q: name the commit by its hash", BeforeEnv, commit)
 	}
+	return Release(t, commit, commit)
+}
+
+// Release returns the path of the agent of a commit, built so that it reports this version.
+func Release(t testing.TB, commit, version string) string {
+	t.Helper()
 	root, err := Root()
 	if err != nil {
 		t.Fatal(err)
 	}
-	return kept(t, "agent-"+commit, func(to string) error { return Shell(buildCommit, root, commit, to) })
+	name := "agent-" + commit
+	if version != commit {
+		name += "-" + version
+	}
+	return kept(t, name, func(to string) error { return Shell(buildCommit, root, commit, to, version) })
 }
 
 // Stock returns a directory with the older etcd servers of integration/stock.sh.

@@ -17,6 +17,7 @@ import (
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/profilefile"
 	"muster/cmd/agent/internal/remote"
+	"muster/internal/older"
 	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/profiles"
@@ -76,6 +77,9 @@ func (p *Program) chooseFleet(cmd *cobra.Command, args []string) error {
 	}
 	c := remote.Config{Profile: profile, Orders: need.Orders, Bound: need.Bound, Stored: namesStored(cmd, args),
 		Notify: func(text string) { fmt.Fprintf(notes, "agent: %s\n", output.OneLine(text)) }}
+	if command == "restore" {
+		c.RankVersion = p.rankForRestore
+	}
 	if l.BoardFlag.Given {
 		if c.Board, err = profile.BoardAddress(l.BoardFlag.Text); err != nil {
 			return exit.Usage("give a host, host:port or [IPv6]:port, or leave --board out", "--board %w", err)
@@ -88,6 +92,18 @@ func (p *Program) chooseFleet(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	return p.usePendingSecrets(command)
+}
+
+// rankForRestore prefers the laptop's own version, whose help describes what a restore does, and then any that spares
+// leased keys.
+func (p *Program) rankForRestore(version string) int {
+	switch {
+	case version == p.Version:
+		return 2
+	case older.RestoreDeletesLeasedKeys(version):
+		return 0
+	}
+	return 1
 }
 
 // usePendingSecrets lets a command reach boards that already require the secret of an interrupted rotation or expulsion.

@@ -33,6 +33,8 @@ type Config struct {
 	Orders   bool              // the command needs a board that takes orders
 	Bound    bool              // the command concerns the board that is named, and no other may answer first
 	Stored   bool              // the command names something that an earlier command has shown on its board, such as a snapshot
+	// RankVersion says how much the command prefers a board with that version of Muster, from 0 up. It may be nil.
+	RankVersion func(version string) int
 }
 
 // Fleet is the transport of a control.Client on a machine that is no board. It asks one board. If that fails it looks
@@ -205,7 +207,7 @@ func (f *Fleet) choose(ctx context.Context) (found contact, failed []error, err 
 		return found, nil, err
 	}
 	if f.home == "" && f.config.Board.Host == "" {
-		found = f.capable(ctx, f.majority(ctx, found))
+		found = f.byVersion(ctx, f.capable(ctx, f.majority(ctx, found)))
 	}
 	if f.home == "" {
 		f.home = f.meant(found, len(failed) == 0)

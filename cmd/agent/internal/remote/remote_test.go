@@ -43,6 +43,7 @@ type lab struct {
 	unwritable string            // the board whose disk takes no writes
 	left       string            // the board that has left the fleet
 	clusters   map[string]string // by board
+	versions   map[string]string // by board
 	poses      map[string]string // as whom a board answers
 }
 
@@ -82,7 +83,7 @@ func (l *lab) start(name, address string) {
 				http.Error(w, "read-only file system", http.StatusInternalServerError)
 			}
 		} else {
-			json.NewEncoder(w).Encode(control.Status{Board: control.Board{Name: name}})
+			json.NewEncoder(w).Encode(l.status(name))
 		}
 	}), func(string) control.Identity {
 		l.mu.Lock()
@@ -112,6 +113,16 @@ func (l *lab) stop(name string) {
 		listener.Close()
 		delete(l.boards, name)
 	}
+}
+
+func (l *lab) status(own string) control.Status {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	s := control.Status{Board: control.Board{Name: own, Version: l.versions[own]}}
+	for name, version := range l.versions {
+		s.Boards = append(s.Boards, control.BoardSeen{ID: "id-" + name, Name: name, Alive: true, Version: &version})
+	}
+	return s
 }
 
 func (l *lab) directory(own string) (d control.Directory) {

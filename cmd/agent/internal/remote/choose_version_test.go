@@ -1,0 +1,48 @@
+package remote
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestOrdersGoToAPreferredVersion(t *testing.T) {
+	ranked := []string{"old", "fair", "own"}
+	for name, c := range map[string]struct {
+		versions                        string // of the boards one, two and three
+		unwritable, quorum, named, want string
+		clusters                        map[string]string
+		stored                          bool
+	}{
+		"one board has the laptop's version": {versions: "old fair own", want: "three"},
+		"it beats a fair one":                {versions: "fair own old", want: "two"},
+		"none has it":                        {versions: "old old fair", want: "three"},
+		"the first board has it":             {versions: "own own own", want: "one"},
+		"all are old":                        {versions: "old old old", want: "one"},
+		"the best cannot write":              {versions: "old fair own", unwritable: "three", want: "two"},
+		"the others have no quorum":          {versions: "old fair own", quorum: "one", want: "one"},
+		"the best has another cluster": {versions: "old old own", want: "one",
+			clusters: map[string]string{"one": "a", "two": "a", "three": "b"}},
+		"the board is named":    {versions: "old own own", named: "127.0.34.1", want: "one"},
+		"its snapshot is named": {versions: "old own own", stored: true, want: "one"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l, versions := twoBoards(t, ""), strings.Fields(c.versions)
+			l.start("three", "127.0.34.3")
+			l.mu.Lock()
+			l.versions = map[string]string{"one": versions[0], "two": versions[1], "three": versions[2]}
+			l.unwritable, l.quorum, l.clusters = c.unwritable, c.quorum, c.clusters
+			l.mu.Unlock()
+			f, client := l.ordering(c.named)
+			f.config.Stored = c.stored
+			f.config.RankVersion = func(version string) int { return slices.Index(ranked, version) }
+			if err := client.Rotate(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			l.mustHaveOrdered(c.want)
+			if told := slices.Contains(l.notes, "one runs Muster "+versions[0]+", asking "+c.want+" instead"); told != (c.want != "one") {
+				t.Errorf("notes: %q", l.notes)
+			}
+		})
+	}
+}
