@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -52,12 +53,12 @@ func TestDumpsStartAtDifferentTimes(t *testing.T) {
 }
 
 // TestCardsPostgreSQLDump runs the script against a real server.
-func TestCopyDumpKeepsTheLastCopyIfItFails(t *testing.T) {
+func TestCopyDumpKeepsTheLastCopy(t *testing.T) {
 	dir, bin := t.TempDir(), t.TempDir()
 	run(t, nil, "./applications.sh", bin)
 	script, copied := bin+"/postgresql/copy-dump", dir+"/my lab.sql.gz"
 	psql := func(does string) []string {
-		write(t, bin+"/psql", "#!/bin/sh\n"+does, 0o755)
+		write(t, bin+"/psql", "#!/bin/sh\ncase $* in *system_identifier*) echo ${DATABASE:-1}; exit; esac\n"+does, 0o755)
 		return []string{"PATH=" + bin + ":" + os.Getenv("PATH")}
 	}
 	run(t, psql("echo first | gzip | base64"), script, copied)
@@ -65,10 +66,26 @@ func TestCopyDumpKeepsTheLastCopyIfItFails(t *testing.T) {
 	fails(t, psql("seq 9999 | gzip | head -c 999 | base64"), script, copied)
 	fails(t, psql("echo second | gzip | base64"), script, dir)
 	fails(t, psql("echo second | gzip | base64"), script)
-	if files, _ := filepath.Glob(dir + "/*"); len(files) != 1 || run(t, nil, "zcat", copied) != "first\n" {
+	files, _ := filepath.Glob(dir + "/*")
+	if !slices.Equal(files, []string{copied, copied + ".identifier"}) || run(t, nil, "zcat", copied) != "first\n" {
 		t.Errorf("the first copy is not all that is left: %q", files)
 	}
 	if mode := run(t, nil, "stat", "-c", "%a", copied); mode != "600\n" {
 		t.Errorf("the copy has mode %s", mode)
 	}
+
+	copies := func(want string) {
+		t.Helper()
+		if got := run(t, nil, "sh", "-c", `zcat "$0"; for f in "$0".kept.*; do zcat <"$f"; done 2>/dev/null | sort`, copied); got != want {
+			t.Errorf("the copies hold %q, want %q", got, want)
+		}
+	}
+	run(t, psql("echo second | gzip | base64"), script, copied)
+	copies("second\n")
+	run(t, append(psql("echo third, of a new database | gzip | base64"), "DATABASE=2"), script, copied)
+	copies("third, of a new database\nsecond\n")
+	// Earlier releases noted no identifier.
+	run(t, nil, "rm", copied+".identifier")
+	run(t, append(psql("echo fourth | gzip | base64"), "DATABASE=2"), script, copied)
+	copies("fourth\nsecond\nthird, of a new database\n")
 }
