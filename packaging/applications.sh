@@ -1,6 +1,6 @@
 #!/bin/sh
 # applications.sh FOLDER: writes FOLDER/NAME/user-data for each application: its steps inside the common file.
-# PostgreSQL's folder also gets the script that copies a dump to another computer.
+# PostgreSQL's folder also gets the script that copies a dump to another computer, and muster-replica for older cards.
 set -eu
 
 from=$(dirname "$0")/applications
@@ -9,8 +9,8 @@ for steps in "$from"/*.sh; do
 	mkdir -p "$1/$name"
 	{
 		sed '/@STEPS@/,$d' "$from/user-data"
-		sed 's/^./    &/' "$steps"
+		sed -e "/^@MUSTER-REPLICA@\$/{r $from/muster-replica" -e 'd;}' "$steps" | sed 's/^./    &/'
 		sed '1,/@STEPS@/d' "$from/user-data"
 	} | sed "s/@APPLICATION@/$name/g" >"$1/$name/user-data"
 done
-install -m 755 "$from/copy-dump" "$1/postgresql"
+install -m 755 "$from/copy-dump" "$from/muster-replica" "$1/postgresql"

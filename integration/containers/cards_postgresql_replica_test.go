@@ -11,11 +11,13 @@ import (
 )
 
 // holdBaseBackup stops one copy of the database when it has all files, of which a power cut would leave some empty.
+// Until they are synced, the manifest has a temporary name.
 const holdBaseBackup = `#!/bin/sh
 /usr/lib/postgresql/*/bin/pg_basebackup "$@" || exit
 cd /var/lib/postgresql
 [ -e hold ] || exit 0
-rm hold; truncate --size=0 */patroni/base/5/[0-9]*; touch /dev/shm/held; exec sleep infinity
+rm hold; cd */patroni; mv backup_manifest backup_manifest.tmp; truncate --size=0 base/5/[0-9]*
+touch /dev/shm/held; exec sleep infinity
 `
 
 // TestCardsPostgreSQLStaleReplica keeps a board off until the others have removed the WAL that it needs: first a replica,
@@ -40,16 +42,6 @@ func TestCardsPostgreSQLStaleReplica(t *testing.T) {
 			return err
 		})
 	}
-	// outrun writes more WAL than the primary keeps, with a lower bound in place of a gigabyte or half an hour.
-	outrun := func() {
-		t.Helper()
-		o.types(db.command("ALTER SYSTEM SET max_slot_wal_keep_size = '128MB'"), db.command("SELECT pg_reload_conf()"))
-		for range 12 {
-			db.add("while a board is off", 1)
-			o.types(db.command("SELECT pg_switch_wal()"))
-		}
-		o.types(db.command("CHECKPOINT"))
-	}
 
 	primary := db.primary()
 	replica := o.boards[(slices.Index(o.boards, primary)+1)%3]
@@ -57,7 +49,8 @@ func TestCardsPostgreSQLStaleReplica(t *testing.T) {
 	must(t, replica, "touch", "/var/lib/postgresql/hold")
 	must(t, replica, "systemctl", "disable", "muster-replica") // so that the stale replica can be seen
 	replica.PowerCut()
-	outrun()
+	db.outrun()
+	db.add("while a replica is off", 1)
 	o.switchOn(replica)
 	outside.Eventually(t, "the stale replica accepts connections", takeOver, func(ctx context.Context) error {
 		_, err := try(ctx, replica, "pg_isready")
@@ -78,7 +71,8 @@ func TestCardsPostgreSQLStaleReplica(t *testing.T) {
 
 	primary.PowerCut()
 	db.add("after a failover", 1)
-	outrun()
+	db.outrun()
+	db.add("while the former primary is off", 1)
 	o.switchOn(primary)
 	db.add("after the former primary has copied the database", 2)
 	status("the warning ends", "^All is well")
@@ -86,4 +80,16 @@ func TestCardsPostgreSQLStaleReplica(t *testing.T) {
 		_, err := try(ctx, replica, "sh", "-c", "! ls -d /var/lib/postgresql/*/patroni.stale")
 		return err
 	})
+}
+
+// outrun writes more WAL than the primary keeps, with a lower bound in place of a gigabyte or half an hour.
+func (n *notes) outrun() {
+	o := n.owner
+	o.t.Helper()
+	o.types(n.command("ALTER SYSTEM SET max_slot_wal_keep_size = '128MB'"), n.command("SELECT pg_reload_conf()"))
+	n.await("the earlier notes", "SELECT count(*) FROM notes", n.written)
+	const segments = 12
+	o.types(n.command(strings.Repeat("INSERT INTO notes VALUES ('missed'); SELECT pg_switch_wal();", segments)),
+		n.command("CHECKPOINT"))
+	n.written += segments
 }

@@ -58,41 +58,7 @@ ExecStartPre=/usr/local/sbin/muster-replica before-start $data
 END
 
 save /usr/local/sbin/muster-replica 755 root <<'END'
-#!/bin/bash
-# Has a replica copy the database again if the primary no longer has the WAL that it needs. Patroni would wait for ever.
-# The directory DATA.stale exists from the start of a copy until the new database runs.
-set -eu
-data=$2
-cd /
-
-if [ "$1" = before-start ]; then
-  # A copy has backup_label until it is whole and has started, so this removes only what a power cut has left unfinished.
-  if [ -e "$data.stale" ] && { [ -e "$data/backup_label" ] || [ ! -s "$data/global/pg_control" ]; }; then rm -rf "$data"; fi
-  exit
-fi
-
-# This is empty while PostgreSQL accepts no connections, as on a former primary that lacks WAL after pg_rewind.
-working=$(setpriv --reuid=postgres --regid=postgres --clear-groups psql -XAtc "SELECT NOT pg_is_in_recovery() OR
-  EXISTS (SELECT FROM pg_stat_wal_receiver WHERE status = 'streaming')" 2>/dev/null) || true
-if [ "$working" = t ]; then
-  rm -rf "$data.stale"
-  exit
-fi
-# Only the primary's own answer counts, never a lag or a silence. The replica asks again every five seconds.
-refusals=$(journalctl --boot --unit=patroni --since=-30s --output=cat |
-  grep -c 'could not receive data from WAL stream: .*requested WAL segment .* has already been removed') || true
-[ "$refusals" -ge 3 ] && [ -e "$data/standby.signal" ] && systemctl --quiet is-active patroni || exit 0
-
-echo 'the primary no longer has the WAL that this replica needs, so the replica is copying the database again'
-trap 'systemctl --no-block start patroni' EXIT
-systemctl stop patroni
-[ -e "$data/standby.signal" ] || exit 0 # it was promoted meanwhile
-rm -rf "$data.stale"
-mv "$data" "$data.stale"
-sync "${data%/*}"
-# The old database stays in case the primary is lost during the copy, unless that would leave etcd too little room.
-free=$(df --output=avail "$data.stale" | tail -n 1) size=$(du --summarize "$data.stale" | cut -f 1)
-[ "$free" -gt $((3 * size)) ] || find "$data.stale" -mindepth 1 -delete
+@MUSTER-REPLICA@
 END
 save /etc/systemd/system/muster-replica.service 644 root <<END
 [Unit]
@@ -267,6 +233,18 @@ has_key() { printf '%s\n' "$keys" | grep -q "^/service/main/$1"; }
 txn() { printf '%s\n\n%s\n\n\n' "$1" "$2" | agent etcdctl txn; }
 kill_patroni() { systemctl kill --signal=KILL patroni 2>/dev/null || true; systemctl stop patroni; }
 
+# PostgreSQL cannot start on a copy from another major version. The primary is asked first, because older cards do not
+# record their version.
+has_fleet_version() {
+  if wanted=$(get postgresql/service | PGSERVICEFILE=/dev/stdin psql 'service=main connect_timeout=5' -XAtc \
+    "SELECT current_setting('server_version_num')::int / 10000" 2>/dev/null); then
+    [ "$(get postgresql/version)" = "$wanted" ] || put postgresql/version "$wanted" || exit
+  else
+    wanted=$(get postgresql/version) || exit
+  fi
+  [ "$wanted" = "$version" ]
+}
+
 # While Patroni runs initdb, its key initialize is empty and has no lease, so a power cut would block all boards for
 # good. So only the holder of a lease starts Patroni without a database, and may delete an empty key.
 lease=
@@ -280,9 +258,14 @@ start_patroni() {
       mv --no-target-directory --backup=numbered "$data" "$data.unfinished"
       flush
     fi
-    has_key leader && break
+    has_key leader && has_fleet_version && break
     founder=$(get postgresql/founder)
-    if [ -n "$identifier" ] || has_key config; then
+    if has_key leader && [ -n "$wanted" ]; then
+      step "stopped, because this card has PostgreSQL $version and the fleet has $wanted. Flash it with the primary's image"
+      sleep 30
+    elif has_key leader; then
+      step 'waiting for the primary to report its version'
+    elif [ -n "$identifier" ] || has_key config; then
       step 'waiting for a board that has the database; if all are lost, see "Restore a dump" in the recipe'
     elif [ -n "$founder" ] || has_key members/; then
       step "waiting for ${founder:-another board} to create the database"
@@ -294,6 +277,7 @@ start_patroni() {
         # Patroni must end before the lease does, or two boards could each create a database.
         trap kill_patroni EXIT
         txn 'value("/service/main/initialize") = ""' 'del /service/main/initialize' >/dev/null
+        put postgresql/version "$version"
         break
       fi
     fi

@@ -1,0 +1,189 @@
+package containers
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"muster/integration/outside"
+	"muster/internal/testtier"
+)
+
+const (
+	// deletingRelease is 0.4.0, whose cards could delete the last copy of the database.
+	deletingRelease = "e424eb2"
+	slowCopies      = "/var/lib/postgresql/slow"
+	// slowBaseBackup makes a copy last a quarter of an hour while the file slowCopies exists.
+	slowBaseBackup = `#!/bin/sh
+[ ! -e ` + slowCopies + ` ] || set -- --max-rate=32k "$@"
+exec /usr/lib/postgresql/*/bin/pg_basebackup --checkpoint=fast "$@"
+`
+	invalidSlots = "SELECT count(*) FROM pg_replication_slots WHERE invalidation_reason IS NOT NULL"
+)
+
+// TestCardsPostgreSQLLastCopy starts with two cards of 0.4.0 and a new one, and updates the old ones as the recipe says.
+// Then it loses the primary twice while a replica is copying, and follows the recipe to get the rows back.
+func TestCardsPostgreSQLLastCopy(t *testing.T) {
+	testtier.Long(t)
+	o := newCardOwner(t, 3)
+	_, db := o.preparePostgreSQL()
+	for _, b := range o.boards {
+		b.WriteFile("/etc/patroni_env.conf", []byte("PATRONI_POSTGRESQL_BIN_PG_BASEBACKUP=/usr/local/bin/slow-copy\n"), 0o644)
+		b.WriteFile("/usr/local/bin/slow-copy", []byte(slowBaseBackup), 0o755)
+	}
+	o.mixCards(o.boards[:2], o.boards[2])
+	o.types(db.firstWrite)
+	db.add("on old and new cards", 2)
+	for _, b := range o.boards[:2] {
+		b.CopyFile("/root/muster-replica", o.laptop.upper("/root/dist/applications/postgresql/muster-replica"), 0o644)
+		must(t, b, "sh", "-ec", "cd /root; "+o.commands("Update the script on older SD cards")[0])
+	}
+	for _, b := range o.boards {
+		must(t, b, "sh", "-ec", `sed -i 's/sleep 45/sleep 8/' /etc/systemd/system/muster-replica.service
+systemctl daemon-reload; systemctl restart muster-replica`)
+	}
+
+	primary := db.primary()
+	replicas := slices.DeleteFunc(slices.Clone(o.boards), func(b *Board) bool { return b == primary })
+	first, second := replicas[0], replicas[1]
+	for _, b := range replicas {
+		b.WriteFile("/usr/local/bin/df", []byte("#!/bin/sh\necho Avail; echo 1000\n"), 0o755)
+		b.WriteFile(slowCopies, nil, 0o644)
+	}
+	replicated := db.written
+	db.leaveBehind(replicas...)
+	for _, b := range replicas {
+		o.awaitReport(b, "has no room")
+	}
+	must(t, first, "rm", "/usr/local/bin/df")
+	o.awaitCopy(first)
+	must(t, second, "rm", "/usr/local/bin/df")
+	o.awaitReport(second, "is waiting for "+cardNames(t, replicas)[0])
+
+	primary.PowerCut()
+	for _, b := range replicas {
+		o.awaitReport(b, "there is no primary")
+	}
+	outside.Eventually(t, "Patroni refuses to promote the replica that waits", takeOver, func(ctx context.Context) error {
+		_, err := try(ctx, second, "journalctl", "--unit=patroni", "--grep=exceeds maximum replication lag")
+		return err
+	})
+	must(t, second, "rm", slowCopies)
+	o.types(strings.Replace(o.commands("If the primary is lost")[1], "BOARD", cardNames(t, replicas)[0], 1))
+	db.written = replicated
+	db.add("after the old database was promoted", 1)
+	if db.primary() != first {
+		t.Fatal("the primary is not the board that the owner chose")
+	}
+
+	// The replica streams through its invalid slot until the primary's script runs again.
+	must(t, first, "systemctl", "stop", "muster-replica")
+	db.leaveBehind(second)
+	db.add("after a whole copy", 1)
+	db.await("the slot has stayed invalid", invalidSlots+" AND active", 1)
+	must(t, first, "systemctl", "start", "muster-replica")
+	db.await("the slot is renewed", invalidSlots, 0)
+	db.await("the new slot is in use", "SELECT count(*) FROM pg_replication_slots WHERE active AND wal_status = 'reserved'", 1)
+	db.add("through the new slot", 1)
+	o.awaitReport(second, "")
+	must(t, second, "sh", "-c", "! ls -d /var/lib/postgresql/*/patroni.*")
+
+	// The owner overlooks the report, and lets the boards create an empty database.
+	second.WriteFile(slowCopies, nil, 0o644)
+	replicated = db.written
+	db.leaveBehind(second)
+	o.awaitCopy(second)
+	must(t, first, "systemctl", "stop", "patroni")
+	o.awaitReport(second, "there is no primary")
+	o.types(o.commands("Restore a dump")[1])
+	db.await("the empty database", "SELECT count(*) FROM pg_tables WHERE tablename = 'notes'", 0)
+	for b, name := range map[*Board]string{first: "patroni", second: "patroni.kept"} {
+		kept := must(t, b, "sh", "-c", "ls -d /var/lib/postgresql/*/"+name)
+		o.awaitReport(b, "is not the fleet's current one in "+kept)
+		must(t, b, "sh", "-ec",
+			strings.Replace(strings.Join(o.commands("Read a database that was kept"), "\n"), "DIRECTORY", kept, 1))
+		must(t, b, "grep", "--quiet", "through the new slot", "/root/kept.sql")
+	}
+	must(t, second, "sh", "-c", "runuser -u postgres -- psql </root/kept.sql")
+	db.await("the rows of the database that was kept", "SELECT count(*) FROM notes", replicated)
+}
+
+// mixCards sets up the old boards with the user-data of 0.4.0, which records no version. The late board then finds that it
+// has another major version, and joins when it has the right one.
+func (o cardOwner) mixCards(old []*Board, late *Board) {
+	t := o.t
+	t.Helper()
+	dir := t.TempDir()
+	late.must(sh(`git -C ../.. archive "$1" packaging | tar -xC "$2" && "$2/packaging/applications.sh" "$2"`, deletingRelease, dir))
+	for _, b := range old {
+		b.CopyFile(bootFolder+"user-data", filepath.Join(dir, "postgresql/user-data"), 0o644)
+	}
+	late.WriteFile("/usr/local/bin/apt-get", []byte(`#!/bin/sh
+/usr/bin/apt-get "$@" || exit
+[ -e /etc/init.d/patroni ] || exit 0
+until [ -e /dev/shm/go ]; do sleep 1; done
+rm "$0"; mkdir /usr/lib/postgresql/99
+`), 0o755)
+	o.switchOn(o.boards...)
+	o.awaitProgress(len(old), setupFinished)
+	must(t, late, "touch", "/dev/shm/go")
+	o.awaitProgress(1, "this card has PostgreSQL 99 and the fleet has "+must(t, old[0], "ls", "/usr/lib/postgresql"))
+	if got, want := o.types("agent etcdctl get --print-value-only /cards/postgresql/version"),
+		must(t, old[0], "ls", "/usr/lib/postgresql"); got != want {
+		t.Errorf("the recorded version is %q, want %q", got, want)
+	}
+	must(t, late, "sh", "-ec", "test ! -e /var/lib/postgresql/99; rmdir /usr/lib/postgresql/99; systemctl restart muster-setup")
+	o.awaitProgress(len(o.boards), setupFinished)
+}
+
+// leaveBehind stops the replicas from receiving WAL until the primary has removed what they need. Patroni keeps running.
+func (n *notes) leaveBehind(replicas ...*Board) {
+	t := n.owner.t
+	t.Helper()
+	receivers := map[*Board]string{}
+	for _, b := range replicas {
+		// Otherwise the last note might not be in the replica's own database yet.
+		outside.Eventually(t, "the replica has all notes", takeOver, func(ctx context.Context) (err error) {
+			receivers[b], err = try(ctx, b, "runuser", "-u", "postgres", "--", "psql", "-Atc", fmt.Sprintf(
+				"SELECT pid FROM pg_stat_wal_receiver WHERE (SELECT count(*) FROM notes) = %d", n.written))
+			if err == nil && receivers[b] == "" {
+				err = fmt.Errorf("board %d lacks some", b.Index)
+			}
+			return err
+		})
+		must(t, b, "kill", "-STOP", receivers[b])
+	}
+	// A sender whose socket has filled up would block the checkpoint.
+	n.owner.types(n.command("SELECT pg_terminate_backend(pid) FROM pg_stat_replication"))
+	n.outrun()
+	for b, pid := range receivers {
+		must(t, b, "kill", "-CONT", pid)
+	}
+}
+
+// awaitReport waits until the board's report has these words, or until it has no report if there are none.
+func (o cardOwner) awaitReport(b *Board, words string) {
+	o.t.Helper()
+	name := cardNames(o.t, []*Board{b})[0]
+	outside.Eventually(o.t, fmt.Sprintf("%s reports %q", name, words), takeOver, func(ctx context.Context) error {
+		report, err := o.try(ctx, o.commands("If the primary is lost")[0]+name)
+		if err == nil && (!strings.Contains(report, words) || words == "" && report != "") {
+			return fmt.Errorf("it reports %q", report)
+		}
+		return err
+	})
+	o.t.Logf("%s reports %q", name, words)
+}
+
+// awaitCopy waits until pg_basebackup has written its first file.
+func (o cardOwner) awaitCopy(b *Board) {
+	o.t.Helper()
+	o.awaitReport(b, "is copying")
+	outside.Eventually(o.t, "the copy has begun", takeOver, func(ctx context.Context) error {
+		_, err := try(ctx, b, "sh", "-c", "ls /var/lib/postgresql/*/patroni/backup_label")
+		return err
+	})
+}

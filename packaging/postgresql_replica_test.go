@@ -1,0 +1,174 @@
+package packaging
+
+import (
+	"cmp"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// replicaStandIns are the programs that muster-replica calls. etcd's keys are files, and a database's pg_control holds
+// its identifier. TestCardsPostgreSQLLastCopy runs the script with the real programs.
+var replicaStandIns = map[string]string{
+	"agent": `[ -z "${NO_ETCD-}" ] || exit 1
+cd "$ROOT/etcd"; verb=$2; shift 2
+case $verb in
+get) for key; do :; done; cat ".$key" ".$key"/* 2>/dev/null || true ;;
+put) printf %s "$2" >".$1" ;;
+del) rm -f ".$1" ;;
+txn) read -r test; read -r _; read -r _ key value
+	[ -e ".$(echo "$test" | cut -d '"' -f 2)" ] || eval "printf %s $value" >".$key" ;;
+esac`,
+	"setpriv": `[ -n "${RUNS-}" ] || exit 2
+case $* in
+*system_identifier*) cat "$ROOT/15/patroni/global/pg_control" ;;
+*pg_drop_replication_slot*) echo slots >>"$ROOT/calls" ;;
+*"status FROM pg_stat_wal_receiver"*) echo "$RUNS" ;;
+esac`,
+	"psql":           `[ -z "${NO_PRIMARY-}" ] && echo 500`,
+	"pg_controldata": `id=$(cat "$1/global/pg_control") && echo "Database system identifier: $id"`,
+	"systemctl":      `case $* in *is-active*) ;; *) echo "$*" | grep -ow 'kill\|stop\|start' >>"$ROOT/calls" ;; esac`,
+	"df":             `echo Avail; echo "${FREE:-1524}"`,
+	"journalctl": `for _ in $(seq "${REFUSALS:-0}"); do
+	echo 'could not receive data from WAL stream: ERROR:  requested WAL segment 01 has already been removed'
+done`,
+}
+
+// databaseFixtures are the kinds of directories that a board can have, as shell commands that make them.
+var databaseFixtures = map[string]string{
+	"ours":       "echo 1 >global/pg_control; touch standby.signal",
+	"older":      "echo 1 >global/pg_control; touch standby.signal",
+	"other":      "echo 2 >global/pg_control",
+	"unreadable": "",
+	"begun":      "touch backup_label",
+	"unsynced":   "echo 1 >global/pg_control; touch backup_label backup_manifest.tmp",
+	"copied":     "echo 1 >global/pg_control; touch backup_label backup_manifest",
+	"rewound":    "echo 1 >global/pg_control; touch standby.signal; echo 'BACKUP METHOD: pg_rewind' >backup_label",
+	"linked":     "echo 1 >global/pg_control; touch standby.signal; ln -s /mnt pg_wal",
+}
+
+func TestReplicaScript(t *testing.T) {
+	const (
+		leader, initialize, failover = "/service/main/leader", "/service/main/initialize", "/service/main/failover"
+		copying, promote, version    = "/cards/postgresql/copying", "/cards/postgresql/promote", "/cards/postgresql/version"
+		behind, streaming            = "RUNS=waiting REFUSALS=3", "RUNS=streaming"
+	)
+	type keys map[string]string // an empty value stands for a key that does not exist
+	for name, c := range map[string]struct {
+		verb, environ string
+		before, after string // the directories as SUFFIX=KIND; after is empty if nothing may change
+		keys, want    keys
+		calls, report string
+		fails         bool
+	}{
+		"a healthy replica":        {environ: streaming, before: "=ours"},
+		"two refusals are too few": {environ: "RUNS=waiting REFUSALS=2", before: "=ours"},
+		"it has caught up":         {environ: streaming + " REFUSALS=3", before: "=ours"},
+		"a copy begins": {environ: behind, before: "=ours", after: ".stale=ours", want: keys{copying: "me"},
+			calls: "stop start", report: "is copying"},
+		"another board is copying": {environ: behind, before: "=ours", keys: keys{copying: "you"}, want: keys{copying: "you"},
+			report: "waiting for you"},
+		"an older card is copying": {environ: behind, before: "=ours", want: keys{copying: ""},
+			keys: keys{"/service/main/members/you": `{"state":"creating replica"}`}, report: "another board's copy"},
+		"no room": {environ: behind + " FREE=1523", before: "=ours", keys: keys{copying: "me"}, want: keys{copying: ""},
+			report: "Make 1524 MB available, or set this board up on a larger SD card"},
+		"the primary does not answer": {environ: behind + " NO_PRIMARY=1", before: "=ours", report: "waiting for the primary"},
+		"etcd does not answer":        {environ: behind + " NO_ETCD=1", before: "=ours", fails: true},
+		"a part is on another disk":   {environ: behind, before: "=linked", report: "a mount point or a link"},
+		"the last copy does not start": {environ: "REFUSALS=3", before: "=rewound .stale=older",
+			report: "its last copy does not start"},
+
+		"the copy runs": {environ: streaming, before: "=ours .stale=older", after: "=ours", keys: keys{copying: "me"},
+			want: keys{copying: ""}},
+		"the copy does not run yet": {before: "=copied .stale=older", keys: keys{copying: "me"}, want: keys{copying: "me"},
+			report: "is copying"},
+		"another database runs": {environ: streaming, before: "=other .stale=older", after: "=other .kept=older",
+			keys: keys{initialize: "2"}, report: "15/patroni.kept"},
+		"a second database is kept": {environ: streaming, before: "=ours .kept=other .stale=unreadable",
+			after: "=ours .kept=unreadable .kept.~1~=other", report: "15/patroni.kept.~1~"},
+		"the fleet has another database": {environ: behind, before: "=ours", keys: keys{initialize: "2"}, report: "15/patroni."},
+		"a power cut ended a deletion":   {environ: streaming, before: "=ours .replaced=older", after: "=ours"},
+
+		"the primary is lost during the copy": {before: "=begun .stale=older", keys: keys{leader: ""}, want: keys{failover: ""},
+			report: "there is no primary"},
+		"the owner chooses another board": {environ: behind, before: "=ours", keys: keys{leader: "", promote: "you"},
+			want: keys{failover: "", promote: "you"}, report: "there is no primary"},
+		"the owner chooses the old database": {before: "=begun .stale=older", after: "=older",
+			keys: keys{leader: "", promote: "me", copying: "me"}, want: keys{failover: "", promote: "me", copying: ""},
+			calls: "kill stop start", report: "is starting its database"},
+		"the chosen database runs": {environ: "RUNS=waiting", before: "=older", keys: keys{leader: "", promote: "me"},
+			want: keys{failover: `{"member":"me"}`, promote: ""}, report: "is becoming the primary"},
+		"the owner chooses although there is a primary": {before: "=begun .stale=older", keys: keys{promote: "me"},
+			want: keys{failover: "", promote: ""}, report: "is copying"},
+		"the primary": {environ: "RUNS=primary", before: "=ours", keys: keys{leader: "me", version: "14"},
+			want: keys{version: "15"}, calls: "slots"},
+
+		"a power cut early in a copy":  {verb: "before-start", before: "=begun .stale=older", after: ".stale=older"},
+		"a power cut late in a copy":   {verb: "before-start", before: "=unsynced .stale=older", after: ".stale=older"},
+		"a power cut after a copy":     {verb: "before-start", before: "=copied .stale=older"},
+		"a power cut after pg_rewind":  {verb: "before-start", before: "=rewound .stale=other"},
+		"damage without an older copy": {verb: "before-start", before: "=unreadable"},
+		"an unknown command":           {verb: "status", environ: behind, before: "=ours", fails: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			root := t.TempDir()
+			for program, text := range replicaStandIns {
+				write(t, root+"/bin/"+program, "#!/bin/sh\n"+text+"\n", 0o755)
+			}
+			write(t, root+"/config.yml", "name: \"me\"\n", 0o644)
+			write(t, root+"/calls", "", 0o644)
+			const report = "/cards/postgresql/replicas/me"
+			stored := keys{leader: "primary", initialize: "1", report: "an earlier report"}
+			maps.Copy(stored, c.keys)
+			for key, value := range stored {
+				if value != "" {
+					write(t, root+"/etcd"+key, value, 0o644)
+				}
+			}
+			data := root + "/15/patroni"
+			for directory := range strings.FieldsSeq(c.before) {
+				suffix, kind, _ := strings.Cut(directory, "=")
+				write(t, data+suffix+"/kind", kind, 0o644)
+				run(t, nil, "sh", "-ec", `cd "$0"; mkdir global; `+databaseFixtures[kind], data+suffix)
+			}
+
+			script := strings.NewReplacer("/usr/lib/postgresql/$version", root, "/etc/patroni", root).
+				Replace(read(t, "applications/muster-replica"))
+			cmd := exec.CommandContext(t.Context(), "bash", "-c", script, "muster-replica", cmp.Or(c.verb, "check"), data)
+			cmd.Env = append(strings.Fields(c.environ), "ROOT="+root, "PATH="+root+"/bin:"+os.Getenv("PATH"))
+			if out, err := cmd.CombinedOutput(); (err != nil) != c.fails {
+				t.Errorf("the script ended with %v:\n%s", err, out)
+			}
+
+			var after []string
+			directories, _ := filepath.Glob(data + "*")
+			for _, directory := range directories {
+				after = append(after, strings.TrimPrefix(directory, data)+"="+read(t, directory+"/kind"))
+			}
+			if got, want := strings.Join(after, " "), cmp.Or(c.after, c.before); got != want {
+				t.Errorf("the board has %q, want %q", got, want)
+			}
+			if got := strings.Join(strings.Fields(read(t, root+"/calls")), " "); got != c.calls {
+				t.Errorf("the calls are %q, want %q", got, c.calls)
+			}
+			value := func(key string) string {
+				text, _ := os.ReadFile(root + "/etcd" + key)
+				return string(text)
+			}
+			for key, want := range c.want {
+				if got := value(key); got != want {
+					t.Errorf("%s is %q, want %q", key, got, want)
+				}
+			}
+			if c.verb != "" || c.fails {
+				return
+			}
+			if got := value(report); !strings.Contains(got, c.report) || c.report == "" && got != "" {
+				t.Errorf("the report is %q, want %q", got, c.report)
+			}
+		})
+	}
+}
