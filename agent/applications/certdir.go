@@ -60,8 +60,21 @@ func MakeRoom(stateDir, name, account string) (made bool, err error) {
 // Room returns the directory that MakeRoom creates.
 func Room(stateDir, name string) string { return filepath.Join(Dir(stateDir), name) }
 
-// OutNames returns the names of the files of a certificate for another machine.
-func OutNames() []string { return []string{caFile, certFile, keyFile, envFile, FleetFile} }
+// outNames returns the names of the files of a certificate for another machine.
+func outNames() []string { return []string{caFile, certFile, keyFile, envFile, FleetFile} }
+
+// Received returns what may be saved in dir of the files that a board has sent. Whoever has a stolen SD card can answer
+// a laptop, and must neither replace other files there, such as a profile, nor put commands into the env file, which a
+// shell reads.
+func Received(dir string, sent map[string][]byte) map[string][]byte {
+	files := maps.Clone(sent)
+	maps.DeleteFunc(files, func(name string, _ []byte) bool { return !slices.Contains(outNames(), name) })
+	if text, ok := files[envFile]; ok {
+		endpoints, name, password := parseEnvironment(text)
+		files[envFile] = environment(dir, endpoints, name, password)
+	}
+	return files
+}
 
 // CheckOut fails if dir already holds one of a certificate's files, or if the path of dir cannot be quoted in the env
 // file.
@@ -69,7 +82,7 @@ func CheckOut(dir string) error {
 	if _, err := quote.Env(dir); err != nil {
 		return err
 	}
-	for _, name := range OutNames() {
+	for _, name := range outNames() {
 		if path := filepath.Join(dir, name); wholefile.Exists(path) {
 			return fmt.Errorf("%s already exists", path)
 		}

@@ -43,6 +43,21 @@ func environment(dir string, endpoints []string, name, password string) []byte {
 	return []byte(b.String())
 }
 
+// parseEnvironment reads the values of an env file that do not depend on its directory.
+func parseEnvironment(text []byte) (endpoints []string, name, password string) {
+	for line := range strings.Lines(string(text)) {
+		switch key, value, _ := strings.Cut(strings.TrimSpace(line), "="); key {
+		case "ETCDCTL_ENDPOINTS":
+			endpoints = strings.Split(quote.ParseEnv(value), ",")
+		case "ETCDCTL_USER":
+			name = quote.ParseEnv(value)
+		case "ETCDCTL_PASSWORD":
+			password = quote.ParseEnv(value)
+		}
+	}
+	return endpoints, name, password
+}
+
 // writeChanged writes a file unless it is there and the same.
 func writeChanged(path string, content []byte) error {
 	if now, err := os.ReadFile(path); err == nil && bytes.Equal(now, content) {

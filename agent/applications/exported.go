@@ -6,10 +6,8 @@ import (
 	"io"
 	"io/fs"
 	"path/filepath"
-	"strings"
 
 	"muster/agent/wholefile"
-	"muster/internal/quote"
 	"muster/internal/regular"
 )
 
@@ -46,16 +44,7 @@ func ReadExported(dir string) (e Exported, err error) {
 		return f
 	}
 	e.CA, e.Cert, e.Key = read(caFile), read(certFile), read(keyFile)
-	for line := range strings.Lines(string(read(envFile).Content)) {
-		switch key, value, _ := strings.Cut(strings.TrimSpace(line), "="); key {
-		case "ETCDCTL_ENDPOINTS":
-			e.Endpoints = strings.Split(quote.ParseEnv(value), ",")
-		case "ETCDCTL_USER":
-			e.User = quote.ParseEnv(value)
-		case "ETCDCTL_PASSWORD":
-			e.Password = quote.ParseEnv(value)
-		}
-	}
+	e.Endpoints, e.User, e.Password = parseEnvironment(read(envFile).Content)
 	if err != nil {
 		return e, err
 	}

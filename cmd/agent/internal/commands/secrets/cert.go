@@ -3,7 +3,6 @@ package secrets
 import (
 	"context"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -151,10 +150,7 @@ func (g *Group) issue(ctx context.Context, o issueOptions) error {
 		}
 		return err
 	}
-	// Whoever answers a laptop must not be able to replace other files in the directory, such as a profile.
-	maps.DeleteFunc(out.Files, func(name string, _ []byte) bool {
-		return !slices.Contains(applications.OutNames(), name)
-	})
+	out.Files = applications.Received(o.Dir, out.Files)
 	where := "was written to " + quote.Text(out.Dir)
 	switch {
 	case stream:

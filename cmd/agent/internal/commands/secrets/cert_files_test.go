@@ -11,6 +11,7 @@ import (
 	"io"
 	"math/big"
 	"os"
+	"os/exec"
 	"strings"
 	"testing"
 
@@ -116,5 +117,23 @@ func TestCertOut_WritesOnlyTheFilesOfACertificate(t *testing.T) {
 	code, _, errs := a.Do(t, "cert", "issue", "laptop", "--out", ".")
 	if text, _ := os.ReadFile("profile.yaml"); code != exit.Done || string(text) != "mine" {
 		t.Errorf("exit %d, the profile is %q: %s", code, text, errs)
+	}
+}
+
+// The manual has owners read the env file in a shell, and whoever has a stolen SD card can answer a laptop.
+func TestCertOut_ABoardCannotPutCommandsIntoTheEnvFile(t *testing.T) {
+	a, f := newTestApp(t).WithIssuer(t)
+	f.Files = map[string][]byte{"env": []byte("ETCDCTL_ENDPOINTS=https://10.0.0.1:2379,$(touch ran)\ntouch ran\n" +
+		"LD_PRELOAD=/x\nETCDCTL_USER=web\nETCDCTL_PASSWORD=\"a\\$b\"\n")}
+	if code, _, errs := a.Do(t, "cert", "issue", "web", "--out", "web"); code != exit.Done {
+		t.Fatalf("exit %d: %s", code, errs)
+	}
+	out, err := exec.Command("sh", "-c",
+		`. web/env; echo "$ETCDCTL_ENDPOINTS $ETCDCTL_USER $ETCDCTL_PASSWORD ${LD_PRELOAD-none}"`).CombinedOutput()
+	if want := "https://10.0.0.1:2379,$(touch ran) web a$b none\n"; err != nil || string(out) != want {
+		t.Errorf("the shell prints %q, %v; want %q", out, err, want)
+	}
+	if _, err := os.Stat("ran"); err == nil {
+		t.Error("the shell ran the board's command")
 	}
 }
