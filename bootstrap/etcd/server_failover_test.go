@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -26,8 +27,15 @@ import (
 // has won the election, and lets a call about a lease time out; here both survivors must do better.
 func TestCallsEndWhenTheLeaderFallsSilent(t *testing.T) {
 	t.Parallel()
+	t.Run("with the memory check", func(t *testing.T) { silenceTheLeader(t, 1<<30) })
+	t.Run("without it", func(t *testing.T) { silenceTheLeader(t, 0) })
+}
+
+func silenceTheLeader(t *testing.T, memory int64) {
+	t.Parallel()
 	cs := members(t, 3, TLSFiles{})
 	for i := range cs {
+		cs[i].BoardMemory = memory
 		// All calls must begin before the survivors miss their leader, also on a busy machine.
 		cs[i].Gateway, cs[i].Election = true, 2*time.Second
 	}
@@ -80,10 +88,23 @@ func TestCallsEndWhenTheLeaderFallsSilent(t *testing.T) {
 	defer kill(t, children[leader])
 	eventually(t, "the leader is frozen", func() bool { return frozen(children[leader].PID()) })
 	var calls sync.WaitGroup
+	var queued atomic.Int64
 	for i, c := range survivors {
 		for name, call := range lostWrites(ctx, c.c, holder) {
 			calls.Go(func() {
 				if err := rpctypes.Error(call()); !errors.Is(err, rpctypes.ErrTimeoutDueToLeaderFail) {
+					t.Errorf("%s on survivor %d: %v, want %v", name, i, err, rpctypes.ErrTimeoutDueToLeaderFail)
+				}
+			})
+		}
+		for name, call := range queueingCalls(ctx, c.c, fmt.Sprint("queue", i), holder) {
+			calls.Go(func() {
+				err := rpctypes.Error(call())
+				if err == nil && memory > 0 {
+					queued.Add(1) // the memory check has kept it waiting for the new leader, so it was not lost
+					return
+				}
+				if !errors.Is(err, rpctypes.ErrTimeoutDueToLeaderFail) {
 					t.Errorf("%s on survivor %d: %v, want %v", name, i, err, rpctypes.ErrTimeoutDueToLeaderFail)
 				}
 			})
@@ -100,6 +121,9 @@ func TestCallsEndWhenTheLeaderFallsSilent(t *testing.T) {
 
 	if r, err := survivors[0].c.Get(ctx, "lost", clientv3.WithPrefix()); err != nil || r.Count != 0 {
 		t.Errorf("a write was repeated: %v, %v", r, err)
+	}
+	if r, err := survivors[0].c.Get(ctx, "queue", clientv3.WithPrefix()); err != nil || r.Count != queued.Load() {
+		t.Errorf("%d locks and campaigns have succeeded, but the keys are %v, %v", queued.Load(), r, err)
 	}
 	if _, err := locks.Unlock(ctx, &v3lockpb.UnlockRequest{Key: held.Key}); err != nil {
 		t.Fatal(err)
@@ -183,17 +207,27 @@ func lostWrites(ctx context.Context, c *clientv3.Client, lease int64) map[string
 		"add role":  func() error { return failure(c.RoleAdd(ctx, "lost")) },
 		"alarms":    func() error { return failure(pb.NewMaintenanceClient(conn).Alarm(ctx, &pb.AlarmRequest{})) },
 		"member":    func() error { return failure(c.MemberUpdate(ctx, 1, []string{"http://127.0.0.1:1"})) },
-		"lock":      func() error { return failure(locks.Lock(ctx, &v3lockpb.LockRequest{Name: lost, Lease: lease})) },
 		"unlock":    func() error { return failure(locks.Unlock(ctx, &v3lockpb.UnlockRequest{Key: lost})) },
 		// On a busy machine, hashing a password can outlast the election, and then the write is not lost.
 		"add user": func() error {
 			return failure(c.UserAddWithOptions(ctx, "lost", "", &clientv3.UserAddOptions{NoPassword: true}))
 		},
+		"JSON put": func() error { return postJSON(ctx, c.Endpoints()[0]+"/v3/kv/put", `{"key":"bG9zdA=="}`) },
+	}
+}
+
+// queueingCalls are a lock and a campaign that nobody else competes for.
+func queueingCalls(ctx context.Context, c *clientv3.Client, prefix string, lease int64) map[string]func() error {
+	conn := c.ActiveConnection()
+	return map[string]func() error{
+		"lock": func() error {
+			return failure(v3lockpb.NewLockClient(conn).Lock(ctx,
+				&v3lockpb.LockRequest{Name: []byte(prefix + "-lock"), Lease: lease}))
+		},
 		"campaign": func() error {
 			return failure(v3electionpb.NewElectionClient(conn).Campaign(ctx,
-				&v3electionpb.CampaignRequest{Name: lost, Lease: lease}))
+				&v3electionpb.CampaignRequest{Name: []byte(prefix + "-election"), Lease: lease}))
 		},
-		"JSON put": func() error { return postJSON(ctx, c.Endpoints()[0]+"/v3/kv/put", `{"key":"bG9zdA=="}`) },
 	}
 }
 

@@ -2,11 +2,11 @@ package admission
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3election/v3electionpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/status"
@@ -24,7 +24,7 @@ const (
 // reserve claims the memory that a call takes on this member. A small call gets no grant.
 func (g *Gate) reserve(ctx context.Context, c client, d *requestCost) (*grant, error) {
 	if len(d.reads) > 0 {
-		return g.reserveReads(ctx, c, d.reads)
+		return g.reserveReads(ctx, c, d)
 	}
 	if d.scan == noScan && d.leaseKeys == 0 {
 		return nil, nil
@@ -54,7 +54,8 @@ func (g *Gate) reserve(ctx context.Context, c client, d *requestCost) (*grant, e
 
 // reserveReads tries the cheapest estimate first: the statistics alone, then a count from the index, and only then the
 // keys themselves.
-func (g *Gate) reserveReads(ctx context.Context, c client, reads []*pb.RangeRequest) (*grant, error) {
+func (g *Gate) reserveReads(ctx context.Context, c client, d *requestCost) (*grant, error) {
+	reads := d.reads
 	guess := func(most int64) (*grant, bool) {
 		if most = c.costs(most); most <= smallResponse || most > g.memory/16 {
 			return nil, most <= smallResponse
@@ -69,7 +70,13 @@ func (g *Gate) reserveReads(ctx context.Context, c client, reads []*pb.RangeRequ
 			return held, nil
 		}
 	}
-	reads = g.permitted(ctx, reads)
+	if err := g.store.authorizeReads(ctx, d); err != nil {
+		return nil, err
+	}
+	// This is etcd's answer too. In a transaction it is not, if the read is in the branch that is not taken.
+	if r := d.plainRead; r != nil && r.Revision > 0 && r.Revision > g.store.revision() {
+		return nil, rpctypes.ErrGRPCFutureRev
+	}
 	if s != nil {
 		least, most := spanOf(s, reads, func(r *pb.RangeRequest) int64 { return min(loadedKeys(r), g.store.count(ctx, r)) })
 		if most <= least*3/2 && c.costs(most) <= g.memory/8 {
@@ -115,14 +122,6 @@ func spanOf(s *sizes, reads []*pb.RangeRequest, keys func(*pb.RangeRequest) int6
 	return least, most
 }
 
-// permitted leaves out the reads that etcd will refuse. It keeps a single key that the caller may only write, because a
-// put with IgnoreValue loads that key's value.
-func (g *Gate) permitted(ctx context.Context, reads []*pb.RangeRequest) []*pb.RangeRequest {
-	return slices.DeleteFunc(slices.Clone(reads), func(r *pb.RangeRequest) bool {
-		return !g.store.permits(ctx, r) && !g.store.permitsPut(ctx, r)
-	})
-}
-
 // measure reads the ranges, and returns the memory for their response or a number above limit.
 func (g *Gate) measure(ctx context.Context, reads []*pb.RangeRequest, limit int64) (need int64) {
 	s := g.scanner.sizes()
@@ -145,21 +144,28 @@ func memoryOf(kv *mvccpb.KeyValue) int64 {
 	return responseMemory(1, int64(len(kv.Key)+len(kv.Value)))
 }
 
-// fit reports whether a response to the reads takes no more memory than limit.
-func (g *Gate) fit(ctx context.Context, reads []*pb.RangeRequest, limit int64) bool {
+// fit reports whether the keys that a call reads take no more memory than limit.
+func (g *Gate) fit(ctx context.Context, d *requestCost, limit int64) (bool, error) {
 	if s := g.scanner.sizes(); s != nil {
-		if _, most := spanOf(s, reads, loadedKeys); most <= limit {
-			return true
+		if _, most := spanOf(s, d.reads, loadedKeys); most <= limit {
+			return true, nil
 		}
 	}
-	return g.measure(ctx, g.permitted(ctx, reads), limit) <= limit
+	if err := g.store.authorizeReads(ctx, d); err != nil {
+		return false, err
+	}
+	return g.measure(ctx, d.reads, limit) <= limit, nil
 }
 
 // admitLock refuses a lock or an election whose name is the prefix of much data. etcd loads all of that again and
 // again, through a client within the server, which no interceptor sees.
 func (g *Gate) admitLock(ctx context.Context, keys *pb.RangeRequest) error {
-	if g.fit(ctx, []*pb.RangeRequest{keys}, g.weakestMemory()/256) {
-		return nil
+	if err := g.store.keepUp(ctx); err != nil {
+		return err
+	}
+	fits, err := g.fit(ctx, &requestCost{reads: []*pb.RangeRequest{keys}, latest: true}, g.weakestMemory()/256)
+	if err != nil || fits {
+		return err
 	}
 	return refusal("too much data is stored under the name of this lock or election. Choose a name that is not a " +
 		"prefix of other keys")

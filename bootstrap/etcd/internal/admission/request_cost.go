@@ -23,6 +23,8 @@ type requestCost struct {
 	writes bool // every member applies the call
 	latest bool // the call sees all earlier writes
 
+	plainRead *pb.RangeRequest // the call itself, if it is a read outside a transaction that loads keys
+
 	lock   *pb.RangeRequest // the keys of a lock or an election
 	queues bool             // the call waits for other clients
 
@@ -46,6 +48,9 @@ func costOf(request any) (d requestCost) {
 	case *pb.RangeRequest:
 		d.addRead(r)
 		d.latest = !r.Serializable
+		if !r.CountOnly {
+			d.plainRead = r
+		}
 	case *pb.PutRequest:
 		d.addPut(r)
 		d.write(len(r.Key) + len(r.Value))

@@ -7,11 +7,12 @@ import (
 	"iter"
 	"slices"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-	"go.etcd.io/etcd/server/v3/auth"
 	"go.etcd.io/etcd/server/v3/etcdserver"
 	servererrors "go.etcd.io/etcd/server/v3/etcdserver/errors"
 	"go.etcd.io/etcd/server/v3/storage/backend"
@@ -27,6 +28,8 @@ type store struct {
 
 	mu     sync.RWMutex
 	closed bool
+
+	confirmed atomic.Pointer[time.Time] // keepUp has found that the member has all writes up to this time
 }
 
 func openStore(server *etcdserver.EtcdServer) *store {
@@ -80,6 +83,23 @@ func (s *store) catchUp(ctx context.Context) error {
 	}
 }
 
+// tolerableLag is how old the data may be by which a lock or an election is sized.
+const tolerableLag = time.Second
+
+// keepUp is like catchUp, but lets the member lack the writes of the last moment. So a series of calls rarely waits for
+// the leader.
+func (s *store) keepUp(ctx context.Context) error {
+	now := time.Now()
+	if last := s.confirmed.Load(); last != nil && now.Sub(*last) < tolerableLag {
+		return nil
+	}
+	if err := s.catchUp(ctx); err != nil {
+		return err
+	}
+	s.confirmed.Store(&now)
+	return nil
+}
+
 // position changes whenever the data may have. A received database does not change the applied index.
 type position struct {
 	file    backend.Backend
@@ -92,35 +112,8 @@ func (s *store) position() position { return position{s.server.Backend(), s.serv
 func (s *store) revision() int64  { return s.server.KV().Rev() }
 func (s *store) compacted() int64 { return s.server.KV().FirstRev() }
 
-// permits reports whether the caller may read a range. The size of any other is none of its business.
-func (s *store) permits(ctx context.Context, r *pb.RangeRequest) bool {
-	user, err := s.server.AuthInfoFromCtx(ctx)
-	return err == nil && allowed(s.server.AuthStore().IsRangePermitted, user, r)
-}
-
-// permitsPut is like permits, for a request that names a single key.
-func (s *store) permitsPut(ctx context.Context, r *pb.RangeRequest) bool {
-	check := func(user *auth.AuthInfo, key, _ []byte) error { return s.server.AuthStore().IsPutPermitted(user, key) }
-	user, err := s.server.AuthInfoFromCtx(ctx)
-	return err == nil && len(r.RangeEnd) == 0 && allowed(check, user, r)
-}
-
-// permitsDeletion is like permits.
-func (s *store) permitsDeletion(ctx context.Context, r *pb.RangeRequest) bool {
-	user, err := s.server.AuthInfoFromCtx(ctx)
-	return err == nil && allowed(s.server.AuthStore().IsDeleteRangePermitted, user, r)
-}
-
-func allowed(check func(*auth.AuthInfo, []byte, []byte) error, user *auth.AuthInfo, r *pb.RangeRequest) bool {
-	if user == nil {
-		user = &auth.AuthInfo{}
-	}
-	// A call is repeated if users have changed meanwhile.
-	err := check(user, r.Key, r.RangeEnd)
-	return err == nil || errors.Is(err, auth.ErrAuthOldRevision)
-}
-
-// get reads a range as a request spells it.
+// get reads a range as a request spells it. The newest revision stands in for a future one, which the member may reach
+// before etcd runs the call.
 func (s *store) get(ctx context.Context, key, end []byte, o mvcc.RangeOptions) (found *mvcc.RangeResult, err error) {
 	if len(end) == 0 {
 		end = nil
@@ -129,6 +122,10 @@ func (s *store) get(ctx context.Context, key, end []byte, o mvcc.RangeOptions) (
 	}
 	err = s.whileOpen(func() error {
 		found, err = s.server.KV().Range(ctx, key, end, o)
+		if errors.Is(err, mvcc.ErrFutureRev) {
+			o.Rev = 0
+			found, err = s.server.KV().Range(ctx, key, end, o)
+		}
 		return err
 	})
 	return found, err

@@ -3,9 +3,8 @@ package admission
 import (
 	"context"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-
-	"muster/bootstrap"
 )
 
 const (
@@ -35,38 +34,68 @@ func (g *Gate) admitApply(ctx context.Context, d *requestCost) error {
 	}
 	memory := g.weakestMemory()
 	left := applyLimit(memory)
-	if keys := g.changedKeys(ctx, d); keys > assuredChanges {
-		if err := g.scanner.awaitFirstScan(ctx); err != nil {
-			return err
+	keys, err := g.changedKeys(ctx, d)
+	if err != nil {
+		return err
+	}
+	if keys > assuredChanges {
+		left -= changeMemory(keys, 0, max(g.watches.fanOut(), g.others.Load().FanOut))
+		if left >= 0 {
+			left -= changeMemory(0, g.changedNames(ctx, d), 0)
 		}
-		names := keys * bootstrap.ShortName
-		if s := g.scanner.latest.Load(); s != nil {
-			names = s.names.sumLargest(keys)
-		}
-		if left -= changeMemory(keys, names, max(g.watches.fanOut(), g.others.Load().FanOut)); left < 0 {
+		if left < 0 {
 			return refusal("changing %d keys at once and notifying their watchers needs more memory than a member "+
 				"with %d MiB can spare. Change fewer keys at a time, or delete them with `agent delete PREFIX`",
 				keys, memory>>20)
 		}
 	}
-	// Only this member encodes the response, so the others take half.
-	if len(d.reads) > 0 && (d.echoed() > max(4*d.bytes, chunkMemory) || !g.fit(ctx, d.reads, 2*left)) {
-		return refusal("this write loads too many keys for a member with %d MiB of memory. Compare, return or read "+
-			"fewer keys at a time", memory>>20)
+	if len(d.reads) == 0 {
+		return nil
 	}
-	return nil
+	if d.echoed() <= max(4*d.bytes, chunkMemory) {
+		// Only this member encodes the response, so the others take half.
+		if fits, err := g.fit(ctx, d, 2*left); err != nil || fits {
+			return err
+		}
+	}
+	return refusal("this write loads too many keys for a member with %d MiB of memory. Compare, return or read "+
+		"fewer keys at a time", memory>>20)
 }
 
-func (g *Gate) changedKeys(ctx context.Context, d *requestCost) int64 {
+func (g *Gate) changedKeys(ctx context.Context, d *requestCost) (int64, error) {
 	keys := int64(len(d.puts))
 	for _, r := range d.deletes {
 		if len(r.RangeEnd) == 0 {
 			keys++
-		} else if g.store.permitsDeletion(ctx, r) {
-			keys += g.store.count(ctx, r)
+			continue
+		}
+		if err := g.store.authorizeDeletion(ctx, r); err != nil {
+			return 0, err
+		}
+		keys += g.store.count(ctx, r)
+	}
+	return keys, nil
+}
+
+// namesPerPage is how many names are read from the index at once. They are not copied, so their length does not matter.
+const namesPerPage = 256
+
+// changedNames returns the bytes of the names that a write changes. It asks the index, because the statistics may not
+// include these keys yet, as when the member has just been sent a database.
+func (g *Gate) changedNames(ctx context.Context, d *requestCost) (bytes int64) {
+	for _, put := range d.puts {
+		bytes += int64(len(put.Key))
+	}
+	for _, r := range d.deletes {
+		names := &pb.RangeRequest{Key: r.Key, RangeEnd: r.RangeEnd, KeysOnly: true}
+		for kv, err := range g.store.keys(ctx, names, namesPerPage) {
+			if err != nil {
+				break // sizingInterrupted will report it
+			}
+			bytes += int64(len(kv.Key))
 		}
 	}
-	return keys
+	return bytes
 }
 
 // writeQueue limits the bytes of the writes under way. Each is held several times on each member.

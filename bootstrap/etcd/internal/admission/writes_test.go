@@ -1,40 +1,30 @@
 package admission
 
 import (
-	"context"
+	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 
-// The memory of a change depends on the length of the names, which is unknown until the first scan has ended.
-func TestManyChangesAwaitTheFirstScan(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		g := New(8<<20, Space{})
-		g.scanner = &keyScanner{tried: make(chan struct{})}
-		changes := func(keys int) *requestCost { return &requestCost{writes: true, puts: make([]*pb.PutRequest, keys)} }
-		if err := g.admitApply(t.Context(), changes(assuredChanges)); err != nil {
-			t.Errorf("a few changes: %v", err)
+// The gate has no statistics here, as before the first scan has ended.
+func TestManyPutsAreSizedByTheirNames(t *testing.T) {
+	g := New(8<<20, Space{})
+	for _, tt := range []struct {
+		name            string
+		keys, nameBytes int
+		refused         bool
+	}{
+		{"a few keys always pass", assuredChanges, 10_000, false},
+		{"short names", 1000, 32, false},
+		{"long names", 1000, 1024, true},
+		{"too many keys", 4000, 1, true},
+	} {
+		puts := slices.Repeat([]*pb.PutRequest{{Key: make([]byte, tt.nameBytes)}}, tt.keys)
+		err := g.admitApply(t.Context(), &requestCost{writes: true, puts: puts})
+		if refused := err != nil; refused != tt.refused || refused && !strings.Contains(err.Error(), "Change fewer keys") {
+			t.Errorf("%s: %v, want refused: %v", tt.name, err, tt.refused)
 		}
-		gone, cancel := context.WithCancel(t.Context())
-		cancel()
-		if g.admitApply(gone, changes(1000)) == nil {
-			t.Error("a call that was cancelled during the scan is admitted")
-		}
-
-		verdict := make(chan error, 1)
-		go func() { verdict <- g.admitApply(t.Context(), changes(1000)) }()
-		synctest.Wait()
-		var scanned appliedSizes
-		for range 1000 {
-			scanned.names.add(1024)
-		}
-		g.scanner.latest.Store(&scanned)
-		close(g.scanner.tried)
-		if err := <-verdict; err == nil || !strings.Contains(err.Error(), "Change fewer keys") {
-			t.Errorf("keys with long names: %v", err)
-		}
-	})
+	}
 }
