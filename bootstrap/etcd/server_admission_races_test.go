@@ -213,6 +213,10 @@ func TestLaggingMemberDoesNotSizeByOldData(t *testing.T) {
 		"a read of one key": func(ctx context.Context) error {
 			return failure(pb.NewKVClient(m.conn).Range(ctx, &pb.RangeRequest{Key: key}))
 		},
+		"a transaction that reads one key": func(ctx context.Context) error {
+			read := &pb.RequestOp{Request: &pb.RequestOp_RequestRange{RequestRange: &pb.RangeRequest{Key: key}}}
+			return failure(pb.NewKVClient(m.conn).Txn(ctx, &pb.TxnRequest{Success: []*pb.RequestOp{read}}))
+		},
 	}
 	m.holding.Store(true)
 	for name, call := range calls {

@@ -121,15 +121,18 @@ func TestMemory_DeletionAsItsPermissionIsGranted(t *testing.T) {
 	deletion := func(ctx context.Context) error { return fleet.ErrorOf(app.Delete(ctx, "/data/", asPrefix)) }
 	grant := func() { r.agent("etcdctl", "role", "grant-permission", "app", "--prefix", "readwrite", "/data/") }
 	r.step("the deletion", func() {
-		const clients = 4
-		if r.race(clients, deletion, grant) != clients {
-			t.Error("the deletion was not refused")
+		// Not every grant arrives at the critical moment.
+		const clients, rounds = 4, 15
+		for range rounds {
+			if r.race(clients, deletion, grant) != clients {
+				t.Fatal("the deletion was not refused")
+			}
+			r.agent("etcdctl", "role", "revoke-permission", "app", "--prefix", "/data/")
 		}
 	})
 }
 
-// Clients keep asking for all keys at the next revision, and then that revision is written. A transaction waits for the
-// leader after the memory check, which gives the revision time to arrive.
+// Clients keep asking for all keys at the next revision, and then that revision is written.
 func TestMemory_ReadAsItsRevisionIsReached(t *testing.T) {
 	r := newSmallFleet(t, 3, fleet.SmallBoard)
 	r.put("/data/", largeValues, fill.LargeValue)
@@ -180,6 +183,11 @@ func TestMemory_CallsAtALaggingMember(t *testing.T) {
 	t.Run("reads of one large value", func(t *testing.T) {
 		call(t, 800, func(ctx context.Context, c *clientv3.Client) error {
 			return fleet.ErrorOf(c.Get(ctx, "/data/0000050"))
+		})
+	})
+	t.Run("transactions that read it", func(t *testing.T) {
+		call(t, 800, func(ctx context.Context, c *clientv3.Client) error {
+			return fleet.ErrorOf(c.Txn(ctx).Then(clientv3.OpGet("/data/0000050")).Commit())
 		})
 	})
 }

@@ -130,13 +130,13 @@ func (g *Gate) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, 
 		g.throttle.inFlight.Add(d.stored)
 		defer g.throttle.inFlight.Add(-d.stored)
 	}
-	if d.latest && (d.hasRange() || d.plainRead != nil) {
+	if d.needsCatchUp() {
 		// A member that lags would size the call by old data.
 		if err := g.store.catchUp(ctx); err != nil {
 			return nil, err
 		}
-		if d.plainRead != nil {
-			d.plainRead.Serializable = true // etcd need not wait for the same again
+		if !d.writes {
+			markSerializable(request) // etcd need not wait for the same again
 		}
 	}
 	held, err := g.admit(ctx, c, &d)

@@ -10,7 +10,8 @@ import (
 )
 
 // Keys are sized only for a caller who has access to them, because a refusal would reveal their size. Any other call
-// ends here, with the error that etcd would give. Passed on unsized, it could meet a permission that was granted meanwhile.
+// ends here, with the error that etcd would give (etcd v3.7.5 server/etcdserver/apply/auth.go). Passed on unsized, it
+// could meet a permission that was granted meanwhile.
 
 // authorizeReads returns an error if the caller may not load all the keys that a call reads.
 func (s *store) authorizeReads(ctx context.Context, d *requestCost) error {

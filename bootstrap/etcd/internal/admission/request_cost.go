@@ -23,7 +23,7 @@ type requestCost struct {
 	writes bool // every member applies the call
 	latest bool // the call sees all earlier writes
 
-	plainRead *pb.RangeRequest // the call itself, if it is a read outside a transaction that loads keys
+	plainRead *pb.RangeRequest // the call itself, if it is a read outside a transaction
 
 	lock   *pb.RangeRequest // the keys of a lock or an election
 	queues bool             // the call waits for other clients
@@ -48,9 +48,7 @@ func costOf(request any) (d requestCost) {
 	case *pb.RangeRequest:
 		d.addRead(r)
 		d.latest = !r.Serializable
-		if !r.CountOnly {
-			d.plainRead = r
-		}
+		d.plainRead = r
 	case *pb.PutRequest:
 		d.addPut(r)
 		d.write(len(r.Key) + len(r.Value))
@@ -92,9 +90,26 @@ func costOf(request any) (d requestCost) {
 
 func (d *requestCost) write(bytes int) { d.writes, d.latest, d.bytes = true, true, int64(bytes) }
 
-func (d *requestCost) hasRange() bool {
+// needsCatchUp reports whether the member must have all earlier writes before the call is sized. A read would wait for
+// that in etcd anyway. A write would not, so only one with a range is delayed.
+func (d *requestCost) needsCatchUp() bool {
+	if !d.writes {
+		return d.latest && len(d.reads) > 0
+	}
 	isRange := func(r *pb.RangeRequest) bool { return len(r.RangeEnd) > 0 }
 	return slices.ContainsFunc(d.reads, isRange) || slices.ContainsFunc(d.deletes, isRange)
+}
+
+// markSerializable lets etcd answer a read, or a transaction that only reads, without asking the leader.
+func markSerializable(request any) {
+	switch r := request.(type) {
+	case *pb.RangeRequest:
+		r.Serializable = true
+	case *pb.TxnRequest:
+		for _, op := range slices.Concat(r.Success, r.Failure) {
+			op.GetRequestRange().Serializable = true
+		}
+	}
 }
 
 // echoed returns the bytes that a transaction writes and then reads, which no scan has seen.
