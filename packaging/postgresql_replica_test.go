@@ -34,6 +34,9 @@ esac`,
 	"df":             `echo Avail; echo "${FREE:-1524}"`,
 	"journalctl": `for _ in $(seq "${REFUSALS:-0}"); do
 	echo 'could not receive data from WAL stream: ERROR:  requested WAL segment 01 has already been removed'
+done
+for _ in $(seq "${FORKS:-0}"); do
+	echo "could not start WAL streaming: ERROR:  requested starting point 0/16000000 on timeline 1 is not in this server's history"
 done`,
 }
 
@@ -78,6 +81,7 @@ func TestReplicaScript(t *testing.T) {
 		"the primary does not answer": {environ: behind + " NO_PRIMARY=1", before: "=ours", report: "waiting for the primary"},
 		"etcd does not answer":        {environ: behind + " NO_ETCD=1", before: "=ours", fails: true},
 		"a part is on another disk":   {environ: behind, before: "=linked", report: "a mount point or a link"},
+		"its history has forked":      {environ: "RUNS=waiting FORKS=3", before: "=ours", report: "histories have forked"},
 		"the last copy does not start": {environ: "REFUSALS=3", before: "=rewound .stale=older",
 			report: "its last copy does not start"},
 

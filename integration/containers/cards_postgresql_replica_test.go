@@ -67,7 +67,7 @@ func TestCardsPostgreSQLStaleReplica(t *testing.T) {
 	o.switchOn(replica)
 	db.add("after the replica has copied the database", 2)
 	must(t, replica, "runuser", "--user=postgres", "--", "pg_dumpall")
-	db.await("no slot stays invalid", "SELECT count(*) FROM pg_replication_slots WHERE wal_status = 'lost'", 0)
+	db.await("no slot stays invalid", invalidSlots, 0)
 
 	primary.PowerCut()
 	db.add("after a failover", 1)
