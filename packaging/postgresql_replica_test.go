@@ -25,18 +25,27 @@ esac`,
 	"setpriv": `[ -n "${RUNS-}" ] || exit 2
 case $* in
 *system_identifier*) cat "$ROOT/15/patroni/global/pg_control" ;;
+*CHECKPOINT*) touch "$ROOT/15/patroni/checkpointed" ;;
+*pg_last_wal_replay_lsn*) echo 5000000000 ;;
 *pg_drop_replication_slot*) echo slots >>"$ROOT/calls" ;;
 *"status FROM pg_stat_wal_receiver"*) echo "$RUNS" ;;
 esac`,
-	"psql":           `[ -z "${NO_PRIMARY-}" ] && echo 500`,
-	"pg_controldata": `id=$(cat "$1/global/pg_control") && echo "Database system identifier: $id"`,
-	"systemctl":      `case $* in *is-active*) ;; *) echo "$*" | grep -ow 'kill\|stop\|start' >>"$ROOT/calls" ;; esac`,
-	"df":             `echo Avail; echo "${FREE:-1524}"`,
+	"psql": `[ -z "${NO_PRIMARY-}" ] && echo 500`,
+	"pg_controldata": `id=$(cat "$1/global/pg_control") || exit
+echo "Database system identifier: $id"
+echo 'Minimum recovery ending location: 1/A0'
+[ -e "$1/checkpointed" ] && echo 'Time of latest checkpoint: Friday' || echo 'Time of latest checkpoint: Monday'`,
+	"rm":        `case ${NO_RM-}$* in 1*"$ROOT/15"*) exit 1 ;; esac; exec /bin/rm "$@"`,
+	"systemctl": `case $* in *is-active*) [ -z "${NO_PATRONI-}" ] ;; *) echo "$*" | grep -ow 'kill\|stop\|start' >>"$ROOT/calls" ;; esac`,
+	"df":        `echo Avail; echo "${FREE:-1524}"`,
 	"journalctl": `for _ in $(seq "${REFUSALS:-0}"); do
 	echo 'could not receive data from WAL stream: ERROR:  requested WAL segment 01 has already been removed'
 done
 for _ in $(seq "${FORKS:-0}"); do
 	echo "could not start WAL streaming: ERROR:  requested starting point 0/16000000 on timeline 1 is not in this server's history"
+done
+for _ in $(seq "${NEAR_FORKS:-0}"); do
+	echo 'LOG:  new timeline 2 forked off current database system timeline 1 before current recovery point 0/5012F68'
 done`,
 }
 
@@ -45,6 +54,9 @@ var databaseFixtures = map[string]string{
 	"ours":       "echo 1 >global/pg_control; touch standby.signal",
 	"older":      "echo 1 >global/pg_control; touch standby.signal",
 	"other":      "echo 2 >global/pg_control",
+	"foreign":    "echo 2 >global/pg_control; touch standby.signal",
+	"busy":       "echo 1 >global/pg_control; touch standby.signal postmaster.pid",
+	"broken":     "echo 1 >global/pg_control; touch backup_label backup_manifest standby.signal",
 	"unreadable": "",
 	"begun":      "touch backup_label",
 	"unsynced":   "echo 1 >global/pg_control; touch backup_label backup_manifest.tmp",
@@ -84,18 +96,45 @@ func TestReplicaScript(t *testing.T) {
 		"its history has forked":      {environ: "RUNS=waiting FORKS=3", before: "=ours", report: "histories have forked"},
 		"the last copy does not start": {environ: "REFUSALS=3", before: "=rewound .stale=older",
 			report: "its last copy does not start"},
+		"a fork within one segment": {environ: "RUNS=waiting NEAR_FORKS=3", before: "=ours", report: "commits that no other board has"},
+		"a fork whose WAL is gone":  {environ: behind + " NEAR_FORKS=1", before: "=ours", report: "histories have forked"},
+		"a former primary was rewound": {environ: "REFUSALS=3", before: "=rewound", after: ".stale=rewound", calls: "stop start",
+			report: "is copying"},
+		"PostgreSQL outlives Patroni": {environ: behind, before: "=busy", want: keys{copying: ""}, calls: "stop start",
+			report: "PostgreSQL did not stop"},
+		"the fleet has another version": {environ: behind, before: "=ours", keys: keys{version: "17"}, want: keys{version: "17"},
+			report: "has PostgreSQL 15, but the fleet has 17"},
+		"a copy of another version": {before: "=broken .stale=older", keys: keys{version: "17"},
+			report: "primary's image\nkeeps its old database in"},
 
 		"the copy runs": {environ: streaming, before: "=ours .stale=older", after: "=ours", keys: keys{copying: "me"},
 			want: keys{copying: ""}},
 		"the copy does not run yet": {before: "=copied .stale=older", keys: keys{copying: "me"}, want: keys{copying: "me"},
-			report: "is copying"},
+			report: "new copy has not started"},
 		"another database runs": {environ: streaming, before: "=other .stale=older", after: "=other .kept=older",
 			keys: keys{initialize: "2"}, report: "15/patroni.kept"},
 		"a second database is kept": {environ: streaming, before: "=ours .kept=other .stale=unreadable",
 			after: "=ours .kept=unreadable .kept.~1~=other", report: "15/patroni.kept.~1~"},
 		"the fleet has another database": {environ: behind, before: "=ours", keys: keys{initialize: "2"}, report: "15/patroni."},
 		"a power cut ended a deletion":   {environ: streaming, before: "=ours .replaced=older", after: "=ours"},
+		"a deletion fails": {environ: streaming + " NO_RM=1", before: "=ours .replaced=begun .stale=older",
+			after: "=ours .replaced=older .replaced.~1~=begun", keys: keys{copying: "me"}, want: keys{copying: ""}},
 
+		"the position of a running replica": {environ: behind, before: "=ours", keys: keys{leader: ""},
+			report: "position 5000000000, from about Friday"},
+		"the position of a stopped database": {before: "=begun .stale=older", keys: keys{leader: ""},
+			report: "position 4294967456, from about Monday"},
+		"no primary, and the copy does not start": {before: "=broken .stale=older", keys: keys{leader: ""},
+			report: "15/patroni.stale"},
+		"the owner chooses a copy that does not start": {before: "=copied .stale=older", keys: keys{leader: "", promote: "me"},
+			want: keys{failover: ""}, report: "15/patroni.stale"},
+		"the owner chooses another fleet's database": {before: "=begun .stale=foreign", keys: keys{leader: "", promote: "me"},
+			want: keys{failover: ""}, report: "not the fleet's current one"},
+		"the chosen board runs no Patroni": {environ: "RUNS=waiting NO_PATRONI=1", before: "=ours",
+			keys: keys{leader: "", promote: "me"}, want: keys{failover: "", promote: "me"}, report: "Patroni is not running"},
+		"the chosen board cannot delete its copy": {environ: "NO_RM=1", before: "=unsynced .stale=older",
+			after: "=older .replaced=unsynced", keys: keys{leader: "", promote: "me"}, calls: "kill stop start",
+			report: "is starting its database"},
 		"the primary is lost during the copy": {before: "=begun .stale=older", keys: keys{leader: ""}, want: keys{failover: ""},
 			report: "there is no primary"},
 		"the owner chooses another board": {environ: behind, before: "=ours", keys: keys{leader: "", promote: "you"},
@@ -110,8 +149,11 @@ func TestReplicaScript(t *testing.T) {
 		"the primary": {environ: "RUNS=primary", before: "=ours", keys: keys{leader: "me", version: "14"},
 			want: keys{version: "15"}, calls: "slots"},
 
-		"a power cut early in a copy":  {verb: "before-start", before: "=begun .stale=older", after: ".stale=older"},
-		"a power cut late in a copy":   {verb: "before-start", before: "=unsynced .stale=older", after: ".stale=older"},
+		"a power cut early in a copy": {verb: "before-start", before: "=begun .stale=older", after: ".stale=older"},
+		"a power cut late in a copy":  {verb: "before-start", before: "=unsynced .stale=older", after: ".stale=older"},
+		"a deletion is interrupted": {verb: "before-start", environ: "NO_RM=1", before: "=unsynced .stale=older",
+			after: ".replaced=unsynced .stale=older"},
+		"a power cut before a copy":    {verb: "before-start", before: ".stale=older"},
 		"a power cut after a copy":     {verb: "before-start", before: "=copied .stale=older"},
 		"a power cut after pg_rewind":  {verb: "before-start", before: "=rewound .stale=other"},
 		"damage without an older copy": {verb: "before-start", before: "=unreadable"},

@@ -10,6 +10,12 @@ import (
 	"testing"
 )
 
+const (
+	dumpHeader = "-- Database system identifier: "
+	// dumpedServer is the start of a stand-in for runuser. The rest prints the rows.
+	dumpedServer = "#!/bin/sh\ncase $* in *system_identifier*) echo ${DATABASE:-1}; exit; esac\necho 'COPY notes FROM stdin;'\n"
+)
+
 // savedByPostgreSQLSetup returns the text of a file that the setup writes on a board.
 func savedByPostgreSQLSetup(t *testing.T, path string) string {
 	t.Helper()
@@ -25,7 +31,7 @@ func TestDumpIsSyncedInPieces(t *testing.T) {
 	need(t, "strace")
 	dir := t.TempDir()
 	write(t, dir+"/agent", "#!/bin/sh\n", 0o755)
-	write(t, dir+"/runuser", "#!/bin/sh\necho 'COPY notes FROM stdin;'; head -c 1000000 /dev/urandom | base64\n", 0o755)
+	write(t, dir+"/runuser", dumpedServer+"head -c 1000000 /dev/urandom | base64\n", 0o755)
 	script := strings.ReplaceAll(savedByPostgreSQLSetup(t, "/usr/local/sbin/muster-dump"), "/var/backups/postgresql", dir)
 	run(t, []string{"PATH=" + dir + ":" + os.Getenv("PATH")}, "strace", "-f", "-y", "-s0", "-e", "trace=openat,write",
 		"-o", dir+"/trace", "bash", "-c", script)
@@ -46,6 +52,31 @@ func TestDumpIsSyncedInPieces(t *testing.T) {
 	}
 }
 
+func TestDumpsOfAnotherDatabaseAreKept(t *testing.T) {
+	dir := t.TempDir()
+	write(t, dir+"/agent", "#!/bin/sh\n", 0o755)
+	write(t, dir+"/runuser", dumpedServer+"echo row $ROW\n", 0o755)
+	script := strings.ReplaceAll(savedByPostgreSQLSetup(t, "/usr/local/sbin/muster-dump"), "/var/backups/postgresql", dir)
+	// An older script wrote no identifier.
+	run(t, nil, "sh", "-c", `echo row a | gzip >"$0/newest.sql.gz"`, dir)
+	for _, step := range []struct{ identifier, row, kept string }{
+		{"1", "b", "a"},
+		{"1", "c", "a"},
+		{"2", "d", "a b c"},
+		{"2", "e", "a b c"},
+	} {
+		run(t, nil, "rm", "-f", dir+"/tried")
+		run(t, []string{"PATH=" + dir + ":" + os.Getenv("PATH"), "DATABASE=" + step.identifier, "ROW=" + step.row}, "bash", "-c", script)
+		if got := run(t, nil, "sh", "-c", `zcat "$0"/kept.*/* | sed -n 's/^row //p' | sort -u | xargs`, dir); got != step.kept+"\n" {
+			t.Errorf("after dump %s, the kept dumps hold %q, want %q", step.row, got, step.kept)
+		}
+		want := dumpHeader + step.identifier + "\nCOPY notes FROM stdin;\nrow " + step.row + "\n"
+		if got := run(t, nil, "zcat", dir+"/newest.sql.gz"); got != want {
+			t.Errorf("the newest dump is %q, want %q", got, want)
+		}
+	}
+}
+
 func TestDumpsStartAtDifferentTimes(t *testing.T) {
 	if timer := savedByPostgreSQLSetup(t, "/etc/systemd/system/muster-dump.timer"); !strings.Contains(timer, "\nRandomizedDelaySec=") {
 		t.Errorf("boards that boot together would dump together:\n%s", timer)
@@ -58,7 +89,7 @@ func TestCopyDumpKeepsTheLastCopy(t *testing.T) {
 	run(t, nil, "./applications.sh", bin)
 	script, copied := bin+"/postgresql/copy-dump", dir+"/my lab.sql.gz"
 	psql := func(does string) []string {
-		write(t, bin+"/psql", "#!/bin/sh\ncase $* in *system_identifier*) echo ${DATABASE:-1}; exit; esac\n"+does, 0o755)
+		write(t, bin+"/psql", "#!/bin/sh\n"+does, 0o755)
 		return []string{"PATH=" + bin + ":" + os.Getenv("PATH")}
 	}
 	run(t, psql("echo first | gzip | base64"), script, copied)
@@ -67,25 +98,30 @@ func TestCopyDumpKeepsTheLastCopy(t *testing.T) {
 	fails(t, psql("echo second | gzip | base64"), script, dir)
 	fails(t, psql("echo second | gzip | base64"), script)
 	files, _ := filepath.Glob(dir + "/*")
-	if !slices.Equal(files, []string{copied, copied + ".identifier"}) || run(t, nil, "zcat", copied) != "first\n" {
+	if !slices.Equal(files, []string{copied}) || run(t, nil, "zcat", copied) != "first\n" {
 		t.Errorf("the first copy is not all that is left: %q", files)
 	}
 	if mode := run(t, nil, "stat", "-c", "%a", copied); mode != "600\n" {
 		t.Errorf("the copy has mode %s", mode)
 	}
 
-	copies := func(want string) {
-		t.Helper()
-		if got := run(t, nil, "sh", "-c", `zcat "$0"; for f in "$0".kept.*; do zcat <"$f"; done 2>/dev/null | sort`, copied); got != want {
-			t.Errorf("the copies hold %q, want %q", got, want)
+	for _, step := range []struct{ identifier, rows, want string }{
+		{"1", "monday", "monday first"},
+		{"1", "friday", "friday first"},
+		{"2", "new", "new first friday"},
+		// The dumps of older cards name no database.
+		{"", "unknown", "unknown first friday new"},
+		{"", "unknown", "unknown first friday new"},
+		{"", "later", "later first friday new unknown"},
+	} {
+		dump := "echo " + step.rows
+		if step.identifier != "" {
+			dump = "echo '" + dumpHeader + step.identifier + "'; " + dump
+		}
+		run(t, psql("("+dump+") | gzip -n | base64"), script, copied)
+		got := run(t, nil, "sh", "-c", `{ zcat "$0"; zcat "$0".kept.* | sort; } | grep -v '^--' | xargs`, copied)
+		if got != step.want+"\n" {
+			t.Fatalf("the copy and the kept files hold %q, want %q", got, step.want)
 		}
 	}
-	run(t, psql("echo second | gzip | base64"), script, copied)
-	copies("second\n")
-	run(t, append(psql("echo third, of a new database | gzip | base64"), "DATABASE=2"), script, copied)
-	copies("third, of a new database\nsecond\n")
-	// Earlier releases noted no identifier.
-	run(t, nil, "rm", copied+".identifier")
-	run(t, append(psql("echo fourth | gzip | base64"), "DATABASE=2"), script, copied)
-	copies("fourth\nsecond\nthird, of a new database\n")
 }

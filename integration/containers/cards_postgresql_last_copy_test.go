@@ -65,7 +65,7 @@ systemctl daemon-reload; systemctl restart muster-replica`)
 
 	primary.PowerCut()
 	for _, b := range replicas {
-		o.awaitReport(b, "there is no primary")
+		o.awaitReport(b, "there is no primary. This board has the database up to position ")
 	}
 	outside.Eventually(t, "Patroni refuses to promote the replica that waits", takeOver, func(ctx context.Context) error {
 		_, err := try(ctx, second, "journalctl", "--unit=patroni", "--grep=exceeds maximum replication lag")
@@ -100,15 +100,26 @@ systemctl daemon-reload; systemctl restart muster-replica`)
 	o.awaitReport(second, "there is no primary")
 	o.types(o.commands("Restore a dump")[1])
 	db.await("the empty database", "SELECT count(*) FROM pg_tables WHERE tablename = 'notes'", 0)
+	reading := o.commands("Read a database that was kept")
+	dump, rejoin := strings.Join(reading[:4], "\n"), reading[0]+"\n"+reading[4]
+	directories := map[*Board]string{}
 	for b, name := range map[*Board]string{first: "patroni", second: "patroni.kept"} {
 		kept := must(t, b, "sh", "-c", "ls -d /var/lib/postgresql/*/"+name)
 		o.awaitReport(b, "is not the fleet's current one in "+kept)
-		must(t, b, "sh", "-ec",
-			strings.Replace(strings.Join(o.commands("Read a database that was kept"), "\n"), "DIRECTORY", kept, 1))
-		must(t, b, "grep", "--quiet", "through the new slot", "/root/kept.sql")
+		directories[b] = kept
+		must(t, b, "bash", "-ec", strings.Replace(dump, "DIRECTORY", kept, 1))
+		// The owner types the third command again, when the server has stopped.
+		_, _ = try(t.Context(), b, "bash", "-c", strings.Replace(reading[0], "DIRECTORY", kept, 1)+"\n"+reading[2])
+		must(t, b, "zgrep", "--quiet", "through the new slot", "/root/kept.sql.gz")
 	}
-	must(t, second, "sh", "-c", "runuser -u postgres -- psql </root/kept.sql")
+	o.laptop.WriteFile("/root/pg/dump.sql.gz", onCard(t, second, "/root/kept.sql.gz"), 0o600)
+	o.types(append(o.commands("Clients"), o.commands("Restore a dump")[0])...)
 	db.await("the rows of the database that was kept", "SELECT count(*) FROM notes", replicated)
+
+	must(t, first, "bash", "-ec", strings.Replace(rejoin, "DIRECTORY", directories[first], 1))
+	db.written = replicated
+	db.add("after the former primary has joined the new database", 1)
+	o.awaitReport(first, "is not the fleet's current one in "+directories[first]+".kept")
 }
 
 // mixCards sets up the old boards with the user-data of 0.4.0, which records no version. The late board then finds that it

@@ -181,9 +181,11 @@ patroni.request("OPTIONS", "/read-only?lag=100MB"); print(patroni.getresponse().
 rm -f unfinished
 # Three dumps and an unfinished one take at most a quarter of the file system.
 limit=$(df --block-size=1 --output=size,avail . | awk 'NR == 2 { printf "%.0f", $1 / 16 < $2 / 2 ? $1 / 16 : $2 / 2 }')
+header=$(runuser --user=postgres -- psql -XAtc 'SELECT system_identifier FROM pg_control_system()' 2>&1) || finish 1 "not saved: $header"
+header="-- Database system identifier: ${header##*$'\n'}"
 # Blank cards draw their own passwords for these two roles, which a restore must leave alone.
 failed=
-said=$({ runuser --user=postgres -- pg_dumpall --lock-wait-timeout=10min |
+said=$({ { echo "$header"; runuser --user=postgres -- pg_dumpall --lock-wait-timeout=10min; } |
   sed -E '1,/^\\connect /{/^(CREATE|ALTER) ROLE (postgres|replicator)(;| WITH )/d}' |
   gzip | head --bytes="$limit" | write_in_pieces unfinished; } 2>&1) || failed=yes
 if [ "$(size unfinished)" -ge "$limit" ]; then
@@ -195,6 +197,13 @@ awk 'copy && $0 != "\\." { rows = 1; exit } { copy = /^COPY .* FROM stdin;$/ } E
   finish 0 'not saved: the databases have no rows'
 
 sync unfinished
+# If the fleet has started over, the earlier dumps may be all that is left of the old database.
+if [ -e newest.sql.gz ] && [ "$(zcat newest.sql.gz 2>/dev/null | head -n 1)" != "$header" ]; then
+  kept=$(mktemp --directory kept.XXXXXX)
+  chmod g+rx "$kept"
+  for dump in {largest,previous,newest}.sql.gz; do [ ! -e "$dump" ] || mv "$dump" "$kept"; done
+  sync "$kept"
+fi
 # A database that has lost most of its rows must not push out all good dumps.
 [ "$(size unfinished)" -lt "$(size largest.sql.gz)" ] || ln --force unfinished largest.sql.gz
 [ ! -e newest.sql.gz ] || ln --force newest.sql.gz previous.sql.gz
