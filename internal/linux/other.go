@@ -42,4 +42,5 @@ func TCPStateOf(int) (TCPState, error)         { return TCPState{}, errors.ErrUn
 func OpenTerminal() (_, _ *os.File, _ error) { return nil, nil, errors.ErrUnsupported }
 func CopyTerminalSize(_, _ *os.File)         {}
 func ProcessOutput(*os.File)                 {}
+func ResumeOutput(*os.File)                  {}
 func Interrupts(*os.File, []byte) bool       { return false }

@@ -1,11 +1,11 @@
 package linux
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 
 	"golang.org/x/sys/unix"
 )
@@ -55,14 +55,30 @@ func ProcessOutput(terminal *os.File) {
 	})
 }
 
-// Interrupts reports whether a terminal would turn one of these keys into SIGINT.
+// ResumeOutput undoes Ctrl-S on a terminal, and keeps it from working again. Linux resumes the output when flow control
+// is switched off (drivers/tty/n_tty.c, n_tty_set_termios).
+func ResumeOutput(terminal *os.File) {
+	_ = control(terminal, func(fd int) error {
+		settings, err := unix.IoctlGetTermios(fd, unix.TCGETS)
+		if err != nil {
+			return err
+		}
+		settings.Iflag &^= unix.IXON
+		return unix.IoctlSetTermios(fd, unix.TCSETS, settings)
+	})
+}
+
+// Interrupts reports whether a terminal would turn one of these keys into SIGINT or SIGQUIT.
 func Interrupts(terminal *os.File, keys []byte) bool {
 	var settings *unix.Termios
 	err := control(terminal, func(fd int) (err error) {
 		settings, err = unix.IoctlGetTermios(fd, unix.TCGETS)
 		return err
 	})
-	return err == nil && settings.Lflag&unix.ISIG != 0 && bytes.IndexByte(keys, settings.Cc[unix.VINTR]) >= 0
+	if err != nil || settings.Lflag&unix.ISIG == 0 {
+		return false
+	}
+	return slices.Contains(keys, settings.Cc[unix.VINTR]) || slices.Contains(keys, settings.Cc[unix.VQUIT])
 }
 
 // control lends a file's descriptor. Unlike Fd, it keeps the file's deadlines working, and may run beside Close.

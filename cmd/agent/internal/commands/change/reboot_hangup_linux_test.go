@@ -226,6 +226,15 @@ func TestRebootHaltsAtAQuestionAfterAHangUp(t *testing.T) {
 	})
 }
 
+func TestRebootContinuesIfOutputWasPausedAtTheHangUp(t *testing.T) {
+	s := newSession(t)
+	s.start(onTerminal, `touch begun; read line; touch paused; seq 50000`)
+	s.press("\x13go\r") // Ctrl-S
+	clitest.Eventually(t, "the output is paused", func() bool { return s.has("paused") })
+	s.drop()
+	s.wantOutcome(rebooted)
+}
+
 func TestRebootIsWithdrawnByAHangUpBeforeItsTurn(t *testing.T) {
 	s := newSession(t)
 	s.write("other-boards-turn", "")
@@ -281,14 +290,15 @@ func TestRebootCommandInTheBackground(t *testing.T) {
 
 func TestRebootIsStoppedByCtrlC(t *testing.T) {
 	newSession(t)
-	for name, script := range map[string]string{
-		"the command dies":     awaitDrop,
-		"the command succeeds": `trap "exit 0" INT TERM; ` + awaitDrop,
+	for name, c := range map[string]struct{ key, script string }{
+		"the command dies":     {"\x03", awaitDrop},
+		"the command succeeds": {"\x03", `trap "exit 0" INT TERM; ` + awaitDrop},
+		"Ctrl-backslash":       {"\x1c", `ulimit -c 0; trap "exit 0" QUIT; ` + awaitDrop},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSession(t)
-			s.start(link{terminal: true, shell: `exec "$@"`}, script)
-			s.press("\x03")
+			s.start(link{terminal: true, shell: `exec "$@"`}, c.script)
+			s.press(c.key)
 			s.wantOutcome(halted)
 		})
 	}

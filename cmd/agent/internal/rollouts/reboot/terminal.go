@@ -77,6 +77,7 @@ func openTerminal(owner *os.File) (*terminal, error) {
 func (t *terminal) passKeys(ctx context.Context) {
 	const ctrlD = "\x04"
 	_, _ = io.Copy(t, cli.ContextReader(ctx, t.owner))
+	linux.ResumeOutput(t.master) // nobody is left to press Ctrl-Q
 	for range poll.Every(ctx, time.Second) {
 		_, _ = t.master.WriteString(ctrlD)
 	}
