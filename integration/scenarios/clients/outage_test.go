@@ -132,6 +132,7 @@ func TestOutage_TheLastVoterIsRead(t *testing.T) {
 			return err
 		})
 	}
+	f.AwaitAnswer(survivor, "snapshot save /tmp/last.db", 1, "agent etcdctl snapshot save FILE")
 	f.Etcdctl(survivor, "snapshot", "save", "/tmp/last.db")
 	f.Must(survivor, "agent", "etcdutl", "snapshot", "status", "/tmp/last.db")
 }

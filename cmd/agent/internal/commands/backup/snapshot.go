@@ -172,16 +172,18 @@ in $TMPDIR or /var/tmp, which needs free space for twice the database.`,
 
 // saveTo writes a snapshot to a new file, which gets its name when it is whole.
 func (g *Group) saveTo(ctx context.Context, path string) (control.Snapshot, error) {
+	if err := checkUnused(path); err != nil {
+		return control.Snapshot{}, err
+	}
 	part := path + ".part"
 	release, err := claimPart(part)
 	if err != nil {
 		return control.Snapshot{}, err
 	}
 	defer release()
-	// Under the lock, so that no other save can finish after this check.
-	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
-		return control.Snapshot{}, exit.Usage("choose another name, remove that file, or use - for standard output",
-			"%s already exists", path)
+	// Again under the lock, because another save may have finished meanwhile.
+	if err := checkUnused(path); err != nil {
+		return control.Snapshot{}, err
 	}
 	give := sudo.ForCaller(g.App, path)
 	s, err := g.takeFile(ctx, part)
@@ -192,6 +194,13 @@ func (g *Group) saveTo(ctx context.Context, path string) (control.Snapshot, erro
 		give()
 	}
 	return s, err
+}
+
+func checkUnused(path string) error {
+	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
+		return exit.Usage("choose another name, remove that file, or use - for standard output", "%s already exists", path)
+	}
+	return nil
 }
 
 // takeFile copies the cluster's data to a new file and checks it.
@@ -222,12 +231,9 @@ func (g *Group) whyNoSnapshot(ctx context.Context, err error) error {
 	case unknown != nil || s.Cluster.Quorum == nil:
 		return err
 	case !*s.Cluster.Quorum:
-		// On a board etcdctl uses the local endpoint, which serves nothing without a leader.
-		hint := problem.Hint("run \"agent status\" to see why there is no quorum\nrun \"agent snapshot list\" to see " +
-			"the existing snapshots")
-		if g.Laptop.Fleet != nil {
-			hint = problem.Hint(`to save an unverified copy of one member's data, run "agent etcdctl snapshot save FILE"`)
-		}
+		hint := problem.Hint(`run "agent status" to see why there is no quorum` + "\n" +
+			`run "agent snapshot list" to see the existing snapshots` + "\n" +
+			`if a voter still runs, save an unverified copy of its data with "agent etcdctl snapshot save FILE"`)
 		return exit.Fail("cannot take an up-to-date snapshot, because no quorum is responding", hint)
 	case g.Laptop.Fleet != nil:
 		return exit.New(exit.Failed, err, "check that firewalls allow this computer to reach etcd's client port on "+
