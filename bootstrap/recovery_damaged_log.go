@@ -42,7 +42,7 @@ func allDataLostRemedy(s State) problem.Remedy {
 	remedy := problem.AllDataGone.Remedy()
 	switch r, found := usableRescue(s); {
 	case found && r.Board == s.Self.ID:
-		remedy = problem.DatabaseRescued.Remedy(r.Snapshot)
+		remedy = problem.DatabaseRescued.Remedy(r.Snapshot, r.Name)
 	case found:
 		remedy = problem.DatabaseRescuedThere.Remedy(quote.Shell(r.Snapshot), r.Name).At(r.Board)
 	}

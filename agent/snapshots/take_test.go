@@ -16,6 +16,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"muster/agent/control"
+	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/internal/testport"
@@ -135,6 +136,18 @@ func TestStore(t *testing.T) {
 	}
 	if s, err := store.Verify(t.Context(), second.Name, from.Reader); err != nil || s.Revision != 11 {
 		t.Errorf("verify: %+v, %v", s, err)
+	}
+	// Up to 0.4.0, the record did not name the last entry of the log.
+	older := second
+	older.Term, older.Index = 0, 0
+	if err := wholefile.WriteSealed(wholefile.Private(), filepath.Join(store.dir, second.Name+fact), older); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := store.Verify(t.Context(), second.Name, from.Reader); err != nil {
+		t.Errorf("verify an older record: %v", err)
+	}
+	if s, err := store.find(second.Name); err != nil || s.Index == 0 || s.Index != second.Index || s.Term != second.Term {
+		t.Errorf("the older record was not completed: %+v, %v", s, err)
 	}
 	if s, err := store.Rehearse(t.Context(), second.Name, from.Reader, etcd.Config{}); err != nil ||
 		s.Rehearsed == nil {

@@ -34,32 +34,39 @@ func (s *Store) Verify(ctx context.Context, name string, reader etcd.Apart) (con
 	if err != nil {
 		return control.Snapshot{}, err
 	}
-	err = s.reread(ctx, known, reader)
+	read, err := s.reread(ctx, known, reader)
 	damaged := errors.Is(err, etcd.ErrUnsound) || errors.Is(err, ErrChanged)
-	// Other errors say nothing about the file.
-	if (damaged || err == nil) && damaged != known.Damaged && known.SHA256 != "" {
+	if known.SHA256 == "" || err != nil && !damaged {
+		return known, err // such an error says nothing about the file
+	}
+	// Up to 0.4.0, the record did not name the last entry of the log.
+	incomplete := !damaged && known.Index != read.Index
+	if incomplete {
+		known.Term, known.Index = read.Term, read.Index
+	}
+	if incomplete || damaged != known.Damaged {
 		known.Damaged = damaged
 		err = errors.Join(err, wholefile.WriteSealed(wholefile.Private(), filepath.Join(s.dir, name+fact), known))
 	}
 	return known, err
 }
 
-func (s *Store) reread(ctx context.Context, known control.Snapshot, reader etcd.Apart) error {
+func (s *Store) reread(ctx context.Context, known control.Snapshot, reader etcd.Apart) (etcd.Snapshot, error) {
 	read, err := ReadFile(ctx, filepath.Join(s.dir, known.Name+data), s.dir, reader)
 	if err != nil {
-		return err
+		return read, err
 	}
 	if known.SHA256 == "" {
-		return fmt.Errorf("cannot verify snapshot %s, because the metadata with its checksum is unreadable. Use "+
+		return read, fmt.Errorf("cannot verify snapshot %s, because the metadata with its checksum is unreadable. Use "+
 			"another snapshot, or take a new one with `agent snapshot save`",
 			known.Name)
 	}
 	if known.SHA256 != read.SHA256 || known.Hash != read.Hash || known.Revision != read.Revision {
-		return fmt.Errorf("%w: the file holds revision %d with hash %d, but revision %d with hash %d was recorded "+
+		return read, fmt.Errorf("%w: the file holds revision %d with hash %d, but revision %d with hash %d was recorded "+
 			"for %s. Do not restore from this file",
 			ErrChanged, read.Revision, read.Hash, known.Revision, known.Hash, known.Name)
 	}
-	return nil
+	return read, nil
 }
 
 func (s *Store) find(name string) (control.Snapshot, error) {

@@ -100,7 +100,7 @@ var (
 	DatabaseRescued = cause("quorum/database-rescued", "[power] if other boards of the fleet are powered off, power "+
 		"them on first, because one may have become a voter and still have the data\nif other boards had damaged "+
 		"data too, recover on the board where `agent snapshot list` shows the highest revision\nto create a new "+
-		"cluster from the saved copy of this board's database, run `agent recover --from {SNAPSHOT}` on this board")
+		"cluster from the saved copy of the database, run `agent recover --from {SNAPSHOT}` on {BOARD}")
 	DatabaseRescuedThere = cause("quorum/database-rescued-there", "[power] if other boards of the fleet are powered "+
 		"off, power them on first, because one may have become a voter and still have the data\n[there] to create a "+
 		"new cluster from the newest data, a saved copy of a board's database, run `agent recover --from {SNAPSHOT}` "+

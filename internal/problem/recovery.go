@@ -85,9 +85,10 @@ var (
 var (
 	// RescuerOff stands before advice to recover, and is shown together with it.
 	RescuerOff = cause("recover/rescuer-off", "[last-resort power] before any recovery, power on {BOARD} if it still "+
-		"works, because it has saved newer data (revision {REVISION})")
+		"works, because it has saved its database at revision {REVISION}, which may be the newest data")
 	UseRescue = cause("recover/use-rescue", "[there] to keep that data, run `agent recover --from {SNAPSHOT}` on "+
 		"{BOARD}")
 	RestoreRescue = cause("recover/restore-rescue", "[anywhere] to keep that data, stop your applications and run "+
-		"`agent recover --from {SOURCE}`\n[there] before you start them again, run `agent restore {SNAPSHOT}` on {BOARD}")
+		"`agent recover --from {SOURCE}`\n[there] before you start them again, run `agent restore {SNAPSHOT}` on {BOARD}, "+
+		"and check the changes that it lists before you confirm")
 )

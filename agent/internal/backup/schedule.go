@@ -35,6 +35,7 @@ func (s *Service) Run(ctx context.Context) {
 		s.log.Warn().Err(err).Msg("could not remove the files of an interrupted snapshot, will retry at the next snapshot")
 	}
 	s.reload()
+	s.completeRescues(ctx)
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {

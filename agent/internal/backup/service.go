@@ -129,6 +129,20 @@ func (s *Service) Inventory() []bootstrap.KeptSnapshot {
 	return all
 }
 
+// completeRescues reads the rescued databases whose records, from an older version, do not say how much of the log
+// they hold. Otherwise each would count as possibly newer than any log, and stand in the way of a later recovery.
+func (s *Service) completeRescues(ctx context.Context) {
+	for _, kept := range s.Inventory() {
+		if !kept.Stopped || kept.Applied.Index != 0 {
+			continue
+		}
+		if _, err := s.Verify(ctx, kept.Name); err != nil && ctx.Err() == nil {
+			s.log.Warn().Err(err).Str("snapshot", kept.Name).
+				Msg("could not read a saved copy of this board's database. Check it with `agent snapshot verify`")
+		}
+	}
+}
+
 // Listed reports whether the store could be read. Until then an empty list does not mean that there are no snapshots.
 func (s *Service) Listed() bool {
 	s.mu.Lock()

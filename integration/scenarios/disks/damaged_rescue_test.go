@@ -12,6 +12,7 @@ import (
 	"muster/integration/fleet"
 	"muster/integration/outside"
 	"muster/integration/scenarios/internal/terminal"
+	"muster/internal/testbuild"
 	"muster/internal/testtier"
 )
 
@@ -54,7 +55,10 @@ func TestDamaged_StandbyLeadsToTheRescuedData(t *testing.T) {
 	r := newRescue(t)
 	there := rescued + "` on " + r.voter.Hostname
 	r.AwaitWords("the standby's hint", []*boards.Board{r.standby}, there)
-	r.AwaitDoctor("doctor's hint", r.Pick(1, 2), rescued)
+	r.AwaitDoctor("doctor's hint", r.Pick(1, 2), there)
+	if said := r.AwaitAnswer(r.standby, "doctor", 1); strings.Contains(fleet.Unwrapped(said), rescued+"` on this board") {
+		t.Errorf("doctor on the standby names the wrong board: %s", said)
+	}
 	r.AwaitAnswer(r.voter, "recover --check", 5, there)
 	r.AwaitAnswer(r.standby, "recover --check", 5, there)
 	r.AwaitAnswer(r.standby, "snapshot list", 0, r.voter.Hostname+" saved its database as snapshot 0001-3")
@@ -132,7 +136,7 @@ func TestDamaged_RescuedDataIsNewerThanTheSurvivor(t *testing.T) {
 	})
 
 	said := fleet.Unwrapped(f.AwaitAnswer(c.Leader, "recover --yes", 5, "newer than the data on "+survivor.Hostname))
-	steps := regexp.MustCompile("`(agent recover [^`]*)`.*`(agent restore [^`]*)` on (\\S+)").FindStringSubmatch(said)
+	steps := regexp.MustCompile("`(agent recover [^`]*)`.*`(agent restore [^`]*)` on (\\w+)").FindStringSubmatch(said)
 	if steps == nil {
 		t.Fatalf("the hint lacks a step: %s", said)
 	}
@@ -147,5 +151,39 @@ func TestDamaged_RescuedDataIsNewerThanTheSurvivor(t *testing.T) {
 		}
 	}
 	f.MustHold(survivor, "early", "yes")
+	f.MustHold(survivor, "late", "yes")
+}
+
+// 0.4.0 did not record how much of the log a rescued database holds. Once the cluster has healed, such a snapshot must
+// not stand in the way of a recovery from newer data.
+func TestDamaged_AnOldRescueByTheVersionBefore(t *testing.T) {
+	testtier.Long(t)
+	t.Parallel()
+	f, upgrade := fleet.NewFrom(t, testbuild.Release(t, "e424eb2", "0.4.0"), 3)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
+	survivor, rescuer, third := c.Leader, c.Followers[0], c.Followers[1]
+	f.Eventually("a key is written", f.Accepts(rescuer, "early", "yes"))
+	f.StopAgent(rescuer)
+	third.PowerCut()
+	f.EditLog(rescuer, fleet.FlipBit)
+	f.Start(rescuer)
+	f.Await("the hint", []*boards.Board{rescuer}, outside.Advises("agent yield"))
+	f.Must(rescuer, "agent", "yield", "--yes")
+	f.Return(third)
+	f.Within(3*fleet.Patience).Await("the cluster has healed", f.Boards(), outside.Settled(3, 0))
+	upgrade()
+	for _, b := range []*boards.Board{survivor, third, rescuer} {
+		f.StopAgent(b)
+		f.Start(b)
+		f.Await("it runs the new version", f.Boards(), outside.Settled(3, 0))
+	}
+	f.AwaitAnswer(rescuer, "snapshot list -o json", 0, `"index"`)
+	f.AwaitAnswer(survivor, "snapshot list", 0, rescuer.Hostname+" saved its database")
+	f.Eventually("a key is written", f.Accepts(survivor, "late", "yes"))
+
+	boards.Vanish(rescuer, third)
+	gone := []string{"--gone", rescuer.Hostname, "--gone", third.Hostname}
+	f.Within(2*fleet.Patience).MayRecover(survivor, gone...)
+	f.Must(survivor, "agent", append([]string{"recover", "--yes"}, gone...)...)
 	f.MustHold(survivor, "late", "yes")
 }
