@@ -116,6 +116,7 @@ systemctl daemon-reload; systemctl restart muster-replica`)
 	o.types(append(o.commands("Clients"), o.commands("Restore a dump")[0])...)
 	db.await("the rows of the database that was kept", "SELECT count(*) FROM notes", replicated)
 
+	must(t, first, "rm", slowCopies)
 	must(t, first, "bash", "-ec", strings.Replace(rejoin, "DIRECTORY", directories[first], 1))
 	db.written = replicated
 	db.add("after the former primary has joined the new database", 1)

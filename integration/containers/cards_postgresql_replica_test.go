@@ -74,6 +74,12 @@ func TestCardsPostgreSQLStaleReplica(t *testing.T) {
 	db.outrun()
 	db.add("while the former primary is off", 1)
 	o.switchOn(primary)
+	// Patroni tries pg_rewind only once, and the replica's errors soon push that out of the last lines of the journal.
+	defer func() {
+		text, _, _ := primary.Exec(t.Context(), "journalctl", "--boot", "--unit=patroni", "--output=cat",
+			"--grep=rewind|crash recovery|Exception|Local timeline")
+		t.Logf("Patroni on the former primary:\n%s", text)
+	}()
 	db.add("after the former primary has copied the database", 2)
 	status("the warning ends", "^All is well")
 	outside.Eventually(t, "the old database is removed", takeOver, func(ctx context.Context) error {
