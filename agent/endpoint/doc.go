@@ -58,8 +58,9 @@
 //     up to 15 minutes. The client then reconnects without a back-off. What it sent meanwhile is discarded.
 //   - A new connection waits for a member until the client gives up, for up to 150 s.
 //
-// A client that gives up its connection by itself, because of its keep-alives, does back off. It then spends at least
-// half of its time in an attempt that succeeds as soon as a member is back.
+// A client does back off if it has to connect during the outage, as when its keep-alives have ended its connection or
+// its member has closed it. It then spends at least half of its time in an attempt that succeeds as soon as a member is
+// back.
 //
 // # Agent restarts
 //

@@ -34,8 +34,10 @@ func (m Members) foreign(backend string) bool {
 
 // Aim sets the members to which new connections go. This board's own gets the clients of the others too, once it has
 // been well for homeAfter. Connections to a member are closed when it has been missing among them for the time of
-// patience, from the first call without it on: a client behind a member without a leader would wait for its own
-// timeout. Every election makes members leaderless for a moment, so patience is three election timeouts. Aim reports
+// patience, from the first call without it on, provided that a healthy member accepts connections. A client behind a
+// member without a leader would otherwise wait for its own timeout.
+//
+// Every election makes members leaderless for a moment, so patience is three election timeouts. Aim reports
 // whether a member is missing: then it is to be called again by the end of that time.
 func (e *Proxy) Aim(to Members, patience time.Duration) (missing bool) {
 	e.mu.Lock()
