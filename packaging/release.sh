@@ -26,6 +26,9 @@ archive() { # NAME DIRECTORY FOLDER…: packs these folders of DIRECTORY as NAME
 
 archive_program() { # FOLDER in $work, with agent and copyright
 	cp LICENSE "$work/$1"
+	# A laptop prepares boards of any architecture, so each archive has all the packages.
+	mkdir "$work/$1/packages"
+	cp "$out"/*.deb "$work/$1/packages"
 	archive "$1" "$work" "$1"
 }
 

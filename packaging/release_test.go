@@ -80,5 +80,8 @@ func TestRelease(t *testing.T) {
 			!exists(filepath.Join(opened, folder, "LICENSE")) {
 			t.Errorf("%s lacks licences", folder)
 		}
+		if read(t, filepath.Join(opened, folder, "packages", deb)) != read(t, filepath.Join(release, deb)) {
+			t.Errorf("%s holds another package than the release", folder)
+		}
 	}
 }

@@ -93,9 +93,15 @@ func stockEtcdctl(t testing.TB) string {
 // release returns the directory that `make release` writes, for the first version and this machine.
 func release(t testing.TB) string {
 	t.Helper()
-	return filepath.Join(inWorkshop(t, "first", func(to string) error {
+	return releaseOf(t, firstVersion)
+}
+
+// releaseOf is the same for today's sources under any version number.
+func releaseOf(t testing.TB, version string) string {
+	t.Helper()
+	return filepath.Join(inWorkshop(t, "release-"+version, func(to string) error {
 		return sh(`DEB_VERSION=$1 SOURCE_DATE_EPOCH=1 LINUX=$2 MACOS= MUSTER_DIST=$3 ../../packaging/release.sh`,
-			firstVersion, runtime.GOARCH, to)
+			version, runtime.GOARCH, to)
 	}), "release")
 }
 
