@@ -30,12 +30,9 @@ need = command -v $(1) >/dev/null || { echo "make $@ needs $(1); run: apt-get in
 build: ## the agent for this machine: bin/agent
 	$(GO) build -ldflags '-s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)' -o bin/agent ./cmd/agent
 
-# Builds only if bin/agent is missing or stale, so that `make build; sudo make install` needs no Go as root.
-install: ## agent, and muster as a link to it, in PREFIX/bin; DESTDIR=DIR for a staging tree
-	@test -x bin/agent && test -z "$$(find . -newer bin/agent \( -name '*.go' -o -name go.mod -o -name VERSION \))" || \
-		$(MAKE) --no-print-directory build
-	install -D -m 0755 bin/agent "$(DESTDIR)$(PREFIX)/bin/agent"
-	ln -sf agent "$(DESTDIR)$(PREFIX)/bin/muster"
+# The script builds only what is missing, so that `make build deb; sudo make install` needs no Go as root.
+install: ## agent, and muster as a link to it, in PREFIX/bin; the boards' packages in PREFIX/share/muster; DESTDIR=DIR for a staging tree
+	@MAKE='$(MAKE_COMMAND)' packaging/install.sh "$(DESTDIR)$(PREFIX)"
 
 demo: build ## a fleet on loopback addresses, live
 	bin/agent demo

@@ -3,6 +3,11 @@
 # that are named, to dist or to MUSTER_DIST. Needs Go, xz, ar and the usual tools of a Linux system, nothing of
 # Debian's. The same sources, Go and xz give the same bytes.
 set -eu
+if [ "$(uname -s)" != Linux ]; then
+	echo "build.sh: the packages can be built only on Linux, with the GNU versions of ar and date." >&2
+	echo "Use a release's archive for macOS, which includes them, or run this on a Linux machine." >&2
+	exit 1
+fi
 cd "$(dirname "$0")/.."
 . packaging/common.sh
 

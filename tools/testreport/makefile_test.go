@@ -48,8 +48,8 @@ func TestEverySuiteIsInATierAndStrict(t *testing.T) {
 		t.Fatalf("%v: %s", err, help)
 	}
 	tiers := append(variable(t, "RELEASE_CHECK"), variable(t, "SEARCHES")...)
-	// The unit tests may skip, the Makefile explains record-release, and make -n would run the recipe of install.
-	exempt := []string{"test", "unit", "race", "record-release", "install"}
+	// The unit tests may skip, and the Makefile explains record-release.
+	exempt := []string{"test", "unit", "race", "record-release"}
 	checkNothing := []string{"picture", "bench", "scale", "crowd", "size"}
 	tests, suites := regexp.MustCompile(`testreport (run|scenarios) `), 0
 	for _, target := range regexp.MustCompile(`(?m)^\S+`).FindAllString(help, -1) {
