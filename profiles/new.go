@@ -14,6 +14,9 @@ type NewOptions struct {
 	Seeds          []string  // as in the profile
 	Rand           io.Reader // default: crypto/rand
 	Hostname       string    // as in the profile
+	OwnerKeys      []string  // as in the profile
+	GossipPort     int       // default: 7946
+	Checks         []string  // as rollout.checks in the profile
 }
 
 // New writes a profile with a fresh secret and a word on every key. Defaults are comments, as in
@@ -26,7 +29,8 @@ func New(opts NewOptions) ([]byte, error) {
 	cluster := cmp.Or(opts.Cluster, "muster")
 	boards, voters := fleetSize(opts.Boards, opts.Voters)
 	text := fmt.Appendf(nil, newText, strconv.Quote(cluster), secret.Reveal(), boards, voters,
-		opts.Hostname, yamlList(opts.Seeds))
+		yamlList(opts.OwnerKeys), opts.Hostname, yamlList(opts.Seeds), cmp.Or(opts.GossipPort, gossipPort),
+		yamlList(opts.Checks))
 	if text, err = Clean("new profile", text); err != nil {
 		return nil, err
 	}
@@ -77,7 +81,7 @@ founding: auto
 accept_data_loss: false
 
 # The public keys that verify signed upgrades and reboots. Create a signing key with "agent owner new".
-owner_keys: []
+owner_keys: %s
 
 # With "lab-{id}", each board that has a default host name such as raspberrypi gets a unique one, such as lab-3fa9c1.
 hostname: %q
@@ -89,7 +93,7 @@ discovery:
   # Find boards on the same network segment by multicast DNS.
   mdns: true
   # The gossip port, TCP and UDP. It must be the same on every board.
-  gossip_port: 7946
+  gossip_port: %d
 
 network:
   # By default, a board advertises the source address of its default route. To choose the address by network:
@@ -173,7 +177,7 @@ rollout:
   probation: 24h
   # Health check URLs of applications on the board itself, such as ["http://127.0.0.1:8008/read-only?lag=100MB"].
   # Muster warns if a check starts to fail. A check that passed before a change must pass again after it.
-  checks: []
+  checks: %s
 
 reboot:
   # With "required", the boards reboot automatically, one at a time, when /run/reboot-required exists.

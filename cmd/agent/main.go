@@ -48,8 +48,10 @@ import (
 	"muster/cmd/agent/internal/daemon"
 	"muster/cmd/agent/internal/host"
 	"muster/cmd/agent/internal/program"
+	"muster/cmd/agent/internal/remote"
 	"muster/cmd/agent/internal/rollouts/reboot"
 	"muster/internal/linux"
+	"muster/profiles"
 	"muster/systemd"
 )
 
@@ -71,6 +73,7 @@ func run() int {
 		etcdutl:    etcd.Utl,
 		serveEtcd:  etcd.Serve,
 		clockUnset: systemd.ClockUnset,
+		nameTaken:  remote.NameTaken,
 	})}
 	return p.Run(context.Background(), os.Args[1:])
 }
@@ -84,13 +87,14 @@ type effects struct {
 	etcdutl    func(args []string) error
 	serveEtcd  func(context.Context, io.Reader, io.Writer, io.Writer, func(int)) int
 	clockUnset func() bool
+	nameTaken  func(context.Context, *profiles.Profile) bool
 }
 
 // groups lists the sections of "agent --help", and gives each the effects that it needs.
 func groups(a *cli.App, e effects) []program.Group {
 	return []program.Group{
 		{ID: "start", Title: "Get started:",
-			Commands: (&start.Group{App: a, Service: e.service, Daemon: e.daemon}).Commands},
+			Commands: (&start.Group{App: a, Service: e.service, Daemon: e.daemon, NameTaken: e.nameTaken}).Commands},
 		{ID: "inspect", Title: "Inspect:",
 			Commands: (&inspect.Group{App: a, Service: e.service}).Commands},
 		{ID: "change", Title: "Settings, upgrades and reboots:",

@@ -23,7 +23,7 @@ func newTestApp(t *testing.T) *clitest.Harness {
 	a.Version, a.Commit = buildVersion(), commit
 	a.Groups = func() []program.Group {
 		return groups(a.App, effects{service: a.Service, daemon: a.Daemon, power: a.Power, etcdctl: a.Etcdctl,
-			etcdutl: a.Etcdutl, serveEtcd: a.ServeEtcd, clockUnset: a.ClockUnset})
+			etcdutl: a.Etcdutl, serveEtcd: a.ServeEtcd, clockUnset: a.ClockUnset, nameTaken: a.NameTaken})
 	}
 	return a
 }

@@ -32,7 +32,7 @@ var RemoteVerbs = map[string]Needs{
 // PortableVerbs need neither a board nor Linux. "etcd" is the process that checks a snapshot, and a shell calls
 // "__complete".
 var PortableVerbs = []string{"", "help", "version", "completion", "__complete", "man", "profile",
-	"profile new", "profile check", "profile show", "owner", "owner new", "rollout sign", "snapshot", "snapshot verify",
+	"init", "profile new", "profile check", "profile show", "owner", "owner new", "rollout sign", "snapshot", "snapshot verify",
 	"cert", "access", "etcdctl", "etcdutl", "etcd", "proxy"}
 
 // programs are those that steps may run. All but the agent concern the machine on which they are typed.

@@ -21,6 +21,7 @@ import (
 	"muster/cmd/agent/internal/host"
 	"muster/cmd/agent/internal/program"
 	"muster/cmd/agent/internal/rollouts/reboot"
+	"muster/profiles"
 	"muster/systemd"
 )
 
@@ -38,6 +39,7 @@ type Harness struct {
 	Etcdutl    func(args []string) error
 	ServeEtcd  func(context.Context, io.Reader, io.Writer, io.Writer, func(int)) int
 	ClockUnset func() bool
+	NameTaken  func(context.Context, *profiles.Profile) bool
 }
 
 // New returns a Harness without commands. An effect that would change the host fails the test, unless it is replaced.
@@ -51,6 +53,7 @@ func New(t *testing.T) *Harness {
 	a := &Harness{App: app, Out: out, Err: errs, RunDir: runDir, Daemon: daemon.NewRunner(app), Etcdutl: etcd.Utl}
 	a.Version = "1.2.3"
 	a.ClockUnset = func() bool { return false }
+	a.NameTaken = func(context.Context, *profiles.Profile) bool { return false }
 	a.UnderJournal = func() bool { return false }
 	a.Now = func() time.Time { return agenttest.Now }
 	a.Executable = func() (string, error) { return "/usr/bin/agent", nil }

@@ -1,8 +1,11 @@
 package profilefile
 
 import (
+	"context"
 	"fmt"
 
+	"muster/agent/control"
+	"muster/agent/statedir"
 	"muster/cmd/agent/internal/cli"
 	"muster/internal/settings"
 	"muster/profiles"
@@ -37,4 +40,21 @@ func notTaken(key, ours, theirs, board string) string {
 			"root access. A key that is not yours can mean that somebody has a stolen SD card"
 	}
 	return text + " If new boards need the other one, edit your profile and run the command again"
+}
+
+// WithSecretInUse gives a profile the secret that a new board needs now. It may have changed since the file was
+// written.
+func WithSecretInUse(ctx context.Context, a *cli.App, p *profiles.Profile) (*profiles.Profile, error) {
+	if a.Laptop.Fleet == nil {
+		return statedir.InUse(a.Global.StateDir, p)
+	}
+	s, err := a.Client().StatusToOrder(ctx)
+	if err != nil || s.Fleet == nil || s.Fleet.Secret.Phase != control.SecretNext {
+		return p, err
+	}
+	if s.Fleet.Secret.Next == p.SecretName() || p.Secret != a.Laptop.Profile.Secret {
+		return p, nil
+	}
+	next, err := a.Client().NextSecret(ctx)
+	return p.With(next), err
 }

@@ -46,6 +46,8 @@ var dashes = map[string]Dash{
 	"etcdutl":             {Refusal: "etcdutl works only on files and directories"},
 	"expel --out":         dashSecret,
 	"rotate --out":        dashSecret,
+	"init --key":          {Refusal: "a key pair consists of two files"},
+	"init --out":          {Refusal: `the profile needs a file, so use "agent profile new" to print one`},
 	"join --boot-root":    dashDirectory,
 	"man":                 dashDirectory,
 	"owner new --key":     {Refusal: "a key pair consists of two files"},

@@ -63,7 +63,7 @@ func (p *Program) chooseFleet(cmd *cobra.Command, args []string) error {
 	}
 	profile, err := profilefile.FromArgument(cmd.Context(), p.App, l.ProfileFlag.Text)
 	if errors.Is(err, fs.ErrNotExist) && !l.ProfileFlag.Given {
-		return exit.Usage("set "+profileVariable+" to the path of the fleet's profile", "%w", err)
+		return exit.Usage("set "+profilefile.Variable+" to the path of the fleet's profile", "%w", err)
 	} else if err != nil {
 		return err
 	}
@@ -77,6 +77,7 @@ func (p *Program) chooseFleet(cmd *cobra.Command, args []string) error {
 	}
 	c := remote.Config{Profile: profile, Orders: need.Orders, Bound: need.Bound, Stored: namesStored(cmd, args),
 		Notify: func(text string) { fmt.Fprintf(notes, "agent: %s\n", output.OneLine(text)) }}
+	c.SawCluster = func() { profilefile.SawCluster(p.App) }
 	if command == "restore" {
 		c.RankVersion = p.rankForRestore
 	}

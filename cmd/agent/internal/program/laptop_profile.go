@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -14,9 +13,8 @@ import (
 	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/profilefile"
 )
-
-const profileVariable = "MUSTER_PROFILE"
 
 // defaultProfile returns what stands in for a missing --profile. Its text is "" if the command does not need a fleet,
 // if there is no such profile, and always on a board.
@@ -24,13 +22,8 @@ func (p *Program) defaultProfile(cmd *cobra.Command, args []string) (found cli.O
 	if !p.needsFleet(cmd, args) {
 		return cli.OptionalFlag{}
 	}
-	named, _ := p.Getenv(profileVariable)
-	home, _ := p.Getenv("HOME")
-	switch saved := p.UserFile("XDG_CONFIG_HOME", ".config", "profile.yaml"); {
-	case named == cli.StandardStream:
-		found.Text = "./-" // the command's own input must not be taken for a profile
-	case strings.HasPrefix(named, "~/"): // a shell does not expand it within quotes
-		found.Text = filepath.Join(home, named[2:])
+	named := profilefile.NamedByEnvironment(p.App)
+	switch saved := profilefile.Saved(p.App); {
 	case named != "":
 		found.Text = named
 	case p.Global.RunDir != cli.DefaultRunDir && p.Global.ConfigDir == cli.DefaultConfigDir:

@@ -35,6 +35,8 @@ type Config struct {
 	Stored   bool              // the command names something that an earlier command has shown on its board, such as a snapshot
 	// RankVersion says how much the command prefers a board with that version of Muster, from 0 up. It may be nil.
 	RankVersion func(version string) int
+	// SawCluster is called when the first board with a cluster has answered. It may be nil.
+	SawCluster func()
 }
 
 // Fleet is the transport of a control.Client on a machine that is no board. It asks one board. If that fails it looks
@@ -189,6 +191,9 @@ func (f *Fleet) locate(ctx context.Context) error {
 		f.target = found.board()
 	}
 	f.announce(found, failed)
+	if found.Cluster != "" && f.current.Cluster == "" && f.config.SawCluster != nil {
+		f.config.SawCluster()
+	}
 	next := f.memory.with(found.Boards)
 	if next.Keys = next.Keys.meet(found.Directory, f.opened); !reflect.DeepEqual(next, f.memory) {
 		f.memory = next

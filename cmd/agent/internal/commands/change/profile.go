@@ -9,8 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"muster/agent/control"
-	"muster/agent/statedir"
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
@@ -41,16 +39,7 @@ you. "set -C" keeps the shell from overwriting an existing profile.`,
   (umask 077; set -C; agent profile new --cluster barn --voters 5 > barn.yaml)`,
 		Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			for _, name := range []string{"boards", "voters"} {
-				// To package profiles 0 is "as in a profile that leaves it out".
-				if f := cmd.Flags().Lookup(name); f.Changed && f.Value.String() == "0" {
-					return exit.Usage(cli.HelpHint("profile new"), "--%s 0: must be greater than 0", name)
-				}
-			}
-			text, err := profiles.New(o)
-			if problems, ok := errors.AsType[profiles.Problems](err); ok {
-				return optionProblems(problems)
-			}
+			text, err := profilefile.New("profile new", cmd.Flags(), o)
 			if err != nil {
 				return err
 			}
@@ -58,32 +47,8 @@ you. "set -C" keeps the shell from overwriting an existing profile.`,
 			return err
 		},
 	}
-	f := cmd.Flags()
-	f.StringVar(&o.Cluster, "cluster", "lab", "name of the cluster")
-	f.IntVar(&o.Boards, "boards", 0, "how many boards you have (default: the number of voters)")
-	f.IntVar(&o.Voters, "voters", 0, "how many boards vote: 1, 3, 5 or 7 (default: 3, or 1 for one or two boards)")
-	f.StringVar(&o.Hostname, "hostname", "", "host name `TEMPLATE`, such as lab-{id}, for boards that still have a "+
-		"default name")
-	f.StringArrayVar(&o.Seeds, "seed", nil, "`HOST` or HOST:PORT of a board to contact for discovery (can be repeated)")
+	profilefile.AddNewFlags(cmd.Flags(), &o)
 	return cmd
-}
-
-// optionProblems tells what is wrong with the flags of "profile new". The file
-// and line of a problem mean nothing here: there is no file yet.
-func optionProblems(problems profiles.Problems) error {
-	f := exit.New(exit.BadUsage, fmt.Errorf("cannot create a profile from these flags: %s",
-		output.Count(len(problems), "problem")), cli.HelpHint("profile new"))
-	for _, p := range problems {
-		line := p.What
-		if p.Key != "" {
-			line = p.Key + ": " + line
-		}
-		if p.Accepted != "" {
-			line += "; accepted: " + p.Accepted
-		}
-		f.Lines = append(f.Lines, line)
-	}
-	return f
 }
 
 func (g *Group) profileCheckCommand() *cobra.Command {
@@ -168,7 +133,7 @@ that only you can read, or --out - to write to a pipe.`,
 					return err
 				}
 			}
-			if p, err = g.withSecretInUse(cmd.Context(), p); err != nil {
+			if p, err = profilefile.WithSecretInUse(cmd.Context(), g.App, p); err != nil {
 				return err
 			}
 			if joinOnly {
@@ -202,22 +167,6 @@ func (g *Group) profileToShow(ctx context.Context, args []string) (*profiles.Pro
 			`install one with "agent join --profile FILE", or view a file with "agent profile show FILE"`)
 	}
 	return p, origins, err
-}
-
-// withSecretInUse gives a profile the secret that a new board needs now. It may have changed since the file was
-// written.
-func (g *Group) withSecretInUse(ctx context.Context, p *profiles.Profile) (*profiles.Profile, error) {
-	if g.Laptop.Fleet == nil {
-		return statedir.InUse(g.Global.StateDir, p)
-	}
-	s, err := g.Client().StatusToOrder(ctx)
-	if err != nil || s.Fleet == nil || s.Fleet.Secret.Phase != control.SecretNext ||
-		s.Fleet.Secret.Next == p.SecretName() ||
-		p.Secret != g.Laptop.Profile.Secret {
-		return p, err
-	}
-	next, err := g.Client().NextSecret(ctx)
-	return p.With(next), err
 }
 
 // showWithSecret hands out the secret: to a terminal, which somebody looks at,

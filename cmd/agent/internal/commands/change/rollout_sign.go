@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -16,15 +15,15 @@ import (
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
-	"muster/cmd/agent/internal/rollouts/kept"
-	"muster/internal/debfile"
+	"muster/cmd/agent/internal/ownerkey"
+	"muster/cmd/agent/internal/provision"
 	"muster/internal/regular"
 	"muster/internal/rollout"
 	"muster/internal/signed"
 )
 
 type signOptions struct {
-	keyOptions
+	key        ownerkey.Options
 	cluster    string
 	serial     int64
 	reboot     bool
@@ -94,7 +93,7 @@ takes the packages that the boards run now, which a rollback needs.`,
 	f.BoolVar(&o.reboot, "reboot", false, "sign a reboot instead of an upgrade")
 	f.Int64Var(&o.serial, "serial", 0,
 		"a serial `NUMBER` higher than that of the last rollout (default: the Unix time)")
-	o.add(cmd)
+	o.key.AddFlags(f)
 	return cmd
 }
 
@@ -117,7 +116,7 @@ func (g *Group) signRollout(ctx context.Context, o signOptions) error {
 	if err != nil {
 		return err
 	}
-	key, err := g.ownerKey(ctx, o.keyOptions)
+	key, err := o.key.Read(ctx, g.App)
 	if err != nil {
 		return err
 	}
@@ -140,7 +139,7 @@ func (g *Group) writeSigned(w io.Writer, order signed.Order, files map[signed.Pa
 	if err := signed.WriteBundle(w, envelope, g.Now(), open); err != nil {
 		return envelope, fmt.Errorf("cannot write the rollout file: %w", err)
 	}
-	if store := g.keptPackages(order.Cluster); store != "" {
+	if store := provision.KeptPackages(g.App, order.Cluster); store != "" {
 		for p, file := range files {
 			err = cmp.Or(err, store.Add(p, file))
 		}
@@ -153,19 +152,9 @@ func (g *Group) writeSigned(w io.Writer, order signed.Order, files map[signed.Pa
 	return envelope, nil
 }
 
-// keptPackages returns "" for a user without a home.
-func (g *Group) keptPackages(cluster string) kept.Packages {
-	return kept.Packages(g.UserFile("XDG_DATA_HOME", ".local/share", filepath.Join("packages", cluster)))
-}
-
 func describePackage(file string) (signed.Package, error) {
-	p, err := signed.Describe(file)
-	if hint := debfile.Hint(err); hint.Cause() != "" {
-		return p, exit.New(exit.Refused, err, hint.String())
-	} else if err != nil {
-		return p, exit.Usage("give the path of one of Muster's .deb packages", "%w", err)
-	}
-	return p, nil
+	p, err := provision.DescribePackage(file)
+	return p.Package, err
 }
 
 func errTwoVersions(one, other string) error {

@@ -13,6 +13,8 @@ import (
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/cmd/agent/internal/ownerkey"
+	"muster/cmd/agent/internal/provision"
 	"muster/cmd/agent/internal/rollouts/orders"
 	"muster/internal/debfile"
 	"muster/internal/signed"
@@ -28,9 +30,9 @@ type allOptions struct {
 
 func (o *allOptions) add(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&o.all, "all", false, cmd.Name()+" all boards, one at a time")
-	o.sign.add(cmd)
+	o.sign.key.AddFlags(cmd.Flags())
 	cmd.PreRunE = func(*cobra.Command, []string) error {
-		if !o.all && o.sign.keyOptions != (keyOptions{}) {
+		if !o.all && o.sign.key != (ownerkey.Options{}) {
 			return exit.Usage(cli.AllHint(cmd.Name()), "--key and --passphrase-file work only with --all")
 		}
 		return nil
@@ -59,7 +61,7 @@ func (g *Group) upgradeAll(ctx context.Context, o allOptions, files []string) er
 	if err != nil {
 		return err
 	}
-	target, store := news[0].Version, g.keptPackages(o.sign.cluster)
+	target, store := news[0].Version, provision.KeptPackages(g.App, o.sign.cluster)
 	var newer, missing []string
 	for _, run := range runningPackages(news, reports, s.Boards) {
 		_, named := signed.Order{Packages: olds}.Find(run.Version, run.Arch)
@@ -154,7 +156,7 @@ func runningPackages(news []signed.Package, reports control.Reports, seen []cont
 func (g *Group) fleetToChange(ctx context.Context, o *allOptions) (control.Reports, error) {
 	err := g.checkApply(o.start)
 	if err == nil {
-		o.key, err = g.ownerKey(ctx, o.sign.keyOptions)
+		o.key, err = o.sign.key.Read(ctx, g.App)
 	}
 	if err != nil {
 		return control.Reports{}, err

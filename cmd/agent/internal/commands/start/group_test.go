@@ -7,7 +7,7 @@ import (
 )
 
 func groupOf(a *clitest.Harness) *Group {
-	return &Group{App: a.App, Service: a.Service, Daemon: a.Daemon}
+	return &Group{App: a.App, Service: a.Service, Daemon: a.Daemon, NameTaken: a.NameTaken}
 }
 
 func newTestApp(t *testing.T) *clitest.Harness {

@@ -67,3 +67,16 @@ func (dir Packages) builds(of signed.Package) (files []string) {
 	}
 	return files
 }
+
+// All returns the file of each intact package.
+func (dir Packages) All() map[signed.Package]string {
+	files := map[signed.Package]string{}
+	entries, _ := os.ReadDir(string(dir)) // the user is then asked for the package
+	for _, e := range entries {
+		file := filepath.Join(string(dir), e.Name())
+		if p, err := signed.Describe(file); err == nil && file == dir.path(p) {
+			files[p] = file
+		}
+	}
+	return files
+}

@@ -1,0 +1,101 @@
+package profilefile
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"muster/cmd/agent/internal/cli"
+	"muster/internal/durable"
+	"muster/internal/quote"
+	"muster/profiles"
+)
+
+// newFleet is the record that "agent init" leaves beside a profile, and that is deleted once this computer has seen the
+// fleet's cluster. Only while it exists may new boards create a cluster. Otherwise blank boards could create a second,
+// empty one while the fleet is switched off.
+//
+// People back up the profile's folder right after creating it, so a copy of the record must not count. The record
+// therefore describes its own file: a copy has another inode, or was written at another time.
+type newFleet struct {
+	About   string    `json:"about"`
+	Secret  string    `json:"secret_name"`
+	Inode   uint64    `json:"inode"`
+	Written time.Time `json:"written"`
+}
+
+// writingTime allows for a coarse file system clock, and for a busy computer.
+const writingTime = 10 * time.Second
+
+// Beside returns the path of a record that belongs to a profile. It follows links, so that all names of the profile
+// share the record.
+func Beside(profile, suffix string) string {
+	if target, err := filepath.EvalSymlinks(profile); err == nil {
+		profile = target
+	}
+	return profile + suffix
+}
+
+// NewFleetPath returns the path of the record that lets the boards of a profile create a cluster.
+func NewFleetPath(profile string) string { return Beside(profile, ".bootstrap") }
+
+// RecordNewFleet records that the profile at this path has just been made on this computer.
+func RecordNewFleet(profile string, p *profiles.Profile) error {
+	path := NewFleetPath(profile)
+	if err := durable.Remove(path); err != nil {
+		return err
+	}
+	return durable.Create(path, 0o600, func(f *os.File) error {
+		var stat unix.Stat_t
+		if err := unix.Fstat(int(f.Fd()), &stat); err != nil {
+			return err
+		}
+		return json.NewEncoder(f).Encode(newFleet{
+			About:   "New boards may create the cluster. Muster deletes this file once it has seen that cluster.",
+			Secret:  p.SecretName(),
+			Inode:   stat.Ino,
+			Written: time.Now(),
+		})
+	})
+}
+
+// IsNewFleet reports whether "agent init" made this profile on this computer, and no cluster has been seen since. A
+// record that cannot be read does not count.
+func IsNewFleet(profile string, p *profiles.Profile) bool {
+	path := NewFleetPath(profile)
+	record, ok := readNewFleet(path, p)
+	var stat unix.Stat_t
+	if !ok || unix.Stat(path, &stat) != nil || stat.Ino != record.Inode {
+		return false
+	}
+	// No copying program can preserve the time of the inode's last change.
+	return time.Unix(stat.Ctim.Unix()).Sub(record.Written).Abs() <= writingTime
+}
+
+// readNewFleet reports false unless the file is a record for the profile's secret.
+func readNewFleet(path string, p *profiles.Profile) (record newFleet, ok bool) {
+	text, err := profiles.Read(path)
+	return record, err == nil && json.Unmarshal(text, &record) == nil && record.Secret == p.SecretName()
+}
+
+// SawCluster records that the laptop's fleet has a cluster. The command may have been given a copy of the default
+// profile, so the record of that one is checked too.
+func SawCluster(a *cli.App) {
+	if a.Laptop.Profile == nil {
+		return
+	}
+	for _, profile := range []string{a.Laptop.ProfileFlag.Text, NamedByEnvironment(a), Saved(a)} {
+		path := NewFleetPath(profile)
+		if _, ok := readNewFleet(path, a.Laptop.Profile); !ok {
+			continue
+		}
+		if err := durable.Remove(path); err != nil {
+			a.Note(fmt.Sprintf("warning: cannot record that the cluster exists: %v. Delete %s, or boards that you add "+
+				"while the fleet is off could create a second cluster", err, quote.Text(path)))
+		}
+	}
+}

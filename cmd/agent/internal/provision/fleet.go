@@ -1,0 +1,128 @@
+package provision
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"muster/agent/control"
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/profilefile"
+	"muster/cmd/agent/internal/remote"
+	"muster/internal/debfile"
+	"muster/internal/settings"
+	"muster/profiles"
+)
+
+// Fleet is what the running fleet reports. The zero value means that no board has answered.
+type Fleet struct {
+	Answered   bool
+	HasCluster bool
+	Version    string          // that most online boards run
+	Arch       string          // that most online boards have; "": unknown
+	Settings   settings.Values // nil: unknown
+
+	secret      profiles.Secret // that new boards need during a rotation; zero: that of the profile
+	otherSecret error           // only boards with this cluster's name and another secret have answered
+}
+
+// NeedProfile fails unless the command has found a profile on this computer.
+func NeedProfile(a *cli.App) error {
+	if a.Laptop.Fleet != nil {
+		return nil
+	}
+	return exit.Usage(`for a new fleet, run "agent init" first. For an existing fleet, add --profile FILE`,
+		"this computer has no profile")
+}
+
+// AskFleet asks the fleet over the network. It is not an error if no board answers, because there may be none yet.
+func AskFleet(ctx context.Context, a *cli.App) (Fleet, error) {
+	if err := NeedProfile(a); err != nil {
+		return Fleet{}, err
+	}
+	status, err := a.Client().Status(ctx)
+	switch {
+	case errors.Is(err, remote.ErrSecret):
+		return Fleet{otherSecret: err}, nil
+	case errors.As(err, new(*remote.NotFoundError)):
+		return Fleet{}, nil
+	case err != nil:
+		return Fleet{}, err
+	}
+	fleet := FleetOf(status, nil)
+	if reports, err := a.Client().Reports(ctx); err == nil { // otherwise the architecture stays unknown
+		fleet.Arch = commonArch(reports)
+	}
+	if !fleet.HasCluster {
+		return fleet, nil
+	}
+	SawCluster(a)
+	board, _, err := profilefile.BoardProfile(ctx, a)
+	if err != nil {
+		return Fleet{}, err
+	}
+	p, err := profilefile.ForNewBoards(a, board)
+	if err != nil {
+		return Fleet{}, err
+	}
+	if p, err = profilefile.WithSecretInUse(ctx, a, p); err != nil {
+		return Fleet{}, err
+	}
+	fleet.Settings = p.Settings()
+	fleet.secret = p.Secret
+	return fleet, nil
+}
+
+// FleetOf describes a fleet by the status and the effective profile of one of its boards. board may be nil.
+func FleetOf(s control.Status, board *profiles.Profile) Fleet {
+	fleet := Fleet{Answered: true, HasCluster: s.Cluster.Founded}
+	versions := map[string]int{}
+	for _, b := range s.Boards {
+		if control.Known(b.ClusterID) != "" {
+			fleet.HasCluster = true
+		}
+		if b.Alive && !b.Left && b.Version != nil {
+			versions[*b.Version]++
+		}
+	}
+	fleet.Version = cmp.Or(mostCommon(versions, compareVersions), s.Board.Version)
+	// Until the cluster exists, the owner may still be correcting the profile on this computer.
+	if board != nil && fleet.HasCluster {
+		fleet.Settings = board.Settings()
+	}
+	return fleet
+}
+
+// SawCluster records that the fleet has a cluster, so that new boards only join from now on.
+func SawCluster(a *cli.App) { profilefile.SawCluster(a) }
+
+func commonArch(reports control.Reports) string {
+	arches := map[string]int{}
+	for _, r := range reports.Boards {
+		if r.Following != nil {
+			arches[r.Following.Arch]++
+		}
+	}
+	return mostCommon(arches, cmp.Compare)
+}
+
+// mostCommon returns the value with the highest count, and of several the greatest. It returns "" if there is none.
+func mostCommon(counts map[string]int, compare func(a, b string) int) string {
+	if len(counts) == 0 {
+		return ""
+	}
+	return slices.MaxFunc(slices.Collect(maps.Keys(counts)), func(a, b string) int {
+		return cmp.Or(cmp.Compare(counts[a], counts[b]), compare(a, b))
+	})
+}
+
+// compareVersions orders versions as dpkg does. A build without a valid version is ordered by its text.
+func compareVersions(a, b string) int {
+	if order, err := debfile.Compare(a, b); err == nil {
+		return order
+	}
+	return cmp.Compare(a, b)
+}

@@ -1,0 +1,105 @@
+package provision
+
+import (
+	"fmt"
+	"strings"
+
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/profilefile"
+	"muster/internal/problem"
+	"muster/profiles"
+)
+
+// Options are the flags --bootstrap and --package.
+type Options struct {
+	Bootstrap bool
+	Packages  []string
+}
+
+// Plan is what new boards get. Making it changes nothing.
+type Plan struct {
+	Profile      *profiles.Profile
+	MayBootstrap bool     // the boards may create a cluster
+	Notes        []string // sentences to show before asking for confirmation
+
+	fleet    Fleet
+	packages sources
+}
+
+// NewPlan combines this computer's profile and packages with what the fleet has reported.
+func NewPlan(a *cli.App, o Options, fleet Fleet) (*Plan, error) {
+	if err := NeedProfile(a); err != nil {
+		return nil, err
+	}
+	own := a.Laptop.Profile
+	packages, err := findSources(a, own.Cluster, o.Packages)
+	if err != nil {
+		return nil, err
+	}
+	plan, err := decide(own, profilefile.IsNewFleet(a.Laptop.ProfileFlag.Text, own), o.Bootstrap, fleet)
+	if err != nil {
+		return nil, err
+	}
+	plan.packages = packages
+	if named := packages.named; len(named) > 0 && fleet.Answered && named[0].Version != fleet.Version {
+		plan.Notes = append(plan.Notes, fmt.Sprintf("The package is version %s, but the fleet runs version %s.",
+			named[0].Version, fleet.Version))
+	}
+	return plan, nil
+}
+
+// decide makes the profile for new boards. isNew says that "agent init" made the profile on this computer, and that no
+// cluster had been seen before this command.
+func decide(own *profiles.Profile, isNew, bootstrap bool, fleet Fleet) (*Plan, error) {
+	mayBootstrap, why := bootstrapRule(own, isNew, bootstrap, fleet)
+	// The profile may predate a rotation, and a board with its secret could then never join.
+	if fleet.otherSecret != nil && !mayBootstrap {
+		return nil, fleet.otherSecret
+	}
+	plan := &Plan{MayBootstrap: mayBootstrap, Notes: []string{why}, fleet: fleet}
+	p, err := own.WithFleetSettings(fleet.Settings)
+	if err != nil {
+		return nil, exit.Fail("the fleet's settings conflict with your profile: "+err.Error(),
+			problem.Hint(`compare your profile with the output of "agent profile show"`))
+	}
+	if keys := p.Settings().Differing(own.Settings()); len(keys) > 0 {
+		plan.Notes = append(plan.Notes, "These settings come from the running fleet, and differ from your profile: "+
+			strings.Join(keys, ", ")+".")
+	}
+	if !fleet.Answered && !mayBootstrap {
+		plan.Notes = append(plan.Notes, "No board of the fleet responds, so its current settings and version could not "+
+			"be checked. If the fleet runs another version than the one shown here, name its package with --package.")
+	}
+	if fleet.secret != (profiles.Secret{}) {
+		p = p.With(fleet.secret)
+	}
+	plan.Profile = p.JoinOnly()
+	if mayBootstrap {
+		plan.Profile = p.ForBackup()
+	}
+	return plan, nil
+}
+
+// bootstrapRule says whether new boards may create a cluster, and why.
+func bootstrapRule(own *profiles.Profile, isNew, bootstrap bool, fleet Fleet) (may bool, why string) {
+	const onlyJoin = "New boards will only join the existing cluster, and never create one"
+	switch {
+	case bootstrap && fleet.HasCluster:
+		return true, "The fleet already has a cluster, so --bootstrap is not needed. With it, new boards can create a " +
+			"second, empty cluster if they start while the fleet is off."
+	case bootstrap:
+		return true, "Because of --bootstrap, new boards may create a cluster if they do not find one."
+	case fleet.HasCluster:
+		return false, onlyJoin + "."
+	case own.Founding == profiles.FoundingNever:
+		return false, onlyJoin + `, because the profile has "founding: never". To create a cluster, add --bootstrap.`
+	case !isNew:
+		return false, onlyJoin + ", because this computer cannot rule out that the fleet already has one. If the " +
+			"fleet is new, or has lost all its boards, add --bootstrap."
+	}
+	return true, "This fleet is new, so its first boards will create the cluster."
+}
+
+// ProfileText is the file for a new board. It contains the secret, even if this computer keeps that in another file.
+func (p *Plan) ProfileText() []byte { return p.Profile.Portable() }
