@@ -81,7 +81,7 @@ func FleetOf(s control.Status, board *profiles.Profile) Fleet {
 	fleet := Fleet{Answered: true, HasCluster: s.Cluster.Founded}
 	versions := map[string]int{}
 	for _, b := range s.Boards {
-		if control.Known(b.ClusterID) != "" {
+		if b.ClusterID != nil && *b.ClusterID != "" {
 			fleet.HasCluster = true
 		}
 		if b.Alive && !b.Left && b.Version != nil {
