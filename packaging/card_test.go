@@ -24,7 +24,13 @@ echo "installed $(cut -d' ' -f2 "$4")" >"$root/state"`,
 	"sleep":       `[ "$(cat "$root/locked")" = forever ] || rm "$root/locked"`,
 	"sync":        ``,
 	"rm":          `[ ! -e "$root/read-only" ] && exec /bin/rm "$@"`,
-	"agent": `[ -e "$root/good-profile" ] || { echo "muster.yaml:1: quorm: unknown key" >&2; exit 2; }
+	"hostname":    `if [ $# = 0 ]; then echo lab-3fa9c1; else cat "$root/addresses"; fi`,
+	// A wait ends well if the file "joins" has its timeout. The log is copied as the owner would find it meanwhile.
+	"agent": `case $1 in
+status) exec echo "Discovered 1 board" ;;
+wait) cp "$root/boot/firmware/muster.log" "$root/log-during-$5"; exec grep -qs "$5" "$root/joins" ;;
+esac
+[ -e "$root/good-profile" ] || { echo "muster.yaml:1: quorm: unknown key" >&2; exit 2; }
 mkdir -p "$root/etc/muster"; : >"$root/etc/muster/profile.yaml"`,
 }
 
@@ -157,8 +163,83 @@ func TestCardFails(t *testing.T) {
 func TestCardWithoutAPackage(t *testing.T) {
 	c := newCard(t)
 	c.remove("boot/firmware/muster.deb")
-	if calls, ok := c.hook("install"); !ok || calls != "" || c.log() != "" || exists(c.path("var")) {
+	if calls, ok := c.hook("install"); !ok || calls != "" || !strings.Contains(c.log(), "muster.deb is missing") ||
+		exists(c.path("var")) {
 		t.Errorf("succeeded: %v, calls %q, log %q", ok, calls, c.log())
+	}
+}
+
+func TestCardSaysNothingAfterMusterWasRemoved(t *testing.T) {
+	c := newCard(t)
+	c.remove("boot/firmware/muster.deb")
+	c.put("boot/firmware/muster.yaml.imported", "")
+	if calls, ok := c.hook("install"); !ok || calls != "" || c.log() != "" {
+		t.Errorf("succeeded: %v, calls %q, log %q", ok, calls, c.log())
+	}
+}
+
+func TestCardTellsOfAProfileThatAMemberRefuses(t *testing.T) {
+	c := newCard(t)
+	c.put("etc/muster/profile.yaml", "")
+	c.put("boot/firmware/muster.yaml", "")
+	c.remove("good-profile")
+	if c.hook("install"); !strings.Contains(c.log(), "did not import muster.yaml.\r\nmuster.yaml:1: quorm") {
+		t.Errorf("log %q", c.log())
+	}
+}
+
+func TestCardTellsOfAMissingClusterUntilTheBoardJoins(t *testing.T) {
+	c := newCard(t)
+	c.put("sys/class/net/eth0/address", "2c:cf:67:00:00:01\n")
+	c.put("sys/class/net/eth0/operstate", "down\n")
+	boot := func(addresses, joins string) {
+		c.put("addresses", addresses)
+		c.put("joins", joins)
+		for _, unit := range []string{"install", "report"} {
+			if _, ok := c.hook(unit); !ok {
+				t.Fatalf("%s has failed", unit)
+			}
+		}
+	}
+	boot("\n", "never")
+	for _, want := range []string{"had not joined", "Name: lab-3fa9c1", "Addresses: none",
+		"eth0, 2c:cf:67:00:00:01, down", "Version: 1.2~rc+3", "Discovered 1 board\r\n"} {
+		if !strings.Contains(c.log(), want) {
+			t.Errorf("want %q in %q", want, c.log())
+		}
+	}
+	if exists(c.path("log-during-3m")) {
+		t.Error("the log was written before the wait")
+	}
+
+	first := c.log()
+	boot("10.0.0.7\n", "infinity")
+	if got := read(t, c.path("log-during-3m")); got != first {
+		t.Errorf("early in the next boot, the log is %q", got)
+	}
+	if got := read(t, c.path("log-during-infinity")); !strings.Contains(got, "10.0.0.7") || c.log() != "" {
+		t.Errorf("the log is %q before the board joins, and %q afterwards", got, c.log())
+	}
+
+	c.put("boot/firmware/muster.log", first)
+	if boot("", "3m"); c.log() != "" {
+		t.Errorf("a board that joins at once leaves %q", c.log())
+	}
+}
+
+func TestCardReportLeavesOtherCasesAlone(t *testing.T) {
+	for name, before := range map[string]func(card){
+		"an earlier failure": func(c card) { c.put("boot/firmware/muster.log", "dpkg could not") },
+		"no profile":         func(c card) { c.remove("etc/muster/profile.yaml") },
+		"a disabled service": func(c card) { c.put("masked", "") },
+	} {
+		c := newCard(t)
+		c.hook("install")
+		before(c)
+		log := c.log()
+		if _, ok := c.hook("report"); !ok || c.log() != log {
+			t.Errorf("%s: succeeded: %v, log %q", name, ok, c.log())
+		}
 	}
 }
 
@@ -190,13 +271,22 @@ func TestCardThatCannotBeWrittenInstallsOnce(t *testing.T) {
 }
 
 // cloud-init runs the hook before sysinit.target, so waiting for dpkg would stop the boot.
-func TestCardHookOnlyStartsAUnit(t *testing.T) {
+func TestCardHookOnlyStartsUnits(t *testing.T) {
 	c := newCard(t)
 	c.put("run/muster-card.sh", "")
 	calls, ok := c.hook()
-	if !ok || !strings.HasPrefix(calls, "systemd-run ") || !strings.Contains(calls, " --no-block ") ||
-		!strings.HasSuffix(calls, " /bin/sh "+c.path("run/muster-card.sh")+" install") {
-		t.Errorf("succeeded: %v, calls %q", ok, calls)
+	units := strings.Split(calls, "systemd-run ")
+	if !ok || len(units) != 3 || units[0] != "" {
+		t.Fatalf("succeeded: %v, calls %q", ok, calls)
+	}
+	for job, unit := range map[string]string{"install": units[1], "report": units[2]} {
+		if !strings.Contains(unit, " --no-block ") ||
+			!strings.HasSuffix(strings.TrimSpace(unit), " /bin/sh "+c.path("run/muster-card.sh")+" "+job) {
+			t.Errorf("the unit for %s is %q", job, unit)
+		}
+	}
+	if report := units[2]; strings.Contains(report, "Before=") || strings.Contains(report, "oneshot") {
+		t.Errorf("the wait for a cluster holds up the boot: %q", report)
 	}
 	if read(t, c.path("run/muster-card.sh")) != read(t, c.path("hook")) {
 		t.Error("the unit's script is not the hook")

@@ -241,9 +241,10 @@ func bootMendedCard(t *testing.T, b *Board, profile []byte) {
 	b.WriteFile(bootProfile, append([]byte("quorm: 3\n"), profile...), 0o644)
 	bootStock(t, b)
 	mustHaveFailed(t, b)
-	if got := must(t, b, "ls", "-A", bootFolder); got != "meta-data\nmuster.yaml\nuser-data\nvendor-data" {
+	if got := must(t, b, "ls", "-A", bootFolder); got != "meta-data\nmuster.log\nmuster.yaml\nuser-data\nvendor-data" {
 		t.Fatalf("without a package, the card holds:\n%s", got)
 	}
+	mustLog(t, b, "muster.deb is missing")
 	own := must(t, b, "dpkg", "--print-architecture")
 
 	b.PowerCut()
@@ -273,9 +274,14 @@ func mustBeInstalledFromCard(t *testing.T, b *Board, profile []byte) {
 	if got := must(t, b, "sh", "-c", "dpkg --audit; dpkg --verify muster"); got != "" {
 		t.Errorf("board %d: dpkg finds fault: %s", b.Index, got)
 	}
-	if got := must(t, b, "find", "/boot", "-name", "muster*", "-printf", "%f "); got != "muster.yaml.imported" {
-		t.Errorf("board %d: the card holds %s", b.Index, got)
-	}
+	// A board that has waited long for the others removes its muster.log a moment after it has joined.
+	eventually(t, "the card is finished", func(ctx context.Context) error {
+		got, err := try(ctx, b, "find", "/boot", "-name", "muster*", "-printf", "%f ")
+		if err == nil && got != "muster.yaml.imported" {
+			err = fmt.Errorf("board %d: the card holds %s", b.Index, got)
+		}
+		return err
+	})
 	if _, _, code := b.Exec(t.Context(), "grep", "-rqFe", secretOf(profile), "/boot", "/var/lib/cloud",
 		"/var/log"); code != 1 {
 		t.Errorf("board %d: the secret is on the boot partition, with cloud-init or in a log: grep exits %d", b.Index,
