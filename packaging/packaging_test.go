@@ -1,4 +1,3 @@
-// Package packaging has no code: its tests read what build.sh makes.
 package packaging
 
 import (

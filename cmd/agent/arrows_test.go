@@ -28,6 +28,9 @@ var arrows = map[string]arrow{
 		"cmd/agent/internal/host", "cmd/agent/internal/program", "cmd/agent/internal/remote",
 		"cmd/agent/internal/rollouts/reboot", "profiles", "systemd"}},
 	"cmd/agent/internal/agenttest": {module: []string{"agent/control", "agent/placing", "bootstrap", "profiles"}},
+	"cmd/agent/internal/card": {module: []string{"cmd/agent/internal/exit", "cmd/agent/internal/output",
+		"internal/signed", "packaging", "profiles"}},
+	"packaging": {std: true},
 	"cmd/agent/internal/cli": {module: []string{"agent/control", "agent/placing", "agent/wholefile",
 		"bootstrap/etcd", "cmd/agent/internal/exit", "cmd/agent/internal/output", "cmd/agent/internal/poll",
 		"cmd/agent/internal/remote", "profiles", "systemd"}},
@@ -71,7 +74,7 @@ var arrows = map[string]arrow{
 		"agent/placing", "agent/statedir", "bootstrap", "cmd/agent/internal/cli", "cmd/agent/internal/daemon",
 		"cmd/agent/internal/demo", "cmd/agent/internal/exit", "cmd/agent/internal/handover",
 		"cmd/agent/internal/host", "cmd/agent/internal/output", "cmd/agent/internal/poll",
-		"cmd/agent/internal/ownerkey", "cmd/agent/internal/provision",
+		"cmd/agent/internal/card", "cmd/agent/internal/ownerkey", "cmd/agent/internal/provision",
 		"cmd/agent/internal/profilefile", "cmd/agent/internal/sudo", "profiles"}},
 	"cmd/agent/internal/daemon": {module: []string{"agent", "agent/placing", "agent/statedir",
 		"cmd/agent/internal/cli", "cmd/agent/internal/exit", "cmd/agent/internal/host", "cmd/agent/internal/logging",
@@ -257,7 +260,7 @@ var arrows = map[string]arrow{
 }
 
 // folders are the product's top-level folders. Each imports only those after it.
-var folders = []string{"cmd", "agent", "bootstrap", "discovery", "profiles", "systemd", "internal"}
+var folders = []string{"cmd", "agent", "bootstrap", "discovery", "profiles", "systemd", "internal", "packaging"}
 
 func folderRank(pkg string) int {
 	folder, _, _ := strings.Cut(pkg, "/")
@@ -274,7 +277,7 @@ var onlyIn = map[string][]string{
 	"github.com/hashicorp/memberlist": {"discovery"},
 	"github.com/hashicorp/mdns":       {"discovery"},
 	"github.com/vishvananda/netlink":  {"discovery", "agent/endpoint", "agent/hardware"},
-	"gopkg.in/yaml.v3":                {"profiles"},
+	"gopkg.in/yaml.v3":                {"profiles", "cmd/agent/internal/card"},
 	"github.com/kardianos/service":    {"systemd"},
 	"github.com/coreos/go-systemd":    {"systemd"},
 	"github.com/prometheus/":          {"agent/page", "bootstrap/etcd"},

@@ -55,6 +55,9 @@ var runElsewhere = map[string]struct{ file, words string }{
 	"make deb":                         {"integration/containers/package_test.go", "packaging/release.sh"},
 
 	"agent upgrade /var/lib/muster-upgrade/muster_%s.deb": {"integration/containers/rollout_probation_test.go", `hint+" --yes"`},
+	"agent card":                    {"integration/containers/cards_day_one_test.go", `"agent card --yes"`},
+	"agent card DIR":                {"cmd/agent/internal/commands/start/card_test.go", `dir, "--yes"`},
+	"agent init":                    {"integration/containers/cards_day_one_test.go", `"agent init --boards 3`},
 	"agent reboot --all":            {"integration/containers/cards_laptop_test.go", `"agent reboot --all"`},
 	"agent rollout start FILE":      {"integration/containers/life_orders_test.go", `"agent rollout start "`},
 	"du --inodes -xS -t 5000 MOUNT": {"integration/scenarios/disks/disk_full_test.go", `"du")`},

@@ -56,6 +56,9 @@ func WriteOut(f *os.File, offset, length int64) error {
 	return unix.SyncFileRange(int(f.Fd()), offset, length, unix.SYNC_FILE_RANGE_WRITE_AND_WAIT)
 }
 
+// DropCache asks the kernel to forget its copy of a synced file, so that the next read comes from the disk.
+func DropCache(f *os.File) { _ = unix.Fadvise(int(f.Fd()), 0, 0, unix.FADV_DONTNEED) }
+
 // SyncFileSystem waits until all of the file system that holds f is on the disk.
 func SyncFileSystem(f *os.File) error { return unix.Syncfs(int(f.Fd())) }
 

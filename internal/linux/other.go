@@ -28,6 +28,7 @@ func BecomeSubreaper() error                   { return errors.ErrUnsupported }
 func Exchange(_, _ string) error               { return errors.ErrUnsupported }
 func SyncData(f *os.File) error                { return f.Sync() }
 func WriteOut(*os.File, int64, int64) error    { return errors.ErrUnsupported }
+func DropCache(*os.File)                       {}
 func SyncFileSystem(*os.File) error            { return unix.Sync() }
 func Born(string) (time.Time, bool)            { return time.Time{}, false }
 func Changed(*syscall.Stat_t) syscall.Timespec { return syscall.Timespec{} }

@@ -39,6 +39,8 @@ var dashes = map[string]Dash{
 	"adopt --data-dir":    dashDirectory,
 	"adopt --profile":     {Refusal: "the file is needed again if the adoption is interrupted"},
 	"adopt --snapshot":    {Refusal: "the snapshot must be on a disk before the adoption begins"},
+	"card":                dashDirectory,
+	"card --package":      dashPackage,
 	"cert issue --out":    {Writes: true, NoTerminal: "the archive holds a private key"},
 	"demo --keep":         dashDirectory,
 	"eject --out":         dashDirectory,

@@ -45,6 +45,9 @@ func (p *Program) defaultProfile(cmd *cobra.Command, args []string) (found cli.O
 // needsFleet reports whether a command line cannot do its job without a fleet.
 func (p *Program) needsFleet(cmd *cobra.Command, args []string) bool {
 	switch command := cli.CommandName(cmd); command {
+	case "card":
+		check, _ := cmd.Flags().GetBool("check")
+		return !check
 	case "etcdctl":
 		return !cli.NeedsNoCluster(args) && !p.OwnEndpoints(args)
 	case "profile show":

@@ -26,6 +26,7 @@ func (g *Group) Commands() []*cobra.Command {
 	return []*cobra.Command{
 		g.demoCommand(),
 		g.initCommand(),
+		g.cardCommand(),
 		g.joinCommand(),
 		g.adoptCommand(),
 	}

@@ -1,0 +1,76 @@
+package card
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"muster/profiles"
+)
+
+// Describe returns the text to confirm, with the caller's notes about the fleet.
+func (ch *Changes) Describe(notes []string) string {
+	lines := []string{"Card: " + ch.card.Dir}
+	for _, step := range ch.steps {
+		lines = append(lines, "  - "+step)
+	}
+	if len(ch.steps) == 0 {
+		lines = append(lines, "The card already has the right files, so nothing needs to be written.")
+	}
+	for _, warning := range ch.Warnings {
+		lines = append(lines, "Warning: "+warning)
+	}
+	return strings.Join(slices.Concat(lines, notes, ch.notes), "\n")
+}
+
+func (c Card) warnings(want Contents) (all []string) {
+	if c.mayHoldData() {
+		all = append(all, "This card has been used before, and may hold a voter's data. That data stays on the card, "+
+			"and so does an installed version of Muster. If the card is from another fleet, flash it again first, but "+
+			"only if that fleet can do without it.")
+	}
+	if name := chosenHostname(c.text(userData)); name != "" && want.Profile.Hostname != "" {
+		all = append(all, fmt.Sprintf("user-data sets the host name %s, so the profile's pattern %s will not apply. "+
+			"Give each card a different name, or leave the Imager's host name empty.", name, want.Profile.Hostname))
+	}
+	if date := c.imageDate(); date != "" && date < firstTrixie {
+		all = append(all, "This Raspberry Pi OS is older than trixie, and does not come with cloud-init. Unless you "+
+			`have added that, the card will not install Muster, and you need agent install instead.`)
+	}
+	if c.has("firstrun.sh") && c.imageDate() >= firstWithSeeds {
+		all = append(all, "The card has the settings of Raspberry Pi Imager 1.x, which this image ignores. If you "+
+			"need a login or Wi-Fi, flash it again with Imager 2.0 or later.")
+	}
+	if application := signsOfApplication(want.Profile); application != "" && want.Application == "" &&
+		applicationIn(c.text(userData)) == "" {
+		all = append(all, fmt.Sprintf("The fleet's settings suggest that it runs %[1]s, but this card will not set "+
+			"that up. If it should, add --application %[1]s.", application))
+	}
+	return all
+}
+
+// signsOfApplication recognizes the settings that the recipes ask for. They may come from the fleet, so they can only
+// prompt the owner: a setup runs as root, and that of k3s gives root access to whoever has the fleet's secret.
+func signsOfApplication(p *profiles.Profile) string {
+	const patroniPort, k3sGossipPort = ":8008/", 7947
+	switch {
+	case slices.ContainsFunc(p.RolloutChecks, func(url string) bool { return strings.Contains(url, patroniPort) }):
+		return "postgresql"
+	case p.Discovery.GossipPort == k3sGossipPort:
+		return "k3s"
+	}
+	return ""
+}
+
+// snapshotNotes never offer to remove a snapshot, because it may be the owner's only backup.
+func (c Card) snapshotNotes(want Contents) []string {
+	switch {
+	case c.hasAny("restore.db", "restore.db.gz"):
+		return []string{"The card has a snapshot called restore.db. If its board creates a new cluster, that " +
+			"cluster starts with the snapshot's data."}
+	case want.Bootstrap:
+		return []string{"The new cluster will be empty. To start it from a backup, copy the snapshot to each card as " +
+			"restore.db before the first boot."}
+	}
+	return nil
+}

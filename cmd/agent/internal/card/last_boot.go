@@ -1,0 +1,92 @@
+package card
+
+import (
+	"slices"
+	"strings"
+
+	"muster/profiles"
+)
+
+// notRunYet is the muster.log of a new card. The hook replaces or removes it, so it stays only if the hook never ran.
+const notRunYet = notRunYetBegins + "\r\n" +
+	"If its board has been on for several minutes, then the board did not boot from this card, or cloud-init did " +
+	"not run vendor-data.\r\n" +
+	"Check the board's power supply, and that the image is made for this board.\r\n"
+
+const notRunYetBegins = "This card has not run Muster's setup yet."
+
+func (c Card) boardWroteLog() bool {
+	return c.has(logFile) && !strings.HasPrefix(c.text(logFile), notRunYetBegins)
+}
+
+// hasBooted is false if the card does not show it.
+func (c Card) hasBooted() bool {
+	return c.imageDate() >= firstTrixie && c.cmdlinePath() != "" && !c.neverBooted()
+}
+
+// mayHoldData counts every boot, because Muster may have been installed over the network.
+func (c Card) mayHoldData() bool {
+	return len(c.matching(isImportedProfile)) > 0 || c.boardWroteLog() || c.hasBooted()
+}
+
+// LastBoot explains what the card's files say about its last boot. It refuses an image that is not supported, unless
+// Muster has run there anyway.
+func (c Card) LastBoot() (string, error) {
+	imported := len(c.matching(isImportedProfile)) > 0
+	if err := c.CheckImage(); err != nil && !imported && !c.boardWroteLog() {
+		return "", err
+	}
+	story := strings.TrimSpace(c.story())
+	if imported {
+		story += "\nThe card has been in a fleet, and may hold a voter's data."
+	}
+	return story, nil
+}
+
+func (c Card) story() string {
+	const prepareAgain = ` To fix that, run "agent card" again.`
+	packages := c.matching(isPackage)
+	hasProfile := len(c.matching(isProfile)) > 0
+	imported := len(c.matching(isImportedProfile)) > 0
+	isIntact := func(name string) bool { return strings.Contains(c.text(vendorData), "\n# sha256 "+c.files[name].hash) }
+	switch {
+	case c.boardWroteLog():
+		log, _ := profiles.MaskSecrets([]byte(strings.ReplaceAll(c.text(logFile), "\r", "")))
+		return "The board left this in muster.log:\n\n" + indented(strings.TrimSpace(string(log))+"\n", "  ")
+	case len(packages) == 0 && !hasProfile && imported:
+		return "Muster was installed, imported its profile, and has reported no problem. A board that finds no " +
+			"cluster writes muster.log after three minutes, so leave it on for that long before you check its card."
+	case len(packages) == 0 && !hasProfile && !c.has(vendorData):
+		return `This card has not been prepared for Muster. To prepare it, run "agent card".`
+	case !c.has(vendorData):
+		return "vendor-data is missing, so nothing installs Muster." + prepareAgain
+	case len(packages) == 0 && imported:
+		return "Muster was installed, but has not imported the new muster.yaml. Either the board has not booted " +
+			"since, or that profile is invalid or belongs to another fleet."
+	case len(packages) == 0:
+		return "muster.deb is missing, and the board has not imported a profile." + prepareAgain
+	case !slices.ContainsFunc(packages, isIntact):
+		return packages[0] + " is damaged, or is not the package that belongs to vendor-data." + prepareAgain
+	case !hasProfile && !imported:
+		return "muster.yaml is missing, so the board would have no profile." + prepareAgain
+	}
+	return notRunYetBegins + " " + c.whyNotRun(prepareAgain)
+}
+
+func (c Card) whyNotRun(prepareAgain string) string {
+	cmdline := c.text(c.cmdlinePath())
+	switch {
+	case disablesVendorData(c.text(userData)):
+		return "Its user-data disables vendor_data, which installs Muster. Remove that setting, and boot again."
+	case strings.HasPrefix(c.text(vendorData), byteOrderMark):
+		return "cloud-init ignores its vendor-data, which begins with a byte order mark." + prepareAgain
+	case c.neverBooted():
+		return "It is ready, but has never booted. If it has been in a board, check the power supply, and that the " +
+			"image is made for that board."
+	case withoutInstanceID(cmdline) != cmdline:
+		return "If it had booted before the files were copied, the Imager's ;i=… in " + c.cmdlinePath() +
+			" makes cloud-init ignore them." + prepareAgain
+	}
+	return "Its files are complete. If it has been in a board for several minutes since they were written, then the " +
+		"board did not boot from it, or cloud-init did not run vendor-data. Check the power supply and the image."
+}

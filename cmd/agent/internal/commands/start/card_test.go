@@ -1,0 +1,142 @@
+package start
+
+import (
+	"fmt"
+	"maps"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"muster/cmd/agent/internal/clitest"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/profilefile"
+	"muster/internal/signed/signedtest"
+	"muster/profiles"
+)
+
+const cardsUserData = "#cloud-config\nruncmd: [echo mine]\n"
+
+// cardDesk is a laptop with the profile of a new fleet, and a package. No board of that fleet is on.
+type cardDesk struct {
+	t                  *testing.T
+	home, profile, deb string
+}
+
+func newCardDesk(t *testing.T) cardDesk {
+	t.Parallel()
+	d := cardDesk{t: t, home: t.TempDir()}
+	d.profile = filepath.Join(d.home, "lab.yaml")
+	d.deb = filepath.Join(d.home, "a.deb")
+	clitest.MustWrite(t, d.deb, signedtest.Deb("muster", "1.2.3", "arm64"))
+
+	seed, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { seed.Close() })
+	go func() {
+		for conn, err := seed.Accept(); err == nil; conn, err = seed.Accept() {
+			conn.Close()
+		}
+	}()
+	made, err := profiles.Load(clitest.WriteProfile(t, "lab"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, secret, _ := strings.Cut(string(made.Portable()), "\nsecret:")
+	secret, _, _ = strings.Cut(secret, "\n")
+	clitest.MustWrite(t, d.profile, fmt.Appendf(nil, "cluster: lab\nsecret:%s\ndiscovery: {mdns: false, seeds: [%q]}\n",
+		secret, seed.Addr()))
+	if err := profilefile.RecordNewFleet(d.profile, made); err != nil {
+		t.Fatal(err)
+	}
+	return d
+}
+
+func (d cardDesk) blankCard() string {
+	dir := d.t.TempDir()
+	clitest.MustWrite(d.t, filepath.Join(dir, "user-data"), []byte(cardsUserData))
+	clitest.MustWrite(d.t, filepath.Join(dir, "meta-data"), nil)
+	return dir
+}
+
+// card runs the command, and wants this exit code and these words in its output.
+func (d cardDesk) card(code int, words string, args ...string) {
+	d.t.Helper()
+	a := newTestApp(d.t)
+	a.Environ = append(a.Environ, "HOME="+d.home, "MUSTER_PROFILE="+d.profile)
+	a.CacheDir = func() (string, error) { return d.home, nil }
+	got, out, errs := a.Do(d.t, append([]string{"card"}, args...)...)
+	if said := out + errs; got != code || !strings.Contains(said, words) || strings.Contains(said, "mst1-") {
+		d.t.Fatalf("%q: exit %d, want %d and %q:\n%s", args, got, code, words, said)
+	}
+}
+
+func (d cardDesk) filesOn(dir string) map[string]string {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		d.t.Fatal(err)
+	}
+	files := map[string]string{}
+	for _, entry := range entries {
+		text, err := os.ReadFile(filepath.Join(dir, entry.Name()))
+		if err != nil {
+			d.t.Fatal(err)
+		}
+		files[entry.Name()] = string(text)
+	}
+	return files
+}
+
+func TestCard_CreatesAClusterOnlyForANewFleet(t *testing.T) {
+	d := newCardDesk(t)
+	dir := d.blankCard()
+	onlyJoins := func() bool { return strings.Contains(d.filesOn(dir)["muster.yaml"], "founding: never") }
+	if d.card(0, "Eject it", dir, "--yes", "--package", d.deb); onlyJoins() {
+		t.Error("the card of a new fleet only joins")
+	}
+	if err := os.Remove(profilefile.NewFleetPath(d.profile)); err != nil {
+		t.Fatal(err)
+	}
+	// The package has been kept, so it need not be named again.
+	if d.card(0, "only join", dir, "--yes"); !onlyJoins() {
+		t.Error("a later card may create a cluster")
+	}
+	if d.card(0, "restore.db", dir, "--yes", "--bootstrap"); onlyJoins() {
+		t.Error("--bootstrap has no effect")
+	}
+}
+
+func TestCard_RemembersTheApplication(t *testing.T) {
+	d := newCardDesk(t)
+	first, later := d.blankCard(), d.blankCard()
+	d.card(0, "add the setup of postgresql", first, "--yes", "--package", d.deb, "--application", "PostgreSQL")
+	d.card(0, "add the setup of postgresql", later, "--yes")
+	if got := d.filesOn(later)["user-data"]; !strings.HasPrefix(got, cardsUserData) || !strings.Contains(got, "patroni") {
+		t.Errorf("the later card's user-data is:\n%s", got)
+	}
+}
+
+func TestCard_ChangesNothing(t *testing.T) {
+	d := newCardDesk(t)
+	dir, foreign := d.blankCard(), d.blankCard()
+	clitest.MustWrite(t, filepath.Join(foreign, "vendor-data"), []byte("#cloud-config\n"))
+	before, foreignBefore := d.filesOn(dir), d.filesOn(foreign)
+
+	d.card(exit.BadUsage, "add --yes", dir, "--package", d.deb)
+	d.card(exit.BadUsage, "add --package", dir, "--yes")
+	d.card(exit.BadUsage, "unknown application", dir, "--yes", "--package", d.deb, "--application", "postgres")
+	d.card(exit.BadUsage, "DIR is empty", "", "--yes")
+	d.card(exit.BadUsage, "cannot read the card", filepath.Join(dir, "missing"), "--yes")
+	d.card(exit.Refused, "agent install", t.TempDir(), "--yes", "--package", d.deb)
+	d.card(exit.Refused, "not Muster's", foreign, "--yes", "--package", d.deb)
+	d.profile += ".missing"
+	d.card(0, "has not been prepared", dir, "--check")
+	d.profile = ""
+	d.card(exit.BadUsage, "agent init", dir, "--yes", "--package", d.deb)
+	if !maps.Equal(d.filesOn(dir), before) || !maps.Equal(d.filesOn(foreign), foreignBefore) {
+		t.Error("a card has changed")
+	}
+}
