@@ -79,6 +79,7 @@ type Status struct {
 		Standing  string  `json:"standing"`
 		Role      string  `json:"role"` // "" where it is not known
 		ClusterID *string `json:"cluster_id"`
+		Version   string  `json:"version"`
 
 		Model      string `json:"model"`
 		HardwareID string `json:"hardware_id"`

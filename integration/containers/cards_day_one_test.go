@@ -1,0 +1,174 @@
+package containers
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"muster/integration/outside"
+	"muster/internal/testtier"
+)
+
+const (
+	piCmdline = bootFolder + "cmdline.txt"
+	// imagedUserData has the Imager's settings. Its runcmd counts how often it has run.
+	imagedUserData = "#cloud-config\nusers: []\nlocale: false\nruncmd: [echo ran >>/root/runs]\n"
+	laptopsProfile = laptopHome + "/.config/muster/profile.yaml"
+)
+
+// TestCardsDayOne takes three cards to a cluster with "agent init" and "agent card", adds a board, and upgrades.
+func TestCardsDayOne(t *testing.T) {
+	testtier.Long(t)
+	l, all := newReaderLaptop(t, 4)
+	first, early, used, added := all[0], all[1], all[2], all[3]
+	for _, b := range all {
+		flashWithImager(b)
+	}
+	// Raspberry Pi OS of this date has no files for cloud-init.
+	early.WriteFile(bootFolder+"issue.txt", []byte("Raspberry Pi reference 2025-10-01\n"), 0o644)
+	early.WriteFile(piCmdline, []byte("root=PARTUUID=1-02 resize\n"), 0o644)
+	early.must(os.Remove(early.upper(bootFolder + "user-data")))
+	early.must(os.Remove(early.upper(bootFolder + "meta-data")))
+	bootPi(t, used)
+	used.ShutDown()
+
+	l.types("agent init --boards 3 --no-passphrase", "agent card")
+	profile, err := l.ReadFile(laptopsProfile)
+	l.must(err)
+	l.withCard(first, "agent card --yes", "will create the cluster", "cgroup_enable=memory", "Eject")
+	l.withCard(first, "agent card --yes", "nothing needs to be written")
+	l.withCard(first, "agent card --check", "has never booted")
+	l.withCard(early, "agent card --yes", "add user-data", "add meta-data")
+	l.withCard(used, "agent card --yes", "used before", ";i=")
+
+	mustTellWhyItWaits(t, l, first, secretOf(profile))
+	for _, b := range all[:3] {
+		bootPi(t, b)
+	}
+	founded := l.awaitFleet(3, firstVersion)
+	l.types("agent status", "lab-")
+	for _, b := range all[:3] {
+		mustBeInstalledFromCard(t, b, profile)
+	}
+	for _, b := range []*Board{first, used} {
+		if got := must(t, b, "cat", "/root/runs"); got != "ran" {
+			t.Errorf("board %d: the owner's runcmd has left %q, want one run", b.Index, got)
+		}
+	}
+
+	l.types("sed 's/#healthy_for: auto/healthy_for: 2s/' " + laptopsProfile + " >faster.yaml; " +
+		"agent profile apply faster.yaml --yes")
+	l.withCard(added, "agent card --yes", "only join", "rollout.healthy_for")
+	for _, want := range []string{"founding: never", "healthy_for: 2s"} {
+		if !bytes.Contains(onCard(t, added, bootProfile), []byte(want)) {
+			t.Errorf("the profile on the later card lacks %q", want)
+		}
+	}
+	bootPi(t, added)
+	l.awaitFleet(4, firstVersion)
+
+	l.CopyFile(laptopHome+"/new.deb", debPath(t, secondVersion), 0o644)
+	l.types("agent upgrade new.deb --all --yes")
+	if upgraded := l.awaitFleet(4, secondVersion); upgraded.ClusterID() != founded.ClusterID() {
+		t.Errorf("cluster %s after the upgrade, %s before", upgraded.ClusterID(), founded.ClusterID())
+	}
+
+	// The package of the archive is now out of date, so a new card gets the one of the upgrade.
+	added.PowerCut()
+	l.withCard(added, "agent card --check", "has reported no problem", "may hold a voter's data")
+	flashWithImager(added)
+	l.withCard(added, "agent card --yes", "Muster "+secondVersion+" for")
+}
+
+// TestCardsWithTheLastRelease gives today's hook and profile to a board of a fleet that has not been upgraded yet.
+func TestCardsWithTheLastRelease(t *testing.T) {
+	testtier.Long(t)
+	l, all := newReaderLaptop(t, 2)
+	l.CopyFile(laptopHome+"/old.deb", debPath(t, releasedVersion), 0o644)
+	l.types("agent init --boards 1 --no-passphrase")
+	profile, err := l.ReadFile(laptopsProfile)
+	l.must(err)
+	for i, command := range []string{"agent card --yes --package old.deb", "agent card --yes"} {
+		flashWithImager(all[i])
+		l.withCard(all[i], command, "Muster "+releasedVersion+" for")
+		bootPi(t, all[i])
+		l.awaitFleet(i+1, releasedVersion)
+		awaitPrinted(t, all[i], "systemctl is-active muster-card-report", "^inactive")
+		mustHaveFailed(t, all[i])
+		must(t, all[i], "test", "!", "-e", cardLog)
+		mustHide(t, all[i], secretOf(profile))
+	}
+}
+
+// mustTellWhyItWaits boots one board of three, and reads its card when it has waited in vain.
+func mustTellWhyItWaits(t *testing.T, l readerLaptop, b *Board, secret string) {
+	bootPi(t, b)
+	// The boot has ended, with the owner's runcmd, while the hook still waits.
+	must(t, b, "sh", "-c", "test -e /root/runs && systemctl is-active muster-card-report && test ! -e "+cardLog)
+	outside.Eventually(t, "the board writes muster.log", 2*cloudBootLimit, func(ctx context.Context) error {
+		_, err := try(ctx, b, "grep", "Discovered 1 board", cardLog)
+		return err
+	})
+	name := must(t, b, "hostname")
+	b.PowerCut()
+	out := l.withCard(b, "HOME=/nonexistent agent card --check", "Name: "+name, b.Address(), "Discovered 1 board")
+	if strings.Contains(out+string(onCard(t, b, cardLog)), secret) {
+		t.Error("muster.log holds the secret")
+	}
+}
+
+// flashWithImager gives a board that is off the files of Raspberry Pi OS, after Imager 2 has customized them.
+func flashWithImager(b *Board) {
+	b.Wipe()
+	for name, text := range map[string]string{
+		"/etc/hostname":                         "raspberrypi\n",
+		"/etc/hosts":                            "127.0.0.1 localhost\n127.0.1.1 raspberrypi\n",
+		"/etc/cloud/cloud.cfg.d/99_nocloud.cfg": noCloud + "users: []\nlocale: false\n",
+		bootFolder + "issue.txt":                "Raspberry Pi reference 2025-12-04\n",
+		bootFolder + "meta-data":                "instance-id: rpi-imager-1\n",
+		bootFolder + "user-data":                imagedUserData,
+		piCmdline:                               "root=PARTUUID=1-02 resize ds=nocloud;i=rpi-imager-1\n",
+	} {
+		b.WriteFile(name, []byte(text), 0o644)
+	}
+}
+
+// bootPi plays the firmware, which passes cmdline.txt on, and the first boot, which removes "resize" from it. A
+// container has no kernel, so cloud-init gets the line through its variable for debugging.
+func bootPi(t *testing.T, b *Board) {
+	t.Helper()
+	line := bytes.Replace(onCard(t, b, piCmdline), []byte(" resize"), nil, 1)
+	b.WriteFile(piCmdline, line, 0o644)
+	b.WriteFile("/etc/systemd/system.conf.d/cmdline.conf",
+		fmt.Appendf(nil, "[Manager]\nDefaultEnvironment=\"DEBUG_PROC_CMDLINE=%s\"\n", bytes.TrimSpace(line)), 0o644)
+	bootStock(t, b)
+}
+
+// awaitFleet waits until the laptop sees a cluster in which n boards have their roles and run this version.
+func (l readerLaptop) awaitFleet(n int, version string) (s outside.Status) {
+	l.t.Helper()
+	what := fmt.Sprintf("%d boards run version %s", n, version)
+	outside.Eventually(l.t, what, cloudBootLimit, func(ctx context.Context) error {
+		out, err := l.try(ctx, "agent status -o json 2>/dev/null")
+		if err == nil {
+			s, err = outside.Parse(out)
+		}
+		if err != nil {
+			return err
+		}
+		ready := 0
+		for _, b := range s.Boards {
+			if b.Alive && (b.Role == "voter" || b.Role == "standby") && b.Version == version {
+				ready++
+			}
+		}
+		if ready != n || !s.Quorum() {
+			return fmt.Errorf("%d are ready: %v", ready, s)
+		}
+		return nil
+	})
+	return s
+}
