@@ -8,11 +8,13 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/mdns"
 	"github.com/miekg/dns"
 	"golang.org/x/net/ipv4"
 	"golang.org/x/net/ipv6"
+	"golang.org/x/time/rate"
 )
 
 // responder answers questions for this board's beacon. The records come from hashicorp/mdns. Its server (v1.0.7,
@@ -35,14 +37,15 @@ func respond(ifi *net.Interface, c Config) (*responder, error) {
 		return nil, err
 	}
 	var errs []error
-	for network, group := range map[string]string{"udp4": "224.0.0.251", "udp6": "ff02::fb"} {
-		conn, err := net.ListenMulticastUDP(network, ifi, &net.UDPAddr{IP: net.ParseIP(group), Port: 5353})
+	for network, address := range map[string]netip.Addr{"udp4": mdnsGroup(false), "udp6": mdnsGroup(true)} {
+		group := netip.AddrPortFrom(address.WithZone(ifi.Name), mdnsPort)
+		conn, err := net.ListenMulticastUDP(network, ifi, net.UDPAddrFromAddrPort(group))
 		if err != nil {
 			errs = append(errs, err)
 			continue
 		}
 		r.conns = append(r.conns, conn)
-		r.workers.Go(func() { r.serve(conn, c.Address) })
+		r.workers.Go(func() { r.serve(conn, group, c.Address) })
 	}
 	if len(r.conns) == 0 {
 		return nil, fmt.Errorf("cannot listen for mDNS queries: %w", errors.Join(errs...))
@@ -75,7 +78,12 @@ func (r *responder) close() {
 	r.workers.Wait()
 }
 
-func (r *responder) serve(conn *net.UDPConn, own netip.Addr) {
+// multicastBurst answers may go to the whole group at once, and then one a second (RFC 6762, section 6). The burst is
+// for a laptop that runs several commands in a row.
+const multicastBurst = 10
+
+func (r *responder) serve(conn *net.UDPConn, group netip.AddrPort, own netip.Addr) {
+	multicasts := rate.NewLimiter(rate.Every(time.Second), multicastBurst)
 	buffer := make([]byte, maxAnswerSize)
 	for {
 		n, from, err := conn.ReadFromUDPAddrPort(buffer)
@@ -85,9 +93,16 @@ func (r *responder) serve(conn *net.UDPConn, own netip.Addr) {
 		if err != nil {
 			continue
 		}
-		if answer := r.answer(buffer[:n], from.Addr()); answer != nil {
-			// Who asked asks again.
-			_, _, _ = conn.WriteMsgUDPAddrPort(answer, sentFrom(own, from.Addr()), from)
+		answer := r.answer(buffer[:n], from.Addr())
+		if answer == nil {
+			continue
+		}
+		// Who asked asks again.
+		source := sentFrom(own, from.Addr())
+		_, _, _ = conn.WriteMsgUDPAddrPort(answer, source, from)
+		// A query from port 5353 requests a reply by multicast, which a laptop's firewall lets through.
+		if from.Port() == mdnsPort && r.onLink(from.Addr()) && multicasts.Allow() {
+			_, _, _ = conn.WriteMsgUDPAddrPort(answer, source, group)
 		}
 	}
 }

@@ -24,6 +24,7 @@ import (
 
 const (
 	beaconName    = beaconService + ".local."
+	mdnsPort      = 5353
 	maxAnswers    = 1024 // datagrams read per query
 	maxAnswerSize = 9000 // RFC 6762, section 17
 )
@@ -77,9 +78,9 @@ func askMulticast(ctx context.Context, port *queryPort, ifi *net.Interface, six 
 		}
 		queries = append(queries, out)
 	}
-	network, group := "udp4", netip.AddrFrom4([4]byte{224, 0, 0, 251})
+	network := "udp4"
 	if six {
-		network, group = "udp6", netip.MustParseAddr("ff02::fb").WithZone(ifi.Name)
+		network = "udp6"
 	}
 	if port == nil || port.address().Is6() != six {
 		// There is no gossip socket of this IP version. Replies to a random port are still of use without a firewall.
@@ -100,7 +101,14 @@ func askMulticast(ctx context.Context, port *queryPort, ifi *net.Interface, six 
 	if err != nil {
 		return err
 	}
-	return port.exchange(ctx, netip.AddrPortFrom(group, 5353), queries, more)
+	return port.exchange(ctx, netip.AddrPortFrom(mdnsGroup(six).WithZone(ifi.Name), mdnsPort), queries, more)
+}
+
+func mdnsGroup(six bool) netip.Addr {
+	if six {
+		return netip.MustParseAddr("ff02::fb")
+	}
+	return netip.MustParseAddr("224.0.0.251")
 }
 
 // readBeacons takes the boards out of an answer; all of it is anybody's word.

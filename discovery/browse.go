@@ -32,33 +32,48 @@ func Lookup(ctx context.Context, host string) (found []netip.Addr, err error) {
 	}
 	if isLocal(host) {
 		askAllLinks(ctx, dns.Fqdn(host), []uint16{dns.TypeA, dns.TypeAAAA}, func(m *dns.Msg) {
-			found = append(found, addressesOf(m, dns.Fqdn(host))...)
+			for _, address := range addressesOf(m, dns.Fqdn(host)) {
+				if len(found) < maxSightings && !slices.Contains(found, address) {
+					found = append(found, address)
+				}
+			}
 		})
 	}
 	if len(found) > 0 {
-		return found[:min(len(found), maxSightings)], nil
+		return found, nil
 	}
 	return net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 }
 
 // askAllLinks asks by multicast on every interface, and hands over one answer at a time. Interfaces and IP versions
 // that do not work are passed over: a laptop has many.
+//
+// It asks twice. The replies to a random port come by unicast, which ufw drops by default. A query from port 5353
+// requests replies by multicast (RFC 6762, section 6), but boards up to 0.4.0 do not send those.
 func askAllLinks(ctx context.Context, name string, types []uint16, take func(*dns.Msg)) {
-	links, _ := net.Interfaces()
 	var mu sync.Mutex
+	more := func(m *dns.Msg, _ netip.Addr) bool {
+		mu.Lock()
+		defer mu.Unlock()
+		take(m)
+		return true
+	}
+	links, _ := net.Interfaces()
 	var asking sync.WaitGroup
 	for _, link := range links {
 		if link.Flags&(net.FlagUp|net.FlagMulticast|net.FlagLoopback) != net.FlagUp|net.FlagMulticast {
 			continue
 		}
 		for _, six := range []bool{false, true} {
+			asking.Go(func() { _ = askMulticast(ctx, nil, &link, six, name, types, more) })
 			asking.Go(func() {
-				_ = askMulticast(ctx, nil, &link, six, name, types, func(m *dns.Msg, _ netip.Addr) bool {
-					mu.Lock()
-					defer mu.Unlock()
-					take(m)
-					return true
-				})
+				conn, err := listenInGroup(&link, six)
+				if err != nil {
+					return
+				}
+				port, closePort := ownQueryPort(conn)
+				defer closePort()
+				_ = askMulticast(ctx, port, &link, six, name, types, more)
 			})
 		}
 	}
