@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"reflect"
@@ -17,6 +18,7 @@ import (
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/poll"
+	"muster/cmd/agent/internal/remote"
 )
 
 func (g *Group) statusCommand() *cobra.Command {
@@ -32,15 +34,15 @@ func (g *Group) statusCommand() *cobra.Command {
 			}
 			s, err := g.Client().Status(cmd.Context())
 			switch {
+			case layout.live && (err == nil || noBoardAnswers(err)):
+				ctx, stop := cli.UntilSignal(cmd.Context())
+				defer stop()
+				return g.watchStatus(ctx, s, err, layout)
 			case err != nil:
 				return err
 			case format == "json":
 				s.Health = doctor.OfStatus(s).Health // an older agent reports none
 				return output.WriteJSON(g.Stdout, s)
-			case layout.live:
-				ctx, stop := cli.UntilSignal(cmd.Context())
-				defer stop()
-				return g.watchStatus(ctx, s, layout)
 			}
 			if s.Board.State == string(bootstrap.NoProfile) { // the package starts an agent on a laptop too
 				s.Board.Steps = s.Board.Advice().Then(g.LaptopRemedy("status")).Steps()
@@ -50,25 +52,33 @@ func (g *Group) statusCommand() *cobra.Command {
 	}
 	cli.AddOutputFlag(cmd, &format)
 	cmd.Flags().BoolVarP(&layout.live, "watch", "w", false,
-		"refresh every second (in a pipe, print the status again when it changes)")
+		"wait for a board, and refresh every second (in a pipe, print the status when it changes)")
 	cmd.Flags().BoolVarP(&layout.verbose, "verbose", "v", false,
 		"also show etcd's members, disks, capacity and hardware")
 	return cmd
 }
 
+// noBoardAnswers reports whether a laptop has searched in vain. That is normal while new boards boot.
+func noBoardAnswers(err error) bool { return errors.As(err, new(*remote.NotFoundError)) }
+
 // layOutStatus returns the status for standard output, or else the error of a refresh.
 func (g *Group) layOutStatus(s control.Status, err error, layout statusLayout) string {
 	p := output.Palette(g.Colour(g.Stdout))
 	if err != nil {
-		return g.Now().Format(time.TimeOnly) + "  " + p.Bad(output.OneLine(err.Error())) + "\n"
+		text := g.Now().Format(time.TimeOnly) + "  " + p.Bad(output.OneLine(err.Error())) + "\n"
+		if noBoardAnswers(err) {
+			text += "Waiting for a board to respond. Press Ctrl-C to stop.\n" +
+				"  hint: " + g.Reader().List(exit.RemoteRemedy(err), len("  hint: ")) + "\n"
+		}
+		return text
 	}
 	layout.reader, layout.now, layout.palette = g.Reader(), g.Now(), p
 	return layout.text(s)
 }
 
 // watchStatus shows the status until ctx ends: repainted on a terminal, else
-// again whenever it says something new.
-func (g *Group) watchStatus(ctx context.Context, s control.Status, layout statusLayout) error {
+// again whenever it says something new. It begins with the caller's s or err.
+func (g *Group) watchStatus(ctx context.Context, s control.Status, err error, layout statusLayout) error {
 	client, show := g.Client(), g.printWhenNew(layout)
 	if output.IsTerminal(g.Stdout) {
 		display := output.NewScreen(g.Stdout, "")
@@ -80,7 +90,6 @@ func (g *Group) watchStatus(ctx context.Context, s control.Status, layout status
 			display.Paint(text(display.Room(text)), false)
 		}
 	}
-	var err error
 	fresh := true // the caller has just read s
 	for range poll.Every(ctx, time.Second) {
 		if !fresh {
@@ -99,7 +108,9 @@ func (g *Group) printWhenNew(layout statusLayout) func(control.Status, error) {
 	lastErr, first := "", true
 	return func(s control.Status, err error) {
 		text := ""
-		if err != nil {
+		if noBoardAnswers(err) {
+			text = "no board" // the reasons come in another order each time
+		} else if err != nil {
 			text = err.Error()
 		}
 		if !first && text == lastErr && (err != nil || reflect.DeepEqual(settled(s), last)) {
