@@ -103,10 +103,11 @@ func schema() []key {
 				"with `agent owner new`. If the list is empty, the board does not accept signed upgrades or reboots.",
 			list: true, accepted: "a minisign public key, which begins with RW (at most 8 keys)", set: addOwnerKey},
 		{name: "hostname", kind: "name",
-			help: "A host name pattern for boards that still have their image's default name, such as `raspberrypi`. " +
+			help: "A host name pattern for boards that still have their image's default name, such as `raspberrypi`, " +
+				"or the name of the model on the images of Armbian, Orange Pi and Radxa. " +
 				"`{id}` is replaced by the first six digits of the board ID, so a re-flashed board gets the same " +
 				"name again. The name is set, as root, by `agent join` and at each boot. A host name that you set " +
-				"yourself is not changed.",
+				"yourself is not changed, and `agent join` and the log of muster-hostname.service then say so.",
 			accepted: `a name that contains {id}, such as "lab-{id}", or "" for none`, set: setHostname},
 		{name: "discovery", keys: []key{
 			{name: "seeds", kind: "list",

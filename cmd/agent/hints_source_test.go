@@ -130,6 +130,8 @@ var completed = map[hinted][]string{
 	{"agent adopt --undo --yes%s", "cmd/agent/internal/handover/adopt.go"}:        {"agent adopt --undo --yes"},
 	{"sudo agent adopt %s", "cmd/agent/internal/commands/start/adopt.go"}:         {"agent adopt --profile FILE"},
 	{"sudo agent hostname %s", "cmd/agent/internal/commands/service/hostname.go"}: {"agent hostname NAME"},
+	{"sudo agent hostname %s", "cmd/agent/internal/hostname/apply.go"}:            {"agent hostname NAME"},
+	{"agent hostname", "cmd/agent/internal/hostname/apply.go"}:                    nil,
 	{"sudo agent join %s", "cmd/agent/internal/commands/start/join.go"}:           {"agent join --profile FILE"},
 	{"sudo agent service %s", "cmd/agent/internal/commands/service/service.go"}:   {"agent service start"},
 	{"systemctl unmask %s", "internal/problem/refused_orders.go"}:                 {"systemctl unmask muster"},

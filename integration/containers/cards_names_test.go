@@ -63,6 +63,7 @@ func TestCardsNames(t *testing.T) {
 		must(t, two, "hostnamectl", "set-hostname", "kitchen")
 		cutAndBoot(t, two)
 		mustBeCalled(t, two, "kitchen", one)
+		awaitPrinted(t, two, "journalctl -b -u muster-hostname", "pattern lab-{id} is not applied")
 	})
 	step("doctor's hint", func(t *testing.T) {
 		two.PowerCut()

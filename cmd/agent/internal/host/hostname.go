@@ -10,7 +10,8 @@ import (
 	"muster/cmd/agent/internal/hostname"
 )
 
-// SetHostname sets the chosen host name, or else the profile's.
+// SetHostname sets the chosen host name, or else the profile's. It says why if it does not apply the profile's pattern.
+// At boot, that goes to the journal.
 func SetHostname(ctx context.Context, a *cli.App, service *Service, chosen string) error {
 	host := hostname.Host{Etc: service.Etc, ConfigDir: a.Global.ConfigDir, Running: os.Hostname,
 		Rename: service.Rename, BoardID: func() (string, error) {
@@ -20,12 +21,17 @@ func SetHostname(ctx context.Context, a *cli.App, service *Service, chosen strin
 			}
 			return hostname.BoardID(a.Global.StateDir, machine)
 		}}
-	name, err := host.Apply(ctx, chosen)
+	outcome, err := host.Apply(ctx, chosen)
 	if err != nil {
 		return fmt.Errorf("cannot set the host name: %w", err)
 	}
-	if name == "" {
+	if outcome.Renamed != "" {
+		if err := a.Println("This board's host name is now " + outcome.Renamed); err != nil {
+			return err
+		}
+	}
+	if outcome.Skipped == "" {
 		return nil
 	}
-	return a.Println("This board's host name is now " + name)
+	return a.Println(outcome.Skipped)
 }

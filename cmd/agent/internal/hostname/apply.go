@@ -14,6 +14,7 @@ import (
 	"muster/agent/placing"
 	"muster/agent/wholefile"
 	"muster/internal/durable"
+	"muster/internal/quote"
 	"muster/profiles"
 )
 
@@ -32,26 +33,34 @@ type Host struct {
 	Rename    func(ctx context.Context, name string) error
 }
 
+// Outcome is what Apply has to tell the owner.
+type Outcome struct {
+	Renamed string // the new name, if it has changed
+	Skipped string // a sentence that says why the profile's pattern is not applied, if it is not
+}
+
 // Apply sets the chosen name. Without one it replaces a stock name, or one that it gave before, according to the
-// earlier choice or the profile. It returns the name if that has changed.
-func (h Host) Apply(ctx context.Context, chosen string) (renamed string, err error) {
+// earlier choice or the profile.
+func (h Host) Apply(ctx context.Context, chosen string) (out Outcome, err error) {
 	var r record
 	err = wholefile.ReadSealed(h.recordPath(), &r)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) && chosen == "" {
-		return "", fmt.Errorf("%w. Remove that file to keep the current host name", err)
+		return out, fmt.Errorf("%w. Remove that file to keep the current host name", err)
 	}
 	r.Chosen = cmp.Or(chosen, r.Chosen)
-	template := r.Chosen
-	if template == "" {
-		if template, err = h.template(); err != nil || template == "" && len(r.Names) == 0 {
-			return "", err
-		}
+	pattern, err := h.template()
+	if err != nil && r.Chosen == "" { // a chosen name does not depend on the profile
+		return out, err
+	}
+	template := cmp.Or(r.Chosen, pattern)
+	if template == "" && len(r.Names) == 0 {
+		return out, nil
 	}
 	running, errRunning := h.Running()
 	static, errStatic := h.read("hostname")
-	armbian, errArmbian := h.read("armbian-release")
-	if err := errors.Join(errRunning, errStatic, errArmbian); err != nil {
-		return "", err
+	image, errImage := h.readImage()
+	if err := errors.Join(errRunning, errStatic, errImage); err != nil {
+		return out, err
 	}
 	present := append(words(static), running)
 	if len(r.Names) > 0 && strings.Trim(static, "\x00") == "" && wholefile.Exists(filepath.Join(h.Etc, "hostname")) {
@@ -59,34 +68,47 @@ func (h Host) Apply(ctx context.Context, chosen string) (renamed string, err err
 		// When an owner unsets the name, hostnamectl removes the file.
 		present = nil
 	}
-	if chosen == "" && (template == "" || r.owners(present, armbian) != "") {
+	if owners := r.owners(present, image); chosen == "" && (template == "" || owners != "") {
+		out.Skipped = skipped(pattern, owners, "is not a known default of its image")
 		if len(r.Names) == 0 {
-			return "", nil
+			return out, nil
 		}
-		return "", h.resolve(running) // cloud-init lists only its own name
+		return out, h.resolve(running) // cloud-init lists only its own name
 	}
 	id, err := h.BoardID()
 	if err != nil {
-		return "", err
+		return out, err
 	}
 	name, err := profiles.ExpandHostname(template, id)
 	if err != nil {
-		return "", err
+		return out, err
 	}
 	if name != running {
-		renamed = name
+		out.Renamed = name
+	}
+	if chosen == "" && template != pattern {
+		out.Skipped = skipped(pattern, name, `was set with "agent hostname"`)
 	}
 	if chosen == "" && slices.Equal(r.Names, []string{name}) {
-		return renamed, h.set(ctx, name, running)
+		return out, h.set(ctx, name, running)
 	}
 	// After a power cut between these steps, the next boot finds only names that it may replace.
 	if err := h.keep(record{append(present, name), r.Chosen}); err != nil {
-		return "", err
+		return Outcome{}, err
 	}
 	if err := h.set(ctx, name, running); err != nil {
-		return "", err
+		return Outcome{}, err
 	}
-	return renamed, h.keep(record{[]string{name}, r.Chosen})
+	return out, h.keep(record{[]string{name}, r.Chosen})
+}
+
+// skipped says why a board keeps its name, and how to apply the pattern anyway. It returns "" if there is no pattern.
+func skipped(pattern, name, why string) string {
+	if pattern == "" {
+		return ""
+	}
+	return fmt.Sprintf(`The host name pattern %s is not applied, because this board's name %s %s. To apply it anyway, `+
+		`run "sudo agent hostname %s"`, pattern, quote.Text(name), why, quote.Shell(pattern))
 }
 
 // template returns the profile's hostname. Faults of a profile without that key are for the agent to report.

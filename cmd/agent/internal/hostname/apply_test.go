@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -81,6 +82,54 @@ func TestStockNamesAreReplaced(t *testing.T) {
 	}
 }
 
+func TestNamesOfModels(t *testing.T) {
+	const rbuild = "RBUILD_COMMAND='./rbuild --compress --shrink rock-3c bullseye xfce'\n"
+	for _, c := range []struct {
+		file, text string
+		stock      []string
+		owners     []string
+	}{
+		{"armbian-release", "BOARD=rpi4b\n", []string{"rpi4b", "rpi5b", "rpi3bplus", "rpi500", "rpicm5lite", "rpizero2w"},
+			[]string{"rpi5", "rpi1", "rpi5b-2"}},
+		{"orangepi-release", "BOARD_NAME=\"Orange Pi 5\"\nBOARD=orangepi5\n", []string{"orangepi5"},
+			[]string{"orangepi3", "rpi5b"}},
+		{"rsdk/config.yaml", "metadata:\n  edition: cli\n  product: radxa-zero3\n", []string{"radxa-zero3"},
+			[]string{"cli", "rock-5b"}},
+		{"radxa_image_fingerprint", rbuild, []string{"rock-3c"}, []string{"bullseye", "rock-1"}},
+	} {
+		for _, name := range append(c.stock, c.owners...) {
+			b := newBoard(t, name)
+			b.must(os.Remove(filepath.Join(b.Etc, "armbian-release")))
+			b.put(c.file, c.text)
+			_, err := b.Apply(t.Context(), "")
+			if renamed := b.running != name; err != nil || renamed != slices.Contains(c.stock, name) {
+				t.Errorf("with %s, %s became %s: %v", c.file, name, b.running, err)
+			}
+		}
+	}
+}
+
+func TestASkippedPatternIsExplained(t *testing.T) {
+	b := newBoard(t, "kitchen")
+	mustSay := func(want string) {
+		t.Helper()
+		out, err := b.Apply(t.Context(), "")
+		if err != nil || !strings.Contains(out.Skipped, want) || (out.Skipped == "") != (want == "") {
+			t.Fatalf("said %q, %v; want %q", out.Skipped, err, want)
+		}
+	}
+	mustSay("pattern lab-{id} is not applied, because this board's name kitchen is not a known default")
+	mustSay(`run "sudo agent hostname 'lab-{id}'"`)
+	b.mustBecome("lab-{id}", "lab-3fa9c1")
+	mustSay("")
+	b.mustBecome("shelf", "shelf")
+	mustSay(`name shelf was set with "agent hostname"`)
+	b.profile("")
+	mustSay("")
+	b.call("kitchen")
+	mustSay("")
+}
+
 func TestNothingIsTouched(t *testing.T) {
 	for name, c := range map[string]struct {
 		change func(*board)
@@ -149,8 +198,8 @@ func TestALostNameIsSetAgain(t *testing.T) {
 			b.mustBecome(chosen, want)
 			b.put("hostname", left)
 			b.running = "dhcp-17"
-			if renamed, err := b.Apply(t.Context(), ""); renamed != want || err != nil {
-				t.Fatalf("with %q in the file: renamed to %q, %v; want %s", left, renamed, err, want)
+			if out, err := b.Apply(t.Context(), ""); out.Renamed != want || err != nil {
+				t.Fatalf("with %q in the file: renamed to %q, %v; want %s", left, out.Renamed, err, want)
 			}
 			b.mustBecome("", want)
 		}

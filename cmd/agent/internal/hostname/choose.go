@@ -7,7 +7,6 @@
 package hostname
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -21,25 +20,13 @@ type record struct {
 }
 
 // owners returns the first of the present names that is neither an image's nor Muster's, or "".
-func (r record) owners(present []string, armbianRelease string) string {
+func (r record) owners(present []string, image image) string {
 	for _, name := range present {
-		if !isStock(name, armbianRelease) && !slices.Contains(r.Names, name) {
+		if !image.comesWith(name) && !slices.Contains(r.Names, name) {
 			return name
 		}
 	}
 	return ""
-}
-
-// isStock reports whether an image comes with this name. Debian's images for the Pi have their date in it, and Armbian
-// uses the name of the board.
-func isStock(name, armbianRelease string) bool {
-	const stock = `(?i)^(|\(none\)|localhost(\.localdomain)?|raspberrypi|ubuntu|debian|dietpi|armbian|rpi\d?-20\d{6})$`
-	for line := range strings.Lines(armbianRelease) {
-		if board, ok := strings.CutPrefix(line, "BOARD="); ok && strings.EqualFold(strings.Trim(board, "\"'\n"), name) {
-			return true
-		}
-	}
-	return regexp.MustCompile(stock).MatchString(name)
 }
 
 // words returns the words of a file without its comments.

@@ -140,8 +140,8 @@ func (g *Group) join(ctx context.Context, o joinOptions) error {
 	if err != nil {
 		return err
 	}
-	if o.foreground && o.profile == cli.StandardStream {
-		// This may run the command again, which must find its input unread.
+	if o.foreground {
+		// This may run the command again, which must find its input unread, and must not repeat any output.
 		if _, err := g.Daemon.ShedEnvironment(); err != nil {
 			return err
 		}
@@ -152,6 +152,10 @@ func (g *Group) join(ctx context.Context, o joinOptions) error {
 		return err
 	}
 	if o.foreground {
+		if p.Hostname != "" && config.Name == "" {
+			fmt.Fprintf(g.Stdout, "The host name pattern %s is not applied, because --foreground does not change this "+
+				"machine's host name. You can name the board with --name\n", p.Hostname)
+		}
 		// Only the daemon can tell whether another agent runs on the state
 		// directory, whose profile must stay.
 		config.Profile, config.Instead = o.profile, o.instead
