@@ -57,6 +57,7 @@ var runElsewhere = map[string]struct{ file, words string }{
 	"agent upgrade /var/lib/muster-upgrade/muster_%s.deb": {"integration/containers/rollout_probation_test.go", `hint+" --yes"`},
 	"agent card":                    {"integration/containers/cards_day_one_test.go", `"agent card --yes"`},
 	"agent card DIR":                {"cmd/agent/internal/commands/start/card_test.go", `dir, "--yes"`},
+	"agent card --check":            {"integration/containers/cards_day_one_test.go", `"agent card --check"`},
 	"agent init":                    {"integration/containers/cards_day_one_test.go", `"agent init --boards 3`},
 	"agent reboot --all":            {"integration/containers/cards_laptop_test.go", `"agent reboot --all"`},
 	"agent rollout start FILE":      {"integration/containers/life_orders_test.go", `"agent rollout start "`},

@@ -66,7 +66,7 @@ func TestLaptopCommandLines(t *testing.T) {
 		{"linux", "expel pi-1 --yes --profile P --out -", exit.BadUsage, "must be on a disk"},
 		{"linux", "rotate --stop --yes --profile P --out x", exit.BadUsage, "--stop does not create a new secret"},
 		{"linux", "wait --timeout 1s --profile P", exit.Timeout, nowhere},
-		{"linux", "report - --profile P", exit.NoAgent, "address of an online board"},
+		{"linux", "report - --profile P", exit.NoAgent, "agent card --profile"},
 		{"darwin", "snapshot save --profile P", exit.NoAgent, nowhere},
 		{"darwin", "profile apply P --yes --profile P", exit.NoAgent, nowhere},
 		{"darwin", "delete a --yes --profile P", exit.NoAgent, nowhere},

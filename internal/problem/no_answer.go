@@ -20,10 +20,13 @@ var (
 		`"sudo agent profile show --full --out FILE" on a board`)
 	RemoteOlder = cause("remote/older-version",
 		`upgrade that board, choose another one with --board, or run "ssh BOARD agent status"`)
-	RemoteNotFound      = cause("remote/not-found", nameBoard)
+	RemoteNotFound      = cause("remote/not-found", findBoards)
 	RemoteNotFoundOnMac = cause("remote/not-found-macos",
-		nameBoard+". On macOS, also allow your terminal in System Settings > Privacy & Security > Local Network")
+		findBoards+"\non macOS, also allow your terminal in System Settings > Privacy & Security > Local Network")
 )
 
-const nameBoard = "give the address of an online board with --board ADDRESS, and check that no firewall blocks TCP " +
-	"to its gossip port (7946 by default)"
+// findBoards begins with the likeliest causes. With new boards, the laptop's network is rarely at fault.
+const findBoards = "[power] check that the boards have power and a network connection. A first boot takes a few " +
+	"minutes\nif a new board does not appear, put its SD card into this computer and run `agent card --check`\n" +
+	"if the boards are running, give the address of one with --board ADDRESS, and check that no firewall blocks " +
+	"mDNS (UDP port 5353) or the gossip port (TCP 7946 by default)"

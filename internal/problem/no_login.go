@@ -10,7 +10,6 @@ var (
 	ProfileOnCard = cause("no-login/boot-partition", "put the profile on the SD card's boot partition as muster.yaml "+
 		"and boot the board, one board at a time")
 	NewCard = cause("no-login/card", "and only while the other boards have a quorum without it, give the board a "+
-		"newly flashed SD card with the profile from `agent profile show --join-only --out FILE`. Keep the old card, "+
-		"which has its data")
+		"newly flashed SD card that you have prepared with `agent card`. Keep the old card, which has its data")
 	CopyOfFile = cause("no-login/copy", "run `{COMMAND}` with a copy of that file on this computer")
 )

@@ -94,7 +94,7 @@ func TestLines(t *testing.T) {
 }
 
 func TestHintsNameTheWayWithoutALogin(t *testing.T) {
-	const reboot, card = "`agent reboot --profile lab.yaml --all`", "`agent profile show --profile lab.yaml --join-only --out FILE`"
+	const reboot, card = "`agent reboot --profile lab.yaml --all`", "`agent card --profile lab.yaml`"
 	usual := func(k *problem.Kind) problem.Remedy { return k.Found("a fault").Remedy }
 	for remedy, way := range map[problem.Remedy]string{
 		usual(problem.RebootRequired):        reboot,
@@ -133,7 +133,8 @@ func TestHintsTellNamesakesApart(t *testing.T) {
 
 func TestLockedOutBoardGivesNoProfile(t *testing.T) {
 	got := testWording.Remedy(problem.SecretLost.Remedy())
-	if strings.Count(got, "`agent profile show --profile CURRENT-PROFILE --join-only --out FILE`") != 2 {
+	if !strings.Contains(got, "`agent profile show --profile CURRENT-PROFILE --join-only --out FILE`") ||
+		!strings.Contains(got, "`agent card --profile CURRENT-PROFILE`") {
 		t.Errorf("the laptop's profile is the former one: %s", got)
 	}
 }
