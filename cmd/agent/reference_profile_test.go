@@ -15,8 +15,8 @@ var aboutProfiles = []string{
 	"The profile says which fleet a board belongs to and how that fleet runs. It is the same file on every board. " +
 		"Anyone who can read it has full access to the fleet, so keep your copy at mode 0600. On a board it is " +
 		"`/etc/muster/profile.yaml`, owned by root and the group `_muster`, at mode 0640.",
-	"`agent profile new` writes a profile with a fresh secret, `agent profile check FILE` lists all errors in one, " +
-		"and `agent join --profile FILE` installs it. A profile on the boot partition, `/boot/firmware/muster.yaml` " +
+	"`agent init` writes a profile with a fresh secret, and `agent profile check FILE` lists all errors in one. " +
+		"`agent card`, `agent install` and `agent join` put it on a board. A profile on the boot partition, `/boot/firmware/muster.yaml` " +
 		"or `/boot/muster.yaml`, is checked and installed at boot. Its secret is then removed from that partition.",
 	"The file is YAML in UTF-8 or UTF-16, without anchors, aliases or tags. Its size limit is 64 KiB (65,536 " +
 		"bytes). Comments may be in any encoding. Unknown keys, values of the wrong type and values out of range " +

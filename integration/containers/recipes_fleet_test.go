@@ -104,7 +104,11 @@ func tryTwoBoards(t *testing.T, s Suite) {
 	f := New(t, 2, installed(t, s))
 	f.PowerOn()
 	all := f.Boards()
-	typeSection(t, f, page, "Set it up", all...)
+	for _, o := range sectionOrders(t, page, "Set it up") { // the first board stands in for the laptop
+		must(t, all[0], "env", "HOME=/root", "sh", "-c", strings.Replace(o.command, " init ", " init --no-passphrase ", 1))
+	}
+	must(t, all[0], "mv", "/root/.config/muster/profile.yaml", "/root/lab.yaml")
+	shareFiles(t, f, "/root")
 	// The minutes become seconds. The standby must take its snapshots unasked.
 	each(t, all, func(b *Board) error {
 		return obey(t.Context(), b, "/root", "sed -i 's/every: 10m/every: 10s/' lab.yaml; agent join --profile lab.yaml")

@@ -27,7 +27,7 @@ func FromArgument(ctx context.Context, a *cli.App, path string) (*profiles.Profi
 func Load(path string) (*profiles.Profile, error) {
 	p, err := profiles.Load(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, exit.Usage(`check the path, or create a profile for a new fleet with "agent profile new"`, "%w",
+		return nil, exit.Usage(`check the path, or create a profile for a new fleet with "agent init"`, "%w",
 			err)
 	}
 	return p, err

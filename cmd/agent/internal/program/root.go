@@ -31,10 +31,10 @@ A laptop finds the fleet through the profile in --profile, $MUSTER_PROFILE or
 
 A voter is a voting member of etcd. A learner is a member that is still catching
 up. A standby does not run etcd, and replaces a voter that fails.`,
-		Example: `  (umask 077; set -C; agent profile new --boards 4 --seed 10.0.0.211 > lab.yaml)
-  agent join --profile lab.yaml        on every board
-  export MUSTER_PROFILE=$PWD/lab.yaml  on your laptop, followed by:
-  agent status
+		Example: `  agent init --boards 3       once for a new fleet
+  agent card                  for each flashed SD card
+  agent install pi1 pi2 pi3   or for boards that already run
+  agent status --watch
   agent page --serve
   agent upgrade NEW.deb --all`,
 		Args: cli.KnownCommand,

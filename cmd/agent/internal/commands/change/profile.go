@@ -32,12 +32,13 @@ func (g *Group) profileNewCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "new",
 		Short: "Print a commented profile with a new secret",
-		Long: `Prints a commented profile with a new secret. Anyone who can read the profile
-can join the fleet, so the examples use umask to make the file readable only by
-you. "set -C" keeps the shell from overwriting an existing profile.`,
-		Example: `  (umask 077; set -C; agent profile new --boards 4 --seed 10.0.0.211 > lab.yaml)
-  (umask 077; set -C; agent profile new --cluster barn --voters 5 > barn.yaml)`,
-		Args: cli.NoArgs,
+		Long: `Prints a commented profile with a new secret, for scripts and for your own
+provisioning. To set up a fleet from this computer, use "agent init" instead.
+
+Anyone who can read the profile can join the fleet, so the example uses umask to
+keep the file private. "set -C" keeps the shell from overwriting a profile.`,
+		Example: "  (umask 077; set -C; agent profile new --cluster barn --voters 5 > barn.yaml)",
+		Args:    cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			text, err := profilefile.New("profile new", cmd.Flags(), o)
 			if err != nil {
@@ -101,11 +102,12 @@ func (g *Group) profileShowCommand() *cobra.Command {
 masked. A comment marks each value that differs between the board's own file and
 the last "agent profile apply".
 
---join-only prints a profile for boards that you add later. Those boards never
-create a cluster of their own. --full prints the complete profile, to store with
-a snapshot. It always lets new boards create a cluster. On a laptop, both take
-the keys that a rollout cannot change, such as owner_keys, from your own
-profile, and warn if the board has other values.
+--join-only prints a profile for boards that you add by hand, without
+"agent card" or "agent install". Those boards never create a cluster of their
+own. --full prints the complete profile, to store with a snapshot. It always
+lets new boards create a cluster. On a laptop, both take the keys that a rollout
+cannot change, such as owner_keys, from your own profile, and warn if the board
+has other values.
 
 The output of --join-only and --full includes the fleet's current secret, so by
 default it is printed only to a terminal. Use --out FILE to write a new file

@@ -24,7 +24,7 @@ func (g *Group) rebootCommand() *cobra.Command {
 		Short: "Reboot all boards, or this one, without losing the quorum",
 		Long: `With --all, reboots all boards one at a time. Each board must be healthy again
 before the next one reboots. Run this on your laptop, because the request is
-signed with your key from "agent owner new".
+signed with your key from "agent init".
 
 Without --all, reboots the board on which it runs. It needs root, and does not
 ask for confirmation. It waits for the fleet's rollout lock and for a running

@@ -62,7 +62,7 @@ func (g *Group) rolloutSignCommand() *cobra.Command {
 		Use:   "sign",
 		Short: "Sign an upgrade or a reboot now, to start it later",
 		Long: `Writes a rollout file to standard output. It holds an upgrade with its packages,
-or a reboot, signed with your key from "agent owner new". Use this if the key is
+or a reboot, signed with your key from "agent init". Use this if the key is
 on a computer that cannot reach the fleet, and then pass the file to
 "agent rollout start". Otherwise "agent upgrade NEW.deb --all" and
 "agent reboot --all" do both steps at once.

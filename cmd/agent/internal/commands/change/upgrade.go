@@ -22,7 +22,7 @@ func (g *Group) upgradeCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "upgrade NEW.deb",
 		Short: "Upgrade all boards, or this one, with automatic rollback",
-		Long: `With --all, signs the upgrade with your key from "agent owner new", and upgrades
+		Long: `With --all, signs the upgrade with your key from "agent init", and upgrades
 all boards one at a time. Run this on your laptop. If the fleet has several
 architectures, give one package for each.
 

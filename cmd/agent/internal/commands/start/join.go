@@ -50,7 +50,8 @@ func (g *Group) joinCommand() *cobra.Command {
 		Long: `Checks and installs the profile, starts the service, and shows progress until
 this board is a voter, learner or standby of a cluster that has quorum. Running
 it again with the same profile changes nothing. A board that already belongs to
-a fleet does not join a different one.
+a fleet does not join a different one. To install and join several boards from
+your laptop, use "agent install".
 
 If you join again with a changed profile, a voter waits to restart until that is
 safe for the cluster. It does not wait if there is no quorum, or if the profile
@@ -78,8 +79,7 @@ start the agent. If the boot partition has a snapshot named restore.db, the
 command copies that too, and a new fleet starts with the data in the snapshot.
 muster-profile.service runs "agent join --from-boot" before each start of the
 agent.`,
-		Example: `  (umask 077; set -C; agent profile new > lab.yaml)   only once
-  agent join --profile lab.yaml                on every board, in any order
+		Example: `  agent join --profile lab.yaml                on every board, in any order
   agent join --profile lab.yaml --timeout 30m  if the other boards start later
   agent join --profile lab.yaml --foreground   without systemd, for containers
   ssh board1 sudo agent join --profile - < lab.yaml   leaves no extra copy`,
@@ -115,7 +115,7 @@ func (o *joinOptions) check(cmd *cobra.Command) error {
 	case o.fromBoot:
 		return o.checkFromBoot(cmd)
 	case o.profile == "":
-		return exit.Usage(`use your fleet's profile, or create one for a new fleet with "agent profile new"`,
+		return exit.Usage(`use your fleet's profile, or create one for a new fleet with "agent init"`,
 			"--profile FILE is missing")
 	case o.timeout <= 0:
 		return cli.BadTimeout(o.timeout)
