@@ -59,7 +59,7 @@ func TestDashes_CoverAllVerbs(t *testing.T) {
 	clitest.MustWrite(t, deb, signedtest.Deb("muster", "1.1", "arm64"))
 	needs := map[string]string{
 		"upgrade --key": deb + " --all --yes", "upgrade --profile": deb + " --all", "reboot --key": "--all --yes",
-		"reboot --profile": "--all",
+		"reboot --profile": "--all", "install --package": "pi", "install --profile": "pi",
 		"cert issue --out": "web", "etcdctl --profile": "get a",
 		"profile show --out": "--full " + clitest.WriteProfile(t, "lab"),
 		"recover --from":     "--yes", "restore ": "--yes", "snapshot save --profile": "a.db", "upgrade --from": "a.deb",

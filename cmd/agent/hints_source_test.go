@@ -29,9 +29,9 @@ var (
 	quotedSpan   = regexp.MustCompile("`([^`]+)`|\"([^\"\n]+)\"")
 	quotedForm   = regexp.MustCompile(`^(` + programs + `)$|^[a-z][a-z0-9-]* `)
 	unquotedForm = regexp.MustCompile(`(?:^|:  |: )((?:` + programs + `) .*)$`)
-	// noCommand matches prose that begins like a command.
+	// noCommand matches prose that begins like a command, and what "agent install" runs by itself.
 	noCommand = regexp.MustCompile(`^(agent (%s )?(started|ended|stopped)|agent  |apt or |dpkg (did|failed|has)|` +
-		`mount (a|it|that) |ip %s|etcdctl (…|%s on|can )|certificate and )`)
+		`mount (a|it|that) |ip %s|etcdctl (…|%s on|can )|certificate and |sudo -[nS] )`)
 )
 
 // hintedCommands finds the commands in all strings of the product, so that nobody has to list a new hint.

@@ -16,7 +16,7 @@ var RemoteVerbs = map[string]Needs{
 	"status": {}, "members": {}, "doctor": {}, "events": {}, "etcdctl": {}, "wait": {}, "rollout": {},
 	"explain": {Bound: true}, "page": {true, true}, "report": {Orders: true},
 
-	"card": {Orders: true},
+	"card": {Orders: true}, "install": {Orders: true},
 
 	"profile apply": {Orders: true}, "profile back": {Orders: true}, "profile show": {true, true},
 	"rollout start": {Orders: true}, "rollout cancel": {Orders: true}, "rollout resume": {Orders: true},
@@ -34,8 +34,8 @@ var RemoteVerbs = map[string]Needs{
 // PortableVerbs need neither a board nor Linux. "etcd" is the process that checks a snapshot, and a shell calls
 // "__complete".
 var PortableVerbs = []string{"", "help", "version", "completion", "__complete", "man", "profile",
-	"init", "profile new", "profile check", "profile show", "owner", "owner new", "rollout sign", "snapshot", "snapshot verify",
-	"card", "cert", "access", "etcdctl", "etcdutl", "etcd", "proxy"}
+	"init", "profile new", "profile check", "profile show", "owner", "owner new", "rollout sign",
+	"card", "install", "snapshot", "snapshot verify", "cert", "access", "etcdctl", "etcdutl", "etcd", "proxy"}
 
 // programs are those that steps may run. All but the agent concern the machine on which they are typed.
 var programs = strings.Fields("agent apt chgrp chmod chown dmesg dpkg du etcdctl install ip journalctl ping ss systemctl timedatectl")

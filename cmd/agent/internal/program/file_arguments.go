@@ -50,6 +50,7 @@ var dashes = map[string]Dash{
 	"rotate --out":        dashSecret,
 	"init --key":          {Refusal: "a key pair consists of two files"},
 	"init --out":          {Refusal: `the profile needs a file, so use "agent profile new" to print one`},
+	"install --package":   dashPackage,
 	"join --boot-root":    dashDirectory,
 	"man":                 dashDirectory,
 	"owner new --key":     {Refusal: "a key pair consists of two files"},
@@ -92,8 +93,14 @@ func (p *Program) checkDashes(cmd *cobra.Command, args []string) error {
 	var places []string
 	cmd.InheritedFlags() // adds the global flags also to a command that parses none
 	cmd.Flags().VisitAll(func(f *pflag.Flag) {
-		list, isList := f.Value.(interface{ Files() []string })
-		if f.Value.String() == cli.StandardStream || isList && slices.Contains(list.Files(), cli.StandardStream) {
+		values := []string{f.Value.String()}
+		switch list := f.Value.(type) {
+		case interface{ Files() []string }:
+			values = list.Files()
+		case pflag.SliceValue:
+			values = list.GetSlice()
+		}
+		if slices.Contains(values, cli.StandardStream) {
 			places = append(places, "--"+f.Name)
 		}
 	})

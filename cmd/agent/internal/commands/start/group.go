@@ -27,6 +27,7 @@ func (g *Group) Commands() []*cobra.Command {
 		g.demoCommand(),
 		g.initCommand(),
 		g.cardCommand(),
+		g.installCommand(),
 		g.joinCommand(),
 		g.adoptCommand(),
 	}

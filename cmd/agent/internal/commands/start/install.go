@@ -1,0 +1,56 @@
+package start
+
+import (
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/sshinstall"
+)
+
+func (g *Group) installCommand() *cobra.Command {
+	var o sshinstall.Options
+	cmd := &cobra.Command{
+		Use:   "install HOST...",
+		Short: "Install Muster on running boards over ssh, and join them to the fleet",
+		Long: `Installs the package on each HOST, joins it to the fleet, and waits until all of
+them have a role in a cluster that has quorum. It checks every host first, and
+changes none if a check fails.
+
+HOST is an alias, a name or an address, with an optional user@. The command runs
+the ssh on your PATH, so your ssh configuration, keys and jump hosts apply. The
+user must be root, or be allowed to use sudo. If sudo needs a password, the
+command asks for it once, and tries it on every host.
+
+The hosts may create a cluster only if "agent init" made the profile on this
+computer and no cluster has been seen since, or with --bootstrap. Hosts that you
+add later get the fleet's current settings and version. If this computer reaches
+the fleet only through ssh, also name a host that already belongs to it.
+
+It is safe to repeat the command. A host that already belongs to the fleet keeps
+its version and settings, and is not restarted.`,
+		Example: `  agent install pi1 pi2 pi3
+  agent install admin@10.0.0.14 --check   only check, and show what would be done
+  agent install pi4 --package muster_0.4.0_arm64.deb`,
+		Args: func(_ *cobra.Command, hosts []string) error { return sshinstall.CheckHosts(hosts) },
+		RunE: func(cmd *cobra.Command, hosts []string) error {
+			if o.Timeout <= 0 {
+				return cli.BadTimeout(o.Timeout)
+			}
+			if err := g.CanConfirm(o.Yes || o.Check); err != nil {
+				return err
+			}
+			o.Hosts = hosts
+			return sshinstall.Run(cmd.Context(), g.App, o)
+		},
+	}
+	f := cmd.Flags()
+	f.StringArrayVar(&o.Packages, "package", nil, "install this `FILE` instead of the package that came with the "+
+		"program (once for each architecture)")
+	f.BoolVar(&o.Bootstrap, "bootstrap", false, "let the hosts create a cluster, as after the loss of all boards")
+	f.BoolVar(&o.Check, "check", false, "only check the hosts, and show what would be done")
+	f.BoolVar(&o.Yes, "yes", false, "do not ask for confirmation")
+	f.DurationVar(&o.Timeout, "timeout", 5*time.Minute, "how long to wait for the roles")
+	return cmd
+}

@@ -1,0 +1,235 @@
+package sshinstall
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"unicode"
+
+	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/output"
+	"muster/cmd/agent/internal/provision"
+	"muster/internal/quote"
+	"muster/profiles"
+)
+
+const (
+	// oldestSystemd is what the package depends on.
+	oldestSystemd = 247
+	// roomFactor times the size of a package covers its copy and its unpacked files.
+	roomFactor = 7
+
+	otherFleetHint = "leave this host out, or use its own fleet's profile. To move it to this fleet, stop the " +
+		"service muster there, and move /var/lib/muster and /etc/muster/profile.yaml elsewhere. Keep them, because " +
+		"they hold its data and its secret"
+)
+
+// CheckHosts refuses what ssh would misread, and a host that is named twice.
+func CheckHosts(hosts []string) error {
+	if len(hosts) == 0 {
+		return errors.New("needs at least one HOST")
+	}
+	for i, host := range hosts {
+		name := host[strings.LastIndex(host, "@")+1:]
+		odd := strings.ContainsFunc(host, func(r rune) bool { return unicode.IsSpace(r) || !unicode.IsPrint(r) })
+		if name == "" || name[0] == '-' || host[0] == '-' || host[0] == '@' || odd {
+			return fmt.Errorf("%q is not a host. Give an alias, a name or an address, with an optional user@", host)
+		}
+		if slices.Contains(hosts[:i], host) {
+			return fmt.Errorf("%s is named twice", host)
+		}
+	}
+	return nil
+}
+
+func refuse(hint, format string, args ...any) error {
+	return exit.New(exit.Refused, fmt.Errorf(format, args...), hint)
+}
+
+// checkSystem returns why a host cannot be a board of this fleet, whichever package it gets.
+func checkSystem(f facts, own *profiles.Profile) error {
+	const otherSystem = "Muster's package needs Debian 11, Ubuntu 22.04 or a later system that is based on them"
+	switch {
+	case f.arch == "":
+		return refuse(otherSystem, "the system has no dpkg")
+	case f.systemd == 0:
+		return refuse(otherSystem, "the system does not run systemd")
+	case f.systemd < oldestSystemd:
+		return refuse(otherSystem, "the system has systemd %d, but %d or later is required", f.systemd, oldestSystemd)
+	}
+	if err := checkFleet(f, own); err != nil {
+		return err
+	}
+	switch {
+	case f.runsEtcd && !(f.isMember() && f.active):
+		return refuse(`to keep its cluster and data, use "agent adopt --profile FILE" on the host instead. Otherwise `+
+			"stop and disable that etcd", "the host already runs etcd")
+	case f.ownUnit && f.version == "":
+		return refuse(`leave this host out, and use "agent join --profile FILE" on it if it has not joined yet`,
+			"Muster was installed there without its package")
+	}
+	return nil
+}
+
+// checkFleet refuses a host that has another fleet's profile or data. join would notice only after the installation.
+func checkFleet(f facts, own *profiles.Profile) error {
+	cluster, sameSecret := own.Cluster, true
+	switch {
+	case f.status != nil && f.status.Fleet != nil:
+		secret := f.status.Fleet.Secret
+		cluster = f.status.Fleet.Cluster
+		sameSecret = own.SecretName() == secret.Name || own.SecretName() == secret.Next
+	case f.secretHash != "":
+		if f.profile != nil {
+			cluster = f.profile.Cluster
+		} else if f.fleet != nil {
+			cluster = f.fleet.Cluster
+		}
+		sameSecret = f.secretHash == secretHash(own)
+	case f.fleet != nil:
+		cluster = f.fleet.Cluster
+		sameSecret = f.fleet.Fingerprint == own.Fingerprint()
+	case f.damaged:
+		return refuse("restore that file if you have a copy. Otherwise move it elsewhere, and run this command again",
+			"/var/lib/muster/board.json is damaged, so it is not known which fleet the host belongs to")
+	}
+	switch {
+	case cluster != own.Cluster:
+		return refuse(otherFleetHint, "the host belongs to cluster %q, but the profile is for cluster %q", cluster,
+			own.Cluster)
+	case !sameSecret:
+		return refuse(otherFleetHint, "the host belongs to a cluster named %q, but has a different secret than the "+
+			"profile", cluster)
+	}
+	return nil
+}
+
+// evidence is what the hosts show of their fleet. current is true if it comes from a board that has a quorum, and so
+// has the fleet's present settings. All hosts have passed checkFleet.
+func evidence(all []facts) (fleet provision.Fleet, current bool) {
+	rank := func(f facts) int {
+		switch {
+		case !f.inCluster():
+			return 0
+		case f.left:
+			return 1
+		case f.status == nil:
+			return 2
+		case !output.Placed(*f.status) || f.profile == nil:
+			return 3
+		case f.status.Fleet != nil && f.status.Fleet.Secret.Next != "": // only the network supplies the next secret
+			return 3
+		}
+		return 4
+	}
+	best := slices.MaxFunc(all, func(a, b facts) int { return cmp.Compare(rank(a), rank(b)) })
+	if !best.inCluster() {
+		return provision.Fleet{}, false
+	}
+	status := control.Status{Board: control.Board{Version: best.version}}
+	if best.status != nil {
+		status = *best.status
+	}
+	status.Cluster.Founded = true
+	fleet = provision.FleetOf(status, best.profile)
+	// A board that has left has missed the upgrades since.
+	fleet.Answered = !best.left && fleet.Version != ""
+	return fleet, rank(best) == 4
+}
+
+// work is what is done to one host, in this order.
+type work struct {
+	install provision.Package // zero: the host has its package
+	join    bool
+	start   bool
+}
+
+func (w work) installs() bool { return w.install.File != "" }
+
+// planWork decides what a host needs. offer is the package for its architecture, unless offerErr says why there is
+// none. fleetVersion is "" if it is not known.
+func planWork(f facts, offer provision.Package, offerErr error, fleetVersion string) (work, error) {
+	// A member gets no profile, because join would override the applied settings, and restart it for any difference.
+	w := work{join: !f.isMember(), start: f.isMember() && !f.active}
+	wanted := cmp.Or(offer.Version, fleetVersion)
+	switch {
+	case f.complete && (f.isMember() || wanted == "" || f.version == wanted):
+		return w, nil
+	case offerErr != nil && !f.complete:
+		return w, offerErr
+	case f.complete:
+		return w, refuse(`change the version on the host with "agent upgrade FILE.deb", or remove the package muster `+
+			"there. Then run this command again",
+			"Muster %s is already installed, and this command does not replace it with %s", f.version, wanted)
+	case f.version != "" && f.version != wanted && f.isMember():
+		return w, refuse("if an upgrade is in progress, wait for it. Otherwise name the package of that version with "+
+			"--package", "Muster %s is only partly installed, and this command does not replace it with %s", f.version,
+			wanted)
+	case !f.writable:
+		return w, refuse("make the file system writable, and run the command again", "the file system is read-only")
+	case f.free >= 0 && f.free < offer.Size*roomFactor:
+		return w, refuse("free some space on the host, and run the command again",
+			"the installation needs %d MiB in /usr and /var/lib, but only %d MiB are free", offer.Size*roomFactor>>20,
+			f.free>>20)
+	}
+	w.install = offer
+	return w, nil
+}
+
+// describe says what will be done to a host.
+func describe(f facts, w work) string {
+	var steps []string
+	switch {
+	case w.installs() && f.version != "":
+		steps = append(steps, fmt.Sprintf("repeat the interrupted installation, with Muster %s (%s)",
+			w.install.Version, f.arch))
+	case w.installs():
+		steps = append(steps, fmt.Sprintf("install Muster %s (%s)", w.install.Version, f.arch))
+	}
+	switch {
+	case w.join && f.left:
+		steps = append(steps, "rejoin the fleet, which this board had left")
+	case w.join:
+		steps = append(steps, "join the fleet")
+	case w.start:
+		steps = append(steps, "start the service, which is not running")
+	}
+	if len(steps) == 0 {
+		return "nothing to do, it already belongs to the fleet and runs Muster " + f.version
+	}
+	return strings.Join(steps, ", and ")
+}
+
+// cautions are what the user should know about a host, although the installation will work.
+func cautions(f facts, offer provision.Package) (all []string) {
+	if f.complete && offer.Version != "" && offer.Version != f.version {
+		all = append(all, fmt.Sprintf(`it keeps version %s. To change that to %s, run "agent upgrade FILE.deb" there`,
+			f.version, quote.Text(offer.Version)))
+	}
+	if f.noMemoryCgroup {
+		all = append(all, "the memory cgroup is disabled, so Muster cannot limit the memory of etcd. Add "+
+			"cgroup_enable=memory to the kernel command line (/boot/firmware/cmdline.txt on a Raspberry Pi), and "+
+			"reboot")
+	}
+	if f.firstLogin {
+		all = append(all, "nobody has completed Armbian's first login, so root may still have the default password. "+
+			"Log in once to change it")
+	}
+	return all
+}
+
+// countCaution says if this number of hosts cannot create a cluster by themselves, or returns "".
+func countCaution(hosts int, p *profiles.Profile) string {
+	switch quorum := p.Quorum(); {
+	case hosts < quorum:
+		return fmt.Sprintf("creating the cluster takes %d boards, and you named only %d. This command will time out "+
+			"unless the others are started too", quorum, hosts)
+	case hosts >= 2*quorum:
+		return fmt.Sprintf("you named %d hosts, but the profile expects %s. So many may refuse to create a cluster. "+
+			"Raise boards in the profile first", hosts, output.Count(p.Boards, "board"))
+	}
+	return ""
+}

@@ -1,0 +1,106 @@
+# The functions that "agent install" calls in root's shell on a host. They use only those commands of the agent that
+# 0.4.0 has, because a host gets the version that its fleet runs.
+root=${MUSTER_TEST_ROOT:-}
+agent=$root/usr/bin/agent # with its path, because /usr/local/bin may hold another one
+profile=$root/etc/muster/profile.yaml
+record=$root/var/lib/muster/board.json
+kept=$root/var/lib/muster-upgrade
+export DEBIAN_FRONTEND=noninteractive PATH="$PATH:/usr/local/sbin:/usr/sbin:/sbin"
+umask 022
+
+# flag prints a fact without a value, if the command after its name succeeds.
+flag() {
+	name=$1
+	shift
+	if "$@" >/dev/null 2>&1; then echo "$name"; fi
+}
+
+# A server takes only flags. A word is a command, such as gateway.
+runs_etcd() {
+	for comm in $(grep -lsx etcd "$root"/proc/[0-9]*/comm); do
+		case $(tr '\0' '\n' <"${comm%comm}cmdline" | sed -n 2p) in
+		'' | -*) return 0 ;;
+		esac
+	done
+	return 1
+}
+
+# This follows systemd.NoMemoryCgroup.
+lacks_memory_cgroup() {
+	case $(sed -n 's/^memory[[:space:]].*[[:space:]]//p' "$root/proc/cgroups") in
+	0) return 0 ;;
+	1) return 1 ;;
+	esac
+	groups=$root/sys/fs/cgroup
+	[ -r "$groups/cgroup.controllers" ] && [ ! -e "$groups/cgroup.type" ] &&
+		! grep -qw memory "$groups/cgroup.controllers"
+}
+
+# The secret stays on the host. The profile is read directly if the package has been removed.
+secret_hash() {
+	{ "$agent" profile show --full --out - || cat "$profile"; } |
+		sed -n 's/^secret:.*\(mst1-[A-Za-z0-9_-]*\).*/\1/p' | grep . | sha256sum | cut -c 1-64
+}
+
+free_kib() { df -Pk "$@" | sed 1d | while read -r _ _ _ free _; do echo "$free"; done | sort -n | head -n 1; }
+
+facts() {
+	exec 2>/dev/null
+	# Cloned cards share their machine ID and host keys, but not this.
+	echo "boot $(cat "$root/proc/sys/kernel/random/boot_id")"
+	echo "hostname $(uname -n)"
+	echo "arch $(dpkg --print-architecture)"
+	echo "package $(dpkg-query --show --showformat='${db:Status-Status} ${Version}' muster)"
+	echo "free $(free_kib "$root/usr" "$root/var/lib")"
+	[ ! -d "$root/run/systemd/system" ] || systemctl --version | head -n 1
+	[ ! -e "$profile" ] || echo "secret $(secret_hash)"
+	[ ! -e "$record" ] || echo "record $(tr -d '\n' <"$record")"
+	flag writable test -w "$root/usr" -a -w "$root/etc" -a -w "$root/var/lib"
+	flag own-unit test -f "$root/etc/systemd/system/muster.service"
+	flag active systemctl is-active muster.service
+	flag etcd runs_etcd
+	flag no-memory-cgroup lacks_memory_cgroup
+	flag first-login test -e "$root/root/.not_logged_in_yet"
+}
+
+# These print nothing if the agent is stopped or missing.
+status() { "$agent" status -o json 2>/dev/null || :; }
+settings() { "$agent" profile show 2>/dev/null || :; }
+
+# receive VERSION HASH stores its input where "agent upgrade" looks for the version to roll back to.
+receive() {
+	umask 077
+	part=$kept/install.$$.tmp
+	mkdir -p "$kept" && rm -f "$kept"/install.*.tmp || return
+	if cat >"$part" && [ "$(sha256sum <"$part" | cut -c 1-64)" = "$2" ]; then
+		sync -f "$kept" && mv "$part" "$kept/muster_$1.deb" && sync -f "$kept"
+		return
+	fi
+	rm -f "$part"
+	echo "the copy of the package is incomplete or damaged"
+	return 1
+}
+
+# install_package VERSION runs dpkg apart from the connection, because an interrupted dpkg would block apt.
+install_package() {
+	log=$kept/install.$$.tmp
+	setsid --wait dpkg --force-confdef --force-confold --install "$kept/muster_$1.deb" >"$log" 2>&1
+	code=$?
+	said=$(cat "$log" && rm -f "$log")
+	printf '%s\n' "$said"
+	return $code
+}
+
+# join_fleet SIZE joins with the profile on its input, and prints only the warnings and errors. A profile that a dropped
+# connection has cut short could still be valid. printf is part of the shell, so no process has the secret as argument.
+join_fleet() {
+	unset text
+	text=$(cat && echo .)
+	[ "${#text}" -gt "$1" ] || return
+	said=$(printf %s "${text%.}" | "$agent" join --profile - --no-wait 2>&1 >/dev/null)
+	code=$?
+	printf '%s\n' "$said"
+	return $code
+}
+
+start_service() { systemctl enable --now muster.service; }

@@ -1,0 +1,215 @@
+package sshinstall
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"crypto/rand"
+	_ "embed"
+	"errors"
+	"fmt"
+	"io"
+	"os/exec"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"muster/cmd/agent/internal/output"
+)
+
+const (
+	// loginLimit leaves time to answer the questions of ssh.
+	loginLimit = 5 * time.Minute
+	// stepLimit ends a step that hangs. The keepalives of ssh detect a lost connection much sooner.
+	stepLimit = 30 * time.Minute
+	// mostOutput is how many bytes of a host's answer are kept.
+	mostOutput = 4 << 20
+	// shownLines is how many of its last lines explain the failure of a program.
+	shownLines = 6
+)
+
+//go:embed host.sh
+var hostFunctions string
+
+// sshArguments runs sh, because the login shell may be fish. A terminal would echo the secrets, and the user's
+// RemoteCommand or port forwardings would conflict with this session.
+func sshArguments(host string) []string {
+	return []string{"-T", "-o", "RemoteCommand=none", "-o", "ClearAllForwardings=yes", "-o", "ConnectTimeout=20",
+		"-o", "ServerAliveInterval=10", "-o", "ServerAliveCountMax=6", "--", host, "sh"}
+}
+
+// shell is one ssh session, in which sh reads commands from its input.
+//
+// sh reads ahead, so the two sides take turns: nothing is sent until the host has printed the mark that ends its
+// previous answer. Data therefore reaches only the program that waits for it, and is never taken for a command.
+type shell struct {
+	mark   string
+	in     io.WriteCloser
+	out    *bufio.Scanner
+	stderr tail
+	stop   func()       // ends ssh, and with it any read or write
+	wait   func() error // for ssh to end
+	ended  error        // why the session is over
+}
+
+// scriptError is the failure of a command on a host that is still connected.
+type scriptError struct {
+	code int
+	said string
+}
+
+func (e *scriptError) Error() string {
+	return cmp.Or(lastLines(e.said), "exit status "+strconv.Itoa(e.code))
+}
+
+// connect logs in. ssh asks for passwords and about host keys on the terminal by itself.
+func connect(ctx context.Context, environ []string, host string) (*shell, error) {
+	session, end := context.WithCancel(context.WithoutCancel(ctx))
+	cmd := exec.CommandContext(session, "ssh", sshArguments(host)...)
+	s := &shell{mark: "muster-" + rand.Text(), wait: cmd.Wait}
+	cmd.Env = environ
+	cmd.Stderr = &s.stderr
+	// SIGKILL during a password prompt would leave the terminal without its echo.
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+	// A jump host's ssh, or the master of a shared connection, can keep the pipes open.
+	cmd.WaitDelay = time.Second
+	in, errIn := cmd.StdinPipe()
+	out, errOut := cmd.StdoutPipe()
+	if err := cmp.Or(errIn, errOut, cmd.Start()); err != nil {
+		end()
+		return nil, err
+	}
+	s.in = in
+	s.out = bufio.NewScanner(out)
+	s.out.Buffer(nil, mostOutput)
+	s.stop = func() {
+		end()
+		in.Close()
+		out.Close()
+	}
+	ctx, cancel := context.WithTimeout(ctx, loginLimit)
+	defer cancel()
+	// What comes before the first mark is the login's greeting.
+	if _, err := s.send(ctx, "export LC_ALL=C; "+s.printMark()); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// printMark is the command that ends an answer with the last exit status.
+func (s *shell) printMark() string { return `printf "\n%s %s\n" ` + s.mark + ` $?` }
+
+// printReady is the command that asks for the input of what follows it.
+func (s *shell) printReady() string { return ":; " + s.printMark() }
+
+// defineFunctions loads host.sh. The braces make sh read all of it before it runs any.
+func (s *shell) defineFunctions(ctx context.Context) error {
+	_, err := s.send(ctx, "{\n"+hostFunctions+"\n}; "+s.printMark())
+	return err
+}
+
+// run runs a script, and returns its output and its errors together.
+func (s *shell) run(ctx context.Context, script string) (string, error) {
+	return s.send(ctx, "("+script+") </dev/null 2>&1; "+s.printMark())
+}
+
+// feed runs a script with size bytes as its input. Whatever the script leaves unread is discarded.
+func (s *shell) feed(ctx context.Context, script string, size int64, write func(io.Writer) error) (string, error) {
+	_, err := s.send(ctx, fmt.Sprintf(`%s; head -c %d | ( (%s) 2>&1; code=$?; cat >/dev/null; exit $code ); %s`,
+		s.printReady(), size, script, s.printMark()))
+	if err != nil {
+		return "", err
+	}
+	return s.exchange(ctx, write)
+}
+
+// feedText is feed for a secret.
+func (s *shell) feedText(ctx context.Context, script, input string) (string, error) {
+	return s.feed(ctx, script, int64(len(input)), text(input))
+}
+
+func (s *shell) send(ctx context.Context, line string) (string, error) {
+	return s.exchange(ctx, text(line+"\n"))
+}
+
+func text(s string) func(io.Writer) error {
+	return func(w io.Writer) error {
+		_, err := io.WriteString(w, s)
+		return err
+	}
+}
+
+// exchange writes to the host, and reads its answer up to the next mark. The error is a *scriptError if the mark has
+// another status than 0. After any other error the session is over.
+func (s *shell) exchange(ctx context.Context, write func(io.Writer) error) (string, error) {
+	if s.ended != nil {
+		return "", s.ended
+	}
+	if ctx.Err() != nil {
+		return "", s.fail(ctx, nil)
+	}
+	ctx, cancel := context.WithTimeout(ctx, stepLimit)
+	defer cancel()
+	defer context.AfterFunc(ctx, s.stop)()
+	if err := write(s.in); err != nil && !errors.Is(err, syscall.EPIPE) {
+		return "", s.fail(ctx, err)
+	}
+	var said strings.Builder
+	for s.out.Scan() {
+		status, marked := strings.CutPrefix(s.out.Text(), s.mark+" ")
+		code, err := strconv.Atoi(status)
+		switch {
+		case marked && err == nil && code == 0:
+			return strings.TrimSpace(said.String()), nil
+		case marked && err == nil:
+			return "", &scriptError{code, said.String()}
+		case said.Len() < mostOutput:
+			said.WriteString(s.out.Text() + "\n")
+		}
+	}
+	return "", s.fail(ctx, s.out.Err())
+}
+
+// fail ends the session, and returns the best explanation. cause is nil if ssh has closed its output.
+func (s *shell) fail(ctx context.Context, cause error) error {
+	s.close()
+	switch said := lastLines(string(s.stderr)); {
+	case ctx.Err() != nil:
+		s.ended = errors.New(strings.TrimSuffix("the host did not respond in time: "+said, ": "))
+	case cause != nil:
+		s.ended = cause
+	default:
+		s.ended = errors.New(cmp.Or(said, "the connection was closed"))
+	}
+	return s.ended
+}
+
+// close lets the host's shell exit, and ends ssh if that takes too long.
+func (s *shell) close() {
+	if s.ended != nil {
+		return
+	}
+	s.ended = errors.New("the connection was closed")
+	s.in.Close()
+	impatient := time.AfterFunc(2*time.Second, s.stop)
+	_ = s.wait() // what ssh has printed explains more than its exit status
+	impatient.Stop()
+	s.stop()
+}
+
+// tail keeps the end of what is written to it.
+type tail []byte
+
+func (t *tail) Write(p []byte) (int, error) {
+	const size = 4096
+	*t = append(*t, p...)
+	*t = (*t)[max(0, len(*t)-size):]
+	return len(p), nil
+}
+
+// lastLines turns the end of a program's output into one line that is safe to show.
+func lastLines(said string) string {
+	lines := strings.Split(strings.TrimSpace(said), "\n")
+	return output.OneLine(strings.Join(lines[max(0, len(lines)-shownLines):], "\n"))
+}
