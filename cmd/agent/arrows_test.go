@@ -93,7 +93,7 @@ var arrows = map[string]arrow{
 		"internal/signed", "profiles"}},
 	"cmd/agent/internal/sshinstall": {module: []string{"agent/control", "agent/statedir", "agent/wholefile",
 		"bootstrap", "cmd/agent/internal/cli", "cmd/agent/internal/exit", "cmd/agent/internal/output",
-		"cmd/agent/internal/poll", "cmd/agent/internal/provision", "profiles"}},
+		"cmd/agent/internal/poll", "cmd/agent/internal/provision", "internal/older", "profiles"}},
 	"cmd/agent/internal/profilefile": {module: []string{"agent/control", "agent/placing", "agent/statedir",
 		"cmd/agent/internal/cli", "cmd/agent/internal/exit", "cmd/agent/internal/output", "internal/rollout",
 		"internal/settings", "profiles"}},

@@ -32,8 +32,9 @@ const (
 	lockPatience = 10 * time.Minute
 	lockRetry    = 2 * time.Second
 
-	// hintLine separates an error from its hint. Every release promises scripts this format.
-	hintLine = "\n  hint: "
+	// These begin the two lines of an error. Every release promises scripts this format.
+	errorLine = "agent: join: "
+	hintLine  = "\n  hint: "
 
 	againHint = "run the same command again. It continues where this one stopped"
 )
@@ -309,7 +310,7 @@ func joinFailure(err error) error {
 		return fmt.Errorf("cannot join: %w", err)
 	}
 	why, hint, hinted := strings.Cut(failed.said, hintLine)
-	err = fmt.Errorf("cannot join: %w", &scriptError{failed.code, strings.ReplaceAll(why, "agent: join: ", "")})
+	err = fmt.Errorf("cannot join: %w", &scriptError{failed.code, strings.ReplaceAll(why, errorLine, "")})
 	if !hinted {
 		return exit.New(failed.code, err, againHint)
 	}
