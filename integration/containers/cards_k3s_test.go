@@ -40,25 +40,18 @@ END
 const k3sUnsynced = "/var/lib/rancher/k3s/data/1/bin/k3s /var/lib/rancher/k3s/server/tls/server-ca.key " +
 	"/var/lib/rancher/k3s/server/cred/passwd"
 
-// prepareK3s follows the recipe until the files for the cards are copied.
-func (o *cardOwner) prepareK3s(edits ...string) {
-	o.prepare(append(o.k3sProfileCommands(edits...), o.commands("k3s")[1]))
-}
-
-// k3sProfileCommands returns the commands that create the profile for k3s.
-func (o cardOwner) k3sProfileCommands(edits ...string) (list []string) {
-	edit := strings.NewReplacer(append(edits, "pg", "kube")...)
-	for _, command := range o.profileCommands() {
-		list = append(list, edit.Replace(command))
-	}
-	return append(list, o.commands("k3s")[0])
+// prepareK3s follows the recipe until the card is prepared, with further flags for "agent init".
+func (o *cardOwner) prepareK3s(flags ...string) {
+	typed := o.commands("k3s")
+	typed[0] = strings.Join(append(typed[:1:1], flags...), " ")
+	o.prepare(typed[:len(typed)-1])
 }
 
 // TestCardsK3s tests the configuration that k3s gets. The owner first forgets the host names, and follows the report.
 func TestCardsK3s(t *testing.T) {
 	testtier.Long(t)
 	o := newCardOwner(t, 3)
-	o.prepareK3s("--hostname 'pg-{id}'", "")
+	o.prepareK3s("--hostname ''")
 	flash := func(b *Board) {
 		o.flash(b)
 		b.WriteFile("/usr/local/bin/curl", []byte(k3sStandIn), 0o755)
@@ -114,7 +107,7 @@ func TestCardsK3s(t *testing.T) {
 		}
 		mustHide(t, b, token, password)
 	}
-	if got := o.types(o.commands("k3s")[2], "cat kube/kubeconfig"); got != "server: https://"+first.Address()+":6443" {
+	if got := o.types(o.commands("k3s")[3], "cat kube/kubeconfig"); got != "server: https://"+first.Address()+":6443" {
 		t.Errorf("the kubeconfig is %q", got)
 	}
 }

@@ -15,11 +15,9 @@ import (
 func TestCardsFromALaptop(t *testing.T) {
 	testtier.Long(t)
 	o := newCardOwner(t, 4)
-	o.recipe = strings.Replace(o.recipe, "| sed ", "| sed -e 's/#healthy_for: auto/healthy_for: 2s/' ", 1)
 	// The first tutorial has left the default profile of another fleet.
-	o.types("umask 077", "mkdir -p .config/muster", "agent profile new | tee first.yaml >.config/muster/profile.yaml")
-	_, db := o.preparePostgreSQL()
-	o.laptop.CopyFile("/root/OLD.deb", debPath(t, firstVersion), 0o644)
+	o.types("agent init --no-passphrase", "cp .config/muster/profile.yaml first.yaml")
+	_, db := o.preparePostgreSQL("sed -i 's/#healthy_for: auto/healthy_for: 2s/' pg/muster.yaml")
 	o.laptop.CopyFile("/root/NEW.deb", debPath(t, secondVersion), 0o644)
 	for _, b := range o.boards { // Debian's cloud-init would add a locked user
 		b.WriteFile("/etc/cloud/cloud.cfg.d/99_users.cfg", []byte("users: []\n"), 0o644)

@@ -25,12 +25,16 @@ const (
 	setupLimit = 20 * time.Minute
 	// setupFinished is a board's last report.
 	setupFinished = ": the setup has finished"
+	stockMetaData = "instance-id: stock\nlocal-hostname: raspberrypi\ndsmode: local\n"
 )
 
 var (
 	stockSystem  = debian{suite: newest, with: "cloud-init", more: []string{"cloud-init"}}
 	laptopSystem = debian{suite: newest, with: "laptop", more: []string{"postgresql-client", "avahi-daemon", "libnss-mdns"}}
 )
+
+// cardCommand names the package, because the containers are not arm64 boards, and their cards do not say what they are.
+const cardCommand = "agent card --package dist/card-" + runtime.GOARCH + "/muster.deb"
 
 // cardOwner follows the recipe for blank cards on a laptop, and never logs in to a board.
 type cardOwner struct {
@@ -53,7 +57,7 @@ func newCardOwner(t *testing.T, n int) cardOwner {
 	f := New(t, n+1, Image{over: stockSystem})
 	o := cardOwner{t: t, fleet: f, laptop: f.Board(n + 1), boards: f.Boards()[:n], recipe: strings.NewReplacer(
 		"arm64", runtime.GOARCH, "amd64", runtime.GOARCH, "--boards 4", fmt.Sprint("--boards ", n),
-		"owner new", "owner new --no-passphrase").Replace(string(recipe))}
+		"$ agent init", "$ agent init --no-passphrase", "$ agent card", "$ "+cardCommand+" --yes").Replace(string(recipe))}
 	t.Cleanup(func() { showPrograms(t, o.boards) })
 	o.laptop.Flash(Image{over: laptopSystem})
 	for _, kind := range []string{"card", "linux"} {
@@ -64,10 +68,13 @@ func newCardOwner(t *testing.T, n int) cardOwner {
 	// A release's archives hold the same files as bin and dist, and other tests have built them already.
 	o.types("mkdir -p bin dist "+cardReader,
 		"tar -xf card.tar.gz -C dist",
-		"tar -xf linux.tar.gz -C bin --strip-components=1 --wildcards '*/agent'",
+		"tar -xf linux.tar.gz -C bin --strip-components=1 --wildcards '*/agent' '*/packages'",
 		"rm card.tar.gz linux.tar.gz",
 		"install -D bin/agent /usr/local/bin/agent",
-		"ln -s agent /usr/local/bin/muster")
+		"ln -s agent /usr/local/bin/muster",
+		"install -D -m 644 -t /usr/local/share/muster/packages bin/packages/*")
+	o.laptop.WriteFile(cardReader+"meta-data", []byte(stockMetaData), 0o644)
+	o.laptop.WriteFile(cardReader+"user-data", []byte("#cloud-config\n"), 0o644)
 	return o
 }
 
@@ -102,7 +109,6 @@ func (o cardOwner) flash(b *Board) {
 		"/etc/hosts":                            "127.0.0.1 localhost\n127.0.1.1 raspberrypi\n",
 		"/etc/apt/sources.list":                 "deb [trusted=yes] http://" + packageSourceAddress + " ./\n",
 		"/etc/cloud/cloud.cfg.d/99_nocloud.cfg": noCloud + "apt: {preserve_sources_list: true}\nlocale: false\n",
-		bootFolder + "meta-data":                "instance-id: stock\nlocal-hostname: raspberrypi\ndsmode: local\n",
 	} {
 		b.WriteFile(name, []byte(text), 0o644)
 	}
@@ -123,9 +129,10 @@ func (o *cardOwner) prepare(commands []string) {
 }
 
 // preparePostgreSQL follows the recipe until the cards are flashed, and serves the packages that they install.
-func (o *cardOwner) preparePostgreSQL() (*packageSource, *notes) {
+// The owner types the edits just before preparing the cards.
+func (o *cardOwner) preparePostgreSQL(edits ...string) (*packageSource, *notes) {
 	typed := o.commands(cardsSetup)
-	o.prepare(typed[:len(typed)-1])
+	o.prepare(slices.Insert(slices.Clone(typed[:len(typed)-1]), len(typed)-2, edits...))
 	source := servePackages(o.t, o.fleet, stockSystem,
 		strings.Fields(o.types("sed -n 's/^ *install_packages //p' "+cardReader+"user-data")))
 	for _, b := range o.boards {

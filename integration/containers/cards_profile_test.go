@@ -4,22 +4,17 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
+	"muster/integration/boards"
 	"muster/internal/testbuild"
 )
-
-// profileCommands returns the commands of the setup that come before the cards.
-func (o cardOwner) profileCommands() []string {
-	typed := o.commands(cardsSetup)
-	return typed[:slices.IndexFunc(typed, func(command string) bool { return strings.HasPrefix(command, "cp ") })]
-}
 
 // TestCardsProfile checks, without boards, that the recipe overwrites no profile or key, and that its profiles stay valid
 // when the user uncomments the remaining defaults.
 func TestCardsProfile(t *testing.T) {
+	boards.Require(t, Needed())
 	t.Parallel()
 	agent, err := testbuild.Agent()
 	if err != nil {
@@ -29,10 +24,11 @@ func TestCardsProfile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := cardOwner{recipe: strings.ReplaceAll(string(recipe), "owner new", "owner new --no-passphrase")}
+	o := cardOwner{recipe: strings.ReplaceAll(string(recipe), "$ agent init", "$ agent init --no-passphrase")}
 	for name, c := range map[string]struct{ typed, want []string }{
-		"PostgreSQL": {append(o.profileCommands(), o.commands("Change a setting")[0]), []string{":8008/read-only", "every: 1h"}},
-		"k3s":        {o.k3sProfileCommands(), []string{"checks: []", "gossip_port: 7947"}},
+		"PostgreSQL": {[]string{o.commands(cardsSetup)[0], o.commands("Change a setting")[0]},
+			[]string{":8008/read-only", "every: 1h"}},
+		"k3s": {o.commands("k3s")[:1], []string{"checks: []", "gossip_port: 7947"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			home, bin := t.TempDir(), t.TempDir()
@@ -41,7 +37,8 @@ func TestCardsProfile(t *testing.T) {
 			}
 			types := func(succeeds bool, commands ...string) string {
 				t.Helper()
-				cmd := exec.CommandContext(t.Context(), "bash", "-ec", strings.Join(commands, "\n"))
+				// Without a network of its own, "agent init" would look for fleets on that of the host.
+				cmd := exec.CommandContext(t.Context(), "unshare", "--net", "bash", "-ec", strings.Join(commands, "\n"))
 				cmd.Dir, cmd.Env = home, []string{"HOME=" + home, "PATH=" + bin + ":/usr/bin:/bin"}
 				out, err := cmd.CombinedOutput()
 				if (err == nil) != succeeds {
@@ -49,13 +46,10 @@ func TestCardsProfile(t *testing.T) {
 				}
 				return strings.TrimSpace(string(out))
 			}
-			newKey, newProfile := c.typed[0], c.typed[1]
-			types(false, newProfile) // there is no key yet
 			types(true, c.typed...)
 
-			types(true, "sha256sum */muster.yaml .config/muster/* >sums")
-			types(false, newKey)
-			types(false, newProfile)
+			types(true, "sha256sum */muster.yaml* .config/muster/* >sums")
+			types(false, c.typed[0])
 			types(true, "sha256sum --check sums")
 
 			shown := types(true, "agent profile show */muster.yaml")

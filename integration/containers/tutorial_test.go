@@ -2,7 +2,6 @@ package containers
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"os"
 	"regexp"
@@ -32,7 +31,8 @@ func TestTutorial(t *testing.T) {
 	}
 	newPackage, etcdctl := debPath(t, secondVersion), stockEtcdctl(t)
 	r := tutorialReader{newCardOwner(t, 3)}
-	r.recipe = strings.NewReplacer("arm64", runtime.GOARCH, "/home/you", "/root").Replace(string(page))
+	r.recipe = strings.NewReplacer("arm64", runtime.GOARCH, "/home/you", "/root", "/media/you", "/media/owner",
+		"$ agent card", "$ "+cardCommand).Replace(string(page))
 	r.laptop.CopyFile("/usr/local/bin/etcdctl", etcdctl, 0o755)
 
 	create := r.step("2. Create a profile and a signing key")
@@ -40,19 +40,24 @@ func TestTutorial(t *testing.T) {
 	const checksums = "sha256sum ~/.config/muster/*"
 	before := r.types(checksums)
 	if out, code := r.run(create[len(create)-1]); code == 0 || r.types(checksums) != before ||
-		!strings.Contains(out, "cannot overwrite existing file") {
+		!strings.Contains(out, "is not overwritten") {
 		t.Errorf("repeating step 2 must fail and change nothing: exit %d: %s", code, out)
 	}
 
+	r.laptop.WriteFile(cardReader+"issue.txt", []byte("Raspberry Pi reference 2025-12-04\n"), 0o644)
+	r.laptop.WriteFile(cardReader+"cmdline.txt", []byte("console=tty1 root=PARTUUID=1-02 rootwait resize\n"), 0o644)
 	r.follow(r.step("3. Flash the SD cards")...)
 	for _, b := range r.boards {
 		r.flash(b)
-		// A stock image has this file, and cloud-init ignores the partition without it.
-		b.WriteFile(bootFolder+"user-data", []byte("#cloud-config\n"), 0o644)
 	}
-	r.switchOn(r.boards...)
-	leader := r.awaitHealthy().Leader()
+	// The reader starts to watch long before a board answers.
+	for _, b := range r.boards {
+		_, err := b.plugIn()
+		b.must(err)
+	}
 	r.follow(r.step("4. Write your first key")...)
+	each(t, r.boards, func(b *Board) error { return b.awaitBoot(0, cloudBootLimit) })
+	leader := r.status().Leader()
 
 	unplugged := r.boards[slices.Index(cardNames(t, r.boards), leader)]
 	unplugged.wired.Unplug() // or the container's network would still answer
@@ -62,7 +67,6 @@ func TestTutorial(t *testing.T) {
 
 	unplugged.wired.Plug()
 	r.switchOn(unplugged)
-	r.awaitHealthy()
 	r.follow(r.step("6. Watch the fleet heal")...)
 	if must(t, unplugged, "agent", "etcdctl", "get", "--consistency=s", "app/note") == "" {
 		t.Error("the board that returned lacks the write that it missed")
@@ -80,7 +84,7 @@ func TestTutorial(t *testing.T) {
 	r.follow(r.step("8. Take a backup")...)
 	r.follow(r.step("9. Restore a deleted key")...)
 
-	r.laptop.CopyFile("/root/dist/new/card-"+runtime.GOARCH+"/muster.deb", newPackage, 0o644)
+	r.laptop.CopyFile("/root/dist/new/muster_"+secondVersion+"_"+runtime.GOARCH+".deb", newPackage, 0o644)
 	r.follow(r.step("10. Upgrade Muster")...)
 	for _, b := range r.boards {
 		s, err := outside.Parse(must(t, b, "agent", "status", "-o", "json"))
@@ -146,12 +150,17 @@ func (r tutorialReader) run(c shownCommand) (out string, code int) {
 		r.t.Fatal(err)
 	}
 	terminal := &promptAnswerer{keyboard: keyboard}
+	if strings.Contains(c.command, "--watch") {
+		terminal.awaitedBoards = len(r.boards)
+	}
 	cmd.Stdout, cmd.Stderr = terminal, terminal
 	if err := cmd.Run(); cmd.ProcessState == nil {
 		r.t.Fatal(err)
 	}
-	return strings.ReplaceAll(terminal.screen.String(), "\r", ""), cmd.ProcessState.ExitCode()
+	return cursorMoves.ReplaceAllString(terminal.screen.String(), ""), cmd.ProcessState.ExitCode()
 }
+
+var cursorMoves = regexp.MustCompile(`\r|\x1b(\[[0-9;?]*[A-Za-z]|[78])`)
 
 // inSecondTerminal leaves the proxy running, as the unit "terminal".
 func (r tutorialReader) inSecondTerminal(c shownCommand) {
@@ -163,23 +172,6 @@ func (r tutorialReader) inSecondTerminal(c shownCommand) {
 		return err
 	})
 	r.compare(c, r.types("cat /run/terminal"))
-}
-
-// awaitHealthy repeats `agent status`, as the reader does, until it lists all boards as healthy.
-func (r tutorialReader) awaitHealthy() outside.Status {
-	r.t.Helper()
-	outside.Eventually(r.t, "all boards are healthy", cloudBootLimit, func(ctx context.Context) error {
-		out, err := r.try(ctx, "agent status")
-		if err == nil && strings.Count(out, "  healthy  ") != len(r.boards) {
-			err = fmt.Errorf("the status is:\n%s", out)
-		}
-		return err
-	})
-	s, err := outside.Parse(r.types("agent status -o json"))
-	if err != nil {
-		r.t.Fatal(err)
-	}
-	return s
 }
 
 // differsByRun matches names, IDs, addresses, versions, sizes and times, but not counts.
@@ -203,6 +195,17 @@ func (r tutorialReader) compare(c shownCommand, out string) {
 type promptAnswerer struct {
 	keyboard io.Writer
 	screen   strings.Builder
+	// awaitedBoards is the number of healthy boards at which the reader presses Ctrl-C, or 0.
+	awaitedBoards int
+}
+
+// showsAwaitedBoards reports whether the latest status on the screen is complete, and lists all boards as healthy.
+func (p *promptAnswerer) showsAwaitedBoards() bool {
+	shown := p.screen.String()
+	latest := shown[max(0, strings.LastIndex(shown, "All is well")):]
+	table, _, complete := strings.Cut(latest, "Backups:")
+	return p.awaitedBoards > 0 && complete && strings.Count(table, "  healthy  ") == p.awaitedBoards &&
+		strings.Contains(table, "tolerates the loss of 1 voter")
 }
 
 var passphrasePrompt = regexp.MustCompile(`(?i)passphrase.*: $`)
@@ -212,6 +215,9 @@ func (p *promptAnswerer) Write(text []byte) (n int, err error) {
 	switch shown := p.screen.String(); {
 	case strings.HasSuffix(strings.TrimRight(shown, " "), "[y/N]"):
 		_, err = io.WriteString(p.keyboard, "y\n")
+	case p.showsAwaitedBoards():
+		p.awaitedBoards = 0
+		_, err = io.WriteString(p.keyboard, "\x03")
 	case passphrasePrompt.MatchString(shown):
 		_, err = io.WriteString(p.keyboard, "three blank cards\n")
 	}
