@@ -13,8 +13,9 @@ import (
 )
 
 const (
-	// installSection is the heading of the manual's part that is followed to the letter.
+	// These are the headings of the manual's parts that are followed to the letter.
 	installSection = "Install on boards"
+	byHandSection  = "Install by hand"
 	// readmeLimit bounds one command of it on a busy machine.
 	readmeLimit = 3 * time.Minute
 )
@@ -120,17 +121,40 @@ board:
 	}
 }
 
-// TestInstallOnBoards does on four boards what the manual says, and nothing else but to carry files: the package to every board,
-// and to every board what was made on one of them.
-func TestInstallOnBoards(t *testing.T) {
-	t.Parallel()
+func installOrders(t *testing.T, heading string) []order {
 	markdown, err := os.ReadFile(firstBootDoc)
 	if err != nil {
 		t.Fatal(err)
 	}
-	list := orders(string(markdown), installSection)
+	return orders(string(markdown), heading)
+}
+
+// TestInstallOnBoards types the manual's commands on a laptop, and then repeats the installation.
+func TestInstallOnBoards(t *testing.T) {
+	t.Parallel()
+	list := installOrders(t, installSection)
+	if len(list) != 3 {
+		t.Fatalf("want init, install and status below the heading %q: %v", installSection, list)
+	}
+	o := newSSHOwner(t, 3)
+	o.start(list[0].command).answer("Passphrase", "three boards").answer("Repeat", "three boards").ends(0)
+	o.start(list[1].command).answerSudo().confirm().ends(0, "All 3 boards have their roles")
+	awaitPlaces(t, "as the manual promises", 3, o.boards...)
+	o.start(list[2].command).ends(0, "board1", "board2", "board3")
+
+	running := processes(t, o.boards...)
+	o.start(list[1].command).answerSudo().ends(0, nothingToDo)
+	mustStillRun(t, running, o.boards...)
+	mustHoldNoSecret(t, o, o.boards...)
+}
+
+// TestInstallByHand does on four boards what the manual says, and nothing else but to carry files: the package to every
+// board, and to every board what was made on one of them.
+func TestInstallByHand(t *testing.T) {
+	t.Parallel()
+	list := installOrders(t, byHandSection)
 	if !slices.ContainsFunc(list, func(o order) bool { return strings.Contains(o.command, "apt install ./muster_") }) {
-		t.Fatalf("the manual installs no package below the heading %q: %v", installSection, list)
+		t.Fatalf("the manual installs no package below the heading %q: %v", byHandSection, list)
 	}
 	installed(t, suite(t)) // for the package
 	f := New(t, 4, suite(t).bare())
@@ -172,6 +196,7 @@ func obey(ctx context.Context, b *Board, home, command string) error {
 	defer cancel()
 	// An owner who types answers yes; nobody types here.
 	command = regexp.MustCompile(`\bapt install `).ReplaceAllString(command, "apt-get install --yes ")
+	command = strings.Replace(command, "agent init ", "agent init --no-passphrase ", 1)
 	if stdout, stderr, code := b.Exec(ctx, "bash", "-c", "cd "+home+"\n"+command); code != 0 {
 		return fmt.Errorf("board %d: %s: exit %d: %s%s", b.Index, command, code, stdout, stderr)
 	}

@@ -1,0 +1,96 @@
+package containers
+
+import (
+	"fmt"
+	"runtime"
+	"testing"
+
+	"muster/internal/testtier"
+)
+
+// TestInstallOverSSH_Mishaps uses the package of the last release, as a fleet that has not been upgraded yet needs.
+func TestInstallOverSSH_Mishaps(t *testing.T) {
+	testtier.Long(t)
+	t.Parallel()
+	released := debPath(t, releasedVersion)
+	o := newSSHOwner(t, 2)
+	one, two := o.boards[0], o.boards[1]
+	o.laptop.CopyFile(laptopHome+"/old.deb", released, 0o644)
+	o.types("agent init --boards 2 --no-passphrase")
+	const installOne = "agent install pi1 --package old.deb --yes"
+
+	o.configure("StrictHostKeyChecking ask\n")
+	o.fails(1, installOne, "pi1: cannot log in", "Host key verification failed", "log in once with ssh")
+	o.start(installOne).answer("(yes/no", "yes").answer("Password for sudo on", "wrong").
+		ends(1, "pi1: the password for sudo was not accepted")
+	if tries := must(t, one, "sh", "-c", "journalctl -t sudo | grep -o '[0-9]* incorrect password attempt'"); tries !=
+		"1 incorrect password attempt" {
+		t.Errorf("sudo has logged: %s", tries)
+	}
+	o.configure("")
+	o.fails(1, installOne, "the password that sudo needs", "run the command in a terminal")
+	for _, b := range o.boards {
+		b.WriteFile("/etc/sudoers.d/pi", []byte("pi ALL=(ALL) NOPASSWD: ALL\n"), 0o440)
+	}
+	o.fails(5, installOne+" root@"+one.Address(), "this is the same board as pi1")
+	must(t, two, "chage", "--lastday", "0", "pi")
+	o.fails(1, installOne+" pi2", "pi2: cannot log in", "password has expired")
+	must(t, two, "chage", "--lastday", "-1", "pi")
+	o.start("agent install pi1").answer("[y/N]", "n").ends(1, "not confirmed")
+	mustBeUntouched(t, o.boards...)
+
+	interruptInstallation(t, o, installOne)
+	o.fails(5, "agent install pi1 --yes", "Muster "+releasedVersion+" is already installed", "agent upgrade")
+	o.fails(4, installOne+" --timeout 2s", "you named only 1", "pi1: timed out after 2s", "2 are needed")
+
+	must(t, two, "dpkg", "--unpack", copyTo(two, released))
+	mustContain(t, o.types(installOne+" pi2"), "pi2: repeat the interrupted installation", "Both boards have")
+	awaitPlaces(t, "a voter and a standby", 1, o.boards...)
+
+	// The laptop's own version is newer, so the board must get the package that the laptop has kept.
+	standby, voter := two, one
+	if s, err := view(t.Context(), one); err != nil || s.Board.Role != "voter" {
+		standby, voter = one, two
+	}
+	both := fmt.Sprintf("agent install pi%d pi%d --yes", standby.Index, voter.Index)
+	must(t, standby, "agent", "leave", "--yes")
+	mustContain(t, o.types(both), "rejoin the fleet, which this board had left")
+	must(t, standby, "systemctl", "stop", "muster")
+	mustContain(t, o.types(both), "start the service")
+	must(t, standby, "dpkg", "--purge", "muster")
+	mustContain(t, o.types(both), "install Muster "+releasedVersion+" ("+runtime.GOARCH+")")
+
+	other := fmt.Sprintf("agent install pi%d --profile other.yaml --package old.deb --yes", standby.Index)
+	o.types("agent init --boards 1 --cluster other --out other.yaml")
+	o.fails(5, other, `belongs to cluster "lab"`, "move /var/lib/muster and /etc/muster/profile.yaml elsewhere")
+	must(t, standby, "systemctl", "stop", "muster")
+	o.fails(5, other, `belongs to cluster "lab"`)
+	must(t, standby, "mv", "/var/lib/muster", placeProfile, "/root")
+	mustContain(t, o.types(other), "The board has its role in cluster other")
+}
+
+// interruptInstallation lets the command wait for dpkg's lock, and then interrupts it while its own dpkg runs.
+func interruptInstallation(t *testing.T, o sshOwner, command string) {
+	b := o.boards[0]
+	pause := func(name string) []byte {
+		return fmt.Appendf(nil, "#!/bin/sh\ntouch /run/%[1]s\nwhile [ -e /run/%[1]s ]; do sleep 0.1; done\n", name)
+	}
+	b.WriteFile("/root/slow/DEBIAN/control",
+		[]byte("Package: slow\nVersion: 1\nArchitecture: all\nMaintainer: nobody\nDescription: slow\n"), 0o644)
+	b.WriteFile("/root/slow/DEBIAN/postinst", pause("locked"), 0o755)
+	b.WriteFile("/usr/sbin/policy-rc.d", pause("configuring"), 0o755)
+	must(t, b, "sh", "-ec", "dpkg-deb --build /root/slow; systemd-run dpkg --install /root/slow.deb")
+	awaitShell(t, b, "test -e /run/locked")
+	term := o.start(command).await("waiting for another program that is installing packages")
+	must(t, b, "rm", "/run/locked")
+	awaitShell(t, b, "test -e /run/configuring")
+	term.press("\x03").ends(1, "interrupted", "run the same command again")
+	awaitShell(t, b, "! pgrep sshd-session")
+	must(t, b, "rm", "/usr/sbin/policy-rc.d", "/run/configuring")
+	awaitShell(t, b, "dpkg-query --show --showformat='${Status}' muster | grep 'ok installed'")
+}
+
+func copyTo(b *Board, deb string) string {
+	b.CopyFile("/root/muster.deb", deb, 0o644)
+	return "/root/muster.deb"
+}
