@@ -35,6 +35,8 @@ const (
 	maxText = 4 << 20
 )
 
+var ownFiles = []string{packageFile, profileFile, vendorData, logFile}
+
 // Card is what a boot partition held when it was read.
 type Card struct {
 	Dir   string
@@ -55,7 +57,7 @@ func Read(dir string) (Card, error) {
 	}
 	c := Card{Dir: dir, files: map[string]file{}}
 	for _, entry := range entries {
-		if err := c.read(entry.Name()); err != nil {
+		if err := c.read(usualName(dir, entry.Name(), entries)); err != nil {
 			return Card{}, err
 		}
 	}
@@ -65,6 +67,20 @@ func Read(dir string) (Card, error) {
 		}
 	}
 	return c, nil
+}
+
+// usualName returns the name that Muster gave to a file. Some FAT drivers list a short name in capitals, such as
+// MUSTER.DEB, and that must not pass for a second copy.
+func usualName(dir, listed string, entries []os.DirEntry) string {
+	name := strings.ToLower(listed)
+	isListed := slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() == name })
+	if isListed || !slices.Contains(ownFiles, name) {
+		return listed
+	}
+	if _, err := os.Lstat(filepath.Join(dir, name)); err != nil {
+		return listed
+	}
+	return name
 }
 
 func (c Card) read(name string) error {

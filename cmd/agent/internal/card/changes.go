@@ -82,10 +82,9 @@ func (ch *Changes) put(name, text, step string) {
 
 // removeStale removes the packages and profiles that the board might take instead of the new ones, or after them.
 func (ch *Changes) removeStale() {
-	ours := []string{packageFile, profileFile, vendorData, logFile}
 	for _, name := range ch.card.matching(func(name string) bool {
-		spelledOtherwise := slices.Contains(ours, strings.ToLower(name))
-		return !slices.Contains(ours, name) && (spelledOtherwise || isPackage(name) || isProfile(name))
+		spelledOtherwise := slices.Contains(ownFiles, strings.ToLower(name))
+		return !slices.Contains(ownFiles, name) && (spelledOtherwise || isPackage(name) || isProfile(name))
 	}) {
 		ch.remove = append(ch.remove, name)
 		ch.steps = append(ch.steps, "remove "+name+", which an earlier preparation has left")
