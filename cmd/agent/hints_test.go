@@ -60,6 +60,7 @@ var runElsewhere = map[string]struct{ file, words string }{
 	"agent card --check":            {"integration/containers/cards_day_one_test.go", `"agent card --check"`},
 	"agent init":                    {"integration/containers/cards_day_one_test.go", `"agent init --boards 3`},
 	"agent install":                 {"integration/containers/ssh_install_test.go", `"agent install pi1 pi2 pi3"`},
+	"agent install HOST":            {"integration/containers/ssh_install_test.go", `"agent install pi1 pi2 pi3"`},
 	"agent reboot --all":            {"integration/containers/cards_laptop_test.go", `"agent reboot --all"`},
 	"agent rollout start FILE":      {"integration/containers/life_orders_test.go", `"agent rollout start "`},
 	"du --inodes -xS -t 5000 MOUNT": {"integration/scenarios/disks/disk_full_test.go", `"du")`},

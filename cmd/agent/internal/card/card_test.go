@@ -115,7 +115,8 @@ func TestPrepare(t *testing.T) {
 	earlier := contents(t, "old")
 	earlier.Application = "k3s"
 	ofAnotherFleet, _ := ubuntu.prepared(t, earlier)
-	const withCgroup, used = "root=PARTUUID=1-02 resize ds=nocloud;i=a cgroup_enable=memory\n", "may hold a voter's data"
+	const withCgroup = "root=PARTUUID=1-02 resize ds=nocloud;i=a cgroup_enable=memory\n"
+	const used = "may hold a voter's data"
 
 	for name, tc := range map[string]struct {
 		before, changed files
@@ -132,19 +133,23 @@ func TestPrepare(t *testing.T) {
 		"booted before": {before: bootedPiOS, warns: used,
 			changed: files{cmdlineFile: "root=PARTUUID=2-02 ds=nocloud cgroup_enable=memory\n"}},
 		"Ubuntu with a prefix": {before: ubuntu.with(files{configFile: "os_prefix=current/\n", cmdlineFile: absent,
-			"current/cmdline.txt": "root=x ds=nocloud;i=a\n"}), changed: files{"current/cmdline.txt": "root=x ds=nocloud\n"}},
+			"current/cmdline.txt": "root=x ds=nocloud;i=a\n"}),
+			changed: files{"current/cmdline.txt": "root=x ds=nocloud\n"}},
 		"of another fleet": {before: ofAnotherFleet, changed: files{userData: imagerUserData}},
 		"stale copies": {before: ubuntu.with(files{"muster (1).deb": "old", "MUSTER.DEB": "new", "Muster.yaml": "old",
 			"muster.yml.txt": "old", "muster.yaml.tmp": "ol", "other.deb": "x", "restore.db": "x"}),
-			changed: files{"muster (1).deb": absent, "MUSTER.DEB": absent, "Muster.yaml": absent, "muster.yml.txt": absent,
-				"muster.yaml.tmp": absent}},
-		"edited on Windows": {before: ubuntu.with(files{vendorData: byteOrderMark + strings.ReplaceAll(hook, "\n", "\r\n")})},
-		"in a fleet":        {before: ubuntu.with(files{"muster.yaml.imported": ""}), warns: used},
-		"after a failure":   {before: ubuntu.with(files{logFile: "dpkg could not"}), warns: used},
-		"with a host name":  {before: ubuntu.with(files{userData: "#cloud-config\nhostname: pi\n"}), warns: "host name pi"},
-		"the default name":  {before: ubuntu.with(files{userData: "#cloud-config\nhostname: raspberrypi\n"})},
-		"byte order mark":   {before: ubuntu.with(files{userData: byteOrderMark + imagerUserData}), warns: "byte order mark"},
-		"a copied setup":    {before: ubuntu.with(files{userData: mustUserData(t, "k3s")}), warns: "sets up k3s"},
+			changed: files{"muster (1).deb": absent, "MUSTER.DEB": absent, "Muster.yaml": absent,
+				"muster.yml.txt": absent, "muster.yaml.tmp": absent}},
+		"edited on Windows": {before: ubuntu.with(files{vendorData: byteOrderMark +
+			strings.ReplaceAll(hook, "\n", "\r\n")})},
+		"in a fleet":      {before: ubuntu.with(files{"muster.yaml.imported": ""}), warns: used},
+		"after a failure": {before: ubuntu.with(files{logFile: "dpkg could not"}), warns: used},
+		"with a host name": {before: ubuntu.with(files{userData: "#cloud-config\nhostname: pi\n"}),
+			warns: "host name pi"},
+		"the default name": {before: ubuntu.with(files{userData: "#cloud-config\nhostname: raspberrypi\n"})},
+		"byte order mark": {before: ubuntu.with(files{userData: byteOrderMark + imagerUserData}),
+			warns: "byte order mark"},
+		"a copied setup": {before: ubuntu.with(files{userData: mustUserData(t, "k3s")}), warns: "sets up k3s"},
 		"from Imager 1.8": {before: piOS.with(files{"firstrun.sh": ""}), changed: files{cmdlineFile: withCgroup},
 			warns: "Imager 2.0"},
 	} {
@@ -156,7 +161,8 @@ func TestPrepare(t *testing.T) {
 			if strings.Contains(shown, "Warning") != (tc.warns != "") || !strings.Contains(shown, tc.warns) {
 				t.Errorf("want the warning %q in:\n%s", tc.warns, shown)
 			}
-			if again, shown := after.prepared(t, want); !maps.Equal(again, after) || !strings.Contains(shown, "nothing needs") {
+			if again, shown := after.prepared(t, want); !maps.Equal(again, after) ||
+				!strings.Contains(shown, "nothing needs") {
 				t.Errorf("a repeat says:\n%s", shown)
 			}
 		})
@@ -172,11 +178,13 @@ func TestPrepareRefuses(t *testing.T) {
 		"no meta-data":    {files{userData: ""}, "card/no-image"},
 		"Armbian":         {files{"armbianEnv.txt": ""}, "card/no-cloud-init"},
 		"DietPi":          {files{"dietpi.txt": "", cmdlineFile: "root=x"}, "card/no-cloud-init"},
-		"old bookworm":    {earlyPiOS.with(files{issueFile: "Raspberry Pi reference 2025-05-13"}), "card/no-cloud-init"},
-		"late bookworm":   {earlyPiOS.with(files{cmdlineFile: "root=x init=/firstboot"}), "card/no-cloud-init"},
-		"a later image":   {earlyPiOS.with(files{issueFile: "Raspberry Pi reference 2025-11-24"}), "card/no-cloud-init"},
-		"foreign hook":    {piOS.with(files{vendorData: "#cloud-boothook\n#!/bin/sh\n"}), "card/vendor-data"},
-		"in capitals":     {piOS.with(files{"VENDOR-DATA": "#cloud-config\n"}), "card/vendor-data"},
+		"old bookworm": {earlyPiOS.with(files{issueFile: "Raspberry Pi reference 2025-05-13"}),
+			"card/no-cloud-init"},
+		"late bookworm": {earlyPiOS.with(files{cmdlineFile: "root=x init=/firstboot"}), "card/no-cloud-init"},
+		"a later image": {earlyPiOS.with(files{issueFile: "Raspberry Pi reference 2025-11-24"}),
+			"card/no-cloud-init"},
+		"foreign hook": {piOS.with(files{vendorData: "#cloud-boothook\n#!/bin/sh\n"}), "card/vendor-data"},
+		"in capitals":  {piOS.with(files{"VENDOR-DATA": "#cloud-config\n"}), "card/vendor-data"},
 		"vendor_data off": {piOS.with(files{userData: "#cloud-config\nvendor_data: {enabled: no}\n"}),
 			"card/vendor-data-off"},
 		"two command lines": {piOS.with(files{cmdlineFile: "root=x\nquiet\n"}), "card/cmdline"},
@@ -250,7 +258,8 @@ func TestArch(t *testing.T) {
 func TestLastBoot(t *testing.T) {
 	ready, _ := piOS.prepared(t, contents(t, "new"))
 	booted := ready.with(files{cmdlineFile: "root=x\n"})
-	finished := booted.with(files{packageFile: absent, profileFile: absent, logFile: absent, "muster.yaml.imported": ""})
+	finished := booted.with(files{packageFile: absent, profileFile: absent, logFile: absent,
+		"muster.yaml.imported": ""})
 	for want, f := range map[string]files{
 		"has not been prepared":       piOS,
 		"has never booted":            ready,

@@ -41,7 +41,8 @@ func TestWithoutInstanceID(t *testing.T) {
 func TestCmdlinePaths(t *testing.T) {
 	for config, want := range map[string][]string{
 		"#cmdline=other.txt\n": {"cmdline.txt"},
-		"[all]\r\nos_prefix=current/\r\n[tryboot]\r\nos_prefix=new/\r\n[all]\r\n": {"current/cmdline.txt", "cmdline.txt"},
+		"[all]\r\nos_prefix=current/\r\n[tryboot]\r\nos_prefix=new/\r\n[all]\r\n": {
+			"current/cmdline.txt", "cmdline.txt"},
 		"cmdline=/line.txt\n":  {"line.txt"},
 		"cmdline=../outside\n": nil,
 	} {

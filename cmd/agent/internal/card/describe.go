@@ -35,7 +35,7 @@ func (c Card) warnings(want Contents) (all []string) {
 	}
 	if date := c.imageDate(); date != "" && date < firstTrixie {
 		all = append(all, "This Raspberry Pi OS is older than trixie, and does not come with cloud-init. Unless you "+
-			`have added that, the card will not install Muster, and you need agent install instead.`)
+			`have added that, the card will not install Muster, and you need "agent install" instead.`)
 	}
 	if c.has("firstrun.sh") && c.imageDate() >= firstWithSeeds {
 		all = append(all, "The card has the settings of Raspberry Pi Imager 1.x, which this image ignores. If you "+

@@ -14,8 +14,9 @@ func TestFind(t *testing.T) {
 		cards  []string
 		want   string // the card that is found, or the cause of the error
 	}{
-		"none":             {want: "card/none"},
-		"by a desktop":     {"/dev/sdb1 /media/ann/bootfs vfat rw 0 0\n", []string{"media/ann/bootfs"}, "media/ann/bootfs"},
+		"none": {want: "card/none"},
+		"by a desktop": {"/dev/sdb1 /media/ann/bootfs vfat rw 0 0\n", []string{"media/ann/bootfs"},
+			"media/ann/bootfs"},
 		"by hand":          {`/dev/sdb1 /mnt/my\040card vfat rw 0 0`, []string{"mnt/my card"}, "mnt/my card"},
 		"on Fedora":        {"", []string{"run/media/ann/system-boot"}, "run/media/ann/system-boot"},
 		"on macOS":         {"", []string{"Volumes/bootfs 1"}, "Volumes/bootfs 1"},

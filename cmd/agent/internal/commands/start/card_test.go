@@ -114,7 +114,8 @@ func TestCard_RemembersTheApplication(t *testing.T) {
 	first, later := d.blankCard(), d.blankCard()
 	d.card(0, "add the setup of postgresql", first, "--yes", "--package", d.deb, "--application", "PostgreSQL")
 	d.card(0, "add the setup of postgresql", later, "--yes")
-	if got := d.filesOn(later)["user-data"]; !strings.HasPrefix(got, cardsUserData) || !strings.Contains(got, "patroni") {
+	got := d.filesOn(later)["user-data"]
+	if !strings.HasPrefix(got, cardsUserData) || !strings.Contains(got, "patroni") {
 		t.Errorf("the later card's user-data is:\n%s", got)
 	}
 }
