@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -38,11 +40,14 @@ func TestCardsDayOne(t *testing.T) {
 	l.types("agent init --boards 3 --no-passphrase", "agent card")
 	profile, err := l.ReadFile(laptopsProfile)
 	l.must(err)
-	l.withCard(first, "agent card --yes", "will create the cluster", "cgroup_enable=memory", "Eject")
-	l.withCard(first, "agent card --yes", "nothing needs to be written")
+	card := addPackageForPis(l)
+	l.withCard(first, "agent card --yes", "for arm64", "will create the cluster", "cgroup_enable=memory", "Eject")
+	l.withCard(first, card, "Eject")
+	l.withCard(first, card, "nothing needs to be written")
 	l.withCard(first, "agent card --check", "has never booted")
-	l.withCard(early, "agent card --yes", "add user-data", "add meta-data")
-	l.withCard(used, "agent card --yes", "used before", ";i=")
+	l.withCard(early, card, "add user-data", "add meta-data")
+	l.withCard(used, card, "used before", ";i=")
+	mustRefuseCards(l, card)
 
 	mustTellWhyItWaits(t, l, first, secretOf(profile))
 	for _, b := range all[:3] {
@@ -103,18 +108,53 @@ func TestCardsWithTheLastRelease(t *testing.T) {
 	}
 }
 
+// addPackageForPis completes the archive, which the tests build only for this machine. It returns the command for the
+// first cards of this machine's boards: until a fleet runs, a card that does not show its architecture counts as arm64.
+func addPackageForPis(l readerLaptop) (card string) {
+	if runtime.GOARCH == "arm64" {
+		return "agent card --yes"
+	}
+	deb := filepath.Join(l.t.TempDir(), "arm64.deb")
+	relabel := editControl(`s/^Architecture: .*/Architecture: arm64/`)
+	l.must(repack(debPath(l.t, firstVersion), deb, firstVersion, relabel))
+	packages := l.archive + "/packages/muster_" + firstVersion
+	l.CopyFile(packages+"_arm64.deb", deb, 0o644)
+	return "agent card --yes --package " + packages + "_" + runtime.GOARCH + ".deb"
+}
+
+// mustRefuseCards has the refusals that depend on what is mounted.
+func mustRefuseCards(l readerLaptop, card string) {
+	refuses := func(dir, words string) {
+		l.t.Helper()
+		before := l.asRoot("ls -Al " + dir)
+		l.types(card+" "+dir+" || echo exit $?", words, "exit 5")
+		if after := l.asRoot("ls -Al " + dir); after != before {
+			l.t.Errorf("%s has changed from\n%s\nto\n%s", dir, before, after)
+		}
+	}
+	l.asRoot("cd " + bootFolder + "; touch user-data meta-data; chown " + laptopUser + " .")
+	refuses(bootFolder, "own boot partition")
+	l.types("agent card --yes || echo exit $?", "found no mounted boot partition", "exit 1")
+
+	l.asRoot("mount -t tmpfs -o size=1m tmpfs /mnt; touch /mnt/user-data /mnt/meta-data")
+	refuses("/mnt", "too full")
+	l.asRoot("mount -o remount,ro,size=100m /mnt")
+	refuses("/mnt", "lock switch")
+}
+
 // mustTellWhyItWaits boots one board of three, and reads its card when it has waited in vain.
 func mustTellWhyItWaits(t *testing.T, l readerLaptop, b *Board, secret string) {
 	bootPi(t, b)
 	// The boot has ended, with the owner's runcmd, while the hook still waits.
 	must(t, b, "sh", "-c", "test -e /root/runs && systemctl is-active muster-card-report && test ! -e "+cardLog)
-	outside.Eventually(t, "the board writes muster.log", 2*cloudBootLimit, func(ctx context.Context) error {
-		_, err := try(ctx, b, "grep", "Discovered 1 board", cardLog)
+	outside.Eventually(t, "the board writes muster.log", cloudBootLimit, func(ctx context.Context) error {
+		_, err := try(ctx, b, "grep", "discovered 1 board", cardLog)
 		return err
 	})
 	name := must(t, b, "hostname")
+	l.types("agent status --board "+b.Address(), name) // as the log suggests
 	b.PowerCut()
-	out := l.withCard(b, "HOME=/nonexistent agent card --check", "Name: "+name, b.Address(), "Discovered 1 board")
+	out := l.withCard(b, "HOME=/nonexistent agent card --check", "Name: "+name, b.Address(), "discovered 1 board")
 	if strings.Contains(out+string(onCard(t, b, cardLog)), secret) {
 		t.Error("muster.log holds the secret")
 	}
