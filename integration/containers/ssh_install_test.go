@@ -25,6 +25,7 @@ func TestInstallOverSSH(t *testing.T) {
 		"Host *\n  RequestTTY force\n  RemoteCommand tmux attach\n"
 	o.configure(settings)
 	makeRaspberryPi(t, first[0])
+	useSudoRS(t, first[1])
 	makeDietPi(t, first[2])
 	login := func(command string) *terminal {
 		return o.start(command).answerSudo().answer("'s password:", sudoPassword)
@@ -87,6 +88,11 @@ func makeRaspberryPi(t *testing.T, b *Board) {
 	b.WriteFile("/home/pi/.tcshrc", []byte("echo -n 'Welcome! arch s390x'\n"), 0o644)
 	b.WriteFile("/etc/sudoers.d/log", []byte("Defaults log_subcmds\n"), 0o440)
 	must(t, b, "sh", "-ec", "hostname raspberrypi; usermod --shell /usr/bin/tcsh pi")
+}
+
+// useSudoRS gives a board the sudo of Ubuntu 25.10 and later.
+func useSudoRS(t *testing.T, b *Board) {
+	must(t, b, "sh", "-ec", "ln -sf /usr/bin/sudo-rs /usr/bin/sudo; sudo --version 2>&1 | grep sudo-rs")
 }
 
 // makeDietPi leaves a board with Dropbear, and without scp, sftp, sudo and D-Bus. It also gets Armbian's marker.

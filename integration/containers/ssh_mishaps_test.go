@@ -8,7 +8,8 @@ import (
 	"muster/internal/testtier"
 )
 
-// TestInstallOverSSH_Mishaps uses the package of the last release, as a fleet that has not been upgraded yet needs.
+// TestInstallOverSSH_Mishaps gives the boards the package of the last release. The laptop cannot reach their gossip
+// port, so all that it learns about the fleet comes through ssh.
 func TestInstallOverSSH_Mishaps(t *testing.T) {
 	testtier.Long(t)
 	t.Parallel()
@@ -16,7 +17,12 @@ func TestInstallOverSSH_Mishaps(t *testing.T) {
 	o := newSSHOwner(t, 2)
 	one, two := o.boards[0], o.boards[1]
 	o.laptop.CopyFile(laptopHome+"/old.deb", released, 0o644)
-	o.types("agent init --boards 2 --no-passphrase")
+	for _, b := range o.boards {
+		o.lab.Drop(o.laptop.Index, b.Index, 7946)
+	}
+	// join warns of this seed's port. The file with the secret exists only on the laptop.
+	o.types("agent init --boards 2 --no-passphrase --seed " + one.Address() + `:7000; cd .config/muster; umask 077
+		grep -o 'mst1-[^" ]*' profile.yaml >secret; sed -i 's/^secret:.*/secret_file: secret/' profile.yaml`)
 	const installOne = "agent install pi1 --package old.deb --yes"
 
 	o.configure("StrictHostKeyChecking ask\n")
@@ -28,6 +34,12 @@ func TestInstallOverSSH_Mishaps(t *testing.T) {
 		t.Errorf("sudo has logged: %s", tries)
 	}
 	o.configure("")
+	useSudoRS(t, two)
+	must(t, two, "sh", "-c", "echo pi:another | chpasswd")
+	for typed, code := range map[string]int{"another": 0, "wrong": 1} {
+		o.start("agent install pi1 pi2 --check").answerSudo().
+			answer("pi2 did not accept that password. Password for sudo on pi2:", typed).ends(code)
+	}
 	o.fails(1, installOne, "the password that sudo needs", "run the command in a terminal")
 	for _, b := range o.boards {
 		b.WriteFile("/etc/sudoers.d/pi", []byte("pi ALL=(ALL) NOPASSWD: ALL\n"), 0o440)
@@ -40,12 +52,15 @@ func TestInstallOverSSH_Mishaps(t *testing.T) {
 	mustBeUntouched(t, o.boards...)
 
 	interruptInstallation(t, o, installOne)
-	o.fails(5, "agent install pi1 --yes", "Muster "+releasedVersion+" is already installed", "agent upgrade")
-	o.fails(4, installOne+" --timeout 2s", "you named only 1", "pi1: timed out after 2s", "2 are needed")
+	o.fails(4, installOne+" --timeout 2s", "you named only 1", "pi1: timed out after 2s", "2 are needed",
+		"warning: pi1: discovery.seeds: ", "uses a port other than the gossip port")
+	must(t, o.laptop, "test", "-e", ownersProfile+".bootstrap")
 
-	must(t, two, "dpkg", "--unpack", copyTo(two, released))
+	two.CopyFile("/root/old.deb", released, 0o644)
+	must(t, two, "dpkg", "--unpack", "/root/old.deb")
 	mustContain(t, o.types(installOne+" pi2"), "pi2: repeat the interrupted installation", "Both boards have")
 	awaitPlaces(t, "a voter and a standby", 1, o.boards...)
+	must(t, o.laptop, "test", "!", "-e", ownersProfile+".bootstrap")
 
 	// The laptop's own version is newer, so the board must get the package that the laptop has kept.
 	standby, voter := two, one
@@ -58,14 +73,18 @@ func TestInstallOverSSH_Mishaps(t *testing.T) {
 	must(t, standby, "systemctl", "stop", "muster")
 	mustContain(t, o.types(both), "start the service")
 	must(t, standby, "dpkg", "--purge", "muster")
-	mustContain(t, o.types(both), "install Muster "+releasedVersion+" ("+runtime.GOARCH+")")
+	o.types("echo 'rollout: {healthy_for: 7s}' >>" + ownersProfile)
+	mustContain(t, o.types(both), "install Muster "+releasedVersion+" ("+runtime.GOARCH+")",
+		"come from the running fleet, and differ from your profile: rollout.healthy_for")
 
-	other := fmt.Sprintf("agent install pi%d --profile other.yaml --package old.deb --yes", standby.Index)
+	other := fmt.Sprintf("agent install pi%d --profile other.yaml --yes", standby.Index)
 	o.types("agent init --boards 1 --cluster other --out other.yaml")
 	o.fails(5, other, `belongs to cluster "lab"`, "move /var/lib/muster and /etc/muster/profile.yaml elsewhere")
 	must(t, standby, "systemctl", "stop", "muster")
 	o.fails(5, other, `belongs to cluster "lab"`)
 	must(t, standby, "mv", "/var/lib/muster", placeProfile, "/root")
+	o.fails(5, other, "Muster "+releasedVersion+" is already installed", "apt remove muster")
+	must(t, standby, "sh", "-c", "apt remove muster --yes")
 	mustContain(t, o.types(other), "The board has its role in cluster other")
 }
 
@@ -88,9 +107,4 @@ func interruptInstallation(t *testing.T, o sshOwner, command string) {
 	awaitShell(t, b, "! pgrep sshd-session")
 	must(t, b, "rm", "/usr/sbin/policy-rc.d", "/run/configuring")
 	awaitShell(t, b, "dpkg-query --show --showformat='${Status}' muster | grep 'ok installed'")
-}
-
-func copyTo(b *Board, deb string) string {
-	b.CopyFile("/root/muster.deb", deb, 0o644)
-	return "/root/muster.deb"
 }

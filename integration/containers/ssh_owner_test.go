@@ -17,7 +17,7 @@ const sudoPassword = `it's "$ecret" \n; 7`
 
 // sshSystem serves for the boards and for the laptop. All have the same host keys, like cloned SD cards.
 var sshSystem = debian{suite: newest, with: "ssh",
-	more: []string{"openssh-client", "openssh-server", "dropbear-bin", "sudo", "tcsh"}}
+	more: []string{"openssh-client", "openssh-server", "dropbear-bin", "sudo", "sudo-rs", "tcsh"}}
 
 // sshOwner has running boards without Muster, and a laptop with an unpacked release archive. The owner is not root
 // there, and reaches the boards as pi1, pi2 and so on: as user pi, with a key, and with a sudo that needs a password.

@@ -161,8 +161,8 @@ func planWork(f facts, offer provision.Package, offerErr error, fleetVersion str
 	case offerErr != nil && !f.complete:
 		return w, offerErr
 	case f.complete:
-		return w, refuse(`change the version on the host with "agent upgrade FILE.deb", or remove the package muster `+
-			"there. Then run this command again",
+		// "agent upgrade" works only on members.
+		return w, refuse(`run "apt remove muster" on the host, and then this command again`,
 			"Muster %s is already installed, and this command does not replace it with %s", f.version, wanted)
 	case f.version != "" && f.version != wanted && f.isMember():
 		return w, refuse("if an upgrade is in progress, wait for it. Otherwise name the package of that version with "+

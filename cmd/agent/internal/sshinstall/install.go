@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"io"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -38,6 +39,9 @@ const (
 
 	againHint = "run the same command again. It continues where this one stopped"
 )
+
+// warningStart matches what precedes a warning of join. Its line numbers are not those of the user's profile.
+var warningStart = regexp.MustCompile(`^agent: (warning: )?(standard input:\d+: )?`)
 
 // Options are the arguments and flags of the command.
 type Options struct {
@@ -105,10 +109,10 @@ func (in *installer) run(ctx context.Context) error {
 	}
 	in.keepPackages(plan)
 	in.progress = in.ProgressLines()
-	if err := in.each(func(h *host) error { return in.install(ctx, h) }); err != nil {
+	if err := in.each(ctx, func(h *host) error { return in.install(ctx, h) }); err != nil {
 		return err
 	}
-	if err := in.each(func(h *host) error { return in.join(ctx, h, plan) }); err != nil {
+	if err := in.each(ctx, func(h *host) error { return in.join(ctx, h, plan) }); err != nil {
 		return err
 	}
 	return in.awaitRoles(ctx)
@@ -293,7 +297,7 @@ func (in *installer) join(ctx context.Context, h *host, plan *provision.Plan) er
 	}
 	in.printing.Lock()
 	for line := range strings.Lines(warnings) {
-		in.Note("warning: " + h.name + ": " + strings.TrimPrefix(strings.TrimPrefix(line, "agent: "), "warning: "))
+		in.Note("warning: " + h.name + ": " + warningStart.ReplaceAllString(line, ""))
 	}
 	in.printing.Unlock()
 	name, err := h.shell.run(ctx, "uname -n")
@@ -323,12 +327,12 @@ func (in *installer) say(h *host, text string) {
 	defer in.printing.Unlock()
 	if text != h.said {
 		h.said = text
-		in.progress(older.NameBoard(text, h.name))
+		in.progress(text)
 	}
 }
 
 // each does a step on all hosts at once.
-func (in *installer) each(step func(*host) error) error {
+func (in *installer) each(ctx context.Context, step func(*host) error) error {
 	failures := make([]error, len(in.hosts))
 	var all sync.WaitGroup
 	for i, h := range in.hosts {
@@ -339,11 +343,14 @@ func (in *installer) each(step func(*host) error) error {
 		})
 	}
 	all.Wait()
+	if ctx.Err() != nil {
+		return ctx.Err() // the hosts have failed only because of that
+	}
 	return in.report(slices.DeleteFunc(failures, func(err error) bool { return err == nil }))
 }
 
 func (in *installer) disconnect() {
-	_ = in.each(func(h *host) error {
+	_ = in.each(context.Background(), func(h *host) error {
 		h.shell.close()
 		return nil
 	})

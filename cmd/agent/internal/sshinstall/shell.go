@@ -23,6 +23,7 @@ const (
 	loginLimit = 5 * time.Minute
 	// stepLimit ends a step that hangs. The keepalives of ssh detect a lost connection much sooner.
 	stepLimit = 30 * time.Minute
+	signalLag = 500 * time.Millisecond
 	// mostOutput is how many bytes of a host's answer are kept.
 	mostOutput = 4 << 20
 	// shownLines is how many of its last lines explain the failure of a program.
@@ -174,6 +175,11 @@ func (s *shell) exchange(ctx context.Context, write func(io.Writer) error) (stri
 // fail ends the session, and returns the best explanation. cause is nil if ssh has closed its output.
 func (s *shell) fail(ctx context.Context, cause error) error {
 	s.close()
+	// Ctrl-C ends ssh too, and that can be noticed before this program's own signal.
+	select {
+	case <-ctx.Done():
+	case <-time.After(signalLag):
+	}
 	switch said := lastLines(string(s.stderr)); {
 	case ctx.Err() != nil:
 		s.ended = errors.New(strings.TrimSuffix("the host did not respond in time: "+said, ": "))

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"muster/agent/control"
@@ -13,6 +14,7 @@ import (
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/poll"
 	"muster/cmd/agent/internal/provision"
+	"muster/internal/older"
 	"muster/internal/problem"
 	"muster/internal/wording"
 )
@@ -30,7 +32,7 @@ func (in *installer) awaitRoles(ctx context.Context) error {
 	asking, cancel := context.WithDeadline(ctx, deadline.Add(statusLimit))
 	defer cancel()
 	for range poll.Every(ctx, statusEvery) {
-		err := in.each(func(h *host) error { return in.askStatus(asking, h) })
+		err := in.each(ctx, func(h *host) error { return in.askStatus(asking, h) })
 		var statuses []*control.Status
 		for _, h := range in.hosts {
 			statuses = append(statuses, h.facts.status)
@@ -77,7 +79,11 @@ func (in *installer) askStatus(ctx context.Context, h *host) error {
 	case output.Placed(*s):
 		in.say(h, h.name+" is a "+s.Board.Role)
 	default:
-		in.say(h, h.name+": "+output.BoardProgress(*s))
+		text := older.NameBoard(output.BoardProgress(*s), h.name)
+		if !strings.HasPrefix(text, h.name+" ") {
+			text = h.name + ": " + text
+		}
+		in.say(h, text)
 	}
 	return nil
 }
