@@ -274,7 +274,7 @@ func TestLastBoot(t *testing.T) {
 		"muster.log:\n\n  one\n  two": booted.with(files{logFile: "one\r\ntwo\r\n"}),
 		"has reported no problem":     finished,
 		"may hold a voter's data":     finished,
-		"has been in a fleet":         {"armbianEnv.txt": "", "muster.yaml.imported": ""},
+		"has run from this card":      {"armbianEnv.txt": "", "muster.yaml.imported": ""},
 		"has not imported the new":    finished.with(files{profileFile: "x"}),
 	} {
 		if got, err := f.card(t).LastBoot(); err != nil || !strings.Contains(got, want) {

@@ -38,7 +38,7 @@ func (c Card) LastBoot() (string, error) {
 	}
 	story := strings.TrimSpace(c.story())
 	if imported {
-		story += "\nThe card has been in a fleet, and may hold a voter's data."
+		story += "\nMuster has run from this card, so it may hold a voter's data."
 	}
 	return story, nil
 }
