@@ -63,8 +63,12 @@ func TestCardsDayOne(t *testing.T) {
 			t.Errorf("board %d: the owner's runcmd has left %q, want one run", b.Index, got)
 		}
 	}
+	// The first card has kept the Imager's ID. That shows what would have become of the used card with it.
+	if _, err := try(t.Context(), first, "grep", "restored from checked cache", "/var/log/cloud-init.log"); err != nil {
+		t.Errorf("cloud-init has not seen the ID in cmdline.txt: %v", err)
+	}
 
-	l.types("sed 's/#healthy_for: auto/healthy_for: 2s/' " + laptopsProfile + " >faster.yaml; " +
+	l.types("echo 'rollout: {healthy_for: 2s}' | cat " + laptopsProfile + " - >faster.yaml; " +
 		"agent profile apply faster.yaml --yes")
 	l.withCard(added, "agent card --yes", "only join", "rollout.healthy_for")
 	for _, want := range []string{"founding: never", "healthy_for: 2s"} {
