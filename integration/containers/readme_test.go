@@ -138,7 +138,8 @@ func TestInstallOnBoards(t *testing.T) {
 	}
 	o := newSSHOwner(t, 3)
 	o.start(list[0].command).answer("Passphrase", "three boards").answer("Repeat", "three boards").ends(0)
-	o.start(list[1].command).answerSudo().confirm().ends(0, "All 3 boards have their roles")
+	o.start(list[1].command).answerSudo().confirm().ends(0, "All 3 boards have their roles",
+		"pi1: it keeps its host name board1")
 	awaitPlaces(t, "as the manual promises", 3, o.boards...)
 	o.start(list[2].command).ends(0, "board1", "board2", "board3")
 

@@ -78,14 +78,14 @@ func TestInstallOverSSH_Mishaps(t *testing.T) {
 		"come from the running fleet, and differ from your profile: rollout.healthy_for")
 
 	other := fmt.Sprintf("agent install pi%d --profile other.yaml --yes", standby.Index)
-	o.types("agent init --boards 1 --cluster other --out other.yaml")
+	o.types("agent init --boards 1 --cluster other --application postgresql --out other.yaml")
 	o.fails(5, other, `belongs to cluster "lab"`, "move /var/lib/muster and /etc/muster/profile.yaml elsewhere")
 	must(t, standby, "systemctl", "stop", "muster")
 	o.fails(5, other, `belongs to cluster "lab"`)
 	must(t, standby, "mv", "/var/lib/muster", placeProfile, "/root")
 	o.fails(5, other, "Muster "+releasedVersion+" is already installed", "apt remove muster")
 	must(t, standby, "sh", "-c", "apt remove muster --yes")
-	mustContain(t, o.types(other), "The board has its role in cluster other")
+	mustContain(t, o.types(other), "The board has its role in cluster other", "set up postgresql, but this command does not")
 }
 
 // interruptInstallation lets the command wait for dpkg's lock, and then interrupts it while its own dpkg runs.

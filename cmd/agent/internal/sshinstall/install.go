@@ -219,6 +219,10 @@ func (in *installer) plan(ctx context.Context) (*provision.Plan, string, error) 
 	}
 	if slices.ContainsFunc(in.hosts, func(h *host) bool { return h.work.join }) {
 		lines = append(lines, plan.Notes...)
+		if application, _ := provision.Application(in.App); application != "" { // only "agent card" needs a valid record
+			warnings = append(warnings, fmt.Sprintf("this fleet's SD cards set up %[1]s, but this command does not. Set "+
+				"%[1]s up on the new boards yourself, or prepare them with \"agent card\"", application))
+		}
 		if !fleet.Answered && !plan.MayBootstrap {
 			lines = append(lines, "If this computer reaches the fleet only through ssh, also name a host that "+
 				"belongs to it.")
@@ -301,10 +305,16 @@ func (in *installer) join(ctx context.Context, h *host, plan *provision.Plan) er
 	}
 	in.printing.Unlock()
 	name, err := h.shell.run(ctx, "uname -n")
-	if name = output.OneLine(name); err == nil && name != h.facts.hostname {
+	switch name = output.OneLine(name); {
+	case err != nil:
+		return err
+	case name != h.facts.hostname:
 		in.say(h, h.name+": its host name is now "+name)
+	case plan.Profile.Hostname != "":
+		in.say(h, fmt.Sprintf("%s: it keeps its host name %s, because the pattern %s replaces only an image's default name",
+			h.name, name, plan.Profile.Hostname))
 	}
-	return err
+	return nil
 }
 
 // joinFailure passes on the exit code, the reason and the hint of a join that has failed on a host.
