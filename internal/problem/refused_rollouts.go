@@ -59,6 +59,8 @@ var (
 		"run `agent status` to see why\nyou can still change this board's own settings with `agent join --profile FILE`")
 	RolloutUnderWay = cause("rollout/under-way",
 		"wait for that rollout to finish with `agent rollout --watch`\nor stop it with `agent rollout cancel`")
+	AddAfterRollout = cause("rollout/add-after", `add the board when "agent rollout" shows that the change has finished `+
+		"or was rolled back")
 	RolloutUnsupported = cause("rollout/unsupported", "first upgrade Muster on those boards with apt, one board at a "+
 		"time, then run the command again")
 	JoinEachBoard = cause("settings/by-hand", `[chosen] run "agent join --profile FILE" on each board of the `+

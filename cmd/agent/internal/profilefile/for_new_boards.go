@@ -24,13 +24,21 @@ func ForNewBoards(a *cli.App, board *profiles.Profile) (*profiles.Profile, error
 		return nil, fmt.Errorf("the settings of %s conflict with your profile: %w. Compare your profile with the "+
 			"output of %s", a.Reader().Board(), err, a.Reader().Quoted("agent profile show"))
 	}
+	for _, text := range NotTaken(p, theirs, a.Reader().Board()) {
+		a.Note("warning: " + text)
+	}
+	return p, nil
+}
+
+// NotTaken describes each key that a rollout cannot change, and in which a profile differs from a board's values.
+func NotTaken(p *profiles.Profile, theirs settings.Values, board string) (texts []string) {
 	ours := p.Settings()
 	for _, key := range ours.Only(settings.Fixed, settings.PerBoard).Differing(theirs) {
 		if key != "founding" { // boards that were added later always differ in this
-			a.Note("warning: " + notTaken(key, ours[key], theirs[key], a.Reader().Board()))
+			texts = append(texts, notTaken(key, ours[key], theirs[key], board))
 		}
 	}
-	return p, nil
+	return texts
 }
 
 func notTaken(key, ours, theirs, board string) string {

@@ -82,17 +82,26 @@ func readNewFleet(path string, p *profiles.Profile) (record newFleet, ok bool) {
 	return record, err == nil && json.Unmarshal(text, &record) == nil && record.Secret == p.SecretName()
 }
 
-// SawCluster records that the laptop's fleet has a cluster. The command may have been given a copy of the default
-// profile, so the record of that one is checked too.
-func SawCluster(a *cli.App) {
+// recordsOf returns the records of the laptop's fleet. The command may have been given a copy of the default profile, so
+// the record of that one counts too.
+func recordsOf(a *cli.App) (paths []string) {
 	if a.Laptop.Profile == nil {
-		return
+		return nil
 	}
 	for _, profile := range []string{a.Laptop.ProfileFlag.Text, NamedByEnvironment(a), Saved(a)} {
-		path := NewFleetPath(profile)
-		if _, ok := readNewFleet(path, a.Laptop.Profile); !ok {
-			continue
+		if _, ok := readNewFleet(NewFleetPath(profile), a.Laptop.Profile); ok {
+			paths = append(paths, NewFleetPath(profile))
 		}
+	}
+	return paths
+}
+
+// AwaitsCluster reports whether SawCluster has anything to do.
+func AwaitsCluster(a *cli.App) bool { return len(recordsOf(a)) > 0 }
+
+// SawCluster records that the laptop's fleet has a cluster.
+func SawCluster(a *cli.App) {
+	for _, path := range recordsOf(a) {
 		if err := durable.Remove(path); err != nil {
 			a.Note(fmt.Sprintf("warning: cannot record that the cluster exists: %v. Delete %s, or boards that you add "+
 				"while the fleet is off could create a second cluster", err, quote.Text(path)))

@@ -17,6 +17,7 @@ import (
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/profilefile"
 	"muster/cmd/agent/internal/remote"
+	"muster/cmd/agent/internal/sudo"
 	"muster/internal/older"
 	"muster/internal/problem"
 	"muster/internal/quote"
@@ -77,7 +78,9 @@ func (p *Program) chooseFleet(cmd *cobra.Command, args []string) error {
 	}
 	c := remote.Config{Profile: profile, Orders: need.Orders, Bound: need.Bound, Stored: namesStored(cmd, args),
 		Notify: func(text string) { fmt.Fprintf(notes, "agent: %s\n", output.OneLine(text)) }}
-	c.SawCluster = func() { profilefile.SawCluster(p.App) }
+	if profilefile.AwaitsCluster(p.App) {
+		c.SawCluster = func() { profilefile.SawCluster(p.App) }
+	}
 	if command == "restore" {
 		c.RankVersion = p.rankForRestore
 	}
@@ -88,6 +91,7 @@ func (p *Program) chooseFleet(cmd *cobra.Command, args []string) error {
 	}
 	if dir, err := p.CacheDir(); err == nil {
 		c.CacheDir = filepath.Join(dir, "muster")
+		sudo.MakeDirForCaller(p.App, c.CacheDir)
 	}
 	if l.Fleet, err = remote.Open(c); err != nil || l.ProfileFlag.Given {
 		return err

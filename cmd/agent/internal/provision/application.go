@@ -15,6 +15,7 @@ import (
 	"muster/cmd/agent/internal/sudo"
 	"muster/internal/durable"
 	"muster/internal/quote"
+	"muster/internal/settings"
 	"muster/internal/spelling"
 	"muster/profiles"
 )
@@ -60,8 +61,12 @@ func Application(a *cli.App) (string, error) {
 	} else if err != nil {
 		return "", fmt.Errorf("cannot read which application the fleet runs: %w", err)
 	}
-	name := strings.TrimSpace(string(profiles.Text(text)))
-	if CheckApplication(name) != nil {
+	record := settings.Parse(strings.ReplaceAll(string(profiles.Text(text)), "\r", ""))
+	name, cluster := record["application"], record["cluster"]
+	if cluster != "" && cluster != a.Laptop.Profile.Cluster {
+		return "", nil // another fleet's profile has taken the place of the one that the record belongs to
+	}
+	if cluster == "" || CheckApplication(name) != nil {
 		return "", exit.Usage("correct that file, or delete it if new boards need no application",
 			"%s does not name an application that this version of Muster can set up", quote.Text(path))
 	}
@@ -75,15 +80,16 @@ func RememberApplication(a *cli.App, name string) error {
 		return errors.New("the profile is not a file, so nothing can be recorded beside it")
 	}
 	defer sudo.ForCaller(a, ApplicationPath(profile))()
-	return RecordApplication(profile, name)
+	return RecordApplication(profile, a.Laptop.Profile.Cluster, name)
 }
 
 // RecordApplication records the application beside the profile at this path. The name "" removes the record.
-func RecordApplication(profile, name string) error {
+func RecordApplication(profile, cluster, name string) error {
 	if name == "" {
 		return durable.Remove(ApplicationPath(profile))
 	}
-	return durable.Replace(ApplicationPath(profile), 0o600, durable.Bytes([]byte(name+"\n")))
+	record := settings.Values{"application": name, "cluster": cluster}
+	return durable.Replace(ApplicationPath(profile), 0o600, durable.Bytes([]byte(record.String())))
 }
 
 func isFile(profile string) bool {

@@ -8,11 +8,15 @@ import (
 	"slices"
 
 	"muster/agent/control"
+	"muster/agent/wholefile"
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/profilefile"
 	"muster/cmd/agent/internal/remote"
+	"muster/cmd/agent/internal/sudo"
 	"muster/internal/debfile"
+	"muster/internal/quote"
+	"muster/internal/rollout"
 	"muster/internal/settings"
 	"muster/profiles"
 )
@@ -25,6 +29,8 @@ type Fleet struct {
 	Arch       string          // that most online boards have; "": unknown
 	Settings   settings.Values // nil: unknown
 
+	board       string          // that reported the settings
+	rollout     rollout.Kind    // that has neither finished nor been rolled back; "": none
 	secret      profiles.Secret // that new boards need during a rotation; zero: that of the profile
 	otherSecret error           // only boards with this cluster's name and another secret have answered
 }
@@ -33,6 +39,14 @@ type Fleet struct {
 func NeedProfile(a *cli.App) error {
 	if a.Laptop.Fleet != nil {
 		return nil
+	}
+	if path := cmp.Or(profilefile.NamedByEnvironment(a), profilefile.Saved(a)); wholefile.Exists(path) {
+		return exit.Usage("add --profile "+quote.Shell(path), "this computer is a board, so it does not use your "+
+			"default profile")
+	}
+	if sudo.Caller(a) != nil {
+		return exit.Usage("run the command without sudo if you can. Otherwise add --profile FILE, which is usually "+
+			"~/.config/muster/profile.yaml", "your profile is not found under sudo")
 	}
 	return exit.Usage(`for a new fleet, run "agent init" first. For an existing fleet, add --profile FILE`,
 		"this computer has no profile")
@@ -64,21 +78,21 @@ func AskFleet(ctx context.Context, a *cli.App) (Fleet, error) {
 	if err != nil {
 		return Fleet{}, err
 	}
-	p, err := profilefile.ForNewBoards(a, board)
+	p, err := profilefile.WithSecretInUse(ctx, a, a.Laptop.Profile)
 	if err != nil {
 		return Fleet{}, err
 	}
-	if p, err = profilefile.WithSecretInUse(ctx, a, p); err != nil {
-		return Fleet{}, err
-	}
-	fleet.Settings = p.Settings()
+	fleet.Settings = board.Settings()
 	fleet.secret = p.Secret
 	return fleet, nil
 }
 
 // FleetOf describes a fleet by the status and the effective profile of one of its boards. board may be nil.
 func FleetOf(s control.Status, board *profiles.Profile) Fleet {
-	fleet := Fleet{Answered: true, HasCluster: s.Cluster.Founded}
+	fleet := Fleet{Answered: true, HasCluster: s.Cluster.Founded, board: s.Board.Name}
+	if r := s.Rollout; r != nil && r.Kind != nil && (r.State == rollout.Running || r.State == rollout.Halted) {
+		fleet.rollout = *r.Kind
+	}
 	versions := map[string]int{}
 	for _, b := range s.Boards {
 		if b.ClusterID != nil && *b.ClusterID != "" {

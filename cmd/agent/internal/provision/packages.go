@@ -7,12 +7,14 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/rollouts/kept"
+	"muster/cmd/agent/internal/sudo"
 	"muster/internal/debfile"
 	"muster/internal/quote"
 	"muster/internal/signed"
@@ -131,9 +133,9 @@ func (p *Plan) Package(arch string) (Package, error) {
 		return Package{}, exit.Usage("add --package FILE with that package, from the release that the fleet runs",
 			"the fleet runs version %s, and this computer has no copy of %s", p.fleet.Version, wanted.Name())
 	}
-	// A fleet that is switched off most likely runs the last version that this computer gave it. A new cluster starts
-	// with this program's version, whatever an earlier fleet of the same name has left in the store.
-	if found, ok := newest(arch, "", s.kept); ok && !p.MayBootstrap {
+	// A fleet that is switched off or lost most likely ran the last version that this computer gave it. A new fleet
+	// starts with this program's version, whatever an earlier fleet of the same name has left in the store.
+	if found, ok := newest(arch, "", s.kept); ok && !p.isNew {
 		return found, nil
 	}
 	if found, ok := newest(arch, s.ownVersion, s.shipped, s.kept); ok {
@@ -173,5 +175,10 @@ func (p *Plan) Keep(used Package) error {
 	if p.packages.store == "" {
 		return errors.New("HOME is not set")
 	}
+	file := p.packages.store.Path(used.Package)
+	if caller := sudo.Caller(p.app); caller != nil && !strings.HasPrefix(file, caller.HomeDir+"/") {
+		return errors.New("under sudo, the package would be kept where only root finds it")
+	}
+	defer sudo.ForCaller(p.app, file)()
 	return p.packages.store.Add(used.Package, used.File)
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/rollouts/kept"
 	"muster/internal/signed"
 	"muster/internal/signed/signedtest"
@@ -29,14 +30,14 @@ func TestWhichPackage(t *testing.T) {
 	named := sources{named: packages("named", "1.2 armhf", "1.2 amd64")}
 	runs := func(version, arch string) Fleet { return Fleet{Answered: true, Version: version, Arch: arch} }
 	for _, c := range []struct {
-		name      string
-		sources   sources
-		fleet     Fleet
-		bootstrap bool
-		arch      string
-		want      string // the package, or a part of the error
+		name    string
+		sources sources
+		fleet   Fleet
+		isNew   bool
+		arch    string
+		want    string // the package, or a part of the error
 	}{
-		{name: "day one", sources: archive, bootstrap: true, want: "shipped 1.1 arm64"},
+		{name: "day one", sources: archive, isNew: true, want: "shipped 1.1 arm64"},
 		{name: "the image's architecture", sources: archive, fleet: runs("1.1", "amd64"), arch: "armhf",
 			want: "shipped 1.1 armhf"},
 		{name: "the fleet's architecture", sources: archive, fleet: runs("1.1", "amd64"), want: "shipped 1.1 amd64"},
@@ -46,15 +47,15 @@ func TestWhichPackage(t *testing.T) {
 			want: "no copy of muster_1.0_arm64.deb"},
 		{name: "it lacks that architecture", sources: used, fleet: runs("1.0", ""), arch: "armhf",
 			want: "no copy of muster_1.0_armhf.deb"},
-		{name: "the fleet is switched off", sources: used, want: "kept 1.0 arm64"},
-		{name: "a new cluster with an old name", sources: used, bootstrap: true, want: "shipped 1.1 arm64"},
-		{name: "a program without packages", bootstrap: true, want: "no package for arm64"},
+		{name: "the fleet is switched off or lost", sources: used, want: "kept 1.0 arm64"},
+		{name: "a new cluster with an old name", sources: used, isNew: true, want: "shipped 1.1 arm64"},
+		{name: "a program without packages", isNew: true, want: "no package for arm64"},
 		{name: "the named package sets the architecture", sources: named, fleet: runs("1.0", "arm64"),
 			want: "named 1.2 armhf"},
 		{name: "one of several named", sources: named, arch: "amd64", want: "named 1.2 amd64"},
 		{name: "a named package that does not fit", sources: named, arch: "arm64", want: "the board's system is arm64"},
 	} {
-		plan := Plan{packages: c.sources, fleet: c.fleet, MayBootstrap: c.bootstrap}
+		plan := Plan{packages: c.sources, fleet: c.fleet, isNew: c.isNew}
 		p, err := plan.Package(c.arch)
 		got := p.File + " " + p.Version + " " + p.Arch
 		if err != nil {
@@ -119,7 +120,7 @@ func TestTheFirstUpgradeFindsTheKeptPackage(t *testing.T) {
 		t.Fatal(err)
 	}
 	store := kept.Packages(filepath.Join(t.TempDir(), "lab"))
-	if err := (&Plan{packages: sources{store: store}}).Keep(used); err != nil {
+	if err := (&Plan{app: new(cli.App), packages: sources{store: store}}).Keep(used); err != nil {
 		t.Fatal(err)
 	}
 	if file := store.Find("1.1", "arm64"); file == "" || store.All()[used.Package] != file {

@@ -8,6 +8,7 @@ import (
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/profilefile"
 	"muster/internal/problem"
+	"muster/internal/rollout"
 	"muster/profiles"
 )
 
@@ -23,7 +24,9 @@ type Plan struct {
 	MayBootstrap bool     // the boards may create a cluster
 	Notes        []string // sentences to show before asking for confirmation
 
+	app      *cli.App
 	fleet    Fleet
+	isNew    bool
 	packages sources
 }
 
@@ -41,6 +44,7 @@ func NewPlan(a *cli.App, o Options, fleet Fleet) (*Plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	plan.app = a
 	plan.packages = packages
 	if named := packages.named; len(named) > 0 && fleet.Answered && named[0].Version != fleet.Version {
 		plan.Notes = append(plan.Notes, fmt.Sprintf("The package is version %s, but the fleet runs version %s.",
@@ -57,7 +61,24 @@ func decide(own *profiles.Profile, isNew, bootstrap bool, fleet Fleet) (*Plan, e
 	if fleet.otherSecret != nil && !mayBootstrap {
 		return nil, fleet.otherSecret
 	}
-	plan := &Plan{MayBootstrap: mayBootstrap, Notes: []string{why}, fleet: fleet}
+	// What is in a board's file outlives a rollback, so the file must not get a value that is still on trial.
+	if fleet.rollout == rollout.Settings {
+		return nil, exit.Refuse("the fleet's settings are being changed, and a new board would keep the new values even "+
+			"if the change is rolled back", problem.AddAfterRollout.Remedy())
+	}
+	plan := &Plan{MayBootstrap: mayBootstrap, Notes: []string{why}, fleet: fleet, isNew: isNew}
+	if fleet.otherSecret != nil {
+		plan.Notes = append(plan.Notes, fmt.Sprintf("Warning: a running fleet already has the cluster name %s, with "+
+			"another secret. If that is your fleet, your profile is outdated, and the new boards would form a second, "+
+			"empty cluster.", own.Cluster))
+	}
+	if fleet.rollout == rollout.Package {
+		plan.Notes = append(plan.Notes, "An upgrade has not finished, so new boards get the version that most boards "+
+			"run now.")
+	}
+	for _, text := range profilefile.NotTaken(own, fleet.Settings, fleet.board) {
+		plan.Notes = append(plan.Notes, "Warning: "+text+".")
+	}
 	p, err := own.WithFleetSettings(fleet.Settings)
 	if err != nil {
 		return nil, exit.Fail("the fleet's settings conflict with your profile: "+err.Error(),

@@ -8,6 +8,7 @@ import (
 
 	"muster/agent/control"
 	"muster/cmd/agent/internal/remote"
+	"muster/internal/rollout"
 	"muster/profiles"
 )
 
@@ -101,8 +102,30 @@ func TestTheFleetSuppliesOnlyWhatARolloutMayChange(t *testing.T) {
 	if differing := got.JoinOnly().Settings().Differing(own.JoinOnly().Settings()); !slices.Equal(differing, []string{"etcd.quota"}) {
 		t.Errorf("taken from the fleet: %v", differing)
 	}
-	if notes := strings.Join(plan.Notes, "\n"); !strings.Contains(notes, "differ from your profile: etcd.quota.") {
-		t.Errorf("the owner is not told: %s", notes)
+	for _, want := range []string{"differ from your profile: etcd.quota.", otherKey, "discovery.gossip_port is 7946"} {
+		if notes := strings.Join(plan.Notes, "\n"); !strings.Contains(notes, want) {
+			t.Errorf("the owner is not told of %q: %s", want, notes)
+		}
+	}
+}
+
+func TestNoBoardGetsSettingsThatAreOnTrial(t *testing.T) {
+	own := newProfile(t, profiles.NewOptions{})
+	for _, c := range []struct {
+		kind    rollout.Kind
+		state   rollout.State
+		refused bool
+	}{
+		{rollout.Settings, rollout.Running, true},
+		{rollout.Settings, rollout.Halted, true},
+		{rollout.Settings, rollout.Stopped, false},
+		{rollout.Package, rollout.Halted, false},
+		{rollout.Reboot, rollout.Running, false},
+	} {
+		status := control.Status{Rollout: &control.Rollout{Kind: &c.kind, State: c.state}}
+		if _, err := decide(own, false, false, FleetOf(status, own)); (err != nil) != c.refused {
+			t.Errorf("%s, %s: %v", c.kind, c.state, err)
+		}
 	}
 }
 
@@ -119,8 +142,9 @@ func TestAProfileWithAnOutdatedSecretIsRefused(t *testing.T) {
 	if _, err := decide(own, false, false, rotated); !errors.Is(err, remote.ErrSecret) {
 		t.Errorf("a board that could never join: %v", err)
 	}
-	if _, err := decide(own, false, true, rotated); err != nil {
-		t.Errorf("a new cluster does not need the other fleet: %v", err)
+	plan, err := decide(own, false, true, rotated)
+	if err != nil || !strings.Contains(strings.Join(plan.Notes, "\n"), "your profile is outdated") {
+		t.Errorf("--bootstrap beside the running fleet: %+v, %v", plan, err)
 	}
 }
 

@@ -128,7 +128,9 @@ func (f *Fleet) RoundTrip(req *http.Request) (*http.Response, error) {
 func (f *Fleet) contact(ctx context.Context, anew bool) (contact, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if anew || time.Since(f.located) > refreshEvery {
+	// An owner who watches a new fleet may stop the command the moment that it shows a cluster.
+	awaitsCluster := f.config.SawCluster != nil && f.current.Cluster == ""
+	if anew || awaitsCluster || time.Since(f.located) > refreshEvery {
 		if err := f.locate(ctx); err != nil {
 			return contact{}, err
 		}

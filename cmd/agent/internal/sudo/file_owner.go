@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/user"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -48,6 +49,29 @@ func ForCaller(a *cli.App, paths ...string) (give func()) {
 			}
 		}
 	}
+}
+
+// MakeDirForCaller creates a private directory under sudo, and does nothing otherwise. Where sudo keeps HOME, a
+// directory such as ~/.cache would else become root's when the command first writes below it.
+func MakeDirForCaller(a *cli.App, dir string) {
+	if Caller(a) == nil {
+		return
+	}
+	defer ForCaller(a, dir)()
+	_ = os.MkdirAll(dir, 0o700) // whatever writes there reports the failure
+}
+
+// Caller returns the user who called sudo, or nil.
+func Caller(a *cli.App) *user.User {
+	uid := sudoID(a, "SUDO_UID")
+	if os.Geteuid() != 0 || uid <= 0 {
+		return nil
+	}
+	caller, err := user.LookupId(strconv.Itoa(uid))
+	if err != nil { // an account from a directory service, whose home is not known
+		return &user.User{Uid: strconv.Itoa(uid)}
+	}
+	return caller
 }
 
 // sudoID returns the user or group ID in a variable, or -1.

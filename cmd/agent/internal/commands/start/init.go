@@ -208,7 +208,7 @@ func (g *Group) refuseTakenName(ctx context.Context, p *profiles.Profile) error 
 }
 
 func saveNewProfile(path string, p *profiles.Profile, text []byte, application string) error {
-	if err := provision.RecordApplication(path, application); err != nil {
+	if err := provision.RecordApplication(path, p.Cluster, application); err != nil {
 		return err
 	}
 	if err := profilefile.RecordNewFleet(path, p); err != nil {

@@ -113,7 +113,7 @@ func TestInitForAnApplication(t *testing.T) {
 	if kube.Discovery.GossipPort != 7947 || len(kube.RolloutChecks) != 0 {
 		t.Errorf("k3s: port %d, checks %v", kube.Discovery.GossipPort, kube.RolloutChecks)
 	}
-	if files := filesHere(t); files["pg.yaml.application"] != "postgresql\n" || files["kube.yaml.application"] != "k3s\n" {
+	if filesHere(t)["kube.yaml.application"] != "application: k3s\ncluster: lab\n" {
 		t.Error("later cards would not get the application")
 	}
 

@@ -19,14 +19,14 @@ import (
 // Packages is the directory with one cluster's packages.
 type Packages string
 
-// path includes the checksum that was signed, so that a file that has changed since is not signed again.
-func (dir Packages) path(p signed.Package) string {
+// Path returns the file of a package. It includes the checksum that was signed, so that a file that has changed since is not signed again.
+func (dir Packages) Path(p signed.Package) string {
 	return filepath.Join(string(dir), p.SHA256+"_"+p.Name())
 }
 
 // Add copies a package into the store, where it replaces other builds of the same version and architecture.
 func (dir Packages) Add(p signed.Package, file string) error {
-	if file == dir.path(p) {
+	if file == dir.Path(p) {
 		return nil
 	}
 	from, err := regular.Open(file)
@@ -37,11 +37,11 @@ func (dir Packages) Add(p signed.Package, file string) error {
 	if err := durable.MkdirAll(string(dir), 0o700); err != nil {
 		return err
 	}
-	if err := durable.Replace(dir.path(p), 0o600, func(to *os.File) error { return p.Copy(to, from) }); err != nil {
+	if err := durable.Replace(dir.Path(p), 0o600, func(to *os.File) error { return p.Copy(to, from) }); err != nil {
 		return err
 	}
 	for _, other := range dir.builds(p) {
-		if other != dir.path(p) {
+		if other != dir.Path(p) {
 			err = errors.Join(err, durable.Remove(other))
 		}
 	}
@@ -51,7 +51,7 @@ func (dir Packages) Add(p signed.Package, file string) error {
 // Find returns the file of a version and architecture, or "" if the store has none that is intact.
 func (dir Packages) Find(version, arch string) string {
 	for _, file := range dir.builds(signed.Package{Version: version, Arch: arch}) {
-		if p, err := signed.Describe(file); err == nil && file == dir.path(p) {
+		if p, err := signed.Describe(file); err == nil && file == dir.Path(p) {
 			return file
 		}
 	}
@@ -74,7 +74,7 @@ func (dir Packages) All() map[signed.Package]string {
 	entries, _ := os.ReadDir(string(dir)) // the user is then asked for the package
 	for _, e := range entries {
 		file := filepath.Join(string(dir), e.Name())
-		if p, err := signed.Describe(file); err == nil && file == dir.path(p) {
+		if p, err := signed.Describe(file); err == nil && file == dir.Path(p) {
 			files[p] = file
 		}
 	}
