@@ -14,6 +14,7 @@ import (
 
 const (
 	cloudConfig   = "#cloud-config"
+	jinjaHeader   = "## template: jinja"
 	byteOrderMark = "\ufeff"
 	setupBegins   = "# The setup of an application begins here. Muster replaces it when it prepares this card again.\n"
 	setupEnds     = "# The setup of an application ends here.\n"
@@ -23,6 +24,7 @@ var (
 	mergedSetup = regexp.MustCompile(`(?ms)^ *` + strings.TrimSpace(setupBegins) + `\r?\n.*?^ *` +
 		strings.TrimSpace(setupEnds) + `\r?(\n|\z)`)
 	setupName = regexp.MustCompile(`--unit=muster-setup --description='Set up (\w+)'`)
+	jinjaMark = regexp.MustCompile(`\{[{%#]`)
 	errorLine = regexp.MustCompile(`line \d+`)
 )
 
@@ -66,6 +68,9 @@ func withSetup(text, application string) (string, error) {
 	if !strings.HasSuffix(owners, "\n") {
 		owners += newline
 	}
+	if err := checkTemplate(owners, item); err != nil {
+		return "", err
+	}
 	want, err := parseCloudConfig(owners)
 	if err != nil {
 		return "", err
@@ -90,15 +95,48 @@ func withSetup(text, application string) (string, error) {
 	return merged, nil
 }
 
+// isTemplate reports whether cloud-init passes a user-data through jinja before it reads it.
+func isTemplate(text string) bool {
+	first, _, _ := strings.Cut(text, "\n")
+	return strings.EqualFold(strings.TrimRight(first, " \t\r"), jinjaHeader)
+}
+
+// checkTemplate refuses a template in which jinja might change the item, or leave it out.
+func checkTemplate(text, item string) error {
+	if !isTemplate(text) {
+		return nil
+	}
+	if mark := jinjaMark.FindString(item); mark != "" {
+		return fmt.Errorf("it is a jinja template, and jinja would misread the %q in the setup's script. Remove the "+
+			"line %q, and write out the values that it fills in", mark, jinjaHeader)
+	}
+	if strings.Contains(text, "{%") || strings.Contains(text, "{#") {
+		return errors.New(`it is a jinja template with "{%" or "{#", which might leave the setup out`)
+	}
+	return nil
+}
+
+// isCloudConfig follows cloud-init, which looks only at how the text begins, and takes the longest match.
+func isCloudConfig(text string) bool {
+	if isTemplate(text) {
+		_, text, _ = strings.Cut(text, "\n")
+	}
+	rest, ok := strings.CutPrefix(strings.ToLower(strings.TrimSpace(text)), cloudConfig)
+	return ok && !strings.HasPrefix(rest, "-archive") && !strings.HasPrefix(rest, "-jsonp")
+}
+
 // parseCloudConfig returns the keys of a user-data. Its errors quote nothing, because the file may hold passwords.
 func parseCloudConfig(text string) (map[string]any, error) {
-	first, _, _ := strings.Cut(strings.TrimSpace(text), "\n")
-	if !strings.EqualFold(strings.TrimSpace(first), cloudConfig) {
+	if !isCloudConfig(text) {
 		return nil, errors.New("its first line is not " + cloudConfig)
 	}
 	var keys map[string]any
 	decoder := yaml.NewDecoder(strings.NewReader(text))
 	if err := decoder.Decode(&keys); err != nil && !errors.Is(err, io.EOF) {
+		if isTemplate(text) {
+			return nil, errors.New(`it is a jinja template that is not valid YAML as it stands. Put quotes around ` +
+				`each value that begins with "{{"`)
+		}
 		if line := errorLine.FindString(err.Error()); line != "" {
 			return nil, errors.New("it is not a valid YAML mapping, see " + line)
 		}

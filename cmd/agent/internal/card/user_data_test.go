@@ -76,6 +76,7 @@ func TestWithSetup(t *testing.T) {
 		"only comments":    {text: "#cloud-config\n# bootcmd:\n#  - x\n"},
 		"from Windows":     {text: strings.ReplaceAll(imagerUserData, "\n", "\r\n")},
 		"a document start": {text: "#cloud-config\n---\nlocale: false\n"},
+		"a mode line":      {text: "#cloud-config  vim: syntax=yaml\nlocale: false\n"},
 		"a nested bootcmd": {text: "#cloud-config\nwrite_files:\n- content: |\n    bootcmd:\n      - x\n"},
 		"empty":            {text: "", undone: "#cloud-config\n"},
 		"no last line end": {text: "#cloud-config\nlocale: false", undone: "#cloud-config\nlocale: false\n"},
@@ -119,25 +120,40 @@ func TestWithSetup(t *testing.T) {
 
 func TestWithSetupRefuses(t *testing.T) {
 	for text, want := range map[string]string{
-		"#!/bin/sh\necho hunter2\n":                   "first line",
-		"## template: jinja\n#cloud-config\n":         "first line",
-		"#cloud-config-archive\n- x\n":                "first line",
-		"\xff\xfe#\x00c\x00":                          "first line",
-		"#cloud-config\nhunter2\n":                    "not a valid YAML mapping, see line 2",
-		"#cloud-config\nbootcmd: [a]\nbootcmd: [b]\n": "not a valid YAML",
-		"#cloud-config\na: 1\n---\nb: 2\n":            "more than one",
-		"#cloud-config\nbootcmd: hunter2\n":           "not a list",
-		"#cloud-config\nbootcmd: [a,\n  b]\n":         "layout",
-		"#cloud-config\n{locale: false}\n":            "layout",
-		"#cloud-config\nlocale: false\n...\n":         "layout",
-		"#cloud-config\nx: &x [a]\nbootcmd: *x\n":     "layout",
-		"#cloud-config\nbootcmd: &x\n- a\nruncmd: *x": "layout",
-		mustUserData(t, "postgresql"):                 "already sets up postgresql",
+		"#!/bin/sh\necho hunter2\n":             "first line",
+		"## template: jinja\n#!/bin/sh\n":       "first line",
+		"\n## template: jinja\n#cloud-config\n": "first line",
+		"#cloud-config-jsonp\n[]\n":             "first line",
+		"## template: jinja\n#cloud-config\n# {% if x %}\nbootcmd: [a]\n# {% endif %}\n": "jinja",
+		"## template: jinja\n#cloud-config\nhostname: {{ v1.hunter2 }}\n":                "jinja",
+		"#cloud-config-archive\n- x\n":                                                   "first line",
+		"\xff\xfe#\x00c\x00":                                                             "first line",
+		"#cloud-config\nhunter2\n":                                                       "not a valid YAML mapping, see line 2",
+		"#cloud-config\nbootcmd: [a]\nbootcmd: [b]\n":                                    "not a valid YAML",
+		"#cloud-config\na: 1\n---\nb: 2\n":                                               "more than one",
+		"#cloud-config\nbootcmd: hunter2\n":                                              "not a list",
+		"#cloud-config\nbootcmd: [a,\n  b]\n":                                            "layout",
+		"#cloud-config\n{locale: false}\n":                                               "layout",
+		"#cloud-config\nlocale: false\n...\n":                                            "layout",
+		"#cloud-config\nx: &x [a]\nbootcmd: *x\n":                                        "layout",
+		"#cloud-config\nbootcmd: &x\n- a\nruncmd: *x":                                    "layout",
+		mustUserData(t, "postgresql"):                                                    "already sets up postgresql",
 	} {
 		_, err := withSetup(text, "k3s")
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%.60q: %v, want %q", text, err, want)
 		}
+	}
+}
+
+func TestWithSetupInATemplate(t *testing.T) {
+	const template = "## template: jinja\n#cloud-config\nhostname: pi-{{ v1.instance_id }}\n"
+	merged := mustSetUp(t, template, "k3s")
+	if !strings.HasPrefix(merged, template) || applicationIn(merged) != "k3s" || mustSetUp(t, merged, "") != template {
+		t.Errorf("with k3s:\n%s", merged)
+	}
+	if _, err := withSetup(template, "postgresql"); err == nil || !strings.Contains(err.Error(), `"{#"`) {
+		t.Errorf("with postgresql: %v", err)
 	}
 }
 
