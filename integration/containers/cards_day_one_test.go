@@ -44,7 +44,7 @@ func TestCardsDayOne(t *testing.T) {
 	l.withCard(first, "agent card --yes", "for arm64", "will create the cluster", "cgroup_enable=memory", "Eject")
 	l.withCard(first, card, "Eject")
 	l.withCard(first, card, "nothing needs to be written")
-	l.withCard(first, "agent card --check", "has never booted")
+	l.withCard(first, "agent card --check", "has not booted yet")
 	l.withCard(early, card, "add user-data", "add meta-data")
 	l.withCard(used, card, "used before", ";i=")
 	mustRefuseCards(l, card)

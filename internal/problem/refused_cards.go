@@ -16,6 +16,9 @@ var (
 	CardLacksCloudInit = cause("card/no-cloud-init",
 		"[mention] boot the board with SSH enabled, and use `agent install HOST`\n"+
 			"or flash a current Raspberry Pi OS or Ubuntu Server")
+	CardIsOfOtherCluster = cause("card/other-cluster",
+		"if you meant that fleet, name its profile with --profile\n"+
+			"otherwise flash the card again, but only if that fleet can do without it, because that erases its data")
 	CardHasVendorData = cause("card/vendor-data",
 		"move its settings into user-data, and delete it\n"+
 			"[mention] or boot the board as it is, and use `agent install HOST`")

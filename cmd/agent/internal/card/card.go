@@ -84,9 +84,10 @@ func usualName(dir, listed string, entries []os.DirEntry) string {
 }
 
 func (c Card) read(name string) error {
-	texts := append([]string{profileFile, logFile, vendorData, userData, metaData, issueFile, configFile},
+	texts := append([]string{logFile, vendorData, userData, metaData, issueFile, configFile},
 		cmdlinePaths(c.text(configFile))...)
-	isText := slices.Contains(texts, strings.ToLower(name)) || slices.Contains(texts, name)
+	isText := slices.Contains(texts, strings.ToLower(name)) || slices.Contains(texts, name) ||
+		isProfile(name) || isImportedProfile(name)
 	if !isText && !isPackage(name) {
 		c.files[name] = file{}
 		return nil
@@ -136,11 +137,3 @@ func matches(pattern, name string) bool {
 
 // isPackage matches the names that vendor-data looks at.
 func isPackage(name string) bool { return matches("muster*.deb", name) }
-
-// isProfile matches the names that a board imports.
-func isProfile(name string) bool {
-	name = strings.TrimSuffix(strings.ToLower(name), ".txt")
-	return name == "muster.yaml" || name == "muster.yml"
-}
-
-func isImportedProfile(name string) bool { return matches("muster.y*.imported", name) }

@@ -1,6 +1,7 @@
 package card
 
 import (
+	"crypto/rand"
 	"io/fs"
 	"maps"
 	"os"
@@ -78,7 +79,8 @@ func contents(t *testing.T, deb string) Contents {
 	file := filepath.Join(t.TempDir(), "named.deb")
 	write(t, file, deb)
 	return Contents{Package: signed.Package{Version: "1.0", Arch: "arm64", Size: int64(len(deb)), SHA256: hashOf(deb)},
-		PackageFile: file, Profile: &profiles.Profile{Hostname: "lab-{id}"}, ProfileText: []byte("profile for " + deb)}
+		PackageFile: file, Profile: &profiles.Profile{Cluster: "lab", Hostname: "lab-{id}"},
+		ProfileText: []byte("profile for " + deb)}
 }
 
 // prepared returns the files after the changes, and the text that was confirmed.
@@ -256,13 +258,28 @@ func TestArch(t *testing.T) {
 }
 
 func TestLastBoot(t *testing.T) {
-	ready, _ := piOS.prepared(t, contents(t, "new"))
+	want := contents(t, "new")
+	secret, err := profiles.NewSecret(rand.Reader)
+	if err != nil {
+		t.Fatal(err)
+	}
+	valid := "cluster: lab\nsecret: " + secret.Reveal() + "\n"
+	want.ProfileText = []byte(valid)
+	ready, _ := piOS.prepared(t, want)
 	booted := ready.with(files{cmdlineFile: "root=x\n"})
 	finished := booted.with(files{packageFile: absent, profileFile: absent, logFile: absent,
 		"muster.yaml.imported": ""})
 	for want, f := range map[string]files{
 		"has not been prepared":       piOS,
-		"has never booted":            ready,
+		"has not booted yet":          ready,
+		"meta-data is missing":        ready.with(files{metaData: absent}),
+		"user-data is missing":        ready.with(files{userData: absent}),
+		"muster.yaml:3":               ready.with(files{profileFile: valid + "boards: many\n"}),
+		"will not import muster.yaml": ready.with(files{profileFile: valid[:len(valid)-5]}),
+		"will not import muster.yml":  finished.with(files{"muster.yml": "x"}),
+		"secret_file":                 ready.with(files{profileFile: "cluster: lab\nsecret_file: secret.txt\n"}),
+		"is ready": ready.with(files{
+			profileFile: "cluster: lab\nsecret_file: /etc/muster/on-the-board\n"}),
 		"cloud-init did not run":      booted,
 		"the Imager's ;i=":            ready.with(files{cmdlineFile: bootedPiOS[cmdlineFile], logFile: absent}),
 		"disables vendor_data":        booted.with(files{userData: "#cloud-config\nvendor_data:\n  enabled: false\n"}),
@@ -275,9 +292,10 @@ func TestLastBoot(t *testing.T) {
 		"has reported no problem":     finished,
 		"may hold a voter's data":     finished,
 		"has run from this card":      {"armbianEnv.txt": "", "muster.yaml.imported": ""},
-		"has not imported the new":    finished.with(files{profileFile: "x"}),
+		"has not imported the new":    finished.with(files{profileFile: valid}),
 	} {
-		if got, err := f.card(t).LastBoot(); err != nil || !strings.Contains(got, want) {
+		if got, err := f.card(t).LastBoot(); err != nil || !strings.Contains(got, want) ||
+			strings.Contains(got, secret.Reveal()[:20]) {
 			t.Errorf("want %q in: %s (%v)", want, got, err)
 		}
 	}

@@ -19,6 +19,8 @@ type Contents struct {
 	ProfileText []byte
 	Bootstrap   bool   // the owner has asked for a new cluster with --bootstrap
 	Application string // "" for none
+	// MayBeOutdated says that the fleet may have newer settings than Profile.
+	MayBeOutdated bool
 }
 
 // Changes turn a card into one that installs the contents.
@@ -45,6 +47,9 @@ func (c Card) Changes(want Contents) (*Changes, error) {
 	if err := c.CheckImage(); err != nil {
 		return nil, err
 	}
+	if err := c.checkCluster(want.Profile.Cluster); err != nil {
+		return nil, err
+	}
 	if disablesVendorData(c.text(userData)) {
 		return nil, exit.Refuse("the user-data at "+c.Dir+" disables vendor_data, which installs Muster",
 			problem.CardDisablesVendorData.Remedy())
@@ -54,7 +59,7 @@ func (c Card) Changes(want Contents) (*Changes, error) {
 		return nil, err
 	}
 	ch := &Changes{card: c, notes: c.snapshotNotes(want), Warnings: c.warnings(want)}
-	ch.removeStale()
+	ch.removeStale(want)
 	ch.putPackage(want)
 	if err := ch.editCmdline(); err != nil {
 		return nil, err
@@ -65,9 +70,9 @@ func (c Card) Changes(want Contents) (*Changes, error) {
 	if !c.has(metaData) {
 		ch.put(metaData, "", "add meta-data, which cloud-init needs")
 	}
-	ch.put(profileFile, string(want.ProfileText), "write muster.yaml, the profile with the fleet's secret")
+	ch.putProfile(want)
 	ch.put(vendorData, hook, "write vendor-data, which installs Muster at the next boot")
-	ch.put(logFile, notRunYet, "write muster.log, which stays if the board does not install Muster")
+	ch.put(logFile, notRunYet, "write muster.log, where the board reports problems")
 	return ch, nil
 }
 
@@ -81,8 +86,11 @@ func (ch *Changes) put(name, text, step string) {
 }
 
 // removeStale removes the packages and profiles that the board might take instead of the new ones, or after them.
-func (ch *Changes) removeStale() {
+func (ch *Changes) removeStale(want Contents) {
 	for _, name := range ch.card.matching(func(name string) bool {
+		if isProfile(name) && ch.card.keepsProfile(want) {
+			return false
+		}
 		spelledOtherwise := slices.Contains(ownFiles, strings.ToLower(name))
 		return !slices.Contains(ownFiles, name) && (spelledOtherwise || isPackage(name) || isProfile(name))
 	}) {
@@ -143,8 +151,15 @@ func (ch *Changes) editUserData(application string) error {
 		why := fmt.Sprintf("cannot add the setup of %s to the user-data at %s: %v", application, c.Dir, err)
 		return exit.Refuse(why, problem.CardHasOddUserData.Remedy())
 	}
+	updated, err := withCurrentReplicaScript(text)
+	if err != nil {
+		return err
+	}
 	step := "add user-data, which cloud-init needs"
 	switch before := applicationIn(old); {
+	case updated != text:
+		step = "edit user-data: replace the script muster-replica of 0.4.0, which can delete the last copy of the " +
+			"database, and keep the rest"
 	case application != "" && before != "":
 		step = "edit user-data: replace the setup of " + before + " with this version's setup of " + application
 	case application != "":
@@ -152,10 +167,11 @@ func (ch *Changes) editUserData(application string) error {
 	case before != "":
 		step = "edit user-data: remove the setup of " + before + ", because no application was chosen for this fleet"
 	}
-	ch.put(name, text, step)
+	ch.put(name, updated, step)
+	ch.Warnings = append(ch.Warnings, c.replicaWarnings(updated)...)
 	if application == "" && applicationIn(text) != "" {
 		ch.Warnings = append(ch.Warnings, "The user-data that was copied to this card sets up "+applicationIn(text)+
-			". It stays as it is.")
+			". That setup stays on the card.")
 	}
 	if strings.HasPrefix(text, byteOrderMark) {
 		ch.Warnings = append(ch.Warnings, "user-data begins with a byte order mark, so cloud-init will ignore it. "+

@@ -26,13 +26,13 @@ func (c Card) hasBooted() bool {
 
 // mayHoldData counts every boot, because Muster may have been installed over the network.
 func (c Card) mayHoldData() bool {
-	return len(c.matching(isImportedProfile)) > 0 || c.boardWroteLog() || c.hasBooted()
+	return c.hasImportedProfile() || c.boardWroteLog() || c.hasBooted()
 }
 
 // LastBoot explains what the card's files say about its last boot. It refuses an image that is not supported, unless
 // Muster has run there anyway.
 func (c Card) LastBoot() (string, error) {
-	imported := len(c.matching(isImportedProfile)) > 0
+	imported := c.hasImportedProfile()
 	if err := c.CheckImage(); err != nil && !imported && !c.boardWroteLog() {
 		return "", err
 	}
@@ -47,12 +47,15 @@ func (c Card) story() string {
 	const prepareAgain = ` To fix that, run "agent card" again.`
 	packages := c.matching(isPackage)
 	hasProfile := len(c.matching(isProfile)) > 0
-	imported := len(c.matching(isImportedProfile)) > 0
+	imported := c.hasImportedProfile()
+	mistakes := c.profileMistakes()
 	isIntact := func(name string) bool { return strings.Contains(c.text(vendorData), "\n# sha256 "+c.files[name].hash) }
 	switch {
 	case c.boardWroteLog():
-		log, _ := profiles.MaskSecrets([]byte(strings.ReplaceAll(c.text(logFile), "\r", "")))
-		return "The board left this in muster.log:\n\n" + indented(strings.TrimSpace(string(log))+"\n", "  ")
+		return "The board left this in muster.log:\n\n" + quoted(c.text(logFile))
+	case mistakes != nil:
+		return "The board will not import " + c.nextProfile() + ":\n\n" + quoted(mistakes.Error()) +
+			"\n" + `Correct that file, or delete it and run "agent card" again.`
 	case len(packages) == 0 && !hasProfile && imported:
 		return "Muster was installed, imported its profile, and has reported no problem. A board that finds no " +
 			"cluster writes muster.log after three minutes, so leave it on for that long before you check its card."
@@ -62,31 +65,44 @@ func (c Card) story() string {
 		return "vendor-data is missing, so nothing installs Muster." + prepareAgain
 	case len(packages) == 0 && imported:
 		return "Muster was installed, but has not imported the new muster.yaml. Either the board has not booted " +
-			"since, or that profile is invalid or belongs to another fleet."
+			"since, or that profile belongs to another fleet."
 	case len(packages) == 0:
 		return "muster.deb is missing, and the board has not imported a profile." + prepareAgain
 	case !slices.ContainsFunc(packages, isIntact):
 		return packages[0] + " is damaged, or is not the package that belongs to vendor-data." + prepareAgain
 	case !hasProfile && !imported:
 		return "muster.yaml is missing, so the board would have no profile." + prepareAgain
+	case !c.has(metaData):
+		return "meta-data is missing, so cloud-init ignores the card's files." + prepareAgain
+	case !c.has(userData):
+		return "user-data is missing, so cloud-init ignores the card's files." + prepareAgain
 	}
-	return notRunYetBegins + " " + c.whyNotRun(prepareAgain)
+	return c.whyNotRun(prepareAgain)
+}
+
+// quoted sets a text off from the story, without any secret in it.
+func quoted(text string) string {
+	masked, _ := profiles.MaskSecrets([]byte(strings.ReplaceAll(text, "\r", "")))
+	return indented(strings.TrimSpace(string(masked))+"\n", "  ")
 }
 
 func (c Card) whyNotRun(prepareAgain string) string {
+	const notRun = notRunYetBegins + " "
 	cmdline := c.text(c.cmdlinePath())
 	switch {
 	case disablesVendorData(c.text(userData)):
-		return "Its user-data disables vendor_data, which installs Muster. Remove that setting, and boot again."
+		return notRun + "Its user-data disables vendor_data, which installs Muster. " +
+			"Remove that setting, and boot again."
 	case strings.HasPrefix(c.text(vendorData), byteOrderMark):
-		return "cloud-init ignores its vendor-data, which begins with a byte order mark." + prepareAgain
+		return notRun + "cloud-init ignores its vendor-data, which begins with a byte order mark." + prepareAgain
 	case c.neverBooted():
-		return "It is ready, but has never booted. If it has been in a board, check the power supply, and that the " +
-			"image is made for that board."
+		return "The card is ready, and has not booted yet. If it has been in a board, check the power supply, and " +
+			"that the image is made for that board."
 	case withoutInstanceID(cmdline) != cmdline:
-		return "If it had booted before the files were copied, the Imager's ;i=… in " + c.cmdlinePath() +
+		return notRun + "If it had booted before the files were copied, the Imager's ;i=… in " + c.cmdlinePath() +
 			" makes cloud-init ignore them." + prepareAgain
 	}
-	return "Its files are complete. If it has been in a board for several minutes since they were written, then the " +
-		"board did not boot from it, or cloud-init did not run vendor-data. Check the power supply and the image."
+	return notRun + "Its files are complete. If it has been in a board for several minutes since they were written, " +
+		"then the board did not boot from it, or cloud-init did not run vendor-data. Check the power supply and the " +
+		"image."
 }

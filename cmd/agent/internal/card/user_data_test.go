@@ -120,24 +120,25 @@ func TestWithSetup(t *testing.T) {
 
 func TestWithSetupRefuses(t *testing.T) {
 	for text, want := range map[string]string{
-		"#!/bin/sh\necho hunter2\n":             "first line",
-		"## template: jinja\n#!/bin/sh\n":       "first line",
-		"\n## template: jinja\n#cloud-config\n": "first line",
-		"#cloud-config-jsonp\n[]\n":             "first line",
+		"#!/bin/sh\necho hunter2\n":                   "first line",
+		"## template: jinja\n#!/bin/sh\n":             "first line",
+		"\n## template: jinja\n#cloud-config\n":       "first line",
+		"#cloud-config-jsonp\n[]\n":                   "first line",
+		"#cloud-config-archive\n- x\n":                "first line",
+		"\xff\xfe#\x00c\x00":                          "first line",
+		"#cloud-config\nhunter2\n":                    "not a valid YAML mapping, see line 2",
+		"#cloud-config\nbootcmd: [a]\nbootcmd: [b]\n": "not a valid YAML",
+		"#cloud-config\na: 1\n---\nb: 2\n":            "more than one",
+		"#cloud-config\nbootcmd: hunter2\n":           "not a list",
+		"#cloud-config\nbootcmd: [a,\n  b]\n":         "layout",
+		"#cloud-config\n{locale: false}\n":            "layout",
+		"#cloud-config\nlocale: false\n...\n":         "layout",
+		"#cloud-config\nx: &x [a]\nbootcmd: *x\n":     "layout",
+		"#cloud-config\nbootcmd: &x\n- a\nruncmd: *x": "layout",
+		mustUserData(t, "postgresql"):                 "already sets up postgresql",
+
 		"## template: jinja\n#cloud-config\n# {% if x %}\nbootcmd: [a]\n# {% endif %}\n": "jinja",
 		"## template: jinja\n#cloud-config\nhostname: {{ v1.hunter2 }}\n":                "jinja",
-		"#cloud-config-archive\n- x\n":                                                   "first line",
-		"\xff\xfe#\x00c\x00":                                                             "first line",
-		"#cloud-config\nhunter2\n":                                                       "not a valid YAML mapping, see line 2",
-		"#cloud-config\nbootcmd: [a]\nbootcmd: [b]\n":                                    "not a valid YAML",
-		"#cloud-config\na: 1\n---\nb: 2\n":                                               "more than one",
-		"#cloud-config\nbootcmd: hunter2\n":                                              "not a list",
-		"#cloud-config\nbootcmd: [a,\n  b]\n":                                            "layout",
-		"#cloud-config\n{locale: false}\n":                                               "layout",
-		"#cloud-config\nlocale: false\n...\n":                                            "layout",
-		"#cloud-config\nx: &x [a]\nbootcmd: *x\n":                                        "layout",
-		"#cloud-config\nbootcmd: &x\n- a\nruncmd: *x":                                    "layout",
-		mustUserData(t, "postgresql"):                                                    "already sets up postgresql",
 	} {
 		_, err := withSetup(text, "k3s")
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {

@@ -141,3 +141,30 @@ func TestCard_ChangesNothing(t *testing.T) {
 		t.Error("a card has changed")
 	}
 }
+
+func TestCard_LeavesAMembersProfileWhileTheFleetIsOff(t *testing.T) {
+	d := newCardDesk(t)
+	membersCard := func() string {
+		dir := d.blankCard()
+		clitest.MustWrite(t, filepath.Join(dir, "muster.yaml.imported"), []byte("cluster: lab\n"))
+		return dir
+	}
+	const replaces = "replaces the board's profile"
+	d.card(0, replaces, membersCard(), "--yes", "--package", d.deb) // the fleet is still new
+	if err := os.Remove(profilefile.NewFleetPath(d.profile)); err != nil {
+		t.Fatal(err)
+	}
+
+	dir := membersCard()
+	d.card(0, "keeps the profile that it has", dir, "--yes")
+	if files := d.filesOn(dir); files["muster.yaml"] != "" || files["muster.deb"] == "" || files["vendor-data"] == "" {
+		t.Errorf("the card holds %.20q", files)
+	}
+	clitest.MustWrite(t, filepath.Join(dir, "muster.yml"), []byte("cluster: lab\n"))
+	if d.card(0, "nothing needs", dir, "--yes"); d.filesOn(dir)["muster.yml"] == "" {
+		t.Error("the profile that the owner has copied is gone")
+	}
+	if d.card(0, replaces, dir, "--yes", "--bootstrap"); d.filesOn(dir)["muster.yaml"] == "" {
+		t.Error("--bootstrap has written no profile")
+	}
+}
