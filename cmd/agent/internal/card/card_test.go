@@ -151,7 +151,9 @@ func TestPrepare(t *testing.T) {
 		"the default name": {before: ubuntu.with(files{userData: "#cloud-config\nhostname: raspberrypi\n"})},
 		"byte order mark": {before: ubuntu.with(files{userData: byteOrderMark + imagerUserData}),
 			warns: "byte order mark"},
-		"a copied setup": {before: ubuntu.with(files{userData: mustUserData(t, "k3s")}), warns: "sets up k3s"},
+		"a document start":   {before: ubuntu.with(files{userData: "---\n" + imagerUserData}), warns: "first line"},
+		"a mistyped cluster": {before: ubuntu.with(files{logFile: "x", profileFile: "cluster: lab.\n"}), warns: used},
+		"a copied setup":     {before: ubuntu.with(files{userData: mustUserData(t, "k3s")}), warns: "sets up k3s"},
 		"from Imager 1.8": {before: piOS.with(files{"firstrun.sh": ""}), changed: files{cmdlineFile: withCgroup},
 			warns: "Imager 2.0"},
 	} {

@@ -173,9 +173,9 @@ func (ch *Changes) editUserData(application string) error {
 		ch.Warnings = append(ch.Warnings, "The user-data that was copied to this card sets up "+applicationIn(text)+
 			". That setup stays on the card.")
 	}
-	if strings.HasPrefix(text, byteOrderMark) {
-		ch.Warnings = append(ch.Warnings, "user-data begins with a byte order mark, so cloud-init will ignore it. "+
-			"Save it as UTF-8 without that mark.")
+	if why := whyIgnored(updated); why != "" {
+		ch.Warnings = append(ch.Warnings, "cloud-init may ignore user-data, and any login in it, because "+why+
+			". Correct that before the board boots.")
 	}
 	return nil
 }

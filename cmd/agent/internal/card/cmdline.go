@@ -51,6 +51,9 @@ func hasWord(line, word string) bool { return slices.Contains(strings.Fields(lin
 
 // withMemoryCgroup enables the memory cgroup, unless the last word about it does so already.
 func withMemoryCgroup(text string) (string, error) {
+	if strings.HasPrefix(text, byteOrderMark) || isUTF16(text) {
+		return "", errors.New("it must be saved as UTF-8 without a byte order mark")
+	}
 	line := strings.TrimRight(text, " \t\r\n")
 	if strings.ContainsAny(line, "\r\n") || !strings.Contains(" "+line, " root=") {
 		return "", errors.New("it must be a single line that contains root=")

@@ -2,6 +2,7 @@ package card
 
 import (
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -48,6 +49,14 @@ func TestCmdlinePaths(t *testing.T) {
 	} {
 		if got := slices.Compact(cmdlinePaths(config)); !slices.Equal(got, want) {
 			t.Errorf("%q: %q, want %q", config, got, want)
+		}
+	}
+}
+
+func TestCmdlineInAnotherEncoding(t *testing.T) {
+	for _, text := range []string{byteOrderMark + "root=x\n", "\xff\xfer\x00o\x00o\x00t\x00=\x00"} {
+		if _, err := withMemoryCgroup(text); err == nil || !strings.Contains(err.Error(), "UTF-8") {
+			t.Errorf("%q: %v", text, err)
 		}
 	}
 }

@@ -30,7 +30,7 @@ func (c Card) nextProfile() string {
 	return ""
 }
 
-var clusterLine = regexp.MustCompile(`(?m)^cluster:[ \t]*["']?([\w.-]+)`)
+var clusterLine = regexp.MustCompile(`(?m)^cluster:[ \t]*["']?([A-Za-z0-9-]+)["']?[ \t\r]*(#.*)?$`)
 
 // clusterIn returns the cluster that a profile names, or "". The profile may be invalid, or of a newer version.
 func clusterIn(text string) string {

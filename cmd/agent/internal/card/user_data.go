@@ -23,8 +23,10 @@ const (
 var (
 	mergedSetup = regexp.MustCompile(`(?ms)^ *` + strings.TrimSpace(setupBegins) + `\r?\n.*?^ *` +
 		strings.TrimSpace(setupEnds) + `\r?(\n|\z)`)
-	setupName = regexp.MustCompile(`--unit=muster-setup --description='Set up (\w+)'`)
-	jinjaMark = regexp.MustCompile(`\{[{%#]`)
+	setupName   = regexp.MustCompile(`--unit=muster-setup --description='Set up (\w+)'`)
+	jinjaMark   = regexp.MustCompile(`\{[{%#]`)
+	otherFormat = regexp.MustCompile(`(?im)^mime-version:|\A\s*(#!|#include|#part-handler|#cloud-boothook|` +
+		`#cloud-config-(archive|jsonp)|` + jinjaHeader + `)`)
 	errorLine = regexp.MustCompile(`line \d+`)
 )
 
@@ -55,6 +57,9 @@ func withSetup(text, application string) (string, error) {
 	item, err := setupItem(application)
 	if err != nil {
 		return "", err
+	}
+	if strings.Contains(owners, "\r") && !strings.Contains(owners, "\n") {
+		return "", errors.New("it has the line ends of an old Mac (CR), and needs LF or CRLF")
 	}
 	newline := "\n"
 	if strings.Contains(owners, "\r\n") {
@@ -127,6 +132,9 @@ func isCloudConfig(text string) bool {
 
 // parseCloudConfig returns the keys of a user-data. Its errors quote nothing, because the file may hold passwords.
 func parseCloudConfig(text string) (map[string]any, error) {
+	if isUTF16(text) {
+		return nil, errors.New("it is saved as UTF-16 instead of UTF-8, so its first line is not " + cloudConfig)
+	}
 	if !isCloudConfig(text) {
 		return nil, errors.New("its first line is not " + cloudConfig)
 	}
@@ -149,6 +157,25 @@ func parseCloudConfig(text string) (map[string]any, error) {
 		keys = map[string]any{}
 	}
 	return keys, nil
+}
+
+func isUTF16(text string) bool {
+	return strings.HasPrefix(text, "\xff\xfe") || strings.HasPrefix(text, "\xfe\xff")
+}
+
+// whyIgnored returns why cloud-init would take nothing from a user-data, or "". Its other formats are not checked.
+func whyIgnored(text string) string {
+	const gzipped = "\x1f\x8b"
+	switch {
+	case strings.HasPrefix(text, byteOrderMark):
+		return "it begins with a byte order mark"
+	case strings.TrimSpace(text) == "", strings.HasPrefix(text, gzipped), otherFormat.MatchString(text):
+		return ""
+	}
+	if _, err := parseCloudConfig(text); err != nil {
+		return err.Error()
+	}
+	return ""
 }
 
 // findBootcmd returns nil if the text has no such key.

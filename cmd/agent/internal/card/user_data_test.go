@@ -136,6 +136,7 @@ func TestWithSetupRefuses(t *testing.T) {
 		"#cloud-config\nx: &x [a]\nbootcmd: *x\n":     "layout",
 		"#cloud-config\nbootcmd: &x\n- a\nruncmd: *x": "layout",
 		mustUserData(t, "postgresql"):                 "already sets up postgresql",
+		"#cloud-config\rbootcmd: [a]\r":               "line ends",
 
 		"## template: jinja\n#cloud-config\n# {% if x %}\nbootcmd: [a]\n# {% endif %}\n": "jinja",
 		"## template: jinja\n#cloud-config\nhostname: {{ v1.hunter2 }}\n":                "jinja",
@@ -155,6 +156,30 @@ func TestWithSetupInATemplate(t *testing.T) {
 	}
 	if _, err := withSetup(template, "postgresql"); err == nil || !strings.Contains(err.Error(), `"{#"`) {
 		t.Errorf("with postgresql: %v", err)
+	}
+}
+
+func TestWhyIgnored(t *testing.T) {
+	for text, want := range map[string]string{
+		"---\n" + imagerUserData:             "first line",
+		"```\n" + imagerUserData:             "first line",
+		byteOrderMark + imagerUserData:       "byte order mark",
+		"\xff\xfe#\x00c\x00":                 "UTF-16",
+		"#cloud-config\nusers:\n\t- hunter2": "line 3",
+
+		imagerUserData:                  "",
+		"\n":                            "",
+		"#!/bin/sh\n":                   "",
+		"#include\nfile:///x\n":         "",
+		"#cloud-config-archive\n- x\n":  "",
+		"## template: jinja\n{% x %}\n": "",
+		"A: b\nMIME-Version: 1.0\n":     "",
+		"\x1f\x8b\x08":                  "",
+	} {
+		got := whyIgnored(text)
+		if (got == "") != (want == "") || !strings.Contains(got, want) || strings.Contains(got, "hunter2") {
+			t.Errorf("%.40q: %q, want %q", text, got, want)
+		}
 	}
 }
 
