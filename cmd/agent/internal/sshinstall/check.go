@@ -22,9 +22,16 @@ const (
 	// roomFactor times the size of a package covers its copy and its unpacked files.
 	roomFactor = 7
 
-	otherFleetHint = "leave this host out, or use its own fleet's profile. To move it to this fleet, stop the " +
-		"service muster there, and move /var/lib/muster and /etc/muster/profile.yaml elsewhere. Keep them, because " +
-		"they hold its data and its secret"
+	moveHostHint = "To move it to this fleet, stop the service muster there, and move /var/lib/muster and " +
+		"/etc/muster/profile.yaml elsewhere. Keep them, because they hold its data and its secret"
+	otherFleetHint = "leave this host out, or use its own fleet's profile. " + moveHostHint
+	// otherSecretHint begins with the usual cause, in which the host is a healthy member and must keep its data.
+	otherSecretHint = "the profile on this computer may be outdated, for example after a rotation of the secret. Use " +
+		`the fleet's current profile, which you can get by running "sudo agent profile show --full --out FILE" on a ` +
+		"board\n" +
+		"if your profile is current, and this host was offline while another board was expelled, copy the profile to " +
+		`the host and run "sudo agent join --profile FILE --instead" there. That keeps its data` + "\n" +
+		"if the host belongs to another fleet with the same name, leave it out. " + moveHostHint
 )
 
 // CheckHosts refuses what ssh would misread, and a host that is named twice.
@@ -65,13 +72,22 @@ func checkSystem(f facts, own *profiles.Profile) error {
 	}
 	switch {
 	case f.runsEtcd && !(f.isMember() && f.active):
-		return refuse(`to keep its cluster and data, use "agent adopt --profile FILE" on the host instead. Otherwise `+
-			"stop and disable that etcd", "the host already runs etcd")
+		return refuse(adoptHint(f), "the host already runs etcd")
 	case f.ownUnit && f.version == "":
 		return refuse(`leave this host out, and use "agent join --profile FILE" on it if it has not joined yet`,
 			"Muster was installed there without its package")
 	}
 	return nil
+}
+
+// adoptHint is for a host that runs an etcd of its own.
+func adoptHint(f facts) string {
+	steps := `run "agent adopt --profile FILE" on the host`
+	if !f.complete && !f.ownUnit {
+		steps = `install Muster's package on the host with apt, and then run "agent adopt --profile FILE" there`
+	}
+	return "to keep its cluster and data, " + steps + ". The manual describes this in docs/start/migrating.md. If you " +
+		"do not need that etcd, stop and disable it"
 }
 
 // checkFleet refuses a host that has another fleet's profile or data. join would notice only after the installation.
@@ -101,7 +117,7 @@ func checkFleet(f facts, own *profiles.Profile) error {
 		return refuse(otherFleetHint, "the host belongs to cluster %q, but the profile is for cluster %q", cluster,
 			own.Cluster)
 	case !sameSecret:
-		return refuse(otherFleetHint, "the host belongs to a cluster named %q, but has a different secret than the "+
+		return refuse(otherSecretHint, "the host belongs to a cluster named %q, but has a different secret than the "+
 			"profile", cluster)
 	}
 	return nil

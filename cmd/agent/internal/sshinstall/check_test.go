@@ -273,3 +273,28 @@ func TestJoinFailure(t *testing.T) {
 		}
 	}
 }
+
+func TestHintsOfRefusedHosts(t *testing.T) {
+	own, namesake := newProfile(t, "lab", 3), newProfile(t, "lab", 3)
+	for name, test := range map[string]struct {
+		host    facts
+		inOrder []string
+	}{
+		"another secret": {member(namesake, "1.0"), []string{"profile on this computer may be outdated",
+			"agent profile show --full --out FILE", "agent join --profile FILE --instead", "/var/lib/muster"}},
+		"plain etcd": {blank().with(withEtcd), []string{"install Muster's package", "agent adopt",
+			"docs/start/migrating.md"}},
+		"etcd beside the package": {installed("1.0").with(withEtcd), []string{`data, run "agent adopt`,
+			"docs/start/migrating.md"}},
+	} {
+		hint := exit.Of(checkSystem(test.host, own)).Hint.String()
+		last := -1
+		for _, words := range test.inOrder {
+			at := strings.Index(hint, words)
+			if at <= last {
+				t.Errorf("%s: %q is missing or comes too early in: %s", name, words, hint)
+			}
+			last = at
+		}
+	}
+}

@@ -50,7 +50,7 @@ its version and settings, and is not restarted.`,
 		"program (once for each architecture)")
 	f.BoolVar(&o.Bootstrap, "bootstrap", false, "let the hosts create a cluster, as after the loss of all boards")
 	f.BoolVar(&o.Check, "check", false, "only check the hosts, and show what would be done")
-	f.BoolVar(&o.Yes, "yes", false, "do not ask for confirmation")
+	f.BoolVarP(&o.Yes, "yes", "y", false, "do not ask for confirmation")
 	f.DurationVar(&o.Timeout, "timeout", 5*time.Minute, "how long to wait for the roles")
 	return cmd
 }
