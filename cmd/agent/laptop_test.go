@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"crypto/rand"
 	"maps"
 	"os"
@@ -142,4 +143,55 @@ func TestEtcdctlKeepsItsKeyUntilTheProcessEnds(t *testing.T) {
 		t.Fatalf("when the verb has returned: %v", err)
 	}
 	a.Laptop.RemoveKey()
+}
+
+func TestComputerWithoutAFleet(t *testing.T) {
+	const noFleet = "no fleet is set up on this computer"
+	newComputer := func() *clitest.Harness {
+		a := newTestApp(t)
+		a.Environ = []string{"MUSTER_RUN_DIR=" + a.RunDir + "/run", "MUSTER_CONFIG_DIR=" + a.RunDir + "/etc",
+			"MUSTER_STATE_DIR=" + a.RunDir + "/state"}
+		return a
+	}
+	for _, command := range []string{"status", "status --watch", "members", "etcdctl get a", "snapshot save", "report -"} {
+		code, _, errs := newComputer().Do(t, strings.Fields(command)...)
+		if code != exit.NoAgent || !strings.Contains(errs, noFleet) || !strings.Contains(errs, "agent init") ||
+			!strings.Contains(errs, "--profile FILE") || strings.Contains(errs, "systemctl") {
+			t.Errorf("%s: exit %d: %s", command, code, errs)
+		}
+	}
+	if code, out, _ := newComputer().Do(t, "doctor"); code != exit.Failed || !strings.Contains(out, noFleet) {
+		t.Errorf("doctor: exit %d: %s", code, out)
+	}
+
+	mkdir := func(name string) func(*clitest.Harness) {
+		return func(a *clitest.Harness) {
+			if err := os.MkdirAll(filepath.Join(a.RunDir, name), 0o700); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	service := func(installed bool, err error) func(*clitest.Harness) {
+		return func(a *clitest.Harness) {
+			a.Service.Installed = func(context.Context) (bool, error) { return installed, err }
+		}
+	}
+	for name, prepare := range map[string]func(*clitest.Harness){
+		"state":              mkdir("state"),
+		"a profile":          mkdir("etc/profile.yaml"),
+		"a run directory":    mkdir("run"),
+		"the service":        service(true, nil),
+		"an unknown service": service(false, os.ErrDeadlineExceeded),
+	} {
+		a := newComputer()
+		prepare(a)
+		if code, _, errs := a.Do(t, "status"); code != exit.NoAgent || !strings.Contains(errs, "systemctl status muster") {
+			t.Errorf("with %s: exit %d: %s", name, code, errs)
+		}
+	}
+	a := newComputer()
+	a.Environ = nil
+	if _, _, errs := a.Do(t, "status", "--run-dir", a.RunDir+"/demo"); strings.Contains(errs, noFleet) {
+		t.Errorf("--run-dir alone selects an agent: %s", errs)
+	}
 }

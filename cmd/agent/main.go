@@ -65,8 +65,9 @@ func main() {
 func run() int {
 	a := cli.New(os.Environ(), os.Stdin, os.Stdout, os.Stderr)
 	a.CalledAs, a.Version, a.Commit = filepath.Base(os.Args[0]), buildVersion(), commit
-	p := program.Program{App: a, Groups: groups(a, effects{
-		service:    host.NewService(),
+	service := host.NewService()
+	p := program.Program{App: a, Service: service, Groups: groups(a, effects{
+		service:    service,
 		daemon:     daemon.NewRunner(a),
 		power:      reboot.ThisHost(),
 		etcdctl:    clients.RunEtcdctl,

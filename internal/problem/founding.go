@@ -18,8 +18,12 @@ var (
 
 	PlanHolderOff = cause("found/plan-holder-off",
 		"[power] power on that board\nif it is permanently lost, restart the agent on all boards")
-	FleetOff     = cause("found/fleet-off", "[power] power on the boards that have the cluster's data")
-	FleetUnseen  = cause("found/fleet-unseen", "connect this board to the same network as the rest of its fleet")
+	FleetOff = cause("found/fleet-off", "[power] power on the boards that have the cluster's data")
+	// The commands are not quoted, so that no reader offers them as the next thing to run.
+	FleetUnseen = cause("found/fleet-unseen", "connect this board to the same network as the rest of its fleet, and "+
+		"check that those boards have power\nonly if this fleet is new and has never had a cluster, repeat agent card "+
+		"or agent install with --bootstrap. Never do that for a fleet that is switched off or out of reach, because "+
+		"it would create a second cluster without your data")
 	FoundersOff  = cause("found/founders-off", "[power] power on enough other boards to form the cluster")
 	BoardsTooLow = cause("found/boards-too-low", "[chosen] if there is no cluster yet, set `boards: {NUMBER}` in the "+
 		"profile and run \"agent join --profile FILE\" with it on every board\nif some boards were added later, set "+

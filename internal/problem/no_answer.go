@@ -5,6 +5,8 @@ var (
 	AgentSilent = cause("agent/silent",
 		"check whether the agent is running with \"systemctl status muster\"\nto set it up on a new board, run "+
 			`"agent join --profile FILE"`)
+	NoFleetHere = cause("agent/no-fleet", `to create a new fleet, run "agent init"`+"\nto use an existing fleet, add "+
+		"--profile FILE, or save its profile as ~/.config/muster/profile.yaml")
 	SocketForbidden = cause("agent/socket",
 		"run the command with sudo, or as a member of the group _muster")
 	NeedsRoot       = cause("order/root", "run it as root")

@@ -95,7 +95,9 @@ func ForGroup[G interface{ Commands() []*cobra.Command }](t *testing.T, group fu
 }
 
 // Program returns the program with the current effects.
-func (a *Harness) Program() *program.Program { return &program.Program{App: a.App, Groups: a.Groups()} }
+func (a *Harness) Program() *program.Program {
+	return &program.Program{App: a.App, Groups: a.Groups(), Service: a.Service}
+}
 
 // Root returns the root command.
 func (a *Harness) Root() *cobra.Command { return a.Program().Root() }

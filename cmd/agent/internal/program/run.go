@@ -25,6 +25,7 @@ import (
 type Program struct {
 	*cli.App
 	Groups  []Group
+	Service *host.Service
 	started bool // flags and arguments were understood; errors from here on are not about usage
 }
 
@@ -61,7 +62,9 @@ func (p *Program) Run(ctx context.Context, args []string) int {
 		err = errNoBoard(command)
 	}
 	f := p.AsFailure(what, err, p.started)
-	if errors.Is(err, control.ErrNoAgent) {
+	if errors.Is(err, control.ErrNoAgent) && host.LacksFleet(ctx, p.App, p.Service, what) {
+		f.Err, f.Hint = errors.New(host.NoFleet), problem.NoFleetHere.Remedy()
+	} else if errors.Is(err, control.ErrNoAgent) {
 		f.Hint = f.Hint.Then(p.LaptopRemedy(what))
 		if unfinished := host.UnfinishedHandover(p.App); unfinished.ID != "" && f.Code == exit.NoAgent {
 			f.Hint = problem.Note(unfinished.Fault).Then(unfinished.Remedy)

@@ -72,6 +72,8 @@ func (g *Group) diagnose(ctx context.Context) (diagnosis, error) {
 	switch remedy := exit.RemoteRemedy(err); {
 	case remedy.Cause() != "":
 		o.Local = []problem.Problem{problem.AgentCheck.Found(err.Error()).Because(remedy)}
+	case errors.Is(err, control.ErrNoAgent) && host.LacksFleet(ctx, g.App, g.Service, "doctor"):
+		o.Local = []problem.Problem{problem.AgentCheck.Found(host.NoFleet).Because(problem.NoFleetHere.Remedy())}
 	case errors.Is(err, control.ErrNoAgent):
 		o.Local = g.withoutAgent(ctx, err)
 	case err != nil:

@@ -1,0 +1,27 @@
+package sshinstall
+
+import (
+	"io"
+	"strings"
+	"testing"
+
+	"muster/agent/control"
+	"muster/bootstrap"
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/exit"
+	"muster/internal/problem"
+)
+
+func TestTimeoutOfAHostThatMayOnlyJoin(t *testing.T) {
+	remedy := problem.FleetUnseen.Remedy()
+	board := control.Board{Name: "pi1", State: string(bootstrap.FoundNever), Hint: remedy.String(), Cause: remedy.Cause()}
+	in := installer{App: cli.New(nil, strings.NewReader(""), io.Discard, io.Discard)}
+	hint := exit.Of(in.timedOut(&host{name: "pi1", facts: facts{status: &control.Status{Board: board}}})).Hint.String()
+
+	// The owner of a fleet that is switched off must read the remedy and the warning before the flag.
+	before, _, found := strings.Cut(hint, "--bootstrap")
+	if !found || !strings.Contains(before, "power") || !strings.Contains(before, "has never had a cluster") ||
+		!strings.Contains(hint, "second cluster") {
+		t.Errorf("hint: %s", hint)
+	}
+}
