@@ -44,6 +44,8 @@ func healthOf(f fleet, d Diagnosis) control.Health {
 		return health(control.LevelBusy, "The cluster has not been created yet")
 	case s.Cluster.Quorum == nil:
 		return health(control.LevelUnknown, "Cannot determine whether the cluster accepts writes")
+	case !*s.Cluster.Quorum && first.Grade == "" && awaitsFirstLeader(*s):
+		return health(control.LevelBusy, "The cluster is being created")
 	case !*s.Cluster.Quorum && !f.asker.hasQuorum():
 		return health(control.LevelUnknown, "This board cannot reach a quorum")
 	case first.Grade != "" && onlyApplications(d.Problems()) && s.Margin.MayFail != nil && len(s.Margin.Down) == 0 &&
@@ -61,6 +63,25 @@ func healthOf(f fleet, d Diagnosis) control.Health {
 		return health(control.LevelOK, "All is well (reported by "+cmp.Or(s.Board.Name, "this board")+")")
 	}
 	return health(control.LevelOK, "All is well")
+}
+
+// awaitsFirstLeader reports whether a status without a quorum and without an outage is that of a normal first start.
+// The initial members stay in found/agreed for as long as their etcd runs, but an agent that has once seen a quorum
+// reports an outage when it loses it. A start that is stuck has a hint, or moves on to lost-quorum.
+func awaitsFirstLeader(s control.Status) bool {
+	const agreed = string(bootstrap.FoundAgreed)
+	someBoardIs := func(standing bootstrap.Standing) bool {
+		return slices.ContainsFunc(s.Boards, func(b control.BoardSeen) bool { return b.Standing == string(standing) })
+	}
+	switch {
+	case s.Board.Hint != "", s.Board.Holding, s.Board.State == string(bootstrap.LostQuorum), someBoardIs(bootstrap.Gone):
+		return false
+	case s.Board.State == agreed:
+		return true
+	}
+	// Any other board may merely have restarted beside a cluster that works.
+	return !someBoardIs(bootstrap.Well) &&
+		slices.ContainsFunc(s.Boards, func(b control.BoardSeen) bool { return control.Known(b.State) == agreed })
 }
 
 // onlyApplications reports whether all problems are failing application checks.

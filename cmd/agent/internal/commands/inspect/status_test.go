@@ -336,3 +336,37 @@ func TestColourOnATerminalOnly(t *testing.T) {
 		})
 	}
 }
+
+func TestStatusDuringTheFirstElection(t *testing.T) {
+	const created, noQuorum = "The cluster is being created", "This board cannot reach a quorum"
+	for name, test := range map[string]struct {
+		change func(*control.Status)
+		want   string
+	}{
+		"an initial member": {func(*control.Status) {}, created},
+		"a standby": {func(s *control.Status) {
+			s.Board.State, s.Boards[0].State = "join/standby", new("join/standby")
+		}, created},
+		"a standby that has just started in a working cluster": {func(s *control.Status) {
+			s.Board.State, s.Boards[0].State = "join/standby", new("join/standby")
+			s.Boards[1].Standing = "well"
+		}, noQuorum},
+		"etcd crashes":     {func(s *control.Status) { s.Board.Hint = "read the log" }, noQuorum},
+		"no leader comes":  {func(s *control.Status) { s.Board.State = "lost-quorum" }, noQuorum},
+		"a member is gone": {func(s *control.Status) { s.Boards[1].Standing, s.Boards[1].Alive = "gone", false }, noQuorum},
+		"a later outage": {func(s *control.Status) {
+			s.Outage = &control.Outage{Cause: control.OutageUnanswered, Text: "No quorum responds"}
+		}, "No quorum responds"},
+	} {
+		s := agenttest.Healthy()
+		s.Cluster, s.Members, s.Margin = control.Cluster{Founded: true, Quorum: new(false)}, nil, control.Margin{}
+		s.Board.State = "found/agreed"
+		for i := range s.Boards {
+			s.Boards[i].State, s.Boards[i].Standing = new("found/agreed"), "busy"
+		}
+		test.change(&s)
+		if got, _, _ := strings.Cut(liveStatus(s), "\n"); got != test.want+"." {
+			t.Errorf("%s: opens with %q, want %q", name, got, test.want)
+		}
+	}
+}
