@@ -25,7 +25,8 @@ AFRESH   := $(GOTEST) -count=1 -v -timeout 0
 # $(call need,PROGRAM,PACKAGES) fails without the program.
 need = command -v $(1) >/dev/null || { echo "make $@ needs $(1); run: apt-get install $(2)" >&2; exit 1; }
 
-.PHONY: $(shell sed -n 's/^\([a-z0-9-]*\):.*/\1/p' Makefile)
+TARGETS := $(shell sed -n 's/^\([a-z0-9-]*\):.*/\1/p' Makefile)
+.PHONY: $(TARGETS)
 
 build: ## the agent for this machine: bin/agent
 	$(GO) build -ldflags '-s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)' -o bin/agent ./cmd/agent
@@ -48,6 +49,11 @@ help: ## this list
 
 clean: ## removes bin and dist
 	rm -rf bin dist
+
+# The scripts behind install and the packages check Go themselves, and only when they are about to compile.
+$(filter-out need-go help clean install deb release lintian repo,$(TARGETS)): need-go
+need-go:
+	@packaging/need_go.sh $(GO)
 
 # Packages
 

@@ -9,6 +9,7 @@ if [ "$(uname -s)" != Linux ]; then
 	exit 1
 fi
 cd "$(dirname "$0")/.."
+packaging/need_go.sh
 . packaging/common.sh
 
 MAINTAINER='Muster maintainers <maintainers@example.com>'
@@ -39,6 +40,7 @@ trap 'rm -rf "$stage"' EXIT
 trap 'exit 1' HUP INT TERM
 
 # What the commands themselves know comes from an agent of this machine.
+echo "Building the program for this computer. The first build takes several minutes." >&2
 build "$(go env GOHOSTARCH)" "$stage/agent"
 ETCD_VERSION=$("$stage/agent" version | sed -n 's/^etcd  *//p')
 export ETCD_VERSION
@@ -64,6 +66,7 @@ fi
 packaging/changelog.sh "$DEB_VERSION" "$MAINTAINER" | gzip -9n >"$stage/changelog.gz"
 
 for arch in ${*:-arm64 amd64 armhf}; do
+	echo "Building the package for $arch" >&2
 	goarch=$arch NOTE=.
 	if [ "$arch" = armhf ]; then
 		goarch=arm

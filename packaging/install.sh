@@ -22,8 +22,8 @@ current_packages() {
 }
 
 can_build_packages() {
-	test "$(uname -s)" = Linux && command -v go && command -v xz && command -v ar
-} >/dev/null
+	test "$(uname -s)" = Linux && packaging/need_go.sh && command -v xz && command -v ar
+} >/dev/null 2>&1
 
 # After `make build; sudo make install`, nothing is compiled as root. Root may lack Go, and the user could no longer
 # write to a dist that root has made.

@@ -19,13 +19,13 @@ type checkout struct {
 func newCheckout(t *testing.T) checkout {
 	need(t, "make", "find")
 	c := checkout{t: t, root: t.TempDir(), tools: t.TempDir(), prefix: filepath.Join(t.TempDir(), "my programs")}
-	for _, name := range []string{"Makefile", "packaging/install.sh", "packaging/version.sh"} {
+	for _, name := range []string{"Makefile", "packaging/install.sh", "packaging/version.sh", "packaging/need_go.sh"} {
 		c.source(name, read(t, "../"+name))
 	}
 	for _, dir := range []string{"agent", "bootstrap", "discovery", "internal", "profiles", "systemd"} {
 		c.source(dir+"/doc.go", "")
 	}
-	c.source("go.mod", "")
+	c.source("go.mod", "module muster\n\ngo 1.26.0\n")
 	c.source("cmd/agent/VERSION", "1.0\n")
 	c.source("packaging/build.sh", `#!/bin/sh
 echo packages >>built
@@ -42,7 +42,8 @@ for arch in amd64 arm64; do echo >"dist/muster_${DEB_VERSION:-$(packaging/versio
 			t.Fatal(err)
 		}
 	}
-	c.tool("go", `echo program >>built
+	c.tool("go", `if [ "$1" = version ]; then echo "go version ${FAKE_GO:-go1.26.0} linux/amd64"; exit; fi
+echo program >>built
 version=$(echo "$*" | sed 's/.*main.version=\([^ ]*\).*/\1/')
 mkdir -p bin
 printf '#!/bin/sh\necho '\''{"version": "%s", "commit": ""}'\' "$version" >bin/agent
@@ -160,5 +161,60 @@ func TestMakeDebOnMacOS(t *testing.T) {
 	out := c.types("! make deb")
 	if !strings.Contains(out, "only on Linux") || exists(filepath.Join(c.root, "built")) {
 		t.Errorf("make deb must refuse before it compiles:\n%s", out)
+	}
+}
+
+func TestMakeNeedsGo(t *testing.T) {
+	for _, target := range []string{"build", "deb", "demo", "test", "install"} {
+		c := newCheckout(t)
+		c.source("packaging/build.sh", read(t, "build.sh"))
+		out := c.types("! FAKE_GO=go1.18.1 make " + target)
+		for _, want := range []string{"Go 1.26", "go1.18.1", c.tools + "/go", "PATH=/usr/local/go/bin:$PATH"} {
+			if !strings.Contains(out, want) {
+				t.Errorf("make %s does not say %q:\n%s", target, want, out)
+			}
+		}
+		if exists(filepath.Join(c.root, "built")) {
+			t.Errorf("make %s ran the old compiler", target)
+		}
+	}
+	for version, works := range map[string]bool{"go1.9": false, "go1.20.14": false, "go1.21.0": true, "go1.21rc2": true,
+		"go1.100.1": true, "devel go1.27-abcdef": true} {
+		c := newCheckout(t)
+		out := c.types("FAKE_GO='" + version + "' make build || :")
+		if exists(filepath.Join(c.root, "bin/agent")) != works {
+			t.Errorf("%s: want a build: %t\n%s", version, works, out)
+		}
+	}
+	if out := newCheckout(t).types("rm $PATH/go; make clean; ! make build"); !strings.Contains(out, "go was not found") {
+		t.Errorf("without Go:\n%s", out)
+	}
+}
+
+func TestMakeDebReportsEachArchitecture(t *testing.T) {
+	need(t, "xz", "ar")
+	c := newCheckout(t)
+	for _, name := range []string{"packaging/build.sh", "packaging/common.sh"} {
+		c.source(name, read(t, "../"+name))
+	}
+	c.source("packaging/man/muster.yaml.5", "")
+	for _, name := range []string{"changelog", "copyright", "card", "applications"} {
+		c.source("packaging/"+name+".sh", "#!/bin/sh\n")
+	}
+	// The program and nfpm are stand-ins, but the tools around them are real.
+	tools := t.TempDir()
+	write(t, filepath.Join(tools, "go"), `#!/bin/sh
+for word; do
+	case $before in
+	-o) echo '#!/bin/sh' >"$word" && chmod +x "$word" ;;
+	--target) (cd "${word%/*}" && touch debian-binary control.tar.gz data.tar && ar rc plain.deb debian-binary *.tar*) ;;
+	esac
+	before=$word
+done`, 0o755)
+	out := c.types("PATH='" + tools + ":" + os.Getenv("PATH") + "' make deb 2>&1 >/dev/null")
+	for _, arch := range []string{"arm64", "amd64", "armhf"} {
+		if strings.Count(out, "Building the package for "+arch) != 1 {
+			t.Errorf("want one line about %s on stderr:\n%s", arch, out)
+		}
 	}
 }
