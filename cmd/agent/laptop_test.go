@@ -153,7 +153,8 @@ func TestComputerWithoutAFleet(t *testing.T) {
 			"MUSTER_STATE_DIR=" + a.RunDir + "/state"}
 		return a
 	}
-	for _, command := range []string{"status", "status --watch", "members", "etcdctl get a", "snapshot save", "report -"} {
+	for _, command := range []string{"status", "status --watch", "members", "etcdctl get a", "snapshot save",
+		"report -"} {
 		code, _, errs := newComputer().Do(t, strings.Fields(command)...)
 		if code != exit.NoAgent || !strings.Contains(errs, noFleet) || !strings.Contains(errs, "agent init") ||
 			!strings.Contains(errs, "--profile FILE") || strings.Contains(errs, "systemctl") {
@@ -185,7 +186,8 @@ func TestComputerWithoutAFleet(t *testing.T) {
 	} {
 		a := newComputer()
 		prepare(a)
-		if code, _, errs := a.Do(t, "status"); code != exit.NoAgent || !strings.Contains(errs, "systemctl status muster") {
+		code, _, errs := a.Do(t, "status")
+		if code != exit.NoAgent || !strings.Contains(errs, "systemctl status muster") {
 			t.Errorf("with %s: exit %d: %s", name, code, errs)
 		}
 	}

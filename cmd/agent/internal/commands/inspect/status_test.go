@@ -353,7 +353,7 @@ func TestStatusDuringTheFirstElection(t *testing.T) {
 		}, noQuorum},
 		"etcd crashes":     {func(s *control.Status) { s.Board.Hint = "read the log" }, noQuorum},
 		"no leader comes":  {func(s *control.Status) { s.Board.State = "lost-quorum" }, noQuorum},
-		"a member is gone": {func(s *control.Status) { s.Boards[1].Standing, s.Boards[1].Alive = "gone", false }, noQuorum},
+		"a member is gone": {func(s *control.Status) { s.Boards[1].Standing = "gone" }, noQuorum},
 		"a later outage": {func(s *control.Status) {
 			s.Outage = &control.Outage{Cause: control.OutageUnanswered, Text: "No quorum responds"}
 		}, "No quorum responds"},
