@@ -99,3 +99,16 @@ func TestCertificates(t *testing.T) {
 		}
 	}
 }
+
+// A script that took every step would issue a certificate and then revoke it.
+func TestRevokingIsAnAlternativeToIssuing(t *testing.T) {
+	old := control.Certificate{Name: "web", Former: true}
+	steps := ofFormerSecret(old, []control.Certificate{old}, time.Now())[0].Steps.All()
+	issue, revoke := steps[0], steps[len(steps)-1]
+	if issue.Command != "agent cert issue web --out web" || issue.Destructive || issue.Conditional || issue.Alternative {
+		t.Errorf("got %+v", issue)
+	}
+	if revoke.Command != "agent cert revoke web" || !revoke.Destructive || !revoke.Conditional || !revoke.Alternative {
+		t.Errorf("got %+v", revoke)
+	}
+}

@@ -89,9 +89,10 @@ func alertFor(t *testing.T, alert, warnings string) string {
 		grade = problem.Broken
 	}
 	alert = regexp.MustCompile(`(labels: \{severity: \w+).*`).ReplaceAllString(alert, "$1, grade: "+string(grade)+"}")
-	if k := kinds[0]; len(kinds) == 1 && k.Remedy != "" && usualRemedy(k) == k.Remedy {
+	remedy := regexp.MustCompile(`^\[(if|or| )+\] `).ReplaceAllString(kinds[0].Remedy, "")
+	if len(kinds) == 1 && remedy != "" && usualRemedy(kinds[0]) == remedy {
 		text := strings.NewReplacer("`", `"`, "'",
-			"''").Replace(output.Sentence(strings.ToUpper(k.Remedy[:1]) + k.Remedy[1:]))
+			"''").Replace(output.Sentence(strings.ToUpper(remedy[:1]) + remedy[1:]))
 		alert = regexp.MustCompile(`description: .*`).ReplaceAllLiteralString(alert,
 			fmt.Sprintf("description: '%s'", text))
 	}

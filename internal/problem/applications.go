@@ -9,13 +9,13 @@ var (
 		Meaning: "a URL in `rollout.checks` does not respond successfully on any board" + seeApplications,
 		Remedy: "check the application's log on one of the boards, and restart the application. Muster does not " +
 			"restart applications"})
-	NeverAnswered = cause("application/never-answered", "if the application is still being set up, wait for it. "+
+	NeverAnswered = cause("application/never-answered", "[if] if the application is still being set up, wait for it. "+
 		"Otherwise start it, or correct its URL under `rollout.checks` in the profile and run `agent profile apply FILE`").graded(Weak)
 
 	ApplicationFailing = warning(Kind{ID: "application/failing", Grade: Weak, Scope: OfCluster,
 		Brief:   "an application check has started to fail on a board",
 		Meaning: "a URL in `rollout.checks` fails on a board where it used to pass" + seeApplications,
-		Remedy: "check the application's log on that board, and restart the application. If you stopped it on " +
+		Remedy: "[if] check the application's log on that board, and restart the application. If you stopped it on " +
 			"purpose, reset the check: remove the URL from `rollout.checks`, run `agent profile apply FILE`, then " +
 			"add the URL back and apply the profile again"})
 )

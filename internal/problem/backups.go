@@ -22,8 +22,8 @@ var (
 	ExportsStopped = warning(Kind{ID: "backup/export", Grade: Broken,
 		Brief:   "snapshot exports have stopped",
 		Meaning: "snapshots used to be exported, but the exports have stopped",
-		Remedy: "check the export timer on {BOARD}, which made the last export. If you no longer want exports, run " +
-			"`agent snapshot export --stop`"})
+		Remedy: "[if] check the export timer on {BOARD}, which made the last export. If you no longer want exports, " +
+			"run `agent snapshot export --stop`"})
 
 	Medium = warning(Kind{ID: "backup/medium", Grade: Weak,
 		Brief: "snapshots are not being copied to external storage",
@@ -44,23 +44,24 @@ var (
 		Meaning: "the snapshot file next to the profile was not restored",
 		Remedy:  "replace the snapshot file with a usable one, or remove it if you do not want it restored"})
 	RestoreFileNeverFounds = cause("restore-file/never-founds",
-		"if the fleet's cluster is lost, restore it with `agent recover --from {FILE}`. Otherwise remove the file")
-	RestoreFileTooLate = cause("restore-file/too-late", "to restore the snapshot anyway, run `agent recover --from "+
-		"{FILE} --replace`, which moves the current data to each board's archive\nto keep the current data, remove "+
-		"the snapshot file")
+		"[if] if the fleet's cluster is lost, restore it with `agent recover --from {FILE}`. Otherwise remove the file")
+	RestoreFileTooLate = cause("restore-file/too-late", "[if] to restore the snapshot anyway, run `agent recover "+
+		"--from {FILE} --replace`, which moves the current data to each board's archive\n[if or] to keep the current "+
+		"data, remove the snapshot file")
 
 	RestoreLacks = warning(Kind{ID: "restore/lacks", Grade: Weak,
 		Brief:   "restoring the snapshot may have changed who has access",
 		Meaning: "restoring the snapshot file next to the profile may have changed who has access"})
-	LacksRegister = cause("lacks/register", "to invalidate all existing certificates, run `agent rotate`\nthen run "+
-		"`agent rotate --finish`")
-	LacksRotation = cause("lacks/rotation", "to invalidate the old certificates, run `agent rotate`\nthen run `agent "+
-		"rotate --finish`\nto lock an expelled board out again, run `agent expel BOARD`")
-	LacksAccess = cause("lacks/access", "to enable access control, run `agent access on` once the cluster is "+
+	LacksRegister = cause("lacks/register", "[if] to invalidate all existing certificates, run `agent rotate`\n[if] "+
+		"then run `agent rotate --finish`")
+	LacksRotation = cause("lacks/rotation", "[if] to invalidate the old certificates, run `agent rotate`\n[if] then "+
+		"run `agent rotate --finish`\n[if] to lock an expelled board out again, run `agent expel BOARD`")
+	LacksAccess = cause("lacks/access", "[if] to enable access control, run `agent access on` once the cluster is "+
 		"running again")
 	LacksSecret = cause("lacks/secret", "issue those certificates again once the cluster is running, and give "+
 		"them to the applications")
-	RestoreFileStays = cause("restore-file/stays", "to clear this warning, remove the snapshot file next to the profile")
+	RestoreFileStays = cause("restore-file/stays", "[if] to clear this warning, remove the snapshot file next to the "+
+		"profile")
 
 	LostWrites = warning(Kind{ID: "lost-writes", Grade: Broken,
 		Brief: "acknowledged writes are missing from the cluster",
@@ -71,12 +72,12 @@ var (
 		Meaning: "writes that were in flight during a power cut were dropped, and are still in a board's archive: " +
 			"see [Lost writes](../operate/backup.md#lost-writes)"})
 	// These three take the commands of bootstrap.LostWrites.SalvageCommands, which the status shows too.
-	KeysMissing = cause("writes/missing", "[there] on {BOARD}, `{LIST}` lists the affected keys\n[there] to restore "+
-		"the missing keys, run `{RESTORE}`. This also restores any that a client has deleted since\nto clear this "+
-		"warning and accept the loss, run `{DISMISS}`")
-	KeysOverwritten = cause("writes/overwritten", "[there] on {BOARD}, `{LIST}` lists the affected keys\n[there] to "+
-		"restore them, run `{RESTORE}`. This overwrites the cluster's current values, which may be newer (use "+
-		"--prefix to select keys)\nto clear this warning and accept the loss, run `{DISMISS}`")
+	KeysMissing = cause("writes/missing", "[there] on {BOARD}, `{LIST}` lists the affected keys\n[if there] to "+
+		"restore the missing keys, run `{RESTORE}`. This also restores any that a client has deleted since\n[if or] "+
+		"to clear this warning and accept the loss, run `{DISMISS}`")
+	KeysOverwritten = cause("writes/overwritten", "[there] on {BOARD}, `{LIST}` lists the affected keys\n[if there] "+
+		"to restore them, run `{RESTORE}`. This overwrites the cluster's current values, which may be newer (use "+
+		"--prefix to select keys)\n[if or] to clear this warning and accept the loss, run `{DISMISS}`")
 	KeysUnanswered = cause("writes/unanswered",
 		"you normally do not need to restore anything: these writes were never acknowledged to a client, unless a "+
 			"voter restarted from an outdated SD card")
@@ -86,14 +87,15 @@ var (
 var (
 	NewestSnapshot = check(Kind{ID: "backup/snapshot", Grade: Weak, Precaution: true, Meaning: "the cluster has " +
 		"data, but no verified snapshot",
-		Remedy: "the fleet will take a snapshot automatically. To take one now, run `agent snapshot save`"})
+		Remedy: "[if] the fleet will take a snapshot automatically. To take one now, run `agent snapshot save`"})
 	SnapshotOutOfReach = cause("snapshot/out-of-reach", "take a new snapshot with `agent snapshot save`")
 	SnapshotsOff       = cause("snapshot/off",
-		"automatic snapshots are disabled because `backup.every` is 0. To take one now, run `agent snapshot save`")
+		"[if] automatic snapshots are disabled because `backup.every` is 0. To take one now, run `agent snapshot save`")
 	NewestCopy = check(Kind{ID: "backup/copy", Grade: Weak, Precaution: true, Meaning: "a single-board fleet has no " +
 		"external copy of its data",
-		Remedy: "mount a USB drive and set `backup.to` to its path in the profile, or run `agent snapshot export -- " +
-			"COMMAND` from a timer, where COMMAND reads the snapshot from standard input and stores it elsewhere"})
+		Remedy: "[if] mount a USB drive and set `backup.to` to its path in the profile, or run `agent snapshot " +
+			"export -- COMMAND` from a timer, where COMMAND reads the snapshot from standard input and stores it " +
+			"elsewhere"})
 )
 
 // Refusals to bring old data back.
@@ -105,8 +107,8 @@ var (
 	QuotaForKeys  = cause("data/quota-running", "set `quota: {QUOTA}` under `etcd:`"+applyQuota)
 	RestorePart   = cause("data/part", "restore only some of the keys with `agent restore SNAPSHOT --prefix KEY`")
 	MemoryForData = cause("data/memory",
-		"or give the voters {MEMORY} of memory each, and only then raise etcd.quota")
-	MemoryForKeys = cause("data/memory-for-keys", "or give the voters {MEMORY} of memory each")
+		"[or] or give the voters {MEMORY} of memory each, and only then raise etcd.quota")
+	MemoryForKeys = cause("data/memory-for-keys", "[or] or give the voters {MEMORY} of memory each")
 	SaveHistory   = cause("data/save-history", "first run `agent snapshot save FILE` to save the history before it "+
 		"is compacted\nyou can then restore from that file at any time with `agent restore FILE --revision "+
 		"{REVISION}`")
@@ -120,7 +122,7 @@ var (
 	SnapshotRotten  = cause("snapshot/rotten", "choose another snapshot from `agent snapshot list`")
 	SnapshotNewer   = cause("snapshot/newer", "upgrade Muster to use this snapshot")
 	SnapshotForeign = cause("snapshot/other-fleet",
-		"to restore this snapshot anyway, run `agent recover --from {FILE} --other-fleet`")
+		"[if] to restore this snapshot anyway, run `agent recover --from {FILE} --other-fleet`")
 	SnapshotUnreadable = cause("snapshot/permission", "run `chgrp _muster {FILE}`\nthen run `chmod g+r {FILE}`")
 	HistoryLacks       = cause("history/lacks",
 		"nothing was changed. Run `agent snapshot list` to see what can be restored instead")
@@ -130,7 +132,7 @@ var (
 			"to see the entries in the board's archive")
 	ArchiveUnreported   = cause("writes/unknown", "run `agent status` to see the name of the archive entry")
 	RestoreNeedsCluster = cause("restore/no-member",
-		"if the cluster's data is lost, create a new cluster from a snapshot with `agent recover --from FILE`")
+		"[if] if the cluster's data is lost, create a new cluster from a snapshot with `agent recover --from FILE`")
 	HistoryDiffers = cause("history/differs",
 		"restart the agent on one of these boards, so that the member with inconsistent data is detected and "+
 			"replaced. Then try again")

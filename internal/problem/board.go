@@ -50,8 +50,8 @@ var (
 	GossipCrowded = warning(Kind{ID: "gossip/crowded", Grade: Broken,
 		Brief:   "more boards were discovered than this fleet allows",
 		Meaning: "gossip reports more boards than the fleet allows",
-		Remedy: "if you really have that many boards, raise `boards` in the profile. If not, someone who has the " +
-			"fleet's secret is announcing fake boards, and you need to change the secret (see " +
+		Remedy: "[if] if you really have that many boards, raise `boards` in the profile. If not, someone who has " +
+			"the fleet's secret is announcing fake boards, and you need to change the secret (see " +
 			"docs/operate/security.md)"})
 
 	OtherVersionInstalled = warning(Kind{ID: "version", Grade: Weak,

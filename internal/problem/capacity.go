@@ -3,8 +3,8 @@ package problem
 const (
 	seeCapacity    = ": see [Capacity](../operate/maintenance.md#capacity)"
 	shortOfMemory  = "a voter is running low on memory"
-	compactHistory = "look up the current revision with `agent status -v`\nrun `agent etcdctl compact REVISION`, and " +
-		"lower etcd.history in the profile to keep less history from now on"
+	compactHistory = "look up the current revision with `agent status -v`\n[if] run `agent etcdctl compact " +
+		"REVISION`, and lower etcd.history in the profile to keep less history from now on"
 	neverVoteThere = "list {BOARDS} under `never_vote` in the profile and run `agent profile apply FILE`, so that " +
 		"only boards with more memory are voters"
 )
@@ -16,7 +16,7 @@ var (
 		Meaning: "a board ran out of memory in the last 24 hours, and the kernel killed etcd: see " +
 			"[Sizing](../start/sizing.md#when-memory-runs-out)",
 		Remedy: FreeMemory.Advice})
-	FreeMemory = cause("memory/free", "[repair] stop other programs on the board, raise the service's MemoryMax if "+
+	FreeMemory = cause("memory/free", "[if repair] stop other programs on the board, raise the service's MemoryMax if "+
 		"it is set, or delete data with `agent delete --compact PREFIX`. If the board has too little memory to be a "+
 		"voter, list it under `never_vote` in the profile")
 
@@ -34,7 +34,7 @@ var (
 	MemoryQuota = warning(Kind{ID: "memory/quota", Grade: Weak, Scope: OfCluster,
 		Brief:   "the database quota is too large for a voter's memory",
 		Meaning: "the database quota is too large for the member with the least memory" + seeCapacity,
-		Remedy: "if the database is still smaller than {SIZE}, set etcd.quota to {SIZE} in the profile and run " +
+		Remedy: "[if] if the database is still smaller than {SIZE}, set etcd.quota to {SIZE} in the profile and run " +
 			"`agent profile apply FILE`"})
 	MemoryClients = warning(Kind{ID: "memory/clients", Grade: Weak, Scope: OfCluster,
 		Brief:   "a member is close to its client limit",
@@ -47,11 +47,11 @@ var (
 		Remedy:  "add a board with as much memory as the voters, or give a standby more memory"})
 
 	ShrinkData = cause("memory/much-data", "delete keys with `agent delete --compact PREFIX`, which also compacts "+
-		"the history\nif most of the data is history, "+compactHistory)
+		"the history\n[if] if most of the data is history, "+compactHistory)
 	EnlargeVoters = cause("memory/small-voters", "[repair] give the voters more memory")
 	ReseatSmall   = cause("memory/larger-boards", neverVoteThere+". Otherwise a voter with too little memory is "+
 		"replaced only when writes are about to be refused")
-	AddLarger = cause("memory/few-larger-boards", "[repair] give {BOARDS} more memory. Or add {COUNT} with more "+
+	AddLarger = cause("memory/few-larger-boards", "[if repair] give {BOARDS} more memory. Or add {COUNT} with more "+
 		"memory, then "+
 		neverVoteThere)
 )
@@ -64,7 +64,7 @@ var (
 	SpaceAlarm = warning(Kind{ID: "alarm/space", Grade: Broken, Scope: OfCluster,
 		Brief:   "the cluster refuses all writes",
 		Meaning: "the cluster refuses all writes, because its database has reached its quota",
-		Remedy: "the agent on the leader frees up space and clears the alarm automatically. To see the database " +
+		Remedy: "[if] the agent on the leader frees up space and clears the alarm automatically. To see the database " +
 			"sizes, run `agent etcdctl endpoint status --cluster`"})
 	SpaceLow = warning(Kind{ID: "space", Grade: Weak, Scope: OfCluster,
 		Brief:   "the database is close to its quota",

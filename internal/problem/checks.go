@@ -17,9 +17,9 @@ var (
 		Remedy: "upgrade the older boards to this version of Muster. `agent status` lists the version of each board"})
 	Namesakes       = check(Kind{ID: "name", Grade: Weak, Precaution: true, Meaning: "boards with the same host name"})
 	UpgradeToRename = cause("name/older-version", "first upgrade those boards to this version of Muster")
-	Rename          = cause("name/shared", "[chosen] on all but one of these boards:  agent hostname NAME\nto rename "+
-		"all boards that still have a default host name, set `hostname: lab-{id}` in the profile on each board. It "+
-		"takes effect at the next boot")
+	Rename          = cause("name/shared", "[chosen] on all but one of these boards:  agent hostname NAME\n[if or] "+
+		"to rename all boards that still have a default host name, set `hostname: lab-{id}` in the profile on each "+
+		"board. It takes effect at the next boot")
 	MuteVoter    = check(Kind{ID: "seat/replace", Grade: Broken})
 	ExplainThere = cause("seat/mute-voter", "[there] on {BOARD}:  agent explain")
 	RolloutRuns  = check(Kind{ID: "rollout", Grade: Fine,
@@ -59,7 +59,8 @@ const checkMount = "check that disk, its cable and its line in /etc/fstab. "
 // Doctor's findings where no agent answers.
 var (
 	NoAgentHere = cause("agent/none-here",
-		"run `agent service status` to see why\nif the board has never joined a fleet, run `agent join --profile FILE`")
+		"run `agent service status` to see why\n[if] if the board has never joined a fleet, run `agent join "+
+			"--profile FILE`")
 	AgentNeedsRoot = cause("agent/permission", "sudo agent doctor")
 	MountAwaited   = cause("agent/mount-awaited", checkMount+"The agent starts automatically once the disk is mounted")
 	MountMissing   = cause("agent/mount-missing", checkMount+"Then run `agent service start`")
@@ -67,15 +68,15 @@ var (
 	StateIsLink    = cause("agent/state-link", "the likely cause is that {PATH} is a symbolic link to {TARGET}\nstop "+
 		"the service first, or it will start without its data. Then replace the link with an empty directory, "+
 		"bind-mount {TARGET} on it, and add that mount to /etc/fstab")
-	MayBeLaptop = cause("agent/no-board", `if this computer is not a board, connect to a fleet with "agent {VERB} `+
+	MayBeLaptop = cause("agent/no-board", `[if] if this computer is not a board, connect to a fleet with "agent {VERB} `+
 		`--profile FILE", or save the profile as ~/.config/muster/profile.yaml`)
-	AddProfileFlag = cause("agent/no-board-arguments", "if this computer is not a board, add --profile FILE to "+
+	AddProfileFlag = cause("agent/no-board-arguments", "[if] if this computer is not a board, add --profile FILE to "+
 		"connect to a fleet, or save the profile as ~/.config/muster/profile.yaml")
 
 	LocalProfile = check(Kind{ID: "profile", Grade: Broken, Meaning: "this board's profile, which is checked if the " +
 		"agent does not respond",
-		Remedy: "to list the errors:  agent profile check {FILE}"})
-	NoProfileHere     = cause("profile/none-here", "to join a fleet:  agent join --profile FILE")
+		Remedy: "[if] to list the errors:  agent profile check {FILE}"})
+	NoProfileHere     = cause("profile/none-here", "[if] to join a fleet:  agent join --profile FILE")
 	ProfileFlawed     = cause("profile/flawed", "").graded(Weak) // an agent would start all the same
 	ProfileUnreadable = cause("profile/permission", "").graded(Unknown)
 )

@@ -1,12 +1,12 @@
 package problem
 
 // Each board that leaves lowers the number of voters, until the rest is a majority.
-const chooseData = "[power] power on all voters\nif there is still no majority with the same data, compare the " +
-	"hashes from `agent etcdctl endpoint hashkv --cluster` and decide which data to keep\nremove each permanently " +
-	"lost voter with `agent etcdctl member remove ID`\n[chosen] run `agent leave` on the boards whose data you do " +
-	"not want, one at a time, always picking from the largest group of them with the same hash. Their data is moved " +
-	"to the archive, and the alarm clears once a majority of the remaining voters agrees\n[chosen] add those boards " +
-	"back with `agent join --profile FILE`"
+const chooseData = "[power] power on all voters\n[if] if there is still no majority with the same data, compare the " +
+	"hashes from `agent etcdctl endpoint hashkv --cluster` and decide which data to keep\n[if] remove each " +
+	"permanently lost voter with `agent etcdctl member remove ID`\n[if chosen] run `agent leave` on the boards whose " +
+	"data you do not want, one at a time, always picking from the largest group of them with the same hash. Their " +
+	"data is moved to the archive, and the alarm clears once a majority of the remaining voters agrees\n[if chosen] " +
+	"add those boards back with `agent join --profile FILE`"
 
 // Problems of the cluster's members and seats.
 var (
@@ -20,8 +20,8 @@ var (
 	Downgrade = warning(Kind{ID: "downgrade", Grade: Broken, Scope: OfCluster,
 		Brief:   "no board can join the cluster",
 		Meaning: "after `etcdctl downgrade enable`, boards cannot join until you cancel the downgrade",
-		Remedy: "unless you are migrating to an older standalone etcd, run `agent etcdctl downgrade cancel`. This " +
-			"does not change any keys"})
+		Remedy: "[if] unless you are migrating to an older standalone etcd, run `agent etcdctl downgrade cancel`. " +
+			"This does not change any keys"})
 	MemberUnstarted = warning(Kind{ID: "member/unstarted", Grade: Broken, Scope: OfCluster,
 		Brief:   "a voter has never started",
 		Meaning: "a voter that was added with `etcdctl member add` has never started",

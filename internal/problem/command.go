@@ -114,13 +114,36 @@ func (c Command) needsLogin() bool {
 	return !c.Remote() && !slices.Contains(PortableVerbs, c.Verb)
 }
 
+// destroys reports whether the command can do harm if it is run in the wrong situation.
 func (c Command) destroys() bool {
 	switch {
 	case c.Has("--check", "--cancel", "--missing", "--help"):
 		return false
 	case c.Program == "etcdctl", c.Verb == "etcdctl":
-		return c.Has("compact", "del", "remove", "disarm")
+		return c.Has("compact", "del", "remove", "disarm", "migrate", "disable", "passwd", "downgrade")
+	case c.Program == "journalctl":
+		return slices.ContainsFunc(c.Args, func(arg string) bool { return strings.HasPrefix(arg, "--vacuum") })
+	case c.Program == "systemctl":
+		return c.Has("reboot") // does not wait until the cluster can spare the board
+	case c.Program == "apt":
+		return c.Has("install", "remove") // restarts the agent, with no health check and no rollback
 	}
-	return slices.Contains([]string{"yield", "leave", "recover", "restore", "delete", "snapshot rm"}, c.Verb) ||
-		c.Has("--dismiss", "--instead")
+	return slices.Contains(harmfulVerbs, c.Verb) || c.Has(harmfulFlags...)
 }
+
+var (
+	harmfulVerbs = []string{
+		"yield", "leave", "recover", "restore", "delete", "snapshot rm", "eject", // give up data or a member
+		"claim",                                           // may run one member on two boards
+		"cert revoke", "expel", "access on", "access off", // lock somebody out, or let everybody in
+		"forget",                            // nothing waits for the board any more, or reports that it is missing
+		"rollout cancel", "rollout confirm", // roll back what was applied, or rule out a rollback
+		"rollout resume", // lets a change that may have broken one board go on to the next
+	}
+	harmfulFlags = []string{
+		"--instead", "--undo", // take the board's data out of use
+		"--finish",            // invalidates the old secret and its certificates
+		"--now",               // may cost the quorum
+		"--dismiss", "--stop", // end a warning without fixing its cause
+	}
+)

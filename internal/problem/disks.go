@@ -18,7 +18,7 @@ var (
 		Brief: "this board's state directory was moved while the agent was running",
 		Meaning: "the state directory was moved or deleted while the agent was running, so the latest writes will be " +
 			"missing after a restart",
-		Remedy: "[repair] if the original directory was deleted, first save the data to another disk with `agent " +
+		Remedy: "[if repair] if the original directory was deleted, first save the data to another disk with `agent " +
 			"snapshot save FILE`\n[discard console] stop the agent, replace the etcd folder in {PATH} with the one " +
 			"from the original directory, and start the agent"})
 	DiskErrors = warning(Kind{ID: "disk/errors", Grade: Weak,
@@ -43,8 +43,8 @@ var (
 		Brief: "this board's disk has lost writes",
 		Meaning: "this board started with older data than other boards last saw on it. The warning clears after a " +
 			"day, or when the agent restarts",
-		Remedy: "unless you restored an old disk image, the likely cause is a worn SD card that loses writes in a " +
-			"power cut\n[repair] replace the SD card while the other voters are healthy"})
+		Remedy: "[if] unless you restored an old disk image, the likely cause is a worn SD card that loses writes in " +
+			"a power cut\n[repair] replace the SD card while the other voters are healthy"})
 	RunDirectoryFull = warning(Kind{ID: "disk/run", Grade: Weak,
 		Brief:   "this board's runtime directory is full",
 		Meaning: "`/run` is full",
@@ -62,7 +62,7 @@ const spareEtcdsFiles = ". Do not delete etcd's own files. The board then resume
 var (
 	NoBlocks = cause("disk/no-blocks", "[space] free up disk space. Space reserved for root does not count, and a "+
 		"deleted file still uses space while a program has it open"+spareEtcdsFiles)
-	NoInodes = cause("disk/no-inodes", "the disk has too many files, so delete some, however small. To find the "+
+	NoInodes = cause("disk/no-inodes", "[if] the disk has too many files, so delete some, however small. To find the "+
 		"directories with the most files, run `du --inodes -xS -t 5000 MOUNT` as root (MOUNT is usually /)"+spareEtcdsFiles)
 	OverDiskQuota = cause("disk/quota", "raise the disk quota of the agent's user or of its state directory"+
 		spareEtcdsFiles)

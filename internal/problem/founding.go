@@ -7,31 +7,32 @@ var (
 	ProfileUnusable = cause("profile/unusable", "correct the profile (normally /etc/muster/profile.yaml)\nthe agent "+
 		"rereads an installed profile within seconds. A profile on the boot partition is read at the next boot")
 	GossipPortTaken = cause("address/cannot-listen",
-		"the agent retries automatically\nif the port is in use, stop the program that uses it or set a different "+
-			"port in every board's profile")
+		"the agent retries automatically\n[if] if the port is in use, stop the program that uses it or set a "+
+			"different port in every board's profile")
 	NoAddressYet = cause("address/none-yet",
 		"[network] check the network cable and the DHCP server, or select an address with network.cidr or "+
 			"network.interface in the profile")
 	SeedsFail = cause("found/seeds",
-		"[network] if the other boards are running, check `discovery.seeds` in the profile and any firewalls between "+
-			"the boards")
+		"[if network] if the other boards are running, check `discovery.seeds` in the profile and any firewalls "+
+			"between the boards")
 
 	PlanHolderOff = cause("found/plan-holder-off",
-		"[power] power on that board\nif it is permanently lost, restart the agent on all boards")
+		"[power] power on that board\n[if] if it is permanently lost, restart the agent on all boards")
 	FleetOff = cause("found/fleet-off", "[power] power on the boards that have the cluster's data")
 	// The commands are not quoted, so that no reader offers them as the next thing to run.
 	FleetUnseen = cause("found/fleet-unseen", "connect this board to the same network as the rest of its fleet, and "+
-		"check that those boards have power\nonly if this fleet is new and has never had a cluster, repeat agent card "+
-		"or agent install with --bootstrap. Never do that for a fleet that is switched off or out of reach, because "+
-		"it would create a second cluster without your data")
+		"check that those boards have power\n[if risky] only if this fleet is new and has never had a cluster, "+
+		"repeat agent card or agent install with --bootstrap. Never do that for a fleet that is switched off or out "+
+		"of reach, because it would create a second cluster without your data")
 	FoundersOff  = cause("found/founders-off", "[power] power on enough other boards to form the cluster")
-	BoardsTooLow = cause("found/boards-too-low", "[chosen] if there is no cluster yet, set `boards: {NUMBER}` in the "+
-		"profile and run \"agent join --profile FILE\" with it on every board\nif some boards were added later, set "+
-		"`founding: never` in their profile so that they only join an existing cluster")
+	BoardsTooLow = cause("found/boards-too-low", "[if chosen] if there is no cluster yet, set `boards: {NUMBER}` in "+
+		"the profile and run \"agent join --profile FILE\" with it on every board\n[if] if some boards were added "+
+		"later, set `founding: never` in their profile so that they only join an existing cluster")
 	TooFewMayVote = cause("found/never-vote", "[power] power on more boards that are allowed to vote, or list fewer "+
 		"boards under `never_vote` in the profile")
 	BoardsTooHigh = cause("found/boards-too-high",
-		"you can also set `boards: {NUMBER}` in every board's profile, but only if the fleet has no other boards")
+		"[if risky] you can also set `boards: {NUMBER}` in every board's profile, but only if the fleet has no other "+
+			"boards")
 	TermsDiffer = cause("found/terms-differ",
 		"the profile on {BOARDS} has a different value for `boards` or `voters` than this board's profile, so "+
 			"they cannot create a cluster together\nuse the "+
@@ -39,22 +40,24 @@ var (
 	SecretDiffers = cause("found/secret-differs",
 		"compare `secret` in the boards' profiles. All boards of a fleet need the same secret")
 	ClusterNameDiffers = cause("found/name-differs", "found boards with a different cluster name on the network: "+
-		"{BOARDS}\nif they should belong to this board's cluster {CLUSTER}, give them the same profile as this board")
-	HasLeft = cause("leave/left", "[console] to have it back, run `agent join --profile FILE`")
+		"{BOARDS}\n[if] if they should belong to this board's cluster {CLUSTER}, give them the same profile as this "+
+		"board")
+	HasLeft = cause("leave/left", "[if console] to have it back, run `agent join --profile FILE`")
 )
 
 // Why a step has not been taken.
 var (
 	OtherVotersOff    = cause("voters/others-off", "[power] power on the other voters")
-	SecondVoterByHand = cause("voters/second-by-hand", "if that member is meant to join, start its etcd\notherwise "+
-		"run `agent recover --gone {MEMBER}` to create a new cluster from this board's data")
+	SecondVoterByHand = cause("voters/second-by-hand", "[if] if that member is meant to join, start its etcd\n[or "+
+		"if] otherwise run `agent recover --gone {MEMBER}` to create a new cluster from this board's data")
 	StepRetried   = cause("step/retried", "the agent retries automatically")
 	StepNeedsDisk = cause("step/disk", "the agent retries automatically\ncheck whether the disk is full or mounted read-only")
 	Bug           = cause("step/panic", "this is an internal error, so run `agent report` to collect the stack trace "+
 		"for a bug report")
 	StepUnknown = cause("step/unknown", "install a newer version of Muster on this board to finish this operation")
-	AgentsTurn  = cause("restart/agent", "the agent restarts automatically as soon as that is safe\nto restart "+
-		"without waiting, run `agent service restart --now`. The cluster may then lose its quorum until this board is back")
+	AgentsTurn  = cause("restart/agent", "the agent restarts automatically as soon as that is safe\n[if or] to "+
+		"restart without waiting, run `agent service restart --now`. The cluster may then lose its quorum until this "+
+		"board is back")
 	EtcdsTurn = cause("restart/etcd", "etcd restarts automatically as soon as that is safe\nthe cluster keeps "+
 		"running unchanged until then")
 )

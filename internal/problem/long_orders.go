@@ -6,19 +6,20 @@ var (
 		Brief: "an operation did not finish",
 		Meaning: "a restore, a deletion or an access change was interrupted: see [Interrupted " +
 			"commands](../operate/interrupted.md)",
-		Remedy: "to leave the operation unfinished and clear this warning, run `agent salvage --dismiss {ORDER}`"})
+		Remedy: "[if or] to leave the operation unfinished and clear this warning, run `agent salvage --dismiss " +
+			"{ORDER}`"})
 	ResumeRestore = cause("order/resume-restore",
 		"[there] on {BOARD}, `agent restore --resume {ORDER}` finishes the restore without overwriting what clients "+
 			"have written since")
 	ResumeDeletion = cause("order/resume-deletion",
-		"[there] on {BOARD}, `agent delete --resume {ORDER}` deletes the remaining keys, except those that clients "+
+		"[if there] on {BOARD}, `agent delete --resume {ORDER}` deletes the remaining keys, except those that clients "+
 			"have written since. Run it only if the deletion was intended")
 	RestoreNeedsRoom = cause("order/restore-needs-room", "the restore continues once the database has space. The "+
 		"boards compact the history automatically, unless the profile sets `heal.space: order` (then compact "+
-		"and defragment the database yourself)\nif clients have filled the database, stop them and delete "+
+		"and defragment the database yourself)\n[if] if clients have filled the database, stop them and delete "+
 		"keys with `agent delete PREFIX` in another terminal (you can get the keys back only from an earlier "+
 		"snapshot)")
-	OrderAwaitsBoard = cause("order/board-gone", "[power] power on {BOARD}. It may finish the operation "+
+	OrderAwaitsBoard = cause("order/board-gone", "[if power] power on {BOARD}. It may finish the operation "+
 		"automatically if you started it from another computer. Otherwise `agent status` shows how to finish it")
 	// A plain repetition of these two would undo the later writes of clients.
 	CompareRestore = cause("order/compare-restore", "repeat the restore command with --check to see which keys still "+
@@ -32,8 +33,8 @@ var (
 	EjectUnfinished = warning(Kind{ID: "eject/unfinished", Grade: Broken,
 		Brief:   "the handover of a member to standalone etcd (eject) did not finish",
 		Meaning: "`agent eject` was started on this board but did not finish, and may have disabled the service",
-		Remedy: "on the same board, `agent eject --out {DIR}` finishes the handover to standalone etcd\n[console] to " +
-			"keep the agent instead, run `agent join --profile FILE` there"})
+		Remedy: "on the same board, `agent eject --out {DIR}` finishes the handover to standalone etcd\n[if or " +
+			"console] to keep the agent instead, run `agent join --profile FILE` there"})
 	EjectedDown = warning(Kind{ID: "eject/down", Grade: Broken,
 		Brief:   "a member that was being handed to standalone etcd is down",
 		Meaning: "`agent eject` stopped a voter's agent, and no standalone etcd has taken over its member",

@@ -7,6 +7,6 @@ var FewVoters = check(Kind{ID: "voters", Grade: Weak, Scope: OfCluster,
 		"[chosen] run `agent status` on a voter to see what the fleet is waiting for"})
 
 // VoterDown is the cause if a voter has its seat and does not work.
-var VoterDown = cause("voters/down", "etcd may be restarting, or its board may have just lost its network or "+
+var VoterDown = cause("voters/down", "[if] etcd may be restarting, or its board may have just lost its network or "+
 	"power. If this persists, "+
 	"run `agent doctor` to find the cause")

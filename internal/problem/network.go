@@ -37,14 +37,15 @@ var (
 	Firewall = cause("port/firewall", "the likely cause is a firewall on the board, but it could also be a "+
 		"VPN or a wrong route")
 	FirewallBetween = cause("port/between", "[network] the likely cause is a firewall on either board or between them")
-	FirewallOrOff   = cause("port/or-off", "if the board is in fact powered off, another machine is using its IP address")
-	AllowIncoming   = cause("port/accept", "[there network] in the firewall of {BOARDS}, allow incoming {PORTS} from {NETWORK}")
-	AllowOutgoing   = cause("port/accept-outgoing", "[there network] in the firewall of {BOARDS}, allow outgoing {PORTS} to {NETWORK}")
-	GossipShut      = cause("port/gossip-shut", "[network] the likely cause is a firewall: allow {PORT}/tcp and "+
-		"{PORT}/udp between all boards\n[there] otherwise check that the agent is running on the unreachable board, "+
-		"with `agent service status`")
+	FirewallOrOff   = cause("port/or-off", "[if] if the board is in fact powered off, another machine is using its "+
+		"IP address")
+	AllowIncoming = cause("port/accept", "[there network] in the firewall of {BOARDS}, allow incoming {PORTS} from {NETWORK}")
+	AllowOutgoing = cause("port/accept-outgoing", "[there network] in the firewall of {BOARDS}, allow outgoing {PORTS} to {NETWORK}")
+	GossipShut    = cause("port/gossip-shut", "[network] the likely cause is a firewall: allow {PORT}/tcp and "+
+		"{PORT}/udp between all boards\n[or if there] otherwise check that the agent is running on the unreachable "+
+		"board, with `agent service status`")
 	BoardsApart = cause("port/apart", "[network] on Wi-Fi, disable client isolation on the access point, or use a "+
-		"cable\n[network] otherwise look for a firewall or a VLAN that separates the boards")
+		"cable\n[or if network] otherwise look for a firewall or a VLAN that separates the boards")
 	NotProbed = cause("port/not-probed", "[network] a board tests connections only to boards that it has already "+
 		"discovered. If this persists, look for Wi-Fi client isolation or a firewall between the boards").graded(Unknown)
 
@@ -79,8 +80,9 @@ var (
 	SeveralGone = cause("gone/several", "[there power network] check any switch, uplink or power supply that these "+
 		"boards share")
 	ProbeFleet   = cause("gone/probe", "run `agent doctor` to look for other causes")
-	PingAnswered = cause("gone/ping-answered", "[network] if the ping gets replies, check the firewall of the pinged board")
-	GoneForGood  = cause("gone/for-good", "[last-resort] if {THEY_ARE} permanently lost, run `agent forget {BOARDS}`")
+	PingAnswered = cause("gone/ping-answered", "[if network] if the ping gets replies, check the firewall of the "+
+		"pinged board")
+	GoneForGood = cause("gone/for-good", "[last-resort] if {THEY_ARE} permanently lost, run `agent forget {BOARDS}`")
 	// A fleet works without its standbys.
 	OnlyStandbys = cause("only-standbys", "").graded(Weak)
 
@@ -88,10 +90,10 @@ var (
 		Remedy: "the board is probably overloaded, or its disk is unresponsive\n[there] on {BOARDS}:  agent status"})
 
 	AgentCheck   = check(Kind{ID: "agent", Grade: Broken, Meaning: "an agent that is stopped or unresponsive"})
-	AgentStopped = cause("agent/stopped", "[there] on {BOARDS}:  agent service start\n[there console] if the agent "+
+	AgentStopped = cause("agent/stopped", "[there] on {BOARDS}:  agent service start\n[if there console] if the agent "+
 		"is already running, run `agent status` there to see why it cannot connect to the fleet")
-	AgentUnheard = cause("agent/unheard", "the agent may be stopped or unresponsive, or a firewall may be blocking "+
-		"its port. Run `agent doctor` to find out which")
+	AgentUnheard = cause("agent/unheard", "[if] the agent may be stopped or unresponsive, or a firewall may be "+
+		"blocking its port. Run `agent doctor` to find out which")
 	AgentDeaf = cause("agent/deaf", "[there console] on {BOARDS}:  agent doctor")
 
 	EtcdCheck = check(Kind{ID: "etcd", Grade: Broken, Meaning: "a voter whose etcd is stopped or unresponsive",

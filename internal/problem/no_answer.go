@@ -3,10 +3,10 @@ package problem
 // Why a command reaches no agent, or one that cannot serve it.
 var (
 	AgentSilent = cause("agent/silent",
-		"check whether the agent is running with \"systemctl status muster\"\nto set it up on a new board, run "+
+		"check whether the agent is running with \"systemctl status muster\"\n[if] to set it up on a new board, run "+
 			`"agent join --profile FILE"`)
-	NoFleetHere = cause("agent/no-fleet", `to create a new fleet, run "agent init"`+"\nto use an existing fleet, add "+
-		"--profile FILE, or save its profile as ~/.config/muster/profile.yaml")
+	NoFleetHere = cause("agent/no-fleet", `[if] to create a new fleet, run "agent init"`+"\n[if or] to use an "+
+		"existing fleet, add --profile FILE, or save its profile as ~/.config/muster/profile.yaml")
 	SocketForbidden = cause("agent/socket",
 		"run the command with sudo, or as a member of the group _muster")
 	NeedsRoot       = cause("order/root", "run it as root")
@@ -29,6 +29,6 @@ var (
 
 // findBoards begins with the likeliest causes. With new boards, the laptop's network is rarely at fault.
 const findBoards = "[power] check that the boards have power and a network connection. A first boot takes a few " +
-	"minutes\nif a new board does not appear, put its SD card into this computer and run `agent card --check`\n" +
-	"if the boards are running, give the address of one with --board ADDRESS, and check that no firewall blocks " +
+	"minutes\n[if] if a new board does not appear, put its SD card into this computer and run `agent card --check`\n" +
+	"[if] if the boards are running, give the address of one with --board ADDRESS, and check that no firewall blocks " +
 	"mDNS (UDP port 5353) or the gossip port (TCP 7946 by default)"

@@ -3,15 +3,15 @@ package problem
 // GiveUpData is the last step of a remedy for a board that holds because of its data. It never stands alone or first.
 var GiveUpData = cause("data/yield", yieldAdvice)
 
-const yieldAdvice = "to give up any local etcd data and continue as an empty board, run `agent yield` on this board " +
-	"(the data is moved to the archive, not deleted)"
+const yieldAdvice = "[if] to give up any local etcd data and continue as an empty board, run `agent yield` on this " +
+	"board (the data is moved to the archive, not deleted)"
 
 // For a board that cannot use its data while no other voter is off.
 const (
 	onWithoutQuorum = "the other voters are online but do not respond with a quorum\nrun `agent doctor` to find out why"
 	yieldMost       = "[last-resort chosen] if half or more of the voters have damaged, lost or outdated data, run " +
-		"`agent yield` on those boards to move that data to the archive\n[chosen] then run `agent status` on a voter " +
-		"to see how to recover"
+		"`agent yield` on those boards to move that data to the archive\n[if chosen] then run `agent status` on a " +
+		"voter to see how to recover"
 )
 
 // startEmpty is for a board whose agent takes no orders.
@@ -24,31 +24,32 @@ var (
 	RecordLost = warning(Kind{ID: "record/lost", Grade: Weak, Brief: "this board has lost one of its state files",
 		Meaning: "the list of certificates or the applied settings were damaged on the fleet's only board. The " +
 			"warning clears when the agent restarts"})
-	CertificatesLost = cause("record/certificates", "issue the certificates again. To invalidate the old ones, run "+
-		"`agent rotate` before you do\nthen complete that rotation with `agent rotate --finish`")
-	SettingsLost = cause("record/settings", "if you had applied different settings, run `agent profile apply FILE` again")
+	CertificatesLost = cause("record/certificates", "[if] issue the certificates again. To invalidate the old ones, "+
+		"run `agent rotate` before you do\n[if] then complete that rotation with `agent rotate --finish`")
+	SettingsLost = cause("record/settings", "[if] if you had applied different settings, run `agent profile apply "+
+		"FILE` again")
 )
 
 // Why a board cannot use its data.
 var (
 	IdentityUnreadable = cause("data/identity", "etcd stays stopped, and its data is kept\n[repair] restore that "+
-		"file if you have a copy\n[discard] otherwise move the file elsewhere. If the other voters have a quorum, "+
-		"the board then rejoins as a new member. If they do not, `agent status` shows how to keep the data")
+		"file if you have a copy\n[or if discard] otherwise move the file elsewhere. If the other voters have a "+
+		"quorum, the board then rejoins as a new member. If they do not, `agent status` shows how to keep the data")
 	StateTooNew = cause("data/newer", "etcd stays stopped, and nothing is changed\n[console repair] reinstall the "+
-		"newer version of Muster and run `agent service restart`\nor, "+startEmpty)
-	YieldBesideQuorum = cause("data/yield-beside-quorum", "or, only if the other voters have a quorum, run "+
+		"newer version of Muster and run `agent service restart`\n[or if] or, "+startEmpty)
+	YieldBesideQuorum = cause("data/yield-beside-quorum", "[or if] or, only if the other voters have a quorum, run "+
 		"`agent yield` on this board. It moves the local etcd data to the archive, and the board continues without data")
 	DataUnreadable = cause("data/unreadable",
 		"the data is left untouched while it cannot be read\ncheck the disk and the permissions of the data "+
 			"directory (normally /var/lib/muster/etcd)")
 	LogUnreadable = cause("data/log-unreadable", "the data is left untouched while it cannot be read\ncheck the disk "+
-		"and its cable. If the disk has bad sectors, replace it soon\n[power] if other boards of the fleet are "+
-		"powered off, power them on first\nif the error persists, run `agent yield` on this board. It moves the data "+
-		"to the archive, and saves the database as a snapshot if that file is intact\n[here] afterwards, if the other voters "+
-		"have no quorum, run `agent status` on this board to see how to recover")
+		"and its cable. If the disk has bad sectors, replace it soon\n[if power] if other boards of the fleet are "+
+		"powered off, power them on first\n[if] if the error persists, run `agent yield` on this board. It moves the "+
+		"data to the archive, and saves the database as a snapshot if that file is intact\n[if here] afterwards, if "+
+		"the other voters have no quorum, run `agent status` on this board to see how to recover")
 	DataNameless = cause("data/nameless", "check what the data directory contains (normally "+
 		"/var/lib/muster/etcd). It should hold the member/wal and member/snap folders of one etcd member\nthe "+
-		"agent leaves it untouched\n[discard] as a last resort, and only if the other voters have a quorum, "+
+		"agent leaves it untouched\n[if discard] as a last resort, and only if the other voters have a quorum, "+
 		"stop the agent, move the whole state directory (normally /var/lib/muster) elsewhere and start the "+
 		"agent again. The board then rejoins without any data")
 	DataStrange = cause("data/strange", "check what the data directory contains (normally "+
@@ -65,16 +66,16 @@ var (
 	// The keys cannot be read from a member: after a start, etcd v3.7.5 serves no client until it has seen a leader
 	// (server/embed/serve.go).
 	OnlyVoterDamaged = cause("data/only-voter", "the data is left untouched, because this board is the only voter\n"+
-		"[power] if other boards of the fleet are powered off, power them on first\nrun `agent yield` on this board. "+
-		"It moves the data to the archive, and saves the database (etcd/member/snap/db) as a snapshot if that file "+
-		"is intact\nrun `agent snapshot list` on this board to find the snapshot with the highest revision\nrestore "+
-		"that snapshot with `agent recover --from SNAPSHOT`\n[repair] if there is no snapshot, restore a copy of the "+
-		"state directory, or see `agent status` for how to start with an empty cluster")
+		"[if power] if other boards of the fleet are powered off, power them on first\nrun `agent yield` on this "+
+		"board. It moves the data to the archive, and saves the database (etcd/member/snap/db) as a snapshot if that "+
+		"file is intact\nrun `agent snapshot list` on this board to find the snapshot with the highest "+
+		"revision\nrestore that snapshot with `agent recover --from SNAPSHOT`\n[if repair] if there is no snapshot, "+
+		"restore a copy of the state directory, or see `agent status` for how to start with an empty cluster")
 	YieldNeedsRoom = cause("yield/no-room", "[space] free up that much disk space, and run `agent yield` again\n"+
-		"[mention] to continue without saving a snapshot, first move {PATH} to another disk, where `agent salvage` "+
-		"can read it later")
+		"[if or mention] to continue without saving a snapshot, first move {PATH} to another disk, where `agent "+
+		"salvage` can read it later")
 	PlanMissing = cause("data/plan-missing",
-		"do not delete anything\nif you have a copy, restore founding.json (the list of initial members) to the "+
+		"do not delete anything\n[if] if you have a copy, restore founding.json (the list of initial members) to the "+
 			"state directory (normally /var/lib/muster), and restart the agent")
 )
 
@@ -86,8 +87,9 @@ var (
 	LogForked = cause("log/forked", "the data is kept, and etcd stays stopped\n[power] power on the other voters. "+
 		"The side that has a quorum then continues, and the other side reports which writes were lost")
 	LogForkedVotersOn = cause("log/forked-voters-on", "the data is kept, and etcd stays stopped\n"+onWithoutQuorum+
-		"\nif this persists, decide which of the diverged histories to keep, and leave the data on those boards in place")
-	LogLongerElsewhere = cause("log/longer-elsewhere", "[there] if etcd does not start on {BOARD}, run `agent "+
+		"\n[if] if this persists, decide which of the diverged histories to keep, and leave the data on those boards "+
+		"in place")
+	LogLongerElsewhere = cause("log/longer-elsewhere", "[if there] if etcd does not start on {BOARD}, run `agent "+
 		"status` there to see why")
 	LogOlder = cause("log/older", "etcd is not started from this outdated disk, because acknowledged writes would be "+
 		"lost\n[power] power on the other voters. Once they have a quorum, the outdated data is replaced "+
@@ -95,27 +97,27 @@ var (
 	LogOlderVotersOn = cause("log/older-voters-on", "etcd is not started from this outdated disk, because "+
 		"acknowledged writes would be lost\n[repair] put the newer disk back if you have it\n"+onWithoutQuorum+"\n"+yieldMost)
 	LogSuperseded = cause("log/superseded",
-		"[power] power on the boards of the new cluster, which that recovery or restore created\notherwise this "+
-			"board starts etcd with its old data in {TIME}")
-	WitnessAwaited = cause("witness/awaited", "[there power] power on {BOARDS}\nif there is no response, this board "+
-		"starts etcd anyway in {TIME}")
+		"[power] power on the boards of the new cluster, which that recovery or restore created\n[or if] otherwise "+
+			"this board starts etcd with its old data in {TIME}")
+	WitnessAwaited = cause("witness/awaited", "[there power] power on {BOARDS}\n[if] if there is no response, this "+
+		"board starts etcd anyway in {TIME}")
 	WitnessRequired = cause("witness/required", "[there power] power on {BOARDS}\nthe profile sets `heal.witness: "+
 		"required`, so etcd does not start until another board responds, to confirm that this board's data "+
-		"is not outdated\n[last-resort console] if that board is permanently lost, set `heal.witness: "+
+		"is not outdated\n[risky last-resort console] if that board is permanently lost, set `heal.witness: "+
 		"optional` in this board's profile and run `agent service restart`")
 	MemberDiffers = cause("corrupt/member",
-		"[there] if this persists, run `agent leave` on {BOARDS} to move the inconsistent data to the archive\n"+
-			"[there] then run `agent join --profile FILE` there")
+		"[if there] if this persists, run `agent leave` on {BOARDS} to move the inconsistent data to the archive\n"+
+			"[if there] then run `agent join --profile FILE` there")
 )
 
 // Why a board's data may be another board's.
 var (
 	OriginalSought = cause("identity/looking", "no action is needed")
-	NoFingerprint  = cause("identity/no-fingerprint", "if a network interface appears later, the agent detects it "+
-		"automatically\nif you used to start the agent with --identity, start it with the same value")
-	ClaimDisk = cause("identity/claim-disk", "if this disk belongs to this board (it is not a copy of a disk "+
+	NoFingerprint  = cause("identity/no-fingerprint", "[if] if a network interface appears later, the agent detects "+
+		"it automatically\n[if] if you used to start the agent with --identity, start it with the same value")
+	ClaimDisk = cause("identity/claim-disk", "[if] if this disk belongs to this board (it is not a copy of a disk "+
 		"that another board still uses), run `agent claim` on this board")
-	ClaimData = cause("identity/claim-data", "as a last resort, if this data belongs to this board (no other "+
+	ClaimData = cause("identity/claim-data", "[if] as a last resort, if this data belongs to this board (no other "+
 		"board will run this etcd member again), run `agent claim` on this board to keep using it")
 	CardCopied = cause("identity/card", "etcd is not started from this data, and the cluster it belongs to does not "+
 		"respond\n[power repair] put the SD card back in its original board, undo any change to MUSTER_IDENTITY "+
@@ -129,27 +131,27 @@ var (
 	DataHandMade = cause("identity/hand-made", "the data is left untouched\n[mention] move the directory back to its "+
 		"original location, start your own etcd from it, and then run `agent adopt` to have Muster take over the member")
 
-	TwinOrMove = cause("twin/or-move", "if this board's IP address has just changed, no action is needed: that "+
+	TwinOrMove = cause("twin/or-move", "[if] if this board's IP address has just changed, no action is needed: that "+
 		"is its own old address, and the wait ends automatically")
-	TwinAtFounding = cause("twin/founding", "if this board's IP address has just changed, no action is needed\n"+
+	TwinAtFounding = cause("twin/founding", "[if] if this board's IP address has just changed, no action is needed\n"+
 		anotherIdentity)
 	TwinUndecided = cause("twin/undecided",
-		anotherIdentity+"\n[discard] or, if one board is a clone of the other, stop the clone's agent, move its "+
+		anotherIdentity+"\n[or if discard] or, if one board is a clone of the other, stop the clone's agent, move its "+
 			"state directory elsewhere (it may hold data that no other board has), and start the agent again")
 	TwinRemembered = cause("twin/remembered", anotherIdentity+"\nthis board continues once the duplicate has not "+
 		"been seen for {TIME}")
 	CopyRuns   = cause("twin/copy-runs", copyGivesWay)
 	CopyNeeded = cause("twin/copy-needed",
-		copyGivesWay+"[power] , so power them on\n[repair] if there are no other voters, keep the cloned board and "+
+		copyGivesWay+"[power] , so power them on\n[if repair] if there are no other voters, keep the cloned board and "+
 			"power off the original")
 	CopyOvertook = cause("twin/copy-overtook",
 		"[power] power on the other voters. Once they have a quorum, this board's data is replaced automatically\n"+
-			"[power] if you cannot, power the cloned board on again (the one with the copy of the disk)")
+			"[if power] if you cannot, power the cloned board on again (the one with the copy of the disk)")
 	CopyOvertookVotersOn = cause("twin/copy-overtook-voters-on", "[power] power the cloned board on again (the "+
 		"one with the copy of the disk)\n"+onWithoutQuorum)
 	MemberTwice = cause("twin/member",
-		"the same etcd member must not run on two boards\n[repair] if this board should run the member, power off "+
-			"the other board\notherwise, "+yieldAdvice)
+		"the same etcd member must not run on two boards\n[if repair] if this board should run the member, power off "+
+			"the other board\n[or] otherwise, "+yieldAdvice)
 )
 
 const (
@@ -171,15 +173,15 @@ var (
 	TwoPlans = cause("clusters/two-plans", "this happened because `boards` was set too low in a profile\n[chosen] "+
 		"decide which cluster to keep, and run `agent yield` on each board of the other cluster to move its data to "+
 		"the archive")
-	OldCardAtFounding = cause("clusters/old-card", "[repair discard] if that board's SD card is left over from an "+
-		"old cluster, power the board off or erase the SD card\notherwise run `agent yield` on this board, so that "+
-		"it does not create a second cluster")
-	BothClustersWork = cause("clusters/both-work", "[there] run `agent status` on {BOARD}\n[chosen] if it reports "+
+	OldCardAtFounding = cause("clusters/old-card", "[if repair discard] if that board's SD card is left over from an "+
+		"old cluster, power the board off or erase the SD card\n[or if] otherwise run `agent yield` on this board, "+
+		"so that it does not create a second cluster")
+	BothClustersWork = cause("clusters/both-work", "[there] run `agent status` on {BOARD}\n[if chosen] if it reports "+
 		"the same two clusters, decide which one to keep, and run `agent yield` on each board of the other cluster "+
 		"to move its data to the archive")
 	BothClustersHaveKeys = cause("clusters/both-have-keys", "decide which cluster to keep. Muster does not merge "+
 		"their data or choose for you")
-	FencedAlone = cause("clusters/fenced", "[chosen power] power on the boards of the other cluster, or run "+
+	FencedAlone = cause("clusters/fenced", "[if chosen power] power on the boards of the other cluster, or run "+
 		"`agent yield` on each board of the blocked cluster to move its data to the archive\n[last-resort] if the "+
 		"other cluster is permanently lost, allow writes again with `agent etcdctl alarm disarm`")
 	OwnClusterOff = cause("clusters/own-off", "[power] power on the voters of this board's cluster\n[last-resort] if "+
@@ -201,19 +203,19 @@ var (
 	BoardContinues = cause("disk/continues", "this board resumes automatically once its disk is writable. A new "+
 		"SD card needs Muster and the profile")
 	CardHangs = cause("disk/hangs",
-		"check the kernel log (`dmesg`)\nthis board resumes automatically when the disk responds again\nif the disk "+
-			"does not recover, power off the board and replace its SD card")
+		"check the kernel log (`dmesg`)\nthis board resumes automatically when the disk responds again\n[if] if the "+
+			"disk does not recover, power off the board and replace its SD card")
 	StateInMemory = cause("disk/in-memory",
 		"put the state directory (normally /var/lib/muster) on a disk: exclude it from the overlay or tmpfs, or "+
 			"mount a file system on it. If this board has had data before, copy that to the new file system first. "+
-			"With overlayroot, also set its option recurse=0. Then restart the agent\nfor a test setup where losing "+
-			"all data is acceptable, set `accept_data_loss: true` in the profile")
+			"With overlayroot, also set its option recurse=0. Then restart the agent\n[risky if] for a test setup "+
+			"where losing all data is acceptable, set `accept_data_loss: true` in the profile")
 	DataInMemory = cause("disk/data-in-memory",
-		"if you have switched on an overlay root since this board last ran, switch it off again and reboot. The "+
-			"data is still on the disk below it\notherwise stop the agent, copy the whole state directory (normally "+
-			"/var/lib/muster) with its owners to a disk, mount that copy in its place at every boot, and start the agent. With "+
-			"overlayroot, also set its option recurse=0\ndo not mount an empty file system there, because boards "+
-			"without their data can create a new, empty cluster")
+		"[if] if you have switched on an overlay root since this board last ran, switch it off again and reboot. The "+
+			"data is still on the disk below it\n[or if] otherwise stop the agent, copy the whole state directory "+
+			"(normally /var/lib/muster) with its owners to a disk, mount that copy in its place at every boot, and "+
+			"start the agent. With overlayroot, also set its option recurse=0\ndo not mount an empty file system "+
+			"there, because boards without their data can create a new, empty cluster")
 	DefragRetried = cause("space/defragment-failed",
 		"defragmentation is retried automatically\ncheck the disk and the agent's log on {BOARD}")
 	InstallVotersVersion = cause("etcd/voters-version", "[repair] on this board, install the version of Muster that "+

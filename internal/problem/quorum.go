@@ -10,8 +10,8 @@ var NoQuorum = warning(Kind{ID: "quorum", Grade: Broken, Scope: OfCluster,
 // Findings of doctor.
 var (
 	QuorumLost = check(Kind{ID: "lost-quorum", Grade: Broken, Scope: OfCluster,
-		Remedy: "[chosen] a leader election normally takes seconds. If this persists, run `agent status` on a voter " +
-			"to see why"})
+		Remedy: "[if chosen] a leader election normally takes seconds. If this persists, run `agent status` on a " +
+			"voter to see why"})
 	QuorumFirst = cause("quorum/first", "you cannot fix this while the cluster has no quorum. Once it has one "+
 		"again, this hint will show the fix")
 	QuorumStarved = check(Kind{ID: "memory", Grade: Broken})
@@ -24,8 +24,8 @@ var (
 		"the boards. The cluster resumes automatically when a majority of the voters is back")
 	VotersMissed = cause("quorum/voters-missed", "[there agent power network] check {THEIR} power, network and "+
 		"agent")
-	OwnEtcdDown = cause("quorum/own-etcd", "etcd is not ready on this board. If this persists, run `agent explain` "+
-		"to see why")
+	OwnEtcdDown = cause("quorum/own-etcd", "[if] etcd is not ready on this board. If this persists, run `agent "+
+		"explain` to see why")
 	HoldersOff = cause("quorum/holders-off", "[power network] power on the boards that have the cluster's data, or "+
 		"check the network between the boards. Muster will not create a second cluster automatically")
 	SeesNobody = cause("quorum/sees-nobody", "[network] this board cannot reach any other board, so check its own "+
@@ -44,7 +44,7 @@ var (
 		"different secret for this cluster ({BOARDS})")
 	DiskElsewhere = cause("quorum/disk-elsewhere", "[clue there] the disk of a missing board may have been moved to "+
 		"{BOARDS}. Run `agent status` there to see what to do")
-	VotersUnfound = cause("quorum/seeds", "[clue chosen] {SEEDS}. If the other boards are running, correct "+
+	VotersUnfound = cause("quorum/seeds", "[if clue chosen] {SEEDS}. If the other boards are running, correct "+
 		"`discovery.seeds` in the profile, and run `agent join --profile FILE` with it on each board")
 )
 
@@ -75,45 +75,45 @@ var (
 	VotersShut   = cause("quorum/port", "[network] open etcd's peer port in every firewall between the boards")
 	VotersNarrow = cause("quorum/mtu", "set the same MTU on all boards and switches. The warning about large packets "+
 		"shows how to find the link with the smaller MTU")
-	VotersApart = cause("quorum/apart", "{ON} of {ALL} voters are online, which is enough for a quorum. If this "+
+	VotersApart = cause("quorum/apart", "[if] {ON} of {ALL} voters are online, which is enough for a quorum. If this "+
 		"persists, run `agent doctor` to check whether a peer port is blocked or this board's network link is down")
-	LeaderMissing = cause("quorum/leader", "if this persists, run `agent doctor` to find the cause")
-	HoldersSilent = cause("quorum/holders-silent", "the boards that have the cluster's data are online, but etcd has "+
-		"not responded yet. If this persists, run `agent doctor` to find the cause")
+	LeaderMissing = cause("quorum/leader", "[if] if this persists, run `agent doctor` to find the cause")
+	HoldersSilent = cause("quorum/holders-silent", "[if] the boards that have the cluster's data are online, but "+
+		"etcd has not responded yet. If this persists, run `agent doctor` to find the cause")
 	WritesRefused = cause("quorum/alarm", "run `agent doctor` to see how to fix it")
 )
 
 // The data of too many voters is gone.
 var (
-	DisksGone = cause("quorum/disks-gone", "[repair] if the original disks of {BOARDS} still work, put them back. "+
+	DisksGone = cause("quorum/disks-gone", "[if repair] if the original disks of {BOARDS} still work, put them back. "+
 		"Any archived data is in the `archive` folder of each board's state directory")
-	RecoverFromRest = cause("quorum/rest", "otherwise run `agent recover` to create a new cluster from the newest "+
-		"remaining data. Writes that were only on the lost disks will be missing")
+	RecoverFromRest = cause("quorum/rest", "[or if] otherwise run `agent recover` to create a new cluster from the "+
+		"newest remaining data. Writes that were only on the lost disks will be missing")
 	LogCutShort = cause("quorum/log-cut", "run `agent recover` to create a new cluster from this board's data")
-	AllDataGone = cause("quorum/all-data-gone", "[power] if other boards of the fleet are powered off, power them on "+
-		"first, because one may have become a voter and still have the data\nto create a new cluster from a "+
+	AllDataGone = cause("quorum/all-data-gone", "[if power] if other boards of the fleet are powered off, power them "+
+		"on first, because one may have become a voter and still have the data\n[if] to create a new cluster from a "+
 		"snapshot, find the one with the highest revision in `agent snapshot list`. Snapshots are stored per board, "+
 		"so also check the boards that had the data\n[chosen] run `agent recover --from SNAPSHOT` on the board that "+
 		"stores that snapshot. Any archived data is in the `archive` folder of each board's state directory\n"+
-		"[discard] to start over with an empty cluster, stop the agent on all boards, then move all their state "+
+		"[if or discard] to start over with an empty cluster, stop the agent on all boards, then move all their state "+
 		"directories (normally /var/lib/muster) elsewhere, then start the agents")
-	DatabaseRescued = cause("quorum/database-rescued", "[power] if other boards of the fleet are powered off, power "+
-		"them on first, because one may have become a voter and still have the data\nif other boards had damaged "+
-		"data too, recover on the board where `agent snapshot list` shows the highest revision\nto create a new "+
-		"cluster from the saved copy of the database, run `agent recover --from {SNAPSHOT}` on {BOARD}")
-	DatabaseRescuedThere = cause("quorum/database-rescued-there", "[power] if other boards of the fleet are powered "+
-		"off, power them on first, because one may have become a voter and still have the data\n[there] to create a "+
-		"new cluster from the newest data, a saved copy of a board's database, run `agent recover --from {SNAPSHOT}` "+
-		"on {BOARD}")
+	DatabaseRescued = cause("quorum/database-rescued", "[if power] if other boards of the fleet are powered off, "+
+		"power them on first, because one may have become a voter and still have the data\n[if] if other boards had "+
+		"damaged data too, recover on the board where `agent snapshot list` shows the highest revision\n[if] to "+
+		"create a new cluster from the saved copy of the database, run `agent recover --from {SNAPSHOT}` on {BOARD}")
+	DatabaseRescuedThere = cause("quorum/database-rescued-there", "[if power] if other boards of the fleet are "+
+		"powered off, power them on first, because one may have become a voter and still have the data\n[if there] "+
+		"to create a new cluster from the newest data, a saved copy of a board's database, run `agent recover --from "+
+		"{SNAPSHOT}` on {BOARD}")
 )
 
 // A board without data waits for its seat.
 var (
-	SeatAwaitsSettings = cause("join/settings", "the board should continue joining automatically. If it does not, "+
-		"run `agent rollout` to see why")
+	SeatAwaitsSettings = cause("join/settings", "[if] the board should continue joining automatically. If it does "+
+		"not, run `agent rollout` to see why")
 	SeatAwaitsTwin = cause("join/twin", anotherIdentity+"\nthis board's old etcd member is removed once the "+
 		"duplicate has not been seen for {TIME}")
-	SeatAwaitsRemoval = cause("join/former-member", "[chosen] the leader removes the old member automatically once "+
+	SeatAwaitsRemoval = cause("join/former-member", "[if chosen] the leader removes the old member automatically once "+
 		"all other voters respond and a replacement can be added. Run `agent status` on the leader to see what it is "+
 		"waiting for")
 )

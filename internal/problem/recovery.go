@@ -2,13 +2,13 @@ package problem
 
 // A new cluster is being made from a snapshot.
 var (
-	RestoreAwaitsQuorum = cause("recover/awaits-quorum", "[power] power on the other voters\nto cancel the recovery, "+
-		"run `agent recover --cancel`")
-	RestoreAwaitsFollower = cause("recover/follower", "[there] that board switches to the restored cluster "+
+	RestoreAwaitsQuorum = cause("recover/awaits-quorum", "[power] power on the other voters\n[if or] to cancel the "+
+		"recovery, run `agent recover --cancel`")
+	RestoreAwaitsFollower = cause("recover/follower", "[if there] that board switches to the restored cluster "+
 		"automatically. If it has an older version of Muster, run `agent yield` there to move its old data to the archive")
 	RestorerOffBehindFence = cause("recover/fenced", "[power network] power on that board, or check the network\n"+
 		"[last-resort] if it is permanently lost, allow writes again with `agent etcdctl alarm disarm`\n"+
-		"[last-resort] or run `agent recover --from FILE` on this board to restore a snapshot file yourself")
+		"[or last-resort] or run `agent recover --from FILE` on this board to restore a snapshot file yourself")
 	RestorerOff = cause("recover/restorer-off", "[power network] power on that board, or check the network\n"+
 		"[last-resort] if it is permanently lost, run `agent recover --from FILE` on this board with another copy of "+
 		"the snapshot, or restart the agent on all boards to continue without restoring the snapshot")
@@ -21,8 +21,8 @@ var (
 	RestoredClusterWaits = cause("recover/cluster-waits", "[there] run `agent status` on that board to see what it "+
 		"is waiting for")
 	RestoreByHand = cause("recover/by-hand", "[last-resort anywhere] if that snapshot is permanently lost, run "+
-		"`agent recover --from FILE` on any board to restore another one manually\n[discard] to start with an empty "+
-		"cluster, stop the agent on all boards, move the snapshot file and their state directories (normally "+
+		"`agent recover --from FILE` on any board to restore another one manually\n[if or discard] to start with an "+
+		"empty cluster, stop the agent on all boards, move the snapshot file and their state directories (normally "+
 		"/var/lib/muster) elsewhere, and start the agents again. Keep those directories, which hold any remaining "+
 		"data and snapshots")
 )
@@ -37,16 +37,16 @@ var (
 	VotersSuffice = cause("recover/voters-suffice", "run `agent status` to see why the voters cannot form a quorum\n"+
 		"[chosen] a board with damaged or outdated data still counts as a voter until you run `agent yield` there, "+
 		"which moves that data to the archive")
-	GoneIsOn = cause("recover/gone-is-on", "[repair] if that board is still running with its old data, power it off "+
-		"or stop its agent. Wait a minute, then run the command again")
+	GoneIsOn = cause("recover/gone-is-on", "[if repair] if that board is still running with its old data, power it "+
+		"off or stop its agent. Wait a minute, then run the command again")
 	GoneLately = cause("recover/gone-lately", "that board may just be restarting. Wait a minute, then run the "+
 		"command again")
 	HoldersMayReturn = cause("recover/holders-off", "[power] power on every board that still works, then run the "+
 		"command again and list the permanently lost boards with --gone")
 	GenerationEarlier = cause("recover/earlier-generation", "[power] power on the boards that have the current "+
 		"cluster's data")
-	GenerationLater = cause("recover/later-generation", "[repair] if that cluster is only a test restore of a "+
-		"backup, power off its boards and run the command again\notherwise keep the newer cluster, and do not "+
+	GenerationLater = cause("recover/later-generation", "[if repair] if that cluster is only a test restore of a "+
+		"backup, power off its boards and run the command again\n[or if] otherwise keep the newer cluster, and do not "+
 		"recover from this board's older data. Run `agent explain` to see what this board is waiting for")
 )
 
@@ -69,16 +69,17 @@ var (
 	OwnDataMissing = cause("recover/own-data-missing", "[repair] put the board's disk back, or mount the file "+
 		"system\n[last-resort] only if the data is permanently lost, run `agent yield` first, so that this board "+
 		"stops waiting for it. Then repeat the recovery")
-	OwnDataNewer = cause("recover/own-data", "to recover from this board's data, run `agent recover` without --from\n"+
-		"only if that data is damaged, first move it to the archive with `agent yield`")
+	OwnDataNewer = cause("recover/own-data", "[if] to recover from this board's data, run `agent recover` without "+
+		"--from\n[if] only if that data is damaged, first move it to the archive with `agent yield`")
 	OtherDataNewer = cause("recover/other-data", "[there] run `agent recover` on that board, without --from, to "+
 		"recover from its data")
 	NoPlaceYet        = cause("recover/no-place", "try again in a moment, or on another board")
 	OtherClusterNewer = cause("recover/other-cluster", "[there repair] check `agent status` on that board. If you do "+
 		"not need its data, power it off and run the command again")
 	WritesUnknown  = cause("recover/writes-unknown", "try again in a moment")
-	ClusterWritten = cause("recover/written", "add --replace to move the current data to each board's archive and "+
-		"start over from the snapshot. Or use `agent restore SNAPSHOT` to write the snapshot's keys into the running cluster")
+	ClusterWritten = cause("recover/written", "[if] add --replace to move the current data to each board's archive "+
+		"and start over from the snapshot. Or use `agent restore SNAPSHOT` to write the snapshot's keys into the "+
+		"running cluster")
 )
 
 // A board has saved its database as a snapshot, which is newer than the data that a recovery would use.
@@ -86,9 +87,9 @@ var (
 	// RescuerOff stands before advice to recover, and is shown together with it.
 	RescuerOff = cause("recover/rescuer-off", "[last-resort power] before any recovery, power on {BOARD} if it still "+
 		"works, because it has saved its database at revision {REVISION}, which may be the newest data")
-	UseRescue = cause("recover/use-rescue", "[there] to keep that data, run `agent recover --from {SNAPSHOT}` on "+
+	UseRescue = cause("recover/use-rescue", "[if there] to keep that data, run `agent recover --from {SNAPSHOT}` on "+
 		"{BOARD}")
-	RestoreRescue = cause("recover/restore-rescue", "[anywhere] to keep that data, stop your applications and run "+
-		"`agent recover --from {SOURCE}`\n[there] before you start them again, run `agent restore {SNAPSHOT}` on {BOARD}, "+
-		"and check the changes that it lists before you confirm")
+	RestoreRescue = cause("recover/restore-rescue", "[if anywhere] to keep that data, stop your applications and run "+
+		"`agent recover --from {SOURCE}`\n[if there] before you start them again, run `agent restore {SNAPSHOT}` on "+
+		"{BOARD}, and check the changes that it lists before you confirm")
 )

@@ -8,20 +8,20 @@ var (
 			"profile\nthen run `agent recover --from FILE` with the snapshot on one board\nkeys, revisions, leases, "+
 			"users and roles are preserved")
 	AdoptNeedsNoLogin = cause("adopt/login",
-		"run `etcdctl --endpoints {URL} --user root auth disable`, then repeat the adoption\nusers, roles and "+
+		"run `etcdctl --endpoints {URL} --user root auth disable`, then repeat the adoption\n[if] users, roles and "+
 			"passwords are preserved. Once the adopted cluster uses https, enable authentication again with `agent "+
 			"access on`\nuntil then anyone who can reach a member can read and write all keys")
 	AdoptMoreVoters = cause("adopt/voters",
 		"set `voters: {NUMBER}` in the profile, and set `boards` to at least that number\nyou can reduce the number "+
 			"of voters later")
 	AdoptMemberSilent = cause("adopt/silent",
-		"start that member, or remove it from the cluster with `etcdctl member remove {MEMBER}`\n[mention] if `agent "+
-			"adopt` was interrupted on that member's board, run it there again first")
+		"[if] start that member, or remove it from the cluster with `etcdctl member remove {MEMBER}`\n[if mention] "+
+			"if `agent adopt` was interrupted on that member's board, run it there again first")
 	AdoptOldKeys = cause("adopt/v2-keys",
 		"first migrate the v2 keys to the v3 API: run `etcdctl migrate --data-dir DIR` from etcd 3.4 or older on "+
 			"each stopped member. Then turn off --enable-v2")
 	AdoptWithoutTLS = cause("adopt/http",
-		"set `tls: false` under `etcd:` in the profile\nonce all boards are adopted, change it to true")
+		"set `tls: false` under `etcd:` in the profile\n[if] once all boards are adopted, change it to true")
 	AdoptLearner     = cause("adopt/learner", "promote or remove the learner first, with etcdctl, then run the command again")
 	AdoptAlarm       = cause("adopt/alarm", "fix that problem first\nrun `etcdctl alarm list` for details")
 	AdoptOldEtcd     = cause("adopt/old-etcd", "upgrade that member to etcd 3.4 or later first")
@@ -34,22 +34,23 @@ var (
 		"shrink the database with `etcdctl compact REVISION`\nthen run `etcdctl defrag --cluster`")
 	AdoptWithTLS = cause("adopt/tls",
 		"set `tls: true` under `etcd:` in the profile, and issue certificates to the clients")
-	AdoptOpenly = cause("adopt/open", "if you do want to expose the keys at that address, first configure the "+
+	AdoptOpenly = cause("adopt/open", "[if] if you do want to expose the keys at that address, first configure the "+
 		"existing etcd server to listen on {URL}")
 	AdoptPinAddress = cause("adopt/address",
 		"add `MUSTER_ADDRESS={ADDRESS}` to /etc/default/muster to keep using that address")
 	AdoptPinNetwork = cause("adopt/network",
 		"set `cidr: {NETWORK}` as the only key under `network:` in the profile to keep using {ADDRESS}")
-	AdoptListChanged = cause("adopt/list-changed", "if the cluster's membership has just changed, run the command again")
-	SeeCluster       = cause("see/cluster", `run "agent status" to see the board's current cluster`)
-	AdoptWhichData   = cause("adopt/data-dir", "specify etcd's data directory with --data-dir")
-	AdoptDataInUse   = cause("adopt/in-use", "stop that program, make sure that it does not restart, and run the "+
+	AdoptListChanged = cause("adopt/list-changed", "[if] if the cluster's membership has just changed, run the "+
+		"command again")
+	SeeCluster     = cause("see/cluster", `run "agent status" to see the board's current cluster`)
+	AdoptWhichData = cause("adopt/data-dir", "specify etcd's data directory with --data-dir")
+	AdoptDataInUse = cause("adopt/in-use", "stop that program, make sure that it does not restart, and run the "+
 		"same command again")
 	AdoptContainer = cause("adopt/container",
 		"stop that etcd server, make sure that it does not restart, and specify its data directory with --data-dir")
 	AdoptListUnreadable = cause("adopt/list-unreadable",
 		"[discard] remove this member and add it again with etcdctl, then adopt the cluster")
-	AdoptUnfinished = cause("adopt/unfinished", "to finish that adoption, run the command without --data-dir. To "+
+	AdoptUnfinished = cause("adopt/unfinished", "[if] to finish that adoption, run the command without --data-dir. To "+
 		"undo it, run `{UNDO}`")
 	AdoptNoRoom = cause("adopt/no-room", "free up space on that disk\nthe old etcd server's data is kept until "+
 		"you delete it")
@@ -63,17 +64,18 @@ var (
 	UndoTooLate      = cause("adopt/finish-others", "run `{ADOPT}` on the boards that are not adopted yet, to finish "+
 		"the adoption instead")
 	UndoImpossible = cause("adopt/finish",
-		"run `{ADOPT}` to finish the adoption\nif this member's data cannot be repaired, run `agent etcdctl member "+
-			"remove {MEMBER}` on another board\nthen repeat the command with --undo, and run `agent join --profile "+
-			"FILE` on this board")
-	EjectInstead   = cause("adopt/finished", "to hand an adopted member back to a standalone etcd, run `agent eject`")
+		"run `{ADOPT}` to finish the adoption\n[if] if this member's data cannot be repaired, run `agent etcdctl "+
+			"member remove {MEMBER}` on another board\n[if] then repeat the command with --undo, and run `agent join "+
+			"--profile FILE` on this board")
+	EjectInstead = cause("adopt/finished", "[if] to hand an adopted member back to a standalone etcd, run `agent "+
+		"eject`")
 	NothingChanged = cause("order/nothing-changed", "nothing was changed")
-	EjectStandby   = cause("eject/standby", `to remove a standby from the fleet, run "agent leave"`)
+	EjectStandby   = cause("eject/standby", `[if] to remove a standby from the fleet, run "agent leave"`)
 	EjectNoVoter   = cause("eject/no-voter",
-		"wait until \"agent status\" shows the board as a voter, then run the command again\nor, to eject a "+
+		"wait until \"agent status\" shows the board as a voter, then run the command again\n[or if] or, to eject a "+
 			"member that cannot start, stop the agent and run the command again")
 	EjectRotating = cause("eject/rotating", `run "agent rotate --finish" first, then repeat the command`)
 	EjectNoMember = cause("eject/no-member",
 		"nothing was handed to standalone etcd and the board's data was not changed, but the agent is now stopped\n"+
-			`to start the agent again, run "agent join --profile FILE"`)
+			`[if] to start the agent again, run "agent join --profile FILE"`)
 )

@@ -4,24 +4,25 @@ package problem
 var (
 	NoCard = cause("card/none",
 		"insert the flashed card again, and open its boot partition in your file manager to mount it\n"+
-			"if it is mounted elsewhere, name the folder with `agent card DIR`\n"+
-			"[mention] if the image has no FAT partition, boot it and use `agent install HOST`")
+			"[if] if it is mounted elsewhere, name the folder with `agent card DIR`\n"+
+			"[if mention] if the image has no FAT partition, boot it and use `agent install HOST`")
 	SeveralCards = cause("card/several", "name one of them with `agent card DIR`")
 	CardIsOwn    = cause("card/own",
 		"name the boot partition of a card in a card reader\n"+
-			"[mention] to add this computer itself to a fleet, use `agent join --profile FILE`")
+			"[if mention] to add this computer itself to a fleet, use `agent join --profile FILE`")
 	CardIsNoImage = cause("card/no-image",
 		"name the card's boot partition, which is usually called bootfs or system-boot\n"+
 			"[mention] for an image without cloud-init, boot it and use `agent install HOST`")
 	CardLacksCloudInit = cause("card/no-cloud-init",
 		"[mention] boot the board with SSH enabled, and use `agent install HOST`\n"+
-			"or flash a current Raspberry Pi OS or Ubuntu Server")
+			"[or] or flash a current Raspberry Pi OS or Ubuntu Server")
 	CardIsOfOtherCluster = cause("card/other-cluster",
-		"if you meant that fleet, name its profile with --profile\n"+
-			"otherwise flash the card again, but only if that fleet can do without it, because that erases its data")
+		"[if] if you meant that fleet, name its profile with --profile\n"+
+			"[or if discard] otherwise flash the card again, but only if that fleet can do without it, because that "+
+			"erases its data")
 	CardHasVendorData = cause("card/vendor-data",
 		"move its settings into user-data, and delete it\n"+
-			"[mention] or boot the board as it is, and use `agent install HOST`")
+			"[or mention] or boot the board as it is, and use `agent install HOST`")
 	CardDisablesVendorData = cause("card/vendor-data-off",
 		"remove the key vendor_data from user-data, and run the command again")
 	CardHasOddUserData = cause("card/user-data",

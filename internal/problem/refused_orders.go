@@ -7,36 +7,37 @@ var (
 		"copy the original board's whole state directory to this board, not just the data directory")
 	VotersUnwell = cause("leave/voters-unwell",
 		"try again when `agent members` shows the other voters as healthy")
-	YieldUseless  = cause("yield/useless", "run `agent explain` to see what this board is waiting for")
-	LeaveInstead  = cause("yield/working", "to remove the board from the cluster, run `agent leave`")
-	InAMinute     = cause("order/too-early", "try again in a minute")
-	LeaveThere    = cause("forget/on", "[there] to remove a running board from the fleet, run `agent leave` on that board")
+	YieldUseless = cause("yield/useless", "run `agent explain` to see what this board is waiting for")
+	LeaveInstead = cause("yield/working", "[if] to remove the board from the cluster, run `agent leave`")
+	InAMinute    = cause("order/too-early", "try again in a minute")
+	LeaveThere   = cause("forget/on", "[if there] to remove a running board from the fleet, run `agent leave` on "+
+		"that board")
 	AgentLingers  = cause("forget/agent-runs", "stop that agent, or power off the board. Then run the command again")
 	StatusSaysWhy = cause("see/status", "run `agent status` to see why")
 	SeatHeld      = cause("forget/seated",
-		"wait until a standby has replaced that board (`agent status` shows when)\nif the board is permanently lost, "+
-			"remove its member now with `agent etcdctl member remove {MEMBER}`")
+		"wait until a standby has replaced that board (`agent status` shows when)\n[if or] if the board is "+
+			"permanently lost, remove its member now with `agent etcdctl member remove {MEMBER}`")
 	JustStarted      = cause("order/just-started", "run the command again")
 	SeatUnknown      = cause("forget/seat-unknown", "run the command on another board")
-	RecoveryUnderWay = cause("recover/under-way", "wait for that recovery to finish, or cancel it with `agent "+
+	RecoveryUnderWay = cause("recover/under-way", "[if] wait for that recovery to finish, or cancel it with `agent "+
 		"recover --cancel`")
 	CancelThere     = cause("recover/cancel-there", "[there] run `agent recover --cancel` on that board")
 	NothingToCancel = cause("recover/not-running", "run `agent status` to see the state of the cluster")
 	NameAmbiguous   = cause("order/same-name", "specify the board by its ID, which `agent status -o json` shows")
-	NameUnknown     = cause("forget/unknown", "check the name, or run the command on a board where `agent status` "+
-		"lists that name")
+	NameUnknown     = cause("forget/unknown", "[if] check the name, or run the command on a board where `agent "+
+		"status` lists that name")
 	TryAgain      = cause("order/retry", "try again")
 	RecoverAgain  = cause("recover/source-silent", "run `agent recover` again")
 	ExpelThere    = cause("expel/no-answer", "run the command on that board")
 	VotersTooMany = cause("seat/too-many",
-		"[chosen] to reduce the number of voters, run `agent leave` on the boards that should stop being voters")
+		"[if chosen] to reduce the number of voters, run `agent leave` on the boards that should stop being voters")
 	AlarmNamesMember = cause("see/alarms", "run `agent etcdctl alarm list` to see which member is affected")
 	AskDoctor        = cause("page/doctor", "run `agent doctor` to see the cause and how to fix it")
 	// This one stands in for the remedy of a refusal that has none, or that an older agent has sent.
 	OrderChangedNothing = cause("order/refused",
 		`nothing was changed. Run "agent explain" for details`)
 	LastSnapshot = cause("snapshot/last",
-		"take a newer snapshot first\n[discard] or, if that cluster no longer exists, delete the snapshot's two "+
+		"take a newer snapshot first\n[or if discard] or, if that cluster no longer exists, delete the snapshot's two "+
 			"files manually (its .db.gz and .json files, normally in /var/lib/muster/snapshots)")
 )
 
@@ -50,8 +51,8 @@ var (
 	SecondAgent = cause("start/second-agent",
 		"stop the other agent first, or give this one its own --state-dir and --run-dir")
 	OtherFleetAtBoot = cause("join/other-fleet-at-boot",
-		"to keep this board in its current fleet, remove the file\n[discard] to move it to the other fleet, give "+
-			"the board an empty state directory: stop the agent, move the existing one (normally "+
+		"[if] to keep this board in its current fleet, remove the file\n[if or discard] to move it to the other "+
+			"fleet, give the board an empty state directory: stop the agent, move the existing one (normally "+
 			"/var/lib/muster) elsewhere, and reboot. Keep that directory, because it holds this board's data and "+
 			"snapshots")
 	UnitMasked    = cause("service/masked", `unmask it with "systemctl unmask {UNIT}"`)
@@ -62,5 +63,5 @@ var (
 		"command again")
 	ProgramMisplaced = cause("service/program",
 		`install the binary with "install -m 0755 agent /usr/local/bin/agent", and run it from there`)
-	KeyExists = cause("owner/key-exists", "to create another key, specify a different file with --key")
+	KeyExists = cause("owner/key-exists", "[if] to create another key, specify a different file with --key")
 )

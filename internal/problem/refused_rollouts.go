@@ -6,7 +6,7 @@ var (
 	PackageForeign = cause("package/foreign", "specify a Muster package, named muster_VERSION_ARCH.deb, as built by "+
 		"`make deb`")
 	PackageTooOld = cause("package/no-rollouts",
-		"to upgrade from or downgrade to that version, use `apt install ./FILE.deb`, one board at a time")
+		"[if] to upgrade from or downgrade to that version, use `apt install ./FILE.deb`, one board at a time")
 	UpgradeArchitecture = cause("upgrade/architecture", "use muster_{VERSION}_{ARCH}.deb instead")
 	UpgradeSkips        = cause("upgrade/skips", "upgrade all boards to a version with etcd 3.{MINOR} first")
 	UpgradeNoWayBack    = cause("upgrade/no-way-back",
@@ -16,8 +16,8 @@ var (
 		"run `dpkg --configure --pending` to finish that installation\nrun `dpkg --audit` to see whether anything "+
 			"else needs fixing")
 	UpgradeNoPackage = cause("upgrade/no-package",
-		"to upgrade without a package, replace the binary with the new one, then run `agent service install`\nthen "+
-			"run `agent service restart`")
+		"[if] to upgrade without a package, replace the binary with the new one, then run `agent service "+
+			"install`\n[if] then run `agent service restart`")
 	UpgradeRestartFirst = cause("upgrade/restart-first", "first restart the agent with `agent service restart`")
 	UpgradeGoesBack     = cause("upgrade/downgrade",
 		"as long as at least one member still runs the older etcd, you can downgrade with `apt install "+
@@ -27,7 +27,7 @@ var (
 		"remove that pattern from /etc/apt/apt.conf.d, or add the line Unattended-Upgrade::Package-Blacklist { "+
 			"\"muster$\"; }; there")
 	UpgradeNoRoom = cause("upgrade/no-room",
-		"free up disk space, for example with `apt clean`\nor with `journalctl --vacuum-size=50M`")
+		"free up disk space, for example with `apt clean`\n[or] or with `journalctl --vacuum-size=50M`")
 	UpgradeTwice      = cause("upgrade/twice", "wait for that command to finish, or stop it")
 	PackageIncomplete = cause("package/incomplete", "run the command again once the file is complete")
 	UpgradeNoExec     = cause("upgrade/noexec", "mount that file system without noexec, or upgrade with apt")
@@ -35,30 +35,32 @@ var (
 	UpgradeUnderWay   = cause("upgrade/under-way", "wait for that upgrade to finish\nrun `journalctl -u {UNIT}` to "+
 		"see its progress")
 	UpgradeNotTaken = cause("upgrade/not-taken",
-		"nothing was installed. Run `agent rollout` to see the rollout status\nto retry a version that has failed, "+
-			"first run `agent rollout resume`")
+		"nothing was installed. Run `agent rollout` to see the rollout status\n[if] to retry a version that has "+
+			"failed, first run `agent rollout resume`")
 	OrderEnded   = cause("signed/ended", "the rollout has stopped, and will not continue on the remaining boards")
 	OrderDamaged = cause("signed/damaged",
-		"no board was changed\ncopy the rollout file again, or create a new one with \"agent rollout sign\"")
+		"no board was changed\n[if] copy the rollout file again, or create a new one with \"agent rollout sign\"")
 	NoEarlierSettings = cause("settings/no-earlier",
-		"the boards are using the settings in their own profile files\nto change the settings, run \"agent profile "+
+		"the boards are using the settings in their own profile files\n[if] to change the settings, run \"agent "+
+			"profile "+
 			`apply FILE"`)
-	RebootAlone = cause("reboot/no-fleet", "the agent cannot coordinate the reboot with other boards. If this "+
-		"board should be in a fleet, run \"agent status\" to see what is wrong\nto reboot without checking the "+
+	RebootAlone = cause("reboot/no-fleet", "[if] the agent cannot coordinate the reboot with other boards. If this "+
+		"board should be in a fleet, run \"agent status\" to see what is wrong\n[if] to reboot without checking the "+
 		"cluster's quorum, use "+
 		`"systemctl reboot"`)
 	RebootOldAgent = cause("reboot/older-agent",
-		"run \"agent status\" to see why\nif you have just upgraded Muster, start the new version with \"agent "+
+		"run \"agent status\" to see why\n[if] if you have just upgraded Muster, start the new version with \"agent "+
 			`service restart"`)
 	RebootNotTaken = cause("reboot/not-taken",
-		"run \"agent rollout\" to see the rollout status\nif reboots were cancelled, allow them again with \"agent "+
-			"rollout resume\"\nif an automatic reboot is pending, stop it with \"systemctl stop muster-reboot\"")
+		"run \"agent rollout\" to see the rollout status\n[if] if reboots were cancelled, allow them again with "+
+			"\"agent rollout resume\"\n[if] if an automatic reboot is pending, stop it with \"systemctl stop "+
+			"muster-reboot\"")
 	RolloutUnchanged = cause("rollout/refused", `nothing was changed. Run "agent rollout" to see the rollout status`)
 	NoBoardChanged   = cause("rollout/no-board-changed", "no board was changed")
 	RolloutNoQuorum  = cause("rollout/no-quorum",
 		"run `agent status` to see why\nyou can still change this board's own settings with `agent join --profile FILE`")
 	RolloutUnderWay = cause("rollout/under-way",
-		"wait for that rollout to finish with `agent rollout --watch`\nor stop it with `agent rollout cancel`")
+		"wait for that rollout to finish with `agent rollout --watch`\n[or] or stop it with `agent rollout cancel`")
 	AddAfterRollout = cause("rollout/add-after", `add the board when "agent rollout" shows that the change has finished `+
 		"or was rolled back")
 	RolloutUnsupported = cause("rollout/unsupported", "first upgrade Muster on those boards with apt, one board at a "+
@@ -67,17 +69,18 @@ var (
 		"fleet, which changes the settings without a rollout")
 	ResumeRepeated = cause("resume/repeated", "nothing was changed. To skip that board too, run the command again")
 	HolderGoesBack = cause("resume/going-back",
-		"to keep version {VERSION} on the boards that have not started to roll back, run `agent rollout cancel`")
+		"[if] to keep version {VERSION} on the boards that have not started to roll back, run `agent rollout cancel`")
 	HolderFinishes   = cause("resume/finishing", "run the command again when the board has finished")
-	HolderAtWork     = cause("resume/at-work", "to stop the rollout, run `agent rollout cancel`")
+	HolderAtWork     = cause("resume/at-work", "[if] to stop the rollout, run `agent rollout cancel`")
 	HolderMayRestart = cause("resume/restarting",
 		"wait for that board to come back. Once it has been offline for {TIME}, you can skip it by running the "+
-			"command again\nto stop the rollout now, run `agent rollout cancel`")
+			"command again\n[if or] to stop the rollout now, run `agent rollout cancel`")
 	SettingsTooLong = cause("settings/too-long", "shorten the lists of seeds and boards in the profile")
 	OrderRepeated   = cause("signed/repeated",
-		"run `agent rollout` to see its progress\nto repeat the rollout, create a new rollout file with `agent rollout sign`")
+		"run `agent rollout` to see its progress\n[if] to repeat the rollout, create a new rollout file with `agent "+
+			"rollout sign`")
 	OrderFailedBefore = cause("signed/failed",
-		"upgrade to a fixed version instead, or run `agent rollout resume` to allow this version again")
+		"[if] upgrade to a fixed version instead, or run `agent rollout resume` to allow this version again")
 	SerialTooLow = cause("signed/serial",
 		"sign the upgrade or reboot again. The serial number comes from the signing computer's clock, so if that "+
 			"clock is behind, correct it or sign a rollout file with a --serial above {SERIAL}")
@@ -86,22 +89,22 @@ var (
 // Why a board waits for its turn.
 var (
 	AwaitsHealthyVoters = cause("rollout/voters-unwell", "the rollout continues when all voters are healthy again\n"+
-		"if a voter does not recover, repair its board, or add a board that can replace it")
+		"[if] if a voter does not recover, repair its board, or add a board that can replace it")
 	AwaitsThirdVoter = cause("rollout/two-voters", "add a board to the fleet, so that there are three voters")
 	AwaitsQuota      = cause("rollout/quota", "set the same quota on all boards with `agent profile apply FILE`")
 	RolloutSaysWhy   = cause("see/rollout", "[there] run `agent rollout` on that board to see why")
-	AwaitsRoom       = cause("rollout/database-full", "run `agent status` to see how to free up database space\nif "+
-		"you want to raise the quota, first stop this rollout with `agent rollout cancel`")
+	AwaitsRoom       = cause("rollout/database-full", "run `agent status` to see how to free up database space\n[if] "+
+		"if you want to raise the quota, first stop this rollout with `agent rollout cancel`")
 )
 
 // Objections to the value of one key.
 var (
 	KeepClusterName = cause("objection/cluster", "set it to {VALUE}, the value that this board uses")
-	KeepFixedValue  = cause("objection/fixed", "[chosen] to apply the other settings, set this key back to its "+
+	KeepFixedValue  = cause("objection/fixed", "[if chosen] to apply the other settings, set this key back to its "+
 		"current value, {VALUE}. To change the key itself, copy the profile to the boards, and run "+
 		"`agent join --profile FILE` on each board")
 	KeyTooNew      = cause("objection/older-version", "upgrade all boards first, or remove the key from the profile")
-	QuotaBelowData = cause("objection/quota", "choose a larger quota, or delete keys first with "+
+	QuotaBelowData = cause("objection/quota", "[if] choose a larger quota, or delete keys first with "+
 		"`agent delete --compact PREFIX`")
 	SeatsLeftEmpty = cause("objection/never-vote", "list fewer boards under `never_vote`, or lower `voters`")
 	ValueFlawed    = cause("objection/flaw", "choose {VALUE}")

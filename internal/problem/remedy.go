@@ -62,11 +62,14 @@ func (r Remedy) After(first Remedy) Remedy {
 	return r
 }
 
-// Or appends an alternative. The first cause stays.
+// Or appends an alternative, whose later steps apply only if its first one is taken. The first cause stays.
 func (r Remedy) Or(other Remedy) Remedy {
 	if steps := other.steps.All(); r.steps != (Steps{}) && len(steps) > 0 {
 		steps[0].Text = "or " + steps[0].Text
-		other.steps = Steps{}.With(steps...)
+		other.steps = Steps{}.With(steps[0].tagged(Or))
+		for _, step := range steps[1:] {
+			other.steps = other.steps.With(step.tagged(If))
+		}
 	}
 	return r.Then(other)
 }

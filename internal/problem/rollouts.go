@@ -2,9 +2,9 @@ package problem
 
 const (
 	seeHalts       = ": see [Rollouts](../operate/changes.md#when-a-rollout-halts)"
-	resumeOrCancel = "run `agent rollout resume` to release the rollout lock and continue with the next board\nor " +
-		"run `agent rollout cancel` to release the lock and stop the rollout"
-	lookAtBoard = "check {BOARD}. The rollout continues automatically if the board comes back healthy. Otherwise "
+	resumeOrCancel = "run `agent rollout resume` to release the rollout lock and continue with the next board\n[or] " +
+		"or run `agent rollout cancel` to release the lock and stop the rollout"
+	lookAtBoard = "[if] check {BOARD}. The rollout continues automatically if the board comes back healthy. Otherwise "
 )
 
 // Problems of rollouts.
@@ -15,16 +15,17 @@ var (
 	LockStuck        = cause("rollout/lock", resumeOrCancel)
 	HolderGone       = cause("rollout/holder-gone", lookAtBoard+resumeOrCancel)
 	UpgradeLostBoard = cause("rollout/board-lost", lookAtBoard+"run `agent rollout resume` to continue with the next "+
-		"board\nor run `agent rollout cancel` to stop the rollout")
+		"board\n[or] or run `agent rollout cancel` to stop the rollout")
 	ForgetLostBoard = cause("rollout/forget", "[last-resort] if the board is permanently lost, run `agent forget "+
 		"{BOARD}` so that it no longer blocks this rollout or later ones")
 	LockHeldLong = cause("rollout/lock-held-long", "[there] run `agent rollout` on {BOARD} to see why")
 	// To cancel would take back a change that works. To upgrade only the leader would pass the leadership on.
-	RolloutNotEnded = cause("rollout/not-ended", "the leader completes the rollout once all voters are healthy. Run "+
-		"`agent status` to see which are not\n[chosen] if all voters are healthy, run `agent upgrade FILE.deb` on "+
-		"every voter")
-	NoBoardBegins = cause("rollout/none-begins", "[there] run `agent rollout` on {BOARDS} to see what is blocking "+
-		"the rollout. It continues automatically once that is fixed\nto stop the rollout, run `agent rollout cancel`")
+	RolloutNotEnded = cause("rollout/not-ended", "[if] the leader completes the rollout once all voters are healthy. "+
+		"Run `agent status` to see which are not\n[if chosen] if all voters are healthy, run `agent upgrade "+
+		"FILE.deb` on every voter")
+	NoBoardBegins = cause("rollout/none-begins", "[if there] run `agent rollout` on {BOARDS} to see what is blocking "+
+		"the rollout. It continues automatically once that is fixed\n[if] to stop the rollout, run `agent rollout "+
+		"cancel`")
 
 	RolloutConfirm = warning(Kind{ID: "rollout/confirm", Grade: Weak, Scope: OfCluster,
 		Brief:   "an upgrade is waiting for your confirmation",
@@ -34,16 +35,16 @@ var (
 	RolloutFailed = warning(Kind{ID: "rollout/failed", Grade: Weak, Scope: OfCluster,
 		Brief:   "a change failed and was rolled back",
 		Meaning: "an upgrade or a settings change failed and was rolled back",
-		Remedy: "run `agent doctor` to see why\nroll out a corrected change, or clear this warning with `agent " +
+		Remedy: "run `agent doctor` to see why\n[if] roll out a corrected change, or clear this warning with `agent " +
 			"rollout resume`"})
 	NotTaken       = cause("rollout/not-taken", "the change will not be applied to any more boards")
 	SettingsFailed = cause("rollout/settings-failed", "correct the profile and run `agent profile apply FILE` again\n"+
-		"or clear this warning with `agent rollout resume`")
-	SettingsDoubted = cause("rollout/settings-doubted", "if {BOARD} had a power, network or disk problem, fix that. "+
-		"Otherwise correct the profile\nthen run `agent profile apply FILE` again\nor clear this warning with `agent "+
-		"rollout resume`")
-	PackageFailed = cause("rollout/package-failed", "upgrade to a fixed version, or run `agent rollout resume` to "+
-		"clear this warning and allow this version again")
+		"[or] or clear this warning with `agent rollout resume`")
+	SettingsDoubted = cause("rollout/settings-doubted", "[if] if {BOARD} had a power, network or disk problem, fix "+
+		"that. Otherwise correct the profile\n[if] then run `agent profile apply FILE` again\n[or] or clear this "+
+		"warning with `agent rollout resume`")
+	PackageFailed = cause("rollout/package-failed", "[if] upgrade to a fixed version, or run `agent rollout resume` "+
+		"to clear this warning and allow this version again")
 
 	RolloutDeclined = warning(Kind{ID: "rollout/declined", Grade: Weak, Brief: lacksSettings,
 		Meaning: "the fleet's settings failed only on this board",
@@ -54,7 +55,7 @@ var (
 		Brief: "this board runs a version that failed on another board",
 		Meaning: "this board runs a version that failed on another board, and is outside its [rollback " +
 			"window](../operate/upgrading.md#probation)",
-		Remedy: "to roll back, run `agent upgrade /var/lib/muster-upgrade/muster_{VERSION}.deb`"})
+		Remedy: "[if] to roll back, run `agent upgrade /var/lib/muster-upgrade/muster_{VERSION}.deb`"})
 	RolloutUnable = warning(Kind{ID: "rollout/unable", Grade: Weak,
 		Brief: "this board cannot carry out a signed upgrade or reboot",
 		Meaning: "this board cannot carry out a signed upgrade or reboot, and the other boards continue without it: " +

@@ -8,14 +8,14 @@ var (
 		Remedy: "bring back the boards or the quorum that the rotation is waiting for. It then continues " +
 			"automatically, and the old secret stays valid in the meantime"})
 	SecretAwaitsFinish = cause("secret/unfinished",
-		"once your applications no longer need their old certificates, run `agent rotate --finish` to invalidate the "+
-			"old secret")
+		"[if] once your applications no longer need their old certificates, run `agent rotate --finish` to "+
+			"invalidate the old secret")
 	SecretAwaitsVoter = cause("secret/voter-missing", "[there power] power on {BOARD}\n[last-resort] if it is "+
 		"permanently lost, run `agent etcdctl member remove {MEMBER}` so that the rotation can continue without it")
 	SecretAwaitsDisk = cause("secret/disk", "[there repair] fix the disk of {BOARD}, or power off {BOARD}")
-	SecretLost       = cause("secret/lost", "if it belongs to the fleet, run `agent join --profile FILE --instead` "+
-		"on this board with the fleet's current profile\n[anywhere] you can get that profile from any other board "+
-		"with `agent profile show --join-only --out FILE`")
+	SecretLost       = cause("secret/lost", "[if] if it belongs to the fleet, run `agent join --profile FILE "+
+		"--instead` on this board with the fleet's current profile\n[anywhere] you can get that profile from any "+
+		"other board with `agent profile show --join-only --out FILE`")
 )
 
 // Refusals of orders that change the secret.
@@ -23,7 +23,7 @@ var (
 	RotateRefused = refusal("rotate")
 	ExpelRefused  = refusal("expel")
 
-	FinishRotation = cause("secret/finish", "once your applications no longer need their old certificates, run "+
+	FinishRotation = cause("secret/finish", "[if] once your applications no longer need their old certificates, run "+
 		"`agent rotate --finish` to complete the rotation and invalidate the old secret")
 	AwaitRotation  = cause("secret/changing", "run `agent status` to see the progress")
 	ExpelLater     = cause("expel/rotating", "run the command again once all boards use the new secret")
@@ -53,11 +53,11 @@ var (
 	IssueAgain = cause("certificate/ends",
 		"issue a new certificate:  agent cert issue {NAME} --out {DIR}{FLAGS}\nthen copy the new files to the "+
 			"machine where {NAME} runs").graded(Weak)
-	RevokeUnused = cause("certificate/unused", "if {NAME} is no longer in use:  agent cert revoke {NAME}")
+	RevokeUnused = cause("certificate/unused", "[if or] if {NAME} is no longer in use:  agent cert revoke {NAME}")
 
 	AccessRefused    = refusal("access")
 	UpgradeForAccess = cause("access/older", "upgrade these boards first: {BOARDS}")
 	GrantRoles       = cause("access/no-roles", "grant access with `agent cert issue NAME --role PREFIX:rw --out "+
-		"DIR`. The roles also apply to that user's existing certificates\nto give all applications full access "+
-		"again, run `agent access off`")
+		"DIR`. The roles also apply to that user's existing certificates\n[if or] to give all applications full "+
+		"access again, run `agent access off`")
 )

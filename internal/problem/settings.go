@@ -9,8 +9,8 @@ var (
 		Meaning: "the installed profile is missing, unreadable, invalid or for another fleet. The board uses the " +
 			"last profile that worked",
 		Remedy: "install this fleet's profile with `agent join --profile FILE`"})
-	ProfileDeleted = cause("profile/deleted", "reinstall the profile with `agent join --profile FILE`\nto remove "+
-		"this board from its fleet instead, run `agent leave`")
+	ProfileDeleted = cause("profile/deleted", "reinstall the profile with `agent join --profile FILE`\n[if or] to "+
+		"remove this board from its fleet instead, run `agent leave`")
 	ProfileMistakes = cause("profile/mistakes", "run `agent profile check {FILE}` to list all errors\ninstall a "+
 		"corrected profile with `agent join --profile FILE`")
 	ProfileNoneLeft = cause("profile/none-left", "run `agent profile check {FILE}` to see what is wrong")
@@ -19,15 +19,17 @@ var (
 	ProfileEdited = warning(Kind{ID: "profile/edited", Grade: Weak,
 		Brief:   "changes to the profile file have not been applied",
 		Meaning: "the profile file was edited, and the changes have not been applied",
-		Remedy: "to apply the changes to this board only, run `agent service restart`\nto apply them to all boards, " +
-			"run `agent profile apply {FILE}`"})
+		Remedy: "[if] to apply the changes to this board only, run `agent service restart`\n[if or] to apply them to " +
+			"all boards, run `agent profile apply {FILE}`"})
 	ProfileUnknownKey = warning(Kind{ID: "profile/unknown-key", Grade: Weak,
 		Brief:   "the profile has an unknown key",
 		Meaning: "the installed profile has a key that this version does not recognize. The key is ignored",
-		Remedy:  "if the key belongs to a newer version of Muster, upgrade this board. Otherwise correct or remove the key"})
+		Remedy: "[if] if the key belongs to a newer version of Muster, upgrade this board. Otherwise correct or " +
+			"remove the key"})
 	ProfileConflict = warning(Kind{ID: "profile/conflict", Grade: Weak, Brief: lacksSettings,
 		Meaning: "the profile file conflicts with the fleet's applied settings, so the board uses only the file",
-		Remedy:  "correct the profile file, or run `agent profile apply FILE` with a profile that sets all values"})
+		Remedy: "[if] correct the profile file, or run `agent profile apply FILE` with a profile that sets all " +
+			"values"})
 	ProfileOnBoot = warning(Kind{ID: "profile/boot", Grade: Broken,
 		Brief:   "a profile on the boot partition was not installed",
 		Meaning: "a profile on the boot partition was not installed"})

@@ -6,8 +6,8 @@ const addOwnerKey = "[chosen] add your public signing key (normally in ~/.config
 // Why a signed order does not count.
 var (
 	OwnerKeyMissing  = cause("signed/no-key", addOwnerKey)
-	SignedByStranger = cause("signed/other-key", "sign again with a key that is listed in `owner_keys`: pass --key "+
-		"FILE to the command that signs (rollout sign, upgrade --all or reboot --all). Or "+addOwnerKey)
+	SignedByStranger = cause("signed/other-key", "[if] sign again with a key that is listed in `owner_keys`: pass "+
+		"--key FILE to the command that signs (rollout sign, upgrade --all or reboot --all). Or "+addOwnerKey)
 	SignatureBad = cause("signed/signature", "sign and start the upgrade or reboot again")
 	OrderTooNew  = cause("signed/newer-format", "sign the upgrade or reboot using the same version of Muster "+
 		"that the boards run")
@@ -21,13 +21,13 @@ var (
 
 // Why a board cannot follow a signed order.
 var (
-	TakesNoOrders = cause("signed/older-version", "[there] first upgrade that board with apt, or run `agent status` "+
-		"there to check for another cause")
+	TakesNoOrders = cause("signed/older-version", "[if there] first upgrade that board with apt, or run `agent "+
+		"status` there to check for another cause")
 	OrderLacksNew = cause("signed/no-package", "start the upgrade again, and include the new package for that "+
 		"architecture (with --new, if you sign a rollout file)")
 	OrderLacksOld = cause("signed/no-way-back", "repeat the command that signed the upgrade (upgrade --all or "+
 		"rollout sign), and pass that version's package with --from")
-	DowngradeByHand = cause("signed/downgrade", "[there] to downgrade, run `agent upgrade FILE.deb` with the older "+
+	DowngradeByHand = cause("signed/downgrade", "[if there] to downgrade, run `agent upgrade FILE.deb` with the older "+
 		"package on that board")
 	OrderNeedsRoom   = cause("signed/no-room", "free up space on that board's disk")
 	PackageNotStored = cause("signed/not-stored", "free up space on this board's disk")

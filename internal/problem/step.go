@@ -8,12 +8,14 @@ import (
 
 // Step is one thing to do about a problem. A step for several boards is repeated for each of them.
 type Step struct {
-	Text        string `json:"text"`              // for a board's console; it contains Command
-	Command     string `json:"command,omitempty"` // for a shell; the user fills in words in capitals
-	Board       string `json:"board,omitempty"`   // the ID of the board on which to take the step
-	Login       bool   `json:"login"`             // the command works only on the board itself
-	Destructive bool   `json:"destructive"`       // it can delete data, or take data out of use
-	Tags        string `json:"tags,omitempty"`    // separated by spaces
+	Text        string `json:"text"`                  // for a board's console; it contains Command
+	Command     string `json:"command,omitempty"`     // for a shell; the user fills in words in capitals
+	Board       string `json:"board,omitempty"`       // the ID of the board on which to take the step
+	Login       bool   `json:"login"`                 // the command works only on the board itself
+	Destructive bool   `json:"destructive"`           // it can do harm, so a person has to decide on it
+	Conditional bool   `json:"conditional,omitempty"` // it applies only in a case, or for a purpose, that the text states
+	Alternative bool   `json:"alternative,omitempty"` // it is taken instead of the steps before it
+	Tags        string `json:"tags,omitempty"`        // separated by spaces
 }
 
 // Tag is a property of a step that its command does not show. A template writes it in square brackets.
@@ -37,13 +39,20 @@ const (
 	Discard Tag = "discard" // delete data, or move it away
 )
 
+// Whether a step is taken. Without one of these tags, it is taken after the step before it.
+const (
+	If         Tag = "if"          // only in the case that the text states, or after another step that is a choice
+	Or         Tag = "or"          // instead of the steps before it
+	LastResort Tag = "last-resort" // only if boards or their data are lost for good
+)
+
 // The remaining tags.
 const (
-	LastResort Tag = "last-resort" // only if boards or their data are lost for good
-	Clue       Tag = "clue"        // says why the other boards may be out of reach
-	Console    Tag = "console"     // needs a login, and nothing else does its job safely
-	Mention    Tag = "mention"     // names a command without asking the user to run it
-	Prose      Tag = "prose"       // has arrived as a sentence, so its commands are not known
+	Risky   Tag = "risky"   // can do harm in a way that its command does not show
+	Clue    Tag = "clue"    // says why the other boards may be out of reach
+	Console Tag = "console" // needs a login, and nothing else does its job safely
+	Mention Tag = "mention" // names a command without asking the user to run it
+	Prose   Tag = "prose"   // has arrived as a sentence, so its commands are not known
 )
 
 // Has reports whether the step has one of the tags.
@@ -58,9 +67,26 @@ func (s Step) Has(tags ...Tag) bool {
 
 // Running returns the step with a command, and with what follows from that command.
 func (s Step) Running(command string) Step {
-	c := ParseCommand(command)
-	s.Command, s.Login, s.Destructive = command, s.Has(Console) || c.needsLogin(), s.Has(Discard) || c.destroys()
+	s.Command = command
+	s.Login = s.Has(Console) || ParseCommand(command).needsLogin()
+	return s.marked()
+}
+
+// marked sets the fields that tell a script not to take the step blindly. It clears none, because a newer board may
+// know more.
+func (s Step) marked() Step {
+	s.Destructive = s.Destructive || s.Has(Discard, Risky) || ParseCommand(s.Command).destroys()
+	s.Conditional = s.Conditional || s.Has(If, LastResort)
+	s.Alternative = s.Alternative || s.Has(Or)
 	return s
+}
+
+// tagged returns the step with one more tag.
+func (s Step) tagged(tag Tag) Step {
+	if !s.Has(tag) {
+		s.Tags = strings.TrimSpace(s.Tags + " " + string(tag))
+	}
+	return s.marked()
 }
 
 // Steps is an immutable list, and an array in JSON. It is not a slice, because released types that hold one must stay
@@ -149,10 +175,13 @@ func (s Steps) assign(boards []string, applies func(Step) bool) (out Steps) {
 // MarshalJSON implements [json.Marshaler].
 func (s Steps) MarshalJSON() ([]byte, error) { return json.Marshal(s.All()) }
 
-// UnmarshalJSON implements [json.Unmarshaler].
+// UnmarshalJSON implements [json.Unmarshaler]. It restores the marks that an older board does not set or pass on.
 func (s *Steps) UnmarshalJSON(data []byte) error {
 	var all []Step
 	err := json.Unmarshal(data, &all)
-	*s = Steps{}.With(all...)
+	*s = Steps{}
+	for _, step := range all {
+		*s = s.With(step.marked())
+	}
 	return err
 }

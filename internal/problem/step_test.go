@@ -8,7 +8,8 @@ import (
 )
 
 func TestStepsHaveOneCommandAndKnownTags(t *testing.T) {
-	known := []Tag{Here, There, Chosen, Anywhere, Power, Network, Space, Agent, Repair, Discard, LastResort, Clue, Console, Mention}
+	known := []Tag{Here, There, Chosen, Anywhere, Power, Network, Space, Agent, Repair, Discard,
+		If, Or, LastResort, Risky, Clue, Console, Mention}
 	for name, r := range Remedies() {
 		for _, s := range r.Steps().All() {
 			if commands := commandsIn(s.Text); len(commands) > 1 && !s.Has(Mention) {
@@ -37,6 +38,13 @@ func TestWhatFollowsFromACommand(t *testing.T) {
 		"agent yield":                          {true, true},
 		"agent salvage 0001":                   {login: true},
 		"agent service restart":                {login: true},
+		"agent rotate":                         {},
+		"agent rotate --finish":                {destructive: true},
+		"agent cert revoke web":                {destructive: true},
+		"agent forget pi-2":                    {destructive: true},
+		"agent rollout cancel":                 {destructive: true},
+		"agent claim":                          {true, true},
+		"agent service restart --now":          {true, true},
 		"dmesg":                                {login: true},
 	} {
 		if s := (Step{}).Running(command); s.Login != want.login || s.Destructive != want.destructive {

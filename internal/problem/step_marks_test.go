@@ -1,0 +1,100 @@
+package problem
+
+import (
+	"encoding/json"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var (
+	opensWithCondition = regexp.MustCompile(`^(or,? )?(if|only if|unless|once|otherwise|as a last resort|to|you can also)\b`)
+	// leadsToCommand matches the words before a command that make it one choice among others.
+	leadsToCommand = regexp.MustCompile(`(?i)\b(if|unless|once|otherwise|last resort)\b|, or |\. (or|to) `)
+	limitsCommand  = regexp.MustCompile(`\b(only if|once)\b`)
+	opensAsChoice  = regexp.MustCompile(`^(or|otherwise)\b`)
+	continues      = regexp.MustCompile(`^(then|afterwards)\b`)
+)
+
+// TestConditionsAndAlternativesAreMarked requires that a script can tell from the fields what a person reads in the text.
+func TestConditionsAndAlternativesAreMarked(t *testing.T) {
+	for name, r := range Remedies() {
+		var previous Step
+		for _, s := range r.Steps().All() {
+			conditional := opensWithCondition.MatchString(s.Text)
+			if before, after, _ := strings.Cut(s.Text, s.Command); s.Command != "" {
+				conditional = conditional || leadsToCommand.MatchString(before) || limitsCommand.MatchString(after)
+			}
+			if continues.MatchString(s.Text) && (previous.Conditional || previous.Alternative) {
+				conditional = true
+			}
+			if conditional && !s.Conditional {
+				t.Errorf("%s needs the tag [if]: %s", name, s.Text)
+			}
+			if opensAsChoice.MatchString(s.Text) && !s.Alternative {
+				t.Errorf("%s needs the tag [or]: %s", name, s.Text)
+			}
+			previous = s
+		}
+	}
+}
+
+// TestEveryCommandIsHarmlessOrDestructive makes the author of a step with a new command decide which it is.
+func TestEveryCommandIsHarmlessOrDestructive(t *testing.T) {
+	harmless := regexp.MustCompile(`^(` + strings.Join([]string{
+		// These only read.
+		`agent (status|members|doctor|explain|events|report|env|service status|profile (check|show)|(snapshot|cert) list)\b.*`,
+		`agent (rollout( --watch)?|rollout sign.*|salvage( [A-Z]+)?|.* --(help|check))`,
+		`(agent )?etcdctl (endpoint|alarm list|member list)\b.*`,
+		`(dmesg|du|ping|ss|ip -brief|journalctl -u|systemctl status|dpkg --audit)\b.*`,
+		// These add or repair something, or make their change only when it is safe.
+		`agent (init|card|install|hostname|cert issue|snapshot (save|verify)|profile (apply|set|back)|reboot|upgrade)\b.*`,
+		`agent (rotate|recover --cancel|join --profile FILE|service (install|start|restart)|VERB --profile FILE)`,
+		`(agent )?etcdctl defrag --cluster`,
+		`(chgrp|chmod|chown|install|timedatectl|ip link set lo up|apt clean|dpkg --configure)\b.*`,
+		`agent (snapshot export -- COMMAND|etcdctl --user ADMIN user grant-role root root)`,
+		`systemctl (stop muster-reboot|unmask .*)`,
+		`(agent )?[A-Z]+`, // a placeholder, which is judged when it has its value
+	}, "|") + `)$`)
+	toRun := regexp.MustCompile("\\b[Rr]un `[^`]+`")
+	for name, r := range Remedies() {
+		for _, s := range r.Steps().All() {
+			switch {
+			case s.Command == "" && toRun.MatchString(s.Text) && !s.Has(Mention):
+				t.Errorf("%s runs a program that command.go does not list: %s", name, s.Text)
+			case s.Command != "" && !s.Destructive && !harmless.MatchString(s.Command):
+				t.Errorf("%s: add %q to Command.destroys, or to the harmless commands of this test", name, s.Command)
+			}
+		}
+	}
+}
+
+func TestAnAlternativeIsMarkedWithAllItsSteps(t *testing.T) {
+	got := Hint("wait").Or(Hint("run `agent rotate`\nrestart it")).Then(Hint("look")).Steps().All()
+	want := []Step{
+		{Text: "wait"},
+		{Text: "or run `agent rotate`", Command: "agent rotate", Alternative: true, Tags: "or"},
+		{Text: "restart it", Conditional: true, Tags: "if"},
+		{Text: "look"},
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %+v", got)
+	}
+}
+
+// Version 0.4.0 marks fewer commands as destructive, and drops the keys that it does not know from steps that it passes on.
+func TestStepsFromAnOlderBoardGetTheirMarks(t *testing.T) {
+	for sent, want := range map[string]Step{
+		`{"command":"agent cert revoke web","destructive":false}`: {Command: "agent cert revoke web", Destructive: true},
+		`{"command":"agent future","destructive":true}`:           {Command: "agent future", Destructive: true},
+
+		`{"tags":"last-resort"}`: {Conditional: true, Tags: "last-resort"},
+		`{"tags":"or if"}`:       {Conditional: true, Alternative: true, Tags: "or if"},
+	} {
+		var got Steps
+		if err := json.Unmarshal([]byte("["+sent+"]"), &got); err != nil || got != (Steps{}).With(want) {
+			t.Errorf("%s: got %+v, %v", sent, got.All(), err)
+		}
+	}
+}
