@@ -23,7 +23,7 @@ import (
 
 // noPaths are the placeholders, and the flags without one, that never name a file.
 var noPaths = strings.Fields(`ADDRESS ARGUMENT ATTEMPT BOARD COMMAND CONDITION HOST ID IP KEY N NAME PORT PREFIX
-	PRE_REBOOT_COMMAND SNAPSHOT TEMPLATE TIME USER --cluster --identity --interface --name`)
+	PRE_REBOOT_COMMAND SNAPSHOT TEMPLATE TIME USER VALUE --cluster --identity --interface --name`)
 
 // pathPlaces calls visit for each argument ("") and flag that is not known to be something else than a path.
 func pathPlaces(cmd *cobra.Command, visit func(command, flag string)) {
@@ -64,6 +64,7 @@ func TestDashes_CoverAllVerbs(t *testing.T) {
 		"profile show --out": "--full " + clitest.WriteProfile(t, "lab"),
 		"recover --from":     "--yes", "restore ": "--yes", "snapshot save --profile": "a.db", "upgrade --from": "a.deb",
 		"rollout sign --key": "--cluster lab --reboot", "owner new --passphrase-file": "--key a.key",
+		"profile set --profile":   "voters=3",
 		"profile apply --profile": "a.yaml", "rollout start --profile": "a.rollout", "snapshot rm --profile": "0001",
 		"cert issue --profile": "web", "cert revoke --profile": "web", "expel --profile": "pi --out a.yaml",
 		"expel --out": "pi", "forget --profile": "pi", "salvage --profile": "--dismiss a",

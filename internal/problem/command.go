@@ -18,7 +18,9 @@ var RemoteVerbs = map[string]Needs{
 
 	"card": {Orders: true}, "install": {Orders: true},
 
-	"profile apply": {Orders: true}, "profile back": {Orders: true}, "profile show": {true, true},
+	"profile set": {Orders: true}, "profile apply": {Orders: true}, "profile back": {Orders: true},
+	"profile show": {true, true},
+
 	"rollout start": {Orders: true}, "rollout cancel": {Orders: true}, "rollout resume": {Orders: true},
 	"rollout confirm": {Orders: true},
 
@@ -98,8 +100,9 @@ func (c Command) File() string {
 // needsQuorum reports whether the command fails while the cluster has no quorum. A command with its own login is
 // for a cluster that shuts the agents out, which looks the same to them.
 func (c Command) needsQuorum() bool {
-	return slices.Contains([]string{"snapshot save", "profile apply", "profile back", "rollout start", "rollout confirm",
-		"restore", "delete", "access on", "access off", "reboot", "upgrade", "leave", "forget"}, c.Verb) ||
+	return slices.Contains([]string{"snapshot save", "profile set", "profile apply", "profile back", "rollout start",
+		"rollout confirm", "restore", "delete", "access on", "access off", "reboot", "upgrade", "leave", "forget"},
+		c.Verb) ||
 		c.Verb == "etcdctl" && !c.Has("endpoint", "snapshot", "--user")
 }
 

@@ -103,7 +103,12 @@ var (
 	KeepFixedValue  = cause("objection/fixed", "[if chosen] to apply the other settings, set this key back to its "+
 		"current value, {VALUE}. To change the key itself, copy the profile to the boards, and run "+
 		"`agent join --profile FILE` on each board")
-	KeyTooNew      = cause("objection/older-version", "upgrade all boards first, or remove the key from the profile")
+	KeyTooNew    = cause("objection/older-version", "upgrade all boards first, or leave the key out")
+	KeyNeedsJoin = cause("objection/needs-join", "[chosen] change the key in a copy of the profile, and run "+
+		"`agent join --profile FILE` with it on each board that needs the new value")
+	SecretNeedsRotate = cause("objection/secret", "[if] to replace the fleet's secret, run `agent rotate`")
+	NameOtherKeys     = cause("objection/unnamed", "add each of these keys to the command as KEY=VALUE, with the "+
+		"value that all boards should have")
 	QuotaBelowData = cause("objection/quota", "[if] choose a larger quota, or delete keys first with "+
 		"`agent delete --compact PREFIX`")
 	SeatsLeftEmpty = cause("objection/never-vote", "list fewer boards under `never_vote`, or lower `voters`")

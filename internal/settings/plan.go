@@ -36,14 +36,14 @@ func (v Values) Differences(boards []Board) (all []Difference) {
 	return all
 }
 
-// Before describes the present values. It names the boards unless all of so many have the same.
+// Before describes the present values, as they may be shown. It names the boards unless all of so many have the same.
 func (d Difference) Before(boards int) string {
 	var parts []string
 	for _, value := range slices.Sorted(maps.Keys(d.From)) {
 		if names := d.From[value]; len(names) == boards {
-			parts = append(parts, value)
+			parts = append(parts, Shown(d.Key, value))
 		} else {
-			parts = append(parts, value+" on "+Some(names))
+			parts = append(parts, Shown(d.Key, value)+" on "+Some(names))
 		}
 	}
 	return strings.Join(parts, ", ")

@@ -23,8 +23,8 @@ func (g *Group) profileCommand() *cobra.Command {
 	return cli.ParentCommand(&cobra.Command{
 		Use:   "profile",
 		Short: "Create, check, show and change a fleet's profile",
-	}, g.profileNewCommand(), g.profileCheckCommand(), g.profileShowCommand(), g.profileApplyCommand(),
-		g.profileBackCommand())
+	}, g.profileNewCommand(), g.profileCheckCommand(), g.profileShowCommand(), g.profileSetCommand(),
+		g.profileApplyCommand(), g.profileBackCommand())
 }
 
 func (g *Group) profileNewCommand() *cobra.Command {
@@ -100,7 +100,7 @@ func (g *Group) profileShowCommand() *cobra.Command {
 		Short: "Show the effective profile, with the secret masked",
 		Long: `Shows a board's profile, or FILE, with all defaults filled in and the secret
 masked. A comment marks each value that differs between the board's own file and
-the last "agent profile apply".
+the settings that were rolled out.
 
 --join-only prints a profile for boards that you add by hand, without
 "agent card" or "agent install". Those boards never create a cluster of their

@@ -17,6 +17,7 @@ import (
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/profilefile"
+	"muster/cmd/agent/internal/remote"
 	"muster/cmd/agent/internal/rollouts/orders"
 	"muster/internal/problem"
 	"muster/internal/quote"
@@ -33,19 +34,24 @@ type applyOptions struct {
 // onlyChecked ends the output of --check.
 const onlyChecked = "This was only a check: nothing was changed."
 
+const nothingToChange = "Nothing to change: the boards already use these settings"
+
 func (o *applyOptions) add(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.BoolVar(&o.check, "check", false, "only show what would change")
 	f.BoolVarP(&o.yes, "yes", "y", false, "do not ask for confirmation")
-	f.BoolVar(&o.noWait, "no-wait", false, "start the rollout without waiting for it to finish")
 	f.DurationVar(&o.timeout, "timeout", 0, "how long to wait for the rollout to finish (default: no limit)")
+}
+
+func (o *applyOptions) addNoWait(cmd *cobra.Command) {
+	cmd.Flags().BoolVar(&o.noWait, "no-wait", false, "start the rollout without waiting for it to finish")
 }
 
 func (g *Group) profileApplyCommand() *cobra.Command {
 	var o applyOptions
 	cmd := &cobra.Command{
 		Use:   "apply FILE|-",
-		Short: "Change the settings of the whole fleet, with rollback",
+		Short: "Give the whole fleet all settings of a file, with rollback",
 		Long: `Shows how FILE differs from the fleet's current settings, asks for confirmation,
 and rolls out the new values. The agents restart one at a time, and each must
 pass a health check. If one fails, all boards roll back and the exit code is 1.
@@ -62,6 +68,7 @@ owner_keys or per-board keys such as hostname.`,
 		RunE: func(cmd *cobra.Command, args []string) error { return g.applyProfile(cmd.Context(), args[0], o) },
 	}
 	o.add(cmd)
+	o.addNoWait(cmd)
 	return cmd
 }
 
@@ -70,9 +77,9 @@ func (g *Group) profileBackCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "back",
 		Short: "Roll the whole fleet back to its previous settings",
-		Long: `Restores the settings from before the last "agent profile apply". If that was
-the first apply, each board returns to its own profile file. Running "back" a
-second time undoes the first "back".
+		Long: `Restores the settings from before the last "set" or "apply". If that was the
+first change, each board returns to its own profile file. Running "back" a
+second time undoes the first "back". The profile on a laptop is not changed.
 
 If settings are still being rolled out, this command cancels that rollout. If
 the last change failed, it does nothing, because that change was already rolled
@@ -82,6 +89,7 @@ waits for the rollback that it already started.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return g.profileBack(cmd.Context(), o) },
 	}
 	o.add(cmd)
+	o.addNoWait(cmd)
 	return cmd
 }
 
@@ -123,7 +131,8 @@ func (g *Group) applyProfile(ctx context.Context, file string, o applyOptions) e
 	}
 	g.warnOfOtherFleet(file, text)
 	values := p.Settings().Only(settings.Rolling)
-	if over, err := g.followEarlierSettings(ctx, o, control.EditionOrder{Values: values}); over {
+	order := settingsOrder{control.EditionOrder{Values: values}, remote.Digest("profile apply", values.String())}
+	if over, err := g.followEarlierSettings(ctx, o, order); over {
 		return err
 	}
 	fleet, err := orders.ReadFleet(ctx, g.Client())
@@ -138,20 +147,21 @@ func (g *Group) applyProfile(ctx context.Context, file string, o applyOptions) e
 	// An edition that changes no living board still reaches those that are off, and ends the report of a failure.
 	lateToo := len(fleet.Gone) == 0 && desired.Number == 0 || maps.Equal(values, settings.Values(desired.Values))
 	if len(differences) == 0 && lateToo && !fleet.Failed {
-		return g.Println("Nothing to change: the boards already use these settings")
+		return g.Println(nothingToChange)
 	}
 	shown := changesText(differences, fleet)
 	for _, caution := range p.Cautions(fleet.Boards, fleet.Voters) {
 		shown += caution + ".\n"
 	}
-	return g.rollOut(ctx, o, fleet, control.EditionOrder{Values: values}, shown)
+	return g.rollOut(ctx, o, fleet, order, shown)
 }
 
 func (g *Group) profileBack(ctx context.Context, o applyOptions) error {
 	if err := g.checkApply(o); err != nil {
 		return err
 	}
-	if over, err := g.followEarlierSettings(ctx, o, control.EditionOrder{Back: true}); over {
+	order := settingsOrder{control.EditionOrder{Back: true}, remote.Digest("profile back")}
+	if over, err := g.followEarlierSettings(ctx, o, order); over {
 		return err
 	}
 	progress, err := g.Client().Rollout(ctx)
@@ -201,8 +211,12 @@ func (g *Group) profileBack(ctx context.Context, o applyOptions) error {
 	}
 	shown := fleet
 	shown.Boards = boards
-	text := changesText(p.Settings().Only(settings.Rolling).Differences(boards), shown)
-	return g.rollOut(ctx, o, fleet, control.EditionOrder{Values: values, Back: true}, "Roll back to "+before+".\n"+text)
+	// In a key that neither revision has, each board keeps its own value.
+	changes := slices.DeleteFunc(p.Settings().Only(settings.Rolling).Differences(boards), func(d settings.Difference) bool {
+		return values[d.Key] == "" && fleet.Editions.Desired.Values[d.Key] == "" && len(boards) > 1
+	})
+	order.Values = values
+	return g.rollOut(ctx, o, fleet, order, "Roll back to "+before+".\n"+changesText(changes, shown))
 }
 
 // cancelSettings takes back an edition that is still rolling out.
@@ -230,7 +244,7 @@ func changesText(differences []settings.Difference, fleet orders.Fleet) string {
 	fmt.Fprintln(t, "KEY\tNOW\tNEW")
 	var notes []string
 	for _, d := range differences {
-		fmt.Fprintf(t, "%s\t%s\t%s\n", d.Key, d.Before(len(fleet.Boards)), d.To)
+		fmt.Fprintf(t, "%s\t%s\t%s\n", d.Key, d.Before(len(fleet.Boards)), settings.Shown(d.Key, d.To))
 		if why := settings.Unproven(d.Key); why != "" {
 			notes = append(notes,
 				"Check this setting yourself. The health check cannot detect a wrong value of "+d.Key+": "+why+".")
@@ -281,19 +295,19 @@ func restartText(order control.EditionOrder, boards []control.Report) string {
 }
 
 // rollOut shows text, asks, orders the edition and follows it.
-func (g *Group) rollOut(ctx context.Context, o applyOptions, fleet orders.Fleet, order control.EditionOrder,
+func (g *Group) rollOut(ctx context.Context, o applyOptions, fleet orders.Fleet, order settingsOrder,
 	text string) error {
 	if o.check {
 		return g.Println(output.Printable(text + onlyChecked))
 	}
-	if err := g.Confirm(ctx, o.yes, text+restartText(order, fleet.Reports)); err != nil {
+	if err := g.Confirm(ctx, o.yes, text+restartText(order.EditionOrder, fleet.Reports)); err != nil {
 		return err
 	}
 	order.After = fleet.Editions.Newest
 	if err := g.rememberSettings(ctx, order, fleet.Editions); err != nil {
 		return err
 	}
-	id, err := g.Client().Apply(ctx, order)
+	id, err := g.Client().Apply(ctx, order.EditionOrder)
 	if err != nil {
 		return refusedRollout(err)
 	}
@@ -301,15 +315,15 @@ func (g *Group) rollOut(ctx context.Context, o applyOptions, fleet orders.Fleet,
 }
 
 // followSettings reports what comes of the edition that an order has made.
-func (g *Group) followSettings(ctx context.Context, o applyOptions, fleet orders.Fleet, order control.EditionOrder,
+func (g *Group) followSettings(ctx context.Context, o applyOptions, fleet orders.Fleet, order settingsOrder,
 	id string) error {
 	if o.noWait {
-		g.Laptop.Fleet.Forget(settingsDigest(order))
+		g.Laptop.Fleet.Forget(order.digest)
 		return g.Println("The rollout has started. Run " + g.Reader().Quoted("agent rollout") + " to see its progress.")
 	}
 	p, err := g.awaitSettings(ctx, o, id)
 	if err == nil || p.State == rollout.Halted {
-		g.Laptop.Fleet.Forget(settingsDigest(order))
+		g.Laptop.Fleet.Forget(order.digest)
 	}
 	if err != nil {
 		return err

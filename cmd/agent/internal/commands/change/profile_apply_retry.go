@@ -12,12 +12,10 @@ import (
 	"muster/internal/settings"
 )
 
-// settingsDigest stands for "profile back", or for "profile apply" with these values.
-func settingsDigest(order control.EditionOrder) string {
-	if order.Back {
-		return remote.Digest("profile back")
-	}
-	return remote.Digest("profile apply", settings.Values(order.Values).String())
+// settingsOrder is what a command asks of the fleet.
+type settingsOrder struct {
+	control.EditionOrder
+	digest string // stands for the command and its values, so that a laptop recognizes a repetition
 }
 
 func valuesDigest(values map[string]string) string {
@@ -25,7 +23,7 @@ func valuesDigest(values map[string]string) string {
 }
 
 // rememberSettings notes on a laptop which edition an order is to make.
-func (g *Group) rememberSettings(ctx context.Context, order control.EditionOrder, before control.Editions) error {
+func (g *Group) rememberSettings(ctx context.Context, order settingsOrder, before control.Editions) error {
 	if g.Laptop.Fleet == nil {
 		return nil
 	}
@@ -37,7 +35,7 @@ func (g *Group) rememberSettings(ctx context.Context, order control.EditionOrder
 	if p.Newest != nil { // it may have failed
 		last = max(last, p.Newest.Number)
 	}
-	g.Laptop.Fleet.Remember(settingsDigest(order), remote.Sent{ID: valuesDigest(order.Values), Number: last + 1})
+	g.Laptop.Fleet.Remember(order.digest, remote.Sent{ID: valuesDigest(order.Values), Number: last + 1})
 	return nil
 }
 
@@ -51,8 +49,8 @@ func isNewest(sent remote.Sent, e control.Editions, p control.Rollout) bool {
 
 // followEarlierSettings follows the edition that the same command on this laptop has ordered and not seen to end.
 // Unless that or an error ends the command, it returns false.
-func (g *Group) followEarlierSettings(ctx context.Context, o applyOptions, order control.EditionOrder) (bool, error) {
-	sent, found := g.Laptop.Fleet.Unseen(settingsDigest(order))
+func (g *Group) followEarlierSettings(ctx context.Context, o applyOptions, order settingsOrder) (bool, error) {
+	sent, found := g.Laptop.Fleet.Unseen(order.digest)
 	if !found {
 		return false, nil
 	}
@@ -66,7 +64,7 @@ func (g *Group) followEarlierSettings(ctx context.Context, o applyOptions, order
 	}
 	// A second back would undo the first. A second apply compares its file with the boards, whose own files may have
 	// changed.
-	run := retry.EarlierRun{Key: settingsDigest(order), Sent: sent, Outcome: retry.Running, Idempotent: !order.Back}
+	run := retry.EarlierRun{Key: order.digest, Sent: sent, Outcome: retry.Running, Idempotent: !order.Back}
 	var state string
 	switch n := p.Newest; {
 	case n != nil && n.Number > sent.Number:

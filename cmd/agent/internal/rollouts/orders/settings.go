@@ -84,6 +84,7 @@ func statusWithMembers(ctx context.Context, ask func(context.Context) (control.S
 }
 
 // AdmitSettings refuses values that cannot or should not be rolled out. lines has the line of each key in the file.
+// If the values come from the command line, file is "".
 func AdmitSettings(p *profiles.Profile, file string, lines map[string]int, fleet Fleet) error {
 	objections := p.Objections(lines, fleet.Boards, fleet.status.QuotaNeeded(!p.Heal.SpaceByOrder))
 	if len(objections) == 0 {
@@ -95,7 +96,11 @@ func AdmitSettings(p *profiles.Profile, file string, lines map[string]int, fleet
 		if line, set := lines[o.Key]; set {
 			where += fmt.Sprint(":", line)
 		}
-		f.Lines = append(f.Lines, fmt.Sprintf("%s: %s: %s; %s", where, o.Key, o.Why, o.Remedy))
+		text := fmt.Sprintf("%s: %s; %s", o.Key, o.Why, o.Remedy)
+		if file != "" {
+			text = where + ": " + text
+		}
+		f.Lines = append(f.Lines, text)
 	}
 	return f
 }
