@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"muster/agent/internal/supervisor"
+	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 )
@@ -42,6 +43,9 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 	o.Disk.Memory, o.Disk.Fixed = a.board.storage.Memory, a.board.storage.Fixed
 	o.Disk.Errors = a.board.storage.Errors(now)
 	a.observeWrites(now, &o.Disk)
+	if !o.Disk.Hangs {
+		o.Disk.Volume = statedir.VolumeOf(a.board.dir.Path())
+	}
 	if o.Disk.Unwritable == bootstrap.FaultFull || o.Etcd.Fault == bootstrap.FaultFull {
 		o.Disk.Shortage = a.board.dir.Shortage(cmp.Or(o.Disk.WriteError, o.Etcd.LastWords))
 	}

@@ -143,6 +143,7 @@ type State struct {
 
 	// The most severe first.
 	Warnings []Warning `json:"Warnings"`
+	Sharing  Sharing   `json:"Sharing,omitzero"`
 }
 
 // Learning is the progress of the present learner.
@@ -238,6 +239,7 @@ func Fold(prev State, facts Observation) State {
 	next = next.watchSpace(prev).watchClaim()
 	next = next.watchStrain().watchStarvation(prev).watchReversion()
 	next.Warnings = warnings(next)
+	next.Sharing = foldSharing(next)
 	return next
 }
 

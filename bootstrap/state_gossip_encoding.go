@@ -29,12 +29,15 @@ func EncodeBadge(p Peer, most int) ([]byte, error) {
 	// JSON escapes can make a name six times as long, so try lengths instead of computing one.
 	give := []func(){func() { p.Name = cut(p.Name, maxName) },
 		func() { p.Nameplate.Model = "" }, func() { p.Nameplate.Number = "" }} // the others remember both
+	give = append(give, func() { p.Worst = p.Worst.unlessFine() })
 	// The checks give way before anything that a decision reads.
 	give = append(give, func() { p.Checks = failingChecks(p) }, func() { p.Checks = "" })
 	if p.Format == 1 {
 		give = append(give, func() { p.Format = 0 }) // 0 also means format 1
 	}
 	give = append(give, func() { p.Suspects = "" }) // other boards are witnesses too
+	// The grade alone decides the fleet's health, and doctor can ask for the rest.
+	give = append(give, func() { p.Worst = SharedWarning{Grade: p.Worst.Grade} })
 	for n := maxName / 2; n > 0; n /= 2 {
 		give = append(give, func() { p.Name = cut(p.Name, n) })
 	}
@@ -42,6 +45,7 @@ func EncodeBadge(p Peer, most int) ([]byte, error) {
 		func() { p.PowersOff, p.Abrupt = false, false }, func() { p.OutOfMemory = false },
 		func() { p.Load, p.TooSmallMiB, p.Starved = 0, 0, false },
 		func() { p.Downgrading, p.Shortage, p.Unwritable = false, "", false },
+		func() { p.Worst = SharedWarning{} },
 		func() { p.Snapshot, p.Measures.Used = 0, 0 }, func() { p.AlarmOf = "" }, func() { p.Missed = Missed{} },
 		func() { p.Link = LinkUnknown },
 		func() { p.MemoryMiB = 0 },  // the others remember it

@@ -125,6 +125,8 @@ type Peer struct {
 	Rollout string `json:"Rollout,omitempty" badge:"ro"`
 	// The Tag and State of each of its Checks, in a row. A URL that is missing is unknown.
 	Checks string `json:"Checks,omitempty" badge:"ck"`
+	// The worst of the warnings that only it can detect.
+	Worst SharedWarning `json:"Worst,omitzero"`
 	// Its rotation state, without Finish; zero: its version cannot rotate the secret.
 	Epoch Epoch `json:"Epoch"`
 	// Its etcd must restart to trust the CAs of Epoch.
@@ -222,6 +224,10 @@ func Badge(s State, o Own) Peer {
 	}
 	if p.Data || o.Want.Boards <= Crowd { // in a crowd, news from all boards at once costs too much
 		p.Abrupt, p.Suspects = o.Abrupt && !lasts(s.Here, s.Now, churnWindow), suspects(s)
+	}
+	p.Worst = s.Sharing.Shown
+	if !p.Data && o.Want.Boards > Crowd {
+		p.Worst = p.Worst.ofCrowdedStandby()
 	}
 	if o.Plan == "" {
 		p.Restore = o.Restore.shown()

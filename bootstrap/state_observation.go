@@ -246,6 +246,8 @@ type Disk struct {
 	// Unwritable is why the state directory refuses writes, and WriteError the error of such a write.
 	Unwritable Fault  `json:"Unwritable,omitempty"`
 	WriteError string `json:"WriteError,omitempty"`
+	// Volume is what the file system says of itself, which shows a fault before any write meets it.
+	Volume Volume `json:"Volume,omitzero"`
 	// Shortage is why a write of the agent or of etcd has met FaultFull.
 	Shortage Shortage `json:"Shortage,omitempty"`
 	// Hangs says that the agent or its etcd has waited for seconds for a disk that does nothing.

@@ -62,6 +62,7 @@ func warnings(s State) []Warning {
 		blockedPorts,
 		lossyLinks,
 		addressWarnings,
+		volumeWarning,
 		stateDirWarnings,
 		outdatedDiskWarning,
 		peerDisks,

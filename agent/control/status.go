@@ -218,6 +218,24 @@ type BoardSeen struct {
 	HardwareID *string `json:"hardware_id"`
 	// Zone is "" for a board that no zone lists. nil: the profile has no zones, or not known.
 	Zone *string `json:"zone"`
+	// Warning is the worst warning that it shares. nil: not known, as for a board that is offline or runs 0.4.0.
+	Warning *SharedWarning `json:"warning"`
+}
+
+// SharedWarning is the worst of the warnings that only one board can detect.
+type SharedWarning struct {
+	ID    string        `json:"id,omitempty"` // "" if it has none, or if its gossip metadata has no room for the ID
+	Grade problem.Grade `json:"grade"`        // "ok" if it has none
+	// Specific says that the usual remedy of that ID does not apply, and only doctor has the right one.
+	Specific bool `json:"specific,omitempty"`
+}
+
+// Warns returns the warning that a board shares, if it is known to have one.
+func (b BoardSeen) Warns() (SharedWarning, bool) {
+	if b.Warning == nil || b.Warning.Grade == problem.Fine {
+		return SharedWarning{}, false
+	}
+	return *b.Warning, true
 }
 
 // WithoutHardwareIDs returns the status for a bug report: those numbers identify a person's property.

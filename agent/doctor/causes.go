@@ -109,7 +109,7 @@ func ownWords(boards []*board) (all causes) {
 	return all
 }
 
-// noRoom is the free space below which a disk counts as full: etcd needs 64 MB for its next log file alone.
+// noRoom is the free space below which a disk counts as full. A board warns long before that, with disk/low.
 const noRoom = 1 << 20
 
 // unwritable are disks that take no writes, on boards that have not tried one since.

@@ -44,13 +44,9 @@ func Diagnose(o Observations) Diagnosis {
 	atWork := len(all) == 0
 	lesser := slices.Concat(tooOld(r), differences(r), clocks(r), warned(f, all), rollouts(f, r), openPaths(f),
 		duplicateNames(r), systems(r), certificates(r), disks(r), backups(r))
-	if d.Outage != nil && d.Outage.Cause != control.OutageAlarm {
-		for i, x := range lesser {
-			lesser[i].Steps = x.Steps.WithoutQuorum()
-		}
-	}
-	all = append(all, lesser...)
+	all = append(all, feasible(lesser, d.Outage)...)
 	all = append(all, unexplained(f, d.Outage, all)...)
+	all = withShared(f, running(r), d.Outage, all)
 	all = slices.Concat(all, capacity(r, all), fewVoters(f, all), closedPorts(f, o.Closed, all))
 	// "None is broken" would contradict a broken finding.
 	if atWork && asked && !slices.ContainsFunc(all, isBroken) {
@@ -62,6 +58,17 @@ func Diagnose(o Observations) Diagnosis {
 	}
 	d.Health = healthOf(f, d)
 	return d
+}
+
+// feasible removes the steps that cannot work during an outage from the findings.
+func feasible(all []Finding, outage *control.Outage) []Finding {
+	if outage == nil || outage.Cause == control.OutageAlarm {
+		return all
+	}
+	for i, x := range all {
+		all[i].Steps = x.Steps.WithoutQuorum()
+	}
+	return all
 }
 
 // OfStatus diagnoses a fleet by what one board sees, without asking the others.

@@ -174,7 +174,8 @@ func disks(r control.Reports) []Finding {
 		if b.Room != nil && (fullest == nil || *b.Room < *fullest.Room) {
 			fullest = &r.Boards[i]
 		}
-		if b.Room != nil && *b.Room < littleRoom && *b.Room >= noRoom && b.State != "disk/full" {
+		warned := slices.ContainsFunc(b.Warnings, func(w control.Warning) bool { return w.ID == problem.DiskLow.ID })
+		if b.Room != nil && *b.Room < littleRoom && *b.Room >= noRoom && b.State != "disk/full" && !warned {
 			all = append(all, FindingAt([]string{b.Name}, problem.LittleRoom.Found(fmt.Sprintf("%s has only %d MiB "+
 				"of free disk space", b.Name, *b.Room>>20))))
 		}

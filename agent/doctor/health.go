@@ -59,7 +59,7 @@ func healthOf(f fleet, d Diagnosis) control.Health {
 		return health(control.LevelUnknown, "Writes still work, but "+subject(unknown, " is", " are")+" in an unknown state")
 	case activity(f) != "":
 		return health(control.LevelBusy, "Writes work, and "+activity(f))
-	case f.unasked: // the other boards may have warnings
+	case f.unasked: // the other boards were not probed, and older ones share no warnings
 		return health(control.LevelOK, "All is well (reported by "+cmp.Or(s.Board.Name, "this board")+")")
 	}
 	return health(control.LevelOK, "All is well")

@@ -70,6 +70,11 @@ func memberOf(s *control.Status, board string) control.Member {
 // unexplained returns the faults that the status shows and that no finding accounts for. What a board has just
 // reported of itself replaces what gossip says about it.
 func unexplained(f fleet, outage *control.Outage, found []Finding) (all []Finding) {
+	// A weak warning about one machine, such as under-voltage, accounts for no fault and must not hide one.
+	found = slices.DeleteFunc(slices.Clone(found), func(x Finding) bool {
+		kind := problem.Lookup(problem.Warning, x.Check)
+		return !isBroken(x) && kind != nil && kind.Shared()
+	})
 	unhealthy := f.where(func(b *board) bool {
 		switch {
 		case b.seen.Standing != string(bootstrap.Wrong), b.survey != nil, b.report != nil && b.seen.Trouble == nil,

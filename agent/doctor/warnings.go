@@ -90,6 +90,10 @@ func repeats(f fleet, w boardWarning, found []Finding) bool {
 		return has(w.ID, "") || has("idle/no-address", w.by.Name)
 	case "disk/errors":
 		return has("disk/read-only", w.by.Name)
+	case "disk/full", "disk/read-only":
+		return has(w.ID, w.by.Name)
+	case "disk/low":
+		return has("disk/full", w.by.Name)
 	case "alarm/corrupt":
 		return has("corrupt", "")
 	case "address/gone", "address/shared":

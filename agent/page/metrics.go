@@ -86,6 +86,7 @@ func (f figures) Collect(to chan<- prometheus.Metric) {
 		gauge("warning", "1 for each active warning on this board.", 1, "warning", id)
 		gauge("warning_grade", "1 for each active warning on this board, labelled with its grade (broken or weak).", 1, "warning", id, "grade", string(grade))
 	}
+	f.sharedWarnings(gauge)
 	if d := s.Board.Disk; d != nil {
 		gauge("disk_sync_p50_seconds", "Median latency of a small synced write when the disk was benchmarked.", d.P50/1000)
 		gauge("disk_sync_p99_seconds", "99th percentile latency of a small synced write when the disk was "+
@@ -118,6 +119,18 @@ func (f figures) Collect(to chan<- prometheus.Metric) {
 	f.backups(gauge)
 	f.rollout(gauge)
 	f.capacity(gauge)
+}
+
+// sharedWarnings are the worst warning of each board, so that scraping one board covers the fleet.
+func (f figures) sharedWarnings(gauge sample) {
+	done := map[string]bool{} // a copied disk shows one ID twice, and a repeated sample would fail the whole scrape
+	for _, b := range f.status.Boards {
+		if w, warns := b.Warns(); warns && !done[b.ID] {
+			done[b.ID] = true
+			gauge("board_warning", "1 for the worst warning that each online board shares, labelled with that board.", 1,
+				"name", b.Name, "id", b.ID, "warning", w.ID, "grade", string(w.Grade))
+		}
+	}
 }
 
 // capacity is what the smallest member holds, and the load of this board's member.

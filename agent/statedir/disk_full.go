@@ -1,8 +1,11 @@
 package statedir
 
 import (
+	"errors"
 	"strings"
 	"syscall"
+
+	"golang.org/x/sys/unix"
 
 	"muster/bootstrap"
 )
@@ -17,6 +20,18 @@ func Full(path string) (bootstrap.Shortage, bool) {
 		return "", false
 	}
 	return exhausted(disk)
+}
+
+// VolumeOf describes the file system of path. The kernel answers from memory, so an idle disk stays idle.
+func VolumeOf(path string) bootstrap.Volume {
+	var disk syscall.Statfs_t
+	if syscall.Statfs(path, &disk) != nil {
+		return bootstrap.Volume{}
+	}
+	v := bootstrap.Volume{Size: int64(disk.Blocks) * int64(disk.Bsize), Free: int64(disk.Bavail) * int64(disk.Bsize)}
+	v.Lacks, v.Full = exhausted(disk)
+	v.ReadOnly = errors.Is(unix.Access(path, unix.W_OK), unix.EROFS)
+	return v
 }
 
 // exhausted takes a total of zero for no limit, as btrfs has for inodes.

@@ -14,7 +14,8 @@ var (
 	OffNetwork     = cause("address/off-network",
 		"this board is disconnected from the network, though the other boards may still be working: {WHY}")
 
-	AddressShared = warning(Kind{ID: "address/shared", Grade: Broken, Brief: "two boards have the same IP address",
+	AddressShared = warning(Kind{ID: "address/shared", Grade: Broken, Witness: true,
+		Brief:   "two boards have the same IP address",
 		Meaning: "two boards have the same IP address", Remedy: "connections to these boards will fail at random\n" + ownAddresses})
 
 	AddressGoneCheck = check(Kind{ID: "address/gone", Grade: Broken,

@@ -9,17 +9,17 @@ var (
 	VotersDiffer = cause("snapshot/differs", "compare the members' data with `agent etcdctl endpoint hashkv "+
 		"--cluster`. Hashes that differ at the same revision mean that a member's data is corrupt")
 
-	SnapshotOverdue = warning(Kind{ID: "backup/snapshot", Grade: Broken,
+	SnapshotOverdue = warning(Kind{ID: "backup/snapshot", Grade: Broken, Common: true,
 		Brief: "a snapshot is overdue",
 		Meaning: "changes have gone too long without a verified snapshot: see [Age and " +
 			"lag](../operate/backup.md#age-and-lag)",
 		Remedy: "run `agent snapshot save` to take a snapshot now, or to see why snapshots fail"})
-	CopyOverdue = warning(Kind{ID: "backup/copy", Grade: Broken,
+	CopyOverdue = warning(Kind{ID: "backup/copy", Grade: Broken, Common: true,
 		Brief:   "an external copy of the data is overdue",
 		Meaning: "changes have gone too long without an external copy: see [Age and lag](../operate/backup.md#age-and-lag)",
 		Remedy: "[mention] check the USB drive or network share that backup.to in the profile points to, or the " +
 			"timer that runs `agent snapshot export`"})
-	ExportsStopped = warning(Kind{ID: "backup/export", Grade: Broken,
+	ExportsStopped = warning(Kind{ID: "backup/export", Grade: Broken, Common: true,
 		Brief:   "snapshot exports have stopped",
 		Meaning: "snapshots used to be exported, but the exports have stopped",
 		Remedy: "[if] check the export timer on {BOARD}, which made the last export. If you no longer want exports, " +
@@ -63,11 +63,11 @@ var (
 	RestoreFileStays = cause("restore-file/stays", "[if] to clear this warning, remove the snapshot file next to the "+
 		"profile")
 
-	LostWrites = warning(Kind{ID: "lost-writes", Grade: Broken,
+	LostWrites = warning(Kind{ID: "lost-writes", Grade: Broken, Common: true,
 		Brief: "acknowledged writes are missing from the cluster",
 		Meaning: "a board's archive contains committed writes that are missing from the current cluster: see [Lost " +
 			"writes](../operate/backup.md#lost-writes)"})
-	UnsureWrites = warning(Kind{ID: "unsure-writes", Grade: Weak,
+	UnsureWrites = warning(Kind{ID: "unsure-writes", Grade: Weak, Common: true,
 		Brief: "writes that were in flight were dropped",
 		Meaning: "writes that were in flight during a power cut were dropped, and are still in a board's archive: " +
 			"see [Lost writes](../operate/backup.md#lost-writes)"})

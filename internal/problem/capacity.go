@@ -11,7 +11,7 @@ const (
 
 // Problems of the boards' memory.
 var (
-	MemoryRanOut = warning(Kind{ID: "memory", Grade: Weak,
+	MemoryRanOut = warning(Kind{ID: "memory", Grade: Weak, Common: true,
 		Brief: "a board ran out of memory",
 		Meaning: "a board ran out of memory in the last 24 hours, and the kernel killed etcd: see " +
 			"[Sizing](../start/sizing.md#when-memory-runs-out)",

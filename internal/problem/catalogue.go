@@ -44,8 +44,26 @@ type Kind struct {
 	Remedy  string // the template of the usual remedy
 	// Precaution marks advice about something that has not failed. It does not lower the fleet's health.
 	Precaution bool
+	// Common marks a warning that every board derives by itself, from gossip or from the fleet's shared records.
+	Common bool
+	// Witness marks a warning about a fault between boards, which any number of them may notice.
+	Witness bool
 
 	template template
+}
+
+// Shared reports whether a board tells the others of this warning. It does not if they detect the problem themselves:
+// all boards would change their gossip metadata at once, and that warning would hide their own.
+func (k *Kind) Shared() bool {
+	return k.Class == Warning && k.Scope != OfCluster && !k.Common && !k.Precaution
+}
+
+// Usual returns the usual remedy if it needs no facts. Only the reporting board could fill placeholders.
+func (k *Kind) Usual() Remedy {
+	if len(k.template.placeholders) > 0 {
+		return Remedy{}
+	}
+	return Remedy{steps: k.template.steps}
 }
 
 // Cause is one reason for a problem. Several kinds may have the same cause.

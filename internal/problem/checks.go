@@ -8,6 +8,19 @@ func NeedsHelp(state, fault string, hint Remedy) Problem {
 	return p
 }
 
+// Gossiped is a warning of which only the ID and the grade have arrived. Either may be of a later version, and a grade
+// that this version does not know counts as broken. The ID is "" if the gossip metadata had no room for it.
+func Gossiped(id string, grade Grade, fault string) Problem {
+	p := Boards.Found(fault).Briefly(fault)
+	if id != "" {
+		p.ID = id
+	}
+	if grade == Weak || grade == Unknown {
+		p.Grade = grade
+	}
+	return p
+}
+
 // Doctor's findings of the whole fleet.
 var (
 	Boards = check(Kind{ID: "boards", Grade: Broken,
@@ -22,6 +35,7 @@ var (
 		"board. It takes effect at the next boot")
 	MuteVoter    = check(Kind{ID: "seat/replace", Grade: Broken})
 	ExplainThere = cause("seat/mute-voter", "[there] on {BOARD}:  agent explain")
+	AskForFacts  = cause("warning/shared", "run `agent doctor` to see the details")
 	RolloutRuns  = check(Kind{ID: "rollout", Grade: Fine,
 		Meaning: "a rollout in progress. A halted or failed rollout is reported under the ID of its warning"})
 	SmallestVoter = check(Kind{ID: "capacity", Grade: Fine, Meaning: "how much data fits on the voter with the least memory"})

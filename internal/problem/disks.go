@@ -26,11 +26,25 @@ var (
 		Meaning: "the kernel found errors in the file system that stores this board's data",
 		Remedy: "run a file system check (fsck) at boot, which clears this warning. " +
 			"Replace the SD card if the errors come back"})
+	DiskLow = warning(Kind{ID: "disk/low", Grade: Weak,
+		Brief: "this board's disk is running out of space",
+		Meaning: "the disk that stores this board's data is running out of space. The grade becomes broken shortly " +
+			"before etcd lacks room to work; see [Disk space](../operate/monitoring.md#disk-space)",
+		Remedy: "[space] free up disk space on that board, but do not delete etcd's own files"})
+	DiskNearlyFull = cause("disk/nearly-full", DiskLow.Remedy).graded(Broken)
+	DiskFull       = warning(Kind{ID: "disk/full", Grade: Broken,
+		Brief:   "this board's disk is full",
+		Meaning: "this board's disk is full, although the board has not had to stop yet",
+		Remedy:  NoBlocks.Advice})
+	DiskReadOnly = warning(Kind{ID: "disk/read-only", Grade: Broken,
+		Brief:   "this board's disk is read-only or failing",
+		Meaning: "this board's disk is read-only or failing, although the board has not had to stop yet",
+		Remedy:  FoundReadOnly.Remedy})
 	DiskSlow = warning(Kind{ID: "disk/slow", Grade: Weak,
 		Brief:   "this board's disk is slow",
 		Meaning: "this board's disk slows the whole fleet down",
 		Remedy:  "a slow disk delays writes to the cluster. Use a faster SD card or disk"})
-	DiskOfPeer = warning(Kind{ID: "disk/peer", Grade: Broken,
+	DiskOfPeer = warning(Kind{ID: "disk/peer", Grade: Broken, Common: true,
 		Brief:   "another board cannot write to its disk",
 		Meaning: "another board's disk is full, read-only or unresponsive",
 		Remedy:  "[there] run `agent status` on that board to see how to fix it"})

@@ -2,7 +2,7 @@ package problem
 
 // An order of several steps that has stopped halfway.
 var (
-	OrderUnfinished = warning(Kind{ID: "order/unfinished", Grade: Broken,
+	OrderUnfinished = warning(Kind{ID: "order/unfinished", Grade: Broken, Common: true,
 		Brief: "an operation did not finish",
 		Meaning: "a restore, a deletion or an access change was interrupted: see [Interrupted " +
 			"commands](../operate/interrupted.md)",
@@ -35,7 +35,7 @@ var (
 		Meaning: "`agent eject` was started on this board but did not finish, and may have disabled the service",
 		Remedy: "on the same board, `agent eject --out {DIR}` finishes the handover to standalone etcd\n[if or " +
 			"console] to keep the agent instead, run `agent join --profile FILE` there"})
-	EjectedDown = warning(Kind{ID: "eject/down", Grade: Broken,
+	EjectedDown = warning(Kind{ID: "eject/down", Grade: Broken, Common: true,
 		Brief:   "a member that was being handed to standalone etcd is down",
 		Meaning: "`agent eject` stopped a voter's agent, and no standalone etcd has taken over its member",
 		Remedy: "[there] run `agent status` on {BOARD} to check whether the handover (eject) finished. If it did, " +

@@ -2,21 +2,26 @@ package problem
 
 // Warnings of ports and links.
 var (
-	PortPeer = warning(Kind{ID: "port/peer", Grade: Broken, Brief: "some etcd members cannot reach each other",
+	PortPeer = warning(Kind{ID: "port/peer", Grade: Broken, Witness: true,
+		Brief:   "some etcd members cannot reach each other",
 		Meaning: "this board cannot reach a member's peer port, or two other voters cannot reach each other",
 		Remedy:  throughFirewalls})
 	BetweenOtherVoters = cause("port/between-voters",
 		"[network] run `agent doctor` to find the cause, such as a firewall, an MTU mismatch or Wi-Fi client isolation")
-	PortClient = warning(Kind{ID: "port/client", Grade: Broken, Brief: "clients cannot reach some etcd members",
+	PortClient = warning(Kind{ID: "port/client", Grade: Broken, Witness: true,
+		Brief:   "clients cannot reach some etcd members",
 		Meaning: "this board cannot reach a member's client port", Remedy: throughFirewalls})
-	PortGossip = warning(Kind{ID: "port/gossip", Grade: Broken, Brief: "UDP gossip between boards is not getting through",
+	PortGossip = warning(Kind{ID: "port/gossip", Grade: Broken, Witness: true,
+		Brief:   "UDP gossip between boards is not getting through",
 		Meaning: "UDP packets to another board's gossip port are dropped",
 		Remedy:  "[network] allow UDP traffic to the gossip port in every firewall between the boards"})
-	PortLarge = warning(Kind{ID: "port/large", Grade: Broken, Brief: "large packets are being dropped between members",
+	PortLarge = warning(Kind{ID: "port/large", Grade: Broken, Witness: true,
+		Brief:   "large packets are being dropped between members",
 		Meaning: "large packets are dropped on the way to a member",
 		Remedy: "find the link that drops large packets with `ping -c 3 -M do -s 1472 ADDRESS`, using each other " +
 			"board's address. A bad link gives no replies\nset the same MTU on all boards, switches and tunnels"})
-	LinkLoss = warning(Kind{ID: "link/loss", Grade: Weak, Brief: "the network is losing packets",
+	LinkLoss = warning(Kind{ID: "link/loss", Grade: Weak, Common: true,
+		Brief:   "the network is losing packets",
 		Meaning: "a board has packet loss to several other boards. The warning clears seconds after the link is fixed",
 		Remedy:  checkLink})
 	NAT = warning(Kind{ID: "nat", Grade: Broken, Brief: "a board is behind NAT",

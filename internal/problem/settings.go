@@ -46,7 +46,7 @@ const (
 
 // Differences between the boards' settings. A rollout cannot change the ports or TLS.
 var (
-	ProfilesDiffer = warning(Kind{ID: "profiles", Grade: Broken,
+	ProfilesDiffer = warning(Kind{ID: "profiles", Grade: Broken, Common: true,
 		Brief:   "the boards have different profiles",
 		Meaning: "the boards' profiles differ in a setting that must be the same everywhere"})
 	OtherVoters = cause("profiles/voters", "until the profiles match, voters are added only while there are fewer "+
@@ -63,7 +63,7 @@ var (
 	OtherClientPort = cause("profiles/client-port", "clients expect all members to use the same port. "+joinOneProfile)
 	OtherTLS        = cause("profiles/tls", "members that use TLS cannot communicate with members that do not. "+joinOneProfile)
 
-	SettingsDiffer = warning(Kind{ID: "settings", Grade: Weak,
+	SettingsDiffer = warning(Kind{ID: "settings", Grade: Weak, Common: true,
 		Brief: "the boards have different settings",
 		Meaning: "other boards use a different value for a setting that the `profiles` warning does not cover: see " +
 			"[Changing settings](../operate/changes.md#when-boards-differ)",

@@ -3,13 +3,10 @@ package api
 import (
 	"cmp"
 	"context"
-	"errors"
 	"math/rand/v2"
 	"path/filepath"
 	"slices"
 	"time"
-
-	"golang.org/x/sys/unix"
 
 	"muster/agent/applications"
 	"muster/agent/control"
@@ -165,9 +162,9 @@ func (v *View) certificate() *control.Validity {
 
 // fileSystem returns the free bytes on a directory's file system, or nil if statfs fails, and whether it is read-only.
 func fileSystem(dir string) (free *int64, readOnly bool) {
-	var disk unix.Statfs_t
-	if err := unix.Statfs(dir, &disk); err != nil {
-		return nil, false
+	v := statedir.VolumeOf(dir)
+	if v.Size == 0 {
+		return nil, v.ReadOnly
 	}
-	return new(int64(disk.Bavail) * int64(disk.Bsize)), errors.Is(unix.Access(dir, unix.W_OK), unix.EROFS)
+	return &v.Free, v.ReadOnly
 }

@@ -157,7 +157,7 @@ func (v *View) own(names map[string]string) control.BoardSeen {
 	b := v.boardSeen(bootstrap.Peer{ID: s.Self.ID, Address: s.Self.Address, Alive: true, Since: v.Started,
 		Role: bootstrap.Role(s), State: v.Action.Row, Healthy: bootstrap.Healthy(s), Cluster: s.Disk.Cluster,
 		Measures: bootstrap.Measures{Sync: v.Speed.OnBadge()}, Version: v.Version, Nameplate: v.Nameplate,
-		Left: s.Disk.Intent.Do == bootstrap.IntentLeft}, names)
+		Left: s.Disk.Intent.Do == bootstrap.IntentLeft, Worst: s.Sharing.Latest}, names)
 	if v.Action.Do == bootstrap.Hold {
 		b.Standing = string(bootstrap.Wrong)
 	}
@@ -175,6 +175,9 @@ func (v *View) boardSeen(p bootstrap.Peer, names map[string]string) control.Boar
 	if c := v.State.Cluster; !p.Alive && p.Member != "" && c.AsOf.After(p.Since) &&
 		!slices.ContainsFunc(c.Members, func(m bootstrap.Member) bool { return m.ID == p.Member }) {
 		b.Role = new("none") // it has lost the seat that its last badge shows
+	}
+	if p.Alive && !p.Left && p.Worst.Grade != "" {
+		b.Warning = new(control.SharedWarning(p.Worst))
 	}
 	if p.Since.IsZero() {
 		b.Since = nil // it left before this agent started

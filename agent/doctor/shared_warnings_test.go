@@ -1,0 +1,93 @@
+package doctor
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"muster/agent/control"
+	"muster/internal/problem"
+	"muster/internal/rollout"
+)
+
+func TestSharedWarnings(t *testing.T) {
+	type shared = map[int]control.SharedWarning
+	low := control.SharedWarning{ID: "disk/low", Grade: problem.Broken}
+	const free, details = "free up disk space on that board, but do not delete etcd's own files; ",
+		"run `agent doctor` to see the details"
+	upgrading := func(s *control.Status) { s.Rollout = &control.Rollout{State: rollout.Running, Informed: true} }
+	for name, c := range map[string]struct {
+		own    problem.Problem
+		shared shared
+		change func(*control.Status)
+		want   []string // the level, and then each problem
+	}{
+		"older boards and healthy ones": {shared: shared{2: {Grade: problem.Fine}}, want: []string{"ok"}},
+		"two boards": {shared: shared{2: low, 3: low}, want: []string{"broken",
+			"disk/low [pi-2 pi-3] pi-2's disk is running out of space (also on pi-3): " + free + details}},
+		"this board too": {own: problem.DiskLow.Found("low").Because(problem.DiskNearlyFull.Remedy()), shared: shared{3: low},
+			want: []string{"broken", "disk/low [pi-1 pi-3] low (also on pi-3): " + free + details}},
+		"this board less so": {own: problem.DiskLow.Found("low"), shared: shared{3: low}, want: []string{"broken",
+			"disk/low [pi-3] pi-3's disk is running out of space: " + free + details,
+			"disk/low [pi-1] low: " + strings.TrimSuffix(free, "; ")}},
+		"another remedy": {shared: shared{2: {ID: "disk/full", Grade: problem.Broken, Specific: true}},
+			want: []string{"broken", "disk/full [pi-2] pi-2's disk is full: " + details}},
+		"a later kind": {shared: shared{2: {ID: "fan", Grade: problem.Weak}},
+			want: []string{"weak", "fan [pi-2] pi-2 has a warning (fan): " + details}},
+		"a later grade": {shared: shared{2: {ID: "fan", Grade: "dire"}},
+			want: []string{"broken", "fan [pi-2] pi-2 has a warning (fan): " + details}},
+		"no room for the ID": {shared: shared{2: {Grade: problem.Broken}},
+			want: []string{"broken", "boards [pi-2] pi-2 has a warning: " + details}},
+		"already known from its state": {own: problem.DiskOfPeer.Found("full").Because(problem.Remedy{}).On(id(2)),
+			shared: shared{2: low}, want: []string{"broken", "disk/peer [pi-2] full: "}},
+		"witnesses of the same port": {own: problem.PortClient.Found("shut").Because(problem.Remedy{}),
+			shared: shared{2: {ID: "port/peer", Grade: problem.Broken}}, want: []string{"broken", "port/client [pi-1] shut: "}},
+		"waiting for its turn in an upgrade": {shared: shared{2: {ID: "newer-version", Grade: problem.Broken}},
+			change: upgrading, want: []string{"busy"}},
+		"a weak warning hides no fault": {own: problem.UnderVoltage.Found("low").Because(problem.Remedy{}),
+			change: func(s *control.Status) { s.Boards[1].Standing, s.Boards[1].Trouble = "wrong", new("is stuck") },
+			want: []string{"broken", "boards [pi-2] pi-2 needs attention: is stuck: " + problem.AskDoctor.Advice,
+				"power [pi-1] low: "}},
+	} {
+		w := healthy(3)
+		w.warnOf(1, c.own)
+		s := w.status()
+		for board, warning := range c.shared {
+			s.Boards[board-1].Warning = &warning
+		}
+		if c.change != nil {
+			c.change(s)
+		}
+		d := OfStatus(*s)
+		got := []string{string(d.Health.Level)}
+		for _, f := range d.Further() {
+			got = append(got, fmt.Sprintf("%s %v %s: %s", f.Check, f.Boards, f.Text, strings.Join(f.Help, "; ")))
+		}
+		if !slices.Equal(got, c.want) {
+			t.Errorf("%s:\n got %q\nwant %q", name, got, c.want)
+		}
+	}
+}
+
+func TestDoctorPrefersAReportToGossip(t *testing.T) {
+	w := healthy(3)
+	w.warnOf(2, problem.DiskLow.Found("less than 512 MiB"))
+	w.report(2).Room = new(int64(500 << 20))
+	w.Status = w.status()
+	w.Status.Boards[1].Warning = &control.SharedWarning{ID: "disk/low", Grade: problem.Weak}
+	w.Status.Boards[2].Warning = &control.SharedWarning{ID: "power", Grade: problem.Weak} // has just cleared
+	found := slices.DeleteFunc(Examine(w.Reports), func(f Finding) bool { return f.Grade == Fine })
+	if len(found) != 1 || found[0].Text != "pi-2: less than 512 MiB" {
+		t.Errorf("%+v", found)
+	}
+}
+
+func TestASharedRemedyIsForTheBoardAtFault(t *testing.T) {
+	s := healthy(3).status()
+	s.Boards[1].Warning = &control.SharedWarning{ID: problem.OtherVersionInstalled.ID, Grade: problem.Weak}
+	steps := OfStatus(*s).Problems()[0].Steps.All()
+	if len(steps) != 2 || steps[0].Command != "agent service restart" || steps[0].Board != id(2) || steps[1].Board != "" {
+		t.Errorf("%+v", steps)
+	}
+}
