@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"html"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -45,6 +46,58 @@ func mustMention(t *testing.T, found outside.Finding, facts ...string) {
 			t.Errorf("no %q in %+v", fact, found)
 		}
 	}
+}
+
+// sharedWith waits until each board names the boards that have a warning, and all its outputs show that grade.
+func sharedWith(f *fleet.Fleet, on []*boards.Board, warning, grade string, atFault ...*boards.Board) {
+	f.T.Helper()
+	for _, b := range on {
+		f.Within(fleet.UntilTold).Eventually(b.Hostname+" names the boards with "+warning, func(ctx context.Context) error {
+			status, _, _ := b.Run(ctx, "status")
+			problems, _, _ := strings.Cut(status, "BOARD ")
+			metrics, _, _ := b.Exec(ctx, "busybox", "wget", "-Y", "off", "-qO-", "http://127.0.0.1:7980/metrics")
+			for _, faulty := range atFault {
+				sample := regexp.MustCompile(fmt.Sprintf(`muster_board_warning\{grade=%q,id="\w+",name=%q,warning=%q\} 1`,
+					grade, faulty.Hostname, warning))
+				if !sample.MatchString(metrics) {
+					return fmt.Errorf("the metrics lack %s", sample)
+				}
+				if faulty != b && !strings.Contains(problems, faulty.Hostname) {
+					return fmt.Errorf("status does not name %s: %s", faulty.Hostname, status)
+				}
+			}
+			if n := strings.Count(problems, "\n"+strings.ToUpper(grade)+" "); n != 1 {
+				return fmt.Errorf("status lists %d problems, want one: %s", n, status)
+			}
+			return nil
+		})
+	}
+	agreeOn(f, grade, on...)
+}
+
+// Nothing is written to the cluster while the disks fill, so the boards have to look by themselves.
+func TestHealth_DisksOfTwoVotersFillUp(t *testing.T) {
+	f := fleet.NewWithDisks(t, 4)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
+	agreeOn(f, "ok", c.Leader)
+	for _, b := range c.Followers {
+		b.FillDiskBut(40 << 20)
+	}
+	sharedWith(f, []*boards.Board{c.Leader, c.Standbys[0], c.Followers[0]}, "disk/low", "broken", c.Followers...)
+	for _, b := range c.Followers {
+		f.Eventually("the warning came while writes still work", f.Accepts(b, "key", "value"))
+		b.FreeDisk()
+	}
+	agreeOn(f, "ok", f.Boards()...)
+
+	for _, b := range c.Followers {
+		b.FillDisk()
+	}
+	agreeOn(f, "broken", c.Leader, c.Standbys[0])
+	for _, b := range c.Followers {
+		b.FreeDisk()
+	}
+	agreeOn(f, "ok", f.Boards()...)
 }
 
 func TestHealth_OnlyTheGossipPortIsClosed(t *testing.T) {
