@@ -10,6 +10,7 @@ import (
 
 	"muster/agent/applications"
 	"muster/agent/endpoint"
+	"muster/agent/internal/alert"
 	"muster/agent/internal/backup"
 	"muster/agent/internal/distress"
 	"muster/agent/internal/longorders"
@@ -49,6 +50,7 @@ type fleet struct {
 	auditor      *lostwrites.Auditor
 	ledger       *lostwrites.Ledger
 	longOrders   *longorders.Tracker
+	pinger       *alert.Pinger // nil: alert.ping is not set
 	departures   departures
 	issuer       applications.Issuer
 
@@ -145,6 +147,9 @@ func (a *Agent) openFleet(ctx context.Context, file *profiles.Profile) (*fleet, 
 		f.endpoint = endpoint.New(at, a.slot, a.board.log)
 		a.etcd.Drain = f.endpoint.Leave
 		f.workers.begin("the local endpoint", func() { f.endpoint.Run(ctx) })
+	}
+	if f.pinger = a.server.NewPinger(p, a.board.log); f.pinger != nil {
+		f.workers.begin("pinging the monitoring service", func() { f.pinger.Run(ctx) })
 	}
 	if f.page = a.server.OpenPage(p, a.board.config.Address, a.board.log); f.page != nil {
 		f.workers.begin("the dashboard", func() { f.page.Run(ctx) })

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"muster/agent/internal/alert"
 	"muster/agent/internal/api"
 	"muster/agent/internal/backup"
 	"muster/agent/internal/lostwrites"
@@ -34,6 +35,7 @@ func (a *Agent) route() {
 		a.fleet.portReports.hear(time.Now(), from, p)
 	})
 	peer.Handle(r, admittedPorts, func(from string, p []bootstrap.Port) { a.fleet.admissions.hear(time.Now(), from, p) })
+	peer.Handle(r, alert.Attempts, func(from string, m alert.Attempt) { a.fleet.pinger.Hear(from, m) })
 	peer.Handle(r, rollouts.Messages, a.rollouts.Hear)
 	rotation.Route(r, func() (*rotation.Rotator, rotation.Board) { return a.fleet.rotator, a.board.forRotation() })
 

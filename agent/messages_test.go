@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/agent/internal/alert"
 	"muster/agent/internal/api"
 	"muster/agent/internal/lostwrites"
 	"muster/agent/internal/peer"
@@ -60,6 +61,7 @@ func TestMessagesKeepTheirBytes(t *testing.T) {
 	peertest.RoundTrip(t, recallAnswers, golden["recall-answer"]...)
 	peertest.RoundTrip(t, unreachedPorts, golden["unreached"]...)
 	peertest.RoundTrip(t, admittedPorts, golden["admitted"]...)
+	peertest.RoundTrip(t, alert.Attempts, golden["ping"]...)
 	peertest.RoundTrip(t, rollouts.Messages, golden["rollout"]...)
 	peertest.RoundTrip(t, api.PeerQueries, golden["consult"]...)
 	peertest.RoundTrip(t, newsOf(lostwrites.Record), golden["ledger"]...)

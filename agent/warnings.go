@@ -65,6 +65,7 @@ func (a *Agent) fleetProblems() (all []problem.Problem) {
 	all = append(all, quotaWarning(f.profile.Etcd.Quota, strconv.IntSize),
 		renamed(f.profile, b.record.Listed, b.host, b.record.ID), unmatched(f.profile, b.state))
 	all = append(all, f.departures.Read().EjectedDown(b.state)...)
+	all = append(all, f.pinger.Problem(b.state))
 	if f.profile.Boards == 1 && len(b.state.Peers) == 0 {
 		all = append(all, lostRecords(f.issuer.Lost(), a.rollouts != nil && a.rollouts.Lost())...)
 	}

@@ -111,7 +111,7 @@ func testControl(t *testing.T, arch, deb string) {
 	files := members(t, deb, "ctrl-tarfile")
 	control := string(files["/control"].text)
 	for field, want := range map[string]string{
-		"Package": "muster", "Version": testVersion, "Architecture": arch, "Depends": "systemd (>= 247)",
+		"Package": "muster", "Version": testVersion, "Architecture": arch, "Depends": "systemd (>= 247)", "Recommends": "ca-certificates",
 		"Section": "net", "Priority": "optional",
 	} {
 		if !strings.Contains("\n"+control, "\n"+field+": "+want+"\n") {

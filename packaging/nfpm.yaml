@@ -18,6 +18,9 @@ description: |
 depends:
   # 247: what postinst calls, and what most of the unit is understood by.
   - systemd (>= 247)
+recommends:
+  # To verify the monitoring service of alert.ping.
+  - ca-certificates
 deb:
   # build.sh does that, with the real xz.
   compression: none

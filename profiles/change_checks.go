@@ -66,10 +66,10 @@ func newFlaws(p *Profile, boards []settings.Board) (all []settings.Objection) {
 	var present []Flaw
 	if len(boards) > 0 {
 		if now, err := p.Overlaid(p.Ruling(boards[0].Values, nil)); err == nil {
-			present = Flaws("", now.YAML(false))
+			present = Flaws("", now.render(false))
 		}
 	}
-	for _, f := range Flaws("", p.YAML(false)) {
+	for _, f := range Flaws("", p.render(false)) {
 		if f.Certain && !f.Service && !slices.ContainsFunc(present, func(o Flaw) bool { return o.What == f.What }) {
 			all = append(all, settings.Objection{Key: f.Key, Why: f.What,
 				Remedy: problem.ValueFlawed.Remedy(f.Accepted).String()})

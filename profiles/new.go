@@ -184,4 +184,9 @@ reboot:
   when: never
   # When an automatic reboot may begin, in the board's time zone, such as "03:00-05:00".
   window: any
+
+alert:
+  # The leader requests this URL about once a minute while all is well, so that a service such as Healthchecks can
+  # notify you when the requests stop. To change it in a running fleet, use "agent profile set alert.ping=URL".
+  ping: ""
 `

@@ -109,6 +109,7 @@ func (d *decoder) decode() {
 		d.structure(root, "", 0)
 		d.mapping(root, "", schema())
 		d.crossCheck(root.Line)
+		d.checkPing()
 	}
 }
 

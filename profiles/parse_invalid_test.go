@@ -33,7 +33,7 @@ func TestBadInput(t *testing.T) {
 			`lab.example:7946 or "[fd00::1]:7946"`
 		healWants = "accepted: a duration of at least 10s, such as 10m, or 0 for never"
 		topKeys   = "accepted: cluster, secret, secret_file, boards, voters, voters_prefer, never_vote, zones, founding, " +
-			"accept_data_loss, owner_keys, hostname, discovery, network, etcd, heal, backup, storage, page, rollout, reboot"
+			"accept_data_loss, owner_keys, hostname, discovery, network, etcd, heal, backup, storage, page, rollout, reboot, alert"
 		fileWants = `accepted: a readable file that contains the secret from your fleet's profile, or from "agent profile new" for a new fleet: mst1- ` +
 			"followed by 48 characters"
 		plain = "accepted: a literal value"
@@ -267,7 +267,7 @@ func TestBadInput(t *testing.T) {
 			`p.yaml:3: etcd.history: unknown key. Write "history:" on an indented line below "etcd:"; accepted: ` +
 				"cluster, secret, secret_file, boards, voters, voters_prefer, never_vote, zones, founding, " +
 				"accept_data_loss, owner_keys, hostname, discovery, network, etcd, heal, backup, storage, page, " +
-				"rollout, reboot"},
+				"rollout, reboot, alert"},
 		{"space is off", head + "heal:\n  space: off\n",
 			`p.yaml:4: heal.space: "off" is not a valid value; accepted: auto or order`},
 		{"name with a port", head + "etcd:\n  names: [lb:2379]\n",

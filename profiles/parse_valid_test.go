@@ -227,6 +227,8 @@ rollout:
 reboot:
   when: never
   window: "any"
+alert:
+  ping: ""
 `
 	p := parse(t, head+"boards: 4\ndiscovery: {seeds: [10.0.0.1, '::1']}\n")
 	if got := string(p.YAML(false)); got != want {

@@ -11,7 +11,7 @@ func (p *Profile) Portable() []byte { return defaultsAsComments(p.YAML(true), p)
 
 // WithoutSecret is the effective profile without the line of the secret, for [Profile.ParseBeside].
 func (p *Profile) WithoutSecret() string {
-	lines := slices.Collect(strings.Lines(string(p.With(p.Secret).YAML(false))))
+	lines := slices.Collect(strings.Lines(string(p.With(p.Secret).render(false))))
 	return strings.Join(slices.DeleteFunc(lines, func(l string) bool { return strings.HasPrefix(l, "secret:") }), "")
 }
 

@@ -3,6 +3,7 @@ package profiles
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -75,6 +76,8 @@ func shown(text string) string {
 	if strings.Contains(strings.ToLower(text), "mst1") || longestRun(text) >= secretRun {
 		return `"(masked)"`
 	}
+	// A URL may be that of alert.ping, in the wrong place.
+	text = regexp.MustCompile(`://(?:[^/]*@)?([^/?]*)[/?].+`).ReplaceAllString(text, "://$1/...")
 	runes := []rune(text)
 	if len(runes) > shownRunes {
 		return strconv.Quote(string(runes[:shownRunes])) + "…"

@@ -45,6 +45,8 @@ type Profile struct {
 	// Hostname is the template that replaces a stock host name; see [ExpandHostname]. "": none.
 	Hostname string
 	Zones    []Zone // sorted by name
+	// AlertPing is alert.ping, or "". Its path is a secret, so print it only through [Profile.YAML].
+	AlertPing string
 }
 
 // Founding says whether this board may take part in founding a cluster.

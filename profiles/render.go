@@ -7,13 +7,25 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"muster/internal/settings"
 )
 
-// YAML is the effective profile with all defaults. Without reveal the secret
-// is masked, and the result is for people. With reveal it stands in the text, also
+// YAML is the effective profile with all defaults. Without reveal the secret and the URL of alert.ping
+// are masked, and the result is for people. With reveal the secret stands in the text, also
 // if it came from a file, so that the result can be moved to another folder or
 // board; Parse then gives a profile that is Equal.
 func (p *Profile) YAML(reveal bool) []byte {
+	if reveal {
+		return p.render(true)
+	}
+	masked := *p
+	masked.AlertPing = settings.MaskedURL(p.AlertPing)
+	return masked.render(false)
+}
+
+// render masks nothing but the secret, unless reveal is set.
+func (p *Profile) render(reveal bool) []byte {
 	var b bytes.Buffer
 	line := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	line("cluster: %s", strconv.Quote(p.Cluster))
@@ -81,6 +93,8 @@ func (p *Profile) YAML(reveal bool) []byte {
 	line("reboot:")
 	line("  when: %s", map[bool]string{false: "never", true: "required"}[p.Reboot.WhenRequired])
 	line("  window: %q", p.Reboot.Window)
+	line("alert:")
+	line("  ping: %q", p.AlertPing)
 	return b.Bytes()
 }
 

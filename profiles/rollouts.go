@@ -97,6 +97,7 @@ func rolloutSchema() []key {
 					"may span midnight.",
 				accepted: `any, or a range of at least 30 minutes such as "03:00-05:00"`, set: setWindow},
 		}},
+		alertSchema(),
 	}
 }
 

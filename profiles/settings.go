@@ -11,7 +11,7 @@ import (
 // Settings returns all values of a profile, in one spelling for each meaning.
 func (p *Profile) Settings() settings.Values {
 	v := settings.Values{"network.cidr": `""`, "network.interface": `""`}
-	for _, l := range printedLines(p.Canonical().YAML(false)) {
+	for _, l := range printedLines(p.Canonical().render(false)) {
 		if l.key != "" {
 			v[l.key] = l.value
 		}

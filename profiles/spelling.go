@@ -60,6 +60,8 @@ func (k *key) spell(text string) (string, error) {
 		return "", nil
 	case k.name == "hostname":
 		return word, nil
+	case k.kind == "URL":
+		return spellPing(text)
 	case k.kind == "network":
 		return spellNetwork(text)
 	case k.name == "seeds", k.name == "names":

@@ -29,6 +29,7 @@ type Status struct {
 	Rollout    *Rollout     `json:"rollout"`  // nil without a profile
 	Capacity   *Capacity    `json:"capacity"` // nil while the memory of no member is known
 	Checks     []Check      `json:"checks,omitempty"`
+	Alert      *Alert       `json:"alert,omitempty"` // nil unless alert.ping is set
 }
 
 // Check counts the boards on which a URL of rollout.checks passes.

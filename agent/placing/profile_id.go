@@ -8,7 +8,7 @@ import (
 
 // laterDefaults drops the keys that 0.1.0 lacks while they have their defaults, so that an upgrade changes no ID.
 var laterDefaults = strings.NewReplacer("\nzones: {}", "", "\nhostname: \"\"", "", "  probation: 24h\n", "",
-	"  checks: []\n", "")
+	"  checks: []\n", "", "alert:\n  ping: \"\"\n", "")
 
 // ProfileID returns a digest that differs between profiles with different settings. It does not reveal the secret.
 func ProfileID(p *profiles.Profile) string {

@@ -75,3 +75,17 @@ func servePackages(t *testing.T, f *Fleet, over debian, packages []string) *pack
 	t.Cleanup(server.Close)
 	return source
 }
+
+// serveAtSwitch runs an HTTP server in the lab's network until the test ends.
+func serveAtSwitch(t *testing.T, f *Fleet, address string, h http.Handler) {
+	t.Helper()
+	server := &httptest.Server{Config: &http.Server{Handler: h}}
+	if err := f.lab.AtSwitch(func() (err error) {
+		server.Listener, err = net.Listen("tcp", address)
+		return err
+	}); err != nil {
+		t.Fatal(err)
+	}
+	server.Start()
+	t.Cleanup(server.Close)
+}

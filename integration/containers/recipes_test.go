@@ -32,7 +32,6 @@ var recipes = map[string]works{
 	"coredns.md":     answersWithNewNames,
 	prometheusRecipe: monitorsFleet,
 	s3Recipe:         exportsToS3,
-	heartbeatRecipe:  heartbeats.callsWhileWell,
 	"go.md":          hasOneWorker("go-worker"),
 	"python.md":      hasOneWorker("python-worker"),
 	"k3s.md":         namesTheDatastore,
@@ -82,7 +81,7 @@ func recipeOrders(t *testing.T, name string) []order {
 	setup, _, _ := strings.Cut(string(text), "\n## "+afterLoss)
 	setup = strings.ReplaceAll(setup, exampleEndpoint, "http://"+s3Address)
 	setup = strings.ReplaceAll(setup, exampleWebhook, "http://"+webhookAddress)
-	return orders(heartbeatSettings.Replace(setup), title)
+	return orders(setup, title)
 }
 
 // TestRecipes types the recipes on three boards, with the programs that they are about, and takes the boards through
@@ -135,9 +134,6 @@ func tryRecipes(t *testing.T, s Suite) {
 	var ageKey string
 	if recipes[s3Recipe] != nil {
 		ageKey = prepareS3(t, f)
-	}
-	if recipes[heartbeatRecipe] != nil {
-		serveAtSwitch(t, f, heartbeatAddress, heartbeats)
 	}
 	var alertDelivered func(context.Context) error
 	if recipes[prometheusRecipe] != nil {
@@ -209,7 +205,7 @@ func showPrograms(t *testing.T, all []*Board) {
 	for _, b := range all {
 		text, errs, _ := b.Exec(ctx, "journalctl", "--no-pager", "--lines=40", "--unit=patroni", "--unit=coredns",
 			"--unit=kube-apiserver", "--unit=prometheus*", "--unit=*-worker",
-			"--unit=muster-export", "--unit=muster-setup", "--unit="+heartbeatUnit)
+			"--unit=muster-export", "--unit=muster-setup")
 		t.Logf("board %d, its programs:\n%s%s", b.Index, text, errs)
 	}
 }

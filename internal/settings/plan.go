@@ -69,6 +69,8 @@ func Unproven(key string) string {
 		return "it takes effect only once all boards have it"
 	case "discovery.seeds", "discovery.mdns":
 		return "it is used only when the boards do not know each other's addresses yet"
+	case PingKey:
+		return "a monitoring service may accept pings for a check that does not exist"
 	}
 	return ""
 }

@@ -120,7 +120,8 @@ func (s *Server) ownBugReport(ctx context.Context) (json.RawMessage, error) {
 	var secrets []string
 	if p := v.Profile; p != nil {
 		_, secret, _ := strings.Cut(p.Secret.Reveal(), "-")
-		d.Settings, secrets = p.Settings(), []string{secret, p.PageToken()}
+		d.Settings = p.Settings().Shown()
+		secrets = []string{secret, p.PageToken(), p.AlertPing}
 	}
 	var failed [4]error
 	var document []byte

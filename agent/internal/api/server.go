@@ -85,6 +85,7 @@ func (s *Server) statusWith(answer clusterAnswer) control.Status {
 		out.Board.Shortage, out.Board.DiskFull = statedir.Full(v.Dir)
 	}
 	out.Health = doctor.OfStatus(out).Health
+	out.Alert = v.Pinger.Describe(out)
 	return out
 }
 

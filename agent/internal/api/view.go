@@ -5,6 +5,7 @@ import (
 
 	"muster/agent/applications"
 	"muster/agent/control"
+	"muster/agent/internal/alert"
 	"muster/agent/internal/backup"
 	"muster/agent/internal/distress"
 	"muster/agent/internal/longorders"
@@ -53,6 +54,7 @@ type View struct {
 	Keys             statedir.Keys        // the signing keys of this board and the others
 	Gossip           *discovery.Gossip    // nil while it does not run
 	Ports            *probe.Ports         // nil without a fleet
+	Pinger           *alert.Pinger        // nil without alert.ping
 	// Distress is where boards without an address call; the zero value without a fleet.
 	Distress distress.Channel
 }

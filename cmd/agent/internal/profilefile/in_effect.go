@@ -96,17 +96,18 @@ func overlay(a *cli.App, file *profiles.Profile, o rollout.Overlay, err error) (
 		return file, nil
 	}
 	own := file.Settings()
+	shown := own.Shown()
 	origins = map[string]string{}
 	for _, key := range own.Differing(edition) {
 		if _, rules := ruling[key]; rules && o.Edition.Number == 0 {
-			origins[key] = "kept after a rollback of the settings, overriding the file's " + own[key]
+			origins[key] = "kept after a rollback of the settings, overriding the file's " + shown[key]
 		} else if rules {
 			origins[key] = fmt.Sprintf("from settings revision %d, overriding the file's %s", o.Edition.Number,
-				own[key])
+				shown[key])
 		} else {
 			origins[key] = fmt.Sprintf("from a later edit of the file, overriding settings revision %d, which has %s",
 				o.Edition.Number,
-				output.OneLine(edition[key]))
+				output.OneLine(settings.Shown(key, edition[key])))
 		}
 	}
 	return p, origins

@@ -63,9 +63,9 @@ facts() {
 	flag first-login test -e "$root/root/.not_logged_in_yet"
 }
 
-# These print nothing if the agent is stopped or missing.
+# These print nothing if the agent is stopped or missing. Only --full has the whole URL of alert.ping.
 status() { "$agent" status -o json 2>/dev/null || :; }
-settings() { "$agent" profile show 2>/dev/null || :; }
+settings() { "$agent" profile show --full --out - 2>/dev/null | grep -v "^secret" || :; }
 
 # receive VERSION HASH stores its input where "agent upgrade" looks for the version to roll back to.
 receive() {

@@ -127,6 +127,11 @@ func (g *Group) printWhenNew(layout statusLayout) func(control.Status, error) {
 // settled is a status without the figures that move while nothing happens.
 func settled(s control.Status) control.Status {
 	s.Cluster.Revision, s.BackupAge, s.Capacity = nil, nil, nil
+	if s.Alert != nil && s.Alert.Age != nil {
+		alert := *s.Alert
+		alert.Age = new(int64)
+		s.Alert = &alert
+	}
 	s.Members = slices.Clone(s.Members)
 	for i := range s.Members {
 		s.Members[i].DBSize, s.Members[i].DBInUse = nil, nil

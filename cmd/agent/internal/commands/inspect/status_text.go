@@ -130,6 +130,7 @@ func (l statusLayout) summary(s control.Status) string {
 		checks = append(checks, text)
 	}
 	field("Checks:", strings.Join(checks, ", "))
+	field("Alarm:", output.AlertText(s.Alert))
 	return b.String()
 }
 

@@ -39,11 +39,11 @@ func settingsText(e control.Edition, file settings.Values, r wording.Reader) str
 	var lines strings.Builder
 	values := settings.Values(e.Values)
 	for _, key := range values.Keys() {
+		value := output.OneLine(settings.Shown(key, values[key]))
 		if own, known := file[key]; !known {
-			fmt.Fprintf(&lines, "  %s\n", output.OneLine(key+": "+values[key]))
+			fmt.Fprintf(&lines, "  %s: %s\n", output.OneLine(key), value)
 		} else if own != values[key] {
-			fmt.Fprintf(&lines, "  %s: %s (%s's profile file has %s)\n", key, output.OneLine(values[key]), r.Board(),
-				own)
+			fmt.Fprintf(&lines, "  %s: %s (%s's profile file has %s)\n", key, value, r.Board(), settings.Shown(key, own))
 		}
 	}
 	if lines.Len() == 0 {
