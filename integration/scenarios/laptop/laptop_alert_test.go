@@ -41,7 +41,7 @@ func TestLaptop_Alert(t *testing.T) {
 	host := "http://" + o.Address() + ":9001"
 
 	seen := o.types("agent profile set $P --yes alert.ping="+host+"/pong/"+token, 0, "HTTP status 404")
-	seen += o.types("agent profile set $P --yes alert.ping="+host+"/ping/"+token, 0, "accepted the first ping")
+	seen += o.types("agent profile set $P --yes alert.ping="+host+"/ping/"+token, 0, "accepted a ping")
 	if pings.Load() != 1 {
 		t.Errorf("%d pings", pings.Load())
 	}
@@ -49,7 +49,7 @@ func TestLaptop_Alert(t *testing.T) {
 	seen += o.types("agent status $P"+standby, 0, "All is well", "last ping to "+host+"/...")
 
 	// The masked URL of "profile show" stands for the fleet's.
-	seen += o.types("agent profile show $P | agent profile apply $P --yes -", 0, "Nothing to change")
+	seen += o.types("agent profile show $P | agent profile apply $P --yes -", 0, "already use these values")
 	o.types("agent profile show $P --full --out - | grep -q "+token+" && grep -q "+token+" lab.yaml", 0)
 	for _, command := range []string{"status -v", "status -o json", "doctor -o json", "explain --dump", "events --fleet",
 		"rollout -o json", "profile show", "profile back --check", "profile set --check alert.ping="} {

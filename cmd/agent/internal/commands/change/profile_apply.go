@@ -130,6 +130,9 @@ func (g *Group) applyProfile(ctx context.Context, file string, o applyOptions) e
 		return err
 	}
 	g.warnOfOtherFleet(file, text)
+	if p, err = g.withWholePing(ctx, p); err != nil {
+		return err
+	}
 	values := p.Settings().Only(settings.Rolling)
 	order := settingsOrder{control.EditionOrder{Values: values}, remote.Digest("profile apply", values.String())}
 	if over, err := g.followEarlierSettings(ctx, o, order); over {

@@ -58,6 +58,9 @@ func (g *Group) setProfile(ctx context.Context, typed settings.Values, o applyOp
 	}
 	order := settingsOrder{digest: remote.Digest("profile set", typed.String())}
 	values, err := g.setOnFleet(ctx, o, order, typed)
+	if url := values[settings.PingKey]; err == nil && url != "" && url != `""` && !o.check && !o.noWait {
+		defer g.reportPing(ctx) // after the profile's update, which must not wait for it
+	}
 	if g.Laptop.Fleet == nil {
 		return err
 	}

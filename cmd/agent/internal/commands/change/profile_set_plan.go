@@ -47,6 +47,9 @@ func readAssignments(args []string) (settings.Values, error) {
 			return nil, exit.Usage("give each key once, and separate the items of a list with commas",
 				"%s is given twice", key)
 		}
+		if key == settings.PingKey && settings.IsMaskedURL(strings.Trim(value, ` "'`)) {
+			return nil, errMaskedPing()
+		}
 		typed[key] = value
 	}
 	if _, err := profiles.Assign(nil, typed); err != nil {

@@ -1,0 +1,37 @@
+package change
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
+)
+
+func TestPingIsDecided(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		alert  *control.Alert
+		waited time.Duration
+		want   bool
+	}{
+		{"the board has not answered", nil, time.Hour, false},
+		{"no attempt yet", &control.Alert{}, time.Hour, false},
+		{"accepted", &control.Alert{Age: new(int64)}, 0, true},
+		{"failed", &control.Alert{Error: "no"}, 0, true},
+		{"the leader has just restarted", &control.Alert{Stopped: "pi-1 is offline"}, time.Second, false},
+		{"a board stays offline", &control.Alert{Stopped: "pi-1 is offline"}, pingsSettle, true},
+	} {
+		if got := pingIsDecided(c.alert, c.waited); got != c.want {
+			t.Errorf("%s: %v", c.name, got)
+		}
+	}
+}
+
+func TestTheMaskedURLCannotBeSet(t *testing.T) {
+	code, _, errs := newTestApp(t).Do(t, "profile", "set", "--yes", "alert.ping=https://monitor.example.com/...")
+	if code != exit.BadUsage || !strings.Contains(errs, "masked") {
+		t.Errorf("exit %d: %s", code, errs)
+	}
+}
