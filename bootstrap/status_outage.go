@@ -1,6 +1,7 @@
 package bootstrap
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -94,7 +95,9 @@ func outageSeen(s State, m Margin, c leaderView) Outage {
 			Text: writesStopped + where + ", because memory is running out on " + someOf(starved)}.
 			advise(problem.VotersStarved.Remedy())
 	case m.stop == CauseAlarm && c.answers:
-		return Outage{Cause: CauseAlarm, Text: "Writes have stopped: " + writeRefusal(s)}.
+		// A roll call shows an alarm a moment before this board learns which one it is.
+		why := cmp.Or(writeRefusal(s), "etcd has raised an alarm")
+		return Outage{Cause: CauseAlarm, Text: "Writes have stopped: " + why}.
 			advise(problem.WritesRefused.Remedy())
 	case m.stop == CauseLeader:
 		return Outage{Cause: CauseLeader, Local: m.where() != "",
@@ -123,6 +126,10 @@ func outageSeen(s State, m Margin, c leaderView) Outage {
 		case m.apart:
 			o.Text = NoQuorumHere(-m.Spare, missing)
 		}
+		if back := startingVoters(s, off); !own && len(back) >= o.Need {
+			o.Text = writesStopped + m.where() + " until etcd has started on " + someOf(back)
+			return o.advise(problem.VotersStarting.Remedy().At(s.idsOf(back...)...))
+		}
 		if len(missingHosts(s)) == 0 {
 			return o.advise(first) // their boards are on, with their data
 		}
@@ -142,6 +149,16 @@ func outageSeen(s State, m Margin, c leaderView) Outage {
 		return o.missing(s, first)
 	}
 	return Outage{}
+}
+
+// startingVoters returns those of the named voters whose boards are online with their data, and are about to start etcd.
+func startingVoters(s State, voters []string) []string {
+	names, starting := BoardNames(s), map[string]bool{}
+	starting[names[s.Self.ID]] = s.Row == Restart && s.Etcd.Proc != ProcRunning
+	for _, p := range s.Peers {
+		starting[names[p.ID]] = p.Alive && p.State == Restart && p.Cluster == ownCluster(s) && !p.runs()
+	}
+	return slices.DeleteFunc(slices.Clone(voters), func(name string) bool { return !starting[name] })
 }
 
 // lostForGood reports whether the voters that still have their data are too few for a quorum.

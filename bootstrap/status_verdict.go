@@ -137,7 +137,7 @@ func Assess(s State, call RollCall) Assessment {
 	switch {
 	case c.leaderless && (m.Spare >= 0 || len(m.Unsure) > 0 && seesMember(s)):
 		m.stoppedBy(CauseLeader)
-	case writeRefusal(s) != "":
+	case writeRefusal(s) != "", slices.ContainsFunc(call.Members, func(r Reply) bool { return r.Answer == AnswersAlarm }):
 		m.stoppedBy(CauseAlarm)
 	}
 	m.Spare = spareOverPaths(s, working, m.Spare)

@@ -294,6 +294,40 @@ func TestOutage(t *testing.T) {
 	}
 }
 
+// The members answer with an alarm before gossip or this board's own poll has brought it.
+func TestAnAlarmThatOnlyTheRollCallShowsIsAnOutage(t *testing.T) {
+	for _, from := range []string{"a", "e"} {
+		a := Assess(held(seenFrom(from)), answering(AnswersAlarm, AnswersAlarm, AnswersWell))
+		if o := a.Outage; o.Cause != CauseAlarm || o.Text != "Writes have stopped: etcd has raised an alarm" || !a.Margin.Halted() {
+			t.Errorf("from %s: %+v, %+v", from, o, a.Margin)
+		}
+	}
+}
+
+// After a power cut, two voters wait a minute for the third before they start etcd.
+func TestVotersThatAreBackAreNotAwaited(t *testing.T) {
+	for _, from := range []string{"a", "e"} {
+		s := seenFrom(from)
+		followed(&s)
+		s.Cluster.AsOf, s.Etcd = t0.Add(-time.Hour), Etcd{Proc: ProcStopped}
+		for i, p := range s.Peers {
+			if p.Role == "voter" {
+				s.Peers[i].Role, s.Peers[i].Healthy = "none", false
+			}
+		}
+		absent("c")(&s)
+		o := Assess(held(s), RollCall{Asked: true}).Outage
+		if o.Cause != CauseVoters || !strings.HasSuffix(o.Text, " until etcd has started on a and b") ||
+			!strings.Contains(o.Hint, "up to a minute") {
+			t.Errorf("from %s: %+v", from, o)
+		}
+		absent("b")(&s)
+		if o := Assess(held(s), RollCall{Asked: true}).Outage; !strings.Contains(o.Text, "2 of a, b and c are back") {
+			t.Errorf("from %s, with one voter back: %+v", from, o)
+		}
+	}
+}
+
 // A voter that is cut off from raft must not announce that the cluster has stopped.
 func TestACutOffVoterIsNoOutage(t *testing.T) {
 	s := seenFrom("a")

@@ -3,6 +3,7 @@ package control
 import (
 	"cmp"
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -168,15 +169,55 @@ func (b BoardSeen) TroubleWords() string {
 	}[trouble], trouble)
 }
 
-// Lines returns a Line for each board, the worst condition first.
+// Lines returns a Line for each board, the worst condition first. That includes voters that gossip has not shown.
 func (s Status) Lines(now time.Time) []Line {
 	lines := make([]Line, len(s.Boards))
 	for i, b := range s.Boards {
 		lines[i] = s.line(b, now)
 	}
+	lines = append(lines, s.unmetVoters()...)
 	slices.SortFunc(lines, func(a, b Line) int {
 		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Address, b.Address))
 	})
+	return lines
+}
+
+// unmetVoters lists the voters that this agent has not met since it started. Without a quorum, only the names of those
+// that are down are known.
+func (s Status) unmetVoters() (lines []Line) {
+	add := func(name, address string, works bool) {
+		l := Line{Sign: "x", Name: name, Address: address, Role: "voter", State: "not seen", Disk: "-", Version: "?",
+			Data: "?", Zone: "?"}
+		if works {
+			l.Sign, l.State = "!", "etcd works, agent not seen"
+		}
+		lines = append(lines, l)
+	}
+	for _, m := range s.Members {
+		address := "?"
+		if len(m.PeerURLs) > 0 {
+			if at, err := url.Parse(m.PeerURLs[0]); err == nil {
+				address = at.Hostname()
+			}
+		}
+		met := slices.ContainsFunc(s.Boards, func(b BoardSeen) bool {
+			if m.Board == nil { // gossip may show its board before that shows the member
+				return b.Name == m.Name && Known(b.Address) == address
+			}
+			return b.ID == *m.Board
+		})
+		if m.Started && !m.Learner && !met {
+			add(s.NameOf(m), address, m.Healthy != nil && *m.Healthy)
+		}
+	}
+	if s.Members != nil {
+		return lines
+	}
+	for _, name := range s.Margin.Down {
+		if !slices.ContainsFunc(s.Boards, func(b BoardSeen) bool { return b.Name == name }) {
+			add(name, "?", false)
+		}
+	}
 	return lines
 }
 

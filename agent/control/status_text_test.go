@@ -1,6 +1,7 @@
 package control
 
 import (
+	"slices"
 	"testing"
 	"time"
 )
@@ -22,6 +23,29 @@ func TestStepWords(t *testing.T) {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}
+}
+
+func TestLinesListVotersThatTheAgentHasNotMet(t *testing.T) {
+	member := func(name, host string, board *string, healthy bool) Member {
+		return Member{ID: name, Name: name, PeerURLs: []string{"https://" + host + ":2380"}, Started: true, Board: board,
+			Healthy: &healthy}
+	}
+	s := Status{Boards: []BoardSeen{{ID: "a", Name: "pi-1", Standing: "well"}}, Margin: Margin{Down: []string{"pi-1", "pi-2"}},
+		Members: []Member{member("pi-1", "10.0.0.1", new("a"), false), member("pi-2", "10.0.0.2", new("b"), false),
+			member("pi-3", "[fd00::3]", nil, true), {ID: "learner", Learner: true, Started: true}}}
+	mustList := func(want ...string) {
+		t.Helper()
+		var got []string
+		for _, l := range s.Lines(time.Time{}) {
+			got = append(got, l.Sign+" "+l.Name+" "+l.Address+" "+l.State)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+	mustList("x pi-2 10.0.0.2 not seen", "! pi-3 fd00::3 etcd works, agent not seen", "  pi-1 ? healthy")
+	s.Members = nil // no quorum
+	mustList("x pi-2 ? not seen", "  pi-1 ? healthy")
 }
 
 // After a swap of cards, gossip still shows this board's ID at the other address.

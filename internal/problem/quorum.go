@@ -24,6 +24,9 @@ var (
 		"the boards. The cluster resumes automatically when a majority of the voters is back")
 	VotersMissed = cause("quorum/voters-missed", "[there agent power network] check {THEIR} power, network and "+
 		"agent")
+	VotersStarting = cause("quorum/voters-starting", "enough voters are online. After a power cut, they wait up to a "+
+		"minute for the other boards before they start etcd\n[there] if this persists, run `agent explain` on those "+
+		"voters to see why")
 	OwnEtcdDown = cause("quorum/own-etcd", "[if] etcd is not ready on this board. If this persists, run `agent "+
 		"explain` to see why")
 	HoldersOff = cause("quorum/holders-off", "[power network] power on the boards that have the cluster's data, or "+

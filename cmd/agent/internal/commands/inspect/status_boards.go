@@ -38,8 +38,10 @@ func (l statusLayout) boards(s control.Status, lines int) string {
 	}
 	rows := s.Lines(l.now)
 	clusters := map[string]bool{}
-	for i, b := range s.Boards {
+	for _, b := range s.Boards {
 		clusters[control.Known(b.ClusterID)] = b.ClusterID != nil
+	}
+	for i := range rows {
 		if rows[i].This && l.reader.Profile == "" {
 			rows[i].Name += " (this)"
 		}
