@@ -25,7 +25,7 @@ var (
 	VotersMissed = cause("quorum/voters-missed", "[there agent power network] check {THEIR} power, network and "+
 		"agent")
 	VotersStarting = cause("quorum/voters-starting", "enough voters are online. After a power cut, they wait up to a "+
-		"minute for the other boards before they start etcd\n[there] if this persists, run `agent explain` on those "+
+		"minute for the other boards before they start etcd\n[if there] if this persists, run `agent explain` on those "+
 		"voters to see why")
 	OwnEtcdDown = cause("quorum/own-etcd", "[if] etcd is not ready on this board. If this persists, run `agent "+
 		"explain` to see why")
