@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"errors"
 	"fmt"
 	"strconv"
 
@@ -21,8 +22,8 @@ func (b *board) takeAdopted(p *profiles.Profile, agree *agreement) error {
 	}
 	if !there {
 		if resume, unfinished := statedir.Adopting(b.dir.Path()); unfinished {
-			return fmt.Errorf("`agent adopt` has not finished taking over the existing etcd member on this board; %s",
-				problem.AdoptResume.Remedy(resume))
+			return problem.AdoptResume.Remedy(resume).For(
+				errors.New("`agent adopt` has not finished taking over the existing etcd member on this board"))
 		}
 		return nil
 	}
@@ -31,8 +32,8 @@ func (b *board) takeAdopted(p *profiles.Profile, agree *agreement) error {
 		return fmt.Errorf("the state file that `agent adopt` saved on this board is damaged: invalid cluster ID: %w", err)
 	}
 	if has := agree.machine.Chosen(); has != nil && has.ClusterID() != id {
-		return fmt.Errorf("the adopted etcd data belongs to cluster %s, but this fleet has already created cluster %x; %s",
-			given.Cluster, has.ClusterID(), problem.AdoptOtherCluster.Remedy(given.From))
+		return problem.AdoptOtherCluster.Remedy(given.From).For(fmt.Errorf("the adopted etcd data belongs to cluster "+
+			"%s, but this fleet has already created cluster %x", given.Cluster, has.ClusterID()))
 	}
 	if !b.dir.Handover().Signed(b.record) {
 		next := b.record

@@ -127,8 +127,7 @@ func snapshotRefusal(s State, kept []KeptSnapshot) problem.Problem {
 		}
 		return problem.Problem{}
 	}
-	return problem.OrderRefused.Found("this board has no snapshot named " + s.From +
-		". Run `agent snapshot list` to see the names")
+	return problem.SnapshotNotKept.Refuses("this board has no snapshot named " + s.From)
 }
 
 // ClaimRefusal returns why this board cannot claim the data on its disk, or "". Data that another living board uses

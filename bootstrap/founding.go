@@ -105,7 +105,7 @@ func proposePlan(s State, able []Peer) Action {
 		}
 		a.Why += fmt.Sprintf(". The last attempt was declined by %s: %s. The boards retry until they agree", name, reason)
 		if board != s.Self.ID {
-			a.Why += ". If this persists, run `agent status` on " + name
+			a = a.advise(problem.StatusThere.Remedy(name).At(board))
 		}
 	}
 	if wait := slot.Sub(s.Now); wait > 0 {

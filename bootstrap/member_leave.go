@@ -54,8 +54,8 @@ func leave(s State) Action {
 			// The other voters may be unable to reach each other.
 			return Action{Do: Wait, Row: Leave,
 				Why: "this board cannot leave yet, because it is the leader and no other voter can take over. " +
-					"It will leave as soon as one can. If this persists, run `agent doctor`",
-				WaitsFor: []string{"leader"}, Again: recheckInterval}
+					"It will leave as soon as one can",
+				WaitsFor: []string{"leader"}, Again: recheckInterval}.advise(problem.DoctorSaysWhy.Remedy())
 		}
 	}
 	if told := s.Now.Sub(s.Since); s.Row != Leave || told < leaveNotice {

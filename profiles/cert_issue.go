@@ -17,6 +17,8 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"muster/internal/problem"
 )
 
 // Request says what a certificate is for. Loopback (127.0.0.1, ::1, localhost) is
@@ -62,8 +64,8 @@ func (r Request) names() (ips []netip.Addr, dns []string, err error) {
 	}
 	slices.SortFunc(ips, netip.Addr.Compare)
 	if slices.Contains(r.DNS, "") {
-		return nil, nil, errors.New("one of the certificate's DNS names is empty, probably because this board has no " +
-			`host name. Set one with "agent hostname NAME"`)
+		return nil, nil, problem.SetHostname.Remedy().For(
+			errors.New("one of the certificate's DNS names is empty, probably because this board has no host name"))
 	}
 	dns = append([]string{PeerName}, r.DNS...)
 	slices.Sort(dns)

@@ -239,5 +239,16 @@ func failure(resp *http.Response) error {
 		_ = json.Unmarshal([]byte(resp.Header.Get(refusalHeader)), &fields) // an older agent sends none
 		return fromBoard(resp, cmp.Or(fields.Refusal(text).Err(), ErrRefused))
 	}
-	return fromBoard(resp, errors.New(text))
+	var steps problem.Steps
+	_ = json.Unmarshal([]byte(resp.Header.Get(stepsHeader)), &steps) // most errors have none
+	return fromBoard(resp, advised(text, steps))
+}
+
+// advised puts an error together again from its text and the steps of the remedy that ends it.
+func advised(text string, steps problem.Steps) error {
+	remedy := problem.Received("", "", steps)
+	if fault, found := strings.CutSuffix(text, "; "+remedy.String()); found {
+		return remedy.For(errors.New(fault))
+	}
+	return errors.New(text)
 }

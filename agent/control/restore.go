@@ -144,13 +144,14 @@ type restoreLine struct {
 type lineFailure struct {
 	Failed  string          `json:"failed,omitempty"`
 	Refusal *problem.Fields `json:"refusal,omitempty"`
+	Steps   problem.Steps   `json:"steps,omitzero"` // of an error that is no refusal
 }
 
 func lineFailureOf(err error) lineFailure {
 	if p := problem.Refused(err); p.ID != "" {
-		return lineFailure{p.Text(), p.Fields()}
+		return lineFailure{Failed: p.Text(), Refusal: p.Fields()}
 	} else if err != nil {
-		return lineFailure{Failed: err.Error()}
+		return lineFailure{Failed: err.Error(), Steps: problem.RemedyOf(err).Steps()}
 	}
 	return lineFailure{}
 }
@@ -162,7 +163,7 @@ func (f lineFailure) err() error {
 	case f.Refusal != nil:
 		return f.Refusal.Refusal(f.Failed).Err()
 	}
-	return errors.New(f.Failed)
+	return advised(f.Failed, f.Steps)
 }
 
 func handleRestore(mux *http.ServeMux, k Keeper) {

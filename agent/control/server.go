@@ -141,6 +141,14 @@ const maxOrder, maxRollout = 16 << 10, 128 << 10
 // whole sentence, which older commands print.
 const refusalHeader = "Muster-Refusal"
 
+// stepsHeader carries the steps of any other error's remedy in the same way.
+const stepsHeader = "Muster-Steps"
+
+func setJSONHeader[T *problem.Fields | problem.Steps](w http.ResponseWriter, name string, value T) {
+	text, _ := json.Marshal(value) // strings cannot fail
+	w.Header().Set(name, strings.ReplaceAll(string(text), "\x7f", `\u007f`))
+}
+
 // taken answers an order.
 func taken(w http.ResponseWriter, refusal string, err error) {
 	switch {
@@ -162,11 +170,13 @@ func reply(w http.ResponseWriter, said any, err error) {
 	switch {
 	case errors.Is(err, ErrRefused):
 		if fields := problem.Refused(err).Fields(); fields != nil {
-			text, _ := json.Marshal(fields) // strings cannot fail
-			w.Header().Set(refusalHeader, strings.ReplaceAll(string(text), "\x7f", `\u007f`))
+			setJSONHeader(w, refusalHeader, fields)
 		}
 		http.Error(w, strings.TrimPrefix(err.Error(), ErrRefused.Error()+": "), http.StatusConflict)
 	case err != nil:
+		if steps := problem.RemedyOf(err).Steps(); steps != (problem.Steps{}) {
+			setJSONHeader(w, stepsHeader, steps)
+		}
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 	default:
 		w.Header().Set("Content-Type", "application/json")

@@ -9,9 +9,9 @@ import (
 
 	"muster/agent/control"
 	"muster/internal/blame"
-	"muster/internal/older"
 	"muster/internal/problem"
 	"muster/internal/quote"
+	"muster/internal/wording"
 )
 
 // absence is why a board has not answered.
@@ -92,10 +92,10 @@ func isolated(f fleet, known causes) causes {
 		known[i].out, known[i].hides = f.boards, f.boards
 		return nil
 	case isDown:
-		p = problem.GossipDown.Found(older.NameBoard(down.Fault, b.Name)).
+		p = problem.GossipDown.Found(wording.NameBoard(down.Fault, b.Name)).
 			Because(down.Advice())
 	case isAstray:
-		p = problem.AddressGoneCheck.Found(older.NameBoard(astray.Fault, b.Name)).
+		p = problem.AddressGoneCheck.Found(wording.NameBoard(astray.Fault, b.Name)).
 			Because(astray.Advice())
 	case b.survey != nil && b.survey.NoAddress, b.survey == nil && b.warns("address/gone"):
 		p = problem.AddressGoneCheck.Found(b.Name + " has lost its IP address " + b.Address + " and cannot reach any " +

@@ -22,7 +22,7 @@ import (
 var ErrNone = errors.New("there is no such snapshot")
 
 func noSuch(name string) error {
-	return fmt.Errorf("%w on this board: %q; %s", ErrNone, name, problem.SnapshotNotKept.Remedy())
+	return problem.SnapshotNotKept.Remedy().For(fmt.Errorf("%w on this board: %q", ErrNone, name))
 }
 
 const (

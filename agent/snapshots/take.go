@@ -18,6 +18,7 @@ import (
 	"muster/agent/internal/wake"
 	"muster/agent/wholefile"
 	"muster/bootstrap/etcd"
+	"muster/internal/problem"
 )
 
 // Source is the cluster from which a snapshot is taken.
@@ -80,8 +81,8 @@ func (s Source) take(ctx context.Context, path, odd string) (known control.Snaps
 		return control.Snapshot{}, err
 	}
 	if s.Cluster != "" && list.ClusterID != s.Cluster {
-		return control.Snapshot{}, fmt.Errorf("reached cluster %s, but expected cluster %s. Run `agent doctor` to "+
-			"check whether all boards are in the same cluster", list.ClusterID, s.Cluster)
+		return control.Snapshot{}, problem.SameCluster.Remedy().For(
+			fmt.Errorf("reached cluster %s, but expected cluster %s", list.ClusterID, s.Cluster))
 	}
 	err = all.Retry(ctx, func() (err error) {
 		known, err = s.takeOnce(ctx, all, list, path, odd)

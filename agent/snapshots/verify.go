@@ -17,6 +17,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/wholefile"
 	"muster/bootstrap/etcd"
+	"muster/internal/problem"
 	"muster/internal/regular"
 )
 
@@ -57,9 +58,8 @@ func (s *Store) reread(ctx context.Context, known control.Snapshot, reader etcd.
 		return read, err
 	}
 	if known.SHA256 == "" {
-		return read, fmt.Errorf("cannot verify snapshot %s, because the metadata with its checksum is unreadable. Use "+
-			"another snapshot, or take a new one with `agent snapshot save`",
-			known.Name)
+		return read, problem.SnapshotUnproved.Remedy().For(
+			fmt.Errorf("cannot verify snapshot %s, because the metadata with its checksum is unreadable", known.Name))
 	}
 	if known.SHA256 != read.SHA256 || known.Hash != read.Hash || known.Revision != read.Revision {
 		return read, fmt.Errorf("%w: the file holds revision %d with hash %d, but revision %d with hash %d was recorded "+

@@ -14,6 +14,7 @@ import (
 	"muster/agent/hardware"
 	"muster/agent/wholefile"
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 // signature is owner.json inside the data directory: who made it.
@@ -76,10 +77,8 @@ func (d *Dir) ClearUnfinished(b Record) (string, error) {
 		}
 	}
 	if n >= maxUnfinished {
-		return "", fmt.Errorf("etcd's first start has already been interrupted %d times, and the incomplete data "+
-			"directories are in %s. Find out why the starts fail with `journalctl -u muster` on this board, and then "+
-			"remove those directories", n,
-			d.Path("archive"))
+		return "", problem.FirstStartsFail.Remedy().For(fmt.Errorf("etcd's first start has already been interrupted "+
+			"%d times, and the incomplete data directories are in %s", n, d.Path("archive")))
 	}
 	name, err := d.Archive().NextName("unborn", b.Life)
 	if err != nil {

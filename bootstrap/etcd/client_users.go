@@ -266,7 +266,7 @@ func (c *Client) EnableAccess(ctx context.Context) (password string, err error) 
 	})
 	switch {
 	case err != nil && made:
-		return "", fmt.Errorf("cannot enable access control: %w; %s", err, problem.RootPasswordLost.Remedy())
+		return "", problem.RootPasswordLost.Remedy().For(fmt.Errorf("cannot enable access control: %w", err))
 	case err != nil:
 		return "", fmt.Errorf("cannot enable access control: %w; %s", err, problem.TryAgain.Remedy())
 	case made:

@@ -1,6 +1,6 @@
-// Package older recovers structured fields from messages that arrive as plain text: those of older boards, stored
-// events and plain errors. It is the only code that depends on the wording of Muster's messages, so that current
-// messages can be reworded freely. Its patterns match released versions, and must not change. The package does no I/O.
+// Package older recovers structured fields from messages that arrive as plain text: those of older boards, and
+// remedies that are stored or sent in a format without steps. It never looks for commands in a current fact, so those
+// can be reworded freely. Its patterns match released versions, and must not change. The package does no I/O.
 package older
 
 import (

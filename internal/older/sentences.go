@@ -9,35 +9,13 @@ import (
 )
 
 var (
-	thisBoard = regexp.MustCompile(`\b[Tt]his board\b`)
-	thisAgent = regexp.MustCompile(`\b[Tt]his agent\b`)
-	quotation = regexp.MustCompile(`"[^"\n]*"`)
 	// quotedCommand matches a quoted command, and the words before and after it that say where to run it.
 	quotedCommand = regexp.MustCompile("(?:\\bon ([\\w.-]+|that board), )?" +
 		"(`(?:dmesg|(?:agent|systemctl|journalctl|apt|apt-mark|dpkg|chmod|chown|chgrp|du|ss|ping) [^`\n]*)`|" +
 		`"(?:agent|systemctl|journalctl) [^"\n]*")( here\b| there\b|(?: with [a-z ]+?)? on (?:this board|any\b|[\w.-]*\w))?`)
 )
 
-// NameBoard puts a board's name in place of the words by which it refers to itself. Quotations and the user's own
-// arguments stay as they are.
-func NameBoard(text, name string, arguments ...string) string {
-	// Every phrase that is replaced has a space.
-	shield := func(words string) string { return strings.ReplaceAll(words, " ", "\x00") }
-	for _, argument := range arguments {
-		if _, value, joined := strings.Cut(argument, "="); joined && strings.HasPrefix(argument, "-") {
-			argument = value
-		}
-		if strings.Contains(strings.TrimSpace(argument), " ") {
-			text = strings.ReplaceAll(text, argument, shield(argument))
-		}
-	}
-	text = strings.NewReplacer(" runs here", " runs on "+name, " run here", " run on "+name).
-		Replace(quotation.ReplaceAllStringFunc(text, shield))
-	text = thisAgent.ReplaceAllLiteralString(thisBoard.ReplaceAllLiteralString(text, name), name+"'s agent")
-	return strings.ReplaceAll(text, "\x00", " ")
-}
-
-// Steps cuts a sentence into pieces with one command each, and returns its cause if that affects the commands. The
+// Steps cuts a remedy into pieces with one command each, and returns its cause if that affects the commands. The
 // texts add up to the sentence. A step's Board is the word that stands for a board, which need not be a name.
 func Steps(text string) (steps []problem.Step, cause string) {
 	if strings.Contains(text, "if it belongs to the fleet, run `agent join --profile FILE --instead`") {

@@ -119,9 +119,10 @@ var (
 
 	SnapshotUnknown = cause("snapshot/unknown", "list the snapshots with `agent snapshot list`\nlist the boards with "+
 		"`agent status`")
-	SnapshotRotten  = cause("snapshot/rotten", "choose another snapshot from `agent snapshot list`")
-	SnapshotNewer   = cause("snapshot/newer", "upgrade Muster to use this snapshot")
-	SnapshotForeign = cause("snapshot/other-fleet",
+	SnapshotRotten   = cause("snapshot/rotten", "choose another snapshot from `agent snapshot list`")
+	SnapshotUnproved = cause("snapshot/no-checksum", "[if] use another snapshot, or take a new one with `agent snapshot save`")
+	SnapshotNewer    = cause("snapshot/newer", "upgrade Muster to use this snapshot")
+	SnapshotForeign  = cause("snapshot/other-fleet",
 		"[if] to restore this snapshot anyway, run `agent recover --from {FILE} --other-fleet`")
 	SnapshotUnreadable = cause("snapshot/permission", "run `chgrp _muster {FILE}`\nthen run `chmod g+r {FILE}`")
 	HistoryLacks       = cause("history/lacks",

@@ -12,7 +12,15 @@ var (
 	InAMinute    = cause("order/too-early", "try again in a minute")
 	LeaveThere   = cause("forget/on", "[if there] to remove a running board from the fleet, run `agent leave` on "+
 		"that board")
-	AgentLingers  = cause("forget/agent-runs", "stop that agent, or power off the board. Then run the command again")
+	AgentLingers     = cause("forget/agent-runs", "stop that agent, or power off the board. Then run the command again")
+	DoctorSaysWhy    = cause("see/doctor", "[if] if this persists, run `agent doctor`")
+	StatusThere      = cause("see/status-there", "[if there] if this persists, run `agent status` on {BOARD}")
+	RolloutSaysMore  = cause("see/rollout-status", "run `agent rollout` to see the rollout status and the next step")
+	SameCluster      = cause("see/clusters", "run `agent doctor` to check whether all boards are in the same cluster")
+	CertificateNames = cause("see/certificates", "run `agent cert list` to see the names")
+	SetHostname      = cause("name/none", "set one with `agent hostname NAME`")
+	FirstStartsFail  = cause("etcd/first-starts", "find out why the starts fail with `journalctl -u muster` on this "+
+		"board, and then remove those directories")
 	StatusSaysWhy = cause("see/status", "run `agent status` to see why")
 	SeatHeld      = cause("forget/seated",
 		"wait until a standby has replaced that board (`agent status` shows when)\n[if or] if the board is "+

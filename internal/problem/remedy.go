@@ -17,7 +17,7 @@ func (c *Cause) Remedy(values ...string) Remedy {
 	return Remedy{cause: c.Code, grade: c.Grade, steps: c.template.fill(values)}
 }
 
-// Text returns a fault and the cause's remedy as one sentence, for an error or a line that carries no fields.
+// Text returns a fault and the cause's remedy as one sentence, for a line or a field that can hold only text.
 func (c *Cause) Text(fault string, values ...string) string {
 	return Problem{Fault: fault, Remedy: c.Remedy(values...)}.Text()
 }

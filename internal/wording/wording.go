@@ -109,7 +109,7 @@ func (r Reader) lines(each []problem.Step) (lines []Line) {
 	}
 	switch {
 	case step.Has(problem.Prose):
-		return []Line{{Text: r.Sentence(step.Text)}}
+		return []Line{{Text: r.prose(step.Text)}}
 	case step.Command == "" || !bare:
 		return []Line{{Text: r.named(r.inline(step), r.command(step))}}
 	case r.Profile == "", step.Login && step.Has(problem.There, problem.Chosen):
@@ -123,8 +123,24 @@ func (r Reader) lines(each []problem.Step) (lines []Line) {
 	return lines
 }
 
-// Sentence words text that has arrived without steps: a fact, an error, a stored event, or the hint of an older board.
+// Fact words a statement. A command in it is only mentioned, so it stays as it is.
+func (r Reader) Fact(text string) string { return r.named(text) }
+
+// Sentence words a fact that may be followed by a semicolon and a remedy without steps. That is how older versions send
+// every problem, and how [problem.Problem.Text] fills a field that can hold only text.
 func (r Reader) Sentence(text string) string {
+	fact, remedy, found := strings.Cut(text, "; ")
+	if !found || r.Profile == "" {
+		return r.Fact(text)
+	}
+	return r.Fact(fact + "; " + r.withCommands(remedy))
+}
+
+// prose words a remedy that has arrived without steps.
+func (r Reader) prose(text string) string { return r.named(r.withCommands(text)) }
+
+// withCommands takes every quoted command for advice, and puts in the one that the reader has to type.
+func (r Reader) withCommands(text string) string {
 	if r.Profile == "" {
 		return text
 	}
@@ -136,14 +152,14 @@ func (r Reader) Sentence(text string) string {
 	if note := r.loginNote(steps); note != "" {
 		text += " (" + note + ")"
 	}
-	return r.named(text)
+	return text
 }
 
 func (r Reader) named(text string, keep ...string) string {
 	if r.Profile == "" {
 		return text
 	}
-	return older.NameBoard(text, r.Board(), append(keep, r.Arguments...)...)
+	return NameBoard(text, r.Board(), append(keep, r.Arguments...)...)
 }
 
 // forCause allows for a board that has missed a new secret. Only the former profile reaches it, so the reader's profile

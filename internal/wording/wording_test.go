@@ -11,7 +11,22 @@ import (
 var testWording = Reader{Profile: "lab.yaml", Speaker: "pi-1", Arguments: []string{"restore", "--from=./this agent.db"},
 	Boards: []Board{{"1", "pi-1", "10.0.0.1"}, {"2", "pi-2", "10.0.0.2"}}}
 
-func TestSentencesWithoutSteps(t *testing.T) {
+// relayed words a remedy that has arrived as text.
+func relayed(r Reader, text string) string { return r.Remedy(problem.Relayed("", text)) }
+
+func TestFactsKeepTheirCommands(t *testing.T) {
+	for board, laptop := range map[string]string{
+		"as a result of `agent join`, this board changed":    "as a result of `agent join`, pi-1 changed",
+		"it will stop working after `agent rotate --finish`": "it will stop working after `agent rotate --finish`",
+		"`agent adopt` has not finished; run `agent doctor`": "`agent adopt` has not finished; run `agent doctor --profile lab.yaml`",
+	} {
+		if got := testWording.Sentence(board); got != laptop {
+			t.Errorf("got %s\nwant %s", got, laptop)
+		}
+	}
+}
+
+func TestRemediesWithoutSteps(t *testing.T) {
 	for board, laptop := range map[string]string{
 		"All is well, as far as this board sees": "All is well, as far as pi-1 sees",
 		"this board's disk; this agent waits":    "pi-1's disk; pi-1's agent waits",
@@ -59,12 +74,12 @@ func TestSentencesWithoutSteps(t *testing.T) {
 		if laptop == "" {
 			laptop = board
 		}
-		got := testWording.Sentence(board)
-		if sentence, _, noted := strings.Cut(got, " (needs a login on "); sentence != laptop || testWording.Sentence(got) != got ||
+		got := relayed(testWording, board)
+		if sentence, _, noted := strings.Cut(got, " (needs a login on "); sentence != laptop || relayed(testWording, got) != got ||
 			noted != strings.Contains(laptop, "`ssh ") {
-			t.Errorf("%s\n got %s\nwant %s\nthen %s", board, got, laptop, testWording.Sentence(got))
+			t.Errorf("%s\n got %s\nwant %s\nthen %s", board, got, laptop, relayed(testWording, got))
 		}
-		if got := (Reader{}).Sentence(board); got != board {
+		if got := relayed(Reader{}, board); got != board {
 			t.Errorf("on a board, %s has become %s", board, got)
 		}
 	}
@@ -114,7 +129,8 @@ func TestHintsNameTheWayWithoutALogin(t *testing.T) {
 		usual(problem.EjectUnfinished): "",
 	} {
 		// An older board passes on only the sentence.
-		for _, got := range []string{testWording.Remedy(remedy), testWording.Sentence(remedy.String())} {
+		for _, got := range []string{testWording.Remedy(remedy), relayed(testWording, remedy.String()),
+			testWording.Sentence("a fault; " + remedy.String())} {
 			if _, note, offered := strings.Cut(got, ". If you cannot log in, "); offered != (way != "") || !strings.Contains(note, way) ||
 				!strings.Contains(got, "(needs a login on ") {
 				t.Errorf("want %q: %s", way, got)

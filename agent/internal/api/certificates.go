@@ -154,7 +154,7 @@ func (s *Server) revoke(ctx context.Context, v *View, name string) (control.Revo
 	had, err := v.Issuer.Revoke(name)
 	if err != nil {
 		if errors.Is(err, applications.ErrNone) {
-			err = fmt.Errorf("%w. To see the names, run `agent cert list`", err)
+			err = problem.CertificateNames.Remedy().For(err)
 		}
 		return control.Revoked{}, fmt.Errorf("cannot revoke certificates of %s: %w", name, err)
 	}
@@ -279,7 +279,7 @@ func (s *Server) adminClient() (*View, *etcd.Client, error) {
 		return nil, nil, err
 	}
 	if len(v.Target.Endpoints) == 0 {
-		return nil, nil, errors.New("cannot reach any etcd member. Run `agent status` to see why")
+		return nil, nil, problem.StatusSaysWhy.Remedy().For(errors.New("cannot reach any etcd member"))
 	}
 	config := v.Target.Client()
 	config.Patience, config.Cluster = adminPatience, v.Target.Cluster

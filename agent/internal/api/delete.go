@@ -11,6 +11,7 @@ import (
 	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
+	"muster/internal/problem"
 )
 
 // deletionNote is what a resumption needs of a deletion.
@@ -35,7 +36,7 @@ func (s *Server) Delete(ctx context.Context, order control.Deleting,
 	// The local endpoint follows the members for as long as the deletion takes.
 	to := v.access()
 	if len(to.Endpoints) == 0 {
-		return done, errors.New("this board has not discovered any etcd member yet. Run `agent status` to see why")
+		return done, problem.StatusSaysWhy.Remedy().For(errors.New("this board has not discovered any etcd member yet"))
 	}
 	c, err := etcd.Dial(etcd.ClientConfig{Endpoints: to.Endpoints, CA: to.CA, Cert: to.Cert, Key: to.Key,
 		RequestTimeout: min(order.Patience, etcd.DeleteRequestTimeout)})

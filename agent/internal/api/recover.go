@@ -66,7 +66,7 @@ func (s *Server) orderRecovery(ctx context.Context, r control.Recovery) (by cont
 		s.forwardOrder(ctx, source.Board, PeerQuery{Recover: &ForwardedRecovery{r.Check, o.Succession}}))
 	switch p := problem.Refused(err); {
 	case errors.Is(err, errUnanswered):
-		err = fmt.Errorf("%s has the newest data, but did not respond; %s", source.Name, problem.RecoverAgain.Remedy())
+		err = problem.RecoverAgain.Remedy().For(fmt.Errorf("%s has the newest data, but did not respond", source.Name))
 	case p.ID != "":
 		p.Fault = source.Name + " refused the request: " + p.Fault
 		err = p.Err()

@@ -11,7 +11,7 @@ import (
 )
 
 // errNoRollouts is the answer of an agent in safe mode.
-var errNoRollouts = errors.New(problem.StatusSaysWhy.Text("this agent cannot use its state directory"))
+var errNoRollouts = problem.StatusSaysWhy.Remedy().For(errors.New("this agent cannot use its state directory"))
 
 // Rollout describes the fleet's rollout.
 func (s *Server) Rollout(context.Context) (control.Rollout, error) {

@@ -117,7 +117,7 @@ func (s *Service) source(cfg Config, rate int) snapshots.Source {
 func (s *Service) compare(ctx context.Context, r snapshots.Restoring, size int64) (control.Restored, error) {
 	cfg := s.currentConfig()
 	if len(cfg.Target.Endpoints) == 0 {
-		return control.Restored{}, errors.New(problem.RestoreNeedsCluster.Text("cannot reach any etcd member"))
+		return control.Restored{}, problem.RestoreNeedsCluster.Remedy().For(errors.New("cannot reach any etcd member"))
 	}
 	if err := checkMemory(size); err != nil && !r.Order.FromHistory() { // the cluster's history needs no second etcd
 		return control.Restored{}, err

@@ -25,6 +25,7 @@ import (
 	"muster/agent/internal/wake"
 	"muster/agent/statedir"
 	"muster/bootstrap"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 	"muster/internal/signed"
 	"muster/profiles"
@@ -190,10 +191,11 @@ func (s *Service) store(r rollout.Record) bool {
 		if r.Last.Why != "" {
 			text += ": " + r.Last.Why
 		}
+		var next problem.Remedy
 		if r.Last.Result != rollout.ResultPassed {
-			text += ". Run `agent rollout` to see the rollout status and the next step"
+			next = problem.RolloutSaysMore.Remedy()
 		}
-		s.log(string(r.Last.Result), text)
+		s.logWithRemedy(string(r.Last.Result), text, next)
 	}
 	return true
 }
@@ -213,9 +215,15 @@ func (s *Service) logStep() {
 	}
 }
 
-func (s *Service) log(name, text string) {
-	s.config.Log.Info().Str("rollout", name).Msg(text)
-	s.Record(control.Event{Kind: "rollout", Name: name, Text: text})
+func (s *Service) log(name, text string) { s.logWithRemedy(name, text, problem.Remedy{}) }
+
+func (s *Service) logWithRemedy(name, text string, remedy problem.Remedy) {
+	line := s.config.Log.Info().Str("rollout", name)
+	if hint := remedy.String(); hint != "" {
+		line = line.Str("hint", hint)
+	}
+	line.Msg(text)
+	s.Record(control.Event{Kind: "rollout", Name: name, Text: text, Hint: remedy.String(), Steps: remedy.Steps()})
 }
 
 // Spare is called when the loop has decided to restart for View.Restart. It reports whether the agent must go on

@@ -75,9 +75,14 @@ func (f *Failure) Print(w io.Writer, reader wording.Reader) {
 	if f.What != "" {
 		text += f.What + ": "
 	}
-	text += output.OneLine(reader.Sentence(plain.Error(f.Err.Error()))) + "\n"
-	if hint := reader.Remedy(f.Hint); hint != "" && output.IsTerminal(w) {
-		text += "  hint: " + reader.List(f.Hint, len("  hint: ")) + "\n"
+	reason, remedy := f.Err.Error(), f.Hint
+	if own := problem.RemedyOf(f.Err); own != (problem.Remedy{}) { // it moves from the text to the hint
+		reason = strings.ReplaceAll(reason, "; "+own.String(), "")
+		remedy = problem.Received(own.Cause(), "", own.Steps().Union(f.Hint.Steps()))
+	}
+	text += output.OneLine(reader.Sentence(plain.Error(reason))) + "\n"
+	if hint := reader.Remedy(remedy); hint != "" && output.IsTerminal(w) {
+		text += "  hint: " + reader.List(remedy, len("  hint: ")) + "\n"
 	} else if hint != "" { // scripts are promised one line
 		text += "  hint: " + output.OneLine(hint) + "\n"
 	}

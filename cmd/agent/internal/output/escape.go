@@ -2,6 +2,7 @@ package output
 
 import (
 	"reflect"
+	"slices"
 
 	"muster/internal/quote"
 	"muster/internal/wording"
@@ -18,6 +19,9 @@ func ForReader[T any](r wording.Reader, answer T) T {
 	return answer
 }
 
+// remedyFields hold the text of a remedy, which [wording.Reader.Remedy] words as a whole.
+var remedyFields = []string{"Hint", "Remedy"}
+
 // escapeStrings copies whatever v refers to before it changes that. Answers hold no maps or interfaces with text.
 func escapeStrings(r wording.Reader, v reflect.Value) {
 	switch kind := v.Kind(); {
@@ -26,7 +30,11 @@ func escapeStrings(r wording.Reader, v reflect.Value) {
 		v.SetString(r.Sentence(quote.Text(v.String())))
 	case kind == reflect.Struct:
 		for i := range v.NumField() {
-			escapeStrings(r, v.Field(i))
+			if slices.Contains(remedyFields, v.Type().Field(i).Name) {
+				escapeStrings(wording.Reader{}, v.Field(i))
+			} else {
+				escapeStrings(r, v.Field(i))
+			}
 		}
 	case kind == reflect.Pointer && !v.IsNil():
 		own := reflect.New(v.Type().Elem())

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -78,10 +77,10 @@ func (p *Program) Run(ctx context.Context, args []string) int {
 }
 
 // unexplained reports whether a failure lacks a next step. The system's error for a file needs none, and an
-// error from the agent may name a command in its text.
+// error from the agent may bring its own remedy.
 func unexplained(f *exit.Failure) bool {
 	return f.Code == exit.Failed && f.Err != nil && f.Hint == (problem.Remedy{}) &&
-		!errors.As(f.Err, new(*fs.PathError)) && !strings.Contains(f.Err.Error(), "run `agent ")
+		!errors.As(f.Err, new(*fs.PathError)) && problem.RemedyOf(f.Err) == (problem.Remedy{})
 }
 
 // AsFailure is the failure of a command. started tells its own errors from those of the command line.

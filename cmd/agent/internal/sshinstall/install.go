@@ -23,9 +23,9 @@ import (
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/poll"
 	"muster/cmd/agent/internal/provision"
-	"muster/internal/older"
 	"muster/internal/quote"
 	"muster/internal/regular"
+	"muster/internal/wording"
 )
 
 const (
@@ -372,7 +372,7 @@ func onHost(h *host, err error) error {
 	if !ok {
 		f = exit.New(exit.Failed, err, againHint)
 	}
-	return exit.New(f.Code, fmt.Errorf("%s: %s", h.name, older.NameBoard(f.Error(), h.name)), f.Hint)
+	return exit.New(f.Code, fmt.Errorf("%s: %s", h.name, wording.NameBoard(f.Error(), h.name)), f.Hint)
 }
 
 // unchanged is report for the failures of the checks.

@@ -14,7 +14,6 @@ import (
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/poll"
 	"muster/cmd/agent/internal/provision"
-	"muster/internal/older"
 	"muster/internal/problem"
 	"muster/internal/wording"
 )
@@ -79,7 +78,7 @@ func (in *installer) askStatus(ctx context.Context, h *host) error {
 	case output.Placed(*s):
 		in.say(h, h.name+" is a "+s.Board.Role)
 	default:
-		text := older.NameBoard(output.BoardProgress(*s), h.name)
+		text := wording.NameBoard(output.BoardProgress(*s), h.name)
 		if !strings.HasPrefix(text, h.name+" ") {
 			text = h.name + ": " + text
 		}

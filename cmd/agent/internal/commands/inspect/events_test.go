@@ -139,3 +139,23 @@ func TestEventsInPlainWords(t *testing.T) {
 		}
 	}
 }
+
+func TestEventsThatMentionACommandGiveNoAdvice(t *testing.T) {
+	laptop := wording.Reader{Profile: "lab.yaml", Speaker: "pi-1",
+		Boards: []wording.Board{{ID: "b1", Name: "pi-1", Address: "10.0.0.1"}}}
+	for text, want := range map[string]string{
+		"as a result of `agent join`, this board changed": "as a result of `agent join`, pi-1 changed\n",
+		"pi-2 was removed with `agent forget`":            "pi-2 was removed with `agent forget`\n",
+		// An older version stored a warning with its remedy, and without steps.
+		"`agent adopt` failed; run `agent doctor`": "`agent adopt` failed; run `agent doctor --profile lab.yaml`\n",
+	} {
+		var out strings.Builder
+		g := &Group{App: cli.New(nil, nil, &out, &out)}
+		if err := g.printEventOf(laptop, "", control.Event{Kind: "warning", Text: text}); err != nil {
+			t.Fatal(err)
+		}
+		if !strings.HasSuffix(out.String(), want) {
+			t.Errorf("got %q, want %q", out.String(), want)
+		}
+	}
+}
