@@ -59,10 +59,11 @@ to /var/lib/muster-certs/NAME, the user's group can read them, and the agent
 renews them automatically.
 
 The files are ca.pem, cert.pem, key.pem and env, which holds the cluster's
-endpoints. systemd reads env with EnvironmentFile=, and a shell with ". env".
-With --out, there is also fleet.json, which "agent proxy" reads. If DIR is a
-single dash, the command writes a tar archive to standard output instead. The
-paths in env are then relative to where you unpack it.
+endpoints. systemd reads env with EnvironmentFile=, and a shell with
+"set -a; . DIR/env; set +a". With --out, there is also fleet.json, which
+"agent proxy" reads. If DIR is a single dash, the command writes a tar archive
+to standard output instead. The paths in env are then relative to where you
+unpack it.
 
 --role replaces the roles that NAME had before. Without it, they are kept.`,
 		Example: `  # Read and write the keys below app/, from another computer:

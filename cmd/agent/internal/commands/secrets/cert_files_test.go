@@ -12,6 +12,7 @@ import (
 	"math/big"
 	"os"
 	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -135,5 +136,24 @@ func TestCertOut_ABoardCannotPutCommandsIntoTheEnvFile(t *testing.T) {
 	}
 	if _, err := os.Stat("ran"); err == nil {
 		t.Error("the shell ran the board's command")
+	}
+}
+
+func TestCertOut_TheHelpSaysHowAShellExportsTheEnvFile(t *testing.T) {
+	a, f := newTestApp(t).WithIssuer(t)
+	f.Files = map[string][]byte{"env": []byte("ETCDCTL_ENDPOINTS=https://10.0.0.1:2379\n")}
+	if code, _, errs := a.Do(t, "cert", "issue", "web", "--out", "DIR"); code != exit.Done {
+		t.Fatalf("exit %d: %s", code, errs)
+	}
+	_, help, _ := a.Do(t, "cert", "issue", "--help")
+	fragment := regexp.MustCompile(`shell\s+with\s+"([^"]+)"`).FindStringSubmatch(help)
+	if fragment == nil {
+		t.Fatalf("the help has no command for a shell:\n%s", help)
+	}
+	for _, shell := range []string{"sh", "bash"} {
+		out, err := exec.Command(shell, "-c", fragment[1]+"; printenv ETCDCTL_ENDPOINTS").CombinedOutput()
+		if err != nil || string(out) != "https://10.0.0.1:2379\n" {
+			t.Errorf("after %q, a program in %s gets %q, %v", fragment[1], shell, out, err)
+		}
 	}
 }
