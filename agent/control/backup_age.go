@@ -11,6 +11,9 @@ type BackupAge struct {
 	Copy     Freshness `json:"copy"`     // of the newest copy off the boards
 	Exported bool      `json:"exported"` // that copy is an export, and not one in backup.to
 	OneCard  bool      `json:"one_card"` // the fleet has one board, and no copy off it
+	// Export describes the newest export, even if a copy in backup.to is newer. Its Limit is the deadline for the next
+	// one. Versions up to 0.4.0 leave it out.
+	Export *Freshness `json:"export,omitempty"`
 	// OutOfReach names the board that is gone with the newest verified snapshot, if no living board has one.
 	OutOfReach string `json:"out_of_reach,omitempty"`
 }
@@ -49,7 +52,7 @@ func (b BackupAge) CopyWords() string {
 		return "no snapshot has been copied off the boards since this cluster was created or recovered. Automatic " +
 			"copies need `backup.to` in the profile, such as the path of a USB drive"
 	case b.Exported:
-		return b.Copy.words("exported on " + Known(b.Copy.Board))
+		return b.Copy.words("exported from " + Known(b.Copy.Board))
 	}
 	return b.Copy.words("copied to the backup.to directory by " + Known(b.Copy.Board))
 }

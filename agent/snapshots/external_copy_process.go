@@ -32,9 +32,11 @@ type Courier struct {
 // Delivery is the result of a visit to the medium.
 type Delivery struct {
 	Mounted bool   `json:"mounted"`
-	Missing bool   `json:"missing"` // the directory does not exist
-	Path    string `json:"path"`    // of the snapshot's copy; "" none
-	New     bool   `json:"new"`     // that copy was not there before
+	Missing bool   `json:"missing"`          // the directory does not exist
+	Absent  bool   `json:"absent,omitempty"` // it is known that no medium is there, which an error alone does not prove
+	Denied  bool   `json:"denied,omitempty"` // the agent's user may not enter a directory on the way
+	Path    string `json:"path"`             // of the snapshot's copy; "" none
+	New     bool   `json:"new"`              // that copy was not there before
 	// Local says where the medium lies if its copies are not external, such as "in memory (tmpfs at /mnt)".
 	Local string `json:"local,omitempty"`
 }
@@ -129,7 +131,7 @@ func ServeCourier(ctx context.Context, in io.Reader, out io.Writer) error {
 	lines, store := json.NewEncoder(out), NewStore(e.Store)
 	tell := func() error { return lines.Encode(line) }
 	err := store.Medium(e.Dir)
-	line.Mounted, line.Missing = err == nil, errors.Is(err, fs.ErrNotExist)
+	line.Delivery = deliveryOf(err)
 	if err == nil {
 		line.Local = statedir.LocalMedium(e.Dir, filepath.Dir(e.Store))
 		err = tell()
@@ -141,4 +143,11 @@ func ServeCourier(ctx context.Context, in io.Reader, out io.Writer) error {
 		line.Failed = err.Error()
 	}
 	return tell()
+}
+
+// deliveryOf returns what the result of [Store.Medium] says about the medium.
+func deliveryOf(err error) Delivery {
+	missing := errors.Is(err, fs.ErrNotExist)
+	return Delivery{Mounted: err == nil, Missing: missing, Absent: missing || errors.Is(err, ErrNoMedium),
+		Denied: errors.Is(err, fs.ErrPermission)}
 }

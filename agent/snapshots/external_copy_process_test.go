@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -53,6 +54,20 @@ func TestCopyOut_AfterANewCard(t *testing.T) {
 	for _, first := range []bool{true, false} {
 		if name, copied := copyOut(2, 99); name != "0035-99.db.gz" || copied != first {
 			t.Errorf("%s, copied %v, want %v", name, copied, first)
+		}
+	}
+}
+
+func TestOnlyAKnownAbsenceIsAbsent(t *testing.T) {
+	for err, want := range map[error]Delivery{
+		nil:            {Mounted: true},
+		ErrNoMedium:    {Absent: true},
+		syscall.ENOENT: {Absent: true, Missing: true},
+		syscall.EACCES: {Denied: true},
+		syscall.EIO:    {},
+	} {
+		if got := deliveryOf(err); got != want {
+			t.Errorf("%v: got %+v, want %+v", err, got, want)
 		}
 	}
 }

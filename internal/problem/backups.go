@@ -21,18 +21,24 @@ var (
 			"timer that runs `agent snapshot export`"})
 	ExportsStopped = warning(Kind{ID: "backup/export", Grade: Broken, Common: true,
 		Brief:   "snapshot exports have stopped",
-		Meaning: "snapshots used to be exported, but the exports have stopped",
-		Remedy: "[if] check the export timer on {BOARD}, which made the last export. If you no longer want exports, " +
-			"run `agent snapshot export --stop`"})
+		Meaning: "the [deadline](../operate/backup.md#export) for the next snapshot export has passed",
+		Remedy:  ExportsExpected.Advice})
+	ExportsExpected = cause("export/expected", "[if] if a timer or a script runs the exports, check it on the computer "+
+		"where it runs, which need not be a board\n[if or] if you exported by hand, or no longer want regular exports, "+
+		"run `agent snapshot export --stop`")
 
 	Medium = warning(Kind{ID: "backup/medium", Grade: Weak,
 		Brief: "snapshots are not being copied to external storage",
 		Meaning: "no board has storage mounted at `backup.to`, or the storage on this board is missing, " +
-			"unresponsive, not writable or not external",
+			"unresponsive, not accessible, not writable or not external",
 		Remedy: "mount a USB drive or network share at that path and make it writable for the agent's user " +
 			"(_muster), or remove backup.to from the profile"})
-	MediumMissing = cause("medium/missing", Medium.Remedy)
-	MediumHangs   = cause("medium/hangs", "check the USB drive or the file server, and mount it again")
+	MediumMissing    = cause("medium/missing", Medium.Remedy)
+	MediumHangs      = cause("medium/hangs", "check the USB drive or the file server, and mount it again")
+	MediumUnreadable = cause("medium/unreadable", MediumHangs.Advice)
+	MediumDenied     = cause("medium/denied", "let the agent's user (_muster) enter every directory on the way to {PATH}\n"+
+		"[or] or mount the storage below /mnt with a line in /etc/fstab, and change backup.to (see "+
+		"docs/operate/backup.md). A desktop mounts drives below /media/USER, which only that user can enter")
 	MediumRefuses = cause("medium/refuses", "free up space on the backup storage, or make it writable for the "+
 		"agent's user (_muster)")
 )

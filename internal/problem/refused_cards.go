@@ -6,6 +6,8 @@ var (
 		"insert the flashed card again, and open its boot partition in your file manager to mount it\n"+
 			"[if] if it is mounted elsewhere, name the folder with `agent card DIR`\n"+
 			"[if mention] if the image has no FAT partition, boot it and use `agent install HOST`")
+	CardDenied = cause("card/denied", "[if] if that is the card, unmount it, and open it in your own file manager to "+
+		"mount it as your user\n[if or] otherwise insert the flashed card, and mount its boot partition")
 	SeveralCards = cause("card/several", "name one of them with `agent card DIR`")
 	CardIsOwn    = cause("card/own",
 		"name the boot partition of a card in a card reader\n"+

@@ -157,7 +157,8 @@ func age(m Marks, cfg Config, kept, present int64) control.BackupAge {
 		newest = m.Export
 	}
 	return control.BackupAge{Snapshot: m.snapshot(kept).freshness(cfg.lagLimit(), present),
-		Copy: newest.freshness(limit, present), Exported: exported, OneCard: cfg.Fleet.Alone && newest.Revision == 0}
+		Copy: newest.freshness(limit, present), Exported: exported, OneCard: cfg.Fleet.Alone && newest.Revision == 0,
+		Export: new(m.Export.freshness(m.Export.WarnAfter, present))}
 }
 
 func (k Mark) freshness(limit time.Duration, present int64) (f control.Freshness) {
@@ -205,13 +206,17 @@ func overdue(m Marks, cfg Config, kept int64) []bootstrap.Warning {
 			" ago have not been saved in a verified snapshot yet"))
 	}
 	if a.Copy.Overdue() {
-		all = append(all, problem.CopyOverdue.Found("changes made more than "+limit(a.Copy)+
-			" ago have not been backed up to an external copy yet"))
+		p := problem.CopyOverdue.Found("changes made more than " + limit(a.Copy) +
+			" ago have not been backed up to an external copy yet")
+		if cfg.To == "" { // only exports have set the limit
+			p = p.Because(problem.ExportsExpected.Remedy())
+		}
+		all = append(all, p)
 	}
 	// Also while the data is unchanged: the place that exports go to may expire them.
 	if e := m.Export; e.WarnAfter > 0 && e.Age > e.WarnAfter {
-		all = append(all, problem.ExportsStopped.Found("no snapshot has been exported for more than "+control.Span(e.WarnAfter),
-			e.Name))
+		all = append(all, problem.ExportsStopped.Found("the fleet expects a snapshot export every "+
+			control.Span(e.WarnAfter)+", but none has followed the last one, which got its snapshot from "+e.Name))
 	}
 	return bootstrap.Warn(all...)
 }

@@ -161,7 +161,7 @@ func TestCopiesAreOverdue(t *testing.T) {
 	})
 	b.pass(3 * day)
 	b.mustShow(t, 7, "revision 7, taken 13d"+idle, "backup/export")
-	if got := age(b.marks(), b.cfg, 7, 7).CopyWords(); got != "revision 7, exported on a 3d"+idle {
+	if got := age(b.marks(), b.cfg, 7, 7).CopyWords(); got != "revision 7, exported from a 3d"+idle {
 		t.Error(got)
 	}
 	if recovered := b.read("recovered", b.now); len(overdue(recovered, b.cfg, 0)) != 1 ||
@@ -171,21 +171,27 @@ func TestCopiesAreOverdue(t *testing.T) {
 }
 
 func TestMediumWarning(t *testing.T) {
-	absent, other := visit{err: snapshots.ErrNoMedium}, Mark{Board: "b"}
+	absent := visit{Delivery: snapshots.Delivery{Absent: true}, err: snapshots.ErrNoMedium}
+	denied := visit{Delivery: snapshots.Delivery{Denied: true}, err: errors.New("/mnt: permission denied")}
+	other := Mark{Board: "b"}
 	for name, c := range map[string]struct {
 		v                       visit
 		fleet                   Mark
 		copied, starting, mixed bool
 		want                    string
 	}{
-		"not looked at yet":        {},
-		"on no board":              {v: absent, want: "on any board"},
-		"the others are not heard": {v: absent, starting: true},
-		"an older board may":       {v: absent, mixed: true},
-		"on another board":         {v: absent, fleet: other},
-		"taken out":                {v: absent, fleet: other, copied: true, want: "any more"},
-		"taken out while empty":    {v: absent, fleet: Mark{Board: "a"}, want: "any more"},
-		"hangs":                    {v: visit{err: snapshots.ErrHangs}, fleet: other, want: "is not responding"},
+		"not looked at yet":            {},
+		"on no board":                  {v: absent, want: "on any board"},
+		"the others are not heard":     {v: absent, starting: true},
+		"an older board may":           {v: absent, mixed: true},
+		"on another board":             {v: absent, fleet: other},
+		"taken out":                    {v: absent, fleet: other, copied: true, want: "any more"},
+		"taken out while empty":        {v: absent, fleet: Mark{Board: "a"}, want: "any more"},
+		"denied":                       {v: denied, want: "(backup.to): /mnt: permission denied; let the agent's user"},
+		"denied after a copy":          {v: denied, fleet: other, copied: true, want: "permission denied"},
+		"denied, but on another board": {v: denied, fleet: other},
+		"unreadable":                   {v: visit{err: errors.New("input/output error")}, want: "input/output error; check the USB"},
+		"hangs":                        {v: visit{err: snapshots.ErrHangs}, fleet: other, want: "is not responding"},
 		"full": {v: visit{Delivery: snapshots.Delivery{Mounted: true}, err: errors.New("no room")}, fleet: other,
 			want: "failed: no room"},
 		"local and full": {v: visit{Delivery: snapshots.Delivery{Mounted: true, Local: "in memory"}, err: errors.New("no room")},
@@ -195,6 +201,27 @@ func TestMediumWarning(t *testing.T) {
 			!c.starting).Text()
 		if !strings.Contains(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+// The board knows only that it has served the export. The command may have run on any computer, and by hand.
+func TestOverdueExportsOfferTheWayOut(t *testing.T) {
+	b := newTestBoard(t, "a", today)
+	b.update("c", b.now, true, func(m *Marks) {
+		m.Export = b.cfg.made(m, 7)
+		m.Export.WarnAfter = 2 * day
+	})
+	b.sees(8)
+	b.cfg.Every = 0
+	b.pass(3 * day)
+	all := overdue(b.marks(), b.cfg, 7)
+	if len(all) != 2 {
+		t.Fatalf("got %+v", all)
+	}
+	for _, w := range all {
+		if strings.Contains(w.Text, "timer on a") || !strings.Contains(w.Text, "`agent snapshot export --stop`") {
+			t.Errorf("%s: %s", w.Name, w.Text)
 		}
 	}
 }

@@ -164,11 +164,22 @@ func mediumWarning(v visit, fleet Mark, cfg Config, copied, settled bool) proble
 		return problem.Medium.Found("copying a snapshot to " + cfg.To + " failed: " +
 			strings.ReplaceAll(v.err.Error(), "\n", ", ")).Because(problem.MediumRefuses.Remedy())
 	case copied || fleet.Board == cfg.Board:
-		return problem.Medium.Found("nothing is mounted at " + cfg.To + " any more (backup.to)").
-			Because(problem.MediumMissing.Remedy())
+		return v.unreached(cfg.To, "nothing is mounted at "+cfg.To+" any more (backup.to)")
 	case settled && fleet.Board == "" && !cfg.Fleet.Mixed:
-		return problem.Medium.Found("nothing is mounted at " + cfg.To + " (backup.to) on any board, so snapshots are " +
-			"not being copied to external storage").Because(problem.MediumMissing.Remedy())
+		return v.unreached(cfg.To, "nothing is mounted at "+cfg.To+" (backup.to), and the storage has not "+
+			"been found on any board, so snapshots are not being copied to external storage")
 	}
 	return problem.Problem{}
+}
+
+// unreached describes a visit that has not found the medium. absence is the fault if the medium is known to be absent.
+func (v visit) unreached(dir, absence string) problem.Problem {
+	if v.Absent {
+		return problem.Medium.Found(absence).Because(problem.MediumMissing.Remedy())
+	}
+	p := problem.Medium.Found("the agent cannot check the backup storage at " + dir + " (backup.to): " + v.err.Error())
+	if v.Denied {
+		return p.Because(problem.MediumDenied.Remedy(dir))
+	}
+	return p.Because(problem.MediumUnreadable.Remedy())
 }

@@ -70,6 +70,11 @@ func TestSnapshots_Export(t *testing.T) {
 	}
 	f.AwaitOutput(standby, "status", "no external copy yet")
 
+	for _, want := range []string{"does not expect another export", "expects the next export within 2d"} {
+		if said, code := export(standby, "--", "dd", "of=/dev/null"); code != 0 || !strings.Contains(said, want) {
+			t.Errorf("exit code %d, %s; want %q", code, said, want)
+		}
+	}
 	if why, code := export(standby, "--warn-after", "3s", "--", "sh", "-c",
 		"cat >/run/$MUSTER_SNAPSHOT_REVISION.db"); code != 0 {
 		t.Fatalf("exit code %d, %s", code, why)

@@ -1,7 +1,9 @@
 package card
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -35,7 +37,7 @@ func (pc Computer) Open(dir string) (Card, error) {
 
 func (pc Computer) find() (Card, error) {
 	var cards []Card
-	var dirs []string
+	var dirs, denied []string
 	for _, dir := range pc.mounted() {
 		if pc.bootsFrom(dir) || slices.ContainsFunc(dirs, func(seen string) bool { return sameFolder(seen, dir) }) {
 			continue
@@ -44,7 +46,13 @@ func (pc Computer) find() (Card, error) {
 		if c, err := Read(dir); err == nil && c.isBootPartition() {
 			cards = append(cards, c)
 			dirs = append(dirs, dir)
+		} else if errors.Is(err, fs.ErrPermission) && !slices.Contains(denied, dir) {
+			denied = append(denied, dir)
 		}
+	}
+	if len(cards) == 0 && len(denied) > 0 {
+		return Card{}, exit.Fail("found no readable boot partition of an SD card. You do not have permission to read "+
+			strings.Join(denied, ", "), problem.CardDenied.Remedy())
 	}
 	switch len(cards) {
 	case 0:

@@ -24,13 +24,17 @@ import (
 	"muster/internal/duration"
 	"muster/internal/problem"
 	"muster/internal/quote"
+	"muster/internal/wording"
 )
 
 // commandGrace is how long the command of an export has to end after SIGTERM.
 const commandGrace = 5 * time.Second
 
+// usualDeadline is the time within which regular exports must follow each other, unless --warn-after is given.
+const usualDeadline = 48 * time.Hour
+
 func (g *Group) snapshotExportCommand() *cobra.Command {
-	timeout, warnAfter, stop := time.Hour, 48*time.Hour, false
+	timeout, warnAfter, stop := time.Hour, usualDeadline, false
 	cmd := &cobra.Command{
 		Use:   "export -- COMMAND [ARGUMENT]...",
 		Short: "Pipe a verified snapshot into a command, to make an external copy",
@@ -39,8 +43,12 @@ user, without a shell. It gets the cluster ID in $MUSTER_SNAPSHOT_CLUSTER and
 the revision in $MUSTER_SNAPSHOT_REVISION.
 
 The export succeeds only if COMMAND reads the whole snapshot and exits with 0.
-Every board then shows it as the fleet's newest external copy, and warns if the
-next export does not follow within --warn-after.
+Every board then shows it as the fleet's newest external copy.
+
+A single export starts no deadline, unless you give --warn-after. Once a second
+one follows within 48 hours, the fleet expects an export every 48 hours, and
+reports a missing one as broken. Without --warn-after, an export keeps the
+deadline that the fleet already has. --stop ends it.
 
 The snapshot is a standard etcd snapshot, and is not compressed or encrypted. It
 is first checked in $TMPDIR or /var/tmp, which needs free space for twice the
@@ -78,6 +86,10 @@ newest verified one that is stored on the board.`,
 			defer end()
 			ctx, cancel := context.WithTimeout(ctx, timeout)
 			defer cancel()
+			if !cmd.Flags().Changed("warn-after") {
+				status, _ := g.Client().Status(ctx) // the export reports an agent that does not respond
+				warnAfter = deadlineAfter(status.BackupAge)
+			}
 			err := g.export(ctx, args, warnAfter)
 			if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 				return exit.New(exit.Timeout, fmt.Errorf("the export timed out after %v", timeout),
@@ -116,9 +128,37 @@ func (g *Group) export(ctx context.Context, argv []string, warnAfter time.Durati
 			"although the status may not show it: %w", err)
 	}
 	s = output.Escaped(s)
-	_, err = fmt.Fprintf(g.Stderr, "Exported revision %d of cluster %s, %s\n", s.Revision, s.Cluster,
-		verificationText(s))
+	_, err = fmt.Fprintf(g.Stderr, "Exported revision %d of cluster %s, %s\n%s\n", s.Revision, s.Cluster,
+		verificationText(s), deadlineText(warnAfter, g.Reader()))
 	return err
+}
+
+// deadlineAfter returns the deadline that an export without --warn-after sets, or 0 for none. A missed deadline raises
+// the owner's alarm, so a trial must not start one. If the earlier exports are unknown, a timer must not lose its own.
+func deadlineAfter(age *control.BackupAge) time.Duration {
+	if age == nil {
+		return usualDeadline
+	}
+	last := age.Export
+	switch {
+	case last == nil && (age.Exported || age.Copy.Limit != nil): // an older board tells no more
+		return usualDeadline
+	case last == nil:
+		return 0
+	case last.Limit != nil:
+		return time.Duration(*last.Limit) * time.Second
+	case last.Age != nil && time.Duration(*last.Age)*time.Second <= usualDeadline:
+		return usualDeadline
+	}
+	return 0
+}
+
+func deadlineText(warnAfter time.Duration, r wording.Reader) string {
+	if warnAfter == 0 {
+		return "The fleet does not expect another export. To be warned when regular exports stop, use --warn-after."
+	}
+	return "The fleet expects the next export within " + control.Span(warnAfter) + ", and reports a missing one as " +
+		"broken.\nIf you do not export regularly, run " + r.Quoted("agent snapshot export --stop") + "."
 }
 
 // feed runs a command with a file piped into it, and fails unless it reads all of that and exits with 0. A small

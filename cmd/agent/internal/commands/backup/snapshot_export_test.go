@@ -5,7 +5,9 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+	"time"
 
+	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
 )
 
@@ -48,6 +50,29 @@ func TestBackupVerbsCheckTheirArgumentsFirst(t *testing.T) {
 			!strings.Contains(errs,
 				want) {
 			t.Errorf("%s: exit %d, %s; want %q", args, code, errs, want)
+		}
+	}
+}
+
+func TestOnlyARepeatedExportStartsADeadline(t *testing.T) {
+	seconds := func(d time.Duration) *int64 { return new(int64(d / time.Second)) }
+	last := func(f control.Freshness) *control.BackupAge { return &control.BackupAge{Export: &f} }
+	const week = 7 * 24 * time.Hour
+	for name, c := range map[string]struct {
+		age  *control.BackupAge
+		want time.Duration
+	}{
+		"a trial":                       {last(control.Freshness{}), 0},
+		"a trial long after another":    {last(control.Freshness{Age: seconds(week)}), 0},
+		"the second run of a timer":     {last(control.Freshness{Age: seconds(24 * time.Hour)}), usualDeadline},
+		"an overdue timer":              {last(control.Freshness{Age: seconds(week), Limit: seconds(usualDeadline)}), usualDeadline},
+		"a trial beside a weekly timer": {last(control.Freshness{Age: seconds(time.Hour), Limit: seconds(week)}), week},
+		"a trial on an older board":     {&control.BackupAge{}, 0},
+		"a timer on an older board":     {&control.BackupAge{Exported: true}, usualDeadline},
+		"unknown":                       {nil, usualDeadline},
+	} {
+		if got := deadlineAfter(c.age); got != c.want {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}
 }
