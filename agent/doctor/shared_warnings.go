@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"muster/agent/control"
-	"muster/internal/older"
 	"muster/internal/problem"
+	"muster/internal/wording"
 )
 
 // withShared adds the warnings that boards without a report share through gossip. Each kind is listed once for each
@@ -59,7 +59,7 @@ func sharedFinding(group []*board) Finding {
 	var remedy problem.Remedy
 	switch kind := problem.Lookup(problem.Warning, w.ID); {
 	case kind != nil:
-		if fault = older.NameBoard(kind.Brief, names[0]); fault == kind.Brief {
+		if fault = wording.NameBoard(kind.Brief, names[0]); fault == kind.Brief {
 			fault = names[0] + " reports that " + kind.Brief
 		}
 		if !slices.ContainsFunc(group, func(b *board) bool { return b.seen.Warning.Specific }) {
