@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/rollouts/orders"
@@ -140,7 +141,23 @@ func planSet(typed settings.Values, fleet orders.Fleet) (setPlan, error) {
 			plan.text += caution + ".\n"
 		}
 	}
+	plan.text += sideEffects(fleet.Reports)
 	return plan, nil
+}
+
+// sideEffects names the boards whose restart changes more than the revision does. Their files are not known here.
+func sideEffects(boards []control.Report) (text string) {
+	for _, b := range boards {
+		for _, w := range b.Warnings {
+			switch {
+			case w.ID == problem.ProfileEdited.ID:
+				text += "The profile file on " + b.Name + " was edited, and a restart there applies those edits too.\n"
+			case w.Cause == problem.NoWayBack.Remedy().Cause():
+				text += b.Name + " still has the settings of a failed revision, and will lose those that you did not name.\n"
+			}
+		}
+	}
+	return text
 }
 
 // refuseUnnamed protects the local edits of a board's file, which a new revision overrides in every key that it has.

@@ -1,0 +1,123 @@
+package change
+
+import (
+	"maps"
+	"strings"
+	"testing"
+
+	"muster/agent/control"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/rollouts/orders"
+	"muster/internal/problem"
+	"muster/internal/settings"
+	"muster/profiles"
+)
+
+// No agent runs here, so any other result shows that the command has asked for one.
+func TestSetRefusesBeforeItAsksTheFleet(t *testing.T) {
+	for args, want := range map[string]struct {
+		code  int
+		words string
+	}{
+		"":                               {exit.BadUsage, "no setting was given"},
+		"etcd.histroy=TOKEN":             {exit.BadUsage, `did you mean "etcd.history"?`},
+		"etcd.history=soon voters=2":     {exit.BadUsage, "2 problems"},
+		"voters=3 voters=3":              {exit.BadUsage, "voters is given twice"},
+		"voters=3 https://a/TOKEN":       {exit.BadUsage, "argument 2 is not"},
+		"https://a/TOKEN?status=up":      {exit.BadUsage, "argument 1 is not"},
+		"rollout.checks=http://a/?TOKEN": {exit.BadUsage, "rollout.checks: "},
+		"secret=TOKEN":                   {exit.Refused, "agent rotate"},
+		"secret_file=TOKEN":              {exit.Refused, "agent rotate"},
+		"cluster=barn":                   {exit.Refused, "cannot be renamed"},
+		"voters=3 etcd.tls=false":        {exit.Refused, "agent join --profile FILE"},
+		"hostname=":                      {exit.Refused, "agent join --profile FILE"},
+		"voters=3":                       {exit.NoAgent, ""},
+	} {
+		code, out, errs := newTestApp(t).Do(t, strings.Fields("profile set --yes "+args)...)
+		if code != want.code || !strings.Contains(errs, want.words) || strings.Contains(out+errs, "TOKEN") {
+			t.Errorf("%s: exit %d, want %v: %s%s", args, code, want, out, errs)
+		}
+	}
+}
+
+// fleetWith has a board for each text of a profile, named a, b and so on.
+func fleetWith(t *testing.T, revision string, files ...string) (f orders.Fleet) {
+	t.Helper()
+	for i, text := range files {
+		p, err := profiles.ParseSettings("", []byte("cluster: lab\n"+text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		f.Boards = append(f.Boards, settings.Board{Name: string(rune('a' + i)), Values: p.Settings()})
+	}
+	f.Editions.Desired.Values = settings.Parse(revision)
+	return f
+}
+
+func TestPlanSet(t *testing.T) {
+	const history, stick = "etcd: {history: 2h}", "backup: {to: /mnt/a}"
+	offline, failed := fleetWith(t, "", history), fleetWith(t, "etcd.history: 2h", history)
+	offline.Gone, failed.Failed = []string{"b"}, true
+	older, edited := fleetWith(t, "", "", ""), fleetWith(t, "", "")
+	delete(older.Boards[1].Values, "etcd.history")
+	edited.Reports = []control.Report{{Name: "a", Warnings: []control.Warning{{ID: problem.ProfileEdited.ID}}}}
+	for name, c := range map[string]struct {
+		fleet           orders.Fleet
+		typed, revision string // no revision: none is ordered
+		words           string
+	}{
+		"files that differ": {fleetWith(t, "", stick, ""), "etcd.history: 120m", "etcd.history: 2h", "1h   2h"},
+		"an earlier revision": {fleetWith(t, "etcd.history: 2h\nnewer.key: 1", history), "backup.keepers: 1",
+			"backup.keepers: 1\netcd.history: 2h\nnewer.key: 1", "backup.keepers"},
+		"the default":          {fleetWith(t, "", history), "etcd.history: ", "etcd.history: 1h", "2h   1h"},
+		"nothing new":          {fleetWith(t, "", history), "etcd.history: 2h", "", ""},
+		"an offline board":     {offline, "etcd.history: 2h", "etcd.history: 2h", "offline"},
+		"after a failure":      {failed, "etcd.history: 2h", "etcd.history: 2h", "already use"},
+		"edits on every board": {fleetWith(t, "etcd.history: 3h", history), "etcd.history: 2h", "etcd.history: 2h", ""},
+		"an unnamed edit": {fleetWith(t, "etcd.history: 1h", "", history), "backup.keepers: 1", "",
+			"etcd.history is 2h on b, and would return to the fleet's value, 1h"},
+		"an edit that waits for a restart": {edited, "etcd.history: 2h", "etcd.history: 2h", "on a was edited"},
+		"a conflict on another board": {fleetWith(t, "", "boards: 5", "boards: 3"), "voters: 5", "",
+			"other settings of b"},
+		"keys that need each other": {fleetWith(t, "", ""), "voters: 5\nboards: 5", "voters: 5\nboards: 5", "voters"},
+		"an older board":            {older, "etcd.history: 2h", "", "on b does not support this key"},
+		"a token": {fleetWith(t, "", `rollout: {checks: ["http://localhost/?TOKEN"]}`),
+			"rollout.checks: http://localhost/a?TOKEN", `rollout.checks: ["http://localhost/a?TOKEN"]`, "/a?..."},
+	} {
+		plan, err := planSet(settings.Parse(c.typed), c.fleet)
+		text := plan.text
+		if err != nil {
+			text = err.Error() + strings.Join(exit.Of(err).Lines, "\n")
+		}
+		if err != nil || !plan.needed {
+			plan.revision = nil
+		}
+		if !maps.Equal(plan.revision, settings.Parse(c.revision)) || !strings.Contains(text, c.words) ||
+			strings.Contains(text, "TOKEN") || c.words == "" && err != nil {
+			t.Errorf("%s: revision %v, and\n%s", name, plan.revision, text)
+		}
+	}
+}
+
+// The step that the refusal names is accepted, and brings the fleet closer.
+func TestSetFollowsTheHintForTiming(t *testing.T) {
+	fleet := fleetWith(t, "", "", "")
+	_, err := planSet(settings.Values{"etcd.heartbeat": "1s", "etcd.election": "10s"}, fleet)
+	if err == nil {
+		t.Fatal("the large step was accepted")
+	}
+	_, hint, _ := strings.Cut(strings.Join(exit.Of(err).Lines, ""), "`agent profile set ")
+	hint, _, _ = strings.Cut(hint, "`")
+	typed, err := readAssignments(strings.Fields(hint))
+	if err != nil {
+		t.Fatal(err)
+	}
+	plan, err := planSet(typed, fleet)
+	for _, b := range fleet.Boards {
+		maps.Copy(b.Values, plan.named)
+	}
+	if _, last := planSet(settings.Values{"etcd.heartbeat": "1s", "etcd.election": "10s"}, fleet); err != nil ||
+		last != nil {
+		t.Errorf("%s: %v, and then %v", hint, err, last)
+	}
+}
