@@ -73,7 +73,7 @@ func TestCapacityWarnings(t *testing.T) {
 		{load: Load{Keys: 160_000}, want: "keys", says: "200000 keys that b can hold with its 512 MiB"},
 		{data: 79, quota: 100},
 		{data: 80, quota: 100, want: "data", says: "give b more memory"},
-		{data: 50, want: "quota", says: "set etcd.quota to 100MiB"},
+		{data: 50, want: "quota", says: "agent profile set etcd.quota=100MiB"},
 		{quota: 101, want: "quota", says: "is 101 MiB, more than the 100 MiB"},
 		{load: Load{Revisions: shared.Revisions * 8 / 10}, want: "revisions", says: "compact REVISION"},
 		{load: Load{Leases: shared.Leases * 8 / 10}, want: "leases"},

@@ -136,7 +136,7 @@ func TestHintsNameTheSmallBoard(t *testing.T) {
 		warning, says string
 	}{
 		"a larger standby": {[]edit{withMiB(256, "b"), largeStandby}, "memory/keys",
-			"memory; list b under `never_vote`"},
+			"memory; add b to the boards that never vote"},
 		"too few of them": {[]edit{withMiB(256, "b", "c"), largeStandby}, "memory/keys",
 			"give b, c more memory. Or add 1 board with more memory"},
 		"all are small":     {[]edit{withMiB(256, "a", "b", "c")}, "memory/keys", deletion},

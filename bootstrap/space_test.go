@@ -422,7 +422,7 @@ func TestSpaceWarnings(t *testing.T) {
 	}{
 		{func(s *State) { s.Space.Database = database("a", 79, 79) }, time.Hour, "", ""},
 		{low, time.Second, "", ""},
-		{low, lowAfter, "space", "raise etcd.quota in the profile and run `agent profile apply FILE`"},
+		{low, lowAfter, "space", "raise etcd.quota with `agent profile set etcd.quota=SIZE`"},
 		{inTurn(low, withHeadroom), lowAfter, "space", "raise etcd.quota"},
 		{inTurn(sized(120, 120), withHeadroom), lowAfter, "space", "all writes if live data fills the quota"},
 		{inTurn(low, byOrder), lowAfter, "space", "all writes at 100%"},

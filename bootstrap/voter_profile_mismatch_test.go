@@ -28,7 +28,7 @@ func TestDifferences(t *testing.T) {
 		{"voters", func(s *State) { s.peer("b").Voters, s.peer("d").Voters = 1, 1 },
 			[]string{"the profiles differ: b and d have `voters: 1`, but this board has `voters: 3`; until the profiles match, " +
 				"voters are added only while there are fewer than 1, and removed only while there are more than 3. " +
-				"Give all boards the same profile by running `agent profile apply FILE` on any of them"}},
+				"Give all boards the same value with `agent profile set KEY=VALUE`"}},
 		{"no rollout changes a port", func(s *State) { s.peer("b").GossipPort = 7947 }, []string{
 			"Give all boards the same profile by running `agent join --profile FILE` on each"}},
 		{"no rollout works before the cluster exists", func(s *State) {

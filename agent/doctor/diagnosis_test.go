@@ -102,7 +102,7 @@ func TestStepsWithoutAQuorum(t *testing.T) {
 		}
 		return all
 	}
-	if got := commands(Diagnose(Observations{Reports: w.Reports})); !slices.Equal(got, []string{"agent snapshot save@1", "agent profile apply FILE@"}) {
+	if got := commands(Diagnose(Observations{Reports: w.Reports})); !slices.Equal(got, []string{"agent snapshot save@1", "agent profile set KEY=VALUE@"}) {
 		t.Errorf("with a quorum: %q", got)
 	}
 	w.switchOff(2)

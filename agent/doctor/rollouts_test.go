@@ -39,7 +39,7 @@ func TestExamine_RolloutsAndSettings(t *testing.T) {
 		r.Rollout = &control.Rollout{State: state, Kind: &kind, Holder: &holder, Text: holder + " is changing"}
 	}
 	const (
-		apply = " | run `agent profile apply FILE` to give all boards the same settings"
+		apply = " | run `agent profile set KEY=VALUE` to give all boards the same settings"
 		quota = "weak settings: the boards have different settings: `etcd.quota` is `16MiB` on pi-2, `2GiB` on pi-1 " +
 			"and pi-3" + apply
 		power = " offline | check the board's power supply and network cable"
@@ -122,7 +122,7 @@ func TestExamine_RolloutsAndSettings(t *testing.T) {
 }
 
 func TestNoRolloutIsAdvisedBeforeTheClusterExists(t *testing.T) {
-	for founded, want := range map[bool]string{true: "agent profile apply", false: "agent join"} {
+	for founded, want := range map[bool]string{true: "agent profile set", false: "agent join"} {
 		found := differences(control.Reports{Status: &control.Status{Cluster: control.Cluster{Founded: founded}},
 			Boards: []control.Report{{Name: "a", Settings: map[string]string{"voters": "3"}},
 				{Name: "b", Settings: map[string]string{"voters": "5"}}}})

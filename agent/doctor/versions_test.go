@@ -71,7 +71,7 @@ func TestReportsOfEachRelease(t *testing.T) {
 		muteFound   = "broken seat/replace(seat/mute-voter) [pi (b2)] voter pi (b2) has not voted for 13s though its board is on | on pi (b2):  agent explain"
 		votersHelp  = " | until they agree, voters are added only up to 3; give all boards one and the same profile"
 		votersFound = "broken profiles() [pi] the boards have different settings: 'etcd.quota' is '1GiB' on pi, " +
-			"'2GiB' on a and pi (b2). 'voters' is '5' on pi, '3' on a and pi (b2) | run 'agent profile apply FILE' " +
+			"'2GiB' on a and pi (b2). 'voters' is '5' on pi, '3' on a and pi (b2) | run 'agent profile set KEY=VALUE' " +
 			"to give all boards the same settings" +
 			votersHelp
 	)

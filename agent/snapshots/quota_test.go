@@ -40,8 +40,8 @@ func TestQuotaRefusal_SmallBoards(t *testing.T) {
 		size, quota int64 // MiB; the voters hold 100
 		remedy      string
 	}{
-		{oldKeys, 20, 16, "`quota: 64MiB`"},
-		{oldKeys, 70, 16, "`quota: 100MiB`"},
+		{oldKeys, 20, 16, "`agent profile set etcd.quota=64MiB`"},
+		{oldKeys, 70, 16, "`agent profile set etcd.quota=100MiB`"},
 		{oldKeys, 95, 100, "pi can hold only 100MiB of data with its 512MiB of memory; restore only some"},
 		{oldKeys, 300, 2048, ""},
 		{oldSnapshot, 95, 16, "`quota: 100MiB`"},
@@ -58,7 +58,7 @@ func TestQuotaRefusal_SmallBoards(t *testing.T) {
 
 // TestQuotaRefusal_FollowingItEndsIt also wants no quota that the voters would warn of, unless the data is here already.
 func TestQuotaRefusal_FollowingItEndsIt(t *testing.T) {
-	advice := regexp.MustCompile(`quota: (\d+)MiB|voters (\d+)MiB`)
+	advice := regexp.MustCompile(`quota(?:: |=)(\d+)MiB|voters (\d+)MiB`)
 	for data := range oldMember + 1 {
 		for size := int64(17 << 20); size < 400<<20; size += 3<<20 + 1 {
 			l := Limits{16 << 20, "a", smallVoters(512)}

@@ -146,7 +146,6 @@ var completed = map[hinted][]string{
 	{"agent join", "cmd/agent/internal/output/status.go"}:                         nil,
 	{"agent join", "profiles/schema.go"}:                                          nil,
 	{"agent profile apply", "cmd/agent/internal/demo/tour_rollouts.go"}:           nil,
-	{"agent profile apply", "cmd/agent/internal/commands/start/join.go"}:          nil,
 	{"agent rollout sign", "internal/problem/refused_rollouts.go"}:                nil,
 	{"agent rollout sign", "cmd/agent/internal/commands/change/rollout_start.go"}: nil,
 	{"agent rollout sign", "internal/problem/signed_orders.go"}:                   nil,

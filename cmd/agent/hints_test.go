@@ -195,6 +195,13 @@ func (b *hintBoard) fill(command string) string {
 	for _, r := range [][2]string{
 		{`^etcdctl`, "agent etcdctl"},
 		{`^agent` + hole, "agent status"},
+		{`set KEY=VALUE`, "set etcd.history=2h"},
+		{`heartbeat=(%s|DURATION) etcd.election=(%s|DURATION)`, "heartbeat=200ms etcd.election=2s"},
+		{`=DURATION`, "=30m"},
+		{`quota=(%s|SIZE)`, "quota=64MiB"},
+		{`never_vote=LIST`, "never_vote=two"},
+		{`checks=LIST`, "checks=http://127.0.0.1:1/"},
+		{`backup.to=DIR`, "backup.to=/mnt/stick"},
 		{`--board \S+`, "--board " + b.address},
 		{`--endpoints` + hole, "--endpoints https://" + b.address + ":2379"},
 		{`(--profile|profile \w+)` + hole, "$1 " + b.dir + "/lab.yaml"},

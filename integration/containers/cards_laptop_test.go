@@ -86,7 +86,8 @@ func TestCardsFromALaptop(t *testing.T) {
 	if s := o.status(); s.Board.Version != secondVersion || len(s.Members) != 1 {
 		t.Errorf("at the end: %v", s)
 	}
-	o.types("agent profile show | grep 'every: 1h'", "test -s pg/web/key.pem", "ls pg/muster.yaml.old-*",
+	o.types("agent profile show | grep 'every: 1h'", "grep '^  every: 1h' pg/muster.yaml",
+		"test -s pg/web/key.pem", "ls pg/muster.yaml.old-*",
 		"cmp first.yaml .config/muster/profile.yaml")
 }
 

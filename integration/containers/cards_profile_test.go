@@ -26,9 +26,8 @@ func TestCardsProfile(t *testing.T) {
 	}
 	o := cardOwner{recipe: strings.ReplaceAll(string(recipe), "$ agent init", "$ agent init --no-passphrase")}
 	for name, c := range map[string]struct{ typed, want []string }{
-		"PostgreSQL": {[]string{o.commands(cardsSetup)[0], o.commands("Change a setting")[0]},
-			[]string{":8008/read-only", "every: 1h"}},
-		"k3s": {o.commands("k3s")[:1], []string{"checks: []", "gossip_port: 7947"}},
+		"PostgreSQL": {o.commands(cardsSetup)[:1], []string{":8008/read-only"}},
+		"k3s":        {o.commands("k3s")[:1], []string{"checks: []", "gossip_port: 7947"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			home, bin := t.TempDir(), t.TempDir()
@@ -47,6 +46,10 @@ func TestCardsProfile(t *testing.T) {
 				return strings.TrimSpace(string(out))
 			}
 			types(true, c.typed...)
+
+			// The recipe's setting is accepted, and the command then fails only because there are no boards.
+			types(true, "code=0", "MUSTER_PROFILE=$(echo */muster.yaml) "+o.commands("Change a setting")[0]+
+				" --yes --board 127.0.0.1 || code=$?", "test $code = 3")
 
 			types(true, "sha256sum */muster.yaml* .config/muster/* >sums")
 			types(false, c.typed[0])

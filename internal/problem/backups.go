@@ -99,9 +99,9 @@ var (
 		"[if] automatic snapshots are disabled because `backup.every` is 0. To take one now, run `agent snapshot save`")
 	NewestCopy = check(Kind{ID: "backup/copy", Grade: Weak, Precaution: true, Meaning: "a single-board fleet has no " +
 		"external copy of its data",
-		Remedy: "[if] mount a USB drive and set `backup.to` to its path in the profile, or run `agent snapshot " +
-			"export -- COMMAND` from a timer, where COMMAND reads the snapshot from standard input and stores it " +
-			"elsewhere"})
+		Remedy: "[if] mount a USB drive, and give its path to `agent profile set backup.to=DIR`\n[or] or run `agent " +
+			"snapshot export -- COMMAND` from a timer, where COMMAND reads the snapshot from standard input and " +
+			"stores it elsewhere"})
 )
 
 // Refusals to bring old data back.
@@ -110,7 +110,7 @@ var (
 
 	QuotaForData = cause("data/quota", "[chosen] set `quota: {QUOTA}` under `etcd:` in the profile, and run `agent "+
 		"join --profile FILE` with it on every board")
-	QuotaForKeys  = cause("data/quota-running", "set `quota: {QUOTA}` under `etcd:`"+applyQuota)
+	QuotaForKeys  = cause("data/quota-running", "raise the quota with `agent profile set etcd.quota={QUOTA}`")
 	RestorePart   = cause("data/part", "restore only some of the keys with `agent restore SNAPSHOT --prefix KEY`")
 	MemoryForData = cause("data/memory",
 		"[or] or give the voters {MEMORY} of memory each, and only then raise etcd.quota")

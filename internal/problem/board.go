@@ -20,8 +20,8 @@ var (
 		Brief: "unattended-upgrades may reboot this board at an unsafe time",
 		Meaning: "unattended-upgrades may reboot this board without waiting for the restart lock: see " +
 			"[Reboots](../operate/changes.md#automatic-reboots)",
-		Remedy: "set Automatic-Reboot to \"false\" in that file, and set `reboot.when: required` in the profile so " +
-			"that Muster coordinates the reboots"})
+		Remedy: "set Automatic-Reboot to \"false\" in that file\nthen let Muster coordinate the reboots with `agent " +
+			"profile set reboot.when=required`"})
 	RebootRequired = warning(Kind{ID: "reboot/required", Grade: Weak,
 		Brief:   "a required reboot has been pending for a week",
 		Meaning: "a required reboot has been pending for a week: see [Reboots](../operate/changes.md#automatic-reboots)",

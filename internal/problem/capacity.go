@@ -4,8 +4,8 @@ const (
 	seeCapacity    = ": see [Capacity](../operate/maintenance.md#capacity)"
 	shortOfMemory  = "a voter is running low on memory"
 	compactHistory = "look up the current revision with `agent status -v`\n[if] run `agent etcdctl compact " +
-		"REVISION`, and lower etcd.history in the profile to keep less history from now on"
-	neverVoteThere = "list {BOARDS} under `never_vote` in the profile and run `agent profile apply FILE`, so that " +
+		"REVISION`\n[if] then keep less history from now on with `agent profile set etcd.history=DURATION`"
+	neverVoteThere = "add {BOARDS} to the boards that never vote with `agent profile set never_vote=LIST`, so that " +
 		"only boards with more memory are voters"
 )
 
@@ -34,8 +34,7 @@ var (
 	MemoryQuota = warning(Kind{ID: "memory/quota", Grade: Weak, Scope: OfCluster,
 		Brief:   "the database quota is too large for a voter's memory",
 		Meaning: "the database quota is too large for the member with the least memory" + seeCapacity,
-		Remedy: "[if] if the database is still smaller than {SIZE}, set etcd.quota to {SIZE} in the profile and run " +
-			"`agent profile apply FILE`"})
+		Remedy:  "[if] if the database is still smaller than {SIZE}, run `agent profile set etcd.quota={SIZE}`"})
 	MemoryClients = warning(Kind{ID: "memory/clients", Grade: Weak, Scope: OfCluster,
 		Brief:   "a member is close to its client limit",
 		Meaning: "the number of connections, streams or watches is near the limit for a member's memory" + seeCapacity,
@@ -57,7 +56,7 @@ var (
 )
 
 // No remedy names `etcdctl alarm disarm`, which also lifts the fence and clears CORRUPT.
-const applyQuota = " in the profile and run `agent profile apply FILE`"
+const setQuota = " with `agent profile set etcd.quota=SIZE`"
 
 // Problems of the database's quota.
 var (
@@ -89,8 +88,8 @@ var (
 	CompactByHand = cause("space/by-order", "look up the current revision with `agent status -v`\nrun `agent etcdctl "+
 		"compact REVISION`\nthen run `agent etcdctl defrag --cluster`")
 
-	RaiseQuota       = cause("quota/raise", "[repair] raise etcd.quota"+applyQuota)
-	RaiseQuotaTo     = cause("quota/raise-to", "[repair] raise etcd.quota to at most {MIB}MiB"+applyQuota)
+	RaiseQuota       = cause("quota/raise", "raise etcd.quota"+setQuota)
+	RaiseQuotaTo     = cause("quota/raise-to", "raise etcd.quota to at most {MIB}MiB"+setQuota)
 	EnlargeThenRaise = cause("quota/memory-first", "[repair] give the voters more memory ({BOARD} has enough for "+
-		"only {MIB} MiB of data), and only then raise etcd.quota"+applyQuota)
+		"only {MIB} MiB of data), and only then raise etcd.quota"+setQuota)
 )

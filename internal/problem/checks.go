@@ -57,9 +57,10 @@ var (
 			"/boot/firmware/cmdline.txt\n[there] on {BOARDS}:  agent reboot"})
 	SlowestDisk = check(Kind{ID: "disk", Grade: Weak, Precaution: true,
 		Meaning: "the slowest disk. It is graded weak if it belongs to a voter and slows the fleet down",
-		Remedy: "a voter's slow disk can delay writes, and can make the whole fleet use slower raft heartbeats. If " +
-			"you have a standby, set `never_vote: [{BOARD}]` in the profile and apply it, so that the standby " +
-			"becomes a voter instead. Otherwise use a faster SD card or disk"})
+		Remedy: "[if] a voter's slow disk can delay writes, and can make the whole fleet use slower raft heartbeats. " +
+			"If you have a standby, add {BOARD} to the boards that never vote with `agent profile set " +
+			"never_vote=LIST`, so that the standby becomes a voter instead\n[if or] otherwise use a faster SD card " +
+			"or disk"})
 	LittleRoom = check(Kind{ID: "room", Grade: Weak, Precaution: true, Meaning: "the fullest disk, and those with less than 1 GiB free",
 		Remedy: "[space] free up disk space on that board. etcd stops when its disk is full"})
 	FoundFull     = check(Kind{ID: "disk/full", Grade: Broken})

@@ -42,8 +42,7 @@ var (
 		"no board was changed\n[if] copy the rollout file again, or create a new one with \"agent rollout sign\"")
 	NoEarlierSettings = cause("settings/no-earlier",
 		"the boards are using the settings in their own profile files\n[if] to change the settings, run \"agent "+
-			"profile "+
-			`apply FILE"`)
+			`profile set KEY=VALUE"`)
 	RebootAlone = cause("reboot/no-fleet", "[if] the agent cannot coordinate the reboot with other boards. If this "+
 		"board should be in a fleet, run \"agent status\" to see what is wrong\n[if] to reboot without checking the "+
 		"cluster's quorum, use "+
@@ -91,9 +90,11 @@ var (
 	AwaitsHealthyVoters = cause("rollout/voters-unwell", "the rollout continues when all voters are healthy again\n"+
 		"[if] if a voter does not recover, repair its board, or add a board that can replace it")
 	AwaitsThirdVoter = cause("rollout/two-voters", "add a board to the fleet, so that there are three voters")
-	AwaitsQuota      = cause("rollout/quota", "set the same quota on all boards with `agent profile apply FILE`")
-	RolloutSaysWhy   = cause("see/rollout", "[there] run `agent rollout` on that board to see why")
-	AwaitsRoom       = cause("rollout/database-full", "run `agent status` to see how to free up database space\n[if] "+
+	AwaitsQuota      = cause("rollout/quota", "set the same quota on all boards with `agent profile set "+
+		"etcd.quota=SIZE`\n[or there] a rollout waits while a voter is missing. In that case, correct the quota on "+
+		"that board with `agent join --profile FILE`")
+	RolloutSaysWhy = cause("see/rollout", "[there] run `agent rollout` on that board to see why")
+	AwaitsRoom     = cause("rollout/database-full", "run `agent status` to see how to free up database space\n[if] "+
 		"if you want to raise the quota, first stop this rollout with `agent rollout cancel`")
 )
 
@@ -113,6 +114,6 @@ var (
 		"`agent delete --compact PREFIX`")
 	SeatsLeftEmpty = cause("objection/never-vote", "list fewer boards under `never_vote`, or lower `voters`")
 	ValueFlawed    = cause("objection/flaw", "choose {VALUE}")
-	TimingStep     = cause("objection/timing", "change the timing in steps: first apply `heartbeat: {HEARTBEAT}` "+
-		"with `election: {ELECTION}`. When that rollout has finished, apply your values again")
+	TimingStep     = cause("objection/timing", "change the timing in steps: first run `agent profile set "+
+		"etcd.heartbeat={HEARTBEAT} etcd.election={ELECTION}`. When that rollout has finished, try your values again")
 )

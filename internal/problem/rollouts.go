@@ -38,11 +38,11 @@ var (
 		Remedy: "run `agent doctor` to see why\n[if] roll out a corrected change, or clear this warning with `agent " +
 			"rollout resume`"})
 	NotTaken       = cause("rollout/not-taken", "the change will not be applied to any more boards")
-	SettingsFailed = cause("rollout/settings-failed", "correct the profile and run `agent profile apply FILE` again\n"+
-		"[or] or clear this warning with `agent rollout resume`")
+	SettingsFailed = cause("rollout/settings-failed", "roll out corrected settings, for example with `agent profile "+
+		"set KEY=VALUE`\n[or] or clear this warning with `agent rollout resume`")
 	SettingsDoubted = cause("rollout/settings-doubted", "[if] if {BOARD} had a power, network or disk problem, fix "+
-		"that. Otherwise correct the profile\n[if] then run `agent profile apply FILE` again\n[or] or clear this "+
-		"warning with `agent rollout resume`")
+		"that. Otherwise correct the settings\n[if] then roll them out again, for example with `agent profile set "+
+		"KEY=VALUE`\n[or] or clear this warning with `agent rollout resume`")
 	PackageFailed = cause("rollout/package-failed", "[if] upgrade to a fixed version, or run `agent rollout resume` "+
 		"to clear this warning and allow this version again")
 

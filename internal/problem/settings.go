@@ -40,8 +40,8 @@ var (
 )
 
 const (
-	applyOneProfile = "Give all boards the same profile by running `agent profile apply FILE` on any of them"
-	joinOneProfile  = "[chosen] Give all boards the same profile by running `agent join --profile FILE` on each of them"
+	setOneValue    = "Give all boards the same value with `agent profile set KEY=VALUE`"
+	joinOneProfile = "[chosen] Give all boards the same profile by running `agent join --profile FILE` on each of them"
 )
 
 // Differences between the boards' settings. A rollout cannot change the ports or TLS.
@@ -50,13 +50,14 @@ var (
 		Brief:   "the boards have different profiles",
 		Meaning: "the boards' profiles differ in a setting that must be the same everywhere"})
 	OtherVoters = cause("profiles/voters", "until the profiles match, voters are added only while there are fewer "+
-		"than {LOW}, and removed only while there are more than {HIGH}. "+applyOneProfile)
-	OtherBoards       = cause("profiles/boards", "boards with different values cannot create a cluster together. "+applyOneProfile)
+		"than {LOW}, and removed only while there are more than {HIGH}. "+setOneValue)
+	OtherBoards       = cause("profiles/boards", "boards with different values cannot create a cluster together. "+setOneValue)
 	OtherReplaceAfter = cause("profiles/replace-after", "until the profiles match, a failed voter is replaced only "+
-		"after the longest of these times. "+applyOneProfile)
-	OtherHeartbeat   = cause("profiles/heartbeat", "all members need the same raft timing. "+applyOneProfile)
+		"after the longest of these times. "+setOneValue)
+	OtherHeartbeat = cause("profiles/heartbeat", "all members need the same raft timing. Give it to them with `agent "+
+		"profile set etcd.heartbeat=DURATION etcd.election=DURATION`")
 	OtherPreferences = cause("profiles/preferences", "until the profiles match, voters are not moved to follow these "+
-		"settings. "+applyOneProfile)
+		"settings. "+setOneValue)
 	OtherPort = cause("profiles/port", "a board that starts alone expects the other boards to use the same "+
 		"port as it does. "+
 		joinOneProfile)
@@ -67,6 +68,6 @@ var (
 		Brief: "the boards have different settings",
 		Meaning: "other boards use a different value for a setting that the `profiles` warning does not cover: see " +
 			"[Changing settings](../operate/changes.md#when-boards-differ)",
-		Remedy: "run `agent profile apply FILE` to give all boards the same settings"})
+		Remedy: "run `agent profile set KEY=VALUE` to give all boards the same settings"})
 	KeyDoesNotRoll = cause("settings/fixed", "[chosen] run `agent join --profile FILE` with the same file on each board")
 )

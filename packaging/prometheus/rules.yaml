@@ -79,7 +79,7 @@ groups:
         labels: {severity: warning, grade: weak}
         annotations:
           summary: "{{ $labels.cluster }}: an application check (rollout.checks) has started to fail on a board"
-          description: 'Check the application''s log on that board, and restart the application. If you stopped it on purpose, reset the check: remove the URL from "rollout.checks", run "agent profile apply FILE", then add the URL back and apply the profile again.'
+          description: 'Check the application''s log on that board, and restart the application. If you stopped it on purpose, reset the check: run "agent profile set rollout.checks=LIST" without the URL, and then again with it.'
       - alert: MusterNearCapacity # Warnings: memory/.+
         expr: max by (cluster, warning) (muster_warning{warning=~"memory/.+"}) == 1
         for: 5m

@@ -33,8 +33,8 @@ var (
 	}{{problem.Power, switchOn}, {problem.Network, fixLink}, {problem.Space, freeDisk}, {problem.Agent, startAgent},
 		{problem.Repair, lookFirst}}
 	actionOfVerb = map[string]ownerAction{"service": startAgent, "join": giveFile, "doctor": askDoctor,
-		"status": askThere, "explain": askThere, "profile apply": lookFirst, "claim": claimData,
-		"recover": recoverNow, "yield": yieldData,
+		"status": askThere, "explain": askThere, "profile apply": lookFirst, "profile set": lookFirst,
+		"claim": claimData, "recover": recoverNow, "yield": yieldData,
 		"delete": deleteKeys}
 )
 

@@ -87,7 +87,7 @@ func TestSpaceFull_LiveData(t *testing.T) {
 			filled := func() {
 				c = fill.Hoard(f, client)
 				f.Await("all name both remedies", f.Boards(),
-					outside.Reports("space/live-data"), outside.Advises("agent delete PREFIX", "agent profile apply"),
+					outside.Reports("space/live-data"), outside.Advises("agent delete PREFIX", "agent profile set etcd.quota="),
 					outside.SaysNothingOf("disarm"))
 			}
 			filled()
@@ -210,7 +210,7 @@ func TestSpaceLoose_WarnsAndShrinks(t *testing.T) {
 			_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: data.voters + 1, Voters: data.voters, Quota: data.quota})
 			client := f.LocalClient(c.Leader)
 			value := fill.NearQuota(f, client, data.bytes)
-			f.Await("all warn", f.Boards(), outside.Reports("space"), outside.Advises("agent profile apply"))
+			f.Await("all warn", f.Boards(), outside.Reports("space"), outside.Advises("agent profile set etcd.quota="))
 			diagnosis.Await(f.Within(fleet.UntilTold), "so too", c.Standbys, diagnosis.Finds("space", "80%"), diagnosis.Count("broken", 0))
 
 			gone, err := client.Delete(t.Context(), fill.Key(int(data.kept)/len(value)), clientv3.WithFromKey())

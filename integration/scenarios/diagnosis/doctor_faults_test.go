@@ -327,8 +327,9 @@ func TestDoctor_NamesEachFault(t *testing.T) {
 			c.Await("it is back", c.Boards(), outside.SeesAlive(6), outside.Settled(3, 3))
 			c.names(b, "settings", "etcd.quota", b)
 			c.follow(c.names(c.Leader, "settings", "backup.every", b), 0, map[string]func(*boards.Board){
-				"agent profile apply FILE": func(on *boards.Board) {
-					c.Within(fleet.UntilRolledOut).Must(on, "agent", "profile", "apply", fleet.ProfilePath, "--yes")
+				"agent profile set KEY=VALUE": func(on *boards.Board) {
+					c.Within(fleet.UntilRolledOut).Must(on, "agent", "profile", "set", "etcd.quota=", "backup.every=",
+						"--yes")
 				}})
 		}},
 		{"another key", func() {

@@ -41,5 +41,5 @@ func TestPage_TwoWarningsOfOneKind(t *testing.T) {
 	f.Eventually("the scrape works", fleet.PageShows(c.Leader, "metrics", new(string), "\nmuster_quorum 1",
 		`muster_warning{warning="settings"} 1`, `muster_warning_grade{grade="weak",warning="settings"} 1`))
 	diagnosis.Await(f.Within(fleet.UntilTold), "that they differ", f.Boards(), diagnosis.Finds("settings", "etcd.quota"),
-		diagnosis.Finds("settings", "backup.every"), diagnosis.Advises("agent profile apply FILE"), diagnosis.Count("broken", 0))
+		diagnosis.Finds("settings", "backup.every"), diagnosis.Advises("agent profile set KEY=VALUE"), diagnosis.Count("broken", 0))
 }

@@ -52,9 +52,9 @@ func TestOperationsFromAwkwardStates(t *testing.T) {
 			}
 			const restore = "restore /tmp/lab.db --prefix app/ --missing --yes"
 			if name == "a full database" {
-				run(restore, 5, "quota: 64MiB", "agent profile apply")
-				r.Profile.Quota = "64MiB"
-				r.Apply(asked, r.Profile, 0, nil)
+				const raise = "profile set etcd.quota=64MiB"
+				run(restore, 5, "agent "+raise)
+				r.Within(fleet.UntilRolledOut).Must(asked, "agent", strings.Fields(raise+" --yes")...)
 				r.Await("the voters are back", r.Voters, outside.Whole(3, 0))
 				r.Eventually("writes work again", r.Accepts(asked, "room", "yes"))
 			}

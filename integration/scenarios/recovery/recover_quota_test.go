@@ -82,7 +82,7 @@ func TestRecover_QuotaTooSmall(t *testing.T) {
 		r.Leader.LimitMemory(256 << 20)
 		r.Join(r.Profile.YAML(), r.Leader)
 		r.Await("founded", r.Boards(), outside.Settled(1, 0))
-		r.Expect(r.Leader, 5, []string{"`quota: 50MiB`"}, "restore", ownersFile, "--yes")
+		r.Expect(r.Leader, 5, []string{"etcd.quota=50MiB"}, "restore", ownersFile, "--yes")
 		r.Expect(r.Leader, 5, []string{"`quota: 50MiB`"}, "recover", "--from", ownersFile, "--yes")
 		r.Profile.Quota = "50MiB"
 		r.Rejoin(r.Profile, r.Leader)

@@ -27,7 +27,7 @@ func TestRestore_UnderNoSpace(t *testing.T) {
 	defer cancel()
 	// This restore would free nothing, so its write could never be made.
 	if out, why, code := b.Run(ctx, "restore", "--yes", "--prefix", "app", name); code != 5 ||
-		!strings.Contains(why, "`quota: ") {
+		!strings.Contains(why, "agent profile set etcd.quota=") {
 		t.Fatalf("one key: exit %d: %s%s", code, out, why)
 	}
 	r.Expect(b, 0, []string{"Restore complete: 1 changed key reverted"}, "restore", "--yes", name)

@@ -141,7 +141,7 @@ func TestPowerCutsDoNotBlameTheFile(t *testing.T) {
 	for cause, want := range map[rollout.Cause]string{
 		rollout.CausePower:    "if s1 had a power, network or disk problem",
 		rollout.CauseCluster:  "if s1 had a power, network or disk problem",
-		rollout.CauseEndpoint: "correct the profile and run",
+		rollout.CauseEndpoint: "roll out corrected settings",
 	} {
 		f := given("s1", missedGate(cause), func(c *scene) { c.Record.Trial.Second = true })
 		f.Record = *Decide(f).Store

@@ -33,7 +33,7 @@ func (g *Group) rolloutCommand() *cobra.Command {
 On a terminal, or with --watch, it keeps reporting until the rollout ends. The
 exit code is 1 if the rollout is halted or has failed.
 
-To start a rollout, run "agent profile apply FILE",
+To start a rollout, run "agent profile set KEY=VALUE",
 "agent upgrade NEW.deb --all" or "agent reboot --all".`,
 		Args: cli.KnownCommand,
 		RunE: func(cmd *cobra.Command, _ []string) error {

@@ -31,7 +31,7 @@ URL contains a random token that keeps other users and web sites out.
 
 Without --serve, it prints the URL at which a board serves the dashboard. By
 default that URL works only on the board. To open it to the network, as
-Prometheus needs, set "page: {listen: 0.0.0.0:7980}" in the profile. The URL
+Prometheus needs, run "agent profile set page.listen=0.0.0.0:7980". The URL
 then contains a token, which gives access only to the dashboards and metrics of
 all boards. "http://127.0.0.1:7980/" keeps working on the board.`,
 		Example: "  agent page --serve",

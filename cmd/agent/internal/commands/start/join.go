@@ -59,7 +59,7 @@ disables etcd.tls. Disabling TLS can stop writes until a majority of the voters
 have the new profile.
 
 On this board, the values in the profile override those of the last
-"agent profile apply", even without a quorum. With --foreground, which
+settings rollout, even without a quorum. With --foreground, which
 containers use at every start, they do so only if the profile file has changed.
 If the file is unchanged and the board cannot find any other board, it also
 tries the seeds and mdns settings in the file.
@@ -223,7 +223,7 @@ func (g *Group) overrideAppliedSettings(ctx context.Context, file *profiles.Prof
 	}
 	if len(keys) > 0 {
 		fmt.Fprintf(g.Stderr, "agent: warning: on this board, the profile file now overrides these settings of the "+
-			"last \"agent profile apply\": %s\n",
+			"last settings rollout: %s\n",
 			strings.Join(keys, ", "))
 	}
 	return len(keys) > 0, err
