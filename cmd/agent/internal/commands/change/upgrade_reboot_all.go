@@ -25,7 +25,6 @@ type allOptions struct {
 	all   bool
 	sign  signOptions
 	start applyOptions
-	key   minisign.PrivateKey
 }
 
 func (o *allOptions) add(cmd *cobra.Command) {
@@ -154,11 +153,7 @@ func runningPackages(news []signed.Package, reports control.Reports, seen []cont
 
 // fleetToChange returns the boards' reports, and completes o. A board must not choose which cluster a laptop signs for.
 func (g *Group) fleetToChange(ctx context.Context, o *allOptions) (control.Reports, error) {
-	err := g.checkApply(o.start)
-	if err == nil {
-		o.key, err = o.sign.key.Read(ctx, g.App)
-	}
-	if err != nil {
+	if err := g.checkApply(o.start); err != nil {
 		return control.Reports{}, err
 	}
 	orders.AwaitPrevious(ctx, g.Client().Rollout)
@@ -175,7 +170,12 @@ func (g *Group) signAndStart(ctx context.Context, o allOptions, reports control.
 	if err != nil {
 		return err
 	}
-	boards, err := orders.Admit(order, o.key.Public().(minisign.PublicKey).String(), reports)
+	// The key is read last, so that nobody types a passphrase for a command that was bound to fail.
+	key, err := o.sign.key.Read(ctx, g.App)
+	if err != nil {
+		return err
+	}
+	boards, err := orders.Admit(order, key.Public().(minisign.PublicKey).String(), reports)
 	if err != nil {
 		return err
 	}
@@ -183,7 +183,7 @@ func (g *Group) signAndStart(ctx context.Context, o allOptions, reports control.
 		return err
 	}
 	var bundle bytes.Buffer
-	envelope, err := g.writeSigned(&bundle, order, files, o.key)
+	envelope, err := g.writeSigned(&bundle, order, files, key)
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package change
 
 import (
+	"encoding/base64"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -109,5 +110,28 @@ func TestNoSignatureLeavesWithoutConfirmation(t *testing.T) {
 	}
 	if code, _, _ := a.Do(t, "reboot", "--all"); code != exit.Failed || f.seen.Load() != nil || f.started.Load() {
 		t.Errorf("exit %d, and the board has seen %v", code, f.seen.Load())
+	}
+}
+
+func TestOtherMistakesAreReportedBeforeThePassphraseIsNeeded(t *testing.T) {
+	key := signingHome(t)
+	// Only the header of an encrypted key is needed, and a real one takes seconds to derive.
+	locked := append([]byte("EdScB2"), make([]byte, 152)...)
+	clitest.MustWrite(t, "locked.key", []byte(base64.StdEncoding.EncodeToString(locked)))
+	for _, c := range []struct{ runs, command, says string }{
+		{"", "upgrade 1.1 --from 1.0", "--profile"},
+		{"", "reboot", "--profile"},
+		{"1.0", "upgrade 1.1", "add --from"},
+		{"1.1", "upgrade 1.1", "already run version 1.1"},
+		{"1.0", "reboot", "cannot ask for the passphrase"},
+	} {
+		a := newTestApp(t)
+		if c.runs != "" {
+			a, _ = fleetRunning(t, key, c.runs)
+		}
+		_, out, errs := a.Do(t, strings.Fields(c.command+" --all --yes --key locked.key")...)
+		if !strings.Contains(out+errs, c.says) {
+			t.Errorf("%+v: %s%s", c, out, errs)
+		}
 	}
 }
