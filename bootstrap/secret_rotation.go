@@ -99,11 +99,17 @@ func Laggards(s State) []string {
 		case why != "" && seat && slices.Contains(s.Secret.Strange, p.ID):
 			all = append(all, peerName(s, p)+" (a request in its name did not use its key, so its disk was erased or "+
 				"another machine may be impersonating it. If its disk was erased, expel it too and let it join again)")
-		case why != "" && (p.Alive || seat || s.Now.Sub(p.Since) < standbyTimeout && !leftBehind(s.Secret.Epoch, p)):
+		case why != "" && (p.Alive || seat || maySoonReturn(s, p)):
 			all = append(all, peerName(s, p)+" ("+why+")")
 		}
 	}
 	return all
+}
+
+// maySoonReturn reports whether an offline board without a member is worth a wait. One that has left or was forgotten
+// is not. If it returns after all, it catches up like any standby that was off for longer.
+func maySoonReturn(s State, p Peer) bool {
+	return !p.Left && s.Now.Sub(p.Since) < standbyTimeout && !leftBehind(s.Secret.Epoch, p)
 }
 
 // leftBehind reports whether a peer shares no secret with the epoch own, as after its expulsion, so no wait helps it.

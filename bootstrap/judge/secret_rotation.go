@@ -38,7 +38,7 @@ func (j *Judge) advance() {
 		// A board without this one's secret, such as an expelled one, cannot be kept within a phase by any wait.
 		lockedOut := p.Epoch.Secret != "" && p.Epoch.Secret != own.Secret && p.Epoch.Secret != own.Coming() &&
 			p.Epoch.Coming() != own.Secret
-		if !p.Alive && !member && (s.Now.Sub(p.Since) >= 2*time.Minute || lockedOut) {
+		if !p.Alive && !member && (s.Now.Sub(p.Since) >= 2*time.Minute || lockedOut || p.Left) {
 			continue
 		}
 		next := p.Epoch.Secret != "" && p.Epoch.Secret == own.Next[min(8, len(own.Next)):]
