@@ -61,8 +61,11 @@ func (d diagnosis) summary() (text string) {
 		n[f.Grade]++
 	}
 	if d.Boards > 0 {
-		text = fmt.Sprintf("Checked %s of %s from %s. ", output.Count(d.Boards, "board"), output.OrDash(d.Cluster),
-			d.From)
+		text = "Checked " + output.Count(d.Boards, "board")
+		if d.Cluster != "" {
+			text += " of " + d.Cluster
+		}
+		text += " from " + d.From + ". "
 	}
 	text += fmt.Sprintf("Checks: %d broken, %d weak", n[doctor.Broken], n[doctor.Weak])
 	if n[doctor.Unknown] > 0 {
