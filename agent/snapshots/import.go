@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/klauspost/compress/gzip"
 
@@ -60,6 +61,7 @@ func (s *Store) importFile(ctx context.Context, from io.Reader, reader etcd.Apar
 	}
 	read, err := describe(ctx, path, nil, control.Snapshot{From: "a file"}, reader)
 	if err != nil {
+		err = copyError{err: err, copy: path, original: "file"}
 		return control.Snapshot{}, errors.Join(fmt.Errorf("cannot import snapshot: %w", err), s.clean())
 	}
 	read.Lent = borrowed
@@ -68,6 +70,15 @@ func (s *Store) importFile(ctx context.Context, from io.Reader, reader etcd.Apar
 	}
 	return s.keepPlain(path, read, quickly)
 }
+
+// copyError is an error about a temporary copy of a snapshot. It names the original, which is what the user knows.
+type copyError struct {
+	err            error
+	copy, original string
+}
+
+func (e copyError) Error() string { return strings.ReplaceAll(e.err.Error(), e.copy, e.original) }
+func (e copyError) Unwrap() error { return e.err }
 
 // ample is how many times a borrowed snapshot must fit on the disk to be kept without compression. A restore holds it
 // packed, unpacked, restored and as a plan, beside two copies of the undo snapshot and a member that grows.

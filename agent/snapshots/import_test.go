@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"muster/bootstrap/etcd"
@@ -29,6 +30,30 @@ func TestImport_RefusesOtherFilesByTheirBeginning(t *testing.T) {
 		}
 		if files, err := os.ReadDir(store.dir); err != nil || len(files) > 0 {
 			t.Errorf("%s: the store has %v, %v", name, files, err)
+		}
+	}
+}
+
+func TestErrorsOfATruncatedFileNameNoTemporaryCopy(t *testing.T) {
+	from, _ := cluster(t)
+	dir := t.TempDir()
+	path := filepath.Join(dir, "cut.db")
+	taken, err := Take(t.Context(), from, path)
+	if err = errors.Join(err, os.Truncate(path, taken.Size-100)); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := pack(path, path+".gz", quickly); err != nil {
+		t.Fatal(err)
+	}
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, imported := NewStore(filepath.Join(dir, "snapshots")).Import(t.Context(), bytes.NewReader(data), from.Reader)
+	_, read := ReadFile(t.Context(), path+".gz", dir, from.Reader)
+	for _, err := range []error{imported, read} {
+		if !errors.Is(err, etcd.ErrUnsound) || strings.Contains(err.Error(), part) {
+			t.Errorf("got %v", err)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io/fs"
 	"path/filepath"
 	"slices"
 
@@ -80,6 +81,10 @@ type writeSet []uint64
 func (s *Store) writesAfter(snapshot string) (writeSet, error) {
 	var list writeList
 	err := wholefile.ReadSealed(filepath.Join(s.dir, snapshot+written), &list)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("there is nothing to undo, because this board has no record of a restore that followed "+
+			"snapshot %s. To undo a restore, run the command that it printed when it finished", snapshot)
+	}
 	if err == nil && len(list.Digests)%digestSize != 0 {
 		err = errors.New("the file is truncated")
 	}

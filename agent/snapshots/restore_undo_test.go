@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -64,5 +65,14 @@ func TestUndo_TakesBackOnlyItsRestore(t *testing.T) {
 	}
 	if err := b.store.Remove(t.Context(), done.Saved); err != nil || b.store.undoSource(done.Saved) != "" {
 		t.Errorf("the list has outlasted its snapshot: %v", err)
+	}
+}
+
+func TestUndo_OfAnOrdinarySnapshot(t *testing.T) {
+	b := newBusyCluster(t)
+	undo := Restoring{Order: control.Restoring{From: b.take() + control.UndoSuffix}}
+	_, err := b.store.Restore(t.Context(), b.to, undo)
+	if err == nil || !strings.Contains(err.Error(), "nothing to undo") || strings.Contains(err.Error(), "instead") {
+		t.Errorf("got %v; want it to say that there is nothing to undo, and to advise no restore", err)
 	}
 }

@@ -142,7 +142,11 @@ func ReadFile(ctx context.Context, path, scratch string, reader etcd.Apart) (etc
 	if at != path {
 		defer os.Remove(at)
 	}
-	return reader.ReadSnapshot(ctx, at)
+	read, err := reader.ReadSnapshot(ctx, at)
+	if err != nil {
+		return read, copyError{err: err, copy: at, original: path}
+	}
+	return read, nil
 }
 
 // plain returns the path of a file without its compression: its own, or that of a new file in scratch.

@@ -165,7 +165,11 @@ func (g *Group) importFile(ctx context.Context, path string,
 		return control.Snapshot{}, err
 	}
 	defer f.Close()
-	return send(ctx, f)
+	s, err := send(ctx, f)
+	if err != nil && path != cli.StandardStream && !errors.Is(err, control.ErrNoAgent) {
+		err = fmt.Errorf("%s: %w", quote.Text(path), err) // the board does not know the file's name
+	}
+	return s, err
 }
 
 // shownKeys is how many keys are named before the rest is only counted.
