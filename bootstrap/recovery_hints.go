@@ -66,7 +66,7 @@ func noDataRefusal(s State) problem.Problem {
 		return problem.OrderRefused.Found(lacks + ", and did not receive the fleet's new secret").
 			Because(problem.SecretLost.Remedy())
 	case on != nil:
-		return problem.SourceElsewhere.Refuses(lacks, strings.Join(on, ", "))
+		return problem.SourceElsewhere.Refuses(lacks, strings.Join(on, ", "), on[0]).At(s.idsOf(on[0])...)
 	case gone != nil:
 		return goneIsOn(gone)
 	}

@@ -60,9 +60,9 @@ func TestRecoverRefusal(t *testing.T) {
 			s.Etcd.Proc = ProcBackoff
 		}}, "etcd is not running"},
 		"no data here": {[]edit{func(s *State) { s.Disk = Disk{State: DiskEmpty} }},
-			"no cluster data; run the command on a board that has the cluster's data (b, c)"},
+			"no cluster data; the cluster's data is on b, c; run `agent recover --check` on b"},
 		"no data here, and a holder is named as gone": {[]edit{gone("b"), func(s *State) { s.Disk = Disk{State: DiskEmpty} }},
-			"run the command on a board that has the cluster's data (c)"},
+			"the cluster's data is on c;"},
 		"no data here, and all holders are named as gone": {[]edit{gone("b", "c"), func(s *State) {
 			s.Disk = Disk{State: DiskEmpty}
 		}}, "online or were a moment ago: b and c"},

@@ -32,8 +32,8 @@ var (
 	// QuorumWorks rests on the last poll of the board's member, so the control socket confirms it by a read.
 	QuorumWorks  = cause("recover/quorum", "")
 	QuorumLately = cause("recover/quorum-lately", "wait a moment, then run the command again")
-	QuorumApart  = cause("recover/quorum-apart", "[network] fix the network between the boards. The cluster then "+
-		"continues without a recovery")
+	QuorumApart  = cause("recover/quorum-apart", "if one of these boards has just restarted, wait a moment\n"+
+		"[network] otherwise, fix the network between the boards. The cluster then continues without a recovery")
 	VotersSuffice = cause("recover/voters-suffice", "run `agent status` to see why the voters cannot form a quorum\n"+
 		"[chosen] a board with damaged or outdated data still counts as a voter until you run `agent yield` there, "+
 		"which moves that data to the archive")
@@ -57,8 +57,9 @@ var (
 		"there, and then try again")
 	SourceUnranked = cause("recover/unranked", "run `agent recover` again. As a last resort, stop the agent on that "+
 		"board, wait a minute, and list the board with --gone to recover without its data")
-	SourceElsewhere = cause("recover/elsewhere", "run the command on a board that has the cluster's data ({BOARDS})")
-	SourceOff       = cause("recover/source-off", "[power network] power on a board that has the cluster's data, or "+
+	SourceElsewhere = cause("recover/elsewhere", "the cluster's data is on {BOARDS}\n"+
+		"[there] run `agent recover --check` on {BOARD} to see whether it can be recovered")
+	SourceOff = cause("recover/source-off", "[power network] power on a board that has the cluster's data, or "+
 		"check the network between the boards")
 	SourceSnapshot = cause("recover/source-snapshot", "[last-resort] only if the data is permanently lost, run "+
 		"`agent recover --from SNAPSHOT`")

@@ -135,6 +135,11 @@ func chooseSource(o *bootstrap.Succession, reports []control.Report) (source con
 		}
 	}
 	source = reports[0]
+	// No board offers its data while the cluster works. A voter can say so, but a standby only knows that it has none.
+	voter := slices.IndexFunc(reports, func(r control.Report) bool { return r.Role == "voter" })
+	if board == "" && source.Role == "standby" && voter >= 0 {
+		board = reports[voter].Board
+	}
 	for _, r := range reports {
 		if r.Board == board && o.From == "" {
 			source = r

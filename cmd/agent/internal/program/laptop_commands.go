@@ -3,9 +3,11 @@ package program
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
+	"muster/agent/control"
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/exit"
 	"muster/internal/problem"
@@ -46,6 +48,21 @@ func namesStored(cmd *cobra.Command, args []string) bool {
 		}
 	}
 	return cmd.Flags().Changed("resume")
+}
+
+// storedSource returns the stored snapshot that a command reads, or "". An undo and a removal mean the files of one
+// board, and another board may have others of the same name, so those commands do not look elsewhere.
+func storedSource(cmd *cobra.Command, args []string) (name string) {
+	switch cli.CommandName(cmd) {
+	case "restore", "snapshot verify", "snapshot rehearse":
+		name = strings.Join(args, "")
+	case "recover":
+		name = cmd.Flags().Lookup("from").Value.String()
+	}
+	if cli.IsFile(name) || strings.HasSuffix(name, control.UndoSuffix) {
+		return ""
+	}
+	return name
 }
 
 // errNoBoard refuses a command on a system that no board runs.

@@ -77,6 +77,7 @@ func (p *Program) chooseFleet(cmd *cobra.Command, args []string) error {
 		notes = io.Discard
 	}
 	c := remote.Config{Profile: profile, Orders: need.Orders, Bound: need.Bound, Stored: namesStored(cmd, args),
+		Source: storedSource(cmd, args),
 		Notify: func(text string) { fmt.Fprintf(notes, "agent: %s\n", output.OneLine(text)) }}
 	if profilefile.AwaitsCluster(p.App) {
 		c.SawCluster = func() { profilefile.SawCluster(p.App) }

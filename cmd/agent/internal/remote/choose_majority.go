@@ -37,8 +37,10 @@ func (f *Fleet) NoQuorumApart(ctx context.Context) error {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if other, found := f.apart(ctx, c, func(o contact) bool { return o.Quorum }); found {
-		return problem.QuorumApart.Refuses(fmt.Sprintf("%s is online and has a quorum, but %s is cut off from it",
+	// If the same quorum answers both boards, only gossip is behind, and the asked board can judge the request itself.
+	separate := func(o contact) bool { return o.Quorum && (!c.Quorum || o.Cluster != c.Cluster) }
+	if other, found := f.apart(ctx, c, separate); found {
+		return problem.QuorumApart.Refuses(fmt.Sprintf("%s is online and has a quorum, but %s is not in contact with it",
 			other.board().Name, c.board().Name)).Err()
 	}
 	return nil

@@ -33,6 +33,8 @@ type Config struct {
 	Orders   bool              // the command needs a board that takes orders
 	Bound    bool              // the command concerns the board that is named, and no other may answer first
 	Stored   bool              // the command names something that an earlier command has shown on its board, such as a snapshot
+	// Source names a snapshot that the command reads, on whichever board stores it; "": none.
+	Source string
 	// RankVersion says how much the command prefers a board with that version of Muster, from 0 up. It may be nil.
 	RankVersion func(version string) int
 	// SawCluster is called when the first board with a cluster has answered. It may be nil.
@@ -49,16 +51,17 @@ type Fleet struct {
 	opened    time.Time
 	trusted   atomic.Pointer[keyring] // the only boards that are believed; nil: all that have the secret
 
-	mu      sync.Mutex
-	files   []string // the memory, under the name of each secret
-	memory  memory
-	lost    []string            // the names and IDs of the boards that the command expels
-	target  control.Whereabouts // the board that gets the orders; zero: none has answered yet
-	failure error               // of the last search
-	home    string              // the ID of the board to ask whenever it can be reached; "": not known yet
-	current contact
-	located time.Time
-	clock   time.Time // the board's, at its last answer
+	mu       sync.Mutex
+	files    []string // the memory, under the name of each secret
+	memory   memory
+	lost     []string            // the names and IDs of the boards that the command expels
+	target   control.Whereabouts // the board that gets the orders; zero: none has answered yet
+	failure  error               // of the last search
+	home     string              // the ID of the board to ask whenever it can be reached; "": not known yet
+	current  contact
+	located  time.Time
+	restarts bool      // see ExpectRestarts
+	clock    time.Time // the board's, at its last answer
 }
 
 // Open returns a fleet without connecting to it.
@@ -214,7 +217,7 @@ func (f *Fleet) choose(ctx context.Context) (found contact, failed []error, err 
 		return found, nil, err
 	}
 	if f.home == "" && f.config.Board.Host == "" {
-		found = f.byVersion(ctx, f.capable(ctx, f.majority(ctx, found)))
+		found = f.bySource(ctx, f.byVersion(ctx, f.capable(ctx, f.majority(ctx, found))))
 	}
 	if f.home == "" {
 		f.home = f.meant(found, len(failed) == 0)
@@ -291,7 +294,7 @@ func (f *Fleet) announce(found contact, failed []error) {
 	board, before := found.board(), f.current.board()
 	asking := fmt.Sprintf("asking %s at %s", board.Name, found.at.Addr())
 	switch {
-	case before.ID == board.ID && f.current.at == found.at:
+	case f.restarts, before.ID == board.ID && f.current.at == found.at:
 	case before.ID == "" && (f.config.Board.Host == "" || len(failed) == 0):
 	case before.ID == "" && board.ID == f.home && f.gossipPort(f.config.Board.Host) == nil:
 		// The owner named this very board, by a name that only the fleet knows.
@@ -308,4 +311,15 @@ func (f *Fleet) announce(found contact, failed []error) {
 	default:
 		f.config.Notify(asking)
 	}
+}
+
+// ExpectRestarts says that boards will restart on purpose from now on, so a change of the answering board is no news.
+// f may be nil.
+func (f *Fleet) ExpectRestarts() {
+	if f == nil {
+		return
+	}
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.restarts = true
 }

@@ -14,6 +14,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -39,11 +40,12 @@ type lab struct {
 	hangsUp    bool              // before it answers an order
 	cards      map[string]string // by board, once it has another card than its first; "": a card without a key
 	apart      string            // the board that neither sees the others nor is seen
-	quorum     string            // the board that a quorum answers
+	quorum     string            // the boards that a quorum answers
 	unwritable string            // the board whose disk takes no writes
 	left       string            // the board that has left the fleet
 	clusters   map[string]string // by board
 	versions   map[string]string // by board
+	snapshots  map[string]string // the one snapshot of each board
 	poses      map[string]string // as whom a board answers
 }
 
@@ -82,6 +84,10 @@ func (l *lab) start(name, address string) {
 			} else if name == l.unwritable {
 				http.Error(w, "read-only file system", http.StatusInternalServerError)
 			}
+		} else if strings.HasSuffix(r.URL.Path, "/snapshots") {
+			l.mu.Lock()
+			defer l.mu.Unlock()
+			json.NewEncoder(w).Encode(control.Snapshots{Here: []control.Snapshot{{Name: l.snapshots[name]}}})
 		} else {
 			json.NewEncoder(w).Encode(l.status(name))
 		}
@@ -129,7 +135,7 @@ func (l *lab) directory(own string) (d control.Directory) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	d.Orders, d.Keys = own != l.older, map[string][]byte{}
-	d.Cluster, d.Quorum = l.clusters[own], own == l.quorum
+	d.Cluster, d.Quorum = l.clusters[own], slices.Contains(strings.Fields(l.quorum), own)
 	d.BadDisk, d.Left = own == l.unwritable, own == l.left
 	for name, listener := range l.boards {
 		if l.poses[own] != "" && name != own {
@@ -373,4 +379,24 @@ func TestBoardThatIsOffIsNotBlamedOnItsName(t *testing.T) {
 	l.mustReach(l.command("127.0.34.1"), "one", "")
 	l.stop("localhost")
 	l.mustReach(l.command("localhost"), "one", "localhost does not respond, asking one at 127.0.34.1")
+}
+
+// Gossip misses a voter for a moment after its restart.
+func TestBoardsThatShareAQuorumAreNotApart(t *testing.T) {
+	l := newLab(t)
+	l.apart, l.quorum, l.clusters = "one", "one two", map[string]string{"one": "ours", "two": "ours"}
+	l.start("one", "127.0.34.1")
+	l.start("two", "127.0.34.2")
+	if err := l.command("127.0.34.2").NoQuorumApart(t.Context()); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestAnExpectedRestartIsNotReported(t *testing.T) {
+	l := twoBoards(t, "")
+	f := l.command("")
+	l.mustReach(f, "one", "")
+	f.ExpectRestarts()
+	l.stop("one")
+	l.mustReach(f, "two", "")
 }
