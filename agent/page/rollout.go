@@ -29,7 +29,7 @@ func progressOf(r *control.Rollout) *progress {
 		p.Title, p.Class = "Rollout halted", "gone"
 	}
 	for _, b := range r.Boards {
-		step := boardStep{b.Name, b.Step, stepClass(b.Step)}
+		step := boardStep{b.Name, r.StepWords(b), stepClass(b.Step)}
 		if r.Holder != nil && *r.Holder == b.Name && !rollout.Step(b.Step).Holds() {
 			// A board that restarts is off for a moment, and its badge lags behind the lock.
 			step.Step, step.Class = "holds the rollout lock", p.Class

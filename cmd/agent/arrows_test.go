@@ -160,7 +160,7 @@ var arrows = map[string]arrow{
 	"internal/signed/signedtest": {module: []string{"internal/rollout", "internal/signed"}},
 	"agent/internal/debstore":    {module: []string{"agent/internal/wake", "agent/internal/peer", "agent/wholefile", "internal/signed"}, std: true},
 	"agent/internal/rollouts": {module: []string{"agent/internal/rollouts/decision",
-		"agent/internal/debstore", "agent/wholefile", "internal/format",
+		"agent/internal/debstore", "agent/wholefile", "internal/debfile", "internal/format",
 		"internal/signed", "agent/control", "agent/internal/monitor", "agent/internal/wake",
 		"agent/statedir", "bootstrap", "bootstrap/etcd", "internal/rollout", "internal/settings", "profiles",
 		"agent/internal/peer"}},

@@ -41,6 +41,9 @@ type Progress struct {
 	Failures []string        `json:"failures"`
 	// Informed is false while this board has not heard the other boards or read the lock, as just after its start.
 	Informed bool `json:"informed"`
+	// Partial says that the rollout may concern only some boards, as after `agent reboot` on one of them. A board whose
+	// step is "done" may then have made no change.
+	Partial bool `json:"partial,omitempty"`
 	// Probation is missing unless this board's version is on probation.
 	Probation *ProbationState `json:"probation,omitempty"`
 }
@@ -77,6 +80,14 @@ func BoardSteps() []string {
 	return all
 }
 
+// StepWords returns a board's step for a person, who would take "done" to mean that the board has made the change.
+func (p Progress) StepWords(b BoardProgress) string {
+	if p.Partial && b.Step == "done" {
+		return "nothing to do"
+	}
+	return b.Step
+}
+
 // RollsSettings reports whether boards are taking an edition.
 func (p Progress) RollsSettings() bool {
 	return p.State == Running && p.Kind != nil && *p.Kind == Settings
@@ -92,6 +103,6 @@ type ProbationState struct {
 // String is a line of `agent rollout`.
 func (p ProbationState) String() string {
 	left := plain.Duration(time.Duration((p.Left+59)/60) * time.Minute)
-	return fmt.Sprintf("version %s is in its rollback window for another %s. If it fails in that time, this board "+
-		"rolls back to %s", p.Version, left, p.Before)
+	return fmt.Sprintf("version %s is in its rollback window for another %s of uptime. If it fails in that time, "+
+		"this board rolls back to %s", p.Version, left, p.Before)
 }

@@ -25,6 +25,7 @@ import (
 	"muster/agent/internal/wake"
 	"muster/agent/statedir"
 	"muster/bootstrap"
+	"muster/internal/debfile"
 	"muster/internal/problem"
 	"muster/internal/rollout"
 	"muster/internal/signed"
@@ -94,7 +95,8 @@ func Open(c Config) *Service {
 		c.Log.Warn().Err(err).Msg("cannot read rollout.json, so the fleet's settings will be fetched again from the " +
 			"other boards. If this repeats, check this board's disk")
 	}
-	s.facts = decision.Facts{Record: stored, Started: c.Started, Version: c.Version, Boot: c.Boot}
+	s.facts = decision.Facts{Record: stored, Started: c.Started, Version: c.Version, Boot: c.Boot,
+		CompareVersions: debfile.Compare}
 	s.store(stored.Started(c.Version, s.facts.Boot))
 	// After a start that could not be counted, a change that crashes the agent would be tried for ever.
 	if s.inForce = stored.Applied; s.unsaved == "" {

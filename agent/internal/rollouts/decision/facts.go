@@ -24,6 +24,8 @@ type Facts struct {
 	Gate    rollout.Gate
 	Fit     Fit
 	Timers  Timers
+	// CompareVersions orders two Debian versions, which needs a library that this package must not import. It may be nil.
+	CompareVersions func(a, b string) (int, error) `json:"-"`
 
 	Settings string // Tag of the fleet-wide settings in force
 	Heard    Notes

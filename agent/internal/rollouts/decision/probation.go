@@ -188,7 +188,11 @@ func (f Facts) lostText(p *peer) string {
 }
 
 func (f Facts) probationState() *rollout.ProbationState {
-	if !f.onProbation() {
+	// Root watches the version during its health check too, but the window's time runs only afterwards.
+	t := f.Record.Trial
+	unchecked := t.Change.Kind == rollout.Package && t.Change.To == f.Version &&
+		(t.Phase == rollout.Changing || t.Phase == rollout.Checking)
+	if !f.onProbation() || unchecked {
 		return nil
 	}
 	return &rollout.ProbationState{Version: f.Version, Before: f.Watch.Change.From, Left: int64(f.Watch.Left.Seconds())}

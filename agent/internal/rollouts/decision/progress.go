@@ -63,6 +63,7 @@ func (f Facts) Progress(d Decision) rollout.Progress {
 	}
 	text, hint := f.runningText(kind, boards, d)
 	p.State, p.Text = rollout.Running, text
+	p.Partial = !f.activity(kind, d).all
 	p.Hint, p.Cause, p.Steps = "", hint.Cause(), hint.Steps() // the text contains the hint
 	if kind != "" {
 		p.Kind = &kind

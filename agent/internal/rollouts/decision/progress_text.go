@@ -43,6 +43,7 @@ type activity struct {
 	kind   rollout.Kind
 	target string // the version or the settings; "": not known
 	back   bool   // a rollback: from that version, or to those settings
+	down   bool   // the version is older than the one that it replaces
 	all    bool   // it concerns all boards, so one with nothing to do is done
 }
 
@@ -58,6 +59,7 @@ func (f Facts) activity(kind rollout.Kind, d Decision) activity {
 		tags := f.upgradesUnderWay(d)
 		a.target = f.versionOf(tags)
 		a.all = a.target != "" && a.target == j.Order(kind).Version
+		a.down = f.downgradesTo(a.target)
 		for _, x := range f.failures() {
 			if x.Kind == kind && len(tags) == 0 {
 				a.target, a.back = x.To, true
@@ -65,6 +67,35 @@ func (f Facts) activity(kind rollout.Kind, d Decision) activity {
 		}
 	}
 	return a
+}
+
+// downgradesTo reports whether the boards come from a newer version. An upgrade leaves newer boards alone, so any board
+// with an older version shows that it is one.
+func (f Facts) downgradesTo(target string) (down bool) {
+	if f.CompareVersions == nil {
+		return false
+	}
+	versions := []string{f.Version}
+	for _, c := range []rollout.Change{f.Record.Trial.Change, f.Record.Last.Change} {
+		if c.Kind == rollout.Package && c.To == target {
+			versions = append(versions, c.From)
+		}
+	}
+	for _, p := range f.peers() {
+		if p.Alive && !p.runs(target) {
+			versions = append(versions, p.Version)
+		}
+	}
+	for _, version := range versions {
+		switch order, err := f.CompareVersions(version, target); {
+		case err != nil: // the version is not known
+		case order < 0:
+			return false
+		case order > 0:
+			down = true
+		}
+	}
+	return down
 }
 
 // versionOf returns the version behind the only tag, or "" if this board cannot tell.
@@ -101,6 +132,8 @@ func (a activity) on(board string) string {
 		return "applying " + a.target + " to " + board
 	case a.back:
 		return "rolling back " + board + " from " + a.target
+	case a.down:
+		return "downgrading " + board + " to " + a.target
 	case a.kind == rollout.Package:
 		return "upgrading " + board + " to " + cmp.Or(a.target, "a new version")
 	case a.kind == rollout.Reboot:
@@ -118,6 +151,8 @@ func (a activity) String() string {
 		return "the rollout of " + a.target
 	case a.back:
 		return "the rollback from " + a.target
+	case a.down:
+		return "the downgrade to " + a.target
 	case a.kind == rollout.Package:
 		return "the upgrade to " + cmp.Or(a.target, "a new version")
 	}

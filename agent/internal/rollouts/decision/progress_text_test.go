@@ -128,3 +128,55 @@ func TestProgressCountsTheBoards(t *testing.T) {
 		}
 	}
 }
+
+func TestProgressSaysWhetherAllBoardsTakePart(t *testing.T) {
+	rebooting := all(heldBy("v2"), shows(rollout.StepChanging, rollout.Reboot, "v2"))
+	signed := func(c *scene) {
+		o := rollout.Order{ID: "order-1", Kind: rollout.Reboot}
+		c.Record.Journal.Orders, c.Pending.Change = []rollout.Order{o}, o.Change()
+	}
+	for partial, f := range map[bool]Facts{true: given("v1", rebooting), false: given("v1", signed, rebooting)} {
+		if p := f.Progress(Decide(f)); p.Partial != partial {
+			t.Errorf("%s: partial is %v", p.Text, p.Partial)
+		}
+	}
+}
+
+func TestProgressCallsADowngradeByItsName(t *testing.T) {
+	for name, c := range map[string]struct {
+		own, others string // their versions
+		last        rollout.Change
+		want        string
+	}{
+		"a downgrade":            {own: "3", others: "3", want: "downgrading s1 to 2"},
+		"this board has done it": {own: "2", others: "3", want: "downgrading s1 to 2"},
+		"an upgrade":             {own: "1", others: "1", want: "upgrading s1 to 2"},
+		"only this board was newer": {own: "2", others: "1", want: "upgrading s1 to 2",
+			last: rollout.Change{Kind: rollout.Package, From: "3", To: "2"}},
+		"the last health check": {own: "2", others: "2", want: "downgrading s1 to 2",
+			last: rollout.Change{Kind: rollout.Package, From: "3", To: "2"}},
+	} {
+		f := given("v1", heldBy("s1"), shows(rollout.StepChanging, rollout.Package, "s1"), func(s *scene) {
+			o := rollout.Order{ID: "order-1", Kind: rollout.Package, Version: "2"}
+			s.Record.Journal.Orders, s.Pending.Change = []rollout.Order{o}, o.Change()
+			s.Version, s.Record.Last.Change = c.own, c.last
+		})
+		f.CompareVersions = func(a, b string) (int, error) { return strings.Compare(a, b), nil }
+		for i := range f.State.Peers {
+			f.State.Peers[i].Version = c.others
+		}
+		if got := f.Progress(Decide(f)).Text; !strings.HasPrefix(got, c.want) {
+			t.Errorf("%s: %s", name, got)
+		}
+	}
+}
+
+func TestTheRollbackWindowIsShownOnlyAfterTheHealthCheck(t *testing.T) {
+	for phase, shown := range map[rollout.Phase]bool{rollout.Checking: false, rollout.Hosting: true, "": true} {
+		f := given("v1", watched(time.Hour))
+		f.Record.Trial = rollout.Trial{Phase: phase, Change: upgrade}
+		if got := f.Progress(Decision{}).Probation; (got != nil) != shown {
+			t.Errorf("in phase %q: %v", phase, got)
+		}
+	}
+}

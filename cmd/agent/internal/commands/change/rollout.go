@@ -84,7 +84,7 @@ func rolloutText(p control.Rollout, r wording.Reader) string {
 	}
 	field("step", p.Why)
 	if p.Probation != nil {
-		field("probation", p.Probation.String())
+		field("probation", r.Sentence(p.Probation.String()))
 	}
 	if p.Edition > 0 {
 		field("settings", fmt.Sprintf("revision %d", p.Edition))
@@ -96,7 +96,7 @@ func rolloutText(p control.Rollout, r wording.Reader) string {
 	t := output.NewTable(&b)
 	fmt.Fprintln(t, "BOARD\tSTEP")
 	for _, board := range p.Boards {
-		fmt.Fprintf(t, "%s\t%s\n", board.Name, board.Step)
+		fmt.Fprintf(t, "%s\t%s\n", board.Name, p.StepWords(board))
 	}
 	t.Flush()
 	return b.String()
@@ -105,6 +105,7 @@ func rolloutText(p control.Rollout, r wording.Reader) string {
 // followRollout prints the rollout's news until done is true or ctx ends, and returns the last progress. The agent
 // restarts meanwhile, so errors are ignored.
 func (g *Group) followRollout(ctx context.Context, done orders.Ended) (last control.Rollout) {
+	g.Laptop.Fleet.ExpectRestarts()
 	say, news := g.ProgressLines(), rolloutProgress{said: map[string]bool{}, busy: g.Now()}
 	for range poll.Every(ctx, poll.Often) {
 		if p, err := g.Client().Rollout(ctx); err == nil && p.Informed {

@@ -8,6 +8,7 @@ import (
 
 	"muster/agent/control"
 	"muster/internal/rollout"
+	"muster/internal/wording"
 )
 
 // rolloutAt is a running rollout of the boards a, b, c and so on.
@@ -56,6 +57,24 @@ func TestAppliedTextLeavesOutLateBoards(t *testing.T) {
 	} {
 		if got := appliedText(rolloutAt(1, "", c.steps), strings.Fields(c.late)); got != c.want {
 			t.Errorf("got  %s\nwant %s", got, c.want)
+		}
+	}
+}
+
+func TestRolloutTextNamesTheBoardOnALaptop(t *testing.T) {
+	p := control.Rollout{State: rollout.Idle, Probation: &rollout.ProbationState{Version: "2", Before: "1", Left: 60}}
+	text := rolloutText(p, wording.Reader{Profile: "lab.yaml", Speaker: "pi-1"})
+	if !strings.Contains(text, "pi-1 rolls back to 1") {
+		t.Error(text)
+	}
+}
+
+func TestOnlyBoardsThatTookPartAreListedAsDone(t *testing.T) {
+	for partial, want := range map[bool]string{false: "a changing b done", true: "a changing b nothing to do"} {
+		p := rolloutAt(0, "a", "changing done")
+		p.Partial = partial
+		if text := rolloutText(p, wording.Reader{}); !strings.HasSuffix(strings.Join(strings.Fields(text), " "), want) {
+			t.Errorf("want %q:\n%s", want, text)
 		}
 	}
 }

@@ -62,6 +62,7 @@ func (w *Watcher) Run(ctx context.Context) error {
 	w.watch.Probation = w.stored
 	defer w.store()
 	said := ""
+	started := time.Now()
 	for range poll.Every(ctx, lookEvery) {
 		over, err := w.pass(ctx)
 		if over {
@@ -72,11 +73,17 @@ func (w *Watcher) Run(ctx context.Context) error {
 			fmt.Fprintln(w.Log, "error while monitoring the new version for a rollback (retried automatically):", said)
 		}
 		if p := w.watch.Probation; p.Attempt != w.stored.Attempt || p.Crashes != w.stored.Crashes ||
-			w.stored.Left-p.Left >= min(storeEvery, max(p.Left, time.Minute)/4) {
+			w.stored.Left-p.Left >= storeAfter(p.Left, time.Since(started)) {
 			w.store()
 		}
 	}
 	return ctx.Err()
+}
+
+// storeAfter returns how much of the rollback window may pass unsaved. It is little after a start, because the window
+// would otherwise begin again at every power cut of a board that loses power often.
+func storeAfter(left, watched time.Duration) time.Duration {
+	return min(storeEvery, max(left, time.Minute)/4, max(watched/2, time.Minute))
 }
 
 // store writes the probation if it has changed. The watch goes on if the disk is full.
