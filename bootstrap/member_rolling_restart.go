@@ -68,6 +68,15 @@ func (t Turn) After(do Verb, now, until time.Time, err error) Turn {
 // held reports whether this board certainly holds the lock.
 func (t Turn) held(now time.Time) bool { return now.Before(t.Until) }
 
+// restartShows is how long a restart of etcd may show in probes. It also covers a restart without the lock.
+const restartShows = 15 * time.Second
+
+// InPlannedRestart reports whether this board's member may be away on purpose, or has just been. The board holds the
+// restart lock until it is healthy again. If etcd does not come back, the lock expires.
+func InPlannedRestart(s State) bool {
+	return s.Turn.held(s.Now) || !s.Restarted.IsZero() && s.Now.Sub(s.Restarted) < restartShows
+}
+
 // withRestart replaces a Wait or Hold with the next step of a pending restart: wait for healthy members, acquire the
 // restart lock, transfer leadership, restart. A board that does not vote needs no lock.
 func withRestart(s State, a Action) Action {

@@ -1,6 +1,9 @@
 package bootstrap
 
-import "time"
+import (
+	"testing"
+	"time"
+)
 
 // follower is a voter of three that does not lead and was asked to restart.
 func follower() State {
@@ -195,5 +198,26 @@ func restartRows() []row {
 			func(s *State) { s.Restart, s.Etcd.Quorum = RestartWish{}, QuorumLost }, Wait, "waiting for a leader"},
 		{"restart leaves a turn alone that may be another's by now", withLock,
 			func(s *State) { s.Restart, s.Turn.Until = RestartWish{}, t0 }, Wait, "is running as a voter"},
+	}
+}
+
+func TestAPlannedRestartIsOverAfterAWhile(t *testing.T) {
+	s := voter()
+	if InPlannedRestart(s) {
+		t.Error("before any restart")
+	}
+	s.Turn.Until = s.Now.Add(time.Minute)
+	s = s.Note(Action{Do: RestartEtcd, Row: RestartAsked})
+	for _, c := range []struct {
+		after          time.Duration
+		released, want bool
+	}{{time.Second, true, true}, {restartShows, true, false}, {restartShows, false, true}, {time.Minute, false, false}} {
+		later := s
+		if later.Now = s.Now.Add(c.after); c.released {
+			later.Turn = Turn{}
+		}
+		if InPlannedRestart(later) != c.want {
+			t.Errorf("%+v", c)
+		}
 	}
 }

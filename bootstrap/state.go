@@ -77,6 +77,9 @@ type State struct {
 	// Since when this board has claimed the turn to restart, because NOSPACE leaves no restart lock.
 	Claimed time.Time `json:"Claimed,omitzero"`
 
+	// When this board last stopped its etcd for a rolling restart; zero: never.
+	Restarted time.Time `json:"Restarted,omitzero"`
+
 	// The row of the last decision.
 	Row Row `json:"Row"`
 	// When Row last changed.
@@ -255,6 +258,8 @@ func (s State) Note(a Action) State {
 		s.Proposals++
 	case Start:
 		s.StartedAs = a.Row
+	case RestartEtcd:
+		s.Restarted = s.Now
 	case StepDown:
 		s.SteppedDown = s.Now
 	case Transfer:

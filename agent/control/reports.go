@@ -58,6 +58,8 @@ type Report struct {
 	Version  string        `json:"version"`
 	Warnings []Warning     `json:"warnings"`
 	Blocked  []Blocked     `json:"blocked"` // what it does not reach of other boards
+	// Restarting says that its etcd is in a planned restart, or has only just finished one.
+	Restarting bool `json:"restarting,omitempty"`
 	// NotVoting are voters whose board is on and which its etcd does not hear, a sentence each, if that leads.
 	NotVoting []string `json:"not_voting"`
 	// NotVotingBoards are the IDs of their boards, in the same order; "" where that is not known.

@@ -15,11 +15,18 @@ type board struct {
 	call   *control.Distress // likewise
 	seen   control.BoardSeen // as the status shows it; zero if it does not
 	serves bool              // its member has just answered the board that asks
-	// excused is a board whose silence is no news: it restarts for a rollout, or its version cannot answer.
+	// excused is a board whose silence is no news: it restarts as planned, or its version cannot answer.
 	excused bool
 }
 
 func (b *board) answered() bool { return b.report != nil || b.survey != nil }
+
+// restartsAsPlanned reports whether it is the board's turn in a rollout, or in a rolling restart of etcd.
+func (b *board) restartsAsPlanned(r control.Reports) bool {
+	return running(r) && b.Name == holder(r) || b.restartsEtcd()
+}
+
+func (b *board) restartsEtcd() bool { return b.report != nil && b.report.Restarting }
 
 // path returns what b found on the way to another board; the zero value if it did not probe.
 func (b *board) path(to *board) control.Path {
@@ -98,7 +105,7 @@ func fleetOf(r control.Reports) fleet {
 			b.serves = m.Started && *cmp.Or(m.Healthy, new(false))
 		}
 		spared := !b.Voter || f.voters > 1 // writes stop with the only voter
-		b.excused = slices.Contains(r.Older, b.Name) || spared && running(r) && b.Name == holder(r)
+		b.excused = slices.Contains(r.Older, b.Name) || spared && b.restartsAsPlanned(r)
 	}
 	return f
 }

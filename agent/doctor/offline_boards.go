@@ -288,7 +288,8 @@ func etcdDown(b *board) bool {
 
 // pauses reports whether the board's member may be away on purpose.
 func (b *board) pauses() bool {
-	return b.excused || b.in("restart/asked", "moved", "moved/all", "leave", "removed", "recover", "space/loose")
+	return b.excused || b.restartsEtcd() ||
+		b.in("restart/asked", "moved", "moved/all", "leave", "removed", "recover", "space/loose")
 }
 
 // stoppedEtcds are voters whose agent runs and whose etcd does not answer even there.

@@ -51,13 +51,14 @@ func holder(r control.Reports) string {
 	return *r.Rollout.Holder
 }
 
-// withoutRestart returns the completed reports without the missed votes of the board that restarts for a rollout. If
-// that board stays away, the rollout halts, and they count again.
+// withoutRestart returns the completed reports without the missed votes of the board that restarts as planned. If
+// that board stays away, the rollout halts or its restart lock expires, and they count again.
 func withoutRestart(r control.Reports) control.Reports {
-	if r = r.Completed(); !running(r) {
+	r = r.Completed()
+	restarting := fleetOf(r).where(func(b *board) bool { return b.restartsAsPlanned(r) })
+	if len(restarting) == 0 {
 		return r
 	}
-	restarting := fleetOf(r).where(func(b *board) bool { return b.Name == holder(r) })
 	for i, b := range r.Boards {
 		kept := &r.Boards[i]
 		kept.NotVoting, kept.NotVotingBoards = nil, nil

@@ -131,3 +131,27 @@ func TestNoRolloutIsAdvisedBeforeTheClusterExists(t *testing.T) {
 		}
 	}
 }
+
+func TestAPlannedRestartOfEtcdIsNotBroken(t *testing.T) {
+	refused := func(p *control.Path) { fail(control.Rejected, &p.Peer, &p.Client) }
+	for name, plant := range map[string]func(*world){
+		"etcd is down": func(w *world) {
+			w.change(0, 2, refused)
+			w.change(2, 2, refused)
+			w.Surveys[1].Quorum = nil
+		},
+		"only the others have probed it meanwhile": func(w *world) { w.change(0, 2, refused) },
+		"the leader misses it": func(w *world) {
+			w.report(1).NotVoting, w.report(1).NotVotingBoards = []string{"voter pi-2 is silent"}, []string{id(2)}
+		},
+	} {
+		for _, planned := range []bool{true, false} {
+			w := healthy(4)
+			plant(w)
+			w.report(2).Restarting = planned
+			if first := Examine(w.Reports)[0]; isBroken(first) == planned {
+				t.Errorf("%s, planned: %v: doctor begins with %+v", name, planned, first)
+			}
+		}
+	}
+}

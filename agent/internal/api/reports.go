@@ -60,6 +60,7 @@ func (v *View) Report() control.Report {
 	if v.Profile != nil {
 		r.Settings = v.Profile.Settings()
 	}
+	r.Restarting = bootstrap.InPlannedRestart(v.State)
 	r.NotVoting, r.NotVotingBoards = bootstrap.NotVoting(v.State), bootstrap.NotVotingBoards(v.State)
 	return r
 }
