@@ -29,6 +29,8 @@ func (s State) watchReversion() State {
 	switch {
 	case s.Etcd.Proc == ProcRunning, s.Copied, s.duplicated(s.Self.ID): // the witnesses may mean a twin
 		r.Boot = Bearer{}
+	case ofAnotherCluster(s): // the witnesses remember the log of the fleet's cluster
+		r.Boot = Bearer{}
 	case s.mayBeOutdated() && s.Disk.Log.known() && !singleVoter(s):
 		r.Boot = Bearer{Member: s.Disk.Member, Life: s.Self.Life, Log: s.Disk.Log}
 	}

@@ -211,10 +211,7 @@ func switchPlan(s State) (Action, bool) {
 // decideStaleData handles data of a cluster other than the fleet's.
 func decideStaleData(s State, fleets string) Action {
 	confirmed := s.Cluster.known(s.Now) && s.Cluster.ID != s.Disk.Cluster
-	return archiveIf(s, StaleData, confirmed, fmt.Sprintf("this board's data belongs to cluster %s, but the fleet "+
-		"uses cluster %s",
-		s.Disk.Cluster, fleets),
-		orYield(problem.FleetsClusterSilent.Remedy()))
+	return archiveIf(s, StaleData, confirmed, anotherClusterWhy(s, fleets), staleDataRemedy(s))
 }
 
 // peerWithOtherData returns an online peer with data of a cluster other than id, or nil.

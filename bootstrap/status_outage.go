@@ -137,6 +137,9 @@ func outageSeen(s State, m Margin, c leaderView) Outage {
 	case !c.answers && (!s.Cluster.AsOf.IsZero() || lasts(s.Here, s.Now, maxListAge)):
 		// A board that has just started has not had the time to ask.
 		o, first := Outage{Cause: CauseUnanswered, Text: unanswered, Local: true}, problem.QuorumSilent.Remedy()
+		if _, lost := allDataLost(s); lost {
+			return o.advise(problem.VotersEmptied.Remedy())
+		}
 		if voters := voterNames(s); len(voters) > 0 && s.Disk.State != DiskMember {
 			first = first.Then(problem.LastVotersKnown.Remedy(strings.Join(voters, ", ")))
 		}

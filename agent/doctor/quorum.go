@@ -31,6 +31,8 @@ func outageOf(f fleet, all causes) *control.Outage {
 		return cmp.Or(s.Outage, &control.Outage{Text: s.Headline()})
 	case known.Cause == control.OutageData, known.Cause == control.OutageVoters, known.Cause == control.OutageMemory:
 		return known
+	case slices.ContainsFunc(all, func(c cause) bool { return c.Cause == problem.RestoredByHand.Code }):
+		return noQuorum(0, nil) // those voters are online, and no wait brings them back
 	case !f.tooFew(all), all.split(), known.Text != "" && all.cutOff():
 		// Voters that are apart from each other, or from this board, need not be away.
 		return cmp.Or(f.outage, noQuorum(0, nil))

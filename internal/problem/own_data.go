@@ -166,6 +166,13 @@ var (
 	FleetsClusterSilent = cause("clusters/fleets-silent",
 		"the data is kept, and etcd stays stopped until this fleet's cluster responds\n[power] power on that "+
 			"cluster's voters")
+	RestoredByHand = cause("clusters/restored-by-hand", "etcd is not started from this data. It may come from "+
+		"etcdutl's restore, which creates a cluster that is not this fleet's\n"+
+		"[if repair] if you still have the previous data directory and want it back, stop the agent and move it "+
+		"back into place\n"+
+		"[if or there] otherwise, run `agent yield` on each board that reports this (the data is moved to the archive, "+
+		"not deleted)\n"+
+		"[if anywhere] if the fleet then has no quorum, restore the snapshot file with `agent recover --from FILE`")
 	FleetsClusterEmpty = cause("clusters/fleets-empty", "the data is kept, because the fleet's cluster appears to be "+
 		"empty and clients may need these keys\nthe data is moved to the archive automatically once that cluster has keys")
 	FleetsClusterUnknown = cause("clusters/unknown",

@@ -35,6 +35,8 @@ var (
 		"network connection first")
 	QuorumSilent = cause("quorum/unanswered", "[power network] check that the voters are powered on, and check the "+
 		"network between the boards")
+	VotersEmptied = cause("quorum/voters-emptied", "the voters' boards are online, but no longer have the cluster's "+
+		"data\nrun `agent explain` to see how to recover")
 	LastVotersKnown = cause("quorum/last-voters", "the last known voters were {BOARDS}")
 
 	VotersHidden = cause("quorum/gossip", "[clue network] multicast discovery shows that {BOARDS} {IS} running, but "+

@@ -9,6 +9,7 @@ import (
 	"muster/agent/control"
 	"muster/bootstrap"
 	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/exit"
 	"muster/internal/problem"
 )
 
@@ -26,7 +27,10 @@ never run on two boards. To give up the data instead, run "agent yield".
 The command is refused (exit code 5) if another online board has the same ID or
 the same member, or if the data already belongs to this board. It cannot check
 offline boards, so make sure that the board the SD card came from stays off or
-gets a different card.`,
+gets a different card.
+
+It is also refused for a data directory that "etcdutl snapshot restore" has
+created. To restore a snapshot, use "agent recover --from FILE".`,
 		Example: `  agent explain               show why the board is blocked
   agent claim                 ask for confirmation first
   agent claim --yes           do not ask, for scripts`,
@@ -42,6 +46,9 @@ func (g *Group) claim(ctx context.Context, o cli.OperationOptions) error {
 	onlyIfMoved := problem.Hint("you need this command only after moving an SD card to another board")
 	if err := needless(before, "claim", onlyIfMoved); err != nil && !o.Yes {
 		return err
+	}
+	if before.Board.Cause == problem.RestoredByHand.Code { // the question would promise to start etcd
+		return exit.Refuse(before.Board.Why+", so a claim would not start etcd", before.Board.Advice())
 	}
 	text := dataQuestion(before, "If you continue, this command will mark the data on the disk as belonging to this board, and start etcd from "+
 		"that data.")
