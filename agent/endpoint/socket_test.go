@@ -102,6 +102,11 @@ func TestListensAt(t *testing.T) {
 		return l
 	}
 	multipath := listener("tcp4", "127.0.0.1:0") // as Go makes them unless told otherwise
+	// Where the kernel has no Multipath TCP, or has it switched off, Go makes an ordinary socket instead.
+	probe, noMultipath := unix.Socket(unix.AF_INET, unix.SOCK_STREAM, unix.IPPROTO_MPTCP)
+	if noMultipath == nil {
+		unix.Close(probe)
+	}
 	listen.SetMultipathTCP(false)
 	four, six := listener("tcp4", "127.0.0.1:0"), listener("tcp6", "[::1]:0")
 	datagrams, err := net.ListenPacket("udp4", "127.0.0.1:0")
@@ -120,7 +125,7 @@ func TestListensAt(t *testing.T) {
 		"another port":    {four, netip.AddrPortFrom(at.Addr(), at.Port()+1), false},
 		"another address": {four, netip.AddrPortFrom(netip.MustParseAddr("127.0.0.2"), at.Port()), false},
 		"a connection":    {connect(t, at.String()), at, false},
-		"Multipath TCP":   {multipath, netip.MustParseAddrPort(multipath.Addr().String()), false},
+		"Multipath TCP":   {multipath, netip.MustParseAddrPort(multipath.Addr().String()), noMultipath != nil},
 		"UDP":             {datagrams, netip.MustParseAddrPort(datagrams.LocalAddr().String()), false},
 		"a UNIX socket":   {listener("unix", t.TempDir()+"/socket"), at, false},
 	} {
