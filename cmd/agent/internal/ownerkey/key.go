@@ -40,10 +40,27 @@ func (o Options) Path(a *cli.App) (string, error) {
 }
 
 // Read reads the private key, and asks for its passphrase if it has one.
-func (o Options) Read(ctx context.Context, a *cli.App) (key minisign.PrivateKey, err error) {
+func (o Options) Read(ctx context.Context, a *cli.App) (minisign.PrivateKey, error) {
+	file, err := o.Load(ctx, a)
+	if err != nil {
+		return minisign.PrivateKey{}, err
+	}
+	return file.Unlock(ctx, a)
+}
+
+// File is a private key that has been read, but may still need its passphrase.
+type File struct {
+	options Options
+	path    string
+	text    []byte
+}
+
+// Load reads the private key's file without asking for a passphrase. A command can thus refuse a wrong file at once,
+// and ask only when it is about to sign.
+func (o Options) Load(ctx context.Context, a *cli.App) (File, error) {
 	path, err := o.Path(a)
 	if err != nil {
-		return key, err
+		return File{}, err
 	}
 	var f io.ReadCloser
 	if path == cli.StandardStream {
@@ -53,26 +70,31 @@ func (o Options) Read(ctx context.Context, a *cli.App) (key minisign.PrivateKey,
 		f, err = regular.Open(path)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return key, exit.Usage(`name your key with --key. If you have none, create one with "agent owner new", and `+
+		return File{}, exit.Usage(`name your key with --key. If you have none, create one with "agent owner new", and `+
 			"add the owner_keys line that it prints to the profile on every board", "there is no signing key at %s",
 			path)
 	} else if err != nil {
-		return key, err
+		return File{}, err
 	}
 	defer f.Close()
 	text, err := readKeyFile(f)
+	if err == nil && !minisign.IsEncrypted(text) {
+		_, err = parsePlain(path, text)
+	}
+	return File{o, path, text}, err
+}
+
+// Unlock returns the key, and asks for its passphrase if it has one.
+func (f File) Unlock(ctx context.Context, a *cli.App) (key minisign.PrivateKey, err error) {
+	if !minisign.IsEncrypted(f.text) {
+		return parsePlain(f.path, f.text)
+	}
+	passphrase, err := f.options.passphrase(ctx, a, "Passphrase for "+quote.Text(f.path)+": ", "")
 	if err != nil {
 		return key, err
 	}
-	if !minisign.IsEncrypted(text) {
-		return parsePlain(path, text)
-	}
-	passphrase, err := o.passphrase(ctx, a, "Passphrase for "+quote.Text(path)+": ", "")
-	if err != nil {
-		return key, err
-	}
-	if key, err = minisign.DecryptKey(passphrase, text); err != nil {
-		return key, exit.New(exit.Failed, fmt.Errorf("wrong passphrase for %s", path), "nothing was changed. Try again")
+	if key, err = minisign.DecryptKey(passphrase, f.text); err != nil {
+		return key, exit.New(exit.Failed, fmt.Errorf("wrong passphrase for %s", f.path), "nothing was changed. Try again")
 	}
 	return key, nil
 }

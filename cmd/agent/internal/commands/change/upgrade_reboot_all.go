@@ -25,6 +25,7 @@ type allOptions struct {
 	all   bool
 	sign  signOptions
 	start applyOptions
+	key   ownerkey.File
 }
 
 func (o *allOptions) add(cmd *cobra.Command) {
@@ -156,6 +157,11 @@ func (g *Group) fleetToChange(ctx context.Context, o *allOptions) (control.Repor
 	if err := g.checkApply(o.start); err != nil {
 		return control.Reports{}, err
 	}
+	key, err := o.sign.key.Load(ctx, g.App)
+	if err != nil {
+		return control.Reports{}, err
+	}
+	o.key = key
 	orders.AwaitPrevious(ctx, g.Client().Rollout)
 	reports, err := g.Client().Reports(ctx)
 	if o.sign.cluster, o.sign.serial = reports.Cluster, g.Now().Unix(); g.Laptop.Fleet != nil {
@@ -170,8 +176,8 @@ func (g *Group) signAndStart(ctx context.Context, o allOptions, reports control.
 	if err != nil {
 		return err
 	}
-	// The key is read last, so that nobody types a passphrase for a command that was bound to fail.
-	key, err := o.sign.key.Read(ctx, g.App)
+	// This comes last, so that nobody types a passphrase for a command that was bound to fail.
+	key, err := o.key.Unlock(ctx, g.App)
 	if err != nil {
 		return err
 	}
