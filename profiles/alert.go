@@ -67,6 +67,6 @@ func spellPing(text string) (string, error) {
 func (d *decoder) checkPing() {
 	if settings.IsMaskedURL(d.profile.AlertPing) && d.secret == (Secret{}) {
 		d.reject(d.lines[settings.PingKey], settings.PingKey, `is only the masked form of a URL. "agent profile show `+
-			`--full" has the whole one`, acceptedPing)
+			`--full --out FILE" saves the whole one`, acceptedPing)
 	}
 }

@@ -24,7 +24,7 @@ var derivedWarnings = map[string][]string{
 		"memory/keys", "memory/leases", "memory/quota", "memory/revisions", "memory/standby", "profiles", "secret",
 		"settings", "space"},
 	"gossip's list of boards": {"flapping", "gossip/crowded", "profile/unmatched"},
-	"records that all boards replicate": {"backup/copy", "backup/export", "backup/snapshot", "eject/down",
+	"records that all boards replicate": {"alert/ping", "backup/copy", "backup/export", "backup/snapshot", "eject/down",
 		"forgotten-writes", "lost-writes", "order/unfinished", "rollout/confirm", "rollout/failed", "rollout/halted",
 		"unsure-writes"},
 	"its own reads from the cluster": {"member/unstarted", "quorum"},

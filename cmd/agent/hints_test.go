@@ -202,6 +202,7 @@ func (b *hintBoard) fill(command string) string {
 		{`never_vote=LIST`, "never_vote=two"},
 		{`checks=LIST`, "checks=http://127.0.0.1:1/"},
 		{`backup.to=DIR`, "backup.to=/mnt/stick"},
+		{`alert.ping=URL`, "alert.ping=http://127.0.0.1:1/ping"},
 		{`--board \S+`, "--board " + b.address},
 		{`--endpoints` + hole, "--endpoints https://" + b.address + ":2379"},
 		{`(--profile|profile \w+)` + hole, "$1 " + b.dir + "/lab.yaml"},

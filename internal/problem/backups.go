@@ -32,13 +32,14 @@ var (
 		Meaning: "no board has storage mounted at `backup.to`, or the storage on this board is missing, " +
 			"unresponsive, not accessible, not writable or not external",
 		Remedy: "mount a USB drive or network share at that path and make it writable for the agent's user " +
-			"(_muster), or remove backup.to from the profile"})
+			"(_muster)\n[if or] if you no longer want these copies, run `agent profile set backup.to=`"})
 	MediumMissing    = cause("medium/missing", Medium.Remedy)
 	MediumHangs      = cause("medium/hangs", "check the USB drive or the file server, and mount it again")
 	MediumUnreadable = cause("medium/unreadable", MediumHangs.Advice)
 	MediumDenied     = cause("medium/denied", "let the agent's user (_muster) enter every directory on the way to {PATH}\n"+
-		"[or] or mount the storage below /mnt with a line in /etc/fstab, and change backup.to (see "+
-		"docs/operate/backup.md). A desktop mounts drives below /media/USER, which only that user can enter")
+		"[if or] a desktop mounts drives below /media/USER, which only that user can enter. In that case, mount the "+
+		"storage below /mnt with a line in /etc/fstab (see docs/operate/backup.md), and run `agent profile set "+
+		"backup.to=DIR`")
 	MediumRefuses = cause("medium/refuses", "free up space on the backup storage, or make it writable for the "+
 		"agent's user (_muster)")
 )
