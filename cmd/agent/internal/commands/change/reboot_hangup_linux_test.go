@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -47,6 +48,11 @@ func newSession(t *testing.T) *session {
 		}
 	}
 	r.serve(t)
+	if s.has("other-boards-turn") {
+		// A hang-up sends SIGHUP twice. If the second one comes after the command has cleaned up, it would end this
+		// process before the outcome is written.
+		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
+	}
 	code := r.Run(context.Background(), os.Args[slices.Index(os.Args, "--")+1:])
 	s.write("outcome", fmt.Sprintf("%s: exit %d\n", r.noted(), code))
 	t.SkipNow()
