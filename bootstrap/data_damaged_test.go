@@ -53,7 +53,7 @@ func TestRecoveryFromDamagedDataIsRefusedWithAWayOn(t *testing.T) {
 	s := stopped()
 	s.Disk.State = DiskDamaged
 	s.peer("b").State = Damaged
-	if got := recoverProblem(s).Text(); !strings.Contains(got, "run the command on a board that has") {
+	if got := recoverProblem(s).Text(); !strings.Contains(got, "run `agent recover --check` on c ") {
 		t.Errorf("beside whole data: %s", got)
 	}
 	s.peer("c").State = Damaged

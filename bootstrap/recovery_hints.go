@@ -46,15 +46,19 @@ func snapshotRemedy(s State) problem.Remedy {
 // noDataRefusal tells a board without data where a recovery can start.
 func noDataRefusal(s State) problem.Problem {
 	const lacks = "this board has no cluster data"
-	var on, gone []string
+	usable := func(p Peer) bool { return p.State != Damaged }
+	var on, whole, gone []string
 	for _, p := range holders(s) {
-		if name := peerName(s, p); s.declaredGone(name, p.ID) {
+		name := peerName(s, p)
+		if s.declaredGone(name, p.ID) {
 			gone = append(gone, name) // gossip takes some seconds to give a board up
-		} else {
-			on = append(on, name)
+			continue
+		}
+		on = append(on, name)
+		if usable(p) {
+			whole = append(whole, name)
 		}
 	}
-	usable := func(p Peer) bool { return p.State != Damaged }
 	switch {
 	case s.Disk.State == DiskDamaged && !slices.ContainsFunc(holders(s), usable):
 		return problem.OrderRefused.Found("this board's data is damaged, and no other online board has usable data").
@@ -66,7 +70,8 @@ func noDataRefusal(s State) problem.Problem {
 		return problem.OrderRefused.Found(lacks + ", and did not receive the fleet's new secret").
 			Because(problem.SecretLost.Remedy())
 	case on != nil:
-		return problem.SourceElsewhere.Refuses(lacks, strings.Join(on, ", "), on[0]).At(s.idsOf(on[0])...)
+		next := append(whole, on...)[0] // a board with damaged data would only refuse in turn
+		return problem.SourceElsewhere.Refuses(lacks, strings.Join(on, ", "), next).At(s.idsOf(next)...)
 	case gone != nil:
 		return goneIsOn(gone)
 	}

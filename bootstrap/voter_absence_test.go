@@ -85,7 +85,8 @@ func TestANewAbsenceEndsTheOldOne(t *testing.T) {
 // either end by itself or be listed here.
 func TestNoTimerOutlivesItsEvidence(t *testing.T) {
 	// These date an event, or a condition that holds in a healthy fleet.
-	dates := []string{"Here", "Settled", "Parted", "Since", "Proposed", "Asks", "Handed", "SteppedDown", "Tried", "Peak", "Reversion"}
+	dates := []string{"Here", "Settled", "Parted", "Since", "Proposed", "Asks", "Handed", "SteppedDown", "Restarted", "Tried", "Peak",
+		"Reversion"}
 	for name, view := range map[string]edit{"leader": same, "follower": unled(same)} {
 		s := voter()
 		view(&s)
