@@ -42,6 +42,7 @@ that board reboots, but the rollout continues.`,
 		RunE:    func(cmd *cobra.Command, args []string) error { return g.startRollout(cmd.Context(), args[0], o) },
 	}
 	o.add(cmd)
+	o.addNoWait(cmd)
 	return cmd
 }
 
