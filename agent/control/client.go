@@ -185,8 +185,8 @@ func (c *Client) do(ctx context.Context, method, path string, body io.Reader) (*
 	if resp.StatusCode == http.StatusNotFound {
 		// No handler answers so: the route itself is unknown.
 		resp.Body.Close()
-		return nil, fmt.Errorf("%w and does not support %s (%s); %s", ErrOlderAgent, path, resp.Status,
-			problem.AgentOutdated.Remedy())
+		return nil, problem.AgentOutdated.Remedy().For(
+			fmt.Errorf("%w and does not support %s (%s)", ErrOlderAgent, path, resp.Status))
 	}
 	return resp, nil
 }

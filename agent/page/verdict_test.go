@@ -36,7 +36,7 @@ var checksInStatus = map[string][]string{
 		"link/loss", "lost-quorum", "memory", "port/large", "seat/replace"},
 	"the same check, on gossip and the member list": {"agent", "boards", "gone", "voters"},
 	"the warnings port/*, or an unhealthy board":    {"port", "etcd"},
-	"an offline board":                              {"cut-off"},
+	"an offline board": {"cut-off"},
 }
 
 // localChecks are those that another board's status does not show, with the reason.

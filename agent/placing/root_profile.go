@@ -16,7 +16,7 @@ func ForRoot(configDir, key string) (*profiles.Profile, error) {
 	path := ProfilePath(configDir)
 	target, err := filepath.EvalSymlinks(path)
 	if err != nil {
-		return nil, fmt.Errorf("%w; %s", err, problem.RootLacksProfile.Remedy())
+		return nil, problem.RootLacksProfile.Remedy().For(err)
 	}
 	for _, name := range []string{configDir, filepath.Dir(target), target} {
 		info, err := os.Stat(name)
@@ -24,8 +24,8 @@ func ForRoot(configDir, key string) (*profiles.Profile, error) {
 			return nil, err
 		}
 		if int(info.Sys().(*syscall.Stat_t).Uid) != os.Geteuid() || info.Mode()&0o022 != 0 {
-			return nil, fmt.Errorf("users other than root can change %s, so `%s` is ignored; %s", name, key,
-				problem.ProfileNotRoots.Remedy(name))
+			return nil, problem.ProfileNotRoots.Remedy(name).For(
+				fmt.Errorf("users other than root can change %s, so `%s` is ignored", name, key))
 		}
 	}
 	text, err := profiles.Read(target)
@@ -34,7 +34,7 @@ func ForRoot(configDir, key string) (*profiles.Profile, error) {
 	}
 	p, _, err := profiles.ParseKnown(path, text)
 	if err != nil {
-		return nil, fmt.Errorf("%s cannot be used; %s", path, problem.RootProfileFlawed.Remedy(path))
+		return nil, problem.RootProfileFlawed.Remedy(path).For(fmt.Errorf("%s cannot be used", path))
 	}
 	return p, nil
 }

@@ -33,13 +33,15 @@ func sameHistory(ctx context.Context, c *etcd.Client, revision int64) error {
 		case errors.Is(err, etcd.ErrCompacted), errors.Is(err, etcd.ErrNotThere):
 			// Reading the keys reports a revision that is compacted or still to come.
 		case err != nil:
-			return fmt.Errorf("nothing was changed, because the data on %s could not be compared with the other "+
-				"voters: %w; %s", v.Name, err, problem.TryAgain.Remedy())
+			return problem.TryAgain.Remedy().For(
+				fmt.Errorf("nothing was changed, because the data on %s could not be compared with the other "+
+					"voters: %w", v.Name, err))
 		case !seen:
 			first[h.Compacted] = answer{v.Name, h.Sum}
 		case other.sum != h.Sum:
-			return fmt.Errorf("nothing was changed, because %s and %s have different data at that revision; %s", other.name,
-				v.Name, problem.HistoryDiffers.Remedy())
+			return problem.HistoryDiffers.Remedy().For(
+				fmt.Errorf("nothing was changed, because %s and %s have different data at that revision", other.name,
+					v.Name))
 		}
 	}
 	return nil

@@ -268,7 +268,7 @@ func (c *Client) EnableAccess(ctx context.Context) (password string, err error) 
 	case err != nil && made:
 		return "", problem.RootPasswordLost.Remedy().For(fmt.Errorf("cannot enable access control: %w", err))
 	case err != nil:
-		return "", fmt.Errorf("cannot enable access control: %w; %s", err, problem.TryAgain.Remedy())
+		return "", problem.TryAgain.Remedy().For(fmt.Errorf("cannot enable access control: %w", err))
 	case made:
 		return password, nil
 	}
@@ -305,7 +305,7 @@ func (c *Client) checkAdmin(ctx context.Context) error {
 	if err != nil && !errors.Is(err, rpctypes.ErrUserNotFound) || slices.Contains(roles, adminRole) {
 		return err
 	}
-	return fmt.Errorf("the user %q would be locked out; %s", name, problem.AccessShutsOut.Remedy(RootUser))
+	return problem.AccessShutsOut.Remedy(RootUser).For(fmt.Errorf("the user %q would be locked out", name))
 }
 
 // DisableAccess switches etcd's access control off. Users and roles stay.

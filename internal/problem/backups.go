@@ -100,9 +100,9 @@ var (
 		"[if] automatic snapshots are disabled because `backup.every` is 0. To take one now, run `agent snapshot save`")
 	NewestCopy = check(Kind{ID: "backup/copy", Grade: Weak, Precaution: true, Meaning: "a single-board fleet has no " +
 		"external copy of its data",
-		Remedy: "[if] mount a USB drive, and give its path to `agent profile set backup.to=DIR`\n[or] or run `agent " +
-			"snapshot export -- COMMAND` from a timer, where COMMAND reads the snapshot from standard input and " +
-			"stores it elsewhere"})
+		Remedy: "[if] mount a USB drive, and give its path to `agent profile set backup.to=DIR`\n" +
+			"[if or] if you have no drive, run `agent snapshot export -- COMMAND` from a timer, where COMMAND reads the " +
+			"snapshot from standard input and stores it elsewhere"})
 )
 
 // Refusals to bring old data back.

@@ -59,7 +59,7 @@ var (
 		Meaning: "the slowest disk. It is graded weak if it belongs to a voter and slows the fleet down",
 		Remedy: "[if] a voter's slow disk can delay writes, and can make the whole fleet use slower raft heartbeats. " +
 			"If you have a standby, add {BOARD} to the boards that never vote with `agent profile set " +
-			"never_vote=LIST`, so that the standby becomes a voter instead\n[if or] otherwise use a faster SD card " +
+			"never_vote=LIST`, so that the standby becomes a voter instead\n[if or] without a standby, use a faster SD card " +
 			"or disk"})
 	LittleRoom = check(Kind{ID: "room", Grade: Weak, Precaution: true, Meaning: "the fullest disk, and those with less than 1 GiB free",
 		Remedy: "[space] free up disk space on that board. etcd stops when its disk is full"})

@@ -39,10 +39,10 @@ var (
 			"rollout resume`"})
 	NotTaken       = cause("rollout/not-taken", "the change will not be applied to any more boards")
 	SettingsFailed = cause("rollout/settings-failed", "roll out corrected settings, for example with `agent profile "+
-		"set KEY=VALUE`\n[or] or clear this warning with `agent rollout resume`")
+		"set KEY=VALUE`\n[if or] to keep the current settings instead, clear this warning with `agent rollout resume`")
 	SettingsDoubted = cause("rollout/settings-doubted", "[if] if {BOARD} had a power, network or disk problem, fix "+
 		"that. Otherwise correct the settings\n[if] then roll them out again, for example with `agent profile set "+
-		"KEY=VALUE`\n[or] or clear this warning with `agent rollout resume`")
+		"KEY=VALUE`\n[if or] to keep the current settings instead, clear this warning with `agent rollout resume`")
 	PackageFailed = cause("rollout/package-failed", "[if] upgrade to a fixed version, or run `agent rollout resume` "+
 		"to clear this warning and allow this version again")
 

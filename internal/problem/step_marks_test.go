@@ -98,3 +98,13 @@ func TestStepsFromAnOlderBoardGetTheirMarks(t *testing.T) {
 		}
 	}
 }
+
+// Without a quorum some steps are left out, so their alternatives must make sense by themselves.
+func TestNoRemedyBeginsWithOrWithoutAQuorum(t *testing.T) {
+	for name, r := range Remedies() {
+		all, left := r.Steps().All(), r.Steps().WithoutQuorum().All()
+		if len(all) > 0 && !all[0].Alternative && opensAsChoice.MatchString(left[0].Text) {
+			t.Errorf("%s begins with: %s", name, left[0].Text)
+		}
+	}
+}

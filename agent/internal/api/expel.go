@@ -150,8 +150,8 @@ func (s *Server) forwardExpulsion(ctx context.Context, state bootstrap.State, e 
 		err = s.forwardOrder(ctx, to, q)
 	}
 	if errors.Is(err, errUnanswered) {
-		err = fmt.Errorf("%s did not respond to the request to create the new secret; %s", name,
-			problem.ExpelThere.Remedy())
+		err = problem.ExpelThere.Remedy().For(
+			fmt.Errorf("%s did not respond to the request to create the new secret", name))
 	}
 	return err
 }

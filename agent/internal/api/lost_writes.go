@@ -20,8 +20,8 @@ func (s *Server) DismissLostWrites(_ context.Context, archive string) error {
 			return err
 		}
 	} else if !v.Auditor.Dismiss(archive) {
-		return fmt.Errorf("there is no report of lost writes for the archive entry %q; %s", archive,
-			problem.ArchiveUnreported.Remedy())
+		return problem.ArchiveUnreported.Remedy().For(
+			fmt.Errorf("there is no report of lost writes for the archive entry %q", archive))
 	}
 	if err := v.Auditor.Stored(); err != nil {
 		return fmt.Errorf("the change was sent to the other boards, but this board could not save it to its own disk "+

@@ -42,8 +42,8 @@ func (s *Service) RestoreResumably(ctx context.Context, how control.Restoring, r
 	}
 	done, err := s.compare(ctx, r, size)
 	if errors.Is(err, snapshots.ErrNone) {
-		err = fmt.Errorf("this board has no archive entry or snapshot %q%s; %s", how.From,
-			spelling.Suggest(how.From, names), problem.SourceUnknown.Remedy())
+		err = problem.SourceUnknown.Remedy().For(fmt.Errorf("this board has no archive entry or snapshot %q%s",
+			how.From, spelling.Suggest(how.From, names)))
 	}
 	return done, err
 }

@@ -197,10 +197,15 @@ func (g *Group) saveTo(ctx context.Context, path string) (control.Snapshot, erro
 }
 
 func checkUnused(path string) error {
-	if _, err := os.Lstat(path); !errors.Is(err, fs.ErrNotExist) {
+	_, err := os.Lstat(path)
+	switch {
+	case err == nil:
 		return exit.Usage("choose another name, remove that file, or use - for standard output", "%s already exists", path)
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
 	}
-	return nil
+	return exit.New(exit.Failed, fmt.Errorf("cannot save the snapshot there: %w", err),
+		"choose a directory that you can write to, or use - for standard output")
 }
 
 // takeFile copies the cluster's data to a new file and checks it.

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"muster/agent/control"
@@ -135,5 +136,16 @@ func TestSnapshotSave_WithoutItsLock(t *testing.T) {
 	}
 	if _, err := os.Lstat(target); err == nil {
 		t.Error("the link was followed")
+	}
+}
+
+// A name that cannot be looked up, as in a directory that the user may not enter, is not a file that exists.
+func TestSnapshotSave_SaysWhyANameCannotBeChecked(t *testing.T) {
+	loop := filepath.Join(t.TempDir(), "loop")
+	if err := os.Symlink(loop, loop); err != nil {
+		t.Fatal(err)
+	}
+	if err := checkUnused(filepath.Join(loop, "lab.db")); !errors.Is(err, syscall.ELOOP) {
+		t.Errorf("got %v", err)
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"muster/internal/durable"
 	"muster/internal/problem"
 	"muster/internal/quote"
+	"muster/internal/wording"
 )
 
 func (g *Group) rotateCommand() *cobra.Command {
@@ -129,8 +130,8 @@ func (g *Group) rotate(ctx context.Context, o cli.OperationOptions, finish, stop
 	default:
 		text += " will get a new secret. The etcd members restart one at a time, which usually takes less than a " +
 			"minute. The old secret keeps working until you run " + g.Reader().Quoted("agent rotate --finish") + "."
-		what = cli.Operation{Send: client.Rotate,
-			Success: newSecretInUse + ". " + finishRotation, Incomplete: "some boards do not use the new secret yet"}
+		what = cli.Operation{Send: client.Rotate, Success: newSecretInUse,
+			Incomplete: "some boards do not use the new secret yet"}
 		phase = control.SecretNext
 		if out.path != "" {
 			return g.rotateTo(ctx, o, before, text, what, out)
@@ -140,8 +141,11 @@ func (g *Group) rotate(ctx context.Context, o cli.OperationOptions, finish, stop
 	what.Done = func(s control.Status) bool {
 		return s.Fleet != nil && s.Fleet.Secret.Phase == phase && len(s.Fleet.Secret.WaitsFor) == 0
 	}
-	if err := g.ConfirmAndPerform(ctx, o, before, text, what); err != nil || !finish {
+	if err := g.ConfirmAndPerform(ctx, o, before, text, what); err != nil {
 		return err
+	}
+	if !finish {
+		return g.sayFinish(g.Reader())
 	}
 	if out.profile != nil && g.replacesDefault(out) {
 		err = g.useNewProfile(out)
@@ -161,10 +165,12 @@ func (g *Group) finishedBefore(s control.Status, out *secretFile) bool {
 		strings.HasSuffix(heading, "by the order: rotate")
 }
 
-const (
-	newSecretInUse = "All boards use the new secret"
-	finishRotation = `Once your applications have new certificates, retire the old secret with "agent rotate --finish"`
-)
+const newSecretInUse = "All boards use the new secret"
+
+func (g *Group) sayFinish(r wording.Reader) error {
+	return g.Println("Once your applications have new certificates, retire the old secret with " +
+		r.Quoted("agent rotate --finish") + ".")
+}
 
 var secretGoesOn = problem.Hint(`the boards continue in the background. Run "agent status" to see what they are waiting for`)
 
@@ -217,9 +223,6 @@ func (g *Group) rotateTo(ctx context.Context, o cli.OperationOptions, before con
 	if err != nil {
 		return err
 	}
-	if g.replacesDefault(out) { // the second step follows the move of the file, and then needs no flags
-		what.Success = newSecretInUse
-	}
 	announce := func() {}
 	if what.Send = func(context.Context) error { return nil }; !given {
 		if announce, err = g.ConfirmOperation(ctx, o.Yes, text); err != nil {
@@ -251,7 +254,10 @@ func (g *Group) rotateTo(ctx context.Context, o cli.OperationOptions, before con
 	if err = g.concludeSecret(out, now, err); err != nil || what.Success != newSecretInUse {
 		return err
 	}
-	return g.Println(finishRotation + ".")
+	if g.replacesDefault(out) { // the second step follows the move of the file, and then needs no flags
+		return g.sayFinish(wording.Reader{})
+	}
+	return g.sayFinish(g.Reader())
 }
 
 // keepNextSecret makes sure that the owner has the next secret before the former one ends.
