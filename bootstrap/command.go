@@ -147,7 +147,8 @@ func claimProblem(s State) problem.Problem {
 		return problem.DataWithoutState.Refuses("the data directory comes from another board, or from an earlier " +
 			"installation on this one")
 	case restoredByHand(s):
-		return problem.RestoredByHand.Refuses(anotherClusterWhy(s, ownCluster(s)) + ", so a claim would not start etcd")
+		return problem.OrderRefused.Found(anotherClusterWhy(s, ownCluster(s)) + ", so a claim would not start etcd").
+			Because(restoredRemedy(s))
 	case d.Hardware == MatchSame && d.Signature == MatchSame && !d.Overtaken:
 		return problem.OrderRefused.Found("the data on this board already belongs to it, so there is nothing to claim")
 	case s.Self.PeerURL == "":

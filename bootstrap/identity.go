@@ -146,7 +146,7 @@ func decideForeignData(s State) Action {
 func decideUnownedData(s State) Action {
 	const say = "cannot tell which board the data directory belongs to: its owner.json is missing or unreadable"
 	if s.Disk.Born && restoredByHand(s) {
-		return awaitYield(s, Clone, anotherClusterWhy(s, ownCluster(s)), problem.RestoredByHand.Remedy())
+		return awaitYield(s, Clone, anotherClusterWhy(s, ownCluster(s)), restoredRemedy(s))
 	}
 	if s.Disk.Born || s.Plan != nil && clusterID(s.Plan) == s.Disk.Cluster {
 		return awaitYield(s, Clone, say, orClaimOrYield(s, problem.OwnerMissing.Remedy()))

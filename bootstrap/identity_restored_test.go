@@ -1,6 +1,7 @@
 package bootstrap
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -13,7 +14,81 @@ func restoredWithEtcdutl() State {
 	s := doubting()
 	s.Disk.Cluster, s.Disk.Member, s.Disk.Signature = "77", "78", MatchUnknown
 	s.Disk.Log = Mark{Term: 1, Index: 3}
+	s.Roster.Learn(&Observation{Cluster: list("a", "b", "c")}, planID())
+	s.Disk.Members = []Member{{ID: "78", Name: s.Self.Name}}
 	return s
+}
+
+// restoredOn lets other boards show data from the same restore.
+func restoredOn(boards ...string) edit {
+	return func(s *State) {
+		for _, board := range boards {
+			p := s.peer(board)
+			p.State, p.Role, p.Cluster, p.Member = Clone, "none", "77", ""
+		}
+	}
+}
+
+func TestWhatBoardsSayAfterARestoreWithEtcdutl(t *testing.T) {
+	all := restoredOn("b", "c")
+	onlyVoter := func(s *State) {
+		s.Roster.Members, s.Peers[0].Data, s.Peers[1].Data = s.Roster.Members[:1], false, false
+	}
+	noMembers := func(s *State) { s.Peers[0].Member, s.Peers[1].Member = "", "" }
+	onStandby := func(s *State) {
+		a := peer("a", 1)
+		d := *s.peer("d")
+		a.Data, a.Plan = true, d.Plan
+		*s.peer("d") = a
+		s.Self.ID, s.Self.Life, s.Self.Name = d.ID, d.Life, d.Name
+		s.Disk = empty().Disk
+		restoredOn("a")(s)
+	}
+	name := func(board string) string { return peer(board, 1).Name }
+	three, others := someOf([]string{name("a"), name("b"), name("c")}), name("b")+" and "+name("c")
+	stopped := func(boards string) string {
+		return writesStopped + ", because the data on " + boards + " belongs to another cluster"
+	}
+	for title, c := range map[string]struct {
+		edit           edit
+		headline, hint string
+	}{
+		"all voters":          {all, stopped(three), "`agent yield` on " + name("a") + ", " + name("b") + ", " + name("c")},
+		"seen from a standby": {both(all, onStandby), stopped(three), "the data on " + three + " belongs to another"},
+		"the only voter":      {both(onlyVoter, noMembers), stopped(name("a")), "`agent yield` on " + name("a")},
+		"the others are off":  {both(off("b", time.Hour), off("c", time.Hour)), unanswered, "power on " + others},
+		"they were never met": {func(s *State) { s.Peers = nil }, unanswered, "power on " + others},
+	} {
+		s := restoredWithEtcdutl()
+		c.edit(&s)
+		o, hint := Assess(s, RollCall{}).Outage, Decide(s).Hint
+		if o.Text != c.headline || o.Local != (c.headline == unanswered) || !strings.Contains(hint, c.hint) {
+			t.Errorf("%s: %s; %s", title, o.Text, hint)
+		}
+		if o.Local && (!strings.Contains(o.Hint, c.hint) || strings.Contains(hint, "--from")) {
+			t.Errorf("%s: the outage advises %q, and the board %q", title, o.Hint, hint)
+		}
+	}
+}
+
+func TestOneRestoredVoterDoesNotExplainAnOutage(t *testing.T) {
+	if o := Assess(restoredWithEtcdutl(), RollCall{}).Outage; o.Cause == CauseData {
+		t.Error(o.Text)
+	}
+}
+
+func TestTheYieldAfterARestoreWithEtcdutlHasItsBoards(t *testing.T) {
+	s := restoredWithEtcdutl()
+	restoredOn("b")(&s)
+	var boards []string
+	for _, step := range Decide(s).Steps.All() {
+		if step.Command == "agent yield" {
+			boards = append(boards, step.Board)
+		}
+	}
+	if !slices.Equal(boards, []string{s.Self.ID, s.peer("b").ID}) {
+		t.Errorf("the step is for %q", boards)
+	}
 }
 
 func TestDataRestoredWithEtcdutl(t *testing.T) {
@@ -26,6 +101,7 @@ func TestDataRestoredWithEtcdutl(t *testing.T) {
 		"a claim is ignored": {func(s *State) { s.Order = OrderClaim }, problem.RestoredByHand},
 		"with owner.json":    {claimed, problem.RestoredByHand},
 		"a voter is off":     {both(claimed, off("b", time.Hour)), problem.FleetsClusterSilent},
+		"off, no owner.json": {off("b", time.Hour), problem.FleetsClusterSilent},
 		"the fleet's own":    {func(s *State) { s.Disk.Cluster = ownCluster(*s) }, problem.OwnerMissing},
 	} {
 		s := restoredWithEtcdutl()

@@ -72,6 +72,9 @@ func decideWithPlan(s State) Action {
 	if len(a.WaitsFor) > 0 {
 		return a.advise(outOfReachOf(s).after(problem.HoldersOff.Remedy()))
 	}
+	if names, tooFew := restoredVoters(s); len(names) > 0 && tooFew {
+		return a.advise(votersRestoredRemedy(s, names))
+	}
 	if m := Assess(s, RollCall{}).Margin; m.Halted() && m.lostForGood() {
 		a.Why += ". Most voters have lost their data, so the cluster cannot regain quorum on its own"
 		return a.advise(dataGoneRemedy(s, m.Wiped))

@@ -24,7 +24,7 @@ func restoreRefusal(s State) problem.Problem {
 	case s.Disk.State == DiskEmpty && s.Disk.Born:
 		return problem.OwnDataMissing.Refuses("this board had cluster data, which is now missing")
 	case restoredByHand(s):
-		return problem.RestoredByHand.Refuses(anotherClusterWhy(s, ownCluster(s)))
+		return problem.OrderRefused.Found(anotherClusterWhy(s, ownCluster(s))).Because(restoredRemedy(s))
 	case s.Disk.State != DiskEmpty && !lacksData(s.Etcd.Learner, s.Disk.Log):
 		return problem.OwnDataNewer.Refuses("this board still has cluster data, which is probably newer than any snapshot")
 	case dataHolders(s) != nil:

@@ -47,7 +47,7 @@ func reportedMembers(s State) (members []Member, current bool) {
 	case len(s.Cluster.Members) > 0 && s.Cluster.ID == ownCluster(s):
 		members, current = s.Cluster.Members, true
 	default:
-		members, current = membersOnDisk(s), s.Disk.State == DiskMember
+		members, current = membersOnDisk(s), s.Disk.State == DiskMember && !restoredByHand(s)
 	}
 	if listOutdated(s, members) {
 		return nil, false
@@ -56,16 +56,18 @@ func reportedMembers(s State) (members []Member, current bool) {
 }
 
 // membersOnDisk returns the list of this board's member, else its roster. A founder that has yet to start has the
-// plan's.
+// plan's. Data that was restored by hand lists the members of another cluster.
 func membersOnDisk(s State) (members []Member) {
 	switch {
-	case s.Disk.State == DiskMember:
+	case s.Disk.State == DiskMember && !restoredByHand(s):
 		return storedMembers(s)
 	case s.Roster.Cluster != "" && s.Roster.Cluster == ownCluster(s):
 		for _, m := range s.Roster.Members {
 			members = append(members, Member{ID: m.ID, Name: m.Name, Learner: m.Learner})
 		}
 		return members
+	case restoredByHand(s):
+		return nil
 	case s.Plan != nil && !s.Disk.Born && planNamesMe(s):
 		return planMembers(s.Plan)
 	}

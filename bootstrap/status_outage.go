@@ -83,6 +83,9 @@ func outageOf(s State, m Margin, c leaderView) Outage {
 }
 
 func outageSeen(s State, m Margin, c leaderView) Outage {
+	if o, ok := restoredOutage(s); ok && !c.led {
+		return o
+	}
 	off, starved := m.mayReturn(), starvedQuorum(s)
 	switch {
 	case len(starved) > 0 && (!c.answers || m.Halted() && m.stop != CauseAlarm):

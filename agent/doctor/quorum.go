@@ -31,7 +31,7 @@ func outageOf(f fleet, all causes) *control.Outage {
 		return cmp.Or(s.Outage, &control.Outage{Text: s.Headline()})
 	case known.Cause == control.OutageData, known.Cause == control.OutageVoters, known.Cause == control.OutageMemory:
 		return known
-	case slices.ContainsFunc(all, func(c cause) bool { return c.Cause == problem.RestoredByHand.Code }):
+	case slices.ContainsFunc(all, cause.restoredByHand):
 		return noQuorum(0, nil) // those voters are online, and no wait brings them back
 	case !f.tooFew(all), all.split(), known.Text != "" && all.cutOff():
 		// Voters that are apart from each other, or from this board, need not be away.
@@ -55,6 +55,10 @@ func withQuorum(f fleet, all causes) causes {
 		return append(all, ownWords(slices.DeleteFunc(leaderless, all.takeOut))...)
 	}
 	known := cmp.Or(f.outage, &control.Outage{})
+	if i := slices.IndexFunc(all, cause.restoredByHand); i >= 0 && known.Cause == control.OutageData {
+		// These boards do not count as voters, because their member IDs are of another cluster.
+		return slices.Concat(causes{all[i]}, all[:i], all[i+1:])
+	}
 	if known.Cause != control.OutageData && (f.tooFew(all) || all.split()) {
 		i := slices.IndexFunc(all, func(c cause) bool { return c.splits || anyVoter(c.out) })
 		first := all[i]
@@ -72,6 +76,8 @@ func withQuorum(f fleet, all causes) causes {
 	}
 	return append(causes{{Finding: lostQuorumFinding(f, leaderless)}}, all...)
 }
+
+func (c cause) restoredByHand() bool { return c.Cause == problem.RestoredByHand.Code }
 
 // part returns the steps of an outage that have a tag. text stands in for them if the agent is older.
 func part(o *control.Outage, tag problem.Tag, text string) problem.Remedy {

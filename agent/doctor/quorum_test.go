@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/internal/problem"
 )
 
 func TestDoctorSaysWhatStatusKnowsOfALostQuorum(t *testing.T) {
@@ -51,5 +52,22 @@ func TestDoctorKeepsTheRecoveryOfAnOlderAgent(t *testing.T) {
 	w.Outage = &control.Outage{Cause: control.OutageVoters, Hint: "check their power, network and agent; " + recovery}
 	if got := Examine(w.Reports)[0]; !slices.Contains(got.Help, recovery) {
 		t.Errorf("%+v", got)
+	}
+}
+
+func TestDoctorPutsARestoreWithEtcdutlFirst(t *testing.T) {
+	w := healthy(4)
+	w.noQuorum()
+	for i := range 3 {
+		w.Listed[i].Voter = false // their member IDs are not in the fleet's list
+		b := &w.Boards[i]
+		b.Role, b.Standing, b.State, b.Cause = "none", "wrong", "clone", problem.RestoredByHand.Code
+		b.Why, b.Hint = "another cluster", "yield"
+	}
+	w.Outage = &control.Outage{Cause: control.OutageData, Text: "restored", Hint: "ask them"}
+	d := Diagnose(Observations{Reports: w.Reports})
+	broken := slices.DeleteFunc(d.Findings, func(f Finding) bool { return !isBroken(f) })
+	if d.Outage.Text != "restored" || len(broken) != 1 || broken[0].Cause != problem.RestoredByHand.Code {
+		t.Errorf("%s: %+v", d.Outage.Text, broken)
 	}
 }

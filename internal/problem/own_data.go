@@ -170,7 +170,7 @@ var (
 		"etcdutl's restore, which creates a cluster that is not this fleet's\n"+
 		"[if repair] if you still have the previous data directory and want it back, stop the agent and move it "+
 		"back into place\n"+
-		"[if or there] otherwise, run `agent yield` on each board that reports this (the data is moved to the archive, "+
+		"[if or there] otherwise, run `agent yield` on {BOARDS} (the data is moved to the archive, "+
 		"not deleted)\n"+
 		"[if anywhere] if the fleet then has no quorum, restore the snapshot file with `agent recover --from FILE`")
 	FleetsClusterEmpty = cause("clusters/fleets-empty", "the data is kept, because the fleet's cluster appears to be "+

@@ -37,6 +37,10 @@ var (
 		"network between the boards")
 	VotersEmptied = cause("quorum/voters-emptied", "the voters' boards are online, but no longer have the cluster's "+
 		"data\nrun `agent explain` to see how to recover")
+	VotersRestored = cause("quorum/voters-restored", "the data on {BOARDS} belongs to another cluster. It may come "+
+		"from etcdutl's restore\n[there] run `agent status` on {BOARD} to see how to continue")
+	NewerDataOff = cause("quorum/newer-data-off", "[power network] the fleet's newest data may be on boards that are "+
+		"offline, so power on {BOARDS}, or check the network between the boards")
 	LastVotersKnown = cause("quorum/last-voters", "the last known voters were {BOARDS}")
 
 	VotersHidden = cause("quorum/gossip", "[clue network] multicast discovery shows that {BOARDS} {IS} running, but "+
@@ -100,6 +104,7 @@ var (
 		"snapshot, find the one with the highest revision in `agent snapshot list`. Snapshots are stored per board, "+
 		"so also check the boards that had the data\n[chosen] run `agent recover --from SNAPSHOT` on the board that "+
 		"stores that snapshot. Any archived data is in the `archive` folder of each board's state directory\n"+
+		"[if or anywhere] if you have a newer snapshot in a file, run `agent recover --from FILE` instead\n"+
 		"[if or discard] to start over with an empty cluster, stop the agent on all boards, then move all their state "+
 		"directories (normally /var/lib/muster) elsewhere, then start the agents")
 	DatabaseRescued = cause("quorum/database-rescued", "[if power] if other boards of the fleet are powered off, "+

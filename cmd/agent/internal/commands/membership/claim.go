@@ -47,7 +47,8 @@ func (g *Group) claim(ctx context.Context, o cli.OperationOptions) error {
 	if err := needless(before, "claim", onlyIfMoved); err != nil && !o.Yes {
 		return err
 	}
-	if before.Board.Cause == problem.RestoredByHand.Code { // the question would promise to start etcd
+	switch before.Board.Cause {
+	case problem.RestoredByHand.Code, problem.FleetsClusterSilent.Code: // the question would promise to start etcd
 		return exit.Refuse(before.Board.Why+", so a claim would not start etcd", before.Board.Advice())
 	}
 	text := dataQuestion(before, "If you continue, this command will mark the data on the disk as belonging to this board, and start etcd from "+
