@@ -17,7 +17,7 @@ const ejectTime = 2 * time.Minute
 
 const departuresRecord peer.Record[bootstrap.Departures] = "departures"
 
-// departures is this board's copy of the fleet's list of boards that have left, are forgotten or were gone.
+// departures is this board's copy of the fleet's list of known boards, including those that have left or are forgotten.
 type departures struct {
 	peer.Replica[bootstrap.Departures]
 	secret   string    // the name of the secret under which it was saved

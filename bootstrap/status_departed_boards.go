@@ -26,11 +26,11 @@ const (
 	Returned  Parting = "returned" // kept, or a board that was off would bring the departure back
 )
 
-// Departure is the last word on a board that was once out of the fleet, or gone.
+// Departure is the last word on whether a board belongs to the fleet.
 type Departure struct {
 	Board string `json:"board"`
 	// Number orders the words on one board. Clocks cannot, and neither can Seq, which starts again on a new card.
-	// 0 is a board that was only seen gone: it counts as Returned, and any word outranks that.
+	// 0 is a board that was only seen: it counts as Returned, and any word outranks that.
 	Number uint64  `json:"number"`
 	How    Parting `json:"how"`
 	Own    bool    `json:"own,omitempty"` // the board said so itself
@@ -98,7 +98,7 @@ func (ds Departures) Merge(other Departures) Departures {
 		}
 	}
 	if len(next) > maxDepartures {
-		// Boards that were only seen gone go first, then the others that are not listed as left.
+		// Boards that were only seen go first, then the others that are not listed as left.
 		slices.SortStableFunc(next, func(a, b Departure) int {
 			return cmp.Or(trueLast(b.Shown(), a.Shown()), trueLast(b.Number > 0, a.Number > 0))
 		})
@@ -157,27 +157,44 @@ func (ds Departures) Learn(s State, own Departure, changed time.Time) Departures
 			ds = ds.With(DepartureOf(p, how))
 		}
 	}
-	return ds.noteGone(s)
+	return ds.noteBoards(s)
 }
 
-// noteGone adds the boards that have been gone for longer than a reboot takes, so that the next agent misses them too.
-// It raises no Number, because this board may not have heard yet that one of them has left or is forgotten.
-func (ds Departures) noteGone(s State) Departures {
-	var gone Departures
+// noteBoards adds the boards that the next agent has to miss if they are offline. It raises no Number, because this
+// board may not have heard yet that one of them has left or is forgotten.
+func (ds Departures) noteBoards(s State) Departures {
+	var news Departures
 	for _, p := range s.Peers {
-		was := ds.Of(p.ID)
-		news := was.How == "" || was.How == Returned && p.Seq > was.Seq
-		// A clone gossips under an ID that ends with `agent claim`, while its board lives on.
-		if news && !p.Alive && !showsLeft(p) && p.State != Clone && lasts(p.Since, s.Now, badgeLag) {
+		if was := ds.Of(p.ID); needsNote(s, p, was) {
 			d := DepartureOf(p, Returned)
 			d.Number, d.Own = was.Number, was.Own
-			gone = append(gone, d)
+			news = append(news, d)
 		}
 	}
-	if gone == nil {
+	if news == nil {
 		return ds
 	}
-	return ds.Merge(gone)
+	return ds.Merge(news)
+}
+
+// needsNote reports whether a board's entry is missing or outdated.
+func needsNote(s State, p Peer, was Departure) bool {
+	unknown := was.How == ""
+	switch {
+	case showsLeft(p):
+		return false
+	case p.State == Clone:
+		return false // it gossips under an ID that ends with `agent claim`, while its board lives on
+	case !unknown && (was.How != Returned || p.Seq <= was.Seq):
+		return false // the entry is at least as new as what gossip has
+	case !p.Alive:
+		return lasts(p.Since, s.Now, badgeLag) // longer than a reboot takes
+	case p.Role == "" || p.Role == "none":
+		return false // it has no place in the fleet yet, and its ID may still change
+	}
+	// A board that dies in a power cut is never seen offline, because the other agents restart too. So it is noted
+	// while it runs. Each change is written to all disks, and a mere restart is not worth that.
+	return unknown || p.Name != was.Name || p.Address != was.Address
 }
 
 // Mark sets Left in each of peers that has left or is forgotten. s is the last state.

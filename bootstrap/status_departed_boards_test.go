@@ -38,9 +38,9 @@ func TestDeparturesLearnFromBadges(t *testing.T) {
 		want  Parting
 	}{
 		"an older version leaves":     {badge: hasLeft, want: HasLeft},
-		"a voter is still leaving":    {badge: Peer{Alive: true, State: Leave, Role: "voter", Data: true, Seq: 5}},
+		"a voter is still leaving":    {badge: Peer{Alive: true, State: Leave, Role: "voter", Data: true, Seq: 5}, want: Returned},
 		"a board shuts down":          {badge: Peer{State: RestartAsked, Role: "none", Seq: 5}},
-		"a standby":                   {badge: standby("l1", 5), age: time.Hour},
+		"a standby":                   {badge: standby("l1", 5), age: time.Hour, want: Returned},
 		"the badge lags":              {left, standby("l1", 5), time.Second, HasLeft},
 		"the badge lags after a join": {back, hasLeft, time.Second, Returned},
 		"it starts and has not said":  {left, Peer{Alive: true, Life: "l2", Seq: 7}, time.Second, HasLeft},
@@ -104,6 +104,46 @@ func TestGoneBoardIsRememberedOverARestart(t *testing.T) {
 		if got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
+	}
+}
+
+// A power cut that kills one board restarts the other agents too, so none of them ever sees that board offline.
+func TestBoardIsRememberedFromWhenItHasARole(t *testing.T) {
+	own := Departure{Board: "a", How: Returned}
+	for name, c := range map[string]struct {
+		seen   Peer
+		missed bool
+	}{
+		"a voter":       {Peer{Role: "voter", State: Restart}, true},
+		"a standby":     {Peer{Role: "standby", State: JoinStandby}, true},
+		"no role yet":   {Peer{Role: "none", State: FoundWaiting}, false},
+		"a held clone":  {Peer{Role: "standby", State: Clone}, false},
+		"one that left": {Peer{Role: "none", State: Leave, Seq: 1}, false},
+	} {
+		c.seen.Alive = true
+		s := departureScene(c.seen)
+		s.Peers[1].Since = s.Now
+		kept := Departures{}.Learn(s, own, s.Now)
+		s.Peers[1].Seq++
+		if again := kept.Learn(s, own, s.Now); !again.Equal(kept) {
+			t.Errorf("%s: each restart of the board would be written to all disks: %+v", name, again)
+		}
+		s = departureScene()
+		s.Here = s.Now.Add(-peerScanTime)
+		p := peerByID(kept.Listed(s, s.Peers), "x")
+		if missed := p != nil && StandingOf(*p) == Gone; missed != c.missed {
+			t.Errorf("%s: listed as %+v", name, p)
+		}
+	}
+}
+
+func TestRememberedBoardKeepsItsLatestNameAndAddress(t *testing.T) {
+	own := Departure{Board: "a", How: Returned}
+	s := departureScene(Peer{Alive: true, Role: "standby", State: JoinStandby, Address: "10.0.0.7"})
+	kept := Departures{}.Learn(s, own, s.Now)
+	s.Peers[1].Seq, s.Peers[1].Name, s.Peers[1].Address = 1, "attic", "10.0.0.3"
+	if d := kept.Learn(s, own, s.Now).Of("x"); d.Name != "attic" || d.Address != "10.0.0.3" {
+		t.Errorf("%+v", d)
 	}
 }
 

@@ -36,7 +36,7 @@
 //
 //   - owners.json: which board started each member, and how far the member's log had got.
 //   - ledger.json: the forks in the cluster's history, and the reports of lost writes.
-//   - departures.json: the boards that have left, were forgotten or went offline. The list of boards that this one is
+//   - departures.json: the known boards, and which of them have left or were forgotten. The list of boards that this one is
 //     expelling is local.
 //   - backups.json: the age of the fleet's newest snapshots and copies. How long this board has waited to take a
 //     snapshot is local.

@@ -100,7 +100,7 @@ func TestHealth_DisksOfTwoVotersFillUp(t *testing.T) {
 	agreeOn(f, "ok", f.Boards()...)
 }
 
-// The two voters wait a minute for the third, which their new agents have never met.
+// The two voters wait a minute for the third, which their new agents have not met.
 func TestHealth_TwoVotersReturnFromAPowerCut(t *testing.T) {
 	f := fleet.New(t, 3)
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
@@ -108,7 +108,7 @@ func TestHealth_TwoVotersReturnFromAPowerCut(t *testing.T) {
 	for _, b := range f.Pick(1, 2) {
 		f.Start(b)
 	}
-	row := regexp.MustCompile(`(?m)^x ` + f.Board(3).Hostname + ` +voter +not seen`)
+	row := regexp.MustCompile(`(?m)^x ` + f.Board(3).Hostname + ` +\S+ +offline`)
 	f.Eventually("status says what the voters wait for, and lists the third", func(ctx context.Context) error {
 		out, _, _ := f.Board(1).Run(ctx, "status")
 		want := "until etcd has started on " + f.Board(1).Hostname + " and " + f.Board(2).Hostname

@@ -150,12 +150,11 @@ func TestEject_ListedAsLeftWhileItsMemberWorks(t *testing.T) {
 	f.Await("its member is missed", []*boards.Board{c.Leader}, fleet.ListsAsOff(map[string]string{name: "gone"}))
 }
 
+// The standbys die in the power cut that restarts the voters, so no agent has ever seen them offline.
 func TestForget_GoneStandbyOutlastsARestart(t *testing.T) {
-	testtier.Long(t)
 	f := fleet.New(t, 5)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3})
 	dead, stolen := f.BoardNameOf(c.Standbys[0]), f.BoardNameOf(c.Standbys[1])
-	boards.Vanish(c.Standbys...)
 	b := c.Followers[0]
 	f.Within(fleet.UntilTold).Eventually("both are stored", func(ctx context.Context) error {
 		out, _, _ := b.Exec(ctx, "cat", "/var/lib/muster/departures.json")
@@ -172,6 +171,7 @@ func TestForget_GoneStandbyOutlastsARestart(t *testing.T) {
 		f.Return(c.Voters...)
 		f.Await("the same boards are off", c.Voters, outside.HasQuorum, fleet.ListsAsOff(want))
 	}
+	boards.Vanish(c.Standbys...)
 	restart(map[string]string{dead: "gone", stolen: "gone"})
 	diagnosis.Await(f.Within(fleet.UntilTold), "who is gone", c.Voters,
 		diagnosis.Finds("gone/several", "agent forget", dead, stolen))
