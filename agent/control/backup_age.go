@@ -12,7 +12,7 @@ type BackupAge struct {
 	Exported bool      `json:"exported"` // that copy is an export, and not one in backup.to
 	OneCard  bool      `json:"one_card"` // the fleet has one board, and no copy off it
 	// Export describes the newest export, even if a copy in backup.to is newer. Its Limit is the deadline for the next
-	// one. Versions up to 0.4.0 leave it out.
+	// one, or 0 if the owner has declined a deadline. Versions up to 0.4.0 leave it out.
 	Export *Freshness `json:"export,omitempty"`
 	// OutOfReach names the board that is gone with the newest verified snapshot, if no living board has one.
 	OutOfReach string `json:"out_of_reach,omitempty"`

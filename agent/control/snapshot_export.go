@@ -17,6 +17,10 @@ type Export struct {
 	WarnAfter time.Duration `json:"warn_after"` // the fleet warns if no further export follows within it; 0: never
 }
 
+// NoMoreExports as WarnAfter says that the owner has declined a deadline, so that the next export counts as a first one.
+// Versions up to 0.4.0 treat it like 0, and pass it on unchanged when they hear it from another board.
+const NoMoreExports time.Duration = -1
+
 // Exporter is an Agent that supports exports of snapshots.
 type Exporter interface {
 	ReadSnapshot(ctx context.Context, name string, to io.Writer) error

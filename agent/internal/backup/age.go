@@ -113,15 +113,20 @@ func (s *Service) NoteExport(e control.Export) error {
 		return fmt.Errorf("the export does not count as a backup of this board's cluster, because this board is not "+
 			"in cluster %q", e.Cluster)
 	}
-	s.record.update(cfg.Target.Cluster, s.clock.now(), true, func(m *Marks) {
-		if e.Revision > 0 && e.Revision >= m.Export.Revision {
-			m.Export = cfg.made(m, e.Revision)
-		} else if m.Export.Board != "" {
-			m.Export.Serial++
-		}
-		m.Export.WarnAfter = max(e.WarnAfter, 0)
-	})
+	s.record.update(cfg.Target.Cluster, s.clock.now(), true, func(m *Marks) { cfg.noteExport(m, e) })
 	return nil
+}
+
+func (c Config) noteExport(m *Marks, e control.Export) {
+	if e.Revision > 0 && e.Revision >= m.Export.Revision {
+		m.Export = c.made(m, e.Revision)
+	} else if m.Export.Board != "" {
+		m.Export.Serial++
+	}
+	m.Export.WarnAfter = e.WarnAfter
+	if e == (control.Export{}) {
+		m.Export.WarnAfter = control.NoMoreExports
+	}
 }
 
 // Age describes the fleet's newest backups, or returns nil without a cluster. kept is the revision of the newest
@@ -156,9 +161,13 @@ func age(m Marks, cfg Config, kept, present int64) control.BackupAge {
 	if exported {
 		newest = m.Export
 	}
+	export := m.Export.freshness(m.Export.WarnAfter, present)
+	if m.Export.WarnAfter == control.NoMoreExports {
+		export.Limit = new(int64)
+	}
 	return control.BackupAge{Snapshot: m.snapshot(kept).freshness(cfg.lagLimit(), present),
 		Copy: newest.freshness(limit, present), Exported: exported, OneCard: cfg.Fleet.Alone && newest.Revision == 0,
-		Export: new(m.Export.freshness(m.Export.WarnAfter, present))}
+		Export: &export}
 }
 
 func (k Mark) freshness(limit time.Duration, present int64) (f control.Freshness) {

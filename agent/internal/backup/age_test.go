@@ -225,3 +225,32 @@ func TestOverdueExportsOfferTheWayOut(t *testing.T) {
 		}
 	}
 }
+
+// A limit of 0 tells the next export that it counts as a first one.
+func TestOptingOutOfExportsIsRemembered(t *testing.T) {
+	first := control.Export{Cluster: "c", Revision: 7}
+	for name, optOut := range map[string]control.Export{
+		"--stop":         {},
+		"--warn-after 0": {Cluster: "c", Revision: 7, WarnAfter: control.NoMoreExports},
+	} {
+		a, b := newTestBoard(t, "a", today), newTestBoard(t, "b", today)
+		a.cfg.Every, b.cfg.Every = 0, 0
+		note := func(e control.Export) control.BackupAge {
+			a.update("c", a.now, true, func(m *Marks) { a.cfg.noteExport(m, e) })
+			b.hear(a.marks(), 7, b.now)
+			b.reboot(t, b.now.Wall)
+			return age(b.marks(), b.cfg, 7, 8)
+		}
+		note(control.Export{Cluster: "c", Revision: 7, WarnAfter: 2 * day})
+		if got := note(optOut); got.Export.Limit == nil || *got.Export.Limit != 0 || got.Copy.Limit != nil {
+			t.Errorf("%s: export %+v, copy %+v", name, got.Export, got.Copy)
+		}
+		b.sees(8)
+		if all := overdue(b.marks().after(9*day, false), b.cfg, 7); len(all) > 0 {
+			t.Errorf("%s: %+v", name, all)
+		}
+		if got := note(first); got.Export.Limit != nil || got.Export.Age == nil {
+			t.Errorf("%s, and a first export: %+v", name, got.Export)
+		}
+	}
+}

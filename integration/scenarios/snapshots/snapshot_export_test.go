@@ -70,9 +70,18 @@ func TestSnapshots_Export(t *testing.T) {
 	}
 	f.AwaitOutput(standby, "status", "no external copy yet")
 
-	for _, want := range []string{"does not expect another export", "expects the next export within 2d"} {
-		if said, code := export(standby, "--", "dd", "of=/dev/null"); code != 0 || !strings.Contains(said, want) {
-			t.Errorf("exit code %d, %s; want %q", code, said, want)
+	const noDeadline, deadline = "does not expect another export", "expects the next export within 2d"
+	for _, step := range []struct{ args, want string }{
+		{"-- dd of=/dev/null", noDeadline},
+		{"-- dd of=/dev/null", deadline},
+		{"--stop", ""},
+		{"-- dd of=/dev/null", noDeadline},
+		{"--warn-after 0 -- dd of=/dev/null", noDeadline},
+		{"-- dd of=/dev/null", noDeadline},
+		{"-- dd of=/dev/null", deadline},
+	} {
+		if said, code := export(standby, strings.Fields(step.args)...); code != 0 || !strings.Contains(said, step.want) {
+			t.Errorf("%s: exit code %d, %s; want %q", step.args, code, said, step.want)
 		}
 	}
 	if why, code := export(standby, "--warn-after", "3s", "--", "sh", "-c",

@@ -48,7 +48,8 @@ Every board then shows it as the fleet's newest external copy.
 A single export starts no deadline, unless you give --warn-after. Once a second
 one follows within 48 hours, the fleet expects an export every 48 hours, and
 reports a missing one as broken. Without --warn-after, an export keeps the
-deadline that the fleet already has. --stop ends it.
+deadline that the fleet already has. --stop or --warn-after 0 ends it, and the
+next export then counts as a first one.
 
 The snapshot is a standard etcd snapshot, and is not compressed or encrypted. It
 is first checked in $TMPDIR or /var/tmp, which needs free space for twice the
@@ -89,6 +90,8 @@ newest verified one that is stored on the board.`,
 			if !cmd.Flags().Changed("warn-after") {
 				status, _ := g.Client().Status(ctx) // the export reports an agent that does not respond
 				warnAfter = deadlineAfter(status.BackupAge)
+			} else if warnAfter == 0 {
+				warnAfter = control.NoMoreExports
 			}
 			err := g.export(ctx, args, warnAfter)
 			if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
@@ -145,7 +148,7 @@ func deadlineAfter(age *control.BackupAge) time.Duration {
 		return usualDeadline
 	case last == nil:
 		return 0
-	case last.Limit != nil:
+	case last.Limit != nil: // 0 after --stop, which makes this export a first one
 		return time.Duration(*last.Limit) * time.Second
 	case last.Age != nil && time.Duration(*last.Age)*time.Second <= usualDeadline:
 		return usualDeadline
@@ -154,7 +157,7 @@ func deadlineAfter(age *control.BackupAge) time.Duration {
 }
 
 func deadlineText(warnAfter time.Duration, r wording.Reader) string {
-	if warnAfter == 0 {
+	if warnAfter <= 0 {
 		return "The fleet does not expect another export. To be warned when regular exports stop, use --warn-after."
 	}
 	return "The fleet expects the next export within " + control.Span(warnAfter) + ", and reports a missing one as " +

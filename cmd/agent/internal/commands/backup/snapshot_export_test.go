@@ -67,6 +67,7 @@ func TestOnlyARepeatedExportStartsADeadline(t *testing.T) {
 		"the second run of a timer":     {last(control.Freshness{Age: seconds(24 * time.Hour)}), usualDeadline},
 		"an overdue timer":              {last(control.Freshness{Age: seconds(week), Limit: seconds(usualDeadline)}), usualDeadline},
 		"a trial beside a weekly timer": {last(control.Freshness{Age: seconds(time.Hour), Limit: seconds(week)}), week},
+		"a trial after --stop":          {last(control.Freshness{Age: seconds(time.Hour), Limit: seconds(0)}), 0},
 		"a trial on an older board":     {&control.BackupAge{}, 0},
 		"a timer on an older board":     {&control.BackupAge{Exported: true}, usualDeadline},
 		"unknown":                       {nil, usualDeadline},
