@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"muster/internal/wording"
 )
 
 // Journal is what the fleet was ordered to change, and what has failed. Merge is commutative and idempotent, so boards
@@ -75,8 +77,12 @@ func (f Failure) String() string {
 	if f.Board == "" {
 		return fmt.Sprintf("%s was cancelled", f.Change)
 	}
-	return fmt.Sprintf("%s failed on %s: %s", f.Change, f.Board, f.Why)
+	return fmt.Sprintf("%s failed on %s: %s", f.Change, f.Board, f.NamedWhy())
 }
+
+// NamedWhy returns Why for use on any board. The stored text may say "this board", which a reader would take for the
+// board that repeats it. It is not rewritten, because Finding refers to it and older boards send it that way.
+func (f Failure) NamedWhy() string { return wording.NameBoard(f.Why, f.Board) }
 
 // Confirmation lets the last member take a new minor version of etcd, which ends the way back.
 type Confirmation struct {

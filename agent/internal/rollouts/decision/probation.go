@@ -32,7 +32,7 @@ func (f Facts) recallOf(version string) string {
 		switch e := x.Against(version); {
 		case j.Outweighed(x):
 		case conclusive && e >= rollout.Suspect, e == rollout.Doubtful && f.votes(x.Board) && f.noMemberRuns(version):
-			return whyRecalled + x.Board + ": " + x.Why
+			return whyRecalled + x.Board + ": " + x.NamedWhy()
 		}
 	}
 	return ""
