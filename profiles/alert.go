@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -13,6 +14,9 @@ import (
 )
 
 const acceptedPing = `the http or https URL that your monitoring service gave you, or "" for no pings`
+
+// secondURL finds the beginning of another URL behind a separator of a list.
+var secondURL = regexp.MustCompile(`(?i)[,;]https?://`)
 
 func alertSchema() key {
 	return key{name: "alert", keys: []key{
@@ -43,6 +47,8 @@ func setPing(p *Profile, v scalar) error {
 	switch {
 	case err != nil || port == 0:
 		return errors.New("has a port outside the range 1 to 65535")
+	case secondURL.MatchString(v.text):
+		return errors.New("has more than one URL, but only one can be pinged")
 	case strings.Contains(v.text, secretPrefix):
 		return errors.New("contains a fleet's secret, which must not be sent to a monitoring service")
 	case strings.Contains(v.text, "***"):

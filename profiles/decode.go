@@ -175,10 +175,15 @@ func (d *decoder) scalar(line int, path string, v *yaml.Node, k *key) {
 
 // respell sets values in any usual spelling, and returns their clean ones.
 func (d *decoder) respell(line int, path string, values []string, k *key) (clean []string) {
-	for _, typed := range values {
+	for i, typed := range values {
 		text, err := k.respell(typed)
 		if err == nil {
 			err = k.set(d.profile, scalar{text: text, typed: typed})
+		}
+		if err != nil && i > 0 && strings.Contains(values[0], "://") && !strings.Contains(typed, "://") {
+			// It is probably the rest of the URL before it.
+			err = fmt.Errorf(`was split at a comma or semicolon, and item %d %w. To keep a URL in one piece, write `+
+				`it as ["URL"]`, i+1, err)
 		}
 		if err != nil {
 			d.reject(line, path, err.Error(), k.accepted)

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 
@@ -31,6 +32,11 @@ func Edit(data []byte, values settings.Values) ([]byte, error) {
 	// The defaults of these two depend on each other.
 	if _, set := KeyLines(data)["voters"]; !set && slices.Contains(changed, "boards") {
 		changed = append(changed, "voters")
+	}
+	// The fleet keeps its number of boards, so the file's must not fall along with voters.
+	voters, _ := strconv.Atoi(want["voters"])
+	if _, set := KeyLines(data)["boards"]; !set && slices.Contains(changed, "voters") && voters < before.Boards {
+		changed = append(changed, "boards")
 	}
 	text, encode := decoded(data)
 	f := newEditor(text, KeyLines(data)["cluster"])

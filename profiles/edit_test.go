@@ -42,14 +42,16 @@ func TestEdit(t *testing.T) {
 			"never_vote: [\"d\"]\n# Wi-Fi\n# - b\nboards: 3\n"},
 		"a list in brackets": {"never_vote: [\n  a,\n]\n", `never_vote: ["d"]`, "never_vote: [\"d\"]\n"},
 		"zones": {"zones:\n  voters: [a]\n", "voters: 1\n" + `zones: {"b": ["c"]}`,
-			"zones: {\"b\": [\"c\"]}\nvoters: 1\n"},
+			"zones: {\"b\": [\"c\"]}\nboards: 3\nvoters: 1\n"},
 		"a default": {"backup:\n  every: 1h # why\n", "backup.every: 6h", "#backup:\n  #every: 6h # why\n"},
 		"a default beside a value": {"backup:\n  every: 1h\n  keepers: 1\n", "backup.every: 6h",
 			"backup:\n  #every: 6h\n  keepers: 1\n"},
 		"a default and a value": {"backup:\n  every: 1h\n", "backup.every: 6h\nbackup.keepers: 1",
 			"backup:\n  keepers: 1\n  #every: 6h\n"},
-		"voters that followed boards": {"boards: 1\n", "boards: 3", "boards: 3\nvoters: 1\n"},
-		"boards that follow voters":   {"", "voters: 5", "voters: 5\n"},
+		"voters that followed boards":     {"boards: 1\n", "boards: 3", "boards: 3\nvoters: 1\n"},
+		"boards that followed voters":     {"", "voters: 1", "boards: 3\nvoters: 1\n"},
+		"boards that are named, and stay": {"voters: 5\n", "voters: 3\nboards: 5", "voters: 3\nboards: 5\n"},
+		"boards that follow voters":       {"", "voters: 5", "voters: 5\n"},
 	} {
 		for way, save := range waysToSave() {
 			const head = "# Café\ncluster: lab\n"
