@@ -282,3 +282,15 @@ func TestFlagsTakeTheSpellingsOfAProfile(t *testing.T) {
 		t.Errorf("profile new wrote\n%s", out)
 	}
 }
+
+// A setting may hold a token, and an error is often pasted into a bug report.
+func TestAMisplacedSettingIsNotRepeated(t *testing.T) {
+	for _, command := range []string{"", "set", "profile", "profile apply", "profile apply voters=3", "profile check",
+		"profile show", "profile back", "help"} {
+		args := append(strings.Fields(command), "alert.ping=https://monitor.example.com/TOKEN")
+		code, out, errs := newTestApp(t).Do(t, args...)
+		if code != exit.BadUsage || strings.Contains(out+errs, "TOKEN") || !strings.Contains(errs, "agent profile set") {
+			t.Errorf("%s: exit %d: %s%s", command, code, out, errs)
+		}
+	}
+}

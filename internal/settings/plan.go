@@ -49,6 +49,17 @@ func (d Difference) Before(boards int) string {
 	return strings.Join(parts, ", ")
 }
 
+// After describes the new value, as it may be shown. Without a note, a changed token would look like no change.
+func (d Difference) After() string {
+	shown := Shown(d.Key, d.To)
+	for value := range d.From {
+		if Shown(d.Key, value) == shown {
+			return shown + " (the hidden part differs)"
+		}
+	}
+	return shown
+}
+
 // Some lists a few of the names, and counts the rest.
 func Some(names []string) string {
 	const most = 3

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -10,6 +11,7 @@ import (
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/problem"
 )
 
 // CommandName is a command's path without the program's name.
@@ -30,8 +32,19 @@ func KnownCommand(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
+	if err := NoSetting(args[0]); err != nil {
+		return err
+	}
 	hint := HelpHint(CommandName(cmd))
-	if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
+	near := cmd.SuggestionsFor(args[0])
+	for _, parent := range cmd.Commands() { // "agent set" for "agent profile set"
+		for _, child := range parent.Commands() {
+			if child.Name() == args[0] && child.IsAvailableCommand() {
+				near = append(near, parent.Name()+" "+child.Name())
+			}
+		}
+	}
+	if len(near) > 0 {
 		for i := range near {
 			near[i] = fmt.Sprintf("%q", cmd.CommandPath()+" "+near[i])
 		}
@@ -42,10 +55,26 @@ func KnownCommand(cmd *cobra.Command, args []string) error {
 
 // NoArgs refuses arguments behind a command that takes none.
 func NoArgs(_ *cobra.Command, args []string) error {
-	if len(args) > 0 {
-		return fmt.Errorf("takes no argument, got %q", args[0])
+	if len(args) == 0 {
+		return nil
 	}
-	return nil
+	if err := NoSetting(args[0]); err != nil {
+		return err
+	}
+	return fmt.Errorf("takes no argument, got %q", args[0])
+}
+
+var assignment = regexp.MustCompile(`^([\w.-]{1,40})=`)
+
+// NoSetting refuses an argument of the form KEY=VALUE, which belongs to "profile set". The error leaves out the value,
+// because it may hold a token.
+func NoSetting(arg string) error {
+	found := assignment.FindStringSubmatch(arg)
+	if found == nil {
+		return nil
+	}
+	return exit.Usage(problem.Hint(`to change a setting of the fleet, run "agent profile set KEY=VALUE"`),
+		"unexpected argument %q", found[1]+"=...")
 }
 
 // WithUsage replaces cobra's "accepts 1 arg(s), received 0", which does not say what the argument is.

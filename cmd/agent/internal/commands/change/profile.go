@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"os"
 
 	"github.com/spf13/cobra"
 
@@ -85,7 +86,23 @@ works only in an unusual setup gets a warning.`,
 	}
 }
 
+// noSettings refuses KEY=VALUE in place of a file, unless there may be a file of that name.
+func noSettings(args []string) error {
+	for _, arg := range args {
+		if _, err := os.Lstat(arg); err == nil || errors.Is(err, fs.ErrPermission) {
+			continue
+		}
+		if err := cli.NoSetting(arg); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func oneFile(_ *cobra.Command, args []string) error {
+	if err := noSettings(args); err != nil {
+		return err
+	}
 	if len(args) != 1 {
 		return fmt.Errorf("takes one FILE, got %d arguments", len(args))
 	}
@@ -116,7 +133,7 @@ that only you can read, or --out - to write to a pipe.`,
 			if len(args) > 1 {
 				return fmt.Errorf("takes at most one FILE, got %d", len(args))
 			}
-			return nil
+			return noSettings(args)
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if out != "" && !joinOnly && !full {

@@ -247,7 +247,7 @@ func changesText(differences []settings.Difference, fleet orders.Fleet) string {
 	fmt.Fprintln(t, "KEY\tNOW\tNEW")
 	var notes []string
 	for _, d := range differences {
-		fmt.Fprintf(t, "%s\t%s\t%s\n", d.Key, d.Before(len(fleet.Boards)), settings.Shown(d.Key, d.To))
+		fmt.Fprintf(t, "%s\t%s\t%s\n", d.Key, d.Before(len(fleet.Boards)), d.After())
 		if why := settings.Unproven(d.Key); why != "" {
 			notes = append(notes,
 				"Check this setting yourself. The health check cannot detect a wrong value of "+d.Key+": "+why+".")
@@ -325,7 +325,7 @@ func (g *Group) followSettings(ctx context.Context, o applyOptions, fleet orders
 		return g.Println("The rollout has started. Run " + g.Reader().Quoted("agent rollout") + " to see its progress.")
 	}
 	p, err := g.awaitSettings(ctx, o, id)
-	if err == nil || p.State == rollout.Halted {
+	if err == nil || haltedForGood(p, id) {
 		g.Laptop.Fleet.Forget(order.digest)
 	}
 	if err != nil {
@@ -336,6 +336,15 @@ func (g *Group) followSettings(ctx context.Context, o applyOptions, fleet orders
 		return err
 	}
 	return g.Println(output.Printable(appliedText(p, late)))
+}
+
+// haltedForGood reports whether a rollout has halted and this revision can no longer succeed. Otherwise it continues
+// when its board comes back or the owner resumes it, so a laptop has not seen its end yet.
+func haltedForGood(p control.Rollout, id string) bool {
+	if p.State != rollout.Halted || p.Newest == nil {
+		return false
+	}
+	return p.Newest.ID != id || p.Newest.State == "failed"
 }
 
 // appliedText is the result of an edition that has passed on all boards but the late ones.

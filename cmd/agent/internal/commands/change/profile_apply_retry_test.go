@@ -32,3 +32,24 @@ func TestSentEditionIsTheNewest(t *testing.T) {
 		}
 	}
 }
+
+// A halted rollout continues when its board comes back. Until the laptop has seen that, "profile set" says that the
+// profile has not been updated, and the same command follows the revision.
+func TestAHaltIsNotTheEndOfARevision(t *testing.T) {
+	for name, c := range map[string]struct {
+		state  rollout.State
+		newest *rollout.EditionState
+		want   bool
+	}{
+		"the holder of the lock is offline": {rollout.Halted, &rollout.EditionState{ID: "ours", State: "open"}, false},
+		"a standby is stuck":                {rollout.Halted, &rollout.EditionState{ID: "ours", State: "done"}, false},
+		"the rollback has halted":           {rollout.Halted, &rollout.EditionState{ID: "ours", State: "failed"}, true},
+		"another revision has halted":       {rollout.Halted, &rollout.EditionState{ID: "other", State: "open"}, true},
+		"no revision is known":              {rollout.Halted, nil, false},
+		"the command was interrupted":       {rollout.Running, &rollout.EditionState{ID: "ours", State: "failed"}, false},
+	} {
+		if got := haltedForGood(control.Rollout{State: c.state, Newest: c.newest}, "ours"); got != c.want {
+			t.Errorf("%s: %t", name, got)
+		}
+	}
+}

@@ -10,6 +10,7 @@ import (
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/poll"
 	"muster/cmd/agent/internal/profilefile"
+	"muster/internal/problem"
 	"muster/internal/settings"
 	"muster/profiles"
 )
@@ -40,8 +41,8 @@ func (g *Group) withWholePing(ctx context.Context, p *profiles.Profile) (*profil
 }
 
 func errMaskedPing() error {
-	return exit.Usage("give the whole URL, as your monitoring service shows it", "%s is only the masked form of a URL",
-		settings.PingKey)
+	return exit.Usage(problem.Hint(`give the whole URL, as your monitoring service shows it. "agent profile show --full `+
+		`--out FILE" saves the one that the fleet uses now`), "%s is only the masked form of a URL", settings.PingKey)
 }
 
 // reportPing says how the first ping to a new URL went, because the rollout's health check cannot know. The setting has

@@ -7,6 +7,7 @@ import (
 
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
+	"muster/internal/settings"
 )
 
 func TestPingIsDecided(t *testing.T) {
@@ -33,5 +34,27 @@ func TestTheMaskedURLCannotBeSet(t *testing.T) {
 	code, _, errs := newTestApp(t).Do(t, "profile", "set", "--yes", "alert.ping=https://monitor.example.com/...")
 	if code != exit.BadUsage || !strings.Contains(errs, "masked") {
 		t.Errorf("exit %d: %s", code, errs)
+	}
+}
+
+func TestAMaskedURLIsNotOfferedForPasting(t *testing.T) {
+	got := profileLines(settings.Values{"alert.ping": `"https://a/TOKEN"`, "etcd.history": "2h",
+		"rollout.checks": `["http://localhost/?TOKEN"]`})
+	if strings.Contains(got, "TOKEN") || strings.Contains(got, "...") || strings.Count(got, "that you typed") != 2 ||
+		!strings.Contains(got, "history: 2h") {
+		t.Error(got)
+	}
+	if got := profileLines(settings.Values{"alert.ping": `""`}); !strings.Contains(got, `ping: ""`) {
+		t.Error(got)
+	}
+}
+
+func TestRefusalsSayWhereTheWholeURLIs(t *testing.T) {
+	fleet := fleetWith(t, `alert.ping: "https://a/TOKEN1"`, `alert: {ping: "https://a/TOKEN2"}`)
+	_, unnamed := planSet(settings.Values{"etcd.history": "2h"}, fleet)
+	for _, err := range []error{unnamed, errMaskedPing()} {
+		if hint := exit.Of(err).Hint.String(); !strings.Contains(hint, "agent profile show --full") {
+			t.Errorf("%v: %s", err, hint)
+		}
 	}
 }

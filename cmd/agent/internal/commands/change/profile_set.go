@@ -126,14 +126,18 @@ func profileLines(values settings.Values) string {
 	var b strings.Builder
 	last := ""
 	for _, key := range values.Keys() {
+		value := values[key]
+		if settings.Shown(key, value) != value { // the masked form must not end up in a profile
+			value = "(use the URL that you typed, which is not repeated here)"
+		}
 		section, name, nested := strings.Cut(key, ".")
 		if nested && section != last {
 			fmt.Fprintf(&b, "  %s:\n", section)
 		}
 		if last = section; nested {
-			fmt.Fprintf(&b, "    %s: %s\n", name, settings.Shown(key, values[key]))
+			fmt.Fprintf(&b, "    %s: %s\n", name, value)
 		} else {
-			fmt.Fprintf(&b, "  %s: %s\n", key, settings.Shown(key, values[key]))
+			fmt.Fprintf(&b, "  %s: %s\n", key, value)
 		}
 	}
 	return b.String()

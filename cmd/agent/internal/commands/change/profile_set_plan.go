@@ -168,13 +168,25 @@ func refuseUnnamed(plan setPlan, boards []settings.Board) error {
 	if len(unnamed) == 0 {
 		return nil
 	}
+	remedy := problem.NameOtherKeys.Remedy()
+	if slices.ContainsFunc(unnamed, isMasked) {
+		remedy = remedy.Then(problem.Hint(`URLs are masked here. "agent profile show --full --out FILE" saves the ` +
+			"whole ones that the answering board uses"))
+	}
 	f := exit.Refuse("nothing was changed, because the rollout would also change "+output.Count(len(unnamed), "key")+
-		" that you did not name", problem.NameOtherKeys.Remedy())
+		" that you did not name", remedy)
 	for _, d := range unnamed {
 		f.Lines = append(f.Lines, fmt.Sprintf("%s is %s, and would return to the fleet's value, %s", d.Key,
-			d.Before(len(boards)), settings.Shown(d.Key, d.To)))
+			d.Before(len(boards)), d.After()))
 	}
 	return f
+}
+
+// isMasked reports whether a part of the old or the new value is hidden.
+func isMasked(d settings.Difference) bool {
+	return slices.ContainsFunc(append(slices.Collect(maps.Keys(d.From)), d.To), func(value string) bool {
+		return settings.Shown(d.Key, value) != value
+	})
 }
 
 // valuesOf returns those of the keys that all has, with their values.

@@ -81,6 +81,10 @@ func TestPlanSet(t *testing.T) {
 			"other settings of b"},
 		"keys that need each other": {fleetWith(t, "", ""), "voters: 5\nboards: 5", "voters: 5\nboards: 5", "voters"},
 		"an older board":            {older, "etcd.history: 2h", "", "on b does not support this key"},
+		"only the token changes": {fleetWith(t, "", `alert: {ping: "https://a/TOKEN1"}`), "alert.ping: https://a/TOKEN2",
+			`alert.ping: "https://a/TOKEN2"`, `"https://a/..." (the hidden part differs)`},
+		"an unnamed token": {fleetWith(t, `alert.ping: "https://a/TOKEN1"`, `alert: {ping: "https://a/TOKEN2"}`),
+			"backup.keepers: 1", "", `value, "https://a/..." (the hidden part differs)`},
 		"a token": {fleetWith(t, "", `rollout: {checks: ["http://localhost/?TOKEN"]}`),
 			"rollout.checks: http://localhost/a?TOKEN", `rollout.checks: ["http://localhost/a?TOKEN"]`, "/a?..."},
 	} {
