@@ -6,10 +6,8 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"os/user"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"syscall"
 
 	"muster/agent/control"
@@ -19,20 +17,16 @@ import (
 )
 
 // MakeRoom creates the directory in which the agent maintains an application's certificate. The directory belongs to
-// the agent's account and to the group of account, and is set-group-ID, so the application can read whatever the agent
-// writes there. MakeRoom needs root, because the agent is not in that group. made is false if the directory already
-// existed.
+// the agent's account and to the group that [GroupOf] returns, and is set-group-ID, so the application can read
+// whatever the agent writes there. MakeRoom needs root, because the agent is not in that group. made is false if the
+// directory already existed.
 func MakeRoom(stateDir, name, account string) (made bool, err error) {
 	if err := control.CheckApplication(name); err != nil {
 		return false, err
 	}
-	who, err := user.Lookup(account)
+	group, err := GroupOf(account)
 	if err != nil {
-		return false, fmt.Errorf("cannot find the application's Linux account: %w", err)
-	}
-	group, err := strconv.Atoi(who.Gid)
-	if err != nil {
-		return false, fmt.Errorf("cannot look up the group of user %s: %w", account, err)
+		return false, err
 	}
 	agent, err := os.Stat(stateDir)
 	if err != nil {
@@ -49,12 +43,24 @@ func MakeRoom(stateDir, name, account string) (made bool, err error) {
 	if err == nil {
 		err = errors.Join(os.Lchown(dir, int(agent.Sys().(*syscall.Stat_t).Uid), group),
 			os.Chmod(dir, os.ModeSetgid|0o750), // chown clears the setgid bit
+			regroup(dir, group),
 			durable.Settle(dir))
 	}
 	if err != nil {
 		return made, fmt.Errorf("cannot prepare the certificate's directory: %w", err)
 	}
 	return made, nil
+}
+
+// regroup gives the files of an earlier certificate to the group. The agent does not write them again while they are
+// valid, so an application that now runs as another user could not read them.
+func regroup(dir string, group int) error {
+	for _, name := range []string{caFile, certFile, keyFile, envFile} {
+		if err := os.Lchown(filepath.Join(dir, name), -1, group); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
 }
 
 // Room returns the directory that MakeRoom creates.

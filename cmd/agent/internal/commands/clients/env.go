@@ -27,7 +27,10 @@ variables for etcdctl or as configuration for an application that uses etcd.
 ` + envFormatHelp() + `
 By default, the paths are those of this board's own certificate. Only root can
 read it, and it has full access to etcd. Use --cert for a certificate that was
-issued for one application.`,
+issued for one application.
+
+A container reaches 127.0.0.1 on the board only with --network host. Mount the
+certificate's directory at the same path, and pass dotenv with --env-file.`,
 		Example: `  eval "$(agent env)"; etcdctl member list
   agent env --format k3s`,
 		Args: cli.NoArgs,

@@ -34,7 +34,7 @@ export ETCDCTL_PASSWORD={{quote .Password}}
 // envFormats are all of them; the first is the default.
 var envFormats = []envFormat{
 	{"sh", "variables for eval in a shell", quote.Shell, etcdctlVariables},
-	{"dotenv", "variables for systemd's EnvironmentFile= or docker --env-file", plainWord,
+	{"dotenv", "variables for systemd's EnvironmentFile=, or a container", plainWord,
 		strings.ReplaceAll(etcdctlVariables, "export ", "")},
 	{"json", "for scripts", jsonText, "{{json .}}\n"},
 	{"k3s", "a file for /etc/rancher/k3s/config.yaml.d", jsonText, `datastore-endpoint: {{join .URLs | quote}}

@@ -56,7 +56,8 @@ new certificate is valid for as many days as the old one was, unless you give
 
 Use --for USER, as root, for an application on this board. The files are written
 to /var/lib/muster-certs/NAME, the user's group can read them, and the agent
-renews them automatically.
+renews them automatically. USER is a name, a numeric ID or UID:GID. An ID that
+has no account, as in a container, gets the group with the same number.
 
 The files are ca.pem, cert.pem, key.pem and env, which holds the cluster's
 endpoints. systemd reads env with EnvironmentFile=, and a shell with
@@ -160,7 +161,7 @@ func (g *Group) issue(ctx context.Context, o issueOptions) error {
 	case o.Dir != "":
 		err = g.certificateToDir(o.Dir, out.Files)
 	default:
-		where += ". The Linux user " + strconv.Quote(o.account) + " and its group can read it, and this board renews it automatically"
+		where += ". " + readers(o.account) + " can read it, and this board renews it automatically"
 	}
 	if err != nil {
 		return fmt.Errorf("the certificate was issued, but not saved: %w. Fix that, and run the command again to get "+
@@ -182,6 +183,16 @@ func (g *Group) issue(ctx context.Context, o issueOptions) error {
 			g.Reader().Quoted("agent access on")+".")
 	}
 	return nil
+}
+
+// readers says who can read a certificate that was issued for account. For a numeric ID it names the group, because a
+// container has to be started with that group.
+func readers(account string) string {
+	group, err := applications.GroupOf(account)
+	if err == nil && strings.Trim(account, "0123456789:") == "" {
+		return "The Linux group with the ID " + strconv.Itoa(group)
+	}
+	return "The Linux user " + strconv.Quote(account) + " and its group"
 }
 
 func (g *Group) certListCommand() *cobra.Command {
