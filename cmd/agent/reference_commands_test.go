@@ -37,8 +37,8 @@ func fill(text string) string {
 	return strings.ReplaceAll(strings.Join(output.Wrap(text, 120, ""), "\n"), glued, " - ")
 }
 
-// literals matches what help texts mean literally: quoted text, flags, absolute paths and names with an underscore.
-var literals = regexp.MustCompile(`"[^"]+"|\B--[a-z][a-z-]*|\B/[\w/.-]*\w/?|\b\w*_\w+(=\w+)?|\S*\*`)
+// literals matches what help texts mean literally: quoted text, flags, variables, paths and names with an underscore.
+var literals = regexp.MustCompile(`"[^"]+"|\B--[a-z][a-z-]*|\$\w+|\B~?/[\w/.-]*\w/?|\b\w*_\w+(=\w+)?|\S*\*`)
 
 // markdown turns a help text's literals into code spans.
 func markdown(text string) string {
@@ -84,6 +84,15 @@ func commandsMarkdown(root *cobra.Command) string {
 	p.paragraph("A flag overrides its variable. Colour and cursor movement are used only when standard output is a " +
 		"terminal. `NO_COLOR` or `TERM=dumb` turns colour off.")
 
+	p.line("## Laptop flags\n")
+	p.paragraph("These flags select the fleet and the board when you run a command " +
+		"[from a laptop](../operate/laptop.md). Each command that takes them says so.")
+	var shared []*pflag.Flag
+	for _, name := range laptopFlags {
+		shared = append(shared, root.Flags().Lookup(name))
+	}
+	p.flags(shared)
+
 	p.line("## Files\n")
 	p.paragraph("A file named `-` means standard input or output, and `./-` is a file of that name. An " +
 		"argument that cannot be a stream, such as a directory or a package, rejects `-` with exit code 2. A command that reads from a pipe " +
@@ -123,10 +132,9 @@ func (p *referencePage) command(command *cobra.Command, heading string) {
 			p.paragraph(markdown(block))
 		}
 	}
-	if command.HasAvailableLocalFlags() {
-		p.line("| flag | default | meaning |\n|---|---|---|")
-		command.LocalFlags().VisitAll(p.flag)
-		p.line("")
+	p.flags(ownFlags(command))
+	if takesLaptopFlags(command) {
+		p.paragraph("Takes the [laptop flags](#laptop-flags).")
 	}
 	if command.HasExample() {
 		p.line("Examples:\n")
@@ -137,10 +145,38 @@ func (p *referencePage) command(command *cobra.Command, heading string) {
 	}
 }
 
-func (p *referencePage) flag(f *pflag.Flag) {
-	if f.Hidden {
+// laptopFlags are the same for every command that works from a laptop, so the page describes them once.
+var laptopFlags = []string{"profile", "board"}
+
+// takesLaptopFlags looks for --board, because join and adopt have a --profile with another meaning.
+func takesLaptopFlags(command *cobra.Command) bool {
+	return command.LocalFlags().Lookup("board") != nil
+}
+
+// ownFlags returns the flags that the page describes at this command.
+func ownFlags(command *cobra.Command) []*pflag.Flag {
+	var own []*pflag.Flag
+	command.LocalFlags().VisitAll(func(f *pflag.Flag) {
+		shared := takesLaptopFlags(command) && slices.Contains(laptopFlags, f.Name)
+		if !f.Hidden && !shared {
+			own = append(own, f)
+		}
+	})
+	return own
+}
+
+func (p *referencePage) flags(flags []*pflag.Flag) {
+	if len(flags) == 0 {
 		return
 	}
+	p.line("| flag | default | meaning |\n|---|---|---|")
+	for _, f := range flags {
+		p.flag(f)
+	}
+	p.line("")
+}
+
+func (p *referencePage) flag(f *pflag.Flag) {
 	value, meaning := pflag.UnquoteUsage(f)
 	name := strings.TrimSpace("--" + f.Name + " " + placeholder(value))
 	if f.Shorthand != "" {
@@ -150,7 +186,8 @@ func (p *referencePage) flag(f *pflag.Flag) {
 	if !slices.Contains([]string{"", "0", "0s", "false", "[]"}, f.DefValue) {
 		byDefault = "`" + f.DefValue + "`"
 	} else if m := regexp.MustCompile(`^(.*) \(default: (.*)\)$`).FindStringSubmatch(meaning); m != nil {
-		meaning, byDefault = m[1], m[2]
+		meaning = m[1]
+		byDefault = markdown(m[2])
 	}
 	cell := strings.NewReplacer("|", `\|`).Replace
 	p.line("| `%s` | %s | %s |", cell(name), byDefault, cell(markdown(meaning)))
