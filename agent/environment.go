@@ -1,9 +1,9 @@
 package agent
 
 import (
-	"fmt"
 	"strings"
 
+	"muster/internal/plain"
 	"muster/internal/problem"
 )
 
@@ -26,10 +26,7 @@ func ignoredWarning(names []string) problem.Problem {
 	if len(all) == 0 {
 		return problem.Problem{}
 	}
-	if more := len(all) - ignoredShown; more > 0 {
-		all = append(all[:ignoredShown], fmt.Sprintf("and %d more", more))
-	}
-	return problem.Environment.Found("Muster ignores these etcd environment variables: " + strings.Join(all, ", "))
+	return problem.Environment.Found("Muster ignores these etcd environment variables: " + plain.List(all, ignoredShown))
 }
 
 // settingFor names what takes the place of one of etcd's variables; "": nothing does.

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"muster/bootstrap/founding"
+	"muster/internal/plain"
 	"muster/internal/problem"
 )
 
@@ -180,9 +181,9 @@ func lostWrites(s State) []Warning {
 		keys := "an unknown number of keys"
 		switch {
 		case w.Counted && w.Since == 0:
-			keys = "up to " + count(w.Keys, "key")
+			keys = "up to " + plain.Count(w.Keys, "key")
 		case w.Counted:
-			keys = count(w.Keys, "key")
+			keys = plain.Count(w.Keys, "key")
 		}
 		list, restore, dismiss := w.SalvageCommands()
 		where, remedy := keys+", saved in its archive entry "+w.Archive,

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"muster/internal/plain"
 	"muster/internal/problem"
 )
 
@@ -276,7 +277,7 @@ func checkOutdatedEmptyDisk(s State) (Action, bool) {
 func awaitDuplicateGone(s State, say string) Action {
 	return Action{Do: Wait, Row: DiskOlder, WaitsFor: []string{"the other board"},
 		Why: say + ". However, another board recently used the same board ID, so this may be a false alarm",
-	}.advise(problem.TwinRemembered.Remedy(shortDuration(duplicateWindow)))
+	}.advise(problem.TwinRemembered.Remedy(plain.Duration(duplicateWindow)))
 }
 
 // askFounders delays a founder's first start until the other founders confirm that it has not run before. An agent that

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"muster/internal/plain"
 	"muster/internal/problem"
 )
 
@@ -90,7 +91,7 @@ func proposePlan(s State, able []Peer) Action {
 		// Another board's proposal is in progress, and a higher ballot would only abort it.
 		slot = later(slot, s.Bound.Add(again))
 	}
-	a := Action{Do: Wait, Row: FoundAgreeing, Why: "discovered " + count(len(able)+1, "board") +
+	a := Action{Do: Wait, Row: FoundAgreeing, Why: "discovered " + plain.Count(len(able)+1, "board") +
 		", enough to create the cluster. Choosing the initial members", WaitsFor: []string{"plan"}}
 	if s.Founding.Proposing {
 		a.Why = fmt.Sprintf("discovered %d boards. They are agreeing on the initial members, which normally "+
@@ -147,16 +148,16 @@ func awaitMoreBoards(s State, able []Peer, q int) Action {
 	if lack == 1 {
 		a.Why = fmt.Sprintf("discovered %s (counting this board), but %d are needed to create the cluster. Waiting for one more board "+
 			"to run Muster with this profile",
-			count(len(able)+1, "board"), q)
+			plain.Count(len(able)+1, "board"), q)
 	} else {
 		a.Why = fmt.Sprintf("discovered %s (counting this board), but %d are needed to create the cluster. Waiting for more boards to "+
 			"run Muster with this profile",
-			count(len(able)+1, "board"), q)
+			plain.Count(len(able)+1, "board"), q)
 	}
 	if never := neverVoting(s); len(never) > 0 && len(able)+1+len(never) >= s.Want.Boards {
 		a.Why = fmt.Sprintf("discovered %s that may vote, but %d are needed to create the cluster. The profile lists "+
 			"%s under `never_vote`",
-			count(len(able)+1, "board"), q, someOf(never))
+			plain.Count(len(able)+1, "board"), q, someOf(never))
 		remedy := problem.TooFewMayVote.Remedy()
 		if len(able)+1 >= s.Want.Voters {
 			remedy = remedy.Then(problem.BoardsTooHigh.Remedy(strconv.Itoa(len(able) + 1)))

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"muster/internal/plain"
 	"muster/internal/problem"
 )
 
@@ -90,7 +91,7 @@ func decideRunning(s State) Action {
 		return Action{Do: Stop, Row: MovedAll, Abrupt: true,
 			Why: fmt.Sprintf("etcd has no leader, and the member list has an outdated address for %s. Stopping etcd "+
 				"to update the list",
-				count(len(stray), "member"))}
+				plain.Count(len(stray), "member"))}
 	case s.catchesUp(s.Disk.Member) && (s.Disk.Intent.Do != IntentLeave || s.Etcd.Quorum != QuorumHeld):
 		return catchUp(s, row)
 	case lasts(s.Leaderless, s.Now, lostAfter):

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"muster/internal/plain"
 	"muster/internal/problem"
 )
 
@@ -46,7 +47,7 @@ func decideWithPlan(s State) Action {
 		return Action{Do: Wait, Row: Reflashed, WaitsFor: []string{"the other board"},
 			Why: "the cluster still has a member from another installation of this board. That member is not being " +
 				"removed yet, because another board recently used the same board ID"}.
-			advise(problem.SeatAwaitsTwin.Remedy(shortDuration(duplicateWindow)))
+			advise(problem.SeatAwaitsTwin.Remedy(plain.Duration(duplicateWindow)))
 	case clusterSeen(s) && formerMemberListed(s):
 		return Action{Do: Wait, Row: Reflashed,
 			Why: "this board came back with an empty disk. The cluster must remove its old member before this " +
@@ -86,7 +87,7 @@ func standby(s State) Action {
 	a := Action{Do: Wait, Row: JoinStandby, Why: "this board is a standby. Another board reports that the " +
 		"cluster has a leader, and this board is still trying to connect to the cluster"}
 	if s.Cluster.known(s.Now) {
-		a.Why = fmt.Sprintf("the cluster has %s, and this board is a standby", count(s.Cluster.voters(), "voter"))
+		a.Why = fmt.Sprintf("the cluster has %s, and this board is a standby", plain.Count(s.Cluster.voters(), "voter"))
 		a.Unanswered = "this board is a standby, and has just lost contact with the voters"
 	}
 	if s.Unready.Declines {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"muster/internal/plain"
 	"muster/internal/problem"
 )
 
@@ -44,7 +45,7 @@ func decideStopped(s State) Action {
 		}
 		return Action{Do: Readdress, Row: row,
 			Why: fmt.Sprintf("the member list has an outdated address for %s. Updating the list before starting etcd",
-				count(len(urls), "member")), URLs: urls}
+				plain.Count(len(urls), "member")), URLs: urls}
 	}
 	if a, ask := awaitMemberList(s, row); ask {
 		return a

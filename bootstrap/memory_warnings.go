@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"muster/internal/plain"
 	"muster/internal/problem"
 )
 
@@ -76,7 +77,7 @@ func reseatRemedy(s State, c Capacity) problem.Remedy {
 	slices.Sort(small)
 	names := strings.Join(small, ", ")
 	if spares < len(small) {
-		return problem.AddLarger.Remedy(names, count(len(small)-spares, "board"))
+		return problem.AddLarger.Remedy(names, plain.Count(len(small)-spares, "board"))
 	}
 	return problem.ReseatSmall.Remedy(names)
 }

@@ -1,11 +1,11 @@
 package bootstrap
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
+	"muster/internal/plain"
 	"muster/internal/problem"
 )
 
@@ -172,8 +172,6 @@ func someBoards(s State, ids []string) string {
 	for i, id := range ids {
 		names[i] = all[id]
 	}
-	if slices.Sort(names); len(names) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
-	}
-	return strings.Join(names, ", ")
+	slices.Sort(names)
+	return plain.List(names, most)
 }

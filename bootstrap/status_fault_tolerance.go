@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"muster/internal/plain"
 )
 
 // Margin is the cluster's remaining fault tolerance. The zero value means unknown.
@@ -74,7 +76,7 @@ func (m Margin) String() string {
 	case m.Spare == 0:
 		return "cannot tolerate the loss of another voter"
 	}
-	return "tolerates the loss of " + count(m.Spare, "voter") + m.zoneClause()
+	return "tolerates the loss of " + plain.Count(m.Spare, "voter") + m.zoneClause()
 }
 
 // where limits a statement about stopped writes to this board, unless it is known to hold for all.

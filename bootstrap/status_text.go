@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"muster/internal/plain"
 )
 
 func orUnknown(s string) string {
@@ -25,7 +27,7 @@ func someOf(names []string) string {
 	const most = 3
 	switch n := len(names); {
 	case n > most+1:
-		return fmt.Sprintf("%s and %d others", strings.Join(names[:most], ", "), n-most)
+		return plain.List(names, most)
 	case n > 1:
 		return strings.Join(names[:n-1], ", ") + " and " + names[n-1]
 	}
@@ -50,24 +52,12 @@ func formatDuration(d time.Duration) string {
 	return d.String()
 }
 
-func count(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
-
 func voterCountClause(voters, seats int) string {
 	if voters > seats {
 		return fmt.Sprintf("the cluster has %d voters instead of %d", voters, seats)
 	}
-	return fmt.Sprintf("the cluster has %d of %s", voters, count(seats, "voter"))
+	return fmt.Sprintf("the cluster has %d of %s", voters, plain.Count(seats, "voter"))
 }
 
 // nextSentence ends the preceding sentence and begins one with the clause, which must not start with a board's name.
 func nextSentence(clause string) string { return ". " + strings.ToUpper(clause[:1]) + clause[1:] }
-
-// shortDuration formats d without trailing zero units: "10m" instead of "10m0s".
-func shortDuration(d time.Duration) string {
-	return strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(d.String())
-}

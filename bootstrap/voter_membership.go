@@ -3,6 +3,7 @@ package bootstrap
 import (
 	"fmt"
 
+	"muster/internal/plain"
 	"muster/internal/problem"
 )
 
@@ -172,7 +173,7 @@ func pendingChangesText(s State) string {
 			case whyNotReplaced(s, s.Cluster.Members[i].ID) != "":
 				text += ", but cannot be replaced yet: " + whyNotReplaced(s, s.Cluster.Members[i].ID)
 			default:
-				text += fmt.Sprintf(", and a standby will replace it once that reaches %s", shortDuration(after))
+				text += fmt.Sprintf(", and a standby will replace it once that reaches %s", plain.Duration(after))
 			}
 			return text
 		}

@@ -72,7 +72,7 @@ func TestDifferences(t *testing.T) {
 				s.Peers = append(s.Peers, with(peer(string('a'+n), n), func(p *Peer) { p.Voters = 1 }))
 			}
 			s.peer("b").Voters = 1
-		}, []string{"b, f, g and 2 others have `voters: 1`"}},
+		}, []string{"b, f, g and 2 more have `voters: 1`"}},
 		{"no profile here", func(s *State) { s.peer("b").Voters, s.Want = 1, Want{} }, nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

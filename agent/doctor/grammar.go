@@ -1,23 +1,19 @@
 package doctor
 
 import (
-	"fmt"
 	"strings"
+
+	"muster/internal/plain"
 )
 
-func boards(n int) string {
-	if n == 1 {
-		return "1 board"
-	}
-	return fmt.Sprintf("%d boards", n)
-}
+func boards(n int) string { return plain.Count(n, "board") }
 
 // join lists up to four names and counts the rest.
 func join(names []string) string {
 	const most = 4
 	switch n := len(names); {
 	case n > most:
-		return strings.Join(names[:most], ", ") + fmt.Sprintf(" and %d more", n-most)
+		return plain.List(names, most)
 	case n > 1:
 		return strings.Join(names[:n-1], ", ") + " and " + names[n-1]
 	}

@@ -2,7 +2,6 @@ package page
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -10,6 +9,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/doctor"
 	"muster/bootstrap"
+	"muster/internal/plain"
 	"muster/internal/problem"
 	"muster/internal/wording"
 )
@@ -184,13 +184,7 @@ func gradeClass(g problem.Grade) string {
 }
 
 // list names the first of many boards.
-func list(names []string) string {
-	text := strings.Join(names[:min(len(names), named)], ", ")
-	if more := len(names) - named; more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
-	}
-	return text
-}
+func list(names []string) string { return plain.List(names, named) }
 
 // phrase is a part of a message.
 type phrase struct {

@@ -15,6 +15,7 @@ import (
 
 	"muster/agent/wholefile"
 	"muster/bootstrap"
+	"muster/internal/plain"
 	"muster/internal/problem"
 )
 
@@ -108,15 +109,13 @@ func crowded(archive string, stay []Archived) problem.Problem {
 	if len(stay) == 0 {
 		return problem.Problem{}
 	}
-	sum, names, more := int64(0), []string(nil), ""
+	var sum int64
+	var names []string
 	for _, e := range stay {
 		sum += e.Size
 		names = append(names, e.Name)
 	}
-	if n := len(names) - crowdedNames; n > 0 {
-		names, more = names[:crowdedNames], fmt.Sprintf(" and %d more", n)
-	}
 	return problem.ArchiveLarge.Found(fmt.Sprintf("the archive uses more than an eighth of the disk. %d MB of old "+
 		"etcd data in it cannot be removed automatically, because the cluster may not have that data",
-		(sum+500_000)/1_000_000), archive, strings.Join(names, ", ")+more)
+		(sum+500_000)/1_000_000), archive, plain.List(names, crowdedNames))
 }

@@ -1,5 +1,5 @@
-// Package plain rewords the errors of Go and gRPC so that users can understand them. It also formats counts and
-// durations for messages.
+// Package plain rewords the errors of Go and gRPC so that users can understand them. It also formats counts,
+// lists and durations for messages.
 //
 // It works on text, because errors reach the command line as text: over the socket, from other boards, and from stored
 // events. etcd's own errors are left unchanged, because clients show the same ones and the manual lists them.

@@ -1,10 +1,11 @@
 package settings
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
+
+	"muster/internal/plain"
 )
 
 // Board is a living board with the values that it runs with.
@@ -63,11 +64,7 @@ func (d Difference) After() string {
 // Some lists a few of the names, and counts the rest.
 func Some(names []string) string {
 	const most = 3
-	names = slices.Sorted(slices.Values(names))
-	if len(names) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
-	}
-	return strings.Join(names, ", ")
+	return plain.List(slices.Sorted(slices.Values(names)), most)
 }
 
 // Objection is a reason not to roll a key's value out.

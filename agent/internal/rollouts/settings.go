@@ -10,6 +10,7 @@ import (
 	"muster/agent/internal/rollouts/decision"
 	"muster/agent/statedir"
 	"muster/bootstrap"
+	"muster/internal/plain"
 	"muster/internal/problem"
 	"muster/internal/rollout"
 	"muster/internal/settings"
@@ -217,10 +218,7 @@ func difference(key, own string, others map[string][]string, names map[string]st
 			boards = append(boards, names[id])
 		}
 		slices.Sort(boards)
-		who := strings.Join(boards[:min(len(boards), mostNamed)], ", ")
-		if len(boards) > mostNamed {
-			who += fmt.Sprintf(" and %d more", len(boards)-mostNamed)
-		}
+		who := plain.List(boards, mostNamed)
 		parts = append(parts, fmt.Sprintf("`%s` on %s", bootstrap.Printable(settings.Shown(key, value)), who))
 	}
 	return settings.Differ(key, fmt.Sprintf("the settings differ: `%s` is %s, but `%s` on this board", key,

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"muster/bootstrap"
+	"muster/internal/plain"
 	"muster/internal/problem"
 	"muster/internal/rollout"
 )
@@ -147,14 +148,11 @@ func (f Facts) stalled() bool {
 func (f Facts) names(ids []string) string {
 	const most = 3
 	known := bootstrap.BoardNames(*f.State)
-	var some []string
-	for _, id := range ids[:min(len(ids), most)] {
-		some = append(some, cmp.Or(known[id], id))
+	var names []string
+	for _, id := range ids {
+		names = append(names, cmp.Or(known[id], id))
 	}
-	if len(ids) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(some, ", "), len(ids)-most)
-	}
-	return strings.Join(some, ", ")
+	return plain.List(names, most)
 }
 
 // mayJoin reports whether this board can begin the change of a host's note now.
