@@ -70,6 +70,27 @@ func TestEveryCommandIsHarmlessOrDestructive(t *testing.T) {
 	}
 }
 
+// A step whose program is unknown gets no command, so nothing would mark a quoted `rm -r` as destructive.
+func TestQuotedCommandsUseKnownPrograms(t *testing.T) {
+	// A profile key stands alone or ends with a colon, so a first word with arguments after it is a program.
+	commandLine := regexp.MustCompile(`^[a-z./][\w./-]* `)
+	// These are harmless, and stay mere text on purpose: a laptop would wrap the command of a step in ssh and sudo.
+	elsewhere := []string{"make deb", "ssh BOARD agent status", "sudo agent profile show --full --out FILE"}
+	for name, r := range Remedies() {
+		for _, s := range r.Steps().All() {
+			for _, m := range commandMark.FindAllStringSubmatch(s.Text, -1) {
+				quoted := m[1] + m[2] + m[3]
+				if !commandLine.MatchString(quoted) || slices.Contains(elsewhere, quoted) {
+					continue
+				}
+				if !slices.Contains(programs, ParseCommand(quoted).Program) {
+					t.Errorf("%s: add the program of %q to programs in command.go", name, quoted)
+				}
+			}
+		}
+	}
+}
+
 func TestAnAlternativeIsMarkedWithAllItsSteps(t *testing.T) {
 	got := Hint("wait").Or(Hint("run `agent rotate`\nrestart it")).Then(Hint("look")).Steps().All()
 	want := []Step{
