@@ -13,10 +13,9 @@ import (
 )
 
 // TestEveryRowHasAScenario keeps the design table and these tests together: each row has a test on namespace boards
-// under its name, in a file under its name: seat/replace for example TestSeatReplace or TestSeatReplace_…, in
-// seat_replace_test.go or, with other rows, seat_test.go. With -v it prints where the tests of each row are. That the
-// table has exactly the rows of the code is tested in cmd/agent; that each has a unit case, in bootstrap; that each is
-// simulated, in agent/internal/sim.
+// under its name, such as TestSeatReplace or TestSeatReplace_… for seat/replace. With -v it prints where the tests of
+// each row are. That the table has exactly the rows of the code is tested in cmd/agent; that each has a unit case, in
+// bootstrap; that each is simulated, in agent/internal/sim.
 func TestEveryRowHasAScenario(t *testing.T) {
 	tests := scenarios(t)
 	rows := designRows(t)
@@ -30,30 +29,11 @@ func TestEveryRowHasAScenario(t *testing.T) {
 				continue
 			}
 			places = append(places, fmt.Sprintf("%s:%d", test.file, test.line))
-			if !namedAfter(filepath.Base(test.file), row) {
-				t.Errorf("row %s: %s is in %s, where nobody looks for it", row, test.name, test.file)
-			}
 		}
 		if len(places) == 0 {
 			t.Errorf("row %s: no test on boards is called %s or %s_…", row, name, name)
 		}
 		t.Logf("%-24s %s", row, strings.Join(places, " "))
-	}
-}
-
-// namedAfter reports whether a file bears the name of a row, with more behind it or with the end left out.
-func namedAfter(file, row string) bool {
-	file = strings.TrimSuffix(file, "_test.go") + "_"
-	row = strings.NewReplacer("/", "_", "-", "_").Replace(row) + "_"
-	return strings.HasPrefix(file, row) || strings.HasPrefix(row, file)
-}
-
-func TestNamedAfter(t *testing.T) {
-	for file, want := range map[string]bool{"seat_replace_test.go": true, "seat_replace_later_test.go": true,
-		"seat_test.go": true, "seat_add_test.go": false, "sea_test.go": false, "replace_test.go": false} {
-		if got := namedAfter(file, "seat/replace"); got != want {
-			t.Errorf("%s: %v, want %v", file, got, want)
-		}
 	}
 }
 

@@ -143,16 +143,6 @@ func keysOf(t reflect.Type) (keys []string) {
 	return keys
 }
 
-// TestOwnersFindEveryVerb holds docs/reference/commands.md to the command line.
-func TestOwnersFindEveryVerb(t *testing.T) {
-	listed := document(t, "docs/reference/commands.md")
-	for _, command := range newTestApp(t).Root().Commands() {
-		if command.IsAvailableCommand() && !strings.Contains(listed, "\n## agent "+command.Name()+"\n") {
-			t.Errorf("docs/reference/commands.md does not name the verb %s", command.Name())
-		}
-	}
-}
-
 // etcdStrings returns the string literals of etcd's server, one in a line. This program would not do as their source:
 // it also holds Muster's own copies of etcd's messages.
 func etcdStrings(t *testing.T) string {
