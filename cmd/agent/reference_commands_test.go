@@ -120,7 +120,7 @@ func (p *referencePage) command(command *cobra.Command, heading string) {
 	p.paragraph(markdown(command.Short) + ".")
 	if command.HasAvailableSubCommands() {
 		p.code(command.CommandPath() + " COMMAND [flags]")
-	} else {
+	} else if takesArguments(command) {
 		p.code(command.UseLine())
 	}
 	// Indented lines are a block of their own, even without blank lines around them.
@@ -143,6 +143,11 @@ func (p *referencePage) command(command *cobra.Command, heading string) {
 	for _, below := range documented(command) {
 		p.command(below, heading+"#")
 	}
+}
+
+// takesArguments reports whether a command's usage line says more than its heading.
+func takesArguments(command *cobra.Command) bool {
+	return strings.TrimSuffix(command.UseLine(), " [flags]") != command.CommandPath()
 }
 
 // laptopFlags are the same for every command that works from a laptop, so the page describes them once.
