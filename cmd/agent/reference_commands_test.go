@@ -19,11 +19,14 @@ import (
 )
 
 func TestReferenceOfTheCommands(t *testing.T) {
-	clitest.Generated(t, "../../docs/reference/commands.md", commandsMarkdown(newTestApp(t).Root()))
+	clitest.Generated(t, "../../docs/reference/commands.md", commandsMarkdown(t, newTestApp(t).Root()))
 }
 
 // referencePage is a generated document.
-type referencePage struct{ strings.Builder }
+type referencePage struct {
+	strings.Builder
+	shared []*pflag.Flag // the flags that the page describes only once
+}
 
 func (p *referencePage) line(format string, args ...any) { fmt.Fprintf(p, format+"\n", args...) }
 func (p *referencePage) paragraph(text string)           { p.line("%s\n", fill(text)) }
@@ -57,8 +60,8 @@ func documented(cmd *cobra.Command) []*cobra.Command {
 	})
 }
 
-func commandsMarkdown(root *cobra.Command) string {
-	var p referencePage
+func commandsMarkdown(t *testing.T, root *cobra.Command) string {
+	p := referencePage{shared: sharedFlags(t, root)}
 	p.line("# Command reference\n")
 	p.paragraph("Generated from the help texts in `cmd/agent` by `go test ./cmd/agent -update`. Do not edit.")
 	p.paragraph("Run `agent COMMAND [flags]`. The program is also installed as `muster`. `agent COMMAND --help` and " +
@@ -84,14 +87,9 @@ func commandsMarkdown(root *cobra.Command) string {
 	p.paragraph("A flag overrides its variable. Colour and cursor movement are used only when standard output is a " +
 		"terminal. `NO_COLOR` or `TERM=dumb` turns colour off.")
 
-	p.line("## Laptop flags\n")
-	p.paragraph("These flags select the fleet and the board when you run a command " +
-		"[from a laptop](../operate/laptop.md). Each command that takes them says so.")
-	var shared []*pflag.Flag
-	for _, name := range laptopFlags {
-		shared = append(shared, root.Flags().Lookup(name))
-	}
-	p.flags(shared)
+	p.line("## Shared flags\n")
+	p.paragraph("Many commands have these flags in common. Each command lists the ones that it takes.")
+	p.flags(p.shared)
 
 	p.line("## Files\n")
 	p.paragraph("A file named `-` means standard input or output, and `./-` is a file of that name. An " +
@@ -132,10 +130,7 @@ func (p *referencePage) command(command *cobra.Command, heading string) {
 			p.paragraph(markdown(block))
 		}
 	}
-	p.flags(ownFlags(command))
-	if takesLaptopFlags(command) {
-		p.paragraph("Takes the [laptop flags](#laptop-flags).")
-	}
+	p.commandFlags(command)
 	if command.HasExample() {
 		p.line("Examples:\n")
 		p.code(unindent(command.Example))
@@ -150,24 +145,52 @@ func takesArguments(command *cobra.Command) bool {
 	return strings.TrimSuffix(command.UseLine(), " [flags]") != command.CommandPath()
 }
 
-// laptopFlags are the same for every command that works from a laptop, so the page describes them once.
-var laptopFlags = []string{"profile", "board"}
-
-// takesLaptopFlags looks for --board, because join and adopt have a --profile with another meaning.
-func takesLaptopFlags(command *cobra.Command) bool {
-	return command.LocalFlags().Lookup("board") != nil
+// sharedFlags returns the flags that the page describes only once, as a command that has them declares them.
+func sharedFlags(t *testing.T, root *cobra.Command) []*pflag.Flag {
+	t.Helper()
+	var shared []*pflag.Flag
+	for _, from := range []struct{ command, flag string }{
+		{"status", "profile"}, {"status", "board"}, {"status", "output"},
+		{"leave", "yes"}, {"upgrade", "key"}, {"upgrade", "passphrase-file"},
+	} {
+		command, _, err := root.Find([]string{from.command})
+		if err != nil {
+			t.Fatal(err)
+		}
+		f := command.Flags().Lookup(from.flag)
+		if f == nil {
+			t.Fatalf("agent %s has no flag --%s", from.command, from.flag)
+		}
+		shared = append(shared, f)
+	}
+	return shared
 }
 
-// ownFlags returns the flags that the page describes at this command.
-func ownFlags(command *cobra.Command) []*pflag.Flag {
-	var own []*pflag.Flag
-	command.LocalFlags().VisitAll(func(f *pflag.Flag) {
-		shared := takesLaptopFlags(command) && slices.Contains(laptopFlags, f.Name)
-		if !f.Hidden && !shared {
-			own = append(own, f)
-		}
+// isShared compares more than the name, because the --profile of join, for example, has another meaning.
+func (p *referencePage) isShared(f *pflag.Flag) bool {
+	return slices.ContainsFunc(p.shared, func(s *pflag.Flag) bool {
+		return s.Name == f.Name && s.Usage == f.Usage && s.DefValue == f.DefValue
 	})
-	return own
+}
+
+// commandFlags describes a command's own flags, and only names the shared ones.
+func (p *referencePage) commandFlags(command *cobra.Command) {
+	var own []*pflag.Flag
+	var shared []string
+	command.LocalFlags().VisitAll(func(f *pflag.Flag) {
+		if f.Hidden {
+			return
+		}
+		if p.isShared(f) {
+			shared = append(shared, "`--"+f.Name+"`")
+			return
+		}
+		own = append(own, f)
+	})
+	p.flags(own)
+	if len(shared) > 0 {
+		p.paragraph("[Shared flags](#shared-flags): " + strings.Join(shared, ", "))
+	}
 }
 
 func (p *referencePage) flags(flags []*pflag.Flag) {
