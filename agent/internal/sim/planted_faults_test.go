@@ -213,6 +213,7 @@ func TestFalseWordsAreFound(t *testing.T) {
 				s.Boards[i].Standing = string(bootstrap.Well)
 			}
 			s.Board.WaitsFor = nil
+			s.Outage, s.Margin = nil, control.Margin{MayFail: new(1)} // the members' answers show the alarm too
 			return s
 		}}, fleet(3, Fault{At: 30 * s, Kind: Alarm, N: 1, For: 40 * s})},
 		{"the margin counts every path as open", SaidMargin, plant{status: func(s control.Status) control.Status {
