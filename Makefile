@@ -9,6 +9,13 @@ COMMIT   ?= $(shell packaging/version.sh commit)
 export CGO_ENABLED := 0
 export GOFLAGS     := -trimpath -buildvcs=false
 
+# The packages, and everything that checks or measures them, use the Go of the release, which Go downloads by itself.
+# A first look at the project needs no download, as long as only these targets are named.
+RELEASE_GO ?= $(shell sed -n 1p packaging/go-version)
+ifneq ($(filter-out build demo test unit lint help clean,$(MAKECMDGOALS)),)
+export GOTOOLCHAIN := $(RELEASE_GO)
+endif
+
 # The three tiers. Each word is a target below.
 COMMIT_CHECK  := race api cross worlds scenarios access
 RELEASE_CHECK := lint $(COMMIT_CHECK) upgrade speed applications
@@ -60,7 +67,7 @@ need-go:
 deb: ## the packages and card folders for arm64, amd64 and armhf: dist/muster_VERSION_ARCH.deb, dist/card-ARCH
 	packaging/build.sh
 
-release: ## all that an owner downloads, with checksums: dist/release; LINUX=arm64 MACOS= for fewer architectures
+release: ## all that an owner downloads, checked for known vulnerabilities: dist/release; LINUX=arm64 MACOS= for fewer architectures, VULNDB=DIR without the internet
 	packaging/release.sh
 
 lintian: deb ## the packages of `make deb`: all tags of whatever severity

@@ -9,8 +9,8 @@ if [ "$(uname -s)" != Linux ]; then
 	exit 1
 fi
 cd "$(dirname "$0")/.."
-packaging/need_go.sh
 . packaging/common.sh
+packaging/need_go.sh
 
 MAINTAINER='Muster maintainers <maintainers@example.com>'
 export MAINTAINER

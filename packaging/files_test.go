@@ -8,6 +8,7 @@ import (
 	"debug/elf"
 	"errors"
 	"io"
+	"os"
 	"os/exec"
 	"regexp"
 	"slices"
@@ -158,6 +159,12 @@ func testBinary(t *testing.T, arch, deb string) {
 		"armhf": {"GOARM", "6"}}[arch]
 	if settings[level[0]] != level[1] || settings["CGO_ENABLED"] != "0" || settings["-trimpath"] != "true" {
 		t.Errorf("settings %v", settings)
+	}
+	if flags := settings["-gcflags"]; flags != "" {
+		t.Errorf("is compiled with %q, unlike the program that the benchmarks measure", flags)
+	}
+	if want := strings.TrimSpace(read(t, "go-version")); info.GoVersion != want && os.Getenv("RELEASE_GO") == "" {
+		t.Errorf("is built with %s instead of %s", info.GoVersion, want)
 	}
 }
 

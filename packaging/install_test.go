@@ -19,7 +19,8 @@ type checkout struct {
 func newCheckout(t *testing.T) checkout {
 	need(t, "make", "find")
 	c := checkout{t: t, root: t.TempDir(), tools: t.TempDir(), prefix: filepath.Join(t.TempDir(), "my programs")}
-	for _, name := range []string{"Makefile", "packaging/install.sh", "packaging/version.sh", "packaging/need_go.sh"} {
+	for _, name := range []string{"Makefile", "packaging/install.sh", "packaging/version.sh", "packaging/need_go.sh",
+		"packaging/go-version"} {
 		c.source(name, read(t, "../"+name))
 	}
 	for _, dir := range []string{"agent", "bootstrap", "discovery", "internal", "profiles", "systemd"} {
@@ -33,7 +34,7 @@ mkdir -p dist
 for arch in amd64 arm64; do echo >"dist/muster_${DEB_VERSION:-$(packaging/version.sh)}_$arch.deb"; done`)
 
 	// PATH has only these, so that a test can take Go away.
-	for _, name := range strings.Fields("make sh sed tr find dirname install ln mkdir rm chmod") {
+	for _, name := range strings.Fields("make sh sed tr find dirname install ln mkdir rm chmod cat date") {
 		program, err := exec.LookPath(name)
 		if err == nil {
 			err = os.Symlink(program, filepath.Join(c.tools, name))
@@ -168,6 +169,7 @@ func TestMakeNeedsGo(t *testing.T) {
 	for _, target := range []string{"build", "deb", "demo", "test", "install"} {
 		c := newCheckout(t)
 		c.source("packaging/build.sh", read(t, "build.sh"))
+		c.source("packaging/common.sh", read(t, "common.sh"))
 		out := c.types("! FAKE_GO=go1.18.1 make " + target)
 		for _, want := range []string{"Go 1.26", "go1.18.1", c.tools + "/go", "PATH=/usr/local/go/bin:$PATH"} {
 			if !strings.Contains(out, want) {
@@ -189,6 +191,29 @@ func TestMakeNeedsGo(t *testing.T) {
 	if out := newCheckout(t).types("rm $PATH/go; make clean; ! make build"); !strings.Contains(out, "go was not found") {
 		t.Errorf("without Go:\n%s", out)
 	}
+}
+
+func TestOnlyAFirstLookUsesTheMachinesGo(t *testing.T) {
+	release := strings.TrimSpace(read(t, "go-version"))
+	for targets, want := range map[string]string{"build": "machine", "test": "machine", "lint": "machine",
+		"build deb": release, "test test-all": release, "release-check": release, "search": release,
+		"build deb RELEASE_GO=local": "local"} {
+		c := newCheckout(t)
+		c.tool("go", `echo "$GOTOOLCHAIN" >>used; [ "$1" = version ]`)
+		c.types("GOTOOLCHAIN=machine make " + targets + " || :")
+		if used := strings.Fields(read(t, filepath.Join(c.root, "used"))); used[len(used)-1] != want {
+			t.Errorf("make %s uses %q, want %q", targets, used, want)
+		}
+	}
+}
+
+func TestMakeSaysWhatToDoWithoutTheReleasesGo(t *testing.T) {
+	c := newCheckout(t)
+	c.tool("go", `[ "$GOTOOLCHAIN" = local ] && echo >>built`)
+	if out := c.types("! make build deb"); !strings.Contains(out, "RELEASE_GO=local") {
+		t.Errorf("make does not name the way out:\n%s", out)
+	}
+	c.types("make build deb RELEASE_GO=local")
 }
 
 func TestMakeDebReportsEachArchitecture(t *testing.T) {

@@ -1,11 +1,16 @@
 #!/bin/sh
 # need_go.sh [GO]: run at the top of the tree, fails with advice if this Go cannot build Muster. From 1.21 on, Go
-# downloads the version that go.mod names. An older one only complains about the syntax of go.mod.
+# downloads the version that go.mod or GOTOOLCHAIN names. An older one only complains about the syntax of go.mod.
 set -eu
 go=${1:-go}
 
 if path=$(command -v "$go"); then
-	version=$("$go" version | sed -n 's/^go version \(go[^ ]*\).*/\1/p')
+	if ! about=$("$go" version); then
+		echo "Cannot run Go${GOTOOLCHAIN:+ with GOTOOLCHAIN=$GOTOOLCHAIN}. If it could not be downloaded, check the network, or" >&2
+		echo "add RELEASE_GO=local to the make command. That uses this machine's Go, which may have known vulnerabilities." >&2
+		exit 1
+	fi
+	version=$(echo "$about" | sed -n 's/^go version \(go[^ ]*\).*/\1/p')
 	minor=$(echo "$version" | sed -n 's/^go1\.\([0-9][0-9]*\).*/\1/p')
 	# A version that cannot be read, such as that of a development build, may well work.
 	if [ -z "$minor" ] || [ "$minor" -ge 21 ]; then exit 0; fi

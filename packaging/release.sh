@@ -1,6 +1,7 @@
 #!/bin/sh
 # release.sh: writes all that an owner downloads to dist/release, or to MUSTER_DIST/release: packages, card folders,
 # programs for Linux and macOS, and SHA256SUMS. LINUX and MACOS name the architectures; MACOS may be empty.
+# It fails if vulncheck.sh objects to a program.
 set -eu
 cd "$(dirname "$0")/.."
 . packaging/common.sh
@@ -54,6 +55,8 @@ for arch in $macos; do
 	)
 	archive_program "$folder"
 done
+
+packaging/vulncheck.sh "$work/${name}"_*/agent
 
 (cd "$out" && sha256sum applications/*/* card-*/* muster_* >SHA256SUMS)
 rm -rf "$dist/release"

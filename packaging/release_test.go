@@ -35,8 +35,13 @@ func TestRelease(t *testing.T) {
 	dist, opened := t.TempDir(), t.TempDir()
 	release := filepath.Join(dist, "release")
 	write(t, filepath.Join(release, "muster_0.0.1_arm64.deb"), "from the release before", 0o644)
-	run(t, []string{"MUSTER_DIST=" + dist, "LINUX=" + runtime.GOARCH, "MACOS=" + runtime.GOARCH,
-		"DEB_VERSION=" + testVersion}, "./release.sh")
+	environ := []string{"MUSTER_DIST=" + dist, "LINUX=" + runtime.GOARCH, "MACOS=" + runtime.GOARCH,
+		"DEB_VERSION=" + testVersion}
+	fails(t, append(environ, "VULNDB="+vulnerabilities(t, "net/http", "Server.Serve")), "./release.sh")
+	if got := run(t, nil, "ls", release); got != "muster_0.0.1_arm64.deb\n" {
+		t.Fatalf("a vulnerable program has replaced the release before:\n%s", got)
+	}
+	run(t, append(environ, "VULNDB="+unrelatedVulnerabilities(t)), "./release.sh")
 
 	const name = "muster_" + testVersion + "_"
 	card, deb := "card-"+runtime.GOARCH, name+runtime.GOARCH+".deb"
