@@ -5,30 +5,37 @@ import (
 	"time"
 )
 
-// BackupAge says how fresh the fleet's backups are.
+// BackupAge says how recent the fleet's backups are.
 type BackupAge struct {
-	Snapshot Freshness `json:"snapshot"` // of the newest verified snapshot on a living board
-	Copy     Freshness `json:"copy"`     // of the newest copy off the boards
-	Exported bool      `json:"exported"` // that copy is an export, and not one in backup.to
-	OneCard  bool      `json:"one_card"` // the fleet has one board, and no copy off it
+	// Snapshot describes the newest verified snapshot on a board that is online.
+	Snapshot Freshness `json:"snapshot"`
+	// Copy describes the newest external copy, which is a snapshot that is stored outside the boards.
+	Copy Freshness `json:"copy"`
+	// Exported is true if that copy was made by an export, and false if it is in the backup.to directory.
+	Exported bool `json:"exported"`
+	// OneCard is true if the fleet has a single board and no external copy, so that everything is on one disk.
+	OneCard bool `json:"one_card"`
 	// Export describes the newest export, even if a copy in backup.to is newer. Its Limit is the deadline for the next
-	// one, or 0 if the owner has declined a deadline. Versions up to 0.4.0 leave it out.
+	// export, or 0 if the operator has turned the deadline off. Versions up to 0.4.0 leave it out.
 	Export *Freshness `json:"export,omitempty"`
-	// OutOfReach names the board that is gone with the newest verified snapshot, if no living board has one.
+	// OutOfReach is the name of the offline board that has the newest verified snapshot. It is set only if no online
+	// board has a verified snapshot.
 	OutOfReach string `json:"out_of_reach,omitempty"`
 }
 
-// Freshness describes the newest backup of a kind. Times are in seconds.
+// Freshness describes the newest backup of one kind. All times are in seconds.
 type Freshness struct {
-	Revision *int64  `json:"revision"`    // nil: there is none
-	Board    *string `json:"board"`       // that made it
-	Age      *int64  `json:"age_seconds"` // nil: there is none, or an older version of Muster made it
-	// Lag is for how long the cluster has had changes that the backup lacks: 0 if it lacks none, however old it is.
-	Lag   *int64 `json:"lag_seconds"`
-	Limit *int64 `json:"lag_limit_seconds"` // the lag from which the next one is overdue; nil: none is expected
+	Revision *int64  `json:"revision"`    // nil if there is no backup
+	Board    *string `json:"board"`       // the board that made the backup
+	Age      *int64  `json:"age_seconds"` // nil if there is no backup, or if an older version made it
+	// Lag is how long the cluster has had changes that are not in the backup. It is 0 if the backup has all changes,
+	// however old it is.
+	Lag *int64 `json:"lag_seconds"`
+	// Limit is the lag above which the next backup is overdue. It is nil if no further backup is expected.
+	Limit *int64 `json:"lag_limit_seconds"`
 }
 
-// Overdue reports whether changes have waited too long for a backup.
+// Overdue reports whether changes have gone too long without a backup.
 func (f Freshness) Overdue() bool { return f.Lag != nil && f.Limit != nil && *f.Lag > *f.Limit }
 
 // SnapshotWords describes the newest verified snapshot.
@@ -42,7 +49,7 @@ func (b BackupAge) SnapshotWords() string {
 	return b.Snapshot.words("taken")
 }
 
-// CopyWords describes the newest copy off the boards.
+// CopyWords describes the newest external copy.
 func (b BackupAge) CopyWords() string {
 	switch {
 	case b.OneCard:

@@ -7,18 +7,18 @@ import (
 	"net/url"
 )
 
-// Dossier is one board's part of a bug report. It holds no secret and no user data. The board's documents are passed on
-// as they are, so that those of a newer version stay whole.
+// Dossier is one board's part of a bug report. It contains no secrets and no user data. The board's JSON documents are
+// passed on without being decoded, so that fields which a newer version has added are not lost.
 type Dossier struct {
-	Status   json.RawMessage   `json:"status"`   // as that board sees it
-	State    json.RawMessage   `json:"state"`    // what its decision rests on
-	Events   json.RawMessage   `json:"events"`   // all that it keeps
-	Settings map[string]string `json:"settings"` // in force
+	Status   json.RawMessage   `json:"status"`   // the status as reported by that board
+	State    json.RawMessage   `json:"state"`    // the input of the board's current decision
+	Events   json.RawMessage   `json:"events"`   // all events that the board has stored
+	Settings map[string]string `json:"settings"` // the settings that the board is using
 	Versions map[string]string `json:"versions"`
-	Log      []json.RawMessage `json:"log"` // the recent lines of agent and etcd, the oldest first
+	Log      []json.RawMessage `json:"log"` // recent log lines of the agent and etcd, oldest first
 }
 
-// Collector is an Agent that can fetch the bug report of any living board.
+// Collector is an Agent that can fetch the bug report of any board that is online.
 type Collector interface {
 	Dossier(ctx context.Context, board string) (Dossier, error)
 }
@@ -32,7 +32,7 @@ func handleBugReport(mux *http.ServeMux, c Collector) {
 	})
 }
 
-// Dossier fetches the bug report of the board with that ID through this one. It takes up to ten seconds.
+// Dossier asks the agent to fetch the bug report of the board with the given ID. It takes up to ten seconds.
 func (c *Client) Dossier(ctx context.Context, board string) (Dossier, error) {
 	return call[Dossier](ctx, c, http.MethodGet, bugReportPath+"?board="+url.QueryEscape(board), nil)
 }

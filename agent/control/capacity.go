@@ -5,23 +5,23 @@ import (
 	"strings"
 )
 
-// Capacity is what the smallest of the voters and learners holds. Sizes are in bytes.
+// Capacity says how many keys and how much data fit on the voter or learner with the least memory. Sizes are in bytes.
 type Capacity struct {
-	Board    string   `json:"board"` // its name
+	Board    string   `json:"board"` // the name of that member's board
 	Memory   int64    `json:"memory"`
 	Keys     int64    `json:"keys"`
 	Database int64    `json:"database"`
-	Quota    int64    `json:"quota"`   // etcd.quota on the board that answers
-	Unknown  []string `json:"unknown"` // members whose memory is not known, by name
-	// Load is that of the answering board's member; nil without one.
+	Quota    int64    `json:"quota"`   // etcd.quota on the board that reports this
+	Unknown  []string `json:"unknown"` // the names of members whose memory size is unknown
+	// Load is the current load on the reporting board's own member. It is nil if that board has no member.
 	Load []Load `json:"load"`
 }
 
-// Load is one kind of thing that takes a member's memory.
+// Load counts one kind of object that uses a member's memory.
 type Load struct {
 	Kind  string `json:"kind"` // keys, revisions, leases, connections, streams or watches
 	Count int64  `json:"count"`
-	Limit int64  `json:"limit"` // from which more are refused
+	Limit int64  `json:"limit"` // the count at which the member refuses more
 }
 
 // Words describes the capacity, or returns "" for nil.

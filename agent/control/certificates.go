@@ -10,91 +10,98 @@ import (
 	"time"
 )
 
-// Certificate is one that was issued to an application, as `agent cert list -o json` prints it. Keys are a promise, as
-// in Status.
+// Certificate describes a certificate that was issued to an application, as `agent cert list -o json` prints it. Its
+// JSON keys must stay compatible, like those of [Status].
 type Certificate struct {
-	Name    string     `json:"name"`   // of the application, and of its user in etcd
-	Serial  string     `json:"serial"` // hex
+	Name    string     `json:"name"`   // the application's name, which is also its etcd user
+	Serial  string     `json:"serial"` // in hexadecimal
 	Board   string     `json:"board"`  // the name of the board that issued it
-	Issued  time.Time  `json:"issued"` // by the clock of that board
-	Until   *time.Time `json:"until"`  // nil: it has no end
-	Kept    bool       `json:"kept"`   // that board keeps it in /var/lib/muster-certs and renews it
+	Issued  time.Time  `json:"issued"` // according to that board's clock
+	Until   *time.Time `json:"until"`  // nil if the certificate does not expire
+	Kept    bool       `json:"kept"`   // that board stores it in /var/lib/muster-certs and renews it
 	Revoked bool       `json:"revoked"`
-	Gateway bool       `json:"gateway"` // for a client that speaks JSON over HTTP
-	// Ended: the fleet has given up the secret that it was made with, by `agent expel` or `agent rotate --finish`.
+	Gateway bool       `json:"gateway"` // it is for a client that uses JSON over HTTP
+	// Ended is true if the certificate was made with a secret that `agent expel` or `agent rotate --finish` has since
+	// retired.
 	Ended bool `json:"ended"`
-	// Former: the boards use a new secret, and `agent rotate --finish` gives up the one that it was made with.
+	// Former is true if the certificate was made with the old secret of a rotation. The boards already use the new
+	// secret, and the certificate stops working with `agent rotate --finish`.
 	Former bool `json:"former,omitempty"`
 }
 
-// Works reports whether the members accept the certificate at that time.
+// Works reports whether the members accept the certificate at the given time.
 func (c Certificate) Works(now time.Time) bool {
 	return !c.Revoked && !c.Ended && (c.Until == nil || !c.Until.Before(now))
 }
 
-// Succeeds reports whether the certificate can take the place of one of the former secret. One that a board keeps is of
-// no use on another machine.
+// Succeeds reports whether c can replace a certificate that was made with the old secret. Both must be of the same
+// kind, because a certificate that a board stores for itself is of no use on another machine.
 func (c Certificate) Succeeds(former Certificate, now time.Time) bool {
 	return c.Name == former.Name && c.Kept == former.Kept && c.Gateway == former.Gateway && !c.Former && c.Works(now)
 }
 
-// Application is what a certificate is asked for.
+// Application is a request for an application's certificate.
 type Application struct {
 	Name    string  `json:"name"`
-	Grants  []Grant `json:"grants"`  // none: what its user may do stays as it is
-	Gateway bool    `json:"gateway"` // for a client that speaks JSON over HTTP, and logs in with a password
-	// Dir is where the caller puts the files; "": the agent keeps and renews them.
+	Grants  []Grant `json:"grants"`  // if empty, the user's permissions stay as they are
+	Gateway bool    `json:"gateway"` // the client uses JSON over HTTP, and logs in with a password
+	// Dir is the directory in which the caller will store the files. If it is "", the agent stores and renews them.
 	Dir  string `json:"dir"`
-	Days int    `json:"days"` // after which it ends; 0: never
+	Days int    `json:"days"` // how long the certificate is valid, or 0 for no expiry
 }
 
 // Grant lets a user read or write a range of keys.
 type Grant struct {
-	Prefix string `json:"prefix"` // of the keys; "" for all
-	// End is "" for a prefix. Otherwise Prefix is the first key of the range, and End the first one behind it.
+	Prefix string `json:"prefix"` // the prefix of the keys, or "" for all keys
+	// End is "" if Prefix is a prefix. Otherwise the grant covers the keys from Prefix up to, but not including, End.
 	End   string `json:"end,omitempty"`
 	Read  bool   `json:"read"`
 	Write bool   `json:"write"`
 }
 
-// Issued is what came of asking for a certificate.
+// Issued is the response to a request for a certificate.
 type Issued struct {
-	Dir        string            `json:"dir"`       // where the files are
-	Files      map[string][]byte `json:"files"`     // by name, for the caller to put there; none if the agent did
-	Controlled bool              `json:"access_on"` // access control is on, so the grants are in force
+	Dir string `json:"dir"` // the directory of the files
+	// Files has the contents of the files by name, for the caller to write to Dir. It is empty if the agent has written
+	// them.
+	Files map[string][]byte `json:"files"`
+	// Controlled is true if access control is on, which means that etcd enforces the grants.
+	Controlled bool `json:"access_on"`
 }
 
-// Revoked is what came of an order to revoke.
+// Revoked is the response to a request to revoke an application's certificates.
 type Revoked struct {
 	Certificates int `json:"certificates"`
-	// Unconfirmed are boards that may still accept them, by name: living ones that have not said otherwise, and members
-	// that could not be told.
+	// Unconfirmed names the boards that may still accept the certificates. These are online boards that have not
+	// confirmed the revocation, and members that could not be informed.
 	Unconfirmed []string `json:"unconfirmed"`
-	// Older are those of them whose version of Muster knows no revocation.
+	// Older names the unconfirmed boards whose version of Muster does not support revocation.
 	Older []string `json:"older"`
 }
 
-// Users is what `agent access list -o json` prints. Keys are a promise, as in Status.
+// Users is what `agent access list -o json` prints. Its JSON keys must stay compatible, like those of [Status].
 type Users struct {
-	On    bool   `json:"on"` // etcd's access control
+	On    bool   `json:"on"` // whether etcd's access control is on
 	Users []User `json:"users"`
 }
 
-// User is a user of etcd.
+// User is an etcd user.
 type User struct {
 	Name         string        `json:"name"`
-	Admin        bool          `json:"admin"` // may do everything
+	Admin        bool          `json:"admin"` // the user has full access
 	Grants       []Grant       `json:"grants"`
-	Certificates []Certificate `json:"certificates"` // that are out for this user, neither revoked nor ended
+	Certificates []Certificate `json:"certificates"` // the user's certificates that are neither revoked nor ended
 }
 
-// Switched is what came of switching access control.
+// Switched is the response to turning access control on or off.
 type Switched struct {
-	// Password is that of the new user root, which is shown this once; "" if there was such a user.
+	// Password is the password of the newly created user root, and is shown only this once. It is "" if that user
+	// already existed.
 	Password string `json:"password"`
 }
 
-// Issuer is the part of the daemon that deals with applications. A refusal is an error that wraps ErrRefused.
+// Issuer is the part of the daemon that manages the certificates and etcd users of applications. If it refuses a
+// request, the error wraps ErrRefused.
 type Issuer interface {
 	Certificates(context.Context) ([]Certificate, error)
 	IssueCertificate(context.Context, Application) (Issued, error)
@@ -111,7 +118,8 @@ const (
 
 var applicationName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$`)
 
-// CheckApplication says what is wrong with the name of an application: it is a user of etcd, and a directory.
+// CheckApplication validates the name of an application. The name must be usable both as an etcd user and as the name
+// of a directory.
 func CheckApplication(name string) error {
 	switch {
 	case !applicationName.MatchString(name):
@@ -140,28 +148,29 @@ func handleIssuer(mux *http.ServeMux, i Issuer) {
 	}
 }
 
-// Certificates lists what was issued to applications, on any board. Errors as with Status.
+// Certificates lists the certificates that any board has issued to applications. It returns the same errors as
+// [Client.Status].
 func (c *Client) Certificates(ctx context.Context) (list []Certificate, err error) {
 	return list, c.get(ctx, certificatesPath, &list)
 }
 
-// IssueCertificate has this board issue a certificate, and make its user in etcd. The error wraps ErrRefused where
-// there are no certificates.
+// IssueCertificate asks this board to issue a certificate and to create its etcd user. The error wraps ErrRefused if
+// the fleet does not use certificates.
 func (c *Client) IssueCertificate(ctx context.Context, app Application) (Issued, error) {
 	return submit[Issued](ctx, c, certificatesPath, app)
 }
 
-// RevokeCertificates has all boards refuse the certificates of an application, and removes its user from etcd.
+// RevokeCertificates makes all boards reject the certificates of an application, and removes its etcd user.
 func (c *Client) RevokeCertificates(ctx context.Context, name string) (Revoked, error) {
 	return call[Revoked](ctx, c, http.MethodDelete, certificatesPath+"/"+url.PathEscape(name), nil)
 }
 
-// Users lists the users of etcd and what they may do.
+// Users lists the etcd users and their permissions.
 func (c *Client) Users(ctx context.Context) (Users, error) {
 	return call[Users](ctx, c, http.MethodGet, usersPath, nil)
 }
 
-// SwitchAccess switches etcd's access control on or off. The error wraps ErrRefused while that would shut out a board.
+// SwitchAccess turns etcd's access control on or off. The error wraps ErrRefused if that would lock out a board.
 func (c *Client) SwitchAccess(ctx context.Context, on bool) (Switched, error) {
 	method := http.MethodDelete
 	if on {

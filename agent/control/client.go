@@ -18,11 +18,11 @@ import (
 	"muster/internal/problem"
 )
 
-// ErrNoAgent says that nothing answers on the control socket: the agent does
-// not run on this board, or the caller may not open the socket.
+// ErrNoAgent means that nothing responds on the control socket. Either the agent is not running on this board, or the
+// caller is not allowed to open the socket.
 var ErrNoAgent = errors.New("the agent is not responding on this board")
 
-// deniedError is the ErrNoAgent of a caller who may not open the socket. The agent itself may be well.
+// deniedError is the ErrNoAgent for a caller who is not allowed to open the socket. The agent itself may be healthy.
 type deniedError struct{ socket string }
 
 func (e deniedError) Error() string {
@@ -31,23 +31,24 @@ func (e deniedError) Error() string {
 
 func (deniedError) Unwrap() []error { return []error{ErrNoAgent, fs.ErrPermission} }
 
-// Client talks to the agent of this board over its control socket.
+// Client sends requests to an agent. That is the agent of this board over its control socket, unless the client comes
+// from [NewRemoteClient].
 type Client struct {
-	socket string // "": the agent is on another machine
+	socket string // "" if the agent is on another machine
 	http   *http.Client
 }
 
-// ErrOlderAgent says that the running agent lacks a route.
+// ErrOlderAgent means that the running agent is too old to support a request.
 var ErrOlderAgent = errors.New("the running agent is an older version of Muster")
 
-// ErrRefused says that the agent refused an order because of what it would cost.
+// ErrRefused means that the agent has refused a request, for example because it would cost the quorum or lose data.
 var ErrRefused = problem.ErrRefused
 
-// mayRead marks the context of a request that the status socket answers too.
+// mayRead is a context key. It marks a read-only request, which is sent to the status socket if the caller is not
+// allowed to open the control socket.
 type mayRead struct{}
 
-// NewClient returns a client for the control socket at the path socket, which
-// need not exist yet.
+// NewClient returns a client for the control socket at the given path. The socket does not have to exist yet.
 func NewClient(socket string) *Client {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		var d net.Dialer
@@ -65,68 +66,69 @@ func NewClient(socket string) *Client {
 	}}
 }
 
-// Status reads the whole status. The error wraps ErrNoAgent if nothing answers.
+// Status returns the complete status. The error wraps ErrNoAgent if the agent does not respond.
 func (c *Client) Status(ctx context.Context) (Status, error) {
 	var s Status
 	return s, c.get(context.WithValue(ctx, mayRead{}, true), statusPath, &s)
 }
 
-// StatusToOrder is Status for whoever is about to give an order: it fails where the caller may not give any, although
-// everybody may read the status.
+// StatusToOrder is like Status, for a caller that is about to change something. It does not fall back to the status
+// socket, so it fails if the caller is only allowed to read.
 func (c *Client) StatusToOrder(ctx context.Context) (Status, error) {
 	var s Status
 	return s, c.get(ctx, statusPath, &s)
 }
 
-// Explain reads the reasons of the present decision. Errors as with Status.
+// Explain returns the reasons for the board's current decision. It returns the same errors as [Client.Status].
 func (c *Client) Explain(ctx context.Context) (Explanation, error) {
 	var e Explanation
 	return e, c.get(context.WithValue(ctx, mayRead{}, true), explainPath, &e)
 }
 
-// Events reads what happened on this board after the event with that number, the oldest first; 0: all that is kept.
-// Errors as with Status.
+// Events returns this board's events after the one with the given number, oldest first. With 0 it returns all stored
+// events. It returns the same errors as [Client.Status].
 func (c *Client) Events(ctx context.Context, after uint64) (events []Event, err error) {
 	return events, c.get(context.WithValue(ctx, mayRead{}, true), fmt.Sprintf("%s?after=%d", eventsPath, after),
 		&events)
 }
 
-// State reads all that the present decision rests on, as JSON: a case for bootstrap/testdata. Errors as with Status.
+// State returns the complete input of the board's current decision as JSON, which can be saved as a test case in
+// bootstrap/testdata. It returns the same errors as [Client.Status].
 func (c *Client) State(ctx context.Context) (state json.RawMessage, err error) {
 	return state, c.get(ctx, statePath, &state)
 }
 
-// Access reads how to reach the cluster from here. Errors as with Status.
+// Access returns what a client on this board needs to connect to the cluster. It returns the same errors as
+// [Client.Status].
 func (c *Client) Access(ctx context.Context) (Access, error) {
 	var a Access
 	return a, c.get(ctx, accessPath, &a)
 }
 
-// Leave orders this board to give up its seat in order. The error wraps ErrRefused,
-// with the reason, if that would cost the quorum; others as with Status. The
-// order is taken when it returns, and carried out afterwards.
+// Leave asks this board to leave the cluster gracefully. It returns once the agent has accepted the request, and the
+// board leaves afterwards. The error wraps ErrRefused and gives the reason if the cluster would lose its quorum. Other
+// errors are those of [Client.Status].
 func (c *Client) Leave(ctx context.Context) error { return c.post(ctx, bootstrap.OrderLeave, nil, nil) }
 
-// Yield orders this board to give up data because of which it holds: it is set
-// aside. The error wraps ErrRefused if there is nothing to decide.
+// Yield asks a board that is blocked by its data to move that data to the archive. The error wraps ErrRefused if the
+// board is not waiting for such a decision.
 func (c *Client) Yield(ctx context.Context) error { return c.post(ctx, bootstrap.OrderYield, nil, nil) }
 
-// Claim orders this board to take the data on its disk for its own, whatever hardware that was
-// made on. The error wraps ErrRefused if another board uses it, or if there is nothing to claim.
+// Claim asks this board to treat the data on its disk as its own, even if that data was created on other hardware. The
+// error wraps ErrRefused if another board is using the data, or if there is nothing to claim.
 func (c *Client) Claim(ctx context.Context) error { return c.post(ctx, bootstrap.OrderClaim, nil, nil) }
 
-// Restart asks the agent to end in order and be restarted, when the cluster can
-// do without this board for a moment: see AgentRun in the status. Errors as with
-// Status.
+// Restart asks the agent to restart gracefully as soon as the cluster can do without this board for a moment.
+// [Board.AgentRun] in the status changes once it has restarted. It returns the same errors as [Client.Status].
 func (c *Client) Restart(ctx context.Context) error {
 	return c.post(ctx, bootstrap.OrderRestart, nil, nil)
 }
 
-// Join lets a board that has left take part again; on any other it does nothing.
-// Errors as with Status.
+// Join lets a board that has left the fleet take part again. It does nothing on any other board. It returns the same
+// errors as [Client.Status].
 func (c *Client) Join(ctx context.Context) error { return c.post(ctx, bootstrap.OrderJoin, nil, nil) }
 
-// give is post with JSON in both directions.
+// give is like post, but encodes the request and decodes the response as JSON.
 func give[Out, In any](ctx context.Context, c *Client, what bootstrap.Order, in In) (out Out, err error) {
 	body, err := json.Marshal(in)
 	if err != nil {
@@ -135,7 +137,8 @@ func give[Out, In any](ctx context.Context, c *Client, what bootstrap.Order, in 
 	return out, c.post(ctx, what, bytes.NewReader(body), &out)
 }
 
-// post gives an order. What the agent answers goes into into, unless that is nil.
+// post sends a command for the reconcile loop. It decodes the agent's response into the last argument, unless that is
+// nil.
 func (c *Client) post(ctx context.Context, what bootstrap.Order, body io.Reader, into any) error {
 	resp, err := c.do(ctx, http.MethodPost, orderPath(what), body)
 	if err != nil {
@@ -183,7 +186,7 @@ func (c *Client) do(ctx context.Context, method, path string, body io.Reader) (*
 			" from another computer").Err())
 	}
 	if resp.StatusCode == http.StatusNotFound {
-		// No handler answers so: the route itself is unknown.
+		// The handlers never respond with 404, so the agent does not have this route at all.
 		resp.Body.Close()
 		return nil, problem.AgentOutdated.Remedy().For(
 			fmt.Errorf("%w and does not support %s (%s)", ErrOlderAgent, path, resp.Status))
@@ -209,8 +212,8 @@ func (c *Client) get(ctx context.Context, path string, into any) error {
 	return nil
 }
 
-// call sends a request, waits for its answer as long as ctx allows, and reads that. An error is in the agent's words,
-// and wraps ErrRefused if it is a refusal.
+// call sends a request, waits for the response as long as ctx allows, and decodes it. An error has the agent's own
+// message, and wraps ErrRefused if the agent has refused the request.
 func call[T any](ctx context.Context, c *Client, method, path string, body io.Reader) (said T, err error) {
 	var none T
 	resp, err := c.withoutTimeout().do(ctx, method, path, body)
@@ -227,7 +230,7 @@ func call[T any](ctx context.Context, c *Client, method, path string, body io.Re
 	return none, failure(resp)
 }
 
-// failure returns the agent's words for a request that it has not carried out.
+// failure returns the error in the response to a request that the agent has not carried out.
 func failure(resp *http.Response) error {
 	why, err := io.ReadAll(io.LimitReader(resp.Body, maxOrder))
 	if err != nil {
@@ -236,15 +239,16 @@ func failure(resp *http.Response) error {
 	text := strings.TrimSpace(string(why))
 	if resp.StatusCode == http.StatusConflict {
 		var fields *problem.Fields
-		_ = json.Unmarshal([]byte(resp.Header.Get(refusalHeader)), &fields) // an older agent sends none
+		_ = json.Unmarshal([]byte(resp.Header.Get(refusalHeader)), &fields) // an older agent does not send this header
 		return fromBoard(resp, cmp.Or(fields.Refusal(text).Err(), ErrRefused))
 	}
 	var steps problem.Steps
-	_ = json.Unmarshal([]byte(resp.Header.Get(stepsHeader)), &steps) // most errors have none
+	_ = json.Unmarshal([]byte(resp.Header.Get(stepsHeader)), &steps) // most errors have no steps
 	return fromBoard(resp, advised(text, steps))
 }
 
-// advised puts an error together again from its text and the steps of the remedy that ends it.
+// advised rebuilds an error that has a remedy. It takes the error's text, which ends with the remedy, and the remedy's
+// steps.
 func advised(text string, steps problem.Steps) error {
 	remedy := problem.Received("", "", steps)
 	if fault, found := strings.CutSuffix(text, "; "+remedy.String()); found {

@@ -11,45 +11,50 @@ import (
 	"time"
 )
 
-// Deleting is the order to delete all keys with a prefix.
+// Deleting is a request to delete all keys with a prefix.
 type Deleting struct {
 	Prefix  []byte `json:"prefix"`
-	All     bool   `json:"all"` // in place of Prefix
+	All     bool   `json:"all"` // delete all keys, instead of those with Prefix
 	Compact bool   `json:"compact"`
-	// Resume is the ID of an unfinished deletion, whose order replaces the fields above. It spares the keys that were
-	// written after that order.
+	// Resume is the ID of an unfinished deletion to continue. Its original request replaces the fields above, and keys
+	// that were written after that request are not deleted.
 	Resume   string        `json:"resume,omitempty"`
 	Check    bool          `json:"check"`        // only count the keys
-	Patience time.Duration `json:"patience"`     // how long to wait without progress
-	ID       string        `json:"id,omitempty"` // as in Restoring
+	Patience time.Duration `json:"patience"`     // how long to wait while there is no progress
+	ID       string        `json:"id,omitempty"` // see [Restoring.ID]
 }
 
-// Deleted says how far a deletion is.
+// Deleted is the progress of a deletion.
 type Deleted struct {
-	Found     int64 `json:"found"`
-	Revision  int64 `json:"revision"` // at which they were found; for a resumption, by the first order
-	Deleted   int64 `json:"deleted"`
-	Left      int64 `json:"left"`
-	Compacted bool  `json:"compacted"` // while the order runs: the compaction has begun
+	Found int64 `json:"found"`
+	// Revision is the revision at which the keys were found. For a resumed deletion, it is that of the original
+	// request.
+	Revision int64 `json:"revision"`
+	Deleted  int64 `json:"deleted"`
+	Left     int64 `json:"left"`
+	// Compacted is true after a compaction. In a progress report, it means that the compaction has begun.
+	Compacted bool `json:"compacted"`
 }
 
-// Deletion is a line of the answer to [Deleting].
+// Deletion is one line of the response to [Deleting].
 type Deletion struct {
 	Deleted
-	Order      Deleting `json:"order,omitzero"`       // in the last line: as it was first given
+	Order      Deleting `json:"order,omitzero"`       // the original request, in the last line only
 	Unfinished string   `json:"unfinished,omitempty"` // the ID with which a failed deletion can be resumed
-	Untracked  bool     `json:"-"`                    // the caller has deleted the keys itself, so no board knows of a failure
+	// Untracked is true if the command has deleted the keys itself, because the agent is too old. The boards then have
+	// no record of a deletion that fails.
+	Untracked bool `json:"-"`
 }
 
-// Deleter is an Agent that deletes keys. It calls progress after each piece.
+// Deleter is an Agent that can delete keys. It calls progress after each batch.
 type Deleter interface {
 	Delete(ctx context.Context, order Deleting, progress func(Deleted)) (Deletion, error)
 }
 
-// ErrStalled says that an order made no progress for as long as it was to wait.
+// ErrStalled means that an operation has made no progress for as long as the request allowed.
 var ErrStalled = errors.New("no progress")
 
-// MarkStalled marks an error as [ErrStalled], and leaves its text alone.
+// MarkStalled returns an error that matches [ErrStalled] and has the same text as err.
 func MarkStalled(err error) error { return stalledError{err} }
 
 type stalledError struct{ error }
@@ -67,7 +72,7 @@ type deleteLine struct {
 
 func handleDelete(mux *http.ServeMux, d Deleter) {
 	receive(mux, deletePath, maxOrder, func(ctx context.Context, w http.ResponseWriter, order Deleting) {
-		// A reader that went away ends ctx.
+		// Write errors can be ignored, because ctx is cancelled when the client disconnects.
 		lines := json.NewEncoder(w)
 		done, err := d.Delete(ctx, order, func(so Deleted) {
 			_ = lines.Encode(deleteLine{Deletion: Deletion{Deleted: so}})
@@ -77,8 +82,8 @@ func handleDelete(mux *http.ServeMux, d Deleter) {
 	})
 }
 
-// Delete has this board delete keys, and waits as long as ctx allows. The deletion stops when ctx ends, and all boards
-// then report it as unfinished. After an error, the result says how many keys are gone at least.
+// Delete asks this board to delete keys, and waits as long as ctx allows. The deletion stops when ctx ends, and all
+// boards then report it as unfinished. After an error, the result gives a lower bound for the number of deleted keys.
 func (c *Client) Delete(ctx context.Context, order Deleting, progress func(Deleted)) (last Deletion, err error) {
 	body, err := json.Marshal(order)
 	if err != nil {

@@ -21,5 +21,5 @@
 //
 // A command for the reconcile loop (an "order" in the code) returns as soon as the loop has accepted it, or refused it
 // with a reason. The outcome appears in the status, because a request that waited for it would break when its terminal
-// closes. Snapshots and restores are the exception, and do wait.
+// closes. Snapshots, restores and deletions are the exception, and do wait.
 package control

@@ -9,29 +9,42 @@ import (
 	"muster/internal/rollout"
 )
 
-// Event is one thing that a board decided, that became of it, or that the board saw of its fleet.
+// Event is an entry in a board's event log. It records a decision of the board, the result of one, or a change that the
+// board has observed in the fleet.
 type Event struct {
-	Number uint64    `json:"number"` // counts on over restarts, so events can be put in order whatever the clock did
-	Run    string    `json:"run"`    // tells one run of the agent from others
-	At     time.Time `json:"at"`     // by the last clock that this run of the agent has seen
-	Up     float64   `json:"up"`     // for how many seconds the board had been on, whatever its clock showed
-	Kind   string    `json:"kind"`   // agent, state, role, warning, over, failure, space, rollout, order; see Subject
-	Name   string    `json:"name"`   // the row, role, warning or order, what was done for space, or a rollout's step
-	Text   string    `json:"text"`
-	Hint   string    `json:"hint,omitempty"`
-	Role   string    `json:"role,omitempty"` // with a state: the board's role then; older versions leave it out
-	// BoardID is the ID of the board in an event of the kind gone, wrong or well; older versions leave it out.
+	// Number keeps increasing across restarts, so events can be sorted even if the clock has jumped.
+	Number uint64 `json:"number"`
+	// Run identifies the agent process that recorded the event.
+	Run string `json:"run"`
+	// At is the time of the event. If the board's clock was set later while the same agent process was running, At is
+	// corrected to match.
+	At time.Time `json:"at"`
+	// Up is the board's uptime in seconds, which does not depend on its clock.
+	Up float64 `json:"up"`
+	// Kind is agent, state, role, warning, over, failure, space, rollout or order, or one of the kinds that
+	// [Event.Subject] lists.
+	Kind string `json:"kind"`
+	// Name depends on Kind. It names the state, role, warning or command, the action that was taken to free space, or
+	// the step of a rollout.
+	Name string `json:"name"`
+	Text string `json:"text"`
+	Hint string `json:"hint,omitempty"`
+	// Role is the board's role at the time of a state event. Older versions leave it out.
+	Role string `json:"role,omitempty"`
+	// BoardID identifies the board in an event of the kind gone (offline), wrong (unhealthy) or well (healthy). Older
+	// versions leave it out.
 	BoardID string `json:"board_id,omitempty"`
-	// Grade and Cause are those of a [Warning], in an event of that kind. A state has the cause of its hint. An event of
-	// the kind well has the cause "left" if the board has not recovered, but is out of the fleet. Older versions leave
-	// both out.
+	// Grade and Cause are copied from the [Warning] in a warning event. In a state event, Cause is the cause of the
+	// hint. In an event of the kind well, Cause is "left" if the board has left the fleet instead of recovering. Older
+	// versions leave both out.
 	Grade problem.Grade `json:"grade,omitempty"`
 	Cause string        `json:"cause,omitempty"`
-	// LeaderID is the ID of the board in an event of the kind leader; older versions leave it out.
+	// LeaderID is the ID of the leader's board in an event of the kind leader. Older versions leave it out.
 	LeaderID string `json:"leader_id,omitempty"`
-	// Stack comes with a failure of the name panic: a line for each frame of etcd's goroutine that panicked.
+	// Stack is set in a failure event with the name panic. It has one line for each stack frame of the etcd goroutine
+	// that panicked.
 	Stack string `json:"stack,omitempty"`
-	// Steps are those of Hint, or of the remedy that ends a warning's Text. Older versions leave them out.
+	// Steps are the steps of Hint, or of the remedy at the end of a warning's Text. Older versions leave them out.
 	Steps problem.Steps `json:"steps,omitzero"`
 }
 
@@ -41,7 +54,7 @@ func (e Event) Parts() (fact string, remedy problem.Remedy) {
 	return strings.TrimSuffix(e.Text, "; "+remedy.String()), remedy
 }
 
-// Bad reports whether the event tells of something that went wrong.
+// Bad reports whether the event describes something that went wrong.
 func (e Event) Bad() bool {
 	if e.Kind == "rollout" {
 		return e.Name == string(rollout.StepBack) || e.Name == string(rollout.StepHalted) ||
@@ -50,9 +63,9 @@ func (e Event) Bad() bool {
 	return e.Kind == "warning" || e.Kind == "failure"
 }
 
-// Subject is what of the fleet the board saw change: "writes", where the event's name is yes, no or unknown; "leader",
-// where it is the board that leads; or "board NAME", where the kind is gone, wrong or well. It is "" for an event of
-// the board itself.
+// Subject returns the part of the fleet in which the board has observed a change. It is "writes" if the event's name
+// says whether writes work (yes, no or unknown), and "leader" if the event names the leader. It is "board NAME" if the
+// event's kind is gone, wrong or well. It is "" for an event about the board itself.
 func (e Event) Subject() string {
 	switch e.Kind {
 	case "writes", "leader":
@@ -63,8 +76,8 @@ func (e Event) Subject() string {
 	return ""
 }
 
-// Lasted is for how long something had been so before it became an event: a board that comes and goes must not wear out
-// the cards of all others, nor push what else happened out of their events.
+// Lasted returns how long a change in the fleet must last before it is recorded as this event. Without the delay, a
+// board that keeps going offline would wear out the disks of all other boards, and push other events out of their logs.
 func (e Event) Lasted() time.Duration {
 	switch e.Subject() {
 	case "":

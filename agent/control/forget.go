@@ -6,29 +6,30 @@ import (
 	"muster/bootstrap"
 )
 
-// Forgetting is the order to stop listing boards that are gone for good.
+// Forgetting is a request to stop listing boards that are permanently offline.
 type Forgetting struct {
-	Boards []string `json:"boards"` // by name or ID
+	Boards []string `json:"boards"` // their names or IDs
 }
 
-// Forgotten answers a Forgetting.
+// Forgotten is the response to [Forgetting].
 type Forgotten struct {
-	Boards []string `json:"boards"` // by name
+	Boards []string `json:"boards"` // their names
 }
 
-// Forgetter is an Agent that can forget boards.
+// Forgetter is an Agent that can remove boards from the fleet's lists.
 type Forgetter interface {
-	// Forget wraps ErrRefused if one of the boards may be on, or may hold a seat.
+	// Forget returns an error that wraps ErrRefused if one of the boards may be online, or may still be a member.
 	Forget(context.Context, Forgetting) (Forgotten, error)
 }
 
-// Forget takes boards off the lists of all boards. The error wraps ErrRefused, with the reason, if one of them may be
-// on or may hold a seat; then none is forgotten.
+// Forget removes boards from the list on every board. If one of them may be online or may still be a member, none is
+// removed, and the error wraps ErrRefused and gives the reason.
 func (c *Client) Forget(ctx context.Context, order Forgetting) (done Forgotten, err error) {
 	return give[Forgotten](ctx, c, bootstrap.OrderForget, order)
 }
 
-// AnnounceEject has the agent tell the fleet that it is about to end for good. Errors as with Status.
+// AnnounceEject asks the agent to tell the fleet that it is about to stop permanently. It returns the same errors as
+// [Client.Status].
 func (c *Client) AnnounceEject(ctx context.Context) error {
 	return c.post(ctx, bootstrap.OrderEject, nil, nil)
 }

@@ -11,29 +11,29 @@ import (
 // Level is the overall health of a fleet.
 type Level string
 
-// The levels, the most severe first.
+// The health levels, starting with the most severe.
 const (
-	LevelBroken  Level = "broken"  // a person is needed
-	LevelWeak    Level = "weak"    // writes work, and something should be fixed
+	LevelBroken  Level = "broken"  // the operator has to act
+	LevelWeak    Level = "weak"    // writes work, but something should be fixed
 	LevelUnknown Level = "unknown" // too little could be observed
-	LevelBusy    Level = "busy"    // the fleet is making a change, which ends without help
+	LevelBusy    Level = "busy"    // a change is in progress, and will finish without help
 	LevelOK      Level = "ok"
 )
 
-// Health is the overall result of a diagnosis. Package doctor decides it.
+// Health is the overall result of a diagnosis. It is computed by package doctor.
 type Health struct {
 	Level Level  `json:"level"`
-	Text  string `json:"text"` // one sentence without its full stop
+	Text  string `json:"text"` // one sentence, without the final period
 }
 
-// Summary is [Health] with three levels.
+// Summary is [Health] reduced to three levels.
 type Summary struct {
-	Text     string             // one sentence without its full stop
-	Standing bootstrap.Standing // Well, Busy or Wrong
+	Text     string             // one sentence, without the final period
+	Standing bootstrap.Standing // Well (healthy), Busy or Wrong (unhealthy)
 }
 
-// Summary returns the status's health. Agents up to 0.3.0 report none, so it is then estimated. Muster itself uses
-// doctor.OfStatus, which diagnoses the status of every version.
+// Summary returns the health in the status. Agents up to 0.3.0 do not report their health, so it is estimated for them.
+// Muster itself uses doctor.OfStatus instead, which can diagnose the status of every version.
 func (s Status) Summary() Summary {
 	h := s.Health
 	if h.Level == "" {

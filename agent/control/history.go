@@ -10,16 +10,18 @@ import (
 	"time"
 )
 
-// Moment is a state in the cluster's history that can still be read.
+// Moment is a revision in the cluster's history that can still be read.
 type Moment struct {
-	Revision int64          `json:"revision"`
-	Ago      *time.Duration `json:"ago"` // when the board saw the cluster at that revision; nil: it did not
+	Revision int64 `json:"revision"`
+	// Ago is how long ago the board last saw the cluster at this revision. It is nil if the board has no record of
+	// that.
+	Ago *time.Duration `json:"ago"`
 }
 
-// Historian is an Agent that can restore from the cluster's history.
+// Historian is an Agent that can restore keys from the cluster's history.
 type Historian interface {
-	// Moment checks a revision. With 0 it finds the last one that is known to be at least ago old. The error wraps
-	// ErrRefused if the history does not have it.
+	// Moment checks that a revision can still be read. If revision is 0, it finds the latest revision that is known to
+	// be at least as old as ago. The error wraps ErrRefused if the history does not have such a revision.
 	Moment(ctx context.Context, revision int64, ago time.Duration) (Moment, error)
 }
 
@@ -38,13 +40,13 @@ func handleHistory(mux *http.ServeMux, h Historian) {
 	})
 }
 
-// Moment asks the agent for a state in the cluster's history; see [Historian].
+// Moment asks the agent to check or find a revision in the cluster's history. See [Historian].
 func (c *Client) Moment(ctx context.Context, revision int64, ago time.Duration) (Moment, error) {
 	query := url.Values{"revision": {fmt.Sprint(revision)}, "ago": {ago.String()}}
 	return call[Moment](ctx, c, http.MethodGet, historyPath+"?"+query.Encode(), nil)
 }
 
-// Source names the old data, for messages.
+// Source describes the data that the keys are restored from, for use in messages.
 func (r Restoring) Source() string {
 	switch {
 	case r.FromHistory():
@@ -55,5 +57,5 @@ func (r Restoring) Source() string {
 	return r.From
 }
 
-// FromHistory reports whether the old data is the running cluster's own history.
+// FromHistory reports whether the keys are restored from the running cluster's own history.
 func (r Restoring) FromHistory() bool { return r.Revision > 0 && r.From == "" }

@@ -6,20 +6,20 @@ import (
 	"muster/bootstrap"
 )
 
-// LongOrders is what a board knows of the fleet's restores, deletions and other orders of several steps.
+// LongOrders lists the fleet's resumable operations, such as restores and deletions, as one board has recorded them.
 type LongOrders struct {
-	Board  string                `json:"board"` // the ID of the board that answers
+	Board  string                `json:"board"` // the ID of the reporting board
 	Orders []bootstrap.LongOrder `json:"orders"`
 }
 
-// Tracker is an Agent that tells how far the long orders are.
+// Tracker is an Agent that reports the progress of resumable operations.
 type Tracker interface {
 	LongOrders(context.Context) (LongOrders, error)
 }
 
 const longOrdersPath = "/v1/orders"
 
-// LongOrders reads how far the long orders are. Errors as with Status.
+// LongOrders returns the progress of the resumable operations. It returns the same errors as [Client.Status].
 func (c *Client) LongOrders(ctx context.Context) (all LongOrders, err error) {
 	return all, c.get(ctx, longOrdersPath, &all)
 }

@@ -6,20 +6,20 @@ import (
 	"net/url"
 )
 
-// LostWrites reports an archive entry with committed writes that the running cluster lacks.
+// LostWrites reports an archive entry that contains committed writes which are missing from the running cluster.
 type LostWrites struct {
-	Board   string `json:"board"` // ID of the board that holds the entry
-	Name    string `json:"name"`  // of that board
+	Board   string `json:"board"` // the ID of the board that has the entry
+	Name    string `json:"name"`  // the name of that board
 	Archive string `json:"archive"`
-	Keys    *int   `json:"keys"` // null: not counted yet
-	// Salvage and Restore are the commands that list the keys and write the missing ones back, on that board. Dismiss
-	// ends the report, on any board.
+	Keys    *int   `json:"keys"` // nil if the keys have not been counted yet
+	// Salvage is the command that lists the keys, and Restore the one that writes the missing keys back. Both are for
+	// the board that has the entry. Dismiss is the command that closes the report, and works on any board.
 	Salvage string `json:"salvage"`
 	Restore string `json:"restore"`
 	Dismiss string `json:"dismiss"`
 }
 
-// Dismisser is an Agent that can end a report of lost writes.
+// Dismisser is an Agent that can close a report of lost writes.
 type Dismisser interface {
 	DismissLostWrites(ctx context.Context, archive string) error
 }
@@ -32,7 +32,7 @@ func handleDismiss(mux *http.ServeMux, d Dismisser) {
 	})
 }
 
-// DismissLostWrites ends the report on an archive entry, on all boards. No data is changed.
+// DismissLostWrites closes the report about an archive entry on all boards. It does not change any data.
 func (c *Client) DismissLostWrites(ctx context.Context, archive string) error {
 	resp, err := c.do(ctx, http.MethodPost, dismissPath+"?archive="+url.QueryEscape(archive), nil)
 	if err != nil {

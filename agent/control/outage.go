@@ -6,40 +6,42 @@ import (
 	"muster/internal/problem"
 )
 
-// The causes of an Outage.
+// The possible values of Outage.Cause.
 const (
-	OutageVoters     = "voters"     // too few voters work
-	OutageData       = "data"       // too many voters have lost their data; only a recovery helps
-	OutageLeader     = "leader"     // enough voters are on, but they find no leader
-	OutageMemory     = "memory"     // the kernel kills the etcd of too many voters
-	OutageUnanswered = "unanswered" // no quorum answers this board, which does not know why
-	OutageAlarm      = "alarm"      // the cluster has a quorum, and an etcd alarm refuses writes
+	OutageVoters     = "voters"     // too few voters are working
+	OutageData       = "data"       // too many voters have lost their data, so only a recovery helps
+	OutageLeader     = "leader"     // enough voters are online, but they cannot elect a leader
+	OutageMemory     = "memory"     // the kernel kills etcd on too many voters for lack of memory
+	OutageUnanswered = "unanswered" // this board gets no response from a quorum, for an unknown reason
+	OutageAlarm      = "alarm"      // the cluster has a quorum, but an etcd alarm blocks writes
 )
 
-// Outage says why a cluster takes no writes, and which boards would restore them.
+// Outage says why a cluster does not accept writes, and which boards are needed to end that.
 type Outage struct {
 	Cause string `json:"cause"`
-	Text  string `json:"text"` // the headline: one sentence without its full stop
-	// Writes resume when Need of Boards, given by name, work again. Both are empty unless the cause is OutageVoters;
-	// with OutageMemory, Boards are those that lack it.
+	Text  string `json:"text"` // the headline: one sentence, without the final period
+	// Writes resume once Need of the boards named in Boards are working again. Both fields are set if the cause is
+	// OutageVoters. With OutageMemory, Boards names the boards that lack memory. Otherwise both are empty.
 	Need   int           `json:"need"`
 	Boards []string      `json:"boards"`
 	Hint   string        `json:"hint"`
-	Steps  problem.Steps `json:"steps,omitzero"`  // Hint as data
-	Local  bool          `json:"local,omitempty"` // writes may still work on boards that this one does not reach
-	// Clue and LastResort repeat the end of Hint while boards are out of reach: what this board knows of why it does not
-	// find them, and the recovery once they have stayed away. Only [Reports] has them.
+	Steps  problem.Steps `json:"steps,omitzero"`  // the hint as structured steps
+	Local  bool          `json:"local,omitempty"` // writes may still work on boards that this one cannot reach
+	// Clue and LastResort repeat the end of Hint while boards are unreachable. Clue is what this board has observed
+	// about why it cannot find them. LastResort describes the recovery, and is set once they have been offline for a
+	// while. Both appear only in [Reports].
 	Clue       string `json:"clue,omitempty"`
 	LastResort string `json:"last_resort,omitempty"`
 }
 
-// Advice returns the hint.
+// Advice returns the hint as a remedy with its steps.
 func (o Outage) Advice() problem.Remedy { return problem.Received("", o.Hint, o.Steps) }
 
-// Headline returns the sentence that every output puts first while the cluster takes no writes; else "".
+// Headline returns the sentence that all output starts with while the cluster does not accept writes. At other times it
+// returns "".
 func (s Status) Headline() string { return headline(s.Outage, s.Margin) }
 
-// Headline is as in Status.
+// Headline is the same as [Status.Headline].
 func (e Explanation) Headline() string { return headline(e.Outage, e.Margin) }
 
 func headline(o *Outage, m Margin) string {
@@ -47,7 +49,7 @@ func headline(o *Outage, m Margin) string {
 	case o != nil:
 		return o.Text
 	case m.Stopped && m.Text != "":
-		// An older agent sends no outage.
+		// An older agent does not report an Outage.
 		return strings.ToUpper(m.Text[:1]) + m.Text[1:]
 	}
 	return ""

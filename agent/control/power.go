@@ -2,14 +2,14 @@ package control
 
 import "fmt"
 
-// Power is what a Raspberry Pi's sensors say. nil is unknown.
+// Power has the readings of a Raspberry Pi's voltage and temperature sensors. A nil field is unknown.
 type Power struct {
-	Low     *bool    `json:"undervoltage"`        // now
-	Dipped  bool     `json:"undervoltage_recent"` // within the last day of running
+	Low     *bool    `json:"undervoltage"`        // the voltage is too low now
+	Dipped  bool     `json:"undervoltage_recent"` // it was too low in the last day of uptime
 	Celsius *float64 `json:"temperature_celsius"`
 }
 
-// Words describes the supply, or returns "" without a sensor.
+// Words describes the power supply, or returns "" if the board has no sensor.
 func (p *Power) Words() string {
 	words := "voltage ok"
 	switch {

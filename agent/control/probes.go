@@ -7,52 +7,54 @@ import (
 	"strconv"
 )
 
-// Survey is what a board found when it probed its fleet on request. It fits one small datagram, so that it arrives
-// where streams or large packets do not.
+// Survey is the result of a connectivity check that a board has run on request. It fits into one small datagram, so
+// that it arrives even where TCP connections or large packets do not.
 type Survey struct {
-	Board string `json:"board"` // its ID
-	// Paths are by the ID of the probed board. A member also probes its own peer port.
+	Board string `json:"board"` // the ID of the board that ran the check
+	// Paths has the results by the ID of the probed board. A member also probes its own peer port.
 	Paths map[string]Path `json:"paths"`
-	// Quorum says whether a linearizable read through its own member succeeded; nil: it has no voter, or cannot tell.
+	// Quorum says whether a linearizable read through the board's own member succeeded. It is nil if the board is not a
+	// voter, or if the result is unknown.
 	Quorum *bool `json:"quorum,omitempty"`
-	// NoAddress says that the board has lost the address at which the others know it.
+	// NoAddress is true if the board no longer has the address that the other boards use for it.
 	NoAddress bool `json:"no_address,omitempty"`
-	// NoEndpoint says that the board cannot connect to its own local endpoint, although that listens.
+	// NoEndpoint is true if the board cannot connect to its own local endpoint, although the endpoint is listening.
 	NoEndpoint bool `json:"no_endpoint,omitempty"`
-	// Failed are the connections that could not be opened. Only the first is sent to another board.
+	// Failed lists the connections that could not be opened. Only the first of them is sent to another board.
 	Failed []Attempt `json:"failed,omitempty"`
 }
 
-// Attempt is the evidence of a TCP connection that has failed.
+// Attempt describes a TCP connection that has failed.
 type Attempt struct {
-	To    string `json:"to"`              // address and port
+	To    string `json:"to"`              // the address and port
 	Route string `json:"route,omitempty"` // the interface, and the router if there is one
-	Error string `json:"error"`           // in the system's words
+	Error string `json:"error"`           // the operating system's error message
 }
 
 // Outcome is the result of one probe.
 type Outcome byte
 
-// The outcomes. Their order is the wire format.
+// The outcomes of a probe. Their numbers are sent between boards, so the order must not change.
 const (
 	NotProbed Outcome = iota
 	Passed
-	Dropped  // no answer
-	Rejected // the machine answers that nothing listens
-	Stalled  // the connection opens, and nothing answers on it
+	Dropped  // there was no response
+	Rejected // the machine responded that nothing listens on the port
+	Stalled  // the connection opened, but nothing responded on it
 )
 
-// Path is what one board reaches of another.
+// Path has the results of one board's probes of another board.
 type Path struct {
-	Gossip Outcome // the gossip port over TCP
+	Gossip Outcome // a TCP connection to the gossip port
 	UDP    Outcome // a small datagram and its echo
 	Large  Outcome // a full-sized datagram and its small echo
-	Back   Outcome // the other board's datagrams to this one
+	Back   Outcome // datagrams from the other board to this one
 	Client Outcome
 	Peer   Outcome
-	// Host is Passed if the machine answers at a port that is not Muster's. It is probed only if no loss was counted.
+	// Host is Passed if the machine responds on a port that does not belong to Muster. It is probed only if the packet
+	// loss could not be measured.
 	Host Outcome
-	// Lost is the percentage of round trips that fail, below 100, if they were Counted.
+	// Lost is the percentage of round trips that failed, and is always below 100. It is valid only if Counted is true.
 	Lost    int
 	Counted bool
 }
@@ -61,7 +63,8 @@ func (p *Path) outcomes() []*Outcome {
 	return []*Outcome{&p.Gossip, &p.UDP, &p.Large, &p.Back, &p.Client, &p.Peer}
 }
 
-// MarshalText writes a digit for each outcome. Host and two digits for Lost follow only if there is either.
+// MarshalText writes one digit for each outcome. A digit for Host follows if the host was probed or the loss was
+// measured, and two digits for Lost follow if the loss was measured.
 func (p Path) MarshalText() (text []byte, _ error) {
 	for _, o := range p.outcomes() {
 		text = append(text, '0'+byte(*o))
@@ -96,30 +99,31 @@ func (p *Path) UnmarshalText(text []byte) error {
 	return nil
 }
 
-// Listed is a board as the one that asked knows it, whether it answered or not.
+// Listed describes a board as the requesting board sees it, whether or not it has responded.
 type Listed struct {
-	Board      string `json:"board"` // its ID
+	Board      string `json:"board"` // the board's ID
 	Name       string `json:"name"`
 	Address    string `json:"address"`
-	Alive      bool   `json:"alive"` // by gossip, which takes seconds to miss a board
-	Voter      bool   `json:"voter"` // it has a seat, whether its etcd runs or not
+	Alive      bool   `json:"alive"` // according to gossip, which takes seconds to detect a failure
+	Voter      bool   `json:"voter"` // it is a voter, even if its etcd is not running
 	GossipPort int    `json:"gossip_port"`
 	ClientPort int    `json:"client_port"`
 	PeerPort   int    `json:"peer_port"`
-	Member     string `json:"member,omitempty"` // its member's ID, by its last badge
+	Member     string `json:"member,omitempty"` // its member ID, from its last gossip metadata
 }
 
-// Distress is the call of a board that has no usable address.
+// Distress is the message that a board broadcasts when it has no usable address.
 type Distress struct {
-	Board     string   `json:"board"` // its ID
-	Why       string   `json:"why"`   // why it lacks an address; "": it has one, which another board uses too
+	Board string `json:"board"` // the board's ID
+	// Why says why the board has no address. It is "" if the board has an address, but another board uses the same one.
+	Why       string   `json:"why"`
 	Help      string   `json:"help"`
-	Addresses []string `json:"addresses"` // all that the machine has now
+	Addresses []string `json:"addresses"` // all addresses that the machine currently has
 }
 
-// Surveyor is an agent that can have its fleet probed.
+// Surveyor is an Agent that can run a connectivity check of its fleet.
 type Surveyor interface {
-	// Survey is Agent.Reports with Reports.Surveys.
+	// Survey is like Agent.Reports, but also fills in Reports.Surveys.
 	Survey(context.Context) (Reports, error)
 }
 
@@ -134,8 +138,8 @@ func handleReports(mux *http.ServeMux, a Agent) {
 	})
 }
 
-// Survey is Reports, and has every board probe its paths to others now. It takes up to seven seconds. An older agent
-// answers without surveys.
+// Survey is like [Client.Reports], but also makes every board probe its connections to other boards. It takes up to
+// seven seconds. An older agent responds without the surveys.
 func (c *Client) Survey(ctx context.Context) (r Reports, err error) {
 	return r, c.get(context.WithValue(ctx, mayRead{}, true), reportsPath+"?probe", &r)
 }

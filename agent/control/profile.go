@@ -6,20 +6,20 @@ import (
 	"muster/internal/rollout"
 )
 
-// BoardProfile is what a command on a board reads from its disk, for a command on another machine.
+// BoardProfile gives a command on another machine what a command on the board would read from the disk.
 type BoardProfile struct {
-	File    string          `json:"file"`    // the profile file with all defaults, without the line of the secret
-	Overlay rollout.Overlay `json:"overlay"` // the edition in force
+	File    string          `json:"file"`    // the profile file with all defaults, without the secret
+	Overlay rollout.Overlay `json:"overlay"` // the settings revision that the board is using
 }
 
-// Profiler is an Agent that tells its profile.
+// Profiler is an Agent that can report its profile.
 type Profiler interface {
 	Profile(context.Context) (BoardProfile, error)
 }
 
 const profilePath = "/v1/profile"
 
-// Profile reads the board's profile. Errors as with Status.
+// Profile returns the board's profile. It returns the same errors as [Client.Status].
 func (c *Client) Profile(ctx context.Context) (p BoardProfile, err error) {
 	return p, c.get(ctx, profilePath, &p)
 }

@@ -6,38 +6,40 @@ import (
 	"muster/bootstrap"
 )
 
-// Recovery is what goes with the order to make a new cluster from data of one that lost its quorum for good.
+// Recovery is a request to create a new cluster from the data of one that has permanently lost its quorum, or from a
+// snapshot.
 type Recovery struct {
-	Gone []string `json:"gone"` // boards that never come back, by name or ID
-	// From is a snapshot of this board, or the board whose data is taken, by name or ID; "" the board whose data is the
-	// newest.
+	Gone []string `json:"gone"` // the names or IDs of boards that will never return
+	// From is the source of the data. It is either a snapshot on this board, or the name or ID of a board. If it is "",
+	// the board with the newest data is used.
 	From   string `json:"from"`
-	Cancel bool   `json:"cancel"` // the order that was given to this board before is called off
-	Check  bool   `json:"check"`  // nothing is ordered: it is only asked whether that would be refused
-	// Replace lets the snapshot in From replace a cluster that works and has taken writes.
+	Cancel bool   `json:"cancel"` // cancel the recovery that was requested on this board earlier
+	Check  bool   `json:"check"`  // change nothing, and only check whether the request would be refused
+	// Replace allows the snapshot in From to replace a working cluster that has accepted writes.
 	Replace bool `json:"replace"`
-	// OtherFleet accepts a snapshot in From that was taken in a fleet of another name.
+	// OtherFleet allows a snapshot in From that was taken in a fleet with a different name.
 	OtherFleet bool `json:"other_fleet"`
 }
 
-// Heir is the board that makes the new cluster.
+// Heir describes the board that creates the new cluster in a recovery.
 type Heir struct {
 	Name string `json:"name"`
-	Here bool   `json:"here"` // it is the one that was asked
-	Why  string `json:"why"`  // what it says of the cluster
-	// Others are the boards that have data as well, with the last entry of each log, such as "pi-2 (2/1011)".
+	Here bool   `json:"here"` // it is the board that received the request
+	Why  string `json:"why"`  // its own description of the cluster's state
+	// Others lists the other boards that have data, each with the term and index of its last log entry, such as "pi-2
+	// (2/1011)".
 	Others []string `json:"others"`
-	Entry  string   `json:"entry"` // the last one of its own log: term/index; "" not known
-	Lacks  []string `json:"lacks"` // what the new cluster will not have, a sentence each
+	Entry  string   `json:"entry"` // its own last log entry as term/index, or "" if unknown
+	Lacks  []string `json:"lacks"` // what the new cluster will be missing, one sentence each
 
-	// Of an order to start from a snapshot:
+	// The remaining fields are set only for a recovery from a snapshot.
 	Snapshot *Snapshot `json:"snapshot"`
-	Replaces string    `json:"replaces"` // the ID of a cluster that works and gives way; "" none
+	Replaces string    `json:"replaces"` // the ID of the working cluster that is replaced, or ""
 	Empty    bool      `json:"empty"`    // no key was ever written to that cluster
 }
 
-// Recover orders the board with the newest data to make a new cluster from that, or only asks whether it would. The
-// error wraps ErrRefused, with the reason, while the old cluster works or still can.
+// Recover asks the board with the newest data to create a new cluster from that data, or only checks whether it would.
+// The error wraps ErrRefused and gives the reason if the old cluster works, or could still work again.
 func (c *Client) Recover(ctx context.Context, how Recovery) (by Heir, err error) {
 	return give[Heir](ctx, c, bootstrap.OrderRecover, how)
 }

@@ -11,28 +11,31 @@ import (
 // DirectoryPath is the route of the [Directory].
 const DirectoryPath = "/v1/directory"
 
-// Directory tells a machine that is no board where the fleet is. Giving it needs no quorum.
+// Directory tells a machine outside the fleet, such as a laptop, where the boards are. A board can provide it without a
+// quorum.
 type Directory struct {
-	Boards    []Whereabouts `json:"boards"`    // the one that answers first
-	Endpoints []string      `json:"endpoints"` // client URLs of members
-	Manifest  []byte        `json:"manifest"`  // as in [Access]
-	// Orders says that the board takes orders from other machines. 0.2.0 and earlier versions do not.
+	Boards    []Whereabouts `json:"boards"`    // the responding board comes first
+	Endpoints []string      `json:"endpoints"` // the members' client URLs
+	Manifest  []byte        `json:"manifest"`  // see [Access.Manifest]
+	// Orders is true if the board accepts commands from other machines. Versions up to 0.2.0 do not.
 	Orders bool `json:"orders,omitempty"`
-	// Early says that the caller has the next secret, with which the members do not serve yet.
+	// Early is true if the caller has authenticated with the new secret of a rotation, which the members are not using
+	// yet.
 	Early bool `json:"early,omitempty"`
-	// Cluster is the ID of the board's cluster, and Quorum says that a quorum has answered it recently. 0.2.0 and earlier
-	// versions tell neither.
+	// Cluster is the ID of the board's cluster, and Quorum is true if a quorum has recently responded to the board.
+	// Versions up to 0.2.0 send neither.
 	Cluster string `json:"cluster,omitempty"`
 	Quorum  bool   `json:"quorum,omitempty"`
-	// BadDisk says that the board's disk is full, read-only or failing, and Left that the board has left the fleet. 0.3.0
-	// and earlier versions tell neither.
+	// BadDisk is true if the board's disk is full, read-only or failing, and Left is true if the board has left the
+	// fleet. Versions up to 0.3.0 send neither.
 	BadDisk bool `json:"bad_disk,omitempty"`
 	Left    bool `json:"left,omitempty"`
-	// Keys are the Ed25519 keys that the boards have shown, by ID. A board proves its own in every handshake.
+	// Keys are the Ed25519 public keys that the boards have presented, by board ID. A board proves in every handshake
+	// that it owns its key.
 	Keys map[string][]byte `json:"keys,omitempty"`
 }
 
-// Whereabouts is where a board was last seen.
+// Whereabouts says where a board was last seen.
 type Whereabouts struct {
 	ID      string `json:"id"`
 	Name    string `json:"name"`
@@ -40,23 +43,24 @@ type Whereabouts struct {
 	Alive   bool   `json:"alive"`
 }
 
-// RemoteHandler answers machines that are no boards. Like StatusHandler it takes no orders.
+// RemoteHandler serves machines outside the fleet. Like StatusHandler, it is read-only.
 func RemoteHandler(a Agent, directory func(context.Context) (Directory, error)) *http.ServeMux {
 	mux := StatusHandler(a)
 	answer(mux, DirectoryPath, directory)
 	return mux
 }
 
-// NewRemoteClient returns a client of another machine's agent. The transport's errors are passed on as they are. The
-// time limit leaves it room to search for a board twice.
+// NewRemoteClient returns a client for the agent on another machine. It returns the transport's errors unchanged. Its
+// timeout is long enough for the transport to search for a board twice.
 func NewRemoteClient(transport http.RoundTripper) *Client {
 	return &Client{http: &http.Client{Transport: transport, Timeout: 90 * time.Second}}
 }
 
-// BoardHeader is the header in which the transport of a remote client names the board that an answer came from.
+// BoardHeader is the header in which the transport of a remote client names the board that sent a response.
 const BoardHeader = "Muster-Board"
 
-// fromBoard adds the board's name to an error in its answer. It changes neither nil nor an error of the local agent.
+// fromBoard prefixes an error with the name of the board that sent the response. It returns nil, or an error from the
+// local agent, unchanged.
 func fromBoard(resp *http.Response, err error) error {
 	if name := resp.Header.Get(BoardHeader); name != "" && err != nil {
 		return fmt.Errorf("%s: %w", name, err)
@@ -64,7 +68,8 @@ func fromBoard(resp *http.Response, err error) error {
 	return err
 }
 
-// Repeatable reports whether a request only reads, and has an answer that fits into memory.
+// Repeatable reports whether a request can safely be retried. That is the case if it only reads, and its response fits
+// into memory.
 func Repeatable(r *http.Request) bool {
 	return r.Method == http.MethodGet && !strings.HasPrefix(r.URL.Path, snapshotsPath+"/")
 }

@@ -11,28 +11,29 @@ import (
 	"muster/bootstrap"
 )
 
-// Doorkeeper decides what a machine that is no board may do, and records its orders.
+// Doorkeeper authorizes the requests of machines outside the fleet, and records their commands in the event log.
 type Doorkeeper interface {
-	// Admit returns an error unless the caller may use the routes of orders at this moment.
+	// Admit returns an error unless the caller is currently allowed to send commands.
 	Admit(Caller) error
-	// Note records an order. verb names it without its arguments, which may be user data.
+	// Note records a command. verb is the command's name without its arguments, because those may contain user data.
 	Note(c Caller, verb string)
 }
 
-// remoteRoute says how a route of [Handler] is served to other machines.
+// remoteRoute describes how a route of [Handler] is served to other machines.
 type remoteRoute struct {
-	verb    string // for the event; "": the route changes nothing
-	checks  bool   // "check" in the body makes it a dry run
+	verb    string // the command's name in the event log, or "" if the route changes nothing
+	checks  bool   // the request is a dry run if its body sets "check"
 	upload  bool   // the body is a file, and is streamed
-	goesOn  bool   // a connection that breaks does not stop it
+	goesOn  bool   // the operation continues if the connection breaks
 	pattern string
 }
 
-// remoteRoutes are the routes that a holder of the secret may use beyond those of [RemoteHandler]. Each does what a
-// board can do to the others already, through etcd, gossip or the fleet's settings.
+// remoteRoutes lists the routes that anyone with the fleet's secret may use in addition to those of [RemoteHandler].
+// Each of them only does what one board can already do to the others through etcd, gossip or the fleet's settings.
 //
-// The others stay on the board. leave, yield, claim, join, restart, eject and rollout/request decide about one board's
-// service or data, and archive and salvage read data that may never have been the fleet's.
+// All other routes are available only on the board itself. The routes leave, yield, claim, join, restart, eject and
+// rollout/request control one board's service or data. The routes archive and salvage read data that may never have
+// belonged to the fleet.
 func remoteRoutes() []remoteRoute {
 	return []remoteRoute{
 		{pattern: "GET " + statePath},
@@ -76,11 +77,12 @@ func remoteRoutes() []remoteRoute {
 	}
 }
 
-// maxUpload is above the largest database and the largest signed order. Their handlers stop earlier, at the sizes that
-// the owner has signed or before the disk is full.
+// maxUpload is larger than the largest database and the largest signed upgrade. The handlers have stricter limits: they
+// stop at the sizes that the operator has signed, or before the disk is full.
 const maxUpload = 13 << 30
 
-// RemoteOrdersHandler is [RemoteHandler] with the orders that concern the fleet. It needs a [RemoteServer].
+// RemoteOrdersHandler is like [RemoteHandler], but also accepts the commands that concern the whole fleet. It must be
+// served by a [RemoteServer].
 func RemoteOrdersHandler(a Agent, directory func(context.Context) (Directory, error), door Doorkeeper) *http.ServeMux {
 	mux, all := RemoteHandler(a, directory), Handler(a)
 	for _, route := range remoteRoutes() {
@@ -97,7 +99,7 @@ func (route remoteRoute) serve(w http.ResponseWriter, r *http.Request, next http
 		return
 	}
 	ctx := r.Context()
-	r = r.WithContext(ctx) // a copy, whose body may be replaced
+	r = r.WithContext(ctx) // copy the request, so that its body can be replaced
 	r.Body = http.MaxBytesReader(w, &admittedBody{ReadCloser: r.Body, conn: conn, admit: admit}, maxUpload)
 	var order struct {
 		Check  bool `json:"check"`
@@ -110,7 +112,7 @@ func (route remoteRoute) serve(w http.ResponseWriter, r *http.Request, next http
 			return
 		}
 		if r.Body = io.NopCloser(bytes.NewReader(body)); route.checks {
-			_ = json.NewDecoder(bytes.NewReader(body)).Decode(&order) // the handler reports a bad body
+			_ = json.NewDecoder(bytes.NewReader(body)).Decode(&order) // the handler reports an invalid body
 		}
 	}
 	if route.verb == "snapshot rm" && r.URL.Query().Has("uploaded") {
@@ -126,7 +128,7 @@ func (route remoteRoute) serve(w http.ResponseWriter, r *http.Request, next http
 		lasting, stop := context.WithCancel(context.WithoutCancel(ctx))
 		defer stop()
 		defer context.AfterFunc(ctx, func() {
-			if !conn.wire.broken.Load() { // the owner has ended the command, as by Ctrl-C on a board
+			if !conn.wire.broken.Load() { // the user has stopped the command, as Ctrl-C would on a board
 				stop()
 			}
 		})()
@@ -135,8 +137,8 @@ func (route remoteRoute) serve(w http.ResponseWriter, r *http.Request, next http
 	next.ServeHTTP(admittedWriter{w, conn, admit}, r)
 }
 
-// A caller controls how long a request takes. Its secret is therefore checked again after each read and before each
-// write: a request from before an expulsion must neither act nor get a certificate afterwards.
+// A caller controls how long its request takes, so its secret is checked again after each read and before each write.
+// Otherwise a request that began before an expulsion could still take effect, or receive a certificate, after it.
 type (
 	admittedBody struct {
 		io.ReadCloser
@@ -155,10 +157,10 @@ func (b *admittedBody) Read(p []byte) (int, error) {
 	if b.ended {
 		return 0, io.EOF
 	}
-	_ = b.conn.SetReadDeadline(time.Now().Add(idleTime)) // on a closed connection the read fails too
+	_ = b.conn.SetReadDeadline(time.Now().Add(idleTime)) // if the connection is closed, the read fails too
 	n, err := b.ReadCloser.Read(p)
 	if b.ended = err == io.EOF; b.ended {
-		_ = b.conn.SetReadDeadline(time.Time{}) // from now on the server only listens for a hang-up
+		_ = b.conn.SetReadDeadline(time.Time{}) // the server now reads only to detect a disconnect
 	}
 	if refusal := b.admit(); refusal != nil {
 		return 0, refusal
@@ -174,5 +176,5 @@ func (w admittedWriter) Write(p []byte) (int, error) {
 	return w.ResponseWriter.Write(p)
 }
 
-// Unwrap lets an http.ResponseController flush.
+// Unwrap lets an http.ResponseController flush the response.
 func (w admittedWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }

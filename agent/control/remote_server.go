@@ -22,21 +22,22 @@ import (
 )
 
 const (
-	// readerName is the common name of the certificates that a board admits.
+	// readerName is the common name that a client certificate must have for a board to accept it.
 	readerName = "muster reader"
-	// handshakeTime bounds a handshake, and then the head of the request.
+	// handshakeTime is the time limit for the TLS handshake, and then again for the request's headers.
 	handshakeTime = 5 * time.Second
-	// idleTime bounds each read of a request's body, and each write of its answer.
+	// idleTime is the time limit for each read of a request's body, and for each write of its response.
 	idleTime = time.Minute
-	// handshakesPerSecond bounds the processor time that strangers can cost a board.
+	// handshakesPerSecond limits the CPU time that unauthenticated clients can use up on a board.
 	handshakesPerSecond = 20
 )
 
-// RemoteServer answers machines that hold the fleet's secret.
+// RemoteServer serves machines that have the fleet's secret.
 //
-// Both ends issue their certificates in memory from the fleet's secret, so etcd.tls plays no part.
-// Only a certificate that is issued for this purpose is admitted. None is ever stored or handed out, so there is
-// nothing to revoke. A connection carries one request, so a replaced secret loses access at once.
+// Both ends derive their certificates from that secret in memory, so the setting etcd.tls does not matter here. The
+// server accepts only certificates that were issued for this purpose. These are never stored or handed out, so they
+// never have to be revoked. Each connection carries a single request, so a secret that has been replaced loses access
+// immediately.
 type RemoteServer struct {
 	http     *http.Server
 	identity func(secret string) Identity
@@ -46,17 +47,18 @@ type RemoteServer struct {
 	configs map[Identity]*tls.Config
 }
 
-// Identity is the board's side of a handshake.
+// Identity is what a board presents in a TLS handshake.
 type Identity struct {
-	Board     string              // its ID
-	Secret    string              // the name of the secret that the handshake proves
-	Authority *profiles.Authority // nil: the board has no fleet
-	// Seed is that of the board's own key, which tells the board from other holders of the secret. Zero: the board
-	// has none, and the handshake uses a fresh key.
+	Board     string              // the board's ID
+	Secret    string              // the name of the secret that is used for the handshake
+	Authority *profiles.Authority // nil if the board has not joined a fleet
+	// Seed is the seed of the board's own key, which distinguishes the board from others who have the secret. If it is
+	// zero, the board has no such key, and the handshake uses a newly generated one.
 	Seed [ed25519.SeedSize]byte
 }
 
-// NewRemoteServer returns a server of handler. identity gives the board's ID and the authority in force, nil if none is.
+// NewRemoteServer returns a server for handler. identity returns the board's ID and its current certificate authority,
+// which is nil if there is none.
 func NewRemoteServer(handler http.Handler, identity func() (string, *profiles.Authority)) *RemoteServer {
 	return NewRemoteServerBySecret(handler, func(string) (id Identity) {
 		id.Board, id.Authority = identity()
@@ -64,8 +66,8 @@ func NewRemoteServer(handler http.Handler, identity func() (string, *profiles.Au
 	})
 }
 
-// NewRemoteServerBySecret is NewRemoteServer for a board that may have two secrets. identity gets the name that the
-// caller has put into its NextProtos, or "".
+// NewRemoteServerBySecret is like NewRemoteServer, for a board that may have two secrets during a rotation. identity
+// receives the name of the secret that the caller has put into its TLS NextProtos, or "".
 func NewRemoteServerBySecret(handler http.Handler, identity func(secret string) Identity) *RemoteServer {
 	s := &RemoteServer{identity: identity, pace: rate.NewLimiter(handshakesPerSecond, handshakesPerSecond),
 		configs: map[Identity]*tls.Config{},
@@ -78,12 +80,12 @@ func NewRemoteServerBySecret(handler http.Handler, identity func(secret string) 
 	return s
 }
 
-// Visit serves one connection in the background, and closes it. It implements discovery.Visit.
+// Visit serves one connection in the background, and then closes it. It implements discovery.Visit.
 func (s *RemoteServer) Visit(c net.Conn, trust func()) {
 	go func() {
 		ctx, cancel := context.WithTimeout(context.Background(), handshakeTime)
 		defer cancel()
-		_ = c.SetDeadline(time.Now().Add(handshakeTime)) // on a closed connection the handshake fails too
+		_ = c.SetDeadline(time.Now().Add(handshakeTime)) // if the connection is closed, the handshake fails too
 		var own Identity
 		tcp := &wire{Conn: c}
 		secure := tls.Server(tcp, &tls.Config{GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
@@ -94,13 +96,14 @@ func (s *RemoteServer) Visit(c net.Conn, trust func()) {
 			return s.tls(own)
 		}})
 		if secure.Handshake() != nil {
-			_ = c.Close() // not logged: anybody could fill the log
+			_ = c.Close() // this is not logged, because anybody could fill the log that way
 			return
 		}
 		trust()
 		from, _ := netip.ParseAddrPort(c.RemoteAddr().String())
 		v := &visit{Conn: secure, wire: tcp, Caller: Caller{Address: from.Addr().Unmap(), Secret: own.Secret}}
-		_ = s.http.Serve(&singleConnListener{conn: v, at: c.LocalAddr()}) // returns at once, and the request goes on
+		// Serve returns immediately, while the request is handled in the background.
+		_ = s.http.Serve(&singleConnListener{conn: v, at: c.LocalAddr()})
 	}()
 }
 
@@ -122,7 +125,7 @@ func (s *RemoteServer) tls(own Identity) (*tls.Config, error) {
 		return nil, err
 	}
 	config.VerifyConnection = func(c tls.ConnectionState) error {
-		// An owner may give an application's certificate any name.
+		// The name alone is not enough, because the operator can give an application's certificate any name.
 		if leaf := c.PeerCertificates[0]; leaf.Subject.CommonName != readerName ||
 			profiles.ForApplication(leaf.SerialNumber) {
 			return errors.New("the client certificate is not valid for managing the fleet")
@@ -136,12 +139,13 @@ func (s *RemoteServer) tls(own Identity) (*tls.Config, error) {
 	return config, nil
 }
 
-// ReaderTLS returns the configuration that a RemoteServer with the same authority admits.
+// ReaderTLS returns a client configuration that a RemoteServer with the same authority accepts.
 func ReaderTLS(authority *profiles.Authority) (*tls.Config, error) {
 	return mutualTLS(authority, profiles.Request{CommonName: readerName, Client: true}, nil)
 }
 
-// mutualTLS returns the configuration of either end, with a fresh certificate for key; nil draws one.
+// mutualTLS returns the TLS configuration for either end, with a new certificate for key. If key is nil, it generates
+// one.
 func mutualTLS(authority *profiles.Authority, own profiles.Request, key crypto.Signer) (*tls.Config, error) {
 	pair, err := authority.IssueFor(own, key)
 	if err != nil {
@@ -154,7 +158,8 @@ func mutualTLS(authority *profiles.Authority, own profiles.Request, key crypto.S
 	trusted := x509.NewCertPool()
 	trusted.AppendCertsFromPEM(authority.Cert())
 	return &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{certificate},
-		// Only boards have this name, so any address leads to them, also through NAT or a tunnel.
+		// Only the boards' certificates have this name. Verifying it instead of the address lets a client reach a board
+		// at any address, even through NAT or a tunnel.
 		RootCAs: trusted, ServerName: profiles.PeerName,
 		ClientCAs: trusted, ClientAuth: tls.RequireAndVerifyClientCert, SessionTicketsDisabled: true}, nil
 }

@@ -8,129 +8,143 @@ import (
 	"muster/internal/problem"
 )
 
-// reportsPath gives how all boards are, each in its own words.
+// reportsPath is the route that collects a report from every board.
 const reportsPath = "/v1/reports"
 
-// Reports are what the living boards answered when this one asked them.
+// Reports has the responses that one board has collected from all boards that are online.
 type Reports struct {
 	Cluster    string   `json:"cluster"`
-	From       string   `json:"from"`        // the name of the board that asked
-	Boards     []Report `json:"boards"`      // this board first, then by name
-	Silent     []string `json:"silent"`      // boards that are alive and did not answer in time, by name
-	Gone       []string `json:"gone"`        // boards that nobody hears, by name
-	GoneVoters []string `json:"gone_voters"` // those of them that had a seat
-	// Older are living boards whose version of Muster is too old to answer, by name. They are not among Silent.
+	From       string   `json:"from"`        // the name of the board that collected them
+	Boards     []Report `json:"boards"`      // that board first, then sorted by name
+	Silent     []string `json:"silent"`      // the names of online boards that did not respond in time
+	Gone       []string `json:"gone"`        // the names of offline boards
+	GoneVoters []string `json:"gone_voters"` // the names of the offline boards that were voters
+	// Older names the online boards whose version of Muster is too old to send a report. They are not listed in Silent.
 	Older []string `json:"older"`
-	// Certificates are those that applications on other machines have, without serial numbers: everybody may read this.
+	// Certificates lists the certificates of applications on other machines. Their serial numbers are left out, because
+	// every user of the board can read the reports.
 	Certificates []Certificate `json:"certificates"`
-	// BackupAge is as in [Status].
+	// BackupAge is the same as in [Status].
 	BackupAge *BackupAge `json:"backup_age"`
-	// Rollout is as in [Status].
+	// Rollout is the same as in [Status].
 	Rollout *Rollout `json:"rollout"`
-	// Capacity is as in [Status].
+	// Capacity is the same as in [Status].
 	Capacity *Capacity `json:"capacity"`
 
-	// The rest is set only by [Client.Survey].
+	// The remaining fields are set only by [Client.Survey].
 
-	Listed  []Listed `json:"listed,omitempty"`  // all boards, by name
-	Voters  int      `json:"voters,omitempty"`  // the seats of the cluster; 0: not known
-	Surveys []Survey `json:"surveys,omitempty"` // also of boards whose report did not arrive
-	// Distress are the calls that were heard meanwhile.
+	Listed  []Listed `json:"listed,omitempty"`  // all boards, sorted by name
+	Voters  int      `json:"voters,omitempty"`  // the number of voters in the member list, or 0 if unknown
+	Surveys []Survey `json:"surveys,omitempty"` // includes boards whose report did not arrive
+	// Distress has the broadcasts that were received during the survey from boards without a usable address.
 	Distress []Distress `json:"distress,omitempty"`
-	// Outage is as in [Status].
+	// Outage is the same as in [Status].
 	Outage *Outage `json:"outage,omitempty"`
-	// Status is that of the board that asked; nil from agents up to 0.3.0.
+	// Status is the status of the board that collected the reports. Agents up to 0.3.0 leave it nil.
 	Status *Status `json:"status,omitempty"`
 }
 
-// Report is how a board is, in its own words.
+// Report is one board's own description of its condition. The comments on its fields refer to that board.
 type Report struct {
-	Board    string        `json:"board"`
-	Name     string        `json:"name"`
-	Host     string        `json:"host"` // as the board itself has it; Name tells boards of one name apart
+	Board string `json:"board"`
+	Name  string `json:"name"`
+	// Host is the board's own host name. Unlike Name, it can be the same on several boards.
+	Host     string        `json:"host"`
 	Role     string        `json:"role"`
 	State    string        `json:"state"`
 	Why      string        `json:"why"`
 	Hint     string        `json:"hint"`
-	Cause    string        `json:"cause,omitempty"` // as in [Board]
-	Steps    problem.Steps `json:"steps,omitzero"`  // likewise
-	Standing string        `json:"standing"`        // as in [BoardSeen]
+	Cause    string        `json:"cause,omitempty"` // see [Board.Cause]
+	Steps    problem.Steps `json:"steps,omitzero"`  // see [Board.Steps]
+	Standing string        `json:"standing"`        // see [BoardSeen.Standing]
 	Version  string        `json:"version"`
 	Warnings []Warning     `json:"warnings"`
-	Blocked  []Blocked     `json:"blocked"` // what it does not reach of other boards
-	// Restarting says that its etcd is in a planned restart, or has only just finished one.
+	Blocked  []Blocked     `json:"blocked"` // the ports of other boards that it cannot reach
+	// Restarting is true if the board's etcd is in a planned restart, or has only just finished one.
 	Restarting bool `json:"restarting,omitempty"`
-	// NotVoting are voters whose board is on and which its etcd does not hear, a sentence each, if that leads.
+	// NotVoting is set only on the leader. It has one sentence for each voter whose board is online, but whose etcd
+	// does not respond to the leader.
 	NotVoting []string `json:"not_voting"`
-	// NotVotingBoards are the IDs of their boards, in the same order; "" where that is not known.
+	// NotVotingBoards has the IDs of those voters' boards in the same order. An ID is "" if it is unknown.
 	NotVotingBoards []string `json:"not_voting_boards,omitempty"`
-	// Strangers are boards that use the name of the cluster with another secret, a sentence each.
+	// Strangers has one sentence for each board that uses the same cluster name with a different secret.
 	Strangers []string `json:"strangers"`
 	Disk      *Disk    `json:"disk"`
-	Room      *int64   `json:"room"` // bytes free on its disk
-	// Shortage is what its disk lacks although it has Room.
+	Room      *int64   `json:"room"` // the free space on its disk, in bytes
+	// Shortage says what the disk has run out of, if it is full although Room shows free space.
 	Shortage bootstrap.Shortage `json:"shortage,omitempty"`
-	// ReadOnly says that its disk is mounted read-only, which its state shows only after the next write.
+	// ReadOnly is true if the disk is mounted read-only. State shows that only after the next write has failed.
 	ReadOnly bool `json:"read_only,omitempty"`
-	// NoMemoryCgroup and ClockUnset are true only where that is known.
+	// NoMemoryCgroup and ClockUnset are true only if the board has confirmed the condition, and false if it is unknown.
 	NoMemoryCgroup bool `json:"no_memory_cgroup,omitempty"`
 	ClockUnset     bool `json:"clock_unset,omitempty"`
-	// StrangersAt are the addresses of Strangers, in the same order; nil where its version does not tell.
+	// StrangersAt has the addresses of Strangers in the same order. It is nil if the board's version does not report
+	// them.
 	StrangersAt []string `json:"strangers_at,omitempty"`
-	// Probes says that its version answers with a [Survey] too, if asked for one.
+	// Probes is true if the board's version can also send a [Survey] on request.
 	Probes bool `json:"probes,omitempty"`
-	// Settings are the values that it runs with, by keys such as "etcd.quota"; nil where its version does not tell.
+	// Settings has the values that the board is using, by keys such as "etcd.quota". It is nil if the board's version
+	// does not report them.
 	Settings map[string]string `json:"settings"`
-	// HasDossier says that its version can take part in a bug report.
+	// HasDossier is true if the board's version can contribute to a bug report.
 	HasDossier bool `json:"has_dossier"`
-	// Following is its part in signed orders; nil where its version has none.
+	// Following is the board's progress with signed upgrades and reboots. It is nil if its version does not support
+	// them.
 	Following *Following `json:"following,omitempty"`
-	// Refused is how many applications' certificates it knows to be revoked; nil where its version knows of none.
+	// Refused is the number of revoked application certificates that the board has on record. It is nil if its version
+	// does not support revocation.
 	Refused *int `json:"refused"`
-	// Certificate is how long its own certificates are valid; nil where it has none, or its version does not tell.
+	// Certificate is the validity period of the board's own certificates. It is nil if the board has none, or if its
+	// version does not report it.
 	Certificate *Validity `json:"certificate"`
-	// LastEntry is that of its member's log, while the cluster has no quorum; nil if there is none or it is not known.
+	// LastEntry is the last entry in the raft log of the board's member. It is set only while the cluster has no
+	// quorum, and is nil if there is no entry or it is unknown.
 	LastEntry *bootstrap.Mark `json:"last_entry"`
-	Clock     time.Time       `json:"clock"`  // of the board, when it said all this
-	Ahead     float64         `json:"ahead"`  // seconds by which its clock is ahead of the one of the board that asked
-	Events    []Event         `json:"events"` // its last ones, the oldest first
+	// Clock is the time on the board's clock when it wrote the report.
+	Clock time.Time `json:"clock"`
+	// Ahead is the number of seconds by which that clock is ahead of the collecting board's clock.
+	Ahead float64 `json:"ahead"`
+	// Events has the board's most recent events, oldest first.
+	Events []Event `json:"events"`
 }
 
-// Advice returns the hint.
+// Advice returns the hint as a remedy with its steps.
 func (r Report) Advice() problem.Remedy { return problem.Received(r.Cause, r.Hint, r.Steps) }
 
-// NeedsHelp reports whether the board gets no further by itself.
+// NeedsHelp reports whether the board is unhealthy and cannot recover by itself.
 func (r Report) NeedsHelp() bool { return r.Standing == string(bootstrap.Wrong) }
 
-// Validity is when certificates are valid.
+// Validity is the period in which a board's certificates are valid.
 type Validity struct {
 	From    time.Time  `json:"from"`
-	Until   *time.Time `json:"until"`   // nil: they have no end
-	Trouble string     `json:"trouble"` // why they could not be renewed; "" they are up to date
+	Until   *time.Time `json:"until"`   // nil if they do not expire
+	Trouble string     `json:"trouble"` // why they could not be renewed, or "" if they are up to date
 }
 
-// Warning is something that an owner should know.
+// Warning is a problem that the operator should know about.
 type Warning struct {
 	ID   string `json:"id"`
 	Text string `json:"text"` // Fault and Remedy in one sentence
 
-	// The other fields are empty if the board runs 0.2.0 or older; see [Reports.Completed].
+	// The remaining fields are empty if the board runs 0.2.0 or older. [Reports.Completed] fills them in.
 
-	Grade  problem.Grade `json:"grade,omitempty"`  // "broken" or "weak"
-	Scope  problem.Scope `json:"scope,omitempty"`  // "board", or "cluster" if each board may report the same problem
-	Board  string        `json:"board,omitempty"`  // the ID of the board at fault, if that is one other board
-	Cause  string        `json:"cause,omitempty"`  // tells warnings of one ID apart
+	Grade problem.Grade `json:"grade,omitempty"` // "broken" or "weak"
+	// Scope is "board", or "cluster" if every board may report the same problem.
+	Scope problem.Scope `json:"scope,omitempty"`
+	// Board is the ID of the board at fault, if that is a single other board.
+	Board  string        `json:"board,omitempty"`
+	Cause  string        `json:"cause,omitempty"`  // distinguishes warnings that have the same ID
 	Fault  string        `json:"fault,omitempty"`  // what is wrong
-	Brief  string        `json:"brief,omitempty"`  // the same in a few words; empty up to 0.3.0
-	Remedy string        `json:"remedy,omitempty"` // what helps
-	Keys   string        `json:"keys,omitempty"`   // the profile's keys that it is about, parted by spaces
-	Steps  problem.Steps `json:"steps"`            // Remedy as data; empty up to 0.3.0
+	Brief  string        `json:"brief,omitempty"`  // Fault in a few words (empty up to 0.3.0)
+	Remedy string        `json:"remedy,omitempty"` // what to do about it
+	Keys   string        `json:"keys,omitempty"`   // the profile keys concerned, separated by spaces
+	Steps  problem.Steps `json:"steps"`            // Remedy as structured steps (empty up to 0.3.0)
 }
 
-// Advice returns the remedy.
+// Advice returns the remedy with its steps.
 func (w Warning) Advice() problem.Remedy { return problem.Received(w.Cause, w.Remedy, w.Steps) }
 
-// WarningsOf converts a board's warnings for the socket.
+// WarningsOf converts a board's warnings to the form that the API uses.
 func WarningsOf(warnings []bootstrap.Warning) []Warning {
 	var all []Warning
 	for _, w := range warnings {
@@ -142,13 +156,15 @@ func WarningsOf(warnings []bootstrap.Warning) []Warning {
 
 // Blocked is a port of another board that cannot be reached.
 type Blocked struct {
-	Board string `json:"board"` // its ID
+	Board string `json:"board"` // the other board's ID
 	Port  int    `json:"port"`
-	Loss  string `json:"loss"` // "tcp", "udp", or "large": connections come about, and large packets are lost
+	// Loss is "tcp" or "udp" for the protocol that is blocked. It is "large" if connections can be opened, but large
+	// packets are lost.
+	Loss string `json:"loss"`
 }
 
-// Reports asks all boards of the fleet, through this one, how they are. It takes up to some seconds. Errors as with
-// Status.
+// Reports asks this board to collect a report from every board of the fleet. It can take a few seconds. It returns the
+// same errors as [Client.Status].
 func (c *Client) Reports(ctx context.Context) (r Reports, err error) {
 	return r, c.get(context.WithValue(ctx, mayRead{}, true), reportsPath, &r)
 }

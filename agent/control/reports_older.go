@@ -8,9 +8,11 @@ import (
 	"muster/internal/problem"
 )
 
-// Boards that run 0.2.0 or older send sentences without fields, and drop the fields of the reports that they pass on.
+// Boards that run 0.2.0 or older describe problems only in sentences, without structured fields. They also drop those
+// fields from the reports that they pass on. This file reconstructs the fields from the sentences.
 
-// Completed returns the reports with the fields that older boards leave out. It changes no field that is set.
+// Completed returns the reports with the fields that older boards leave out filled in. It does not change a field that
+// is already set.
 func (r Reports) Completed() Reports {
 	known := r.known()
 	r.Outage = r.Outage.completed()
@@ -37,7 +39,7 @@ func (r Reports) Completed() Reports {
 	return r
 }
 
-// completed returns a copy of the outage with the recovery that its hint names.
+// completed returns a copy of the outage, with LastResort extracted from its hint.
 func (o *Outage) completed() *Outage {
 	if o == nil || o.Cause != OutageVoters || o.LastResort != "" {
 		return o
@@ -47,8 +49,8 @@ func (o *Outage) completed() *Outage {
 	return &whole
 }
 
-// completed returns the warning with the fields that its sentence implies. A kind that this version does not know
-// counts as broken.
+// completed returns the warning with the fields that can be derived from its ID and text. A warning whose ID is not in
+// this version's catalogue gets the grade broken.
 func (w Warning) completed(known older.BoardIDs) Warning {
 	if w.Grade != "" {
 		return w
@@ -63,7 +65,8 @@ func (w Warning) completed(known older.BoardIDs) Warning {
 	return w
 }
 
-// known returns the boards that the reports mention. Where an older agent gives no ID, the name stands in for it.
+// known maps the names of the boards in the reports to their IDs. If an older agent does not give an ID, the name is
+// used instead.
 func (r Reports) known() older.BoardIDs {
 	ids := older.BoardIDs{}
 	for _, name := range slices.Concat(r.Gone, r.Silent) {

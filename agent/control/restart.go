@@ -9,14 +9,14 @@ import (
 	"muster/bootstrap"
 )
 
-// Restarter is an [Agent] that tells an awaited restart from one that was only requested.
+// Restarter is an [Agent] that distinguishes whether or not the caller is waiting for a restart that it has requested.
 type Restarter interface {
-	// RestartAwaited is Order for bootstrap.OrderRestart, from a caller that waits for the restart.
+	// RestartAwaited is like Agent.Order with bootstrap.OrderRestart, for a caller that waits for the restart.
 	RestartAwaited(context.Context) (refusal string, err error)
 }
 
-// RestartAwaited is Restart for a caller that waits until the restart is over. A leader then listens only briefly for
-// the restarts of other boards. Earlier versions take it for Restart.
+// RestartAwaited is like Restart, for a caller that waits until the restart is over. A leader then waits only briefly
+// to see whether other boards want to restart first. Older agents treat it as Restart.
 func (c *Client) RestartAwaited(ctx context.Context) error {
 	return c.post(ctx, bootstrap.OrderRestart, strings.NewReader(`{"awaited":true}`), nil)
 }

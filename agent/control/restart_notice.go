@@ -6,18 +6,20 @@ import (
 	"time"
 )
 
-// restartTakes is the longest that a command waits for an agent that has announced its restart.
+// restartTakes is the longest time that a command waits for an agent that has announced its restart.
 const restartTakes = 20 * time.Second
 
 func restartNote(runDir string) string { return filepath.Join(runDir, "restarting") }
 
-// AnnounceRestart tells commands that the sockets will be missing for a moment. Without the note they only fail sooner.
+// AnnounceRestart writes a file that tells commands that the sockets will be missing for a moment. It ignores errors,
+// because without the file, commands merely fail instead of waiting.
 func AnnounceRestart(runDir string) {
 	_ = os.Remove(restartNote(runDir))
 	_ = os.WriteFile(restartNote(runDir), nil, 0o600)
 }
 
-// RestartAnnounced returns when an agent last announced a restart; zero if none has since the service was started.
+// RestartAnnounced returns when an agent last announced a restart. It returns the zero time if none has done so since
+// the service was started.
 func RestartAnnounced(runDir string) time.Time {
 	note, err := os.Stat(restartNote(runDir))
 	if err != nil {

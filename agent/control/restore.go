@@ -15,124 +15,145 @@ import (
 	"muster/internal/problem"
 )
 
-// Restoring is what goes with the order to bring keys of the cluster back to what old data has.
+// Restoring is a request to restore keys of the running cluster from older data, which the comments call the source.
 type Restoring struct {
-	From    string `json:"from"`    // a snapshot that this board keeps, or an entry of its archive
-	Prefix  string `json:"prefix"`  // only keys that begin with it; "": all
-	Missing bool   `json:"missing"` // only keys that the cluster does not have: nothing is overwritten or removed
-	Check   bool   `json:"check"`   // change nothing, and tell what would be changed
-	// Since is the revision after which the writes of clients are left alone, usually the Revision of an earlier check.
-	// 0: the cluster's revision when the order arrives.
+	From    string `json:"from"`    // the source: a snapshot on this board, or an entry of its archive
+	Prefix  string `json:"prefix"`  // restore only keys with this prefix, or all keys if it is ""
+	Missing bool   `json:"missing"` // restore only missing keys, and overwrite or delete nothing
+	Check   bool   `json:"check"`   // change nothing, and only report what would change
+	// Since protects the keys that clients have written after this revision. It is usually the Revision that an earlier
+	// check has returned. 0 means the cluster's revision when the request arrives.
 	Since int64 `json:"since,omitempty"`
-	// After limits the order to keys that the old data wrote or deleted after this revision; 0: all keys.
+	// After limits the restore to keys that were written or deleted in the source after this revision. 0 means all
+	// keys.
 	After int64 `json:"after,omitempty"`
-	// Revision takes the old data from the history in From or, without From, from the cluster's own; 0: it does not.
+	// Revision, unless it is 0, restores the keys as they were at that revision. They are read from the history in
+	// From, or from the cluster's own history if From is empty.
 	Revision int64 `json:"revision,omitempty"`
-	// TellLeft asks for a last comparison after the changes. The keys that it finds are told with Left set.
+	// TellLeft asks for a final comparison after the restore. The keys that still differ are reported with
+	// Difference.Left set.
 	TellLeft bool `json:"tell_left,omitempty"`
-	// KeysOnly asks for differences whose values are empty, or null as usual. An older agent sends the values.
+	// KeysOnly asks for differences without their values. A value is then empty if the key exists, and null as usual if
+	// it does not. An older agent sends the values anyway.
 	KeysOnly bool `json:"keys_only,omitempty"`
-	// Reuse lets the agent keep the comparison of a check for the same order with Since set to the check's Revision.
-	// That order may then tell only the keys with Left set. An older agent compares again.
+	// Reuse lets the agent keep the comparison that it makes for a check, and use it for the same request with Since
+	// set to the check's Revision. That second request may then report only the keys that have Difference.Left set. An
+	// older agent compares the data again.
 	Reuse bool `json:"reuse,omitempty"`
-	// Resume is the ID of an unfinished restore, which is finished. Of the other fields only Check counts then.
+	// Resume is the ID of an unfinished restore to continue. All other fields except Check are then ignored.
 	Resume string `json:"resume,omitempty"`
-	// ID names a new order, so that its sender can find it in LongOrders; "": the agent draws one.
+	// ID identifies a new operation, so that the caller can find it in [LongOrders]. If it is "", the agent generates
+	// one.
 	ID string `json:"id,omitempty"`
 }
 
-// UndoSuffix turns the name of the snapshot from before a restore into the source that undoes only that restore.
+// UndoSuffix is appended to the name of the snapshot that was taken before a restore. The result names a source that
+// undoes only that restore.
 const UndoSuffix = ".undo"
 
 // Snapshot returns From without UndoSuffix.
 func (r Restoring) Snapshot() string { return strings.TrimSuffix(r.From, UndoSuffix) }
 
-// IsUndo reports whether the order undoes a restore. With a revision it reads the snapshot's history instead.
+// IsUndo reports whether the request undoes a restore. A request with a revision does not, because it reads the
+// snapshot's history instead.
 func (r Restoring) IsUndo() bool { return r.Snapshot() != r.From && r.Revision == 0 }
 
-// Outside is what goes before data of etcd that no board keeps, such as that on an old card.
+// Outside describes etcd data that is not stored by any board, such as the data on an old SD card. In a salvage
+// request, it is sent ahead of the data itself.
 type Outside struct {
-	Path   string `json:"path"`   // where it lies, for messages
-	Size   int64  `json:"size"`   // bytes of its database
-	Prefix string `json:"prefix"` // only keys that begin with it; "": all
-	// After is as in Restoring. An older agent tells all keys.
+	Path   string `json:"path"`   // the location of the data, for use in messages
+	Size   int64  `json:"size"`   // the size of its database in bytes
+	Prefix string `json:"prefix"` // compare only keys with this prefix, or all keys if it is ""
+	// After is the same as in [Restoring]. An older agent ignores it, and reports all keys.
 	After int64 `json:"after,omitempty"`
 }
 
-// Difference is a key that old data and the cluster do not hold alike. Keys and values are in base64, as etcdctl writes
-// them.
+// Difference is a key that differs between the source of a restore and the running cluster. In JSON, keys and values
+// are in base64, as etcdctl writes them.
 type Difference struct {
 	Key         []byte `json:"key"`
-	Old         []byte `json:"old"`          // null: the old data does not have the key
-	OldRevision int64  `json:"old_revision"` // of its last change there
-	Now         []byte `json:"now"`          // null: the cluster does not have the key
+	Old         []byte `json:"old"`          // the value in the source, or null if the key is not there
+	OldRevision int64  `json:"old_revision"` // the revision of the key's last change in the source
+	Now         []byte `json:"now"`          // the value in the cluster, or null if the key is not there
 	NowRevision int64  `json:"now_revision"`
-	Left        bool   `json:"left,omitempty"` // a client wrote or deleted the key during the restore, and that stands
-	Held        bool   `json:"held,omitempty"` // a live lease holds the key, so a restore leaves it alone
+	// Left is true if a client wrote or deleted the key during the restore. The client's change is kept.
+	Left bool `json:"left,omitempty"`
+	// Held is true if the key is attached to a live lease. A restore does not change such a key.
+	Held bool `json:"held,omitempty"`
 }
 
-// After reports whether the difference comes from a write or deletion that the old data made after a revision, up to
-// which it had the same keys as the cluster. Every difference is after revision 0. The old data must reach beyond that
-// revision.
+// After reports whether the difference comes from a write or deletion in the source after the given revision. The
+// source must have had the same keys as the cluster up to that revision, and must reach beyond it. Every difference
+// counts as being after revision 0.
 func (d Difference) After(revision int64) bool {
 	return revision == 0 || bootstrap.Suspicion{Since: revision}.Lost(d.OldRevision, d.NowRevision)
 }
 
-// Restored is what came of it.
+// Restored is the result of a restore.
 type Restored struct {
-	Saved    string `json:"saved"`              // the snapshot that was taken before; "": nothing had to be changed
-	Returned int    `json:"returned"`           // keys that the cluster did not have
-	Changed  int    `json:"changed"`            // keys that had another value
-	Removed  int    `json:"removed"`            // keys that the old data does not have
-	Left     int    `json:"left"`               // keys of all those that somebody changed meanwhile, and that stay so
-	Revision int64  `json:"revision,omitempty"` // of the cluster, with which the old data was compared
-	// Expired counts the keys of the cluster's history that are left out because their leases have ended.
+	// Saved is the snapshot that was taken before the restore. It is "" if nothing had to be changed.
+	Saved string `json:"saved"`
+	// Returned counts the keys that were missing from the cluster.
+	Returned int `json:"returned"`
+	// Changed counts the keys that had a different value.
+	Changed int `json:"changed"`
+	// Removed counts the keys that are not in the source.
+	Removed int `json:"removed"`
+	// Left counts those of the keys above that a client changed during the restore, and that keep the client's change.
+	Left int `json:"left"`
+	// Revision is the cluster's revision with which the source was compared.
+	Revision int64 `json:"revision,omitempty"`
+	// Expired counts the keys in the cluster's history that are skipped because their leases have expired.
 	Expired int `json:"expired,omitempty"`
-	// Held counts the keys that are left out because a restore would take them from a live lease.
+	// Held counts the keys that are skipped because restoring them would detach them from a live lease.
 	Held int `json:"held,omitempty"`
-	// NoLog says that the log of the old data is gone or damaged, so that its last writes may be missing.
+	// NoLog is true if the source's raft log is missing or damaged, so that its last writes may be missing.
 	NoLog bool `json:"no_log,omitempty"`
-	// Undo is the source of a restore that takes back only the writes of this one. An older agent sends none.
+	// Undo is the source to restore from in order to undo only the writes of this restore. An older agent does not send
+	// it.
 	Undo string `json:"undo,omitempty"`
-	// Refusal says why the keys cannot be restored, and what helps; "" if they can.
+	// Refusal says why the keys cannot be restored, and what to do about it. It is "" if they can be restored.
 	Refusal string `json:"refusal,omitempty"`
-	// Refused has the fields of Refusal; an older agent sends none.
+	// Refused has the structured form of Refusal. An older agent does not send it.
 	Refused *problem.Fields `json:"refused,omitempty"`
-	// Unfinished is the ID with which a failed restore can be resumed; "" if it cannot.
+	// Unfinished is the ID with which a failed restore can be resumed. It is "" if the restore cannot be resumed.
 	Unfinished string `json:"unfinished,omitempty"`
-	// From and Prefix are those of the order that was resumed.
+	// From and Prefix repeat the original request when a restore is resumed.
 	From   string `json:"from,omitempty"`
 	Prefix string `json:"prefix,omitempty"`
 }
 
-// Err returns the refusal as an error that wraps ErrRefused, or nil.
+// Err returns the refusal as an error that wraps ErrRefused, or nil if there is none.
 func (r Restored) Err() error { return r.Refused.Refusal(r.Refusal).Err() }
 
-// Aside is an entry of the archive: data that a board gave up.
+// Aside is an entry of the archive, which contains the etcd data that a board has stopped using.
 type Aside struct {
 	Name    string    `json:"name"`
-	At      time.Time `json:"at"`      // when it was set aside, by the board's clock; zero: not known
-	Why     string    `json:"why"`     // the row that gave it up; "": not known
-	Cluster string    `json:"cluster"` // "": not known
-	Size    int64     `json:"size"`    // bytes on the disk
+	At      time.Time `json:"at"`      // when it was archived, by the board's clock, or zero if unknown
+	Why     string    `json:"why"`     // the state in which the board archived it, or "" if unknown
+	Cluster string    `json:"cluster"` // the ID of the data's cluster, or "" if unknown
+	Size    int64     `json:"size"`    // its size on disk in bytes
 }
 
 const (
 	restorePath = "/v1/restore"
 	archivePath = "/v1/archive"
-	// restoreRestPath is restorePath for Restoring.Resume, which an older agent would ignore.
+	// restoreRestPath is used instead of restorePath to resume a restore, because an older agent would ignore
+	// Restoring.Resume.
 	restoreRestPath = "/v1/restore/resume"
 	salvagePath     = "/v1/salvage"
 )
 
-// restoreRequest is the body of a request to restore.
+// restoreRequest is the body of a restore request.
 type restoreRequest struct {
 	Restoring
-	// TellWaits asks for lines with Waiting, which an older command cannot read.
+	// TellWaits asks for lines with Waiting set. They are sent only on request, because an older command cannot read
+	// them.
 	TellWaits bool `json:"tell_waits,omitempty"`
 }
 
-// restoreLine is one line of the answer to a restore: differences, then what came of it or what it failed of.
+// restoreLine is one line of the response to a restore. The differences come first, and the last line has the result
+// and any error.
 type restoreLine struct {
 	Difference *Difference `json:"difference,omitempty"`
 	Waiting    string      `json:"waiting,omitempty"` // see OnWait
@@ -140,11 +161,12 @@ type restoreLine struct {
 	lineFailure
 }
 
-// lineFailure is the error in the last line of an answer, whose status was sent long before.
+// lineFailure is the error in the last line of a streamed response. It cannot be an HTTP status, because that was sent
+// long before.
 type lineFailure struct {
 	Failed  string          `json:"failed,omitempty"`
 	Refusal *problem.Fields `json:"refusal,omitempty"`
-	Steps   problem.Steps   `json:"steps,omitzero"` // of an error that is no refusal
+	Steps   problem.Steps   `json:"steps,omitzero"` // the remedy of an error other than a refusal
 }
 
 func lineFailureOf(err error) lineFailure {
@@ -172,7 +194,7 @@ func handleRestore(mux *http.ServeMux, k Keeper) {
 		receive(mux, path, maxOrder, func(ctx context.Context, w http.ResponseWriter, how restoreRequest) {
 			if how.TellWaits {
 				ctx = OnWait(ctx, func(why string) {
-					// The restore goes on whether or not the line arrives.
+					// The restore continues whether or not the line arrives.
 					_ = json.NewEncoder(w).Encode(restoreLine{Waiting: why})
 					_ = http.NewResponseController(w).Flush()
 				})
@@ -196,21 +218,21 @@ func handleRestore(mux *http.ServeMux, k Keeper) {
 	})
 }
 
-// tellDifferences answers with a line for each difference, and one for what came of it all.
+// tellDifferences writes a response with one line for each difference, and a last line with the result.
 func tellDifferences(w http.ResponseWriter, find func(tell func(Difference) error) (Restored, error)) {
 	lines := json.NewEncoder(w)
 	done, err := find(func(d Difference) error { return lines.Encode(restoreLine{Difference: &d}) })
-	// A reader that went away is its own problem.
+	// If the client has disconnected, there is nobody to report the error to.
 	_ = lines.Encode(restoreLine{Done: &done, lineFailure: lineFailureOf(err)})
 }
 
-// Archive lists what this board gave up and still has.
+// Archive lists the entries of this board's archive.
 func (c *Client) Archive(ctx context.Context) (list []Aside, err error) {
 	return list, c.get(ctx, archivePath, &list)
 }
 
-// Restore has this board bring keys back, calls tell with each key that differs, and waits as long as ctx allows. After
-// an error some keys may have been changed: what is returned says how many.
+// Restore asks this board to restore keys, calls tell for each key that differs, and waits as long as ctx allows. Some
+// keys may have been changed even if it returns an error, and the result then says how many.
 func (c *Client) Restore(ctx context.Context, how Restoring, tell func(Difference)) (Restored, error) {
 	body, err := json.Marshal(restoreRequest{Restoring: how, TellWaits: true})
 	if err != nil {
@@ -223,14 +245,14 @@ func (c *Client) Restore(ctx context.Context, how Restoring, tell func(Differenc
 	return c.differences(ctx, path, bytes.NewReader(body), tell)
 }
 
-// Salvage sends this board the data of a stopped etcd, packed by snapshots.Outside, and calls tell with each key that
-// the cluster does not hold alike. Neither of them is changed.
+// Salvage sends this board the data of a stopped etcd, as packed by snapshots.Outside, and calls tell for each key that
+// differs from the cluster. It changes neither that data nor the cluster.
 func (c *Client) Salvage(ctx context.Context, what Outside, packed io.Reader, tell func(Difference)) error {
 	_, err := c.SalvageWithResult(ctx, what, packed, tell)
 	return err
 }
 
-// differences sends a request, and reads what tellDifferences answers.
+// differences sends a request, and reads the response that tellDifferences writes.
 func (c *Client) differences(ctx context.Context, path string, body io.Reader, tell func(Difference)) (Restored,
 	error) {
 	resp, err := c.withoutTimeout().do(ctx, http.MethodPost, path, body)

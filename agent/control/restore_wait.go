@@ -6,13 +6,14 @@ type waitKey struct{}
 
 type waitListener struct{ say func(why string) }
 
-// OnWait returns a context under which a restore calls say when it begins to wait. It works on both sides of the socket.
-// An older agent reports nothing.
+// OnWait returns a context that makes a restore call say whenever it begins to wait for something. It works both in the
+// client and in the agent. An older agent does not report its waits.
 func OnWait(ctx context.Context, say func(why string)) context.Context {
 	return context.WithValue(ctx, waitKey{}, &waitListener{say})
 }
 
-// SayWait tells the listener of [OnWait], if there is one, what a restore waits for and what helps.
+// SayWait tells the function that was registered with [OnWait], if there is one, what a restore is waiting for and what
+// would help.
 func SayWait(ctx context.Context, why string) {
 	if l, ok := ctx.Value(waitKey{}).(*waitListener); ok {
 		l.say(why)

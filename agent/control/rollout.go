@@ -10,40 +10,43 @@ import (
 	"muster/internal/rollout"
 )
 
-// Rollout is how far the fleet's rollout is.
+// Rollout is the progress of the fleet's rollout.
 type Rollout = rollout.Progress
 
-// Edition is one version of the fleet's settings. Number 0 means the profile files alone.
+// Edition is a settings revision, which is a numbered version of the fleet's settings that overrides the profile files.
+// Number 0 means that only the profile files apply.
 type Edition struct {
 	Number int64             `json:"number"`
 	Values map[string]string `json:"values"` // YAML values, by keys such as "etcd.quota"
 }
 
-// Editions are the settings that all boards are to run, and those before.
+// Editions has the settings revision that all boards should run, and the one before it.
 type Editions struct {
 	Desired  Edition `json:"desired"`
 	Previous Edition `json:"previous"`
-	Newest   string  `json:"newest"` // the ID of the last edition that was ordered, even if it failed
-	// Restored is what this board would run with after going back: Previous, and the edits of its file that won over it.
+	Newest   string  `json:"newest"` // the ID of the last requested revision, even if it has failed
+	// Restored has the settings that this board would use after a rollback. They are those of Previous, together with
+	// the edits of its profile file that had overridden them.
 	Restored map[string]string `json:"restored,omitempty"`
 }
 
-// EditionOrder orders the next edition.
+// EditionOrder is a request to roll out a new settings revision.
 type EditionOrder struct {
-	Values map[string]string `json:"values"` // none: the profile files apply alone again
-	After  string            `json:"after"`  // Editions.Newest as the owner saw it
-	// Back returns each board to what it ran with under Editions.Previous. Older agents take Values instead.
+	Values map[string]string `json:"values"` // if empty, only the profile files apply again
+	After  string            `json:"after"`  // the Editions.Newest on which the request is based
+	// Back rolls each board back to the settings that it used under Editions.Previous. Older agents ignore it, and
+	// apply Values instead.
 	Back bool `json:"back,omitempty"`
 }
 
-// Roller is an Agent that supports rollouts. A refusal is an error that wraps ErrRefused.
+// Roller is an Agent that supports rollouts. If it refuses a request, the error wraps ErrRefused.
 type Roller interface {
 	Rollout(context.Context) (Rollout, error)
 	RolloutRequest(context.Context, rollout.Request) (rollout.Reply, error)
 	Editions(context.Context) (Editions, error)
-	// Apply returns the ID of the new edition.
+	// Apply starts the rollout of a settings revision, and returns the revision's ID.
 	Apply(context.Context, EditionOrder) (string, error)
-	// Resume returns what it did, in sentences.
+	// Resume resumes or cancels a rollout, and returns sentences that describe what it did.
 	Resume(ctx context.Context, cancel bool) ([]string, error)
 	Confirm(context.Context) (Snapshot, error)
 }
@@ -70,7 +73,7 @@ func handleRollouts(mux *http.ServeMux, r Roller) {
 		func(ctx context.Context, _ struct{}) (Snapshot, error) { return r.Confirm(ctx) })
 }
 
-// submit is the client's side of accept.
+// submit sends a JSON request to a route that was registered with accept, and decodes the response.
 func submit[Out, In any](ctx context.Context, c *Client, path string, in In) (out Out, err error) {
 	body, err := json.Marshal(in)
 	if err != nil {
@@ -79,40 +82,45 @@ func submit[Out, In any](ctx context.Context, c *Client, path string, in In) (ou
 	return call[Out](ctx, c, http.MethodPost, path, bytes.NewReader(body))
 }
 
-// Rollout reads how far the fleet's rollout is. Unlike Status it asks no member. Errors as with Status.
+// Rollout returns the progress of the fleet's rollout. Unlike Status, it does not query any etcd member. It returns the
+// same errors as [Client.Status].
 func (c *Client) Rollout(ctx context.Context) (r Rollout, err error) {
 	return r, c.get(context.WithValue(ctx, mayRead{}, true), rolloutPath, &r)
 }
 
-// RolloutRequest is how `agent reboot` and `agent upgrade` lead this board's change. It waits as long as ctx allows.
+// RolloutRequest sends one of the requests with which `agent reboot` and `agent upgrade` drive the change on this
+// board. It waits as long as ctx allows.
 func (c *Client) RolloutRequest(ctx context.Context, r rollout.Request) (rollout.Reply, error) {
 	return submit[rollout.Reply](ctx, c, requestPath, r)
 }
 
-// Editions reads the fleet's settings.
+// Editions returns the fleet's current and previous settings revisions.
 func (c *Client) Editions(ctx context.Context) (e Editions, err error) {
 	return e, c.get(ctx, editionsPath, &e)
 }
 
-// Apply orders the next edition of the fleet's settings, and returns its ID.
+// Apply starts the rollout of a new settings revision, and returns its ID.
 func (c *Client) Apply(ctx context.Context, a EditionOrder) (string, error) {
 	return submit[string](ctx, c, editionsPath, a)
 }
 
-// Resume frees the lock of a halted rollout. With cancel the change is stopped; without, the next board takes it.
+// Resume releases the lock of a halted rollout. If cancel is true, the change is stopped. Otherwise it continues with
+// the next board.
 func (c *Client) Resume(ctx context.Context, cancel bool) ([]string, error) {
 	return submit[[]string](ctx, c, resumePath, resumption{cancel})
 }
 
-// Confirm saves a snapshot, and lets the last member take a new minor version of etcd.
+// Confirm saves a snapshot, and then allows the last member to upgrade to a new minor version of etcd.
 func (c *Client) Confirm(ctx context.Context) (Snapshot, error) {
 	return submit[Snapshot](ctx, c, confirmPath, struct{}{})
 }
 
-// LargestDatabase returns the bytes of the largest database that a member has reported; 0 if none has.
+// LargestDatabase returns the size in bytes of the largest database that a member has reported, or 0 if none has
+// reported one.
 func (s Status) LargestDatabase() (size int64) { return s.QuotaNeeded(false) }
 
-// QuotaNeeded returns the largest [bootstrap.Database.QuotaNeeded] of the members; 0 if none has reported its database.
+// QuotaNeeded returns the largest [bootstrap.Database.QuotaNeeded] among the members, or 0 if none has reported its
+// database.
 func (s Status) QuotaNeeded(headroom bool) (size int64) {
 	for _, m := range s.Members {
 		var d bootstrap.Database

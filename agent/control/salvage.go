@@ -8,7 +8,7 @@ import (
 	"io"
 )
 
-// SalvageWithResult is [Client.Salvage] that also returns what the agent found out about the data.
+// SalvageWithResult is like [Client.Salvage], but also returns what the agent has found out about the data.
 func (c *Client) SalvageWithResult(ctx context.Context, what Outside, packed io.Reader,
 	tell func(Difference)) (Restored, error) {
 	order, err := json.Marshal(what)

@@ -8,24 +8,24 @@ import (
 	"muster/bootstrap"
 )
 
-// Secret tells how far a change of the fleet's secret is. No secret is in it.
+// Secret is the progress of a rotation of the fleet's secret. It does not contain any secret.
 type Secret struct {
-	Name  string `json:"name"` // of the present one: the first digits of its fingerprint
-	Next  string `json:"next"` // of the one that is to come; "" none is
+	Name  string `json:"name"` // the current secret's name, which is the start of its fingerprint
+	Next  string `json:"next"` // the new secret's name, or "" if there is none
 	Phase string `json:"phase"`
-	// WaitsFor names what the change waits for: boards, each with its reason.
+	// WaitsFor lists the boards that the rotation is waiting for, each with the reason.
 	WaitsFor []string `json:"waits_for"`
 }
 
-// The phases of a change of the secret, as this board sees them.
+// The phases of a rotation, as this board sees them.
 const (
-	SecretSettled = "settled" // there is one secret
-	SecretComing  = "coming"  // the next one is handed out, and nobody uses it yet
-	SecretBoth    = "both"    // this board understands both, and uses the former
-	SecretNext    = "next"    // this board uses the next one, and still understands the former
+	SecretSettled = "settled" // there is only one secret
+	SecretComing  = "coming"  // the new secret is being distributed, and no board uses it yet
+	SecretBoth    = "both"    // this board accepts both secrets, and uses the old one
+	SecretNext    = "next"    // this board uses the new secret, and still accepts the old one
 )
 
-// Words says in a few words how far the change is; "" while there is none.
+// Words briefly describes the progress of the rotation, or returns "" if there is none.
 func (s Secret) Words() string {
 	text := map[string]string{
 		SecretComing: "sending the new secret to all boards",
@@ -36,45 +36,48 @@ func (s Secret) Words() string {
 	case len(s.WaitsFor) == 0:
 		return text
 	case text == "":
-		text = "the secret rotation is not finished yet" // a board that has not begun is settled too
+		text = "the secret rotation is not finished yet" // a board that has not begun is also SecretSettled
 	}
 	return text + ", waiting for " + strings.Join(s.WaitsFor, ", ")
 }
 
-// Rotate has another secret drawn for the whole fleet. The error wraps ErrRefused, with the reason, if not all boards
-// can follow.
+// Rotate starts a rotation to a newly generated secret for the whole fleet. The error wraps ErrRefused and gives the
+// reason if some board could not take part.
 func (c *Client) Rotate(ctx context.Context) error {
 	return c.post(ctx, bootstrap.OrderRotate, nil, nil)
 }
 
-// FinishRotate gives up the former secret as soon as all boards use the next one. The error wraps ErrRefused if there
-// is none.
+// FinishRotate retires the old secret as soon as all boards use the new one. The error wraps ErrRefused if there is no
+// rotation to finish.
 func (c *Client) FinishRotate(ctx context.Context) error {
 	return c.post(ctx, bootstrap.OrderRotateFinish, nil, nil)
 }
 
-// StopRotate calls off the next secret. The error wraps ErrRefused once boards understand it.
+// StopRotate cancels a rotation. The error wraps ErrRefused if boards already accept the new secret.
 func (c *Client) StopRotate(ctx context.Context) error {
 	return c.post(ctx, bootstrap.OrderRotateStop, nil, nil)
 }
 
-// Expulsion is an order to give the fleet another secret without some boards.
+// Expulsion is a request to give the fleet a new secret that some boards do not receive.
 type Expulsion struct {
-	Boards []string `json:"boards"` // by name or ID
-	// Check: nothing is ordered. It is only asked whether that would be refused, and who follows.
+	Boards []string `json:"boards"` // the names or IDs of the boards to expel
+	// Check makes the request a dry run, which only reports whether it would be refused and which boards would receive
+	// the new secret.
 	Check bool `json:"check"`
 }
 
-// Followers are the names of the boards that get the next secret, and of those that are off and stay behind.
+// Followers is the response to an [Expulsion]. Follow names the boards that receive the new secret, and Behind those
+// that miss it because they are offline.
 type Followers struct {
 	Follow []string `json:"follow"`
 	Behind []string `json:"behind"`
-	// Renewed are those that follow with another key than they had at first, and since when.
+	// Renewed lists the boards in Follow whose key is not the one that they first presented, each with the time of the
+	// change.
 	Renewed map[string]time.Time `json:"renewed,omitempty"`
 }
 
-// Expel gives the fleet another secret without some boards, or only asks whether it would. The error wraps ErrRefused,
-// with the reason, if not all others can follow.
+// Expel gives the fleet a new secret that the expelled boards do not receive, or only checks whether it would. The
+// error wraps ErrRefused and gives the reason if some other board could not take part.
 func (c *Client) Expel(ctx context.Context, e Expulsion) (who Followers, err error) {
 	return give[Followers](ctx, c, bootstrap.OrderExpel, e)
 }

@@ -9,16 +9,19 @@ import (
 	"muster/profiles"
 )
 
-// Rekeyer is an Agent that takes the fleet's next secret from the caller, who can thus store it before the order. No
-// route reveals the secret of an expulsion. A refusal is an error that wraps ErrRefused.
+// Rekeyer is an Agent that accepts the fleet's new secret from the caller, so that the caller can store the secret
+// before the change begins. No route reveals the new secret of an expulsion. If the agent refuses a request, the error
+// wraps ErrRefused.
 type Rekeyer interface {
-	// ChangeSecret starts a rotation to next, or with boards their expulsion. A repeated order changes nothing.
+	// ChangeSecret starts a rotation to the secret next, or an expulsion if boards are given. Repeating a request
+	// changes nothing.
 	ChangeSecret(ctx context.Context, next profiles.Secret, expelled []string) error
-	// NextSecret returns the next secret of a rotation, which every holder of the present one can obtain.
+	// NextSecret returns the new secret of a rotation. Anyone who has the current secret can obtain it.
 	NextSecret(context.Context) (profiles.Secret, error)
 }
 
-// The orders have routes of their own, because an older agent would ignore the secret and draw another.
+// These requests have their own routes. On the routes of Rotate and Expel, an older agent would ignore the caller's
+// secret and generate a different one.
 const (
 	secretPath   = "/v1/secret"
 	rotateToPath = secretPath + "/rotate"
@@ -27,7 +30,7 @@ const (
 
 type nextSecret struct {
 	Secret string   `json:"secret"`
-	Boards []string `json:"boards,omitempty"` // to expel, by name or ID
+	Boards []string `json:"boards,omitempty"` // the names or IDs of the boards to expel
 }
 
 func handleNextSecret(mux *http.ServeMux, r Rekeyer) {
@@ -44,19 +47,20 @@ func handleNextSecret(mux *http.ServeMux, r Rekeyer) {
 					http.StatusBadRequest)
 				return
 			}
-			// Success has no body: by now an expulsion may have ended the caller's right to one.
+			// A successful response has no body, because an expulsion may already have ended the caller's right to
+			// receive one.
 			taken(w, "", r.ChangeSecret(ctx, next, order.Boards))
 		})
 	}
 }
 
-// ChangeSecret is Rotate, or with boards Expel, to a secret that the caller has drawn.
+// ChangeSecret is like Rotate, or like Expel if boards are given, but uses a secret that the caller has generated.
 func (c *Client) ChangeSecret(ctx context.Context, next profiles.Secret, expelled []string) error {
 	path := rotateToPath
 	if len(expelled) > 0 {
 		path = expelToPath
 	}
-	body, _ := json.Marshal(nextSecret{next.Reveal(), expelled}) // strings cannot fail
+	body, _ := json.Marshal(nextSecret{next.Reveal(), expelled}) // encoding strings cannot fail
 	resp, err := c.do(ctx, http.MethodPost, path, bytes.NewReader(body))
 	if err != nil {
 		return err
@@ -68,7 +72,8 @@ func (c *Client) ChangeSecret(ctx context.Context, next profiles.Secret, expelle
 	return nil
 }
 
-// NextSecret reads the next secret of a rotation. The error wraps ErrRefused if there is none, and in an expulsion.
+// NextSecret returns the new secret of a rotation. The error wraps ErrRefused if there is no rotation, or if the change
+// is an expulsion.
 func (c *Client) NextSecret(ctx context.Context) (profiles.Secret, error) {
 	var next nextSecret
 	if err := c.get(ctx, secretPath, &next); err != nil {

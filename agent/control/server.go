@@ -13,17 +13,17 @@ import (
 	"muster/internal/problem"
 )
 
-// SocketPath returns the path of the control socket of the agent with that run directory. Whoever may open it may read
-// everything and give orders.
+// SocketPath returns the path of the control socket in an agent's run directory. Anyone who can open that socket can
+// read everything and send all commands.
 func SocketPath(runDir string) string { return filepath.Join(runDir, "agent.sock") }
 
-// StatusSocketPath returns the path of the status socket, which lies beside a control socket. It shows the same status
-// to everybody on the board and takes no orders.
+// StatusSocketPath returns the path of the status socket, which is in the same directory as the control socket. It
+// shows the same status to every user of the board, and does not accept commands.
 func StatusSocketPath(control string) string {
 	return filepath.Join(filepath.Dir(control), "status.sock")
 }
 
-// The paths of the requests. An order is a POST to its own name.
+// The paths of the basic routes. A command for the reconcile loop is a POST to a path with its name (see orderPath).
 const (
 	statusPath  = "/v1/status"
 	explainPath = "/v1/explain"
@@ -34,30 +34,31 @@ const (
 
 func orderPath(what bootstrap.Order) string { return "/v1/" + string(what) }
 
-// Agent is the daemon as its sockets see it. An error means that it cannot answer now, and why: the client gets both.
+// Agent is the interface that the daemon implements for its sockets. An error means that the daemon cannot handle the
+// request now, and its message is passed on to the client.
 type Agent interface {
 	Status(context.Context) (Status, error)
 	Explain(context.Context) (Explanation, error)
-	// State returns everything that the present decision rests on.
+	// State returns the complete input of the current decision.
 	State(context.Context) (any, error)
 	Access(context.Context) (Access, error)
-	// Events returns what happened on this board after the event with that number, the oldest first; 0: all that is
-	// kept.
+	// Events returns this board's events after the one with the given number, oldest first. With 0 it returns all
+	// stored events.
 	Events(ctx context.Context, after uint64) ([]Event, error)
-	// Reports asks all boards of the fleet how they are.
+	// Reports collects a report from every board of the fleet.
 	Reports(context.Context) (Reports, error)
-	// Order gives an order. It returns "" once the order is taken, else why it is refused. A refusal with fields is an
-	// error that wraps ErrRefused instead.
+	// Order passes a command to the reconcile loop. It returns "" once the command is accepted, or the reason why it is
+	// refused. A refusal that has structured fields is returned as an error that wraps ErrRefused instead.
 	Order(ctx context.Context, what bootstrap.Order) (refusal string, err error)
-	// Recover is Order for bootstrap.OrderRecover.
+	// Recover is like Order for bootstrap.OrderRecover, which has arguments and a result.
 	Recover(context.Context, Recovery) (by Heir, refusal string, err error)
-	// Expel is Order for bootstrap.OrderExpel.
+	// Expel is like Order for bootstrap.OrderExpel, which has arguments and a result.
 	Expel(context.Context, Expulsion) (who Followers, refusal string, err error)
 	Keeper
 	Issuer
 }
 
-// StatusHandler answers what everybody on the board may know.
+// StatusHandler serves the read-only routes that every user of the board may use.
 func StatusHandler(a Agent) *http.ServeMux {
 	mux := http.NewServeMux()
 	answer(mux, statusPath, a.Status)
@@ -79,7 +80,7 @@ func StatusHandler(a Agent) *http.ServeMux {
 	return mux
 }
 
-// Handler answers everything that StatusHandler does, and takes orders.
+// Handler serves the routes of StatusHandler, and all others that the agent supports.
 func Handler(a Agent) *http.ServeMux {
 	mux := StatusHandler(a)
 	answer(mux, statePath, a.State)
@@ -134,22 +135,23 @@ func Handler(a Agent) *http.ServeMux {
 	return mux
 }
 
-// How many bytes may go with an order, and with one of a rollout: twice the largest profile.
+// maxOrder is the size limit in bytes for the body of a request. Requests about rollouts have the limit maxRollout,
+// which is twice the size of the largest profile.
 const maxOrder, maxRollout = 16 << 10, 128 << 10
 
-// refusalHeader carries the fields of a refusal as JSON, with DEL escaped, which no header may hold. The body is the
-// whole sentence, which older commands print.
+// refusalHeader carries the structured fields of a refusal as JSON. The character DEL is escaped, because headers must
+// not contain it. The response's body has the complete message, which older commands print.
 const refusalHeader = "Muster-Refusal"
 
-// stepsHeader carries the steps of any other error's remedy in the same way.
+// stepsHeader carries the steps of the remedy for any other error, in the same encoding.
 const stepsHeader = "Muster-Steps"
 
 func setJSONHeader[T *problem.Fields | problem.Steps](w http.ResponseWriter, name string, value T) {
-	text, _ := json.Marshal(value) // strings cannot fail
+	text, _ := json.Marshal(value) // encoding strings cannot fail
 	w.Header().Set(name, strings.ReplaceAll(string(text), "\x7f", `\u007f`))
 }
 
-// taken answers an order.
+// taken responds to a command with its error or refusal. If there is neither, the response is an empty 200 OK.
 func taken(w http.ResponseWriter, refusal string, err error) {
 	switch {
 	case err != nil:
@@ -180,12 +182,12 @@ func reply(w http.ResponseWriter, said any, err error) {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 	default:
 		w.Header().Set("Content-Type", "application/json")
-		// A reader that went away is its own problem.
+		// If the client has disconnected, there is nobody to report the error to.
 		_ = json.NewEncoder(w).Encode(said)
 	}
 }
 
-// receive handles a POST with a JSON body of up to limit bytes.
+// receive registers a handler for a POST with a JSON body of up to limit bytes.
 func receive[In any](mux *http.ServeMux, path string, limit int64, do func(context.Context, http.ResponseWriter, In)) {
 	mux.HandleFunc("POST "+path, func(w http.ResponseWriter, r *http.Request) {
 		var in In
@@ -197,7 +199,7 @@ func receive[In any](mux *http.ServeMux, path string, limit int64, do func(conte
 	})
 }
 
-// accept is receive with an answer in JSON.
+// accept is like receive, but also encodes the handler's result as JSON.
 func accept[In, Out any](mux *http.ServeMux, path string, limit int64, do func(context.Context, In) (Out, error)) {
 	receive(mux, path, limit, func(ctx context.Context, w http.ResponseWriter, in In) {
 		out, err := do(ctx, in)
@@ -205,7 +207,7 @@ func accept[In, Out any](mux *http.ServeMux, path string, limit int64, do func(c
 	})
 }
 
-// acceptOrder is accept for an order that the loop may refuse.
+// acceptOrder is like accept, for a command that the reconcile loop may refuse.
 func acceptOrder[In, Out any](mux *http.ServeMux, what bootstrap.Order, do func(context.Context, In) (Out, string, error)) {
 	receive(mux, orderPath(what), maxOrder, func(ctx context.Context, w http.ResponseWriter, in In) {
 		out, refusal, err := do(ctx, in)

@@ -8,22 +8,25 @@ import (
 	"muster/internal/signed"
 )
 
-// Following is a board's part in signed orders.
+// Following is a board's progress with signed upgrades and reboots, which the code calls signed orders.
 type Following struct {
-	Arch string `json:"arch"` // as Debian names it
-	// The serial numbers of the last orders that the board has followed; 0: none.
+	Arch string `json:"arch"` // the board's architecture, as Debian names it
+	// Package and Reboot are the serial numbers of the last signed upgrade and reboot that the board has followed, or 0
+	// if there is none.
 	Package int64 `json:"package"`
 	Reboot  int64 `json:"reboot"`
-	// Failures says why the fleet has stopped an order, and Troubles why this board cannot follow one. Both are by ID.
+	// Failures says why the fleet has stopped a signed upgrade or reboot, and Troubles says why this board cannot carry
+	// one out. Both are indexed by the ID of the upgrade or reboot.
 	Failures map[string]string `json:"failures,omitempty"`
 	Troubles map[string]string `json:"troubles,omitempty"`
 }
 
-// Starter is an Agent that takes signed orders. A refusal is an error that wraps ErrRefused.
+// Starter is an Agent that accepts signed upgrades and reboots. If it refuses a request, the error wraps ErrRefused.
 type Starter interface {
-	// CheckOrder returns the public key that signed the order, if this board would start it.
+	// CheckOrder checks that this board would start a signed upgrade or reboot, and returns the public key that signed
+	// it.
 	CheckOrder(context.Context, signed.Envelope) (key string, err error)
-	// StartOrder takes the file of `agent rollout sign`.
+	// StartOrder starts the rollout of a file that `agent rollout sign` has written.
 	StartOrder(context.Context, io.Reader) error
 }
 
@@ -36,18 +39,20 @@ func handleSignedOrders(mux *http.ServeMux, s Starter) {
 	accept(mux, checkOrderPath, maxRollout, s.CheckOrder)
 	mux.HandleFunc("POST "+startOrderPath, func(w http.ResponseWriter, r *http.Request) {
 		err := s.StartOrder(r.Context(), r.Body)
-		// A client that is still sending would see a broken pipe instead of the answer.
+		// Read the rest of the body, because a client that is still sending would see a broken pipe instead of the
+		// response.
 		_, _ = io.Copy(io.Discard, r.Body)
 		reply(w, struct{}{}, err)
 	})
 }
 
-// CheckOrder asks whether this board would start a signed order now, and returns the public key that signed it.
+// CheckOrder asks whether this board would start a signed upgrade or reboot now, and returns the public key that signed
+// it.
 func (c *Client) CheckOrder(ctx context.Context, e signed.Envelope) (string, error) {
 	return submit[string](ctx, c, checkOrderPath, e)
 }
 
-// StartOrder gives a signed order with its packages to the fleet.
+// StartOrder sends a signed upgrade with its packages, or a signed reboot, to the fleet and starts its rollout.
 func (c *Client) StartOrder(ctx context.Context, bundle io.Reader) error {
 	_, err := call[struct{}](ctx, c, http.MethodPost, startOrderPath, bundle)
 	return err

@@ -10,18 +10,22 @@ import (
 	"time"
 )
 
-// Export says that a snapshot has left the boards. The zero value says that no more exports are to be expected.
+// Export records that a snapshot has been copied to a place outside the boards. The zero value means that no more
+// exports are expected.
 type Export struct {
-	Cluster   string        `json:"cluster"`
-	Revision  int64         `json:"revision"`
-	WarnAfter time.Duration `json:"warn_after"` // the fleet warns if no further export follows within it; 0: never
+	Cluster  string `json:"cluster"`
+	Revision int64  `json:"revision"`
+	// WarnAfter is the time after which the fleet warns if there has been no further export. 0 means that it never
+	// warns.
+	WarnAfter time.Duration `json:"warn_after"`
 }
 
-// NoMoreExports as WarnAfter says that the owner has declined a deadline, so that the next export counts as a first one.
-// Versions up to 0.4.0 treat it like 0, and pass it on unchanged when they hear it from another board.
+// NoMoreExports is a value of WarnAfter. It means that the operator has turned the deadline off, so that the next
+// export counts as a first one. Versions up to 0.4.0 treat it like 0, and pass it on unchanged when they receive it
+// from another board.
 const NoMoreExports time.Duration = -1
 
-// Exporter is an Agent that supports exports of snapshots.
+// Exporter is an Agent that can export snapshots.
 type Exporter interface {
 	ReadSnapshot(ctx context.Context, name string, to io.Writer) error
 	NoteExport(context.Context, Export) error
@@ -29,7 +33,7 @@ type Exporter interface {
 
 const (
 	exportPath = "/v1/export"
-	// failedTrailer carries the error that has cut a snapshot short.
+	// failedTrailer is the HTTP trailer that carries the error if a snapshot could not be sent completely.
 	failedTrailer = "Muster-Failed"
 )
 
@@ -46,7 +50,7 @@ func handleExport(mux *http.ServeMux, e Exporter) {
 	})
 }
 
-// ReadSnapshot writes a snapshot of this board as etcd's own file.
+// ReadSnapshot downloads one of this board's snapshots, in etcd's own file format.
 func (c *Client) ReadSnapshot(ctx context.Context, name string, to io.Writer) error {
 	resp, err := c.withoutTimeout().do(ctx, http.MethodGet, snapshotsPath+"/"+url.PathEscape(name)+"/file", nil)
 	if err != nil {
@@ -65,7 +69,7 @@ func (c *Client) ReadSnapshot(ctx context.Context, name string, to io.Writer) er
 	return nil
 }
 
-// NoteExport tells the fleet of an export.
+// NoteExport tells the fleet that a snapshot has been exported.
 func (c *Client) NoteExport(ctx context.Context, e Export) error {
 	_, err := submit[struct{}](ctx, c, exportPath, e)
 	return err

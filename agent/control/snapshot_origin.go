@@ -2,19 +2,22 @@ package control
 
 import "slices"
 
-// Origin is what a snapshot file says about the fleet that it was taken from. Files written by stock etcd, or by an
-// agent from before this record existed, have none.
+// Origin is the record in a snapshot file that identifies the fleet in which it was taken. Files that were written by
+// stock etcd, or by an agent that predates this record, do not have one.
 type Origin struct {
-	Format int    `json:"format"` // of the record in the file
-	Fleet  string `json:"fleet"`  // the profile's cluster name
-	// Clusters are the IDs of the fleet's clusters up to the one that the snapshot is of, the oldest first.
+	Format int    `json:"format"` // the format version of this record
+	Fleet  string `json:"fleet"`  // the cluster name in the profile
+	// Clusters has the IDs of the fleet's successive clusters, oldest first. The last one is the cluster of the
+	// snapshot.
 	Clusters []string `json:"clusters"`
-	// Sources are further clusters whose snapshots one of those was made from, as after an unattended recovery.
+	// Sources has the IDs of other clusters from whose snapshots one of those clusters was created, for example in an
+	// unattended recovery.
 	Sources []string `json:"sources,omitempty"`
-	// Secrets are public names of the secrets that were valid then, and Replaced those of the earlier ones.
+	// Secrets has the public names of the secrets that were valid when the snapshot was taken, and Replaced has those
+	// of earlier secrets.
 	Secrets  []string `json:"secrets"`
 	Replaced []string `json:"replaced"`
-	Revoked  int      `json:"revoked"` // how many revoked certificates the file lists
+	Revoked  int      `json:"revoked"` // the number of revoked certificates that the file lists
 }
 
 // DescendsFrom reports whether a cluster is the one that o describes, or an earlier one in its history.
@@ -23,8 +26,9 @@ func (o Origin) DescendsFrom(cluster string) bool {
 }
 
 // Recognizes reports whether a snapshot was taken in the fleet that o describes. Two fleets can have the same name, so
-// it also needs a common secret, which outlasts a recovery, or a known cluster, which outlasts a rotation. A common
-// ancestor is not enough, because another fleet may have been created from a backup of this one.
+// the name is not enough. The snapshot must also share a secret with the fleet, which remains true after a recovery, or
+// come from one of its clusters, which remains true after a rotation. A common ancestor is not enough either, because
+// another fleet may have been created from a backup of this one.
 func (o Origin) Recognizes(snapshot Origin) bool {
 	if snapshot.Fleet != o.Fleet {
 		return false

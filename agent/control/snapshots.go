@@ -11,72 +11,80 @@ import (
 	"time"
 )
 
-// Snapshots is what `agent snapshot list -o json` prints. Keys are a promise, as in Status.
+// Snapshots is what `agent snapshot list -o json` prints. Its JSON keys must stay compatible, like those of [Status].
 type Snapshots struct {
-	Here      []Snapshot `json:"here"`      // on this board, the newest first
-	Elsewhere []KeptBy   `json:"elsewhere"` // the newest one of each other living board that has any
-	Older     []string   `json:"older"`     // living boards whose version of Muster keeps no snapshots, by name
-	// Rescued are the copies that other boards, online or not, have made of their stopped databases, the newest first.
+	Here      []Snapshot `json:"here"`      // the snapshots on this board, newest first
+	Elsewhere []KeptBy   `json:"elsewhere"` // the newest snapshot of each other online board that has one
+	Older     []string   `json:"older"`     // the names of online boards that are too old to store snapshots
+	// Rescued lists the copies that other boards have made of their stopped databases, newest first. It includes boards
+	// that are offline.
 	Rescued []RescuedBy `json:"rescued,omitempty"`
 }
 
-// Snapshot is a copy of the cluster's data, as the file beside it tells.
+// Snapshot describes a copy of the cluster's data. The description is stored in a file next to the copy.
 type Snapshot struct {
 	Name      string    `json:"name"`
-	Taken     time.Time `json:"taken"`     // by the clock of the board that took it
-	Cluster   string    `json:"cluster"`   // its ID, hex
-	Revision  int64     `json:"revision"`  // of the newest change in it
-	Compacted int64     `json:"compacted"` // the revision up to which history had been removed; 0: never
-	Changes   int64     `json:"changes"`   // that are still in the history
-	Size      int64     `json:"size"`      // bytes of etcd's snapshot file
-	Packed    int64     `json:"packed"`    // bytes of that file as it is kept, compressed
-	SHA256    string    `json:"sha256"`    // of the database in it, hex
+	Taken     time.Time `json:"taken"`     // according to the clock of the board that took it
+	Cluster   string    `json:"cluster"`   // the cluster's ID, in hexadecimal
+	Revision  int64     `json:"revision"`  // the revision of its newest change
+	Compacted int64     `json:"compacted"` // the revision up to which the history was compacted, or 0
+	Changes   int64     `json:"changes"`   // the number of changes that are still in the history
+	Size      int64     `json:"size"`      // the size of etcd's snapshot file, in bytes
+	Packed    int64     `json:"packed"`    // the size of that file as stored, after compression
+	SHA256    string    `json:"sha256"`    // the checksum of the database in it, in hexadecimal
 	Hash      uint32    `json:"hash"`      // etcd's hash of all keys at Revision
-	Etcd      string    `json:"etcd"`      // the version that wrote it
+	Etcd      string    `json:"etcd"`      // the version of etcd that wrote it
 	From      string    `json:"from"`      // the member that it was taken from
-	Voters    int       `json:"voters"`    // that the cluster had
-	Same      []string  `json:"same"`      // voters that said that they have the same
-	Differ    []string  `json:"differ"`    // voters that said that they have something else
-	Rehearsed *float64  `json:"rehearsed"` // seconds until a server that was restored from it was ready; nil: not tried
-	Copied    string    `json:"copied"`    // the file on another medium that it was copied to; "" none
-	Origin    *Origin   `json:"origin"`    // nil: the file does not say, and lists no revoked certificates
-	// Lent says that a command has given the file for one use. The agent removes it after that command, or at its own
-	// next start.
+	Voters    int       `json:"voters"`    // the number of voters that the cluster had
+	Same      []string  `json:"same"`      // the voters that confirmed that they have the same data
+	Differ    []string  `json:"differ"`    // the voters that reported different data
+	// Rehearsed is the number of seconds that a test restore took until its server was ready. It is nil if no test
+	// restore was tried.
+	Rehearsed *float64 `json:"rehearsed"`
+	// Copied is the path of the snapshot's external copy, or "" if there is none.
+	Copied string `json:"copied"`
+	// Origin is nil if the file neither records its origin nor lists any revoked certificates.
+	Origin *Origin `json:"origin"`
+	// Lent is true if a command has uploaded the file for a single use. The agent removes it after that command, or
+	// when the agent next starts.
 	Lent bool `json:"lent,omitempty"`
-	// InUse is Size without the free pages; 0 if an older agent has read the file.
+	// InUse is Size without the free pages. It is 0 if the file was read by an older agent.
 	InUse int64 `json:"in_use,omitempty"`
-	// AccessOff says that access control was off; false also if an older agent has read the file.
+	// AccessOff is true if access control was off in the snapshot. It is always false if the file was read by an older
+	// agent.
 	AccessOff bool `json:"access_off,omitempty"`
-	// Damaged says that the file was not what had been taken when it was last read in full.
+	// Damaged is true if the file no longer matched the original snapshot when it was last read in full.
 	Damaged bool `json:"damaged,omitempty"`
-	// Term and Index name the last entry of the raft log in it; 0 if an older agent has read the file.
+	// Term and Index identify the last raft log entry that the snapshot includes. They are 0 if the file was read by an
+	// older agent.
 	Term  uint64 `json:"term,omitempty"`
 	Index uint64 `json:"index,omitempty"`
 }
 
-// DataSize returns the bytes that the snapshot takes of a quota: those in use, if they are known.
+// DataSize returns how many bytes of a quota the snapshot needs. That is InUse if it is known, and otherwise Size.
 func (s Snapshot) DataSize() int64 { return cmp.Or(s.InUse, s.Size) }
 
-// Verified reports whether a majority of the voters said that they have the same, and none that it has something else.
-// A file that has been found damaged since does not count.
+// Verified reports whether a majority of the voters confirmed that they have the same data, and none reported different
+// data. A snapshot that has since been found damaged is not verified.
 func (s Snapshot) Verified() bool {
 	return !s.Damaged && len(s.Differ) == 0 && 2*len(s.Same) > s.Voters
 }
 
-// KeptBy is the newest verified snapshot of another board, as gossip tells.
+// KeptBy is the newest verified snapshot on another board, according to gossip.
 type KeptBy struct {
-	Board    string `json:"board"` // its name
+	Board    string `json:"board"` // the board's name
 	Revision int64  `json:"revision"`
 }
 
-// RescuedBy is another board's copy of its stopped database, which no voter has verified.
+// RescuedBy is a copy that another board has made of its stopped database. No voter has verified it.
 type RescuedBy struct {
-	Board    string `json:"board"` // its name
+	Board    string `json:"board"` // the board's name
 	Snapshot string `json:"snapshot"`
 	Revision int64  `json:"revision"`
 }
 
-// Keeper is the part of the daemon that keeps snapshots. A refusal is an error that wraps ErrRefused.
+// Keeper is the part of the daemon that stores and restores snapshots. If it refuses a request, the error wraps
+// ErrRefused.
 type Keeper interface {
 	Snapshots(context.Context) (Snapshots, error)
 	TakeSnapshot(context.Context) (Snapshot, error)
@@ -85,31 +93,32 @@ type Keeper interface {
 	RemoveSnapshot(ctx context.Context, name string) error
 	ImportSnapshot(ctx context.Context, file io.Reader) (Snapshot, error)
 	Restore(ctx context.Context, how Restoring, tell func(Difference) error) (Restored, error)
-	// Salvage compares data that a caller has packed with the cluster, and changes neither.
+	// Salvage compares the data that a caller has uploaded with the cluster, and changes neither.
 	Salvage(ctx context.Context, what Outside, packed io.Reader, tell func(Difference) error) (Restored, error)
 	Archive(context.Context) ([]Aside, error)
 }
 
-// Borrower is a Keeper that spends less work on a file that is removed after one use.
+// Borrower is a Keeper that has a cheaper way to import a file which will be removed after a single use.
 type Borrower interface {
 	BorrowSnapshot(ctx context.Context, file io.Reader) (Snapshot, error)
 }
 
-// Holder is a Borrower that removes the file by itself, so that a caller that is killed leaves nothing behind.
+// Holder is a Borrower that removes the file by itself, so that nothing is left behind if the caller is killed.
 type Holder interface {
-	// HoldSnapshot is BorrowSnapshot until ctx ends.
+	// HoldSnapshot is like BorrowSnapshot, but removes the file when ctx ends.
 	HoldSnapshot(ctx context.Context, file io.Reader) (Snapshot, error)
 }
 
-// RecoveryHolder is a Keeper that removes the file for a recovery if that is never ordered.
+// RecoveryHolder is a Keeper that removes a file which was uploaded for a recovery if that recovery is never requested.
 type RecoveryHolder interface {
-	// HoldForRecovery is ImportSnapshot until ctx ends, and for good once a recovery from the file is ordered.
+	// HoldForRecovery is like ImportSnapshot, but removes the file when ctx ends, unless a recovery from it has been
+	// requested by then.
 	HoldForRecovery(ctx context.Context, file io.Reader) (Snapshot, error)
 }
 
 const snapshotsPath = "/v1/snapshots"
 
-// handleSnapshots serves the requests that only users who may give orders may send.
+// handleSnapshots registers the snapshot routes that are not available on the status socket.
 func handleSnapshots(mux *http.ServeMux, k Keeper) {
 	mux.HandleFunc("POST "+snapshotsPath, func(w http.ResponseWriter, r *http.Request) {
 		s, err := k.TakeSnapshot(r.Context())
@@ -143,46 +152,48 @@ func handleSnapshots(mux *http.ServeMux, k Keeper) {
 	})
 }
 
-// holdSnapshot answers at once, and then keeps the request open until the caller hangs up.
+// holdSnapshot responds as soon as the file is imported, and then keeps the request open until the caller disconnects.
 func holdSnapshot(w http.ResponseWriter, r *http.Request, hold func(context.Context, io.Reader) (Snapshot, error)) {
 	s, err := hold(r.Context(), r.Body)
 	if err == nil {
-		_, err = io.Copy(io.Discard, r.Body) // the server notices a hang-up only after the end of the body
+		_, err = io.Copy(io.Discard, r.Body) // the server detects a disconnect only after the end of the body
 	}
 	if reply(w, s, err); err == nil && http.NewResponseController(w).Flush() == nil {
 		<-r.Context().Done()
 	}
 }
 
-// Snapshots reads what this board keeps. Errors as with Status.
+// Snapshots lists the snapshots on this board, and the newest ones on other boards. It returns the same errors as
+// [Client.Status].
 func (c *Client) Snapshots(ctx context.Context) (Snapshots, error) {
 	var s Snapshots
 	return s, c.get(context.WithValue(ctx, mayRead{}, true), snapshotsPath, &s)
 }
 
-// TakeSnapshot has this board take a snapshot now, and waits for it as long as ctx allows.
+// TakeSnapshot asks this board to take a snapshot now, and waits for it as long as ctx allows.
 func (c *Client) TakeSnapshot(ctx context.Context) (Snapshot, error) {
 	return call[Snapshot](ctx, c, http.MethodPost, snapshotsPath, nil)
 }
 
-// ImportSnapshot gives this board a snapshot file to keep, compressed with gzip or not.
+// ImportSnapshot uploads a snapshot file for this board to store. The file may be compressed with gzip.
 func (c *Client) ImportSnapshot(ctx context.Context, file io.Reader) (Snapshot, error) {
 	return call[Snapshot](ctx, c, http.MethodPut, snapshotsPath, file)
 }
 
-// LendSnapshot is ImportSnapshot for a file that the caller removes after one use. An older agent imports it.
+// LendSnapshot is like ImportSnapshot, for a file that the caller removes after a single use. An older agent treats it
+// as an ordinary import.
 func (c *Client) LendSnapshot(ctx context.Context, file io.Reader) (Snapshot, error) {
 	return call[Snapshot](ctx, c, http.MethodPut, snapshotsPath+"?lent", file)
 }
 
-// HoldSnapshot is LendSnapshot until ctx or this process ends. An older agent keeps the file, so the caller should still
-// remove it.
+// HoldSnapshot is like LendSnapshot, but the agent removes the file when ctx or this process ends. An older agent keeps
+// the file, so the caller should still remove it.
 func (c *Client) HoldSnapshot(ctx context.Context, file io.Reader) (s Snapshot, err error) {
 	return c.hold(ctx, "?lent&held", file)
 }
 
-// HoldForRecovery is ImportSnapshot until ctx or this process ends, and for good once a recovery from the file is
-// ordered. An older agent keeps the file in any case.
+// HoldForRecovery is like ImportSnapshot, but the agent removes the file when ctx or this process ends, unless a
+// recovery from it has been requested by then. An older agent always keeps the file.
 func (c *Client) HoldForRecovery(ctx context.Context, file io.Reader) (Snapshot, error) {
 	return c.hold(ctx, "?recovery", file)
 }
@@ -202,24 +213,26 @@ func (c *Client) hold(ctx context.Context, query string, file io.Reader) (s Snap
 	return s, nil
 }
 
-// VerifySnapshot has this board read a snapshot again, and waits for it as long as ctx allows.
+// VerifySnapshot asks this board to read a snapshot again and check it, and waits as long as ctx allows.
 func (c *Client) VerifySnapshot(ctx context.Context, name string) (Snapshot, error) {
 	return call[Snapshot](ctx, c, http.MethodPost, snapshotsPath+"/"+url.PathEscape(name)+"/verify", nil)
 }
 
-// RehearseSnapshot has this board restore a snapshot aside and start a server from it, as long as ctx allows.
+// RehearseSnapshot asks this board for a test restore, which starts a temporary server from a snapshot. It waits as
+// long as ctx allows.
 func (c *Client) RehearseSnapshot(ctx context.Context, name string) (Snapshot, error) {
 	return call[Snapshot](ctx, c, http.MethodPost, snapshotsPath+"/"+url.PathEscape(name)+"/rehearse", nil)
 }
 
-// RemoveSnapshot removes one of this board. The error wraps ErrRefused if it is the last of its cluster here that can
-// be relied on.
+// RemoveSnapshot removes one of this board's snapshots. The error wraps ErrRefused if it is the last reliable snapshot
+// of its cluster on this board.
 func (c *Client) RemoveSnapshot(ctx context.Context, name string) error {
 	_, err := call[Snapshot](ctx, c, http.MethodDelete, snapshotsPath+"/"+url.PathEscape(name), nil)
 	return err
 }
 
-// DiscardUpload is RemoveSnapshot for a file that the same command has uploaded. The board's events tell the two apart.
+// DiscardUpload is like RemoveSnapshot, for a file that the same command has uploaded. The board's event log
+// distinguishes the two.
 func (c *Client) DiscardUpload(ctx context.Context, name string) error {
 	_, err := call[Snapshot](ctx, c, http.MethodDelete, snapshotsPath+"/"+url.PathEscape(name)+"?uploaded", nil)
 	return err

@@ -11,9 +11,9 @@ import (
 	"muster/bootstrap"
 )
 
-// The terminal and the board's page share these helpers, so that both display a status in the same words.
+// The command line and the dashboard share these helpers, so that both display a status in the same words.
 
-// Known formats an optional value. An unknown value is "?", never a zero.
+// Known formats an optional value. An unknown value is shown as "?", and never as a zero.
 func Known[T any](v *T) string {
 	if v == nil {
 		return "?"
@@ -21,14 +21,15 @@ func Known[T any](v *T) string {
 	return fmt.Sprint(*v)
 }
 
-// StateWords returns plain words for a board's state, as in "running" or "standing by". state and role are as in the
-// JSON; role may be "" if it is not known. A state of a newer version is returned as it is.
+// StateWords returns plain words for a board's state, such as "running" or "standing by". state and role are the values
+// from the JSON, and role may be "" if it is unknown. A state that only a newer version has is returned unchanged.
 func StateWords(state, role string) string { return bootstrap.Row(state).Words(role) }
 
 // StateWords returns the board's state in plain words.
 func (b Board) StateWords() string { return StateWords(b.State, b.Role) }
 
-// WaitWords lists what a board waits for. The JSON has bare nouns and the names of boards.
+// WaitWords describes what a board is waiting for. It takes the list from the JSON, which has bare nouns and the names
+// of boards.
 func WaitWords(waitsFor []string) string {
 	words := slices.Clone(waitsFor)
 	for i, w := range words {
@@ -52,7 +53,7 @@ func WaitWords(waitsFor []string) string {
 	return strings.Join(words, ", ")
 }
 
-// Title names an event in a few words, for the column before its text.
+// Title returns a short label for an event, which is shown in the column before its text.
 func (e Event) Title() string {
 	switch e.Kind {
 	case "state":
@@ -105,7 +106,7 @@ func (s Step) Words(now time.Time) string {
 	return "in " + Span(s.At.Sub(now)) + ": " + s.What
 }
 
-// Standings counts the boards by how they are doing, as in "4 boards: 3 healthy, 1 offline".
+// Standings counts the boards by their health, as in "4 boards: 3 healthy, 1 offline".
 func (s Status) Standings() string {
 	n := map[string]int{}
 	for _, b := range s.Boards {
@@ -131,7 +132,8 @@ func (s Status) Standings() string {
 	return text
 }
 
-// NameOf returns the present name of a member's board, else the member's own name, else its ID.
+// NameOf returns the current name of a member's board. If that is unknown, it returns the member's own name, or failing
+// that its ID.
 func (s Status) NameOf(m Member) string {
 	for _, b := range s.Boards {
 		if m.Board != nil && b.ID == *m.Board && b.Name != "" {
@@ -141,25 +143,26 @@ func (s Status) NameOf(m Member) string {
 	return cmp.Or(m.Name, m.ID)
 }
 
-// Line is one row of the list of boards, ready for display. "?" means unknown, "-" means none.
+// Line is one row of the table of boards, ready for display. "?" means unknown, and "-" means none.
 type Line struct {
-	Sign    string // "x" gone, "!" needs attention, "~" busy, " " well
+	Sign    string // "x" for offline, "!" for unhealthy, "~" for busy, " " for healthy
 	Name    string
 	Address string
-	Role    string // also "leader"
+	Role    string // the board's role, or "leader"
 	State   string // the board's state in words, "healthy", or how long it has been offline
-	Disk    string // write latency
+	Disk    string // the disk's write latency
 	Version string
-	Data    string // the ID of the cluster whose data the board holds
-	This    bool   // the status comes from this board
-	// Hardware is the model and the hardware ID; "" if neither is known.
+	Data    string // the ID of the cluster whose data the board has
+	This    bool   // this is the board that reported the status
+	// Hardware is the model and the hardware ID, or "" if neither is known.
 	Hardware string
 	Zone     string
 
 	rank int
 }
 
-// TroubleWords returns the board's trouble for people, or "". The reference lists the values in the JSON, so those stay.
+// TroubleWords returns Trouble in words for display, or "" if there is none. The values in the JSON cannot be reworded
+// themselves, because the reference documents them.
 func (b BoardSeen) TroubleWords() string {
 	trouble := *cmp.Or(b.Trouble, new(""))
 	return cmp.Or(map[string]string{
@@ -169,7 +172,8 @@ func (b BoardSeen) TroubleWords() string {
 	}[trouble], trouble)
 }
 
-// Lines returns a Line for each board, the worst condition first. That includes voters that gossip has not shown.
+// Lines returns a Line for each board, with the least healthy boards first. It includes voters that have not appeared
+// in gossip.
 func (s Status) Lines(now time.Time) []Line {
 	lines := make([]Line, len(s.Boards))
 	for i, b := range s.Boards {
@@ -182,8 +186,8 @@ func (s Status) Lines(now time.Time) []Line {
 	return lines
 }
 
-// unmetVoters lists the voters that this agent has not met since it started. Without a quorum, only the names of those
-// that are down are known.
+// unmetVoters lists the voters that this agent has not seen in gossip since it started. Without a quorum there is no
+// member list, so only the names of the voters that are down are available.
 func (s Status) unmetVoters() (lines []Line) {
 	add := func(name, address string, works bool) {
 		l := Line{Sign: "x", Name: name, Address: address, Role: "voter", State: "not seen", Disk: "-", Version: "?",
@@ -201,7 +205,7 @@ func (s Status) unmetVoters() (lines []Line) {
 			}
 		}
 		met := slices.ContainsFunc(s.Boards, func(b BoardSeen) bool {
-			if m.Board == nil { // gossip may show its board before that shows the member
+			if m.Board == nil { // a board can appear in gossip before its metadata names its member
 				return b.Name == m.Name && Known(b.Address) == address
 			}
 			return b.ID == *m.Board
@@ -234,7 +238,7 @@ func hardwareIDText(id *string) string {
 func (s Status) line(b BoardSeen, now time.Time) Line {
 	l := Line{Sign: " ", Name: cmp.Or(b.Name, "-"), Address: Known(b.Address), Role: Known(b.Role),
 		State: Known(b.State), Disk: "-", Version: Known(b.Version), Data: Known(b.ClusterID)}
-	// A copied or swapped card shows this board's ID at another address too.
+	// Compare the address too, because a copied or swapped disk makes this board's ID appear at another address.
 	l.This = b.ID == s.Board.ID && l.Address == Known(s.Board.Address)
 	l.Hardware = strings.Trim(*cmp.Or(b.Model, new(""))+", "+hardwareIDText(b.HardwareID), ", ")
 	if b.State != nil {
@@ -245,7 +249,7 @@ func (s Status) line(b BoardSeen, now time.Time) Line {
 		l.State = b.TroubleWords()
 	}
 	if b.ClusterID == nil && b.State != nil {
-		l.Data = "-" // the board has reported, so it holds no data
+		l.Data = "-" // the board has reported its state without a cluster, so it has no data
 	}
 	if b.Disk != nil {
 		l.Disk = fmt.Sprintf("%d ms", *b.Disk)

@@ -12,6 +12,13 @@
 //     before it takes effect.
 //   - The gossip metadata carries a [Mark], with digests of the settings and the journal, and the board's current step.
 //
+// # Names
+//
+// Some types have names that the manual does not use. An [Edition] is a settings revision, and an [Order] is a signed
+// upgrade or reboot. A [Trial] is one board's attempt at a change, [Gate] is the health check that follows the change,
+// and [Probation] is the rollback window after an upgrade. "Root" is the privileged process that installs packages and
+// reboots the board.
+//
 // # The agent and root
 //
 // The agent restarts by itself to apply new settings. For an upgrade or a reboot, root drives the change: it repeats a

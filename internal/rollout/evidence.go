@@ -7,24 +7,25 @@ import (
 	"strings"
 )
 
-// Reasons that the guard gives.
+// Texts for the reason of a failure. They are used by the guard, the root process that supervises an upgrade, and by
+// [Record.Started].
 const (
 	WhyInterrupted = "the installation was interrupted"
 	WhyRebooted    = "the board started"
 )
 
-// Evidence is what a failure says against a change.
+// Evidence says how strongly a failure suggests that the change is at fault.
 type Evidence int
 
-// The grades of evidence.
+// The grades of evidence, from the weakest to the strongest.
 const (
 	NoEvidence Evidence = iota // the change was cancelled, or never ran
-	Doubtful                   // the fault may lie outside the board, or is unknown
-	Suspect                    // the fault lies in the change or in that one board
+	Doubtful                   // the fault may be outside the board, or is unknown
+	Suspect                    // the fault is either in the change or in that one board
 	Conclusive
 )
 
-// Evidence returns what one failure with this cause says against the change.
+// Evidence returns how strongly a single failure with this cause suggests that the change is at fault.
 func (c Cause) Evidence() Evidence {
 	switch c {
 	case CauseInstall, CauseRecalled:
@@ -37,7 +38,7 @@ func (c Cause) Evidence() Evidence {
 	return Doubtful
 }
 
-// Against returns what the failure says against a version.
+// Against returns the evidence that this failure provides against a version.
 func (f Failure) Against(version string) Evidence {
 	if f.Kind != Package || f.To != version || f.Board == "" {
 		return NoEvidence
@@ -45,7 +46,8 @@ func (f Failure) Against(version string) Evidence {
 	return f.Reason().Cause.Evidence()
 }
 
-// Against returns what all failures say against a version. Two boards that are each suspect are conclusive.
+// Against returns the combined evidence of all failures against a version. Suspect failures on two different boards
+// count as Conclusive.
 func (j Journal) Against(version string) (sum Evidence) {
 	suspect := ""
 	for _, f := range j.Failures {
@@ -60,8 +62,9 @@ func (j Journal) Against(version string) (sum Evidence) {
 	return sum
 }
 
-// WithBadPackage records that a board goes back from a package, if that adds to the evidence against the version.
-// attempt is that of the upgrade or of its probation.
+// WithBadPackage records that a board is rolling back a package. It returns the journal unchanged if the version has
+// already failed on some board and this failure does not strengthen the evidence. attempt identifies the upgrade, or
+// the rollback window that followed it.
 func (j Journal) WithBadPackage(c Change, board, attempt string, r Reason) Journal {
 	f := FailureOf(c, board, r)
 	f.Finding.Attempt = Tag(strings.TrimSuffix(attempt, probationSuffix))
@@ -71,15 +74,16 @@ func (j Journal) WithBadPackage(c Change, board, attempt string, r Reason) Journ
 	}) {
 		return j
 	}
-	// A merge keeps one failure of each ID, and could prefer the weaker.
+	// Give the failure its own ID, because a merge keeps only one failure for each ID and might keep the weaker one.
 	if known, _ := j.failureByID(c.ID); known.Board != "" {
 		f.ID = fmt.Sprint(c.ID, "+", r.Cause.Evidence(), f.Finding.Attempt)
 	}
 	return j.WithFailure(f)
 }
 
-// displacedByRecalls returns, under IDs of their own, the failures that a merge would drop in favour of a recall. The
-// agent of 0.1.0 reports its recall under the ID of the cause, without which the remaining boards would not go back.
+// displacedByRecalls returns copies, with new IDs, of the failures that a merge would drop in favour of a recall. A
+// recall is a rollback that a board makes because the version has failed elsewhere. An agent of version 0.1.0 reports
+// it under the ID of the original failure, and without that failure the remaining boards would not roll back.
 func displacedByRecalls(all []Failure) (copies []Failure) {
 	for _, f := range all {
 		if f.Against(f.To) != NoEvidence && slices.ContainsFunc(all, func(o Failure) bool {
@@ -92,7 +96,8 @@ func displacedByRecalls(all []Failure) (copies []Failure) {
 	return copies
 }
 
-// Outweighed reports whether the same board has reported more against the package of a failure.
+// Outweighed reports whether the board on which f happened has also reported stronger evidence against the same
+// package.
 func (j Journal) Outweighed(f Failure) bool {
 	return slices.ContainsFunc(j.Failures, func(o Failure) bool {
 		same := o.Board == f.Board || f.Finding.Attempt != "" && o.Finding.Attempt == f.Finding.Attempt
@@ -100,16 +105,17 @@ func (j Journal) Outweighed(f Failure) bool {
 	})
 }
 
-// wayBackPrefix and a tag make the ID under which the owner cancels the way back from a version.
+// wayBackPrefix, followed by the Tag of a version, is the ID under which the operator cancels the rollback from that
+// version.
 const wayBackPrefix = "back-from-"
 
-// WayBack returns the change whose cancellation lets boards keep a version that has failed. It has no To, so that older
-// boards pass it on without reading anything into it.
+// WayBack returns the change that stands for the rollback from a version. Cancelling it lets boards keep that version
+// although it has failed. Its To is empty, so that older boards pass it on without acting on it.
 func WayBack(version string) Change {
 	return Change{ID: wayBackPrefix + Tag(version), Kind: Package, From: version}
 }
 
-// Keeps reports whether the owner has cancelled the way back from a version.
+// Keeps reports whether the operator has cancelled the rollback from a version.
 func (j Journal) Keeps(version string) bool {
 	_, cancelled := j.failureByID(WayBack(version).ID)
 	return cancelled

@@ -2,15 +2,19 @@ package rollout
 
 import "time"
 
-// Gate is the health gate, as the profile sets it.
+// Gate has the profile's settings for the health check that a board must pass after a change.
 type Gate struct {
-	HealthyFor time.Duration `json:"healthy_for"` // 0: by the kind of change
-	Timeout    time.Duration `json:"timeout"`     // from the agent's start
-	// Probation follows the gate of a package. It is below 0 for none, and 0 from a version that knows no probation.
+	// HealthyFor is how long the board must stay healthy. 0 selects the default for the kind of change.
+	HealthyFor time.Duration `json:"healthy_for"`
+	// Timeout is how long the board may take to become healthy, counted from the start of the agent.
+	Timeout time.Duration `json:"timeout"`
+	// Probation is the length of the rollback window that follows the health check of a package. It is negative if
+	// there is no such window, and 0 if it comes from a version that does not support one.
 	Probation time.Duration `json:"probation,omitempty"`
 }
 
-// Of fills in the default. A new program or kernel can fail later than a new setting.
+// Of returns the settings with the default of HealthyFor filled in for a kind of change. Packages and reboots are
+// checked for longer, because a new program or kernel can take longer to fail than a new setting.
 func (g Gate) Of(kind Kind) Gate {
 	switch {
 	case g.HealthyFor > 0:

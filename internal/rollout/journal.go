@@ -10,36 +10,39 @@ import (
 	"muster/internal/wording"
 )
 
-// Journal is what the fleet was ordered to change, and what has failed. Merge is commutative and idempotent, so boards
-// may exchange their copies in any order.
+// Journal records the changes that were requested for the fleet, and those that have failed. Merge is commutative and
+// idempotent, so boards can exchange their copies in any order.
 type Journal struct {
-	Editions []Edition `json:"editions"` // the newest first
-	Orders   []Order   `json:"orders"`   // the newest of each kind
-	// Round counts the owner's orders to resume. A later round replaces Failures and Confirmed.
+	Editions []Edition `json:"editions"` // the settings revisions, newest first
+	Orders   []Order   `json:"orders"`   // the newest signed upgrade and the newest signed reboot
+	// Round increases whenever the rollouts are resumed or a new settings revision is added. In a merge, Failures and
+	// Confirmed of a later round replace those of an earlier one.
 	Round     int64        `json:"round"`
 	Failures  []Failure    `json:"failures"`
 	Confirmed Confirmation `json:"confirmed"`
 }
 
-// Edition is one version of the fleet's settings. The zero value means that the profile files apply alone.
+// Edition is a settings revision, which is a numbered version of the fleet's settings that overrides the profile files.
+// The zero value means that only the profile files apply.
 type Edition struct {
 	ID     string  `json:"id"`
 	Number int64   `json:"number"`
-	Text   string  `json:"text"` // settings.Values
+	Text   string  `json:"text"` // the settings.Values as text
 	State  Verdict `json:"state"`
 }
 
-// Verdict is the state of an edition. In a merge the higher one wins.
+// Verdict says whether a settings revision is still being rolled out, has succeeded or has failed. In a merge, the
+// higher value wins.
 type Verdict int
 
-// The verdicts.
+// The states of a settings revision.
 const (
 	Open   Verdict = iota
-	Done           // all boards that were on have passed; a failure on a late board concerns that board alone
-	Failed         // all boards return to the edition before
+	Done           // all online boards have passed, and a later failure affects only its own board
+	Failed         // all boards roll back to the previous revision
 )
 
-// Change returns the change that brings a board to this edition.
+// Change returns the change that applies this settings revision to a board.
 func (e Edition) Change() Change {
 	if e.ID == "" {
 		return Change{ID: "files", Kind: Settings}
@@ -47,32 +50,36 @@ func (e Edition) Change() Change {
 	return Change{ID: e.ID, Kind: Settings, To: strconv.FormatInt(e.Number, 10)}
 }
 
-// Order is an upgrade or a reboot of all boards, signed by the owner. Only verified orders may enter a journal.
+// Order is a signed upgrade or a signed reboot of all boards. It may be added to a journal only after the operator's
+// signature has been verified.
 type Order struct {
-	ID        string `json:"id"` // Change.ID of its trials
+	ID        string `json:"id"` // the Change.ID under which each board carries it out
 	Kind      Kind   `json:"kind"`
 	Serial    int64  `json:"serial"`
-	Version   string `json:"version,omitempty"` // Package: the new version
+	Version   string `json:"version,omitempty"` // the new version, for an upgrade
 	Text      string `json:"text"`
 	Signature string `json:"signature"`
 }
 
-// OrderPrefix begins the ID of every signed order.
+// OrderPrefix is the start of the ID of every signed upgrade or reboot.
 const OrderPrefix = "order-"
 
-// Change names the order's change. A board's own change has more fields.
+// Change returns the change that the signed upgrade or reboot asks for. The change that a board actually makes has more
+// fields set.
 func (o Order) Change() Change { return Change{ID: o.ID, Kind: o.Kind, To: o.Version} }
 
-// Failure says that a change must not be tried again.
+// Failure records that a change has failed or was cancelled, and must not be tried again.
 type Failure struct {
 	Change
-	Board string `json:"board"` // the name of the board that went back; "": the owner cancelled the change
+	// Board is the name of the board on which the change failed. It is "" if the operator cancelled the change.
+	Board string `json:"board"`
 	Why   string `json:"why"`
-	// Finding is the cause; read it with Reason. Tag leaves it out, because older boards drop it.
+	// Finding is the cause, and should be read with [Failure.Reason]. [Journal.Tag] leaves it out, because older boards
+	// drop it.
 	Finding Finding `json:"finding,omitzero"`
 }
 
-// String describes the failure in a sentence without its full stop.
+// String describes the failure in one sentence, without the final period.
 func (f Failure) String() string {
 	if f.Board == "" {
 		return fmt.Sprintf("%s was cancelled", f.Change)
@@ -80,32 +87,37 @@ func (f Failure) String() string {
 	return fmt.Sprintf("%s failed on %s: %s", f.Change, f.Board, f.NamedWhy())
 }
 
-// NamedWhy returns Why for use on any board. The stored text may say "this board", which a reader would take for the
-// board that repeats it. It is not rewritten, because Finding refers to it and older boards send it that way.
+// NamedWhy returns Why with the failed board's name in place of "this board", which a reader would otherwise take for
+// the board that displays the text. The stored text is left as it is, because Finding has a digest of it, and because
+// older boards send it that way.
 func (f Failure) NamedWhy() string { return wording.NameBoard(f.Why, f.Board) }
 
-// Confirmation lets the last member take a new minor version of etcd, which ends the way back.
+// Confirmation is the operator's permission for the last member to upgrade to a new minor version of etcd. After that
+// upgrade, the fleet can no longer roll back.
 type Confirmation struct {
 	Etcd     int   `json:"etcd"`
-	Revision int64 `json:"revision"` // of the verified snapshot that was taken for it
+	Revision int64 `json:"revision"` // the revision of the verified snapshot that was taken beforehand
 }
 
 const (
-	keptEditions = 3 // that are done: the present one, the one to go back to, and one in reserve
+	// keptEditions is how many completed settings revisions a journal keeps: the current one, the one to roll back to,
+	// and one in reserve.
+	keptEditions = 3
 	keptFailures = 16
-	// maxStep bounds the rise of Round in one merge, so that a thief of the secret cannot use up the numbers. Every
-	// edition begins a round, so Round also bounds the editions' numbers.
+	// maxStep limits how far Round can increase in one merge, so that someone who has stolen the secret cannot exhaust
+	// the numbers. Every settings revision begins a new round, so Round also limits the numbers of the revisions.
 	maxStep = 1 << 16
-	// A journal must fit into one message, whatever other boards send.
+	// These limits ensure that a journal fits into one message, whatever other boards send.
 	maxName  = 256
 	maxWhy   = 1000
 	maxCause = 32
 )
 
-// MaxEditionText is the longest Edition.Text that a journal takes.
+// MaxEditionText is the maximum length of an Edition.Text that a journal accepts.
 const MaxEditionText = 32 << 10
 
-// Merge returns the union of two journals. A round that is far ahead is reached in several merges.
+// Merge returns the union of two journals. If the other journal's round is far ahead, it takes several merges to catch
+// up.
 func (j Journal) Merge(o Journal) Journal {
 	round := max(j.Round, min(o.Round, j.Round+maxStep))
 	heard := slices.DeleteFunc(slices.Clone(o.Editions), func(e Edition) bool {
@@ -129,15 +141,15 @@ func (j Journal) Merge(o Journal) Journal {
 	return j
 }
 
-// mergeEditions keeps the newest edition and the last ones that are done. Of two with one number, which two boards can
-// issue at the same moment, the higher ID wins.
+// mergeEditions keeps the newest settings revision and the last few completed ones. Two boards can issue the same
+// number at the same moment, and the revision with the higher ID then wins.
 func mergeEditions(all []Edition) (kept []Edition) {
 	slices.SortFunc(all, func(a, b Edition) int {
 		return cmp.Or(cmp.Compare(b.Number, a.Number), cmp.Compare(b.ID, a.ID), cmp.Compare(b.State, a.State),
 			cmp.Compare(a.Text, b.Text))
 	})
-	// Only the newest edition can still fail. Otherwise a board that was away could take a finished one from the
-	// others.
+	// Only the newest revision can still fail. Otherwise a board that returns after being offline could make the others
+	// drop a revision that they have completed.
 	if len(all) > 0 {
 		newest := all[0].Number
 		all = slices.DeleteFunc(all, func(e Edition) bool { return e.Number != newest && e.State != Done })
@@ -154,7 +166,7 @@ func mergeEditions(all []Edition) (kept []Edition) {
 	return kept
 }
 
-// mergeOrders keeps the newest order of each kind.
+// mergeOrders keeps the newest signed upgrade and the newest signed reboot.
 func mergeOrders(all []Order) []Order {
 	all = slices.DeleteFunc(all, func(o Order) bool { return !slices.Contains(kinds(), o.Kind) })
 	slices.SortFunc(all, func(a, b Order) int {
@@ -164,8 +176,8 @@ func mergeOrders(all []Order) []Order {
 	return slices.CompactFunc(all, func(a, b Order) bool { return a.Kind == b.Kind })
 }
 
-// mergeFailures keeps one failure of each change. A board's failure says more than the owner's cancellation.
-// WithFailure stays well below the limit on their number.
+// mergeFailures keeps one failure for each change. It prefers a board's failure to the operator's cancellation, because
+// that is more informative. It also limits the number of failures, but WithFailure stays well below that limit.
 func mergeFailures(all []Failure) []Failure {
 	for i, f := range all {
 		all[i].Kind = Kind(Cut(string(f.Kind), maxName))
@@ -186,7 +198,8 @@ func mergeFailures(all []Failure) []Failure {
 	return all[:min(len(all), 2*keptFailures)]
 }
 
-// Cut shortens a text to at most n bytes, and leaves no part of a character, which JSON would replace.
+// Cut shortens a text to at most n bytes. It does not leave a partial UTF-8 character, because JSON encoding would
+// replace that.
 func Cut(text string, n int) string { return strings.ToValidUTF8(text[:min(len(text), n)], "") }
 
 // Equal reports whether two journals have the same content.
@@ -195,7 +208,7 @@ func (j Journal) Equal(o Journal) bool {
 		slices.Equal(j.Failures, o.Failures) && j.Confirmed == o.Confirmed
 }
 
-// Newest returns the last edition that was ordered, whatever its state.
+// Newest returns the most recently requested settings revision, whatever its state.
 func (j Journal) Newest() Edition {
 	if len(j.Editions) == 0 {
 		return Edition{}
@@ -203,7 +216,8 @@ func (j Journal) Newest() Edition {
 	return j.Editions[0]
 }
 
-// good returns the edition that all boards are to run, or with n = 1 the one before.
+// good returns the nth newest settings revision that has not failed. With n = 0 that is the one that all boards should
+// run, and with n = 1 the one before it.
 func (j Journal) good(n int) Edition {
 	for _, e := range j.Editions {
 		if e.State != Failed {
@@ -216,13 +230,13 @@ func (j Journal) good(n int) Edition {
 	return Edition{}
 }
 
-// Desired returns the edition that all boards are to run.
+// Desired returns the settings revision that all boards should run.
 func (j Journal) Desired() Edition { return j.good(0) }
 
-// Previous returns the edition before Desired.
+// Previous returns the settings revision before Desired.
 func (j Journal) Previous() Edition { return j.good(1) }
 
-// Finished returns the newest edition that is done.
+// Finished returns the newest settings revision whose rollout has completed.
 func (j Journal) Finished() Edition {
 	if e := j.Desired(); e.State == Done {
 		return e
@@ -230,7 +244,8 @@ func (j Journal) Finished() Edition {
 	return j.Previous()
 }
 
-// WithEdition opens the next edition. It drops the failures of earlier editions, which nobody tries again.
+// WithEdition adds a new settings revision. It drops the failures of earlier revisions, because no board will try those
+// again.
 func (j Journal) WithEdition(text string) Journal {
 	number := j.Newest().Number + 1
 	j = j.nextRound(func(f Failure) bool { return f.Kind != Settings })
@@ -250,18 +265,19 @@ func (j Journal) WithFailure(f Failure) Journal {
 	return j
 }
 
-// WithVerdict sets the state of the newest edition.
+// WithVerdict sets the state of the newest settings revision.
 func (j Journal) WithVerdict(v Verdict) Journal {
 	e := j.Newest()
 	e.State = v
 	return j.Merge(Journal{Editions: []Edition{e}})
 }
 
-// Resumed forgets the failures, so that the owner can order the same package again. A signed order that has failed
-// stays stopped, or the boards would try it again at once.
+// Resumed clears the failures, so that the operator can request the same package again. A signed upgrade or reboot that
+// has failed remains cancelled, because the boards would otherwise retry it immediately.
 func (j Journal) Resumed() Journal {
 	j = j.nextRound(func(f Failure) bool {
-		// A board without the owner's key cannot tell which order is the present one.
+		// A board without the operator's public key does not store signed upgrades or reboots. It cannot tell which one
+		// is current, so it keeps the failures of all of them.
 		known := j.Order(f.Kind).ID
 		return f.ID == known || known == "" && strings.HasPrefix(f.ID, OrderPrefix)
 	})
@@ -277,7 +293,8 @@ func (j Journal) nextRound(keep func(Failure) bool) Journal {
 	return j
 }
 
-// Failure returns the failure that forbids a change. A version that has failed is forbidden however it was ordered.
+// Failure returns the failure that blocks a change, if there is one. A version that has failed is blocked no matter how
+// it was requested.
 func (j Journal) Failure(c Change) (Failure, bool) {
 	if f, ok := j.failureByID(c.ID); ok {
 		f.To = cmp.Or(f.To, c.To)
@@ -292,10 +309,11 @@ func (j Journal) Failure(c Change) (Failure, bool) {
 	return Failure{}, false
 }
 
-// TaggedPrefix and a tag make the ID under which a board cancels a version that it knows only from badges.
+// TaggedPrefix, followed by the Tag of a version, is the ID under which a board cancels a version of which it has seen
+// only that tag in the gossip metadata.
 const TaggedPrefix = "package#"
 
-// Forbids reports whether the version of a tag has failed or was cancelled.
+// Forbids reports whether the version with the given tag has failed or was cancelled.
 func (j Journal) Forbids(tag string) bool {
 	return slices.ContainsFunc(j.Failures, func(f Failure) bool {
 		return f.Kind == Package && (VersionTag(f.To) == tag || f.ID == TaggedPrefix+tag)
@@ -310,7 +328,7 @@ func (j Journal) failureByID(id string) (Failure, bool) {
 	return j.Failures[i], true
 }
 
-// Order returns the newest signed order of a kind; zero if there is none.
+// Order returns the newest signed upgrade or reboot of the given kind, or the zero value if there is none.
 func (j Journal) Order(kind Kind) Order {
 	for _, o := range j.Orders {
 		if o.Kind == kind {
@@ -320,8 +338,9 @@ func (j Journal) Order(kind Kind) Order {
 	return Order{}
 }
 
-// Tag is a short digest of all but the signed orders; "" for an empty journal. Boards without the owner's key ignore
-// those orders, and must still agree with the others.
+// Tag returns a short digest by which boards compare their journals, or "" for an empty journal. It leaves out the
+// signed upgrades and reboots, because boards without the operator's public key ignore those and must still agree with
+// the others.
 func (j Journal) Tag() string {
 	if len(j.Editions) == 0 && len(j.Failures) == 0 && j.Round == 0 && j.Confirmed == (Confirmation{}) {
 		return ""
@@ -336,7 +355,7 @@ func (j Journal) Tag() string {
 	return Tag(text)
 }
 
-// OrdersTag is a short digest of the signed orders; "" without any.
+// OrdersTag returns a short digest of the signed upgrades and reboots, or "" if there are none.
 func (j Journal) OrdersTag() string {
 	if len(j.Orders) == 0 {
 		return ""

@@ -6,48 +6,52 @@ import (
 	"strings"
 )
 
-// Step is what a board does in a rollout, as the other boards see it.
+// Step is what a board is doing in a rollout, as it tells the other boards.
 type Step string
 
-// The steps. From StepChanging on, the board holds the lock.
+// The steps of a rollout. In StepChanging and all steps below it, the board holds the rollout lock.
 const (
 	StepNone      Step = ""
-	StepPreparing Step = "preparing" // it fetches a package, or waits for root to take up a signed order
+	StepPreparing Step = "preparing" // it is fetching a package, or waiting for root to begin a signed change
 	StepWaiting   Step = "waiting"
-	StepAside     Step = "aside"   // it has a change to make and cannot begin; the others do not wait for it
-	StepConfirm   Step = "confirm" // it is the last member with the old etcd, and waits for the owner
+	StepAside     Step = "aside"   // it cannot begin its change, and the others do not wait for it
+	StepConfirm   Step = "confirm" // it is the last member with the old etcd, and waits for the operator
 	StepChanging  Step = "changing"
 	StepChecking  Step = "checking"
 	StepBack      Step = "going-back"
 	StepHalted    Step = "halted"
 )
 
-// Holds reports whether a board in this step holds the lock.
+// Holds reports whether a board in this step holds the rollout lock.
 func (s Step) Holds() bool {
 	return s == StepChanging || s == StepChecking || s == StepBack || s == StepHalted
 }
 
-// Queued reports whether a board in this step is about to ask for the lock.
+// Queued reports whether a board in this step is about to request the rollout lock.
 func (s Step) Queued() bool { return s == StepPreparing || s == StepWaiting }
 
-// Mark is the part of a badge that concerns rollouts. The zero value is that of a version without rollouts.
+// Mark is the part of a board's gossip metadata (its "badge") that concerns rollouts. A board whose version does not
+// support rollouts has the zero value.
 type Mark struct {
-	Settings string // Tag of the fleet-wide settings in force
-	Journal  string // Journal.Tag
-	Orders   string // Journal.OrdersTag
+	Settings string // the Tag of the fleet-wide settings that the board is using
+	Journal  string // the result of Journal.Tag
+	Orders   string // the result of Journal.OrdersTag
 	Step     Step
 	Kind     Kind
-	Claimed  bool   // the board changes without the lock, because etcd's database is full
-	Package  string // tag of the version that the board waits for, tries or has on probation
+	Claimed  bool // the board is changing without the lock, because etcd's database is full
+	// Package is the tag of the version that the board is waiting for, is trying, or is running within its rollback
+	// window.
+	Package string
 }
 
-// The letter of a step or kind on the badge is "a" plus its place in these lists. Append only.
+// The gossip metadata encodes a step or a kind as a letter: "a" for the first entry in these lists, "b" for the second,
+// and so on. New values must therefore be added at the end.
 func steps() []Step {
 	return []Step{StepPreparing, StepWaiting, StepAside, StepConfirm, StepChanging, StepChecking, StepBack, StepHalted}
 }
 func kinds() []Kind { return []Kind{Settings, Package, Reboot} }
 
-// String encodes the mark. A badge has little room, so empty fields at the end are left out.
+// String encodes the mark. The gossip metadata has little room, so empty fields at the end are left out.
 func (m Mark) String() string {
 	step, claimed := letter(steps(), m.Step)+letter(kinds(), m.Kind), ""
 	if m.Step == StepNone {
@@ -59,14 +63,14 @@ func (m Mark) String() string {
 	return strings.TrimRight(strings.Join([]string{m.Settings, m.Journal, m.Orders, step, claimed, m.Package}, "."), ".")
 }
 
-// ParseMark decodes a mark. A step of a newer version counts as one that holds the lock.
+// ParseMark decodes a mark. A step that only a newer version has is assumed to hold the lock.
 func ParseMark(text string) Mark {
 	var fields [6]string
 	for i := range fields {
 		fields[i], text, _ = strings.Cut(text, ".")
 	}
 	m := Mark{Settings: fields[0], Journal: fields[1], Orders: fields[2], Claimed: fields[4] != "", Package: fields[5]}
-	if step := fields[3] + "?"; len(step) >= 2 { // a kind of a newer version has no letter here
+	if step := fields[3] + "?"; len(step) >= 2 { // the letter is missing if the sender could not encode the kind
 		m.Step, m.Kind = ofLetter(steps(), step[0], StepChanging), ofLetter(kinds(), step[1], Package)
 	}
 	return m
@@ -88,10 +92,10 @@ func ofLetter[T any](list []T, letter byte, unknown T) T {
 	return unknown
 }
 
-// Tag returns a digest of 24 bits, for a badge.
+// Tag returns a 24-bit digest of a text, which is short enough for the gossip metadata.
 func Tag(text string) string { return digest(text, 4) }
 
-// VersionTag is Tag, and "" for no version.
+// VersionTag is like Tag, but returns "" for an empty version.
 func VersionTag(version string) string {
 	if version == "" {
 		return ""

@@ -7,89 +7,106 @@ import (
 	"time"
 )
 
-// Probation is root's account of a package that it may still take back. Root watches the new version from outside, so
-// that needs no quorum and no living agent.
+// Probation is the state of the rollback window, the time after an upgrade in which a board still rolls back if the new
+// version fails. A root process stores it, and watches the new version from outside. The rollback therefore needs
+// neither a quorum nor a working agent.
 type Probation struct {
 	Change  Change `json:"change"`
-	Attempt string `json:"attempt"`  // of the upgrade
+	Attempt string `json:"attempt"`  // the Request.Attempt of the upgrade
 	OldEtcd int    `json:"old_etcd"` // the minor version of etcd in the old package
-	// Left counts the time in which the board is on, because a board's clock may be wrong after a boot.
+	// Left is the remaining length of the window. It is counted in uptime, because a board's clock may be wrong after a
+	// boot.
 	Left    time.Duration `json:"left"`
-	Crashes int           `json:"crashes"` // of the agent and of etcd
-	Board   string        `json:"board"`   // the name that the agent last gave
-	// Unprovable says that the old agent takes no report, so a failure has to count without a Proof.
+	Crashes int           `json:"crashes"` // how often the agent and etcd have crashed in total
+	Board   string        `json:"board"`   // the board's name, as the agent last reported it
+	// Unprovable is true if the old version's agent is too old to accept a report of the failure. A [Proof] is then
+	// impossible, so a suspect failure counts against the new version without one.
 	Unprovable bool `json:"unprovable,omitempty"`
 }
 
 const (
-	// unsetProbation follows the gate of a version that knows no probation. The profile has the default.
+	// unsetProbation is the length of the rollback window if the health check's settings come from a version that does
+	// not support one. The default for all other cases is defined by the profile.
 	unsetProbation = 24 * time.Hour
-	// maxProbation is root's own bound on what the agent asks for.
+	// maxProbation is the longest rollback window that root allows, whatever the agent asks for.
 	maxProbation = 7 * 24 * time.Hour
 	maxCrashes   = 3
-	// deadAfter is how long an agent may be silent while systemd tries in vain to start it, or has given up.
+	// deadAfter is how long the agent may fail to respond while systemd keeps failing to start it, or has given up.
 	deadAfter = 20 * time.Second
-	// hungAfter is how long any agent may be silent. The unit's watchdog gets its chance first.
+	// hungAfter is how long the agent may fail to respond in any other case. It is long enough for the unit's watchdog
+	// to act first.
 	hungAfter = 75 * time.Second
-	// excusedFor gives an agent that tries new settings the three starts after which it drops them.
+	// excusedFor is how long the agent may fail to respond while something else would explain it. That gives an agent
+	// that is trying new settings time for the three starts after which it rolls them back.
 	excusedFor = 5 * time.Minute
-	// sickAfter is how long a board that is not healthy keeps a version that has failed elsewhere. It gets no turn.
+	// sickAfter is how long an unhealthy board keeps a version that has failed elsewhere. It then rolls back without
+	// the rollout lock, which an unhealthy board would not get.
 	sickAfter = 30 * time.Second
-	// longestStep bounds the time that one look can add: root itself may have stalled.
+	// longestStep is the most time that one observation can add to the timers above, because the root process itself
+	// may have been stalled.
 	longestStep = 10 * time.Second
 
 	probationSuffix = "-probation"
 )
 
-// ProbationLength returns how long a package is on probation after this gate.
+// ProbationLength returns the length of the rollback window that follows this health check of a package.
 func (g Gate) ProbationLength() time.Duration {
 	return min(max(cmp.Or(g.Probation, unsetProbation), 0), maxProbation)
 }
 
-// Request returns what root repeats to the agent. Its attempt is not the upgrade's, so an older agent ignores it.
+// Request returns the request that root keeps sending to the agent during the rollback window. Its Attempt differs from
+// that of the upgrade, so that an older agent ignores it.
 func (p Probation) Request() Request {
 	return Request{Change: p.Change, Attempt: p.Attempt + probationSuffix, Stage: StageWatch, Left: p.Left,
 		OldEtcd: p.OldEtcd}
 }
 
-// IsRecall reports whether an attempt is that of a probation. Its only trial is the turn to go back.
+// IsRecall reports whether an attempt belongs to a rollback window. The only change that such an attempt makes is a
+// recall: the board takes the lock in order to roll back a version that has failed elsewhere.
 func IsRecall(attempt string) bool { return strings.HasSuffix(attempt, probationSuffix) }
 
-// Vitals is what the agent tells root about a version on probation.
+// Vitals is what the agent reports to root about the new version during the rollback window.
 type Vitals struct {
 	Board   string `json:"board"`
 	Healthy bool   `json:"healthy"`
-	Crashes int    `json:"crashes"` // of etcd under this agent, without those that have a cause outside
-	// Excused says that something else would explain a crash now: the disk, or settings on trial.
-	Excused   bool   `json:"excused"`
-	Recall    string `json:"recall"`    // why this board is to go back in its turn; else ""
-	Converted bool   `json:"converted"` // all members have a newer etcd than the old package, which ends the way back
+	// Crashes counts etcd's crashes since this agent started, except for those with an external cause.
+	Crashes int `json:"crashes"`
+	// Excused is true if something other than the version would explain a crash now, such as a disk fault or new
+	// settings that are being tried.
+	Excused bool `json:"excused"`
+	// Recall says why this board should roll back once it gets the lock. It is "" if the board should not.
+	Recall string `json:"recall"`
+	// Converted is true if all members run a newer etcd than the old package has, which makes a rollback impossible.
+	Converted bool `json:"converted"`
 }
 
-// Sight is one look of root at its board. Only Reply matters while the same agent answers.
+// Sight is one observation of the board by root. As long as the same agent process responds, only Reply matters.
 type Sight struct {
-	Reply     Reply     // zero: the agent is silent
-	Restarts  int       // systemd's count of its own restarts of the service
-	GaveUp    bool      // systemd does not start the service again
+	Reply     Reply     // zero if the agent did not respond
+	Restarts  int       // how often systemd has restarted the service automatically
+	GaveUp    bool      // systemd has stopped trying to start the service
 	Announced time.Time // when an agent last announced a restart
-	// Excused says that the old version would not run either, or that root cannot tell: the owner has stopped the
-	// service, or the card takes no writes.
+	// Excused is true if the old version would not run either, or if root cannot tell. That is the case if the operator
+	// has stopped the service, or if the disk does not accept writes.
 	Excused bool
 }
 
-// Watch is a probation, and what root forgets at a reboot.
+// Watch combines the stored state of a rollback window with the state that root keeps only in memory, and loses at a
+// reboot.
 type Watch struct {
 	Probation
-	at           time.Time
-	last         Sight  // the last one with an answer
-	run          string // of the agent that answered last; unlike last, it outlives an excused silence
+	at   time.Time
+	last Sight // the last observation in which the agent responded
+	// run is the Reply.Run of the agent that responded last. Unlike last, it is kept while the agent has an excuse for
+	// not responding.
+	run          string
 	silent, sick time.Duration
 }
 
-// Knows reports whether a reply is from the agent that answered last.
+// Knows reports whether a reply comes from the same agent process as the previous one.
 func (w Watch) Knows(r Reply) bool { return r.Run != "" && r.Run == w.last.Reply.Run }
 
-// See takes one look into account. The reason is zero unless root must go back now.
+// See updates the watch with one observation. The reason is zero unless root must roll back now.
 func (w Watch) See(now time.Time, s Sight) (Watch, Reason) {
 	w, reason := w.see(now, s)
 	if w.Unprovable && reason.Cause.Evidence() == Suspect {
@@ -110,7 +127,7 @@ func (w Watch) see(now time.Time, s Sight) (Watch, Reason) {
 		return w, Reason{}
 	case r.Run == "":
 		return w.silence(step, s)
-	case r.Version != w.Change.To: // the old agent waits for its restart
+	case r.Version != w.Change.To: // the old agent is still running, and waits for its restart
 		w.last, w.run, w.silent = s, r.Run, 0
 		return w, Reason{}
 	case r.Vitals.Converted:
@@ -151,7 +168,7 @@ func (w Watch) silence(step time.Duration, s Sight) (Watch, Reason) {
 	return w, Reason{}
 }
 
-// crashesUntil counts the crashes between the last answer and this one.
+// crashesUntil counts the crashes between the agent's previous response and this one.
 func (w Watch) crashesUntil(s Sight) int {
 	before, now := w.last.Reply, s.Reply
 	switch {
@@ -160,9 +177,10 @@ func (w Watch) crashesUntil(s Sight) int {
 	case w.Knows(now):
 		return max(now.Vitals.Crashes-before.Vitals.Crashes, 0)
 	case w.run == "" || w.run == now.Run:
-		return 0 // the crashes under this agent may have been counted or excused
+		return 0 // this agent's crashes may already have been counted or excused
 	case before.Version == w.Change.To && s.Restarts > w.last.Restarts && s.Announced.Equal(w.last.Announced):
-		// The agent crashed too: `systemctl restart` resets the count, and the agent announces a restart of its own.
+		// The agent itself has crashed too. The restart was not deliberate, because `systemctl restart` resets
+		// systemd's count, and the agent announces its own restarts.
 		return now.Vitals.Crashes + 1
 	}
 	return now.Vitals.Crashes

@@ -8,43 +8,46 @@ import (
 	"muster/internal/problem"
 )
 
-// State sums up the fleet's rollouts.
+// State summarizes the fleet's rollouts.
 type State string
 
-// The states.
+// The states of a rollout.
 const (
 	Idle    State = "idle"
 	Running State = "running"
-	Halted  State = "halted" // nothing more rolls until the owner acts
-	Stopped State = "failed" // the last change failed, and the boards have gone back
+	Halted  State = "halted" // the rollout does not continue until the operator acts
+	Stopped State = "failed" // the last change failed, and the boards have rolled back
 )
 
-// Progress is how far the fleet's rollout is, as one board sees it. Its JSON is part of the status.
+// Progress is the progress of the fleet's rollout, as one board sees it. Its JSON is part of the status.
 type Progress struct {
-	State  State         `json:"state"`
-	Text   string        `json:"text"`
-	Hint   string        `json:"hint,omitempty"`
-	Cause  string        `json:"cause,omitempty"` // the code of the hint
-	Steps  problem.Steps `json:"steps,omitzero"`  // the hint as data
-	Kind   *Kind         `json:"kind"`            // nil while idle
-	Holder *string       `json:"holder"`          // the name of the board with the lock; nil: it is free, or not known
-	// HeldFor counts from when this board first saw that holder.
+	State State         `json:"state"`
+	Text  string        `json:"text"`
+	Hint  string        `json:"hint,omitempty"`
+	Cause string        `json:"cause,omitempty"` // the code of the cause that Hint addresses
+	Steps problem.Steps `json:"steps,omitzero"`  // the hint as structured steps
+	Kind  *Kind         `json:"kind"`            // nil if the state is Idle
+	// Holder is the name of the board that holds the rollout lock. It is nil if the lock is free, or if the holder is
+	// unknown.
+	Holder *string `json:"holder"`
+	// HeldFor is the number of seconds since this board first saw that holder.
 	HeldFor *int64 `json:"held_seconds"`
-	// Edition is the number of the settings that all boards are to run, and Applied the one that this board has passed.
-	// 0 means the profile file alone.
+	// Edition is the number of the settings revision that all boards should run. Applied is the number of the revision
+	// with which this board has passed its health check. 0 means that only the profile file applies.
 	Edition int64 `json:"edition"`
 	Applied int64 `json:"applied"`
-	// Newest is the last edition that was ordered; nil if there is none.
+	// Newest is the most recently requested settings revision, or nil if there is none.
 	Newest   *EditionState   `json:"newest"`
-	Boards   []BoardProgress `json:"boards"` // by name
-	Why      string          `json:"why"`    // this board's step in words; "" without one
+	Boards   []BoardProgress `json:"boards"` // sorted by name
+	Why      string          `json:"why"`    // this board's step in words, or "" if it has none
 	Failures []string        `json:"failures"`
-	// Informed is false while this board has not heard the other boards or read the lock, as just after its start.
+	// Informed is false just after the agent's start, while it has not yet heard from the other boards or read the
+	// lock.
 	Informed bool `json:"informed"`
-	// Partial says that the rollout may concern only some boards, as after `agent reboot` on one of them. A board whose
-	// step is "done" may then have made no change.
+	// Partial is true if the rollout may concern only some boards, for example after `agent reboot` on one of them. A
+	// board whose step is "done" may then not have changed anything.
 	Partial bool `json:"partial,omitempty"`
-	// Probation is missing unless this board's version is on probation.
+	// Probation describes the rollback window of this board's version. It is nil outside such a window.
 	Probation *ProbationState `json:"probation,omitempty"`
 }
 
@@ -53,25 +56,26 @@ func (p *Progress) Advise(r problem.Remedy) {
 	p.Hint, p.Cause, p.Steps = r.String(), r.Cause(), r.Steps()
 }
 
-// Advice returns the hint.
+// Advice returns the hint as a remedy with its steps.
 func (p Progress) Advice() problem.Remedy { return problem.Received(p.Cause, p.Hint, p.Steps) }
 
-// EditionState says what has become of an edition.
+// EditionState says whether a settings revision is still being rolled out, has succeeded or has failed.
 type EditionState struct {
 	ID     string `json:"id"`
 	Number int64  `json:"number"`
 	State  string `json:"state"` // open, done or failed
 }
 
-// BoardProgress is one board's part.
+// BoardProgress is one board's progress in a rollout.
 type BoardProgress struct {
 	Name string `json:"name"`
-	// Step is a [Step], or "done" (nothing to do), "off", "uninformed" (it lacks an order) or "unsupported" (its
-	// version has no rollouts).
+	// Step is a [Step] or one of four other values. "done" means that the board has nothing to do, and "off" that it is
+	// offline. "uninformed" means that its journal differs from the reporting board's, so it may have missed a request.
+	// "unsupported" means that its version does not support rollouts.
 	Step string `json:"step"`
 }
 
-// BoardSteps lists the values of BoardProgress.Step.
+// BoardSteps lists the possible values of BoardProgress.Step.
 func BoardSteps() []string {
 	all := []string{"done", "off", "uninformed", "unsupported"}
 	for _, step := range steps() {
@@ -80,7 +84,8 @@ func BoardSteps() []string {
 	return all
 }
 
-// StepWords returns a board's step for a person, who would take "done" to mean that the board has made the change.
+// StepWords returns a board's step for display. It avoids "done" in a partial rollout, where a reader would wrongly
+// conclude that the board has made the change.
 func (p Progress) StepWords(b BoardProgress) string {
 	if p.Partial && b.Step == "done" {
 		return "nothing to do"
@@ -88,19 +93,19 @@ func (p Progress) StepWords(b BoardProgress) string {
 	return b.Step
 }
 
-// RollsSettings reports whether boards are taking an edition.
+// RollsSettings reports whether a settings revision is being rolled out.
 func (p Progress) RollsSettings() bool {
 	return p.State == Running && p.Kind != nil && *p.Kind == Settings
 }
 
-// ProbationState describes the probation of the running version.
+// ProbationState describes the rollback window of the running version.
 type ProbationState struct {
 	Version string `json:"version"`
-	Before  string `json:"before"` // the version that the board would go back to
+	Before  string `json:"before"` // the version that the board would roll back to
 	Left    int64  `json:"seconds_left"`
 }
 
-// String is a line of `agent rollout`.
+// String returns the line that `agent rollout` prints about the rollback window.
 func (p ProbationState) String() string {
 	left := plain.Duration(time.Duration((p.Left+59)/60) * time.Minute)
 	return fmt.Sprintf("version %s is in its rollback window for another %s of uptime. If it fails in that time, "+

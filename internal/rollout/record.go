@@ -7,80 +7,100 @@ import (
 	"strings"
 )
 
-// Record is what a board stores about rollouts. The version that a package brings reads the record of the version
-// before, and the other way round: add fields, and change none.
+// Record is what a board stores on its disk about rollouts. After an upgrade the new version reads the old version's
+// record, and after a rollback it is the other way round. So you may add fields, but must not change existing ones.
 type Record struct {
 	Journal  Journal  `json:"journal"`
-	Applied  Overlay  `json:"applied"` // the edition that this board has passed
+	Applied  Overlay  `json:"applied"` // the settings revision that has passed the health check on this board
 	Declined Declined `json:"declined"`
 	Trial    Trial    `json:"trial"`
-	Last     Outcome  `json:"last"` // of the trial before
-	// Lost is the last holder of the lock that did not come back. Gossip forgets a dead board when the agent restarts.
+	Last     Outcome  `json:"last"` // the outcome of the previous trial
+	// Lost is the last board that went offline with the lock and did not return. It is stored because gossip forgets an
+	// offline board when the agent restarts.
 	Lost Holder `json:"lost,omitzero"`
-	// Batch is the last batch that this board has joined or declined.
+	// Batch is the ID of the last batch that this board has joined or declined.
 	Batch string `json:"batch,omitempty"`
-	// Offered is the last batch that this board was ready for. Storing it proves that the card takes writes.
+	// Offered is the ID of the last batch that this board was ready to join. Storing it proves that the disk accepts
+	// writes.
 	Offered string `json:"offered,omitempty"`
 }
 
-// Holder is a board that holds the lock.
+// Holder identifies a board that holds the rollout lock.
 type Holder struct {
 	Token Token  `json:"token"`
 	Name  string `json:"name"`
 }
 
-// Phase is how far a trial has come.
+// Phase says how far a board's attempt at a change has progressed.
 type Phase string
 
-// The phases, in their order.
+// The phases, in the order in which they can occur.
 const (
-	Asking    Phase = "asking"    // stored before the request for the lock, so that the board knows the lock as its own
-	Granted   Phase = "granted"   // root may begin; nothing has changed yet
-	Changing  Phase = "changing"  // until an agent starts with the change
-	Checking  Phase = "checking"  // the health gate
-	Passed    Phase = "passed"    // a package waits for root's last word
-	Back      Phase = "back"      // until the change is undone and all members know of the failure
-	Stuck     Phase = "stuck"     // the change failed and cannot be undone; the lock stays
-	Hosting   Phase = "hosting"   // this board has passed, and keeps the lock for a batch
-	Releasing Phase = "releasing" // until the lock is known to be given back
+	// Asking is stored before the board requests the lock, so that it recognizes the lock as its own after a restart.
+	Asking Phase = "asking"
+	// Granted means that root may begin. Nothing has changed yet.
+	Granted Phase = "granted"
+	// Changing lasts until an agent starts with the change.
+	Changing Phase = "changing"
+	// Checking means that the health check is running.
+	Checking Phase = "checking"
+	// Passed means that a package has passed the health check, and waits for root to commit it.
+	Passed Phase = "passed"
+	// Back is the rollback. It lasts until the change is undone and all members have learned of the failure.
+	Back Phase = "back"
+	// Stuck means that the change has failed and cannot be undone. The board keeps the lock.
+	Stuck Phase = "stuck"
+	// Hosting means that this board has passed, and keeps the lock on behalf of a batch of standbys.
+	Hosting Phase = "hosting"
+	// Releasing lasts until the board has confirmed that it no longer holds the lock.
+	Releasing Phase = "releasing"
 )
 
-// Trial is a change in progress on this board. The zero value means none.
+// Trial is this board's current attempt at a change. The zero value means that there is none.
 type Trial struct {
 	Phase   Phase   `json:"phase"`
 	Change  Change  `json:"change"`
-	Attempt string  `json:"attempt"`          // Request.Attempt
-	Overlay Overlay `json:"overlay"`          // Settings
-	Gate    Gate    `json:"gate"`             // as it was before the change, which must not weaken its own check
-	Boot    string  `json:"boot"`             // the kernel's boot ID before the change
-	Excused string  `json:"excused"`          // names of the warnings from before the change, with spaces between
-	Company bool    `json:"company"`          // gossip showed other boards before the change
-	Claimed bool    `json:"claimed"`          // see Mark
-	Starts  int     `json:"starts"`           // of the agent, with the change
-	Undone  bool    `json:"undone"`           // Back: the agent runs without the change again
-	Result  Result  `json:"result"`           // Releasing
-	Why     string  `json:"why"`              // of a failure
-	Finding Finding `json:"finding,omitzero"` // likewise; see Reason and Failed
+	Attempt string  `json:"attempt"` // see [Request.Attempt]
+	Overlay Overlay `json:"overlay"` // the new settings, in a change of settings
+	// Gate has the health check's settings from before the change, so that a change cannot weaken its own check.
+	Gate Gate   `json:"gate"`
+	Boot string `json:"boot"` // the kernel's boot ID before the change
+	// Excused names the warnings that the board already had before the change, separated by spaces.
+	Excused string `json:"excused"`
+	Company bool   `json:"company"` // gossip showed other boards before the change
+	Claimed bool   `json:"claimed"` // see [Mark.Claimed]
+	Starts  int    `json:"starts"`  // how often the agent has started with the change
+	Undone  bool   `json:"undone"`  // in phase Back: the agent is running without the change again
+	Result  Result `json:"result"`  // set in phase Releasing
+	Why     string `json:"why"`     // why the change has failed
+	// Finding is the cause of the failure. It is set by [Trial.Failed] and read by [Trial.Reason].
+	Finding Finding `json:"finding,omitzero"`
 	Checks  Checks  `json:"checks,omitzero"`
-	Second  bool    `json:"second,omitempty"` // Settings: the edition has missed the gate on this board once before
+	// Second is true if the settings revision has already failed the health check on this board once.
+	Second bool `json:"second,omitempty"`
 
-	Host   string `json:"host,omitempty"`   // a guest's: the ID of the board that holds the lock for it
-	Hosts  bool   `json:"hosts,omitempty"`  // the board is to host a batch once it has passed
-	Batch  string `json:"batch,omitempty"`  // Hosting and after: the batch's ID
-	Guests string `json:"guests,omitempty"` // Hosting: IDs of the boards whose trial is not over, with spaces between
+	// Host is set if this board is part of a batch. It is the ID of the board that holds the lock for the batch.
+	Host string `json:"host,omitempty"`
+	// Hosts is true if this board will hold the lock for a batch once it has passed its own health check.
+	Hosts bool `json:"hosts,omitempty"`
+	// Batch is the ID of that batch, from the phase Hosting on.
+	Batch string `json:"batch,omitempty"`
+	// Guests is set in the phase Hosting. It has the IDs of the boards in the batch that have not finished, separated
+	// by spaces.
+	Guests string `json:"guests,omitempty"`
 }
 
-// Result is how a trial ended.
+// Result says how a board's attempt at a change has ended.
 type Result string
 
-// The results.
+// The possible results.
 const (
 	ResultPassed    Result = "passed"
 	ResultFailed    Result = "failed"
 	ResultWithdrawn Result = "withdrawn" // nothing was changed
 )
 
-// Outcome is a trial that has ended.
+// Outcome describes an attempt at a change that has ended.
 type Outcome struct {
 	Change  Change `json:"change"`
 	Attempt string `json:"attempt"`
@@ -88,10 +108,12 @@ type Outcome struct {
 	Why     string `json:"why"`
 }
 
-// maxStarts is the start of the agent that fails a trial. A change that crashes the agent never meets the timeout.
+// maxStarts is the number of starts of the agent at which a change fails. The timeout alone is not enough, because an
+// agent that keeps crashing never reaches it.
 const maxStarts = 3
 
-// Started returns the record after a start of the agent. It must be stored before the agent reads its profile.
+// Started returns the record as it is after a start of the agent. The result must be stored before the agent reads its
+// profile.
 func (r Record) Started(version, boot string) Record {
 	t := &r.Trial
 	changed := t.Change.Kind == Settings || t.Change.Kind == Package && version == t.Change.To ||
@@ -114,8 +136,9 @@ func (r Record) Started(version, boot string) Record {
 	return r
 }
 
-// WithFailure records that a change failed on this board. Other boards go back only from an edition that is open.
-// The cause is the trial's, if why is its text.
+// WithFailure records that a change has failed on this board. A failure of settings makes the other boards roll back
+// only if that revision is still being rolled out. If why is the text of the trial's failure, the trial's cause is
+// recorded with it.
 func (r Record) WithFailure(c Change, board, why string) Record {
 	reason := r.Trial.Finding.reason(why)
 	if e := r.Journal.Newest(); c.Kind == Settings && (e.ID != c.ID || e.State == Done) {
@@ -134,14 +157,15 @@ func (r Record) Equal(o Record) bool {
 		r.Last == o.Last && r.Lost == o.Lost && r.Batch == o.Batch && r.Offered == o.Offered
 }
 
-// Checks are the URLs that answered before a change.
+// Checks lists the URLs of rollout.checks that passed before a change.
 type Checks struct {
-	// Of names the trial. An older agent keeps these keys while it goes on to other trials.
+	// Of identifies the trial that the URLs belong to. It is needed because an older agent keeps these JSON keys when
+	// it moves on to other trials.
 	Of   string `json:"of"`
-	URLs string `json:"urls"` // with spaces between
+	URLs string `json:"urls"` // separated by spaces
 }
 
-// Required returns the URLs that must answer for the trial to pass.
+// Required returns the URLs that must pass for the change to pass its health check.
 func (t Trial) Required() []string {
 	if t.Checks.Of != t.Change.ID+t.Attempt {
 		return nil
@@ -149,7 +173,7 @@ func (t Trial) Required() []string {
 	return strings.Fields(t.Checks.URLs)
 }
 
-// Token names the holder of the lock: a hash of its board ID. 0 means nobody.
+// Token identifies the holder of the rollout lock by a hash of its board ID. 0 means that nobody holds the lock.
 type Token uint32
 
 // TokenOf returns a board's token.

@@ -5,30 +5,33 @@ import (
 	"time"
 )
 
-// ProofPatience is how long the old version may take to show that it works. A later cure may have another cause.
+// ProofPatience is how long the old version has to show that it works. If the board recovers later, something other
+// than the rollback may be the reason.
 const ProofPatience = 2 * time.Minute
 
-// Proof is root's look at the old version after a failure that is only Suspect. The failure counts against the new
-// version if the old one works at its first start, and nothing else has changed on the board.
+// Proof is root's check of the old version after the rollback from a failure whose evidence is only Suspect. The
+// failure counts against the new version if the old one works at its first start, and nothing else has changed on the
+// board.
 type Proof struct {
-	answered time.Time // when the old agent first did
-	floor    int       // the lowest count of systemd's restarts; `systemctl restart` resets that count
+	answered time.Time // when the old agent first responded
+	floor    int       // the lowest restart count seen from systemd, which `systemctl restart` resets
 	counted  bool
 }
 
-// ProofSight is one look of root after the way back.
+// ProofSight is one observation of the board by root after the rollback.
 type ProofSight struct {
-	Reply    Reply // to StageFail; zero: the agent is silent
-	Restarts int   // see Sight
-	Same     bool  // the boot and the board's configuration are those under which the new version has failed
+	Reply    Reply // the response to StageFail, or zero if the agent did not respond
+	Restarts int   // see [Sight.Restarts]
+	Same     bool  // the board has not rebooted or been reconfigured since the new version failed
 }
 
-// See takes one look into account. Once the proof is over, it returns the reason that is to be reported from now on.
+// See updates the proof with one observation. Once the proof is over, it returns the reason that should be reported
+// from then on.
 func (p Proof) See(now time.Time, c Change, r Reason, s ProofSight) (next Proof, reason Reason, over bool) {
 	if !p.counted || s.Restarts < p.floor {
 		p.floor, p.counted = s.Restarts, true
 	}
-	// One restart is the end of the new agent.
+	// One restart is expected, because the new agent has to exit for the old one to start.
 	if !s.Same || s.Restarts > p.floor+1 {
 		return p, r, true
 	}

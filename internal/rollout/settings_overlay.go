@@ -4,16 +4,18 @@ import (
 	"strings"
 )
 
-// Overlay is an edition as it lies over one board's profile file.
+// Overlay is a settings revision as it applies on top of one board's profile file.
 type Overlay struct {
 	Edition Edition `json:"edition"`
-	// Base is the file's values when the board took the edition. A key that is changed in the file afterwards wins.
+	// Base has the values of the profile file at the time when the board applied the revision. A key that is changed in
+	// the file after that overrides the revision.
 	Base string `json:"base"`
-	// Before is what this overlay has replaced. Going back restores it, and so the edits of the file that won over it.
+	// Before is the overlay that this one has replaced. A rollback restores it, and with it the edits of the file that
+	// had overridden it.
 	Before Layer `json:"before,omitzero"`
 }
 
-// Layer is an Overlay without its past.
+// Layer is an Overlay without its predecessor.
 type Layer struct {
 	Edition Edition `json:"edition"`
 	Base    string  `json:"base"`
@@ -21,22 +23,25 @@ type Layer struct {
 
 func (o Overlay) layer() Layer { return Layer{o.Edition, o.Base} }
 
-// BackKey is a line in the text of an edition that `agent profile back` has made. Its value is the Change.ID of the
-// edition that it repeats. Older versions pass the text on and ignore the line; a field of Edition they would drop.
+// BackKey is a key in the text of a settings revision that `agent profile back` has created. Its value is the Change.ID
+// of the earlier revision that it repeats. It is in the text because older versions pass that on and ignore the extra
+// line, whereas they would drop a new field of Edition.
 const BackKey = "back_to"
 
-// repeats returns the value of BackKey, or "".
+// repeats returns the value of BackKey, or "" if the revision does not have that key.
 func (e Edition) repeats() string {
 	_, rest, _ := strings.Cut("\n"+e.Text, "\n"+BackKey+": ")
 	id, _, _ := strings.Cut(rest, "\n")
 	return id
 }
 
-// Fresh reports whether an edition brings values that no board had to run before.
+// Fresh reports whether a settings revision is still being rolled out, and is not a rollback to values that the boards
+// have used before.
 func (e Edition) Fresh() bool { return e.ID != "" && e.State == Open && e.repeats() == "" }
 
-// OverlayOf returns an edition as it would lie over a file with these values. A new edition overrides all of the file.
-// One that the board returns to lies as it did.
+// OverlayOf returns how a settings revision would apply on top of a profile file with the given values. A new revision
+// overrides the whole file. If the board returns to an earlier revision, the edits of the file that had overridden it
+// do so again.
 func (r Record) OverlayOf(e Edition, file string) Overlay {
 	for _, l := range []Layer{r.Applied.layer(), r.Applied.Before} {
 		if id := l.Edition.Change().ID; id == e.Change().ID || id == e.repeats() {
@@ -47,14 +52,15 @@ func (r Record) OverlayOf(e Edition, file string) Overlay {
 	return Overlay{Edition: e, Base: file}
 }
 
-// Declined is an edition that the fleet runs and that failed on this board alone. It is tried again in the next round.
+// Declined is a settings revision that the fleet is using, but that has failed on this board alone. The board tries it
+// again in the journal's next round.
 type Declined struct {
 	Change Change `json:"change"`
 	Round  int64  `json:"round"`
 	Why    string `json:"why"`
 }
 
-// InForce returns the edition that an agent starts with, after Started.
+// InForce returns the settings revision that the agent should start with. Call it on the result of Started.
 func (r Record) InForce() Overlay {
 	if r.Trial.Change.Kind == Settings && r.Trial.Phase == Checking {
 		return r.Trial.Overlay
@@ -62,17 +68,18 @@ func (r Record) InForce() Overlay {
 	return r.Applied
 }
 
-// Declines reports whether the desired edition has failed on this board.
+// Declines reports whether the desired settings revision has failed on this board in the current round.
 func (r Record) Declines() bool {
 	return r.Declined.Change.ID == r.Journal.Desired().Change().ID && r.Declined.Round == r.Journal.Round
 }
 
-// Behind reports whether this board has yet to try the desired edition.
+// Behind reports whether this board still has to try the desired settings revision.
 func (r Record) Behind() bool { return r.Applied.Edition.ID != r.Journal.Desired().ID && !r.Declines() }
 
-// WithApplied returns the record of a board that has passed an edition.
+// WithApplied returns the record after the board has passed the health check with a settings revision.
 func (r Record) WithApplied(o Overlay) Record {
-	// The way back leads to the edition before in the journal. One that has failed since is not that.
+	// A rollback leads to the previous revision in the journal. So the revision that the board has used until now does
+	// not become the rollback's target if it has failed in the meantime.
 	if o.Before = r.Applied.Before; o.Edition.ID != r.Applied.Edition.ID && r.Journal.stands(r.Applied.Edition) {
 		o.Before = r.Applied.layer()
 	}
@@ -80,5 +87,5 @@ func (r Record) WithApplied(o Overlay) Record {
 	return r
 }
 
-// stands reports whether the fleet runs an edition or can go back to it.
+// stands reports whether the fleet is using a settings revision, or can roll back to it.
 func (j Journal) stands(e Edition) bool { return e.ID == j.Desired().ID || e.ID == j.Previous().ID }
