@@ -336,6 +336,9 @@ func openPaths(f fleet) []Finding {
 		slices.ContainsFunc(f.links(), func(l link) bool { return l.Result == blame.Blocked || isLossy(l.From, l.To) }) {
 		return nil
 	}
+	if slices.ContainsFunc(probers, func(b *board) bool { return b.excused }) {
+		return nil // links leaves out the paths of a board that restarts, so nothing has been shown about them
+	}
 	small := len(f.where(func(b *board) bool { return b.Alive })) <= fullSurvey
 	votes := func(b *board) bool { return b.Voter && b.survey.Quorum != nil }
 	var unknown []link

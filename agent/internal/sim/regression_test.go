@@ -17,6 +17,13 @@ var replays = []struct {
 			{At: 85677 * time.Millisecond, Kind: CopyFirst, Other: 1, For: 19636 * time.Millisecond},
 			{At: 71586 * time.Millisecond, Kind: Hang, Board: 2, For: 124 * time.Second},
 		}}},
+	{"doctor runs during a one-way partition, while a voter restarts as planned",
+		Scenario{Seed: 118, Boards: 3, Voters: 3, Faults: []Fault{
+			{At: 84797 * time.Millisecond, Kind: Rotate, N: 1, For: 32 * time.Second},
+			{At: 137223 * time.Millisecond, Kind: PartOneWay, Board: 1, For: 17 * time.Second},
+			{At: 116022 * time.Millisecond, Kind: Rotate, For: 4 * time.Second},
+			{At: 126515 * time.Millisecond, Kind: Leave, Board: 1},
+		}}},
 	{"doctor runs on a new agent that has met only a cut-off voter",
 		Scenario{Seed: 2790584871, Boards: 4, Spare: 1, Voters: 3, Faults: []Fault{
 			{At: 4500 * time.Millisecond, Kind: ReadOnly, Board: 2, For: 24 * time.Second},
