@@ -163,8 +163,8 @@ func schema() []key {
 						map[string]Recovering{"order": RecoverByOrder, "proven": RecoverProven})
 				}},
 			{name: "witness", kind: "word",
-				help: "The check for outdated disks. When a voter starts, it asks the other voters whether its data " +
-					"is out of date. With `optional`, it starts anyway after a minute without a response, and Muster " +
+				help: "The check for outdated disks. When a voter starts, it asks the other voters and the standbys whether its data " +
+					"is out of date. With `optional`, it starts anyway after a minute without enough responses, and Muster " +
 					"reports any writes that turn out to be lost. With `required`, it waits until enough other " +
 					"voters to form a quorum have responded, or until the cluster has quorum without it. In that " +
 					"case, two of three voters do not restart after a power cut until the third is back.",

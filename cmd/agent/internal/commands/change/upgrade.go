@@ -30,8 +30,8 @@ A board that fails its health check reinstalls the previous package. The upgrade
 then stops, and the exit code is 1. The boards also roll back if the new version
 keeps crashing during the rollback window (rollout.probation).
 
-A rollback needs the package of the running version, so give it with --from the
-first time. Later upgrades use the copy that Muster keeps.
+A rollback needs the package of the running version. Muster keeps a copy after
+an upgrade, "agent card" or "agent install". Otherwise, give it with --from.
 
 Without --all, upgrades the board on which it runs, and needs root. It waits for
 the fleet's rollout lock, so it is safe to run on all boards at once. If the
