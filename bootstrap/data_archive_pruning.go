@@ -85,18 +85,39 @@ func Held(s State) Holding {
 		return h
 	}
 	for _, p := range s.Peers {
-		if p.Alive && p.Healthy && !p.Doubled && p.Cluster == c.ID && p.Log.Index > h.Log.Index {
+		if !p.Alive || !p.Healthy || p.Cluster != c.ID {
+			// Only a working member of this cluster can vouch for what its quorum has.
+			continue
+		}
+		if p.Doubled {
+			// Two boards show this ID, and it is unclear which of them reported the position.
+			continue
+		}
+		if p.Log.Index > h.Log.Index {
 			h.Log = p.Log
 		}
 	}
 	return h
 }
 
-// provable reports whether a quorum's log position can ever prove the entry redundant. An index is proof only if all
-// members share one log, so only row removed qualifies: the member was healthy and its quorum dropped it. In every
-// other row the data was damaged, rolled back, foreign or one side of a choice, and may be the last copy of some write.
+// provable reports whether a quorum's log position can ever prove the entry redundant.
 func (c Copy) provable() bool {
-	return c.Cause == Removed && c.Cluster != "" && c.Log.known() && !c.Order && !c.Doubted
+	if c.Cause != Removed {
+		// An index is proof only if all members share one log, as when a quorum has dropped a healthy member. In every
+		// other row the data was damaged, rolled back, foreign or one side of a choice, and may be the last copy of
+		// some write.
+		return false
+	}
+	if c.Cluster == "" || !c.Log.known() {
+		// There is nothing to compare, as with an unreadable log or an older agent's entry.
+		return false
+	}
+	if c.Order {
+		// The data was archived because of `agent yield`, and not because a quorum had shown it to be obsolete.
+		return false
+	}
+	// If members have reported diverging data, this may be the correct copy.
+	return !c.Doubted
 }
 
 // Redundant reports whether the quorum's log provably continues the entry's log.

@@ -79,6 +79,14 @@ func resumeJoin(s State) Action {
 // unfinished reports whether the data directory is left over from a first start by this board that never created a log.
 // Such a member has answered nobody.
 func unfinished(d Disk) bool {
-	first := d.Intent.Do == IntentFound || d.Intent.Do == IntentJoin
-	return first && !d.Born && (d.State == DiskUnborn || d.State == DiskDamaged && d.Unlogged)
+	if d.Intent.Do != IntentFound && d.Intent.Do != IntentJoin {
+		// The intent is stored before a first start, so without it the files came from somewhere else.
+		return false
+	}
+	if d.Born {
+		// The member has had a log, so a missing one means that data was lost.
+		return false
+	}
+	// An interrupted first start may leave an unreadable database, which looks like damage.
+	return d.State == DiskUnborn || d.State == DiskDamaged && d.Unlogged
 }

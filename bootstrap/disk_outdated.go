@@ -24,11 +24,25 @@ const (
 	maxAsked = 8
 )
 
-// mayBeOutdated reports whether the disk may be outdated: this agent has neither created the board's incarnation nor
-// run its member. An empty board that is not in the plan begins a new incarnation instead of asking.
+// mayBeOutdated reports whether the disk may be outdated, so that the board has to ask witnesses before it starts etcd.
 func (s State) mayBeOutdated() bool {
-	return !s.Disk.Watched && s.Self.Life != "" && s.Self.PeerURL != "" && s.Disk.Hardware == MatchSame &&
-		(s.Disk.State == DiskMember || s.Plan != nil && planNamesMe(s))
+	if s.Disk.Watched {
+		// This agent has created the board's incarnation or run its member, so the disk cannot have been rolled back.
+		return false
+	}
+	if s.Self.Life == "" || s.Self.PeerURL == "" {
+		// The check applies only once the board has an incarnation and an address.
+		return false
+	}
+	if s.Disk.Hardware != MatchSame {
+		// The board first has to settle whether the disk is its own.
+		return false
+	}
+	if s.Disk.State == DiskMember {
+		return true
+	}
+	// An empty board that is not in the plan begins a new incarnation instead of asking.
+	return s.Plan != nil && planNamesMe(s)
 }
 
 // Unasked lists the boards that must be asked what they remember of this board, and have not answered yet.
@@ -179,9 +193,16 @@ func awaitWitness(s State, row Row, members []Member) Action {
 func furthest(s State) (most Bearer, by string) {
 	for _, r := range s.Recalled {
 		for _, o := range r.Bearers {
-			if o.Member == s.Disk.Member && o.Member != "" && sameHistory(s, o.Log) &&
-				(by == "" || o.Log.Beyond(most.Log)) {
-				most, by = Bearer{Member: o.Member, Log: most.Log.Max(o.Log)}, boardName(s, r.Board)
+			if o.Member == "" || o.Member != s.Disk.Member {
+				continue
+			}
+			if !sameHistory(s, o.Log) {
+				// A position across a fork does not show that this disk has lost anything.
+				continue
+			}
+			if by == "" || o.Log.Beyond(most.Log) {
+				most = Bearer{Member: o.Member, Log: most.Log.Max(o.Log)}
+				by = boardName(s, r.Board)
 			}
 		}
 	}

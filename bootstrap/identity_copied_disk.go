@@ -39,12 +39,21 @@ func otherIsOriginal(s State) bool {
 		s.ShadowSays.Changes < s.Disk.Changes
 }
 
-// overtakenNow reports whether a copy has the member whose data is unused on this board. A single voter is never
-// overtaken, because no quorum of others could replace its data.
+// overtakenNow reports whether a copy has the member whose data is unused on this board.
 func overtakenNow(s State) bool {
-	runs := s.Etcd.Proc == ProcStarting || s.Etcd.Proc == ProcRunning
-	return otherIsCopy(s) && s.Disk.State == DiskMember && s.ShadowSays.Member == s.Disk.Member && !runs &&
-		!singleVoter(s)
+	if !otherIsCopy(s) {
+		return false
+	}
+	if s.Disk.State != DiskMember || s.ShadowSays.Member != s.Disk.Member {
+		// Only a copy that has the same member can have voted or acknowledged writes in its name.
+		return false
+	}
+	if s.Etcd.Proc == ProcStarting || s.Etcd.Proc == ProcRunning {
+		// The data is in use on this board.
+		return false
+	}
+	// A single voter is never overtaken, because no quorum of others could replace its data.
+	return !singleVoter(s)
 }
 
 // showsOriginal reports whether this board announces itself as the original. Overtaken must be on disk first: once the
@@ -59,7 +68,11 @@ func dispensable(s State) bool {
 	}
 	well := 0
 	for _, m := range s.Cluster.Members {
-		if p := memberPeer(s, m.ID); !m.Learner && m.ID != s.Disk.Member && p != nil && p.Alive && p.Healthy {
+		if m.Learner || m.ID == s.Disk.Member {
+			// The other voters have to be a quorum by themselves.
+			continue
+		}
+		if p := memberPeer(s, m.ID); p != nil && p.Alive && p.Healthy {
 			well++
 		}
 	}

@@ -74,13 +74,28 @@ func wrongEtcd(s State) bool {
 
 // etcdMismatch keeps such data until the right version is installed, or the owner gives it up.
 func etcdMismatch(s State) Action {
-	if s.Disk.Intent.Do == IntentLeave && s.Cluster.known(s.Now) && s.Cluster.ID == s.Disk.Cluster &&
-		s.Disk.Member != "" && !s.Cluster.lists(s.Disk.Member) {
+	if removedAfterLeave(s) {
 		return archiveData(s, Removed, "this board is no longer in the cluster's member list")
 	}
 	why, install := dataMismatch(s)
 	return awaitYield(s, EtcdVersion, why, problem.EtcdKeptOff.Remedy().Then(install).Then(
 		problem.YieldBesideQuorum.Remedy()))
+}
+
+// removedAfterLeave reports whether this board was asked to leave, and a quorum confirms that its member is gone.
+func removedAfterLeave(s State) bool {
+	if s.Disk.Intent.Do != IntentLeave {
+		return false
+	}
+	if !s.Cluster.known(s.Now) || s.Cluster.ID != s.Disk.Cluster {
+		// Only a recent member list from the data's own cluster is proof.
+		return false
+	}
+	if s.Disk.Member == "" {
+		// A member whose ID is unknown would be missing from every list.
+		return false
+	}
+	return !s.Cluster.lists(s.Disk.Member)
 }
 
 // dataMismatch returns why this board's etcd must not use the stored data, and what to install; "" if no mismatch is
@@ -151,7 +166,15 @@ func clusterEtcd(s State, leaving *Member) (c etcdMinors) {
 
 // admits reports whether an etcd of that minor version may join. Unknown versions exclude nobody.
 func (c etcdMinors) admits(minor int) bool {
-	return minor == 0 || c.lowest == 0 || (minor >= c.lowest || c.unknown) && minor <= c.lowest+1
+	if minor == 0 || c.lowest == 0 {
+		return true
+	}
+	if minor > c.lowest+1 {
+		// An upgrade of etcd cannot skip a minor version.
+		return false
+	}
+	// etcd refuses a version below the cluster's, but a member whose version is unknown may keep that lower.
+	return minor >= c.lowest || c.unknown
 }
 
 // etcdCannotJoin reports whether this board is empty and its etcd cannot join.

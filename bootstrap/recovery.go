@@ -70,12 +70,38 @@ func recoverProblem(s State) problem.Problem {
 }
 
 // LostForGood reports whether this board's cluster can never have a quorum again: all voters' boards are on, most of
-// them without their data, and the cluster has been leaderless for replace_after. It is false if the fleet has another
-// cluster, because the local data may then be of a former one, or if the member list here is known to be out of date.
+// them without their data, and the cluster has been leaderless for replace_after.
 func LostForGood(s State) bool {
-	e, after := tallyVoters(s), replaceAfter(s)
-	return Survives(s) && s.Founding.Rival == nil && s.Etcd.Proc == ProcRunning && !recalledAsRemoved(s) &&
-		e.lostForGood() && e.on+len(e.blank) == e.voters && after > 0 && lasts(s.Leaderless, s.Now, after)
+	if !Survives(s) {
+		return false
+	}
+	if s.Founding.Rival != nil {
+		// The fleet has another cluster, so the local data may belong to a former one.
+		return false
+	}
+	if s.Etcd.Proc != ProcRunning {
+		// Only a running member can observe that there is no leader, and a recovery from its data needs it too.
+		return false
+	}
+	if recalledAsRemoved(s) {
+		// The cluster has gone on without this member, so the member list here is out of date.
+		return false
+	}
+	e := tallyVoters(s)
+	if !e.lostForGood() {
+		// Enough voters may still have their data to form a quorum.
+		return false
+	}
+	if e.on+len(e.blank) != e.voters {
+		// A voter that is offline may have newer data, and only the operator can declare it gone.
+		return false
+	}
+	after := replaceAfter(s)
+	if after <= 0 {
+		// A profile says that voters are never replaced automatically.
+		return false
+	}
+	return lasts(s.Leaderless, s.Now, after)
 }
 
 // recalledAsRemoved reports whether a witness knows that the cluster has gone on without this board's member.
@@ -88,8 +114,19 @@ func recalledAsRemoved(s State) bool {
 // Survives reports whether a new cluster may be made from the local data: it belongs to the fleet's present cluster, as
 // far as this board knows, and that cluster has no known quorum.
 func Survives(s State) bool {
-	return s.Disk.State == DiskMember && s.Plan != nil && s.Disk.Cluster == clusterID(s.Plan) &&
-		!successorMayBeNewer(s) && s.Etcd.Quorum != QuorumHeld && !s.Cluster.known(s.Now)
+	if s.Disk.State != DiskMember {
+		return false
+	}
+	if s.Plan == nil || s.Disk.Cluster != clusterID(s.Plan) {
+		// Raft terms restart in each generation, so another cluster's log cannot be ranked against the survivors' logs.
+		return false
+	}
+	if successorMayBeNewer(s) {
+		// The cluster has been recovered already, and its successor may have later writes.
+		return false
+	}
+	// A cluster that has a quorum, or had one a moment ago, needs no recovery.
+	return s.Etcd.Quorum != QuorumHeld && !s.Cluster.known(s.Now)
 }
 
 // RecoverySource returns the board that makes the new cluster, or "". It is the survivor with the most up-to-date log,
@@ -173,10 +210,18 @@ func recoveryBlockers(s State) (off, here []string) {
 // holders returns the other living boards that hold data of this board's cluster.
 func holders(s State) (list []Peer) {
 	for _, p := range s.Peers {
-		if p.Alive && p.Data && !lacksData(p.Role == "learner", p.Log) &&
-			(p.Cluster == s.Disk.Cluster || s.Disk.Cluster == "") {
-			list = append(list, p)
+		if !p.Alive || !p.Data {
+			continue
 		}
+		if lacksData(p.Role == "learner", p.Log) {
+			// A learner has a data directory before it has received anything.
+			continue
+		}
+		if s.Disk.Cluster != "" && p.Cluster != s.Disk.Cluster {
+			// The data is another cluster's. If this board's disk names no cluster, the data of any cluster counts.
+			continue
+		}
+		list = append(list, p)
 	}
 	return list
 }

@@ -11,10 +11,18 @@ import (
 // it, or "". The owner gives up damaged data only when no quorum replaces it. If the damage is in the log, the database
 // may then be the newest copy of the cluster.
 func RescuedCluster(s State, a Action) string {
+	if a.Row != Damaged || s.Order != OrderYield {
+		// Without the operator's command, damaged data is archived only when a quorum replaces it.
+		return ""
+	}
+	if s.Disk.State != DiskDamaged && !s.Disk.ownLogFails() {
+		// The row also covers data that is missing or unexplained.
+		return ""
+	}
 	own := ownCluster(s)
-	// A log whose first sector is bad does not name its cluster.
-	if a.Row != Damaged || s.Order != OrderYield || s.Disk.State != DiskDamaged && !s.Disk.ownLogFails() ||
-		s.Disk.Cluster != "" && s.Disk.Cluster != own {
+	if s.Disk.Cluster != "" && s.Disk.Cluster != own {
+		// The data is another cluster's. Data without an ID is saved, because a log whose first sector is bad does not
+		// name its cluster.
 		return ""
 	}
 	return own

@@ -65,7 +65,13 @@ func mayHoldData(s State) (off []string) {
 		}
 	}
 	for _, p := range s.Peers {
-		if !p.Alive && (s.Plan == nil && p.Data || awaitsRestore(s) && p.Life == s.Plan.Restorer) {
+		switch {
+		case p.Alive:
+		case s.Plan == nil && p.Data:
+			// Without a plan this board does not know the members, so any board that last showed data counts.
+			add(p.ID, peerName(s, p))
+		case awaitsRestore(s) && p.Life == s.Plan.Restorer:
+			// That board may have created the cluster from its file before it went offline.
 			add(p.ID, peerName(s, p))
 		}
 	}
@@ -73,7 +79,8 @@ func mayHoldData(s State) (off []string) {
 		return off
 	}
 	for _, o := range memberHosts(s) {
-		p, name := peerByID(s.Peers, o.Board), s.nameByID(o.Board)
+		p := peerByID(s.Peers, o.Board)
+		name := s.nameByID(o.Board)
 		if p != nil {
 			name = peerName(s, *p) // boards may share a host name
 		}
@@ -198,9 +205,16 @@ func displaced(s State) bool {
 		return false
 	}
 	mine, theirs := clusterID(s.Plan), clusterID(s.Founding.Rival)
-	return (displaces(s.Founding.Rival, mine) || awaitsRestore(s)) &&
-		(s.Disk.State != DiskMember || s.Disk.Cluster == mine) &&
-		slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Alive && p.Healthy && p.Cluster == theirs })
+	if !displaces(s.Founding.Rival, mine) && !awaitsRestore(s) {
+		// The other cluster may be only the test of a backup, which the real one must not give way to.
+		return false
+	}
+	if s.Disk.State == DiskMember && s.Disk.Cluster != mine {
+		// The data on this disk does not belong to the cluster that is being replaced.
+		return false
+	}
+	// A cluster is given up only for one that works.
+	return slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Alive && p.Healthy && p.Cluster == theirs })
 }
 
 // leaveDisplaced archives the data of a displaced cluster once a quorum of the new one has answered.

@@ -168,19 +168,60 @@ func awaitRestore(s State) Action {
 }
 
 // mayRestoreLate reports whether the fleet created its cluster without this board's restore file, and is not known to
-// have written to it. Only a command replaces a restored, recovered or adopted cluster, or the one that the snapshot
-// came from.
+// have written to it.
 func mayRestoreLate(s State) bool {
 	f := s.RestoreFile
-	return f.Revision > 0 && !f.TooLate && s.Plan != nil && len(s.Plan.Former) == 0 && s.Plan.Adopted == "" &&
-		f.Cluster != clusterID(s.Plan)
+	if f.Revision <= 0 {
+		// There is no file, or it is unusable or still being verified.
+		return false
+	}
+	if f.TooLate {
+		// Clients have written to the cluster, and the restore would lose those writes.
+		return false
+	}
+	if s.Plan == nil {
+		// This board knows of no cluster yet, so the file can still take effect during the bootstrap.
+		return false
+	}
+	if len(s.Plan.Former) > 0 || s.Plan.Adopted != "" {
+		// Only a command replaces a cluster that was restored, recovered or adopted.
+		return false
+	}
+	// Replacing the cluster that the snapshot was taken from needs a command too.
+	return f.Cluster != clusterID(s.Plan)
 }
 
 // restoresLate reports whether this board, which missed the bootstrap, restores its file over a cluster that has never
 // taken a write.
 func restoresLate(s State) bool {
-	p := recoveringPeer(s)
-	return mayRestoreLate(s) && s.Cluster.known(s.Now) && s.Cluster.Keys == KeysNone && s.Founding.Rival == nil &&
-		s.Disk.Intent.Do == "" && (s.Disk.State == DiskMember || s.Disk.State == DiskEmpty && !s.Disk.Born) &&
-		!inMemory(s.Want, s.Disk) && (p == nil || !p.Alive) && peerWithOtherData(s, clusterID(s.Plan)) == nil
+	if !mayRestoreLate(s) {
+		return false
+	}
+	if !s.Cluster.known(s.Now) || s.Cluster.Keys != KeysNone {
+		// Only a recent answer from a quorum proves that the cluster is empty.
+		return false
+	}
+	if s.Founding.Rival != nil {
+		// The fleet has a second plan, so the empty cluster may not be its only one.
+		return false
+	}
+	if s.Disk.Intent.Do != "" {
+		// The board stores only one intent, so it must finish the operation that it has begun. That may be this restore.
+		return false
+	}
+	blank := s.Disk.State == DiskEmpty && !s.Disk.Born
+	if s.Disk.State != DiskMember && !blank {
+		// This board's own data is damaged, missing or unexplained, and other rows deal with that first.
+		return false
+	}
+	if inMemory(s.Want, s.Disk) {
+		// A power cut would erase the restored data.
+		return false
+	}
+	if p := recoveringPeer(s); p != nil && p.Alive {
+		// Another board is already creating a new cluster, and only one may do that.
+		return false
+	}
+	// The data of another cluster may be newer than the snapshot.
+	return peerWithOtherData(s, clusterID(s.Plan)) == nil
 }

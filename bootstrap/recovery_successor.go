@@ -158,15 +158,15 @@ func contested(s State) bool {
 
 // contests returns known, a value of Past.Contested, with the clusters that work beside this board's now.
 func contests(s State, known string) string {
-	mine, c := ownCluster(s), s.Cluster
+	mine := ownCluster(s)
+	c := s.Cluster
 	held := s.Disk.Cluster == mine && s.Etcd.Proc == ProcRunning && s.Etcd.Quorum == QuorumHeld
 	read := c.ID == mine && c.known(s.Now) && s.Now.Sub(c.AsOf) <= maxQuorumReadAge
 	if mine == "" || !held && !read {
 		return known
 	}
 	for _, p := range s.Peers {
-		if p.Alive && p.Healthy && p.Cluster != "" && p.Cluster != mine &&
-			!slices.Contains(strings.Fields(known), p.Cluster) {
+		if worksInOtherCluster(p, mine) && !slices.Contains(strings.Fields(known), p.Cluster) {
 			known = strings.TrimSpace(known + " " + p.Cluster)
 		}
 	}

@@ -2,6 +2,7 @@ package bootstrap
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"muster/bootstrap/founding"
@@ -114,8 +115,16 @@ func Deserted(s State) bool {
 		return true
 	}
 	mine, theirs := clusterID(s.Plan), clusterID(s.Founding.Rival)
-	held := s.Etcd.Proc == ProcRunning && s.Etcd.Quorum == QuorumHeld
-	if held || s.Cluster.known(s.Now) && s.Cluster.ID == mine || s.Disk.State == DiskMember && s.Disk.Cluster != mine {
+	if s.Etcd.Proc == ProcRunning && s.Etcd.Quorum == QuorumHeld {
+		// This board's member has a leader, so its cluster still works.
+		return false
+	}
+	if s.Cluster.known(s.Now) && s.Cluster.ID == mine {
+		// A quorum has just answered, so the cluster works even if this board has no member in it.
+		return false
+	}
+	if s.Disk.State == DiskMember && s.Disk.Cluster != mine {
+		// The data on this disk is not from the plan's cluster, so the fate of that cluster says nothing about it.
 		return false
 	}
 	if hasSuccessor(s) {
@@ -137,10 +146,14 @@ func leaveDeserted(s State) Action {
 	if displaced(s) {
 		return leaveDisplaced(s)
 	}
-	theirs, keys := clusterID(s.Founding.Rival), false
-	for _, p := range s.Peers {
-		keys = keys || p.Alive && p.Healthy && p.Cluster == theirs && p.Keys == KeysSome
-	}
+	theirs := clusterID(s.Founding.Rival)
+	keys := slices.ContainsFunc(s.Peers, func(p Peer) bool {
+		if !p.Alive || !p.Healthy {
+			// Only a member that is online and has a leader speaks for its cluster.
+			return false
+		}
+		return p.Cluster == theirs && p.Keys == KeysSome
+	})
 	milder := problem.FleetsClusterSilent
 	if !keys {
 		milder = problem.FleetsClusterEmpty
@@ -182,9 +195,13 @@ func finishYield(s State) Action {
 			"list of initial members) to arrive",
 			WaitsFor: []string{"plan"}, Again: time.Second}
 	}
+	if s.Row != TwoClusters || s.Now.Sub(s.Since) >= yieldGrace+twoClustersAfter {
+		// The wait for the other voters is limited, and its time is measured only in this row.
+		return yield(s, say)
+	}
 	for _, p := range s.Peers {
-		if p.Alive && p.Role == "voter" && p.Cluster == s.Disk.Intent.Cluster && s.Row == TwoClusters &&
-			s.Now.Sub(s.Since) < yieldGrace+twoClustersAfter {
+		if p.Alive && p.Role == "voter" && p.Cluster == s.Disk.Intent.Cluster {
+			// That voter has to read the fence from the quorum too, which may need this member.
 			return Action{Do: Wait, Row: TwoClusters, Why: say + ". Waiting briefly for the empty cluster's other " +
 				"boards to switch too",
 				WaitsFor: []string{p.Name}, Again: time.Second}
@@ -224,15 +241,28 @@ func peerWithOtherData(s State, id string) *Peer {
 	return nil
 }
 
-// otherClusterPeer returns a healthy member of another cluster, or nil. An old disk that merely holds such data does
-// not count.
+// otherClusterPeer returns a healthy member of another cluster, or nil.
 func otherClusterPeer(s State) *Peer {
+	if s.Disk.Cluster == "" {
+		// This board's disk names no cluster to compare with.
+		return nil
+	}
 	for i, p := range s.Peers {
-		if p.Alive && p.Healthy && p.Cluster != "" && s.Disk.Cluster != "" && p.Cluster != s.Disk.Cluster {
+		if worksInOtherCluster(p, s.Disk.Cluster) {
 			return &s.Peers[i]
 		}
 	}
 	return nil
+}
+
+// worksInOtherCluster reports whether a board is a healthy member of a cluster other than mine.
+func worksInOtherCluster(p Peer, mine string) bool {
+	if !p.Alive || !p.Healthy {
+		// An old disk that merely holds another cluster's data must not disturb the fleet.
+		return false
+	}
+	// An unknown cluster does not count as a different one.
+	return p.Cluster != "" && p.Cluster != mine
 }
 
 // TellApart moves a member list of the other cluster from Cluster to Other.

@@ -141,8 +141,11 @@ func (s State) memberEpochs() []Epoch {
 // them. Versions without an epoch are ignored.
 func epochCompatible(board Epoch, members []Epoch) bool {
 	return !slices.ContainsFunc(members, func(e Epoch) bool {
+		if e.Secret == "" || board.Secret == "" {
+			return false
+		}
 		phases, related := e.ahead(board)
-		return e.Secret != "" && board.Secret != "" && (!related || phases < -1 || phases > 1)
+		return !related || phases < -1 || phases > 1
 	})
 }
 

@@ -47,8 +47,22 @@ func lostDisk(s State, o Bearer) bool {
 		return true
 	}
 	return slices.ContainsFunc(s.Peers, func(p Peer) bool {
-		return p.Alive &&
-			(p.Was == o.Board || p.ID == o.Board && p.Life != "" && p.Life != o.Life && !s.duplicated(p.ID))
+		if !p.Alive {
+			return false
+		}
+		if p.Was == o.Board {
+			// The machine now runs under another ID, so the board that had the member will not return.
+			return true
+		}
+		if p.ID != o.Board {
+			return false
+		}
+		if p.Life == "" || p.Life == o.Life {
+			// Only a different incarnation shows that the board has started over, and an unknown one shows nothing.
+			return false
+		}
+		// The other incarnation may belong to a second board with the same ID.
+		return !s.duplicated(p.ID)
 	})
 }
 

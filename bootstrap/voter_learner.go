@@ -85,21 +85,21 @@ func restarts(s State, member string) bool {
 
 // stalled returns why a learner must be removed, or "".
 func stalled(s State, l *Member) string {
-	p, idle := progress(s, l.ID), s.Now.Sub(s.Learning.Since)
 	if s.Learning.Member != l.ID {
 		return ""
 	}
+	p := progress(s, l.ID)
+	idle := s.Now.Sub(s.Learning.Since)
 	// A busy link or card makes a learner miss heartbeats now and then.
 	unheard := s.Now.Sub(later(s.Learning.Since, s.Learning.Heard))
 	host, known := hostOf(s, l.ID)
 	board := peerByID(s.Peers, host.Board)
-	claimed := board != nil && board.Alive && board.Member == l.ID
+	if known && board != nil {
+		if why := boardChanged(s, l, host, board); why != "" {
+			return why
+		}
+	}
 	switch {
-	case known && board != nil && board.Alive && !claimed && !s.duplicated(host.Board) && board.Life != host.Life:
-		return "its board's disk was replaced or erased"
-	case known && board != nil && board.Alive && !claimed && !s.duplicated(host.Board) && !p.Active &&
-		board.PeerURL != l.PeerURL:
-		return "its board's address has changed"
 	case causesRefusals(s, s.seatNeed(), memberMemory(s, l.ID)):
 		return "its board has too little memory for the data"
 	case s.catchesUp(l.ID) && s.Learning.Copies < maxCopies:
@@ -114,6 +114,32 @@ func stalled(s State, l *Member) string {
 		return "it is not catching up"
 	case p.Active && !p.InSync && idle >= stallSnapshot:
 		return "it did not receive the leader's snapshot in time"
+	}
+	return ""
+}
+
+// boardChanged returns why a learner's board can no longer start it, or "". host is the incarnation that the learner
+// was added for, and board is what gossip shows under that ID now.
+func boardChanged(s State, l *Member, host Bearer, board *Peer) string {
+	if !board.Alive {
+		// The metadata of an offline board may be outdated.
+		return ""
+	}
+	if board.Member == l.ID {
+		// The board has already started the learner.
+		return ""
+	}
+	if s.duplicated(host.Board) {
+		// The metadata may come from the other board with this ID.
+		return ""
+	}
+	if board.Life != host.Life {
+		// Only the incarnation that the offer names may start the learner.
+		return "its board's disk was replaced or erased"
+	}
+	if !progress(s, l.ID).Active && board.PeerURL != l.PeerURL {
+		// A board accepts an offer only for its present address.
+		return "its board's address has changed"
 	}
 	return ""
 }

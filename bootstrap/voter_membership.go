@@ -67,10 +67,16 @@ func Offer(s State) Seat {
 	return s.Seat
 }
 
-// removeMember removes a member if that is safe. A responsive member is removed only while all voters respond. A silent
-// one is removed once the responsive voters are a quorum of the rest: their number stays the same, and the quorum size
-// does not grow.
+// removeMember removes a member if that is safe.
 func removeMember(s State, row Row, m *Member, say string) (Action, bool) {
+	if m.ID == s.Disk.Member {
+		// A leader never removes itself. It transfers leadership, and the next leader decides.
+		return Action{}, false
+	}
+	if !hasProgress(s, m.ID) {
+		// Raft reports nothing about this member, and unknown does not mean silent.
+		return Action{}, false
+	}
 	rest, well := 0, 0
 	for _, o := range s.Cluster.Members {
 		if o.Learner || o.ID == m.ID {
@@ -81,7 +87,13 @@ func removeMember(s State, row Row, m *Member, say string) (Action, bool) {
 			well++
 		}
 	}
-	if m.ID == s.Disk.Member || !hasProgress(s, m.ID) || well <= rest/2 || well < rest && progress(s, m.ID).Active {
+	if well <= rest/2 {
+		// The responsive voters must be a quorum of those that remain. That is enough to remove a silent member,
+		// because their number stays the same and the size of a quorum does not grow.
+		return Action{}, false
+	}
+	if well < rest && progress(s, m.ID).Active {
+		// A responsive member is removed only while all voters respond, because the cluster may need it until then.
 		return Action{}, false
 	}
 	return Action{Do: Remove, Row: row, Why: say, Target: m.ID, Members: s.Cluster.Members,

@@ -130,9 +130,7 @@ const betterAfter = 24 * time.Hour
 // voter is removed, so the fault tolerance never drops.
 func moveToBetterBoard(s State) (Action, bool) {
 	m, to, byWord := findBetterBoard(s)
-	if m == nil || s.Outdone.Member != m.ID || s.Outdone.ByWord != byWord || !s.outdoneLong() ||
-		!atTargetSize(s) || !targetStable(s) || !lowChurn(s, "") || len(unheardVoters(s, "")) > 0 ||
-		len(restarting(s)) > 0 {
+	if m == nil || !moveIsDue(s, m, byWord) {
 		return Action{}, false
 	}
 	why := fmt.Sprintf("%s has a much faster disk than %s, and will replace it as a voter", to.Name, nameOf(s, m))
@@ -161,6 +159,33 @@ func moveToBetterBoard(s State) (Action, bool) {
 		Why: why + ". Transferring leadership first"}, true
 }
 
+// moveIsDue reports whether the leader may begin to replace a working voter now. voter and byWord come from
+// findBetterBoard.
+func moveIsDue(s State, voter *Member, byWord bool) bool {
+	if s.Outdone.Member != voter.ID || s.Outdone.ByWord != byWord {
+		// The timer has been running for another voter, or for a reason that has another delay.
+		return false
+	}
+	if !s.outdoneLong() {
+		// The reason has to last, or voters would keep moving back and forth.
+		return false
+	}
+	if !atTargetSize(s) || !targetStable(s) {
+		// A move adds a voter and then removes the surplus one, so the number of voters has to be settled.
+		return false
+	}
+	if !lowChurn(s, "") {
+		// Several boards have just come or gone, as after a power cut, and the others need time to return.
+		return false
+	}
+	if len(unheardVoters(s, "")) > 0 {
+		// etcd does not add a member while a voter is down.
+		return false
+	}
+	// The move also waits while any board has a restart pending.
+	return len(restarting(s)) == 0
+}
+
 const forMemory = "which has too little memory for the data"
 
 // outgrown reports whether a voter's board cannot hold the data.
@@ -172,7 +197,20 @@ func outgrown(s State, voter *Member) bool {
 // the profile or the memory is the reason, and false if the disks are. Disks go last, because they must wait for a day.
 func findBetterBoard(s State) (voter *Member, to Peer, byWord bool) {
 	var worst Peer
-	able, r, differ := standbys(s), rankingOf(s), len(preferOthers(s)) > 0
+	able := standbys(s)
+	r := rankingOf(s)
+	differ := len(preferOthers(s)) > 0
+	// goesFirst reports whether v should be replaced before the worst voter that was found so far.
+	goesFirst := func(v Peer, word bool) bool {
+		if voter == nil {
+			return true
+		}
+		if word != byWord {
+			// A move because of the profile or the memory must not wait a day behind one because of disks.
+			return word
+		}
+		return s.worse(v, worst) > 0
+	}
 	for i, m := range s.Cluster.Members {
 		v, seen := boardOfVoter(s, m.ID)
 		if !seen || m.Learner {
@@ -183,8 +221,10 @@ func findBetterBoard(s State) (voter *Member, to Peer, byWord bool) {
 		}
 		for _, p := range able {
 			if word, ok := r.outdoes(s, p, v); ok && (!word || !differ || r.small(v)) {
-				if voter == nil || word && !byWord || word == byWord && s.worse(v, worst) > 0 {
-					voter, worst, to, byWord = &s.Cluster.Members[i], v, p, word
+				if goesFirst(v, word) {
+					voter, worst = &s.Cluster.Members[i], v
+					to = p
+					byWord = word
 				}
 				break
 			}
@@ -318,9 +358,19 @@ func (s State) worse(a, b Peer) int {
 // figures, and each voter has its own peak of the data, so two leaders could otherwise each rate themselves worse for
 // ever.
 func (s State) leaderGoesFirst(worst Peer) bool {
-	r, own := rankingOf(s).amongVoters(), ownPeer(s)
+	r := rankingOf(s).amongVoters()
+	own := ownPeer(s)
 	order := r.compare(own, worst)
-	return order > 0 && r.byProfile(own, worst) > 0 || order >= 0 && s.Outdone.Member == s.Disk.Member && s.outdoneLong()
+	if order < 0 {
+		// The leader's board suits better than the other one.
+		return false
+	}
+	if order > 0 && r.byProfile(own, worst) > 0 {
+		// The profile ranks the leader lower, which does not depend on what this board has measured.
+		return true
+	}
+	// Otherwise only the disk or the memory can speak against the leader, and they count through the timer.
+	return s.Outdone.Member == s.Disk.Member && s.outdoneLong()
 }
 
 // neverVoteWarning warns if this board votes although the profile forbids that, and no standby is about to replace it.

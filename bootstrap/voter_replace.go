@@ -118,7 +118,8 @@ func (s State) watchMembers(prev State) State {
 		}
 	}
 	if !s.Etcd.Leader || s.Etcd.Progress == nil || s.Cluster.AsOf.IsZero() {
-		s.Unseen, s.Silent, s.Learning = nil, nil, Learning{}
+		s.Unseen, s.Silent = nil, nil
+		s.Learning = Learning{}
 		return s
 	}
 	unseen, silent := map[string]time.Time{}, map[string]time.Time{}
@@ -132,16 +133,33 @@ func (s State) watchMembers(prev State) State {
 		if !memberSeen(s, m) {
 			unseen[m.ID] = since(cmp.Or(prev.Unseen[m.ID], heard.Unseen), s.Now, true)
 		}
-		if !m.Learner && m.ID != s.Disk.Member && hasProgress(s, m.ID) && !progress(s, m.ID).Active &&
-			!s.catchesUp(m.ID) {
+		if silentToLeader(s, m) {
 			silent[m.ID] = since(cmp.Or(prev.Silent[m.ID], heard.Silent), s.Now, true)
 		}
 		if m.Learner {
 			learning = prev.Learning.follow(s, m)
 		}
 	}
-	s.Unseen, s.Silent, s.Learning = unseen, silent, learning
+	s.Unseen, s.Silent = unseen, silent
+	s.Learning = learning
 	return s
+}
+
+// silentToLeader reports whether a member is another voter that does not respond to this leader.
+func silentToLeader(s State, m Member) bool {
+	if m.Learner || m.ID == s.Disk.Member {
+		// A learner has its own timeouts, and the leader does not have to respond to itself.
+		return false
+	}
+	if !hasProgress(s, m.ID) {
+		// Raft reports nothing about this member, and unknown does not mean silent.
+		return false
+	}
+	if progress(s, m.ID).Active {
+		return false
+	}
+	// Raft shows no progress while a member receives a database, so the member's own report counts.
+	return !s.catchesUp(m.ID)
 }
 
 // replaceVoter removes a dead voter so that a standby can replace it. The removal comes first, because etcd v3.7.5 adds
@@ -252,21 +270,51 @@ func overdue(s State, member string) bool {
 // reflashedBoard returns a silent member's host if that board is alive with another disk; else nil.
 func reflashedBoard(s State, member string) *Peer {
 	host, known := hostOf(s, member)
-	p := peerByID(s.Peers, host.Board)
-	if known && p != nil && p.Alive && p.Life != "" && p.Life != host.Life && p.Member != member &&
-		!s.duplicated(p.ID) && !progress(s, member).Active {
-		return p
+	if !known {
+		return nil
 	}
-	return nil
+	p := peerByID(s.Peers, host.Board)
+	if p == nil || !p.Alive {
+		// A board that is offline may still return with its data.
+		return nil
+	}
+	if p.Life == "" || p.Life == host.Life {
+		// Only a different incarnation shows that the board has started over, and an unknown one shows nothing.
+		return nil
+	}
+	if p.Member == member {
+		// The board says that it still has the member's data.
+		return nil
+	}
+	if s.duplicated(p.ID) {
+		// The other incarnation may belong to a second board with the same ID.
+		return nil
+	}
+	if progress(s, member).Active {
+		// The member responds in raft, so its data exists whatever gossip shows.
+		return nil
+	}
+	return p
 }
 
-// reflashed returns a removable member whose data is gone, and its board's name. A voter needs no replacement if its
-// board was ordered to leave, or if no profile asks for its seat.
+// reflashed returns a removable member whose data is gone, and its board's name.
 func reflashed(s State) (*Member, string) {
 	_, high := voterBounds(s)
 	i := slices.IndexFunc(s.Cluster.Members, func(m Member) bool {
 		p := reflashedBoard(s, m.ID)
-		return p != nil && (m.Learner || p.State == Leave || s.Cluster.voters() > high || noReplacement(s) == "")
+		if p == nil {
+			return false
+		}
+		if m.Learner || p.State == Leave {
+			// Neither a learner nor a board that was asked to leave needs a replacement.
+			return true
+		}
+		if s.Cluster.voters() > high {
+			// No profile asks for this many voters.
+			return true
+		}
+		// A removal is final, so any other voter is removed only if a replacement can follow.
+		return noReplacement(s) == ""
 	})
 	if i < 0 {
 		return nil, ""

@@ -25,19 +25,58 @@ func standbysOfAnySize(s State) []Peer {
 	if s.Etcd.Downgrading {
 		return nil
 	}
-	var able []Peer
-	goes, epochs := overdueVoter(s), s.memberEpochs()
+	goes := overdueVoter(s)
+	epochs := s.memberEpochs()
 	cluster := clusterEtcd(s, goes)
-	for _, p := range s.Peers {
+	canJoin := func(p Peer) bool {
+		if !p.Alive || p.Role != "standby" {
+			return false
+		}
+		if p.Data {
+			// A new member starts with an empty data directory, so the board has to archive its old data first.
+			return false
+		}
+		if p.Life == "" || p.PeerURL == "" {
+			// The leader adds a member at a peer URL, and offers it to one incarnation, so it must know both.
+			return false
+		}
 		// A member that is about to be removed may still be listed at the standby's address.
 		taken := slices.ContainsFunc(s.Cluster.Members,
 			func(m Member) bool { return m.PeerURL == p.PeerURL && (goes == nil || m.ID != goes.ID) })
-		ours := p.Plan == "" || s.Plan == nil || ownPlan(s, p.Plan)
-		// Members with and without TLS do not reach each other.
-		ours = ours && (s.Self.PeerURL == "" || tlsOf(p.PeerURL) == tlsOf(s.Self.PeerURL))
-		if p.Alive && p.Role == "standby" && !p.Data && p.Life != "" && p.PeerURL != "" && !taken && ours &&
-			p.Vote != VoteNever && !inJoinBackoff(s, p.ID) && s.Secret.getsNext(p.ID) &&
-			epochCompatible(p.Epoch, epochs) && cluster.admits(p.Etcd) {
+		if taken {
+			// etcd refuses a second member with the same peer URL.
+			return false
+		}
+		if p.Plan != "" && s.Plan != nil && !ownPlan(s, p.Plan) {
+			// The board follows another plan, and reads only the member list of that plan's cluster.
+			return false
+		}
+		if s.Self.PeerURL != "" && tlsOf(p.PeerURL) != tlsOf(s.Self.PeerURL) {
+			// Members with and without TLS do not reach each other.
+			return false
+		}
+		if p.Vote == VoteNever {
+			// The profile lists the board under `never_vote`.
+			return false
+		}
+		if inJoinBackoff(s, p.ID) {
+			// The board has just failed to join, and would probably fail again.
+			return false
+		}
+		if !s.Secret.getsNext(p.ID) {
+			// The board is being expelled, so its member would be removed again.
+			return false
+		}
+		if !epochCompatible(p.Epoch, epochs) {
+			// The board is too far from some member in the rotation of the secret to communicate with it.
+			return false
+		}
+		// The board's etcd must be neither too old nor too new for the running members.
+		return cluster.admits(p.Etcd)
+	}
+	var able []Peer
+	for _, p := range s.Peers {
+		if canJoin(p) {
 			able = append(able, p)
 		}
 	}
