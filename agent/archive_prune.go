@@ -37,15 +37,36 @@ func (p *pruner) due(now time.Time, h bootstrap.Holding) bool {
 	return now.Sub(p.checkedAt) >= every && now.Sub(p.archivedAt) >= pruneAfter
 }
 
+// mayPrune reports whether a pruning may start now. h is the quorum's log position.
+func (p *pruner) mayPrune(b *board, act bootstrap.Action, h bootstrap.Holding) bool {
+	if act.Do != bootstrap.Wait {
+		// The board is changing something, or is blocked and waits for the operator.
+		return false
+	}
+	if b.record.Aside != nil {
+		// Data is being moved into the archive.
+		return false
+	}
+	if p.busy {
+		// The previous pruning has not finished.
+		return false
+	}
+	if h.Cluster == "" || h.Cluster != b.cluster() {
+		// Only a recent answer from a quorum of this board's own cluster can prove that an entry is redundant.
+		return false
+	}
+	return p.due(b.state.Now, h)
+}
+
 // prune starts a pruning if one is due, the board is idle, and a quorum of its own cluster has just answered.
 func (p *pruner) prune(ctx context.Context, b *board, keep int, act bootstrap.Action) {
 	h := bootstrap.Held(b.state)
-	if act.Do != bootstrap.Wait || b.record.Aside != nil || p.busy || h.Cluster == "" || h.Cluster != b.cluster() ||
-		!p.due(b.state.Now, h) {
+	if !p.mayPrune(b, act, h) {
 		return
 	}
 	p.checkedAt = b.state.Now
-	dir, log := b.dir, b.log
+	dir := b.dir
+	log := b.log
 	p.begin(ctx, func(context.Context) outcome {
 		warning, err := dir.Archive().Prune(keep, h, log)
 		return outcome{action: act, err: err, warning: warning}

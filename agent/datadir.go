@@ -66,17 +66,39 @@ func (b *board) inspect() {
 		b.disk.Why, b.disk.BadSector = err.Error(), etcd.BadSector(err)
 		return
 	}
-	if d.State == bootstrap.DiskMember && d.Log == (bootstrap.Mark{}) && d.Version == "" && !d.InUse &&
-		b.record.Intent.Do == bootstrap.IntentFound && !b.record.Born {
-		// The first start ended before etcd wrote the founders into its new log, so this member would know no voter.
-		// Without a term it has answered nobody, and the start can be repeated. A long log whose end is unknown has
-		// no mark either, but its database has the cluster's version.
+	if b.firstStartLeftEmptyLog(d) {
 		d = etcd.Data{State: bootstrap.DiskUnborn}
 	}
-	b.disk.Why, b.disk.Cluster, b.disk.Member, b.disk.Unlogged = d.Why, d.ClusterID, d.MemberID, d.Unlogged
-	b.disk.State, b.disk.Log, b.disk.Etcd = d.State, d.Log, d.Version
+	b.disk.Why = d.Why
+	b.disk.Cluster, b.disk.Member = d.ClusterID, d.MemberID
+	b.disk.Unlogged = d.Unlogged
+	b.disk.State = d.State
+	b.disk.Log = d.Log
+	b.disk.Etcd = d.Version
 	b.disk.History = d.History
 	b.setMembers(d.Members)
+}
+
+// firstStartLeftEmptyLog reports whether the first start ended before etcd wrote the initial members into its new log.
+// Such a member would know no voter, so its files are discarded and the start is repeated.
+func (b *board) firstStartLeftEmptyLog(d etcd.Data) bool {
+	if b.record.Intent.Do != bootstrap.IntentFound || b.record.Born {
+		// Only an initial member's unfinished first start may be repeated from the plan.
+		return false
+	}
+	if d.State != bootstrap.DiskMember {
+		return false
+	}
+	if d.InUse {
+		// A running etcd has the database open, and may still write to the log.
+		return false
+	}
+	if d.Log != (bootstrap.Mark{}) {
+		// A member that has a term may have answered others, and must not forget that.
+		return false
+	}
+	// A long log whose end is unknown has no mark either, but its database has the cluster's version.
+	return d.Version == ""
 }
 
 func (b *board) inspectOffline() (etcd.Data, error) {

@@ -197,10 +197,22 @@ func (x *restorer) run(ctx context.Context) (err error) {
 	return x.write(ctx)
 }
 
-// reusable reports whether a check has left a plan that a restore can follow. A plan that relies on a lease being alive
-// is outdated at any time.
+// reusable reports whether a check has left a plan that a restore can follow.
 func (x *restorer) reusable() bool {
-	return x.Order.Check && x.plan != nil && x.plan.writes > 0 && x.done.Refusal == "" && len(x.living) == 0
+	if !x.Order.Check {
+		// A real restore has already followed its plan.
+		return false
+	}
+	if x.plan == nil || x.plan.writes <= 0 {
+		// The check kept no plan, or found nothing to write.
+		return false
+	}
+	if x.done.Refusal != "" {
+		// The check found a reason to refuse the restore.
+		return false
+	}
+	// A lease can expire at any time, so a plan that has looked one up may already be outdated.
+	return len(x.living) == 0
 }
 
 // close frees the temporary files. Nobody reads them again, so errors do not matter.

@@ -113,11 +113,20 @@ func (h Handover) Withdraw(stay bool) error {
 func (h Handover) endLife(stay bool) error {
 	d := h.dir
 	b, err := d.Identity()
-	if errors.Is(err, fs.ErrNotExist) || err == nil && (b.Fleet == nil || stay && b.Intent.Do == bootstrap.IntentLeft) {
+	if errors.Is(err, fs.ErrNotExist) {
+		// No agent has stored an identity here, so there is no incarnation to end.
 		return nil
 	}
 	if err != nil {
 		return err
+	}
+	if b.Fleet == nil {
+		// The board has never belonged to a fleet, or an earlier call has already taken it out.
+		return nil
+	}
+	if stay && b.Intent.Do == bootstrap.IntentLeft {
+		// The board is already recorded as one that has left.
+		return nil
 	}
 	next := b
 	next.Record = next.Next(NewLife(), stay)

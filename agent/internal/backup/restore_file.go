@@ -52,26 +52,42 @@ func NewRestoreFile(dir *statedir.Dir, configDir string) *RestoreFile {
 // this board's cluster; restoring is true while this board creates a cluster from the file.
 func (r *RestoreFile) Facts(s bootstrap.State, cluster string, restoring bool) bootstrap.RestoreFile {
 	path := ""
-	if p := s.Plan; p == nil || restoring ||
-		len(p.Former) == 0 && p.Adopted == "" && !r.loadedBefore(cluster) {
+	if r.mayApply(s, cluster, restoring) {
 		path = placing.RestoreFile(r.configDir)
 	}
 	info, _ := os.Stat(path) // Run reports the error
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if path != r.facts.Path || !sameVersion(info, r.info) {
-		r.info, r.facts, r.known = info, bootstrap.RestoreFile{Path: path}, control.Snapshot{}
+		r.info = info
+		r.facts = bootstrap.RestoreFile{Path: path}
+		r.known = control.Snapshot{}
 		r.changed.Send()
 	}
 	if path != "" && s.Plan != nil && s.Cluster.Keys == bootstrap.KeysSome {
 		r.facts.TooLate = true
 	}
 	// The advice depends on the boards that are on, so it is not kept.
-	facts, limits := r.facts, snapshots.Limits{Quota: r.quota, QuotaOn: "this board", Voters: bootstrap.NextCapacity(s)}
+	facts := r.facts
+	limits := snapshots.Limits{Quota: r.quota, QuotaOn: "this board", Voters: bootstrap.NextCapacity(s)}
 	if refusal := limits.SnapshotRefusal(r.known.DataSize()); refusal.ID != "" && !restoring {
 		facts.Problem, facts.Revision, facts.Cluster = refusal.Text(), 0, ""
 	}
 	return facts
+}
+
+// mayApply reports whether a restore file could still take effect. The arguments are those of Facts.
+func (r *RestoreFile) mayApply(s bootstrap.State, cluster string, restoring bool) bool {
+	if s.Plan == nil || restoring {
+		// The fleet has no known cluster yet, or this board is creating one from the file.
+		return true
+	}
+	if len(s.Plan.Former) > 0 || s.Plan.Adopted != "" {
+		// Only a command replaces a cluster that was restored, recovered or adopted.
+		return false
+	}
+	// An earlier version of the agent may already have loaded the file's keys into this cluster.
+	return !r.loadedBefore(cluster)
 }
 
 // Run reads the file whenever Facts has found a change, until ctx ends. fleet and quota are the profile's.

@@ -19,13 +19,26 @@ type autoResume struct {
 
 func (t *Tracker) autoResumeFile(id string) string { return filepath.Join(t.dir, id+".lasting.json") }
 
-// resumesAfterRestart reports whether an operation continues automatically after a restart. It does not if a later
-// operation exists, because that may have undone the first half, and the ledger does not record which keys it touched.
-// The caller holds t.mu.
+// resumesAfterRestart reports whether an operation continues automatically after a restart. The caller holds t.mu.
 func (t *Tracker) resumesAfterRestart(o bootstrap.LongOrder) bool {
-	return o.Board == t.self.Board && o.Stage == bootstrap.OrderRuns &&
-		t.stoppedStage(o) == bootstrap.OrderResumable && wholefile.Exists(t.autoResumeFile(o.ID)) &&
-		!slices.ContainsFunc(t.All(), func(x bootstrap.LongOrder) bool { return x.ID != o.ID && x.Seq >= o.Seq })
+	if o.Board != t.self.Board {
+		// Only the board that ran the operation has its plan.
+		return false
+	}
+	if o.Stage != bootstrap.OrderRuns {
+		// The operation has ended, or has already been reported as interrupted.
+		return false
+	}
+	if t.stoppedStage(o) != bootstrap.OrderResumable {
+		// This board has not kept what it needs to continue.
+		return false
+	}
+	if !wholefile.Exists(t.autoResumeFile(o.ID)) {
+		// The operation was not marked to continue by itself.
+		return false
+	}
+	// A later operation may have undone the first half, and the ledger does not record which keys it touched.
+	return !slices.ContainsFunc(t.All(), func(x bootstrap.LongOrder) bool { return x.ID != o.ID && x.Seq >= o.Seq })
 }
 
 // Interrupted returns the operations that an earlier agent process left unfinished and that resume automatically.
