@@ -20,7 +20,7 @@ import (
 // Debian does not have, and what the servers of one Kubernetes share.
 func putPrograms(t *testing.T, all []*Board) {
 	t.Helper()
-	if recipes["coredns.md"] != nil {
+	if recipes[coreDNSRecipe] != nil {
 		coredns, err := built("coredns", "v1.14.7", coreDNS)
 		if err != nil {
 			t.Fatal(err)
@@ -28,6 +28,9 @@ func putPrograms(t *testing.T, all []*Board) {
 		for _, b := range all {
 			b.CopyFile("/usr/local/bin/coredns", coredns, 0o755)
 		}
+	}
+	if recipes[containersRecipe] != nil {
+		putImage(t, all)
 	}
 	if recipes[kubernetesRecipe] != nil {
 		putKubernetes(t, all...)
@@ -97,7 +100,7 @@ go build -trimpath -ldflags "-s -w" -o "$1" .
 	})
 }
 
-// coreDNS has the one plugin that is tried.
+// coreDNS has only the plugins of the recipe, in the order of CoreDNS's own build.
 const coreDNS = `cat >main.go <<'END'
 package main
 
@@ -106,10 +109,11 @@ import (
 	"github.com/coredns/coredns/coremain"
 	_ "github.com/coredns/coredns/plugin/errors"
 	_ "github.com/coredns/coredns/plugin/etcd"
+	_ "github.com/coredns/coredns/plugin/forward"
 )
 
 func main() {
-	dnsserver.Directives = []string{"errors", "etcd"}
+	dnsserver.Directives = []string{"errors", "etcd", "forward"}
 	coremain.Run()
 }
 END

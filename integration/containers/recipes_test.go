@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"muster/integration/boards"
 	"muster/integration/outside"
 )
 
@@ -29,7 +30,8 @@ type works func(ctx context.Context, f *Fleet, up []*Board) error
 var recipes = map[string]works{
 	"postgresql.md":  writesToPostgreSQL,
 	"kubernetes.md":  keepsObjects,
-	"coredns.md":     answersWithNewNames,
+	coreDNSRecipe:    servesNames,
+	containersRecipe: writesFromContainers,
 	prometheusRecipe: monitorsFleet,
 	s3Recipe:         exportsToS3,
 	"go.md":          hasOneWorker("go-worker"),
@@ -81,6 +83,7 @@ func recipeOrders(t *testing.T, name string) []order {
 	setup, _, _ := strings.Cut(string(text), "\n## "+afterLoss)
 	setup = strings.ReplaceAll(setup, exampleEndpoint, "http://"+s3Address)
 	setup = strings.ReplaceAll(setup, exampleWebhook, "http://"+webhookAddress)
+	setup = strings.ReplaceAll(setup, exampleNameServer, boards.Switch)
 	return orders(setup, title)
 }
 
@@ -110,13 +113,16 @@ func TestRecipes(t *testing.T) {
 // withPackagesOf is a Debian with the packages that the named recipes install, for the boards cannot reach an archive.
 func withPackagesOf(t *testing.T, s Suite, names ...string) debian {
 	t.Helper()
-	var packages []string
+	packages := []string{"passwd"} // for useradd, which a real board has and a minimal Debian 13 lacks
 	for _, name := range names {
 		for _, o := range recipeOrders(t, name) {
 			if list, ok := strings.CutPrefix(o.command, "apt install "); ok {
 				packages = append(packages, strings.Fields(list)...)
 			}
 		}
+	}
+	if slices.Contains(names, coreDNSRecipe) {
+		packages = append(packages, "systemd-resolved")
 	}
 	slices.Sort(packages)
 	return debian{suite: s, with: "recipes", more: packages}
@@ -131,6 +137,9 @@ func tryRecipes(t *testing.T, s Suite) {
 		newProfile(t, all[0], "--cluster", "lab", "--boards", "3"), []byte("page:\n  listen: 0.0.0.0:7980"))
 	joinAll(t, all, profile)
 	putPrograms(t, all)
+	if recipes[coreDNSRecipe] != nil {
+		prepareDNS(t, f)
+	}
 	var ageKey string
 	if recipes[s3Recipe] != nil {
 		ageKey = prepareS3(t, f)
@@ -204,7 +213,7 @@ func showPrograms(t *testing.T, all []*Board) {
 	defer cancel()
 	for _, b := range all {
 		text, errs, _ := b.Exec(ctx, "journalctl", "--no-pager", "--lines=40", "--unit=patroni", "--unit=coredns",
-			"--unit=kube-apiserver", "--unit=prometheus*", "--unit=*-worker",
+			"--unit=kube-apiserver", "--unit=prometheus*", "--unit=*-worker", "--unit=podman-restart",
 			"--unit=muster-export", "--unit=muster-setup")
 		t.Logf("board %d, its programs:\n%s%s", b.Index, text, errs)
 	}

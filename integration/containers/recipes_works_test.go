@@ -28,24 +28,6 @@ func writesToPostgreSQL(ctx context.Context, f *Fleet, up []*Board) error {
 	return err
 }
 
-// answersWithNewNames writes a name and asks each board for it.
-func answersWithNewNames(ctx context.Context, f *Fleet, up []*Board) error {
-	address := fmt.Sprintf("10.1.%d.%d", time.Now().Minute(), time.Now().Second())
-	if _, err := try(ctx, up[0], "agent", "etcdctl", "put", "/skydns/example/lab/new",
-		fmt.Sprintf(`{"host": %q, "ttl": 1}`, address)); err != nil {
-		return err
-	}
-	for _, b := range up {
-		ask := net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
-			return f.lab.Dial(net.Dialer{Timeout: time.Second}, "udp", net.JoinHostPort(b.Address(), "53"))
-		}}
-		if got, err := ask.LookupHost(ctx, "new.lab.example."); err != nil || !slices.Equal(got, []string{address}) {
-			return fmt.Errorf("board %d: %v, %w; want %s", b.Index, got, err, address)
-		}
-	}
-	return nil
-}
-
 // seesAllBoards wants each Prometheus to scrape exactly the boards that are on, at their present addresses.
 func seesAllBoards(ctx context.Context, _ *Fleet, up []*Board) error {
 	// Only the last scrape counts: after a restart, a plain query returns the earlier samples for five minutes.
