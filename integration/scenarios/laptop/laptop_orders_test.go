@@ -257,7 +257,9 @@ func TestLaptop_FollowsThroughAnotherBoard(t *testing.T) {
 	o.begins("agent profile apply lab.yaml --yes $P" + asking(recipient))
 	o.patiently().Says("cat out", 0, "Applying ")
 	o.Firewall("ip saddr != " + recipient.Address() + " accept")
-	o.patiently().Says("cat out", 0, ", asking ", "Settings applied to", "(revision 1)", "exit 0")
+	o.patiently().Says("cat out", 0, "Settings applied to", "(revision 1)", "exit 0")
+	// Boards restart in a rollout, so it is no news that another one answers.
+	o.types("! grep ', asking ' out", 0)
 	o.types("agent profile apply lab.yaml --yes $P", 0, "already use these settings")
 }
 
