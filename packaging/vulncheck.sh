@@ -1,8 +1,12 @@
 #!/bin/sh
 # vulncheck.sh PROGRAM…: fails if govulncheck finds a known vulnerability in one of the programs, unless
 # vulnerabilities.txt beside this script explains why it does no harm. VULNDB names a folder of OSV files to use instead
-# of the database at vuln.go.dev.
+# of the database at vuln.go.dev. Scenarios build releases too, and set VULNDB=none to stay off the internet.
 set -eu
+if [ "${VULNDB:-}" = none ]; then
+	echo "vulncheck.sh: nothing was checked, because VULNDB=none. Do not publish these programs." >&2
+	exit 0
+fi
 explained=$(dirname "$0")/vulnerabilities.txt
 
 database=https://vuln.go.dev

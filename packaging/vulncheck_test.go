@@ -52,6 +52,7 @@ func TestVulncheck(t *testing.T) {
 		"a finding":         {affected, read(t, "vulnerabilities.txt"), program, false, "known vulnerabilities: " + plantedID},
 		"it is explained":   {affected, plantedID + " only a test\n", program, true, "explained findings: " + plantedID},
 		"it is only listed": {affected, plantedID + " \n", program, false, "known vulnerabilities: " + plantedID},
+		"no check":          {"none", "", program, true, "nothing was checked"},
 		"an empty database": {t.TempDir(), "", program, false, "has no GO-*.json"},
 		"no program":        {affected, "", script, false, "could not check"},
 	} {

@@ -100,7 +100,8 @@ func release(t testing.TB) string {
 func releaseOf(t testing.TB, version string) string {
 	t.Helper()
 	return filepath.Join(inWorkshop(t, "release-"+version, func(to string) error {
-		return sh(`DEB_VERSION=$1 SOURCE_DATE_EPOCH=1 LINUX=$2 MACOS= MUSTER_DIST=$3 ../../packaging/release.sh`,
+		return sh(`DEB_VERSION=$1 SOURCE_DATE_EPOCH=1 LINUX=$2 MACOS= MUSTER_DIST=$3 VULNDB=none \
+			../../packaging/release.sh`,
 			version, runtime.GOARCH, to)
 	}), "release")
 }
