@@ -67,11 +67,12 @@ func TestRecover_QuotaTooSmall(t *testing.T) {
 		r.StartOver()
 		r.Join(r.Profile.YAML(), r.Leader)
 		r.Await("founded", r.Boards(), outside.Settled(1, 0))
+		const raise = "profile set etcd.quota=64MiB"
 		for _, flag := range []string{"--check", "--yes"} {
-			r.Expect(r.Leader, 5, []string{hint}, "restore", ownersFile, flag)
+			r.Expect(r.Leader, 5, []string{"agent " + raise}, "restore", ownersFile, flag)
 		}
 		r.Expect(r.Leader, 0, nil, "restore", ownersFile, "--prefix", fill.Key(0), "--yes")
-		r.Rejoin(raised(r), r.Leader)
+		r.Within(fleet.UntilRolledOut).Must(r.Leader, "agent", strings.Fields(raise+" --yes")...)
 		r.Await("raised", r.Boards(), outside.Settled(1, 0))
 		r.Expect(r.Leader, 0, nil, "restore", ownersFile, "--yes")
 		mustWork(r)

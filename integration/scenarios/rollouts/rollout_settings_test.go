@@ -138,8 +138,9 @@ func TestRollout_RaftTiming(t *testing.T) {
 	timing := func(heartbeat time.Duration) fleet.Profile {
 		return r.With(fmt.Sprint("heartbeat: ", heartbeat), fmt.Sprint("election: ", 10*heartbeat))
 	}
-	r.Apply(r.Leader, timing(5*time.Second), 5, []string{"heartbeat: 500ms", "election: 5s"}, "--check")
-	r.Apply(r.Leader, timing(500*time.Millisecond), 0, nil)
+	const firstStep = "profile set etcd.heartbeat=500ms etcd.election=5s"
+	r.Apply(r.Leader, timing(5*time.Second), 5, []string{"agent " + firstStep}, "--check")
+	r.Within(fleet.UntilRolledOut).Must(r.Leader, "agent", strings.Fields(firstStep+" --yes")...)
 	r.Apply(r.Leader, timing(time.Second), 0, nil)
 	r.Profile.HealthyFor = 11 * time.Second // the gate of the way back spans two heartbeats
 	r.Apply(r.Leader, timing(5*time.Second), 0, nil)

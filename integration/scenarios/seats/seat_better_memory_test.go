@@ -40,15 +40,13 @@ func TestSeatBetter_SmallVoterByTheHint(t *testing.T) {
 		f.Pick(1, 2, 3)...)
 	f.Join(p.YAML(), large)
 	fill.PileUp(f, f.ClientOf(f.Board(1)), "pile/", 43_000)
-	const reseat = "memory/larger-boards"
+	const reseat, hint = "memory/larger-boards", "agent profile set never_vote=LIST"
 	f.Await("all warn", f.Boards(), outside.Reports("memory/keys"), outside.Says("board3"))
-	f.Within(fleet.Patience).Await("of a seat change", f.Boards(), diagnosis.Warns(reseat, "board3", "`never_vote`"),
+	f.Within(fleet.Patience).Await("of a seat change", f.Boards(), diagnosis.Warns(reseat, "board3", hint),
 		outside.SaysNothingOf("agent delete"))
-	diagnosis.Await(f.Within(fleet.UntilTold), "the same", f.Boards(), diagnosis.Finds(reseat, "board3", "`never_vote`"),
+	diagnosis.Await(f.Within(fleet.UntilTold), "the same", f.Boards(), diagnosis.Finds(reseat, "board3", hint),
 		diagnosis.Count("broken", 0))
-	p.NeverVote = []string{small.Hostname}
-	large.WriteFile("/tmp/new.yaml", p.YAML(), 0o600)
-	f.Within(fleet.UntilRolledOut).Must(large, "agent", "profile", "apply", "/tmp/new.yaml", "--yes")
+	f.Within(fleet.UntilRolledOut).Must(large, "agent", "profile", "set", "never_vote="+small.Hostname, "--yes")
 	f.AwaitMembers("the large standby has the seat", f.Board(1), votersWith(large))
 	f.Await("nobody warns", f.Boards(), outside.Settled(3, 1),
 		diagnosis.Lacks("memory/keys", "memory/data", "memory/revisions", "memory/leases", "memory/quota", "memory/standby"))
