@@ -7,6 +7,10 @@ shopt -s failglob
 export LC_ALL=C
 cd "$(dirname "$0")/.."
 root=$PWD
+# Both sides must come from one version of Go, or a change in its standard library looks like a change in Muster. If
+# that happens after an upgrade of Go, record every release again.
+GOTOOLCHAIN=$(cat packaging/go-version)
+export GOTOOLCHAIN
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
