@@ -17,7 +17,7 @@ func TestUnknownNames(t *testing.T) {
 		want    string
 	}{
 		{"salvage nope", exit.Failed,
-			"salvage: this board has no archive entry or snapshot \"nope\"; run `agent snapshot list`"},
+			"salvage: this board has no archive entry or snapshot \"nope\" hint: run `agent snapshot list`"},
 		{"restore nope --yes", exit.Failed, list},
 		{"snapshot verify nope", exit.Failed, list},
 		{"snapshot rehearse nope", exit.Failed, list},
