@@ -12,12 +12,15 @@ import (
 	"muster/internal/problem"
 )
 
-func (p *Program) Root() *cobra.Command {
-	// The etcdctl library turns prefix matching on for the whole process. Here
-	// "agent st" must not work until a later release adds a command that makes it
-	// ambiguous. The commands stand in the order in which an owner needs them.
+// These settings of cobra apply to the whole process. The etcdctl library has turned prefix matching on by now, but
+// "agent st" must not work until a later release adds a command that makes it ambiguous. The commands stand in the order
+// in which an owner needs them.
+func init() {
 	cobra.EnablePrefixMatching = false
 	cobra.EnableCommandSorting = false
+}
+
+func (p *Program) Root() *cobra.Command {
 	var showVersion bool
 	root := &cobra.Command{
 		Use:   "agent",

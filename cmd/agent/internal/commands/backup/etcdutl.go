@@ -28,6 +28,7 @@ func (g *Group) etcdutlCommand() *cobra.Command {
 			}
 			// The stock etcdutl accepts shortened commands too.
 			cobra.EnablePrefixMatching = true
+			defer func() { cobra.EnablePrefixMatching = false }()
 			if err := g.Etcdutl(args); err != nil {
 				return err
 			}
