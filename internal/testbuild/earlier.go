@@ -20,12 +20,23 @@ const (
 )
 
 // buildCommit builds the agent of a commit: $1 the checkout, $2 the commit, $3 the binary, $4 its version.
+//
+// A release is built with its own Go, because versions of Go differ in things that boards exchange, such as JSON and
+// TLS. Those up to 0.4.0 name none, and get the machine's. go test has put its own Go first in PATH.
 const buildCommit = `set -e
 git -C "$1" cat-file -e "$2^{commit}" ||
 	{ echo "this checkout lacks $2; use a full clone, or run: git fetch --unshallow"; exit 1; }
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 git -C "$1" archive "$2" | tar -x -C "$work"
+if [ -e "$work/packaging/go-version" ]; then
+	GOTOOLCHAIN=$(cat "$work/packaging/go-version")
+else
+	PATH=${PATH#"$(go env GOROOT)/bin:"}
+	GOTOOLCHAIN=local
+	unset GOROOT
+fi
+export GOTOOLCHAIN
 go -C "$work" build -ldflags "-X main.version=$4" -o "$3" ./cmd/agent
 `
 
