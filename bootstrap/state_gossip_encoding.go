@@ -12,7 +12,7 @@ import (
 // A badge is a JSON object keyed by the `badge` tags of Peer. Zero values are omitted. The fields of an untagged struct
 // are inlined. A duration is a whole number of the unit that follows its key.
 
-// Length limits of the texts that are only displayed. No decision depends on them.
+// Length limits of the texts. No row of this version is longer than maxState, and the others are only displayed.
 const (
 	maxName    = 63
 	maxState   = 40
@@ -41,7 +41,7 @@ func EncodeBadge(p Peer, most int) ([]byte, error) {
 	for n := maxName / 2; n > 0; n /= 2 {
 		give = append(give, func() { p.Name = cut(p.Name, n) })
 	}
-	give = append(give, func() { p.Name = "" }, func() { p.Version = "" }, func() { p.State = "" },
+	give = append(give, func() { p.Name = "" }, func() { p.Version = "" }, func() { p.State = p.State.ifActedOn() },
 		func() { p.PowersOff, p.Abrupt = false, false }, func() { p.OutOfMemory = false },
 		func() { p.Load, p.TooSmallMiB, p.Starved = 0, 0, false },
 		func() { p.Downgrading, p.Shortage, p.Unwritable = false, "", false },
@@ -53,7 +53,7 @@ func EncodeBadge(p Peer, most int) ([]byte, error) {
 		func() { p.CatchUp = CatchUp{} }, func() { p.Was = "" }, func() { p.Mislists = "" },
 		func() { p.Preferences, p.Zone = "", 0 }, func() { p.Measures.Sync = 0 }, func() { p.Failing = false },
 		func() { p.Changes, p.Original = 0, false }, func() { p.FanOut = 0 }, func() { p.Etcd = 0 },
-		func() { p.Rollout = "" })
+		func() { p.Rollout = "" }, func() { p.State = "" })
 	size := 0
 	for _, up := range give {
 		up()
@@ -66,6 +66,14 @@ func EncodeBadge(p Peer, most int) ([]byte, error) {
 		}
 	}
 	return nil, fmt.Errorf("internal error: gossip metadata of board %s is %d bytes, which exceeds the limit of %d", p.ID, size, most)
+}
+
+// ifActedOn returns r if the decisions of other boards can depend on it, and otherwise "".
+func (r Row) ifActedOn() Row {
+	if r.broken() || r == Recover || r == Leave {
+		return r
+	}
+	return ""
 }
 
 // DecodeBadge is the inverse of EncodeBadge. It ignores unknown keys, so that newer versions can add some. In a badge

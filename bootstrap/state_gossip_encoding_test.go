@@ -163,6 +163,29 @@ func TestFullBadgeDropsWhatOnlyPeopleRead(t *testing.T) {
 	}
 }
 
+// Other boards hold back while one recovers the cluster, and do not count on one whose disk hangs. They would take a
+// missing state for an ordinary one.
+func TestFullBadgeKeepsAStateThatOthersActOn(t *testing.T) {
+	p := fullBadge()
+	p.Role, p.JoinOnly = "voter", false
+	p.Log, p.Snapshot, p.MemoryMiB = Mark{12, 1234567}, 123456, 3800
+	p.ReplaceAfter, p.Unreached, p.Rollout = 10*time.Minute, "abcd ef01", strings.Repeat("a", 20)
+	for _, state := range []Row{Recover, Leave, LostQuorum, Damaged, DiskHangs, DiskFull, DiskReadOnly, Clone, StaleData} {
+		p.State = state
+		b, err := EncodeBadge(p, room)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := DecodeBadge(b)
+		if got.Snapshot != 0 {
+			t.Fatalf("the badge is not full: %s", b)
+		}
+		if err != nil || got.State != state {
+			t.Errorf("the state %q became %q (%v)", state, got.State, err)
+		}
+	}
+}
+
 func TestNameplateDisplacesNothing(t *testing.T) {
 	through := func(p Peer, most int) Peer {
 		b, err := EncodeBadge(p, most)
