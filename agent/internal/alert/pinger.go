@@ -198,6 +198,10 @@ func (p *Pinger) Problem(s bootstrap.State) problem.Problem {
 	if p.last.Failure == "" || p.last.Failures < warnAfter {
 		return problem.Problem{}
 	}
+	if time.Since(p.attempted) > warnAfter*pingEvery {
+		// The pings have stopped for a reason of their own, and nobody knows whether the service works by now.
+		return problem.Problem{}
+	}
 	why, remedy := p.last.explain()
 	board := cmp.Or(bootstrap.BoardNames(s)[p.by], "the leader")
 	return problem.PingFails.Found("the pings from " + board + " to " + settings.MaskedURL(p.config.URL) +

@@ -137,6 +137,22 @@ func TestFailingPingsBecomeAWarning(t *testing.T) {
 	})
 }
 
+func TestPingsThatHaveStoppedDoNotKeepFailing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t)
+		warns := func() bool { return w.pingers["b2"].Problem(bootstrap.State{}).ID != "" }
+		if w.after(10*time.Minute, func() { w.answer = Outcome{badStatus, 404} }); !warns() {
+			t.Fatal("no warning of the failing pings")
+		}
+		if w.after(5*time.Minute, func() { offline(4)(&w.status) }); warns() {
+			t.Error("the warning has outlasted the attempts")
+		}
+		if w.after(retryEvery, func() { w.status = healthy() }); !warns() {
+			t.Error("the warning has not returned with the next failure")
+		}
+	})
+}
+
 func TestAPingToTheFormerURLDoesNotCount(t *testing.T) {
 	former, p := New(Config{URL: serviceURL + "2"}), New(Config{URL: serviceURL})
 	p.Hear("b1", former.record("b1", Outcome{}))
