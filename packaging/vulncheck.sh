@@ -9,6 +9,10 @@ if [ "${VULNDB:-}" = none ]; then
 fi
 explained=$(dirname "$0")/vulnerabilities.txt
 
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+trap 'exit 1' HUP INT TERM
+
 database=https://vuln.go.dev
 if [ -n "${VULNDB:-}" ]; then
 	# govulncheck takes an empty folder for a database without findings.
@@ -16,12 +20,12 @@ if [ -n "${VULNDB:-}" ]; then
 		echo "vulncheck.sh: VULNDB=$VULNDB has no GO-*.json files. Name the folder data/osv of golang.org/x/vulndb." >&2
 		exit 1
 	fi
-	database=file://$(cd "$VULNDB" && pwd)
+	# It also finds nothing if the folder is a symbolic link, and cuts its name at a # or a ?. A copy has neither problem.
+	mkdir "$work/osv"
+	(cd "$VULNDB" && cp GO-*.json "$work/osv")
+	database=file://$work/osv
 fi
 
-work=$(mktemp -d)
-trap 'rm -rf "$work"' EXIT
-trap 'exit 1' HUP INT TERM
 # `go run` would hide the exit code that tells findings from a failure.
 GOBIN=$work go install golang.org/x/vuln/cmd/govulncheck@v1.10.0
 

@@ -42,6 +42,16 @@ func TestVulncheck(t *testing.T) {
 	write(t, program+".go", `package main; import "os"; func main() { os.Getwd() }`, 0o644)
 	run(t, nil, "go", "build", "-ldflags=-s -w", "-o", program, program+".go")
 	affected := vulnerabilities(t, "os", "Getwd")
+	link := filepath.Join(dir, "link")
+	if err := os.Symlink(affected, link); err != nil {
+		t.Fatal(err)
+	}
+	// In a URL, this name would end at the #, and so mean the empty folder beside it.
+	empty := t.TempDir()
+	oddName := empty + "#1"
+	if err := os.Rename(vulnerabilities(t, "os", "Getwd"), oddName); err != nil {
+		t.Fatal(err)
+	}
 
 	for name, c := range map[string]struct {
 		database, explained, program string
@@ -53,7 +63,9 @@ func TestVulncheck(t *testing.T) {
 		"it is explained":   {affected, plantedID + " only a test\n", program, true, "explained findings: " + plantedID},
 		"it is only listed": {affected, plantedID + " \n", program, false, "known vulnerabilities: " + plantedID},
 		"no check":          {"none", "", program, true, "nothing was checked"},
-		"an empty database": {t.TempDir(), "", program, false, "has no GO-*.json"},
+		"an empty database": {empty, "", program, false, "has no GO-*.json"},
+		"a linked database": {link, "", program, false, "known vulnerabilities: " + plantedID},
+		"a # in its name":   {oddName, "", program, false, "known vulnerabilities: " + plantedID},
 		"no program":        {affected, "", script, false, "could not check"},
 	} {
 		write(t, filepath.Join(dir, "vulnerabilities.txt"), c.explained, 0o644)
