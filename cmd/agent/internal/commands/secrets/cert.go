@@ -141,7 +141,7 @@ func (g *Group) issue(ctx context.Context, o issueOptions) error {
 		if err := g.checkCertificateDir(ctx, &o.Application); err != nil {
 			return err
 		}
-	} else if made, err = applications.MakeRoom(g.Global.StateDir, o.Name, o.account); err != nil {
+	} else if made, err = g.makeRoom(o); err != nil {
 		return err
 	}
 	out, err := g.Client().IssueCertificate(ctx, o.Application)
@@ -183,6 +183,16 @@ func (g *Group) issue(ctx context.Context, o issueOptions) error {
 			g.Reader().Quoted("agent access on")+".")
 	}
 	return nil
+}
+
+// makeRoom prepares the directory of an application on this board. It looks up the user first, because a mistake there
+// needs another hint than a failure of the board.
+func (g *Group) makeRoom(o issueOptions) (made bool, err error) {
+	if _, err := applications.GroupOf(o.account); err != nil {
+		return false, exit.New(exit.Failed, fmt.Errorf("--for %q: %w", o.account, err),
+			"give the name of a user on this board, a numeric user ID such as 65532, or UID:GID with two numbers")
+	}
+	return applications.MakeRoom(g.Global.StateDir, o.Name, o.account)
 }
 
 // readers says who can read a certificate that was issued for account. For a numeric ID it names the group, because a

@@ -31,3 +31,13 @@ func TestCertForANumericIDNamesTheGroup(t *testing.T) {
 		}
 	}
 }
+
+// Doctor cannot help with a typing error, so the hint says what --for takes.
+func TestCertForNoUserSaysWhatIsAccepted(t *testing.T) {
+	for _, account := range []string{"no-such-user", "-1", "1000:", ":1000", "www-data:www-data", "4294967296"} {
+		code, _, errs := newTestApp(t).Do(t, "cert", "issue", "web", "--for="+account)
+		if code != exit.Failed || !strings.Contains(errs, `--for "`+account+`"`) || !strings.Contains(errs, "UID:GID") {
+			t.Errorf("--for %s: exit %d: %s", account, code, errs)
+		}
+	}
+}
