@@ -55,3 +55,15 @@ func Steps(text string) (steps []problem.Step, cause string) {
 	}
 	return append(steps, problem.Step{Text: text[end:]}), cause
 }
+
+// failure matches the last board on which a sentence says that a change has failed, and the reason that follows.
+var failure = regexp.MustCompile(`(?m)^(.* failed on ([\w.-]+(?: \(\w+\))?): )([^;\n]*)`)
+
+// RewordFailures passes the reason for each failed change through reword. Boards up to 0.4.0 repeat it as the failed
+// board has worded it, so "this board" in it does not mean the board that answers.
+func RewordFailures(text string, reword func(reason, board string) string) string {
+	return failure.ReplaceAllStringFunc(text, func(match string) string {
+		parts := failure.FindStringSubmatch(match)
+		return parts[1] + reword(parts[3], parts[2])
+	})
+}

@@ -3,6 +3,8 @@ package wording
 import (
 	"regexp"
 	"strings"
+
+	"muster/internal/older"
 )
 
 var (
@@ -24,8 +26,11 @@ func NameBoard(text, name string, arguments ...string) string {
 			text = strings.ReplaceAll(text, argument, shield(argument))
 		}
 	}
-	text = strings.NewReplacer(" runs here", " runs on "+name, " run here", " run on "+name).
-		Replace(quotation.ReplaceAllStringFunc(text, shield))
-	text = thisAgent.ReplaceAllLiteralString(thisBoard.ReplaceAllLiteralString(text, name), name+"'s agent")
-	return strings.ReplaceAll(text, "\x00", " ")
+	text = older.RewordFailures(quotation.ReplaceAllStringFunc(text, shield), putName)
+	return strings.ReplaceAll(putName(text, name), "\x00", " ")
+}
+
+func putName(text, name string) string {
+	text = strings.NewReplacer(" runs here", " runs on "+name, " run here", " run on "+name).Replace(text)
+	return thisAgent.ReplaceAllLiteralString(thisBoard.ReplaceAllLiteralString(text, name), name+"'s agent")
 }

@@ -154,3 +154,20 @@ func TestLockedOutBoardGivesNoProfile(t *testing.T) {
 		t.Errorf("the laptop's profile is the former one: %s", got)
 	}
 }
+
+// Boards up to 0.4.0 repeat the reason for a failed change in the words of the board on which it failed.
+func TestAnOlderBoardsFailureNamesTheFailedBoard(t *testing.T) {
+	for board, laptop := range map[string]string{
+		"settings revision 4 failed on pi-2: not healthy within 20s: this board cannot serve its dashboard": "settings " +
+			"revision 4 failed on pi-2: not healthy within 20s: pi-2 cannot serve its dashboard",
+		"version 1.1 failed on pi-2: it had failed on pi (a1b2): this board's disk is full": "version 1.1 failed on " +
+			"pi-2: it had failed on pi (a1b2): pi (a1b2)'s disk is full",
+		"this board waits, as it failed on pi-2: this board is full; check this board": "pi-1 waits, as it failed on " +
+			"pi-2: pi-2 is full; check pi-1",
+		"version 1.1 failed on this board: this board is full": "version 1.1 failed on pi-1: pi-1 is full",
+	} {
+		if got := testWording.Sentence(board); got != laptop {
+			t.Errorf("got %s\nwant %s", got, laptop)
+		}
+	}
+}
