@@ -42,6 +42,20 @@ func (r Reader) Hearing(board string) Reader {
 	return r
 }
 
+// About returns the reader for a line that may begin with the names of the boards that it is about, and a colon.
+func (r Reader) About(line string) Reader {
+	subject, _, _ := strings.Cut(line, ": ")
+	first, _, several := strings.Cut(subject, ", ")
+	switch name := r.known(first).Name; {
+	case name == "":
+		return r
+	case several:
+		return r.Hearing("")
+	default:
+		return r.Hearing(name)
+	}
+}
+
 // Board returns what to call the board that reports.
 func (r Reader) Board() string {
 	if r.Profile == "" {

@@ -51,7 +51,7 @@ type Failure struct {
 	What  string // the command; "" for the program itself
 	Err   error  // the reason; nil prints only the lines
 	Hint  problem.Remedy
-	Lines []string // printed before, as they are
+	Lines []string // printed before; one that begins with "BOARD: " is about that board
 }
 
 func (f *Failure) Error() string {
@@ -66,7 +66,7 @@ func (f *Failure) Unwrap() error { return f.Err }
 // Print writes the failure for a person.
 func (f *Failure) Print(w io.Writer, reader wording.Reader) {
 	for _, line := range f.Lines {
-		fmt.Fprintln(w, output.Printable(reader.Sentence(line)))
+		fmt.Fprintln(w, output.Printable(reader.About(line).Sentence(line)))
 	}
 	if f.Err == nil {
 		return
