@@ -240,3 +240,20 @@ func TestAccountAndFolder(t *testing.T) {
 		}
 	}
 }
+
+// Each start of the agent also starts the units that it wants. An agent that cannot start would use up their start
+// limits within a second, and they would still be down when it works again.
+func TestWantedUnitsOutlastACrashLoop(t *testing.T) {
+	of := func(unit string) map[string][]string {
+		text, err := Text(unit, "/usr/bin/agent")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return settings(text)
+	}
+	for unit := range strings.FieldsSeq(strings.Join(of(Unit)["[Unit]Wants"], " ")) {
+		if got := of(unit)["[Unit]StartLimitIntervalSec"]; !slices.Equal(got, []string{"0"}) {
+			t.Errorf("%s has StartLimitIntervalSec=%v, want 0", unit, got)
+		}
+	}
+}

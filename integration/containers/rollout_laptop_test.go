@@ -43,4 +43,6 @@ func TestRolloutFromALaptopNeedsFromOnlyOnce(t *testing.T) {
 	o.orders(upgrade(crashesVersion) + " 2>&1 | tee /dev/stderr | grep 'version " + crashesVersion + " failed on '")
 	await(t, "the board has rolled back", []*Board{board}, runs(thirdVersion))
 	o.orders("agent wait && agent etcdctl get key | grep -x value")
+	// These have restarted with each attempt to start the broken agent. The next upgrade needs the first one.
+	awaitShell(t, board, "systemctl is-active muster-upgrade.path && systemctl is-active muster-reboot.timer")
 }
