@@ -189,11 +189,12 @@ END
 
 // fromHistory is a script for repack: the package of a commit, as that commit builds it.
 func fromHistory(commit string) string {
-	return `rm -r "$root"; mkdir "$root.src"
-git -C ../.. archive ` + commit + ` | tar -x -C "$root.src"
-DEB_VERSION=$version "$root.src/packaging/build.sh" "$(dpkg --print-architecture)"
-dpkg-deb --raw-extract "$root.src"/dist/*.deb "$root"
-rm -r "$root.src"
+	return `work=$root.src
+rm -r "$root"; mkdir "$work"
+git -C ../.. archive ` + commit + ` | tar -x -C "$work"
+` + testbuild.UseGoOfRelease + `DEB_VERSION=$version "$work/packaging/build.sh" "$(dpkg --print-architecture)"
+dpkg-deb --raw-extract "$work"/dist/*.deb "$root"
+rm -r "$work"
 `
 }
 

@@ -19,25 +19,29 @@ const (
 	BeforeEnv = "MUSTER_BEFORE"
 )
 
-// buildCommit builds the agent of a commit: $1 the checkout, $2 the commit, $3 the binary, $4 its version.
+// UseGoOfRelease is a part of a shell script. It selects the Go of the release whose sources are in the directory $work.
 //
 // A release is built with its own Go, because versions of Go differ in things that boards exchange, such as JSON and
-// TLS. Those up to 0.4.0 name none, and get the machine's. go test has put its own Go first in PATH.
+// TLS. Those up to 0.4.0 name none, and get the machine's. go test has added its own Go to PATH, not always at the front.
+const UseGoOfRelease = `if [ -e "$work/packaging/go-version" ]; then
+	GOTOOLCHAIN=$(cat "$work/packaging/go-version")
+else
+	tests_go=$(go env GOROOT)/bin:
+	case $PATH in *"$tests_go"*) PATH=${PATH%%"$tests_go"*}${PATH#*"$tests_go"} ;; esac
+	GOTOOLCHAIN=local
+	unset GOROOT
+fi
+export GOTOOLCHAIN
+`
+
+// buildCommit builds the agent of a commit: $1 the checkout, $2 the commit, $3 the binary, $4 its version.
 const buildCommit = `set -e
 git -C "$1" cat-file -e "$2^{commit}" ||
 	{ echo "this checkout lacks $2; use a full clone, or run: git fetch --unshallow"; exit 1; }
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 git -C "$1" archive "$2" | tar -x -C "$work"
-if [ -e "$work/packaging/go-version" ]; then
-	GOTOOLCHAIN=$(cat "$work/packaging/go-version")
-else
-	PATH=${PATH#"$(go env GOROOT)/bin:"}
-	GOTOOLCHAIN=local
-	unset GOROOT
-fi
-export GOTOOLCHAIN
-go -C "$work" build -ldflags "-X main.version=$4" -o "$3" ./cmd/agent
+` + UseGoOfRelease + `go -C "$work" build -ldflags "-X main.version=$4" -o "$3" ./cmd/agent
 `
 
 // BeforeIsNamed reports whether the caller has chosen the earlier release.
