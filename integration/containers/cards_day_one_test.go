@@ -92,12 +92,13 @@ func TestCardsDayOne(t *testing.T) {
 	l.withCard(added, "agent card --yes", "Muster "+secondVersion+" for")
 }
 
-// TestCardsWithTheLastRelease gives today's hook and profile to a board of a fleet that has not been upgraded yet.
+// TestCardsWithTheLastRelease gives today's hook and profile to a board of a fleet that has not been upgraded yet,
+// and changes that fleet's settings from today's laptop.
 func TestCardsWithTheLastRelease(t *testing.T) {
 	testtier.Long(t)
 	l, all := newReaderLaptop(t, 2)
 	l.CopyFile(laptopHome+"/old.deb", debPath(t, releasedVersion), 0o644)
-	l.types("agent init --boards 1 --no-passphrase")
+	l.types("agent init --boards 1 --no-passphrase; echo 'rollout: {healthy_for: 2s}' >>" + laptopsProfile)
 	profile, err := l.ReadFile(laptopsProfile)
 	l.must(err)
 	for i, command := range []string{"agent card --yes --package old.deb", "agent card --yes"} {
@@ -110,6 +111,13 @@ func TestCardsWithTheLastRelease(t *testing.T) {
 		must(t, all[i], "test", "!", "-e", cardLog)
 		mustHide(t, all[i], secretOf(profile))
 	}
+
+	l.types("agent profile set rollout.timeout=30s --yes", "Settings applied to 2 boards", "Updated "+laptopsProfile)
+	// The standby goes first, and may not use this port. The voter only passes the reason on.
+	standby := must(t, all[1], "hostname")
+	l.types("agent profile set page.listen=127.0.0.1:1 --yes --board "+all[0].Address()+" || echo exit $?",
+		"failed on "+standby, standby+" cannot serve its dashboard", "exit 1")
+	l.types("agent profile apply "+laptopsProfile+" --check", "The online boards already use these values")
 }
 
 // addPackageForPis completes the archive, which the tests build only for this machine. It returns the command for the
