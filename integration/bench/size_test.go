@@ -72,12 +72,11 @@ func TestSize(t *testing.T) {
 	}
 	idle := processes.untilIdle(t)
 	t.Logf("\n%s", strings.Join([]string{
-		fmt.Sprintf("binary, arm64, stripped  %5.1f MB, %.1f MB by gzip (aims: 32, and 9 as a package by xz)",
-			megabytes(plainSize), megabytes(packed)),
+		fmt.Sprintf("binary, arm64, stripped  %5.1f MB, %.1f MB by gzip", megabytes(plainSize), megabytes(packed)),
 		fmt.Sprintf("memory on %s, %s, the largest of each kind:   resident   of it anonymous", runtime.GOARCH, idle),
 		processes.row(t, "agent on a voter", 3),
 		processes.row(t, "etcd child on a voter", 3),
-		"  (both together: aim 50 MB; they share the pages of the program)",
+		"  (these two share the pages of the program)",
 		processes.row(t, "agent on a standby", 1) + "   (the kernel can drop all but the anonymous part)",
 		processes.row(t, "stock etcd", 3) + "   (three members by hand)",
 	}, "\n"))
