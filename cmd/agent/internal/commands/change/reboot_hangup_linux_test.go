@@ -91,6 +91,7 @@ var (
 		// Debian's sudo adds a terminal of its own (use_pty). It looks up the host's name, so it gets no network.
 		"ssh -t sudo":       {terminal: true, shell: `unshare --net sudo -E "$@"; exit`},
 		"ssh -t sudo | tee": {terminal: true, shell: `unshare --net sudo -E "$@" 2>&1 | tee log`},
+		"ssh -t sudo sh -c": {terminal: true, shell: `unshare --net sudo -E sh -c '"$@" 2>&1 | tee log' sh "$@"; exit`},
 	}
 )
 
@@ -183,13 +184,19 @@ func (s *session) makePackage() {
 	}
 }
 
+func requireSudo(t *testing.T) {
+	if _, err := exec.LookPath("sudo"); err != nil || os.Geteuid() != 0 {
+		boards.Refuse(t, "this needs root and sudo; run: apt-get install sudo")
+	}
+}
+
 // forEachLink runs a test for each kind of connection.
 func forEachLink(t *testing.T, test func(*testing.T, *session, link)) {
 	for name, l := range links {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if _, err := exec.LookPath("sudo"); strings.Contains(l.shell, "sudo") && (err != nil || os.Geteuid() != 0) {
-				boards.Refuse(t, "this needs root and sudo; run: apt-get install sudo")
+			if strings.Contains(l.shell, "sudo") {
+				requireSudo(t)
 			}
 			test(t, newSession(t), l)
 		})
@@ -223,13 +230,29 @@ func TestRebootInstallsAPackageAfterAHangUp(t *testing.T) {
 func TestRebootHaltsAtAQuestionAfterAHangUp(t *testing.T) {
 	newSession(t)
 	forEachLink(t, func(t *testing.T, s *session, l link) {
-		s.start(l, `touch begun; read answer || true; `+awaitDrop+`echo "Continue?"; touch asked; read answer`)
+		s.start(l, `touch begun; read answer || true; touch answered; read answer || true; `+awaitDrop+
+			`echo "Continue?"; touch asked; read answer`)
+		if l.terminal {
+			// In a pipeline, sudo 1.9.13 watches the owner's terminal only once the command has read from its own. It misses
+			// an earlier hang-up, as docs/operate/changes.md says.
+			s.press("yes\r")
+			clitest.Eventually(t, "the first answer arrives", func() bool { return s.has("answered") })
+		}
 		s.drop()
 		s.wantOutcome(halted)
 		if !s.has("asked") {
 			t.Error("the command did not run to its end")
 		}
 	})
+}
+
+// The manual advises this way to keep a log.
+func TestRebootHaltsAtAFirstQuestionWithThePipelineInsideSudo(t *testing.T) {
+	s := newSession(t)
+	requireSudo(t)
+	s.start(links["ssh -t sudo sh -c"], awaitDrop+`read answer`)
+	s.drop()
+	s.wantOutcome(halted)
 }
 
 func TestRebootContinuesIfOutputWasPausedAtTheHangUp(t *testing.T) {
