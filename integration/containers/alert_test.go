@@ -2,6 +2,7 @@ package containers
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"io"
 	"net/http"
@@ -23,6 +24,9 @@ const (
 	// missedPing is how long a service waits until it is sure that a ping is missing.
 	missedPing = 75 * time.Second
 )
+
+var alarmDefaults = flag.Bool("alarm-defaults", false,
+	"TestAlarm: keep the default heal.replace_after and rollout.healthy_for, which takes about 35 minutes")
 
 // monitor answers as Healthchecks does, and notes when it is pinged.
 type monitor struct {
@@ -53,13 +57,14 @@ type alarmOwner struct {
 	service *monitor
 }
 
-// TestAlarm sets the alarm from a laptop, as the manual says, and then breaks the fleet in four ways and upgrades it.
+// TestAlarm sets the alarm from a laptop, as the manual says, at first with a mistyped URL. It then breaks the fleet in
+// four ways and upgrades it.
 func TestAlarm(t *testing.T) {
 	testtier.Long(t)
 	boards.Require(t, Needed())
 	t.Parallel()
-	f := New(t, 5, installed(t, suite(t)))
-	o := alarmOwner{cardOwner{t: t, laptop: f.Board(5), boards: f.Boards()[:4]}, new(monitor)}
+	f := New(t, 6, installed(t, suite(t)))
+	o := alarmOwner{cardOwner{t: t, laptop: f.Board(6), boards: f.Boards()[:5]}, new(monitor)}
 	for _, b := range o.boards {
 		b.GiveDisk(2048)
 	}
@@ -67,25 +72,34 @@ func TestAlarm(t *testing.T) {
 	o.laptop.CopyFile("/root/NEW.deb", debPath(t, secondVersion), 0o644)
 	f.PowerOn()
 	serveAtSwitch(t, f, monitorAddress, o.service)
-	o.types("agent init --boards 4 --no-passphrase", "sed -i 's/^#heal:/heal:/; s/#replace_after: 10m/replace_after: 30s/; "+
-		"s/^#rollout:/rollout:/; s/#healthy_for: auto/healthy_for: 20s/' .config/muster/profile.yaml")
+	o.types("agent init --boards 5 --voters 3 --no-passphrase")
+	if !*alarmDefaults {
+		o.types("sed -i 's/^#heal:/heal:/; s/#replace_after: 10m/replace_after: 30s/; " +
+			"s/^#rollout:/rollout:/; s/#healthy_for: auto/healthy_for: 20s/' .config/muster/profile.yaml")
+	}
 	joinAll(t, o.boards, []byte(o.types("cat .config/muster/profile.yaml")+"\n"))
 
 	manual, err := os.ReadFile("../../docs/operate/monitoring.md")
 	o.laptop.must(err)
 	set := strings.NewReplacer("https://monitor.example.com", "http://"+monitorAddress, "TOKEN", monitorToken).
 		Replace(orders(string(manual), "Alarms")[0].command)
+	o.orders(strings.Replace(set, monitorToken, monitorToken[:8], 1) + " --yes")
+	o.statusSays("the pings keep failing", "keep failing", "agent profile set alert.ping=URL")
 	o.orders(set + " --yes")
+	if out := o.types("agent status"); strings.Contains(out, "keep failing") {
+		t.Errorf("the warning has outlasted its hint:\n%s", out)
+	}
 	if len(o.service.since(time.Time{})) == 0 {
 		t.Fatal("the command has not waited for the first ping")
 	}
 
-	// The standby takes the leader's place, so the cluster is whole again, but it has no spare.
+	// A standby takes the leader's place, so the cluster is whole again, but the fleet has lost a spare.
 	dead := o.named(o.status().Leader())
 	dead.PowerCut()
 	rest := slices.DeleteFunc(slices.Clone(o.boards), func(b *Board) bool { return b == dead })
 	o.pingsStop("a dead voter", dead.Hostname()+" is offline", func() {
-		awaitPlaces(t, "the standby has replaced it", 3, rest...)
+		outside.Await(t, "a standby has replaced it", setupLimit,
+			func(ctx context.Context) ([]outside.Status, error) { return views(ctx, rest) }, outside.Settled(3, 1))
 	})
 	o.pingsStop("a dead voter that an agent has never met", dead.Hostname()+" is offline", func() {
 		each(t, rest, (*Board).reboot)
@@ -100,7 +114,7 @@ func TestAlarm(t *testing.T) {
 	o.pingsResume()
 
 	leader := o.named(o.status().Leader())
-	followers := slices.DeleteFunc(slices.Clone(rest), func(b *Board) bool { return b == leader })
+	followers := slices.DeleteFunc(slices.Clone(rest), func(b *Board) bool { return b == leader || !o.isVoter(b) })
 	must(t, followers[0], "sh", "-ec", `cd /var/lib/muster; fallocate -l $(($(df --output=avail . | tail -n 1) - 30000))K ballast`)
 	o.pingsStop("another board's full disk", "disk", func() {})
 	must(t, followers[0], "rm", "/var/lib/muster/ballast")
@@ -133,6 +147,24 @@ func TestAlarm(t *testing.T) {
 
 func (o alarmOwner) named(name string) *Board {
 	return o.boards[slices.IndexFunc(o.boards, func(b *Board) bool { return b.Hostname() == name })]
+}
+
+func (o alarmOwner) isVoter(b *Board) bool {
+	return await(o.t, "its role", []*Board{b})[0].Board.Role == "voter"
+}
+
+// statusSays waits until the status has all these words.
+func (o alarmOwner) statusSays(what string, words ...string) {
+	o.t.Helper()
+	outside.Eventually(o.t, what, 2*takeOver, func(ctx context.Context) error {
+		out, err := o.try(ctx, "agent status")
+		text := strings.Join(strings.Fields(out), " ")
+		if err == nil && slices.ContainsFunc(words, func(w string) bool { return !strings.Contains(text, w) }) {
+			err = fmt.Errorf("the status is:\n%s", out)
+		}
+		return err
+	})
+	o.t.Log(o.types("agent status"))
 }
 
 // pingsStop waits until the status gives the reason. It then wants no ping, neither during the change nor afterwards.
