@@ -39,7 +39,7 @@ func TestSnapshots_NoMedium(t *testing.T) {
 func TestSnapshots_OneMediumIsEnough(t *testing.T) {
 	testtier.Long(t)
 	f := fleet.New(t, 2)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 2, Voters: 1, BackupTo: "/mnt"})
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 2, Voters: 1, BackupTo: "/mnt", HealthyFor: time.Second})
 	voter, standby := c.Leader, c.Standbys[0]
 	f.Eventually("a key is written", f.Accepts(voter, "key", "value"))
 	diagnosis.Await(f, "no board has a medium", f.Pick(voter.Index), unmounted("/mnt"), diagnosis.FindsAt("backup/medium"))
@@ -52,6 +52,9 @@ func TestSnapshots_OneMediumIsEnough(t *testing.T) {
 	diagnosis.Await(f, "its medium is gone", f.Pick(voter.Index), unmounted("/mnt"),
 		diagnosis.FindsAt("backup/medium", standby.Hostname))
 	f.Await("the other does not warn", []*boards.Board{voter}, silent)
+
+	f.Within(fleet.UntilRolledOut).Must(voter, "agent", "profile", "set", "backup.to=", "--yes")
+	f.Await("the hint for an owner who wants no copies ends the warning", f.Boards(), silent)
 }
 
 // TestSnapshots_MediumHangs: writes to a frozen file system block in the kernel, and no signal ends them.
