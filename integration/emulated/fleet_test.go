@@ -6,11 +6,14 @@ import (
 )
 
 // TestFleet lets three machines without a clock found a fleet. Nothing but multicast tells them of each other.
+// Each gets a USB stick with another file system, because only here is there a kernel that mounts them all at boot.
 func TestFleet(t *testing.T) {
 	requireMachines(t)
 	p := buildPackage(t)
 	machines := New(t, 3, Since1970())
 	profile := patient(t, p.newProfile(t, "--boards", "3", "--voters", "3"))
+	profile = append(profile, "\nbackup:\n  to: /mnt/backup\n"...)
+	fileSystems := []string{"ext4", "exfat", "vfat"}
 	watch := newStopwatch(t)
 	// One after the other: on few processors that takes no longer than all at once.
 	for _, m := range machines {
@@ -22,6 +25,10 @@ func TestFleet(t *testing.T) {
 	one, two, three := machines[0], machines[1], machines[2]
 	one.put("greeting", "hello")
 	three.wantValue("what was written through machine 1", "greeting", "hello")
+	for i, m := range machines {
+		m.mountStick(t, fileSystems[i])
+	}
+	watch.done("sticks mounted")
 
 	one.PowerCut()
 	two.put("greeting", "hello again")
@@ -34,8 +41,9 @@ func TestFleet(t *testing.T) {
 	if again := awaitCluster(t, "after the power cut", machines...); again.ClusterID() != founded.ClusterID() {
 		t.Errorf("cluster %s after the power cut, before %s", again.ClusterID(), founded.ClusterID())
 	}
-	for _, m := range machines {
+	for i, m := range machines {
 		m.wantValue("what was written last", "greeting", "hello again")
+		m.wantCopyOnStick(fileSystems[i])
 		m.checkNoFailures()
 	}
 	watch.done("cluster of three there again")

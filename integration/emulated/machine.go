@@ -20,6 +20,8 @@ const (
 	// On the board's disk, which outlasts its power.
 	cardFile = "/var/lib/machine/card.img"
 	treeFile = "/var/lib/machine/pi.dtb"
+	// An empty second disk of the model virt, and its name on the machine.
+	stickFile, stickDevice = "/var/lib/machine/stick.img", "/dev/vdb"
 	// The boot partition's place on the card, as image/disk.sh makes it.
 	bootStart, bootSize = 4 << 20, 64 << 20
 
@@ -40,6 +42,7 @@ ip link set tap0 master br0 up
 ip link set eth0 master br0
 ip link set br0 up
 mkdir -p /var/lib/machine
+truncate --size 256M ` + stickFile + `
 cp --sparse=always "$1" ` + cardFile
 
 var bootForMtools = fmt.Sprintf("%s@@%d", cardFile, bootStart)

@@ -13,6 +13,7 @@ func virt(m *Machine) hardware {
 	return hardware{
 		qemu: []string{"-M", "virt", "-cpu", "cortex-a72", "-smp", "1", "-accel", "tcg,thread=single,tb-size=512",
 			"-drive", "if=none,id=card,format=raw,file=" + cardFile, "-device", "virtio-blk-pci,drive=card",
+			"-drive", "if=none,id=stick,format=raw,file=" + stickFile, "-device", "virtio-blk-pci,drive=stick",
 			"-device", fmt.Sprintf("virtio-net-pci,netdev=cable,romfile=,mac=02:78:00:00:00:%02x", i),
 			"-device", "virtio-rng-pci", "-device", "virtio-serial-pci",
 			"-device", "virtserialport,chardev=agent,name=org.qemu.guest_agent.0", "-serial", "chardev:console"},

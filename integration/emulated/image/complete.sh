@@ -15,6 +15,6 @@ printf '#!/bin/sh\nexit 101\n' >"$R/usr/sbin/policy-rc.d"
 chmod +x "$R/usr/sbin/policy-rc.d"
 export DEBIAN_FRONTEND=noninteractive
 chroot "$R" apt-get update -q
-chroot "$R" apt-get install -qy --no-install-recommends udev dbus qemu-guest-agent cloud-init dosfstools e2fsprogs
+chroot "$R" apt-get install -qy --no-install-recommends udev dbus qemu-guest-agent cloud-init dosfstools e2fsprogs exfatprogs
 chroot "$R" apt-get clean
 rm -rf "$R/usr/sbin/policy-rc.d" "$R"/var/lib/apt/lists/*

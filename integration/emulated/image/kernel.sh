@@ -27,7 +27,7 @@ fdtput -r "$D/pi.dtb" /soc/serial@7e201000/bluetooth
 cp busybox/bin/busybox initrd/bin/busybox
 virt='virtio_pci virtio_blk virtio_net virtio_rng virtio_console'
 pi='bcm2835 bcm2835_rng phy_generic dwc2 cdc_ether'
-for m in $virt $pi crc32c_generic ext4 vfat nls_cp437 nls_ascii; do
+for m in $virt $pi crc32c_generic ext4 vfat exfat nls_cp437 nls_ascii nls_utf8; do
   modprobe -d kernel -S "$version" --show-depends "$m" | awk '$1 == "insmod" {print $2}'
 done | awk '!seen[$0]++' | while read -r file; do
   cp "$file" initrd/mod/
