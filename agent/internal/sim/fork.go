@@ -56,7 +56,7 @@ func forks(r *rand.Rand, s Scenario) []Fault {
 }
 
 // forgetCommit takes the commit index of a member that loses power back to before its last puts, as if etcd had not
-// synced it yet.
+// synced it yet. The database goes back with it, because the agent counts all that a database has applied as committed.
 func (b *board) forgetCommit() {
 	d := b.disk.dir
 	if d == nil || !d.logged {
@@ -65,6 +65,7 @@ func (b *board) forgetCommit() {
 	for p := b.w.fabric.pastOf(d.cluster); p.mayFork && p.lateCommit && d.commit > 1 && d.commit <= len(d.log) &&
 		d.log[d.commit-1].kind == entryPut; {
 		d.commit--
+		d.applied = min(d.applied, d.commit) // a put does not change the member list
 	}
 }
 

@@ -12,6 +12,21 @@ var replays = []struct {
 	name string
 	Scenario
 }{
+	{"a member whose commit index was not synced has not synced a database that is ahead of it either",
+		Scenario{Seed: 304714735, Boards: 6, Spare: 1, Voters: 5, Faults: []Fault{
+			{At: 134488 * time.Millisecond, Kind: Unwitnessed, Board: 1, Other: 1, N: 65871, For: 14575 * time.Millisecond},
+			{At: 73475 * time.Millisecond, Kind: PowerCut, Board: 2, For: 68649 * time.Millisecond},
+			{At: 73475 * time.Millisecond, Kind: PowerCut, Board: 4, For: 63889 * time.Millisecond},
+			{At: 73475 * time.Millisecond, Kind: PowerCut, Board: 5, For: 68818 * time.Millisecond},
+			{At: 134488 * time.Millisecond, Kind: PowerCut, Board: 3, For: 60527 * time.Millisecond},
+			{At: 134488 * time.Millisecond, Kind: PowerCut, Board: 0, For: 158633 * time.Millisecond},
+		}}},
+	{"after a partition, the leader hears of a standby before it hears of the voter whose etcd is down",
+		Scenario{Seed: 3806767448, Boards: 4, Voters: 3, Faults: []Fault{
+			{At: 30 * time.Second, Kind: RollPackage, For: 75 * time.Second},
+			{At: 267 * time.Second, Kind: Split, Board: 1, For: 51 * time.Second},
+			{At: 245 * time.Second, Kind: ReadOnly, For: 114 * time.Second},
+		}}},
 	{"a copy gives way to its original, and cannot archive its data because its disk hangs",
 		Scenario{Seed: 2790585068, Boards: 4, Spare: 1, Voters: 3, Stable: true, Weak: true, Faults: []Fault{
 			{At: 85677 * time.Millisecond, Kind: CopyFirst, Other: 1, For: 19636 * time.Millisecond},

@@ -86,7 +86,7 @@ func (w *World) checkRemoval(l *server, before list, m member) {
 	}
 	away, grace := w.now-p.heard[m.id], replaceAfter
 	on := b.agent != nil && b.agent.bootedAt <= p.heard[m.id] && w.visible(w.boards[l.machine], b)
-	if on && w.whole() && !w.doubled(b) {
+	if on && w.whole() && !w.doubled(b) && w.hasHeardOf(w.boards[l.machine], b) {
 		grace *= 2
 	}
 	if away < grace && !w.surplus(l, before) && !w.heldToFlap(l, b) {
@@ -94,6 +94,17 @@ func (w *World) checkRemoval(l *server, before list, m member) {
 			"wanted of %d"
 		w.broke(fmt.Sprintf(text, m.id, away, w.voters, before.voters()))
 	}
+}
+
+// hasHeardOf reports whether gossip has told a that b is on, which takes a moment after a partition. News of the last
+// second may have come after a's decision.
+func (w *World) hasHeardOf(a, b *board) bool {
+	for _, v := range a.agent.peers {
+		if v.Name == b.name() && v.Alive && w.time().Sub(v.Since) > time.Second {
+			return true
+		}
+	}
+	return false
 }
 
 // whole reports whether nothing is cut off from anything.
