@@ -94,7 +94,7 @@ func anotherClusterWhy(s State, fleets string) string {
 	return fmt.Sprintf("the data directory belongs to cluster %s, but the fleet uses cluster %s", s.Disk.Cluster, fleets)
 }
 
-// restoredRemedy leads to a recovery from the snapshot, unless an offline board may have newer data.
+// restoredRemedy leads to a recovery from the snapshot, unless another board has newer data or may have it.
 func restoredRemedy(s State) problem.Remedy {
 	s.Gone = nil
 	if off := mayHoldData(s); len(off) > 0 && !clusterSeen(s) {
@@ -108,7 +108,11 @@ func restoredRemedy(s State) problem.Remedy {
 	// Doctor merges the reports of boards that give the same hint, so the order must not depend on the board.
 	slices.Sort(names)
 	slices.Sort(boards)
-	return problem.RestoredByHand.Remedy(strings.Join(names, ", ")).At(boards...)
+	remedy := problem.RestoredByHand.Remedy(strings.Join(names, ", ")).At(boards...)
+	if slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Alive && p.Data && p.Cluster == ownCluster(s) }) {
+		return remedy
+	}
+	return remedy.Then(problem.RestoreAfterYield.Remedy())
 }
 
 // staleDataRemedy asks for the voters of the fleet's cluster, unless the data was restored by hand.

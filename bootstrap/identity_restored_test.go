@@ -77,6 +77,12 @@ func TestOneRestoredVoterDoesNotExplainAnOutage(t *testing.T) {
 	}
 }
 
+func TestOneRestoredVoterDoesNotSuggestARecovery(t *testing.T) {
+	if hint := Decide(restoredWithEtcdutl()).Hint; !strings.Contains(hint, "agent yield") || strings.Contains(hint, "recover") {
+		t.Errorf("the other two voters have the fleet's data, and the hint is %q", hint)
+	}
+}
+
 func TestTheYieldAfterARestoreWithEtcdutlHasItsBoards(t *testing.T) {
 	s := restoredWithEtcdutl()
 	restoredOn("b")(&s)
@@ -116,6 +122,7 @@ func TestDataRestoredWithEtcdutl(t *testing.T) {
 
 func TestRefusalsAfterARestoreWithEtcdutlLeadToARecovery(t *testing.T) {
 	s := restoredWithEtcdutl()
+	restoredOn("b", "c")(&s)
 	claim := ClaimRefusal(s)
 	s.From = "0001-7"
 	for _, refusal := range []string{claim, RecoverRefusal(s)} {

@@ -171,7 +171,8 @@ var (
 		"[if repair] if you still have the previous data directory and want it back, stop the agent and move it "+
 		"back into place\n"+
 		"[if or there] otherwise, run `agent yield` on {BOARDS} (the data is moved to the archive, "+
-		"not deleted)\n"+
+		"not deleted)")
+	RestoreAfterYield = cause("clusters/restore-after-yield",
 		"[if anywhere] if the fleet then has no quorum, restore the snapshot file with `agent recover --from FILE`")
 	FleetsClusterEmpty = cause("clusters/fleets-empty", "the data is kept, because the fleet's cluster appears to be "+
 		"empty and clients may need these keys\nthe data is moved to the archive automatically once that cluster has keys")
