@@ -222,9 +222,10 @@ func ownsMember(s State) bool {
 }
 
 // releaseLock releases the restart lock once this board is healthy again, or must let others restart first. Only etcd
-// knows whether a previous agent acquired the lock.
+// knows whether a previous agent acquired the lock. The lock may also outlast Until, because a new leader renews all
+// leases.
 func releaseLock(s State, a Action) Action {
-	has := s.Turn.Unknown || s.Turn.held(s.Now)
+	has := s.Turn.Unknown || !s.Turn.Until.IsZero()
 	well := (a.Do == Wait || a.Row == RestartAsked) && ownsMember(s) && s.Etcd.Proc == ProcRunning &&
 		s.Etcd.Quorum == QuorumHeld && s.Cluster.known(s.Now) && s.Cluster.lists(s.Disk.Member)
 	if has && well && s.Now.Sub(s.Turn.Denied) >= lockRetry {

@@ -186,6 +186,9 @@ func restartRows() []row {
 		{"restart gives back what an agent before this one took, if it did", withLock,
 			func(s *State) { s.Restart, s.Turn = RestartWish{}, Turn{Unknown: true} }, ReleaseTurn,
 			"is running as a voter"},
+		{"restart gives back a lock that a new leader may have renewed", withLock,
+			func(s *State) { s.Restart, s.Turn = RestartWish{}, Turn{Until: t0.Add(-time.Minute)} }, ReleaseTurn,
+			"is running as a voter"},
 		{"restart does not ask all the time", withLock, func(s *State) {
 			s.Restart, s.Turn = RestartWish{}, Turn{Unknown: true, Denied: t0.Add(-time.Second)}
 		}, Wait, "is running as a voter"},
@@ -196,8 +199,6 @@ func restartRows() []row {
 			"Requesting the restart lock"},
 		{"restart keeps its turn until it is well", withLock,
 			func(s *State) { s.Restart, s.Etcd.Quorum = RestartWish{}, QuorumLost }, Wait, "waiting for a leader"},
-		{"restart leaves a turn alone that may be another's by now", withLock,
-			func(s *State) { s.Restart, s.Turn.Until = RestartWish{}, t0 }, Wait, "is running as a voter"},
 	}
 }
 

@@ -71,7 +71,8 @@ func (j *Judge) throughTheQuorum() {
 		j.rule(j.restartPending() && !j.restartLock() && j.othersWork() && a.Target == s.Disk.Member,
 			"a turn is taken for a wish, once, and while the others work")
 	case bootstrap.ReleaseTurn:
-		j.rule((j.restartLock() || s.Turn.Unknown) && a.Target == s.Disk.Member && (j.goesLast() ||
+		mayHave := j.restartLock() || s.Turn.Unknown || !s.Turn.Until.IsZero()
+		j.rule(mayHave && a.Target == s.Disk.Member && (j.goesLast() ||
 			!(j.restartPending() && (!s.Restart.Since.IsZero() || len(j.voters()) > 1))),
 			"who gives a turn back has it, or may have it, and needs it no more, or leads and goes last")
 	case bootstrap.Fence:
