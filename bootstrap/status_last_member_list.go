@@ -43,16 +43,32 @@ func ReportedMembers(s State) []Member {
 func reportedMembers(s State) (members []Member, current bool) {
 	switch {
 	case s.Cluster.known(s.Now):
-		return s.Cluster.Members, true
+		return withPromotions(s, s.Cluster.Members), true
 	case len(s.Cluster.Members) > 0 && s.Cluster.ID == ownCluster(s):
 		members, current = s.Cluster.Members, true
 	default:
-		members, current = membersOnDisk(s), s.Disk.State == DiskMember && !restoredByHand(s)
+		members = membersOnDisk(s)
+		// A member that joined later has the founders' list until it has stored one of its own.
+		current = s.Disk.State == DiskMember && !restoredByHand(s) && findMember(members, s.Disk.Member) != nil
 	}
 	if listOutdated(s, members) {
 		return nil, false
 	}
-	return members, current
+	return withPromotions(s, members), current
+}
+
+// withPromotions corrects a list that was read shortly before a learner became a voter. A voter never becomes a learner
+// again, so even the last badge of an offline board proves the promotion.
+func withPromotions(s State, members []Member) []Member {
+	members = slices.Clone(members)
+	for i, m := range members {
+		stored := findMember(s.Disk.Members, m.ID)
+		shown := slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Member == m.ID && p.Healthy && p.Role == "voter" })
+		if shown || stored != nil && !stored.Learner {
+			members[i].Learner = false
+		}
+	}
+	return members
 }
 
 // membersOnDisk returns the list of this board's member, else its roster. A founder that has yet to start has the

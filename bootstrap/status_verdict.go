@@ -95,7 +95,11 @@ func Assess(s State, call RollCall) Assessment {
 		if mayRunUnseen(s, r) {
 			unseen++
 		}
-		switch name := nameOf(s, &r.Member); {
+		name := nameOf(s, &r.Member)
+		if r.ID == s.Disk.Member && s.Disk.Signature == MatchOther && r.Name != "" {
+			name = r.Name // this board has only a copy of that member's data
+		}
+		switch {
 		case works:
 			m.Spare++
 			working = append(working, r.ID)

@@ -31,6 +31,8 @@ func outageOf(f fleet, all causes) *control.Outage {
 		return cmp.Or(s.Outage, &control.Outage{Text: s.Headline()})
 	case known.Cause == control.OutageData, known.Cause == control.OutageVoters, known.Cause == control.OutageMemory:
 		return known
+	case known.Cause == control.OutageUnanswered && anyVoter(f.where(func(b *board) bool { return b.in("twin") })):
+		return known // gossip may show the copy of a voter in place of the original, which works
 	case slices.ContainsFunc(all, cause.restoredByHand):
 		return noQuorum(0, nil) // those voters are online, and no wait brings them back
 	case !f.tooFew(all), all.split(), known.Text != "" && all.cutOff():
