@@ -136,7 +136,9 @@ func (a *agent) checkDoctor(reports control.Reports) {
 				r.margin++
 			}
 			// Doctor judges the fleet, which goes on in another cluster if this board's has given way.
-			return a.isSound(r) || r.extinct && slices.ContainsFunc(a.w.chronicle.moments, a.isSound)
+			// An agent that has just started may also have met only the other cluster so far.
+			elsewhere := r.extinct || r.otherCluster && a.w.now-a.bootedAt < timeToKnow
+			return a.isSound(r) || elsewhere && slices.ContainsFunc(a.w.chronicle.moments, a.isSound)
 		})
 	}
 	for _, f := range findings {

@@ -53,7 +53,7 @@
 //
 // A statement may be late, but must not be invented. It passes if it was true at some moment in the last 10 s, counting
 // only the time in which gossip was prompt (ground_truth.go). A blocked path between two running voters counts only
-// after another 40 s, which the probes need to find it.
+// after another 40 s, which the probes need to find it. That time starts over when one of them returns from a partition.
 //
 //   - "All is well" requires that writes work on that board, and that the cluster has the fault tolerance that its
 //     profile asks for. No leave, recover, yield, restart, rotation or rollout change may be in progress. A doctor that

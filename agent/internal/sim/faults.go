@@ -116,6 +116,7 @@ func (w *World) inject(f Fault) {
 		w.say("skipped: %+v", f)
 		return
 	}
+	w.chronicleNow()
 	defer w.chronicleNow()
 	w.say("FAULT %s board-%d other board-%d n %d for %v", f.Kind, f.Board+1, f.Other+1, f.N, f.For)
 	switch f.Kind {

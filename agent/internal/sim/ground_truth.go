@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"maps"
 	"math/bits"
 	"slices"
 	"strings"
@@ -53,6 +54,7 @@ type chronicle struct {
 	steps   []string                     // what openOrder has said since no order was open; a repetition is no progress
 	reached map[string]int               // the last entry that each member has committed, on whichever card
 	apart   map[[2]*server]time.Duration // since when two running voters have not been connected
+	alone   map[*server]bool             // the running voters that are connected to no other
 }
 
 // chronicleNow records the present reality of each cluster.
@@ -182,6 +184,17 @@ func (s *server) commits() bool {
 // after timeToKnowPath.
 func (w *World) pathsBetween(servers []*server, was map[[2]*server]time.Duration) []uint {
 	paths, c := make([]uint, len(servers)), &w.chronicle
+	if c.alone == nil {
+		c.alone = map[*server]bool{}
+	}
+	for _, s := range servers {
+		alone := len(s.active) == 0
+		if c.alone[s] && !alone {
+			// Nobody probes a board that is cut off, so a path that stays blocked can be found only from now on.
+			maps.DeleteFunc(was, func(pair [2]*server, _ time.Duration) bool { return pair[0] == s || pair[1] == s })
+		}
+		c.alone[s] = alone
+	}
 	for i, a := range servers {
 		for j, b := range servers {
 			if _, connected := a.active[b.id]; !connected && a != b {

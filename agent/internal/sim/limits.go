@@ -55,6 +55,7 @@ func itoa(n int) string { return strconv.Itoa(n) }
 //     it is the only voter, and the other one has no data.
 //   - All voters but one lose their cards only where that one works and has every write, all
 //     others are on, and nobody has left or is off for good.
+//   - Keys are deleted only while the cluster has a leader.
 //   - The profiles exclude boards from the seats only where enough others are left.
 //   - The voters asked for are not more than the boards there are, and stay what
 //     they are until the fleet is founded; so does a profile of one board.
@@ -96,6 +97,8 @@ func (w *World) survivable(f Fault) bool {
 			return false
 		}
 		return w.spareable(b)
+	case Pile:
+		return 1000*int64(f.N) >= w.pile.keys || w.leader() != nil
 	case OldCard:
 		return w.ageable(b, w.images[f]) && w.spareable(b)
 	case Dead, Expel:

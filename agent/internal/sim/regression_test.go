@@ -12,6 +12,78 @@ var replays = []struct {
 	name string
 	Scenario
 }{
+	{"one voter has the data of another cluster, and a second one is slow to start",
+		Scenario{Seed: 304715600, Boards: 3, Voters: 3, Weak: true, Faults: []Fault{
+			{At: 47215 * time.Millisecond, Kind: OldData, Board: 2, For: 4 * time.Second},
+			{At: 50503 * time.Millisecond, Kind: Unplug, Board: 2, For: 31 * time.Second},
+			{At: 69635 * time.Millisecond, Kind: PowerCut, Board: 2, For: 20 * time.Second},
+			{At: 99635 * time.Millisecond, Kind: PowerCut, Board: 2, For: 20 * time.Second},
+			{At: 119473 * time.Millisecond, Kind: PowerCut, For: 20 * time.Second},
+		}}},
+	{"a board that lost its data is given the data directory of a voter that is off",
+		Scenario{Seed: 304717287, Boards: 5, Voters: 5, Faults: []Fault{
+			{At: 5 * time.Second, Kind: Damage, Board: 2, For: time.Second},
+			{At: 5 * time.Second, Kind: Wipe, For: 32 * time.Second},
+			{At: 57553 * time.Millisecond, Kind: CopyData, Board: 2, Other: 1, For: 11 * time.Second},
+			{At: 34070 * time.Millisecond, Kind: Kill, Board: 1, For: 38 * time.Second},
+		}}},
+	{"the quorum is lost before a follower has read that the learner was promoted",
+		Scenario{Seed: 304720308, Boards: 3, Spare: 1, Voters: 3, Faults: []Fault{
+			{At: 25122 * time.Millisecond, Kind: TailLost, Board: 2, N: 12, For: 26 * time.Second},
+			{At: 53850 * time.Millisecond, Kind: Wipe, For: 3 * time.Second},
+			{At: 53850 * time.Millisecond, Kind: Kill, Board: 2, For: 30 * time.Second},
+		}}},
+	{"an old image has a learner's data, from before it stored a member list",
+		Scenario{Seed: 304722041, Boards: 4, Voters: 3, Stable: true, Weak: true, Faults: []Fault{
+			{At: 40904 * time.Millisecond, Kind: Wipe, Board: 1, For: 23 * time.Second},
+			{At: 67100 * time.Millisecond, Kind: PowerCut, Board: 1, For: 90 * time.Second},
+			{At: 151100 * time.Millisecond, Kind: OldCard, N: 41996, For: 4 * time.Second},
+			{At: 153162 * time.Millisecond, Kind: Mains, Board: 3, For: 13 * time.Second},
+			{At: 106665 * time.Millisecond, Kind: Wipe, For: time.Second},
+			{At: 53377 * time.Millisecond, Kind: PreferHere, Board: 3},
+		}}},
+	{"a standby has just started, and has met only the fleet's other cluster",
+		Scenario{Seed: 304718109, Boards: 3, Voters: 1, Profile: 1, TwoClusters: true, Unwritten: true, Faults: []Fault{
+			{Kind: Split, For: 50 * time.Second},
+			{At: 29086 * time.Millisecond, Kind: Loss, Board: 1, N: 60, For: 28 * time.Second},
+			{At: 42103 * time.Millisecond, Kind: Mains, Board: 1, For: 36 * time.Second},
+		}}},
+	{"a path between two voters is still blocked when one of them returns from a partition",
+		Scenario{Seed: 304719377, Boards: 3, Voters: 3, Faults: []Fault{
+			{At: 9500 * time.Millisecond, Kind: Move},
+			{At: 27697 * time.Millisecond, Kind: Split, For: 25 * time.Second},
+			{At: 41158 * time.Millisecond, Kind: Part, For: 40 * time.Second},
+			{At: 45978 * time.Millisecond, Kind: PartOneWay, Other: 1, For: 37 * time.Second},
+		}}},
+	{"a restart is ordered in the cluster's first second",
+		Scenario{Seed: 304722325, Boards: 1, Voters: 1, Faults: []Fault{
+			{At: 2 * time.Second, Kind: Restart, N: 1},
+		}}},
+	{"a standby sees the copy of the only voter in place of the original",
+		Scenario{Seed: 304723663, Boards: 3, Spare: 1, Voters: 1, Faults: []Fault{
+			{At: 35864 * time.Millisecond, Kind: Twin, Board: 2, For: 32 * time.Second},
+		}}},
+	{"clients cannot delete keys while there is no quorum",
+		Scenario{Seed: 304720102, Boards: 3, Voters: 3, Stable: true, Weak: true, Faults: []Fault{
+			{At: 22184 * time.Millisecond, Kind: Kill, Board: 2, For: 24 * time.Second},
+			{At: 22184 * time.Millisecond, Kind: ReadOnly, For: 7 * time.Second},
+			{At: 25875 * time.Millisecond, Kind: Wipe, Board: 1, For: time.Second},
+			{Kind: SmallBoards, N: 3},
+			{At: 15656 * time.Millisecond, Kind: Pile, N: 480},
+			{At: 39464 * time.Millisecond, Kind: Pile, N: 1},
+		}}},
+	{"the quorum is lost for minutes while a voter holds the restart lock",
+		Scenario{Seed: 304721916, Boards: 4, Voters: 3, Faults: []Fault{
+			{Kind: Full, Board: 1, For: 10 * time.Second},
+			{At: 56481 * time.Millisecond, Kind: Pace, Board: 1, N: 201},
+			{At: 109522 * time.Millisecond, Kind: Late, N: 1, For: 28 * time.Second},
+			{At: 129950 * time.Millisecond, Kind: Bare, For: 7 * time.Second},
+			{At: 72747 * time.Millisecond, Kind: SlowCopy, Board: 3, N: 102, For: 180 * time.Second},
+			{At: 73747 * time.Millisecond, Kind: Wipe, Board: 3, For: 5 * time.Second},
+			{Kind: Zones, N: 64396},
+			{At: 115022 * time.Millisecond, Kind: CutZone, Board: 3, For: 145 * time.Second},
+			{At: 191506 * time.Millisecond, Kind: CutZone, For: 146 * time.Second},
+		}}},
 	{"a member whose commit index was not synced has not synced a database that is ahead of it either",
 		Scenario{Seed: 304714735, Boards: 6, Spare: 1, Voters: 5, Faults: []Fault{
 			{At: 134488 * time.Millisecond, Kind: Unwitnessed, Board: 1, Other: 1, N: 65871, For: 14575 * time.Millisecond},
