@@ -96,7 +96,7 @@ func Assess(s State, call RollCall) Assessment {
 			unseen++
 		}
 		name := nameOf(s, &r.Member)
-		if r.ID == s.Disk.Member && s.Disk.Signature == MatchOther && r.Name != "" {
+		if r.ID == s.Disk.Member && fromAnotherBoard(s.Disk) && r.Name != "" {
 			name = r.Name // this board has only a copy of that member's data
 		}
 		switch {
@@ -152,6 +152,9 @@ func Assess(s State, call RollCall) Assessment {
 	}
 	return a
 }
+
+// fromAnotherBoard reports whether the data directory was created by another board.
+func fromAnotherBoard(d Disk) bool { return d.Signature == MatchOther && !d.OtherLife }
 
 // mayRunUnseen reports whether a member may run on a board that this one does not see. Data that may be a copy
 // says nothing of the original.
@@ -229,7 +232,8 @@ func memberWorks(s State, r Reply, c leaderView) (works, known bool, trouble Ver
 	if r.Answer != NotAsked {
 		return true, true, trouble
 	}
-	if r.ID == s.Disk.Member && !s.Copied {
+	originalKnown := s.Copied || fromAnotherBoard(s.Disk) && memberPeer(s, r.ID) != nil
+	if r.ID == s.Disk.Member && !originalKnown {
 		cutOff := c.led && s.Etcd.Quorum == QuorumLost
 		return s.Etcd.Proc == ProcRunning && !s.Disk.Hangs && !cutOff, true, trouble
 	}
