@@ -96,6 +96,10 @@ func LostForGood(s State) bool {
 		// A voter that is offline may have newer data, and only the operator can declare it gone.
 		return false
 	}
+	if off, _ := recoveryBlockers(s); len(off) > 0 {
+		// The same holds for a learner, whose promotion this member may have missed.
+		return false
+	}
 	after := replaceAfter(s)
 	if after <= 0 {
 		// A profile says that voters are never replaced automatically.
@@ -187,12 +191,16 @@ func (s State) declaredGone(names ...string) bool {
 	return slices.ContainsFunc(s.Gone, func(g string) bool { return slices.Contains(names, g) })
 }
 
-// recoveryBlockers names the voters' boards that block a recovery. Those in off are off, not declared gone, and may
-// return with data. Those in here were declared gone but are on, or were a moment ago.
+// recoveryBlockers names the members' boards that block a recovery. Those in off are off, not declared gone, and may
+// return with data. Those in here were declared gone but are on, or were a moment ago. A learner counts once it has
+// started, because it may have become a voter and acknowledged writes since this board last heard from the leader.
 func recoveryBlockers(s State) (off, here []string) {
 	for _, m := range storedMembers(s) {
 		host, known := hostOf(s, m.ID)
-		if m.Learner || m.ID == s.Disk.Member || known && lostDisk(s, host) {
+		if m.Learner && !m.Started {
+			continue
+		}
+		if m.ID == s.Disk.Member || known && lostDisk(s, host) {
 			continue
 		}
 		p, name := peerByID(s.Peers, host.Board), nameOf(s, &m)

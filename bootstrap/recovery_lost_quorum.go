@@ -21,7 +21,7 @@ type voterTally struct {
 }
 
 func tallyVoters(s State) (e voterTally) {
-	for _, m := range storedMembers(s) {
+	for _, m := range withPromotions(s, storedMembers(s)) {
 		if m.Learner {
 			continue
 		}

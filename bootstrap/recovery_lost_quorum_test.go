@@ -97,6 +97,7 @@ func TestLostForGood(t *testing.T) {
 	}{
 		{"two of three live on without their data", func(*State) {}, true},
 		{"one of them is off", func(s *State) { s.peer("c").Alive = false }, false},
+		{"a learner is off", offLearner, false},
 		{"not for long enough", func(s *State) { s.Want.ReplaceAfter = time.Hour }, false},
 		{"no voter is ever replaced", func(s *State) { s.Want.ReplaceAfter = 0 }, false},
 		{"another board's profile waits longer", func(s *State) { s.peer("b").ReplaceAfter = time.Hour }, false},

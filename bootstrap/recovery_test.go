@@ -31,6 +31,8 @@ func TestRecoverRefusal(t *testing.T) {
 		"two are gone":                    {[]edit{off("b"), off("c"), gone("b", "c")}, ""},
 		"two are gone, one is named":      {[]edit{off("b"), off("c"), gone("b")}, "c may have newer data"},
 		"one is declared gone, and lives": {[]edit{replaced("b"), gone("c")}, "enough for a quorum"},
+		"a learner is off":                {[]edit{replaced("b"), replaced("c"), offLearner}, "d may have newer data"},
+		"a learner is gone":               {[]edit{replaced("b"), replaced("c"), offLearner, gone("d")}, ""},
 		"one was here a moment ago": {[]edit{replaced("b"), off("c"), gone("c"), func(s *State) {
 			s.peer("c").Since = t0
 		}}, "a moment ago"},
@@ -104,6 +106,14 @@ func TestRecoverRefusal(t *testing.T) {
 			t.Errorf("%s: refused with %q, want %q", name, got, c.want)
 		}
 	}
+}
+
+// offLearner lists d as a learner whose board has been off for long. This board may have missed its promotion.
+func offLearner(s *State) {
+	s.Disk.Members = append(s.Disk.Members, Member{ID: "99", Name: "d", Learner: true, Started: true})
+	d := s.peer("d")
+	d.Role, d.Member, d.Cluster = "learner", "99", planID()
+	d.Alive, d.Since = false, t0.Add(-time.Hour)
 }
 
 // survives gives another board data of the cluster, and says how far it goes; that here ends with 3/70.

@@ -104,6 +104,11 @@ func TestNobodyWaitsForAReplacedFounder(t *testing.T) {
 func TestVoterWithAnOvertakenListCallsNoDataLost(t *testing.T) {
 	for name, sign := range map[string]edit{
 		"a later member is on": func(s *State) { d := s.peer("d"); d.Data, d.Cluster, d.Member = true, planID(), "99" },
+		"a learner's last badge shows a voter": func(s *State) {
+			s.Disk.Members = s.Disk.Members[:2]
+			offLearner(s)
+			s.peer("d").Role, s.peer("d").Healthy = "voter", true
+		},
 		"a witness knows of its removal": func(s *State) {
 			s.Recalled = []Recall{{Board: "b", Bearers: []Bearer{{Member: s.Disk.Member, Removed: true}}}}
 		},
@@ -114,5 +119,13 @@ func TestVoterWithAnOvertakenListCallsNoDataLost(t *testing.T) {
 			o.Cause == CauseData {
 			t.Errorf("%s: %q, %+v", name, a.Why, o)
 		}
+	}
+}
+
+func TestACopiedDataDirectoryDoesNotSpeakForItsOriginal(t *testing.T) {
+	s := leaderlessVoter()
+	s.Etcd, s.Disk.Signature, s.Disk.Member = Etcd{}, MatchOther, memberID("b")
+	if down := Assess(s, RollCall{}).Margin.Down; slices.Contains(down, "b") {
+		t.Errorf("b runs its member, and %q count as down", down)
 	}
 }

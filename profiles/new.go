@@ -137,7 +137,7 @@ heal:
   archive_keep: 3
   # If quorum is permanently lost, the cluster must be rebuilt from the remaining data. With "order", you run
   # "agent recover" yourself. With "proven", the boards recover automatically if a majority of the voters have lost
-  # their data and all voters have been online for the time set in replace_after.
+  # their data and all members have been online for the time set in replace_after.
   # Do not use "proven" if you might put an old SD card back in.
   recover: order
   # When a voter starts, it asks the others whether its data is out of date. With "optional", it starts anyway after a

@@ -156,7 +156,7 @@ func schema() []key {
 			{name: "recover", kind: "word",
 				help: "How the cluster is rebuilt from the remaining data after quorum is permanently lost. With " +
 					"`order`, you run `agent recover` yourself. With `proven`, the boards recover automatically if " +
-					"all voters have been online for `replace_after` and most of them have lost their data. Do not " +
+					"all members have been online for `replace_after` and most of them have lost their data. Do not " +
 					"use `proven` if you might put an old SD card back in.",
 				accepted: "order or proven", set: func(p *Profile, v scalar) error {
 					return choose(v, &p.Heal.Recover,
