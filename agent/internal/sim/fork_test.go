@@ -59,7 +59,8 @@ func TestForksAreCaught(t *testing.T) {
 			tt.after(&a)
 			return a
 		}
-		c := runSeeds(1, 200, dealFork, plant{decide: decide}, func(r Result) bool { return r.Broken != "" })
+		caught := func(r Result) bool { return strings.Contains(r.Broken, tt.breaks) }
+		c := runSeeds(1, 200, dealFork, plant{decide: decide}, caught)
 		if !slices.ContainsFunc(c.failed, func(seed uint64) bool { return strings.Contains(c.why[seed], tt.breaks) }) {
 			t.Errorf("%s: %v, want %q", tt.name, c.why, tt.breaks)
 		}
