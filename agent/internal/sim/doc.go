@@ -57,8 +57,9 @@
 //
 //   - "All is well" requires that writes work on that board, and that the cluster has the fault tolerance that its
 //     profile asks for. No leave, recover, yield, restart, rotation or rollout change may be in progress. A doctor that
-//     finds no problem requires the same, with two exceptions. Operations may take 3 minutes per board, on top of a
-//     longer rollout.timeout, and doctor may list one board as offline for a rollout.
+//     finds no problem requires the same, with some exceptions. Operations may take 3 minutes per board, on top of a
+//     longer rollout.timeout, and doctor may list one board as offline for a rollout. In an agent's first 10 s, it is
+//     enough that another cluster of the fleet is sound, because the agent may not have met its own yet.
 //   - "Tolerates the loss of N voters" requires that, after any N failures, some voter is still connected to a quorum.
 //   - Writes are reported as stopped only if they fail on that board. Doctor reports paths as open only if they are.
 //   - Data is reported as lost only if it is.
