@@ -91,7 +91,7 @@ func (p Pair) Save(a *cli.App) error {
 		return err
 	}
 	if err := durable.Create(PublicPath(p.Path), 0o644, durable.Bytes(append(public, '\n'))); err != nil {
-		return errors.Join(err, os.Remove(p.Path))
+		return errors.Join(err, durable.Remove(p.Path))
 	}
 	give()
 	return nil

@@ -8,6 +8,7 @@ import (
 	"syscall"
 
 	"muster/cmd/agent/internal/exit"
+	"muster/internal/durable"
 )
 
 // claimPart reserves the name under which a snapshot is written until it is whole, and removes what a power cut or a
@@ -55,7 +56,8 @@ func lockFile(path string) (unlock func(), err error) {
 		return nil, syscall.EWOULDBLOCK
 	}
 	return func() {
-		_ = os.Remove(path) // the next save takes over a file that stays
+		// Syncing the snapshot has also stored this file's name, so a power cut would bring the file back.
+		_ = durable.Remove(path) // the next save takes over a file that stays
 		f.Close()
 	}, nil
 }
