@@ -10,7 +10,9 @@ import (
 // addressConflicts returns the running boards that gossip at an address which b claims in its distress broadcast.
 func (f fleet) addressConflicts(b *board) []*board {
 	return f.where(func(o *board) bool {
-		return o != b && (o.Alive || o.answered() || o.call != nil) && slices.Contains(b.call.Addresses, o.Address)
+		// Gossip may have given up the displaced board, because many of its packets reach b.
+		runs := o.Alive || o.answered() || o.call != nil || f.echoes(o)
+		return o != b && runs && slices.Contains(b.call.Addresses, o.Address)
 	})
 }
 

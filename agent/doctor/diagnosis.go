@@ -46,7 +46,9 @@ func Diagnose(o Observations) Diagnosis {
 		duplicateNames(r), systems(r), certificates(r), disks(r), backups(r))
 	all = append(all, feasible(lesser, d.Outage)...)
 	all = append(all, unexplained(f, d.Outage, all)...)
-	all = withShared(f, running(r), d.Outage, all)
+	if !f.askerIsolated(known) { // an isolated board has only the warnings from before it was cut off
+		all = withShared(f, running(r), d.Outage, all)
+	}
 	all = slices.Concat(all, capacity(r, all), fewVoters(f, all), closedPorts(f, o.Closed, all))
 	// "None is broken" would contradict a broken finding.
 	if atWork && asked && !slices.ContainsFunc(all, isBroken) {

@@ -72,6 +72,11 @@ func (f fleet) strangerAt(address string) bool {
 // hears reports whether a board has answered, or else whether gossip shows it if none was asked.
 func (f fleet) hears(b *board) bool { return b.answered() || f.unasked && b.Alive }
 
+// askerIsolated reports whether a known cause keeps all other boards from the asking one.
+func (f fleet) askerIsolated(known causes) bool {
+	return known.hide(f.asker) && len(f.where(f.hears)) == 1
+}
+
 // isolated finds the cause on the asking board if no other board answers it: from there, all the others look broken.
 func isolated(f fleet, known causes) causes {
 	b := f.asker
@@ -259,7 +264,7 @@ func silent(f fleet, known causes) []Finding {
 
 // strangers are boards with the cluster's name and another secret that the fleet does not list.
 func strangers(f fleet, known causes) (all []Finding) {
-	if known.hide(f.asker) && len(f.where(f.hears)) == 1 {
+	if f.askerIsolated(known) {
 		return nil // to an isolated board, the whole fleet is foreign
 	}
 	seen := map[string]bool{}

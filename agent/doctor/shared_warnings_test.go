@@ -83,6 +83,25 @@ func TestDoctorPrefersAReportToGossip(t *testing.T) {
 	}
 }
 
+// The others may have cleared their warnings since the asking board last heard them.
+func TestAnIsolatedBoardDoesNotRepeatOldGossip(t *testing.T) {
+	for name, noAddress := range map[string]bool{"address/gone": true, "cut-off": false} {
+		w := healthy(3)
+		w.Status = w.status()
+		w.Status.Boards[1].Warning = &control.SharedWarning{ID: "address/gone", Grade: problem.Broken}
+		w.Status.Boards[2].Warning = &control.SharedWarning{ID: "power", Grade: problem.Weak}
+		w.stop(control.Dropped, 2, 3)
+		for i := range w.Status.Members {
+			w.Status.Members[i].Healthy = new(false)
+		}
+		w.Surveys[0].NoAddress = noAddress
+		found := slices.DeleteFunc(Examine(w.Reports), func(f Finding) bool { return f.Grade == Fine })
+		if len(found) != 1 || found[0].Check != name || !slices.Equal(found[0].Boards, []string{"pi-1"}) {
+			t.Errorf("%s: %+v", name, found)
+		}
+	}
+}
+
 func TestASharedRemedyIsForTheBoardAtFault(t *testing.T) {
 	s := healthy(3).status()
 	s.Boards[1].Warning = &control.SharedWarning{ID: problem.OtherVersionInstalled.ID, Grade: problem.Weak}
