@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
+	"regexp"
+	"slices"
 	"strings"
 
 	"muster/integration/boards"
@@ -64,10 +66,28 @@ func Exists(b Reader, name string) bool {
 // Archived are the names of what a board has set aside.
 func Archived(b *boards.Board) []string { return b.List(StateDir + "archive") }
 
+// overtakenJoin matches etcd's refusal to join a cluster whose members changed after the agent had listed them. That
+// can happen whenever two boards are replaced at once. The agent archives the empty directory and tries again.
+var overtakenJoin = regexp.MustCompile(`bootstrap failed.*member count is unequal`)
+
+// withoutOvertakenJoins removes one unfinished start from an archive's names for each such refusal in a board's log.
+// An unfinished start that has any other cause stays.
+func withoutOvertakenJoins(names []string, log string) []string {
+	for range overtakenJoin.FindAllString(log, -1) {
+		if i := slices.IndexFunc(names, func(name string) bool { return strings.Contains(name, "-unborn-") }); i >= 0 {
+			names = slices.Delete(names, i, i+1)
+		}
+	}
+	return names
+}
+
+// SetAside is Archived without what overtaken joins have left. MustHaveSetAside and MustKeep count these.
+func SetAside(b *boards.Board) []string { return withoutOvertakenJoins(Archived(b), b.Log()) }
+
 // MustHaveSetAside wants one data directory more in the archive than before, under the row that was the reason.
 func (f *Fleet) MustHaveSetAside(b *boards.Board, before int, row string) {
 	f.T.Helper()
-	names := Archived(b)
+	names := SetAside(b)
 	row = strings.ReplaceAll(row, "/", "-")
 	if len(names) != before+1 || !strings.Contains(strings.Join(names, " "), row) {
 		f.T.Errorf("board %d has set aside %q, had %d before; want one more for %s", b.Index, names, before, row)
@@ -78,7 +98,7 @@ func (f *Fleet) MustHaveSetAside(b *boards.Board, before int, row string) {
 func (f *Fleet) MustKeep(before int, on ...*boards.Board) {
 	f.T.Helper()
 	for _, b := range on {
-		if names := Archived(b); len(names) != before {
+		if names := SetAside(b); len(names) != before {
 			f.T.Errorf("board %d has set aside %q, want %d", b.Index, names, before)
 		}
 	}

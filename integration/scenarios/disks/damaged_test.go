@@ -44,7 +44,7 @@ func TestDamaged(t *testing.T) {
 			f := f.In(t)
 			before, printed := f.Members(c.Leader), f.Logged()
 			b := c.Followers[0]
-			aside := len(fleet.Archived(b))
+			aside := len(fleet.SetAside(b))
 			b.PowerCut()
 			damage.do(f, b)
 			f.Start(b)

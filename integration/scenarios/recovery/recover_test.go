@@ -170,7 +170,7 @@ func TestRecover_TheGoneComeBack(t *testing.T) {
 	f.Await("two are on, and one of them votes", f.Pick(left.Index, flashed.Index), outside.SeesAlive(2),
 		outside.HasQuorum)
 	now := f.Members(left).Cluster()
-	before := len(fleet.Archived(off))
+	before := len(fleet.SetAside(off))
 	f.Etcdctl(left, "del", "deleted")
 	f.Return(off)
 	c = f.AwaitRoles("all three vote", f.Boards(), outside.Settled(3, 0), outside.OneCluster(now))
