@@ -31,6 +31,9 @@ var (
 
 const (
 	soakQuota = 32 << 20
+	// soakDisk is the size of a card in MiB. In an hour the archive collects the data of many corrupted members, and even
+	// the short form brings a card of fleet.DiskSize down to the warning disk/low.
+	soakDisk = 1024
 	// soakPatience is how long the fleet gets to heal after a fault has ended. Beyond that an owner would step in.
 	soakPatience = 5 * time.Minute
 	// soakAim is the least share of seconds with an acknowledged write. Only the long form on an idle machine is held
@@ -89,7 +92,7 @@ func newSoak(t *testing.T) *soak {
 	s := &soak{Fleet: fleet.New(t, 5, boards.Cards())}
 	for _, b := range s.Boards() {
 		b.PowerCut()
-		b.GiveDisk(soakDisk())
+		b.GiveDisk(soakDisk)
 		b.LimitMemory(fleet.SmallBoard)
 		b.PowerOn()
 	}
@@ -114,14 +117,6 @@ func newSoak(t *testing.T) *soak {
 	t.Cleanup(s.stop)
 	s.Eventually("writes flow", (&fleet.Writer{Writer: s.small}).Reaches(fleet.Flow))
 	return s
-}
-
-// soakDisk is the size of a card in MiB. In an hour the archive collects the data of many corrupted members.
-func soakDisk() int {
-	if *soakFor > 0 {
-		return 1024
-	}
-	return fleet.DiskSize
 }
 
 func (s *soak) client(of ...*boards.Board) *clientv3.Client {
