@@ -13,6 +13,7 @@ import (
 	"muster/agent/applications"
 	"muster/agent/control"
 	"muster/agent/internal/longorders"
+	"muster/agent/internal/wake"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/internal/format"
@@ -159,11 +160,10 @@ func (s *Server) revoke(ctx context.Context, v *View, name string) (control.Revo
 		return control.Revoked{}, fmt.Errorf("cannot revoke certificates of %s: %w", name, err)
 	}
 	known, _ := v.Issuer.Known()
-	reports, err := s.askAll(ctx, known)
-	if err != nil {
+	if _, err := s.askAll(ctx, known); err != nil {
 		return control.Revoked{}, err
 	}
-	v, c, err := s.adminClient()
+	_, c, err := s.adminClient()
 	if err == nil {
 		defer c.Close()
 		err = c.RemoveUser(ctx, name)
@@ -172,14 +172,46 @@ func (s *Server) revoke(ctx context.Context, v *View, name string) (control.Revo
 		return control.Revoked{}, fmt.Errorf("the certificates were revoked, but the etcd user may not have been "+
 			"removed: %w. Run the command again", err)
 	}
-	members, err := askMembers(ctx, c)
+	var out control.Revoked
+	outlastRestart(ctx, func() bool {
+		out, err = s.confirmRevocation(ctx, c, known)
+		return err != nil || len(out.Unconfirmed) == len(out.Older) // an older version will never confirm
+	})
 	if err != nil {
 		return control.Revoked{}, fmt.Errorf("the certificates were revoked, but it could not be confirmed that "+
 			"every member rejects them: %w. Run the command again", err)
 	}
-	running, older := v.unreachedMembers(members)
-	return control.Revoked{Certificates: had, Older: append(reports.Older, older...),
+	out.Certificates = had
+	return out, nil
+}
+
+// confirmRevocation sends the revocations to every living board, and names the boards that may not enforce them.
+func (s *Server) confirmRevocation(ctx context.Context, c *etcd.Client,
+	known applications.Register) (control.Revoked, error) {
+	reports, err := s.askAll(ctx, known)
+	if err != nil {
+		return control.Revoked{}, err
+	}
+	members, err := askMembers(ctx, c)
+	if err != nil {
+		return control.Revoked{}, err
+	}
+	running, older := s.view.Load().unreachedMembers(members, reports)
+	return control.Revoked{Older: append(reports.Older, older...),
 		Unconfirmed: append(unconfirmed(reports, known.Refused()), slices.Concat(running, older)...)}, nil
+}
+
+// restartPatience outlasts the restart of an agent.
+const restartPatience = 10 * time.Second
+
+// outlastRestart repeats a question to the boards until it is settled. It starts no attempt after restartPatience.
+func outlastRestart(ctx context.Context, settled func() bool) {
+	deadline := time.Now().Add(restartPatience)
+	for !settled() {
+		if !wake.Sleep(ctx, askAgainAfter) || time.Now().After(deadline) {
+			return
+		}
+	}
 }
 
 // Users lists etcd's users, each with its valid certificates.
@@ -232,7 +264,12 @@ func (s *Server) SwitchAccess(ctx context.Context, on bool) (control.Switched, e
 }
 
 func (s *Server) enableAccess(ctx context.Context, v *View, c *etcd.Client) (control.Switched, error) {
-	reports, err := s.Reports(ctx)
+	var reports control.Reports
+	var err error
+	outlastRestart(ctx, func() bool {
+		reports, err = s.Reports(ctx)
+		return err != nil || len(unconfirmed(reports, 0)) == len(reports.Older)
+	})
 	if err != nil {
 		return control.Switched{}, err
 	}
@@ -240,7 +277,7 @@ func (s *Server) enableAccess(ctx context.Context, v *View, c *etcd.Client) (con
 	if err != nil {
 		return control.Switched{}, err
 	}
-	if _, off := v.unreachedMembers(members); len(reports.Older)+len(off) > 0 {
+	if _, off := v.unreachedMembers(members, reports); len(reports.Older)+len(off) > 0 {
 		return control.Switched{}, problem.AccessRefused.Found("access control would lock out the boards that run an " +
 			"older version of Muster").Because(problem.UpgradeForAccess.Remedy(
 			strings.Join(append(reports.Older, off...), ", "))).Err()
@@ -325,11 +362,17 @@ func askMembers(ctx context.Context, c *etcd.Client) (clusterAnswer, error) {
 	return clusterAnswer{quorum: true, list: list, each: askEach(ctx, c, list.Members)}, nil
 }
 
-// unreachedMembers names the members that may accept a revoked certificate although gossip shows no living board for
-// them. Those in running serve clients now: their agent is cut off, or a stock etcd runs them. Those in older are off,
+// unreachedMembers names the members that may accept a revoked certificate although the reports do not cover their
+// boards. Those in running serve clients now: their agent is cut off, or a stock etcd runs them. Those in older are off,
 // and would return with the first release. Any other member that is off learns of the revocation when it returns.
-func (v *View) unreachedMembers(answer clusterAnswer) (running, older []string) {
+//
+// It is not enough that the view shows a board as alive, because gossip may have given it up before the question.
+func (v *View) unreachedMembers(answer clusterAnswer, reports control.Reports) (running, older []string) {
 	names := bootstrap.BoardNames(v.State)
+	covered := func(p bootstrap.Peer) bool {
+		return slices.Contains(reports.Silent, names[p.ID]) || slices.Contains(reports.Older, names[p.ID]) ||
+			slices.ContainsFunc(reports.Boards, func(r control.Report) bool { return r.Board == p.ID })
+	}
 	for i, m := range answer.list.Members {
 		id := v.boardOf(m)
 		at := slices.IndexFunc(v.State.Peers, func(p bootstrap.Peer) bool { return id != nil && p.ID == *id })
@@ -340,7 +383,7 @@ func (v *View) unreachedMembers(answer clusterAnswer) (running, older []string) 
 			name = names[board.ID]
 		}
 		switch {
-		case m.ID == v.State.Disk.Member || board.Alive:
+		case m.ID == v.State.Disk.Member || at >= 0 && covered(board):
 		case !m.Started: // a learner that was just added
 		case board.FirstRelease():
 			older = append(older, name)

@@ -49,10 +49,18 @@ func TestMembersThatMayAcceptARevokedCertificate(t *testing.T) {
 	serves := &etcd.Status{}
 	for name, c := range map[string]struct {
 		peers          []bootstrap.Peer
+		reports        control.Reports
 		status         *etcd.Status
 		running, older []string
 	}{
-		"on, and answers for itself":  {peers: []bootstrap.Peer{{Answers: true, Alive: true}}, status: serves},
+		"on, and answers for itself": {peers: []bootstrap.Peer{{Answers: true, Alive: true}}, status: serves,
+			reports: control.Reports{Boards: []control.Report{{Board: "b"}}}},
+		"already named as silent": {peers: []bootstrap.Peer{{Answers: true}}, status: serves,
+			reports: control.Reports{Silent: []string{"pi-2"}}},
+		"already named as older": {peers: []bootstrap.Peer{{Alive: true}}, status: serves,
+			reports: control.Reports{Older: []string{"pi-2"}}},
+		"alive in the view, but not asked": {peers: []bootstrap.Peer{{Answers: true, Alive: true}}, status: serves,
+			running: []string{"pi-2"}},
 		"off":                         {peers: []bootstrap.Peer{{Answers: true}}},
 		"off, and never seen":         {},
 		"off, with the first release": {peers: []bootstrap.Peer{{}}, older: []string{"pi-2"}},
@@ -69,7 +77,7 @@ func TestMembersThatMayAcceptARevokedCertificate(t *testing.T) {
 		answer := clusterAnswer{each: []*etcd.Status{serves, c.status}, list: etcd.MemberList{Members: []etcd.Member{
 			{Member: bootstrap.Member{ID: "1", Started: true}},
 			{Member: bootstrap.Member{ID: "2", Name: "stock", Started: true}}}}}
-		running, older := v.unreachedMembers(answer)
+		running, older := v.unreachedMembers(answer, c.reports)
 		if !slices.Equal(running, c.running) || !slices.Equal(older, c.older) {
 			t.Errorf("%s: running %q, older %q", name, running, older)
 		}

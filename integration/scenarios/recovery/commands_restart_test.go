@@ -5,7 +5,9 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"time"
 
+	"muster/integration/fleet"
 	"muster/integration/outside"
 	"muster/internal/testtier"
 )
@@ -38,5 +40,27 @@ func TestCommands_WhileVotersRestart(t *testing.T) {
 		h.StopAgent(b)
 		h.Start(b)
 		h.Await("the voter is back", h.Boards(), outside.Settled(3, 1))
+	}
+}
+
+// These commands need the answer of every living board. A closed port stands in for the restart of an agent, because a
+// real restart only rarely falls into the moment of the question.
+func TestCommands_AskASilentBoardAgain(t *testing.T) {
+	testtier.Long(t)
+	const silence = 4 * time.Second // a little longer than the wait for one answer
+	f := fleet.New(t, 3)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
+	f.Must(c.Leader, "agent", "cert", "issue", "web", "--out", "/tmp/web")
+	for _, command := range []string{"access on", "cert revoke web"} {
+		c.Followers[0].BlockPorts("tcp", 7946)
+		var caller sync.WaitGroup
+		caller.Go(func() {
+			if out, why, code := c.Leader.Run(t.Context(), strings.Fields(command)...); code != 0 {
+				t.Errorf("%s: exit %d: %s%s", command, code, out, why)
+			}
+		})
+		time.Sleep(silence)
+		c.Followers[0].UnblockPorts()
+		caller.Wait()
 	}
 }

@@ -106,6 +106,11 @@ func TestRevoke_FailsWhileAMemberRunsBeyondGossip(t *testing.T) {
 	cut := c.Followers[0]
 	cut.BlockPorts("tcp", 7946)
 	cut.BlockPorts("udp", 7946)
+	// Gossip gives the board up while the command is still waiting for its answer.
+	_, why, code := c.Leader.Run(t.Context(), "cert", "revoke", "web")
+	if code != 1 || !strings.Contains(why, cut.Hostname) {
+		t.Errorf("right after the cut: exit %d: %s", code, why)
+	}
 	f.Await("gossip takes it for gone", f.Pick(c.Leader.Index), outside.SeesAlive(2))
 	f.AwaitAnswer(c.Leader, "cert revoke web", 1, "have not confirmed", cut.Hostname)
 	cut.UnblockPorts()
