@@ -160,6 +160,7 @@ func TestCutAfterEveryVerb(t *testing.T) {
 		{script: "agent rollout sign --cluster lab --reboot --key keys/of/owner.key >reboot.rollout"},
 		{script: "agent report report.tar.gz"},
 		{script: "agent cert issue laptop --role app/:r --out certs/laptop"},
+		{script: "agent cert issue laptop --role app/:r --out certs/laptop"}, // replaces the files
 	}}, "snapshots": {packaged, []cutStep{
 		join,
 		{script: "agent snapshot save; agent etcdctl put app/c 3; agent snapshot save", shows: snapshots},

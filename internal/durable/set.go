@@ -26,9 +26,9 @@ func ReplaceSet(dir string, files []File) error {
 	}
 	defer func() {
 		for _, f := range files {
-			// These files do no harm if they stay, and the next call removes them.
-			_ = os.Remove(filepath.Join(dir, f.Name+Temporary))
-			_ = os.Remove(filepath.Join(dir, f.Name+previous))
+			// The removals are synced, or a power cut would bring back an old key. If one fails, the next call repeats it.
+			_ = Remove(filepath.Join(dir, f.Name+Temporary))
+			_ = Remove(filepath.Join(dir, f.Name+previous))
 		}
 	}()
 	for _, f := range files {
