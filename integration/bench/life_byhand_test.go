@@ -106,18 +106,23 @@ func (h *byHand) founded(ctx context.Context, c fleet.Roles) error {
 
 // etcdctl is one step of a script, on the first of the boards through all of them, until it succeeds or ctx ends.
 func (h *byHand) etcdctl(ctx context.Context, through []*boards.Board, args ...string) (stdout string, err error) {
+	err = retryUntil(ctx, fleet.CallLimit, func(ctx context.Context) (err error) {
+		stdout, err = etcdctlOnce(ctx, through, args...)
+		return err
+	})
+	return stdout, err
+}
+
+func etcdctlOnce(ctx context.Context, through []*boards.Board, args ...string) (string, error) {
 	args = append([]string{
 		"--endpoints", strings.Join(fleet.ClientURLs(through), ","), "--cacert", plainDir + "ca.pem",
 		"--cert", plainDir + "node.pem", "--key", plainDir + "node-key.pem",
 	}, args...)
-	err = retryUntil(ctx, fleet.CallLimit, func(ctx context.Context) error {
-		out, stderr, code := through[0].Exec(ctx, "etcdctl", args...)
-		if stdout = out; code != 0 {
-			return fmt.Errorf("etcdctl %s: exit %d: %s", strings.Join(args[8:], " "), code, strings.TrimSpace(stderr))
-		}
-		return nil
-	})
-	return stdout, err
+	out, stderr, code := through[0].Exec(ctx, "etcdctl", args...)
+	if code != 0 {
+		return out, fmt.Errorf("etcdctl %s: exit %d: %s", strings.Join(args[8:], " "), code, strings.TrimSpace(stderr))
+	}
+	return out, nil
 }
 
 // moved restarts etcd where the boards are now and corrects the list. The restart comes first, which is quicker: a
@@ -191,7 +196,16 @@ func (h *byHand) seat(ctx context.Context, voters, add []*boards.Board) error {
 			return err
 		}
 		h.serve(b, "existing", list)
-		if _, err := h.etcdctl(ctx, voters, "member", "promote", id); err != nil {
+		err = retryUntil(ctx, fleet.CallLimit, func(ctx context.Context) error {
+			select {
+			case <-h.running[b].Done(): // it exits if it asks a voter that does not know the new member yet
+				h.serve(b, "existing", list)
+			default:
+			}
+			_, err := etcdctlOnce(ctx, voters, "member", "promote", id)
+			return err
+		})
+		if err != nil {
 			return err
 		}
 		voters = append(slices.Clip(voters), b)
