@@ -39,7 +39,7 @@ upgrade fails on one board, the command exits with code 5 on the boards that are
 still waiting. An installation that has begun is finished or undone even if the
 power fails. If the agent is not running, a downgrade starts immediately,
 without the lock.`,
-		Example: `  agent upgrade muster_0.4.0_arm64.deb --all --from muster_0.3.0_arm64.deb
+		Example: `  agent upgrade muster_0.5.0_arm64.deb --all --from muster_0.4.0_arm64.deb
   agent upgrade muster_0.5.0_arm64.deb --all
   sudo agent upgrade muster_0.5.0_arm64.deb --yes`,
 		Args: func(_ *cobra.Command, args []string) error {
