@@ -12,8 +12,8 @@ import (
 
 const (
 	// LastRelease is the commit of the newest numbered release, and LastVersion its number.
-	LastRelease = "e424eb2"
-	LastVersion = "0.4.0"
+	LastRelease = "920c247"
+	LastVersion = "0.5.0"
 
 	// BeforeEnv names the commit from which fleets are upgraded, if that is not LastRelease.
 	BeforeEnv = "MUSTER_BEFORE"
