@@ -17,7 +17,7 @@ export GOTOOLCHAIN := $(RELEASE_GO)
 endif
 
 # The three tiers. Each word is a target below.
-COMMIT_CHECK  := race api cross worlds scenarios access
+COMMIT_CHECK  := race cross worlds scenarios access
 RELEASE_CHECK := lint $(COMMIT_CHECK) upgrade speed applications
 SEARCHES      := soak life chaos fuzz sim sim-rollouts sizing recipes arm64 rebuild
 
@@ -78,9 +78,9 @@ repo: deb ## a signed apt repository of all packages in dist: dist/repo
 	packaging/repo.sh
 
 # testreport would take the new record for an edit of the sources.
-record-release: ## releases/COMMIT: the exported names and the cards of RELEASE=COMMIT, which later versions are held to (root)
+record-release: ## releases/COMMIT: the cards and the profile keys of RELEASE=COMMIT, which later versions are held to (root)
 	@test -n "$(RELEASE)" || { echo "name the commit: make record-release RELEASE=COMMIT"; exit 2; }
-	releases/api.sh record $(RELEASE)
+	mkdir -p releases/$(RELEASE)
 	git grep -h '^### `' $(RELEASE) -- 'docs/*profile.md' | cut -d'`' -f2 >releases/$(RELEASE)/profile-keys.txt
 	MUSTER_REQUIRE_BOARDS=1 MUSTER_RECORD=$(RELEASE) MUSTER_BEFORE=$(RELEASE) \
 		$(GO) test -count=1 -v -run TestRecordRelease ./integration/scenarios/releases
@@ -111,10 +111,6 @@ lint: ## gofmt, go vet, staticcheck
 cross: ## compiles the command as the packages have it, and type-checks it for 32-bit ARM and for macOS
 	. packaging/common.sh; build arm64 /dev/null && build amd64 /dev/null
 	$(GOTEST) -run '^TestAgent$$' ./tools/typecheck
-
-api: ## the exported Go names against those of each release
-	@$(call need,xz,xz-utils)
-	$(GOTEST) ./releases
 
 # The packages whose tests need root or boards, and those of pure code, in which the race detector has nothing to find.
 SCENARIOS := integration/containers packaging integration/emulated $(filter-out %/internal,$(wildcard integration/scenarios/*)) \

@@ -55,7 +55,7 @@ func TestSourcesNamePagesThatExist(t *testing.T) {
 		}
 	}
 	sources(t, check)
-	for _, file := range append([]string{"Makefile", "packaging/prometheus/rules.yaml", "releases/api.sh"}, pages...) {
+	for _, file := range append([]string{"Makefile", "packaging/prometheus/rules.yaml"}, pages...) {
 		check(file, document(t, file))
 	}
 }

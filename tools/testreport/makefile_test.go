@@ -89,7 +89,7 @@ func TestSuiteFailsWithoutItsPrograms(t *testing.T) {
 		emulator = "needs root"
 	}
 	for target, want := range map[string]string{
-		"arm64": emulator, "race": "apt-get install gcc", "api": "apt-get install xz-utils",
+		"arm64": emulator, "race": "apt-get install gcc",
 	} {
 		if out, err := runMake(t, target, "PATH="+path); err == nil || !strings.Contains(out, want) {
 			t.Errorf("make %s: %v, want a failure with %q:\n%s", target, err, want, out)
