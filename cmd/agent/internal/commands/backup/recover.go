@@ -17,7 +17,6 @@ import (
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/problem"
-	"muster/internal/quote"
 )
 
 func (g *Group) recoverCommand() *cobra.Command {
@@ -279,77 +278,4 @@ func (p *recoveryProgress) abandoned(s control.Status) bool {
 		}
 	}
 	return p.begun && returned && !continues
-}
-
-// recoveryPlanText tells the owner what the order does, and what is lost by it. shown is the snapshot as the owner
-// named it.
-func recoveryPlanText(heir control.Heir, how control.Recovery, shown string) string {
-	heir, how = output.Escaped(heir), output.Escaped(how)
-	from, lost := "its own data", "Writes that reached only other boards will be lost"
-	switch {
-	case heir.Snapshot != nil:
-		return snapshotPlanText(heir, how, shown)
-	case how.From != "" && heir.Entry == "":
-		from, lost = "snapshot "+how.From, "Writes made after that snapshot will be lost"
-	case len(heir.Others) > 0:
-		from = fmt.Sprintf("its own data, whose raft log ends at term/index %s. For comparison, %s too", heir.Entry,
-			haveDataText(heir.Others))
-	}
-	lines := []string{fmt.Sprintf("%s will create a new cluster from %s.", heir.Name, from),
-		heir.Name + " reports: " + output.Sentence(heir.Why)}
-	for _, lack := range heir.Lacks {
-		lines = append(lines, warningText(lack))
-	}
-	return strings.Join(append(lines, lost+goneText(how)+"."), "\n")
-}
-
-func warningText(lack string) string { return "Warning: " + quote.Text(lack) + "." }
-
-func goneText(how control.Recovery) string {
-	if len(how.Gone) == 0 {
-		return ""
-	}
-	return fmt.Sprintf(". Keep %s switched off, because a majority of the old voters would start the old cluster again "+
-		"beside the new one", strings.Join(how.Gone, " and "))
-}
-
-// snapshotPlanText is recoveryPlanText for a snapshot: what comes back, what does not, and what gives way.
-func snapshotPlanText(heir control.Heir, how control.Recovery, shown string) string {
-	back := "This restores keys, leases, users, roles and access control"
-	if heir.Snapshot.AccessOff {
-		back = "This restores keys, leases, users and roles"
-	}
-	if o := heir.Snapshot.Origin; o != nil && o.Revoked > 0 {
-		back += ", as well as the list of " + output.Count(o.Revoked, "revoked certificate")
-	}
-	source := "snapshot " + quote.Text(shown)
-	if shown == cli.StandardStream {
-		source = "the snapshot on " + cli.InputName
-	}
-	lines := []string{fmt.Sprintf("%s will create a new cluster from %s, at revision %d.", heir.Name,
-		source, heir.Snapshot.Revision), back + "."}
-	for _, lack := range heir.Lacks {
-		lines = append(lines, warningText(lack))
-	}
-	switch {
-	case heir.Replaces == "":
-		lines = append(lines, "None of the online boards has etcd data. If an offline board has newer data than the "+
-			"snapshot, switch that board on instead.")
-	case heir.Empty && !how.Replace:
-		lines = append(lines, fmt.Sprintf("The current cluster %s has never stored a key. It will stop accepting "+
-			"writes, and its data will be moved to the archive.", heir.Replaces))
-	default:
-		lines = append(lines, fmt.Sprintf("The current cluster %s will be replaced, including everything that was "+
-			"written to it. Each voter keeps that data in its archive, where \"agent salvage\" can find it later.",
-			heir.Replaces))
-	}
-	return strings.Join(append(lines,
-		"The new cluster will not have the writes made after that snapshot"+goneText(how)+"."), "\n")
-}
-
-func haveDataText(boards []string) string {
-	if len(boards) == 1 {
-		return boards[0] + " has data"
-	}
-	return strings.Join(boards, " and ") + " have data"
 }
