@@ -40,6 +40,9 @@ type Restoring struct {
 	// set to the check's Revision. That second request may then report only the keys that have Difference.Left set. An
 	// older agent compares the data again.
 	Reuse bool `json:"reuse,omitempty"`
+	// OtherFleet says that the source is a snapshot of another fleet, which the operator has accepted. The agent only
+	// records it with an unfinished restore, and reports it in [Restored].
+	OtherFleet bool `json:"other_fleet,omitempty"`
 	// Resume is the ID of an unfinished restore to continue. All other fields except Check are then ignored.
 	Resume string `json:"resume,omitempty"`
 	// ID identifies a new operation, so that the caller can find it in [LongOrders]. If it is "", the agent generates
@@ -118,9 +121,10 @@ type Restored struct {
 	Refused *problem.Fields `json:"refused,omitempty"`
 	// Unfinished is the ID with which a failed restore can be resumed. It is "" if the restore cannot be resumed.
 	Unfinished string `json:"unfinished,omitempty"`
-	// From and Prefix repeat the original request when a restore is resumed.
-	From   string `json:"from,omitempty"`
-	Prefix string `json:"prefix,omitempty"`
+	// From, Prefix and OtherFleet repeat the original request when a restore is resumed.
+	From       string `json:"from,omitempty"`
+	Prefix     string `json:"prefix,omitempty"`
+	OtherFleet bool   `json:"other_fleet,omitempty"`
 }
 
 // Err returns the refusal as an error that wraps ErrRefused, or nil if there is none.

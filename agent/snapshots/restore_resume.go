@@ -28,6 +28,8 @@ type planNote struct {
 	History bool                    `json:"history"`         // the keys come from an earlier revision
 	Leases  map[int64]time.Duration `json:"leases"`          // the time of each lease in the old data
 	Saved   string                  `json:"saved,omitempty"` // the undo snapshot, once it is taken
+	// OtherFleet says that the keys come from a snapshot of another fleet.
+	OtherFleet bool `json:"other_fleet,omitempty"`
 }
 
 // keep stores the plan, so that the restore can be finished without the old data. A restore goes on without that if the
@@ -40,7 +42,7 @@ func (x *restorer) keep(ctx context.Context) error {
 		return nil
 	}
 	note := planNote{Writes: x.plan.writes, From: x.Order.From, Prefix: x.Order.Prefix,
-		History: x.Order.Revision > 0, Leases: map[int64]time.Duration{}}
+		History: x.Order.Revision > 0, Leases: map[int64]time.Duration{}, OtherFleet: x.Order.OtherFleet}
 	for id := range x.plan.leases {
 		var err error
 		switch {
@@ -92,6 +94,7 @@ func (s *Store) Resume(ctx context.Context, to Source, rest Unfinished, check bo
 		done.Saved, done.Undo = x.note.Saved, s.undoSource(x.note.Saved)
 	}
 	done.From, done.Prefix, x.Order.Prefix = x.note.From, x.note.Prefix, x.note.Prefix
+	done.OtherFleet = x.note.OtherFleet
 	for batch, err := range x.plan.batches() {
 		if err != nil {
 			return done, err

@@ -11,6 +11,8 @@ var (
 	ResumeRestore = cause("order/resume-restore",
 		"[there] on {BOARD}, `agent restore --resume {ORDER}` finishes the restore without overwriting what clients "+
 			"have written since")
+	RestoreOtherFleet = cause("order/restore-other-fleet", "check that you have named the right snapshot and the "+
+		"right fleet\n[if] if you do want the other fleet's keys in this cluster, repeat the command with --other-fleet")
 	ResumeDeletion = cause("order/resume-deletion",
 		"[if there] on {BOARD}, `agent delete --resume {ORDER}` deletes the remaining keys, except those that clients "+
 			"have written since. Run it only if the deletion was intended")

@@ -37,8 +37,11 @@ differences, and writes the old keys back. The cluster keeps running, and
 watchers see ordinary changes. --missing restores only deleted keys.
 
 FILE can be a snapshot from etcd 3.4 or later, even from another cluster, and
-may be compressed with gzip. Use - for standard input. The command warns if the
-file comes from another fleet, or does not say where it comes from.
+may be compressed with gzip. Use - for standard input.
+
+A snapshot of another fleet is refused (exit code 5) unless you add
+--other-fleet, even if that fleet has the same name. A snapshot of plain etcd
+does not say where it comes from, so it is accepted with a warning.
 
 --revision and --ago do not need a snapshot. They read the cluster's own
 history, back to the last compaction. --ago 10m selects and prints the newest
@@ -81,6 +84,9 @@ control, revoked certificates and the revision, create a new cluster with
 			if err := checkSource(cmd, args, how.Revision, ago); err != nil {
 				return err
 			}
+			if how.OtherFleet && len(args) == 0 {
+				return exit.Usage("remove --other-fleet", "--other-fleet needs a SNAPSHOT or a FILE")
+			}
 			if err := checkAfter(how.After); err != nil {
 				return err
 			}
@@ -98,7 +104,7 @@ control, revoked certificates and the revision, create a new cluster with
 				case err != nil:
 					return err
 				case f == retry.Resumable:
-					return g.resumeRestore(ctx, control.Restoring{Resume: order.Sent.ID}, yes)
+					return g.resumeRestore(ctx, control.Restoring{Resume: order.Sent.ID, OtherFleet: how.OtherFleet}, yes)
 				case f == retry.Done:
 					return g.sayFollowed(order)
 				}
@@ -119,6 +125,7 @@ control, revoked certificates and the revision, create a new cluster with
 		"restore only keys that were written or deleted in the old data after `REVISION`")
 	f.Int64Var(&how.Revision, "revision", 0, "restore the keys as they were at revision `N` of the cluster")
 	f.Var((*duration.Flag)(&ago), "ago", "restore the keys as they were this `TIME` ago, such as 10m")
+	f.BoolVar(&how.OtherFleet, "other-fleet", false, "accept a snapshot from another fleet")
 	retry.AddResumeFlag(cmd, &how.Resume)
 	f.BoolVar(&how.Check, "check", false, "only show what would change")
 	f.BoolVarP(&yes, "yes", "y", false, "do not ask for confirmation")
@@ -177,6 +184,11 @@ const shownKeys = 10
 
 func (g *Group) restore(ctx context.Context, order *retry.KeyOperation, how control.Restoring, yes bool,
 	shown string) error {
+	foreign, err := g.checkOrigin(ctx, how)
+	if err != nil {
+		return err
+	}
+	how.OtherFleet = foreign // a needless flag must not be demanded again for --resume
 	how.KeysOnly, how.Reuse = true, !how.Check
 	ask, n := how, 0
 	var held [][]byte
@@ -208,7 +220,6 @@ func (g *Group) restore(ctx context.Context, order *retry.KeyOperation, how cont
 	if how.After == 0 && how.Revision == 0 && !how.IsUndo() {
 		fmt.Fprintln(g.Stdout, notRestoredText(shown, g.Reader()))
 	}
-	g.warnOfOrigin(ctx, how)
 	switch {
 	case n == 0 && would.Held > 0:
 		return g.Println("There is nothing else to restore.")

@@ -6,6 +6,8 @@ import (
 
 	"muster/agent/control"
 	"muster/cmd/agent/internal/estimate"
+	"muster/cmd/agent/internal/exit"
+	"muster/internal/problem"
 )
 
 // resumeRestore finishes a restore that has stopped halfway.
@@ -22,6 +24,10 @@ func (g *Group) resumeRestore(ctx context.Context, how control.Restoring, yes bo
 		fmt.Fprintf(g.Stdout, "At most, resuming the restore would %s.\n", rest)
 		g.sayUndo(first, would, since)
 		return nil
+	}
+	if would.OtherFleet && !how.OtherFleet {
+		return exit.Refuse("operation "+how.Resume+" restores a snapshot from another fleet",
+			problem.RestoreOtherFleet.Remedy())
 	}
 	if err := g.Confirm(ctx, yes, "Resuming the restore will "+rest+" in the running cluster. Keys that clients "+
 		since+" are skipped."+estimate.Keys(int64(would.Returned+would.Changed+would.Removed),
