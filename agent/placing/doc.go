@@ -28,5 +28,7 @@
 //
 // A snapshot on the boot partition (restore.db) is copied to the configuration directory before the profile is
 // installed. The copy starts as an empty file, so that after a failure the fleet waits for the operator instead of
-// creating an empty cluster. The original is only renamed, because it may be the last backup.
+// creating an empty cluster. The original is erased last, because that takes long and must not delay the profile. It may
+// be the last backup, so [EraseImported] first compares it with a copy in the configuration directory, and that copy is
+// never overwritten.
 package placing

@@ -2,6 +2,7 @@ package placing
 
 import (
 	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -11,6 +12,7 @@ import (
 	"strings"
 
 	"muster/agent/wholefile"
+	"muster/internal/linux"
 	"muster/internal/regular"
 )
 
@@ -29,8 +31,8 @@ func RestoreFile(configDir string) string {
 }
 
 // RestoreFromBoot copies a snapshot from the boot partition below root to its place beside the profile, and returns
-// where it lay; "" if there is none. The original may be the owner's only backup, so it is kept, as *.imported if the
-// partition can be written. A snapshot that is beside the profile already is made readable for the agent.
+// where it lay; "" if there is none. The original is renamed to *.imported if the partition can be written, and left to
+// [EraseImported]. A snapshot that is beside the profile already is made readable for the agent.
 func RestoreFromBoot(configDir, root string) (from string, err error) {
 	service := serviceReader()
 	if from, err = bootRestoreFile(root); err != nil {
@@ -45,8 +47,11 @@ func RestoreFromBoot(configDir, root string) (from string, err error) {
 	// Always the first name, so that it counts. The agent tells gzip by the content.
 	to := filepath.Join(configDir, restoreNames[0])
 	if !sameContent(from, to) {
-		// An empty file first: if the copy fails, the fleet waits instead of founding an empty cluster.
-		err := errors.Join(makeConfigDir(configDir), wholefile.WriteFor(service, to, nil))
+		err := errors.Join(makeConfigDir(configDir), keepEarlier(configDir, to))
+		if err == nil {
+			// An empty file first: if the copy fails, the fleet waits instead of founding an empty cluster.
+			err = wholefile.WriteFor(service, to, nil)
+		}
 		if err == nil {
 			err = copyFor(service, from, to)
 		}
@@ -55,7 +60,7 @@ func RestoreFromBoot(configDir, root string) (from string, err error) {
 		}
 	}
 	// On a read-only partition the file keeps its name, and the next start finds it copied.
-	if os.Rename(from, from+".imported") == nil {
+	if os.Rename(from, from+imported) == nil {
 		return from, wholefile.SyncDir(filepath.Dir(from))
 	}
 	return from, nil
@@ -79,22 +84,48 @@ func bootRestoreFile(root string) (string, error) {
 	return "", nil
 }
 
+// keepEarlier gives a second name to a snapshot that is about to be replaced. Its original has been erased from the
+// boot partition, so it may be the last copy.
+func keepEarlier(configDir, path string) error {
+	if info, err := os.Lstat(path); err != nil || !info.Mode().IsRegular() || info.Size() == 0 {
+		return nil
+	}
+	sum, err := contentSum(path)
+	if err != nil {
+		return nil // a file that cannot be read is no copy, and must not keep a sound one out
+	}
+	if err := os.Link(path, keptPath(configDir, sum)); err != nil && !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	return wholefile.SyncDir(configDir)
+}
+
+// keptPath is the place of a snapshot that is only kept, and never restored.
+func keptPath(configDir, sum string) string {
+	return filepath.Join(configDir, "snapshot-"+sum[:8]+".db")
+}
+
 // sameContent is false if either file cannot be read.
 func sameContent(a, b string) bool {
-	sum := func(path string) string {
-		f, err := regular.Open(path)
-		if err != nil {
-			return ""
-		}
-		defer f.Close()
-		h := sha256.New()
-		if _, err := io.Copy(h, f); err != nil {
-			return ""
-		}
-		return string(h.Sum(nil))
+	copied, err := contentSum(b)
+	if err != nil {
+		return false
 	}
-	copied := sum(b)
-	return copied != "" && copied == sum(a)
+	original, err := contentSum(a)
+	return err == nil && original == copied
+}
+
+// contentSum returns the SHA-256 of a regular file, in hexadecimal.
+func contentSum(path string) (string, error) {
+	f, err := regular.Open(path)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	linux.DropCache(f) // what counts is what the disk has stored
+	h := sha256.New()
+	_, err = io.Copy(h, f)
+	return hex.EncodeToString(h.Sum(nil)), err
 }
 
 // copyFor copies a regular file, whole or not at all.

@@ -29,6 +29,13 @@ func LocalMedium(dir, state string) string {
 	return ""
 }
 
+// InMemory names the in-memory file system that holds a path, such as "tmpfs at /etc". It returns "" for a disk, and if
+// the kernel does not tell.
+func InMemory(path string) string {
+	m, _ := readMounts()
+	return m.memory(withoutLinks(path))
+}
+
 func withoutLinks(path string) string {
 	if real, err := filepath.EvalSymlinks(path); err == nil {
 		return real

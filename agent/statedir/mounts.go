@@ -30,17 +30,23 @@ type Storage struct {
 // later counts from the next start on.
 func (d *Dir) Storage(log zerolog.Logger) Storage {
 	dir, err := filepath.EvalSymlinks(d.path)
-	text, readErr := os.ReadFile("/proc/self/mountinfo")
-	boot, bootErr := os.ReadFile("/proc/cmdline")
-	if err := errors.Join(err, readErr, bootErr); err != nil {
+	m, readErr := readMounts()
+	if err := errors.Join(err, readErr); err != nil {
 		log.Warn().Err(err).Msg("could not determine whether the state directory is on a RAM disk. The agent assumes " +
 			"that it is not. Check that the directory is on a disk, or a power cut will erase its data")
 		return Storage{errorsFile: errorsFile("/sys", d.path)}
 	}
-	m := mounts{all: parseMounts(string(text)), overlaid: slices.Contains(strings.Fields(string(boot)), "boot=overlay")}
 	s := m.keeps(dir)
 	s.errorsFile = errorsFile("/sys", dir)
 	return s
+}
+
+// readMounts returns as much as it could read, also with an error.
+func readMounts() (mounts, error) {
+	text, err := os.ReadFile("/proc/self/mountinfo")
+	boot, bootErr := os.ReadFile("/proc/cmdline")
+	overlaid := slices.Contains(strings.Fields(string(boot)), "boot=overlay")
+	return mounts{all: parseMounts(string(text)), overlaid: overlaid}, errors.Join(err, bootErr)
 }
 
 // mount is one line of /proc/self/mountinfo, see proc_pid_mountinfo(5).

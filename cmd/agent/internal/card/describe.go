@@ -67,7 +67,8 @@ func (c Card) snapshotNotes(want Contents) []string {
 	switch {
 	case c.hasAny("restore.db", "restore.db.gz"):
 		return []string{"The card has a snapshot called restore.db. If its board creates a new cluster, that " +
-			"cluster starts with the snapshot's data."}
+			"cluster starts with the snapshot's data. The board moves the file off the boot partition, so keep your " +
+			"own copy."}
 	case want.Bootstrap:
 		return []string{"The new cluster will be empty. To start it from a backup, copy the snapshot to each card as " +
 			"restore.db before the first boot."}

@@ -76,9 +76,9 @@ does not respond.
 --from-boot installs the profile from /boot/firmware/muster.yaml or
 /boot/muster.yaml, and removes the secret from the boot partition. It does not
 start the agent. If the boot partition has a snapshot named restore.db, the
-command copies that too, and a new fleet starts with the data in the snapshot.
-muster-profile.service runs "agent join --from-boot" before each start of the
-agent.`,
+command moves it to the profile's directory, and a new fleet starts with its
+data. muster-profile.service runs "agent join --from-boot" before each start of
+the agent.`,
 		Example: `  agent join --profile lab.yaml                on every board, in any order
   agent join --profile lab.yaml --timeout 30m  if the other boards start later
   agent join --profile lab.yaml --foreground   without systemd, for containers

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/placing"
+	"muster/agent/wholefile"
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/daemon"
 	"muster/cmd/agent/internal/exit"
@@ -39,7 +40,36 @@ func (g *Group) joinFromBoot(o joinOptions) error {
 	if failed == nil && snapshot != "" {
 		failed = g.Println(snapshot + ": copied the snapshot to the profile's directory")
 	}
-	return errors.Join(failed, g.profileFromBoot(o))
+	if failed == nil && snapshot != "" && wholefile.Exists(snapshot) {
+		g.reportSnapshotLeft(placing.NotErased(snapshot, errors.New("the boot partition cannot be written")))
+	}
+	return errors.Join(failed, g.profileFromBoot(o), g.eraseSnapshots(o))
+}
+
+// eraseSnapshots erases the snapshots that were copied from the boot partition. One that stays is no failure, because
+// the board works all the same.
+func (g *Group) eraseSnapshots(o joinOptions) error {
+	erased, left := placing.EraseImported(g.Global.ConfigDir, o.bootRoot)
+	if left != nil {
+		g.reportSnapshotLeft(left)
+	}
+	for _, e := range erased {
+		text := e.File + ": erased from the boot partition"
+		if e.Copy != "" {
+			text += ". The snapshot is kept as " + e.Copy
+		}
+		if err := g.Println(text); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (g *Group) reportSnapshotLeft(why error) {
+	f := &exit.Failure{What: "join", Err: why,
+		Hint: problem.Note("make sure that you have another copy of the snapshot, and then delete it from the boot " +
+			"partition. If that is read-only, put the SD card in another computer")}
+	f.Print(g.Stderr, g.Reader())
 }
 
 func (g *Group) profileFromBoot(o joinOptions) error {
