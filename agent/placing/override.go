@@ -17,6 +17,9 @@ import (
 //
 // One member whose quota is too small stops the writes of all. So the quota is lowered only if the data is known to
 // fit, and otherwise there is a warning. database is its size on other members; 0: unknown.
+//
+// A file that is older than the edition would also end the external copies or the alarm's pings without anyone having
+// asked for that. So their destinations stay if the file has none, again with a warning.
 func Prevail(stateDir string, file *profiles.Profile, prefix string, database int64) (keys []string, warning string,
 	err error) {
 	record, err := statedir.RolloutOf(stateDir)
@@ -32,15 +35,17 @@ func Prevail(stateDir string, file *profiles.Profile, prefix string, database in
 	if own, err := os.Stat(filepath.Join(stateDir, "etcd", "member", "snap", "db")); err == nil {
 		database = max(database, own.Size())
 	}
+	keys, warnings := keepDestinations(keys, file)
 	const quota = "etcd.quota"
 	if i := slices.Index(keys, quota); i >= 0 && (database == 0 || file.Etcd.Quota <= database) {
 		if now, err := file.Overlaid(file.Ruling(edition, base)); err == nil && now.Etcd.Quota > file.Etcd.Quota {
 			keys = slices.Delete(keys, i, i+1)
-			warning = fmt.Sprintf("%s stays at the fleet's value of %s, because the database may not fit into the %s "+
+			warnings = append(warnings, fmt.Sprintf("%s stays at the fleet's value of %s, because the database may not fit into the %s "+
 				"that the file allows. Set the fleet's value in the profile file too",
-				quota, edition[quota], file.Settings()[quota])
+				quota, edition[quota], file.Settings()[quota]))
 		}
 	}
+	warning = strings.Join(warnings, ". ")
 	if len(keys) == 0 {
 		return nil, warning, nil
 	}
@@ -49,4 +54,16 @@ func Prevail(stateDir string, file *profiles.Profile, prefix string, database in
 		return nil, "", fmt.Errorf("cannot apply the profile's settings on this board: %w", err)
 	}
 	return keys, warning, nil
+}
+
+// keepDestinations removes from keys the destinations that the file leaves empty, and returns a warning for each.
+func keepDestinations(keys []string, file *profiles.Profile) (rest, warnings []string) {
+	for _, key := range keys {
+		if key == "backup.to" && file.Backup.To == "" || key == "alert.ping" && file.AlertPing == "" {
+			warnings = append(warnings, fmt.Sprintf("%s keeps the fleet's value, because the file does not set it", key))
+		} else {
+			rest = append(rest, key)
+		}
+	}
+	return rest, warnings
 }

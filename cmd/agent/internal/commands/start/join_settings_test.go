@@ -25,6 +25,9 @@ func TestJoinPutsAnUnchangedFileInForce(t *testing.T) {
 		{name: "the same values", edition: "discovery.mdns: true"},
 		{name: "other values", edition: "discovery.mdns: false", keys: "discovery.mdns", warning: "now overrides"},
 		{name: "joined before", edition: "discovery.mdns: false", base: "discovery.mdns: (joined)"},
+		{name: "it has no backup.to", edition: "backup.to: /mnt/stick", warning: "backup.to keeps the fleet's value"},
+		{name: "it has no alert.ping", edition: "alert.ping: https://ping.example/token\ndiscovery.mdns: false",
+			keys: "discovery.mdns", warning: "alert.ping keeps the fleet's value"},
 		{name: "a larger quota", edition: "etcd.quota: 1GiB", keys: "etcd.quota"},
 		{name: "the data fits", edition: "etcd.quota: 4GiB", database: 1 << 30, keys: "etcd.quota"},
 		{name: "it does not", edition: "etcd.quota: 4GiB", database: 3 << 30,
@@ -61,7 +64,7 @@ func TestJoinPutsAnUnchangedFileInForce(t *testing.T) {
 			code, _, errs := a.Do(t, "join", "--profile", path, "--timeout", timeout)
 			note, _ := statedir.JoinOf(dir.Path())
 			if code != want || strings.Join(note.Keys, " ") != tt.keys || restarted != (tt.keys != "") ||
-				!strings.Contains(errs, tt.warning) {
+				!strings.Contains(errs, tt.warning) || strings.Contains(errs, "token") {
 				t.Errorf("exit %d, keys %q, restarted: %v\n%s", code, note.Keys, restarted, errs)
 			}
 		})
