@@ -46,7 +46,7 @@ and then "etcdutl snapshot restore".`,
 		Example: `  agent snapshot list                     list the stored snapshots
   agent snapshot save                     take one now, and store it on a board
   agent snapshot save /mnt/usb/lab.db     write one to a file
-  agent snapshot save - | gzip > lab-$(date +%FT%T).gz`,
+  (umask 077; agent snapshot save - | gzip > lab-$(date +%FT%T).gz)`,
 	}, g.snapshotListCommand(), g.snapshotSaveCommand(), g.snapshotVerifyCommand(), g.snapshotRehearseCommand(),
 		g.snapshotRemoveCommand(), g.snapshotExportCommand(), g.snapshotCourierCommand())
 }

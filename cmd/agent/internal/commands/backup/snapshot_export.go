@@ -39,8 +39,9 @@ func (g *Group) snapshotExportCommand() *cobra.Command {
 		Use:   "export -- COMMAND [ARGUMENT]...",
 		Short: "Pipe a verified snapshot into a command, to make an external copy",
 		Long: `Takes a snapshot, verifies it, and pipes it into COMMAND. COMMAND runs as your
-user, without a shell. It gets the cluster ID in $MUSTER_SNAPSHOT_CLUSTER and
-the revision in $MUSTER_SNAPSHOT_REVISION.
+user, without a shell, and with umask 077, so that only you can read the files
+that it creates on this computer. It gets the cluster ID in
+$MUSTER_SNAPSHOT_CLUSTER and the revision in $MUSTER_SNAPSHOT_REVISION.
 
 The export succeeds only if COMMAND reads the whole snapshot and exits with 0.
 Every board then shows it as the fleet's newest external copy.
@@ -55,7 +56,7 @@ The snapshot is a standard etcd snapshot, and is not compressed or encrypted. It
 is first checked in $TMPDIR or /var/tmp, which needs free space for twice the
 database. If a verified snapshot cannot be taken now, the command exports the
 newest verified one that is stored on the board.`,
-		Example: `  agent snapshot export -- ssh nas 'cat > lab-$(date +%FT%T).db && sync'
+		Example: `  agent snapshot export -- ssh nas 'umask 077; cat > lab-$(date +%FT%T).db && sync'
   agent snapshot export --warn-after 0 -- dd of=/mnt/usb/lab.db conv=excl,fsync
   agent snapshot export --stop      stop warning about overdue exports`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -174,7 +175,7 @@ func feed(cmd *exec.Cmd, file io.Reader) error {
 	defer r.Close()
 	defer w.Close()
 	cmd.Stdin = r
-	if err := cmd.Start(); err != nil {
+	if err := startPrivately(cmd); err != nil {
 		return err
 	}
 	written := make(chan error, 1)
@@ -195,6 +196,12 @@ func feed(cmd *exec.Cmd, file io.Reader) error {
 		}
 	}
 	return <-written
+}
+
+// startPrivately starts a command whose new files only their owner can read, because a snapshot has all values.
+func startPrivately(cmd *exec.Cmd) error {
+	defer syscall.Umask(syscall.Umask(0o077)) // a child can only inherit it
+	return cmd.Start()
 }
 
 // newestVerified writes a new verified snapshot to a file, or else the newest one that this board keeps: a cluster in

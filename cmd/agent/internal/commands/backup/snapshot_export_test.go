@@ -2,8 +2,11 @@ package backup
 
 import (
 	"bytes"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -27,6 +30,17 @@ func TestFeed(t *testing.T) {
 				t.Errorf("%d bytes into %q: %v, want %q", size, command, err, want)
 			}
 		}
+	}
+}
+
+func TestFeedKeepsTheCommandsFilesPrivate(t *testing.T) {
+	defer syscall.Umask(syscall.Umask(0o022))
+	path := filepath.Join(t.TempDir(), "lab.db")
+	if err := feed(exec.Command("dd", "of="+path), strings.NewReader("values")); err != nil {
+		t.Fatal(err)
+	}
+	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
+		t.Errorf("the copy: %v, %v", info.Mode(), err)
 	}
 }
 
