@@ -9,6 +9,7 @@ import (
 	"muster/agent/control"
 	"muster/cmd/agent/internal/agenttest"
 	"muster/cmd/agent/internal/clitest"
+	"muster/cmd/agent/internal/exit"
 )
 
 func TestDefaultProfile(t *testing.T) {
@@ -94,16 +95,21 @@ func TestDefaultProfile(t *testing.T) {
 	}
 }
 
-func TestApplyWarnsOfAnotherFleetsFile(t *testing.T) {
-	for _, foreign := range []bool{false, true} {
+func TestApplyRefusesAnotherFleetsFile(t *testing.T) {
+	a := newTestApp(t)
+	own, other := laptopProfile(t, a), laptopProfile(t, a)
+	// No board runs, so a command that is not refused ends when it looks for one.
+	for args, want := range map[string]int{
+		own:                           exit.NoAgent,
+		other:                         exit.Refused,
+		other + " --profile " + other: exit.NoAgent,
+		other + " --profile " + own:   exit.NoAgent,
+	} {
 		a := newTestApp(t)
-		file := laptopProfile(t, a)
-		if a.Environ = append(a.Environ, "MUSTER_PROFILE="+file); foreign {
-			file = laptopProfile(t, a)
-		}
-		if _, _, errs := a.Do(t, "profile", "apply", file, "--yes"); strings.Contains(errs,
-			"different secret") != foreign {
-			t.Errorf("foreign is %v: %s", foreign, errs)
+		a.Environ = append(a.Environ, "MUSTER_PROFILE="+own)
+		a.CacheDir = func() (string, error) { return t.TempDir(), nil }
+		if code, _, errs := a.Do(t, strings.Fields("profile apply --yes "+args)...); code != want {
+			t.Errorf("%s: exit %d, want %d: %s", args, code, want, errs)
 		}
 	}
 }

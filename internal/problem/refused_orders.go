@@ -34,6 +34,8 @@ var (
 	NameAmbiguous   = cause("order/same-name", "specify the board by its ID, which `agent status -o json` shows")
 	NameUnknown     = cause("forget/unknown", "[if] check the name, or run the command on a board where `agent "+
 		"status` lists that name")
+	NameTheFleet = cause("settings/other-fleet", "repeat the command with --profile, and give it the profile of the "+
+		"fleet that you want to change")
 	TryAgain      = cause("order/retry", "try again")
 	RecoverAgain  = cause("recover/source-silent", "run `agent recover` again")
 	ExpelThere    = cause("expel/no-answer", "run the command on that board")

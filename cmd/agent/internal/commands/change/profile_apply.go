@@ -61,7 +61,10 @@ settings when they come back.
 Applied settings override each board's profile file, but do not modify it. A key
 that is missing from FILE is reset to its default. The secret in FILE is not
 applied. This command cannot change the cluster name, the ports, etcd.tls,
-owner_keys or per-board keys such as hostname.`,
+owner_keys or per-board keys such as hostname.
+
+If FILE has a different secret than your default profile, it may be meant for
+another fleet. The command is then refused until you name one with --profile.`,
 		Example: `  agent profile apply lab.yaml
   agent profile apply lab.yaml --check      only show what would change`,
 		Args: oneFile,
@@ -129,7 +132,9 @@ func (g *Group) applyProfile(ctx context.Context, file string, o applyOptions) e
 	if err != nil {
 		return err
 	}
-	g.warnOfOtherFleet(file, text)
+	if err := g.refuseOtherFleet(file, text); err != nil {
+		return err
+	}
 	if p, err = g.withWholePing(ctx, p); err != nil {
 		return err
 	}
@@ -364,13 +369,16 @@ func (g *Group) awaitSettings(ctx context.Context, o applyOptions, id string) (c
 	return g.awaitRollout(ctx, o.timeout, "rolls it back", orders.WatchEdition(id))
 }
 
-// warnOfOtherFleet matters because the secret of an applied profile is ignored, and many fleets are called "lab".
-func (g *Group) warnOfOtherFleet(file string, text []byte) {
+// refuseOtherFleet keeps the file of one fleet from resetting the settings of the default one. The cluster's name does
+// not prevent that, because many fleets are called "lab".
+func (g *Group) refuseOtherFleet(file string, text []byte) error {
 	l := g.Laptop
-	if p, err := profiles.Parse(file, text); err == nil && l.Fleet != nil && !l.ProfileFlag.Given &&
-		p.Secret != l.Profile.Secret {
-		fmt.Fprintf(g.Stderr, "agent: warning: this changes the fleet of %s, but %s has a different secret and may "+
-			"be meant for another fleet. To change that fleet instead, also pass the second file as --profile\n",
-			quote.Text(l.ProfileFlag.Text), quote.Text(cli.FileName(file)))
+	if l.Fleet == nil || l.ProfileFlag.Given {
+		return nil
 	}
+	if p, err := profiles.Parse(file, text); err != nil || p.Secret == l.Profile.Secret {
+		return nil // a file with only settings names no fleet
+	}
+	return exit.Refuse(fmt.Sprintf("this would change the fleet of %s, but %s has a different secret and may be meant "+
+		"for another fleet", quote.Text(l.ProfileFlag.Text), quote.Text(cli.FileName(file))), problem.NameTheFleet.Remedy())
 }
