@@ -31,7 +31,7 @@ func refusal(f Facts, p *profiles.Profile) (why string, hint problem.Remedy) {
 	// Over http the agent has no certificate to log in with, and could never change a member.
 	if f.NeedsLogin && !(f.Stopped && p.Etcd.TLS) {
 		return "the cluster has authentication enabled, and the agent cannot log in while the members use plain http",
-			problem.AdoptNeedsNoLogin.Remedy(cmp.Or(f.Server.ClientURL, "URL"))
+			problem.AdoptWithLogin.Remedy(cmp.Or(f.Server.ClientURL, "URL"))
 	}
 	if !f.Stopped && !f.Begun {
 		if why, hint := memberRefusal(f); why != "" {

@@ -1,16 +1,20 @@
 package problem
 
+// joinAndRecover is the second half of a migration by snapshot.
+const joinAndRecover = "[chosen] then run `agent join --profile FILE` on every board, with `tls: true` in the " +
+	"profile\nthen run `agent recover --from FILE` with the snapshot on one board\nkeys, revisions, leases, " +
+	"users and roles are preserved"
+
 // Why a member is not adopted, given back or ejected.
 var (
 	AdoptByMigration = cause("adopt/migrate",
 		"migrate with a snapshot instead: stop the clients, save a snapshot with etcdctl, and stop and disable the "+
-			"old etcd servers\n[chosen] then run `agent join --profile FILE` on every board, with `tls: true` in the "+
-			"profile\nthen run `agent recover --from FILE` with the snapshot on one board\nkeys, revisions, leases, "+
-			"users and roles are preserved")
-	AdoptNeedsNoLogin = cause("adopt/login",
-		"run `etcdctl --endpoints {URL} --user root auth disable`, then repeat the adoption\n[if] users, roles and "+
-			"passwords are preserved. Once the adopted cluster uses https, enable authentication again with `agent "+
-			"access on`\nuntil then anyone who can reach a member can read and write all keys")
+			"old etcd servers\n"+joinAndRecover)
+	AdoptWithLogin = cause("adopt/login",
+		"migrate with a snapshot instead: stop the clients, and run `etcdctl --endpoints {URL} --user root snapshot "+
+			"save FILE` while the old etcd servers run\nthen stop and disable those servers\n"+joinAndRecover+
+			"\nauthentication stays on. Each client then needs https, and a certificate from `agent cert issue NAME "+
+			"--out DIR` under the name of its etcd user")
 	AdoptMoreVoters = cause("adopt/voters",
 		"set `voters: {NUMBER}` in the profile, and set `boards` to at least that number\nyou can reduce the number "+
 			"of voters later")

@@ -52,6 +52,7 @@ func TestEveryCommandIsHarmlessOrDestructive(t *testing.T) {
 		`agent (init|card|install|hostname|cert issue|snapshot (save|verify)|profile (apply|set|back)|reboot|upgrade)\b.*`,
 		`agent (rotate|recover --cancel|join --profile FILE|service (install|start|restart)|VERB --profile FILE)`,
 		`(agent )?etcdctl defrag --cluster`,
+		`etcdctl --endpoints URL --user root snapshot save FILE`,
 		`(chgrp|chmod|chown|install|timedatectl|ip link set lo up|apt clean|dpkg --configure)\b.*`,
 		`agent (snapshot export -- COMMAND|etcdctl --user ADMIN user grant-role root root)`,
 		`systemctl (stop muster-reboot|unmask .*)`,

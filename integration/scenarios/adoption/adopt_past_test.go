@@ -134,6 +134,12 @@ func TestAdopt_ConfigurationFileOf34(t *testing.T) {
 	h.begin(b, "agent adopt --profile "+fleet.ProfilePath+" --check").ends(0, "This member can be adopted")
 	h.begin(b, "agent adopt --profile "+fleet.ProfilePath+" --check --snapshot "+home+"/old.db").
 		ends(0, "This member can be adopted", "note: the old server keeps more history")
+	saved := h.Must(b, "sha256sum", home+"/old.db")
+	h.ctl(b, "put", "later", "2")
+	h.begin(b, "agent adopt --profile "+fleet.ProfilePath+" --check --snapshot "+home+"/old.db").ends(2, "already exists")
+	if now := h.Must(b, "sha256sum", home+"/old.db"); now != saved {
+		t.Error("the earlier snapshot was overwritten")
+	}
 	h.Must(b, "agent", "snapshot", "verify", home+"/old.db")
 	h.adoptAll()
 	h.Eventually("it takes writes", h.Accepts(b, "adopted", "yes"))

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"muster/integration/fleet"
+	"muster/integration/outside"
 	"muster/internal/testtier"
 )
 
@@ -47,7 +48,8 @@ func TestAdopt_LimitsOfTheProfile(t *testing.T) {
 	h.MustHold(b, "many299", "x")
 }
 
-// TestAdopt_Authentication: every version is refused, and the hint leads to a cluster with the same users.
+// TestAdopt_Authentication: every version is refused, and the hint leads to a cluster with the same keys and users,
+// which nobody can read without a login at any step.
 func TestAdopt_Authentication(t *testing.T) {
 	testtier.Long(t)
 	t.Parallel()
@@ -63,16 +65,27 @@ func TestAdopt_Authentication(t *testing.T) {
 				"auth enable"} {
 				h.ctl(b, strings.Fields(line)...)
 			}
-			refusal := h.begin(b, checkCommand).ends(5, "authentication")
-			h.begin(b, h.printed(refusal, "etcdctl")+" --password first"+patient).ends(0)
-			h.adoptAll()
-			h.Eventually("it takes writes", h.Accepts(b, "app/key", "1"))
+			h.begin(b, "etcdctl --endpoints "+plainURL(b, 2379)+" --user app:second put app/key 2"+patient).ends(0)
+			refusal := h.begin(b, checkCommand).ends(5, "authentication", "agent join --profile FILE", "`tls: true`")
+			if strings.Contains(refusal, "auth disable") {
+				t.Fatalf("the hint exposes the keys:\n%s", refusal)
+			}
+			withFile := func(words string) string {
+				return strings.Replace(h.printed(refusal, words), "FILE", home+"/old.db", 1)
+			}
+			h.begin(b, withFile("etcdctl")+" --password first"+patient).ends(0)
+			b.PowerCut() // stops the old server, which does not start by itself
+			b.PowerOn()
 			h.profile.NoTLS = false
-			h.Rejoin(h.profile, b)
-			h.Eventually("it takes writes over https", h.Accepts(b, "app/key", "2"))
-			h.begin(b, h.printed(refusal, "agent access on")).ends(0)
+			h.Join(h.profile.YAML(), b)
+			h.Await("it has an empty cluster", h.all, outside.Whole(1, 0))
+			h.begin(b, withFile("agent recover")+" --yes").ends(0)
+			h.Eventually("it takes writes", h.Accepts(b, "new", "1"))
 			h.begin(b, "agent etcdctl --user app:second get app/key"+patient).ends(0, "app/key\n2")
 			h.begin(b, "agent etcdctl --user app:second put other 1"+patient).ends(1, "permission denied")
+			// The old file names no fleet, so it does not count as another fleet's.
+			h.Etcdctl(b, "del", "app/key")
+			h.begin(b, "agent restore --missing --yes "+home+"/old.db").ends(0, "1 deleted key restored")
 		})
 	}
 }

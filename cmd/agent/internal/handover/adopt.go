@@ -139,6 +139,10 @@ func (a *Adoption) Judge(ctx context.Context, p *profiles.Profile, saved func())
 		if f.Stopped || f.Begun {
 			return exit.Usage("run the command without --snapshot", "--snapshot needs a running cluster")
 		}
+		if wholefile.Exists(a.Snapshot) {
+			return exit.Usage("choose another name, or leave out --snapshot if that file is the snapshot you need",
+				"%s already exists", quote.Text(a.Snapshot))
+		}
 		if err := adopting.SaveSnapshot(ctx, a.server, a.Snapshot); err != nil {
 			return err
 		}

@@ -84,7 +84,7 @@ refused once a majority of them are adopted.`,
 	f.StringVar(&o.join.profile, "profile", "", "the fleet's profile, the same `FILE` on every board")
 	f.StringVar(&o.Data, "data-dir", "",
 		"the member's data `DIR`, if it is stopped or if several members run on this board")
-	f.StringVar(&o.Snapshot, "snapshot", "", "first save a snapshot of the running cluster as `FILE`, replacing that file")
+	f.StringVar(&o.Snapshot, "snapshot", "", "first save a snapshot of the running cluster as `FILE`, which must not exist")
 	f.BoolVar(&o.check, "check", false, "only check whether the member can be adopted")
 	f.BoolVar(&o.undo, "undo", false, "roll back to the old server after an adoption that did not finish")
 	f.BoolVarP(&o.yes, "yes", "y", false, "do not ask for confirmation")
