@@ -17,7 +17,7 @@ export GOTOOLCHAIN := $(RELEASE_GO)
 endif
 
 # The three tiers. Each word is a target below.
-COMMIT_CHECK  := race cross worlds scenarios access
+COMMIT_CHECK  := race cross worlds scenarios
 RELEASE_CHECK := lint $(COMMIT_CHECK) upgrade speed applications
 SEARCHES      := soak life chaos fuzz sim sim-rollouts sizing recipes arm64 rebuild
 
@@ -143,14 +143,6 @@ worlds: ## the decisions in every combination of facts, all interleavings of fou
 RUN ?= .
 scenarios: ## the scenarios on boards and the package's tests; RUN=SeatReplace for some, MUSTER_LONG=1 adds the long ones (root)
 	@$(QUEUE) '$(RUN)' $(SCENARIOS)
-
-ACCESS := Moved_Follower|Leave_Leader
-ifdef MUSTER_LONG
-ACCESS := $(ACCESS)|MovedAll_Running|SeatAdd_OneGrowsToThree|SeatReplace_DeadFollower|Recover_TwoOfThreeReFlashed
-ACCESS := $(ACCESS)|RestartAsked_AllAtOnce|SpaceFull_Bursts
-endif
-access: ## one scenario of each kind of repair again, with etcd's access control on (root)
-	@MUSTER_ACCESS=1 $(QUEUE) '^Test($(ACCESS))$$' $(SCENARIOS)
 
 # The further stages of a release's check
 

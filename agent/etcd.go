@@ -22,6 +22,7 @@ func (a *Agent) start(ctx context.Context, act bootstrap.Action) error {
 	}
 	c := etcdconfig.WithProfile(f.certificates.server(a.board.memory), f.profile.Etcd)
 	c.CompactsEarly = !f.profile.Heal.SpaceByOrder
+	c.Access = &etcd.AccessSetup{Applications: etcd.ApplicationNames(f.issuer.Applications())}
 	f.etcdTrusts = ""
 	if f.profile.Etcd.TLS {
 		f.etcdTrusts = f.rotator.Epoch().Trusts()

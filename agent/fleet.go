@@ -53,6 +53,7 @@ type fleet struct {
 	pinger       *alert.Pinger // nil: alert.ping is not set
 	departures   departures
 	issuer       applications.Issuer
+	access       access
 
 	address address
 	peers   peers

@@ -27,6 +27,7 @@ func (a *Agent) route() {
 	})
 	peer.Serve(r, api.PeerQueries, func(from string, m api.PeerQuery) {
 		a.hearCertificates(m.Certificates) // before the answer acknowledges them
+		a.hearAccessChoice(m.Access)
 		a.server.Answer(from, m)
 	})
 	peer.Handle(r, recallQuestions, a.answerAsWitness)
@@ -43,6 +44,7 @@ func (a *Agent) route() {
 	peer.Follow(r, lostwrites.Record, a.ledger.Merge)
 	peer.Follow(r, backupsRecord, func(m backup.Marks) { a.fleet.backups.Hear(m) })
 	peer.Follow(r, departuresRecord, func(d bootstrap.Departures) { a.fleet.departures.Merge(d) })
+	peer.Follow(r, accessRecord, a.hearAccessChoice)
 	peer.FollowPlan(r, func(p founding.Plan) { a.fleet.agree.receivePlan(p) })
 }
 

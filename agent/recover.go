@@ -164,7 +164,8 @@ func (f *fleet) build(ctx context.Context, b *board, next statedir.Record,
 	err = b.dir.Build(next, func(path string) error {
 		me := plan.Founders[0]
 		r := etcd.Remaking{From: b.dir.Path("etcd"), Generation: plan.Generation,
-			Server: f.certificates.server(b.memory)}
+			Server: f.certificates.server(b.memory), AccessOff: f.issuer.Access().Off,
+			Applications: etcd.ApplicationNames(f.issuer.Applications())}
 		r.Server.Dir, r.Server.Name, r.Server.PeerURL, r.Server.Token = path, me.Name, me.PeerURL, plan.Token
 		if from == "" {
 			built.Remade, err = b.offline().RemakeRevisions(ctx, r)

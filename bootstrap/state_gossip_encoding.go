@@ -48,8 +48,9 @@ func EncodeBadge(p Peer, most int) ([]byte, error) {
 		func() { p.Worst = SharedWarning{} },
 		func() { p.Snapshot, p.Measures.Used = 0, 0 }, func() { p.AlarmOf = "" }, func() { p.Missed = Missed{} },
 		func() { p.Link = LinkUnknown },
-		func() { p.MemoryMiB = 0 },  // the others remember it
-		func() { p.Unreached = "" }, // the voters at the other ends show it too
+		func() { p.EnforcesAccess = false }, // the leader waits for it
+		func() { p.MemoryMiB = 0 },          // the others remember it
+		func() { p.Unreached = "" },         // the voters at the other ends show it too
 		func() { p.CatchUp = CatchUp{} }, func() { p.Was = "" }, func() { p.Mislists = "" },
 		func() { p.Preferences, p.Zone = "", 0 }, func() { p.Measures.Sync = 0 }, func() { p.Failing = false },
 		func() { p.Changes, p.Original = 0, false }, func() { p.FanOut = 0 }, func() { p.Etcd = 0 },

@@ -86,6 +86,8 @@ type Peer struct {
 	Space SpaceSigns `json:"Space,omitempty" badge:"qs"`
 	// etcd's access control denies its agent all changes.
 	ShutOut bool `json:"ShutOut" badge:"x"`
+	// It has a member, and its version keeps access control on by default.
+	EnforcesAccess bool `json:"EnforcesAccess,omitempty" badge:"ac"`
 	// Its member says that etcd's downgrade is enabled.
 	Downgrading bool `json:"Downgrading,omitempty" badge:"dg"`
 	// Its disk has refused a write. State does not show that for as long as its member keeps running.
@@ -251,6 +253,7 @@ func Badge(s State, o Own) Peer {
 	}
 	if o.Disk.Signature == MatchSame && o.Disk.State == DiskMember {
 		p.Member = o.Disk.Member
+		p.EnforcesAccess = true
 	}
 	return p
 }

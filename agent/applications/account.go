@@ -9,46 +9,32 @@ import (
 	"strings"
 )
 
-// GroupOf returns the ID of the group that may read the certificate of an application that runs as account. That is a
-// user's name, a numeric user ID, or UID:GID. A container's user ID usually has no account on the board, and is then
-// taken to have the group with the same number.
-func GroupOf(account string) (int, error) {
+// Reader is who may read the files of a certificate, besides root and the agent.
+type Reader struct {
+	ID    int
+	Group bool // ID is a group's, and otherwise a user's
+}
+
+// ReaderOf looks up the account of an application: a user's name, a numeric user ID, or UID:GID. Only the last form
+// lets a group read, because a user's own group may be shared, as nogroup is by the accounts of `adduser --system`.
+func ReaderOf(account string) (Reader, error) {
 	if uid, gid, both := strings.Cut(account, ":"); both {
 		if _, err := parseID(uid); err != nil {
-			return 0, err
+			return Reader{}, err
 		}
-		return parseID(gid)
+		id, err := parseID(gid)
+		return Reader{ID: id, Group: true}, err
 	}
-	// A name comes first even if it is all digits, as it does for chown.
+	// A name comes first even if it is all digits, as it does for chown. A container's ID usually has no account.
 	who, err := user.Lookup(account)
-	if errors.As(err, new(user.UnknownUserError)) && strings.Trim(account, "0123456789") == "" {
-		return groupOfID(account)
+	switch {
+	case err == nil:
+		account = who.Uid
+	case !errors.As(err, new(user.UnknownUserError)) || strings.Trim(account, "0123456789") != "":
+		return Reader{}, fmt.Errorf("cannot find the application's Linux account: %w", err)
 	}
-	return primaryGroup(who, err)
-}
-
-func groupOfID(text string) (int, error) {
-	uid, err := parseID(text)
-	if err != nil {
-		return 0, err
-	}
-	who, err := user.LookupId(strconv.Itoa(uid))
-	if errors.As(err, new(user.UnknownUserIdError)) {
-		return uid, nil
-	}
-	return primaryGroup(who, err)
-}
-
-// primaryGroup takes the result of looking up an account.
-func primaryGroup(who *user.User, err error) (int, error) {
-	if err != nil {
-		return 0, fmt.Errorf("cannot find the application's Linux account: %w", err)
-	}
-	group, err := strconv.Atoi(who.Gid)
-	if err != nil {
-		return 0, fmt.Errorf("cannot look up the group of user %s: %w", who.Username, err)
-	}
-	return group, nil
+	id, err := parseID(account)
+	return Reader{ID: id}, err
 }
 
 // parseID accepts the IDs that fit into the int of a 32-bit board.

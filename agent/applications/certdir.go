@@ -13,22 +13,18 @@ import (
 	"muster/agent/control"
 	"muster/agent/wholefile"
 	"muster/internal/durable"
+	"muster/internal/linux"
 	"muster/internal/quote"
 )
 
 // MakeRoom creates the directory in which the agent maintains an application's certificate. The directory belongs to
-// the agent's account and to the group that [GroupOf] returns, and is set-group-ID, so the application can read
-// whatever the agent writes there. MakeRoom needs root, because the agent is not in that group. made is false if the
-// directory already existed.
-func MakeRoom(stateDir, name, account string) (made bool, err error) {
+// the agent's account, and passes the reader's permission on to whatever the agent writes there. MakeRoom needs root.
+// made is false if the directory already existed.
+func MakeRoom(stateDir, name string, reader Reader) (made bool, err error) {
 	if err := control.CheckApplication(name); err != nil {
 		return false, err
 	}
-	group, err := GroupOf(account)
-	if err != nil {
-		return false, err
-	}
-	agent, err := os.Stat(stateDir)
+	info, err := os.Stat(stateDir)
 	if err != nil {
 		return false, fmt.Errorf("cannot read the agent's state directory: %w", err)
 	}
@@ -41,10 +37,8 @@ func MakeRoom(stateDir, name, account string) (made bool, err error) {
 		err = nil
 	}
 	if err == nil {
-		err = errors.Join(os.Lchown(dir, int(agent.Sys().(*syscall.Stat_t).Uid), group),
-			os.Chmod(dir, os.ModeSetgid|0o750), // chown clears the setgid bit
-			regroup(dir, group),
-			durable.Settle(dir))
+		agent := info.Sys().(*syscall.Stat_t)
+		err = errors.Join(shareRoom(dir, int(agent.Uid), int(agent.Gid), reader), durable.Settle(dir))
 	}
 	if err != nil {
 		return made, fmt.Errorf("cannot prepare the certificate's directory: %w", err)
@@ -52,15 +46,53 @@ func MakeRoom(stateDir, name, account string) (made bool, err error) {
 	return made, nil
 }
 
-// regroup gives the files of an earlier certificate to the group. The agent does not write them again while they are
-// valid, so an application that now runs as another user could not read them.
-func regroup(dir string, group int) error {
+// shareRoom lets the reader, and nobody who could before, read the directory and the files in it. The agent does not
+// write the files of an earlier certificate again while they are valid.
+func shareRoom(path string, agent, group int, reader Reader) error {
+	dir, err := os.OpenFile(path, os.O_RDONLY|syscall.O_DIRECTORY|syscall.O_NOFOLLOW, 0)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	if reader.Group {
+		group = reader.ID
+	}
+	if err := share(dir, agent, group, os.ModeSetgid|0o750, reader); err != nil {
+		return err
+	}
 	for _, name := range []string{caFile, certFile, keyFile, envFile} {
-		if err := os.Lchown(filepath.Join(dir, name), -1, group); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		// The agent's account may have put a link or a pipe here, and must not get root to change another file.
+		file, err := os.OpenFile(filepath.Join(path, name), os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(share(file, -1, group, forReader, reader), file.Close()); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// share uses an ACL for a single user. The file cannot simply belong to that user, because the agent renews it.
+func share(f *os.File, owner, group int, mode fs.FileMode, reader Reader) error {
+	if err := f.Chown(owner, group); err != nil {
+		return err
+	}
+	if err := f.Chmod(mode); err != nil { // after chown, which clears the setgid bit
+		return err
+	}
+	if reader.Group {
+		return linux.RemoveACL(f)
+	}
+	err := linux.ShareWithUser(f, reader.ID)
+	if errors.Is(err, errors.ErrUnsupported) {
+		return fmt.Errorf("%w: the file system has no access control lists, so it cannot limit the files to one user. "+
+			"Create a group for the application, and name it with --for UID:GID", err)
+	}
+	return err
 }
 
 // Room returns the directory that MakeRoom creates.

@@ -18,8 +18,8 @@ const (
 	envFile  = "env"
 )
 
-// forGroup is the mode of the files: the group of the directory is the application's.
-const forGroup = 0o640
+// forReader is the mode of the files. Its group bits apply to the directory's group, or to the user that its ACL names.
+const forReader = 0o640
 
 // environment is what a client needs to know, as systemd (EnvironmentFile=) and a shell read it.
 func environment(dir string, endpoints []string, name, password string) []byte {
@@ -63,7 +63,7 @@ func writeChanged(path string, content []byte) error {
 	if now, err := os.ReadFile(path); err == nil && bytes.Equal(now, content) {
 		return nil
 	}
-	return wholefile.Write(path, content, forGroup)
+	return wholefile.Write(path, content, forReader)
 }
 
 // serialOf is the serial number of a certificate whose key is there too, in hex.

@@ -13,6 +13,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"muster/agent/control"
 	"muster/agent/wholefile"
 	"muster/internal/durable"
 	"muster/profiles"
@@ -48,6 +49,8 @@ type Issuer struct {
 type record struct {
 	Issued Register `json:"issued"`
 	Kept   []kept   `json:"kept"` // on this board
+	// Access is the owner's last choice about access control.
+	Access control.AccessChoice `json:"access,omitzero"`
 }
 
 // kept is an application whose certificate this board renews.
@@ -150,7 +153,7 @@ func (i *Issuer) renew(k kept) error {
 		return err
 	}
 	err = errors.Join(writeChanged(filepath.Join(dir, caFile), ca),
-		i.ground.Authority.KeepPair(cert, key, request(k.Name, k.Password != ""), forGroup, wholefile.Write))
+		i.ground.Authority.KeepPair(cert, key, request(k.Name, k.Password != ""), forReader, wholefile.Write))
 	if len(i.ground.Endpoints) > 0 {
 		err = errors.Join(err, writeChanged(filepath.Join(dir, envFile),
 			environment(dir, i.ground.Endpoints, k.Name, k.Password)))

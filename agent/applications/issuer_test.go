@@ -7,7 +7,6 @@ import (
 	"errors"
 	"math/big"
 	"os"
-	"os/user"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -70,11 +69,7 @@ func (b *board) groundOf(t *testing.T, cluster string) Ground {
 // room makes the directory of a certificate for whoever runs the test.
 func (b *board) room(t *testing.T, name string) string {
 	t.Helper()
-	me, err := user.Current()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := MakeRoom(b.state, name, me.Username); err != nil {
+	if _, err := MakeRoom(b.state, name, Reader{ID: os.Getuid()}); err != nil {
 		t.Fatal(err)
 	}
 	return Room(b.state, name)

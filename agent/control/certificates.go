@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"regexp"
+	"strings"
 	"time"
 )
 
@@ -50,54 +51,39 @@ type Application struct {
 	Days int    `json:"days"` // how long the certificate is valid, or 0 for no expiry
 }
 
-// Grant lets a user read or write a range of keys.
-type Grant struct {
-	Prefix string `json:"prefix"` // the prefix of the keys, or "" for all keys
-	// End is "" if Prefix is a prefix. Otherwise the grant covers the keys from Prefix up to, but not including, End.
-	End   string `json:"end,omitempty"`
-	Read  bool   `json:"read"`
-	Write bool   `json:"write"`
-}
-
 // Issued is the response to a request for a certificate.
 type Issued struct {
 	Dir string `json:"dir"` // the directory of the files
 	// Files has the contents of the files by name, for the caller to write to Dir. It is empty if the agent has written
 	// them.
 	Files map[string][]byte `json:"files"`
+	Rights
+}
+
+// Rights says what an application may do after its certificate was issued.
+type Rights struct {
 	// Controlled is true if access control is on, which means that etcd enforces the grants.
 	Controlled bool `json:"access_on"`
+	// Pending is true if access control is off only until all members run this version with TLS.
+	Pending bool `json:"access_pending,omitempty"`
+	// NoKeys is true if the application may neither read nor write any key while access control is on.
+	NoKeys bool `json:"no_keys,omitempty"`
+	// Removed has the permissions that the application had before this request, and no longer has in full.
+	Removed []Grant `json:"removed,omitempty"`
 }
 
 // Revoked is the response to a request to revoke an application's certificates.
 type Revoked struct {
 	Certificates int `json:"certificates"`
-	// Unconfirmed names the boards that may still accept the certificates. These are online boards that have not
-	// confirmed the revocation, and members that could not be informed.
+	// Unconfirmed names the boards that may still accept the certificates: every online board and every member that has
+	// not confirmed the revocation.
 	Unconfirmed []string `json:"unconfirmed"`
-	// Older names the unconfirmed boards whose version of Muster does not support revocation.
-	Older []string `json:"older"`
 }
 
-// Users is what `agent access list -o json` prints. Its JSON keys must stay compatible, like those of [Status].
-type Users struct {
-	On    bool   `json:"on"` // whether etcd's access control is on
-	Users []User `json:"users"`
-}
-
-// User is an etcd user.
-type User struct {
-	Name         string        `json:"name"`
-	Admin        bool          `json:"admin"` // the user has full access
-	Grants       []Grant       `json:"grants"`
-	Certificates []Certificate `json:"certificates"` // the user's certificates that are neither revoked nor ended
-}
-
-// Switched is the response to turning access control on or off.
-type Switched struct {
-	// Password is the password of the newly created user root, and is shown only this once. It is "" if that user
-	// already existed.
-	Password string `json:"password"`
+// NotConfirmedText says that boards have not confirmed a revocation.
+func NotConfirmedText(boards []string) string {
+	return "these boards have not confirmed the revocation, and may still accept the certificate: " +
+		strings.Join(boards, ", ")
 }
 
 // Issuer is the part of the daemon that manages the certificates and etcd users of applications. If it refuses a
@@ -163,18 +149,4 @@ func (c *Client) IssueCertificate(ctx context.Context, app Application) (Issued,
 // RevokeCertificates makes all boards reject the certificates of an application, and removes its etcd user.
 func (c *Client) RevokeCertificates(ctx context.Context, name string) (Revoked, error) {
 	return call[Revoked](ctx, c, http.MethodDelete, certificatesPath+"/"+url.PathEscape(name), nil)
-}
-
-// Users lists the etcd users and their permissions.
-func (c *Client) Users(ctx context.Context) (Users, error) {
-	return call[Users](ctx, c, http.MethodGet, usersPath, nil)
-}
-
-// SwitchAccess turns etcd's access control on or off. The error wraps ErrRefused if that would lock out a board.
-func (c *Client) SwitchAccess(ctx context.Context, on bool) (Switched, error) {
-	method := http.MethodDelete
-	if on {
-		method = http.MethodPut
-	}
-	return call[Switched](ctx, c, method, controlledPath, nil)
 }

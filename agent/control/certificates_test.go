@@ -23,7 +23,7 @@ func (f *fake) RevokeCertificates(_ context.Context, name string) (Revoked, erro
 func (f *fake) Users(context.Context) (Users, error) { return Users{On: true}, f.err }
 
 func (f *fake) SwitchAccess(_ context.Context, on bool) (Switched, error) {
-	return Switched{Password: "p"}, f.told(fmt.Sprintf("access %t", on))
+	return Switched{AllKeys: []string{"p"}}, f.told(fmt.Sprintf("access %t", on))
 }
 
 func (f *fake) told(what string) error {
@@ -52,11 +52,11 @@ func TestCertificatesOverTheSocket(t *testing.T) {
 		},
 		"access true": func(ctx context.Context) (string, error) {
 			out, err := c.SwitchAccess(ctx, true)
-			return out.Password, err
+			return strings.Join(out.AllKeys, ""), err
 		},
 		"access false": func(ctx context.Context) (string, error) {
 			out, err := c.SwitchAccess(ctx, false)
-			return out.Password, err
+			return strings.Join(out.AllKeys, ""), err
 		},
 	} {
 		a.asked, a.refusal = nil, ""

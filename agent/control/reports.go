@@ -33,9 +33,11 @@ type Reports struct {
 
 	// The remaining fields are set only by [Client.Survey].
 
-	Listed  []Listed `json:"listed,omitempty"`  // all boards, sorted by name
-	Voters  int      `json:"voters,omitempty"`  // the number of voters in the member list, or 0 if unknown
-	Surveys []Survey `json:"surveys,omitempty"` // includes boards whose report did not arrive
+	Listed []Listed `json:"listed,omitempty"` // all boards, sorted by name
+	Voters int      `json:"voters,omitempty"` // the number of voters in the member list, or 0 if unknown
+	// Access is nil if no application has a certificate, or if etcd's users could not be read.
+	Access  *AccessAudit `json:"access,omitempty"`
+	Surveys []Survey     `json:"surveys,omitempty"` // includes boards whose report did not arrive
 	// Distress has the broadcasts that were received during the survey from boards without a usable address.
 	Distress []Distress `json:"distress,omitempty"`
 	// Outage is the same as in [Status].

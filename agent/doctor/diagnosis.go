@@ -43,7 +43,7 @@ func Diagnose(o Observations) Diagnosis {
 	}
 	atWork := len(all) == 0
 	lesser := slices.Concat(tooOld(r), differences(r), clocks(r), warned(f, all), rollouts(f, r), openPaths(f),
-		duplicateNames(r), systems(r), certificates(r), disks(r), backups(r))
+		duplicateNames(r), systems(r), certificates(r), access(r), disks(r), backups(r))
 	all = append(all, feasible(lesser, d.Outage)...)
 	all = append(all, unexplained(f, d.Outage, all)...)
 	if !f.askerIsolated(known) { // an isolated board has only the warnings from before it was cut off

@@ -45,6 +45,7 @@ var localChecks = map[string]string{
 	"clock":        "only doctor measures the clocks against each other",
 	"port/remote":  "it is about the path from one laptop",
 	"profile":      "the command finds it where no agent answers, and the others see an offline board",
+	"roles":        "only doctor reads etcd's users, because each such read is an entry in the raft log",
 	"secret":       "only boards that hear a stranger report it, and a board of the fleet with another secret is offline",
 	"silent":       "it is about one of doctor's own questions",
 }

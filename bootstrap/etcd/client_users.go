@@ -2,8 +2,6 @@ package etcd
 
 import (
 	"context"
-	"crypto/rand"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"slices"
@@ -17,7 +15,6 @@ import (
 	"google.golang.org/grpc/metadata"
 
 	"muster/bootstrap/etcd/internal/login"
-	"muster/internal/problem"
 )
 
 // Grant lets a user read or write a range of keys.
@@ -33,6 +30,32 @@ type User struct {
 	Name   string
 	Admin  bool // has the role root, and may do everything
 	Grants []Grant
+}
+
+// Lacks returns those of the permissions that no single grant of the user covers.
+func (u User) Lacks(grants []Grant) (lacks []Grant) {
+	if u.Admin {
+		return nil
+	}
+	for _, g := range grants {
+		for _, has := range u.Grants {
+			if has.spans(g) {
+				g.Read = g.Read && !has.Read
+				g.Write = g.Write && !has.Write
+			}
+		}
+		if g.Read || g.Write {
+			lacks = append(lacks, g)
+		}
+	}
+	return lacks
+}
+
+// spans reports whether g's range has all keys of the other's.
+func (g Grant) spans(other Grant) bool {
+	from, end := g.keys()
+	otherFrom, otherEnd := other.keys()
+	return from <= otherFrom && (end == open || otherEnd != open && otherEnd <= end)
 }
 
 const (
@@ -87,7 +110,7 @@ func (c *Client) setUser(ctx context.Context, name, password string, grants []Gr
 	*roles = append(*roles, has...)
 	switch {
 	case errors.Is(err, rpctypes.ErrUserNotFound):
-		_, err = c.c.UserAddWithOptions(ctx, name, password, &clientv3.UserAddOptions{NoPassword: password == ""})
+		err = c.addUser(ctx, name, password)
 	case err != nil || password == "" || match == login.PasswordSame:
 	case match == login.PasswordOther:
 		_, err = c.c.UserChangePassword(ctx, name, password)
@@ -102,7 +125,7 @@ func (c *Client) setUser(ctx context.Context, name, password string, grants []Gr
 		return fmt.Errorf("cannot set up etcd user %s: %w", name, err)
 	}
 	if len(grants) > 0 {
-		if err := c.setRole(ctx, name, grants); err != nil {
+		if err := c.access().setRole(ctx, name, grants); err != nil {
 			return fmt.Errorf("cannot set up etcd role %s: %w", name, err)
 		}
 		*roles = append(*roles, name)
@@ -119,11 +142,16 @@ func (c *Client) setUser(ctx context.Context, name, password string, grants []Gr
 	return nil
 }
 
-func (c *Client) setRole(ctx context.Context, name string, grants []Grant) error {
-	if _, err := c.c.RoleAdd(ctx, name); err != nil && !errors.Is(err, rpctypes.ErrRoleAlreadyExist) {
+func (c *Client) addUser(ctx context.Context, name, password string) error {
+	_, err := c.c.UserAddWithOptions(ctx, name, password, &clientv3.UserAddOptions{NoPassword: password == ""})
+	return err
+}
+
+func (a accessControl) setRole(ctx context.Context, name string, grants []Grant) error {
+	if err := a.addRole(ctx, name); err != nil {
 		return err
 	}
-	has, err := c.c.RoleGet(ctx, name)
+	has, err := a.RoleGet(ctx, name)
 	if err != nil {
 		return err
 	}
@@ -134,7 +162,7 @@ func (c *Client) setRole(ctx context.Context, name string, grants []Grant) error
 		if replaced || slices.ContainsFunc(has.Perm, func(p *authpb.Permission) bool { return grantOf(p) == g }) {
 			continue
 		}
-		if _, err := c.c.RoleGrantPermission(ctx, name, from, end, g.permission()); err != nil {
+		if _, err := a.RoleGrantPermission(ctx, name, from, end, g.permission()); err != nil {
 			return err
 		}
 	}
@@ -146,7 +174,7 @@ func (c *Client) setRole(ctx context.Context, name string, grants []Grant) error
 		if wanted {
 			continue
 		}
-		if _, err := c.c.RoleRevokePermission(ctx, name, string(p.Key), string(p.RangeEnd)); err != nil {
+		if _, err := a.RoleRevokePermission(ctx, name, string(p.Key), string(p.RangeEnd)); err != nil {
 			return err
 		}
 	}
@@ -201,35 +229,39 @@ func (c *Client) removeUser(ctx context.Context, name string) error {
 	if _, err := c.c.UserDelete(ctx, name); err != nil && !errors.Is(err, rpctypes.ErrUserNotFound) {
 		return fmt.Errorf("cannot remove user %s from etcd: %w", name, err)
 	}
-	if _, err := c.c.RoleDelete(ctx, name); err != nil && !errors.Is(err, rpctypes.ErrRoleNotFound) {
+	if err := c.access().removeRole(ctx, name); err != nil {
 		return fmt.Errorf("cannot remove role %s from etcd: %w", name, err)
 	}
 	return nil
 }
 
-// AccessOn reports whether etcd's access control is on.
-func (c *Client) AccessOn(ctx context.Context) (bool, error) {
-	status, err := retried(ctx, c, c.timeout, c.c.AuthStatus)
-	if err != nil {
-		return false, fmt.Errorf("cannot check whether access control is on: %w", err)
-	}
-	return status.Enabled, nil
-}
-
 // Users returns whom etcd's access control knows, by name.
 func (c *Client) Users(ctx context.Context) (users []User, err error) {
-	ctx, cancel := context.WithTimeout(ctx, accessCalls*c.timeout)
-	defer cancel()
-	list, err := c.c.UserList(ctx)
+	list, err := retried(ctx, c, c.timeout, c.c.UserList)
 	if err != nil {
 		return nil, fmt.Errorf("cannot list the users of etcd: %w", err)
 	}
 	for _, name := range list.Users {
-		user, err := c.c.UserGet(ctx, name)
+		user, err := c.User(ctx, name)
 		if err != nil {
-			return nil, fmt.Errorf("cannot read the roles of etcd user %s: %w", name, err)
+			return nil, err
 		}
+		users = append(users, user)
+	}
+	return users, nil
+}
+
+// User returns what a user may do, through all of its roles. A user that does not exist may do nothing.
+func (c *Client) User(ctx context.Context, name string) (User, error) {
+	return retried(ctx, c, accessCalls*c.timeout, func(ctx context.Context) (User, error) {
 		u := User{Name: name}
+		user, err := c.c.UserGet(ctx, name)
+		if errors.Is(err, rpctypes.ErrUserNotFound) {
+			return u, nil
+		}
+		if err != nil {
+			return User{}, fmt.Errorf("cannot read the roles of etcd user %s: %w", name, err)
+		}
 		for _, role := range user.Roles {
 			if role == adminRole {
 				u.Admin = true
@@ -237,83 +269,14 @@ func (c *Client) Users(ctx context.Context) (users []User, err error) {
 			}
 			has, err := c.c.RoleGet(ctx, role)
 			if err != nil {
-				return nil, fmt.Errorf("cannot read the permissions of etcd role %s: %w", role, err)
+				return User{}, fmt.Errorf("cannot read the permissions of etcd role %s: %w", role, err)
 			}
 			for _, p := range has.Perm {
 				u.Grants = append(u.Grants, grantOf(p))
 			}
 		}
-		users = append(users, u)
-	}
-	return users, nil
-}
-
-// adminRole may do everything; etcd makes it by itself.
-const adminRole = "root"
-
-// EnableAccess switches etcd's access control on, unless that would shut this client out. It returns the password of the
-// user root, or "" if somebody else made that user. Several boards may call it at once, so a failure undoes nothing.
-func (c *Client) EnableAccess(ctx context.Context) (password string, err error) {
-	if err := c.converge(ctx, passwordCalls*c.timeout, c.checkAdmin); err != nil {
-		return "", fmt.Errorf("cannot enable access control: %w", err)
-	}
-	password = rand.Text()
-	made := false // in any attempt: its password is returned even if that attempt failed
-	err = c.converge(ctx, passwordCalls*c.timeout, func(ctx context.Context) error {
-		ours, err := c.enableAccess(ctx, password)
-		made = made || ours
-		return err
+		return u, nil
 	})
-	switch {
-	case err != nil && made:
-		return "", problem.RootPasswordLost.Remedy().For(fmt.Errorf("cannot enable access control: %w", err))
-	case err != nil:
-		return "", problem.TryAgain.Remedy().For(fmt.Errorf("cannot enable access control: %w", err))
-	case made:
-		return password, nil
-	}
-	return "", nil
-}
-
-// enableAccess also reports whether the user root was made with this password.
-func (c *Client) enableAccess(ctx context.Context, password string) (made bool, err error) {
-	roles, match, err := c.readUser(ctx, RootUser, password)
-	if errors.Is(err, rpctypes.ErrUserNotFound) {
-		_, err = c.c.UserAdd(ctx, RootUser, password)
-		made = err == nil
-	}
-	if err == nil && !slices.Contains(roles, adminRole) {
-		_, err = c.c.UserGrantRole(ctx, RootUser, adminRole)
-	}
-	if err == nil {
-		_, err = c.c.AuthEnable(ctx)
-	}
-	return made || match == login.PasswordSame, err
-}
-
-// checkAdmin returns an error unless this client's certificate names an administrator.
-func (c *Client) checkAdmin(ctx context.Context) error {
-	if c.files.CA == "" {
-		return errors.New("clients without a certificate would be locked out. Enable TLS first (etcd.tls in the profile)")
-	}
-	pair, err := tls.LoadX509KeyPair(c.files.Cert, c.files.Key)
-	if err != nil || pair.Leaf.Subject.CommonName == RootUser {
-		return err
-	}
-	name := pair.Leaf.Subject.CommonName
-	roles, _, err := c.readUser(ctx, name, "")
-	if err != nil && !errors.Is(err, rpctypes.ErrUserNotFound) || slices.Contains(roles, adminRole) {
-		return err
-	}
-	return problem.AccessShutsOut.Remedy(RootUser).For(fmt.Errorf("the user %q would be locked out", name))
-}
-
-// DisableAccess switches etcd's access control off. Users and roles stay.
-func (c *Client) DisableAccess(ctx context.Context) error {
-	if _, err := retried(ctx, c, c.timeout, c.c.AuthDisable); err != nil {
-		return fmt.Errorf("cannot disable access control: %w", err)
-	}
-	return nil
 }
 
 // readUser returns a user's roles and, unless password is "", how the user's password compares.
@@ -330,10 +293,6 @@ func (c *Client) readUser(ctx context.Context, name, password string) ([]string,
 	}
 	if answer := trailer.Get(login.PasswordAnswer); len(answer) > 0 {
 		return user.Roles, login.PasswordMatch(answer[0]), nil
-	}
-	// A member of 0.1.0 or older ignores the question.
-	if _, err := c.c.Authenticate(ctx, name, password); err == nil {
-		return user.Roles, login.PasswordSame, nil
 	}
 	return user.Roles, login.PasswordUnknown, nil
 }

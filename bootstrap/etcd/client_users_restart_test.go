@@ -53,15 +53,12 @@ func TestChangesOfAccessOutlastARestart(t *testing.T) {
 	mustHave("a new user", broken().SetUser(ctx, "web", "", web.Grants), web)
 	mustHave("a user that is replaced keeps its role", broken().SetUser(ctx, "web", "secret", nil), web)
 	mustHave("a removal", broken().RemoveUser(ctx, "web"))
-	password, err := broken().EnableAccess(ctx)
+	_, err := broken().EnableAccess(ctx, nil)
 	mustHave("access on", err, User{Name: RootUser, Admin: true})
-	if _, err := sound.c.Authenticate(ctx, RootUser, password); err != nil {
-		t.Errorf("root's password: %v", err)
-	}
-	if err := broken().DisableAccess(ctx); err != nil {
+	if err := broken().DisableAccess(ctx, nil); err != nil {
 		t.Error(err)
 	}
-	if on, err := broken().AccessOn(ctx); on || err != nil {
-		t.Errorf("access control is on: %t, %v", on, err)
+	if state, err := broken().Access(ctx); state != AccessOff || err != nil {
+		t.Errorf("access control: %v, %v", state, err)
 	}
 }

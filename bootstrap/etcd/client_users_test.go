@@ -35,13 +35,10 @@ func TestUsers(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	password, err := admin.EnableAccess(t.Context())
-	if err != nil || password == "" {
-		t.Fatalf("password %q, %v", password, err)
+	if _, err := admin.EnableAccess(t.Context(), nil); err != nil {
+		t.Fatal(err)
 	}
-	if on, err := admin.AccessOn(t.Context()); !on || err != nil {
-		t.Errorf("on: %t, %v", on, err)
-	}
+	wantAccess(t, admin, AccessOn)
 	users, err := admin.Users(t.Context())
 	want := []User{{Name: "root", Admin: true}, {Name: "web", Grants: []Grant{{Prefix: "app/", Read: true, Write: true},
 		{Prefix: "config/", Read: true}}}}
@@ -57,7 +54,7 @@ func TestUsers(t *testing.T) {
 	if _, err := app.c.Get(t.Context(), "config/", clientv3.WithPrefix()); err != nil {
 		t.Errorf("read config/: %v", err)
 	}
-	if _, err := app.EnableAccess(t.Context()); err == nil {
+	if _, err := app.EnableAccess(t.Context(), nil); err == nil {
 		t.Error("an application may switch access control on")
 	}
 	if err := admin.RemoveUser(t.Context(), "web"); err != nil {
@@ -69,10 +66,10 @@ func TestUsers(t *testing.T) {
 	if _, err := app.c.Put(t.Context(), "app/a", "2"); err == nil {
 		t.Error("a user that was removed still writes")
 	}
-	if again, err := admin.EnableAccess(t.Context()); again != "" || err != nil {
-		t.Errorf("switched on again: %q, %v; want no new password", again, err)
+	if _, err := admin.EnableAccess(t.Context(), nil); err != nil {
+		t.Errorf("switched on again: %v", err)
 	}
-	if err := admin.DisableAccess(t.Context()); err != nil {
+	if err := admin.DisableAccess(t.Context(), nil); err != nil {
 		t.Error(err)
 	}
 	put(t, app, "b", "1")
@@ -83,12 +80,10 @@ func TestEnableAccessShutsNobodyOut(t *testing.T) {
 	cs := members(t, 1, TLSFiles{})
 	spawnAll(t, cs)
 	c := dial(t, cs...)
-	if password, err := c.EnableAccess(t.Context()); err == nil || password != "" {
-		t.Errorf("%q, %v; want an error and no password", password, err)
+	if _, err := c.EnableAccess(t.Context(), nil); err == nil {
+		t.Error("no error")
 	}
-	if on, err := c.AccessOn(t.Context()); on || err != nil {
-		t.Errorf("access control is on: %t, %v", on, err)
-	}
+	wantAccess(t, c, AccessPending)
 	if users, err := c.Users(t.Context()); err != nil || len(users) > 0 {
 		t.Errorf("users that are left: %+v, %v", users, err)
 	}
@@ -137,14 +132,13 @@ func TestSeveralBoardsSetOneUserAtOnce(t *testing.T) {
 func TestRepeatedSetupChangesNothing(t *testing.T) {
 	t.Parallel()
 	g := newOpenCluster(t, 3)
-	setUp := func() (rootPasswords []string, revision uint64) {
+	setUp := func() (revision uint64) {
 		var boards sync.WaitGroup
-		rootPasswords = make([]string, 3)
-		for i := range rootPasswords {
+		for range 3 {
 			boards.Go(func() {
 				err := g.admin.SetUser(soon(t), "web", "secret", webGrants)
 				if err == nil {
-					rootPasswords[i], err = g.admin.EnableAccess(soon(t))
+					_, err = g.admin.EnableAccess(soon(t), []Application{{Name: "web"}})
 				}
 				if err != nil {
 					t.Error(err)
@@ -156,16 +150,12 @@ func TestRepeatedSetupChangesNothing(t *testing.T) {
 		if err != nil || !status.Enabled {
 			t.Fatalf("access control: %v, %v", status, err)
 		}
-		return slices.DeleteFunc(rootPasswords, func(p string) bool { return p == "" }), status.AuthRevision
+		return status.AuthRevision
 	}
-	shown, before := setUp()
-	if len(shown) != 1 {
-		t.Fatalf("%d boards show a password of root, want one", len(shown))
-	}
-	g.must(failure(g.admin.c.Authenticate(soon(t), RootUser, shown[0])))
+	before := setUp()
 	ctx := g.with(g.logIn(0, "secret"))
-	if shown, after := setUp(); len(shown) > 0 || after != before {
-		t.Errorf("the second time showed %d passwords and made %d changes", len(shown), after-before)
+	if after := setUp(); after != before {
+		t.Errorf("the second time made %d changes", after-before)
 	}
 	g.must(g.work(ctx, 0))
 }
@@ -183,25 +173,43 @@ func TestUserGetsAPasswordAndKeepsItsRoles(t *testing.T) {
 		})
 	}
 	boards.Wait()
-	g.must(failure(g.admin.EnableAccess(soon(t))))
+	g.must(failure(g.admin.EnableAccess(soon(t), nil)))
 	g.must(g.work(g.with(g.logIn(0, "secret")), 0))
 }
 
-// interruptedAuth loses the answer to AuthEnable.
+// interruptedAuth loses the answer to AuthStatus.
 type interruptedAuth struct{ clientv3.Auth }
 
-func (interruptedAuth) AuthEnable(context.Context) (*clientv3.AuthEnableResponse, error) {
+func (interruptedAuth) AuthStatus(context.Context) (*clientv3.AuthStatusResponse, error) {
 	return nil, context.DeadlineExceeded
 }
 
 func TestFailedEnableAccessSwitchesNothingOff(t *testing.T) {
 	t.Parallel()
 	g := newGuardedCluster(t, 1)
-	g.admin.c.Auth = interruptedAuth{g.admin.c.Auth}
-	if _, err := g.admin.EnableAccess(soon(t)); err == nil {
+	sound := g.admin.c.Auth
+	g.admin.c.Auth = interruptedAuth{sound}
+	if _, err := g.admin.EnableAccess(soon(t), nil); err == nil {
 		t.Error("no error")
 	}
-	if on, err := g.admin.AccessOn(soon(t)); !on || err != nil {
-		t.Errorf("access control is on: %t, %v", on, err)
+	g.admin.c.Auth = sound
+	wantAccess(t, g.admin, AccessOn)
+}
+
+func TestPermissionsThatAUserLacks(t *testing.T) {
+	rw := func(prefix string) Grant { return Grant{Prefix: prefix, Read: true, Write: true} }
+	for name, c := range map[string]struct{ before, after, lost []Grant }{
+		"the same":           {[]Grant{rw("app/")}, []Grant{rw("app/")}, nil},
+		"a wider prefix":     {[]Grant{rw("app/a/")}, []Grant{rw("app/")}, nil},
+		"all keys":           {[]Grant{rw("app/"), rw("\xff")}, []Grant{rw("")}, nil},
+		"a narrower prefix":  {[]Grant{rw("app/")}, []Grant{rw("app/a/")}, []Grant{rw("app/")}},
+		"all keys no longer": {[]Grant{rw("")}, []Grant{rw("app/")}, []Grant{rw("")}},
+		"one of two":         {[]Grant{rw("a/"), rw("b/")}, []Grant{rw("b/")}, []Grant{rw("a/")}},
+		"only reading stays": {[]Grant{rw("a/")}, []Grant{{Read: true}}, []Grant{{Prefix: "a/", Write: true}}},
+		"in two grants":      {[]Grant{rw("a/")}, []Grant{{Read: true}, {Prefix: "a", Write: true}}, nil},
+	} {
+		if got := (User{Grants: c.after}).Lacks(c.before); !slices.Equal(got, c.lost) {
+			t.Errorf("%s: %+v, want %+v", name, got, c.lost)
+		}
 	}
 }

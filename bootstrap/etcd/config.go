@@ -67,6 +67,9 @@ type Config struct {
 	// any certificate of the CA will do, a client's too.
 	PeerName string `json:"peer_name,omitempty"`
 
+	// Access lets the server settle access control before it serves clients; nil means that it stays as it is.
+	Access *AccessSetup `json:"access,omitempty"`
+
 	// Gateway: clients may also speak JSON over HTTP at the client port.
 	Gateway bool `json:"gateway,omitempty"`
 

@@ -16,6 +16,10 @@ type Remaking struct {
 	Least int64
 	// Server describes the new member: Dir, which must not exist, Name, PeerURL, Token, certificates and memory.
 	Server Config
+	// AccessOff is the owner's last choice, which overrides the one in the data.
+	AccessOff bool
+	// Applications names those that have a working certificate.
+	Applications []string
 }
 
 // Leap is the distance between the first revisions of two generations. Lost writes had higher revisions than the
@@ -28,9 +32,10 @@ const Leap = 1_000_000_000_000
 // server that listens only on loopback applies the rest of the log. Some of the last entries may never have been
 // acknowledged. They are kept too, because no client has had an answer for them.
 //
-// Leases, users and roles are kept. Revisions begin at the next multiple of [Leap], and history before that counts as
-// compacted. Alarms are dropped, and a loose file is defragmented. A snapshot has no log, and is taken as
-// it is. Remake returns the new revision. After an error Dir is incomplete and must be removed.
+// Leases, users and roles are kept. With TLS, access control is on unless the owner has turned it off. Revisions begin
+// at the next multiple of [Leap], and history before that counts as compacted. Alarms are dropped, and a loose file is
+// defragmented. A snapshot has no log, and is taken as it is. Remake returns the new revision. After an error Dir is
+// incomplete and must be removed.
 func (a Apart) Remake(ctx context.Context, r Remaking) (revision int64, err error) {
 	made, err := a.RemakeRevisions(ctx, r)
 	return made.First, err
@@ -67,6 +72,7 @@ func (a Apart) RemakeRevisions(ctx context.Context, r Remaking) (made Remade, er
 	}
 	// Free pages would count against the quota of the new member, and of each that copies its file.
 	c.Token, c.Defragment = "", Loose(want.Size, want.InUse)
+	c.Access = &AccessSetup{Recovering: true, Off: r.AccessOff, Applications: r.Applications}
 	if err := a.serveOnce(ctx, c, func(string) error { return nil }); err != nil {
 		return made, err
 	}

@@ -111,6 +111,8 @@ type message struct {
 	Congested bool                 `json:"congested,omitempty"`
 	Found     *jobResult           `json:"found,omitempty"`
 
+	AccessPending bool `json:"access_pending,omitempty"`
+
 	Space   bootstrap.LocalSpace `json:"space,omitzero"`
 	Alarmed bool                 `json:"alarmed,omitempty"`
 	Load    bootstrap.Load       `json:"load,omitzero"`

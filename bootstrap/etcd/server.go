@@ -114,8 +114,9 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 	// The failover comes last: a call that waits for admission has not turned to the leader yet.
 	calls := failover.New()
 	users, database := login.New(calls), newStopGuard()
-	cfg.GRPCAdditionalServerOptions = slices.Concat(database.options(), clients.options(), users.Options(),
-		gate.Options(), calls.Options(), []grpc.ServerOption{grpc.NumStreamWorkers(callWorkers)})
+	access := newAccessGate()
+	cfg.GRPCAdditionalServerOptions = slices.Concat(database.options(), clients.options(), access.options(),
+		users.Options(), gate.Options(), calls.Options(), []grpc.ServerOption{grpc.NumStreamWorkers(callWorkers)})
 	if c.Gateway {
 		cfg.UserHandlers = memlimit.LimitJSON(int64(cfg.MaxRequestBytes))
 	}
@@ -198,6 +199,7 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 	}
 	database.attach(e.Server)
 	gate.Start(e.Server, load.shedder.CloseStalled)
+	go access.settle(ctx, c, e.Server, lg)
 	go users.Run(ctx, e.Server)
 	go calls.Run(ctx, failover.MemberOf(e.Server))
 	private, err := embedded.PrivateFieldsOf(e.Server)
@@ -211,7 +213,7 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 				exit(r.stopped(CodeFatal, unsupportedEtcd(err)))
 			}
 		}}
-	return superviseServer(ctx, c, e, clients, load, h, seen.haveLog, r, lg)
+	return superviseServer(ctx, c, e, clients, load, h, access.open, seen.haveLog, r, lg)
 }
 
 // hooks are a running server's private fields, and the readers of its log lines.
@@ -228,7 +230,7 @@ func unsupportedEtcd(err error) string {
 
 // superviseServer reports that the server has started, launches its background tasks, and returns the exit code.
 func superviseServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientConns, load *loadWatch, h hooks,
-	haveLog bool, r *reporter, lg *zap.Logger) int {
+	serving <-chan struct{}, haveLog bool, r *reporter, lg *zap.Logger) int {
 	member, cluster := e.Server.MemberID().String(), e.Server.Cluster().ID().String()
 	if why := idMismatch(c, member, cluster); why != "" {
 		return r.stopped(CodeForeignIDs, why)
@@ -241,7 +243,7 @@ func superviseServer(ctx context.Context, c Config, e *embed.Etcd, clients *clie
 	// The agent never repeats a first start that was reported, so the log must have the founders by then.
 	for !haveLog && c.State == embed.ClusterStateFlagNew && syncedIndex() == 0 {
 		if h.verify(); !waited(ctx, e, time.After(2*time.Millisecond)) {
-			return awaitExit(ctx, e, r, lg, nil, func() {})
+			return awaitExit(ctx, e, r, lg, nil, serving, func() {})
 		}
 	}
 	list := serverMembers(e.Server)
@@ -271,21 +273,20 @@ func superviseServer(ctx context.Context, c Config, e *embed.Etcd, clients *clie
 		r.send(message{Event: EventReady, Member: member, Cluster: cluster})
 		close(readyReported)
 	}
-	return awaitExit(ctx, e, r, lg, intact, reportReady)
+	return awaitExit(ctx, e, r, lg, intact, serving, reportReady)
 }
 
-// awaitExit waits until the server is ready, reports that, and waits for its end, or for
+// awaitExit waits until serving is closed, reports that the server is ready, and waits for its end, or for
 // the news on intact that its data differs from its peers'.
 func awaitExit(ctx context.Context, e *embed.Etcd, r *reporter, lg *zap.Logger, intact <-chan error,
-	reportReady func()) int {
+	serving <-chan struct{}, reportReady func()) int {
 	// Before it is ready, a server has no leadership to hand over; and embed's
 	// Close would not return (etcd issue 9533), so it is never called.
 	stop := e.Server.HardStop
-	readyc := e.Server.ReadyNotify()
 	for {
 		select {
-		case <-readyc:
-			readyc, stop = nil, e.Server.Stop
+		case <-serving:
+			serving, stop = nil, e.Server.Stop
 			reportReady()
 		case <-ctx.Done():
 			if !within(stopLimit, stop) {

@@ -36,7 +36,7 @@ func newGuardedCluster(t *testing.T, n int) *guardedCluster {
 	t.Helper()
 	g := newOpenCluster(t, n)
 	g.must(g.admin.SetUser(soon(t), "web", "secret", webGrants))
-	g.must(failure(g.admin.EnableAccess(soon(t))))
+	g.must(failure(g.admin.EnableAccess(soon(t), nil)))
 	return g
 }
 
@@ -165,9 +165,9 @@ func TestLoginLastsInAnOpenStream(t *testing.T) {
 	watches, err := pb.NewWatchClient(g.conns[0]).Watch(g.with(g.logIn(0, "secret")))
 	g.must(err)
 	g.must(addWatch(watches))
-	g.must(g.admin.DisableAccess(soon(t)))
+	g.must(g.admin.DisableAccess(soon(t), nil))
 	g.must(addWatch(watches))
-	g.must(failure(g.admin.EnableAccess(soon(t))))
+	g.must(failure(g.admin.EnableAccess(soon(t), nil)))
 	g.must(addWatch(watches))
 	g.must(g.admin.SetUser(soon(t), "web", "another", nil))
 	if addWatch(watches) == nil {
@@ -248,8 +248,8 @@ func TestLoginIsRenewedOnce(t *testing.T) {
 	stale := g.with(g.logIn(0, "secret"))
 	g.must(g.admin.SetUser(soon(t), "web", "another", nil))
 	valid := g.with(g.logIn(0, "another"))
-	g.must(g.admin.DisableAccess(soon(t)))
-	g.must(failure(g.admin.EnableAccess(soon(t))))
+	g.must(g.admin.DisableAccess(soon(t), nil))
+	g.must(failure(g.admin.EnableAccess(soon(t), nil)))
 	entries := func() uint64 {
 		s, err := g.admin.c.Status(soon(t), g.configs[0].ClientURL)
 		g.must(err)

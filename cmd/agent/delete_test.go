@@ -42,7 +42,7 @@ func TestDelete(t *testing.T) {
 		{"delete --yes --timeout 1ns logs/", exit.Timeout, "nothing was changed", 4},
 		{"delete --check --compact logs/", exit.Done, `Found 2 keys with the prefix "logs/"`, 4},
 		{"delete --yes logs/*", exit.Done, "without wildcards", 4},
-		{"access on", exit.Done, "can no longer read or write any key: web\n", 4},
+		{"access on", exit.Done, "cannot read or write any key: web\n", 4},
 		{"delete --yes logs/", exit.Done, undo, 2},
 		{undo + " --yes", exit.Done, "2 deleted keys restored", 4},
 		{"delete --yes -o json logs/", exit.Done, `"deleted": 2`, 2},

@@ -38,7 +38,7 @@ var (
 		`etcdutl|events|expel|explain|forget|leave|members|page|profile|recover|restore|rollout|rotate|salvage|` +
 		`snapshot|status|version|wait|yield)\b`)
 	// asksNothing matches the commands that change the fleet without a question, as their help says.
-	asksNothing = regexp.MustCompile(`^agent (cert (issue|revoke)|access on)|etcdctl .*(del|auth disable)\b`)
+	asksNothing = regexp.MustCompile(`^agent (cert (issue|revoke)|access (on|off))|etcdctl .*del\b`)
 	// prefix leaves the command as it is, and only chooses its board and its user.
 	prefix = regexp.MustCompile(`^(ssh BOARD )?(sudo )?`)
 )
@@ -47,12 +47,15 @@ var (
 var runElsewhere = map[string]struct{ file, words string }{
 	"agent adopt --profile FILE --yes": {"integration/containers/adopt_started_test.go", "--profile lab.yaml --yes"},
 	"agent adopt --undo --yes":         {"integration/containers/adopt_started_test.go", "agent adopt --undo --yes"},
-	"agent etcdctl user passwd root":   {"integration/scenarios/secrets/access_test.go", "agent etcdctl user passwd root"},
-	"agent reboot":                     {"integration/containers/rollout_reboot_test.go", `"agent", "reboot")`},
-	"systemctl reboot":                 {"integration/containers/power.go", `"systemctl", "reboot")`},
-	"dmesg":                            {"integration/emulated/memory_test.go", `Must("dmesg`},
-	"ip link set lo up":                {"integration/scenarios/diagnosis/doctor_test.go", `"ip", "link", "set", "lo", "up"`},
-	"make deb":                         {"integration/containers/package_test.go", "packaging/release.sh"},
+	"agent etcdctl --user root auth disable": {"integration/scenarios/secrets/access_test.go",
+		`"--user", "root:secret", "auth", "disable"`},
+	"agent etcdctl user revoke-role %s root": {"integration/scenarios/secrets/access_default_test.go",
+		"agent etcdctl user revoke-role web root"},
+	"agent reboot":      {"integration/containers/rollout_reboot_test.go", `"agent", "reboot")`},
+	"systemctl reboot":  {"integration/containers/power.go", `"systemctl", "reboot")`},
+	"dmesg":             {"integration/emulated/memory_test.go", `Must("dmesg`},
+	"ip link set lo up": {"integration/scenarios/diagnosis/doctor_test.go", `"ip", "link", "set", "lo", "up"`},
+	"make deb":          {"integration/containers/package_test.go", "packaging/release.sh"},
 
 	"agent upgrade /var/lib/muster-upgrade/muster_%s.deb": {"integration/containers/rollout_probation_test.go", `hint+" --yes"`},
 	"agent card":                    {"integration/containers/cards_day_one_test.go", `"agent card --yes"`},

@@ -3,7 +3,6 @@ package fleet
 import (
 	"context"
 	"fmt"
-	"os"
 	"slices"
 
 	"muster/integration/atonce"
@@ -59,9 +58,6 @@ func (f *Fleet) Found(p Profile, on ...*boards.Board) (Profile, Roles) {
 		}
 		return outside.Settled(p.Voters, len(on)-p.Voters)(said)
 	})
-	if os.Getenv(accessEnv) != "" && !p.NoTLS {
-		f.Must(c.Leader, "agent", "access", "on")
-	}
 	return p, c
 }
 
@@ -113,6 +109,3 @@ func Without(on []*boards.Board, not ...*boards.Board) []*boards.Board {
 	}
 	return rest
 }
-
-// accessEnv runs every scenario that founds its fleet by Found with etcd's access control on.
-const accessEnv = "MUSTER_ACCESS"

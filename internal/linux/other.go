@@ -45,3 +45,9 @@ func CopyTerminalSize(_, _ *os.File)         {}
 func ProcessOutput(*os.File)                 {}
 func ResumeOutput(*os.File)                  {}
 func Interrupts(*os.File, []byte) bool       { return false }
+
+// ShareWithUser fails.
+func ShareWithUser(*os.File, int) error { return errors.ErrUnsupported }
+
+// RemoveACL does nothing.
+func RemoveACL(*os.File) error { return nil }

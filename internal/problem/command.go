@@ -123,7 +123,7 @@ func (c Command) destroys() bool {
 	case c.Has("--check", "--cancel", "--missing", "--help"):
 		return false
 	case c.Program == "etcdctl", c.Verb == "etcdctl":
-		return c.Has("compact", "del", "remove", "disarm", "migrate", "disable", "passwd", "downgrade")
+		return c.Has("compact", "del", "remove", "disarm", "migrate", "disable", "passwd", "downgrade", "revoke-role")
 	case c.Program == "journalctl":
 		return slices.ContainsFunc(c.Args, func(arg string) bool { return strings.HasPrefix(arg, "--vacuum") })
 	case c.Program == "systemctl":

@@ -53,11 +53,11 @@ var (
 	IssueAgain = cause("certificate/ends",
 		"issue a new certificate:  agent cert issue {NAME} --out {DIR}{FLAGS}\nthen copy the new files to the "+
 			"machine where {NAME} runs").graded(Weak)
+	ExpiryClock = cause("certificate/days", "set the clock that is wrong, and run the command again. `agent doctor` "+
+		"names the boards whose clocks are not synchronized")
 	RevokeUnused = cause("certificate/unused", "[if or] if {NAME} is no longer in use:  agent cert revoke {NAME}")
 
-	AccessRefused    = refusal("access")
-	UpgradeForAccess = cause("access/older", "upgrade these boards first: {BOARDS}")
-	GrantRoles       = cause("access/no-roles", "grant access with `agent cert issue NAME --role PREFIX:rw --out "+
-		"DIR`. The roles also apply to that user's existing certificates\n[if or] to give all applications full "+
-		"access again, run `agent access off`")
+	AccessRefused = refusal("access")
+	GrantRoles    = cause("access/no-roles", "grant access with `agent cert issue NAME --role PREFIX:rw --out "+
+		"DIR`. The roles also apply to that user's existing certificates")
 )

@@ -102,7 +102,7 @@ func runOne(s scenario) outcome {
 	// Several stages run a scenario with different settings. Go finds only the latest result for the same arguments, so
 	// the settings become an argument: a pattern that matches no test.
 	settings := ""
-	for _, name := range []string{testtier.SpeedEnv, testbuild.BeforeEnv, "MUSTER_ACCESS", "MUSTER_SUITE"} {
+	for _, name := range []string{testtier.SpeedEnv, testbuild.BeforeEnv, "MUSTER_SUITE"} {
 		if value := os.Getenv(name); value != "" {
 			settings += regexp.QuoteMeta(name + "=" + value + ";")
 		}

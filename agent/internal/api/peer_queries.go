@@ -29,8 +29,9 @@ type PeerQuery struct {
 	Refused *problem.Fields     `json:"refused,omitempty"` // the fields of Refusal; older versions send none
 	Probe   bool                `json:"probe,omitempty"`   // queryAsk: send a survey after the report
 	Survey  *control.Survey     `json:"survey,omitempty"`
-	// The receiver applies the certificates before it answers.
+	// The receiver stores the certificates and the choice about access control before it answers.
 	Certificates applications.Register `json:"certificates,omitempty"`
+	Access       control.AccessChoice  `json:"access,omitzero"`
 }
 
 // PeerQueries is the message kind of [PeerQuery].

@@ -31,6 +31,10 @@ func (s *Server) Survey(ctx context.Context) (control.Reports, error) {
 	if _, err := s.awaitView(); err != nil {
 		return control.Reports{}, err
 	}
+	audit := make(chan *control.AccessAudit, 1)
+	auditing, endAudit := context.WithTimeout(ctx, surveyTimeout)
+	defer endAudit()
+	go func() { audit <- s.auditAccess(auditing) }()
 	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
 	defer cancel()
 	answer := make(chan clusterAnswer, 1)
@@ -65,7 +69,11 @@ func (s *Server) Survey(ctx context.Context) (control.Reports, error) {
 	}
 	cancel()
 	out := s.view.Load().Surveyed(reports, silent, s.Report(), surveys)
-	out.Distress, out.Status = <-calls, new(s.statusWith(<-answer))
+	cluster := <-answer
+	out.Distress, out.Status = <-calls, new(s.statusWith(cluster))
+	if cluster.quorum {
+		out.Access = <-audit
+	}
 	return out, nil
 }
 

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"muster/agent/applications"
 	"muster/agent/control"
 	"muster/agent/statedir"
 	"muster/bootstrap"
@@ -22,7 +21,9 @@ const (
 )
 
 // Reports collects a report from every living board, so that the owner can inspect the whole fleet from any one.
-func (s *Server) Reports(ctx context.Context) (control.Reports, error) { return s.askAll(ctx, nil) }
+func (s *Server) Reports(ctx context.Context) (control.Reports, error) {
+	return s.ask(ctx, PeerQuery{})
+}
 
 // Report describes this board. It must not be called before the first Publish.
 func (s *Server) Report() control.Report {
@@ -75,14 +76,15 @@ func (v *View) strangers() (texts, addresses []string) {
 	return texts, addresses
 }
 
-// askAll is like Reports, and sends certificates with the question. Each board merges them before it answers.
-func (s *Server) askAll(ctx context.Context, certificates applications.Register) (control.Reports, error) {
+// ask is like Reports, and sends the records in q with the question. Each board merges them before it answers.
+func (s *Server) ask(ctx context.Context, q PeerQuery) (control.Reports, error) {
 	if _, err := s.awaitView(); err != nil {
 		return control.Reports{}, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, questionTimeout)
 	defer cancel()
-	q := PeerQuery{Consult: queryAsk, Number: rand.Uint64(), Certificates: certificates}
+	q.Consult = queryAsk
+	q.Number = rand.Uint64()
 	reports, silent, err := s.queryAll(ctx, q, s.askReport)
 	if err != nil {
 		return control.Reports{}, err
@@ -168,4 +170,17 @@ func fileSystem(dir string) (free *int64, readOnly bool) {
 		return nil, v.ReadOnly
 	}
 	return &v.Free, v.ReadOnly
+}
+
+// olderBoards names the living boards that run the first release, which answers no questions.
+func (v *View) olderBoards() []string {
+	older := []string{}
+	names := bootstrap.BoardNames(v.State)
+	for _, p := range v.State.Peers {
+		if p.Alive && p.FirstRelease() {
+			older = append(older, names[p.ID])
+		}
+	}
+	slices.Sort(older)
+	return older
 }

@@ -43,7 +43,7 @@ func TestCommands_WhileVotersRestart(t *testing.T) {
 	}
 }
 
-// These commands need the answer of every living board. A closed port stands in for the restart of an agent, because a
+// A revocation needs the answer of every living board. A closed port stands in for the restart of an agent, because a
 // real restart only rarely falls into the moment of the question.
 func TestCommands_AskASilentBoardAgain(t *testing.T) {
 	testtier.Long(t)
@@ -51,16 +51,14 @@ func TestCommands_AskASilentBoardAgain(t *testing.T) {
 	f := fleet.New(t, 3)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
 	f.Must(c.Leader, "agent", "cert", "issue", "web", "--out", "/tmp/web")
-	for _, command := range []string{"access on", "cert revoke web"} {
-		c.Followers[0].BlockPorts("tcp", 7946)
-		var caller sync.WaitGroup
-		caller.Go(func() {
-			if out, why, code := c.Leader.Run(t.Context(), strings.Fields(command)...); code != 0 {
-				t.Errorf("%s: exit %d: %s%s", command, code, out, why)
-			}
-		})
-		time.Sleep(silence)
-		c.Followers[0].UnblockPorts()
-		caller.Wait()
-	}
+	c.Followers[0].BlockPorts("tcp", 7946)
+	var caller sync.WaitGroup
+	caller.Go(func() {
+		if out, why, code := c.Leader.Run(t.Context(), "cert", "revoke", "web"); code != 0 {
+			t.Errorf("exit %d: %s%s", code, out, why)
+		}
+	})
+	time.Sleep(silence)
+	c.Followers[0].UnblockPorts()
+	caller.Wait()
 }

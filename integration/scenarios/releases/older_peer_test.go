@@ -53,8 +53,7 @@ func TestOlderPeer_FromTheVersionBefore(t *testing.T) {
 	if strings.Contains(said, "did not respond") {
 		t.Errorf("it is called silent: %s", said)
 	}
-	f.AwaitAnswer(here, "cert revoke web", 1, old.Hostname, "older version")
-	f.AwaitAnswer(here, "access on", 5, old.Hostname, "older version")
+	f.AwaitAnswer(here, "cert revoke web", 1, old.Hostname, "not confirmed")
 	f.AwaitAnswer(here, "rotate --yes", 5, old.Hostname+" (needs an upgrade", "cannot rotate the secret")
 	f.AwaitAnswer(here, "snapshot list", 0, "older version", old.Hostname)
 	f.AwaitAnswer(here, "recover --check --from "+old.Hostname, 5, old.Hostname+" runs an older version")
@@ -62,8 +61,7 @@ func TestOlderPeer_FromTheVersionBefore(t *testing.T) {
 
 	f.StopAgent(old)
 	f.Await("it is off", others, outside.SeesAlive(2))
-	f.AwaitAnswer(here, "cert revoke web", 1, old.Hostname, "older version")
-	f.AwaitAnswer(here, "access on", 5, old.Hostname, "older version")
+	f.AwaitAnswer(here, "cert revoke web", 1, old.Hostname, "not confirmed")
 
 	f.Start(old)
 	f.Await("it is upgraded", f.Boards(), outside.Settled(3, 0))

@@ -33,16 +33,16 @@ func TestAccessControl_OnAllBoardsAtOnce(t *testing.T) {
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
 	const setUp = "agent cert issue db --gateway --role db/:rw --for nobody && agent access on"
 	var revisions []string
-	for _, passwords := range []int{1, 0} {
-		said, err := atonce.Ask(f.Boards(), func(b *boards.Board) (string, error) {
+	for range 2 {
+		_, err := atonce.Ask(f.Boards(), func(b *boards.Board) (string, error) {
 			out, why, code := b.Exec(t.Context(), "sh", "-c", setUp)
 			if code != 0 {
 				return "", fmt.Errorf("board %d: exit %d: %s", b.Index, code, why)
 			}
 			return out, nil
 		})
-		if shown := strings.Count(strings.Join(said, ""), "shown only once"); err != nil || shown != passwords {
-			t.Fatalf("%d passwords of root were shown, want %d: %v", shown, passwords, err)
+		if err != nil {
+			t.Fatal(err)
 		}
 		for _, b := range f.Boards() {
 			const put = ". /var/lib/muster-certs/db/env && agent etcdctl --command-timeout=30s " + fleet.SlowLogin + " put "
@@ -56,30 +56,9 @@ func TestAccessControl_OnAllBoardsAtOnce(t *testing.T) {
 	if revisions[0] != revisions[1] {
 		t.Errorf("the second run changed users or roles: %q", revisions)
 	}
-	// The hint for a password of root that nobody has seen. It must leave the agents their access.
+	// Nobody has seen root's password. Setting one must leave the agents their access.
 	b := f.Boards()[0]
 	f.Must(b, "sh", "-c", `printf 'word\nword\n' | agent etcdctl user passwd root`)
 	f.Must(b, "agent", "etcdctl", "--command-timeout=30s", fleet.SlowLogin, "--user", "root:word", "user", "list")
 	f.Must(b, "agent", "access", "list")
-}
-
-// TestAccessControl_RecoveryFromBeforeIt: such a recovery opens all keys to every application, and must say so.
-func TestAccessControl_RecoveryFromBeforeIt(t *testing.T) {
-	f := fleet.New(t, 1)
-	b := f.Board(1)
-	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
-	f.Must(b, "agent", "cert", "issue", "web", "--role", "app/:r", "--out", "/tmp/web")
-	f.Must(b, "agent", "snapshot", "save", "/tmp/off.db")
-	f.Must(b, "agent", "access", "on")
-	f.Must(b, "agent", "snapshot", "save", "/tmp/on.db")
-	const warning = "Warning: access control is off"
-	if said := f.Must(b, "agent", "recover", "--check", "--replace", "--from", "/tmp/on.db"); strings.Contains(said, warning) {
-		t.Errorf("of a snapshot with access control: %s", said)
-	}
-	said := f.Must(b, "sh", "-c", "agent recover --yes --replace --from /tmp/off.db 2>&1")
-	if !strings.Contains(said, warning) || !strings.Contains(said, "`agent access on`") {
-		t.Fatalf("no warning: %s", said)
-	}
-	f.Must(b, "agent", "access", "on")
-	f.Must(b, "sh", "-c", "set -a; . /tmp/web/env; agent etcdctl get app/k && ! agent etcdctl put app/k v")
 }

@@ -80,10 +80,11 @@ func (r *Filter) Line(b []byte) {
 	delete(fields, zerolog.TimestampFieldName)
 
 	r.mu.Lock()
-	if level >= zerolog.WarnLevel && !ContainsAny(alwaysNoise, text) {
-		r.words = withError(text, fields)
+	words := withError(text, fields)
+	if level >= zerolog.WarnLevel && !ContainsAny(alwaysNoise, words) {
+		r.words = words
 	}
-	if level = displayLevel(level, text, r.phase); level == zerolog.WarnLevel && r.told.again(text, fields, time.Now()) {
+	if level = displayLevel(level, words, r.phase); level == zerolog.WarnLevel && r.told.again(text, fields, time.Now()) {
 		level = zerolog.DebugLevel
 	}
 	r.mu.Unlock()
@@ -205,6 +206,12 @@ var alwaysNoise = []string{
 	"rejecting member promote",
 	"rejecting member remove",
 	"rejecting promote learner",
+	// The agents look users and roles up, and several may add the same one at once. The caller gets the error.
+	"auth: role not found",
+	"auth: role already exists",
+	"auth: user not found",
+	"auth: user already exists",
+	"auth: user name is empty",
 	// Twice a minute for each board without a clock battery. etcd needs no common time.
 	"prober found high clock drift",
 }

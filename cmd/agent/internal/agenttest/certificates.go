@@ -34,7 +34,8 @@ func (f *Issuer) IssueCertificate(_ context.Context, app control.Application) (c
 	if files == nil {
 		files = map[string][]byte{"key.pem": []byte("k")}
 	}
-	return control.Issued{Dir: "/var/lib/muster-certs/web", Files: files, Controlled: f.On}, f.did("issue "+app.Name, app.Grants)
+	issued := control.Issued{Dir: "/var/lib/muster-certs/web", Files: files, Rights: control.Rights{Controlled: f.On}}
+	return issued, f.did("issue "+app.Name, app.Grants)
 }
 
 func (f *Issuer) RevokeCertificates(_ context.Context, name string) (control.Revoked, error) {
@@ -42,7 +43,7 @@ func (f *Issuer) RevokeCertificates(_ context.Context, name string) (control.Rev
 }
 
 func (f *Issuer) SwitchAccess(_ context.Context, on bool) (control.Switched, error) {
-	return control.Switched{Password: "once"}, f.did("access", on)
+	return control.Switched{AllKeys: []string{"laptop"}}, f.did("access", on)
 }
 
 func (f *Issuer) Certificates(context.Context) ([]control.Certificate, error) {

@@ -17,31 +17,28 @@ import (
 	"muster/internal/quote"
 )
 
+const (
+	offText     = "Access control is off. Every certificate of the fleet can read and write all keys."
+	pendingText = "Access control is off, and turns on once all members have been upgraded and use TLS."
+)
+
 func (g *Group) accessCommand() *cobra.Command {
 	return cli.ParentCommand(&cobra.Command{
 		Use:   "access",
 		Short: "Turn etcd's access control on or off, and list permissions",
-		Long: `Without access control, every certificate of the fleet can read and write all
-keys. With access control, etcd uses the name in a certificate as the user name,
-and limits each user to its roles. The agents connect as root, so they can still
-repair the cluster.`,
+		Long: `With TLS, access control is on unless you run "agent access off". etcd uses the
+name in a certificate as the user name, and limits each user to its roles. The
+agents connect as root, so they can still repair the cluster.`,
 	}, g.accessOnCommand(), g.accessOffCommand(), g.accessListCommand())
 }
 
 func (g *Group) accessOnCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "on",
-		Short: "Turn access control on, unless that would lock out a board",
-		Long: `Turns on etcd's access control, and lists the applications that lose access
-because they have no role.
-
-If the etcd user root does not exist, the command creates it and prints its
-password, only once. You need that password to use etcdctl on a computer that
-does not have a board's certificate.
-
-It is safe to repeat the command, and to run it on all boards at once. Only one
-of them prints the password. The command is refused (exit code 5) if an online
-board does not respond, or if its version of Muster is too old.`,
+		Short: "Turn access control on again",
+		Long: `Ends the effect of "agent access off", and lists the applications that lose
+access because they have no role. It is safe to repeat the command, and to run
+it on all boards at once.`,
 		Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			out, err := g.Client().SwitchAccess(cmd.Context(), true)
@@ -49,9 +46,9 @@ board does not respond, or if its version of Muster is too old.`,
 				return err
 			}
 			fmt.Fprintln(g.Stdout, "Access control is on.")
-			if out.Password != "" {
-				fmt.Fprintf(g.Stdout, "Save the password of the etcd user root, which is shown only once: "+
-					"%s\n", out.Password)
+			if len(out.AllKeys) > 0 {
+				fmt.Fprintln(g.Stdout, "These applications had worked without a role, and were given one for all "+
+					"keys: "+quote.Text(strings.Join(out.AllKeys, ", ")))
 			}
 			g.warnOfMissingRoles(cmd.Context())
 			return nil
@@ -71,7 +68,7 @@ func (g *Group) warnOfMissingRoles(ctx context.Context) {
 		warning = fmt.Sprintf("could not check whether any application has lost access: %v. Check with %s", err,
 			g.Reader().Quoted("agent access list"))
 	} else if names := withoutRole(users, issued, g.Now()); len(names) > 0 {
-		warning = "these applications have a certificate but no etcd role, so they can no longer read or write any key: " +
+		warning = "these applications have a certificate but no etcd role, so they cannot read or write any key: " +
 			quote.Text(strings.Join(names, ", ")) + "\n  hint: " + g.Reader().Remedy(problem.GrantRoles.Remedy())
 	}
 	if warning != "" {
@@ -95,12 +92,15 @@ func (g *Group) accessOffCommand() *cobra.Command {
 	return &cobra.Command{
 		Use:   "off",
 		Short: "Turn access control off, but keep the users and roles",
-		Args:  cli.NoArgs,
+		Long: `Lets every certificate of the fleet do everything in etcd, including removing
+members. The boards remember this choice, also through a recovery, until you run
+"agent access on".`,
+		Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if _, err := g.Client().SwitchAccess(cmd.Context(), false); err != nil {
 				return err
 			}
-			fmt.Fprintln(g.Stdout, "Access control is off. Every certificate of the fleet can read and write all keys.")
+			fmt.Fprintln(g.Stdout, offText)
 			return nil
 		},
 	}
@@ -111,11 +111,14 @@ func (g *Group) accessListCommand() *cobra.Command {
 		Use:   "list",
 		Short: "List etcd's users with their permissions and certificates",
 	}, (*control.Client).Users, func(users control.Users) error {
-		state := "off. Every certificate of the fleet can read and write all keys"
-		if users.On {
-			state = "on"
+		switch {
+		case users.On:
+			fmt.Fprintln(g.Stdout, "Access control is on.")
+		case users.Pending:
+			fmt.Fprintln(g.Stdout, pendingText+" Until then, every certificate of the fleet can read and write all keys.")
+		default:
+			fmt.Fprintln(g.Stdout, offText)
 		}
-		fmt.Fprintln(g.Stdout, "Access control is "+state+".")
 		t := output.NewTable(g.Stdout)
 		fmt.Fprintln(t, "USER\tREADS\tWRITES\tCERTIFICATES")
 		for _, u := range users.Users {

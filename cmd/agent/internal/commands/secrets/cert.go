@@ -27,9 +27,8 @@ func (g *Group) certCommand() *cobra.Command {
 		Use:   "cert",
 		Short: "Issue, list and revoke client certificates for applications",
 		Long: `Each application gets its own certificate, and an etcd user with the same name.
-Every certificate can read and write all keys until you run "agent access on",
-which makes etcd enforce each user's role. These certificates give no access to
-etcd's peer port.`,
+It can use only the keys that you name with --role. These certificates give no
+access to etcd's peer port.`,
 		Example: `  agent cert issue web --role app/:rw --role config/:r --for www-data
   agent cert issue laptop --role app/:r --out laptop --days 90
   agent cert revoke laptop`,
@@ -55,9 +54,9 @@ new certificate is valid for as many days as the old one was, unless you give
 --days. It also keeps the --gateway setting.
 
 Use --for USER, as root, for an application on this board. The files are written
-to /var/lib/muster-certs/NAME, the user's group can read them, and the agent
-renews them automatically. USER is a name, a numeric ID or UID:GID. An ID that
-has no account, as in a container, gets the group with the same number.
+to /var/lib/muster-certs/NAME, only that user can read them, and the agent
+renews them automatically. USER is a name or a numeric ID. With UID:GID, the
+whole group can read them.
 
 The files are ca.pem, cert.pem, key.pem and env, which holds the cluster's
 endpoints. systemd reads env with EnvironmentFile=, and a shell with
@@ -66,7 +65,9 @@ endpoints. systemd reads env with EnvironmentFile=, and a shell with
 to standard output instead. The paths in env are then relative to where you
 unpack it.
 
---role replaces the roles that NAME had before. Without it, they are kept.`,
+A new application gets no keys unless you give --role. For all keys, use
+--role '*:rw'. For an existing application, --role replaces the permissions that
+it gave before, and without --role they are kept.`,
 		Example: `  # Read and write the keys below app/, from another computer:
   agent cert issue web --role app/:rw --out web
   # Also read config/, as the Linux user www-data on this board:
@@ -124,7 +125,7 @@ func parseGrant(role string) (control.Grant, error) {
 	if may := role[i+1:]; i >= 0 && utf8.ValidString(role) && slices.Contains([]string{"r", "w", "rw"}, may) {
 		return control.Grant{Prefix: strings.TrimSuffix(role[:i], "*"), Read: may != "w", Write: may != "r"}, nil
 	}
-	return control.Grant{}, exit.Usage(`for example, app/:rw allows reading and writing keys below app/, and ":r" `+
+	return control.Grant{}, exit.Usage(`for example, app/:rw allows reading and writing keys below app/, and '*:r' `+
 		"allows reading all keys",
 		"--role %q: expected a key prefix in UTF-8, followed by :r, :w or :rw", role)
 }
@@ -143,6 +144,14 @@ func (g *Group) issue(ctx context.Context, o issueOptions) error {
 		}
 	} else if made, err = g.makeRoom(o); err != nil {
 		return err
+	}
+	if fleet := g.Laptop.Fleet; fleet != nil && o.Days > 0 {
+		if _, err := g.Client().Certificates(ctx); err != nil { // the answer carries the board's time
+			return err
+		}
+		if err := checkExpiryClock(fleet.Clock(), g.Now()); err != nil {
+			return err
+		}
 	}
 	out, err := g.Client().IssueCertificate(ctx, o.Application)
 	if err != nil {
@@ -169,40 +178,67 @@ func (g *Group) issue(ctx context.Context, o issueOptions) error {
 			"all other certificates of %[2]s", err, o.Name)
 	}
 	fmt.Fprintf(notes, "The certificate for %s %s.\n", o.Name, where)
-	if fleet := g.Laptop.Fleet; fleet != nil && o.Days > 0 {
-		if clock := fleet.Clock(); g.Now().Sub(clock).Abs() > 24*time.Hour {
-			fmt.Fprintf(g.Stderr, "agent: warning: --days counts from %s, which is the date on the board. If that is "+
-				"not today, set the board's clock and issue the certificate again\n", clock.Format(time.DateOnly))
-		}
-	} else if o.Days > 0 && g.ClockUnset() {
+	if o.Days > 0 && g.Laptop.Fleet == nil && g.ClockUnset() {
 		fmt.Fprintf(g.Stderr, "agent: warning: this board's clock is not synchronized, and --days counts from %s. If "+
 			"that is not today, set the clock and issue the certificate again\n", g.Now().Format(time.DateOnly))
 	}
-	if !out.Controlled {
-		fmt.Fprintln(notes, "Access control is off, so this certificate can read and write all keys until you run "+
-			g.Reader().Quoted("agent access on")+".")
+	for _, line := range g.rightsText(o.Name, out.Rights) {
+		fmt.Fprintln(notes, line)
 	}
 	return nil
+}
+
+// checkExpiryClock refuses an expiry date that would count from a wrong day. Such a certificate would end early, perhaps
+// as soon as the board's clock is set, and it would replace the files of one that works.
+func checkExpiryClock(board, laptop time.Time) error {
+	if laptop.Sub(board).Abs() <= 24*time.Hour {
+		return nil
+	}
+	return exit.Refuse(fmt.Sprintf("no certificate was issued, because its days would count from %s, the date on the "+
+		"board, while this computer has %s", board.Format(time.DateOnly), laptop.Format(time.DateOnly)),
+		problem.ExpiryClock.Remedy())
+}
+
+// rightsText says where an application's rights differ from what its owner may expect.
+func (g *Group) rightsText(name string, rights control.Rights) (lines []string) {
+	reads, writes := grantText(control.User{Grants: rights.Removed})
+	if reads != "-" {
+		lines = append(lines, name+" has lost the permission to read: "+reads)
+	}
+	if writes != "-" {
+		lines = append(lines, name+" has lost the permission to write: "+writes)
+	}
+	if rights.NoKeys {
+		lines = append(lines, name+" has no role, so access control gives it no keys. To change that, run the "+
+			"command again with --role PREFIX:rw, or with --role '*:rw' for all keys.")
+	}
+	switch {
+	case rights.Pending:
+		lines = append(lines, pendingText+" Until then, this certificate can read and write all keys.")
+	case !rights.Controlled:
+		lines = append(lines, "Access control is off, so this certificate can read and write all keys until you run "+
+			g.Reader().Quoted("agent access on")+".")
+	}
+	return lines
 }
 
 // makeRoom prepares the directory of an application on this board. It looks up the user first, because a mistake there
 // needs another hint than a failure of the board.
 func (g *Group) makeRoom(o issueOptions) (made bool, err error) {
-	if _, err := applications.GroupOf(o.account); err != nil {
+	reader, err := applications.ReaderOf(o.account)
+	if err != nil {
 		return false, exit.New(exit.Failed, fmt.Errorf("--for %q: %w", o.account, err),
 			"give the name of a user on this board, a numeric user ID such as 65532, or UID:GID with two numbers")
 	}
-	return applications.MakeRoom(g.Global.StateDir, o.Name, o.account)
+	return applications.MakeRoom(g.Global.StateDir, o.Name, reader)
 }
 
-// readers says who can read a certificate that was issued for account. For a numeric ID it names the group, because a
-// container has to be started with that group.
+// readers says who can read a certificate that was issued for account.
 func readers(account string) string {
-	group, err := applications.GroupOf(account)
-	if err == nil && strings.Trim(account, "0123456789:") == "" {
-		return "The Linux group with the ID " + strconv.Itoa(group)
+	if _, group, both := strings.Cut(account, ":"); both {
+		return "The Linux group with the ID " + group
 	}
-	return "The Linux user " + strconv.Quote(account) + " and its group"
+	return "Only the Linux user " + strconv.Quote(account)
 }
 
 func (g *Group) certListCommand() *cobra.Command {
@@ -249,9 +285,12 @@ func (g *Group) certRevokeCommand() *cobra.Command {
 		Short: "Revoke the certificates of NAME on all boards, and remove its etcd user",
 		Long: `Every member rejects the certificates from now on, and closes the connections
 that use them. Other clients are not affected, except that those using JSON over
-HTTP must reconnect. An offline board learns of the revocation as soon as it
-reaches another board. If an online board or an etcd member does not confirm the
-revocation, the command fails and names that board.`,
+HTTP must reconnect.
+
+The command fails, and names the boards, unless every online board and every etcd
+member has confirmed the revocation. A member that seems offline may only be cut
+off, and still serve the certificate. It learns of the revocation as soon as it
+reaches another board.`,
 		Args: cli.WithUsage(cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			out, err := g.Client().RevokeCertificates(cmd.Context(), args[0])
@@ -261,14 +300,9 @@ revocation, the command fails and names that board.`,
 			fmt.Fprintf(g.Stdout, "%s: %s revoked\n", quote.Text(args[0]),
 				output.Count(out.Certificates, "certificate"))
 			if len(out.Unconfirmed) > 0 {
-				f := exit.Fail("these boards have not confirmed the revocation, and may still accept the "+
-					"certificate: "+strings.Join(out.Unconfirmed, ", "),
-					problem.Hint(`check those boards with "agent doctor", and then run this command again`))
-				if len(out.Older) > 0 {
-					f.Hint = problem.Note("an older version of Muster, which still accepts the certificate, runs on " +
-						strings.Join(out.Older, ", ") + ". Upgrade Muster there, and then run this command again")
-				}
-				return f
+				return exit.Fail(control.NotConfirmedText(out.Unconfirmed),
+					problem.Hint(`they learn of it as soon as they reach another board. Check them with "agent doctor", `+
+						"and then run this command again"))
 			}
 			return nil
 		},

@@ -53,6 +53,16 @@ func TestDaysOnAClockThatWasNeverSet(t *testing.T) {
 	}
 }
 
+func TestDaysMustCountFromToday(t *testing.T) {
+	now := agenttest.Now
+	for board, refused := range map[time.Time]bool{now: false, now.Add(-time.Hour): false, time.Unix(0, 0): true,
+		now.AddDate(0, 0, -2): true, now.AddDate(0, 0, 2): true} {
+		if err := checkExpiryClock(board, now); (err != nil) != refused {
+			t.Errorf("a board at %s: %v", board, err)
+		}
+	}
+}
+
 // TestCert gives each order, and has the agent refuse it.
 func TestCert(t *testing.T) {
 	me, err := user.Current()
@@ -63,8 +73,8 @@ func TestCert(t *testing.T) {
 		"cert issue web --role app/:r --for " + me.Username: {"issue web [{app/  true false}]",
 			"this board renews it automatically.\nAccess control is off"},
 		"cert revoke web": {"revoke web", "web: 2 certificates revoked\n"},
-		"access on": {"access true", "Access control is on.\nSave the password of the etcd user root, " +
-			"which is shown only once: once\n"},
+		"access on": {"access true", "Access control is on.\nThese applications had worked without a role, and " +
+			"were given one for all keys: laptop\n"},
 		"access off": {"access false",
 			"Access control is off. Every certificate of the fleet can read and write all keys.\n"},
 	} {

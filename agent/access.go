@@ -1,0 +1,73 @@
+package agent
+
+import (
+	"context"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"muster/agent/control"
+	"muster/agent/internal/peer"
+	"muster/bootstrap"
+	"muster/bootstrap/etcd"
+)
+
+// accessRetry is the least time between two attempts to turn access control on. It also outlasts the child's next
+// report, so that a success is not repeated.
+const accessRetry = 5 * time.Second
+
+// access is the fleet's share of the work on etcd's access control.
+type access struct {
+	offered control.AccessChoice // to the other boards
+	triedAt time.Time
+	busy    atomic.Bool
+}
+
+const accessRecord peer.Record[control.AccessChoice] = "access"
+
+// shareAccessChoice offers the owner's choice to the other boards.
+func (f *fleet) shareAccessChoice() {
+	if choice := f.issuer.Access(); choice != f.access.offered {
+		f.access.offered = choice
+		peer.Offer(f.router, accessRecord, choice)
+	}
+}
+
+// hearAccessChoice merges another board's copy of the owner's choice.
+func (a *Agent) hearAccessChoice(heard control.AccessChoice) {
+	if err := a.fleet.issuer.HearAccess(heard); err != nil {
+		a.board.log.Error().Err(err).Msg("could not store whether access control is on or off, will retry. If this " +
+			"repeats, check this board's disk")
+	}
+}
+
+// enforceAccess turns access control on in the background while bootstrap.EnablesAccess holds.
+func (f *fleet) enforceAccess(ctx context.Context, s bootstrap.State) {
+	if !bootstrap.EnablesAccess(s) || s.Now.Sub(f.access.triedAt) < accessRetry || f.access.busy.Swap(true) {
+		return
+	}
+	f.access.triedAt = s.Now
+	config := f.monitor.Target().Client()
+	go func() {
+		defer f.access.busy.Store(false)
+		granted, err := ensureAccess(ctx, config, f.issuer.Applications())
+		if err != nil {
+			f.log.Warn().Err(err).Msg("could not turn on access control, will retry")
+			return
+		}
+		text := "access control is on now, which is the default for a fleet with TLS"
+		if len(granted) > 0 {
+			text += ". These applications had no role, and were given one for all keys: " + strings.Join(granted, ", ")
+		}
+		f.log.Warn().Msg(text)
+	}()
+}
+
+func ensureAccess(ctx context.Context, config etcd.ClientConfig, applications []etcd.Application) ([]string, error) {
+	c, err := etcd.Dial(config)
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	return c.EnsureAccess(ctx, applications)
+}

@@ -1,0 +1,173 @@
+package secrets
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+
+	"muster/integration/boards"
+	"muster/integration/fleet"
+	"muster/integration/outside"
+)
+
+// etcdctlAs runs etcdctl at the local endpoint, with the certificate that was issued to /tmp/NAME.
+func etcdctlAs(name, args string) string {
+	return "set -a; . /tmp/" + name + "/env; ETCDCTL_ENDPOINTS=https://127.0.0.1:2379 " +
+		"agent etcdctl --command-timeout=30s " + args
+}
+
+func mustBeDenied(t *testing.T, b *boards.Board, name string, commands ...string) {
+	t.Helper()
+	for _, args := range commands {
+		out, why, code := b.Exec(t.Context(), "sh", "-c", etcdctlAs(name, args))
+		if code == 0 || !strings.Contains(why, "permission denied") {
+			t.Errorf("%s runs %q: exit %d: %s%s", name, args, code, out, why)
+		}
+	}
+}
+
+func mustSay(t *testing.T, said string, words ...string) {
+	t.Helper()
+	for _, want := range words {
+		if !strings.Contains(said, want) {
+			t.Errorf("%q is missing in: %s", want, said)
+		}
+	}
+}
+
+func TestAccessControl_RolesHoldByDefault(t *testing.T) {
+	f := fleet.New(t, 5)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3})
+	b := c.Standbys[0]
+	f.Must(b, "agent", "cert", "issue", "web", "--role", "app/:rw", "--role", "config/:r", "--out", "/tmp/web")
+	f.Must(b, "sh", "-c", etcdctlAs("web", "put app/k v"))
+	mustBeDenied(t, b, "web", `get --prefix ""`, `del --prefix ""`, "user grant-role web root",
+		fmt.Sprintf("member remove %x", f.Members(b).IDOf(c.Followers[0])),
+		"auth disable", "snapshot save /tmp/stolen.db")
+
+	mustSay(t, f.Must(b, "agent", "cert", "issue", "tool", "--out", "/tmp/tool"), "no keys", "--role '*:rw'")
+	mustBeDenied(t, b, "tool", "get app/k")
+	f.Must(b, "sh", "-c", "agent cert issue tool --role '*:rw' --out /tmp/tool && "+etcdctlAs("tool", "put any v"))
+	mustSay(t, f.Must(b, "agent", "cert", "issue", "web", "--role", "app/:r", "--out", "/tmp/web"),
+		"lost the permission to read: config/*\n", "lost the permission to write: app/*\n")
+
+	f.Etcdctl(b, "user", "grant-role", "web", "root")
+	const takeAway = "agent etcdctl user revoke-role web root"
+	f.AwaitAnswer(b, "doctor", 0, `"web" has the etcd role root`, takeAway)
+	f.Must(b, "sh", "-c", takeAway)
+	mustBeDenied(t, b, "web", "get any")
+
+	// Only `agent access off` keeps it off.
+	f.Etcdctl(b, "auth", "disable")
+	f.AwaitAnswer(b, "access list", 0, "Access control is on")
+	mustBeDenied(t, b, "web", "get any")
+}
+
+func TestAccessControl_OffOutlastsLeadersAndRecoveries(t *testing.T) {
+	f := fleet.New(t, 3)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
+	b, late := c.Leader, c.Followers[0]
+	recoverFrom := func(file string) {
+		t.Helper()
+		f.Must(b, "agent", "recover", "--yes", "--replace", "--from", file)
+	}
+	f.Must(b, "agent", "cert", "issue", "web", "--role", "app/:rw", "--out", "/tmp/web")
+	f.Must(b, "agent", "snapshot", "save", "/tmp/on.db")
+
+	// The next leader has not heard the command.
+	late.PowerCut()
+	f.Must(c.Followers[1], "agent", "access", "off")
+	f.Start(late)
+	f.Await("it is back", f.Boards(), outside.Settled(3, 0))
+	f.MoveLeader(late, f.Boards()...)
+	f.Must(b, "agent", "snapshot", "save", "/tmp/off.db")
+	f.Must(b, "sh", "-c", etcdctlAs("web", "get other"))
+
+	recoverFrom("/tmp/on.db")
+	f.Await("all have joined", f.Boards(), outside.Settled(3, 0))
+	mustSay(t, f.Must(b, "agent", "access", "list"), "Access control is off. Every")
+	f.Must(b, "sh", "-c", etcdctlAs("web", "get other"))
+
+	f.Must(late, "agent", "access", "on")
+	f.Must(b, "agent", "cert", "issue", "later", "--role", "later/:rw", "--out", "/tmp/later")
+	recoverFrom("/tmp/off.db")
+	mustBeDenied(t, b, "web", "get other")
+	f.Must(b, "sh", "-c", etcdctlAs("web", "get app/k"))
+
+	// The snapshot lacks this user, which must not get all keys for that.
+	f.Await("all have joined", f.Boards(), outside.Settled(3, 0))
+	mustBeDenied(t, b, "later", "put later/k v")
+	f.AwaitAnswer(b, "doctor", 0, `"later" has a certificate but no etcd user`)
+	f.Must(b, "agent", "cert", "issue", "later", "--role", "later/:rw", "--out", "/tmp/again")
+	f.Must(b, "sh", "-c", etcdctlAs("later", "put later/k v"))
+}
+
+// After the loss of all cards the same secret gives the same CA, and nobody has the list of revoked certificates.
+func TestAccessControl_NewClusterGivesOldCertificatesNoKeys(t *testing.T) {
+	f := fleet.New(t, 1)
+	b := f.Board(1)
+	p, _ := f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
+	f.Must(b, "agent", "cert", "issue", "web", "--role", "app/:rw", "--out", "/tmp/web")
+	f.Must(b, "agent", "cert", "revoke", "web")
+	files := map[string][]byte{}
+	for _, name := range []string{"ca.pem", "cert.pem", "key.pem", "env"} {
+		files[name] = []byte(f.Must(b, "cat", "/tmp/web/"+name))
+	}
+	b.PowerCut()
+	b.Wipe()
+	f.Found(p)
+	for name, content := range files {
+		b.WriteFile("/tmp/web/"+name, content, 0o600)
+	}
+	mustBeDenied(t, b, "web", "put app/k v", "get app/k")
+}
+
+// Nobody has root's password, so access control without TLS would lock everyone out for good.
+func TestAccessControl_FollowsTLS(t *testing.T) {
+	f := fleet.New(t, 4)
+	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
+	b := c.Leader
+	switchTLS := func(on bool) {
+		t.Helper()
+		p.NoTLS = !on
+		for _, each := range f.Boards() {
+			f.StopAgent(each)
+		}
+		f.Join(p.YAML(), f.Boards()...)
+		f.Await("all run the new profile", f.Boards(), outside.Settled(3, 1))
+	}
+	f.Must(b, "agent", "cert", "issue", "web", "--role", "app/:rw", "--out", "/tmp/web")
+	f.Etcdctl(b, "put", "kept", "yes")
+	f.Must(b, "agent", "snapshot", "save", "/tmp/tls.db")
+
+	switchTLS(false)
+	f.Etcdctl(b, "put", "kept", "no")
+	f.Must(b, "agent", "recover", "--yes", "--replace", "--from", "/tmp/tls.db")
+	f.Await("all have joined", f.Boards(), outside.Settled(3, 1))
+	mustSay(t, f.Etcdctl(c.Followers[0], "get", "kept"), "yes")
+
+	switchTLS(true)
+	f.AwaitAnswer(b, "access list", 0, "Access control is on", "app/*")
+}
+
+func TestRevoke_NamesAVoterThatIsCutOff(t *testing.T) {
+	f := fleet.New(t, 3)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
+	cutOff := c.Followers[0]
+	others := fleet.Without(f.Boards(), cutOff)
+	f.Must(cutOff, "agent", "cert", "issue", "web", "--role", "app/:rw", "--for", "root")
+	cutOff.Unplug()
+	f.Await("gossip gives it up", others, outside.SeesAlive(2))
+	if out, why, code := c.Leader.Run(t.Context(), "cert", "revoke", "web"); code != 1 ||
+		!strings.Contains(why, "may still accept the certificate: "+cutOff.Hostname+"\n") {
+		t.Errorf("exit %d: %s%s", code, out, why)
+	}
+	cutOff.Plug()
+	f.Eventually("the repeated command succeeds", func(ctx context.Context) error {
+		if _, why, code := c.Leader.Run(ctx, "cert", "revoke", "web"); code != 0 {
+			return fmt.Errorf("exit %d: %s", code, why)
+		}
+		return nil
+	})
+}
