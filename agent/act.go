@@ -138,7 +138,7 @@ func (a *Agent) reconcile(ctx context.Context) error {
 		f.agree.acceptConfirmedPlans()
 		f.agree.spreadPlan(a.board.state.Now, f.peers.list())
 		a.witness.askWitnesses(a.board.state, f)
-		f.noteRescue(&a.board)
+		f.announceSnapshots(&a.board)
 		f.ledger.Spread(a.board.state.Peers)
 		f.reportBlockedPorts(a.board.state)
 		f.spreadBackups()

@@ -2,18 +2,24 @@ package agent
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
 	"muster/agent/statedir"
 	"muster/bootstrap"
+	"muster/bootstrap/etcd"
 )
 
 // archiveData moves the data directory into the archive and begins a new life. After a power cut between any two steps,
 // the next start resumes from the recorded intent.
 func (a *Agent) archiveData(ctx context.Context, act bootstrap.Action) error {
 	if a.board.record.Aside == nil && act.Remake {
-		if ready, err := a.prepareRecovery(); err != nil || !ready {
+		ready, err := a.prepareRecovery()
+		if errors.Is(err, etcd.ErrUnsound) {
+			go a.fleet.backups.Reassess(ctx, a.board.record.Intent.From)
+		}
+		if err != nil || !ready {
 			return err
 		}
 	}

@@ -36,14 +36,14 @@ func (f *fleet) rescueDatabase(ctx context.Context, b *board, act bootstrap.Acti
 		Msg("saved the database in the damaged data directory as a snapshot. Writes that were only in the raft log " +
 			"are not included")
 	// The others must hear of it before they see this board without data, because they may then recover at once.
-	f.noteRescue(b)
+	f.announceSnapshots(b)
 	f.ledger.Spread(b.state.Peers)
 	return nil
 }
 
-// noteRescue keeps this board's entry in the ledger in line with its snapshots.
-func (f *fleet) noteRescue(b *board) {
+// announceSnapshots keeps this board's entries in the ledger in line with its snapshots.
+func (f *fleet) announceSnapshots(b *board) {
 	if f.backups.Listed() {
-		f.ledger.Add(bootstrap.RescueNews(b.state, f.ledger.Read(), f.backups.Inventory()))
+		f.ledger.Add(bootstrap.SnapshotNews(b.state, f.ledger.Read(), f.backups.Inventory()))
 	}
 }

@@ -77,9 +77,7 @@ func (f *fleet) observe(o *bootstrap.Observation, b *board, child *supervisor.Et
 	f.address.checkRoutes(b.state)
 	o.Local = append(f.address.warnings(), o.Local...)
 	o.RestoreFile = f.restoreFileFacts(b)
-	if o.Disk.State == bootstrap.DiskEmpty {
-		o.Kept = f.backups.Inventory()
-	}
+	o.Kept = f.backups.Inventory()
 	o.Plan, o.Founding = f.agree.machine.Chosen(), f.agree.status()
 	if o.Failed == "" {
 		o.Failed = f.agree.failure

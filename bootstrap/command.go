@@ -2,8 +2,6 @@ package bootstrap
 
 import (
 	"cmp"
-	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -91,43 +89,10 @@ func OrderProblem(s State, o Order, kept []KeptSnapshot) problem.Problem {
 	case OrderClaim:
 		return cmp.Or(BacklogProblem(s), claimProblem(s))
 	case OrderRecover:
-		return cmp.Or(snapshotRefusal(s, kept), recoverProblem(s))
+		s.Kept = kept
+		return cmp.Or(snapshotRefusal(s), recoverProblem(s))
 	}
 	return problem.Problem{}
-}
-
-// snapshotRefusal returns why the snapshot s.From must not become the new cluster: it is missing, of another
-// fleet, or not the newest. Snapshots of a working cluster do not count against the snapshot that is to replace that
-// cluster.
-func snapshotRefusal(s State, kept []KeptSnapshot) problem.Problem {
-	if s.From == "" || s.Plan == nil || ClusterWorks(s) {
-		return problem.Problem{}
-	}
-	present := clusterID(s.Plan)
-	for _, k := range kept {
-		switch {
-		case k.Name != s.From && k.Verified && k.Cluster == present:
-			return cmp.Or(rescueInstead(s, k.Revision),
-				problem.OrderRefused.Found("this board has a newer snapshot, "+k.Name+". Recover from that one"))
-		case k.Name != s.From:
-			continue
-		case !k.Readable:
-			return problem.OrderRefused.Found("the metadata of snapshot " + k.Name + " cannot be read, so Muster " +
-				"cannot tell which cluster it belongs to. Choose another snapshot")
-		case k.Cluster != "" && k.Cluster != present && !slices.Contains(s.Plan.Former, k.Cluster):
-			return problem.OrderRefused.Found(k.Name + " is a snapshot of cluster " + k.Cluster + ", which does not " +
-				"belong to this fleet. Choose another snapshot")
-		}
-		for _, p := range s.Peers {
-			if p.Alive && p.Snapshot > k.Revision {
-				return cmp.Or(rescueInstead(s, p.Snapshot),
-					problem.SnapshotElsewhere.Refuses(fmt.Sprintf("%s has a newer snapshot, at revision %d",
-						BoardNames(s)[p.ID], p.Snapshot)).On(p.ID))
-			}
-		}
-		return problem.Problem{}
-	}
-	return problem.SnapshotNotKept.Refuses("this board has no snapshot named " + s.From)
 }
 
 // ClaimRefusal returns why this board cannot claim the data on its disk, or "". Data that another living board uses

@@ -31,9 +31,6 @@ func Ahead(s State) Outlook { return Forecast(s) }
 // Deprecated: Use [LongestMissing].
 func Longest(s State) Missed { return LongestMissing(s) }
 
-// Deprecated: Use [RecoverySource].
-func Heir(survivors map[string]Mark) (board string) { return RecoverySource(survivors) }
-
 // Deprecated: Use [SecretSource].
 func Teller(s State) (board, next string) { return SecretSource(s) }
 

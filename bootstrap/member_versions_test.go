@@ -158,8 +158,4 @@ func TestFirstReleaseIsNamedAndNotReliedOn(t *testing.T) {
 	if place := KeeperPlace(s, 1); place != 0 {
 		t.Errorf("place %d beside a standby that keeps no snapshots", place)
 	}
-	s.peer("b").Version = "0.1"
-	if why := newerDataRefusal(s); !strings.Contains(why.Text(), "b also has data, but runs an older version") {
-		t.Errorf("recover says %+v", why)
-	}
 }

@@ -23,13 +23,8 @@ func recoverProblem(s State) problem.Problem {
 	switch {
 	case s.Disk.State != DiskMember || s.Disk.Cluster == "":
 		return noDataRefusal(s)
-	case superseded(s):
-		return problem.GenerationEarlier.Refuses("this board's data is from before the cluster was last recovered or " +
-			"restored")
 	case successorMayBeNewer(s):
-		return problem.GenerationLater.Refuses("the cluster has already been recovered or restored, and the newer " +
-			"cluster is on " +
-			peerName(s, *peerWithOtherData(s, clusterID(s.Plan))))
+		return laterGenerationRefusal(s)
 	case s.Etcd.Proc != ProcRunning:
 		return problem.SourceIdle.Refuses("etcd is not running on this board, and a recovery from the board's " +
 			"data needs it")
@@ -67,6 +62,16 @@ func recoverProblem(s State) problem.Problem {
 		return mayHaveNewer(s, off)
 	}
 	return newerDataRefusal(s)
+}
+
+// laterGenerationRefusal explains why successorMayBeNewer forbids a recovery.
+func laterGenerationRefusal(s State) problem.Problem {
+	if superseded(s) {
+		return problem.GenerationEarlier.Refuses("this board's data is from before the cluster was last recovered or " +
+			"restored")
+	}
+	return problem.GenerationLater.Refuses("the cluster has already been recovered or restored, and the newer " +
+		"cluster is on " + peerName(s, *peerWithOtherData(s, clusterID(s.Plan))))
 }
 
 // LostForGood reports whether this board's cluster can never have a quorum again: all voters' boards are on, most of
@@ -133,40 +138,21 @@ func Survives(s State) bool {
 	return s.Etcd.Quorum != QuorumHeld && !s.Cluster.known(s.Now)
 }
 
-// RecoverySource returns the board that makes the new cluster, or "". It is the survivor with the most up-to-date log,
-// so that no surviving write is lost. The lowest ID wins a tie, so all boards agree.
-func RecoverySource(survivors map[string]Mark) (board string) {
-	for id, last := range survivors {
-		if at := survivors[board]; board == "" || last.Newer(at) || last == at && id < board {
-			board = id
-		}
-	}
-	return board
-}
-
-// newerDataRefusal refuses if another living board, or a rescued database, may have newer data than this board.
+// newerDataRefusal refuses if any other source may have newer data than this board.
 func newerDataRefusal(s State) problem.Problem {
 	if s.Chosen {
 		return problem.Problem{}
 	}
-	own, known := s.Survivors[s.Self.ID]
-	for _, p := range holders(s) {
-		last, told := s.Survivors[p.ID]
-		switch {
-		case p.FirstRelease():
-			return problem.SourceTooOld.Refuses(peerName(s, p) +
-				" also has data, but runs an older version of Muster " +
-				"that cannot report how recent it is").On(p.ID)
-		case !known || !told:
-			return problem.SourceUnranked.Refuses(peerName(s, p) +
-				" also has data, and Muster cannot tell whether it " +
-				"is newer").On(p.ID)
-		case last.Newer(own):
-			return problem.OrderRefused.Found(fmt.Sprintf("%s has newer data: its raft log ends at term/index %s, "+
-				"and this board's ends at %s", peerName(s, p), last, own)).On(p.ID)
-		}
+	unranked := unrankedHolders(s)
+	if _, known := s.Survivors[s.Self.ID]; !known {
+		unranked = holders(s)
 	}
-	return RescueBeyondLog(s, s.Self.ID, own)
+	if len(unranked) > 0 {
+		p := unranked[0]
+		return problem.SourceUnranked.Refuses(peerName(s, p) + " also has data, and Muster cannot tell whether it " +
+			"is newer").On(p.ID)
+	}
+	return NewerSourceRefusal(s, MemberSource(s, s.Self.ID))
 }
 
 const noAddressWhy = "this board has no IP address, so it cannot check what data the other boards have"
@@ -304,5 +290,5 @@ func NextPlan(s State, f founding.Founder, token string) founding.Plan {
 }
 
 // RecoversByProfile reports whether this board orders a recovery in the owner's name (`heal.recover: proven`). Every
-// surviving board does, and the one with the newest data carries the order out once.
+// surviving board does, and the board with the newest source carries the order out once.
 func RecoversByProfile(s State) bool { return s.Want.RecoverProven && LostForGood(s) }

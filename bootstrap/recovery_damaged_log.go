@@ -1,11 +1,6 @@
 package bootstrap
 
-import (
-	"slices"
-
-	"muster/internal/problem"
-	"muster/internal/quote"
-)
+import "slices"
 
 // RescuedCluster returns the ID of the cluster whose database must be saved as a snapshot before the action archives
 // it, or "". The owner gives up damaged data only when no quorum replaces it. If the damage is in the log, the database
@@ -26,35 +21,6 @@ func RescuedCluster(s State, a Action) string {
 		return ""
 	}
 	return own
-}
-
-// newestKept returns this board's best snapshot to recover its cluster from, or the zero value. That is the latest
-// verified one, unless the copy of a stopped database has a higher revision.
-func newestKept(s State) (best KeptSnapshot) {
-	for _, k := range s.Kept {
-		switch {
-		case k.Cluster != ownCluster(s):
-		case k.Verified && k.Revision >= best.Revision:
-			return k
-		case k.Verified:
-			return best // snapshotRefusal refuses all earlier ones
-		case k.Stopped && k.Revision > best.Revision:
-			best = k
-		}
-	}
-	return best
-}
-
-// allDataLostRemedy names a rescued database if that has the newest data.
-func allDataLostRemedy(s State) problem.Remedy {
-	remedy := problem.AllDataGone.Remedy()
-	switch r, found := usableRescue(s); {
-	case found && r.Board == s.Self.ID:
-		remedy = problem.DatabaseRescued.Remedy(r.Snapshot, r.Name)
-	case found:
-		remedy = problem.DatabaseRescuedThere.Remedy(quote.Shell(r.Snapshot), r.Name).At(r.Board)
-	}
-	return remedy.After(powerOnRescuer(s))
 }
 
 // YieldNeedsRescue reports whether `agent yield` would archive a database that no other board is seen to replace.

@@ -6,41 +6,63 @@ import (
 	"strings"
 
 	"muster/internal/problem"
-	"muster/internal/quote"
 )
 
 // snapshotRemedy says how to go on from a snapshot when no living board has data. It returns no remedy where such an
 // order would be refused.
 func snapshotRemedy(s State) problem.Remedy {
-	s.Gone = nil
+	s.Succession = Succession{}
 	s.Gone = mayHoldData(s)
 	if s.Plan == nil || s.Disk.State != DiskEmpty || clusterSeen(s) || restoreRefusal(s).ID != "" {
 		return problem.Remedy{}
 	}
-	snapshot, where, newest := "FILE", "with a snapshot that you saved", int64(0)
-	if k := newestKept(s); k.Name != "" {
-		snapshot, where, newest = k.Name, "on "+BoardNames(s)[s.Self.ID], k.Revision
+	source, powerOn := newestOnline(s)
+	snapshot, where, find := source.argument(), "on "+source.Name, problem.Remedy{}
+	switch {
+	case source.Kind == 0:
+		snapshot, where = "FILE", "with a snapshot that you saved"
+	case source.Snapshot == "":
+		snapshot, find = "SNAPSHOT", problem.FindSnapshot.Remedy(source.Name)
 	}
-	keeper, find := s.Self.ID, problem.Remedy{}
-	for _, p := range s.Peers {
-		if p.Alive && p.Snapshot > newest {
-			snapshot, where, newest = "SNAPSHOT", "on "+peerName(s, p), p.Snapshot
-			keeper, find = p.ID, problem.FindSnapshot.Remedy(peerName(s, p))
-		}
+	remedy := problem.RecoverFromSnapshot.Remedy(snapshot, where)
+	if len(s.Gone) > 0 {
+		remedy = problem.RecoverFromSnapshotWithout.Remedy(someOf(s.Gone), snapshot+goneFlags(s.Gone), where)
 	}
-	if r, found := usableRescue(s); found {
-		snapshot, where = quote.Shell(r.Snapshot), "on "+r.Name
-		keeper, find = r.Board, problem.Remedy{}
+	return remedy.Then(find).At(cmp.Or(source.Board, s.Self.ID)).After(powerOn)
+}
+
+// newestOnline returns the newest source on an online board, or the zero value. If an offline board has a newer one, it
+// also returns the step that must come before any recovery.
+func newestOnline(s State) (online Source, powerOn problem.Remedy) {
+	all := sources(s)
+	online = newest(all, func(a Source) bool { return a.Online })
+	offline := newest(all, func(a Source) bool { return !a.Online && (online.Kind == 0 || a.newerThan(online)) })
+	return online, offline.powerOn()
+}
+
+// allDataLostRemedy names the newest snapshot, if the fleet knows of one.
+func allDataLostRemedy(s State) problem.Remedy {
+	s.Succession = Succession{}
+	source, powerOn := newestOnline(s)
+	if source.Snapshot == "" {
+		return problem.AllDataGone.Remedy().After(powerOn)
 	}
-	if len(s.Gone) == 0 {
-		return problem.RecoverFromSnapshot.Remedy(snapshot, where).Then(find).At(keeper).After(powerOnRescuer(s))
+	return problem.SnapshotRemains.Remedy(source.argument(), source.Name).At(source.Board).After(powerOn)
+}
+
+// remainingDataRemedy is for a cluster that has survivors. It also explains why `heal.recover: proven` does not act
+// while the newest snapshot is offline. Gossip has only the positions that the members have applied, which is enough
+// for a hint.
+func remainingDataRemedy(s State) problem.Remedy {
+	s.Survivors = map[string]Mark{}
+	if Survives(s) {
+		s.Survivors[s.Self.ID] = s.Disk.Log
 	}
-	arguments := snapshot
-	for _, name := range s.Gone {
-		arguments += " --gone " + quote.Shell(name)
+	for _, p := range holders(s) {
+		s.Survivors[p.ID] = p.Log
 	}
-	return problem.RecoverFromSnapshotWithout.Remedy(someOf(s.Gone), arguments, where).Then(find).At(keeper).
-		After(powerOnRescuer(s))
+	_, powerOn := newestOnline(s)
+	return problem.RecoverFromRest.Remedy().After(powerOn)
 }
 
 // noDataRefusal tells a board without data where a recovery can start.

@@ -210,5 +210,5 @@ func hostName(s State, o Bearer) string {
 
 // dataGoneRemedy is for a cluster that has no quorum without the voters whose boards are on without their data.
 func dataGoneRemedy(s State, wiped []string) problem.Remedy {
-	return problem.DisksGone.Remedy(someOf(wiped)).Then(cmp.Or(snapshotRemedy(s), problem.RecoverFromRest.Remedy()))
+	return problem.DisksGone.Remedy(someOf(wiped)).Then(cmp.Or(snapshotRemedy(s), remainingDataRemedy(s)))
 }

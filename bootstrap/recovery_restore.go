@@ -8,31 +8,115 @@ import (
 
 	"muster/bootstrap/founding"
 	"muster/internal/problem"
+	"muster/internal/quote"
 )
 
 // A restore makes a new cluster from a snapshot, by order. In recovery_restore_file.go a snapshot file beside the
 // profile gives the same order.
 
-// restoreRefusal is RecoverRefusal for a snapshot. Any board's data is newer than a snapshot, so either no board may
-// have data, or the cluster must be working and replaceable.
+// snapshotRefusal returns why the snapshot s.From must not become the new cluster: it is missing, or of another fleet.
+func snapshotRefusal(s State) problem.Problem {
+	if s.From == "" || s.Plan == nil || ClusterWorks(s) {
+		return problem.Problem{}
+	}
+	k, found := orderedSnapshot(s)
+	switch {
+	case !found:
+		return problem.SnapshotNotKept.Refuses("this board has no snapshot named " + s.From)
+	case !k.Readable:
+		return problem.OrderRefused.Found("the metadata of snapshot " + k.Name + " cannot be read, so Muster " +
+			"cannot tell which cluster it belongs to. Choose another snapshot")
+	case k.Cluster != "" && k.Cluster != clusterID(s.Plan) && !slices.Contains(s.Plan.Former, k.Cluster):
+		return problem.OrderRefused.Found(k.Name + " is a snapshot of cluster " + k.Cluster + ", which does not " +
+			"belong to this fleet. Choose another snapshot")
+	}
+	return problem.Problem{}
+}
+
+func orderedSnapshot(s State) (k KeptSnapshot, found bool) {
+	i := slices.IndexFunc(s.Kept, func(k KeptSnapshot) bool { return k.Name == s.From })
+	if i < 0 {
+		return KeptSnapshot{}, false
+	}
+	return s.Kept[i], true
+}
+
+// restoreRefusal is RecoverRefusal for a snapshot. Either the cluster works and may be replaced, or it cannot regain
+// its quorum and all of its remaining data has been ranked.
 func restoreRefusal(s State) problem.Problem {
+	_, ranked := s.Survivors[s.Self.ID]
 	switch {
 	case s.Self.PeerURL == "":
 		return problem.OrderRefused.Found(noAddressWhy)
+	case s.Unnamed && clusterSeen(s):
+		return problem.QuorumLately.Refuses("the cluster still had a leader a moment ago")
 	case clusterSeen(s):
 		return replaceRefusal(s)
 	case s.Disk.State == DiskEmpty && s.Disk.Born:
 		return problem.OwnDataMissing.Refuses("this board had cluster data, which is now missing")
 	case restoredByHand(s):
 		return problem.OrderRefused.Found(anotherClusterWhy(s, ownCluster(s))).Because(restoredRemedy(s))
-	case s.Disk.State != DiskEmpty && !lacksData(s.Etcd.Learner, s.Disk.Log):
-		return problem.OwnDataNewer.Refuses("this board still has cluster data, which is probably newer than any snapshot")
-	case dataHolders(s) != nil:
-		return problem.OtherDataNewer.Refuses("cluster data that is probably newer than any snapshot still exists on " +
-			someOf(dataHolders(s))).At(s.idsOf(dataHolders(s)...)...)
+	case hasOwnData(s) && (!ranked || !Survives(s)):
+		return problem.OwnDataUnranked.Refuses("this board still has cluster data, and Muster cannot tell whether it " +
+			"is newer than the snapshot")
 	}
-	if off := mayHoldData(s); len(off) > 0 {
+	if unranked := unrankedHolders(s); len(unranked) > 0 {
+		return problem.OtherDataUnranked.Refuses(peerName(s, unranked[0]) + " still has cluster data, and Muster " +
+			"cannot tell whether it is newer than the snapshot").On(unranked[0].ID)
+	}
+	if hasSurvivors(s) {
+		if refusal := survivorsRefusal(s); refusal.ID != "" {
+			return refusal
+		}
+	}
+	switch off := mayHoldData(s); {
+	case len(off) > 0 && s.Unnamed && !hasSurvivors(s):
+		return noDataRefusal(s)
+	case len(off) > 0:
 		return mayHaveNewer(s, off)
+	case !s.Unnamed:
+		return problem.Problem{}
+	case successorMayBeNewer(s):
+		return laterGenerationRefusal(s)
+	}
+	k, _ := orderedSnapshot(s)
+	return NewerSourceRefusal(s, SnapshotSource(s, s.Self.ID, k))
+}
+
+// hasSurvivors reports whether an online board has data that a snapshot would replace.
+func hasSurvivors(s State) bool { return hasOwnData(s) || len(holders(s)) > 0 }
+
+// survivorsRefusal refuses a snapshot while the online members may still get a quorum.
+func survivorsRefusal(s State) problem.Problem {
+	var lately []string
+	for _, p := range s.Peers {
+		name := peerName(s, p)
+		if !p.Data || p.Cluster != ownCluster(s) || !s.declaredGone(p.ID, p.Name, name) {
+			continue
+		}
+		if p.Alive {
+			return goneIsOn([]string{name})
+		}
+		if s.Now.Sub(p.Since) < churnWindow {
+			lately = append(lately, name)
+		}
+	}
+	if len(lately) > 0 {
+		return goneIsOn(lately).Because(problem.GoneLately.Remedy())
+	}
+	if !quorumIsOn(s) {
+		return problem.Problem{}
+	}
+	others := dataHolders(s)
+	switch {
+	case voterCount(ReportedMembers(s)) != 1:
+		return problem.VotersSuffice.Refuses("enough voters for a quorum are online with their data")
+	case len(others) > 0:
+		// It would not leave its cluster for the new one, because it is a majority by itself.
+		return problem.OnlyVoterIsOn.Refuses("the only voter is online with its data", others[0],
+			quote.Shell(others[0])).At(s.idsOf(others[0])...)
+	case !lasts(s.Leaderless, s.Now, lostAfter):
+		return problem.QuorumLately.Refuses("the cluster may still elect a leader")
 	}
 	return problem.Problem{}
 }
@@ -99,6 +183,7 @@ func beginRecovery(s State, from string, displaces bool) Action {
 	in := Intent{Do: IntentRecover, Cluster: ownCluster(s), From: from, Displaces: displaces, Gone: s.Disk.Intent.Gone}
 	if s.Order == OrderRecover {
 		in.Gone = strings.Join(s.Gone, " ")
+		in.OverSurvivors = from != "" && !clusterSeen(s) && hasSurvivors(s)
 	}
 	return Action{Do: Pledge, Row: Recover, Why: recoverWhy(from), Again: recheckInterval, Intent: in}
 }
@@ -138,13 +223,16 @@ func continueRestore(s State) Action {
 	return a
 }
 
-// fenceIfEmpty ensures that the restore loses no write: either there is no other data, or the cluster is empty and
-// fenced. It returns false once the restore can proceed. A cluster may appear at any time, because other boards may
-// have been founding one when the order arrived.
+// fenceIfEmpty ensures that the restore loses no write that the order has not accounted for: either there is no other
+// data, or it was ranked and has no quorum, or the cluster is empty and fenced. It returns false once the restore can
+// proceed. A cluster may appear at any time, because other boards may have been founding one when the order arrived.
 func fenceIfEmpty(s State, say string) (Action, bool) {
 	wait := Action{Do: Wait, Row: Recover, WaitsFor: []string{"cluster"}, Again: recheckInterval}
-	own := s.Disk.State == DiskMember && !lacksData(s.Etcd.Learner, s.Disk.Log)
+	ranked := s.Disk.Intent.OverSurvivors
+	own := !ranked && s.Disk.State == DiskMember && !lacksData(s.Etcd.Learner, s.Disk.Log)
 	switch c := s.Cluster; {
+	case c.known(s.Now) && ranked:
+		return cancelRestore("the cluster has a quorum again"), true
 	case c.known(s.Now) && c.Keys == KeysSome:
 		return cancelRestore("the cluster has a quorum and clients have written to it"), true
 	case c.known(s.Now) && c.Keys == KeysNone && c.Fenced:
@@ -155,7 +243,7 @@ func fenceIfEmpty(s State, say string) (Action, bool) {
 	case own && s.Etcd.Proc != ProcRunning:
 		// After a power cut the quorum may need this member.
 		return decideMember(s), true
-	case own, clusterSeen(s), dataHolders(s) != nil:
+	case own, clusterSeen(s), !ranked && dataHolders(s) != nil:
 		wait.Why = say + ". Waiting for a quorum to confirm that the current cluster is empty"
 		return wait.advise(problem.RestoreAwaitsQuorum.Remedy()), true
 	case !lasts(s.Here, s.Now, lostAfter):

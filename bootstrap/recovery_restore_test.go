@@ -147,7 +147,7 @@ func TestRestoreRefusal(t *testing.T) {
 		want  string
 	}{
 		"before founding":           {blankFleet, same, ""},
-		"an old card is on":         {blankFleet, wasHere, "still exists on d"},
+		"an old card is on":         {blankFleet, wasHere, "d still has cluster data"},
 		"an old card was on":        {blankFleet, edits(wasHere, off("d", time.Hour)), "d may have newer data"},
 		"the restorer is off":       {agreedOn("d1"), off("d", time.Hour), "d may have newer data"},
 		"a mere founder is off":     {agreedOn("d1"), off("b", time.Hour), ""},

@@ -17,7 +17,7 @@ func TestRecoverRefusal(t *testing.T) {
 	gone := func(boards ...string) edit { return func(s *State) { s.Gone = boards } }
 	rescued := func(applied Mark) edit {
 		return func(s *State) {
-			s.Survivors, s.Ledger.Rescues = map[string]Mark{"a": {3, 70}}, []Rescue{rescueOn("b", 41)}
+			s.Survivors, s.Ledger.Rescues = map[string]Mark{"a": {3, 70}}, []StoredSnapshot{rescueOn("b", 41)}
 			s.Ledger.Rescues[0].Applied = applied
 		}
 	}
@@ -79,7 +79,7 @@ func TestRecoverRefusal(t *testing.T) {
 		"and it is newer": {[]edit{replaced("b"), survives("c", Mark{3, 71})},
 			"c has newer data: its raft log ends at term/index 3/71, and this board's ends at 3/70"},
 		"a board has rescued newer data": {[]edit{replaced("b"), replaced("c"), rescued(Mark{3, 71})},
-			"at revision 41, which is newer than the data on a"},
+			"(revision 41) is newer than the data on a"},
 		"it has rescued no more than is here": {[]edit{replaced("b"), replaced("c"), rescued(Mark{3, 70})}, ""},
 		"an older version has rescued it": {[]edit{replaced("b"), replaced("c"), rescued(Mark{})},
 			"may be newer than the data on a"},
@@ -147,26 +147,6 @@ func TestSurvives(t *testing.T) {
 	}
 }
 
-// TestRecoverySource: the board whose log wins an election has every write that was acknowledged and that any of them
-// has.
-func TestRecoverySource(t *testing.T) {
-	for name, c := range map[string]struct {
-		of   map[string]Mark
-		want string
-	}{
-		"nobody has data":                {nil, ""},
-		"the only one":                   {map[string]Mark{"c": {1, 5}}, "c"},
-		"the longer log":                 {map[string]Mark{"a": {2, 1011}, "b": {2, 1012}, "c": {2, 1011}}, "b"},
-		"a later term counts more":       {map[string]Mark{"a": {2, 1012}, "b": {3, 900}}, "b"},
-		"of equal ones the lowest ID":    {map[string]Mark{"c": {2, 7}, "b": {2, 7}, "d": {2, 7}}, "b"},
-		"an empty log is better than no": {map[string]Mark{"b": {}}, "b"},
-	} {
-		if got := RecoverySource(c.of); got != c.want {
-			t.Errorf("%s: %q, want %q", name, got, c.want)
-		}
-	}
-}
-
 // TestRecover_OneOfTwo: two boards that were given the order at the same moment make one new cluster.
 func TestRecover_OneOfTwo(t *testing.T) {
 	s := lonelyVoter()
@@ -197,7 +177,7 @@ func TestRecoverFromASnapshotRefusal(t *testing.T) {
 			s.peer("b").Alive, s.peer("b").Life, s.Gone = false, "b1", []string{"b"}
 		}}, ""},
 		"one has its data": {[]edit{func(s *State) { s.peer("b").Data, s.peer("b").Cluster = true, planID() }},
-			"still exists on b"},
+			"b still has cluster data"},
 		"a quorum answers": {[]edit{func(s *State) { s.Cluster = list("a", "b", "c") }}, "was working recently"},
 		"this board has its data": {[]edit{func(s *State) { s.Disk.State = DiskMember }},
 			"this board still has cluster data"},

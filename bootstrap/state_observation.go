@@ -51,7 +51,7 @@ type Observation struct {
 	Succession
 	// RestoreFile is the snapshot beside the profile.
 	RestoreFile RestoreFile `json:"RestoreFile,omitzero"`
-	// The snapshots of a board without data, newest first. Only hints and warnings use them.
+	// This board's snapshots, newest first.
 	Kept []KeptSnapshot `json:"Kept,omitempty"`
 
 	Space  LocalSpace `json:"Space,omitzero"`
@@ -87,7 +87,11 @@ type Succession struct {
 	From string   `json:"from"` // the snapshot to recover from; "": this board's data
 	// Survivors is the last log entry of each living board that has data and reported it, by board ID.
 	Survivors map[string]Mark `json:"survivors"`
-	Chosen    bool            `json:"chosen"` // the owner wants this board's data even if another board has newer data
+	// Revisions has the revision in the database of each of those boards; 0: unknown.
+	Revisions map[string]int64 `json:"revisions,omitempty"`
+	Chosen    bool             `json:"chosen"` // the owner wants this board's data even if another source is newer
+	// Unnamed says that the owner has named no source, and From was picked as the newest.
+	Unnamed bool `json:"unnamed,omitempty"`
 	// With From and a working cluster: whether that cluster has taken writes, and whether the owner gives them up.
 	Written Keys `json:"written,omitempty"`
 	Replace bool `json:"replace,omitempty"`
@@ -265,6 +269,8 @@ type Intent struct {
 	// IntentRecover with From: replace that cluster even if it works, because the owner said so or it is empty and
 	// fenced.
 	Displaces bool `json:"Displaces,omitempty"`
+	// IntentRecover with From: members without a quorum still had data, and the snapshot was preferred to it.
+	OverSurvivors bool `json:"OverSurvivors,omitempty"`
 	// IntentRecover: the boards that the owner named with --gone, separated by spaces.
 	Gone string `json:"Gone,omitempty"`
 }

@@ -10,8 +10,8 @@ import (
 // snapshot.
 type Recovery struct {
 	Gone []string `json:"gone"` // the names or IDs of boards that will never return
-	// From is the source of the data. It is either a snapshot on this board, or the name or ID of a board. If it is "",
-	// the board with the newest data is used.
+	// From is the source of the data. It is either a snapshot, or the name or ID of a board. If it is "", the newest
+	// source that the fleet knows is used.
 	From   string `json:"from"`
 	Cancel bool   `json:"cancel"` // cancel the recovery that was requested on this board earlier
 	Check  bool   `json:"check"`  // change nothing, and only check whether the request would be refused
@@ -33,9 +33,12 @@ type Heir struct {
 	Lacks  []string `json:"lacks"` // what the new cluster will be missing, one sentence each
 
 	// The remaining fields are set only for a recovery from a snapshot.
-	Snapshot *Snapshot `json:"snapshot"`
-	Replaces string    `json:"replaces"` // the ID of the working cluster that is replaced, or ""
-	Empty    bool      `json:"empty"`    // no key was ever written to that cluster
+	Snapshot *Snapshot `json:"snapshot"` // a snapshot on the board that received the request
+	// SnapshotThere is set instead of Snapshot if another board has the snapshot. The command of 0.5.0 takes Snapshot
+	// to mean that the board which it asked creates the cluster.
+	SnapshotThere *Snapshot `json:"snapshot_there,omitempty"`
+	Replaces      string    `json:"replaces"` // the ID of the working cluster that is replaced, or ""
+	Empty         bool      `json:"empty"`    // no key was ever written to that cluster
 }
 
 // Recover asks the board with the newest data to create a new cluster from that data, or only checks whether it would.

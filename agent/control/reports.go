@@ -102,6 +102,12 @@ type Report struct {
 	// LastEntry is the last entry in the raft log of the board's member. It is set only while the cluster has no
 	// quorum, and is nil if there is no entry or it is unknown.
 	LastEntry *bootstrap.Mark `json:"last_entry"`
+	// StoredRevision is the revision in the member's database, which may be behind its log. It is set only with
+	// LastEntry, and is 0 if it is unknown.
+	StoredRevision int64 `json:"stored_revision,omitempty"`
+	// RanksSources is true if the board's version announces its snapshots, and can recover from one on request of
+	// another board.
+	RanksSources bool `json:"ranks_sources,omitempty"`
 	// Clock is the time on the board's clock when it wrote the report.
 	Clock time.Time `json:"clock"`
 	// Ahead is the number of seconds by which that clock is ahead of the collecting board's clock.

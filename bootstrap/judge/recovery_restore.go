@@ -21,7 +21,8 @@ func (j *Judge) restore() bool {
 	case a.Do == bootstrap.Fence && in.From != "":
 		j.rule(empty && !s.Cluster.Fenced, "only an empty cluster is fenced for a snapshot, and once")
 	case gives && in.From != "" && a.Row == bootstrap.Recover:
-		j.rule(in.Displaces || !j.fresh() && !j.dataSeen(), "a snapshot replaces no data unless that was given up")
+		j.rule(in.Displaces || !j.fresh() && (in.OverSurvivors || !j.dataSeen()),
+			"a snapshot replaces no data unless that was given up")
 		j.rule(j.atWorkElsewhere() == "", "no snapshot is restored beside another cluster that works")
 	case (gives || a.Do == bootstrap.TakePlan) && j.displaced():
 		j.rule(!gives || s.Disk.State != bootstrap.DiskMember || a.Row != bootstrap.StaleData ||
@@ -42,9 +43,17 @@ func (j *Judge) beginRestore() {
 	if !in.FromFile() {
 		j.rule(s.Order == bootstrap.OrderRecover, "a snapshot that a board keeps is restored only by order")
 		j.rule(!in.Displaces || s.Replace, "only the owner gives up a cluster that may have taken writes")
+		j.rule(!s.Unnamed || !j.fresh(), "a snapshot that nobody has named never replaces a cluster that works")
+		if in.OverSurvivors {
+			j.overSurvivors()
+		}
+		if s.Unnamed {
+			j.newestSnapshot()
+		}
 		return
 	}
-	j.rule(s.RestoreFile.Revision > 0 && !in.Displaces, "a file is restored only after it was checked")
+	j.rule(s.RestoreFile.Revision > 0 && !in.Displaces && !in.OverSurvivors,
+		"a file is restored only after it was checked")
 	j.rule(s.Plan != nil && len(s.Plan.Former) == 0 && s.Plan.Adopted == "" &&
 		(s.Plan.Restorer == s.Self.Life && !j.dataSeen() || j.fresh() && s.Cluster.Keys == bootstrap.KeysNone),
 		"a file is restored only where the boards agreed on it, or over a first cluster that is empty")

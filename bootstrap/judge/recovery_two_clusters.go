@@ -34,6 +34,9 @@ func (j *Judge) intents() {
 		}),
 			"no snapshot is taken while a living board has data")
 		j.noQuorum()
+		if a.Intent.From == "" && !s.Chosen {
+			j.newestSource(s.Survivors[s.Self.ID], s.Revisions[s.Self.ID])
+		}
 	case "":
 		another := slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool {
 			made := s.Founding.Rival != nil && p.Healthy && p.Cluster == j.cluster(s.Founding.Rival)

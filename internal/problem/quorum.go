@@ -107,14 +107,11 @@ var (
 		"[if or anywhere] if you have a newer snapshot in a file, run `agent recover --from FILE` instead\n"+
 		"[if or discard] to start over with an empty cluster, stop the agent on all boards, then move all their state "+
 		"directories (normally /var/lib/muster) elsewhere, then start the agents")
-	DatabaseRescued = cause("quorum/database-rescued", "[if power] if other boards of the fleet are powered off, "+
-		"power them on first, because one may have become a voter and still have the data\n[if] if other boards had "+
-		"damaged data too, recover on the board where `agent snapshot list` shows the highest revision\n[if] to "+
-		"create a new cluster from the saved copy of the database, run `agent recover --from {SNAPSHOT}` on {BOARD}")
-	DatabaseRescuedThere = cause("quorum/database-rescued-there", "[if power] if other boards of the fleet are "+
-		"powered off, power them on first, because one may have become a voter and still have the data\n[if there] "+
-		"to create a new cluster from the newest data, a saved copy of a board's database, run `agent recover --from "+
-		"{SNAPSHOT}` on {BOARD}")
+	SnapshotRemains = cause("quorum/snapshot-remains", "[if power] if other boards of the fleet are powered off, "+
+		"power them on first, because one may have become a voter and still have the data\n[if there] to create a "+
+		"new cluster from the newest snapshot, run `agent recover --from {SNAPSHOT}` on {BOARD}. Any archived data is "+
+		"in the `archive` folder of each board's state directory\n"+
+		"[if or anywhere] if you have a newer snapshot in a file, run `agent recover --from FILE` instead")
 )
 
 // A board without data waits for its seat.

@@ -52,9 +52,7 @@ var (
 
 // Refusals of a recovery from this board's data.
 var (
-	SourceIdle   = cause("recover/etcd-off", "run `agent explain` to see why")
-	SourceTooOld = cause("recover/older-version", "[there] upgrade that board, run `agent service restart --now` "+
-		"there, and then try again")
+	SourceIdle     = cause("recover/etcd-off", "run `agent explain` to see why")
 	SourceUnranked = cause("recover/unranked", "run `agent recover` again. As a last resort, stop the agent on that "+
 		"board, wait a minute, and list the board with --gone to recover without its data")
 	SourceElsewhere = cause("recover/elsewhere", "the cluster's data is on {BOARDS}\n"+
@@ -70,10 +68,14 @@ var (
 	OwnDataMissing = cause("recover/own-data-missing", "[repair] put the board's disk back, or mount the file "+
 		"system\n[last-resort] only if the data is permanently lost, run `agent yield` first, so that this board "+
 		"stops waiting for it. Then repeat the recovery")
-	OwnDataNewer = cause("recover/own-data", "[if] to recover from this board's data, run `agent recover` without "+
-		"--from\n[if] only if that data is damaged, first move it to the archive with `agent yield`")
-	OtherDataNewer = cause("recover/other-data", "[there] run `agent recover` on that board, without --from, to "+
-		"recover from its data")
+	OwnDataUnranked = cause("recover/own-data", "[if] if the cluster had a quorum a moment ago, wait and run the "+
+		"command again\n[if or] only if that data is damaged, first run `agent yield`, which saves its database as a "+
+		"snapshot if it can\n[if] then run `agent recover --check` to see which data is the newest")
+	OtherDataUnranked = cause("recover/other-data", "[if] if the cluster had a quorum a moment ago, wait and run the "+
+		"command again\n[if or there] otherwise run `agent status` on that board to see what is wrong with its data")
+	OnlyVoterIsOn = cause("recover/only-voter-on", "[there] run `agent status` on {BOARD} to see why it has no quorum\n"+
+		"[last-resort] only if it cannot be repaired, power it off, wait a minute, and run the command again with "+
+		"--gone {NAME}")
 	NoPlaceYet        = cause("recover/no-place", "try again in a moment, or on another board")
 	OtherClusterNewer = cause("recover/other-cluster", "[there repair] check `agent status` on that board. If you do "+
 		"not need its data, power it off and run the command again")
@@ -83,14 +85,24 @@ var (
 		"running cluster")
 )
 
-// A board has saved its database as a snapshot, which is newer than the data that a recovery would use.
+// Another source is newer than the one that a recovery would use, or may be.
 var (
-	// RescuerOff stands before advice to recover, and is shown together with it.
-	RescuerOff = cause("recover/rescuer-off", "[last-resort power] before any recovery, power on {BOARD} if it still "+
-		"works, because it has saved its database at revision {REVISION}, which may be the newest data")
-	UseRescue = cause("recover/use-rescue", "[if there] to keep that data, run `agent recover --from {SNAPSHOT}` on "+
-		"{BOARD}")
-	RestoreRescue = cause("recover/restore-rescue", "[if anywhere] to keep that data, stop your applications and run "+
-		"`agent recover --from {SOURCE}`\n[if there] before you start them again, run `agent restore {SNAPSHOT}` on "+
-		"{BOARD}, and check the changes that it lists before you confirm")
+	NewestOffline = cause("recover/newest-offline", "[power network] power on {BOARD} if it still works, then run the "+
+		"command again\n[if or anywhere] if you have a copy of that snapshot, run `agent recover --from {ARGUMENTS}`")
+	NewestUnannounced = cause("recover/newest-unannounced", "[if] if {BOARD} has only just taken that snapshot, run "+
+		"the command again\n[if or there] if it runs an older version of Muster, upgrade its package, run `agent "+
+		"service restart --now` there, and then try again")
+	NewestUnmeasured = cause("recover/newest-unmeasured", "[there] run `agent snapshot verify {SNAPSHOT}` on {BOARD}, "+
+		"which records how much of the raft log the snapshot has. Then run the command again")
+	NewestRotten = cause("recover/newest-rotten", "wait a moment while the board checks that snapshot. Then run "+
+		"`agent recover --check` to see which data is the newest without it")
+	UseOlderSource = cause("recover/use-older", "[last-resort or there] only if you want to give up {AMOUNT}, run "+
+		"`agent recover --from {ARGUMENTS}` on {BOARD}")
+
+	// NewestBoardOff stands before advice to recover, and is shown together with it.
+	NewestBoardOff = cause("recover/newest-board-off", "[last-resort power] before any recovery, power on {BOARD} if "+
+		"it still works, because it has a snapshot at revision {REVISION}, which may be the newest data")
+	UseNewerSource = cause("recover/use-newer", "[if there] to keep that data, run `agent recover --from {ARGUMENTS}` "+
+		"on {BOARD}")
+	UseNewestSource = cause("recover/use-newest", "[if] to keep that data, run the command without --from")
 )

@@ -2,8 +2,7 @@ package problem
 
 // Why the agent refuses an order.
 var (
-	SnapshotElsewhere = cause("recover/newer-snapshot", "[there] run `agent recover --from SNAPSHOT` on that board")
-	DataWithoutState  = cause("claim/data-alone",
+	DataWithoutState = cause("claim/data-alone",
 		"copy the original board's whole state directory to this board, not just the data directory")
 	VotersUnwell = cause("leave/voters-unwell",
 		"try again when `agent members` shows the other voters as healthy")

@@ -22,9 +22,3 @@ type Order struct {
 	Awaited   bool                 // OrderRestart: the caller waits for it
 	Given     time.Time            // when the loop first saw the order
 }
-
-// ForwardedRecovery is a recover order that is forwarded to the board that carries it out.
-type ForwardedRecovery struct {
-	Check bool `json:"check"`
-	bootstrap.Succession
-}

@@ -27,6 +27,7 @@ type PeerQuery struct {
 	Expel   *ForwardedExpulsion `json:"expel,omitempty"`   // likewise
 	Refusal *string             `json:"refusal,omitempty"` // queryAnswer: why the order was refused, or ""
 	Refused *problem.Fields     `json:"refused,omitempty"` // the fields of Refusal; older versions send none
+	Heir    *control.Heir       `json:"heir,omitempty"`    // queryAnswer: describes the snapshot of a forwarded recovery
 	Probe   bool                `json:"probe,omitempty"`   // queryAsk: send a survey after the report
 	Survey  *control.Survey     `json:"survey,omitempty"`
 	// The receiver stores the certificates and the choice about access control before it answers.
@@ -76,7 +77,19 @@ func (s *Server) Answer(to string, q PeerQuery) {
 	switch {
 	case q.Consult != queryAsk:
 	case q.Recover != nil:
-		go order(Order{Kind: bootstrap.OrderRecover, Check: q.Recover.Check, Succession: q.Recover.Succession})
+		go func() {
+			ctx, cancel := context.WithTimeout(context.Background(), recoveryTimeout)
+			defer cancel()
+			var by control.Heir
+			if err := s.takeRecovery(ctx, *q.Recover, &by); err == nil || errors.Is(err, problem.ErrRefused) {
+				p := problem.Refused(err)
+				answer := PeerQuery{Refusal: new(p.Text()), Refused: p.Fields()}
+				if by.Snapshot != nil {
+					answer.Heir = &by
+				}
+				reply(answer)
+			}
+		}()
 	case q.Expel == nil:
 		reply(PeerQuery{Report: new(s.Report())})
 	case !slices.Contains(q.Expel.Boards, to):
@@ -92,14 +105,20 @@ func (s *Server) Answer(to string, q PeerQuery) {
 
 // forwardOrder sends a command to another board. If that board refuses, it returns an error: see [problem.Refused].
 func (s *Server) forwardOrder(ctx context.Context, to string, q PeerQuery) error {
-	ctx, cancel := context.WithTimeout(ctx, questionTimeout)
+	_, err := s.forwardQuery(ctx, to, q, questionTimeout)
+	return err
+}
+
+// forwardQuery is forwardOrder with a time limit of its own, and also returns the answer.
+func (s *Server) forwardQuery(ctx context.Context, to string, q PeerQuery, limit time.Duration) (PeerQuery, error) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	q.Consult, q.Number = queryAsk, rand.Uint64()
 	a, err := peer.Call(ctx, s.router, to, PeerQueries, q)
 	if a.Refusal == nil {
-		return errors.Join(errUnanswered, err)
+		return a, errors.Join(errUnanswered, err)
 	}
-	return older.Refusal(*a.Refusal, a.Refused).On(to).Err()
+	return a, older.Refusal(*a.Refusal, a.Refused).On(to).Err()
 }
 
 // queryAll runs ask for all living boards at once. It returns their reports, and the IDs of those for which ask has

@@ -1,10 +1,11 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
+	"time"
 
 	"muster/agent/control"
 	"muster/bootstrap"
@@ -14,8 +15,16 @@ import (
 
 var errUnanswered = errors.New("the request was forwarded to another board, which did not respond")
 
+// ForwardedRecovery is a recovery order for the board that has the source.
+type ForwardedRecovery struct {
+	Check bool `json:"check"`
+	bootstrap.Succession
+	// Request is what the operator asked for. It is set only if the source is a snapshot.
+	Request *control.Recovery `json:"request,omitempty"`
+}
+
 // Recover orders the creation of a new cluster. The owner may call it on any board: that board asks all others for
-// their log positions, and forwards the order to the one with the newest data.
+// their log positions, and forwards the order to the one with the newest source.
 // A refusal is an error: see [problem.Refused].
 func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.Heir, refusal string, err error) {
 	if r.Cancel {
@@ -33,58 +42,84 @@ func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.He
 }
 
 func (s *Server) orderRecovery(ctx context.Context, r control.Recovery) (by control.Heir, err error) {
-	o := Order{Kind: bootstrap.OrderRecover, Check: r.Check, Succession: bootstrap.Succession{Gone: r.Gone, From: r.From}}
 	reports, err := s.Reports(ctx)
 	if err != nil {
 		return by, err
 	}
-	if slices.Contains(reports.Older, r.From) {
-		return by, problem.SourceTooOld.Refuses(r.From + " runs an older version of Muster, which cannot recover a cluster").Err()
+	v := s.view.Load()
+	state := v.State
+	if v.Backups != nil {
+		state.Kept = v.Backups.Inventory() // a file may have been uploaded since the loop looked
 	}
-	o.LeastQuota, o.LeastQuotaOn = leastQuota(reports.Boards)
-	source, others := chooseSource(&o.Succession, reports.Boards)
-	by = control.Heir{Name: source.Name, Here: source.Board == reports.Boards[0].Board, Why: source.Why, Others: others}
-	if source.LastEntry != nil {
-		by.Entry = source.LastEntry.String()
-	}
-	if o.From != "" {
-		backups, err := s.backups()
-		if err != nil {
-			return by, problem.OrderRefused.Found(err.Error()).Err()
-		}
-		if refusal := backups.PrepareRecovery(ctx, r, &o.Succession, &by); refusal.ID != "" {
-			return by, refusal.Err()
-		}
-	}
-	if newer := passedOver(s.view.Load().State, source, by.Snapshot); newer.ID != "" {
-		by.Lacks = append(by.Lacks, newer.Text())
-	}
+	plan := planRecovery(state, r, reports.Boards)
+	by = plan.heir
 	if by.Here {
-		return by, s.confirmQuorum(ctx, s.give(ctx, o))
+		err = s.takeRecovery(ctx, plan.order, &by)
+	} else {
+		err = s.forwardRecovery(ctx, plan.board, plan.order, &by)
 	}
-	err = s.confirmQuorum(ctx,
-		s.forwardOrder(ctx, source.Board, PeerQuery{Recover: &ForwardedRecovery{r.Check, o.Succession}}))
-	switch p := problem.Refused(err); {
-	case errors.Is(err, errUnanswered):
-		err = problem.RecoverAgain.Remedy().For(fmt.Errorf("%s has the newest data, but did not respond", source.Name))
-	case p.ID != "":
-		p.Fault = source.Name + " refused the request: " + p.Fault
-		err = p.Err()
+	if err = s.confirmQuorum(ctx, err); err != nil {
+		return by, err
 	}
-	return by, err
+	if lost := plan.givenUp(cmp.Or(by.Snapshot, by.SnapshotThere)); lost.ID != "" {
+		by.Lacks = append(by.Lacks, lost.Text())
+	}
+	return by, plan.refusal.Err()
 }
 
-// passedOver describes rescued data that is newer than the snapshot or, if that is nil, than the source's own data.
-func passedOver(s bootstrap.State, source control.Report, snapshot *control.Snapshot) problem.Problem {
-	if snapshot != nil {
-		return bootstrap.RescueBeyondSnapshot(s, snapshot.Revision)
+// takeRecovery gives an order to this board's loop. If the source is a snapshot, it first checks that, and describes it
+// in by.
+func (s *Server) takeRecovery(ctx context.Context, f ForwardedRecovery, by *control.Heir) error {
+	o := Order{Kind: bootstrap.OrderRecover, Check: f.Check, Succession: f.Succession}
+	if f.Request == nil {
+		return s.give(ctx, o)
 	}
-	var last bootstrap.Mark
-	if source.LastEntry != nil {
-		last = *source.LastEntry
+	backups, err := s.backups()
+	if err != nil {
+		return problem.OrderRefused.Found(err.Error()).Err()
 	}
-	return bootstrap.RescueBeyondLog(s, source.Board, last)
+	preparing, works := ctx, bootstrap.ClusterWorks(s.view.Load().State)
+	if !works {
+		// A surviving member accepts the question whether its cluster is empty, and never answers it.
+		var cancel context.CancelFunc
+		preparing, cancel = context.WithTimeout(ctx, time.Second)
+		defer cancel()
+	}
+	refusal := backups.PrepareRecovery(preparing, *f.Request, &o.Succession, by)
+	if refusal.Remedy.Cause() == problem.SnapshotRotten.Code {
+		go backups.Reassess(context.WithoutCancel(ctx), o.From)
+		if o.Unnamed {
+			refusal = refusal.Because(problem.NewestRotten.Remedy())
+		}
+	}
+	if refusal.ID != "" {
+		return refusal.Err()
+	}
+	if !works {
+		by.Replaces = ""
+	}
+	return s.give(ctx, o)
 }
+
+// forwardRecovery is takeRecovery on another board.
+func (s *Server) forwardRecovery(ctx context.Context, board string, f ForwardedRecovery, by *control.Heir) error {
+	answer, err := s.forwardQuery(ctx, board, PeerQuery{Recover: &f}, recoveryTimeout)
+	if there := answer.Heir; there != nil {
+		by.SnapshotThere, by.Lacks = there.Snapshot, there.Lacks
+	}
+	switch p := problem.Refused(err); {
+	case errors.Is(err, errUnanswered):
+		return problem.RecoverAgain.Remedy().For(fmt.Errorf("%s has the newest data, but did not respond", by.Name))
+	case p.ID != "":
+		p.Fault = by.Name + " refused the request: " + p.Fault
+		return p.Err()
+	}
+	return err
+}
+
+// recoveryTimeout is the wait for a board that checks a snapshot. Together with questionTimeout it stays below the
+// client's limit.
+const recoveryTimeout = 6 * time.Second
 
 // confirmQuorum rewords a refusal that asserts a quorum, unless one answers the read that status makes. A member keeps
 // its leader for seconds after the other voters have lost power.
@@ -116,39 +151,4 @@ func (v *View) mistypedBoards(r control.Recovery) (clauses string) {
 		}
 	}
 	return clauses
-}
-
-// chooseSource adds the boards' log positions to an order, and picks the board that creates the new cluster. reports
-// starts with this board's. others describes the logs of the remaining boards.
-func chooseSource(o *bootstrap.Succession, reports []control.Report) (source control.Report, others []string) {
-	o.Survivors = map[string]bootstrap.Mark{}
-	for _, r := range reports {
-		if r.LastEntry != nil {
-			o.Survivors[r.Board] = *r.LastEntry
-		}
-	}
-	board := bootstrap.RecoverySource(o.Survivors)
-	for _, r := range reports {
-		if o.From != "" && (o.From == r.Name || o.From == r.Board) {
-			board, o.From, o.Chosen = r.Board, "", true
-			break
-		}
-	}
-	source = reports[0]
-	// No board offers its data while the cluster works. A voter can say so, but a standby only knows that it has none.
-	voter := slices.IndexFunc(reports, func(r control.Report) bool { return r.Role == "voter" })
-	if board == "" && source.Role == "standby" && voter >= 0 {
-		board = reports[voter].Board
-	}
-	for _, r := range reports {
-		if r.Board == board && o.From == "" {
-			source = r
-		}
-	}
-	for _, r := range reports {
-		if r.LastEntry != nil && r.Board != source.Board {
-			others = append(others, fmt.Sprintf("%s (%s)", r.Name, r.LastEntry))
-		}
-	}
-	return source, others
 }

@@ -33,6 +33,10 @@ func (s *Server) Report() control.Report {
 	r.Room, r.ReadOnly = fileSystem(v.Dir)
 	r.Shortage, _ = statedir.Full(v.Dir)
 	r.LastEntry, r.Certificate = v.lastEntry(), v.certificate()
+	r.RanksSources = true
+	if r.LastEntry != nil {
+		r.StoredRevision, _ = etcd.StoredRevision(filepath.Join(v.Dir, "etcd")) // 0 is unknown
+	}
 	if s.Rollouts != nil {
 		r.Following = s.Rollouts.Following()
 	}

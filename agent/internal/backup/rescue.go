@@ -30,3 +30,15 @@ func (s *Service) RescueRefusal() problem.Problem {
 	}
 	return problem.Problem{}
 }
+
+// Reassess verifies a stored snapshot that a recovery could not read. If the file is damaged or gone, the board
+// withdraws it, so that the next recovery takes the newest of the remaining sources.
+func (s *Service) Reassess(ctx context.Context, name string) {
+	if known, found := s.Find(name); !found || known.Damaged {
+		return
+	}
+	if _, err := s.Verify(ctx, name); err != nil {
+		s.log.Warn().Err(err).Str("snapshot", name).Msg("a recovery cannot use this snapshot. Run `agent recover " +
+			"--check` to see which other data there is")
+	}
+}

@@ -211,7 +211,7 @@ func (a *agent) checkRemedy(fault string, remedy problem.Remedy) {
 	switch remedy.Cause() {
 	case problem.DisksGone.Code:
 		a.hold(SaidLost, text, func(r reality) bool { return r.lost })
-	case problem.AllDataGone.Code, problem.DatabaseRescued.Code:
+	case problem.AllDataGone.Code, problem.SnapshotRemains.Code:
 		a.hold(SaidLost, text, func(r reality) bool { return r.extinct })
 	case problem.LiveDataFills.Code:
 		a.hold(SaidDelete, text, func(r reality) bool { return r.filled || r.emptied })

@@ -21,6 +21,7 @@ type disk struct {
 	ledger   bootstrap.Ledger
 	dir      *dir
 	next     *dir     // of another cluster, made from dir and not in its place yet
+	snapshot *dir     // the committed log that its only snapshot holds; nil: none
 	archive  []stored // the newest last
 	secrets  secrets
 

@@ -186,7 +186,7 @@ func (a *agent) archiveData(act bootstrap.Action) {
 		}
 		d.id, d.hardware, d.drawn, d.aside = next.id, next.hardware, a.b.drawn, aside{}
 		if d.Record = d.SetAside(next.Outcome); d.Born {
-			a.w.succeeds(d.archive[len(d.archive)-1].dir, d.dir)
+			a.w.succeeds(next.plan.Former[len(next.plan.Former)-1], d.dir)
 		}
 		a.order.Order, a.seat = "", bootstrap.Seat{}
 		a.crashes, a.fault, a.proc, a.words = 0, bootstrap.FaultNone, bootstrap.ProcStopped, ""

@@ -76,6 +76,7 @@ const (
 	InMemory     Kind = "in-memory"   // a new board keeps its state in memory, and gets a disk after For
 	Replay       Kind = "replay"      // ten seconds of gossip from N ms before are played again for For
 	Recover      Kind = "recover"     // all other voters lose their cards, and Board goes on; with N one finds its own
+	Outrun       Kind = "outrun"      // Board is off for For; then a standby takes a snapshot, and the other voters lose their cards
 	Trial        Kind = "trial"       // a spare board has a restored snapshot, and yields after For (test_restore.go)
 	RemoveByHand Kind = "remove"      // somebody removes the board's member with etcdctl
 	Downgrade    Kind = "downgrade"   // somebody enables etcd's downgrade, and cancels it after For
@@ -195,6 +196,8 @@ func (w *World) inject(f Fault) {
 		w.copyFirst(b, f)
 	case Recover:
 		w.loseQuorum(b, f)
+	case Outrun:
+		w.outrun(b, f)
 	case Trial:
 		w.tryBackup(b, f)
 	case Expel:

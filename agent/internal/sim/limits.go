@@ -114,7 +114,7 @@ func (w *World) survivable(f Fault) bool {
 			w.caughtUp(o)
 	case Plug, Trial:
 		return w.main != ""
-	case Recover:
+	case Recover, Outrun:
 		return w.planSpread() && w.startable(b) && b.disk.dir.cluster == w.main && w.allRun() &&
 			w.fabric.pastOf(w.main).holds(b.disk.dir) && w.truth(w.main).voters() > 1 && w.comparable(b) &&
 			w.intact(nil) == w.truth(w.main).voters() && !w.any(isDead) && !w.any(hasLeft) &&

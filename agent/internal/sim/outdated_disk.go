@@ -40,6 +40,7 @@ func (a *agent) learn(o *bootstrap.Observation) {
 	if len(o.Disk.History.Branches) > 0 && o.Disk.Signature == bootstrap.MatchSame {
 		a.b.disk.ledger = a.b.disk.ledger.Merge(o.Disk.History.Ledger())
 	}
+	a.observeSnapshot(o)
 	o.Ledger = a.b.disk.ledger
 	o.Disk.Watched = a.watched == a.b.disk.Life || a.w.plant.trusting
 }

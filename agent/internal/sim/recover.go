@@ -52,10 +52,10 @@ func (w *World) orderRecover(lost string) {
 }
 
 // recoverWithout is `agent recover`, which names some boards with --gone. It reports whether the board with the newest
-// data has accepted the order.
+// source has accepted the order.
 func (w *World) recoverWithout(gone func(*board) bool) bool {
 	o := bootstrap.Succession{Survivors: map[string]bootstrap.Mark{}}
-	var heir *agent
+	var asked *agent
 	for _, b := range w.boards {
 		d := b.disk.dir
 		switch {
@@ -63,27 +63,42 @@ func (w *World) recoverWithout(gone func(*board) bool) bool {
 			o.Gone = append(o.Gone, b.disk.id)
 		case b.agent != nil && d != nil && d.cluster == w.main && len(d.log) > 0:
 			o.Survivors[b.disk.id] = bootstrap.Mark{Term: uint64(d.log[len(d.log)-1].term), Index: uint64(len(d.log))}
-			if bootstrap.RecoverySource(o.Survivors) == b.disk.id {
-				heir = b.agent
+			if b.agent.state.Row == bootstrap.LostQuorum {
+				asked = b.agent
 			}
 		}
 	}
-	if a := heir; a != nil && a.order.Order == "" && a.state.Row == bootstrap.LostQuorum {
-		s := a.state
-		if s.Succession = o; bootstrap.RecoverRefusal(s) == "" {
-			a.orders(bootstrap.OrderRecover)
-			a.order.Succession = s.Succession
-			a.wake(0)
-			return true
-		}
+	if asked == nil {
+		return false
 	}
-	return false
+	s := asked.state
+	s.Succession = o
+	source := bootstrap.NewestSource(s)
+	i := slices.IndexFunc(w.boards, func(b *board) bool { return b.agent != nil && b.disk.id == source.Board && !gone(b) })
+	if i < 0 || bootstrap.NewerSourceRefusal(s, source).ID != "" {
+		return false
+	}
+	a := w.boards[i].agent
+	o.From, o.Unnamed = source.Snapshot, source.Snapshot != ""
+	s = a.state
+	s.Succession = o
+	ready := a.state.Row == bootstrap.LostQuorum || o.Unnamed && a.b.disk.Intent.Do == ""
+	if a.order.Order != "" || !ready || bootstrap.RecoverRefusal(s) != "" {
+		return false
+	}
+	a.orders(bootstrap.OrderRecover)
+	a.order.Succession = o
+	a.wake(0)
+	return true
 }
 
-// remake makes the data of the next cluster beside that of a board, with all writes of its log. The board decides again
-// before it takes the old data's place.
+// remake makes the data of the next cluster beside that of a board, with all writes of its log or of its snapshot. The
+// board decides again before it takes the old data's place.
 func (a *agent) remake() {
 	old, b, me := a.b.disk.dir, a.b, a.founder()
+	if b.disk.Intent.From != "" {
+		old = b.disk.snapshot
+	}
 	me.Life = a.w.newLife()
 	p := bootstrap.NextPlan(a.state, me, a.w.newLife())
 	d := firstMember(b, p)
@@ -108,8 +123,8 @@ func firstMember(b *board, p founding.Plan) *dir {
 }
 
 // succeeds moves the books from one cluster to the next: every write that was acknowledged must be in it.
-func (w *World) succeeds(old, next *dir) {
-	was, is := w.fabric.pastOf(old.cluster), w.fabric.pastOf(next.cluster)
+func (w *World) succeeds(old string, next *dir) {
+	was, is := w.fabric.pastOf(old), w.fabric.pastOf(next.cluster)
 	is.acked = slices.Clone(was.acked)
 	if n, lost := is.missing(next); lost {
 		w.broke("acknowledged write lost: the next generation was made without write " + itoa(n))

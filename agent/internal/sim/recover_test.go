@@ -3,6 +3,7 @@ package sim
 import (
 	"math/rand/v2"
 	"testing"
+	"time"
 
 	"muster/bootstrap"
 )
@@ -26,5 +27,31 @@ func TestRecoverAtAnyMoment(t *testing.T) {
 	}
 	if made < 60 {
 		t.Errorf("only %d of 150 fleets were recovered", made)
+	}
+}
+
+// TestRecoverFromTheNewestSource leaves a voter that has missed writes, and a standby's snapshot that has them. A
+// recovery from the voter would lose acknowledged writes.
+func TestRecoverFromTheNewestSource(t *testing.T) {
+	made := 0
+	for seed := range uint64(40) {
+		r := rand.New(rand.NewPCG(seed, 43))
+		s := Scenario{Seed: seed, Voters: 3, Boards: 4}
+		at := time.Duration(60+r.IntN(60)) * time.Second
+		s.Faults = []Fault{{At: at, Kind: Outrun, Board: r.IntN(s.Boards), For: 15 * time.Second}}
+		for range r.IntN(3) {
+			kind := []Kind{Kill, KillAtStep, PowerCut, Mains, Late, Clock}[r.IntN(6)]
+			s.Faults = append(s.Faults, fillFault(r, kind, at+time.Duration(20+r.IntN(60))*time.Second, s.Boards, s))
+		}
+		got := replayed(t, s)
+		if got.Broken != "" {
+			return
+		}
+		if got.Rows[bootstrap.Recover] > 0 {
+			made++
+		}
+	}
+	if made < 15 {
+		t.Errorf("only %d of 40 fleets were recovered", made)
 	}
 }

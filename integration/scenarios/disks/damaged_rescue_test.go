@@ -1,10 +1,7 @@
 package disks
 
 import (
-	"context"
-	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -59,8 +56,9 @@ func TestDamaged_StandbyLeadsToTheRescuedData(t *testing.T) {
 	if said := r.AwaitAnswer(r.standby, "doctor", 1); strings.Contains(fleet.Unwrapped(said), rescued+"` on this board") {
 		t.Errorf("doctor on the standby names the wrong board: %s", said)
 	}
-	r.AwaitAnswer(r.voter, "recover --check", 5, there)
-	r.AwaitAnswer(r.standby, "recover --check", 5, there)
+	plan := r.voter.Hostname + " will create a new cluster from snapshot 0001-3"
+	r.AwaitAnswer(r.voter, "recover --check", 0, plan)
+	r.AwaitAnswer(r.standby, "recover --check", 0, plan)
 	r.AwaitAnswer(r.standby, "snapshot list", 0, r.voter.Hostname+" saved its database as snapshot 0001-3")
 	r.AwaitAnswer(r.standby, "recover --check --from "+r.older, 0, "Warning: newer data exists", there)
 	if said := r.AwaitAnswer(r.voter, "recover --check --from 0001-3", 0); strings.Contains(said, "newer data exists") {
@@ -71,7 +69,7 @@ func TestDamaged_StandbyLeadsToTheRescuedData(t *testing.T) {
 	ask := " --profile lab.yaml --board " + r.standby.Address()
 	hint := fmt.Sprintf("agent recover --profile lab.yaml --board %s --from 0001-3", r.voter.Hostname)
 	r.laptop.Says("agent doctor"+ask, 1, hint)
-	r.laptop.Says("agent recover --check"+ask, 5, hint)
+	r.laptop.Says("agent recover --check"+ask, 0, plan)
 	r.laptop.Says("agent recover --check --from "+r.older+ask, 0, hint)
 	r.Must(r.laptop.Board, "sh", "-c", terminal.Env+hint+" --yes")
 	r.mustHaveAllKeys()
@@ -86,12 +84,13 @@ func TestDamaged_RescuedDataOnAnOfflineBoard(t *testing.T) {
 	r.Start(r.standby)
 	powerOn := "power on " + r.voter.Hostname + " if it still works"
 	r.AwaitAnswer(r.standby, "recover --check", 5, powerOn)
+	r.AwaitAnswer(r.standby, "recover --yes --gone "+r.voter.Hostname, 5, "snapshot 0001-3 on "+r.voter.Hostname)
 	r.AwaitAnswer(r.standby, "recover --check --from "+r.older+" --gone "+r.voter.Hostname, 0,
 		"Warning: newer data exists", powerOn)
 
 	r.Return(r.voter)
 	r.AwaitWords("both boards' hints", r.Pick(1, 2), rescued)
-	r.Insist(r.voter, r.Prescribed(r.voter, "saved copy", "agent recover")+" --yes")
+	r.Insist(r.voter, r.Prescribed(r.voter, "newest snapshot", "agent recover")+" --yes")
 	r.mustHaveAllKeys()
 }
 
@@ -101,10 +100,10 @@ func TestDamaged_RescuedDataIsDeleted(t *testing.T) {
 	r.AwaitWords("the standby's hint", []*boards.Board{r.standby}, rescued)
 	r.Must(r.voter, "agent", "snapshot", "rm", "0001-3")
 	r.Await("nobody names it", r.Pick(1, 2), outside.SaysNothingOf(rescued))
-	r.AwaitAnswer(r.standby, "recover --check", 5, "agent recover --from "+r.older)
+	r.AwaitAnswer(r.standby, "recover --check", 0, "from snapshot "+r.older)
 }
 
-// The only voter with a sound log was off during the last write. With `heal.recover: proven` it would recover by itself.
+// The only voter with a sound log was off during the last write. `heal.recover: proven` must not use its data.
 func TestDamaged_RescuedDataIsNewerThanTheSurvivor(t *testing.T) {
 	testtier.Long(t)
 	f := fleet.New(t, 3)
@@ -128,28 +127,7 @@ func TestDamaged_RescuedDataIsNewerThanTheSurvivor(t *testing.T) {
 	for _, b := range damaged {
 		f.Must(b, "agent", "yield", "--yes")
 	}
-	f.Within(fleet.UntilReplaced).Eventually("the automatic recovery is refused", func(context.Context) error {
-		if !strings.Contains(survivor.Log(), "which is newer than the data on") {
-			return errors.New("the log does not say so")
-		}
-		return nil
-	})
-
-	said := fleet.Unwrapped(f.AwaitAnswer(c.Leader, "recover --yes", 5, "newer than the data on "+survivor.Hostname))
-	steps := regexp.MustCompile("`(agent recover [^`]*)`.*`(agent restore [^`]*)` on (\\w+)").FindStringSubmatch(said)
-	if steps == nil {
-		t.Fatalf("the hint lacks a step: %s", said)
-	}
-	if said := f.Must(c.Leader, "sh", "-c", steps[1]+" --yes"); !strings.Contains(said, "Warning: ") {
-		t.Errorf("the recovery does not warn: %s", said)
-	}
-	f.Await("all are back", f.Boards(), outside.Settled(3, 0))
-	f.MustHold(survivor, "late", "")
-	for _, b := range damaged {
-		if b.Hostname == steps[3] {
-			f.Must(b, "sh", "-c", steps[2]+" --yes")
-		}
-	}
+	f.Within(2*fleet.UntilReplaced).Await("all are back", f.Boards(), outside.Settled(3, 0))
 	f.MustHold(survivor, "early", "yes")
 	f.MustHold(survivor, "late", "yes")
 }

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -14,6 +15,7 @@ import (
 // named it.
 func recoveryPlanText(heir control.Heir, how control.Recovery, shown string) string {
 	heir, how = output.Escaped(heir), output.Escaped(how)
+	heir.Snapshot = cmp.Or(heir.Snapshot, heir.SnapshotThere)
 	from, lost := "its own data", "Writes that reached only other boards will be lost"
 	switch {
 	case heir.Snapshot != nil:
@@ -51,16 +53,23 @@ func snapshotPlanText(heir control.Heir, how control.Recovery, shown string) str
 	if o := heir.Snapshot.Origin; o != nil && o.Revoked > 0 {
 		back += ", as well as the list of " + output.Count(o.Revoked, "revoked certificate")
 	}
-	source := "snapshot " + quote.Text(shown)
+	source := "snapshot " + quote.Text(cmp.Or(shown, heir.Snapshot.Name))
 	if shown == cli.StandardStream {
 		source = "the snapshot on " + cli.InputName
 	}
 	lines := []string{fmt.Sprintf("%s will create a new cluster from %s, at revision %d.", heir.Name,
-		source, heir.Snapshot.Revision), back + "."}
+		source, heir.Snapshot.Revision)}
+	if how.From == "" {
+		lines = append(lines, "That is the newest data that the fleet knows of.")
+	}
+	lines = append(lines, back+".")
 	for _, lack := range heir.Lacks {
 		lines = append(lines, warningText(lack))
 	}
 	switch {
+	case heir.Replaces == "" && (len(heir.Others) > 0 || heir.Entry != ""):
+		lines = append(lines, "The boards that still have etcd data will move it to their archives, and join the new "+
+			"cluster.")
 	case heir.Replaces == "":
 		lines = append(lines, "None of the online boards has etcd data. If an offline board has newer data than the "+
 			"snapshot, switch that board on instead.")

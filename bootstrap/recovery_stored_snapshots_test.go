@@ -3,10 +3,12 @@ package bootstrap
 import (
 	"strings"
 	"testing"
+
+	"muster/internal/problem"
 )
 
-func rescueOn(board string, revision int64) Rescue {
-	return Rescue{Board: board, Name: board, Seq: 1, Snapshot: "0003-" + board, Cluster: planID(), Revision: revision,
+func rescueOn(board string, revision int64) StoredSnapshot {
+	return StoredSnapshot{Board: board, Name: board, Seq: 1, Snapshot: "0003-" + board, Cluster: planID(), Revision: revision,
 		Applied: Mark{3, 71}}
 }
 
@@ -15,8 +17,13 @@ func besideARescue() State {
 	s := emptied()
 	s.Kept = []KeptSnapshot{{Name: "0002-21", Cluster: planID(), Revision: 21, Verified: true, Readable: true},
 		{Name: "0001-9", Cluster: planID(), Revision: 9, Verified: true, Readable: true}}
-	s.Ledger.Rescues = []Rescue{rescueOn("b", 41)}
+	s.Ledger.Rescues = []StoredSnapshot{rescueOn("b", 41)}
 	return s
+}
+
+// givenUpFor is the warning for a snapshot of the cluster whose log position is unknown.
+func givenUpFor(s State, revision int64) problem.Problem {
+	return GivenUp(s, SnapshotSource(s, s.Self.ID, KeptSnapshot{Name: "named", Revision: revision}), []string{planID()})
 }
 
 func TestHintsLeadToAnotherBoardsRescue(t *testing.T) {
@@ -31,19 +38,19 @@ func TestHintsLeadToAnotherBoardsRescue(t *testing.T) {
 			s.Kept = []KeptSnapshot{{Name: "0003-30", Cluster: planID(), Revision: 30, Stopped: true}}
 		}, named},
 		"an offline board rescued as much": {func(s *State) {
-			s.Ledger.Rescues = []Rescue{rescueOn("0", 41), rescueOn("b", 41)}
+			s.Ledger.Rescues = []StoredSnapshot{rescueOn("0", 41), rescueOn("b", 41)}
 		}, named},
 		"that board is offline":             {func(s *State) { s.peer("b").Alive = false }, powerOn},
 		"and not seen since the last start": {func(s *State) { s.Peers = s.Peers[1:] }, powerOn},
 		"a verified one is as new":          {func(s *State) { s.Kept[0].Revision = 41 }, ""},
 		"a third board has a newer one":     {func(s *State) { s.peer("c").Snapshot = 42 }, ""},
-		"it was deleted":                    {func(s *State) { s.Ledger.Rescues[0] = Rescue{Board: "b", Seq: 2} }, ""},
+		"it was deleted":                    {func(s *State) { s.Ledger.Rescues[0] = StoredSnapshot{Board: "b", Seq: 2} }, ""},
 		"it is of another cluster":          {func(s *State) { s.Ledger.Rescues[0].Cluster = "ff" }, ""},
 	} {
 		s := besideARescue()
 		c.edit(&s)
 		for _, hint := range []string{allDataLostRemedy(s).String(), RecoverRefusal(s),
-			RescueBeyondSnapshot(s, 21).Text()} {
+			givenUpFor(s, 21).Text()} {
 			mentioned := strings.Contains(hint, named) || strings.Contains(hint, powerOn)
 			if !strings.Contains(hint, c.want) || mentioned != (c.want != "") {
 				t.Errorf("%s: %q, want %q", name, hint, c.want)
@@ -59,11 +66,11 @@ func TestSnapshotBesideARescue(t *testing.T) {
 		revision         int64
 		refusal, warning string
 	}{
-		"the newest verified one":    {same, "0002-21", 21, "", "snapshot 0003-b, at revision 41"},
-		"an older one":               {same, "0001-9", 9, "--from 0003-b", "--from 0003-b"},
-		"older than another board's": {func(s *State) { s.peer("c").Snapshot = 30 }, "0002-21", 21, "--from 0003-b", "41"},
+		"the newest verified one":    {same, "0002-21", 21, "", "snapshot 0003-b on b (revision 41)"},
+		"an older one":               {same, "0001-9", 9, "", "--from 0003-b"},
+		"older than another board's": {func(s *State) { s.peer("c").Snapshot = 30 }, "0002-21", 21, "", "20 writes"},
 		"older, and the rescuer is gone": {func(s *State) { s.peer("b").Alive, s.Gone = false, []string{"b"} },
-			"0001-9", 9, "newer snapshot, 0002-21", "power on b"},
+			"0001-9", 9, "", "power on b"},
 		"a file that is as new": {same, "0002-21", 41, "", ""},
 		"it replaces a working cluster": {func(s *State) { s.Cluster, s.Replace = list("b", "c"), true },
 			"0002-21", 21, "", ""},
@@ -72,7 +79,7 @@ func TestSnapshotBesideARescue(t *testing.T) {
 		s.From = c.from
 		c.edit(&s)
 		for _, is := range [][2]string{{OrderProblem(s, OrderRecover, s.Kept).Text(), c.refusal},
-			{RescueBeyondSnapshot(s, c.revision).Text(), c.warning}} {
+			{givenUpFor(s, c.revision).Text(), c.warning}} {
 			if got, want := is[0], is[1]; !strings.Contains(got, want) || want == "" && got != "" {
 				t.Errorf("%s: %q, want %q", name, got, want)
 			}
@@ -80,22 +87,22 @@ func TestSnapshotBesideARescue(t *testing.T) {
 	}
 }
 
-func TestRescueNews(t *testing.T) {
+func TestSnapshotNews(t *testing.T) {
 	s := emptied()
 	kept := []KeptSnapshot{{Name: "0003-41", Cluster: planID(), Revision: 41, Stopped: true, Applied: Mark{3, 71}}}
-	if news := RescueNews(s, Ledger{}, nil); news.Rescues != nil {
+	if news := SnapshotNews(s, Ledger{}, nil); news.Rescues != nil {
 		t.Errorf("a board that has rescued nothing reports %+v", news)
 	}
-	saved := RescueNews(s, Ledger{}, kept)
+	saved := SnapshotNews(s, Ledger{}, kept)
 	if len(saved.Rescues) != 1 || saved.Rescues[0].Snapshot != "0003-41" || saved.Rescues[0].Applied != kept[0].Applied {
 		t.Fatalf("after the rescue: %+v", saved)
 	}
-	if news := RescueNews(s, saved, kept); news.Rescues != nil {
+	if news := SnapshotNews(s, saved, kept); news.Rescues != nil {
 		t.Errorf("reported twice: %+v", news)
 	}
 	// The board is started with another card, and then with its own again.
-	withdrawn := RescueNews(s, saved, nil)
-	back := RescueNews(s, withdrawn, kept)
+	withdrawn := SnapshotNews(s, saved, nil)
+	back := SnapshotNews(s, withdrawn, kept)
 	for want, pair := range map[string][2]Ledger{"": {saved, withdrawn}, "0003-41": {withdrawn, back}} {
 		merged := pair[0].Merge(pair[1])
 		if len(merged.Rescues) != 1 || merged.Rescues[0].Snapshot != want || !merged.Equal(pair[1].Merge(pair[0])) ||
@@ -107,16 +114,35 @@ func TestRescueNews(t *testing.T) {
 		"a twin": func(s *State) { s.Shadow = "10.0.0.9" }} {
 		s := emptied()
 		unsure(&s)
-		if news := RescueNews(s, saved, nil); news.Rescues != nil {
+		if news := SnapshotNews(s, saved, nil); news.Rescues != nil {
 			t.Errorf("%s: it withdraws its entry: %+v", name, news)
+		}
+	}
+}
+
+func TestSnapshotNewsFollowTheStore(t *testing.T) {
+	s, known := emptied(), Ledger{}
+	older := KeptSnapshot{Name: "0001-9", Cluster: planID(), Revision: 9, Verified: true}
+	newer := KeptSnapshot{Name: "0002-21", Cluster: planID(), Revision: 21, Verified: true}
+	damaged, foreign := newer, newer
+	damaged.Verified = false
+	foreign.Cluster = "ff"
+	for i, step := range []struct {
+		kept []KeptSnapshot
+		want string
+	}{{[]KeptSnapshot{older}, "0001-9"}, {[]KeptSnapshot{newer, older}, "0002-21"},
+		{[]KeptSnapshot{damaged, older}, "0001-9"}, {[]KeptSnapshot{foreign}, ""}} {
+		known = known.Merge(SnapshotNews(s, known, step.kept))
+		if len(known.Snapshots) != 1 || known.Snapshots[0].Snapshot != step.want || known.Rescues != nil {
+			t.Errorf("step %d: %+v, want the snapshot %q", i, known, step.want)
 		}
 	}
 }
 
 func TestRescuesCannotReachTheTerminal(t *testing.T) {
 	s := besideARescue()
-	s.Ledger.Rescues = []Rescue{{Board: "z", Name: "z\x1b", Snapshot: "$(x)\x1b", Cluster: planID(), Revision: 41}}
-	hint := RescueBeyondSnapshot(s, 21)
+	s.Ledger.Rescues = []StoredSnapshot{{Board: "z", Name: "z\x1b", Snapshot: "$(x)\x1b", Cluster: planID(), Revision: 41}}
+	hint := givenUpFor(s, 21)
 	commands := hint.Remedy.Steps().All()
 	if strings.Contains(hint.Text(), "\x1b") || commands[len(commands)-1].Command != "agent recover --from '$(x)'" {
 		t.Errorf("%q", hint.Text())
