@@ -105,19 +105,21 @@ func decide(own *profiles.Profile, isNew, bootstrap bool, fleet Fleet) (*Plan, e
 // bootstrapRule says whether new boards may create a cluster, and why.
 func bootstrapRule(own *profiles.Profile, isNew, bootstrap bool, fleet Fleet) (may bool, why string) {
 	const onlyJoin = "New boards will only join the existing cluster, and never create one"
+	const withoutCluster = `If the fleet has lost all its SD cards, switch the new boards on and run ` +
+		`"agent recover --from FILE". Only to start with an empty cluster, add --bootstrap.`
 	switch {
 	case bootstrap && fleet.HasCluster:
 		return true, "The fleet already has a cluster, so --bootstrap is not needed. With it, new boards can create a " +
 			"second, empty cluster if they start while the fleet is off."
 	case bootstrap:
-		return true, "Because of --bootstrap, new boards may create a cluster if they do not find one."
+		return true, "Because of --bootstrap, new boards may create an empty cluster if they do not find one."
 	case fleet.HasCluster:
 		return false, onlyJoin + "."
 	case own.Founding == profiles.FoundingNever:
-		return false, onlyJoin + `, because the profile has "founding: never". To create a cluster, add --bootstrap.`
+		return false, onlyJoin + `, because the profile has "founding: never". ` + withoutCluster
 	case !isNew:
-		return false, onlyJoin + ", because this computer cannot rule out that the fleet already has one. If the " +
-			"fleet is new, or has lost all its boards, add --bootstrap."
+		return false, onlyJoin + ", because this computer cannot rule out that the fleet already has one. " +
+			withoutCluster
 	}
 	return true, "This fleet is new, so its first boards will create the cluster."
 }

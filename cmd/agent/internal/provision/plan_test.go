@@ -60,8 +60,10 @@ func TestWhoMayCreateACluster(t *testing.T) {
 		{name: "the fleet is switched off", note: "add --bootstrap"},
 		{name: "only a blank board is on", fleet: waiting, note: "add --bootstrap"},
 		{name: "the owner has forbidden it", isNew: true, joinOnly: true, note: "founding: never"},
-		{name: "all cards were lost", bootstrap: true, may: true, note: "Because of --bootstrap"},
-		{name: "lost, with a saved join-only profile", bootstrap: true, joinOnly: true, may: true, note: "Because of"},
+		{name: "all cards were lost", note: "agent recover --from FILE"},
+		{name: "lost, with a saved join-only profile", joinOnly: true, note: "agent recover --from FILE"},
+		{name: "a new start", bootstrap: true, may: true, note: "Because of --bootstrap"},
+		{name: "a new start with a join-only profile", bootstrap: true, joinOnly: true, may: true, note: "Because of"},
 		{name: "a needless flag", bootstrap: true, fleet: running, may: true, note: "second, empty cluster"},
 	} {
 		t.Run(c.name, func(t *testing.T) {

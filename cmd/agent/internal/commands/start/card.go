@@ -35,8 +35,8 @@ what it will change and asks first. You can safely repeat it.
 
 A card may create a cluster only if "agent init" made the profile on this
 computer, and no cluster has been seen since. Every other card only joins, and
-gets the running fleet's settings and version. Use --bootstrap to start again
-after the loss of all cards.
+gets the running fleet's settings and version. After the loss of all cards,
+prepare new ones in the same way, and then run "agent recover --from FILE".
 
 If a board does not join, put its card back into this computer and use --check.`,
 		Example: `  agent card                                  once for each flashed card
@@ -64,7 +64,7 @@ If a board does not join, put its card back into this computer and use --check.`
 	f.StringVar(&o.packageFile, "package", "", "install this .deb `FILE`, not the one that came with the program")
 	f.StringVar(&o.application, "application", "",
 		"also set up the application `NAME`, postgresql or k3s, on this card and on later ones")
-	f.BoolVar(&o.bootstrap, "bootstrap", false, "allow the board to create a new cluster")
+	f.BoolVar(&o.bootstrap, "bootstrap", false, "allow the board to create a new, empty cluster")
 	f.BoolVar(&o.check, "check", false, "change nothing, and explain what happened at the card's last boot")
 	f.BoolVarP(&o.yes, "yes", "y", false, "do not ask for confirmation")
 	return cmd

@@ -48,7 +48,7 @@ its version and settings, and is not restarted.`,
 	f := cmd.Flags()
 	f.StringArrayVar(&o.Packages, "package", nil, "install this `FILE` instead of the package that came with the "+
 		"program (once for each architecture)")
-	f.BoolVar(&o.Bootstrap, "bootstrap", false, "let the hosts create a cluster, as after the loss of all boards")
+	f.BoolVar(&o.Bootstrap, "bootstrap", false, "allow the hosts to create a new, empty cluster")
 	f.BoolVar(&o.Check, "check", false, "only check the hosts, and show what would be done")
 	f.BoolVarP(&o.Yes, "yes", "y", false, "do not ask for confirmation")
 	f.DurationVar(&o.Timeout, "timeout", 5*time.Minute, "how long to wait for the roles")
