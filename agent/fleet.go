@@ -21,6 +21,7 @@ import (
 	"muster/agent/internal/rotation"
 	"muster/agent/page"
 	"muster/agent/placing"
+	"muster/agent/snapshots"
 	"muster/bootstrap/founding"
 	"muster/discovery"
 	"muster/profiles"
@@ -28,9 +29,10 @@ import (
 
 // fleet holds the components that run once the board has a profile. A nil fleet has no events.
 type fleet struct {
-	profile      *profiles.Profile // in force: file under the fleet's edition
-	file         *profiles.Profile // both with the current secret
-	rolloutMark  string            // for the badge
+	profile      *profiles.Profile  // in force: file under the fleet's edition
+	file         *profiles.Profile  // both with the current secret
+	rolloutMark  string             // for the badge
+	settings     snapshots.Settings // for snapshots
 	rotator      *rotation.Rotator
 	etcdTrusts   string // the CAs that etcd was last started with; "" without TLS
 	certificates certificates
@@ -90,6 +92,7 @@ func (a *Agent) openFleet(ctx context.Context, file *profiles.Profile) (*fleet, 
 	p := a.rollouts.Profile(file)
 	f := &fleet{rolloutMark: a.rollouts.Mark(), router: &a.router, ledger: &a.ledger,
 		peers: peers{log: a.board.log}, log: a.board.log}
+	f.settings.Revision, f.settings.Values = a.rollouts.Finished()
 	secrets, err := rotation.Open(a.board.dir, p, f.router, rotationHost{f, &a.board}, a.board.log)
 	if err != nil {
 		return nil, err

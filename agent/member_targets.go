@@ -55,7 +55,8 @@ func (f *fleet) updateTargets(b *board, child *supervisor.Etcd) {
 		Board: b.record.ID, Monitor: f.monitor, RunDir: b.config.RunDir,
 		Fleet:  backup.FleetOf(b.state, b.config.Version),
 		Member: b.disk.Member, Server: f.certificates.server(b.memory), TLS: f.profile.Etcd.TLS,
-		Origin: f.origin(b), Issuer: &f.issuer})
+		Profile: f.profile, Settings: f.settings, Origin: f.origin(b), Generation: generation(b.state.Plan),
+		Issuer: &f.issuer})
 	if f.endpoint != nil {
 		_, election := raftTiming(f.profile.Etcd, b.state.Pace, nil)
 		f.missing = f.endpoint.Aim(members, elections*election)

@@ -3,13 +3,11 @@ package agent
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
 	"time"
 
-	"muster/agent/applications"
 	"muster/agent/control"
 	"muster/agent/internal/api"
 	"muster/agent/internal/backup"
@@ -42,6 +40,9 @@ func (a *Agent) prepareRecovery() (ready bool, err error) {
 	ctx, abort := context.WithCancel(context.Background())
 	defer abort()
 	if a.recovery.plan != nil { // the data is built already
+		if err := a.restoreSettings(); err != nil {
+			return false, err
+		}
 		return a.recovery.prepare(ctx, &a.board, a.fleet)
 	}
 	cancellation := make(chan api.Order, 1)
@@ -61,6 +62,24 @@ func (a *Agent) prepareRecovery() (ready bool, err error) {
 		return false, nil
 	}
 	return ready, err
+}
+
+// restoreSettings brings back the settings of the recovery's snapshot, once the recovery is certain to take effect. The
+// agent restarts with them before it starts the new cluster.
+func (a *Agent) restoreSettings() error {
+	restored := a.recovery.source.settings
+	if len(restored.Changes) == 0 {
+		return nil
+	}
+	if err := a.rollouts.Restore(restored.Revision, restored.Changes); err != nil {
+		return err
+	}
+	for _, change := range restored.Shown(a.fleet.profile) {
+		a.board.log.Info().Str("key", change.Key).Str("before", change.Now).Str("after", change.Restored).
+			Msg("restored a setting from the snapshot")
+	}
+	a.restart.over = true
+	return nil
 }
 
 // prepare builds the data of an ordered recovery, and reports whether it was already complete before this call. The
@@ -112,8 +131,9 @@ func (r *recovery) drop(d *statedir.Dir) error {
 // builtData describes the result of build.
 type builtData struct {
 	etcd.Remade
-	cluster string          // whose data it is made from; "": unknown
-	origin  *control.Origin // of the source snapshot; nil: unknown
+	cluster  string          // whose data it is made from; "": unknown
+	origin   *control.Origin // of the source snapshot; nil: unknown
+	settings backup.RestoredSettings
 }
 
 func (built builtData) clusters() []string {
@@ -163,20 +183,35 @@ func (f *fleet) build(ctx context.Context, b *board, next statedir.Record,
 	defer func() { _ = restoreWatchdog() }() // best effort: systemd may be absent
 	err = b.dir.Build(next, func(path string) error {
 		me := plan.Founders[0]
-		r := etcd.Remaking{From: b.dir.Path("etcd"), Generation: plan.Generation,
-			Server: f.certificates.server(b.memory), AccessOff: f.issuer.Access().Off,
-			Applications: etcd.ApplicationNames(f.issuer.Applications())}
+		r := etcd.Remaking{From: b.dir.Path("etcd"), Generation: plan.Generation, Server: f.certificates.server(b.memory)}
 		r.Server.Dir, r.Server.Name, r.Server.PeerURL, r.Server.Token = path, me.Name, me.PeerURL, plan.Token
-		if from == "" {
+		remake := func() (err error) {
+			r.AccessOff = f.issuer.Access().Off
+			r.Applications = etcd.ApplicationNames(f.issuer.Applications())
 			built.Remade, err = b.offline().RemakeRevisions(ctx, r)
 			return err
 		}
-		return unpacked(ctx, from, func(file string) (err error) {
-			r.From, r.Snapshot, r.Least = "", file, revisionsUntil(time.Now())
-			if built.Remade, err = b.offline().RemakeRevisions(ctx, r); err == nil {
-				built.origin, err = f.takeManifest(file)
+		if from == "" {
+			return remake()
+		}
+		return unpacked(ctx, from, func(file string) error {
+			if source.SHA256 == "" { // nothing shows that the file was checked, and a damaged one could crash this process
+				if _, err := b.offline().ReadSnapshot(ctx, file); err != nil {
+					return fmt.Errorf("cannot create a new cluster from %s: %w", from, err)
+				}
 			}
-			return err
+			recovered, err := f.backups.ReadRecovered(b.record.Intent, file, source.DataSize())
+			if err != nil {
+				return err
+			}
+			if err := errors.Join(f.issuer.Hear(recovered.History.Certificates),
+				f.issuer.HearAccess(recovered.History.Access)); err != nil {
+				return err
+			}
+			built.origin, built.settings = recovered.Origin, recovered.Settings
+			r.From, r.Snapshot, r.Least = "", file, revisionsUntil(time.Now())
+			r.Generation = max(r.Generation, recovered.History.Generation+1)
+			return remake()
 		})
 	})
 	if err == nil {
@@ -190,23 +225,6 @@ func (f *fleet) build(ctx context.Context, b *board, next statedir.Record,
 				"above the old one. The agent continues automatically")
 	}
 	return built, err
-}
-
-// takeManifest merges the certificates listed in a verified snapshot file into this board's register. It returns the
-// file's origin, or nil.
-func (f *fleet) takeManifest(file string) (*control.Origin, error) {
-	m, err := snapshots.ReadManifest(file)
-	if err != nil || m == nil {
-		return nil, err
-	}
-	if m.Fleet != f.profile.Cluster || m.Certificates == nil {
-		return &m.Origin, nil // another fleet's certificates do not work here
-	}
-	var register applications.Register
-	if err := json.Unmarshal(m.Certificates, &register); err != nil {
-		return nil, fmt.Errorf("the snapshot's list of certificates is damaged: %w", err)
-	}
-	return &m.Origin, f.issuer.Hear(register)
 }
 
 // revisionsUntil returns a minimum revision: 1000 per second since 2025. A fleet that loses all cards twice cannot know
@@ -225,6 +243,10 @@ func (f *fleet) quotaRefusal(s bootstrap.State, b *board) problem.Problem {
 	}
 	switch {
 	case s.From != "":
+		if quota := f.backups.RestoredQuota(s.From); quota > 0 {
+			return snapshots.Limits{Quota: quota, QuotaOn: "all boards once the snapshot's settings are restored",
+				Voters: voters}.SnapshotRefusal(f.backups.DataSizeOf(s.From))
+		}
 		return judge(snapshots.Limits.SnapshotRefusal, f.backups.DataSizeOf(s.From))
 	case bootstrap.RecoversByProfile(s):
 		return problem.Problem{} // nobody is there to follow a hint, and a full cluster still serves reads
@@ -313,6 +335,14 @@ func (f *fleet) origin(b *board) control.Origin {
 		o.Secrets = append(o.Secrets, e.Coming())
 	}
 	return o
+}
+
+// generation returns that of a plan's cluster, or 0 without a plan.
+func generation(p *founding.Plan) uint64 {
+	if p == nil {
+		return 0
+	}
+	return p.Generation
 }
 
 // restoreFileFacts returns the facts about the snapshot beside the profile.

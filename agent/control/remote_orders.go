@@ -61,6 +61,7 @@ func remoteRoutes() []remoteRoute {
 		{pattern: "POST " + orderPath(bootstrap.OrderExpel), verb: "expel", checks: true},
 		{pattern: "POST " + orderPath(bootstrap.OrderForget), verb: "forget"},
 		{pattern: "POST " + orderPath(bootstrap.OrderRecover), verb: "recover", checks: true},
+		{pattern: "POST " + prepareUploadPath, verb: "prepare the uploaded file", upload: true},
 		{pattern: "POST " + snapshotsPath, verb: "snapshot save"},
 		{pattern: "PUT " + snapshotsPath, verb: "snapshot upload", upload: true},
 		{pattern: "GET " + snapshotsPath + "/{name}/file", verb: "snapshot download"},

@@ -118,6 +118,9 @@ func Handler(a Agent) *http.ServeMux {
 	if p, ok := a.(Profiler); ok {
 		answer(mux, profilePath, p.Profile)
 	}
+	if u, ok := a.(UploadPreparer); ok {
+		accept(mux, prepareUploadPath, maxHistory, u.PrepareUpload)
+	}
 	if f, ok := a.(Forgetter); ok {
 		accept(mux, orderPath(bootstrap.OrderForget), maxOrder, f.Forget)
 	}

@@ -59,6 +59,13 @@ type Snapshot struct {
 	// older agent.
 	Term  uint64 `json:"term,omitempty"`
 	Index uint64 `json:"index,omitempty"`
+	// ManifestDigest identifies the fleet's access and settings at the time of the snapshot. It is "" if the snapshot was
+	// imported, or taken by an older agent.
+	ManifestDigest string `json:"manifest_digest,omitempty"`
+	// Extra is true if the snapshot was taken only because the fleet's access or settings had changed. The next snapshot
+	// replaces it. ExtrasBefore counts the extra snapshots that the board had taken before this one.
+	Extra        bool   `json:"extra,omitempty"`
+	ExtrasBefore uint64 `json:"extras_before,omitempty"`
 }
 
 // DataSize returns how many bytes of a quota the snapshot needs. That is InUse if it is known, and otherwise Size.

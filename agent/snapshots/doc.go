@@ -39,10 +39,13 @@
 // metadata is in the .json file beside it, which is written first. The uncompressed copy is needed only for
 // verification and is never synced, so a small one is deleted before it reaches the disk.
 //
-// Revocations are stored outside etcd, so each snapshot gets a manifest before it is verified: the register of
-// certificates without passwords, the fleet's name, its clusters and the public names of its secrets. The manifest is a
-// bbolt bucket that etcd ignores, and the file's checksum is updated. Keys in the cluster would be visible to clients
-// and could be deleted; a second file would get lost.
+// Revocations and settings are stored outside etcd, so each snapshot gets a [Manifest] before it is verified. It has the
+// register of certificates without passwords, the settings that a rollout can change, the fleet's name, its clusters
+// and the public names of its secrets. The manifest is a bbolt bucket that etcd ignores, and the file's checksum is
+// updated. Keys in the cluster would be visible to clients and could be deleted, and a second file would get lost.
+//
+// A keeper takes an extra snapshot soon after the manifest has changed. Such a snapshot stays only until the next one,
+// and the retention policy does not count it.
 //
 // # Snapshots before risky steps
 //

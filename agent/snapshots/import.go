@@ -59,16 +59,23 @@ func (s *Store) importFile(ctx context.Context, from io.Reader, reader etcd.Apar
 	if err := receive(ctx, from, path); err != nil {
 		return control.Snapshot{}, errors.Join(fmt.Errorf("cannot import snapshot: %w", err), s.clean())
 	}
-	read, err := describe(ctx, path, nil, control.Snapshot{From: "a file"}, reader)
+	read, manifest, err := describeFile(ctx, path, control.Snapshot{From: "a file"}, reader)
 	if err != nil {
 		err = copyError{err: err, copy: path, original: "file"}
 		return control.Snapshot{}, errors.Join(fmt.Errorf("cannot import snapshot: %w", err), s.clean())
 	}
 	read.Lent = borrowed
+	level := quickly
 	if borrowed && Room(s.dir, ample*read.Size+logs) == nil {
-		return s.keepPlain(path, read, gzip.NoCompression)
+		level = gzip.NoCompression
 	}
-	return s.keepPlain(path, read, quickly)
+	if read, err = s.keepPlain(path, read, level); err != nil {
+		return control.Snapshot{}, err
+	}
+	if err := s.writeContext(read.Name, ImportContext{Manifest: manifest}); err != nil {
+		return control.Snapshot{}, errors.Join(fmt.Errorf("cannot import snapshot: %w", err), s.remove(read.Name))
+	}
+	return read, nil
 }
 
 // copyError is an error about a temporary copy of a snapshot. It names the original, which is what the user knows.

@@ -2,11 +2,14 @@ package snapshots
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 
 	"muster/agent/control"
 	"muster/bootstrap/etcd"
+	"muster/internal/settings"
 )
 
 // ManifestFormat is the newest format of a manifest that this version understands. It rises only with a change that
@@ -15,9 +18,26 @@ const ManifestFormat = 1
 
 // Manifest is what a snapshot carries besides etcd's data: the state of the fleet that lies outside etcd.
 type Manifest struct {
-	control.Origin
-	// Certificates is the register of the applications' certificates, without passwords.
-	Certificates json.RawMessage `json:"certificates,omitempty"`
+	History
+	Settings Settings `json:"settings,omitzero"` // versions up to 0.5.0 leave them out
+}
+
+// Settings are the fleet's values of the keys that a rollout can change, which never include the secret.
+type Settings struct {
+	Revision int64           `json:"revision"` // the number of the settings revision; 0: the profile files apply
+	Values   settings.Values `json:"values"`
+}
+
+// Encode returns the manifest as a snapshot stores it.
+func (m Manifest) Encode() []byte {
+	text, _ := json.Marshal(m) // strings and numbers cannot fail
+	return text
+}
+
+// ManifestDigest returns [control.Snapshot.ManifestDigest] for an encoded manifest.
+func ManifestDigest(manifest []byte) string {
+	sum := sha256.Sum256(manifest)
+	return hex.EncodeToString(sum[:8])
 }
 
 // ReadManifest returns the manifest of an uncompressed snapshot file that was found sound; nil if it has none.
@@ -29,7 +49,8 @@ func ReadManifest(path string) (*Manifest, error) {
 	var m Manifest
 	if json.Unmarshal(text, &m) != nil {
 		// The file's checksum fits, so a newer version wrote this. Its keys can be restored all the same.
-		m = Manifest{Origin: control.Origin{Format: ManifestFormat + 1}}
+		m = Manifest{}
+		m.Format = ManifestFormat + 1
 	}
 	return &m, nil
 }
@@ -40,6 +61,7 @@ func describe(ctx context.Context, path string, manifest []byte, known control.S
 	var read etcd.Snapshot
 	if manifest != nil {
 		read, err = reader.SealSnapshot(ctx, path, manifest)
+		known.ManifestDigest = ManifestDigest(manifest)
 	} else {
 		read, err = reader.ReadSnapshot(ctx, path)
 	}
@@ -66,11 +88,27 @@ func (s *Store) UnpackedFile(ctx context.Context, file string, f func(path strin
 	return errors.Join(f(path), s.clean())
 }
 
-// DescribeFile reads all of a snapshot file outside the store. The result is named after the file.
-func (s *Store) DescribeFile(ctx context.Context, file string, reader etcd.Apart) (known control.Snapshot, err error) {
+// DescribeFile reads all of a snapshot file outside the store. The result is named after the file. The manifest is zero
+// if the file has none.
+func (s *Store) DescribeFile(ctx context.Context, file string, reader etcd.Apart) (known control.Snapshot,
+	manifest Manifest, err error) {
 	err = s.UnpackedFile(ctx, file, func(path string) (err error) {
-		known, err = describe(ctx, path, nil, control.Snapshot{Name: file, From: "a file"}, reader)
+		known, manifest, err = describeFile(ctx, path, control.Snapshot{Name: file, From: "a file"}, reader)
 		return err
 	})
-	return known, err
+	return known, manifest, err
+}
+
+// describeFile is describe for a file from elsewhere. It also returns the manifest, which is zero if there is none.
+func describeFile(ctx context.Context, path string, known control.Snapshot, reader etcd.Apart) (control.Snapshot,
+	Manifest, error) {
+	known, err := describe(ctx, path, nil, known, reader)
+	if err != nil || known.Origin == nil {
+		return known, Manifest{}, err
+	}
+	m, err := ReadManifest(path)
+	if err != nil {
+		return known, Manifest{}, err
+	}
+	return known, *m, nil
 }

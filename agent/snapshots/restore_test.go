@@ -293,7 +293,7 @@ func TestImport(t *testing.T) {
 	if _, err := store.Import(t.Context(), strings.NewReader("hello"), from.Reader); !errors.Is(err, etcd.ErrUnsound) {
 		t.Errorf("some text: %v, want ErrUnsound", err)
 	}
-	if files, err := os.ReadDir(store.dir); err != nil || len(files) != 4 {
+	if files, err := os.ReadDir(store.dir); err != nil || len(files) != 6 {
 		t.Errorf("the store has %v, %v", files, err)
 	}
 }

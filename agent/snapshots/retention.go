@@ -57,7 +57,7 @@ func surplus(list []control.Snapshot, cluster string, share int64) []int {
 	for i, s := range list {
 		stays := s.Cluster != cluster || slices.Contains(stay, i)
 		for j, step := range steps {
-			if s.Cluster == cluster && kept[j] < step.keep && counts(s.Name, step.every) {
+			if s.Cluster == cluster && kept[j] < step.keep && counts(s, step.every) {
 				kept[j]++
 				stays = stays || share <= 0 || sum+s.Packed <= share
 			}
@@ -71,8 +71,11 @@ func surplus(list []control.Snapshot, cluster string, share int64) []int {
 	return gone
 }
 
-// counts reports whether a snapshot is an every-th one, counting from the first ever taken.
-func counts(name string, every uint64) bool { return number(name)%every == 1%every }
+// counts reports whether a snapshot is an every-th one, counting from the first ever taken. Extra snapshots are left
+// out, so that they do not shorten the period that the others cover.
+func counts(s control.Snapshot, every uint64) bool {
+	return !s.Extra && (number(s.Name)-s.ExtrasBefore)%every == 1%every
+}
 
 // ForLong reports whether a snapshot belongs to the longest retention step.
-func ForLong(s control.Snapshot) bool { return counts(s.Name, steps[len(steps)-1].every) }
+func ForLong(s control.Snapshot) bool { return counts(s, steps[len(steps)-1].every) }

@@ -2,6 +2,8 @@ package snapshots
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -82,5 +84,42 @@ func TestSurplusOverAYear(t *testing.T) {
 	}
 	if want := []int{0, 1, 2, 3, 7, 11, 15, 19, 23, 27, 31, 59, 87}; !slices.Equal(ages, want) {
 		t.Errorf("ages, in quarters of a day: %v, want %v", ages, want)
+	}
+}
+
+// However many extra snapshots come between the scheduled ones, the same scheduled ones stay, and only the last extra one.
+func TestExtraSnapshotsDoNotShortenTheHistory(t *testing.T) {
+	revisionsKept := func(extras int) (revisions []int64) {
+		store := NewStore(t.TempDir())
+		add := func(revision int64, extra bool) {
+			known, path := entry("0"), filepath.Join(store.dir, "plain"+part)
+			known.Revision, known.Extra = revision, extra
+			if err := os.WriteFile(path, nil, 0o600); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := store.keepPlain(path, known, quickly); err != nil {
+				t.Fatal(err)
+			}
+			if err := store.prune(known.Cluster); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for revision := range int64(10) {
+			add(revision+1, false)
+			for range extras {
+				add(0, true)
+			}
+		}
+		list, err := store.List()
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, s := range list {
+			revisions = append(revisions, s.Revision)
+		}
+		return revisions
+	}
+	if got, want := revisionsKept(2), append([]int64{0}, revisionsKept(0)...); !slices.Equal(got, want) {
+		t.Errorf("the revisions %v stay, want %v", got, want)
 	}
 }

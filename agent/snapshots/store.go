@@ -159,7 +159,7 @@ func (s *Store) remove(name string) error {
 	} else if err != nil {
 		return fmt.Errorf("cannot remove snapshot: %w", err)
 	}
-	if err := errors.Join(removed(path+written), durable.Remove(path+fact)); err != nil {
+	if err := errors.Join(removed(path+written), removed(path+contextSuffix), durable.Remove(path+fact)); err != nil {
 		return fmt.Errorf("cannot remove snapshot: %w", err)
 	}
 	return nil

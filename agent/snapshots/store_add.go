@@ -46,6 +46,7 @@ func (s *Store) keepPlain(path string, known control.Snapshot, level int) (contr
 	list, err := s.List()
 	if len(list) > 0 {
 		last = number(list[0].Name)
+		known.ExtrasBefore = list[0].ExtrasBefore + uint64(oneIf(list[0].Extra))
 	}
 	known.Name = fmt.Sprintf("%04d-%d", last+1, known.Revision)
 	if err == nil {

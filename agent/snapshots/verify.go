@@ -182,6 +182,10 @@ const (
 	boltMagicAt = 16
 )
 
+func hasBoltMagic(head []byte) bool {
+	return binary.NativeEndian.Uint32(head[boltMagicAt:]) == boltMagic
+}
+
 // fillSnapshot is fill for input that must be a snapshot. Anything else is refused before it takes room on the card.
 func fillSnapshot(ctx context.Context, from io.Reader, to *os.File) error {
 	in := bufio.NewReader(from)
@@ -189,7 +193,7 @@ func fillSnapshot(ctx context.Context, from io.Reader, to *os.File) error {
 	if err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}
-	if err != nil || binary.NativeEndian.Uint32(head[boltMagicAt:]) != boltMagic {
+	if err != nil || !hasBoltMagic(head) {
 		return fmt.Errorf("%w: the file does not have the header of an etcd snapshot", etcd.ErrUnsound)
 	}
 	return fill(ctx, in, to)

@@ -45,6 +45,9 @@ var (
 
 // runElsewhere names the test that runs a command, and the words by which it does.
 var runElsewhere = map[string]struct{ file, words string }{
+	"mkdir -m 700 ~/muster-backup && sudo cp -R %s ~/muster-backup && sudo chown -R $(id -u) ~/muster-backup": {
+		"integration/scenarios/laptop/laptop_rebuild_test.go", `"permission denied"), "mkdir ")`},
+
 	"agent adopt --profile FILE --yes": {"integration/containers/adopt_started_test.go", "--profile lab.yaml --yes"},
 	"agent adopt --undo --yes":         {"integration/containers/adopt_started_test.go", "agent adopt --undo --yes"},
 	"agent etcdctl --user root auth disable": {"integration/scenarios/secrets/access_test.go",

@@ -63,8 +63,8 @@ var (
 		"then run `agent rotate --finish`")
 	LacksRotation = cause("lacks/rotation", "[if] to invalidate the old certificates, run `agent rotate`\n[if] then "+
 		"run `agent rotate --finish`\n[if] to lock an expelled board out again, run `agent expel BOARD`")
-	LacksAccess = cause("lacks/access", "[if] to enable access control, run `agent access on` once the cluster is "+
-		"running again")
+	LacksAccess = cause("lacks/access", "[if] to protect the keys, set `tls: true` in the profile, and run `agent "+
+		"join --profile FILE` on every board")
 	LacksSecret = cause("lacks/secret", "issue those certificates again once the cluster is running, and give "+
 		"them to the applications")
 	RestoreFileStays = cause("restore-file/stays", "[if] to clear this warning, remove the snapshot file next to the "+
@@ -131,6 +131,9 @@ var (
 	SnapshotNewer    = cause("snapshot/newer", "upgrade Muster to use this snapshot")
 	SnapshotForeign  = cause("snapshot/other-fleet",
 		"[if] to restore this snapshot anyway, run `agent recover --from {FILE} --other-fleet`")
+	FolderForeign = cause("folder/other-fleet", "check that you are using the fleet's current profile\n[if] to restore "+
+		"that snapshot anyway, run `agent recover --from {FILE} --other-fleet`")
+	FolderAmbiguous    = cause("folder/ambiguous", "repeat the command with --from, naming the snapshot file that you want")
 	SnapshotUnreadable = cause("snapshot/permission", "run `chgrp _muster {FILE}`\nthen run `chmod g+r {FILE}`")
 	HistoryLacks       = cause("history/lacks",
 		"nothing was changed. Run `agent snapshot list` to see what can be restored instead")

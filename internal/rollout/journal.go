@@ -247,8 +247,18 @@ func (j Journal) Finished() Edition {
 // WithEdition adds a new settings revision. It drops the failures of earlier revisions, because no board will try those
 // again.
 func (j Journal) WithEdition(text string) Journal {
-	number := j.Newest().Number + 1
+	return j.withEdition(text, j.Newest().Number+1)
+}
+
+// WithRestored adds the settings from a snapshot as a completed revision, because the fleet has run them before. The
+// revision gets at least its former number, so that an old SD card that returns cannot replace it with an earlier one.
+func (j Journal) WithRestored(text string, number int64) Journal {
+	return j.withEdition(text, max(min(number, maxStep), j.Newest().Number+1)).WithVerdict(Done)
+}
+
+func (j Journal) withEdition(text string, number int64) Journal {
 	j = j.nextRound(func(f Failure) bool { return f.Kind != Settings })
+	j.Round = max(j.Round, number)
 	return j.Merge(Journal{Editions: []Edition{{ID: fmt.Sprintf("settings-%d-%s", number, digest(text, 8)),
 		Number: number, Text: text}}})
 }

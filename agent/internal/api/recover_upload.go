@@ -21,6 +21,15 @@ func (u *uploads) claim(name string) {
 	delete(u.waiting, name)
 }
 
+// PrepareUpload implements [control.UploadPreparer].
+func (s *Server) PrepareUpload(ctx context.Context, u control.Upload) (control.UploadEffects, error) {
+	backups, err := s.backups()
+	if err != nil {
+		return control.UploadEffects{}, err
+	}
+	return backups.PrepareUpload(ctx, u)
+}
+
 // HoldForRecovery implements [control.RecoveryHolder].
 func (s *Server) HoldForRecovery(ctx context.Context, file io.Reader) (control.Snapshot, error) {
 	backups, err := s.backups()

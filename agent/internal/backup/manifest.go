@@ -2,7 +2,6 @@ package backup
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -44,8 +43,12 @@ func (s *Service) PrepareRecovery(ctx context.Context, r control.Recovery, o *bo
 		!errors.Is(err, os.ErrDeadlineExceeded) {
 		return problem.RestoreRefused.Found(err.Error()).Because(problem.SnapshotRotten.Remedy())
 	}
+	from, err := s.store.ImportContext(o.From)
+	if err != nil {
+		return problem.RestoreRefused.Found(err.Error()).Because(problem.SnapshotRotten.Remedy())
+	}
 	by.Snapshot, o.Replace = &known, r.Replace
-	if lacks := originLacks(known.Origin, cfg.Origin); lacks.ID != "" {
+	if lacks := originLacks(known.Origin, cfg.originWith(from.Laptop)); lacks.ID != "" {
 		by.Lacks = []string{lacks.Text()}
 	}
 	if lacks := accessLacks(known, cfg.TLS); lacks.ID != "" {
@@ -87,23 +90,24 @@ func (s *Service) Find(name string) (control.Snapshot, bool) {
 	return control.Snapshot{}, false
 }
 
-// manifest encodes the fleet's origin and certificate register for a snapshot taken now. It returns nil for the zero
-// Config.
+// manifest encodes the manifest for a snapshot taken now. It returns nil for the zero Config.
 func (c Config) manifest() []byte {
 	if c.Issuer == nil {
 		return nil
 	}
+	return c.newManifest().Encode()
+}
+
+func (c Config) newManifest() snapshots.Manifest {
 	register, _ := c.Issuer.Known()
 	register = slices.Clone(register)
 	for i := range register {
 		// Snapshots leave the boards, so omit passwords. The database has etcd's hash, which keeps logins working.
 		register[i].Password = ""
 	}
-	m := snapshots.Manifest{Origin: c.Origin}
-	m.Revoked = register.Refused()
-	m.Certificates, _ = json.Marshal(register) // strings and numbers cannot fail
-	text, _ := json.Marshal(m)
-	return text
+	h := snapshots.History{Origin: c.Origin, Certificates: register, Access: c.Issuer.Access(), Generation: c.Generation}
+	h.Revoked = register.Refused()
+	return snapshots.Manifest{History: h, Settings: c.Settings}
 }
 
 func (s *Service) currentConfig() Config {
@@ -127,14 +131,13 @@ func originRefusal(o *control.Origin, fleet, file string, otherFleet bool) probl
 	return problem.Problem{}
 }
 
-// accessLacks warns of a snapshot without access control. After the loss of all cards nothing shows whether the fleet
-// had switched it on since, or has issued certificates. Only a fleet without TLS cannot have used it.
+// accessLacks warns a fleet without TLS of a snapshot whose keys were protected by access control.
 func accessLacks(snap control.Snapshot, tls bool) problem.Problem {
-	if !snap.AccessOff || !tls {
+	if snap.AccessOff || tls {
 		return problem.Problem{}
 	}
-	return problem.RestoreLacks.Found("access control is off in the snapshot, so in the restored cluster any " +
-		"application with a certificate can read and write all keys").Because(problem.LacksAccess.Remedy())
+	return problem.RestoreLacks.Found("the snapshot has access control on, but this fleet has `tls: false`, so " +
+		"certificates and their roles do not protect the restored keys").Because(problem.LacksAccess.Remedy())
 }
 
 // originLacks describes what a cluster created from a snapshot does not get back. now describes this fleet.

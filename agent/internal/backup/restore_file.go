@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -36,6 +37,8 @@ type RestoreFile struct {
 	facts bootstrap.RestoreFile
 	known control.Snapshot // zero until the file has proved sound
 	quota int64
+	// restoredQuota returns the quota that the file's settings bring back, or 0. It is nil until the file has been read.
+	restoredQuota func() int64
 
 	// Owned by the loop:
 	lacks   []problem.Problem // after this agent created a cluster from the file
@@ -62,6 +65,7 @@ func (r *RestoreFile) Facts(s bootstrap.State, cluster string, restoring bool) b
 		r.info = info
 		r.facts = bootstrap.RestoreFile{Path: path}
 		r.known = control.Snapshot{}
+		r.restoredQuota = nil
 		r.changed.Send()
 	}
 	if path != "" && s.Plan != nil && s.Cluster.Keys == bootstrap.KeysSome {
@@ -70,6 +74,9 @@ func (r *RestoreFile) Facts(s bootstrap.State, cluster string, restoring bool) b
 	// The advice depends on the boards that are on, so it is not kept.
 	facts := r.facts
 	limits := snapshots.Limits{Quota: r.quota, QuotaOn: "this board", Voters: bootstrap.NextCapacity(s)}
+	if r.restoredQuota != nil {
+		limits.Quota = cmp.Or(r.restoredQuota(), r.quota)
+	}
 	if refusal := limits.SnapshotRefusal(r.known.DataSize()); refusal.ID != "" && !restoring {
 		facts.Problem, facts.Revision, facts.Cluster = refusal.Text(), 0, ""
 	}
@@ -106,13 +113,16 @@ func (r *RestoreFile) Run(ctx context.Context, backups *Service, fleet string, q
 		if again = nil; path == "" {
 			continue
 		}
-		known, err := backups.store.DescribeFile(ctx, path, backups.reader)
+		known, manifest, err := backups.store.DescribeFile(ctx, path, backups.reader)
 		if err != nil && !errors.Is(err, etcd.ErrUnsound) {
 			again = time.After(rereadAfter)
 		}
 		r.mu.Lock()
 		if path == r.facts.Path && sameVersion(info, r.info) && ctx.Err() == nil {
 			r.setResult(known, err, fleet, quota)
+			r.restoredQuota = sync.OnceValue(func() int64 {
+				return backups.restoredQuota(snapshots.ImportContext{Manifest: manifest}, known.DataSize())
+			})
 		}
 		r.mu.Unlock()
 	}

@@ -36,6 +36,7 @@ func (s *Service) Run(ctx context.Context) {
 	}
 	s.reload()
 	s.completeRescues(ctx)
+	others.Go(func() { s.runExtraSnapshots(ctx) })
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
@@ -52,7 +53,7 @@ func (s *Service) Run(ctx context.Context) {
 // unlimited.
 func (s *Service) Take(ctx context.Context, rate int) (control.Snapshot, error) {
 	cfg := s.currentConfig()
-	snap, err := s.take(ctx, cfg, rate)
+	snap, err := s.take(ctx, cfg, s.source(cfg, rate))
 	if err == nil && cfg.To != "" {
 		snap.Copied, err = s.copyNow(ctx, cfg, snap)
 	}
@@ -60,23 +61,25 @@ func (s *Service) Take(ctx context.Context, rate int) (control.Snapshot, error) 
 }
 
 // take takes a snapshot into this board's store.
-func (s *Service) take(ctx context.Context, cfg Config, rate int) (control.Snapshot, error) {
+func (s *Service) take(ctx context.Context, cfg Config, source snapshots.Source) (control.Snapshot, error) {
 	if len(cfg.Target.Endpoints) == 0 {
 		return control.Snapshot{}, errors.New("cannot reach any etcd member")
 	}
 	// A hanging member or disk must not block later snapshots.
 	ctx, cancel := context.WithTimeout(ctx, takeTimeout)
 	defer cancel()
-	snap, err := s.store.Take(ctx, s.source(cfg, rate))
+	snap, err := s.store.Take(ctx, source)
 	if snap.Verified() {
 		s.record.noteSnapshot(cfg, snap, s.clock.now())
 	}
 	s.reload()
-	if snap.Name != "" {
+	if snap.Name != "" && !snap.Extra {
 		s.record.endWait()
 		s.mu.Lock()
 		s.taken, s.takenOf = time.Now(), snap.Cluster
 		s.mu.Unlock()
+	}
+	if snap.Name != "" {
 		s.log.Info().Str("snapshot", snap.Name).Str("from", snap.From).Int64("bytes", snap.Packed).
 			Bool("verified", snap.Verified()).Msg("a snapshot of the cluster's data was taken")
 	}
@@ -93,25 +96,38 @@ func (s *Service) Rehearse(ctx context.Context, name string) (control.Snapshot, 
 	return s.store.Rehearse(ctx, name, s.reader, cfg.Server)
 }
 
-// takeIfDue takes a snapshot if one is due, and returns the time until the next check.
-func (s *Service) takeIfDue(ctx context.Context) time.Duration {
-	s.mu.Lock()
-	cfg, taken := s.config, s.taken
-	if s.takenOf != cfg.Target.Cluster {
-		taken = time.Time{}
-	}
-	s.mu.Unlock()
+// scheduleConfig returns the configuration by which this board schedules snapshots.
+func (s *Service) scheduleConfig() Config {
+	cfg := s.currentConfig()
 	if cfg.To != "" && (s.copied() || s.medium.last().Mounted) {
 		// A board that has or had the backup medium takes snapshots too, and does not wait for the keepers' turns.
 		cfg.Slot = 0
 	}
+	return cfg
+}
+
+// takesSnapshots reports whether this board takes snapshots without being asked.
+func (c Config) takesSnapshots() bool {
+	return c.Every != 0 && c.Slot >= 0 && len(c.Target.Endpoints) > 0
+}
+
+// takeIfDue takes a snapshot if one is due, and returns the time until the next check.
+func (s *Service) takeIfDue(ctx context.Context) time.Duration {
+	cfg := s.scheduleConfig()
+	s.mu.Lock()
+	taken := s.taken
+	if s.takenOf != cfg.Target.Cluster {
+		taken = time.Time{}
+	}
+	s.mu.Unlock()
 	if cfg.Slot < 0 {
 		s.setWarning(problem.Problem{}) // other boards take the snapshots now
 	}
-	if cfg.Every == 0 || cfg.Slot < 0 || len(cfg.Target.Endpoints) == 0 {
+	if !cfg.takesSnapshots() {
 		return idleInterval
 	}
-	last := s.latest(func(snap control.Snapshot) bool { return snap.Cluster == cfg.Target.Cluster })
+	// An extra snapshot is not kept, so it cannot stand in for a scheduled one.
+	last := s.latest(func(snap control.Snapshot) bool { return snap.Cluster == cfg.Target.Cluster && !snap.Extra })
 	left, recent := dueIn(cfg, last, taken, time.Now())
 	if recent {
 		s.record.endWait()
@@ -125,7 +141,7 @@ func (s *Service) takeIfDue(ctx context.Context) time.Duration {
 		s.record.endWait()
 		return min(cfg.Every, recheckInterval)
 	}
-	snap, err := s.take(ctx, cfg, copyRate)
+	snap, err := s.take(ctx, cfg, s.source(cfg, copyRate))
 	s.noteResult(snap, err)
 	// etcd's restore syncs the whole database at once, and a member's log would wait behind it.
 	if err == nil && snapshots.ForLong(snap) && cfg.Member == "" {

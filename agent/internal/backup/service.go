@@ -4,9 +4,10 @@
 //
 // [Service] takes snapshots on a schedule, on request and before an etcd upgrade, and copies them to the backup medium
 // (external_copy.go). It tracks the fleet's latest backups, so that it can warn when they are overdue (age.go,
-// latest.go). It also records which revision the cluster had at which time, because etcd stores no times
-// (history_timeline.go). [RestoreFile] watches for a snapshot beside the profile, from which a new cluster can be
-// created.
+// latest.go). A change of the fleet's access or settings gets an extra snapshot (schedule_extra.go), and a recovery
+// brings both back (recovery.go, settings.go). The service also records which revision the cluster had at which time,
+// because etcd stores no times (history_timeline.go). [RestoreFile] watches for a snapshot beside the profile, from
+// which a new cluster can be created.
 //
 // Each Run method needs a goroutine of its own. Service is safe for concurrent use. Only the agent's loop may call
 // Facts, Restored and Warnings of RestoreFile.
@@ -29,6 +30,7 @@ import (
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/internal/problem"
+	"muster/profiles"
 )
 
 // takeTimeout bounds one snapshot or restore, including all of its requests.
@@ -46,12 +48,15 @@ type Config struct {
 	Monitor *monitor.Cluster // tells the cluster's revision
 	RunDir  string
 	Target  monitor.Target
-	Member  string      // the ID of this board's member, or ""
-	Server  etcd.Config // certificates and memory limits for a temporary server
-	TLS     bool        // etcd.tls
+	Member  string            // the ID of this board's member, or ""
+	Server  etcd.Config       // certificates and memory limits for a temporary server
+	TLS     bool              // etcd.tls
+	Profile *profiles.Profile // in force
 	// The sources of a snapshot's manifest:
-	Origin control.Origin
-	Issuer *applications.Issuer
+	Origin     control.Origin
+	Generation uint64
+	Issuer     *applications.Issuer
+	Settings   snapshots.Settings
 }
 
 // Service takes, lists and restores the snapshots of this board.

@@ -10,7 +10,9 @@ import (
 
 	"muster/agent/internal/peer"
 	"muster/agent/statedir"
+	"muster/bootstrap"
 	"muster/internal/rollout"
+	"muster/internal/settings"
 	"muster/profiles"
 )
 
@@ -65,5 +67,32 @@ func TestDamagedRecordLeavesTheFile(t *testing.T) {
 	j := rollout.Journal{}.WithEdition("etcd.quota: 3GiB\n")
 	if !s.keepJournal(j) || !start(dir).facts.Record.Journal.Equal(j) {
 		t.Errorf("the journal is not learned again: %s", s.unsaved)
+	}
+}
+
+// Settings on trial stay out of snapshots. Restored ones need no trial, and outrank those on an old SD card.
+func TestSettingsOfSnapshots(t *testing.T) {
+	dir, file := trying(t)
+	s := start(dir)
+	running := s.Profile(file)
+	if number, values := s.Finished(); number != 0 || values["etcd.quota"] != "2GiB" || values["cluster"] != "" {
+		t.Errorf("during a trial of %d bytes, a snapshot gets revision %d: %v", running.Etcd.Quota, number, values)
+	}
+
+	if err := dir.KeepRollout(rollout.Record{}); err != nil {
+		t.Fatal(err)
+	}
+	s = start(dir)
+	s.fleet, s.facts.State = Fleet{File: file, Profile: s.Profile(file)}, &bootstrap.State{}
+	if err := s.Restore(7, settings.Values{"backup.to": `"/mnt"`}); err != nil {
+		t.Fatal(err)
+	}
+	s = start(dir)
+	if to := s.Profile(file).Backup.To; to != "/mnt" {
+		t.Errorf("backup.to is %q after the restart", to)
+	}
+	old := rollout.Journal{}.WithEdition("voters: 1\n").WithVerdict(rollout.Done).WithEdition("voters: 5\n")
+	if e := old.Merge(s.facts.Record.Journal).Finished(); e.Number != 7 || e.Text != "backup.to: \"/mnt\"\n" {
+		t.Errorf("a board with older revisions runs %+v", e)
 	}
 }

@@ -110,6 +110,8 @@ type ownSettings struct {
 	tag     string
 	fit     decision.Fit
 	inForce rollout.Overlay // of the record that fit was made for
+	// finished has the rolling values under the newest revision that has completed.
+	finished settings.Values
 
 	differsSince time.Time
 }
@@ -129,9 +131,12 @@ func (o *ownSettings) update(f Fleet, r rollout.Record) {
 	if p, err := overlaid(f.File, o.inForce); err == nil {
 		o.fit.Stale = !runs(p)
 	}
-	if _, err := overlaid(f.File, r.OverlayOf(finished, o.fit.Base)); err != nil {
+	settled, err := overlaid(f.File, r.OverlayOf(finished, o.fit.Base))
+	if err != nil {
 		o.fit.FinishedProblem = invalid + err.Error()
+		settled = f.Profile
 	}
+	o.finished = settled.Settings().Only(settings.Rolling)
 	before, err := overlaid(f.File, r.Applied)
 	if err != nil {
 		before = f.File // see Service.Profile

@@ -1,7 +1,10 @@
 package rollouts
 
 import (
+	"errors"
 	"fmt"
+	"maps"
+	"strings"
 
 	"muster/agent/control"
 	"muster/internal/problem"
@@ -84,6 +87,41 @@ func (s *Service) Editions() control.Editions {
 		all.Restored = p.Settings().Only(settings.Rolling)
 	}
 	return all
+}
+
+// Finished returns the settings for a snapshot, and the number of their revision. Values that are still being rolled
+// out are left out, because they may yet be rolled back. Callers must not change the values.
+func (s *Service) Finished() (number int64, values settings.Values) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.facts.Record.Journal.Finished().Number, s.settings.finished
+}
+
+// Restore makes the settings from a snapshot the fleet's, and applies them to this board from the agent's next start.
+// There is no trial, because that would need the cluster, which may in turn need the snapshot's quota. The other boards
+// take them as they would any revision that they have missed. number is that of the snapshot's revision.
+func (s *Service) Restore(number int64, changes settings.Values) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err := s.ready(); err != nil {
+		return err
+	}
+	before := s.facts.Record
+	// A revision overrides local edits of all its keys, so those that it takes over get the values in force.
+	values := s.fleet.Profile.Settings().Only(settings.Rolling)
+	desired := settings.Parse(before.Journal.Desired().Text)
+	maps.DeleteFunc(values, func(key, _ string) bool { return desired[key] == "" })
+	maps.Copy(values, changes)
+	r := before
+	r.Journal = r.Journal.WithRestored(values.String(), number)
+	r = r.WithApplied(r.OverlayOf(r.Journal.Newest(), s.settings.fit.Base))
+	if !s.store(r) {
+		s.facts.Record = before
+		return errors.New("cannot save the snapshot's settings to this board's disk: " + s.unsaved)
+	}
+	s.log("restored", r.Journal.Newest().Change().String()+": restored from the snapshot, with new values of "+
+		strings.Join(changes.Keys(), ", "))
+	return nil
 }
 
 // InForce returns the edition that this board runs with.

@@ -452,26 +452,42 @@ func TestRecover_AllCardsLost_AfterARotation(t *testing.T) {
 	l.mustBeBack()
 }
 
-// TestRecover_AllCardsLost_SnapshotBeforeAccessControl: nothing that is left shows that access control was on, or that
-// certificates are out. The owner hears that it is off, with and without a command.
-func TestRecover_AllCardsLost_SnapshotBeforeAccessControl(t *testing.T) {
-	const told = "access control is off in the snapshot"
+// TestRecover_AllCardsLost_AccessChoice: the snapshot is all that is left of the owner's choice. It counts in the same
+// fleet, but not in another one with the same name.
+func TestRecover_AllCardsLost_AccessChoice(t *testing.T) {
+	l := &lostFleet{Fleet: fleet.New(t, 1)}
+	b := l.Board(1)
+	l.profile, _ = l.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
+	l.Eventually("a key is written", l.Accepts(b, "app/old", "of before"))
+	l.Must(b, "agent", "access", "off")
+	l.lose(b)
+
+	for _, on := range []bool{false, true} {
+		b.WriteFile(restoreFile, l.snapshot, 0o600)
+		l.Join(l.profile.YAML(), b)
+		l.Await("the recovered cluster", l.Boards(), outside.Settled(1, 0))
+		l.MustHold(b, "app/old", "of before")
+		if said := l.Etcdctl(b, "auth", "status"); !strings.Contains(said, fmt.Sprint("Status: ", on)) {
+			t.Errorf("access control should be on: %t, but etcd says: %s", on, said)
+		}
+		l.StartOver()
+		l.profile.Secret = l.NewSecret()
+	}
+}
+
+// TestRecover_AllCardsLost_WithoutTLS: nobody has root's password, so access control would lock everybody out.
+func TestRecover_AllCardsLost_WithoutTLS(t *testing.T) {
 	l := &lostFleet{Fleet: fleet.New(t, 1)}
 	b := l.Board(1)
 	l.profile, _ = l.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
 	l.Eventually("a key is written", l.Accepts(b, "app/old", "of before"))
 	l.lose(b)
 
+	l.profile.NoTLS = true
 	l.foundEmpty(b)
-	if said := l.mustRecoverFromFile(b); !strings.Contains(said, told) || strings.Contains(said, "roles and access control") {
-		t.Error("the command does not say that access control is off")
+	if said := l.mustRecoverFromFile(b); !strings.Contains(said, "do not protect the restored keys") {
+		t.Errorf("the command does not say that the keys are unprotected: %s", said)
 	}
-
-	l.StartOver()
-	b.WriteFile(restoreFile, l.snapshot, 0o600)
-	l.Join(l.profile.YAML(), b)
-	l.Await("the board says that access control is off", l.Boards(), outside.Settled(1, 0),
-		outside.Reports("restore/lacks", "lacks/access"))
 	l.MustHold(b, "app/old", "of before")
 }
 

@@ -78,8 +78,9 @@ func (l *Laptop) Source() string {
 	return l.Fleet.Board()
 }
 
-// Close removes the key. One that is in use goes when the process ends.
+// Close closes the fleet and removes the key. A key that is in use goes when the process ends.
 func (l *Laptop) Close() {
+	l.Fleet.Close()
 	if l.RemoveKey != nil && !l.KeyInUse {
 		l.RemoveKey()
 	}

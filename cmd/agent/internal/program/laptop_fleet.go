@@ -94,6 +94,10 @@ func (p *Program) chooseFleet(cmd *cobra.Command, args []string) error {
 		c.CacheDir = filepath.Join(dir, "muster")
 		sudo.MakeDirForCaller(p.App, c.CacheDir)
 	}
+	// A recovery from a USB stick may need sudo. On macOS, sudo keeps HOME and so the cache.
+	if caller := sudo.Caller(p.App); caller != nil && caller.HomeDir != "" {
+		c.CallerCacheDir = filepath.Join(caller.HomeDir, ".cache", "muster")
+	}
 	if l.Fleet, err = remote.Open(c); err != nil || l.ProfileFlag.Given {
 		return err
 	}

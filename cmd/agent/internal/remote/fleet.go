@@ -27,12 +27,14 @@ const refreshEvery = 5 * time.Second
 // Config says which fleet to ask.
 type Config struct {
 	Profile  *profiles.Profile
-	Board    profiles.Seed     // the board to ask; zero: any
-	CacheDir string            // where addresses are remembered; "": nowhere
-	Notify   func(text string) // told when another board or address answers than was asked
-	Orders   bool              // the command needs a board that takes orders
-	Bound    bool              // the command concerns the board that is named, and no other may answer first
-	Stored   bool              // the command names something that an earlier command has shown on its board, such as a snapshot
+	Board    profiles.Seed // the board to ask; zero: any
+	CacheDir string        // where addresses are remembered; "": nowhere
+	// CallerCacheDir is the CacheDir of the user who called sudo, or "". It is only read.
+	CallerCacheDir string
+	Notify         func(text string) // told when another board or address answers than was asked
+	Orders         bool              // the command needs a board that takes orders
+	Bound          bool              // the command concerns the board that is named, and no other may answer first
+	Stored         bool              // the command names something that an earlier command has shown on its board, such as a snapshot
 	// Source names a snapshot that the command reads, on whichever board stores it; "": none.
 	Source string
 	// RankVersion says how much the command prefers a board with that version of Muster, from 0 up. It may be nil.
@@ -50,6 +52,7 @@ type Fleet struct {
 	config    Config
 	opened    time.Time
 	trusted   atomic.Pointer[keyring] // the only boards that are believed; nil: all that have the secret
+	ordered   atomic.Bool             // an order was sent
 
 	mu       sync.Mutex
 	files    []string // the memory, under the name of each secret
@@ -206,6 +209,7 @@ func (f *Fleet) locate(ctx context.Context) error {
 			next.keep(file)
 		}
 	}
+	f.rememberHistory(found.Directory)
 	f.current, f.located, f.clock = found, time.Now(), found.clock
 	return nil
 }

@@ -42,6 +42,7 @@ func (f *Fleet) order(req *http.Request) (*http.Response, error) {
 			return nil, notFound(f.profile.Cluster, []error{err})
 		}
 	}
+	f.ordered.Store(true)
 	// A Transport reads while it writes, and so hears a refusal in the middle of an upload.
 	once := http.Transport{DisableKeepAlives: true, DisableCompression: true,
 		DialContext: func(context.Context, string, string) (net.Conn, error) { return uploadConn{conn}, nil }}

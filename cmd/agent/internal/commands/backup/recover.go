@@ -30,25 +30,31 @@ voters are permanently lost, this command creates a new cluster from the
 surviving data. All keys, leases and users in that data are kept. Writes that
 reached only the lost boards are lost.
 
-You can send the command to any board. The board with the newest data performs
-the recovery. The other boards join the new cluster automatically, and some
-become voters. Their old data is moved to the archive.
+You can send the command to any board. The recovery starts from the newest data
+that the fleet knows of, which is a voter's data or a snapshot on any board. The
+other boards join the new cluster automatically, and some become voters. Their
+old data is moved to the archive.
 
 The command is refused (exit code 5) if the cluster has a quorum or can still
 regain it. It is also refused while a board that may have newer data is offline.
-Switch that board on, or name it with --gone if it will never come back.
+Switch that board on, or name it with --gone if it will never come back. If it
+is known to have a newer snapshot, you must also name older data with --from.
 
-If all SD cards are lost, --from FILE creates the cluster from a snapshot. That
-restores keys, leases, users, roles, access control and the list of revoked
-certificates. The new revision is higher than the old one. This works on any
-board, even if the boards have already created a new cluster. If that cluster
-has accepted writes, you must add --replace.`,
+If all SD cards are lost, prepare new ones with "agent card", and use --from FILE
+to create the cluster from a snapshot. That restores keys, leases, users, roles,
+revoked certificates and the fleet's settings. A laptop adds the revocations that
+it has seen since. The new revision is higher than the old one. If the boards
+already have a cluster that has accepted writes, you must add --replace.
+
+--from FOLDER uses this fleet's newest intact snapshot in or below that folder,
+such as the USB stick of backup.to.`,
 		Example: `  agent recover                       recover from the newest surviving data
   agent recover --check               only check whether that is possible
   agent recover --gone board4 --yes   board4 will never come back
   agent recover --from board2         use its data, even if it is not the newest
   agent recover --from 0007-1234      use a snapshot from "agent snapshot list"
   agent recover --from /mnt/lab.db    use a snapshot file, if all cards are lost
+  agent recover --from /mnt/backup    use the newest snapshot on a USB stick
   agent recover --cancel              cancel, because the old boards came back`,
 		Args: cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -62,13 +68,7 @@ has accepted writes, you must add --replace.`,
 			case how.From == "" && (how.Replace || how.OtherFleet):
 				return exit.Usage("specify the snapshot with --from", "--replace and --other-fleet need a snapshot")
 			case how.Check:
-				ctx, stop := cli.UntilSignal(cmd.Context())
-				defer stop()
-				shown := how.From
-				return g.withSnapshot(ctx, how.From, func(name string) error {
-					how.From = name
-					return g.recoverable(ctx, how, shown)
-				})
+				return g.recoverable(cmd.Context(), how)
 			}
 			if err := g.CheckOperation(o); err != nil {
 				return err
@@ -80,7 +80,7 @@ has accepted writes, you must add --replace.`,
 	o.Add(f)
 	f.StringArrayVar(&how.Gone, "gone", nil, "name or ID of a `BOARD` that is permanently lost (can be repeated)")
 	f.StringVar(&how.From, "from", "",
-		"recover from `BOARD|SNAPSHOT`: a board's data, a stored snapshot or a snapshot file")
+		"recover from `BOARD|SNAPSHOT`: a board's data, a stored snapshot, a snapshot file or a folder of them")
 	f.BoolVar(&how.Replace, "replace", false, "let the snapshot replace a working cluster that has accepted writes "+
 		"(its data is moved to the archive)")
 	f.BoolVar(&how.OtherFleet, "other-fleet", false, "accept a snapshot from a fleet with a different name")
@@ -110,17 +110,45 @@ func (g *Group) checkRecovery(ctx context.Context, how control.Recovery) (contro
 	return g.Client().Recover(ctx, how)
 }
 
-func (g *Group) recoverable(ctx context.Context, how control.Recovery, shown string) error {
-	heir, err := g.checkRecovery(ctx, how)
+func (g *Group) recoverable(ctx context.Context, how control.Recovery) error {
+	ctx, stop := cli.UntilSignal(ctx)
+	defer stop()
+	shown, err := g.resolveFolder(ctx, how.From, how.OtherFleet)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(g.Stdout, "The cluster can be recovered. To start, run the same command without --check.\n%s\n",
-		recoveryPlanText(output.ForReader(g.Reader().Hearing(heir.Name), heir), how, shown))
-	return nil
+	return g.withSnapshot(ctx, shown, func(name string) error {
+		how.From = name
+		_, plan, err := g.planRecovery(ctx, how, shown)
+		if err != nil {
+			return err
+		}
+		fmt.Fprintf(g.Stdout, "The cluster can be recovered. To start, run the same command without --check.\n%s\n", plan)
+		return nil
+	})
 }
 
-func (g *Group) recover(ctx context.Context, o cli.OperationOptions, how control.Recovery) error {
+// planRecovery checks a recovery and describes it. shown is its source as the owner knows it.
+func (g *Group) planRecovery(ctx context.Context, how control.Recovery, shown string) (heir control.Heir, plan string,
+	err error) {
+	if cli.IsFile(shown) {
+		if plan, err = g.prepareUpload(ctx, how.From); err != nil {
+			return heir, "", err
+		}
+	}
+	if heir, err = g.checkRecovery(ctx, how); err != nil {
+		return heir, "", err
+	}
+	return heir, plan + recoveryPlanText(output.ForReader(g.Reader().Hearing(heir.Name), heir), how, shown), nil
+}
+
+func (g *Group) recover(ctx context.Context, o cli.OperationOptions, how control.Recovery) (err error) {
+	searching, stop := cli.UntilSignal(ctx)
+	how.From, err = g.resolveFolder(searching, how.From, how.OtherFleet)
+	stop()
+	if err != nil {
+		return err
+	}
 	client, shown, given := g.Client(), how.From, false
 	digest, piped := g.recoveryDigest(how)
 	if over, err := g.followEarlierRecovery(ctx, o, digest, piped, how.Replace); over {
@@ -149,16 +177,14 @@ func (g *Group) recover(ctx context.Context, o cli.OperationOptions, how control
 		return err
 	}
 	// Check first, so that the owner is not asked to confirm an order that would be refused.
-	heir, err := g.checkRecovery(ctx, how)
+	heir, plan, err := g.planRecovery(ctx, how, shown)
 	if err != nil {
 		return err
 	}
 	if over, err := g.followEarlierRecovery(ctx, o, digest, piped, how.Replace); over { // an upload takes time
 		return err
 	}
-	question := recoveryPlanText(output.ForReader(g.Reader().Hearing(heir.Name), heir), how, shown) + "\n" +
-		estimate.Recovery(heir)
-	if err := g.Confirm(ctx, o.Yes, question); err != nil {
+	if err := g.Confirm(ctx, o.Yes, plan+"\n"+estimate.Recovery(heir)); err != nil {
 		return err
 	}
 	progress := recoveryProgress{before: before, source: heir.Name, here: heir.Snapshot != nil}
@@ -210,6 +236,10 @@ func recoveryCancelled() error {
 func recoveryProgressText(s control.Status) string {
 	if output.Placed(s) {
 		return output.BoardProgress(s)
+	}
+	// A laptop asks another new board while the one that recovers is restarting with the snapshot's settings.
+	if state := bootstrap.Row(s.Board.State); state == bootstrap.FoundNever || state == bootstrap.PlanKnowsMeNot {
+		return "Recovering the cluster: waiting for the new cluster to start"
 	}
 	return "Recovering the cluster: " + s.Board.Why
 }

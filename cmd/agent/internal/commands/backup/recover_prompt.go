@@ -46,10 +46,7 @@ func goneText(how control.Recovery) string {
 
 // snapshotPlanText is recoveryPlanText for a snapshot: what comes back, what does not, and what gives way.
 func snapshotPlanText(heir control.Heir, how control.Recovery, shown string) string {
-	back := "This restores keys, leases, users, roles and access control"
-	if heir.Snapshot.AccessOff {
-		back = "This restores keys, leases, users and roles"
-	}
+	back := "This restores keys, leases, users and roles"
 	if o := heir.Snapshot.Origin; o != nil && o.Revoked > 0 {
 		back += ", as well as the list of " + output.Count(o.Revoked, "revoked certificate")
 	}
