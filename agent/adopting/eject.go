@@ -27,6 +27,9 @@ const (
 // UnitName is another one than that of a package, or of the owner's own unit from before.
 func UnitName(p *profiles.Profile) string { return "etcd-" + p.Cluster + ".service" }
 
+// CertificatesIn names the certificates that an eject leaves in dir.
+func CertificatesIn(dir string) profiles.Files { return profiles.FilesIn(filepath.Join(dir, pkiName)) }
+
 // Ejected is a member that goes on with a stock etcd.
 type Ejected struct {
 	Dir     string // gets its data, its certificates and the files
@@ -69,7 +72,7 @@ func (e Ejected) Files() (map[string]string, error) {
 	}
 	var certificates profiles.Files
 	if e.Profile.Etcd.TLS {
-		certificates = profiles.FilesIn(filepath.Join(e.Dir, pkiName))
+		certificates = CertificatesIn(e.Dir)
 	}
 	c := etcdconfig.Secured(certificates)
 	if e.Pace != 0 {
@@ -119,7 +122,7 @@ func Files(dir string, m etcd.Member, p *profiles.Profile, heartbeat int) map[st
 // InFleet returns the server with the certificates that eject has left beside its data, if they are those of p's fleet.
 // Such a server can be adopted although it speaks https.
 func (s Server) InFleet(stateDir string, p *profiles.Profile) Server {
-	files := profiles.FilesIn(filepath.Join(filepath.Dir(s.Data), pkiName))
+	files := CertificatesIn(filepath.Dir(s.Data))
 	trusted, err := os.ReadFile(files.CA)
 	if err != nil || !p.Etcd.TLS {
 		return s

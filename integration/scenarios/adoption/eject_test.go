@@ -38,7 +38,6 @@ func ejectAndReturn(t *testing.T, stopped bool) {
 		!strings.Contains(stderr, "standby") {
 		t.Errorf("on a standby: exit %d, want 5: %s", code, stderr)
 	}
-	f.Must(b, "agent", "access", "on")
 	valid, revoked := applicationAt(f, b, "valid"), applicationAt(f, b, "revoked")
 	f.Must(b, "agent", "cert", "revoke", "revoked")
 	w := f.Write(c.Leader)
@@ -57,6 +56,11 @@ func ejectAndReturn(t *testing.T, stopped bool) {
 	if err := fleet.Refused(revoked)(t.Context()); err != nil {
 		t.Errorf("the revoked certificate: %v", err)
 	}
+	if err := fleet.PutOnce(t.Context(), valid, "other"); err == nil {
+		t.Error("the stock etcd does not hold an application to its role")
+	}
+	asRoot := regexp.MustCompile(`--cacert .*`).FindString(said)
+	f.Must(b, "sh", "-c", "etcdctl --endpoints https://127.0.0.1:2379 "+asRoot+" user list")
 
 	if stopped {
 		f.Must(b, "sh", "-c", `p=$(cat /run/etcd.pid); kill $p; while kill -0 $p 2>/dev/null; do sleep 0.1; done`)

@@ -129,14 +129,20 @@ func (g *Group) endEject(ctx context.Context, dir string, p *profiles.Profile) e
 
 // afterEject says how the member in dir goes on.
 func (g *Group) afterEject(dir string, p *profiles.Profile) string {
+	admin := ""
+	if p.Etcd.TLS {
+		root := adopting.CertificatesIn(dir)
+		admin = fmt.Sprintf("Access control stays as it is. To act as etcd's user root, run etcdctl with:\n"+
+			"  --cacert %s --cert %s --key %s\n", quote.Shell(root.CA), quote.Shell(root.Client), quote.Shell(root.ClientKey))
+	}
 	return fmt.Sprintf(
 		`%[1]s has everything etcd needs. Install etcd 3.7 or later (github.com/etcd-io/etcd/releases) as
 /usr/local/bin/etcd, then run:
   systemctl enable --now %[2]s
-To bring this board back to its fleet while that etcd runs:
+%[5]sTo bring this board back to its fleet while that etcd runs:
   agent adopt --profile %[3]s --data-dir %[4]s
 `, dir, quote.Shell(filepath.Join(dir, adopting.UnitName(p))),
-		quote.Shell(placing.ProfilePath(g.Global.ConfigDir)), quote.Shell(filepath.Join(dir, adopting.DataName)))
+		quote.Shell(placing.ProfilePath(g.Global.ConfigDir)), quote.Shell(filepath.Join(dir, adopting.DataName)), admin)
 }
 
 // hasService reports whether an installed service would run on this state directory.
