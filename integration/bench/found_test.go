@@ -19,7 +19,8 @@ import (
 //
 // The clock runs from just before the last agent (of four) or etcd (of three) is started until a put was accepted
 // through every one of the three members: process start, discovery, agreement, certificates and etcd for the one,
-// process start and etcd for the other, which finds its certificates and its list ready. The boards are up before,
+// process start and etcd for the other, which finds its certificates and its list ready. Both times include turning
+// access control on. The boards are up before,
 // with empty disks. The processes are started one right after the other; how much earlier the first one was is
 // printed. All of them share this machine's processors, so what costs processor time weighs more than on boards of
 // their own.
@@ -85,6 +86,7 @@ func (f *founding) round(n int, steps *phases) timing {
 	// Which three become voters is the fleet's choice, so all four are asked.
 	took := clock(f.Fleet, f.Boards(), func(b *boards.Board) { b.Start(args...) }, prober{f.Board(4), f.identity},
 		f.Boards())
+	f.PowerCut()
 	logs := f.LogsSince(before)
 	steps.add(took.last, logs)
 	keepLogs(f.Fleet, fmt.Sprintf("founding-%d", n), logs)
@@ -94,7 +96,7 @@ func (f *founding) round(n int, steps *phases) timing {
 // identity is the certificate that the fourth board made for itself; nil before it did.
 func (f *founding) identity() *tls.Config {
 	const dir = "/var/lib/muster/pki/"
-	config, err := fleet.TLSFrom(f.Board(4), dir+"ca.pem", dir+"node.pem", dir+"node-key.pem")
+	config, err := fleet.TLSFrom(f.Board(4), dir+"ca.pem", dir+"agent.pem", dir+"agent-key.pem")
 	if err != nil {
 		return nil
 	}
@@ -107,12 +109,21 @@ func (p *plain) round(n int) timing {
 	p.StartOver()
 	before := p.Logged()
 	took := clock(p.Fleet, p.members, func(b *boards.Board) { p.start(b) }, prober{p.Board(4), p.identity}, p.members)
+	client, err := prober{from: p.Board(4)}.client(p.T.Context(), p.members[0], p.identity())
+	if err != nil {
+		p.T.Fatal(err)
+	}
+	defer client.Close()
+	if err := enableAccessControl(p.T.Context(), client); err != nil {
+		p.T.Fatal(err)
+	}
+	took.put = time.Now()
+	p.PowerCut()
 	keepLogs(p.Fleet, fmt.Sprintf("by-hand-%d", n), p.LogsSince(before))
 	return took
 }
 
-// clock starts something on boards one right after the other, waits for three members that work, and switches all
-// boards off, so that what runs next has the machine to itself.
+// clock starts something on boards one right after the other, and waits for three members that work.
 func clock(f *fleet.Fleet, on []*boards.Board, start func(*boards.Board), through prober, ask []*boards.Board) timing {
 	f.T.Helper()
 	ctx, cancel := context.WithTimeout(f.T.Context(), fleet.Patience)
@@ -129,7 +140,6 @@ func clock(f *fleet.Fleet, on []*boards.Board, start func(*boards.Board), throug
 	if took.put, err = through.untilPuts(ctx, 3, ask); err != nil {
 		f.T.Fatal(err)
 	}
-	f.PowerCut()
 	return took
 }
 

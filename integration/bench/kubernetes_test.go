@@ -101,7 +101,7 @@ func (l *lifeLab) startAPIServer(b *boards.Board, etcd, pki string) kubeClient {
 	b.WriteFile(kubeDir+"accounts.key", pem.EncodeToMemory(&pem.Block{Type: "EC PRIVATE KEY", Bytes: der}), 0o600)
 	b.WriteFile(kubeDir+"tokens", []byte(kubeToken+",root,0,system:masters\n"), 0o600)
 	b.StartCommand("kube-apiserver", "--etcd-servers="+etcd, "--etcd-prefix=/registry-"+b.Hostname,
-		"--etcd-cafile="+pki+"ca.pem", "--etcd-certfile="+pki+"node.pem", "--etcd-keyfile="+pki+"node-key.pem",
+		"--etcd-cafile="+pki+"ca.pem", "--etcd-certfile="+pki+"agent.pem", "--etcd-keyfile="+pki+"agent-key.pem",
 		"--etcd-compaction-interval=0", "--authorization-mode=Node,RBAC", "--service-cluster-ip-range=10.96.0.0/16",
 		"--service-account-issuer=https://kubernetes.default.svc", "--service-account-key-file="+kubeDir+"accounts.key",
 		"--service-account-signing-key-file="+kubeDir+"accounts.key", "--token-auth-file="+kubeDir+"tokens",

@@ -85,6 +85,9 @@ func (h *byHand) founded(ctx context.Context, c fleet.Roles) error {
 		return err
 	}
 	defer client.Close()
+	if err := enableAccessControl(ctx, client); err != nil {
+		return err
+	}
 	list, err := client.MemberList(ctx)
 	if err != nil {
 		return err

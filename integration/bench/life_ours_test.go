@@ -55,7 +55,7 @@ func (o *ours) founded(context.Context, fleet.Roles) error { return nil }
 // identity is the certificate that the first board made for itself; nil before it did.
 func (o *ours) identity() *tls.Config {
 	const dir = "/var/lib/muster/pki/"
-	config, err := fleet.TLSFrom(o.Board(1), dir+"ca.pem", dir+"node.pem", dir+"node-key.pem")
+	config, err := fleet.TLSFrom(o.Board(1), dir+"ca.pem", dir+"agent.pem", dir+"agent-key.pem")
 	if err != nil {
 		return nil
 	}

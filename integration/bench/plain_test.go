@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -8,12 +9,16 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"math/big"
 	"net"
 	"strings"
 	"testing"
 	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"muster/integration/boards"
 	"muster/integration/fleet"
@@ -81,6 +86,18 @@ func (p *plain) start(b *boards.Board) *boards.Process {
 	return b.StartCommand("etcd", args...)
 }
 
+// enableAccessControl does what Muster does by default, with the commands of etcd's guide.
+func enableAccessControl(ctx context.Context, client *clientv3.Client) error {
+	if _, err := client.UserAdd(ctx, "root", rand.Text()); err != nil && !errors.Is(err, rpctypes.ErrUserAlreadyExist) {
+		return err
+	}
+	if _, err := client.UserGrantRole(ctx, "root", "root"); err != nil {
+		return err
+	}
+	_, err := client.AuthEnable(ctx)
+	return err
+}
+
 // withoutTLS changes the scheme of all URLs in the texts.
 func withoutTLS(texts []string) (changed []string) {
 	for _, text := range texts {
@@ -117,14 +134,14 @@ func newAuthority(t testing.TB) authority {
 	return authority{key, cert}
 }
 
-// issue makes a certificate for a board's present address, in PEM.
+// issue makes a certificate for a board's present address and for etcd's user root, in PEM.
 func (a authority) issue(t testing.TB, b *boards.Board) (ca, cert, key []byte) {
 	t.Helper()
 	own, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
-	template := certificateFor(b.Hostname)
+	template := certificateFor("root")
 	template.IPAddresses, template.DNSNames = []net.IP{net.ParseIP(b.Address()), net.IPv4(127, 0, 0, 1)},
 		[]string{b.Hostname}
 	der, err := x509.CreateCertificate(rand.Reader, template, a.cert, &own.PublicKey, a.key)

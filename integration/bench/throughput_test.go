@@ -120,7 +120,11 @@ func loadedPlain(b *testing.B) loaded {
 	p := onePlain(b)
 	p.Board(1).LimitMemory(loadedMemory)
 	p.start(p.Board(1))
-	return filled(b, p.Fleet, p.identity())
+	member := filled(b, p.Fleet, p.identity())
+	if err := enableAccessControl(b.Context(), member.client); err != nil {
+		b.Fatal(err)
+	}
+	return member
 }
 
 func filled(b *testing.B, f *fleet.Fleet, identity *tls.Config) loaded {

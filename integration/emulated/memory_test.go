@@ -93,7 +93,7 @@ func (m *Machine) squeeze() {
 func (m *Machine) metric(name string) float64 {
 	m.t.Helper()
 	const dir = "cat /var/lib/muster/pki/"
-	pair, err := tls.X509KeyPair([]byte(m.Must(dir+"node.pem")), []byte(m.Must(dir+"node-key.pem")))
+	pair, err := tls.X509KeyPair([]byte(m.Must(dir+"agent.pem")), []byte(m.Must(dir+"agent-key.pem")))
 	if err != nil {
 		m.t.Fatal(err)
 	}
