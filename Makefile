@@ -157,7 +157,7 @@ speed: ## the limits on gaps and speed, one scenario at a time; needs an idle ma
 	@MUSTER_LONG=1 MUSTER_SPEED=1 $(QUEUE) '$(RUN)' $(SCENARIOS) discovery
 
 applications: ## PostgreSQL, Kubernetes, locks, logins and watches through all routine work; needs an idle machine; STEPS='restart|seat' for some steps, RELEASED=1 for the last release, LARGE=1 for large values (root)
-	MUSTER_SPEED=1 $(GOTEST) -v -timeout 40m -run '^TestApplications$$' ./integration/containers \
+	MUSTER_SPEED=1 $(GOTEST) -v -timeout 40m -run '^TestApplications' ./integration/containers \
 		$(if $(STEPS),-steps '$(STEPS)') $(if $(RELEASED),-released) $(if $(LARGE),-large)
 
 # The searches. SEED=N repeats one.

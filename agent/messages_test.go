@@ -67,6 +67,7 @@ func TestMessagesKeepTheirBytes(t *testing.T) {
 	peertest.RoundTrip(t, newsOf(lostwrites.Record), golden["ledger"]...)
 	peertest.RoundTrip(t, newsOf(backupsRecord), golden["backups"]...)
 	peertest.RoundTrip(t, newsOf(departuresRecord), golden["departures"]...)
+	peertest.RoundTrip(t, newsOf(accessRecord), golden["access"]...)
 }
 
 func newsOf[T any](name peer.Record[T]) peer.Kind[T] { return peer.Named[T](string(name)) }

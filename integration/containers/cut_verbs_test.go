@@ -176,8 +176,8 @@ func TestCutAfterEveryVerb(t *testing.T) {
 		join,
 		{script: "agent cert issue web --role app/:rw --for pi"},
 		{script: "agent cert revoke web", shows: "agent cert list -o json | grep -i 'name\\|revoked'"},
-		{script: "agent access on", shows: "agent etcdctl auth status | grep Status"},
 		{script: "agent access off", shows: "agent etcdctl auth status | grep Status"},
+		{script: "agent access on", shows: "agent etcdctl auth status | grep Status"},
 		{script: `sed 's/^  #* *quota: .*/  quota: 100MiB/' lab.yaml >/run/next.yaml
 			agent profile apply --yes /run/next.yaml`, shows: quota},
 		{script: "agent profile back --yes", shows: quota},

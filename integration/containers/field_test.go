@@ -37,7 +37,6 @@ func floatAddress(t *testing.T, f *Fleet, founded []outside.Status) {
 // runs as nobody reads the certificate that the service keeps for it.
 func accessControl(t *testing.T, f *Fleet) {
 	b := f.Board(1)
-	must(t, b, "agent", "access", "on")
 	restartTwo(t, f)
 	must(t, b, "agent", "cert", "issue", "web", "--role", "app/:rw", "--for", "nobody")
 	const put = "set -a; . /var/lib/muster-certs/web/env; exec agent etcdctl put "

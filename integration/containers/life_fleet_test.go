@@ -84,8 +84,8 @@ func newLife(t *testing.T, r *rand.Rand) *life {
 	}
 	awaitPlaces(t, "founded", 3, l.in...)
 	if r.IntN(2) == 0 {
-		l.note("access control is on")
-		must(t, l.in[0], "agent", "access", "on")
+		l.note("access control is off")
+		must(t, l.in[0], "agent", "access", "off")
 	}
 	l.startWriter()
 	l.born, l.checked = time.Now(), time.Now()

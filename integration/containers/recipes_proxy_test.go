@@ -16,7 +16,6 @@ func tryProxyRecipe(t *testing.T, s Suite) {
 	f.PowerOn()
 	all, machine := f.Boards()[:3], f.Board(4)
 	joinAll(t, all, newProfile(t, all[0], "--cluster", "lab", "--boards", "3"))
-	must(t, all[0], "agent", "access", "on")
 	for _, o := range recipeOrders(t, proxyRecipe) {
 		// The boards have no sshd, so the test carries the output over.
 		if line, ok := strings.CutPrefix(o.command, "ssh pi@pi-1 sudo "); ok {

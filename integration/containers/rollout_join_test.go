@@ -85,7 +85,6 @@ func TestRolloutJoinWithoutTLSByMistake(t *testing.T) {
 	t.Parallel()
 	all := rebootFleet(t, 5, 3, "").Boards()
 	before := awaitPlaces(t, "founded", 3, all...)
-	must(t, all[0], "agent", "access", "on")
 	must(t, all[0], "agent", "etcdctl", "put", "before", "1")
 	// One voter comes last, when the other two have a quorum without TLS and can give it no turn.
 	var voters, standbys []int
@@ -120,7 +119,6 @@ func TestRolloutJoinWithoutTLSStopsHalfway(t *testing.T) {
 	t.Parallel()
 	all := rebootFleet(t, 5, 3, "").Boards()
 	before := awaitPlaces(t, "founded", 3, all...)
-	must(t, all[0], "agent", "access", "on")
 	plain := boardsInRole(t, all, "voter")[:2]
 	var ids, names []string
 	for _, b := range plain {

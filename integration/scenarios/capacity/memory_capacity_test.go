@@ -93,7 +93,6 @@ func TestMemory_DeleteInPieces(t *testing.T) {
 	}
 	f = f.Within(5 * time.Minute)
 	_, c := foundLimited(f, fleet.SmallBoard)
-	f.Must(c.Leader, "agent", "access", "on")
 	f.Etcdctl(c.Leader, "put", "pile0", "stays")
 	fill.PileUp(f, f.ClientOf(c.Leader), "pile/", keys)
 	installVerb()

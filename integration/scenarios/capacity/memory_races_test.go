@@ -98,7 +98,6 @@ func TestMemory_DeletionAsItsPermissionIsGranted(t *testing.T) {
 	const keys, watches = 50_000, 200
 	b := r.roles.Leader
 	r.put("/data/", keys, 10)
-	r.agent("access", "on")
 	root := r.ClientOf(b)
 	r.agent("etcdctl", "role", "add", "app")
 	r.agent("etcdctl", "user", "add", "app:secret")

@@ -17,7 +17,6 @@ func TestProxy_AllVotersReplaced(t *testing.T) {
 	testtier.Long(t)
 	f := fleet.New(t, 7)
 	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3, NoMDNS: true}, f.Pick(1, 2, 3)...)
-	f.Must(c.Leader, "agent", "access", "on")
 	h := proxy.NewHost(f, c.Leader)
 	f.Must(h.Board, "mount", "--bind", "-o", "ro", fleet.ExportDir, fleet.ExportDir)
 	h.StartProxy()
@@ -131,7 +130,6 @@ func TestProxy_Certificates(t *testing.T) {
 	f := fleet.New(t, 2)
 	b := f.Board(1)
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1}, b)
-	f.Must(b, "agent", "access", "on")
 	h := proxy.NewHost(f, b, "--gateway")
 	h.Remove(fleet.ExportDir + "/fleet.json") // so that it must ask for the generation too
 	h.StartProxy()
@@ -179,7 +177,6 @@ func TestProxy_OlderBoard(t *testing.T) {
 	f, upgrade := fleet.NewFrom(t, before, 2)
 	b, h := f.Board(1), &proxy.Host{Board: f.Board(2), Fleet: f}
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1}, b)
-	f.Must(b, "agent", "access", "on")
 	f.Must(b, "agent", "cert", "issue", "web", "--role", ":rw", "--out", "/run/web")
 	h.WriteFile("/tmp/web.tar", []byte(f.Must(b, "tar", "-cC", "/run", "web")), 0o600)
 	f.Must(h.Board, "tar", "-xf", "/tmp/web.tar", "-C", "/tmp")

@@ -28,7 +28,6 @@ func TestLaptop(t *testing.T) {
 	on := f.Pick(1, 2, 3, 4)
 	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3}, on...)
 	standby := c.Standbys[0]
-	f.Must(c.Leader, "agent", "access", "on")
 	p.Seeds = nil
 	l := terminal.NewLaptop(f, f.Board(5), p)
 	at := "--profile lab.yaml --board " + standby.Address()

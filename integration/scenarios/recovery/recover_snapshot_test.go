@@ -55,7 +55,6 @@ func fleetInUse(t *testing.T, n, voters int) (l *lostFleet, leader *boards.Board
 	l.Eventually("a key is written", l.Accepts(b, "app/old", "of before"))
 	l.lease = strings.Fields(l.Etcdctl(b, "lease", "grant", "3600"))[1]
 	l.Etcdctl(b, "put", "--lease", l.lease, "leased", "value")
-	l.Must(b, "agent", "access", "on")
 	l.web, l.revoked = l.issue(b, "web"), l.issue(b, "thief")
 	l.Must(b, "agent", "cert", "revoke", "thief")
 	return l, b

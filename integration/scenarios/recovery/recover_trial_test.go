@@ -17,7 +17,6 @@ func TestRecover_TryABackup(t *testing.T) {
 	b, spare := l.Board(1), l.Board(2)
 	l.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1}, b)
 	l.Etcdctl(b, "put", "app/key", "value")
-	l.Must(b, "agent", "access", "on")
 	l.save(b)
 	cluster := l.Members(b).Cluster()
 

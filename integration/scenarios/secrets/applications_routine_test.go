@@ -20,7 +20,6 @@ func TestApplications_RoutineWork(t *testing.T) {
 	r.Profile, r.Roles = r.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, Quota: "32MiB",
 		HealthyFor: time.Second})
 	desk, ledger := r.Standbys[0], workload.NewLedger(t)
-	r.Must(desk, "agent", "access", "on")
 	issue := func() {
 		for _, b := range r.Boards() {
 			r.Must(b, "sh", "-c", workload.IssueScript)

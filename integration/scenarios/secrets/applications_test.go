@@ -25,8 +25,6 @@ func TestApplications(t *testing.T) {
 	f := fleet.New(t, 4)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
 	standby, off := c.Standbys[0], c.Followers[1]
-	said := f.Must(standby, "agent", "access", "on")
-	t.Log(said)
 	t.Log(f.Must(standby, "agent", "cert", "issue", "web", "--role", "app/:rw", "--role", "config/:r", "--for",
 		"nobody"))
 	const dir = "/var/lib/muster-certs/web/"
@@ -63,7 +61,10 @@ func TestApplications(t *testing.T) {
 		go func() { last <- untilRefused(t.Context(), clients[b]) }()
 	}
 	began := time.Now()
-	t.Log(f.Must(standby, "agent", "cert", "revoke", "web"))
+	if _, errs, code := standby.Exec(t.Context(), "agent", "cert", "revoke", "web"); code != 1 ||
+		!strings.Contains(errs, off.Hostname) {
+		t.Errorf("exit %d, want 1 and the name of the voter that is off: %s", code, errs)
+	}
 	for _, b := range on {
 		t.Logf("its last put through a voter was %v after the order", (<-last).Sub(began).Round(time.Millisecond))
 		f.Eventually("the revoked certificate is refused", fleet.Refused(clients[b]))
@@ -73,7 +74,7 @@ func TestApplications(t *testing.T) {
 	f.Await("the voter is back", f.Boards(), outside.Settled(3, 1))
 	f.Eventually("and refuses it too", fleet.Refused(clients[off]))
 	t.Log(f.Must(off, "agent", "cert", "list"))
-	mustBeSecret(f, said)
+	mustBeSecret(f)
 }
 
 // untilRefused writes until a put fails, and returns when the last one was acknowledged.
@@ -84,14 +85,13 @@ func untilRefused(ctx context.Context, c *clientv3.Client) (last time.Time) {
 	return last
 }
 
-// mustBeSecret searches everything that the fleet has told anybody for the password, and for keys.
-func mustBeSecret(f *fleet.Fleet, said string) {
+// mustBeSecret searches everything that the fleet has told anybody for private keys.
+func mustBeSecret(f *fleet.Fleet) {
 	f.T.Helper()
-	_, password, _ := strings.Cut(strings.TrimSpace(said), "only once: ")
 	for _, b := range f.Boards() {
 		told := b.Log() + f.Must(b, "agent", "status", "-o", "json") + f.Must(b, "agent", "events", "-o", "json") +
 			f.Must(b, "agent", "cert", "list", "-o", "json")
-		if strings.Contains(told, "PRIVATE KEY") || password != "" && strings.Contains(told, password) {
+		if strings.Contains(told, "PRIVATE KEY") {
 			f.T.Errorf("board %d tells a secret", b.Index)
 		}
 	}

@@ -1,0 +1,83 @@
+package releases
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+
+	"muster/integration/boards"
+	"muster/integration/fleet"
+	"muster/integration/outside"
+	"muster/integration/workload"
+	"muster/internal/testbuild"
+	"muster/internal/testtier"
+)
+
+// release050 is the last release in which access control was off by default.
+const release050 = "920c247"
+
+// A fleet of 0.5.0 is upgraded and rolled back board by board, while applications with and without a role write.
+func TestUpgrade_TurnsAccessControlOn(t *testing.T) {
+	testtier.Long(t)
+	f, upgrade, rollBack := fleet.NewBetween(t, testbuild.Release(t, release050, "0.5.0"), 4)
+	f.Join(f.NewProfile("--cluster", "lab", "--boards", "4"), f.Boards()...)
+	c := f.AwaitRoles("founded by 0.5.0", f.Boards(), outside.Settled(3, 1))
+	b := c.Standbys[0]
+	restart := func(on ...*boards.Board) {
+		for _, each := range on {
+			f.Must(each, "agent", "service", "restart")
+			f.Await("one more has changed", f.Boards(), outside.Settled(3, 1))
+		}
+	}
+	writer := func(name string, flags ...string) func(context.Context, string) error {
+		dir := "/tmp/" + name + "/"
+		f.Must(b, "agent", append([]string{"cert", "issue", name, "--out", dir}, flags...)...)
+		identity, err := fleet.TLSFrom(b, dir+"ca.pem", dir+"cert.pem", dir+"key.pem")
+		if err != nil {
+			t.Fatal(err)
+		}
+		client, err := workload.Client(t.Context(), f.Dial, identity, fleet.PutLimit, fleet.ClientURLs(c.Voters))
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _ = client.Close() })
+		return func(ctx context.Context, key string) error { return fleet.PutOnce(ctx, client, key) }
+	}
+	mustBeDenied := func(who string, put func(context.Context, string) error) {
+		t.Helper()
+		f.Eventually(who+" is held to its role", func(ctx context.Context) error {
+			if err := put(ctx, "other"); err == nil || !strings.Contains(err.Error(), "permission denied") {
+				return fmt.Errorf("its write ends with %v", err)
+			}
+			return nil
+		})
+	}
+	web, tool := writer("web", "--role", "app/:rw"), writer("tool")
+	ledger := workload.NewLedger(t)
+	ledger.Repeat(workload.Caller{Name: "web", Store: "etcd", Pause: workload.WritePause,
+		Call: func(ctx context.Context) error { return web(ctx, "app/k") }})
+	ledger.Repeat(workload.Caller{Name: "tool", Store: "etcd", Pause: workload.WritePause,
+		Call: func(ctx context.Context) error { return tool(ctx, "other") }})
+
+	var metrics func(context.Context, string) error
+	ledger.Step("upgrade", func() {
+		upgrade()
+		restart(b, c.Leader, c.Followers[0])
+		f.MoveLeader(c.Leader, f.Boards()...)
+		metrics = writer("metrics")
+		f.Must(b, "agent", "cert", "issue", "tool", "--out", "/tmp/tool") // a renewal
+		f.AwaitAnswer(b, "access list", 0, "turns on once all members have been upgraded")
+		restart(c.Followers[1])
+		f.AwaitAnswer(b, "access list", 0, "Access control is on", "tool     *      *")
+	})
+	mustBeDenied("web", web)
+	mustBeDenied("metrics", metrics)
+
+	ledger.Step("rollback", func() {
+		rollBack()
+		restart(f.Boards()...)
+	})
+	f.AwaitAnswer(b, "access list", 0, "Access control is on")
+	mustBeDenied("web", web)
+}
