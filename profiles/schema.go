@@ -229,7 +229,7 @@ func etcdSchema() []key {
 			accepted: acceptedPort,
 			set:      func(p *Profile, v scalar) error { return v.port(&p.Etcd.PeerPort) }},
 		{name: "tls", kind: "boolean",
-			help:     "Mutual TLS for clients and peers. With `false` etcd uses plain HTTP.",
+			help:     "Mutual TLS for clients and peers. With `false` etcd uses plain HTTP, and has no access control.",
 			accepted: "true or false",
 			set:      func(p *Profile, v scalar) error { return v.boolean(&p.Etcd.TLS) }},
 		{name: "quota", kind: "size",
