@@ -33,7 +33,7 @@ import sys, psycopg2
 db = None
 for _ in sys.stdin:
     try:
-        db = db or psycopg2.connect(host=sys.argv[1], user="postgres", password="first-password",
+        db = db or psycopg2.connect(host=sys.argv[1], user="postgres", password=sys.argv[2],
                                     target_session_attrs="read-write", connect_timeout=3)
         with db, db.cursor() as c:
             c.execute("INSERT INTO rows VALUES (now()) RETURNING inet_server_addr(), pg_postmaster_start_time()")
@@ -53,7 +53,9 @@ func (p *postgres) use(from *Board) {
 	for _, b := range p.on {
 		hosts = append(hosts, b.Address())
 	}
-	cmd, err := from.Command(p.t.Context(), "python3", "-c", sqlWriter, strings.Join(hosts, ","))
+	password, err := postgresPassword(p.t.Context(), from)
+	from.must(err)
+	cmd, err := from.Command(p.t.Context(), "python3", "-c", sqlWriter, strings.Join(hosts, ","), password)
 	from.must(err)
 	in, err := cmd.StdinPipe()
 	from.must(err)

@@ -129,7 +129,11 @@ func mustRecoverFromS3(t *testing.T, f *Fleet, profile []byte, key string) {
 		b.Wipe()
 	}
 	f.PowerOn()
-	joinAll(t, all, profile)
+	for _, b := range all {
+		b.WriteFile("/root/lab.yaml", profile, 0o600) // it only joins, like that of "agent card"
+		must(t, b, "agent", "join", "--profile", "/root/lab.yaml", "--no-wait")
+	}
+	await(t, "the new boards wait", all, outside.InState("found/never"), outside.SeesAlive(len(all)))
 	// The first board stands in for the reader's own computer.
 	first.WriteFile("/root/lab.key", []byte(key), 0o600)
 	first.WriteFile("/root/rclone.conf", []byte(readerConfig), 0o600)
@@ -138,10 +142,13 @@ func mustRecoverFromS3(t *testing.T, f *Fleet, profile []byte, key string) {
 		t.Fatal(err)
 	}
 	for _, o := range orders(string(text), afterLoss) {
-		command := "export RCLONE_CONFIG=/root/rclone.conf\n" + o.command
+		command := "umask 022; export RCLONE_CONFIG=/root/rclone.conf\n" + o.command
 		if err := obey(t.Context(), first, "/root", command); err != nil {
 			t.Fatal(err)
 		}
+	}
+	if mode := must(t, first, "stat", "-c", "%a", "/root/lab.db.gz"); mode != "600" {
+		t.Errorf("the decrypted snapshot has the mode %s", mode)
 	}
 	for _, b := range all {
 		outside.Eventually(t, b.Hostname()+" has the old keys", takeOver, func(ctx context.Context) error {

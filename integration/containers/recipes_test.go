@@ -155,8 +155,7 @@ func tryRecipes(t *testing.T, s Suite) {
 				continue
 			}
 			outside.Eventually(t, o.command, takeOver, func(ctx context.Context) error {
-				// Who types is asked for the password.
-				return obey(ctx, all[0], "/root", "export PGPASSWORD=first-password\n"+o.command)
+				return obey(ctx, all[0], "/root", o.command)
 			})
 		}
 	}
@@ -186,7 +185,7 @@ func tryRecipes(t *testing.T, s Suite) {
 	must(t, all[0], "agent", "rotate", "--yes")
 	t.Log(must(t, all[0], "agent", "rotate", "--finish", "--yes"))
 	mustWork(t, f, "the secret has changed", all...)
-	profile = []byte(must(t, all[0], "agent", "profile", "show", "--full", "--out", "-") + "\n")
+	profile = []byte(must(t, all[0], "agent", "profile", "show", "--join-only", "--out", "-") + "\n")
 
 	if recipes[s3Recipe] != nil {
 		mustRecoverFromS3(t, f, profile, ageKey)

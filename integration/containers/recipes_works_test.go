@@ -12,11 +12,24 @@ import (
 	"time"
 )
 
+// postgresPassword returns the superuser's password, which the recipe has generated.
+func postgresPassword(ctx context.Context, b *Board) (string, error) {
+	password, err := try(ctx, b, "agent", "etcdctl", "get", "--print-value-only", "/passwords/postgresql/postgres")
+	if err == nil && len(password) != 32 {
+		err = fmt.Errorf("the generated password has %d characters", len(password))
+	}
+	return password, err
+}
+
 // writesToPostgreSQL adds a row as a client does that knows all boards, and reads it on the board that writes.
 func writesToPostgreSQL(ctx context.Context, f *Fleet, up []*Board) error {
-	const database = "postgresql://postgres:first-password@board1.local,board2.local,board3.local/postgres" +
+	password, err := postgresPassword(ctx, up[0])
+	if err != nil {
+		return err
+	}
+	database := "postgresql://postgres:" + password + "@board1.local,board2.local,board3.local/postgres" +
 		"?target_session_attrs=read-write&connect_timeout=3"
-	_, err := try(ctx, up[0], "psql", database, "--set=ON_ERROR_STOP=1", "--command",
+	_, err = try(ctx, up[0], "psql", database, "--set=ON_ERROR_STOP=1", "--command",
 		"CREATE TABLE IF NOT EXISTS rows (at timestamptz)", "--command", "INSERT INTO rows VALUES (now())")
 	if err != nil {
 		return err
