@@ -57,8 +57,8 @@ func NewPlan(a *cli.App, o Options, fleet Fleet) (*Plan, error) {
 // cluster had been seen before this command.
 func decide(own *profiles.Profile, isNew, bootstrap bool, fleet Fleet) (*Plan, error) {
 	mayBootstrap, why := bootstrapRule(own, isNew, bootstrap, fleet)
-	// The profile may predate a rotation, and a board with its secret could then never join.
-	if fleet.otherSecret != nil && !mayBootstrap {
+	// The profile may predate a rotation. A board with its secret could then never join, only create a second cluster.
+	if fleet.otherSecret != nil && !(isNew && mayBootstrap) {
 		return nil, fleet.otherSecret
 	}
 	// What is in a board's file outlives a rollback, so the file must not get a value that is still on trial.
@@ -69,8 +69,7 @@ func decide(own *profiles.Profile, isNew, bootstrap bool, fleet Fleet) (*Plan, e
 	plan := &Plan{MayBootstrap: mayBootstrap, Notes: []string{why}, fleet: fleet, isNew: isNew}
 	if fleet.otherSecret != nil {
 		plan.Notes = append(plan.Notes, fmt.Sprintf("Warning: a running fleet already has the cluster name %s, with "+
-			"another secret. If that is your fleet, your profile is outdated, and the new boards would form a second, "+
-			"empty cluster.", own.Cluster))
+			"another secret. The new boards will not join it, but create a cluster of their own.", own.Cluster))
 	}
 	if fleet.rollout == rollout.Package {
 		plan.Notes = append(plan.Notes, "An upgrade has not finished, so new boards get the version that most boards "+
@@ -109,8 +108,8 @@ func bootstrapRule(own *profiles.Profile, isNew, bootstrap bool, fleet Fleet) (m
 		`"agent recover --from FILE". Only to start with an empty cluster, add --bootstrap.`
 	switch {
 	case bootstrap && fleet.HasCluster:
-		return true, "The fleet already has a cluster, so --bootstrap is not needed. With it, new boards can create a " +
-			"second, empty cluster if they start while the fleet is off."
+		// Such boards would create a second, empty cluster if they started while the fleet is off.
+		return false, onlyJoin + ". The fleet already has a cluster, so --bootstrap is ignored."
 	case bootstrap:
 		return true, "Because of --bootstrap, new boards may create an empty cluster if they do not find one."
 	case fleet.HasCluster:

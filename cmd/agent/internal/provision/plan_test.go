@@ -64,7 +64,7 @@ func TestWhoMayCreateACluster(t *testing.T) {
 		{name: "lost, with a saved join-only profile", joinOnly: true, note: "agent recover --from FILE"},
 		{name: "a new start", bootstrap: true, may: true, note: "Because of --bootstrap"},
 		{name: "a new start with a join-only profile", bootstrap: true, joinOnly: true, may: true, note: "Because of"},
-		{name: "a needless flag", bootstrap: true, fleet: running, may: true, note: "second, empty cluster"},
+		{name: "a needless flag", bootstrap: true, fleet: running, note: "--bootstrap is ignored"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			own := newProfile(t, profiles.NewOptions{})
@@ -141,12 +141,15 @@ func TestSettingsCountOnlyOnceThereIsACluster(t *testing.T) {
 func TestAProfileWithAnOutdatedSecretIsRefused(t *testing.T) {
 	own := newProfile(t, profiles.NewOptions{})
 	rotated := Fleet{otherSecret: remote.ErrSecret}
-	if _, err := decide(own, false, false, rotated); !errors.Is(err, remote.ErrSecret) {
-		t.Errorf("a board that could never join: %v", err)
+	for _, bootstrap := range []bool{false, true} {
+		if _, err := decide(own, false, bootstrap, rotated); !errors.Is(err, remote.ErrSecret) {
+			t.Errorf("a board that could never join, with --bootstrap=%v: %v", bootstrap, err)
+		}
 	}
-	plan, err := decide(own, false, true, rotated)
-	if err != nil || !strings.Contains(strings.Join(plan.Notes, "\n"), "your profile is outdated") {
-		t.Errorf("--bootstrap beside the running fleet: %+v, %v", plan, err)
+	// The profile of a new fleet cannot be outdated, so the running fleet only has the same name.
+	plan, err := decide(own, true, false, rotated)
+	if err != nil || !strings.Contains(strings.Join(plan.Notes, "\n"), "already has the cluster name") {
+		t.Errorf("a new fleet beside its namesake: %+v, %v", plan, err)
 	}
 }
 

@@ -117,8 +117,8 @@ func (g *Group) prepareCard(ctx context.Context, c card.Card, o cardOptions) err
 		return err
 	}
 	changes, err := c.Changes(card.Contents{Package: deb.Package, PackageFile: deb.File, Profile: plan.Profile,
-		ProfileText: plan.ProfileText(), Bootstrap: o.bootstrap, Application: cmp.Or(o.application, recorded),
-		MayBeOutdated: fleet.Settings == nil && !plan.MayBootstrap})
+		ProfileText: plan.ProfileText(), Bootstrap: o.bootstrap && plan.MayBootstrap,
+		Application: cmp.Or(o.application, recorded), MayBeOutdated: fleet.Settings == nil && !plan.MayBootstrap})
 	if err != nil {
 		return err
 	}
