@@ -119,9 +119,9 @@ func TestExamine(t *testing.T) {
 			"kernel command line. On a Raspberry Pi, append it to the line in /boot/firmware/cmdline.txt | on " +
 			"pi-1 and pi-2:  agent reboot",
 			"the clock on pi-3 has not been set by a time server or a battery-backed clock since boot | the cluster " +
-				"works without the correct time, but a certificate issued with --days on such a board may expire " +
-				"early | set NTP= in /etc/systemd/timesyncd.conf to a time server that the boards can reach, or " +
-				"install a battery-backed clock"}},
+				"works without the correct time, but such a board does not issue certificates with --days unless a " +
+				"laptop confirms its date | set NTP= in /etc/systemd/timesyncd.conf to a time server that the boards " +
+				"can reach, or install a battery-backed clock"}},
 		{"little room", func(r *control.Reports) { r.Boards[0].Room = new(int64(100 << 20)) }, Weak,
 			[]string{"pi-1 has only 100 MiB of free disk space | free up disk space on that board. etcd stops when " +
 				"its disk is full"}},

@@ -48,9 +48,9 @@ var (
 	ClockUnset = check(Kind{ID: "clock/unset", Grade: Weak, Precaution: true,
 		Meaning: "boards that have no battery-backed clock, and whose systemd-timesyncd has not reached a time " +
 			"server since boot",
-		Remedy: "the cluster works without the correct time, but a certificate issued with --days on such a board " +
-			"may expire early\nset NTP= in /etc/systemd/timesyncd.conf to a time server that the boards can reach, " +
-			"or install a battery-backed clock"})
+		Remedy: "the cluster works without the correct time, but such a board does not issue certificates with " +
+			"--days unless a laptop confirms its date\nset NTP= in /etc/systemd/timesyncd.conf to a time server " +
+			"that the boards can reach, or install a battery-backed clock"})
 	NoMemoryCgroup = check(Kind{ID: "cgroup", Grade: Weak, Precaution: true,
 		Meaning: "boards without the [memory cgroup](../start/sizing.md#the-memory-cgroup)",
 		Remedy: "add cgroup_enable=memory to the kernel command line. On a Raspberry Pi, append it to the line in " +

@@ -35,6 +35,10 @@ var (
 		"status` lists that name")
 	NameTheFleet = cause("settings/other-fleet", "repeat the command with --profile, and give it the profile of the "+
 		"fleet that you want to change")
+	KeepExternalCopies = cause("settings/backup-to", "add the fleet's `backup.to` to the file, and apply it again\n"+
+		"[if or] if you no longer want external copies, first run `agent profile set backup.to=`")
+	InstallTooMany = cause("install/too-many", "set `boards` in your profile to the number of boards that you have, "+
+		"and run the command again")
 	TryAgain      = cause("order/retry", "try again")
 	RecoverAgain  = cause("recover/source-silent", "run `agent recover` again")
 	ExpelThere    = cause("expel/no-answer", "run the command on that board")

@@ -55,6 +55,8 @@ var (
 			"machine where {NAME} runs").graded(Weak)
 	ExpiryClock = cause("certificate/days", "set the clock that is wrong, and run the command again. `agent doctor` "+
 		"names the boards whose clocks are not synchronized")
+	ExpiryClockUnset = cause("certificate/clock-unset", "issue the certificate from a laptop, which checks the board's "+
+		"date against its own. Or give this board access to a time server, and run the command again")
 	RevokeUnused = cause("certificate/unused", "[if or] if {NAME} is no longer in use:  agent cert revoke {NAME}")
 
 	AccessRefused = refusal("access")

@@ -35,6 +35,23 @@ func TestSnapshots_NoMedium(t *testing.T) {
 		diagnosis.Count("backup/copy", 0))
 }
 
+// TestSnapshots_ApplyKeepsTheCopies: a file from before backup.to was set does not end the external copies.
+func TestSnapshots_ApplyKeepsTheCopies(t *testing.T) {
+	f := fleet.New(t, 1)
+	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, BackupTo: "/mnt/stick", HealthyFor: time.Second})
+	b := f.Board(1)
+	const whole, older = "agent profile show | agent profile apply - --yes",
+		"agent profile show | grep -v /mnt/stick | agent profile apply - --yes"
+	_, why, code := b.Exec(t.Context(), "sh", "-c", older)
+	if code != 5 || !strings.Contains(why, "agent profile set backup.to=") {
+		t.Fatalf("a file without backup.to: exit code %d, %s", code, why)
+	}
+	// Both ways that the hint offers work.
+	f.Must(b, "sh", "-c", whole)
+	f.Within(fleet.UntilRolledOut).Must(b, "agent", "profile", "set", "backup.to=", "--yes")
+	f.Within(fleet.UntilRolledOut).Must(b, "sh", "-c", older)
+}
+
 // TestSnapshots_OneMediumIsEnough: all boards warn while none has a medium, and only its board when the medium is gone.
 func TestSnapshots_OneMediumIsEnough(t *testing.T) {
 	testtier.Long(t)

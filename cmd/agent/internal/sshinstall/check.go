@@ -12,6 +12,7 @@ import (
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/provision"
+	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/profiles"
 )
@@ -237,15 +238,16 @@ func cautions(f facts, offer provision.Package) (all []string) {
 	return all
 }
 
-// countCaution says if this number of hosts cannot create a cluster by themselves, or returns "".
-func countCaution(hosts int, p *profiles.Profile) string {
+// checkCount judges the number of hosts that may create a cluster. Too few only wait for the others, so they get a
+// caution. Twice the quorum could create two clusters if the network is split.
+func checkCount(hosts int, p *profiles.Profile) (caution string, err error) {
 	switch quorum := p.Quorum(); {
 	case hosts < quorum:
 		return fmt.Sprintf("creating the cluster takes %d boards, and you named only %d. This command will time out "+
-			"unless the others are started too", quorum, hosts)
+			"unless the others are started too", quorum, hosts), nil
 	case hosts >= 2*quorum:
-		return fmt.Sprintf("you named %d hosts, but the profile expects %s. So many may refuse to create a cluster. "+
-			"Raise boards in the profile first", hosts, output.Count(p.Boards, "board"))
+		return "", exit.Refuse(fmt.Sprintf("you named %d hosts, but the profile expects %s. So many could create two "+
+			"clusters", hosts, output.Count(p.Boards, "board")), problem.InstallTooMany.Remedy())
 	}
-	return ""
+	return "", nil
 }

@@ -224,15 +224,16 @@ func TestCautions(t *testing.T) {
 	}
 }
 
-func TestCountCaution(t *testing.T) {
+func TestCheckCount(t *testing.T) {
 	for _, test := range []struct {
 		hosts, boards int
-		want          string
-	}{{1, 1, ""}, {3, 3, ""}, {3, 4, ""}, {5, 3, ""}, {2, 3, "takes 3 boards"}, {3, 7, "takes 4 boards"},
-		{6, 3, "expects 3 boards"}, {2, 1, "expects 1 board."}} {
-		got := countCaution(test.hosts, newProfile(t, "lab", test.boards))
-		if !strings.Contains(got, test.want) || test.want == "" && got != "" {
-			t.Errorf("%d hosts for %d boards: got %q, want %q", test.hosts, test.boards, got, test.want)
+		caution       string
+		refused       bool
+	}{{1, 1, "", false}, {3, 3, "", false}, {3, 4, "", false}, {5, 3, "", false}, {2, 3, "takes 3 boards", false},
+		{3, 7, "takes 4 boards", false}, {6, 3, "", true}, {6, 6, "", false}, {2, 1, "", true}, {2, 2, "", false}} {
+		got, err := checkCount(test.hosts, newProfile(t, "lab", test.boards))
+		if !strings.Contains(got, test.caution) || test.caution == "" && got != "" || (err != nil) != test.refused {
+			t.Errorf("%+v: got %q, %v", test, got, err)
 		}
 	}
 }

@@ -214,6 +214,13 @@ func (in *installer) plan(ctx context.Context) (*provision.Plan, string, error) 
 			warnings = append(warnings, h.name+": "+caution)
 		}
 	}
+	if plan.MayBootstrap {
+		if caution, err := checkCount(len(in.hosts), plan.Profile); err != nil {
+			failures = append(failures, err)
+		} else if caution != "" {
+			warnings = append(warnings, caution)
+		}
+	}
 	if err := in.unchanged(failures); err != nil {
 		return nil, "", err
 	}
@@ -227,9 +234,6 @@ func (in *installer) plan(ctx context.Context) (*provision.Plan, string, error) 
 			lines = append(lines, "If this computer reaches the fleet only through ssh, also name a host that "+
 				"belongs to it.")
 		}
-	}
-	if caution := countCaution(len(in.hosts), plan.Profile); caution != "" && plan.MayBootstrap && !fleet.HasCluster {
-		warnings = append(warnings, caution)
 	}
 	for _, warning := range warnings {
 		in.Note("warning: " + warning)

@@ -59,9 +59,10 @@ In a large fleet, most standbys restart in batches. Offline boards apply the
 settings when they come back.
 
 Applied settings override each board's profile file, but do not modify it. A key
-that is missing from FILE is reset to its default. The secret in FILE is not
-applied. This command cannot change the cluster name, the ports, etcd.tls,
-owner_keys or per-board keys such as hostname.
+that is missing from FILE is reset to its default, but a FILE that would clear
+backup.to is refused. The secret in FILE is not applied. This command cannot
+change the cluster name, the ports, etcd.tls, owner_keys or per-board keys such
+as hostname.
 
 If FILE has a different secret than your default profile, it may be meant for
 another fleet. The command is then refused until you name one with --profile.`,
@@ -151,6 +152,13 @@ func (g *Group) applyProfile(ctx context.Context, file string, o applyOptions) e
 		return err
 	}
 	differences := values.Differences(fleet.Boards)
+	// The file probably predates the setting, and nothing would report that the copies have ended.
+	if i := slices.IndexFunc(differences, func(d settings.Difference) bool { return d.Key == "backup.to" }); i >= 0 &&
+		p.Backup.To == "" {
+		return exit.Refuse(fmt.Sprintf("%s would end the external copies of the snapshots, because it does not set "+
+			"backup.to, which is now %s", quote.Text(cli.FileName(file)),
+			output.OneLine(differences[i].Before(len(fleet.Boards)))), problem.KeepExternalCopies.Remedy())
+	}
 	desired := fleet.Editions.Desired
 	// An edition that changes no living board still reaches those that are off, and ends the report of a failure.
 	lateToo := len(fleet.Gone) == 0 && desired.Number == 0 || maps.Equal(values, settings.Values(desired.Values))

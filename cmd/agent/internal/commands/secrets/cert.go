@@ -145,11 +145,8 @@ func (g *Group) issue(ctx context.Context, o issueOptions) error {
 	} else if made, err = g.makeRoom(o); err != nil {
 		return err
 	}
-	if fleet := g.Laptop.Fleet; fleet != nil && o.Days > 0 {
-		if _, err := g.Client().Certificates(ctx); err != nil { // the answer carries the board's time
-			return err
-		}
-		if err := checkExpiryClock(fleet.Clock(), g.Now()); err != nil {
+	if o.Days > 0 {
+		if err := g.checkBoardClock(ctx); err != nil {
 			return err
 		}
 	}
@@ -178,18 +175,28 @@ func (g *Group) issue(ctx context.Context, o issueOptions) error {
 			"all other certificates of %[2]s", err, o.Name)
 	}
 	fmt.Fprintf(notes, "The certificate for %s %s.\n", o.Name, where)
-	if o.Days > 0 && g.Laptop.Fleet == nil && g.ClockUnset() {
-		fmt.Fprintf(g.Stderr, "agent: warning: this board's clock is not synchronized, and --days counts from %s. If "+
-			"that is not today, set the clock and issue the certificate again\n", g.Now().Format(time.DateOnly))
-	}
 	for _, line := range g.rightsText(o.Name, out.Rights) {
 		fmt.Fprintln(notes, line)
 	}
 	return nil
 }
 
-// checkExpiryClock refuses an expiry date that would count from a wrong day. Such a certificate would end early, perhaps
+// checkBoardClock refuses an expiry date that may count from a wrong day. Such a certificate would end early, perhaps
 // as soon as the board's clock is set, and it would replace the files of one that works.
+func (g *Group) checkBoardClock(ctx context.Context) error {
+	if fleet := g.Laptop.Fleet; fleet != nil {
+		if _, err := g.Client().Certificates(ctx); err != nil { // the answer carries the board's time
+			return err
+		}
+		return checkExpiryClock(fleet.Clock(), g.Now())
+	}
+	if !g.ClockUnset() {
+		return nil
+	}
+	return exit.Refuse(fmt.Sprintf("no certificate was issued, because its days would count from %s, and this board's "+
+		"clock is not synchronized", g.Now().Format(time.DateOnly)), problem.ExpiryClockUnset.Remedy())
+}
+
 func checkExpiryClock(board, laptop time.Time) error {
 	if laptop.Sub(board).Abs() <= 24*time.Hour {
 		return nil

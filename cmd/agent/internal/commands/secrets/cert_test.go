@@ -40,15 +40,18 @@ func TestParseGrant(t *testing.T) {
 
 func TestDaysOnAClockThatWasNeverSet(t *testing.T) {
 	for _, c := range []struct {
-		days         string
-		unset, warns bool
-	}{{"90", true, true}, {"90", false, false}, {"0", true, false}} {
+		days  string
+		unset bool
+		code  int
+	}{{"90", true, exit.Refused}, {"90", false, 0}, {"0", true, 0}} {
 		a := newTestApp(t)
 		a.ClockUnset = func() bool { return c.unset }
 		agenttest.Serve(t, a.RunDir, &agenttest.Agent{Issuer: &agenttest.Issuer{}})
-		code, _, errs := a.Do(t, "cert", "issue", "web", "--out", t.TempDir(), "--days", c.days)
-		if code != 0 || strings.Contains(errs, "counts from "+agenttest.Now.Format(time.DateOnly)) != c.warns {
-			t.Errorf("%+v: exit %d, %s", c, code, errs)
+		dir := t.TempDir()
+		code, _, errs := a.Do(t, "cert", "issue", "web", "--out", dir, "--days", c.days)
+		files, err := os.ReadDir(dir)
+		if err != nil || code != c.code || (len(files) > 0) != (code == 0) {
+			t.Errorf("%+v: exit %d, %d files, %v: %s", c, code, len(files), err, errs)
 		}
 	}
 }
