@@ -215,7 +215,7 @@ func (b *hintBoard) fill(command string) string {
 		{`--profile lab.yaml`, "--profile " + b.dir + "/lab.yaml"},
 		{`(--out|save)` + hole, "$1 " + b.dir + "/out" + strconv.Itoa(rand.Int())},
 		{`--prefix` + hole, "--prefix kept"},
-		{`(--from|restore|kept|--skip-hash-check) (%s|FILE|SNAPSHOT)`, "$1 " + b.dir + "/lab.db"},
+		{`(--from|restore|verify|kept|--skip-hash-check) (%s|FILE|SNAPSHOT)`, "$1 " + b.dir + "/lab.db"},
 		{`(delete|delete --\w+) PREFIX`, "$1 kept"},
 		{`(issue|revoke)` + hole, "$1 web"},
 		{`(--days|compact|remove)` + hole, "$1 1"},
