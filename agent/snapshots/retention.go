@@ -39,8 +39,9 @@ func (s *Store) prune(cluster string) error {
 // no step retains, then older ones until the rest fits into share bytes (0: no limit).
 //
 // It always spares the newest snapshot, the newest verified one, and the newest one written by an older minor version
-// of etcd, because that version cannot read later ones. It also spares those of another or an unknown cluster: only the
-// owner knows whether they are needed.
+// of etcd, because that version cannot read later ones. An extra snapshot never displaces the last scheduled one, because
+// a revocation may follow the very damage that the owner wants to undo. Snapshots of another or an unknown cluster are
+// spared too: only the owner knows whether they are needed.
 func surplus(list []control.Snapshot, cluster string, share int64) []int {
 	if cluster == "" {
 		return nil
@@ -49,7 +50,8 @@ func surplus(list []control.Snapshot, cluster string, share int64) []int {
 		return slices.IndexFunc(list, func(s control.Snapshot) bool { return s.Cluster == cluster && is(s) })
 	}
 	newest := first(func(control.Snapshot) bool { return true })
-	stay := []int{newest, first(control.Snapshot.Verified), first(func(s control.Snapshot) bool {
+	scheduled := first(func(s control.Snapshot) bool { return !s.Extra })
+	stay := []int{newest, scheduled, first(control.Snapshot.Verified), first(func(s control.Snapshot) bool {
 		return s.Etcd != "" && etcd.Minor(s.Etcd) < etcd.Minor(list[newest].Etcd)
 	})}
 	var gone []int

@@ -12,7 +12,7 @@ import (
 )
 
 // entry is a snapshot of cluster c, verified and of 10 bytes. Words change that: "other" belongs to another cluster,
-// "lone" is not verified, "big" has 100 bytes, "old" is of an older etcd.
+// "lone" is not verified, "big" has 100 bytes, "old" is of an older etcd, and "extra" is outside the schedule.
 func entry(text string) control.Snapshot {
 	fields := strings.Fields(text)
 	s := control.Snapshot{Name: fields[0] + "-1", Cluster: "c", Packed: 10, Voters: 3, Same: []string{"a", "b"},
@@ -25,6 +25,8 @@ func entry(text string) control.Snapshot {
 			s.Same = nil
 		case "big":
 			s.Packed = 100
+		case "extra":
+			s.Extra = true
 		case "old":
 			s.Etcd = "3.9.7"
 		}
@@ -43,6 +45,7 @@ func TestSurplus(t *testing.T) {
 		"of the older each fourth":    {"10,9,8,7,6,5,4", 0, "6,4"},
 		"too much for the disk":       {"4,3 big,2,1", 50, "3"},
 		"the newest alone is too big": {"2 big,1", 50, "1"},
+		"an extra one is too big":     {"3 extra big,2,1", 50, "1"},
 		"the newest proven one":       {"8 lone,7 lone,6 lone,5 lone,4 lone,3", 0, "4"},
 		"what differs proves nothing": {"2 lone big,1 big", 50, ""},
 		"the last of the older etcd":  {"9,8,7,6,4 old,3 old", 0, "3"},
