@@ -184,12 +184,17 @@ func newerFirst(a, b control.Snapshot) int {
 
 // unordered reports whether the revision of a snapshot fails to show that it is newer than one with a lower revision.
 // That is so if they come from different fleets, or if the fleet was started over with an empty cluster between them.
+// Unless the higher one descends from the lower one's cluster, it is also so if the clocks contradict the revisions.
 func unordered(higher, lower control.Snapshot) bool {
 	a, b := recordedOrigin(higher), recordedOrigin(lower)
-	if a.Fleet != b.Fleet {
+	switch {
+	case a.Fleet != b.Fleet:
 		return true
-	}
-	if a.Fleet == "" || lower.Revision <= 1 || lower.Revision/etcd.Leap < higher.Revision/etcd.Leap {
+	case len(b.Clusters) == 0 || lower.Revision <= 1 || a.DescendsFrom(b.Clusters[len(b.Clusters)-1]):
+		return false
+	case lower.Taken.After(higher.Taken):
+		return true
+	case lower.Revision/etcd.Leap < higher.Revision/etcd.Leap:
 		return false
 	}
 	return !slices.ContainsFunc(slices.Concat(b.Clusters, b.Sources), a.DescendsFrom)

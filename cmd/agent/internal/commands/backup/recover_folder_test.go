@@ -34,6 +34,10 @@ func foundFile(text string) control.Snapshot {
 			s.Origin = nil
 		case "later":
 			s.Index++
+		case "tomorrow":
+			s.Taken = s.Taken.AddDate(0, 0, 1)
+		case "sibling":
+			o.Clusters = []string{"first", "third"}
 		case "outvoted":
 			s.Same, s.Differ = []string{"a"}, []string{"b", "c"}
 		}
@@ -61,6 +65,9 @@ func TestNewestSnapshotInAFolder(t *testing.T) {
 		{files: "3 plain,9 plain", otherFleet: true, want: "9 plain"},
 		{files: "9,1 restarted", want: "9"},
 		{files: "9 restarted,5 recovered", want: "5 recovered"},
+		{files: "900 tomorrow,5 recovered", want: "5 recovered"},
+		{files: "9 restarted tomorrow,5 recovered", code: exit.Refused},
+		{files: "9 recovered,5 recovered sibling tomorrow", code: exit.Refused},
 		{files: "9,5 restarted", code: exit.Refused},
 		{files: "3 barn,9 plain", otherFleet: true, code: exit.Refused},
 		{files: "9 namesake", code: exit.Refused},
