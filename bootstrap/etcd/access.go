@@ -86,6 +86,14 @@ func (a accessControl) addRoot(ctx context.Context) error {
 // turnOff disables access control, and records that the owner wants it so. The record comes first, because the leader
 // would otherwise enable it again.
 func (a accessControl) turnOff(ctx context.Context, applications []string) error {
+	if err := a.addRole(ctx, offRole); err != nil {
+		return err
+	}
+	return a.suspend(ctx, applications)
+}
+
+// suspend disables access control without recording a choice.
+func (a accessControl) suspend(ctx context.Context, applications []string) error {
 	status, err := a.AuthStatus(ctx)
 	if err != nil {
 		return err
@@ -102,14 +110,6 @@ func (a accessControl) turnOff(ctx context.Context, applications []string) error
 			}
 		}
 	}
-	if err := a.addRole(ctx, offRole); err != nil {
-		return err
-	}
-	return a.suspend(ctx)
-}
-
-// suspend disables access control without recording a choice.
-func (a accessControl) suspend(ctx context.Context) error {
 	if _, err := a.AuthDisable(ctx); err != nil {
 		return err
 	}

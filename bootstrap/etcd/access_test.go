@@ -111,3 +111,15 @@ func TestApplicationsKeepWhatTheyHad(t *testing.T) {
 		t.Errorf("%+v, %v, want %+v", users, err, want)
 	}
 }
+
+// The owner may have taken an application's role away, and a time without TLS must not turn that into all keys.
+func TestSuspensionGivesNobodyKeys(t *testing.T) {
+	t.Parallel()
+	g := newOpenCluster(t, 1)
+	g.must(failure(g.admin.EnsureAccess(soon(t), nil)))
+	g.must(g.admin.SetUser(soon(t), "web", "", nil))
+	g.must(g.admin.access().suspend(soon(t), []string{"web"}))
+	if granted, err := g.admin.EnsureAccess(soon(t), []Application{{Name: "web"}}); err != nil || len(granted) > 0 {
+		t.Errorf("all keys were given to %q: %v", granted, err)
+	}
+}

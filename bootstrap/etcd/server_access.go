@@ -181,7 +181,7 @@ func takeAccessStep(ctx context.Context, s *etcdserver.EtcdServer, step accessSt
 	case accessForgetOff:
 		return access.removeRole(ctx, offRole)
 	case accessSuspend:
-		return access.suspend(ctx)
+		return access.suspend(ctx, applications)
 	}
 	_, err := access.turnOn(ctx, applications)
 	return err
