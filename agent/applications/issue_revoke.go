@@ -117,7 +117,7 @@ func (i *Issuer) Hear(r Register) error {
 
 // take makes a register the present one, and has what is newly revoked refused.
 func (i *Issuer) take(r Register) error {
-	r = r.unexpired(time.Now())
+	r = r.Unexpired(time.Now())
 	if slices.Equal(r, i.record.Issued) {
 		return nil
 	}

@@ -188,7 +188,7 @@ func (i *Issuer) enter(e Entry) error {
 		return nil
 	}
 	next := i.record
-	if next.Issued = next.Issued.unexpired(time.Now()); len(next.Issued) >= mostCertificates {
+	if next.Issued = next.Issued.Unexpired(time.Now()); len(next.Issued) >= mostCertificates {
 		return fmt.Errorf("the fleet has reached its limit of %d issued certificates, so no new one was issued. "+
 			"Revoked and recently expired certificates count too", mostCertificates)
 	}

@@ -79,10 +79,10 @@ func (r Register) Merge(other Register) Register {
 // endedFor is how long a certificate has ended before it leaves the register.
 const endedFor = 24 * time.Hour
 
-// unexpired returns the register without its expired entries. A board whose clock is ahead may drop a revocation too
+// Unexpired returns the register without its expired entries. A board whose clock is ahead may drop a revocation too
 // early, but by that clock it also rejects the certificate as expired. One entry stays for each password, because a
 // password outlasts its certificates until it is revoked, and must never be issued again.
-func (r Register) unexpired(now time.Time) Register {
+func (r Register) Unexpired(now time.Time) Register {
 	kept := map[Entry]bool{}
 	return slices.DeleteFunc(slices.Clone(r), func(e Entry) bool {
 		if p := (Entry{Password: e.Password, Revoked: e.Revoked}); p.Password != "" && !kept[p] {

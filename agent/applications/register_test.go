@@ -45,7 +45,7 @@ func TestEndedCertificatesLeaveTheRegister(t *testing.T) {
 		return Entry{Serial: serial(n), Name: "web", Until: now.Add(-ago).Unix(), Revoked: true}
 	}
 	ended, justEnded, endless := until(1, 25*time.Hour), until(2, 23*time.Hour), Entry{Serial: serial(3), Name: "web"}
-	got := Register{ended, justEnded, endless}.unexpired(now)
+	got := Register{ended, justEnded, endless}.Unexpired(now)
 	if !slices.Equal(got, Register{justEnded, endless}) {
 		t.Errorf("%+v", got)
 	}

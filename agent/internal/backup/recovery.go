@@ -30,6 +30,12 @@ func (s *Service) PrepareUpload(ctx context.Context, u control.Upload) (control.
 	if from.Manifest.Fleet == cfg.Origin.Fleet {
 		effects.RevokedLater = revokedLater(from.Manifest.Certificates, from.Laptop.Certificates)
 	}
+	// The laptop or the snapshot may not know of a later `agent access on`.
+	if choice := cfg.restoredHistory(from.Laptop, from.Manifest.History).Access; cfg.TLS && cfg.Issuer != nil &&
+		cfg.Issuer.Access().Merge(choice).Off {
+		effects.Notes = append(effects.Notes, "Access control will be off, because the last known choice in this "+
+			"fleet is `agent access off`")
+	}
 	return effects, nil
 }
 

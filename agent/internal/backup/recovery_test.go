@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"strings"
 	"testing"
 
 	"muster/agent/applications"
@@ -25,7 +26,7 @@ func TestRestoredHistory(t *testing.T) {
 			laptop: snapshots.History{Origin: control.Origin{Replaced: []string{"old"}}}},
 	} {
 		saved := snapshots.History{Origin: control.Origin{Fleet: c.fleet, Secrets: []string{c.secret}}, Access: off,
-			Certificates: applications.Register{{Name: "web", Serial: "01"}}}
+			Certificates: applications.Register{{Name: "web", Serial: "4" + strings.Repeat("1", 35)}}}
 		got := now.restoredHistory(c.laptop, saved)
 		if got.Access != c.access || len(got.Certificates) != c.certificates {
 			t.Errorf("%s: the choice is %+v with %d certificates, want %+v with %d", name, got.Access,

@@ -41,6 +41,8 @@ func (f *Fleet) History() (h snapshots.History) {
 			}
 		}
 	}
+	// The boards drop these too. They would fill the register, which would then take no later revocation.
+	h.Certificates = h.Certificates.Unexpired(time.Now())
 	return h
 }
 
@@ -51,7 +53,12 @@ func (f *Fleet) rememberHistory(d control.Directory) {
 	if f.config.CacheDir == "" || json.Unmarshal(d.Manifest, &seen) != nil {
 		return
 	}
-	merged := f.History().Merge(seen)
+	known := f.History()
+	if n := len(seen.Clusters); n > 0 && !known.DescendsFrom(seen.Clusters[n-1]) && known.Access.Off {
+		// If this new cluster lacks the choice, it runs with access control, and a recovery must not turn that off.
+		known.Access = control.AccessChoice{}
+	}
+	merged := known.Merge(seen)
 	for _, name := range f.historyNames() {
 		path := filepath.Join(f.config.CacheDir, name)
 		var stored historyFile

@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -40,5 +41,53 @@ func TestHistoryOnlyGrows(t *testing.T) {
 	h := open(Config{CacheDir: t.TempDir(), CallerCacheDir: cache}).History()
 	if h.Generation != 5 || h.Certificates.Refused() != 1 || !slices.Equal(h.Sources, []string{"a", "b", "c"}) {
 		t.Errorf("history: %+v", h)
+	}
+}
+
+// watchFleet returns a function that shows a laptop a board's history, and returns what the laptop then remembers.
+func watchFleet(t *testing.T) func(snapshots.History) snapshots.History {
+	secret, _ := profiles.NewSecret(nil)
+	f, err := Open(Config{CacheDir: t.TempDir(), Profile: &profiles.Profile{Cluster: "lab", Secret: secret}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return func(h snapshots.History) snapshots.History {
+		f.rememberHistory(control.Directory{Manifest: snapshots.Manifest{History: h}.Encode()})
+		return f.History()
+	}
+}
+
+// A register has limited room, and the boards drop expired certificates from theirs.
+func TestExpiredCertificatesLeaveRoomForRevocations(t *testing.T) {
+	see := watchFleet(t)
+	var expired applications.Register
+	for i := range 512 {
+		expired = append(expired, applications.Entry{Serial: fmt.Sprintf("4%035x", i), Name: "daily", Until: 1})
+	}
+	see(snapshots.History{Certificates: expired})
+	revoked := applications.Register{{Serial: "4" + strings.Repeat("1", 35), Name: "thief", Revoked: true}}
+	if h := see(snapshots.History{Certificates: revoked}); h.Certificates.Refused() != 1 {
+		t.Errorf("the revocation is not among the %d certificates", len(h.Certificates))
+	}
+}
+
+// A fleet that was set up again with the same profile counts its choices from zero, so an earlier one would outrank them.
+func TestAccessOffEndsWithItsFleet(t *testing.T) {
+	see := watchFleet(t)
+	off := control.AccessChoice{Count: 3, Off: true}
+	of := func(clusters ...string) snapshots.History {
+		return snapshots.History{Origin: control.Origin{Clusters: clusters}}
+	}
+	first := of("a")
+	first.Access = off
+	see(first)
+	if got := see(of("a")).Access; got != off {
+		t.Errorf("after an outdated board: %+v", got)
+	}
+	if got := see(of()).Access; got != off {
+		t.Errorf("after a board that waits for a recovery: %+v", got)
+	}
+	if got := see(of("b")).Access; got.Off {
+		t.Errorf("after a new cluster with access control: %+v", got)
 	}
 }
