@@ -92,7 +92,7 @@ func (a *Agent) openFleet(ctx context.Context, file *profiles.Profile) (*fleet, 
 	p := a.rollouts.Profile(file)
 	f := &fleet{rolloutMark: a.rollouts.Mark(), router: &a.router, ledger: &a.ledger,
 		peers: peers{log: a.board.log}, log: a.board.log}
-	f.settings.Revision, f.settings.Values = a.rollouts.Finished()
+	f.settings.Revision, f.settings.Keys, f.settings.Values = a.rollouts.Finished()
 	secrets, err := rotation.Open(a.board.dir, p, f.router, rotationHost{f, &a.board}, a.board.log)
 	if err != nil {
 		return nil, err

@@ -64,21 +64,24 @@ func (a *Agent) prepareRecovery() (ready bool, err error) {
 	return ready, err
 }
 
-// restoreSettings brings back the settings of the recovery's snapshot, once the recovery is certain to take effect. The
-// agent restarts with them before it starts the new cluster.
+// restoreSettings brings back the settings of the recovery's snapshot, once the recovery is certain to take effect. If
+// they differ, the agent restarts with them before it starts the new cluster.
 func (a *Agent) restoreSettings() error {
 	restored := a.recovery.source.settings
-	if len(restored.Changes) == 0 {
+	if len(restored.Values) == 0 {
 		return nil
 	}
-	if err := a.rollouts.Restore(restored.Revision, restored.Changes); err != nil {
+	if err := a.rollouts.Restore(restored.Revision, restored.Values); err != nil {
 		return err
 	}
 	for _, change := range restored.Shown(a.fleet.profile) {
 		a.board.log.Info().Str("key", change.Key).Str("before", change.Now).Str("after", change.Restored).
 			Msg("restored a setting from the snapshot")
 	}
-	a.restart.over = true
+	a.recovery.source.settings = backup.RestoredSettings{} // a failed step must not add the revision again
+	if len(restored.Changes) > 0 {
+		a.restart.over = true
+	}
 	return nil
 }
 

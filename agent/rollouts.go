@@ -18,7 +18,7 @@ func (a *Agent) stepRollout(ctx context.Context) {
 	}
 	if a.fleet != nil {
 		a.fleet.rolloutMark = a.rollouts.Mark()
-		a.fleet.settings.Revision, a.fleet.settings.Values = a.rollouts.Finished()
+		a.fleet.settings.Revision, a.fleet.settings.Keys, a.fleet.settings.Values = a.rollouts.Finished()
 	}
 	if a.rollout = a.rollouts.View(); a.rollout.Progress.RollsSettings() {
 		// The profiles differ on purpose, so the time until their warning does not run.

@@ -26,6 +26,7 @@ type Manifest struct {
 type Settings struct {
 	Revision int64           `json:"revision"` // the number of the settings revision; 0: the profile files apply
 	Values   settings.Values `json:"values"`
+	Keys     []string        `json:"keys,omitempty"` // those that the revision sets
 }
 
 // Encode returns the manifest as a snapshot stores it.

@@ -3,6 +3,7 @@ package backup
 import (
 	"cmp"
 	"maps"
+	"slices"
 	"strings"
 
 	"muster/agent/control"
@@ -17,6 +18,9 @@ type RestoredSettings struct {
 	Changes  settings.Values   // the values that differ from those in force
 	Profile  *profiles.Profile // with those changes
 	Notes    []string          // what is not restored, and why
+	// Values make up the restored revision: the changes, and the keys of the snapshot's revision. An old SD card that
+	// returns needs those too, and would otherwise give the fleet an earlier revision.
+	Values settings.Values
 }
 
 // restoredSettings decides which settings come back with a snapshot of size bytes.
@@ -65,6 +69,8 @@ func (c Config) restoredSettings(from snapshots.ImportContext, size int64) Resto
 	now := c.Profile.Settings()
 	r.Changes = r.Profile.Settings()
 	maps.DeleteFunc(r.Changes, func(key, value string) bool { return now[key] == value })
+	r.Values = r.Profile.Settings().Only(settings.Rolling)
+	maps.DeleteFunc(r.Values, func(key, value string) bool { return now[key] == value && !slices.Contains(saved.Keys, key) })
 	return r
 }
 

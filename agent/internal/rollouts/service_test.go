@@ -75,7 +75,7 @@ func TestSettingsOfSnapshots(t *testing.T) {
 	dir, file := trying(t)
 	s := start(dir)
 	running := s.Profile(file)
-	if number, values := s.Finished(); number != 0 || values["etcd.quota"] != "2GiB" || values["cluster"] != "" {
+	if number, _, values := s.Finished(); number != 0 || values["etcd.quota"] != "2GiB" || values["cluster"] != "" {
 		t.Errorf("during a trial of %d bytes, a snapshot gets revision %d: %v", running.Etcd.Quota, number, values)
 	}
 

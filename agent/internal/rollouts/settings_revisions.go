@@ -89,18 +89,19 @@ func (s *Service) Editions() control.Editions {
 	return all
 }
 
-// Finished returns the settings for a snapshot, and the number of their revision. Values that are still being rolled
-// out are left out, because they may yet be rolled back. Callers must not change the values.
-func (s *Service) Finished() (number int64, values settings.Values) {
+// Finished returns the settings for a snapshot, with the number and the keys of their revision. Values that are still
+// being rolled out are left out, because they may yet be rolled back. Callers must not change the values.
+func (s *Service) Finished() (number int64, keys []string, values settings.Values) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.facts.Record.Journal.Finished().Number, s.settings.finished
+	e := s.facts.Record.Journal.Finished()
+	return e.Number, settings.Parse(e.Text).Keys(), s.settings.finished
 }
 
 // Restore makes the settings from a snapshot the fleet's, and applies them to this board from the agent's next start.
 // There is no trial, because that would need the cluster, which may in turn need the snapshot's quota. The other boards
 // take them as they would any revision that they have missed. number is that of the snapshot's revision.
-func (s *Service) Restore(number int64, changes settings.Values) error {
+func (s *Service) Restore(number int64, restored settings.Values) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err := s.ready(); err != nil {
@@ -111,7 +112,7 @@ func (s *Service) Restore(number int64, changes settings.Values) error {
 	values := s.fleet.Profile.Settings().Only(settings.Rolling)
 	desired := settings.Parse(before.Journal.Desired().Text)
 	maps.DeleteFunc(values, func(key, _ string) bool { return desired[key] == "" })
-	maps.Copy(values, changes)
+	maps.Copy(values, restored)
 	r := before
 	r.Journal = r.Journal.WithRestored(values.String(), number)
 	r = r.WithApplied(r.OverlayOf(r.Journal.Newest(), s.settings.fit.Base))
@@ -119,8 +120,8 @@ func (s *Service) Restore(number int64, changes settings.Values) error {
 		s.facts.Record = before
 		return errors.New("cannot save the snapshot's settings to this board's disk: " + s.unsaved)
 	}
-	s.log("restored", r.Journal.Newest().Change().String()+": restored from the snapshot, with new values of "+
-		strings.Join(changes.Keys(), ", "))
+	s.log("restored", r.Journal.Newest().Change().String()+": restored from the snapshot, with the values of "+
+		strings.Join(restored.Keys(), ", "))
 	return nil
 }
 
