@@ -135,6 +135,9 @@ func TestFileArguments_RefuseWhatIsNoFile(t *testing.T) {
 				if command == "salvage" {
 					want = "specify an etcd data directory"
 				}
+				if strings.HasPrefix(command, "recover") && path == "./dir" {
+					want = "there is no usable snapshot in or below ./dir"
+				}
 				code := a.Start(t.Context(), t, append(strings.Fields(command), path)...)()
 				if code != exit.Failed || !strings.Contains(a.Err.String(), want) {
 					t.Errorf("exit %d: %s", code, a.Err)

@@ -34,6 +34,9 @@ func (g *Group) resolveFolder(ctx context.Context, from string, otherFleet bool)
 		return "", exit.New(exit.Failed, fmt.Errorf("cannot search %s for snapshots: %w", quote.Text(from), err),
 			"check the drive, or name a snapshot file with --from")
 	}
+	if len(files) == 0 {
+		return "", noUsableSnapshot(from)
+	}
 	fleet, err := g.knownOrigin(ctx)
 	if err != nil {
 		return "", err
@@ -53,6 +56,11 @@ func (g *Group) resolveFolder(ctx context.Context, from string, otherFleet bool)
 	g.Note(fmt.Sprintf("the newest usable snapshot in %s is %s, from %s", quote.Text(from), quote.Text(newest.Name),
 		newest.Taken.Local().Format("2006-01-02 15:04")))
 	return newest.Name, nil
+}
+
+func noUsableSnapshot(folder string) error {
+	return exit.Fail("there is no usable snapshot in or below "+quote.Text(folder),
+		"check that the drive is mounted there, or name another folder or a snapshot file with --from")
 }
 
 // unreadableFolder says how to get at snapshots that belong to a board's user, as on a stick with ext4. A copy leaves
@@ -123,8 +131,7 @@ func (f folderSearch) newest(files []control.Snapshot) (control.Snapshot, error)
 	case err != nil:
 		return newest, err
 	case newest.Name == "":
-		return newest, exit.Fail("there is no usable snapshot in or below "+quote.Text(f.folder),
-			"check that the drive is mounted there, or name another folder or a snapshot file with --from")
+		return newest, noUsableSnapshot(f.folder)
 	case f.otherFleet:
 		return newest, nil
 	}
