@@ -27,6 +27,8 @@ deb:
   fields:
     # `agent upgrade` must know it before it installs anything.
     Etcd-Version: ${ETCD_VERSION}
+    # `agent card` and `agent install` refuse an application that the package cannot set up.
+    Muster-Applications: k3s postgresql
 scripts:
   postinstall: packaging/postinst
   preremove: packaging/prerm

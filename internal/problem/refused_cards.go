@@ -29,6 +29,10 @@ var (
 		"remove the key vendor_data from user-data, and run the command again")
 	CardHasOddUserData = cause("card/user-data",
 		"correct user-data, or flash the card again to get the image's own, and run the command again")
+	PackageLacksSetup = cause("card/package-lacks-setup",
+		"[if] if the fleet runs that version, upgrade it first with `agent upgrade FILE.deb --all`, and run this "+
+			"command again\n"+
+			"[or if] for a new fleet, name a newer package with --package")
 	CardHasBadCmdline = cause("card/cmdline", "correct that file, or flash the card again")
 	CardIsReadOnly    = cause("card/read-only",
 		"check the lock switch on the card or its adapter, and mount the partition as your own user with write access")
