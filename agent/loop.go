@@ -142,7 +142,7 @@ func (a *Agent) publish(act bootstrap.Action) {
 		v.File, v.Auditor, v.Orders, v.Departures = f.file, f.auditor, f.longOrders, f.departures.Read()
 		v.Peers = v.Departures.Listed(a.board.state, f.peers.list())
 		v.Authority, v.Distress = f.certificates.authority, f.distressChannel(&a.board)
-		v.Reading, v.Next = f.monitor.Read(), f.rotator.Next()
+		v.Reading, v.Next, v.Expulsions = f.monitor.Read(), f.rotator.Next(), f.rotator.Expulsions()
 		v.Target = f.monitor.Target()
 		v.Node, v.Files, v.CertificateError = f.certificates.node(), f.certificates.files, f.certificates.trouble
 		v.Gossip, v.Ports = f.peers.gossip, &f.ports

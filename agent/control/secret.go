@@ -15,6 +15,9 @@ type Secret struct {
 	Phase string `json:"phase"`
 	// WaitsFor lists the boards that the rotation is waiting for, each with the reason.
 	WaitsFor []string `json:"waits_for"`
+	// Expulsions names the former secrets that this board has seen an expulsion end, newest first. PostgreSQL's setup
+	// replaces its passwords once for each.
+	Expulsions []string `json:"expulsions"`
 }
 
 // The phases of a rotation, as this board sees them.

@@ -30,6 +30,9 @@ type Replaced struct {
 	Secret string `json:"secret"` // its name
 	Order  string `json:"order"`  // by which the next was drawn
 	Next   []byte `json:"next"`   // the next one, sealed with it; nil: it leads nowhere, because a board was expelled
+	// Expulsion marks the secret that an expulsion has ended. A nil Next does not show that: all earlier secrets lose
+	// theirs too, and one that was replaced by hand never had it.
+	Expulsion bool `json:"expulsion,omitempty"`
 }
 
 // Kept is a secret that can be written to a file of the state directory. Whatever prints it gets the masked form.
@@ -186,7 +189,8 @@ func (s Secrets) Into(e bootstrap.Epoch, p *profiles.Profile, found profiles.Sec
 	}
 	leave := func(former string, to string) {
 		order := s.Epoch.Order(to).Next
-		left := Replaced{Secret: former, Order: order,
+		// A board that was off may have missed that its expulsion was stopped, or that a rotation has followed it.
+		left := Replaced{Secret: former, Order: order, Expulsion: s.Only != nil && to == s.Epoch.Coming(),
 			Next: p.With(named(former).Secret).LeaveNext(named(to).Secret, order)}
 		next.Replaced = append([]Replaced{left}, next.Replaced...)
 	}

@@ -24,7 +24,7 @@ func (v *View) fleet() *control.Fleet {
 		Voters: p.Voters, GossipPort: v.State.Want.GossipPort, Profile: placing.ProfileID(cmp.Or(v.File, p))}
 	f.Heartbeat, f.Election = raftTiming(p, v.State.Pace)
 	f.Strangers, f.StrangersAt = v.strangers()
-	f.Secret, f.FailedSeeds = secretStatus(v.State), []control.FailedSeed{}
+	f.Secret, f.FailedSeeds = secretStatus(v.State, v.Expulsions), []control.FailedSeed{}
 	for _, s := range v.State.FailedSeeds {
 		f.FailedSeeds = append(f.FailedSeeds, control.FailedSeed(s))
 	}
@@ -37,9 +37,10 @@ func (v *View) fleet() *control.Fleet {
 }
 
 // secretStatus describes the progress of a rotation.
-func secretStatus(s bootstrap.State) control.Secret {
+func secretStatus(s bootstrap.State, expulsions []string) control.Secret {
 	e := s.Secret.Epoch
-	out := control.Secret{Name: e.Secret, Next: e.Coming(), Phase: control.SecretSettled, WaitsFor: []string{}}
+	out := control.Secret{Name: e.Secret, Next: e.Coming(), Phase: control.SecretSettled, WaitsFor: []string{},
+		Expulsions: append([]string{}, expulsions...)}
 	if bootstrap.Rotates(s) {
 		out.WaitsFor = append(out.WaitsFor, bootstrap.Laggards(s)...)
 	}

@@ -38,6 +38,7 @@ type View struct {
 	Page             PageAccess
 	Authority        *profiles.Authority // in force, also with tls: false; nil without a fleet
 	Next             rotation.Next
+	Expulsions       []string // as in [control.Secret]
 	Node             etcd.TLSFiles
 	Files            profiles.Files // this board's certificates
 	CertificateError string         // why renewing them failed, or ""

@@ -101,6 +101,16 @@ func (r *Rotator) Replaced() []string {
 	return names
 }
 
+// Expulsions returns the names of the former secrets that this board has seen an expulsion end, newest first.
+func (r *Rotator) Expulsions() (names []string) {
+	for _, former := range r.secrets.Replaced {
+		if former.Expulsion {
+			names = append(names, former.Secret)
+		}
+	}
+	return names
+}
+
 // SameFleet reports whether the installed profile belongs to f, under its current or a former secret.
 func (r *Rotator) SameFleet(f profiles.Fleet) bool {
 	return r.secrets.Same(f, r.secrets.installed.Fleet())
@@ -146,7 +156,8 @@ func (r *Rotator) CatchUp(beacons []discovery.Sighting, stopEtcd func()) error {
 		return nil
 	}
 	stopEtcd()
-	return r.enter(e, found, r.secrets.Only)
+	// Beacons carry only the secret of a plain rotation, even if this board went off during an expulsion.
+	return r.enter(e, found, nil)
 }
 
 // ExpelRefusal returns why the given boards cannot be expelled now.
