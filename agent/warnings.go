@@ -76,6 +76,7 @@ func (a *Agent) fleetProblems() (all []problem.Problem) {
 		all = append(all, f.page.Problem())
 	}
 	if b.notify.Managed() { // a demo or a container does not answer for its host
+		all = append(all, setupProblems(setupReports)...)
 		a.reboots.look("/", now)
 		all = append(all, a.reboots.automatic, a.reboots.overdue)
 	}

@@ -84,11 +84,9 @@ func awaitsFirstLeader(s control.Status) bool {
 		slices.ContainsFunc(s.Boards, func(b control.BoardSeen) bool { return control.Known(b.State) == agreed })
 }
 
-// onlyApplications reports whether all problems are failing application checks.
+// onlyApplications reports whether all problems are those of applications.
 func onlyApplications(problems []Finding) bool {
-	return !slices.ContainsFunc(problems, func(x Finding) bool {
-		return x.Check != problem.ApplicationDown.ID && x.Check != problem.ApplicationFailing.ID
-	})
+	return !slices.ContainsFunc(problems, func(x Finding) bool { return !problem.OfApplication(x.Check) })
 }
 
 // activity says what keeps a fleet without problems busy, or returns "".

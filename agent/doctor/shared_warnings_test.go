@@ -110,3 +110,18 @@ func TestASharedRemedyIsForTheBoardAtFault(t *testing.T) {
 		t.Errorf("%+v", steps)
 	}
 }
+
+// "Writes still work" would be taken for a statement about the application.
+func TestHeadlineForAnotherBoardsSetup(t *testing.T) {
+	for kind, want := range map[*problem.Kind]control.Health{
+		problem.SetupStopped: {Level: "weak", Text: "etcd is healthy, but the application's setup has stopped on pi-2"},
+		problem.PrimaryWithheld: {Level: "broken", Text: "etcd is healthy, but pi-2 reports that PostgreSQL has no " +
+			"primary until all boards have compared their data"},
+	} {
+		s := healthy(3).status()
+		s.Boards[1].Warning = &control.SharedWarning{ID: kind.ID, Grade: kind.Grade}
+		if got := OfStatus(*s).Health; !kind.Shared() || got != want {
+			t.Errorf("%s: shared %t, %+v", kind.ID, kind.Shared(), got)
+		}
+	}
+}

@@ -62,6 +62,13 @@ func followDoctor(t *testing.T, all []*Board) {
 	awaitHint(leader, rename, "", true)
 	must(t, standby, "sh", "-c", strings.Replace(rename, "NAME", standby.Hostname(), 1))
 	awaitHint(leader, rename, "", false)
+
+	// The agent reads this file from inside its sandbox.
+	const update = "systemctl start muster-setup"
+	must(t, standby, "sh", "-c", "umask 022; mkdir -p /run/muster-setup; echo /etc/example >/run/muster-setup/edited")
+	awaitHint(leader, update, standbyID, true)
+	must(t, standby, "rm", "/run/muster-setup/edited")
+	awaitHint(leader, update, standbyID, false)
 }
 
 // hintRun is one command of a hint, and what comes of it.
@@ -115,6 +122,7 @@ var hintRuns = []hintRun{
 	{hint: "systemctl status muster", says: "active (running)"},
 	{hint: "systemctl status muster-upgrade.path muster-upgrade", code: 3, says: "muster-upgrade.service"},
 	{hint: "systemctl stop muster-reboot"},
+	{hint: "systemctl start muster-setup"},
 	{hint: "journalctl -u muster", says: "started"},
 	{hint: "journalctl -u muster -u %s", with: "muster-upgrade", says: "started"},
 	{hint: "journalctl -u %s", with: "muster-upgrade"},

@@ -46,7 +46,7 @@ func TestEveryCommandIsHarmlessOrDestructive(t *testing.T) {
 		// These only read.
 		`agent (status|members|doctor|explain|events|report|env|service status|profile (check|show)|(snapshot|cert) list)\b.*`,
 		`agent (rollout( --watch)?|rollout sign.*|salvage( [A-Z]+)?|.* --(help|check))`,
-		`(agent )?etcdctl (endpoint|alarm list|member list)\b.*`,
+		`(agent )?etcdctl (endpoint|alarm list|member list|get)\b.*`,
 		`(dmesg|du|ping|ss|ip -brief|journalctl -u|systemctl status|dpkg --audit)\b.*`,
 		// These add or repair something, or make their change only when it is safe.
 		`agent (init|card|install|hostname|cert issue|snapshot (save|verify)|profile (apply|set|back)|reboot|upgrade)\b.*`,
@@ -55,7 +55,7 @@ func TestEveryCommandIsHarmlessOrDestructive(t *testing.T) {
 		`etcdctl --endpoints URL --user root snapshot save FILE`,
 		`(chgrp|chmod|chown|install|timedatectl|ip link set lo up|apt clean|dpkg --configure)\b.*`,
 		`agent (snapshot export -- COMMAND|etcdctl --user ADMIN user grant-role root root)`,
-		`systemctl (stop muster-reboot|unmask .*)`,
+		`systemctl (start muster-setup|stop muster-reboot|unmask .*)`,
 		`(agent )?[A-Z]+`, // a placeholder, which is judged when it has its value
 	}, "|") + `)$`)
 	toRun := regexp.MustCompile("\\b[Rr]un `[^`]+`")
