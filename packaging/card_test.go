@@ -1,6 +1,8 @@
 package packaging
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,14 +14,16 @@ import (
 var cardPrograms = map[string]string{
 	"dpkg": `[ "$1" != --print-architecture ] || exec echo arm64
 echo dpkg >>"$root/calls"
+cat "$root/etc/muster-application" >>"$root/calls" 2>/dev/null
 if [ -e "$root/locked" ]; then
 	echo "dpkg: error: dpkg frontend lock was locked by another process with pid 7" >&2; exit 2
 fi
 [ ! -e "$root/full" ] || { echo "No space left on device" >&2; exit 1; }
 echo "installed $(cut -d' ' -f2 "$4")" >"$root/state"`,
-	"dpkg-deb":    `if [ "$3" = Architecture ]; then cut -d' ' -f1 "$2"; else cut -d' ' -f2 "$2"; fi`,
-	"dpkg-query":  `cat "$root/state"`,
-	"systemctl":   `echo systemctl >>"$root/calls"; [ ! -e "$root/masked" ] || { echo "Unit is masked" >&2; exit 1; }`,
+	"dpkg-deb":   `if [ "$3" = Architecture ]; then cut -d' ' -f1 "$2"; else cut -d' ' -f2 "$2"; fi`,
+	"dpkg-query": `cat "$root/state"`,
+	"systemctl": `[ "$1" != start ] || exec echo "systemctl $*" >>"$root/calls"
+echo systemctl >>"$root/calls"; [ ! -e "$root/masked" ] || { echo "Unit is masked" >&2; exit 1; }`,
 	"systemd-run": `echo "systemd-run $*" >>"$root/calls"`,
 	"sleep":       `[ "$(cat "$root/locked")" = forever ] || rm "$root/locked"`,
 	"sync":        ``,
@@ -48,6 +52,7 @@ func newCard(t *testing.T) card {
 		write(t, c.path("usr/bin/"+name), "#!/bin/sh\nroot=$MUSTER_TEST_ROOT\n"+script+"\n", 0o755)
 	}
 	c.put("good-profile", "")
+	c.put("etc/hostname", "")
 	c.copyFolder("boot/firmware", cardPackage)
 	// cloud-init runs a copy.
 	c.put("hook", read(t, c.path("boot/firmware/vendor-data")))
@@ -157,6 +162,71 @@ func TestCardFails(t *testing.T) {
 				t.Error("the next boot has no package to try")
 			}
 		})
+	}
+}
+
+const cardApplication, boardApplication = "boot/firmware/muster.application", "etc/muster-application"
+
+func TestCardSelectsTheApplicationBeforeItInstalls(t *testing.T) {
+	for _, text := range []string{"k3s\n", "k3s", "\ufeffk3s \r\n\r\n", "\xff\xfek\x003\x00s\x00\r\x00\n\x00"} {
+		c := newCard(t)
+		c.put(cardApplication, text)
+		if calls, ok := c.hook("install"); !ok || calls != "dpkg k3s systemctl" || c.log() != "" {
+			t.Fatalf("%q: succeeded: %v, calls %q, log %q", text, ok, calls, c.log())
+		}
+		info, err := os.Stat(c.path(boardApplication))
+		if got := read(t, c.path(boardApplication)); err != nil || info.Mode() != 0o644 || got != "k3s\n" {
+			t.Errorf("%q: the board has %q in %v (%v)", text, got, info, err)
+		}
+		if calls, ok := c.hook("install"); !ok || calls != "" || c.log() != "" {
+			t.Errorf("%q: the next boot succeeded: %v, calls %q, log %q", text, ok, calls, c.log())
+		}
+	}
+}
+
+func TestCardSelectsTheApplicationAtALaterBoot(t *testing.T) {
+	c := newCard(t)
+	c.hook("install")
+	c.put(cardApplication, "postgresql\n")
+	if calls, ok := c.hook("install"); !ok || calls != "systemctl start --no-block muster-setup" ||
+		read(t, c.path(boardApplication)) != "postgresql\n" {
+		t.Errorf("succeeded: %v, calls %q, log %q", ok, calls, c.log())
+	}
+}
+
+func TestCardIgnoresAnApplication(t *testing.T) {
+	const oneWord, already = "one lower-case word", "already has the application postgresql, so k3s"
+	for name, tc := range map[string]struct{ text, board, userData, says string }{
+		"empty":       {text: "", says: oneWord},
+		"in capitals": {text: "K3s\n", says: oneWord},
+		"two lines":   {text: "k3s\npostgresql\n", says: oneWord},
+		"a path":      {text: "k3s/..\n", says: oneWord},
+		"another one": {text: "k3s\n", board: "postgresql\n", says: already},
+		"an old setup": {text: "k3s\n", says: already,
+			userData: "  systemd-run --quiet --no-block --unit=muster-setup --description='Set up postgresql' \\\r\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newCard(t)
+			c.put(cardApplication, tc.text)
+			c.put(boardApplication, tc.board)
+			c.put("boot/firmware/user-data", tc.userData)
+			for range 2 {
+				if _, ok := c.hook("install"); !ok || !strings.Contains(c.log(), tc.says) || !exists(c.path("state")) ||
+					read(t, c.path(boardApplication)) != tc.board {
+					t.Fatalf("succeeded: %v, log %q, application %q", ok, c.log(), read(t, c.path(boardApplication)))
+				}
+			}
+			c.remove(cardApplication)
+			if c.hook("install"); c.log() != "" {
+				t.Errorf("without the file, the log is %q", c.log())
+			}
+		})
+	}
+}
+
+func TestVendorDataIsThatOfARelease(t *testing.T) {
+	if VendorData(fmt.Sprintf("%x", sha256.Sum256([]byte(cardPackage)))) != read(t, newCard(t).path("hook")) {
+		t.Error("the program's vendor-data differs from that of card.sh")
 	}
 }
 

@@ -1,5 +1,8 @@
 package problem
 
+const reflashForApplication = "[or if discard] otherwise flash the card again, because a board keeps its first " +
+	"application. That erases the card's data"
+
 // Why an SD card is not prepared.
 var (
 	NoCard = cause("card/none",
@@ -27,8 +30,12 @@ var (
 			"[or mention] or boot the board as it is, and use `agent install HOST`")
 	CardDisablesVendorData = cause("card/vendor-data-off",
 		"remove the key vendor_data from user-data, and run the command again")
-	CardHasOddUserData = cause("card/user-data",
-		"correct user-data, or flash the card again to get the image's own, and run the command again")
+	CardSetsUpOther = cause("card/sets-up-other",
+		"[if] if the card has never booted, remove that setup from bootcmd in user-data, and run the command again\n"+
+			reflashForApplication)
+	CardHasOtherApplication = cause("card/other-application",
+		"[if] if the board has not booted with that file yet, delete it, and run the command again\n"+
+			reflashForApplication)
 	PackageLacksSetup = cause("card/package-lacks-setup",
 		"[if] if the fleet runs that version, upgrade it first with `agent upgrade FILE.deb --all`, and run this "+
 			"command again\n"+

@@ -21,21 +21,22 @@ import (
 )
 
 const (
-	packageFile = "muster.deb"
-	profileFile = "muster.yaml"
-	logFile     = "muster.log"
-	vendorData  = "vendor-data"
-	userData    = "user-data"
-	metaData    = "meta-data"
-	issueFile   = "issue.txt"
-	configFile  = "config.txt"
-	cmdlineFile = "cmdline.txt"
+	packageFile     = "muster.deb"
+	profileFile     = "muster.yaml"
+	applicationFile = "muster.application"
+	logFile         = "muster.log"
+	vendorData      = "vendor-data"
+	userData        = "user-data"
+	metaData        = "meta-data"
+	issueFile       = "issue.txt"
+	configFile      = "config.txt"
+	cmdlineFile     = "cmdline.txt"
 
 	// maxText is far more than any of the text files on a boot partition needs.
 	maxText = 4 << 20
 )
 
-var ownFiles = []string{packageFile, profileFile, vendorData, logFile}
+var ownFiles = []string{packageFile, profileFile, applicationFile, vendorData, logFile}
 
 // Card is what a boot partition held when it was read.
 type Card struct {
@@ -84,7 +85,7 @@ func usualName(dir, listed string, entries []os.DirEntry) string {
 }
 
 func (c Card) read(name string) error {
-	texts := append([]string{logFile, vendorData, userData, metaData, issueFile, configFile},
+	texts := append([]string{logFile, applicationFile, vendorData, userData, metaData, issueFile, configFile},
 		cmdlinePaths(c.text(configFile))...)
 	isText := slices.Contains(texts, strings.ToLower(name)) || slices.Contains(texts, name) ||
 		isProfile(name) || isImportedProfile(name)

@@ -11,6 +11,7 @@ import (
 
 	"muster/cmd/agent/internal/exit"
 	"muster/internal/signed"
+	"muster/packaging"
 	"muster/profiles"
 )
 
@@ -112,7 +113,7 @@ func (f files) prepared(t *testing.T, want Contents) (after files, shown string)
 
 func TestPrepare(t *testing.T) {
 	want := contents(t, "new")
-	hook, _ := vendorDataFor(hashOf("new"))
+	hook := packaging.VendorData(hashOf("new"))
 	ours := files{packageFile: "new", profileFile: "profile for new", vendorData: hook, logFile: notRunYet}
 	earlier := contents(t, "old")
 	earlier.Application = "k3s"
@@ -137,7 +138,9 @@ func TestPrepare(t *testing.T) {
 		"Ubuntu with a prefix": {before: ubuntu.with(files{configFile: "os_prefix=current/\n", cmdlineFile: absent,
 			"current/cmdline.txt": "root=x ds=nocloud;i=a\n"}),
 			changed: files{"current/cmdline.txt": "root=x ds=nocloud\n"}},
-		"of another fleet": {before: ofAnotherFleet, changed: files{userData: imagerUserData}},
+		"of another fleet": {before: ofAnotherFleet, changed: files{applicationFile: absent}},
+		"used with an application": {before: ubuntu.with(files{importedFile: "", applicationFile: "k3s\n"}),
+			warns: "already sets up k3s"},
 		"stale copies": {before: ubuntu.with(files{"muster (1).deb": "old", "MUSTER.DEB": "new", "Muster.yaml": "old",
 			"muster.yml.txt": "old", "muster.yaml.tmp": "ol", "other.deb": "x", "restore.db": "x"}),
 			changed: files{"muster (1).deb": absent, "MUSTER.DEB": absent, "Muster.yaml": absent,
@@ -153,7 +156,7 @@ func TestPrepare(t *testing.T) {
 			warns: "byte order mark"},
 		"a document start":   {before: ubuntu.with(files{userData: "---\n" + imagerUserData}), warns: "first line"},
 		"a mistyped cluster": {before: ubuntu.with(files{logFile: "x", profileFile: "cluster: lab.\n"}), warns: used},
-		"a copied setup":     {before: ubuntu.with(files{userData: mustUserData(t, "k3s")}), warns: "sets up k3s"},
+		"a copied setup":     {before: ubuntu.with(files{userData: selectsK3s}), warns: "sets up k3s"},
 		"from Imager 1.8": {before: piOS.with(files{"firstrun.sh": ""}), changed: files{cmdlineFile: withCgroup},
 			warns: "Imager 2.0"},
 	} {
@@ -192,11 +195,8 @@ func TestPrepareRefuses(t *testing.T) {
 		"vendor_data off": {piOS.with(files{userData: "#cloud-config\nvendor_data: {enabled: no}\n"}),
 			"card/vendor-data-off"},
 		"two command lines": {piOS.with(files{cmdlineFile: "root=x\nquiet\n"}), "card/cmdline"},
-		"a script":          {piOS.with(files{userData: "#!/bin/sh\n"}), "card/user-data"},
 	} {
-		want := contents(t, "new")
-		want.Application = "k3s"
-		if _, err := tc.card.card(t).Changes(want); causeOf(err) != tc.cause {
+		if _, err := tc.card.card(t).Changes(contents(t, "new")); causeOf(err) != tc.cause {
 			t.Errorf("%s: %v (%s), want %s", name, err, causeOf(err), tc.cause)
 		}
 	}
@@ -241,7 +241,7 @@ func TestFleetsApplicationIsOnlySuggested(t *testing.T) {
 		want := contents(t, "new")
 		want.Profile = p
 		after, shown := ubuntu.prepared(t, want)
-		if after[userData] != imagerUserData || !strings.Contains(shown, "add --application "+application) {
+		if after[applicationFile] != "" || !strings.Contains(shown, "add --application "+application) {
 			t.Errorf("%s: %s", application, shown)
 		}
 		want.Application = application

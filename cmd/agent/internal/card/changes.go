@@ -8,6 +8,7 @@ import (
 	"muster/cmd/agent/internal/exit"
 	"muster/internal/problem"
 	"muster/internal/signed"
+	"muster/packaging"
 	"muster/profiles"
 )
 
@@ -54,8 +55,7 @@ func (c Card) Changes(want Contents) (*Changes, error) {
 		return nil, exit.Refuse("the user-data at "+c.Dir+" disables vendor_data, which installs Muster",
 			problem.CardDisablesVendorData.Remedy())
 	}
-	hook, err := vendorDataFor(want.Package.SHA256)
-	if err != nil {
+	if err := c.checkApplication(want.Application); err != nil {
 		return nil, err
 	}
 	ch := &Changes{card: c, notes: c.snapshotNotes(want), Warnings: c.warnings(want)}
@@ -64,14 +64,20 @@ func (c Card) Changes(want Contents) (*Changes, error) {
 	if err := ch.editCmdline(); err != nil {
 		return nil, err
 	}
-	if err := ch.editUserData(want.Application); err != nil {
-		return nil, err
+	if why := whyIgnored(c.text(userData)); why != "" {
+		ch.Warnings = append(ch.Warnings, "cloud-init may ignore user-data, and any login in it, because "+why+
+			". Correct that before the board boots.")
+	}
+	if !c.has(userData) {
+		ch.put(userData, cloudConfig+"\n", "add user-data, which cloud-init needs")
 	}
 	if !c.has(metaData) {
 		ch.put(metaData, "", "add meta-data, which cloud-init needs")
 	}
+	ch.putApplication(want.Application)
 	ch.putProfile(want)
-	ch.put(vendorData, hook, "write vendor-data, which installs Muster at the next boot")
+	ch.put(vendorData, packaging.VendorData(want.Package.SHA256),
+		"write vendor-data, which installs Muster at the next boot")
 	ch.put(logFile, notRunYet, "write muster.log, where the board reports problems")
 	return ch, nil
 }
@@ -137,46 +143,6 @@ func (ch *Changes) editCmdline() error {
 		}
 	}
 	ch.put(name, text, "edit "+name+": "+strings.Join(edits, ", and "))
-	return nil
-}
-
-func (ch *Changes) editUserData(application string) error {
-	c := ch.card
-	name, old := c.named(userData), c.text(userData)
-	if name == "" {
-		name, old = userData, cloudConfig+"\n"
-	}
-	text, err := withSetup(old, application)
-	if err != nil {
-		why := fmt.Sprintf("cannot add the setup of %s to the user-data at %s: %v", application, c.Dir, err)
-		return exit.Refuse(why, problem.CardHasOddUserData.Remedy())
-	}
-	updated, err := withCurrentReplicaScript(text)
-	if err != nil {
-		return err
-	}
-	step := "add user-data, which cloud-init needs"
-	switch before := applicationIn(old); {
-	case updated != text:
-		step = "edit user-data: replace the script muster-replica of 0.4.0, which can delete the last copy of the " +
-			"database, and keep the rest"
-	case application != "" && before != "":
-		step = "edit user-data: replace the setup of " + before + " with this version's setup of " + application
-	case application != "":
-		step = "edit user-data: add the setup of " + application + ", and keep your settings"
-	case before != "":
-		step = "edit user-data: remove the setup of " + before + ", because no application was chosen for this fleet"
-	}
-	ch.put(name, updated, step)
-	ch.Warnings = append(ch.Warnings, c.replicaWarnings(updated)...)
-	if application == "" && applicationIn(text) != "" {
-		ch.Warnings = append(ch.Warnings, "The user-data that was copied to this card sets up "+applicationIn(text)+
-			". That setup stays on the card.")
-	}
-	if why := whyIgnored(updated); why != "" {
-		ch.Warnings = append(ch.Warnings, "cloud-init may ignore user-data, and any login in it, because "+why+
-			". Correct that before the board boots.")
-	}
 	return nil
 }
 

@@ -42,7 +42,7 @@ func (c Card) warnings(want Contents) (all []string) {
 			"need a login or Wi-Fi, flash it again with Imager 2.0 or later.")
 	}
 	if application := signsOfApplication(want.Profile); application != "" && want.Application == "" &&
-		applicationIn(c.text(userData)) == "" {
+		c.application() == "" {
 		all = append(all, fmt.Sprintf("The fleet's settings suggest that it runs %[1]s, but this card will not set "+
 			"that up. If it should, add --application %[1]s.", application))
 	}

@@ -1,6 +1,7 @@
 package card
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -36,7 +37,7 @@ func (c Card) LastBoot() (string, error) {
 	if err := c.CheckImage(); err != nil && !imported && !c.boardWroteLog() {
 		return "", err
 	}
-	story := strings.TrimSpace(c.story())
+	story := c.describeApplication() + "\n" + strings.TrimSpace(c.story())
 	if imported {
 		story += "\nMuster has run from this card, so it may hold a voter's data."
 	}
@@ -80,10 +81,12 @@ func (c Card) story() string {
 	return c.whyNotRun(prepareAgain)
 }
 
+var lineStart = regexp.MustCompile(`(?m)^.`)
+
 // quoted sets a text off from the story, without any secret in it.
 func quoted(text string) string {
 	masked, _ := profiles.MaskSecrets([]byte(strings.ReplaceAll(text, "\r", "")))
-	return indented(strings.TrimSpace(string(masked))+"\n", "  ")
+	return lineStart.ReplaceAllString(strings.TrimSpace(string(masked)), "  $0") + "\n"
 }
 
 func (c Card) whyNotRun(prepareAgain string) string {

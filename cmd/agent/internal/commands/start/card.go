@@ -116,9 +116,13 @@ func (g *Group) prepareCard(ctx context.Context, c card.Card, o cardOptions) err
 	if err != nil {
 		return err
 	}
+	application := cmp.Or(o.application, recorded)
+	if err := provision.CheckPackageSetsUp(deb, application); err != nil {
+		return err
+	}
 	changes, err := c.Changes(card.Contents{Package: deb.Package, PackageFile: deb.File, Profile: plan.Profile,
 		ProfileText: plan.ProfileText(), Bootstrap: o.bootstrap && plan.MayBootstrap,
-		Application: cmp.Or(o.application, recorded), MayBeOutdated: fleet.Settings == nil && !plan.MayBootstrap})
+		Application: application, MayBeOutdated: fleet.Settings == nil && !plan.MayBootstrap})
 	if err != nil {
 		return err
 	}
