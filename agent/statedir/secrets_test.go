@@ -61,8 +61,10 @@ func TestSecretsThroughAllPhases(t *testing.T) {
 			t.Errorf("for a profile of another fleet: %+v, %v", s, err)
 		}
 	}
-	if text := fmt.Sprintf("%v %+v %#v %s %x", s, s, s, s, s); strings.Contains(text, secret.Reveal()) {
-		t.Error("the secret is printed")
+	for _, verb := range []string{"%v", "%+v", "%#v", "%s", "%x"} {
+		if strings.Contains(fmt.Sprintf(verb, s), secret.Reveal()) {
+			t.Errorf("%s prints the secret", verb)
+		}
 	}
 }
 
