@@ -47,6 +47,8 @@ type Status struct {
 			Name     string   `json:"name"`
 			Phase    string   `json:"phase"`
 			WaitsFor []string `json:"waits_for"`
+
+			Expulsions []string `json:"expulsions"`
 		} `json:"secret"`
 	} `json:"fleet"`
 	Cluster struct {

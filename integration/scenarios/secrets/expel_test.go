@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -56,6 +57,69 @@ func TestExpel_Thief(t *testing.T) {
 	f.StopAgent(thief)
 	thief.Start("join", "--foreground", "--instead", "--profile", file)
 	f.AwaitRoles("it is one of the fleet again", f.Boards(), outside.Whole(3, 2), outside.OneCluster(before.Cluster()))
+}
+
+// TestExpel_AgainWithApplications expels one board three times: as a standby, once it has left, and once it is forgotten.
+// That is how an owner has PostgreSQL's passwords replaced after an expulsion that did not do so.
+func TestExpel_AgainWithApplications(t *testing.T) {
+	testtier.Long(t)
+	f := fleet.New(t, 4)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
+	via, lost := c.Leader, c.Standbys[0]
+	name, on := f.BoardNameOf(lost), fleet.Without(f.Boards(), lost)
+	var id string
+	f.Await("it tells its ID", []*boards.Board{lost}, outside.Each(func(s outside.Status) error {
+		id = s.Board.ID
+		return nil
+	}))
+	ended := []string{}
+	expel := func(board string, keys []string, want, never string) (said string) {
+		t.Helper()
+		f.Must(via, "agent", "etcdctl", "del", "--prefix", "/")
+		for _, key := range keys {
+			f.Must(via, "agent", "etcdctl", "put", key, "s3cret")
+		}
+		var former string
+		f.Await("all list the same expulsions", on, outside.SecretIs("settled"), outside.Each(func(s outside.Status) error {
+			former = s.Fleet.Secret.Name
+			return listsExpulsions(s, ended)
+		}))
+		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+		defer cancel()
+		said, stderr, code := via.Run(ctx, "expel", board, "--yes")
+		t.Log(said)
+		if code != 0 || strings.Count(said, want) != 2 || regexp.MustCompile(never+"|Cannot check|s3cret").MatchString(said) {
+			t.Fatalf("exit %d, want 0, %q in the prompt and in the result, and never %q: %s", code, want, never, stderr)
+		}
+		ended = append([]string{former}, ended...)
+		return said
+	}
+
+	said := expel(name, []string{"/cards/postgresql/service"}, "primary replaces the passwords", "k3s|yourself")
+	lost.PowerCut()
+	save := regexp.MustCompile(`\(umask .*\)`).FindString(said)
+	if got := f.Must(via, "sh", "-c", "cd /run && "+save+" && cat FILE"); !strings.Contains(got, "s3cret") {
+		t.Errorf("%s saves %q", save, got)
+	}
+	f.Await("it has left", on, fleet.ListsAsOff(map[string]string{name: "left"}))
+	expel(name, []string{"/cards/k3s/token"}, "out of k3s", "PostgreSQL|Expulsion complete|permanently")
+	f.Eventually("it is forgotten", fleet.Forgets(via, name))
+	f.Await("nobody lists it", on, fleet.ListsAsOff(nil))
+	f.StopAgent(via) // gossip remembers the board until then
+	f.Start(via)
+	f.AwaitRoles("the agent is back", on, outside.Settled(3, 0))
+	said = expel(id, []string{"/bootstrap/0123", "/passwords/postgresql/postgres"}, "can still log in", "Expulsion complete")
+	if !strings.Contains(said, "out of k3s") {
+		t.Error("k3s from the manual recipe is not found")
+	}
+	f.Await("all list three", on, outside.Each(func(s outside.Status) error { return listsExpulsions(s, ended) }))
+}
+
+func listsExpulsions(s outside.Status, want []string) error {
+	if got := s.Fleet.Secret.Expulsions; got == nil || !slices.Equal(got, want) {
+		return fmt.Errorf("expulsions %#v, want %q", got, want)
+	}
+	return nil
 }
 
 // TestExpel_Leader expels the leader while it runs, by an order on a standby.

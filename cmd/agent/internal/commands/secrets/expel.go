@@ -42,6 +42,13 @@ lists them before it asks for confirmation. Afterwards it names the applications
 on the boards, which need a restart if they read their certificates only at
 startup.
 
+Applications have credentials of their own, which the lost board has too. With
+Muster's PostgreSQL setup, the primary replaces its passwords within a minute,
+unless it still runs 0.5.0, and clients need the new service file. If you set up
+PostgreSQL by hand, change its passwords yourself. With k3s, Muster cannot lock
+the board out, so first follow "Security" in docs/recipes/k3s.md. The command
+says which of these applications it finds.
+
 Boards that are offline are locked out too. To bring one back, save the current
 profile with "agent profile show --join-only --out FILE", and run
 "agent join --profile FILE --instead" on that board.
@@ -119,9 +126,9 @@ func (g *Group) expel(ctx context.Context, o cli.OperationOptions, out []string,
 	if err != nil {
 		return err
 	}
-	edition := ""
+	edition, apps := "", g.findApplications(ctx)
 	if !given {
-		if edition, err = g.confirmExpulsion(ctx, o, before, out, issued); err != nil {
+		if edition, err = g.confirmExpulsion(ctx, o, before, out, issued, apps); err != nil {
 			return err
 		}
 	}
@@ -173,13 +180,19 @@ func (g *Group) expel(ctx context.Context, o cli.OperationOptions, out []string,
 				"someone else changed the secret too, possibly an attacker. Unplug any device that is not yours, and "+
 					"run the command again")
 		},
-		Success:     "Expulsion complete. The old secret no longer works",
+		Success:     apps.success(),
 		Incomplete:  "some boards still accept the old secret",
 		TimeoutHint: secretGoesOn})
-	if err = g.concludeSecret(file, present, err); err != nil || self {
+	if err = g.concludeSecret(file, present, err); err != nil {
 		return err
 	}
 	g.Laptop.NewProfile = file.path
+	if text := apps.after(strings.Join(out, ", "), self, g.Reader()); text != "" {
+		err = g.Println(output.Printable(strings.TrimSuffix(text, "\n")))
+	}
+	if err != nil || self {
+		return err
+	}
 	if err := g.sayRestarts(issued, out); err != nil {
 		return err
 	}
@@ -214,15 +227,15 @@ func recipientText(target control.Whereabouts, known time.Time) string {
 
 // confirmExpulsion shows what an expulsion does, and asks. It returns its text about the fleet's settings.
 func (g *Group) confirmExpulsion(ctx context.Context, o cli.OperationOptions, before control.Status,
-	out []string, issued []control.Certificate) (string, error) {
+	out []string, issued []control.Certificate, apps foundApplications) (string, error) {
 	// Check first, so that the owner is not asked to confirm an order that would be refused.
 	who, err := g.Client().Expel(ctx, control.Expulsion{Boards: out, Check: true})
 	if err != nil {
 		return "", err
 	}
-	text := fmt.Sprintf("This will permanently lock %s out of the fleet, which usually takes less than a minute. "+
-		"These boards will get the new secret: %s.", strings.Join(out, ", "),
-		strings.Join(who.Follow, ", "))
+	boards := strings.Join(out, ", ")
+	text := fmt.Sprintf("%s, which usually takes less than a minute. These boards will get the new secret: %s.",
+		apps.promise(boards), strings.Join(who.Follow, ", "))
 	if before.Fleet != nil && before.Fleet.Secret.Next != "" {
 		text += "\nThis also ends the secret rotation that is in progress. Both its old and its new secret will stop working."
 	}
@@ -239,7 +252,7 @@ func (g *Group) confirmExpulsion(ctx context.Context, o cli.OperationOptions, be
 		text += recipientText(fleet.Target(), fleet.TargetKnownSince())
 	}
 	edition := g.survivingSettings(ctx, before)
-	return edition, g.Confirm(ctx, o.Yes, text+"\n"+edition+endingCertificates(out, issued, g.Now()))
+	return edition, g.Confirm(ctx, o.Yes, text+"\n"+apps.before(boards)+edition+endingCertificates(out, issued, g.Now()))
 }
 
 // refusedByAll reports whether no member answers this board's certificate any more.
