@@ -21,7 +21,16 @@ func SyncFile(f *os.File) error {
 			return &fs.PathError{Op: "sync", Path: f.Name(), Err: err}
 		}
 	}
-	return f.Sync()
+	return syncOrPlain(f.Sync, func() error { return os.NewSyscallError("fsync", syscall.Fsync(int(f.Fd()))) })
+}
+
+// syncOrPlain falls back to the plain fsync. On macOS, Go asks for a full sync, which FAT and exFAT may answer with
+// ENOTTY (restic/restic#4016). Go itself falls back only after ENOTSUP.
+func syncOrPlain(full, plain func() error) error {
+	if err := full(); !errors.Is(err, syscall.ENOTTY) {
+		return err
+	}
+	return plain()
 }
 
 // writeOutPieces leaves the last piece to fsync, and all of them if the system or a sandbox refuses the call. Any other

@@ -2,6 +2,7 @@ package durable
 
 import (
 	"errors"
+	"io/fs"
 	"slices"
 	"syscall"
 	"testing"
@@ -29,6 +30,20 @@ func TestWriteOutPieces(t *testing.T) {
 		})
 		if !errors.Is(err, c.want) || !slices.Equal(offsets, c.offsets) {
 			t.Errorf("%s: offsets %v, %v", name, offsets, err)
+		}
+	}
+}
+
+func TestSyncOrPlain(t *testing.T) {
+	noFullSync := &fs.PathError{Op: "sync", Err: syscall.ENOTTY}
+	for name, c := range map[string]struct{ full, plain, want error }{
+		"a full sync":        {nil, syscall.EIO, nil},
+		"the card fails":     {syscall.EIO, nil, syscall.EIO},
+		"FAT on macOS":       {noFullSync, nil, nil},
+		"a failing FAT card": {noFullSync, syscall.EIO, syscall.EIO},
+	} {
+		if err := syncOrPlain(func() error { return c.full }, func() error { return c.plain }); err != c.want {
+			t.Errorf("%s: %v, want %v", name, err, c.want)
 		}
 	}
 }
