@@ -142,6 +142,18 @@ func neverVoting(s State) []string {
 	return names
 }
 
+// onlyJoining names the other living boards that cannot found. Gossip does not say whether that is because of their
+// profile or their disk.
+func onlyJoining(s State) []string {
+	var names []string
+	for _, p := range s.Peers {
+		if p.Alive && p.JoinOnly && p.Vote != VoteNever {
+			names = append(names, peerName(s, p))
+		}
+	}
+	return names
+}
+
 func awaitMoreBoards(s State, able []Peer, q int) Action {
 	lack := q - len(able) - 1
 	a := Action{Do: Wait, Row: FoundWaiting, WaitsFor: offlineNames(s)}
@@ -153,6 +165,10 @@ func awaitMoreBoards(s State, able []Peer, q int) Action {
 		a.Why = fmt.Sprintf("discovered %s (counting this board), but %d are needed to create the cluster. Waiting for more boards to "+
 			"run Muster with this profile",
 			plain.Count(len(able)+1, "board"), q)
+	}
+	if joining := onlyJoining(s); len(joining) > 0 {
+		a.Why += ". Not counted: " + someOf(joining) + ", which can only join an existing cluster"
+		a = a.advise(problem.SomeOnlyJoin.Remedy(someOf(joining)))
 	}
 	if never := neverVoting(s); len(never) > 0 && len(able)+1+len(never) >= s.Want.Boards {
 		a.Why = fmt.Sprintf("discovered %s that may vote, but %d are needed to create the cluster. The profile lists "+

@@ -58,6 +58,9 @@ func foundingRows() []row {
 		{"found/waiting other profile does not count", empty, func(s *State) {
 			s.Peers = []Peer{peer("b", 2), with(peer("c", 3), func(p *Peer) { p.Boards = 9 })}
 		}, Wait, "discovered 2 boards (counting this board), but 3 are needed"},
+		{"found/waiting names a board that only joins", empty, func(s *State) {
+			s.Peers = []Peer{peer("b", 2), with(peer("c", 3), func(p *Peer) { p.Name, p.JoinOnly = "late", true })}
+		}, Wait, "Not counted: late, which can only join an existing cluster"},
 		{"found/waiting wrong secret", empty, func(s *State) {
 			s.Strangers = []Stranger{{"pi", "10.0.0.9", "lab"}, {"", "10.0.0.8", "lab"}}
 		}, Wait, "a different secret: pi at 10.0.0.9 and 10.0.0.8"},

@@ -31,7 +31,8 @@ echo systemctl >>"$root/calls"; [ ! -e "$root/masked" ] || { echo "Unit is maske
 	"hostname":    `if [ $# = 0 ]; then echo lab-3fa9c1; else cat "$root/addresses"; fi`,
 	// A wait ends well if the file "joins" has its timeout. The log is copied as the owner would find it meanwhile.
 	"agent": `case $1 in
-status) exec echo "Discovered 1 board" ;;
+status) [ $# = 1 ] || exec cat "$root/status.json"; exec echo "Discovered 1 board" ;;
+join) [ "$2" = --from-boot ] || { echo "$1 $2 ${3#"$root"} $4" >>"$root/calls"; } ;;
 wait) cp "$root/boot/firmware/muster.log" "$root/log-during-$5"; exec grep -qs "$5" "$root/joins" ;;
 esac
 [ -e "$root/good-profile" ] || { echo "muster.yaml:1: quorm: unknown key" >&2; exit 2; }
@@ -227,6 +228,25 @@ func TestCardIgnoresAnApplication(t *testing.T) {
 func TestVendorDataIsThatOfARelease(t *testing.T) {
 	if VendorData(fmt.Sprintf("%x", sha256.Sum256([]byte(cardPackage)))) != read(t, newCard(t).path("hook")) {
 		t.Error("the program's vendor-data differs from that of card.sh")
+	}
+}
+
+func TestCardBringsBackABoardThatHasLeft(t *testing.T) {
+	const join = "dpkg systemctl join --profile /etc/muster/profile.yaml --no-wait"
+	c := newCard(t)
+	c.put("state", "installed 1.2~rc+3\n")
+	c.put("etc/muster/profile.yaml", "")
+	c.put("status.json", `{"board": {"state": "leave", "waits_for": ["agent join"]}}`)
+	c.remove("good-profile")
+	if calls, ok := c.hook("install"); ok || calls != join || !strings.Contains(c.log(), "could not rejoin") {
+		t.Errorf("a join that fails: succeeded: %v, calls %q, log %q", ok, calls, c.log())
+	}
+	c.put("good-profile", "")
+	if calls, ok := c.hook("install"); !ok || calls != join || c.log() != "" {
+		t.Errorf("succeeded: %v, calls %q, log %q", ok, calls, c.log())
+	}
+	if calls, _ := c.hook("install"); calls != "" {
+		t.Errorf("a board that leaves again calls %q at its next boot", calls)
 	}
 }
 

@@ -120,6 +120,33 @@ func TestCardsWithTheLastRelease(t *testing.T) {
 	l.types("agent profile apply "+laptopsProfile+" --check", "The online boards already use these values")
 }
 
+// TestCardsBringBackARetiredBoard prepares the card of a board that has left. Only its cmdline.txt has the instance ID.
+func TestCardsBringBackARetiredBoard(t *testing.T) {
+	testtier.Long(t)
+	l, all := newReaderLaptop(t, 2)
+	retired := all[1]
+	l.types("agent init --boards 1 --no-passphrase")
+	card := addPackageForPis(l)
+	for i, b := range all {
+		flashWithImager(b)
+		b.WriteFile(bootFolder+"meta-data", []byte("instance_id: cloud-image\n"), 0o644)
+		l.withCard(b, card, "Eject")
+		bootPi(t, b)
+		l.awaitFleet(i+1, firstVersion)
+	}
+	must(t, retired, "agent", "leave", "--yes")
+	retired.ShutDown()
+	l.awaitFleet(1, firstVersion)
+
+	l.withCard(retired, card, "edit meta-data", ";i=", "Eject")
+	bootPi(t, retired)
+	l.awaitFleet(2, firstVersion)
+	mustHaveFailed(t, retired)
+	if got := must(t, retired, "cat", "/root/runs"); got != "ran" {
+		t.Errorf("the owner's runcmd has left %q, want one run", got)
+	}
+}
+
 // addPackageForPis completes the archive, which the tests build only for this machine. It returns the command for the
 // first cards of this machine's boards: until a fleet runs, a card that does not show its architecture counts as arm64.
 func addPackageForPis(l readerLaptop) (card string) {

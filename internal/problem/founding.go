@@ -30,6 +30,9 @@ var (
 	BoardsTooLow = cause("found/boards-too-low", "[if chosen] if there is no cluster yet, set `boards: {NUMBER}` in "+
 		"the profile and run \"agent join --profile FILE\" with it on every board\n[if] if some boards were added "+
 		"later, set `founding: never` in their profile so that they only join an existing cluster")
+	SomeOnlyJoin = cause("found/join-only", "[power] power on more boards, or check the status of {BOARDS} for a "+
+		"problem with the disk\n[or if risky] only if the profile there has `founding: never`, and this fleet has "+
+		"never had a cluster, repeat agent card or agent install for it with --bootstrap")
 	TooFewMayVote = cause("found/never-vote", "[power] power on more boards that are allowed to vote, or list fewer "+
 		"boards under `never_vote` in the profile")
 	BoardsTooHigh = cause("found/boards-too-high",

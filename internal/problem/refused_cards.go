@@ -30,6 +30,28 @@ var (
 			"[or mention] or boot the board as it is, and use `agent install HOST`")
 	CardDisablesVendorData = cause("card/vendor-data-off",
 		"remove the key vendor_data from user-data, and run the command again")
+	CardDisablesCloudInit = cause("card/cloud-init-off",
+		"remove that setting, and run the command again\n"+
+			"[or mention] or boot the board as it is, and use `agent install HOST`")
+	CardEndedCloudInit = cause("card/cloud-init-ended",
+		"[mention] boot the board, and use `agent install HOST`\n"+
+			"[or discard] or flash the card again, which erases its data, and prepare it before its first boot")
+	CardHasOddUserData = cause("card/user-data", "correct user-data, and run the command again")
+	CardHasOddMetaData = cause("card/instance-id",
+		"make meta-data a valid YAML file with the line `{LINE}`, and run the command again")
+	CardLacksMetaData = cause("card/no-meta-data",
+		"[if] if the card has never booted, create an empty file called meta-data, and run the command again\n"+
+			"[or if mention] otherwise boot the board as it is, and use `agent install HOST`")
+	CardHasDefaultPassword = cause("card/default-password",
+		"set `ssh_pwauth: false` in the card's user-data, and run the command again\n"+
+			"[if] if the card has booted before, also log in and change that password, because cloud-init applies "+
+			"the setting only at the first boot")
+	CardIsOneTooMany = cause("card/too-many",
+		"switch on the boards that you have prepared, wait until `agent status` shows their cluster, and run this "+
+			"command again. This card will then only join\n"+
+			"[or] or set `boards` in your profile to the number of boards that you have, and prepare all cards again\n"+
+			"[or if risky] only if you have erased the earlier cards, delete {FILE} to count from zero, and add "+
+			"--bootstrap")
 	CardSetsUpOther = cause("card/sets-up-other",
 		"[if] if the card has never booted, remove that setup from bootcmd in user-data, and run the command again\n"+
 			reflashForApplication)

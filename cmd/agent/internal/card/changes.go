@@ -1,6 +1,7 @@
 package card
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -45,34 +46,21 @@ type newFile struct {
 
 // Changes works out what to write, or refuses. A file that is already right is left alone.
 func (c Card) Changes(want Contents) (*Changes, error) {
-	if err := c.CheckImage(); err != nil {
-		return nil, err
-	}
-	if err := c.checkCluster(want.Profile.Cluster); err != nil {
-		return nil, err
-	}
-	if disablesVendorData(c.text(userData)) {
-		return nil, exit.Refuse("the user-data at "+c.Dir+" disables vendor_data, which installs Muster",
-			problem.CardDisablesVendorData.Remedy())
-	}
-	if err := c.checkApplication(want.Application); err != nil {
+	if err := cmp.Or(c.CheckImage(), c.checkCluster(want.Profile.Cluster), c.checkUserData(), c.checkHookRuns(),
+		c.checkPasswords(), c.checkApplication(want.Application)); err != nil {
 		return nil, err
 	}
 	ch := &Changes{card: c, notes: c.snapshotNotes(want), Warnings: c.warnings(want)}
 	ch.removeStale(want)
 	ch.putPackage(want)
+	if err := ch.putMetaData(); err != nil {
+		return nil, err
+	}
 	if err := ch.editCmdline(); err != nil {
 		return nil, err
 	}
-	if why := whyIgnored(c.text(userData)); why != "" {
-		ch.Warnings = append(ch.Warnings, "cloud-init may ignore user-data, and any login in it, because "+why+
-			". Correct that before the board boots.")
-	}
 	if !c.has(userData) {
 		ch.put(userData, cloudConfig+"\n", "add user-data, which cloud-init needs")
-	}
-	if !c.has(metaData) {
-		ch.put(metaData, "", "add meta-data, which cloud-init needs")
 	}
 	ch.putApplication(want.Application)
 	ch.putProfile(want)

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"path"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -73,9 +72,3 @@ func withMemoryCgroup(text string) (string, error) {
 	}
 	return line + " " + memoryCgroup, nil
 }
-
-var instanceID = regexp.MustCompile(`((?:^|\s)ds=nocloud\S*?);(?:i|instance-id)=[^;\s]*`)
-
-// withoutInstanceID removes the ID that Raspberry Pi Imager adds. While it is there, cloud-init uses what it cached
-// at the first boot, and ignores new files. meta-data has the same ID, so the owner's commands do not run again.
-func withoutInstanceID(text string) string { return instanceID.ReplaceAllString(text, "$1") }

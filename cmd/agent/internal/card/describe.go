@@ -29,9 +29,13 @@ func (c Card) warnings(want Contents) (all []string) {
 			"and so does an installed version of Muster. If the card is from another fleet, flash it again first, but "+
 			"only if that fleet can do without it.")
 	}
-	if name := chosenHostname(c.text(userData)); name != "" && want.Profile.Hostname != "" {
+	if name := c.chosenHostname(); name != "" && want.Profile.Hostname != "" {
 		all = append(all, fmt.Sprintf("user-data sets the host name %s, so the profile's pattern %s will not apply. "+
 			"Give each card a different name, or leave the Imager's host name empty.", name, want.Profile.Hostname))
+	}
+	if c.endsCloudInit() && !c.neverBooted() {
+		all = append(all, "user-data disables cloud-init after the first boot. If this card has booted before, its "+
+			`board will not install Muster or an application from it, and you need "agent install" instead.`)
 	}
 	if date := c.imageDate(); date != "" && date < firstTrixie {
 		all = append(all, "This Raspberry Pi OS is older than trixie, and does not come with cloud-init. Unless you "+

@@ -41,6 +41,8 @@ func (c Card) neverBooted() bool { return hasWord(c.text(c.cmdlinePath()), "resi
 // dates as the first trixie images, and only the command line of a new card tells them apart.
 func (c Card) hasCloudInit() bool {
 	switch {
+	case c.has("dietpi.txt"): // it has none, even if the Imager has written those files
+		return false
 	case c.has(userData) && c.has(metaData):
 		return true
 	case c.hasAny(userData, metaData) && c.cmdlinePath() != "": // the other one has been lost
@@ -68,7 +70,7 @@ func (c Card) CheckImage() error {
 			"meta-data", problem.CardIsNoImage.Remedy())
 	case !c.hasCloudInit():
 		return exit.Refuse("the image at "+c.Dir+" cannot install Muster at its first boot, because it does not use "+
-			"cloud-init (it lacks user-data or meta-data)", problem.CardLacksCloudInit.Remedy())
+			"cloud-init", problem.CardLacksCloudInit.Remedy())
 	case c.hasForeignVendorData():
 		return exit.Refuse(c.Dir+" already has a vendor-data that is not Muster's", problem.CardHasVendorData.Remedy())
 	}

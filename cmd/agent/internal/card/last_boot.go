@@ -38,6 +38,9 @@ func (c Card) LastBoot() (string, error) {
 		return "", err
 	}
 	story := c.describeApplication() + "\n" + strings.TrimSpace(c.story())
+	if err := whyDropped(c.text(userData)); err != nil {
+		story += "\ncloud-init ignores the whole user-data, and any login in it, because " + err.Error() + "."
+	}
 	if imported {
 		story += "\nMuster has run from this card, so it may hold a voter's data."
 	}
@@ -92,10 +95,9 @@ func quoted(text string) string {
 func (c Card) whyNotRun(prepareAgain string) string {
 	const notRun = notRunYetBegins + " "
 	cmdline := c.text(c.cmdlinePath())
-	switch {
-	case disablesVendorData(c.text(userData)):
-		return notRun + "Its user-data disables vendor_data, which installs Muster. " +
-			"Remove that setting, and boot again."
+	switch err := c.checkHookRuns(); {
+	case err != nil:
+		return notRun + err.Error() + `. To see what to do, run "agent card" again.`
 	case strings.HasPrefix(c.text(vendorData), byteOrderMark):
 		return notRun + "cloud-init ignores its vendor-data, which begins with a byte order mark." + prepareAgain
 	case c.neverBooted():

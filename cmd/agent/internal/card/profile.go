@@ -115,3 +115,16 @@ func (c Card) profileMistakes() error {
 	}
 	return nil // the secret is in a file on the board, which cannot be checked from here
 }
+
+// MayBootstrapLike reports whether the card has already been given a profile with which it may create p's cluster.
+func (c Card) MayBootstrapLike(p *profiles.Profile) bool {
+	name := c.nextProfile()
+	has, err := profiles.Parse(name, []byte(c.text(name)))
+	if imported := c.matching(isImportedProfile); name == "" && len(imported) > 0 {
+		has, err = profiles.ParseSettings(imported[0], []byte(c.text(imported[0]))) // its secret is overwritten
+	} else if err == nil && has.SecretName() != p.SecretName() {
+		return false
+	}
+	return err == nil && has.Founding != profiles.FoundingNever && has.Cluster == p.Cluster && has.Boards == p.Boards &&
+		has.Voters == p.Voters
+}

@@ -21,11 +21,15 @@ import (
 //
 // People back up the profile's folder right after creating it, so a copy of the record must not count. The record
 // therefore describes its own file: a copy has another inode, or was written at another time.
+//
+// The record also counts the cards that may create the cluster. One that only counts, for --bootstrap, has no inode.
 type newFleet struct {
 	About   string    `json:"about"`
 	Secret  string    `json:"secret_name"`
 	Inode   uint64    `json:"inode"`
 	Written time.Time `json:"written"`
+	Cards   int       `json:"cards,omitempty"`
+	Terms   string    `json:"terms,omitempty"` // of those cards
 }
 
 // writingTime allows for a coarse file system clock, and for a busy computer.
@@ -45,22 +49,50 @@ func NewFleetPath(profile string) string { return Beside(profile, ".bootstrap") 
 
 // RecordNewFleet records that the profile at this path has just been made on this computer.
 func RecordNewFleet(profile string, p *profiles.Profile) error {
+	return writeNewFleet(profile, newFleet{Secret: p.SecretName()}, true)
+}
+
+// writeNewFleet does not use durable.Replace, because a profile may be on FAT, which refuses to change a file's mode.
+func writeNewFleet(profile string, record newFleet, isNew bool) error {
 	path := NewFleetPath(profile)
-	if err := durable.Remove(path); err != nil {
+	part := path + durable.Temporary
+	if err := durable.Remove(part); err != nil {
 		return err
 	}
-	return durable.Create(path, 0o600, func(f *os.File) error {
+	err := durable.Create(part, 0o600, func(f *os.File) error {
 		var stat unix.Stat_t
 		if err := unix.Fstat(int(f.Fd()), &stat); err != nil {
 			return err
 		}
-		return json.NewEncoder(f).Encode(newFleet{
-			About:   "New boards may create the cluster. Muster deletes this file once it has seen that cluster.",
-			Secret:  p.SecretName(),
-			Inode:   stat.Ino,
-			Written: time.Now(),
-		})
+		record.About = "New boards may create the cluster. Muster deletes this file once it has seen that cluster."
+		if record.Written = time.Now(); isNew {
+			record.Inode = stat.Ino
+		}
+		return json.NewEncoder(f).Encode(record)
 	})
+	if err != nil {
+		return err
+	}
+	return durable.Rename(part, path)
+}
+
+// termsOf tells apart the profiles whose boards cannot create a cluster together.
+func termsOf(p *profiles.Profile) string {
+	return fmt.Sprintf("boards: %d, voters: %d", p.Boards, p.Voters)
+}
+
+// PreparedCards returns how many cards may create a cluster with p, which comes from the profile at this path.
+func PreparedCards(profile string, p *profiles.Profile) int {
+	if record, ok := readNewFleet(NewFleetPath(profile), p); ok && record.Terms == termsOf(p) {
+		return record.Cards
+	}
+	return 0
+}
+
+// CountCard adds one to PreparedCards. It does not change whether the fleet is new.
+func CountCard(profile string, p *profiles.Profile) error {
+	record := newFleet{Secret: p.SecretName(), Cards: PreparedCards(profile, p) + 1, Terms: termsOf(p)}
+	return writeNewFleet(profile, record, IsNewFleet(profile, p))
 }
 
 // IsNewFleet reports whether "agent init" made this profile on this computer, and no cluster has been seen since. A

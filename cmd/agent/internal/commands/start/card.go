@@ -28,10 +28,12 @@ func (g *Group) cardCommand() *cobra.Command {
 		Long: `Writes Muster's package, the profile and a cloud-init hook to the boot partition
 of an SD card. The board then installs Muster at its next boot, without internet
 access. The image must use cloud-init, as Raspberry Pi OS (trixie or later) and
-Ubuntu Server do. The settings from the Imager stay as they are.
+Ubuntu Server do. The Imager's settings and your user-data stay as they are.
 
 The command finds the mounted boot partition, or takes the folder DIR. It shows
-what it will change and asks first. You can safely repeat it.
+what it will change and asks first. You can safely repeat it. It refuses a card
+that allows a login with the image's default password, or whose user-data
+cloud-init would ignore.
 
 A card may create a cluster only if "agent init" made the profile on this
 computer, and no cluster has been seen since. Every other card only joins, and
@@ -129,6 +131,10 @@ func (g *Group) prepareCard(ctx context.Context, c card.Card, o cardOptions) err
 	if err := changes.CheckWritable(); err != nil {
 		return err
 	}
+	isAnother := !c.MayBootstrapLike(plan.Profile)
+	if err := plan.CheckAnotherCard(); isAnother && err != nil {
+		return err
+	}
 	if o.application != "" && recorded != "" && o.application != recorded {
 		changes.Warnings = append(changes.Warnings, fmt.Sprintf("Earlier cards set up %s. This card and later ones "+
 			"will set up %s instead.", recorded, o.application))
@@ -137,6 +143,13 @@ func (g *Group) prepareCard(ctx context.Context, c card.Card, o cardOptions) err
 		return err
 	}
 
+	// First, because a repeat after an interruption takes a card with the profile for one that has been counted.
+	if isAnother {
+		if err := plan.CountCard(); err != nil {
+			g.warnOfCard(err, "the card is not affected, but this computer cannot count it. Prepare no more cards than "+
+				"the profile's boards before the cluster exists")
+		}
+	}
 	if err := changes.Apply(ctx); err != nil {
 		return exit.Fail("the card is not ready: "+err.Error(),
 			"check that the card is still inserted, and run the command again. If it fails again, try another card")

@@ -181,3 +181,53 @@ func TestCard_LeavesAMembersProfileWhileTheFleetIsOff(t *testing.T) {
 		t.Error("--bootstrap has written no profile")
 	}
 }
+
+func TestCard_RefusesTheFirstCardThatCouldFormASecondCluster(t *testing.T) {
+	for name, flags := range map[string][]string{"a new fleet": nil, "--bootstrap": {"--bootstrap"}} {
+		t.Run(name, func(t *testing.T) {
+			d := newCardDesk(t) // for three boards
+			record := profilefile.NewFleetPath(d.profile)
+			forget := func() {
+				if err := os.Remove(record); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if flags != nil {
+				forget()
+			}
+			prepare := func(code int, words, dir string) {
+				t.Helper()
+				d.card(code, words, append([]string{dir, "--yes", "--package", d.deb}, flags...)...)
+			}
+			var cards []string
+			for i := range 5 {
+				cards = append(cards, d.blankCard())
+				prepare(0, "create", cards[i])
+				prepare(0, "nothing needs", cards[i])
+			}
+			sixth := d.blankCard()
+			if prepare(exit.Refused, "already prepared 5 cards", sixth); len(d.filesOn(sixth)) != 2 {
+				t.Errorf("the refused card holds %.20q", d.filesOn(sixth))
+			}
+			prepare(0, "nothing needs", cards[0])
+			if flags != nil { // the count must not make the fleet pass for a new one
+				d.card(0, "only join", d.blankCard(), "--yes")
+			}
+
+			// With more boards in the profile, seven are safe, and the earlier cards count again.
+			text, err := os.ReadFile(d.profile)
+			if err != nil {
+				t.Fatal(err)
+			}
+			clitest.MustWrite(t, d.profile, append(text, "boards: 6\n"...))
+			for _, dir := range append(cards, sixth, d.blankCard()) {
+				prepare(0, "write muster.yaml", dir)
+			}
+			eighth := d.blankCard()
+			prepare(exit.Refused, record, eighth)
+			forget() // as seeing the cluster does
+			d.card(0, "only join", eighth, "--yes")
+			d.card(0, "may create", eighth, "--yes", "--bootstrap")
+		})
+	}
+}
