@@ -108,11 +108,11 @@ func (d *decoder) seedFlaws() (all []Flaw) {
 
 // portFlaws follows the empty CapabilityBoundingSet of muster.service.
 func (d *decoder) portFlaws() (all []Flaw) {
-	for _, p := range d.profile.ports() {
-		if p.port > 0 && p.port < 1024 {
-			all = append(all, Flaw{Service: true, Problem: d.problem(p.key,
+	for _, p := range d.profile.Ports() {
+		if p.Number > 0 && p.Number < 1024 {
+			all = append(all, Flaw{Service: true, Problem: d.problem(p.Key,
 				fmt.Sprintf("the service cannot listen on port %d unless net.ipv4.ip_unprivileged_port_start allows it",
-					p.port), "a port of 1024 or higher")})
+					p.Number), "a port of 1024 or higher")})
 		}
 	}
 	return all

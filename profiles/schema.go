@@ -351,44 +351,27 @@ func (d *decoder) checkSize() {
 	}
 }
 
-type keyedPort struct {
-	key  string
-	port int // 0: off
-}
-
-func (p *Profile) ports() []keyedPort {
-	return []keyedPort{
-		{"discovery.gossip_port", p.Discovery.GossipPort},
-		{"etcd.client_port", p.Etcd.ClientPort},
-		{"etcd.peer_port", p.Etcd.PeerPort},
-		// On loopback, while etcd's own client port is on the board's address:
-		// these two may be equal, and are by default.
-		{"etcd.local_endpoint", int(p.Etcd.LocalEndpoint.Port())},
-		{"page.listen", int(p.Page.Port())},
-	}
-}
-
 func (d *decoder) checkPorts() {
-	ports := d.profile.ports()
+	ports := d.profile.Ports()
 	for i, a := range ports {
 		for _, b := range ports[i+1:] {
-			mayBeEqual := a.key == "etcd.client_port" && b.key == "etcd.local_endpoint"
-			if a.port != b.port || a.port == 0 || mayBeEqual || d.bad[a.key] || d.bad[b.key] {
+			mayBeEqual := a.Key == "etcd.client_port" && b.Key == "etcd.local_endpoint"
+			if a.Number != b.Number || a.Number == 0 || mayBeEqual || d.bad[a.Key] || d.bad[b.Key] {
 				continue
 			}
-			at, key := d.later(a.key, b.key)
-			other := a.key
-			if key == a.key {
-				other = b.key
+			at, key := d.later(a.Key, b.Key)
+			other := a.Key
+			if key == a.Key {
+				other = b.Key
 			}
 			accepted := acceptedPorts
-			switch b.key {
+			switch b.Key {
 			case "etcd.local_endpoint":
 				accepted = "a port other than the gossip and peer ports"
 			case "page.listen":
 				accepted = "a separate port for the dashboard"
 			}
-			d.reject(at, key, fmt.Sprintf("port %d is already used by %s", a.port, other), accepted)
+			d.reject(at, key, fmt.Sprintf("port %d is already used by %s", a.Number, other), accepted)
 		}
 	}
 }

@@ -60,6 +60,7 @@ var runElsewhere = map[string]struct{ file, words string }{
 	"ip link set lo up": {"integration/scenarios/diagnosis/doctor_test.go", `"ip", "link", "set", "lo", "up"`},
 	"make deb":          {"integration/containers/package_test.go", "packaging/release.sh"},
 
+	"agent upgrade FILE.deb --all":                        {"integration/containers/ssh_install_test.go", "agent upgrade new.deb --all"},
 	"agent upgrade /var/lib/muster-upgrade/muster_%s.deb": {"integration/containers/rollout_probation_test.go", `hint+" --yes"`},
 	"agent card":                    {"integration/containers/cards_day_one_test.go", `"agent card --yes"`},
 	"agent card DIR":                {"cmd/agent/internal/commands/start/card_test.go", `dir, "--yes"`},
@@ -67,6 +68,7 @@ var runElsewhere = map[string]struct{ file, words string }{
 	"agent init":                    {"integration/containers/cards_day_one_test.go", `"agent init --boards 3`},
 	"agent install":                 {"integration/containers/ssh_install_test.go", `"agent install pi1 pi2 pi3"`},
 	"agent install HOST":            {"integration/containers/ssh_install_test.go", `"agent install pi1 pi2 pi3"`},
+	"passwd %s":                     {"integration/containers/ssh_install_test.go", `| passwd root`},
 	"agent reboot --all":            {"integration/containers/cards_laptop_test.go", `"agent reboot --all"`},
 	"agent rollout start FILE":      {"integration/containers/life_orders_test.go", `"agent rollout start "`},
 	"du --inodes -xS -t 5000 MOUNT": {"integration/scenarios/disks/disk_full_test.go", `"du")`},

@@ -1,6 +1,7 @@
 package containers
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -33,18 +34,28 @@ func TestInstallOverSSH(t *testing.T) {
 
 	o.types("agent init --boards 3 --no-passphrase")
 	etcd := startPlainEtcd(t, first[2])
+	must(t, first[0], "sh", "-c", "echo root:1234 | chpasswd") // harmless, because OpenSSH takes only root's keys
+	swarm := startListener(t, first[0], "udp", 7946)
+	must(t, first[1], "sh", "-ec", "useradd ubuntu; echo ubuntu:ubuntu | chpasswd")
 	login("agent install pi1 pi2 pi3 --yes").ends(5, "pi3: the host already runs etcd", "agent adopt",
-		"No host was changed")
-	mustBeUntouched(t, first...)
+		"pi2: ssh accepts the image's default password for ubuntu", "No host was changed")
 	must(t, first[2], "systemctl", "stop", etcd)
+	must(t, first[1], "passwd", "--lock", "ubuntu")
+	must(t, first[2], "sh", "-c", "echo root:dietpi | chpasswd")
+	o.fails(5, "agent install pi3 --check", "default password for root", "passwd root")
+	must(t, first[2], "sh", "-c", `printf 'a new one\na new one\n' | passwd root`)
+	login("agent install pi1 pi2 pi3 --yes").ends(5, "pi1: Muster's ports are in use: perl (process ",
+		"listens on UDP port 7946", "No host was changed")
+	mustBeUntouched(t, first...)
+	must(t, first[0], "systemctl", "stop", swarm)
 
 	login("agent install pi1 pi2 pi3").confirm().ends(0, "its first boards will create the cluster",
-		"pi1: its host name is now lab-", "pi3: nobody has completed Armbian's first login",
-		"All 3 boards have their roles")
+		"pi1: its host name is now lab-", "All 3 boards have their roles")
 	before := awaitPlaces(t, "three voters", 3, first...)
 	mustHoldNoSecret(t, o, first...)
 	// The search has covered the arguments of programs only if sudo has logged them.
 	must(t, first[0], "sh", "-c", "journalctl --identifier=sudo | grep 'COMMAND=/usr/bin/agent join --profile -'")
+	must(t, first[0], "sh", "-c", "grep -r 'join_fleet [0-9]' /var/log/sudo-io && ! find /tmp -type p | grep .")
 
 	o.types("(cat " + ownersProfile + "; echo 'rollout: {healthy_for: 2s}') >changed.yaml\n" +
 		"agent profile apply changed.yaml --yes && rm changed.yaml")
@@ -74,6 +85,15 @@ func TestInstallOverSSH(t *testing.T) {
 	}
 	must(t, later, "grep", "^founding: never", placeProfile)
 
+	// Muster's own sockets are no conflict, even if the agent does not answer where join looks for it.
+	must(t, later, "agent", "join", "--profile", placeProfile)
+	must(t, later, "sh", "-c", "agent join --run-dir /run/none --timeout 1s --profile "+placeProfile+"; test $? = 4")
+	must(t, later, "systemctl", "disable", "--now", "muster")
+	k3s := startListener(t, later, "tcp", 2380)
+	fails(t, later, 5, []string{"perl (process ", "TCP port 2380"}, "agent", "join", "--profile", placeProfile)
+	must(t, later, "sh", "-c", "! systemctl is-enabled muster && systemctl stop "+k3s)
+	must(t, later, "agent", "join", "--profile", placeProfile)
+
 	// Only the copy that the laptop has kept can now stand in for --from.
 	o.laptop.CopyFile(laptopHome+"/new.deb", newPackage, 0o644)
 	o.types("rm -r " + o.folder + "/packages && agent upgrade new.deb --all --yes")
@@ -81,12 +101,12 @@ func TestInstallOverSSH(t *testing.T) {
 }
 
 // makeRaspberryPi gives a board a stock host name, and a talkative login shell without POSIX syntax. Its sudo logs the
-// arguments of every program that runs below it.
+// input, the output and the arguments of every program that runs below it.
 func makeRaspberryPi(t *testing.T, b *Board) {
 	b.WriteFile("/etc/hostname", []byte("raspberrypi\n"), 0o644)
 	b.WriteFile("/etc/hosts", []byte("127.0.0.1 localhost\n127.0.1.1 raspberrypi\n"), 0o644)
 	b.WriteFile("/home/pi/.tcshrc", []byte("echo -n 'Welcome! arch s390x'\n"), 0o644)
-	b.WriteFile("/etc/sudoers.d/log", []byte("Defaults log_subcmds\n"), 0o440)
+	b.WriteFile("/etc/sudoers.d/log", []byte("Defaults log_subcmds, log_input, log_output, !compress_io\n"), 0o440)
 	must(t, b, "sh", "-ec", "hostname raspberrypi; usermod --shell /usr/bin/tcsh pi")
 }
 
@@ -95,9 +115,8 @@ func useSudoRS(t *testing.T, b *Board) {
 	must(t, b, "sh", "-ec", "ln -sf /usr/bin/sudo-rs /usr/bin/sudo; sudo --version 2>&1 | grep sudo-rs")
 }
 
-// makeDietPi leaves a board with Dropbear, and without scp, sftp, sudo and D-Bus. It also gets Armbian's marker.
+// makeDietPi leaves a board with Dropbear, and without scp, sftp, sudo and D-Bus.
 func makeDietPi(t *testing.T, b *Board) {
-	b.WriteFile("/root/.not_logged_in_yet", nil, 0o644)
 	must(t, b, "sh", "-ec", `systemctl disable --now ssh.service
 		rm /usr/bin/sudo /usr/bin/scp /usr/lib/openssh/sftp-server
 		mkdir -p /etc/dropbear
@@ -112,6 +131,19 @@ func startPlainEtcd(t *testing.T, b *Board) string {
 		[]byte("[Service]\nType=notify\nExecStart=/usr/local/bin/etcd --data-dir /var/lib/etcd\n"), 0o644)
 	must(t, b, "systemctl", "start", "etcd.service")
 	return "etcd.service"
+}
+
+// startListener starts a program that holds a port, and returns its unit.
+func startListener(t *testing.T, b *Board, protocol string, port int) string {
+	b.WriteFile("/root/listen.pl", []byte(`use IO::Socket::INET;
+		($protocol, $port) = @ARGV;
+		$socket = IO::Socket::INET->new(Proto => $protocol eq "tcp" ? 6 : 17, LocalPort => $port,
+			$protocol eq "tcp" ? (Listen => 1, Type => SOCK_STREAM) : (Type => SOCK_DGRAM)) or die $!;
+		fork ? exit : sleep;`), 0o644)
+	unit := fmt.Sprint("listener-", port)
+	must(t, b, "systemd-run", "--unit", unit, "--property=Type=forking", "perl", "/root/listen.pl", protocol,
+		fmt.Sprint(port))
+	return unit
 }
 
 func mustBeUntouched(t *testing.T, on ...*Board) {

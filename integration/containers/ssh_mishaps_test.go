@@ -41,6 +41,7 @@ func TestInstallOverSSH_Mishaps(t *testing.T) {
 			answer("pi2 did not accept that password. Password for sudo on pi2:", typed).ends(code)
 	}
 	o.fails(1, installOne, "the password that sudo needs", "run the command in a terminal")
+	followSudoHints(t, o)
 	for _, b := range o.boards {
 		b.WriteFile("/etc/sudoers.d/pi", []byte("pi ALL=(ALL) NOPASSWD: ALL\n"), 0o440)
 	}
@@ -85,7 +86,32 @@ func TestInstallOverSSH_Mishaps(t *testing.T) {
 	must(t, standby, "mv", "/var/lib/muster", placeProfile, "/root")
 	o.fails(5, other, "Muster "+releasedVersion+" is already installed", "apt remove muster")
 	must(t, standby, "sh", "-c", "apt remove muster --yes")
-	mustContain(t, o.types(other), "The board has its role in cluster other", "set up postgresql, but this command does not")
+	o.fails(5, other+" --package old.deb", "too old to set up postgresql")
+	mustContain(t, o.types(other), "The board has its role in cluster other", "The setup of postgresql continues")
+	must(t, standby, "grep", "-x", "postgresql", "/etc/muster-application")
+	awaitShell(t, standby, "agent etcdctl get --prefix /cards/progress/ | grep .")
+	mustContain(t, o.types(other), nothingToDo)
+}
+
+// followSudoHints leaves pi1 as it finds it, with a sudo that needs a password.
+func followSudoHints(t *testing.T, o sshOwner) {
+	const check, rules = "agent install pi1 --check", "/etc/sudoers.d/rules"
+	b := o.boards[0]
+	b.WriteFile(rules, []byte("Defaults noexec\n"), 0o440)
+	o.start(check).answerSudo().ends(1, "sudo's option noexec")
+	for _, option := range []string{"requiretty", "noexec"} {
+		strict := "pi ALL=(ALL) NOPASSWD: ALL\nDefaults " + option + "\n"
+		b.WriteFile(rules, []byte(strict), 0o440)
+		o.fails(1, check, "Defaults:USER !"+option)
+		b.WriteFile(rules, []byte(strict+"Defaults:pi !"+option+"\n"), 0o440)
+		o.types(check)
+	}
+	must(t, b, "sh", "-ec", "rm "+rules+"; passwd --lock pi")
+	o.start(check).ends(1, "this user does not have one", "root@HOST")
+	must(t, b, "sh", "-ec", "passwd --unlock pi; gpasswd --delete pi sudo")
+	o.start(check).ends(1, "may not run sudo", "root@HOST")
+	must(t, b, "gpasswd", "--add", "pi", "sudo")
+	mustContain(t, o.types("agent install ssh://root@pi1:22 --check"), "All checks passed")
 }
 
 // interruptInstallation lets the command wait for dpkg's lock, and then interrupts it while its own dpkg runs.

@@ -40,7 +40,7 @@ var PortableVerbs = []string{"", "help", "version", "completion", "__complete", 
 	"card", "install", "snapshot", "snapshot verify", "cert", "access", "etcdctl", "etcdutl", "etcd", "proxy"}
 
 // programs are those that steps may run. All but the agent concern the machine on which they are typed.
-var programs = strings.Fields("agent apt chgrp chmod chown dmesg dpkg du etcdctl install ip journalctl ping ss systemctl timedatectl")
+var programs = strings.Fields("agent apt chgrp chmod chown dmesg dpkg du etcdctl install ip journalctl passwd ping ss systemctl timedatectl")
 
 // Command is a command line, taken apart.
 type Command struct {

@@ -19,6 +19,7 @@ import (
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/daemon"
 	"muster/cmd/agent/internal/host"
+	"muster/cmd/agent/internal/ports"
 	"muster/cmd/agent/internal/program"
 	"muster/cmd/agent/internal/rollouts/reboot"
 	"muster/profiles"
@@ -66,6 +67,7 @@ func New(t *testing.T) *Harness {
 	a.Service = &host.Service{
 		Etc:         t.TempDir(),
 		Rename:      func(context.Context, string) error { return nil },
+		Listeners:   func(context.Context) ([]ports.Listener, error) { return nil, nil },
 		IsRoot:      func() bool { return true },
 		Runnable:    func(string) error { return nil },
 		Installed:   func(context.Context) (bool, error) { return false, nil },

@@ -8,6 +8,7 @@ import (
 	"muster/agent/control"
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/ports"
 	"muster/systemd"
 )
 
@@ -25,7 +26,8 @@ type Service struct {
 	Serves               func(ctx context.Context, socket string) (bool, error)
 	State                func(context.Context) (systemd.State, error)
 	Rename               func(ctx context.Context, name string) error
-	Etc                  string // /etc
+	Listeners            func(context.Context) ([]ports.Listener, error) // other than the service's own
+	Etc                  string                                          // /etc
 }
 
 func NewService() *Service {
@@ -36,7 +38,7 @@ func NewService() *Service {
 		Start: systemd.Start, Stop: systemd.Stop, Restart: systemd.Restart,
 		Enable: systemd.Enable, Disable: systemd.Disable, EnableStart: systemd.EnableAndStart,
 		Serves: systemd.Serves, State: systemd.Read,
-		Rename: systemd.SetHostname, Etc: "/etc",
+		Rename: systemd.SetHostname, Listeners: ports.Here, Etc: "/etc",
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -11,6 +12,7 @@ import (
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
+	"muster/cmd/agent/internal/ports"
 	"muster/cmd/agent/internal/provision"
 	"muster/internal/problem"
 	"muster/internal/quote"
@@ -35,6 +37,9 @@ const (
 		"if the host belongs to another fleet with the same name, leave it out. " + moveHostHint
 )
 
+// withPort matches HOST:PORT, but not an IPv6 address.
+var withPort = regexp.MustCompile(`^([^:]+|\[.+\]):\d+$`)
+
 // CheckHosts refuses what ssh would misread, and a host that is named twice.
 func CheckHosts(hosts []string) error {
 	if len(hosts) == 0 {
@@ -45,6 +50,10 @@ func CheckHosts(hosts []string) error {
 		odd := strings.ContainsFunc(host, func(r rune) bool { return unicode.IsSpace(r) || !unicode.IsPrint(r) })
 		if name == "" || name[0] == '-' || host[0] == '-' || host[0] == '@' || odd {
 			return fmt.Errorf("%q is not a host. Give an alias, a name or an address, with an optional user@", host)
+		}
+		if withPort.MatchString(name) && !strings.HasPrefix(host, "ssh://") {
+			return exit.Usage("write it as ssh://"+host+", or set the port in your ssh configuration",
+				"ssh does not take a port in the form %s", host)
 		}
 		if slices.Contains(hosts[:i], host) {
 			return fmt.Errorf("%s is named twice", host)
@@ -77,6 +86,30 @@ func checkSystem(f facts, own *profiles.Profile) error {
 	case f.ownUnit && f.version == "":
 		return refuse(`leave this host out, and use "agent join --profile FILE" on it if it has not joined yet`,
 			"Muster was installed there without its package")
+	}
+	return nil
+}
+
+// checkPasswords refuses a host on which anyone could log in, and read the secret. users have their default passwords.
+func checkPasswords(users []string) error {
+	if len(users) == 0 {
+		return nil
+	}
+	remedy := problem.DefaultPassword.Remedy(users[0])
+	for _, user := range users[1:] {
+		remedy = remedy.Then(problem.DefaultPassword.Remedy(user))
+	}
+	return exit.Refuse("ssh accepts the image's default password for "+strings.Join(users, " and ")+
+		", so anyone on the network could log in and read the fleet's secret", remedy)
+}
+
+// checkPorts judges the ports of a host whose service is about to start, or to get the profile for new boards.
+func checkPorts(f facts, w work, forNew *profiles.Profile, listeners []ports.Listener) error {
+	switch {
+	case w.join:
+		return ports.Check(forNew.Ports(), listeners)
+	case w.start:
+		return ports.Check(cmp.Or(f.profile, forNew).Ports(), listeners)
 	}
 	return nil
 }
@@ -162,6 +195,7 @@ type work struct {
 	install provision.Package // zero: the host has its package
 	join    bool
 	start   bool
+	setUp   string // an application; "": none
 }
 
 func (w work) installs() bool { return w.install.File != "" }
@@ -214,6 +248,9 @@ func describe(f facts, w work) string {
 	case w.start:
 		steps = append(steps, "start the service, which is not running")
 	}
+	if w.setUp != "" {
+		steps = append(steps, "set up "+w.setUp)
+	}
 	if len(steps) == 0 {
 		return "nothing to do, it already belongs to the fleet and runs Muster " + f.version
 	}
@@ -230,10 +267,6 @@ func cautions(f facts, offer provision.Package) (all []string) {
 		all = append(all, "the memory cgroup is disabled, so Muster cannot limit the memory of etcd. Add "+
 			"cgroup_enable=memory to the kernel command line (/boot/firmware/cmdline.txt on a Raspberry Pi), and "+
 			"reboot")
-	}
-	if f.firstLogin {
-		all = append(all, "nobody has completed Armbian's first login, so root may still have the default password. "+
-			"Log in once to change it")
 	}
 	return all
 }

@@ -76,7 +76,7 @@ func mustRefuse(t *testing.T, err error, words string) {
 
 func TestCheckHosts(t *testing.T) {
 	for _, good := range []string{"pi1", "pi@pi1.local", "10.0.0.1", "root@fe80::1%eth0", "me@corp@pi",
-		"ssh://pi@pi1:22"} {
+		"ssh://pi@pi1:22", "fd00::22", "::1"} {
 		if err := CheckHosts([]string{good, "other"}); err != nil {
 			t.Errorf("%s: %v", good, err)
 		}
@@ -85,6 +85,15 @@ func TestCheckHosts(t *testing.T) {
 		{"pi\n"}, {"pi\x1b"}, {"pi1", "pi2", "pi1"}} {
 		if CheckHosts(bad) == nil {
 			t.Errorf("%q was accepted", bad)
+		}
+	}
+}
+
+func TestCheckHosts_ExplainsHowToNameAPort(t *testing.T) {
+	for _, host := range []string{"pi1:2222", "pi@10.0.0.1:22", "[fd00::1]:22"} {
+		err := CheckHosts([]string{host})
+		if err == nil || !strings.Contains(exit.Of(err).Hint.String(), "ssh://"+host) {
+			t.Errorf("%s: %v", host, err)
 		}
 	}
 }
@@ -216,7 +225,6 @@ func TestCautions(t *testing.T) {
 		"":                     installed("1.0"),
 		"keeps version 0.9":    installed("0.9"),
 		"cgroup_enable=memory": blank().with(func(f *facts) { f.noMemoryCgroup = true }),
-		"the default password": blank().with(func(f *facts) { f.firstLogin = true }),
 	} {
 		if got := strings.Join(cautions(host, offer), "\n"); !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("got %q, want %q", got, want)

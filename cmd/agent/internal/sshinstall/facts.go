@@ -40,7 +40,12 @@ type facts struct {
 
 	runsEtcd       bool
 	noMemoryCgroup bool
-	firstLogin     bool // Armbian's setup has not run
+
+	setups      string // the applications that the installed package can set up, separated by spaces
+	application string // of Muster's setup; "": none is selected
+	setupBegun  bool   // that setup is running, or has finished
+	database    string // a path that shows PostgreSQL or Patroni; "": there is none
+	k3s         string // the same for k3s
 }
 
 // parseFacts reads the output of the function facts in host.sh.
@@ -65,7 +70,11 @@ func parseFacts(said string) facts {
 		hasProfile:     has("secret"),
 		runsEtcd:       has("etcd"),
 		noMemoryCgroup: has("no-memory-cgroup"),
-		firstLogin:     has("first-login"),
+		setups:         quote.Text(values["setups"]),
+		application:    quote.Text(values["application"]),
+		setupBegun:     has("setup-begun"),
+		database:       quote.Text(values["database"]),
+		k3s:            quote.Text(values["k3s"]),
 	}
 	_, _ = fmt.Sscanf(values["systemd"], "%d", &f.systemd) // stays 0 without systemd
 	if kib, err := strconv.ParseInt(values["free"], 10, 64); err == nil {

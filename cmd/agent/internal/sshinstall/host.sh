@@ -5,6 +5,8 @@ agent=$root/usr/bin/agent # with its path, because /usr/local/bin may hold anoth
 profile=$root/etc/muster/profile.yaml
 record=$root/var/lib/muster/board.json
 kept=$root/var/lib/muster-upgrade
+selection=$root/etc/muster-application
+setup_done=$root/var/lib/muster-setup.done
 export DEBIAN_FRONTEND=noninteractive PATH="$PATH:/usr/local/sbin:/usr/sbin:/sbin"
 umask 022
 
@@ -42,6 +44,42 @@ secret_hash() {
 		sed -n 's/^secret:.*\(mst1-[A-Za-z0-9_-]*\).*/\1/p' | grep . | sha256sum | cut -c 1-64
 }
 
+# first_of prints the first of these paths that exists.
+first_of() {
+	for path; do
+		if [ -e "$path" ]; then echo "${path#"$root"}" && return; fi
+	done
+}
+
+# application prints what Muster's setup has set up, or is to. SD cards up to 0.5.0 did not record its name, but they
+# write their script at every boot.
+application() {
+	script=$root/run/muster-setup.sh
+	if [ -s "$selection" ]; then
+		grep -m 1 . "$selection" || echo unknown
+	elif [ ! -e "$setup_done" ] && [ ! -e "$script" ]; then
+		return
+	elif grep -q /etc/rancher/k3s "$script" || [ -e "$root/etc/rancher/k3s/config.yaml.d/muster.yaml" ]; then
+		echo k3s
+	elif grep -q /etc/patroni "$script" || [ -n "$(own_database)" ]; then
+		echo postgresql
+	else
+		echo unknown
+	fi
+}
+
+# Debian's package of Patroni has dcs.yml before it is configured.
+own_database() {
+	first_of "$root"/var/lib/postgresql/*/*/PG_VERSION "$root"/var/lib/postgresql/*/PG_VERSION \
+		"$root"/etc/postgresql/*/*/postgresql.conf "$root"/etc/patroni.y*ml "$root"/etc/patroni/config.y*ml \
+		"$root"/etc/patroni/patroni.y*ml
+}
+
+own_k3s() {
+	first_of "$root/var/lib/rancher/k3s/server" "$root"/etc/rancher/k3s/config.yaml* \
+		"$root"/etc/systemd/system/k3s*.service "$root/usr/local/bin/k3s"
+}
+
 free_kib() { df -Pk "$@" | sed 1d | while read -r _ _ _ free _; do echo "$free"; done | sort -n | head -n 1; }
 
 facts() {
@@ -60,7 +98,56 @@ facts() {
 	flag active systemctl is-active muster.service
 	flag etcd runs_etcd
 	flag no-memory-cgroup lacks_memory_cgroup
-	flag first-login test -e "$root/root/.not_logged_in_yet"
+	echo "setups $(dpkg-query --show --showformat='${Muster-Applications}' muster)"
+	echo "application $(application)"
+	echo "database $(own_database)"
+	echo "k3s $(own_k3s)"
+	flag setup-begun setup_begun
+}
+
+setup_begun() {
+	[ -e "$setup_done" ] || systemctl show --property=ActiveState --value muster-setup.service | grep '^activ'
+}
+
+# default_passwords prints the accounts that still have their image's password, and for which ssh accepts a password.
+# The passwords are those of Armbian, DietPi, Ubuntu, and Raspberry Pi OS before 2022. Perl is essential in Debian, and
+# its crypt knows every hash that the system does.
+default_passwords() {
+	users=$(perl -e '
+		%known = (root => ["1234", "dietpi"], dietpi => ["dietpi"], ubuntu => ["ubuntu"], pi => ["raspberry"]);
+		while (<STDIN>) {
+			($user, $hash) = split /:/;
+			print "$user\n" if $hash and grep { crypt($_, $hash) eq $hash } @{$known{$user}};
+		}' <"$root/etc/shadow") || return
+	for user in $users; do
+		if openssh_takes_password "$user" || dropbear_takes_password "$user"; then echo "$user"; fi
+	done
+}
+
+# The host's own addresses stand for its neighbours in a Match block. Settings that cannot be read count as a yes.
+openssh_takes_password() {
+	grep -qs '^sshd' "$root"/proc/[0-9]*/comm || systemctl --quiet is-active ssh.socket 2>/dev/null || return
+	for from in '' $(hostname --all-ip-addresses 2>/dev/null); do
+		sshd -T -C "user=$1${from:+,addr=$from}" 2>/dev/null | awk -v user="$1" '
+			{ is[tolower($1)] = $2 }
+			tolower($1) == "authenticationmethods" { needs_more = $0 !~ / (any|password|keyboard-interactive[:a-z]*)( |$)/ }
+			END {
+				asks = is["passwordauthentication"] != "no" || is["kbdinteractiveauthentication"] != "no" && is["usepam"] != "no"
+				barred = user == "root" && "permitrootlogin" in is && is["permitrootlogin"] != "yes"
+				exit !asks || barred || needs_more
+			}' && return
+	done
+	return 1
+}
+
+# -s disables passwords, -g those of root, and -w all logins of root.
+dropbear_takes_password() {
+	if [ "$1" = root ]; then off=sgw; else off=s; fi
+	for comm in $(grep -lsx dropbear "$root"/proc/[0-9]*/comm); do
+		arguments=$(tr '\0' '\n' 2>/dev/null <"${comm%comm}cmdline") && [ -n "$arguments" ] || continue
+		echo "$arguments" | grep -q "^-[BEFRagijkmsw]*[$off]" || return 0
+	done
+	return 1
 }
 
 # These print nothing if the agent is stopped or missing. Only --full has the whole URL of alert.ping.
@@ -104,3 +191,11 @@ join_fleet() {
 }
 
 start_service() { systemctl enable --now muster.service; }
+
+# set_up NAME selects an application, unless the host has one, and starts its setup.
+set_up() {
+	if [ ! -s "$selection" ]; then
+		echo "$1" >"$selection.new" && sync "$selection.new" && mv "$selection.new" "$selection" || return
+	fi
+	sync "${selection%/*}" && systemctl start --no-block muster-setup.service
+}

@@ -22,6 +22,7 @@ import (
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/poll"
+	"muster/cmd/agent/internal/ports"
 	"muster/cmd/agent/internal/provision"
 	"muster/internal/quote"
 	"muster/internal/regular"
@@ -46,24 +47,28 @@ var warningStart = regexp.MustCompile(`^agent: (warning: )?(standard input:\d+: 
 // Options are the arguments and flags of the command.
 type Options struct {
 	provision.Options
-	Hosts   []string
-	Check   bool
-	Yes     bool
-	Timeout time.Duration // of the wait for roles
+	Hosts       []string
+	Application string // "": the one that is recorded for the fleet, if any
+	Check       bool
+	Yes         bool
+	Timeout     time.Duration // of the wait for roles
 }
 
 type host struct {
-	name  string // as the user typed it
-	shell *shell
-	facts facts
-	work  work
-	said  string // its last line of progress
+	name      string // as the user typed it
+	shell     *shell
+	sudo      *sudo // nil: the user is root
+	facts     facts
+	listeners []ports.Listener
+	work      work
+	said      string // its last line of progress
 }
 
 type installer struct {
 	*cli.App
 	Options
-	hosts []*host
+	hosts    []*host
+	recorded string // the fleet's application, before this command
 
 	printing sync.Mutex
 	progress func(string)
@@ -78,14 +83,19 @@ func Run(ctx context.Context, a *cli.App, o Options) error {
 	if _, err := provision.NewPlan(a, o.Options, provision.Fleet{}); err != nil {
 		return err
 	}
+	recorded, err := provision.Application(a)
+	if err != nil {
+		return err
+	}
+	o.Application = cmp.Or(o.Application, recorded)
 	if _, err := exec.LookPath("ssh"); err != nil {
 		return exit.Fail("the program ssh was not found", "install OpenSSH's client, which Debian calls openssh-client")
 	}
 	ctx, stop := cli.UntilSignal(ctx)
 	defer stop()
-	in := &installer{App: a, Options: o}
+	in := &installer{App: a, Options: o, recorded: recorded}
 	defer in.disconnect()
-	err := in.run(ctx)
+	err = in.run(ctx)
 	if err != nil && ctx.Err() != nil {
 		return exit.Fail("interrupted", againHint)
 	}
@@ -108,6 +118,7 @@ func (in *installer) run(ctx context.Context) error {
 		return err
 	}
 	in.keepPackages(plan)
+	in.rememberApplication()
 	in.progress = in.ProgressLines()
 	if err := in.each(ctx, func(h *host) error { return in.install(ctx, h) }); err != nil {
 		return err
@@ -115,17 +126,24 @@ func (in *installer) run(ctx context.Context) error {
 	if err := in.each(ctx, func(h *host) error { return in.join(ctx, h, plan) }); err != nil {
 		return err
 	}
-	return in.awaitRoles(ctx)
+	// A setup waits for the cluster by itself, so it also runs if the wait for the roles times out.
+	if err := in.each(ctx, func(h *host) error { return in.startSetup(ctx, h) }); err != nil {
+		return err
+	}
+	if err := in.awaitRoles(ctx); err != nil {
+		return err
+	}
+	return in.explainSetup()
 }
 
 // inspect connects to one host at a time, so that the questions of ssh and sudo do not get mixed up.
 func (in *installer) inspect(ctx context.Context) error {
 	var failures []error
-	sudo := sudoer{app: in.App}
+	user := sudoer{app: in.App}
 	for _, name := range in.Hosts {
 		_ = in.Println("Checking " + name)
 		h := &host{name: name}
-		err := in.inspectHost(ctx, h, &sudo)
+		err := in.inspectHost(ctx, h, &user)
 		if err != nil {
 			failures = append(failures, onHost(h, err))
 		}
@@ -136,13 +154,13 @@ func (in *installer) inspect(ctx context.Context) error {
 	return in.unchanged(failures)
 }
 
-func (in *installer) inspectHost(ctx context.Context, h *host, sudo *sudoer) (err error) {
+func (in *installer) inspectHost(ctx context.Context, h *host, user *sudoer) (err error) {
 	if h.shell, err = connect(ctx, in.Environ, h.name); err != nil {
 		return exit.New(exit.Failed, fmt.Errorf("cannot log in: %w", err), "log in once with ssh yourself, which also "+
 			"lets you accept the host's key or change an expired password. Then run this command again")
 	}
 	in.hosts = append(in.hosts, h)
-	if err := sudo.becomeRoot(ctx, h.shell, h.name); err != nil {
+	if h.sudo, err = user.becomeRoot(ctx, h.shell, h.name); err != nil {
 		return err
 	}
 	said, err := h.shell.run(ctx, "facts")
@@ -168,7 +186,17 @@ func (in *installer) inspectHost(ctx context.Context, h *host, sudo *sudoer) (er
 				"this is the same board as %s", other.name)
 		}
 	}
-	return checkSystem(h.facts, in.Laptop.Profile)
+	if err := checkSystem(h.facts, in.Laptop.Profile); err != nil {
+		return err
+	}
+	if said, err = h.shell.run(ctx, ports.Script); err != nil {
+		return fmt.Errorf("cannot check whether the profile's ports are free: %w", err)
+	}
+	h.listeners = ports.Parse(said)
+	if said, err = h.shell.run(ctx, "default_passwords"); err != nil {
+		return fmt.Errorf("cannot check for default passwords: %w", err)
+	}
+	return checkPasswords(strings.Fields(output.Printable(said)))
 }
 
 // findFleet prefers what the hosts show, because this computer may reach the boards only through ssh.
@@ -206,7 +234,10 @@ func (in *installer) plan(ctx context.Context) (*provision.Plan, string, error) 
 	var lines, warnings []string
 	for _, h := range in.hosts {
 		offer, err := plan.Package(h.facts.arch)
-		if h.work, err = planWork(h.facts, offer, err, fleetVersion); err != nil {
+		if h.work, err = planWork(h.facts, offer, err, fleetVersion); err == nil {
+			err = cmp.Or(checkPorts(h.facts, h.work, plan.Profile, h.listeners), in.planSetup(h))
+		}
+		if err != nil {
 			failures = append(failures, onHost(h, err))
 		}
 		lines = append(lines, "  "+h.name+": "+describe(h.facts, h.work))
@@ -226,14 +257,14 @@ func (in *installer) plan(ctx context.Context) (*provision.Plan, string, error) 
 	}
 	if slices.ContainsFunc(in.hosts, func(h *host) bool { return h.work.join }) {
 		lines = append(lines, plan.Notes...)
-		if application, _ := provision.Application(in.App); application != "" { // only "agent card" needs a valid record
-			warnings = append(warnings, fmt.Sprintf("this fleet's SD cards set up %[1]s, but this command does not. Set "+
-				"%[1]s up on the new boards yourself, or prepare them with \"agent card\"", application))
-		}
 		if !fleet.Answered && !plan.MayBootstrap {
 			lines = append(lines, "If this computer reaches the fleet only through ssh, also name a host that "+
 				"belongs to it.")
 		}
+	}
+	if in.recorded != "" && in.Application != in.recorded {
+		warnings = append(warnings, fmt.Sprintf("earlier boards set up %s. These hosts and later boards will set up %s "+
+			"instead", in.recorded, in.Application))
 	}
 	for _, warning := range warnings {
 		in.Note("warning: " + warning)
@@ -299,7 +330,7 @@ func (in *installer) join(ctx context.Context, h *host, plan *provision.Plan) er
 		return nil
 	}
 	profile := string(plan.ProfileText())
-	warnings, err := h.shell.feedText(ctx, fmt.Sprint("join_fleet ", len(profile)), profile)
+	warnings, err := h.feedSecret(ctx, fmt.Sprint("join_fleet ", len(profile)), profile)
 	if err != nil {
 		return joinFailure(err)
 	}

@@ -132,8 +132,8 @@ func TestParseFacts(t *testing.T) {
 		"package triggers-pending 1.0\n":              {free: -1, version: "1.0", complete: true},
 		"package half-configured 1.0\n":               {free: -1, version: "1.0"},
 		"package config-files 1.0\nsecret " + sum(""): {free: -1, hasProfile: true},
-		"boot b\nhostname pi\nwritable\nfirst-login\nx y": {free: -1, boot: "b", hostname: "pi",
-			writable: true, firstLogin: true},
+		"boot b\nhostname pi\nwritable\nsetup-begun\nx y": {free: -1, boot: "b", hostname: "pi",
+			writable: true, setupBegun: true},
 	} {
 		if got := parseFacts(said); got != want {
 			t.Errorf("%q: got %+v, want %+v", said, got, want)

@@ -220,7 +220,7 @@ func (g *Group) startAdopted(ctx context.Context, o adoptOptions) error {
 	if o.NoStart || o.check {
 		return nil
 	}
-	o.join.keepAppliedSettings = true // the member was judged with it
+	o.join.adopted = true
 	// The old server has ended: an order to stop must not keep the agent from starting.
 	return o.Finish(g.join(context.WithoutCancel(ctx), o.join))
 }

@@ -30,16 +30,16 @@ import (
 )
 
 type joinOptions struct {
-	profile             string
-	timeout             time.Duration
-	noWait              bool
-	foreground          bool
-	instead             bool
-	exitWithStdin       bool
-	fromBoot            bool
-	keepAppliedSettings bool   // the file's values do not replace those of the fleet's edition
-	bootRoot            string // "/" but in tests
-	board               daemon.BoardFlags
+	profile       string
+	timeout       time.Duration
+	noWait        bool
+	foreground    bool
+	instead       bool
+	exitWithStdin bool
+	fromBoot      bool
+	adopted       bool   // adopt has judged the member with the applied settings, and has stopped its old server
+	bootRoot      string // "/" but in tests
+	board         daemon.BoardFlags
 }
 
 func (g *Group) joinCommand() *cobra.Command {
@@ -52,6 +52,9 @@ this board is a voter, learner or standby of a cluster that has quorum. Running
 it again with the same profile changes nothing. A board that already belongs to
 a fleet does not join a different one. To install and join several boards from
 your laptop, use "agent install".
+
+If another program listens on a port of the profile, the command names it and
+changes nothing. --foreground and --from-boot do not make that check.
 
 If you join again with a changed profile, a voter waits to restart until that is
 safe for the cluster. It does not wait if there is no quorum, or if the profile
@@ -176,6 +179,11 @@ func (g *Group) join(ctx context.Context, o joinOptions) error {
 	if err != nil {
 		return err
 	}
+	if !o.adopted { // a refusal would leave that member stopped
+		if err := g.checkPorts(ctx, p); err != nil {
+			return err
+		}
+	}
 	host.SyncExecutable(g.App)
 	place := g.Daemon.Placer(o.instead)
 	changed, err := place(g.Global.ConfigDir, g.Global.StateDir, o.profile)
@@ -202,7 +210,7 @@ func (g *Group) join(ctx context.Context, o joinOptions) error {
 	ctx, stop := cli.UntilSignal(ctx)
 	defer stop()
 	prevails := false
-	if !o.keepAppliedSettings {
+	if !o.adopted {
 		if prevails, err = g.overrideAppliedSettings(ctx, p); err != nil {
 			return err
 		}
