@@ -70,6 +70,7 @@ var runElsewhere = map[string]struct{ file, words string }{
 	"agent install HOST":            {"integration/containers/ssh_install_test.go", `"agent install pi1 pi2 pi3"`},
 	"passwd %s":                     {"integration/containers/ssh_install_test.go", `| passwd root`},
 	"agent reboot --all":            {"integration/containers/cards_laptop_test.go", `"agent reboot --all"`},
+	"agent upgrade FILE.deb --all":  {"integration/containers/cards_day_one_test.go", `"agent upgrade new.deb --all`},
 	"agent rollout start FILE":      {"integration/containers/life_orders_test.go", `"agent rollout start "`},
 	"du --inodes -xS -t 5000 MOUNT": {"integration/scenarios/disks/disk_full_test.go", `"du")`},
 	"agent recover --gone %s":       {"integration/scenarios/diagnosis/etcdctl_states_test.go", `"agent recover --gone")`},
