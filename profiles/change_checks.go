@@ -70,7 +70,10 @@ func newFlaws(p *Profile, boards []settings.Board) (all []settings.Objection) {
 		}
 	}
 	for _, f := range Flaws("", p.render(false)) {
-		if f.Certain && !f.Service && !slices.ContainsFunc(present, func(o Flaw) bool { return o.What == f.What }) {
+		// A board without the service could use such a backup.to, but on all others it would end the external copies.
+		endsCopies := f.Key == "backup.to" && below(p.Backup.To, slices.Concat(homes, serviceOwn)...)
+		if (f.Certain && !f.Service || endsCopies) &&
+			!slices.ContainsFunc(present, func(o Flaw) bool { return o.What == f.What }) {
 			all = append(all, settings.Objection{Key: f.Key, Why: f.What,
 				Remedy: problem.ValueFlawed.Remedy(f.Accepted).String()})
 		}

@@ -46,16 +46,22 @@ func below(file string, dirs ...string) bool {
 	return slices.ContainsFunc(dirs, func(dir string) bool { return strings.HasPrefix(path.Clean(file)+"/", dir+"/") })
 }
 
+var (
+	// homes are hidden from the service.
+	homes = []string{"/home", "/root", "/run/user"}
+	// serviceOwn are the directories in which the service sees only its own files.
+	serviceOwn = []string{"/tmp", "/var/tmp", "/var/lib/muster"}
+)
+
 // pathFlaws follows ProtectHome, PrivateTmp and ReadWritePaths of muster.service.
 func (d *decoder) pathFlaws() (all []Flaw) {
 	const writable = "a directory under /mnt, /media or /srv"
-	homes := []string{"/home", "/root", "/run/user"}
 	switch to := d.profile.Backup.To; {
 	case to == "" || below(to, "/mnt", "/media", "/srv"):
 	case below(to, homes...):
 		all = append(all, Flaw{Certain: true, Service: true, Problem: d.problem("backup.to",
 			"the service cannot write to "+shown(to)+" because it has no access to home directories", writable)})
-	case below(to, "/tmp", "/var/tmp", "/var/lib/muster"):
+	case below(to, serviceOwn...):
 		all = append(all, Flaw{Service: true, Problem: d.problem("backup.to",
 			"snapshots copied to "+shown(to)+" would be lost together with the service's own files, so they would "+
 				"not be an external copy", writable)})
@@ -64,7 +70,7 @@ func (d *decoder) pathFlaws() (all []Flaw) {
 			"the service cannot write to "+shown(to)+", so copying snapshots there will fail unless you add it to "+
 				"ReadWritePaths in a systemd drop-in", writable)})
 	}
-	if file := d.profile.SecretFile; below(file, append(homes, "/tmp", "/var/tmp")...) {
+	if file := d.profile.SecretFile; below(file, homes...) || below(file, "/tmp", "/var/tmp") {
 		all = append(all, Flaw{Service: true, Problem: d.problem("secret_file",
 			"the service cannot read "+shown(file)+" because it has no access to home and temporary directories",
 			"a file in /etc/muster, or a relative path")})

@@ -204,6 +204,26 @@ func TestCautions(t *testing.T) {
 	}
 }
 
+func TestObjectionToADestinationThatTheServiceCannotUse(t *testing.T) {
+	for _, c := range []struct {
+		now, next string
+		want      int
+	}{
+		{"/mnt/stick", "/home/pi/backup", 1},
+		{"/mnt/stick", "/tmp", 1},
+		{"", "/var/lib/muster/copies", 1},
+		{"/tmp/a", "/tmp/b", 1},
+		{"/home/pi/backup", "/home/pi/backup", 0},
+		{"/home/pi/backup", "/mnt/stick", 0},
+		{"/mnt/stick", "/data", 0}, // a drop-in can allow it
+	} {
+		to := func(dir string) *profiles.Profile { return profile(t, "backup: {to: '"+dir+"'}\n") }
+		if got := to(c.next).Objections(nil, []settings.Board{{Values: to(c.now).Settings()}}, 0); len(got) != c.want {
+			t.Errorf("%+v: %v", c, got)
+		}
+	}
+}
+
 func TestAFlawInForceBlocksNothing(t *testing.T) {
 	const flawed = "discovery: {seeds: ['a:2379']}\n"
 	if all := profile(t, flawed+"voters: 5\n").Objections(nil,
