@@ -62,3 +62,29 @@ func TestDelete(t *testing.T) {
 		}
 	}
 }
+
+// TestDelete_CompactCanBeUndone follows the printed command, which has no history left to read.
+func TestDelete_CompactCanBeUndone(t *testing.T) {
+	b := startHintBoard(t)
+	if _, err := b.etcd.Put(t.Context(), "logs/1", "v"); err != nil {
+		t.Fatal(err)
+	}
+	do := func(line string) string {
+		a := newTestApp(t)
+		a.Environ, a.Now = b.environ, time.Now
+		code, out, errs := a.Do(t, strings.Fields(line)...)
+		if code != exit.Done {
+			t.Fatalf("%s: exit %d\n%s%s", line, code, out, errs)
+		}
+		return out + errs
+	}
+	said := do("delete --yes --compact logs/")
+	_, undo, found := strings.Cut(said, "To undo the deletion: agent ")
+	if !found {
+		t.Fatalf("there is no way back:\n%s", said)
+	}
+	undo, _, _ = strings.Cut(undo, "\n")
+	if said := do(undo + " --yes"); !strings.Contains(said, "1 deleted key restored") {
+		t.Error(said)
+	}
+}

@@ -27,6 +27,7 @@ type deleteOptions struct {
 	cli.OperationOptions
 	prefix, resume, format string
 	all, check, compact    bool
+	fromSnapshot           string // the command that undoes a compacted deletion, once a snapshot has been saved
 }
 
 func (g *Group) deleteCommand() *cobra.Command {
@@ -44,7 +45,8 @@ keys that are written during the deletion may remain.
 Deleted keys use memory and disk space until etcd's history is compacted.
 --compact compacts the history of all keys in the cluster after the deletion.
 Watchers that are behind must then read their keys again, and only a snapshot
-can bring the deleted keys back.
+can bring the deleted keys back. So the command saves one first. If that fails
+or takes longer than --timeout, it asks again, unless you have added --yes.
 
 The command works on any board, even when the database is full, and continues
 after a failover. If it is interrupted, every board shows a warning. --resume
@@ -134,14 +136,22 @@ func (g *Group) deleteKeys(ctx context.Context, o *deleteOptions) (control.Delet
 			return would.Deleted, err
 		}
 	}
-	say, said := g.ProgressLines(), g.Now()
+	say := g.ProgressLines()
+	if quiet {
+		say = func(string) {}
+	}
+	if o.savesSnapshot(would.Found) {
+		if err := g.saveBeforeCompaction(ctx, o, say); err != nil {
+			return would.Deleted, err
+		}
+	}
 	order.Check = false
 	if order.ID, err = tracked.Begin(ctx, o.resume, would.Deleted); err != nil {
 		return would.Deleted, err
 	}
+	said := g.Now()
 	done, err := g.requestDeletion(ctx, access, order, func(r control.Deleted) {
 		switch {
-		case quiet:
 		case r.Compacted:
 			say("Compacting etcd's history, which can take several minutes")
 		case g.Now().Sub(said) >= deleteProgressEvery:
@@ -169,6 +179,30 @@ func (g *Group) deleteKeys(ctx context.Context, o *deleteOptions) (control.Delet
 	return done.Deleted, deleteFailure(err,
 		problem.Note(fmt.Sprintf("at least %d of %d keys were deleted", done.Deleted.Deleted,
 			would.Found)).Then(next))
+}
+
+// saveBeforeCompaction takes the snapshot that can undo the deletion. The deletion may go ahead without one, because it
+// is the way out when the boards have no room left for a snapshot.
+func (g *Group) saveBeforeCompaction(ctx context.Context, o *deleteOptions, say func(string)) error {
+	say("Saving a snapshot")
+	saving, cancel := context.WithTimeout(ctx, o.Timeout)
+	defer cancel()
+	s, err := g.Client().TakeSnapshot(saving)
+	switch w := g.Reader(); {
+	case err == nil:
+		say(output.Printable("Saved snapshot " + s.Name + " on " + w.Board()))
+		o.fromSnapshot = w.Remote("agent restore --missing --prefix "+quote.Shell(o.prefix)+" "+s.Name, w.Speaker)
+		return nil
+	case ctx.Err() != nil:
+		return exit.Fail("interrupted", problem.NothingChanged.Remedy())
+	case saving.Err() != nil:
+		err = fmt.Errorf("it took longer than the --timeout of %v", o.Timeout)
+	}
+	g.Note("warning: saving a snapshot failed: " + output.OneLine(err.Error()))
+	if o.Yes {
+		return nil
+	}
+	return g.Confirm(ctx, false, "Without that snapshot, you may be unable to undo the deletion.")
 }
 
 // followedDeletion describes a deletion of which only the ledger has told the end, by the counts before and after.
@@ -206,6 +240,11 @@ func (o deleteOptions) keys(n int64) string {
 	return fmt.Sprintf("%s with the prefix %q", output.Count(int(n), "key"), o.prefix)
 }
 
+// savesSnapshot reports whether a deletion of so many keys begins with a snapshot. A resumed one has had its own.
+func (o deleteOptions) savesSnapshot(found int64) bool {
+	return o.compact && o.resume == "" && found > 0
+}
+
 func (o deleteOptions) question(found int64) string {
 	text := "This will delete " + o.keys(found)
 	if o.resume != "" {
@@ -214,6 +253,9 @@ func (o deleteOptions) question(found int64) string {
 	text += "." + estimate.Keys(found, estimate.DeletedPerMinute)
 	if o.compact {
 		text += " It will also compact the history of all keys, so you will need a snapshot to undo it."
+	}
+	if o.savesSnapshot(found) {
+		text += " Muster saves one first."
 	}
 	return text
 }
@@ -231,6 +273,9 @@ func (o deleteOptions) outcome(r control.Deleted, w wording.Reader) string {
 	text := "Deleted " + o.keys(r.Deleted)
 	if r.Left > 0 {
 		text += fmt.Sprintf(". Clients wrote %d more during the deletion, which remain", r.Left)
+	}
+	if r.Compacted && o.fromSnapshot != "" {
+		return text + ".\nCompacted etcd's history.\nTo undo the deletion: " + o.fromSnapshot
 	}
 	if r.Compacted {
 		return text + ".\nCompacted etcd's history."

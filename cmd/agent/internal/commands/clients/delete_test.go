@@ -38,6 +38,24 @@ func TestDelete_AwaitsARestartingAgent(t *testing.T) {
 	}
 }
 
+// A full disk has no room for a snapshot, and the deletion is the way out. No agent runs here, so none can be saved.
+func TestDelete_WithoutASnapshot(t *testing.T) {
+	for _, c := range []struct {
+		yes       bool
+		answer    string
+		continues bool
+	}{{true, "", true}, {false, "y\n", true}, {false, "n\n", false}} {
+		a := newTestApp(t)
+		a.Global.RunDir, a.Stdin = a.RunDir, strings.NewReader(c.answer)
+		var o deleteOptions
+		o.Yes, o.Timeout = c.yes, time.Minute
+		err := groupOf(a).saveBeforeCompaction(t.Context(), &o, func(string) {})
+		if (err == nil) != c.continues || o.fromSnapshot != "" {
+			t.Errorf("%+v: %v, undo %q", c, err, o.fromSnapshot)
+		}
+	}
+}
+
 // A resumed deletion spares keys that the first command would delete, so its output must not advise that command.
 func TestDelete_OutcomeOfAResumption(t *testing.T) {
 	for _, c := range []struct {
