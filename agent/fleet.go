@@ -144,8 +144,9 @@ func (a *Agent) openFleet(ctx context.Context, file *profiles.Profile) (*fleet, 
 	f.workers.begin("checking the archive for lost writes", func() { f.auditor.Run(ctx) })
 	f.workers.begin("resuming interrupted operations", func() { a.server.ResumeLeft(ctx, f.longOrders, a.board.log) })
 	f.workers.begin("taking snapshots", func() { f.backups.Run(ctx) })
+	origin := f.origin(&a.board)
 	f.workers.begin("reading the snapshot file next to the profile", func() {
-		f.restoreFile.Run(ctx, f.backups, p.Cluster, p.Etcd.Quota)
+		f.restoreFile.Run(ctx, f.backups, origin, p.Etcd.Quota)
 	})
 	if at := p.Etcd.LocalEndpoint; at.IsValid() && !a.board.config.memberIsLocalEndpoint(p) {
 		f.endpoint = endpoint.New(at, a.slot, a.board.log)

@@ -17,7 +17,8 @@ type Recovery struct {
 	Check  bool   `json:"check"`  // change nothing, and only check whether the request would be refused
 	// Replace allows the snapshot in From to replace a working cluster that has accepted writes.
 	Replace bool `json:"replace"`
-	// OtherFleet allows a snapshot in From that was taken in a fleet with a different name.
+	// OtherFleet allows a snapshot in From that was taken in a fleet with a different name, or after this fleet's
+	// secret had been replaced.
 	OtherFleet bool `json:"other_fleet"`
 }
 

@@ -131,6 +131,10 @@ var (
 	SnapshotNewer    = cause("snapshot/newer", "upgrade Muster to use this snapshot")
 	SnapshotForeign  = cause("snapshot/other-fleet",
 		"[if] to restore this snapshot anyway, run `agent recover --from {FILE} --other-fleet`")
+	SnapshotRotated = cause("snapshot/old-secret", "[if] if you have the fleet's newer profile, run `agent join "+
+		"--profile FILE --instead` with it on every board, and repeat the recovery\n[if or] to recover with the old "+
+		"secret anyway, run `agent recover --from {SNAPSHOT} --other-fleet`\n[if] then lock any expelled board out "+
+		"again with `agent expel BOARD`\n[if or] if there is none, replace the old secret with `agent rotate`")
 	FolderForeign = cause("folder/other-fleet", "check that you are using the fleet's current profile\n[if] to restore "+
 		"that snapshot anyway, run `agent recover --from {FILE} --other-fleet`")
 	FolderAmbiguous    = cause("folder/ambiguous", "repeat the command with --from, naming the snapshot file that you want")

@@ -191,7 +191,8 @@ var (
 		"their data or choose for you")
 	FencedAlone = cause("clusters/fenced", "[if chosen power] power on the boards of the other cluster, or run "+
 		"`agent yield` on each board of the blocked cluster to move its data to the archive\n[last-resort] if the "+
-		"other cluster is permanently lost, allow writes again with `agent etcdctl alarm disarm`")
+		"other cluster is permanently lost, or you have cancelled the recovery that was to create it, allow writes again "+
+		"with `agent etcdctl alarm disarm`")
 	OwnClusterOff = cause("clusters/own-off", "[power] power on the voters of this board's cluster\n[last-resort] if "+
 		"they are permanently lost and you want to keep cluster {CLUSTER}, run `agent yield` on this board to move "+
 		"its data to the archive")

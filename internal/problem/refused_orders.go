@@ -37,6 +37,8 @@ var (
 		"fleet that you want to change")
 	KeepExternalCopies = cause("settings/backup-to", "add the fleet's `backup.to` to the file, and apply it again\n"+
 		"[if or] if you no longer want external copies, first run `agent profile set backup.to=`")
+	KeepPings = cause("settings/alert-ping", "copy `alert.ping` from `agent profile show` into the file, and apply it "+
+		"again\n[if or] if you no longer want the alarm, first run `agent profile set alert.ping=`")
 	InstallTooMany = cause("install/too-many", "set `boards` in your profile to the number of boards that you have, "+
 		"and run the command again")
 	TryAgain      = cause("order/retry", "try again")

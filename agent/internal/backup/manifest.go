@@ -36,7 +36,7 @@ func (s *Service) PrepareRecovery(ctx context.Context, r control.Recovery, o *bo
 		return problem.RestoreRefused.Found("there is no snapshot named " + o.From + " on this board, and no board " +
 			"with that name is reachable").Because(problem.SnapshotUnknown.Remedy())
 	}
-	if refusal := originRefusal(known.Origin, cfg.Origin.Fleet, "FILE", r.OtherFleet); refusal.ID != "" {
+	if refusal := originRefusal(known.Origin, cfg.Origin, "FILE", r.OtherFleet); refusal.ID != "" {
 		return refusal
 	}
 	if err := s.store.Read(o.From, discardUntil(time.Now().Add(rereadFor))); err != nil &&
@@ -116,19 +116,28 @@ func (s *Service) currentConfig() Config {
 	return s.config
 }
 
-// originRefusal returns why the fleet must not create a cluster from a snapshot. file is the snapshot's path or "FILE",
-// for the suggested command.
-func originRefusal(o *control.Origin, fleet, file string, otherFleet bool) problem.Problem {
+// originRefusal returns why the fleet must not create a cluster from a snapshot. now describes this fleet. file is
+// the snapshot's path or "FILE", for the suggested command.
+func originRefusal(o *control.Origin, now control.Origin, file string, otherFleet bool) problem.Problem {
 	switch refuse := problem.RestoreRefused.Found; {
 	case o == nil:
 	case o.Format > snapshots.ManifestFormat:
 		return refuse("the snapshot was written by a newer version of Muster, so this version cannot read its list " +
 			"of revoked certificates").Because(problem.SnapshotNewer.Remedy())
-	case o.Fleet != fleet && !otherFleet:
-		return refuse(fmt.Sprintf("the snapshot belongs to fleet %q, but this is fleet %q", o.Fleet, fleet)).
+	case o.Fleet != now.Fleet && !otherFleet:
+		return refuse(fmt.Sprintf("the snapshot belongs to fleet %q, but this is fleet %q", o.Fleet, now.Fleet)).
 			Because(problem.SnapshotForeign.Remedy(quote.Shell(file)))
+	case usesAny(now, o.Replaced) && !usesAny(now, o.Secrets) && !otherFleet:
+		return refuse("the profile contains an old secret, which was replaced before the snapshot was taken. A " +
+			"recovery with it would let expelled boards and old certificates in again").
+			Because(problem.SnapshotRotated.Remedy(quote.Shell(file)))
 	}
 	return problem.Problem{}
+}
+
+// usesAny reports whether one of the named secrets is in force in the fleet that now describes.
+func usesAny(now control.Origin, secrets []string) bool {
+	return slices.ContainsFunc(now.Secrets, func(name string) bool { return slices.Contains(secrets, name) })
 }
 
 // accessLacks warns a fleet without TLS of a snapshot whose keys were protected by access control.
@@ -142,9 +151,6 @@ func accessLacks(snap control.Snapshot, tls bool) problem.Problem {
 
 // originLacks describes what a cluster created from a snapshot does not get back. now describes this fleet.
 func originLacks(o *control.Origin, now control.Origin) problem.Problem {
-	in := func(names []string) bool {
-		return slices.ContainsFunc(now.Secrets, func(name string) bool { return slices.Contains(names, name) })
-	}
 	found := problem.RestoreLacks.Found
 	switch {
 	case o == nil:
@@ -155,9 +161,9 @@ func originLacks(o *control.Origin, now control.Origin) problem.Problem {
 	case o.Fleet != now.Fleet:
 		return found(fmt.Sprintf("the snapshot belongs to fleet %q. That fleet's certificates will not work in this "+
 			"fleet, but its etcd users and their passwords will", o.Fleet))
-	case in(o.Secrets):
+	case usesAny(now, o.Secrets):
 		return problem.Problem{}
-	case in(o.Replaced):
+	case usesAny(now, o.Replaced):
 		return found("the profile contains an old secret, which was rotated before the snapshot was taken. " +
 			"Certificates issued since that rotation will not work. Certificates issued under the old secret will " +
 			"work again, including those of expelled boards").

@@ -25,13 +25,18 @@ func TestWhatASnapshotLacks(t *testing.T) {
 		"before a rotation":    {of("lab", "a", ""), "", "issue those certificates again"},
 		"before a known one":   {of("lab", "y", ""), "", "has been changed since"},
 		"of a namesake":        {of("lab", "x", ""), "", "may come from another fleet with the same name"},
-		"the profile is older": {of("lab", "c", "b a"), "", "including those of expelled boards"},
+		"the profile is older": {of("lab", "c", "b a"), "--from 'my file' --other-fleet", "those of expelled boards"},
+		"a secret used again":  {of("lab", "b", "c b"), "", ""},
 		"without a manifest":   {nil, "", "revoked certificates will work again"},
 		"of another fleet":     {of("prod", "x", ""), "--from 'my file' --other-fleet", `fleet "prod"`},
 		"of a newer version":   {&control.Origin{Format: snapshots.ManifestFormat + 1}, "newer version", "fleet"},
 	} {
-		refusal := originRefusal(c.origin, "lab", "my file", false).Text()
-		lacks := originLacks(c.origin, *of("lab", "b", "y")).Text()
+		now := *of("lab", "b", "y")
+		refusal, lacks := originRefusal(c.origin, now, "my file", false).Text(), originLacks(c.origin, now).Text()
+		if still := originRefusal(c.origin, now, "my file", true); strings.Contains(refusal, "--other-fleet") &&
+			still.ID != "" {
+			t.Errorf("%s: refused in spite of --other-fleet: %s", name, still.Text())
+		}
 		for _, is := range [][2]string{{refusal, c.refusal}, {lacks, c.lacks}} {
 			if got, want := is[0], is[1]; !strings.Contains(got, want) || want == "" && got != "" {
 				t.Errorf("%s: %q, want %q", name, got, want)

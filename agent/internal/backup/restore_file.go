@@ -97,8 +97,9 @@ func (r *RestoreFile) mayApply(s bootstrap.State, cluster string, restoring bool
 	return !r.loadedBefore(cluster)
 }
 
-// Run reads the file whenever Facts has found a change, until ctx ends. fleet and quota are the profile's.
-func (r *RestoreFile) Run(ctx context.Context, backups *Service, fleet string, quota int64) {
+// Run reads the file whenever Facts has found a change, until ctx ends. fleet has the name and the secret in force,
+// and quota is the profile's.
+func (r *RestoreFile) Run(ctx context.Context, backups *Service, fleet control.Origin, quota int64) {
 	var again <-chan time.Time
 	for {
 		select {
@@ -194,7 +195,7 @@ func (r *RestoreFile) loadedBefore(cluster string) bool {
 }
 
 // setResult stores the result of reading the file. The caller holds mu.
-func (r *RestoreFile) setResult(known control.Snapshot, err error, fleet string, quota int64) {
+func (r *RestoreFile) setResult(known control.Snapshot, err error, fleet control.Origin, quota int64) {
 	f := &r.facts
 	switch {
 	case errors.Is(err, fs.ErrPermission):

@@ -417,7 +417,7 @@ func TestRecover_AllCardsLost_AgainAndAgain(t *testing.T) {
 }
 
 // TestRecover_AllCardsLost_AfterARotation: the snapshot is from after a change of the secret. With the renewed profile
-// all is as it was. With the old one the data comes back too, and the owner hears what that means.
+// all is as it was. The old one is refused, and both ways that the refusal names work.
 func TestRecover_AllCardsLost_AfterARotation(t *testing.T) {
 	testtier.Long(t)
 	l := loseAllCards(t, 1, 1)
@@ -438,12 +438,23 @@ func TestRecover_AllCardsLost_AfterARotation(t *testing.T) {
 
 	b.WriteFile(restoreFile, l.snapshot, 0o600)
 	l.Join(l.profile.YAML(), b)
-	l.Await("the old secret is told of", l.Boards(), outside.Settled(1, 0), outside.Reports("lacks/rotation"))
+	l.Await("the old secret is refused", l.Boards(), outside.HoldsIn("found/waiting"),
+		outside.Reports("recover/file-broken"), outside.Says("old secret", "--other-fleet"))
 	l.Show("with the old profile", b)
+	if said := l.mustRecoverFromFile(b, "--other-fleet"); !strings.Contains(said, "agent expel") {
+		t.Error("nothing says how to lock expelled boards out again")
+	}
+	l.Await("it has the data", l.Boards(), outside.Settled(1, 0))
 	l.MustHold(b, "app/old", "of before")
 
 	l.StartOver()
-	l.Join(renewed, b)
+	l.foundEmpty(b)
+	if code, said := l.recoverFromFile(b); code != 5 || !strings.Contains(said, "--instead") {
+		t.Fatalf("with the old profile: exit %d", code)
+	}
+	l.StopAgent(b)
+	b.WriteFile(fleet.ProfilePath, renewed, 0o600)
+	b.Start("join", "--profile", fleet.ProfilePath, "--foreground", "--instead")
 	l.Await("an empty cluster", l.Boards(), outside.Settled(1, 0))
 	if said := l.mustRecoverFromFile(b); strings.Contains(said, "Warning") {
 		t.Error("the renewed profile is warned of")

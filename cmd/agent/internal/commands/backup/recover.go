@@ -83,7 +83,8 @@ such as the USB stick of backup.to.`,
 		"recover from `BOARD|SNAPSHOT`: a board's data, a stored snapshot, a snapshot file or a folder of them")
 	f.BoolVar(&how.Replace, "replace", false, "let the snapshot replace a working cluster that has accepted writes "+
 		"(its data is moved to the archive)")
-	f.BoolVar(&how.OtherFleet, "other-fleet", false, "accept a snapshot from a fleet with a different name")
+	f.BoolVar(&how.OtherFleet, "other-fleet", false,
+		"accept a snapshot from a fleet with a different name or a newer secret")
 	f.BoolVar(&how.Check, "check", false, "only check whether a recovery is possible")
 	f.BoolVar(&how.Cancel, "cancel", false, "cancel the recovery, if the old data has not been archived yet")
 	return cmd
@@ -94,8 +95,8 @@ func (g *Group) cancelRecovery(ctx context.Context) error {
 		return cli.NotAccepted(err)
 	}
 	fmt.Fprintln(g.Stdout, "Cancelled the recovery, so "+g.Reader().Board()+" keeps its old data.")
-	fmt.Fprintf(g.Stdout, "If the recovery was replacing an empty cluster, that cluster may still refuse writes. To "+
-		"allow them, run %s.\n", g.Reader().Quoted("agent etcdctl alarm disarm"))
+	fmt.Fprintf(g.Stdout, "If the recovery was replacing an empty cluster, that cluster may still refuse writes. In "+
+		"that case, %s shows how to allow them.\n", g.Reader().Quoted("agent status"))
 	return nil
 }
 

@@ -59,6 +59,16 @@ func TestRecover(t *testing.T) {
 	}
 }
 
+// Disarming also clears a CORRUPT alarm, so only the status may advise it, for a cluster that is blocked and empty.
+func TestCancelLeavesAlarmsToTheStatus(t *testing.T) {
+	a := newTestApp(t)
+	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.Damaged()}})
+	code, out, errs := a.Do(t, "recover", "--cancel")
+	if code != exit.Done || strings.Contains(out, "disarm") || !strings.Contains(out, "agent status") {
+		t.Errorf("exit %d: %s%s", code, out, errs)
+	}
+}
+
 // TestRecoveryProgress: an order with a snapshot is done only when a later generation works, and ends early only when
 // the board has given it up.
 func TestRecoveryProgress(t *testing.T) {

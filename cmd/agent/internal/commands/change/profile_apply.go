@@ -60,9 +60,9 @@ settings when they come back.
 
 Applied settings override each board's profile file, but do not modify it. A key
 that is missing from FILE is reset to its default, but a FILE that would clear
-backup.to is refused. The secret in FILE is not applied. This command cannot
-change the cluster name, the ports, etcd.tls, owner_keys or per-board keys such
-as hostname.
+backup.to or alert.ping is refused. The secret in FILE is not applied. This
+command cannot change the cluster name, the ports, etcd.tls, owner_keys or
+per-board keys such as hostname.
 
 If FILE has a different secret than your default profile, it may be meant for
 another fleet. The command is then refused until you name one with --profile.`,
@@ -152,12 +152,8 @@ func (g *Group) applyProfile(ctx context.Context, file string, o applyOptions) e
 		return err
 	}
 	differences := values.Differences(fleet.Boards)
-	// The file probably predates the setting, and nothing would report that the copies have ended.
-	if i := slices.IndexFunc(differences, func(d settings.Difference) bool { return d.Key == "backup.to" }); i >= 0 &&
-		p.Backup.To == "" {
-		return exit.Refuse(fmt.Sprintf("%s would end the external copies of the snapshots, because it does not set "+
-			"backup.to, which is now %s", quote.Text(cli.FileName(file)),
-			output.OneLine(differences[i].Before(len(fleet.Boards)))), problem.KeepExternalCopies.Remedy())
+	if err := refuseClearing(file, differences, len(fleet.Boards)); err != nil {
+		return err
 	}
 	desired := fleet.Editions.Desired
 	// An edition that changes no living board still reaches those that are off, and ends the report of a failure.
@@ -170,6 +166,27 @@ func (g *Group) applyProfile(ctx context.Context, file string, o applyOptions) e
 		shown += caution + ".\n"
 	}
 	return g.rollOut(ctx, o, fleet, order, shown)
+}
+
+// refuseClearing keeps a file from clearing the destination of the external copies or of the alarm. The file probably
+// predates the setting.
+func refuseClearing(file string, differences []settings.Difference, boards int) error {
+	for _, d := range differences {
+		if d.To != `""` {
+			continue
+		}
+		refuse := func(what string, remedy problem.Remedy) error {
+			return exit.Refuse(fmt.Sprintf("%s would %s, because it does not set %s, which is now %s",
+				quote.Text(cli.FileName(file)), what, d.Key, output.OneLine(d.Before(boards))), remedy)
+		}
+		switch d.Key {
+		case "backup.to":
+			return refuse("end the external copies of the snapshots", problem.KeepExternalCopies.Remedy())
+		case settings.PingKey:
+			return refuse("end the pings to your monitoring service", problem.KeepPings.Remedy())
+		}
+	}
+	return nil
 }
 
 func (g *Group) profileBack(ctx context.Context, o applyOptions) error {

@@ -58,3 +58,22 @@ func TestRefusalsSayWhereTheWholeURLIs(t *testing.T) {
 		}
 	}
 }
+
+func TestApplyClearsNoDestination(t *testing.T) {
+	const stick, ping = "backup: {to: /mnt/a}\n", "alert: {ping: 'https://a/TOKEN'}\n"
+	for _, c := range []struct{ now, file, hint string }{
+		{stick + ping, ping, "agent profile set backup.to="},
+		{stick + ping, stick, "agent profile set alert.ping="},
+		{stick + ping, "backup: {to: /mnt/b}\nalert: {ping: 'https://b/'}", ""},
+		{"etcd: {history: 2h}", "", ""},
+	} {
+		file := fleetWith(t, "", c.file).Boards[0].Values
+		got := ""
+		if err := refuseClearing("old.yaml", file.Differences(fleetWith(t, "", c.now).Boards), 1); err != nil {
+			got = err.Error() + exit.Of(err).Hint.String()
+		}
+		if (got == "") != (c.hint == "") || !strings.Contains(got, c.hint) || strings.Contains(got, "TOKEN") {
+			t.Errorf("%q over %q: %q", c.file, c.now, got)
+		}
+	}
+}
