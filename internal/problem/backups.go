@@ -62,7 +62,7 @@ var (
 	LacksRegister = cause("lacks/register", "[if] to invalidate all existing certificates, run `agent rotate`\n[if] "+
 		"then run `agent rotate --finish`")
 	LacksRotation = cause("lacks/rotation", "[if] to invalidate the old certificates, run `agent rotate`\n[if] then "+
-		"run `agent rotate --finish`\n[if] to lock an expelled board out again, run `agent expel BOARD`")
+		"run `agent rotate --finish`\n"+lockOutAgain)
 	LacksAccess = cause("lacks/access", "[if] to protect the keys, set `tls: true` in the profile, and run `agent "+
 		"join --profile FILE` on every board")
 	LacksSecret = cause("lacks/secret", "issue those certificates again once the cluster is running, and give "+
@@ -133,8 +133,7 @@ var (
 		"[if] to restore this snapshot anyway, run `agent recover --from {FILE} --other-fleet`")
 	SnapshotRotated = cause("snapshot/old-secret", "[if] if you have the fleet's newer profile, run `agent join "+
 		"--profile FILE --instead` with it on every board, and repeat the recovery\n[if or] to recover with the old "+
-		"secret anyway, run `agent recover --from {SNAPSHOT} --other-fleet`\n[if] then lock any expelled board out "+
-		"again with `agent expel BOARD`\n[if or] if there is none, replace the old secret with `agent rotate`")
+		"secret anyway, run `agent recover --from {SNAPSHOT} --other-fleet`\n"+lockOutAgain)
 	FolderForeign = cause("folder/other-fleet", "check that you are using the fleet's current profile\n[if] to restore "+
 		"that snapshot anyway, run `agent recover --from {FILE} --other-fleet`")
 	FolderAmbiguous    = cause("folder/ambiguous", "repeat the command with --from, naming the snapshot file that you want")
@@ -154,3 +153,8 @@ var (
 	HistoryUnseen = cause("history/unseen", "try another board, or repeat the command with --revision to choose a "+
 		"revision instead of a time")
 )
+
+// lockOutAgain follows a recovery with an old secret. A rotation would hand the next secret to an expelled board, and
+// `agent expel` needs a board that the fleet knows.
+const lockOutAgain = "[if] to lock expelled boards out again, put a new secret from `agent profile new` into the " +
+	"profile\n[if] then run `agent join --profile FILE --instead` on every board"

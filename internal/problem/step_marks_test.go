@@ -50,7 +50,7 @@ func TestEveryCommandIsHarmlessOrDestructive(t *testing.T) {
 		`(dmesg|du|ping|ss|ip -brief|journalctl -u|systemctl status|dpkg --audit)\b.*`,
 		// These add or repair something, or make their change only when it is safe.
 		`agent (init|card|install|hostname|cert issue|snapshot (save|verify)|profile (apply|set|back)|reboot|upgrade)\b.*`,
-		`agent (rotate|recover --cancel|join --profile FILE|service (install|start|restart)|VERB --profile FILE)`,
+		`agent (rotate|profile new|recover --cancel|join --profile FILE|service (install|start|restart)|VERB --profile FILE)`,
 		`(agent )?etcdctl defrag --cluster`,
 		`etcdctl --endpoints URL --user root snapshot save FILE`,
 		`(chgrp|chmod|chown|install|timedatectl|ip link set lo up|apt clean|dpkg --configure)\b.*`,

@@ -441,7 +441,7 @@ func TestRecover_AllCardsLost_AfterARotation(t *testing.T) {
 	l.Await("the old secret is refused", l.Boards(), outside.HoldsIn("found/waiting"),
 		outside.Reports("recover/file-broken"), outside.Says("old secret", "--other-fleet"))
 	l.Show("with the old profile", b)
-	if said := l.mustRecoverFromFile(b, "--other-fleet"); !strings.Contains(said, "agent expel") {
+	if said := l.mustRecoverFromFile(b, "--other-fleet"); !strings.Contains(said, "lock expelled boards out") {
 		t.Error("nothing says how to lock expelled boards out again")
 	}
 	l.Await("it has the data", l.Boards(), outside.Settled(1, 0))
