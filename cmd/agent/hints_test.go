@@ -60,7 +60,6 @@ var runElsewhere = map[string]struct{ file, words string }{
 	"ip link set lo up": {"integration/scenarios/diagnosis/doctor_test.go", `"ip", "link", "set", "lo", "up"`},
 	"make deb":          {"integration/containers/package_test.go", "packaging/release.sh"},
 
-	"agent upgrade FILE.deb --all":                        {"integration/containers/ssh_install_test.go", "agent upgrade new.deb --all"},
 	"agent upgrade /var/lib/muster-upgrade/muster_%s.deb": {"integration/containers/rollout_probation_test.go", `hint+" --yes"`},
 	"agent card":                    {"integration/containers/cards_day_one_test.go", `"agent card --yes"`},
 	"agent card DIR":                {"cmd/agent/internal/commands/start/card_test.go", `dir, "--yes"`},
