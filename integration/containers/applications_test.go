@@ -79,18 +79,21 @@ func TestApplications(t *testing.T) {
 	r.ledger.Step("end", r.ledger.WakeQuiet)
 }
 
-// TestApplications_AccessControlTurnsOn upgrades a fleet of 0.5.0 in which access control is still off.
+// TestApplications_AccessControlTurnsOn upgrades a fleet of 0.5.0 in which access control is off.
 func TestApplications_AccessControlTurnsOn(t *testing.T) {
 	if !testtier.Measuring() {
 		t.Skip("make applications runs it: its leases of 5 s need an idle machine")
 	}
 	r := foundRoutine(t, releasedVersion)
+	// Debian's Patroni does not start if etcd refuses its login as unnecessary, but one that runs carries on.
+	r.run("agent access on")
+	r.postgres = installPostgres(t, r.ledger, r.all[:3])
+	r.run("agent access off")
 	for _, b := range r.all {
 		must(t, b, "sh", "-c", "agent cert issue app --role app/:rw --for nobody && agent cert issue tool --for nobody")
 		r.ledger.WithCertificate(hostOf(b), "app")
 		r.ledger.WithCertificate(hostOf(b), "tool")
 	}
-	r.postgres = installPostgres(t, r.ledger, r.all[:3])
 	r.postgres.use(r.all[4])
 	r.ledger.Step("start", r.postgres.awaitCycle)
 	r.run("agent etcdctl auth status | grep false")

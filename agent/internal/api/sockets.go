@@ -67,6 +67,7 @@ type daemon interface {
 	control.Starter
 	control.Surveyor
 	control.Tracker
+	control.UploadPreparer
 }
 
 // Serve serves both sockets until ctx ends.

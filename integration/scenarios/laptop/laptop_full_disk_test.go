@@ -31,7 +31,7 @@ func TestLaptop_DiskFillsBetweenTwoFiles(t *testing.T) {
 	withRoomFor(1, ownerNew)
 	o.types(ownerNew, 0, "owner_keys")
 
-	const issue = "agent cert issue web --out small/web $P"
+	const issue = "agent cert issue web --role key:rw --out small/web $P"
 	const asWeb = "(set -a; . small/web/env; agent etcdctl put key value)"
 	withRoomFor(2, issue, "the command again")
 	o.types(issue+" && "+asWeb, 0, "OK")

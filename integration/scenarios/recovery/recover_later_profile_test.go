@@ -41,7 +41,7 @@ func TestRecover_AllCardsLost_JoinOnlyProfile(t *testing.T) {
 	views := l.Await("every board says what to do", l.Boards(), outside.SeesAlive(3), outside.Reports("restore/file"),
 		outside.Advises("agent recover"))
 	l.Show("while nothing is restored", l.Boards()...)
-	l.Must(l.Board(1), "sh", "-c", diagnosis.Command(views[0].Steps(), "agent recover")+" --yes")
+	l.Must(l.Board(1), "sh", "-c", diagnosis.Command(views[0].Steps(), "agent recover --from "+restoreFile)+" --yes")
 	l.mustBeBack()
 	l.Await("the warning ends", l.Boards(), diagnosis.Lacks("restore/file"))
 }

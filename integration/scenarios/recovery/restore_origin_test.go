@@ -48,9 +48,11 @@ func TestRestore_FromAnotherFleetWithTheSameName(t *testing.T) {
 	const namesake = `another fleet that is also named "lab"`
 	mustWarn(f, b, "--check /tmp/lab.db", "")
 	mustWarn(f, b, "--check /tmp/plain.db", "cannot tell whether this data comes from this fleet")
-	mustWarn(f, b, "--check --missing /tmp/other.db", namesake)
+	f.AwaitAnswer(b, "restore --yes /tmp/other.db", 5, namesake)
+	f.MustHold(b, "ours", "yes")
+	mustWarn(f, b, "--check --missing --other-fleet /tmp/other.db", namesake)
 	f.AwaitAnswer(b, "recover --check --replace --from /tmp/other.db", 0, "may come from another fleet")
-	mustWarn(f, b, "--yes /tmp/other.db", namesake)
+	mustWarn(f, b, "--yes --other-fleet /tmp/other.db", namesake)
 	f.MustHold(b, "theirs", "yes")
 	f.MustHold(b, "ours", "")
 }

@@ -69,7 +69,7 @@ func TestUpgrade_TurnsAccessControlOn(t *testing.T) {
 		f.Must(b, "agent", "cert", "issue", "tool", "--out", "/tmp/tool") // a renewal
 		f.AwaitAnswer(b, "access list", 0, "turns on once all members have been upgraded")
 		restart(c.Followers[1])
-		f.AwaitAnswer(b, "access list", 0, "Access control is on", "tool     *      *")
+		f.AwaitAnswer(b, "access list", 0, "Access control is on", "tool * *")
 	})
 	mustBeDenied("web", web)
 	mustBeDenied("metrics", metrics)
