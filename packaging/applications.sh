@@ -1,16 +1,12 @@
 #!/bin/sh
-# applications.sh FOLDER: writes FOLDER/NAME/user-data for each application: its steps inside the common file.
-# PostgreSQL's folder also gets the script that copies a dump to another computer, and muster-replica for older cards.
+# applications.sh FOLDER: writes FOLDER/NAME/user-data, which selects that application on a card that is prepared by hand.
+# PostgreSQL's folder also gets the script that copies a dump to another computer.
 set -eu
 
 from=$(dirname "$0")/applications
-for steps in "$from"/*.sh; do
-	name=$(basename "$steps" .sh)
+for setup in "$from"/*/setup.sh; do
+	name=$(basename "${setup%/*}")
 	mkdir -p "$1/$name"
-	{
-		sed '/@STEPS@/,$d' "$from/user-data"
-		sed -e "/^@MUSTER-REPLICA@\$/{r $from/muster-replica" -e 'd;}' "$steps" | sed 's/^./    &/'
-		sed '1,/@STEPS@/d' "$from/user-data"
-	} | sed "s/@APPLICATION@/$name/g" >"$1/$name/user-data"
+	sed "s/@APPLICATION@/$name/g" "$from/user-data" >"$1/$name/user-data"
 done
-install -m 755 "$from/copy-dump" "$from/muster-replica" "$1/postgresql"
+install -m 755 "$from/copy-dump" "$1/postgresql"

@@ -68,13 +68,25 @@ func testFiles(t *testing.T, deb string) {
 		"/usr/share/muster/needrestart.conf",
 		"/usr/share/muster/prometheus/rules.yaml", "/usr/share/muster/prometheus/dashboard.json",
 	}
+	programs := []string{"/usr/bin/agent", "/usr/lib/muster/setup"}
+	want = append(want, "/usr/lib/systemd/system/muster-setup.service")
+	for source := range strings.FieldsSeq(run(t, nil, "find", "applications", "-type", "f", "-printf", "%P\n")) {
+		if slices.Contains([]string{"copy-dump", "muster-setup.service", "user-data"}, source) {
+			continue
+		}
+		want = append(want, "/usr/lib/muster/"+source)
+		if strings.Contains(source, "/sbin/") {
+			programs = append(programs, "/usr/lib/muster/"+source)
+		}
+	}
 	files := members(t, deb, "fsys-tarfile")
 	for _, name := range want {
 		if len(files[name].text) == 0 {
 			t.Errorf("%s is missing or empty", name)
 		}
 	}
-	links := map[string]string{"/usr/bin/muster": "agent", "/usr/share/man/man8/muster.8.gz": "agent.8.gz"}
+	links := map[string]string{"/usr/bin/muster": "agent", "/usr/share/man/man8/muster.8.gz": "agent.8.gz",
+		"/usr/lib/systemd/system/multi-user.target.wants/muster-setup.service": "../muster-setup.service"}
 	for name, target := range links {
 		if f := files[name]; f.Typeflag != tar.TypeSymlink || f.Linkname != target {
 			t.Errorf("%s is not a link to %s", name, target)
@@ -85,7 +97,7 @@ func testFiles(t *testing.T, deb string) {
 	for name, f := range files {
 		mode := int64(0o644)
 		switch {
-		case f.Typeflag == tar.TypeDir || name == "/usr/bin/agent":
+		case f.Typeflag == tar.TypeDir || slices.Contains(programs, name):
 			mode = 0o755
 		case links[name] != "":
 			mode = 0o777

@@ -181,8 +181,8 @@ func TestReplicaScript(t *testing.T) {
 				run(t, nil, "sh", "-ec", `cd "$0"; mkdir global; `+databaseFixtures[kind], data+suffix)
 			}
 
-			script := strings.NewReplacer("/usr/lib/postgresql/$version", root, "/etc/patroni", root).
-				Replace(read(t, "applications/muster-replica"))
+			script := strings.NewReplacer("/usr/lib/postgresql/$version", root, "/etc/patroni", root,
+				"/run/muster-setup", root+"/run").Replace(read(t, "applications/postgresql/sbin/muster-replica"))
 			cmd := exec.CommandContext(t.Context(), "bash", "-c", script, "muster-replica", cmp.Or(c.verb, "check"), data)
 			cmd.Env = append(strings.Fields(c.environ), "ROOT="+root, "PATH="+root+"/bin:"+os.Getenv("PATH"))
 			if out, err := cmd.CombinedOutput(); (err != nil) != c.fails {
@@ -208,6 +208,9 @@ func TestReplicaScript(t *testing.T) {
 				if got := value(key); got != want {
 					t.Errorf("%s is %q, want %q", key, got, want)
 				}
+			}
+			if chosen := exists(root + "/run/chosen"); chosen != (value(failover) != "") {
+				t.Errorf("the board may be promoted after a restore: %t, but the failover key is %q", chosen, value(failover))
 			}
 			if c.verb != "" || c.fails {
 				return

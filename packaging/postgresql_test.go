@@ -16,23 +16,13 @@ const (
 	dumpedServer = "#!/bin/sh\ncase $* in *system_identifier*) echo ${DATABASE:-1}; exit; esac\necho 'COPY notes FROM stdin;'\n"
 )
 
-// savedByPostgreSQLSetup returns the text of a file that the setup writes on a board.
-func savedByPostgreSQLSetup(t *testing.T, path string) string {
-	t.Helper()
-	found := regexp.MustCompile(`\nsave ` + path + ` .*\n(?s:(.*?)\nEND\n)`).FindStringSubmatch(read(t, "applications/postgresql.sh"))
-	if found == nil {
-		t.Fatalf("the setup does not write %s", path)
-	}
-	return found[1]
-}
-
 // On ext4, etcd's next sync waits for all data that is being flushed, which takes seconds for a whole dump.
 func TestDumpIsSyncedInPieces(t *testing.T) {
 	need(t, "strace")
 	dir := t.TempDir()
 	write(t, dir+"/agent", "#!/bin/sh\n", 0o755)
 	write(t, dir+"/runuser", dumpedServer+"head -c 1000000 /dev/urandom | base64\n", 0o755)
-	script := strings.ReplaceAll(savedByPostgreSQLSetup(t, "/usr/local/sbin/muster-dump"), "/var/backups/postgresql", dir)
+	script := strings.ReplaceAll(read(t, "applications/postgresql/sbin/muster-dump"), "/var/backups/postgresql", dir)
 	run(t, []string{"PATH=" + dir + ":" + os.Getenv("PATH")}, "strace", "-f", "-y", "-s0", "-e", "trace=openat,write",
 		"-o", dir+"/trace", "bash", "-c", script)
 	run(t, nil, "gzip", "-t", dir+"/newest.sql.gz")
@@ -56,7 +46,7 @@ func TestDumpsOfAnotherDatabaseAreKept(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir+"/agent", "#!/bin/sh\n", 0o755)
 	write(t, dir+"/runuser", dumpedServer+"echo row $ROW\n", 0o755)
-	script := strings.ReplaceAll(savedByPostgreSQLSetup(t, "/usr/local/sbin/muster-dump"), "/var/backups/postgresql", dir)
+	script := strings.ReplaceAll(read(t, "applications/postgresql/sbin/muster-dump"), "/var/backups/postgresql", dir)
 	// An older script wrote no identifier.
 	run(t, nil, "sh", "-c", `echo row a | gzip >"$0/newest.sql.gz"`, dir)
 	for _, step := range []struct{ identifier, row, kept string }{
@@ -78,7 +68,7 @@ func TestDumpsOfAnotherDatabaseAreKept(t *testing.T) {
 }
 
 func TestDumpsStartAtDifferentTimes(t *testing.T) {
-	if timer := savedByPostgreSQLSetup(t, "/etc/systemd/system/muster-dump.timer"); !strings.Contains(timer, "\nRandomizedDelaySec=") {
+	if timer := read(t, "applications/postgresql/systemd/muster-dump.timer"); !strings.Contains(timer, "\nRandomizedDelaySec=") {
 		t.Errorf("boards that boot together would dump together:\n%s", timer)
 	}
 }
@@ -89,11 +79,12 @@ func TestCopyDumpKeepsTheLastCopy(t *testing.T) {
 	run(t, nil, "./applications.sh", bin)
 	script, copied := bin+"/postgresql/copy-dump", dir+"/my lab.sql.gz"
 	psql := func(does string) []string {
-		write(t, bin+"/psql", "#!/bin/sh\n"+does, 0o755)
+		write(t, bin+"/psql", "#!/bin/sh\ncase $* in *modification*) echo ${HOURS:-47}; exit; esac\n"+does, 0o755)
 		return []string{"PATH=" + bin + ":" + os.Getenv("PATH")}
 	}
 	run(t, psql("echo first | gzip | base64"), script, copied)
 	fails(t, psql("exit 2"), script, copied)
+	fails(t, append(psql("echo stale | gzip | base64"), "HOURS=48"), script, copied)
 	fails(t, psql("seq 9999 | gzip | head -c 999 | base64"), script, copied)
 	fails(t, psql("echo second | gzip | base64"), script, dir)
 	fails(t, psql("echo second | gzip | base64"), script)

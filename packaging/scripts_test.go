@@ -21,6 +21,7 @@ type host struct {
 	masked  bool           // the unit is masked
 	policy  bool           // there is a policy-rc.d
 	chroot  bool           // dpkg runs with --root and without chroot
+	files   map[string]string
 }
 
 // script runs a maintainer script and returns the calls and what it said.
@@ -31,6 +32,10 @@ func (h host) script(t *testing.T, name string, args ...string) (calls, said str
 	write(t, log, "", 0o644)
 	if h.running {
 		write(t, filepath.Join(h.dir, "run/systemd/system/x"), "", 0o644)
+	}
+	write(t, filepath.Join(h.dir, "etc/hostname"), "", 0o644)
+	for path, text := range h.files {
+		write(t, h.dir+path, text, 0o644)
 	}
 	if h.local {
 		write(t, filepath.Join(h.dir, "etc/systemd/system/muster.service"), "", 0o644)
@@ -54,7 +59,7 @@ func (h host) script(t *testing.T, name string, args ...string) (calls, said str
 		}
 		write(t, filepath.Join(h.dir, "bin", p), text+fmt.Sprintf("exit %d\n", h.exits[p]), 0o755)
 	}
-	text := strings.NewReplacer("/run/systemd/system", h.dir+"/run/systemd/system", "/usr/bin/agent",
+	text := strings.NewReplacer("/run/systemd/", h.dir+"/run/systemd/", "/usr/bin/agent",
 		h.dir+"/bin/agent",
 		"}/etc/", "}"+h.dir+"/etc/", "}/var/", "}"+h.dir+"/var/").Replace(read(t, name))
 	root := ""
@@ -69,6 +74,9 @@ func (h host) script(t *testing.T, name string, args ...string) (calls, said str
 		t.Errorf("%s %q: %v: dpkg would fail", name, args, err)
 	}
 	calls = strings.ReplaceAll(read(t, log), h.dir, "ROOT")
+	if selected, err := os.ReadFile(h.dir + "/etc/muster-application"); err == nil {
+		calls += "selected: " + string(selected)
+	}
 	return calls, strings.ReplaceAll(string(out), h.dir, "ROOT")
 }
 
@@ -85,6 +93,11 @@ func TestMaintainerScripts(t *testing.T) {
 	// Where no systemd makes the state directory, the script does.
 	inImage := strings.Replace(enabled, "deb-systemd-helper", "systemd-tmpfiles --create -\ndeb-systemd-helper", 1)
 	install, upgrade := []string{"configure", ""}, []string{"configure", "1.0"}
+	const (
+		setUp       = "systemctl start --no-block muster-setup.service\n"
+		oldUserData = "      systemd-run --quiet --no-block --unit=muster-setup --description='Set up k3s' \\\n"
+	)
+	with := func(files map[string]string) host { return host{running: true, state: "active", files: files} }
 	for name, c := range map[string]struct {
 		host   host
 		script string
@@ -141,12 +154,23 @@ func TestMaintainerScripts(t *testing.T) {
 			[]string{"abort-upgrade", "2.0"}, reloaded, ""},
 		"a removal given up": {host{running: true, state: "inactive"}, "postinst",
 			[]string{"abort-remove"}, reloaded + "deb-systemd-invoke start muster.service\n", ""},
+		"upgrade with an application": {with(map[string]string{"/etc/muster-application": "k3s\n"}), "postinst", upgrade,
+			asked + setUp + "selected: k3s\n", ""},
+		"upgrade of an old card's database": {with(map[string]string{"/var/lib/muster-setup.done": "",
+			"/etc/postgresql-common/createcluster.d/patroni.conf": ""}), "postinst", upgrade,
+			asked + setUp + "selected: postgresql\n", ""},
+		"upgrade during an old card's setup": {with(map[string]string{"/var/lib/cloud/instance/user-data.txt": oldUserData,
+			"/run/systemd/transient/muster-setup.service": ""}), "postinst", upgrade,
+			asked + "systemctl stop muster-setup.service\nsystemctl reset-failed muster-setup.service\n" +
+				"systemctl --system daemon-reload\n" + setUp + "selected: k3s\n", ""},
+		"upgrade beside the owner's own k3s": {with(map[string]string{"/etc/rancher/k3s/config.yaml.d/muster.yaml": "",
+			"/var/lib/cloud/instance/user-data.txt": "#cloud-config\n"}), "postinst", upgrade, asked, ""},
 		"triggers": {host{running: true}, "postinst", []string{"triggered", "x"}, "", ""},
 
 		"remove, before": {host{running: true}, "prerm", []string{"remove"},
-			"deb-systemd-invoke stop muster.service\n", ""},
+			"deb-systemd-invoke stop muster-setup.service muster.service\n", ""},
 		"remove, before, does not end": {host{running: true, exits: map[string]int{"deb-systemd-invoke": 1}}, "prerm",
-			[]string{"remove"}, "deb-systemd-invoke stop muster.service\n", ""},
+			[]string{"remove"}, "deb-systemd-invoke stop muster-setup.service muster.service\n", ""},
 		"remove without systemd": {host{}, "prerm", []string{"remove"}, "", ""},
 		"remove with DPKG_ROOT":  {host{running: true, chroot: true}, "prerm", []string{"remove"}, "", ""},
 		"a removal of another, before": {host{running: true}, "prerm", []string{"deconfigure", "in-favour", "x", "1"},
