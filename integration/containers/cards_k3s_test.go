@@ -1,6 +1,7 @@
 package containers
 
 import (
+	"os"
 	"strings"
 	"testing"
 
@@ -60,13 +61,20 @@ func TestCardsK3s(t *testing.T) {
 		flash(b)
 	}
 	first, edited := o.boards[0], o.boards[1]
-	// An editor on Windows has added the recipe's login.
+	// The owner's commands have apt to themselves, and later boots run without cloud-init.
+	first.WriteFile(bootFolder+"user-data", []byte("#cloud-config\nruncmd:\n"+
+		"  - systemctl is-active muster-setup >/root/setup\n  - touch /etc/cloud/cloud-init.disabled\n"), 0o644)
+	// This card was prepared by hand, and an editor on Windows has added the recipe's login.
+	edited.must(os.Remove(edited.upper(bootFolder + "muster.application")))
 	login := strings.Split(o.recipe, "```")[1][len("yaml"):]
 	edited.WriteFile(bootFolder+"user-data",
-		[]byte(strings.ReplaceAll(string(onCard(t, edited, bootFolder+"user-data"))+login, "\n", "\r\n")), 0o644)
+		[]byte(strings.ReplaceAll(o.types("cat dist/applications/k3s/user-data")+login, "\n", "\r\n")), 0o644)
 	o.switchOn(o.boards...)
 	const key = `hostname: "lab-{id}"`
 	o.awaitProgress(3, "several boards are called raspberrypi: add "+key)
+	if got := must(t, first, "cat", "/root/setup"); got != "inactive" {
+		t.Errorf("during the owner's runcmd, the setup was %s", got)
+	}
 	must(t, edited, "grep", "ssh-ed25519", "/home/pi/.ssh/authorized_keys")
 
 	o.types("sed -i 's/^#hostname:.*/"+key+"/' kube/muster.yaml", "cp kube/muster.yaml "+cardReader)

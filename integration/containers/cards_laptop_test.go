@@ -33,6 +33,8 @@ func TestCardsFromALaptop(t *testing.T) {
 	}
 
 	left := slices.Clone(o.boards)
+	password := db.password()
+	var gone []string
 	// lose cuts the power of a board for good, and returns its name.
 	lose := func(name string) string {
 		i := slices.Index(cardNames(t, left), name)
@@ -50,6 +52,7 @@ func TestCardsFromALaptop(t *testing.T) {
 			for _, m := range s.Members {
 				if m.Name != s.Leader() {
 					command = strings.Replace(command, "BOARD", lose(m.Name), 1)
+					gone = append(gone, m.Name)
 				}
 			}
 			// Boards that were on a moment ago do not count as gone.
@@ -57,12 +60,15 @@ func TestCardsFromALaptop(t *testing.T) {
 				_, err := o.try(ctx, command+" --check")
 				return err
 			})
+		case strings.Contains(command, "agent forget"):
+			o.awaitStatus("PostgreSQL has no primary")
+			command = strings.Replace(command, "BOARD BOARD", strings.Join(gone, " "), 1)
 		}
 		chore := strings.HasPrefix(command, "agent ")
 		if strings.Contains(command, "--profile") {
 			t.Errorf("the recipe needs --profile: %s", command)
 		}
-		if chore && !strings.Contains(command, "cert issue") {
+		if chore && !strings.Contains(command, "cert issue") && !strings.Contains(command, "agent forget") {
 			agent, _, _ := strings.Cut(command, " && ")
 			command = strings.Replace(command, agent, agent+" --yes", 1)
 		}
@@ -72,7 +78,10 @@ func TestCardsFromALaptop(t *testing.T) {
 			}
 		}
 		o.orders(command)
-		if chore {
+		if strings.Contains(command, "agent expel") {
+			db.awaitNewPassword(password)
+		}
+		if chore && !strings.Contains(command, "agent recover") {
 			db.add("after "+strings.Join(strings.Fields(command)[1:3], " "), len(left)-1)
 		}
 	}

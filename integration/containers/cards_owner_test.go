@@ -133,14 +133,50 @@ func (o *cardOwner) prepare(commands []string) {
 func (o *cardOwner) preparePostgreSQL(edits ...string) (*packageSource, *notes) {
 	typed := o.commands(cardsSetup)
 	o.prepare(slices.Insert(slices.Clone(typed[:len(typed)-1]), len(typed)-2, edits...))
-	source := servePackages(o.t, o.fleet, stockSystem,
-		strings.Fields(o.types("sed -n 's/^ *install_packages //p' "+cardReader+"user-data")))
+	source := servePostgreSQL(o.t, o.fleet.lab, stockSystem)
 	for _, b := range o.boards {
 		o.flash(b)
 	}
 	firstWrite := typed[len(typed)-1]
 	psql, _, _ := strings.Cut(firstWrite, " -c ")
 	return source, &notes{owner: *o, firstWrite: firstWrite, psql: psql}
+}
+
+// servePostgreSQL serves the packages that the setup installs.
+func servePostgreSQL(t *testing.T, lab *boards.Lab, over debian) *packageSource {
+	t.Helper()
+	script, err := os.ReadFile("../../packaging/applications/postgresql/setup.sh")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, list, _ := strings.Cut(string(script), "install_packages ")
+	list, _, _ = strings.Cut(list, "\n")
+	return servePackages(t, lab, over, strings.Fields(list))
+}
+
+// copyUserData gives cards the user-data that a release offered for PostgreSQL, in place of the application's name.
+func copyUserData(t *testing.T, release string, to ...*Board) {
+	t.Helper()
+	dir := t.TempDir()
+	if err := sh(`git -C ../.. archive "$1" packaging | tar -xC "$2" && "$2/packaging/applications.sh" "$2"`, release,
+		dir); err != nil {
+		t.Fatal(err)
+	}
+	for _, b := range to {
+		b.CopyFile(bootFolder+"user-data", filepath.Join(dir, "postgresql/user-data"), 0o644)
+		b.must(os.RemoveAll(b.upper(bootFolder + "muster.application")))
+	}
+}
+
+// awaitStatus waits until the laptop's status matches a pattern of grep.
+func (o cardOwner) awaitStatus(pattern string) {
+	o.t.Helper()
+	var status string
+	outside.Eventually(o.t, "the status says "+pattern, takeOver, func(ctx context.Context) (err error) {
+		status, err = o.try(ctx, "agent status >status || true; cat status; grep -q '"+pattern+"' status")
+		return err
+	})
+	o.t.Log(status)
 }
 
 // switchOn boots the boards together, because a boot may wait for the quorum.

@@ -77,11 +77,19 @@ func TestCardsPostgreSQLDump(t *testing.T) {
 
 	b.WriteFile("/usr/local/bin/df", []byte("#!/bin/sh\necho size avail; echo 16000000 16000000\n"), 0o755)
 	dump("not saved: the dump needs more than the 1000000 bytes")
+	must(t, b, "touch", "--date=90 days ago", dumpDir+"newest.sql.gz")
+	o.awaitStatus("90 days old, and the last attempt was not saved: the dump needs more")
+	if _, err := o.try(t.Context(), strings.Join(append(saved, o.commands("Copy a dump")...), "\n")); err == nil ||
+		!strings.Contains(err.Error(), "newest dump is 90 days old") {
+		t.Errorf("copying a stale dump gives %v", err)
+	}
+	o.types("PGSERVICEFILE=pg/pg_service.conf pg_dumpall -d service=main | grep -q '^COPY public.notes'") // the hint
 	must(t, b, "rm", "/usr/local/bin/df")
 	unchanged("a dump that is too large", good)
 	o.types(db.command("TRUNCATE notes"))
 	dump("not saved: the databases have no rows")
 	unchanged("an empty database", good)
+	o.awaitStatus("^All is well")
 	db.add("in an emptied table", 0)
 	dump("saved")
 	small := dumps()

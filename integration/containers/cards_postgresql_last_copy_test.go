@@ -3,7 +3,6 @@ package containers
 import (
 	"context"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -24,7 +23,7 @@ exec /usr/lib/postgresql/*/bin/pg_basebackup --checkpoint=fast "$@"
 	invalidSlots = "SELECT count(*) FROM pg_replication_slots WHERE invalidation_reason IS NOT NULL"
 )
 
-// TestCardsPostgreSQLLastCopy starts with two cards of 0.4.0 and a new one, and updates the old ones as the recipe says.
+// TestCardsPostgreSQLLastCopy starts with a new card, and two that have the user-data of 0.4.0 beside today's package.
 // Then it loses the primary twice while a replica is copying, and follows the recipe to get the rows back.
 func TestCardsPostgreSQLLastCopy(t *testing.T) {
 	testtier.Long(t)
@@ -37,10 +36,6 @@ func TestCardsPostgreSQLLastCopy(t *testing.T) {
 	o.mixCards(o.boards[:2], o.boards[2])
 	o.types(db.firstWrite)
 	db.add("on old and new cards", 2)
-	for _, b := range o.boards[:2] {
-		b.CopyFile("/root/muster-replica", o.laptop.upper("/root/dist/applications/postgresql/muster-replica"), 0o644)
-		must(t, b, "sh", "-ec", "cd /root; "+o.commands("Update the script on older SD cards")[0])
-	}
 	for _, b := range o.boards {
 		must(t, b, "sh", "-ec", `sed -i 's/sleep 45/sleep 8/' /etc/systemd/system/muster-replica.service
 systemctl daemon-reload; systemctl restart muster-replica`)
@@ -68,7 +63,7 @@ systemctl daemon-reload; systemctl restart muster-replica`)
 		o.awaitReport(b, "there is no primary. This board has the database up to position ")
 	}
 	outside.Eventually(t, "Patroni refuses to promote the replica that waits", takeOver, func(ctx context.Context) error {
-		_, err := try(ctx, second, "journalctl", "--unit=patroni", "--grep=exceeds maximum replication lag")
+		_, err := try(ctx, second, "journalctl", "--unit=patroni", "--since=-10s", "--grep=not the healthiest node")
 		return err
 	})
 	must(t, second, "rm", slowCopies)
@@ -123,16 +118,12 @@ systemctl daemon-reload; systemctl restart muster-replica`)
 	o.awaitReport(first, "is not the fleet's current one in "+directories[first]+".kept")
 }
 
-// mixCards sets up the old boards with the user-data of 0.4.0, which records no version. The late board then finds that it
+// mixCards sets up the old boards with the user-data of 0.4.0, whose setup the package replaces. The late board then finds that it
 // has another major version, and joins when it has the right one.
 func (o cardOwner) mixCards(old []*Board, late *Board) {
 	t := o.t
 	t.Helper()
-	dir := t.TempDir()
-	late.must(sh(`git -C ../.. archive "$1" packaging | tar -xC "$2" && "$2/packaging/applications.sh" "$2"`, deletingRelease, dir))
-	for _, b := range old {
-		b.CopyFile(bootFolder+"user-data", filepath.Join(dir, "postgresql/user-data"), 0o644)
-	}
+	copyUserData(t, deletingRelease, old...)
 	late.WriteFile("/usr/local/bin/apt-get", []byte(`#!/bin/sh
 /usr/bin/apt-get "$@" || exit
 [ -e /etc/init.d/patroni ] || exit 0
@@ -143,6 +134,7 @@ rm "$0"; mkdir /usr/lib/postgresql/99
 	o.awaitProgress(len(old), setupFinished)
 	must(t, late, "touch", "/dev/shm/go")
 	o.awaitProgress(1, "this card has PostgreSQL 99 and the fleet has "+must(t, old[0], "ls", "/usr/lib/postgresql"))
+	o.awaitStatus("setup has stopped")
 	if got, want := o.types("agent etcdctl get --print-value-only /cards/postgresql/version"),
 		must(t, old[0], "ls", "/usr/lib/postgresql"); got != want {
 		t.Errorf("the recorded version is %q, want %q", got, want)

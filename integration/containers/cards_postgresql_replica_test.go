@@ -35,13 +35,6 @@ func TestCardsPostgreSQLStaleReplica(t *testing.T) {
 	o.types(db.firstWrite)
 	db.add("on three boards", 2)
 	db.await("the WAL is bounded", "SELECT setting FROM pg_settings WHERE name = 'max_slot_wal_keep_size'", 1024)
-	status := func(what, pattern string) {
-		t.Helper()
-		outside.Eventually(t, what, takeOver, func(ctx context.Context) error {
-			_, err := o.try(ctx, "agent status | tee /dev/stderr | grep '"+pattern+"'")
-			return err
-		})
-	}
 
 	primary := db.primary()
 	replica := o.boards[(slices.Index(o.boards, primary)+1)%3]
@@ -56,7 +49,7 @@ func TestCardsPostgreSQLStaleReplica(t *testing.T) {
 		_, err := try(ctx, replica, "pg_isready")
 		return err
 	})
-	status("the stale replica is reported", "started to fail")
+	o.awaitStatus("started to fail")
 	_, _ = try(t.Context(), replica, "systemctl", "start", "muster-dump")
 	if got := o.types(o.commands("Backups")[0]); !strings.Contains(got, "far behind the primary") {
 		t.Errorf("the stale replica reports the dump %q", got)
@@ -81,7 +74,7 @@ func TestCardsPostgreSQLStaleReplica(t *testing.T) {
 		t.Logf("Patroni on the former primary:\n%s", text)
 	}()
 	db.add("after the former primary has copied the database", 2)
-	status("the warning ends", "^All is well")
+	o.awaitStatus("^All is well")
 	outside.Eventually(t, "the old database is removed", takeOver, func(ctx context.Context) error {
 		_, err := try(ctx, replica, "sh", "-c", "! ls -d /var/lib/postgresql/*/patroni.stale")
 		return err

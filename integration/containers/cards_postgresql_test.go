@@ -58,6 +58,7 @@ func TestCardsPostgreSQL(t *testing.T) {
 	o.switchOn(early[0])
 	o.switchOn(early[1:]...)
 	o.awaitProgress(3, packageSourceAddress)
+	o.awaitStatus("setup keeps failing")
 	source.down.Store(false)
 	founder := awaitHeld(t, early...)
 	o.awaitProgress(2, "waiting for "+cardNames(t, []*Board{founder})[0]+" to create the database")
@@ -128,7 +129,7 @@ func TestCardsPostgreSQL(t *testing.T) {
 	if now := cardNames(t, o.boards); !slices.Equal(now, names) {
 		t.Errorf("the boards were called %q, and now %q", names, now)
 	}
-	password := regexp.MustCompile(`password=(\w{32})`).FindStringSubmatch(o.types(fetchService))[1]
+	password := db.password()
 	for _, b := range o.boards {
 		mustHide(t, b, password, secretOf([]byte(o.types("cat pg/muster.yaml"))), "password of the etcd user root")
 	}
@@ -144,6 +145,7 @@ func TestCardsPostgreSQL(t *testing.T) {
 	}
 	must(t, rest[0], "agent", "profile", "show", "--full", "--out", "/root/new.yaml")
 	o.laptop.WriteFile("/root/pg/muster.yaml", onCard(t, rest[0], "/root/new.yaml"), 0o600)
+	db.awaitNewPassword(password)
 	db.awaitListed(rest)
 	db.add("after the primary was expelled", 2)
 }
@@ -224,9 +226,45 @@ func (n *notes) await(what, query string, want int) {
 	})
 }
 
+var servicePassword = regexp.MustCompile(`password=(\w{32})`)
+
+func (n *notes) password() string {
+	return servicePassword.FindStringSubmatch(n.owner.types(fetchService))[1]
+}
+
+// awaitNewPassword waits until the service file has another password, and the primary has ended the old sessions.
+func (n *notes) awaitNewPassword(old string) {
+	n.owner.t.Helper()
+	outside.Eventually(n.owner.t, "the password is replaced", takeOver, func(ctx context.Context) error {
+		_, err := n.owner.try(ctx, fetchService+" >service; grep -q password= service; ! grep -q "+old+" service")
+		return err
+	})
+	n.await("the new password works", "SELECT count(*) FROM pg_stat_file('/var/lib/muster-setup/locked-out')", 1)
+}
+
 func (n *notes) primary() *Board {
 	address := n.owner.types(n.command("SELECT inet_server_addr()"))
 	return n.owner.boards[slices.IndexFunc(n.owner.boards, func(b *Board) bool { return b.Address() == address })]
+}
+
+// awaitSynchronous returns the replica that Patroni would promote, once there is one.
+func (n *notes) awaitSynchronous() (replica *Board) {
+	o := n.owner
+	o.t.Helper()
+	outside.Eventually(o.t, "a replica is synchronous", takeOver, func(ctx context.Context) error {
+		name, err := o.try(ctx, n.command("SELECT application_name FROM pg_stat_replication WHERE sync_state = 'sync'"))
+		if err != nil {
+			return err
+		}
+		at := slices.Index(cardNames(o.t, o.boards), name)
+		if at < 0 {
+			return fmt.Errorf("the primary names %q", name)
+		}
+		replica = o.boards[at]
+		_, err = o.try(ctx, "agent etcdctl get /service/main/sync | grep 'sync_standby.: *."+name+"'")
+		return err
+	})
+	return replica
 }
 
 // awaitListed waits until both services of the service file name just these boards, and the primary first. Then it
@@ -288,6 +326,7 @@ func (n *notes) failOver() *Board {
 	client("a waiting session has ended", "psql service=main -c 'SELECT pg_sleep(1000)'", connectionLost)
 	client("a sending session has ended", "while echo 'SELECT 1;'; do sleep 0.2; done | psql service=main", connectionLost)
 	n.await("two sessions", "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'client'", 2)
+	n.awaitSynchronous()
 	eventually(o.t, "Patroni has the primary's address", func(ctx context.Context) error {
 		_, err := o.try(ctx, "agent etcdctl get --prefix /service/main/members/ | grep -F //"+
 			primary.Address()+":8008")

@@ -42,7 +42,7 @@ type packageSource struct {
 	down atomic.Bool
 }
 
-func servePackages(t *testing.T, f *Fleet, over debian, packages []string) *packageSource {
+func servePackages(t *testing.T, lab *boards.Lab, over debian, packages []string) *packageSource {
 	t.Helper()
 	boards.Require(t, map[string]string{"apt-ftparchive": "apt-utils"})
 	dir := filepath.Join(cacheDir,
@@ -65,7 +65,7 @@ func servePackages(t *testing.T, f *Fleet, over debian, packages []string) *pack
 			}
 			files.ServeHTTP(w, r)
 		})}}
-	if err := f.lab.AtSwitch(func() (err error) {
+	if err := lab.AtSwitch(func() (err error) {
 		server.Listener, err = net.Listen("tcp", packageSourceAddress)
 		return err
 	}); err != nil {

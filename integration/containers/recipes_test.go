@@ -213,7 +213,7 @@ func showPrograms(t *testing.T, all []*Board) {
 	for _, b := range all {
 		text, errs, _ := b.Exec(ctx, "journalctl", "--no-pager", "--lines=40", "--unit=patroni", "--unit=coredns",
 			"--unit=kube-apiserver", "--unit=prometheus*", "--unit=*-worker", "--unit=podman-restart",
-			"--unit=muster-export", "--unit=muster-setup")
+			"--unit=muster-export", "--unit=muster-setup", "--unit=muster-postgresql")
 		t.Logf("board %d, its programs:\n%s%s", b.Index, text, errs)
 	}
 }

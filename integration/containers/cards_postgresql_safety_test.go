@@ -1,0 +1,290 @@
+package containers
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"muster/integration/outside"
+	"muster/internal/testbuild"
+	"muster/internal/testtier"
+)
+
+var commitCost = flag.Bool("commit-cost", false, "TestCardsPostgreSQLUpgrade also measures synchronous commits")
+
+// numberWriter commits numbers until the file stop exists, and notes each one that the server has confirmed.
+const numberWriter = `rm -f stop; n=$(tail -n 1 tried 2>/dev/null || echo 0)
+until [ -e stop ]; do
+  n=$((n + 1)); echo $n >tried
+  if PGSERVICEFILE=pg/pg_service.conf psql service=main -qc "INSERT INTO numbers VALUES ($n)"; then echo $n >>confirmed; fi
+  sleep 0.3
+done`
+
+// TestCardsPostgreSQLUpgrade upgrades a fleet that was made from the cards of the last release, and then tries all that
+// lost rows or let an expelled board in.
+func TestCardsPostgreSQLUpgrade(t *testing.T) {
+	testtier.Long(t)
+	oldPackage := debPath(t, releasedVersion)
+	o := newCardOwner(t, 4)
+	o.types("cp dist/card-*/muster.deb new.deb")
+	o.laptop.CopyFile("/root/old.deb", oldPackage, 0o644)
+	// The cards get the last release's package, and then its user-data.
+	_, db := o.preparePostgreSQL("sed -i 's/#healthy_for: auto/healthy_for: 2s/' pg/muster.yaml",
+		"cp old.deb dist/card-*/muster.deb; rm pg/muster.yaml.application")
+	copyUserData(t, testbuild.LastRelease, o.boards...)
+	o.switchOn(o.boards...)
+	o.awaitProgress(4, setupFinished)
+	o.types(db.firstWrite, db.command("CREATE TABLE numbers (n int PRIMARY KEY)"))
+	db.add("on the last release", 3)
+	db.awaitListed(o.boards)
+
+	db.upgradeUnderWrites()
+	if *commitCost {
+		db.measureCommits()
+	}
+	db.cutOffWithAClient()
+	db.bringBackAnOldSnapshot("agent restore old.db --yes", false)
+	db.bringBackAnOldSnapshot("agent recover --replace --from old.db --yes", true)
+	rest := db.expelTheSynchronousReplica()
+	db.promoteByHand(rest)
+
+	for _, b := range rest {
+		b.CopyFile("/root/old.deb", oldPackage, 0o644)
+		must(t, b, "dpkg", "--install", "/root/old.deb")
+	}
+	awaitUpgraded(t, releasedVersion, rest...)
+	db.awaitSynchronous()
+	primary := db.primary()
+	must(t, primary, "systemctl", "stop", "patroni")
+	db.add("after a failover on the last release", 1)
+	must(t, primary, "systemctl", "start", "patroni")
+	db.add("after a restart on the last release", 2)
+}
+
+func (n *notes) startWriter() {
+	n.owner.types("systemd-run --quiet --unit=writer --same-dir bash -c '" + numberWriter + "'")
+	n.awaitConfirmations()
+}
+
+func (n *notes) awaitConfirmations() {
+	o := n.owner
+	before := o.types("touch confirmed; wc -l <confirmed")
+	outside.Eventually(o.t, "the writer gets confirmations", takeOver, func(ctx context.Context) error {
+		_, err := o.try(ctx, "test $(wc -l <confirmed) -gt $(("+before+" + 5))")
+		return err
+	})
+}
+
+// stopWriter wants every confirmed number in the database.
+func (n *notes) stopWriter() {
+	o := n.owner
+	o.t.Helper()
+	n.awaitConfirmations()
+	o.types("touch stop; while systemctl --quiet is-active writer; do sleep 0.2; done")
+	if lost := o.types(n.command("SELECT n FROM numbers")+" | sort >stored", "sort confirmed | comm -23 - stored"); lost != "" {
+		o.t.Fatalf("these confirmed rows are lost: %v", strings.Fields(lost))
+	}
+	o.t.Log("confirmed and tried:", o.types("echo $(wc -l <confirmed) $(cat tried)"))
+}
+
+func (n *notes) upgradeUnderWrites() {
+	o, t := n.owner, n.owner.t
+	const (
+		plain  = "PGSERVICEFILE=pg/pg_service.conf psql 'service=main sslmode=disable' -c ''"
+		server = "SELECT inet_server_addr(), pg_postmaster_start_time(), timeline_id FROM pg_control_checkpoint()"
+		timer  = "/etc/systemd/system/muster-dump.timer"
+	)
+	o.types(plain)
+	before, edited := o.types(n.command(server)), o.boards[0]
+	must(t, edited, "sed", "-i", "s/=30min/=20min/", timer)
+	n.startWriter()
+	o.orders("agent upgrade new.deb --all --from old.deb --yes")
+	n.awaitSynchronous()
+	n.await("the replicas use TLS", "SELECT count(*) FROM pg_stat_replication JOIN pg_stat_ssl USING (pid) WHERE ssl", 3)
+	for _, b := range o.boards {
+		must(t, b, "diff", "/usr/lib/muster/postgresql/sbin/muster-replica", "/usr/local/sbin")
+		awaitPrinted(t, b, "grep -o channel_binding /etc/patroni/config.yml", "channel_binding")
+	}
+	n.stopWriter()
+	if after := o.types(n.command(server)); after != before {
+		t.Errorf("the primary was %s, and is now %s", before, after)
+	}
+	if confirmed := strings.Fields(o.types("wc -l <confirmed; cat tried")); confirmed[0] != confirmed[1] {
+		t.Errorf("of %s writes during the upgrade, %s succeeded", confirmed[1], confirmed[0])
+	}
+	if _, err := o.try(t.Context(), plain); err == nil || !strings.Contains(err.Error(), "no encryption") {
+		t.Errorf("a connection without TLS gives %v", err)
+	}
+	o.types(fetchService + " | grep -x channel_binding=require")
+
+	o.awaitStatus("did not update edited files")
+	must(t, edited, "sh", "-ec", "grep =20min "+timer+"; rm "+timer+".new; systemctl start muster-setup")
+	o.awaitStatus("^All is well")
+	n.awaitListed(o.boards)
+	n.add("after the upgrade", 3)
+}
+
+// measureCommits compares pgbench's commits with those that do not wait for the replica, and times the replica's loss.
+func (n *notes) measureCommits() {
+	o := n.owner
+	replica, primary := n.awaitSynchronous(), n.primary()
+	client := o.boards[slices.IndexFunc(o.boards, func(b *Board) bool { return b != replica && b != primary })]
+	o.types(n.command("CREATE TABLE load (n int)"))
+	for _, clients := range []int{1, 8} {
+		for range 3 {
+			for _, commit := range []string{"local", "on"} {
+				o.t.Logf("%d clients, synchronous_commit=%s: %s", clients, commit, must(o.t, client, "bash", "-ec", fmt.Sprintf(
+					`%s >/root/service; PGSERVICEFILE=/root/service PGOPTIONS='-c synchronous_commit=%s' pgbench service=main \
+					-n -T 5 -c %d -f <(echo 'INSERT INTO load VALUES (1)') | grep ^tps`, fetchService, commit, clients)))
+			}
+		}
+	}
+	o.types(n.command("DROP TABLE load"))
+	for range 3 {
+		n.add("before the synchronous replica is lost", 3)
+		replica = n.awaitSynchronous()
+		replica.wired.Unplug()
+		o.t.Log("a commit after the loss of the synchronous replica:", o.types("TIMEFORMAT='%R s'",
+			"{ time PGSERVICEFILE=pg/pg_service.conf psql service=main -qc \"INSERT INTO notes VALUES ('')\"; } 2>&1"))
+		n.written++
+		replica.wired.Plug()
+		o.status()
+	}
+}
+
+// cutOffWithAClient leaves the primary with the writer, until the other boards have a new one.
+func (n *notes) cutOffWithAClient() {
+	o := n.owner
+	replica, primary := n.awaitSynchronous(), n.primary()
+	n.startWriter()
+	o.fleet.lab.Split(primary.Index, o.laptop.Index)
+	n.awaitRole(replica, "f")
+	o.fleet.lab.Heal()
+	n.stopWriter()
+	n.add("after the primary was cut off", 3)
+}
+
+// awaitRole waits until the board's database runs, and says this of being in recovery.
+func (n *notes) awaitRole(b *Board, inRecovery string) {
+	n.owner.t.Helper()
+	awaitPrinted(n.owner.t, b, "runuser -u postgres -- psql -Atc 'SELECT pg_is_in_recovery()' 2>&1 || true", "^"+inRecovery+"\n")
+}
+
+// leaveOnlyAnOutdatedReplica stops Patroni on all boards, and returns a replica that lacks the last note. The snapshot
+// old.db names it as the synchronous one.
+func (n *notes) leaveOnlyAnOutdatedReplica(all []*Board) (outdated *Board) {
+	o := n.owner
+	outdated, primary := n.awaitSynchronous(), n.primary()
+	o.types("rm -f old.db; agent snapshot save old.db")
+	must(o.t, outdated, "systemctl", "stop", "patroni")
+	n.awaitSynchronous()
+	n.add("while a replica is off", len(all)-2)
+	for _, b := range all {
+		if b != primary {
+			must(o.t, b, "systemctl", "stop", "patroni")
+		}
+	}
+	n.add("while all replicas are off", 0)
+	eventually(o.t, "the seal has the last change", func(ctx context.Context) error {
+		_, err := o.try(ctx, `revision=$(agent etcdctl get /service/main/sync -w fields | sed -n 's/"ModRevision" : //p')
+agent etcdctl get /service/main/muster-seal | grep " $revision "`)
+		return err
+	})
+	must(o.t, primary, "systemctl", "stop", "patroni")
+	return outdated
+}
+
+// bringBackAnOldSnapshot wants no primary until the board with all rows is back, or the owner has given up the others.
+func (n *notes) bringBackAnOldSnapshot(command string, loseOne bool) {
+	o := n.owner
+	primary := n.primary()
+	outdated := n.leaveOnlyAnOutdatedReplica(o.boards)
+	on := slices.Clone(o.boards)
+	lost := on[slices.IndexFunc(on, func(b *Board) bool { return b != primary && b != outdated })]
+	if loseOne {
+		lost.PowerCut()
+		on = slices.DeleteFunc(on, func(b *Board) bool { return b == lost })
+		command += " --gone " + cardNames(o.t, []*Board{lost})[0]
+		outside.Eventually(o.t, "a recovery is possible", takeOver, func(ctx context.Context) error {
+			_, err := o.try(ctx, strings.Replace(command, "--yes", "--check", 1))
+			return err
+		})
+	}
+	o.orders(command)
+	must(o.t, outdated, "systemctl", "start", "patroni")
+	o.awaitStatus("PostgreSQL has no primary")
+	awaitPrinted(o.t, outdated, "cat /run/muster-setup/primary", cardNames(o.t, []*Board{primary})[0])
+	n.awaitRole(outdated, "t")
+	for _, b := range on {
+		must(o.t, b, "systemctl", "start", "patroni")
+	}
+	if loseOne {
+		o.orders("agent forget " + cardNames(o.t, []*Board{lost})[0])
+		n.add("after a board was forgotten", 2)
+		o.switchOn(lost)
+	}
+	n.add("after "+strings.Fields(command)[1], 3)
+	eventually(o.t, "the warning ends", func(ctx context.Context) error {
+		_, err := o.try(ctx, "agent status -o json >status; ! grep postgresql/primary status")
+		return err
+	})
+}
+
+func (n *notes) expelTheSynchronousReplica() (rest []*Board) {
+	o, t := n.owner, n.owner.t
+	expelled, old := n.awaitSynchronous(), n.password()
+	rest = slices.DeleteFunc(slices.Clone(o.boards), func(b *Board) bool { return b == expelled })
+	o.types("rm old.db; agent snapshot save old.db")
+	thief := func(b *Board) string { return "PGPASSWORD=" + old + " psql -U postgres -h " + b.Address() }
+	for _, b := range rest {
+		must(t, expelled, "systemd-run", fmt.Sprint("--unit=thief", b.Index), "sh", "-c", thief(b)+" -c 'SELECT pg_sleep(1000)'")
+		awaitPrinted(t, b, `runuser -u postgres -- psql -Atc "SELECT query FROM pg_stat_activity WHERE client_addr IS NOT NULL"`,
+			"pg_sleep")
+	}
+	mustContain(t, o.types("agent expel --yes "+cardNames(t, []*Board{expelled})[0]+" 2>&1"), "/cards/postgresql/service")
+	n.awaitNewPassword(old)
+	n.add("after the expulsion", 2)
+	for _, b := range rest {
+		awaitPrinted(t, expelled, fmt.Sprint("systemctl show --value --property=ActiveState thief", b.Index), "^failed")
+		fails(t, expelled, 2, []string{"password authentication failed"}, "sh", "-c", thief(b)+" -c ''")
+	}
+	if got := must(t, expelled, "runuser", "-u", "postgres", "--", "psql", "-Atc",
+		"SELECT count(*) FROM notes WHERE note = 'after the expulsion'"); got != "0" {
+		t.Errorf("the expelled board has %s new rows", got)
+	}
+	expelled.PowerCut()
+
+	current := n.password()
+	o.orders("agent restore old.db --yes")
+	n.awaitNewPassword(old)
+	if n.password() != current {
+		t.Error("a restore has changed the password, so clients need the service file again")
+	}
+	n.add("after a restore of the old passwords", 2)
+	return rest
+}
+
+// promoteByHand follows the recipe after the loss of the primary and its synchronous replica.
+func (n *notes) promoteByHand(all []*Board) {
+	o := n.owner
+	replica, primary := n.awaitSynchronous(), n.primary()
+	last := all[slices.IndexFunc(all, func(b *Board) bool { return b != replica && b != primary })]
+	n.add("before both are lost", 2)
+	// etcd keeps running, because only three boards are left.
+	for _, b := range []*Board{replica, primary} {
+		must(o.t, b, "systemctl", "kill", "--signal=STOP", "patroni")
+	}
+	for _, b := range []*Board{replica, primary} {
+		must(o.t, b, "sh", "-c", "systemctl kill --signal=KILL patroni; systemctl stop patroni")
+	}
+	o.awaitReport(last, "there is no primary")
+	o.types(strings.Replace(o.commands("If the primary is lost")[1], "BOARD", cardNames(o.t, []*Board{last})[0], 1))
+	n.add("on the board that the owner chose", 0)
+	for _, b := range all {
+		must(o.t, b, "systemctl", "start", "patroni")
+	}
+	n.add("after the lost boards have returned", 2)
+}
