@@ -79,7 +79,8 @@ func TestInstallOverSSH_Mishaps(t *testing.T) {
 		"come from the running fleet, and differ from your profile: rollout.healthy_for")
 
 	other := fmt.Sprintf("agent install pi%d --profile other.yaml --yes", standby.Index)
-	o.types("agent init --boards 1 --cluster other --application postgresql --out other.yaml")
+	mustContain(t, o.types("agent init --boards 1 --cluster other --application postgresql --out other.yaml"),
+		"agent install HOST")
 	o.fails(5, other, `belongs to cluster "lab"`, "move /var/lib/muster and /etc/muster/profile.yaml elsewhere")
 	must(t, standby, "systemctl", "stop", "muster")
 	o.fails(5, other, `belongs to cluster "lab"`)
@@ -89,7 +90,7 @@ func TestInstallOverSSH_Mishaps(t *testing.T) {
 	o.fails(5, other+" --package old.deb", "too old to set up postgresql")
 	mustContain(t, o.types(other), "The board has its role in cluster other", "The setup of postgresql continues")
 	must(t, standby, "grep", "-x", "postgresql", "/etc/muster-application")
-	awaitShell(t, standby, "agent etcdctl get --prefix /cards/progress/ | grep .")
+	awaitShell(t, standby, "systemctl show --property=ActiveState --value muster-setup | grep ^activ")
 	mustContain(t, o.types(other), nothingToDo)
 }
 

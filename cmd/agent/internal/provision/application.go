@@ -20,7 +20,7 @@ import (
 	"muster/profiles"
 )
 
-// applications are those that an SD card can set up, with the settings that their recipes need in a new profile.
+// applications are those that the package can set up, with the settings that their recipes need in a new profile.
 var applications = map[string]func(*profiles.NewOptions){
 	// Rollouts wait until Patroni's member has caught up.
 	"postgresql": func(o *profiles.NewOptions) { o.Checks = []string{"http://127.0.0.1:8008/read-only?lag=100MB"} },
@@ -28,7 +28,7 @@ var applications = map[string]func(*profiles.NewOptions){
 	"k3s": func(o *profiles.NewOptions) { o.GossipPort = 7947 },
 }
 
-// CheckApplication fails unless an SD card can set up the application.
+// CheckApplication fails unless Muster can set up the application.
 func CheckApplication(name string) error {
 	if applications[name] != nil {
 		return nil
@@ -73,7 +73,7 @@ func Application(a *cli.App) (string, error) {
 	return name, nil
 }
 
-// RememberApplication records the application beside the laptop's profile, so that later SD cards get it too.
+// RememberApplication records the application beside the laptop's profile, so that later boards get it too.
 func RememberApplication(a *cli.App, name string) error {
 	profile := a.Laptop.ProfileFlag.Text
 	if !isFile(profile) {

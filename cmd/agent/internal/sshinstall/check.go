@@ -254,7 +254,10 @@ func describe(f facts, w work) string {
 	if len(steps) == 0 {
 		return "nothing to do, it already belongs to the fleet and runs Muster " + f.version
 	}
-	return strings.Join(steps, ", and ")
+	if last := len(steps) - 1; last > 0 {
+		steps[last] = "and " + steps[last]
+	}
+	return strings.Join(steps, ", ")
 }
 
 // cautions are what the user should know about a host, although the installation will work.

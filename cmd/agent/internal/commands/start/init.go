@@ -58,7 +58,7 @@ already run.`,
 	o.key.AddFlags(f)
 	f.Var(&o.out, "out", "write the profile to `FILE` (default: $MUSTER_PROFILE, then ~/.config/muster/profile.yaml)")
 	f.StringVar(&o.application, "application", "",
-		"prepare the fleet for the application `NAME`, postgresql or k3s, which \"agent card\" then sets up")
+		"prepare the fleet for the application `NAME`, postgresql or k3s, which new boards then set up")
 	return cmd
 }
 
@@ -244,9 +244,7 @@ func (g *Group) initSummary(o initOptions, path string, p *profiles.Profile, isN
 		lines = append(lines, "This is not your default profile, so select it in each new terminal:",
 			"  export "+profilefile.Variable+"="+quote.Text(quote.Shell(absolute)))
 	}
-	lines = append(lines, "Next, flash an SD card, insert it again, and run this once for each card:", "  agent card")
-	if o.application == "" { // only an SD card can set an application up
-		lines = append(lines, "Or, for boards that already run and accept your ssh login:", "  agent install HOST...")
-	}
+	lines = append(lines, "Next, flash an SD card, insert it again, and run this once for each card:", "  agent card",
+		"Or, for boards that already run and accept your ssh login:", "  agent install HOST...")
 	return strings.Join(lines, "\n")
 }
