@@ -162,12 +162,22 @@ func (c *Client) LeaseTime(ctx context.Context, id int64) (time.Duration, error)
 // EnsureLease grants a lease with this ID, unless the cluster has it.
 func (c *Client) EnsureLease(ctx context.Context, id int64, ttl time.Duration) error {
 	lease := clientv3.LeaseID(id)
-	here, err := c.lease(ctx, lease)
-	if err == nil && here.TTL <= 0 {
-		err = c.newLease(ctx, lease, ttl)
+	for {
+		here, err := c.lease(ctx, lease)
+		if err == nil && here.TTL <= 0 {
+			err = c.newLease(ctx, lease, ttl)
+		}
+		if err == nil {
+			return nil
+		}
+		if !errors.Is(err, rpctypes.ErrLeaseExist) {
+			return fmt.Errorf("cannot renew lease %x: %w", id, roomError(err))
+		}
+		// The lease is in its last second, and would take the restored keys with it. Soon it has ended or is renewed.
+		select {
+		case <-ctx.Done():
+			return fmt.Errorf("cannot renew lease %x: %w", id, ctx.Err())
+		case <-time.After(retryPause):
+		}
 	}
-	if err != nil {
-		return fmt.Errorf("cannot renew lease %x: %w", id, roomError(err))
-	}
-	return nil
 }

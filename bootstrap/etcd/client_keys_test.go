@@ -125,3 +125,24 @@ func TestKeys(t *testing.T) {
 		}
 	})
 }
+
+// In its last second, etcd reports a lease's time as 0, but still refuses to grant it.
+func TestEnsureLeaseThatIsAboutToEnd(t *testing.T) {
+	cs := members(t, 1, TLSFiles{})
+	spawnAll(t, cs)
+	c := dial(t, cs...)
+	const id = 7
+	if err := c.EnsureLease(t.Context(), id, 2*time.Second); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "the lease is about to end", func() bool {
+		lease, err := c.lease(t.Context(), id)
+		return err == nil && lease.TTL <= 0
+	})
+	if err := c.EnsureLease(t.Context(), id, time.Hour); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := c.LeaseTime(t.Context(), id); err != nil || got != time.Hour {
+		t.Errorf("the lease has %v, %v", got, err)
+	}
+}
