@@ -50,11 +50,13 @@ contents:
   - {src: ../muster-setup.service, dst: /usr/lib/systemd/system/multi-user.target.wants/muster-setup.service, type: symlink, file_info: {mode: 0777}}
   - {src: packaging/applications/setup, dst: /usr/lib/muster/setup, file_info: {mode: 0755}}
   - {src: packaging/applications/*.sh, dst: /usr/lib/muster/, file_info: {mode: 0644}}
-  - {src: packaging/applications/k3s/, dst: /usr/lib/muster/k3s/, file_info: {mode: 0644}}
+  - {src: packaging/applications/k3s/*.sh*, dst: /usr/lib/muster/k3s/, file_info: {mode: 0644}}
+  # Without a slash at the end of dst, nfpm keeps the folders below src.
+  - {src: packaging/applications/k3s/systemd, dst: /usr/lib/muster/k3s/systemd, file_info: {mode: 0644}}
   - {src: packaging/applications/postgresql/*.sh*, dst: /usr/lib/muster/postgresql/, file_info: {mode: 0644}}
   - {src: packaging/applications/postgresql/lib/*.py, dst: /usr/lib/muster/postgresql/lib/, file_info: {mode: 0644}}
   - {src: packaging/applications/postgresql/sbin/, dst: /usr/lib/muster/postgresql/sbin/, file_info: {mode: 0755}}
-  - {src: packaging/applications/postgresql/systemd/, dst: /usr/lib/muster/postgresql/systemd/, file_info: {mode: 0644}}
+  - {src: packaging/applications/postgresql/systemd, dst: /usr/lib/muster/postgresql/systemd, file_info: {mode: 0644}}
   - {src: systemd/muster.sysusers, dst: /usr/lib/sysusers.d/muster.conf, file_info: {mode: 0644}}
   # Makes /etc/muster. The profile in it is the owner's, put there by join: no conffile.
   - {src: systemd/muster.tmpfiles, dst: /usr/lib/tmpfiles.d/muster.conf, file_info: {mode: 0644}}

@@ -59,7 +59,7 @@ func (h host) script(t *testing.T, name string, args ...string) (calls, said str
 		}
 		write(t, filepath.Join(h.dir, "bin", p), text+fmt.Sprintf("exit %d\n", h.exits[p]), 0o755)
 	}
-	text := strings.NewReplacer("/run/systemd/", h.dir+"/run/systemd/", "/usr/bin/agent",
+	text := strings.NewReplacer("/run/", h.dir+"/run/", "/usr/bin/agent",
 		h.dir+"/bin/agent",
 		"}/etc/", "}"+h.dir+"/etc/", "}/var/", "}"+h.dir+"/var/").Replace(read(t, name))
 	root := ""
@@ -161,8 +161,7 @@ func TestMaintainerScripts(t *testing.T) {
 			asked + setUp + "selected: postgresql\n", ""},
 		"upgrade during an old card's setup": {with(map[string]string{"/var/lib/cloud/instance/user-data.txt": oldUserData,
 			"/run/systemd/transient/muster-setup.service": ""}), "postinst", upgrade,
-			asked + "systemctl stop muster-setup.service\nsystemctl reset-failed muster-setup.service\n" +
-				"systemctl --system daemon-reload\n" + setUp + "selected: k3s\n", ""},
+			asked + "systemctl stop muster-setup.service\n" + setUp + "selected: k3s\n", ""},
 		"upgrade beside the owner's own k3s": {with(map[string]string{"/etc/rancher/k3s/config.yaml.d/muster.yaml": "",
 			"/var/lib/cloud/instance/user-data.txt": "#cloud-config\n"}), "postinst", upgrade, asked, ""},
 		"triggers": {host{running: true}, "postinst", []string{"triggered", "x"}, "", ""},

@@ -132,6 +132,9 @@ rm "$0"; mkdir /usr/lib/postgresql/99
 `), 0o755)
 	o.switchOn(o.boards...)
 	o.awaitProgress(len(old), setupFinished)
+	for _, b := range old {
+		must(t, b, "diff", "/usr/lib/muster/postgresql/sbin/muster-replica", "/usr/local/sbin")
+	}
 	must(t, late, "touch", "/dev/shm/go")
 	o.awaitProgress(1, "this card has PostgreSQL 99 and the fleet has "+must(t, old[0], "ls", "/usr/lib/postgresql"))
 	o.awaitStatus("setup has stopped")
