@@ -106,6 +106,8 @@ func TestSetupKeepsAnEditedFile(t *testing.T) {
 		{"the owner accepts", `mv "$0.new" "$0"`, "four", "", ""},
 		{"a rollback", `echo two >"$1"`, "two", "", ""},
 		{"the owner deletes it", `rm "$0"`, "two", "", ""},
+		{"a file with the data directory", `echo @DATA@ >"$1"`, "/var/lib/postgresql/99/patroni", "", ""},
+		{"it names another version", `sed -i s/99/15/ "$0"`, "/var/lib/postgresql/99/patroni", "", ""},
 	} {
 		run(t, nil, "sh", "-ec", step.does, file, source)
 		edited := b.does("update_files")

@@ -44,7 +44,7 @@ update_file() {
   present=
   [ ! -e "$2" ] || present=$(hash_of "$2")
 
-  if [ "$present" = "$wanted" ]; then
+  if render "$1" | cmp -s - "$2"; then
     record "$wanted" "$2"
     rm -f "$2.new"
   elif [ -z "$present" ] || is_recorded "$present" "$2" || is_released "$present" "$2"; then
