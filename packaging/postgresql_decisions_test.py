@@ -1,6 +1,10 @@
 """Tables for the decisions of muster-postgresql. TestPostgreSQLDecisions runs them."""
 import base64
+import io
+import json
+import sys
 import unittest
+from unittest import mock
 
 import dumps
 import etcd
@@ -69,6 +73,47 @@ class Promotion(unittest.TestCase):
         ]:
             with self.subTest(name):
                 self.assertEqual(promotion.winner(positions, {**positions, **before}), want)
+
+
+class Gateway:
+    """Stands in for a connection to etcd's JSON gateway, which has an intact seal."""
+
+    def __init__(self, login_error):
+        self.login_error = login_error
+        self.answer = None
+
+    def request(self, _method, path, _body, headers):
+        if path.endswith("/authenticate"):
+            self.answer = (400, {"message": self.login_error}) if self.login_error else (200, {"token": "t"})
+        elif headers or "not enabled" in self.login_error:
+            self.answer = 200, {"header": {"cluster_id": "7"}, "kvs": [{"key": base64.b64encode(SEAL.encode()).decode(),
+                                "value": base64.b64encode(b"7 1 5 0").decode(), "version": "1"}]}
+        else:
+            self.answer = 400, {"message": "etcdserver: user name is empty"}
+
+    def getresponse(self):
+        response = io.BytesIO(json.dumps(self.answer[1]).encode())
+        response.status = self.answer[0]
+        return response
+
+
+class Guard(unittest.TestCase):
+    def read_seal(self, login_error):
+        yaml = mock.Mock()
+        yaml.safe_load.return_value = {"etcd3": {**dict.fromkeys(["cacert", "cert", "key", "username", "password"], ""),
+                                                 "hosts": ["etcd"]}}
+        with mock.patch.dict(sys.modules, yaml=yaml), mock.patch("config.read"), mock.patch("ssl.SSLContext"), \
+                mock.patch("http.client.HTTPSConnection", return_value=Gateway(login_error)):
+            return etcd.read_as_patroni(SEAL)
+
+    def test_access_control_on_and_off(self):
+        for login_error in "", "etcdserver: authentication is not enabled":
+            with self.subTest(login_error):
+                self.assertTrue(promotion.is_intact(self.read_seal(login_error)))
+
+    def test_a_refused_login_is_reported(self):
+        with self.assertRaisesRegex(OSError, "authentication failed"):
+            self.read_seal("etcdserver: authentication failed, invalid user ID or password")
 
 
 class Passwords(unittest.TestCase):

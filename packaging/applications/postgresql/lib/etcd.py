@@ -63,9 +63,18 @@ def read_as_patroni(key):
                 raise OSError(f"etcd answered {path} with {answer.status}: {answer.read().decode()}")
             return json.load(answer)
 
+    def log_in(address):
+        try:
+            answer = call(address, "/v3/auth/authenticate", {"name": login["username"], "password": login["password"]}, {})
+        except OSError as error:
+            # Patroni keeps working after "agent access off", so its failover has to work too.
+            if "authentication is not enabled" in str(error):
+                return {}
+            raise
+        return {"Authorization": answer["token"]}
+
     def read_from(address):
-        token = call(address, "/v3/auth/authenticate", {"name": login["username"], "password": login["password"]}, {})["token"]
-        answer = call(address, "/v3/kv/range", {"key": base64.b64encode(key.encode()).decode()}, {"Authorization": token})
+        answer = call(address, "/v3/kv/range", {"key": base64.b64encode(key.encode()).decode()}, log_in(address))
         return Keys(answer["header"]["cluster_id"], answer.get("kvs", []))
 
     *others, last = login["hosts"]
