@@ -1,10 +1,12 @@
 package containers
 
 import (
+	"context"
 	"os"
 	"strings"
 	"testing"
 
+	"muster/integration/outside"
 	"muster/internal/testtier"
 
 	"gopkg.in/yaml.v3"
@@ -63,7 +65,9 @@ func TestCardsK3s(t *testing.T) {
 	first, edited := o.boards[0], o.boards[1]
 	// The owner's commands have apt to themselves, and later boots run without cloud-init.
 	first.WriteFile(bootFolder+"user-data", []byte("#cloud-config\nruncmd:\n"+
-		"  - systemctl is-active muster-setup >/root/setup\n  - touch /etc/cloud/cloud-init.disabled\n"), 0o644)
+		"  - until journalctl -o cat -t muster-setup | grep -e cloud-init -e checking; do sleep 0.2; done\n"+
+		"  - agent status; journalctl -o cat -t muster-setup | tail -n 1 >/root/setup\n"+
+		"  - touch /etc/cloud/cloud-init.disabled\n"), 0o644)
 	// This card was prepared by hand, and an editor on Windows has added the recipe's login.
 	edited.must(os.Remove(edited.upper(bootFolder + "muster.application")))
 	login := strings.Split(o.recipe, "```")[1][len("yaml"):]
@@ -72,7 +76,7 @@ func TestCardsK3s(t *testing.T) {
 	o.switchOn(o.boards...)
 	const key = `hostname: "lab-{id}"`
 	o.awaitProgress(3, "several boards are called raspberrypi: add "+key)
-	if got := must(t, first, "cat", "/root/setup"); got != "inactive" {
+	if got := must(t, first, "cat", "/root/setup"); got != "waiting for cloud-init to finish" {
 		t.Errorf("during the owner's runcmd, the setup was %s", got)
 	}
 	must(t, edited, "grep", "ssh-ed25519", "/home/pi/.ssh/authorized_keys")
@@ -118,6 +122,27 @@ func TestCardsK3s(t *testing.T) {
 	if got := o.types(o.commands("k3s")[3], "cat kube/kubeconfig"); got != "server: https://"+first.Address()+":6443" {
 		t.Errorf("the kubeconfig is %q", got)
 	}
+}
+
+// userDialog is how Raspberry Pi OS asks for a user if the card has none. It holds up multi-user.target and cloud-init.
+const userDialog = "[Unit]\nBefore=cloud-final.service\n[Service]\nType=oneshot\nExecStart=sleep infinity\n"
+
+func TestCardsSetUpWithoutALogin(t *testing.T) {
+	testtier.Long(t)
+	o := newCardOwner(t, 1)
+	o.prepareK3s()
+	b := o.boards[0]
+	o.flash(b)
+	b.WriteFile("/usr/local/bin/curl", []byte(k3sStandIn), 0o755)
+	b.WriteFile("/online", []byte("v1.34.1+k3s1"), 0o644)
+	b.WriteFile("/etc/systemd/system/userconfig.service", []byte(userDialog), 0o644)
+	b.WriteFile("/etc/systemd/system/multi-user.target.d/dialog.conf", []byte("[Unit]\nWants=userconfig.service\n"), 0o644)
+	_, err := b.plugIn()
+	b.must(err)
+	outside.Eventually(t, "the setup finishes", takeOver, func(context.Context) error {
+		_, err := os.Stat(b.upper(setupDone))
+		return err
+	})
 }
 
 // mustConfigureK3s writes to the datastore that k3s's configuration names, and returns the token.

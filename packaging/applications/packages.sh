@@ -5,6 +5,22 @@
 # them empty, and no later run would notice. So the new packages are noted until all is on the disk.
 unsynced=/var/lib/muster-setup.packages
 
+unit_property() { systemctl show --value --property="$2" "$1.service"; }
+
+# The owner's packages and commands run in cloud-final.service, and need apt's lock. But Raspberry Pi OS without a user
+# holds that unit up for good, with a dialog that asks for one. The dialog ends within seconds if it has the answers.
+await_cloud_init() {
+  seconds_in_dialog=0
+  until job=$(unit_property cloud-final Job) && [ -z "$job" ]; do
+    if [ "$(unit_property userconfig ActiveState) $(unit_property cloud-final ActiveState)" = 'activating inactive' ]; then
+      seconds_in_dialog=$((seconds_in_dialog + 2))
+      [ $seconds_in_dialog -le 20 ] || return 0
+    fi
+    step 'waiting for cloud-init to finish'
+    sleep 2
+  done
+}
+
 install_packages() {
   if [ -e $unsynced ]; then
     step 'removing the packages that a power cut has left unfinished'
