@@ -145,6 +145,17 @@ class Passwords(unittest.TestCase):
                 want = config_after(stored).replace('"own"', '"stored"') if follows else config_after(own)
                 self.assertEqual(passwords.following(passwords_after(stored), config_after(own)), want)
 
+    def test_a_password_that_cannot_be_replaced_is_reported(self):
+        edited = CONFIG.replace('{username: postgres, password: "own"}', "{username: postgres, password: own}")
+        with mock.patch("board.report") as report:
+            self.assertEqual(passwords.follow(passwords_after(""), edited), edited)
+            report.assert_not_called()
+            with self.assertRaises(ValueError):
+                passwords.follow(passwords_after("x"), edited)
+            self.assertRegex(" ".join(report.call_args.args), "^failing an expelled board .* password of postgres")
+            self.assertIn("stored", passwords.follow(passwords_after("x"), CONFIG))
+            report.assert_called_with("failing", None)
+
     def test_verifier(self):
         stored = passwords.verifier("pencil", b"salt", 4096)
         self.assertTrue(passwords.verifies(stored, "pencil"))

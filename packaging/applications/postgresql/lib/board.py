@@ -7,7 +7,7 @@ import re
 import shutil
 import subprocess
 
-# The agent turns the files dump and primary in this folder into warnings.
+# The agent turns the files dump, primary and failing in this folder into warnings.
 RUNTIME = pathlib.Path("/run/muster-setup")
 
 

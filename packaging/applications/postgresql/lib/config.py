@@ -15,19 +15,20 @@ def write(text):
     board.save(PATH, text, 0o640, "postgres")
 
 
-def find(pattern, text, what):
+def find(pattern, text, what, form):
     found = re.search(pattern, text, re.MULTILINE)
     if not found:
-        raise ValueError(f"cannot find {what} in {PATH}. Restore that line to the form in which the setup wrote it")
+        raise ValueError(f"cannot find {what} in {PATH}. Restore that line to the form {form}")
     return found
 
 
 def name(text):
-    return find(r'^name: *"?([^"\s]+)', text, "the board's name")[1]
+    return find(r'^name: *"?([^"\s]+)', text, "the board's name", 'name: "NAME"')[1]
 
 
 def find_password(text, user):
-    return find(r'\{username: %s, password: "([^"]*)"' % user, text, "the password of " + user)
+    return find(r'\{username: %s, password: "([^"]*)"' % user, text, "the password of " + user,
+                '{username: %s, password: "PASSWORD"}' % user)
 
 
 def password(text, user):

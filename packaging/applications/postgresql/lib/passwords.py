@@ -63,6 +63,18 @@ def following(keys, text):
     return re.sub(f"^{COMMENT}.*\n?", "", text, flags=re.MULTILINE).rstrip("\n") + f"\n{COMMENT} {listed(stored)}\n"
 
 
+def follow(keys, text):
+    """Is like following, but warns in the status if the owner's edits are in the way."""
+    try:
+        new = following(keys, text)
+    except ValueError as error:
+        board.report("failing", f"an expelled board may still have access to PostgreSQL: {error}")
+        raise
+    if new != text:
+        board.report("failing", None)
+    return new
+
+
 def verifier(password, salt, rounds):
     """Returns what PostgreSQL stores for a password, as in RFC 5803. Unlike the password, it may end up in a log."""
     salted = hashlib.pbkdf2_hmac("sha256", password.encode(), salt, rounds)
