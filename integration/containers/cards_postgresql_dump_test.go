@@ -52,7 +52,9 @@ func TestCardsPostgreSQLDump(t *testing.T) {
 			t.Fatalf("the board reports %q, want %q", got, want)
 		}
 	}
-	dumps := func() string { return must(t, b, "sh", "-c", "cd "+dumpDir+"; sha256sum *.gz; ls --hide=failed --hide=no-rows") }
+	dumps := func() string {
+		return must(t, b, "sh", "-c", "cd "+dumpDir+"; sha256sum *.gz; ls --hide=failed --hide=no-rows")
+	}
 	unchanged := func(by, before string) {
 		t.Helper()
 		if now := dumps(); now != before {
