@@ -170,6 +170,19 @@ class Replication(unittest.TestCase):
                        {"postgresql": {"parameters": {"synchronous_standby_names": "*"}}}]:
             self.assertEqual(replication.with_synchronous_mode(chosen), chosen)
 
+    def test_a_replica_that_left_before_it_was_recorded_is_dropped(self):
+        on, alone = '{"synchronous_mode": true}', promotion.only_candidate("me")
+        for name, settings, sync, waits, want in [
+            ("commits wait for a replica that is gone", on, alone, "t", {"leader": "me", "sync_standby": "nobody"}),
+            ("commits do not wait", on, alone, "f", None),
+            ("Patroni has recorded the replica", on, '{"leader": "me", "sync_standby": "pi"}', "t", None),
+            ("the owner names the replicas", "{}", "{}", "t", None),
+        ]:
+            with self.subTest(name), mock.patch("board.sql", return_value=waits), mock.patch("etcd.write") as write, \
+                    mock.patch("builtins.print"):
+                replication.drop_lost_replica(keys({replication.CONFIG: settings, SYNC: sync}), "me")
+                self.assertEqual(json.loads(write.call_args.args[0][SYNC]) if write.called else None, want)
+
     def test_channel_binding_needs_tls_at_both_ends(self):
         tls = keys({"/cards/postgresql/service": "[main]\nchannel_binding=require\n"})
         bound = CONFIG.replace('replicator, password: "own"', 'replicator, password: "own", channel_binding: require')

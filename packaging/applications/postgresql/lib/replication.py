@@ -2,7 +2,9 @@
 import json
 import re
 
+import board
 import etcd
+from promotion import LEADER, SYNC
 
 CONFIG = "/service/main/config"
 DATABASE = "/service/main/initialize"
@@ -23,6 +25,21 @@ def make_synchronous(keys):
         return
     settings = json.dumps(with_synchronous_mode(keys.json(CONFIG)))
     etcd.write({CONFIG: settings, DEFAULTED: database}, keys, unchanged=[CONFIG, DATABASE])
+
+
+def drop_lost_replica(keys, name):
+    """Keeps commits from waiting for ever, if the last replica has left before Patroni recorded it as synchronous.
+
+    Patroni 3.0.2 changes PostgreSQL's setting only if its choice differs from its record, and both are then empty. So this
+    records a name that no board has, which makes no board a candidate for a failover.
+    """
+    if keys.json(CONFIG).get("synchronous_mode") is not True or keys.json(SYNC).get("sync_standby"):
+        return
+    if board.sql("""SELECT current_setting('synchronous_standby_names') NOT IN ('', '*')
+            AND NOT EXISTS (SELECT FROM pg_stat_replication WHERE sync_state = 'sync')""") != "t":
+        return
+    if etcd.write({SYNC: json.dumps({"leader": name, "sync_standby": "nobody"})}, keys, unchanged=[SYNC, LEADER]):
+        print("asking Patroni to stop waiting for a replica that has left", flush=True)
 
 
 def verifying_primary(text, keys):
