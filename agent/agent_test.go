@@ -66,7 +66,7 @@ func (r *running) etcd(t *testing.T) *etcd.Client {
 	pki := filepath.Join(r.config.StateDir, "pki")
 	c, err := etcd.Dial(etcd.ClientConfig{Endpoints: []string{"https://" + r.config.Address.String() + ":2379"},
 		CA:   filepath.Join(pki, "ca.pem"),
-		Cert: filepath.Join(pki, "node.pem"), Key: filepath.Join(pki, "node-key.pem")})
+		Cert: filepath.Join(pki, "agent.pem"), Key: filepath.Join(pki, "agent-key.pem")})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -40,6 +40,7 @@ func TestConfigJSON(t *testing.T) {
 		History: time.Minute, Defragment: true, CompactsEarly: true,
 		WritesEvery: 4, LogLevel: "warn", Errand: &job{Inspect: "db"},
 		Eras: &Eras{Trusted: []uint64{0, 5}, Own: 5, Skip: 7}, MaxRequestBytes: 5, MaxTxnOps: 6, RefuseOlderPeers: true,
+		Access: &AccessSetup{Applications: []string{"web"}, Recovering: true, Off: true},
 	}
 	for i, v := 0, reflect.ValueOf(c); i < v.NumField(); i++ {
 		if v.Field(i).IsZero() {

@@ -73,7 +73,7 @@ func TestRemakeLosesNothing(t *testing.T) {
 
 		next := members(t, 1, files)[0]
 		next.Name, next.Token = "next", fmt.Sprint("next", round)
-		revision, err := apart().Remake(soon(t), Remaking{From: cs[0].Dir, Generation: 2, Server: next})
+		revision, err := apart().Remake(soon(t), Remaking{From: cs[0].Dir, Generation: 2, Server: next, AccessOff: true})
 		if err != nil || revision <= Leap {
 			t.Fatalf("round %d: revision %d, %v", round, revision, err)
 		}
