@@ -99,6 +99,7 @@ systemctl daemon-reload; systemctl restart muster-replica`)
 	dump, rejoin := strings.Join(reading[:4], "\n"), reading[0]+"\n"+reading[4]
 	directories := map[*Board]string{}
 	for b, name := range map[*Board]string{first: "patroni", second: "patroni.kept"} {
+		awaitShell(t, b, "ls -d /var/lib/postgresql/*/"+name)
 		kept := must(t, b, "sh", "-c", "ls -d /var/lib/postgresql/*/"+name)
 		o.awaitReport(b, "is not the fleet's current one in "+kept)
 		directories[b] = kept
