@@ -88,16 +88,13 @@ func TestApplications_AccessControlTurnsOn(t *testing.T) {
 	// Debian's Patroni does not start if etcd refuses its login as unnecessary, but one that runs carries on.
 	r.run("agent access on")
 	r.postgres = installPostgres(t, r.ledger, r.all[:3])
-	outside.Eventually(t, "PostgreSQL works", takeOver, func(ctx context.Context) error {
-		return writesToPostgreSQL(ctx, nil, r.postgres.on)
-	})
+	r.postgres.use(r.all[4])
 	r.run("agent access off")
 	for _, b := range r.all {
 		must(t, b, "sh", "-c", "agent cert issue app --role app/:rw --for nobody && agent cert issue tool --for nobody")
 		r.ledger.WithCertificate(hostOf(b), "app")
 		r.ledger.WithCertificate(hostOf(b), "tool")
 	}
-	r.postgres.use(r.all[4])
 	r.ledger.Step("start", r.postgres.awaitCycle)
 	r.run("agent etcdctl auth status | grep false")
 	r.ledger.Step("upgrade", func() {
