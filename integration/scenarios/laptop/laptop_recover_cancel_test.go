@@ -58,7 +58,9 @@ func TestLaptop_CancelsARestoreOverAnEmptyCluster(t *testing.T) {
 	said := o.types("agent recover --cancel $P"+asking(o.Leader), 0, "Cancelled")
 	<-recovery.Done()
 	o.types("cat out", 0, "the recovery was cancelled")
-	o.Says(o.hinted(said, "agent etcdctl ")+" && agent etcdctl --profile lab.yaml put key value", 0, "OK")
+	status := o.hinted(said, "agent status ")
+	o.Says(status, 0, "alarm disarm")
+	o.Says(o.hinted(o.types(status, 0), "agent etcdctl ")+" && agent etcdctl --profile lab.yaml put key value", 0, "OK")
 	o.Fleet.MustKeep(0, o.on...)
 }
 
