@@ -63,10 +63,28 @@ type Snapshot struct {
 	// imported, or taken by an older agent.
 	ManifestDigest string `json:"manifest_digest,omitempty"`
 	// Extra is true if the snapshot was taken only because the fleet's access or settings had changed. The next snapshot
-	// replaces it. ExtrasBefore counts the extra snapshots that the board had taken before this one.
-	Extra        bool   `json:"extra,omitempty"`
+	// replaces it.
+	Extra bool `json:"extra,omitempty"`
+	// Kind says why the snapshot was taken. Snapshots from versions up to 0.5.0 have no kind, and count as scheduled.
+	Kind SnapshotKind `json:"kind,omitempty"`
+	// Serial numbers a board's snapshots of one kind, from 1. It is 0 for an extra or imported snapshot.
+	Serial uint64 `json:"serial,omitempty"`
+	// ExtrasBefore counts the extra snapshots before this one. Versions up to 0.5.0 stored it instead of Serial.
 	ExtrasBefore uint64 `json:"extras_before,omitempty"`
 }
+
+// SnapshotKind says why a snapshot was taken. Each kind has its own retention, so one kind cannot displace another.
+type SnapshotKind string
+
+// The kinds of snapshots.
+const (
+	SnapshotScheduled SnapshotKind = ""          // by the board's own schedule
+	SnapshotRequested SnapshotKind = "requested" // by `agent snapshot save`
+	SnapshotSafety    SnapshotKind = "safety"    // before a restore or an upgrade of etcd, or of data that is given up
+)
+
+// Scheduled reports whether the snapshot is one of those that a board takes every backup.every.
+func (s Snapshot) Scheduled() bool { return s.Kind == SnapshotScheduled && !s.Extra }
 
 // DataSize returns how many bytes of a quota the snapshot needs. That is InUse if it is known, and otherwise Size.
 func (s Snapshot) DataSize() int64 { return cmp.Or(s.InUse, s.Size) }

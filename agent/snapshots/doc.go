@@ -45,7 +45,8 @@
 // updated. Keys in the cluster would be visible to clients and could be deleted, and a second file would get lost.
 //
 // A keeper takes an extra snapshot soon after the manifest has changed. Such a snapshot stays only until the next one,
-// and the retention policy does not count it.
+// and the retention policy does not count it. Scheduled, requested and safety snapshots ([control.SnapshotKind]) are
+// numbered and retained separately, on the board and on the medium. Only a scheduled one postpones the schedule.
 //
 // # Snapshots before risky steps
 //

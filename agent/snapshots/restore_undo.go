@@ -37,10 +37,14 @@ func digestOf(w etcd.Write) uint64 {
 // undoSnapshotFunc returns the function that takes the undo snapshot of x.
 func (s *Store) undoSnapshotFunc(ctx context.Context, to Source, x *restorer) func() error {
 	return func() error {
-		saved, err := s.add(ctx, to)
+		to.Kind = control.SnapshotSafety
+		source := x.Order.Snapshot() // the owner may have to repeat the restore
+		saved, err := s.add(ctx, to, source)
 		if err != nil {
 			return err
 		}
+		// A board without a schedule prunes nowhere else. A failure is no reason to keep the owner from the data.
+		_ = s.prune(saved.Cluster, source)
 		if err := s.listWrites(saved.Name, x.plan); err != nil {
 			return err
 		}

@@ -30,8 +30,10 @@ func (s *Store) Take(ctx context.Context, from Source) (control.Snapshot, error)
 	return known, s.prune(known.Cluster)
 }
 
-// add takes a snapshot into the store. The caller holds the lock.
-func (s *Store) add(ctx context.Context, from Source) (control.Snapshot, error) {
+// add takes a snapshot into the store. The caller holds the lock, and prunes afterwards. inUse is as for prune.
+func (s *Store) add(ctx context.Context, from Source, inUse ...string) (control.Snapshot, error) {
+	// Surplus snapshots must not take the room that this one needs. The caller's own pruning reports errors.
+	_ = s.prune(from.Cluster, inUse...)
 	path := filepath.Join(s.dir, "plain"+part)
 	known, err := Take(ctx, from, path)
 	if err != nil {
@@ -46,8 +48,8 @@ func (s *Store) keepPlain(path string, known control.Snapshot, level int) (contr
 	list, err := s.List()
 	if len(list) > 0 {
 		last = number(list[0].Name)
-		known.ExtrasBefore = list[0].ExtrasBefore + uint64(oneIf(list[0].Extra))
 	}
+	known.Serial = nextSerial(list, known)
 	known.Name = fmt.Sprintf("%04d-%d", last+1, known.Revision)
 	if err == nil {
 		known.Packed, err = pack(path, packed, level)

@@ -31,6 +31,7 @@ type Source struct {
 	Pace      int    // bytes a second; 0: as fast as the network gives them
 	Manifest  []byte // a [Manifest] as JSON, which the snapshot is to carry; nil: none
 	Extra     bool   // see [control.Snapshot.Extra]
+	Kind      control.SnapshotKind
 }
 
 func (s Source) dial(endpoints []string) (*etcd.Client, error) {
@@ -115,7 +116,7 @@ func (s Source) takeOnce(ctx context.Context, all *etcd.Client, list etcd.Member
 		return control.Snapshot{}, err
 	}
 	known, err := describe(ctx, path, s.Manifest, control.Snapshot{Cluster: list.ClusterID, Etcd: source.said.Version,
-		From: source.Name, Voters: len(voters), Extra: s.Extra}, s.Reader)
+		From: source.Name, Voters: len(voters), Extra: s.Extra, Kind: s.Kind}, s.Reader)
 	if err != nil {
 		return control.Snapshot{}, err
 	}

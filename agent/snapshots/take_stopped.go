@@ -27,6 +27,7 @@ func (s *Store) TakeStoppedWith(ctx context.Context, database string, manifest [
 		return control.Snapshot{}, err
 	}
 	defer s.unlock()
+	known.Kind = control.SnapshotSafety
 	path := filepath.Join(s.dir, "plain"+part)
 	err := s.copyStopped(ctx, database, path)
 	if err == nil {

@@ -104,15 +104,21 @@ func (s *Service) visit(ctx context.Context, cfg Config, snap control.Snapshot, 
 	case !ordered && time.Since(last.at) < recheckInterval && (snap.Name == last.snapshot || !last.Mounted):
 		return last
 	}
-	v := visit{snapshot: snap.Name}
-	v.Delivery, v.err = m.courier.Deliver(ctx, s.store, snap, cfg.To, cfg.Name)
-	if ctx.Err() != nil {
-		return v
-	}
-	if v.Path != "" && v.Path != snap.Copied {
-		// The copy is good without this note.
-		_ = s.store.NoteCopy(ctx, snap.Name, v.Path)
-		s.reload()
+	var v visit
+	for _, due := range dueCopies(s.lastScheduled(cfg.Target.Cluster), snap) {
+		v = visit{snapshot: snap.Name}
+		v.Delivery, v.err = m.courier.Deliver(ctx, s.store, due, cfg.To, cfg.Name)
+		if ctx.Err() != nil {
+			return v
+		}
+		if v.Path != "" && v.Path != due.Copied {
+			// The copy is good without this note.
+			_ = s.store.NoteCopy(ctx, due.Name, v.Path)
+			s.reload()
+		}
+		if v.hangs() || !v.Mounted {
+			break
+		}
 	}
 	s.record.update(cfg.Target.Cluster, s.clock.now(), true, func(marks *Marks) {
 		switch known := marks.Medium; {
@@ -126,6 +132,15 @@ func (s *Service) visit(ctx context.Context, cfg Config, snap control.Snapshot, 
 	v.at, m.mounts = time.Now(), mounts
 	m.visited.Store(&v)
 	return v
+}
+
+// dueCopies returns the snapshots that a visit copies, in order. The last scheduled one goes first if a newer snapshot
+// has overtaken it, because the medium would otherwise have a gap in its history.
+func dueCopies(scheduled, newest control.Snapshot) []control.Snapshot {
+	if scheduled.Name == "" || scheduled.Copied != "" || scheduled.Name == newest.Name {
+		return []control.Snapshot{newest}
+	}
+	return []control.Snapshot{scheduled, newest}
 }
 
 // mountsAbove returns the lines of the mount table whose mount points hold dir. Reading the table touches no medium.

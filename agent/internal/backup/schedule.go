@@ -53,7 +53,9 @@ func (s *Service) Run(ctx context.Context) {
 // unlimited.
 func (s *Service) Take(ctx context.Context, rate int) (control.Snapshot, error) {
 	cfg := s.currentConfig()
-	snap, err := s.take(ctx, cfg, s.source(cfg, rate))
+	source := s.source(cfg, rate)
+	source.Kind = control.SnapshotRequested
+	snap, err := s.take(ctx, cfg, source)
 	if err == nil && cfg.To != "" {
 		snap.Copied, err = s.copyNow(ctx, cfg, snap)
 	}
@@ -73,7 +75,7 @@ func (s *Service) take(ctx context.Context, cfg Config, source snapshots.Source)
 		s.record.noteSnapshot(cfg, snap, s.clock.now())
 	}
 	s.reload()
-	if snap.Name != "" && !snap.Extra {
+	if snap.Name != "" && snap.Scheduled() {
 		s.record.endWait()
 		s.mu.Lock()
 		s.taken, s.takenOf = time.Now(), snap.Cluster
@@ -126,8 +128,7 @@ func (s *Service) takeIfDue(ctx context.Context) time.Duration {
 	if !cfg.takesSnapshots() {
 		return idleInterval
 	}
-	// An extra snapshot is not kept, so it cannot stand in for a scheduled one.
-	last := s.latest(func(snap control.Snapshot) bool { return snap.Cluster == cfg.Target.Cluster && !snap.Extra })
+	last := s.lastScheduled(cfg.Target.Cluster)
 	left, recent := dueIn(cfg, last, taken, time.Now())
 	if recent {
 		s.record.endWait()
@@ -152,6 +153,12 @@ func (s *Service) takeIfDue(ctx context.Context) time.Duration {
 		}
 	}
 	return min(cfg.Every, recheckInterval)
+}
+
+// lastScheduled returns a cluster's newest scheduled snapshot, or the zero value. No other kind can stand in for it,
+// because only the scheduled ones are kept for weeks.
+func (s *Service) lastScheduled(cluster string) control.Snapshot {
+	return s.latest(func(snap control.Snapshot) bool { return snap.Cluster == cluster && snap.Scheduled() })
 }
 
 // reverify reads a snapshot again, at most once per interval. While the data does not change no other is taken, so it

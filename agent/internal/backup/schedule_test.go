@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -44,6 +45,40 @@ func TestSnapshotIsDue(t *testing.T) {
 		}
 		if got != c.want {
 			t.Errorf("%s: in %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+// An hourly `agent snapshot save` must not keep the board from taking its scheduled snapshots.
+func TestOnlyScheduledSnapshotsPostponeTheSchedule(t *testing.T) {
+	const every = 6 * time.Hour
+	for kind, postpones := range map[control.SnapshotKind]bool{control.SnapshotScheduled: true,
+		control.SnapshotRequested: false, control.SnapshotSafety: false} {
+		s := &Service{stored: []control.Snapshot{{Name: "0002-9", Cluster: "c", Kind: kind, Taken: time.Now()},
+			{Name: "0001-5", Cluster: "c", Taken: time.Now().Add(-every)}}}
+		if _, recent := dueIn(Config{Every: every}, s.lastScheduled("c"), time.Time{}, time.Now()); recent != postpones {
+			t.Errorf("kind %q postpones the schedule: %v", kind, recent)
+		}
+	}
+}
+
+func TestDueCopies(t *testing.T) {
+	newest := control.Snapshot{Name: "0002-9"}
+	for name, c := range map[string]struct {
+		scheduled control.Snapshot
+		want      string
+	}{
+		"none is scheduled":  {control.Snapshot{}, "0002-9"},
+		"it is the newest":   {newest, "0002-9"},
+		"it has been copied": {control.Snapshot{Name: "0001-5", Copied: "/mnt/pi/0001-5.db.gz"}, "0002-9"},
+		"it was overtaken":   {control.Snapshot{Name: "0001-5"}, "0001-5 0002-9"},
+	} {
+		var names []string
+		for _, snap := range dueCopies(c.scheduled, newest) {
+			names = append(names, snap.Name)
+		}
+		if got := strings.Join(names, " "); got != c.want {
+			t.Errorf("%s: %s are copied, want %s", name, got, c.want)
 		}
 	}
 }
