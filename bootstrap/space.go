@@ -58,6 +58,9 @@ type LocalSpace struct {
 	Defragmenting bool  `json:"Defragmenting"`
 	// Headroom is how far the file may exceed the quota before etcd raises NOSPACE.
 	Headroom int64 `json:"Headroom,omitempty"`
+	// DefragmentAtStart says that the member has refused to defragment while it runs. Its file has another system's page
+	// size, which only a defragmentation at the start keeps.
+	DefragmentAtStart bool `json:"DefragmentAtStart,omitempty"`
 }
 
 // hasHeadroom reports whether the file is far from the size at which etcd raises NOSPACE, although it may near the
@@ -170,6 +173,9 @@ func (u Upkeep) note(a Action, now time.Time) Upkeep {
 // restarts near the quota. Little data wears the card little. Its restart only waits until the watches have passed the
 // compaction that made the file loose.
 func restartPeriods(s State) (delay, rest time.Duration) {
+	if s.Space.DefragmentAtStart { // it was due when the member refused it
+		return 0, 5 * time.Minute
+	}
 	if s.Space.InUse <= smallCopy && s.Cluster.voters() >= minVoters {
 		return recentHistory, 5 * time.Minute
 	}
@@ -180,11 +186,17 @@ func restartPeriods(s State) (delay, rest time.Duration) {
 // Each rewrite wears the card, so far below the quota it happens at most once a day.
 func worthRestart(s State, rest time.Duration) bool {
 	d := s.Space
-	if s.Want.SpaceByOrder || !Healthy(s) || s.Etcd.Alarms != 0 || d.lacksDisk() {
+	if !Healthy(s) || s.Etcd.Alarms&^AlarmSpace != 0 || d.lacksDisk() {
 		return false
 	}
 	rested := func(rest time.Duration) bool {
 		return s.Upkeep.Restarted.IsZero() || lasts(s.Upkeep.Restarted, s.Now, rest)
+	}
+	if d.DefragmentAtStart { // the leader or the owner has asked for it
+		return rested(rest)
+	}
+	if s.Want.SpaceByOrder || s.Etcd.Alarms != 0 {
+		return false
 	}
 	// A single voter's restart stops the cluster, which free disk space alone does not justify.
 	wasteful := d.Size-d.InUse >= max(d.InUse, reclaimable) && s.Cluster.voters() > 1

@@ -324,6 +324,40 @@ func TestSmallFileRestartsItsMemberSooner(t *testing.T) {
 	}
 }
 
+// The leader or the owner has asked for the defragmentation, so neither NOSPACE nor `heal.space: order` holds it back.
+func TestRefusedDefragmentationRestartsItsMember(t *testing.T) {
+	alarm := func(s *State) { s.Etcd.Alarms = AlarmSpace }
+	leading := func(s *State) {
+		inTurn(alarm, inRound("b", "c"), sized(70, 100, 60, 60))(s)
+		s.Chores.Survey.AsOf, s.Chores.Survey.Alarmed = s.Now, []string{memberID("a")}
+		s.Chores.Defragmented[memberID("a")] = Attempt{Ended: s.Now, Failures: 1, Failure: "refused"}
+	}
+	for name, c := range map[string]struct {
+		state    State
+		edit     func(*State)
+		restarts bool
+	}{
+		"under NOSPACE":            {withLock(), alarm, true},
+		"the leader under NOSPACE": {voter(), leading, true},
+		"by order":                 {withLock(), byOrder, true},
+		"under CORRUPT":            {withLock(), func(s *State) { s.Etcd.Alarms = AlarmCorrupt }, false},
+		"without free disk":        {withLock(), func(s *State) { s.Space.DiskFree = 50 << 20 }, false},
+		"beside a dead voter":      {withLock(), func(s *State) { s.peer("b").Alive = false }, false},
+		"just after an attempt":    {withLock(), func(s *State) { s.Upkeep.Restarted = t0 }, false},
+	} {
+		s := c.state
+		s.Restart, s.Turn.Until = RestartWish{}, t0.Add(time.Hour)
+		s.Space = LocalSpace{Database: database("a", 100, 70), DefragmentAtStart: true}
+		c.edit(&s)
+		s = s.later(0)
+		s.Now = s.Now.Add(restartNotice)
+		c.edit(&s)
+		if a := Decide(s.later(0)); (a.Row == RestartAsked && a.Do != Wait) != c.restarts {
+			t.Errorf("%s: %+v", name, a)
+		}
+	}
+}
+
 func TestFailedHandOverDoesNotProlongNoSpace(t *testing.T) {
 	left := inTurn(inRound("b", "c"), sized(99, 100, 20, 20), func(s *State) { s.Chores.Survey.AsOf = s.Now })
 	s := noSpace()

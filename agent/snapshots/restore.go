@@ -301,6 +301,7 @@ func (x *restorer) differences(ctx context.Context, revision int64) iter.Seq2[di
 
 // compare tells and counts every difference, and passes the write that would remove it to planned.
 func (x *restorer) compare(ctx context.Context, planned func(etcd.Write) error) error {
+	x.growth.pages = x.askPageSizes(ctx)
 	for d, err := range x.differences(ctx, x.done.Revision) {
 		if err != nil {
 			return err

@@ -5,7 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
+	"slices"
 	"strconv"
+	"sync"
 	"time"
 
 	"muster/agent/control"
@@ -18,11 +21,34 @@ import (
 // usage is what live keys take of a member, in bytes of its database and of its index.
 type usage struct{ database, index int64 }
 
-func usageOf(k *etcd.Key) usage {
+// pageSizes are those of the members' files, which may come from different systems.
+type pageSizes []int64
+
+// usageOf returns what a key takes of the member whose pages it fits worst.
+func (p pageSizes) usageOf(k *etcd.Key) (u usage) {
 	if k == nil {
-		return usage{}
+		return u
 	}
-	return usage{k.StoredSize(), bootstrap.IndexMemory(len(k.Name))}
+	for _, page := range p {
+		u.database = max(u.database, k.StoredSize(page))
+	}
+	u.index = bootstrap.IndexMemory(len(k.Name))
+	return u
+}
+
+// askPageSizes asks all members at once. If none tells, this board's own page size is the best guess.
+func (x *restorer) askPageSizes(ctx context.Context) pageSizes {
+	sizes := make(pageSizes, len(x.endpoints))
+	var asking sync.WaitGroup
+	for i, endpoint := range x.endpoints {
+		asking.Go(func() { sizes[i] = x.now.PageSize(ctx, endpoint) })
+	}
+	asking.Wait()
+	slices.Sort(sizes)
+	if sizes = slices.DeleteFunc(slices.Compact(sizes), func(size int64) bool { return size == 0 }); len(sizes) == 0 {
+		return pageSizes{int64(os.Getpagesize())}
+	}
+	return sizes
 }
 
 func (u usage) plus(o usage) usage  { return usage{u.database + o.database, u.index + o.index} }
@@ -30,6 +56,7 @@ func (u usage) minus(o usage) usage { return usage{u.database - o.database, u.in
 
 // growth is what the writes of a plan add to the live data.
 type growth struct {
+	pages   pageSizes
 	deleted usage // what the deletions free
 	puts    bool  // there are other writes
 	put     usage // what the other writes add
@@ -43,11 +70,11 @@ func (g *growth) add(d difference) {
 		g.leases = map[int64]int64{}
 	}
 	if d.old == nil {
-		g.deleted = g.deleted.plus(usageOf(d.now))
+		g.deleted = g.deleted.plus(g.pages.usageOf(d.now))
 		return
 	}
 	g.puts = true
-	g.put = g.put.plus(usageOf(d.old)).minus(usageOf(d.now))
+	g.put = g.put.plus(g.pages.usageOf(d.old)).minus(g.pages.usageOf(d.now))
 	g.peak = usage{max(g.peak.database, g.put.database), max(g.peak.index, g.put.index)}
 	if lease := d.old.Lease; lease != 0 {
 		var added int64
@@ -125,7 +152,7 @@ func (x *restorer) keyRefusal(ctx context.Context) (none problem.Problem, err er
 		if err != nil {
 			return none, err
 		}
-		live = live.plus(usageOf(&k))
+		live = live.plus(g.pages.usageOf(&k))
 	}
 	if full {
 		// Under NOSPACE etcd also refuses a put that adds nothing, so the deletions alone must end the alarm.

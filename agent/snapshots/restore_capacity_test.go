@@ -3,6 +3,7 @@ package snapshots
 import (
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -282,7 +283,8 @@ func TestStoredSizeIsNearTheTruth(t *testing.T) {
 		keys := min(10_000, 4<<20/(value+1))
 		b.fill("a/", keys, 20, value)
 		taken, err := b.store.Take(t.Context(), b.to)
-		guess := int64(keys) * etcd.Key{Name: make([]byte, 20), Value: make([]byte, value)}.StoredSize()
+		guess := int64(keys) * etcd.Key{Name: make([]byte, 20), Value: make([]byte, value)}.
+			StoredSize(int64(os.Getpagesize()))
 		if err != nil || guess < taken.InUse*90/100 || guess > taken.InUse*120/100 {
 			t.Errorf("values of %d bytes: %d bytes are expected, and %d are in use: %v", value, guess, taken.InUse, err)
 		}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -24,19 +23,19 @@ func LeaseMemory(memory int64) int64 { return admission.LeaseMemory(memory) }
 // LeasedMemory returns what the key takes of its lease's [LeaseMemory].
 func (k Key) LeasedMemory() int64 { return admission.LeasedKeyMemory(len(k.Name)) }
 
-// StoredSize returns about the bytes that the key takes in the database among keys of its size.
-func (k Key) StoredSize() int64 {
+// StoredSize returns about the bytes that the key takes in the database among keys of its size. page is the
+// page size of the file.
+func (k Key) StoredSize(page int64) int64 {
 	const (
 		overhead   = LeastStoredSize + 15 // with the long revisions after a recovery
 		leaseField = 10
 		pageHeader = 16
 	)
-	record, page := int64(overhead+len(k.Name)+len(k.Value)), int64(os.Getpagesize())
+	record := int64(overhead + len(k.Name) + len(k.Value))
 	if k.Lease != 0 {
 		record += leaseField
 	}
-	// A leaf is filled to 90 %, has at least two records, and takes whole pages (etcd v3.7.5
-	// server/storage/backend/batch_tx.go, unsafePut; bbolt node.go, splitIndex).
+	// [datafile.Leaves] explains how records fill pages.
 	records := max((page*9/10-pageHeader)/record, 2)
 	return (pageHeader + records*record + page - 1) / page * page / records
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 	"go.etcd.io/etcd/etcdutl/v3/etcdutl"
 
+	"muster/bootstrap/etcd/internal/offline"
 	"muster/internal/linux"
 	"muster/internal/regular"
 )
@@ -25,10 +26,25 @@ func Utl(args []string) error {
 		"time to wait to obtain a file lock on db file, 0 to block indefinitely")
 	flags.StringVarP(&etcdutl.OutputFormat, "write-out", "w", "simple",
 		"set the output format (fields, json, protobuf, simple, table)")
-	root.AddCommand(etcdutl.NewDefragCommand(), etcdutl.NewSnapshotCommand(), onCopy(etcdutl.NewHashKVCommand()),
-		etcdutl.NewVersionCommand(), etcdutl.NewCompletionCommand(), etcdutl.NewMigrateCommand())
+	root.AddCommand(keepPageSize(etcdutl.NewDefragCommand()), etcdutl.NewSnapshotCommand(),
+		onCopy(etcdutl.NewHashKVCommand()), etcdutl.NewVersionCommand(), etcdutl.NewCompletionCommand(),
+		etcdutl.NewMigrateCommand())
 	root.SetArgs(args)
 	return root.Execute()
+}
+
+// keepPageSize makes "defrag" keep the page size of a file from another system, which etcdutl would change.
+func keepPageSize(verb *cobra.Command) *cobra.Command {
+	run := verb.Run
+	verb.Run = nil
+	verb.RunE = func(cmd *cobra.Command, args []string) error {
+		if dir := cmd.Flag("data-dir").Value.String(); hasOtherPageSize(dir) {
+			return offline.Defragment(DatabasePath(dir))
+		}
+		run(cmd, args)
+		return nil
+	}
+	return verb
 }
 
 // onCopy makes a read-only command work on a copy of its file. etcdutl v3.7.5 opens the file for writing in "hashkv",

@@ -36,7 +36,7 @@ func pollServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientCon
 	members, peers := memberListWatch{told}, newProgressWatch(time.Duration(e.Config().ElectionMs)*time.Millisecond)
 	log, access, disk := appliedWatch{}, newAccessWatch(c), newWriteStats(c.WritesEvery)
 	lagging := catchUpWatch{dir: c.Dir}
-	space := newSpaceWatch(c.Dir, quota(c.QuotaBytes, strconv.IntSize), r)
+	space := newSpaceWatch(c.Dir, quota(c.QuotaBytes, strconv.IntSize), h.pages, r)
 	link := congestionWatch{peerURL: cmp.Or(c.ListenPeerURL, c.PeerURL), log: h.Log}
 	every := pollEvery
 	timer := time.NewTimer(every)

@@ -34,6 +34,7 @@ const (
 type spaceWatch struct {
 	dir     string
 	quota   int64
+	pages   *pageSizeGuard
 	overdue *time.Timer
 	busy    atomic.Bool // a defragmentation was reported
 
@@ -42,8 +43,8 @@ type spaceWatch struct {
 	at       time.Time
 }
 
-func newSpaceWatch(dir string, quota int64, r *reporter) *spaceWatch {
-	w := &spaceWatch{dir: dir, quota: quota}
+func newSpaceWatch(dir string, quota int64, pages *pageSizeGuard, r *reporter) *spaceWatch {
+	w := &spaceWatch{dir: dir, quota: quota, pages: pages}
 	w.overdue = time.AfterFunc(math.MaxInt64, func() {
 		if !copyExists(dir) {
 			w.overdue.Reset(pollOverdue)
@@ -64,10 +65,11 @@ func (w *spaceWatch) poll(s *etcdserver.EtcdServer, r *reporter, counted bool) {
 func (w *spaceWatch) measure(s *etcdserver.EtcdServer, r *reporter, counted bool) {
 	file, alarms := s.Backend(), len(s.Alarms())
 	now := bootstrap.LocalSpace{Database: bootstrap.Database{Member: s.MemberID().String(), Size: file.Size(),
-		InUse: file.SizeInUse(), Quota: w.quota}, Headroom: s.Cfg.QuotaBackendBytes - w.quota}
+		InUse: file.SizeInUse(), Quota: w.quota}, Headroom: s.Cfg.QuotaBackendBytes - w.quota,
+		DefragmentAtStart: w.pages.refused.Load()}
 	step := max(now.Quota/spaceSteps, 1)
 	news := w.busy.Swap(false) || counted || w.at.IsZero() || alarms != w.alarms ||
-		now.Size/step != w.reported.Size/step ||
+		now.DefragmentAtStart != w.reported.DefragmentAtStart || now.Size/step != w.reported.Size/step ||
 		max(now.InUse-w.reported.InUse, w.reported.InUse-now.InUse) >= step
 	if !news && (!now.Sizable() || time.Since(w.at) < spaceEvery) {
 		return

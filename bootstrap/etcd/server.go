@@ -114,9 +114,10 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 	// The failover comes last: a call that waits for admission has not turned to the leader yet.
 	calls := failover.New()
 	users, database := login.New(calls), newStopGuard()
-	access := newAccessGate()
+	access, pages := newAccessGate(), &pageSizeGuard{dir: c.Dir}
 	cfg.GRPCAdditionalServerOptions = slices.Concat(database.options(), clients.options(), access.options(),
-		users.Options(), gate.Options(), calls.Options(), []grpc.ServerOption{grpc.NumStreamWorkers(callWorkers)})
+		users.Options(), gate.Options(), pages.options(), calls.Options(),
+		[]grpc.ServerOption{grpc.NumStreamWorkers(callWorkers)})
 	if c.Gateway {
 		cfg.UserHandlers = memlimit.LimitJSON(int64(cfg.MaxRequestBytes))
 	}
@@ -154,6 +155,13 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 		if err := dropPartialCopies(c.Dir); err != nil {
 			lg.Warn("could not delete an incomplete copy of the database, which still takes up disk space. Will "+
 				"retry when etcd next starts", zap.Error(err))
+		}
+		if c.Defragment && hasOtherPageSize(c.Dir) {
+			cfg.BootstrapDefragThresholdMegabytes = 0
+			if err := offline.Defragment(DatabasePath(c.Dir)); err != nil {
+				began <- result{err: fmt.Errorf("cannot defragment the database: %w", err)}
+				return
+			}
 		}
 		if seen.haveLog {
 			if err := offline.ShortenReplay(c.Dir, bound.Budget.Transfer, lg); err != nil {
@@ -198,6 +206,7 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 		started()
 	}
 	database.attach(e.Server)
+	pages.server.Store(e.Server)
 	gate.Start(e.Server, load.shedder.CloseStalled)
 	go access.settle(ctx, c, e.Server, lg)
 	go users.Run(ctx, e.Server)
@@ -207,7 +216,8 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 		return r.stopped(CodeStartError, unsupportedEtcd(err))
 	}
 	go bound.Run(e.Server, private.Log)
-	h := hooks{PrivateFields: private, history: &historyWatch{guard: guard, dir: c.Dir, reported: eras.Own},
+	h := hooks{PrivateFields: private, pages: pages,
+		history: &historyWatch{guard: guard, dir: c.Dir, reported: eras.Own},
 		verify: func() {
 			if err := cmp.Or(guard.Verify(), bound.Verify(e.Server)); err != nil {
 				exit(r.stopped(CodeFatal, unsupportedEtcd(err)))
@@ -216,9 +226,10 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 	return superviseServer(ctx, c, e, clients, load, h, access.open, seen.haveLog, r, lg)
 }
 
-// hooks are a running server's private fields, and the readers of its log lines.
+// hooks are a running server's private fields, the readers of its log lines, and the guard of its page size.
 type hooks struct {
 	embedded.PrivateFields
+	pages   *pageSizeGuard
 	history *historyWatch
 	verify  func() // ends the process if a reader has missed a line
 }
@@ -254,7 +265,7 @@ func superviseServer(ctx context.Context, c Config, e *embed.Etcd, clients *clie
 	r.send(message{Event: EventStarted, Member: member, Cluster: cluster, Members: list})
 	h.history.poll(e.Server, r)
 	go campaignEarly(ctx, c, e) // nobody waits for it, as for the polls below
-	go defragmentOnRequest(ctx, e.Server, lg)
+	go defragmentOnRequest(ctx, e.Server, h.pages, lg)
 	go stepDownOnRequest(ctx, h.Transport)
 	readyReported := make(chan struct{})
 	// It ends with the order to stop or with the server. Nobody waits for it: the

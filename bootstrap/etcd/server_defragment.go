@@ -24,7 +24,7 @@ const defragmentSignal = syscall.SIGUSR1
 func (c *Child) Defragment() error { return c.cmd.Process.Signal(defragmentSignal) }
 
 // defragmentOnRequest serves [Child.Defragment] until ctx ends.
-func defragmentOnRequest(ctx context.Context, s *etcdserver.EtcdServer, lg *zap.Logger) {
+func defragmentOnRequest(ctx context.Context, s *etcdserver.EtcdServer, pages *pageSizeGuard, lg *zap.Logger) {
 	asked := make(chan os.Signal, 1)
 	signal.Notify(asked, defragmentSignal)
 	for {
@@ -34,7 +34,11 @@ func defragmentOnRequest(ctx context.Context, s *etcdserver.EtcdServer, lg *zap.
 		case <-asked:
 		}
 		embedded.Attached(s, func() {
-			if err := s.Defragment(); err != nil {
+			proceed, err := pages.admit(s)
+			if proceed {
+				err = s.Defragment()
+			}
+			if err != nil && !errors.Is(err, errDefragmentAtStart) {
 				lg.Warn("could not defragment the database on this board, so its unused space was not reclaimed. "+
 					"Check that the disk has room for a second copy of the database", zap.Error(err))
 			}

@@ -17,6 +17,21 @@ func UsedSize(path string) (int64, error) {
 	return meta.Pages * int64(meta.PageSize), nil
 }
 
+// PageSize returns the bytes of one page of a database. It takes no lock.
+func PageSize(path string) (int64, error) {
+	f, meta, err := openPages(path)
+	if err != nil {
+		return 0, err
+	}
+	defer f.Close()
+	if !meta.plausible() {
+		return 0, fmt.Errorf("the first page of %s is damaged", path)
+	}
+	return int64(meta.PageSize), nil
+}
+
+func (m metaPage) plausible() bool { return m.PageSize >= 512 && m.PageSize <= 1<<20 }
+
 // metaPage is the first page of a database (bbolt v1.5.1 internal/common/meta.go).
 type metaPage struct {
 	_        [24]byte // page header, magic, version
@@ -47,7 +62,7 @@ func SizeInUse(path string) (int64, error) {
 	const header, element, branchPage, leafPage, bucketElement = 16, 16, 1, 2, 1
 	order, size, used := binary.NativeEndian, int64(meta.PageSize), int64(2) // the meta pages
 	damaged := fmt.Errorf("the pages of %s are damaged, or were changed while they were read", path)
-	if size < 512 || size > 1<<20 {
+	if !meta.plausible() {
 		return 0, damaged
 	}
 	page, root := make([]byte, size), make([]byte, 8)

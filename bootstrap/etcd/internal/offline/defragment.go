@@ -13,7 +13,8 @@ import (
 	"muster/internal/durable"
 )
 
-// Defragment replaces a database with a copy that has no free pages.
+// Defragment replaces a database with a copy that has no free pages. The copy has the same page size, because the
+// same data can be much larger with another.
 func Defragment(path string) error {
 	// With this name, dropPartialCopies removes a leftover.
 	copied := filepath.Join(filepath.Dir(path), datafile.DefragmentedPrefix+".offline")
@@ -24,7 +25,7 @@ func Defragment(path string) error {
 	return datafile.WithDatabase(path, &bolt.Options{ReadOnly: true, Timeout: datafile.LongLockWait},
 		func(from *bolt.DB) error {
 			options := datafile.Writable()
-			options.NoSync = true
+			options.NoSync, options.PageSize = true, from.Info().PageSize
 			options.OpenFile = func(name string, flag int, mode os.FileMode) (*os.File, error) {
 				return createLike(path, name, flag, mode)
 			}
