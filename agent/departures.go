@@ -83,7 +83,7 @@ func (f *fleet) updateDepartures(b *board) {
 	}
 	d.Set(next)
 	if len(next) > 0 && d.secret != f.rotator.Epoch().Secret {
-		_ = d.Save() // former secrets are not kept for ever; Spread retries
+		_ = d.Save() // a board that loses epoch.json forgets the former secrets; Spread retries
 	}
 	d.Spread(s.Peers)
 }

@@ -30,7 +30,8 @@ type Met struct {
 	Changed time.Time `json:"changed,omitzero"`
 }
 
-// metMost bounds what is remembered: anybody with the secret can make boards up. A fleet has 500 at most.
+// metMost is the number of keys from which only those of the boards that stay are kept. Anybody with the secret can make
+// boards up, and a fleet has 500 at most.
 const metMost = 1000
 
 const keysFile = "keys.json"
@@ -87,9 +88,7 @@ func (k Keys) Meet(board, life string, key []byte, now time.Time, stays func(boa
 	if len(all) >= metMost {
 		maps.DeleteFunc(all, func(b string, _ Met) bool { return !stays(b) })
 	}
-	if met || len(all) < metMost {
-		all[board] = next
-	}
+	all[board] = next
 	k.Met = all
 	return k
 }

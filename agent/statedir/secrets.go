@@ -21,7 +21,8 @@ type Secrets struct {
 	Coming  Kept            `json:"coming,omitzero"`
 	// Only has the keys of the boards that may have the next secret, by their IDs; nil: all.
 	Only map[string][]byte `json:"only,omitempty"`
-	// Replaced are the secrets before, the last one first.
+	// Replaced are all secrets before, the last one first. None may be dropped, because board.json and the installed
+	// profile can name any of them.
 	Replaced []Replaced `json:"replaced,omitempty"`
 }
 
@@ -67,7 +68,7 @@ func SecretsOf(path string, p *profiles.Profile) (Secrets, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		s, err = lastSecrets(path), nil
 	}
-	if err == nil && !s.knows(p.SecretName()) {
+	if s = s.withJoinedSecret(path); err == nil && !s.knows(p.SecretName()) {
 		return begin, nil
 	}
 	if !s.Epoch.Open() {
@@ -76,6 +77,26 @@ func SecretsOf(path string, p *profiles.Profile) (Secrets, error) {
 		s.Epoch.Phase = bootstrap.PhaseAlone
 	}
 	return s, err
+}
+
+// truncatedAt is the number of former secrets beyond which versions up to 0.5.0 dropped the oldest.
+const truncatedAt = 20
+
+// withJoinedSecret restores the name of the secret in board.json to a list that was truncated. It leaves the list alone
+// if the board last ran with a secret that is not in it: the file is then out of use, or is left over from another fleet.
+func (s Secrets) withJoinedSecret(path string) Secrets {
+	if len(s.Replaced) < truncatedAt {
+		return s
+	}
+	joined, err := FleetOf(path)
+	if err != nil || joined == nil || s.knows(secretName(*joined)) {
+		return s
+	}
+	if last, err := LastProfile(path); err == nil && !s.knows(last.SecretName()) {
+		return s
+	}
+	s.Replaced = append(s.Replaced, Replaced{Secret: secretName(*joined)})
+	return s
 }
 
 // lastSecrets stands in for an epoch.json that was lost. board.json names the secret that the board joined with, and
@@ -138,7 +159,6 @@ func BringSecret(path string, has profiles.Fleet, p *profiles.Profile, reader wh
 		}
 	}
 	next.Replaced = append(next.Replaced, before.Replaced...)
-	next.Replaced = next.Replaced[:min(len(next.Replaced), replacedKept)]
 	return wholefile.WriteSealed(reader, filepath.Join(path, secretsFile), next)
 }
 
@@ -202,7 +222,6 @@ func (s Secrets) Into(e bootstrap.Epoch, p *profiles.Profile, found profiles.Sec
 			leave(used, e.Secret)
 		}
 	}
-	next.Replaced = next.Replaced[:min(len(next.Replaced), replacedKept)]
 	if s.Only != nil && e.Secret != s.Epoch.Secret {
 		// Whoever has any secret of before could walk along them.
 		next.Replaced = slices.Clone(next.Replaced)
@@ -212,9 +231,6 @@ func (s Secrets) Into(e bootstrap.Epoch, p *profiles.Profile, found profiles.Sec
 	}
 	return next, nil
 }
-
-// replacedKept is how many replaced secrets a board remembers. A profile with an earlier one is of another fleet.
-const replacedKept = 20
 
 // KeepSecrets makes next what this board knows of the secrets: on the disk first, then in memory.
 func (d *Dir) KeepSecrets(s *Secrets, next Secrets) error {
