@@ -14,14 +14,15 @@ const authorityDigits = 8
 
 // trusted names the authorities whose certificates a board accepts, the one that issues first. It is empty while the
 // board has no authority.
-func trusted(a *profiles.Authority) []string {
-	if a == nil {
-		return nil
-	}
-	var names []string
-	for block, rest := pem.Decode(a.Cert()); block != nil; block, rest = pem.Decode(rest) {
-		if cert, err := x509.ParseCertificate(block.Bytes); err == nil {
-			names = append(names, hex.EncodeToString(cert.SubjectKeyId)[:authorityDigits])
+func trusted(authorities ...*profiles.Authority) (names []string) {
+	for _, a := range authorities {
+		if a == nil {
+			continue
+		}
+		for block, rest := pem.Decode(a.Cert()); block != nil; block, rest = pem.Decode(rest) {
+			if cert, err := x509.ParseCertificate(block.Bytes); err == nil {
+				names = append(names, hex.EncodeToString(cert.SubjectKeyId)[:authorityDigits])
+			}
 		}
 	}
 	return names

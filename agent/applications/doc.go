@@ -12,6 +12,9 @@
 // replayed message makes a revoked certificate valid. The register is not stored in etcd: that would need a quorum, and
 // a board that was off would serve clients before reading it.
 //
+// Only requests for new certificates are limited. When the register is full, it forgets the certificates of retired
+// authorities, which no longer work. The list that etcd reads forgets nothing.
+//
 // Serial numbers have 16 bytes for boards and 18 for applications. The register accepts only the latter, so neither a
 // mistake nor forged gossip can put a board on the revocation list.
 //

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/internal/problem"
 )
 
 // ErrNone says that no certificate was ever issued to an application.
@@ -41,6 +42,23 @@ func (i *Issuer) Password(name string) string {
 	}
 }
 
+// CheckLimit returns a refusal if the fleet has too many certificates for [Issuer.Issue] to add this one.
+func (i *Issuer) CheckLimit(app control.Application) error {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return i.checkLimit(app)
+}
+
+func (i *Issuer) checkLimit(app control.Application) error {
+	renews := app.Dir == "" && slices.ContainsFunc(i.record.Kept, func(k kept) bool { return k.Name == app.Name })
+	accepted := trusted(i.ground.Authority)
+	if renews || len(accepted) == 0 || i.record.Issued.Unexpired(time.Now()).requested(accepted[0]) < mostCertificates {
+		return nil
+	}
+	return problem.TooManyCertificates.Refuses(fmt.Sprintf("the fleet has reached its limit of %d certificates for one "+
+		"secret. Revoked and recently expired certificates count too", mostCertificates)).Err()
+}
+
 // Issue issues a certificate. Without app.Dir it is written into the directory that root has made for it, and renewed
 // from now on. With a password it is for the JSON gateway. The endpoints are for clients on other machines.
 func (i *Issuer) Issue(app control.Application, password string, endpoints []string) (control.Issued, error) {
@@ -49,6 +67,9 @@ func (i *Issuer) Issue(app control.Application, password string, endpoints []str
 	if i.ground.Authority == nil {
 		return control.Issued{}, errors.New("this board cannot issue certificates yet, because it is still setting " +
 			"up its own certificates. Try again in a moment")
+	}
+	if err := i.checkLimit(app); err != nil {
+		return control.Issued{}, err
 	}
 	if app.Dir != "" {
 		files, err := i.issue(app, password, endpoints)
@@ -82,18 +103,26 @@ func (i *Issuer) issue(app control.Application, password string, endpoints []str
 	if err != nil {
 		return nil, err
 	}
-	block, _ := pem.Decode(pair.Cert)
-	cert, err := x509.ParseCertificate(block.Bytes)
-	if err != nil {
-		return nil, err
-	}
-	e.Serial = cert.SerialNumber.Text(16)
+	e.Serial, _ = serialIn(pair.Cert) // the authority has read it back
 	ca, err := os.ReadFile(i.ground.Files.CA)
 	if err != nil {
 		return nil, err
 	}
 	return map[string][]byte{caFile: ca, certFile: pair.Cert, keyFile: pair.Key,
 		envFile: environment(app.Dir, endpoints, app.Name, password)}, i.enter(e)
+}
+
+// serialIn returns the serial number of the certificate that a PEM file begins with.
+func serialIn(text []byte) (serial string, found bool) {
+	block, _ := pem.Decode(text)
+	if block == nil {
+		return "", false
+	}
+	cert, err := x509.ParseCertificate(block.Bytes)
+	if err != nil {
+		return "", false
+	}
+	return cert.SerialNumber.Text(16), true
 }
 
 // Revoke revokes all certificates of an application on this board, and returns how many it ever had. The error is
@@ -117,7 +146,7 @@ func (i *Issuer) Hear(r Register) error {
 
 // take makes a register the present one, and has what is newly revoked refused.
 func (i *Issuer) take(r Register) error {
-	r = r.Unexpired(time.Now())
+	r = r.Pruned(time.Now(), i.ground.Authority)
 	if slices.Equal(r, i.record.Issued) {
 		return nil
 	}
@@ -149,8 +178,7 @@ func (i *Issuer) List() []control.Certificate {
 	list := []control.Certificate{}
 	for _, e := range r {
 		c := control.Certificate{Name: e.Name, Serial: e.Serial, Board: e.Board, Issued: time.Unix(e.Issued, 0).UTC(),
-			Kept: e.Kept, Revoked: e.Revoked, Gateway: e.Password != ""}
-		c.Ended = e.Authority != "" && len(accepted) > 0 && !slices.Contains(accepted, e.Authority)
+			Kept: e.Kept, Revoked: e.Revoked, Gateway: e.Password != "", Ended: e.retired(accepted)}
 		if e.Until != 0 {
 			c.Until = new(time.Unix(e.Until, 0).UTC())
 		}

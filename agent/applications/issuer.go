@@ -3,7 +3,6 @@ package applications
 import (
 	"crypto/sha256"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -94,7 +93,7 @@ func (i *Issuer) Renew(g Ground) {
 	}
 	err := i.attribute(g.Authority)
 	i.ground = g
-	err = errors.Join(err, i.refuse())
+	err = errors.Join(err, i.prune(), i.refuse())
 	for _, k := range i.record.Kept {
 		err = errors.Join(err, i.renew(k))
 	}
@@ -114,6 +113,18 @@ func (i *Issuer) Trouble() string {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return i.trouble
+}
+
+// prune forgets the entries of a retired authority that take too much room.
+func (i *Issuer) prune() error {
+	next := i.record
+	if len(next.Issued) <= mostCertificates {
+		return nil
+	}
+	if next.Issued = next.Issued.Pruned(time.Now(), i.ground.Authority); len(next.Issued) == len(i.record.Issued) {
+		return nil
+	}
+	return i.keep(next)
 }
 
 // refuse puts the revoked certificates on the list that etcd reads.
@@ -153,7 +164,7 @@ func (i *Issuer) renew(k kept) error {
 		return err
 	}
 	err = errors.Join(writeChanged(filepath.Join(dir, caFile), ca),
-		i.ground.Authority.KeepPair(cert, key, request(k.Name, k.Password != ""), forReader, wholefile.Write))
+		i.ground.Authority.KeepPair(cert, key, request(k.Name, k.Password != ""), forReader, i.registerAndWrite(k)))
 	if len(i.ground.Endpoints) > 0 {
 		err = errors.Join(err, writeChanged(filepath.Join(dir, envFile),
 			environment(dir, i.ground.Endpoints, k.Name, k.Password)))
@@ -165,7 +176,29 @@ func (i *Issuer) renew(k kept) error {
 	if err != nil {
 		return err
 	}
-	return i.enter(Entry{Serial: serial, Name: k.Name, Kept: true, Password: k.Password})
+	return i.enter(k.entry(serial)) // the register may lack a certificate that was there already
+}
+
+func (k kept) entry(serial string) Entry {
+	return Entry{Serial: serial, Name: k.Name, Kept: true, Password: k.Password}
+}
+
+// registerAndWrite returns a function that writes the files of one renewal. It registers the certificate first, so that
+// none works that cannot be revoked. If a write fails, the entry is withdrawn before any other board has heard of it,
+// because each retry would add another one.
+func (i *Issuer) registerAndWrite(k kept) profiles.Write {
+	before := i.record
+	return func(path string, data []byte, mode os.FileMode) error {
+		if serial, isCertificate := serialIn(data); isCertificate {
+			if err := i.enter(k.entry(serial)); err != nil {
+				return err
+			}
+		}
+		if err := wholefile.Write(path, data, mode); err != nil {
+			return errors.Join(err, i.keep(before))
+		}
+		return nil
+	}
 }
 
 // drop removes a certificate that this board kept. The directory is root's to remove.
@@ -188,11 +221,7 @@ func (i *Issuer) enter(e Entry) error {
 		return nil
 	}
 	next := i.record
-	if next.Issued = next.Issued.Unexpired(time.Now()); len(next.Issued) >= mostCertificates {
-		return fmt.Errorf("the fleet has reached its limit of %d issued certificates, so no new one was issued. "+
-			"Revoked and recently expired certificates count too", mostCertificates)
-	}
 	e.Board, e.Issued, e.Authority = i.ground.Board, time.Now().Unix(), trusted(i.ground.Authority)[0]
-	next.Issued = next.Issued.Merge(Register{e})
+	next.Issued = next.Issued.Merge(Register{e}).Pruned(time.Now(), i.ground.Authority)
 	return i.keep(next)
 }

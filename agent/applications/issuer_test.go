@@ -290,6 +290,9 @@ func TestKeptCertificateOutlastsAFailedRenewal(t *testing.T) {
 	if !client(t, dir).Equal(old) || b.Trouble() == "" {
 		t.Errorf("want the old certificate and a report, but the report is %q", b.Trouble())
 	}
+	if len(b.List()) != 1 {
+		t.Errorf("each attempt would add to the register: %+v", b.List())
+	}
 	if err := errors.Join(os.RemoveAll(obstacles[0]), os.RemoveAll(obstacles[1])); err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,8 @@ import (
 	"muster/profiles"
 )
 
-// mostCertificates bounds the register: every board keeps it, and boards exchange it every half minute.
+// mostCertificates limits the requests for new certificates under one secret, because every board keeps the register, and
+// boards exchange it every half minute. Renewals and merges may exceed it: an entry that is missing cannot be revoked.
 const mostCertificates = 512
 
 // Register lists the certificates that a fleet has issued to applications, sorted by serial number. Boards merge their
@@ -69,7 +70,7 @@ func (r Register) Merge(other Register) Register {
 			if merged[i].Authority == "" && e.sound() {
 				merged[i].Authority = e.Authority
 			}
-		case len(merged) < mostCertificates && e.sound():
+		case e.sound():
 			merged = slices.Insert(merged, i, e)
 		}
 	}
@@ -95,6 +96,44 @@ func (r Register) Unexpired(now time.Time) Register {
 
 func (e Entry) ended(now time.Time) bool {
 	return e.Until != 0 && now.Sub(time.Unix(e.Until, 0)) > endedFor
+}
+
+// Pruned returns the register without the entries that are no longer needed. Those of other authorities than the
+// accepted ones no longer work, so the newest of them are kept only as far as there is room. The authority of an entry
+// may also be one that this board has yet to accept, and the board then hears of it again.
+func (r Register) Pruned(now time.Time, accepted ...*profiles.Authority) Register {
+	r = r.Unexpired(now)
+	excess, names := len(r)-mostCertificates, trusted(accepted...)
+	if excess <= 0 {
+		return r
+	}
+	retired := slices.DeleteFunc(slices.Clone(r), func(e Entry) bool { return !e.retired(names) })
+	slices.SortStableFunc(retired, func(a, b Entry) int { return cmp.Compare(a.Issued, b.Issued) })
+	forgotten := map[string]bool{}
+	for _, e := range retired[:min(excess, len(retired))] {
+		forgotten[e.Serial] = true
+	}
+	return slices.DeleteFunc(r, func(e Entry) bool { return forgotten[e.Serial] })
+}
+
+// retired reports whether the entry is known to come from none of the accepted authorities.
+func (e Entry) retired(accepted []string) bool {
+	return e.Authority != "" && len(accepted) > 0 && !slices.Contains(accepted, e.Authority)
+}
+
+// requested counts the certificates of an authority. The renewals of one that a board keeps count as one.
+func (r Register) requested(authority string) int {
+	requests := map[Entry]bool{}
+	for _, e := range r {
+		switch {
+		case e.retired([]string{authority}):
+		case e.Kept && !e.Revoked:
+			requests[Entry{Name: e.Name, Board: e.Board}] = true
+		default:
+			requests[e] = true
+		}
+	}
+	return len(requests)
 }
 
 func (r Register) hasPassword(password string) bool {

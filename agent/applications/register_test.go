@@ -2,6 +2,7 @@ package applications
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -73,24 +74,15 @@ func TestOnePasswordOnAllBoards(t *testing.T) {
 	}
 }
 
-func TestRegisterIsBounded(t *testing.T) {
-	var r Register
-	for a := range 16 {
-		for b := range 16 {
-			for c := range 16 {
-				const digits = "0123456789abcdef"
-				last := string([]byte{digits[a], digits[b], digits[c]})
-				r = r.Merge(Register{{Serial: "4" + strings.Repeat("0", 32) + last, Name: "web"}})
-			}
-		}
+func TestAFullRegisterTakesAllThatItHears(t *testing.T) {
+	var full Register
+	for n := range mostCertificates {
+		full = append(full, Entry{Serial: fmt.Sprintf("4%035x", n), Name: "web"})
 	}
-	if len(r) != mostCertificates {
-		t.Errorf("%d certificates are kept account of, want %d", len(r), mostCertificates)
-	}
-	last := r[len(r)-1]
-	last.Revoked = true
-	if got := r.Merge(Register{last}); !got[len(got)-1].Revoked {
-		t.Error("a full register takes no revocation")
+	heard := Register{full[0], {Serial: "5" + serial(1)[1:], Name: "db", Revoked: true}, {Serial: "6" + serial(1)[1:], Name: "db"}}
+	heard[0].Revoked = true
+	if got := full.Merge(heard); len(got) != mostCertificates+2 || got.Refused() != 2 {
+		t.Errorf("%d certificates, of which %d are revoked", len(got), got.Refused())
 	}
 }
 

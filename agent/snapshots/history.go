@@ -19,12 +19,8 @@ type History struct {
 	Generation uint64 `json:"generation,omitempty"`
 }
 
-const (
-	// maxGeneration keeps the revisions of a recovered cluster far from overflowing, whatever a file or a board claims.
-	maxGeneration = 1 << 20
-	// maxNames limits how many clusters and secrets a merged history names.
-	maxNames = 256
-)
+// maxGeneration keeps the revisions of a recovered cluster far from overflowing, whatever a file or a board claims.
+const maxGeneration = 1 << 20
 
 // Merge adds what another history of the same fleet has. The result keeps the present cluster and secrets of h, and
 // lists those of other among the earlier ones.
@@ -45,13 +41,13 @@ func (h History) generation() uint64 {
 	return min(h.Generation, maxGeneration)
 }
 
-// union returns names with those of the other lists that it lacks. It drops the oldest beyond maxNames.
+// union returns names with those of the other lists that it lacks. It drops none, because they tell the fleet's
+// own snapshots from those of another fleet.
 func union(names []string, others ...[]string) []string {
-	names = slices.Clone(names)
-	for _, name := range slices.Concat(others...) {
-		if !slices.Contains(names, name) {
-			names = append(names, name)
-		}
-	}
-	return names[max(len(names)-maxNames, 0):]
+	seen := map[string]bool{}
+	return slices.DeleteFunc(append(slices.Clone(names), slices.Concat(others...)...), func(name string) bool {
+		repeated := seen[name]
+		seen[name] = true
+		return repeated
+	})
 }

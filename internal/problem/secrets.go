@@ -62,4 +62,7 @@ var (
 	AccessRefused = refusal("access")
 	GrantRoles    = cause("access/no-roles", "grant access with `agent cert issue NAME --role PREFIX:rw --out "+
 		"DIR`. The roles also apply to that user's existing certificates")
+	TooManyCertificates = cause("access/too-many-certificates", "run `agent rotate` to start a new secret\n"+
+		"issue this certificate again, and replace those that other machines still use\n"+
+		"then run `agent rotate --finish` to invalidate the old certificates")
 )

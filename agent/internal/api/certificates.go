@@ -57,6 +57,9 @@ func (s *Server) IssueCertificate(ctx context.Context, app control.Application) 
 		return control.Issued{}, err
 	}
 	defer c.Close()
+	if err := v.Issuer.CheckLimit(app); err != nil {
+		return control.Issued{}, err
+	}
 	ctx = context.WithoutCancel(ctx) // a role must not keep half of its grants; each step has a time limit
 	password := ""
 	if app.Gateway {

@@ -19,9 +19,9 @@ import (
 const (
 	// A thief can invent boards until the owner notices the loss, so keys of this age are preferred.
 	settledAge = 24 * time.Hour
-	// Any holder of the secret can invent boards and names. Beyond these bounds nothing is learned, so nothing is
-	// displaced.
-	maxKeys, maxNames = 2000, 8
+	// maxKeys limits the keys that are learned within settledAge, because any holder of the secret can invent boards. No
+	// key is ever displaced, so a limit on all keys would keep out the fleet's later boards for good.
+	maxKeys = 2000
 )
 
 // keyring has the first key that this machine has heard of for each board, by ID. A key is never replaced: a re-flashed
@@ -38,14 +38,21 @@ type met struct {
 func (k keyring) meet(d control.Directory, now time.Time) keyring {
 	next := keyring{}
 	maps.Copy(next, k)
+	recent := 0
+	for _, m := range k {
+		if now.Sub(m.Since).Abs() < settledAge {
+			recent++
+		}
+	}
 	for _, b := range d.Boards {
 		m, known := next[b.ID]
 		if !known {
-			if m = (met{Key: d.Keys[b.ID], Since: now}); len(m.Key) != ed25519.PublicKeySize || len(next) >= maxKeys {
+			if m = (met{Key: d.Keys[b.ID], Since: now}); len(m.Key) != ed25519.PublicKeySize || recent >= maxKeys {
 				continue
 			}
+			recent++
 		}
-		if len(m.Names) < maxNames && !slices.Contains(m.Names, b.Name) {
+		if !slices.Contains(m.Names, b.Name) {
 			m.Names = append(slices.Clone(m.Names), b.Name)
 		}
 		next[b.ID] = m

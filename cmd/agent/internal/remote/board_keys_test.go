@@ -124,10 +124,10 @@ func TestWhichKeysCount(t *testing.T) {
 	meet(2*settledAge, "b", "pi-2")
 	meet(time.Hour, "c", "pi-3")
 	meet(0, "d", "pi-4")
-	for i := range 2 * maxNames {
+	for i := range 80 {
 		meet(0, "a", fmt.Sprint("alias-", i))
 	}
-	for lost, want := range map[string]string{"": "a b", "pi-1": "b", "b": "a", "a pi-2": "c", "a b c": "d",
+	for lost, want := range map[string]string{"": "a b", "pi-1": "b", "alias-79": "b", "b": "a", "a pi-2": "c", "a b c": "d",
 		"a b c d": ""} {
 		got := slices.Sorted(maps.Keys(k.without(strings.Fields(lost)).oldest(now)))
 		if strings.Join(got, " ") != want {
@@ -137,7 +137,10 @@ func TestWhichKeysCount(t *testing.T) {
 	for i := range maxKeys {
 		meet(0, fmt.Sprint(i), "invented")
 	}
-	if len(k) != maxKeys || len(k["a"].Names) != maxNames || len(k.oldest(now)) != 2 {
+	if len(k) != maxKeys+2 || len(k.oldest(now)) != 2 {
 		t.Errorf("after a flood: %d keys, %+v", len(k), k["a"])
+	}
+	if meet(-settledAge, "e", "pi-5"); k["e"].Key == nil {
+		t.Error("a day after the flood, a new board's key is not learned")
 	}
 }

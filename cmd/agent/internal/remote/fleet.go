@@ -46,13 +46,14 @@ type Config struct {
 // Fleet is the transport of a control.Client on a machine that is no board. It asks one board. If that fails it looks
 // for any other, and through that for the first one's new address.
 type Fleet struct {
-	profile   *profiles.Profile
-	authority *profiles.Authority
-	secrets   atomic.Pointer[[]*tls.Config] // the newest first
-	config    Config
-	opened    time.Time
-	trusted   atomic.Pointer[keyring] // the only boards that are believed; nil: all that have the secret
-	ordered   atomic.Bool             // an order was sent
+	profile     *profiles.Profile
+	authority   *profiles.Authority
+	secrets     atomic.Pointer[[]*tls.Config]         // the newest first
+	authorities atomic.Pointer[[]*profiles.Authority] // of those secrets
+	config      Config
+	opened      time.Time
+	trusted     atomic.Pointer[keyring] // the only boards that are believed; nil: all that have the secret
+	ordered     atomic.Bool             // an order was sent
 
 	mu       sync.Mutex
 	files    []string // the memory, under the name of each secret
@@ -75,6 +76,7 @@ func Open(c Config) (*Fleet, error) {
 	}
 	f := &Fleet{profile: c.Profile, authority: authority, config: c, opened: time.Now()}
 	f.secrets.Store(new([]*tls.Config))
+	f.authorities.Store(new([]*profiles.Authority))
 	return f, f.AddSecret(c.Profile.Secret)
 }
 
@@ -90,6 +92,7 @@ func (f *Fleet) AddSecret(secret profiles.Secret) error {
 		return err
 	}
 	config.NextProtos = []string{p.SecretName()}
+	f.authorities.Store(new(append([]*profiles.Authority{authority}, *f.authorities.Load()...)))
 	f.secrets.Store(new(append([]*tls.Config{config}, *f.secrets.Load()...)))
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -41,8 +41,7 @@ func (f *Fleet) History() (h snapshots.History) {
 			}
 		}
 	}
-	// The boards drop these too. They would fill the register, which would then take no later revocation.
-	h.Certificates = h.Certificates.Unexpired(time.Now())
+	h.Certificates = h.Certificates.Pruned(time.Now(), *f.authorities.Load()...)
 	return h
 }
 

@@ -1,6 +1,8 @@
 package remote
 
 import (
+	"crypto/x509"
+	"encoding/pem"
 	"fmt"
 	"slices"
 	"strings"
@@ -89,5 +91,42 @@ func TestAccessOffEndsWithItsFleet(t *testing.T) {
 	}
 	if got := see(of("b")).Access; got.Off {
 		t.Errorf("after a new cluster with access control: %+v", got)
+	}
+}
+
+func TestOldAgeOfTheHistory(t *testing.T) {
+	secret, _ := profiles.NewSecret(nil)
+	f, err := Open(Config{CacheDir: t.TempDir(), Profile: &profiles.Profile{Cluster: "lab", Secret: secret}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	see := func(h snapshots.History) {
+		f.rememberHistory(control.Directory{Manifest: snapshots.Manifest{History: h}.Encode()})
+	}
+	block, _ := pem.Decode(f.authority.Cert())
+	ca, err := x509.ParseCertificate(block.Bytes)
+	if err != nil {
+		t.Fatal(err)
+	}
+	thief := applications.Entry{Serial: "5" + strings.Repeat("1", 35), Name: "thief", Revoked: true,
+		Authority: fmt.Sprintf("%.4x", ca.SubjectKeyId)}
+	for round := range 10 {
+		var h snapshots.History
+		for n := range 512 {
+			name := fmt.Sprintf("%04x%04x", round, n)
+			h.Clusters, h.Replaced = append(h.Clusters, name), append(h.Replaced, name)
+			h.Certificates = append(h.Certificates, applications.Entry{Serial: fmt.Sprintf("4%035s", name), Name: "job",
+				Authority: fmt.Sprintf("%08x", round), Issued: int64(1 + round)})
+		}
+		if see(h); round == 0 {
+			see(snapshots.History{Certificates: applications.Register{thief}})
+		}
+	}
+	h := f.History()
+	if !slices.Contains(h.Certificates, thief) || len(h.Certificates) > 512 {
+		t.Errorf("%d certificates, of which %d are revoked", len(h.Certificates), h.Certificates.Refused())
+	}
+	if !h.DescendsFrom("00000000") || !slices.Contains(h.Replaced, "00000000") {
+		t.Error("a snapshot from the fleet's first days would count as another fleet's")
 	}
 }
