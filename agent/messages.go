@@ -41,10 +41,10 @@ func (a *Agent) route() {
 	rotation.Route(r, func() (*rotation.Rotator, rotation.Board) { return a.fleet.rotator, a.board.forRotation() })
 
 	peer.Follow(r, certificatesRecord, a.hearCertificates)
+	peer.Follow(r, accessRecord, a.hearAccessChoice)
 	peer.Follow(r, lostwrites.Record, a.ledger.Merge)
 	peer.Follow(r, backupsRecord, func(m backup.Marks) { a.fleet.backups.Hear(m) })
 	peer.Follow(r, departuresRecord, func(d bootstrap.Departures) { a.fleet.departures.Merge(d) })
-	peer.Follow(r, accessRecord, a.hearAccessChoice)
 	peer.FollowPlan(r, func(p founding.Plan) { a.fleet.agree.receivePlan(p) })
 }
 

@@ -25,7 +25,8 @@ type Rewind struct {
 	Settled bool  `json:"settled,omitempty"` // dismissed, or explained by another report; it is final
 }
 
-// rewindsKept bounds the rewinds in a ledger.
+// rewindsKept bounds the open rewinds of one cluster, of which each witness may add one. They make a single warning. The
+// settled ones all stay, or another board's copy would open them again.
 const rewindsKept = 16
 
 // Then compares a sighting with one that was requested after it was made.
@@ -49,7 +50,14 @@ func mergeRewinds(lists ...[]Rewind) (merged []Rewind) {
 			merged = append(merged, r)
 		}
 	}
-	return merged[:min(len(merged), rewindsKept)]
+	open := map[string]int{}
+	return slices.DeleteFunc(merged, func(r Rewind) bool {
+		if r.Settled {
+			return false
+		}
+		open[r.Cluster]++
+		return open[r.Cluster] > rewindsKept
+	})
 }
 
 // RewindsSettled returns the news that settles the open rewinds. It is empty if there are none.

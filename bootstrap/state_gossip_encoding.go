@@ -30,22 +30,23 @@ func EncodeBadge(p Peer, most int) ([]byte, error) {
 	give := []func(){func() { p.Name = cut(p.Name, maxName) },
 		func() { p.Nameplate.Model = "" }, func() { p.Nameplate.Number = "" }} // the others remember both
 	give = append(give, func() { p.Worst = p.Worst.unlessFine() })
-	// The checks give way before anything that a decision reads.
-	give = append(give, func() { p.Checks = failingChecks(p) }, func() { p.Checks = "" })
+	give = append(give, func() { p.Checks = failingChecks(p) }) // the others show as unknown
 	if p.Format == 1 {
 		give = append(give, func() { p.Format = 0 }) // 0 also means format 1
 	}
-	give = append(give, func() { p.Suspects = "" }) // other boards are witnesses too
 	// The grade alone decides the fleet's health, and doctor can ask for the rest.
 	give = append(give, func() { p.Worst = SharedWarning{Grade: p.Worst.Grade} })
 	for n := maxName / 2; n > 0; n /= 2 {
 		give = append(give, func() { p.Name = cut(p.Name, n) })
 	}
-	give = append(give, func() { p.Name = "" }, func() { p.Version = "" }, func() { p.State = p.State.ifActedOn() },
+	give = append(give, func() { p.Name = "" },
+		func() { p.Suspects = "" },                            // other boards are witnesses too
+		func() { p.Checks = cut(p.Checks, CheckTagLength+1) }, // one is enough to make the board unhealthy
+		func() { p.Version = "" }, func() { p.State = p.State.ifActedOn() },
 		func() { p.PowersOff, p.Abrupt = false, false }, func() { p.OutOfMemory = false },
 		func() { p.Load, p.TooSmallMiB, p.Starved = 0, 0, false },
 		func() { p.Downgrading, p.Shortage, p.Unwritable = false, "", false },
-		func() { p.Worst = SharedWarning{} },
+		func() { p.Checks = "" }, func() { p.Worst = SharedWarning{} },
 		func() { p.Snapshot, p.Measures.Used = 0, 0 }, func() { p.AlarmOf = "" }, func() { p.Missed = Missed{} },
 		func() { p.Link = LinkUnknown },
 		func() { p.EnforcesAccess = false }, // the leader waits for it

@@ -105,29 +105,36 @@ func mustIgnoreApplications(t *testing.T, s State) {
 	}
 }
 
-func TestChecksDisplaceNothingOnTheBadge(t *testing.T) {
+func TestAFullBadgeKeepsAFailingCheck(t *testing.T) {
 	var checks []Check
 	for i := range 16 {
 		checks = append(checks, Check{Tag: fmt.Sprintf("%04d", i), State: CheckUp})
 	}
-	checks[7].State = CheckFails
 	p := fullBadge()
 	p.Suspects, p.Format = "0001", 1
+	passing := checksMark(checks)
+	checks[7].State, checks[9].State = CheckFails, CheckFails
 	seen := map[string]bool{}
-	for most := 430; most < 700; most++ {
+	for most := 400; most < 700; most++ {
 		through := func(mark string) Peer {
 			p.Checks = mark
 			text, _ := EncodeBadge(p, most)
 			got, _ := DecodeBadge(text)
 			return got
 		}
-		without, with := through(""), through(checksMark(checks))
-		seen[with.Checks] = true
+		without, with := through(""), through(passing)
 		if with.Checks = ""; with != without {
 			t.Fatalf("in %d bytes: %+v, and without checks %+v", most, with, without)
 		}
+		failing := through(checksMark(checks))
+		seen[failing.Checks] = true
+		if failing.Name != "" && (failingChecks(failing) != "0007f0009f" || failing.Suspects == "") ||
+			failing.State != "" && failing.Checks == "" {
+			t.Fatalf("in %d bytes, what is only displayed has displaced a fault: %+v", most, failing)
+		}
 	}
-	if want := map[string]bool{"": true, "0007f": true, checksMark(checks): true}; !reflect.DeepEqual(seen, want) {
+	want := map[string]bool{"": true, "0007f": true, "0007f0009f": true, checksMark(checks): true}
+	if !reflect.DeepEqual(seen, want) {
 		t.Errorf("the badges had %v", seen)
 	}
 }

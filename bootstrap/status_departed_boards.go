@@ -39,14 +39,19 @@ type Departure struct {
 	Name   string  `json:"name,omitempty"`
 	// Address is where it was last seen.
 	Address string `json:"address,omitempty"`
+	// Serial orders the departures of different boards, so that a full list drops the oldest. 0 is older than all.
+	Serial uint64 `json:"serial,omitempty"`
 }
 
 // Departures holds one entry for each board, sorted by ID. Its methods return a new list.
 type Departures []Departure
 
 const (
-	// maxDepartures bounds the file and gossip's state exchange.
-	maxDepartures = 256
+	// maxDepartures bounds the boards that have left or are forgotten, for the file and gossip's state exchange. Gossip
+	// lists no more dead boards than that, and one without an entry would be reported as offline again.
+	maxDepartures = 2000
+	// namedDepartures is how many of them keep their name and address. The earlier ones count as forgotten.
+	namedDepartures = 256
 	// badgeLag is longer than gossip takes to spread a badge, or to find a board dead.
 	badgeLag = time.Minute
 )
@@ -80,6 +85,12 @@ func (ds Departures) find(board string) (int, bool) {
 // With returns the list in which d outranks all that was said of its board.
 func (ds Departures) With(d Departure) Departures {
 	d.Number = ds.Of(d.Board).Number + 1
+	if d.Serial = 0; d.history() {
+		for _, earlier := range ds {
+			d.Serial = max(d.Serial, earlier.Serial)
+		}
+		d.Serial++
+	}
 	return ds.Merge(Departures{d})
 }
 
@@ -97,15 +108,32 @@ func (ds Departures) Merge(other Departures) Departures {
 			next[i] = d
 		}
 	}
-	if len(next) > maxDepartures {
-		// Boards that were only seen go first, then the others that are not listed as left.
-		slices.SortStableFunc(next, func(a, b Departure) int {
-			return cmp.Or(trueLast(b.Shown(), a.Shown()), trueLast(b.Number > 0, a.Number > 0))
-		})
-		next = next[:maxDepartures]
-		slices.SortFunc(next, func(a, b Departure) int { return cmp.Compare(a.Board, b.Board) })
+	return next.pruned()
+}
+
+// history reports whether no alert depends on the entry. An ejected board may still run a member.
+func (d Departure) history() bool { return d.out() && d.How != Ejected }
+
+// pruned shortens and drops the oldest departures, in place. The boards of the fleet all stay, however many they are,
+// because each has to be missed after a power cut.
+func (ds Departures) pruned() Departures {
+	var history []*Departure
+	for i := range ds {
+		if ds[i].history() {
+			history = append(history, &ds[i])
+		}
 	}
-	return next
+	if len(history) <= namedDepartures {
+		return ds
+	}
+	slices.SortStableFunc(history, func(a, b *Departure) int { return cmp.Compare(b.Serial, a.Serial) })
+	for _, d := range history[namedDepartures:] {
+		*d = Departure{Board: d.Board, Number: d.Number, How: Forgotten, Serial: d.Serial}
+	}
+	for _, d := range history[min(len(history), maxDepartures):] {
+		*d = Departure{}
+	}
+	return slices.DeleteFunc(ds, func(d Departure) bool { return d.Board == "" })
 }
 
 // Equal reports whether two merged lists have the same entries.
@@ -116,7 +144,7 @@ func (ds Departures) Equal(other Departures) bool { return slices.Equal(ds, othe
 func compareDepartures(a, b Departure) int {
 	return cmp.Or(cmp.Compare(a.Number, b.Number), trueLast(!a.out(), !b.out()), trueLast(!a.Shown(), !b.Shown()),
 		trueLast(a.Own, b.Own), cmp.Compare(a.Seq, b.Seq), cmp.Compare(a.How, b.How), cmp.Compare(a.Life, b.Life),
-		cmp.Compare(a.Name, b.Name), cmp.Compare(a.Address, b.Address))
+		cmp.Compare(a.Name, b.Name), cmp.Compare(a.Address, b.Address), cmp.Compare(a.Serial, b.Serial))
 }
 
 func trueLast(a, b bool) int {

@@ -193,8 +193,9 @@ func TestDeparturesMergeInAnyOrder(t *testing.T) {
 	for i := range 2 * maxDepartures {
 		many = append(many, Departure{Board: fmt.Sprintf("%04d", i), Number: 1, How: Forgotten})
 	}
+	want = want.With(want[0])
 	full := want.Merge(many)
-	if len(full) != maxDepartures || full.Of("w") != want[0] || !slices.Equal(full.Merge(many), full) {
+	if len(full) != maxDepartures+1 || full.Of("w") != want[0] || full.Of("x") != want[1] || !slices.Equal(full.Merge(many), full) {
 		t.Errorf("%d entries, and %+v", len(full), full.Of("w"))
 	}
 }

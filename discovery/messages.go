@@ -91,9 +91,16 @@ func (i *inbox) receive(b []byte, shared bool) {
 func (i *inbox) hear(board string, at netip.AddrPort) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if _, known := i.senders[board]; known || len(i.senders) < maxEntries {
-		i.senders[board] = at
+	putBounded(i.senders, board, at)
+}
+
+// putBounded stores a recent fact about a board. A full table starts again, because nothing else removes the boards
+// that are gone, and those that are there soon add themselves.
+func putBounded[V any](table map[string]V, board string, value V) {
+	if _, known := table[board]; !known && len(table) >= maxEntries {
+		clear(table)
 	}
+	table[board] = value
 }
 
 func (i *inbox) heard(board string) (netip.AddrPort, bool) {

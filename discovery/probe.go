@@ -138,8 +138,8 @@ func (g *Gossip) hearEcho(b []byte) bool {
 		g.rtts.echoed(nodeName(from, at))
 	}
 	g.echoes.mu.Lock()
-	if _, known := g.echoes.heard[from]; e.Ask != "" && (known || len(g.echoes.heard) < maxEntries) {
-		g.echoes.heard[from] = time.Now()
+	if e.Ask != "" {
+		putBounded(g.echoes.heard, from, time.Now())
 	}
 	poke(g.echoes.waiting[e.Answer])
 	g.echoes.mu.Unlock()

@@ -59,7 +59,7 @@ func signatureOf(b Record) signature {
 	return signature{Board: b.ID, Life: b.Life, Fingerprints: b.Fingerprints}
 }
 
-// maxUnfinished bounds the unfinished starts that are set aside: one that is cut
+// maxUnfinished bounds the unfinished starts that are set aside in a row: one that is cut
 // off each time would fill the card.
 const maxUnfinished = 5
 
@@ -72,8 +72,11 @@ func (d *Dir) ClearUnfinished(b Record) (string, error) {
 	}
 	n := 0
 	for _, e := range list {
-		if strings.Contains(e.Name(), "-unborn-") {
+		switch {
+		case strings.Contains(e.Name(), "-unborn-"):
 			n++
+		case number(e.Name()) > 0:
+			n = 0 // a member's data, so a start has succeeded since
 		}
 	}
 	if n >= maxUnfinished {

@@ -133,6 +133,24 @@ func TestClearUnfinishedIsBounded(t *testing.T) {
 	}
 }
 
+// A few interrupted starts in each year of a board's life must not add up.
+func TestASuccessfulStartResetsTheUnfinishedOnes(t *testing.T) {
+	s, b := newDir(t), Record{ID: "a", Record: bootstrap.Record{Life: "a1"}}
+	for range 10 {
+		for range maxUnfinished {
+			unborn(t, s)
+			if _, err := s.ClearUnfinished(b); err != nil {
+				t.Fatal(err)
+			}
+		}
+		unborn(t, s)
+		name, err := s.Archive().NextName(string(bootstrap.Removed), b.Life)
+		if err = errors.Join(err, s.Archive().SetAside(Entry{Name: name})); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
 // Boards of one image that began without a network interface have one ID, made of the
 // machine-id. The card's comes in its place, unless something rests on the first.
 func TestBoardTakesTheIDOfALateNetworkInterface(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 	"muster/agent/internal/peer"
 	"muster/agent/internal/peer/peertest"
 	"muster/bootstrap"
+	"muster/bootstrap/founding"
 	"muster/discovery"
 	"muster/internal/format"
 )
@@ -139,5 +140,28 @@ func TestAnswerPassesSlowQuestions(t *testing.T) {
 				t.Errorf("behind %d questions, of which %d have begun: %v", questions, len(begun), err)
 			}
 		})
+	}
+}
+
+// The plan and the revocations must reach a new board, however much else the fleet has collected.
+func TestARecordThatDoesNotFitHoldsUpNoOther(t *testing.T) {
+	const first, large, last peer.Record[string] = "first", "large", "last"
+	r, sent := peertest.Capture()
+	var log bytes.Buffer
+	r.Log = zerolog.New(&log)
+	for _, name := range []peer.Record[string]{first, large, last} {
+		peer.Follow(r, name, func(string) {})
+	}
+	peer.Offer(r, large, strings.Repeat("x", discovery.MaxMessage-100))
+	peer.Offer(r, first, strings.Repeat("1", 200))
+	peer.Offer(r, last, "2")
+	peer.SharePlan(r, founding.Plan{Token: "plan"})
+	if len(sent) != 1 {
+		t.Fatalf("shared %d times", len(sent))
+	}
+	got := <-sent
+	if !strings.Contains(got, `"plan"`) || !strings.Contains(got, `"first"`) || !strings.Contains(got, `"last"`) ||
+		len(got) > discovery.MaxMessage || !strings.Contains(log.String(), "large") {
+		t.Errorf("shared %.400s, and logged %s", got, &log)
 	}
 }

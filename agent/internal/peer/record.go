@@ -2,6 +2,8 @@ package peer
 
 import (
 	"encoding/json"
+	"errors"
+	"fmt"
 	"slices"
 
 	"muster/bootstrap"
@@ -40,7 +42,8 @@ func FollowPlan(r *Router, hear func(founding.Plan)) {
 	r.shared.hearPlan = decoding(r, Kind[founding.Plan]{Key: "plan"}, func(_ string, p founding.Plan) { hear(p) })
 }
 
-// Follow registers the function that merges other boards' copies of a record.
+// Follow registers the function that merges other boards' copies of a record. If the records do not all fit into the
+// state exchange, those that were registered first take precedence.
 func Follow[T any](r *Router, name Record[T], merge func(T)) {
 	hear, s := func(_ string, heard T) { merge(heard) }, &r.shared
 	Handle(r, Named[T](string(name)), hear)
@@ -82,15 +85,24 @@ func (s *sharedState) publish(t Transport) error {
 		return nil
 	}
 	fields := [][]byte{s.plan}
+	payload, err := message(s.plan)
+	if err != nil {
+		return err
+	}
 	for _, name := range s.names {
-		if value := s.offered[name]; !slices.Contains([]string{"", "null", "[]", "{}"}, string(value)) {
-			fields = append(fields, field(name, value))
+		value := s.offered[name]
+		if slices.Contains([]string{"", "null", "[]", "{}"}, string(value)) {
+			continue
 		}
+		more := append(slices.Clone(fields), field(name, value))
+		longer, tooLarge := message(more...)
+		if tooLarge != nil {
+			err = errors.Join(err, fmt.Errorf("left out the record %q: %w", name, tooLarge))
+			continue
+		}
+		fields, payload = more, longer
 	}
-	payload, err := message(fields...)
-	if err == nil {
-		t.SetShared(payload)
-	}
+	t.SetShared(payload)
 	return err
 }
 
