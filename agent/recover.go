@@ -211,6 +211,8 @@ func (f *fleet) build(ctx context.Context, b *board, next statedir.Record,
 				f.issuer.HearAccess(recovered.History.Access)); err != nil {
 				return err
 			}
+			register, _ := f.issuer.Known()
+			r.Revoked = register.RevokedSince(recovered.Certificates)
 			built.origin, built.settings = recovered.Origin, recovered.Settings
 			r.From, r.Snapshot, r.Least = "", file, revisionsUntil(time.Now())
 			r.Generation = max(r.Generation, recovered.History.Generation+1)

@@ -38,6 +38,20 @@ func (i *Issuer) Applications() (all []etcd.Application) {
 	return slices.Compact(all)
 }
 
+// RevokedSince returns the applications that had a certificate in an earlier register, and whose certificates have all
+// been revoked since. One that was already revoked then is left out, because the owner may have reused its name in etcd.
+func (r Register) RevokedSince(earlier Register) (names []string) {
+	for _, e := range earlier {
+		i, there := r.find(e.Serial)
+		reissued := func(other Entry) bool { return other.Name == e.Name && !other.Revoked }
+		if !e.Revoked && there && r[i].Revoked && !slices.ContainsFunc(r, reissued) {
+			names = append(names, r[i].Name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
 // Audit compares the certificates that work with etcd's users.
 func Audit(users control.Users, issued []control.Certificate, now time.Time) (audit control.AccessAudit) {
 	for _, c := range issued {

@@ -22,3 +22,22 @@ func TestAudit(t *testing.T) {
 		}
 	}
 }
+
+func TestRevokedSince(t *testing.T) {
+	works := Entry{Serial: serial(1), Name: "web"}
+	revoked := Entry{Serial: serial(1), Name: "web", Revoked: true}
+	for name, c := range map[string]struct {
+		earlier, now Register
+		want         int
+	}{
+		"revoked":         {Register{works}, Register{revoked}, 1},
+		"still valid":     {Register{works}, Register{works}, 0},
+		"revoked earlier": {Register{revoked}, Register{revoked}, 0},
+		"issued again":    {Register{works}, Register{revoked, {Serial: serial(2), Name: "web"}}, 0},
+		"not known":       {Register{works}, nil, 0},
+	} {
+		if got := c.now.RevokedSince(c.earlier); len(got) != c.want {
+			t.Errorf("%s: %q", name, got)
+		}
+	}
+}

@@ -222,14 +222,14 @@ func grantOf(p *authpb.Permission) Grant {
 
 // RemoveUser removes a user, and the role of the same name. Nobody is missed.
 func (c *Client) RemoveUser(ctx context.Context, name string) error {
-	return c.converge(ctx, accessCalls*c.timeout, func(ctx context.Context) error { return c.removeUser(ctx, name) })
+	return c.converge(ctx, accessCalls*c.timeout, func(ctx context.Context) error { return c.access().removeUser(ctx, name) })
 }
 
-func (c *Client) removeUser(ctx context.Context, name string) error {
-	if _, err := c.c.UserDelete(ctx, name); err != nil && !errors.Is(err, rpctypes.ErrUserNotFound) {
+func (a accessControl) removeUser(ctx context.Context, name string) error {
+	if _, err := a.UserDelete(ctx, name); err != nil && !errors.Is(err, rpctypes.ErrUserNotFound) {
 		return fmt.Errorf("cannot remove user %s from etcd: %w", name, err)
 	}
-	if err := c.access().removeRole(ctx, name); err != nil {
+	if err := a.removeRole(ctx, name); err != nil {
 		return fmt.Errorf("cannot remove role %s from etcd: %w", name, err)
 	}
 	return nil

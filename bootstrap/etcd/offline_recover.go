@@ -20,6 +20,8 @@ type Remaking struct {
 	AccessOff bool
 	// Applications names those that have a working certificate.
 	Applications []string
+	// Revoked names those that were revoked after the snapshot. Their users and roles are removed.
+	Revoked []string
 }
 
 // Leap is the distance between the first revisions of two generations. Lost writes had higher revisions than the
@@ -72,7 +74,7 @@ func (a Apart) RemakeRevisions(ctx context.Context, r Remaking) (made Remade, er
 	}
 	// Free pages would count against the quota of the new member, and of each that copies its file.
 	c.Token, c.Defragment = "", Loose(want.Size, want.InUse)
-	c.Access = &AccessSetup{Recovering: true, Off: r.AccessOff, Applications: r.Applications}
+	c.Access = &AccessSetup{Recovering: true, Off: r.AccessOff, Applications: r.Applications, Revoked: r.Revoked}
 	if err := a.serveOnce(ctx, c, func(string) error { return nil }); err != nil {
 		return made, err
 	}

@@ -189,6 +189,30 @@ func TestRemakeFromASnapshot(t *testing.T) {
 	}
 }
 
+func TestRemakeRemovesRevokedApplications(t *testing.T) {
+	cs := members(t, 1, TLSFiles{})
+	spawnAll(t, cs)
+	c := dial(t, cs[0])
+	if err := errors.Join(c.SetUser(soon(t), "revoked", "", webGrants), c.SetUser(soon(t), "web", "", webGrants)); err != nil {
+		t.Fatal(err)
+	}
+	path, _ := saved(t, c)
+	next := members(t, 1, TLSFiles{})[0]
+	r := Remaking{Snapshot: path, Generation: 2, Server: next, Revoked: []string{"revoked", "without-user"}}
+	if _, err := apart().Remake(soon(t), r); err != nil {
+		t.Fatal(err)
+	}
+	spawnAll(t, []Config{restarted(next)})
+	c = dial(t, next)
+	users, err := c.Users(soon(t))
+	if err != nil || len(users) != 1 || users[0].Name != "web" {
+		t.Errorf("%+v, %v", users, err)
+	}
+	if left, err := c.access().hasRole(soon(t), "revoked"); left || err != nil {
+		t.Errorf("the role is left: %t, %v", left, err)
+	}
+}
+
 // A server proposes entries by itself, such as its cluster's version, and a slow one can be stopped before it has
 // applied them. Only the entries that it was started with must be in its database.
 func TestRemadeDataMayEndWithTheServersOwnEntry(t *testing.T) {

@@ -28,6 +28,8 @@ type AccessSetup struct {
 	// Off comes with Recovering, and says that the owner has turned access control off. It overrides the choice in the
 	// data, which may be older or another fleet's.
 	Off bool `json:"off,omitempty"`
+	// Revoked comes with Recovering, and names the applications whose users and roles the data must lose.
+	Revoked []string `json:"revoked,omitempty"`
 }
 
 // accessFacts is what a server's data and configuration say about access control.
@@ -53,6 +55,7 @@ const (
 	accessTurnOff
 	accessForgetOff
 	accessSuspend
+	accessRemoveRevoked
 )
 
 // nextAccessStep returns what remains to be done. A cluster that applications may already use is left to the leader's
@@ -145,16 +148,20 @@ func (g accessGate) settle(ctx context.Context, c Config, s *etcdserver.EtcdServ
 	case <-s.StoppingNotify():
 		return
 	}
-	for c.Access != nil {
+	for removed := false; c.Access != nil; {
 		facts, running := readAccess(s, c.CA != "")
 		if !running || ctx.Err() != nil {
 			return
 		}
 		step := nextAccessStep(*c.Access, facts)
+		if len(c.Access.Revoked) > 0 && !removed {
+			step = accessRemoveRevoked
+		}
 		if step == accessSettled {
 			break
 		}
-		if err := takeAccessStep(ctx, s, step, c.Access.Applications); err != nil && !enabledMeanwhile(err) {
+		err := takeAccessStep(ctx, s, step, *c.Access)
+		if removed = removed || err == nil; err != nil && !enabledMeanwhile(err) {
 			lg.Warn("could not set up access control, so clients are not served yet. Will retry", zap.Error(err))
 			time.Sleep(retryPause)
 		}
@@ -169,13 +176,19 @@ func enabledMeanwhile(err error) bool {
 }
 
 // takeAccessStep uses etcd's client for embedding programs, whose requests pass through raft like any other.
-func takeAccessStep(ctx context.Context, s *etcdserver.EtcdServer, step accessStep, applications []string) error {
+func takeAccessStep(ctx context.Context, s *etcdserver.EtcdServer, step accessStep, setup AccessSetup) error {
 	client := v3client.New(s)
 	defer client.Close()
-	access := accessControl{client.Auth}
+	access, applications := accessControl{client.Auth}, setup.Applications
 	// etcd identifies itself in the same way when it revokes an expired lease.
 	ctx = s.AuthStore().WithRoot(ctx)
 	switch step {
+	case accessRemoveRevoked:
+		var err error
+		for _, name := range setup.Revoked {
+			err = errors.Join(err, access.removeUser(ctx, name))
+		}
+		return err
 	case accessTurnOff:
 		return access.turnOff(ctx, applications)
 	case accessForgetOff:

@@ -73,6 +73,8 @@ type Recovered struct {
 	Origin   *control.Origin // of the snapshot; nil: unknown
 	History  snapshots.History
 	Settings RestoredSettings
+	// Certificates is the register as it was when the snapshot was taken.
+	Certificates applications.Register
 }
 
 // ReadRecovered combines the manifest of a snapshot with the history that a laptop has sent. file is the unpacked
@@ -96,7 +98,7 @@ func (s *Service) ReadRecovered(in bootstrap.Intent, file string, size int64) (R
 	if manifest == nil {
 		return r, nil
 	}
-	r.Origin = &manifest.Origin
+	r.Origin, r.Certificates = &manifest.Origin, manifest.Certificates
 	r.History = cfg.restoredHistory(from.Laptop, manifest.History)
 	return r, nil
 }
