@@ -19,8 +19,9 @@ type effect struct {
 	exclusive bool
 
 	// quorum makes a single change. It runs in the background.
-	quorum func(context.Context, *etcd.Client, monitor.Target, etcd.MemberList, *outcome) error
-	done   string // log message on success
+	quorum  func(context.Context, *etcd.Client, monitor.Target, etcd.MemberList, *outcome) error
+	request string // completes "etcd has refused to"
+	done    string // log message on success
 }
 
 // effectOf returns the effect of a verb. The effect of an unknown verb returns an error.
@@ -66,25 +67,25 @@ func effectOf(v bootstrap.Verb) effect {
 	case bootstrap.Compact, bootstrap.Defragment, bootstrap.ClearSpace:
 		return effect{local: (*Agent).startMaintenance, despiteErrors: true}
 	case bootstrap.Add:
-		return effect{quorum: addLearner, done: "a learner was added"}
+		return effect{quorum: addLearner, request: "add a learner", done: "a learner was added"}
 	case bootstrap.Promote:
-		return effect{quorum: promote, done: "a learner was promoted to voter"}
+		return effect{quorum: promote, request: "promote a learner", done: "a learner was promoted to voter"}
 	case bootstrap.Remove:
-		return effect{quorum: removeAtLeader, done: "a member was removed"}
+		return effect{quorum: removeAtLeader, request: "remove a member", done: "a member was removed"}
 	case bootstrap.Update:
-		return effect{quorum: update, done: "this board's address was updated in the member list"}
+		return effect{quorum: update, request: "update a member's address", done: "this board's address was updated in the member list"}
 	case bootstrap.Transfer:
-		return effect{quorum: transfer, done: "leadership was transferred to another voter"}
+		return effect{quorum: transfer, request: "transfer the leadership", done: "leadership was transferred to another voter"}
 	case bootstrap.Fence:
-		return effect{quorum: fence, done: "writes to the cluster are now blocked"}
+		return effect{quorum: fence, request: "block writes", done: "writes to the cluster are now blocked"}
 	case bootstrap.Unfence:
-		return effect{quorum: unfence, done: "the cluster accepts writes again"}
+		return effect{quorum: unfence, request: "allow writes again", done: "the cluster accepts writes again"}
 	case bootstrap.ClearCorrupt:
-		return effect{quorum: clearCorrupt, done: "etcd's CORRUPT alarm was cleared"}
+		return effect{quorum: clearCorrupt, request: "clear the CORRUPT alarm", done: "etcd's CORRUPT alarm was cleared"}
 	case bootstrap.TakeTurn:
-		return effect{quorum: takeRestartLock, done: "this board acquired the restart lock"}
+		return effect{quorum: takeRestartLock, request: "grant the restart lock", done: "this board acquired the restart lock"}
 	case bootstrap.ReleaseTurn:
-		return effect{quorum: releaseRestartLock, done: "this board released the restart lock"}
+		return effect{quorum: releaseRestartLock, request: "release the restart lock", done: "this board released the restart lock"}
 	}
 	return effect{local: func(*Agent, context.Context, bootstrap.Action) error {
 		return fmt.Errorf("this version of Muster does not support the action %q. This is a bug. Collect a bug "+

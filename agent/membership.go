@@ -1,7 +1,6 @@
 package agent
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -167,10 +166,15 @@ func isTransient(err error) bool {
 	return false
 }
 
-func addLearner(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.MemberList, out *outcome) (err error) {
+func addLearner(ctx context.Context, c *etcd.Client, t monitor.Target, list etcd.MemberList, out *outcome) error {
 	act := out.action
+	leader, err := dialLeader(ctx, c, t, list)
+	if err != nil {
+		return fmt.Errorf("cannot add a learner at %s: %w", act.PeerURL, err)
+	}
+	defer leader.Close()
 	out.seat = bootstrap.Seat{Board: act.Board, Life: act.Life}
-	out.seat.Member, err = c.AddLearner(ctx, act.PeerURL)
+	out.seat.Member, err = leader.AddLearner(ctx, act.PeerURL)
 	return err
 }
 
@@ -178,11 +182,19 @@ func promote(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.Membe
 	return c.Promote(ctx, out.action.Target)
 }
 
-// removeAtLeader sends the removal to the leader. Any member accepts the request, but checks quorum safety against its
-// own connections (etcd v3.7.5 server/etcdserver/server.go, mayRemoveMember). A leaving member would count voters that
-// are connected to it but not to each other.
 func removeAtLeader(ctx context.Context, c *etcd.Client, t monitor.Target, list etcd.MemberList, out *outcome) error {
-	id := out.action.Target
+	leader, err := dialLeader(ctx, c, t, list)
+	if err != nil {
+		return fmt.Errorf("cannot remove member %s: %w", out.action.Target, err)
+	}
+	defer leader.Close()
+	return leader.Remove(ctx, out.action.Target)
+}
+
+// dialLeader connects to the leader alone. Any member accepts a membership change, but checks quorum safety against its
+// own connections (etcd v3.7.5 server/etcdserver/server.go, mayRemoveMember). A leaving member would count voters that
+// are connected to it but not to each other, and only the leader can tell that it wrongly counts a voter as inactive.
+func dialLeader(ctx context.Context, c *etcd.Client, t monitor.Target, list etcd.MemberList) (*etcd.Client, error) {
 	leads := ""
 	for _, url := range t.Endpoints {
 		if s, err := c.Status(ctx, url); err == nil && s.Leader != "" {
@@ -192,15 +204,10 @@ func removeAtLeader(ctx context.Context, c *etcd.Client, t monitor.Target, list 
 	}
 	i := slices.IndexFunc(list.Members, func(m etcd.Member) bool { return m.ID == leads && len(m.ClientURLs) > 0 })
 	if i < 0 {
-		return fmt.Errorf("cannot remove member %s: %w: none of the reachable members reports a leader", id, etcd.ErrNotLeader)
+		return nil, fmt.Errorf("%w: none of the reachable members reports a leader", etcd.ErrNotLeader)
 	}
 	t.Endpoints = list.Members[i].ClientURLs
-	leader, err := etcd.Dial(t.Client())
-	if err != nil {
-		return err
-	}
-	defer leader.Close()
-	return leader.Remove(ctx, id)
+	return etcd.Dial(t.Client())
 }
 
 func update(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.MemberList, out *outcome) error {
@@ -223,82 +230,4 @@ func fence(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.MemberL
 
 func unfence(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.MemberList, _ *outcome) error {
 	return c.Unfence(ctx)
-}
-
-// refusalWarnAfter is how long etcd must refuse a change before that is reported. Most refusals are transient.
-const refusalWarnAfter = 10 * time.Second
-
-// refusal tracks a change that etcd keeps refusing. The zero value means none.
-type refusal struct {
-	action bootstrap.Action
-	why    string
-	since  time.Time
-}
-
-// note records the result of a change.
-func (r *refusal) note(out outcome, now time.Time) {
-	if errors.Is(out.err, errListChanged) {
-		return // the change never reached etcd
-	}
-	why := refusalText(out.err)
-	if why == "" {
-		*r = refusal{}
-		return
-	}
-	if !sameChange(r.action, out.action) {
-		*r = refusal{action: out.action, since: now}
-	}
-	r.why = changeSubject(out.action) + why
-}
-
-// decided resets the refusal when a different action is decided.
-func (r *refusal) decided(act bootstrap.Action) {
-	if !sameChange(r.action, act) {
-		*r = refusal{}
-	}
-}
-
-// warning returns the reason once the refusal has lasted refusalWarnAfter, or else "".
-func (r *refusal) warning(now time.Time) string {
-	if r.since.IsZero() || now.Sub(r.since) < refusalWarnAfter {
-		return ""
-	}
-	return r.why
-}
-
-func sameChange(a, b bootstrap.Action) bool {
-	return a.Do == b.Do && a.Target == b.Target && a.PeerURL == b.PeerURL && a.Life == b.Life
-}
-
-// refusalText explains a refusal by etcd, or returns "". A taken restart lock is reported through the lock's own state.
-func refusalText(err error) string {
-	switch {
-	case errors.Is(err, etcd.ErrUnhealthy):
-		return "the change could break the quorum, because some members are down, have not started, or connected " +
-			"less than 5s ago"
-	case errors.Is(err, etcd.ErrNotInSync):
-		return "the learner has not caught up yet (it has less than 90% of the leader's raft log)"
-	case errors.Is(err, etcd.ErrTooManyLearners):
-		return "the cluster already has a learner"
-	case errors.Is(err, etcd.ErrPeerURLTaken):
-		return "another member already has that address"
-	case errors.Is(err, etcd.ErrNotLeader):
-		return "another member is now the leader"
-	}
-	return ""
-}
-
-// changeSubject names the member or board that a change affects, as a message prefix.
-func changeSubject(act bootstrap.Action) string {
-	if act.Do == bootstrap.Add {
-		return "the board at " + act.PeerURL + ": "
-	}
-	if act.Target == "" {
-		return ""
-	}
-	name := act.Target
-	if i := slices.IndexFunc(act.Members, func(m bootstrap.Member) bool { return m.ID == act.Target }); i >= 0 {
-		name = cmp.Or(act.Members[i].Name, name)
-	}
-	return "member " + name + ": "
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"muster/agent/internal/monitor"
 	"muster/agent/internal/supervisor"
@@ -330,14 +331,47 @@ func TestRefusalIsToldWhenItLasts(t *testing.T) {
 	} {
 		var r refusal
 		r.note(outcome{action: remove, err: unhealthy}, start)
-		if got := r.warning(start.Add(refusalWarnAfter - time.Second)); got != "" {
+		if got := r.explanation(start.Add(refusalExplainAfter - time.Second)); got != "" {
 			t.Errorf("%s: told at once: %q", row.name, got)
 		}
 		row.then(&r)
-		got := r.warning(start.Add(refusalWarnAfter + 2*time.Second))
+		got := r.explanation(start.Add(refusalExplainAfter + 2*time.Second))
 		if (got != "") != row.want || row.want && (!strings.Contains(got, "pi-02") ||
 			!strings.Contains(got, "break the quorum")) {
 			t.Errorf("%s: %q, want it told: %v", row.name, got, row.want)
+		}
+	}
+}
+
+func TestLastingRefusalBecomesAWarning(t *testing.T) {
+	remove := bootstrap.Action{Do: bootstrap.Remove, Target: "m2", Members: []bootstrap.Member{{ID: "m2", Name: "pi-02"}}}
+	wait := bootstrap.Action{Do: bootstrap.Wait}
+	// Each letter is ten seconds: refused as unhealthy, refused for lack of permission, timed out, done, or not tried.
+	for _, c := range []struct{ history, id, words string }{
+		{"uuuuuu", "", ""},
+		{"uuuuuuu", "refused/unhealthy", "refused to remove a member: member pi-02: it considers the cluster unhealthy"},
+		{"ppppppp", "refused/change", "member pi-02: etcdserver: permission denied"},
+		{"uu-uutu", "refused/unhealthy", "pi-02"},
+		{"uu---uuuuuu", "", ""},
+		{"uuuuuuu-", "refused/unhealthy", "pi-02"},
+		{"uuuuuuu---", "", ""},
+		{"uuuuuuud", "", ""},
+		{"tttttttt", "", ""},
+	} {
+		var r refusal
+		now := time.Now()
+		for _, step := range c.history {
+			now = now.Add(10 * time.Second)
+			if step == '-' {
+				r.decided(wait)
+				continue
+			}
+			r.decided(remove)
+			r.note(outcome{action: remove, err: map[rune]error{'u': etcd.ErrUnhealthy, 'p': rpctypes.ErrPermissionDenied,
+				't': rpctypes.ErrTimeout}[step]}, now)
+		}
+		if got := r.warning(now); got.ID != c.id || !strings.Contains(got.Fault, c.words) {
+			t.Errorf("%s: %s %q, want %s %q", c.history, got.ID, got.Fault, c.id, c.words)
 		}
 	}
 }
@@ -373,7 +407,7 @@ func TestRefusalReachesTheObservation(t *testing.T) {
 	if got := a.observe(now).Refused; got != "" {
 		t.Errorf("at once: %q", got)
 	}
-	if got := a.observe(now.Add(refusalWarnAfter)).Refused; !strings.Contains(got, "m2: the learner has not caught up") {
+	if got := a.observe(now.Add(refusalExplainAfter)).Refused; !strings.Contains(got, "m2: the learner has not caught up") {
 		t.Errorf("after a while: %q", got)
 	}
 	if said.String() != "" {

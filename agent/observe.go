@@ -37,7 +37,7 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 	}
 	o.Local = a.localWarnings()
 	o.FailedChange = a.reports.failedChange
-	o.Failed, o.Refused = a.reports.failure, a.changer.refusal.warning(now)
+	o.Failed, o.Refused = a.reports.failure, a.changer.refusal.explanation(now)
 	o.Disk = a.board.disk
 	o.Disk.Past = a.board.record.Past
 	o.Disk.Memory, o.Disk.Fixed = a.board.storage.Memory, a.board.storage.Fixed

@@ -22,6 +22,7 @@ import (
 func (a *Agent) localWarnings() []bootstrap.Warning {
 	b := a.board
 	all := slices.Concat(bootstrap.Warn(a.profileProblems()...), a.rollout.Warnings, bootstrap.Warn(
+		a.changer.refusal.warning(time.Now()),
 		a.power.warning(),
 		b.speed.Problem(),
 		b.replacedDirectory(),

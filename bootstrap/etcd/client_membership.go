@@ -9,6 +9,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/server/v3/etcdserver"
+	"google.golang.org/grpc/codes"
 
 	"muster/bootstrap"
 )
@@ -55,6 +56,16 @@ func refusal(err error) error {
 		}
 	}
 	return err
+}
+
+// RefusalReason returns etcd's own words if it has answered a call with an error. It returns "" for a timeout or a
+// missing leader, which say nothing about the call.
+func RefusalReason(err error) string {
+	answer, ok := errors.AsType[rpctypes.EtcdError](err)
+	if !ok || answer.Code() == codes.Unavailable || answer.Code() == codes.DeadlineExceeded {
+		return ""
+	}
+	return answer.Error()
 }
 
 // AddLearner adds a member that does not vote yet and returns its ID, which etcd

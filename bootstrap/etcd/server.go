@@ -115,8 +115,9 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 	calls := failover.New()
 	users, database := login.New(calls), newStopGuard()
 	access, pages := newAccessGate(), &pageSizeGuard{dir: c.Dir}
+	peers := &peerReconnector{peerURL: cmp.Or(c.ListenPeerURL, c.PeerURL), lg: lg}
 	cfg.GRPCAdditionalServerOptions = slices.Concat(database.options(), clients.options(), access.options(),
-		users.Options(), gate.Options(), pages.options(), calls.Options(),
+		users.Options(), gate.Options(), pages.options(), peers.options(), calls.Options(),
 		[]grpc.ServerOption{grpc.NumStreamWorkers(callWorkers)})
 	if c.Gateway {
 		cfg.UserHandlers = memlimit.LimitJSON(int64(cfg.MaxRequestBytes))

@@ -44,3 +44,10 @@ func (l *Lab) nft(namespace, rules string) {
 		l.t.Fatal(err)
 	}
 }
+
+// FilterOutput applies rules of nft(8) to what the board sends, in place of those of an earlier call.
+func (b *Board) FilterOutput(rules ...string) {
+	b.lab.t.Helper()
+	b.lab.nft(b.lab.namespace(b.Index), "table ip outgoing\nflush table ip outgoing\ntable ip outgoing {\nchain output {\n"+
+		"type filter hook output priority 0; policy accept;\n"+strings.Join(rules, "\n")+"\n}\n}\n")
+}

@@ -5,12 +5,14 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"muster/integration/boards"
 	"muster/integration/fleet"
+	"muster/integration/outside"
 	"muster/integration/scenarios/internal/fill"
 	"muster/integration/workload"
 )
@@ -29,6 +31,7 @@ var soakFaults = []soakFault{
 	{"power cut", (*soak).cutPower},
 	{"mains cut", (*soak).cutMains},
 	{"move", (*soak).move},
+	{"loose cable", (*soak).pullCable},
 }
 
 // The canary is the value in which bits are flipped.
@@ -95,6 +98,27 @@ func (s *soak) cutPower(victim *boards.Board, lasts time.Duration) {
 	boards.Vanish(victim)
 	time.Sleep(lasts)
 	s.Return(victim)
+}
+
+// pullCable unplugs a board for 10 to 15 s, the length after which etcd is most likely to count a healthy peer as
+// inactive.
+func (s *soak) pullCable(victim *boards.Board, lasts time.Duration) {
+	victim.Unplug()
+	time.Sleep(10*time.Second + lasts%(6*time.Second))
+	victim.Plug()
+}
+
+// expelVoter ends the soak. etcd checks the removal of a running voter more strictly than any repair, so this shows
+// whether the faults have left anything behind.
+func (s *soak) expelVoter() {
+	expelled := s.roles.Followers[0]
+	rest := fleet.Without(s.Boards(), expelled)
+	s.OrderSecret(s.roles.Leader, "expel", expelled.Hostname, "--yes")
+	now := s.AwaitRoles("a standby has the expelled voter's seat", rest, outside.Whole(3, 1), outside.SecretIs("settled"))
+	s.AwaitMembers("it is no member", now.Leader, fleet.ListsNot(expelled))
+	if got := s.Etcdctl(now.Leader, "get", "--print-value-only", canaryKey); strings.TrimSpace(got) != canary {
+		s.T.Errorf("after the expulsion, the canary is %q", got)
+	}
 }
 
 // cutMains switches all boards off. The time from the return of power to the first write counts as an outage.

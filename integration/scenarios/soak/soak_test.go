@@ -61,7 +61,7 @@ type dealtFault struct {
 	workload.Span
 }
 
-// TestSoak deals faults by seed and types no command. `make soak` runs it for an hour.
+// TestSoak deals faults by seed and types no command until it expels a voter at the end. `make soak` runs it for an hour.
 func TestSoak(t *testing.T) {
 	if *soakFor == 0 {
 		testtier.Long(t)
@@ -86,6 +86,9 @@ func TestSoak(t *testing.T) {
 		time.Sleep(time.Until(next))
 	}
 	s.report(workload.Span{From: begun, To: time.Now()})
+	if len(s.needed) == 0 {
+		s.expelVoter()
+	}
 }
 
 func newSoak(t *testing.T) *soak {
