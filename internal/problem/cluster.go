@@ -34,7 +34,7 @@ var (
 	ChangeRefused = warning(Kind{ID: "refused/change", Grade: Weak,
 		Brief:   "etcd keeps refusing a change to the cluster",
 		Meaning: "for over a minute, etcd has refused a step of the agent for another reason, which the warning quotes",
-		Remedy: "the agent retries automatically. If this persists although all voters are online, collect a bug report " +
+		Remedy: "the agent retries automatically\n[if] if this persists although all voters are online, collect a bug report " +
 			"with `agent report`"})
 	Flapping = warning(Kind{ID: "flapping", Grade: Weak, Scope: OfCluster,
 		Brief:   "a board keeps going offline",
