@@ -26,12 +26,12 @@ var (
 		Brief:   "a voter has never started",
 		Meaning: "a voter that was added with `etcdctl member add` has never started",
 		Remedy:  "remove it with `agent etcdctl member remove {ID}`. Muster adds voters automatically when they are needed"})
-	ChangeUnhealthy = warning(Kind{ID: "refused/unhealthy", Grade: Weak,
+	ChangeUnhealthy = warning(Kind{ID: "refused/unhealthy", Grade: Broken,
 		Brief:   "etcd keeps refusing a membership change, because it considers the cluster unhealthy",
 		Meaning: "for over a minute, etcd has refused to add or remove a member, because the leader is not connected to enough voters",
 		Remedy: "check that all voters are on, and that each can reach the others on TCP port 2380. `agent doctor` tests " +
 			"those paths. The agent retries automatically"})
-	ChangeRefused = warning(Kind{ID: "refused/change", Grade: Weak,
+	ChangeRefused = warning(Kind{ID: "refused/change", Grade: Broken,
 		Brief:   "etcd keeps refusing a change to the cluster",
 		Meaning: "for over a minute, etcd has refused a step of the agent for another reason, which the warning quotes",
 		Remedy: "the agent retries automatically\n[if] if this persists although all voters are online, collect a bug report " +
