@@ -54,17 +54,18 @@ type Addr struct {
 
 // Route is a default route.
 type Route struct {
-	Link   int        // Link.Index
-	Source netip.Addr // preferred source; zero: none given
-	Metric int        // lower wins
-	V6     bool
+	Link    int        // Link.Index
+	Gateway netip.Addr // zero: none
+	Source  netip.Addr // preferred source; zero: none given
+	Metric  int        // lower wins
+	V6      bool
 }
 
 // Network is what the kernel knows about links, addresses and default routes.
 type Network struct {
 	Links    []Link
 	Addrs    []Addr
-	Defaults []Route
+	Defaults []Route // in the kernel's order
 }
 
 // Grade is how likely an address is to stay with its board. Lower is better.
@@ -106,17 +107,29 @@ type Loss struct {
 // candidate is an address that fits a Selector.
 type candidate struct {
 	Addr
-	ip     netip.Addr
-	link   string
-	grade  Grade
-	metric int  // of the default route through its link; math.MaxInt: there is none
-	source bool // a default route names it
-	order  int  // the oldest first
+	ip    netip.Addr
+	link  string
+	grade Grade
+	routing
+	order int // the oldest first
 }
+
+// routing describes the best default route that goes through the link of an address, or names it as its source.
+type routing struct {
+	metric  int  // math.MaxInt: there is no such route
+	place   int  // among the routes with that metric, of which the kernel takes the first
+	source  bool // the route is that first one, and names the address
+	gateway bool // the route's gateway is in the subnet of the address
+}
+
+// configured reports whether the owner has made the address the source of its route. DHCP clients name every lease so,
+// which is no reason to leave another address.
+func (c candidate) configured() bool { return c.source && !c.Expires }
 
 // Pick chooses an address by the kernel's view alone; an AddressWatch also asks the fleet before it moves.
 // Fixed is taken as it is. Else held, which the board has or last had, stays while it is there, unless another one is
 // better: by the Grade, or by the default route through its link (IPv4 before IPv6, then the lowest metric).
+// Of equally good addresses, a board without one takes the source that the kernel would use on that route.
 //
 // When held is gone, only an address of at least its Grade takes its place: a
 // DHCP client that takes its own address away for a moment must not move the board to one that
@@ -158,11 +171,14 @@ func (s Selector) rank(v Network, held Choice, others []netip.Addr) ([]candidate
 			compareBool(a.ip.Is6(), b.ip.Is6()),
 			cmp.Compare(a.grade, b.grade),
 			cmp.Compare(a.metric, b.metric),
-			compareBool(b.source, a.source),
+			compareBool(b.configured(), a.configured()),
 			cmp.Compare(slices.Index(own, b.ip), slices.Index(own, a.ip)),
+			cmp.Compare(a.place, b.place),
+			compareBool(b.source, a.source),
 			compareBool(a.ip.IsLoopback(), b.ip.IsLoopback()),
 			compareBool(a.Deprecated, b.Deprecated),
 			compareBool(a.Temporary, b.Temporary),
+			compareBool(b.gateway, a.gateway),
 			compareBool(a.Secondary, b.Secondary),
 			compareBool(a.Prefix.IsSingleIP(), b.Prefix.IsSingleIP()),
 			cmp.Compare(a.order, b.order),
@@ -184,23 +200,23 @@ func (s Selector) candidates(v Network, held []netip.Addr) []candidate {
 	var out []candidate
 	for i, a := range v.usable() {
 		l, _ := v.link(a.Link)
-		c := candidate{Addr: a, ip: a.Prefix.Addr(), link: l.Name, order: i}
+		c := candidate{Addr: a, ip: a.Prefix.Addr(), link: l.Name, routing: v.routed(a), order: i}
 		if c.ip.Is6() {
 			c.order = -i // the kernel lists the newest IPv6 address first
 		}
-		c.metric, c.source = v.routed(a)
+		source := slices.ContainsFunc(v.Defaults, func(r Route) bool { return r.Source == c.ip })
 		named := s.Interface == l.Name
 		switch {
 		case s.Interface != "" && !named:
 		case s.CIDR.IsValid() && !s.CIDR.Contains(c.ip):
 		case c.ip.IsLinkLocalUnicast() && (c.ip.Is6() || !s.CIDR.Addr().IsLinkLocalUnicast()):
 			// An IPv6 one means nothing without the name of the link.
-		case l.Loopback && !named && !c.source && !(c.ip.IsLoopback() && s.CIDR.Addr().IsLoopback()):
+		case l.Loopback && !named && !source && !(c.ip.IsLoopback() && s.CIDR.Addr().IsLoopback()):
 			// Anycast and direct server return put one address on lo of all boards.
-		case s == Selector{} && c.metric == math.MaxInt && !c.source && !slices.Contains(held, c.ip):
+		case s == Selector{} && c.metric == math.MaxInt && !slices.Contains(held, c.ip):
 		default:
-			c.grade = v.grade(a, l, named || c.source)
-			if c.source && !a.Deprecated {
+			c.grade = v.grade(a, l, named || source)
+			if source && !a.Deprecated {
 				c.grade = Ordinary
 			}
 			out = append(out, c)
@@ -238,17 +254,20 @@ func (v Network) inner(l Link) bool {
 	return false
 }
 
-// routed returns the lowest metric of the default routes by which an address is used, and
-// reports whether one names it as its source. Such an address may sit on another link.
-func (v Network) routed(a Addr) (metric int, source bool) {
-	metric = math.MaxInt
+// routed finds the best default route for an address. One that is named as a route's source may sit on another link.
+func (v Network) routed(a Addr) routing {
+	best, ip, places := routing{metric: math.MaxInt}, a.Prefix.Addr(), map[int]int{}
 	for _, r := range v.Defaults {
-		named := r.Source == a.Prefix.Addr()
-		if named || r.Link == a.Link && r.V6 == a.Prefix.Addr().Is6() {
-			metric, source = min(metric, r.Metric), source || named
+		if r.V6 != ip.Is6() {
+			continue
+		}
+		place, named := places[r.Metric], r.Source == ip
+		places[r.Metric]++
+		if (named || r.Link == a.Link) && r.Metric < best.metric {
+			best = routing{metric: r.Metric, place: place, source: named && place == 0, gateway: a.Prefix.Contains(r.Gateway)}
 		}
 	}
-	return metric, source
+	return best
 }
 
 func (v Network) link(index int) (Link, bool) {

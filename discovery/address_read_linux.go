@@ -87,7 +87,10 @@ func defaultRoute(r netlink.Route, six bool) (Route, bool) {
 	}
 	out := Route{Link: r.LinkIndex, Metric: r.Priority, V6: six}
 	if len(r.MultiPath) > 0 {
-		out.Link = r.MultiPath[0].LinkIndex
+		out.Link, r.Gw = r.MultiPath[0].LinkIndex, r.MultiPath[0].Gw
+	}
+	if gateway, ok := netip.AddrFromSlice(r.Gw); ok {
+		out.Gateway = gateway.Unmap()
 	}
 	if src, ok := netip.AddrFromSlice(r.Src); ok {
 		out.Source = src.Unmap()
