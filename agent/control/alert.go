@@ -9,6 +9,6 @@ type Alert struct {
 	// Stopped says why the leader is not sending pings, in a clause that can follow "because". It is "" while pings are
 	// being sent.
 	Stopped string `json:"stopped"`
-	// Error says why the last attempt failed. It is "" if that succeeded, or if there was none.
+	// Error says why the last attempt failed. It is "" if that succeeded, or if there was none in the last minutes.
 	Error string `json:"error"`
 }

@@ -25,6 +25,7 @@ const (
 	notHTTP          failure = "protocol"
 	badStatus        failure = "status"
 	unknownCheck     failure = "unknown-check"
+	webPage          failure = "web-page"
 )
 
 // explain says why an attempt failed, and what would help.
@@ -44,6 +45,8 @@ func (o Outcome) explain() (why string, remedy *problem.Cause) {
 		return "the service closed the connection, or does not use the protocol that the URL names", problem.PingWrongURL
 	case unknownCheck:
 		return "the service has no check with this URL", problem.PingWrongURL
+	case webPage:
+		return "the URL leads to a web page instead of a check", problem.PingWrongURL
 	case badStatus:
 		return o.explainStatus()
 	}

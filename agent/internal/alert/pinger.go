@@ -182,10 +182,16 @@ func (p *Pinger) Describe(s control.Status) *control.Alert {
 	if !p.accepted.IsZero() {
 		alert.Age = new(int64(time.Since(p.accepted).Seconds()))
 	}
-	if p.last.Failure != "" {
+	if p.failing() {
 		alert.Error, _ = p.last.explain()
 	}
 	return alert
+}
+
+// failing reports whether the last attempt has failed, and is recent. Once the pings have stopped for a reason of their
+// own, nobody knows whether the service works by now. The caller holds p.mu.
+func (p *Pinger) failing() bool {
+	return p.last.Failure != "" && time.Since(p.attempted) <= warnAfter*pingEvery
 }
 
 // Problem returns the warning that the pings keep failing.
@@ -195,11 +201,7 @@ func (p *Pinger) Problem(s bootstrap.State) problem.Problem {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.last.Failure == "" || p.last.Failures < warnAfter {
-		return problem.Problem{}
-	}
-	if time.Since(p.attempted) > warnAfter*pingEvery {
-		// The pings have stopped for a reason of their own, and nobody knows whether the service works by now.
+	if !p.failing() || p.last.Failures < warnAfter {
 		return problem.Problem{}
 	}
 	why, remedy := p.last.explain()

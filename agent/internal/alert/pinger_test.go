@@ -147,6 +147,10 @@ func TestPingsThatHaveStoppedDoNotKeepFailing(t *testing.T) {
 		if w.after(5*time.Minute, func() { offline(4)(&w.status) }); warns() {
 			t.Error("the warning has outlasted the attempts")
 		}
+		// A follower may not see why the leader has stopped.
+		if alert := w.pingers["b2"].Describe(healthy()); alert.Error != "" {
+			t.Errorf("the error has outlasted the attempts: %s", alert.Error)
+		}
 		if w.after(retryEvery, func() { w.status = healthy() }); !warns() {
 			t.Error("the warning has not returned with the next failure")
 		}

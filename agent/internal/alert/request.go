@@ -55,7 +55,7 @@ func (r requester) request(ctx context.Context, url string) Outcome {
 		return Outcome{Failure: failureOf(err, connected.Load())}
 	}
 	defer resp.Body.Close()
-	body, _ := io.ReadAll(io.LimitReader(resp.Body, 64)) // the status counts, even if the body is cut off
+	body, _ := io.ReadAll(io.LimitReader(resp.Body, 512)) // the status counts, even if the body is cut off
 	return outcomeOf(resp.StatusCode, body)
 }
 
@@ -101,6 +101,14 @@ func outcomeOf(status int, body []byte) Outcome {
 		return Outcome{Failure: unknownCheck}
 	case body == "OK (rate limited)":
 		return Outcome{Failure: badStatus, Status: http.StatusTooManyRequests}
+	case isWebPage(body):
+		return Outcome{Failure: webPage}
 	}
 	return Outcome{}
+}
+
+// isWebPage recognizes the page with which a web application, a login or a captive portal answers any path. The header
+// Content-Type would not do, because PHP and Express send even "OK" as text/html.
+func isWebPage(body string) bool {
+	return strings.HasPrefix(http.DetectContentType([]byte(strings.TrimPrefix(body, "\ufeff"))), "text/html")
 }

@@ -30,6 +30,11 @@ func TestRequest(t *testing.T) {
 		{200, `{"ok":true}`, Outcome{}},
 		{204, "", Outcome{}},
 		{200, strings.Repeat("a large page ", 1<<16), Outcome{}},
+		{200, "\ufeff\n<!DOCTYPE html><html><title>Uptime Kuma</title>", Outcome{Failure: webPage}},
+		{200, "<html lang=en><body>Please log in", Outcome{Failure: webPage}},
+		{200, "<!-- a long licence " + strings.Repeat("text ", 100) + "--><!doctype html>", Outcome{Failure: webPage}},
+		{200, `<?xml version="1.0"?><ok/>`, Outcome{}},
+		{404, "<!DOCTYPE html>", Outcome{badStatus, 404}},
 		{200, "OK (not found)\n", Outcome{Failure: unknownCheck}},
 		{200, "OK (rate limited)", Outcome{badStatus, 429}},
 		{404, `{"ok":false,"msg":"Monitor not found or not active."}`, Outcome{badStatus, 404}},
@@ -40,6 +45,7 @@ func TestRequest(t *testing.T) {
 		service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			asked <- r.Method + " " + r.RequestURI
 			w.Header().Set("Location", "/login")
+			w.Header().Set("Content-Type", "text/html") // the default of PHP and Express, even for "OK"
 			w.WriteHeader(c.status)
 			io.WriteString(w, c.body)
 		}))
