@@ -52,14 +52,6 @@ func (f Finding) lowersHealth() bool { return f.Grade != Fine && !f.precaution }
 
 func isBroken(f Finding) bool { return f.Grade == Broken }
 
-// from marks a finding whose words and steps these boards have reported.
-func (f Finding) from(boards ...*board) Finding {
-	if f.Steps, f.relays = f.Steps.From(idsOf(boards)...), true; len(boards) == 1 {
-		f.Speaker = boards[0].Name
-	}
-	return f
-}
-
 // FindingAt turns a problem from the catalogue into a finding at the named boards. Each step of the remedy is a line of
 // help.
 func FindingAt(boards []string, p problem.Problem) Finding {

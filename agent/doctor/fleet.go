@@ -15,6 +15,7 @@ type board struct {
 	call   *control.Distress // likewise
 	seen   control.BoardSeen // as the status shows it; zero if it does not
 	serves bool              // its member has just answered the board that asks
+	asks   bool              // it is the board that asks
 	// excused is a board whose silence is no news: it restarts as planned, or its version cannot answer.
 	excused bool
 }
@@ -82,7 +83,7 @@ func fleetOf(r control.Reports) fleet {
 			control.Listed{Board: report.Board, Name: report.Name, Alive: true, Voter: report.Role == "voter"})
 		b.Voter = b.Voter || f.unlisted && report.Role == "voter"
 		if b.report = &r.Boards[i]; i == 0 {
-			f.asker = b
+			f.asker, b.asks = b, true
 		}
 	}
 	for _, name := range slices.Concat(r.Gone, r.Silent) {

@@ -101,7 +101,8 @@ func lostQuorumFinding(f fleet, leaderless []*board) Finding {
 		b := leaderless[max(slices.Index(leaderless, f.asker), 0)]
 		remedy := problem.Received("", b.report.Hint, b.report.Steps)
 		if b != f.asker && f.outage != nil {
-			remedy = part(f.outage, problem.Clue, f.outage.Clue).Then(remedy)
+			clue := part(f.outage, problem.Clue, f.outage.Clue)
+			remedy = problem.Received(clue.Cause(), "", namedSteps(clue.Steps(), f.asker.Name)).Then(remedy)
 		}
 		p := problem.QuorumLost.Found(fmt.Sprintf("%s. %s reports: %s", stopped, b.Name, b.report.Why)).Because(remedy)
 		return FindingAt(namesOf(leaderless), p).from(b)

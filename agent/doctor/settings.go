@@ -66,7 +66,10 @@ func mismatches(r control.Reports) map[string]mismatch {
 			if len(keys) > 0 && !listed && settings.Compared(keys[0]) {
 				// The other board is silent, or its version does not report its values.
 				if own.Speaker, own.relays = b.Name, true; len(r.Boards) > 1 || r.Status == nil {
-					own.Text = b.Name + ": " + own.Text
+					own.Text = attributed([]string{b.Name}, b.Name+": ", own.Text)
+				}
+				if b.Board != r.Boards[0].Board {
+					own.Steps = namedSteps(own.Steps, b.Name)
 				}
 				byKey[keys[0]] = mismatch{Finding: own}
 			}

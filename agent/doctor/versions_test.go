@@ -91,7 +91,7 @@ func TestReportsOfEachRelease(t *testing.T) {
 		want    []string
 	}{
 		"0.0.2": {with(voters, `"state":"join/standby"`, "", ""), []string{muteFound,
-			"broken profiles() [] a: the profiles differ: pi has 'voters: 5', this board has 'voters: 3'" + votersHelp}},
+			"broken profiles() [] the profiles differ: pi has 'voters: 5', a has 'voters: 3'" + votersHelp}},
 		"0.1.0": {withSettings(""), []string{fullFound, muteFound, votersFound}},
 		"0.2.0": {withSettings(`,{"id":"flapping","text":"d keeps dropping out; check its power supply"}`),
 			[]string{fullFound, muteFound, votersFound, "weak flapping() [] d keeps dropping out | check its power supply"}},

@@ -47,7 +47,7 @@ func commonFinding(f fleet, group []boardWarning, reporting int) Finding {
 	if w.Scope == problem.OfCluster {
 		speakers = []*board{w.by}
 	}
-	entry, who := findingOf(w.Warning).from(speakers...), join(names)
+	entry, who := findingOf(w.Warning), join(names)
 	if w.Scope != problem.OfCluster && !slices.Contains(speakers, f.asker) {
 		entry.brief = "" // it may speak of "this board"
 	}
@@ -61,9 +61,9 @@ func commonFinding(f fleet, group []boardWarning, reporting int) Finding {
 	}
 	// These name their boards, and the others are only witnesses.
 	if !f.unasked && !slices.Contains([]string{problem.Flapping.ID, problem.ApplicationDown.ID, problem.ApplicationFailing.ID}, w.ID) {
-		entry.Text = who + ": " + entry.Text
+		entry.Text = attributed(names, who+": ", entry.Text)
 	}
-	return entry
+	return entry.from(speakers...)
 }
 
 // repeats reports whether another check has the cause of a warning.
