@@ -43,6 +43,8 @@ var (
 	NoEarlierSettings = cause("settings/no-earlier",
 		"the boards are using the settings in their own profile files\n[if] to change the settings, run \"agent "+
 			`profile set KEY=VALUE"`)
+	SettingsCompleted = cause("settings/completed",
+		`[if] to restore the previous settings, run "agent profile back"`)
 	RebootAlone = cause("reboot/no-fleet", "[if] the agent cannot coordinate the reboot with other boards. If this "+
 		"board should be in a fleet, run \"agent status\" to see what is wrong\n[if] to reboot without checking the "+
 		"cluster's quorum, use "+

@@ -15,8 +15,8 @@ import (
 type Journal struct {
 	Editions []Edition `json:"editions"` // the settings revisions, newest first
 	Orders   []Order   `json:"orders"`   // the newest signed upgrade and the newest signed reboot
-	// Round increases whenever the rollouts are resumed or a new settings revision is added. In a merge, Failures and
-	// Confirmed of a later round replace those of an earlier one.
+	// Round increases whenever the rollouts are resumed, a new settings revision is added, or old failures are dropped.
+	// In a merge, Failures and Confirmed of a later round replace those of an earlier one.
 	Round     int64        `json:"round"`
 	Failures  []Failure    `json:"failures"`
 	Confirmed Confirmation `json:"confirmed"`
@@ -31,8 +31,8 @@ type Edition struct {
 	State  Verdict `json:"state"`
 }
 
-// Verdict says whether a settings revision is still being rolled out, has succeeded or has failed. In a merge, the
-// higher value wins.
+// Verdict says whether a settings revision is still being rolled out, has succeeded or has failed. In a merge, Done
+// wins over both others, and Failed over Open.
 type Verdict int
 
 // The states of a settings revision.
@@ -49,6 +49,15 @@ func (e Edition) Change() Change {
 	}
 	return Change{ID: e.ID, Kind: Settings, To: strconv.FormatInt(e.Number, 10)}
 }
+
+// confirmedPrefix is put before the ID of a completed revision that has met a rival with the same number. It sorts after
+// all other IDs, so every version's merge picks that revision, and boards with different versions still agree.
+const confirmedPrefix = "~"
+
+// OriginalID returns the ID under which the revision was requested.
+func (e Edition) OriginalID() string { return originalID(e.ID) }
+
+func originalID(id string) string { return strings.TrimPrefix(id, confirmedPrefix) }
 
 // Order is a signed upgrade or a signed reboot of all boards. It may be added to a journal only after the operator's
 // signature has been verified.
@@ -103,14 +112,16 @@ const (
 	// keptEditions is how many completed settings revisions a journal keeps: the current one, the one to roll back to,
 	// and one in reserve.
 	keptEditions = 3
+	// keptFailures is the number of failures from which a journal drops those that are only history.
 	keptFailures = 16
 	// maxStep limits how far Round can increase in one merge, so that someone who has stolen the secret cannot exhaust
 	// the numbers. Every settings revision begins a new round, so Round also limits the numbers of the revisions.
 	maxStep = 1 << 16
 	// These limits ensure that a journal fits into one message, whatever other boards send.
-	maxName  = 256
-	maxWhy   = 1000
-	maxCause = 32
+	maxFailures = 2 * keptFailures
+	maxName     = 256
+	maxWhy      = 1000
+	maxCause    = 32
 )
 
 // MaxEditionText is the maximum length of an Edition.Text that a journal accepts.
@@ -138,11 +149,11 @@ func (j Journal) Merge(o Journal) Journal {
 		cmp.Compare(o.Confirmed.Revision, j.Confirmed.Revision)) > 0 {
 		j.Confirmed = o.Confirmed
 	}
-	return j
+	return j.withinLimit()
 }
 
 // mergeEditions keeps the newest settings revision and the last few completed ones. Two boards can issue the same
-// number at the same moment, and the revision with the higher ID then wins.
+// number before they hear of each other. A revision that has completed then wins, and otherwise the higher ID.
 func mergeEditions(all []Edition) (kept []Edition) {
 	slices.SortFunc(all, func(a, b Edition) int {
 		return cmp.Or(cmp.Compare(b.Number, a.Number), cmp.Compare(b.ID, a.ID), cmp.Compare(b.State, a.State),
@@ -153,6 +164,10 @@ func mergeEditions(all []Edition) (kept []Edition) {
 	if len(all) > 0 {
 		newest := all[0].Number
 		all = slices.DeleteFunc(all, func(e Edition) bool { return e.Number != newest && e.State != Done })
+		if i := slices.IndexFunc(all, func(e Edition) bool { return e.Number == newest && e.State == Done }); i > 0 {
+			all[0] = all[i]
+			all[0].ID = confirmedPrefix + all[i].OriginalID()
+		}
 	}
 	done := 0
 	for i, e := range slices.CompactFunc(all, func(a, b Edition) bool { return a.Number == b.Number }) {
@@ -177,7 +192,7 @@ func mergeOrders(all []Order) []Order {
 }
 
 // mergeFailures keeps one failure for each change. It prefers a board's failure to the operator's cancellation, because
-// that is more informative. It also limits the number of failures, but WithFailure stays well below that limit.
+// that is more informative.
 func mergeFailures(all []Failure) []Failure {
 	for i, f := range all {
 		all[i].Kind = Kind(Cut(string(f.Kind), maxName))
@@ -194,8 +209,7 @@ func mergeFailures(all []Failure) []Failure {
 			cmp.Compare(a.Kind, b.Kind), cmp.Compare(b.Finding.Cause, a.Finding.Cause),
 			cmp.Compare(b.Finding.Of, a.Finding.Of), cmp.Compare(b.Finding.Attempt, a.Finding.Attempt))
 	})
-	all = slices.CompactFunc(all, func(a, b Failure) bool { return a.ID == b.ID })
-	return all[:min(len(all), 2*keptFailures)]
+	return slices.CompactFunc(all, func(a, b Failure) bool { return a.ID == b.ID })
 }
 
 // Cut shortens a text to at most n bytes. It does not leave a partial UTF-8 character, because JSON encoding would
@@ -265,11 +279,9 @@ func (j Journal) withEdition(text string, number int64) Journal {
 
 // WithFailure records that a change must not be tried again.
 func (j Journal) WithFailure(f Failure) Journal {
-	if _, known := j.failureByID(f.ID); !known && len(j.Failures) >= keptFailures {
-		j = j.Resumed()
-	}
+	j = j.withRoomFor(f)
 	j = j.Merge(Journal{Round: j.Round, Failures: []Failure{f}})
-	if e := j.Newest(); e.ID == f.ID {
+	if e := j.Newest(); e.ID == f.ID && e.State == Open {
 		j = j.WithVerdict(Failed)
 	}
 	return j
@@ -285,12 +297,7 @@ func (j Journal) WithVerdict(v Verdict) Journal {
 // Resumed clears the failures, so that the operator can request the same package again. A signed upgrade or reboot that
 // has failed remains cancelled, because the boards would otherwise retry it immediately.
 func (j Journal) Resumed() Journal {
-	j = j.nextRound(func(f Failure) bool {
-		// A board without the operator's public key does not store signed upgrades or reboots. It cannot tell which one
-		// is current, so it keeps the failures of all of them.
-		known := j.Order(f.Kind).ID
-		return f.ID == known || known == "" && strings.HasPrefix(f.ID, OrderPrefix)
-	})
+	j = j.nextRound(j.stopsOrder)
 	for i, f := range j.Failures {
 		j.Failures[i] = Failure{Change: Change{ID: f.ID, Kind: f.Kind}}
 	}

@@ -145,7 +145,7 @@ func TestEditions(t *testing.T) {
 		{"done", j, "4", "3", 0},
 		{"open", open, "5", "4", 0},
 		{"failed", back, "4", "3", 1},
-		{"failed wins over done", open.WithVerdict(Done).Merge(back), "4", "3", 1},
+		{"done wins over failed", open.WithVerdict(Done).Merge(back), "5", "4", 1},
 		{"a resume does not reopen it", back.Resumed().Merge(back), "4", "3", 0},
 		{"the next edition", back.WithEdition("6"), "6", "4", 0},
 		{"which keeps a package's failure", back.WithFailure(Failure{Change: upgrade}).WithEdition("6"), "6", "4", 1},
@@ -157,6 +157,43 @@ func TestEditions(t *testing.T) {
 	}
 	if open.Tag() == back.Tag() || back.Tag() == back.Resumed().Tag() || open.Tag() == open.WithVerdict(Done).Tag() {
 		t.Error("journals that differ have one tag")
+	}
+}
+
+// A standby can accept a revision just after it was cut off, while the others give the same number to another one.
+func TestACompletedRevisionAlwaysWins(t *testing.T) {
+	base := Journal{}.WithEdition("base").WithVerdict(Done)
+	cancelled := func(j Journal) Journal { return j.WithFailure(Failure{Change: j.Newest().Change()}) }
+	for _, texts := range [][2]string{{"a", "b"}, {"b", "a"}} { // either ID can be the higher one
+		open, other := base.WithEdition(texts[0]), base.WithEdition(texts[1])
+		fleet := open.WithVerdict(Done)
+		for name, returning := range map[string]Journal{
+			"another request":                  other,
+			"another request, cancelled":       cancelled(other),
+			"another request, in a late round": other.Resumed().Resumed(),
+			"the same request":                 open,
+			"a failure that never spread":      cancelled(open),
+		} {
+			merged := fleet.Merge(returning)
+			if got := merged.Newest(); got.Text != texts[0] || got.State != Done || merged.Previous().Text != "base" ||
+				got.OriginalID() != open.Newest().ID || !merged.Equal(returning.Merge(fleet)) {
+				t.Errorf("%s: %+v", name, merged)
+			}
+			// Version 0.5.0 keeps the higher ID, and then the higher state. No board upgrades until all agree.
+			for _, e := range []Edition{fleet.Newest(), returning.Newest()} {
+				if got := merged.Newest(); e.ID > got.ID || e.ID == got.ID && e.State > got.State {
+					t.Errorf("%s: a board with 0.5.0 would keep %+v instead of %+v", name, e, got)
+				}
+			}
+			r := Record{Journal: merged, Applied: Overlay{Edition: fleet.Newest(), Base: "the file at that time"}}
+			if o := r.OverlayOf(merged.Desired(), "the edited file"); o.Base != r.Applied.Base {
+				t.Errorf("%s: the revision overrides later edits of the file", name)
+			}
+			if next := merged.WithEdition("next").Merge(returning).Merge(fleet); next.Desired().Text != "next" ||
+				next.Previous().Text != texts[0] {
+				t.Errorf("%s: after the next revision: %+v", name, next)
+			}
+		}
 	}
 }
 

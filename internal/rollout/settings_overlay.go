@@ -44,7 +44,7 @@ func (e Edition) Fresh() bool { return e.ID != "" && e.State == Open && e.repeat
 // do so again.
 func (r Record) OverlayOf(e Edition, file string) Overlay {
 	for _, l := range []Layer{r.Applied.layer(), r.Applied.Before} {
-		if id := l.Edition.Change().ID; id == e.Change().ID || id == e.repeats() {
+		if id := originalID(l.Edition.Change().ID); id == originalID(e.Change().ID) || id == originalID(e.repeats()) {
 			e.Text = l.Edition.Text
 			return Overlay{Edition: e, Base: l.Base}
 		}

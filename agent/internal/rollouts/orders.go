@@ -103,7 +103,11 @@ func (s *Service) Resume(ctx context.Context, cancel bool) (done []string, err e
 	if err != nil {
 		return nil, err
 	}
+	before := s.newestEdition()
 	done, holder, err := s.resumeJournal(cancel, token)
+	if err == nil && cancel && before.ID != "" && before.State == rollout.Open {
+		err = s.confirmCancellation(ctx, before)
+	}
 	if err != nil || holder == "" {
 		return done, err
 	}
@@ -116,6 +120,27 @@ func (s *Service) Resume(ctx context.Context, cancel bool) (done []string, err e
 	}
 	s.Changed.Send()
 	return append(done, "released the rollout lock held by "+holder), nil
+}
+
+func (s *Service) newestEdition() rollout.Edition {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.facts.Record.Journal.Newest()
+}
+
+// verdictSpreads is how long a cancellation waits to hear whether the leader has just completed the revision.
+const verdictSpreads = 3 * time.Second
+
+// confirmCancellation fails if a settings revision was completed before the leader heard of its cancellation.
+func (s *Service) confirmCancellation(ctx context.Context, cancelled rollout.Edition) error {
+	ctx, cancel := context.WithTimeout(ctx, verdictSpreads)
+	defer cancel()
+	_ = s.awaitAgreement(ctx) // no revision completes while a voter is out of reach
+	if e := s.newestEdition(); e.OriginalID() == cancelled.ID && e.State == rollout.Done {
+		return problem.SettingsCompleted.Refuses("it is too late to cancel " + cancelled.Change().String() +
+			", because all online boards have applied it").Err()
+	}
+	return nil
 }
 
 // readLock asks the cluster who holds the lock. The last poll may be seconds old.

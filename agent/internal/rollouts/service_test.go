@@ -1,6 +1,7 @@
 package rollouts
 
 import (
+	"errors"
 	"os"
 	"strings"
 	"testing"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"muster/agent/control"
 	"muster/agent/internal/peer"
 	"muster/agent/statedir"
 	"muster/bootstrap"
@@ -67,6 +69,20 @@ func TestDamagedRecordLeavesTheFile(t *testing.T) {
 	j := rollout.Journal{}.WithEdition("etcd.quota: 3GiB\n")
 	if !s.keepJournal(j) || !start(dir).facts.Record.Journal.Equal(j) {
 		t.Errorf("the journal is not learned again: %s", s.unsaved)
+	}
+}
+
+func TestCancellationThatComesTooLate(t *testing.T) {
+	for verdict, refused := range map[rollout.Verdict]bool{rollout.Open: false, rollout.Done: true} {
+		dir, _ := trying(t)
+		s := start(dir)
+		open, now := s.facts.Record.Journal, time.Now()
+		s.facts.State = &bootstrap.State{Observation: bootstrap.Observation{Now: now,
+			Cluster: bootstrap.Cluster{ID: "c", AsOf: now, Members: []bootstrap.Member{{}}}}}
+		s.keepJournal(open.WithFailure(rollout.Failure{Change: open.Newest().Change()}).Merge(open.WithVerdict(verdict)))
+		if err := s.confirmCancellation(t.Context(), open.Newest()); errors.Is(err, control.ErrRefused) != refused {
+			t.Errorf("with the leader's verdict %d: %v", verdict, err)
+		}
 	}
 }
 

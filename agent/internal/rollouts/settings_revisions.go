@@ -24,7 +24,7 @@ func (s *Service) Apply(a control.EditionOrder, boards []settings.Board, databas
 	if err := s.facts.OrderProblem(s.decision).Err(); err != nil {
 		return rollout.Edition{}, err
 	}
-	if j.Newest().ID != a.After {
+	if j.Newest().OriginalID() != a.After {
 		return rollout.Edition{}, problem.RunAgain.Refuses("another command changed the fleet's settings in the " +
 			"meantime").Err()
 	}
@@ -82,7 +82,7 @@ func (s *Service) Editions() control.Editions {
 		delete(values, rollout.BackKey)
 		return control.Edition{Number: e.Number, Values: values}
 	}
-	all := control.Editions{Desired: of(j.Desired()), Previous: of(j.Previous()), Newest: j.Newest().ID}
+	all := control.Editions{Desired: of(j.Desired()), Previous: of(j.Previous()), Newest: j.Newest().OriginalID()}
 	if p, err := s.restored(); err == nil {
 		all.Restored = p.Settings().Only(settings.Rolling)
 	}

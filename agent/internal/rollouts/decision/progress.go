@@ -32,7 +32,7 @@ func (f Facts) Progress(d Decision) rollout.Progress {
 		p.Text = "the rollout state is unknown, because a quorum has not responded yet"
 	}
 	if e := j.Newest(); e.ID != "" {
-		p.Newest = &rollout.EditionState{ID: e.ID, Number: e.Number,
+		p.Newest = &rollout.EditionState{ID: e.OriginalID(), Number: e.Number,
 			State: map[rollout.Verdict]string{rollout.Open: "open", rollout.Done: "done",
 				rollout.Failed: "failed"}[e.State]}
 	}
@@ -237,7 +237,8 @@ func (f Facts) holderName() string {
 // failures returns the failures that the owner has not dealt with.
 func (f Facts) failures() []rollout.Failure {
 	return slices.DeleteFunc(slices.Clone(f.Record.Journal.Failures), func(x rollout.Failure) bool {
-		superseded := x.Kind == rollout.Package && f.Version != x.From && f.Version != x.To
+		superseded := x.Kind == rollout.Package && f.Version != x.From && f.Version != x.To ||
+			x.Kind == rollout.Settings && f.Record.Journal.Newest().State == rollout.Done
 		return x.Board == "" || superseded || f.Record.Journal.Outweighed(x)
 	})
 }
