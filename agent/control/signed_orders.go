@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 
+	"muster/internal/rollout"
 	"muster/internal/signed"
 )
 
@@ -19,6 +20,16 @@ type Following struct {
 	// one out. Both are indexed by the ID of the upgrade or reboot.
 	Failures map[string]string `json:"failures,omitempty"`
 	Troubles map[string]string `json:"troubles,omitempty"`
+	// Newest has the newest signed upgrade and the newest signed reboot that the board has heard of.
+	Newest []SignedRollout `json:"newest,omitempty"`
+}
+
+// SignedRollout identifies a signed upgrade or reboot.
+type SignedRollout struct {
+	ID      string       `json:"id"`
+	Kind    rollout.Kind `json:"kind"`
+	Serial  int64        `json:"serial"`
+	Version string       `json:"version,omitempty"` // the new version, for an upgrade
 }
 
 // Starter is an Agent that accepts signed upgrades and reboots. If it refuses a request, the error wraps ErrRefused.

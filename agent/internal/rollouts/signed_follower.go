@@ -200,6 +200,7 @@ func (s *Service) Following() *control.Following {
 	out := &control.Following{Arch: signed.Arch(), Package: f.record.Package, Reboot: f.record.Reboot,
 		Failures: map[string]string{}, Troubles: maps.Clone(f.troubles)}
 	for _, o := range j.Orders {
+		out.Newest = append(out.Newest, control.SignedRollout{ID: o.ID, Kind: o.Kind, Serial: o.Serial, Version: o.Version})
 		if failure, failed := j.Failure(o.Change()); failed {
 			out.Failures[o.ID] = failure.String()
 		}

@@ -79,6 +79,9 @@ func TestOnlyTheOwnersOrdersEnterTheJournal(t *testing.T) {
 	if got := b.facts.Record.Journal.Orders; !slices.Equal(got, want) {
 		t.Fatalf("%+v", got)
 	}
+	if got := b.Following().Newest; len(got) != 1 || got[0].ID != good.ID() || got[0].Serial != 5 {
+		t.Errorf("the board reports %+v", got)
+	}
 	b.fleet.File = &profiles.Profile{Cluster: "lab"}
 	if q := b.after(0); q.Text != "" || len(b.facts.Record.Journal.Orders) > 0 {
 		t.Error("an order outlives its key")

@@ -140,7 +140,8 @@ func (g *Group) applyProfile(ctx context.Context, file string, o applyOptions) e
 		return err
 	}
 	values := p.Settings().Only(settings.Rolling)
-	order := settingsOrder{control.EditionOrder{Values: values}, remote.Digest("profile apply", values.String())}
+	order := settingsOrder{EditionOrder: control.EditionOrder{Values: values},
+		digest: remote.Digest("profile apply", values.String())}
 	if over, err := g.followEarlierSettings(ctx, o, order); over {
 		return err
 	}
@@ -193,7 +194,7 @@ func (g *Group) profileBack(ctx context.Context, o applyOptions) error {
 	if err := g.checkApply(o); err != nil {
 		return err
 	}
-	order := settingsOrder{control.EditionOrder{Back: true}, remote.Digest("profile back")}
+	order := settingsOrder{EditionOrder: control.EditionOrder{Back: true}, digest: remote.Digest("profile back")}
 	if over, err := g.followEarlierSettings(ctx, o, order); over {
 		return err
 	}

@@ -3,19 +3,24 @@ package change
 import (
 	"context"
 	"fmt"
+	"maps"
 
 	"muster/agent/control"
 	"muster/cmd/agent/internal/remote"
 	"muster/cmd/agent/internal/retry"
 	"muster/cmd/agent/internal/rollouts/orders"
 	"muster/internal/problem"
+	"muster/internal/rollout"
 	"muster/internal/settings"
+	"muster/profiles"
 )
 
 // settingsOrder is what a command asks of the fleet.
 type settingsOrder struct {
 	control.EditionOrder
 	digest string // stands for the command and its values, so that a laptop recognizes a repetition
+	// typed has the arguments of "profile set", from which its revision is made.
+	typed settings.Values
 }
 
 func valuesDigest(values map[string]string) string {
@@ -52,7 +57,7 @@ func isNewest(sent remote.Sent, e control.Editions, p control.Rollout) bool {
 func (g *Group) followEarlierSettings(ctx context.Context, o applyOptions, order settingsOrder) (bool, error) {
 	sent, found := g.Laptop.Fleet.Unseen(order.digest)
 	if !found {
-		return false, nil
+		return g.followRunningSettings(ctx, o, order)
 	}
 	e, err := g.Client().Editions(ctx)
 	if err != nil {
@@ -91,4 +96,45 @@ func (g *Group) followEarlierSettings(ctx context.Context, o applyOptions, order
 		return true, g.Println(onlyChecked)
 	}
 	return true, g.followSettings(ctx, o, orders.Fleet{}, order, e.Newest)
+}
+
+// followRunningSettings is followEarlierSettings without a record of the earlier command, as on a board. It follows the
+// revision that is being rolled out if that has the command's values.
+func (g *Group) followRunningSettings(ctx context.Context, o applyOptions, order settingsOrder) (bool, error) {
+	if order.Back {
+		return false, nil
+	}
+	p, err := g.Client().Rollout(ctx)
+	if err != nil || p.State != rollout.Running || p.Newest == nil || p.Newest.State != "open" {
+		return false, nil // orders.ReadFleet reports any error
+	}
+	e, err := g.Client().Editions(ctx)
+	if err != nil {
+		return true, err
+	}
+	reports, err := g.Client().Reports(ctx)
+	if err != nil {
+		return true, err
+	}
+	if e.Newest != p.Newest.ID || e.Desired.Number != p.Newest.Number || !order.isIn(e.Desired, reports.Boards) {
+		return false, nil
+	}
+	g.noteFollowing(rollout.Change{Kind: rollout.Settings, To: fmt.Sprint(e.Desired.Number)})
+	if o.check {
+		return true, g.Println(onlyChecked)
+	}
+	return true, g.followSettings(ctx, o, orders.Fleet{Gone: reports.Gone}, order, e.Newest)
+}
+
+// isIn reports whether a revision has all values of the command.
+func (order settingsOrder) isIn(e control.Edition, boards []control.Report) bool {
+	wanted := settings.Values(order.Values)
+	if order.typed != nil && len(boards) > 0 {
+		p, err := profiles.Assign(boards[0].Settings, order.typed)
+		if err != nil || p == nil {
+			return false
+		}
+		wanted = valuesOf(order.typed.Keys(), p.Settings())
+	}
+	return len(wanted) > 0 && maps.Equal(wanted, valuesOf(wanted.Keys(), e.Values))
 }

@@ -56,7 +56,7 @@ func (g *Group) setProfile(ctx context.Context, typed settings.Values, o applyOp
 	if err := g.checkApply(o); err != nil {
 		return err
 	}
-	order := settingsOrder{digest: remote.Digest("profile set", typed.String())}
+	order := settingsOrder{digest: remote.Digest("profile set", typed.String()), typed: typed}
 	values, err := g.setOnFleet(ctx, o, order, typed)
 	if url := values[settings.PingKey]; err == nil && url != "" && url != `""` && !o.check && !o.noWait {
 		defer g.reportPing(ctx) // after the profile's update, which must not wait for it

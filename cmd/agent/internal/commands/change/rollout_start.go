@@ -60,7 +60,15 @@ func (g *Group) startRollout(ctx context.Context, file string, o applyOptions) e
 	if err != nil {
 		return exit.New(exit.Refused, err, copyAgain)
 	}
-	orders.AwaitPrevious(ctx, g.Client().Rollout)
+	view, err := orders.ReadView(ctx, g.Client())
+	if err != nil {
+		return err
+	}
+	for _, kind := range []rollout.Kind{rollout.Package, rollout.Reboot} {
+		if running, found := view.Running(kind); found && running.ID == bundle.ID() && !o.check && !o.noWait {
+			return g.followRunning(ctx, o, running, view.Reports)
+		}
+	}
 	key, err := g.Client().CheckOrder(ctx, bundle.Envelope)
 	if err != nil {
 		return refusedRollout(err)
@@ -72,10 +80,7 @@ func (g *Group) startRollout(ctx context.Context, file string, o applyOptions) e
 	if err != nil {
 		return exit.New(exit.Refused, err, copyAgain)
 	}
-	reports, err := g.Client().Reports(ctx)
-	if err != nil {
-		return err
-	}
+	reports := view.Reports
 	boards, err := orders.Admit(order, key, reports)
 	if err != nil {
 		return err
@@ -161,6 +166,17 @@ func startText(order signed.Order, boards []signed.Candidate, reports control.Re
 
 func catchUpNote(offline []string) string {
 	return "Offline boards will catch up when they return: " + strings.Join(offline, ", ") + "."
+}
+
+// followRunning reports the result of the rollout that an earlier command has started as this command's own.
+func (g *Group) followRunning(ctx context.Context, o applyOptions, r control.SignedRollout, before control.Reports) error {
+	order := signed.Order{Kind: r.Kind, Serial: r.Serial, Version: r.Version}
+	g.noteFollowing(rollout.Change{Kind: r.Kind, To: r.Version})
+	return g.awaitSignedRollout(ctx, o, order, r.ID, before)
+}
+
+func (g *Group) noteFollowing(c rollout.Change) {
+	g.Note(output.Printable("the rollout of " + c.String() + " is already in progress, so a second one is not started"))
 }
 
 // awaitSignedRollout follows the rollout until the living boards have followed the order, or no more of them will.

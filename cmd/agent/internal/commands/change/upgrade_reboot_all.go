@@ -17,6 +17,7 @@ import (
 	"muster/cmd/agent/internal/provision"
 	"muster/cmd/agent/internal/rollouts/orders"
 	"muster/internal/debfile"
+	"muster/internal/rollout"
 	"muster/internal/signed"
 )
 
@@ -40,12 +41,15 @@ func (o *allOptions) add(cmd *cobra.Command) {
 }
 
 func (g *Group) rebootAll(ctx context.Context, o allOptions) error {
-	reports, err := g.fleetToChange(ctx, &o)
+	view, err := g.fleetToChange(ctx, &o)
 	if err != nil {
 		return err
 	}
+	if running, found := view.Running(rollout.Reboot); found {
+		return g.followRunning(ctx, o.start, running, view.Reports)
+	}
 	o.sign.reboot = true
-	return g.signAndStart(ctx, o, reports)
+	return g.signAndStart(ctx, o, view.Reports)
 }
 
 func (g *Group) upgradeAll(ctx context.Context, o allOptions, files []string) error {
@@ -53,15 +57,22 @@ func (g *Group) upgradeAll(ctx context.Context, o allOptions, files []string) er
 	if err != nil {
 		return err
 	}
-	reports, err := g.fleetToChange(ctx, &o)
+	view, err := g.fleetToChange(ctx, &o)
 	if err != nil {
+		return err
+	}
+	target, reports := news[0].Version, view.Reports
+	if running, found := view.Running(rollout.Package); found && running.Version == target {
+		return g.followRunning(ctx, o.start, running, reports)
+	}
+	if err := view.RefuseUpgradeInProgress(); err != nil {
 		return err
 	}
 	s, err := g.Client().Status(ctx)
 	if err != nil {
 		return err
 	}
-	target, store := news[0].Version, provision.KeptPackages(g.App, o.sign.cluster)
+	store := provision.KeptPackages(g.App, o.sign.cluster)
 	var newer, missing []string
 	for _, run := range runningPackages(news, reports, s.Boards) {
 		_, named := signed.Order{Packages: olds}.Find(run.Version, run.Arch)
@@ -152,22 +163,21 @@ func runningPackages(news []signed.Package, reports control.Reports, seen []cont
 	return all
 }
 
-// fleetToChange returns the boards' reports, and completes o. A board must not choose which cluster a laptop signs for.
-func (g *Group) fleetToChange(ctx context.Context, o *allOptions) (control.Reports, error) {
+// fleetToChange returns the state of the fleet, and completes o. A board must not choose which cluster a laptop signs for.
+func (g *Group) fleetToChange(ctx context.Context, o *allOptions) (orders.View, error) {
 	if err := g.checkApply(o.start); err != nil {
-		return control.Reports{}, err
+		return orders.View{}, err
 	}
 	key, err := o.sign.key.Load(ctx, g.App)
 	if err != nil {
-		return control.Reports{}, err
+		return orders.View{}, err
 	}
 	o.key = key
-	orders.AwaitPrevious(ctx, g.Client().Rollout)
-	reports, err := g.Client().Reports(ctx)
-	if o.sign.cluster, o.sign.serial = reports.Cluster, g.Now().Unix(); g.Laptop.Fleet != nil {
+	view, err := orders.ReadView(ctx, g.Client())
+	if o.sign.cluster, o.sign.serial = view.Reports.Cluster, g.Now().Unix(); g.Laptop.Fleet != nil {
 		o.sign.cluster = g.Laptop.Profile.Cluster
 	}
-	return reports, err
+	return view, err
 }
 
 // signAndStart asks before it signs, because any board that has seen a signature could start the rollout.

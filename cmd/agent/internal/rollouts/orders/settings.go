@@ -39,14 +39,10 @@ func ReadFleet(ctx context.Context, agent *control.Client) (f Fleet, err error) 
 	if err != nil {
 		return f, err
 	}
-	switch r := s.Rollout; {
-	case r == nil:
-	case r.State == rollout.Halted:
-		return f, exit.Refuse(r.Text, r.Advice())
-	case r.State == rollout.Running:
-		return f, exit.Refuse("another rollout is in progress: "+r.Text,
-			problem.RolloutUnderWay.Remedy())
-	default:
+	if r := s.Rollout; r != nil {
+		if err := refuseInProgress(*r); err != nil {
+			return f, err
+		}
 		f.Failed = r.State == rollout.Stopped && r.Newest != nil && r.Newest.State == "failed"
 	}
 	f.status = s
