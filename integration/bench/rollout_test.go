@@ -22,7 +22,7 @@ const rolloutGate = time.Second
 func BenchmarkRollout(b *testing.B) {
 	rows := [][]string{{"boards", "rollout, s", "per board beyond the gate, s", "longest gap, ms", "failed puts",
 		"restart of all, s", "longest gap, ms", "failed puts", "ratio", "load"}}
-	for _, n := range []int{6, 20} {
+	for _, n := range []int{4, 6, 20} {
 		b.Run(strconv.Itoa(n), func(b *testing.B) {
 			rows = append(rows, rolloutRow(b, n))
 			b.ReportMetric(0, "ns/op")
@@ -68,6 +68,8 @@ func rolloutRow(b *testing.B, n int) []string {
 		ctx, cancel := context.WithTimeout(b.Context(), 2*scaleLimit)
 		defer cancel()
 		f.Board(1).WriteFile("/tmp/new.yaml", p.YAML(), 0o600)
+		logged := f.Logged()
+		defer func() { keepLogs(f, fmt.Sprint("rollout-", n), f.LogsSince(logged)) }()
 		if stdout, stderr, code := f.Board(1).Run(ctx, "profile", "apply", "/tmp/new.yaml", "--yes"); code != 0 {
 			b.Fatalf("exit code %d\n%s%s", code, stdout, stderr)
 		}

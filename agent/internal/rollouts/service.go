@@ -271,7 +271,8 @@ func (s *Service) View() View {
 	why, _ := decision.RestartWish(s.facts)
 	// A board that waits for another's lock is woken by that board's badge.
 	rests := s.decision.Step == rollout.StepWaiting && s.facts.Lock.Holder != 0
-	return View{Progress: p, Restart: bootstrap.RestartWish{Since: s.wished, Why: why},
+	// Only the board with the rollout lock restarts, so a leader need not listen long for other restarts.
+	return View{Progress: p, Restart: bootstrap.RestartWish{Since: s.wished, Why: why, Awaited: why != ""},
 		Warnings: slices.Concat(s.facts.Warnings(p), s.settingsWarnings(p), s.follower.warnings()),
 		Active:   s.decision.Step != rollout.StepNone && !rests, InTrial: s.facts.Record.Trial.Phase != ""}
 }

@@ -54,7 +54,7 @@ func (r *roller) pass() bool {
 	if why, _ := decision.RestartWish(*f); why == "" {
 		r.wish = bootstrap.RestartWish{}
 	} else if r.wish.Since.IsZero() {
-		r.wish = bootstrap.RestartWish{Since: r.w.time(), Why: why}
+		r.wish = bootstrap.RestartWish{Since: r.w.time(), Why: why, Awaited: true}
 		r.wake(0)
 	}
 	r.askChecks()

@@ -166,7 +166,7 @@ func (f Facts) wait(c rollout.Change) Decision {
 func (f Facts) allPassed() bool {
 	s, e := f.State, f.Record.Journal.Newest()
 	if e.ID == "" || e.State != rollout.Open || !s.Etcd.Leader || !f.Lock.free(s.Now) || f.busy() != nil ||
-		!f.lasts(s.Settled, notice) || f.obstacleAfterPass(e.Change()).Why != "" {
+		!f.gossipIsCurrent(e) || f.obstacleAfterPass(e.Change()).Why != "" {
 		return false
 	}
 	own := f.Record.Journal.Tag()
@@ -177,6 +177,24 @@ func (f Facts) allPassed() bool {
 		}
 	}
 	return true
+}
+
+// gossipIsCurrent reports whether the other boards' steps can be trusted for closing revision e. A board that has just
+// started may not show its step yet, and one that has just gone may have taken the lock. But the last board of a
+// rollout has always just started, and its settings show that it has nothing left to do.
+func (f Facts) gossipIsCurrent(e rollout.Edition) bool {
+	if f.lasts(f.State.Settled, notice) {
+		return true
+	}
+	connected := false // gossip has worked for a while, so it shows all boards
+	for _, p := range f.peers() {
+		if f.lasts(p.Since, notice) {
+			connected = connected || p.Alive
+		} else if !p.Alive || p.Settings != f.Settings {
+			return false
+		}
+	}
+	return connected && f.Record.Applied.Edition.ID == e.ID
 }
 
 func asking(f Facts) Decision {

@@ -125,6 +125,13 @@ func TestEditionWithoutTrial(t *testing.T) {
 }
 
 func TestClosingAnEdition(t *testing.T) {
+	runsSettings := func(tag string) edit { return func(c *scene) { c.Settings = tag } }
+	justNow := func(ids ...string) edit {
+		return func(c *scene) {
+			c.State.Settled = t0.Add(c.waited - time.Second)
+			onPeers(func(p *bootstrap.Peer) { p.Since = c.State.Settled }, ids...)(c)
+		}
+	}
 	for _, tt := range []struct {
 		name, self string
 		edit       edit
@@ -141,6 +148,13 @@ func TestClosingAnEdition(t *testing.T) {
 		{"the lock is unread", "v3", lockUnread, false},
 		{"a voter is down", "v3", off("v1"), false},
 		{"boards have just come", "v3", after(time.Second), false},
+		{"the last board has just restarted", "v3", all(runsSettings("same"), justNow("v1")), true},
+		{"a board has just come with other settings", "v3", all(runsSettings("new"), justNow("s1")), false},
+		{"a board has just gone", "v3", all(runsSettings("same"), justNow("s1"), off("s1")), false},
+		{"all boards have just come", "v3", all(runsSettings("same"), justNow("s1", "s2", "v1", "v2")), false},
+		{"the leader has declined the settings", "v3", all(runsSettings("same"), justNow("s1"), func(c *scene) {
+			c.Record.Applied, c.Record.Declined = rollout.Overlay{}, rollout.Declined{Change: edition, Round: ordered.Round}
+		}), false},
 	} {
 		d := Decide(given(tt.self, wants(edition), applied, tt.edit))
 		if got := d.Store != nil && d.Store.Journal.Newest().State == rollout.Done; got != tt.want {

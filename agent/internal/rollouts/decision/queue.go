@@ -224,13 +224,23 @@ func (f Facts) queue() Decision {
 	if p := f.busy(); p != nil {
 		return waiting(f.name(p.ID) + " is ahead in the queue")
 	}
-	if !f.lasts(f.Timers.Wished, notice) {
+	if !f.lasts(f.Timers.Wished, notice) && !f.queueIsComplete() {
 		return waiting("checking whether other boards are ahead in the queue")
 	}
 	if first := f.ahead(); first != "" && !f.lasts(f.Timers.Idle, queuePatience) {
 		return waiting(f.name(first) + " is ahead in the queue")
 	}
 	return Decision{}
+}
+
+// queueIsComplete reports whether gossip already shows every board that will queue for this board's change. That is
+// known only for settings, which follow from the journal. A claim on a full database has no lock behind it, so it gets
+// no such shortcut.
+func (f Facts) queueIsComplete() bool {
+	change, _ := f.wish()
+	own := f.Record.Journal.Tag()
+	return change.Kind == rollout.Settings && !f.full() &&
+		!slices.ContainsFunc(f.peers(), func(p peer) bool { return p.Alive && p.Journal != own })
 }
 
 // ahead returns the ID of the first board in the queue, or "" if that is this board. One standby goes first, where a

@@ -33,7 +33,12 @@ func TestQueueOrder(t *testing.T) {
 func TestQueue(t *testing.T) {
 	at := func(edits ...edit) Facts { return given("v2", wants(edition), all(edits...)) }
 	decideAll(t, []row{
-		{"just ordered", at(after(time.Second)), "waiting", "whether other boards are ahead"},
+		{"just ordered", at(after(time.Second), lagging("s1")), "waiting", "whether other boards are ahead"},
+		{"and all have heard of it", at(after(0)), "store asking", ""},
+		{"but an offline board", at(after(0), lagging("s1"), off("s1")), "store asking", ""},
+		{"and the database is full", at(after(time.Second), full), "waiting", "whether other boards are ahead"},
+		{"root may be asking on other boards too", given("v2", wants(upgrade), after(time.Second)), "waiting",
+			"whether other boards are ahead"},
 		{"a board ahead prepares", at(shows(rollout.StepPreparing, rollout.Package, "v1")), "waiting", "v1 is ahead in the queue"},
 		{"and never asks", at(shows(rollout.StepPreparing, rollout.Package, "v1"), after(queuePatience)),
 			"store asking", ""},
