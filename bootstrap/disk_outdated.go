@@ -202,7 +202,7 @@ func furthest(s State) (most Bearer, by string) {
 			}
 			if by == "" || o.Log.Beyond(most.Log) {
 				most = Bearer{Member: o.Member, Log: most.Log.Max(o.Log)}
-				by = boardName(s, r.Board)
+				by = s.nameByID(r.Board)
 			}
 		}
 	}
@@ -261,7 +261,7 @@ func earlierMember(s State) (o Bearer, by string) {
 	for _, r := range s.Recalled {
 		for _, o := range r.Bearers {
 			if o.Life == s.Self.Life {
-				return o, boardName(s, r.Board)
+				return o, s.nameByID(r.Board)
 			}
 		}
 	}

@@ -40,7 +40,7 @@ func (s State) watchReversion() State {
 			if r.Boot.Member != "" && r.Found == "" && !ofThisRun && (!o.Removed || o.Member == r.Boot.Member) &&
 				Era(o.Log.Term) == Era(r.Boot.Log.Term) && o.Log.Beyond(r.Boot.Log) {
 				r.At, r.Found = s.Now, fmt.Sprintf("this board started with outdated data: its raft log ended at "+
-					"entry %d, but %s had seen it reach entry %d", r.Boot.Log.Index, boardName(s, recall.Board),
+					"entry %d, but %s had seen it reach entry %d", r.Boot.Log.Index, s.nameByID(recall.Board),
 					o.Log.Index)
 			}
 		}

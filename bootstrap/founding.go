@@ -100,7 +100,7 @@ func proposePlan(s State, able []Peer) Action {
 	}
 	// The first proposals of boards that start together often collide, which is not worth a mention.
 	if board, reason, ok := strings.Cut(s.Founding.Rejected, ": "); ok && s.Proposals > 2 {
-		name := boardName(s, board)
+		name := s.nameByID(board)
 		if board == s.Self.ID {
 			name = "this board"
 		}

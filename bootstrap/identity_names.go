@@ -61,6 +61,9 @@ func nameOf(s State, m *Member) string {
 	if board == "" {
 		board = offeredTo(s, m.ID)
 	}
+	if board == "" && m.Name == "" {
+		board = boardAt(s, m.PeerURL) // the leader's offer reaches gossip later than the member list
+	}
 	host := ""
 	if board == s.Self.ID {
 		host = s.Self.Name
@@ -71,6 +74,18 @@ func nameOf(s State, m *Member) string {
 		return cmp.Or(m.Name, host, m.ID)
 	}
 	return BoardNames(s)[board]
+}
+
+// boardAt returns the ID of the online board with a peer URL, or "".
+func boardAt(s State, url string) string {
+	switch i := slices.IndexFunc(s.Peers, func(p Peer) bool { return p.Alive && p.PeerURL == url }); {
+	case url == "":
+	case url == s.Self.PeerURL:
+		return s.Self.ID
+	case i >= 0:
+		return s.Peers[i].ID
+	}
+	return ""
 }
 
 // NameOf returns the name by which messages call a member.
@@ -100,22 +115,18 @@ func peerName(s State, p Peer) string {
 	return p.Name
 }
 
-// nameByID returns a board's name from its gossip metadata, else from the plan.
+// nameByID returns a board's name from its gossip metadata, else from the plan, else its ID.
 func (s State) nameByID(board string) string {
-	if p := peerByID(s.Peers, board); p == nil || p.Name == "" {
-		if f, ok := s.Plan.Founder(board); ok {
-			return f.Name
-		}
-	}
-	return boardName(s, board)
-}
-
-// boardName returns a board's name from its badge, else its ID.
-func boardName(s State, id string) string {
-	if p := peerByID(s.Peers, id); p != nil && p.Name != "" {
+	if p := peerByID(s.Peers, board); p != nil && p.Name != "" {
 		return p.Name
 	}
-	return id
+	if f, ok := s.Plan.Founder(board); ok {
+		return f.Name
+	}
+	if board == s.Self.ID {
+		return cmp.Or(s.Self.Name, board)
+	}
+	return board
 }
 
 // idsOf returns the IDs of the boards with these names. It returns none unless it knows them all.

@@ -87,3 +87,13 @@ func TestStandbyIsToldFromTheVoterWhoseNameItTook(t *testing.T) {
 		t.Errorf("the standby is called %q", got)
 	}
 }
+
+func TestABoardIsCalledByItsIDOnlyIfItsNameIsUnknown(t *testing.T) {
+	s := State{Observation: Observation{Self: Self{ID: "1", Name: "own"}, Peers: []Peer{{ID: "2", Name: "peer"}},
+		Plan: &founding.Plan{Founders: []founding.Founder{{Board: "3", Name: "initial"}}}}}
+	for id, want := range map[string]string{"1": "own", "2": "peer", "3": "initial", "4": "4"} {
+		if got := s.nameByID(id); got != want {
+			t.Errorf("board %s is called %s, want %s", id, got, want)
+		}
+	}
+}

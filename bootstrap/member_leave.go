@@ -25,6 +25,8 @@ func AwaitsMemberList(s State, o Order, given time.Time) bool {
 	switch {
 	case ownCluster(s) == "":
 		return false
+	case o == OrderRotate:
+		return stale && waited < listPatience && !s.Secret.Epoch.Open() && rotateRefused(s).ID != ""
 	case o != OrderLeave || LeaveRefusal(s) == "":
 		return o == OrderForget && stale && waited < listPatience
 	case s.Etcd.Quorum == QuorumHeld && (stale || memberJoins(s)):

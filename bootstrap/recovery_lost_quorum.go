@@ -205,7 +205,7 @@ func hostName(s State, o Bearer) string {
 			return p.Name
 		}
 	}
-	return boardName(s, o.Board)
+	return s.nameByID(o.Board)
 }
 
 // dataGoneRemedy is for a cluster that has no quorum without the voters whose boards are on without their data.

@@ -75,7 +75,10 @@ func peerIsAhead(s State) bool {
 }
 
 // Laggards lists what keeps this board from the next phase, each with its reason.
-func Laggards(s State) []string {
+func Laggards(s State) []string { return laggards(s, true) }
+
+// laggards is Laggards. It leaves out the learners that gossip does not show yet, unless withJoining is set.
+func laggards(s State, withJoining bool) []string {
 	switch {
 	case !s.Cluster.known(s.Now) || s.Cluster.ID != ownCluster(s):
 		return []string{"the cluster (no quorum is reachable)"}
@@ -86,8 +89,12 @@ func Laggards(s State) []string {
 	}
 	var all []string
 	for i, m := range s.Cluster.Members {
-		if m.ID != s.Disk.Member && !slices.ContainsFunc(s.Peers, func(p Peer) bool { return s.memberOf(p) == m.ID }) {
+		switch {
+		case m.ID == s.Disk.Member || slices.ContainsFunc(s.Peers, func(p Peer) bool { return s.memberOf(p) == m.ID }):
+		case !m.Learner:
 			all = append(all, nameOf(s, &s.Cluster.Members[i])+" (not discovered)")
+		case withJoining:
+			all = append(all, nameOf(s, &s.Cluster.Members[i])+" (still joining the cluster)")
 		}
 	}
 	for _, p := range s.Peers {
@@ -226,9 +233,10 @@ func rotateRefused(s State) problem.Problem {
 	return cannotFollow(s, problem.RotateRefused)
 }
 
-// cannotFollow refuses a new secret unless every board that the change would wait for can take part.
+// cannotFollow refuses a new secret unless every board that the change would wait for can take part. A learner that
+// is still joining is worth the wait, because it either starts or is removed by the leader.
 func cannotFollow(s State, refusal *problem.Kind) problem.Problem {
-	all := Laggards(s)
+	all := laggards(s, false)
 	for _, p := range s.Peers {
 		if !p.Alive && s.memberOf(p) != "" && lags(s.Secret.Epoch, p) == "" {
 			all = append(all, peerName(s, p)+" (offline, and a cluster member)")

@@ -1,6 +1,7 @@
 package bootstrap
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -204,6 +205,45 @@ func expelRefusal(board string) func(State) string {
 	return func(s State) string { return ExpelRefusal(s, []string{board}) }
 }
 
+// joining lists a learner for board d, of which gossip shows nothing yet.
+func joining(s *State) {
+	s.Cluster.Members = append(slices.Clone(s.Cluster.Members),
+		Member{ID: "99", PeerURL: s.peer("d").PeerURL, Learner: true})
+}
+
+func TestARotationWaitsForANewMemberByName(t *testing.T) {
+	s := changing(PhaseAlone)()
+	joining(&s)
+	if got := Laggards(s); !slices.Equal(got, []string{"d (still joining the cluster)"}) {
+		t.Errorf("the rotation waits for %q", got)
+	}
+}
+
+// The last list of members may still have a board that has just left.
+func TestARotationIsNotRefusedByAnOldMemberList(t *testing.T) {
+	for name, c := range map[string]struct {
+		edit        edit
+		listed, now time.Duration // after the command
+		waits       bool
+	}{
+		"a member seems offline": {off("b", time.Second), -time.Second, 0, true},
+		"a new list confirms it": {off("b", time.Second), time.Second, time.Second, false},
+		"no new list arrives":    {off("b", time.Second), -time.Second, listPatience, false},
+		"all are ready":          {same, -time.Second, 0, false},
+	} {
+		s := changing(PhaseAlone)()
+		s.Secret = Secrets{Epoch: Epoch{Secret: formerSecret}}
+		for i := range s.Peers {
+			s.Peers[i].Epoch = s.Secret.Epoch
+		}
+		c.edit(&s)
+		s.Cluster.AsOf, s.Now = t0.Add(c.listed), t0.Add(c.now)
+		if got := AwaitsMemberList(s, OrderRotate, t0); got != c.waits {
+			t.Errorf("%s: waits %t", name, got)
+		}
+	}
+}
+
 func TestSecretRefusals(t *testing.T) {
 	quiet := func(s *State) {
 		s.Secret = Secrets{Epoch: Epoch{Secret: formerSecret}}
@@ -226,6 +266,10 @@ func TestSecretRefusals(t *testing.T) {
 		{"change while a member is off", RotateRefusal, both(quiet, off("b", time.Hour)),
 			"b (offline, and a cluster member)"},
 		{"change while a standby is off", RotateRefusal, both(quiet, off("d", time.Hour)), ""},
+		{"change while a voter is being replaced", RotateRefusal, both(quiet, joining), ""},
+		{"change while a voter has never been seen", RotateRefusal, both(quiet, func(s *State) { s.forget("b") }),
+			"b (not discovered)"},
+		{"expel while a voter is being replaced", expelRefusal("b"), both(quiet, joining), ""},
 		{"change without a quorum", RotateRefusal, both(quiet, func(s *State) { s.Cluster = Cluster{} }), "no quorum"},
 		{"expel one that is on", expelRefusal("d"), quiet, ""},
 		{"expel this board", expelRefusal("a"), quiet, "cannot expel itself"},

@@ -107,3 +107,12 @@ func TestRotate_WithoutBoardsThatLeft(t *testing.T) {
 		t.Errorf("exit %d; want a rotation that never waits for %s", code, c.Standbys[0].Hostname)
 	}
 }
+
+// TestRotate_JustAfterAVoterHasLeft starts a rotation while a standby is taking the voter's place.
+func TestRotate_JustAfterAVoterHasLeft(t *testing.T) {
+	r := rollout.New(t, 4, func(*fleet.Profile) {})
+	leaver, stays := r.Followers[0], r.Followers[1]
+	r.Must(leaver, "agent", "leave", "--yes")
+	r.OrderSecret(stays, "rotate", "--yes")
+	r.AwaitRoles("three voters", []*boards.Board{r.Leader, stays, r.Standbys[0]}, outside.Settled(3, 0))
+}
