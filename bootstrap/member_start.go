@@ -89,6 +89,10 @@ func awaitMemberList(s State, row Row) (Action, bool) {
 		return wait, true
 	case s.Cluster.known(s.Now), others == 0 && len(storedMembers(s)) > 0:
 		return Action{}, false
+	case others == here && others > 0 && len(runningVoters(s)) <= voterCount(storedMembers(s))/2:
+		// No quorum can answer until the boards that have just returned start. The survivors' gossip may still say that
+		// they are healthy.
+		return Action{}, false
 	case healthySeen(s):
 		wait.Why = "asking the cluster whether this board is still a member"
 		return wait, waited < quorumReadWait
