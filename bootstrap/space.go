@@ -174,7 +174,7 @@ func (u Upkeep) note(a Action, now time.Time) Upkeep {
 // compaction that made the file loose.
 func restartPeriods(s State) (delay, rest time.Duration) {
 	if s.Space.DefragmentAtStart { // it was due when the member refused it
-		return 0, 5 * time.Minute
+		return 0, time.Minute
 	}
 	if s.Space.InUse <= smallCopy && s.Cluster.voters() >= minVoters {
 		return recentHistory, 5 * time.Minute
