@@ -84,9 +84,9 @@
 //  1. Compare all keys at the revision whose differences the operator confirmed. Record each needed write with the
 //     key's last modification revision (restore_plan.go).
 //  2. Take the undo snapshot.
-//  3. Apply each write only if its key still has that revision.
-//  4. Compare again and list the keys that still differ: clients wrote or deleted those meanwhile. This is skipped
-//     if the cluster's revision shows that only the restore has written.
+//  3. Apply each write only if its key still has that revision. A few transactions overlap (restore_commit.go).
+//  4. Compare again and list the keys that still differ: clients wrote or deleted those meanwhile. This reads only
+//     the values that clients wrote, and is skipped if the cluster's revision shows that only the restore has written.
 //
 // If a client compacts the history during step 1, the comparison continues at the current revision and skips keys
 // written after the confirmed one. A key deleted in that time looks like any missing key and is restored; the undo

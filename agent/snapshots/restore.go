@@ -164,7 +164,7 @@ type restorer struct {
 	undone      writeSet // of the restore that this one undoes; nil: it is not an undo
 	saveUndo    func() error
 	done        *control.Restored
-	commits     int64          // transactions that were applied; each has raised the cluster's revision by one
+	commits     []int64        // the sorted revisions of the transactions that were applied
 	living      map[int64]bool // of the leases that keys in the cluster's history had
 	note        *planNote      // nil: the plan is not stored
 	resumed     bool           // the plan is that of an earlier attempt
@@ -286,13 +286,12 @@ func (x *restorer) held(d difference) bool {
 	return x.undone == nil || x.snapshot.LeaseTime(d.now.Lease) > 0
 }
 
-// differences compares the old data with the cluster as of a revision; 0: the present one.
-func (x *restorer) differences(ctx context.Context, revision int64) iter.Seq2[difference, error] {
+// differences compares the old data with the cluster's keys.
+func (x *restorer) differences(ctx context.Context, now iter.Seq2[etcd.Key, error]) iter.Seq2[difference, error] {
 	// Data that ends before Order.After has changed nothing since. The keys that it lacks came later, and were not deleted.
 	if x.Order.After > 0 && x.oldRevision <= x.Order.After {
 		return func(func(difference, error) bool) {}
 	}
-	now := x.now.LiveKeys(ctx, x.Order.Prefix, revision)
 	if x.snapshot != nil {
 		return differences(x.snapshot.Keys(ctx), now)
 	}
@@ -302,7 +301,11 @@ func (x *restorer) differences(ctx context.Context, revision int64) iter.Seq2[di
 // compare tells and counts every difference, and passes the write that would remove it to planned.
 func (x *restorer) compare(ctx context.Context, planned func(etcd.Write) error) error {
 	x.growth.pages = x.askPageSizes(ctx)
-	for d, err := range x.differences(ctx, x.done.Revision) {
+	read := x.now.LiveKeys
+	if x.Order.Missing {
+		read = x.now.LiveNames // a key that exists stays, whatever its value is
+	}
+	for d, err := range x.differences(ctx, read(ctx, x.Order.Prefix, x.done.Revision)) {
 		if err != nil {
 			return err
 		}
@@ -356,6 +359,8 @@ func (d difference) write() etcd.Write {
 	w := etcd.Write{Delete: d.old == nil}
 	if d.now != nil {
 		w.Key, w.Seen = d.now.Name, d.now.Changed
+	} else {
+		w.Gap = d.gap
 	}
 	if d.old != nil {
 		w.Key, w.Value, w.Lease = d.old.Name, d.old.Value, d.old.Lease
@@ -374,35 +379,7 @@ func (x *restorer) follow(ctx context.Context) error {
 			_ = x.writeNote() // a resumption would take another snapshot
 		}
 	}
-	leases := map[int64]bool{} // whether the cluster has them by now
-	for batch, err := range x.plan.batches() {
-		if err != nil {
-			return err
-		}
-		var writes []etcd.Write
-		for _, w := range batch {
-			if _, asked := leases[w.Lease]; w.Lease != 0 && !asked {
-				if err := x.retryWrite(ctx, func() (err error) {
-					leases[w.Lease], err = x.copyLease(ctx, w.Lease)
-					return err
-				}); err != nil {
-					return err
-				}
-			}
-			if w.Lease == 0 || leases[w.Lease] {
-				writes = append(writes, w)
-			} else {
-				x.expire(w)
-			}
-		}
-		if len(writes) > 0 {
-			if err := x.commit(ctx, writes); err != nil {
-				return err
-			}
-		}
-		x.plan.advance(len(batch))
-	}
-	return nil
+	return x.writePlan(ctx)
 }
 
 // expire counts a planned write as left out, because its lease has ended.
@@ -422,86 +399,6 @@ func (x *restorer) copyLease(ctx context.Context, id int64) (lives bool, err err
 		return true, x.now.EnsureLease(ctx, id, x.snapshot.LeaseTime(id))
 	}
 	return true, x.now.CopyLease(ctx, x.old, id)
-}
-
-// retryWrite repeats a write until the cluster has answered, and has had room for it.
-func (x *restorer) retryWrite(ctx context.Context, write func() error) error {
-	return x.withRoom(ctx, func() error {
-		repeated := false
-		return x.now.Retry(ctx, func() error {
-			if repeated {
-				x.unsure = max(x.unsure, x.plan.made+1)
-			}
-			repeated = true
-			return write()
-		})
-	})
-}
-
-// commit makes those of the writes whose keys no client has changed.
-func (x *restorer) commit(ctx context.Context, writes []etcd.Write) error {
-	var done bool
-	err := x.retryWrite(ctx, func() (err error) {
-		done, err = x.now.Commit(ctx, writes)
-		return err
-	})
-	switch ended := errors.Is(err, etcd.ErrLeaseEnded); { // a short lease can run out while the restore waits
-	case err != nil && !ended:
-		return err
-	case done:
-		x.commits++
-		return nil
-	case len(writes) == 1 && ended:
-		x.expire(writes[0])
-		return nil
-	case len(writes) == 1:
-		if x.plan.made < x.unsure {
-			if made, err := x.now.Holds(ctx, writes[0]); made || err != nil {
-				return err
-			}
-		}
-		x.done.Left++
-		return nil
-	}
-	if err := x.commit(ctx, writes[:len(writes)/2]); err != nil {
-		return err
-	}
-	return x.commit(ctx, writes[len(writes)/2:])
-}
-
-// tellLeft tells the keys that still differ. The refused writes are only some of them: a client may also have changed a
-// key that needed no write.
-func (x *restorer) tellLeft(ctx context.Context) error {
-	if !x.Order.TellLeft || x.Tell == nil {
-		return nil
-	}
-	// If all revisions since the comparison are this restore's, no client has written. A transaction makes one revision
-	// (etcd v3.7.5 server/storage/mvcc/kvstore_txn.go, End).
-	if revision, err := x.now.Revision(ctx); err == nil && revision == x.done.Revision+x.commits {
-		return nil
-	}
-	for d, err := range x.differences(ctx, 0) {
-		if err != nil {
-			return err
-		}
-		if x.Order.Missing && (d.old == nil || d.now != nil && d.now.Created <= x.done.Revision) {
-			continue // it was never missing
-		}
-		if !x.selects(d) || x.held(d) {
-			continue
-		}
-		if expired, err := x.expired(ctx, d); err != nil {
-			return err
-		} else if expired {
-			continue
-		}
-		left := told(d)
-		left.Left = true
-		if err := x.tell(left); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // tell reports a difference, without its values if the order asks for that.

@@ -9,7 +9,10 @@ import (
 )
 
 // difference is a key that differs between two clusters.
-type difference struct{ old, now *etcd.Key } // nil: there is no such key
+type difference struct {
+	old, now *etcd.Key // nil: there is no such key
+	gap      int64     // if now is nil: see [etcd.Write.Gap]
+}
 
 // differences merges two sorted key sequences and yields the keys whose values differ, regardless of their revisions.
 // It stops at the first error.
@@ -21,12 +24,12 @@ func differences(old, now iter.Seq2[etcd.Key, error]) iter.Seq2[difference, erro
 		defer endNow()
 		o, oerr := following(nextOld)
 		n, nerr := following(nextNow)
-		for {
+		for gap := int64(1); ; {
 			if err := errors.Join(oerr, nerr); err != nil {
 				yield(difference{}, err)
 				return
 			}
-			d := difference{o, n}
+			d := difference{o, n, gap}
 			switch {
 			case o == nil && n == nil:
 				return
@@ -44,6 +47,7 @@ func differences(old, now iter.Seq2[etcd.Key, error]) iter.Seq2[difference, erro
 			}
 			if d.now != nil {
 				n, nerr = following(nextNow)
+				gap++
 			}
 		}
 	}

@@ -158,6 +158,14 @@ const (
 	mostBytes  = 1<<20 - 16<<10 // the least etcd.max_request_size, less the encoding of 128 writes
 )
 
+// batchBytes returns what writes count against mostBytes.
+func batchBytes(writes ...etcd.Write) (bytes int) {
+	for _, w := range writes {
+		bytes += 2*len(w.Key) + len(w.Value) // the key is also in the transaction's condition
+	}
+	return bytes
+}
+
 // batches returns the writes that are yet to be made, in groups that fit into one transaction. It ends with the first
 // error.
 func (p *plan) batches() iter.Seq2[[]etcd.Write, error] {
@@ -182,7 +190,7 @@ func (p *plan) batches() iter.Seq2[[]etcd.Write, error] {
 			if n < made {
 				continue
 			}
-			more := 2*len(w.Key) + len(w.Value) // the key is also in the transaction's condition
+			more := batchBytes(w)
 			// A member refuses the whole transaction if it has no room for one put, so the deletions go alone.
 			afterDeletions := leading && len(batch) > 0 && !w.Delete
 			leading = leading && w.Delete

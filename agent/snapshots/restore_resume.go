@@ -110,7 +110,7 @@ func (s *Store) Resume(ctx context.Context, to Source, rest Unfinished, check bo
 		return done, err
 	}
 	defer x.now.Close()
-	x.saveUndo, x.unsure = s.undoSnapshotFunc(ctx, to, x), x.plan.made+syncEvery+mostWrites
+	x.saveUndo, x.unsure = s.undoSnapshotFunc(ctx, to, x), x.plan.made+syncEvery+mostPending*mostWrites
 	err = errors.Join(x.follow(ctx), s.clean())
 	return done, err
 }

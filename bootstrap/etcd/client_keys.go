@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"iter"
 	"math"
+	"slices"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -33,39 +34,73 @@ func keyOf(kv *mvccpb.KeyValue) Key {
 // Keys reads all keys that begin with a prefix, in the order of their bytes, as of a revision. 0 stands for the present
 // one, which a quorum tells. It ends with the first error, such as a compaction of that revision.
 func (c *Client) Keys(ctx context.Context, prefix string, revision int64) iter.Seq2[Key, error] {
-	return c.keys(ctx, prefix, revision, false)
+	return c.keys(ctx, keyScan{prefix: prefix, revision: revision})
 }
 
 // LiveKeys is Keys for a cluster that clients may compact. If the revision is compacted, the remaining keys are read as
 // of the present one.
 func (c *Client) LiveKeys(ctx context.Context, prefix string, revision int64) iter.Seq2[Key, error] {
-	return c.keys(ctx, prefix, revision, true)
+	return c.keys(ctx, keyScan{prefix: prefix, revision: revision, live: true})
 }
 
-func (c *Client) keys(ctx context.Context, prefix string, revision int64, live bool) iter.Seq2[Key, error] {
+// LiveNames is LiveKeys without values and leases. A member answers it from its index, without reading its database.
+func (c *Client) LiveNames(ctx context.Context, prefix string, revision int64) iter.Seq2[Key, error] {
+	return c.keys(ctx, keyScan{prefix: prefix, revision: revision, live: true, namesOnly: true})
+}
+
+// keyScan says which keys to read.
+type keyScan struct {
+	prefix          string
+	revision        int64
+	live, namesOnly bool
+}
+
+// keys reads one page ahead, so that the member and the caller work at the same time.
+func (c *Client) keys(ctx context.Context, scan keyScan) iter.Seq2[Key, error] {
 	return func(yield func(Key, error) bool) {
-		for pages := newPager(prefix, revision); ; {
-			next := pages.next
-			r, err := c.page(ctx, next)
-			switch {
-			case live && next.Revision != 0 && errors.Is(err, rpctypes.ErrCompacted):
-				next.Revision = 0
-				continue
-			case next.Limit > 1 && status.Code(err) == codes.ResourceExhausted:
-				next.Limit = max(next.Limit/pageStep, 1)
-				continue
-			case err != nil:
-				yield(Key{}, fmt.Errorf("cannot read keys: %w", err))
-				return
+		ctx, cancel := context.WithCancel(ctx)
+		pages := make(chan []*mvccpb.KeyValue)
+		var err error
+		go func() {
+			defer close(pages)
+			err = c.readPages(ctx, scan, pages)
+		}()
+		defer func() {
+			cancel()
+			for range pages { // until the reader has ended
 			}
-			for _, kv := range r.Kvs {
+		}()
+		for page := range pages {
+			for _, kv := range page {
 				if !yield(keyOf(kv), nil) {
 					return
 				}
 			}
-			if !pages.advance(r) {
-				return
-			}
+		}
+		if err != nil {
+			yield(Key{}, fmt.Errorf("cannot read keys: %w", err))
+		}
+	}
+}
+
+func (c *Client) readPages(ctx context.Context, scan keyScan, to chan<- []*mvccpb.KeyValue) error {
+	pages := newPager(scan.prefix, scan.revision)
+	next := pages.next
+	next.KeysOnly = scan.namesOnly
+	for {
+		r, err := c.page(ctx, next)
+		switch {
+		case scan.live && next.Revision != 0 && errors.Is(err, rpctypes.ErrCompacted):
+			next.Revision = 0
+			continue
+		case next.Limit > 1 && status.Code(err) == codes.ResourceExhausted:
+			next.Limit = max(next.Limit/pageStep, 1)
+			continue
+		case err != nil:
+			return err
+		}
+		if to <- r.Kvs; !pages.advance(r) {
+			return nil
 		}
 	}
 }
@@ -89,6 +124,9 @@ type Write struct {
 	Lease  int64 // with which it is to end; 0: none
 	Delete bool
 	Seen   int64 // the revision of its last change when it was read; 0: there was no such key
+	// Gap is the same for missing keys that had no existing key between them; 0: unknown. Such writes, in the order of
+	// their keys, need only one condition together.
+	Gap int64
 }
 
 // slowestWrite is how many bytes a second a poor link or card takes. etcd.max_request_size allows values that need
@@ -98,44 +136,89 @@ const slowestWrite = 128 << 10
 // minRequestLimit is the least etcd.max_request_size.
 const minRequestLimit = 1 << 20
 
-// Commit makes all changes in one transaction. done is false, and nothing is changed, if one of the keys is not as it
-// was seen. By default etcd takes 128 changes at once, and 1.5 MB (v3.7.5 server/embed/config.go).
-func (c *Client) Commit(ctx context.Context, writes []Write) (done bool, err error) {
-	size := 0
+// Commit makes all changes in one transaction. It returns the new revision, or 0 and changes nothing if one of the keys
+// is not as it was seen, or if a key has appeared between two of one gap. By default etcd takes 128 changes at once, and
+// 1.5 MB (v3.7.5 server/embed/config.go).
+func (c *Client) Commit(ctx context.Context, writes []Write) (revision int64, err error) {
+	txn := txnOf(writes, true)
+	revision, err = c.commit(ctx, txn, writes)
+	if len(txn.Compare) < len(writes) && status.Code(err) == codes.ResourceExhausted {
+		// Clients may have put more data into a gap than a member can load.
+		revision, err = c.commit(ctx, txnOf(writes, false), writes)
+	}
+	if err != nil {
+		return 0, commitError(err, sizeOf(writes))
+	}
+	return revision, nil
+}
+
+func sizeOf(writes []Write) (size int) {
 	for _, w := range writes {
 		size += len(w.Key) + len(w.Value)
 	}
-	ctx, cancel := context.WithTimeout(ctx, c.timeout+heldWrite+time.Duration(size/slowestWrite)*time.Second)
+	return size
+}
+
+// commit uses gRPC directly, because etcd's client would copy each comparison several times.
+func (c *Client) commit(ctx context.Context, txn *pb.TxnRequest, writes []Write) (revision int64, err error) {
+	ctx, cancel := context.WithTimeout(ctx, c.timeout+heldWrite+time.Duration(sizeOf(writes)/slowestWrite)*time.Second)
 	defer cancel()
-	asSeen, changes := make([]clientv3.Cmp, len(writes)), make([]clientv3.Op, len(writes))
-	for i, w := range writes {
-		key := string(w.Key)
-		asSeen[i] = clientv3.Compare(clientv3.ModRevision(key), "=", w.Seen)
-		if changes[i] = clientv3.OpDelete(key); !w.Delete {
-			changes[i] = clientv3.OpPut(key, string(w.Value), clientv3.WithLease(clientv3.LeaseID(w.Lease)))
-		}
+	r, err := clientv3.RetryKVClient(c.c).Txn(ctx, txn, grpc.WaitForReady(true), grpc.MaxCallSendMsgSize(maxSendBytes))
+	if err != nil || !r.Succeeded {
+		return 0, clientv3.ContextError(ctx, err)
 	}
-	r, err := c.c.Txn(ctx).If(asSeen...).Then(changes...).Commit()
-	switch {
-	case size > minRequestLimit && status.Code(err) == codes.ResourceExhausted:
+	return r.Header.GetRevision(), nil
+}
+
+func commitError(err error, size int) error {
+	if size > minRequestLimit && status.Code(err) == codes.ResourceExhausted {
 		// gRPC's answer to a message that is too large
-		return false, fmt.Errorf("cannot write %d bytes, which may exceed etcd.max_request_size: %w", size, err)
-	case err != nil:
-		return false, fmt.Errorf("cannot write keys: %w", roomError(refusal(err)))
+		return fmt.Errorf("cannot write %d bytes, which may exceed etcd.max_request_size: %w", size, err)
 	}
-	return r.Succeeded, nil
+	return fmt.Errorf("cannot write keys: %w", roomError(refusal(err)))
+}
+
+// txnOf returns the transaction for some writes. With byGaps, the keys of a gap share the condition that their range is
+// still empty. Each member checks each condition and its permission, which is a large part of the cost.
+func txnOf(writes []Write, byGaps bool) *pb.TxnRequest {
+	txn := &pb.TxnRequest{Success: make([]*pb.RequestOp, len(writes))}
+	for i, w := range writes {
+		if byGaps && i > 0 && w.Gap != 0 && w.Gap == writes[i-1].Gap {
+			txn.Compare[len(txn.Compare)-1].RangeEnd = slices.Concat(w.Key, []byte{0})
+		} else {
+			txn.Compare = append(txn.Compare, &pb.Compare{Key: w.Key, Target: pb.Compare_MOD, Result: pb.Compare_EQUAL,
+				TargetUnion: &pb.Compare_ModRevision{ModRevision: w.Seen}})
+		}
+		if w.Delete {
+			txn.Success[i] = &pb.RequestOp{Request: &pb.RequestOp_RequestDeleteRange{
+				RequestDeleteRange: &pb.DeleteRangeRequest{Key: w.Key}}}
+			continue
+		}
+		txn.Success[i] = &pb.RequestOp{Request: &pb.RequestOp_RequestPut{
+			RequestPut: &pb.PutRequest{Key: w.Key, Value: w.Value, Lease: w.Lease}}}
+	}
+	return txn
+}
+
+// Key reads one key as it is now.
+func (c *Client) Key(ctx context.Context, name []byte) (k Key, found bool, err error) {
+	r, err := c.page(ctx, &pb.RangeRequest{Key: name, Limit: 1})
+	switch {
+	case err != nil:
+		return Key{}, false, fmt.Errorf("cannot read a key: %w", err)
+	case len(r.Kvs) == 0:
+		return Key{}, false, nil
+	}
+	return keyOf(r.Kvs[0]), true, nil
 }
 
 // Holds reports whether a key is as the write would leave it.
 func (c *Client) Holds(ctx context.Context, w Write) (bool, error) {
-	r, err := c.page(ctx, &pb.RangeRequest{Key: w.Key, Limit: 1})
-	switch {
-	case err != nil:
-		return false, fmt.Errorf("cannot read a key: %w", err)
-	case len(r.Kvs) == 0:
-		return w.Delete, nil
+	k, found, err := c.Key(ctx, w.Key)
+	if err != nil || !found {
+		return err == nil && w.Delete, err
 	}
-	return !w.Delete && bytes.Equal(r.Kvs[0].Value, w.Value) && r.Kvs[0].Lease == w.Lease, nil
+	return !w.Delete && bytes.Equal(k.Value, w.Value) && k.Lease == w.Lease, nil
 }
 
 // CopyLease gives the cluster a lease of another one, with the ID and the whole time that it has there. One that has

@@ -14,10 +14,12 @@ import (
 const (
 	pageBytes = 1 << 20
 	pageLimit = 4 << 20
-	pageKeys  = 1000
+	pageKeys  = 4000
 	pageStep  = 8 // keys on the first page, and the factor by which that number grows or shrinks at most
 	// pagesAhead is how many pages a range may hold before it is split.
-	pagesAhead = 16
+	pagesAhead = 4
+	// keyOverhead is the memory of a decoded key, beside its name and value.
+	keyOverhead = 128
 )
 
 // openEnd is the end of a range that reaches to the last key.
@@ -49,7 +51,7 @@ func (p *pager) advance(r *pb.RangeResponse) bool {
 	}
 	size := int64(1)
 	for _, kv := range r.Kvs {
-		size += int64(len(kv.Key) + len(kv.Value))
+		size += int64(keyOverhead + len(kv.Key) + len(kv.Value))
 	}
 	last := r.Kvs[len(r.Kvs)-1].Key
 	if r.Count > pagesAhead*pageKeys {

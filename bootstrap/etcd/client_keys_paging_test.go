@@ -50,9 +50,9 @@ func TestPager(t *testing.T) {
 			if !slices.Equal(read, want) {
 				t.Errorf("read %d keys, want each of %d once", len(read), len(want))
 			}
-			const pages = n / pageKeys
-			if unsplit := pages * n / 2; requests > 2*pages || counted > unsplit/2 {
-				t.Errorf("%d requests count %d keys; without splitting %d count %d", requests, counted, pages, unsplit)
+			// One long range in pages of 1,000 keys would count each key 100 times.
+			if requests > 2*n/pageKeys || counted > 25*n {
+				t.Errorf("%d requests count %d keys to read %d", requests, counted, n)
 			}
 		})
 	}

@@ -17,7 +17,8 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/mvccpb"
-	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/encoding/protodelim"
+	"google.golang.org/protobuf/encoding/protowire"
 
 	"muster/bootstrap/etcd/internal/datafile"
 	"muster/bootstrap/etcd/internal/offline"
@@ -29,7 +30,8 @@ type KeyFile struct {
 	head keyFileHead
 }
 
-// keyFileHead is the first gob value of the file. The keys follow.
+// keyFileHead is the gob value with which the file begins. Each key follows as its record in the database, with its
+// length as a varint before it.
 type keyFileHead struct {
 	Keys   int
 	Leases map[int64]time.Duration
@@ -56,7 +58,7 @@ func (a Apart) ExtractKeys(ctx context.Context, snapshot, prefix string, revisio
 	_, err = a.runJob(ctx, Config{}, job{Snapshot: snapshot,
 		Extract: &extraction{To: file.Name(), Prefix: []byte(prefix), Revision: revision}})
 	if err = errors.Join(err, os.Remove(file.Name())); err == nil {
-		err = f.decoder().Decode(&f.head)
+		_, err = f.open(&f.head)
 	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("cannot read the snapshot's keys: %w", err), f.Close())
@@ -73,11 +75,10 @@ func (f *KeyFile) LeaseTime(id int64) time.Duration { return f.head.Leases[id] }
 // Keys reads the keys in the order of their bytes. It ends with the first error.
 func (f *KeyFile) Keys(ctx context.Context) iter.Seq2[Key, error] {
 	return func(yield func(Key, error) bool) {
-		d := f.decoder()
-		err := d.Decode(new(keyFileHead))
+		in, err := f.open(new(keyFileHead))
+		var kv mvccpb.KeyValue
 		for n := 0; err == nil && n < f.head.Keys; n++ {
-			var k Key
-			if err = cmp.Or(ctx.Err(), d.Decode(&k)); err == nil && !yield(k, nil) {
+			if err = cmp.Or(ctx.Err(), anySize.UnmarshalFrom(in, &kv)); err == nil && !yield(keyOf(&kv), nil) {
 				return
 			}
 		}
@@ -87,8 +88,13 @@ func (f *KeyFile) Keys(ctx context.Context) iter.Seq2[Key, error] {
 	}
 }
 
-func (f *KeyFile) decoder() *gob.Decoder {
-	return gob.NewDecoder(bufio.NewReaderSize(io.NewSectionReader(f.file, 0, math.MaxInt64), keyFileBuffer))
+// anySize lifts the limit of 4 MiB on a record.
+var anySize = protodelim.UnmarshalOptions{MaxSize: -1}
+
+// open reads the head, and returns a reader for the keys. gob does not read ahead in a buffered reader.
+func (f *KeyFile) open(head *keyFileHead) (*bufio.Reader, error) {
+	in := bufio.NewReaderSize(io.NewSectionReader(f.file, 0, math.MaxInt64), keyFileBuffer)
+	return in, gob.NewDecoder(in).Decode(head)
 }
 
 // run is the child's part. It holds the names of the keys in memory, and no values.
@@ -100,13 +106,11 @@ func (e extraction) run(snapshot string) error {
 	sound := make(chan error, 1)
 	go func() { sound <- offline.VerifyChecksum(snapshot) }()
 	buffer := bufio.NewWriterSize(out, keyFileBuffer)
-	err = datafile.View(snapshot, datafile.LockWait, func(tx *bolt.Tx) error {
-		return e.write(tx, gob.NewEncoder(buffer))
-	})
+	err = datafile.View(snapshot, datafile.LockWait, func(tx *bolt.Tx) error { return e.write(tx, buffer) })
 	return cmp.Or(<-sound, err, buffer.Flush(), out.Close())
 }
 
-func (e extraction) write(tx *bolt.Tx, to *gob.Encoder) error {
+func (e extraction) write(tx *bolt.Tx, to *bufio.Writer) error {
 	records, err := offline.LiveRecords(tx, e.Prefix, e.Revision)
 	if err != nil {
 		return err
@@ -115,15 +119,11 @@ func (e extraction) write(tx *bolt.Tx, to *gob.Encoder) error {
 	if err != nil {
 		return err
 	}
-	if err := to.Encode(keyFileHead{Keys: len(records), Leases: leases}); err != nil {
+	if err := gob.NewEncoder(to).Encode(keyFileHead{Keys: len(records), Leases: leases}); err != nil {
 		return err
 	}
-	var kv mvccpb.KeyValue
 	for _, name := range slices.Sorted(maps.Keys(records)) {
-		if err := proto.Unmarshal(records[name], &kv); err != nil {
-			return err
-		}
-		if err := to.Encode(keyOf(&kv)); err != nil {
+		if _, err := to.Write(protowire.AppendBytes(to.AvailableBuffer(), records[name])); err != nil {
 			return err
 		}
 	}

@@ -13,10 +13,8 @@ import (
 	"runtime/debug"
 
 	bolt "go.etcd.io/bbolt"
-	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/server/v3/storage/mvcc"
 	"go.etcd.io/etcd/server/v3/storage/schema"
-	"google.golang.org/protobuf/proto"
 
 	"muster/bootstrap/etcd/internal/datafile"
 )
@@ -204,11 +202,8 @@ func digestOf(name []byte) keyDigest {
 }
 
 func keyIn(value []byte) (keyDigest, error) {
-	var kv mvccpb.KeyValue
-	if err := proto.Unmarshal(value, &kv); err != nil {
-		return keyDigest{}, fmt.Errorf("a key cannot be read: %w", err)
-	}
-	return digestOf(kv.Key), nil
+	name, err := nameIn(value)
+	return digestOf(name), err
 }
 
 // revisionIn reads a revision of the bucket meta; 0: it is not there.

@@ -8,11 +8,11 @@ import (
 	"time"
 
 	bolt "go.etcd.io/bbolt"
-	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"go.etcd.io/etcd/server/v3/lease/leasepb"
 	"go.etcd.io/etcd/server/v3/storage/mvcc"
 	"go.etcd.io/etcd/server/v3/storage/schema"
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 )
 
@@ -34,20 +34,35 @@ func LiveRecords(tx *bolt.Tx, prefix []byte, revision int64) (map[string][]byte,
 		return nil, fmt.Errorf("%w (the snapshot has revisions %d to %d)", why, oldest, newest)
 	}
 	records := map[string][]byte{} // the values point into the mapped file
-	var kv mvccpb.KeyValue
 	c := keys.Cursor()
 	for k, v := c.First(); k != nil && mvcc.BytesToRev(k).Main <= at; k, v = c.Next() {
-		switch err := proto.Unmarshal(v, &kv); {
+		switch name, err := nameIn(v); {
 		case err != nil:
-			return nil, fmt.Errorf("a key cannot be read: %w", err)
-		case len(kv.Key) == 0 || !bytes.HasPrefix(kv.Key, prefix): // a raised revision leaves an empty record
+			return nil, err
+		case len(name) == 0 || !bytes.HasPrefix(name, prefix): // a raised revision leaves an empty record
 		case mvcc.IsTombstone(k):
-			delete(records, string(kv.Key))
+			delete(records, string(name))
 		default:
-			records[string(kv.Key)] = v
+			records[string(name)] = v
 		}
 	}
 	return records, nil
+}
+
+// nameIn returns the name in an encoded mvccpb.KeyValue. Unlike proto.Unmarshal, it does not copy the value.
+func nameIn(record []byte) (name []byte, _ error) {
+	const nameField = 1
+	for len(record) > 0 {
+		field, kind, n := protowire.ConsumeField(record)
+		if n < 0 {
+			return nil, fmt.Errorf("a key cannot be read: %w", protowire.ParseError(n))
+		}
+		if field == nameField && kind == protowire.BytesType {
+			name, _ = protowire.ConsumeBytes(record[protowire.SizeTag(field):])
+		}
+		record = record[n:]
+	}
+	return name, nil
 }
 
 // LeaseTimes returns the granted TTL of each lease, by ID.
