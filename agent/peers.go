@@ -132,6 +132,9 @@ func (ps *peers) observe(o *bootstrap.Observation, p *profiles.Profile, own disc
 			o.ShadowSays = says
 		}
 	}
+	for _, p := range ps.gossip.Unresponsive() {
+		o.Unresponsive = append(o.Unresponsive, p.Board)
+	}
 	for _, p := range ps.gossip.WithoutDatagrams() {
 		o.Blocked = append(o.Blocked, bootstrap.Port{Board: p.Board, Number: p.Port, Loss: bootstrap.LossUDP})
 	}

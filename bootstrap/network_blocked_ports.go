@@ -99,6 +99,10 @@ func (s State) watchPorts(prev State) State {
 			s.Shut = map[Port]time.Time{}
 		}
 		s.Shut[port] = since(prev.Shut[port], s.Now, true)
+		if port.Loss == LossAll && len(s.Unresponsive) > 0 && !lasts(prev.Shut[port], prev.Now, blockedFor) {
+			// The board may be dead. Gossip probes one board at a time, so it need not be among the suspects yet.
+			s.Shut[port] = s.Now
+		}
 	}
 	return s
 }
@@ -162,7 +166,8 @@ func blockedPorts(s State) []Warning {
 			reachesPeers = reachesPeers && !path.raft
 		}
 	}
-	if reachesPeers {
+	// As in watchPorts, no new warning begins while a board may be dead.
+	if reachesPeers && (len(s.Unresponsive) == 0 || s.Warns(problem.PortPeer.ID)) {
 		all = slices.Insert(all, 0, votersApart(s))
 	}
 	return Warn(all...)

@@ -121,3 +121,24 @@ func TestOnlyLastingFailuresAreReported(t *testing.T) {
 		t.Errorf("when status warns: %v", got)
 	}
 }
+
+// A board that has lost all others at once gets no confirmation of its suspicions, so gossip takes half a minute.
+func TestPortsOfDeadBoardsAreNotBlamed(t *testing.T) {
+	s := networked()
+	s.Blocked = []Port{{Board: "b", Number: 2380}, {Board: "c", Number: 2380}}
+	s.Unresponsive = []string{"b"} // gossip has not probed c yet
+	if s = after(after(after(s, 0), blockedFor), blockedFor); len(blockedPorts(s)) > 0 || len(portFaults(s)) > 0 {
+		t.Errorf("while gossip is undecided: %v, %v", blockedPorts(s), portFaults(s))
+	}
+	if unreachedVoters(s) == "" {
+		t.Error("the paths count as open, so a voter could restart that the quorum needs")
+	}
+	s.Unresponsive = nil
+	if s = after(s, blockedFor); len(blockedPorts(s)) == 0 {
+		t.Error("no warning, although the boards answer gossip again")
+	}
+	s.Unresponsive = []string{"b"}
+	if s = after(s, time.Second); len(blockedPorts(s)) == 0 {
+		t.Error("a later suspicion has ended the warning")
+	}
+}

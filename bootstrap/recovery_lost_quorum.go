@@ -18,6 +18,7 @@ type voterTally struct {
 	off        int      // other voters whose boards are not seen
 	idle       []string // boards that are on but do not run etcd
 	blank      []string // boards that are on with another disk
+	silent     []string // boards that gossip still shows as on, although they have stopped answering it
 }
 
 func tallyVoters(s State) (e voterTally) {
@@ -43,7 +44,9 @@ func tallyVoters(s State) (e voterTally) {
 			e.idle = append(e.idle, peerName(s, *p))
 			fallthrough
 		default:
-			e.on++
+			if e.on++; slices.Contains(s.Unresponsive, p.ID) {
+				e.silent = append(e.silent, peerName(s, *p))
+			}
 		}
 	}
 	return e
@@ -89,6 +92,10 @@ func decideLostQuorum(s State) Action {
 		a.Why += ", although " + enough + ": " + strings.Join(faults, ", and ")
 		remedy = problem.VotersOnBadDisks.Remedy()
 		a.WaitsFor = onBadDisks
+	case len(e.silent) > 0:
+		a.Why += ": " + someOf(e.silent) + " stopped responding"
+		remedy = problem.VotersOff.Remedy()
+		a.WaitsFor = append(e.silent, a.WaitsFor...)
 	case len(shut) > 0:
 		a.Why += ", although " + enough + ": this board cannot reach the peer port of " + someOf(shut)
 		remedy = problem.VotersShut.Remedy()

@@ -50,6 +50,9 @@ func TestLostQuorumNamesItsCause(t *testing.T) {
 		{"one is off, and etcd does not run on the other",
 			[]edit{func(s *State) { s.peer("b").Role, s.peer("c").Alive = "none", false }},
 			"etcd is not running on b", "`agent status` on each affected board", []string{"b"}},
+		{"one has stopped answering, and gossip still lists it", []edit{func(s *State) {
+			s.Unresponsive, s.peer("c").Alive = []string{"b"}, false
+		}}, "no leader for 1m0s: b stopped responding", "power on the other voters", []string{"b", "c"}},
 		{"nothing is known to be wrong", nil, "no leader",
 			"a peer port is blocked or this board's network link is down", nil},
 		{"two live on with other disks", []edit{replaced("b"), replaced("c")},

@@ -69,6 +69,8 @@ type Observation struct {
 	Refused string `json:"Refused"`
 	// Ports of other boards that failed the last probe.
 	Blocked []Port `json:"Blocked"`
+	// The IDs of boards that have stopped answering this board's gossip, and are still listed as alive.
+	Unresponsive []string `json:"Unresponsive,omitempty"`
 	// Ports of this board that other boards cannot reach. Board is the one that said so.
 	Unreached []Port `json:"Unreached,omitempty"`
 	// Ports that another board reaches on no member. Board is the one that said so.

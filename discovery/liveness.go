@@ -31,8 +31,8 @@ type liveness struct {
 	ready chan struct{} // closed when list is there
 
 	mu        sync.Mutex
-	questions map[nonce]string // by what was asked: the node that is to answer
-	telling   map[string]bool  // the nodes that are being told that they are suspected
+	questions map[nonce]string     // by what was asked: the node that is to answer
+	telling   map[string]time.Time // the nodes that are being told that they are suspected, and when they last were
 	queue     []unproven
 	urgent    []unproven    // asked before those
 	queued    chan struct{} // wakes askQueued
@@ -56,7 +56,7 @@ func (g *Gossip) newLiveness() *liveness {
 		},
 		ready:     make(chan struct{}),
 		questions: map[nonce]string{},
-		telling:   map[string]bool{},
+		telling:   map[string]time.Time{},
 		queued:    make(chan struct{}, 1),
 		asking:    make(chan struct{}, maxAsking),
 		answering: make(chan struct{}, maxAnswering),

@@ -18,22 +18,43 @@ const (
 	tellTries = 120
 	// tellTimes: the first exchange of state brings the suspicion there, the second one the objection back.
 	tellTimes = 2
+	// suspicionLasts is longer than memberlist suspects a board in a fleet of up to 100. A suspect that cannot be told
+	// and still lives after that has objected by itself.
+	suspicionLasts = time.Minute
 )
 
 // suspect takes a node that memberlist suspects. It says so again at each probe that stays unanswered.
 func (l *liveness) suspect(node string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.telling[node] {
+	_, begun := l.telling[node]
+	if l.telling[node] = time.Now(); begun {
 		return
 	}
-	l.telling[node] = true
 	l.background.start(func(ctx context.Context) {
 		l.tellSuspect(ctx, node)
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		delete(l.telling, node)
 	})
+}
+
+// Unresponsive returns the boards that are still listed as alive, but have not answered since they left a probe
+// unanswered. If no other board confirms that, memberlist takes half a minute to declare them dead.
+func (g *Gossip) Unresponsive() (suspects []Peer) {
+	peers, l := g.view.read(), g.liveness
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if len(l.telling) == 0 {
+		return nil
+	}
+	for _, p := range peers {
+		at := l.telling[nodeName(p.Board, netip.AddrPortFrom(p.Address, uint16(p.Port)))]
+		if p.Alive && time.Since(at) < suspicionLasts {
+			suspects = append(suspects, p)
+		}
+	}
+	return suspects
 }
 
 // tellSuspect ends when the node was told, or is taken for dead.

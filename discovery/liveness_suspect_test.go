@@ -19,6 +19,7 @@ func TestSuspectIsTold(t *testing.T) {
 	for range tellTimes {
 		receive(t, b, func(m Message) bool { return m.Shared && string(m.Payload) == "from a" })
 	}
+	eventually(t, waitLimit, "b counts as responsive", func() bool { return len(a.Unresponsive()) == 0 })
 }
 
 // TestSuspicionIsNoticed: memberlist says it in its log alone, in words that another version may change.
@@ -31,4 +32,5 @@ func TestSuspicionIsNoticed(t *testing.T) {
 	eventually(t, waitLimit, "a sees b", sees(a, 2))
 	b.halt()
 	eventually(t, waitLimit, "a suspects b", func() bool { return suspectPattern.MatchString(log.String()) })
+	eventually(t, waitLimit, "b counts as unresponsive", func() bool { return len(a.Unresponsive()) == 1 })
 }

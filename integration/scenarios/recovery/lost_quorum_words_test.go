@@ -84,3 +84,19 @@ func mustNotOfferRecovery(f *fleet.Fleet, on ...*boards.Board) {
 		}
 	}
 }
+
+// TestLostQuorum_ASurvivorBlamesNoFirewall leaves one board of five, whose gossip is slow to declare the others dead.
+func TestLostQuorum_ASurvivorBlamesNoFirewall(t *testing.T) {
+	testtier.Long(t)
+	f := fleet.New(t, 5)
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3, ReplaceAfter: 10 * time.Minute})
+	boards.Vanish(slices.Concat(c.Followers, c.Standbys)...)
+	f.Within(3*time.Minute).Await("the others are offline", []*boards.Board{c.Leader}, func(views []outside.Status) error {
+		for _, code := range []string{"quorum/port", "port/peer", "port/client"} {
+			if outside.Reports(code)(views) == nil {
+				t.Fatalf("the survivor reports %s: %v", code, views[0])
+			}
+		}
+		return nil
+	}, outside.SeesAlive(1), outside.Reports("quorum/voters-off"))
+}
