@@ -47,7 +47,7 @@ type siege struct {
 }
 
 func newSiege(t *testing.T) *siege {
-	s := &siege{sizingRun: sizingRun{Fleet: fleet.New(t, 3).Within(5 * time.Minute)}}
+	s := &siege{sizingRun: sizingRun{Fleet: fleet.New(t, 3).Within(5 * time.Minute), memory: fleet.SmallBoard}}
 	s.profile, s.roles = foundLimited(s.Fleet, fleet.SmallBoard)
 	s.target, s.client = s.roles.Leader, s.ClientOf(s.roles.Followers[0])
 	s.identity = s.TLSOf(s.target)
@@ -60,6 +60,7 @@ func TestSizingGreedyClients(t *testing.T) {
 		t.Skip("`make sizing` runs it")
 	}
 	s := newSiege(t)
+	s.agent("access", "off") // with access control, the JSON gateway refuses a board's certificate before any limit applies
 	s.store("/mixed/a", mixedSmall, 10)
 	s.store("/mixed/b", mixedLarge, fill.LargeValue)
 	s.store("/small/", 190_000, 10)

@@ -56,13 +56,14 @@ type sizingRun struct {
 	profile fleet.Profile
 	roles   fleet.Roles
 	client  *clientv3.Client // of the leader
+	memory  int64            // of each board; 0: only a kill counts as a failure
 	keys    int
 	value   string
 }
 
 func trySizing(t *testing.T, memory int64, keys, valueBytes int) {
 	f := fleet.New(t, 3).Within(5 * time.Minute)
-	r := &sizingRun{Fleet: f, keys: keys, value: strings.Repeat("x", valueBytes)}
+	r := &sizingRun{Fleet: f, memory: memory, keys: keys, value: strings.Repeat("x", valueBytes)}
 	r.profile, r.roles = foundLimited(r.Fleet, memory)
 	r.client = r.ClientOf(r.roles.Leader)
 	r.step("fill", r.fill)
@@ -93,7 +94,8 @@ func trySizing(t *testing.T, memory int64, keys, valueBytes int) {
 	r.step("new fleet from the snapshot", func() { r.refound(file) })
 }
 
-// step runs one step, which must not cost a process, and logs the peak of the fullest board.
+// step runs one step, which must not cost a process or come close to that, and logs the peak of the fullest board.
+// Garbage counts, because the kernel does not wait for a collection. The page cache does not.
 func (r *sizingRun) step(name string, do func()) {
 	r.T.Helper()
 	ctx, stop := context.WithCancel(r.T.Context())
@@ -111,6 +113,9 @@ func (r *sizingRun) step(name string, do func()) {
 		sampler.Wait()
 		r.T.Logf("%s: at most %d MiB, %v", name, peak>>20, time.Since(begun).Round(time.Second))
 		r.MustNotRunOutOfMemory(name)
+		if r.memory > 0 && peak > r.memory*15/16 {
+			r.T.Errorf("%s: a board has nearly run out of memory, with %d of %d MiB", name, peak>>20, r.memory>>20)
+		}
 	}(time.Now())
 	do()
 }
