@@ -126,6 +126,7 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 	load := &loadWatch{gate: gate, shedder: memlimit.NewShedder(c.BoardMemory, clients.sockets, gate, lg)}
 	if c.BoardMemory > 0 {
 		go memlimit.TuneGC(c.BoardMemory, load.shedder.Shed)
+		go load.shedder.Watch(ctx)
 	}
 	go watchDiskWaits(ctx, r)
 	// Before StartEtcd: a start with foreign IDs writes them into the data

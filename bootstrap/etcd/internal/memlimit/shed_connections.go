@@ -2,8 +2,10 @@ package memlimit
 
 import (
 	"cmp"
+	"context"
 	"net"
 	"runtime"
+	"runtime/metrics"
 	"slices"
 	"sync"
 	"time"
@@ -66,12 +68,38 @@ func (s *Shedder) maybeCrowded() bool {
 	return int64(runtime.NumGoroutine()) > bootstrap.LoadLimit(s.memory).Connections/2
 }
 
+// Watch sheds between garbage collections, until ctx ends. On a busy board a collection takes seconds, and Go lets the
+// heap grow past its soft limit meanwhile.
+func (s *Shedder) Watch(ctx context.Context) {
+	tick := time.NewTicker(memoryEvery)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		if s.nearlyFull() {
+			s.Shed()
+		}
+	}
+}
+
+// nearlyFull reports whether the process is well beyond its soft limit of 70 % of the memory. Unlike the live heap, this
+// counts what has arrived since the last collection, and the gaps between objects, which can take a fifth of the memory.
+func (s *Shedder) nearlyFull() bool {
+	m := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"},
+		{Name: "/memory/classes/heap/free:bytes"}}
+	metrics.Read(m)
+	return s.memory > 0 && int64(m[0].Value.Uint64()-m[1].Value.Uint64()-m[2].Value.Uint64()) > s.memory*4/5
+}
+
 // Shed runs after each garbage collection, because only those show the live heap.
 func (s *Shedder) Shed() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	live, before := admission.Live(), s.received
-	if s.received, s.at = nil, time.Now(); live < s.memory/4 && !s.maybeCrowded() {
+	live, full, before := admission.Live(), s.nearlyFull(), s.received
+	if s.received, s.at = nil, time.Now(); live < s.memory/4 && !full && !s.maybeCrowded() {
 		return
 	}
 	s.received = map[uint64]uint64{}
@@ -89,7 +117,8 @@ func (s *Shedder) Shed() {
 			live += 2 * int64(c.traffic)
 		}
 	}
-	if live > admission.Critical(s.memory) {
+	// Without an earlier poll, a connection that has merely been open for long would seem heavy.
+	if live > admission.Critical(s.memory) || full && before != nil {
 		s.close(heaviest(all), "closed client connections because memory is about to run out. Those clients must "+
 			"send fewer large requests at once, and read their responses")
 	}

@@ -1,8 +1,20 @@
 package memlimit
 
 import (
+	"context"
+	"errors"
+	"net"
+	"os"
+	"runtime"
+	"runtime/debug"
 	"slices"
+	"sync"
 	"testing"
+	"time"
+
+	"go.uber.org/zap"
+
+	"muster/bootstrap/etcd/internal/admission"
 )
 
 func TestConnectionsToShed(t *testing.T) {
@@ -26,5 +38,60 @@ func TestConnectionsToShed(t *testing.T) {
 		if !slices.Equal(got, tt.want) {
 			t.Errorf("%s: sockets %v are closed, want %v", name, got, tt.want)
 		}
+	}
+}
+
+// connect returns the server's end of a connection whose client reads nothing, and its descriptor.
+func connect(t *testing.T) (server net.Conn, fd int) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	client, err := net.Dial("tcp", l.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if server, err = l.Accept(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { client.Close(); server.Close() })
+	raw, err := server.(*net.TCPConn).SyscallConn()
+	if err == nil {
+		err = raw.Control(func(n uintptr) { fd = int(n) })
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return server, fd
+}
+
+// The last collection has seen a small heap, and the next one does not come in time.
+func TestHeavyClientIsClosedBetweenCollections(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux reports a connection's traffic")
+	}
+	heavy, heavyFD := connect(t)
+	modest, modestFD := connect(t)
+	s := NewShedder(512<<20, func(visit func(int)) error { visit(heavyFD); visit(modestFD); return nil },
+		&admission.Gate{}, zap.NewNop())
+	runtime.GC()
+	defer debug.SetGCPercent(debug.SetGCPercent(-1))
+	if s.nearlyFull() {
+		t.Fatal("an empty heap counts as full")
+	}
+	arrived := make([]byte, 420<<20)
+	ctx, stop := context.WithCancel(t.Context())
+	var watching sync.WaitGroup
+	watching.Go(func() { s.Watch(ctx) })
+	_ = heavy.SetWriteDeadline(time.Now().Add(20 * time.Second)) // the write fails too if this does
+	_, err := heavy.Write(arrived)
+	stop()
+	watching.Wait()
+	if err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Errorf("the client that does not read is still connected: %v", err)
+	}
+	if _, err := modest.Write([]byte("x")); err != nil {
+		t.Errorf("the modest client was closed: %v", err)
 	}
 }
