@@ -71,7 +71,7 @@ func (a *Agent) fleetProblems() (all []problem.Problem) {
 		all = append(all, lostRecords(f.issuer.Lost(), a.rollouts != nil && a.rollouts.Lost())...)
 	}
 	if f.endpoint != nil {
-		all = append(all, f.endpoint.Problem())
+		all = append(all, f.endpoint.Refusing(now), f.endpoint.Problem())
 	}
 	if f.page != nil {
 		all = append(all, f.page.Problem())

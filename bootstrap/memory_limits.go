@@ -17,6 +17,8 @@ type Load struct {
 	Watches     int64 `json:"Watches"`
 	// FanOut is the largest number of watches that cover one key, rounded up to a power of two; 0 for a few.
 	FanOut int64 `json:"FanOut"`
+	// Refusing are the limits at which the member keeps refusing clients.
+	Refusing Limits `json:"Refusing,omitempty"`
 }
 
 // LoadLimit returns the load from which a member refuses more, for a board with that many bytes of memory.

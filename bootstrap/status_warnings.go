@@ -51,6 +51,7 @@ func warnings(s State) []Warning {
 		revisionDecreaseWarning,
 		spaceAlarm,
 		corruptAlarm,
+		refusalWarnings,
 		accessControlWarning,
 		manualChangeWarnings,
 		onlyVoterOutdatedWarning,

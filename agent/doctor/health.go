@@ -28,6 +28,7 @@ func healthOf(f fleet, d Diagnosis) control.Health {
 	unknown := namesOf(f.where(func(b *board) bool {
 		return b.seen.ID != "" && !slices.Contains([]string{"well", "busy", "wrong", "gone", "left"}, b.seen.Standing)
 	}))
+	limit := reachedLimit(d.Problems())
 	switch s := f.status; {
 	case d.Outage != nil:
 		return health(control.LevelBroken, d.Outage.Text)
@@ -48,6 +49,8 @@ func healthOf(f fleet, d Diagnosis) control.Health {
 		return health(control.LevelBusy, "The cluster is being created")
 	case !*s.Cluster.Quorum && !f.asker.hasQuorum():
 		return health(control.LevelUnknown, "This board cannot reach a quorum")
+	case limit != nil:
+		return health("", "Clients are being refused, because "+limit.Brief)
 	case first.Grade != "" && onlyApplications(d.Problems()) && s.Margin.MayFail != nil && len(s.Margin.Down) == 0 &&
 		len(f.where(f.mayVote)) >= s.Fleet.Voters:
 		return health("", "etcd is healthy, but "+first.clause())
@@ -82,6 +85,16 @@ func awaitsFirstLeader(s control.Status) bool {
 	// Any other board may merely have restarted beside a cluster that works.
 	return !someBoardIs(bootstrap.Well) &&
 		slices.ContainsFunc(s.Boards, func(b control.BoardSeen) bool { return control.Known(b.State) == agreed })
+}
+
+// reachedLimit returns the first limit at which a board keeps refusing clients, or nil.
+func reachedLimit(problems []Finding) *problem.Kind {
+	for _, x := range problems {
+		if limit := problem.OfLimit(x.Check); limit != nil {
+			return limit
+		}
+	}
+	return nil
 }
 
 // onlyApplications reports whether all problems are those of applications.

@@ -125,3 +125,24 @@ func TestHeadlineForAnotherBoardsSetup(t *testing.T) {
 		}
 	}
 }
+
+func TestHeadlineWhileClientsAreRefused(t *testing.T) {
+	want := control.Health{Level: "broken", Text: "Clients are being refused, because " + problem.LimitKeys.Brief}
+	own, beside, other := healthy(3), healthy(3), healthy(3).status()
+	own.warnOf(1, problem.LimitKeys.Found("refused"))
+	beside.warnOf(1, problem.GossipFull.Found("flooded"))
+	beside.warnOf(1, problem.LimitKeys.Found("refused"))
+	other.Boards[1].Warning = &control.SharedWarning{ID: problem.LimitKeys.ID, Grade: problem.LimitKeys.Grade}
+	for name, o := range map[string]Observations{
+		"status of that board":   {Reports: control.Reports{Status: own.status()}},
+		"beside another problem": {Reports: control.Reports{Status: beside.status()}},
+		"status of another":      {Reports: control.Reports{Status: other}},
+	} {
+		d := Diagnose(o)
+		if d.Health != want || !slices.ContainsFunc(d.Problems(), func(f Finding) bool {
+			return strings.Contains(strings.Join(f.Help, " "), "agent delete --compact")
+		}) {
+			t.Errorf("%s: %+v", name, d)
+		}
+	}
+}

@@ -80,6 +80,8 @@ func repeats(f fleet, w boardWarning, found []Finding) bool {
 		return !f.unasked // the probes are fresher
 	case "port/large":
 		return !f.unasked && (!stalls(w.by) || has("link/loss", "") || slices.ContainsFunc(found, isBroken))
+	case problem.LocalEndpoint.ID:
+		return w.Cause == problem.EndpointFull.Code && w.by.warns(problem.LimitEndpoint.ID)
 	case "disk/peer":
 		return slices.ContainsFunc(f.boards, func(b *board) bool {
 			return b.report != nil && b.Board == w.Board

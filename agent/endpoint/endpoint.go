@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"muster/agent/internal/wake"
+	"muster/bootstrap"
 	"muster/internal/problem"
 )
 
@@ -56,6 +57,7 @@ type Proxy struct {
 	open       map[*relay]struct{}
 	users      users
 	full       bool // clients were refused, and it is still more than half full
+	refusals   bootstrap.RefusalStreak
 	bound      bool
 	fault      error // why it cannot listen; nil if it does
 }
@@ -165,6 +167,17 @@ func (e *Proxy) Problem() problem.Problem {
 	return problem.Problem{}
 }
 
+// Refusing returns the warning that the endpoint keeps refusing clients, if it does.
+func (e *Proxy) Refusing(now time.Time) problem.Problem {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if !e.refusals.Persists(now) {
+		return problem.Problem{}
+	}
+	return problem.LimitEndpoint.Found(fmt.Sprintf("the local etcd endpoint %s keeps refusing clients, because it has "+
+		"reached its limit of %d connections", e.Address, e.limit))
+}
+
 func (e *Proxy) serve(ctx context.Context, l net.Listener) {
 	var relays sync.WaitGroup
 	stop := context.AfterFunc(ctx, func() {
@@ -234,6 +247,9 @@ func (e *Proxy) admit(ctx context.Context, r *relay) bool {
 	defer e.mu.Unlock()
 	if ctx.Err() != nil {
 		return false // nobody would close it
+	}
+	if len(e.open) >= e.limit {
+		e.refusals.Add(time.Now()) // this client or another loses its connection
 	}
 	if len(e.open) >= e.limit && !e.evict(r.user) {
 		if !e.full {

@@ -31,7 +31,7 @@ func (w *loadWatch) poll(r *reporter) bool {
 // The first revision is reported too, because the agent takes a database without any for not yet counted.
 func loadChanged(a, b bootstrap.Load) bool {
 	moved := func(a, b, few int64) bool { return max(a-b, b-a) > max(a/32, few) }
-	return a.FanOut != b.FanOut || a.Revisions == 0 && b.Revisions > 0 ||
+	return a.FanOut != b.FanOut || a.Refusing != b.Refusing || a.Revisions == 0 && b.Revisions > 0 ||
 		moved(a.Keys, b.Keys, 100) || moved(a.Revisions, b.Revisions, 1000) ||
 		moved(a.DeletedKeys, b.DeletedKeys, max(100, a.Keys/32)) ||
 		moved(a.Leases, b.Leases, 100) || moved(a.Connections, b.Connections, 10) || moved(a.Streams, b.Streams, 10) ||

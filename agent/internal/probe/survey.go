@@ -155,7 +155,7 @@ func take(b Board) control.Survey {
 		probes.Go(func() { out.Quorum = readsThroughQuorum(own, b.Target) })
 	}
 	// An endpoint that is full would close a client's connection for the probe.
-	if b.LocalEndpoint != "" && !s.Warns(problem.LocalEndpoint.ID) {
+	if b.LocalEndpoint != "" && !s.Warns(problem.LocalEndpoint.ID) && !s.Warns(problem.LimitEndpoint.ID) {
 		probes.Go(func() {
 			out.NoEndpoint = outcome(etcd.Knock(own, "http://"+b.LocalEndpoint, b.Node)) == control.Dropped
 		})

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"sync/atomic"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -36,6 +37,8 @@ type Gate struct {
 	throttle       throttle
 
 	keys, revisions, leases, uncounted growthLimit
+
+	refused refusalStreaks
 
 	gateway atomic.Pointer[string] // the address of the JSON gateway's own connection
 }
@@ -81,6 +84,7 @@ func (g *Gate) Load() (load bootstrap.Load, known bool) {
 	}
 	load = usage.Load
 	load.Streams, load.Watches, load.FanOut = g.streams.inUse(), g.watches.quota.inUse(), g.watches.fanOut()
+	load.Refusing = g.refused.persisting(time.Now())
 	return load, true
 }
 
@@ -107,11 +111,11 @@ func (g *Gate) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, 
 	case d.queues && g.streams.take(c, 1):
 		defer g.streams.give(c, 1)
 	case d.queues:
-		return nil, g.tooManyStreams()
+		return nil, g.refuse(bootstrap.LimitStreams, g.tooManyStreams())
 	case g.calls.take(c, 1):
 		defer g.calls.give(c, 1)
 	default:
-		return nil, rpctypes.ErrGRPCRequestTooManyRequests
+		return nil, g.refuse(bootstrap.LimitCalls, rpctypes.ErrGRPCRequestTooManyRequests)
 	}
 	if r, ok := request.(*pb.CompactionRequest); ok {
 		compact := func(step *pb.CompactionRequest) error { _, err := next(ctx, step); return err }
@@ -205,7 +209,7 @@ func (g *Gate) stream(server any, s grpc.ServerStream, info *grpc.StreamServerIn
 		count = g.calls
 	}
 	if !count.take(c, 1) {
-		return g.tooManyStreams()
+		return g.refuse(bootstrap.LimitStreams, g.tooManyStreams())
 	}
 	defer count.give(c, 1)
 	handle := func(s grpc.ServerStream) error { return next(server, s) }
@@ -230,6 +234,11 @@ func (g *Gate) tooManyStreams() error {
 // refusal returns the error for a call that there is no memory for.
 func refusal(format string, args ...any) error {
 	return status.Errorf(codes.ResourceExhausted, "muster: "+format, args...)
+}
+
+// tooLarge counts and returns the refusal of a call that needs too much memory.
+func (g *Gate) tooLarge(format string, args ...any) error {
+	return g.refuse(bootstrap.LimitRequests, refusal(format, args...))
 }
 
 // client is a connection. Behind the JSON gateway, which has one connection for all, it is a host.

@@ -59,19 +59,28 @@ func (g *Gate) admitGrowth(ctx context.Context, c client, d *requestCost) error 
 	if len(d.puts) == 0 && d.grant == nil {
 		return nil
 	}
-	return g.hold(ctx, c, d, func() (wait bool, err error) {
+	var reached bootstrap.Limits
+	err := g.hold(ctx, c, d, func() (wait bool, err error) {
 		usage := g.scanner.usage.Load()
 		if usage == nil {
 			// Until the first scan has ended, the data may be at any limit.
 			return !g.uncounted.allowsSlowly(c, max(int64(len(d.puts)), 1)), nil
 		}
-		history, err := g.growthRefusal(ctx, c, d, usage)
+		var history bool
+		reached, history, err = g.growthRefusal(ctx, c, d, usage)
 		return history && g.throttle.Quota > 0, err
 	})
+	// A write that has waited and then passed was not refused.
+	if reached != 0 && ctx.Err() == nil {
+		g.CountRefusal(reached)
+	}
+	return err
 }
 
-// growthRefusal returns why a write may not add to the usage now, and whether history is the cause.
-func (g *Gate) growthRefusal(ctx context.Context, c client, d *requestCost, usage *usage) (history bool, err error) {
+// growthRefusal returns why a write may not add to the usage now, the limit that it has reached, and whether
+// history is the cause.
+func (g *Gate) growthRefusal(ctx context.Context, c client, d *requestCost,
+	usage *usage) (reached bootstrap.Limits, history bool, err error) {
 	memory := g.weakestMemory()
 	limit := bootstrap.LoadLimit(memory)
 	const full = "the cluster has %d %s, which is the limit for a member with %d MiB of memory. "
@@ -81,30 +90,30 @@ func (g *Gate) growthRefusal(ctx context.Context, c client, d *requestCost, usag
 			leases = min(leases, limit.Leases) // the agents' locks have fixed IDs, and must not be stopped
 		}
 		if !g.leases.allows(c, 1, leases, limit.Leases) {
-			return false, refusal(full+"Let keys share a lease, and revoke unused leases", usage.Leases, "leases",
-				memory>>20)
+			return bootstrap.LimitLeases, false, refusal(full+"Let keys share a lease, and revoke unused leases",
+				usage.Leases, "leases", memory>>20)
 		}
 	}
 	var created int64
 	for _, put := range d.puts {
 		if usage.fullLeases[put.Lease] && !g.hasLease(ctx, put) {
-			return false, refusal("the lease has more keys than a member with %d MiB of memory can delete at once. "+
-				"Use a new lease", memory>>20)
+			return bootstrap.LimitRequests, false, refusal("the lease has more keys than a member with %d MiB of memory "+
+				"can delete at once. Use a new lease", memory>>20)
 		}
 		if usage.Keys >= limit.Keys && g.store.count(ctx, &pb.RangeRequest{Key: put.Key}) == 0 {
 			created++
 		}
 	}
 	if !g.keys.allows(c, created, usage.Keys, limit.Keys) {
-		return usage.Live().Keys < limit.Keys, refusal(full+"Run `agent status` to see which board that is, or "+
-			"delete keys and their history with `agent delete --compact PREFIX`", usage.Keys, "keys", memory>>20)
+		return bootstrap.LimitKeys, usage.Live().Keys < limit.Keys, refusal(full+"Run `agent status` to see which board "+
+			"that is, or delete keys and their history with `agent delete --compact PREFIX`", usage.Keys, "keys", memory>>20)
 	}
 	// Revisions go by themselves with the next compaction, so modest clients are never stopped.
 	if !g.revisions.allows(c, int64(len(d.puts)), min(usage.Revisions, limit.Revisions), limit.Revisions) {
-		return true, refusal(full+"Write more slowly, compact the history, or shorten etcd.history", usage.Revisions,
-			"revisions", memory>>20)
+		return bootstrap.LimitRevisions, true, refusal(full+"Write more slowly, compact the history, or shorten "+
+			"etcd.history", usage.Revisions, "revisions", memory>>20)
 	}
-	return false, nil
+	return 0, false, nil
 }
 
 // hasLease reports whether the key of a put has that put's lease already.

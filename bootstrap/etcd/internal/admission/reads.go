@@ -102,7 +102,7 @@ func (g *Gate) await(ctx context.Context, c client, need int64, advice string) (
 	if ctx.Err() != nil {
 		return nil, contextError(ctx)
 	}
-	return nil, refusal("the response needs at least %d MiB of memory, more than this member can spare of its %d MiB. %s",
+	return nil, g.tooLarge("the response needs at least %d MiB of memory, more than this member can spare of its %d MiB. %s",
 		need>>20+1, g.memory>>20, advice)
 }
 
@@ -167,7 +167,7 @@ func (g *Gate) admitLock(ctx context.Context, keys *pb.RangeRequest) error {
 	if err != nil || fits {
 		return err
 	}
-	return refusal("too much data is stored under the name of this lock or election. Choose a name that is not a " +
+	return g.tooLarge("too much data is stored under the name of this lock or election. Choose a name that is not a " +
 		"prefix of other keys")
 }
 

@@ -10,6 +10,8 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3rpc"
 	"google.golang.org/grpc"
+
+	"muster/bootstrap"
 )
 
 // unansweredWatches is how many new watches may wait for their client to read the answer, as in etcd's own buffer.
@@ -81,6 +83,7 @@ func (s *watchStream) RecvMsg(m any) error {
 		return err
 	}
 	if !s.gate.watches.add(s.client, w.keys) {
+		s.gate.CountRefusal(bootstrap.LimitWatches)
 		w.refusal = fmt.Sprintf("muster: this member has %d MiB of memory and has reached its limit of %d watches. "+
 			"Cancel some, watch a prefix instead of individual keys, or use another member", s.gate.memory>>20, s.gate.watches.quota.limit)
 		r.StartRevision = -1 // etcd refuses that, in the order of the requests

@@ -44,7 +44,7 @@ func (g *Gate) admitApply(ctx context.Context, d *requestCost) error {
 			left -= changeMemory(0, g.changedNames(ctx, d), 0)
 		}
 		if left < 0 {
-			return refusal("changing %d keys at once and notifying their watchers needs more memory than a member "+
+			return g.tooLarge("changing %d keys at once and notifying their watchers needs more memory than a member "+
 				"with %d MiB can spare. Change fewer keys at a time, or delete them with `agent delete PREFIX`",
 				keys, memory>>20)
 		}
@@ -58,7 +58,7 @@ func (g *Gate) admitApply(ctx context.Context, d *requestCost) error {
 			return err
 		}
 	}
-	return refusal("this write loads too many keys for a member with %d MiB of memory. Compare, return or read "+
+	return g.tooLarge("this write loads too many keys for a member with %d MiB of memory. Compare, return or read "+
 		"fewer keys at a time", memory>>20)
 }
 

@@ -108,7 +108,7 @@ func (s *Shedder) Shed() {
 		c.traffic, s.received[c.socket] = state.Received-before[c.socket]+state.Unsent, state.Received
 		all = append(all, c)
 	})
-	s.close(surplus(all, int(bootstrap.LoadLimit(s.memory).Connections)),
+	s.close(surplus(all, int(bootstrap.LoadLimit(s.memory).Connections)), bootstrap.LimitConnections,
 		"closed client connections because there are too many for this board's memory. Use a single connection per "+
 			"application")
 	for _, c := range all {
@@ -119,8 +119,8 @@ func (s *Shedder) Shed() {
 	}
 	// Without an earlier poll, a connection that has merely been open for long would seem heavy.
 	if live > admission.Critical(s.memory) || full && before != nil {
-		s.close(heaviest(all), "closed client connections because memory is about to run out. Those clients must "+
-			"send fewer large requests at once, and read their responses")
+		s.close(heaviest(all), bootstrap.LimitRequests, "closed client connections because memory is about to run out. "+
+			"Those clients must send fewer large requests at once, and read their responses")
 	}
 }
 
@@ -143,15 +143,16 @@ func (s *Shedder) CloseStalled(addresses map[string]bool) {
 			stalled = append(stalled, c)
 		}
 	})
-	s.close(stalled, "closed the connections of clients that were not reading their responses, to free memory for "+
-		"other clients")
+	s.close(stalled, bootstrap.LimitRequests, "closed the connections of clients that were not reading their "+
+		"responses, to free memory for other clients")
 }
 
-func (s *Shedder) close(victims []connection, why string) {
+func (s *Shedder) close(victims []connection, limit bootstrap.Limits, why string) {
 	for _, c := range victims {
 		tcpsock.Shutdown(c.fd, c.socket)
 	}
 	if len(victims) > 0 {
+		s.gate.CountRefusal(limit)
 		s.lg.Warn(why, zap.Int("connections", len(victims)), zap.String("client", victims[0].host))
 	}
 }
