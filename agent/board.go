@@ -10,6 +10,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/agent/hardware"
+	"muster/agent/internal/crashes"
 	"muster/agent/statedir"
 	"muster/agent/wholefile"
 	"muster/bootstrap"
@@ -32,6 +33,7 @@ type board struct {
 	storage  statedir.Storage // of the state directory
 	health   statedir.Health  // of the state directory, as of the last observation
 	wear     wear
+	run      crashes.Run
 	abrupt   bool               // the agent before this one did not stop cleanly
 	speed    statedir.DiskSpeed // of the disk that holds StateDir; zero: unknown
 

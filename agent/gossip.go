@@ -112,7 +112,7 @@ func (f *fleet) badge(b *board, child *supervisor.Etcd) (discovery.Badge, error)
 		Measures: measures(b.speed, b.state.Pacing.Own.Trip),
 		Kept:     b.record.Pace, Log: child.Applied(), Plan: plan, Was: formerID(b.was, b.state.Plan),
 		Snapshot: f.backups.Newest(b.cluster()), Secret: f.secretFacts(child), Restore: f.restoreFileFacts(b),
-		Rollout: f.rolloutMark, Nameplate: b.plate, Abrupt: b.abrupt,
+		Rollout: f.rolloutMark, Nameplate: b.plate, Abrupt: b.abrupt, Crashing: b.crashWarning().ID != "",
 	}), discovery.MaxBadge)
 	if err != nil {
 		return discovery.Badge{}, err

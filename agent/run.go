@@ -48,9 +48,6 @@ func Run(ctx context.Context, c Config) error {
 	if unusable != nil && !needsSafeMode(unusable) {
 		return unusable
 	}
-	if newer == nil {
-		a.openEventLog()
-	}
 	down := ctx.Done()
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
@@ -58,13 +55,21 @@ func Run(ctx context.Context, c Config) error {
 	if err != nil {
 		return err
 	}
+	if newer == nil {
+		a.openEventLog()
+	}
+	a.recordStart()
 	var serving sync.WaitGroup
 	serving.Go(func() { sockets.Serve(ctx, a.server, c.RunDir, a.board.log) })
 	defer serving.Wait()
 	defer cancel()
 	if unusable != nil {
-		return a.runSafeMode(down, unusable)
+		err = a.runSafeMode(down, unusable)
+		a.recordEnd()
+		return err
 	}
+	run := a.board.run
+	serving.Go(func() { run.WatchMemory(ctx) })
 	serving.Go(func() { a.power.run(ctx, "/", dir, c.Log) })
 	a.joinHere()
 	a.loop(ctx, down)
@@ -72,6 +77,7 @@ func Run(ctx context.Context, c Config) error {
 		control.AnnounceRestart(c.RunDir)
 	}
 	err = a.shutdown()
+	a.recordEnd()
 	if !a.restart.wish.Down {
 		if err != nil {
 			// An unclean shutdown must not prevent the restart.
@@ -158,7 +164,7 @@ func newAgent(c Config, dir *statedir.Dir) (*Agent, error) {
 	return a, nil
 }
 
-// openEventLog opens the event log, which includes the events of earlier runs, and records the start.
+// openEventLog opens the event log, which includes the events of earlier runs.
 func (a *Agent) openEventLog() {
 	log, err := events.Open(a.board.dir.Path("events.jsonl"), a.server.Run)
 	if err != nil {
@@ -177,7 +183,6 @@ func (a *Agent) openEventLog() {
 	if a.etcd != nil {
 		a.etcd.Panicked = func(exit etcd.Exit) { recordPanic(log, exit) }
 	}
-	log.Add(control.Event{Kind: "agent", Name: "started", Text: "agent " + a.board.config.Version + " started"})
 }
 
 // shutdown stops all components. etcd stops before gossip, so that peers see this board until its member has given up

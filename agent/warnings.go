@@ -23,6 +23,7 @@ func (a *Agent) localWarnings() []bootstrap.Warning {
 	b := a.board
 	all := slices.Concat(bootstrap.Warn(a.profileProblems()...), a.rollout.Warnings, bootstrap.Warn(
 		a.changer.refusal.warning(time.Now()),
+		b.crashWarning(),
 		a.power.warning(),
 		b.speed.Problem(),
 		b.replacedDirectory(),

@@ -81,6 +81,9 @@ func (s State) watchPorts(prev State) State {
 		switch {
 		case p == nil || !p.Alive, port.Loss != LossUDP && !p.runs():
 			continue
+		case p.Worst == crashWarning():
+			// Its ports are closed between two runs.
+			continue
 		case port.Loss != LossAll && (s.Link == LinkLossy || p.lossy()):
 			// Over such a link, datagrams and handshakes fail by chance.
 			continue

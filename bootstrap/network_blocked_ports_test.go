@@ -74,6 +74,8 @@ func TestBlockedPorts(t *testing.T) {
 		{"an etcd that hangs", []Port{large}, func(s *State) { s.peer("b").Healthy = false }, nil, ""},
 		{"an etcd that does not run", []Port{peerPort, clientPort}, func(s *State) { s.peer("b").Role = "none" }, nil,
 			""},
+		{"an agent that keeps crashing", []Port{peerPort, udp},
+			func(s *State) { s.peer("b").Worst = SharedWarning{ID: "agent/crashes", Grade: "broken"} }, nil, ""},
 		{"a board that is off", []Port{peerPort, udp}, func(s *State) { s.peer("b").Alive = false }, nil, ""},
 		{"this board has no link", []Port{peerPort, clientPort, udp}, func(s *State) { s.Self.Lacks = "no cable" },
 			[]string{"address/gone"}, "no cable"},

@@ -186,6 +186,7 @@ type Own struct {
 	Restore  RestoreFile
 	Rollout  string
 	Abrupt   bool // the agent before this one did not stop cleanly
+	Crashing bool // the agent keeps crashing
 
 	Nameplate Nameplate
 }
@@ -228,6 +229,9 @@ func Badge(s State, o Own) Peer {
 		p.Abrupt, p.Suspects = o.Abrupt && !lasts(s.Here, s.Now, churnWindow), suspects(s)
 	}
 	p.Worst = s.Sharing.Shown
+	if o.Crashing {
+		p.Worst = crashWarning() // at once, because this run may not last until it would be shared
+	}
 	if !p.Data && o.Want.Boards > Crowd {
 		p.Worst = p.Worst.ofCrowdedStandby()
 	}

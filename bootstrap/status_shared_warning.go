@@ -16,6 +16,11 @@ type SharedWarning struct {
 	Specific bool `json:"Specific,omitempty" badge:"ws"`
 }
 
+// crashWarning is what a board shares while its agent keeps crashing.
+func crashWarning() SharedWarning {
+	return SharedWarning{ID: problem.AgentCrashes.ID, Grade: problem.AgentCrashes.Grade}
+}
+
 // unlessFine returns the zero value in place of the statement that there is no warning.
 func (w SharedWarning) unlessFine() SharedWarning {
 	if w.Grade == problem.Fine {

@@ -72,3 +72,11 @@ func TestAFullBadgeKeepsTheGradeLongest(t *testing.T) {
 		}
 	}
 }
+
+// Each new run would otherwise withdraw the warning for a moment, in which the alarm could ping.
+func TestCrashesAreSharedFromTheFirstMoment(t *testing.T) {
+	want := SharedWarning{ID: problem.AgentCrashes.ID, Grade: problem.Broken}
+	if got := Badge(State{}, Own{Crashing: true}).Worst; got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+}

@@ -36,13 +36,14 @@ type Event struct {
 	BoardID string `json:"board_id,omitempty"`
 	// Grade and Cause are copied from the [Warning] in a warning event. In a state event, Cause is the cause of the
 	// hint. In an event of the kind well, Cause is "left" if the board has left the fleet instead of recovering. Older
-	// versions leave both out.
+	// versions leave both out. In the event "started", Cause says how the previous run ended: clean, power, panic,
+	// signal or memory.
 	Grade problem.Grade `json:"grade,omitempty"`
 	Cause string        `json:"cause,omitempty"`
 	// LeaderID is the ID of the leader's board in an event of the kind leader. Older versions leave it out.
 	LeaderID string `json:"leader_id,omitempty"`
 	// Stack is set in a failure event with the name panic. It has one line for each stack frame of the etcd goroutine
-	// that panicked.
+	// that panicked. In the event "started", it is the stack of the agent's own panic, unless that follows other crashes.
 	Stack string `json:"stack,omitempty"`
 	// Steps are the steps of Hint, or of the remedy at the end of a warning's Text. Older versions leave them out.
 	Steps problem.Steps `json:"steps,omitzero"`

@@ -90,6 +90,8 @@ type Report struct {
 	Settings map[string]string `json:"settings"`
 	// HasDossier is true if the board's version can contribute to a bug report.
 	HasDossier bool `json:"has_dossier"`
+	// JustCrashed is true for some seconds after a crash of the agent. Probes may then have found its ports closed.
+	JustCrashed bool `json:"just_crashed,omitempty"`
 	// Following is the board's progress with signed upgrades and reboots. It is nil if its version does not support
 	// them.
 	Following *Following `json:"following,omitempty"`

@@ -474,3 +474,33 @@ func TestFiveHundredBoards(t *testing.T) {
 		}
 	}
 }
+
+// The probes may fall between two runs of the agent, and its report into one.
+func TestCrashingStandbyIsNoFirewall(t *testing.T) {
+	for _, answers := range []bool{true, false} {
+		w := healthy(4)
+		w.warnOf(4, problem.AgentCrashes.Found("it crashes"))
+		w.Status = w.status()
+		w.Status.Boards[3].Warning = &control.SharedWarning{ID: problem.AgentCrashes.ID, Grade: problem.Broken}
+		w.change(0, 4, func(p *control.Path) { stream(p); p.Host = control.Passed })
+		w.dropUDP(0, 4)
+		if !answers {
+			w.Boards, w.Surveys = w.Boards[:3], w.Surveys[:3]
+		}
+		found := Diagnose(Observations{Reports: w.Reports}).Problems()
+		if len(found) != 1 || found[0].Check != problem.AgentCrashes.ID {
+			t.Errorf("it answers %t: %+v", answers, found)
+		}
+	}
+}
+
+func TestFirstCrashIsNoFirewall(t *testing.T) {
+	for crashed, want := range map[bool]int{false: 1, true: 0} {
+		w := healthy(4)
+		w.Boards[3].JustCrashed = crashed
+		w.change(0, 4, func(p *control.Path) { fail(control.Rejected, &p.Gossip) })
+		if found := Diagnose(Observations{Reports: w.Reports}).Problems(); len(found) != want {
+			t.Errorf("crashed %t: %+v", crashed, found)
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"muster/agent/control"
+	"muster/internal/problem"
 )
 
 // board joins all that is known of one board.
@@ -46,6 +47,13 @@ func (b *board) hasQuorum() bool {
 func (b *board) warns(ids ...string) bool {
 	return b.report != nil &&
 		slices.ContainsFunc(b.report.Warnings, func(w control.Warning) bool { return slices.Contains(ids, w.ID) })
+}
+
+// crashes reports whether the board's agent keeps crashing, or has just crashed. Probes of such a board show nothing
+// about the network.
+func (b *board) crashes() bool {
+	shared, _ := b.seen.Warns()
+	return shared.ID == problem.AgentCrashes.ID || b.warns(problem.AgentCrashes.ID) || b.report != nil && b.report.JustCrashed
 }
 
 // in reports whether the board says that it is in one of these states.

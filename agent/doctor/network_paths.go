@@ -26,7 +26,7 @@ func (f fleet) links() (all []link) {
 			continue
 		}
 		for _, to := range targets {
-			if to != from {
+			if to != from && !to.crashes() && !from.crashes() {
 				all = append(append(all, f.probed(from, to)...), remembered(from, to)...)
 			}
 		}

@@ -38,6 +38,8 @@ func (f fleet) absenceOf(b *board) absence {
 		return otherSecret
 	case len(f.sharing(b)) > 0:
 		return addressTaken
+	case b.crashes():
+		return late
 	case f.found(b, func(p control.Path) bool { return p.UDP == control.Passed }), gossip(control.Passed) && b.Alive:
 		return late
 	case gossip(control.Passed):
@@ -253,7 +255,7 @@ func located(boards []*board) (names []string) {
 // silent are boards whose agents seem to run, and whose reports are missing for no reason that is known.
 func silent(f fleet, known causes) []Finding {
 	names := namesOf(f.where(func(b *board) bool {
-		return b.report == nil && !b.excused && f.absenceOf(b) <= late && !known.hide(b)
+		return b.report == nil && !b.excused && !b.crashes() && f.absenceOf(b) <= late && !known.hide(b)
 	}))
 	if len(names) == 0 || f.asker == nil || f.unasked {
 		return nil

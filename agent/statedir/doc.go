@@ -20,6 +20,7 @@
 //     that.
 //   - disk.json: the disk's measured speed.
 //   - power.json: how much longer an under-voltage is reported.
+//   - crash.log: what the Go runtime printed at the agent's last panic or fatal signal, bounded and without secrets.
 //   - etcd/: etcd's data. Its owner.json names the board and incarnation that own it, and is written before etcd
 //     starts.
 //   - adopting.json: marks an unfinished adoption until the agent accepts the data, and contains the command that

@@ -89,6 +89,9 @@ func TestSilence(t *testing.T) {
 		{"a board does not return from its reboot", []change{offline(2), rolling(rollout.Halted, "pi-2")}, "pi-2 is"},
 		{"an application fails everywhere", []change{warns(problem.ApplicationDown.Found("down"))}, "application/down"},
 		{"a member keeps refusing keys", []change{warns(problem.LimitKeys.Found("full"))}, "limit/keys"},
+		{"a standby keeps crashing", []change{func(s *control.Status) {
+			s.Boards[3].Warning = &control.SharedWarning{ID: problem.AgentCrashes.ID, Grade: problem.AgentCrashes.Grade}
+		}}, "agent/crashes"},
 		{"a lost quorum", []change{noQuorum}, "does not accept writes"},
 		{"unknown health", []change{func(s *control.Status) { s.Margin.MayFail = nil }}, "not known"},
 		{"a dead voter was forgotten, and there is no standby", []change{twoVoters}, "2 working voters"},

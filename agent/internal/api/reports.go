@@ -50,12 +50,16 @@ func (s *Server) Report() control.Report {
 	return r
 }
 
+// justCrashedFor outlasts a run of doctor that began before the agent was back.
+const justCrashedFor = 10 * time.Second
+
 // Report returns the part of this board's report that needs no I/O.
 func (v *View) Report() control.Report {
 	b := v.board()
 	r := control.Report{Board: b.ID, Name: b.Name, Host: v.State.Self.Name, Role: b.Role, State: b.State, Why: b.Why,
 		Hint: b.Hint, Standing: v.own(bootstrap.BoardNames(v.State)).Standing, Version: b.Version, Disk: b.Disk,
 		Cause: b.Cause, Steps: b.Steps, Warnings: b.WarningDetails, Probes: true, HasDossier: true}
+	r.JustCrashed = v.AfterCrash && time.Since(v.Started) < justCrashedFor
 	r.Strangers, r.StrangersAt = v.strangers()
 	for _, port := range bootstrap.ShutPorts(v.State) {
 		loss := map[bootstrap.Loss]string{bootstrap.LossAll: "tcp", bootstrap.LossUDP: "udp",

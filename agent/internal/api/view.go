@@ -24,6 +24,7 @@ import (
 type View struct {
 	Version          string
 	Started          time.Time // when the agent started
+	AfterCrash       bool      // the previous run crashed
 	Run              string    // see Server.Run
 	State            bootstrap.State
 	Action           bootstrap.Action

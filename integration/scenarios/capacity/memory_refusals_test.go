@@ -12,7 +12,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"muster/integration/fleet"
-	"muster/integration/outside"
 	"muster/integration/scenarios/internal/diagnosis"
 	"muster/internal/testtier"
 )
@@ -21,13 +20,13 @@ import (
 func TestMemory_RefusalsAreBroken(t *testing.T) {
 	testtier.Long(t)
 	f := fleet.New(t, 2).Within(2 * time.Minute)
-	voter, standby := f.Board(1), f.Board(2)
-	voter.LimitMemory(192 << 20)
-	p, _ := f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1}, voter)
-	f.Join(p.YAML(), standby)
-	f.Await("a voter and a standby", f.Boards(), outside.Settled(1, 1))
+	for _, b := range f.Boards() {
+		b.LimitMemory(192 << 20)
+	}
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 2, Voters: 1})
+	standby := c.Standbys[0]
 
-	client, leaked := f.ClientOf(voter), 0
+	client, leaked := f.ClientOf(c.Leader), 0
 	leak := func(ctx context.Context) error {
 		var puts []clientv3.Op
 		for range 128 {

@@ -10,6 +10,8 @@ import (
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/server/v3/storage/mvcc"
 	"google.golang.org/protobuf/proto"
+
+	"muster/bootstrap"
 )
 
 const (
@@ -57,6 +59,9 @@ func (s *watchStream) sendBatch(d delivery, all events, last, wished int64) (rea
 	for err == nil && b.need > 0 {
 		held.release()
 		if held = s.awaitMemory(b.need); held == nil {
+			if s.ctx.Err() == nil {
+				s.gate.CountRefusal(bootstrap.LimitRequests)
+			}
 			// Clients know what to do about a compaction: read the keys again, and watch from there.
 			return 0, s.cancel(d, b.reached+1, fmt.Sprintf("muster: the events of revision %d need more memory than "+
 				"this member can spare of its %d MiB. Read the keys again, and watch from the revision of that read", b.reached, s.gate.memory>>20))

@@ -1,11 +1,12 @@
 package memlimit
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"time"
+
+	"muster/internal/linux"
 )
 
 // OOMMessage stand in for the last words of a child that the kernel's OOM killer ended.
@@ -34,7 +35,7 @@ func WatchOOM(root string, now time.Time) *OOMWatch {
 		}
 	}
 	for _, counter := range append(counters, filepath.Join(root, "proc/vmstat")) {
-		if kills, ok := oomKills(counter); ok {
+		if kills, ok := linux.OOMKills(counter); ok {
 			return &OOMWatch{counter: counter, before: kills, recent: kills, recentAt: now}
 		}
 	}
@@ -47,23 +48,13 @@ func (w *OOMWatch) Alive(now time.Time) {
 	if now.Sub(w.recentAt) < time.Minute {
 		return
 	}
-	if kills, ok := oomKills(w.counter); ok {
+	if kills, ok := linux.OOMKills(w.counter); ok {
 		w.before, w.recent, w.recentAt = w.recent, kills, now
 	}
 }
 
 // Killed reports whether the OOM killer has ended a process lately.
 func (w *OOMWatch) Killed() bool {
-	kills, ok := oomKills(w.counter)
+	kills, ok := linux.OOMKills(w.counter)
 	return ok && kills > w.before
-}
-
-func oomKills(counter string) (kills uint64, known bool) {
-	text, _ := os.ReadFile(counter)
-	for line := range strings.Lines(string(text)) {
-		if _, err := fmt.Sscanf(line, "oom_kill %d", &kills); err == nil {
-			return kills, true
-		}
-	}
-	return 0, false
 }

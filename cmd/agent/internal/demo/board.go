@@ -131,6 +131,8 @@ func (b *board) cutPower() {
 		for _, pid := range children {
 			reap(pid)
 		}
+		// A real board loses its run directory. What is left there would make the next agent report a crash.
+		_ = os.RemoveAll(b.runDir())
 	}
 	b.forget()
 }

@@ -1,0 +1,93 @@
+package crashes
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"time"
+
+	"muster/agent/internal/wake"
+	"muster/agent/wholefile"
+	"muster/internal/linux"
+	"muster/internal/problem"
+)
+
+const (
+	recordFile = "crashes.json"
+	outputFile = "crash.out"
+	// oomCounter is the board's counter, because systemd gives each run a new cgroup.
+	oomCounter = "/proc/vmstat"
+	oomRecount = 30 * time.Second
+)
+
+// Run is the present run of the agent. Its zero value knows of no crash.
+type Run struct {
+	Previous Previous
+
+	dir    string
+	record record
+}
+
+// Begin reads what the previous run has left in the run directory, and marks this one as running until [Run.End].
+// ifBooted is the ending to assume if nothing is left. The Run is usable despite an error.
+func Begin(runDir, boot, version string, ifBooted Ending) (Run, error) {
+	t, r := traces{ifBooted: ifBooted}, Run{dir: runDir}
+	if wholefile.ReadSealed(r.path(recordFile), &t.record) != nil {
+		t.record = record{}
+	}
+	if f, err := os.Open(r.path(outputFile)); err == nil {
+		output, _ := io.ReadAll(io.LimitReader(f, 2*maxOutput)) // a part is better than nothing
+		t.running, t.output = true, string(output)
+		f.Close()
+	}
+	kills, _ := linux.OOMKills(oomCounter)
+	r.Previous, r.record = judge(t, record{Boot: boot, Version: version, OOMKills: kills}, linux.Uptime())
+	return r, errors.Join(r.keep(), r.catchOutput())
+}
+
+func (r Run) path(name string) string { return filepath.Join(r.dir, name) }
+
+func (r Run) keep() error {
+	return wholefile.WriteSealed(wholefile.Private(), r.path(recordFile), r.record)
+}
+
+func (r Run) catchOutput() error {
+	f, err := os.OpenFile(r.path(outputFile), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	defer f.Close() // the runtime has its own descriptor
+	return debug.SetCrashOutput(f, debug.CrashOptions{})
+}
+
+// End records a clean stop. It must not be deferred, because deferred calls also run in a panic.
+func (r Run) End() error {
+	if err := os.Remove(r.path(outputFile)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// WatchMemory notes the kills for lack of memory that this run survives, so that a later SIGKILL is not taken for one.
+func (r Run) WatchMemory(ctx context.Context) {
+	for wake.Sleep(ctx, oomRecount) {
+		if kills, known := linux.OOMKills(oomCounter); known && kills != r.record.OOMKills {
+			r.record.OOMKills = kills
+			_ = r.keep() // at worst, the next run names the wrong kind of kill
+		}
+	}
+}
+
+// Problem returns the warning of repeated crashes, if it applies at this uptime.
+func (r Run) Problem(uptime time.Duration) problem.Problem {
+	if r.record.Crashes < repeated || uptime-r.record.LastCrash >= Remembered {
+		return problem.Problem{}
+	}
+	return problem.AgentCrashes.Found(fmt.Sprintf("the agent on this board has crashed %d times in short succession. "+
+		"Its previous run %s", r.record.Crashes, r.Previous.Words()))
+}
