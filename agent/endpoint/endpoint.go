@@ -175,7 +175,7 @@ func (e *Proxy) Refusing(now time.Time) problem.Problem {
 		return problem.Problem{}
 	}
 	return problem.LimitEndpoint.Found(fmt.Sprintf("the local etcd endpoint %s keeps refusing clients, because it has "+
-		"reached its limit of %d connections", e.Address, e.limit))
+		"reached its limit of %d connections", e.Address, e.limit), e.Address.String())
 }
 
 func (e *Proxy) serve(ctx context.Context, l net.Listener) {

@@ -8,7 +8,7 @@ const (
 	refusalsExpire = ". This warning clears a minute after the last refusal"
 )
 
-// Hard limits at which a board keeps refusing clients. The remedies need no facts, so that every board can show them.
+// Hard limits at which a board keeps refusing clients. Remedies without placeholders can be shown by every board.
 var (
 	LimitKeys = warning(Kind{ID: "limit/keys", Grade: Broken,
 		Brief:   "the cluster has as many keys as its memory allows",
@@ -36,8 +36,7 @@ var (
 	LimitEndpoint = warning(Kind{ID: "limit/endpoint", Grade: Broken,
 		Brief:   "a local etcd endpoint has reached its limit of connections",
 		Meaning: "the local endpoint keeps refusing or closing connections" + seeRefusals,
-		Remedy: "[there] run `ss -tnp` on that board to see which programs are connected, and stop any that leak " +
-			"connections" + refusalsExpire})
+		Remedy:  "[there] " + EndpointFull.Advice + refusalsExpire})
 )
 
 // OfLimit returns the warning with this ID if it says that clients are being refused, and else nil.
