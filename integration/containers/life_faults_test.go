@@ -66,7 +66,8 @@ func (l *life) fillDisk(b *Board) func() {
 }
 
 func (l *life) killAgent(b *Board) func() {
-	l.onBoot(b, "systemctl kill --signal=KILL muster || :")
+	// These kills stand for months. Counted together, three would rightly be broken for half an hour.
+	l.onBoot(b, "rm -f /run/muster/crashes.json; systemctl kill --signal=KILL muster || :")
 	return func() {}
 }
 
