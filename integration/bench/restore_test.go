@@ -1,10 +1,13 @@
 package bench
 
 import (
+	"context"
 	"crypto/rand"
 	"encoding/hex"
+	"encoding/json"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -13,20 +16,19 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"muster/agent/control"
 	"muster/integration/boards"
 	"muster/integration/fleet"
 	"muster/integration/workload"
 )
 
-const (
-	restoredValue = 1000 // bytes of random hex digits, which gzip halves
-	keysPerTxn    = 128  // etcd's limit
-)
+const keysPerTxn = 128 // etcd's limit
 
-// BenchmarkRestore measures `agent restore FILE` on a standby beside two baselines: `etcdutl snapshot restore` of the
-// same file, which copies it and serves nobody, and a plain client that writes the same keys to the same three voters.
+// BenchmarkRestore measures `agent restore` on a standby beside its baselines: a snapshot, which each restore takes
+// first, `etcdutl snapshot restore`, which copies the file and serves nobody, and plain clients that write the same keys
+// to the same three voters. Another client writes all the time, as in a cluster that is in use.
 func BenchmarkRestore(b *testing.B) {
-	restoredKeys := setting(b, "MUSTER_KEYS", 100_000)
+	restoredKeys, valueBytes := setting(b, "MUSTER_KEYS", 300_000), setting(b, "MUSTER_BYTES", 100)
 	f := fleet.NewAlone(b, 4)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, Quota: "4GiB", AutoPace: true})
 	client, err := workload.Client(b.Context(), f.Dial, f.TLSOf(c.Leader), time.Minute, fleet.ClientURLs(c.Voters))
@@ -36,15 +38,20 @@ func BenchmarkRestore(b *testing.B) {
 	defer client.Close()
 	const file = "/var/lib/keys.db"
 	standby := c.Standbys[0]
+	other, err := workload.Client(b.Context(), f.Dial, f.TLSOf(c.Leader), time.Minute, fleet.ClientURLs(c.Voters))
+	if err != nil {
+		b.Fatal(err)
+	}
+	defer other.Close()
 	write := func(keys, writers int) cost {
-		return costOf(b, c, func() time.Duration {
+		return costOf(b, c, other, func() time.Duration {
 			before := treeCPU(b, os.Getpid(), false)
-			writeKeys(b, client, keys, writers)
+			writeKeys(b, client, keys, valueBytes, writers)
 			return treeCPU(b, os.Getpid(), false) - before
 		})
 	}
 	command := func(want, line string) cost {
-		return costOf(b, c, func() time.Duration {
+		return costOf(b, c, other, func() time.Duration {
 			// The shell's own stat line has the time of the command, which it has waited for.
 			out, errs, code := standby.Exec(b.Context(), "sh", "-c", line+" && cat /proc/$$/stat")
 			if out = strings.TrimSpace(out); code != 0 || !strings.Contains(out, want) {
@@ -53,50 +60,90 @@ func BenchmarkRestore(b *testing.B) {
 			return statCPU(b, out[strings.LastIndex(out, "\n")+1:], true)
 		})
 	}
+	// Each writer of all keys starts without the history of the steps before it.
 	empty := func() {
-		if _, err := client.Delete(b.Context(), "key/", clientv3.WithPrefix()); err != nil {
+		command(fmt.Sprintf("Deleted %d keys", restoredKeys), "agent delete --yes key/")
+		now, err := client.Put(b.Context(), "other", "")
+		if err == nil {
+			_, err = client.Compact(b.Context(), now.Header.Revision, clientv3.WithCompactPhysical())
+		}
+		if err != nil {
 			b.Fatal(err)
 		}
 	}
 
-	var names []string
-	var costs []cost
-	note := func(name string, c cost) cost {
-		fmt.Printf("%s: %v, processor %v + %v\n", name, c.wall, c.own, c.voters) // at once: the run is long
-		names, costs = append(names, name), append(costs, c)
-		return c
+	rows := [][]string{{"", "time", "ratio", "processor", "that of the voters", "other client: median", "worst"}}
+	plain := write(restoredKeys, 4)
+	note := func(name string, c cost) {
+		seconds := func(d time.Duration) string { return fmt.Sprintf("%.2f s", d.Seconds()) }
+		rows = append(rows, []string{name, seconds(c.wall), ratioCell(c.wall, plain.wall), seconds(c.own), seconds(c.voters),
+			c.puts[len(c.puts)/2].Round(time.Millisecond).String(), slices.Max(c.puts).Round(time.Millisecond).String()})
+		fmt.Println(strings.Join(rows[len(rows)-1], ", ")) // at once: the run is long
 	}
-	note("plain client, one transaction at a time", write(restoredKeys, 1))
+	note("four plain clients, empty database", plain)
+	note("agent snapshot save", command("", "agent snapshot save"))
+	var stored control.Snapshots
+	if err := json.Unmarshal([]byte(f.Must(standby, "agent", "snapshot", "list", "-o", "json")), &stored); err != nil {
+		b.Fatal(err)
+	}
+	restore := func(want, flags string) cost {
+		return command(want, "agent restore --prefix key/ "+flags+" "+stored.Here[0].Name)
+	}
 	command("", "agent snapshot save "+file)
-	size := strings.TrimSpace(f.Must(standby, "stat", "-c", "%s", file))
-	utl := note("etcdutl snapshot restore",
-		command("", "agent etcdutl snapshot restore "+file+" --data-dir /var/lib/by-hand"))
-	write(100, 1)
-	note("agent restore, 100 keys changed",
-		command("100 changed keys reverted", "agent restore --yes "+file))
-	note("agent delete", command(fmt.Sprintf("Deleted %d keys", restoredKeys), "agent delete --yes key/"))
-	note("agent restore, all keys deleted",
-		command(fmt.Sprintf("Restore complete: %d deleted keys restored.\n", restoredKeys), "agent restore --yes "+file))
-	empty()
-	note("plain client, four at a time", write(restoredKeys, 4))
-
-	rows := [][]string{{"", "time", "ratio", "processor", "that of the voters"}}
-	for i, c := range costs {
-		rows = append(rows, []string{names[i], fmt.Sprintf("%.2f s", c.wall.Seconds()), ratioCell(c.wall, utl.wall),
-			fmt.Sprintf("%.2f s", c.own.Seconds()), fmt.Sprintf("%.2f s", c.voters.Seconds())})
+	note("etcdutl snapshot restore", command("", "agent etcdutl snapshot restore "+file+" --data-dir /var/lib/by-hand"))
+	if _, err := client.Delete(b.Context(), "key/000007"); err != nil {
+		b.Fatal(err)
 	}
-	b.Logf("%d keys, a file of %s bytes:\n%s", restoredKeys, size, table(rows...))
+	note("agent restore --check", restore("would restore 1 deleted key", "--check"))
+	note("agent restore --check --missing", restore("would restore 1 deleted key", "--check --missing"))
+	note("agent restore --missing, one key", restore("1 deleted key restored", "--yes --missing"))
+	write(100, 1)
+	note("agent restore FILE, 100 keys changed",
+		command("100 changed keys reverted", "agent restore --prefix key/ --yes "+file))
+	note("agent delete", command(fmt.Sprintf("Deleted %d keys", restoredKeys), "agent delete --yes key/"))
+	all := fmt.Sprintf("Restore complete: %d deleted keys restored.\n", restoredKeys)
+	note("agent restore, all keys just deleted", restore(all, "--yes"))
+	empty()
+	note("agent restore, all keys, no history", restore(all, "--yes"))
+	empty()
+	note("four plain clients, no history", write(restoredKeys, 4))
+	b.Logf("%d keys, a snapshot of %d bytes:\n%s", restoredKeys, stored.Here[0].Size, table(rows...))
 	b.ReportMetric(0, "ns/op")
 }
 
 // cost is the duration of a step, and the processor time of the side that runs it and of the voters.
-type cost struct{ wall, own, voters time.Duration }
+type cost struct {
+	wall, own, voters time.Duration
+	puts              []time.Duration // how long another client's puts took meanwhile, sorted
+}
 
 // costOf measures a step, which returns the processor time of its own command.
-func costOf(b *testing.B, c fleet.Roles, step func() time.Duration) cost {
+func costOf(b *testing.B, c fleet.Roles, other *clientv3.Client, step func() time.Duration) cost {
+	stepping, stop := context.WithCancel(b.Context())
+	defer stop()
+	puts := make(chan []time.Duration, 1)
+	go func() { puts <- timePuts(stepping, b, other) }()
 	standby, voters, begun := boardsCPU(b, c.Standbys), boardsCPU(b, c.Voters), time.Now()
 	own := step()
-	return cost{time.Since(begun), own + boardsCPU(b, c.Standbys) - standby, boardsCPU(b, c.Voters) - voters}
+	wall := time.Since(begun)
+	stop()
+	return cost{wall, own + boardsCPU(b, c.Standbys) - standby, boardsCPU(b, c.Voters) - voters, <-puts}
+}
+
+// timePuts writes a key ten times a second until ctx ends, and returns the sorted durations.
+func timePuts(ctx context.Context, b *testing.B, client *clientv3.Client) (took []time.Duration) {
+	for {
+		begun := time.Now()
+		if _, err := client.Put(b.Context(), "other", ""); err != nil {
+			b.Error(err)
+		}
+		took = append(took, time.Since(begun))
+		select {
+		case <-ctx.Done():
+			return slices.Sorted(slices.Values(took))
+		case <-time.After(100 * time.Millisecond):
+		}
+	}
 }
 
 // boardsCPU is the processor time of the boards' processes, including their children that have ended.
@@ -140,11 +187,11 @@ func statField(b *testing.B, stat string, n int) int64 {
 }
 
 // writeKeys gives the first keys new values, in transactions that are as large as etcd allows.
-func writeKeys(b *testing.B, client *clientv3.Client, keys, writers int) {
+func writeKeys(b *testing.B, client *clientv3.Client, keys, valueBytes, writers int) {
 	var all sync.WaitGroup
 	for w := range writers {
 		all.Go(func() {
-			random := make([]byte, restoredValue/2)
+			random := make([]byte, valueBytes/2) // written as hex digits, which gzip halves
 			for first := w * keysPerTxn; first < keys; first += writers * keysPerTxn {
 				var puts []clientv3.Op
 				for n := first; n < min(first+keysPerTxn, keys); n++ {

@@ -26,6 +26,7 @@ import (
 const (
 	loadedMemory = 1 << 30
 	loadedKeys   = 20_000
+	loadedValue  = 1000 // bytes
 	// A turn is long enough for several garbage collections, and short enough for both sides to meet the same machine.
 	loadTurn   = 600 * time.Millisecond
 	loadRounds = 16
@@ -50,13 +51,13 @@ func loads() []load {
 		}
 	}
 	const read, write = pb.KV_Range_FullMethodName, pb.KV_Put_FullMethodName
-	value := []byte(strings.Repeat("v", restoredValue))
+	value := []byte(strings.Repeat("v", loadedValue))
 	return []load{
-		{"all keys", 4, read, list(0, false), loadedKeys * restoredValue},
+		{"all keys", 4, read, list(0, false), loadedKeys * loadedValue},
 		{"all names", 4, read, list(0, true), loadedKeys * len(key(0))},
-		{"a page of 500 keys", 8, read, list(500, false), 500 * restoredValue},
-		{"a page, one client", 1, read, list(500, false), 500 * restoredValue},
-		{"get", 32, read, func(n int) proto.Message { return &pb.RangeRequest{Key: key(n)} }, restoredValue},
+		{"a page of 500 keys", 8, read, list(500, false), 500 * loadedValue},
+		{"a page, one client", 1, read, list(500, false), 500 * loadedValue},
+		{"get", 32, read, func(n int) proto.Message { return &pb.RangeRequest{Key: key(n)} }, loadedValue},
 		// Last, because it adds history.
 		{"put", 32, write, func(n int) proto.Message { return &pb.PutRequest{Key: key(n), Value: value} }, 1},
 	}
@@ -91,7 +92,7 @@ func compareLoads(b *testing.B, sides [2]loaded, baseline string) {
 		})
 	}
 	fmt.Printf("one member with %d MiB and %d keys of %d bytes; medians of %d rounds\n%s\n", loadedMemory>>20,
-		loadedKeys, restoredValue, rounds, table(rows...))
+		loadedKeys, loadedValue, rounds, table(rows...))
 }
 
 // loaded is a cluster of one member with its keys.
@@ -141,7 +142,7 @@ func filled(b *testing.B, f *fleet.Fleet, identity *tls.Config) loaded {
 		_, err := client.Get(ctx, "key/")
 		return err
 	})
-	writeKeys(b, client, loadedKeys, 1)
+	writeKeys(b, client, loadedKeys, loadedValue, 1)
 	return loaded{f, client}
 }
 
