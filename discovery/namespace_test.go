@@ -47,7 +47,7 @@ func inNamespaces(t *testing.T, n int, body func(t *testing.T, board int)) {
 	if n == 2 {
 		ip(t, "-n", names[0], "link", "add", "eth0", "type", "veth", "peer", "name", "eth0", "netns", names[1])
 	}
-	limit := time.Minute
+	var limit time.Duration // none, unless this test has one
 	if end, ok := t.Deadline(); ok {
 		limit = time.Until(end) - time.Second
 	}
