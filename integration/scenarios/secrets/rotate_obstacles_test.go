@@ -110,7 +110,7 @@ func TestRotate_WithoutBoardsThatLeft(t *testing.T) {
 
 // TestRotate_JustAfterAVoterHasLeft starts a rotation while a standby is taking the voter's place.
 func TestRotate_JustAfterAVoterHasLeft(t *testing.T) {
-	r := rollout.New(t, 4, func(*fleet.Profile) {})
+	r := rollout.New(t, 4, nil)
 	leaver, stays := r.Followers[0], r.Followers[1]
 	r.Must(leaver, "agent", "leave", "--yes")
 	r.OrderSecret(stays, "rotate", "--yes")
