@@ -62,10 +62,11 @@ func busy(t *testing.T, key string, state rollout.State, kind rollout.Kind) (*cl
 func TestARepeatedCommandFollowsTheSignedRollout(t *testing.T) {
 	key := signingHome(t)
 	owner := signedtest.NewOwner(t)
-	clitest.MustWrite(t, "x.rollout", owner.Bundle(signedtest.Reboot(5)))
+	serial := newTestApp(t).Now().Unix() - 60
+	clitest.MustWrite(t, "x.rollout", owner.Bundle(signedtest.Reboot(serial)))
 	upgrade := control.SignedRollout{ID: "u", Kind: rollout.Package, Serial: 5, Version: "1.1"}
-	reboot := control.SignedRollout{ID: owner.Sign(signedtest.Reboot(5)).ID(), Kind: rollout.Reboot, Serial: 5}
-	passed := control.Following{Package: 5, Reboot: 5}
+	reboot := control.SignedRollout{ID: owner.Sign(signedtest.Reboot(serial)).ID(), Kind: rollout.Reboot, Serial: serial}
+	passed := control.Following{Package: 5, Reboot: serial}
 	failed := control.Following{Failures: map[string]string{upgrade.ID: "it failed on b1", reboot.ID: "it failed on b1"}}
 	for _, c := range []struct {
 		command string
@@ -83,6 +84,9 @@ func TestARepeatedCommandFollowsTheSignedRollout(t *testing.T) {
 		{"upgrade 1.1 --all", rollout.Running, reboot, passed, exit.Done, "already run version 1.1"},
 		{"reboot --all", rollout.Running, reboot, passed, exit.Done, "have rebooted"},
 		{"reboot --all", rollout.Running, reboot, failed, exit.Failed, "failed on b1"},
+		// A board that was off catches up on last week's reboot, which the others will not repeat.
+		{"reboot --all", rollout.Running, control.SignedRollout{ID: "old", Kind: rollout.Reboot, Serial: serial - 7*86400},
+			passed, exit.Refused, "b1 is busy"},
 		{"rollout start x.rollout", rollout.Running, reboot, failed, exit.Failed, "failed on b1"},
 	} {
 		a, f := busy(t, key, c.state, c.runs.Kind)

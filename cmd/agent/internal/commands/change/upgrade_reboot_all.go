@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"time"
 
 	"aead.dev/minisign"
 	"github.com/spf13/cobra"
@@ -40,12 +41,19 @@ func (o *allOptions) add(cmd *cobra.Command) {
 	}
 }
 
+// repeatedWithin is how long after its signing a running reboot counts as the one that the owner asks for. An older one
+// has probably ended long ago, and only a board that was off is catching up.
+const repeatedWithin = time.Hour
+
 func (g *Group) rebootAll(ctx context.Context, o allOptions) error {
 	view, err := g.fleetToChange(ctx, &o)
 	if err != nil {
 		return err
 	}
 	if running, found := view.Running(rollout.Reboot); found {
+		if g.Now().Sub(time.Unix(running.Serial, 0)) > repeatedWithin {
+			return view.RefuseInProgress()
+		}
 		return g.followRunning(ctx, o.start, running, view.Reports)
 	}
 	o.sign.reboot = true

@@ -67,8 +67,11 @@ func (v View) RefuseUpgradeInProgress() error {
 	if !v.mayChange(rollout.Package) {
 		return nil
 	}
-	return refuseInProgress(v.Progress)
+	return v.RefuseInProgress()
 }
+
+// RefuseInProgress fails if a rollout of any kind is running or has halted.
+func (v View) RefuseInProgress() error { return refuseInProgress(v.Progress) }
 
 // refuseInProgress fails if a rollout is running or has halted.
 func refuseInProgress(p control.Rollout) error {
