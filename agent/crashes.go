@@ -23,7 +23,7 @@ func (a *Agent) recordStart() {
 			"free space of the run directory")
 	}
 	previous := b.run.Previous
-	a.reports.events.Add(startedEvent(b.config.Version, previous))
+	a.reports.events.Add(startedEvent(b.config.Version, previous, a.reports.events.After(0)))
 	if previous.Crashed() {
 		b.log.Warn().Msg("the agent's previous run " + previous.Words() + ". No action is needed unless this repeats")
 	}
@@ -35,13 +35,13 @@ func (a *Agent) recordStart() {
 	}
 }
 
-func startedEvent(version string, previous crashes.Previous) control.Event {
+func startedEvent(version string, previous crashes.Previous, earlier []control.Event) control.Event {
 	e := control.Event{Kind: "agent", Name: "started", Text: "agent " + version + " started", Cause: string(previous.Ending)}
 	if words := previous.Words(); words != "" {
 		e.Text += ". The previous run " + words
 	}
-	if previous.Ending == crashes.Panic && previous.Crashes <= 1 { // a crash loop must not fill the log with stacks
-		e.Stack, e.Hint, e.Steps = previous.Stack(), problem.Bug.Remedy().String(), problem.Bug.Remedy().Steps()
+	if stack := previous.Stack(); stack != "" && !hasStack(earlier, stack) {
+		e.Stack, e.Hint, e.Steps = stack, problem.Bug.Remedy().String(), problem.Bug.Remedy().Steps()
 	}
 	return e
 }

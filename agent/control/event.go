@@ -43,7 +43,7 @@ type Event struct {
 	// LeaderID is the ID of the leader's board in an event of the kind leader. Older versions leave it out.
 	LeaderID string `json:"leader_id,omitempty"`
 	// Stack is set in a failure event with the name panic. It has one line for each stack frame of the etcd goroutine
-	// that panicked. In the event "started", it is the stack of the agent's own panic, unless that follows other crashes.
+	// that panicked. In the event "started", it is the stack of the agent's own panic, unless an earlier event has it.
 	Stack string `json:"stack,omitempty"`
 	// Steps are the steps of Hint, or of the remedy at the end of a warning's Text. Older versions leave them out.
 	Steps problem.Steps `json:"steps,omitzero"`

@@ -18,6 +18,8 @@ var (
 	memoryWords = regexp.MustCompile(`0x[0-9a-f]+`)
 	// urlPaths may hold a token, as that of alert.ping does.
 	urlPaths = regexp.MustCompile(`(://[^\s"/]+/)[^\s"]+`)
+	// parentNumber differs between two panics at the same place.
+	parentNumber = regexp.MustCompile(` in goroutine \d+`)
 )
 
 // redact removes what may be secret from the output of a crash, and bounds it.
@@ -39,5 +41,5 @@ func (p Previous) Stack() string {
 	}
 	_, frames, _ := strings.Cut(p.Output, "]:\n")
 	frames, _, _ = strings.Cut(frames, "\n\n")
-	return strings.TrimSpace(wholeLines(frames+"\n", maxStack))
+	return strings.TrimSpace(wholeLines(parentNumber.ReplaceAllString(frames, "")+"\n", maxStack))
 }
