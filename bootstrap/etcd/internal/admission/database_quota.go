@@ -6,6 +6,8 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"muster/bootstrap"
 )
 
 // holdPoll is how often a write that waits for a compaction asks again. etcd signals no end of one.
@@ -21,7 +23,7 @@ func (g *Gate) hold(ctx context.Context, c client, d *requestCost, ask func() (w
 	if d.bytes >= mediumWrite {
 		leave, err := g.writes.enter(c, d)
 		if err != nil {
-			return err
+			return g.refuse(bootstrap.LimitCalls, err)
 		}
 		defer leave()
 	}

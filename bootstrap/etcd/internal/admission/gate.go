@@ -3,6 +3,7 @@ package admission
 import (
 	"cmp"
 	"context"
+	"errors"
 	"sync/atomic"
 	"time"
 
@@ -161,6 +162,9 @@ func (g *Gate) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, 
 		return g.withQuota(next(ctx, request))
 	}
 	done, err := g.writes.await(ctx, c, &d)
+	if errors.Is(err, rpctypes.ErrGRPCRequestTooManyRequests) {
+		g.CountRefusal(bootstrap.LimitCalls)
+	}
 	if err != nil {
 		return nil, err
 	}
