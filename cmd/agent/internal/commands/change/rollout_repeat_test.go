@@ -98,6 +98,28 @@ func TestARepeatedCommandFollowsTheSignedRollout(t *testing.T) {
 	}
 }
 
+// The boards still know the signed upgrade to 1.1, which ended long ago, while one of them installs another version.
+func TestUpgradeAllDoesNotFollowAnUpgradeThatHasEnded(t *testing.T) {
+	key := signingHome(t)
+	for _, c := range []struct {
+		name     string
+		partial  bool
+		followed int64
+		code     int
+	}{
+		{"one board installs another version", true, 5, exit.Refused},
+		{"the last board is checked", false, 5, exit.Done},
+		{"no board shows the version yet", true, 0, exit.Done},
+	} {
+		a, f := busy(t, key, rollout.Running, rollout.Package)
+		f.during.Partial, f.before.Following.Package = c.partial, c.followed
+		f.before.Following.Newest = []control.SignedRollout{{ID: "u", Kind: rollout.Package, Serial: 5, Version: "1.1"}}
+		if code, out, errs := a.Do(t, "upgrade", "1.1", "--all", "--yes"); code != c.code {
+			t.Errorf("%s: exit %d: %s%s", c.name, code, out, errs)
+		}
+	}
+}
+
 func TestARepeatedCommandFollowsTheSettingsRollout(t *testing.T) {
 	key := signingHome(t)
 	p, err := profiles.ParseSettings("p.yaml", []byte("cluster: lab\netcd: {quota: 4GiB}\n"))

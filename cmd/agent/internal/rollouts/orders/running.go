@@ -2,6 +2,7 @@ package orders
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"muster/agent/control"
@@ -59,7 +60,15 @@ func (v View) Running(kind rollout.Kind) (newest control.SignedRollout, found bo
 			}
 		}
 	}
-	return newest, found
+	return newest, found && !(v.Progress.Partial && v.allFollowed(newest))
+}
+
+// allFollowed reports whether no online board has yet to begin a signed rollout. A change of only some boards is then
+// another one, such as an upgrade on a board's console.
+func (v View) allFollowed(o control.SignedRollout) bool {
+	return !slices.ContainsFunc(v.Reports.Boards, func(r control.Report) bool {
+		return r.Following != nil && followedSerial(r.Following, o.Kind) < o.Serial
+	})
 }
 
 // RefuseUpgradeInProgress fails while a board's version may still be rolled back by its health check.
