@@ -120,8 +120,10 @@ func (s State) nameByID(board string) string {
 	if p := peerByID(s.Peers, board); p != nil && p.Name != "" {
 		return p.Name
 	}
-	if f, ok := s.Plan.Founder(board); ok {
-		return f.Name
+	if s.Plan != nil {
+		if f, ok := s.Plan.Founder(board); ok {
+			return f.Name
+		}
 	}
 	if board == s.Self.ID {
 		return cmp.Or(s.Self.Name, board)

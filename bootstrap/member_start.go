@@ -89,9 +89,8 @@ func awaitMemberList(s State, row Row) (Action, bool) {
 		return wait, true
 	case s.Cluster.known(s.Now), others == 0 && len(storedMembers(s)) > 0:
 		return Action{}, false
-	case others == here && others > 0 && len(runningVoters(s)) <= voterCount(storedMembers(s))/2:
-		// No quorum can answer until the boards that have just returned start. The survivors' gossip may still say that
-		// they are healthy.
+	case others == here && quorumAwaitsStarts(s):
+		// The survivors' gossip may still say that they are healthy.
 		return Action{}, false
 	case healthySeen(s):
 		wait.Why = "asking the cluster whether this board is still a member"
@@ -101,4 +100,18 @@ func awaitMemberList(s State, row Row) (Action, bool) {
 	}
 	wait.Why = "this board has existing data, and is looking for the other members before it starts etcd"
 	return wait, waited < discoveryWait
+}
+
+// quorumAwaitsStarts reports whether several voters have returned together, and no quorum can answer until one of them
+// starts.
+func quorumAwaitsStarts(s State) bool {
+	members := storedMembers(s)
+	stopped := 0
+	for _, m := range members {
+		if p := memberPeer(s, m.ID); !m.Learner && p != nil && p.Alive && !p.runs() {
+			stopped++
+		}
+	}
+	voters := voterCount(members)
+	return stopped > 0 && 2*(stopped+1) >= voters && 2*len(runningVoters(s)) <= voters
 }

@@ -12,6 +12,7 @@ func TestStartAsksOnlyAQuorumThatCanExist(t *testing.T) {
 	}{
 		{"both others run", func(*State) {}, Wait},
 		{"one of them has returned with this board", func(s *State) { stop(s.peer("b")) }, Start},
+		{"one of them has not noticed its promotion yet", func(s *State) { s.peer("b").Role = "learner" }, Wait},
 		{"one of them is not in sight yet", func(s *State) { s.forget("b") }, Wait},
 		{"a voter runs that this board has never heard of", func(s *State) {
 			stop(s.peer("b"))

@@ -88,10 +88,35 @@ func (j *Judge) restart() {
 		works = works || p.Alive && p.Healthy && p.Cluster == d.Cluster
 	}
 	alone := len(d.Members) == 1 && d.Members[0].ID == d.Member
-	j.rule(!works || !ask || alone, "while the quorum works it is asked before a member starts")
+	j.rule(!works || j.quorumIsStopped() || !ask || alone, "while the quorum works it is asked before a member starts")
 	unasked := s.Etcd.Fault == bootstrap.FaultRemoved && !(j.fresh() && s.Cluster.AsOf.After(s.Etcd.Ended))
 	j.rule(!unasked || s.Now.Sub(s.Etcd.Ended) >= time.Minute,
 		"a member that says that it was removed is not started before the quorum was asked")
+}
+
+// quorumIsStopped reports whether the boards' own words refute a member's claim to be healthy: this board and others
+// are on without running their voters, and too few voters remain.
+func (j *Judge) quorumIsStopped() bool {
+	s := &j.s
+	voters, stopped, running := 0, 1, 0
+	for _, m := range s.Disk.Members {
+		if !m.Learner {
+			voters++
+		}
+	}
+	if len(s.Disk.Members) == 0 && s.Plan != nil {
+		voters = len(s.Plan.Founders)
+	}
+	for _, p := range s.Peers {
+		switch {
+		case !p.Alive || p.Cluster != s.Disk.Cluster || p.Member == "" || p.Role == "learner":
+		case p.Role == "voter":
+			running++
+		default:
+			stopped++
+		}
+	}
+	return stopped > 1 && 2*stopped >= voters && 2*running <= voters
 }
 
 // leftover reports whether the files here are of a first start of this very board
