@@ -144,3 +144,26 @@ func TestRunningMemberUsesNoLargerCopy(t *testing.T) {
 		})
 	}
 }
+
+// A restart needs a voter to spare, so without one, writes would stay blocked even after the owner has deleted keys.
+func TestBlockedWritesOutweighThePageSize(t *testing.T) {
+	member := fromAnotherBoard(t, awkwardValue, true)
+	spawnAll(t, []Config{member})
+	client, before := dial(t, member), usedSize(t, member)
+	if err := client.Fence(soon(t)); err != nil { // it raises NOSPACE
+		t.Fatal(err)
+	}
+	if err := client.Defragment(soon(t), member.ClientURL); err == nil {
+		t.Fatal("the data was enlarged, although it fills most of the file")
+	}
+	deleted, err := client.c.Delete(soon(t), "key/1", clientv3.WithRange("key/7"))
+	if err == nil {
+		_, err = client.c.Compact(soon(t), deleted.Header.Revision, clientv3.WithCompactPhysical())
+	}
+	if err = errors.Join(err, client.Defragment(soon(t), member.ClientURL)); err != nil {
+		t.Fatal(err)
+	}
+	if after := usedSize(t, member); after > before/2 {
+		t.Errorf("the file has gone from %d to %d bytes", before, after)
+	}
+}

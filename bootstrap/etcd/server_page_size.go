@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"sync/atomic"
 
@@ -90,12 +91,17 @@ func (g *pageSizeGuard) admit(s *etcdserver.EtcdServer) (proceed bool, err error
 		return false, fmt.Errorf("cannot estimate the size of the defragmented database: %w", err)
 	case changed <= kept+kept/20 && changed < file.Size():
 		return true, nil
+	case changed <= file.Size()/2 && slices.ContainsFunc(s.Alarms(), isNoSpace):
+		// The copy ends the outage now. A restart would have to wait while no voter can be spared.
+		return true, nil
 	case file.Size()-file.SizeInUse() < max(file.Size()/50, minReclaimedPages*size):
 		return false, nil
 	}
 	g.refused.Store(true)
 	return false, errDefragmentAtStart
 }
+
+func isNoSpace(a *pb.AlarmMember) bool { return a.GetAlarm() == pb.AlarmType_NOSPACE }
 
 // minReclaimedPages is more than the free pages that a member's start and a few commits leave in a defragmented file.
 const minReclaimedPages = 32
