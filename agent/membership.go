@@ -178,8 +178,15 @@ func addLearner(ctx context.Context, c *etcd.Client, t monitor.Target, list etcd
 	return err
 }
 
-func promote(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.MemberList, out *outcome) error {
-	return c.Promote(ctx, out.action.Target)
+// promote asks the leader too. A follower would forward the request without the caller's certificate, so access control
+// would refuse it until it times out (etcd v3.7.5 server/etcdserver/cluster_util.go, promoteMemberHTTP).
+func promote(ctx context.Context, c *etcd.Client, t monitor.Target, list etcd.MemberList, out *outcome) error {
+	leader, err := dialLeader(ctx, c, t, list)
+	if err != nil {
+		return fmt.Errorf("cannot promote member %s: %w", out.action.Target, err)
+	}
+	defer leader.Close()
+	return leader.Promote(ctx, out.action.Target)
 }
 
 func removeAtLeader(ctx context.Context, c *etcd.Client, t monitor.Target, list etcd.MemberList, out *outcome) error {

@@ -83,7 +83,7 @@ func (c *Client) AddLearner(ctx context.Context, peerURL string) (id string, err
 
 // Promote makes a learner a voter. The answer is quicker and clearer from the
 // leader: a follower asks it again and again until the time is over, unless the
-// leader says that the learner is not in sync or not one.
+// leader says that the learner is not in sync or not one. With access control, only the leader succeeds.
 func (c *Client) Promote(ctx context.Context, id string) error {
 	return c.change(ctx, "promote", id, func(ctx context.Context, n uint64) error {
 		_, err := c.c.MemberPromote(ctx, n)

@@ -32,6 +32,9 @@ func TestSeatAdd_OneGrowsToThree(t *testing.T) {
 	f.MustHaveBeen("seat/add", c.Leader)
 	f.MustHaveBeen("seat/promote", c.Leader)
 	f.MustHaveBeen("join/seated", c.Standbys[0])
+	if strings.Contains(c.Leader.Log(), "user name is empty") {
+		t.Error("a follower has forwarded a promotion, which access control refuses")
+	}
 	f.MustNeverHaveHeld(f.Boards()...)
 	f.SameData(c.Leader)
 }
