@@ -23,6 +23,8 @@ const (
 	heavyTraffic = 128 << 10
 	// recountEvery is how often many connections are counted.
 	recountEvery = 5 * time.Second
+	// leastOvershoot is more than ordinary requests allocate between two collections. With little memory, a tenth is not.
+	leastOvershoot = 32 << 20
 )
 
 // Shedder closes connections to the client port. It is the only bound for the memory that no interceptor sees: the
@@ -71,13 +73,15 @@ func (s *Shedder) maybeCrowded() bool {
 // Watch sheds between garbage collections, until ctx ends. On a busy board a collection takes seconds, and Go lets the
 // heap grow past its soft limit meanwhile.
 func (s *Shedder) Watch(ctx context.Context) {
-	tick := time.NewTicker(memoryEvery)
-	defer tick.Stop()
 	for {
+		pause := memoryEvery
+		if footprint() < s.memory/2 {
+			pause = time.Second // an idle board pays for being woken
+		}
 		select {
 		case <-ctx.Done():
 			return
-		case <-tick.C:
+		case <-time.After(pause):
 		}
 		if s.nearlyFull() {
 			s.Shed()
@@ -85,16 +89,21 @@ func (s *Shedder) Watch(ctx context.Context) {
 	}
 }
 
-// nearlyFull reports whether the process is well beyond its soft limit of 70 % of the memory. Unlike the live heap, this
-// counts what has arrived since the last collection, and the gaps between objects, which can take a fifth of the memory.
+// nearlyFull reports whether the process is well beyond its soft limit of 70 % of the memory.
 func (s *Shedder) nearlyFull() bool {
+	return s.memory > 0 && footprint() > s.memory*7/10+max(s.memory/10, leastOvershoot)
+}
+
+// footprint returns the memory that Go uses. Unlike the live heap, this counts what has arrived since the last collection,
+// and the gaps between objects, which can take a fifth of the memory.
+func footprint() int64 {
 	m := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"},
 		{Name: "/memory/classes/heap/free:bytes"}}
 	metrics.Read(m)
-	return s.memory > 0 && int64(m[0].Value.Uint64()-m[1].Value.Uint64()-m[2].Value.Uint64()) > s.memory*4/5
+	return int64(m[0].Value.Uint64() - m[1].Value.Uint64() - m[2].Value.Uint64())
 }
 
-// Shed runs after each garbage collection, because only those show the live heap.
+// Shed also runs after each garbage collection, because only those show the live heap.
 func (s *Shedder) Shed() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
