@@ -234,6 +234,7 @@ func TestSurvives(t *testing.T) {
 			awaitRestart(t, b, before)
 		}
 		awaitPlaces(t, "after 25 kills", 1, b)
+		await(t, "the crashes are reported", []*Board{b}, outside.Reports("agent/crashes"), outside.HealthIs("broken"))
 		must(t, b, "agent", "etcdctl", "put", "after", "kills")
 		client.mustNotBeRefused()
 	})
