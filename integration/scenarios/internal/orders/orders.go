@@ -2,12 +2,12 @@
 package orders
 
 import (
-	"context"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
@@ -57,18 +57,18 @@ func (h *Halfway) Count() int {
 	return int(r.Count)
 }
 
-// Interrupt gives an order, calls lose once the order has changed a tenth of the keys, and returns the order's ID from
+// Interrupt gives an order, calls lose once the order has changed a quarter of the keys, and returns the order's ID from
 // the warning that all boards then show.
 func (h *Halfway) Interrupt(lose func(*boards.Process), args ...string) string {
 	h.T.Helper()
 	before := h.Count()
 	h.Caller.LimitLink(8 * h.Keys * h.KeySize / 3) // all keys in three seconds
 	p := h.Caller.Start(args...)
-	h.Eventually("the order is under way", func(context.Context) error {
-		if changed := h.Count() - before; max(changed, -changed) < h.Keys/10 {
-			return fmt.Errorf("%d keys have changed", changed)
-		}
-		return nil
+	// The pauses of Eventually grow to seconds, in which an order could finish.
+	// A quarter is more than the transactions that a restore overlaps, so the first one is complete.
+	h.Poll(20*time.Millisecond, func() bool {
+		changed := h.Count() - before
+		return max(changed, -changed) >= h.Keys/4
 	})
 	lose(p)
 	<-p.Done()
