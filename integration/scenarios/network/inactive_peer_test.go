@@ -82,9 +82,9 @@ func flagInactive(f *fleet.Fleet, leader, follower *boards.Board) {
 		leader.FilterOutput(requests+"drop", to+" tcp sport 2380 reject with tcp reset")
 		time.Sleep(time.Second) // the length of the fault
 		leader.FilterOutput(requests + "drop")
-		time.Sleep(3 * time.Second)
+		time.Sleep(3 * time.Second) // the streams return while the requests still hang
 		leader.FilterOutput(requests + "reject with tcp reset")
-		time.Sleep(4 * time.Second)
+		time.Sleep(4 * time.Second) // the queued requests fail
 		leader.FilterOutput()
 		return staysFlagged(f, leader, follower)
 	})
