@@ -38,7 +38,7 @@ func TestOrderRefusal_Snapshot(t *testing.T) {
 		s := emptied()
 		s.From = named.Name
 		tt.edit(&s)
-		if got := OrderRefusal(s, OrderRecover, tt.kept); tt.want == "" && got != "" || !strings.Contains(got, tt.want) {
+		if got := OrderProblem(s, OrderRecover, tt.kept).Text(); tt.want == "" && got != "" || !strings.Contains(got, tt.want) {
 			t.Errorf("%s: refused with %q, want %q", tt.name, got, tt.want)
 		}
 	}
@@ -128,7 +128,7 @@ func TestYieldRefusal(t *testing.T) {
 		{"an empty founder beside another plan", func() State { s := empty(); s.Row = TwoClusters; return s }(), ""},
 		{"set aside half way", func() State { s := empty(); s.Disk.Intent.Do = IntentSetAside; return s }(), ""},
 	} {
-		if got := YieldRefusal(tt.state); tt.want == "" && got != "" || !strings.Contains(got, tt.want) {
+		if got := yieldProblem(tt.state).Text(); tt.want == "" && got != "" || !strings.Contains(got, tt.want) {
 			t.Errorf("%s: refused with %q, want %q", tt.name, got, tt.want)
 		}
 	}

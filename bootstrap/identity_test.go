@@ -180,7 +180,7 @@ func TestOverloadedBoardRefusesOrdersThatRestOnWhoIsOn(t *testing.T) {
 		var s State
 		s.Now = time.Unix(1e9, 0)
 		s.Backlog, s.Here = c.backlog, s.Now.Add(-c.here)
-		if why := BacklogRefusal(s); (why != "") != c.refused {
+		if why := BacklogProblem(s).Text(); (why != "") != c.refused {
 			t.Errorf("%+v: %q", c, why)
 		}
 	}

@@ -144,8 +144,8 @@ func TestSuccessor_TheOwnerDecides(t *testing.T) {
 		if s.Row = a.Row; a.Do != Hold || a.Row != TwoClusters || !strings.Contains(a.Hint, "power on the voters") {
 			t.Errorf("%+v", a)
 		}
-		if s.Order = OrderYield; YieldRefusal(s) != "" || Decide(s).Do != want {
-			t.Errorf("after the order: %q, %+v", YieldRefusal(s), Decide(s))
+		if s.Order = OrderYield; yieldProblem(s).Text() != "" || Decide(s).Do != want {
+			t.Errorf("after the order: %q, %+v", yieldProblem(s).Text(), Decide(s))
 		}
 	}
 	meets(trialPlan())(&alone)
@@ -171,8 +171,8 @@ func TestSuccessor_TheWayBack(t *testing.T) {
 	if s.Row = a.Row; a.Do != Hold || a.Row != TwoClusters || !strings.Contains(a.Hint, "agent yield") {
 		t.Errorf("%+v", a)
 	}
-	if s.Order = OrderYield; YieldRefusal(s) != "" || Decide(s).Plan != s.Founding.Rival {
-		t.Errorf("after the order: %q, %+v", YieldRefusal(s), Decide(s))
+	if s.Order = OrderYield; yieldProblem(s).Text() != "" || Decide(s).Plan != s.Founding.Rival {
+		t.Errorf("after the order: %q, %+v", yieldProblem(s).Text(), Decide(s))
 	}
 }
 

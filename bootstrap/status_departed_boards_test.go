@@ -275,7 +275,7 @@ func TestForgetRefusal(t *testing.T) {
 	} {
 		s := departureScene(Peer{Life: "lx"})
 		c.edit(&s)
-		got := ForgetRefusal(s, Departure{Board: c.board}, s.Now.Add(-time.Second))
+		got := ForgetProblem(s, Departure{Board: c.board}, s.Now.Add(-time.Second)).Text()
 		if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}

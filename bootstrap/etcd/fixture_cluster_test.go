@@ -134,7 +134,7 @@ func ended(t *testing.T, ch *Child) Exit {
 // kill is a power cut for one child.
 func kill(t *testing.T, ch *Child) {
 	t.Helper()
-	if err := syscall.Kill(ch.PID(), syscall.SIGKILL); err != nil {
+	if err := syscall.Kill(ch.cmd.Process.Pid, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
 	if e := ended(t, ch); e.Kind != ExitKilled {

@@ -60,7 +60,7 @@ func asAgent(locks []string) int {
 	}
 	for e := range ch.Events() {
 		if e.Kind == EventReady {
-			fmt.Println(ch.PID())
+			fmt.Println(ch.cmd.Process.Pid)
 		}
 	}
 	return 0

@@ -94,7 +94,7 @@ func TestChildTellsWhatItHasWritten(t *testing.T) {
 		c.WritesEvery = 100 * time.Millisecond
 		ch := spawn(t, c)
 		next(t, ch, EventStarted)
-		started := kernelCounts(t, ch.PID())
+		started := kernelCounts(t, ch.cmd.Process.Pid)
 		next(t, ch, EventReady)
 		if started == 0 {
 			t.Fatal("a start writes nothing")
@@ -106,7 +106,7 @@ func TestChildTellsWhatItHasWritten(t *testing.T) {
 		eventually(t, "it tells of what a client wrote", func() bool {
 			return next(t, ch, EventDisk).Written >= started+size
 		})
-		last, before := kernelCounts(t, ch.PID()), Written()
+		last, before := kernelCounts(t, ch.cmd.Process.Pid), Written()
 		end(ch)
 		ended(t, ch)
 		got := Written() - before

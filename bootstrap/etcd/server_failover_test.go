@@ -82,11 +82,11 @@ func silenceTheLeader(t *testing.T, memory int64) {
 		t.Fatal(err)
 	}
 
-	if err := syscall.Kill(children[leader].PID(), syscall.SIGSTOP); err != nil {
+	if err := syscall.Kill(children[leader].cmd.Process.Pid, syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
 	defer kill(t, children[leader])
-	eventually(t, "the leader is frozen", func() bool { return frozen(children[leader].PID()) })
+	eventually(t, "the leader is frozen", func() bool { return frozen(children[leader].cmd.Process.Pid) })
 	var calls sync.WaitGroup
 	var queued atomic.Int64
 	for i, c := range survivors {
@@ -149,11 +149,11 @@ func TestLeadersOwnWritesOutlastAHandOver(t *testing.T) {
 		t.Fatal(err)
 	}
 	// The hand-over to a frozen member lasts until raft gives it up, after an election timeout.
-	if err := syscall.Kill(children[successor].PID(), syscall.SIGSTOP); err != nil {
+	if err := syscall.Kill(children[successor].cmd.Process.Pid, syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
 	defer kill(t, children[successor])
-	eventually(t, "the successor is frozen", func() bool { return frozen(children[successor].PID()) })
+	eventually(t, "the successor is frozen", func() bool { return frozen(children[successor].cmd.Process.Pid) })
 	c := dial(t, cs[leader])
 	moved := make(chan error, 1)
 	go func() { moved <- c.MoveLeader(ctx, cs[leader].ClientURL, to.MemberID) }()

@@ -232,9 +232,9 @@ func TestLoginDuringAFailover(t *testing.T) {
 		return leader >= 0
 	})
 	ctx := g.with(g.logIn(leader, "secret"))
-	g.must(syscall.Kill(g.children[leader].PID(), syscall.SIGSTOP))
+	g.must(syscall.Kill(g.children[leader].cmd.Process.Pid, syscall.SIGSTOP))
 	defer kill(t, g.children[leader])
-	eventually(t, "the leader is frozen", func() bool { return frozen(g.children[leader].PID()) })
+	eventually(t, "the leader is frozen", func() bool { return frozen(g.children[leader].cmd.Process.Pid) })
 	moved := make(chan error, 1)
 	go func() { moved <- g.get(ctx, (leader+1)%3, "app/a") }()
 	g.logIn((leader+2)%3, "secret")

@@ -97,7 +97,7 @@ func (o *owner) do(d ownerAction, speaker *board, meant []*board) (changed bool)
 // order gives an order to the boards that it suits, and reports whether one has accepted it.
 func (o *owner) order(what bootstrap.Order, meant []*board, suits func(*board) bool) (accepted bool) {
 	for _, b := range meant {
-		if b.answers() && suits(b) && bootstrap.OrderRefusal(b.agent.state, what, nil) == "" {
+		if b.answers() && suits(b) && bootstrap.OrderProblem(b.agent.state, what, nil).Text() == "" {
 			b.agent.orders(what)
 			b.agent.wake(0)
 			accepted = true
