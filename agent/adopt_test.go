@@ -11,10 +11,10 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/statedir"
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/bootstrap/founding"
 	"muster/discovery"
+	"muster/internal/wholefile"
 )
 
 // TestNextStartTakesGivenData: killed between any two steps, the next start takes over a member that was set up

@@ -13,10 +13,10 @@ import (
 
 	"muster/agent/hardware"
 	"muster/agent/statedir"
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/bootstrap/founding"
+	"muster/internal/wholefile"
 )
 
 // loss is one way to give data up.
@@ -101,7 +101,7 @@ func mustBeArchived(t *testing.T, dir *statedir.Dir, l loss, plan *founding.Plan
 	maps.DeleteFunc(archive, func(path, _ string) bool {
 		return !strings.HasPrefix(path, "archive/") && !strings.HasPrefix(path, "etcd/")
 	})
-	reason, err := wholefile.Seal(in.Reason)
+	reason, err := wholefile.Reseal(t.TempDir()+"/reason.json", in.Reason)
 	if err != nil {
 		t.Fatal(err)
 	}

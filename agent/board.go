@@ -12,9 +12,9 @@ import (
 	"muster/agent/hardware"
 	"muster/agent/internal/crashes"
 	"muster/agent/statedir"
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
+	"muster/internal/wholefile"
 	"muster/profiles"
 	"muster/systemd"
 )

@@ -14,8 +14,8 @@ import (
 	"muster/agent/hardware"
 	"muster/agent/internal/supervisor"
 	"muster/agent/statedir"
-	"muster/agent/wholefile"
 	"muster/bootstrap"
+	"muster/internal/wholefile"
 )
 
 func TestWhichIntentALogEnds(t *testing.T) {

@@ -20,10 +20,10 @@ import (
 	"muster/agent/internal/peer"
 	"muster/agent/snapshots"
 	"muster/agent/statedir"
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/bootstrap/founding"
 	"muster/discovery"
+	"muster/internal/wholefile"
 )
 
 // TestFoundingIsFinishedByTheNextStart ends an agent before each write of a founding, by letting that write fail. The

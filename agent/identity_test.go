@@ -13,9 +13,9 @@ import (
 	"muster/agent/internal/api"
 	"muster/agent/internal/peer"
 	"muster/agent/statedir"
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/internal/problem"
+	"muster/internal/wholefile"
 )
 
 func trait(kind, value string, weight hardware.Weight) hardware.Fingerprint {

@@ -15,9 +15,9 @@ import (
 	"muster/agent/internal/peer"
 	"muster/agent/placing"
 	"muster/agent/statedir"
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/internal/problem"
+	"muster/internal/wholefile"
 )
 
 // refused checks that an order was refused, and why.

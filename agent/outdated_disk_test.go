@@ -13,9 +13,9 @@ import (
 
 	"muster/agent/internal/monitor"
 	"muster/agent/internal/supervisor"
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/discovery"
+	"muster/internal/wholefile"
 )
 
 func answerOf(t *testing.T, from string, o ...bootstrap.Bearer) discovery.Message {

@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"muster/agent/placing"
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/internal/problem"
 	"muster/internal/quote"
+	"muster/internal/wholefile"
 	"muster/profiles"
 )
 

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"muster/agent/statedir"
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
+	"muster/internal/wholefile"
 )
 
 // TestAnOrderToRecoverIsCalledOff: until the new data takes the place of the old one, nothing is lost by going back.

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"muster/agent/internal/monitor"
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
+	"muster/internal/wholefile"
 )
 
 // restart tracks the agent's pending restart or shutdown.

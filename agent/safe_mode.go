@@ -4,9 +4,9 @@ import (
 	"errors"
 	"time"
 
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/internal/problem"
+	"muster/internal/wholefile"
 )
 
 // answerGrace lets the answer to an order reach its client before the agent closes the socket.

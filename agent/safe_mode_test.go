@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
-	"muster/agent/wholefile"
+	"muster/internal/wholefile"
 )
 
 // TestDamagedBoardFileIsTold: the agent stays up, reports the damage, and restarts once the file is repaired.

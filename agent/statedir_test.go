@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"muster/agent/statedir"
-	"muster/agent/wholefile"
+	"muster/internal/wholefile"
 )
 
 // The following helpers read and write a state directory directly, bypassing package statedir.

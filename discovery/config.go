@@ -5,11 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"os"
 	"time"
 
 	"github.com/hashicorp/memberlist"
 	"github.com/rs/zerolog"
+
+	"muster/internal/wholefile"
 )
 
 // Seed is a host name or address where other boards may be found.
@@ -17,11 +18,6 @@ type Seed struct {
 	Host string
 	Port int // 0: the gossip port of Config
 }
-
-// Write replaces a file as a whole: after a power cut either the old or the
-// new content is there. The caller brings it, since one such function serves
-// all of the state directory.
-type Write func(path string, data []byte, mode os.FileMode) error
 
 // Config says how to gossip.
 type Config struct {
@@ -31,9 +27,9 @@ type Config struct {
 	Address   netip.Addr // bound and advertised
 	Port      int        // UDP and TCP, 1 to 65535
 	Seeds     []Seed
-	KnownFile string // known peers, for a cold start without seeds; "" none
-	Write     Write  // replaces KnownFile; needed with it
-	Expected  int    // keep joining until that many boards, this one included, are seen alive
+	KnownFile string              // known peers, for a cold start without seeds; "" none
+	Write     wholefile.WriteFunc // replaces KnownFile; needed with it
+	Expected  int                 // keep joining until that many boards, this one included, are seen alive
 	MDNS      bool
 	Visit     Visit // takes TLS connections to the gossip port; nil: they are refused
 	Log       zerolog.Logger

@@ -14,7 +14,7 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"muster/internal/format"
+	"muster/internal/wholefile"
 )
 
 const (
@@ -39,7 +39,7 @@ type knownFile struct {
 // known remembers where boards were seen, over restarts.
 type known struct {
 	path    string
-	replace Write
+	replace wholefile.WriteFunc
 	log     zerolog.Logger
 	changed chan struct{}
 
@@ -50,7 +50,7 @@ type known struct {
 
 // openKnown reads the file. One that cannot be read or understood costs a warning
 // and nothing else; unless a newer version wrote it, it is replaced when there is something to write.
-func openKnown(path string, write Write, log zerolog.Logger) *known {
+func openKnown(path string, write wholefile.WriteFunc, log zerolog.Logger) *known {
 	k := &known{
 		path: path, replace: write, log: log, changed: make(chan struct{}, 1),
 		peers: make(map[string]netip.AddrPort),
@@ -92,7 +92,7 @@ func readKnown(path string) (map[string]netip.AddrPort, error) {
 		return nil, err
 	}
 	var f knownFile
-	if err := format.Unseal(b, &f); err != nil {
+	if err := wholefile.Unseal(b, &f); err != nil {
 		return nil, fmt.Errorf("cannot read known peers %s: %w", path, err)
 	}
 	if f.Version != knownVersion {
@@ -187,7 +187,7 @@ func (k *known) writeKnown(peers map[string]netip.AddrPort) error {
 		f.Peers = append(f.Peers, knownPeer{Board: board, Address: peers[board]})
 	}
 	old, _ := readKnownFile(k.path) // an unreadable file is replaced: gossip tells the addresses again
-	b, err := format.Seal(f, old)
+	b, err := wholefile.Seal(f, old)
 	if err != nil {
 		return fmt.Errorf("cannot write known peers %s: %w", k.path, err)
 	}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"muster/internal/durable"
+	"muster/internal/wholefile"
 )
 
 // Files are the paths of a board's certificates and their keys, of the authority's
@@ -38,16 +39,11 @@ func FilesIn(dir string) Files {
 	}
 }
 
-// Write replaces a file as a whole: after a power cut either the old or the
-// new content is there. The caller brings it, since one such function serves
-// all of the state directory.
-type Write func(path string, data []byte, mode os.FileMode) error
-
 // Certify makes sure that dir holds all that a board needs, and writes only what is
 // missing, damaged, readable by others or not what the requests ask for. It reads no
 // clock. dir is made if need be and gets mode 0700, files get 0600. etcd reads all
 // files but the authority's at each handshake, so that they work without a restart.
-func (a *Authority) Certify(dir string, node, client Request, write Write) (Files, error) {
+func (a *Authority) Certify(dir string, node, client Request, write wholefile.WriteFunc) (Files, error) {
 	files := FilesIn(dir)
 	// Not each time: a change of mode is a write, also to the mode that it had.
 	if info, err := os.Stat(dir); err != nil || info.Mode() != os.ModeDir|0o700 {
@@ -97,7 +93,7 @@ func (f Files) Validity() (from, until time.Time, err error) {
 
 // KeepPair issues a certificate unless there is one for the request, and its key has that mode. New addresses or names
 // keep the key, so that one write replaces the pair, and etcd never reads halves that do not match.
-func (a *Authority) KeepPair(cert, key string, req Request, mode os.FileMode, write Write) error {
+func (a *Authority) KeepPair(cert, key string, req Request, mode os.FileMode, write wholefile.WriteFunc) error {
 	kept, current := a.inspect(cert, key, req, mode)
 	if current {
 		return nil
@@ -119,7 +115,7 @@ func (a *Authority) KeepPair(cert, key string, req Request, mode os.FileMode, wr
 
 // replacePair replaces the key only once the new certificate is on the disk, so that the old pair still works if a
 // write fails. A power cut before the rename leaves a key without its certificate, and the board then issues again.
-func replacePair(cert, key string, pair Pair, mode os.FileMode, write Write) error {
+func replacePair(cert, key string, pair Pair, mode os.FileMode, write wholefile.WriteFunc) error {
 	next := cert + ".new"
 	if err := write(next, pair.Cert, mode); err != nil {
 		return err
@@ -155,7 +151,7 @@ func (a *Authority) inspect(cert, key string, req Request, mode os.FileMode) (ke
 // configured with it refuses every connection while it cannot read it (v3.7.5
 // client/pkg/transport/listener_tls.go, checkCRL), and it cannot be configured later
 // without a restart.
-func (a *Authority) keepRevoked(path string, write Write) error {
+func (a *Authority) keepRevoked(path string, write wholefile.WriteFunc) error {
 	if list, err := os.ReadFile(path); err == nil {
 		if _, err := x509.ParseRevocationList(list); err == nil {
 			return nil
@@ -165,7 +161,7 @@ func (a *Authority) keepRevoked(path string, write Write) error {
 }
 
 // Revoke adds serial numbers to a list of revoked certificates. It writes nothing if all are on it.
-func (a *Authority) Revoke(path string, serials []*big.Int, write Write) error {
+func (a *Authority) Revoke(path string, serials []*big.Int) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		return fmt.Errorf("cannot read the certificate revocation list: %w", err)
@@ -183,10 +179,11 @@ func (a *Authority) Revoke(path string, serials []*big.Int, write Write) error {
 	if len(all) == len(list.RevokedCertificateEntries) {
 		return nil
 	}
-	return a.writeRevoked(path, int64(len(all))+1, all, write)
+	return a.writeRevoked(path, int64(len(all))+1, all, wholefile.Write)
 }
 
-func (a *Authority) writeRevoked(path string, number int64, all []x509.RevocationListEntry, write Write) error {
+func (a *Authority) writeRevoked(path string, number int64, all []x509.RevocationListEntry,
+	write wholefile.WriteFunc) error {
 	list, err := x509.CreateRevocationList(nil, &x509.RevocationList{Number: big.NewInt(number),
 		ThisUpdate: notBefore(), NextUpdate: notAfter(), RevokedCertificateEntries: all}, a.cert, a.key)
 	if err != nil {

@@ -10,10 +10,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"muster/agent/wholefile"
 	"muster/bootstrap/etcd"
 	"muster/internal/durable"
 	"muster/internal/linux"
+	"muster/internal/wholefile"
 )
 
 // The fence is a text file in the place of the directory "member". Every etcd fails to start on it, whoever starts it.

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"muster/agent/statedir"
-	"muster/agent/wholefile"
 	"muster/bootstrap/etcd"
 	"muster/internal/durable"
+	"muster/internal/wholefile"
 	"muster/systemd"
 )
 

@@ -11,10 +11,10 @@ import (
 	"syscall"
 
 	"muster/agent/control"
-	"muster/agent/wholefile"
 	"muster/internal/durable"
 	"muster/internal/linux"
 	"muster/internal/quote"
+	"muster/internal/wholefile"
 )
 
 // MakeRoom creates the directory in which the agent maintains an application's certificate. The directory belongs to

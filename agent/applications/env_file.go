@@ -6,8 +6,8 @@ import (
 	"os"
 	"strings"
 
-	"muster/agent/wholefile"
 	"muster/internal/quote"
+	"muster/internal/wholefile"
 )
 
 // The files of a certificate. Their names and that of the directory are a promise to applications.

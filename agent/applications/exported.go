@@ -7,8 +7,8 @@ import (
 	"io/fs"
 	"path/filepath"
 
-	"muster/agent/wholefile"
 	"muster/internal/regular"
+	"muster/internal/wholefile"
 )
 
 // FleetFile lies beside a certificate for another machine, and holds a sealed [Fleet].

@@ -13,8 +13,8 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/agent/control"
-	"muster/agent/wholefile"
 	"muster/internal/durable"
+	"muster/internal/wholefile"
 	"muster/profiles"
 )
 
@@ -129,7 +129,7 @@ func (i *Issuer) prune() error {
 
 // refuse puts the revoked certificates on the list that etcd reads.
 func (i *Issuer) refuse() error {
-	err := i.ground.Authority.Revoke(i.ground.Files.Revoked, i.record.Issued.revoked(), wholefile.Write)
+	err := i.ground.Authority.Revoke(i.ground.Files.Revoked, i.record.Issued.revoked())
 	if err != nil {
 		return err
 	}
@@ -186,7 +186,7 @@ func (k kept) entry(serial string) Entry {
 // registerAndWrite returns a function that writes the files of one renewal. It registers the certificate first, so that
 // none works that cannot be revoked. If a write fails, the entry is withdrawn before any other board has heard of it,
 // because each retry would add another one.
-func (i *Issuer) registerAndWrite(k kept) profiles.Write {
+func (i *Issuer) registerAndWrite(k kept) wholefile.WriteFunc {
 	before := i.record
 	return func(path string, data []byte, mode os.FileMode) error {
 		if serial, isCertificate := serialIn(data); isCertificate {

@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"muster/agent/control"
-	"muster/agent/wholefile"
+	"muster/internal/wholefile"
 	"muster/profiles"
 )
 

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"muster/agent/control"
-	"muster/agent/wholefile"
 	"muster/internal/problem"
+	"muster/internal/wholefile"
 )
 
 // fill brings the certificates of the board's authority to their limit, as if other boards had issued the rest.

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
-	"muster/agent/wholefile"
+	"muster/internal/wholefile"
 )
 
 func TestRewriteKeepsUnknownKeysOfEvents(t *testing.T) {

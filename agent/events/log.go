@@ -14,8 +14,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/internal/wake"
-	"muster/agent/wholefile"
-	"muster/internal/format"
+	"muster/internal/wholefile"
 )
 
 const (
@@ -50,7 +49,7 @@ func Open(path, run string) (*Log, error) {
 		return nil, fmt.Errorf("cannot read the events of earlier runs: %w", err)
 	}
 	for line := range bytes.Lines(data) {
-		if err := format.Check(line); err != nil {
+		if err := wholefile.Check(line); err != nil {
 			return nil, fmt.Errorf("%s: %w", path, err)
 		}
 		var e control.Event
@@ -182,7 +181,7 @@ func (l *Log) extend(events []control.Event) error {
 func encode(events []control.Event, stored map[uint64][]byte) ([]byte, error) {
 	var text []byte
 	for _, e := range events {
-		line, err := format.Seal(e, stored[e.Number])
+		line, err := wholefile.Seal(e, stored[e.Number])
 		if err != nil {
 			return nil, fmt.Errorf("an entry in the file cannot be rewritten: %w", err)
 		}

@@ -51,7 +51,7 @@ func presenting(c *x509.Certificate) func(*http.Request) {
 func TestCertificateEnds(t *testing.T) {
 	for name, end := range map[string]func(string, *profiles.Authority, *x509.Certificate) error{
 		"revoked": func(dir string, a *profiles.Authority, c *x509.Certificate) error {
-			return a.Revoke(profiles.FilesIn(dir).Revoked, []*big.Int{c.SerialNumber}, os.WriteFile)
+			return a.Revoke(profiles.FilesIn(dir).Revoked, []*big.Int{c.SerialNumber})
 		},
 		"another secret": func(dir string, _ *profiles.Authority, _ *x509.Certificate) error {
 			newAuthority(dir)

@@ -4,10 +4,10 @@ import (
 	"os"
 	"path/filepath"
 
-	"muster/agent/wholefile"
 	"muster/internal/durable"
 	"muster/internal/problem"
 	"muster/internal/quote"
+	"muster/internal/wholefile"
 )
 
 // ejectNote holds the directory of an unfinished `agent eject`. It lies beside the profile, because the eject begins

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"muster/agent/wholefile"
+	"muster/internal/wholefile"
 	"muster/profiles"
 )
 

@@ -7,8 +7,8 @@ import (
 	"io/fs"
 	"path/filepath"
 
-	"muster/agent/wholefile"
 	"muster/internal/durable"
+	"muster/internal/wholefile"
 	"muster/profiles"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"muster/agent/wholefile"
 	"muster/integration/boards"
+	"muster/internal/wholefile"
 	"muster/profiles"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"muster/agent/wholefile"
+	"muster/internal/wholefile"
 	"muster/profiles"
 )
 

@@ -11,8 +11,8 @@ import (
 	"strconv"
 
 	"muster/agent/statedir"
-	"muster/agent/wholefile"
 	"muster/internal/durable"
+	"muster/internal/wholefile"
 	"muster/profiles"
 )
 

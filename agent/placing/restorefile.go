@@ -11,9 +11,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"muster/agent/wholefile"
 	"muster/internal/linux"
 	"muster/internal/regular"
+	"muster/internal/wholefile"
 )
 
 // restoreNames are the names of a snapshot that a fleet is to start from. The first that is there counts. Each needs

@@ -12,8 +12,8 @@ import (
 	"syscall"
 
 	"muster/agent/statedir"
-	"muster/agent/wholefile"
 	"muster/internal/durable"
+	"muster/internal/wholefile"
 )
 
 // The suffixes of a snapshot on the boot partition. muster-profile.service runs for both.

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"muster/agent/control"
-	"muster/agent/wholefile"
+	"muster/internal/wholefile"
 )
 
 // ErrNoMedium says that a directory for copies lies on the file system of the snapshots or on the root file system:

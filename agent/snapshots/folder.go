@@ -14,9 +14,9 @@ import (
 	"github.com/klauspost/compress/gzip"
 
 	"muster/agent/control"
-	"muster/agent/wholefile"
 	"muster/bootstrap/etcd"
 	"muster/internal/regular"
+	"muster/internal/wholefile"
 )
 
 // systemFolders are kept on a drive by the operating system. Other users often cannot read them, and they hold no backups.

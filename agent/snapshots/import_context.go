@@ -7,7 +7,7 @@ import (
 	"io/fs"
 	"path/filepath"
 
-	"muster/agent/wholefile"
+	"muster/internal/wholefile"
 )
 
 // contextSuffix ends the name of the file that has an imported snapshot's [ImportContext].

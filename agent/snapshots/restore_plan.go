@@ -13,8 +13,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"muster/agent/wholefile"
 	"muster/bootstrap/etcd"
+	"muster/internal/wholefile"
 )
 
 // plan is the list of writes that a restore will make. It is stored in a file, because it can be as large as the data.

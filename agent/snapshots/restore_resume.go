@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"muster/agent/control"
-	"muster/agent/wholefile"
+	"muster/internal/wholefile"
 )
 
 // Unfinished names the files from which [Store.Resume] finishes a restore that has stopped. The caller removes them.

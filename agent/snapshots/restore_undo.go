@@ -11,8 +11,8 @@ import (
 	"slices"
 
 	"muster/agent/control"
-	"muster/agent/wholefile"
 	"muster/bootstrap/etcd"
+	"muster/internal/wholefile"
 )
 
 // written ends the name of the file beside an undo snapshot that lists the writes of its restore.

@@ -13,9 +13,9 @@ import (
 	"strings"
 
 	"muster/agent/control"
-	"muster/agent/wholefile"
 	"muster/internal/durable"
 	"muster/internal/problem"
+	"muster/internal/wholefile"
 )
 
 // ErrNone says that there is no snapshot of that name.

@@ -16,9 +16,9 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/internal/wake"
-	"muster/agent/wholefile"
 	"muster/bootstrap/etcd"
 	"muster/internal/problem"
+	"muster/internal/wholefile"
 )
 
 // Source is the cluster from which a snapshot is taken.

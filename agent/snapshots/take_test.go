@@ -16,10 +16,10 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"muster/agent/control"
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/internal/testport"
+	"muster/internal/wholefile"
 )
 
 // TestMain runs this binary as the child that the tests start.

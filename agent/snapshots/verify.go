@@ -15,10 +15,10 @@ import (
 	"github.com/klauspost/compress/gzip"
 
 	"muster/agent/control"
-	"muster/agent/wholefile"
 	"muster/bootstrap/etcd"
 	"muster/internal/problem"
 	"muster/internal/regular"
+	"muster/internal/wholefile"
 )
 
 // ErrChanged reports a kept snapshot that is not what was taken.

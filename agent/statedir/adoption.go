@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"muster/agent/wholefile"
 	"muster/bootstrap"
+	"muster/internal/wholefile"
 )
 
 const (

@@ -9,9 +9,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/internal/durable"
+	"muster/internal/wholefile"
 )
 
 // Given describes the data of an adopted member. `agent adopt` puts the data into givenDir, and the next agent accepts

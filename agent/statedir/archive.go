@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"muster/agent/hardware"
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/internal/durable"
+	"muster/internal/wholefile"
 )
 
 // Reason is reason.json inside a data directory that was set aside: the row of

@@ -13,10 +13,10 @@ import (
 	"github.com/rs/zerolog"
 	"golang.org/x/sys/unix"
 
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/internal/plain"
 	"muster/internal/problem"
+	"muster/internal/wholefile"
 )
 
 // deletingPrefix marks a former archive entry whose deletion has begun.

@@ -15,8 +15,8 @@ import (
 	"github.com/rs/zerolog"
 	"golang.org/x/sys/unix"
 
-	"muster/agent/wholefile"
 	"muster/bootstrap"
+	"muster/internal/wholefile"
 )
 
 func put(t *testing.T, path, content string) {
@@ -56,7 +56,7 @@ func removedAside() Entry {
 
 func explained(t *testing.T, r Reason) string {
 	t.Helper()
-	b, err := wholefile.Seal(r)
+	b, err := wholefile.Reseal(t.TempDir()+"/reason.json", r)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,10 +8,10 @@ import (
 	"io/fs"
 
 	"muster/agent/hardware"
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/bootstrap/founding"
 	"muster/discovery"
+	"muster/internal/wholefile"
 	"muster/profiles"
 )
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"syscall"
 
-	"muster/agent/wholefile"
 	"muster/internal/linux"
+	"muster/internal/wholefile"
 )
 
 // A starting agent asks the other boards whether its disk was rolled back, because the disk itself cannot show that. It

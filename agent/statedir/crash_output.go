@@ -1,6 +1,6 @@
 package statedir
 
-import "muster/agent/wholefile"
+import "muster/internal/wholefile"
 
 const crashOutputFile = "crash.log"
 

@@ -12,9 +12,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	"muster/agent/hardware"
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/internal/problem"
+	"muster/internal/wholefile"
 )
 
 // signature is owner.json inside the data directory: who made it.

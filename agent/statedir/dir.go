@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"muster/agent/wholefile"
 	"muster/internal/durable"
+	"muster/internal/wholefile"
 )
 
 // ErrInUse reports that another agent works on the same state directory. Two of them could run one data directory

@@ -9,9 +9,9 @@ import (
 	"syscall"
 	"time"
 
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/internal/durable"
+	"muster/internal/wholefile"
 )
 
 // errHangs means that a write has not returned. It may still reach the disk, like any write whose sync has failed.

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"muster/agent/wholefile"
 	"muster/bootstrap"
+	"muster/internal/wholefile"
 )
 
 func openWatched(t *testing.T) *Dir {

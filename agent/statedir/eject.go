@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"muster/agent/wholefile"
 	"muster/internal/durable"
+	"muster/internal/wholefile"
 )
 
 // Eject takes the data out of the state directory, to dir under a name, with the certificates and the files given. The

@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"muster/agent/wholefile"
 	"muster/bootstrap"
+	"muster/internal/wholefile"
 )
 
 // otherDisk returns a directory to which the state directory's data cannot be renamed.

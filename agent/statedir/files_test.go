@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"muster/agent/hardware"
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/bootstrap/founding"
+	"muster/internal/wholefile"
 	"muster/profiles"
 )
 

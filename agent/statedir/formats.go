@@ -8,11 +8,11 @@ import (
 	"path"
 	"slices"
 
-	"muster/internal/format"
+	"muster/internal/wholefile"
 )
 
 // ErrNewer reports a file of a format that only a newer version of the agent reads.
-var ErrNewer = format.ErrNewer
+var ErrNewer = wholefile.ErrNewer
 
 // largestFile bounds what CheckFormats reads. The agent's own files are far smaller.
 const largestFile = 16 << 20
@@ -47,7 +47,7 @@ func checkFormat(file string) error {
 		documents = slices.Collect(bytes.Lines(text))
 	}
 	for _, document := range documents {
-		if err := format.Check(document); err != nil {
+		if err := wholefile.Check(document); err != nil {
 			return err
 		}
 	}

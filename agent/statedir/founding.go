@@ -5,9 +5,9 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/bootstrap/founding"
+	"muster/internal/wholefile"
 )
 
 // Founding is founding.json: what this board promised, and the plan once it was chosen.

@@ -6,15 +6,15 @@ import (
 	"reflect"
 	"testing"
 
-	"muster/agent/wholefile"
 	"muster/bootstrap/founding"
+	"muster/internal/wholefile"
 )
 
 // FuzzStateFile looks for bytes that a reader of the state directory panics of, or that it reads as something that
 // would not be read again.
 func FuzzStateFile(f *testing.F) {
 	for _, file := range stateFiles() {
-		text, err := wholefile.Seal(file.holds)
+		text, err := wholefile.Seal(file.holds, nil)
 		if err != nil {
 			f.Fatal(err)
 		}
@@ -39,7 +39,7 @@ func FuzzStateFile(f *testing.F) {
 					Self: founding.Founder{Board: "a", Life: "a1"}, Record: r.Record,
 					Token: func() string { return "0" }})
 			}
-			again, err := wholefile.Seal(into.Elem().Interface())
+			again, err := wholefile.Seal(into.Elem().Interface(), nil)
 			if err != nil {
 				t.Fatalf("%s: %q is read as %+v, which cannot be written: %v", name, text, into.Elem(), err)
 			}

@@ -3,8 +3,8 @@ package statedir
 import (
 	"path/filepath"
 
-	"muster/agent/wholefile"
 	"muster/internal/durable"
+	"muster/internal/wholefile"
 )
 
 const joinFile = "join.json"

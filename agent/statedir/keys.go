@@ -9,7 +9,7 @@ import (
 	"maps"
 	"time"
 
-	"muster/agent/wholefile"
+	"muster/internal/wholefile"
 )
 
 // Keys is keys.json: the key with which this board signs, and those of the boards that it has met. Whoever has the

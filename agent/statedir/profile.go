@@ -3,9 +3,9 @@ package statedir
 import (
 	"fmt"
 
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/internal/durable"
+	"muster/internal/wholefile"
 	"muster/profiles"
 )
 

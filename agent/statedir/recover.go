@@ -7,8 +7,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"muster/agent/wholefile"
 	"muster/bootstrap"
+	"muster/internal/wholefile"
 )
 
 // The new data directory is built as partialDir, which may be removed at any time. Once complete it becomes nextDir.

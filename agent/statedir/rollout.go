@@ -3,8 +3,8 @@ package statedir
 import (
 	"path/filepath"
 
-	"muster/agent/wholefile"
 	"muster/internal/rollout"
+	"muster/internal/wholefile"
 )
 
 const rolloutFile = "rollout.json"

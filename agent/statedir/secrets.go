@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"muster/agent/wholefile"
 	"muster/bootstrap"
+	"muster/internal/wholefile"
 	"muster/profiles"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"muster/agent/wholefile"
 	"muster/bootstrap"
+	"muster/internal/wholefile"
 	"muster/profiles"
 )
 

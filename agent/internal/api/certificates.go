@@ -14,8 +14,8 @@ import (
 	"muster/agent/internal/longorders"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
-	"muster/internal/format"
 	"muster/internal/problem"
+	"muster/internal/wholefile"
 )
 
 // Certificates lists the application certificates issued on any board.
@@ -149,7 +149,7 @@ func (v *View) fleetFile(ctx context.Context, c *etcd.Client) (_ []byte, err err
 	for _, seed := range v.Profile.Discovery.Seeds {
 		add(seed.Host)
 	}
-	return format.Seal(f, nil)
+	return wholefile.Seal(f, nil)
 }
 
 // issuerView returns the current view, or an error if this board cannot issue certificates.

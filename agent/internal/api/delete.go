@@ -8,10 +8,10 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/internal/longorders"
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/internal/problem"
+	"muster/internal/wholefile"
 )
 
 // deletionNote is what a resumption needs of a deletion.

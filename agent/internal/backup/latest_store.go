@@ -10,7 +10,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/agent/control"
-	"muster/agent/wholefile"
+	"muster/internal/wholefile"
 )
 
 const (

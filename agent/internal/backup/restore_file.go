@@ -14,11 +14,11 @@ import (
 	"muster/agent/placing"
 	"muster/agent/snapshots"
 	"muster/agent/statedir"
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/internal/problem"
 	"muster/internal/quote"
+	"muster/internal/wholefile"
 )
 
 // rereadAfter is the delay before a restore file is read again after a failure that its content did not cause, such as

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"muster/agent/internal/wake"
-	"muster/agent/wholefile"
 	"muster/internal/linux"
 	"muster/internal/problem"
+	"muster/internal/wholefile"
 )
 
 const (

@@ -4,9 +4,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/internal/durable"
+	"muster/internal/wholefile"
 )
 
 // mostRestarts ends an order that may be the cause of the restarts.

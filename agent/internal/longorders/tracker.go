@@ -22,10 +22,10 @@ import (
 	"sync"
 
 	"muster/agent/internal/peer"
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/internal/durable"
 	"muster/internal/problem"
+	"muster/internal/wholefile"
 )
 
 // Tracker follows the long operations of this board. It is safe for concurrent use.

@@ -8,10 +8,10 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/agent/internal/peer"
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/bootstrap/founding"
 	"muster/internal/problem"
+	"muster/internal/wholefile"
 )
 
 // board holds what outlasts its agent.

@@ -8,10 +8,10 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/statedir"
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/internal/rollout"
 	"muster/internal/settings"
+	"muster/internal/wholefile"
 )
 
 func TestJoinLetsTheFileWin(t *testing.T) {

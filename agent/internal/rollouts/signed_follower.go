@@ -13,12 +13,11 @@ import (
 	"muster/agent/control"
 	"muster/agent/internal/debstore"
 	"muster/agent/internal/rollouts/decision"
-	"muster/agent/wholefile"
 	"muster/bootstrap"
-	"muster/internal/format"
 	"muster/internal/problem"
 	"muster/internal/rollout"
 	"muster/internal/signed"
+	"muster/internal/wholefile"
 	"muster/profiles"
 )
 
@@ -169,7 +168,7 @@ func (f *follower) leave(s *Service, q signed.Request) {
 		}
 		f.left, f.tidy = q, true
 	case q != f.left || now.Sub(f.written) >= pause:
-		text, err := format.Seal(q, nil)
+		text, err := wholefile.Seal(q, nil)
 		if err == nil {
 			err = wholefile.Write(path, text, wholefile.Private().Mode)
 		}

@@ -14,11 +14,11 @@ import (
 
 	"muster/agent/internal/peer"
 	"muster/agent/statedir"
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/internal/rollout"
 	"muster/internal/signed"
 	"muster/internal/signed/signedtest"
+	"muster/internal/wholefile"
 	"muster/profiles"
 )
 

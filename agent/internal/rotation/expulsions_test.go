@@ -7,8 +7,8 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/agent/statedir"
-	"muster/agent/wholefile"
 	"muster/discovery"
+	"muster/internal/wholefile"
 	"muster/profiles"
 )
 

@@ -7,9 +7,9 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/agent/statedir"
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/discovery"
+	"muster/internal/wholefile"
 	"muster/profiles"
 )
 

@@ -4,9 +4,9 @@ import (
 	"context"
 	"testing"
 
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
+	"muster/internal/wholefile"
 )
 
 // withPrelaunched returns a supervisor that expects a start, and the child that it has launched.

@@ -13,9 +13,9 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
+	"muster/internal/wholefile"
 )
 
 // until handles reports until the condition holds.

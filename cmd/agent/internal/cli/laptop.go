@@ -6,11 +6,11 @@ import (
 	"strings"
 
 	"muster/agent/placing"
-	"muster/agent/wholefile"
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/remote"
 	"muster/internal/problem"
 	"muster/internal/quote"
+	"muster/internal/wholefile"
 	"muster/internal/wording"
 	"muster/profiles"
 )

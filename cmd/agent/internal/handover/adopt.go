@@ -12,13 +12,13 @@ import (
 	"muster/agent/adopting"
 	"muster/agent/placing"
 	"muster/agent/statedir"
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/cmd/agent/internal/exit"
 	"muster/internal/durable"
 	"muster/internal/problem"
 	"muster/internal/quote"
+	"muster/internal/wholefile"
 	"muster/profiles"
 )
 

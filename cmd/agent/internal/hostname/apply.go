@@ -12,9 +12,9 @@ import (
 	"strings"
 
 	"muster/agent/placing"
-	"muster/agent/wholefile"
 	"muster/internal/durable"
 	"muster/internal/quote"
+	"muster/internal/wholefile"
 	"muster/profiles"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"muster/agent/hardware"
 	"muster/agent/statedir"
-	"muster/agent/wholefile"
+	"muster/internal/wholefile"
 	"muster/profiles"
 )
 

@@ -10,10 +10,10 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/placing"
-	"muster/agent/wholefile"
 	"muster/bootstrap"
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/profilefile"
+	"muster/internal/wholefile"
 )
 
 // defaultProfile returns what stands in for a missing --profile. Its text is "" if the command does not need a fleet,

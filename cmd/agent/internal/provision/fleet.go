@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"muster/agent/control"
-	"muster/agent/wholefile"
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/profilefile"
@@ -18,6 +17,7 @@ import (
 	"muster/internal/quote"
 	"muster/internal/rollout"
 	"muster/internal/settings"
+	"muster/internal/wholefile"
 	"muster/profiles"
 )
 

@@ -11,9 +11,8 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/agent/applications"
-	"muster/agent/wholefile"
 	"muster/internal/durable"
-	"muster/internal/format"
+	"muster/internal/wholefile"
 )
 
 // mostRemembered bounds the addresses of present and former voters.
@@ -45,7 +44,7 @@ type served struct {
 func recall(dir string, cert *Certificate, log zerolog.Logger) *memory {
 	m := &memory{path: filepath.Join(dir, fmt.Sprintf("proxy-%.8x.json", cert.leaf.AuthorityKeyId)), log: log}
 	if err := wholefile.ReadSealed(m.path, &m.remembered); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		m.remembered, m.newer = remembered{}, errors.Is(err, format.ErrNewer)
+		m.remembered, m.newer = remembered{}, errors.Is(err, wholefile.ErrNewer)
 		log.Warn().Err(err).Msg("the proxy cannot read its saved state, so it starts from the cluster and endpoints " +
 			"in the certificate directory. No action is needed if it then finds the cluster")
 	}

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"muster/agent/control"
-	"muster/agent/wholefile"
 	"muster/internal/durable"
+	"muster/internal/wholefile"
 )
 
 // maxRemembered is more than the largest fleet.

@@ -9,8 +9,8 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/snapshots"
-	"muster/agent/wholefile"
 	"muster/internal/durable"
+	"muster/internal/wholefile"
 )
 
 // historyFile is separate from [memory], and is read again before each change. Commands run side by side, and one that

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"muster/agent/control"
-	"muster/agent/wholefile"
 	"muster/internal/durable"
+	"muster/internal/wholefile"
 )
 
 // Sent is an order that this machine has sent and not seen to end. The same command then follows that order, and gives

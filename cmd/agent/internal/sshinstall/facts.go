@@ -10,9 +10,9 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/statedir"
-	"muster/agent/wholefile"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/quote"
+	"muster/internal/wholefile"
 	"muster/profiles"
 )
 

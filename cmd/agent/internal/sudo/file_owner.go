@@ -15,10 +15,10 @@ import (
 	"golang.org/x/sys/unix"
 
 	"muster/agent/applications"
-	"muster/agent/wholefile"
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/rollouts/upgrade"
 	"muster/internal/quote"
+	"muster/internal/wholefile"
 )
 
 // SystemDirs hold files that root or a service trusts. A new file there stays root's, unless its directory is the

@@ -15,7 +15,6 @@ import (
 	"muster/agent/control"
 	"muster/agent/placing"
 	"muster/agent/statedir"
-	"muster/agent/wholefile"
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/handover"
@@ -24,6 +23,7 @@ import (
 	"muster/internal/durable"
 	"muster/internal/problem"
 	"muster/internal/quote"
+	"muster/internal/wholefile"
 	"muster/profiles"
 )
 

@@ -5,12 +5,12 @@ import (
 	"testing"
 
 	"muster/agent/control"
-	"muster/agent/wholefile"
 	"muster/cmd/agent/internal/agenttest"
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/clitest"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/remote"
+	"muster/internal/wholefile"
 	"muster/profiles"
 )
 

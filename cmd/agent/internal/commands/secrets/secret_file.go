@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
-	"muster/agent/wholefile"
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/profilefile"
@@ -21,6 +20,7 @@ import (
 	"muster/internal/durable"
 	"muster/internal/problem"
 	"muster/internal/quote"
+	"muster/internal/wholefile"
 	"muster/profiles"
 )
 

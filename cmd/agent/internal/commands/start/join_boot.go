@@ -8,12 +8,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/placing"
-	"muster/agent/wholefile"
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/daemon"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/profilefile"
 	"muster/internal/problem"
+	"muster/internal/wholefile"
 )
 
 // checkFromBoot refuses flags that mean nothing to --from-boot.

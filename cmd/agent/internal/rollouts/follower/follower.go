@@ -18,11 +18,10 @@ import (
 	"golang.org/x/sys/unix"
 
 	"muster/agent/placing"
-	"muster/agent/wholefile"
 	"muster/cmd/agent/internal/poll"
 	"muster/internal/durable"
-	"muster/internal/format"
 	"muster/internal/signed"
+	"muster/internal/wholefile"
 )
 
 const (
@@ -161,7 +160,7 @@ func (f Follower) request() (q signed.Request, err error) {
 	}
 	defer in.Close()
 	text, err := io.ReadAll(io.LimitReader(in, maxRequest))
-	if err != nil || format.Unseal(text, &q) != nil {
+	if err != nil || wholefile.Unseal(text, &q) != nil {
 		// The parser's words could quote a file that the agent may not read.
 		return q, fmt.Errorf("%s is not a valid upgrade or reboot request from the agent, so it was not carried out. "+
 			`Run "agent rollout" to see whether a rollout is waiting for this board`,

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"muster/agent/placing"
-	"muster/agent/wholefile"
 	"muster/internal/signed"
 	"muster/internal/signed/signedtest"
+	"muster/internal/wholefile"
 )
 
 // board runs version 1.0, and has the request and the packages of an order for 1.1 with the serial number 5.

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
-	"muster/agent/wholefile"
 	"muster/cmd/agent/internal/poll"
 	"muster/internal/debfile"
 	"muster/internal/durable"
+	"muster/internal/wholefile"
 )
 
 // `dpkg --install` ends an `apt-mark hold`. So the guard looks for one before each installation, and sets it again

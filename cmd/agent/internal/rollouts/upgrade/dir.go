@@ -9,12 +9,12 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"muster/agent/wholefile"
 	"muster/internal/debfile"
 	"muster/internal/durable"
 	"muster/internal/problem"
 	"muster/internal/regular"
 	"muster/internal/rollout"
+	"muster/internal/wholefile"
 )
 
 // Dir is root's directory for upgrades. The agent can neither list nor write it. orders/ belongs to package follower.

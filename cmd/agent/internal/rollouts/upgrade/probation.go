@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"muster/agent/control"
-	"muster/agent/wholefile"
 	"muster/cmd/agent/internal/poll"
 	"muster/cmd/agent/internal/rollouts/trial"
 	"muster/internal/debfile"
 	"muster/internal/plain"
 	"muster/internal/rollout"
+	"muster/internal/wholefile"
 )
 
 const (

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"testing"
 
-	"muster/agent/wholefile"
 	"muster/internal/rollout"
 	"muster/internal/signed"
+	"muster/internal/wholefile"
 )
 
 // TestReleasedFilesOpen reads root's files and the agent's record on the cards of each release that had upgrades.

@@ -7,9 +7,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"muster/agent/wholefile"
 	"muster/internal/durable"
 	"muster/internal/problem"
+	"muster/internal/wholefile"
 )
 
 // helper is a copy of the program with a unit of its own. It belongs to no package, and removes itself.

@@ -15,7 +15,7 @@
 //
 // [WriteSealed] stores a checksum as the first JSON key. A flipped bit can leave valid JSON: in founding.json it could
 // make a voter mistake its own data for another cluster's, and spread the changed plan. The checksum ignores white
-// space, so the operator may indent a file. Files without a checksum come from older versions and are read unchecked.
+// space, so the operator may indent a file. A stored file of format 1 has no checksum, and is read unchecked.
 //
 // # Versions
 //

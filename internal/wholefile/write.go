@@ -18,6 +18,9 @@ func Write(path string, data []byte, mode os.FileMode) error {
 	return WriteFor(Reader{GID: -1, Mode: mode}, path, data)
 }
 
+// WriteFunc is Write, or a function that wraps it, for example to give up on a disk that hangs.
+type WriteFunc func(path string, data []byte, mode os.FileMode) error
+
 // Reader is who may read a file: its owner by the mode, and a group.
 type Reader struct {
 	GID  int // -1: the group of this process

@@ -1,4 +1,4 @@
-package format
+package wholefile
 
 import (
 	"errors"

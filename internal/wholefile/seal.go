@@ -1,7 +1,4 @@
-// Package format lets different versions of the agent share files and messages, as they must during an upgrade or after
-// a rollback. It adds a format version to each, and lets an older agent rewrite a file without losing the fields of a
-// newer one. docs/dev/formats.md lists the formats and the rules for changing them.
-package format
+package wholefile
 
 import (
 	"bytes"
@@ -11,14 +8,17 @@ import (
 	"errors"
 	"fmt"
 	"math/bits"
+
+	"muster/internal/format"
 )
 
-// File is the newest file format that this version reads, and the one that it writes.
-const File = 2
+// fileFormat is the newest file format that this version reads, and the one that it writes.
+const fileFormat = 2
 
 var (
-	// ErrNewer reports a file or a message whose format is newer than this version knows.
-	ErrNewer = errors.New("written by a newer version of Muster")
+	// ErrNewer reports that a file has a format that only a newer version reads. Such a file is not damaged, and must
+	// not be replaced, moved or removed.
+	ErrNewer = format.ErrNewer
 	// ErrDamaged reports that a file is not what was written.
 	ErrDamaged = errors.New("damaged")
 )
@@ -50,7 +50,7 @@ func Seal(v any, old []byte) ([]byte, error) {
 			return nil, err
 		}
 	}
-	rest := append(formatKey(File), body[1:]...)
+	rest := append(format.Key(fileFormat), body[1:]...)
 	return append([]byte(sumPrefix+sumOf(rest)+`",`), rest...), nil
 }
 
@@ -63,7 +63,7 @@ func Unseal(text []byte, v any) error {
 	if err := json.Compact(&compact, text); err != nil {
 		return fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
-	// Format 1 has no checksum.
+	// A stored file of format 1 has no checksum. It gets one with its next write.
 	if bytes.HasPrefix(compact.Bytes(), []byte(sumPrefix)) && !sumFits(compact.Bytes()) {
 		return fmt.Errorf("%w: its checksum does not match", ErrDamaged)
 	}
@@ -76,8 +76,8 @@ func Unseal(text []byte, v any) error {
 // Check returns an error that wraps ErrNewer if a file has a newer format, else nil. The checksum need not fit: a newer
 // format may compute it differently.
 func Check(text []byte) error {
-	if n := versionOf(text); n > File && !flipped(text, n) {
-		return newer(n, File)
+	if n := format.Of(text); n > fileFormat && !flipped(text, n) {
+		return format.Newer(n, fileFormat)
 	}
 	return nil
 }
@@ -85,26 +85,9 @@ func Check(text []byte) error {
 // flipped reports whether a file of this format claims format n only because one bit of that number has flipped.
 func flipped(text []byte, n uint64) bool {
 	var compact bytes.Buffer
-	return bits.OnesCount64(n^File) == 1 && json.Compact(&compact, text) == nil &&
-		sumFits(bytes.Replace(compact.Bytes(), formatKey(n), formatKey(File), 1))
+	return bits.OnesCount64(n^fileFormat) == 1 && json.Compact(&compact, text) == nil &&
+		sumFits(bytes.Replace(compact.Bytes(), format.Key(n), format.Key(fileFormat), 1))
 }
-
-// versionOf returns the value of the key "format" of a JSON object; 0 if there is none.
-func versionOf(text []byte) uint64 {
-	var head struct {
-		Format uint64 `json:"format"`
-	}
-	if json.Unmarshal(text, &head) != nil {
-		return 0
-	}
-	return head.Format
-}
-
-func newer(found, known uint64) error {
-	return fmt.Errorf("%w (format %d, but this version only reads up to format %d)", ErrNewer, found, known)
-}
-
-func formatKey(n uint64) []byte { return fmt.Appendf(nil, `"format":%d,`, n) }
 
 func sumFits(compact []byte) bool {
 	rest, sealed := bytes.CutPrefix(compact, []byte(sumPrefix))
