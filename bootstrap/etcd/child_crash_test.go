@@ -9,11 +9,11 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"muster/bootstrap"
+	"muster/internal/testproc"
 
 	"github.com/rs/zerolog"
 	bolt "go.etcd.io/bbolt"
@@ -41,7 +41,7 @@ func TestKilled(t *testing.T) {
 	// A context that is over already kills.
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := syscall.Kill(ch.cmd.Process.Pid, syscall.SIGSTOP); err != nil {
+	if err := testproc.Stop(ch.cmd.Process.Pid); err != nil {
 		t.Fatal(err)
 	}
 	if err := ch.Stop(ctx); err == nil {
@@ -189,7 +189,7 @@ func TestKillOfAStoppedProcess(t *testing.T) {
 	t.Parallel()
 	c := members(t, 1, TLSFiles{})[0]
 	ch, client := lone(t, c)
-	if err := syscall.Kill(ch.cmd.Process.Pid, syscall.SIGSTOP); err != nil {
+	if err := testproc.Stop(ch.cmd.Process.Pid); err != nil {
 		t.Fatal(err)
 	}
 	if s, err := client.Status(t.Context(), c.ClientURL); err == nil {

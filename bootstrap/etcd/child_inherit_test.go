@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/rs/zerolog"
+
+	"muster/internal/testproc"
 )
 
 // lock opens a file and takes its lock, if that is free.
@@ -59,7 +61,7 @@ func TestInheritFromAKilledAgent(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "lock")
 	agent, pid := startAgent(t, path)
 	// A stopped child does not see the end of its input.
-	err := syscall.Kill(pid, syscall.SIGSTOP)
+	err := testproc.Stop(pid)
 	killAgent(t, agent)
 	if err != nil {
 		t.Fatal(err)

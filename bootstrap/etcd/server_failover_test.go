@@ -6,13 +6,10 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -21,6 +18,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3election/v3electionpb"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3lock/v3lockpb"
+
+	"muster/internal/testproc"
 )
 
 // TestCallsEndWhenTheLeaderFallsSilent needs no clock. etcd by itself names the leader's failure only on the member that
@@ -82,11 +81,10 @@ func silenceTheLeader(t *testing.T, memory int64) {
 		t.Fatal(err)
 	}
 
-	if err := syscall.Kill(children[leader].cmd.Process.Pid, syscall.SIGSTOP); err != nil {
+	if err := testproc.Stop(children[leader].cmd.Process.Pid); err != nil {
 		t.Fatal(err)
 	}
 	defer kill(t, children[leader])
-	eventually(t, "the leader is frozen", func() bool { return frozen(children[leader].cmd.Process.Pid) })
 	var calls sync.WaitGroup
 	var queued atomic.Int64
 	for i, c := range survivors {
@@ -149,11 +147,10 @@ func TestLeadersOwnWritesOutlastAHandOver(t *testing.T) {
 		t.Fatal(err)
 	}
 	// The hand-over to a frozen member lasts until raft gives it up, after an election timeout.
-	if err := syscall.Kill(children[successor].cmd.Process.Pid, syscall.SIGSTOP); err != nil {
+	if err := testproc.Stop(children[successor].cmd.Process.Pid); err != nil {
 		t.Fatal(err)
 	}
 	defer kill(t, children[successor])
-	eventually(t, "the successor is frozen", func() bool { return frozen(children[successor].cmd.Process.Pid) })
 	c := dial(t, cs[leader])
 	moved := make(chan error, 1)
 	go func() { moved <- c.MoveLeader(ctx, cs[leader].ClientURL, to.MemberID) }()
@@ -182,15 +179,6 @@ func awaitLeader(ctx context.Context, t *testing.T, all *Client, cs []Config) (l
 }
 
 func failure[T any](_ T, err error) error { return err }
-
-// frozen reports whether all threads of a process have stopped.
-func frozen(pid int) bool {
-	files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", pid))
-	return !slices.ContainsFunc(files, func(file string) bool {
-		stat, err := os.ReadFile(file)
-		return err == nil && !strings.Contains(string(stat), ") T ")
-	})
-}
 
 // lostWrites are calls that pass through the log. Those of the stock client show that it does not repeat them.
 func lostWrites(ctx context.Context, c *clientv3.Client, lease int64) map[string]func() error {

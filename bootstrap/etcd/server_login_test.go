@@ -9,7 +9,6 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"testing"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -18,6 +17,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/metadata"
+
+	"muster/internal/testproc"
 )
 
 var webGrants = []Grant{{Prefix: "app/", Read: true, Write: true}}
@@ -232,9 +233,8 @@ func TestLoginDuringAFailover(t *testing.T) {
 		return leader >= 0
 	})
 	ctx := g.with(g.logIn(leader, "secret"))
-	g.must(syscall.Kill(g.children[leader].cmd.Process.Pid, syscall.SIGSTOP))
+	g.must(testproc.Stop(g.children[leader].cmd.Process.Pid))
 	defer kill(t, g.children[leader])
-	eventually(t, "the leader is frozen", func() bool { return frozen(g.children[leader].cmd.Process.Pid) })
 	moved := make(chan error, 1)
 	go func() { moved <- g.get(ctx, (leader+1)%3, "app/a") }()
 	g.logIn((leader+2)%3, "secret")

@@ -12,6 +12,7 @@ import (
 
 	"muster/integration/boards"
 	"muster/integration/fleet"
+	"muster/internal/testproc"
 )
 
 // BenchmarkOutage measures how long writes stop when something happens to five voters, in a fleet with a standby and
@@ -119,11 +120,11 @@ func cutOff(l *lifeLab, _ fleet.Roles, struck []*boards.Board) error {
 func hang(_ *lifeLab, c fleet.Roles, _ []*boards.Board) error {
 	for pid, line := range c.Leader.Processes() {
 		if strings.Contains(line, "etcd --name ") && !strings.Contains(line, "nsenter") {
-			return syscall.Kill(pid, syscall.SIGSTOP)
+			return testproc.Stop(pid)
 		}
 	}
 	for _, pid := range fleet.Etcds(c.Leader) {
-		return syscall.Kill(pid, syscall.SIGSTOP)
+		return testproc.Stop(pid)
 	}
 	return fmt.Errorf("no etcd runs on board %d", c.Leader.Index)
 }

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"muster/internal/testproc"
 )
 
 // Card is a copy of all that lies on a board's card: its disk, /etc with machine-id and host name.
@@ -108,7 +110,7 @@ func Freeze(init int, processes func() []int) (thaw func(), err error) {
 			switch {
 			case unborn(pid):
 				signal = syscall.SIGCONT
-			case frozen[pid] && stopped(pid):
+			case frozen[pid] && testproc.Stopped(pid):
 				continue
 			}
 			// Once more each time: an nsenter that was thawed a moment ago lets its program go on when it comes to it.
@@ -125,12 +127,6 @@ func Freeze(init int, processes func() []int) (thaw func(), err error) {
 	return thaw, nil
 }
 
-// stopped reports whether no thread of the process runs. One that is gone does not, nor one that has ended and whose
-// parent is stopped and cannot take note of that (Z).
-func stopped(pid int) bool {
-	return !slices.ContainsFunc(states(pid), func(state string) bool { return state != "T" && state != "Z" })
-}
-
 // unborn reports whether a process has not begun its program yet. Its parent waits for that, and cannot be stopped
 // meanwhile (vfork(2)).
 func unborn(pid int) bool {
@@ -139,23 +135,7 @@ func unborn(pid int) bool {
 		return string(line)
 	}
 	parent, err := parentOf(pid)
-	return err == nil && slices.Contains(states(parent), "D") && program(pid) == program(parent)
-}
-
-// states are those of the threads of a process, as in proc_pid_stat(5): D waits and cannot be stopped.
-func states(pid int) (all []string) {
-	threads, err := os.ReadDir(filepath.Join("/proc", strconv.Itoa(pid), "task"))
-	if err != nil {
-		return nil
-	}
-	for _, thread := range threads {
-		if id, err := strconv.Atoi(thread.Name()); err == nil {
-			if fields, err := stat(id); err == nil {
-				all = append(all, fields[0])
-			}
-		}
-	}
-	return all
+	return err == nil && slices.Contains(testproc.ThreadStates(parent), "D") && program(pid) == program(parent)
 }
 
 func parentOf(pid int) (int, error) {

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"muster/internal/testproc"
 )
 
 // Process is a program that runs on a board in the background.
@@ -128,14 +130,23 @@ func (p *Process) PID() int {
 // Stall keeps the program from running for a while, as a busy processor does.
 func (p *Process) Stall(d time.Duration) {
 	if pid := p.PID(); pid != 0 {
-		_ = syscall.Kill(pid, syscall.SIGSTOP) // it may have ended
+		_ = testproc.Stop(pid) // it may have ended
 		time.Sleep(d)
 		_ = syscall.Kill(pid, syscall.SIGCONT)
 		_ = p.cmd.Process.Signal(syscall.SIGCONT) // nsenter stops with its child
 	}
 }
 
-// Signal sends the program, not its children, a signal.
+// Suspend sends the program, not its children, SIGSTOP, and waits until it has stopped.
+func (p *Process) Suspend() error {
+	pid := p.PID()
+	if pid == 0 {
+		return os.ErrProcessDone
+	}
+	return testproc.Stop(pid)
+}
+
+// Signal sends the program, not its children, a signal. For SIGSTOP, use Suspend.
 func (p *Process) Signal(s syscall.Signal) error {
 	pid := p.PID()
 	if pid == 0 {

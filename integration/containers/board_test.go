@@ -218,7 +218,7 @@ func TestSurvives(t *testing.T) {
 	})
 	t.Run("watchdog", func(t *testing.T) {
 		before := shows(t.Context(), b, "MainPID")
-		must(t, b, "kill", "-STOP", before)
+		stopProcess(t, b, before)
 		awaitRestart(t, b, before)
 		if got := must(t, b, "journalctl", "--no-pager", "-u", "muster"); !strings.Contains(got, "Watchdog timeout") {
 			t.Errorf("restarted, but not by the watchdog:\n%s", lastLines(got, 20))

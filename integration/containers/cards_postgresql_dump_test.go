@@ -118,7 +118,7 @@ func TestCardsPostgreSQLDump(t *testing.T) {
 	}
 	restore := o.commands("Restore a dump")
 	// Meanwhile the setup sleeps, as if a power cut had ended a copy and the card came back after the owner's command.
-	must(t, b, "systemctl", "kill", "--signal=STOP", "muster-setup")
+	stopServiceProcesses(t, b, "muster-setup")
 	must(t, b, "runuser", "--user=postgres", "--", "sh", "-ec",
 		`cd; data=$(ls /usr/lib/postgresql)/patroni; mkdir -p "$data/global"; echo >"$data/backup_label"`)
 	o.types(restore[1])

@@ -162,7 +162,7 @@ func (n *notes) leaveBehind(replicas ...*Board) {
 			}
 			return err
 		})
-		must(t, b, "kill", "-STOP", receivers[b])
+		stopProcess(t, b, receivers[b])
 	}
 	// A sender whose socket has filled up would block the checkpoint.
 	n.owner.types(n.command("SELECT pg_terminate_backend(pid) FROM pg_stat_replication"))

@@ -275,7 +275,7 @@ func (n *notes) promoteByHand(all []*Board) {
 	n.add("before both are lost", 2)
 	// etcd keeps running, because only three boards are left.
 	for _, b := range []*Board{replica, primary} {
-		must(o.t, b, "systemctl", "kill", "--signal=STOP", "patroni")
+		stopServiceProcesses(o.t, b, "patroni")
 	}
 	for _, b := range []*Board{replica, primary} {
 		must(o.t, b, "sh", "-c", "systemctl kill --signal=KILL patroni; systemctl stop patroni")

@@ -53,7 +53,7 @@ func boardWithCard(t *testing.T, image Image) *Board {
 }
 
 // cutWhenHeld runs a script until a stand-in on the board has made /run/held, and then cuts the power.
-func cutWhenHeld(t *testing.T, b *Board, hold, script string) {
+func cutWhenHeld(t *testing.T, b *Board, hold, script string, beforeCut ...func()) {
 	t.Helper()
 	must(t, b, "sh", "-c", `echo "$1" >/run/hold`, "sh", hold)
 	ended := make(chan string, 1)
@@ -68,6 +68,9 @@ func cutWhenHeld(t *testing.T, b *Board, hold, script string) {
 		_, err := try(ctx, b, "test", "-e", "/run/held")
 		return err
 	})
+	for _, step := range beforeCut {
+		step()
+	}
 	b.PowerCut()
 	<-ended
 	b.PowerOn()
@@ -243,20 +246,25 @@ func TestCutInTheCopyAndTheUndoOfAdopt(t *testing.T) {
 	const (
 		adopt   = "agent adopt --profile lab.yaml --yes"
 		copying = adopt + ` & until [ -e /var/lib/muster/etcd.staging/member/snap/db ]; do kill -0 $!; done
-			kill -STOP $!; sync /var/lib/muster; touch /run/held; sleep infinity`
+			kill -STOP $!; echo $! >/run/copier; touch /run/held; sleep infinity`
 	)
+	// The script sends the signal itself, because the copy takes less time than a command from outside.
+	syncHalfCopied := func() {
+		stopProcess(t, b, must(t, b, "cat", "/run/copier"))
+		must(t, b, "sync", "/var/lib/muster")
+	}
 	serves := "until etcdctl --endpoints " + b.Address() + ":2379 get app/a | grep -x 1; do sleep 0.2; done"
 	undo := cutStep{script: "agent adopt --undo --yes", down: true,
 		shows: "systemctl is-enabled muster etcd || :; find /var/lib/muster/ -name 'etcd*' -o -name 'adopting*'; " + serves}
 	interrupted := undo
 	interrupted.at = []string{"start --no-block etcd*", "show --property=UnitFileState --value muster.service"}
 
-	cutWhenHeld(t, b, "none", copying)
+	cutWhenHeld(t, b, "none", copying, syncHalfCopied)
 	cutAfterEach(t, b, interrupted)
 	mustShow(t, b, map[string]string{"ActiveState": "inactive", "UnitFileState": "disabled"})
 	cutAfterEach(t, b, cutStep{script: adopt + " --no-start", down: true,
 		shows: "find /var/lib/muster/etcd.given -printf '%p %u %m\\n' -type f -exec cksum {} +"}, undo)
-	cutWhenHeld(t, b, "none", copying)
+	cutWhenHeld(t, b, "none", copying, syncHalfCopied)
 	cutAfterEach(t, b, cutStep{script: adopt, shows: allKeys})
 	if got := must(t, b, "agent", "etcdctl", "get", "--print-value-only", "app/a"); got != "1" {
 		t.Errorf("the key is %q", got)

@@ -102,22 +102,30 @@ func (b *Board) CopyFile(name, from string, mode os.FileMode) {
 	b.WriteFile(name, data, mode)
 }
 
-// initBelow finds PID 1 of the container that runs below a process, 0 while there is none: the one process that is
-// the first in the second PID namespace down (proc_pid_status(5), NSpid).
+// initBelow finds PID 1 of the container that runs below a process, 0 while there is none.
 func initBelow(process int) int {
 	for _, pid := range boards.Descendants(process) {
-		status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
-		if err != nil {
-			continue
-		}
-		for line := range strings.Lines(string(status)) {
-			rest, ok := strings.CutPrefix(line, "NSpid:")
-			if numbers := strings.Fields(rest); ok && len(numbers) == 3 && numbers[2] == "1" {
-				return pid
-			}
+		if pidInContainer(pid) == "1" {
+			return pid
 		}
 	}
 	return 0
+}
+
+// pidInContainer returns the ID that a process of the host has in its container, or "" if it is in none. A container is
+// the second PID namespace down (proc_pid_status(5), NSpid).
+func pidInContainer(pid int) string {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+	if err != nil {
+		return ""
+	}
+	for line := range strings.Lines(string(status)) {
+		rest, ok := strings.CutPrefix(line, "NSpid:")
+		if numbers := strings.Fields(rest); ok && len(numbers) == 3 {
+			return numbers[2]
+		}
+	}
+	return ""
 }
 
 // environment is what a login as root gets, and nothing of the developer's shell.

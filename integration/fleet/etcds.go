@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"muster/integration/boards"
+	"muster/internal/testproc"
 )
 
 // Etcds are the process numbers of the etcd children on a board, as the host counts.
@@ -57,7 +58,15 @@ func WatchEtcds(b *boards.Board, every time.Duration) (callOff func() Sighted) {
 	}
 }
 
-// Signal sends a signal to a process of a board.
+// StopProcess sends SIGSTOP to a process of a board, and waits until it has stopped.
+func StopProcess(t testing.TB, pid int) {
+	t.Helper()
+	if err := testproc.Stop(pid); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// Signal sends a signal to a process of a board. For SIGSTOP, use StopProcess.
 func Signal(t testing.TB, pid int, s syscall.Signal) {
 	t.Helper()
 	if err := syscall.Kill(pid, s); err != nil {

@@ -192,7 +192,7 @@ func (c *clinic) mtu(victim, asker *boards.Board) {
 func (c *clinic) hungEtcd(victim, asker *boards.Board) {
 	c.T.Helper()
 	for _, pid := range fleet.Etcds(victim) {
-		fleet.Signal(c.T, pid, syscall.SIGSTOP)
+		fleet.StopProcess(c.T, pid)
 		defer fleet.Signal(c.T, pid, syscall.SIGCONT)
 	}
 	c.follow(c.names(asker, "etcd/hangs", "", victim), 0, nil)

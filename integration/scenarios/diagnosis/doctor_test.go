@@ -3,7 +3,6 @@ package diagnosis
 import (
 	"fmt"
 	"strings"
-	"syscall"
 	"testing"
 
 	"muster/integration/boards"
@@ -77,7 +76,7 @@ func TestDoctor_TwoFaultsAtOnce(t *testing.T) {
 	}
 	hung := func(f *fleet.Fleet, c fleet.Roles) (diagnosis.Want, []*boards.Board) {
 		for _, pid := range fleet.Etcds(c.Followers[0]) {
-			fleet.Signal(f.T, pid, syscall.SIGSTOP)
+			fleet.StopProcess(f.T, pid)
 		}
 		return diagnosis.Blames(c.Followers[0], "etcd/hangs"), nil
 	}

@@ -4,13 +4,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"muster/integration/boards"
 	"muster/integration/fleet"
 	"muster/integration/outside"
+	"muster/internal/testproc"
 	"muster/internal/testtier"
 )
 
@@ -93,6 +93,6 @@ func pauseBuild(f *fleet.Fleet, b *boards.Board) {
 		if !fleet.Exists(b, "etcd.part") {
 			return false
 		}
-		return slices.ContainsFunc(fleet.Etcds(b), func(pid int) bool { return syscall.Kill(pid, syscall.SIGSTOP) == nil })
+		return slices.ContainsFunc(fleet.Etcds(b), func(pid int) bool { return testproc.Stop(pid) == nil })
 	})
 }

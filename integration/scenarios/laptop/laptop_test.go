@@ -80,7 +80,13 @@ func TestLaptop(t *testing.T) {
 	l.StartCommand("sh", "-c", terminal.Env+"agent events -f --profile lab.yaml --board "+c.Followers[0].Address()+
 		" >outage 2>&1 & echo $! >pid; wait")
 	l.Says("cat outage", 0, "started")
-	l.Says("kill -STOP $(cat pid) && echo asleep", 0, "asleep") // the outage precedes the change of boards
+	// The outage precedes the change of boards.
+	for pid, line := range l.Processes() {
+		if strings.HasPrefix(line, "agent events -f ") {
+			fleet.StopProcess(t, pid)
+		}
+	}
+	l.Says("grep State: /proc/$(cat pid)/status", 0, "stopped")
 	boards.Vanish(c.Followers...)
 	l.Says("agent status -o json "+at, 0, `"quorum": false`)
 	l.Says("agent doctor "+at, 1, "BROKEN", "Checked ")

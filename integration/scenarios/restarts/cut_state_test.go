@@ -120,7 +120,7 @@ func TestPowerCut_DuringASaveToAFile(t *testing.T) {
 		f.Must(b, "rm", "-f", file)
 		save := b.Start("snapshot", "save", file)
 		f.Poll(time.Millisecond, func() bool { return fleet.HasFile(b, file+".part") || fleet.HasFile(b, file) })
-		_ = save.Signal(syscall.SIGSTOP)
+		_ = save.Suspend()
 		f.Must(b, "sync", "-f", "/var/lib")
 		if !fleet.HasFile(b, file+".part") {
 			_ = save.Signal(syscall.SIGCONT)

@@ -109,7 +109,7 @@ func TestRestart_AgentKilled(t *testing.T) {
 			}
 			callOff := fleet.WatchEtcds(b, 5*time.Millisecond)
 			if test.stopped {
-				fleet.Signal(t, old[0], syscall.SIGSTOP)
+				fleet.StopProcess(t, old[0])
 			}
 			if err := agents[1].Signal(syscall.SIGKILL); err != nil {
 				t.Fatal(err)
@@ -176,7 +176,7 @@ func TestRestart_AChildThatHangs(t *testing.T) {
 		t.Fatalf("processes %v: want one etcd", b.Processes())
 	}
 	w.Follow(fleet.Without(c.Voters, b)...)
-	fleet.Signal(t, hung[0], syscall.SIGSTOP)
+	fleet.StopProcess(t, hung[0])
 	f.Await("the leader names it", []*boards.Board{c.Leader}, outside.Says(b.Hostname))
 	f.Show("while it hangs", f.Boards()...)
 	f.Within(untilKilled).Eventually("another etcd runs", func(context.Context) error {

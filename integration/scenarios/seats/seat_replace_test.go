@@ -2,7 +2,6 @@ package seats
 
 import (
 	"context"
-	"syscall"
 	"testing"
 	"time"
 
@@ -119,7 +118,7 @@ func TestSeatReplace_AVoterThatHangs(t *testing.T) {
 	testtier.Long(t)
 	muted(t, func(_ *fleet.Fleet, b *boards.Board) {
 		for _, pid := range fleet.Etcds(b) {
-			fleet.Signal(t, pid, syscall.SIGSTOP)
+			fleet.StopProcess(t, pid)
 		}
 	}, func(*fleet.Fleet, *boards.Board) {})
 }
