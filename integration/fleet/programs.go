@@ -13,7 +13,7 @@ import (
 	"muster/internal/testbuild"
 )
 
-// programs returns the directory with what the boards run: the agent, stock etcdctl, and what Build and Give have added.
+// programs returns the directory with what the boards run: the agent, stock etcdctl, and what Build has added.
 func programs(t testing.TB) string {
 	t.Helper()
 	boards.Require(t, boards.Needed()) // where there can be no lab, nothing needs to be built
@@ -22,12 +22,6 @@ func programs(t testing.TB) string {
 		t.Fatal(err)
 	}
 	return filepath.Dir(agent)
-}
-
-// Give gives all boards a copy of a program: the original may lie where no board sees it, such as in /tmp.
-func Give(name, path string) error {
-	_, err := testbuild.Copy(name, path)
-	return err
 }
 
 // Build gives all boards one more program, unless they have it.
