@@ -13,6 +13,10 @@ import (
 	"time"
 )
 
+// afterChanges are the suites that a release needs again only if their subjects or dependencies have changed. That is
+// for the maintainer to judge, so any recorded pass of them counts.
+var afterChanges = []string{"fuzz", "sizing", "recipes"}
+
 // search runs the open-ended suites in turn.
 type search struct {
 	// record is a file with a line for each suite whose last run passed: the suite, the version and the seed. The suite
@@ -41,16 +45,23 @@ func seeds(first string) (func() uint32, error) {
 	}, nil
 }
 
-// run starts one suite after the other until the time is over, always the one that has waited longest. A suite that
-// fails is not started again, because a pass with another seed would hide the failure.
+// run starts one suite after the other until the time is over. Those that the next release needs go first, and otherwise
+// the one that has waited longest. A suite that fails is not started again, because a pass with another seed would hide
+// the failure.
 func (s search) run(ctx context.Context, until time.Time, out io.Writer) error {
 	text, err := os.ReadFile(s.record)
 	if err != nil {
 		return err
 	}
 	lines := slices.Collect(strings.Lines(string(text)))
-	queue := slices.Clone(s.suites)
-	slices.SortStableFunc(queue, func(a, b string) int { return lineOf(lines, a) - lineOf(lines, b) })
+	byAge := slices.Clone(s.suites)
+	slices.SortStableFunc(byAge, func(a, b string) int { return lineOf(lines, a) - lineOf(lines, b) })
+	queue, _ := s.due(lines, byAge)
+	for _, suite := range byAge {
+		if !slices.Contains(queue, suite) {
+			queue = append(queue, suite)
+		}
+	}
 	var ended []stage
 	for len(queue) > 0 && time.Now().Before(until) {
 		suite, seed := queue[0], fmt.Sprint("SEED=", s.seed())
@@ -72,21 +83,33 @@ func (s search) run(ctx context.Context, until time.Time, out io.Writer) error {
 		}
 	}
 	err = printStages(ended, out)
-	if due := s.due(lines); len(due) > 0 {
+	due, ifChanged := s.due(lines, s.suites)
+	if len(due) > 0 {
 		fmt.Fprintf(out, "\nThe next release still needs a pass of: %s\n", strings.Join(due, ", "))
 	} else {
-		fmt.Fprintf(out, "\nEvery suite has passed since the last release. Commit %s.\n", s.record)
+		fmt.Fprintf(out, "\nEvery suite that a release always needs has passed. Commit %s.\n", s.record)
+	}
+	if len(ifChanged) > 0 {
+		fmt.Fprintf(out, "Repeat these if their subjects or dependencies have changed since their pass: %s\n",
+			strings.Join(ifChanged, ", "))
 	}
 	return errors.Join(err, ctx.Err())
 }
 
-// due returns the suites that have not passed on a commit after the last release.
-func (s search) due(lines []string) []string {
+// due returns the suites that have not passed on a commit after the last release. Those of afterChanges that have an
+// older pass are returned separately.
+func (s search) due(lines, suites []string) (due, ifChanged []string) {
 	release, _, _ := strings.Cut(s.version, "+")
-	return slices.DeleteFunc(slices.Clone(s.suites), func(suite string) bool {
-		i := lineOf(lines, suite)
-		return i >= 0 && strings.HasPrefix(lines[i], suite+" "+release+"+")
-	})
+	for _, suite := range suites {
+		switch i := lineOf(lines, suite); {
+		case i >= 0 && strings.HasPrefix(lines[i], suite+" "+release+"+"):
+		case i >= 0 && slices.Contains(afterChanges, suite):
+			ifChanged = append(ifChanged, suite)
+		default:
+			due = append(due, suite)
+		}
+	}
+	return due, ifChanged
 }
 
 // lineOf returns the index of a suite's line, or -1.

@@ -15,6 +15,7 @@ func TestSearch(t *testing.T) {
 		name, before, failing string
 		hours                 time.Duration // each suite takes one
 		ran, after, says      string
+		more                  []string // suites beside a, b and c
 	}{
 		{name: "the first search", hours: 2, ran: "a b",
 			after: "a " + now + " SEED=1\nb " + now + " SEED=2\n", says: "still needs a pass of: c\n"},
@@ -24,12 +25,19 @@ func TestSearch(t *testing.T) {
 			ran: "c", after: "a 0.9+1.g SEED=9\nb 1.0 SEED=9\nc " + now + " SEED=1\n", says: "a pass of: a, b\n"},
 		{name: "a failure takes back a pass, and is not tried again", before: "a 1.0+1.g SEED=9\n", failing: "a", hours: 6,
 			ran: "b c a b c b", after: "c " + now + " SEED=5\nb " + now + " SEED=6\n", says: "make a SEED=3\n"},
+		{name: "an old pass of fuzz waits for a change", more: []string{"fuzz"}, before: "fuzz 0.8+1.g SEED=9\na 0.9+1.g SEED=9\n",
+			hours: 3, ran: "b c a",
+			after: "fuzz 0.8+1.g SEED=9\nb " + now + " SEED=1\nc " + now + " SEED=2\na " + now + " SEED=3\n",
+			says:  "record.\nRepeat these if their subjects or dependencies have changed since their pass: fuzz\n"},
+		{name: "fuzz without a pass is needed", more: []string{"fuzz"}, hours: 1, ran: "a",
+			after: "a " + now + " SEED=1\n", says: "still needs a pass of: b, c, fuzz\n"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var ran []string
-				s := search{record: filepath.Join(t.TempDir(), "record"), version: now, suites: []string{"a", "b", "c"},
-					seed: func() uint32 { return uint32(len(ran) + 1) },
+				s := search{record: filepath.Join(t.TempDir(), "record"), version: now,
+					suites: append([]string{"a", "b", "c"}, tt.more...),
+					seed:   func() uint32 { return uint32(len(ran) + 1) },
 					build: func(target string, _ ...string) stage {
 						ran = append(ran, target)
 						time.Sleep(time.Hour)
