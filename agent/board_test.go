@@ -99,7 +99,7 @@ func TestIntentComesBeforeTheClaim(t *testing.T) {
 	}
 }
 
-// The release before knew of no seats, and had one intent.
+// A board.json that an early release stored has no seats, and only one intent.
 func TestBoardOfTheReleaseBeforeIsRead(t *testing.T) {
 	const before = `{"id":"%ID","fingerprints":%MARKS,"life":"a1","seq":41,` +
 		`"fleet":{"Cluster":"lab","Fingerprint":"f"},"born":%BORN%MORE}`

@@ -68,8 +68,8 @@ func reachableVoters(s State) (voters []string) {
 	return voters
 }
 
-// mayRun reports whether the leader hears a member, or does not know yet. Raft takes seconds to miss a member whose
-// board has archived it.
+// mayRun reports whether a member may be running: raft reports it as active, or has no report on it yet. A member whose
+// board has archived its data never counts, although raft still reports it as active for some seconds.
 func mayRun(s State, member string) bool {
 	return (!hasProgress(s, member) || progress(s, member).Active) && !lostMember(s, member)
 }

@@ -218,7 +218,8 @@ func (b *beacons) respond(ifi *net.Interface) (*responder, error) {
 func (b *beacons) change(s Secrets) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	// Boards that have changed with this one would pass for strangers. One that has not answers the next question.
+	// Drop the beacons that carry a secret which this board is giving up. Their senders have probably changed the secret
+	// too, and would be reported as boards of another fleet. A board that still has it is found again by the next query.
 	maps.DeleteFunc(b.seen, func(key sightingKey, _ Sighting) bool {
 		return b.secrets.Understands(key.fingerprint) && !s.Understands(key.fingerprint)
 	})

@@ -47,11 +47,12 @@ func pause(attempt, fast int) time.Duration {
 	return min(100*time.Millisecond<<min(attempt, 10), 5*time.Second)
 }
 
-// Rounds before joining becomes slow: about ten minutes until the fleet was
-// complete for the first time, about a minute whenever it shrinks.
+// The joiner retries quickly for a number of rounds, and then only every slowJoin.
 const (
+	// fastAtFirst, about ten minutes, applies until the fleet has been complete once, because boards may still be booting.
 	fastAtFirst = 120
-	fastLater   = 16
+	// fastLater, about a minute, applies whenever a complete fleet loses a board.
+	fastLater = 16
 )
 
 // source says where a candidate comes from. Each source has its own places, so that none can crowd out another.

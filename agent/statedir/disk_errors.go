@@ -26,7 +26,8 @@ func errorsFile(sys, path string) string {
 	return filepath.Join(sys, "fs/ext4", filepath.Base(disk), "errors_count")
 }
 
-// errorsEvery is how often the count is read: to read it at every look took 4 % of an idle agent's time.
+// errorsEvery is how often the count is read. Reading it in every pass of the loop would add 4 % to the CPU time
+// of an idle agent.
 const errorsEvery = 10 * time.Second
 
 // Errors is how many errors the kernel found in the file system of the state directory since it was made or last

@@ -24,9 +24,11 @@ import (
 )
 
 const (
-	// callEvery lets two calls fall into the probe of a board that does not answer.
+	// callEvery is the time between two broadcasts. The other boards listen only while doctor waits for a board that does
+	// not answer, and two broadcasts must fit into that wait, in case one is lost.
 	callEvery = time.Second
-	// label keeps a call from passing for gossip, which has the same key, and the reverse.
+	// label is authenticated with each broadcast. Gossip is encrypted with the same key, and the label keeps either kind
+	// of message from being accepted as the other.
 	label = "muster distress 1"
 
 	maxAddresses = 8

@@ -6,8 +6,7 @@ import (
 	"time"
 )
 
-// replays are scenarios that once broke a rule, made small by Shrink. What each
-// showed is its name.
+// replays are rare sequences of faults that can break a rule, reduced by Shrink. Each is named after its situation.
 var replays = []struct {
 	name string
 	Scenario

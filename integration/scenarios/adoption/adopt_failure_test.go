@@ -149,7 +149,7 @@ func TestAdopt_DataBeyondRepair(t *testing.T) {
 }
 
 // TestAdopt_OldServerStartsAgain: one board fails before it has kept its server from starting, and reboots. That
-// server's first request used to kill both adopted members for good.
+// server's requests must not harm the two adopted members.
 func TestAdopt_OldServerStartsAgain(t *testing.T) {
 	testtier.Long(t)
 	t.Parallel()
