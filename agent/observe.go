@@ -63,7 +63,7 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 	o.Want = a.board.want(a.fleet.profile)
 	a.fleet.observe(&o, &a.board, a.etcd)
 	a.witness.learn(&o, &a.board)
-	o.Unready, o.Checks = a.rollouts.Unready(o), a.rollouts.Checks(a.fleet.profile.RolloutChecks)
+	o.Unready, o.Checks = a.rollouts.Unready(o), a.rollouts.Checks(a.fleet.profile.Rollout.Checks)
 	return o
 }
 

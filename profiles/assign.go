@@ -3,7 +3,6 @@ package profiles
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -20,7 +19,7 @@ import (
 //
 // The error is Problems, without a file or lines. As with ParseSettings, the secret is a placeholder.
 func Assign(current, typed settings.Values) (*Profile, error) {
-	d := &decoder{secret: placeholder(), profile: defaults(), lines: map[string]int{}, bad: map[string]bool{}}
+	d := newDecoder("", placeholder())
 	for _, path := range typed.Keys() {
 		if keyAt(path) == nil {
 			d.problems = append(d.problems, unknownKey(path))
@@ -39,6 +38,10 @@ func Assign(current, typed settings.Values) (*Profile, error) {
 		}
 		if !utf8.ValidString(text) {
 			d.reject(line, path, "is not UTF-8 text", keyAt(path).accepted)
+			continue
+		}
+		if what, accepted := lookalike(text); isTyped && what != "" {
+			d.reject(line, path, what, accepted)
 			continue
 		}
 		d.lines[path] = line
@@ -125,17 +128,13 @@ func unknownKey(path string) Problem {
 // typedValue reads a value as YAML only if it is in quotes or brackets. Anything else is literal text, because a shell
 // has removed the quotes that a file needs around *-wifi, [::1]:7980 or a path with a #.
 func typedValue(k *key, text string) *yaml.Node {
-	openers := []string{`"`, "'", "“", "„", "‘"}
+	openers := `"'`
 	if k.list || k.name == "zones" {
-		openers = append(openers, "[", "{")
+		openers += "[{"
 	}
-	if slices.ContainsFunc(openers, func(o string) bool { return strings.HasPrefix(text, o) }) {
-		source := []byte("value: " + text)
-		if !strings.ContainsAny(text, `"'`) {
-			source = repaired(source) // curly quotes
-		}
+	if strings.IndexAny(text, openers) == 0 {
 		var doc yaml.Node
-		if yaml.Unmarshal(source, &doc) == nil && len(doc.Content[0].Content) == 2 {
+		if yaml.Unmarshal([]byte("value: "+text), &doc) == nil && len(doc.Content[0].Content) == 2 {
 			return doc.Content[0].Content[1]
 		}
 	}

@@ -16,7 +16,7 @@ func TestAssign(t *testing.T) {
 	for arg, want := range map[string]string{
 		"etcd.history=120 minutes":               "2h",
 		"etcd.history=\"2h\"":                    "2h",
-		"etcd.history=“2h”":                      "2h",
+		`backup.to="/mnt/Kim’s"`:                 `"/mnt/Kim’s"`,
 		"etcd.quota= 1024 MiB ":                  "1GiB",
 		"etcd.gateway=No":                        "false",
 		"backup.every=":                          "6h",
@@ -56,6 +56,8 @@ func TestAssign(t *testing.T) {
 		"etcd.history=2h\nvoters: 1":         "etcd.history: ",
 		"etcd.history=\"2h\"\nvoters: 1":     "etcd.history: ",
 		"backup.to=/mnt/\xff":                "not UTF-8",
+		"etcd.history=“2h”":                  "etcd.history: contains the curly quote",
+		"rollout.checks=http://[::1]/a”":     "curly quote",
 		"never_vote=[&a b]":                  "anchors",
 		"voters=5":                           "more than the number of boards (4)",
 		"etcd.heartbeat=1s":                  "election",

@@ -12,7 +12,7 @@ func (p *Profile) Canonical() *Profile {
 	c := *p
 	c.VotersPrefer, c.NeverVote = canonicalBoards(p.VotersPrefer), canonicalBoards(p.NeverVote)
 	c.OwnerKeys = slices.Sorted(slices.Values(p.OwnerKeys))
-	c.RolloutChecks = slices.Sorted(slices.Values(p.RolloutChecks))
+	c.Rollout.Checks = slices.Sorted(slices.Values(p.Rollout.Checks))
 	c.EtcdNames, c.Discovery.Seeds = nil, nil
 	for _, name := range p.EtcdNames {
 		c.EtcdNames = append(c.EtcdNames, canonicalHost(name))

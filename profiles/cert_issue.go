@@ -32,7 +32,7 @@ type Request struct {
 	// Application: for a client that is no board, see [ForApplication]. It needs no common name.
 	Application bool
 	Until       time.Time    // the end of a certificate that has one
-	IPs         []netip.Addr // present addresses; older versions refuse a peer that calls from another one
+	IPs         []netip.Addr // the current addresses
 	DNS         []string
 	Rand        io.Reader // for key and serial number; nil: crypto/rand
 }

@@ -2,9 +2,6 @@ package profiles
 
 import (
 	"fmt"
-	"regexp"
-	"slices"
-	"strconv"
 	"strings"
 	"unicode/utf8"
 
@@ -23,15 +20,13 @@ type decoder struct {
 	lines    map[string]int  // line of each key that is present
 	bad      map[string]bool // keys that have a problem; checks that need them are left out
 
-	text     []byte
-	secret   Secret // stands in for the profile's; zero: none
-	repaired bool   // text is not the file's own
+	text   []byte
+	secret Secret // stands in for the profile's; zero: none
+	stored bool   // see ParseKnown
+}
 
-	// What Clean has to change for older versions.
-	respelt           bool // anything at all
-	edits             []edit
-	emptyDocuments    bool
-	secretStaysBehind bool // an installed copy could not rely on secret_file
+func newDecoder(file string, secret Secret) *decoder {
+	return &decoder{file: file, secret: secret, profile: defaults(), lines: map[string]int{}, bad: map[string]bool{}}
 }
 
 func (d *decoder) reject(line int, key, what, accepted string) {
@@ -110,9 +105,7 @@ func (d *decoder) value(line int, path string, v *yaml.Node, k *key) {
 		d.zones(line, v)
 	case k.keys != nil:
 		switch {
-		case isNull(v) && v.Value == "": // all keys of the section are commented out
-		case isNull(v):
-			d.replace(v, "{}")
+		case isNull(v): // all keys of the section are commented out
 		case v.Kind == yaml.MappingNode:
 			d.mapping(v, path, k.keys)
 		case !d.rejectTypoIn(v, path):
@@ -133,7 +126,6 @@ func (d *decoder) list(line int, path string, v *yaml.Node, k *key) {
 			d.scalar(item.Line, fmt.Sprintf("%s[%d]", path, i), item, k)
 		}
 	case isNull(v):
-		d.replace(v, "[]")
 	case v.Kind != yaml.ScalarNode:
 		d.reject(line, path, "is "+kindOf(v)+", not a list", accepted)
 	case strings.HasPrefix(v.Value, "-"):
@@ -141,13 +133,11 @@ func (d *decoder) list(line int, path string, v *yaml.Node, k *key) {
 	case spelling.None(v.Value):
 		d.reject(line, path, shown(v.Value)+" is ambiguous: it could be a name or mean an empty list", accepted)
 	default:
-		d.replace(v, yamlList(d.respell(line, path, items(v.Value), k)))
+		d.setSpelt(line, path, items(v.Value), k)
 	}
 }
 
 func (d *decoder) scalar(line int, path string, v *yaml.Node, k *key) {
-	// Older versions take a number or a boolean in quotes for text.
-	quoted := v.Style&^yaml.FlowStyle != 0 && slices.Contains([]string{"number", "port", "boolean"}, k.kind)
 	switch {
 	case v.Kind == yaml.AliasNode:
 		d.bad[path] = true // structure has reported it
@@ -155,26 +145,20 @@ func (d *decoder) scalar(line int, path string, v *yaml.Node, k *key) {
 		d.reject(line, path, "is "+kindOf(v)+", not a single value", k.accepted)
 	case isNull(v):
 		d.reject(line, path, "has no value", k.accepted)
-	case d.repaired && strings.ContainsRune(v.Value, utf8.RuneError):
+	case !d.stored && strings.ContainsRune(v.Value, utf8.RuneError):
 		d.reject(line, path, "is not UTF-8 text", k.accepted) // behind a # that began no comment
-	case !quoted && k.set(d.profile, scalar{text: v.Value, typed: v.Value}) == nil:
+	case k.set(d.profile, scalar{text: v.Value, typed: v.Value}) == nil:
 	default:
 		values := []string{v.Value}
 		if several := items(v.Value); k.list && len(several) > 0 {
 			values = several
 		}
-		clean := d.respell(line, path, values, k)
-		for i, text := range clean {
-			if !regexp.MustCompile(`^[0-9A-Za-z.]+$`).MatchString(text) || k.list {
-				clean[i] = strconv.Quote(text)
-			}
-		}
-		d.replace(v, strings.Join(clean, ", "))
+		d.setSpelt(line, path, values, k)
 	}
 }
 
-// respell sets values in any usual spelling, and returns their clean ones.
-func (d *decoder) respell(line int, path string, values []string, k *key) (clean []string) {
+// setSpelt sets values in any usual spelling.
+func (d *decoder) setSpelt(line int, path string, values []string, k *key) {
 	for i, typed := range values {
 		text, err := k.respell(typed)
 		if err == nil {
@@ -187,21 +171,8 @@ func (d *decoder) respell(line int, path string, values []string, k *key) (clean
 		}
 		if err != nil {
 			d.reject(line, path, err.Error(), k.accepted)
-			continue
 		}
-		clean = append(clean, text)
 	}
-	return clean
-}
-
-// replace notes that Clean must write another text for a value.
-func (d *decoder) replace(v *yaml.Node, clean string) {
-	quote := map[yaml.Style]string{yaml.DoubleQuotedStyle: `"`, yaml.SingleQuotedStyle: "'"}[v.Style]
-	old := quote + v.Value + quote
-	if old == "" {
-		clean = " " + clean // directly behind the colon
-	}
-	d.respelt, d.edits = true, append(d.edits, edit{v.Line, v.Column, old, clean})
 }
 
 func isNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null" }

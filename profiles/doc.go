@@ -7,10 +7,9 @@
 //
 // # Spellings
 //
-// A value is first parsed in the strict ("clean") spelling that the first releases required, and only then in other
-// common spellings ("1 day", "no", "2 GiB"). An existing profile therefore never changes its meaning. Boards store and
-// send only the clean spelling ([Clean], [Profile.YAML]), because an older version may have to read it. [Flaws] finds
-// settings that are valid but cannot work.
+// A value is first parsed in the strict spelling that [Profile.YAML] prints, and only then in other common spellings
+// ("1 day", "no", "2 GiB"). A new spelling therefore never changes the meaning of a stored profile. Boards send each
+// other only the strict spelling. [Flaws] finds settings that are valid but cannot work.
 //
 // # The secret
 //
@@ -35,7 +34,7 @@
 //
 // The agent calls etcd with a separate certificate, as etcd's user root: with access control on, no other user may
 // change the membership. That certificate has no host names, whereas the peer port requires the name localhost. Board
-// certificates of every version have that name, so an upgrade needs no transition.
+// certificates have that name.
 //
 // # Secret rotation
 //

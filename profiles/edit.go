@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode"
+	"sync"
 
 	"gopkg.in/yaml.v3"
 
@@ -16,8 +16,8 @@ import (
 )
 
 // Edit returns a profile's file with these values, which are spelt as in [Profile.Settings]. All other lines, the
-// comments, the encoding and the line endings stay. A default becomes a comment, as in a new profile, because older
-// versions reject keys that they do not support. Edit fails unless the result parses and differs only in these keys.
+// comments and the line endings stay, but the result has no byte order mark and is never UTF-16. A default becomes a
+// comment, as in a new profile. Edit fails unless the result parses and differs only in these keys.
 func Edit(data []byte, values settings.Values) ([]byte, error) {
 	before, err := ParseSettings("", data)
 	if err != nil {
@@ -38,14 +38,13 @@ func Edit(data []byte, values settings.Values) ([]byte, error) {
 	if _, set := KeyLines(data)["boards"]; !set && slices.Contains(changed, "voters") && voters < before.Boards {
 		changed = append(changed, "boards")
 	}
-	text, encode := decoded(data)
-	f := newEditor(text, KeyLines(data)["cluster"])
+	f := newEditor(string(decoded(data)), KeyLines(data)["cluster"])
 	for _, path := range paths() {
 		if slices.Contains(changed, path) {
 			f.set(path, want[path])
 		}
 	}
-	data = encode(f.String())
+	data = []byte(f.String())
 	after, err := ParseSettings("", data)
 	if problems, ok := errors.AsType[Problems](err); ok && problems[0].Key != "" && problems[0].Accepted != "" {
 		return nil, firstProblem("it would not be valid with the new values", err)
@@ -74,19 +73,23 @@ func firstProblem(what string, err error) error {
 // line is a line of a profile in four parts, which together are its text.
 type line struct{ indent, code, comment, end string }
 
+// quotedOrComment finds strings in quotes, and each # that could begin a comment. A quote begins a string only at the
+// start of a value, and a # begins a comment only after a space.
+var quotedOrComment = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(^|[ \t\[{,])("(\\.|[^"\\])*"|'([^']|'')*')|(^|[ \t])#`)
+})
+
 // lineOf takes a line apart. The comment includes the spaces before it.
 func lineOf(text, end string) line {
-	rest := strings.TrimLeftFunc(text, unicode.IsSpace)
-	// A quote begins a string only at the start of a value, and a # begins a comment only after a space.
-	tokens := regexp.MustCompile(`(^|[\s\[{,])("(\\.|[^"\\])*"|'([^']|'')*')|(^|[\s\p{Zs}])#`)
+	rest := strings.TrimLeft(text, " \t")
 	code := rest
-	for _, at := range tokens.FindAllStringIndex(rest, -1) {
+	for _, at := range quotedOrComment().FindAllStringIndex(rest, -1) {
 		if rest[at[1]-1] == '#' {
 			code = rest[:at[0]]
 			break
 		}
 	}
-	code = strings.TrimRightFunc(code, unicode.IsSpace)
+	code = strings.TrimRight(code, " \t")
 	return line{text[:len(text)-len(rest)], code, rest[len(code):], end}
 }
 
@@ -121,10 +124,8 @@ func (l line) commented() line {
 	return line{indent: l.indent, comment: "#" + l.code + l.comment, end: l.end}
 }
 
-// isMarker reports whether a line begins or ends a YAML document, or a block of code that was pasted whole.
-func (l line) isMarker() bool {
-	return l.code == "---" || l.code == "..." || strings.HasPrefix(l.code, "```")
-}
+// isMarker reports whether a line begins or ends a YAML document.
+func (l line) isMarker() bool { return l.code == "---" || l.code == "..." }
 
 // editor changes a profile line by line. Encoding the parsed YAML again would lose blank lines and move comments.
 type editor struct {
@@ -192,7 +193,7 @@ func (f *editor) place(path, indent string, from, to, orAt int) int {
 		name = path
 	}
 	for i := from; i < to; i++ {
-		if key, _ := f.lines[i].entry(); key == name && width(f.lines[i].indent) == width(indent) {
+		if key, _ := f.lines[i].entry(); key == name && len(f.lines[i].indent) == len(indent) {
 			return i
 		}
 	}
@@ -216,9 +217,6 @@ func (f *editor) place(path, indent string, from, to, orAt int) int {
 	f.lines = slices.Insert(f.lines, orAt, line{indent: indent, code: name + ":", end: f.end})
 	return orAt
 }
-
-// width counts characters, because a text from a web page may be indented with no-break spaces.
-func width(indent string) int { return len([]rune(indent)) }
 
 // isEntryOf tells a key or a section that was commented out from a sentence that begins with its name.
 func isEntryOf(l line, path string) bool {
@@ -264,7 +262,7 @@ func (f *editor) continues(i int, indent string) bool {
 		return false
 	}
 	l := f.lines[i]
-	return width(l.indent) > width(indent) || width(l.indent) == width(indent) && strings.ContainsAny(l.code[:1], "-]}")
+	return len(l.indent) > len(indent) || len(l.indent) == len(indent) && strings.ContainsAny(l.code[:1], "-]}")
 }
 
 // valueEnd returns the line after the last one of a key's value.

@@ -56,7 +56,11 @@ func TestEdit(t *testing.T) {
 		for way, save := range waysToSave() {
 			const head = "# Café\ncluster: lab\n"
 			got, err := Edit(save(head+c.text), settings.Parse(c.set))
-			if want := save(head + c.want); err != nil || string(got) != string(want) {
+			want := save(head + c.want)
+			if c.want != c.text {
+				want = decoded(want) // a file that changes is saved without its byte order mark
+			}
+			if err != nil || string(got) != string(want) {
 				t.Errorf("%s, %s: %v\n%q, want\n%q", name, way, err, got, want)
 			}
 		}

@@ -31,14 +31,10 @@ func TestProfileAsOtherSystemsSaveIt(t *testing.T) {
 	}
 	crlf := strings.ReplaceAll(plain, "\n", "\r\n")
 	for name, raw := range map[string][]byte{
-		"UTF-8":                             []byte(plain),
-		"a byte order mark and CRLF":        []byte("\ufeff" + crlf),
-		"zeros at the end":                  []byte(plain + "\x00\x00\x00"),
-		"PowerShell":                        wideText(binary.LittleEndian, "\ufeff"+crlf),
-		"UTF-16, the high byte first":       wideText(binary.BigEndian, "\ufeff"+plain),
-		"UTF-16 without a mark":             wideText(binary.LittleEndian, plain),
-		"the same, the high byte first":     wideText(binary.BigEndian, plain),
-		"UTF-16 with half a character more": append(wideText(binary.LittleEndian, "\ufeff"+plain), '\n'),
+		"UTF-8":                       []byte(plain),
+		"a byte order mark and CRLF":  []byte("\ufeff" + crlf),
+		"PowerShell":                  wideText(binary.LittleEndian, "\ufeff"+crlf),
+		"UTF-16, the high byte first": wideText(binary.BigEndian, "\ufeff"+plain),
 	} {
 		t.Run(name, func(t *testing.T) {
 			before := bytes.Clone(raw)
@@ -58,6 +54,33 @@ func TestProfileAsOtherSystemsSaveIt(t *testing.T) {
 				t.Error("it is not seen that the secret was masked")
 			}
 		})
+	}
+}
+
+func TestAnyBytesInAComment(t *testing.T) {
+	odd := []string{"“a”", "\u0085voters: 1", "\u2028voters: 1", "\ufeff", "\uffff", "\u00a0", `it's "`}
+	for b := range 256 {
+		if b != '\r' && b != '\n' {
+			odd = append(odd, string([]byte{byte(b)}))
+		}
+	}
+	for _, mark := range []string{"", "\ufeff"} {
+		for _, s := range odd {
+			p, err := ParseSettings("p.yaml", []byte(mark+"#"+s+"\ncluster: 'lab' # "+s+"\nboards: 4\t#"+s))
+			if err != nil || p.Cluster != "lab" || p.Boards != 4 || p.Voters != 3 {
+				t.Errorf("%q: %v", mark+s, err)
+			}
+		}
+	}
+}
+
+// A second profile on the boot partition is not parsed, but its secret must go all the same.
+func TestSecretIsMaskedInAFileThatIsRefused(t *testing.T) {
+	text, masked := "secret: “mst1-"+strings.Repeat("a", 48)+"”", "secret: “mst1-"+strings.Repeat("*", 48)+"”"
+	for _, order := range []binary.AppendByteOrder{binary.LittleEndian, binary.BigEndian} {
+		if got, _ := MaskSecrets(wideText(order, text)); !bytes.Equal(got, wideText(order, masked)) {
+			t.Errorf("%v without a byte order mark: %q", order, got)
+		}
 	}
 }
 

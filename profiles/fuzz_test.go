@@ -45,8 +45,8 @@ func FuzzParse(f *testing.F) {
 		if err != nil || !again.Equal(p) {
 			t.Fatalf("%q: got %+v, %v; want %+v", data, again, err, p)
 		}
-		if again, err = profiles.Parse("p.yaml", clean(t, string(data))); err != nil || !again.Equal(p) {
-			t.Fatalf("%q in the clean spelling: got %+v, %v; want %+v", data, again, err, p)
+		if again, err = profiles.Parse("p.yaml", installed(t, string(data))); err != nil || !again.Equal(p) {
+			t.Fatalf("%q as it is installed: got %+v, %v; want %+v", data, again, err, p)
 		}
 	})
 }

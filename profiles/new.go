@@ -31,9 +31,6 @@ func New(opts NewOptions) ([]byte, error) {
 	text := fmt.Appendf(nil, newText, strconv.Quote(cluster), secret.Reveal(), boards, voters,
 		yamlList(opts.OwnerKeys), opts.Hostname, yamlList(opts.Seeds), cmp.Or(opts.GossipPort, gossipPort),
 		yamlList(opts.Checks))
-	if text, err = Clean("new profile", text); err != nil {
-		return nil, err
-	}
 	p, err := Parse("new profile", text)
 	if err != nil {
 		return nil, err

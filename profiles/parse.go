@@ -11,9 +11,10 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode/utf8"
 
 	"gopkg.in/yaml.v3"
+
+	"muster/internal/regular"
 )
 
 const (
@@ -35,7 +36,7 @@ func Load(path string) (*Profile, error) {
 // Read is the text of a profile for Parse; of a file that is too large to be one,
 // the beginning. The error wraps that of package os.
 func Read(path string) ([]byte, error) {
-	data, err := readRegular(path, profileLimit+1)
+	data, err := readAtMost(path, profileLimit+1)
 	if err != nil {
 		return nil, fmt.Errorf("cannot read profile: %w", err)
 	}
@@ -46,17 +47,20 @@ func Read(path string) ([]byte, error) {
 // relative secret_file is looked for; reading that file is the only I/O. The
 // error is Problems, with every mistake at once.
 func Parse(file string, data []byte) (*Profile, error) {
-	p, unknown, err := ParseKnown(file, data)
-	if len(unknown) > 0 {
-		return nil, unknown
+	d := read(file, data, Secret{})
+	if len(d.problems) > 0 {
+		return nil, d.problems.ordered()
 	}
-	return p, err
+	return d.profile, nil
 }
 
-// ParseKnown is Parse for a profile that may be written for a newer version. If unknown keys are its only problems,
-// it returns them beside the profile.
+// ParseKnown is Parse for a profile that a board has stored, perhaps with another version. If unknown keys are its only
+// problems, it returns them beside the profile. A path or a URL may contain curly quotes, because releases have
+// installed such profiles.
 func ParseKnown(file string, data []byte) (p *Profile, unknown Problems, err error) {
-	d := read(file, data, Secret{})
+	d := newDecoder(file, Secret{})
+	d.stored = true
+	d.decode(data)
 	if slices.ContainsFunc(d.problems, func(p Problem) bool { return !p.Unknown }) {
 		return nil, nil, d.problems.ordered()
 	}
@@ -78,48 +82,52 @@ func placeholder() Secret { return secretOf([secretBytes]byte{}) }
 // KeyLines returns the line of each key that a profile's text sets, by names such as "etcd.quota".
 func KeyLines(data []byte) map[string]int { return read("", data, placeholder()).lines }
 
-// read decodes a profile. A secret that is not zero stands in for the profile's own. The text is repaired only if it
-// has problems, so a profile that an older version accepted keeps its meaning.
+// read decodes a profile. A secret that is not zero stands in for the profile's own.
 func read(file string, data []byte, secret Secret) *decoder {
-	start := func(text []byte) *decoder {
-		return &decoder{file: file, text: text, secret: secret, profile: defaults(), lines: map[string]int{},
-			bad: map[string]bool{}}
-	}
-	if d := start(nil); len(data) > profileLimit {
-		d.reject(1, "", "is larger than 64 KiB, which is too large for a profile. Check that this is the right file", "")
-		return d
-	} else if format := otherFormat(data); format != "" {
-		d.reject(1, "", "is saved as "+format, "plain text in UTF-8 or UTF-16")
-		return d
-	}
-	d := start(bytes.ReplaceAll(Text(data), []byte("\r"), []byte("\n")))
-	if d.decode(); len(d.problems) == 0 {
-		return d
-	}
-	if text := repaired(d.text); !bytes.Equal(text, d.text) {
-		d = start(text)
-		d.repaired, d.respelt = true, true
-		d.decode()
-	}
+	d := newDecoder(file, secret)
+	d.decode(data)
 	return d
 }
 
-func (d *decoder) decode() {
+func (d *decoder) decode(data []byte) {
+	if len(data) > profileLimit {
+		d.reject(1, "", "is larger than 64 KiB, which is too large for a profile. Check that this is the right file", "")
+		return
+	}
+	d.text = yamlText(data)
+	if line, what := notText(d.text); what != "" {
+		d.reject(line, "", what, "plain text in UTF-8, or in UTF-16 with a byte order mark")
+		return
+	}
 	if root := d.document(); root != nil {
 		d.structure(root, "", 0)
 		d.mapping(root, "", schema())
 		d.crossCheck(root.Line)
 		d.checkPing()
 	}
+	if found := d.lookalikes(); len(found) > 0 {
+		d.problems = found // the others may only be their consequences
+	}
+}
+
+// lookalikes returns a problem for each line with a curly quote or an invisible character. In a stored profile, they
+// count only if they can be the cause of another problem.
+func (d *decoder) lookalikes() (found Problems) {
+	for i, text := range strings.Split(string(d.text), "\n") {
+		mayFollow := func(p Problem) bool { return !p.Unknown || p.Line == i+1 }
+		if d.stored && !slices.ContainsFunc(d.problems, mayFollow) {
+			continue
+		}
+		if what, accepted := lookalike(lineOf(text, "").code); what != "" {
+			found = append(found, Problem{File: d.file, Line: i + 1, What: what, Accepted: accepted})
+		}
+	}
+	return found
 }
 
 // document finds the one mapping that a profile consists of, or reports why
 // there is none and returns nil. Empty documents beside it are ignored.
 func (d *decoder) document() *yaml.Node {
-	if line, what := notText(d.text); what != "" {
-		d.reject(line, "", what, "UTF-8 text")
-		return nil
-	}
 	var root *yaml.Node
 	for dec := yaml.NewDecoder(bytes.NewReader(d.text)); ; {
 		var doc yaml.Node
@@ -128,9 +136,6 @@ func (d *decoder) document() *yaml.Node {
 		} else if err != nil {
 			d.syntax(d.text, err)
 			return nil
-		}
-		if root != nil {
-			d.emptyDocuments, d.respelt = true, true
 		}
 		if root == nil || isNull(root) {
 			root = doc.Content[0]
@@ -151,25 +156,6 @@ func (d *decoder) document() *yaml.Node {
 		return nil
 	}
 	return root
-}
-
-// notText finds the first byte that has no place in YAML text (YAML 1.2, 5.1).
-// package yaml would refuse it as well, but without a line.
-func notText(data []byte) (line int, what string) {
-	line = 1
-	for i := 0; i < len(data); {
-		r, size := utf8.DecodeRune(data[i:])
-		switch {
-		case r == utf8.RuneError && size == 1:
-			return line, fmt.Sprintf("is not UTF-8 text: byte 0x%02x", data[i])
-		case r == '\n':
-			line++
-		case !isText(r):
-			return line, fmt.Sprintf("contains the control character %U", r)
-		}
-		i += size
-	}
-	return 0, ""
 }
 
 // syntax turns an error of package yaml into a Problem. Its texts name what was
@@ -207,43 +193,36 @@ func (d *decoder) syntax(data []byte, err error) {
 }
 
 // readSecretFile resolves secret_file. The error names no path: that may be
-// a secret that was put behind the wrong key. clean says that older versions read the file too.
-func readSecretFile(profile, path string) (secret Secret, clean bool, err error) {
+// a secret that was put behind the wrong key.
+func readSecretFile(profile, path string) (Secret, error) {
 	if !filepath.IsAbs(path) {
 		path = filepath.Join(filepath.Dir(profile), path)
 	}
-	data, err := readRegular(path, secretFileLimit)
+	data, err := readAtMost(path, secretFileLimit)
 	if err != nil {
 		if inner, ok := errors.AsType[*os.PathError](err); ok {
 			err = inner.Err
 		}
-		return Secret{}, false, fmt.Errorf("cannot be read: %w", err)
-	}
-	if secret, err := ParseSecret(strings.TrimSpace(string(data))); err == nil {
-		return secret, true, nil
-	}
-	if format := otherFormat(data); format != "" {
-		return Secret{}, false, errors.New("is saved as " + format + ", not as plain text")
+		return Secret{}, fmt.Errorf("cannot be read: %w", err)
 	}
 	// People copy the whole line out of a profile, or note what the secret is for.
-	text := regexp.MustCompile(`(?m)(^|\s)#.*|^\s*secret:`).ReplaceAll(repaired(Text(data)), nil)
-	if secret, err = ParseSecret(strings.Trim(string(text), " \t\r\n\"'")); err != nil {
-		return Secret{}, false, fmt.Errorf("the secret in it %w", err)
+	text := regexp.MustCompile(`(?m)(^|\s)#.*|^\s*secret:`).ReplaceAll(Text(data), nil)
+	if line, what := notText(text); line > 0 {
+		return Secret{}, errors.New(what)
 	}
-	return secret, false, nil
+	value := strings.Trim(strings.TrimSpace(string(text)), `"'`)
+	if what, _ := lookalike(value); what != "" {
+		return Secret{}, errors.New(what)
+	}
+	secret, err := ParseSecret(value)
+	if err != nil {
+		return Secret{}, fmt.Errorf("the secret in it %w", err)
+	}
+	return secret, nil
 }
 
-// readRegular reads at most limit bytes. A pipe or a device might never end, or
-// never begin.
-func readRegular(path string, limit int64) ([]byte, error) {
-	info, err := os.Stat(path)
-	if err != nil {
-		return nil, err
-	}
-	if !info.Mode().IsRegular() {
-		return nil, &os.PathError{Op: "open", Path: path, Err: errors.New("not a regular file")}
-	}
-	f, err := os.Open(path)
+func readAtMost(path string, limit int64) ([]byte, error) {
+	f, err := regular.Open(path)
 	if err != nil {
 		return nil, err
 	}

@@ -16,6 +16,8 @@ const head = "cluster: lab\nsecret: " + fixed + "\n"
 
 // TestBadInput has one case per kind of mistake and shows the exact message.
 // Where a case does not begin with a head of its own, its first line is line 3.
+const encodings = "plain text in UTF-8, or in UTF-16 with a byte order mark"
+
 func TestBadInput(t *testing.T) {
 	const (
 		clusterWants  = "accepted: 1 to 63 letters, digits and '-', not beginning or ending with '-'"
@@ -55,10 +57,10 @@ func TestBadInput(t *testing.T) {
 			`p.yaml:5: is not valid YAML: did not find expected node content`},
 		{"too large", head + strings.Repeat("#", 64<<10), "p.yaml:1: is larger than 64 KiB, which is too large for " +
 			"a profile. Check that this is the right file"},
-		{"NUL", head + "boards: 4\x00\n", "p.yaml:3: contains the control character U+0000; accepted: UTF-8 text"},
-		{"escape", "cluster: \x1b[1m\n", "p.yaml:1: contains the control character U+001B; accepted: UTF-8 text"},
-		{"binary", "\x7fELF\x02\x01", "p.yaml:1: contains the control character U+007F; accepted: UTF-8 text"},
-		{"Latin-1", "cluster: caf\xe9\n", `p.yaml:1: is not UTF-8 text: byte 0xe9; accepted: UTF-8 text`},
+		{"NUL", head + "boards: 4\x00\n", "p.yaml:3: contains the control character U+0000; accepted: " + encodings},
+		{"escape", "cluster: \x1b[1m\n", "p.yaml:1: contains the control character U+001B; accepted: " + encodings},
+		{"binary", "\x7fELF\x02\x01", "p.yaml:1: contains the control character U+007F; accepted: " + encodings},
+		{"Latin-1", "cluster: caf\xe9\n", `p.yaml:1: is not UTF-8 text: byte 0xe9; accepted: ` + encodings},
 		{"UTF-16 that ends within a character", "\xff\xfec\x00l\xd8",
 			`p.yaml:1: is a single value, not keys with values; accepted: lines of the form "key: value"`},
 		{"tab", head + "etcd:\n\ttls: true\n", `p.yaml:4: is indented with a tab; accepted: spaces`},
@@ -161,9 +163,9 @@ func TestBadInput(t *testing.T) {
 		{"secret_file missing", "cluster: lab\nsecret_file: none.secret\n",
 			`p.yaml:2: secret_file: "none.secret": cannot be read: no such file or directory; ` + fileWants},
 		{"secret_file is a folder", "cluster: lab\nsecret_file: .\n",
-			`p.yaml:2: secret_file: ".": cannot be read: not a regular file; ` + fileWants},
+			`p.yaml:2: secret_file: ".": cannot be read: not a regular file but a directory; ` + fileWants},
 		{"secret_file is a device", "cluster: lab\nsecret_file: /dev/zero\n",
-			`p.yaml:2: secret_file: "/dev/zero": cannot be read: not a regular file; ` + fileWants},
+			`p.yaml:2: secret_file: "/dev/zero": cannot be read: not a regular file but a device; ` + fileWants},
 		{"secret_file holds something else", "cluster: lab\nsecret_file: bad.secret\n",
 			`p.yaml:2: secret_file: "bad.secret": the secret in it does not begin with "mst1-"; ` + fileWants},
 		{"secret_file is the secret", "cluster: lab\nsecret_file: " + fixed,

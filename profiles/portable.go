@@ -1,12 +1,26 @@
 package profiles
 
 import (
+	"path/filepath"
 	"slices"
 	"strings"
 )
 
-// Portable is the profile as a file for other boards: it holds the secret, and its defaults are comments. A board
-// with an older image refuses keys that it does not know, so a key is only set where the owner chose a value.
+// ForInstall returns the text that a board stores for a valid profile: the file in UTF-8, with its comments and layout.
+// A relative secret_file could not be found from there, so such a profile is installed as [Profile.Portable].
+func ForInstall(file string, data []byte) ([]byte, error) {
+	p, err := Parse(file, data)
+	if err != nil {
+		return nil, err
+	}
+	if p.SecretFile != "" && !filepath.IsAbs(p.SecretFile) {
+		return p.Portable(), nil
+	}
+	return yamlText(data), nil
+}
+
+// Portable is the profile as a file for other boards: it holds the secret, and its defaults are comments. A new board
+// refuses keys that its version does not support, so a key is only set where the owner chose a value.
 func (p *Profile) Portable() []byte { return defaultsAsComments(p.YAML(true), p) }
 
 // WithoutSecret is the effective profile without the line of the secret, for [Profile.ParseBeside].
@@ -21,8 +35,8 @@ func (p *Profile) ParseBeside(text string) (*Profile, error) {
 	return other, err
 }
 
-// alwaysWritten names keys and sections that stay even at their default. Every release knows them. Scripts edit the
-// line of etcd.tls, as the guide to adoption does.
+// alwaysWritten names keys and sections that stay even at their default. Scripts edit the line of etcd.tls, as the
+// guide to adoption does.
 func alwaysWritten(path string) bool {
 	return slices.Contains([]string{"boards", "voters", "discovery", "network", "etcd", "etcd.tls", "heal"}, path)
 }

@@ -11,17 +11,11 @@ import (
 	"muster/profiles"
 )
 
-// The keys and sections that the releases accept.
-const (
-	keysOfC8966a9 = "cluster secret secret_file boards voters founding discovery discovery.seeds discovery.mdns " +
-		"discovery.gossip_port network network.cidr network.interface etcd etcd.client_port etcd.peer_port etcd.tls " +
-		"etcd.quota etcd.heartbeat etcd.election etcd.local_endpoint heal heal.replace_after heal.archive_keep"
-	keysOfFa232c7 = keysOfC8966a9 + " voters_prefer never_vote accept_data_loss etcd.gateway heal.recover backup " +
-		"backup.every backup.keepers backup.to storage storage.endurance page page.listen"
-)
+// alwaysSet has the keys and sections that are written even with their defaults.
+const alwaysSet = "cluster secret boards voters discovery network etcd etcd.tls heal"
 
-// keysBeyond lists the keys and sections that text sets and a release does not know.
-func keysBeyond(t *testing.T, text []byte, release string) (unknown []string) {
+// keysBeyond lists the keys and sections that text sets and that are not expected.
+func keysBeyond(t *testing.T, text []byte, expected string) (unknown []string) {
 	t.Helper()
 	var doc yaml.Node
 	if err := yaml.Unmarshal(text, &doc); err != nil {
@@ -31,7 +25,7 @@ func keysBeyond(t *testing.T, text []byte, release string) (unknown []string) {
 	walk = func(prefix string, n *yaml.Node) {
 		for i := 0; n.Kind == yaml.MappingNode && i < len(n.Content); i += 2 {
 			path := prefix + n.Content[i].Value
-			if !slices.Contains(strings.Fields(release), path) {
+			if !slices.Contains(strings.Fields(expected), path) {
 				unknown = append(unknown, path)
 			}
 			walk(path+".", n.Content[i+1])
@@ -41,7 +35,7 @@ func keysBeyond(t *testing.T, text []byte, release string) (unknown []string) {
 	return unknown
 }
 
-func TestOlderReleasesAcceptANewProfile(t *testing.T) {
+func TestNewProfileSetsNoDefaults(t *testing.T) {
 	for _, opts := range []profiles.NewOptions{{}, {Cluster: "lab", Boards: 7, Voters: 5, Seeds: []string{"10.0.0.1"}}} {
 		text, err := profiles.New(opts)
 		if err != nil {
@@ -49,8 +43,8 @@ func TestOlderReleasesAcceptANewProfile(t *testing.T) {
 		}
 		joins := parse(t, string(text)).JoinOnly().Portable()
 		for _, text := range [][]byte{text, joins} {
-			if unknown := keysBeyond(t, text, keysOfC8966a9); unknown != nil {
-				t.Errorf("the first release refuses %q in:\n%s", unknown, text)
+			if unknown := keysBeyond(t, text, alwaysSet+" founding discovery.seeds"); unknown != nil {
+				t.Errorf("%q are set in:\n%s", unknown, text)
 			}
 		}
 	}
@@ -64,12 +58,10 @@ func TestPortableKeepsWhatTheOwnerChose(t *testing.T) {
 	if got := parse(t, string(text)); !got.Equal(p) {
 		t.Errorf("got %+v from:\n%s", got, text)
 	}
-	if unknown := keysBeyond(t, text, keysOfFa232c7); unknown != nil {
-		t.Errorf("fa232c7 refuses %q", unknown)
-	}
-	want := []string{"never_vote", "backup", "backup.keepers"}
-	if unknown := keysBeyond(t, text, keysOfC8966a9); !slices.Equal(unknown, want) {
-		t.Errorf("newer keys %q, want %q", unknown, want)
+	want := strings.Fields("never_vote founding discovery.seeds discovery.gossip_port network.interface " +
+		"etcd.heartbeat etcd.election heal.replace_after backup backup.keepers")
+	if unknown := keysBeyond(t, text, alwaysSet); !slices.Equal(unknown, want) {
+		t.Errorf("it sets %q, want %q", unknown, want)
 	}
 }
 

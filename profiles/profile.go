@@ -40,8 +40,6 @@ type Profile struct {
 	Rollout   Rollout
 	Reboot    Reboot
 	OwnerKeys []string // public keys in minisign's format
-	// RolloutChecks is rollout.checks. A list in Rollout would make that type incomparable.
-	RolloutChecks []string
 	// Hostname is the template that replaces a stock host name; see [ExpandHostname]. "": none.
 	Hostname string
 	Zones    []Zone // sorted by name

@@ -89,7 +89,7 @@ func (p *Profile) render(reveal bool) []byte {
 	line("  healthy_for: %s", yamlTick(p.Rollout.HealthyFor))
 	line("  timeout: %s", yamlDuration(p.Rollout.Timeout))
 	line("  probation: %s", yamlDuration(p.Rollout.Probation))
-	line("  checks: %s", yamlList(p.RolloutChecks))
+	line("  checks: %s", yamlList(p.Rollout.Checks))
 	line("reboot:")
 	line("  when: %s", map[bool]string{false: "never", true: "required"}[p.Reboot.WhenRequired])
 	line("  window: %q", p.Reboot.Window)

@@ -20,6 +20,7 @@ type Rollout struct {
 	HealthyFor time.Duration // 0: auto, by the kind of change
 	Timeout    time.Duration // from the agent's start until the board must be healthy
 	Probation  time.Duration // how long a package can still be taken back after its gate; 0: not at all
+	Checks     []string      // URLs of the applications on the board
 }
 
 // Reboot says when a board reboots by itself.
@@ -169,11 +170,11 @@ func addCheck(p *Profile, v scalar) error {
 		return errors.New("has a port outside the range 1 to 65535")
 	case len(text) > longest:
 		return fmt.Errorf("has a URL of more than %d characters", longest)
-	case slices.Contains(p.RolloutChecks, text):
-	case len(p.RolloutChecks) == most:
+	case slices.Contains(p.Rollout.Checks, text):
+	case len(p.Rollout.Checks) == most:
 		return fmt.Errorf("has more than %d URLs", most)
 	default:
-		p.RolloutChecks = append(p.RolloutChecks, text)
+		p.Rollout.Checks = append(p.Rollout.Checks, text)
 	}
 	return nil
 }

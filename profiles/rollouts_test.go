@@ -64,7 +64,7 @@ func TestChecksAsPeopleTypeThem(t *testing.T) {
 	p := parse(t, head+"rollout: {probation: off, checks: ['localhost:8008/a?lag=1', 'HTTP://LocalHost:8008/a?lag=1', "+
 		"'https://[::1]']}\n")
 	p = parse(t, string(p.YAML(true)))
-	if got := strings.Join(p.RolloutChecks, " "); got != "http://localhost:8008/a?lag=1 https://[::1]" ||
+	if got := strings.Join(p.Rollout.Checks, " "); got != "http://localhost:8008/a?lag=1 https://[::1]" ||
 		p.Rollout.Probation != 0 {
 		t.Errorf("checks %s, probation %v", got, p.Rollout.Probation)
 	}

@@ -49,8 +49,7 @@ func schema() []key {
 		{name: "secret_file", kind: "path", byDefault: "none",
 			help: "A file of up to 4 KiB that contains the secret, in any encoding that a profile may have. A " +
 				"relative path is resolved from the profile's directory. `agent join` copies the secret into the " +
-				"installed profile if the path is relative, or if the file contains anything other than the secret " +
-				"in plain ASCII.",
+				"installed profile if the path is relative.",
 			accepted: "the path of a file that contains the secret, absolute or relative to the profile",
 			set:      setSecretFile},
 		{name: "boards", kind: "number", byDefault: "the value of `voters`",
@@ -330,12 +329,12 @@ func (d *decoder) checkSecret(line int) {
 	case !inline && !file:
 		d.reject(line, "secret", "is missing", acceptedOneOf)
 	case file && !d.bad["secret_file"]:
-		secret, clean, err := readSecretFile(d.file, d.profile.SecretFile)
+		secret, err := readSecretFile(d.file, d.profile.SecretFile)
 		if err != nil {
 			what := fmt.Sprintf("%s: %v", shown(filepath.ToSlash(d.profile.SecretFile)), err)
 			d.reject(fileLine, "secret_file", what, "a readable file that contains "+secretAccepted)
 		}
-		d.profile.Secret, d.secretStaysBehind = secret, !clean || !filepath.IsAbs(d.profile.SecretFile)
+		d.profile.Secret = secret
 	}
 }
 

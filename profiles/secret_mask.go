@@ -2,7 +2,6 @@ package profiles
 
 import (
 	"bytes"
-	"encoding/binary"
 	"regexp"
 )
 
@@ -19,17 +18,12 @@ const pingText = `\bping["']?[ \t]*[:=]\s*(?:[>|]-?\s+)?["']?([^\s"']*[/*][^\s"'
 // masked before, at least in part.
 func MaskSecrets(text []byte) (masked []byte, begun bool) {
 	masked = bytes.Clone(text)
-	narrow, width, first := masked, 1, 0 // where the byte of an ASCII character lies among those of a unit
-	if order := wide(text); order != nil {
-		width = 2
-		if order == binary.BigEndian {
-			first = 1
-		}
-		narrow = make([]byte, len(text)/2)
-		for i := range narrow {
-			if text[2*i+1-first] == 0 {
-				narrow[i] = text[2*i+first]
-			}
+	// Without its zero bytes, ASCII reads the same in UTF-16 as in UTF-8.
+	var narrow []byte
+	var offsets []int
+	for i, b := range text {
+		if b != 0 {
+			narrow, offsets = append(narrow, b), append(offsets, i)
 		}
 	}
 	var spans [][2]int
@@ -42,7 +36,7 @@ func MaskSecrets(text []byte) (masked []byte, begun bool) {
 	for _, span := range spans {
 		for i := span[0]; i < span[1]; i++ {
 			begun = begun || narrow[i] == '*'
-			masked[i*width+first] = '*'
+			masked[offsets[i]] = '*'
 		}
 	}
 	return masked, begun

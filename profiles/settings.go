@@ -77,7 +77,10 @@ func (p *Profile) Overlaid(v settings.Values) (*Profile, error) {
 		}
 		text.WriteString(l.text + "\n")
 	}
-	next, err := Parse("the settings", []byte(text.String()))
+	next, unknown, err := ParseKnown("the settings", []byte(text.String()))
+	if len(unknown) > 0 {
+		err = unknown
+	}
 	if problems, ok := err.(Problems); ok {
 		return nil, fmt.Errorf("%s: %s", problems[0].Key, problems[0].What)
 	} else if err != nil {

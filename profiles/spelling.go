@@ -13,7 +13,7 @@ import (
 	"muster/internal/spelling"
 )
 
-// respell turns a value that the key's set has refused into the clean spelling, which every release reads. A text that
+// respell turns a value that the key's set has refused into the spelling that set reads. A text that
 // is no usual spelling comes back trimmed, for set to say what is wrong.
 func (k *key) respell(typed string) (string, error) {
 	text := strings.TrimSpace(typed)

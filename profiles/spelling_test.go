@@ -10,13 +10,13 @@ import (
 	"muster/profiles"
 )
 
-func clean(t *testing.T, text string) []byte {
+func installed(t *testing.T, text string) []byte {
 	t.Helper()
-	cleaned, err := profiles.Clean("p.yaml", []byte(text))
+	stored, err := profiles.ForInstall("p.yaml", []byte(text))
 	if err != nil {
-		t.Fatalf("clean\n%s\n%v", text, err)
+		t.Fatalf("install\n%s\n%v", text, err)
 	}
-	return cleaned
+	return stored
 }
 
 // setting is a profile that sets one key, such as "etcd.quota".
@@ -24,10 +24,10 @@ func setting(key, value string) string {
 	return head + strings.Replace(key, ".", ":\n  ", 1) + ": " + value + " # mine\n"
 }
 
-// Each spelling means what the clean one means, and is installed as the clean one.
+// Each spelling means what the strict one means.
 func TestSpellings(t *testing.T) {
-	for _, c := range []struct{ key, clean, others string }{
-		{"backup.every", "24h", "1d|1 day|24 h|24H|24 Hours|daily|P1D|PT24H|'1d'|1440 min|1\u00a0d"},
+	for _, c := range []struct{ key, strict, others string }{
+		{"backup.every", "24h", "1d|1 day|24 h|24H|24 Hours|daily|P1D|PT24H|'1d'|1440 min"},
 		{"backup.every", "1h30m", "1h 30m|1,5 h|1.5 hours|1 hour and 30 minutes|1H30M|90 min."},
 		{"etcd.history", "168h", "1w|7 days|weekly"},
 		{"heal.replace_after", "0", "never|off|No|0d"},
@@ -39,7 +39,7 @@ func TestSpellings(t *testing.T) {
 		{"storage.endurance", "0", "none|0 TB"},
 		{"discovery.mdns", "false", "no|No|OFF|n|0|False|'false'|\"no\"|disabled"},
 		{"accept_data_loss", "true", "yes|on|Y|1|TRUE|'true'"},
-		{"boards", "4", "'4'|\"4\"|+4|4.0|04|' 4'|“4”|‘4’"},
+		{"boards", "4", "'4'|\"4\"|+4|4.0|04|' 4'"},
 		{"etcd.max_txn_ops", "10000", "10,000|10_000|10 000"},
 		{"etcd.client_port", "12379", "'12379'"},
 		{"founding", "never", "Never|NEVER"},
@@ -56,46 +56,52 @@ func TestSpellings(t *testing.T) {
 		{"etcd.local_endpoint", "off", "OFF|false|no|none"},
 		{"backup.to", `""`, "none|off"},
 	} {
-		want := setting(c.key, c.clean)
-		if got := string(clean(t, want)); got != want {
-			t.Errorf("the clean spelling was rewritten:\n%s", got)
-		}
+		want := setting(c.key, c.strict)
 		for other := range strings.SplitSeq(c.others, "|") {
 			text := setting(c.key, other)
 			if got := parse(t, text); !reflect.DeepEqual(got, parse(t, want)) {
-				t.Errorf("%s: %s is not %s:\n%s", c.key, other, c.clean, got.YAML(false))
-			}
-			if got := string(clean(t, text)); got != want {
-				t.Errorf("%s: %s is installed as\n%s", c.key, other, got)
+				t.Errorf("%s: %s is not %s:\n%s", c.key, other, c.strict, got.YAML(false))
 			}
 		}
 	}
 }
 
-// typedProfile was copied from a web page, and saved by a Windows editor.
-const typedProfile = "```yaml\r\n# K\xfcche\r\ncluster:\u00a0lab\u200b\r\nsecret: “" + fixed + "”\r\n\r\n" +
-	"never_vote:\r\n# - pi-7\r\nnetwork: ~\r\netcd: {tls: yes, quota: 1 GiB}\r\ndiscovery:\r\n\u00a0\u00a0mdns: no # B\xfcro\r\n" +
-	"---\r\n```\r\n"
+// typedProfile was saved by a Windows editor.
+const typedProfile = "\ufeff# K\xfcche\r\ncluster: lab\r\nsecret: " + fixed + "\r\n\r\nnever_vote:\r\n# - pi-7\r\n" +
+	"network: ~\r\netcd: {tls: yes, quota: 1 GiB} # \x00\r\n---\r\n"
 
-func TestCleanKeepsCommentsAndLayout(t *testing.T) {
-	const want = "#```yaml\n# K\ufffdche\ncluster: lab\nsecret: \"" + fixed + "\"\n\n" +
-		"never_vote: []\n# - pi-7\nnetwork: {}\netcd: {tls: true, quota: 1GiB}\ndiscovery:\n  mdns: false # B\ufffdro\n" +
-		"#---\n#```\n"
-	if got := string(clean(t, typedProfile)); got != want {
+func TestInstalledProfileKeepsCommentsAndLayout(t *testing.T) {
+	const want = "# K\ufffdche\ncluster: lab\nsecret: " + fixed + "\n\nnever_vote:\n# - pi-7\n" +
+		"network: ~\netcd: {tls: yes, quota: 1 GiB} # \ufffd\n---\n"
+	if got := string(installed(t, typedProfile)); got != want {
 		t.Errorf("got\n%s\nwant\n%s", got, want)
 	}
-	// These cannot be replaced where they stand.
-	for _, text := range []string{head + "discovery:\n  seeds:\n  - a, b\n", head + "discovery:\n  seeds: |\n    a\n    b\n"} {
-		if got := string(clean(t, text)); !strings.Contains(got, `seeds: ["a:7946", "b:7946"]`) {
-			t.Errorf("%s is installed as\n%s", text, got)
-		}
-	}
 }
 
-func TestAcceptedProfileIsNotRepaired(t *testing.T) {
-	const dir = "/mnt/“my”\u00a0stick\u00a0"
-	if p := parse(t, head+"backup:\n  to: "+dir+"\n"); p.Backup.To != dir {
-		t.Errorf("backup.to is %q", p.Backup.To)
+func TestCurlyQuotesAreNoPartOfAValue(t *testing.T) {
+	for text, want := range map[string]string{
+		"cluster: “lab”\nsecret: " + fixed:                        ":1: contains the curly quote “",
+		"“cluster”: lab\nsecret: " + fixed:                        ":1: contains the curly quote “",
+		"cluster: lab\nsecret: „" + fixed + "“":                   ":2: contains the curly quote „",
+		"cluster: lab\nsecret: \"" + fixed + "”\nboards: 4\n":     ":2: contains the curly quote ”",
+		"cluster: lab\nsecret_file: “/etc/secret”":                ":2: contains the curly quote “",
+		setting("never_vote", "\n- a\n- ‘b’"):                     ":5: contains the curly quote ‘",
+		setting("zones", "{«left»: [a]}"):                         ":3: contains the curly quote «",
+		setting("backup.to", "/mnt/stick”"):                       ":4: contains the curly quote ”",
+		setting("backup.to", `"“/mnt/stick”"`):                    ":4: contains the curly quote “",
+		setting("alert.ping", "“https://example.org/token”"):      ":4: contains the curly quote “",
+		setting("rollout.checks", `["http://localhost/health”"]`): ":4: contains the curly quote ”",
+		setting("backup.to", "/mnt/stick\u200b"):                  ":4: contains the invisible character U+200B",
+		"cluster:\u00a0lab\nsecret: " + fixed:                     ":1: contains the invisible character U+00A0",
+	} {
+		_, err := profiles.Parse("p.yaml", []byte(text))
+		if err == nil || !strings.HasPrefix(err.Error(), "p.yaml"+want) || strings.Contains(err.Error(), "\n") {
+			t.Errorf("%q: %v; want only %q", text, err, want)
+		}
+	}
+	const dir = "/media/Kim’s\u00a0stick"
+	if p := parse(t, setting("backup.to", `"`+dir+`"`)); p.Backup.To != dir {
+		t.Errorf("backup.to in straight quotes is %q", p.Backup.To)
 	}
 }
 
@@ -124,8 +130,9 @@ func TestMessageNamesTheCause(t *testing.T) {
 		setting("never_vote", "\n- *.lan"):                 ":4: a pattern that begins with * needs quotes",
 		setting("never_vote", "\n  -pi7"):                  ":4: never_vote: a space is missing after the dash",
 		setting("backup.to", "/mnt/K\xfcche"):              ":4: is not UTF-8 text: byte 0xfc",
-		setting("backup.to", "'/mnt/a #K\xfcche'"):         ":4: backup.to: is not UTF-8 text",
-		head + "# a\x00\x00b\nboards: 4\n":                 "control character U+0000",
+		setting("backup.to", "'/mnt/a #K\xfcche'"):         ":4: is not UTF-8 text: byte 0xfc",
+		setting("backup.to", "|-\n    /mnt/a #K\xfcche"):   ":4: backup.to: is not UTF-8 text",
+		head + "# a" + strings.Repeat("\x00", 512) + "b\n": "control character U+0000",
 		head + "etcd:\n  tls: true\n\n\tquota: 1GiB\n":     ":6: is indented with a tab",
 		head + "boards:4":                                  ":3: a space is missing after the colon",
 		head + "etcd:\n  quota:2GiB\n":                     ":4: etcd: a space is missing after the colon",
@@ -136,8 +143,9 @@ func TestMessageNamesTheCause(t *testing.T) {
 		head + "boards：4\n":                                ":3: the key must be followed by an ASCII colon",
 		head + "discovery: {MDNS: true}\n":                 `did you mean "discovery.mdns"?`,
 		head + "---\n---\nboards: 4\n":                     ":4: a second YAML document begins",
-		`{\rtf1\ansi ` + head:                              "is saved as rich text",
-		"\xff\xfe\x00\x00c\x00\x00\x00l\x00\x00\x00":       "is saved as UTF-32",
+		`{\rtf1\ansi ` + head:                              "is not valid YAML",
+		"\xff\xfe\x00\x00c\x00\x00\x00l\x00\x00\x00":       "UTF-16 with a byte order mark",
+		"#\x00\n\x00c\x00l\x00":                            "UTF-16 with a byte order mark",
 	} {
 		_, err := profiles.Parse("p.yaml", []byte(text))
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), fixed[5:21]) {
@@ -153,16 +161,19 @@ func TestSecretFileAsPeopleSaveIt(t *testing.T) {
 	}
 	file := filepath.Join(t.TempDir(), "secret")
 	text := "cluster: lab\nsecret_file: " + file + "\n"
-	for _, content := range []string{fixed + "\n", "\ufeff" + fixed + "\r\n", string(wide), fixed + "\r\n\x1a",
-		`"` + fixed + `" ` + "\r\n", "# K\xfcche\nsecret: “" + fixed + "” # lab\n"} {
+	for _, content := range []string{fixed + "\n", "\ufeff" + fixed + "\r\n", string(wide),
+		`"` + fixed + `" ` + "\r\n", "# K\xfcche\nsecret: " + fixed + " # “lab”\n"} {
 		writeFile(t, file, content)
 		if parse(t, text).Secret.Reveal() != fixed {
 			t.Errorf("%q gives another secret", content)
 		}
-		// Older versions read only the first.
-		if stays := string(clean(t, text)) == text; stays != (content == fixed+"\n") {
-			t.Errorf("%q: the installed profile names the file: %v", content, stays)
-		}
+	}
+	if got := string(installed(t, text)); got != text {
+		t.Errorf("the installed profile does not name the file:\n%s", got)
+	}
+	writeFile(t, file, "“"+fixed+"”\n")
+	if _, err := profiles.Parse("p.yaml", []byte(text)); err == nil || !strings.Contains(err.Error(), "curly quote") {
+		t.Errorf("a secret in curly quotes: %v", err)
 	}
 }
 

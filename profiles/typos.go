@@ -1,83 +1,11 @@
 package profiles
 
 import (
-	"bytes"
 	"regexp"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"gopkg.in/yaml.v3"
 )
-
-// uncommented splits a line before its comment. A # within quotes misleads it.
-func uncommented(line string) (code, comment string) {
-	afterSpace := true
-	for i, r := range line {
-		if r == '#' && afterSpace {
-			return line[:i], line[i:]
-		}
-		afterSpace = unicode.IsSpace(r)
-	}
-	return line, ""
-}
-
-// repaired undoes what editors and web pages do to a text: other encodings in comments, curly quotes, characters that
-// look like a space or like nothing, and a code fence. Lines keep their numbers.
-func repaired(text []byte) []byte {
-	singles := regexp.MustCompile(`(^|[\s\[,])[‘’]([^‘’]*)[‘’]`)
-	lookalikes := strings.NewReplacer("“", `"`, "”", `"`, "„", `"`,
-		"\u200b", "", "\u200e", "", "\u2060", "", "\ufeff", "")
-	var out bytes.Buffer
-	for line := range strings.Lines(string(text)) {
-		if strings.HasPrefix(line, "```") {
-			line = "#" + line
-		}
-		code, comment := uncommented(line)
-		if utf8.ValidString(code) {
-			code = singles.ReplaceAllString(plainSpaces(lookalikes.Replace(code)), "$1'$2'")
-		}
-		out.WriteString(code)
-		for _, r := range comment {
-			// Zeros are what a power cut leaves of lines, so they remain an error.
-			if r != 0 && !isText(r) {
-				r = utf8.RuneError
-			}
-			out.WriteRune(r)
-		}
-	}
-	return out.Bytes()
-}
-
-// plainSpaces replaces no-break spaces and their like, except within a word: that may be the name of a directory.
-func plainSpaces(code string) string {
-	runes := []rune(code)
-	inWord := func(i int) bool {
-		return i >= 0 && i < len(runes) && (unicode.IsLetter(runes[i]) || unicode.IsDigit(runes[i]))
-	}
-	for i, r := range runes {
-		if unicode.Is(unicode.Zs, r) && !(inWord(i-1) && inWord(i+1)) {
-			runes[i] = ' '
-		}
-	}
-	return string(runes)
-}
-
-// isText reports whether YAML allows a character (YAML 1.2, 5.1).
-func isText(r rune) bool {
-	return r == '\t' || r == '\n' || r == '\r' || r == 0x85 || !unicode.IsControl(r) && r != 0xfffe && r != 0xffff
-}
-
-// otherFormat names the format of a file that an editor did not save as plain text, or returns "".
-func otherFormat(data []byte) string {
-	for start, name := range map[string]string{`{\rtf`: "rich text (RTF)", "PK\x03\x04": "an office document or archive",
-		"\xff\xfe\x00\x00": "UTF-32", "\x00\x00\xfe\xff": "UTF-32"} {
-		if bytes.HasPrefix(data, []byte(start)) {
-			return name
-		}
-	}
-	return ""
-}
 
 // typos knows the common slips on one line, for which package yaml names only what it expected.
 type typos struct {
@@ -102,13 +30,13 @@ func newTypos() typos {
 const noSpace = "a space is missing after the colon"
 
 // find returns the slip on a line, or "".
-func (t typos) find(line string) (what, accepted string) {
-	line, _ = uncommented(line)
-	bare := strings.TrimLeft(line, " \t")
-	if bare == "" {
+func (t typos) find(text string) (what, accepted string) {
+	l := lineOf(text, "")
+	line := l.code
+	if line == "" {
 		return "", ""
 	}
-	if strings.Contains(line[:len(line)-len(bare)], "\t") {
+	if strings.Contains(l.indent, "\t") {
 		return "is indented with a tab", "spaces"
 	}
 	inList := true

@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// scalar is one value of the profile. Its methods read only the clean spelling; [key.respell] has the others.
+// scalar is one value of the profile. Its methods read only the strict spelling; [key.respell] has the others.
 type scalar struct {
 	text  string
 	typed string // as it stands in the file, for messages
@@ -226,7 +226,7 @@ func (p *Profile) Preferences() string {
 	}
 	lists := strings.ToLower(fmt.Sprintf("%q %q", slices.Sorted(slices.Values(p.VotersPrefer)),
 		slices.Sorted(slices.Values(p.NeverVote))))
-	if len(p.Zones) > 0 { // without zones, the digest must equal that of older versions
+	if len(p.Zones) > 0 { // without zones, the digest must equal the one that 0.5.0 gossips
 		lists += yamlZones(p.Zones)
 	}
 	sum := sha256.Sum256([]byte(lists))

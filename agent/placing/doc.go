@@ -21,7 +21,7 @@
 //
 //   - boot-profile.json records the digest of the installed file. On a read-only partition the file remains, and must
 //     not replace a profile that the board got later.
-//   - A hidden .txt suffix, which Windows adds, and UTF-16, which some editors write, are both accepted.
+//   - A hidden .txt suffix, which Windows adds, and UTF-16 with a byte order mark are both accepted.
 //   - A second profile is wiped too. Otherwise its secret would stay on the card, and the next boot would install it.
 //   - A secret in another YAML or muster*.txt file is left alone and reported.
 //   - A new file name to look for also needs a condition in muster-profile.service.

@@ -24,19 +24,21 @@ type Effective struct {
 	Problem problem.Problem
 }
 
-// InEffect reads the profile at path. A board outside a fleet reads it strictly, and the error is that of
+// InEffect reads the profile at path. A board outside a fleet refuses unknown keys, and the error is that of
 // profiles.Load. A board in a fleet must not drop out over a file: it ignores unknown keys, and falls back to the
 // profile that it last ran with. It fails only if it remembers none.
 func InEffect(path, stateDir string) (Effective, error) {
-	if !statedir.InFleet(stateDir) {
-		p, err := profiles.Load(path)
-		return Effective{Profile: p}, err
-	}
 	var p *profiles.Profile
 	var unknown profiles.Problems
 	data, err := profiles.Read(path)
 	if err == nil {
 		p, unknown, err = profiles.ParseKnown(path, data)
+	}
+	if !statedir.InFleet(stateDir) {
+		if len(unknown) > 0 {
+			return Effective{}, unknown
+		}
+		return Effective{Profile: p}, err
 	}
 	if err == nil {
 		err = foreign(stateDir, p)

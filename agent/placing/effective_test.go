@@ -95,6 +95,8 @@ func TestBoardInAFleetFallsBackToItsLastProfile(t *testing.T) {
 		"bad value":          {b.text + "voters: 4\n", "profile.yaml:5: voters"},
 		"empty":              {"", "is empty"},
 		"zeros":              {strings.Repeat("\x00", 300), "cannot be used"},
+		"curly quotes":       {b.text + "founding: “never”\n", "profile.yaml:5: contains the curly quote"},
+		"no-break spaces":    {strings.Replace(b.text, "  tls", "\u00a0\u00a0\u00a0tls", 1), "profile.yaml:4: contains the invisible"},
 		"cut off":            {b.text[:50], "secret"},
 		"secret_file gone":   {"cluster: lab\nsecret_file: gone\n", "secret_file"},
 		"misspelt key":       {strings.Replace(b.text, "tls", "tsl", 1), `did you mean "etcd.tls"?`},
@@ -112,6 +114,37 @@ func TestBoardInAFleetFallsBackToItsLastProfile(t *testing.T) {
 	fallsBack("unreadable", "not a regular file")
 	if info, err := os.Stat(filepath.Join(b.state, "profile.json")); err != nil || info.Mode() != 0o600 {
 		t.Errorf("the remembered profile: %v, %v", info, err)
+	}
+}
+
+// The first release installed the owner's file byte for byte. Later ones converted it to UTF-8, and changed curly quotes
+// only if the profile was invalid with them.
+func TestProfilesThatReleasesInstalledStillLoad(t *testing.T) {
+	b := newFleetBoard(t)
+	if err := b.dir.ForgetProfile(); err != nil {
+		t.Fatal(err)
+	}
+	for text, backupTo := range map[string]string{
+		"\ufeff" + strings.ReplaceAll(b.text, "\n", "\r\n"):                 "",
+		strings.ReplaceAll(b.text, "\n", "\r"):                              "",
+		"#```yaml\n# K\ufffdche\n" + b.text + "#---\n#```\n":                "",
+		b.text + "rollout: {checks: ['http://localhost/?name=“a”']}\n":      "",
+		b.text + "backup:\n  to: /mnt/“my”\u00a0stick\u00a0\n":              "/mnt/“my”\u00a0stick\u00a0",
+		b.text + "backup:\n  to: \"/mnt/Kim’s\n    #1\" # “the blue one”\n": "/mnt/Kim’s #1",
+	} {
+		b.install(t, text)
+		for _, state := range []string{b.state, t.TempDir()} {
+			e, err := InEffect(ProfilePath(b.config), state)
+			if err != nil || e.Problem.ID != "" || e.Profile.Etcd.TLS || e.Profile.Backup.To != backupTo {
+				t.Fatalf("%q: %+v, %v", text, e, err)
+			}
+			if _, _, err := profiles.ParseKnown("the remembered profile", e.Profile.Portable()); err != nil {
+				t.Errorf("%q: %v", text, err)
+			}
+			if _, err := b.profile.WithFleetSettings(e.Profile.Settings()); err != nil {
+				t.Errorf("%q in a settings revision: %v", text, err)
+			}
+		}
 	}
 }
 

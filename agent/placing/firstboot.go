@@ -220,7 +220,7 @@ func (t *bootTaking) check() error {
 }
 
 func (t *bootTaking) place() (err error) {
-	t.changed, err = placeClean(t.configDir, t.stateDir, t.file, t.raw)
+	t.changed, err = placeFile(t.configDir, t.stateDir, t.file, t.raw)
 	if err != nil {
 		return fmt.Errorf("%s: %w", t.file, err)
 	}

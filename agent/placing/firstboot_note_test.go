@@ -27,7 +27,7 @@ func TestBootProfileThatIsNotTaken(t *testing.T) {
 	for name, c := range map[string]struct{ text, want string }{
 		"bad":       {"cluster: lab\nsecret: " + secret + "\nboards: three\nvoters: 2\n", "muster.yaml:3: boards: "},
 		"empty":     {"", "muster.yaml:1: is empty"},
-		"zeros":     {strings.Repeat("\x00", 4096), "muster.yaml:1: is empty"},
+		"zeros":     {strings.Repeat("\x00", 4096), "muster.yaml:1: contains the control character U+0000"},
 		"Latin-1":   {"cluster: caf\xe9\n", "muster.yaml:1: is not UTF-8 text"},
 		"too large": {strings.Repeat("# no profile\n", 6000), "muster.yaml:1: is larger than 64 KiB"},
 		"taken before, put there again": {strings.Replace(string(good), secret[5:], strings.Repeat("*", 48), 1),

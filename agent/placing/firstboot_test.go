@@ -68,6 +68,7 @@ func (b *bootBed) done(t *testing.T) {
 			wholefile.Exists(filepath.Join(b.config, bootNoteName)))
 	}
 	imported, err := os.ReadFile(b.file() + ".imported")
+	imported = profiles.Text(imported)
 	if err != nil || !bytes.Contains(imported, []byte("mst1-****")) || bytes.Contains(imported,
 		[]byte(b.secret[10:30])) {
 		t.Errorf("imported: %v\n%s", err, imported)
@@ -194,11 +195,12 @@ func TestBootProfileAsOtherSystemsWriteIt(t *testing.T) {
 	for name, change := range map[string]func([]byte) []byte{
 		"CR and LF":       func(b []byte) []byte { return bytes.ReplaceAll(b, []byte("\n"), []byte("\r\n")) },
 		"byte order mark": func(b []byte) []byte { return append([]byte("\xef\xbb\xbf"), b...) },
-		"zeros at the end": func(b []byte) []byte {
-			return append(bytes.Clone(b), make([]byte, 512)...)
-		},
-		"all of it, and end of file": func(b []byte) []byte {
-			return append(append([]byte("\xef\xbb\xbf"), bytes.ReplaceAll(b, []byte("\n"), []byte("\r\n"))...), 0x1a, 0)
+		"UTF-16": func(b []byte) []byte {
+			wide := []byte{0xff, 0xfe}
+			for _, c := range b {
+				wide = append(wide, c, 0)
+			}
+			return wide
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

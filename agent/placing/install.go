@@ -40,12 +40,12 @@ func FromFile(configDir, stateDir, file string) (changed bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	return placeClean(configDir, stateDir, file, data)
+	return placeFile(configDir, stateDir, file, data)
 }
 
-// placeClean installs a profile in the spelling that older versions read too: an upgrade may have to go back.
-func placeClean(configDir, stateDir, file string, data []byte) (changed bool, err error) {
-	if data, err = profiles.Clean(file, data); err != nil {
+// placeFile validates and installs the contents of a profile's file.
+func placeFile(configDir, stateDir, file string, data []byte) (changed bool, err error) {
+	if data, err = profiles.ForInstall(file, data); err != nil {
 		return false, err
 	}
 	p, err := profiles.Parse(file, data)
@@ -68,7 +68,7 @@ func Instead(configDir, stateDir, file string) (changed bool, err error) {
 
 // FromText is FromFile, or Instead, for a profile that has been read. file is as for profiles.Parse.
 func FromText(configDir, stateDir, file string, data []byte, instead bool) (changed bool, err error) {
-	changed, err = placeClean(configDir, stateDir, file, data)
+	changed, err = placeFile(configDir, stateDir, file, data)
 	var foreign *ForeignFleetError
 	if !instead || !errors.As(err, &foreign) || foreign.Has.Cluster != foreign.Wants.Cluster {
 		return changed, err
@@ -80,7 +80,7 @@ func FromText(configDir, stateDir, file string, data []byte, instead bool) (chan
 	if err := statedir.BringSecret(stateDir, foreign.Has, p, serviceReader()); err != nil {
 		return false, fmt.Errorf("cannot install the profile: %w", err)
 	}
-	if changed, err = placeClean(configDir, stateDir, file, data); err != nil {
+	if changed, err = placeFile(configDir, stateDir, file, data); err != nil {
 		return false, fmt.Errorf("%w. The new secret is already stored, and the agent uses it from its next start. "+
 			"Fix the cause, and run the same command again", err)
 	}

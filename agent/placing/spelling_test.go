@@ -15,7 +15,6 @@ func TestAnotherSpellingChangesNothing(t *testing.T) {
 	}
 	head := "cluster: lab\nsecret: " + secret.Reveal() + "\n"
 	typed := head + "boards: '4' # all\nbackup: {every: 1d}\ndiscovery:\n  seeds: a, b\n---\n"
-	clean := head + "boards: 4 # all\nbackup: {every: 24h}\ndiscovery:\n  seeds: [\"a\", \"b\"]\n#---\n"
 	config, state, root := t.TempDir(), t.TempDir(), t.TempDir()
 	write := func(path, text string) string {
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
@@ -38,12 +37,11 @@ func TestAnotherSpellingChangesNothing(t *testing.T) {
 	write(BootPaths(root)[0], typed)
 	b, err := FromBoot(config, state, root)
 	text, first := installed()
-	if err != nil || !b.Changed || b.Left != nil || text != clean {
+	if err != nil || !b.Changed || b.Left != nil || text != typed {
 		t.Fatalf("from the boot partition: %+v, %v:\n%s", b, err, text)
 	}
-	// An owner's edit in place, before going back to an older version.
 	changed, err := FromFile(config, state, write(ProfilePath(config), typed))
-	if text, _ := installed(); err != nil || changed || text != clean {
+	if text, _ := installed(); err != nil || changed || text != typed {
 		t.Errorf("the installed file itself: changed %v, %v:\n%s", changed, err, text)
 	}
 	file := filepath.Join(root, "lab.yaml")

@@ -18,11 +18,12 @@ var aboutProfiles = []string{
 	"`agent init` writes a profile with a fresh secret, and `agent profile check FILE` lists all errors in one. " +
 		"`agent card`, `agent install` and `agent join` put it on a board. A profile on the boot partition, `/boot/firmware/muster.yaml` " +
 		"or `/boot/muster.yaml`, is checked and installed at boot. Its secret is then removed from that partition.",
-	"The file is YAML in UTF-8 or UTF-16, without anchors, aliases or tags. Its size limit is 64 KiB (65,536 " +
-		"bytes). Comments may be in any encoding. Unknown keys, values of the wrong type and values out of range " +
-		"are errors. An unknown key may belong to a newer version. So that " +
-		"older versions accept their output, `agent profile new` and `agent profile show --join-only` write " +
-		"defaults as comments.",
+	"The file is YAML in UTF-8, or in UTF-16 with a byte order mark, without anchors, aliases or tags. Its size " +
+		"limit is 64 KiB (65,536 bytes). Comments may be in any encoding. Curly quotes and invisible characters such " +
+		"as a no-break space are errors, except in a comment or in an absolute path that is in straight quotes.",
+	"Unknown keys, values of the wrong type and values out of range are errors. An unknown key may belong to a newer " +
+		"version. So that older versions accept their output, `agent profile new` and " +
+		"`agent profile show --join-only` write defaults as comments.",
 	"A board that is already in a fleet ignores unknown keys, warns and keeps running. If its profile is missing, " +
 		"unreadable or invalid, has a misspelt key or belongs to another fleet, the board uses the last profile that " +
 		"worked. That copy is `/var/lib/muster/profile.json`, at mode 0600. It holds the secret, even with " +
@@ -39,8 +40,7 @@ var aboutSpellings = []string{
 		"all interfaces. A network: `10.0.0.0/24`, `10.0.0.7/24` or `10.0.0.0/255.255.255.0`.",
 	"An ambiguous value is an error: `2GB` (powers of 1000 or 1024), `10M` (minutes or months), `1.500` (a " +
 		"fraction or thousands), `010` (octal or decimal), and a duration without a unit.",
-	"`agent join` and the first boot install each value in the spelling that `agent profile show` prints, which " +
-		"older versions read too. Changing only the spelling does not cause a restart.",
+	"Changing only the spelling of a value does not cause a restart.",
 	"`agent profile check` also finds valid settings that cannot work: `backup.to` in a home directory, a seed with " +
 		"the port of etcd or of the dashboard, and `etcd.max_request_size` above the quota. It warns of settings that " +
 		"need an unusual setup, such as a port below 1024. `agent join` warns of both kinds and continues. " +

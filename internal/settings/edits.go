@@ -4,7 +4,7 @@ import (
 	"maps"
 )
 
-// Yielded returns a base with which the file wins in these keys, whatever its values. Older versions read it alike.
+// Yielded returns a base with which the file wins in these keys, whatever its values.
 func Yielded(base Values, keys []string) Values {
 	base = maps.Clone(base)
 	for _, key := range keys {

@@ -159,7 +159,7 @@ func (s *Service) observe() {
 	if p := s.fleet.Profile; p != nil {
 		f.Gate = rollout.Gate{HealthyFor: p.Rollout.HealthyFor, Timeout: p.Rollout.Timeout,
 			Probation: cmp.Or(p.Rollout.Probation, -1)}
-		f.CheckURLs = p.RolloutChecks
+		f.CheckURLs = p.Rollout.Checks
 		read := s.fleet.Monitor.RolloutLock()
 		f.Database = s.fleet.Monitor.Database()
 		f.Lock = decision.Lock{Holder: rollout.Token(read.Holder), AsOf: read.At, Doubt: s.lock.doubt}

@@ -235,7 +235,7 @@ func TestFullCardIsRefused(t *testing.T) {
 
 func TestFleetsApplicationIsOnlySuggested(t *testing.T) {
 	for application, p := range map[string]*profiles.Profile{
-		"postgresql": {RolloutChecks: []string{"http://127.0.0.1:8008/read-only"}},
+		"postgresql": {Rollout: profiles.Rollout{Checks: []string{"http://127.0.0.1:8008/read-only"}}},
 		"k3s":        {Discovery: profiles.Discovery{GossipPort: 7947}},
 	} {
 		want := contents(t, "new")

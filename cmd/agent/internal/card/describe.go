@@ -58,7 +58,7 @@ func (c Card) warnings(want Contents) (all []string) {
 func signsOfApplication(p *profiles.Profile) string {
 	const patroniPort, k3sGossipPort = ":8008/", 7947
 	switch {
-	case slices.ContainsFunc(p.RolloutChecks, func(url string) bool { return strings.Contains(url, patroniPort) }):
+	case slices.ContainsFunc(p.Rollout.Checks, func(url string) bool { return strings.Contains(url, patroniPort) }):
 		return "postgresql"
 	case p.Discovery.GossipPort == k3sGossipPort:
 		return "k3s"

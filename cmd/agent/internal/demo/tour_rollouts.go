@@ -9,6 +9,7 @@ import (
 	"net"
 	"net/netip"
 	"os/exec"
+	"reflect"
 	"regexp"
 	"strings"
 	"time"
@@ -22,7 +23,7 @@ var gate = profiles.Rollout{HealthyFor: time.Second, Timeout: 10 * time.Second}
 
 // tourRollouts demonstrates a change of settings that all boards take, and one that the first board takes back.
 func (f *fleet) tourRollouts(ctx context.Context, w *workspace) error {
-	if w.profile.Rollout != gate {
+	if !reflect.DeepEqual(w.profile.Rollout, gate) {
 		f.say("Skipping the rollouts: the profile in the --keep directory does not have the demo's short health " +
 			"check. To see them, run the demo without --keep.")
 		return nil

@@ -61,7 +61,7 @@ func Application(a *cli.App) (string, error) {
 	} else if err != nil {
 		return "", fmt.Errorf("cannot read which application the fleet runs: %w", err)
 	}
-	record := settings.Parse(strings.ReplaceAll(string(profiles.Text(text)), "\r", ""))
+	record := settings.Parse(string(profiles.Text(text)))
 	name, cluster := record["application"], record["cluster"]
 	if cluster != "" && cluster != a.Laptop.Profile.Cluster {
 		return "", nil // another fleet's profile has taken the place of the one that the record belongs to

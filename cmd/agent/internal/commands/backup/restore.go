@@ -19,9 +19,9 @@ import (
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/remote"
 	"muster/cmd/agent/internal/retry"
-	"muster/internal/duration"
 	"muster/internal/problem"
 	"muster/internal/quote"
+	"muster/internal/spelling"
 	"muster/internal/wording"
 )
 
@@ -124,7 +124,7 @@ control, revoked certificates and the revision, create a new cluster with
 	f.Int64Var(&how.After, "after", 0,
 		"restore only keys that were written or deleted in the old data after `REVISION`")
 	f.Int64Var(&how.Revision, "revision", 0, "restore the keys as they were at revision `N` of the cluster")
-	f.Var((*duration.Flag)(&ago), "ago", "restore the keys as they were this `TIME` ago, such as 10m")
+	f.Var((*spelling.DurationFlag)(&ago), "ago", "restore the keys as they were this `TIME` ago, such as 10m")
 	f.BoolVar(&how.OtherFleet, "other-fleet", false, "accept a snapshot from another fleet")
 	retry.AddResumeFlag(cmd, &how.Resume)
 	f.BoolVar(&how.Check, "check", false, "only show what would change")

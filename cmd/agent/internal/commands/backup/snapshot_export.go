@@ -21,9 +21,9 @@ import (
 	"muster/cmd/agent/internal/host"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/durable"
-	"muster/internal/duration"
 	"muster/internal/problem"
 	"muster/internal/quote"
+	"muster/internal/spelling"
 	"muster/internal/wording"
 )
 
@@ -104,7 +104,7 @@ newest verified one that is stored on the board.`,
 	}
 	f := cmd.Flags()
 	f.DurationVar(&timeout, "timeout", timeout, "time limit for the command")
-	f.Var((*duration.Flag)(&warnAfter), "warn-after", "warn if the next export does not follow within this time (0 "+
+	f.Var((*spelling.DurationFlag)(&warnAfter), "warn-after", "warn if the next export does not follow within this time (0 "+
 		"never warns)")
 	f.BoolVar(&stop, "stop", false, "stop warning about overdue exports, without exporting")
 	return cmd

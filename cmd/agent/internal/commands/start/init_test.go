@@ -106,12 +106,12 @@ func TestInitReusesTheKeyForASecondFleet(t *testing.T) {
 func TestInitForAnApplication(t *testing.T) {
 	t.Chdir(t.TempDir())
 	pg, _ := mustInit(t, "--no-passphrase --application PostgreSQL --out pg.yaml", "pg.yaml")
-	if !slices.Equal(pg.RolloutChecks, []string{"http://127.0.0.1:8008/read-only?lag=100MB"}) {
-		t.Errorf("PostgreSQL's checks: %v", pg.RolloutChecks)
+	if !slices.Equal(pg.Rollout.Checks, []string{"http://127.0.0.1:8008/read-only?lag=100MB"}) {
+		t.Errorf("PostgreSQL's checks: %v", pg.Rollout.Checks)
 	}
 	kube, _ := mustInit(t, "--application k3s --out kube.yaml", "kube.yaml")
-	if kube.Discovery.GossipPort != 7947 || len(kube.RolloutChecks) != 0 {
-		t.Errorf("k3s: port %d, checks %v", kube.Discovery.GossipPort, kube.RolloutChecks)
+	if kube.Discovery.GossipPort != 7947 || len(kube.Rollout.Checks) != 0 {
+		t.Errorf("k3s: port %d, checks %v", kube.Discovery.GossipPort, kube.Rollout.Checks)
 	}
 	if filesHere(t)["kube.yaml.application"] != "application: k3s\ncluster: lab\n" {
 		t.Error("later cards would not get the application")
