@@ -134,6 +134,7 @@ func TestMessageNamesTheCause(t *testing.T) {
 		setting("backup.to", "|-\n    /mnt/a #K\xfcche"):   ":4: backup.to: is not UTF-8 text",
 		head + "# a" + strings.Repeat("\x00", 512) + "b\n": "control character U+0000",
 		head + "etcd:\n  tls: true\n\n\tquota: 1GiB\n":     ":6: is indented with a tab",
+		"```yaml\n" + head + "```\n":                       ":1: is a Markdown code fence",
 		head + "boards:4":                                  ":3: a space is missing after the colon",
 		head + "etcd:\n  quota:2GiB\n":                     ":4: etcd: a space is missing after the colon",
 		head + "etcd:\n  tls: true\n  quota:2GiB\n":        ":5: a space is missing after the colon",

@@ -39,6 +39,9 @@ func (t typos) find(text string) (what, accepted string) {
 	if strings.Contains(l.indent, "\t") {
 		return "is indented with a tab", "spaces"
 	}
+	if strings.HasPrefix(line, "```") {
+		return "is a Markdown code fence", "only the lines between the fences"
+	}
 	inList := true
 	if m := t.keyed.FindStringSubmatch(line); m != nil {
 		k, known := t.keys[m[1]]
