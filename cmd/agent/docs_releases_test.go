@@ -1,7 +1,6 @@
 package main
 
 import (
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -13,17 +12,14 @@ import (
 
 // TestGoingBackNamesEveryNewKey: a release refuses a profile with a key that it does not know.
 func TestGoingBackNamesEveryNewKey(t *testing.T) {
-	const page, noWayBack = "docs/operate/upgrading.md", "c8966a9"
+	const page = "docs/operate/upgrading.md"
 	text := document(t, page)
-	releases, err := os.ReadDir(filepath.Join(root, "releases"))
-	if err != nil {
-		t.Fatal(err)
+	lists, err := filepath.Glob(filepath.Join(root, "releases/*/profile-keys.txt"))
+	if err != nil || len(lists) == 0 {
+		t.Fatalf("no release has a list of its keys: %v", err)
 	}
-	for _, release := range releases {
-		commit := release.Name()
-		if !release.IsDir() || commit == noWayBack {
-			continue
-		}
+	for _, list := range lists {
+		commit := filepath.Base(filepath.Dir(list))
 		version := regexp.MustCompile("\\| (\\S+) \\| `" + commit + "` \\|").FindStringSubmatch(text)
 		if version == nil {
 			t.Fatalf("%s gives the release %s no name", page, commit)
