@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/hostname"
 	"muster/internal/problem"
 )
 
@@ -81,7 +82,7 @@ func (c Card) settings() mapping {
 // chosenHostname returns the host name that user-data sets, unless it is the default of an image.
 func (c Card) chosenHostname() string {
 	for _, key := range []string{"hostname", "fqdn"} {
-		if name := c.settings().text(key); name != "" && name != "raspberrypi" && name != "ubuntu" && name != "armbian" {
+		if name := c.settings().text(key); name != "" && !hostname.IsDefault(name, c.isArmbian()) {
 			return name
 		}
 	}

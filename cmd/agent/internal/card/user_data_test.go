@@ -70,6 +70,29 @@ func TestUserDataThatCloudInitDrops(t *testing.T) {
 	}
 }
 
+// The board replaces a default name, so the card must not warn that the profile's pattern will not apply.
+func TestChosenHostname(t *testing.T) {
+	armbian := files{"armbianEnv.txt": "", metaData: ""}
+	for _, tc := range []struct {
+		image      files
+		line, want string
+	}{
+		{ubuntu, "hostname: ubuntu", ""},
+		{ubuntu, "hostname: debian", ""},
+		{ubuntu, "fqdn: localhost.localdomain", ""},
+		{piOS, "hostname: RaspberryPi", ""},
+		{armbian, "hostname: rpi4b", ""},
+		{piOS, "hostname: rpi4b", "rpi4b"},
+		{piOS, "hostname: raspberrypi2", "raspberrypi2"},
+		{piOS, "fqdn: pi.example.org", "pi.example.org"},
+	} {
+		c := tc.image.with(files{userData: "#cloud-config\n" + tc.line + "\n"}).card(t)
+		if got := c.chosenHostname(); got != tc.want {
+			t.Errorf("%s: got %q, want %q", tc.line, got, tc.want)
+		}
+	}
+}
+
 func TestCardThatWouldNeverInstallMuster(t *testing.T) {
 	const disables = "#cloud-config\nruncmd:\n- touch /etc/cloud/cloud-init.disabled\n"
 	ready, _ := piOS.prepared(t, contents(t, "new"))

@@ -34,13 +34,16 @@ const (
 		`nanopi-(r6s|r6c|m6|m6v2)|nanopct6(-lts|-lts-plus)?)$`
 )
 
+// IsDefault reports whether a host name is a default that can be recognized without reading the image's files.
+func IsDefault(name string, armbian bool) bool {
+	return regexp.MustCompile(commonNames).MatchString(name) ||
+		armbian && regexp.MustCompile(armbianModels).MatchString(name)
+}
+
 // comesWith reports whether a host name is the image's default. Many images use the name of the board's model. An owner
 // may choose such a name too, as in orangepi3, so it counts only on the image for that model.
 func (i image) comesWith(name string) bool {
-	if regexp.MustCompile(commonNames).MatchString(name) {
-		return true
-	}
-	if i.armbian != "" && regexp.MustCompile(armbianModels).MatchString(name) {
+	if IsDefault(name, i.armbian != "") {
 		return true
 	}
 	models := []string{valueOf(i.armbian, "BOARD="), valueOf(i.orangePi, "BOARD="), valueOf(i.radxa, "product:")}
