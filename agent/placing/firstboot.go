@@ -41,9 +41,9 @@ func bootFolders(root string) []string {
 	return []string{filepath.Join(root, "boot/firmware"), filepath.Join(root, "boot")}
 }
 
-// bootNames are the names that a profile is taken by, in any case, the first that is there
-// first: an editor on Windows adds .txt and does not show it.
-var bootNames = [...]string{"muster.yaml", "muster.yml", "muster.yaml.txt", "muster.yml.txt"}
+// ProfileNames are the names under which a profile is imported from the boot partition, whatever their case. The first
+// that exists counts. An editor on Windows adds .txt and does not show it.
+var ProfileNames = []string{"muster.yaml", "muster.yml", "muster.yaml.txt", "muster.yml.txt"}
 
 // bootFiles are the profiles on the boot partition, in the order in which they count, and
 // the files beside them that hold a secret under a name that is not taken. A file that is
@@ -54,7 +54,7 @@ func bootFiles(root string) (profile, strays []string, err error) {
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, nil, err
 		}
-		for _, name := range bootNames {
+		for _, name := range ProfileNames {
 			for _, e := range list {
 				if strings.EqualFold(e.Name(), name) {
 					profile = append(profile, filepath.Join(folder, e.Name()))
@@ -125,7 +125,7 @@ func FromBoot(configDir, stateDir, root string) (BootProfile, error) {
 	// that one first.
 	b.Left = cmp.Or(t.ignoreOthers(), overwrite(t.file, t.raw))
 	if b.Left == nil {
-		b.Left = rename(t.file, ".imported")
+		b.Left = rename(t.file, Imported)
 	}
 	if b.Left != nil {
 		return b, t.remember(b.Left)

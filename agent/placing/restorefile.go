@@ -16,13 +16,13 @@ import (
 	"muster/internal/wholefile"
 )
 
-// restoreNames are the names of a snapshot that a fleet is to start from. The first that is there counts. Each needs
+// RestoreNames are the names of a snapshot that a fleet is to start from. The first that is there counts. Each needs
 // a condition in muster-profile.service.
-var restoreNames = [...]string{"restore.db", "restore.db.gz"}
+var RestoreNames = []string{"restore.db", "restore.db.gz"}
 
 // RestoreFile returns the path of the snapshot beside the profile, or "" if there is none.
 func RestoreFile(configDir string) string {
-	for _, name := range restoreNames {
+	for _, name := range RestoreNames {
 		if path := filepath.Join(configDir, name); wholefile.Exists(path) {
 			return path
 		}
@@ -45,7 +45,7 @@ func RestoreFromBoot(configDir, root string) (from string, err error) {
 		return "", nil
 	}
 	// Always the first name, so that it counts. The agent tells gzip by the content.
-	to := filepath.Join(configDir, restoreNames[0])
+	to := filepath.Join(configDir, RestoreNames[0])
 	if !sameContent(from, to) {
 		err := errors.Join(makeConfigDir(configDir), keepEarlier(configDir, to))
 		if err == nil {
@@ -60,7 +60,7 @@ func RestoreFromBoot(configDir, root string) (from string, err error) {
 		}
 	}
 	// On a read-only partition the file keeps its name, and the next start finds it copied.
-	if os.Rename(from, from+imported) == nil {
+	if os.Rename(from, from+Imported) == nil {
 		return from, wholefile.SyncDir(filepath.Dir(from))
 	}
 	return from, nil
@@ -73,7 +73,7 @@ func bootRestoreFile(root string) (string, error) {
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return "", err
 		}
-		for _, name := range restoreNames {
+		for _, name := range RestoreNames {
 			for _, e := range list {
 				if strings.EqualFold(e.Name(), name) {
 					return filepath.Join(folder, e.Name()), nil

@@ -18,8 +18,8 @@ import (
 
 // The suffixes of a snapshot on the boot partition. muster-profile.service runs for both.
 const (
-	// imported marks a snapshot that has been copied once, so that it is not restored again. The copy may be gone.
-	imported = ".imported"
+	// Imported marks a snapshot or a profile that has been copied once, so that it is not used again. The copy may be gone.
+	Imported = ".imported"
 	// erasing marks a snapshot whose copy has been verified. It may be partly overwritten already.
 	erasing = ".erasing"
 )
@@ -47,7 +47,7 @@ func EraseImported(configDir, root string) (done []Erased, err error) {
 				continue // a link leads to a file of the owner's, which is not on the boot partition
 			case isRestoreName(e.Name(), erasing):
 				err = erase(file.File)
-			case isRestoreName(e.Name(), imported):
+			case isRestoreName(e.Name(), Imported):
 				file.Copy, err = secureAndErase(configDir, file.File)
 			default:
 				continue
@@ -69,7 +69,7 @@ func NotErased(file string, why error) error {
 }
 
 func isRestoreName(name, suffix string) bool {
-	return slices.ContainsFunc(restoreNames[:], func(n string) bool { return strings.EqualFold(name, n+suffix) })
+	return slices.ContainsFunc(RestoreNames, func(n string) bool { return strings.EqualFold(name, n+suffix) })
 }
 
 // secureAndErase makes sure that a snapshot has a private copy, erases the snapshot, and returns the copy's path.
@@ -82,7 +82,7 @@ func secureAndErase(configDir, file string) (private string, err error) {
 		return "", err
 	}
 	// Without the new name, a half-erased file would pass for a snapshot that has no copy.
-	marked := file[:len(file)-len(imported)] + erasing
+	marked := file[:len(file)-len(Imported)] + erasing
 	if err := wholefile.Rename(file, marked); err != nil {
 		return "", err
 	}

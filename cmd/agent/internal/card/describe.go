@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"muster/agent/placing"
 	"muster/profiles"
 )
 
@@ -69,7 +70,7 @@ func signsOfApplication(p *profiles.Profile) string {
 // snapshotNotes never offer to remove a snapshot, because it may be the owner's only backup.
 func (c Card) snapshotNotes(want Contents) []string {
 	switch {
-	case c.hasAny("restore.db", "restore.db.gz"):
+	case c.hasAny(placing.RestoreNames...):
 		return []string{"The card has a snapshot called restore.db. If its board creates a new cluster, that " +
 			"cluster starts with the snapshot's data. The board moves the file off the boot partition, so keep your " +
 			"own copy."}

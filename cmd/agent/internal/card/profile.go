@@ -8,24 +8,22 @@ import (
 	"slices"
 	"strings"
 
+	"muster/agent/placing"
 	"muster/cmd/agent/internal/exit"
 	"muster/internal/problem"
 	"muster/profiles"
 )
 
-// profileNames are the names that a board imports, in the order in which it looks for them.
-var profileNames = []string{profileFile, "muster.yml", "muster.yaml.txt", "muster.yml.txt"}
+func isProfile(name string) bool { return slices.Contains(placing.ProfileNames, strings.ToLower(name)) }
 
-func isProfile(name string) bool { return slices.Contains(profileNames, strings.ToLower(name)) }
-
-func isImportedProfile(name string) bool { return matches("muster.y*.imported", name) }
+func isImportedProfile(name string) bool { return matches("muster.y*"+placing.Imported, name) }
 
 func (c Card) hasImportedProfile() bool { return len(c.matching(isImportedProfile)) > 0 }
 
 // nextProfile returns the file that the board will import, or "".
 func (c Card) nextProfile() string {
-	if i := slices.IndexFunc(profileNames, c.has); i >= 0 {
-		return c.named(profileNames[i])
+	if i := slices.IndexFunc(placing.ProfileNames, c.has); i >= 0 {
+		return c.named(placing.ProfileNames[i])
 	}
 	return ""
 }
