@@ -233,24 +233,6 @@ func TestFullCardIsRefused(t *testing.T) {
 	}
 }
 
-func TestFleetsApplicationIsOnlySuggested(t *testing.T) {
-	for application, p := range map[string]*profiles.Profile{
-		"postgresql": {Rollout: profiles.Rollout{Checks: []string{"http://127.0.0.1:8008/read-only"}}},
-		"k3s":        {Discovery: profiles.Discovery{GossipPort: 7947}},
-	} {
-		want := contents(t, "new")
-		want.Profile = p
-		after, shown := ubuntu.prepared(t, want)
-		if after[applicationFile] != "" || !strings.Contains(shown, "add --application "+application) {
-			t.Errorf("%s: %s", application, shown)
-		}
-		want.Application = application
-		if _, shown := ubuntu.prepared(t, want); strings.Contains(shown, "Warning") {
-			t.Errorf("with --application %s: %s", application, shown)
-		}
-	}
-}
-
 func TestArch(t *testing.T) {
 	for want, f := range map[string]files{"arm64": piOS, "armhf": piOS.with(files{"kernel7.img": ""}), "": ubuntu} {
 		if got := f.card(t).Arch(); got != want {

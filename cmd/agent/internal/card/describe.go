@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"muster/agent/placing"
-	"muster/profiles"
 )
 
 // Describe returns the text to confirm, with the caller's notes about the fleet.
@@ -46,25 +45,7 @@ func (c Card) warnings(want Contents) (all []string) {
 		all = append(all, "The card has the settings of Raspberry Pi Imager 1.x, which this image ignores. If you "+
 			"need a login or Wi-Fi, flash it again with Imager 2.0 or later.")
 	}
-	if application := signsOfApplication(want.Profile); application != "" && want.Application == "" &&
-		c.application() == "" {
-		all = append(all, fmt.Sprintf("The fleet's settings suggest that it runs %[1]s, but this card will not set "+
-			"that up. If it should, add --application %[1]s.", application))
-	}
 	return all
-}
-
-// signsOfApplication recognizes the settings that the recipes ask for. They may come from the fleet, so they can only
-// prompt the owner: a setup runs as root, and that of k3s gives root access to whoever has the fleet's secret.
-func signsOfApplication(p *profiles.Profile) string {
-	const patroniPort, k3sGossipPort = ":8008/", 7947
-	switch {
-	case slices.ContainsFunc(p.Rollout.Checks, func(url string) bool { return strings.Contains(url, patroniPort) }):
-		return "postgresql"
-	case p.Discovery.GossipPort == k3sGossipPort:
-		return "k3s"
-	}
-	return ""
 }
 
 // snapshotNotes never offer to remove a snapshot, because it may be the owner's only backup.
