@@ -3,6 +3,8 @@ package bootstrap
 import (
 	"cmp"
 	"slices"
+
+	"muster/internal/quote"
 )
 
 // StoredSnapshot is a board's entry in the ledger for its newest verified snapshot, or for the database that it has
@@ -83,6 +85,6 @@ func ownSnapshots(s State) (verified, rescued StoredSnapshot) {
 
 // source describes the snapshot as a source on an online board. The names are fit for display.
 func (k StoredSnapshot) source() Source {
-	return Source{Kind: SourceVerified, Board: k.Board, Name: Printable(k.Name), Snapshot: Printable(k.Snapshot),
-		Revision: k.Revision, Last: k.Applied, Online: true}
+	return Source{Kind: SourceVerified, Board: k.Board, Name: quote.Printable(k.Name),
+		Snapshot: quote.Printable(k.Snapshot), Revision: k.Revision, Last: k.Applied, Online: true}
 }

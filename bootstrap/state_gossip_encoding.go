@@ -6,7 +6,8 @@ import (
 	"reflect"
 	"strings"
 	"time"
-	"unicode"
+
+	"muster/internal/quote"
 )
 
 // A badge is a JSON object keyed by the `badge` tags of Peer. Zero values are omitted. The fields of an untagged struct
@@ -24,10 +25,10 @@ const (
 // enough, it drops display-only fields, the nameplate first, and then fields that can be sent later. It fails if the
 // badge is still too long.
 func EncodeBadge(p Peer, most int) ([]byte, error) {
-	p.State, p.Version = Row(cut(string(p.State), maxState)), cut(p.Version, maxVersion)
-	p.Nameplate = Nameplate{cut(p.Nameplate.Model, maxPlate), cut(p.Nameplate.Number, maxPlate)}
+	p.State, p.Version = Row(quote.Cut(string(p.State), maxState)), quote.Cut(p.Version, maxVersion)
+	p.Nameplate = Nameplate{quote.Cut(p.Nameplate.Model, maxPlate), quote.Cut(p.Nameplate.Number, maxPlate)}
 	// JSON escapes can make a name six times as long, so try lengths instead of computing one.
-	give := []func(){func() { p.Name = cut(p.Name, maxName) },
+	give := []func(){func() { p.Name = quote.Cut(p.Name, maxName) },
 		func() { p.Nameplate.Model = "" }, func() { p.Nameplate.Number = "" }} // the others remember both
 	give = append(give, func() { p.Worst = p.Worst.unlessFine() })
 	give = append(give, func() { p.Checks = failingChecks(p) }) // the others show as unknown
@@ -37,11 +38,11 @@ func EncodeBadge(p Peer, most int) ([]byte, error) {
 	// The grade alone decides the fleet's health, and doctor can ask for the rest.
 	give = append(give, func() { p.Worst = SharedWarning{Grade: p.Worst.Grade} })
 	for n := maxName / 2; n > 0; n /= 2 {
-		give = append(give, func() { p.Name = cut(p.Name, n) })
+		give = append(give, func() { p.Name = quote.Cut(p.Name, n) })
 	}
 	give = append(give, func() { p.Name = "" },
-		func() { p.Suspects = "" },                            // other boards are witnesses too
-		func() { p.Checks = cut(p.Checks, CheckTagLength+1) }, // one is enough to make the board unhealthy
+		func() { p.Suspects = "" },                                  // other boards are witnesses too
+		func() { p.Checks = quote.Cut(p.Checks, CheckTagLength+1) }, // one is enough to make the board unhealthy
 		func() { p.Version = "" }, func() { p.State = p.State.ifActedOn() },
 		func() { p.PowersOff, p.Abrupt = false, false }, func() { p.OutOfMemory = false },
 		func() { p.Load, p.TooSmallMiB, p.Starved = 0, 0, false },
@@ -90,9 +91,6 @@ func DecodeBadge(b []byte) (Peer, error) {
 	}
 	return p, nil
 }
-
-// cut truncates s to at most n bytes without splitting a rune.
-func cut(s string, n int) string { return strings.ToValidUTF8(s[:min(len(s), n)], "") }
 
 // tagged is a struct field with a badge tag.
 type tagged struct {
@@ -167,19 +165,8 @@ func unpack(text []byte, v reflect.Value) (failed error) {
 		case f.unit > 0:
 			f.value.SetInt(f.value.Int() * int64(f.unit))
 		case f.value.Kind() == reflect.String:
-			f.value.SetString(Printable(f.value.String()))
+			f.value.SetString(quote.Printable(f.value.String()))
 		}
 	}
 	return failed
-}
-
-// Printable removes control characters. Anyone with the secret can send any text, and that text reaches terminals and
-// logs.
-func Printable(s string) string {
-	return strings.Map(func(r rune) rune {
-		if !unicode.IsPrint(r) {
-			return -1
-		}
-		return r
-	}, strings.ToValidUTF8(s, ""))
 }

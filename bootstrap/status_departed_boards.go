@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"muster/internal/problem"
+	"muster/internal/quote"
 )
 
 // Gossip knows only that a board is silent, and only until the agent restarts. Departures keep that over restarts and
@@ -98,10 +99,10 @@ func (ds Departures) With(d Departure) Departures {
 func (ds Departures) Merge(other Departures) Departures {
 	next := slices.Clone(ds)
 	for _, d := range other {
-		d.Name, d.Address = cut(Printable(d.Name), maxName), cut(Printable(d.Address), maxName)
-		d.Life, d.How = cut(d.Life, maxState), Parting(cut(string(d.How), maxState))
+		d.Name, d.Address = quote.Cut(quote.Printable(d.Name), maxName), quote.Cut(quote.Printable(d.Address), maxName)
+		d.Life, d.How = quote.Cut(d.Life, maxState), Parting(quote.Cut(string(d.How), maxState))
 		switch i, found := next.find(d.Board); {
-		case d.Board == "" || d.Board != cut(Printable(d.Board), maxState):
+		case d.Board == "" || d.Board != quote.Cut(quote.Printable(d.Board), maxState):
 		case !found:
 			next = slices.Insert(next, i, d)
 		case compareDepartures(d, next[i]) > 0:

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"muster/internal/problem"
+	"muster/internal/quote"
 )
 
 // This file names the states that etcdctl can leave behind and that the fleet does not undo at once, because the owner
@@ -23,7 +24,7 @@ func addedByHand(s State, m Member) bool {
 }
 
 func neverStarted(m Member) string {
-	return "voter " + m.ID + " at " + Printable(m.PeerURL) + " was added manually and has never started"
+	return "voter " + m.ID + " at " + quote.Printable(m.PeerURL) + " was added manually and has never started"
 }
 
 // manualChangeWarnings warns of a downgrade and of voters that never started.

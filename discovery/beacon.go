@@ -13,6 +13,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"muster/internal/quote"
 )
 
 const (
@@ -236,7 +238,7 @@ func (b *beacons) change(s Secrets) error {
 func beaconText(c Config) []string {
 	text := []string{
 		"v=" + beaconVersion, "c=" + c.Cluster, "f=" + c.Secrets.Used.Fingerprint,
-		"p=" + strconv.Itoa(c.Port), "n=" + cut(c.Badge.Name, maxBeaconField),
+		"p=" + strconv.Itoa(c.Port), "n=" + quote.Cut(c.Badge.Name, maxBeaconField),
 	}
 	return append(text, c.Secrets.replacedText()...)
 }

@@ -14,6 +14,8 @@ import (
 	"github.com/miekg/dns"
 	"golang.org/x/net/ipv4"
 	"golang.org/x/net/ipv6"
+
+	"muster/internal/quote"
 )
 
 // The client of hashicorp/mdns v1.0.7 joins the multicast group on "the default
@@ -143,7 +145,7 @@ func readBeacons(m *dns.Msg, now time.Time) []beaconAnswer {
 			continue
 		}
 		out = append(out, beaconAnswer{port: port, Sighting: Sighting{
-			Cluster: text["c"], Fingerprint: text["f"], Board: board, Name: cut(text["n"], maxBeaconField),
+			Cluster: text["c"], Fingerprint: text["f"], Board: board, Name: quote.Cut(text["n"], maxBeaconField),
 			Address: address, Seen: now, Replaced: readReplaced(text),
 		}})
 	}

@@ -30,7 +30,7 @@ func Lookup(ctx context.Context, host string) (found []netip.Addr, err error) {
 	if address, err := netip.ParseAddr(host); err == nil {
 		return []netip.Addr{address}, nil
 	}
-	if isLocal(host) {
+	if IsMulticastName(host) {
 		askAllLinks(ctx, dns.Fqdn(host), []uint16{dns.TypeA, dns.TypeAAAA}, func(m *dns.Msg) {
 			for _, address := range addressesOf(m, dns.Fqdn(host)) {
 				if len(found) < maxSightings && !slices.Contains(found, address) {

@@ -10,6 +10,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/internal/format"
+	"muster/internal/quote"
 )
 
 // delegate is what memberlist calls. None of it may block: memberlist holds its
@@ -68,7 +69,7 @@ func (d delegate) NotifyLeave(n *memberlist.Node) {
 func (d delegate) NotifyConflict(existing, other *memberlist.Node) {
 	d.g.bridge.line(zerolog.WarnLevel, fmt.Sprintf("gossip name %q at %s is also claimed by %s, which is ignored. If "+
 		"this repeats, run `agent doctor`",
-		cut(existing.Name, 80), existing.Address(), other.Address()))
+		quote.Cut(existing.Name, 80), existing.Address(), other.Address()))
 }
 
 func (d delegate) AckPayload() []byte { return nil }

@@ -3,8 +3,8 @@ package discovery
 import (
 	"encoding/binary"
 	"fmt"
-	"strings"
-	"unicode"
+
+	"muster/internal/quote"
 )
 
 // AnotherSecret is the Why of a Rejection whose sender uses our cluster's name
@@ -110,11 +110,4 @@ func cutLabel(b []byte, label string) (rest []byte, why string) {
 func whyVersion(v byte) string { return fmt.Sprintf("unsupported encryption version %d", v) }
 
 // printable makes text from the network fit to be shown: no control characters, at most n bytes.
-func printable(s string, n int) string {
-	return cut(strings.Map(func(r rune) rune {
-		if !unicode.IsPrint(r) {
-			return -1
-		}
-		return r
-	}, strings.ToValidUTF8(s, "")), n)
-}
+func printable(s string, n int) string { return quote.Cut(quote.Printable(s), n) }

@@ -16,7 +16,7 @@ import (
 // lookupHost gives the addresses behind the name of a seed.
 func lookupHost(ctx context.Context, port *queryPort, host string) ([]netip.Addr, error) {
 	var local error
-	if isLocal(host) {
+	if IsMulticastName(host) {
 		// Go's resolver, the only one in a static binary, asks DNS servers alone.
 		found, err := lookupLocal(ctx, port, host)
 		if len(found) > 0 {
@@ -31,8 +31,8 @@ func lookupHost(ctx context.Context, port *queryPort, host string) ([]netip.Addr
 	return addresses, nil
 }
 
-// isLocal reports whether a name belongs to multicast DNS (RFC 6762, section 3).
-func isLocal(host string) bool {
+// IsMulticastName reports whether a name belongs to multicast DNS (RFC 6762, section 3).
+func IsMulticastName(host string) bool {
 	return strings.HasSuffix(strings.ToLower(strings.TrimSuffix(host, ".")), ".local")
 }
 

@@ -22,7 +22,7 @@ func TestIsLocal(t *testing.T) {
 	for name, want := range map[string]bool{
 		"pi.local": true, "pi.local.": true, "PI.Local": true, "pi": false, "pi.local.example": false, "pilocal": false,
 	} {
-		if isLocal(name) != want {
+		if IsMulticastName(name) != want {
 			t.Errorf("%s: %v", name, !want)
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"net/netip"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"github.com/hashicorp/memberlist"
 )
@@ -60,17 +59,6 @@ func ReadBadge(text []byte) (Badge, error) {
 }
 
 func isBoardID(s string) bool { return len(s) == 16 && strings.Trim(s, "0123456789abcdef") == "" }
-
-// cut shortens s to at most n bytes without splitting a rune.
-func cut(s string, n int) string {
-	if len(s) <= n {
-		return s
-	}
-	for n > 0 && !utf8.RuneStart(s[n]) {
-		n--
-	}
-	return s[:n]
-}
 
 // Peer is another board, as gossip knows it.
 type Peer struct {

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+
+	"muster/internal/quote"
 )
 
 const (
@@ -75,12 +77,13 @@ func (v *view) put(n *memberlist.Node) (bool, error) {
 	}
 	badge, err := ReadBadge(n.Meta)
 	if err != nil {
-		return false, fmt.Errorf("node %q: %w", cut(n.Name, 80), err)
+		return false, fmt.Errorf("node %q: %w", quote.Cut(n.Name, 80), err)
 	}
 	address, _ := netip.AddrFromSlice(n.Addr)
 	address = address.Unmap()
 	if n.Name != nodeName(badge.Board, netip.AddrPortFrom(address, n.Port)) {
-		return false, fmt.Errorf("node %q at %s sent the gossip metadata of board %s", cut(n.Name, 80), address, badge.Board)
+		return false, fmt.Errorf("node %q at %s sent the gossip metadata of board %s", quote.Cut(n.Name, 80),
+			address, badge.Board)
 	}
 	v.mu.Lock()
 	defer v.mu.Unlock()

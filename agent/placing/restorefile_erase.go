@@ -18,7 +18,8 @@ import (
 
 // The suffixes of a snapshot on the boot partition. muster-profile.service runs for both.
 const (
-	// Imported marks a snapshot or a profile that has been copied once, so that it is not used again. The copy may be gone.
+	// Imported marks a snapshot or a profile that has been copied once, so that it is not used again. The copy may be
+	// gone.
 	Imported = ".imported"
 	// erasing marks a snapshot whose copy has been verified. It may be partly overwritten already.
 	erasing = ".erasing"

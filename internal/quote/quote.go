@@ -87,6 +87,20 @@ func Text(s string) string {
 	return b.String()
 }
 
+// Printable removes control characters and invalid UTF-8. Use it for text from the network, which reaches terminals and
+// logs.
+func Printable(s string) string {
+	return strings.Map(func(r rune) rune {
+		if !unicode.IsPrint(r) {
+			return -1
+		}
+		return r
+	}, strings.ToValidUTF8(s, ""))
+}
+
+// Cut returns at most n bytes of s, as valid UTF-8.
+func Cut(s string, n int) string { return strings.ToValidUTF8(s[:min(len(s), n)], "") }
+
 // Word returns s for a table cell or a list separated by spaces: as it is where that is unambiguous, else in double
 // quotes with escapes.
 func Word(s string) string {

@@ -1,6 +1,10 @@
 package rollout
 
-import "muster/internal/older"
+import (
+	"muster/internal/older"
+
+	"muster/internal/quote"
+)
 
 // Cause classifies why a change has failed. Boards store and exchange these values, so they must never change. A value
 // that only a newer version has is treated like CauseUnknown.
@@ -63,7 +67,7 @@ func (r Reason) Finding() Finding {
 	if r.Cause == "" {
 		return Finding{}
 	}
-	return Finding{Cause: r.Cause, Of: Tag(Cut(r.Why, maxWhy))}
+	return Finding{Cause: r.Cause, Of: Tag(quote.Cut(r.Why, maxWhy))}
 }
 
 // reason returns the Reason for the text that is stored next to the finding. It ignores the stored cause if that

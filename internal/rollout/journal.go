@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"muster/internal/quote"
 	"muster/internal/wording"
 )
 
@@ -195,8 +196,8 @@ func mergeOrders(all []Order) []Order {
 // that is more informative.
 func mergeFailures(all []Failure) []Failure {
 	for i, f := range all {
-		all[i].Kind = Kind(Cut(string(f.Kind), maxName))
-		all[i].Board, all[i].Why = Cut(f.Board, maxName), Cut(f.Why, maxWhy)
+		all[i].Kind = Kind(quote.Cut(string(f.Kind), maxName))
+		all[i].Board, all[i].Why = quote.Cut(f.Board, maxName), quote.Cut(f.Why, maxWhy)
 		if x := f.Finding; max(len(x.Cause), len(x.Of), len(x.Attempt)) > maxCause {
 			all[i].Finding = Reason{CauseUnknown, f.Why}.Finding()
 		}
@@ -211,10 +212,6 @@ func mergeFailures(all []Failure) []Failure {
 	})
 	return slices.CompactFunc(all, func(a, b Failure) bool { return a.ID == b.ID })
 }
-
-// Cut shortens a text to at most n bytes. It does not leave a partial UTF-8 character, because JSON encoding would
-// replace that.
-func Cut(text string, n int) string { return strings.ToValidUTF8(text[:min(len(text), n)], "") }
 
 // Equal reports whether two journals have the same content.
 func (j Journal) Equal(o Journal) bool {

@@ -63,7 +63,7 @@ func (r requester) request(ctx context.Context, url string) Outcome {
 func dial(ctx context.Context, address string) (conn net.Conn, err error) {
 	var dialer net.Dialer
 	host, port, err := net.SplitHostPort(address)
-	if err != nil || !strings.HasSuffix(strings.ToLower(strings.TrimSuffix(host, ".")), ".local") {
+	if err != nil || !discovery.IsMulticastName(host) {
 		return dialer.DialContext(ctx, "tcp", address)
 	}
 	found, err := discovery.Lookup(ctx, host)

@@ -17,10 +17,10 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/internal/peer"
-	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/discovery"
 	"muster/internal/bugreport"
+	"muster/internal/quote"
 )
 
 const (
@@ -67,7 +67,7 @@ func (s *Server) Dossier(ctx context.Context, board string) (d control.Dossier, 
 func (s *Server) fetchBugReport(ctx context.Context, board string) (json.RawMessage, error) {
 	m, err := peer.Call(ctx, s.router, board, bugReports, bugReportMessage{Number: rand.Uint64()})
 	if m.Failure != "" {
-		return nil, errors.New(bootstrap.Printable(m.Failure))
+		return nil, errors.New(quote.Printable(m.Failure))
 	}
 	if m.Gzip == nil {
 		return m.Dossier, err

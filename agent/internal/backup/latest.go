@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"muster/bootstrap"
+	"muster/internal/quote"
 )
 
 // maxSnapshotMarks bounds Marks.Snapshots. Older snapshots matter when the board with the newest one is gone.
@@ -125,7 +125,7 @@ func (m *Marks) merge(o Marks, kept int64) {
 // merge returns the newer of two marks. Of two reports of one backup, a measured one beats a guess. Otherwise the
 // higher figures are the better ones, because a report only ages on its way.
 func (k Mark) merge(o Mark) Mark {
-	o.Name, o.Age, o.Lag = bootstrap.Printable(o.Name), max(o.Age, 0), max(o.Lag, 0)
+	o.Name, o.Age, o.Lag = quote.Printable(o.Name), max(o.Age, 0), max(o.Lag, 0)
 	order := cmp.Or(cmp.Compare(k.Revision, o.Revision), cmp.Compare(k.Serial, o.Serial), cmp.Compare(k.Board, o.Board))
 	if order < 0 || order == 0 && k.Guessed && !o.Guessed {
 		k, o = o, k

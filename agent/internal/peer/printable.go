@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 
-	"muster/bootstrap"
+	"muster/internal/quote"
 )
 
 // readable strips terminal control characters from the strings of a JSON document. Invalid JSON is returned unchanged.
@@ -25,7 +25,7 @@ func readable(document []byte) []byte {
 func printable(content any) any {
 	switch c := content.(type) {
 	case string:
-		return bootstrap.Printable(c)
+		return quote.Printable(c)
 	case []any:
 		for i := range c {
 			c[i] = printable(c[i])

@@ -12,6 +12,7 @@ import (
 	"muster/bootstrap"
 	"muster/internal/plain"
 	"muster/internal/problem"
+	"muster/internal/quote"
 	"muster/internal/rollout"
 	"muster/internal/settings"
 	"muster/profiles"
@@ -224,7 +225,7 @@ func difference(key, own string, others map[string][]string, names map[string]st
 		}
 		slices.Sort(boards)
 		who := plain.List(boards, mostNamed)
-		parts = append(parts, fmt.Sprintf("`%s` on %s", bootstrap.Printable(settings.Shown(key, value)), who))
+		parts = append(parts, fmt.Sprintf("`%s` on %s", quote.Printable(settings.Shown(key, value)), who))
 	}
 	return settings.Differ(key, fmt.Sprintf("the settings differ: `%s` is %s, but `%s` on this board", key,
 		strings.Join(parts, ", "), settings.Shown(key, own)))

@@ -15,6 +15,7 @@ import (
 	"muster/agent/internal/rollouts/decision"
 	"muster/bootstrap"
 	"muster/internal/problem"
+	"muster/internal/quote"
 	"muster/internal/rollout"
 	"muster/internal/signed"
 	"muster/internal/wholefile"
@@ -128,7 +129,7 @@ func (f *follower) step(s *Service, v signed.Verified, duty signed.Duty, q signe
 		return unable(duty.Unable), false
 	case f.record.Refuses(q):
 		return unable(problem.RootRefused.Text("muster-upgrade.service reported an error: " +
-			bootstrap.Printable(f.record.Refused.Why))), false
+			quote.Printable(f.record.Refused.Why))), false
 	case duty.Upgrade && !(s.Packages.Has(duty.New) && s.Packages.Has(duty.Old)):
 		if why := s.Packages.Trouble(); why != "" {
 			return unable(why), false

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"muster/bootstrap"
+	"muster/internal/quote"
 	"muster/internal/rollout"
 )
 
@@ -143,7 +144,7 @@ type peer struct {
 // runs reports whether the board's badge shows a version. A badge has only the start of a long one.
 func (p peer) runs(version string) bool {
 	const onBadge = 32
-	return p.Version == rollout.Cut(version, onBadge)
+	return p.Version == quote.Cut(version, onBadge)
 }
 
 // peers returns the other boards whose version knows rollouts, living or not.
