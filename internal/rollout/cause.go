@@ -2,7 +2,6 @@ package rollout
 
 import (
 	"muster/internal/older"
-
 	"muster/internal/quote"
 )
 

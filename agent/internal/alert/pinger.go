@@ -11,6 +11,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/agent/control"
+	"muster/agent/doctor"
 	"muster/agent/internal/peer"
 	"muster/agent/internal/wake"
 	"muster/bootstrap"
@@ -94,7 +95,7 @@ func (p *Pinger) step(ctx context.Context) time.Duration {
 	if err != nil || ctx.Err() != nil {
 		return retryEvery
 	}
-	if why := Silence(s); why != "" {
+	if why := doctor.WhyNoPing(s); why != "" {
 		p.log(zerolog.WarnLevel, "the pings to the monitoring service have stopped, because "+why)
 		return retryEvery
 	}
@@ -176,7 +177,7 @@ func (p *Pinger) Describe(s control.Status) *control.Alert {
 	if p == nil {
 		return nil
 	}
-	alert := &control.Alert{URL: settings.MaskedURL(p.config.URL), Stopped: Silence(s)}
+	alert := &control.Alert{URL: settings.MaskedURL(p.config.URL), Stopped: doctor.WhyNoPing(s)}
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.accepted.IsZero() {

@@ -16,6 +16,23 @@ import (
 	"muster/internal/problem"
 )
 
+// healthy returns a status that lets a fleet of three voters and a standby ping.
+func healthy() control.Status {
+	s := control.Status{
+		Board:   control.Board{Name: "pi-1", Role: "voter", State: string(bootstrap.Restart)},
+		Fleet:   &control.Fleet{Voters: 3, Secret: control.Secret{Phase: control.SecretSettled}},
+		Cluster: control.Cluster{Founded: true, Quorum: new(true)},
+		Margin:  control.Margin{MayFail: new(1)},
+	}
+	for _, n := range []string{"1", "2", "3", "4"} {
+		id, name := "b"+n, "pi-"+n
+		s.Boards = append(s.Boards, control.BoardSeen{ID: id, Name: name, Alive: true, Standing: string(bootstrap.Well)})
+		s.Members = append(s.Members, control.Member{Name: name, Board: &id, Started: true, Healthy: new(true)})
+	}
+	s.Members = s.Members[:3]
+	return s
+}
+
 const serviceURL = "https://monitor.example.com/ping/TOKEN"
 
 // world is a fleet of pingers and a service, in virtual time.
@@ -82,7 +99,7 @@ func TestPingsStopAndResume(t *testing.T) {
 		if got := w.after(2*time.Minute, func() {}); !slices.Equal(got, want) {
 			t.Errorf("a healthy fleet pings at %v, want %v", got, want)
 		}
-		if got := w.after(time.Hour, func() { offline(4)(&w.status) }); len(got) != 0 {
+		if got := w.after(time.Hour, func() { w.status.Boards[3].Alive = false }); len(got) != 0 {
 			t.Errorf("with a dead standby: %v", got)
 		}
 		alert := w.pingers["b2"].Describe(w.statusOf("b2"))
@@ -144,7 +161,7 @@ func TestPingsThatHaveStoppedDoNotKeepFailing(t *testing.T) {
 		if w.after(10*time.Minute, func() { w.answer = Outcome{badStatus, 404} }); !warns() {
 			t.Fatal("no warning of the failing pings")
 		}
-		if w.after(5*time.Minute, func() { offline(4)(&w.status) }); warns() {
+		if w.after(5*time.Minute, func() { w.status.Boards[3].Alive = false }); warns() {
 			t.Error("the warning has outlasted the attempts")
 		}
 		// A follower may not see why the leader has stopped.

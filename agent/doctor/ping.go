@@ -1,4 +1,4 @@
-package alert
+package doctor
 
 import (
 	"fmt"
@@ -6,22 +6,22 @@ import (
 	"strings"
 
 	"muster/agent/control"
-	"muster/agent/doctor"
 	"muster/bootstrap"
 	"muster/internal/plain"
 	"muster/internal/rollout"
 	"muster/internal/settings"
 )
 
-// Silence returns why a fleet with this status must not ping, in a clause that can follow "because", or "".
+// WhyNoPing returns why a fleet with this status must not request the URL of alert.ping, in a clause that can
+// follow "because", or "".
 //
 // The health level alone cannot decide that. An offline standby is only weak, but it was the fleet's spare. And most
 // other weak findings must not stop the pings, because some last a day, and would hide the next failure.
-func Silence(s control.Status) string {
+func WhyNoPing(s control.Status) string {
 	if s.Fleet == nil || !s.Cluster.Founded {
 		return "the cluster has not been created yet"
 	}
-	d := doctor.OfStatus(s)
+	d := OfStatus(s)
 	if d.Outage != nil {
 		return "the cluster does not accept writes"
 	}
@@ -42,9 +42,9 @@ func Silence(s control.Status) string {
 	return ""
 }
 
-func brokenIDs(d doctor.Diagnosis) (ids []string) {
+func brokenIDs(d Diagnosis) (ids []string) {
 	for _, f := range d.Problems() {
-		if f.Grade == doctor.Broken && !slices.Contains(ids, f.Check) {
+		if f.Grade == Broken && !slices.Contains(ids, f.Check) {
 			ids = append(ids, f.Check)
 		}
 	}

@@ -1,4 +1,4 @@
-package alert
+package doctor_test
 
 import (
 	"fmt"
@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/agent/doctor"
 	"muster/bootstrap"
 	"muster/internal/problem"
 	"muster/internal/rollout"
@@ -61,7 +62,7 @@ func rolling(state rollout.State, names ...string) change {
 	}
 }
 
-func TestSilence(t *testing.T) {
+func TestWhyNoPing(t *testing.T) {
 	left := func(s *control.Status) { s.Boards[3].Left, s.Boards[3].Standing = true, "left" }
 	busy := func(s *control.Status) { s.Boards[3].Standing = string(bootstrap.Busy) }
 	noQuorum := func(s *control.Status) {
@@ -101,7 +102,7 @@ func TestSilence(t *testing.T) {
 		for _, change := range c.changes {
 			change(&s)
 		}
-		if got := Silence(s); !strings.Contains(got, c.want) || c.want == "" && got != "" {
+		if got := doctor.WhyNoPing(s); !strings.Contains(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
 		}
 	}
