@@ -12,7 +12,8 @@ const (
 	// minUptime is how long a process must have run for its crash not to delay the next start.
 	minUptime  = time.Minute
 	crashPause = 2 * time.Second
-	// runningFile exists in the run directory while the service's process runs, and remains after a crash.
+	// runningFile exists in the run directory while the service's process runs, and remains after a crash or
+	// an exit with an error. The agent's own record of crashes cannot replace it, because that leaves out such exits.
 	runningFile = "running"
 )
 
