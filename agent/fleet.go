@@ -133,7 +133,7 @@ func (a *Agent) openFleet(ctx context.Context, file *profiles.Profile) (*fleet, 
 	f.longOrders = longorders.New(f.ledger, a.board.dir.Path("orders"))
 	f.openDepartures(a.board.dir)
 	f.issuer.Open(a.board.dir.Path(), a.board.log)
-	agree.shown = f.peers.showsPlan
+	agree.shown, agree.tooOld = f.peers.showsPlan, f.peers.tooOld
 	if err := f.address.watch(ctx, &a.board, p, f.search()); err != nil {
 		cancel()
 		return nil, err

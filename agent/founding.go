@@ -39,7 +39,9 @@ type agreement struct {
 	// givenUp reports whether this board abandoned a plan's cluster. It may be nil.
 	givenUp func(*founding.Plan) bool
 	// shown reports whether a live peer's badge shows the plan with this digest.
-	shown   func(digest string) bool
+	shown func(digest string) bool
+	// tooOld reports whether a board is known to run a version that must not become a member.
+	tooOld  func(board string) bool
 	hearsay founding.Hearsay
 	machine *founding.Machine
 	log     zerolog.Logger
@@ -55,6 +57,7 @@ func openAgreement(d *statedir.Dir, router *peer.Router, terms founding.Terms, s
 	log zerolog.Logger) (*agreement, error) {
 	g := &agreement{dir: d, router: router, log: log, bind: bind,
 		shown:  func(string) bool { return false },
+		tooOld: func(string) bool { return false },
 		config: founding.Config{Terms: terms, Self: self, Token: func() string { return randomHex(16) }}}
 	r, err := d.Founding()
 	if err != nil {
@@ -123,6 +126,9 @@ func (ag *agreement) receive(from string, msg founding.Message) {
 	}
 	if msg.Plan != nil && ag.givenUp != nil && ag.givenUp(msg.Plan) {
 		return
+	}
+	if (msg.Type == founding.TypePrepare || msg.Type == founding.TypeAccept) && ag.tooOld(from) {
+		return // its proposal would make it an initial member
 	}
 	if ag.hearsay.Hear(msg, ag.durable, ag.shown) {
 		ag.processReady(ag.machine.Step(msg))

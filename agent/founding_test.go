@@ -168,6 +168,19 @@ func openTestAgreement(t *testing.T, dir *statedir.Dir) *agreement {
 	return g
 }
 
+func TestAnOldBoardGetsNoPromise(t *testing.T) {
+	for _, old := range []bool{false, true} {
+		g := openTestAgreement(t, newDir(t))
+		g.tooOld = func(board string) bool { return old && board == "b" }
+		ballot := founding.Ballot{Counter: 1, Board: "b", Life: "b1"}
+		g.receive("b", founding.Message{Type: founding.TypePrepare, From: "b", To: "a", Terms: g.machine.Terms(),
+			Ballot: ballot})
+		if promised := g.machine.Record().Promised == ballot; promised == old {
+			t.Errorf("too old: %t, promised: %t", old, promised)
+		}
+	}
+}
+
 func TestPromiseThatCannotBeWrittenIsNotGiven(t *testing.T) {
 	s := newDir(t)
 	g := openTestAgreement(t, s)

@@ -156,6 +156,11 @@ func (ps *peers) showsPlan(digest string) bool {
 	return slices.ContainsFunc(ps.list(), func(p bootstrap.Peer) bool { return p.Alive && p.Plan == digest })
 }
 
+// tooOld reports whether a board is known to run a version that cannot work with this one.
+func (ps *peers) tooOld(board string) bool {
+	return slices.ContainsFunc(ps.list(), func(p bootstrap.Peer) bool { return p.ID == board && p.TooOld() })
+}
+
 // failed records why gossip could not start, and schedules a retry.
 func (ps *peers) failed(err error) {
 	if ps.trouble != err.Error() {

@@ -330,11 +330,12 @@ func Founders(o Observation) int {
 	return n
 }
 
-// acceptors returns the living peers that can take part in founding: they have the same terms and no data.
+// acceptors returns the living peers that can take part in founding: they have the same terms, no data, and a
+// version that is not too old.
 func acceptors(o Observation) []Peer {
 	var out []Peer
 	for _, p := range o.Peers {
-		if p.Alive && !p.Data && !p.JoinOnly && p.Boards == o.Want.Boards && p.Voters == o.Want.Voters {
+		if p.Alive && !p.Data && !p.JoinOnly && p.Boards == o.Want.Boards && p.Voters == o.Want.Voters && !p.TooOld() {
 			out = append(out, p)
 		}
 	}

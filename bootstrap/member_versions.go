@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"muster/internal/problem"
+	"muster/internal/release"
 )
 
 // badgeFormat is the badge format that this version writes and fully understands. A badge without a format has format
@@ -58,6 +59,28 @@ func newerBadges(s State) string {
 	return "a newer version of Muster on " + strings.Join(boards, ", ") +
 		" sends gossip metadata that this version cannot fully read"
 }
+
+// TooOld reports whether the board is known to run a version that cannot work with this one. Such a board counts as
+// present, but does not become a member.
+func (p Peer) TooOld() bool { return release.TooOld(p.Version) }
+
+// OldBoards returns the problem of the online boards whose version is too old; zero if there are none.
+func OldBoards(s State) problem.Problem {
+	var names, ids []string
+	for i := range s.Peers {
+		if p := &s.Peers[i]; p.Alive && !p.Left && p.TooOld() {
+			names, ids = append(names, fmt.Sprintf("%s (%s)", peerName(s, *p), p.Version)), append(ids, p.ID)
+		}
+	}
+	if len(ids) == 0 {
+		return problem.Problem{}
+	}
+	return problem.VersionTooOld.Found("the version of Muster on " + someOf(names) + " is older than " +
+		release.Oldest + ". Such a board cannot become a voter, and no rollout can start while it is online").
+		Because(problem.UpgradeStopped.Remedy().At(ids...))
+}
+
+func oldBoardsWarning(s State) []Warning { return Warn(OldBoards(s)) }
 
 // etcd moves one minor version at a time, and never back. A cluster takes the lowest version among its members
 // (etcd v3.7.5 server/etcdserver/version/monitor.go, decideClusterVersion).

@@ -159,3 +159,30 @@ func TestFirstReleaseIsNamedAndNotReliedOn(t *testing.T) {
 		t.Errorf("place %d beside a standby that keeps no snapshots", place)
 	}
 }
+
+func TestAnOldBoardIsPresentButNoMember(t *testing.T) {
+	for version, old := range map[string]bool{"0.4.0+7.gabc": true, "0~dev.5": true, "0.5.0": false, "": false} {
+		s := voter()
+		s.peer("d").Version = version
+		if spares := standbys(s); (len(spares) == 0) != old {
+			t.Errorf("%q: standbys %v", version, spares)
+		}
+		warned := slices.DeleteFunc(Fold(s, s.Observation).Warnings, func(w Warning) bool { return w.Name != "version/too-old" })
+		if (len(warned) == 1) != old || old && !strings.Contains(warned[0].Text, "on d ("+version+")") {
+			t.Errorf("%q: warnings %+v", version, warned)
+		}
+		if s.peer("d").Alive = false; Fold(s, s.Observation).Warns("version/too-old") {
+			t.Errorf("%q: a board that is off causes a warning", version)
+		}
+
+		s = empty()
+		s.Peers = []Peer{peer("b", 2), peer("c", 3), with(peer("d", 4), func(p *Peer) { p.Version = version })}
+		if a := Decide(s); a.Do != Propose || slices.Contains(a.Boards, "d") == old || Founders(s.Observation) != 4 {
+			t.Errorf("%q: %+v", version, a)
+		}
+		s.forget("c")
+		if waits := Decide(s).Do == Wait; waits != old || Fold(s, s.Observation).Warns("version/too-old") != old {
+			t.Errorf("%q as the third board: %+v", version, Decide(s))
+		}
+	}
+}

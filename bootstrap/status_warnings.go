@@ -69,6 +69,7 @@ func warnings(s State) []Warning {
 		peerDisks,
 		flappingWarning,
 		newerBoards,
+		oldBoardsWarning,
 		profilesDiffer,
 		neverVoteWarning,
 		rotationWarning,

@@ -29,7 +29,7 @@ func standbysOfAnySize(s State) []Peer {
 	epochs := s.memberEpochs()
 	cluster := clusterEtcd(s, goes)
 	canJoin := func(p Peer) bool {
-		if !p.Alive || p.Role != "standby" {
+		if !p.Alive || p.Role != "standby" || p.TooOld() {
 			return false
 		}
 		if p.Data {

@@ -138,7 +138,7 @@ func testControl(t *testing.T, arch, deb string) {
 	if got := string(files["/conffiles"].text); got != needrestartFile+"\n" {
 		t.Errorf("the conffiles are %q, want %s", got, needrestartFile)
 	}
-	for _, script := range []string{"postinst", "prerm", "postrm"} {
+	for _, script := range []string{"preinst", "postinst", "prerm", "postrm"} {
 		f, ok := files["/"+script]
 		if !ok || f.Mode != 0o755 || string(f.text) != read(t, script) {
 			t.Errorf("%s is not the one of this folder with mode 755", script)

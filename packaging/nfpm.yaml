@@ -30,6 +30,7 @@ deb:
     # `agent card` and `agent install` refuse an application that the package cannot set up.
     Muster-Applications: k3s postgresql
 scripts:
+  preinstall: packaging/preinst
   postinstall: packaging/postinst
   preremove: packaging/prerm
   postremove: packaging/postrm

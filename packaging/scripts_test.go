@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"muster/internal/release"
 )
 
 // host is a folder that stands in for a system: the programs in it write down
@@ -22,6 +24,7 @@ type host struct {
 	policy  bool           // there is a policy-rc.d
 	chroot  bool           // dpkg runs with --root and without chroot
 	files   map[string]string
+	refuses bool // the script must fail
 }
 
 // script runs a maintainer script and returns the calls and what it said.
@@ -70,8 +73,8 @@ func (h host) script(t *testing.T, name string, args ...string) (calls, said str
 	cmd := exec.CommandContext(t.Context(), "dash", append([]string{"-e", "-c", text, name}, args...)...)
 	cmd.Env = []string{"PATH=" + h.dir + "/bin:/usr/bin:/bin", "DPKG_ROOT=" + root, "DPKG_MAINTSCRIPT_PACKAGE=muster"}
 	out, err := cmd.CombinedOutput()
-	if err != nil {
-		t.Errorf("%s %q: %v: dpkg would fail", name, args, err)
+	if (err != nil) != h.refuses {
+		t.Errorf("%s %q: dpkg would see the error %v", name, args, err)
 	}
 	calls = strings.ReplaceAll(read(t, log), h.dir, "ROOT")
 	if selected, err := os.ReadFile(h.dir + "/etc/muster-application"); err == nil {
@@ -202,6 +205,46 @@ func TestMaintainerScripts(t *testing.T) {
 	}
 }
 
+func TestPreinstRefusesARunningOldVersion(t *testing.T) {
+	need(t, "dash", "dpkg")
+	refusing := func(state string) host { return host{running: true, state: state, refuses: true} }
+	active := host{running: true, state: "active"}
+	for name, c := range map[string]struct {
+		host host
+		args string
+	}{
+		"the last old release":    {refusing("active"), "upgrade 0.4.0 1.0"},
+		"a build after it":        {refusing("active"), "upgrade 0.4.0+700.g0123456789ab+dirty 1.0"},
+		"the first packages":      {refusing("active"), "upgrade 0~dev.5+gfa232c7 1.0"},
+		"it is starting":          {refusing("activating"), "upgrade 0.4.0 1.0"},
+		"it is still stopping":    {refusing("deactivating"), "upgrade 0.4.0 1.0"},
+		"it is stopped":           {host{running: true, state: "inactive"}, "upgrade 0.4.0 1.0"},
+		"it has failed":           {host{running: true, state: "failed"}, "upgrade 0.4.0 1.0"},
+		"no systemd":              {host{state: "active"}, "upgrade 0.4.0 1.0"},
+		"another root":            {host{running: true, state: "active", chroot: true}, "upgrade 0.4.0 1.0"},
+		"the oldest that may run": {active, "upgrade " + release.Oldest + " 1.0"},
+		"a build after that":      {active, "upgrade 0.5.0+12.gabc 1.0"},
+		"a later release":         {active, "upgrade 0.10.0 1.0"},
+		"a first installation":    {active, "install"},
+		"a failed downgrade":      {active, "abort-upgrade 0.4.0"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			calls, said := c.host.script(t, "preinst", strings.Fields(c.args)...)
+			if calls != "" && calls != "systemctl is-active muster.service\n" {
+				t.Errorf("calls\n%s", calls)
+			}
+			// This much of it reaches the user of an old "agent upgrade".
+			_, shown, _ := strings.Cut(said, "\n ")
+			shown = fmt.Sprintf("%.200s", shown)
+			for _, part := range []string{"to " + release.Oldest + " first", "systemctl stop muster", "with apt."} {
+				if strings.Contains(shown, part) != c.host.refuses {
+					t.Errorf("%q in %q: want %t", part, said, c.host.refuses)
+				}
+			}
+		})
+	}
+}
+
 // TestPostinstAfterAPowerCut uses the real deb-systemd-helper. The cut keeps its record and loses the link.
 func TestPostinstAfterAPowerCut(t *testing.T) {
 	need(t, "dash", "deb-systemd-helper")
@@ -247,7 +290,7 @@ func TestScriptsParse(t *testing.T) {
 	if err != nil || len(scripts) == 0 {
 		t.Fatal(scripts, err)
 	}
-	for _, script := range append(scripts, "postinst", "prerm", "postrm") {
+	for _, script := range append(scripts, "preinst", "postinst", "prerm", "postrm") {
 		run(t, nil, "dash", "-n", script)
 	}
 }

@@ -16,7 +16,7 @@ import (
 var pure = []string{
 	"agent/internal/rollouts/decision", "bootstrap", "bootstrap/founding", "bootstrap/judge", "internal/blame",
 	"internal/environ", "internal/format", "internal/older", "internal/packetloss",
-	"internal/plain", "internal/problem", "internal/quote", "internal/rollout", "internal/settings",
+	"internal/plain", "internal/problem", "internal/quote", "internal/release", "internal/rollout", "internal/settings",
 	"internal/spelling", "internal/wording",
 }
 

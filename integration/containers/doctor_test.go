@@ -141,6 +141,7 @@ var hintRuns = []hintRun{
 	{hint: "agent service restart --now", after: isActive},
 	{hint: "agent service stop", after: "! " + isActive},
 	{hint: "agent service start", after: isActive},
+	{hint: "systemctl stop muster", after: "! " + isActive + " && systemctl start muster"},
 	{hint: "systemctl disable --now muster", after: "! " + isActive},
 	{hint: "systemctl unmask muster", before: "systemctl mask muster"},
 	{hint: "systemctl enable muster", after: "systemctl is-enabled muster"},

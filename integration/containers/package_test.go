@@ -150,16 +150,16 @@ func linkAgent(flags string) string {
 
 // Further versions, for debPath.
 const (
-	thirdVersion   = "1.2"        // works
-	crashesVersion = "1.3"        // its agent cannot start
-	cutOffVersion  = "1.4"        // its agent starts, and reaches no other board
-	oldEtcdVersion = "0.9"        // its etcd says that it is 3.6
-	failsVersion   = "1.5"        // its postinst fails
-	foreignVersion = "2.foreign"  // another package's name
-	otherVersion   = "2.s390x"    // for an architecture that no board has
-	skipsVersion   = "2.skips"    // its etcd is far ahead
-	plainVersion   = "2.predates" // from before rollouts
-	hugeVersion    = "2.huge"     // says that it needs 2 TB
+	thirdVersion   = "1.2"       // works
+	crashesVersion = "1.3"       // its agent cannot start
+	cutOffVersion  = "1.4"       // its agent starts, and reaches no other board
+	oldEtcdVersion = "0.9"       // its etcd says that it is 3.6
+	failsVersion   = "1.5"       // its postinst fails
+	foreignVersion = "2.foreign" // another package's name
+	otherVersion   = "2.s390x"   // for an architecture that no board has
+	skipsVersion   = "2.skips"   // its etcd is far ahead
+	tooOldVersion  = "0.3"       // says that it is from before the oldest release that may run
+	hugeVersion    = "2.huge"    // says that it needs 2 TB
 
 	leaderBugVersion = "3.leader" // dies once it leads
 	voterBugVersion  = "3.voter"  // dies once it has a seat
@@ -168,8 +168,7 @@ const (
 
 	// These are built from the history.
 	releasedVersion = testbuild.LastVersion
-	noCauseVersion  = "0.2.0" // reports a failure without its cause
-	gateOnlyVersion = "0.1.0" // has a health gate, and no probation
+	refusedVersion  = "0.4.0" // the package does not replace it while it runs
 )
 
 // withBug is a script for repack: a unit stands in for a bug. Once the shell condition holds, the agent dies, and this
@@ -215,7 +214,7 @@ var furtherScripts = map[string]string{
 	foreignVersion: editControl(`s/^Package: .*/Package: mustard/`),
 	otherVersion:   editControl(`s/^Architecture: .*/Architecture: s390x/`),
 	skipsVersion:   editControl(`s/^Etcd-Version: .*/Etcd-Version: 3.99.0/`),
-	plainVersion:   editControl(`/^Etcd-Version: /d`),
+	tooOldVersion:  editControl(``),
 	hugeVersion:    editControl(`s/^Installed-Size: .*/Installed-Size: 2000000000/`),
 
 	leaderBugVersion: withBug(`agent status -o json | grep -q "\"leader\": \"$(hostname)\""`),
@@ -223,8 +222,7 @@ var furtherScripts = map[string]string{
 	lateBugVersion:   withBug(`sleep 60`),
 	cueBugVersion:    withBug(`test -e /run/cue`),
 	releasedVersion:  fromHistory(testbuild.LastRelease),
-	noCauseVersion:   fromHistory("46ae6d4"),
-	gateOnlyVersion:  fromHistory("263c44d"),
+	refusedVersion:   fromHistory("e424eb2"),
 }
 
 // sh runs a shell script on the host.

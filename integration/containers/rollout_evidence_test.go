@@ -68,28 +68,22 @@ ExecStartPre=/bin/sh -c 'until grep -q checking /var/lib/muster/rollout.json; do
 func TestRolloutCutInDpkgTakesNoOtherBoardBack(t *testing.T) {
 	testtier.Long(t)
 	t.Parallel()
-	for _, old := range []string{firstVersion, noCauseVersion} {
-		t.Run("from "+old, func(t *testing.T) {
-			f := cardFleet(t, 1, shortGate, old, secondVersion)
-			all := f.Boards()
-			voter, standby := boardsInRole(t, all, "voter")[0], boardsInRole(t, all, "standby")[0]
-			startUpgrade(t, voter, secondVersion, old).mustEnd(0, "has passed")
-			standby.WriteFile("/usr/local/sbin/systemd-sysusers", []byte(holdPostinst), 0o755)
-			must(t, standby, "sh", "-c", "echo "+secondVersion+" >/run/hold")
-			command := startUpgrade(t, standby, secondVersion, old)
-			awaitShell(t, standby, "test -e /run/held")
-			standby.WriteFile("/etc/systemd/system/"+guardUnit+".d/late.conf", []byte(lateGuard), 0o644)
-			standby.PowerCut()
-			standby.PowerOn()
-			<-command.done
-			awaitUpgraded(t, old, slices.DeleteFunc(all, func(b *Board) bool { return b == voter })...)
-			mustKeep(t, secondVersion, voter)
-			t.Log(must(t, voter, "sh", "-c", "! agent rollout"))
-			if old == firstVersion {
-				awaitRolloutText(t, []*Board{voter}, "the installation was interrupted")
-			}
-		})
-	}
+	f := cardFleet(t, 1, shortGate, firstVersion, secondVersion)
+	all := f.Boards()
+	voter, standby := boardsInRole(t, all, "voter")[0], boardsInRole(t, all, "standby")[0]
+	startUpgrade(t, voter, secondVersion, firstVersion).mustEnd(0, "has passed")
+	standby.WriteFile("/usr/local/sbin/systemd-sysusers", []byte(holdPostinst), 0o755)
+	must(t, standby, "sh", "-c", "echo "+secondVersion+" >/run/hold")
+	command := startUpgrade(t, standby, secondVersion, firstVersion)
+	awaitShell(t, standby, "test -e /run/held")
+	standby.WriteFile("/etc/systemd/system/"+guardUnit+".d/late.conf", []byte(lateGuard), 0o644)
+	standby.PowerCut()
+	standby.PowerOn()
+	<-command.done
+	awaitUpgraded(t, firstVersion, slices.DeleteFunc(all, func(b *Board) bool { return b == voter })...)
+	mustKeep(t, secondVersion, voter)
+	t.Log(must(t, voter, "sh", "-c", "! agent rollout"))
+	awaitRolloutText(t, []*Board{voter}, "the installation was interrupted")
 }
 
 // The application on the second board fails with the new version, and works again with the old one.

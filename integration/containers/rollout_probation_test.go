@@ -93,55 +93,6 @@ func TestRolloutDiesLate(t *testing.T) {
 	t.Logf("%d boards have installed the package", offerBug(t, 1, "20s", lateBugVersion, allGoBack))
 }
 
-// The guard of 0.1.0 knows no probation, and its agent takes no report of a late failure.
-func TestRolloutFromBeforeProbation(t *testing.T) {
-	testtier.Long(t)
-	o := newOwner(t)
-	f := cardFleet(t, 1, "rollout: {healthy_for: 1s}\n"+o.keys, gateOnlyVersion)
-	all := f.Boards()
-	order := func(version, from string) {
-		o.sign(all[0], "--new", debPath(t, version), "--from", debPath(t, from))
-		done := "has finished on all online boards."
-		if from == gateOnlyVersion {
-			done = "all boards that are on have followed" // that version runs the command
-		}
-		startOrder(t, all[0], len(all), 0, done)
-		awaitUpgraded(t, version, all...)
-		awaitPlaces(t, "on version "+version, 3, all...)
-		awaitNoRollout(t, all)
-	}
-	debPath(t, cueBugVersion)
-	w := f.write(all...)
-	order(secondVersion, gateOnlyVersion)
-	order(gateOnlyVersion, secondVersion)
-	awaitNoProbation(t, all...)
-	w.stopWithoutGap()
-
-	t.Log("the standby dies, and the voters follow it back")
-	order(cueBugVersion, gateOnlyVersion)
-	w, standby := f.write(all...), boardsInRole(t, all, "standby")[0]
-	must(t, standby, "touch", "/run/cue")
-	awaitTakenBack(t, all, cueBugVersion, gateOnlyVersion)
-	w.stopWithoutGap()
-
-	t.Log("all boards die at once, after a power cut")
-	must(t, standby, "rm", "/run/cue", "/var/lib/bug-"+cueBugVersion)
-	must(t, all[0], "agent", "rollout", "resume")
-	awaitNoRollout(t, all)
-	order(cueBugVersion, gateOnlyVersion)
-	for _, b := range all {
-		b.PowerCut()
-	}
-	f.PowerOn()
-	awaitPlaces(t, "after the power cut", 3, all...)
-	w = f.write(all...)
-	for _, b := range all {
-		must(t, b, "touch", "/run/cue")
-	}
-	awaitTakenBack(t, all, cueBugVersion, gateOnlyVersion)
-	w.stopWithin(allGoBack)
-}
-
 func passOnAll(t *testing.T, on []*Board, version string) {
 	t.Helper()
 	for _, c := range startUpgrades(t, on, version, firstVersion) {

@@ -362,7 +362,7 @@ func TestRolloutUpgradeRefuses(t *testing.T) {
 	t.Parallel()
 	f := upgradeFleet(t, 0, firstVersion)
 	b := f.Board(1)
-	for _, v := range []string{secondVersion, foreignVersion, otherVersion, skipsVersion, plainVersion, hugeVersion} {
+	for _, v := range []string{secondVersion, foreignVersion, otherVersion, skipsVersion, tooOldVersion, hugeVersion} {
 		b.CopyFile(onBoard(v), debPath(t, v), 0o644)
 	}
 	must(t, b, "sh", "-c", `cd /root; head -c 100000 1.1.deb >truncated.deb
@@ -374,7 +374,7 @@ func TestRolloutUpgradeRefuses(t *testing.T) {
 		{foreignVersion, firstVersion, "not a Muster package"},
 		{otherVersion, firstVersion, "is built for s390x", "use muster_"},
 		{skipsVersion, firstVersion, "cannot skip a minor version"},
-		{plainVersion, firstVersion, "too old to support rollouts", "apt install"},
+		{tooOldVersion, firstVersion, "older than 0.5.0", "use a package of 0.5.0 or later"},
 		{hugeVersion, firstVersion, "not enough disk space", "apt clean"},
 		{secondVersion, "damaged", "damaged.deb is damaged"},
 		{secondVersion, secondVersion, "rollback package is version 1.1", "--from muster_1.0_"},

@@ -21,6 +21,7 @@ import (
 
 	"muster/internal/problem"
 	"muster/internal/regular"
+	"muster/internal/release"
 )
 
 // Name is the name of Muster's package.
@@ -28,11 +29,11 @@ const Name = "muster"
 
 // Errors of Read and Package.Check. Each text follows the file's name.
 var (
-	ErrNoPackage  = errors.New("is not a Debian package")
-	ErrTruncated  = errors.New("is truncated")
-	ErrDamaged    = errors.New("is damaged")
-	ErrForeign    = errors.New("is not a Muster package")
-	ErrNoRollouts = errors.New("contains a version of Muster that is too old to support rollouts")
+	ErrNoPackage = errors.New("is not a Debian package")
+	ErrTruncated = errors.New("is truncated")
+	ErrDamaged   = errors.New("is damaged")
+	ErrForeign   = errors.New("is not a Muster package")
+	ErrTooOld    = errors.New("contains a version of Muster that is older than " + release.Oldest)
 )
 
 // Package is the control file of a package.
@@ -74,19 +75,19 @@ func Hint(err error) problem.Remedy {
 		return problem.PackageDamaged.Remedy()
 	case errors.Is(err, ErrNoPackage), errors.Is(err, ErrForeign):
 		return problem.PackageForeign.Remedy()
-	case errors.Is(err, ErrNoRollouts):
+	case errors.Is(err, ErrTooOld):
 		return problem.PackageTooOld.Remedy()
 	}
 	return problem.Remedy{}
 }
 
-// Check fails unless the package is Muster's and can be rolled out.
+// Check fails unless the package is Muster's, and its version can run beside this one.
 func (p Package) Check() error {
 	switch {
 	case p.Name != Name:
 		return fmt.Errorf("%w: its package name is %q", ErrForeign, p.Name)
-	case p.Etcd == "":
-		return fmt.Errorf("%w: %s", ErrNoRollouts, p.Version)
+	case release.TooOld(p.Version):
+		return fmt.Errorf("%w: %s", ErrTooOld, p.Version)
 	case p.EtcdMinor() == 0:
 		return fmt.Errorf("%w: %q is not a valid etcd 3 version", ErrDamaged, p.Etcd)
 	}

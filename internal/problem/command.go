@@ -127,7 +127,7 @@ func (c Command) destroys() bool {
 	case c.Program == "journalctl":
 		return slices.ContainsFunc(c.Args, func(arg string) bool { return strings.HasPrefix(arg, "--vacuum") })
 	case c.Program == "systemctl":
-		return c.Has("reboot") // does not wait until the cluster can spare the board
+		return c.Has("reboot") || c.Has("stop") && c.Has("muster") // does not wait until the cluster can spare the board
 	case c.Program == "apt":
 		return c.Has("install", "remove") // restarts the agent, with no health check and no rollback
 	}

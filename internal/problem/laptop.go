@@ -4,6 +4,9 @@ package problem
 var (
 	RemoteNoOrders = cause("remote/no-orders", "run the command on that board, or use --board to choose one that has "+
 		"been upgraded")
+	RemoteTooOld = cause("remote/too-old", "use --board to choose a board that has been upgraded\n"+
+		"[if] if all boards run that version, upgrade them to 0.5.0 with the program of that release (see "+
+		"docs/operate/upgrading.md)")
 	RemoteStandIn = cause("remote/stand-in", "switch that board on, choose another one with --board, or leave --board out")
 	RemoteLost    = cause("remote/lost", "the board may have received the request, so check `agent status` before "+
 		"you run the command again")

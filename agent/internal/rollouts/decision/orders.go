@@ -12,19 +12,12 @@ import (
 
 // OrderProblem returns why the fleet takes no new edition or signed order now, if it takes none.
 func (f Facts) OrderProblem(d Decision) problem.Problem {
-	var old []string
-	for _, p := range f.State.Peers {
-		if p.Alive && !p.Left && p.Rollout == "" {
-			old = append(old, f.name(p.ID))
-		}
-	}
+	old := bootstrap.OldBoards(*f.State)
 	switch p := f.Progress(d); {
 	case !bootstrap.QuorumAnswers(*f.State):
 		return problem.RolloutNoQuorum.Refuses("cannot reach a quorum of the cluster")
-	case len(old) > 0:
-		return problem.RolloutUnsupported.Refuses("the version of Muster on " + strings.Join(old, ", ") +
-			" is too old to " +
-			"support rollouts")
+	case old.ID != "":
+		return problem.OrderRefused.Found(old.Fault).Because(old.Remedy)
 	case p.State == rollout.Halted:
 		return problem.OrderRefused.Found(p.Text).Because(p.Advice())
 	case p.State == rollout.Running:

@@ -18,7 +18,6 @@ import (
 	"muster/cmd/agent/internal/profilefile"
 	"muster/cmd/agent/internal/remote"
 	"muster/cmd/agent/internal/sudo"
-	"muster/internal/older"
 	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/profiles"
@@ -83,7 +82,7 @@ func (p *Program) chooseFleet(cmd *cobra.Command, args []string) error {
 		c.SawCluster = func() { profilefile.SawCluster(p.App) }
 	}
 	if command == "restore" {
-		c.RankVersion = p.rankForRestore
+		c.Version = p.Version // this program's help describes what a restore does
 	}
 	if l.BoardFlag.Given {
 		if c.Board, err = profile.BoardAddress(l.BoardFlag.Text); err != nil {
@@ -102,18 +101,6 @@ func (p *Program) chooseFleet(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	return p.usePendingSecrets(command)
-}
-
-// rankForRestore prefers the laptop's own version, whose help describes what a restore does, and then any that spares
-// leased keys.
-func (p *Program) rankForRestore(version string) int {
-	switch {
-	case version == p.Version:
-		return 2
-	case older.RestoreDeletesLeasedKeys(version):
-		return 0
-	}
-	return 1
 }
 
 // usePendingSecrets lets a command reach boards that already require the secret of an interrupted rotation or expulsion.

@@ -10,7 +10,7 @@ import (
 // capable returns c, unless the command would probably fail there and another board can do better. If none can, the
 // command goes to c all the same, because some commands work without a disk or a quorum.
 func (f *Fleet) capable(ctx context.Context, c contact) contact {
-	if !f.config.Orders || f.config.Stored || f.target.ID != "" || !c.Orders || c.Quorum && c.canStore() {
+	if !f.config.Orders || f.config.Stored || f.target.ID != "" || c.Quorum && c.canStore() {
 		return c
 	}
 	var at []netip.AddrPort
@@ -42,7 +42,7 @@ func (f *Fleet) capable(ctx context.Context, c contact) contact {
 
 // outdoes reports whether c can carry out more than a troubled board. A command never moves to another cluster.
 func (c contact) outdoes(troubled contact) bool {
-	return c.Orders && c.canStore() && (troubled.Cluster == "" || c.Cluster == troubled.Cluster) &&
+	return c.canStore() && (troubled.Cluster == "" || c.Cluster == troubled.Cluster) &&
 		(c.Quorum || !troubled.canStore() && !troubled.Quorum)
 }
 

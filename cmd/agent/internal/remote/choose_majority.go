@@ -18,7 +18,7 @@ func (f *Fleet) majority(ctx context.Context, c contact) contact {
 		return c
 	}
 	other, found := f.apart(ctx, c, func(o contact) bool {
-		return (o.Quorum || o.alive() > c.alive()) && f.objection(o) == nil
+		return (o.Quorum || o.alive() > c.alive()) && f.objection(ctx, o) == nil
 	})
 	if !found {
 		return c

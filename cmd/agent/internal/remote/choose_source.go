@@ -28,7 +28,7 @@ func (f *Fleet) bySource(ctx context.Context, c contact) contact {
 	ctx, cancel := context.WithTimeout(ctx, requestTime)
 	defer cancel()
 	other, _ := f.first(ctx, func(o contact) error {
-		if !o.Orders || o.Cluster != c.Cluster {
+		if o.Cluster != c.Cluster {
 			return errors.New("that board cannot run the command for this cluster")
 		}
 		if stores, _ := f.storesSource(ctx, o); !stores {

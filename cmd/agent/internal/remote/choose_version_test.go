@@ -7,20 +7,17 @@ import (
 )
 
 func TestOrdersGoToAPreferredVersion(t *testing.T) {
-	ranked := []string{"old", "fair", "own"}
 	for name, c := range map[string]struct {
 		versions                        string // of the boards one, two and three
 		unwritable, quorum, named, want string
 		clusters                        map[string]string
 		stored                          bool
 	}{
-		"one board has the laptop's version": {versions: "old fair own", want: "three"},
-		"it beats a fair one":                {versions: "fair own old", want: "two"},
-		"none has it":                        {versions: "old old fair", want: "three"},
+		"one board has the laptop's version": {versions: "old old own", want: "three"},
 		"the first board has it":             {versions: "own own own", want: "one"},
-		"all are old":                        {versions: "old old old", want: "one"},
-		"the best cannot write":              {versions: "old fair own", unwritable: "three", want: "two"},
-		"the others have no quorum":          {versions: "old fair own", quorum: "one", want: "one"},
+		"none has it":                        {versions: "old old old", want: "one"},
+		"one that has it cannot write":       {versions: "old own own", unwritable: "three", want: "two"},
+		"the others have no quorum":          {versions: "old own own", quorum: "one", want: "one"},
 		"the best has another cluster": {versions: "old old own", want: "one",
 			clusters: map[string]string{"one": "a", "two": "a", "three": "b"}},
 		"the board is named":    {versions: "old own own", named: "127.0.34.1", want: "one"},
@@ -35,7 +32,7 @@ func TestOrdersGoToAPreferredVersion(t *testing.T) {
 			l.mu.Unlock()
 			f, client := l.ordering(c.named)
 			f.config.Stored = c.stored
-			f.config.RankVersion = func(version string) int { return slices.Index(ranked, version) }
+			f.config.Version = "own"
 			if err := client.Rotate(t.Context()); err != nil {
 				t.Fatal(err)
 			}

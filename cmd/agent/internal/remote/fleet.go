@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"muster/agent/control"
-	"muster/internal/problem"
 	"muster/internal/spelling"
 	"muster/profiles"
 )
@@ -37,8 +36,8 @@ type Config struct {
 	Stored         bool              // the command names something that an earlier command has shown on its board, such as a snapshot
 	// Source names a snapshot that the command reads, on whichever board stores it; "": none.
 	Source string
-	// RankVersion says how much the command prefers a board with that version of Muster, from 0 up. It may be nil.
-	RankVersion func(version string) int
+	// Version is the version of Muster whose boards the command prefers; "": none.
+	Version string
 	// SawCluster is called when the first board with a cluster has answered. It may be nil.
 	SawCluster func()
 }
@@ -250,14 +249,14 @@ func (f *Fleet) choose(ctx context.Context) (found contact, failed []error, err 
 	if first && named && f.config.Bound && found.board().ID != f.home {
 		return found, nil, &StandInError{Meant: f.config.Board.Host}
 	}
-	objection := f.objection(found)
+	objection := f.objection(ctx, found)
 	if objection == nil || first && named && found.board().ID == f.home {
 		return found, failed, objection
 	}
-	other, errs := f.first(ctx, f.objection, addresses(others...))
+	other, errs := f.first(ctx, func(c contact) error { return f.objection(ctx, c) }, addresses(others...))
 	if other.at.IsValid() {
 		if !f.current.at.IsValid() && !named { // announce names all other changes
-			f.config.Notify(fmt.Sprintf("%s does not accept changes from another computer, asking %s instead",
+			f.config.Notify(fmt.Sprintf("%s runs a version of Muster that is too old, asking %s instead",
 				found.board().Name, other.board().Name))
 		}
 		return other, failed, nil
@@ -266,15 +265,6 @@ func (f *Fleet) choose(ctx context.Context) (found contact, failed []error, err 
 		objection = errs[i]
 	}
 	return found, nil, objection
-}
-
-// objection returns why a board does not suit the command.
-func (f *Fleet) objection(c contact) error {
-	if f.config.Orders && !c.Orders && f.target.ID == "" {
-		return problem.RemoteNoOrders.Refuses(c.board().Name + " runs an older version of Muster, which does not " +
-			"accept changes from another computer").Err()
-	}
-	return nil
 }
 
 // preferred is the board that is being asked, or the one that the owner named, or the one of the last command.

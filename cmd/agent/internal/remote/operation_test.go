@@ -83,7 +83,7 @@ func TestAnOlderBoardGetsNoOrder(t *testing.T) {
 	for _, named := range []string{"127.0.34.1", ""} {
 		_, client := l.ordering(named)
 		if err := client.Rotate(t.Context()); !errors.Is(err, control.ErrRefused) ||
-			!strings.Contains(err.Error(), "one runs an older version") {
+			!strings.Contains(err.Error(), "one runs Muster 0.4.0") {
 			t.Errorf("--board %q: %v", named, err)
 		}
 		l.stop("two")

@@ -35,7 +35,7 @@ type lab struct {
 
 	mu         sync.Mutex
 	boards     map[string]net.Listener
-	older      string            // the board that takes no orders
+	older      string            // the board whose version is too old
 	orders     []string          // the boards that got one
 	hangsUp    bool              // before it answers an order
 	cards      map[string]string // by board, once it has another card than its first; "": a card without a key
@@ -125,6 +125,9 @@ func (l *lab) status(own string) control.Status {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	s := control.Status{Board: control.Board{Name: own, Version: l.versions[own]}}
+	if own == l.older {
+		s.Board.Version = "0.4.0"
+	}
 	for name, version := range l.versions {
 		s.Boards = append(s.Boards, control.BoardSeen{ID: "id-" + name, Name: name, Alive: true, Version: &version})
 	}
@@ -134,7 +137,7 @@ func (l *lab) status(own string) control.Status {
 func (l *lab) directory(own string) (d control.Directory) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	d.Orders, d.Keys = own != l.older, map[string][]byte{}
+	d.Keys = map[string][]byte{}
 	d.Cluster, d.Quorum = l.clusters[own], slices.Contains(strings.Fields(l.quorum), own)
 	d.BadDisk, d.Left = own == l.unwritable, own == l.left
 	for name, listener := range l.boards {

@@ -234,7 +234,6 @@ func (g *Group) restore(ctx context.Context, order *retry.KeyOperation, how cont
 		}
 		return nil
 	}
-	g.warnOfVersion(ctx, would)
 	what := plannedText(would)
 	if how.Check {
 		fmt.Fprintf(g.Stdout, "Without --check, this would %s.\n", what)

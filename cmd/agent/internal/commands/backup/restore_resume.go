@@ -17,7 +17,6 @@ func (g *Group) resumeRestore(ctx context.Context, how control.Restoring, yes bo
 	if err != nil {
 		return err
 	}
-	g.warnOfVersion(ctx, would)
 	const since = "have written since the restore began"
 	first, rest := control.Restoring{Prefix: would.Prefix}, plannedText(would)
 	if how.Check {

@@ -88,18 +88,3 @@ func TestRestorePromptCountsAndEstimates(t *testing.T) {
 		}
 	}
 }
-
-func TestRestore_WarnsOfABoardThatDeletesLeasedKeys(t *testing.T) {
-	for version, warns := range map[string]bool{"0~dev.9+g1234567": true, "0.3.0": true, "0.3.0+7.gec34fd1": true,
-		"0.4.0": false, "0.30.0": false, "1.0.0": false} {
-		for _, arguments := range []string{"0001-7 --check", "0001-7 --yes", "--resume restore-abcdef --yes"} {
-			a := newTestApp(t)
-			agenttest.Serve(t, a.RunDir, &agenttest.Agent{Keeper: fakeRestore{order: succeed},
-				Statuses: []control.Status{{Board: control.Board{Name: "pi", Version: version}}}})
-			code, _, errs := a.Do(t, strings.Fields("restore "+arguments)...)
-			if code != exit.Done || strings.Contains(errs, "warning: pi runs Muster "+version) != warns {
-				t.Errorf("%s, restore %s: exit %d, %s", version, arguments, code, errs)
-			}
-		}
-	}
-}
