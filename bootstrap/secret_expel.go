@@ -59,9 +59,6 @@ func Followers(s State, expelled []string) (follow, behind []string) {
 	return follow, behind
 }
 
-// ExpelRefusal returns why this board cannot expel the given boards now, or "".
-func ExpelRefusal(s State, expelled []string) string { return expelRefused(s, expelled).Text() }
-
 func expelRefused(s State, expelled []string) problem.Problem {
 	refuse := problem.ExpelRefused.Found
 	if slices.Contains(expelled, s.Self.ID) {

@@ -251,15 +251,6 @@ func cannotFollow(s State, refusal *problem.Kind) problem.Problem {
 	return problem.Problem{}
 }
 
-// RotateRefusal returns why the secret cannot be rotated now, or "".
-func RotateRefusal(s State) string { return SecretRefusal(s, OrderRotate, nil).Text() }
-
-// FinishRefusal returns why there is no old secret to drop, or "".
-func FinishRefusal(s State) string { return SecretRefusal(s, OrderRotateFinish, nil).Text() }
-
-// StopRefusal returns why a rotation can no longer be cancelled, or "".
-func StopRefusal(s State) string { return SecretRefusal(s, OrderRotateStop, nil).Text() }
-
 // rotationWarning warns of a rotation that is stuck, or that awaits `agent rotate --finish`.
 func rotationWarning(s State) []Warning {
 	switch {

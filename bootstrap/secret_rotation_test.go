@@ -201,8 +201,8 @@ func TestSecretSource(t *testing.T) {
 	}
 }
 
-func expelRefusal(board string) func(State) string {
-	return func(s State) string { return ExpelRefusal(s, []string{board}) }
+func refusalOf(order Order, expelled ...string) func(State) string {
+	return func(s State) string { return SecretRefusal(s, order, expelled).Text() }
 }
 
 // joining lists a learner for board d, of which gossip shows nothing yet.
@@ -258,46 +258,46 @@ func TestSecretRefusals(t *testing.T) {
 		edit    edit
 		say     string // "": it is not refused
 	}{
-		{"change", RotateRefusal, quiet, ""},
-		{"change again", RotateRefusal, same, "already"},
-		{"change while others do", RotateRefusal, both(quiet, began), "already"},
-		{"change with an old version about", RotateRefusal, both(quiet, inPhase("d", Epoch{})),
+		{"change", refusalOf(OrderRotate), quiet, ""},
+		{"change again", refusalOf(OrderRotate), same, "already"},
+		{"change while others do", refusalOf(OrderRotate), both(quiet, began), "already"},
+		{"change with an old version about", refusalOf(OrderRotate), both(quiet, inPhase("d", Epoch{})),
 			"d (needs an upgrade, because its version of Muster cannot rotate the secret)"},
-		{"change while a member is off", RotateRefusal, both(quiet, off("b", time.Hour)),
+		{"change while a member is off", refusalOf(OrderRotate), both(quiet, off("b", time.Hour)),
 			"b (offline, and a cluster member)"},
-		{"change while a standby is off", RotateRefusal, both(quiet, off("d", time.Hour)), ""},
-		{"change while a voter is being replaced", RotateRefusal, both(quiet, joining), ""},
-		{"change while a voter has never been seen", RotateRefusal, both(quiet, func(s *State) { s.forget("b") }),
+		{"change while a standby is off", refusalOf(OrderRotate), both(quiet, off("d", time.Hour)), ""},
+		{"change while a voter is being replaced", refusalOf(OrderRotate), both(quiet, joining), ""},
+		{"change while a voter has never been seen", refusalOf(OrderRotate), both(quiet, func(s *State) { s.forget("b") }),
 			"b (not discovered)"},
-		{"expel while a voter is being replaced", expelRefusal("b"), both(quiet, joining), ""},
-		{"change without a quorum", RotateRefusal, both(quiet, func(s *State) { s.Cluster = Cluster{} }), "no quorum"},
-		{"expel one that is on", expelRefusal("d"), quiet, ""},
-		{"expel this board", expelRefusal("a"), quiet, "cannot expel itself"},
-		{"expel one of two with one ID", expelRefusal("d"), both(quiet, func(s *State) { s.peer("c").Twin = true }),
+		{"expel while a voter is being replaced", refusalOf(OrderExpel, "b"), both(quiet, joining), ""},
+		{"change without a quorum", refusalOf(OrderRotate), both(quiet, func(s *State) { s.Cluster = Cluster{} }), "no quorum"},
+		{"expel one that is on", refusalOf(OrderExpel, "d"), quiet, ""},
+		{"expel this board", refusalOf(OrderExpel, "a"), quiet, "cannot expel itself"},
+		{"expel one of two with one ID", refusalOf(OrderExpel, "d"), both(quiet, func(s *State) { s.peer("c").Twin = true }),
 			"may be using a stolen disk"},
-		{"expel a member that is off", expelRefusal("b"), both(quiet, off("b", time.Hour)), ""},
-		{"expel one while another member is off", expelRefusal("b"), both(quiet, off("c", time.Hour)), "c (offline"},
-		{"expel right after another expulsion", expelRefusal("b"),
+		{"expel a member that is off", refusalOf(OrderExpel, "b"), both(quiet, off("b", time.Hour)), ""},
+		{"expel one while another member is off", refusalOf(OrderExpel, "b"), both(quiet, off("c", time.Hour)), "c (offline"},
+		{"expel right after another expulsion", refusalOf(OrderExpel, "b"),
 			both(quiet, both(off("d", time.Second), inPhase("d", Epoch{Secret: "0badcafe"}))), ""},
-		{"expel while gossip still shows the board that was expelled", expelRefusal("b"),
+		{"expel while gossip still shows the board that was expelled", refusalOf(OrderExpel, "b"),
 			both(quiet, inPhase("d", Epoch{Secret: "0badcafe"})), "d (locked out"},
-		{"expel while a standby may be finishing a rotation", expelRefusal("b"), both(quiet, both(off("d", time.Second),
+		{"expel while a standby may be finishing a rotation", refusalOf(OrderExpel, "b"), both(quiet, both(off("d", time.Second),
 			inPhase("d", Epoch{Secret: "0badcafe", Phase: PhaseSpeaks, Next: "00000001" + formerSecret}))), "d (offline)"},
-		{"expel a member whose board this agent never saw", expelRefusal("b"),
+		{"expel a member whose board this agent never saw", refusalOf(OrderExpel, "b"),
 			both(quiet, func(s *State) { s.forget("b") }), ""},
-		{"expel the only voter", expelRefusal("b"), both(quiet, func(s *State) {
+		{"expel the only voter", refusalOf(OrderExpel, "b"), both(quiet, func(s *State) {
 			s.Cluster.Members, s.Disk = s.Cluster.Members[1:2], Disk{State: DiskEmpty}
 		}), "the only voter"},
-		{"expel all voters", func(s State) string { return ExpelRefusal(s, []string{"b", "c"}) },
+		{"expel all voters", refusalOf(OrderExpel, "b", "c"),
 			both(quiet, func(s *State) { s.Cluster.Members, s.Disk = s.Cluster.Members[1:], Disk{State: DiskEmpty} }),
 			"would remove all voters"},
-		{"finish", FinishRefusal, same, ""},
-		{"finish nothing", FinishRefusal, quiet, "no secret rotation is in progress"},
-		{"stop", StopRefusal, same, ""},
-		{"stop nothing", StopRefusal, quiet, "no secret rotation is in progress"},
-		{"stop too late", StopRefusal, func(s *State) { s.Secret.Epoch.Phase = PhaseHears }, "already accept both " +
+		{"finish", refusalOf(OrderRotateFinish), same, ""},
+		{"finish nothing", refusalOf(OrderRotateFinish), quiet, "no secret rotation is in progress"},
+		{"stop", refusalOf(OrderRotateStop), same, ""},
+		{"stop nothing", refusalOf(OrderRotateStop), quiet, "no secret rotation is in progress"},
+		{"stop too late", refusalOf(OrderRotateStop), func(s *State) { s.Secret.Epoch.Phase = PhaseHears }, "already accept both " +
 			"secrets"},
-		{"stop too late for others", StopRefusal, began, "already accept both secrets"},
+		{"stop too late for others", refusalOf(OrderRotateStop), began, "already accept both secrets"},
 	} {
 		s := changing(PhaseAlone)()
 		tt.edit(&s)

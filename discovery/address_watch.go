@@ -81,13 +81,8 @@ func newAddressWatch(s Selector, held Choice, read func() (Network, error), log 
 }
 
 // WatchAddress tells the address to advertise as soon as there is one, and every later change,
-// until ctx ends. held is what this board advertised when its agent last ran. It knows of no fleet, and so takes every
-// better address.
-func WatchAddress(ctx context.Context, s Selector, held Choice, log zerolog.Logger) (*AddressWatch, error) {
-	return Fleet{}.WatchAddress(ctx, s, held, log)
-}
-
-// WatchAddress is the watch for a board of this fleet: the board leaves an address only for one that the fleet reaches.
+// until ctx ends. held is what this board advertised when its agent last ran. The board leaves an address only for one
+// that the fleet reaches.
 func (f Fleet) WatchAddress(ctx context.Context, s Selector, held Choice, log zerolog.Logger) (*AddressWatch, error) {
 	w := newAddressWatch(s, held, ReadNetwork, log)
 	if f.Cluster != "" {

@@ -91,7 +91,7 @@ func (w *AddressWatch) begin(t *testing.T) (news func() string, end func()) {
 
 func TestWatchFixed(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	w, err := WatchAddress(ctx, Selector{Fixed: netip.MustParseAddr("192.0.2.1")}, Choice{}, zerolog.Nop())
+	w, err := (Fleet{}).WatchAddress(ctx, Selector{Fixed: netip.MustParseAddr("192.0.2.1")}, Choice{}, zerolog.Nop())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -129,7 +129,7 @@ func TestWatchFollowsTheKernel(t *testing.T) {
 		ip(t, "link", "add", "eth0", "type", "veth", "peer", "name", "switch0")
 		ip(t, "link", "set", "switch0", "up")
 		ctx, cancel := context.WithCancel(t.Context())
-		w, err := WatchAddress(ctx, Selector{}, Choice{}, testLog(t))
+		w, err := (Fleet{}).WatchAddress(ctx, Selector{}, Choice{}, testLog(t))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -171,7 +171,7 @@ func TestWatchFollowsTheKernel(t *testing.T) {
 		}
 		// Another board: this one would wait for its IPv4 address.
 		ctx, cancel = context.WithCancel(t.Context())
-		if w, err = WatchAddress(ctx, Selector{}, Choice{}, testLog(t)); err != nil {
+		if w, err = (Fleet{}).WatchAddress(ctx, Selector{}, Choice{}, testLog(t)); err != nil {
 			t.Fatal(err)
 		}
 		next("10.5.0.3")
@@ -181,7 +181,7 @@ func TestWatchFollowsTheKernel(t *testing.T) {
 		ip(t, "route", "add", "default", "via", "2001:db8::1")
 		ctx, cancel = context.WithCancel(t.Context())
 		defer cancel()
-		if w, err = WatchAddress(ctx, Selector{}, Choice{}, testLog(t)); err != nil {
+		if w, err = (Fleet{}).WatchAddress(ctx, Selector{}, Choice{}, testLog(t)); err != nil {
 			t.Fatal(err)
 		}
 		next("2001:db8::5")

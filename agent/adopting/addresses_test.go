@@ -92,7 +92,8 @@ func TestExposure(t *testing.T) {
 			[]string{tls}},
 	} {
 		f, p := c.facts()
-		why, hint := Refusal(f, p)
+		refused := Problem(f, p)
+		why, hint := refused.Fault, refused.Remedy.String()
 		if c.ways == nil {
 			if why != "" {
 				t.Errorf("%s: refused: %s", name, why)
@@ -112,7 +113,7 @@ func TestExposure(t *testing.T) {
 		}
 	}
 	// Clients that work over the network are not cut off by the default of a new profile.
-	if why, _ := Refusal(move{listens: clientsAt("http://0.0.0.0:2379"), tls: true}.facts()); why == "" {
+	if Problem(move{listens: clientsAt("http://0.0.0.0:2379"), tls: true}.facts()).ID == "" {
 		t.Error("an open member is adopted with TLS")
 	}
 }

@@ -199,7 +199,8 @@ func TestRefusal(t *testing.T) {
 			"requires https"},
 	} {
 		c.profile.Etcd.Quota, c.profile.Etcd.MaxRequestSize, c.profile.Etcd.MaxTxnOps = 16<<20, 1536<<10, 128
-		why, hint := Refusal(cluster(c.change), &c.profile)
+		refused := Problem(cluster(c.change), &c.profile)
+		why, hint := refused.Fault, refused.Remedy.String()
 		if (why == "") != (c.want == "") || !strings.Contains(why, c.want) || why != "" && hint == "" {
 			t.Errorf("%s: %q (%q), want %q", name, why, hint, c.want)
 		}
@@ -250,7 +251,10 @@ func TestFiles(t *testing.T) {
 	}
 	m := etcd.Member{Member: bootstrap.Member{Name: "board1"}, PeerURLs: []string{"https://10.0.0.1:2380"},
 		ClientURLs: []string{"https://10.0.0.1:2379"}}
-	files := Files("/var/lib/etcd", m, p, 200)
+	files, err := Ejected{Dir: "/var/lib/etcd", Member: m, Profile: p, Pace: 200}.Files()
+	if err != nil {
+		t.Fatal(err)
+	}
 	for _, want := range []string{"ETCD_NAME=board1\n", "ETCD_DATA_DIR=/var/lib/etcd/data\n",
 		"ETCD_LISTEN_CLIENT_URLS=https://10.0.0.1:2379,https://127.0.0.1:2379\n", "ETCD_ELECTION_TIMEOUT=2000\n",
 		"ETCD_PEER_CERT_FILE=/var/lib/etcd/pki/node.pem\n"} {

@@ -111,14 +111,6 @@ func EjectNotes(p *profiles.Profile) (notes []string) {
 	return notes
 }
 
-// Files is [Ejected.Files], with the fleet's heartbeat in milliseconds. It is nil where that fails.
-//
-// Deprecated: use [Ejected.Files], which reports the error.
-func Files(dir string, m etcd.Member, p *profiles.Profile, heartbeat int) map[string]string {
-	files, _ := Ejected{Dir: dir, Member: m, Profile: p, Pace: bootstrap.Pace(heartbeat)}.Files()
-	return files
-}
-
 // InFleet returns the server with the certificates that eject has left beside its data, if they are those of p's fleet.
 // Such a server can be adopted although it speaks https.
 func (s Server) InFleet(stateDir string, p *profiles.Profile) Server {

@@ -13,14 +13,6 @@ import (
 	"muster/profiles"
 )
 
-// Refusal is [Problem] in words; "" if there is none.
-//
-// Deprecated: Use [Problem].
-func Refusal(f Facts, p *profiles.Profile) (why, hint string) {
-	why, remedy := refusal(f, p)
-	return why, remedy.String()
-}
-
 // Problem says why the agent cannot go on with a cluster, if it cannot. It compares addresses only after [Facts.On].
 func Problem(f Facts, p *profiles.Profile) problem.Problem {
 	why, remedy := refusal(f, p)

@@ -87,7 +87,7 @@ func newDoor(t *testing.T) *door {
 	t.Cleanup(func() { listener.Close() })
 	d.at = listener.Addr().String()
 	server := NewRemoteServer(RemoteOrdersHandler(d, func(context.Context) (Directory, error) { return Directory{}, nil }, d),
-		func() (string, *profiles.Authority) { return "a", authority })
+		func(string) Identity { return Identity{Board: "a", Authority: authority} })
 	go func() {
 		for c, err := listener.Accept(); err == nil; c, err = listener.Accept() {
 			server.Visit(c, func() {})

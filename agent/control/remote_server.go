@@ -57,18 +57,9 @@ type Identity struct {
 	Seed [ed25519.SeedSize]byte
 }
 
-// NewRemoteServer returns a server for handler. identity returns the board's ID and its current certificate authority,
-// which is nil if there is none.
-func NewRemoteServer(handler http.Handler, identity func() (string, *profiles.Authority)) *RemoteServer {
-	return NewRemoteServerBySecret(handler, func(string) (id Identity) {
-		id.Board, id.Authority = identity()
-		return id
-	})
-}
-
-// NewRemoteServerBySecret is like NewRemoteServer, for a board that may have two secrets during a rotation. identity
+// NewRemoteServer returns a server for handler. A board may have two secrets during a rotation, so identity
 // receives the name of the secret that the caller has put into its TLS NextProtos, or "".
-func NewRemoteServerBySecret(handler http.Handler, identity func(secret string) Identity) *RemoteServer {
+func NewRemoteServer(handler http.Handler, identity func(secret string) Identity) *RemoteServer {
 	s := &RemoteServer{identity: identity, pace: rate.NewLimiter(handshakesPerSecond, handshakesPerSecond),
 		configs: map[Identity]*tls.Config{},
 		http: &http.Server{Handler: handler, ReadTimeout: handshakeTime, MaxHeaderBytes: 4096,

@@ -115,10 +115,6 @@ func (c *Client) Confirm(ctx context.Context) (Snapshot, error) {
 	return submit[Snapshot](ctx, c, confirmPath, struct{}{})
 }
 
-// LargestDatabase returns the size in bytes of the largest database that a member has reported, or 0 if none has
-// reported one.
-func (s Status) LargestDatabase() (size int64) { return s.QuotaNeeded(false) }
-
 // QuotaNeeded returns the largest [bootstrap.Database.QuotaNeeded] among the members, or 0 if none has reported its
 // database.
 func (s Status) QuotaNeeded(headroom bool) (size int64) {

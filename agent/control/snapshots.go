@@ -123,14 +123,10 @@ type Keeper interface {
 	Archive(context.Context) ([]Aside, error)
 }
 
-// Borrower is a Keeper that has a cheaper way to import a file which will be removed after a single use.
-type Borrower interface {
-	BorrowSnapshot(ctx context.Context, file io.Reader) (Snapshot, error)
-}
-
-// Holder is a Borrower that removes the file by itself, so that nothing is left behind if the caller is killed.
+// Holder is a Keeper that has a cheaper way to import a file for a single use. It removes the file by itself, so that
+// nothing is left behind if the caller is killed.
 type Holder interface {
-	// HoldSnapshot is like BorrowSnapshot, but removes the file when ctx ends.
+	// HoldSnapshot is like ImportSnapshot, but removes the file when ctx ends.
 	HoldSnapshot(ctx context.Context, file io.Reader) (Snapshot, error)
 }
 
@@ -158,11 +154,7 @@ func handleSnapshots(mux *http.ServeMux, k Keeper) {
 			holdSnapshot(w, r, h.HoldForRecovery)
 			return
 		}
-		add := k.ImportSnapshot
-		if b, ok := k.(Borrower); ok && r.URL.Query().Has("lent") {
-			add = b.BorrowSnapshot
-		}
-		s, err := add(r.Context(), r.Body)
+		s, err := k.ImportSnapshot(r.Context(), r.Body)
 		reply(w, s, err)
 	})
 	for what, do := range map[string]func(context.Context, string) (Snapshot, error){
@@ -205,20 +197,13 @@ func (c *Client) ImportSnapshot(ctx context.Context, file io.Reader) (Snapshot, 
 	return call[Snapshot](ctx, c, http.MethodPut, snapshotsPath, file)
 }
 
-// LendSnapshot is like ImportSnapshot, for a file that the caller removes after a single use. An older agent treats it
-// as an ordinary import.
-func (c *Client) LendSnapshot(ctx context.Context, file io.Reader) (Snapshot, error) {
-	return call[Snapshot](ctx, c, http.MethodPut, snapshotsPath+"?lent", file)
-}
-
-// HoldSnapshot is like LendSnapshot, but the agent removes the file when ctx or this process ends. An older agent keeps
-// the file, so the caller should still remove it.
+// HoldSnapshot is like ImportSnapshot, but the agent removes the file when ctx or this process ends.
 func (c *Client) HoldSnapshot(ctx context.Context, file io.Reader) (s Snapshot, err error) {
-	return c.hold(ctx, "?lent&held", file)
+	return c.hold(ctx, "?held", file)
 }
 
 // HoldForRecovery is like ImportSnapshot, but the agent removes the file when ctx or this process ends, unless a
-// recovery from it has been requested by then. An older agent always keeps the file.
+// recovery from it has been requested by then.
 func (c *Client) HoldForRecovery(ctx context.Context, file io.Reader) (Snapshot, error) {
 	return c.hold(ctx, "?recovery", file)
 }

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -178,7 +179,7 @@ func TestHeadline(t *testing.T) {
 		for _, plant := range tt.plant {
 			plant(w)
 		}
-		if got := Headline(w.Reports); got != tt.want {
+		if got := cmp.Or(Diagnose(Observations{Reports: w.Reports}).Outage, &control.Outage{}).Text; got != tt.want {
 			t.Errorf("%s: %q, want %q", tt.name, got, tt.want)
 		}
 	}
@@ -439,7 +440,7 @@ func TestOneEntryForEachCause(t *testing.T) {
 	} {
 		w := healthy(6)
 		tt.plant(w)
-		all := Examine(w.Reports)
+		all := findings(w.Reports)
 		var got []string
 		for _, f := range all {
 			if f.Grade != Fine {
@@ -467,7 +468,7 @@ func TestFiveHundredBoards(t *testing.T) {
 		w := healthy(500)
 		plant(w)
 		began := time.Now()
-		all := Examine(w.Reports)
+		all := findings(w.Reports)
 		t.Log(name, time.Since(began))
 		if fmt.Sprint(all[0].Boards) != name || all[0].Grade != Broken || all[1].Grade != Fine {
 			t.Errorf("%s: %+v", name, all[:2])

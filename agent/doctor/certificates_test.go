@@ -88,7 +88,7 @@ func TestCertificates(t *testing.T) {
 			r.Boards[i].Clock, r.Boards[i].Certificate = now, &control.Validity{From: time.Unix(0, 0)}
 		}
 		c.plant(&r)
-		found := slices.DeleteFunc(Examine(r), func(f Finding) bool { return f.Check != "certificates" })
+		found := slices.DeleteFunc(findings(r), func(f Finding) bool { return f.Check != "certificates" })
 		var grade Grade
 		var got string
 		for _, f := range found {

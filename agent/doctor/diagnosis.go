@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"cmp"
 	"net/netip"
 	"slices"
 
@@ -76,19 +75,6 @@ func feasible(all []Finding, outage *control.Outage) []Finding {
 // OfStatus diagnoses a fleet by what one board sees, without asking the others.
 func OfStatus(s control.Status) Diagnosis {
 	return Diagnose(Observations{Reports: control.Reports{Status: &s}})
-}
-
-// Examine returns the findings of [Diagnose].
-func Examine(r control.Reports) []Finding { return ExamineFrom(r, nil) }
-
-// ExamineFrom is Examine on a machine that is no board. closed is as in [Observations].
-func ExamineFrom(r control.Reports, closed map[netip.AddrPort]netip.Addr) []Finding {
-	return Diagnose(Observations{Reports: r, Closed: closed}).Findings
-}
-
-// Headline returns the text of the outage that [Diagnose] finds, or "".
-func Headline(r control.Reports) string {
-	return cmp.Or(Diagnose(Observations{Reports: r}).Outage, &control.Outage{}).Text
 }
 
 // Problems returns the findings that lower the health.

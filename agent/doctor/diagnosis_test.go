@@ -125,7 +125,7 @@ func TestFindingsQuoteTheSystemsError(t *testing.T) {
 	w := healthy(4)
 	w.switchOff(4)
 	w.Surveys[1].Failed = []control.Attempt{{To: "10.0.0.4:7946", Route: "wg0", Error: "connect: required key not available"}}
-	if got := Examine(w.Reports)[0].Text; !strings.HasSuffix(got, "pi-2 tried to connect to pi-4 at 10.0.0.4:7946 through "+
+	if got := findings(w.Reports)[0].Text; !strings.HasSuffix(got, "pi-2 tried to connect to pi-4 at 10.0.0.4:7946 through "+
 		"wg0: connect: required key not available") {
 		t.Error(got)
 	}
@@ -136,7 +136,7 @@ func TestEvidenceIsOfThePathThatTheRemedyTests(t *testing.T) {
 	w.switchOff(4)
 	w.switchOff(5)
 	w.Surveys[0].Failed = []control.Attempt{{To: "10.0.0.5:7946"}, {To: "10.0.0.4:7946"}}
-	got := Examine(w.Reports)[0]
+	got := findings(w.Reports)[0]
 	if !strings.Contains(got.Text, "pi-1 tried to connect to pi-4") || !slices.Contains(got.Help, "on pi-1:  ping -c 3 10.0.0.4") {
 		t.Errorf("%+v", got)
 	}

@@ -21,7 +21,7 @@ func three() control.Reports {
 	return r
 }
 
-func TestExamine(t *testing.T) {
+func TestFindings(t *testing.T) {
 	blocked := func(r *control.Reports, from int, b control.Blocked) {
 		r.Boards[from-1].Blocked = append(r.Boards[from-1].Blocked, b)
 	}
@@ -128,7 +128,7 @@ func TestExamine(t *testing.T) {
 	} {
 		r := three()
 		tt.plant(&r)
-		all := Examine(r)
+		all := findings(r)
 		var got []string
 		for _, f := range all {
 			if f.Check == "" || f.Text == "" {
@@ -147,7 +147,7 @@ func TestExamine(t *testing.T) {
 // A line that says "none is broken" must not stand under a broken finding.
 func TestExamine_NoAllClearBesideBroken(t *testing.T) {
 	allClear := func(r control.Reports) bool {
-		return slices.ContainsFunc(Examine(r), func(f Finding) bool { return f.Check == "boards" && f.Grade == Fine })
+		return slices.ContainsFunc(findings(r), func(f Finding) bool { return f.Check == "boards" && f.Grade == Fine })
 	}
 	r := three()
 	if !allClear(r) {
@@ -162,7 +162,7 @@ func TestExamine_NoAllClearBesideBroken(t *testing.T) {
 func TestAllClearNamesTheBoardThatARolloutExcuses(t *testing.T) {
 	r := three()
 	r.Rollout = &control.Rollout{State: rollout.Running, Holder: new("pi-2")}
-	if got := Examine(r)[0].Text; !strings.HasSuffix(got, "none broken. pi-2 is being updated or restarted by a rollout") {
+	if got := findings(r)[0].Text; !strings.HasSuffix(got, "none broken. pi-2 is being updated or restarted by a rollout") {
 		t.Error(got)
 	}
 }
@@ -170,7 +170,7 @@ func TestAllClearNamesTheBoardThatARolloutExcuses(t *testing.T) {
 func TestABoardThatLeftIsNotAtWork(t *testing.T) {
 	r := three()
 	r.Boards[0].State, r.Boards[0].Role = "leave", "none"
-	if got := Examine(r)[0].Text; got != "2 boards online, none broken. pi-1 has left the fleet" {
+	if got := findings(r)[0].Text; got != "2 boards online, none broken. pi-1 has left the fleet" {
 		t.Error(got)
 	}
 }
@@ -180,7 +180,9 @@ func TestWitnessesOfAFlappingBoardAreNotBlamed(t *testing.T) {
 	for _, witness := range []int{1, 2} {
 		w.report(witness).Warnings = []control.Warning{{ID: "flapping", Text: "pi-3 keeps dropping out; check it"}}
 	}
-	if got := Examine(w.Reports)[0].Text; got != "pi-3 keeps dropping out" {
+	if got := findings(w.Reports)[0].Text; got != "pi-3 keeps dropping out" {
 		t.Errorf("the finding is %q", got)
 	}
 }
+
+func findings(r control.Reports) []Finding { return Diagnose(Observations{Reports: r}).Findings }

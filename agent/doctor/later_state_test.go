@@ -10,7 +10,7 @@ func TestStateOfALaterVersionIsGradedByItsStanding(t *testing.T) {
 		w := healthy(6)
 		r := w.report(5)
 		r.State, r.Standing, r.Why, r.Hint = "fan/stopped", standing, "its fan has stopped", "replace the fan"
-		got := slices.ContainsFunc(Examine(w.Reports), func(f Finding) bool {
+		got := slices.ContainsFunc(findings(w.Reports), func(f Finding) bool {
 			return f.Check == r.State && f.Grade == Broken && slices.Equal(f.Help, []string{r.Hint})
 		})
 		if got != want {

@@ -61,7 +61,7 @@ func TestOnlyProbedPathsAreCalledOpen(t *testing.T) {
 		w := healthy(tt.boards)
 		tt.plant(w)
 		var got []string
-		for _, f := range Examine(w.Reports) {
+		for _, f := range findings(w.Reports) {
 			if f.Check == "port" || f.Check == "silent" || f.Check == "gone" {
 				got = append(got, fmt.Sprintf("%s %s %v %s", f.Grade, f.Check, f.Boards, f.Text))
 			}
@@ -73,7 +73,7 @@ func TestOnlyProbedPathsAreCalledOpen(t *testing.T) {
 }
 
 func portFindings(w *world) (got []string) {
-	for _, f := range Examine(w.Reports) {
+	for _, f := range findings(w.Reports) {
 		if strings.HasPrefix(f.Check, "port") {
 			got = append(got, fmt.Sprintf("%s %s %v", f.Grade, f.Check, f.Boards))
 		}

@@ -59,7 +59,7 @@ func TestLossAndClosedPorts(t *testing.T) {
 		if text, err := json.Marshal(w.Reports); err != nil || json.Unmarshal(text, &sent) != nil {
 			t.Fatalf("%s: %s, %v", name, text, err)
 		}
-		all := ExamineFrom(sent, closed)
+		all := Diagnose(Observations{Reports: sent, Closed: closed}).Findings
 		for _, f := range all {
 			if f.Grade != Fine {
 				got += fmt.Sprint(f.Check, f.Boards)

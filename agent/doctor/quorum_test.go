@@ -35,7 +35,7 @@ func TestDoctorSaysWhatStatusKnowsOfALostQuorum(t *testing.T) {
 		w := healthy(5)
 		c.plant(w)
 		w.Outage = &c.outage
-		got := Examine(w.Reports)[0]
+		got := findings(w.Reports)[0]
 		end := got.Help[max(len(got.Help)-len(c.endsIn), 0):]
 		if got.Check != c.check || got.Grade != Broken || !slices.Equal(end, c.endsIn) ||
 			strings.Contains(strings.Join(got.Help, " "), "recover") != c.recover {
@@ -50,7 +50,7 @@ func TestDoctorKeepsTheRecoveryOfAnOlderAgent(t *testing.T) {
 	w.stop(control.Dropped, 2, 3)
 	w.noQuorum()
 	w.Outage = &control.Outage{Cause: control.OutageVoters, Hint: "check their power, network and agent; " + recovery}
-	if got := Examine(w.Reports)[0]; !slices.Contains(got.Help, recovery) {
+	if got := findings(w.Reports)[0]; !slices.Contains(got.Help, recovery) {
 		t.Errorf("%+v", got)
 	}
 }

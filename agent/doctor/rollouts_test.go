@@ -16,7 +16,7 @@ func TestTheOnlyVoterIsMissedInItsTurn(t *testing.T) {
 		r.Boards[i].Role = "standby"
 	}
 	r.Rollout = &control.Rollout{State: rollout.Running, Holder: new("pi-4"), Text: "pi-4 is changing"}
-	if first := Examine(r)[0]; first.Grade != Broken || !slices.Contains(first.Boards, "pi-4") {
+	if first := findings(r)[0]; first.Grade != Broken || !slices.Contains(first.Boards, "pi-4") {
 		t.Errorf("doctor begins with %+v", first)
 	}
 }
@@ -110,7 +110,7 @@ func TestExamine_RolloutsAndSettings(t *testing.T) {
 		r := three()
 		tt.plant(&r)
 		var got []string
-		for _, f := range Examine(r) {
+		for _, f := range findings(r) {
 			if f.Grade != Fine || f.Check == "rollout" {
 				got = append(got, strings.Join(append([]string{string(f.Grade) + " " + f.Check + ": " + f.Text}, f.Help...), " | "))
 			}
@@ -149,7 +149,7 @@ func TestAPlannedRestartOfEtcdIsNotBroken(t *testing.T) {
 			w := healthy(4)
 			plant(w)
 			w.report(2).Restarting = planned
-			if first := Examine(w.Reports)[0]; isBroken(first) == planned {
+			if first := findings(w.Reports)[0]; isBroken(first) == planned {
 				t.Errorf("%s, planned: %v: doctor begins with %+v", name, planned, first)
 			}
 		}

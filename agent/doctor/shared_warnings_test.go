@@ -77,7 +77,7 @@ func TestDoctorPrefersAReportToGossip(t *testing.T) {
 	w.Status = w.status()
 	w.Status.Boards[1].Warning = &control.SharedWarning{ID: "disk/low", Grade: problem.Weak}
 	w.Status.Boards[2].Warning = &control.SharedWarning{ID: "power", Grade: problem.Weak} // has just cleared
-	found := slices.DeleteFunc(Examine(w.Reports), func(f Finding) bool { return f.Grade == Fine })
+	found := slices.DeleteFunc(findings(w.Reports), func(f Finding) bool { return f.Grade == Fine })
 	if len(found) != 1 || found[0].Text != "pi-2: less than 512 MiB" {
 		t.Errorf("%+v", found)
 	}
@@ -95,7 +95,7 @@ func TestAnIsolatedBoardDoesNotRepeatOldGossip(t *testing.T) {
 			w.Status.Members[i].Healthy = new(false)
 		}
 		w.Surveys[0].NoAddress = noAddress
-		found := slices.DeleteFunc(Examine(w.Reports), func(f Finding) bool { return f.Grade == Fine })
+		found := slices.DeleteFunc(findings(w.Reports), func(f Finding) bool { return f.Grade == Fine })
 		if len(found) != 1 || found[0].Check != name || !slices.Equal(found[0].Boards, []string{"pi-1"}) {
 			t.Errorf("%s: %+v", name, found)
 		}

@@ -17,7 +17,7 @@ func troublesIn(t *testing.T, reports string) (all []string) {
 	if err := json.Unmarshal([]byte(strings.ReplaceAll(reports, "'", "`")), &r); err != nil {
 		t.Fatal(err)
 	}
-	for _, f := range Examine(r) {
+	for _, f := range findings(r) {
 		if f.Grade != Fine {
 			line := fmt.Sprintf("%s %s(%s) %v %s | %s", f.Grade, f.Check, f.Cause, f.Boards, f.Text, strings.Join(f.Help, " | "))
 			all = append(all, strings.ReplaceAll(line, "`", "'"))

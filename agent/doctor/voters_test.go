@@ -33,7 +33,7 @@ func TestDoctorCountsTheVotersAtWork(t *testing.T) {
 		for i := range w.Boards {
 			w.Boards[i].Settings = map[string]string{"voters": c.wanted}
 		}
-		all, says := Examine(w.Reports), ""
+		all, says := findings(w.Reports), ""
 		if i := slices.IndexFunc(all, func(f Finding) bool { return f.Check == "voters" && f.Grade == Weak }); i >= 0 {
 			says = all[i].Text
 		}
@@ -50,7 +50,7 @@ func TestAVoterThatNobodyHasMet(t *testing.T) {
 		w.stop(outcome, 3)
 		w.Listed[2].Alive = false
 		w.change(0, 3, func(p *control.Path) { *p = control.Path{Peer: outcome} })
-		if got := Examine(w.Reports)[0]; got.Check != want {
+		if got := findings(w.Reports)[0]; got.Check != want {
 			t.Errorf("%+v, want the check %s", got, want)
 		}
 	}

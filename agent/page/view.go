@@ -105,6 +105,11 @@ func eventOf(e control.Event, now time.Time) event {
 	return shown
 }
 
+// HealthClass is the style of the sentence that sums up the fleet's health.
+func (f fleet) HealthClass() string {
+	return cmp.Or(map[control.Level]string{control.LevelOK: "well", control.LevelBusy: "busy"}[f.Health.Level], "wrong")
+}
+
 // Title names the browser's tab, which is all that shows of a page in the background.
 func (f fleet) Title() string {
 	if f.Private && f.Problem != "" {

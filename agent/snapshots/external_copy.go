@@ -37,19 +37,6 @@ func (s *Store) Medium(dir string) error {
 	return nil
 }
 
-// CopyTo copies a snapshot, whole or not at all, into the board's own directory on another medium, and thins out what
-// lies there. It returns the path of the copy. Errors wrap ErrNoMedium where that is not mounted. CopyTo blocks while
-// the medium hangs; a [Courier] does not.
-func (s *Store) CopyTo(ctx context.Context, known control.Snapshot, dir, board string) (path string, err error) {
-	if err := s.Medium(dir); err != nil {
-		return "", err
-	}
-	if path, _, err = s.copyOut(ctx, known, dir, board, func() error { return nil }); err != nil {
-		return path, err
-	}
-	return path, s.NoteCopy(ctx, known.Name, path)
-}
-
 // NoteCopy records where a snapshot was copied to. The error wraps ErrNone if the snapshot is gone by now.
 func (s *Store) NoteCopy(ctx context.Context, name, path string) error {
 	if err := s.lock(ctx); err != nil {

@@ -11,7 +11,8 @@ import (
 	"muster/integration/boards"
 )
 
-// TestCopyTo: a copy on the same card protects nothing, so a directory in which nothing is mounted is refused.
+// TestCopyToAnotherMedium: a copy on the same card protects nothing, so a directory in which nothing is mounted is
+// refused.
 func TestCopyTo(t *testing.T) {
 	store := NewStore(filepath.Join(t.TempDir(), "snapshots"))
 	if err := store.begin(t.Context()); err != nil {
@@ -27,10 +28,10 @@ func TestCopyTo(t *testing.T) {
 	}
 	store.unlock()
 
-	if _, err := store.CopyTo(t.Context(), known, t.TempDir(), "pi-1"); !errors.Is(err, ErrNoMedium) {
+	if err := store.Medium(t.TempDir()); !errors.Is(err, ErrNoMedium) {
 		t.Errorf("to the same disk: %v", err)
 	}
-	if _, err := store.CopyTo(t.Context(), known, "/no/such", "pi-1"); !errors.Is(err, fs.ErrNotExist) {
+	if err := store.Medium("/no/such"); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("to a directory that is not there: %v", err)
 	}
 	stick, err := os.MkdirTemp("/dev/shm", "stick")
@@ -41,7 +42,8 @@ func TestCopyTo(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { os.RemoveAll(stick) })
-	path, err := store.CopyTo(t.Context(), known, stick, "pi-1")
+	path, _, err := store.copyOut(t.Context(), known, stick, "pi-1", func() error { return nil })
+	err = errors.Join(store.Medium(stick), err, store.NoteCopy(t.Context(), known.Name, path))
 	if got, rerr := os.ReadFile(path); err != nil || rerr != nil || string(got) != "of etcd" ||
 		path != filepath.Join(stick, "pi-1", "0003-12.db.gz") {
 		t.Errorf("%s: %q, %v, %v", path, got, err, rerr)

@@ -15,13 +15,8 @@ import (
 
 // TakeStopped takes a snapshot of a stopped member's database. known says of which cluster, version and member that is;
 // no other member vouches for what is in it. If this store has the same already, that one is returned.
-func (s *Store) TakeStopped(ctx context.Context, database string, known control.Snapshot, reader etcd.Apart) (
-	control.Snapshot, error) {
-	return s.TakeStoppedWith(ctx, database, nil, known, reader)
-}
-
-// TakeStoppedWith is TakeStopped for a snapshot that carries a manifest, as in [Source].
-func (s *Store) TakeStoppedWith(ctx context.Context, database string, manifest []byte, known control.Snapshot,
+// manifest is as in [Source].
+func (s *Store) TakeStopped(ctx context.Context, database string, manifest []byte, known control.Snapshot,
 	reader etcd.Apart) (control.Snapshot, error) {
 	if err := s.begin(ctx); err != nil {
 		return control.Snapshot{}, err

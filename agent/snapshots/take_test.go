@@ -309,7 +309,7 @@ func TestTakeStopped(t *testing.T) {
 	store := NewStore(filepath.Join(t.TempDir(), "snapshots"))
 	take := func() control.Snapshot {
 		t.Helper()
-		s, err := store.TakeStopped(t.Context(), etcd.DatabasePath(dir),
+		s, err := store.TakeStopped(t.Context(), etcd.DatabasePath(dir), nil,
 			control.Snapshot{Cluster: "c", Etcd: "3.6.0", From: "one"}, from.Reader)
 		if err != nil {
 			t.Fatal(err)
@@ -327,7 +327,7 @@ func TestTakeStopped(t *testing.T) {
 	if again := take(); again.Name != first.Name {
 		t.Errorf("the same data was kept twice, as %s and %s", first.Name, again.Name)
 	}
-	if _, err := store.TakeStopped(t.Context(), filepath.Join(dir, "none"), control.Snapshot{},
+	if _, err := store.TakeStopped(t.Context(), filepath.Join(dir, "none"), nil, control.Snapshot{},
 		from.Reader); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("of a member without a database: %v", err)
 	}

@@ -32,55 +32,8 @@ type Handover struct{ dir *Dir }
 // Handover returns the Handover of this state directory.
 func (d *Dir) Handover() Handover { return Handover{d} }
 
-// Give moves a stopped member's data directory here, along with a WAL that is stored elsewhere. It calls prepare once
-// both are in one place, before the move; if prepare fails, everything is put back. After a power cut, a call with the
-// same arguments finishes the move. The state directory must hold no data.
-//
-// Deprecated: Give moves the only copy of the data. Use [Handover.Receive].
-func (h Handover) Give(g Given, log string, prepare func(dir string) error) error {
-	err := h.give(g, log, prepare)
-	if err == nil {
-		err = h.dir.chown(givenDir, givenFile, lockFile)
-	}
-	if err != nil {
-		err = fmt.Errorf("cannot take over the data in %s: %w", g.From, err)
-	}
-	return err
-}
-
 // HoldsData reports whether the state directory holds a member's data.
 func (d *Dir) HoldsData() (bool, error) { return holdsData(d.Path("etcd")) }
-
-func (h Handover) give(g Given, log string, prepare func(dir string) error) error {
-	if data, err := h.dir.HoldsData(); err != nil || data {
-		return errors.Join(errors.New("this board already has etcd data"), err)
-	}
-	if was, there, err := h.Given(); err != nil {
-		return err
-	} else if there && was.From != g.From {
-		return fmt.Errorf("the data from %s is already waiting to be adopted on this board", was.From)
-	} else if there {
-		return nil
-	}
-	// Write this file first: after the rename it is the only record of what the data is.
-	if err := h.dir.write(givenFile, g); err != nil {
-		return err
-	}
-	own := filepath.Join(g.From, "member", "wal")
-	apart := log != "" && log != own && wholefile.Exists(log)
-	if apart {
-		if err := move(log, own); err != nil {
-			return err
-		}
-	}
-	if err := prepare(g.From); err != nil {
-		if apart {
-			err = errors.Join(err, move(own, log))
-		}
-		return err
-	}
-	return move(g.From, h.dir.Path(givenDir))
-}
 
 // chown gives files to the owner of the state directory. That is the service's account, not the user who adopts.
 func (d *Dir) chown(names ...string) error {
@@ -92,22 +45,6 @@ func (d *Dir) chown(names ...string) error {
 		}))
 	}
 	return errors.Join(err, durable.FileSystems(d.path))
-}
-
-// move renames a directory, or copies it across file systems. A complete copy exists in one of the two places at any
-// moment.
-func move(from, to string) error {
-	if err := durable.Rename(from, to); !errors.Is(err, unix.EXDEV) {
-		return err
-	}
-	if err := copyAnew(to+partSuffix, from); err != nil {
-		return err
-	}
-	if err := wholefile.Rename(to+partSuffix, to); err != nil {
-		return err
-	}
-	// The original must never start again, because its member now runs from the copy.
-	return durable.Rename(from, from+".adopted")
 }
 
 // partSuffix ends the name of a copy that nothing may start yet.

@@ -46,19 +46,7 @@ type Data struct {
 	Size int64
 }
 
-// Inspect looks at a stopped member's data directory without changing it and
-// without starting etcd. It reads the whole log, as a start does: expect the
-// time that the card needs for some ten MB. An error means that the directory
-// could not be read and comes with DiskUnknown; damage is not an error.
-//
-// Files directly in dir whose names are in beside are not etcd's and do not count.
-//
-// Not found out: a log whose end was overwritten with zeros and had not reached the
-// database yet, damage in pages of the database that hold keys, wrong values.
-func Inspect(dir string, beside ...string) (Data, error) {
-	return inspectWith(dir, beside, readDatabase)
-}
-
+// inspectWith is [Apart.Inspect] with a way to read the database.
 func inspectWith(dir string, beside []string, read func(path string) (databaseInfo, error)) (Data, error) {
 	d, err := inspect(dir, beside, read)
 	if err != nil {

@@ -37,7 +37,6 @@ type job struct {
 	Least      int64             `json:"least,omitempty"`      // with Raise: see [Remaking]
 	Manifest   []byte            `json:"manifest,omitempty"`   // with Snapshot: written into that file
 	Extract    *extraction       `json:"extract,omitempty"`    // with Snapshot: [Apart.ExtractKeys]
-	Fold       bool              `json:"fold,omitempty"`       // the log in the configuration's Dir: [Apart.Fold]
 	Convert    *Stock            `json:"convert,omitempty"`    // into the configuration's Dir: [Apart.Convert]
 	Defragment bool              `json:"defragment,omitempty"` // the database in the configuration's Dir
 	Readdress  map[string]string `json:"readdress,omitempty"`  // of the configuration's Dir, see [Readdress]
@@ -58,7 +57,17 @@ type jobResult struct {
 	Remade   Remade   `json:"remade,omitzero"`
 }
 
-// Inspect runs [Inspect] in a child. If ctx ends first, it returns an error and bootstrap.DiskUnknown.
+// Inspect looks at a stopped member's data directory without changing it and
+// without starting etcd. It reads the whole log, as a start does: expect the
+// time that the card needs for some ten MB. An error means that the directory
+// could not be read and comes with DiskUnknown; damage is not an error.
+//
+// Files directly in dir whose names are in beside are not etcd's and do not count.
+//
+// Not found out: a log whose end was overwritten with zeros and had not reached the
+// database yet, damage in pages of the database that hold keys, wrong values.
+//
+// A child reads the database. If ctx ends first, it returns an error and bootstrap.DiskUnknown.
 func (a Apart) Inspect(ctx context.Context, dir string, beside ...string) (Data, error) {
 	return inspectWith(dir, beside, func(path string) (databaseInfo, error) {
 		f, err := a.runJob(ctx, Config{}, job{Inspect: path})
@@ -88,17 +97,6 @@ func (a Apart) Readdress(ctx context.Context, dir string, urls map[string]string
 		err = fmt.Errorf("cannot update the member addresses in %s: %w", dir, err)
 	}
 	return f.Changed, err
-}
-
-// Fold prepares the data of a stopped member, written by etcd 3.4 or later, for the built-in etcd. Log entries that the
-// database has applied are no longer replayed. Fold is idempotent.
-//
-// Deprecated: Fold changes the only copy of the data, and trusts the member list in its database. Use [Apart.Convert].
-func (a Apart) Fold(ctx context.Context, dir string) error {
-	if _, err := a.runJob(ctx, Config{Dir: dir}, job{Fold: true}); err != nil {
-		return fmt.Errorf("cannot prepare the data in %s: %w", dir, err)
-	}
-	return nil
 }
 
 // jobExitError is the error of a job whose child did not end in order.
@@ -174,8 +172,6 @@ func serveJob(ctx context.Context, c Config, r *reporter, exit func(int)) int {
 		err = adopt.Convert(adopt.Source(*c.Errand.Convert), c.Dir)
 	case c.Errand.Defragment:
 		err = offline.Defragment(path)
-	case c.Errand.Fold:
-		err = offline.Fold(c.Dir)
 	default:
 		f.Changed, err = Readdress(c.Dir, c.Errand.Readdress)
 	}

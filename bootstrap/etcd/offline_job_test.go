@@ -129,7 +129,7 @@ func TestPanicOfTheReader(t *testing.T) {
 // TestApartChangesAddresses: it does what Readdress does.
 func TestApartChangesAddresses(t *testing.T) {
 	c, _ := made(t)
-	before, err := Inspect(c.Dir)
+	before, err := apart().Inspect(t.Context(), c.Dir)
 	if err != nil {
 		t.Fatal(err)
 	}

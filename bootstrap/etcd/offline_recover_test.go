@@ -67,7 +67,7 @@ func TestRemakeLosesNothing(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if d, err := Inspect(cs[0].Dir); err != nil || d.Log.Index > taken.Index {
+		if d, err := apart().Inspect(t.Context(), cs[0].Dir); err != nil || d.Log.Index > taken.Index {
 			behind, fewer = behind+1, fewer+int(d.Log.Index-taken.Index)
 		}
 

@@ -49,14 +49,9 @@ func (a Apart) snapshotJob(ctx context.Context, j job) (Snapshot, error) {
 	return f.Snapshot, err
 }
 
-// WriteManifest stores a manifest in a snapshot file, in place of an earlier one, and renews the file's checksum. A
+// SealSnapshot stores a manifest in a snapshot file, in place of an earlier one, and renews the file's checksum. A
 // file whose checksum does not fit is left alone. After any other error the file must be removed.
-func (a Apart) WriteManifest(ctx context.Context, path string, manifest []byte) error {
-	_, err := a.SealSnapshot(ctx, path, manifest)
-	return err
-}
-
-// SealSnapshot is WriteManifest followed by ReadSnapshot, without verifying the checksum that it has just computed.
+// It returns what ReadSnapshot would, without verifying the checksum that it has just computed.
 func (a Apart) SealSnapshot(ctx context.Context, path string, manifest []byte) (Snapshot, error) {
 	s, err := a.snapshotJob(ctx, job{Snapshot: path, Manifest: manifest})
 	if err != nil {

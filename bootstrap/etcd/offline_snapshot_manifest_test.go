@@ -52,7 +52,7 @@ func TestManifest(t *testing.T) {
 	if err := os.WriteFile(path, data, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := apart().WriteManifest(soon(t), path, []byte("third")); err == nil ||
+	if _, err := apart().SealSnapshot(soon(t), path, []byte("third")); err == nil ||
 		!strings.Contains(err.Error(), "checksum does not match") {
 		t.Errorf("a damaged file: %v", err)
 	}

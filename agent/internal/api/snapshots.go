@@ -73,16 +73,7 @@ func (s *Server) ImportSnapshot(ctx context.Context, file io.Reader) (control.Sn
 	return backups.Import(ctx, file)
 }
 
-// BorrowSnapshot is ImportSnapshot for a file that the caller removes after one use.
-func (s *Server) BorrowSnapshot(ctx context.Context, file io.Reader) (control.Snapshot, error) {
-	backups, err := s.backups()
-	if err != nil {
-		return control.Snapshot{}, err
-	}
-	return backups.Borrow(ctx, file)
-}
-
-// HoldSnapshot is BorrowSnapshot until ctx ends.
+// HoldSnapshot imports a file for one use, and removes it when ctx ends.
 func (s *Server) HoldSnapshot(ctx context.Context, file io.Reader) (control.Snapshot, error) {
 	backups, err := s.backups()
 	if err != nil {

@@ -51,7 +51,6 @@ func Listen(runDir string) (Sockets, error) {
 // this list a changed signature would silently remove a route.
 type daemon interface {
 	control.Agent
-	control.Borrower
 	control.Collector
 	control.Deleter
 	control.Dismisser

@@ -26,7 +26,7 @@ func (s *Service) BeforeUpgrade(old control.Snapshot) func(context.Context) {
 	s.upgradeAttempts++
 	return func(ctx context.Context) {
 		log := s.log.With().Str("etcd", etcd.Version()).Str("etcd_before", old.Etcd).Logger()
-		snap, err := s.store.TakeStoppedWith(ctx, etcd.DatabasePath(s.dir.Path("etcd")), s.Manifest(), old,
+		snap, err := s.store.TakeStopped(ctx, etcd.DatabasePath(s.dir.Path("etcd")), s.Manifest(), old,
 			s.reader)
 		s.reload()
 		if err != nil {

@@ -12,7 +12,7 @@ import (
 // the database are sound. old gives the data's cluster, etcd version and member.
 func (s *Service) Rescue(ctx context.Context, old control.Snapshot) (control.Snapshot, error) {
 	defer s.reload()
-	return s.store.TakeStoppedWith(ctx, etcd.DatabasePath(s.dir.Path("etcd")), s.Manifest(), old, s.reader)
+	return s.store.TakeStopped(ctx, etcd.DatabasePath(s.dir.Path("etcd")), s.Manifest(), old, s.reader)
 }
 
 // RescueRefusal refuses to give up the data while Rescue would have no room. Once the data is archived without that

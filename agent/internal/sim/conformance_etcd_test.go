@@ -201,7 +201,11 @@ func (b *etcdBed) move(i, place int) { b.place[i] = place }
 func (b *etcdBed) wipe(i int)        { b.dirs[i] = "" }
 
 func (b *etcdBed) logged(i int) bool {
-	d, err := etcd.Inspect(b.dirs[i])
+	exe, err := os.Executable()
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	d, err := etcd.Apart{Argv: []string{exe, "as-child"}, Log: zerolog.Nop()}.Inspect(b.t.Context(), b.dirs[i])
 	if err != nil {
 		// A server has it open.
 		return b.children[i].Exit().Kind == etcd.ExitUnknown

@@ -46,7 +46,7 @@ func (o *owner) ask(q question) bool {
 	a := q.board.agent
 	follows := func(f doctor.Finding) bool { return o.follow(a.b, f.Advice()) }
 	if q.doctor {
-		return slices.ContainsFunc(doctor.Examine(a.reports()), follows)
+		return slices.ContainsFunc(doctor.Diagnose(doctor.Observations{Reports: a.reports()}).Findings, follows)
 	}
 	s := a.status()
 	return s.Outage != nil && o.follow(a.b, s.Outage.Advice()) || o.follow(a.b, s.Board.Advice()) ||

@@ -131,7 +131,7 @@ func (a *agent) takeSecret(next string, only []string) {
 func (w *World) orderSecret(b *board, dwell time.Duration) {
 	w.changing = true
 	a := b.agent
-	if a == nil || a.busy || bootstrap.RotateRefusal(a.state) != "" {
+	if a == nil || a.busy || bootstrap.SecretRefusal(a.state, bootstrap.OrderRotate, nil).ID != "" {
 		if w.leader() != nil && w.waitsForDead(w.leader()) {
 			w.changing = false // it is refused for good
 			return
@@ -160,7 +160,7 @@ func (w *World) steal(b *board, runs bool) {
 func (w *World) expel(out, by *board) {
 	next := w.boards[(by.n+1)%len(w.boards)]
 	a, gone := by.agent, []string{out.disk.id}
-	if a == nil || a.busy || bootstrap.ExpelRefusal(a.state, gone) != "" {
+	if a == nil || a.busy || bootstrap.SecretRefusal(a.state, bootstrap.OrderExpel, gone).ID != "" {
 		w.after(5*time.Second, func() { w.expel(out, next) })
 		return
 	}
@@ -199,7 +199,7 @@ func (w *World) bringBack(secret string) {
 
 // finishSecret tries until no board is left that understands the former secret.
 func (w *World) finishSecret(b *board) {
-	if a := b.agent; a != nil && !a.busy && bootstrap.FinishRefusal(a.state) == "" {
+	if a := b.agent; a != nil && !a.busy && bootstrap.SecretRefusal(a.state, bootstrap.OrderRotateFinish, nil).ID == "" {
 		a.steps(func() { b.disk.secrets.Finish = b.disk.secrets.Open() })
 	}
 	w.changing = w.any(func(o *board) bool { return !o.dead && o.disk.secrets.Open() })

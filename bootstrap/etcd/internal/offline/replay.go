@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/server/v3/storage/datadir"
 	"go.etcd.io/etcd/server/v3/storage/wal"
 	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
@@ -28,27 +27,6 @@ func HoldAddresses(dir string, lg *zap.Logger) error {
 	return replayFrom(dir, 0, lg, func(entries []*raftpb.Entry, t datafile.Applied) (*raftpb.Entry, error) {
 		return lastUpdate(entries, t.Index), nil
 	})
-}
-
-// Fold keeps a stopped member from replaying what its database has applied. The log of a server before 3.6 holds
-// requests of the v2 API, in a small cluster for years. v3.7.5 drops those with a member's name or the cluster's version,
-// and panics at all others (server/etcdserver/apply/apply.go, Apply). Fold fails if the database lacks one of them.
-func Fold(dir string) error {
-	return replayFrom(dir, 0, zap.NewNop(),
-		func(entries []*raftpb.Entry, t datafile.Applied) (last *raftpb.Entry, err error) {
-			for _, e := range entries {
-				var known pb.InternalRaftRequest
-				switch {
-				case e.GetIndex() == t.Index:
-					last = e
-				case e.GetIndex() > t.Index && e.GetType() == raftpb.EntryNormal &&
-					proto.Unmarshal(e.GetData(), &known) != nil:
-					return nil, fmt.Errorf("raft log entry %d has not been applied to the database, and only an older "+
-						"etcd can read it. Start the older etcd once more, and stop it cleanly", e.GetIndex())
-				}
-			}
-			return last, nil
-		})
 }
 
 // replayFrom gives the log of a stopped member a snapshot at the entry that choose returns, as etcd does itself every

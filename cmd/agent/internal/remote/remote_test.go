@@ -73,7 +73,7 @@ func (l *lab) start(name, address string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.boards[name] = listener
-	server := control.NewRemoteServerBySecret(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := control.NewRemoteServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == control.DirectoryPath {
 			json.NewEncoder(w).Encode(l.directory(name))
 		} else if r.Method == http.MethodPost {

@@ -9,8 +9,6 @@ import (
 	"time"
 
 	"muster/agent/control"
-	"muster/agent/doctor"
-	"muster/bootstrap"
 	"muster/cmd/agent/internal/agenttest"
 	"muster/cmd/agent/internal/clitest"
 	"muster/cmd/agent/internal/exit"
@@ -279,22 +277,6 @@ func TestLeaderIsCalledAsItsBoardIsNow(t *testing.T) {
 	s.Boards = nil
 	if got := leaderName(s); got != "machine-3" {
 		t.Errorf("its board is not seen: %q", got)
-	}
-}
-
-// Programs call Summary also for the status of an older agent, which has no health.
-func TestSummaryWithAndWithoutHealth(t *testing.T) {
-	busy := agenttest.Healthy()
-	busy.Boards[3].Standing = "busy"
-	for want, all := range map[bootstrap.Standing][]control.Status{bootstrap.Well: {agenttest.Healthy()},
-		bootstrap.Busy:  {busy},
-		bootstrap.Wrong: {agenttest.NoProfile(), agenttest.VoterGone(), agenttest.QuorumLost()}} {
-		for _, s := range all {
-			estimated := s.Summary()
-			if s.Health = doctor.OfStatus(s).Health; estimated.Standing != want || s.Summary().Standing != want {
-				t.Errorf("%+v, and with the health %+v; want %s", estimated, s.Summary(), want)
-			}
-		}
 	}
 }
 
