@@ -84,9 +84,7 @@ func (f *fleet) reportBlockedPorts(s bootstrap.State) {
 		peer.Post(f.router, board, admittedPorts, m)
 	}
 	for board, m := range f.portReports.due(s.Now, bootstrap.Unreachable(s)) {
-		if slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool {
-			return p.ID == board && p.Alive && !p.FirstRelease()
-		}) {
+		if slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool { return p.ID == board && p.Alive }) {
 			peer.Post(f.router, board, unreachedPorts, m)
 		}
 	}

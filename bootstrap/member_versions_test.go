@@ -152,7 +152,7 @@ func TestStandbyWithThePlanOfTheFirstReleaseIsASpare(t *testing.T) {
 	}
 }
 
-func TestFirstReleaseIsNamedAndNotReliedOn(t *testing.T) {
+func TestAnOldBoardIsNotReliedOnForSnapshots(t *testing.T) {
 	s := voter()
 	s.peer("d").Version = "0.1"
 	if place := KeeperPlace(s, 1); place != 0 {

@@ -32,12 +32,9 @@ func (s State) watchStarvation(prev State) State {
 	return s
 }
 
-// starves reports whether a board's etcd is down for lack of memory. An older release shows only that it was killed.
-func (p Peer) starves() bool { return p.Starved || p.MemoryMiB == 0 && p.OutOfMemory && !p.runs() }
-
 // starvedQuorum names the starving voters, if enough voters are on for a quorum, but too few without them.
 func starvedQuorum(s State) (names []string) {
-	if !s.Starvation.Lasts && !slices.ContainsFunc(s.Peers, Peer.starves) {
+	if !s.Starvation.Lasts && !slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Starved }) {
 		return nil
 	}
 	members, others, named := latestMembers(s), 0, BoardNames(s)
@@ -45,7 +42,7 @@ func starvedQuorum(s State) (names []string) {
 		board := boardOf(s, m.ID)
 		switch p, own := peerByID(s.Peers, board), m.ID == s.Disk.Member; {
 		case m.Learner, !own && (p == nil || !p.Alive || p.Member != m.ID):
-		case own && s.Starvation.Lasts, !own && p.starves():
+		case own && s.Starvation.Lasts, !own && p.Starved:
 			names = append(names, named[board])
 		default:
 			others++

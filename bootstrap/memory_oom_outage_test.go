@@ -23,8 +23,6 @@ func TestOutageForLackOfMemory(t *testing.T) {
 		{"one that a quorum can spare", []edit{starves("b")}, ""},
 		{"too few are on anyway", []edit{own, starves("b"), off("b"), off("c")}, ""},
 		{"a kill last night", []edit{own, func(s *State) { s.peer("b").OutOfMemory = true }}, ""},
-		{"an older release", []edit{own, func(s *State) { s.peer("b").OutOfMemory, s.peer("b").Role = true, "none" }},
-			"a b"},
 	} {
 		s := leaderlessVoter()
 		for _, e := range tt.edits {

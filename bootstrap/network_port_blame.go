@@ -120,7 +120,7 @@ func Admissions(s State) map[string][]Port {
 	_, own := probedFaults(s)
 	all := map[string][]Port{}
 	for _, p := range s.Peers {
-		if p.Alive && !p.FirstRelease() && len(own) > 0 {
+		if p.Alive && len(own) > 0 {
 			all[p.ID] = own
 		}
 	}

@@ -38,5 +38,5 @@ func KeeperPlace(s State, n int) int {
 
 // keepsSnapshots reports whether a board can keep snapshots. KeeperPlace relies on "standby" sorting before "voter".
 func keepsSnapshots(p Peer) bool {
-	return (p.Role == "standby" || p.Role == "voter") && !p.FirstRelease()
+	return (p.Role == "standby" || p.Role == "voter") && !p.TooOld()
 }

@@ -161,8 +161,6 @@ func lags(own Epoch, p Peer) string {
 	phases, related := own.ahead(p.Epoch)
 	same := own.Phase != PhaseAlone || p.Epoch.Next == own.Next
 	switch {
-	case p.Epoch.Secret == "":
-		return "needs an upgrade, because its version of Muster cannot rotate the secret"
 	case related && same && (phases > 0 || phases == 0 && !p.Unsettled):
 		return ""
 	case !p.Alive:

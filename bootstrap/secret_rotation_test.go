@@ -261,8 +261,6 @@ func TestSecretRefusals(t *testing.T) {
 		{"change", refusalOf(OrderRotate), quiet, ""},
 		{"change again", refusalOf(OrderRotate), same, "already"},
 		{"change while others do", refusalOf(OrderRotate), both(quiet, began), "already"},
-		{"change with an old version about", refusalOf(OrderRotate), both(quiet, inPhase("d", Epoch{})),
-			"d (needs an upgrade, because its version of Muster cannot rotate the secret)"},
 		{"change while a member is off", refusalOf(OrderRotate), both(quiet, off("b", time.Hour)),
 			"b (offline, and a cluster member)"},
 		{"change while a standby is off", refusalOf(OrderRotate), both(quiet, off("d", time.Hour)), ""},

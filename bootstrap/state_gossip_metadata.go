@@ -16,7 +16,7 @@ type Peer struct {
 	Name string `json:"Name" badge:"n"`
 	// Orders the badges of one board; the highest is current.
 	Seq uint64 `json:"Seq" badge:"q"`
-	// Its version answers gossip's liveness probes.
+	// It answers gossip's liveness probes. Always set, because 0.5.0 asks nothing of a board without it.
 	Answers bool   `json:"Answers" badge:"5"`
 	Version string `json:"Version" badge:"v"`
 	// Badge format; 0 means 1.
@@ -153,10 +153,6 @@ type Nameplate struct {
 	Model  string `badge:"hm"`
 	Number string `badge:"hn"` // a MAC address or a serial number
 }
-
-// FirstRelease reports whether the board is known to run the first release of Muster, which answers no queries from
-// other boards, keeps no snapshots and cannot revoke certificates.
-func (p Peer) FirstRelease() bool { return !p.Answers && p.Version != "" }
 
 // Missed is the voter that the leader has missed longest, and for how many whole minutes. The next leader continues the
 // count.

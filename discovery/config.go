@@ -110,9 +110,6 @@ func (g *Gossip) memberlistConfig(self netip.AddrPort, t *transport) *memberlist
 	// A suspect's refutation travels at the pace of gossip, and its time is counted in probes.
 	probes := min(g.config.slower(), slowestProbes)
 	m.ProbeInterval, m.ProbeTimeout = probes*m.ProbeInterval, probes*m.ProbeTimeout
-	// 0.0.1 sends an IPv4 address in 4 bytes and later versions in 16, which memberlist takes for a rival of the dead
-	// node. A name has its address in it, so there are no real rivals.
-	m.DeadNodeReclaimTime = time.Nanosecond
 	m.Transport = t
 	m.Logger = g.bridge.logger()
 	m.Delegate, m.Events, m.Conflict = delegate{g}, delegate{g}, delegate{g}

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	mathrand "math/rand/v2"
-	"net"
 	"net/netip"
 	"sync"
 	"time"
@@ -123,20 +122,9 @@ func (l *liveness) ask(ctx context.Context, n unproven, crowded bool) {
 			"be offline. No action is needed")
 	}
 	l.await(ctx, n.name, wait)
-	if way == byStream && ctx.Err() == nil && l.view.wentBack(n.name) {
-		l.pingOlder(n)
-	}
 	if n.tries++; n.waits() {
 		l.nat.suspect(n)
 		l.prove(n)
-	}
-}
-
-// pingOlder checks on a board that went back to a version without answers, and would otherwise count as gone for ever.
-// It left a question unanswered, so no newer agent is there; memberlist's ping shows that the node itself is.
-func (l *liveness) pingOlder(n unproven) {
-	if _, err := l.list.Ping(n.name, net.UDPAddrFromAddrPort(n.at)); err == nil && l.view.provedOlder(n.name) {
-		l.news()
 	}
 }
 
@@ -165,8 +153,7 @@ func (l *liveness) await(ctx context.Context, name string, most time.Duration) {
 	}
 }
 
-// The way that a question came, as its first byte: the answer takes the same. Versions that do not vouch for others
-// take what they do not know for byDatagram.
+// The way that a question came, as its first byte: the answer takes the same.
 const (
 	byDatagram byte = iota
 	byStream

@@ -1,12 +1,9 @@
 package discovery
 
 import (
-	"context"
-	"io"
 	"net/netip"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/memberlist"
 )
@@ -98,50 +95,6 @@ func TestVersionsThatDoNotAnswerCount(t *testing.T) {
 		t.Errorf("a badge of before its upgrade brings it back: %v", err)
 	}
 }
-
-// After a rollback a board answers no more questions. memberlist alone stands in for the first release here.
-func TestBoardThatWentBackToAnOlderVersionIsSeen(t *testing.T) {
-	over, cancel := context.WithCancel(t.Context())
-	cancel()
-	t.Run("after a good-bye", func(t *testing.T) { goBack(t.Context(), t) })
-	t.Run("without one", func(t *testing.T) { goBack(over, t) })
-}
-
-func goBack(goodBye context.Context, t *testing.T) {
-	a := start(t, config(t, 1))
-	c := config(t, 2, a.config.Address)
-	b := start(t, c)
-	eventually(t, waitLimit, "a sees b", sees(a, 2))
-	if err := b.Close(goodBye); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, waitLimit, "b is gone", func() bool { return !peer(t, a, 2).Alive && a.list.NumMembers() == 1 })
-
-	old := memberlist.DefaultLANConfig()
-	old.Name, old.BindAddr, old.BindPort = nodeName(boardID(2), c.self()), c.Address.String(), testPort
-	old.AdvertiseAddr, old.AdvertisePort = old.BindAddr, testPort
-	old.SecretKey, old.Label, old.LogOutput = c.Secrets.Used.Key[:], c.Cluster, io.Discard
-	old.Delegate = mute{badge: wornBefore(Badge{Board: boardID(2), Life: "bbbbbbbbbbbbbbbb", Seq: 1}).Text()}
-	list, err := memberlist.Create(old)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = list.Shutdown() })
-	eventually(t, 30*time.Second, "a sees it again", func() bool {
-		_, _ = list.Join([]string{a.config.self().String()})
-		p := peer(t, a, 2)
-		return p.Alive && p.Life == "bbbbbbbbbbbbbbbb"
-	})
-}
-
-// mute shows a badge, and ignores all messages.
-type mute struct{ badge []byte }
-
-func (m mute) NodeMeta(int) []byte           { return m.badge }
-func (mute) NotifyMsg([]byte)                {}
-func (mute) GetBroadcasts(_, _ int) [][]byte { return nil }
-func (mute) LocalState(bool) []byte          { return nil }
-func (mute) MergeRemoteState([]byte, bool)   {}
 
 // TestAnotherBoardAnswers: two boards have one address, and the network delivers what is for it to either.
 func TestAnotherBoardAnswers(t *testing.T) {

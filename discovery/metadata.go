@@ -21,7 +21,8 @@ type Badge struct {
 	Name  string // for reading only
 	Seq   uint64 // of two badges of one board the higher is the present one
 	text  string // all of it
-	// proves says that the board's version answers questions: see liveness_challenge.go.
+	// proves says that the board answers questions: see liveness_challenge.go. One that does not is far too old, and is
+	// listed unasked so that the agent can warn of it.
 	proves bool
 	// bears says that the board has a member: see liveness_vouch.go.
 	bears bool

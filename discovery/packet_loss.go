@@ -120,8 +120,7 @@ func (g *Gossip) countLink(ctx context.Context) (percents []int) {
 	}
 	peers, asked := g.view.read(), 0
 	for _, i := range rand.Perm(len(peers)) {
-		// The first release would log each echo.
-		if p := peers[i]; p.Alive && p.proves && asked < linkWitnesses {
+		if p := peers[i]; p.Alive && asked < linkWitnesses {
 			asked++
 			if n, known := g.train(ctx, p.Board, netip.AddrPortFrom(p.Address, uint16(p.Port)), longTrain).Loss(); known {
 				if percents = append(percents, n); n < packetloss.Low {

@@ -164,26 +164,6 @@ func (v *view) proved(name string, badge Badge) bool {
 	return v.believe(name, badge)
 }
 
-// wentBack reports whether a node waits with the badge of a version that does not answer questions.
-func (v *view) wentBack(name string) bool {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	return v.shown[name] != nil && !v.shown[name].badge.proves
-}
-
-// provedOlder records the badge of such a node, which has answered a ping. It reports whether that is news.
-func (v *view) provedOlder(name string) bool {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	asked := v.shown[name]
-	if asked == nil || asked.badge.proves {
-		return false
-	}
-	news := v.believe(name, asked.badge)
-	delete(v.proves, asked.badge.Board)
-	return news
-}
-
 // believe records the badge of a node that was asked, and needs not be any more.
 func (v *view) believe(name string, badge Badge) bool {
 	_, where, _ := strings.Cut(name, "@")

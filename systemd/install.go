@@ -18,11 +18,8 @@ import (
 // account is whom the agent runs as, see muster.sysusers.
 const account = "_muster"
 
-// Ends of names that systemd does not read.
-const (
-	former = ".old" // an older unit that is kept
-	beside = ".new" // what a power cut has left of an older version's write
-)
+// former ends the name of a replaced unit that is kept. systemd does not read such a file.
+const former = ".old"
 
 // Install makes the service of this host from the binary bin: the account, the
 // units, started now and at each boot. It returns when the agent is ready. What is
@@ -123,7 +120,7 @@ func take(ctx context.Context, name string) error {
 			return err
 		}
 	}
-	for _, end := range []string{former, beside, former + beside, durable.Temporary, former + durable.Temporary} {
+	for _, end := range []string{former, durable.Temporary, former + durable.Temporary} {
 		if err := durable.Remove(ownPath(name) + end); err != nil {
 			return err
 		}

@@ -151,9 +151,7 @@ func TestInstallDoesWhatIsMissing(t *testing.T) {
 			if got := h.read(t, ownUnit+former); got != c.aside {
 				t.Errorf("set aside is %q, want %q", got, c.aside)
 			}
-			// As a power cut leaves them.
-			h.write(t, ownUnit+beside, agent[:500])
-			h.write(t, ownUnit+former+beside, "")
+			// As a power cut leaves it.
 			h.write(t, ownUnit+durable.Temporary, "")
 			if o := h.do(t, "uninstall"); !o.Changed || o.Err != "" {
 				t.Errorf("uninstall: %+v", o)

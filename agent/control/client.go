@@ -38,9 +38,6 @@ type Client struct {
 	http   *http.Client
 }
 
-// ErrOlderAgent means that the running agent is too old to support a request.
-var ErrOlderAgent = errors.New("the running agent is an older version of Muster")
-
 // ErrRefused means that the agent has refused a request, for example because it would cost the quorum or lose data.
 var ErrRefused = problem.ErrRefused
 
@@ -189,7 +186,7 @@ func (c *Client) do(ctx context.Context, method, path string, body io.Reader) (*
 		// The handlers never respond with 404, so the agent does not have this route at all.
 		resp.Body.Close()
 		return nil, problem.AgentOutdated.Remedy().For(
-			fmt.Errorf("%w and does not support %s (%s)", ErrOlderAgent, path, resp.Status))
+			fmt.Errorf("the running agent is an older version of Muster and does not support %s (%s)", path, resp.Status))
 	}
 	return resp, nil
 }

@@ -41,9 +41,6 @@ type Deletion struct {
 	Deleted
 	Order      Deleting `json:"order,omitzero"`       // the original request, in the last line only
 	Unfinished string   `json:"unfinished,omitempty"` // the ID with which a failed deletion can be resumed
-	// Untracked is true if the command has deleted the keys itself, because the agent is too old. The boards then have
-	// no record of a deletion that fails.
-	Untracked bool `json:"-"`
 }
 
 // Deleter is an Agent that can delete keys. It calls progress after each batch.

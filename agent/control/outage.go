@@ -1,8 +1,6 @@
 package control
 
 import (
-	"strings"
-
 	"muster/internal/problem"
 )
 
@@ -39,18 +37,14 @@ func (o Outage) Advice() problem.Remedy { return problem.Received("", o.Hint, o.
 
 // Headline returns the sentence that all output starts with while the cluster does not accept writes. At other times it
 // returns "".
-func (s Status) Headline() string { return headline(s.Outage, s.Margin) }
+func (s Status) Headline() string { return headline(s.Outage) }
 
 // Headline is the same as [Status.Headline].
-func (e Explanation) Headline() string { return headline(e.Outage, e.Margin) }
+func (e Explanation) Headline() string { return headline(e.Outage) }
 
-func headline(o *Outage, m Margin) string {
-	switch {
-	case o != nil:
-		return o.Text
-	case m.Stopped && m.Text != "":
-		// An older agent does not report an Outage.
-		return strings.ToUpper(m.Text[:1]) + m.Text[1:]
+func headline(o *Outage) string {
+	if o == nil {
+		return ""
 	}
-	return ""
+	return o.Text
 }

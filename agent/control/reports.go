@@ -19,8 +19,6 @@ type Reports struct {
 	Silent     []string `json:"silent"`      // the names of online boards that did not respond in time
 	Gone       []string `json:"gone"`        // the names of offline boards
 	GoneVoters []string `json:"gone_voters"` // the names of the offline boards that were voters
-	// Older names the online boards whose version of Muster is too old to send a report. They are not listed in Silent.
-	Older []string `json:"older"`
 	// Certificates lists the certificates of applications on other machines. Their serial numbers are left out, because
 	// every user of the board can read the reports.
 	Certificates []Certificate `json:"certificates"`

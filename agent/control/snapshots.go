@@ -15,7 +15,6 @@ import (
 type Snapshots struct {
 	Here      []Snapshot `json:"here"`      // the snapshots on this board, newest first
 	Elsewhere []KeptBy   `json:"elsewhere"` // the newest snapshot of each other online board that has one
-	Older     []string   `json:"older"`     // the names of online boards that are too old to store snapshots
 	// Rescued lists the copies that other boards have made of their stopped databases, newest first. It includes boards
 	// that are offline.
 	Rescued []RescuedBy `json:"rescued,omitempty"`

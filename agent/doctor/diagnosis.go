@@ -41,7 +41,7 @@ func Diagnose(o Observations) Diagnosis {
 		all = append(all, FindingAt(nil, p))
 	}
 	atWork := len(all) == 0
-	lesser := slices.Concat(tooOld(r), differences(r), clocks(r), warned(f, all), rollouts(f, r), openPaths(f),
+	lesser := slices.Concat(differences(r), clocks(r), warned(f, all), rollouts(f, r), openPaths(f),
 		duplicateNames(r), systems(r), certificates(r), access(r), disks(r), backups(r))
 	all = append(all, feasible(lesser, d.Outage)...)
 	all = append(all, unexplained(f, d.Outage, all)...)

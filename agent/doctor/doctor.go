@@ -83,15 +83,6 @@ func hasLeft(r *control.Report) bool { return r != nil && r.State == "leave" && 
 
 func rank(g Grade) int { return slices.Index([]Grade{Broken, Weak, Unknown, Fine}, g) }
 
-// tooOld are boards whose version cannot answer.
-func tooOld(r control.Reports) []Finding {
-	if len(r.Older) == 0 {
-		return nil
-	}
-	return []Finding{FindingAt(r.Older, problem.OlderVersion.Found(join(r.Older)+is(r.Older)+"running an older "+
-		"version of Muster, which doctor cannot check remotely and which still accepts revoked certificates"))}
-}
-
 // duplicateNames finds boards that share a host name. Muster does not depend on the names, but the operator cannot tell
 // which board a message means.
 func duplicateNames(r control.Reports) []Finding {

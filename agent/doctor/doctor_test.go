@@ -88,10 +88,6 @@ func TestFindings(t *testing.T) {
 		{"one that does not answer is not broken", func(r *control.Reports) { r.Silent = []string{"pi-4"} }, Unknown,
 			[]string{"pi-4 did not respond to pi-1 in time | the board is probably overloaded, or its disk is unresponsive | " +
 				"on pi-4:  agent status"}},
-		{"one of an older version is named as such", func(r *control.Reports) { r.Older = []string{"pi-4"} }, Weak,
-			[]string{"pi-4 is running an older version of Muster, which doctor cannot check remotely and which " +
-				"still accepts revoked certificates | upgrade the older boards to this version of Muster. `agent " +
-				"status` lists the version of each board"}},
 		{"a board with an old secret, seen by two", func(r *control.Reports) {
 			r.Boards[0].Strangers, r.Boards[1].Strangers = []string{"pi-9 has another secret"},
 				[]string{"pi-9 has another secret"}

@@ -114,7 +114,7 @@ func fleetOf(r control.Reports) fleet {
 			b.serves = m.Started && *cmp.Or(m.Healthy, new(false))
 		}
 		spared := !b.Voter || f.voters > 1 // writes stop with the only voter
-		b.excused = slices.Contains(r.Older, b.Name) || spared && b.restartsAsPlanned(r)
+		b.excused = spared && b.restartsAsPlanned(r)
 	}
 	return f
 }

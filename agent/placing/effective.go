@@ -80,8 +80,7 @@ func unusable(path string, err error) problem.Problem {
 	case errors.As(err, &problems):
 		first := problems[0]
 		first.Accepted = ""
-		// Older doctors take the first semicolon for the beginning of the remedy.
-		return problem.ProfileNotUsed.Found("the profile cannot be used (" + strings.ReplaceAll(first.Error(), "; ", ", ") +
+		return problem.ProfileNotUsed.Found("the profile cannot be used (" + first.Error() +
 			")" + goesOn).Because(problem.ProfileMistakes.Remedy(quote.Shell(path)))
 	}
 	return problem.ProfileNotUsed.Found(fmt.Sprintf("%s cannot be used (%v)%s", path, err, goesOn))

@@ -5,12 +5,9 @@ import (
 	"fmt"
 	"testing"
 	"time"
-
-	"google.golang.org/grpc/metadata"
 )
 
-// TestGrowthWaitsForTheYoungVoter asks as an agent of 0.1.0 does, with a header that excused a voter from etcd's health
-// check. The agent gets the refusal after which it asks again, and the cluster grows.
+// etcd refuses the next learner while a voter is new. The agent asks again, and the cluster grows.
 func TestGrowthWaitsForTheYoungVoter(t *testing.T) {
 	t.Parallel()
 	cs := members(t, 3, certificates(t))
@@ -32,10 +29,9 @@ func TestGrowthWaitsForTheYoungVoter(t *testing.T) {
 	begun := time.Now()
 	join(cs[1], second)
 
-	ctx := metadata.AppendToOutgoingContext(t.Context(), "muster-promoted", second)
 	var third string
 	eventually(t, "etcd accepts the next learner", func() bool {
-		third, err = c.AddLearner(ctx, cs[2].PeerURL)
+		third, err = c.AddLearner(t.Context(), cs[2].PeerURL)
 		return !errors.Is(err, ErrUnhealthy)
 	})
 	if took := time.Since(begun); err != nil || took < HealthInterval {

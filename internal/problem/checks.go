@@ -25,9 +25,6 @@ func Gossiped(id string, grade Grade, fault string) Problem {
 var (
 	Boards = check(Kind{ID: "boards", Grade: Broken,
 		Meaning: "whether any board needs your attention. Each such board is reported under the ID of its state"})
-	OlderVersion = check(Kind{ID: "older-version", Grade: Weak, Precaution: true, Meaning: "boards whose version of " +
-		"Muster is too old for doctor to check",
-		Remedy: "upgrade the older boards to this version of Muster. `agent status` lists the version of each board"})
 	Namesakes       = check(Kind{ID: "name", Grade: Weak, Precaution: true, Meaning: "boards with the same host name"})
 	UpgradeToRename = cause("name/older-version", "first upgrade those boards to this version of Muster")
 	Rename          = cause("name/shared", "[chosen] on all but one of these boards:  agent hostname NAME\n[if or] "+

@@ -20,8 +20,6 @@ var (
 	RemoteSecret = cause("remote/secret", "use this fleet's current profile. If a rotate or expel command was "+
 		`interrupted, run it again, or use the file that it wrote with --out. You can also get the profile by running `+
 		`"sudo agent profile show --full --out FILE" on a board`)
-	RemoteOlder = cause("remote/older-version",
-		`upgrade that board, choose another one with --board, or run "ssh BOARD agent status"`)
 	RemoteNotFound      = cause("remote/not-found", findBoards)
 	RemoteNotFoundOnMac = cause("remote/not-found-macos",
 		findBoards+"\non macOS, also allow your terminal in System Settings > Privacy & Security > Local Network")

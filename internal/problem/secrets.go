@@ -36,8 +36,7 @@ var (
 	ExpelByID       = cause("expel/namesakes", "specify the board to expel by its ID")
 	ExpelUnknown    = cause("expel/unknown", "run `agent status` to see the board names. If a standby has been "+
 		"offline since this agent started, you may have to use its ID")
-	ExpelOnOlder = cause("expel/older", "run the command on one of those boards, such as {BOARD}")
-	ExpelAlone   = cause("expel/alone", "[power] power on a board that will stay in the fleet, and run the command on it")
+	ExpelAlone = cause("expel/alone", "[power] power on a board that will stay in the fleet, and run the command on it")
 )
 
 // Problems of the certificates of boards and applications.

@@ -1,28 +1,12 @@
 package api
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
 	"muster/agent/control"
-	"muster/agent/internal/peer"
 	"muster/bootstrap"
 )
-
-func TestOlderBoardIsNeitherSilentNorWaitedFor(t *testing.T) {
-	s, v := NewServer(&peer.Router{}), &View{Dir: t.TempDir()}
-	v.State.Peers = []bootstrap.Peer{{ID: "b", Name: "pi-2", Version: "0.1", Alive: true}}
-	s.Publish(v)
-	go func() { (<-s.RollCalls) <- []string{"b"} }()
-	r, err := s.Reports(t.Context())
-	if err != nil || !slices.Equal(r.Older, []string{"pi-2"}) || len(r.Silent)+len(r.Gone) > 0 {
-		t.Errorf("%+v, %v", r, err)
-	}
-	if got := v.unconfirmed(nil, r, 0); !slices.Contains(got, "pi-2") {
-		t.Errorf("it counts as having confirmed: %q", got)
-	}
-}
 
 func TestBoardsThatMayAcceptARevokedCertificate(t *testing.T) {
 	reported := func(refused *int) control.Reports {

@@ -22,8 +22,7 @@ type ForwardedExpulsion struct {
 	Boards []string `json:"boards"` // by ID
 }
 
-// justStarted is the refusal of a board that has not yet discovered its peers. The forwarding board retries. Older ones
-// recognize the sentence, so it must stay.
+// justStarted is the refusal of a board that has not yet discovered its peers. The forwarding board retries.
 func justStarted() problem.Problem {
 	return problem.JustStarted.Refuses("the board that would create the new secret has only just started")
 }
@@ -131,12 +130,7 @@ func (s *Server) forwardExpulsion(ctx context.Context, state bootstrap.State, e 
 	stays := func(p bootstrap.Peer) bool {
 		return p.Alive && !slices.Contains(e.Boards, p.ID) && (p.Role == "voter" || p.Role == "standby")
 	}
-	// Versions whose badge lacks the etcd version do not accept a forwarded expulsion.
-	i := slices.IndexFunc(state.Peers, func(p bootstrap.Peer) bool { return stays(p) && p.Etcd != 0 })
-	if older := slices.IndexFunc(state.Peers, stays); i < 0 && older >= 0 {
-		return refuseExpulsion("the remaining boards run an older version of Muster",
-			problem.ExpelOnOlder.Remedy(bootstrap.BoardNames(state)[state.Peers[older].ID]))
-	}
+	i := slices.IndexFunc(state.Peers, stays)
 	if i < 0 {
 		return refuseExpulsion("none of the boards that would remain in the fleet is online", problem.ExpelAlone.Remedy())
 	}

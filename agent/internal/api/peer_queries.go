@@ -122,7 +122,7 @@ func (s *Server) forwardQuery(ctx context.Context, to string, q PeerQuery, limit
 }
 
 // queryAll runs ask for all living boards at once. It returns their reports, and the IDs of those for which ask has
-// none. Boards that have left or run the first release only get the question.
+// none. Boards that have left only get the question.
 func (s *Server) queryAll(ctx context.Context, q PeerQuery,
 	ask func(ctx context.Context, board string, q PeerQuery) *control.Report) (reports []control.Report,
 	silent []string, err error) {
@@ -136,7 +136,7 @@ func (s *Server) queryAll(ctx context.Context, q PeerQuery,
 	var mu sync.Mutex
 	var asking sync.WaitGroup
 	for _, board := range slices.Compact(slices.Sorted(slices.Values(boards))) {
-		if slices.ContainsFunc(peers, func(p bootstrap.Peer) bool { return p.ID == board && (p.FirstRelease() || p.Left) }) {
+		if slices.ContainsFunc(peers, func(p bootstrap.Peer) bool { return p.ID == board && p.Left }) {
 			peer.Post(s.router, board, PeerQueries, q)
 			continue
 		}

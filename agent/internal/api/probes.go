@@ -111,7 +111,7 @@ func (s *Server) askSurvey(ctx context.Context, board string, q PeerQuery) (r *c
 	reported := make(chan *control.Report, 1)
 	go func() { reported <- s.askReport(ctx, board, q) }()
 	tick, reportDue := time.Tick(askAgainAfter), time.After(questionTimeout)
-	for reportDue != nil || survey == nil && (r == nil || r.Probes) {
+	for reportDue != nil || survey == nil {
 		select {
 		case r = <-reported:
 			reportDue = nil

@@ -10,20 +10,18 @@ import (
 	"muster/bootstrap"
 )
 
-// A board that streams do not reach is asked again by datagram. Nobody waits for the survey of an older version, or
+// A board that streams do not reach is asked again by datagram. Nobody waits
 // for a board that has left.
 func TestSurveyAsksSilentBoardsAgain(t *testing.T) {
 	s := NewServer(&peer.Router{})
 	v := &View{Dir: t.TempDir()}
 	v.State.Self.ID, v.State.Self.Name = "a", "a"
-	for _, id := range []string{"left", "older", "walled"} {
+	for _, id := range []string{"left", "walled"} {
 		v.State.Peers = append(v.State.Peers, bootstrap.Peer{ID: id, Name: id, Alive: true, Left: id == "left"})
 	}
 	s.Publish(v)
-	amid(s, []string{"left", "older", "walled"}, func(to string, datagram bool, answer func(string, PeerQuery)) {
-		if to == "older" && !datagram {
-			answer(to, PeerQuery{Report: &control.Report{Name: to}})
-		} else if to == "walled" && datagram {
+	amid(s, []string{"left", "walled"}, func(to string, datagram bool, answer func(string, PeerQuery)) {
+		if to == "walled" && datagram {
 			answer(to, PeerQuery{Survey: &control.Survey{}})
 		}
 	})
@@ -32,7 +30,7 @@ func TestSurveyAsksSilentBoardsAgain(t *testing.T) {
 	if took := time.Since(began); err != nil || took >= surveyTimeout {
 		t.Fatalf("after %v: %v", took, err)
 	}
-	if len(r.Surveys) != 2 || r.Surveys[1].Board != "walled" || len(r.Listed) != 3 ||
+	if len(r.Surveys) != 2 || r.Surveys[1].Board != "walled" || len(r.Listed) != 2 ||
 		!slices.Equal(r.Silent, []string{"walled"}) {
 		t.Errorf("surveys %+v, listed %+v, silent %q", r.Surveys, r.Listed, r.Silent)
 	}

@@ -105,7 +105,7 @@ func (v *View) reports(answers []control.Report, silent []string, own control.Re
 	names := bootstrap.BoardNames(v.State)
 	slices.SortFunc(answers, func(a, b control.Report) int { return cmp.Compare(a.Name, b.Name) })
 	out := control.Reports{From: own.Name, Boards: append([]control.Report{own}, answers...),
-		Certificates: v.externalCertificates(), Older: v.olderBoards(), BackupAge: v.backupAge(nil),
+		Certificates: v.externalCertificates(), BackupAge: v.backupAge(nil),
 		Capacity: v.capacity()}
 	if v.Profile != nil {
 		out.Cluster, out.Rollout = v.Profile.Cluster, v.Rollout
@@ -178,17 +178,4 @@ func fileSystem(dir string) (free *int64, readOnly bool) {
 		return nil, v.ReadOnly
 	}
 	return &v.Free, v.ReadOnly
-}
-
-// olderBoards names the living boards that run the first release, which answers no questions.
-func (v *View) olderBoards() []string {
-	older := []string{}
-	names := bootstrap.BoardNames(v.State)
-	for _, p := range v.State.Peers {
-		if p.Alive && p.FirstRelease() {
-			older = append(older, names[p.ID])
-		}
-	}
-	slices.Sort(older)
-	return older
 }

@@ -91,7 +91,7 @@ func (s *Server) removeUser(ctx context.Context, name string) (members []bootstr
 // at least that many revocations. A member must have confirmed even if gossip has given its board up, because it may
 // only be cut off, and then still answers the clients on its side.
 func (v *View) unconfirmed(members []bootstrap.Member, reports control.Reports, revocations int) []string {
-	names := append([]string{}, slices.Concat(reports.Silent, reports.Older)...)
+	names := append([]string{}, reports.Silent...)
 	for _, r := range reports.Boards {
 		if r.Refused == nil || *r.Refused < revocations {
 			names = append(names, r.Name)

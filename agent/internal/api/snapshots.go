@@ -157,7 +157,7 @@ func (s *Server) backups() (*backup.Service, error) {
 
 // snapshots returns this board's snapshots, and the newest revision of each other living board.
 func (v *View) snapshots() control.Snapshots {
-	all := control.Snapshots{Here: []control.Snapshot{}, Elsewhere: []control.KeptBy{}, Older: v.olderBoards()}
+	all := control.Snapshots{Here: []control.Snapshot{}, Elsewhere: []control.KeptBy{}}
 	if v.Backups != nil {
 		all.Here = append(all.Here, v.Backups.List()...)
 	}

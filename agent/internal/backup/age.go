@@ -26,19 +26,17 @@ const (
 type Fleet struct {
 	Kept  int64 // revision of the newest verified snapshot that another board keeps; 0: none
 	Alone bool  // the fleet has one board
-	Mixed bool  // a living board runs another version, which may not tell of its medium
 
 	Voters bootstrap.Capacity
 }
 
-// FleetOf reads those facts from the badges. version is this board's.
-func FleetOf(s bootstrap.State, version string) Fleet {
+// FleetOf reads those facts from the badges.
+func FleetOf(s bootstrap.State) Fleet {
 	f := Fleet{Alone: len(s.Peers) == 0 && s.Want.Boards == 1, Voters: bootstrap.CapacityOf(s)}
 	for _, p := range s.Peers {
 		if p.Alive || s.Now.Sub(p.Since) < restarting {
 			f.Kept = max(f.Kept, p.Snapshot)
 		}
-		f.Mixed = f.Mixed || p.Alive && p.Version != version
 	}
 	return f
 }

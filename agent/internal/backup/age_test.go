@@ -175,15 +175,14 @@ func TestMediumWarning(t *testing.T) {
 	denied := visit{Delivery: snapshots.Delivery{Denied: true}, err: errors.New("/mnt: permission denied")}
 	other := Mark{Board: "b"}
 	for name, c := range map[string]struct {
-		v                       visit
-		fleet                   Mark
-		copied, starting, mixed bool
-		want                    string
+		v                visit
+		fleet            Mark
+		copied, starting bool
+		want             string
 	}{
 		"not looked at yet":            {},
 		"on no board":                  {v: absent, want: "on any board"},
 		"the others are not heard":     {v: absent, starting: true},
-		"an older board may":           {v: absent, mixed: true},
 		"on another board":             {v: absent, fleet: other},
 		"taken out":                    {v: absent, fleet: other, copied: true, want: "any more"},
 		"taken out while empty":        {v: absent, fleet: Mark{Board: "a"}, want: "any more"},
@@ -197,7 +196,7 @@ func TestMediumWarning(t *testing.T) {
 		"local and full": {v: visit{Delivery: snapshots.Delivery{Mounted: true, Local: "in memory"}, err: errors.New("no room")},
 			want: "do not count as external backups. The last copy also failed"},
 	} {
-		got := mediumWarning(c.v, c.fleet, Config{To: "/mnt", Board: "a", Fleet: Fleet{Mixed: c.mixed}}, c.copied,
+		got := mediumWarning(c.v, c.fleet, Config{To: "/mnt", Board: "a"}, c.copied,
 			!c.starting).Text()
 		if !strings.Contains(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%s: %q, want %q", name, got, c.want)

@@ -180,7 +180,7 @@ func mediumWarning(v visit, fleet Mark, cfg Config, copied, settled bool) proble
 			strings.ReplaceAll(v.err.Error(), "\n", ", ")).Because(problem.MediumRefuses.Remedy())
 	case copied || fleet.Board == cfg.Board:
 		return v.unreached(cfg.To, "nothing is mounted at "+cfg.To+" any more (backup.to)")
-	case settled && fleet.Board == "" && !cfg.Fleet.Mixed:
+	case settled && fleet.Board == "":
 		return v.unreached(cfg.To, "nothing is mounted at "+cfg.To+" (backup.to), and the storage has not "+
 			"been found on any board, so snapshots are not being copied to external storage")
 	}

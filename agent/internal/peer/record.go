@@ -109,7 +109,7 @@ func (s *sharedState) publish(t Transport) error {
 // Announce sends this board's own news of a record to the living boards at once.
 func Announce[T any](r *Router, name Record[T], news T, to []bootstrap.Peer) {
 	for _, p := range to {
-		if p.Alive && !p.FirstRelease() {
+		if p.Alive {
 			Post(r, p.ID, Named[T](string(name)), news)
 		}
 	}

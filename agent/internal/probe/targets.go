@@ -18,9 +18,9 @@ const (
 )
 
 // neighbours returns the boards whose gossip ports this board probes: its living neighbours, and the boards that are
-// gone from its part of the ring. A board of the first release is left out, because it would log each probe.
+// gone from its part of the ring.
 func neighbours(s bootstrap.State) []bootstrap.Peer {
-	all := slices.DeleteFunc(slices.Clone(s.Peers), func(p bootstrap.Peer) bool { return p.Left || p.FirstRelease() })
+	all := slices.DeleteFunc(slices.Clone(s.Peers), func(p bootstrap.Peer) bool { return p.Left })
 	slices.SortFunc(all, func(a, b bootstrap.Peer) int { return cmp.Compare(a.ID, b.ID) })
 	gone := slices.DeleteFunc(around(s.Self.ID, all), func(p bootstrap.Peer) bool { return p.Alive })
 	living := slices.DeleteFunc(all, func(p bootstrap.Peer) bool { return !p.Alive })
@@ -32,7 +32,7 @@ func neighbours(s bootstrap.State) []bootstrap.Peer {
 func countsLoss(s bootstrap.State, i int) bool {
 	living := 0
 	for _, p := range s.Peers {
-		if p.Alive && !p.Left && !p.FirstRelease() {
+		if p.Alive && !p.Left {
 			living++
 		}
 	}

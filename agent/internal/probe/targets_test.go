@@ -18,7 +18,7 @@ func seenBy(self, n int, alive func(int) bool) (s bootstrap.State) {
 		s.Etcd.Proc = bootstrap.ProcRunning
 	}
 	for i := range n {
-		p := bootstrap.Peer{ID: fmt.Sprintf("%016x", i), Alive: alive(i), Answers: true}
+		p := bootstrap.Peer{ID: fmt.Sprintf("%016x", i), Alive: alive(i)}
 		if i < 7 {
 			p.Role, p.Cluster, p.ClientURL, p.PeerURL = "voter", "c", "https://a:2379", "https://a:2380"
 		}

@@ -7,13 +7,12 @@ import (
 	"muster/bootstrap"
 )
 
-// generateLargeRollout makes a scenario with enough standbys for batches, and up to four faults while they change. In
-// one of four, some boards have a version without batches.
+// generateLargeRollout makes a scenario with enough standbys for batches, and up to four faults while they change.
 func generateLargeRollout(seed uint64) Scenario {
 	r := rand.New(rand.NewPCG(seed, 337))
 	order := Fault{At: 45 * time.Second, Kind: []Kind{RollSettings, RollSettings, RollPackage, RollReboot}[r.IntN(4)],
 		N:   []int{harmless, harmless, crashesSome, crashesSome, killsSome, killsSome, kills}[r.IntN(7)],
-		For: 30 * time.Second, Other: []int{0, 0, 0, 3}[r.IntN(4)]}
+		For: 30 * time.Second}
 	if order.Kind == RollReboot && order.N == crashesSome {
 		order.N = killsSome // nothing undoes a reboot
 	}

@@ -48,7 +48,6 @@ type rolling struct {
 	disturbances int // faults that could be blamed on the change
 
 	standbys int    // of the scenario
-	older    int    // every so many-th board has a version without batches; 0: none has
 	struck   string // the batch of the first victim; "": it changed alone
 	largest  int    // the most guests that changed together
 }
@@ -70,9 +69,6 @@ func (r *rolling) harmTo(b *board) int {
 	}
 	return kills
 }
-
-// knowsBatches reports whether a board's version has batches.
-func (r *rolling) knowsBatches(b *board) bool { return r.older == 0 || (b.n+1)%r.older != 0 }
 
 // newRolling returns nil for a scenario without a rollout.
 func newRolling(s Scenario, p plant) *rolling {
@@ -100,7 +96,7 @@ func newRolling(s Scenario, p plant) *rolling {
 	if i := slices.IndexFunc(s.Faults, func(f Fault) bool { return f.Kind == Checks }); i >= 0 {
 		r.checks = s.Faults[i]
 	}
-	r.standbys, r.older = s.Boards+s.Spare-s.Voters, order.Other
+	r.standbys = s.Boards + s.Spare - s.Voters
 	if r.standbys >= largeFleet && order.Kind == RollReboot {
 		r.change.ID = rollout.OrderPrefix + "1" // other reboots take no batches
 	}

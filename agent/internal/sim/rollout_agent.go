@@ -93,7 +93,6 @@ func (r *roller) store(next rollout.Record) bool {
 	if r.w.cutsAtWrite(r.b) {
 		return false
 	}
-	next.Trial.Hosts = next.Trial.Hosts && r.w.rolling.knowsBatches(r.b)
 	r.w.checkTrial(r, next.Trial)
 	r.w.checkBlame(r, next.Journal)
 	r.b.disk.rollout, r.facts.Record = next, next
@@ -179,7 +178,7 @@ func (r *roller) sendNote(board string, n decision.Note) {
 		if !w.visible(r.b, to) {
 			return
 		}
-		if o := to.agent.roller; o.storeJournal(o.facts.Record.Journal.Merge(j)) && w.rolling.knowsBatches(to) {
+		if o := to.agent.roller; o.storeJournal(o.facts.Record.Journal.Merge(j)) {
 			o.facts.Heard = o.facts.Heard.With(r.b.hardware, n, w.time())
 			o.wake(0)
 		}

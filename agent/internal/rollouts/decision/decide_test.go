@@ -76,7 +76,7 @@ func TestSettingsTrial(t *testing.T) {
 		{"passed", given("v1", holds(rollout.Checking, edition), after(gate.HealthyFor)), "store releasing passed", ""},
 		{"the change cannot weaken its own gate", given("v1", holds(rollout.Checking, edition),
 			func(c *scene) { c.Gate.HealthyFor = time.Second }), "checking", "30s"},
-		{"not healthy yet", given("v1", holds(rollout.Checking, edition), noQuorum), "checking", "no quorum"},
+		{"not healthy yet", given("v1", holds(rollout.Checking, edition), noQuorum), "checking", "cannot reach a majority"},
 		{"never healthy", given("v1", holds(rollout.Checking, edition), noQuorum, after(gate.Timeout)), "store back",
 			"within 5m:"},
 		{"it saves itself before it blames the edition", given("v1", holds(rollout.Back, edition), noQuorum),

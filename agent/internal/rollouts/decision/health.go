@@ -46,8 +46,7 @@ func (f Facts) gated() bool {
 	return t.Phase == rollout.Checking || t.Undone && f.awaitsVerdict() || f.owesProof()
 }
 
-// outOfCluster returns why this board does not play its part in the cluster, or "". Older boards grade failures by
-// these words, so they never change.
+// outOfCluster returns why this board does not play its part in the cluster, or "".
 func (f Facts) outOfCluster() string {
 	s := f.State
 	role := bootstrap.Role(*s)
@@ -55,7 +54,7 @@ func (f Facts) outOfCluster() string {
 	case role != "voter" && role != "standby":
 		return `its state is "` + s.Row.Words(role) + `"`
 	case !bootstrap.QuorumAnswers(*s):
-		return "no quorum of the cluster answers it (the board cannot reach a majority of the voters)"
+		return "it cannot reach a majority of the voters"
 	case role == "voter" && !bootstrap.Healthy(*s):
 		return "its member has no leader"
 	case role == "voter" && s.Etcd.CatchUp != (bootstrap.CatchUp{}):

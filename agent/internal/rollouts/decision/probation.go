@@ -79,12 +79,7 @@ func (f Facts) Reported(r rollout.Request) rollout.Journal {
 	if r.Stage != rollout.StageFail || r.Change.Kind != rollout.Package {
 		return f.Record.Journal
 	}
-	reason := r.Reason()
-	// An older guard repeats the trial's text without its cause, and proves nothing: only a suspicion goes by the words.
-	if t := f.Record.Trial; r.Cause == "" && r.Why == t.Why && t.Reason().Cause.Evidence() != rollout.Suspect {
-		reason = t.Reason()
-	}
-	return f.Record.Journal.WithBadPackage(r.Change, f.name(f.State.Self.ID), r.Attempt, reason)
+	return f.Record.Journal.WithBadPackage(r.Change, f.name(f.State.Self.ID), r.Attempt, r.Reason())
 }
 
 // onProbation reports whether root watches the running version.

@@ -25,8 +25,9 @@ func watched(left time.Duration) edit {
 	}
 }
 
-func failedBecause(why string) edit {
-	reason := rollout.ReasonOf("", why)
+func failedBecause(why string) edit { return failedFor(rollout.ReasonOf("", why)) }
+
+func failedFor(reason rollout.Reason) edit {
 	return func(c *scene) { c.Record.Journal = c.Record.Journal.WithBadPackage(upgrade, "s2", "a", reason) }
 }
 
@@ -38,8 +39,8 @@ func showsPackage(step rollout.Step, id string) edit {
 
 func TestRecall(t *testing.T) {
 	died := failedBecause("it crashed 3 times")
-	cutOff := failedBecause(Decide(given("s2", holds(rollout.Checking, upgrade), noQuorum,
-		after(time.Hour))).Store.Trial.Why)
+	cutOff := failedFor(Decide(given("s2", holds(rollout.Checking, upgrade), noQuorum,
+		after(time.Hour))).Store.Trial.Reason())
 	thirdStart := func(boot string) string {
 		return given("s2", in(rollout.Changing, upgrade)).Record.Started("2", boot).Started("2", boot).Started("2",
 			boot).Trial.Why

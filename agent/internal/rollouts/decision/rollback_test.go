@@ -25,7 +25,7 @@ func TestOneBoardTakesOthersBackOnlyWithEvidence(t *testing.T) {
 		{"a second board", given("v1", passed, silent, reported("s1", rollout.CauseCrash)), "store asking", ""},
 		{"a cause of a newer version", given("v1", passed, reported("s2", "novel")), "", ""},
 		{"unknown words", given("v1", passed, failedBecause("it died")), "", ""},
-		{"a power cut during dpkg, as 0.2.0 tells it", given("s1", passed, votersRun("1"),
+		{"a power cut during dpkg, stored without a cause", given("s1", passed, votersRun("1"),
 			failedBecause("version 1 was installed during the check")), "", ""},
 		{"no voter could run it", given("s1", passed, reported("v1", rollout.CauseCluster), votersRun("1")),
 			"store asking", ""},
@@ -34,20 +34,6 @@ func TestOneBoardTakesOthersBackOnlyWithEvidence(t *testing.T) {
 	f := given("v1", passed, silent, reported("s2", rollout.CauseChange))
 	if got := f.Progress(Decide(f)).Failures; len(got) != 1 || !strings.HasSuffix(got[0], "for change") {
 		t.Errorf("want only the proof, got %q", got)
-	}
-}
-
-func TestTheWordsOfAnOlderGuard(t *testing.T) {
-	const why = "not healthy within 1m0s: the check failed"
-	for cause, want := range map[rollout.Cause]rollout.Evidence{rollout.CauseCheck: rollout.Conclusive,
-		rollout.CauseCluster: rollout.Doubtful} {
-		f := given("v1", holds(rollout.Back, upgrade))
-		f.Record.Trial = f.Record.Trial.Failed(rollout.Back, rollout.Reason{Cause: cause, Why: why})
-		j := f.Reported(rollout.Request{Change: upgrade, Attempt: f.Record.Trial.Attempt, Stage: rollout.StageFail,
-			Why: why})
-		if got := j.Against(upgrade.To); got != want {
-			t.Errorf("%s: grade %d, want %d", cause, got, want)
-		}
 	}
 }
 

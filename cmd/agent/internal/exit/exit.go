@@ -186,8 +186,6 @@ func RemoteRemedy(err error) problem.Remedy {
 		return problem.RemoteLost.Remedy()
 	case errors.As(err, new(*remote.StandInError)):
 		return problem.RemoteStandIn.Remedy()
-	case errors.Is(err, remote.ErrOlder):
-		return problem.RemoteOlder.Remedy()
 	case notFound && runtime.GOOS == "darwin":
 		return problem.RemoteNotFoundOnMac.Remedy()
 	case notFound:

@@ -14,7 +14,6 @@ import (
 func TestRemoteFailuresHaveCauses(t *testing.T) {
 	for err, want := range map[error]string{
 		fmt.Errorf("pi-1: %w", remote.ErrSecret): "remote/secret",
-		fmt.Errorf("pi-1: %w", remote.ErrOlder):  "remote/older-version",
 		&remote.NotFoundError{}:                  "remote/not-found",
 		errors.New("another error"):              "",
 	} {

@@ -341,7 +341,7 @@ func TestOnlyTheSecretOpensABoard(t *testing.T) {
 }
 
 func TestWhatIsNoBoardIsNamed(t *testing.T) {
-	for answer, want := range map[string]string{"": ErrOlder.Error(), "SSH-2.0-OpenSSH\r\n": "is not the gossip port"} {
+	for answer, want := range map[string]string{"": "closed the connection", "SSH-2.0-OpenSSH\r\n": "is not the gossip port"} {
 		listener := must(net.Listen("tcp", "127.0.0.1:0"))
 		defer listener.Close()
 		go func() {

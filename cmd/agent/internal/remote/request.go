@@ -30,8 +30,6 @@ const (
 var (
 	// ErrSecret says that a board has the profile's cluster name and another secret.
 	ErrSecret = errors.New("has a different secret than the profile")
-	// ErrOlder says that a board hangs up on TLS, as those do that answer no other machines.
-	ErrOlder = errors.New("closed the connection, so it may be running an older version of Muster")
 )
 
 // readProbes end the wait for a board that has lost its power or its address within five seconds.
@@ -61,7 +59,7 @@ func (f *Fleet) handshake(ctx context.Context, at netip.AddrPort, board string, 
 	secure := tls.Client(conn, config)
 	switch err = secure.HandshakeContext(ctx); {
 	case errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET):
-		err = fmt.Errorf("%s %w", at, ErrOlder)
+		err = fmt.Errorf("%s closed the connection", at)
 	case err != nil:
 		err = f.describe(at, err)
 	case board != "" && secure.ConnectionState().PeerCertificates[0].Subject.CommonName != board:

@@ -87,9 +87,6 @@ func snapshotsText(list control.Snapshots, r wording.Reader, now time.Time) stri
 	for _, k := range list.Rescued {
 		fmt.Fprintf(&b, "%s saved its database as snapshot %s, at revision %d\n", k.Board, k.Snapshot, k.Revision)
 	}
-	for _, board := range list.Older {
-		fmt.Fprintf(&b, "%s runs an older version of Muster, which does not store snapshots\n", board)
-	}
 	return b.String()
 }
 

@@ -145,8 +145,6 @@ func deadlineAfter(age *control.BackupAge) time.Duration {
 	}
 	last := age.Export
 	switch {
-	case last == nil && (age.Exported || age.Copy.Limit != nil): // an older board tells no more
-		return usualDeadline
 	case last == nil:
 		return 0
 	case last.Limit != nil: // 0 after --stop, which makes this export a first one

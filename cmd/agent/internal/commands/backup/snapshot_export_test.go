@@ -82,8 +82,7 @@ func TestOnlyARepeatedExportStartsADeadline(t *testing.T) {
 		"an overdue timer":              {last(control.Freshness{Age: seconds(week), Limit: seconds(usualDeadline)}), usualDeadline},
 		"a trial beside a weekly timer": {last(control.Freshness{Age: seconds(time.Hour), Limit: seconds(week)}), week},
 		"a trial after --stop":          {last(control.Freshness{Age: seconds(time.Hour), Limit: seconds(0)}), 0},
-		"a trial on an older board":     {&control.BackupAge{}, 0},
-		"a timer on an older board":     {&control.BackupAge{Exported: true}, usualDeadline},
+		"no export is reported":         {&control.BackupAge{}, 0},
 		"unknown":                       {nil, usualDeadline},
 	} {
 		if got := deadlineAfter(c.age); got != c.want {

@@ -96,7 +96,7 @@ func (g *Group) upgradeAll(ctx context.Context, o allOptions, files []string) er
 			missing = append(missing, run.Name())
 		}
 	}
-	upToDate := len(reports.Silent)+len(reports.Older) == 0 &&
+	upToDate := len(reports.Silent) == 0 &&
 		!slices.ContainsFunc(s.Boards, func(b control.BoardSeen) bool {
 			return !b.Left && b.Version != nil && *b.Version != target
 		})

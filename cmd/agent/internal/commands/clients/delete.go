@@ -96,11 +96,10 @@ then finishes the deletion, and skips keys that clients have written since.`,
 
 // deleteKeys returns what `-o json` prints. For a resumption it completes o with the first order.
 func (g *Group) deleteKeys(ctx context.Context, o *deleteOptions) (control.Deleted, error) {
-	var access control.Access
 	if g.Laptop.Fleet == nil {
 		// This waits for an agent that restarts, and refuses a user who may not read the board's key.
-		var err error
-		if access, err = g.EtcdAccess(ctx); err == nil {
+		access, err := g.EtcdAccess(ctx)
+		if err == nil {
 			err = cli.CheckEtcdAccess(access)
 		}
 		if err != nil {
@@ -121,7 +120,7 @@ func (g *Group) deleteKeys(ctx context.Context, o *deleteOptions) (control.Delet
 	}
 	order := control.Deleting{Prefix: []byte(o.prefix), All: o.all, Compact: o.compact, Resume: o.resume, Check: true,
 		Patience: o.Timeout}
-	would, err := g.requestDeletion(ctx, access, order, func(control.Deleted) {})
+	would, err := g.Client().Delete(ctx, order, func(control.Deleted) {})
 	if err != nil {
 		return would.Deleted, deleteFailure(err,
 			problem.Hint(`nothing was changed. Check the cluster with "agent status"`))
@@ -150,7 +149,7 @@ func (g *Group) deleteKeys(ctx context.Context, o *deleteOptions) (control.Delet
 		return would.Deleted, err
 	}
 	said := g.Now()
-	done, err := g.requestDeletion(ctx, access, order, func(r control.Deleted) {
+	done, err := g.Client().Delete(ctx, order, func(r control.Deleted) {
 		switch {
 		case r.Compacted:
 			say("Compacting etcd's history, which can take several minutes")
@@ -173,8 +172,6 @@ func (g *Group) deleteKeys(ctx context.Context, o *deleteOptions) (control.Delet
 	next := problem.NothingToResume.Remedy()
 	if done.Unfinished != "" {
 		next = problem.ResumeDeletion.Remedy(g.Reader().Board(), done.Unfinished).At(g.Laptop.Source())
-	} else if done.Untracked {
-		next = problem.CountDeletion.Remedy()
 	}
 	return done.Deleted, deleteFailure(err,
 		problem.Note(fmt.Sprintf("at least %d of %d keys were deleted", done.Deleted.Deleted,

@@ -81,11 +81,6 @@ func (g *Group) diagnose(ctx context.Context) (diagnosis, error) {
 	case g.Laptop.Fleet != nil:
 		o.Closed = g.closedToLaptop(ctx)
 	}
-	if len(r.Boards) > 0 && r.Status == nil { // an older agent sends it only on request
-		if s, err := g.Client().Status(ctx); err == nil && s.Board.ID == r.Boards[0].Board {
-			o.Status = &s
-		}
-	}
 	return diagnosisOf(o), nil
 }
 

@@ -99,12 +99,6 @@ func (g *Group) fleetEvents(ctx context.Context, format string) error {
 			return err
 		}
 	}
-	if len(r.Older) > 0 {
-		if err := g.Println("\nThese boards run an older version of Muster, which does not record events: " +
-			strings.Join(r.Older, ", ")); err != nil {
-			return err
-		}
-	}
 	if away := slices.Concat(r.Silent, r.Gone); len(away) > 0 {
 		return g.Println("\nEvents are missing from boards that did not respond: " +
 			strings.Join(output.Escaped(away), ", "))

@@ -169,23 +169,15 @@ type boardPart struct {
 
 // fetchPart fetches a board's dossier. Failing that, it keeps what the board has told doctor.
 func (g *Group) fetchPart(ctx context.Context, b control.BoardSeen, reports control.Reports) (part boardPart) {
-	older := "runs an older version of Muster (" + control.Known(b.Version) + "), which "
-	i := slices.IndexFunc(reports.Boards, func(r control.Report) bool { return r.Board == b.ID })
-	switch {
-	case !b.Alive:
+	if !b.Alive {
 		return boardPart{gap: "is offline"}
-	case slices.Contains(reports.Older, b.Name):
-		return boardPart{gap: older + "cannot contribute to a report"}
-	case i >= 0 && !reports.Boards[i].HasDossier:
-		part.gap = older + "does not keep a log"
-	default:
-		d, err := g.Client().Dossier(ctx, b.ID)
-		if err == nil {
-			return boardPart{Dossier: d}
-		}
-		part.gap = "did not respond: " + err.Error()
 	}
-	if i >= 0 {
+	d, err := g.Client().Dossier(ctx, b.ID)
+	if err == nil {
+		return boardPart{Dossier: d}
+	}
+	part.gap = "did not respond: " + err.Error()
+	if i := slices.IndexFunc(reports.Boards, func(r control.Report) bool { return r.Board == b.ID }); i >= 0 {
 		r := reports.Boards[i]
 		part.Settings, part.Versions = r.Settings, map[string]string{"agent": r.Version}
 		part.Events, _ = json.Marshal(r.Events) // they came as JSON

@@ -38,20 +38,18 @@ func TestReportLeavesFilesAlone(t *testing.T) {
 	}
 }
 
-func TestReportNamesOlderBoardsAndKeepsWhatTheyTold(t *testing.T) {
+func TestReportKeepsWhatASilentBoardToldDoctor(t *testing.T) {
 	a := newTestApp(t)
-	reports := control.Reports{Older: []string{"first"}, Boards: []control.Report{{Board: "2", Version: "0.0.9",
+	reports := control.Reports{Boards: []control.Report{{Board: "2",
 		Events: []control.Event{{Text: "copy to smb://me:MARKED@nas failed"}}}}}
-	first := groupOf(a).fetchPart(t.Context(), control.BoardSeen{ID: "1", Name: "first", Alive: true}, reports)
-	board := control.BoardSeen{ID: "2", Name: "../second", Alive: true, Version: new("0.0.9")}
-	second := groupOf(a).fetchPart(t.Context(), board, reports)
-	if !strings.Contains(first.gap, "older version") ||
-		!strings.Contains(second.gap, "older version of Muster (0.0.9)") {
-		t.Errorf("%q, %q", first.gap, second.gap)
+	board := control.BoardSeen{ID: "2", Name: "../second", Alive: true}
+	part := groupOf(a).fetchPart(t.Context(), board, reports)
+	if !strings.HasPrefix(part.gap, "did not respond") {
+		t.Error(part.gap)
 	}
 	var packed, events bytes.Buffer
 	archive := newReportArchive(&packed, time.Now())
-	archive.board(board, second.Dossier)
+	archive.board(board, part.Dossier)
 	if err := archive.close(); err != nil {
 		t.Fatal(err)
 	}

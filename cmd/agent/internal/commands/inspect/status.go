@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
-	"muster/agent/doctor"
 	"muster/bootstrap"
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/exit"
@@ -41,7 +40,6 @@ func (g *Group) statusCommand() *cobra.Command {
 			case err != nil:
 				return err
 			case format == "json":
-				s.Health = doctor.OfStatus(s).Health // an older agent reports none
 				return output.WriteJSON(g.Stdout, s)
 			}
 			if s.Board.State == string(bootstrap.NoProfile) { // the package starts an agent on a laptop too

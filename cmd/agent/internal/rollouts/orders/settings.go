@@ -52,7 +52,7 @@ func ReadFleet(ctx context.Context, agent *control.Client) (f Fleet, err error) 
 		return f, err
 	}
 	f.Reports, f.Gone = reports.Boards, slices.Concat(reports.Gone, reports.Silent)
-	old := reports.Older
+	var old []string
 	for _, r := range reports.Boards {
 		if r.Settings == nil {
 			old = append(old, r.Name)

@@ -47,7 +47,7 @@ func followedSerial(f *control.Following, kind rollout.Kind) int64 {
 
 // candidates returns the living boards, and an objection for those of which too little is known.
 func candidates(order signed.Order, reports control.Reports) (boards []signed.Candidate, objections []string) {
-	old := slices.Clone(reports.Older)
+	var old []string
 	for i, r := range reports.Boards {
 		if r.Following == nil {
 			old = append(old, r.Name)
@@ -84,7 +84,7 @@ func outcomeOf(order signed.Order, id string, before, reports control.Reports) O
 	}
 	slices.Sort(out.Gone)
 	out.Gone = slices.Compact(out.Gone)
-	for _, name := range slices.Concat(reports.Silent, reports.Older) {
+	for _, name := range reports.Silent {
 		out.lagging = append(out.lagging, name+": not responding")
 	}
 	for _, r := range reports.Boards {
