@@ -17,8 +17,9 @@ import (
 	"muster/profiles"
 )
 
-// certificateInterval is how often the certificate is compared with this board's names and addresses. Older versions
-// check a peer's source address against its certificate, and the kernel may use any address of the board as the source.
+// certificateInterval is how often the certificate is compared with this board's names and addresses. Plain etcd, as on
+// an ejected board, checks a peer's source address against its certificate, and the kernel may use any address of the
+// board as the source.
 const certificateInterval = 15 * time.Second
 
 // certificates holds the TLS files that identify this board to etcd and its clients.

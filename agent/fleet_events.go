@@ -51,7 +51,7 @@ func (fe fleetEvents) news(now time.Time, seen []control.Event) []control.Event 
 	var news []control.Event
 	for _, e := range seen {
 		about, what := subjectOf(e)
-		if open, byName := fe.reported[e.Subject()]; byName && e.BoardID != "" { // from an older version's event
+		if open, byName := fe.reported[e.Subject()]; byName && e.BoardID != "" { // stored in events.jsonl without an ID
 			fe.reported[about] = open
 			delete(fe.reported, e.Subject())
 		}

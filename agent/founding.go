@@ -192,7 +192,7 @@ func (ag *agreement) conflict(other *founding.Plan) {
 			ag.otherPlan = other
 			ag.logOtherPlan()
 		} else if len(ag.otherPlan.WrittenOff) == 0 {
-			ag.otherPlan = other // an older board may have passed the first copy on
+			ag.otherPlan = other // the first copy may come from a founding.json without that list
 		}
 	case own.Adopted != "" && other.Adopted == "":
 		if err := ag.takePlan(*other); err != nil {

@@ -296,7 +296,8 @@ func TestToldPlanWaitsForALivingBoard(t *testing.T) {
 	}
 }
 
-// TestOtherPlanKeepsWhomItWroteOff: an older board passes a plan on without that list, before or after its author.
+// TestOtherPlanKeepsWhomItWroteOff: a board whose founding.json lacks that list passes the plan on, before or after its
+// author.
 func TestOtherPlanKeepsWhomItWroteOff(t *testing.T) {
 	own := founding.Plan{Cluster: "lab", Generation: 1, Token: "t",
 		Founders: []founding.Founder{{Board: "a", Life: "a1", Name: "a", PeerURL: "https://10.0.0.1:2380"}}}

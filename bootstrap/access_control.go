@@ -8,7 +8,7 @@ import (
 // EnablesAccess reports whether this board turns on access control in a cluster that has run without it: one that was
 // upgraded, has switched to TLS, or had it disabled with etcdctl. A new or recovered cluster has it on from its start.
 //
-// The leader waits for every member's board, also for an offline one. An older version would issue certificates without
+// The leader waits for every member's board, also for an offline one. 0.5.0 would issue certificates without
 // recording that they are meant to have no keys, and would not record `agent access off`.
 func EnablesAccess(s State) bool {
 	if !s.Etcd.AccessPending || !s.Etcd.Leader || !Healthy(s) || !s.Cluster.known(s.Now) {

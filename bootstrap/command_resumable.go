@@ -29,7 +29,7 @@ type LongOrder struct {
 	// Done says of an order that is over that it has run to its end.
 	Done bool `json:"done,omitempty"`
 	// PrefixLength and PrefixDigest let any board test whether a restore or a deletion concerns a given key. An empty
-	// digest means that the prefix is unknown, because an older agent has written or passed on the entry.
+	// digest means that the prefix is unknown, because the stored ledger lacks it.
 	PrefixLength int    `json:"prefix_length,omitempty"`
 	PrefixDigest string `json:"prefix_digest,omitempty"`
 }
@@ -69,7 +69,7 @@ func mergeOrders(a, b []LongOrder) []LongOrder {
 	return slices.CompactFunc(all, func(a, b LongOrder) bool { return a.Board == b.Board && a.Slot == b.Slot })
 }
 
-// doneRank prefers the copy that no older agent has passed on, which drops Done.
+// doneRank prefers the copy with Done, which a board's stored ledger may lack.
 func (o LongOrder) doneRank() int {
 	if o.Done {
 		return 1

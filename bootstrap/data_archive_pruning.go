@@ -109,7 +109,7 @@ func (c Copy) provable() bool {
 		return false
 	}
 	if c.Cluster == "" || !c.Log.known() {
-		// There is nothing to compare, as with an unreadable log or an older agent's entry.
+		// There is nothing to compare, as with an unreadable log or a reason.json without a log position.
 		return false
 	}
 	if c.Order {

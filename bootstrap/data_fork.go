@@ -158,7 +158,7 @@ type logHolder struct {
 	at      time.Time // when it reported its history; zero: only its badge is known
 }
 
-// logHolders lists the living boards with another member of this cluster. For an older version, which reports no
+// logHolders lists the living boards with another member of this cluster. For a board that has not reported its
 // history, the badge is used instead.
 func logHolders(s State) []logHolder {
 	var all []logHolder

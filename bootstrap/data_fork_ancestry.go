@@ -157,7 +157,7 @@ func mergeBranches(sets ...[]Branch) []Branch {
 	slices.SortFunc(all, func(a, b Branch) int {
 		return cmp.Or(cmp.Compare(a.Cluster, b.Cluster), cmp.Compare(b.Era, a.Era), cmp.Compare(b.Revision, a.Revision),
 			cmp.Compare(a.From.Index, b.From.Index),
-			// Older agents drop these two.
+			// A board's stored ledger may lack these two.
 			cmp.Compare(b.Committed, a.Committed), cmp.Compare(b.Source.Revision, a.Source.Revision))
 	})
 	all = slices.CompactFunc(all, func(a, b Branch) bool { return a.Cluster == b.Cluster && a.Era == b.Era })

@@ -49,7 +49,7 @@ func forkRows() []row {
 		{"restart by order forked data goes", returning, func(s *State) { s.Order = OrderYield }, SetAside,
 			"as requested"},
 		{"forked its etcd runs without a leader", returning, leaderless, Stop, "up to term/index 2/300"},
-		{"forked an older version shows it on its badge", returning, both(theyServe, func(s *State) {
+		{"forked a board that has not answered shows it on its badge", returning, both(theyServe, func(s *State) {
 			s.Recalled, s.peer("b").Log = nil, in(5, 110)
 		}), SetAside, "not found on b"},
 		{"forked nobody knows where the leader's era began", returning,

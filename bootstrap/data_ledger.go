@@ -30,7 +30,7 @@ func (l Ledger) Merge(o Ledger) Ledger {
 	}
 	slices.SortFunc(lost, func(a, b LostWrites) int {
 		return cmp.Or(cmp.Compare(a.Board, b.Board), cmp.Compare(a.Archive, b.Archive), rank(b)-rank(a), b.Seq-a.Seq,
-			b.Keys-a.Keys, b.Sound-a.Sound) // older agents drop Sound
+			b.Keys-a.Keys, b.Sound-a.Sound) // a board's stored ledger may lack Sound
 	})
 	lost = slices.CompactFunc(lost, func(a, b LostWrites) bool { return a.Board == b.Board && a.Archive == b.Archive })
 	return Ledger{mergeBranches(l.Branches, o.Branches), lost, mergeRewinds(l.Rewinds, o.Rewinds),

@@ -83,7 +83,7 @@ func suspectOfFormer(p *founding.Plan, branches []Branch, c Copy) (Suspicion, bo
 		}
 		return Suspicion{Since: b.Revision}, true
 	}
-	// An older version ran the recovery and recorded no revision. Compare only data that missed the recovery.
+	// The stored ledger has no revision for the recovery. Compare only data that missed the recovery.
 	return Suspicion{}, place >= 0 && (c.Cause == StaleData || c.Cause == TwoClusters)
 }
 
@@ -154,8 +154,8 @@ func (w LostWrites) Compared(keys int) LostWrites {
 	return w
 }
 
-// Doubtful reports whether the count may be false. If an entry ends before Since, 0.2.0 takes all keys that came in
-// between for lost deletions, and its restore removes them from the cluster.
+// Doubtful reports whether a count in the stored ledger may be false. If an entry ends before Since, 0.2.0 counted all
+// keys that came in between as lost deletions, and a restore by that count would remove them from the cluster.
 func (w LostWrites) Doubtful() bool { return w.overwritten() && w.Sound != w.Seq }
 
 // overwritten reports whether only a restore that replaces the cluster's values would bring anything back.

@@ -23,10 +23,10 @@ type Bearer struct {
 // Recall is a witness's answer: what another board remembers of the members that this board started.
 type Recall struct {
 	Board   string   `json:"Board"`
-	Bearers []Bearer `json:"Owners"` // the JSON name is that of earlier versions
+	Bearers []Bearer `json:"Owners"` // 0.5.0 sends and reads this name
 	Saw     []string `json:"Saw"`    // the members that the witness's present agent has seen run
 	Others  int      `json:"Others"` // how many members of other boards the witness knows
-	// History is the witness's own log position; nil: its version reports none.
+	// History is the witness's own log position; nil: unknown.
 	History *History `json:"History,omitempty"`
 	// Seen is the last revision that the witness has read from a quorum.
 	Seen Sighting  `json:"Seen,omitzero"`

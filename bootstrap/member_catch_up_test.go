@@ -40,7 +40,7 @@ func TestALearnerKeepsItsSeatWhileItMakesProgress(t *testing.T) {
 		"a copy that stops": {
 			func(s *State, at time.Duration) { copies(s, true, receiving(min(int(at/time.Minute), 5))) },
 			Remove, 5*time.Minute + stallSnapshot, "it did not receive the leader's snapshot"},
-		"an older version gets a minute after its copy": {
+		"one that shows no progress gets a minute after its copy": {
 			func(s *State, at time.Duration) { copies(s, at < 5*time.Minute, CatchUp{}) },
 			Remove, 5*time.Minute + stallLog, "it is not catching up"},
 		"it misses heartbeats now and then": {func(s *State, at time.Duration) {

@@ -85,7 +85,7 @@ func oldBoardsWarning(s State) []Warning { return Warn(OldBoards(s)) }
 // etcd moves one minor version at a time, and never back. A cluster takes the lowest version among its members
 // (etcd v3.7.5 server/etcdserver/version/monitor.go, decideClusterVersion).
 
-// firstMinor is the minor version of etcd in the first release of Muster.
+// firstMinor is the minor version of etcd with which Muster began to store data.
 const firstMinor = 7
 
 // wrongEtcd reports whether this board's etcd version must not use the stored data. This is checked before damage,
@@ -206,8 +206,8 @@ func etcdCannotJoin(s State) bool {
 		!clusterEtcd(s, nil).admits(s.Self.Etcd)
 }
 
-// holdEtcdCannotJoin blocks an empty board whose etcd version cannot join. Its role is then none, so that even a leader
-// of an older version does not add it.
+// holdEtcdCannotJoin blocks an empty board whose etcd version cannot join. Its role is then none, so that no leader
+// adds it.
 func holdEtcdCannotJoin(s State) Action {
 	own, cluster := s.Self.Etcd, clusterEtcd(s, nil).lowest
 	if own < cluster {

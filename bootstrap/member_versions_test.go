@@ -71,7 +71,7 @@ func TestStandbyWhoseEtcdCannotJoinIsNoSpare(t *testing.T) {
 		spare               bool
 	}{
 		"the same version":                 {8, 8, 8, 8, true},
-		"an older agent does not tell":     {8, 8, 8, 0, true},
+		"its version is unknown":           {8, 8, 8, 0, true},
 		"too old":                          {8, 8, 8, 7, false},
 		"as old as only the dead voter":    {8, 7, 8, 7, false},
 		"as old as a voter that stays":     {8, 8, 7, 7, true},
@@ -132,7 +132,7 @@ func TestBadgeShowsItsFormat(t *testing.T) {
 	}
 }
 
-func TestStandbyWithThePlanOfTheFirstReleaseIsASpare(t *testing.T) {
+func TestStandbyWhoseStoredPlanHasNoBallotIsASpare(t *testing.T) {
 	whole := *plan()
 	whole.Ballot = founding.Ballot{Counter: 1, Board: "a", Life: "a1"}
 	for name, c := range map[string]struct {

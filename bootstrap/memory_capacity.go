@@ -9,7 +9,7 @@ import (
 type Capacity struct {
 	WeakestMember
 	Board   string   // the name of the smallest
-	Unknown []string // members whose memory is not known, such as those of older releases; they may be smaller
+	Unknown []string // members whose memory is not known; they may be smaller
 }
 
 // Keys returns the documented number of keys, with which all maintenance still has room.

@@ -31,7 +31,7 @@ func TestCapacityOf(t *testing.T) {
 			new(Witness).Learn(&s.Observation, planID())
 			s.Peers = nil
 		}, "b 512 0 []"},
-		{"an older release", func(s *State) { s.peer("b").MemoryMiB = 0 }, "a 1024 0 [b]"},
+		{"one is unknown", func(s *State) { s.peer("b").MemoryMiB = 0 }, "a 1024 0 [b]"},
 		{"removed", func(s *State) { s.Disk.Members = list("a", "c").Members }, "a 1024 0 []"},
 		{"a standby", func(s *State) { s.Peers = append(s.Peers, tiny) }, "b 512 0 []"},
 		{"a learner that has not started", func(s *State) {

@@ -144,7 +144,7 @@ func TestHintsNameTheSmallBoard(t *testing.T) {
 		"and a large one":   {[]edit{largeStandby}, "", ""},
 		"it must not vote":  {[]edit{func(s *State) { s.peer("d").Vote = VoteNever }}, "", ""},
 		"nothing is known":  {[]edit{uncounted}, "", ""},
-		"an older standby":  {[]edit{withMiB(0, "d")}, "", ""},
+		"unknown memory":    {[]edit{withMiB(0, "d")}, "", ""},
 		"the data is small": {[]edit{keyed(fewKeys)}, "", ""},
 	} {
 		s := crowded(voter(), c.edits...)

@@ -10,7 +10,7 @@ import (
 // Link is what a board has measured of its own network link.
 type Link int
 
-// The values are the wire format. Older versions, and boards that had no reason to measure, show LinkUnknown.
+// The values are the wire format. Boards that had no reason to measure show LinkUnknown.
 const (
 	LinkUnknown Link = iota
 	LinkSound        // shown only while WantsLink

@@ -102,15 +102,15 @@ func TestMarginCountsThePathsBetweenVoters(t *testing.T) {
 		wired
 		want int
 	}{
-		"all paths are open":          {wired{voters: 3}, 1},
-		"two on an isolating Wi-Fi":   {wired{voters: 3, blocked: []string{"bc", "cb"}, hidden: true}, 0},
-		"one way":                     {wired{voters: 3, blocked: []string{"bc"}}, 0},
-		"one end is an older version": {wired{voters: 3, blocked: []string{"bc", "cb"}, hidden: true, older: "b"}, 0},
-		"a sound mixed fleet":         {wired{voters: 5, older: "abc"}, 2},
-		"two of five":                 {wired{voters: 5, blocked: []string{"de", "ed"}, hidden: true}, 1},
-		"two pairs of five":           {wired{voters: 5, blocked: []string{"bc", "ed"}}, 0},
-		"one way among seven":         {wired{voters: 7, blocked: []string{"gb"}}, 2},
-		"three of seven":              {wired{voters: 7, blocked: []string{"ef", "fg", "ge"}, hidden: true}, 1},
+		"all paths are open":        {wired{voters: 3}, 1},
+		"two on an isolating Wi-Fi": {wired{voters: 3, blocked: []string{"bc", "cb"}, hidden: true}, 0},
+		"one way":                   {wired{voters: 3, blocked: []string{"bc"}}, 0},
+		"one end says nothing":      {wired{voters: 3, blocked: []string{"bc", "cb"}, hidden: true, older: "b"}, 0},
+		"several say nothing":       {wired{voters: 5, older: "abc"}, 2},
+		"two of five":               {wired{voters: 5, blocked: []string{"de", "ed"}, hidden: true}, 1},
+		"two pairs of five":         {wired{voters: 5, blocked: []string{"bc", "ed"}}, 0},
+		"one way among seven":       {wired{voters: 7, blocked: []string{"gb"}}, 2},
+		"three of seven":            {wired{voters: 7, blocked: []string{"ef", "fg", "ge"}, hidden: true}, 1},
 	} {
 		for _, board := range append(c.names(), "s") {
 			s := c.view(board)

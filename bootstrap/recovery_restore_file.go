@@ -111,8 +111,8 @@ func ownFileNotReady(s State, row Row) Action {
 		advise(problem.RestoreFileBroken.Remedy())
 }
 
-// awaitsRestore reports whether the known plan names a restorer, so that no board may start etcd from it. If an older
-// agent starts it anyway, it becomes an ordinary plan.
+// awaitsRestore reports whether the known plan names a restorer, so that no board may start etcd from it. If a cluster
+// runs from it nonetheless, it is an ordinary plan.
 func awaitsRestore(s State) bool {
 	if s.Plan == nil || s.Plan.Restorer == "" || s.Disk.State != DiskEmpty {
 		return false

@@ -59,8 +59,8 @@ func mustJoinSuccessor(s State) bool {
 }
 
 // writtenOff reports whether the successor's recovery accounted for so many of the voters that the others are no
-// quorum. The plan of an older version does not say, and counts as if it did. A copy that has lost the list proves
-// nothing; its author sends the whole plan.
+// quorum. A plan that was made and stored without that list does not say, and counts as if it did. A copy that has lost
+// the list proves nothing; its author sends the whole plan.
 func writtenOff(s State) bool {
 	named := s.Founding.Rival.WrittenOff
 	if len(named) == 0 {

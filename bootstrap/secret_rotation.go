@@ -145,7 +145,7 @@ func (s State) memberEpochs() []Epoch {
 }
 
 // epochCompatible reports whether a board is at most one phase from every member, as a new member must be to talk to
-// them. Versions without an epoch are ignored.
+// them. An unknown epoch is ignored.
 func epochCompatible(board Epoch, members []Epoch) bool {
 	return !slices.ContainsFunc(members, func(e Epoch) bool {
 		if e.Secret == "" || board.Secret == "" {

@@ -5,7 +5,7 @@ import "time"
 // Peer is another board of the fleet: the fields of its badge, followed by gossip's view of the board.
 //
 // The badge tags are the wire keys (state_gossip_encoding.go), short because a badge has 512 bytes. A new key must
-// differ from all others by more than case, because older versions match keys case-insensitively (package
+// differ from all others by more than case, because 0.5.0 matches keys case-insensitively (package
 // encoding/json).
 type Peer struct {
 	// Board ID, 16 hex digits.
@@ -21,7 +21,7 @@ type Peer struct {
 	Version string `json:"Version" badge:"v"`
 	// Badge format; 0 means 1.
 	Format int `json:"Format" badge:"$"`
-	// Minor version of its etcd, the 7 of 3.7; 0: unknown, as with older agents.
+	// Minor version of its etcd, the 7 of 3.7; 0: unknown.
 	Etcd int `json:"Etcd" badge:"^"`
 	// It has recently seen another living board with its ID.
 	Twin bool `json:"Twin" badge:"2"`
@@ -109,7 +109,7 @@ type Peer struct {
 	OutOfMemory bool `json:"OutOfMemory" badge:"mo"`
 	// Its etcd has not served since such a kill.
 	Starved bool `json:"Starved,omitempty" badge:"mk"`
-	// The memory for its agent and etcd; 0: unknown, as with older agents.
+	// The memory for its agent and etcd; 0: unknown.
 	MemoryMiB int64 `json:"MemoryMiB,omitempty" badge:"mb"`
 	// The memory of the largest standby that cannot hold its member's data, and so gets no seat; 0: none.
 	TooSmallMiB int64 `json:"TooSmallMiB,omitempty" badge:"ms"`
@@ -120,16 +120,15 @@ type Peer struct {
 	CatchUp CatchUp `json:"CatchUp,omitzero" badge:"dc"`
 	// What it has measured of its own link.
 	Link Link `json:"Link,omitempty" badge:"lk"`
-	// The ends of the member IDs of the voters that its member does not reach, separated by spaces. Older agents show
-	// none.
+	// The ends of the member IDs of the voters that its member does not reach, separated by spaces.
 	Unreached string `json:"Unreached,omitempty" badge:"ur"`
-	// Digests of its settings and of the fleet's rollouts, and its step in one; "": its version has no rollouts.
+	// Digests of its settings and of the fleet's rollouts, and its step in one; "": unknown.
 	Rollout string `json:"Rollout,omitempty" badge:"ro"`
 	// The Tag and State of each of its Checks, in a row. A URL that is missing is unknown.
 	Checks string `json:"Checks,omitempty" badge:"ck"`
 	// The worst of the warnings that only it can detect.
 	Worst SharedWarning `json:"Worst,omitzero"`
-	// Its rotation state, without Finish; zero: its version cannot rotate the secret.
+	// Its rotation state, without Finish; zero: unknown.
 	Epoch Epoch `json:"Epoch"`
 	// Its etcd must restart to trust the CAs of Epoch.
 	Unsettled bool `json:"Unsettled" badge:"1"`

@@ -60,7 +60,7 @@ const (
 // DepartureOf describes a board as it was last seen.
 func DepartureOf(p Peer, how Parting) Departure {
 	if how == Expelled {
-		// The board goes on until the secret has changed, and no version may take its newer badges for a return.
+		// The board goes on until the secret has changed, and its newer badges must not count as a return.
 		p.Seq = math.MaxUint32
 	}
 	return Departure{Board: p.ID, How: how, Life: p.Life, Seq: p.Seq, Name: p.Name, Address: p.Address}
@@ -169,7 +169,7 @@ func (ds Departures) Learn(s State, own Departure, changed time.Time) Departures
 		own.Own = true
 		ds = ds.With(own)
 	}
-	// Older versions say nothing, and a board's last message may be lost; their badges tell.
+	// A board's last message may be lost, but its badge still shows that it has left.
 	for _, p := range s.Peers {
 		if !p.Alive || p.Doubled || p.State == "" {
 			continue

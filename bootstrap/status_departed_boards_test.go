@@ -37,7 +37,7 @@ func TestDeparturesLearnFromBadges(t *testing.T) {
 		age   time.Duration
 		want  Parting
 	}{
-		"an older version leaves":     {badge: hasLeft, want: HasLeft},
+		"its message is lost":         {badge: hasLeft, want: HasLeft},
 		"a voter is still leaving":    {badge: Peer{Alive: true, State: Leave, Role: "voter", Data: true, Seq: 5}, want: Returned},
 		"a board shuts down":          {badge: Peer{State: RestartAsked, Role: "none", Seq: 5}},
 		"a standby":                   {badge: standby("l1", 5), age: time.Hour, want: Returned},
@@ -157,7 +157,7 @@ func TestGoneBoardsDisplaceNoForgottenOne(t *testing.T) {
 	}
 }
 
-// Older versions take any badge that is newer than the departure for a return, and tell all boards.
+// A badge that is newer than the departure would count as a return.
 func TestNoBadgeIsNewerThanAnExpulsion(t *testing.T) {
 	p := Peer{ID: "x", Seq: 6}
 	if d := DepartureOf(p, Expelled); d.Seq < p.Seq+1e6 {

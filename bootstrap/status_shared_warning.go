@@ -7,10 +7,10 @@ import (
 )
 
 // SharedWarning is what a board tells the others of its worst warning. The facts stay on the board, because gossip
-// metadata is small and must change rarely. The zero value means unknown, as with agents up to 0.4.0.
+// metadata is small and must change rarely. The zero value means unknown.
 type SharedWarning struct {
 	ID string `json:"ID,omitempty" badge:"wi"`
-	// Grade travels too, so that an older board can grade a kind that it does not know. Fine: it has no such warning.
+	// Grade travels too, so that 0.5.0 can grade a kind that it does not know. Fine: it has no such warning.
 	Grade problem.Grade `json:"Grade" badge:"wg"`
 	// Specific says that its remedy is not the usual one of its kind, or contains facts.
 	Specific bool `json:"Specific,omitempty" badge:"ws"`

@@ -9,8 +9,7 @@ import (
 const (
 	// A learner is removed after this long without progress, if: the board it was added for is unknown; its board is
 	// gone; its etcd does not start; its log does not grow; it is receiving or opening a snapshot. Syncing one to a
-	// slow card shows no progress, and a learner of an older version shows none at all (2 GiB at 100 Mbit/s take 3
-	// min).
+	// slow card shows no progress.
 	stallUnclaimed = 5 * time.Second
 	stallGone      = 10 * time.Second
 	stallStart     = 30 * time.Second

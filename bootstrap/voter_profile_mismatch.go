@@ -179,8 +179,8 @@ func formatHeartbeat(d time.Duration) string {
 	return d.String()
 }
 
-// heartbeatOf returns a peer's `etcd.heartbeat`, or "" for an older version. Such a version publishes no replace_after
-// either.
+// heartbeatOf returns a peer's `etcd.heartbeat`, or "" if it is unknown. Zero means auto only if the peer also shows
+// its replace_after.
 func heartbeatOf(p Peer) string {
 	if p.ReplaceAfter == 0 {
 		return ""

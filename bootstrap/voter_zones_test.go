@@ -278,10 +278,10 @@ func TestSpreadAgainstOtherReasons(t *testing.T) {
 		"a bad disk keeps its zone's only seat": {"Ss S F", []int{0, 2, 3}, 3, 0},
 		"a bad disk yields within its zone":     {"Ss S Fs", []int{0, 2, 4}, 3, 1},
 		"the worse disk leaves the full zone":   {"FS S s", []int{1, 2, 3}, 3, 1},
-		"an older standby stops moves":          {"SS So s", []int{0, 1, 2}, 3, 0},
-		"so does an older voter":                {"SS O s", []int{0, 1, 2}, 3, 0},
+		"a standby's unknown zone stops moves":  {"SS So s", []int{0, 1, 2}, 3, 0},
+		"so does a voter's":                     {"SS O s", []int{0, 1, 2}, 3, 0},
 		"a known zone replaces first":           {"So S As", []int{0, 2, 4}, 3, 1},
-		"an older standby still replaces":       {"S S Ao", []int{0, 1, 3}, 3, 1},
+		"an unknown zone still replaces":        {"S S Ao", []int{0, 1, 3}, 3, 1},
 		"fewer voters":                          {"PS SP S", []int{0, 3, 4}, 3, 0},
 		"more voters":                           {"Sss Ss S", []int{0, 1, 3, 4, 5}, 5, 2},
 	} {

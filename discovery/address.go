@@ -98,7 +98,7 @@ type Choice struct {
 type Loss struct {
 	Address netip.Addr `json:"address"`
 	Link    string     `json:"link,omitempty"`
-	// Instead is the Choice.Address that this refers to. Older versions keep the Loss while they change that address.
+	// Instead is the Choice.Address that this refers to. A stored board.json may have the Loss of another address.
 	Instead netip.Addr `json:"instead"`
 	// Alone is set until another board has answered since the loss.
 	Alone bool `json:"alone,omitempty"`

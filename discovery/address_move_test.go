@@ -207,7 +207,7 @@ func TestWatchSearchesOnlyWithoutASelector(t *testing.T) {
 	}
 }
 
-// An older version keeps the record of a loss while it changes the address.
+// A stored board.json may have the record of a loss that refers to another address.
 func TestWatchIgnoresAStaleLoss(t *testing.T) {
 	v := board(t, "eth0 10.0.0.5/24", "default eth0 o", "wlan0 10.1.0.5/24", "default wlan0 oo")
 	held := Choice{Address: netip.MustParseAddr("10.0.0.5"), Lost: Loss{Address: netip.MustParseAddr("10.1.0.5"),

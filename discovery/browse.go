@@ -49,7 +49,7 @@ func Lookup(ctx context.Context, host string) (found []netip.Addr, err error) {
 // that do not work are passed over: a laptop has many.
 //
 // It asks twice. The replies to a random port come by unicast, which ufw drops by default. A query from port 5353
-// requests replies by multicast (RFC 6762, section 6), but boards up to 0.4.0 do not send those.
+// requests replies by multicast (RFC 6762, section 6).
 func askAllLinks(ctx context.Context, name string, types []uint16, take func(*dns.Msg)) {
 	var mu sync.Mutex
 	more := func(m *dns.Msg, _ netip.Addr) bool {

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// knownVersion stays 1, because releases without the key "format" ignore a file with another number.
+	// knownVersion is the key "version" of peers.json. It stays 1, because 0.5.0 ignores a file with another number.
 	knownVersion = 1
 	maxKnown     = 64
 	maxKnownFile = 64 << 10

@@ -147,7 +147,7 @@ func addressRecord(name string, a netip.Addr) dns.RR {
 		Txt: []string{a.Unmap().WithZone("").String()}}
 }
 
-// addressIn reads an addressRecord. Older versions send none.
+// addressIn reads an addressRecord.
 func addressIn(m *dns.Msg, name string) netip.Addr {
 	for _, rr := range m.Extra {
 		if text, ok := rr.(*dns.TXT); ok && text.Hdr.Name == name && len(text.Txt) == 1 {

@@ -12,7 +12,7 @@ import (
 )
 
 // A probe tests the path to another board's gossip port now. Datagrams are echoed without the agent's loop, so a busy
-// agent does not look like a firewall. Older versions drop the frame, and so show only that their TCP port is open.
+// agent does not look like a firewall.
 
 const (
 	// probeRepeat is the pause between the datagrams of one probe: one lost packet is no fault.

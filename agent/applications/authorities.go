@@ -28,8 +28,8 @@ func trusted(authorities ...*profiles.Authority) (names []string) {
 	return names
 }
 
-// attribute fills in the authority of entries that older versions made, when the secret begins to change: until then
-// only one authority can have issued them.
+// attribute fills in the authority of stored entries of certs.json that lack it, when the secret begins to change:
+// until then only one authority can have issued them.
 func (i *Issuer) attribute(next *profiles.Authority) error {
 	if next == i.ground.Authority {
 		return nil

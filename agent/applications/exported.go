@@ -26,7 +26,7 @@ type Exported struct {
 	CA, Cert, Key  File
 	Endpoints      []string // the members' URLs at the time of issue
 	User, Password string   // only with --gateway
-	Fleet          Fleet    // zero if 0.1.0 or an earlier release wrote the directory
+	Fleet          Fleet    // zero if the directory has no fleet.json
 }
 
 // File is a file with its content.

@@ -228,7 +228,7 @@ func TestCertificateForElsewhere(t *testing.T) {
 func testStart(b *board) (at time.Time) { return b.List()[0].Issued }
 
 // TestCertificatesEndWithTheirAuthority changes the secret. A certificate ends only once its authority is given up,
-// also if an older version has put it on the register.
+// also if its entry in certs.json names no authority.
 func TestCertificatesEndWithTheirAuthority(t *testing.T) {
 	b := newBoard(t, "lab")
 	issue := func(name string) {

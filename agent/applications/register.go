@@ -29,7 +29,7 @@ type Entry struct {
 	Until   int64  `json:"u,omitempty"` // Unix time; 0: no end
 	Kept    bool   `json:"k,omitempty"` // that board keeps and renews it
 	Revoked bool   `json:"r,omitempty"`
-	// Authority names the one that issued it, and so the fleet's secret of that time; "" in entries of older versions.
+	// Authority names the one that issued it, and so the fleet's secret of that time; certs.json may lack it.
 	Authority string `json:"a,omitempty"`
 	// Password is for the JSON gateway; "" none. Every board gives the application the same: etcd knows one for each
 	// user.

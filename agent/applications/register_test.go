@@ -129,7 +129,7 @@ func TestRevocationAlwaysEndsThePassword(t *testing.T) {
 	}
 }
 
-// Boards of 0.1.0 forget expired entries, and confirm a revocation by this count.
+// Boards confirm a revocation by this count, and may have forgotten expired entries.
 func TestExpiredRevocationsAreNotCounted(t *testing.T) {
 	r := Register{{Serial: serial(1), Password: "A", Revoked: true, Until: 1}, {Serial: serial(2), Revoked: true}}
 	if got := r.Refused(); got != 1 {

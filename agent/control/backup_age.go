@@ -16,7 +16,7 @@ type BackupAge struct {
 	// OneCard is true if the fleet has a single board and no external copy, so that everything is on one disk.
 	OneCard bool `json:"one_card"`
 	// Export describes the newest export, even if a copy in backup.to is newer. Its Limit is the deadline for the next
-	// export, or 0 if the operator has turned the deadline off. Versions up to 0.4.0 leave it out.
+	// export, or 0 if the operator has turned the deadline off.
 	Export *Freshness `json:"export,omitempty"`
 	// OutOfReach is the name of the offline board that has the newest verified snapshot. It is set only if no online
 	// board has a verified snapshot.
@@ -27,7 +27,7 @@ type BackupAge struct {
 type Freshness struct {
 	Revision *int64  `json:"revision"`    // nil if there is no backup
 	Board    *string `json:"board"`       // the board that made the backup
-	Age      *int64  `json:"age_seconds"` // nil if there is no backup, or if an older version made it
+	Age      *int64  `json:"age_seconds"` // nil if there is no backup, or if its time is unknown
 	// Lag is how long the cluster has had changes that are not in the backup. It is 0 if the backup has all changes,
 	// however old it is.
 	Lag *int64 `json:"lag_seconds"`

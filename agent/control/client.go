@@ -236,7 +236,7 @@ func failure(resp *http.Response) error {
 	text := strings.TrimSpace(string(why))
 	if resp.StatusCode == http.StatusConflict {
 		var fields *problem.Fields
-		_ = json.Unmarshal([]byte(resp.Header.Get(refusalHeader)), &fields) // an older agent does not send this header
+		_ = json.Unmarshal([]byte(resp.Header.Get(refusalHeader)), &fields) // without it, the text is the whole refusal
 		return fromBoard(resp, cmp.Or(fields.Refusal(text).Err(), ErrRefused))
 	}
 	var steps problem.Steps

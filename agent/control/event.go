@@ -29,23 +29,21 @@ type Event struct {
 	Name string `json:"name"`
 	Text string `json:"text"`
 	Hint string `json:"hint,omitempty"`
-	// Role is the board's role at the time of a state event. Older versions leave it out.
+	// Role is the board's role at the time of a state event.
 	Role string `json:"role,omitempty"`
-	// BoardID identifies the board in an event of the kind gone (offline), wrong (unhealthy) or well (healthy). Older
-	// versions leave it out.
+	// BoardID identifies the board in an event of the kind gone (offline), wrong (unhealthy) or well (healthy).
 	BoardID string `json:"board_id,omitempty"`
 	// Grade and Cause are copied from the [Warning] in a warning event. In a state event, Cause is the cause of the
-	// hint. In an event of the kind well, Cause is "left" if the board has left the fleet instead of recovering. Older
-	// versions leave both out. In the event "started", Cause says how the previous run ended: clean, power, panic,
-	// signal or memory.
+	// hint. In an event of the kind well, Cause is "left" if the board has left the fleet instead of recovering. In the
+	// event "started", Cause says how the previous run ended: clean, power, panic, signal or memory.
 	Grade problem.Grade `json:"grade,omitempty"`
 	Cause string        `json:"cause,omitempty"`
-	// LeaderID is the ID of the leader's board in an event of the kind leader. Older versions leave it out.
+	// LeaderID is the ID of the leader's board in an event of the kind leader.
 	LeaderID string `json:"leader_id,omitempty"`
 	// Stack is set in a failure event with the name panic. It has one line for each stack frame of the etcd goroutine
 	// that panicked. In the event "started", it is the stack of the agent's own panic, unless an earlier event has it.
 	Stack string `json:"stack,omitempty"`
-	// Steps are the steps of Hint, or of the remedy at the end of a warning's Text. Older versions leave them out.
+	// Steps are the steps of Hint, or of the remedy at the end of a warning's Text.
 	Steps problem.Steps `json:"steps,omitzero"`
 }
 

@@ -139,7 +139,7 @@ func handleReports(mux *http.ServeMux, a Agent) {
 }
 
 // Survey is like [Client.Reports], but also makes every board probe its connections to other boards. It takes up to
-// seven seconds. An older agent responds without the surveys.
+// seven seconds.
 func (c *Client) Survey(ctx context.Context) (r Reports, err error) {
 	return r, c.get(context.WithValue(ctx, mayRead{}, true), reportsPath+"?probe", &r)
 }

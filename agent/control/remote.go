@@ -17,17 +17,16 @@ type Directory struct {
 	Boards    []Whereabouts `json:"boards"`    // the responding board comes first
 	Endpoints []string      `json:"endpoints"` // the members' client URLs
 	Manifest  []byte        `json:"manifest"`  // see [Access.Manifest]
-	// Orders is true if the board accepts commands from other machines. Versions up to 0.2.0 do not.
+	// Orders is always true, because a laptop with 0.5.0 sends no changes to a board without it.
 	Orders bool `json:"orders,omitempty"`
 	// Early is true if the caller has authenticated with the new secret of a rotation, which the members are not using
 	// yet.
 	Early bool `json:"early,omitempty"`
 	// Cluster is the ID of the board's cluster, and Quorum is true if a quorum has recently responded to the board.
-	// Versions up to 0.2.0 send neither.
 	Cluster string `json:"cluster,omitempty"`
 	Quorum  bool   `json:"quorum,omitempty"`
 	// BadDisk is true if the board's disk is full, read-only or failing, and Left is true if the board has left the
-	// fleet. Versions up to 0.3.0 send neither.
+	// fleet.
 	BadDisk bool `json:"bad_disk,omitempty"`
 	Left    bool `json:"left,omitempty"`
 	// Keys are the Ed25519 public keys that the boards have presented, by board ID. A board proves in every handshake

@@ -40,7 +40,7 @@ type Reports struct {
 	Distress []Distress `json:"distress,omitempty"`
 	// Outage is the same as in [Status].
 	Outage *Outage `json:"outage,omitempty"`
-	// Status is the status of the board that collected the reports. Agents up to 0.3.0 leave it nil.
+	// Status is the status of the board that collected the reports. Only [Client.Survey] sets it.
 	Status *Status `json:"status,omitempty"`
 }
 
@@ -78,26 +78,23 @@ type Report struct {
 	// NoMemoryCgroup and ClockUnset are true only if the board has confirmed the condition, and false if it is unknown.
 	NoMemoryCgroup bool `json:"no_memory_cgroup,omitempty"`
 	ClockUnset     bool `json:"clock_unset,omitempty"`
-	// StrangersAt has the addresses of Strangers in the same order. It is nil if the board's version does not report
-	// them.
+	// StrangersAt has the addresses of Strangers in the same order. It is nil if they are unknown.
 	StrangersAt []string `json:"strangers_at,omitempty"`
-	// Probes is true if the board's version can also send a [Survey] on request.
+	// Probes is always true, because 0.5.0 does not wait for the [Survey] of a board without it.
 	Probes bool `json:"probes,omitempty"`
 	// Settings has the values that the board is using, by keys such as "etcd.quota". It is nil if the board's version
 	// does not report them.
 	Settings map[string]string `json:"settings"`
-	// HasDossier is true if the board's version can contribute to a bug report.
+	// HasDossier is always true, because 0.5.0 leaves a board without it out of a bug report.
 	HasDossier bool `json:"has_dossier"`
 	// JustCrashed is true for some seconds after a crash of the agent. Probes may then have found its ports closed.
 	JustCrashed bool `json:"just_crashed,omitempty"`
-	// Following is the board's progress with signed upgrades and reboots. It is nil if its version does not support
-	// them.
+	// Following is the board's progress with signed upgrades and reboots. It is nil if that is unknown.
 	Following *Following `json:"following,omitempty"`
-	// Refused is the number of revoked application certificates that the board has on record. It is nil if its version
-	// does not support revocation.
+	// Refused is the number of revoked application certificates that the board has on record. It is nil if that is
+	// unknown.
 	Refused *int `json:"refused"`
-	// Certificate is the validity period of the board's own certificates. It is nil if the board has none, or if its
-	// version does not report it.
+	// Certificate is the validity period of the board's own certificates. It is nil if the board has none.
 	Certificate *Validity `json:"certificate"`
 	// LastEntry is the last entry in the raft log of the board's member. It is set only while the cluster has no
 	// quorum, and is nil if there is no entry or it is unknown.

@@ -16,7 +16,7 @@ type Restarter interface {
 }
 
 // RestartAwaited is like Restart, for a caller that waits until the restart is over. A leader then waits only briefly
-// to see whether other boards want to restart first. Older agents treat it as Restart.
+// to see whether other boards want to restart first.
 func (c *Client) RestartAwaited(ctx context.Context) error {
 	return c.post(ctx, bootstrap.OrderRestart, strings.NewReader(`{"awaited":true}`), nil)
 }

@@ -34,11 +34,10 @@ type Restoring struct {
 	// Difference.Left set.
 	TellLeft bool `json:"tell_left,omitempty"`
 	// KeysOnly asks for differences without their values. A value is then empty if the key exists, and null as usual if
-	// it does not. An older agent sends the values anyway.
+	// it does not.
 	KeysOnly bool `json:"keys_only,omitempty"`
 	// Reuse lets the agent keep the comparison that it makes for a check, and use it for the same request with Since
-	// set to the check's Revision. That second request may then report only the keys that have Difference.Left set. An
-	// older agent compares the data again.
+	// set to the check's Revision. That second request may then report only the keys that have Difference.Left set.
 	Reuse bool `json:"reuse,omitempty"`
 	// OtherFleet says that the source is a snapshot of another fleet, which the operator has accepted. The agent only
 	// records it with an unfinished restore, and reports it in [Restored].
@@ -67,7 +66,7 @@ type Outside struct {
 	Path   string `json:"path"`   // the location of the data, for use in messages
 	Size   int64  `json:"size"`   // the size of its database in bytes
 	Prefix string `json:"prefix"` // compare only keys with this prefix, or all keys if it is ""
-	// After is the same as in [Restoring]. An older agent ignores it, and reports all keys.
+	// After is the same as in [Restoring].
 	After int64 `json:"after,omitempty"`
 }
 
@@ -112,12 +111,12 @@ type Restored struct {
 	Held int `json:"held,omitempty"`
 	// NoLog is true if the source's raft log is missing or damaged, so that its last writes may be missing.
 	NoLog bool `json:"no_log,omitempty"`
-	// Undo is the source to restore from in order to undo only the writes of this restore. An older agent does not send
-	// it.
+	// Undo is the source to restore from in order to undo only the writes of this restore. It is "" if the snapshot has
+	// no .written file.
 	Undo string `json:"undo,omitempty"`
 	// Refusal says why the keys cannot be restored, and what to do about it. It is "" if they can be restored.
 	Refusal string `json:"refusal,omitempty"`
-	// Refused has the structured form of Refusal. An older agent does not send it.
+	// Refused has the structured form of Refusal.
 	Refused *problem.Fields `json:"refused,omitempty"`
 	// Unfinished is the ID with which a failed restore can be resumed. It is "" if the restore cannot be resumed.
 	Unfinished string `json:"unfinished,omitempty"`
@@ -142,8 +141,7 @@ type Aside struct {
 const (
 	restorePath = "/v1/restore"
 	archivePath = "/v1/archive"
-	// restoreRestPath is used instead of restorePath to resume a restore, because an older agent would ignore
-	// Restoring.Resume.
+	// restoreRestPath is used instead of restorePath to resume a restore.
 	restoreRestPath = "/v1/restore/resume"
 	salvagePath     = "/v1/salvage"
 )
@@ -151,8 +149,7 @@ const (
 // restoreRequest is the body of a restore request.
 type restoreRequest struct {
 	Restoring
-	// TellWaits asks for lines with Waiting set. They are sent only on request, because an older command cannot read
-	// them.
+	// TellWaits asks for lines with Waiting set. 0.5.0 sends them only on request.
 	TellWaits bool `json:"tell_waits,omitempty"`
 }
 

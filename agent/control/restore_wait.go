@@ -7,7 +7,7 @@ type waitKey struct{}
 type waitListener struct{ say func(why string) }
 
 // OnWait returns a context that makes a restore call say whenever it begins to wait for something. It works both in the
-// client and in the agent. An older agent does not report its waits.
+// client and in the agent.
 func OnWait(ctx context.Context, say func(why string)) context.Context {
 	return context.WithValue(ctx, waitKey{}, &waitListener{say})
 }

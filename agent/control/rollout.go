@@ -34,8 +34,7 @@ type Editions struct {
 type EditionOrder struct {
 	Values map[string]string `json:"values"` // if empty, only the profile files apply again
 	After  string            `json:"after"`  // the Editions.Newest on which the request is based
-	// Back rolls each board back to the settings that it used under Editions.Previous. Older agents ignore it, and
-	// apply Values instead.
+	// Back rolls each board back to the settings that it used under Editions.Previous.
 	Back bool `json:"back,omitempty"`
 }
 

@@ -20,8 +20,7 @@ type Rekeyer interface {
 	NextSecret(context.Context) (profiles.Secret, error)
 }
 
-// These requests have their own routes. On the routes of Rotate and Expel, an older agent would ignore the caller's
-// secret and generate a different one.
+// Unlike Rotate and Expel, these requests carry the caller's secret.
 const (
 	secretPath   = "/v1/secret"
 	rotateToPath = secretPath + "/rotate"

@@ -143,7 +143,7 @@ func Handler(a Agent) *http.ServeMux {
 const maxOrder, maxRollout = 16 << 10, 128 << 10
 
 // refusalHeader carries the structured fields of a refusal as JSON. The character DEL is escaped, because headers must
-// not contain it. The response's body has the complete message, which older commands print.
+// not contain it. The response's body has the complete message.
 const refusalHeader = "Muster-Refusal"
 
 // stepsHeader carries the steps of the remedy for any other error, in the same encoding.

@@ -21,8 +21,7 @@ type Export struct {
 }
 
 // NoMoreExports is a value of WarnAfter. It means that the operator has turned the deadline off, so that the next
-// export counts as a first one. Versions up to 0.4.0 treat it like 0, and pass it on unchanged when they receive it
-// from another board.
+// export counts as a first one.
 const NoMoreExports time.Duration = -1
 
 // Exporter is an Agent that can export snapshots.

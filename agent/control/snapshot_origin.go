@@ -3,7 +3,7 @@ package control
 import "slices"
 
 // Origin is the record in a snapshot file that identifies the fleet in which it was taken. Files that were written by
-// stock etcd, or by an agent that predates this record, do not have one.
+// stock etcd, or that Muster stored without a manifest, do not have one.
 type Origin struct {
 	Format int    `json:"format"` // the format version of this record
 	Fleet  string `json:"fleet"`  // the cluster name in the profile

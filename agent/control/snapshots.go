@@ -47,19 +47,18 @@ type Snapshot struct {
 	// Lent is true if a command has uploaded the file for a single use. The agent removes it after that command, or
 	// when the agent next starts.
 	Lent bool `json:"lent,omitempty"`
-	// InUse is Size without the free pages. It is 0 if the file was read by an older agent.
+	// InUse is Size without the free pages. It is 0 if the snapshot's stored .json record lacks it.
 	InUse int64 `json:"in_use,omitempty"`
-	// AccessOff is true if access control was off in the snapshot. It is always false if the file was read by an older
-	// agent.
+	// AccessOff is true if access control was off in the snapshot. A stored .json record may lack it.
 	AccessOff bool `json:"access_off,omitempty"`
 	// Damaged is true if the file no longer matched the original snapshot when it was last read in full.
 	Damaged bool `json:"damaged,omitempty"`
-	// Term and Index identify the last raft log entry that the snapshot includes. They are 0 if the file was read by an
-	// older agent.
+	// Term and Index identify the last raft log entry that the snapshot includes. They are 0 if the snapshot's stored
+	// .json record lacks them.
 	Term  uint64 `json:"term,omitempty"`
 	Index uint64 `json:"index,omitempty"`
 	// ManifestDigest identifies the fleet's access and settings at the time of the snapshot. It is "" if the snapshot was
-	// imported, or taken by an older agent.
+	// imported, or taken by 0.5.0 or earlier.
 	ManifestDigest string `json:"manifest_digest,omitempty"`
 	// Extra is true if the snapshot was taken only because the fleet's access or settings had changed. The next snapshot
 	// replaces it.

@@ -232,7 +232,7 @@ type BoardSeen struct {
 	// unknown.
 	Zone *string `json:"zone"`
 	// Warning is the most severe warning that the board shares through gossip. It is nil if that is unknown, for
-	// example because the board is offline or runs 0.4.0.
+	// example because the board is offline.
 	Warning *SharedWarning `json:"warning"`
 }
 
@@ -266,7 +266,7 @@ func (s Status) WithoutHardwareIDs() Status {
 // Explanation is the data that `agent explain` prints as sentences.
 type Explanation struct {
 	Board    string        `json:"board"`
-	Role     string        `json:"role,omitempty"` // older versions leave it out
+	Role     string        `json:"role,omitempty"`
 	State    string        `json:"state"`
 	Why      string        `json:"why"`
 	Hint     string        `json:"hint,omitempty"`

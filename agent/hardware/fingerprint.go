@@ -17,7 +17,7 @@ const (
 	KindMachineID = "machine-id" // /etc/machine-id; weak, because images get cloned
 )
 
-// Weight says how much a fingerprint proves. Files that older agents wrote have none.
+// Weight says how much a fingerprint proves. A stored board.json may have none.
 type Weight string
 
 // A strong fingerprint belongs to one machine for ever. A weak one may be another

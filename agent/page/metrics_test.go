@@ -16,7 +16,8 @@ import (
 )
 
 // TestMetricsAreDocumented holds the table in docs/operate/monitoring.md to the metrics and their labels. It reads the
-// source, because a scrape omits every metric whose value is unknown.
+// source, because a scrape omits every metric whose value is unknown. The only untyped metric is deprecated, and is
+// left out of the manual.
 func TestMetricsAreDocumented(t *testing.T) {
 	source, err := os.ReadFile("metrics.go")
 	if err != nil {
@@ -27,12 +28,12 @@ func TestMetricsAreDocumented(t *testing.T) {
 		t.Fatal(err)
 	}
 	var exported, documented []string
-	call := regexp.MustCompile(`\b(?:gauge|untyped|known)\("(\w+)"`)
+	call := regexp.MustCompile(`\b(?:gauge|known)\("(\w+)"`)
 	for _, m := range call.FindAllStringSubmatch(string(source), -1) {
 		exported = append(exported, "muster_"+m[1])
 	}
 	labels := map[string]string{}
-	row := regexp.MustCompile("(?m)^\\| `(muster_\\w+)` \\| (?:gauge|untyped) \\|([^|]*)\\|")
+	row := regexp.MustCompile("(?m)^\\| `(muster_\\w+)` \\| gauge \\|([^|]*)\\|")
 	for _, m := range row.FindAllStringSubmatch(string(manual), -1) {
 		documented, labels[m[1]] = append(documented, m[1]), m[2]
 	}

@@ -48,8 +48,8 @@ func TestPageShowsTheRollout(t *testing.T) {
 		status      control.Status
 		once, never []string
 	}{
-		"an older agent": {four(), nil, []string{"ollout"}},
-		"idle":           {idle, nil, []string{"ollout"}},
+		"it is unknown": {four(), nil, []string{"ollout"}},
+		"idle":          {idle, nil, []string{"ollout"}},
 		"running": {rolling(), []string{"Rollout in progress", "2 more to go", `"busy"><b>pi-2</b> <span>checking`,
 			`"later"><b>pi-3</b> <span>waiting`, `"well"><b>pi-4</b> <span>done`}, []string{"Problems"}},
 		"the holder restarts": {away, []string{`"busy"><b>pi-2</b> <span>offline, holds`}, []string{"Problems", "is offline"}},

@@ -215,7 +215,7 @@ func TestTheTimelineScales(t *testing.T) {
 }
 
 func TestARenameIsNoChangeOfLeader(t *testing.T) {
-	// Each event is NAME/ID; those of an older version have no ID.
+	// Each event is NAME/ID; events.jsonl can have some without an ID.
 	for told, want := range map[string]int{"pi/a attic/a": 0, "pi/ pi/a attic/a": 0, "pi/a pi/b": 1, "pi/ attic/": 1,
 		"pi/a shed/b attic/b": 1} {
 		var r run

@@ -6,7 +6,7 @@ import (
 	"muster/profiles"
 )
 
-// laterDefaults drops the keys that 0.1.0 lacks while they have their defaults, so that an upgrade changes no ID.
+// laterDefaults drops some keys while they have their defaults, as 0.5.0 does, so that an upgrade changes no ID.
 var laterDefaults = strings.NewReplacer("\nzones: {}", "", "\nhostname: \"\"", "", "  probation: 24h\n", "",
 	"  checks: []\n", "", "alert:\n  ping: \"\"\n", "")
 

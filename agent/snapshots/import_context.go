@@ -21,7 +21,7 @@ type ImportContext struct {
 	Laptop   History  `json:"laptop,omitzero"` // of the fleet, as the laptop that sent the snapshot has seen it
 }
 
-// ImportContext returns the zero value for a snapshot that was taken on this board, or imported by an older version.
+// ImportContext returns the zero value for a snapshot that was taken on this board, or has no .context file.
 func (s *Store) ImportContext(name string) (c ImportContext, err error) {
 	// A version that does not remove these files may have given the name to a snapshot of its own.
 	if known, err := s.find(name); err != nil || known.Cluster != "" {

@@ -70,7 +70,7 @@ func (s *Store) listWrites(snapshot string, p *plan) error {
 	return wholefile.WriteSealed(wholefile.Private(), filepath.Join(s.dir, snapshot+written), list)
 }
 
-// undoSource returns the source that undoes the restore after a snapshot, or "" if an older agent began that restore.
+// undoSource returns the source that undoes the restore after a snapshot, or "" if the snapshot has no .written file.
 func (s *Store) undoSource(snapshot string) string {
 	if !wholefile.Exists(filepath.Join(s.dir, snapshot+written)) {
 		return ""

@@ -137,7 +137,7 @@ func TestStore(t *testing.T) {
 	if s, err := store.Verify(t.Context(), second.Name, from.Reader); err != nil || s.Revision != 11 {
 		t.Errorf("verify: %+v, %v", s, err)
 	}
-	// Up to 0.4.0, the record did not name the last entry of the log.
+	// A stored .json record may not name the last entry of the log.
 	older := second
 	older.Term, older.Index = 0, 0
 	if err := wholefile.WriteSealed(wholefile.Private(), filepath.Join(store.dir, second.Name+fact), older); err != nil {

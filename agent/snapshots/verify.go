@@ -40,7 +40,7 @@ func (s *Store) Verify(ctx context.Context, name string, reader etcd.Apart) (con
 	if known.SHA256 == "" || err != nil && !damaged {
 		return known, err // such an error says nothing about the file
 	}
-	// Up to 0.4.0, the record did not name the last entry of the log.
+	// A stored .json record may not name the last entry of the log.
 	incomplete := !damaged && known.Index != read.Index
 	if incomplete {
 		known.Term, known.Index = read.Term, read.Index

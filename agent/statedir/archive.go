@@ -22,7 +22,7 @@ import (
 // the design's table, what an owner reads, when by the board's own clock, and
 // whose data it is. Cluster and Log are only ever what the data itself says, "" and
 // zero if that cannot be read: a guess would let the last copy of something be removed.
-// What an older version did not write is not known.
+// What a stored reason.json lacks is not known.
 type Reason struct {
 	Row    string    `json:"why"`
 	Why    string    `json:"say"`

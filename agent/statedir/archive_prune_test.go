@@ -147,7 +147,7 @@ func TestClearArchiveCutOff(t *testing.T) {
 }
 
 // What stands alone stays, however large: it may be what is right. An entry of an
-// older version does not say how far its log was.
+// old reason.json does not say how far its log was.
 func TestClearArchiveKeepsWhatIsNotProven(t *testing.T) {
 	s := newDir(t)
 	order, doubted, damaged, ahead, older := removed("c1"), removed("c1"), removed("c1"), removed("c1"), removed("c1")

@@ -72,8 +72,8 @@ func SecretsOf(path string, p *profiles.Profile) (Secrets, error) {
 		return begin, nil
 	}
 	if !s.Epoch.Open() {
-		// Versions up to 0.3.0 could store a cancellation in a later phase. If other boards have gone on, this one
-		// fetches the next secret from them again.
+		// An epoch.json that 0.3.0 or earlier stored can have a cancellation in a later phase. If other boards have
+		// gone on, this one fetches the next secret from them again.
 		s.Epoch.Phase = bootstrap.PhaseAlone
 	}
 	return s, err

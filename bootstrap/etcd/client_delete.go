@@ -22,7 +22,7 @@ const (
 	// A span ends at spanKeys keys, which every member accepts in one deletion, or at spanBytes of their names.
 	spanKeys  = 128
 	spanBytes = 64 << 10
-	// pieceSpans is the most that one request deletes. Members of older releases refuse nothing, so it is small.
+	// pieceSpans is the most that one request deletes. A member with plain etcd refuses nothing, so it is small.
 	pieceSpans = 8
 	// listBytes bounds the names that one listing keeps.
 	listBytes = 4 << 20

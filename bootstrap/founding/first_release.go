@@ -1,9 +1,8 @@
 package founding
 
-// The first release does not know Plan.Ballot. It drops the field from a plan that it hears, and then stores and
-// spreads the plan without it.
+// A founding.json that 0.0.1 stored has the plan without Plan.Ballot, and its board still spreads the plan that way.
 
-// WithoutBallot is the plan as the first release has it.
+// WithoutBallot is the plan as such a file has it.
 func (p Plan) WithoutBallot() Plan {
 	p.Ballot = Ballot{}
 	return p

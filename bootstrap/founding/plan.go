@@ -47,7 +47,7 @@ type Plan struct {
 	// nobody votes on it: every board that has data of the cluster makes the same one.
 	Adopted string `json:"adopted,omitempty"`
 
-	// The following are no part of Digest and Equal: versions that do not know them drop them, and must still
+	// The following are no part of Digest and Equal: a stored founding.json may lack them, and its board must still
 	// recognise the plan. The token tells plans apart.
 
 	// Restorer is the life of a board that has a snapshot to start the fleet from. Nobody starts etcd from such a plan:
@@ -56,19 +56,18 @@ type Plan struct {
 	// Displaces says that the last of Former gives way to this cluster even if it works.
 	Displaces bool `json:"displaces,omitempty"`
 	// WrittenOff is whom the recoveries behind this plan knew to be lost or superseded: members by ID, and boards as the
-	// owner named them. It is empty only if an older version made the plan, or passed it on: see
-	// [Plan.Abridged].
+	// owner named them. It is empty only if a stored founding.json lacks it: see [Plan.Abridged].
 	WrittenOff []string `json:"written_off,omitempty"`
 }
 
-// recoveryMark begins the token of a plan that was made with WrittenOff. Older versions keep the token when they pass
-// a plan on, and their own tokens are hex.
+// recoveryMark begins the token of a plan that was made with WrittenOff. The tokens of stored plans that were made
+// without it are hex.
 const recoveryMark = "r"
 
 // RecoveryToken returns the token for a plan with WrittenOff.
 func RecoveryToken(random string) string { return recoveryMark + random }
 
-// Abridged reports whether an older version has dropped WrittenOff from this copy of the plan.
+// Abridged reports whether this copy of the plan comes from a founding.json that was stored without its WrittenOff.
 func (p Plan) Abridged() bool {
 	return len(p.WrittenOff) == 0 && strings.HasPrefix(p.Token, recoveryMark)
 }

@@ -26,7 +26,7 @@ import (
 const (
 	// bugReportTimeout covers a status without a quorum, and a send in each direction.
 	bugReportTimeout = 10 * time.Second
-	// A bug report grows with the fleet. Beyond maxPlain it is compressed, which 0.1.0 cannot read.
+	// A bug report grows with the fleet. Beyond maxPlain it is compressed.
 	maxPlain, maxBugReport = discovery.MaxMessage - 1<<10, 16 << 20
 )
 

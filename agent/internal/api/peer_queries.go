@@ -26,7 +26,7 @@ type PeerQuery struct {
 	Recover *ForwardedRecovery  `json:"recover,omitempty"` // queryAsk: an order instead of a question
 	Expel   *ForwardedExpulsion `json:"expel,omitempty"`   // likewise
 	Refusal *string             `json:"refusal,omitempty"` // queryAnswer: why the order was refused, or ""
-	Refused *problem.Fields     `json:"refused,omitempty"` // the fields of Refusal; older versions send none
+	Refused *problem.Fields     `json:"refused,omitempty"` // the fields of Refusal
 	Heir    *control.Heir       `json:"heir,omitempty"`    // queryAnswer: describes the snapshot of a forwarded recovery
 	Probe   bool                `json:"probe,omitempty"`   // queryAsk: send a survey after the report
 	Survey  *control.Survey     `json:"survey,omitempty"`

@@ -82,7 +82,7 @@ func (s *Service) follow(ctx context.Context) {
 // kept returns the revision of the fleet's newest verified snapshot.
 func (s *Service) kept(cfg Config) int64 { return max(cfg.Fleet.Kept, s.Newest(cfg.Target.Cluster)) }
 
-// markKept gives the fleet's newest snapshot a mark if it has none, as when an older version took it.
+// markKept gives the fleet's newest snapshot a mark if it has none, because the stored marks may lack it.
 func (s *Service) markKept(m *Marks, cfg Config, now instant) {
 	kept := s.kept(cfg)
 	k := m.snapshot(kept)

@@ -93,7 +93,7 @@ func (r *RestoreFile) mayApply(s bootstrap.State, cluster string, restoring bool
 		// Only a command replaces a cluster that was restored, recovered or adopted.
 		return false
 	}
-	// An earlier version of the agent may already have loaded the file's keys into this cluster.
+	// A stored loaded.json may say that the file's keys are already in this cluster.
 	return !r.loadedBefore(cluster)
 }
 

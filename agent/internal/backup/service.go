@@ -134,7 +134,7 @@ func (s *Service) Inventory() []bootstrap.KeptSnapshot {
 	return all
 }
 
-// completeRescues reads the rescued databases whose records, from an older version, do not say how much of the log
+// completeRescues reads the rescued databases whose stored .json records do not say how much of the log
 // they hold. Otherwise each would count as possibly newer than any log, and stand in the way of a later recovery.
 func (s *Service) completeRescues(ctx context.Context) {
 	for _, kept := range s.Inventory() {

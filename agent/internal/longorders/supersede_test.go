@@ -15,18 +15,18 @@ func TestRestoreSupersedesAnEarlierOrder(t *testing.T) {
 		overwrites, present, older bool
 		want                       bootstrap.OrderStage
 	}{
-		"the same prefix":        {earlier: "delete", prefix: "app/", key: "app/a", want: over},
-		"a shorter prefix":       {earlier: "delete", prefix: "a", key: "app/a", want: over},
-		"all keys":               {earlier: "delete", key: "app/a", want: over},
-		"a part of the keys":     {earlier: "delete", prefix: "app/a", key: "app/a", want: stopped},
-		"other keys":             {earlier: "delete", key: "apple", want: resumable},
-		"a short key":            {earlier: "delete", key: "a", want: resumable},
-		"no deleted key":         {earlier: "delete", key: "app/a", overwrites: true, present: true, want: resumable},
-		"an older agent's order": {earlier: "delete", key: "b", older: true, want: stopped},
-		"a restore is replaced":  {earlier: "restore", key: "app/a", overwrites: true, present: true, want: over},
-		"only its missing keys":  {earlier: "restore", key: "app/a", want: resumable},
-		"only a part of it":      {earlier: "restore", prefix: "app/a", key: "app/a", overwrites: true, want: resumable},
-		"an order without a key": {earlier: "access on", key: "app/a", overwrites: true, want: resumable},
+		"the same prefix":         {earlier: "delete", prefix: "app/", key: "app/a", want: over},
+		"a shorter prefix":        {earlier: "delete", prefix: "a", key: "app/a", want: over},
+		"all keys":                {earlier: "delete", key: "app/a", want: over},
+		"a part of the keys":      {earlier: "delete", prefix: "app/a", key: "app/a", want: stopped},
+		"other keys":              {earlier: "delete", key: "apple", want: resumable},
+		"a short key":             {earlier: "delete", key: "a", want: resumable},
+		"no deleted key":          {earlier: "delete", key: "app/a", overwrites: true, present: true, want: resumable},
+		"stored without a prefix": {earlier: "delete", key: "b", older: true, want: stopped},
+		"a restore is replaced":   {earlier: "restore", key: "app/a", overwrites: true, present: true, want: over},
+		"only its missing keys":   {earlier: "restore", key: "app/a", want: resumable},
+		"only a part of it":       {earlier: "restore", prefix: "app/a", key: "app/a", overwrites: true, want: resumable},
+		"an order without a key":  {earlier: "access on", key: "app/a", overwrites: true, want: resumable},
 	} {
 		b := &board{dir: t.TempDir()}
 		first := b.start("c").BeginAs("", c.earlier, "first", "app/")
@@ -53,13 +53,13 @@ func TestDeletionSupersedesARestore(t *testing.T) {
 		resumed, alive, older bool
 		want                  bootstrap.OrderStage
 	}{
-		"the same prefix":        {prefix: "app/", key: "app/a", want: over},
-		"all keys":               {key: "app/a", want: over},
-		"a part of the keys":     {prefix: "app/a", key: "app/a", want: stopped},
-		"some keys are spared":   {prefix: "app/", key: "app/a", resumed: true, want: stopped},
-		"other keys":             {prefix: "a", key: "apple", want: runs},
-		"the restore still runs": {prefix: "app/a", key: "app/a", alive: true, want: runs},
-		"an older agent's order": {key: "b", older: true, want: stopped},
+		"the same prefix":         {prefix: "app/", key: "app/a", want: over},
+		"all keys":                {key: "app/a", want: over},
+		"a part of the keys":      {prefix: "app/a", key: "app/a", want: stopped},
+		"some keys are spared":    {prefix: "app/", key: "app/a", resumed: true, want: stopped},
+		"other keys":              {prefix: "a", key: "apple", want: runs},
+		"the restore still runs":  {prefix: "app/a", key: "app/a", alive: true, want: runs},
+		"stored without a prefix": {key: "b", older: true, want: stopped},
 	} {
 		b := &board{dir: t.TempDir()}
 		b.start("c").BeginAs("", bootstrap.CommandRestore, "first", "app/")

@@ -14,8 +14,8 @@ import (
 const quota = 64 << 20
 
 // store is how much room the cluster's data takes, from the first fault that writes to it on. The sizes lie beside the fake's log:
-// a compaction and an alarm reach all members at once. Its members have no headroom and hold no writer back, like those
-// of 0.2.0, so that bursts reach the repair of NOSPACE.
+// a compaction and an alarm reach all members at once. Its members have no headroom and hold no writer back, so that
+// bursts reach the repair of NOSPACE.
 type store struct {
 	live     int64
 	history  []int64 // the bytes of each revision since the last compaction

@@ -34,7 +34,8 @@ type remembered struct {
 	Left   []string `json:"left,omitempty"` // pin.left
 }
 
-// served describes a cluster as the proxy served it. It names the cluster, because an older version may move the pin.
+// served describes a cluster as the proxy served it. It names the cluster, because a stored proxy-*.json may be pinned
+// to another one.
 type served struct {
 	Cluster  string   `json:"cluster"`
 	Revision int64    `json:"revision"`

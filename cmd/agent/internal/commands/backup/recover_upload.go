@@ -24,7 +24,7 @@ func (g *Group) prepareUpload(ctx context.Context, snapshot string) (string, err
 		return "", err
 	}
 	if effects == nil {
-		return "Warning: the board runs an older version of Muster, which restores neither the fleet's settings nor " +
+		return "Warning: the board runs Muster 0.5.0, which restores neither the fleet's settings nor " +
 			"revocations from after the snapshot.\n", nil
 	}
 	if len(effects.Settings) > 0 {

@@ -317,8 +317,8 @@ func (g *Group) sayHeld(first [][]byte, all int) {
 	}
 }
 
-// sayUndo names the command that undoes a restore. An older agent can only restore the whole snapshot from before, and
-// clientsDo says which writes of clients that would revert too.
+// sayUndo names the command that undoes a restore. A snapshot that was stored without a .written file can only be
+// restored as a whole, and clientsDo says which writes of clients that would revert too.
 func (g *Group) sayUndo(how control.Restoring, done control.Restored, clientsDo string) {
 	if done.Saved == "" {
 		return
@@ -361,8 +361,7 @@ func notRestoredText(shown string, w wording.Reader) string {
 		w.Remote("agent recover --from "+quote.Text(quote.Shell(shown)), ""))
 }
 
-// undoCommand keeps the prefix: without it, the undo would compare all other keys, and an older agent would revert
-// them.
+// undoCommand keeps the prefix: without it, the undo would compare all other keys.
 func undoCommand(how control.Restoring, saved string) string {
 	if how.Prefix == "" {
 		return "agent restore " + saved

@@ -226,7 +226,7 @@ func (g *Group) profileBack(ctx context.Context, o applyOptions) error {
 	}
 	restored := settings.Values(fleet.Editions.Restored)
 	if restored == nil {
-		restored = values // an older agent
+		restored = values // the agent could not work them out
 	}
 	p, err := file.Overlaid(file.Ruling(restored, nil))
 	if err != nil {

@@ -170,7 +170,7 @@ func (g *Group) printEventOf(r wording.Reader, label string, e control.Event) er
 		sign, paint = "!", p.Warn
 	}
 	if e.Kind == "failure" {
-		fact = plain.Error(fact) // an older version stored it unchanged
+		fact = plain.Error(fact) // events.jsonl may have it unchanged
 	}
 	text := fmt.Sprintf("%s %s %-*s %s", e.At.In(g.Now().Location()).Format(time.DateTime), sign, TitleWidth,
 		output.Escaped(e).Title(), output.Escaped(label)+output.ForReader(r, fact))

@@ -94,7 +94,7 @@ func (g *Group) eject(ctx context.Context, dir string, yes bool) error {
 		"until you start plain etcd with the data and configuration in "+dir+"."); err != nil {
 		return err
 	}
-	// Without an agent, or with an older one, nobody hears of it: the other boards then list this one as gone.
+	// Without an agent, nobody hears of it: the other boards then list this one as gone.
 	_ = g.Client().AnnounceEject(ctx)
 	reader, err := host.DatabaseReader(g.App)
 	if err != nil {

@@ -311,7 +311,7 @@ func formerCertificates(s control.Secret, issued []control.Certificate, now time
 		renewed = "\nThe boards also renew the certificates of these applications. Those that read their certificates " +
 			"only at startup need a restart once all boards use the new secret:" + renewed
 	}
-	if len(lines) == 0 { // an older agent marks none
+	if len(lines) == 0 {
 		return "\n" + copies + renewed
 	}
 	return "\nThese certificates will stop working:\n" + strings.Join(lines, "") + copies + renewed

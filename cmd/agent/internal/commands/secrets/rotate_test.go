@@ -14,7 +14,7 @@ import (
 	"muster/profiles"
 )
 
-// An older agent marks no certificate as made with the former secret, so no mark does not mean that none ends.
+// An entry of certs.json that names no authority is not marked, so a certificate can end without a mark.
 func TestRotateFinish_PromisesNothingWithoutMarks(t *testing.T) {
 	got := formerCertificates(control.Secret{Phase: control.SecretNext}, []control.Certificate{{Name: "web"}},
 		agenttest.Now)
