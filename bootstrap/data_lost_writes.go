@@ -25,7 +25,8 @@ type LostWrites struct {
 	Settled bool `json:"settled,omitempty"`
 	// Seq rises with each comparison.
 	Seq int `json:"seq"`
-	// Sound is the Seq of the last comparison by a version after 0.2.0; see [LostWrites.Doubtful].
+	// Sound is the Seq of the last comparison whose count can be trusted. The stored ledger may lack it; see
+	// [LostWrites.Doubtful].
 	Sound int `json:"sound,omitempty"`
 }
 

@@ -27,7 +27,7 @@ func TestSuspect(t *testing.T) {
 			Suspicion{Forked: true}},
 		{"no quorum answers", own(Forked, in(0, 300)), func(s *State) { s.Cluster = Cluster{} }, false, Suspicion{}},
 		{"it missed a recovery", former(StaleData), recorded, true, Suspicion{Since: 42}},
-		{"it missed a recovery by an older version", former(StaleData), nil, true, Suspicion{}},
+		{"it missed a recovery that was stored without a revision", former(StaleData), nil, true, Suspicion{}},
 		{"it was removed before that one", former(Removed), nil, false, Suspicion{}},
 		{"an unrelated cluster", Copy{Cause: StaleData, Cluster: "88", Log: in(0, 9)}, recorded, false, Suspicion{}},
 	} {

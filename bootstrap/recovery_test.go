@@ -81,7 +81,7 @@ func TestRecoverRefusal(t *testing.T) {
 		"a board has rescued newer data": {[]edit{replaced("b"), replaced("c"), rescued(Mark{3, 71})},
 			"(revision 41) is newer than the data on a"},
 		"it has rescued no more than is here": {[]edit{replaced("b"), replaced("c"), rescued(Mark{3, 70})}, ""},
-		"an older version has rescued it": {[]edit{replaced("b"), replaced("c"), rescued(Mark{})},
+		"its rescue has no log position": {[]edit{replaced("b"), replaced("c"), rescued(Mark{})},
 			"may be newer than the data on a"},
 		"it has rescued newer data, and is gone": {[]edit{off("b"), gone("b"), replaced("c"), rescued(Mark{3, 71})},
 			"power on b if it still works"},

@@ -12,7 +12,7 @@ import (
 // null, and never an invented zero. Users' programs rely on the JSON keys, so you may add keys, but must not rename or
 // remove any.
 type Status struct {
-	Health  Health      `json:"health"` // agents up to 0.3.0 leave it zero
+	Health  Health      `json:"health"`
 	Board   Board       `json:"board"`
 	Fleet   *Fleet      `json:"fleet"` // nil if the board has no profile
 	Cluster Cluster     `json:"cluster"`

@@ -146,7 +146,7 @@ func TestEventsThatMentionACommandGiveNoAdvice(t *testing.T) {
 	for text, want := range map[string]string{
 		"as a result of `agent join`, this board changed": "as a result of `agent join`, pi-1 changed\n",
 		"pi-2 was removed with `agent forget`":            "pi-2 was removed with `agent forget`\n",
-		// An older version stored a warning with its remedy, and without steps.
+		// events.jsonl may have a warning with its remedy, and without steps.
 		"`agent adopt` failed; run `agent doctor`": "`agent adopt` failed; run `agent doctor --profile lab.yaml`\n",
 	} {
 		var out strings.Builder
