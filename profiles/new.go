@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+	"strings"
 )
 
 // NewOptions is what the owner says about a new fleet. Zero values are defaults.
@@ -28,8 +29,9 @@ func New(opts NewOptions) ([]byte, error) {
 	}
 	cluster := cmp.Or(opts.Cluster, "muster")
 	boards, voters := fleetSize(opts.Boards, opts.Voters)
+	seeds := items(strings.Join(opts.Seeds, ",")) // one flag may name several
 	text := fmt.Appendf(nil, newText, strconv.Quote(cluster), secret.Reveal(), boards, voters,
-		yamlList(opts.OwnerKeys), opts.Hostname, yamlList(opts.Seeds), cmp.Or(opts.GossipPort, gossipPort),
+		yamlList(opts.OwnerKeys), opts.Hostname, yamlList(seeds), cmp.Or(opts.GossipPort, gossipPort),
 		yamlList(opts.Checks))
 	p, err := Parse("new profile", text)
 	if err != nil {
