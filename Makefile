@@ -93,7 +93,7 @@ test: $(if $(filter test-all,$(MAKECMDGOALS)),,unit) ## the unit tests: needs on
 test-all: ## checks a commit; a second run repeats only what has changed or failed (root)
 	@MUSTER_REQUIRE_BOARDS=1 $(REPORT) stages $(COMMIT_CHECK)
 
-release-check: ## test-all with all scenarios, upgrades from every release, and the limits on speed (root)
+release-check: ## test-all with all scenarios, upgrades from the last release, and the limits on speed (root)
 	@MUSTER_REQUIRE_BOARDS=1 MUSTER_LONG=1 $(REPORT) stages $(RELEASE_CHECK)
 
 FOR ?= 6h
@@ -151,12 +151,8 @@ scenarios: ## the scenarios on boards and the package's tests; RUN=SeatReplace f
 
 # The further stages of a release's check
 
-BEFORE ?= $(patsubst releases/%/,%,$(wildcard releases/*/))
-upgrade: ## fleets of each release, upgraded while a client writes, rolled back, and mixed with today's; BEFORE=COMMIT for one (root)
-	@failed=; for commit in $(BEFORE); do echo "from $$commit"; \
-		MUSTER_LONG=1 MUSTER_BEFORE=$$commit $(QUEUE) 'FromTheVersionBefore|OlderReleaseIsFound|MixedVersions|Proxy_OlderBoard' \
-			$(SCENARIOS) || failed="$$failed $$commit"; \
-	done; test -z "$$failed" || { echo "failed from:$$failed"; exit 1; }
+upgrade: ## fleets of the last release, upgraded while a client writes, rolled back, and mixed with today's; the refusal of older ones (root)
+	@MUSTER_LONG=1 $(QUEUE) 'FromTheVersionBefore|OlderReleaseIsFound|MixedVersions|Proxy_OlderBoard|TooOld_' $(SCENARIOS)
 
 speed: ## the limits on gaps and speed, one scenario at a time; needs an idle machine (root)
 	@MUSTER_LONG=1 MUSTER_SPEED=1 $(QUEUE) '$(RUN)' $(SCENARIOS) discovery

@@ -56,7 +56,7 @@ func (r tree) version(args ...string) string {
 func TestVersionsSort(t *testing.T) {
 	need(t, "dpkg")
 	r := newGitTree(t)
-	before := "0~dev.9999+gfa232c7fffff" // the form of the packages before 0.1.0
+	before := "0~dev.9999+gfa232c7fffff" // the form of the first packages, which dpkg may still have installed
 	for _, step := range []struct{ release, tag, want string }{
 		{"0.1.0-rc.1", "", "0.1.0~rc.1"}, {"", "", "0.1.0~rc.1+1.gSHA"}, {"0.1.0-rc.2", "v0.1.0-rc.2", "0.1.0~rc.2"},
 		{"0.1.0", "", "0.1.0"}, {"", "", "0.1.0+1.gSHA"}, {"", "v0.1.0", "0.1.0+2.gSHA"}, {"", "", "0.1.0+3.gSHA"},

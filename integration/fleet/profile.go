@@ -114,7 +114,7 @@ func (p Profile) YAML() []byte {
 func (f *Fleet) NewProfile(args ...string) []byte {
 	f.T.Helper()
 	text := f.Must(f.Board(1), "agent", append([]string{"profile", "new"}, args...)...)
-	// See Profile.NoDataLoss. The first release does not have the key, and the second writes no comment sign.
+	// See Profile.NoDataLoss.
 	return regexp.MustCompile(`#?accept_data_loss: false`).ReplaceAll([]byte(text), []byte("accept_data_loss: true"))
 }
 

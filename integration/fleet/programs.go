@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"testing"
 
 	"muster/integration/boards"
@@ -77,18 +76,4 @@ func NewBetween(t testing.TB, agent string, n int) (f *Fleet, upgrade, rollBack 
 	install(filepath.Join(current, "etcdctl"), "etcdctl")
 	return newFleet(t, lab), func() { install(filepath.Join(current, "agent"), "agent") },
 		func() { install(agent, "agent") }
-}
-
-// BeforeWith returns the agent of the earlier release. It skips the test if that agent lacks the command.
-func BeforeWith(t testing.TB, command string) string {
-	t.Helper()
-	before := testbuild.Before(t)
-	help, err := exec.CommandContext(t.Context(), before, "--help").Output()
-	if err != nil {
-		t.Fatalf("%s --help: %v", before, err)
-	}
-	if !regexp.MustCompile(`(?m)^\s+` + command + `\s`).Match(help) {
-		t.Skipf("the earlier agent has no command %q", command)
-	}
-	return before
 }

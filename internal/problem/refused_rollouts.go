@@ -49,9 +49,6 @@ var (
 		"board should be in a fleet, run \"agent status\" to see what is wrong\n[if] to reboot without checking the "+
 		"cluster's quorum, use "+
 		`"systemctl reboot"`)
-	RebootOldAgent = cause("reboot/older-agent",
-		"run \"agent status\" to see why\n[if] if you have just upgraded Muster, start the new version with \"agent "+
-			`service restart"`)
 	RebootNotTaken = cause("reboot/not-taken",
 		"run \"agent rollout\" to see the rollout status\n[if] if reboots were cancelled, allow them again with "+
 			"\"agent rollout resume\"\n[if] if an automatic reboot is pending, stop it with \"systemctl stop "+
@@ -64,10 +61,6 @@ var (
 		"wait for that rollout to finish with `agent rollout --watch`\n[or] or stop it with `agent rollout cancel`")
 	AddAfterRollout = cause("rollout/add-after", `add the board when "agent rollout" shows that the change has finished `+
 		"or was rolled back")
-	RolloutUnsupported = cause("rollout/unsupported", "first upgrade Muster on those boards with apt, one board at a "+
-		"time, then run the command again")
-	JoinEachBoard = cause("settings/by-hand", `[chosen] run "agent join --profile FILE" on each board of the `+
-		"fleet, which changes the settings without a rollout")
 	ResumeRepeated = cause("resume/repeated", "nothing was changed. To skip that board too, run the command again")
 	HolderGoesBack = cause("resume/going-back",
 		"[if] to keep version {VERSION} on the boards that have not started to roll back, run `agent rollout cancel`")

@@ -21,8 +21,6 @@ var (
 
 // Why a board cannot follow a signed order.
 var (
-	TakesNoOrders = cause("signed/older-version", "[if there] first upgrade that board with apt, or run `agent "+
-		"status` there to check for another cause")
 	OrderLacksNew = cause("signed/no-package", "start the upgrade again, and include the new package for that "+
 		"architecture (with --new, if you sign a rollout file)")
 	OrderLacksOld = cause("signed/no-way-back", "repeat the command that signed the upgrade (upgrade --all or "+

@@ -51,8 +51,8 @@ func ReasonOf(c Cause, why string) Reason {
 	return Reason{Cause: c, Why: why}
 }
 
-// Finding is a Cause as it is stored next to the text of a failure. An older agent may change that text and keep the
-// Finding, so the Finding has a digest of the text that it belongs to.
+// Finding is a Cause as it is stored next to the text of a failure. A stored rollout.json may have a Finding beside a
+// text that has since been changed, so the Finding has a digest of the text that it belongs to.
 type Finding struct {
 	Cause Cause  `json:"cause"`
 	Of    string `json:"of"` // the Tag of the failure's text

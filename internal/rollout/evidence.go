@@ -81,21 +81,6 @@ func (j Journal) WithBadPackage(c Change, board, attempt string, r Reason) Journ
 	return j.WithFailure(f)
 }
 
-// displacedByRecalls returns copies, with new IDs, of the failures that a merge would drop in favour of a recall. A
-// recall is a rollback that a board makes because the version has failed elsewhere. An agent of version 0.1.0 reports
-// it under the ID of the original failure, and without that failure the remaining boards would not roll back.
-func displacedByRecalls(all []Failure) (copies []Failure) {
-	for _, f := range all {
-		if f.Against(f.To) != NoEvidence && slices.ContainsFunc(all, func(o Failure) bool {
-			return o.ID == f.ID && o.Board > f.Board && o.Reason().Cause == CauseRecalled
-		}) {
-			f.ID += "+cause"
-			copies = append(copies, f)
-		}
-	}
-	return copies
-}
-
 // Outweighed reports whether the board on which f happened has also reported stronger evidence against the same
 // package.
 func (j Journal) Outweighed(f Failure) bool {
@@ -110,7 +95,7 @@ func (j Journal) Outweighed(f Failure) bool {
 const wayBackPrefix = "back-from-"
 
 // WayBack returns the change that stands for the rollback from a version. Cancelling it lets boards keep that version
-// although it has failed. Its To is empty, so that older boards pass it on without acting on it.
+// although it has failed. Its To is empty, so that it does not count as a failure of any version.
 func WayBack(version string) Change {
 	return Change{ID: wayBackPrefix + Tag(version), Kind: Package, From: version}
 }

@@ -9,7 +9,7 @@ type Gate struct {
 	// Timeout is how long the board may take to become healthy, counted from the start of the agent.
 	Timeout time.Duration `json:"timeout"`
 	// Probation is the length of the rollback window that follows the health check of a package. It is negative if
-	// there is no such window, and 0 if it comes from a version that does not support one.
+	// there is no such window, and 0 in a note.json that was stored without one.
 	Probation time.Duration `json:"probation,omitempty"`
 }
 

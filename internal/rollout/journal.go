@@ -84,8 +84,8 @@ type Failure struct {
 	// Board is the name of the board on which the change failed. It is "" if the operator cancelled the change.
 	Board string `json:"board"`
 	Why   string `json:"why"`
-	// Finding is the cause, and should be read with [Failure.Reason]. [Journal.Tag] leaves it out, because older boards
-	// drop it.
+	// Finding is the cause, and should be read with [Failure.Reason]. [Journal.Tag] leaves it out, because a stored
+	// rollout.json may lack it.
 	Finding Finding `json:"finding,omitzero"`
 }
 
@@ -98,8 +98,7 @@ func (f Failure) String() string {
 }
 
 // NamedWhy returns Why with the failed board's name in place of "this board", which a reader would otherwise take for
-// the board that displays the text. The stored text is left as it is, because Finding has a digest of it, and because
-// older boards send it that way.
+// the board that displays the text. The stored text is left as it is, because Finding has a digest of it.
 func (f Failure) NamedWhy() string { return wording.NameBoard(f.Why, f.Board) }
 
 // Confirmation is the operator's permission for the last member to upgrade to a new minor version of etcd. After that
@@ -202,7 +201,6 @@ func mergeFailures(all []Failure) []Failure {
 			all[i].Finding = Reason{CauseUnknown, f.Why}.Finding()
 		}
 	}
-	all = append(all, displacedByRecalls(all)...)
 	all = slices.DeleteFunc(all, func(f Failure) bool { return max(len(f.ID), len(f.From), len(f.To)) > maxName })
 	slices.SortFunc(all, func(a, b Failure) int {
 		return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(b.Board, a.Board), cmp.Compare(a.Why, b.Why),

@@ -214,19 +214,3 @@ func TestResumeEndsAConfirmation(t *testing.T) {
 		t.Errorf("still confirmed: %v", got)
 	}
 }
-
-// The agent of 0.1.0 reports its own recall under the ID of the failure that caused it.
-func TestARecallDoesNotDisplaceItsCause(t *testing.T) {
-	c := Change{ID: OrderPrefix + "1", Kind: Package, From: "0.1.0", To: "2"}
-	cause := Journal{}.WithBadPackage(c, "board1", "attempt", Reason{CauseChange, "it crashed"})
-	recall := Journal{Failures: []Failure{{Change: c, Board: "board2", Why: "it had failed on board1: it crashed"}}}
-	merged := cause.Merge(recall)
-	if got := merged.Against(c.To); got != Conclusive {
-		t.Errorf("the evidence is %v in %+v", got, merged.Failures)
-	}
-	for _, again := range []Journal{recall.Merge(cause), merged.Merge(cause), merged.Merge(recall)} {
-		if !again.Equal(merged) {
-			t.Errorf("%+v differs from %+v", again.Failures, merged.Failures)
-		}
-	}
-}

@@ -19,14 +19,11 @@ type Probation struct {
 	Left    time.Duration `json:"left"`
 	Crashes int           `json:"crashes"` // how often the agent and etcd have crashed in total
 	Board   string        `json:"board"`   // the board's name, as the agent last reported it
-	// Unprovable is true if the old version's agent is too old to accept a report of the failure. A [Proof] is then
-	// impossible, so a suspect failure counts against the new version without one.
-	Unprovable bool `json:"unprovable,omitempty"`
 }
 
 const (
-	// unsetProbation is the length of the rollback window if the health check's settings come from a version that does
-	// not support one. The default for all other cases is defined by the profile.
+	// unsetProbation is the length of the rollback window if root's note.json has none, as in those that 0.1.0 stored.
+	// The default for all other cases is defined by the profile.
 	unsetProbation = 24 * time.Hour
 	// maxProbation is the longest rollback window that root allows, whatever the agent asks for.
 	maxProbation = 7 * 24 * time.Hour
@@ -55,7 +52,7 @@ func (g Gate) ProbationLength() time.Duration {
 }
 
 // Request returns the request that root keeps sending to the agent during the rollback window. Its Attempt differs from
-// that of the upgrade, so that an older agent ignores it.
+// that of the upgrade, so that the agent tells the two apart.
 func (p Probation) Request() Request {
 	return Request{Change: p.Change, Attempt: p.Attempt + probationSuffix, Stage: StageWatch, Left: p.Left,
 		OldEtcd: p.OldEtcd}
@@ -108,14 +105,6 @@ func (w Watch) Knows(r Reply) bool { return r.Run != "" && r.Run == w.last.Reply
 
 // See updates the watch with one observation. The reason is zero unless root must roll back now.
 func (w Watch) See(now time.Time, s Sight) (Watch, Reason) {
-	w, reason := w.see(now, s)
-	if w.Unprovable && reason.Cause.Evidence() == Suspect {
-		reason.Cause = CauseChange
-	}
-	return w, reason
-}
-
-func (w Watch) see(now time.Time, s Sight) (Watch, Reason) {
 	var passed time.Duration
 	if !w.at.IsZero() {
 		passed = now.Sub(w.at)

@@ -71,7 +71,7 @@ type BoardProgress struct {
 	Name string `json:"name"`
 	// Step is a [Step] or one of four other values. "done" means that the board has nothing to do, and "off" that it is
 	// offline. "uninformed" means that its journal differs from the reporting board's, so it may have missed a request.
-	// "unsupported" means that its version does not support rollouts.
+	// "unsupported" means that its gossip metadata says nothing about rollouts.
 	Step string `json:"step"`
 }
 

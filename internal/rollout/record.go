@@ -159,8 +159,8 @@ func (r Record) Equal(o Record) bool {
 
 // Checks lists the URLs of rollout.checks that passed before a change.
 type Checks struct {
-	// Of identifies the trial that the URLs belong to. It is needed because an older agent keeps these JSON keys when
-	// it moves on to other trials.
+	// Of identifies the trial that the URLs belong to. It is needed because a stored rollout.json may still have
+	// the URLs of an earlier trial.
 	Of   string `json:"of"`
 	URLs string `json:"urls"` // separated by spaces
 }

@@ -81,12 +81,3 @@ func TestEvidenceOfSeveralReports(t *testing.T) {
 		}
 	}
 }
-
-func TestAFailureCountsAtOnceIfTheOldAgentTakesNoReport(t *testing.T) {
-	for unprovable, want := range map[bool]Cause{false: CauseCrash, true: CauseChange} {
-		w := Watch{Probation: Probation{Change: upgrade, Left: time.Hour, Crashes: maxCrashes, Unprovable: unprovable}}
-		if _, got := w.See(t0, answer("a", 0, Vitals{})); got.Cause != want {
-			t.Errorf("unprovable %v: %+v", unprovable, got)
-		}
-	}
-}

@@ -24,8 +24,7 @@ type Layer struct {
 func (o Overlay) layer() Layer { return Layer{o.Edition, o.Base} }
 
 // BackKey is a key in the text of a settings revision that `agent profile back` has created. Its value is the Change.ID
-// of the earlier revision that it repeats. It is in the text because older versions pass that on and ignore the extra
-// line, whereas they would drop a new field of Edition.
+// of the earlier revision that it repeats. The revisions in rollout.json have it there, and not in a field of Edition.
 const BackKey = "back_to"
 
 // repeats returns the value of BackKey, or "" if the revision does not have that key.

@@ -9,6 +9,7 @@ import (
 
 	"muster/internal/debfile"
 	"muster/internal/problem"
+	"muster/internal/release"
 	"muster/internal/rollout"
 )
 
@@ -125,6 +126,8 @@ func (o Order) objection(key string, c Candidate) string {
 	d := o.DutyOf(c.Board)
 	_, named := o.Find(c.Version, c.Arch)
 	switch need := o.room(c, d); {
+	case release.TooOld(c.Version):
+		return problem.UpgradeStopped.Text("its version of Muster is older than " + release.Oldest)
 	case !strings.Contains(c.Keys, key):
 		return problem.OwnerKeyMissing.Text("the key that signed this rollout is not in `owner_keys`")
 	case o.Serial <= c.Followed:

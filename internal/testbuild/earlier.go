@@ -44,9 +44,6 @@ git -C "$1" archive "$2" | tar -x -C "$work"
 ` + UseGoOfRelease + `go -C "$work" build -ldflags "-X main.version=$4" -o "$3" ./cmd/agent
 `
 
-// BeforeIsNamed reports whether the caller has chosen the earlier release.
-func BeforeIsNamed() bool { return os.Getenv(BeforeEnv) != "" }
-
 // Before returns the path of the agent of an earlier release, which it builds from git's history.
 func Before(t testing.TB) string {
 	t.Helper()

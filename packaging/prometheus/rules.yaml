@@ -43,9 +43,8 @@ groups:
           summary: "{{ $labels.cluster }} has {{ $value }} voters, fewer than its profile asks for"
           description: "No standby is available to become the missing voter. Add a board."
       - alert: MusterWarning
-        # Boards that run 0.2.0 or older give no grade.
         expr: >
-          (muster_warning_grade or ignoring (grade) muster_warning) == 1
+          muster_warning_grade == 1
           unless ignoring (grade) muster_warning{warning=~"flapping|power|application/down|application/failing|memory/.+|backup/snapshot|backup/copy|rollout/halted|rollout/confirm|rollout/failed"}
         for: 15m
         labels: {severity: warning}

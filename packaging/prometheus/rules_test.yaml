@@ -44,7 +44,9 @@ tests:
     interval: 1m
     input_series:
       - {series: 'muster_warning{cluster="lab", board="a", warning="memory/keys"}', values: "1x60"}
+      - {series: 'muster_warning_grade{cluster="lab", board="a", warning="memory/keys", grade="weak"}', values: "1x60"}
       - {series: 'muster_warning{cluster="lab", board="b", warning="memory/keys"}', values: "1x60"}
+      - {series: 'muster_warning_grade{cluster="lab", board="b", warning="memory/keys", grade="weak"}', values: "1x60"}
     alert_rule_test:
       - {eval_time: 30m, alertname: MusterWarning, exp_alerts: []}
       - eval_time: 6m
@@ -84,7 +86,9 @@ tests:
       - {series: 'muster_copy_lag_seconds{cluster="lab", board="a"}', values: "172800+60x60"}
       - {series: 'muster_copy_lag_limit_seconds{cluster="lab", board="a"}', values: "172800x60"}
       - {series: 'muster_warning{cluster="lab", board="a", warning="backup/snapshot"}', values: "1x60"}
+      - {series: 'muster_warning_grade{cluster="lab", board="a", warning="backup/snapshot", grade="weak"}', values: "1x60"}
       - {series: 'muster_warning{cluster="lab", board="a", warning="backup/copy"}', values: "1x60"}
+      - {series: 'muster_warning_grade{cluster="lab", board="a", warning="backup/copy", grade="weak"}', values: "1x60"}
     alert_rule_test:
       - {eval_time: 14m, alertname: MusterSnapshotOverdue, exp_alerts: []}
       - {eval_time: 30m, alertname: MusterWarning, exp_alerts: []}
@@ -118,11 +122,13 @@ tests:
       - {series: 'muster_rollout_state{cluster="halt", board="b", state="halted"}', values: "1x40"}
       - {series: 'muster_rollout_lock_held_seconds{cluster="halt", board="a"}', values: "300+60x40"}
       - {series: 'muster_warning{cluster="halt", board="a", warning="rollout/halted"}', values: "1x40"}
+      - {series: 'muster_warning_grade{cluster="halt", board="a", warning="rollout/halted", grade="weak"}', values: "1x40"}
       - {series: 'muster_rollout_state{cluster="slow", board="a", state="halted"}', values: "0x40"}
       - {series: 'muster_rollout_lock_held_seconds{cluster="slow", board="a"}', values: "0+60x40"}
       - {series: 'muster_rollout_failures{cluster="bad", board="a"}', values: "1x30 0x10"}
       - {series: 'muster_rollout_failures{cluster="bad", board="b"}', values: "1x30 0x10"}
       - {series: 'muster_warning{cluster="bad", board="a", warning="rollout/failed"}', values: "1x30"}
+      - {series: 'muster_warning_grade{cluster="bad", board="a", warning="rollout/failed", grade="weak"}', values: "1x30"}
     alert_rule_test:
       - {eval_time: 1m, alertname: MusterRolloutHalted, exp_alerts: []}
       - {eval_time: 30m, alertname: MusterWarning, exp_alerts: []}
@@ -195,12 +201,11 @@ tests:
       - expr: count by (alertname) (ALERTS)
         eval_time: 20m
         exp_samples: [{labels: '{alertname="MusterBoardFlaps"}', value: 1}]
-  - name: a warning raises one alert with its grade, and that of an older board one without
+  - name: a warning raises one alert with its grade
     interval: 1m
     input_series:
       - {series: 'muster_warning{cluster="lab", board="a", warning="later"}', values: "1x30"}
       - {series: 'muster_warning_grade{cluster="lab", board="a", warning="later", grade="weak"}', values: "1x30"}
-      - {series: 'muster_warning{cluster="lab", board="old", warning="access"}', values: "1x30"}
       - {series: 'muster_warning{cluster="lab", board="a", warning="power"}', values: "1x30"}
       - {series: 'muster_warning_grade{cluster="lab", board="a", warning="power", grade="weak"}', values: "1x30"}
     promql_expr_test:
@@ -208,7 +213,6 @@ tests:
         eval_time: 20m
         exp_samples:
           - {labels: '{alertname="MusterWarning", board="a", grade="weak"}', value: 1}
-          - {labels: '{alertname="MusterWarning", board="old"}', value: 1}
           - {labels: '{alertname="MusterUnderVoltage", board="a", grade="weak"}', value: 1}
   - name: a dead application raises one alert for the fleet, and a short failure none
     interval: 1m

@@ -53,8 +53,11 @@ func TestProbationChecksCanFail(t *testing.T) {
 		}), "a harmless package fails its probation"},
 		"root needs no proof": {generateFaultyBoard, plant{
 			see: func(w rollout.Watch, now time.Time, s rollout.Sight) (rollout.Watch, rollout.Reason) {
-				w.Unprovable = true
-				return w.See(now, s)
+				w, reason := w.See(now, s)
+				if reason.Cause.Evidence() == rollout.Suspect {
+					reason.Cause = rollout.CauseChange
+				}
+				return w, reason
 			}}, "the fault of one board takes"},
 		"the first voter does not lead": {dies(0, asLeader, 0),
 			deciding(func(f *decision.Facts) { f.State.SteppedDown = f.State.Now }), "stops the cluster for over 10s"},

@@ -14,7 +14,6 @@ import (
 	"muster/integration/outside"
 	"muster/integration/scenarios/internal/diagnosis"
 	"muster/integration/scenarios/internal/fill"
-	"muster/internal/testbuild"
 	"muster/internal/testtier"
 )
 
@@ -79,23 +78,14 @@ func TestMemory_WarnsFirst(t *testing.T) {
 	f.MustNotRunOutOfMemory("at the end")
 }
 
-// TestMemory_DeleteInPieces deletes three times the documented keys, and loses the leader meanwhile. With MUSTER_BEFORE
-// the members are of that release.
+// TestMemory_DeleteInPieces deletes three times the documented keys, and loses the leader meanwhile.
 func TestMemory_DeleteInPieces(t *testing.T) {
 	testtier.Long(t)
-	var f *fleet.Fleet
-	keys, installVerb := 600_000, func() {}
-	if testbuild.BeforeIsNamed() {
-		keys = 700_000
-		f, installVerb = fleet.NewFrom(t, testbuild.Before(t), 4)
-	} else {
-		f = fleet.New(t, 4)
-	}
-	f = f.Within(5 * time.Minute)
+	const keys = 600_000
+	f := fleet.New(t, 4).Within(5 * time.Minute)
 	_, c := foundLimited(f, fleet.SmallBoard)
 	f.Etcdctl(c.Leader, "put", "pile0", "stays")
 	fill.PileUp(f, f.ClientOf(c.Leader), "pile/", keys)
-	installVerb()
 	c = f.AwaitRoles("all are at rest", f.Boards(), outside.Settled(3, 1))
 	client, begun := f.ClientOf(c.Followers...), time.Now()
 	deletion := c.Standbys[0].Start("delete", "--yes", "--compact", "pile/")

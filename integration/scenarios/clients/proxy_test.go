@@ -9,6 +9,7 @@ import (
 	"muster/integration/outside"
 	"muster/integration/scenarios/internal/proxy"
 	"muster/integration/scenarios/internal/terminal"
+	"muster/internal/testbuild"
 	"muster/internal/testtier"
 )
 
@@ -173,7 +174,7 @@ func TestProxy_Rotation(t *testing.T) {
 // The board keeps running an earlier release, which also wrote the directory.
 func TestProxy_OlderBoard(t *testing.T) {
 	testtier.Long(t)
-	before := fleet.BeforeWith(t, "cert")
+	before := testbuild.Before(t)
 	f, upgrade := fleet.NewFrom(t, before, 2)
 	b, h := f.Board(1), &proxy.Host{Board: f.Board(2), Fleet: f}
 	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1}, b)

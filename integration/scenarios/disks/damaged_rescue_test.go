@@ -150,11 +150,13 @@ func TestDamaged_AnOldRescueByTheVersionBefore(t *testing.T) {
 	f.Return(third)
 	f.Within(3*fleet.Patience).Await("the cluster has healed", f.Boards(), outside.Settled(3, 0))
 	upgrade()
-	for _, b := range []*boards.Board{survivor, third, rescuer} {
+	for _, b := range f.Boards() {
 		f.StopAgent(b)
-		f.Start(b)
-		f.Await("it runs the new version", f.Boards(), outside.Settled(3, 0))
 	}
+	for _, b := range f.Boards() {
+		f.Start(b)
+	}
+	f.Await("they run the new version", f.Boards(), outside.Settled(3, 0))
 	f.AwaitAnswer(rescuer, "snapshot list -o json", 0, `"index"`)
 	f.AwaitAnswer(survivor, "snapshot list", 0, rescuer.Hostname+" saved its database")
 	f.Eventually("a key is written", f.Accepts(survivor, "late", "yes"))

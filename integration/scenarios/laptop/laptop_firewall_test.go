@@ -18,7 +18,7 @@ func TestLaptop_BehindUfw(t *testing.T) {
 	f.Must(l.Board, "sh", "-ec", boards.UfwDefaults)
 	l.Says(answered("--profile lab.yaml"), 0, b.Hostname)
 
-	// A board up to 0.4.0 replies only by unicast. The laptop then needs its address, but only once.
+	// If multicast replies are lost, the board replies only by unicast. The laptop then needs its address, but only once.
 	f.Must(b, "iptables", "-A", "OUTPUT", "-d", "224.0.0.251", "-j", "DROP")
 	f.Must(b, "ip6tables", "-A", "OUTPUT", "-d", "ff02::fb", "-j", "DROP")
 	l.Says("rm -r /tmp/cache; agent status --profile lab.yaml", 3, "--board ADDRESS")

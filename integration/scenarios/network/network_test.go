@@ -49,7 +49,7 @@ func TestFirewall_BoardsMeetWithoutSeeds(t *testing.T) {
 	f.Eventually("a write", f.Accepts(f.Board(3), "greeting", "hello"))
 }
 
-// TestFirewall_OlderReleaseIsFound leaves the finding to the new board: the older one hears no answer to its queries.
+// TestFirewall_OlderReleaseIsFound lets a board of the last release and a new one meet behind stateless firewalls.
 func TestFirewall_OlderReleaseIsFound(t *testing.T) {
 	testtier.Long(t)
 	before := testbuild.Before(t)

@@ -3,8 +3,6 @@ package recovery
 import (
 	"context"
 	"errors"
-	"os/exec"
-	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -16,7 +14,6 @@ import (
 	"muster/integration/outside"
 	"muster/integration/scenarios/internal/orders"
 	"muster/integration/scenarios/internal/rollout"
-	"muster/internal/testbuild"
 	"muster/internal/testtier"
 )
 
@@ -172,26 +169,4 @@ func TestOrders_GoOnWithoutTheirCaller(t *testing.T) {
 	r.Await("the others go on", r.Pick(on.Index, r.Leader.Index), outside.SecretIs("settled"), outside.HasQuorum)
 	abandon("will not rejoin automatically", "leave")
 	r.Await("left", r.Pick(on.Index), outside.InState("leave"), outside.WaitsFor("agent join"))
-}
-
-// TestDelete_FromTheVersionBefore runs the new command while the older agent still runs.
-func TestDelete_FromTheVersionBefore(t *testing.T) {
-	testtier.Long(t)
-	before := testbuild.Before(t)
-	f, install := fleet.NewFrom(t, before, 1)
-	f.Join(f.NewProfile("--cluster", "lab", "--boards", "1"), f.Boards()...) // with the keys that this release knows
-	c := f.AwaitRoles("founded", f.Boards(), outside.Settled(1, 0))
-	f.Eventually("a key is written", f.Accepts(c.Leader, "key", "value"))
-	install()
-	if out := f.Must(c.Leader, "agent", "delete", "--yes", "--compact", "k"); !strings.Contains(out, "Deleted 1 key") {
-		t.Error(out)
-	}
-	want := "older version"
-	if flags, _ := exec.Command(before, "restore", "--help").Output(); strings.Contains(string(flags), "--resume") {
-		want = "no restore order|no unfinished restore operation" // in 0.3.0, and after it
-	}
-	_, said, code := c.Leader.Run(t.Context(), "restore", "--yes", "--resume", "restore-k3f7qa")
-	if code == 0 || !regexp.MustCompile(want).MatchString(said) {
-		t.Errorf("exit %d: %s", code, said)
-	}
 }

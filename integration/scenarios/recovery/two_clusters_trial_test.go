@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"os/exec"
 	"strings"
 	"testing"
 	"time"
@@ -98,9 +97,6 @@ func TestTwoClusters_ATrialIsMetAtBoot(t *testing.T) {
 func TestTwoClusters_ATrialAndAStandbyFromTheVersionBefore(t *testing.T) {
 	testtier.Long(t)
 	before := testbuild.Before(t)
-	if help, _ := exec.Command(before, "--help").Output(); !strings.Contains(string(help), "hostname") {
-		t.Skip("the earlier agent is older than 0.2.0")
-	}
 	program, err := os.ReadFile(before)
 	if err != nil {
 		t.Fatal(err)

@@ -109,7 +109,7 @@ func recordRollouts(f *fleet.Fleet, a releasedAgent, install func(n int)) {
 		"zones: {}", "zones: {left: [board1], right: [board2]}")
 	first.WriteFile("/tmp/new.yaml", []byte(edit.Replace(shown)), 0o600)
 	said := r.Expect(first, 0, nil, "profile", "apply", "/tmp/new.yaml", "--yes")
-	if !strings.Contains(said, "revision 1") && !strings.Contains(said, "edition 1") { // the latter up to 0.3.0
+	if !strings.Contains(said, "revision 1") {
 		f.T.Fatalf("the settings were not applied: %s", said)
 	}
 	for _, b := range f.Boards() {

@@ -173,13 +173,10 @@ func TestRecordRelease(t *testing.T) {
 	agent.write(t, path, 1)
 	f, _, reinstall := fleet.NewBetween(t, path, 3)
 	first := f.Board(1)
-	verbs, profile := f.Must(first, "agent", "--help"), f.NewProfile("--cluster", "lab", "--boards", "3")
-	extras, rolls := strings.Contains(verbs, "rotate"), strings.Contains(verbs, "rollout")
-	if rolls {
-		f.Must(first, "agent", "owner", "new", "--key", "/tmp/owner.key", "--no-passphrase")
-		profile = fmt.Appendf(regexp.MustCompile(`(?m)^rollout:$`).ReplaceAll(profile, nil),
-			"rollout: {healthy_for: 1s}\nowner_keys:\n- %s\n", f.Must(first, "sh", "-c", "tail -n 1 /tmp/owner*.pub"))
-	}
+	profile := f.NewProfile("--cluster", "lab", "--boards", "3")
+	f.Must(first, "agent", "owner", "new", "--key", "/tmp/owner.key", "--no-passphrase")
+	profile = fmt.Appendf(regexp.MustCompile(`(?m)^rollout:$`).ReplaceAll(profile, nil),
+		"rollout: {healthy_for: 1s}\nowner_keys:\n- %s\n", f.Must(first, "sh", "-c", "tail -n 1 /tmp/owner*.pub"))
 	f.Must(first, "sh", "-c", fleet.FakeSensors+" && "+fleet.VoltageDip)
 	f.Join(profile, f.Boards()...)
 	f.Await("founded", f.Boards(), outside.Settled(3, 0))
@@ -194,40 +191,30 @@ func TestRecordRelease(t *testing.T) {
 	f.Await("its old data is in the archive", f.Boards(), outside.Settled(3, 0))
 	f.MustHaveSetAside(f.Board(3), 0, "removed")
 
-	if rolls {
-		recordRollouts(f, agent, func(n int) {
-			agent.write(t, path, n)
-			reinstall()
-		})
+	recordRollouts(f, agent, func(n int) {
+		agent.write(t, path, n)
+		reinstall()
+	})
+	f.OrderSecret(first, "rotate", "--yes")
+	f.OrderSecret(first, "rotate", "--finish", "--yes")
+	f.Await("the secret is changed", f.Boards(), outside.Settled(3, 0), outside.SecretIs("settled"))
+	f.Must(first, "agent", "access", "on")
+	for _, name := range []string{"valid", "revoked"} {
+		f.Must(first, "agent", "cert", "issue", name, "--role", "app/:rw", "--out", appsDir+name)
 	}
-	if extras {
-		f.OrderSecret(first, "rotate", "--yes")
-		f.OrderSecret(first, "rotate", "--finish", "--yes")
-		f.Await("the secret is changed", f.Boards(), outside.Settled(3, 0), outside.SecretIs("settled"))
-		f.Must(first, "agent", "access", "on")
-		for _, name := range []string{"valid", "revoked"} {
-			f.Must(first, "agent", "cert", "issue", name, "--role", "app/:rw", "--out", appsDir+name)
+	f.Must(first, "agent", "cert", "revoke", "revoked")
+	f.Must(first, "agent", "snapshot", "save")
+	stored := readStored(f, true)
+	stored.Rollouts = readRollouts(f)
+	f.Must(first, "agent", "hostname", first.Hostname)
+	stored.Host = readHost(f)
+	f.Eventually("the events are on the disk", func(context.Context) error {
+		text, err := first.ReadFile(fleet.StateDir + "events.jsonl")
+		if n := strings.Count(string(text), "\n"); err != nil || n < len(stored.Extras.Events) {
+			return fmt.Errorf("%d lines, %v", n, err)
 		}
-		f.Must(first, "agent", "cert", "revoke", "revoked")
-		f.Must(first, "agent", "snapshot", "save")
-	}
-	stored := readStored(f, extras)
-	if rolls {
-		stored.Rollouts = readRollouts(f)
-	}
-	if strings.Contains(verbs, "hostname") {
-		f.Must(first, "agent", "hostname", first.Hostname)
-		stored.Host = readHost(f)
-	}
-	if extras {
-		f.Eventually("the events are on the disk", func(context.Context) error {
-			text, err := first.ReadFile(fleet.StateDir + "events.jsonl")
-			if n := strings.Count(string(text), "\n"); err != nil || n < len(stored.Extras.Events) {
-				return fmt.Errorf("%d lines, %v", n, err)
-			}
-			return nil
-		})
-	}
+		return nil
+	})
 	write := func(name, data string) {
 		if err := os.WriteFile(filepath.Join(releases, release, name), []byte(data), 0o644); err != nil {
 			t.Fatal(err)

@@ -1,7 +1,6 @@
 package releases
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"reflect"
@@ -24,10 +23,6 @@ func TestRestartAsked_FromTheVersionBefore(t *testing.T) {
 	f.Join(f.NewProfile("--cluster", "lab", "--boards", "4"), f.Boards()...)
 	c := f.AwaitRoles("founded by the version before", f.Boards(), outside.Settled(3, 1))
 	members, old := f.Members(c.Leader), f.Await("its name", f.Boards())[0].Board.Version
-	record, err := c.Leader.ReadFile(fleet.StateDir + "board.json")
-	if err != nil {
-		t.Fatal(err)
-	}
 	w := f.Write(c.Voters...)
 	upgrade()
 	for _, b := range f.Boards() {
@@ -54,9 +49,6 @@ func TestRestartAsked_FromTheVersionBefore(t *testing.T) {
 	f.Await("and after a power cut", f.Boards(), outside.Settled(3, 1))
 	f.SameData(c.Leader)
 
-	if !bytes.Contains(record, []byte(`"sum"`)) {
-		return // the first release reads only format 1
-	}
 	stored := readStored(f, false)
 	w = f.Write(c.Voters...)
 	rollBack()

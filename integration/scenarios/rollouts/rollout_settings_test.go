@@ -11,6 +11,7 @@ import (
 	"muster/integration/outside"
 	"muster/integration/scenarios/internal/fill"
 	"muster/integration/scenarios/internal/rollout"
+	"muster/internal/testbuild"
 	"muster/internal/testtier"
 )
 
@@ -152,7 +153,7 @@ func TestRollout_RaftTiming(t *testing.T) {
 // that has keys of this version.
 func TestRollout_SettingsFromTheVersionBefore(t *testing.T) {
 	testtier.Long(t)
-	before := fleet.BeforeWith(t, "rollout")
+	before := testbuild.Before(t)
 	f, upgrade, rollBack := fleet.NewBetween(t, before, 3)
 	r := &rollout.Rig{Fleet: f}
 	r.Profile, r.Roles = r.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3, Quota: "16MiB",

@@ -90,7 +90,7 @@ func TestWhoIsAskedIntoABatch(t *testing.T) {
 		{"a voter waits", at(edition, shows(rollout.StepWaiting, rollout.Settings, "v2")), ""},
 		{"a voter stands aside", at(edition, shows(rollout.StepAside, rollout.Settings, "v2")), ""},
 		{"a voter is off", at(edition, off("v2")), ""},
-		{"a voter has no rollouts", at(edition, older("v2")), ""},
+		{"a voter shows no step", at(edition, unreported("v2")), ""},
 		{"the voters have other settings", at(edition, func(c *scene) { c.Settings = "else" }), ""},
 		{"a voter was not upgraded", at(upgrade, onPeers(func(p *bootstrap.Peer) { p.Version = "1" }, "v2")), ""},
 		{"the change has failed", at(upgrade, failed(upgrade, "t09")), ""},

@@ -14,7 +14,7 @@ func TestBoardThatLeftIsNotAwaited(t *testing.T) {
 			c.State.Peers[i].Left = p.ID == "s2"
 		}
 	}
-	for name, edit := range map[string]edit{"off": off("s2"), "on": lagging("s2"), "older": older("s2")} {
+	for name, edit := range map[string]edit{"off": off("s2"), "on": lagging("s2"), "unknown": unreported("s2")} {
 		f := given("v1", edit, left)
 		d := Decide(f)
 		if p := f.Progress(d); slices.ContainsFunc(p.Boards,

@@ -32,7 +32,7 @@
 // # Relation to the decision table
 //
 // [Decide] runs in every pass of the agent's loop, after bootstrap.Decide, and adds no states to that table. The reason
-// is that a board can wait for the lock for days. Meanwhile it must remain a standby that can become a voter, and older
-// versions must see it as one. The only link between the two is [RestartWish]: a voter restarts or reboots under the
+// is that a board can wait for the lock for days. Meanwhile it must remain a standby that can become a voter.
+// The only link between the two is [RestartWish]: a voter restarts or reboots under the
 // restart lock, as it does at any other time.
 package decision

@@ -147,7 +147,7 @@ func (p peer) runs(version string) bool {
 	return p.Version == quote.Cut(version, onBadge)
 }
 
-// peers returns the other boards whose version knows rollouts, living or not.
+// peers returns the other boards whose part in rollouts is known, living or not.
 func (f Facts) peers() []peer {
 	var all []peer
 	for i := range f.State.Peers {

@@ -104,7 +104,7 @@ func (f Facts) Cancelled(d Decision) (j rollout.Journal, stopped []rollout.Chang
 		c := rollout.Change{ID: rollout.TaggedPrefix + tag, Kind: rollout.Package}
 		for _, version := range []string{f.Version, f.packageAtHand()} {
 			if rollout.VersionTag(version) == tag {
-				c.To = version // an older version goes by this alone
+				c.To = version // lets messages name the version
 			}
 		}
 		if !j.Forbids(tag) {

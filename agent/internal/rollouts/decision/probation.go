@@ -164,12 +164,8 @@ func (f Facts) upgradesUnderWay(d Decision) (tags []string) {
 		tags = append(tags, rollout.VersionTag(f.packageAtHand()))
 	}
 	for _, p := range f.peers() {
-		switch {
-		case p.Kind != rollout.Package || !p.Alive && rollout.TokenOf(p.ID) != f.Lock.Holder:
-		case p.Package != "":
+		if p.Kind == rollout.Package && (p.Alive || rollout.TokenOf(p.ID) == f.Lock.Holder) {
 			tags = append(tags, p.Package)
-		case p.Version != "" && !p.runs(f.Version):
-			tags = append(tags, rollout.VersionTag(f.Version)) // an older version shows no tag, and is on its way to this one
 		}
 	}
 	slices.Sort(tags)

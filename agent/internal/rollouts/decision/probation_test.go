@@ -112,16 +112,13 @@ func TestTheFirstVoterLeads(t *testing.T) {
 }
 
 func TestCancelStopsWaitingUpgrades(t *testing.T) {
-	released := all(shows(rollout.StepWaiting, rollout.Package, "v2"),
-		onPeers(func(p *bootstrap.Peer) { p.Version = "1" }, "v2"))
 	for name, c := range map[string]struct {
 		edit
 		stopped string
 	}{
-		"here":                {wants(upgrade), "version 2"},
-		"on another board":    {showsPackage(rollout.StepWaiting, "v2"), "the upgrade"},
-		"on a dead holder":    {all(showsPackage(rollout.StepChanging, "s1"), off("s1"), heldBy("s1")), "the upgrade"},
-		"on an older version": {all(runs("2"), released), "version 2"},
+		"here":             {wants(upgrade), "version 2"},
+		"on another board": {showsPackage(rollout.StepWaiting, "v2"), "the upgrade"},
+		"on a dead holder": {all(showsPackage(rollout.StepChanging, "s1"), off("s1"), heldBy("s1")), "the upgrade"},
 	} {
 		f := given("v1", c.edit)
 		j, stopped := f.Cancelled(Decide(f))

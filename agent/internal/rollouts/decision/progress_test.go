@@ -93,7 +93,7 @@ func TestProgress(t *testing.T) {
 			t.Errorf("%s: %s (%s; %s), warning %q", tt.name, p.State, p.Text, p.Hint, warning)
 		}
 	}
-	f := given("v1", lostHolder, lagging("s2"), older("v3"))
+	f := given("v1", lostHolder, lagging("s2"), unreported("v3"))
 	want := []rollout.BoardProgress{{Name: "s1", Step: "changing"}, {Name: "s2", Step: "uninformed"},
 		{Name: "v1", Step: "waiting"}, {Name: "v2", Step: "done"},
 		{Name: "v3", Step: "unsupported"}}

@@ -92,7 +92,7 @@ func TestObstacles(t *testing.T) {
 		{"one voter", at(members(1)), "store asking", ""},
 		{"a member has another journal", at(lagging("v3")), "waiting", "history with v3"},
 		{"a standby has", at(lagging("s1")), "store asking", ""},
-		{"a member has no rollouts", at(older("v3"), journal(rollout.Journal{Round: 1})), "store asking", ""},
+		{"a member shows no step", at(unreported("v3"), journal(rollout.Journal{Round: 1})), "store asking", ""},
 	})
 }
 

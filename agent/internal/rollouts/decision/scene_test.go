@@ -23,10 +23,10 @@ var (
 // standbys s1 and s2. Edits change it.
 type scene struct {
 	Facts
-	marks  map[string]rollout.Mark // without their digests
-	behind []string                // boards that show another journal
-	old    []string                // boards whose version has no rollouts
-	waited time.Duration           // how long the agent has run, with everything as it is
+	marks      map[string]rollout.Mark // without their digests
+	behind     []string                // boards that show another journal
+	unreported []string                // boards whose metadata says nothing about rollouts
+	waited     time.Duration           // how long the agent has run, with everything as it is
 }
 
 type edit func(*scene)
@@ -62,7 +62,7 @@ func given(self string, edits ...edit) Facts {
 		if slices.Contains(c.behind, p.ID) {
 			m.Journal, m.Orders = "else", ""
 		}
-		if !slices.Contains(c.old, p.ID) {
+		if !slices.Contains(c.unreported, p.ID) {
 			s.Peers[i].Rollout = m.String()
 		}
 	}
@@ -91,7 +91,7 @@ func after(d time.Duration) edit     { return func(c *scene) { c.waited = d } }
 func journal(j rollout.Journal) edit { return func(c *scene) { c.Record.Journal = j } }
 func heldBy(board string) edit       { return func(c *scene) { c.Lock.Holder = rollout.TokenOf(board) } }
 func lagging(ids ...string) edit     { return func(c *scene) { c.behind = ids } }
-func older(ids ...string) edit       { return func(c *scene) { c.old = ids } }
+func unreported(ids ...string) edit  { return func(c *scene) { c.unreported = ids } }
 func runs(version string) edit       { return func(c *scene) { c.Version = version } }
 
 func holding(c *scene)    { c.Lock.Holder = rollout.TokenOf(c.State.Self.ID) }

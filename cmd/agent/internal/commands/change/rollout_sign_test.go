@@ -164,7 +164,7 @@ func TestStartOrder(t *testing.T) {
 		"not a Muster package":  {owner.Bundle(foreign), here, nil, exit.Refused},
 		"b1: the signed upgrade does not include a package": {good, &control.Following{Arch: "s390x"}, nil,
 			exit.Refused},
-		"b1: the agent is too old": {good, nil, nil, exit.Refused},
+		"b1: did not respond": {good, nil, nil, exit.Refused},
 	} {
 		a := newTestApp(t)
 		f := &fakeStarter{Agent: &agenttest.Agent{}, key: owner.Public,

@@ -13,10 +13,10 @@ import (
 	"muster/cmd/agent/internal/rollouts/upgrade"
 )
 
-// upgradeUnit holds the hidden flags with which root's units and the package's postinst call `agent upgrade`.
+// upgradeUnit holds the hidden flags with which root's units call `agent upgrade`.
 type upgradeUnit struct {
-	guard, addProbation bool
-	probation           string
+	guard     bool
+	probation string
 }
 
 func (u *upgradeUnit) addFlags(cmd *cobra.Command) {
@@ -24,9 +24,7 @@ func (u *upgradeUnit) addFlags(cmd *cobra.Command) {
 	f.BoolVar(&u.guard, "guard", false, "supervise the upgrade in progress, and roll it back if it fails")
 	f.StringVar(&u.probation, "probation", "",
 		"monitor the version installed by this `ATTEMPT` during its rollback window")
-	f.BoolVar(&u.addProbation, "add-probation", false, "set up monitoring for the rollback window, unless the "+
-		"upgrade has already done so")
-	for _, name := range []string{"guard", "probation", "add-probation"} {
+	for _, name := range []string{"guard", "probation"} {
 		f.Lookup(name).Hidden = true
 	}
 }
@@ -37,11 +35,11 @@ func (g *Group) runUpgradeUnit(ctx context.Context, u upgradeUnit) error {
 	}
 	ctx, stop := cli.UntilSignal(ctx)
 	defer stop()
-	run := upgrade.DefaultDir.AddProbation
+	var run func(context.Context) error
 	if u.guard {
 		run = (&upgrade.Runner{Dir: upgrade.DefaultDir, StateDir: g.Global.StateDir, Agent: g.Client(), Log: g.Stdout,
 			DataEtcd: g.dataEtcd}).Run
-	} else if u.probation != "" {
+	} else {
 		run = (&upgrade.Watcher{Dir: upgrade.DefaultDir, Attempt: u.probation, Agent: g.Client(),
 			StateDir: g.Global.StateDir, RunDir: g.Global.RunDir, Log: g.Stdout}).Run
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"muster/agent/control"
@@ -52,16 +51,8 @@ func ReadFleet(ctx context.Context, agent *control.Client) (f Fleet, err error) 
 		return f, err
 	}
 	f.Reports, f.Gone = reports.Boards, slices.Concat(reports.Gone, reports.Silent)
-	var old []string
 	for _, r := range reports.Boards {
-		if r.Settings == nil {
-			old = append(old, r.Name)
-		}
 		f.Boards = append(f.Boards, settings.Board{ID: r.Board, Name: r.Name, Host: r.Host, Values: r.Settings})
-	}
-	if len(old) > 0 {
-		return f, exit.Refuse("the version of Muster on "+strings.Join(old, ", ")+" is too old to support rollouts",
-			problem.RolloutUnsupported.Remedy().Or(problem.JoinEachBoard.Remedy()))
 	}
 	return f, nil
 }

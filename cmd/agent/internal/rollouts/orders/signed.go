@@ -47,23 +47,18 @@ func followedSerial(f *control.Following, kind rollout.Kind) int64 {
 
 // candidates returns the living boards, and an objection for those of which too little is known.
 func candidates(order signed.Order, reports control.Reports) (boards []signed.Candidate, objections []string) {
-	var old []string
+	silent := slices.Clone(reports.Silent)
 	for i, r := range reports.Boards {
 		if r.Following == nil {
-			old = append(old, r.Name)
+			silent = append(silent, r.Name)
 			continue
 		}
 		b := signed.Board{Version: r.Version, Arch: r.Following.Arch, Followed: followedSerial(r.Following, order.Kind)}
 		boards = append(boards, signed.Candidate{Board: b, Name: r.Name, Keys: r.Settings["owner_keys"], Room: r.Room,
 			Starts: i == 0})
 	}
-	if len(old) > 0 {
-		objections = append(objections,
-			problem.TakesNoOrders.Text(strings.Join(old, ", ")+": the agent is too old to support signed upgrades "+
-				"and reboots"))
-	}
-	if len(reports.Silent) > 0 {
-		objections = append(objections, problem.TryAgain.Text(strings.Join(reports.Silent, ", ")+
+	if len(silent) > 0 {
+		objections = append(objections, problem.TryAgain.Text(strings.Join(silent, ", ")+
 			": did not respond in time"))
 	}
 	return boards, objections

@@ -150,12 +150,9 @@ func (r *Reboot) Admit(ctx context.Context) error {
 		return f
 	}
 	switch {
-	case s.Fleet == nil:
+	case s.Fleet == nil || s.Rollout == nil:
 		return exit.Refuse("this board is not part of a fleet, or its agent's state files are damaged or from a "+
 			"newer version of Muster", problem.RebootAlone.Remedy())
-	case s.Rollout == nil:
-		return exit.Refuse("the running agent is too old to support coordinated reboots",
-			problem.RebootOldAgent.Remedy())
 	case r.unattended() && slices.Contains(s.Rollout.Boards,
 		rollout.BoardProgress{Name: s.Board.Name, Step: string(rollout.StepHalted)}):
 		// A reboot takes the lock over and frees it. Only a person on this board may decide that.

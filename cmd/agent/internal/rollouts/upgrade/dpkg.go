@@ -95,7 +95,7 @@ func install(ctx context.Context, file string, log io.Writer) error {
 	cmd.WaitDelay = 5 * time.Second
 	switch err := cmd.Run(); {
 	case err == nil, errors.Is(err, exec.ErrWaitDelay):
-		// dpkg syncs neither configuration files nor what the scripts of an older package write.
+		// dpkg syncs neither configuration files nor what the package's scripts write.
 		return durable.FileSystems("/etc", "/usr", "/var/lib")
 	case ctx.Err() != nil:
 		return fmt.Errorf("dpkg did not finish within %v", plain.Duration(installTimeout))

@@ -28,7 +28,7 @@ const (
 // version that the owner has left.
 func (n Note) probation() rollout.Probation {
 	c := n.Attempt.Change
-	p := rollout.Probation{Change: c, Attempt: n.Attempt.ID, OldEtcd: n.OldEtcd, Unprovable: n.Gate.Probation == 0}
+	p := rollout.Probation{Change: c, Attempt: n.Attempt.ID, OldEtcd: n.OldEtcd}
 	if order, _ := debfile.Compare(c.To, c.From); order > 0 {
 		p.Left = n.Gate.ProbationLength()
 	}

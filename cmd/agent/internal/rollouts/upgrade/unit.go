@@ -106,19 +106,6 @@ func (d Dir) TakeBack(ctx context.Context, n Note) error {
 	return err
 }
 
-// AddProbation puts the package that is being installed on probation, if the guard is of a version that does not. The
-// new program then has to watch itself.
-func (d Dir) AddProbation(ctx context.Context) error {
-	n, err := d.Note()
-	if err != nil || n.Step != Installing || n.Gate.Probation != 0 || n.probation().Left == 0 {
-		return err
-	}
-	if err := d.install(ctx, probationHelper, self, n.Attempt.ID); err != nil {
-		return err
-	}
-	return run(ctx, nil, "systemctl", "restart", probationHelper.unit())
-}
-
 // Resume starts the guard of an upgrade in progress, in case somebody has stopped it.
 func Resume(ctx context.Context) error {
 	return run(ctx, nil, "systemctl", "start", Unit)
