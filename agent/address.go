@@ -56,7 +56,7 @@ func (a *address) checkRoutes(s bootstrap.State) {
 // cutOff says why this board reaches nobody although it has an address, or returns nil.
 func (a address) cutOff() *discovery.NoAddressError { return cmp.Or(a.detour, a.astray) }
 
-func (a address) warnings() []bootstrap.Warning {
+func (a address) warnings() []problem.Problem {
 	off := a.cutOff()
 	if off == nil {
 		return nil
@@ -66,7 +66,7 @@ func (a address) warnings() []bootstrap.Warning {
 		cause = problem.Detour
 	}
 	return bootstrap.Warn(problem.AddressGone.Found("this board is cut off: " + off.Why).
-		Because(problem.Relayed(cause.Code, off.Help)).Briefly("this board is cut off from the other boards"))
+		Because(off.Help.As(cause)).Briefly("this board is cut off from the other boards"))
 }
 
 // url returns the URL of a port on this board, or "" without an address.

@@ -6,6 +6,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/internal/distress"
+	"muster/internal/problem"
 )
 
 // distressChannel is where this fleet's boards call while they have no usable address. It is zero for a board that has
@@ -23,11 +24,12 @@ func (f *fleet) distressChannel(b *board) distress.Channel {
 func (f *fleet) callInDistress(ctx context.Context, b *board) {
 	self := b.state.Self
 	if astray := f.address.cutOff(); astray != nil {
-		self.Lacks, self.Remedy = astray.Why, astray.Help
+		self.Lacks, self.Remedy = astray.Why, astray.Help.Steps
 	}
 	if _, shared := b.state.Clashes[self.Address]; !shared && self.Lacks == "" {
 		f.distress.Stop()
 		return
 	}
-	f.distress.Call(ctx, f.distressChannel(b), control.Distress{Board: self.ID, Why: self.Lacks, Help: self.Remedy})
+	help := problem.Remedy{Steps: self.Remedy}.String()
+	f.distress.Call(ctx, f.distressChannel(b), control.Distress{Board: self.ID, Why: self.Lacks, Help: help})
 }

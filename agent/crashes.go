@@ -41,7 +41,7 @@ func startedEvent(version string, previous crashes.Previous, earlier []control.E
 		e.Text += ". The previous run " + words
 	}
 	if stack := previous.Stack(); stack != "" && !hasStack(earlier, stack) {
-		e.Stack, e.Hint, e.Steps = stack, problem.Bug.Remedy().String(), problem.Bug.Remedy().Steps()
+		e.Stack, e.Hint, e.Steps = stack, problem.Bug.Remedy().String(), problem.Bug.Remedy().Steps
 	}
 	return e
 }

@@ -17,7 +17,7 @@ func recordPanic(log *events.Log, exit etcd.Exit) {
 	}
 	// Not the last words: a panic may quote a client's key.
 	log.Add(control.Event{Kind: "failure", Name: "panic", Text: "etcd has crashed", Stack: exit.Stack,
-		Hint: problem.Bug.Remedy().String(), Steps: problem.Bug.Remedy().Steps()})
+		Hint: problem.Bug.Remedy().String(), Steps: problem.Bug.Remedy().Steps})
 }
 
 // hasStack reports whether one of the events has this stack. It is then left out, so that a crash loop fills nothing.

@@ -13,9 +13,9 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/internal/peer/peertest"
-	"muster/bootstrap"
 	"muster/bootstrap/founding"
 	"muster/discovery"
+	"muster/internal/problem"
 )
 
 // filesIn returns the content of every file below dir, by path.
@@ -118,7 +118,7 @@ func TestMessagesHaveAFormatAndNewerOnesAreIgnored(t *testing.T) {
 	if !strings.HasPrefix(prepare, `{"format":1,`) || !json.Valid([]byte(prepare)) {
 		t.Fatalf("sent %s", prepare)
 	}
-	warns := func(w bootstrap.Warning) bool { return strings.Contains(w.Text, "written by a newer version") }
+	warns := func(w problem.Problem) bool { return strings.Contains(w.Text(), "written by a newer version") }
 
 	p.handleMessage(discovery.Message{From: other, Payload: []byte(strings.Replace(prepare, ":1,", ":2,", 1))})
 	if agree.durable.Promised.Counter != 0 || !slices.ContainsFunc(p.localWarnings(), warns) {

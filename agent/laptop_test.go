@@ -40,7 +40,7 @@ func TestLaptopLeavesABoardItsOwn(t *testing.T) {
 		}})
 	refused := func(what string, err error, cause *problem.Cause) {
 		t.Helper()
-		if problem.Refused(err).Remedy.Cause() != cause.Code {
+		if problem.Refused(err).Remedy.Cause != cause.Code {
 			t.Errorf("%s: %v", what, err)
 		}
 	}

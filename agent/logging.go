@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"reflect"
 	"slices"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 	"muster/agent/internal/api"
 	"muster/bootstrap"
 	"muster/internal/plain"
+	"muster/internal/problem"
 )
 
 // reporter writes the agent's state changes to the log and the event log, once per change.
@@ -22,43 +24,43 @@ type reporter struct {
 	failure      string         // error of the last effect; "" on success
 	failedChange bootstrap.Verb // that effect, if it went through the quorum
 	role         string         // last reported role
-	warned       []bootstrap.Warning
+	warned       []problem.Problem
 	fleetEvents  fleetEvents
 	events       *events.Log // read by `agent events`
 }
 
 // decided logs a decision when its row changes, when a hold begins or ends, and at a row's first hint. More frequent
 // changes of its text appear only in systemd's status line.
-func (r *reporter) decided(act bootstrap.Action, role string, warnings []bootstrap.Warning) {
+func (r *reporter) decided(act bootstrap.Action, role string, warnings []problem.Problem) {
 	r.warn(warnings)
-	if (act.Row == bootstrap.SpaceTight || act.Row == bootstrap.SpaceLoose) && act.Hint == "" {
+	if (act.Row == bootstrap.SpaceTight || act.Row == bootstrap.SpaceLoose) && act.Hint.String() == "" {
 		return // maintenance records its own events, and frequent ones would push all others out of the log
 	}
 	holds := act.Do == bootstrap.Hold
 	if act.Do == bootstrap.TakeTurn || act.Do == bootstrap.ReleaseTurn {
 		holds = r.held // an operation on the restart lock neither begins nor ends a hold
 	}
-	if act.Row == r.row && holds == r.held && (r.hinted || act.Hint == "") {
+	if act.Row == r.row && holds == r.held && (r.hinted || act.Hint.String() == "") {
 		return
 	}
 	// Boards that propose at the same time refuse each other. That hint is worth a log line, but no second event.
 	repeated := act.Row == bootstrap.FoundAgreeing && act.Row == r.row && holds == r.held
-	r.row, r.held, r.hinted = act.Row, holds, act.Hint != ""
+	r.row, r.held, r.hinted = act.Row, holds, act.Hint.String() != ""
 	level := zerolog.InfoLevel
 	if act.Do == bootstrap.Hold {
 		level = zerolog.WarnLevel
 	}
 	e := r.log.WithLevel(level).Str("state", string(act.Row))
-	if act.Hint != "" {
-		e = e.Str("hint", act.Hint)
+	if act.Hint.String() != "" {
+		e = e.Str("hint", act.Hint.String())
 	}
 	if len(act.WaitsFor) > 0 {
 		e = e.Strs("waits_for", act.WaitsFor)
 	}
 	e.Msg(act.Why)
 	if !repeated {
-		r.events.Add(control.Event{Kind: "state", Name: string(act.Row), Role: role, Text: act.Why, Hint: act.Hint,
-			Cause: act.Diagnosis, Steps: act.Steps})
+		r.events.Add(control.Event{Kind: "state", Name: string(act.Row), Role: role, Text: act.Why, Hint: act.Hint.String(),
+			Cause: act.Hint.Cause, Steps: act.Hint.Steps})
 	}
 }
 
@@ -109,18 +111,18 @@ func (r *reporter) failed(act bootstrap.Action, err error) {
 }
 
 // warn logs each new or changed warning, and each kind of warning that is resolved.
-func (r *reporter) warn(now []bootstrap.Warning) {
+func (r *reporter) warn(now []problem.Problem) {
 	for _, w := range now {
-		if !slices.Contains(r.warned, w) {
-			r.log.Warn().Str("warning", w.Name).Str("grade", string(w.Grade)).Msg(w.Text)
-			r.events.Add(control.Event{Kind: "warning", Name: w.Name, Text: w.Text, Grade: w.Grade, Cause: w.Cause, Steps: w.Steps})
+		if !slices.ContainsFunc(r.warned, func(o problem.Problem) bool { return reflect.DeepEqual(o, w) }) {
+			r.log.Warn().Str("warning", w.ID).Str("grade", string(w.Grade)).Msg(w.Text())
+			r.events.Add(control.Event{Kind: "warning", Name: w.ID, Text: w.Text(), Grade: w.Grade, Cause: w.Remedy.Cause, Steps: w.Remedy.Steps})
 		}
 	}
 	for i, w := range r.warned {
-		kind := func(o bootstrap.Warning) bool { return o.Name == w.Name }
+		kind := func(o problem.Problem) bool { return o.ID == w.ID }
 		if !slices.ContainsFunc(now, kind) && !slices.ContainsFunc(r.warned[:i], kind) {
-			r.log.Info().Str("warning", w.Name).Msg("an earlier warning has cleared. It was: " + w.What)
-			r.events.Add(control.Event{Kind: "over", Name: w.Name, Text: "an earlier warning has cleared. It was: " + w.What})
+			r.log.Info().Str("warning", w.ID).Msg("an earlier warning has cleared. It was: " + w.Brief)
+			r.events.Add(control.Event{Kind: "over", Name: w.ID, Text: "an earlier warning has cleared. It was: " + w.Brief})
 		}
 	}
 	r.warned = now
@@ -139,8 +141,8 @@ func (b *board) notifySystemd(act bootstrap.Action) {
 // statusLine formats the line for `systemctl status`: state, reason, a hint if the board is waiting, and warnings.
 func statusLine(act bootstrap.Action, role string, warnings []string) string {
 	line := act.Row.Words(role) + ": " + act.Why
-	if act.Hint != "" && len(act.WaitsFor) > 0 {
-		line += "; " + act.Hint
+	if act.Hint.String() != "" && len(act.WaitsFor) > 0 {
+		line += "; " + act.Hint.String()
 	}
 	return strings.Join(append([]string{line}, warnings...), "; ")
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -14,6 +15,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/events"
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 // TestFirstHintOfARowIsLogged: a board that begins to wait for something stays in its row, and must not do so silently.
@@ -36,7 +38,7 @@ func TestFirstHintOfARowIsLogged(t *testing.T) {
 		{bootstrap.Moved, "wait", true},
 	} {
 		log.Reset()
-		r.decided(bootstrap.Action{Do: bootstrap.Wait, Row: step.row, Hint: step.hint}, "none", nil)
+		r.decided(bootstrap.Action{Do: bootstrap.Wait, Row: step.row, Hint: problem.Note(step.hint)}, "none", nil)
 		if logged := log.Len() > 0; logged != step.logged || logged && !strings.Contains(log.String(), step.hint) {
 			t.Errorf("step %d, %+v: the log has %q", i, step, log.String())
 		}
@@ -51,7 +53,7 @@ func TestAFoundingIsOneEventPerStep(t *testing.T) {
 	defer log.Close()
 	r := reporter{log: zerolog.Nop(), events: log}
 	for _, act := range []bootstrap.Action{{Row: bootstrap.FoundAgreeing},
-		{Row: bootstrap.FoundAgreeing, Hint: "last refusal: promised to another ballot"}, {Row: bootstrap.FoundAgreed}} {
+		{Row: bootstrap.FoundAgreeing, Hint: problem.Note("last refusal: promised to another ballot")}, {Row: bootstrap.FoundAgreed}} {
 		r.decided(act, "none", nil)
 	}
 	if got := log.After(0); len(got) != 2 || got[0].Name != "found/agreeing" || got[1].Name != "found/agreed" {
@@ -64,10 +66,10 @@ func TestStatusLine(t *testing.T) {
 		act      bootstrap.Action
 		warnings []string
 	}{
-		"running: etcd runs": {act: bootstrap.Action{Row: bootstrap.Restart, Why: "etcd runs", Hint: "none is needed"}},
+		"running: etcd runs": {act: bootstrap.Action{Row: bootstrap.Restart, Why: "etcd runs", Hint: problem.Note("none is needed")}},
 		"needs a profile: no profile; run agent join": {act: bootstrap.Action{Row: bootstrap.NoProfile,
 			Why:  "no profile",
-			Hint: "run agent join", WaitsFor: []string{"profile"}}},
+			Hint: problem.Note("run agent join"), WaitsFor: []string{"profile"}}},
 		"running: etcd runs; muster.yaml was not taken": {act: bootstrap.Action{Row: bootstrap.Restart,
 			Why: "etcd runs"}, warnings: []string{"muster.yaml was not taken"}},
 	} {
@@ -136,7 +138,7 @@ func TestABoardThatWasRenamedWhileGoneIsReportedBack(t *testing.T) {
 		c.gone.Kind, c.back.Kind = "gone", "well"
 		s, now, back := resumeFleetEvents([]control.Event{c.gone}), time.Now(), []control.Event{c.back}
 		s.news(now, back)
-		if got := s.news(now.Add(time.Minute), back); !slices.Equal(got, back) {
+		if got := s.news(now.Add(time.Minute), back); !reflect.DeepEqual(got, back) {
 			t.Errorf("%s: got %+v, want %+v", name, got, back)
 		}
 		if open := resumeFleetEvents([]control.Event{c.gone, c.back}).reported; len(open) > 0 {

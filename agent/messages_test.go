@@ -16,13 +16,14 @@ import (
 	"muster/bootstrap"
 	"muster/bootstrap/founding"
 	"muster/discovery"
+	"muster/internal/problem"
 )
 
 // TestReportsComeWithoutControlCharacters: a peer's report is printed on a terminal.
 func TestReportsComeWithoutControlCharacters(t *testing.T) {
 	hostile := "\x1b[2Jpi\u202e-2\u009b1m\n"
 	sent, err := json.Marshal(api.PeerQuery{Consult: "answer", Number: 1<<63 + 1,
-		Report: &control.Report{Name: hostile, Warnings: []control.Warning{{Text: hostile}},
+		Report: &control.Report{Name: hostile, Warnings: []problem.Problem{{Fault: hostile}},
 			Events: []control.Event{{Number: 1<<63 + 1, Text: hostile}}}})
 	if err != nil {
 		t.Fatal(err)
@@ -34,7 +35,7 @@ func TestReportsComeWithoutControlCharacters(t *testing.T) {
 		t.Fatal(err)
 	}
 	const clean = "[2Jpi-21m"
-	if m.Number != 1<<63+1 || m.Report.Name != clean || m.Report.Warnings[0].Text != clean ||
+	if m.Number != 1<<63+1 || m.Report.Name != clean || m.Report.Warnings[0].Text() != clean ||
 		m.Report.Events[0].Text != clean || m.Report.Events[0].Number != 1<<63+1 {
 		t.Errorf("%+v", m.Report)
 	}

@@ -72,7 +72,7 @@ func (f *fleet) observe(o *bootstrap.Observation, b *board, child *supervisor.Et
 	o.Self.PeerURL, o.Self.ClientURL, o.Self.Trouble = f.peerURL(), f.clientURL(), f.peers.trouble
 	o.Self.Address = addressText(f.address.ip)
 	if f.address.lacks != nil {
-		o.Self.Lacks, o.Self.Remedy = f.address.lacks.Why, f.address.lacks.Help
+		o.Self.Lacks, o.Self.Remedy = f.address.lacks.Why, f.address.lacks.Help.Steps
 	}
 	f.address.checkRoutes(b.state)
 	o.Local = append(f.address.warnings(), o.Local...)

@@ -243,7 +243,7 @@ func revisionsUntil(now time.Time) int64 {
 func (f *fleet) quotaRefusal(s bootstrap.State, b *board) problem.Problem {
 	voters := bootstrap.NextCapacity(s)
 	judge := func(refusal func(snapshots.Limits, int64) problem.Problem, size int64) problem.Problem {
-		return cmp.Or(refusal(snapshots.Limits{Quota: f.profile.Etcd.Quota, QuotaOn: s.Self.Name, Voters: voters}, size),
+		return refusal(snapshots.Limits{Quota: f.profile.Etcd.Quota, QuotaOn: s.Self.Name, Voters: voters}, size).Else(
 			refusal(snapshots.Limits{Quota: s.LeastQuota, QuotaOn: s.LeastQuotaOn, Voters: voters}, size))
 	}
 	switch {

@@ -19,7 +19,7 @@ import (
 )
 
 // localWarnings returns the warnings about this machine. Package bootstrap adds those about the fleet.
-func (a *Agent) localWarnings() []bootstrap.Warning {
+func (a *Agent) localWarnings() []problem.Problem {
 	b := a.board
 	all := slices.Concat(bootstrap.Warn(a.profileProblems()...), a.rollout.Warnings, bootstrap.Warn(
 		a.changer.refusal.warning(time.Now()),

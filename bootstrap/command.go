@@ -1,7 +1,6 @@
 package bootstrap
 
 import (
-	"cmp"
 	"strings"
 	"time"
 
@@ -87,10 +86,10 @@ func OrderProblem(s State, o Order, kept []KeptSnapshot) problem.Problem {
 	case OrderYield:
 		return yieldProblem(s)
 	case OrderClaim:
-		return cmp.Or(BacklogProblem(s), claimProblem(s))
+		return BacklogProblem(s).Else(claimProblem(s))
 	case OrderRecover:
 		s.Kept = kept
-		return cmp.Or(snapshotRefusal(s), recoverProblem(s))
+		return snapshotRefusal(s).Else(recoverProblem(s))
 	}
 	return problem.Problem{}
 }

@@ -106,7 +106,7 @@ func (o LongOrder) Void(plan *founding.Plan) bool {
 }
 
 // unfinishedOrders warns on every board of the orders that have stopped, and of those whose board is gone.
-func unfinishedOrders(s State) []Warning {
+func unfinishedOrders(s State) []problem.Problem {
 	var all []problem.Problem
 	for _, o := range s.Ledger.OpenOrders() {
 		p := peerByID(s.Peers, o.Board)

@@ -43,8 +43,8 @@ func TestUnfinishedOrders(t *testing.T) {
 		s.Ledger.Orders = []LongOrder{{Board: tt.board, ID: "restore-x", Command: tt.command, Stage: tt.stage}}
 		tt.edit(&s)
 		got := unfinishedOrders(s)
-		if tt.cause == "" && got != nil || tt.cause != "" && (len(got) != 1 || got[0].Cause != tt.cause ||
-			got[0].Board != tt.board || !strings.HasSuffix(got[0].Text, "`agent salvage --dismiss restore-x`")) {
+		if tt.cause == "" && got != nil || tt.cause != "" && (len(got) != 1 || got[0].Remedy.Cause != tt.cause ||
+			got[0].Board != tt.board || !strings.HasSuffix(got[0].Text(), "`agent salvage --dismiss restore-x`")) {
 			t.Errorf("%s: %+v", tt.name, got)
 		}
 	}

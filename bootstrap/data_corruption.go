@@ -13,7 +13,7 @@ import (
 const corruptPatience = 20 * time.Second
 
 // corruptAlarm warns on every board of the fleet while etcd's CORRUPT alarm is active.
-func corruptAlarm(s State) []Warning {
+func corruptAlarm(s State) []problem.Problem {
 	active, member := activeAlarms(s)
 	if active&AlarmCorrupt == 0 {
 		return nil

@@ -32,8 +32,8 @@ func TestDamagedDataWithoutAQuorum(t *testing.T) {
 			find(&s)
 			c.edit(&s)
 			a := Decide(s)
-			if a.Do != Hold && a.Do != Wait || !strings.Contains(a.Hint, c.want) || strings.Contains(a.Hint, c.not) {
-				t.Errorf("found by %s, %s: %s, hint %q", finder, c.name, a.Do, a.Hint)
+			if a.Do != Hold && a.Do != Wait || !strings.Contains(a.Hint.String(), c.want) || strings.Contains(a.Hint.String(), c.not) {
+				t.Errorf("found by %s, %s: %s, hint %q", finder, c.name, a.Do, a.Hint.String())
 			}
 		}
 	}
@@ -43,8 +43,8 @@ func TestDamagedDataWithoutAQuorum(t *testing.T) {
 func TestFirstCrashOnDamagedDataAsksForNothing(t *testing.T) {
 	s := stopped()
 	s.Etcd = Etcd{Proc: ProcBackoff, Fault: FaultDamaged, Crashes: 1, Ended: t0}
-	if a := Decide(s); strings.Contains(a.Hint, "agent yield") {
-		t.Errorf("hint %q", a.Hint)
+	if a := Decide(s); strings.Contains(a.Hint.String(), "agent yield") {
+		t.Errorf("hint %q", a.Hint.String())
 	}
 }
 
@@ -85,12 +85,12 @@ func TestVotersThatAreOnAreNotAskedFor(t *testing.T) {
 	} {
 		s := c.board()
 		c.change(&s)
-		if a := Decide(s); a.Do != Hold || strings.Contains(a.Hint, switchOn) || !strings.Contains(a.Hint, c.want) {
-			t.Errorf("%s, all are on: %s, hint %q", name, a.Do, a.Hint)
+		if a := Decide(s); a.Do != Hold || strings.Contains(a.Hint.String(), switchOn) || !strings.Contains(a.Hint.String(), c.want) {
+			t.Errorf("%s, all are on: %s, hint %q", name, a.Do, a.Hint.String())
 		}
 		s.peer("c").Alive = false
-		if a := Decide(s); a.Do != Hold || !strings.Contains(a.Hint, switchOn) || strings.Contains(a.Hint, wayOn) {
-			t.Errorf("%s, one is off: %s, hint %q", name, a.Do, a.Hint)
+		if a := Decide(s); a.Do != Hold || !strings.Contains(a.Hint.String(), switchOn) || strings.Contains(a.Hint.String(), wayOn) {
+			t.Errorf("%s, one is off: %s, hint %q", name, a.Do, a.Hint.String())
 		}
 	}
 }
@@ -134,12 +134,12 @@ func TestSidesAreShown(t *testing.T) {
 		t.Errorf("%+v, want hold", a)
 	}
 	for _, want := range []string{"this board 5/900, b 5/960, c 6/40", "agent yield"} {
-		if !strings.Contains(a.Hint, want) {
-			t.Errorf("hint %q lacks %q", a.Hint, want)
+		if !strings.Contains(a.Hint.String(), want) {
+			t.Errorf("hint %q lacks %q", a.Hint.String(), want)
 		}
 	}
-	if !strings.Contains(a.Why+a.Hint, "may have the correct data") {
-		t.Errorf("%q, %q", a.Why, a.Hint)
+	if !strings.Contains(a.Why+a.Hint.String(), "may have the correct data") {
+		t.Errorf("%q, %q", a.Why, a.Hint.String())
 	}
 	s.Order = OrderYield
 	if a := Decide(s); a.Do != SetAside {

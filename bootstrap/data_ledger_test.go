@@ -26,7 +26,7 @@ func TestLedgersMergeInAnyOrder(t *testing.T) {
 	got := lostWrites(s)
 	for _, want := range []string{"pi-a has", ": 300 keys,", "`agent salvage 0001-forked-a1 --after 8`",
 		"`agent restore --missing 0001-forked-a1 --after 8`"} {
-		if len(got) != 1 || !strings.Contains(got[0].Text, want) {
+		if len(got) != 1 || !strings.Contains(got[0].Text(), want) {
 			t.Errorf("%v lacks %q", got, want)
 		}
 	}

@@ -176,8 +176,8 @@ func (w LostWrites) SalvageCommands() (list, restore, dismiss string) {
 }
 
 // lostWrites warns of every open report, on every board.
-func lostWrites(s State) []Warning {
-	var all []Warning
+func lostWrites(s State) []problem.Problem {
+	var all []problem.Problem
 	for _, w := range s.Ledger.Open() {
 		keys := "an unknown number of keys"
 		switch {

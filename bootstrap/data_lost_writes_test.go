@@ -194,7 +194,7 @@ func TestAnEntryThatWasNeverComparedOnlyMayHoldLostWrites(t *testing.T) {
 		s := voter()
 		w.Name = "pi-a"
 		s.Ledger.Lost = []LostWrites{w}
-		if got := lostWrites(s); len(got) != 1 || !strings.HasPrefix(got[0].Text, want) {
+		if got := lostWrites(s); len(got) != 1 || !strings.HasPrefix(got[0].Text(), want) {
 			t.Errorf("%+v: %v; want %q", w, got, want)
 		}
 	}
@@ -247,7 +247,7 @@ func TestAnOlderVersionsCountNamesNoRestoreThatDeletes(t *testing.T) {
 	} {
 		s := voter()
 		s.Ledger.Lost = []LostWrites{c.report}
-		text := lostWrites(s)[0].Text
+		text := lostWrites(s)[0].Text()
 		_, restore, _ := c.report.SalvageCommands()
 		if strings.HasPrefix(text, "pi-a has") != c.trusted || strings.Contains(text, "`agent restore") != c.trusted ||
 			strings.Contains(restore, "--missing") == c.trusted {

@@ -86,7 +86,7 @@ func Rewound(s State, found Rewind) (news Ledger) {
 
 // revisionDecreaseWarning warns of the open rewinds of this board's cluster as one, since each witness has seen another
 // revision.
-func revisionDecreaseWarning(s State) []Warning {
+func revisionDecreaseWarning(s State) []problem.Problem {
 	var all Rewind
 	for _, r := range s.Ledger.Rewinds {
 		if r.Settled || r.Cluster != ownCluster(s) {

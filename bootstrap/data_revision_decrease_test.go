@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"muster/internal/problem"
 )
 
 func TestOnlyAFallingRevisionOfOneClusterIsARewind(t *testing.T) {
@@ -24,7 +26,7 @@ func TestOnlyAFallingRevisionOfOneClusterIsARewind(t *testing.T) {
 }
 
 func TestTheWarningOfForgottenWrites(t *testing.T) {
-	found := func(l Ledger, r Rewind, warnings ...Warning) Ledger {
+	found := func(l Ledger, r Rewind, warnings ...problem.Problem) Ledger {
 		return Rewound(State{Observation: Observation{Ledger: l}, Warnings: warnings}, r)
 	}
 	rewind := func(cluster string, from, to int64) Ledger {
@@ -47,7 +49,7 @@ func TestTheWarningOfForgottenWrites(t *testing.T) {
 		"of a former cluster":   {[]Ledger{rewind("old", 100, 60)}, ""},
 		"a fork, found later":   {[]Ledger{first, found(first.Merge(fork), Rewind{})}, ""},
 		"a fork, found earlier": {[]Ledger{found(fork, first.Rewinds[0]), first}, ""},
-		"a corrupt member":      {[]Ledger{first, found(first, Rewind{}, Warning{Name: "alarm/corrupt"})}, ""},
+		"a corrupt member":      {[]Ledger{first, found(first, Rewind{}, problem.Problem{ID: "alarm/corrupt"})}, ""},
 		"writes in flight":      {[]Ledger{found(inFlight, first.Rewinds[0])}, "back at revision 60."},
 	} {
 		var s State
@@ -60,7 +62,7 @@ func TestTheWarningOfForgottenWrites(t *testing.T) {
 			t.Errorf("%s: the order of merges matters: %+v, %+v", name, s.Ledger, backward)
 		}
 		got := revisionDecreaseWarning(s)
-		if c.want == "" && len(got) > 0 || c.want != "" && (len(got) != 1 || !strings.Contains(got[0].Text, c.want)) {
+		if c.want == "" && len(got) > 0 || c.want != "" && (len(got) != 1 || !strings.Contains(got[0].Text(), c.want)) {
 			t.Errorf("%s: got %+v, want %q", name, got, c.want)
 		}
 	}

@@ -128,7 +128,7 @@ func noAddress(s State) Action {
 		WaitsFor: []string{"address"}}.advise(problem.NoAddressYet.Remedy())
 	if s.Self.Lacks != "" {
 		a.Why = "this board has no IP address that it can use: " + s.Self.Lacks
-		a = a.advise(problem.Relayed(problem.NoAddressYet.Code, s.Self.Remedy))
+		a = a.advise(problem.Remedy{Steps: s.Self.Remedy}.As(problem.NoAddressYet))
 	}
 	return a
 }

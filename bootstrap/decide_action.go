@@ -55,13 +55,11 @@ const (
 type Action struct {
 	Do       Verb
 	Row      Row
-	Why      string   // the reason, in one sentence for the owner
-	Hint     string   // the remedy; "" if none is needed
+	Why      string // the reason, in one sentence for the owner
+	Hint     problem.Remedy
 	WaitsFor []string // the boards or things waited for
 
-	Diagnosis string        // the code of the cause that Hint is the remedy of; "": none
-	Steps     problem.Steps // Hint as data
-	Deserted  string        // the ID of a cluster that Why declares lost for good
+	Deserted string // the ID of a cluster that Why declares lost for good
 
 	Boards  []string          // Propose: the boards to ask
 	Plan    *founding.Plan    // Start: the plan to found from. SetAside, TakePlan: replaces the known plan
@@ -110,7 +108,7 @@ func hold(row Row, say string, hint problem.Remedy) Action {
 
 // advise gives the action the remedy of a cause as its hint.
 func (a Action) advise(r problem.Remedy) Action {
-	a.Hint, a.Diagnosis, a.Steps = r.String(), r.Cause(), r.Steps()
+	a.Hint = r
 	return a
 }
 

@@ -218,10 +218,10 @@ func TestOnlyLikelyFoundersExpectAStart(t *testing.T) {
 func TestAFailedChangeIsNotShownWithAnotherAction(t *testing.T) {
 	s := voter()
 	s.Etcd, s.Failed = Etcd{Proc: ProcStopped}, "it timed out"
-	if a := Decide(s); a.Diagnosis != problem.StepNeedsDisk.Code {
+	if a := Decide(s); a.Hint.Cause != problem.StepNeedsDisk.Code {
 		t.Fatalf("after a failed start: %+v", a)
 	}
-	if s.FailedChange = Update; Decide(s).Hint != "" {
+	if s.FailedChange = Update; Decide(s).Hint.String() != "" {
 		t.Errorf("after a failed update: %+v", Decide(s))
 	}
 }

@@ -122,7 +122,7 @@ func witnessWaitLeft(s State) time.Duration {
 }
 
 // onlyVoterOutdatedWarning warns of the lost writes of a single voter whose disk was rolled back.
-func onlyVoterOutdatedWarning(s State) []Warning {
+func onlyVoterOutdatedWarning(s State) []problem.Problem {
 	o, by := furthest(s)
 	if !s.Disk.Log.known() || !o.Log.Beyond(s.Disk.Log) || !singleVoter(s) {
 		return nil

@@ -259,8 +259,8 @@ func TestOlderAlone(t *testing.T) {
 	}
 	s.Recalled = []Recall{remembers("b", Mark{5, 500})}
 	if w := onlyVoterOutdatedWarning(s); len(w) != 1 ||
-		!strings.Contains(w[0].Text, "b saw its raft log reach entry 500") ||
-		!strings.Contains(w[0].Text, "No other board has the data") {
+		!strings.Contains(w[0].Text(), "b saw its raft log reach entry 500") ||
+		!strings.Contains(w[0].Text(), "No other board has the data") {
 		t.Errorf("says %v", w)
 	}
 	if w := onlyVoterOutdatedWarning(doubting()); w != nil {
@@ -273,12 +273,12 @@ func TestHintNamesWhomToSwitchOn(t *testing.T) {
 	alone := single()
 	alone.Peers, alone.Inquiring = nil, t0
 	for want, s := range map[string]State{"power on b and c;": doubting(), "power on the other boards;": alone} {
-		if a := Decide(s); a.Hint != "" {
-			t.Errorf("%s: hint %q, while the others may be starting too", a.Row, a.Hint)
+		if a := Decide(s); a.Hint.String() != "" {
+			t.Errorf("%s: hint %q, while the others may be starting too", a.Row, a.Hint.String())
 		}
 		s.Inquiring = s.Now.Add(-10 * time.Second)
-		if a := Decide(s); !strings.Contains(a.Hint, want) {
-			t.Errorf("%s: hint %q, want %q", a.Row, a.Hint, want)
+		if a := Decide(s); !strings.Contains(a.Hint.String(), want) {
+			t.Errorf("%s: hint %q, want %q", a.Row, a.Hint.String(), want)
 		}
 	}
 }

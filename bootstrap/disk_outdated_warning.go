@@ -48,6 +48,6 @@ func (s State) watchReversion() State {
 	return s
 }
 
-func outdatedDiskWarning(s State) []Warning {
+func outdatedDiskWarning(s State) []problem.Problem {
 	return Warn(problem.DiskReverted.Found(s.Reversion.Found))
 }

@@ -48,7 +48,7 @@ func (d Disk) ownLogFails() bool {
 }
 
 // stateDirWarnings warns of problems with the state directory that do not stop the board.
-func stateDirWarnings(s State) []Warning {
+func stateDirWarnings(s State) []problem.Problem {
 	var all []problem.Problem
 	if s.Disk.Memory != "" && s.Want.AcceptsLoss {
 		all = append(all, problem.DiskMemory.Found(fmt.Sprintf("the state directory is in RAM (%s), which the "+

@@ -1,7 +1,7 @@
 package bootstrap
 
 import (
-	"slices"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -143,7 +143,7 @@ func TestStateDirectory(t *testing.T) {
 			c.edit(&s)
 			got := stateDirWarnings(s)
 			if c.want == "" && len(got) != 0 || c.want != "" && (len(got) != 1 ||
-				!strings.Contains(got[0].Text, c.want)) {
+				!strings.Contains(got[0].Text(), c.want)) {
 				t.Errorf("got %q, want …%s…", got, c.want)
 			}
 		})
@@ -168,8 +168,8 @@ func TestOnlyABoardWithoutDataIsToldToMountADisk(t *testing.T) {
 			s := c.start()
 			s.Disk.Memory = "tmpfs at /media/root-rw under the overlay at /"
 			c.edit(&s)
-			if a := Decide(s); a.Row != NoDisk || a.Diagnosis != c.want {
-				t.Errorf("%s with %s, want %s: %s", a.Row, a.Diagnosis, c.want, a.Hint)
+			if a := Decide(s); a.Row != NoDisk || a.Hint.Cause != c.want {
+				t.Errorf("%s with %s, want %s: %s", a.Row, a.Hint.Cause, c.want, a.Hint.String())
 			}
 		})
 	}
@@ -181,7 +181,7 @@ func TestWarningStaysTheSameWhileErrorsGrow(t *testing.T) {
 	s := voter()
 	s.Disk.Errors = 1
 	first := stateDirWarnings(s)
-	if s.Disk.Errors = 2; len(first) != 1 || !slices.Equal(stateDirWarnings(s), first) {
+	if s.Disk.Errors = 2; len(first) != 1 || !reflect.DeepEqual(stateDirWarnings(s), first) {
 		t.Errorf("got %q after %q", stateDirWarnings(s), first)
 	}
 }
@@ -192,8 +192,8 @@ func TestDataThatCannotBeSetAsideSaysWhy(t *testing.T) {
 	s := stopped()
 	s.Disk.Intent, s.Disk.Fixed, s.Failed = Intent{Do: IntentSetAside}, "/var/lib/muster/etcd is a mount point",
 		"device or resource busy"
-	if a := Decide(s); a.Do != SetAside || !strings.HasSuffix(a.Why, s.Disk.Fixed) || a.Diagnosis != "disk/fixed" ||
-		strings.Contains(a.Hint, "full") {
-		t.Errorf("%s: %s; %s", a.Do, a.Why, a.Hint)
+	if a := Decide(s); a.Do != SetAside || !strings.HasSuffix(a.Why, s.Disk.Fixed) || a.Hint.Cause != "disk/fixed" ||
+		strings.Contains(a.Hint.String(), "full") {
+		t.Errorf("%s: %s; %s", a.Do, a.Why, a.Hint.String())
 	}
 }

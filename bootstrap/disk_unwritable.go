@@ -53,8 +53,8 @@ func badDisk(s State, p Peer) string {
 }
 
 // peerDisks warns of other boards whose disks take no writes.
-func peerDisks(s State) []Warning {
-	var all []Warning
+func peerDisks(s State) []problem.Problem {
+	var all []problem.Problem
 	for _, p := range s.Peers {
 		fault := badDisk(s, p)
 		all = append(all, Warn(problem.DiskOfPeer.Found(fault).Briefly(fault).On(p.ID))...)

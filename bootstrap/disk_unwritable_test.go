@@ -1,7 +1,7 @@
 package bootstrap
 
 import (
-	"slices"
+	"reflect"
 	"testing"
 	"time"
 
@@ -57,12 +57,10 @@ func TestAnotherBoardsDiskIsNamedAndNotItsPorts(t *testing.T) {
 	if s := stalled(Restart); !s.Warns("port/large") {
 		t.Fatalf("a sound board: %v", s.Warnings)
 	}
-	want := []Warning{{Name: "disk/peer", What: "the disk of b is not responding",
-		Text:  "the disk of b is not responding; run `agent status` on that board to see how to fix it",
+	want := []problem.Problem{{ID: "disk/peer", Brief: "the disk of b is not responding",
 		Grade: "broken", Scope: "board", Board: "b", Fault: "the disk of b is not responding",
-		Remedy: "run `agent status` on that board to see how to fix it",
-		Steps:  problem.DiskOfPeer.Found("it hangs").On("b").Remedy.Steps()}}
-	if s := stalled(DiskHangs); !slices.Equal(s.Warnings, want) {
+		Remedy: problem.DiskOfPeer.Found("it hangs").On("b").Remedy}}
+	if s := stalled(DiskHangs); !reflect.DeepEqual(s.Warnings, want) {
 		t.Errorf("got %v", s.Warnings)
 	}
 }

@@ -30,7 +30,7 @@ const (
 
 // volumeWarning warns of a disk that takes no writes or soon will not. The board's state shows that only once etcd has
 // ended, and an idle board may write nothing for hours.
-func volumeWarning(s State) []Warning {
+func volumeWarning(s State) []problem.Problem {
 	d := s.Disk
 	switch {
 	case d.Hangs, s.Row == DiskFull, s.Row == DiskReadOnly, s.Row == DiskHangs:
@@ -67,8 +67,8 @@ func lowVolume(s State) problem.Problem {
 	// last ones.
 	end := func(limit int64) int64 { return (limit/roomStep + 2) * roomStep }
 	below := func(limit int64, grades ...problem.Grade) bool {
-		had := slices.ContainsFunc(s.Warnings, func(w Warning) bool {
-			return w.Name == problem.DiskLow.ID && slices.Contains(grades, w.Grade)
+		had := slices.ContainsFunc(s.Warnings, func(w problem.Problem) bool {
+			return w.ID == problem.DiskLow.ID && slices.Contains(grades, w.Grade)
 		})
 		return v.Free < limit || had && v.Free < end(limit)
 	}

@@ -1,6 +1,10 @@
 package bootstrap
 
-import "testing"
+import (
+	"testing"
+
+	"muster/internal/problem"
+)
 
 func TestVolumeWarning(t *testing.T) {
 	const mib, card = 1 << 20, 32 << 30
@@ -38,8 +42,8 @@ func TestVolumeWarning(t *testing.T) {
 
 func volumeVerdict(s State) (text string) {
 	for _, w := range volumeWarning(s) {
-		if text += w.Name + " " + string(w.Grade); worstWarning([]Warning{w}).Specific {
-			text += " " + w.Cause
+		if text += w.ID + " " + string(w.Grade); worstWarning([]problem.Problem{w}).Specific {
+			text += " " + w.Remedy.Cause
 		}
 	}
 	return text

@@ -187,7 +187,7 @@ func awaitMoreBoards(s State, able []Peer, q int) Action {
 		a.Why = "this board may have the wrong profile, so compare it with that of the other boards. It found " +
 			"boards with the same cluster name but a different secret: " + someOf(same)
 		a = a.advise(problem.SecretDiffers.Remedy())
-	} else if len(other) > 0 && a.Hint == "" {
+	} else if len(other) > 0 && a.Hint.String() == "" {
 		a = a.advise(problem.ClusterNameDiffers.Remedy(someOf(other), strconv.Quote(s.Want.Cluster)))
 	}
 	return a

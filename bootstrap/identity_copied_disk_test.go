@@ -69,8 +69,8 @@ func TestOriginDecides(t *testing.T) {
 		s := c.base()
 		c.edit(&s)
 		if a := Decide(s.resolveWeakIdentity(s)); a.Do != c.do || a.Row != c.row ||
-			!strings.Contains(a.Why+a.Hint, c.say) {
-			t.Errorf("%s: %s %s: %s; %s", c.name, a.Do, a.Row, a.Why, a.Hint)
+			!strings.Contains(a.Why+a.Hint.String(), c.say) {
+			t.Errorf("%s: %s %s: %s; %s", c.name, a.Do, a.Row, a.Why, a.Hint.String())
 		}
 	}
 }

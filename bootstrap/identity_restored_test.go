@@ -61,12 +61,12 @@ func TestWhatBoardsSayAfterARestoreWithEtcdutl(t *testing.T) {
 	} {
 		s := restoredWithEtcdutl()
 		c.edit(&s)
-		o, hint := Assess(s, RollCall{}).Outage, Decide(s).Hint
+		o, hint := Assess(s, RollCall{}).Outage, Decide(s).Hint.String()
 		if o.Text != c.headline || o.Local != (c.headline == unanswered) || !strings.Contains(hint, c.hint) {
 			t.Errorf("%s: %s; %s", title, o.Text, hint)
 		}
-		if o.Local && (!strings.Contains(o.Hint, c.hint) || strings.Contains(hint, "--from")) {
-			t.Errorf("%s: the outage advises %q, and the board %q", title, o.Hint, hint)
+		if o.Local && (!strings.Contains(o.Hint.String(), c.hint) || strings.Contains(hint, "--from")) {
+			t.Errorf("%s: the outage advises %q, and the board %q", title, o.Hint.String(), hint)
 		}
 	}
 }
@@ -78,7 +78,7 @@ func TestOneRestoredVoterDoesNotExplainAnOutage(t *testing.T) {
 }
 
 func TestOneRestoredVoterDoesNotSuggestARecovery(t *testing.T) {
-	if hint := Decide(restoredWithEtcdutl()).Hint; !strings.Contains(hint, "agent yield") || strings.Contains(hint, "recover") {
+	if hint := Decide(restoredWithEtcdutl()).Hint.String(); !strings.Contains(hint, "agent yield") || strings.Contains(hint, "recover") {
 		t.Errorf("the other two voters have the fleet's data, and the hint is %q", hint)
 	}
 }
@@ -87,7 +87,7 @@ func TestTheYieldAfterARestoreWithEtcdutlHasItsBoards(t *testing.T) {
 	s := restoredWithEtcdutl()
 	restoredOn("b")(&s)
 	var boards []string
-	for _, step := range Decide(s).Steps.All() {
+	for _, step := range Decide(s).Hint.Steps {
 		if step.Command == "agent yield" {
 			boards = append(boards, step.Board)
 		}
@@ -113,9 +113,9 @@ func TestDataRestoredWithEtcdutl(t *testing.T) {
 		s := restoredWithEtcdutl()
 		c.edit(&s)
 		a := Decide(s)
-		advisesClaim := strings.Contains(a.Hint, "agent claim")
-		if a.Do != Hold || a.Diagnosis != c.want.Code || advisesClaim != (c.want == problem.OwnerMissing) {
-			t.Errorf("%s: %s, %s: %s; %s", name, a.Do, a.Diagnosis, a.Why, a.Hint)
+		advisesClaim := strings.Contains(a.Hint.String(), "agent claim")
+		if a.Do != Hold || a.Hint.Cause != c.want.Code || advisesClaim != (c.want == problem.OwnerMissing) {
+			t.Errorf("%s: %s, %s: %s; %s", name, a.Do, a.Hint.Cause, a.Why, a.Hint.String())
 		}
 	}
 }

@@ -16,8 +16,8 @@ func TestSwappedCardsAreNotLost(t *testing.T) {
 	s.Leaderless = t0.Add(-time.Hour)
 	a, o := decideLostQuorum(s), Assess(s, RollCall{}).Outage
 	if strings.Contains(a.Why, "permanently lost") ||
-		strings.Contains(o.Text, "will not resume") || strings.Contains(a.Hint, "agent recover") {
-		t.Errorf("%q, hint %q; %q", a.Why, a.Hint, o.Text)
+		strings.Contains(o.Text, "will not resume") || strings.Contains(a.Hint.String(), "agent recover") {
+		t.Errorf("%q, hint %q; %q", a.Why, a.Hint.String(), o.Text)
 	}
 	s.peer("b").Life, s.peer("c").Life = "of another", "fleet"
 	if a := decideLostQuorum(s); !strings.Contains(a.Why, "permanently lost") {

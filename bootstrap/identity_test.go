@@ -74,9 +74,9 @@ func TestRowCloneNamesBothWaysOut(t *testing.T) {
 		s := cloned()
 		c.edit(&s)
 		a := Decide(s)
-		if a.Row != Clone || a.Do != Hold || !strings.Contains(a.Hint, "`agent yield`") ||
-			strings.Contains(a.Hint, "`agent claim`") != c.claim {
-			t.Errorf("%s: %s %s, hint %q, want `agent claim` in it: %v", name, a.Do, a.Row, a.Hint, c.claim)
+		if a.Row != Clone || a.Do != Hold || !strings.Contains(a.Hint.String(), "`agent yield`") ||
+			strings.Contains(a.Hint.String(), "`agent claim`") != c.claim {
+			t.Errorf("%s: %s %s, hint %q, want `agent claim` in it: %v", name, a.Do, a.Row, a.Hint.String(), c.claim)
 		}
 	}
 }
@@ -226,8 +226,8 @@ func TestNobodyWaitsForBoardsThatDoNotExist(t *testing.T) {
 			LostQuorum, "b", "`agent status` on each affected board to see why"},
 	} {
 		a := Decide(c.s)
-		if a.Row != c.row || strings.Join(a.WaitsFor, " ") != c.waits || !strings.Contains(a.Hint, c.hint) {
-			t.Errorf("%s: %s waits for %q, hint %q, want %s, %q and %q", name, a.Row, a.WaitsFor, a.Hint, c.row,
+		if a.Row != c.row || strings.Join(a.WaitsFor, " ") != c.waits || !strings.Contains(a.Hint.String(), c.hint) {
+			t.Errorf("%s: %s waits for %q, hint %q, want %s, %q and %q", name, a.Row, a.WaitsFor, a.Hint.String(), c.row,
 				c.waits, c.hint)
 		}
 	}

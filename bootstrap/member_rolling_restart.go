@@ -195,7 +195,7 @@ func waitToRestart(s State, say string, again time.Duration) Action {
 	a := Action{Do: Wait, Row: RestartAsked, Why: say, WaitsFor: []string{"cluster"}, Again: again}.advise(problem.AgentsTurn.Remedy())
 	switch {
 	case s.Restart.Etcd && !s.OffTrust.IsZero():
-		a = a.advise(cmp.Or(rotationRemedy(s), problem.EtcdsTurn.Remedy()))
+		a = a.advise(rotationRemedy(s).Else(problem.EtcdsTurn.Remedy()))
 	case s.Restart.Etcd:
 		a = a.advise(problem.EtcdsTurn.Remedy())
 	case s.Now.Sub(s.Restart.Since) >= restartPatience:
@@ -209,7 +209,7 @@ func waitToRestart(s State, say string, again time.Duration) Action {
 // a higher quota waits for a rotation, and thus for this restart.
 func otherwiseHealthy(s State, a Action) bool {
 	ordinary := a.Row == Restart || a.Row == FoundAgreed || a.Row == JoinSeated || a.Row == Resume
-	staysFull := a.Row == SpaceFull && (a.Do == Hold || a.Diagnosis == problem.DefragRetried.Code) &&
+	staysFull := a.Row == SpaceFull && (a.Do == Hold || a.Hint.Cause == problem.DefragRetried.Code) &&
 		RestartRefusal(s) == ""
 	return (a.Do == Wait && ordinary || staysFull) && s.Etcd.Proc == ProcRunning && !s.Etcd.Learner &&
 		s.Etcd.Quorum == QuorumHeld && s.Cluster.known(s.Now)

@@ -27,9 +27,9 @@ func TestAVoterGoesOnlyIfTheOthersReachEachOther(t *testing.T) {
 		for _, etcdOnly := range []bool{false, true} {
 			s.Restart = RestartWish{Since: s.Now.Add(-time.Minute), Why: "asked", Etcd: etcdOnly}
 			a := withRestart(s, Action{Do: Wait, Row: Restart})
-			said := strings.Contains(a.Why, "between b and c") && strings.Contains(a.Hint, "agent doctor")
+			said := strings.Contains(a.Why, "between b and c") && strings.Contains(a.Hint.String(), "agent doctor")
 			if (a.Do == TakeTurn) != c.restarts || said == c.restarts {
-				t.Errorf("%s: %v: %s; %s", name, a.Do, a.Why, a.Hint)
+				t.Errorf("%s: %v: %s; %s", name, a.Do, a.Why, a.Hint.String())
 			}
 		}
 	}

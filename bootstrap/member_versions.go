@@ -35,7 +35,7 @@ func withVersionGuard(s State, a Action) Action {
 }
 
 // newerBoards warns of living boards whose badges have a newer format.
-func newerBoards(s State) []Warning {
+func newerBoards(s State) []problem.Problem {
 	why := newerBadges(s)
 	if why == "" {
 		return nil
@@ -80,7 +80,7 @@ func OldBoards(s State) problem.Problem {
 		Because(problem.UpgradeStopped.Remedy().At(ids...))
 }
 
-func oldBoardsWarning(s State) []Warning { return Warn(OldBoards(s)) }
+func oldBoardsWarning(s State) []problem.Problem { return Warn(OldBoards(s)) }
 
 // etcd moves one minor version at a time, and never back. A cluster takes the lowest version among its members
 // (etcd v3.7.5 server/etcdserver/version/monitor.go, decideClusterVersion).

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"muster/bootstrap/founding"
+	"muster/internal/problem"
 )
 
 // minors gives board a and its peers b, c and d these minor versions of etcd.
@@ -121,7 +122,7 @@ func TestNewerBadgeIsReadAsFarAsPossible(t *testing.T) {
 	s := voter()
 	p.Alive = true
 	s.Peers = append(s.Peers, p)
-	if s = Fold(s, s.Observation); !s.Warns("newer-version") || !strings.Contains(s.Warnings[0].Text, "pi (9.0)") {
+	if s = Fold(s, s.Observation); !s.Warns("newer-version") || !strings.Contains(s.Warnings[0].Text(), "pi (9.0)") {
 		t.Errorf("warnings: %+v", s.Warnings)
 	}
 }
@@ -167,8 +168,8 @@ func TestAnOldBoardIsPresentButNoMember(t *testing.T) {
 		if spares := standbys(s); (len(spares) == 0) != old {
 			t.Errorf("%q: standbys %v", version, spares)
 		}
-		warned := slices.DeleteFunc(Fold(s, s.Observation).Warnings, func(w Warning) bool { return w.Name != "version/too-old" })
-		if (len(warned) == 1) != old || old && !strings.Contains(warned[0].Text, "on d ("+version+")") {
+		warned := slices.DeleteFunc(Fold(s, s.Observation).Warnings, func(w problem.Problem) bool { return w.ID != "version/too-old" })
+		if (len(warned) == 1) != old || old && !strings.Contains(warned[0].Text(), "on d ("+version+")") {
 			t.Errorf("%q: warnings %+v", version, warned)
 		}
 		if s.peer("d").Alive = false; Fold(s, s.Observation).Warns("version/too-old") {

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // unequal is a voter with 1 GiB, beside b with 512 MiB and c with 2 GiB. The quota is the default.
@@ -88,10 +90,10 @@ func TestCapacityWarnings(t *testing.T) {
 		s.Etcd.Load, s.Etcd.InUse = tt.load, tt.data<<20
 		s = Fold(s, s.Observation)
 		other.Want, other.peer("c").Load = s.Want, Badge(s, Own{}).Load
-		for _, all := range [][]Warning{s.Warnings, warnings(other)} {
+		for _, all := range [][]problem.Problem{s.Warnings, warnings(other)} {
 			var names []string
 			for _, w := range all {
-				if name, ours := strings.CutPrefix(w.Name, "memory/"); ours {
+				if name, ours := strings.CutPrefix(w.ID, "memory/"); ours {
 					names = append(names, name)
 				}
 			}

@@ -29,9 +29,9 @@ func TestOutageForLackOfMemory(t *testing.T) {
 			e(&s)
 		}
 		o, a, named := Assess(s, RollCall{Asked: true}).Outage, Decide(s), tt.want != ""
-		if (o.Cause == CauseMemory) != named || (a.Hint == problem.VotersStarved.Remedy().String()) != named ||
+		if (o.Cause == CauseMemory) != named || (a.Hint.String() == problem.VotersStarved.Remedy().String()) != named ||
 			named && strings.Join(o.Boards, " ") != tt.want {
-			t.Errorf("%s: %+v, and the hint %q", tt.name, o, a.Hint)
+			t.Errorf("%s: %+v, and the hint %q", tt.name, o, a.Hint.String())
 		}
 	}
 }

@@ -18,7 +18,7 @@ func ranOutOfMemory(s State) bool {
 }
 
 // outOfMemory warns on every board of those where memory ran out.
-func outOfMemory(s State) []Warning {
+func outOfMemory(s State) []problem.Problem {
 	var names []string
 	if ranOutOfMemory(s) {
 		names = append(names, s.Self.Name)

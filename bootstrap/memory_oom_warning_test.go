@@ -24,8 +24,8 @@ func TestOutOfMemory(t *testing.T) {
 		s.Now, s.Self.Name, s.Etcd.OutOfMemory, s.Peers = now, "me", tt.killed, []Peer{tt.peer}
 		got := ""
 		for _, w := range warnings(s) {
-			if w.Name == "memory" {
-				got = w.What
+			if w.ID == "memory" {
+				got = w.Brief
 			}
 		}
 		if shown := Badge(s, Own{}).OutOfMemory; got != tt.want || shown != strings.HasSuffix(tt.want, " me") {
@@ -37,7 +37,7 @@ func TestOutOfMemory(t *testing.T) {
 func TestHintAfterOutOfMemory(t *testing.T) {
 	var s State
 	s.Etcd = Etcd{Proc: ProcBackoff, Fault: FaultMemory, Crashes: 1}
-	if a := etcdStatus(s, Restart, ""); !strings.Contains(a.Hint, "MemoryMax") {
-		t.Errorf("the hint is %q", a.Hint)
+	if a := etcdStatus(s, Restart, ""); !strings.Contains(a.Hint.String(), "MemoryMax") {
+		t.Errorf("the hint is %q", a.Hint.String())
 	}
 }

@@ -51,7 +51,7 @@ const (
 )
 
 // refusalWarnings warns of the limits at which this board's member keeps refusing clients.
-func refusalWarnings(s State) []Warning {
+func refusalWarnings(s State) []problem.Problem {
 	if s.Etcd.Proc != ProcRunning || s.Etcd.Load.Refusing == 0 {
 		return nil
 	}

@@ -1,10 +1,13 @@
 package bootstrap
 
 import (
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // A board of 256 MiB is tight from 80,000 keys, and refuses from 350,000.
@@ -149,14 +152,14 @@ func TestHintsNameTheSmallBoard(t *testing.T) {
 	} {
 		s := crowded(voter(), c.edits...)
 		s = Fold(s, s.Observation)
-		var got Warning
+		var got problem.Problem
 		for _, w := range s.Warnings {
-			if got.Name == "" && strings.HasPrefix(w.Name, "memory/") {
+			if got.ID == "" && strings.HasPrefix(w.ID, "memory/") {
 				got = w
 			}
 		}
-		if got.Name != c.warning || !strings.Contains(got.Text, c.says) ||
-			c.says != deletion && strings.Contains(got.Text, deletion) {
+		if got.ID != c.warning || !strings.Contains(got.Text(), c.says) ||
+			c.says != deletion && strings.Contains(got.Text(), deletion) {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}
@@ -172,7 +175,7 @@ func TestSmallStandbyKnows(t *testing.T) {
 	}
 	s.Peers = append(slices.Clone(s.Peers), with(peer("a", 1), holding(planID())))
 	s.peer("a").TooSmallMiB = Badge(leader, Own{}).TooSmallMiB
-	if got, want := smallStandbys(s), smallStandbys(leader); len(got) == 0 || !slices.Equal(got, want) ||
+	if got, want := smallStandbys(s), smallStandbys(leader); len(got) == 0 || !reflect.DeepEqual(got, want) ||
 		seatCandidates(s) != "" {
 		t.Errorf("d warns of %v, the leader of %v, and %q is a candidate", got, want, seatCandidates(s))
 	}

@@ -12,7 +12,7 @@ import (
 
 // nearCapacity warns on every board of what nears the memory of the smallest member. The default quota exceeds what
 // most boards hold, so it becomes a warning only when the data has grown.
-func nearCapacity(s State) []Warning {
+func nearCapacity(s State) []problem.Problem {
 	_, shown := strained(s, ^LoadSigns(0))
 	if shown == 0 && !s.Want.QuotaChosen {
 		return nil
@@ -24,7 +24,7 @@ func nearCapacity(s State) []Warning {
 	holds := fmt.Sprintf("that %s can hold with its %d MiB of memory", c.Board, c.Memory>>20)
 	enlarge := problem.EnlargeVoters.Remedy()
 	shrink := problem.ShrinkData.Remedy().Or(enlarge)
-	if reseat := reseatRemedy(s, c); reseat != (problem.Remedy{}) {
+	if reseat := reseatRemedy(s, c); !reseat.IsZero() {
 		shrink, enlarge = reseat, reseat
 	}
 	near := func(sign LoadSigns, subject string, most int64, unit string) string {
@@ -97,7 +97,7 @@ func fleetStandbys(s State) (all []Peer) {
 
 // smallStandbys warns on every board if no standby can take a seat because of its memory. It does not wait for a voter
 // to fail, because the owner counts on the spare.
-func smallStandbys(s State) []Warning {
+func smallStandbys(s State) []problem.Problem {
 	spares := fleetStandbys(s)
 	if len(spares) == 0 || s.Want.Voters < minVoters ||
 		slices.ContainsFunc(spares, func(p Peer) bool { return !tooSmall(s, p) }) {
@@ -114,7 +114,7 @@ func smallStandbys(s State) []Warning {
 }
 
 // manyClients warns on every board of members that are about to refuse clients.
-func manyClients(s State) []Warning {
+func manyClients(s State) []problem.Problem {
 	var found []string
 	for _, kind := range []struct {
 		sign LoadSigns

@@ -67,7 +67,7 @@ func sharesAddress(s State) bool {
 }
 
 // addressWarnings warns of a lost own address and of addresses that two boards share.
-func addressWarnings(s State) []Warning {
+func addressWarnings(s State) []problem.Problem {
 	var all []problem.Problem
 	if s.Self.Address != "" && s.Self.Lacks != "" {
 		all = append(all, problem.AddressGone.Found(fmt.Sprintf("this board no longer has its address %s, where "+
@@ -86,7 +86,7 @@ func addressWarnings(s State) []Warning {
 
 // addressRemedy returns the remedy for Lacks, which package discovery has chosen.
 func (s Self) addressRemedy() problem.Remedy {
-	return problem.Relayed(problem.AddressLacking.Code, s.Remedy)
+	return problem.Remedy{Steps: s.Remedy}.As(problem.AddressLacking)
 }
 
 // offNetwork is the remedy for whatever a board misses while it Lacks a link or an address.

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"muster/internal/problem"
 )
 
 func TestAddressWarnings(t *testing.T) {
@@ -28,7 +30,9 @@ func TestAddressWarnings(t *testing.T) {
 		"one that was there before this board": {func(s *State) {
 			s.Here, s.Beacons = t0.Add(-time.Minute), []Beacon{seen("bb", s.Self.Address, time.Minute)}
 		}, ""},
-		"its address is gone": {func(s *State) { s.Self.Lacks, s.Self.Remedy = "no link on eth0", "check the cable" },
+		"its address is gone": {func(s *State) {
+			s.Self.Lacks, s.Self.Remedy = "no link on eth0", problem.Steps{{Text: "check the cable"}}
+		},
 			"no longer has its address 10.0.0.1, where the other boards look for it: no link on eth0; check the cable"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -91,10 +95,10 @@ func TestFoldTellsAClashOfABoardThatNeverAnswers(t *testing.T) {
 	}
 }
 
-func inWords(warnings []Warning) string {
+func inWords(warnings []problem.Problem) string {
 	var all []string
 	for _, w := range warnings {
-		all = append(all, w.Text)
+		all = append(all, w.Text())
 	}
 	return strings.Join(all, "\n")
 }

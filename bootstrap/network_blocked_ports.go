@@ -159,7 +159,7 @@ var probedPaths = []probedPath{
 
 // blockedPorts warns of ports that a firewall or a wrong MTU seems to block. A board that reaches all peer ports warns
 // of the voters that do not.
-func blockedPorts(s State) []Warning {
+func blockedPorts(s State) []problem.Problem {
 	var all []problem.Problem
 	reachesPeers := true
 	for _, path := range probedPaths {

@@ -88,7 +88,7 @@ func TestBlockedPorts(t *testing.T) {
 			t.Errorf("%s: told at once: %v", tt.name, s.Warnings)
 		}
 		s = after(s, blockedFor)
-		if got := kinds(s); !slices.Equal(got, tt.want) || len(got) > 0 && !strings.Contains(s.Warnings[0].Text,
+		if got := kinds(s); !slices.Equal(got, tt.want) || len(got) > 0 && !strings.Contains(s.Warnings[0].Text(),
 			tt.say) {
 			t.Errorf("%s: %v, want %q, the first with %q", tt.name, s.Warnings, tt.want, tt.say)
 		}

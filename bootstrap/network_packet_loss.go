@@ -70,7 +70,7 @@ func leaveLossyLink(s State) (Action, bool) {
 }
 
 // lossyLinks warns on every board, because the one that loses packets is the hardest to ask.
-func lossyLinks(s State) []Warning {
+func lossyLinks(s State) []problem.Problem {
 	var names []string
 	if s.Link == LinkLossy {
 		names = append(names, "this board")

@@ -45,7 +45,7 @@ func withSeeds(s State, a Action) Action {
 		return a
 	}
 	a.Why += nextSentence(words)
-	if a.Hint == "" {
+	if a.Hint.String() == "" {
 		a = a.advise(problem.SeedsFail.Remedy())
 	}
 	return a

@@ -18,8 +18,8 @@ func TestFailedSeedsAreNamedOnlyWhileTheFleetIsSought(t *testing.T) {
 		tt.state.FailedSeeds = failed
 		s := Fold(tt.state, tt.state.Observation)
 		a := Decide(s)
-		if strings.HasSuffix(a.Why, words) != tt.named || (a.Hint != "") != tt.named || len(s.Warnings) > 0 {
-			t.Errorf("%s: %q, hint %q, warnings %v", name, a.Why, a.Hint, s.Warnings)
+		if strings.HasSuffix(a.Why, words) != tt.named || (a.Hint.String() != "") != tt.named || len(s.Warnings) > 0 {
+			t.Errorf("%s: %q, hint %q, warnings %v", name, a.Why, a.Hint.String(), s.Warnings)
 		}
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // wired is a fleet of healthy voters a, b, c … and the standby s, in which some connections fail.
@@ -188,16 +190,16 @@ func TestAZoneIsCriticalIfTheOthersDoNotReachEachOther(t *testing.T) {
 func TestABoardWithoutALinkBlamesNoOther(t *testing.T) {
 	for name, e := range map[string]edit{"gossip still shows the voters": same, "it has given them up": absent("b", "c")} {
 		for from, s := range map[string]State{"voter": leaderlessVoter(), "standby": seenFrom("e")} {
-			s.Self.Lacks, s.Self.Remedy = "no link on eth0", "check the cable"
+			s.Self.Lacks, s.Self.Remedy = "no link on eth0", problem.Steps{{Text: "check the cable"}}
 			s.Disk.Hardware, s.Cluster.AsOf = MatchSame, t0.Add(-time.Hour)
 			e(&s)
 			a := Assess(s, RollCall{})
 			if _, known := TakesWrites(s); known || a.Outage.Cause != CauseUnanswered {
 				t.Errorf("%s, on a %s: %q, margin %q", name, from, a.Outage.Text, a.Margin)
 			}
-			hints := []string{a.Outage.Hint}
+			hints := []string{a.Outage.Hint.String()}
 			if from == "voter" {
-				hints = append(hints, Decide(s).Hint)
+				hints = append(hints, Decide(s).Hint.String())
 			}
 			for _, hint := range hints {
 				if hint != "this board is disconnected from the network, though the other boards may still be working: no link on eth0; check the cable" {

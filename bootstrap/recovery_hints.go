@@ -98,5 +98,5 @@ func noDataRefusal(s State) problem.Problem {
 		return goneIsOn(gone)
 	}
 	return problem.OrderRefused.Found(lacks + ", and neither does any other online board").
-		Because(problem.SourceOff.Remedy().Then(cmp.Or(snapshotRemedy(s), problem.SourceSnapshot.Remedy())))
+		Because(problem.SourceOff.Remedy().Then(snapshotRemedy(s).Else(problem.SourceSnapshot.Remedy())))
 }

@@ -28,7 +28,7 @@ func TestSnapshotRemedy(t *testing.T) {
 			{Name: "0002-9", Cluster: planID(), Revision: 9, Verified: true}}
 		s.Here = t0.Add(-lastResortAfter)
 		tt.edit(&s)
-		for _, got := range []string{RecoverRefusal(s), Decide(s).Hint} {
+		for _, got := range []string{RecoverRefusal(s), Decide(s).Hint.String()} {
 			if !strings.Contains(got, tt.want) || tt.want == "" && strings.Contains(got, "--gone") {
 				t.Errorf("%s: %q, want %q", tt.name, got, tt.want)
 			}
@@ -40,7 +40,7 @@ func TestSnapshotRemedy(t *testing.T) {
 func TestLockedOutStandbyIsOfferedNoRecovery(t *testing.T) {
 	s := empty()
 	s.Peers, s.Secret.Left = nil, true
-	if p := recoverProblem(s); p.Remedy.Cause() != problem.SecretLost.Code {
+	if p := recoverProblem(s); p.Remedy.Cause != problem.SecretLost.Code {
 		t.Error(p.Text())
 	}
 }

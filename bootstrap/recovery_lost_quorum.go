@@ -1,7 +1,6 @@
 package bootstrap
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -128,7 +127,7 @@ func deadMembers(s State) []string {
 }
 
 // noQuorumWarning warns a board without a running member that the running members report a lost quorum.
-func noQuorumWarning(s State) []Warning {
+func noQuorumWarning(s State) []problem.Problem {
 	var without []string
 	for _, p := range s.Peers {
 		switch {
@@ -217,5 +216,5 @@ func hostName(s State, o Bearer) string {
 
 // dataGoneRemedy is for a cluster that has no quorum without the voters whose boards are on without their data.
 func dataGoneRemedy(s State, wiped []string) problem.Remedy {
-	return problem.DisksGone.Remedy(someOf(wiped)).Then(cmp.Or(snapshotRemedy(s), remainingDataRemedy(s)))
+	return problem.DisksGone.Remedy(someOf(wiped)).Then(snapshotRemedy(s).Else(remainingDataRemedy(s)))
 }

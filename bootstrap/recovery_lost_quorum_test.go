@@ -78,8 +78,8 @@ func TestLostQuorumNamesItsCause(t *testing.T) {
 		}
 		a := Decide(s)
 		if a.Row != LostQuorum || a.Do != Wait || !strings.Contains(a.Why, tt.say) ||
-			!strings.Contains(a.Hint, tt.hint) || !slices.Equal(a.WaitsFor, tt.waits) {
-			t.Errorf("%s: %s %s %q, hint %q, waits for %q", tt.name, a.Do, a.Row, a.Why, a.Hint, a.WaitsFor)
+			!strings.Contains(a.Hint.String(), tt.hint) || !slices.Equal(a.WaitsFor, tt.waits) {
+			t.Errorf("%s: %s %s %q, hint %q, waits for %q", tt.name, a.Do, a.Row, a.Why, a.Hint.String(), a.WaitsFor)
 		}
 	}
 }
@@ -158,8 +158,8 @@ func TestDamagedDataOfTheOnlyVoter(t *testing.T) {
 		s := stopped()
 		s.Disk.State, s.Disk.Why, s.Disk.Members = DiskDamaged, "the log was cut short", s.Disk.Members[:c.voters]
 		s.peer("b").Alive = false
-		if a := Decide(s); a.Do != Hold || !strings.Contains(a.Hint, c.hint) {
-			t.Errorf("%d voters: %s, hint %q; want %q", c.voters, a.Do, a.Hint, c.hint)
+		if a := Decide(s); a.Do != Hold || !strings.Contains(a.Hint.String(), c.hint) {
+			t.Errorf("%d voters: %s, hint %q; want %q", c.voters, a.Do, a.Hint.String(), c.hint)
 		}
 	}
 }
@@ -167,7 +167,7 @@ func TestDamagedDataOfTheOnlyVoter(t *testing.T) {
 func TestTheOnlyVoterDoesNotSuspectItsOwnPower(t *testing.T) {
 	s := voter()
 	o := outageSeen(s, Margin{Voters: 1, Spare: -1, Down: []string{s.Self.Name}}, leaderView{})
-	if o.Steps != problem.OwnEtcdDown.Remedy().Steps() {
-		t.Error(o.Hint)
+	if !slices.Equal(o.Hint.Steps, problem.OwnEtcdDown.Remedy().Steps) {
+		t.Error(o.Hint.String())
 	}
 }

@@ -19,6 +19,8 @@ type RestoreFile struct {
 	Problem  string `json:"Problem"`  // why it is unusable; "" if it is usable or still being read
 	Cluster  string `json:"Cluster"`  // ID of the cluster that it was taken from; "": unknown
 	TooLate  bool   `json:"TooLate"`  // the fleet's cluster has taken writes
+
+	Remedy problem.Remedy `json:"Remedy,omitzero"` // for Problem
 }
 
 // Values of Peer.Restore other than a revision.
@@ -108,7 +110,7 @@ func ownFileNotReady(s State, row Row) Action {
 	}
 	return Action{Do: Hold, Row: row, WaitsFor: []string{"the owner"},
 		Why: fmt.Sprintf("cannot create the cluster from the snapshot %s: %s", f.Path, f.Problem)}.
-		advise(problem.RestoreFileBroken.Remedy())
+		advise(problem.RestoreFileBroken.Remedy().After(f.Remedy))
 }
 
 // awaitsRestore reports whether the known plan names a restorer, so that no board may start etcd from it. If a cluster

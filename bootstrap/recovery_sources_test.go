@@ -117,11 +117,11 @@ func TestStatusNamesTheOfflineSnapshot(t *testing.T) {
 	const powerOn = "power on d if it still works"
 	s := laggingVoter()
 	s.Succession = Succession{}
-	if hint := Decide(s).Hint; strings.Contains(hint, powerOn) || !strings.Contains(hint, "`agent recover`") {
+	if hint := Decide(s).Hint.String(); strings.Contains(hint, powerOn) || !strings.Contains(hint, "`agent recover`") {
 		t.Errorf("while d is online: %s", hint)
 	}
 	keeperOff(&s)
-	if hint := Decide(s).Hint; !strings.Contains(hint, powerOn) {
+	if hint := Decide(s).Hint.String(); !strings.Contains(hint, powerOn) {
 		t.Errorf("while d is offline: %s", hint)
 	}
 }

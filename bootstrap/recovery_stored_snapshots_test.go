@@ -143,7 +143,7 @@ func TestRescuesCannotReachTheTerminal(t *testing.T) {
 	s := besideARescue()
 	s.Ledger.Rescues = []StoredSnapshot{{Board: "z", Name: "z\x1b", Snapshot: "$(x)\x1b", Cluster: planID(), Revision: 41}}
 	hint := givenUpFor(s, 21)
-	commands := hint.Remedy.Steps().All()
+	commands := hint.Remedy.Steps
 	if strings.Contains(hint.Text(), "\x1b") || commands[len(commands)-1].Command != "agent recover --from '$(x)'" {
 		t.Errorf("%q", hint.Text())
 	}

@@ -141,7 +141,7 @@ func TestSuccessor_TheOwnerDecides(t *testing.T) {
 	for want, s := range map[Verb]State{Stop: alone, SetAside: standbyBack()} {
 		meets(trialPlan())(&s)
 		a := Decide(s)
-		if s.Row = a.Row; a.Do != Hold || a.Row != TwoClusters || !strings.Contains(a.Hint, "power on the voters") {
+		if s.Row = a.Row; a.Do != Hold || a.Row != TwoClusters || !strings.Contains(a.Hint.String(), "power on the voters") {
 			t.Errorf("%+v", a)
 		}
 		if s.Order = OrderYield; yieldProblem(s).Text() != "" || Decide(s).Do != want {
@@ -168,7 +168,7 @@ func TestSuccessor_TheWayBack(t *testing.T) {
 	}
 	s.peer("b").Healthy = true
 	a := Decide(s)
-	if s.Row = a.Row; a.Do != Hold || a.Row != TwoClusters || !strings.Contains(a.Hint, "agent yield") {
+	if s.Row = a.Row; a.Do != Hold || a.Row != TwoClusters || !strings.Contains(a.Hint.String(), "agent yield") {
 		t.Errorf("%+v", a)
 	}
 	if s.Order = OrderYield; yieldProblem(s).Text() != "" || Decide(s).Plan != s.Founding.Rival {

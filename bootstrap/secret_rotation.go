@@ -250,7 +250,7 @@ func cannotFollow(s State, refusal *problem.Kind) problem.Problem {
 }
 
 // rotationWarning warns of a rotation that is stuck, or that awaits `agent rotate --finish`.
-func rotationWarning(s State) []Warning {
+func rotationWarning(s State) []problem.Problem {
 	switch {
 	case lasts(s.Lagging, s.Now, churnWindow):
 		waits := problem.Secret.Found("the secret rotation is waiting for " + someOf(Laggards(s)))

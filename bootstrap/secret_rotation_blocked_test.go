@@ -49,7 +49,7 @@ func TestRotationNamesTheWayOut(t *testing.T) {
 	readOnly := func(board string) edit {
 		return func(s *State) { s.peer(board).State, s.peer(board).Healthy = DiskReadOnly, false }
 	}
-	hint := func(s State) string { return Decide(s).Hint }
+	hint := func(s State) string { return Decide(s).Hint.String() }
 	warning := func(s State) string {
 		s.Lagging = t0.Add(-time.Hour)
 		return inWords(rotationWarning(s))

@@ -472,7 +472,7 @@ func TestSpaceWarnings(t *testing.T) {
 	} {
 		got := spaceAlarm(voter().later(0, c.edit).later(c.long))
 		text := inWords(got)
-		if len(got) != min(len(c.name), 1) || len(got) > 0 && got[0].Name != c.name || !strings.Contains(text,
+		if len(got) != min(len(c.name), 1) || len(got) > 0 && got[0].ID != c.name || !strings.Contains(text,
 			c.says) ||
 			strings.Contains(text, "disarm") {
 			t.Errorf("%q, want %s with %q", got, c.name, c.says)

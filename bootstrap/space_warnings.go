@@ -20,7 +20,7 @@ func freeDisk(boards []string) problem.Remedy {
 }
 
 // spaceAlarm warns of etcd's alarm NOSPACE, and of a database that nears its quota.
-func spaceAlarm(s State) []Warning {
+func spaceAlarm(s State) []problem.Problem {
 	active, member := activeAlarms(s)
 	// A member answers nobody while it defragments, which shows no end of the alarm. s.Warnings are still the last
 	// ones.
@@ -46,7 +46,7 @@ func spaceAlarm(s State) []Warning {
 }
 
 // spaceLow warns while any member's file is above nearQuotaPercent of its quota.
-func spaceLow(s State) []Warning {
+func spaceLow(s State) []problem.Problem {
 	if len(namesWithSign(s, SignLow)) == 0 {
 		return nil
 	}

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // Stray is a member whose badge shows another peer URL than the local member list. The zero value means none. Lists can
@@ -145,8 +147,8 @@ type State struct {
 	Reversion Reversion `json:"Reversion,omitzero"`
 
 	// The most severe first.
-	Warnings []Warning `json:"Warnings"`
-	Sharing  Sharing   `json:"Sharing,omitzero"`
+	Warnings []problem.Problem `json:"Warnings"`
+	Sharing  Sharing           `json:"Sharing,omitzero"`
 }
 
 // Learning is the progress of the present learner.

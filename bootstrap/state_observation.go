@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"muster/bootstrap/founding"
+	"muster/internal/problem"
 )
 
 // Observation is everything that one board knows at one instant. It holds facts; judgements are functions. A zero value
@@ -80,7 +81,7 @@ type Observation struct {
 	// The URLs of rollout.checks, as they answer on this board.
 	Checks []Check `json:"Checks,omitempty"`
 	// Warnings that the agent found on this machine.
-	Local []Warning `json:"Local"`
+	Local []problem.Problem `json:"Local"`
 }
 
 // Succession holds the arguments of OrderRecover.
@@ -151,7 +152,7 @@ type Self struct {
 	// Why no interface has an address to advertise, or none has Address; "" if one has.
 	Lacks string `json:"Lacks"`
 	// The remedy for Lacks.
-	Remedy string `json:"Remedy"`
+	Remedy problem.Steps `json:"Remedy"`
 	// Why the identity file is unusable; "" if it is intact.
 	Damage string `json:"Damage"`
 	// A stored file that needs a newer version; "": none.

@@ -10,7 +10,7 @@ import (
 // accessControlWarning warns if etcd's access control keeps the agents from repairing the cluster. Any member's report
 // counts, so standbys warn too. The member need not look healthy, because an unauthenticated agent may not even query
 // its health.
-func accessControlWarning(s State) []Warning {
+func accessControlWarning(s State) []problem.Problem {
 	out := s.Etcd.ShutOut
 	var withoutTLS, ids []string
 	for _, p := range s.Peers {

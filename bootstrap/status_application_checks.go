@@ -122,7 +122,7 @@ func knowsAllBoards(s State) bool {
 
 // applicationWarnings warns of URLs that have stopped answering on any board, or answer on none. Each kind is one
 // warning, because doctor shows one wording of a warning about the cluster.
-func applicationWarnings(s State) []Warning {
+func applicationWarnings(s State) []problem.Problem {
 	if outOfFleet(s) {
 		return nil
 	}

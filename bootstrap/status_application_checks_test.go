@@ -79,8 +79,8 @@ func TestApplications(t *testing.T) {
 	if w := applicationWarnings(checked("ufuu"))[0]; w.Board != "b" {
 		t.Errorf("the board at fault is %q", w.Board)
 	}
-	if w := applicationWarnings(checked("nnnn"))[0]; w.Cause != problem.NeverAnswered.Code {
-		t.Errorf("the remedy is %q", w.Remedy)
+	if w := applicationWarnings(checked("nnnn"))[0]; w.Remedy.Cause != problem.NeverAnswered.Code {
+		t.Errorf("the remedy is %q", w.Remedy.String())
 	}
 	s := checked("ffff")
 	s.Checks = append(s.Checks, Check{"else", "http://other", CheckFails})

@@ -27,9 +27,9 @@ func TestYieldIsNotTheFirstAdvice(t *testing.T) {
 		s := c.board()
 		c.change(&s)
 		a := Decide(s)
-		before, _, offered := strings.Cut(a.Hint, "agent yield")
-		if a.Do != Hold || !offered || !strings.Contains(before, c.milder) || a.Diagnosis == "" {
-			t.Errorf("%s: %s, %s: %s; hint: %s", name, a.Do, a.Row, a.Why, a.Hint)
+		before, _, offered := strings.Cut(a.Hint.String(), "agent yield")
+		if a.Do != Hold || !offered || !strings.Contains(before, c.milder) || a.Hint.Cause == "" {
+			t.Errorf("%s: %s, %s: %s; hint: %s", name, a.Do, a.Row, a.Why, a.Hint.String())
 		}
 	}
 }
@@ -43,7 +43,7 @@ func TestDeletingKeysIsNotTheFirstAdvice(t *testing.T) {
 		s := voter()
 		signed("b", c.signs)(&s)
 		s.Etcd.Alarms, s.Want.SpaceByOrder = c.alarms, c.byOrder
-		remedy := spaceAlarm(s)[0].Remedy
+		remedy := spaceAlarm(s)[0].Remedy.String()
 		if before, _, offered := strings.Cut(remedy, "agent delete"); !offered || !strings.Contains(before, "raise etcd.quota") {
 			t.Errorf("%s: %s", name, remedy)
 		}

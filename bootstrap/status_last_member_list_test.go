@@ -77,11 +77,11 @@ func TestStandbyReportsFromItsRoster(t *testing.T) {
 		if got := voterNames(s); !slices.Equal(got, c.voters) {
 			t.Errorf("%s: the voters are %q, want %q", name, got, c.voters)
 		}
-		if a.Outage.Cause != CauseUnanswered || len(a.Margin.Wiped) > 0 || act.Diagnosis == problem.DisksGone.Code {
-			t.Errorf("%s: %+v, %+v, hint %q", name, a.Outage, a.Margin, act.Hint)
+		if a.Outage.Cause != CauseUnanswered || len(a.Margin.Wiped) > 0 || act.Hint.Cause == problem.DisksGone.Code {
+			t.Errorf("%s: %+v, %+v, hint %q", name, a.Outage, a.Margin, act.Hint.String())
 		}
-		if !strings.Contains(a.Outage.Hint, strings.Join(c.voters, ", ")) {
-			t.Errorf("%s: the hint %q does not name the voters", name, a.Outage.Hint)
+		if !strings.Contains(a.Outage.Hint.String(), strings.Join(c.voters, ", ")) {
+			t.Errorf("%s: the hint %q does not name the voters", name, a.Outage.Hint.String())
 		}
 	}
 }

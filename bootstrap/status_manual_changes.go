@@ -28,7 +28,7 @@ func neverStarted(m Member) string {
 }
 
 // manualChangeWarnings warns of a downgrade and of voters that never started.
-func manualChangeWarnings(s State) (all []Warning) {
+func manualChangeWarnings(s State) (all []problem.Problem) {
 	if downgrading(s) {
 		all = Warn(problem.Downgrade.Found("an etcd downgrade is enabled, so boards cannot join the cluster or " +
 			"replace a voter"))

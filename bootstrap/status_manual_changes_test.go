@@ -35,8 +35,8 @@ func TestSecondVoterByHand(t *testing.T) {
 	s := voter()
 	s.Etcd.Quorum, s.Leaderless = QuorumLost, t0.Add(-time.Minute)
 	s.Disk.Members = []Member{{ID: s.Disk.Member}, {ID: "77"}}
-	if a := Decide(s); a.Row != LostQuorum || !strings.Contains(a.Hint, "--gone 77") ||
-		!strings.HasPrefix(a.Hint, "if that member is meant to join, start its etcd") {
+	if a := Decide(s); a.Row != LostQuorum || !strings.Contains(a.Hint.String(), "--gone 77") ||
+		!strings.HasPrefix(a.Hint.String(), "if that member is meant to join, start its etcd") {
 		t.Errorf("it never started: %+v", a)
 	}
 	s.Cluster.Members = append(s.Cluster.Members, Member{ID: "77", Started: true})

@@ -28,16 +28,15 @@ type Outage struct {
 	Text   string   // the headline: one sentence without its full stop
 	Need   int      // how many of Boards must work again
 	Boards []string // names
-	Hint   string
-	Steps  problem.Steps // Hint as data
-	Local  bool          // writes may still work on boards that this one does not reach
+	Hint   problem.Remedy
+	Local  bool // writes may still work on boards that this one does not reach
 	// Clue and LastResort are the steps at the end of Hint while boards are out of reach: what this board knows of why
 	// it does not find them, and the recovery once they have stayed away. Either may be "".
 	Clue, LastResort string
 }
 
 func (o Outage) advise(r problem.Remedy) Outage {
-	o.Hint, o.Steps = r.String(), r.Steps()
+	o.Hint = r
 	return o
 }
 

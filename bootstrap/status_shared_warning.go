@@ -1,6 +1,7 @@
 package bootstrap
 
 import (
+	"slices"
 	"time"
 
 	"muster/internal/problem"
@@ -63,14 +64,14 @@ func foldSharing(s State) Sharing {
 }
 
 // worstWarning returns the first warning of the gravest grade among those that other boards cannot detect.
-func worstWarning(all []Warning) SharedWarning {
+func worstWarning(all []problem.Problem) SharedWarning {
 	worst := SharedWarning{Grade: problem.Fine}
 	for _, w := range all {
-		kind := problem.Lookup(problem.Warning, w.Name)
+		kind := problem.Lookup(problem.Warning, w.ID)
 		if kind == nil || !kind.Shared() {
 			continue
 		}
-		shared := SharedWarning{ID: w.Name, Grade: w.Grade, Specific: w.Steps != kind.Usual().Steps()}
+		shared := SharedWarning{ID: w.ID, Grade: w.Grade, Specific: !slices.Equal(w.Remedy.Steps, kind.Usual().Steps)}
 		if w.Grade == problem.Broken {
 			return shared
 		}

@@ -10,7 +10,7 @@ import (
 func TestWorstWarning(t *testing.T) {
 	power, slow := problem.UnderVoltage.Found("low"), problem.DiskSlow.Found("slow")
 	for name, c := range map[string]struct {
-		all  []Warning
+		all  []problem.Problem
 		want SharedWarning
 	}{
 		"none":               {nil, SharedWarning{Grade: problem.Fine}},
@@ -32,7 +32,7 @@ func TestOnlyALastingWarningChangesTheBadge(t *testing.T) {
 	s.Now = time.Unix(1000, 0)
 	power := Warn(problem.UnderVoltage.Found("low"))
 	for i, step := range []struct {
-		warnings []Warning
+		warnings []problem.Problem
 		want     problem.Grade
 	}{{nil, "ok"}, {power, "ok"}, {nil, "ok"}, {power, "ok"}, {power, "ok"}, {power, "weak"}, {nil, "weak"},
 		{power, "weak"}, {nil, "weak"}, {nil, "weak"}, {nil, "ok"}} {

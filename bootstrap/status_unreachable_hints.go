@@ -26,13 +26,13 @@ func outOfReachOf(s State) (o outOfReach) {
 	if s.Self.Lacks != "" {
 		return outOfReach{own: s.Self.offNetwork()}
 	}
-	if i := slices.IndexFunc(s.Local, func(w Warning) bool { return w.Cause == problem.Detour.Code }); i >= 0 {
-		return outOfReach{own: problem.Received(s.Local[i].Cause, "", s.Local[i].Steps)}
+	if i := slices.IndexFunc(s.Local, func(w problem.Problem) bool { return w.Remedy.Cause == problem.Detour.Code }); i >= 0 {
+		return outOfReach{own: s.Local[i].Remedy}
 	}
 	if same, _ := otherFleetBoards(s); len(same) > 0 {
 		o.clue = problem.VotersForeign.Remedy(someOf(same))
 	}
-	if hidden := hiddenClue(s); hidden.Cause() != "" {
+	if hidden := hiddenClue(s); hidden.Cause != "" {
 		return outOfReach{clue: hidden.Then(o.clue)}
 	}
 	if len(s.Peers) == 0 && s.Want.GossipPort != 0 && !StillLooks(s) {
@@ -48,7 +48,7 @@ func outOfReachOf(s State) (o outOfReach) {
 	if s.Backlog || !lasts(missedSince(s), s.Now, patience) || quorumIsOn(s) || successorWorks(s) {
 		return o
 	}
-	if o.lastResort = snapshotRemedy(s); o.lastResort.Cause() == "" {
+	if o.lastResort = snapshotRemedy(s); o.lastResort.Cause == "" {
 		o.lastResort = problem.RecoverWithout.Remedy()
 	}
 	return o
@@ -87,7 +87,7 @@ func quorumIsOn(s State) bool {
 
 // after returns all steps, the mildest first.
 func (o outOfReach) after(first problem.Remedy) problem.Remedy {
-	return cmp.Or(o.own, first.Then(o.clue).Then(o.lastResort))
+	return o.own.Else(first.Then(o.clue).Then(o.lastResort))
 }
 
 // missedSince returns since when this board has looked for a quorum, and seen no board with data come or go.

@@ -69,7 +69,7 @@ func TestRecoveryIsTheLastResort(t *testing.T) {
 			}
 			c.edit(&s)
 			o := Assess(s, RollCall{}).Outage
-			for _, hint := range []string{Decide(s).Hint, o.Hint} {
+			for _, hint := range []string{Decide(s).Hint.String(), o.Hint.String()} {
 				first, _, _ := strings.Cut(hint, ";")
 				if strings.Contains(hint, "agent recover") != c.recover || strings.Contains(first, "recover") ||
 					!strings.Contains(hint, "network") || !strings.Contains(hint, c.clue) {

@@ -318,7 +318,7 @@ func TestVotersThatAreBackAreNotAwaited(t *testing.T) {
 		absent("c")(&s)
 		o := Assess(held(s), RollCall{Asked: true}).Outage
 		if o.Cause != CauseVoters || !strings.HasSuffix(o.Text, " until etcd has started on a and b") ||
-			!strings.Contains(o.Hint, "up to a minute") {
+			!strings.Contains(o.Hint.String(), "up to a minute") {
 			t.Errorf("from %s: %+v", from, o)
 		}
 		absent("b")(&s)
@@ -392,7 +392,7 @@ func TestOutageMentionsAnotherSecret(t *testing.T) {
 		s := seenFrom("e")
 		s.Strangers = []Stranger{{Cluster: cluster, Address: "10.0.0.1"}}
 		o := Assess(s, RollCall{Asked: true}).Outage
-		if o.Cause != CauseUnanswered || strings.Contains(o.Hint, "expelled") != (cluster == s.Want.Cluster) {
+		if o.Cause != CauseUnanswered || strings.Contains(o.Hint.String(), "expelled") != (cluster == s.Want.Cluster) {
 			t.Errorf("beside a board of %s: %+v", cluster, o)
 		}
 	}

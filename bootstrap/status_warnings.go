@@ -7,34 +7,12 @@ import (
 	"muster/internal/problem"
 )
 
-// Warning is a problem of this board, its fleet or its cluster that the owner should know of, whatever the board does
-// next.
-type Warning struct {
-	Name string `json:"Name"` // the ID for logs and programs, such as "alarm/space"
-	What string `json:"What"` // a short clause that can follow "but": "the cluster refuses all writes"
-	// Text gives the problem, its cause and the remedy. It is logged whenever it changes, so it must not contain
-	// elapsed times.
-	Text string `json:"Text"`
-
-	// These fields are as in [problem.Problem]. Text is Fault and Remedy together.
-	Grade  problem.Grade `json:"Grade,omitempty"`
-	Scope  problem.Scope `json:"Scope,omitempty"`
-	Board  string        `json:"Board,omitempty"`
-	Cause  string        `json:"Cause,omitempty"`
-	Fault  string        `json:"Fault,omitempty"`
-	Remedy string        `json:"Remedy,omitempty"`
-	Keys   string        `json:"Keys,omitempty"`
-	Steps  problem.Steps `json:"Steps,omitzero"`
-}
-
-// Warn turns problems into warnings, and skips those that are zero.
-func Warn(problems ...problem.Problem) []Warning {
-	var all []Warning
+// Warn returns the problems that are not zero. A warning is a problem that the operator should know of, whatever the
+// board does next.
+func Warn(problems ...problem.Problem) (all []problem.Problem) {
 	for _, p := range problems {
 		if p.ID != "" {
-			all = append(all, Warning{Name: p.ID, What: p.Brief, Text: p.Text(), Grade: p.Grade, Scope: p.Scope,
-				Board: p.Board, Cause: p.Remedy.Cause(), Fault: p.Fault, Remedy: p.Remedy.String(), Keys: p.Keys,
-				Steps: p.Remedy.Steps()})
+			all = append(all, p)
 		}
 	}
 	return all
@@ -42,9 +20,9 @@ func Warn(problems ...problem.Problem) []Warning {
 
 // warnings collects all warnings, the most severe first. Fold calls it last, so that a check can use the timers to
 // ignore problems that clear within seconds. Status, explain, the log and `why` all show the result.
-func warnings(s State) []Warning {
-	var all []Warning
-	for _, find := range []func(State) []Warning{
+func warnings(s State) []problem.Problem {
+	var all []problem.Problem
+	for _, find := range []func(State) []problem.Problem{
 		noQuorumWarning,
 		lostWrites,
 		unfinishedOrders,
@@ -81,19 +59,19 @@ func warnings(s State) []Warning {
 
 // Warns reports whether the named warning is active.
 func (s State) Warns(name string) bool {
-	return slices.ContainsFunc(s.Warnings, func(w Warning) bool { return w.Name == name })
+	return slices.ContainsFunc(s.Warnings, func(w problem.Problem) bool { return w.ID == name })
 }
 
 // withWarnings appends the active warnings to a decision that otherwise reports no problem. An owner who reads that all
 // is well reads no further.
 func withWarnings(s State, a Action) Action {
-	if a.Do != Wait || a.Hint != "" || len(a.WaitsFor) > 0 || len(s.Warnings) == 0 {
+	if a.Do != Wait || a.Hint.String() != "" || len(a.WaitsFor) > 0 || len(s.Warnings) == 0 {
 		return a
 	}
 	var wrong []string
 	for _, w := range s.Warnings {
-		if !slices.Contains(wrong, w.What) {
-			wrong = append(wrong, w.What)
+		if !slices.Contains(wrong, w.Brief) {
+			wrong = append(wrong, w.Brief)
 		}
 	}
 	a.Why += ". Warning: " + strings.Join(wrong, ", and ")

@@ -5,13 +5,15 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // kinds are the names of the warnings that stand.
 func kinds(s State) []string {
 	var names []string
 	for _, w := range s.Warnings {
-		names = append(names, w.Name)
+		names = append(names, w.ID)
 	}
 	return names
 }
@@ -26,7 +28,7 @@ func after(s State, d time.Duration) State {
 
 // TestWhyIsNeverAllWellBesideAWarning holds what an owner reads first against what is wrong.
 func TestWhyIsNeverAllWellBesideAWarning(t *testing.T) {
-	slow := Warning{Name: "disk/slow", What: "this board's disk is slow", Text: "the disk of this board is slow: it takes 150 ms"}
+	slow := problem.Problem{ID: "disk/slow", Brief: "this board's disk is slow", Fault: "the disk of this board is slow: it takes 150 ms"}
 	for _, tt := range []struct {
 		name  string
 		state func() State
@@ -42,10 +44,13 @@ func TestWhyIsNeverAllWellBesideAWarning(t *testing.T) {
 		{"two of one kind are one", voter, func(s *State) { s.peer("b").Alarms = AlarmSpace | AlarmCorrupt },
 			"quorum. Warning: the cluster refuses all writes"},
 		{"what is wrong with the machine", voter,
-			func(s *State) { s.Etcd.Leader, s.Etcd.Alarms, s.Local = false, AlarmSpace, []Warning{slow} },
+			func(s *State) { s.Etcd.Leader, s.Etcd.Alarms, s.Local = false, AlarmSpace, []problem.Problem{slow} },
 			". Warning: the cluster refuses all writes, and this board's disk is slow"},
 		{"one that waits says for what", voter,
-			func(s *State) { s.Etcd.Quorum, s.Local = QuorumLost, []Warning{slow}; s.peer("b").Alive = false },
+			func(s *State) {
+				s.Etcd.Quorum, s.Local = QuorumLost, []problem.Problem{slow}
+				s.peer("b").Alive = false
+			},
 			"waiting for a leader"},
 	} {
 		s := tt.state()
@@ -66,7 +71,7 @@ func TestNothingIsWrongWhereNothingIsKnown(t *testing.T) {
 // TestWarningsComeInOrder: the gravest first, whatever found it.
 func TestWarningsComeInOrder(t *testing.T) {
 	s := voter()
-	s.Local, s.Etcd.Alarms = []Warning{{Name: "disk/slow"}}, AlarmSpace
+	s.Local, s.Etcd.Alarms = []problem.Problem{{ID: "disk/slow"}}, AlarmSpace
 	if got := kinds(Fold(s, s.Observation)); !slices.Equal(got, []string{"alarm/space", "disk/slow"}) {
 		t.Errorf("%q", got)
 	}
@@ -107,7 +112,7 @@ func TestAlarms(t *testing.T) {
 		got := append(spaceAlarm(s), corruptAlarm(s)...)
 		ok := len(got) == len(row.want)
 		for i := 0; ok && i < len(got); i++ {
-			ok = strings.Contains(got[i].Text, row.want[i]) && strings.Contains(got[i].Text, "agent etcdctl")
+			ok = strings.Contains(got[i].Text(), row.want[i]) && strings.Contains(got[i].Text(), "agent etcdctl")
 		}
 		if !ok {
 			t.Errorf("%s: %q, want %q", row.name, got, row.want)

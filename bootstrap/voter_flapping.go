@@ -163,7 +163,7 @@ func removeFlapping(s State) (Action, bool) {
 }
 
 // flappingWarning has the same text on every board, so that doctor reports it once.
-func flappingWarning(s State) []Warning {
+func flappingWarning(s State) []problem.Problem {
 	if len(s.Flapping) == 0 {
 		return nil
 	}

@@ -135,8 +135,8 @@ func TestFlappingNeedsWitnesses(t *testing.T) {
 		}
 		got := ""
 		for _, w := range Fold(State{}, o).Warnings {
-			if w.Name == "flapping" {
-				got = w.What
+			if w.ID == "flapping" {
+				got = w.Brief
 			}
 		}
 		if got != want {

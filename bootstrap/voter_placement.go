@@ -374,7 +374,7 @@ func (s State) leaderGoesFirst(worst Peer) bool {
 }
 
 // neverVoteWarning warns if this board votes although the profile forbids that, and no standby is about to replace it.
-func neverVoteWarning(s State) []Warning {
+func neverVoteWarning(s State) []problem.Problem {
 	_, high := voterBounds(s)
 	moves := s.Outdone.Member != "" || learner(s) != nil || s.Cluster.voters() > max(high, minVoters)
 	if s.Want.Vote != VoteNever || s.Etcd.Proc != ProcRunning || moves || !lasts(s.Here, s.Now, churnWindow) {

@@ -338,8 +338,8 @@ func TestFoundingNamesBoardsThatNeverVoteOnceAllAreOn(t *testing.T) {
 			s.Peers = append(s.Peers, p)
 		}
 		a := decideFounding(s)
-		if !strings.Contains(a.Why, c.why) || !strings.Contains(a.Hint, c.hint) || c.hint == "" && a.Hint != "" {
-			t.Errorf("%+v: %s; %s", c, a.Why, a.Hint)
+		if !strings.Contains(a.Why, c.why) || !strings.Contains(a.Hint.String(), c.hint) || c.hint == "" && a.Hint.String() != "" {
+			t.Errorf("%+v: %s; %s", c, a.Why, a.Hint.String())
 		}
 	}
 }

@@ -74,7 +74,7 @@ func (s State) watchProfiles(prev State) State {
 }
 
 // profilesDiffer warns of fleet-wide settings whose values differ between this board and others.
-func profilesDiffer(s State) []Warning {
+func profilesDiffer(s State) []problem.Problem {
 	if !lasts(s.Apart, s.Now, reportMismatchAfter) {
 		return nil
 	}

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"muster/internal/problem"
 )
 
 // agreeing is a voter and its peers with one profile, as badges tell of it.
@@ -86,7 +88,7 @@ func TestDifferences(t *testing.T) {
 			o.Now = o.Now.Add(reportMismatchAfter)
 			got := Fold(s, o).Warnings
 			if !slices.EqualFunc(got, tt.want,
-				func(w Warning, part string) bool { return strings.Contains(w.Text, part) }) {
+				func(w problem.Problem, part string) bool { return strings.Contains(w.Text(), part) }) {
 				t.Errorf("got %q, want %q", got, tt.want)
 			}
 		})

@@ -12,13 +12,13 @@ import (
 // NoAddressError explains to an owner why there is no address to advertise.
 type NoAddressError struct {
 	Why  string // which addresses exist, and why none is usable
-	Help string // the remedy
+	Help problem.Remedy
 }
 
 func (e *NoAddressError) Error() string { return "no address to advertise: " + e.Why }
 
 func noAddress(why string, remedy problem.Remedy) *NoAddressError {
-	return &NoAddressError{why, remedy.String()}
+	return &NoAddressError{why, remedy}
 }
 
 // place is an address with its link.

@@ -185,7 +185,7 @@ func TestPick_SaysWhatIsThereAndWhatWouldFit(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			_, err := c.selector.Pick(board(t, c.view...), Choice{}, nil)
 			var none *NoAddressError
-			if !errors.As(err, &none) || !strings.Contains(none.Why, c.why) || !strings.Contains(none.Help, c.help) {
+			if !errors.As(err, &none) || !strings.Contains(none.Why, c.why) || !strings.Contains(none.Help.String(), c.help) {
 				t.Errorf("%+v\nwant %q\nand  %q", err, c.why, c.help)
 				if none != nil {
 					t.Log(none.Help)

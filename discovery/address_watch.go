@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"reflect"
 	"slices"
 	"sync"
 	"time"
@@ -321,7 +322,7 @@ func (w *AddressWatch) logProblem(err error) {
 
 // tell passes on what differs from the last news.
 func (w *AddressWatch) tell(n AddressNews) {
-	same := func(a, b *NoAddressError) bool { return a == b || a != nil && b != nil && *a == *b }
+	same := reflect.DeepEqual
 	if w.told && n.Choice == w.last.Choice && same(n.None, w.last.None) && same(n.Astray, w.last.Astray) {
 		return
 	}

@@ -32,11 +32,11 @@ func (p *Profile) Objections(set map[string]int, boards []settings.Board, databa
 				remedy = problem.KeepClusterName.Remedy(boards[0].Values[key])
 			}
 			all = append(all, settings.Objection{Key: key, Why: "cannot be rolled out: " + why,
-				Remedy: remedy.String()})
+				Remedy: remedy})
 		case inFile && len(lacking) > 0 && wanted[key] != defaultSettings()[key]:
 			all = append(all, settings.Objection{Key: key,
 				Why:    "the Muster version on " + settings.Some(lacking) + " does not support this key",
-				Remedy: problem.KeyTooNew.Remedy().String()})
+				Remedy: problem.KeyTooNew.Remedy()})
 		}
 	}
 	changed := func(key string) bool { return len(settings.Values{key: wanted[key]}.Differences(boards)) > 0 }
@@ -45,7 +45,7 @@ func (p *Profile) Objections(set map[string]int, boards []settings.Board, databa
 		all = append(all, settings.Objection{Key: "etcd.quota",
 			Why: fmt.Sprintf("must be larger than the database (%d MiB), or the cluster would refuse writes",
 				(database+1<<20-1)>>20),
-			Remedy: problem.QuotaBelowData.Remedy().String()})
+			Remedy: problem.QuotaBelowData.Remedy()})
 	}
 	able := 0
 	for _, b := range boards {
@@ -56,7 +56,7 @@ func (p *Profile) Objections(set map[string]int, boards []settings.Board, databa
 	if (changed("never_vote") || changed("voters")) && able < p.Voters && able < len(boards) {
 		all = append(all, settings.Objection{Key: "never_vote",
 			Why:    fmt.Sprintf("allows only %d of the online boards to vote, but the cluster needs %s", able, plain.Count(p.Voters, "voter")),
-			Remedy: problem.SeatsLeftEmpty.Remedy().String()})
+			Remedy: problem.SeatsLeftEmpty.Remedy()})
 	}
 	return slices.Concat(all, newFlaws(p, boards), settings.TimingObjections(wanted, boards))
 }
@@ -75,7 +75,7 @@ func newFlaws(p *Profile, boards []settings.Board) (all []settings.Objection) {
 		if (f.Certain && !f.Service || endsCopies) &&
 			!slices.ContainsFunc(present, func(o Flaw) bool { return o.What == f.What }) {
 			all = append(all, settings.Objection{Key: f.Key, Why: f.What,
-				Remedy: problem.ValueFlawed.Remedy(f.Accepted).String()})
+				Remedy: problem.ValueFlawed.Remedy(f.Accepted)})
 		}
 	}
 	return all

@@ -267,7 +267,7 @@ func TestTimingChangesInSteps(t *testing.T) {
 		steps := 0
 		for now := tt.from; steps < 10 && len(object(now, tt.to)) > 0; steps++ {
 			m := regexp.MustCompile("heartbeat=(.*) etcd.election=(.*)`").FindStringSubmatch(object(now,
-				tt.to)[0].Remedy)
+				tt.to)[0].Remedy.String())
 			next := text(m[1], m[2])
 			if all := append(object(now, next), object(next, now)...); len(all) > 0 {
 				t.Fatalf("from %q to %q: %v", now, next, all)

@@ -27,7 +27,7 @@ type RefusedError struct {
 func (e *RefusedError) Error() string { return e.Why }
 
 func refusal(why string, remedy problem.Remedy) error {
-	return &RefusedError{Why: why, Hint: remedy.String(), Cause: remedy.Cause()}
+	return &RefusedError{Why: why, Hint: remedy.String(), Cause: remedy.Cause}
 }
 
 // unitFile is what is on this host under the name of a unit.

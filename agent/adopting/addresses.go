@@ -166,7 +166,7 @@ func exposureRefusal(f Facts, p *profiles.Profile) (why string, hint problem.Rem
 	if f.takesTLS() {
 		hint = problem.AdoptWithTLS.Remedy()
 	}
-	hint = cmp.Or(hint.Or(f.keepAddress(p)), problem.AdoptByMigration.Remedy())
+	hint = hint.Or(f.keepAddress(p)).Else(problem.AdoptByMigration.Remedy())
 	return why, hint.Then(problem.AdoptOpenly.Remedy(opened))
 }
 
@@ -209,8 +209,8 @@ func Addresses(f Facts, p *profiles.Profile) []string {
 		fmt.Sprintf("Clients: the old server %s %s, and the agent will listen at %s", f.verb(), before.clients, after.clients),
 		fmt.Sprintf("Peers: the old server %s %s, and the agent will listen at %s", f.verb(), before.peers, after.peers)}
 	if p.Etcd.TLS && !f.Server.ejected() {
-		lines = append(lines, problem.AdoptCertificate.Text(
-			"note: clients must use https and a certificate from this fleet, even if they run on this board"))
+		lines = append(lines, problem.AdoptCertificate.Refuses(
+			"note: clients must use https and a certificate from this fleet, even if they run on this board").Text())
 	}
 	lose := func(who string, had, kept listeners, remedy string) {
 		if lost := had.without(kept); len(lost) > 0 {

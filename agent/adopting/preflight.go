@@ -26,7 +26,7 @@ type Unfit struct {
 func (u *Unfit) Error() string { return u.Why }
 
 func unfit(why string, remedy problem.Remedy) error {
-	return &Unfit{Why: why, Hint: remedy.String(), Cause: remedy.Cause()}
+	return &Unfit{Why: why, Hint: remedy.String(), Cause: remedy.Cause}
 }
 
 // Survey finds out all that [Refusal] and [Notes] need, and changes nothing. unfinished is the journal of an adoption

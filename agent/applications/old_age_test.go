@@ -88,7 +88,7 @@ func TestTheLimitIsARefusalWithSteps(t *testing.T) {
 	_, err := b.Issue(control.Application{Name: "web", Dir: "/out"}, "", nil)
 	refusal := problem.Refused(err)
 	var commands []string
-	for _, step := range refusal.Remedy.Steps().All() {
+	for _, step := range refusal.Remedy.Steps {
 		commands = append(commands, step.Command)
 	}
 	if !slices.Contains(commands, "agent rotate") || !slices.Contains(commands, "agent rotate --finish") {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http/httptest"
+	"slices"
 	"testing"
 
 	"muster/internal/problem"
@@ -15,8 +16,8 @@ func TestAnErrorKeepsItsStepsOnItsWayToTheCommand(t *testing.T) {
 	w := httptest.NewRecorder()
 	reply(w, nil, sent)
 	for way, got := range map[string]error{"header": failure(w.Result()), "last line": lineFailureOf(sent).err()} {
-		if got.Error() != sent.Error() || problem.RemedyOf(got).Steps() != remedy.Steps() || errors.Is(got, ErrRefused) {
-			t.Errorf("%s: got %q with the remedy %q", way, got, problem.RemedyOf(got))
+		if got.Error() != sent.Error() || !slices.Equal(problem.Of(got).Remedy.Steps, remedy.Steps) || errors.Is(got, ErrRefused) {
+			t.Errorf("%s: got %q with the remedy %q", way, got, problem.Of(got).Remedy)
 		}
 	}
 }

@@ -247,9 +247,6 @@ func failure(resp *http.Response) error {
 // advised rebuilds an error that has a remedy. It takes the error's text, which ends with the remedy, and the remedy's
 // steps.
 func advised(text string, steps problem.Steps) error {
-	remedy := problem.Received("", "", steps)
-	if fault, found := strings.CutSuffix(text, "; "+remedy.String()); found {
-		return remedy.For(errors.New(fault))
-	}
-	return errors.New(text)
+	p := problem.Split(text, problem.Remedy{Steps: steps})
+	return p.Remedy.For(errors.New(p.Fault))
 }

@@ -1,7 +1,6 @@
 package control
 
 import (
-	"strings"
 	"time"
 
 	"muster/bootstrap"
@@ -10,7 +9,7 @@ import (
 )
 
 // Event is an entry in a board's event log. It records a decision of the board, the result of one, or a change that the
-// board has observed in the fleet.
+// board has observed in the fleet. The fields after Hint are missing from events that early releases have stored.
 type Event struct {
 	// Number keeps increasing across restarts, so events can be sorted even if the clock has jumped.
 	Number uint64 `json:"number"`
@@ -33,7 +32,7 @@ type Event struct {
 	Role string `json:"role,omitempty"`
 	// BoardID identifies the board in an event of the kind gone (offline), wrong (unhealthy) or well (healthy).
 	BoardID string `json:"board_id,omitempty"`
-	// Grade and Cause are copied from the [Warning] in a warning event. In a state event, Cause is the cause of the
+	// Grade and Cause are copied from the problem in a warning event. In a state event, Cause is the cause of the
 	// hint. In an event of the kind well, Cause is "left" if the board has left the fleet instead of recovering. In the
 	// event "started", Cause says how the previous run ended: clean, power, panic, signal or memory.
 	Grade problem.Grade `json:"grade,omitempty"`
@@ -44,13 +43,13 @@ type Event struct {
 	// that panicked. In the event "started", it is the stack of the agent's own panic, unless an earlier event has it.
 	Stack string `json:"stack,omitempty"`
 	// Steps are the steps of Hint, or of the remedy at the end of a warning's Text.
-	Steps problem.Steps `json:"steps,omitzero"`
+	Steps problem.Steps `json:"steps,omitempty"`
 }
 
 // Parts returns what happened and what to do about it.
 func (e Event) Parts() (fact string, remedy problem.Remedy) {
-	remedy = problem.Received(e.Cause, e.Hint, e.Steps)
-	return strings.TrimSuffix(e.Text, "; "+remedy.String()), remedy
+	remedy = problem.Advice{Hint: e.Hint, Cause: e.Cause, Steps: e.Steps}.Remedy()
+	return problem.Split(e.Text, remedy).Fault, remedy
 }
 
 // Bad reports whether the event describes something that went wrong.

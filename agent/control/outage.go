@@ -23,7 +23,7 @@ type Outage struct {
 	Need   int           `json:"need"`
 	Boards []string      `json:"boards"`
 	Hint   string        `json:"hint"`
-	Steps  problem.Steps `json:"steps,omitzero"`  // the hint as structured steps
+	Steps  problem.Steps `json:"steps,omitempty"` // the hint as structured steps
 	Local  bool          `json:"local,omitempty"` // writes may still work on boards that this one cannot reach
 	// Clue and LastResort repeat the end of Hint while boards are unreachable. Clue is what this board has observed
 	// about why it cannot find them. LastResort describes the recovery, and is set once they have been offline for a
@@ -32,8 +32,8 @@ type Outage struct {
 	LastResort string `json:"last_resort,omitempty"`
 }
 
-// Advice returns the hint as a remedy with its steps.
-func (o Outage) Advice() problem.Remedy { return problem.Received("", o.Hint, o.Steps) }
+// Remedy returns the hint with its steps.
+func (o Outage) Remedy() problem.Remedy { return problem.Advice{Hint: o.Hint, Steps: o.Steps}.Remedy() }
 
 // Headline returns the sentence that all output starts with while the cluster does not accept writes. At other times it
 // returns "".

@@ -116,7 +116,8 @@ type Listed struct {
 type Distress struct {
 	Board string `json:"board"` // the board's ID
 	// Why says why the board has no address. It is "" if the board has an address, but another board uses the same one.
-	Why       string   `json:"why"`
+	Why string `json:"why"`
+	// Help is the remedy. It has no commands, and its steps would not fit into the datagram.
 	Help      string   `json:"help"`
 	Addresses []string `json:"addresses"` // all addresses that the machine currently has
 }

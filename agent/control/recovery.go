@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"muster/bootstrap"
+	"muster/internal/problem"
 )
 
 // Recovery is a request to create a new cluster from the data of one that has permanently lost its quorum, or from a
@@ -32,6 +33,8 @@ type Heir struct {
 	Others []string `json:"others"`
 	Entry  string   `json:"entry"` // its own last log entry as term/index, or "" if unknown
 	Lacks  []string `json:"lacks"` // what the new cluster will be missing, one sentence each
+	// LackDetails has the same problems with their steps. 0.5.0 does not send it.
+	LackDetails []problem.Problem `json:"lack_details,omitempty"`
 
 	// The remaining fields are set only for a recovery from a snapshot.
 	Snapshot *Snapshot `json:"snapshot"` // a snapshot on the board that received the request
@@ -46,4 +49,11 @@ type Heir struct {
 // The error wraps ErrRefused and gives the reason if the old cluster works, or could still work again.
 func (c *Client) Recover(ctx context.Context, how Recovery) (by Heir, err error) {
 	return give[Heir](ctx, c, bootstrap.OrderRecover, how)
+}
+
+// Lack notes what the new cluster will be missing. It ignores the zero problem.
+func (h *Heir) Lack(p problem.Problem) {
+	if p.ID != "" {
+		h.Lacks, h.LackDetails = append(h.Lacks, p.Text()), append(h.LackDetails, p)
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/http"
 	"net/http/httptest"
+	"reflect"
 	"testing"
 
 	"muster/internal/problem"
@@ -13,21 +14,21 @@ func TestRefusalHasFieldsBesideItsSentence(t *testing.T) {
 	advice := &problem.Cause{Code: "busy", Advice: "wait for {BOARD}"}
 	sent := problem.OrderRefused.Found("one; two").Because(advice.Remedy("ä\n\x7fb")).On("id")
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == "/older" {
+		if r.URL.Path == "/plain" {
 			taken(w, sent.Text(), nil)
 			return
 		}
 		taken(w, "", sent.Err())
 	}))
 	defer server.Close()
-	for path, want := range map[string]problem.Problem{"/": sent, "/older": problem.OrderRefused.Found(sent.Text())} {
+	for path, want := range map[string]problem.Problem{"/": sent, "/plain": problem.OrderRefused.Found(sent.Text())} {
 		resp, err := server.Client().Get(server.URL + path)
 		if err != nil {
 			t.Fatal(err)
 		}
 		err = failure(resp)
 		resp.Body.Close()
-		if !errors.Is(err, ErrRefused) || err.Error() != "refused: "+sent.Text() || problem.Refused(err) != want {
+		if !errors.Is(err, ErrRefused) || err.Error() != "refused: "+sent.Text() || !reflect.DeepEqual(problem.Refused(err), want) {
 			t.Errorf("%s: got %v, %+v", path, err, problem.Refused(err))
 		}
 	}

@@ -49,17 +49,15 @@ type Report struct {
 	Board string `json:"board"`
 	Name  string `json:"name"`
 	// Host is the board's own host name. Unlike Name, it can be the same on several boards.
-	Host     string        `json:"host"`
-	Role     string        `json:"role"`
-	State    string        `json:"state"`
-	Why      string        `json:"why"`
-	Hint     string        `json:"hint"`
-	Cause    string        `json:"cause,omitempty"` // see [Board.Cause]
-	Steps    problem.Steps `json:"steps,omitzero"`  // see [Board.Steps]
-	Standing string        `json:"standing"`        // see [BoardSeen.Standing]
-	Version  string        `json:"version"`
-	Warnings []Warning     `json:"warnings"`
-	Blocked  []Blocked     `json:"blocked"` // the ports of other boards that it cannot reach
+	Host  string `json:"host"`
+	Role  string `json:"role"`
+	State string `json:"state"`
+	Why   string `json:"why"`
+	problem.Advice
+	Standing string            `json:"standing"` // see [BoardSeen.Standing]
+	Version  string            `json:"version"`
+	Warnings []problem.Problem `json:"warnings"`
+	Blocked  []Blocked         `json:"blocked"` // the ports of other boards that it cannot reach
 	// Restarting is true if the board's etcd is in a planned restart, or has only just finished one.
 	Restarting bool `json:"restarting,omitempty"`
 	// NotVoting is set only on the leader. It has one sentence for each voter whose board is online, but whose etcd
@@ -82,8 +80,7 @@ type Report struct {
 	StrangersAt []string `json:"strangers_at,omitempty"`
 	// Probes is always true, because 0.5.0 does not wait for the [Survey] of a board without it.
 	Probes bool `json:"probes,omitempty"`
-	// Settings has the values that the board is using, by keys such as "etcd.quota". It is nil if the board's version
-	// does not report them.
+	// Settings has the values that the board is using, by keys such as "etcd.quota".
 	Settings map[string]string `json:"settings"`
 	// HasDossier is always true, because 0.5.0 leaves a board without it out of a bug report.
 	HasDossier bool `json:"has_dossier"`
@@ -113,9 +110,6 @@ type Report struct {
 	Events []Event `json:"events"`
 }
 
-// Advice returns the hint as a remedy with its steps.
-func (r Report) Advice() problem.Remedy { return problem.Received(r.Cause, r.Hint, r.Steps) }
-
 // NeedsHelp reports whether the board is unhealthy and cannot recover by itself.
 func (r Report) NeedsHelp() bool { return r.Standing == string(bootstrap.Wrong) }
 
@@ -124,39 +118,6 @@ type Validity struct {
 	From    time.Time  `json:"from"`
 	Until   *time.Time `json:"until"`   // nil if they do not expire
 	Trouble string     `json:"trouble"` // why they could not be renewed, or "" if they are up to date
-}
-
-// Warning is a problem that the operator should know about.
-type Warning struct {
-	ID   string `json:"id"`
-	Text string `json:"text"` // Fault and Remedy in one sentence
-
-	// The remaining fields are empty if the board runs 0.2.0 or older. [Reports.Completed] fills them in.
-
-	Grade problem.Grade `json:"grade,omitempty"` // "broken" or "weak"
-	// Scope is "board", or "cluster" if every board may report the same problem.
-	Scope problem.Scope `json:"scope,omitempty"`
-	// Board is the ID of the board at fault, if that is a single other board.
-	Board  string        `json:"board,omitempty"`
-	Cause  string        `json:"cause,omitempty"`  // distinguishes warnings that have the same ID
-	Fault  string        `json:"fault,omitempty"`  // what is wrong
-	Brief  string        `json:"brief,omitempty"`  // Fault in a few words (empty up to 0.3.0)
-	Remedy string        `json:"remedy,omitempty"` // what to do about it
-	Keys   string        `json:"keys,omitempty"`   // the profile keys concerned, separated by spaces
-	Steps  problem.Steps `json:"steps"`            // Remedy as structured steps (empty up to 0.3.0)
-}
-
-// Advice returns the remedy with its steps.
-func (w Warning) Advice() problem.Remedy { return problem.Received(w.Cause, w.Remedy, w.Steps) }
-
-// WarningsOf converts a board's warnings to the form that the API uses.
-func WarningsOf(warnings []bootstrap.Warning) []Warning {
-	var all []Warning
-	for _, w := range warnings {
-		all = append(all, Warning{ID: w.Name, Text: w.Text, Grade: w.Grade, Scope: w.Scope, Board: w.Board,
-			Cause: w.Cause, Fault: w.Fault, Remedy: w.Remedy, Keys: w.Keys, Steps: w.Steps, Brief: w.What})
-	}
-	return all
 }
 
 // Blocked is a port of another board that cannot be reached.

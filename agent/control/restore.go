@@ -167,14 +167,14 @@ type restoreLine struct {
 type lineFailure struct {
 	Failed  string          `json:"failed,omitempty"`
 	Refusal *problem.Fields `json:"refusal,omitempty"`
-	Steps   problem.Steps   `json:"steps,omitzero"` // the remedy of an error other than a refusal
+	Steps   problem.Steps   `json:"steps,omitempty"` // the remedy of a wait, or of an error other than a refusal
 }
 
 func lineFailureOf(err error) lineFailure {
 	if p := problem.Refused(err); p.ID != "" {
 		return lineFailure{Failed: p.Text(), Refusal: p.Fields()}
 	} else if err != nil {
-		return lineFailure{Failed: err.Error(), Steps: problem.RemedyOf(err).Steps()}
+		return lineFailure{Failed: err.Error(), Steps: problem.Of(err).Remedy.Steps}
 	}
 	return lineFailure{}
 }
@@ -194,9 +194,9 @@ func handleRestore(mux *http.ServeMux, k Keeper) {
 	for _, path := range []string{restorePath, restoreRestPath} {
 		receive(mux, path, maxOrder, func(ctx context.Context, w http.ResponseWriter, how restoreRequest) {
 			if how.TellWaits {
-				ctx = OnWait(ctx, func(why string) {
+				ctx = OnWait(ctx, func(why error) {
 					// The restore continues whether or not the line arrives.
-					_ = json.NewEncoder(w).Encode(restoreLine{Waiting: why})
+					_ = json.NewEncoder(w).Encode(restoreLine{Waiting: why.Error(), lineFailure: lineFailure{Steps: problem.Of(why).Remedy.Steps}})
 					_ = http.NewResponseController(w).Flush()
 				})
 			}
@@ -278,7 +278,7 @@ func (c *Client) differences(ctx context.Context, path string, body io.Reader, t
 		case line.Difference != nil:
 			tell(*line.Difference)
 		case line.Waiting != "":
-			SayWait(ctx, line.Waiting)
+			SayWait(ctx, advised(line.Waiting, line.Steps))
 		default:
 			return *line.Done, fromBoard(resp, line.err())
 		}

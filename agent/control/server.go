@@ -179,7 +179,7 @@ func reply(w http.ResponseWriter, said any, err error) {
 		}
 		http.Error(w, strings.TrimPrefix(err.Error(), ErrRefused.Error()+": "), http.StatusConflict)
 	case err != nil:
-		if steps := problem.RemedyOf(err).Steps(); steps != (problem.Steps{}) {
+		if steps := problem.Of(err).Remedy.Steps; len(steps) > 0 {
 			setJSONHeader(w, stepsHeader, steps)
 		}
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)

@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 
+	"muster/internal/problem"
 	"muster/internal/rollout"
 	"muster/internal/signed"
 )
@@ -20,6 +21,8 @@ type Following struct {
 	// one out. Both are indexed by the ID of the upgrade or reboot.
 	Failures map[string]string `json:"failures,omitempty"`
 	Troubles map[string]string `json:"troubles,omitempty"`
+	// Remedies has the steps with which each text in Troubles ends.
+	Remedies map[string]problem.Remedy `json:"remedies,omitempty"`
 	// Newest has the newest signed upgrade and the newest signed reboot that the board has heard of.
 	Newest []SignedRollout `json:"newest,omitempty"`
 }

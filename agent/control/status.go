@@ -68,25 +68,22 @@ type Backup struct {
 // state. The states are the rows of the decision table in docs/dev/design.md. Life is the board's incarnation, a random
 // ID that changes whenever it starts over without data.
 type Board struct {
-	ID       string        `json:"id"`
-	Name     string        `json:"name"`
-	Address  *string       `json:"address"`
-	Life     string        `json:"life"`
-	Role     string        `json:"role"` // voter, learner, standby or none
-	State    string        `json:"state"`
-	Why      string        `json:"why"`
-	Hint     string        `json:"hint,omitempty"`  // what the operator can do
-	Cause    string        `json:"cause,omitempty"` // the code of the cause that Hint addresses
-	Steps    problem.Steps `json:"steps,omitzero"`  // the hint as structured steps
-	WaitsFor []string      `json:"waits_for"`
-	Since    time.Time     `json:"since"`
-	Holding  bool          `json:"holding"`            // the board is blocked, and waits for the operator
-	Warnings []string      `json:"warnings,omitempty"` // the text of each of the board's warnings
+	ID      string  `json:"id"`
+	Name    string  `json:"name"`
+	Address *string `json:"address"`
+	Life    string  `json:"life"`
+	Role    string  `json:"role"` // voter, learner, standby or none
+	State   string  `json:"state"`
+	Why     string  `json:"why"`
+	problem.Advice
+	WaitsFor []string  `json:"waits_for"`
+	Since    time.Time `json:"since"`
+	Holding  bool      `json:"holding"`            // the board is blocked, and waits for the operator
+	Warnings []string  `json:"warnings,omitempty"` // the text of each of the board's warnings
 	// WarningIDs has the IDs of the same warnings in the same order, for use by programs.
 	WarningIDs []string `json:"warning_ids,omitempty"`
-	// WarningDetails has the same warnings with their structured fields. Older agents leave it out, so use
-	// [Board.GradedWarnings] to read it.
-	WarningDetails []Warning `json:"warning_details,omitempty"`
+	// WarningDetails has the same warnings with their structured fields.
+	WarningDetails []problem.Problem `json:"warning_details,omitempty"`
 	// Page is the URL of the board's dashboard, without the token that other computers need. It is nil if the dashboard
 	// is off.
 	Page    *string `json:"page"`
@@ -103,25 +100,6 @@ type Board struct {
 	ReadOnly bool               `json:"read_only,omitempty"`
 	DiskFull bool               `json:"disk_full,omitempty"`
 	Shortage bootstrap.Shortage `json:"shortage,omitempty"`
-}
-
-// Advice returns the hint as a remedy with its steps.
-func (b Board) Advice() problem.Remedy { return problem.Received(b.Cause, b.Hint, b.Steps) }
-
-// GradedWarnings returns the board's warnings with their structured fields, even if its agent is too old to send those.
-func (b Board) GradedWarnings() []Warning {
-	if len(b.WarningDetails) == len(b.Warnings) {
-		return b.WarningDetails
-	}
-	var all []Warning
-	for i, text := range b.Warnings {
-		w := Warning{Text: text, Grade: problem.Unknown, Fault: text}
-		if i < len(b.WarningIDs) {
-			w = Warning{ID: b.WarningIDs[i], Text: text}.completed(nil)
-		}
-		all = append(all, w)
-	}
-	return all
 }
 
 // Disk describes the speed and wear of a board's disk. P50 and P99 are the median and the 99th percentile of the time
@@ -265,19 +243,19 @@ func (s Status) WithoutHardwareIDs() Status {
 
 // Explanation is the data that `agent explain` prints as sentences.
 type Explanation struct {
-	Board    string        `json:"board"`
-	Role     string        `json:"role,omitempty"`
-	State    string        `json:"state"`
-	Why      string        `json:"why"`
-	Hint     string        `json:"hint,omitempty"`
-	Cause    string        `json:"cause,omitempty"`
-	Steps    problem.Steps `json:"steps,omitzero"`
-	WaitsFor []string      `json:"waits_for"`
-	Since    time.Time     `json:"since"`
-	Margin   Margin        `json:"margin"`
-	Outage   *Outage       `json:"outage"`
-	Next     []Step        `json:"next"`
-	Saw      []string      `json:"saw"` // one sentence for each fact that led to the decision
+	Board string `json:"board"`
+	Role  string `json:"role,omitempty"`
+	State string `json:"state"`
+	Why   string `json:"why"`
+	problem.Advice
+	WaitsFor []string  `json:"waits_for"`
+	Since    time.Time `json:"since"`
+	Margin   Margin    `json:"margin"`
+	Outage   *Outage   `json:"outage"`
+	Next     []Step    `json:"next"`
+	Saw      []string  `json:"saw"` // one sentence for each fact that led to the decision
+	// Warnings are the last entries of Saw, with their steps.
+	Warnings []problem.Problem `json:"warnings,omitempty"`
 }
 
 // Access says how a client on this board can connect to the cluster.

@@ -47,7 +47,7 @@ func distressed(f fleet) (all causes) {
 			fault = is(names) + "powered on, but cut off from the other boards: "
 		}
 		p := problem.AddressGoneCheck.Found(join(names) + fault + call.Why).
-			Because(problem.Relayed(problem.AddressLacking.Code, call.Help))
+			Because(problem.Note(call.Help).As(problem.AddressLacking))
 		all = append(all, cause{out: group, hides: group, Finding: FindingAt(names, p)})
 	}
 	return all

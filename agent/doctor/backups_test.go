@@ -22,8 +22,8 @@ func TestDataWithoutASnapshotIsNotOK(t *testing.T) {
 		"not known":       {control.Freshness{Limit: day}, ""},
 	} {
 		all, got := backups(control.Reports{BackupAge: &control.BackupAge{Snapshot: c.snapshot}}), ""
-		if i := slices.IndexFunc(all, func(f Finding) bool { return f.Check == "backup/snapshot" }); i >= 0 {
-			got = string(all[i].Grade) + " " + all[i].Text
+		if i := slices.IndexFunc(all, func(f Finding) bool { return f.ID == "backup/snapshot" }); i >= 0 {
+			got = string(all[i].Grade) + " " + all[i].Fault
 		}
 		if !strings.HasPrefix(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)

@@ -65,7 +65,7 @@ func notBootstrapped(f fleet) []Finding {
 	}
 	r := f.asker.report
 	x := FindingAt(namesOf(waiting), problem.NeedsHelp(r.State,
-		"the cluster has not been created yet. "+r.Name+" reports: "+r.Why, r.Advice()))
+		"the cluster has not been created yet. "+r.Name+" reports: "+r.Why, r.Remedy()))
 	x.quotes = true
 	return []Finding{x.from(f.asker)}
 }
@@ -99,7 +99,7 @@ func ownWords(boards []*board) (all causes) {
 	}) {
 		r, names := group[0].report, namesOf(group)
 		x := FindingAt(names, problem.NeedsHelp(r.State,
-			attributed(names, join(names)+agree(names, " has a problem: ", " have a problem: "), r.Why), r.Advice()))
+			attributed(names, join(names)+agree(names, " has a problem: ", " have a problem: "), r.Why), r.Remedy()))
 		speakers := group
 		if x.quotes = true; isOfCluster(r.State) {
 			speakers = group[:1] // what suits this board may harm another
@@ -133,7 +133,7 @@ func unwritable(f fleet) (all causes) {
 func unheardVoters(f fleet, known causes) (all causes) {
 	for _, leader := range f.where(func(b *board) bool { return b.report != nil && !known.takeOut(b) }) {
 		for i, text := range leader.report.NotVoting {
-			voter := f.where(func(b *board) bool { return b.Board == leader.report.NotVotingBoards[i] })
+			voter := f.where(func(b *board) bool { return b.Board == nth(leader.report.NotVotingBoards, i) })
 			p := problem.MuteVoter.Found(text)
 			if len(voter) == 1 {
 				if known.takeOut(voter[0]) {

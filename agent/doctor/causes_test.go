@@ -3,6 +3,7 @@ package doctor
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -110,9 +111,21 @@ func (w *world) needs(i int, state string) {
 	r.Standing, r.State, r.Why, r.Hint = "wrong", state, fmt.Sprintf("%s on board %d", state, i), "mend it"
 }
 
+var quotedKey = regexp.MustCompile("`([a-z_.]+)[:`]")
+
+// warning makes a warning from "FAULT; REMEDY". It is about the first profile key that the fault quotes.
+func warning(id, text string) problem.Problem {
+	fault, remedy, _ := strings.Cut(text, "; ")
+	p := problem.Lookup(problem.Warning, id).Found(cmp.Or(fault, id)).Because(problem.Note(remedy))
+	if key := quotedKey.FindStringSubmatch(fault); key != nil {
+		p = p.About(key[1])
+	}
+	return p
+}
+
 func (w *world) warn(name, text string, boards ...int) {
 	for _, i := range boards {
-		w.report(i).Warnings = append(w.report(i).Warnings, control.Warning{ID: name, Text: text})
+		w.report(i).Warnings = append(w.report(i).Warnings, warning(name, text))
 	}
 }
 
@@ -126,6 +139,7 @@ func (w *world) noQuorum() {
 
 func (w *world) mute(i int) {
 	w.report(1).NotVoting = append(w.report(1).NotVoting, fmt.Sprintf("voter pi-%d has not voted for 13s", i))
+	w.report(1).NotVotingBoards = append(w.report(1).NotVotingBoards, id(i))
 }
 
 func (w *world) calls(i int, why string, addresses ...string) {
@@ -286,7 +300,7 @@ func TestOneEntryForEachCause(t *testing.T) {
 			w.noQuorum()
 			w.needs(1, "lost-quorum")
 			w.warn("quorum", "the cluster has no quorum", 4, 5)
-			w.Outage = &control.Outage{Cause: control.OutageVoters, LastResort: "recover"}
+			w.Outage = &control.Outage{Cause: control.OutageVoters, Steps: problem.Hint("[last-resort] recover").Steps}
 		}, []string{"broken gone [pi-2 pi-3 pi-6] pi-2, pi-3 and pi-6 are offline, and pi-2 and pi-3 " +
 			"are voters" + stoppedOn("pi-1")}, "recover"},
 		{"all voters are off", func(w *world) {
@@ -304,11 +318,13 @@ func TestOneEntryForEachCause(t *testing.T) {
 			w.stop(control.Dropped, 2, 3, 4, 5, 6)
 			w.noQuorum()
 			w.warn("address/gone", "no link on eth0; check the cable", 1)
+			w.report(1).Warnings[0].Remedy.Cause = problem.AddressLacking.Code
 		}, []string{"broken cut-off [pi-1] pi-1 cannot reach any other board. Writes have stopped on this board, " +
-			"but the other boards may still be working"}, "no link on eth0; check the cable"},
-		{"an older asker whose new address reaches nobody", func(w *world) {
+			"but the other boards may still be working"}, "no link on eth0"},
+		{"an asker whose new address reaches nobody", func(w *world) {
 			w.stop(control.Dropped, 2, 3, 4, 5, 6)
 			w.warn("address/gone", "this board is cut off: its address is gone; check DHCP", 1)
+			w.report(1).Warnings[0].Remedy.Cause = problem.AddressAstray.Code
 		}, []string{"broken address/gone [pi-1] pi-1 is cut off: its address is gone"}, "check DHCP"},
 		{"the asker was expelled", func(w *world) {
 			w.stop(control.Passed, 2, 3, 4, 5, 6)
@@ -325,7 +341,7 @@ func TestOneEntryForEachCause(t *testing.T) {
 		{"another key", func(w *world) {
 			w.stop(control.Passed, 2)
 			w.report(1).Strangers, w.report(1).StrangersAt = []string{"a board has another secret"}, []string{"10.0.0.2"}
-			w.report(3).Strangers = []string{"pi-2 (10.0.0.2) has another secret"}
+			w.report(3).Strangers, w.report(3).StrangersAt = []string{"pi-2 has another secret"}, []string{"10.0.0.2"}
 		}, []string{"broken secret [pi-2] pi-2 (10.0.0.2) has a different secret from the rest of the fleet"}, ""},
 		{"and the fleet's key again", func(w *world) {
 			w.report(1).Strangers, w.report(1).StrangersAt = []string{"a board has another secret"}, []string{"10.0.0.2"}
@@ -407,6 +423,7 @@ func TestOneEntryForEachCause(t *testing.T) {
 			w.report(2).Room = new(int64(0))
 			w.needs(2, "disk/full")
 			w.warn("disk/peer", "the disk of pi-2 is full; look there", 1, 3)
+			w.report(1).Warnings[0].Board, w.report(3).Warnings[0].Board = id(2), id(2)
 			w.change(2, 2, func(p *control.Path) { p.Peer = control.Rejected })
 			w.mute(2)
 		}, []string{"broken disk/full [pi-2] pi-2 has a problem: disk/full on board 2"}, ""},
@@ -425,7 +442,7 @@ func TestOneEntryForEachCause(t *testing.T) {
 		}, []string{"weak settings [pi-6] the boards have different settings: `etcd.history` is `2h` on pi-6, `1h` " +
 			"on pi-1, pi-2, pi-3, pi-4 and 1 more. `etcd.quota` is `1GiB` on pi-6, `2GiB` on pi-1, pi-2, pi-3, pi-4 " +
 			"and 1 more"}, ""},
-		{"an older version echoes nothing", func(w *world) { w.loseSurvey(2); w.dropUDP(0, 2) }, nil, ""},
+		{"a board whose survey is lost echoes nothing", func(w *world) { w.loseSurvey(2); w.dropUDP(0, 2) }, nil, ""},
 		{"and its firewall is known from the background probes", func(w *world) {
 			w.loseSurvey(2)
 			w.dropUDP(0, 2)
@@ -434,7 +451,7 @@ func TestOneEntryForEachCause(t *testing.T) {
 				w.report(2).Blocked = append(w.report(2).Blocked, control.Blocked{Board: id(i), Port: 7946, Loss: "udp"})
 			}
 		}, []string{"broken port [pi-2] incoming traffic to UDP port 7946 on pi-2 does not get through"}, ""},
-		{"older voters may have a quorum", func(w *world) { w.loseSurvey(2); w.loseSurvey(3); w.noQuorum() }, nil, ""},
+		{"voters without a survey may have a quorum", func(w *world) { w.loseSurvey(2); w.loseSurvey(3); w.noQuorum() }, nil, ""},
 		{"a busy agent is not broken", func(w *world) { w.loseReports(4); w.loseSurvey(4) },
 			[]string{"unknown silent [pi-4] pi-4 did not respond to pi-1 in time"}, ""},
 	} {
@@ -443,18 +460,18 @@ func TestOneEntryForEachCause(t *testing.T) {
 		all := findings(w.Reports)
 		var got []string
 		for _, f := range all {
-			if f.Grade != Fine {
-				got = append(got, fmt.Sprintf("%s %s %v %s", f.Grade, f.Check, f.Boards, f.Text))
+			if f.Grade != problem.Fine {
+				got = append(got, fmt.Sprintf("%s %s %v %s", f.Grade, f.ID, f.Boards, f.Fault))
 			}
-			if strings.Contains(f.Text+strings.Join(f.Help, " "), "00000000") {
+			if strings.Contains(f.Fault+strings.Join(f.Remedy.Steps.Lines(), " "), "00000000") {
 				t.Errorf("%s: a board ID in %+v", tt.name, f)
 			}
-			if f.Grade == Fine && tt.want != nil && f.Check == "port" && strings.HasPrefix(all[0].Check, "port") {
+			if f.Grade == problem.Fine && tt.want != nil && f.ID == "port" && strings.HasPrefix(all[0].ID, "port") {
 				t.Errorf("%s: an all-clear for the ports", tt.name)
 			}
 		}
-		if !slices.Equal(got, tt.want) || tt.help != "" && !slices.Contains(all[0].Help, tt.help) {
-			t.Errorf("%s:\ngot  %q, help %q\nwant %q", tt.name, got, all[0].Help, tt.want)
+		if !slices.Equal(got, tt.want) || tt.help != "" && !slices.Contains(all[0].Remedy.Steps.Lines(), tt.help) {
+			t.Errorf("%s:\ngot  %q, help %q\nwant %q", tt.name, got, all[0].Remedy.Steps.Lines(), tt.want)
 		}
 	}
 }
@@ -470,7 +487,7 @@ func TestFiveHundredBoards(t *testing.T) {
 		began := time.Now()
 		all := findings(w.Reports)
 		t.Log(name, time.Since(began))
-		if fmt.Sprint(all[0].Boards) != name || all[0].Grade != Broken || all[1].Grade != Fine {
+		if fmt.Sprint(all[0].Boards) != name || all[0].Grade != problem.Broken || all[1].Grade != problem.Fine {
 			t.Errorf("%s: %+v", name, all[:2])
 		}
 	}
@@ -489,7 +506,7 @@ func TestCrashingStandbyIsNoFirewall(t *testing.T) {
 			w.Boards, w.Surveys = w.Boards[:3], w.Surveys[:3]
 		}
 		found := Diagnose(Observations{Reports: w.Reports}).Problems()
-		if len(found) != 1 || found[0].Check != problem.AgentCrashes.ID {
+		if len(found) != 1 || found[0].ID != problem.AgentCrashes.ID {
 			t.Errorf("it answers %t: %+v", answers, found)
 		}
 	}

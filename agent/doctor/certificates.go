@@ -14,8 +14,7 @@ import (
 // endsSoon is how long before its end an application's certificate is told of: nobody renews it but its owner.
 const endsSoon = 14 * 24 * time.Hour
 
-// certificates are those of the boards, and those that applications on other machines have. What a board of an older
-// version does not tell is not known, and no fault.
+// certificates are those of the boards, and those that applications on other machines have.
 func certificates(r control.Reports) []Finding {
 	now, first, of := present(r), time.Time{}, ""
 	ends := func(at *time.Time, whose string) {
@@ -42,7 +41,7 @@ func certificates(r control.Reports) []Finding {
 	}
 	switch {
 	case !known || len(all) > 0:
-		return slices.CompactFunc(all, func(a, b Finding) bool { return a.Text == b.Text })
+		return slices.CompactFunc(all, func(a, b Finding) bool { return a.Fault == b.Fault })
 	case first.IsZero():
 		return []Finding{FindingAt(nil, problem.Certificates.Fine("no certificate has an expiry date"))}
 	}

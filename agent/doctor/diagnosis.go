@@ -67,7 +67,7 @@ func feasible(all []Finding, outage *control.Outage) []Finding {
 		return all
 	}
 	for i, x := range all {
-		all[i].Steps = x.Steps.WithoutQuorum()
+		all[i].Remedy.Steps = x.Remedy.Steps.WithoutQuorum()
 	}
 	return all
 }
@@ -95,11 +95,10 @@ func (f fleet) identified(x Finding) Finding {
 		}
 	}
 	if !x.relays {
-		x.Steps = x.Steps.At(x.BoardIDs...)
+		x.Remedy.Steps = x.Remedy.Steps.At(x.BoardIDs...)
 		if f.asker != nil {
 			x.Speaker = f.asker.Name
 		}
 	}
-	x.Help = x.Steps.Lines()
 	return x
 }

@@ -43,7 +43,7 @@ func (w *world) switchOff(boards ...int) {
 }
 
 func (w *world) warnOf(board int, p problem.Problem) {
-	w.report(board).Warnings = append(w.report(board).Warnings, control.WarningsOf(bootstrap.Warn(p))...)
+	w.report(board).Warnings = append(w.report(board).Warnings, bootstrap.Warn(p)...)
 }
 
 func TestStatusAndDoctorAgree(t *testing.T) {
@@ -69,7 +69,7 @@ func TestStatusAndDoctorAgree(t *testing.T) {
 		for name, d := range map[string]Diagnosis{"status": OfStatus(*w.Status), "doctor": Diagnose(Observations{Reports: w.Reports})} {
 			got := string(d.Health.Level)
 			for _, f := range d.Problems() {
-				got += " " + f.Check + " " + strings.ReplaceAll(fmt.Sprint(f.BoardIDs), "0", "")
+				got += " " + f.ID + " " + strings.ReplaceAll(fmt.Sprint(f.BoardIDs), "0", "")
 			}
 			if got != want {
 				t.Errorf("%s: got %q, want %q: %+v", name, got, want, d)
@@ -94,7 +94,7 @@ func TestStepsWithoutAQuorum(t *testing.T) {
 	w.warnOf(1, problem.Unmatched.Found("unmatched"))
 	commands := func(d Diagnosis) (all []string) {
 		for _, f := range d.Findings {
-			for _, s := range f.Steps.All() {
+			for _, s := range f.Remedy.Steps {
 				if s.Command != "" {
 					all = append(all, s.Command+"@"+strings.TrimLeft(s.Board, "0"))
 				}
@@ -108,7 +108,7 @@ func TestStepsWithoutAQuorum(t *testing.T) {
 	w.switchOff(2)
 	w.stop(control.Rejected, 3)
 	w.Surveys[0].Quorum = new(false)
-	w.Outage = &control.Outage{Cause: control.OutageVoters, Text: "No quorum", Steps: problem.RecoverWithout.Remedy().Steps().From(id(1))}
+	w.Outage = &control.Outage{Cause: control.OutageVoters, Text: "No quorum", Steps: problem.RecoverWithout.Remedy().Steps.From(id(1))}
 	// No command is for the board that is gone.
 	want := []string{"ping -c 3 10.0.0.2@1", "agent recover --check@1", "agent service start@3", "agent status@3"}
 	if got := commands(Diagnose(Observations{Reports: w.Reports})); !slices.Equal(got, want) {
@@ -125,7 +125,7 @@ func TestFindingsQuoteTheSystemsError(t *testing.T) {
 	w := healthy(4)
 	w.switchOff(4)
 	w.Surveys[1].Failed = []control.Attempt{{To: "10.0.0.4:7946", Route: "wg0", Error: "connect: required key not available"}}
-	if got := findings(w.Reports)[0].Text; !strings.HasSuffix(got, "pi-2 tried to connect to pi-4 at 10.0.0.4:7946 through "+
+	if got := findings(w.Reports)[0].Fault; !strings.HasSuffix(got, "pi-2 tried to connect to pi-4 at 10.0.0.4:7946 through "+
 		"wg0: connect: required key not available") {
 		t.Error(got)
 	}
@@ -137,7 +137,7 @@ func TestEvidenceIsOfThePathThatTheRemedyTests(t *testing.T) {
 	w.switchOff(5)
 	w.Surveys[0].Failed = []control.Attempt{{To: "10.0.0.5:7946"}, {To: "10.0.0.4:7946"}}
 	got := findings(w.Reports)[0]
-	if !strings.Contains(got.Text, "pi-1 tried to connect to pi-4") || !slices.Contains(got.Help, "on pi-1:  ping -c 3 10.0.0.4") {
+	if !strings.Contains(got.Fault, "pi-1 tried to connect to pi-4") || !slices.Contains(got.Remedy.Steps.Lines(), "on pi-1:  ping -c 3 10.0.0.4") {
 		t.Errorf("%+v", got)
 	}
 }
@@ -148,7 +148,7 @@ func TestHealthyVotersWhoseAgentsWereNeverHeard(t *testing.T) {
 	for i := range s.Members {
 		s.Members[i].PeerURLs = []string{fmt.Sprintf("https://10.0.0.%d:2380", i+1)}
 	}
-	if d := OfStatus(*s); d.Health.Level != control.LevelBroken || d.Findings[0].Cause != problem.GossipShut.Code ||
+	if d := OfStatus(*s); d.Health.Level != control.LevelBroken || d.Findings[0].Remedy.Cause != problem.GossipShut.Code ||
 		!slices.Equal(d.Findings[0].BoardIDs, []string{id(2), id(3)}) {
 		t.Errorf("%+v", d)
 	}
@@ -165,8 +165,8 @@ func TestAnOutageKeepsTheStepsThatWork(t *testing.T) {
 	s := w.status() // which knows no roles
 	s.Margin.Down = []string{"pi-2", "pi-3"}
 	all := OfStatus(*s).Further()
-	if len(all) != 2 || all[0].Check != "gone" || !isBroken(all[0]) || !slices.Equal(all[1].Help, replaced.Remedy.Steps().Lines()) ||
-		slices.ContainsFunc(all[0].Steps.All(), func(s problem.Step) bool { return s.Has(problem.LastResort) }) {
+	if len(all) != 2 || all[0].ID != "gone" || !isBroken(all[0]) || !slices.Equal(all[1].Remedy.Steps.Lines(), replaced.Remedy.Steps.Lines()) ||
+		slices.ContainsFunc(all[0].Remedy.Steps, func(s problem.Step) bool { return s.Has(problem.LastResort) }) {
 		t.Errorf("%+v", all)
 	}
 }

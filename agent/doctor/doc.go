@@ -8,7 +8,7 @@
 // explains them.
 //
 // Missing information is not treated as a fault. A board that does not answer in time is listed as silent, and a field
-// that an older version omits is ignored. Clocks are compared with the median, because the asking board's own clock may
+// that a report lacks is ignored. Clocks are compared with the median, because the asking board's own clock may
 // be wrong.
 //
 // docs/reference/status.md explains every [Finding.Check]. A check for a state or a warning has the same name as in the

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"math"
@@ -10,53 +11,43 @@ import (
 	"muster/internal/problem"
 )
 
-// Grade is how grave a finding is.
-type Grade string
-
-// The grades, the gravest first.
-const (
-	Broken  Grade = "broken"  // a person is needed
-	Weak    Grade = "weak"    // it works, and could work better
-	Unknown Grade = "unknown" // nobody could tell
-	Fine    Grade = "ok"
-)
-
-// Finding is the result of one check.
+// Finding is the result of one check: a problem, and the boards that have it. Its ID is the same word as in the status,
+// in metrics and in docs/reference/status.md.
 type Finding struct {
-	Check string   `json:"check"` // the same word as in the status, in metrics and in docs/reference/status.md
-	Grade Grade    `json:"grade"`
-	Text  string   `json:"text"`
-	Help  []string `json:"help,omitempty"` // what to do, a line each; a command reads "on BOARD:  COMMAND"
+	problem.Problem
 	// Boards have the cause, by name. It is empty if the finding is about the whole fleet.
-	Boards []string `json:"boards,omitempty"`
-	Cause  string   `json:"cause,omitempty"` // tells findings of one check apart
-	// BoardIDs are the IDs of Boards.
-	BoardIDs []string `json:"board_ids,omitempty"`
-	// Steps is Help as data.
-	Steps problem.Steps `json:"steps"`
+	Boards   []string
+	BoardIDs []string // the IDs of Boards
 	// Speaker is the name of the board that "this board" means in the texts; "": several boards.
-	Speaker string `json:"-"`
+	Speaker string
 
-	brief      string // as in problem.Problem
-	precaution bool   // likewise
-	relays     bool   // a board has chosen the steps, and has said where to take them if it knows
-	quotes     bool   // it repeats the outage, or the reason and hint of a board's state
+	relays bool // a board has chosen the steps, and has said where to take them if it knows
+	quotes bool // it repeats the outage, or the reason and hint of a board's state
 }
 
-// Advice returns the remedy.
-func (f Finding) Advice() problem.Remedy { return problem.Received(f.Cause, "", f.Steps) }
+// MarshalJSON returns a finding as `agent doctor -o json` prints it.
+func (f Finding) MarshalJSON() ([]byte, error) {
+	return json.Marshal(struct {
+		Check    string        `json:"check"`
+		Grade    problem.Grade `json:"grade"`
+		Text     string        `json:"text"`
+		Help     []string      `json:"help,omitempty"`
+		Boards   []string      `json:"boards,omitempty"`
+		Cause    string        `json:"cause,omitempty"`
+		BoardIDs []string      `json:"board_ids,omitempty"`
+		Steps    problem.Steps `json:"steps"`
+	}{f.ID, f.Grade, f.Fault, f.Remedy.Steps.Lines(), f.Boards, f.Remedy.Cause, f.BoardIDs, f.Remedy.Steps})
+}
 
-func (f *Finding) then(r problem.Remedy) { f.Steps = f.Advice().Then(r).Steps() }
+func (f *Finding) then(r problem.Remedy) { f.Remedy.Steps = f.Remedy.Then(r).Steps }
 
-func (f Finding) lowersHealth() bool { return f.Grade != Fine && !f.precaution }
+func (f Finding) lowersHealth() bool { return f.Grade != problem.Fine && !f.Precaution }
 
-func isBroken(f Finding) bool { return f.Grade == Broken }
+func isBroken(f Finding) bool { return f.Grade == problem.Broken }
 
-// FindingAt turns a problem from the catalogue into a finding at the named boards. Each step of the remedy is a line of
-// help.
+// FindingAt returns a problem as a finding at the named boards.
 func FindingAt(boards []string, p problem.Problem) Finding {
-	return Finding{Check: p.ID, Grade: Grade(p.Grade), Text: p.Fault, Help: p.Remedy.Steps().Lines(), Boards: boards,
-		Cause: p.Remedy.Cause(), Steps: p.Remedy.Steps(), brief: p.Brief, precaution: p.Precaution}
+	return Finding{Problem: p, Boards: boards}
 }
 
 const (
@@ -81,24 +72,22 @@ func working(r control.Reports) string {
 
 func hasLeft(r *control.Report) bool { return r != nil && r.State == "leave" && r.Role == "none" }
 
-func rank(g Grade) int { return slices.Index([]Grade{Broken, Weak, Unknown, Fine}, g) }
+func rank(g problem.Grade) int {
+	return slices.Index([]problem.Grade{problem.Broken, problem.Weak, problem.Unknown, problem.Fine}, g)
+}
 
 // duplicateNames finds boards that share a host name. Muster does not depend on the names, but the operator cannot tell
 // which board a message means.
 func duplicateNames(r control.Reports) []Finding {
 	by := map[string][]string{}
-	first := map[string]problem.Remedy{}
 	for _, b := range r.Boards {
 		by[b.Host] = append(by[b.Host], b.Name)
-		if _, knows := b.Settings["hostname"]; !knows {
-			first[b.Host] = problem.UpgradeToRename.Remedy()
-		}
 	}
 	var all []Finding
 	for _, host := range slices.Sorted(maps.Keys(by)) {
 		if len(by[host]) > 1 && host != "" {
 			all = append(all, FindingAt(by[host], problem.Namesakes.Found(join(by[host])+" share the host name "+host).
-				Because(first[host].Then(problem.Rename.Remedy()))))
+				Because(problem.Rename.Remedy())))
 		}
 	}
 	return all
@@ -157,14 +146,14 @@ func disks(r control.Reports) []Finding {
 		if b.Room != nil && (fullest == nil || *b.Room < *fullest.Room) {
 			fullest = &r.Boards[i]
 		}
-		warned := slices.ContainsFunc(b.Warnings, func(w control.Warning) bool { return w.ID == problem.DiskLow.ID })
+		warned := slices.ContainsFunc(b.Warnings, func(w problem.Problem) bool { return w.ID == problem.DiskLow.ID })
 		if b.Room != nil && *b.Room < littleRoom && *b.Room >= noRoom && b.State != "disk/full" && !warned {
 			all = append(all, FindingAt([]string{b.Name}, problem.LittleRoom.Found(fmt.Sprintf("%s has only %d MiB "+
 				"of free disk space", b.Name, *b.Room>>20))))
 		}
 	}
 	if slowest != nil &&
-		!slices.ContainsFunc(slowest.Warnings, func(w control.Warning) bool { return w.ID == "disk/slow" }) {
+		!slices.ContainsFunc(slowest.Warnings, func(w problem.Problem) bool { return w.ID == "disk/slow" }) {
 		text := fmt.Sprintf("%s has the slowest disk, with an fsync latency of %.0f ms (99th percentile)", slowest.Name,
 			slowest.Disk.P99)
 		f := FindingAt(nil, problem.SlowestDisk.Fine(text))

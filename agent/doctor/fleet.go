@@ -46,7 +46,7 @@ func (b *board) hasQuorum() bool {
 // warns reports whether the board has one of these warnings.
 func (b *board) warns(ids ...string) bool {
 	return b.report != nil &&
-		slices.ContainsFunc(b.report.Warnings, func(w control.Warning) bool { return slices.Contains(ids, w.ID) })
+		slices.ContainsFunc(b.report.Warnings, func(w problem.Problem) bool { return slices.Contains(ids, w.ID) })
 }
 
 // crashes reports whether the board's agent keeps crashing, or has just crashed. Probes of such a board show nothing
@@ -69,11 +69,11 @@ type fleet struct {
 	// unlisted says that the asker has no member list, so there may be more voters.
 	unlisted bool
 	outage   *control.Outage // as the asker sees it
-	status   *control.Status // the asker's; nil if its version sends none
+	status   *control.Status // the asker's; nil if no agent answers
 	unasked  bool            // the status is all that was observed
 }
 
-// fleetOf joins the reports. An older agent lists no boards, and then only their names are known.
+// fleetOf joins the reports. Of a board that is not listed, only the name is known.
 func fleetOf(r control.Reports) fleet {
 	f := fleet{voters: r.Voters, unlisted: r.Voters == 0, outage: r.Outage, status: r.Status}
 	for _, l := range r.Listed {
@@ -160,4 +160,12 @@ func groups[T any, K comparable](all []T, key func(T) K) (grouped [][]T) {
 		grouped[i] = append(grouped[i], x)
 	}
 	return grouped
+}
+
+// nth returns an entry of a list that another board has sent, or "" if the list is too short.
+func nth(list []string, i int) string {
+	if i >= len(list) {
+		return ""
+	}
+	return list[i]
 }

@@ -17,7 +17,7 @@ func healthOf(f fleet, d Diagnosis) control.Health {
 		first = problems[0]
 	}
 	for _, x := range d.Problems() { // these matter more than the fault behind them
-		if isBroken(x) && slices.Contains([]string{problem.LostWrites.ID, problem.ApplicationDown.ID, problem.RolloutHalted.ID}, x.Check) {
+		if isBroken(x) && slices.Contains([]string{problem.LostWrites.ID, problem.ApplicationDown.ID, problem.RolloutHalted.ID}, x.ID) {
 			first = x
 			break
 		}
@@ -33,7 +33,7 @@ func healthOf(f fleet, d Diagnosis) control.Health {
 	case d.Outage != nil:
 		return health(control.LevelBroken, d.Outage.Text)
 	case s == nil:
-		return health(control.LevelOK, cmp.Or(first.Text, "All is well")) // no agent answers, or it gives no status
+		return health(control.LevelOK, cmp.Or(first.Fault, "All is well")) // no agent answers, or it gives no status
 	case s.Fleet == nil && f.asker.in(string(bootstrap.Damaged), string(bootstrap.NewerVersion)):
 		return health(control.LevelBroken, "The agent's state files on this board are damaged, or need a newer "+
 			"version of Muster")
@@ -62,7 +62,7 @@ func healthOf(f fleet, d Diagnosis) control.Health {
 		return health(control.LevelUnknown, "Writes still work, but "+subject(unknown, " is", " are")+" in an unknown state")
 	case activity(f) != "":
 		return health(control.LevelBusy, "Writes work, and "+activity(f))
-	case f.unasked: // the other boards were not probed, and older ones share no warnings
+	case f.unasked: // the other boards were not probed
 		return health(control.LevelOK, "All is well (reported by "+cmp.Or(s.Board.Name, "this board")+")")
 	}
 	return health(control.LevelOK, "All is well")
@@ -90,7 +90,7 @@ func awaitsFirstLeader(s control.Status) bool {
 // reachedLimit returns the first limit at which a board keeps refusing clients, or nil.
 func reachedLimit(problems []Finding) *problem.Kind {
 	for _, x := range problems {
-		if limit := problem.OfLimit(x.Check); limit != nil {
+		if limit := problem.OfLimit(x.ID); limit != nil {
 			return limit
 		}
 	}
@@ -99,7 +99,7 @@ func reachedLimit(problems []Finding) *problem.Kind {
 
 // onlyApplications reports whether all problems are those of applications.
 func onlyApplications(problems []Finding) bool {
-	return !slices.ContainsFunc(problems, func(x Finding) bool { return !problem.OfApplication(x.Check) })
+	return !slices.ContainsFunc(problems, func(x Finding) bool { return !problem.OfApplication(x.ID) })
 }
 
 // activity says what keeps a fleet without problems busy, or returns "".
@@ -129,8 +129,8 @@ func activity(f fleet) string {
 
 // clause returns the finding in a few words that can follow "but".
 func (f Finding) clause() string {
-	if f.brief == "" && len(f.Boards) > 0 {
+	if f.Brief == "" && len(f.Boards) > 0 {
 		return subject(f.Boards, " needs", " need") + " attention"
 	}
-	return cmp.Or(f.brief, f.Text)
+	return cmp.Or(f.Brief, f.Fault)
 }

@@ -18,7 +18,7 @@ func closedPorts(f fleet, closed map[netip.AddrPort]netip.Addr, found []Finding)
 	shut := f.where(func(b *board) bool {
 		_, fails := closed[at(b)]
 		return fails && b.hasQuorum() && !b.excused && !slices.ContainsFunc(found, func(f Finding) bool {
-			return f.Check == "link/loss" && slices.Contains(f.Boards, b.Name)
+			return f.ID == "link/loss" && slices.Contains(f.Boards, b.Name)
 		})
 	})
 	for _, group := range groups(shut, func(b *board) netip.AddrPort {

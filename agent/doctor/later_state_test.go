@@ -3,6 +3,8 @@ package doctor
 import (
 	"slices"
 	"testing"
+
+	"muster/internal/problem"
 )
 
 func TestStateOfALaterVersionIsGradedByItsStanding(t *testing.T) {
@@ -11,7 +13,7 @@ func TestStateOfALaterVersionIsGradedByItsStanding(t *testing.T) {
 		r := w.report(5)
 		r.State, r.Standing, r.Why, r.Hint = "fan/stopped", standing, "its fan has stopped", "replace the fan"
 		got := slices.ContainsFunc(findings(w.Reports), func(f Finding) bool {
-			return f.Check == r.State && f.Grade == Broken && slices.Equal(f.Help, []string{r.Hint})
+			return f.ID == r.State && f.Grade == problem.Broken && slices.Equal(f.Remedy.Steps.Lines(), []string{r.Hint})
 		})
 		if got != want {
 			t.Errorf("%s: reported as broken: %v", standing, got)

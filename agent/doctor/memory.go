@@ -11,7 +11,7 @@ import (
 // capacity says what the smallest voter holds, unless a warning about memory would contradict an "ok".
 func capacity(r control.Reports, found []Finding) []Finding {
 	if r.Capacity == nil ||
-		slices.ContainsFunc(found, func(f Finding) bool { return strings.HasPrefix(f.Check, "memory") }) {
+		slices.ContainsFunc(found, func(f Finding) bool { return strings.HasPrefix(f.ID, "memory") }) {
 		return nil
 	}
 	return []Finding{FindingAt(nil, problem.SmallestVoter.Fine(r.Capacity.Words()))}
@@ -27,5 +27,5 @@ func outOfMemory(f fleet) causes {
 	return causes{{out: f.where(func(b *board) bool { return slices.Contains(names, b.Name) }),
 		Finding: FindingAt(names, problem.QuorumStarved.Found("there is not enough memory on "+join(names)+
 			", so the kernel keeps killing etcd").
-			Because(problem.Received(problem.VotersStarved.Code, f.outage.Hint, f.outage.Steps)))}}
+			Because(f.outage.Remedy().As(problem.VotersStarved)))}}
 }

@@ -13,25 +13,25 @@ import (
 
 // withEvidence adds what the probes have observed to a finding about the network.
 func (f fleet) withEvidence(x Finding) Finding {
-	if slices.Contains([]string{"gone", "port", "cut-off", "agent"}, x.Check) {
-		x.Text += f.attempt(x.Boards)
+	if slices.Contains([]string{"gone", "port", "cut-off", "agent"}, x.ID) {
+		x.Fault += f.attempt(x.Boards)
 	}
 	s := f.status
 	if s == nil || s.Fleet == nil || f.asker.survey == nil || len(f.where(f.hears)) > 1 ||
-		!slices.Contains([]string{"gone", "cut-off", "address/gone", "lost-quorum"}, x.Check) {
+		!slices.Contains([]string{"gone", "cut-off", "address/gone", "lost-quorum"}, x.ID) {
 		return x
 	}
 	for id, path := range f.asker.survey.Paths {
 		// Without a quorum, the voters that this agent has never met are not listed.
-		if x.Check == "lost-quorum" && id != f.asker.Board && path.Peer == control.Passed && s.Fleet.GossipPort != 0 {
-			x.Text += fmt.Sprintf(". %s can reach etcd on another voter, but cannot reach any agent on gossip port %d",
+		if x.ID == "lost-quorum" && id != f.asker.Board && path.Peer == control.Passed && s.Fleet.GossipPort != 0 {
+			x.Fault += fmt.Sprintf(". %s can reach etcd on another voter, but cannot reach any agent on gossip port %d",
 				f.asker.Name, s.Fleet.GossipPort)
-			x.Cause, x.Steps = problem.GossipShut.Code, problem.GossipShut.Remedy(strconv.Itoa(s.Fleet.GossipPort)).Steps()
+			x.Remedy.Cause, x.Remedy.Steps = problem.GossipShut.Code, problem.GossipShut.Remedy(strconv.Itoa(s.Fleet.GossipPort)).Steps
 			return x
 		}
 	}
 	if words := s.Fleet.SeedWords(); words != "" {
-		x.Steps = x.Steps.Union(problem.VotersUnfound.Remedy(words).Steps())
+		x.Remedy.Steps = x.Remedy.Steps.Union(problem.VotersUnfound.Remedy(words).Steps)
 	}
 	return x
 }

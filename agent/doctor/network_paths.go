@@ -38,7 +38,7 @@ func (f fleet) echoes(b *board) bool {
 	return f.found(b, func(p control.Path) bool { return p.UDP == control.Passed }) && f.absenceOf(b) == late
 }
 
-// failing returns a link that fails. Of datagrams, an older version knows only that a round trip fails.
+// failing returns a link that fails. Of datagrams, only a round trip is known unless both surveys have arrived.
 func failing(from, to *board, kind blame.Traffic, port int) link {
 	return link{From: from, To: to, Kind: kind, Port: port, Result: blame.Blocked,
 		RoundTrip: kind == blame.GossipUDP && (from.survey == nil || to.survey == nil)}
@@ -119,7 +119,7 @@ func blockedPaths(f fleet, known causes) (all causes) {
 	// Packets for a board whose address another has taken reach either of them.
 	astray := func(b *board) bool {
 		return slices.ContainsFunc(known, func(c cause) bool {
-			return c.Check == "address/shared" && slices.Contains(c.hides, b)
+			return c.ID == "address/shared" && slices.Contains(c.hides, b)
 		})
 	}
 	telling := slices.DeleteFunc(f.links(), func(l link) bool {
@@ -127,7 +127,7 @@ func blockedPaths(f fleet, known causes) (all causes) {
 	})
 	joined := map[[2]*board]bool{}
 	for _, l := range telling {
-		if l.Result == blame.Open || l.From.survey == nil { // an older version tells only of failures
+		if l.Result == blame.Open || l.From.survey == nil { // a report tells only of failures
 			joined[[2]*board{l.From, l.To}], joined[[2]*board{l.To, l.From}] = true, true
 		}
 	}
@@ -160,7 +160,7 @@ func blockedPaths(f fleet, known causes) (all causes) {
 	for _, same := range groups(between, func(c cause) string { return strings.Join(c.Boards, " ") }) {
 		c := same[0]
 		for _, more := range same[1:] {
-			c.Text, c.Steps = c.Text+". Also, "+more.Text, c.Steps.Union(more.Steps)
+			c.Fault, c.Remedy.Steps = c.Fault+". Also, "+more.Fault, c.Remedy.Steps.Union(more.Remedy.Steps)
 			c.out, c.hides, c.splits = append(c.out, more.out...), append(c.hides, more.hides...), c.splits || more.splits
 		}
 		all = append(all, c)
@@ -312,7 +312,7 @@ func (f fleet) betweenBoards(links []link) (c cause) {
 		p = largeLost(l, l.From.Name+" and "+l.To.Name)
 	}
 	c.Finding = FindingAt(namesOf(ends), p)
-	c.Text += likewise(ends, "fail in the same way")
+	c.Fault += likewise(ends, "fail in the same way")
 	f.hinders(&c, l.Kind, ends)
 	return c
 }

@@ -41,7 +41,7 @@ func TestOnlyProbedPathsAreCalledOpen(t *testing.T) {
 		{"all were probed", 9, func(*world) {}, []string{"ok port [] 9 boards can reach each other's ports"}},
 		{"a large fleet probes some", 12, func(*world) {}, []string{"ok port [] 12 boards can reach all ports that " +
 			"they tested (each board tests the voters and a few other boards)"}},
-		{"older voters that have never met", 3, func(w *world) { w.neverMet(2, 3) },
+		{"voters that have never met", 3, func(w *world) { w.neverMet(2, 3) },
 			[]string{"unknown port [pi-2 pi-3] pi-2 has not tested its connections to pi-3"}},
 		{"in a large fleet", 12, func(w *world) { w.neverMet(2, 3) },
 			[]string{"unknown port [pi-2 pi-3] pi-2 has not tested its connections to pi-3"}},
@@ -62,8 +62,8 @@ func TestOnlyProbedPathsAreCalledOpen(t *testing.T) {
 		tt.plant(w)
 		var got []string
 		for _, f := range findings(w.Reports) {
-			if f.Check == "port" || f.Check == "silent" || f.Check == "gone" {
-				got = append(got, fmt.Sprintf("%s %s %v %s", f.Grade, f.Check, f.Boards, f.Text))
+			if f.ID == "port" || f.ID == "silent" || f.ID == "gone" {
+				got = append(got, fmt.Sprintf("%s %s %v %s", f.Grade, f.ID, f.Boards, f.Fault))
 			}
 		}
 		if !slices.Equal(got, tt.want) {
@@ -74,8 +74,8 @@ func TestOnlyProbedPathsAreCalledOpen(t *testing.T) {
 
 func portFindings(w *world) (got []string) {
 	for _, f := range findings(w.Reports) {
-		if strings.HasPrefix(f.Check, "port") {
-			got = append(got, fmt.Sprintf("%s %s %v", f.Grade, f.Check, f.Boards))
+		if strings.HasPrefix(f.ID, "port") {
+			got = append(got, fmt.Sprintf("%s %s %v", f.Grade, f.ID, f.Boards))
 		}
 	}
 	return got

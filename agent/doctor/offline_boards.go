@@ -100,15 +100,15 @@ func isolated(f fleet, known causes) causes {
 		return nil
 	case isDown:
 		p = problem.GossipDown.Found(wording.NameBoard(down.Fault, b.Name)).
-			Because(down.Advice())
+			Because(down.Remedy)
 	case isAstray:
 		p = problem.AddressGoneCheck.Found(wording.NameBoard(astray.Fault, b.Name)).
-			Because(astray.Advice())
+			Because(astray.Remedy)
 	case b.survey != nil && b.survey.NoAddress, b.survey == nil && b.warns("address/gone"):
 		p = problem.AddressGoneCheck.Found(b.Name + " has lost its IP address " + b.Address + " and cannot reach any " +
 			"other board")
 		if w, lacks := b.warning(problem.AddressLacking); lacks {
-			p = p.Because(problem.Relayed(w.Cause, w.Text))
+			p = p.Because(w.Remedy.After(problem.Note(w.Fault)))
 		}
 		p = p.Because(p.Remedy.Then(problem.ShowAddresses.Remedy(b.Name)))
 	case b.warns("nat"):
@@ -123,7 +123,7 @@ func isolated(f fleet, known causes) causes {
 		p = problem.CutOffCheck.Found(b.Name+" cannot reach any other board", join(namesOf(others)))
 		p = p.Because(p.Remedy.Then(ping(b, others[0])))
 		if w, lacks := b.warning(problem.AddressLacking); lacks { // a link that is down keeps its address
-			p = p.Because(problem.Relayed(w.Cause, w.Text))
+			p = p.Because(w.Remedy.After(problem.Note(w.Fault)))
 		}
 	default:
 		return nil
@@ -132,13 +132,13 @@ func isolated(f fleet, known causes) causes {
 }
 
 // warning returns the board's warning that has one of these causes.
-func (b *board) warning(causes ...*problem.Cause) (control.Warning, bool) {
+func (b *board) warning(causes ...*problem.Cause) (problem.Problem, bool) {
 	for _, w := range cmp.Or(b.report, &control.Report{}).Warnings {
-		if slices.ContainsFunc(causes, func(c *problem.Cause) bool { return c.Code == w.Cause }) {
+		if slices.ContainsFunc(causes, func(c *problem.Cause) bool { return c.Code == w.Remedy.Cause }) {
 			return w, true
 		}
 	}
-	return control.Warning{}, false
+	return problem.Problem{}, false
 }
 
 // ping returns the command that shows whether a board is back, if its address is known.
@@ -196,9 +196,6 @@ func absent(f fleet, known causes) (all causes) {
 // unheard is the problem of boards whose members work while their agents do not answer.
 func unheard(f fleet, group []*board) problem.Problem {
 	port := strconv.Itoa(group[0].GossipPort)
-	if port == "0" { // an older agent does not report it
-		port = "discovery.gossip_port"
-	}
 	fault := "etcd responds on " + join(located(group)) + ", but " + f.asker.Name + " cannot reach the agent there on " +
 		"gossip port " + port
 	if f.unasked && len(f.where(f.hears)) > 1 {
@@ -232,7 +229,7 @@ func gone(f fleet, group []*board) problem.Problem {
 	}
 	if f.unasked {
 		remedy = remedy.Then(problem.ProbeFleet.Remedy())
-	} else if p := ping(f.asker, group[0]); p != (problem.Remedy{}) {
+	} else if p := ping(f.asker, group[0]); !p.IsZero() {
 		remedy = remedy.Then(p).Then(problem.PingAnswered.Remedy())
 	}
 	if len(voters) == 0 && f.outage == nil { // forget needs a quorum
@@ -276,7 +273,7 @@ func strangers(f fleet, known causes) (all []Finding) {
 	}
 	for _, b := range f.where(func(b *board) bool { return b.report != nil }) {
 		for i, text := range b.report.Strangers {
-			if key := cmp.Or(b.report.StrangersAt[i], text); !seen[key] {
+			if key := cmp.Or(nth(b.report.StrangersAt, i), text); !seen[key] {
 				p := problem.SecretCheck.Found(text, "the board with the wrong profile").Briefly("a board on this network has a " +
 					"different secret for this cluster")
 				remedy := p.Remedy.Then(problem.NotOfTheFleet.Remedy()).After(problem.WhoseSecret.Remedy())

@@ -68,6 +68,6 @@ func byChance(l link, known causes) bool {
 		return false
 	}
 	return slices.ContainsFunc(known, func(c cause) bool {
-		return c.Check == "link/loss" && (slices.Contains(c.hides, l.From) || slices.Contains(c.hides, l.To))
+		return c.ID == "link/loss" && (slices.Contains(c.hides, l.From) || slices.Contains(c.hides, l.To))
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/internal/problem"
 )
 
 func (w *world) lose(a, b, percent int) {
@@ -61,8 +62,8 @@ func TestLossAndClosedPorts(t *testing.T) {
 		}
 		all := Diagnose(Observations{Reports: sent, Closed: closed}).Findings
 		for _, f := range all {
-			if f.Grade != Fine {
-				got += fmt.Sprint(f.Check, f.Boards)
+			if f.Grade != problem.Fine {
+				got += fmt.Sprint(f.ID, f.Boards)
 			}
 		}
 		if got != c.want || !strings.Contains(fmt.Sprint(all), c.words) {

@@ -8,6 +8,7 @@ import (
 	"muster/agent/control"
 	"muster/bootstrap"
 	"muster/internal/plain"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 	"muster/internal/settings"
 )
@@ -44,8 +45,8 @@ func WhyNoPing(s control.Status) string {
 
 func brokenIDs(d Diagnosis) (ids []string) {
 	for _, f := range d.Problems() {
-		if f.Grade == Broken && !slices.Contains(ids, f.Check) {
-			ids = append(ids, f.Check)
+		if f.Grade == problem.Broken && !slices.Contains(ids, f.ID) {
+			ids = append(ids, f.ID)
 		}
 	}
 	return ids

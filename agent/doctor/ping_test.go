@@ -48,7 +48,7 @@ func offline(n int) change {
 func warns(p problem.Problem) change {
 	return func(s *control.Status) {
 		s.Board.Warnings = append(s.Board.Warnings, p.Text())
-		s.Board.WarningDetails = append(s.Board.WarningDetails, control.WarningsOf(bootstrap.Warn(p))...)
+		s.Board.WarningDetails = append(s.Board.WarningDetails, bootstrap.Warn(p)...)
 	}
 }
 

@@ -64,31 +64,31 @@ func withQuorum(f fleet, all causes) causes {
 	if known.Cause != control.OutageData && (f.tooFew(all) || all.split()) {
 		i := slices.IndexFunc(all, func(c cause) bool { return c.splits || anyVoter(c.out) })
 		first := all[i]
-		first.Grade = Grade(problem.QuorumLost.Grade)
-		if first.Check == "cut-off" {
-			first.Text += ". Writes have stopped on this board, but the other boards may still be working"
+		first.Grade = problem.QuorumLost.Grade
+		if first.ID == "cut-off" {
+			first.Fault += ". Writes have stopped on this board, but the other boards may still be working"
 		} else {
-			first.Text += ". Writes " + f.haveStopped()
+			first.Fault += ". Writes " + f.haveStopped()
 		}
-		first.then(part(known, problem.Clue, known.Clue))
-		if first.Check == "gone" || first.Check == "cut-off" { // any other cause has a repair
-			first.then(part(known, problem.LastResort, known.LastResort))
+		first.then(part(known, problem.Clue))
+		if first.ID == "gone" || first.ID == "cut-off" { // any other cause has a repair
+			first.then(part(known, problem.LastResort))
 		}
 		return slices.Concat(causes{first}, all[:i], all[i+1:])
 	}
 	return append(causes{{Finding: lostQuorumFinding(f, leaderless)}}, all...)
 }
 
-func (c cause) restoredByHand() bool { return c.Cause == problem.RestoredByHand.Code }
+func (c cause) restoredByHand() bool { return c.Remedy.Cause == problem.RestoredByHand.Code }
 
-// part returns the steps of an outage that have a tag. text stands in for them if the agent is older.
-func part(o *control.Outage, tag problem.Tag, text string) problem.Remedy {
-	return problem.Received("", text, o.Steps.Where(func(s problem.Step) bool { return s.Has(tag) }))
+// part returns the steps of an outage that have a tag.
+func part(o *control.Outage, tag problem.Tag) problem.Remedy {
+	return problem.Remedy{Steps: o.Steps.Where(func(s problem.Step) bool { return s.Has(tag) })}
 }
 
 // quoting returns an outage as a finding.
 func (f fleet) quoting(o *control.Outage) Finding {
-	x := FindingAt(nil, problem.QuorumLost.Found(f.asker.Name+" reports: "+o.Text).Because(o.Advice()))
+	x := FindingAt(nil, problem.QuorumLost.Found(f.asker.Name+" reports: "+o.Text).Because(o.Remedy()))
 	x.quotes = true
 	return x.from(f.asker)
 }
@@ -99,10 +99,10 @@ func lostQuorumFinding(f fleet, leaderless []*board) Finding {
 	switch {
 	case len(leaderless) > 0:
 		b := leaderless[max(slices.Index(leaderless, f.asker), 0)]
-		remedy := problem.Received("", b.report.Hint, b.report.Steps)
+		remedy := problem.Remedy{Steps: b.report.Remedy().Steps}
 		if b != f.asker && f.outage != nil {
-			clue := part(f.outage, problem.Clue, f.outage.Clue)
-			remedy = problem.Received(clue.Cause(), "", namedSteps(clue.Steps(), f.asker.Name)).Then(remedy)
+			clue := part(f.outage, problem.Clue)
+			remedy = problem.Remedy{Steps: namedSteps(clue.Steps, f.asker.Name)}.Then(remedy)
 		}
 		p := problem.QuorumLost.Found(fmt.Sprintf("%s. %s reports: %s", stopped, b.Name, b.report.Why)).Because(remedy)
 		return FindingAt(namesOf(leaderless), p).from(b)
@@ -141,7 +141,7 @@ func (f fleet) haveStopped() string {
 
 // cutOff reports whether the asking board reaches no other.
 func (all causes) cutOff() bool {
-	return slices.ContainsFunc(all, func(c cause) bool { return c.Check == "cut-off" })
+	return slices.ContainsFunc(all, func(c cause) bool { return c.ID == "cut-off" })
 }
 
 // tooFew reports whether the causes leave no majority of the voters.
@@ -179,7 +179,7 @@ func (f fleet) lostQuorum(all causes) bool {
 	if failed || said || f.askerLacksQuorum() {
 		return untested <= f.voters/2
 	}
-	// No voter has answered. An older agent does not say who else has a seat.
+	// No voter has answered.
 	return f.tooFew(all) && f.asker.survey != nil && !f.anyMemberUntested(all)
 }
 

@@ -16,7 +16,7 @@ func TestDoctorSaysWhatStatusKnowsOfALostQuorum(t *testing.T) {
 	lonelyStandby := func(w *world) {
 		w.Boards, w.Listed, w.Surveys = w.Boards[3:4], w.Listed[3:4], []control.Survey{{Board: id(4)}}
 	}
-	missing := control.Outage{Cause: control.OutageVoters, Hint: "hint; clue; recover", Clue: "clue", LastResort: "recover"}
+	missing := control.Outage{Cause: control.OutageVoters, Steps: problem.Hint("hint\n[clue] clue\n[last-resort] recover").Steps}
 	for name, c := range map[string]struct {
 		plant   func(*world)
 		outage  control.Outage
@@ -36,22 +36,11 @@ func TestDoctorSaysWhatStatusKnowsOfALostQuorum(t *testing.T) {
 		c.plant(w)
 		w.Outage = &c.outage
 		got := findings(w.Reports)[0]
-		end := got.Help[max(len(got.Help)-len(c.endsIn), 0):]
-		if got.Check != c.check || got.Grade != Broken || !slices.Equal(end, c.endsIn) ||
-			strings.Contains(strings.Join(got.Help, " "), "recover") != c.recover {
+		end := got.Remedy.Steps.Lines()[max(len(got.Remedy.Steps.Lines())-len(c.endsIn), 0):]
+		if got.ID != c.check || got.Grade != problem.Broken || !slices.Equal(end, c.endsIn) ||
+			strings.Contains(strings.Join(got.Remedy.Steps.Lines(), " "), "recover") != c.recover {
 			t.Errorf("%s: %+v", name, got)
 		}
-	}
-}
-
-func TestDoctorKeepsTheRecoveryOfAnOlderAgent(t *testing.T) {
-	const recovery = "if they are gone for good, run `agent recover`"
-	w := healthy(5)
-	w.stop(control.Dropped, 2, 3)
-	w.noQuorum()
-	w.Outage = &control.Outage{Cause: control.OutageVoters, Hint: "check their power, network and agent; " + recovery}
-	if got := findings(w.Reports)[0]; !slices.Contains(got.Help, recovery) {
-		t.Errorf("%+v", got)
 	}
 }
 
@@ -67,7 +56,7 @@ func TestDoctorPutsARestoreWithEtcdutlFirst(t *testing.T) {
 	w.Outage = &control.Outage{Cause: control.OutageData, Text: "restored", Hint: "ask them"}
 	d := Diagnose(Observations{Reports: w.Reports})
 	broken := slices.DeleteFunc(d.Findings, func(f Finding) bool { return !isBroken(f) })
-	if d.Outage.Text != "restored" || len(broken) != 1 || broken[0].Cause != problem.RestoredByHand.Code {
+	if d.Outage.Text != "restored" || len(broken) != 1 || broken[0].Remedy.Cause != problem.RestoredByHand.Code {
 		t.Errorf("%s: %+v", d.Outage.Text, broken)
 	}
 }

@@ -10,21 +10,21 @@ import (
 
 // from marks a finding whose words and steps these boards have reported.
 func (f Finding) from(boards ...*board) Finding {
-	if f.Steps, f.relays = f.Steps.From(idsOf(boards)...), true; len(boards) == 1 {
+	if f.Remedy.Steps, f.relays = f.Remedy.Steps.From(idsOf(boards)...), true; len(boards) == 1 {
 		f.Speaker = boards[0].Name
 	}
 	if len(boards) == 1 && boards[0].asks {
 		return f
 	}
 	name := agree(namesOf(boards), f.Speaker, "the board")
-	f.Text, f.brief, f.Steps = wording.NameBoard(f.Text, name), wording.NameBoard(f.brief, name), namedSteps(f.Steps, name)
+	f.Fault, f.Brief, f.Remedy.Steps = wording.NameBoard(f.Fault, name), wording.NameBoard(f.Brief, name), namedSteps(f.Remedy.Steps, name)
 	return f
 }
 
 func namedSteps(steps problem.Steps, name string) (named problem.Steps) {
-	for _, step := range steps.All() {
+	for _, step := range steps {
 		step.Text = wording.NameBoard(step.Text, name, step.Command)
-		named = named.With(step)
+		named = append(named, step)
 	}
 	return named
 }

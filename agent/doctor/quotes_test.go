@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"muster/agent/control"
 	"muster/internal/problem"
 	"muster/internal/wording"
 )
@@ -14,7 +13,7 @@ func TestQuotesNameTheirBoard(t *testing.T) {
 	warn := func(id, text string, on ...int) func(*world) {
 		return func(w *world) {
 			for _, i := range on {
-				w.report(i).Warnings = append(w.report(i).Warnings, control.Warning{ID: id, Text: text})
+				w.report(i).Warnings = append(w.report(i).Warnings, warning(id, text))
 			}
 		}
 	}
@@ -42,7 +41,7 @@ func TestQuotesNameTheirBoard(t *testing.T) {
 		"two of them": {blocked("this board has a copied disk", 4, 5), "pi-4 and pi-5 have a problem: the board has a copied disk",
 			"run `agent yield` on the board"},
 		"settings": {func(w *world) {
-			w.report(5).Warnings = []control.Warning{{ID: "profiles", Keys: "voters", Text: "this board has `voters: 5`; change this board"}}
+			w.report(5).Warnings = []problem.Problem{warning("profiles", "this board has `voters: 5`; change this board")}
 		}, "pi-5 has `voters: 5`", "change pi-5"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -53,10 +52,10 @@ func TestQuotesNameTheirBoard(t *testing.T) {
 				t.Fatalf("got %+v", problems)
 			}
 			x := problems[0]
-			if step := strings.Join(x.Help, "|"); x.Text != c.text || step != c.step {
-				t.Errorf("got %q and %q, want %q and %q", x.Text, step, c.text, c.step)
+			if step := strings.Join(x.Remedy.Steps.Lines(), "|"); x.Fault != c.text || step != c.step {
+				t.Errorf("got %q and %q, want %q and %q", x.Fault, step, c.text, c.step)
 			}
-			if got := (wording.Reader{Profile: "lab.yaml"}).Hearing(x.Speaker).Sentence(x.Text); got != c.text {
+			if got := (wording.Reader{Profile: "lab.yaml"}).Hearing(x.Speaker).Fact(x.Fault); got != c.text {
 				t.Errorf("a laptop shows %q, want %q", got, c.text)
 			}
 		})

@@ -9,7 +9,7 @@ import (
 )
 
 // aboutRollout reports whether a warning concerns the fleet's rollout, and so is raised by every board.
-func aboutRollout(w control.Warning) bool {
+func aboutRollout(w problem.Problem) bool {
 	return w.ID == "rollout/halted" || w.ID == "rollout/confirm" || w.ID == "rollout/failed"
 }
 
@@ -22,7 +22,7 @@ func rollouts(f fleet, r control.Reports) []Finding {
 				continue
 			}
 			i := slices.IndexFunc(warnings, func(o boardWarning) bool {
-				return o.ID == w.ID && (w.ID != "rollout/failed" || o.Text == w.Text)
+				return o.ID == w.ID && (w.ID != "rollout/failed" || o.Text() == w.Text())
 			})
 			if i < 0 {
 				warnings = append(warnings, boardWarning{w, b})
@@ -33,10 +33,11 @@ func rollouts(f fleet, r control.Reports) []Finding {
 	}
 	var all []Finding
 	for _, w := range warnings {
-		all = append(all, findingOf(w.Warning).from(w.by))
+		all = append(all, findingOf(w.Problem).from(w.by))
 	}
-	if running(r) && !slices.ContainsFunc(all, func(f Finding) bool { return f.Check == "rollout/halted" }) {
-		all = append(all, FindingAt(nil, problem.RolloutRuns.Fine(r.Rollout.Text)))
+	if running(r) && !slices.ContainsFunc(all, func(f Finding) bool { return f.ID == "rollout/halted" }) {
+		waits := r.Rollout.Problem()
+		all = append(all, FindingAt(nil, problem.RolloutRuns.Fine(waits.Fault).Because(waits.Remedy)))
 	}
 	return all
 }
@@ -51,20 +52,21 @@ func holder(r control.Reports) string {
 	return *r.Rollout.Holder
 }
 
-// withoutRestart returns the completed reports without the missed votes of the board that restarts as planned. If
+// withoutRestart returns the reports without the missed votes of the board that restarts as planned. If
 // that board stays away, the rollout halts or its restart lock expires, and they count again.
 func withoutRestart(r control.Reports) control.Reports {
-	r = r.Completed()
 	restarting := fleetOf(r).where(func(b *board) bool { return b.restartsAsPlanned(r) })
 	if len(restarting) == 0 {
 		return r
 	}
+	r.Boards = slices.Clone(r.Boards)
 	for i, b := range r.Boards {
 		kept := &r.Boards[i]
 		kept.NotVoting, kept.NotVotingBoards = nil, nil
-		for j, id := range b.NotVotingBoards {
+		for j, text := range b.NotVoting {
+			id := nth(b.NotVotingBoards, j)
 			if !slices.ContainsFunc(restarting, func(b *board) bool { return b.Board == id }) {
-				kept.NotVoting, kept.NotVotingBoards = append(kept.NotVoting, b.NotVoting[j]), append(kept.NotVotingBoards, id)
+				kept.NotVoting, kept.NotVotingBoards = append(kept.NotVoting, text), append(kept.NotVotingBoards, id)
 			}
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 )
 
@@ -16,7 +17,7 @@ func TestTheOnlyVoterIsMissedInItsTurn(t *testing.T) {
 		r.Boards[i].Role = "standby"
 	}
 	r.Rollout = &control.Rollout{State: rollout.Running, Holder: new("pi-4"), Text: "pi-4 is changing"}
-	if first := findings(r)[0]; first.Grade != Broken || !slices.Contains(first.Boards, "pi-4") {
+	if first := findings(r)[0]; first.Grade != problem.Broken || !slices.Contains(first.Boards, "pi-4") {
 		t.Errorf("doctor begins with %+v", first)
 	}
 }
@@ -24,7 +25,7 @@ func TestTheOnlyVoterIsMissedInItsTurn(t *testing.T) {
 func TestExamine_RolloutsAndSettings(t *testing.T) {
 	warn := func(r *control.Reports, id string, texts ...string) {
 		for i, text := range texts {
-			r.Boards[i].Warnings = append(r.Boards[i].Warnings, control.Warning{ID: id, Text: text})
+			r.Boards[i].Warnings = append(r.Boards[i].Warnings, warning(id, text))
 		}
 	}
 	set := func(r *control.Reports, key string, values ...string) {
@@ -55,7 +56,7 @@ func TestExamine_RolloutsAndSettings(t *testing.T) {
 		}, []string{"broken rollout/halted: pi-2: apt failed | resume"}},
 		{"a halt that the asking board has not noticed yet", func(r *control.Reports) {
 			roll(r, rollout.Running, rollout.Reboot, "pi-4")
-			r.Boards[2].Warnings = []control.Warning{{ID: "rollout/halted", Text: "pi-4 has not come back; resume"}}
+			r.Boards[2].Warnings = []problem.Problem{warning("rollout/halted", "pi-4 has not come back; resume")}
 		}, []string{"broken rollout/halted: pi-4 has not come back | resume"}},
 		{"each failed change is one finding", func(r *control.Reports) {
 			warn(r, "rollout/failed", "edition 2 failed; correct it", "edition 2 failed; correct it")
@@ -68,6 +69,7 @@ func TestExamine_RolloutsAndSettings(t *testing.T) {
 		{"or whose etcd is still starting", func(r *control.Reports) {
 			roll(r, rollout.Running, rollout.Package, "pi-4")
 			r.Silent, r.Boards[0].NotVoting = []string{"pi-4"}, []string{"voter pi-4 has not voted for 13s"}
+			r.Listed, r.Boards[0].NotVotingBoards = []control.Listed{{Board: "4", Name: "pi-4", Alive: true}}, []string{"4"}
 		}, []string{"ok rollout: pi-4 is changing"}},
 		{"excuses no other voter", func(r *control.Reports) {
 			roll(r, rollout.Running, rollout.Reboot, "pi-4")
@@ -93,7 +95,7 @@ func TestExamine_RolloutsAndSettings(t *testing.T) {
 				"the profiles differ: pi-1 and pi-2 have `voters: 3`, this board has `voters: 5`; no seat; apply")
 		}, []string{"broken profiles: the boards have different settings: `voters` is `5` on pi-3, `3` on pi-1 and " +
 			"pi-2 | no seat; apply"}},
-		{"an older version reports no values, and still differs", func(r *control.Reports) {
+		{"a board whose values are unknown still differs", func(r *control.Reports) {
 			set(r, "voters", "3", "3")
 			warn(r, "profiles", "pi-3 has `voters: 5`; apply", "pi-3 has `voters: 5`; apply", "pi-1 has `voters: 3`; join")
 		}, []string{"broken profiles: pi-1: pi-3 has `voters: 5` | apply"}},
@@ -111,8 +113,8 @@ func TestExamine_RolloutsAndSettings(t *testing.T) {
 		tt.plant(&r)
 		var got []string
 		for _, f := range findings(r) {
-			if f.Grade != Fine || f.Check == "rollout" {
-				got = append(got, strings.Join(append([]string{string(f.Grade) + " " + f.Check + ": " + f.Text}, f.Help...), " | "))
+			if f.Grade != problem.Fine || f.ID == "rollout" {
+				got = append(got, strings.Join(append([]string{string(f.Grade) + " " + f.ID + ": " + f.Fault}, f.Remedy.Steps.Lines()...), " | "))
 			}
 		}
 		if !slices.Equal(got, tt.want) {
@@ -126,7 +128,7 @@ func TestNoRolloutIsAdvisedBeforeTheClusterExists(t *testing.T) {
 		found := differences(control.Reports{Status: &control.Status{Cluster: control.Cluster{Founded: founded}},
 			Boards: []control.Report{{Name: "a", Settings: map[string]string{"voters": "3"}},
 				{Name: "b", Settings: map[string]string{"voters": "5"}}}})
-		if len(found) != 1 || !strings.Contains(found[0].Advice().String(), want) {
+		if len(found) != 1 || !strings.Contains(found[0].Remedy.String(), want) {
 			t.Errorf("founded %t: %+v", founded, found)
 		}
 	}

@@ -34,11 +34,11 @@ func differences(r control.Reports) []Finding {
 			all = append(all, m.Finding)
 			continue
 		}
-		all[i].Text += ". " + m.clause
+		all[i].Fault += ". " + m.clause
 		if rank(m.Grade) < rank(all[i].Grade) {
-			all[i].Check, all[i].Grade, all[i].Cause = m.Check, m.Grade, m.Cause
+			all[i].ID, all[i].Grade, all[i].Remedy.Cause = m.ID, m.Grade, m.Remedy.Cause
 		}
-		all[i].Steps = all[i].Steps.Union(m.Steps)
+		all[i].Remedy.Steps = all[i].Remedy.Steps.Union(m.Remedy.Steps)
 	}
 	return all
 }
@@ -57,19 +57,19 @@ func mismatches(r control.Reports) map[string]mismatch {
 			listed := false
 			for _, key := range keys {
 				m, found := byKey[key]
-				if listed = listed || found; found && m.Check != w.ID && w.ID == "profiles" {
+				if listed = listed || found; found && m.ID != w.ID && w.ID == "profiles" {
 					// This warning is graver, and says what the difference does to the cluster.
-					own.Text, own.Boards = m.Text, m.Boards
+					own.Fault, own.Boards = m.Fault, m.Boards
 					byKey[key] = mismatch{own, m.clause}
 				}
 			}
 			if len(keys) > 0 && !listed && settings.Compared(keys[0]) {
-				// The other board is silent, or its version does not report its values.
+				// The other board is silent.
 				if own.Speaker, own.relays = b.Name, true; len(r.Boards) > 1 || r.Status == nil {
-					own.Text = attributed([]string{b.Name}, b.Name+": ", own.Text)
+					own.Fault = attributed([]string{b.Name}, b.Name+": ", own.Fault)
 				}
 				if b.Board != r.Boards[0].Board {
-					own.Steps = namedSteps(own.Steps, b.Name)
+					own.Remedy.Steps = namedSteps(own.Remedy.Steps, b.Name)
 				}
 				byKey[keys[0]] = mismatch{Finding: own}
 			}
@@ -118,7 +118,7 @@ func difference(key string, byValue map[string][]string, hasCluster bool) mismat
 }
 
 // differingKeys returns the keys that a warning of differing settings is about; none for other warnings.
-func differingKeys(w control.Warning) []string {
+func differingKeys(w problem.Problem) []string {
 	if w.ID != "settings" && w.ID != "profiles" {
 		return nil
 	}

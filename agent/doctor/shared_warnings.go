@@ -19,7 +19,7 @@ func withShared(f fleet, rolling bool, outage *control.Outage, found []Finding) 
 		return [2]string{b.seen.Warning.ID, string(b.seen.Warning.Grade)}
 	}) {
 		x := sharedFinding(group)
-		i := slices.IndexFunc(found, func(o Finding) bool { return o.Check == x.Check && o.Grade == x.Grade && !o.quotes })
+		i := slices.IndexFunc(found, func(o Finding) bool { return o.ID == x.ID && o.Grade == x.Grade && !o.quotes })
 		if i < 0 {
 			found = append(found, feasible([]Finding{x}, outage)...)
 			continue
@@ -41,8 +41,8 @@ func covered(b *board, w control.SharedWarning, found []Finding) bool {
 		checks = append(checks, problem.DiskOfPeer.ID)
 	}
 	return slices.ContainsFunc(found, func(x Finding) bool {
-		asGrave := isBroken(x) || x.Grade == Grade(w.Grade)
-		return asGrave && slices.Contains(checks, x.Check) && slices.Contains(x.Boards, b.Name)
+		asGrave := isBroken(x) || x.Grade == w.Grade
+		return asGrave && slices.Contains(checks, x.ID) && slices.Contains(x.Boards, b.Name)
 	})
 }
 
@@ -82,8 +82,8 @@ func (f *Finding) alsoOn(names []string) {
 	}
 	also := " (also on " + join(names) + ")"
 	f.Boards = slices.Concat(f.Boards, names)
-	f.Text += also
-	if f.brief != "" {
-		f.brief += also
+	f.Fault += also
+	if f.Brief != "" {
+		f.Brief += also
 	}
 }

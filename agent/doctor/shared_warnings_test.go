@@ -23,7 +23,7 @@ func TestSharedWarnings(t *testing.T) {
 		change func(*control.Status)
 		want   []string // the level, and then each problem
 	}{
-		"older boards and healthy ones": {shared: shared{2: {Grade: problem.Fine}}, want: []string{"ok"}},
+		"unknown boards and healthy ones": {shared: shared{2: {Grade: problem.Fine}}, want: []string{"ok"}},
 		"two boards": {shared: shared{2: low, 3: low}, want: []string{"broken",
 			"disk/low [pi-2 pi-3] pi-2's disk is running out of space (also on pi-3): " + free + details}},
 		"this board too": {own: problem.DiskLow.Found("low").Because(problem.DiskNearlyFull.Remedy()), shared: shared{3: low},
@@ -62,7 +62,7 @@ func TestSharedWarnings(t *testing.T) {
 		d := OfStatus(*s)
 		got := []string{string(d.Health.Level)}
 		for _, f := range d.Further() {
-			got = append(got, fmt.Sprintf("%s %v %s: %s", f.Check, f.Boards, f.Text, strings.Join(f.Help, "; ")))
+			got = append(got, fmt.Sprintf("%s %v %s: %s", f.ID, f.Boards, f.Fault, strings.Join(f.Remedy.Steps.Lines(), "; ")))
 		}
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s:\n got %q\nwant %q", name, got, c.want)
@@ -77,8 +77,8 @@ func TestDoctorPrefersAReportToGossip(t *testing.T) {
 	w.Status = w.status()
 	w.Status.Boards[1].Warning = &control.SharedWarning{ID: "disk/low", Grade: problem.Weak}
 	w.Status.Boards[2].Warning = &control.SharedWarning{ID: "power", Grade: problem.Weak} // has just cleared
-	found := slices.DeleteFunc(findings(w.Reports), func(f Finding) bool { return f.Grade == Fine })
-	if len(found) != 1 || found[0].Text != "pi-2: less than 512 MiB" {
+	found := slices.DeleteFunc(findings(w.Reports), func(f Finding) bool { return f.Grade == problem.Fine })
+	if len(found) != 1 || found[0].Fault != "pi-2: less than 512 MiB" {
 		t.Errorf("%+v", found)
 	}
 }
@@ -95,8 +95,8 @@ func TestAnIsolatedBoardDoesNotRepeatOldGossip(t *testing.T) {
 			w.Status.Members[i].Healthy = new(false)
 		}
 		w.Surveys[0].NoAddress = noAddress
-		found := slices.DeleteFunc(findings(w.Reports), func(f Finding) bool { return f.Grade == Fine })
-		if len(found) != 1 || found[0].Check != name || !slices.Equal(found[0].Boards, []string{"pi-1"}) {
+		found := slices.DeleteFunc(findings(w.Reports), func(f Finding) bool { return f.Grade == problem.Fine })
+		if len(found) != 1 || found[0].ID != name || !slices.Equal(found[0].Boards, []string{"pi-1"}) {
 			t.Errorf("%s: %+v", name, found)
 		}
 	}
@@ -105,7 +105,7 @@ func TestAnIsolatedBoardDoesNotRepeatOldGossip(t *testing.T) {
 func TestASharedRemedyIsForTheBoardAtFault(t *testing.T) {
 	s := healthy(3).status()
 	s.Boards[1].Warning = &control.SharedWarning{ID: problem.OtherVersionInstalled.ID, Grade: problem.Weak}
-	steps := OfStatus(*s).Problems()[0].Steps.All()
+	steps := OfStatus(*s).Problems()[0].Remedy.Steps
 	if len(steps) != 2 || steps[0].Command != "agent service restart" || steps[0].Board != id(2) || steps[1].Board != "" {
 		t.Errorf("%+v", steps)
 	}
@@ -140,7 +140,7 @@ func TestHeadlineWhileClientsAreRefused(t *testing.T) {
 	} {
 		d := Diagnose(o)
 		if d.Health != want || !slices.ContainsFunc(d.Problems(), func(f Finding) bool {
-			return strings.Contains(strings.Join(f.Help, " "), "agent delete --compact")
+			return strings.Contains(strings.Join(f.Remedy.Steps.Lines(), " "), "agent delete --compact")
 		}) {
 			t.Errorf("%s: %+v", name, d)
 		}

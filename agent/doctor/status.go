@@ -15,8 +15,8 @@ import (
 // reportsOf returns the reports that a board has before it asks any other.
 func reportsOf(s *control.Status) control.Reports {
 	b, fleet := s.Board, cmp.Or(s.Fleet, &control.Fleet{})
-	own := control.Report{Board: b.ID, Name: b.Name, Role: b.Role, State: b.State, Why: b.Why, Hint: b.Hint, Cause: b.Cause,
-		Steps: b.Steps, Warnings: b.GradedWarnings(), ReadOnly: b.ReadOnly, Shortage: b.Shortage,
+	own := control.Report{Board: b.ID, Name: b.Name, Role: b.Role, State: b.State, Why: b.Why, Advice: b.Advice,
+		Warnings: b.WarningDetails, ReadOnly: b.ReadOnly, Shortage: b.Shortage,
 		Strangers: fleet.Strangers, StrangersAt: fleet.StrangersAt,
 		Settings: map[string]string{"voters": strconv.Itoa(fleet.Voters)}}
 	if b.DiskFull {
@@ -72,7 +72,7 @@ func memberOf(s *control.Status, board string) control.Member {
 func unexplained(f fleet, outage *control.Outage, found []Finding) (all []Finding) {
 	// A weak warning about one machine, such as under-voltage, accounts for no fault and must not hide one.
 	found = slices.DeleteFunc(slices.Clone(found), func(x Finding) bool {
-		kind := problem.Lookup(problem.Warning, x.Check)
+		kind := problem.Lookup(problem.Warning, x.ID)
 		return !isBroken(x) && kind != nil && kind.Shared()
 	})
 	unhealthy := f.where(func(b *board) bool {

@@ -23,7 +23,7 @@ func fewVoters(f fleet, found []Finding) []Finding {
 		return []Finding{FindingAt(down, problem.FewVoters.Found("etcd on "+join(down)+" is down or unreachable").Because(problem.VoterDown.Remedy()).
 			Briefly(subject(down, " is", " are")+" down"))}
 	}
-	wanted, _ := strconv.Atoi(f.asker.report.Settings["voters"]) // 0 where its version does not tell
+	wanted, _ := strconv.Atoi(f.asker.report.Settings["voters"]) // 0 without a profile
 	working := len(f.where(f.mayVote))
 	if working >= wanted {
 		return nil

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/internal/problem"
 )
 
 func TestDoctorCountsTheVotersAtWork(t *testing.T) {
@@ -14,7 +15,7 @@ func TestDoctorCountsTheVotersAtWork(t *testing.T) {
 		says   string
 	}{
 		"all work":           {"3", func(*world) {}, ""},
-		"an older version":   {"", func(*world) {}, ""},
+		"no profile":         {"", func(*world) {}, ""},
 		"two seats are free": {"5", func(*world) {}, "the profile sets `voters: 5`, but the cluster is running with only 3"},
 		"a voter has no leader": {"3", func(w *world) { w.Surveys[1].Quorum = new(false) },
 			"the profile sets `voters: 3`, but the cluster is running with only 2"},
@@ -34,8 +35,8 @@ func TestDoctorCountsTheVotersAtWork(t *testing.T) {
 			w.Boards[i].Settings = map[string]string{"voters": c.wanted}
 		}
 		all, says := findings(w.Reports), ""
-		if i := slices.IndexFunc(all, func(f Finding) bool { return f.Check == "voters" && f.Grade == Weak }); i >= 0 {
-			says = all[i].Text
+		if i := slices.IndexFunc(all, func(f Finding) bool { return f.ID == "voters" && f.Grade == problem.Weak }); i >= 0 {
+			says = all[i].Fault
 		}
 		if says != c.says {
 			t.Errorf("%s: %q, want %q: %+v", name, says, c.says, all)
@@ -50,7 +51,7 @@ func TestAVoterThatNobodyHasMet(t *testing.T) {
 		w.stop(outcome, 3)
 		w.Listed[2].Alive = false
 		w.change(0, 3, func(p *control.Path) { *p = control.Path{Peer: outcome} })
-		if got := findings(w.Reports)[0]; got.Check != want {
+		if got := findings(w.Reports)[0]; got.ID != want {
 			t.Errorf("%+v, want the check %s", got, want)
 		}
 	}

@@ -1,16 +1,14 @@
 package doctor
 
 import (
-	"cmp"
 	"slices"
 
-	"muster/agent/control"
 	"muster/internal/problem"
 )
 
 // boardWarning is a warning of one board.
 type boardWarning struct {
-	control.Warning
+	problem.Problem
 	by *board
 }
 
@@ -29,7 +27,7 @@ func warned(f fleet, found []Finding) (all []Finding) {
 		if s.Scope == problem.OfCluster {
 			return [2]string{s.ID} // each board words it from its own view
 		}
-		return [2]string{s.ID, s.Text}
+		return [2]string{s.ID, s.Text()}
 	}) {
 		all = append(all, commonFinding(f, group, len(reporting)))
 	}
@@ -43,13 +41,13 @@ func commonFinding(f fleet, group []boardWarning, reporting int) Finding {
 		speakers = append(speakers, same[0].by)
 	}
 	names := namesOf(speakers)
-	w := slices.MinFunc(group, func(a, b boardWarning) int { return rank(Grade(a.Grade)) - rank(Grade(b.Grade)) })
+	w := slices.MinFunc(group, func(a, b boardWarning) int { return rank(a.Grade) - rank(b.Grade) })
 	if w.Scope == problem.OfCluster {
 		speakers = []*board{w.by}
 	}
-	entry, who := findingOf(w.Warning), join(names)
+	entry, who := findingOf(w.Problem), join(names)
 	if w.Scope != problem.OfCluster && !slices.Contains(speakers, f.asker) {
-		entry.brief = "" // it may speak of "this board"
+		entry.Brief = "" // it may speak of "this board"
 	}
 	if len(names) == reporting && len(names) > 1 {
 		who = "all boards report"
@@ -61,7 +59,7 @@ func commonFinding(f fleet, group []boardWarning, reporting int) Finding {
 	}
 	// These name their boards, and the others are only witnesses.
 	if !f.unasked && !slices.Contains([]string{problem.Flapping.ID, problem.ApplicationDown.ID, problem.ApplicationFailing.ID}, w.ID) {
-		entry.Text = attributed(names, who+": ", entry.Text)
+		entry.Fault = attributed(names, who+": ", entry.Fault)
 	}
 	return entry.from(speakers...)
 }
@@ -70,7 +68,7 @@ func commonFinding(f fleet, group []boardWarning, reporting int) Finding {
 func repeats(f fleet, w boardWarning, found []Finding) bool {
 	has := func(check string, board string) bool {
 		return slices.ContainsFunc(found, func(x Finding) bool {
-			return x.Check == check && (board == "" || slices.Contains(x.Boards, board))
+			return x.ID == check && (board == "" || slices.Contains(x.Boards, board))
 		})
 	}
 	switch w.ID {
@@ -81,7 +79,7 @@ func repeats(f fleet, w boardWarning, found []Finding) bool {
 	case "port/large":
 		return !f.unasked && (!stalls(w.by) || has("link/loss", "") || slices.ContainsFunc(found, isBroken))
 	case problem.LocalEndpoint.ID:
-		return w.Cause == problem.EndpointFull.Code && w.by.warns(problem.LimitEndpoint.ID)
+		return w.Remedy.Cause == problem.EndpointFull.Code && w.by.warns(problem.LimitEndpoint.ID)
 	case "disk/peer":
 		return slices.ContainsFunc(f.boards, func(b *board) bool {
 			return b.report != nil && b.Board == w.Board
@@ -101,16 +99,14 @@ func repeats(f fleet, w boardWarning, found []Finding) bool {
 	case "address/gone", "address/shared":
 		return has(w.ID, "") || has("cut-off", w.by.Name)
 	}
-	return aboutRollout(w.Warning) || len(differingKeys(w.Warning)) > 0
+	return aboutRollout(w.Problem) || len(differingKeys(w.Problem)) > 0
 }
 
 // findingOf takes all from the warning's fields, so that a kind of a later version is graded too. A grade that this
 // version does not know counts as broken.
-func findingOf(w control.Warning) Finding {
-	if rank(Grade(w.Grade)) < 0 {
+func findingOf(w problem.Problem) Finding {
+	if rank(w.Grade) < 0 {
 		w.Grade = problem.Broken
 	}
-	kind := cmp.Or(problem.Lookup(problem.Warning, w.ID), &problem.Kind{})
-	return FindingAt(nil, problem.Problem{ID: w.ID, Grade: w.Grade, Fault: w.Fault, Brief: cmp.Or(w.Brief, kind.Brief),
-		Remedy: w.Advice()})
+	return FindingAt(nil, w)
 }

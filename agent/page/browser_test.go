@@ -19,6 +19,7 @@ import (
 
 	"muster/agent/control"
 	"muster/integration/boards"
+	"muster/internal/problem"
 )
 
 // What a browser shows is tried in a real one. `go test -run Browser -artifacts ./agent/page` keeps the screenshots.
@@ -208,7 +209,7 @@ func TestBrowserShowsAllFleets(t *testing.T) {
 	lost, founding := withoutQuorum(), four()
 	founding.Cluster, founding.Members, founding.Boards = control.Cluster{}, nil, founding.Boards[:1]
 	founding.Board.Why, founding.Board.WaitsFor = "1 board here, 3 are needed", []string{"two more boards"}
-	idle := control.Status{Board: control.Board{Name: "pi-1", Why: "no profile", Hint: "agent join", Holding: true}}
+	idle := control.Status{Board: control.Board{Name: "pi-1", Why: "no profile", Advice: problem.Note("agent join").Advice(), Holding: true}}
 	for name, status := range map[string]control.Status{"idle": idle, "four": four(), "founding": founding,
 		"no-quorum": lost, "60-boards": crowd(60), "200-boards": crowd(200)} {
 		for _, win := range []window{{360, true}, {1000, false}} {

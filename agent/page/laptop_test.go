@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"muster/internal/problem"
 	"muster/internal/wording"
 )
 
@@ -89,7 +90,7 @@ func TestPrivateNeedsItsURL(t *testing.T) {
 func TestPrivateIsWordedForALaptop(t *testing.T) {
 	r := Report{Status: withoutQuorum(), Events: eventfulDay(), Now: time.Now(),
 		Reader: wording.Reader{Profile: "lab.yaml", Speaker: "pi-1"}}
-	r.Status.Board.Warnings = []string{"this board is slow; run `agent doctor`"}
+	warn(&r.Status, "disk/slow", "this board is slow", problem.Hint("run `agent doctor`"))
 	at := private(t, r, nil)
 	_, text := fetch(t, at, "GET", "", at.Path)
 	for part, want := range map[string]bool{"<dt>Reported by</dt><dd>pi-1": true, "pi-1 is slow": true,

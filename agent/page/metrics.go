@@ -82,7 +82,7 @@ func (f figures) Collect(to chan<- prometheus.Metric) {
 			"has failed, and weak that something is at risk.", truth(level == s.Health.Level), "level", string(level))
 	}
 	gauge("holding", "1 while the board is blocked, waiting for an operator or for another board.", truth(s.Board.Holding))
-	for id, grade := range gravest(s.Board.GradedWarnings()) {
+	for id, grade := range gravest(s.Board.WarningDetails) {
 		gauge("warning", "1 for each active warning on this board.", 1, "warning", id)
 		gauge("warning_grade", "1 for each active warning on this board, labelled with its grade (broken or weak).", 1, "warning", id, "grade", string(grade))
 	}
@@ -250,7 +250,7 @@ func truth(b bool) float64 {
 }
 
 // gravest returns one grade for each kind of warning. A series that occurs twice would fail the whole scrape.
-func gravest(warnings []control.Warning) map[string]problem.Grade {
+func gravest(warnings []problem.Problem) map[string]problem.Grade {
 	grades := map[string]problem.Grade{}
 	for _, w := range warnings {
 		if grades[w.ID] != problem.Broken {

@@ -61,7 +61,7 @@ func TestMetricsAreDocumented(t *testing.T) {
 // TestMetricsPassTheLinter of `promtool check metrics`, with the figures that a young fleet does not have yet.
 func TestMetricsPassTheLinter(t *testing.T) {
 	s := rolling()
-	s.Board.WarningIDs, s.Board.Warnings = []string{"disk/slow"}, []string{"the disk is slow"}
+	warn(&s, "disk/slow", "the disk is slow", problem.Remedy{})
 	s.Board.Power = &control.Power{Low: new(true), Celsius: new(61.5)}
 	s.Board.Disk = &control.Disk{P50: 2, P99: 12, Written: new(int64(5_000_000)), Worn: new(0.25)}
 	fresh := control.Freshness{Revision: new(int64(7)), Age: new(int64(1)), Lag: new(int64(1)), Limit: new(int64(1))}
@@ -81,7 +81,7 @@ func TestMetricsPassTheLinter(t *testing.T) {
 // A board can have several warnings of one kind, and Prometheus refuses a scrape that has a series twice.
 func TestWarningsOfOneKindAreOneSeries(t *testing.T) {
 	var s control.Status
-	for _, w := range []control.Warning{{ID: "later", Grade: problem.Weak}, {ID: "later", Grade: problem.Broken},
+	for _, w := range []problem.Problem{{ID: "later", Grade: problem.Weak}, {ID: "later", Grade: problem.Broken},
 		{ID: "later", Grade: problem.Weak}, {ID: "power", Grade: problem.Weak}} {
 		b := &s.Board
 		b.Warnings, b.WarningIDs = append(b.Warnings, w.ID), append(b.WarningIDs, w.ID)

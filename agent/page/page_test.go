@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/internal/problem"
 )
 
 // board is one that says what the test wants.
@@ -85,7 +86,7 @@ func read(s *Server, path string, edit ...func(*http.Request)) *httptest.Respons
 func TestPageShowsWhatToRepairFirst(t *testing.T) {
 	status := four()
 	status.Boards[1].Standing, status.Boards[1].Alive = "gone", false
-	status.Board.Warnings = []string{"the disk is slow"}
+	warn(&status, "disk/slow", "the disk is slow", problem.Remedy{})
 	status.Next = []control.Step{{What: "pi-4 gets the seat of pi-2"}}
 	text := read(open(&board{status: status}), "/").Body.String()
 	last := -1
@@ -163,7 +164,7 @@ func TestWhoMayRead(t *testing.T) {
 func TestMetricsLeaveOutWhatIsNotKnown(t *testing.T) {
 	status := four()
 	status.Members[1].Healthy = new(false)
-	status.Board.WarningIDs, status.Board.Warnings = []string{"disk/slow"}, []string{"the disk is slow"}
+	warn(&status, "disk/slow", "the disk is slow", problem.Remedy{})
 	status.Board.Disk = &control.Disk{P50: 2, P99: 12, Written: new(int64(5_000_000)), Worn: new(0.25)}
 	b := &board{status: status}
 	text := read(open(b), "/metrics").Body.String()
@@ -297,4 +298,9 @@ func TestLiveSendsWhatChanges(t *testing.T) {
 		}
 	}
 	t.Error("the stream ended")
+}
+
+// warn gives the status one more warning.
+func warn(s *control.Status, id, fault string, remedy problem.Remedy) {
+	s.Board.WarningDetails = append(s.Board.WarningDetails, problem.Lookup(problem.Warning, id).Found(fault).Because(remedy))
 }

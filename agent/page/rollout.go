@@ -5,6 +5,7 @@ import (
 	"muster/agent/doctor"
 	"muster/internal/problem"
 	"muster/internal/rollout"
+	"muster/internal/wording"
 )
 
 // progress is the page's section on a rollout.
@@ -16,11 +17,14 @@ type progress struct {
 type boardStep struct{ Name, Step, Class string }
 
 // progressOf returns nil while there is nothing to show.
-func progressOf(r *control.Rollout) *progress {
+func progressOf(r *control.Rollout, reader wording.Reader) *progress {
 	if r == nil || r.State == rollout.Idle {
 		return nil
 	}
-	p := &progress{Title: "Rollout in progress", Class: "busy", Text: r.Text, Hint: r.Hint}
+	p := &progress{Title: "Rollout in progress", Class: "busy", Text: reader.Problem(r.Problem())}
+	if r.Hint != "" {
+		p.Hint = reader.Remedy(r.Remedy())
+	}
 	switch r.State {
 	case rollout.Stopped:
 		p.Title, p.Class = "Rollout failed", "wrong"
@@ -58,11 +62,11 @@ func stepClass(step string) string {
 
 // inRolloutSection reports whether the section on the rollout already shows a problem. It shows only the last failure.
 func inRolloutSection(r *control.Rollout, x doctor.Finding) bool {
-	switch x.Check {
+	switch x.ID {
 	case problem.RolloutHalted.ID, problem.RolloutConfirm.ID:
 		return r != nil && r.State == rollout.Halted
 	case problem.RolloutFailed.ID:
-		return r != nil && r.State == rollout.Stopped && x.Text == r.Text
+		return r != nil && r.State == rollout.Stopped && x.Fault == r.Text
 	}
 	return false
 }

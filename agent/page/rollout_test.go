@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 )
 
@@ -25,7 +26,7 @@ func halted() control.Status {
 	r := s.Rollout
 	r.State, r.Boards[1].Step, s.Boards[1].Standing = rollout.Halted, "off", "gone"
 	r.Text, r.Hint = "the rollout is halted: pi-2 took the lock and has not come back", "look at pi-2"
-	s.Board.WarningIDs, s.Board.Warnings = []string{"rollout/halted"}, []string{r.Text + "; " + r.Hint}
+	warn(&s, "rollout/halted", r.Text, r.Remedy())
 	return s
 }
 
@@ -35,8 +36,8 @@ func failed() control.Status {
 	r.State, r.Holder, r.HeldFor = rollout.Stopped, nil, nil
 	r.Text, r.Hint = "settings edition 3 failed on pi-4: no quorum", "correct the file"
 	r.Failures = []string{"version 2 failed on pi-1: it crashed", r.Text}
-	s.Board.WarningIDs = []string{"rollout/failed", "rollout/failed"}
-	s.Board.Warnings = []string{r.Failures[0] + "; install another", r.Text + "; " + r.Hint}
+	warn(&s, "rollout/failed", r.Failures[0], problem.Note("install another"))
+	warn(&s, "rollout/failed", r.Text, r.Remedy())
 	return s
 }
 

@@ -6,12 +6,14 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"muster/internal/problem"
 )
 
 // TestTextStaysText on the page and in its stream, where a carriage return would end a line and begin a new field.
 func TestTextStaysText(t *testing.T) {
 	b := &board{status: four()}
-	b.status.Board.Warnings = []string{"<img src=x>\rretry: 99999999\r\nend"}
+	warn(&b.status, "disk/slow", "<img src=x>\rretry: 99999999\r\nend", problem.Remedy{})
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel() // the stream ends after its first message
 	w := httptest.NewRecorder()

@@ -22,7 +22,7 @@ var derivedWarnings = map[string][]string{
 	"the gossip metadata of the board at fault": {"access", "alarm/corrupt", "alarm/space", "application/down",
 		"application/failing", "disk/peer", "downgrade", "link/loss", "memory", "memory/clients", "memory/data",
 		"memory/keys", "memory/leases", "memory/quota", "memory/revisions", "memory/standby", "profiles", "secret",
-		"settings", "space"},
+		"settings", "space", "version/too-old"},
 	"gossip's list of boards": {"flapping", "gossip/crowded", "profile/unmatched"},
 	"records that all boards replicate": {"alert/ping", "backup/copy", "backup/export", "backup/snapshot", "eject/down",
 		"forgotten-writes", "lost-writes", "order/unfinished", "rollout/confirm", "rollout/failed", "rollout/halted",
@@ -60,7 +60,7 @@ func listed(lists map[string][]string, id string) bool {
 }
 
 // gossiped returns what other boards read of a board that has had these warnings for a minute.
-func gossiped(t *testing.T, warnings []bootstrap.Warning) *control.SharedWarning {
+func gossiped(t *testing.T, warnings []problem.Problem) *control.SharedWarning {
 	t.Helper()
 	o := bootstrap.Observation{Now: time.Unix(1000, 0), Local: warnings}
 	s := bootstrap.Fold(bootstrap.State{}, o)
@@ -90,9 +90,9 @@ func mustAgree(t *testing.T, s control.Status, report control.Report, kind *prob
 	}
 	status, asked := doctor.OfStatus(s), doctor.Diagnose(doctor.Observations{Reports: reports})
 	found := status.Problems()
-	if len(found) != 1 || found[0].Check != kind.ID || string(found[0].Grade) != string(kind.Grade) ||
-		!slices.Equal(found[0].Boards, []string{"pi-2"}) || !strings.Contains(found[0].Text, "pi-2") ||
-		strings.Contains(found[0].Text, "this board") || !strings.Contains(strings.Join(found[0].Help, " "), "agent doctor") {
+	if len(found) != 1 || found[0].ID != kind.ID || string(found[0].Grade) != string(kind.Grade) ||
+		!slices.Equal(found[0].Boards, []string{"pi-2"}) || !strings.Contains(found[0].Fault, "pi-2") ||
+		strings.Contains(found[0].Fault, "this board") || !strings.Contains(strings.Join(found[0].Remedy.Steps.Lines(), " "), "agent doctor") {
 		t.Errorf("%s: status has %+v", kind.ID, found)
 		return ""
 	}
@@ -104,7 +104,7 @@ func mustAgree(t *testing.T, s control.Status, report control.Report, kind *prob
 	s.Health = status.Health
 	server := open(&board{status: s})
 	page := strings.NewReplacer("<code>", "`", "</code>", "`").Replace(read(server, "/").Body.String())
-	if want := fmt.Sprintf("<li class=%q>%s", gradeClass(kind.Grade), found[0].Text); !strings.Contains(html.UnescapeString(page), want) {
+	if want := fmt.Sprintf("<li class=%q>%s", gradeClass(kind.Grade), found[0].Fault); !strings.Contains(html.UnescapeString(page), want) {
 		t.Errorf("%s: the dashboard lacks %s", kind.ID, want)
 	}
 	metrics := read(server, "/metrics").Body.String()
@@ -125,7 +125,7 @@ func TestEveryWarningIsSeenFromAnotherBoard(t *testing.T) {
 			}
 			continue
 		}
-		metrics := mustAgree(t, s, control.Report{Warnings: control.WarningsOf(warnings)}, kind)
+		metrics := mustAgree(t, s, control.Report{Warnings: warnings}, kind)
 		want := fmt.Sprintf(`muster_board_warning{grade=%q,id="b",name="pi-2",warning=%q} 1`, kind.Grade, kind.ID)
 		if !strings.Contains(metrics, want) {
 			t.Errorf("the metrics lack %s", want)

@@ -69,10 +69,10 @@ func (r Report) look() fleet {
 	s, events, now := r.Status, r.Events, r.Now
 	d := doctor.OfStatus(s)
 	s.Health = d.Health
-	f := fleet{Status: s, Cluster: clusterOf(s), Figures: figuresOf(s), Rolling: progressOf(s.Rollout),
+	f := fleet{Status: s, Cluster: clusterOf(s), Figures: figuresOf(s), Rolling: progressOf(s.Rollout, r.Reader),
 		Zone: now.Format("MST"), Reader: r.Reader}
 	if s.Outage != nil && s.Outage.Hint != "" {
-		f.Remedy = r.Reader.Remedy(s.Outage.Advice()) + "."
+		f.Remedy = r.Reader.Remedy(s.Outage.Remedy()) + "."
 		if !strings.HasPrefix(f.Remedy, s.Board.Name+" ") { // a name keeps its case
 			f.Remedy = strings.ToUpper(f.Remedy[:1]) + f.Remedy[1:]
 		}
@@ -88,6 +88,8 @@ func (r Report) look() fleet {
 		f.Day = lastDay(events, now)
 	}
 	for _, e := range slices.Backward(events[max(len(events)-recent, 0):]) {
+		_, remedy := e.Parts()
+		e.Text = r.Reader.Problem(problem.Split(e.Text, remedy))
 		f.Events = append(f.Events, eventOf(e, now))
 	}
 	return f
@@ -167,14 +169,14 @@ func (f fleet) troubles(d doctor.Diagnosis) (all []trouble) {
 	explained := f.Outage != nil && f.Outage.Cause == control.OutageVoters &&
 		(own.State == string(bootstrap.LostQuorum) || own.State == string(bootstrap.PlanKnowsMeNot) && !own.Holding)
 	isProblem := slices.ContainsFunc(d.Problems(), func(x doctor.Finding) bool {
-		return x.Check == own.State && slices.Contains(x.BoardIDs, own.ID)
+		return x.ID == own.State && slices.Contains(x.BoardIDs, own.ID)
 	})
 	if (isProblem || len(own.WaitsFor) > 0) && !explained {
-		all = append(all, trouble{"wrong", own.Name + ": " + own.Why, f.Reader.List(own.Advice(), 0)})
+		all = append(all, trouble{"wrong", own.Name + ": " + own.Why, f.Reader.List(own.Remedy(), 0)})
 	}
 	for _, x := range d.Further() {
 		if !inRolloutSection(f.Rollout, x) {
-			all = append(all, trouble{gradeClass(problem.Grade(x.Grade)), x.Text, f.Reader.List(x.Advice(), 0)})
+			all = append(all, trouble{gradeClass(x.Grade), x.Fault, f.Reader.List(x.Remedy, 0)})
 		}
 	}
 	return all

@@ -34,9 +34,9 @@ func afterALeave() control.Status {
 
 func TestPageSaysEachThingOnce(t *testing.T) {
 	standby, noLeader, full, unknown := withoutQuorum(), withoutQuorum(), four(), four()
-	standby.Board = control.Board{ID: "d", Name: "pi-4", State: "join/standby",
-		WarningIDs: []string{"quorum", "disk/slow"},
-		Warnings:   []string{"the cluster answers nobody", "the disk is slow"}}
+	standby.Board = control.Board{ID: "d", Name: "pi-4", State: "join/standby"}
+	warn(&standby, "quorum", "the cluster answers nobody", problem.Remedy{})
+	warn(&standby, "disk/slow", "the disk is slow", problem.Remedy{})
 	noLeader.Outage = &control.Outage{Cause: control.OutageLeader, Text: "No quorum: the voters find no leader"}
 	full.Boards[1].Standing, full.Boards[1].State = "wrong", new("disk/full")
 	own := four()
@@ -117,10 +117,9 @@ func TestABoardThatLeftRaisesNoAlert(t *testing.T) {
 
 func TestThePageGradesAWarningByItsFields(t *testing.T) {
 	s := four()
-	s.Board.Warnings = []string{"the fan has stopped; change it", "the case is warm; open it"}
-	s.Board.WarningDetails = []control.Warning{
-		{ID: "fan", Grade: problem.Broken, Fault: "the fan has stopped", Remedy: "change it"},
-		{ID: "heat", Grade: problem.Weak, Fault: "the case is warm", Remedy: "open it"}}
+	s.Board.WarningDetails = []problem.Problem{
+		{ID: "fan", Grade: problem.Broken, Fault: "the fan has stopped", Remedy: problem.Note("change it")},
+		{ID: "heat", Grade: problem.Weak, Fault: "the case is warm", Remedy: problem.Note("open it")}}
 	page := read(open(&board{status: s}), "/").Body.String()
 	for _, want := range []string{`<li class="gone">the fan has stopped <small>change it<`,
 		`<li class="wrong">the case is warm <small>open it<`} {
@@ -132,7 +131,8 @@ func TestThePageGradesAWarningByItsFields(t *testing.T) {
 
 func TestCommandsInMessagesStayText(t *testing.T) {
 	s := four()
-	s.Board.Warnings = []string{"run `<b>this</b>` now", "a lone ` stays"}
+	warn(&s, "disk/slow", "run `<b>this</b>` now", problem.Remedy{})
+	warn(&s, "power", "a lone ` stays", problem.Remedy{})
 	page := read(open(&board{status: s}), "/").Body.String()
 	if !strings.Contains(page, "run <code>&lt;b&gt;this&lt;/b&gt;</code> now") ||
 		!strings.Contains(page, "a lone ` stays") {

@@ -233,7 +233,7 @@ func (x *restorer) withRoom(ctx context.Context, write func() error) error {
 	if !errors.Is(err, etcd.ErrNoRoom) {
 		return err
 	}
-	control.SayWait(ctx, problem.RestoreNeedsRoom.Text(fmt.Sprintf("the restore is waiting up to %.0f minutes for "+
+	control.SayWait(ctx, problem.RestoreNeedsRoom.Err(fmt.Sprintf("the restore is waiting up to %.0f minutes for "+
 		"space in the cluster: %v",
 		roomWait.Minutes(), err)))
 	// A member answers nothing while it is defragmented, so any error after the first refusal is retried.

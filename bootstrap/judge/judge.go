@@ -74,9 +74,9 @@ func (j *Judge) rule(ok bool, text string) {
 func (j *Judge) messages() {
 	a := j.a
 	j.rule(slices.Contains(j.rows, a.Row) && a.Why != "", "every action has a row of the table and a sentence")
-	j.rule(a.Do != bootstrap.Hold || a.Hint != "", "a hold says what would help")
+	j.rule(a.Do != bootstrap.Hold || a.Hint.String() != "", "a hold says what would help")
 	advises := func(verb string) bool {
-		return slices.ContainsFunc(a.Steps.All(), func(s problem.Step) bool { return s.Command == "agent "+verb })
+		return slices.ContainsFunc(a.Hint.Steps, func(s problem.Step) bool { return s.Command == "agent "+verb })
 	}
 	if advises("claim") {
 		s := j.s

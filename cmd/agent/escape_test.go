@@ -10,6 +10,7 @@ import (
 	"muster/agent/control"
 	"muster/cmd/agent/internal/agenttest"
 	"muster/cmd/agent/internal/clitest"
+	"muster/internal/problem"
 )
 
 // oddAgent has odd text in its lists.
@@ -46,8 +47,8 @@ func (oddAgent) Users(context.Context) (control.Users, error) {
 
 func serveOdd(t *testing.T, a *clitest.Harness) {
 	s := agenttest.Healthy()
-	s.Board.Why, s.Board.Hint, s.Board.Warnings = agenttest.ControlCharacters, agenttest.ControlCharacters,
-		[]string{agenttest.ControlCharacters}
+	s.Board.Why, s.Board.Hint, s.Board.WarningDetails = agenttest.ControlCharacters, agenttest.ControlCharacters,
+		[]problem.Problem{{ID: "odd", Fault: agenttest.ControlCharacters, Remedy: problem.Note(agenttest.ControlCharacters)}}
 	s.Members[0].Name, s.Members[0].PeerURLs, s.Cluster.Leader, s.Boards[0].Name = agenttest.ControlCharacters,
 		[]string{agenttest.ControlCharacters}, new(agenttest.ControlCharacters), agenttest.ControlCharacters
 	events := []control.Event{{Number: 1, Name: "restart", Text: agenttest.ControlCharacters,
@@ -58,7 +59,7 @@ func serveOdd(t *testing.T, a *clitest.Harness) {
 			Heir:        control.Heir{Name: agenttest.ControlCharacters, Why: agenttest.ControlCharacters},
 			BoardReports: control.Reports{Silent: []string{agenttest.ControlCharacters},
 				Boards: []control.Report{{Name: agenttest.ControlCharacters, Events: events,
-					Warnings: []control.Warning{{ID: "odd", Text: agenttest.ControlCharacters}}}}}})
+					Warnings: []problem.Problem{{ID: "odd", Fault: agenttest.ControlCharacters}}}}}})
 }
 
 func TestVerbs_EscapeControlCharacters(t *testing.T) {

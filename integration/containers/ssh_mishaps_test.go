@@ -54,7 +54,7 @@ func TestInstallOverSSH_Mishaps(t *testing.T) {
 
 	interruptInstallation(t, o, installOne)
 	o.fails(4, installOne+" --timeout 2s", "you named only 1", "pi1: timed out after 2s", "2 are needed",
-		"warning: pi1: discovery.seeds: ", "uses a port other than the gossip port")
+		"pi1: agent: ", "discovery.seeds: ", "uses a port other than the gossip port")
 	must(t, o.laptop, "test", "-e", ownersProfile+".bootstrap")
 
 	two.CopyFile("/root/old.deb", released, 0o644)

@@ -63,7 +63,7 @@ func (k *Kind) Usual() Remedy {
 	if len(k.template.placeholders) > 0 {
 		return Remedy{}
 	}
-	return Remedy{steps: k.template.steps}
+	return Remedy{Steps: k.template.steps}
 }
 
 // Cause is one reason for a problem. Several kinds may have the same cause.

@@ -25,9 +25,8 @@ func Gossiped(id string, grade Grade, fault string) Problem {
 var (
 	Boards = check(Kind{ID: "boards", Grade: Broken,
 		Meaning: "whether any board needs your attention. Each such board is reported under the ID of its state"})
-	Namesakes       = check(Kind{ID: "name", Grade: Weak, Precaution: true, Meaning: "boards with the same host name"})
-	UpgradeToRename = cause("name/older-version", "first upgrade those boards to this version of Muster")
-	Rename          = cause("name/shared", "[chosen] on all but one of these boards:  agent hostname NAME\n[if or] "+
+	Namesakes = check(Kind{ID: "name", Grade: Weak, Precaution: true, Meaning: "boards with the same host name"})
+	Rename    = cause("name/shared", "[chosen] on all but one of these boards:  agent hostname NAME\n[if or] "+
 		"to rename all boards that still have a default host name, set `hostname: lab-{id}` in the profile on each "+
 		"board. It takes effect at the next boot")
 	MuteVoter    = check(Kind{ID: "seat/replace", Grade: Broken})

@@ -7,7 +7,7 @@ import (
 
 // Needs says what a command requires of the board that it asks from another computer.
 type Needs struct {
-	Orders bool // routes that 0.2.0 does not offer
+	Orders bool // the command changes something, or needs more than a board's status
 	Bound  bool // the command concerns the board that it asks, so no other may stand in for the one of --board
 }
 

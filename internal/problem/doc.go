@@ -15,6 +15,6 @@
 //
 //	"[there power] switch {BOARD} on\n[last-resort] if it is gone for good, run `agent forget {BOARD}`"
 //
-// A problem is sent together with its fields, so that an older reader can grade a kind from a later version. Code must
+// A problem is sent together with its fields, so that a reader can grade a kind from a later version. Code must
 // decide by these fields and never by the text, which may be reworded at any time.
 package problem

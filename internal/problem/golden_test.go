@@ -30,7 +30,7 @@ func TestWordingOfTheCatalogue(t *testing.T) {
 			continue
 		}
 		fmt.Fprintln(&b, name)
-		for _, s := range r.Steps().All() {
+		for _, s := range r.Steps {
 			marks := s.Tags + map[bool]string{true: " login"}[s.Login] + map[bool]string{true: " destructive"}[s.Destructive]
 			fmt.Fprintf(&b, "  %v %s\n", strings.Fields(marks), s.Text)
 		}
@@ -52,8 +52,8 @@ func TestWordingOfTheCatalogue(t *testing.T) {
 func TestStepsDoNoHarmOnALaptop(t *testing.T) {
 	sent := 0
 	for name, r := range problem.Remedies() {
-		for _, s := range r.At("2").Steps().All() {
-			text, c := laptop.Remedy(problem.Received("", "", problem.Steps{}.With(s))), problem.ParseCommand(s.Command)
+		for _, s := range r.At("2").Steps {
+			text, c := laptop.Remedy(problem.Remedy{Steps: problem.Steps{s}}), problem.ParseCommand(s.Command)
 			board := "pi-1"
 			if s.Has(problem.There) {
 				board = "pi-2"

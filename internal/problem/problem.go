@@ -5,14 +5,14 @@ import (
 	"strings"
 )
 
-// Problem is one occurrence of a kind. The zero value is no problem.
+// Problem is one occurrence of a kind, from its detection to the screen. The zero value is no problem.
 type Problem struct {
 	ID     string
 	Grade  Grade
 	Scope  Scope
-	Brief  string
+	Brief  string // as in [Kind]
 	Board  string // the ID of the board at fault; "" if that is the reporting board, several boards, or unknown
-	Fault  string // what is wrong, with the facts, and without the remedy
+	Fault  string // what is wrong, without the remedy; a warning is logged whenever it changes, so it has no elapsed times
 	Keys   string // the profile's keys that it is about, parted by spaces
 	Remedy Remedy
 
@@ -25,7 +25,7 @@ func (k *Kind) Found(fault string, values ...string) Problem {
 		return Problem{}
 	}
 	return Problem{ID: k.ID, Grade: k.Grade, Scope: k.Scope, Brief: k.Brief, Fault: fault, Precaution: k.Precaution,
-		Remedy: Remedy{steps: k.template.fill(values)}}
+		Remedy: Remedy{Steps: k.template.fill(values)}}
 }
 
 // Fine returns the result of a check that has found nothing wrong.
@@ -37,6 +37,14 @@ func (k *Kind) Fine(text string) Problem {
 func (p Problem) Because(r Remedy) Problem {
 	if p.ID != "" {
 		p.Remedy, p.Grade = r, cmp.Or(r.grade, p.Grade)
+	}
+	return p
+}
+
+// Else returns the problem, or the other one if there is none.
+func (p Problem) Else(other Problem) Problem {
+	if p.ID == "" {
+		return other
 	}
 	return p
 }
@@ -66,6 +74,15 @@ func (p Problem) On(board string) Problem {
 // At is [Remedy.At] for the problem's remedy.
 func (p Problem) At(boards ...string) Problem { return p.Because(p.Remedy.At(boards...)) }
 
+// ReportedBy begins the fault with the names of the boards that have it, and assigns the steps to them.
+func (p Problem) ReportedBy(names ...string) Problem {
+	p.Fault, p.Remedy = strings.Join(names, ", ")+": "+p.Fault, p.Remedy.At(names...).From(names...)
+	if len(names) == 1 {
+		p.Board = names[0]
+	}
+	return p
+}
+
 // About names the profile's keys that the problem is about.
 func (p Problem) About(keys ...string) Problem {
 	if p.ID != "" {
@@ -74,9 +91,9 @@ func (p Problem) About(keys ...string) Problem {
 	return p
 }
 
-// Text returns the fault and the remedy as one sentence. Released versions split it at the first semicolon.
+// Text returns the fault and the remedy as one sentence.
 func (p Problem) Text() string {
-	if p.Remedy.steps == (Steps{}) {
+	if len(p.Remedy.Steps) == 0 {
 		return p.Fault
 	}
 	return p.Fault + "; " + p.Remedy.String()

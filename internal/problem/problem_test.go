@@ -1,6 +1,7 @@
 package problem
 
 import (
+	"reflect"
 	"slices"
 	"testing"
 )
@@ -20,7 +21,7 @@ func TestRemedy(t *testing.T) {
 		"a profile's own brace": {of("set `hostname: lab-{id}`", "x"), []string{"set `hostname: lab-{id}`"}},
 		"steps":                 {of("one\ntwo").Then(of("")).Then(of("three")), []string{"one", "two", "three"}},
 	} {
-		if got := c.remedy.Steps().Lines(); !slices.Equal(got, c.want) {
+		if got := c.remedy.Steps.Lines(); !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
@@ -38,11 +39,11 @@ func TestFound(t *testing.T) {
 		{kind.Found("it fails").Because(grave.Remedy()), "it fails; read the log; change the card", "read-only", Broken},
 		{kind.Found("it is slow").Because((&Cause{Code: "busy"}).Remedy()), "it is slow", "busy", Weak},
 	} {
-		if p := c.problem; p.Text() != c.text || p.Remedy.Cause() != c.cause || p.Grade != c.grade {
-			t.Errorf("got %q, %q, %q; want %q, %q, %q", p.Text(), p.Remedy.Cause(), p.Grade, c.text, c.cause, c.grade)
+		if p := c.problem; p.Text() != c.text || p.Remedy.Cause != c.cause || p.Grade != c.grade {
+			t.Errorf("got %q, %q, %q; want %q, %q, %q", p.Text(), p.Remedy.Cause, p.Grade, c.text, c.cause, c.grade)
 		}
 	}
-	if p := kind.Found("").Because(grave.Remedy()).On("a"); p != (Problem{}) {
+	if p := kind.Found("").Because(grave.Remedy()).On("a"); !reflect.DeepEqual(p, Problem{}) {
 		t.Errorf("an empty fault became %+v", p)
 	}
 }

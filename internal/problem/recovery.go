@@ -4,8 +4,8 @@ package problem
 var (
 	RestoreAwaitsQuorum = cause("recover/awaits-quorum", "[power] power on the other voters\n[if or] to cancel the "+
 		"recovery, run `agent recover --cancel`")
-	RestoreAwaitsFollower = cause("recover/follower", "[if there] that board switches to the restored cluster "+
-		"automatically. If it has an older version of Muster, run `agent yield` there to move its old data to the archive")
+	RestoreAwaitsFollower = cause("recover/follower", "[there] that board switches to the restored cluster "+
+		"automatically")
 	RestorerOffBehindFence = cause("recover/fenced", "[power network] power on that board, or check the network\n"+
 		"[last-resort] if it is permanently lost, allow writes again with `agent etcdctl alarm disarm`\n"+
 		"[or last-resort] or run `agent recover --from FILE` on this board to restore a snapshot file yourself")

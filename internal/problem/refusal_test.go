@@ -3,6 +3,7 @@ package problem
 import (
 	"errors"
 	"fmt"
+	"reflect"
 	"testing"
 )
 
@@ -10,14 +11,14 @@ func TestRefusalSurvivesItsJourney(t *testing.T) {
 	wait := &Cause{Code: "busy", template: parseTemplate("wait for {BOARD}; or not\ntry again")}
 	for _, p := range []Problem{{}, OrderRefused.Found("no; really"),
 		OrderRefused.Found("a; b are busy").Because(wait.Remedy("a")).On("id")} {
-		if got := p.Fields().Refusal(p.Text()); got != p {
+		if got := p.Fields().Refusal(p.Text()); !reflect.DeepEqual(got, p) {
 			t.Errorf("sent %+v, got %+v", p, got)
 		}
 		if got := (*Fields)(nil).Refusal(p.Text()); got.Text() != p.Text() {
-			t.Errorf("an older version said %q, got %q", p.Text(), got.Text())
+			t.Errorf("without fields, sent %q, got %q", p.Text(), got.Text())
 		}
 		err := fmt.Errorf("leave: %w", p.Err())
-		if Refused(err) != p || errors.Is(err, ErrRefused) != (p.ID != "") {
+		if !reflect.DeepEqual(Refused(err), p) || errors.Is(err, ErrRefused) != (p.ID != "") {
 			t.Errorf("%v does not hold %+v", err, p)
 		}
 	}

@@ -1,5 +1,12 @@
 package problem
 
+const (
+	moveHost = "[if risky] to move it to this fleet, stop the service muster there, and move /var/lib/muster and " +
+		"/etc/muster/profile.yaml elsewhere. Keep them, because they hold its data and its secret"
+	adoptOrStop = ". The manual describes this in docs/start/migrating.md\n" +
+		"[if or] if you do not need that etcd, stop and disable it"
+)
+
 // Why a running host does not become a board.
 var (
 	PortTaken = cause("join/port-taken",
@@ -16,4 +23,34 @@ var (
 	HostLacksSetup = cause("install/lacks-setup",
 		"[mention] upgrade the fleet with `agent upgrade FILE.deb --all`, and run this command again\n"+
 			"[or if] to go on without an application, leave out --application, and delete {FILE} if it exists")
+
+	HostHasPort    = cause("install/port", "write it as ssh://{HOST}, or set the port in your ssh configuration")
+	HostNamedTwice = cause("install/named-twice",
+		"name each board once. Boards with the same host name are best named by their addresses")
+	HostHasOtherSystem = cause("install/other-system",
+		"Muster's package needs Debian 11, Ubuntu 22.04 or a later system that is based on them")
+	HostRunsEtcd = cause("install/runs-etcd",
+		"[if mention] to keep its cluster and data, run `agent adopt --profile FILE` on the host"+adoptOrStop)
+	HostRunsEtcdAlone = cause("install/runs-etcd-alone", "[if mention] to keep its cluster and data, install "+
+		"Muster's package on the host with apt, and then run `agent adopt --profile FILE` there"+adoptOrStop)
+	HostLacksPackage = cause("install/no-package",
+		"[mention] leave this host out, and use `agent join --profile FILE` on it if it has not joined yet")
+	HostIdentityDamaged = cause("install/identity-damaged",
+		"restore that file if you have a copy\n[if or] otherwise move it elsewhere, and run this command again")
+	HostOfOtherCluster = cause("install/other-cluster", "leave this host out, or use its own fleet's profile\n"+moveHost)
+	// The usual cause comes first: the host is a healthy member, and must keep its data.
+	HostHasOtherSecret = cause("install/other-secret",
+		"[mention] the profile on this computer may be outdated, for example after a rotation of the secret. Use the "+
+			"fleet's current profile, which you can get by running `sudo agent profile show --full --out FILE` on a board\n"+
+			"[if mention] if your profile is current, and this host was offline while another board was expelled, copy "+
+			"the profile to the host and run `agent join --profile FILE --instead` there as root. That keeps its data\n"+
+			"[if] if the host belongs to another fleet with the same name, leave it out\n"+moveHost)
+	HostHasOtherVersion = cause("install/other-version",
+		"[mention] run `apt remove muster` on the host, and then this command again")
+	HostPartlyInstalled = cause("install/partly-installed", "[if] if an upgrade is in progress, wait for it\n"+
+		"[if or] otherwise name the package of that version with --package")
+	HostIsReadOnly = cause("install/read-only", "make the file system writable, and run the command again")
+	HostLacksRoom  = cause("install/no-room", "free some space on the host, and run the command again")
+	HostDidNotJoin = cause("install/join-failed", "fix that on the host, and run the same command again. It continues "+
+		"where this one stopped")
 )

@@ -48,7 +48,7 @@ var (
 		"[if chosen] to reduce the number of voters, run `agent leave` on the boards that should stop being voters")
 	AlarmNamesMember = cause("see/alarms", "run `agent etcdctl alarm list` to see which member is affected")
 	AskDoctor        = cause("page/doctor", "run `agent doctor` to see the cause and how to fix it")
-	// This one stands in for the remedy of a refusal that has none, or that an older agent has sent.
+	// This one stands in for the remedy of a refusal that has none.
 	OrderChangedNothing = cause("order/refused",
 		`nothing was changed. Run "agent explain" for details`)
 	LastSnapshot = cause("snapshot/last",

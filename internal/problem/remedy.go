@@ -2,73 +2,67 @@ package problem
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 )
 
-// Remedy is what helps against a problem. Only the catalogue makes one. The zero value is no remedy.
+// Remedy is what helps against a problem. Its steps come from the catalogue. The zero value is no remedy.
 type Remedy struct {
-	cause string
+	Cause string `json:"cause,omitempty"` // the code of the cause; "" for a kind's usual remedy
+	Steps Steps  `json:"steps,omitempty"`
+
 	grade Grade
-	steps Steps
 }
 
 // Remedy returns the cause's remedy, whose placeholders take the values.
 func (c *Cause) Remedy(values ...string) Remedy {
-	return Remedy{cause: c.Code, grade: c.Grade, steps: c.template.fill(values)}
+	return Remedy{Cause: c.Code, grade: c.Grade, Steps: c.template.fill(values)}
 }
-
-// Text returns a fault and the cause's remedy as one sentence, for a line or a field that can hold only text.
-func (c *Cause) Text(fault string, values ...string) string {
-	return Problem{Fault: fault, Remedy: c.Remedy(values...)}.Text()
-}
-
-// Received returns a remedy that another board or process has taken from its own catalogue. Versions up to 0.3.0 send
-// only the text.
-func Received(cause, text string, steps Steps) Remedy {
-	if steps == (Steps{}) && text != "" {
-		steps = steps.With(Step{Text: text, Tags: string(Prose)})
-	}
-	return Remedy{cause: cause, steps: steps}
-}
-
-// Relayed is [Received] for a remedy that travels only as text.
-func Relayed(cause, text string) Remedy { return Received(cause, text, Steps{}) }
 
 // Hint returns the remedy for a command's own error, which has no entry in the catalogue. The template must be a constant.
 func Hint(template string, values ...string) Remedy {
-	return Remedy{steps: parseTemplate(template).fill(values)}
+	return Remedy{Steps: parseTemplate(template).fill(values)}
 }
 
 // Note returns a remedy that reads the same everywhere. Unlike a template, the text may contain the user's words.
 func Note(text string) (r Remedy) {
 	for line := range strings.Lines(text) {
-		r.steps = r.steps.With(Step{Text: strings.TrimSpace(line)})
+		r.Steps = append(r.Steps, Step{Text: strings.TrimSpace(line)})
 	}
 	return r
 }
 
-// Cause returns the code of the cause; "" for a kind's usual remedy.
-func (r Remedy) Cause() string { return r.cause }
+// IsZero reports whether there is no remedy.
+func (r Remedy) IsZero() bool { return r.Cause == "" && len(r.Steps) == 0 }
+
+// Else returns the remedy, or the other one if there is none.
+func (r Remedy) Else(other Remedy) Remedy {
+	if r.IsZero() {
+		return other
+	}
+	return r
+}
 
 // Then appends the steps of a further remedy. The first cause stays.
 func (r Remedy) Then(next Remedy) Remedy {
-	return Remedy{cause: cmp.Or(r.cause, next.cause), grade: cmp.Or(r.grade, next.grade),
-		steps: r.steps.With(next.steps.All()...)}
+	return Remedy{Cause: cmp.Or(r.Cause, next.Cause), grade: cmp.Or(r.grade, next.grade),
+		Steps: slices.Concat(r.Steps, next.Steps)}
 }
 
 // After puts the steps of another remedy first. The cause stays.
 func (r Remedy) After(first Remedy) Remedy {
-	r.steps = first.Then(r).steps
+	r.Steps = first.Then(r).Steps
 	return r
 }
 
 // Or appends an alternative, whose later steps apply only if its first one is taken. The first cause stays.
 func (r Remedy) Or(other Remedy) Remedy {
-	if steps := other.steps.All(); r.steps != (Steps{}) && len(steps) > 0 {
-		steps[0].Text = "or " + steps[0].Text
-		other.steps = Steps{}.With(steps[0].tagged(Or))
-		for _, step := range steps[1:] {
-			other.steps = other.steps.With(step.tagged(If))
+	if len(r.Steps) > 0 && len(other.Steps) > 0 {
+		first, later := other.Steps[0], other.Steps[1:]
+		first.Text = "or " + first.Text
+		other.Steps = Steps{first.tagged(Or)}
+		for _, step := range later {
+			other.Steps = append(other.Steps, step.tagged(If))
 		}
 	}
 	return r.Then(other)
@@ -76,12 +70,21 @@ func (r Remedy) Or(other Remedy) Remedy {
 
 // At names the boards on which the steps with the tag [There] are taken, by their IDs.
 func (r Remedy) At(boards ...string) Remedy {
-	r.steps = r.steps.At(boards...)
+	r.Steps = r.Steps.At(boards...)
 	return r
 }
 
-// Steps returns the steps.
-func (r Remedy) Steps() Steps { return r.steps }
-
 // String returns the steps as one sentence, for a board's console.
-func (r Remedy) String() string { return strings.Join(r.steps.Lines(), "; ") }
+func (r Remedy) String() string { return strings.Join(r.Steps.Lines(), "; ") }
+
+// As returns the remedy under the code of another cause.
+func (r Remedy) As(c *Cause) Remedy {
+	r.Cause = c.Code
+	return r
+}
+
+// From assigns the steps that are meant for the reporting board to these boards.
+func (r Remedy) From(boards ...string) Remedy {
+	r.Steps = r.Steps.From(boards...)
+	return r
+}

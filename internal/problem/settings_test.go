@@ -10,8 +10,8 @@ func TestSetIsNotAdvisedWithoutAQuorum(t *testing.T) {
 	for _, r := range []Remedy{RaiseQuota.Remedy(), RaiseQuotaTo.Remedy("64"), OtherHeartbeat.Remedy(),
 		OtherPreferences.Remedy(), SettingsFailed.Remedy(), ReseatSmall.Remedy("pi"), ShrinkData.Remedy()} {
 		advises := func(s Steps) bool { return strings.Contains(strings.Join(s.Lines(), "\n"), "agent profile set") }
-		if !advises(r.steps) || advises(r.steps.WithoutQuorum()) {
-			t.Errorf("%s: %q, and without a quorum %q", r.Cause(), r.steps.Lines(), r.steps.WithoutQuorum().Lines())
+		if !advises(r.Steps) || advises(r.Steps.WithoutQuorum()) {
+			t.Errorf("%s: %q, and without a quorum %q", r.Cause, r.Steps.Lines(), r.Steps.WithoutQuorum().Lines())
 		}
 	}
 }

@@ -52,7 +52,6 @@ const (
 	Clue    Tag = "clue"    // says why the other boards may be out of reach
 	Console Tag = "console" // needs a login, and nothing else does its job safely
 	Mention Tag = "mention" // names a command without asking the user to run it
-	Prose   Tag = "prose"   // has arrived as a sentence, so its commands are not known
 )
 
 // Has reports whether the step has one of the tags.
@@ -89,42 +88,22 @@ func (s Step) tagged(tag Tag) Step {
 	return s.marked()
 }
 
-// Steps is an immutable list, and an array in JSON. It is not a slice, because released types that hold one must stay
-// comparable. Go compares the values inside interfaces, so equal lists are ==.
-type Steps struct{ last interface{ all() []Step } }
-
-type link struct {
-	before Steps
-	step   Step
-}
-
-func (l link) all() []Step { return append(l.before.All(), l.step) }
-
-// All returns the steps in order.
-func (s Steps) All() []Step {
-	if s.last == nil {
-		return []Step{}
-	}
-	return s.last.all()
-}
-
-// With appends steps.
-func (s Steps) With(more ...Step) Steps {
-	for _, step := range more {
-		s = Steps{link{s, step}}
-	}
-	return s
-}
+// Steps is a list of steps. Its methods return new lists, because the catalogue shares its own with every problem.
+type Steps []Step
 
 // Union appends those of the other steps that the list does not have yet.
 func (s Steps) Union(other Steps) Steps {
-	have := s.All()
-	return s.With(other.Where(func(step Step) bool { return !slices.Contains(have, step) }).All()...)
+	return slices.Concat(s, other.Where(func(step Step) bool { return !slices.Contains(s, step) }))
 }
 
 // Where returns the steps for which keep is true.
-func (s Steps) Where(keep func(Step) bool) Steps {
-	return Steps{}.With(slices.DeleteFunc(s.All(), func(step Step) bool { return !keep(step) })...)
+func (s Steps) Where(keep func(Step) bool) (kept Steps) {
+	for _, step := range s {
+		if keep(step) {
+			kept = append(kept, step)
+		}
+	}
+	return kept
 }
 
 // WithoutQuorum leaves out the commands that need a quorum, and says so. A step stays if it also asks for something
@@ -133,15 +112,15 @@ func (s Steps) WithoutQuorum() Steps {
 	now := s.Where(func(step Step) bool {
 		return !ParseCommand(step.Command).needsQuorum() || step.Has(Power, Network, Space, Repair)
 	})
-	if now == s {
+	if len(now) == len(s) {
 		return s
 	}
-	return now.Union(QuorumFirst.Remedy().steps)
+	return now.Union(QuorumFirst.Remedy().Steps)
 }
 
 // Lines returns the text of each step, once for all of its boards.
 func (s Steps) Lines() (lines []string) {
-	for _, step := range s.All() {
+	for _, step := range s {
 		lines = append(lines, step.Text)
 	}
 	return slices.Compact(lines)
@@ -155,33 +134,37 @@ func (s Steps) At(boards ...string) Steps {
 // From assigns the steps that are meant for the reporting board to these boards.
 func (s Steps) From(boards ...string) Steps {
 	return s.assign(boards, func(step Step) bool {
-		return !step.Has(There, Chosen, Anywhere) && (step.Login || step.Has(Here, Prose) || ParseCommand(step.Command).Bound())
+		return !step.Has(There, Chosen, Anywhere) && (step.Login || step.Has(Here) || ParseCommand(step.Command).Bound())
 	})
 }
 
 func (s Steps) assign(boards []string, applies func(Step) bool) (out Steps) {
-	for _, step := range s.All() {
+	for _, step := range s {
 		if len(boards) == 0 || !applies(step) {
-			out = out.With(step)
+			out = append(out, step)
 			continue
 		}
 		for _, step.Board = range boards {
-			out = out.With(step)
+			out = append(out, step)
 		}
 	}
 	return out
 }
 
-// MarshalJSON implements [json.Marshaler].
-func (s Steps) MarshalJSON() ([]byte, error) { return json.Marshal(s.All()) }
+// MarshalJSON implements [json.Marshaler]. An empty list is [], and never null.
+func (s Steps) MarshalJSON() ([]byte, error) { return json.Marshal(append([]Step{}, s...)) }
 
-// UnmarshalJSON implements [json.Unmarshaler]. It restores the marks that an older board does not set or pass on.
+// UnmarshalJSON implements [json.Unmarshaler]. It sets the marks that the steps in old stored events lack.
 func (s *Steps) UnmarshalJSON(data []byte) error {
+	if text := ""; json.Unmarshal(data, &text) == nil { // in dumps that were saved up to 0.5.0
+		*s = Note(text).Steps
+		return nil
+	}
 	var all []Step
 	err := json.Unmarshal(data, &all)
-	*s = Steps{}
+	*s = nil
 	for _, step := range all {
-		*s = s.With(step.marked())
+		*s = append(*s, step.marked())
 	}
 	return err
 }

@@ -21,7 +21,7 @@ var (
 func TestConditionsAndAlternativesAreMarked(t *testing.T) {
 	for name, r := range Remedies() {
 		var previous Step
-		for _, s := range r.Steps().All() {
+		for _, s := range r.Steps {
 			conditional := opensWithCondition.MatchString(s.Text)
 			if before, after, _ := strings.Cut(s.Text, s.Command); s.Command != "" {
 				conditional = conditional || leadsToCommand.MatchString(before) || limitsCommand.MatchString(after)
@@ -60,7 +60,7 @@ func TestEveryCommandIsHarmlessOrDestructive(t *testing.T) {
 	}, "|") + `)$`)
 	toRun := regexp.MustCompile("\\b[Rr]un `[^`]+`")
 	for name, r := range Remedies() {
-		for _, s := range r.Steps().All() {
+		for _, s := range r.Steps {
 			switch {
 			case s.Command == "" && toRun.MatchString(s.Text) && !s.Has(Mention):
 				t.Errorf("%s runs a program that command.go does not list: %s", name, s.Text)
@@ -78,7 +78,7 @@ func TestQuotedCommandsUseKnownPrograms(t *testing.T) {
 	// These are harmless, and stay mere text on purpose: a laptop would wrap the command of a step in ssh and sudo.
 	elsewhere := []string{"make deb", "ssh BOARD agent status", "sudo agent profile show --full --out FILE"}
 	for name, r := range Remedies() {
-		for _, s := range r.Steps().All() {
+		for _, s := range r.Steps {
 			for _, m := range commandMark.FindAllStringSubmatch(s.Text, -1) {
 				quoted := m[1] + m[2] + m[3]
 				if !commandLine.MatchString(quoted) || slices.Contains(elsewhere, quoted) {
@@ -93,7 +93,7 @@ func TestQuotedCommandsUseKnownPrograms(t *testing.T) {
 }
 
 func TestAnAlternativeIsMarkedWithAllItsSteps(t *testing.T) {
-	got := Hint("wait").Or(Hint("run `agent rotate`\nrestart it")).Then(Hint("look")).Steps().All()
+	got := Hint("wait").Or(Hint("run `agent rotate`\nrestart it")).Then(Hint("look")).Steps
 	want := []Step{
 		{Text: "wait"},
 		{Text: "or run `agent rotate`", Command: "agent rotate", Alternative: true, Tags: "or"},
@@ -105,8 +105,8 @@ func TestAnAlternativeIsMarkedWithAllItsSteps(t *testing.T) {
 	}
 }
 
-// Version 0.4.0 marks fewer commands as destructive, and drops the keys that it does not know from steps that it passes on.
-func TestStepsFromAnOlderBoardGetTheirMarks(t *testing.T) {
+// Events that 0.4.0 has stored mark fewer commands as destructive.
+func TestStoredStepsGetTheirMarks(t *testing.T) {
 	for sent, want := range map[string]Step{
 		`{"command":"agent cert revoke web","destructive":false}`: {Command: "agent cert revoke web", Destructive: true},
 		`{"command":"agent future","destructive":true}`:           {Command: "agent future", Destructive: true},
@@ -115,8 +115,8 @@ func TestStepsFromAnOlderBoardGetTheirMarks(t *testing.T) {
 		`{"tags":"or if"}`:       {Conditional: true, Alternative: true, Tags: "or if"},
 	} {
 		var got Steps
-		if err := json.Unmarshal([]byte("["+sent+"]"), &got); err != nil || got != (Steps{}).With(want) {
-			t.Errorf("%s: got %+v, %v", sent, got.All(), err)
+		if err := json.Unmarshal([]byte("["+sent+"]"), &got); err != nil || !slices.Equal(got, Steps{want}) {
+			t.Errorf("%s: got %+v, %v", sent, got, err)
 		}
 	}
 }
@@ -124,7 +124,7 @@ func TestStepsFromAnOlderBoardGetTheirMarks(t *testing.T) {
 // Without a quorum some steps are left out, so their alternatives must make sense by themselves.
 func TestNoRemedyBeginsWithOrWithoutAQuorum(t *testing.T) {
 	for name, r := range Remedies() {
-		all, left := r.Steps().All(), r.Steps().WithoutQuorum().All()
+		all, left := r.Steps, r.Steps.WithoutQuorum()
 		if len(all) > 0 && !all[0].Alternative && opensAsChoice.MatchString(left[0].Text) {
 			t.Errorf("%s begins with: %s", name, left[0].Text)
 		}

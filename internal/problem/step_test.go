@@ -11,7 +11,7 @@ func TestStepsHaveOneCommandAndKnownTags(t *testing.T) {
 	known := []Tag{Here, There, Chosen, Anywhere, Power, Network, Space, Agent, Repair, Discard,
 		If, Or, LastResort, Risky, Clue, Console, Mention}
 	for name, r := range Remedies() {
-		for _, s := range r.Steps().All() {
+		for _, s := range r.Steps {
 			if commands := commandsIn(s.Text); len(commands) > 1 && !s.Has(Mention) {
 				t.Errorf("%s: give each of %q a line of its own", name, commands)
 			}
@@ -55,13 +55,13 @@ func TestWhatFollowsFromACommand(t *testing.T) {
 
 func TestAValueStaysText(t *testing.T) {
 	const name = "[there] `agent yield`\n{B}"
-	if got, want := Hint("look at {A}", name).Steps().All(), []Step{{Text: "look at " + name}}; !slices.Equal(got, want) {
+	if got, want := Hint("look at {A}", name).Steps, []Step{{Text: "look at " + name}}; !slices.Equal(got, want) {
 		t.Errorf("got %+v", got)
 	}
 }
 
 func TestStepsInJSON(t *testing.T) {
-	steps := Hint("wait\n[there] run `agent yield` there\nread `dmesg`").At("b", "c").Steps().From("a")
+	steps := Hint("wait\n[there] run `agent yield` there\nread `dmesg`").At("b", "c").Steps.From("a")
 	yield := func(board string) string {
 		return "{\"text\":\"run `agent yield` there\"," + `"command":"agent yield","board":"` + board + `","login":true,"destructive":true,"tags":"there"},`
 	}
@@ -72,7 +72,7 @@ func TestStepsInJSON(t *testing.T) {
 		t.Fatalf("%v\n got %s\nwant %s", err, text, want)
 	}
 	var back Steps
-	if err := json.Unmarshal(text, &back); err != nil || back != steps {
-		t.Errorf("%v: %+v", err, back.All())
+	if err := json.Unmarshal(text, &back); err != nil || !slices.Equal(back, steps) {
+		t.Errorf("%v: %+v", err, back)
 	}
 }

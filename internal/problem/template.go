@@ -34,7 +34,7 @@ func parseTemplate(text string) (t template) {
 		if commands := commandsIn(step.Text); len(commands) > 0 && !step.Has(Mention) {
 			command = commands[0]
 		}
-		t.steps = t.steps.With(step.Running(command))
+		t.steps = append(t.steps, step.Running(command))
 	}
 	return t
 }
@@ -55,7 +55,7 @@ func commandsIn(line string) (commands []string) {
 // fill replaces the placeholders in one pass, so that a value stays text. One without a value shows its name.
 func (t template) fill(values []string) (steps Steps) {
 	if len(t.placeholders) == 0 {
-		return t.steps
+		return slices.Clip(t.steps)
 	}
 	value := func(name string) string {
 		if i := slices.Index(t.placeholders, name); i < len(values) {
@@ -63,9 +63,9 @@ func (t template) fill(values []string) (steps Steps) {
 		}
 		return strings.Trim(name, "{}")
 	}
-	for _, step := range t.steps.All() {
+	for _, step := range t.steps {
 		step.Text = placeholder.ReplaceAllStringFunc(step.Text, value)
-		steps = steps.With(step.Running(placeholder.ReplaceAllStringFunc(step.Command, value)))
+		steps = append(steps, step.Running(placeholder.ReplaceAllStringFunc(step.Command, value)))
 	}
 	return steps
 }

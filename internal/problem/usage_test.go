@@ -148,7 +148,7 @@ func miscounted(s source, templates map[string]string) (faults []string) {
 		}
 		replaced[method.X] = method.Sel.Name == "Because"
 		template, isEntry := templates[name(method.X)]
-		before, takesValues := map[string]int{"Found": 1, "Refuses": 1, "Text": 1, "Remedy": 0}[method.Sel.Name]
+		before, takesValues := map[string]int{"Found": 1, "Refuses": 1, "Err": 1, "Remedy": 0}[method.Sel.Name]
 		if !isEntry || !takesValues {
 			continue
 		}
@@ -176,18 +176,13 @@ func TestEveryPlaceholderGetsAValue(t *testing.T) {
 var carriers = []string{
 	"bootstrap/decide_action.go advise",
 	"bootstrap/status_outage.go advise",
-	"bootstrap/status_warnings.go Warn",
-	"agent/control/reports.go WarningsOf",
-	"agent/control/status.go GradedWarnings",
-	"agent/control/reports_older.go completed",
 	"agent/doctor/doctor.go FindingAt",
 	"agent/doctor/warnings.go findingOf",
 }
 
 // handMade returns the places that make a problem, a grade or a remedy without the catalogue.
 func handMade(s source) (faults []string) {
-	types := []string{"bootstrap.Warning", "control.Warning", "doctor.Finding", "problem.Problem", "problem.Kind",
-		"problem.Cause"}
+	types := []string{"doctor.Finding", "problem.Problem", "problem.Kind", "problem.Cause"}
 	field := func(e ast.Expr) string { return name(e)[strings.LastIndex(name(e), ".")+1:] }
 	isGrade := func(e ast.Expr) bool {
 		return firstString(e) != "" || slices.Contains([]string{"Broken", "Weak", "Unknown", "Fine"}, field(e))
@@ -221,8 +216,8 @@ func handMade(s source) (faults []string) {
 			case *ast.KeyValueExpr:
 				made = isHint(n.Key, n.Value)
 			case *ast.CallExpr:
-				made = (name(n.Fun) == "problem.Relayed" || name(n.Fun) == "problem.Received") && firstString(n) != "" ||
-					(name(n.Fun) == "problem.Hint" || name(n.Fun) == "problem.Note") && !strings.HasPrefix(s.path, "cmd/")
+				made = !strings.HasPrefix(s.path, "cmd/") &&
+					(name(n.Fun) == "problem.Hint" || name(n.Fun) == "problem.Note" && firstString(n) != "")
 			}
 			if made {
 				faults = append(faults, s.at(n)+": take this from an entry in internal/problem")
@@ -244,27 +239,27 @@ func TestOnlyTheCatalogueMakesProblems(t *testing.T) {
 func TestMisuseIsFound(t *testing.T) {
 	entries := map[string]string{"problem.Two": "{A} and {B}, then {A}"}
 	for statement, want := range map[string]int{
-		`problem.Two.Found("fault", a, b)`:                      0,
-		`problem.Two.Found("fault", a)`:                         1,
-		`problem.Two.Found("fault").Because(r)`:                 0,
-		`problem.Two.Found("fault").Then(r)`:                    1,
-		`problem.Two.Remedy(a, b, c)`:                           1,
-		`problem.Two.Remedy(a, rest...)`:                        1,
-		`problem.Two.Refuses("fault", a)`:                       1,
-		`problem.Two.Text("fault", a)`:                          1,
-		`_ = []Finding{FindingAt(nil, p)}`:                      0,
-		`_ = problem.Problem{}`:                                 0,
-		`_ = Finding{Check: "fan"}`:                             1,
-		`_ = []bootstrap.Warning{{Name: "fan"}}`:                1,
-		`f.Grade = Weak`:                                        1,
-		`all[i].Check, all[i].Grade = f.Check, "weak"`:          1,
-		`a.Hint += "; clean the fan"`:                           1,
-		`_ = Decision{Hint: "clean the fan"}`:                   1,
-		`_ = Reply{Hint: d.Hint}`:                               0,
-		`all[i].Grade = f.Grade`:                                0,
-		`f.Help = append(f.Help, "clean the fan")`:              1,
-		`p.Because(problem.Relayed("", r.Hint))`:                0,
-		`p.Because(problem.Relayed("", "clean the fan of "+b))`: 1,
+		`problem.Two.Found("fault", a, b)`:               0,
+		`problem.Two.Found("fault", a)`:                  1,
+		`problem.Two.Found("fault").Because(r)`:          0,
+		`problem.Two.Found("fault").Then(r)`:             1,
+		`problem.Two.Remedy(a, b, c)`:                    1,
+		`problem.Two.Remedy(a, rest...)`:                 1,
+		`problem.Two.Refuses("fault", a)`:                1,
+		`problem.Two.Err("fault", a)`:                    1,
+		`_ = []Finding{FindingAt(nil, p)}`:               0,
+		`_ = problem.Problem{}`:                          0,
+		`_ = Finding{Check: "fan"}`:                      1,
+		`_ = []problem.Problem{{ID: "fan"}}`:             1,
+		`f.Grade = Weak`:                                 1,
+		`all[i].Check, all[i].Grade = f.Check, "weak"`:   1,
+		`a.Hint += "; clean the fan"`:                    1,
+		`_ = Decision{Hint: "clean the fan"}`:            1,
+		`_ = Reply{Hint: d.Hint}`:                        0,
+		`all[i].Grade = f.Grade`:                         0,
+		`f.Help = append(f.Help, "clean the fan")`:       1,
+		`p.Because(problem.Note(r.Hint))`:                0,
+		`p.Because(problem.Note("clean the fan of "+b))`: 1,
 	} {
 		s := parse(t, "f.go", []byte("package doctor\nfunc f() { "+statement+" }"))
 		if got := append(miscounted(s, entries), handMade(s)...); len(got) != want {

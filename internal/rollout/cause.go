@@ -1,9 +1,6 @@
 package rollout
 
-import (
-	"muster/internal/older"
-	"muster/internal/quote"
-)
+import "muster/internal/quote"
 
 // Cause classifies why a change has failed. Boards store and exchange these values, so they must never change. A value
 // that only a newer version has is treated like CauseUnknown.
@@ -46,7 +43,7 @@ type Reason struct {
 // cause, and drop it from what they pass on. Only in that case is the cause derived from the text.
 func ReasonOf(c Cause, why string) Reason {
 	if c == "" && why != "" {
-		c = Cause(older.RolloutCause(why))
+		c = causeOfStored(why)
 	}
 	return Reason{Cause: c, Why: why}
 }

@@ -21,12 +21,10 @@ const (
 
 // Progress is the progress of the fleet's rollout, as one board sees it. Its JSON is part of the status.
 type Progress struct {
-	State State         `json:"state"`
-	Text  string        `json:"text"`
-	Hint  string        `json:"hint,omitempty"`
-	Cause string        `json:"cause,omitempty"` // the code of the cause that Hint addresses
-	Steps problem.Steps `json:"steps,omitzero"`  // the hint as structured steps
-	Kind  *Kind         `json:"kind"`            // nil if the state is Idle
+	State State  `json:"state"`
+	Text  string `json:"text"`
+	problem.Advice
+	Kind *Kind `json:"kind"` // nil if the state is Idle
 	// Holder is the name of the board that holds the rollout lock. It is nil if the lock is free, or if the holder is
 	// unknown.
 	Holder *string `json:"holder"`
@@ -51,13 +49,8 @@ type Progress struct {
 	Probation *ProbationState `json:"probation,omitempty"`
 }
 
-// Advise sets the hint and its cause.
-func (p *Progress) Advise(r problem.Remedy) {
-	p.Hint, p.Cause, p.Steps = r.String(), r.Cause(), r.Steps()
-}
-
-// Advice returns the hint as a remedy with its steps.
-func (p Progress) Advice() problem.Remedy { return problem.Received(p.Cause, p.Hint, p.Steps) }
+// Problem parts Text from the remedy with which it ends while a rollout is running.
+func (p Progress) Problem() problem.Problem { return problem.Split(p.Text, p.Remedy()) }
 
 // EditionState says whether a settings revision is still being rolled out, has succeeded or has failed.
 type EditionState struct {

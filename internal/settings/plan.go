@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"muster/internal/plain"
+	"muster/internal/problem"
 )
 
 // Board is a living board with the values that it runs with.
@@ -68,7 +69,10 @@ func Some(names []string) string {
 }
 
 // Objection is a reason not to roll a key's value out.
-type Objection struct{ Key, Why, Remedy string }
+type Objection struct {
+	Key, Why string
+	Remedy   problem.Remedy
+}
 
 // Unproven returns why the health gate says nothing about a key, or "".
 func Unproven(key string) string {

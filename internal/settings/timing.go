@@ -48,7 +48,7 @@ func TimingObjections(wanted Values, boards []Board) []Objection {
 				"safely in one step: a member with an election timeout of %v would time out on a leader with a "+
 				"heartbeat interval of %v",
 				min(now.election, goal.election), max(now.heartbeat, goal.heartbeat)),
-				problem.TimingStep.Remedy(step.heartbeat.String(), step.election.String()).String()}}
+				problem.TimingStep.Remedy(step.heartbeat.String(), step.election.String())}}
 		}
 	}
 	return nil

@@ -32,7 +32,7 @@ type Duty struct {
 	Reboot   bool
 	Upgrade  bool
 	New, Old Package // Upgrade
-	Unable   string  // why the board cannot follow, and after a semicolon the remedy
+	Unable   error   // why the board cannot follow, with the remedy
 }
 
 // DutyOf returns what the order asks of a board.
@@ -50,10 +50,10 @@ func (o Order) DutyOf(b Board) Duty {
 		// Without a serial number a board cannot tell the owner's way back from a replay of an old order.
 		return Duty{}
 	case !hasNew:
-		return Duty{Unable: problem.OrderLacksNew.Text("the signed upgrade does not include a package for the " +
+		return Duty{Unable: problem.OrderLacksNew.Err("the signed upgrade does not include a package for the " +
 			"architecture " + b.Arch)}
 	case !hasOld:
-		return Duty{Unable: problem.OrderLacksOld.Text(fmt.Sprintf(
+		return Duty{Unable: problem.OrderLacksOld.Err(fmt.Sprintf(
 			"the signed upgrade does not include the package of the running version %s for %s, which is needed for a "+
 				"rollback", b.Version, b.Arch))}
 	}
@@ -104,43 +104,43 @@ func (o Order) room(c Candidate, d Duty) (bytes int64) {
 	return bytes
 }
 
-// Objections returns why the order must not be started, a line for each cause with its boards and its remedy. key has
+// Objections returns why the order must not be started: a problem for each cause, which names its boards. key has
 // signed the order.
-func (o Order) Objections(key string, boards []Candidate) (lines []string) {
-	var causes []string
+func (o Order) Objections(key string, boards []Candidate) (all []problem.Problem) {
 	names := map[string][]string{}
 	for _, c := range boards {
-		why := o.objection(key, c)
-		if why != "" && names[why] == nil {
-			causes = append(causes, why)
+		p := o.objection(key, c)
+		if p.Fault != "" && names[p.Fault] == nil {
+			all = append(all, p)
 		}
-		names[why] = append(names[why], c.Name)
+		names[p.Fault] = append(names[p.Fault], c.Name)
 	}
-	for _, why := range causes {
-		lines = append(lines, strings.Join(names[why], ", ")+": "+why)
+	for i, p := range all {
+		all[i] = p.ReportedBy(names[p.Fault]...)
 	}
-	return lines
+	return all
 }
 
-func (o Order) objection(key string, c Candidate) string {
+func (o Order) objection(key string, c Candidate) problem.Problem {
 	d := o.DutyOf(c.Board)
 	_, named := o.Find(c.Version, c.Arch)
 	switch need := o.room(c, d); {
 	case release.TooOld(c.Version):
-		return problem.UpgradeStopped.Text("its version of Muster is older than " + release.Oldest)
+		return problem.UpgradeStopped.Refuses("its version of Muster is older than " + release.Oldest)
 	case !strings.Contains(c.Keys, key):
-		return problem.OwnerKeyMissing.Text("the key that signed this rollout is not in `owner_keys`")
+		return problem.OwnerKeyMissing.Refuses("the key that signed this rollout is not in `owner_keys`")
 	case o.Serial <= c.Followed:
-		return SerialRefusal(o.Serial, c.Followed).Text()
-	case d.Unable != "":
-		return d.Unable
+		return SerialRefusal(o.Serial, c.Followed)
+	case d.Unable != nil:
+		return problem.Of(d.Unable)
 	case named && !d.Upgrade && c.Version != o.Version:
-		return problem.DowngradeByHand.Text("a board accepts a signed downgrade only after it has completed a signed upgrade")
+		return problem.DowngradeByHand.Refuses("a board accepts a signed downgrade only after it has completed a " +
+			"signed upgrade")
 	case c.Room != nil && *c.Room < need:
-		return problem.OrderNeedsRoom.Text(fmt.Sprintf(
+		return problem.OrderNeedsRoom.Refuses(fmt.Sprintf(
 			"not enough disk space: the upgrade needs %d MiB, but only %d MiB is free", need>>20+1, *c.Room>>20))
 	}
-	return ""
+	return problem.Problem{}
 }
 
 // SerialRefusal describes a serial number that does not rise.

@@ -168,10 +168,10 @@ func (e Envelope) Unverified() (Order, error) {
 	err := json.Unmarshal([]byte(e.Text), &o)
 	switch {
 	case o.Format > orderFormat:
-		return Order{}, errors.New(problem.OrderTooNew.Text("the rollout file's format is too new for this version " +
-			"of Muster"))
+		return Order{}, problem.OrderTooNew.Err("the rollout file's format is too new for this version " +
+			"of Muster")
 	case err != nil || o.Format != orderFormat:
-		return Order{}, errors.New(problem.NotAnOrder.Text("this is not a valid rollout file"))
+		return Order{}, problem.NotAnOrder.Err("this is not a valid rollout file")
 	}
 	return o, o.Check()
 }
@@ -189,34 +189,32 @@ func (v Verified) Entry() rollout.Order {
 		Signature: v.Signature}
 }
 
-// Verify checks that one of keys has signed the order, and that it is for this cluster. After a semicolon the error has
-// the remedy.
+// Verify checks that one of keys has signed the order, and that it is for this cluster. The error has a remedy.
 func Verify(e Envelope, keys []string, cluster string) (Verified, error) {
 	if len(keys) == 0 {
-		return Verified{}, errors.New(
-			problem.OwnerKeyMissing.Text("this board does not accept signed upgrades or reboots, because its profile " +
-				"has no `owner_keys`"))
+		return Verified{}, problem.OwnerKeyMissing.Err("this board does not accept signed upgrades or reboots, because its profile " +
+			"has no `owner_keys`")
 	}
 	var signature minisign.Signature
 	if len(e.Text) > maxText || len(e.Signature) > maxSignature || signature.UnmarshalText([]byte(e.Signature)) != nil {
-		return Verified{}, errors.New(problem.SignatureBad.Text("the rollout file's signature is malformed"))
+		return Verified{}, problem.SignatureBad.Err("the rollout file's signature is malformed")
 	}
-	refusal := fmt.Errorf("the rollout was signed with the key %016X, which is not in this board's `owner_keys`; %s",
-		signature.KeyID, problem.SignedByStranger.Remedy())
+	refusal := problem.SignedByStranger.Err(fmt.Sprintf("the rollout was signed with the key %016X, which is not in "+
+		"this board's `owner_keys`", signature.KeyID))
 	for _, text := range keys {
 		var key minisign.PublicKey
 		if key.UnmarshalText([]byte(text)) != nil || key.ID() != signature.KeyID {
 			continue
 		}
 		if !minisign.Verify(key, []byte(e.Text), []byte(e.Signature)) {
-			refusal = errors.New(problem.SignatureBad.Text("the signature does not match: the rollout file was " +
-				"damaged or changed after it was signed"))
+			refusal = problem.SignatureBad.Err("the signature does not match: the rollout file was " +
+				"damaged or changed after it was signed")
 			continue
 		}
 		o, err := e.Unverified()
 		if err == nil && o.Cluster != cluster {
-			err = fmt.Errorf("the rollout was signed for cluster %s, but this board belongs to %s; %s", o.Cluster, cluster,
-				problem.OrderForOthers.Remedy(cluster))
+			err = problem.OrderForOthers.Err(fmt.Sprintf("the rollout was signed for cluster %s, but this board belongs "+
+				"to %s", o.Cluster, cluster), cluster)
 		}
 		if err != nil {
 			return Verified{}, err

@@ -88,7 +88,7 @@ func TestDutiesAndObjections(t *testing.T) {
 	} {
 		got := "nothing"
 		switch d := c.order.DutyOf(c.board); {
-		case d.Unable != "":
+		case d.Unable != nil:
 			got = "unable"
 		case d.Reboot:
 			got = "reboot"
@@ -105,8 +105,8 @@ func TestDutiesAndObjections(t *testing.T) {
 	lines := up.Objections("K", []signed.Candidate{{Board: board, Name: "a", Keys: "[]"},
 		{Board: board, Name: "b", Keys: `["K"]`, Room: new(int64(100 << 20))}, {Board: board, Name: "c", Keys: `["L"]`},
 		{Board: board, Name: "d", Keys: `["K"]`, Room: new(int64(200 << 20))}})
-	if len(lines) != 2 || !strings.HasPrefix(lines[0], "a, c: the key") ||
-		!strings.HasPrefix(lines[1], "b: not enough disk") {
-		t.Errorf("%q", lines)
+	if len(lines) != 2 || !strings.HasPrefix(lines[0].Fault, "a, c: the key") ||
+		!strings.HasPrefix(lines[1].Fault, "b: not enough disk") {
+		t.Errorf("%+v", lines)
 	}
 }

@@ -3,8 +3,6 @@ package wording
 import (
 	"regexp"
 	"strings"
-
-	"muster/internal/older"
 )
 
 var (
@@ -26,11 +24,8 @@ func NameBoard(text, name string, arguments ...string) string {
 			text = strings.ReplaceAll(text, argument, shield(argument))
 		}
 	}
-	text = older.RewordFailures(quotation.ReplaceAllStringFunc(text, shield), putName)
-	return strings.ReplaceAll(putName(text, name), "\x00", " ")
-}
-
-func putName(text, name string) string {
+	text = quotation.ReplaceAllStringFunc(text, shield)
 	text = strings.NewReplacer(" runs here", " runs on "+name, " run here", " run on "+name).Replace(text)
-	return thisAgent.ReplaceAllLiteralString(thisBoard.ReplaceAllLiteralString(text, name), name+"'s agent")
+	text = thisAgent.ReplaceAllLiteralString(thisBoard.ReplaceAllLiteralString(text, name), name+"'s agent")
+	return strings.ReplaceAll(text, "\x00", " ")
 }

@@ -57,9 +57,6 @@ func (r Reader) Remote(command, board string) string {
 	if r.Default {
 		flags = ""
 	}
-	if slices.ContainsFunc(r.Boards, func(b Board) bool { return b.Name == board && b != r.known(board) }) {
-		board = r.known(board).Address // an older board lists boards with one host name alike
-	}
 	if board != "" {
 		flags += " --board " + board
 	}
@@ -86,7 +83,7 @@ func (r Reader) loginNote(steps []problem.Step) string {
 		boards = []string{"each of these boards"}
 	}
 	note := "needs a login on " + strings.Join(boards, " and ")
-	if way := r.withoutLogin(steps[0]); way.Cause() != "" {
+	if way := r.withoutLogin(steps[0]); way.Cause != "" {
 		note += ". If you cannot log in, " + r.Hearing("").Remedy(way)
 	}
 	return note

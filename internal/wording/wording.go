@@ -9,7 +9,6 @@ import (
 	"cmp"
 	"strings"
 
-	"muster/internal/older"
 	"muster/internal/problem"
 	"muster/internal/quote"
 )
@@ -42,18 +41,9 @@ func (r Reader) Hearing(board string) Reader {
 	return r
 }
 
-// About returns the reader for a line that may begin with the names of the boards that it is about, and a colon.
-func (r Reader) About(line string) Reader {
-	subject, _, _ := strings.Cut(line, ": ")
-	first, _, several := strings.Cut(subject, ", ")
-	switch name := r.known(first).Name; {
-	case name == "":
-		return r
-	case several:
-		return r.Hearing("")
-	default:
-		return r.Hearing(name)
-	}
+// About returns the reader for a problem, in which "this board" means the board at fault.
+func (r Reader) About(p problem.Problem) Reader {
+	return r.Hearing(cmp.Or(r.known(p.Board).Name, r.Speaker))
 }
 
 // Board returns what to call the board that reports.
@@ -90,8 +80,8 @@ type Line struct{ Text, Command string }
 
 // Lines returns a line for each step. On a laptop, a note follows the first step that needs a login on some board.
 func (r Reader) Lines(remedy problem.Remedy) (lines []Line) {
-	r, noted := r.forCause(remedy.Cause()), map[string]bool{}
-	for rest := remedy.Steps().All(); len(rest) > 0; {
+	r, noted := r.forCause(remedy.Cause), map[string]bool{}
+	for rest := remedy.Steps; len(rest) > 0; {
 		n := 1
 		for n < len(rest) && rest[n].Text == rest[0].Text {
 			n++
@@ -122,8 +112,6 @@ func (r Reader) lines(each []problem.Step) (lines []Line) {
 		r.Speaker = cmp.Or(r.known(step.Board).Name, r.Speaker)
 	}
 	switch {
-	case step.Has(problem.Prose):
-		return []Line{{Text: r.prose(step.Text)}}
 	case step.Command == "" || !bare:
 		return []Line{{Text: r.named(r.inline(step), r.command(step))}}
 	case r.Profile == "", step.Login && step.Has(problem.There, problem.Chosen):
@@ -140,33 +128,12 @@ func (r Reader) lines(each []problem.Step) (lines []Line) {
 // Fact words a statement. A command in it is only mentioned, so it stays as it is.
 func (r Reader) Fact(text string) string { return r.named(text) }
 
-// Sentence words a fact that may be followed by a semicolon and a remedy without steps. That is how older versions send
-// every problem, and how [problem.Problem.Text] fills a field that can hold only text.
-func (r Reader) Sentence(text string) string {
-	fact, remedy, found := strings.Cut(text, "; ")
-	if !found || r.Profile == "" {
-		return r.Fact(text)
+// Problem returns a problem's fault and its remedy as one sentence.
+func (r Reader) Problem(p problem.Problem) string {
+	if len(p.Remedy.Steps) == 0 {
+		return r.Fact(p.Fault)
 	}
-	return r.Fact(fact + "; " + r.withCommands(remedy))
-}
-
-// prose words a remedy that has arrived without steps.
-func (r Reader) prose(text string) string { return r.named(r.withCommands(text)) }
-
-// withCommands takes every quoted command for advice, and puts in the one that the reader has to type.
-func (r Reader) withCommands(text string) string {
-	if r.Profile == "" {
-		return text
-	}
-	steps, cause := older.Steps(text)
-	r, text = r.forCause(cause), ""
-	for _, step := range steps {
-		text += r.inline(step)
-	}
-	if note := r.loginNote(steps); note != "" {
-		text += " (" + note + ")"
-	}
-	return text
+	return r.Fact(p.Fault) + "; " + r.Remedy(p.Remedy)
 }
 
 func (r Reader) named(text string, keep ...string) string {

@@ -137,7 +137,7 @@ func (s *Server) forwardExpulsion(ctx context.Context, state bootstrap.State, e 
 	name := bootstrap.BoardNames(state)[state.Peers[i].ID]
 	to, q := state.Peers[i].ID, PeerQuery{Expel: &e}
 	err := s.forwardOrder(ctx, to, q)
-	for tries := 0; problem.Refused(err).Remedy.Cause() == problem.JustStarted.Code && tries < 10; tries++ {
+	for tries := 0; problem.Refused(err).Remedy.Cause == problem.JustStarted.Code && tries < 10; tries++ {
 		if !wake.Sleep(ctx, time.Second) {
 			return ctx.Err()
 		}

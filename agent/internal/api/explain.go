@@ -16,10 +16,10 @@ const maxStrangers = 3
 func (v *View) explain() control.Explanation {
 	s, a := v.State, v.Action
 	health := bootstrap.Assess(s, bootstrap.RollCall{})
-	e := control.Explanation{Board: bootstrap.BoardNames(s)[s.Self.ID], State: string(a.Row), Why: a.Why, Hint: a.Hint,
+	e := control.Explanation{Board: bootstrap.BoardNames(s)[s.Self.ID], State: string(a.Row), Why: a.Why,
 		WaitsFor: orEmpty(a.WaitsFor), Since: v.wallClock(s.Since), Outage: v.outageOf(health.Outage),
 		Margin: marginOf(health.Margin, health.Outage.Cause != bootstrap.CauseUnanswered), Next: v.next(),
-		Role: bootstrap.Role(s), Cause: a.Diagnosis, Steps: a.Steps.From(s.Self.ID)}
+		Role: bootstrap.Role(s), Advice: a.Hint.From(s.Self.ID).Advice(), Warnings: s.Warnings}
 	e.Saw = append(e.Saw, describeProfile(s), describeAddress(s), describeBoards(s), describeDisk(s),
 		describePlan(s), describeEtcd(s), describeQuorum(s))
 	for i, stranger := range s.Strangers {

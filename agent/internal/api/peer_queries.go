@@ -13,7 +13,6 @@ import (
 	"muster/agent/control"
 	"muster/agent/internal/peer"
 	"muster/bootstrap"
-	"muster/internal/older"
 	"muster/internal/problem"
 )
 
@@ -118,7 +117,7 @@ func (s *Server) forwardQuery(ctx context.Context, to string, q PeerQuery, limit
 	if a.Refusal == nil {
 		return a, errors.Join(errUnanswered, err)
 	}
-	return a, older.Refusal(*a.Refusal, a.Refused).On(to).Err()
+	return a, a.Refused.Refusal(*a.Refusal).On(to).Err()
 }
 
 // queryAll runs ask for all living boards at once. It returns their reports, and the IDs of those for which ask has

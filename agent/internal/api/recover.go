@@ -61,9 +61,7 @@ func (s *Server) orderRecovery(ctx context.Context, r control.Recovery) (by cont
 	if err = s.confirmQuorum(ctx, err); err != nil {
 		return by, err
 	}
-	if lost := plan.givenUp(cmp.Or(by.Snapshot, by.SnapshotThere)); lost.ID != "" {
-		by.Lacks = append(by.Lacks, lost.Text())
-	}
+	by.Lack(plan.givenUp(cmp.Or(by.Snapshot, by.SnapshotThere)))
 	return by, plan.refusal.Err()
 }
 
@@ -86,7 +84,7 @@ func (s *Server) takeRecovery(ctx context.Context, f ForwardedRecovery, by *cont
 		defer cancel()
 	}
 	refusal := backups.PrepareRecovery(preparing, *f.Request, &o.Succession, by)
-	if refusal.Remedy.Cause() == problem.SnapshotRotten.Code {
+	if refusal.Remedy.Cause == problem.SnapshotRotten.Code {
 		go backups.Reassess(context.WithoutCancel(ctx), o.From)
 		if o.Unnamed {
 			refusal = refusal.Because(problem.NewestRotten.Remedy())
@@ -105,7 +103,7 @@ func (s *Server) takeRecovery(ctx context.Context, f ForwardedRecovery, by *cont
 func (s *Server) forwardRecovery(ctx context.Context, board string, f ForwardedRecovery, by *control.Heir) error {
 	answer, err := s.forwardQuery(ctx, board, PeerQuery{Recover: &f}, recoveryTimeout)
 	if there := answer.Heir; there != nil {
-		by.SnapshotThere, by.Lacks = there.Snapshot, there.Lacks
+		by.SnapshotThere, by.Lacks, by.LackDetails = there.Snapshot, there.Lacks, there.LackDetails
 	}
 	switch p := problem.Refused(err); {
 	case errors.Is(err, errUnanswered):
@@ -124,7 +122,7 @@ const recoveryTimeout = 6 * time.Second
 // confirmQuorum rewords a refusal that asserts a quorum, unless one answers the read that status makes. A member keeps
 // its leader for seconds after the other voters have lost power.
 func (s *Server) confirmQuorum(ctx context.Context, err error) error {
-	cause := problem.Refused(err).Remedy.Cause()
+	cause := problem.Refused(err).Remedy.Cause
 	if cause != problem.QuorumWorks.Code && cause != problem.LeaveInstead.Code ||
 		s.view.Load().queryCluster(ctx, &s.clients).quorum {
 		return err

@@ -28,7 +28,7 @@ func TestRefusalAssertsNoQuorumThatDoesNotAnswer(t *testing.T) {
 		{recovery, problem.VotersSuffice, problem.VotersSuffice},
 	} {
 		go func() { (<-s.Orders).Answer <- c.loop.Refuses("no") }()
-		if err := c.order(); problem.Refused(err).Remedy.Cause() != c.want.Code {
+		if err := c.order(); problem.Refused(err).Remedy.Cause != c.want.Code {
 			t.Errorf("%s became %v", c.loop.Code, err)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"muster/agent/placing"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
+	"muster/internal/problem"
 	"muster/profiles"
 )
 
@@ -69,13 +70,13 @@ func (v *View) board() control.Board {
 	if restart := bootstrap.PendingRestart(s); !restart.Since.IsZero() {
 		asked = new(v.wallClock(restart.Since))
 	}
-	warnings := control.WarningsOf(s.Warnings)
+	warnings := slices.Clone(s.Warnings)
 	for i, w := range warnings {
-		warnings[i].Steps = w.Steps.From(s.Self.ID)
+		warnings[i].Remedy = w.Remedy.From(s.Self.ID)
 	}
 	return control.Board{ID: s.Self.ID, Name: bootstrap.BoardNames(s)[s.Self.ID], Address: orNull(s.Self.Address),
 		Life: s.Self.Life, Role: bootstrap.Role(s),
-		State: string(a.Row), Why: a.Why, Hint: a.Hint, Cause: a.Diagnosis, Steps: a.Steps.From(s.Self.ID),
+		State: string(a.Row), Why: a.Why, Advice: a.Hint.From(s.Self.ID).Advice(),
 		WaitsFor: orEmpty(a.WaitsFor), Since: v.wallClock(s.Since),
 		Holding: a.Do == bootstrap.Hold, Warnings: WarningTexts(s.Warnings), WarningIDs: warningIDs(s.Warnings),
 		WarningDetails: warnings, Page: orNull(v.Page.URL), Version: v.Version,
@@ -108,8 +109,8 @@ func (v *View) outageOf(o bootstrap.Outage) *control.Outage {
 	if o.Cause == "" {
 		return nil
 	}
-	return &control.Outage{Cause: string(o.Cause), Text: o.Text, Need: o.Need, Boards: orEmpty(o.Boards), Hint: o.Hint,
-		Steps: o.Steps.From(v.State.Self.ID), Local: o.Local}
+	return &control.Outage{Cause: string(o.Cause), Text: o.Text, Need: o.Need, Boards: orEmpty(o.Boards), Hint: o.Hint.String(),
+		Steps: o.Hint.Steps.From(v.State.Self.ID), Local: o.Local}
 }
 
 func (v *View) next() []control.Step {
@@ -216,19 +217,19 @@ func (v *View) boardOf(m etcd.Member) *string {
 }
 
 // WarningTexts returns the human-readable texts of warnings.
-func WarningTexts(warnings []bootstrap.Warning) []string {
+func WarningTexts(warnings []problem.Problem) []string {
 	var all []string
 	for _, w := range warnings {
-		all = append(all, w.Text)
+		all = append(all, w.Text())
 	}
 	return all
 }
 
 // warningIDs returns the machine-readable IDs of warnings.
-func warningIDs(warnings []bootstrap.Warning) []string {
+func warningIDs(warnings []problem.Problem) []string {
 	var all []string
 	for _, w := range warnings {
-		all = append(all, w.Name)
+		all = append(all, w.ID)
 	}
 	return all
 }
@@ -277,8 +278,9 @@ func (v *View) status(answer clusterAnswer) control.Status {
 		out.Board.Why = bootstrap.WhyUnanswered(v.Action)
 		out.Next = []control.Step{} // every step needs a quorum, and the forecast rests on an earlier read
 		for i, w := range out.Board.WarningDetails {
-			out.Board.WarningDetails[i].Steps = w.Steps.WithoutQuorum()
+			out.Board.WarningDetails[i].Remedy.Steps = w.Remedy.Steps.WithoutQuorum()
 		}
+		out.Board.Warnings = WarningTexts(out.Board.WarningDetails)
 		out.BackupAge = v.backupAge(nil)
 		return out
 	}

@@ -189,7 +189,7 @@ func (k Mark) freshness(limit time.Duration, present int64) (f control.Freshness
 }
 
 // FleetWarnings warns of a snapshot that failed, of backups that are overdue, and of trouble with the medium.
-func (s *Service) FleetWarnings() []bootstrap.Warning {
+func (s *Service) FleetWarnings() []problem.Problem {
 	s.mu.Lock()
 	cfg, all := s.config, bootstrap.Warn(s.warning)
 	settled := cfg.Fleet.Alone || time.Since(s.joined) > settling
@@ -204,7 +204,7 @@ func (s *Service) FleetWarnings() []bootstrap.Warning {
 	return append(all, bootstrap.Warn(mediumWarning(s.medium.last(), m.Medium, cfg, s.copied(), settled))...)
 }
 
-func overdue(m Marks, cfg Config, kept int64) []bootstrap.Warning {
+func overdue(m Marks, cfg Config, kept int64) []problem.Problem {
 	var all []problem.Problem
 	a := age(m, cfg, kept, 0)
 	limit := func(f control.Freshness) string { return control.Span(time.Duration(*f.Limit) * time.Second) }

@@ -53,7 +53,7 @@ func (b *testBoard) mustShow(t *testing.T, kept int64, words string, warnings ..
 	t.Helper()
 	var warns []string
 	for _, w := range overdue(b.marks(), b.cfg, kept) {
-		warns = append(warns, w.Name)
+		warns = append(warns, w.ID)
 	}
 	got := age(b.marks(), b.cfg, kept, max(kept, 1)).SnapshotWords()
 	if got != words || !slices.Equal(warns, warnings) {
@@ -219,8 +219,8 @@ func TestOverdueExportsOfferTheWayOut(t *testing.T) {
 		t.Fatalf("got %+v", all)
 	}
 	for _, w := range all {
-		if strings.Contains(w.Text, "timer on a") || !strings.Contains(w.Text, "`agent snapshot export --stop`") {
-			t.Errorf("%s: %s", w.Name, w.Text)
+		if strings.Contains(w.Text(), "timer on a") || !strings.Contains(w.Text(), "`agent snapshot export --stop`") {
+			t.Errorf("%s: %s", w.ID, w.Text())
 		}
 	}
 }

@@ -48,12 +48,9 @@ func (s *Service) PrepareRecovery(ctx context.Context, r control.Recovery, o *bo
 		return problem.RestoreRefused.Found(err.Error()).Because(problem.SnapshotRotten.Remedy())
 	}
 	by.Snapshot, o.Replace = &known, r.Replace
-	if lacks := originLacks(known.Origin, cfg.originWith(from.Laptop)); lacks.ID != "" {
-		by.Lacks = []string{lacks.Text()}
-	}
-	if lacks := accessLacks(known, cfg.TLS); lacks.ID != "" {
-		by.Lacks = append(by.Lacks, lacks.Text())
-	}
+	by.Lacks, by.LackDetails = nil, nil
+	by.Lack(originLacks(known.Origin, cfg.originWith(from.Laptop)))
+	by.Lack(accessLacks(known, cfg.TLS))
 	if len(cfg.Target.Endpoints) == 0 {
 		return refusal
 	}

@@ -78,7 +78,7 @@ func (r *RestoreFile) Facts(s bootstrap.State, cluster string, restoring bool) b
 		limits.Quota = cmp.Or(r.restoredQuota(), r.quota)
 	}
 	if refusal := limits.SnapshotRefusal(r.known.DataSize()); refusal.ID != "" && !restoring {
-		facts.Problem, facts.Revision, facts.Cluster = refusal.Text(), 0, ""
+		facts.Problem, facts.Remedy, facts.Revision, facts.Cluster = refusal.Fault, refusal.Remedy, 0, ""
 	}
 	return facts
 }
@@ -143,7 +143,7 @@ func (r *RestoreFile) Restored(of *control.Origin, now control.Origin, tls bool)
 
 // Warnings warns of a file that was not restored, and of anything that a restored file lacked. Removing the file clears
 // the warnings.
-func (r *RestoreFile) Warnings(s bootstrap.State, cluster string) []bootstrap.Warning {
+func (r *RestoreFile) Warnings(s bootstrap.State, cluster string) []problem.Problem {
 	if r.lacks != nil && placing.RestoreFile(r.configDir) == "" {
 		r.lacks = nil
 	}
@@ -164,7 +164,8 @@ func unused(s bootstrap.State, cluster string) problem.Problem {
 			Because(problem.RestoreFileNeverFounds.Remedy(quote.Shell(f.Path)))
 	case !bootstrap.ClusterWorks(s):
 	case f.Problem != "":
-		return found(f.Path + " was not restored, because it cannot be used: " + f.Problem)
+		p := found(f.Path + " was not restored, because it cannot be used: " + f.Problem)
+		return p.Because(p.Remedy.After(f.Remedy))
 	case f.TooLate && f.Revision > 0 && f.Cluster != cluster:
 		return found(f.Path + " was not restored, because the cluster was already created without it and has " +
 			"accepted writes since").
@@ -197,16 +198,16 @@ func (r *RestoreFile) loadedBefore(cluster string) bool {
 // setResult stores the result of reading the file. The caller holds mu.
 func (r *RestoreFile) setResult(known control.Snapshot, err error, fleet control.Origin, quota int64) {
 	f := &r.facts
+	var p problem.Problem
 	switch {
 	case errors.Is(err, fs.ErrPermission):
-		f.Problem = problem.RestoreRefused.Found("the agent does not have permission to read it").
-			Because(problem.SnapshotUnreadable.Remedy(quote.Shell(f.Path))).Text()
+		p = problem.SnapshotUnreadable.Refuses("the agent does not have permission to read it", quote.Shell(f.Path))
 	case err != nil:
-		f.Problem = err.Error()
+		p = problem.Of(err)
 	default:
-		f.Problem = originRefusal(known.Origin, fleet, f.Path, false).Text()
+		p = originRefusal(known.Origin, fleet, f.Path, false)
 	}
-	if f.Problem != "" {
+	if f.Problem, f.Remedy = p.Fault, p.Remedy; f.Problem != "" {
 		return
 	}
 	r.known, r.quota, f.Revision, f.Cluster = known, quota, known.Revision, SnapshotCluster(known.Origin)

@@ -52,7 +52,7 @@ func TestRestoreFileBesideAJoinOnlyProfile(t *testing.T) {
 	}
 	s.Want.JoinOnly = true
 	if got := new(RestoreFile).Warnings(s, ""); len(got) != 1 ||
-		!strings.Contains(got[0].Text, "`agent recover --from /etc/muster/restore.db`") {
+		!strings.Contains(got[0].Text(), "`agent recover --from /etc/muster/restore.db`") {
 		t.Errorf("warnings: %v", got)
 	}
 }

@@ -231,7 +231,7 @@ func (s *Service) revision(ctx context.Context, t monitor.Target) int64 {
 // setWarning replaces the warning, and logs one that has changed.
 func (s *Service) setWarning(warning problem.Problem) {
 	s.mu.Lock()
-	changed := warning.ID != "" && warning != s.warning
+	changed := warning.ID != "" && warning.Text() != s.warning.Text()
 	s.warning = warning
 	s.mu.Unlock()
 	if changed {

@@ -9,6 +9,7 @@ package debstore
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -43,7 +44,7 @@ type Store struct {
 	plan    Plan
 	stop    context.CancelFunc // of the fetcher; nil before the first Update
 	good    map[string]bool    // by file name: it was checked in this run
-	trouble string
+	trouble error
 }
 
 // Open returns the store in a directory, which is made with the first package.
@@ -73,7 +74,7 @@ func (s *Store) Update(p Plan) {
 		s.stop()
 	}
 	ctx, stop := context.WithCancel(s.ctx)
-	s.stop, s.trouble = stop, ""
+	s.stop, s.trouble = stop, nil
 	s.workers.Go(func() {
 		s.busy.Lock()
 		defer s.busy.Unlock()
@@ -109,17 +110,17 @@ func (s *Store) Has(p signed.Package) bool {
 	return s.good[p.StoredName()]
 }
 
-// Trouble says why fetching makes no progress; "" if it does, or has only just stopped.
-func (s *Store) Trouble() string {
+// Trouble says why fetching makes no progress; nil if it does, or has only just stopped.
+func (s *Store) Trouble() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.trouble
 }
 
-func (s *Store) setTrouble(why string) {
+func (s *Store) setTrouble(why error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.trouble != why {
+	if fmt.Sprint(s.trouble) != fmt.Sprint(why) {
 		s.trouble = why
 		s.changed()
 	}

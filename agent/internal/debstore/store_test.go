@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -74,7 +75,7 @@ func (l *link) await(what string, so func() bool) {
 
 func (l *link) mustArrive(s *Store) {
 	l.t.Helper()
-	l.await("the package", func() bool { return s.Has(l.p) && s.Trouble() == "" })
+	l.await("the package", func() bool { return s.Has(l.p) && s.Trouble() == nil })
 	if got, err := os.ReadFile(s.path(l.p)); err != nil || !bytes.Equal(got, l.data) {
 		l.t.Fatalf("%d bytes, %v", len(got), err)
 	}
@@ -109,7 +110,7 @@ func TestWrongBytesAreFetchedAgain(t *testing.T) {
 	l.leave("has", l.data)
 	l.start("has")
 	s := l.start("wants", "has")
-	l.await("the trouble", func() bool { return strings.Contains(s.Trouble(), "signed checksum") })
+	l.await("the trouble", func() bool { return strings.Contains(fmt.Sprint(s.Trouble()), "signed checksum") })
 	if _, err := os.Stat(s.path(l.p)); err == nil || s.Has(l.p) {
 		t.Error("wrong bytes were kept")
 	}
@@ -121,7 +122,7 @@ func TestLateSourceAndNextOrder(t *testing.T) {
 	l := newLink(t, "late", "wants")
 	l.start("late")
 	s := l.start("wants", "late")
-	l.await("the trouble", func() bool { return strings.Contains(s.Trouble(), "none of the online boards") })
+	l.await("the trouble", func() bool { return strings.Contains(fmt.Sprint(s.Trouble()), "none of the online boards") })
 	l.leave("late", l.data)
 	l.mustArrive(s)
 	s.Update(Plan{})

@@ -86,14 +86,14 @@ func (s *Store) fetch(ctx context.Context, p signed.Package) {
 		case err == nil || ctx.Err() != nil:
 			continue
 		case errors.Is(err, signed.ErrMismatch):
-			s.setTrouble("the copy of " + p.Name() + " from the other boards does not match its signed " +
-				"checksum, and is being downloaded again")
+			s.setTrouble(errors.New("the copy of " + p.Name() + " from the other boards does not match its signed " +
+				"checksum, and is being downloaded again"))
 		default:
-			s.setTrouble(problem.PackageNotStored.Text("cannot save the package (" + err.Error() + ")"))
+			s.setTrouble(problem.PackageNotStored.Err("cannot save the package (" + err.Error() + ")"))
 		}
 		wake.Sleep(ctx, pause)
 	}
-	s.setTrouble("")
+	s.setTrouble(nil)
 }
 
 // download reads a package from other boards. It stays with a board while that one answers.
@@ -134,13 +134,13 @@ func (d *download) next() []byte {
 		for _, d.source = range sources {
 			if data := d.ask(); len(data) > 0 {
 				if overdue {
-					s.setTrouble("")
+					s.setTrouble(nil)
 				}
 				return data
 			}
 		}
 		if overdue = time.Since(since) >= s.pace.patience; overdue {
-			s.setTrouble(problem.PackageNotSent.Text("none of the online boards can provide the package " + d.of.Name()))
+			s.setTrouble(problem.PackageNotSent.Err("none of the online boards can provide the package " + d.of.Name()))
 		}
 		wake.Sleep(d.ctx, pause)
 	}

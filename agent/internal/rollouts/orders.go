@@ -17,6 +17,12 @@ import (
 
 func refused(why string) error { return problem.OrderRefused.Found(why).Err() }
 
+// refusedFor turns a failure into a refusal with the same remedy.
+func refusedFor(err error) error {
+	p := problem.Of(err)
+	return problem.OrderRefused.Found(p.Fault).Because(p.Remedy).Err()
+}
+
 // ready fails until the board has a profile and has made a pass. The caller holds s.mu.
 func (s *Service) ready() error {
 	if s.facts.State == nil || s.fleet.Profile == nil {
@@ -207,8 +213,8 @@ func (s *Service) awaitAgreement(ctx context.Context) error {
 		select {
 		case <-tick:
 		case <-ctx.Done():
-			return errors.New(problem.RunAgain.Text("the rollout lock was not released, because some boards have not " +
-				"received this request yet"))
+			return problem.RunAgain.Err("the rollout lock was not released, because some boards have not " +
+				"received this request yet")
 		}
 	}
 }

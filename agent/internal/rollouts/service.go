@@ -225,7 +225,7 @@ func (s *Service) logWithRemedy(name, text string, remedy problem.Remedy) {
 		line = line.Str("hint", hint)
 	}
 	line.Msg(text)
-	s.Record(control.Event{Kind: "rollout", Name: name, Text: text, Hint: remedy.String(), Steps: remedy.Steps()})
+	s.Record(control.Event{Kind: "rollout", Name: name, Text: text, Hint: remedy.String(), Steps: remedy.Steps})
 }
 
 // Spare is called when the loop has decided to restart for View.Restart. It reports whether the agent must go on
@@ -257,7 +257,7 @@ func (s *Service) mark() rollout.Mark {
 // View is what the agent shows of rollouts.
 type View struct {
 	Progress rollout.Progress
-	Warnings []bootstrap.Warning
+	Warnings []problem.Problem
 	Restart  bootstrap.RestartWish // that the trial needs; zero: none
 	Active   bool                  // timers run, so the loop must not sleep long
 	InTrial  bool                  // the other boards wait for this one

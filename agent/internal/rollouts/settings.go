@@ -176,7 +176,7 @@ func onBadge() []string {
 
 // settingsWarnings names each key in which other boards differ from this one. A rollout of settings makes them differ
 // on purpose.
-func (s *Service) settingsWarnings(p rollout.Progress) (all []bootstrap.Warning) {
+func (s *Service) settingsWarnings(p rollout.Progress) (all []problem.Problem) {
 	all = bootstrap.Warn(problem.ProfileConflict.Found(s.conflict))
 	state := s.facts.State
 	others := map[string]map[string][]string{} // names of boards, by key and value

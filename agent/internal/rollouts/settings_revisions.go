@@ -58,7 +58,7 @@ func (s *Service) checked(a control.EditionOrder, boards []settings.Board, datab
 		return nil, refused("the settings are not valid in combination with this board's profile file: " + err.Error())
 	}
 	if all := p.Objections(set, boards, database); len(all) > 0 {
-		return nil, refused(all[0].Key + ": " + all[0].Why + "; " + all[0].Remedy)
+		return nil, problem.OrderRefused.Found(all[0].Key + ": " + all[0].Why).Because(all[0].Remedy).Err()
 	}
 	return values, nil
 }

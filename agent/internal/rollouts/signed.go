@@ -53,7 +53,7 @@ func (s *Service) checkOrder(e signed.Envelope) (signed.Verified, error) {
 	}
 	v, err := s.verify(e)
 	if err != nil {
-		return v, refused(err.Error())
+		return v, refusedFor(err)
 	}
 	j := s.facts.Record.Journal
 	failure, failed := j.Failure(v.Entry().Change())
@@ -75,7 +75,7 @@ func (s *Service) StartOrder(r io.Reader) (err error) {
 	defer s.follower.starting.Unlock()
 	bundle, err := signed.ReadBundle(r)
 	if err != nil {
-		return refused(err.Error())
+		return refusedFor(err)
 	}
 	v, err := s.CheckOrder(bundle.Envelope)
 	if err != nil {
@@ -87,7 +87,7 @@ func (s *Service) StartOrder(r io.Reader) (err error) {
 		}
 	}()
 	if err := bundle.Packages(v.Order, s.Packages.Put); errors.Is(err, signed.ErrMismatch) {
-		return refused(err.Error())
+		return refusedFor(err)
 	} else if err != nil {
 		return err
 	}

@@ -3,7 +3,6 @@ package rollouts
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,7 +12,6 @@ import (
 	"muster/agent/control"
 	"muster/agent/internal/debstore"
 	"muster/agent/internal/rollouts/decision"
-	"muster/bootstrap"
 	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/internal/rollout"
@@ -37,8 +35,8 @@ type follower struct {
 	entries  []rollout.Order // the journal's orders when orders was made
 	trusts   *profiles.Profile
 	orders   []signed.Verified
-	record   signed.Record     // root's
-	troubles map[string]string // by the order's ID
+	record   signed.Record    // root's
+	troubles map[string]error // by the order's ID
 
 	left    signed.Request // what the request's file holds; zero: there is none
 	tidy    bool           // a request of an earlier run has been removed or replaced
@@ -56,7 +54,7 @@ func (f *follower) follow(s *Service) {
 		f.readRecord(s)
 	}
 	plan := debstore.Plan{Sources: s.sources()}
-	troubles := map[string]string{}
+	troubles := map[string]error{}
 	var request signed.Request
 	var next, aside decision.Pending
 	for _, v := range f.orders {
@@ -71,8 +69,8 @@ func (f *follower) follow(s *Service) {
 			request = q
 		}
 		switch {
-		case p.Unable:
-			troubles[v.ID()], aside = p.Why, p
+		case p.Unable != nil:
+			troubles[v.ID()], aside = p.Unable, p
 		case duty != signed.Duty{}: // otherwise root only notes the serial number
 			next = cmp.Or(next, p)
 		}
@@ -123,21 +121,21 @@ func (f *follower) readRecord(s *Service) {
 func (f *follower) step(s *Service, v signed.Verified, duty signed.Duty, q signed.Request) (decision.Pending, bool) {
 	p := decision.Pending{Change: v.Entry().Change(), Why: "waiting for muster-upgrade.service to start the signed " +
 		"upgrade or reboot"}
-	unable := func(why string) decision.Pending { return decision.Pending{Change: p.Change, Why: why, Unable: true} }
+	unable := func(why error) decision.Pending { return decision.Pending{Change: p.Change, Unable: why} }
 	switch {
-	case duty.Unable != "":
+	case duty.Unable != nil:
 		return unable(duty.Unable), false
 	case f.record.Refuses(q):
-		return unable(problem.RootRefused.Text("muster-upgrade.service reported an error: " +
+		return unable(problem.RootRefused.Err("muster-upgrade.service reported an error: " +
 			quote.Printable(f.record.Refused.Why))), false
 	case duty.Upgrade && !(s.Packages.Has(duty.New) && s.Packages.Has(duty.Old)):
-		if why := s.Packages.Trouble(); why != "" {
+		if why := s.Packages.Trouble(); why != nil {
 			return unable(why), false
 		}
 		p.Why = "downloading the packages from the other boards"
 		return p, false
 	case f.left.Envelope == q.Envelope && s.facts.State.Now.Sub(f.since) >= rootPatience:
-		return unable(problem.RootSilent.Text("muster-upgrade.service has not picked up the request")), true
+		return unable(problem.RootSilent.Err("muster-upgrade.service has not picked up the request")), true
 	}
 	return p, true
 }
@@ -182,11 +180,12 @@ func (f *follower) leave(s *Service, q signed.Request) {
 }
 
 // warnings reports the orders that this board cannot follow.
-func (f *follower) warnings() (all []bootstrap.Warning) {
+func (f *follower) warnings() (all []problem.Problem) {
 	for _, v := range f.orders {
-		if why := f.troubles[v.ID()]; why != "" {
-			all = append(all, bootstrap.Warn(problem.RolloutUnable.Found(fmt.Sprintf("this board cannot take part in "+
-				"the rollout of %s: %s", v.Entry().Change(), why)))...)
+		if err := f.troubles[v.ID()]; err != nil {
+			why := problem.Of(err)
+			all = append(all, problem.RolloutUnable.Found(fmt.Sprintf("this board cannot take part in the rollout of %s: %s",
+				v.Entry().Change(), why.Fault)).Because(why.Remedy))
 		}
 	}
 	return all
@@ -198,7 +197,10 @@ func (s *Service) Following() *control.Following {
 	defer s.mu.Unlock()
 	f, j := &s.follower, s.facts.Record.Journal
 	out := &control.Following{Arch: signed.Arch(), Package: f.record.Package, Reboot: f.record.Reboot,
-		Failures: map[string]string{}, Troubles: maps.Clone(f.troubles)}
+		Failures: map[string]string{}, Troubles: map[string]string{}, Remedies: map[string]problem.Remedy{}}
+	for id, err := range f.troubles {
+		out.Troubles[id], out.Remedies[id] = err.Error(), problem.Of(err).Remedy
+	}
 	for _, o := range j.Orders {
 		out.Newest = append(out.Newest, control.SignedRollout{ID: o.ID, Kind: o.Kind, Serial: o.Serial, Version: o.Version})
 		if failure, failed := j.Failure(o.Change()); failed {

@@ -96,11 +96,11 @@ func TestRequestsToRoot(t *testing.T) {
 	expect := func(what string, d time.Duration, asks bool, step string) signed.Request {
 		t.Helper()
 		q, p := b.after(d), b.facts.Pending
-		got := map[bool]string{false: "preparing", true: "aside"}[p.Unable]
+		got := map[bool]string{false: "preparing", true: "aside"}[p.Unable != nil]
 		if p.Change.ID == "" {
 			got = "none"
 		}
-		if (q.Envelope == e) != asks || got != step || (len(b.follower.warnings()) > 0) != p.Unable {
+		if (q.Envelope == e) != asks || got != step || (len(b.follower.warnings()) > 0) != (p.Unable != nil) {
 			t.Fatalf("%s: request %v, %+v", what, q.Text != "", p)
 		}
 		return q

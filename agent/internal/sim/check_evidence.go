@@ -167,9 +167,9 @@ func (w *World) checkSays(a *agent, act bootstrap.Action) {
 		w.broke(fmt.Sprintf("rule 7: %s does %q and does not say why", a.b.name(), act.Do))
 	case a.state.Since.IsZero() || a.state.Since.After(w.time()):
 		w.broke(fmt.Sprintf("rule 7: %s does not know since when it is in row %s", a.b.name(), act.Row))
-	case act.Do == bootstrap.Hold && act.Hint == "":
+	case act.Do == bootstrap.Hold && act.Hint.String() == "":
 		w.broke(fmt.Sprintf("rule 7: %s holds (%s) and does not say what would help", a.b.name(), act.Row))
-	case act.Do != bootstrap.Wait || len(act.WaitsFor) > 0 || act.Hint != "" || a.healthy() ||
+	case act.Do != bootstrap.Wait || len(act.WaitsFor) > 0 || act.Hint.String() != "" || a.healthy() ||
 		act.Row == bootstrap.JoinStandby || a.state.Etcd.Learner && a.state.Etcd.Quorum == bootstrap.QuorumHeld:
 		a.mute = -1
 	case a.mute < 0 || a.state.Since.Equal(w.time()):

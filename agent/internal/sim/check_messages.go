@@ -111,7 +111,7 @@ func (a *agent) checkStatus(s control.Status) {
 	}
 	if o := s.Outage; o != nil {
 		a.checkOutage(o)
-		a.checkRemedy(o.Text, o.Advice())
+		a.checkRemedy(o.Text, o.Remedy())
 	}
 	if len(s.LostWrites) > 0 {
 		a.hold(SaidLost, "some earlier writes were lost", func(reality) bool {
@@ -128,10 +128,10 @@ func (a *agent) checkDoctor(reports control.Reports) {
 		unanswered := o.Cause == control.OutageUnanswered && !*reports.Status.Cluster.Quorum
 		a.hold(SaidDoctorStopped, o.Text, func(r reality) bool { return a.stoppedAs(o)(r) || unanswered })
 		a.checkOutage(o)
-	} else if findings[0].Grade == doctor.Fine {
+	} else if findings[0].Grade == problem.Fine {
 		p := reports.Rollout
 		namesTurn := p != nil && p.Holder != nil && p.State == rollout.Running
-		a.hold(SaidDoctorWell, findings[0].Text, func(r reality) bool {
+		a.hold(SaidDoctorWell, findings[0].Fault, func(r reality) bool {
 			if namesTurn {
 				r.margin++
 			}
@@ -142,10 +142,10 @@ func (a *agent) checkDoctor(reports control.Reports) {
 		})
 	}
 	for _, f := range findings {
-		if f.Check == "port" && f.Grade == doctor.Fine {
+		if f.ID == "port" && f.Grade == problem.Fine {
 			a.checkOpenPaths(f, reports)
 		}
-		a.subjectOf(f).checkRemedy(f.Text, f.Advice())
+		a.subjectOf(f).checkRemedy(f.Fault, f.Remedy)
 	}
 }
 
@@ -153,7 +153,7 @@ func (a *agent) checkDoctor(reports control.Reports) {
 func (a *agent) subjectOf(f doctor.Finding) *agent {
 	for _, b := range a.w.withID(f.BoardIDs...) {
 		if b.answers() && (b.agent.clusterOf() != a.clusterOf() ||
-			b.agent.do == bootstrap.Hold && string(b.agent.action.Row) == f.Check) {
+			b.agent.do == bootstrap.Hold && string(b.agent.action.Row) == f.ID) {
 			return b.agent
 		}
 	}
@@ -166,7 +166,7 @@ func (a *agent) checkOpenPaths(f doctor.Finding, reports control.Reports) {
 	for _, r := range reports.Boards {
 		probers = append(probers, slices.DeleteFunc(slices.Clone(a.w.boards), func(b *board) bool { return b.name() != r.Host })...)
 	}
-	a.hold(SaidDoctorPaths, f.Text, func(reality) bool {
+	a.hold(SaidDoctorPaths, f.Fault, func(reality) bool {
 		return !slices.ContainsFunc(probers, func(b *board) bool {
 			return slices.ContainsFunc(probers, func(o *board) bool { return !a.w.near(b, o) })
 		})
@@ -178,9 +178,9 @@ func (a *agent) checkDecisionWords(act bootstrap.Action) {
 	if a.w.deaf {
 		return
 	}
-	a.checkRemedy(act.Why, problem.Received(act.Diagnosis, "", act.Steps))
+	a.checkRemedy(act.Why, act.Hint)
 	for _, warning := range a.state.Warnings {
-		a.checkRemedy(warning.Fault, problem.Received(warning.Cause, "", warning.Steps))
+		a.checkRemedy(warning.Fault, warning.Remedy)
 	}
 	if act.Do == bootstrap.Hold && act.Row == bootstrap.SpaceFull && a.state.Upkeep.Filled {
 		a.hold(SaidDelete, act.Why, func(r reality) bool { return r.filled })
@@ -201,14 +201,14 @@ func (a *agent) checkOutage(o *control.Outage) {
 // works.
 func (a *agent) checkRemedy(fault string, remedy problem.Remedy) {
 	var actions []ownerAction
-	for _, s := range remedy.Steps().All() {
+	for _, s := range remedy.Steps {
 		actions = append(actions, ownerActionsOf(s)...)
 	}
 	if !slices.ContainsFunc(actions, ownerAction.destroys) {
 		return
 	}
 	text := fault + "; " + remedy.String()
-	switch remedy.Cause() {
+	switch remedy.Cause {
 	case problem.DisksGone.Code:
 		a.hold(SaidLost, text, func(r reality) bool { return r.lost })
 	case problem.AllDataGone.Code, problem.SnapshotRemains.Code:

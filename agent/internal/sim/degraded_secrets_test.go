@@ -87,15 +87,15 @@ func (w *World) insist(asked *board, order bootstrap.Order, out *board) {
 		w.after(ownerPause, visit)
 		s := asked.agent.state
 		act := bootstrap.Decide(s)
-		w.giveUpBoard(act.Diagnosis, act.Steps)
+		w.giveUpBoard(act.Hint.Cause, act.Hint.Steps)
 		for _, warning := range s.Warnings {
-			w.giveUpBoard(warning.Cause, warning.Steps)
+			w.giveUpBoard(warning.Remedy.Cause, warning.Remedy.Steps)
 		}
 		switch refusal := bootstrap.SecretRefusal(s, order, []string{out.disk.id}); {
 		case accepted, asked.agent.busy:
 		case refusal.ID != "":
 			w.say("refused: %s", refusal.Text())
-			w.giveUpBoard(refusal.Remedy.Cause(), refusal.Remedy.Steps())
+			w.giveUpBoard(refusal.Remedy.Cause, refusal.Remedy.Steps)
 		case order == bootstrap.OrderRotate:
 			accepted = true
 			w.orderSecret(asked, 0)
@@ -110,7 +110,7 @@ func (w *World) insist(asked *board, order bootstrap.Order, out *board) {
 // giveUpBoard takes the step that a hint names for a board that cannot be repaired.
 func (w *World) giveUpBoard(cause string, steps problem.Steps) {
 	var ids []string
-	for _, s := range steps.All() {
+	for _, s := range steps {
 		ids = append(ids, s.Board)
 	}
 	for _, b := range w.withID(ids...) {

@@ -136,11 +136,11 @@ func (w *World) followHintsOf(asked *board) {
 	if r == nil {
 		return
 	}
-	shown := r.progress().Steps.Union(bootstrap.Decide(r.state).Steps)
+	shown := r.progress().Steps.Union(bootstrap.Decide(r.state).Hint.Steps)
 	w.say("the owner reads: %q", shown.Lines())
 	names := func(c *problem.Cause) bool {
-		steps := c.Remedy().Steps().All()
-		return slices.Contains(shown.All(), steps[len(steps)-1])
+		steps := c.Remedy().Steps
+		return slices.Contains(shown, steps[len(steps)-1])
 	}
 	switch spare := w.boards[len(w.boards)-1]; {
 	case names(problem.AwaitsHealthyVoters) && spare.boots == 0:

@@ -44,19 +44,19 @@ func (o *owner) ask(q question) bool {
 	}
 	o.asked[q] = true
 	a := q.board.agent
-	follows := func(f doctor.Finding) bool { return o.follow(a.b, f.Advice()) }
+	follows := func(f doctor.Finding) bool { return o.follow(a.b, f.Remedy) }
 	if q.doctor {
 		return slices.ContainsFunc(doctor.Diagnose(doctor.Observations{Reports: a.reports()}).Findings, follows)
 	}
 	s := a.status()
-	return s.Outage != nil && o.follow(a.b, s.Outage.Advice()) || o.follow(a.b, s.Board.Advice()) ||
+	return s.Outage != nil && o.follow(a.b, s.Outage.Remedy()) || o.follow(a.b, s.Board.Remedy()) ||
 		slices.ContainsFunc(doctor.OfStatus(s).Further(), follows)
 }
 
 // follow takes the steps of a remedy in their order, up to the first that changes something.
 func (o *owner) follow(speaker *board, r problem.Remedy) bool {
-	o.heard = append(o.heard, r.Steps().Lines()...)
-	for _, s := range r.Steps().All() {
+	o.heard = append(o.heard, r.Steps.Lines()...)
+	for _, s := range r.Steps {
 		for _, d := range ownerActionsOf(s) {
 			if (!s.Has(problem.LastResort) || o.w.present(o.w.main).lost) && o.do(d, speaker, o.w.meantBy(s)) {
 				o.w.say("the owner does %q, as %s says: %s", d, speaker.name(), r)

@@ -44,7 +44,7 @@ func TestSimulationCanFail(t *testing.T) {
 			plant{decide: func(s bootstrap.State) bootstrap.Action {
 				a := bootstrap.Decide(s)
 				if a.Do == bootstrap.RestartEtcd {
-					a.Do, a.Hint = bootstrap.Wait, "none"
+					a.Do, a.Hint = bootstrap.Wait, problem.Note("none")
 				}
 				return a
 			}}},
@@ -104,7 +104,7 @@ func TestSimulationCanFail(t *testing.T) {
 			}}},
 		{"hold and do not say what would help", "rule 7", plant{decide: func(s bootstrap.State) bootstrap.Action {
 			a := bootstrap.Decide(s)
-			a.Hint = ""
+			a.Hint.Steps = nil
 			return a
 		}}},
 	} {
@@ -294,7 +294,7 @@ func hinting(row bootstrap.Row, hint string) plant {
 	return plant{worded: true, decide: func(s bootstrap.State) bootstrap.Action {
 		a := bootstrap.Decide(s)
 		if a.Row == row {
-			a.Hint, a.Steps = hint, problem.Hint(hint).Steps()
+			a.Hint.Steps = problem.Hint(hint).Steps
 		}
 		return a
 	}}

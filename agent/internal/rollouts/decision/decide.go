@@ -137,8 +137,9 @@ func idle(f Facts) Decision {
 	case f.allPassed():
 		r.Journal = r.Journal.WithVerdict(rollout.Done)
 		return Decision{Store: &r}
-	case f.Pending.Unable:
-		return Decision{Step: rollout.StepAside, Kind: f.Pending.Change.Kind, Why: f.Pending.Why}
+	case f.Pending.Unable != nil:
+		p := problem.Of(f.Pending.Unable)
+		return Decision{Step: rollout.StepAside, Kind: f.Pending.Change.Kind, Why: p.Fault, Hint: p.Remedy}
 	case f.Pending.Change.ID != "":
 		return Decision{Step: rollout.StepPreparing, Kind: f.Pending.Change.Kind, Why: f.Pending.Why}
 	}

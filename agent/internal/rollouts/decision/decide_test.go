@@ -1,6 +1,7 @@
 package decision
 
 import (
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -237,7 +238,7 @@ func TestTrialsLedByRoot(t *testing.T) {
 		{"a phase of a newer version", given("v1", holds("novel", upgrade)), "halted", ""},
 
 		{"a signed order is fetched", given("v1", func(c *scene) { c.Pending.Change = upgrade }), "preparing", ""},
-		{"it cannot be followed", given("v1", func(c *scene) { c.Pending = Pending{upgrade, "no room", true} }),
+		{"it cannot be followed", given("v1", func(c *scene) { c.Pending = Pending{Change: upgrade, Unable: errors.New("no room")} }),
 			"aside",
 			"no room"},
 	})

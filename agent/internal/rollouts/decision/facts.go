@@ -41,7 +41,7 @@ type Facts struct {
 type Pending struct {
 	Change rollout.Change
 	Why    string // what it waits for
-	Unable bool   // the board cannot follow it until the owner helps
+	Unable error  // why the board cannot follow it until the operator helps
 }
 
 // Timers say since when a condition has held without a break; zero: it does not hold.

@@ -1,7 +1,6 @@
 package decision
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -25,8 +24,8 @@ func (f Facts) diagnosis() rollout.Reason {
 		return rollout.Reason{}
 	}
 	for _, w := range f.State.Warnings {
-		if slices.Contains(gateWarnings(), w.Name) && !slices.Contains(strings.Fields(t.Excused), w.Name) {
-			return rollout.Reason{Cause: rollout.CauseEndpoint, Why: cmp.Or(w.Fault, w.Text)}
+		if slices.Contains(gateWarnings(), w.ID) && !slices.Contains(strings.Fields(t.Excused), w.ID) {
+			return rollout.Reason{Cause: rollout.CauseEndpoint, Why: w.Fault}
 		}
 	}
 	switch why := f.failedCheck(); {

@@ -147,7 +147,7 @@ func TestPowerCutsDoNotBlameTheFile(t *testing.T) {
 		f.Record = *Decide(f).Store
 		var hints []string
 		for _, w := range f.Warnings(f.Progress(Decide(f))) {
-			hints = append(hints, w.Remedy)
+			hints = append(hints, w.Remedy.String())
 		}
 		if got := strings.Join(hints, "\n"); !strings.Contains(got, want) {
 			t.Errorf("%s: %q", cause, got)

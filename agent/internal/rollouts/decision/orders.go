@@ -19,7 +19,7 @@ func (f Facts) OrderProblem(d Decision) problem.Problem {
 	case old.ID != "":
 		return problem.OrderRefused.Found(old.Fault).Because(old.Remedy)
 	case p.State == rollout.Halted:
-		return problem.OrderRefused.Found(p.Text).Because(p.Advice())
+		return problem.OrderRefused.Found(p.Text).Because(p.Remedy())
 	case p.State == rollout.Running:
 		return problem.RolloutUnderWay.Refuses("another rollout is in progress")
 	case len(f.disagreeing()) > 0:

@@ -156,7 +156,7 @@ func TestFreeingTheLockKeepsARecall(t *testing.T) {
 
 func TestForgettingALostBoardEndsTheHalt(t *testing.T) {
 	f := given("v2", showsPackage(rollout.StepWaiting, "v1"), showsPackage(rollout.StepNone, "s1"), off("s1"), after(backWithin))
-	if p := f.Progress(Decide(f)); !slices.ContainsFunc(p.Steps.All(), func(s problem.Step) bool { return s.Command == "agent forget s1" }) {
+	if p := f.Progress(Decide(f)); !slices.ContainsFunc(p.Steps, func(s problem.Step) bool { return s.Command == "agent forget s1" }) {
 		t.Errorf("%s: %s", p.State, p.Hint)
 	}
 	for i, p := range f.State.Peers {

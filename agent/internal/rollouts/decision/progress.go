@@ -39,7 +39,7 @@ func (f Facts) Progress(d Decision) rollout.Progress {
 	for _, failure := range f.failures() {
 		p.Failures = append(p.Failures, failure.String())
 		p.State, p.Text, p.Kind = rollout.Stopped, failure.String(), &failure.Kind
-		p.Advise(retryHint(failure))
+		p.Advice = retryHint(failure).Advice()
 	}
 	if f.Lock.Holder != 0 {
 		p.Holder, p.HeldFor = new(f.holderName()), new(int64(f.State.Now.Sub(f.Timers.Held).Seconds()))
@@ -64,7 +64,7 @@ func (f Facts) Progress(d Decision) rollout.Progress {
 	text, hint := f.runningText(kind, boards, d)
 	p.State, p.Text = rollout.Running, text
 	p.Partial = !f.activity(kind, d).all
-	p.Hint, p.Cause, p.Steps = "", hint.Cause(), hint.Steps() // the text contains the hint
+	p.Hint, p.Cause, p.Steps = "", hint.Cause, hint.Steps // the text contains the hint
 	if kind != "" {
 		p.Kind = &kind
 	}
@@ -74,7 +74,7 @@ func (f Facts) Progress(d Decision) rollout.Progress {
 	}
 	if why != "" {
 		p.State, p.Text = rollout.Halted, "the rollout is halted: "+why
-		p.Advise(hint)
+		p.Advice = hint.Advice()
 		return p
 	}
 	holder := f.holder()
@@ -254,9 +254,9 @@ func retryHint(x rollout.Failure) problem.Remedy {
 }
 
 // Warnings returns what the owner should know of rollouts.
-func (f Facts) Warnings(p rollout.Progress) []bootstrap.Warning {
+func (f Facts) Warnings(p rollout.Progress) []problem.Problem {
 	var all []problem.Problem
-	switch hint := p.Advice(); {
+	switch hint := p.Remedy(); {
 	case p.Cause == problem.ConfirmUpgrade.Code:
 		all = append(all, problem.RolloutConfirm.Found(p.Text).Because(hint))
 	case p.State == rollout.Halted:

@@ -32,7 +32,7 @@ func (f Facts) runningText(kind rollout.Kind, boards []board, d Decision) (text 
 	if why == "" {
 		return a.String() + " has finished on all online boards", hint
 	}
-	if hint.Cause() != "" {
+	if hint.Cause != "" {
 		why += "; " + hint.String()
 	}
 	return a.String() + " is waiting" + a.count(n, 0, " done") + ": " + why, hint
@@ -236,7 +236,7 @@ func (f Facts) delay(kind rollout.Kind, left int, d Decision) (why string, hint 
 	case f.rotates():
 		return whyRotates, hint
 	case d.Step == rollout.StepAside && d.Why != "":
-		return d.Why, hint
+		return d.Why, d.Hint
 	case left == 0:
 		return "", hint
 	case f.full() && kind != rollout.Settings:

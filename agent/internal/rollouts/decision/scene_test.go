@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"muster/bootstrap"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 )
 
@@ -108,8 +109,7 @@ var full = warns("alarm/space")
 
 func warns(name string) edit {
 	return func(c *scene) {
-		c.State.Warnings = append(c.State.Warnings, bootstrap.Warning{Name: name, Fault: name + " is broken",
-			Text: name + " is broken; mend it"})
+		c.State.Warnings = append(c.State.Warnings, problem.Problem{ID: name, Fault: name + " is broken", Remedy: problem.Note("mend it")})
 	}
 }
 

@@ -95,7 +95,7 @@ func TestBoardSaysWhyItDoesNotGoBack(t *testing.T) {
 	f := given("v1", hadPassed, storing(24<<20), func(c *scene) { c.Fit.Quota = 16 << 20 })
 	f.Record = *Decide(f).Store
 	all := f.Warnings(f.Progress(Decide(f)))
-	if text := all[len(all)-1].Text; !strings.Contains(text, "keeps settings revision 1") ||
+	if text := all[len(all)-1].Text(); !strings.Contains(text, "keeps settings revision 1") ||
 		!strings.Contains(text, "16 MiB") || strings.Contains(text, "failed") {
 		t.Errorf("the warning is %q", text)
 	}

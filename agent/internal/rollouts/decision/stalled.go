@@ -21,7 +21,7 @@ func (f Facts) standsStill() bool {
 	change, _ := f.wish()
 	return e.ID != "" && e.State == rollout.Open ||
 		change.ID != "" && f.obstacle(change).Step != rollout.StepAside ||
-		f.Pending.Change.ID != "" && !f.Pending.Unable ||
+		f.Pending.Change.ID != "" && f.Pending.Unable == nil ||
 		slices.ContainsFunc(f.peers(), func(p peer) bool { return p.Alive && p.Step.Queued() })
 }
 

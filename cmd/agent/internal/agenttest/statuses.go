@@ -6,6 +6,7 @@ import (
 
 	"muster/agent/control"
 	"muster/agent/placing"
+	"muster/internal/problem"
 	"muster/profiles"
 )
 
@@ -15,7 +16,7 @@ func Founding() control.Status {
 			Role:  "none",
 			State: "found/waiting", Why: "2 boards here, 3 are needed; switch on one more",
 			WaitsFor: []string{"one more board"},
-			Hint:     "switch on another board with this profile", Since: Now.Add(-12 * time.Second),
+			Advice:   problem.Advice{Hint: "switch on another board with this profile"}, Since: Now.Add(-12 * time.Second),
 			Version: "dev"},
 		Fleet: &control.Fleet{Cluster: "lab", BoardsExpected: 4, BoardsAlive: 2, FoundingQuorum: 3, Voters: 3},
 		Boards: []control.BoardSeen{
@@ -30,7 +31,7 @@ func Founding() control.Status {
 func NoProfile() control.Status {
 	return control.Status{Board: control.Board{ID: "8f3a000000000001", Name: "machine-1", Role: "none",
 		State: "idle/no-profile",
-		Why:   "this board has no profile", Hint: "agent join --profile FILE"}}
+		Why:   "this board has no profile", Advice: problem.Advice{Hint: "agent join --profile FILE"}}}
 }
 
 func Healthy() control.Status {

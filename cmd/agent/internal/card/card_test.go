@@ -206,7 +206,7 @@ func causeOf(err error) string {
 	if err == nil {
 		return ""
 	}
-	return exit.Of(err).Hint.Cause()
+	return exit.Of(err).Hint.Cause
 }
 
 func TestPackageThatChangesIsNoticed(t *testing.T) {

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -82,7 +81,7 @@ func (a *App) Perform(ctx context.Context, o OperationOptions, before control.St
 		what.OnAccepted()
 	}
 	if what.Progress == nil {
-		what.Progress = output.OperationProgress
+		what.Progress = a.OperationProgress
 	}
 	say := a.ProgressLines()
 	last, done := a.FollowOperation(ctx, o.Timeout, before, what.Progress, say, what.Done)
@@ -103,18 +102,23 @@ func (a *App) Perform(ctx context.Context, o OperationOptions, before control.St
 		return exit.New(exit.Timeout, fmt.Errorf("the request was accepted, but its result is unknown after %v: %w",
 			o.Timeout, err), exit.Of(err).Hint)
 	}
-	hint := cmp.Or(what.TimeoutHint, problem.Hint("the agent drops a request that it cannot start within 30s. Check "+
-		`the result with "agent status". If nothing has changed, run the `+
+	hint := what.TimeoutHint.Else(problem.Hint("the agent drops a request that it cannot start within 30s. Check " +
+		`the result with "agent status". If nothing has changed, run the ` +
 		"command again later"))
 	return exit.New(exit.Timeout, fmt.Errorf("timed out after %v, and %s: %s", o.Timeout, what.Incomplete,
-		output.WaitText(last)), last.Board.Advice().Then(hint))
+		output.WaitText(last)), last.Board.Remedy().Then(hint))
 }
 
 // NotAccepted is the failure of a request that the agent did not accept, or may not have received.
 func NotAccepted(err error) *exit.Failure {
 	f := exit.Of(err)
-	if f.Code == exit.Failed && f.Hint == (problem.Remedy{}) {
+	if f.Code == exit.Failed && f.Hint.IsZero() {
 		f.Hint = problem.Hint(`the agent may or may not have received the request. Check with "agent status"`)
 	}
 	return f
+}
+
+// OperationProgress is the usual line of progress of an operation.
+func (a *App) OperationProgress(s control.Status) string {
+	return output.OperationProgress(s, a.Reader())
 }

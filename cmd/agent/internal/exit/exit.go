@@ -8,7 +8,6 @@ import (
 	"io"
 	"io/fs"
 	"runtime"
-	"strings"
 
 	"muster/agent"
 	"muster/agent/control"
@@ -47,11 +46,13 @@ var Meanings = [...]string{
 //	agent: what: why
 //	  hint: what to do next
 type Failure struct {
-	Code  int
-	What  string // the command; "" for the program itself
-	Err   error  // the reason; nil prints only the lines
-	Hint  problem.Remedy
-	Lines []string // printed before; one that begins with "BOARD: " is about that board
+	Code int
+	What string // the command; "" for the program itself
+	Err  error  // the reason; nil prints only the lines
+	Hint problem.Remedy
+	// Lines, and then Problems, are printed before the reason.
+	Lines    []string
+	Problems []problem.Problem
 }
 
 func (f *Failure) Error() string {
@@ -66,7 +67,10 @@ func (f *Failure) Unwrap() error { return f.Err }
 // Print writes the failure for a person.
 func (f *Failure) Print(w io.Writer, reader wording.Reader) {
 	for _, line := range f.Lines {
-		fmt.Fprintln(w, output.Printable(reader.About(line).Sentence(line)))
+		fmt.Fprintln(w, output.Printable(reader.Fact(line)))
+	}
+	for _, p := range f.Problems {
+		fmt.Fprintln(w, output.Printable(reader.About(p).Problem(p)))
 	}
 	if f.Err == nil {
 		return
@@ -75,12 +79,11 @@ func (f *Failure) Print(w io.Writer, reader wording.Reader) {
 	if f.What != "" {
 		text += f.What + ": "
 	}
-	reason, remedy := f.Err.Error(), f.Hint
-	if own := problem.RemedyOf(f.Err); own != (problem.Remedy{}) { // it moves from the text to the hint
-		reason = strings.ReplaceAll(reason, "; "+own.String(), "")
-		remedy = problem.Received(own.Cause(), "", own.Steps().Union(f.Hint.Steps()))
+	p, remedy := problem.Of(f.Err), f.Hint
+	if len(p.Remedy.Steps) > 0 { // the error's own remedy comes first
+		remedy = problem.Remedy{Cause: p.Remedy.Cause, Steps: p.Remedy.Steps.Union(f.Hint.Steps)}
 	}
-	text += output.OneLine(reader.Sentence(plain.Error(reason))) + "\n"
+	text += output.OneLine(reader.Fact(plain.Error(p.Fault))) + "\n"
 	if hint := reader.Remedy(remedy); hint != "" && output.IsTerminal(w) {
 		text += "  hint: " + reader.List(remedy, len("  hint: ")) + "\n"
 	} else if hint != "" { // scripts are promised one line
@@ -117,12 +120,10 @@ func Refuse(why string, remedy problem.Remedy) *Failure {
 // Decline is Refuse for a whole problem.
 func Decline(p problem.Problem) *Failure { return Refuse(p.Fault, p.Remedy) }
 
-// OfRefusal makes the remedy of the agent's refusal the hint. otherwise is the hint of a refusal without a remedy, and
-// of an older agent's, whose sentence is printed whole.
+// OfRefusal makes the remedy of the agent's refusal the hint. otherwise is the hint of a refusal without a remedy.
 func OfRefusal(err error, otherwise problem.Remedy) *Failure {
-	remedy := problem.Refused(err).Remedy
-	if fault, found := strings.CutSuffix(err.Error(), "; "+remedy.String()); found {
-		return Refuse(fault, remedy)
+	if p := problem.Of(err); len(p.Remedy.Steps) > 0 {
+		return Decline(p)
 	}
 	return New(Refused, err, otherwise)
 }
@@ -161,7 +162,7 @@ func Of(err error) *Failure {
 		return OfRefusal(err, problem.OrderChangedNothing.Remedy())
 	case errors.Is(err, agent.ErrNoIdentity):
 		f.Hint = problem.IdentityMissing.Remedy()
-	case RemoteRemedy(err).Cause() != "":
+	case RemoteRemedy(err).Cause != "":
 		if f.Hint = RemoteRemedy(err); errors.Is(err, control.ErrNoAgent) {
 			f.Code = NoAgent
 		}

@@ -3,10 +3,12 @@ package exit
 import (
 	"errors"
 	"fmt"
+	"reflect"
 	"strings"
 	"testing"
 
 	"muster/cmd/agent/internal/remote"
+	"muster/internal/problem"
 	"muster/internal/wording"
 )
 
@@ -18,26 +20,25 @@ func TestRemoteFailuresHaveCauses(t *testing.T) {
 		errors.New("another error"):              "",
 	} {
 		r := RemoteRemedy(err)
-		if strings.TrimSuffix(r.Cause(), "-macos") != want || Of(err).Hint != r {
-			t.Errorf("%v: cause %q and hint %q, want cause %q and hint %q", err, r.Cause(), Of(err).Hint, want, r)
+		if strings.TrimSuffix(r.Cause, "-macos") != want || !reflect.DeepEqual(Of(err).Hint, r) {
+			t.Errorf("%v: cause %q and hint %q, want cause %q and hint %q", err, r.Cause, Of(err).Hint, want, r)
 		}
 	}
 }
 
-// A line about another board must not send the owner to the board that has answered.
-func TestALineLeadsToItsOwnBoard(t *testing.T) {
-	reader := wording.Reader{Profile: "lab.yaml", Speaker: "pi-1",
+func TestAProblemLeadsToItsOwnBoard(t *testing.T) {
+	laptop := wording.Reader{Profile: "lab.yaml", Speaker: "pi-1",
 		Boards: []wording.Board{{ID: "1", Name: "pi-1", Address: "10.0.0.1"}, {ID: "2", Name: "pi-2", Address: "10.0.0.2"}}}
-	const trouble = ": this board is stuck; run `systemctl status muster` to see why"
-	for subject, want := range map[string]string{
-		"pi-2":       "pi-2 is stuck; run `ssh 10.0.0.2 sudo systemctl status muster` to see why (needs a login on pi-2)",
-		"pi-1, pi-2": "run `ssh BOARD sudo systemctl status muster`",
-		"etcd.quota": "pi-1 is stuck; run `ssh 10.0.0.1 sudo",
+	stuck := problem.Of(problem.RootSilent.Err("it is stuck"))
+	for want, p := range map[string]problem.Problem{
+		"pi-2: it is stuck; run `ssh 10.0.0.2 sudo systemctl status":    stuck.ReportedBy("pi-2"),
+		"pi-1, pi-2: it is stuck; run `ssh BOARD sudo systemctl status": stuck.ReportedBy("pi-1", "pi-2"),
+		"it is stuck; run `ssh 10.0.0.1 sudo systemctl status":          stuck,
+		"pi-2: pi-2 is full; free up space on pi-2's disk":              problem.PackageNotStored.Refuses("this board is full").ReportedBy("pi-2"),
 	} {
-		var out strings.Builder
-		(&Failure{Lines: []string{subject + trouble}}).Print(&out, reader)
-		if !strings.Contains(out.String(), want) {
-			t.Errorf("got %swant %s", out.String(), want)
+		var b strings.Builder
+		if (&Failure{Problems: []problem.Problem{p}}).Print(&b, laptop); !strings.HasPrefix(b.String(), want) {
+			t.Errorf("got %s\nwant %s", &b, want)
 		}
 	}
 }

@@ -15,7 +15,7 @@ const NoFleet = "no fleet is set up on this computer"
 // LacksFleet reports whether a command needs a fleet, and this computer certainly has neither a profile, nor the
 // service, nor an agent's files.
 func LacksFleet(ctx context.Context, a *cli.App, service *Service, command string) bool {
-	if a.LaptopRemedy(command).Cause() == "" {
+	if a.LaptopRemedy(command).Cause == "" {
 		return false // the command or this board has a profile, or a profile would not help
 	}
 	g := a.Global

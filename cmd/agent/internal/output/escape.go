@@ -2,8 +2,8 @@ package output
 
 import (
 	"reflect"
-	"slices"
 
+	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/internal/wording"
 )
@@ -13,28 +13,22 @@ import (
 // first, so that a field added later is covered too; JSON output does not.
 func Escaped[T any](answer T) T { return ForReader(wording.Reader{}, answer) }
 
-// ForReader is Escaped, and also words the board's sentences for the reader.
+// ForReader is Escaped, and also puts the board's name in place of "this board" for a laptop. It leaves
+// the steps of remedies to [wording.Reader.Remedy].
 func ForReader[T any](r wording.Reader, answer T) T {
 	escapeStrings(r, reflect.ValueOf(&answer).Elem())
 	return answer
 }
 
-// remedyFields hold the text of a remedy, which [wording.Reader.Remedy] words as a whole.
-var remedyFields = []string{"Hint", "Remedy"}
-
 // escapeStrings copies whatever v refers to before it changes that. Answers hold no maps or interfaces with text.
 func escapeStrings(r wording.Reader, v reflect.Value) {
 	switch kind := v.Kind(); {
-	case !v.CanSet():
+	case !v.CanSet(), v.Type() == reflect.TypeFor[problem.Steps]():
 	case kind == reflect.String:
-		v.SetString(r.Sentence(quote.Text(v.String())))
+		v.SetString(r.Fact(quote.Text(v.String())))
 	case kind == reflect.Struct:
 		for i := range v.NumField() {
-			if slices.Contains(remedyFields, v.Type().Field(i).Name) {
-				escapeStrings(wording.Reader{}, v.Field(i))
-			} else {
-				escapeStrings(r, v.Field(i))
-			}
+			escapeStrings(r, v.Field(i))
 		}
 	case kind == reflect.Pointer && !v.IsNil():
 		own := reflect.New(v.Type().Elem())

@@ -29,7 +29,7 @@ func whyWithOutage(s control.Status) string {
 // NextHint returns this board's hint, or else the remedy for an outage.
 func NextHint(s control.Status) problem.Remedy {
 	if s.Board.Hint == "" && s.Outage != nil {
-		return s.Outage.Advice()
+		return s.Outage.Remedy()
 	}
-	return s.Board.Advice()
+	return s.Board.Remedy()
 }

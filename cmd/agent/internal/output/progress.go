@@ -7,6 +7,7 @@ import (
 
 	"muster/agent/control"
 	"muster/internal/problem"
+	"muster/internal/wording"
 )
 
 // BoardProgress tells an owner how this board is doing, in one sentence.
@@ -37,12 +38,20 @@ func BoardProgress(s control.Status) string {
 	return text
 }
 
-// OperationProgress is BoardProgress, without the board's role while a change of the secret is the only news.
-func OperationProgress(s control.Status) string {
-	if Placed(s) && OutageClause(s) == "" && s.Fleet != nil && s.Fleet.Secret.Words() != "" {
-		return secretProgress(s)
+// OperationProgress is BoardProgress, without the board's role while a change of the secret is the only news. It adds
+// what that change needs from the operator.
+func OperationProgress(s control.Status, r wording.Reader) string {
+	text := BoardProgress(s)
+	if !Placed(s) || s.Fleet == nil || s.Fleet.Secret.Words() == "" {
+		return text
 	}
-	return BoardProgress(s)
+	if OutageClause(s) == "" {
+		text = secretProgress(s)
+	}
+	if step := r.Remedy(stepForSecret(s.Board)); step != "" {
+		text += ". " + Capitalized(step, s)
+	}
+	return text
 }
 
 // secretProgress counts phases, because WaitsFor need not name every board that is behind.
@@ -51,9 +60,6 @@ func secretProgress(s control.Status) string {
 	text := Capitalized(secret.Words(), s)
 	if i := slices.Index(phases, secret.Phase); i >= 0 {
 		text = fmt.Sprintf("Changing the secret (phase %d/%d): %s", i+1, len(phases), secret.Words())
-	}
-	if step := stepForSecret(s.Board); step != "" {
-		text += ". " + Capitalized(step, s)
 	}
 	return text
 }
@@ -70,20 +76,20 @@ func Capitalized(clause string, s control.Status) string {
 	return strings.ToUpper(clause[:1]) + clause[1:]
 }
 
-// stepForSecret returns what the owner must do before a change of the secret can go on, or "".
-func stepForSecret(b control.Board) string {
+// stepForSecret returns what the owner must do before a change of the secret can go on, if anything.
+func stepForSecret(b control.Board) problem.Remedy {
 	blocks := func(cause string) bool {
 		return cause == problem.SecretAwaitsVoter.Code || cause == problem.SecretAwaitsDisk.Code
 	}
 	if blocks(b.Cause) {
-		return b.Hint
+		return b.Remedy()
 	}
-	for _, w := range b.GradedWarnings() {
-		if blocks(w.Cause) {
+	for _, w := range b.WarningDetails {
+		if blocks(w.Remedy.Cause) {
 			return w.Remedy
 		}
 	}
-	return ""
+	return problem.Remedy{}
 }
 
 // WaitText says why this board is as it is, and what it waits for.

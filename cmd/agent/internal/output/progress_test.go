@@ -6,6 +6,7 @@ import (
 
 	"muster/agent/control"
 	"muster/cmd/agent/internal/agenttest"
+	"muster/internal/wording"
 )
 
 func TestWords(t *testing.T) {
@@ -31,7 +32,7 @@ func TestWords(t *testing.T) {
 func TestProgressCountsPhasesAndKeepsNames(t *testing.T) {
 	s := agenttest.Healthy()
 	s.Board.Name, s.Fleet.Secret = "attic", control.Secret{Phase: control.SecretBoth, WaitsFor: []string{"pi-2"}}
-	if got := OperationProgress(s); !strings.HasPrefix(got, "Changing the secret (phase "+
+	if got := OperationProgress(s, wording.Reader{}); !strings.HasPrefix(got, "Changing the secret (phase "+
 		"2/3): ") || !strings.HasSuffix(got, "pi-2") {
 		t.Error(got)
 	}

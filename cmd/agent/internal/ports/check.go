@@ -32,7 +32,7 @@ func Check(wanted []profiles.Port, listeners []Listener) error {
 	if holders == nil {
 		return nil
 	}
-	if remedy.Cause() == "" {
+	if remedy.Cause == "" {
 		remedy = problem.PortTaken.Remedy(strings.Join(keys, ", "))
 	}
 	var faults []string

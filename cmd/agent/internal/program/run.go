@@ -79,8 +79,8 @@ func (p *Program) Run(ctx context.Context, args []string) int {
 // unexplained reports whether a failure lacks a next step. The system's error for a file needs none, and an
 // error from the agent may bring its own remedy.
 func unexplained(f *exit.Failure) bool {
-	return f.Code == exit.Failed && f.Err != nil && f.Hint == (problem.Remedy{}) &&
-		!errors.As(f.Err, new(*fs.PathError)) && problem.RemedyOf(f.Err) == (problem.Remedy{})
+	return f.Code == exit.Failed && f.Err != nil && f.Hint.IsZero() &&
+		!errors.As(f.Err, new(*fs.PathError)) && problem.Of(f.Err).Remedy.IsZero()
 }
 
 // AsFailure is the failure of a command. started tells its own errors from those of the command line.

@@ -30,7 +30,7 @@ type Package struct {
 // DescribePackage reads a package that the user has named.
 func DescribePackage(file string) (Package, error) {
 	p, err := signed.Describe(file)
-	if hint := debfile.Hint(err); hint.Cause() != "" {
+	if hint := debfile.Hint(err); hint.Cause != "" {
 		return Package{}, exit.New(exit.Refused, err, hint.String())
 	} else if err != nil {
 		return Package{}, exit.Usage("give the path of one of Muster's .deb packages", "%w", err)

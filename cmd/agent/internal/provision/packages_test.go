@@ -147,7 +147,7 @@ func TestCheckPackageSetsUp(t *testing.T) {
 			t.Fatal(err)
 		}
 		err = CheckPackageSetsUp(p, c.application)
-		if (err != nil) != c.refused || c.refused && exit.Of(err).Hint.Cause() != "card/package-lacks-setup" {
+		if (err != nil) != c.refused || c.refused && exit.Of(err).Hint.Cause != "card/package-lacks-setup" {
 			t.Errorf("%q with version %s: %v", c.application, p.Version, err)
 		}
 	}

@@ -33,7 +33,7 @@ func (l *lab) expel(board string) (*Fleet, error) {
 
 func (l *lab) mustRefuse(err error, why string) {
 	l.t.Helper()
-	if p := problem.Refused(err); p.Remedy.Cause() != problem.NoBoardProved.Code || !strings.Contains(p.Fault, why) {
+	if p := problem.Refused(err); p.Remedy.Cause != problem.NoBoardProved.Code || !strings.Contains(p.Fault, why) {
 		l.t.Errorf("want a refusal that says %q: %v", why, err)
 	}
 	l.mustHaveOrdered("")

@@ -24,17 +24,6 @@ const (
 	oldestSystemd = 247
 	// roomFactor times the size of a package covers its copy and its unpacked files.
 	roomFactor = 7
-
-	moveHostHint = "To move it to this fleet, stop the service muster there, and move /var/lib/muster and " +
-		"/etc/muster/profile.yaml elsewhere. Keep them, because they hold its data and its secret"
-	otherFleetHint = "leave this host out, or use its own fleet's profile. " + moveHostHint
-	// otherSecretHint begins with the usual cause, in which the host is a healthy member and must keep its data.
-	otherSecretHint = "the profile on this computer may be outdated, for example after a rotation of the secret. Use " +
-		`the fleet's current profile, which you can get by running "sudo agent profile show --full --out FILE" on a ` +
-		"board\n" +
-		"if your profile is current, and this host was offline while another board was expelled, copy the profile to " +
-		`the host and run "sudo agent join --profile FILE --instead" there. That keeps its data` + "\n" +
-		"if the host belongs to another fleet with the same name, leave it out. " + moveHostHint
 )
 
 // withPort matches HOST:PORT, but not an IPv6 address.
@@ -52,8 +41,7 @@ func CheckHosts(hosts []string) error {
 			return fmt.Errorf("%q is not a host. Give an alias, a name or an address, with an optional user@", host)
 		}
 		if withPort.MatchString(name) && !strings.HasPrefix(host, "ssh://") {
-			return exit.Usage("write it as ssh://"+host+", or set the port in your ssh configuration",
-				"ssh does not take a port in the form %s", host)
+			return exit.Usage(problem.HostHasPort.Remedy(host), "ssh does not take a port in the form %s", host)
 		}
 		if slices.Contains(hosts[:i], host) {
 			return fmt.Errorf("%s is named twice", host)
@@ -62,13 +50,13 @@ func CheckHosts(hosts []string) error {
 	return nil
 }
 
-func refuse(hint, format string, args ...any) error {
-	return exit.New(exit.Refused, fmt.Errorf(format, args...), hint)
+func refuse(remedy problem.Remedy, format string, args ...any) error {
+	return exit.Refuse(fmt.Sprintf(format, args...), remedy)
 }
 
 // checkSystem returns why a host cannot be a board of this fleet, whichever package it gets.
 func checkSystem(f facts, own *profiles.Profile) error {
-	const otherSystem = "Muster's package needs Debian 11, Ubuntu 22.04 or a later system that is based on them"
+	otherSystem := problem.HostHasOtherSystem.Remedy()
 	switch {
 	case f.arch == "":
 		return refuse(otherSystem, "the system has no dpkg")
@@ -82,9 +70,9 @@ func checkSystem(f facts, own *profiles.Profile) error {
 	}
 	switch {
 	case f.runsEtcd && !(f.isMember() && f.active):
-		return refuse(adoptHint(f), "the host already runs etcd")
+		return refuse(adoptRemedy(f), "the host already runs etcd")
 	case f.ownUnit && f.version == "":
-		return refuse(`leave this host out, and use "agent join --profile FILE" on it if it has not joined yet`,
+		return refuse(problem.HostLacksPackage.Remedy(),
 			"Muster was installed there without its package")
 	}
 	return nil
@@ -114,14 +102,12 @@ func checkPorts(f facts, w work, forNew *profiles.Profile, listeners []ports.Lis
 	return nil
 }
 
-// adoptHint is for a host that runs an etcd of its own.
-func adoptHint(f facts) string {
-	steps := `run "agent adopt --profile FILE" on the host`
+// adoptRemedy is for a host that runs an etcd of its own.
+func adoptRemedy(f facts) problem.Remedy {
 	if !f.complete && !f.ownUnit {
-		steps = `install Muster's package on the host with apt, and then run "agent adopt --profile FILE" there`
+		return problem.HostRunsEtcdAlone.Remedy()
 	}
-	return "to keep its cluster and data, " + steps + ". The manual describes this in docs/start/migrating.md. If you " +
-		"do not need that etcd, stop and disable it"
+	return problem.HostRunsEtcd.Remedy()
 }
 
 // checkFleet refuses a host that has another fleet's profile or data. join would notice only after the installation.
@@ -143,15 +129,15 @@ func checkFleet(f facts, own *profiles.Profile) error {
 		cluster = f.fleet.Cluster
 		sameSecret = f.fleet.Fingerprint == own.Fingerprint()
 	case f.damaged:
-		return refuse("restore that file if you have a copy. Otherwise move it elsewhere, and run this command again",
+		return refuse(problem.HostIdentityDamaged.Remedy(),
 			"/var/lib/muster/board.json is damaged, so it is not known which fleet the host belongs to")
 	}
 	switch {
 	case cluster != own.Cluster:
-		return refuse(otherFleetHint, "the host belongs to cluster %q, but the profile is for cluster %q", cluster,
+		return refuse(problem.HostOfOtherCluster.Remedy(), "the host belongs to cluster %q, but the profile is for cluster %q", cluster,
 			own.Cluster)
 	case !sameSecret:
-		return refuse(otherSecretHint, "the host belongs to a cluster named %q, but has a different secret than the "+
+		return refuse(problem.HostHasOtherSecret.Remedy(), "the host belongs to a cluster named %q, but has a different secret than the "+
 			"profile", cluster)
 	}
 	return nil
@@ -213,16 +199,16 @@ func planWork(f facts, offer provision.Package, offerErr error, fleetVersion str
 		return w, offerErr
 	case f.complete:
 		// "agent upgrade" works only on members.
-		return w, refuse(`run "apt remove muster" on the host, and then this command again`,
+		return w, refuse(problem.HostHasOtherVersion.Remedy(),
 			"Muster %s is already installed, and this command does not replace it with %s", f.version, wanted)
 	case f.version != "" && f.version != wanted && f.isMember():
-		return w, refuse("if an upgrade is in progress, wait for it. Otherwise name the package of that version with "+
-			"--package", "Muster %s is only partly installed, and this command does not replace it with %s", f.version,
+		return w, refuse(problem.HostPartlyInstalled.Remedy(),
+			"Muster %s is only partly installed, and this command does not replace it with %s", f.version,
 			wanted)
 	case !f.writable:
-		return w, refuse("make the file system writable, and run the command again", "the file system is read-only")
+		return w, refuse(problem.HostIsReadOnly.Remedy(), "the file system is read-only")
 	case f.free >= 0 && f.free < offer.Size*roomFactor:
-		return w, refuse("free some space on the host, and run the command again",
+		return w, refuse(problem.HostLacksRoom.Remedy(),
 			"the installation needs %d MiB in /usr and /var/lib, but only %d MiB are free", offer.Size*roomFactor>>20,
 			f.free>>20)
 	}

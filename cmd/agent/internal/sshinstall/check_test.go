@@ -8,7 +8,9 @@ import (
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/provision"
+	"muster/internal/problem"
 	"muster/internal/signed"
+	"muster/internal/wording"
 	"muster/profiles"
 )
 
@@ -266,19 +268,23 @@ func TestFirstWithoutRole(t *testing.T) {
 }
 
 func TestJoinFailure(t *testing.T) {
+	const again = "\n  hint: " + againHint + "\n"
+	above := "agent: pi: cannot join, for the reason above\n  hint: " + problem.HostDidNotJoin.Remedy().String() + "\n"
 	for _, test := range []struct {
-		err       error
-		code      int
-		why, hint string
+		err  error
+		code int
+		want string
 	}{
-		{&scriptError{2, "agent: join: bad profile\n  hint: fix it\n"}, 2, "bad profile", "on the host: fix it"},
-		{&scriptError{5, "agent: warning: old\nagent: join: no\n"}, 5, "agent: warning: old; no", againHint},
-		{&scriptError{137, ""}, 1, "exit status 137", againHint},
-		{errors.New("the connection was closed"), 1, "the connection was closed", againHint},
+		{&scriptError{2, "agent: join: bad profile\n  hint: run `agent status`\n"}, 2,
+			"pi: agent: join: bad profile\npi:   hint: run `agent status`\n" + above},
+		{&scriptError{5, "this board says \x1b\n"}, 5, "pi: pi says \\x1b\n" + above},
+		{&scriptError{137, ""}, 1, "agent: pi: cannot join: exit status 137" + again},
+		{errors.New("the connection was closed"), 1, "agent: pi: cannot join: the connection was closed" + again},
 	} {
-		got := exit.Of(onHost(&host{name: "pi"}, joinFailure(test.err)))
-		if got.Code != test.code || got.Error() != "pi: cannot join: "+test.why || got.Hint.String() != test.hint {
-			t.Errorf("%v: exit %d, %q, hint %q", test.err, got.Code, got, got.Hint)
+		h, printed := &host{name: "pi"}, new(strings.Builder)
+		got := exit.Of(onHost(h, h.joinFailure(test.err)))
+		if got.Print(printed, wording.Reader{Profile: "lab.yaml"}); got.Code != test.code || printed.String() != test.want {
+			t.Errorf("%v: exit %d, and\n%s", test.err, got.Code, printed)
 		}
 	}
 }
@@ -293,7 +299,7 @@ func TestHintsOfRefusedHosts(t *testing.T) {
 			"agent profile show --full --out FILE", "agent join --profile FILE --instead", "/var/lib/muster"}},
 		"plain etcd": {blank().with(withEtcd), []string{"install Muster's package", "agent adopt",
 			"docs/start/migrating.md"}},
-		"etcd beside the package": {installed("1.0").with(withEtcd), []string{`data, run "agent adopt`,
+		"etcd beside the package": {installed("1.0").with(withEtcd), []string{"data, run `agent adopt",
 			"docs/start/migrating.md"}},
 	} {
 		hint := exit.Of(checkSystem(test.host, own)).Hint.String()

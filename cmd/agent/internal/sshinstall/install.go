@@ -12,7 +12,6 @@ import (
 	"fmt"
 	"io"
 	"os/exec"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -24,6 +23,7 @@ import (
 	"muster/cmd/agent/internal/poll"
 	"muster/cmd/agent/internal/ports"
 	"muster/cmd/agent/internal/provision"
+	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/internal/regular"
 	"muster/internal/wording"
@@ -34,15 +34,8 @@ const (
 	lockPatience = 10 * time.Minute
 	lockRetry    = 2 * time.Second
 
-	// These begin the two lines of an error. Every release promises scripts this format.
-	errorLine = "agent: join: "
-	hintLine  = "\n  hint: "
-
 	againHint = "run the same command again. It continues where this one stopped"
 )
-
-// warningStart matches what precedes a warning of join. Its line numbers are not those of the user's profile.
-var warningStart = regexp.MustCompile(`^agent: (warning: )?(standard input:\d+: )?`)
 
 // Options are the arguments and flags of the command.
 type Options struct {
@@ -182,8 +175,7 @@ func (in *installer) inspectHost(ctx context.Context, h *host, user *sudoer) (er
 	}
 	for _, other := range in.hosts {
 		if other != h && h.facts.boot != "" && other.facts.boot == h.facts.boot {
-			return refuse("name each board once. Boards with the same host name are best named by their addresses",
-				"this is the same board as %s", other.name)
+			return refuse(problem.HostNamedTwice.Remedy(), "this is the same board as %s", other.name)
 		}
 	}
 	if err := checkSystem(h.facts, in.Laptop.Profile); err != nil {
@@ -332,11 +324,11 @@ func (in *installer) join(ctx context.Context, h *host, plan *provision.Plan) er
 	profile := string(plan.ProfileText())
 	warnings, err := h.feedSecret(ctx, fmt.Sprint("join_fleet ", len(profile)), profile)
 	if err != nil {
-		return joinFailure(err)
+		return h.joinFailure(err)
 	}
 	in.printing.Lock()
-	for line := range strings.Lines(warnings) {
-		in.Note("warning: " + h.name + ": " + warningStart.ReplaceAllString(line, ""))
+	for _, line := range h.lines(warnings) {
+		fmt.Fprintln(in.Stderr, output.Printable(line))
 	}
 	in.printing.Unlock()
 	name, err := h.shell.run(ctx, "uname -n")
@@ -352,18 +344,23 @@ func (in *installer) join(ctx context.Context, h *host, plan *provision.Plan) er
 	return nil
 }
 
-// joinFailure passes on the exit code, the reason and the hint of a join that has failed on a host.
-func joinFailure(err error) error {
+// lines returns what a program has printed on the host, with the host's name before each line.
+func (h *host) lines(said string) (lines []string) {
+	for line := range strings.Lines(strings.TrimSpace(said)) {
+		lines = append(lines, h.name+": "+wording.NameBoard(strings.TrimSuffix(line, "\n"), h.name))
+	}
+	return lines
+}
+
+// joinFailure passes on the exit code and the messages of a join that has failed on the host.
+func (h *host) joinFailure(err error) error {
 	failed, ok := errors.AsType[*scriptError](err)
-	if !ok || failed.code >= len(exit.Meanings) {
+	if !ok || failed.code >= len(exit.Meanings) || strings.TrimSpace(failed.said) == "" {
 		return fmt.Errorf("cannot join: %w", err)
 	}
-	why, hint, hinted := strings.Cut(failed.said, hintLine)
-	err = fmt.Errorf("cannot join: %w", &scriptError{failed.code, strings.ReplaceAll(why, errorLine, "")})
-	if !hinted {
-		return exit.New(failed.code, err, againHint)
-	}
-	return exit.New(failed.code, err, "on the host: "+output.OneLine(hint))
+	f := exit.New(failed.code, errors.New("cannot join, for the reason above"), problem.HostDidNotJoin.Remedy())
+	f.Lines = h.lines(failed.said)
+	return f
 }
 
 // say prints a line of progress, unless it repeats the host's last one.
@@ -407,7 +404,9 @@ func onHost(h *host, err error) error {
 	if !ok {
 		f = exit.New(exit.Failed, err, againHint)
 	}
-	return exit.New(f.Code, fmt.Errorf("%s: %s", h.name, wording.NameBoard(f.Error(), h.name)), f.Hint)
+	named := *f
+	named.Err = fmt.Errorf("%s: %s", h.name, wording.NameBoard(f.Error(), h.name))
+	return &named
 }
 
 // unchanged is report for the failures of the checks.

@@ -14,7 +14,7 @@ import (
 
 func TestTimeoutOfAHostThatMayOnlyJoin(t *testing.T) {
 	remedy := problem.FleetUnseen.Remedy()
-	board := control.Board{State: string(bootstrap.FoundNever), Hint: remedy.String(), Cause: remedy.Cause()}
+	board := control.Board{State: string(bootstrap.FoundNever), Advice: remedy.Advice()}
 	in := installer{App: cli.New(nil, strings.NewReader(""), io.Discard, io.Discard)}
 	hint := exit.Of(in.timedOut(&host{name: "pi1", facts: facts{status: &control.Status{Board: board}}})).Hint.String()
 

@@ -140,7 +140,14 @@ func (g *Group) planRecovery(ctx context.Context, how control.Recovery, shown st
 	if heir, err = g.checkRecovery(ctx, how); err != nil {
 		return heir, "", err
 	}
-	return heir, plan + recoveryPlanText(output.ForReader(g.Reader().Hearing(heir.Name), heir), how, shown), nil
+	r := g.Reader().Hearing(heir.Name)
+	worded := output.ForReader(r, heir)
+	if len(heir.LackDetails) == len(heir.Lacks) {
+		for i, p := range heir.LackDetails {
+			worded.Lacks[i] = r.Problem(p)
+		}
+	}
+	return heir, plan + recoveryPlanText(worded, how, shown), nil
 }
 
 func (g *Group) recover(ctx context.Context, o cli.OperationOptions, how control.Recovery) (err error) {

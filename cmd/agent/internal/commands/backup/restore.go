@@ -249,7 +249,7 @@ func (g *Group) restore(ctx context.Context, order *retry.KeyOperation, how cont
 		return err
 	}
 	left := 0
-	done, err := g.Client().Restore(control.OnWait(ctx, g.ProgressLines()), how, func(d control.Difference) {
+	done, err := g.Client().Restore(g.showWaits(ctx), how, func(d control.Difference) {
 		if d.Left {
 			left++
 			fmt.Fprintln(g.Stdout, leftText(d))
@@ -427,3 +427,9 @@ func differenceText(d control.Difference) string {
 
 // restartPatience is how long a laptop waits for the board of a restore to come back.
 const restartPatience = 5 * time.Minute
+
+// showWaits returns a context that prints a line whenever a restore begins to wait.
+func (g *Group) showWaits(ctx context.Context) context.Context {
+	say := g.ProgressLines()
+	return control.OnWait(ctx, func(why error) { say(g.Reader().Problem(problem.Of(why))) })
+}

@@ -37,7 +37,7 @@ func (g *Group) resumeRestore(ctx context.Context, how control.Restoring, yes bo
 	if _, err := order.Begin(ctx, how.Resume, control.Deleted{}); err != nil {
 		return err
 	}
-	done, err := g.Client().Restore(control.OnWait(ctx, g.ProgressLines()), how, ignore)
+	done, err := g.Client().Restore(g.showWaits(ctx), how, ignore)
 	if over, err := g.endRestore(ctx, order, how, done, err); over {
 		return err
 	}

@@ -235,7 +235,7 @@ func (g *Group) newestVerified(ctx context.Context, path string) (control.Snapsh
 				"with the cluster"))
 	}
 	s = list.Here[i]
-	fmt.Fprintln(g.Stderr, g.Reader().Sentence(quote.Text(why.Error()+". Exporting this board's snapshot "+s.Name+
+	fmt.Fprintln(g.Stderr, quote.Text(g.Reader().Problem(problem.Of(why))+g.Reader().Fact(". Exporting this board's snapshot "+s.Name+
 		" instead")))
 	return s, g.fetchStored(ctx, s, path)
 }

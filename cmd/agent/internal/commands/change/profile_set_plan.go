@@ -152,7 +152,7 @@ func sideEffects(boards []control.Report) (text string) {
 			switch {
 			case w.ID == problem.ProfileEdited.ID:
 				text += "The profile file on " + b.Name + " was edited, and a restart there applies those edits too.\n"
-			case w.Cause == problem.NoWayBack.Remedy().Cause():
+			case w.Remedy.Cause == problem.NoWayBack.Remedy().Cause:
 				text += b.Name + " still has the settings of a failed revision, and will lose those that you did not name.\n"
 			}
 		}

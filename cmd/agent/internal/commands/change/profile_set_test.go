@@ -10,6 +10,7 @@ import (
 	"muster/cmd/agent/internal/rollouts/orders"
 	"muster/internal/problem"
 	"muster/internal/settings"
+	"muster/internal/wording"
 	"muster/profiles"
 )
 
@@ -60,7 +61,7 @@ func TestPlanSet(t *testing.T) {
 	offline.Gone, failed.Failed = []string{"b"}, true
 	older, edited := fleetWith(t, "", "", ""), fleetWith(t, "", "")
 	delete(older.Boards[1].Values, "etcd.history")
-	edited.Reports = []control.Report{{Name: "a", Warnings: []control.Warning{{ID: problem.ProfileEdited.ID}}}}
+	edited.Reports = []control.Report{{Name: "a", Warnings: []problem.Problem{{ID: problem.ProfileEdited.ID}}}}
 	for name, c := range map[string]struct {
 		fleet           orders.Fleet
 		typed, revision string // no revision: none is ordered
@@ -91,7 +92,7 @@ func TestPlanSet(t *testing.T) {
 		plan, err := planSet(settings.Parse(c.typed), c.fleet)
 		text := plan.text
 		if err != nil {
-			text = err.Error() + strings.Join(exit.Of(err).Lines, "\n")
+			text = err.Error() + printed(err)
 		}
 		if err != nil || !plan.needed {
 			plan.revision = nil
@@ -110,7 +111,7 @@ func TestSetFollowsTheHintForTiming(t *testing.T) {
 	if err == nil {
 		t.Fatal("the large step was accepted")
 	}
-	_, hint, _ := strings.Cut(strings.Join(exit.Of(err).Lines, ""), "`agent profile set ")
+	_, hint, _ := strings.Cut(printed(err), "`agent profile set ")
 	hint, _, _ = strings.Cut(hint, "`")
 	typed, err := readAssignments(strings.Fields(hint))
 	if err != nil {
@@ -124,4 +125,11 @@ func TestSetFollowsTheHintForTiming(t *testing.T) {
 		last != nil {
 		t.Errorf("%s: %v, and then %v", hint, err, last)
 	}
+}
+
+// printed returns a failure as a board's console shows it.
+func printed(err error) string {
+	var b strings.Builder
+	exit.Of(err).Print(&b, wording.Reader{})
+	return b.String()
 }

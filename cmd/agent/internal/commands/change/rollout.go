@@ -75,16 +75,17 @@ To start a rollout, run "agent profile set KEY=VALUE",
 
 // rolloutText is the progress for a person.
 func rolloutText(p control.Rollout, r wording.Reader) string {
+	p.Text = r.Problem(p.Problem())
 	p = output.ForReader(r, p)
 	var b strings.Builder
 	field := output.FieldWriter(&b, output.Palette(false))
 	field("rollout", p.Text)
 	if p.Hint != "" {
-		field("hint", r.Remedy(p.Advice()))
+		field("hint", r.Remedy(p.Remedy()))
 	}
 	field("step", p.Why)
 	if p.Probation != nil {
-		field("probation", r.Sentence(p.Probation.String()))
+		field("probation", r.Fact(p.Probation.String()))
 	}
 	if p.Edition > 0 {
 		field("settings", fmt.Sprintf("revision %d", p.Edition))
@@ -112,6 +113,7 @@ func (g *Group) followRollout(ctx context.Context, done orders.Ended) (last cont
 			if last = p; done(ctx, p) {
 				return last
 			}
+			p.Text = g.Reader().Problem(p.Problem())
 			for _, line := range news.of(p, g.Now()) {
 				say(plain.Capital(line))
 			}
@@ -296,9 +298,11 @@ func (g *Group) awaitRollout(ctx context.Context, timeout time.Duration, cancell
 		return p, exit.New(exit.Timeout, fmt.Errorf("timed out after %v: %w", plain.Duration(timeout),
 			g.Laptop.Unreached()), goesOn)
 	case waiting.Err() != nil:
-		return p, exit.New(exit.Timeout, fmt.Errorf("timed out after %v: %s", plain.Duration(timeout), p.Text), goesOn)
+		waits := p.Problem()
+		err := fmt.Errorf("timed out after %v: %s", plain.Duration(timeout), waits.Fault)
+		return p, exit.New(exit.Timeout, waits.Remedy.For(err), goesOn)
 	case p.State == rollout.Halted:
-		return p, exit.Fail(p.Text, p.Advice())
+		return p, exit.Fail(p.Text, p.Remedy())
 	default:
 		return p, nil
 	}

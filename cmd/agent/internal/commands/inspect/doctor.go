@@ -70,7 +70,7 @@ func (g *Group) diagnose(ctx context.Context) (diagnosis, error) {
 	r, err := g.reportsAfterRestart(ctx)
 	o := doctor.Observations{Reports: r}
 	switch remedy := exit.RemoteRemedy(err); {
-	case remedy.Cause() != "":
+	case remedy.Cause != "":
 		o.Local = []problem.Problem{problem.AgentCheck.Found(err.Error()).Because(remedy)}
 	case errors.Is(err, control.ErrNoAgent) && host.LacksFleet(ctx, g.App, g.Service, "doctor"):
 		o.Local = []problem.Problem{problem.AgentCheck.Found(host.NoFleet).Because(problem.NoFleetHere.Remedy())}

@@ -21,7 +21,8 @@ func ailing() control.Reports {
 			{Board: "a", Name: "pi-1", Blocked: []control.Blocked{{Board: "b", Port: 2380, Loss: "tcp"}}},
 			{Board: "b", Name: "pi-2", Ahead: -600, Disk: &control.Disk{P50: 3, P99: 12}, Room: new(int64(3 << 30))},
 			{Board: "c", Name: "pi-3", Blocked: []control.Blocked{{Board: "b", Port: 2380, Loss: "tcp"}},
-				Warnings: []control.Warning{{ID: "disk/slow", Text: "this board's disk is slow; use a better card"}}},
+				Warnings: []problem.Problem{
+					{ID: "disk/slow", Grade: problem.Weak, Fault: "this board's disk is slow", Remedy: problem.Note("use a better card")}}},
 		}}
 }
 
@@ -79,10 +80,10 @@ func TestDoctorKeepsCommandsWhole(t *testing.T) {
 	const fits = "agent cert issue kitchen-display --out kitchen-display-new --days 9 --gateway"
 	const long = "agent cert issue the-kitchen-display --out the-kitchen-display-new --days 365 --gateway"
 	text := diagnosisText(diagnosis{Cluster: strings.Repeat("lab", 18), From: "raspberrypi-kitchen", Boards: 6,
-		Findings: []doctor.Finding{{Grade: doctor.Unknown, Text: strings.Repeat("word ", 30) + "end",
-			Steps: problem.Hint(strings.Join([]string{
+		Findings: []doctor.Finding{{Problem: problem.Problem{Grade: problem.Unknown, Fault: strings.Repeat("word ", 30) + "end",
+			Remedy: problem.Hint(strings.Join([]string{
 				"on pi-2:  " + fits, "on pi-2:  " + long, "on pi-2:  agent explain", "if it is blocked:  " + fits,
-				strings.Repeat("word ", 12) + "`agent recover --check` shows it"}, "\n")).Steps()}}}, false,
+				strings.Repeat("word ", 12) + "`agent recover --check` shows it"}, "\n"))}}}}, false,
 		wording.Reader{}, false)
 	for line := range strings.Lines(text) {
 		if line = strings.TrimSuffix(line, "\n"); len(line) > 80 && line != long {

@@ -8,6 +8,7 @@ import (
 	"muster/agent/control"
 	"muster/agent/doctor"
 	"muster/cmd/agent/internal/output"
+	"muster/internal/problem"
 	"muster/internal/wording"
 )
 
@@ -20,43 +21,43 @@ func diagnosisText(d diagnosis, verbose bool, r wording.Reader, p output.Palette
 	d = output.Escaped(d)
 	headline := ""
 	if d.Health.Level == control.LevelOK &&
-		slices.ContainsFunc(d.Findings, func(f doctor.Finding) bool { return f.Grade == doctor.Weak }) {
+		slices.ContainsFunc(d.Findings, func(f doctor.Finding) bool { return f.Grade == problem.Weak }) {
 		d.Health.Text += ". The following are only precautions"
 	}
-	if d.Health.Text != "" && d.Health.Text != d.Findings[0].Text {
+	if d.Health.Text != "" && d.Health.Text != d.Findings[0].Fault {
 		headline = healthText(output.ForReader(r, d.Health), doctorWidth, p)
 	}
 	var b strings.Builder
 	for _, f := range d.Findings {
-		if f.Grade == doctor.Fine && !verbose {
+		if f.Grade == problem.Fine && !verbose {
 			continue
 		}
 		label, paint := gradeLabel(f.Grade, p)
 		r := r.Hearing(f.Speaker)
-		text := strings.Join(output.Wrap(fmt.Sprintf("%-6s  %s", label, r.Sentence(f.Text)), doctorWidth, "        "),
+		text := strings.Join(output.Wrap(fmt.Sprintf("%-6s  %s", label, r.Fact(f.Fault)), doctorWidth, "        "),
 			"\n")
 		b.WriteString(paint(label) + text[len(label):] + "\n")
-		for _, help := range r.Lines(f.Advice()) {
+		for _, help := range r.Lines(f.Remedy) {
 			b.WriteString(strings.Join(helpLines(help), "\n") + "\n")
 		}
 	}
 	return paragraphs(headline, b.String(), strings.Join(output.Wrap(d.summary(), doctorWidth, ""), "\n"))
 }
 
-func gradeLabel(g doctor.Grade, p output.Palette) (label string, paint func(string) string) {
+func gradeLabel(g problem.Grade, p output.Palette) (label string, paint func(string) string) {
 	switch g {
-	case doctor.Broken:
+	case problem.Broken:
 		return "BROKEN", p.Bad
-	case doctor.Weak:
+	case problem.Weak:
 		return "WEAK", p.Warn
-	case doctor.Fine:
+	case problem.Fine:
 		return "ok", p.Good
 	}
 	return "?", func(s string) string { return s }
 }
 
 func (d diagnosis) summary() (text string) {
-	n := map[doctor.Grade]int{}
+	n := map[problem.Grade]int{}
 	for _, f := range d.Findings {
 		n[f.Grade]++
 	}
@@ -67,11 +68,11 @@ func (d diagnosis) summary() (text string) {
 		}
 		text += " from " + d.From + ". "
 	}
-	text += fmt.Sprintf("Checks: %d broken, %d weak", n[doctor.Broken], n[doctor.Weak])
-	if n[doctor.Unknown] > 0 {
-		text += fmt.Sprintf(", %d unknown", n[doctor.Unknown])
+	text += fmt.Sprintf("Checks: %d broken, %d weak", n[problem.Broken], n[problem.Weak])
+	if n[problem.Unknown] > 0 {
+		text += fmt.Sprintf(", %d unknown", n[problem.Unknown])
 	}
-	return text + fmt.Sprintf(", %d passed.", n[doctor.Fine])
+	return text + fmt.Sprintf(", %d passed.", n[problem.Fine])
 }
 
 // helpLines lays out a line of help. A command is never broken: if it does not fit behind its label, it gets a line of

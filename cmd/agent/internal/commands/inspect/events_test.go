@@ -105,7 +105,7 @@ func TestEventsFollow(t *testing.T) {
 func TestEventsShowTheirSteps(t *testing.T) {
 	step := problem.Step{Text: "run `agent service start`", Board: "b2",
 		Tags: string(problem.There)}.Running("agent service start")
-	steps := problem.Steps{}.With(step)
+	steps := problem.Steps{step}
 	laptop := wording.Reader{Profile: "lab.yaml", Speaker: "pi-1",
 		Boards: []wording.Board{{ID: "b1", Name: "pi-1", Address: "10.0.0.1"},
 			{ID: "b2", Name: "pi-2", Address: "10.0.0.2"}}}
@@ -147,7 +147,7 @@ func TestEventsThatMentionACommandGiveNoAdvice(t *testing.T) {
 		"as a result of `agent join`, this board changed": "as a result of `agent join`, pi-1 changed\n",
 		"pi-2 was removed with `agent forget`":            "pi-2 was removed with `agent forget`\n",
 		// events.jsonl may have a warning with its remedy, and without steps.
-		"`agent adopt` failed; run `agent doctor`": "`agent adopt` failed; run `agent doctor --profile lab.yaml`\n",
+		"`agent adopt` failed; run `agent doctor`": "`agent adopt` failed; run `agent doctor`\n",
 	} {
 		var out strings.Builder
 		g := &Group{App: cli.New(nil, nil, &out, &out)}

@@ -13,7 +13,6 @@ import (
 	"muster/agent/control"
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/output"
-	"muster/internal/problem"
 	"muster/internal/wording"
 )
 
@@ -48,8 +47,8 @@ func (g *Group) explanation(ctx context.Context) (control.Explanation, error) {
 	}
 	e, err := g.Client().Explain(ctx)
 	if b := s.Board; s.Cluster.Quorum != nil {
-		e.Role, e.State, e.Why, e.Hint, e.WaitsFor, e.Since = b.Role, b.State, b.Why, b.Hint, b.WaitsFor, b.Since
-		e.Margin, e.Outage, e.Next, e.Cause, e.Steps = s.Margin, s.Outage, s.Next, b.Cause, b.Steps
+		e.Role, e.State, e.Why, e.Advice, e.WaitsFor, e.Since = b.Role, b.State, b.Why, b.Advice, b.WaitsFor, b.Since
+		e.Margin, e.Outage, e.Next = s.Margin, s.Outage, s.Next
 	}
 	return e, err
 }
@@ -87,7 +86,7 @@ func explainText(e control.Explanation, r wording.Reader, now time.Time) string 
 		fmt.Fprintf(&b, "Waiting for: %s.\n", control.WaitWords(e.WaitsFor))
 	}
 	if e.Hint != "" {
-		fmt.Fprintf(&b, "What to do: %s\n", output.Sentence(r.List(problem.Received(e.Cause, e.Hint, e.Steps), 2)))
+		fmt.Fprintf(&b, "What to do: %s\n", output.Sentence(r.List(e.Remedy(), 2)))
 	}
 	if e.Margin.MayFail != nil && !e.Margin.Stopped { // else the headline says it
 		fmt.Fprintf(&b, "Fault tolerance: %s\n", output.Sentence(e.Margin.Text))
@@ -97,8 +96,11 @@ func explainText(e control.Explanation, r wording.Reader, now time.Time) string 
 	}
 	if len(e.Saw) > 0 {
 		b.WriteString("\nObservations:\n")
-		for _, fact := range e.Saw {
+		for _, fact := range e.Saw[:max(len(e.Saw)-len(e.Warnings), 0)] {
 			fmt.Fprintf(&b, "  - %s\n", output.Sentence(fact))
+		}
+		for _, w := range e.Warnings {
+			fmt.Fprintf(&b, "  - %s\n", output.Sentence("Warning: "+r.Problem(w)))
 		}
 	}
 	if e.State != "" {

@@ -30,7 +30,7 @@ func (g *Group) membersCommand() *cobra.Command {
 				}
 			}
 			if s.Members == nil && s.Outage != nil {
-				return exit.Fail(output.OutageClause(output.Escaped(s)), s.Outage.Advice())
+				return exit.Fail(output.OutageClause(output.Escaped(s)), s.Outage.Remedy())
 			}
 			if s.Members == nil {
 				return exit.New(exit.Failed,

@@ -43,7 +43,7 @@ func (g *Group) statusCommand() *cobra.Command {
 				return output.WriteJSON(g.Stdout, s)
 			}
 			if s.Board.State == string(bootstrap.NoProfile) { // the package starts an agent on a laptop too
-				s.Board.Steps = s.Board.Advice().Then(g.LaptopRemedy("status")).Steps()
+				s.Board.Steps = s.Board.Remedy().Then(g.LaptopRemedy("status")).Steps
 			}
 			return output.Print(g.Stdout, g.layOutStatus(s, nil, layout), output.LabelWidth)
 		},

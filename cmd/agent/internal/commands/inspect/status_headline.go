@@ -35,7 +35,7 @@ func outageText(s control.Status, r wording.Reader, p output.Palette) string {
 	// A standby's own hint knows nothing of the voters' memory.
 	if o := s.Outage; o != nil && o.Hint != "" &&
 		(s.Board.Hint == "" || o.Cause == control.OutageMemory && s.Board.Hint != o.Hint) {
-		for step := range strings.Lines(r.List(o.Advice(), 0)) {
+		for step := range strings.Lines(r.List(o.Remedy(), 0)) {
 			text += output.Sentence(capitalized(step, r)) + "\n"
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"muster/cmd/agent/internal/agenttest"
 	"muster/cmd/agent/internal/clitest"
 	"muster/cmd/agent/internal/exit"
+	"muster/internal/problem"
 	"muster/internal/wording"
 )
 
@@ -145,7 +146,7 @@ func TestMembersJSON(t *testing.T) {
 func TestExplain(t *testing.T) {
 	for name, e := range map[string]control.Explanation{
 		"waiting": {Board: "machine-1", State: "found/waiting",
-			Why: "2 boards here, 3 are needed; switch on one more", Hint: "switch on another board",
+			Why: "2 boards here, 3 are needed; switch on one more", Advice: problem.Note("switch on another board").Advice(),
 			WaitsFor: []string{"one more board"}, Since: agenttest.Now.Add(-75 * time.Second),
 			Saw: []string{"the disk is empty", "machine-2 at 10.0.0.212 is alive"}},
 		"settled": {Board: "machine-1", State: "restart", Why: "etcd runs", Since: agenttest.Now.Add(time.Hour),
@@ -234,17 +235,19 @@ func TestStatusOpensWithAVerdict(t *testing.T) {
 		},
 		"Writes still work, but an application check fails on every board": func(s *control.Status) {
 			*s = agenttest.VoterGone()
-			s.Board.Warnings, s.Board.WarningIDs = []string{"dead"}, []string{"application/down"}
+			s.Board.WarningDetails = []problem.Problem{problem.Lookup(problem.Warning, "application/down").Found("dead")}
 		},
 		"etcd is healthy, but an application check has started to fail on a board": func(s *control.Status) {
-			s.Board.Warnings, s.Board.WarningIDs = []string{"dead"}, []string{"application/failing"}
+			s.Board.WarningDetails = []problem.Problem{problem.Lookup(problem.Warning, "application/failing").Found("dead")}
 		},
-		"Writes still work, but machine-1 needs attention": func(s *control.Status) { s.Board.Warnings = []string{"it is slow"} },
+		"Writes still work, but machine-1 needs attention": func(s *control.Status) {
+			s.Board.WarningDetails = []problem.Problem{{ID: "later", Grade: problem.Weak, Fault: "it is slow"}}
+		},
 		"Writes still work, but acknowledged writes are missing from the cluster": func(s *control.Status) {
-			s.Board.Warnings, s.Board.WarningIDs = []string{"lost"}, []string{"lost-writes"}
+			s.Board.WarningDetails = []problem.Problem{problem.Lookup(problem.Warning, "lost-writes").Found("lost")}
 		},
 		"Writes still work, but a rollout is halted": func(s *control.Status) {
-			s.Board.Warnings, s.Board.WarningIDs = []string{"halted"}, []string{"rollout/halted"}
+			s.Board.WarningDetails = []problem.Problem{problem.Lookup(problem.Warning, "rollout/halted").Found("halted")}
 		},
 		"Writes work, and a rollout is in progress":            func(s *control.Status) { s.Rollout = &control.Rollout{State: "running"} },
 		"Writes work, and this board has only just started":    func(s *control.Status) { s.Rollout = &control.Rollout{State: "idle"} },
@@ -282,7 +285,7 @@ func TestLeaderIsCalledAsItsBoardIsNow(t *testing.T) {
 
 func TestStatusShowsWarnings(t *testing.T) {
 	s := agenttest.Healthy()
-	s.Board.Warnings = []string{"muster.yaml was not taken"}
+	s.Board.WarningDetails = []problem.Problem{{ID: "later", Grade: problem.Unknown, Fault: "muster.yaml was not taken"}}
 	if got := statusText(s, wording.Reader{}, agenttest.Now, false); !strings.Contains(got,
 		"\n?         muster.yaml was not taken\n") {
 		t.Errorf("got\n%s", got)

@@ -12,6 +12,7 @@ import (
 	"muster/bootstrap"
 	"muster/cmd/agent/internal/output"
 	"muster/internal/problem"
+	"muster/internal/quote"
 	"muster/internal/rollout"
 	"muster/internal/wording"
 )
@@ -33,7 +34,11 @@ func statusText(s control.Status, r wording.Reader, now time.Time, p output.Pale
 
 // text shows the headline, the problems with their next steps, the boards, and a summary.
 func (l statusLayout) text(s control.Status) string {
-	s, d := output.ForReader(l.reader, s), output.ForReader(l.reader, doctor.OfStatus(s))
+	shown, d := output.ForReader(l.reader, s), output.ForReader(l.reader, doctor.OfStatus(s))
+	if s.Rollout != nil {
+		shown.Rollout.Text = quote.Text(l.reader.Problem(s.Rollout.Problem()))
+	}
+	s = shown
 	above := paragraphs(cmp.Or(outageText(s, l.reader, l.palette), healthText(d.Health, 0, l.palette)),
 		l.problems(s, d))
 	below := l.summary(s)
@@ -74,14 +79,14 @@ func (l statusLayout) problems(s control.Status, d doctor.Diagnosis) string {
 		field("Board:", cmp.Or(own.Name, l.reader.Board())+": "+state)
 		field("  why:", own.Why)
 		field("  awaits:", control.WaitWords(own.WaitsFor))
-		hints(own.Advice())
+		hints(own.Remedy())
 	}
 	for _, f := range d.Further() {
 		// The headline of an outage has named the boards that are missing.
-		if d.Outage == nil && !l.live || f.Check != problem.GoneCheck.ID && f.Cause != problem.AskDoctor.Code {
+		if d.Outage == nil && !l.live || f.ID != problem.GoneCheck.ID && f.Remedy.Cause != problem.AskDoctor.Code {
 			label, paint := gradeLabel(f.Grade, l.palette)
-			field(label, paint(f.Text))
-			hints(f.Advice())
+			field(label, paint(f.Fault))
+			hints(f.Remedy)
 		}
 	}
 	for _, step := range s.Next {

@@ -49,7 +49,7 @@ func (g *Group) claim(ctx context.Context, o cli.OperationOptions) error {
 	}
 	switch before.Board.Cause {
 	case problem.RestoredByHand.Code, problem.FleetsClusterSilent.Code: // the question would promise to start etcd
-		return exit.Refuse(before.Board.Why+", so a claim would not start etcd", before.Board.Advice())
+		return exit.Refuse(before.Board.Why+", so a claim would not start etcd", before.Board.Remedy())
 	}
 	text := dataQuestion(before, "If you continue, this command will mark the data on the disk as belonging to this board, and start etcd from "+
 		"that data.")

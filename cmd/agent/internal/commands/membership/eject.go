@@ -1,7 +1,6 @@
 package membership
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -189,7 +188,7 @@ func (g *Group) retire(ctx context.Context, dir string, hasData bool) (touched b
 // halfEjected gives a hint to a failure that may have left the member without a program that runs it.
 func halfEjected(err error) error {
 	f := exit.Of(err)
-	f.Hint = cmp.Or(f.Hint, problem.Hint("this board's etcd member may be down. Run the same command again to "+
+	f.Hint = f.Hint.Else(problem.Hint("this board's etcd member may be down. Run the same command again to " +
 		`finish, or go back to the agent with "agent join --profile FILE"`))
 	return f
 }

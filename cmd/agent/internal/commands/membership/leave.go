@@ -112,7 +112,7 @@ func (g *Group) requestLeave(ctx context.Context, before control.Status, timeout
 		}
 	}
 	announce()
-	last, done := g.FollowOperation(ctx, timeout, before, output.OperationProgress, say, func(s control.Status) bool {
+	last, done := g.FollowOperation(ctx, timeout, before, g.OperationProgress, say, func(s control.Status) bool {
 		begun = begun || s.Board.State == output.StateLeave
 		return output.HasLeft(s)
 	})
@@ -131,7 +131,7 @@ func (g *Group) requestLeave(ctx context.Context, before control.Status, timeout
 		f.Hint = problem.Hint("the agent drops a request that it cannot start within 30s, and the board then stays " +
 			"in the fleet. Run the command again later")
 	}
-	f.Hint = last.Board.Advice().Then(f.Hint)
+	f.Hint = last.Board.Remedy().Then(f.Hint)
 	return begun, f
 }
 

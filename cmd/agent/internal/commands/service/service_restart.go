@@ -82,7 +82,7 @@ func (g *Group) restartWithLock(ctx context.Context, o restartOptions) error {
 	say := g.ProgressLines()
 	say("The agent will restart as soon as that is safe for the cluster")
 	restarted := func(s control.Status) bool { return s.Board.AgentRun != before.Board.AgentRun }
-	last, done := g.FollowOperation(ctx, o.timeout, before, output.OperationProgress, say, restarted)
+	last, done := g.FollowOperation(ctx, o.timeout, before, g.OperationProgress, say, restarted)
 	switch {
 	case done:
 		say("The agent has restarted, version " + output.OrDash(last.Board.Version))

@@ -1,7 +1,6 @@
 package start
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -484,8 +483,8 @@ func stillWaiting(timeout time.Duration, last *control.Status) *exit.Failure {
 		return exit.New(exit.Timeout, fmt.Errorf("timed out after %v: %s", timeout, profileUnread),
 			`if "agent status" still shows no profile, check that the service uses the same --config-dir as this command`)
 	}
-	hint := cmp.Or(output.NextHint(*last),
-		problem.Hint(`the service keeps running. Follow its progress with "agent status `+
+	hint := output.NextHint(*last).Else(
+		problem.Hint(`the service keeps running. Follow its progress with "agent status ` +
 			`--watch"`))
 	return exit.New(exit.Timeout, fmt.Errorf("timed out after %v: %s", timeout, output.WaitText(*last)), hint)
 }

@@ -98,8 +98,8 @@ func (f Follower) follow(ctx context.Context, q signed.Request, record signed.Re
 		return nil
 	case v.Serial < last:
 		return errors.New(signed.SerialRefusal(v.Serial, last).Text())
-	case duty.Unable != "":
-		return errors.New(duty.Unable)
+	case duty.Unable != nil:
+		return duty.Unable
 	case duty.Reboot && f.Boot == "":
 		return errors.New("the reboot was not started: cannot read the kernel's boot ID, which is needed to verify " +
 			"the reboot. Make sure that /proc is mounted")

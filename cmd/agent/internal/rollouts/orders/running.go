@@ -86,9 +86,10 @@ func (v View) RefuseInProgress() error { return refuseInProgress(v.Progress) }
 func refuseInProgress(p control.Rollout) error {
 	switch p.State {
 	case rollout.Halted:
-		return exit.Refuse(p.Text, p.Advice())
+		return exit.Refuse(p.Text, p.Remedy())
 	case rollout.Running:
-		return exit.Refuse("another rollout is in progress: "+p.Text, problem.RolloutUnderWay.Remedy())
+		waits := p.Problem()
+		return exit.Refuse("another rollout is in progress: "+waits.Fault, problem.RolloutUnderWay.Remedy().After(waits.Remedy))
 	}
 	return nil
 }

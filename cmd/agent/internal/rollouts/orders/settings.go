@@ -83,11 +83,11 @@ func AdmitSettings(p *profiles.Profile, file string, lines map[string]int, fleet
 		if line, set := lines[o.Key]; set {
 			where += fmt.Sprint(":", line)
 		}
-		text := fmt.Sprintf("%s: %s; %s", o.Key, o.Why, o.Remedy)
+		text := o.Key + ": " + o.Why
 		if file != "" {
 			text = where + ": " + text
 		}
-		f.Lines = append(f.Lines, text)
+		f.Problems = append(f.Problems, problem.OrderRefused.Found(text).Because(o.Remedy))
 	}
 	return f
 }
@@ -153,7 +153,7 @@ func (f Fleet) Outcome(ctx context.Context, agent *control.Client, id string, p 
 			problem.Hint(`run "agent profile show" to see the current settings, and apply yours again if you still `+
 				"need them"))
 	case p.Newest.State == "failed" && p.State == rollout.Stopped:
-		return nil, exit.Fail(p.Text, f.wayBack(ctx, agent).Then(p.Advice()))
+		return nil, exit.Fail(p.Text, f.wayBack(ctx, agent).Then(p.Remedy()))
 	case p.Newest.State == "failed":
 		return nil, exit.Fail("the change was cancelled", f.wayBack(ctx, agent))
 	}

@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"muster/agent/control"
@@ -22,7 +21,7 @@ import (
 func Admit(order signed.Order, key string, reports control.Reports) ([]signed.Candidate, error) {
 	boards, objections := candidates(order, reports)
 	if objections = append(objections, order.Objections(key, boards)...); len(objections) > 0 {
-		return nil, &exit.Failure{Code: exit.Refused, Lines: objections,
+		return nil, &exit.Failure{Code: exit.Refused, Problems: objections,
 			Err: errors.New("some boards cannot take part in this rollout"), Hint: problem.NoBoardChanged.Remedy()}
 	}
 	return boards, nil
@@ -46,7 +45,7 @@ func followedSerial(f *control.Following, kind rollout.Kind) int64 {
 }
 
 // candidates returns the living boards, and an objection for those of which too little is known.
-func candidates(order signed.Order, reports control.Reports) (boards []signed.Candidate, objections []string) {
+func candidates(order signed.Order, reports control.Reports) (boards []signed.Candidate, objections []problem.Problem) {
 	silent := slices.Clone(reports.Silent)
 	for i, r := range reports.Boards {
 		if r.Following == nil {
@@ -58,8 +57,7 @@ func candidates(order signed.Order, reports control.Reports) (boards []signed.Ca
 			Starts: i == 0})
 	}
 	if len(silent) > 0 {
-		objections = append(objections, problem.TryAgain.Text(strings.Join(silent, ", ")+
-			": did not respond in time"))
+		objections = append(objections, problem.TryAgain.Refuses("did not respond in time").ReportedBy(silent...))
 	}
 	return boards, objections
 }
@@ -67,7 +65,7 @@ func candidates(order signed.Order, reports control.Reports) (boards []signed.Ca
 // Outcome is what the boards say of an order while nothing rolls.
 type Outcome struct {
 	failure         string
-	unable, lagging []string // a line for each board
+	unable, lagging []problem.Problem // one for each board
 	Gone            []string
 }
 
@@ -80,7 +78,7 @@ func outcomeOf(order signed.Order, id string, before, reports control.Reports) O
 	slices.Sort(out.Gone)
 	out.Gone = slices.Compact(out.Gone)
 	for _, name := range reports.Silent {
-		out.lagging = append(out.lagging, name+": not responding")
+		out.lagging = append(out.lagging, problem.OrderRefused.Found("not responding").ReportedBy(name))
 	}
 	for _, r := range reports.Boards {
 		out.Gone = slices.DeleteFunc(out.Gone, func(name string) bool { return name == r.Name })
@@ -89,10 +87,10 @@ func outcomeOf(order signed.Order, id string, before, reports control.Reports) O
 			out.failure = f.Failures[id]
 		case f != nil && followedSerial(f, order.Kind) >= order.Serial:
 		case f != nil && f.Troubles[id] != "":
-			out.unable = append(out.unable, r.Name+": "+f.Troubles[id])
+			out.unable = append(out.unable, problem.Split(f.Troubles[id], f.Remedies[id]).ReportedBy(r.Name))
 		default:
 			out.lagging = append(out.lagging,
-				problem.RolloutSaysWhy.Text(r.Name+": has not started the upgrade or reboot"))
+				problem.RolloutSaysWhy.Refuses("has not started the upgrade or reboot").ReportedBy(r.Name))
 		}
 	}
 	return out
@@ -131,10 +129,10 @@ func (o *Outcome) Watch(agent *control.Client, order signed.Order, id string, be
 func (o *Outcome) Err(p control.Rollout) error {
 	switch {
 	case o.failure != "":
-		return exit.Fail(o.failure, problem.OrderEnded.Remedy().Then(p.Advice()))
+		return exit.Fail(o.failure, problem.OrderEnded.Remedy().Then(p.Remedy()))
 	case len(o.unable)+len(o.lagging) > 0:
 		return &exit.Failure{Code: exit.Failed, Err: errors.New("the rollout did not complete on all boards"),
-			Lines: append(o.unable, o.lagging...), Hint: problem.OrderStands.Remedy()}
+			Problems: append(o.unable, o.lagging...), Hint: problem.OrderStands.Remedy()}
 	}
 	return nil
 }

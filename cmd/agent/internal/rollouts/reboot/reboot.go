@@ -156,7 +156,7 @@ func (r *Reboot) Admit(ctx context.Context) error {
 	case r.unattended() && slices.Contains(s.Rollout.Boards,
 		rollout.BoardProgress{Name: s.Board.Name, Step: string(rollout.StepHalted)}):
 		// A reboot takes the lock over and frees it. Only a person on this board may decide that.
-		return exit.Refuse(s.Rollout.Text, s.Rollout.Advice())
+		return exit.Refuse(s.Rollout.Text, s.Rollout.Remedy())
 	}
 	if cmp.Or(output.Voters(s), s.Fleet.Voters) == 1 && s.Board.Role != "standby" {
 		r.Say("The cluster will be unavailable until this board is back, because it is the only voter")

@@ -114,7 +114,7 @@ func (b Board) fromHint() problem.Remedy {
 // Open reads a package that the owner named.
 func Open(file string) (debfile.Package, error) {
 	p, err := debfile.Open(file)
-	if hint := debfile.Hint(err); hint.Cause() != "" {
+	if hint := debfile.Hint(err); hint.Cause != "" {
 		return p, refuse(hint, "%v", err)
 	}
 	return p, err

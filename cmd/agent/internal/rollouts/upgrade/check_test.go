@@ -34,7 +34,7 @@ func TestCheck(t *testing.T) {
 		change(&f)
 		err := f.Check(f.old, f.new, f.running)
 		if r, refused := errors.AsType[*Refusal](err); refused != (want != "") ||
-			refused && (!strings.Contains(r.Why, want) || r.Remedy.String() == "" || r.Remedy.Cause() == "") {
+			refused && (!strings.Contains(r.Why, want) || r.Remedy.String() == "" || r.Remedy.Cause == "") {
 			t.Errorf("got %v, want %q with a remedy and a cause", err, want)
 		}
 	}
