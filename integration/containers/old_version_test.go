@@ -53,7 +53,8 @@ func TestTooOld_RefusedAndUpgradedBothWays(t *testing.T) {
 		spare := boardsInRole(t, all, "standby")[0]
 		voters := slices.DeleteFunc(slices.Clone(all), func(b *Board) bool { return b == spare })
 		process := shows(t.Context(), voters[0], "MainPID")
-		fails(t, voters[0], 100, bothWays, "apt-get", aptInstall...)
+		// apt passes dpkg's messages on to its standard output.
+		fails(t, voters[0], 100, bothWays, "sh", "-c", "apt-get "+strings.Join(aptInstall, " ")+" >&2")
 		awaitUpgraded(t, refusedVersion, all...)
 		mustShow(t, voters[0], map[string]string{"MainPID": process, "ActiveState": "active"})
 
