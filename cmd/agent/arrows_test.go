@@ -15,7 +15,7 @@ import (
 // library, apart from the packages in impure.
 var pure = []string{
 	"agent/internal/rollouts/decision", "bootstrap", "bootstrap/founding", "bootstrap/judge", "internal/blame",
-	"internal/environ", "internal/format", "internal/older", "internal/packetloss",
+	"internal/environ", "internal/format", "internal/packetloss",
 	"internal/plain", "internal/problem", "internal/quote", "internal/release", "internal/rollout", "internal/settings",
 	"internal/spelling", "internal/wording",
 }

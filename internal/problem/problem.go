@@ -75,6 +75,7 @@ func (p Problem) On(board string) Problem {
 func (p Problem) At(boards ...string) Problem { return p.Because(p.Remedy.At(boards...)) }
 
 // ReportedBy begins the fault with the names of the boards that have it, and assigns the steps to them.
+// It is for output only, because it puts names where other code expects IDs.
 func (p Problem) ReportedBy(names ...string) Problem {
 	p.Fault, p.Remedy = strings.Join(names, ", ")+": "+p.Fault, p.Remedy.At(names...).From(names...)
 	if len(names) == 1 {
