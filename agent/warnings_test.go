@@ -65,6 +65,6 @@ func TestOwnerIsToldOfTheArchiveOnce(t *testing.T) {
 	a.reports.warn(a.localWarnings())
 	if len(a.reports.warned) > 0 || !strings.Contains(said.String(), "an earlier warning has cleared. It was: archived "+
 		"etcd data uses too much") {
-		t.Errorf("afterwards: %q, said %s", a.reports.warned, said)
+		t.Errorf("afterwards: %v, said %s", a.reports.warned, said)
 	}
 }

@@ -144,7 +144,7 @@ func TestStateDirectory(t *testing.T) {
 			got := stateDirWarnings(s)
 			if c.want == "" && len(got) != 0 || c.want != "" && (len(got) != 1 ||
 				!strings.Contains(got[0].Text(), c.want)) {
-				t.Errorf("got %q, want …%s…", got, c.want)
+				t.Errorf("got %v, want …%s…", got, c.want)
 			}
 		})
 	}
@@ -182,7 +182,7 @@ func TestWarningStaysTheSameWhileErrorsGrow(t *testing.T) {
 	s.Disk.Errors = 1
 	first := stateDirWarnings(s)
 	if s.Disk.Errors = 2; len(first) != 1 || !reflect.DeepEqual(stateDirWarnings(s), first) {
-		t.Errorf("got %q after %q", stateDirWarnings(s), first)
+		t.Errorf("got %v after %v", stateDirWarnings(s), first)
 	}
 }
 

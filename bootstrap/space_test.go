@@ -475,7 +475,7 @@ func TestSpaceWarnings(t *testing.T) {
 		if len(got) != min(len(c.name), 1) || len(got) > 0 && got[0].ID != c.name || !strings.Contains(text,
 			c.says) ||
 			strings.Contains(text, "disarm") {
-			t.Errorf("%q, want %s with %q", got, c.name, c.says)
+			t.Errorf("%v, want %s with %v", got, c.name, c.says)
 		}
 	}
 }

@@ -115,7 +115,7 @@ func TestAlarms(t *testing.T) {
 			ok = strings.Contains(got[i].Text(), row.want[i]) && strings.Contains(got[i].Text(), "agent etcdctl")
 		}
 		if !ok {
-			t.Errorf("%s: %q, want %q", row.name, got, row.want)
+			t.Errorf("%s: %v, want %v", row.name, got, row.want)
 		}
 	}
 }

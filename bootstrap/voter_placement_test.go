@@ -312,7 +312,7 @@ func TestVoterThatShouldNeverVoteSaysSo(t *testing.T) {
 		s.Want.Vote, s.Here = VoteNever, s.Now.Add(-time.Hour)
 		c.edit(&s)
 		if s.Warnings = warnings(s); s.Warns("never-vote") != c.want {
-			t.Errorf("%s: %q", name, s.Warnings)
+			t.Errorf("%s: %v", name, s.Warnings)
 		}
 	}
 }

@@ -82,14 +82,14 @@ func TestDifferences(t *testing.T) {
 			tt.edit(&s)
 			s = Fold(State{}, s.Observation)
 			if got := s.Warnings; got != nil {
-				t.Errorf("said at once: %q", got)
+				t.Errorf("said at once: %v", got)
 			}
 			o := s.Observation
 			o.Now = o.Now.Add(reportMismatchAfter)
 			got := Fold(s, o).Warnings
 			if !slices.EqualFunc(got, tt.want,
 				func(w problem.Problem, part string) bool { return strings.Contains(w.Text(), part) }) {
-				t.Errorf("got %q, want %q", got, tt.want)
+				t.Errorf("got %v, want %v", got, tt.want)
 			}
 		})
 	}

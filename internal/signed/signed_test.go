@@ -98,7 +98,7 @@ func TestDutiesAndObjections(t *testing.T) {
 		lines := c.order.Objections("K", []signed.Candidate{{Board: c.board, Keys: `["K"]`}})
 		if got != c.duty || (len(lines) == 0) != (c.objection == "") ||
 			!strings.Contains(fmt.Sprint(lines), c.objection) {
-			t.Errorf("%s: %s, %q", name, got, lines)
+			t.Errorf("%s: %s, %v", name, got, lines)
 		}
 	}
 	board := signed.Board{Version: "1.9", Arch: arch}
