@@ -187,8 +187,8 @@ fuzz: ## what is read from outside or from a disk: profiles, gossip, beacons, fo
 	$(FUZZ) FuzzLog ./bootstrap/etcd/internal/datafile
 	$(FUZZ) FuzzParse ./profiles
 	$(FUZZ) FuzzMaskSecrets ./profiles
-	$(FUZZ) FuzzReadBadge ./discovery
-	$(FUZZ) FuzzDecodeBadge ./bootstrap
+	$(FUZZ) FuzzReadMetadata ./discovery
+	$(FUZZ) FuzzDecodeMetadata ./bootstrap
 	$(FUZZ) FuzzFilter ./discovery
 	$(FUZZ) FuzzBeacon ./discovery
 	$(FUZZ) FuzzStep ./bootstrap/founding

@@ -134,7 +134,7 @@ func (a *Agent) reconcile(ctx context.Context) error {
 		f.startGossip(ctx, &a.board, a.etcd)
 	}
 	if f.peers.gossip != nil {
-		f.peers.show(f.badge(&a.board, a.etcd))
+		f.peers.show(f.metadata(&a.board, a.etcd))
 		a.watch.shows(f.peers.gossip, f.peers.shown)
 		f.agree.acceptConfirmedPlans()
 		f.agree.spreadPlan(a.board.state.Now, f.peers.list())

@@ -371,20 +371,20 @@ func TestPlanThatWasGivenUpIsNotHandedOn(t *testing.T) {
 	p.settle(t)
 
 	conf := loadProfile(t, profile)
-	text, err := bootstrap.EncodeBadge(bootstrap.Peer{ID: boardID("new"), Life: "n1", Name: "new", Boards: 3, Voters: 3,
-		Answers: true}, discovery.MaxBadge)
+	text, err := bootstrap.EncodeMetadata(bootstrap.Peer{ID: boardID("new"), Life: "n1", Name: "new", Boards: 3, Voters: 3,
+		Answers: true}, discovery.MaxMetadata)
 	if err != nil {
 		t.Fatal(err)
 	}
-	badge, err := discovery.ReadBadge(text)
+	metadata, err := discovery.ReadMetadata(text)
 	if err != nil {
 		t.Fatal(err)
 	}
 	g, err := discovery.Start(t.Context(), discovery.Config{Cluster: conf.Cluster,
 		Secrets: discovery.Secrets{Used: discovery.Secret{Key: conf.GossipKey()}},
 		Address: at[1], Port: conf.Discovery.GossipPort,
-		Badge: badge,
-		Seeds: []discovery.Seed{{Host: at[0].String(), Port: conf.Discovery.GossipPort}}, KnownFile: t.TempDir() +
+		Metadata: metadata,
+		Seeds:    []discovery.Seed{{Host: at[0].String(), Port: conf.Discovery.GossipPort}}, KnownFile: t.TempDir() +
 			"/peers.json", Write: wholefile.Write, Expected: 3, Log: zerolog.Nop()})
 	if err != nil {
 		t.Fatal(err)

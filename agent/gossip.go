@@ -30,13 +30,13 @@ func (f *fleet) startGossip(ctx context.Context, b *board, child *supervisor.Etc
 		return
 	}
 	search := f.search()
-	badge, err := f.badge(b, child)
+	metadata, err := f.metadata(b, child)
 	if err != nil {
 		f.peers.failed(err)
 		return
 	}
 	g, err := discovery.Start(ctx, discovery.Config{
-		Cluster: p.Cluster, Secrets: search.Secrets, Badge: badge, Address: f.address.ip,
+		Cluster: p.Cluster, Secrets: search.Secrets, Metadata: metadata, Address: f.address.ip,
 		Port:  p.Discovery.GossipPort,
 		Seeds: search.Seeds, KnownFile: b.dir.Path(knownPeersFile), Write: b.dir.WriteFile, Expected: p.Boards,
 		MDNS: search.MDNS, Visit: f.visit, Log: b.log,
@@ -96,15 +96,15 @@ func (f *fleet) closeGossip(ctx context.Context) error {
 	return err
 }
 
-// badge builds this board's gossip metadata.
-func (f *fleet) badge(b *board, child *supervisor.Etcd) (discovery.Badge, error) {
+// metadata builds this board's gossip metadata.
+func (f *fleet) metadata(b *board, child *supervisor.Etcd) (discovery.Metadata, error) {
 	disk, plan := b.disk, ""
 	disk.Memory, disk.Fixed, disk.Errors = b.storage.Memory, b.storage.Fixed, b.storage.Errors(time.Now())
 	disk.Unwritable, disk.Hangs = b.health.Fault, b.health.Hangs
 	if p := b.state.Plan; p != nil {
 		plan = p.Digest()
 	}
-	text, err := bootstrap.EncodeBadge(bootstrap.Badge(b.state, bootstrap.Own{
+	text, err := bootstrap.EncodeMetadata(bootstrap.Metadata(b.state, bootstrap.Own{
 		Self: bootstrap.Self{ID: b.gossipID(), Life: b.record.Life, Name: b.host, PeerURL: f.peerURL(),
 			ClientURL: f.clientURL(), Memory: b.memory},
 		Seq: b.record.Seq, Version: b.config.Version, Etcd: etcd.Minor(etcd.Version()),
@@ -113,9 +113,9 @@ func (f *fleet) badge(b *board, child *supervisor.Etcd) (discovery.Badge, error)
 		Kept:     b.record.Pace, Log: child.Applied(), Plan: plan, Was: formerID(b.was, b.state.Plan),
 		Snapshot: f.backups.Newest(b.cluster()), Secret: f.secretFacts(child), Restore: f.restoreFileFacts(b),
 		Rollout: f.rolloutMark, Nameplate: b.plate, Abrupt: b.abrupt, Crashing: b.crashWarning().ID != "",
-	}), discovery.MaxBadge)
+	}), discovery.MaxMetadata)
 	if err != nil {
-		return discovery.Badge{}, err
+		return discovery.Metadata{}, err
 	}
-	return discovery.ReadBadge(text)
+	return discovery.ReadMetadata(text)
 }

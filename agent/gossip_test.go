@@ -14,8 +14,8 @@ import (
 	"muster/profiles"
 )
 
-func TestBadge(t *testing.T) {
-	badgeOf := func(edit func(*Agent)) bootstrap.Peer {
+func TestMetadata(t *testing.T) {
+	metadataOf := func(edit func(*Agent)) bootstrap.Peer {
 		a := &Agent{board: board{host: "h", record: statedir.Record{ID: boardID("one"),
 			Record: bootstrap.Record{Life: "a1", Seq: 3}},
 			hardware: hardware.Labelled("one"), disk: bootstrap.Disk{State: bootstrap.DiskMember, Cluster: "c",
@@ -28,11 +28,11 @@ func TestBadge(t *testing.T) {
 		a.board.state.Etcd = bootstrap.Etcd{Proc: bootstrap.ProcRunning, Quorum: bootstrap.QuorumHeld}
 		edit(a)
 		a.board.state.Seat = a.changer.seat
-		badge, err := a.fleet.badge(&a.board, a.etcd)
+		metadata, err := a.fleet.metadata(&a.board, a.etcd)
 		if err != nil {
 			t.Fatal(err)
 		}
-		shown, err := bootstrap.DecodeBadge(badge.Text())
+		shown, err := bootstrap.DecodeMetadata(metadata.Text())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -118,7 +118,7 @@ func TestBadge(t *testing.T) {
 		"no seat given": {func(a *Agent) { a.changer.seat = bootstrap.Seat{} },
 			func(c bootstrap.Peer) bool { return c.Seat == bootstrap.Seat{} }},
 	} {
-		if got := badgeOf(c.edit); !c.want(got) {
+		if got := metadataOf(c.edit); !c.want(got) {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}
@@ -127,18 +127,18 @@ func TestBadge(t *testing.T) {
 // shown decodes this board's badge as a peer would.
 func (p *manualAgent) shown(t *testing.T) bootstrap.Peer {
 	t.Helper()
-	badge, err := p.fleet.badge(&p.board, p.etcd)
+	metadata, err := p.fleet.metadata(&p.board, p.etcd)
 	if err != nil {
 		t.Fatal(err)
 	}
-	peer, err := bootstrap.DecodeBadge(badge.Text())
+	peer, err := bootstrap.DecodeMetadata(metadata.Text())
 	if err != nil {
 		t.Fatal(err)
 	}
 	return peer
 }
 
-func TestBadgeShowsWhatTheProfileSaysOfThisBoardsVote(t *testing.T) {
+func TestMetadataShowsWhatTheProfileSaysOfThisBoardsVote(t *testing.T) {
 	for _, c := range []struct {
 		prefer, never string
 		want          bootstrap.Vote

@@ -20,18 +20,18 @@ type loopWatch struct {
 	hangs  func() bool // tries the disk
 	alive  func()      // feeds systemd's watchdog
 
-	mu     sync.Mutex
-	timer  *time.Timer
-	passes int
-	gossip *discovery.Gossip // nil until a badge was shown
-	badge  discovery.Badge
+	mu       sync.Mutex
+	timer    *time.Timer
+	passes   int
+	gossip   *discovery.Gossip // nil until a badge was shown
+	metadata discovery.Metadata
 }
 
 // shows tells the watch which badge the loop has published.
-func (w *loopWatch) shows(gossip *discovery.Gossip, badge discovery.Badge) {
+func (w *loopWatch) shows(gossip *discovery.Gossip, metadata discovery.Metadata) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.gossip, w.badge = gossip, badge
+	w.gossip, w.metadata = gossip, metadata
 }
 
 // passed tells the watch that the loop has come to a decision.
@@ -71,21 +71,21 @@ func (w *loopWatch) overdue(pass int) {
 	v.Action = bootstrap.Decide(v.State)
 	v.State = v.State.Note(v.Action)
 	w.server.Publish(&v)
-	if next, err := withRow(w.badge, v.Action.Row); err == nil && w.gossip != nil {
-		w.gossip.SetBadge(next)
+	if next, err := withRow(w.metadata, v.Action.Row); err == nil && w.gossip != nil {
+		w.gossip.SetMetadata(next)
 	}
 }
 
 // withRow returns a badge that shows another row, and no member that clients could use.
-func withRow(b discovery.Badge, row bootstrap.Row) (discovery.Badge, error) {
-	p, err := bootstrap.DecodeBadge(b.Text())
+func withRow(b discovery.Metadata, row bootstrap.Row) (discovery.Metadata, error) {
+	p, err := bootstrap.DecodeMetadata(b.Text())
 	if err != nil {
 		return b, err
 	}
 	p.State, p.Healthy = row, false
-	text, err := bootstrap.EncodeBadge(p, discovery.MaxBadge)
+	text, err := bootstrap.EncodeMetadata(p, discovery.MaxMetadata)
 	if err != nil {
 		return b, err
 	}
-	return discovery.ReadBadge(text)
+	return discovery.ReadMetadata(text)
 }

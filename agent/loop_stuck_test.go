@@ -39,22 +39,22 @@ func TestTheWatchSpeaksForALoopThatWaitsForItsDisk(t *testing.T) {
 	})
 }
 
-func TestTheBadgeOfAStuckLoopKeepsItsFacts(t *testing.T) {
+func TestTheMetadataOfAStuckLoopKeepsItsFacts(t *testing.T) {
 	want := bootstrap.Peer{ID: boardID("one"), Life: boardID("life"), Member: "m1", State: bootstrap.Restart,
 		Healthy: true}
-	text, err := bootstrap.EncodeBadge(want, discovery.MaxBadge)
+	text, err := bootstrap.EncodeMetadata(want, discovery.MaxMetadata)
 	if err != nil {
 		t.Fatal(err)
 	}
-	badge, err := discovery.ReadBadge(text)
+	metadata, err := discovery.ReadMetadata(text)
 	if err == nil {
-		badge, err = withRow(badge, bootstrap.DiskHangs)
+		metadata, err = withRow(metadata, bootstrap.DiskHangs)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
 	want.State, want.Healthy = bootstrap.DiskHangs, false
-	if got, err := bootstrap.DecodeBadge(badge.Text()); err != nil || got != want {
+	if got, err := bootstrap.DecodeMetadata(metadata.Text()); err != nil || got != want {
 		t.Errorf("got %+v, %v", got, err)
 	}
 }

@@ -17,40 +17,40 @@ import (
 
 // peers wraps gossip: it publishes this board's badge and decodes those of other boards.
 type peers struct {
-	log        zerolog.Logger
-	gossip     *discovery.Gossip // nil until there is an address to gossip from
-	id         string            // the board ID used in gossip
-	trouble    string            // why gossip is not running
-	byFile     bool              // the file's seeds and mDNS are used beside the fleet's
-	knew       []netip.Addr      // where boards were known to be when byFile was set
-	retryAt    time.Time
-	badges     map[string]*badge // by board ID
-	newer      newerMessage      // the last ignored message
-	shown      discovery.Badge   // this board's own, as last published
-	badgeError string            // why the published badge is stale, or ""
+	log           zerolog.Logger
+	gossip        *discovery.Gossip // nil until there is an address to gossip from
+	id            string            // the board ID used in gossip
+	trouble       string            // why gossip is not running
+	byFile        bool              // the file's seeds and mDNS are used beside the fleet's
+	knew          []netip.Addr      // where boards were known to be when byFile was set
+	retryAt       time.Time
+	metadata      map[string]*decodedMetadata // by board ID
+	newer         newerMessage                // the last ignored message
+	shown         discovery.Metadata          // this board's own, as last published
+	metadataError string                      // why the published badge is stale, or ""
 }
 
-// badge caches a peer's decoded badge, which rarely changes between iterations.
-type badge struct {
-	shown discovery.Badge
+// decodedMetadata caches a peer's decoded badge, which rarely changes between iterations.
+type decodedMetadata struct {
+	shown discovery.Metadata
 	says  bootstrap.Peer
 	known bool // at least one badge of this peer was decoded
 }
 
 // show publishes this board's badge. On an error it logs once and leaves the previous badge in place.
-func (ps *peers) show(b discovery.Badge, err error) {
+func (ps *peers) show(b discovery.Metadata, err error) {
 	why := ""
 	if err != nil {
 		why = err.Error()
 	} else {
-		ps.gossip.SetBadge(b)
+		ps.gossip.SetMetadata(b)
 		ps.shown = b
 	}
-	if ps.badgeError != why && why != "" {
+	if ps.metadataError != why && why != "" {
 		ps.log.Error().Err(err).Msg("could not publish this board's state, so the other boards still see its " +
 			"previous state. The agent will retry. If this persists, collect a bug report with `agent report`")
 	}
-	ps.badgeError = why
+	ps.metadataError = why
 }
 
 // list returns the peers with their liveness and badges. A peer with an unreadable badge keeps its previous one.
@@ -62,15 +62,15 @@ func (ps *peers) list() []bootstrap.Peer {
 }
 
 func (ps *peers) read(seen []discovery.Peer) []bootstrap.Peer {
-	out, badges := make([]bootstrap.Peer, 0, len(seen)), make(map[string]*badge, len(seen))
+	out, metadata := make([]bootstrap.Peer, 0, len(seen)), make(map[string]*decodedMetadata, len(seen))
 	for _, p := range seen {
-		b := ps.badges[p.Board]
+		b := ps.metadata[p.Board]
 		if b == nil {
-			b = &badge{}
+			b = &decodedMetadata{}
 		}
-		if b.shown != p.Badge {
-			b.shown = p.Badge
-			if says, err := bootstrap.DecodeBadge(p.Text()); err != nil {
+		if b.shown != p.Metadata {
+			b.shown = p.Metadata
+			if says, err := bootstrap.DecodeMetadata(p.Text()); err != nil {
 				ps.log.Warn().Err(err).Str("board", p.Board).Msg("could not decode a board's gossip metadata, so " +
 					"that board's state may be outdated or unknown on this board. Check whether it runs a newer " +
 					"version of Muster")
@@ -81,7 +81,7 @@ func (ps *peers) read(seen []discovery.Peer) []bootstrap.Peer {
 				b.says, b.known = says, true
 			}
 		}
-		badges[p.Board] = b
+		metadata[p.Board] = b
 		if b.known {
 			peer := b.says
 			peer.Address, peer.GossipPort, peer.Alive, peer.Since, peer.Doubled =
@@ -89,7 +89,7 @@ func (ps *peers) read(seen []discovery.Peer) []bootstrap.Peer {
 			out = append(out, peer)
 		}
 	}
-	ps.badges = badges
+	ps.metadata = metadata
 	return out
 }
 
@@ -128,7 +128,7 @@ func (ps *peers) observe(o *bootstrap.Observation, p *profiles.Profile, own disc
 	}
 	if twins := ps.gossip.Shadows(); len(twins) > 0 {
 		o.Shadow = twins[0].Address.String()
-		if says, err := bootstrap.DecodeBadge(twins[0].Text()); err == nil {
+		if says, err := bootstrap.DecodeMetadata(twins[0].Text()); err == nil {
 			o.ShadowSays = says
 		}
 	}

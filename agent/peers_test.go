@@ -12,27 +12,27 @@ import (
 	"muster/profiles"
 )
 
-// TestBadgeThatCannotBeShown: the error is logged once and blocks nothing.
-func TestBadgeThatCannotBeShown(t *testing.T) {
+// TestMetadataThatCannotBeShown: the error is logged once and blocks nothing.
+func TestMetadataThatCannotBeShown(t *testing.T) {
 	said := &lines{}
 	x := peers{log: zerolog.New(said)}
 	for range 3 {
-		x.show(discovery.Badge{}, errors.New("512 is the limit"))
+		x.show(discovery.Metadata{}, errors.New("512 is the limit"))
 	}
 	if n := strings.Count(said.String(), "512 is the limit"); n != 1 {
 		t.Errorf("told %d times: %s", n, said)
 	}
 }
 
-// TestBadgeThatCannotBeRead: the peer keeps its previous badge. A peer without one is not mistaken for an empty board.
-func TestBadgeThatCannotBeRead(t *testing.T) {
+// TestMetadataThatCannotBeRead: the peer keeps its previous badge. A peer without one is not mistaken for an empty board.
+func TestMetadataThatCannotBeRead(t *testing.T) {
 	x := peers{log: zerolog.Nop()}
 	shown := func(text string) discovery.Peer {
-		b, err := discovery.ReadBadge([]byte(text))
+		b, err := discovery.ReadMetadata([]byte(text))
 		if err != nil {
 			t.Fatal(err)
 		}
-		return discovery.Peer{Badge: b, Alive: true}
+		return discovery.Peer{Metadata: b, Alive: true}
 	}
 	good, bad := `{"b":"00000000000000a1","d":true}`, `{"b":"00000000000000a1","q":2,"d":"what"}`
 	if got := x.read([]discovery.Peer{shown(bad)}); len(got) != 0 {
@@ -49,8 +49,8 @@ func TestBadgeThatCannotBeRead(t *testing.T) {
 func TestAShedNameplateIsRemembered(t *testing.T) {
 	x := peers{log: zerolog.Nop()}
 	for _, plate := range []string{`,"hm":"Pi","hn":"42"`, `,"hn":"42"`, ""} {
-		b, err := discovery.ReadBadge([]byte(`{"b":"00000000000000a1"` + plate + "}"))
-		got := x.read([]discovery.Peer{{Badge: b}})
+		b, err := discovery.ReadMetadata([]byte(`{"b":"00000000000000a1"` + plate + "}"))
+		got := x.read([]discovery.Peer{{Metadata: b}})
 		if err != nil || got[0].Nameplate != (bootstrap.Nameplate{Model: "Pi", Number: "42"}) {
 			t.Errorf("%s: %+v, %v", plate, got, err)
 		}

@@ -59,7 +59,7 @@ func (b *board) saveRaftTiming() error {
 
 // measures returns this board's measurements. trip is the round-trip time to its peers in milliseconds.
 func measures(disk statedir.DiskSpeed, trip int) bootstrap.Measures {
-	return bootstrap.Measures{Sync: disk.OnBadge(), Used: disk.Used(), Trip: trip}
+	return bootstrap.Measures{Sync: disk.Published(), Used: disk.Used(), Trip: trip}
 }
 
 // rttSteps are the round-trip times that a badge can show, in milliseconds. They are coarse so that badges rarely

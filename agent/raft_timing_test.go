@@ -166,8 +166,8 @@ func mustFollowTheLeader(t *testing.T, fleet []*running) {
 	}
 }
 
-// TestBadgeShowsADiskAsSlowOnlyAfterSixBusyHours traces etcd's write statistics to the disk and the badge.
-func TestBadgeShowsADiskAsSlowOnlyAfterSixBusyHours(t *testing.T) {
+// TestMetadataShowsADiskAsSlowOnlyAfterSixBusyHours traces etcd's write statistics to the disk and the badge.
+func TestMetadataShowsADiskAsSlowOnlyAfterSixBusyHours(t *testing.T) {
 	at, dir := loopback(t, 1)[0], t.TempDir()
 	p := openManual(t, dir, "one", at, loopbackProfile(t, 3, 3, at))
 	p.pass()

@@ -23,7 +23,7 @@ func leaderOf(boards int) State {
 func onePass(s State) State {
 	s = Fold(s, s.Observation)
 	s = s.Note(Decide(s))
-	Badge(s, Own{Self: s.Self, Want: s.Want, Disk: s.Disk})
+	Metadata(s, Own{Self: s.Self, Want: s.Want, Disk: s.Disk})
 	return s
 }
 

@@ -325,7 +325,7 @@ func (c *crowd) onlyPlan() string {
 }
 
 // There is no plan yet from which the board's name could be taken.
-func TestRejectionFromABoardWithoutABadge(t *testing.T) {
+func TestRejectionFromABoardWithoutMetadata(t *testing.T) {
 	var s State
 	s.Proposals = 3
 	s.Self.ID, s.Founding.Rejected = "a", "stranger: it has promised a higher ballot"

@@ -36,7 +36,7 @@ func TestOriginIsNoted(t *testing.T) {
 		if got := (Record{Life: "a1", Past: s.Disk.Past}).Noted(s, s.Disk).Origin; got != c.want {
 			t.Errorf("%s: noted %+v, want %+v", c.name, got, c.want)
 		}
-		if got := Badge(s, Own{Disk: s.Disk, Fits: MatchSame}).Original; got != c.claimsToBeFirst {
+		if got := Metadata(s, Own{Disk: s.Disk, Fits: MatchSame}).Original; got != c.claimsToBeFirst {
 			t.Errorf("%s: its badge says that it is the original: %v", c.name, got)
 		}
 	}

@@ -20,9 +20,9 @@ const (
 // database has arrived. The zero value means that the member is current, has lagged only for seconds, or is of a
 // version that makes no such report.
 type CatchUp struct {
-	Stage Stage `json:"stage" badge:"s"`
+	Stage Stage `json:"stage" gossip:"s"`
 	// Done counts the KiB received, the KiB read from the disk, or the entries applied.
-	Done uint64 `json:"done" badge:"n"`
+	Done uint64 `json:"done" gossip:"n"`
 }
 
 // String describes the stage, as a predicate of the member.

@@ -25,9 +25,9 @@ func (p Pace) Election() time.Duration { return 10 * p.Heartbeat() }
 
 // Measures are a board's measured latencies, in milliseconds rounded up; zero means unknown.
 type Measures struct {
-	Sync int `json:"Sync" badge:"f"` // 99th percentile of synced writes, before etcd ran on this disk
-	Trip int `json:"Trip" badge:"i"` // round-trip time to the slowest peer
-	Used int `json:"Used" badge:"0"` // like Sync, for etcd's writes in the best of its last six busy hours
+	Sync int `json:"Sync" gossip:"f"` // 99th percentile of synced writes, before etcd ran on this disk
+	Trip int `json:"Trip" gossip:"i"` // round-trip time to the slowest peer
+	Used int `json:"Used" gossip:"0"` // like Sync, for etcd's writes in the best of its last six busy hours
 }
 
 // StartPace returns the raft timing to start etcd with: the plan's for a founder, else the fleet's.

@@ -247,7 +247,7 @@ func TestWish(t *testing.T) {
 func TestOnlyMembersTellTheirTrip(t *testing.T) {
 	for disk, want := range map[DiskState]int{DiskMember: 50, DiskEmpty: 0} {
 		o := Own{Disk: Disk{State: disk}, Measures: Measures{Sync: 7, Trip: 50}}
-		if got := Badge(State{}, o).Measures; got.Trip != want || got.Sync != 7 {
+		if got := Metadata(State{}, o).Measures; got.Trip != want || got.Sync != 7 {
 			t.Errorf("with a disk that is %v: %+v, want a trip of %d", disk, got, want)
 		}
 	}

@@ -9,9 +9,9 @@ import (
 	"muster/internal/release"
 )
 
-// badgeFormat is the badge format that this version writes and fully understands. A badge without a format has format
+// metadataFormat is the badge format that this version writes and fully understands. A badge without a format has format
 // 1. docs/dev/formats.md says when to raise it.
-const badgeFormat = 1
+const metadataFormat = 1
 
 // newerFile holds a board whose state directory has a file that only a newer version may use.
 func newerFile(s State) Action {
@@ -25,7 +25,7 @@ func withVersionGuard(s State, a Action) Action {
 	switch a.Do {
 	case Propose, Add, Promote, Remove, SetAside, Readdress, TakePlan:
 		// Archiving that has begun was decided earlier, and must finish.
-		if why := newerBadges(s); why != "" && s.Disk.Intent.Do != IntentSetAside {
+		if why := newerMetadata(s); why != "" && s.Disk.Intent.Do != IntentSetAside {
 			return hold(NewerVersion, fmt.Sprintf("%s, so this board has paused its next automatic step (%s), which "+
 				"would change the cluster's membership or this board's data", why, a.Row),
 				problem.InstallSameVersion.Remedy())
@@ -36,20 +36,20 @@ func withVersionGuard(s State, a Action) Action {
 
 // newerBoards warns of living boards whose badges have a newer format.
 func newerBoards(s State) []problem.Problem {
-	why := newerBadges(s)
+	why := newerMetadata(s)
 	if why == "" {
 		return nil
 	}
-	return Warn(problem.NewerBadge.Found(why + ", so this board will not change the cluster's membership or move " +
+	return Warn(problem.NewerMetadata.Found(why + ", so this board will not change the cluster's membership or move " +
 		"data to the archive").
 		Because(problem.InstallSameVersion.Remedy()))
 }
 
-// newerBadges names the living boards whose badges have a newer format; "" if there are none.
-func newerBadges(s State) string {
+// newerMetadata names the living boards whose badges have a newer format; "" if there are none.
+func newerMetadata(s State) string {
 	var boards []string
 	for i := range s.Peers {
-		if p := &s.Peers[i]; p.Alive && p.Format > badgeFormat {
+		if p := &s.Peers[i]; p.Alive && p.Format > metadataFormat {
 			boards = append(boards, fmt.Sprintf("%s (%s)", orUnknown(p.Name), orUnknown(p.Version)))
 		}
 	}

@@ -91,7 +91,7 @@ func TestStandbyWhoseEtcdCannotJoinIsNoSpare(t *testing.T) {
 }
 
 func newerRows() []row {
-	newer := func(s *State) { s.peer("c").Format, s.peer("c").Version = badgeFormat+1, "9.0" }
+	newer := func(s *State) { s.peer("c").Format, s.peer("c").Version = metadataFormat+1, "9.0" }
 	const say = "a newer version of Muster on c (9.0) sends gossip metadata"
 	return []row{
 		{"newer-version a file", stopped, func(s *State) { s.Self.Newer = "board.json: written by a newer version" },
@@ -109,13 +109,13 @@ func newerRows() []row {
 		}, RestartAgent, ""},
 		{"seat/replace of a newer board that is gone", voter, func(s *State) {
 			gone(s)
-			s.peer("b").Format = badgeFormat + 1
+			s.peer("b").Format = metadataFormat + 1
 		}, Remove, ""},
 	}
 }
 
-func TestNewerBadgeIsReadAsFarAsPossible(t *testing.T) {
-	p, err := DecodeBadge([]byte(`{"$":2,"b":"00000000000000a1","n":"pi","v":"9.0","w":"another type","h":true}`))
+func TestNewerMetadataIsReadAsFarAsPossible(t *testing.T) {
+	p, err := DecodeMetadata([]byte(`{"$":2,"b":"00000000000000a1","n":"pi","v":"9.0","w":"another type","h":true}`))
 	if err != nil || p.ID != "00000000000000a1" || p.Format != 2 || !p.Healthy {
 		t.Fatalf("%+v, %v", p, err)
 	}
@@ -127,8 +127,8 @@ func TestNewerBadgeIsReadAsFarAsPossible(t *testing.T) {
 	}
 }
 
-func TestBadgeShowsItsFormat(t *testing.T) {
-	if b, err := EncodeBadge(Badge(voter(), Own{}), room); err != nil || !strings.Contains(string(b), `"$":1`) {
+func TestMetadataShowsItsFormat(t *testing.T) {
+	if b, err := EncodeMetadata(Metadata(voter(), Own{}), room); err != nil || !strings.Contains(string(b), `"$":1`) {
 		t.Errorf("%s, %v", b, err)
 	}
 }

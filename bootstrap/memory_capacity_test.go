@@ -89,7 +89,7 @@ func TestCapacityWarnings(t *testing.T) {
 		}
 		s.Etcd.Load, s.Etcd.InUse = tt.load, tt.data<<20
 		s = Fold(s, s.Observation)
-		other.Want, other.peer("c").Load = s.Want, Badge(s, Own{}).Load
+		other.Want, other.peer("c").Load = s.Want, Metadata(s, Own{}).Load
 		for _, all := range [][]problem.Problem{s.Warnings, warnings(other)} {
 			var names []string
 			for _, w := range all {
@@ -104,14 +104,14 @@ func TestCapacityWarnings(t *testing.T) {
 	}
 }
 
-func TestFlappingLoadKeepsTheBadge(t *testing.T) {
+func TestFlappingLoadKeepsTheMetadata(t *testing.T) {
 	s, high := unequal(), Load{Watches: 1 << 20, FanOut: 256}
 	for second := range 200 {
 		if s.Now, s.Etcd.Load = s.Now.Add(time.Second), (Load{}); second%20 == 0 && second <= 100 {
 			s.Etcd.Load = high
 		}
 		s = Fold(s, s.Observation)
-		p, held := Badge(s, Own{}), second <= 130
+		p, held := Metadata(s, Own{}), second <= 130
 		if (p.FanOut == 256) != held || (p.Load == NearWatches) != held {
 			t.Fatalf("second %d: signs %b, fan-out %d", second, p.Load, p.FanOut)
 		}

@@ -59,7 +59,7 @@ func TestStarvationEnds(t *testing.T) {
 		case "led":
 			o.Etcd.Quorum = QuorumHeld
 		}
-		if s = Fold(s, o); Badge(s, Own{}).Starved != step.want {
+		if s = Fold(s, o); Metadata(s, Own{}).Starved != step.want {
 			t.Fatalf("%+v: %+v", step, s.Starvation)
 		}
 	}

@@ -28,7 +28,7 @@ func TestOutOfMemory(t *testing.T) {
 				got = w.Brief
 			}
 		}
-		if shown := Badge(s, Own{}).OutOfMemory; got != tt.want || shown != strings.HasSuffix(tt.want, " me") {
+		if shown := Metadata(s, Own{}).OutOfMemory; got != tt.want || shown != strings.HasSuffix(tt.want, " me") {
 			t.Errorf("%s: %q, want %q; on the badge: %v", tt.name, got, tt.want, shown)
 		}
 	}

@@ -109,7 +109,7 @@ func memoryOf(p Peer, hosts []Bearer) int64 {
 
 // memberMemory returns the last known memory of a member's board in MiB; 0: unknown.
 func memberMemory(s State, member string) int64 {
-	return memoryOf(Peer{Member: member, MemoryMiB: lastBadge(s, member).MemoryMiB}, s.Bearers)
+	return memoryOf(Peer{Member: member, MemoryMiB: lastMetadata(s, member).MemoryMiB}, s.Bearers)
 }
 
 // lowersCapacity reports whether the cluster would hold less with a member of so many MiB. A voter that is off counts.

@@ -174,7 +174,7 @@ func TestSmallStandbyKnows(t *testing.T) {
 		t.Fatal("d is no candidate to begin with")
 	}
 	s.Peers = append(slices.Clone(s.Peers), with(peer("a", 1), holding(planID())))
-	s.peer("a").TooSmallMiB = Badge(leader, Own{}).TooSmallMiB
+	s.peer("a").TooSmallMiB = Metadata(leader, Own{}).TooSmallMiB
 	if got, want := smallStandbys(s), smallStandbys(leader); len(got) == 0 || !reflect.DeepEqual(got, want) ||
 		seatCandidates(s) != "" {
 		t.Errorf("d warns of %v, the leader of %v, and %q is a candidate", got, want, seatCandidates(s))

@@ -22,7 +22,7 @@ type wired struct {
 
 func (w wired) names() []string { return strings.Split("abcdefg"[:w.voters], "") }
 
-func (w wired) badge(board string) Peer {
+func (w wired) metadata(board string) Peer {
 	p := with(peer(board, board[0]-'a'+1), holding(planID()))
 	p.Member, p.State, p.Since = strings.Repeat(board, 16), Restart, t0.Add(-time.Hour)
 	return p
@@ -35,7 +35,7 @@ func (w wired) view(board string) State {
 			return ""
 		}
 		s := w.folded(other, func(string) string { return "" })
-		return Badge(s, Own{Self: s.Self, Disk: s.Disk, Fits: MatchSame}).Unreached
+		return Metadata(s, Own{Self: s.Self, Disk: s.Disk, Fits: MatchSame}).Unreached
 	})
 }
 
@@ -43,7 +43,7 @@ func (w wired) folded(board string, unreached func(board string) string) State {
 	s := seenFrom("e")
 	s.Self.ID, s.Self.Name, s.Peers, s.Cluster.Members = board, board, nil, nil
 	for _, name := range w.names() {
-		p := w.badge(name)
+		p := w.metadata(name)
 		s.Cluster.Members = append(s.Cluster.Members, Member{ID: p.Member, Name: name, PeerURL: p.PeerURL, Started: true})
 		if name == board {
 			s.Disk, s.Etcd, s.Row = voter().Disk, Etcd{Proc: ProcRunning, Quorum: QuorumHeld}, Restart
@@ -54,7 +54,7 @@ func (w wired) folded(board string, unreached func(board string) string) State {
 	}
 	for port, url := range PortsToTry(s) {
 		if slices.ContainsFunc(w.names(), func(to string) bool {
-			return url == w.badge(to).PeerURL && slices.Contains(w.blocked, board+to)
+			return url == w.metadata(to).PeerURL && slices.Contains(w.blocked, board+to)
 		}) {
 			s.Blocked = append(s.Blocked, port)
 		}

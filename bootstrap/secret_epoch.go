@@ -11,10 +11,10 @@ import (
 // zero value means unknown. The methods are pure and return the next epoch, which the caller must persist before acting
 // on it.
 type Epoch struct {
-	Secret string `json:"secret" badge:"8"` // name of the present secret
-	Phase  Phase  `json:"phase,omitempty" badge:"+"`
+	Secret string `json:"secret" gossip:"8"` // name of the present secret
+	Phase  Phase  `json:"phase,omitempty" gossip:"+"`
 	// Next is the number of the last rotation order, 8 hex digits, followed by the next secret's name; "": no order.
-	Next string `json:"next,omitempty" badge:"*"`
+	Next string `json:"next,omitempty" gossip:"*"`
 	// Finish says that the owner wants the present secret dropped as soon as all boards use the next one.
 	Finish bool `json:"finish,omitempty"`
 }

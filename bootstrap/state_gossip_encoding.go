@@ -21,10 +21,10 @@ const (
 	maxPlate   = 32
 )
 
-// EncodeBadge encodes a badge in at most most bytes. It truncates long names, states and versions. If that is not
+// EncodeMetadata encodes a badge in at most most bytes. It truncates long names, states and versions. If that is not
 // enough, it drops display-only fields, the nameplate first, and then fields that can be sent later. It fails if the
 // badge is still too long.
-func EncodeBadge(p Peer, most int) ([]byte, error) {
+func EncodeMetadata(p Peer, most int) ([]byte, error) {
 	p.State, p.Version = Row(quote.Cut(string(p.State), maxState)), quote.Cut(p.Version, maxVersion)
 	p.Nameplate = Nameplate{quote.Cut(p.Nameplate.Model, maxPlate), quote.Cut(p.Nameplate.Number, maxPlate)}
 	// JSON escapes can make a name six times as long, so try lengths instead of computing one.
@@ -79,11 +79,11 @@ func (r Row) ifActedOn() Row {
 	return ""
 }
 
-// DecodeBadge is the inverse of EncodeBadge. It ignores unknown keys, so that newer versions can add some. In a badge
+// DecodeMetadata is the inverse of EncodeMetadata. It ignores unknown keys, so that newer versions can add some. In a badge
 // of a newer format it also ignores unreadable values, because that board must not seem absent.
-func DecodeBadge(b []byte) (Peer, error) {
+func DecodeMetadata(b []byte) (Peer, error) {
 	var p Peer
-	if err := unpack(b, reflect.ValueOf(&p).Elem()); err != nil && p.Format <= badgeFormat {
+	if err := unpack(b, reflect.ValueOf(&p).Elem()); err != nil && p.Format <= metadataFormat {
 		return Peer{}, fmt.Errorf("cannot decode gossip metadata: %w", err)
 	}
 	if p.Keys < KeysUnknown || p.Keys > KeysSome {
@@ -101,7 +101,7 @@ type tagged struct {
 
 func fieldsOf(v reflect.Value) (all []tagged) {
 	for i := range v.NumField() {
-		key, unit, _ := strings.Cut(v.Type().Field(i).Tag.Get("badge"), ",")
+		key, unit, _ := strings.Cut(v.Type().Field(i).Tag.Get("gossip"), ",")
 		switch {
 		case key != "":
 			all = append(all, tagged{key, map[string]time.Duration{"s": time.Second, "ms": time.Millisecond}[unit],

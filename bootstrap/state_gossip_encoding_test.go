@@ -12,7 +12,7 @@ import (
 // room is what gossip has for a badge, in bytes.
 const room = 512
 
-func fullBadge() Peer {
+func fullMetadata() Peer {
 	return Peer{
 		ID: "0000000000000001", Life: "0000000000000002", Name: "raspberrypi", Seq: 1 << 60, Answers: true,
 		Role: "learner", State: "found/plan-knows-me-not", Cluster: "0000000000000003", Member: "0000000000000004",
@@ -25,8 +25,8 @@ func fullBadge() Peer {
 	}
 }
 
-// TestBadgesOfTheVersionBefore: both ways, to the letter.
-func TestBadgesOfTheVersionBefore(t *testing.T) {
+// TestMetadataOfTheVersionBefore: both ways, to the letter.
+func TestMetadataOfTheVersionBefore(t *testing.T) {
 	for text, want := range map[string]Peer{
 		`{"b":"00000000000000a1","l":"00000000000000b2","n":"pi-01","q":7,"r":"voter","s":"restart","c":"c1",` +
 			`"m":"a2","d":true,"p":"5e","u":"https://10.0.0.1:2380","k":"https://10.0.0.1:2379","h":true,` +
@@ -45,11 +45,11 @@ func TestBadgesOfTheVersionBefore(t *testing.T) {
 		`{"b":"00000000000000a1"}`:        {ID: "00000000000000a1"},
 		`{"b":"00000000000000a1","3":-1}`: {ID: "00000000000000a1", ReplaceAfter: -time.Second},
 	} {
-		got, err := DecodeBadge([]byte(text))
+		got, err := DecodeMetadata([]byte(text))
 		if err != nil || got != want {
 			t.Errorf("%s: %+v, %v", text, got, err)
 		}
-		back, err := EncodeBadge(want, room)
+		back, err := EncodeMetadata(want, room)
 		var before, now map[string]any
 		if err != nil || json.Unmarshal([]byte(text), &before) != nil || json.Unmarshal(back, &now) != nil ||
 			!reflect.DeepEqual(now, before) {
@@ -62,11 +62,11 @@ func TestBadgesOfTheVersionBefore(t *testing.T) {
 func TestPeriodsAreComparedAsTheyTravel(t *testing.T) {
 	for asked, want := range map[time.Duration]time.Duration{10500 * time.Millisecond: 10 * time.Second,
 		time.Millisecond: time.Second, -1: -time.Second, 0: 0} {
-		text, err := EncodeBadge(Peer{ID: "00000000000000a1", ReplaceAfter: asked}, room)
+		text, err := EncodeMetadata(Peer{ID: "00000000000000a1", ReplaceAfter: asked}, room)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := DecodeBadge(text); err != nil || got.ReplaceAfter != want {
+		if got, err := DecodeMetadata(text); err != nil || got.ReplaceAfter != want {
 			t.Errorf("%v became %v, want %v (%v)", asked, got.ReplaceAfter, want, err)
 		}
 	}
@@ -80,7 +80,7 @@ func TestEveryFactHasItsKey(t *testing.T) {
 	visit = func(of reflect.Type) {
 		for i := range of.NumField() {
 			f := of.Field(i)
-			key, _, _ := strings.Cut(f.Tag.Get("badge"), ",")
+			key, _, _ := strings.Cut(f.Tag.Get("gossip"), ",")
 			switch {
 			case key != "" && seen[key] != "":
 				t.Errorf("%s and %s have one key, %q", f.Name, seen[key], key)
@@ -117,47 +117,47 @@ func TestLongNamesAreCut(t *testing.T) {
 		"runes":   strings.Repeat("é", 200),
 		"escaped": strings.Repeat("<", 300), // six bytes each in JSON
 	} {
-		p := fullBadge()
+		p := fullMetadata()
 		p.Name, p.State, p.Version = long, Row(long[:100]), long[:100]
 		if name == "escaped" {
 			p.State, p.Version = "restart", "1"
 		}
-		b, err := EncodeBadge(p, room)
+		b, err := EncodeMetadata(p, room)
 		if err != nil || len(b) > room {
 			t.Fatalf("%s: %d bytes, %v", name, len(b), err)
 		}
-		got, err := DecodeBadge(b)
+		got, err := DecodeMetadata(b)
 		if err != nil || !strings.HasPrefix(long, got.Name) || len(got.Name) > 63 || got.PeerURL != p.PeerURL {
 			t.Errorf("%s: %+v, %v", name, got, err)
 		}
 	}
 }
 
-// TestFullBadgeDropsWhatOnlyPeopleRead: all that others decide by has room, whatever else a badge says, but for what
+// TestFullMetadataDropsWhatOnlyPeopleRead: all that others decide by has room, whatever else a badge says, but for what
 // can come later.
-func TestFullBadgeDropsWhatOnlyPeopleRead(t *testing.T) {
-	p := fullBadge()
+func TestFullMetadataDropsWhatOnlyPeopleRead(t *testing.T) {
+	p := fullMetadata()
 	p.Log, p.Missed, p.Twin = Mark{1 << 30, 1 << 40}, Missed{"0000000000000007", 999, true}, true
 	p.ReplaceAfter, p.Heartbeat = 10*time.Hour, 200*time.Millisecond
 	p.Alarms, p.ShutOut, p.Mislists = 3, true, "0000000000000008"
-	b, err := EncodeBadge(p, room)
+	b, err := EncodeMetadata(p, room)
 	if err != nil || len(b) > room {
 		t.Fatalf("%d bytes, %v", len(b), err)
 	}
-	got, err := DecodeBadge(b)
+	got, err := DecodeMetadata(b)
 	p.Name, p.Version, p.State, p.Missed, p.Mislists = got.Name, got.Version, got.State, got.Missed, got.Mislists
 	p.Measures.Sync, p.Failing = got.Measures.Sync, got.Failing
 	if err != nil || got != p {
 		t.Errorf("%+v, %v", got, err)
 	}
-	member := fullBadge()
+	member := fullMetadata()
 	member.State, member.Role, member.JoinOnly, member.Seat = "restart", "voter", false, Seat{}
 	member.Log, member.Missed = Mark{1 << 30, 1 << 40}, Missed{"0000000000000007", 999, true}
 	member.ReplaceAfter, member.Vote, member.Preferences = 10*time.Hour, VoteRather, "aZ-_"
-	if b, err = EncodeBadge(member, room); err != nil {
+	if b, err = EncodeMetadata(member, room); err != nil {
 		t.Fatal(err)
 	}
-	got, err = DecodeBadge(b)
+	got, err = DecodeMetadata(b)
 	if err != nil || got.Missed != member.Missed || got.Preferences != member.Preferences || got.State != "restart" {
 		t.Errorf("a member at work: %+v, %v", got, err)
 	}
@@ -165,18 +165,18 @@ func TestFullBadgeDropsWhatOnlyPeopleRead(t *testing.T) {
 
 // Other boards hold back while one recovers the cluster, and do not count on one whose disk hangs. They would take a
 // missing state for an ordinary one.
-func TestFullBadgeKeepsAStateThatOthersActOn(t *testing.T) {
-	p := fullBadge()
+func TestFullMetadataKeepsAStateThatOthersActOn(t *testing.T) {
+	p := fullMetadata()
 	p.Role, p.JoinOnly = "voter", false
 	p.Log, p.Snapshot, p.MemoryMiB = Mark{12, 1234567}, 123456, 3800
 	p.ReplaceAfter, p.Unreached, p.Rollout = 10*time.Minute, "abcd ef01", strings.Repeat("a", 20)
 	for _, state := range []Row{Recover, Leave, LostQuorum, Damaged, DiskHangs, DiskFull, DiskReadOnly, Clone, StaleData} {
 		p.State = state
-		b, err := EncodeBadge(p, room)
+		b, err := EncodeMetadata(p, room)
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := DecodeBadge(b)
+		got, err := DecodeMetadata(b)
 		if got.Snapshot != 0 {
 			t.Fatalf("the badge is not full: %s", b)
 		}
@@ -188,20 +188,20 @@ func TestFullBadgeKeepsAStateThatOthersActOn(t *testing.T) {
 
 func TestNameplateDisplacesNothing(t *testing.T) {
 	through := func(p Peer, most int) Peer {
-		b, err := EncodeBadge(p, most)
+		b, err := EncodeMetadata(p, most)
 		if err == nil {
-			p, err = DecodeBadge(b)
+			p, err = DecodeMetadata(b)
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
 		return p
 	}
-	p := fullBadge()
+	p := fullMetadata()
 	p.Nameplate = Nameplate{"Raspberry Pi 4 Model B", "dc:a6:32:01:02:03"}
 	for most := room - 50; most < room+100; most++ {
 		got := through(p, most)
-		if got.Nameplate = (Nameplate{}); got != through(fullBadge(), most) {
+		if got.Nameplate = (Nameplate{}); got != through(fullMetadata(), most) {
 			t.Fatalf("in %d bytes: %+v", most, got)
 		}
 	}
@@ -210,42 +210,42 @@ func TestNameplateDisplacesNothing(t *testing.T) {
 	}
 }
 
-func TestDiagnosesCostNoBoardItsBadge(t *testing.T) {
-	p := fullBadge()
+func TestDiagnosesCostNoBoardItsMetadata(t *testing.T) {
+	p := fullMetadata()
 	p.Downgrading, p.Shortage, p.Unwritable = true, "inodes", true
 	for most := range room {
-		_, without := EncodeBadge(fullBadge(), most)
-		if _, err := EncodeBadge(p, most); err != nil && without == nil {
+		_, without := EncodeMetadata(fullMetadata(), most)
+		if _, err := EncodeMetadata(p, most); err != nil && without == nil {
 			t.Fatal(err)
 		}
 	}
 }
 
-func TestBadgeThatIsTooLong(t *testing.T) {
-	p := fullBadge()
+func TestMetadataThatIsTooLong(t *testing.T) {
+	p := fullMetadata()
 	p.PeerURL = strings.Repeat("x", 500)
-	if _, err := EncodeBadge(p, room); err == nil || !strings.Contains(err.Error(), "exceeds the limit of 512") {
+	if _, err := EncodeMetadata(p, room); err == nil || !strings.Contains(err.Error(), "exceeds the limit of 512") {
 		t.Errorf("got %v", err)
 	}
 }
 
-func TestDecodeBadgeRefuses(t *testing.T) {
+func TestDecodeMetadataRefuses(t *testing.T) {
 	for name, in := range map[string]string{
 		"nothing": "", "junk": "junk", "wrong type": `{"d":"x"}`, "wrong type within": `{"w":{"t":"x"}}`,
 		"no group": `{"t":1}`,
 	} {
-		if p, err := DecodeBadge([]byte(in)); err == nil {
+		if p, err := DecodeMetadata([]byte(in)); err == nil {
 			t.Errorf("%s: %+v", name, p)
 		}
 	}
-	if p, err := DecodeBadge([]byte(`{"later":[1],"e":9}`)); err != nil || p.Keys != KeysUnknown {
+	if p, err := DecodeMetadata([]byte(`{"later":[1],"e":9}`)); err != nil || p.Keys != KeysUnknown {
 		t.Errorf("a newer version's badge: %+v, %v", p, err)
 	}
 }
 
-// TestBadgesCannotDriveATerminal: whoever holds the secret may show anything.
-func TestBadgesCannotDriveATerminal(t *testing.T) {
-	p, err := DecodeBadge([]byte(`{"n":"pi\u001b[2J","s":"\u0007lost","v":"1\n2","t":{"m":"\u001b1"},` +
+// TestMetadataCannotDriveATerminal: whoever holds the secret may show anything.
+func TestMetadataCannotDriveATerminal(t *testing.T) {
+	p, err := DecodeMetadata([]byte(`{"n":"pi\u001b[2J","s":"\u0007lost","v":"1\n2","t":{"m":"\u001b1"},` +
 		`"u":"https://10.0.0.1\u001b"}`))
 	if err != nil || p.Name != "pi[2J" || p.State != "lost" || p.Version != "12" || p.PeerURL != "https://10.0.0.1" ||
 		p.Seat.Member != "1" {
@@ -253,23 +253,23 @@ func TestBadgesCannotDriveATerminal(t *testing.T) {
 	}
 }
 
-func FuzzDecodeBadge(f *testing.F) {
-	b, err := EncodeBadge(fullBadge(), room)
+func FuzzDecodeMetadata(f *testing.F) {
+	b, err := EncodeMetadata(fullMetadata(), room)
 	if err != nil {
 		f.Fatal(err)
 	}
 	f.Add(b)
 	f.Add([]byte(`{"b":"0000000000000001","q":18446744073709551615,"B":-1,"3":-9,"t":null}`))
 	f.Fuzz(func(t *testing.T, b []byte) {
-		p, err := DecodeBadge(b)
+		p, err := DecodeMetadata(b)
 		if err != nil {
 			return
 		}
-		again, err := EncodeBadge(p, room)
+		again, err := EncodeMetadata(p, room)
 		if err != nil {
 			return // JSON escapes may make it longer than it came
 		}
-		back, err := DecodeBadge(again)
+		back, err := DecodeMetadata(again)
 		if err != nil || back.ID != p.ID || back.Seq != p.Seq || back.PeerURL != p.PeerURL {
 			t.Fatalf("%+v became %+v, %v", p, back, err)
 		}

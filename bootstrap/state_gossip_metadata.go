@@ -9,129 +9,129 @@ import "time"
 // encoding/json).
 type Peer struct {
 	// Board ID, 16 hex digits.
-	ID string `json:"ID" badge:"b"`
+	ID string `json:"ID" gossip:"b"`
 	// Its incarnation: a random ID created with the data directory, 16 hex digits.
-	Life string `json:"Life" badge:"l"`
+	Life string `json:"Life" gossip:"l"`
 	// Host name; not unique.
-	Name string `json:"Name" badge:"n"`
+	Name string `json:"Name" gossip:"n"`
 	// Orders the badges of one board; the highest is current.
-	Seq uint64 `json:"Seq" badge:"q"`
+	Seq uint64 `json:"Seq" gossip:"q"`
 	// It answers gossip's liveness probes. Always set, because 0.5.0 asks nothing of a board without it.
-	Answers bool   `json:"Answers" badge:"5"`
-	Version string `json:"Version" badge:"v"`
+	Answers bool   `json:"Answers" gossip:"5"`
+	Version string `json:"Version" gossip:"v"`
 	// Badge format; 0 means 1.
-	Format int `json:"Format" badge:"$"`
+	Format int `json:"Format" gossip:"$"`
 	// Minor version of its etcd, the 7 of 3.7; 0: unknown.
-	Etcd int `json:"Etcd" badge:"^"`
+	Etcd int `json:"Etcd" gossip:"^"`
 	// It has recently seen another living board with its ID.
-	Twin bool `json:"Twin" badge:"2"`
+	Twin bool `json:"Twin" gossip:"2"`
 	// Origin.Changes; set only while it sees another living board with its ID.
-	Changes int `json:"Changes" badge:"%"`
+	Changes int `json:"Changes" gossip:"%"`
 	// It has identified the other board with its ID as a copy.
-	Original bool `json:"Original" badge:"~"`
+	Original bool `json:"Original" gossip:"~"`
 	// A former board ID of the same machine; "": none.
-	Was  string `json:"Was" badge:"7"`
-	Role string `json:"Role" badge:"r"`
+	Was  string `json:"Was" gossip:"7"`
+	Role string `json:"Role" gossip:"r"`
 	// The row of its last decision.
-	State Row `json:"State" badge:"s"`
+	State Row `json:"State" gossip:"s"`
 	// It holds a member's data.
-	Data bool `json:"Data" badge:"d"`
+	Data bool `json:"Data" gossip:"d"`
 	// Cluster ID of that data, hex.
-	Cluster string `json:"Cluster" badge:"c"`
+	Cluster string `json:"Cluster" gossip:"c"`
 	// Member ID of that data, hex; "" if there is none or the data is foreign.
-	Member string `json:"Member" badge:"m"`
+	Member string `json:"Member" gossip:"m"`
 	// Digest of its founding plan; "": none.
-	Plan      string `json:"Plan" badge:"p"`
-	PeerURL   string `json:"PeerURL" badge:"u"`
-	ClientURL string `json:"ClientURL" badge:"k"`
+	Plan      string `json:"Plan" gossip:"p"`
+	PeerURL   string `json:"PeerURL" gossip:"u"`
+	ClientURL string `json:"ClientURL" gossip:"k"`
 	// Its etcd answers and has a leader.
-	Healthy bool `json:"Healthy" badge:"h"`
+	Healthy bool `json:"Healthy" gossip:"h"`
 	// The last seat that it offered as leader; Board is not sent, because Life identifies the board.
-	Seat Seat `json:"Seat" badge:"t"`
+	Seat Seat `json:"Seat" gossip:"t"`
 	// Whether a key was ever written to its cluster.
-	Keys Keys `json:"Keys" badge:"e"`
+	Keys Keys `json:"Keys" gossip:"e"`
 	// `boards` in its profile.
-	Boards int `json:"Boards" badge:"B"`
+	Boards int `json:"Boards" gossip:"B"`
 	// `voters` in its profile.
-	Voters int `json:"Voters" badge:"V"`
+	Voters int `json:"Voters" gossip:"V"`
 	// It takes no part in founding, because of its profile or its disk.
-	JoinOnly bool `json:"JoinOnly" badge:"N"`
+	JoinOnly bool `json:"JoinOnly" gossip:"N"`
 	// A member whose badge differs from this board's local member list.
-	Mislists string `json:"Mislists" badge:"o"`
+	Mislists string `json:"Mislists" gossip:"o"`
 	// It has a restart pending.
-	Restarts bool `json:"Restarts" badge:"R"`
+	Restarts bool `json:"Restarts" gossip:"R"`
 	// It is powering off, or has done so.
-	PowersOff bool `json:"PowersOff,omitempty" badge:"po"`
+	PowersOff bool `json:"PowersOff,omitempty" gossip:"po"`
 	// Its agent has just started, and the one before did not stop cleanly.
-	Abrupt bool `json:"Abrupt,omitempty" badge:"fa"`
+	Abrupt bool `json:"Abrupt,omitempty" gossip:"fa"`
 	// The ends of the IDs of the boards that it has seen drop out repeatedly, separated by spaces.
-	Suspects string `json:"Suspects,omitempty" badge:"fs"`
+	Suspects string `json:"Suspects,omitempty" gossip:"fs"`
 	// Its profile's preference for it as a voter.
-	Vote Vote `json:"Vote" badge:"9"`
+	Vote Vote `json:"Vote" gossip:"9"`
 	// Want.Preferences.
-	Preferences string `json:"Preferences" badge:"!"`
+	Preferences string `json:"Preferences" gossip:"!"`
 	// Want.Zone; unknown unless Preferences equals this board's.
-	Zone int `json:"Zone,omitempty" badge:"zn"`
+	Zone int `json:"Zone,omitempty" gossip:"zn"`
 	// Its file system has errors.
-	Failing  bool     `json:"Failing" badge:"#"`
+	Failing  bool     `json:"Failing" gossip:"#"`
 	Measures Measures `json:"Measures"`
 	// The fleet's raft timing, if it is the leader; else zero.
-	Pace Pace `json:"Pace" badge:"a"`
+	Pace Pace `json:"Pace" gossip:"a"`
 	// Log position of its running member; zero: none runs, or unknown.
-	Log    Mark   `json:"Log" badge:"w"`
-	Alarms Alarms `json:"Alarms" badge:"z"`
+	Log    Mark   `json:"Log" gossip:"w"`
+	Alarms Alarms `json:"Alarms" gossip:"z"`
 	// The member that its most severe alarm is about; "": unknown.
-	AlarmOf string `json:"AlarmOf" badge:"y"`
+	AlarmOf string `json:"AlarmOf" gossip:"y"`
 	// What it has to say about the size of its database.
-	Space SpaceSigns `json:"Space,omitempty" badge:"qs"`
+	Space SpaceSigns `json:"Space,omitempty" gossip:"qs"`
 	// etcd's access control denies its agent all changes.
-	ShutOut bool `json:"ShutOut" badge:"x"`
+	ShutOut bool `json:"ShutOut" gossip:"x"`
 	// It has a member, and its version keeps access control on by default.
-	EnforcesAccess bool `json:"EnforcesAccess,omitempty" badge:"ac"`
+	EnforcesAccess bool `json:"EnforcesAccess,omitempty" gossip:"ac"`
 	// Its member says that etcd's downgrade is enabled.
-	Downgrading bool `json:"Downgrading,omitempty" badge:"dg"`
+	Downgrading bool `json:"Downgrading,omitempty" gossip:"dg"`
 	// Its disk has refused a write. State does not show that for as long as its member keeps running.
-	Unwritable bool `json:"Unwritable,omitempty" badge:"dw"`
+	Unwritable bool `json:"Unwritable,omitempty" gossip:"dw"`
 	// What its full disk lacks.
-	Shortage Shortage `json:"Shortage,omitempty" badge:"df"`
+	Shortage Shortage `json:"Shortage,omitempty" gossip:"df"`
 	// Its etcd exited because its data differs from the other members'.
-	Differs bool   `json:"Differs" badge:"j"`
-	Missed  Missed `json:"Missed" badge:"g"`
+	Differs bool   `json:"Differs" gossip:"j"`
+	Missed  Missed `json:"Missed" gossip:"g"`
 	// `heal.replace_after` in its profile; below 0: never, 0: unknown.
-	ReplaceAfter time.Duration `json:"ReplaceAfter" badge:"3,s"`
+	ReplaceAfter time.Duration `json:"ReplaceAfter" gossip:"3,s"`
 	// `etcd.heartbeat` in its profile; 0: auto.
-	Heartbeat time.Duration `json:"Heartbeat" badge:"4,ms"`
+	Heartbeat time.Duration `json:"Heartbeat" gossip:"4,ms"`
 	// Revision of its newest verified snapshot; 0: none.
-	Snapshot int64 `json:"Snapshot" badge:"6"`
+	Snapshot int64 `json:"Snapshot" gossip:"6"`
 	// Revision of the snapshot file beside its profile (recovery_restore_file.go).
-	Restore int64 `json:"Restore" badge:"rf"`
+	Restore int64 `json:"Restore" gossip:"rf"`
 	// The kernel has lately killed its etcd for lack of memory.
-	OutOfMemory bool `json:"OutOfMemory" badge:"mo"`
+	OutOfMemory bool `json:"OutOfMemory" gossip:"mo"`
 	// Its etcd has not served since such a kill.
-	Starved bool `json:"Starved,omitempty" badge:"mk"`
+	Starved bool `json:"Starved,omitempty" gossip:"mk"`
 	// The memory for its agent and etcd; 0: unknown.
-	MemoryMiB int64 `json:"MemoryMiB,omitempty" badge:"mb"`
+	MemoryMiB int64 `json:"MemoryMiB,omitempty" gossip:"mb"`
 	// The memory of the largest standby that cannot hold its member's data, and so gets no seat; 0: none.
-	TooSmallMiB int64 `json:"TooSmallMiB,omitempty" badge:"ms"`
+	TooSmallMiB int64 `json:"TooSmallMiB,omitempty" gossip:"ms"`
 	// Its member's Strain.
-	Load   LoadSigns `json:"Load,omitempty" badge:"ml"`
-	FanOut int64     `json:"FanOut,omitempty" badge:"mf"`
+	Load   LoadSigns `json:"Load,omitempty" gossip:"ml"`
+	FanOut int64     `json:"FanOut,omitempty" gossip:"mf"`
 	// How far its member has come, while that lags.
-	CatchUp CatchUp `json:"CatchUp,omitzero" badge:"dc"`
+	CatchUp CatchUp `json:"CatchUp,omitzero" gossip:"dc"`
 	// What it has measured of its own link.
-	Link Link `json:"Link,omitempty" badge:"lk"`
+	Link Link `json:"Link,omitempty" gossip:"lk"`
 	// The ends of the member IDs of the voters that its member does not reach, separated by spaces.
-	Unreached string `json:"Unreached,omitempty" badge:"ur"`
+	Unreached string `json:"Unreached,omitempty" gossip:"ur"`
 	// Digests of its settings and of the fleet's rollouts, and its step in one; "": unknown.
-	Rollout string `json:"Rollout,omitempty" badge:"ro"`
+	Rollout string `json:"Rollout,omitempty" gossip:"ro"`
 	// The Tag and State of each of its Checks, in a row. A URL that is missing is unknown.
-	Checks string `json:"Checks,omitempty" badge:"ck"`
+	Checks string `json:"Checks,omitempty" gossip:"ck"`
 	// The worst of the warnings that only it can detect.
 	Worst SharedWarning `json:"Worst,omitzero"`
 	// Its rotation state, without Finish; zero: unknown.
 	Epoch Epoch `json:"Epoch"`
 	// Its etcd must restart to trust the CAs of Epoch.
-	Unsettled bool `json:"Unsettled" badge:"1"`
+	Unsettled bool `json:"Unsettled" gossip:"1"`
 	// For display only. It stays out of dumps, which owners publish.
 	Nameplate Nameplate `json:"-"`
 
@@ -149,16 +149,16 @@ type Peer struct {
 
 // Nameplate tells a person which machine a board is. "" is unknown.
 type Nameplate struct {
-	Model  string `badge:"hm"`
-	Number string `badge:"hn"` // a MAC address or a serial number
+	Model  string `gossip:"hm"`
+	Number string `gossip:"hn"` // a MAC address or a serial number
 }
 
 // Missed is the voter that the leader has missed longest, and for how many whole minutes. The next leader continues the
 // count.
 type Missed struct {
-	Member  string `json:"Member" badge:"m"` // hex
-	Minutes int    `json:"Minutes" badge:"n"`
-	Silent  bool   `json:"Silent" badge:"s"` // its board is on, but raft does not hear the member
+	Member  string `json:"Member" gossip:"m"` // hex
+	Minutes int    `json:"Minutes" gossip:"n"`
+	Silent  bool   `json:"Silent" gossip:"s"` // its board is on, but raft does not hear the member
 }
 
 // Own holds a board's current facts about itself. A State may be older, because the first badge is published before the
@@ -186,9 +186,9 @@ type Own struct {
 	Nameplate Nameplate
 }
 
-// Badge returns the metadata that this board publishes in gossip, as other boards will see it in Peers.
-func Badge(s State, o Own) Peer {
-	p := Peer{Format: badgeFormat, Answers: true, Seq: o.Seq, Version: o.Version, Etcd: o.Etcd,
+// Metadata returns the metadata that this board publishes in gossip, as other boards will see it in Peers.
+func Metadata(s State, o Own) Peer {
+	p := Peer{Format: metadataFormat, Answers: true, Seq: o.Seq, Version: o.Version, Etcd: o.Etcd,
 		ID: o.Self.ID, Life: o.Self.Life, Name: o.Self.Name, Address: o.Self.Address, PeerURL: o.Self.PeerURL,
 		ClientURL: o.Self.ClientURL,
 		Role:      Role(s), State: s.Row, Plan: o.Plan, Was: o.Was, Nameplate: o.Nameplate,

@@ -6,7 +6,7 @@ import (
 )
 
 // An election turns all standbys from one row to the other and back.
-func TestACrowdsBadgesOutlastAnElection(t *testing.T) {
+func TestMetadataOfALargeFleetOutlastsAnElection(t *testing.T) {
 	for _, c := range []struct {
 		boards    int
 		row, want Row
@@ -19,7 +19,7 @@ func TestACrowdsBadgesOutlastAnElection(t *testing.T) {
 	} {
 		s := seenFrom("e")
 		s.Row, s.Want.Boards = c.row, c.boards
-		if got := Badge(s, Own{Self: s.Self, Want: s.Want, Disk: s.Disk}).State; got != c.want {
+		if got := Metadata(s, Own{Self: s.Self, Want: s.Want, Disk: s.Disk}).State; got != c.want {
 			t.Errorf("one of %d boards in %s shows %s, want %s", c.boards, c.row, got, c.want)
 		}
 	}

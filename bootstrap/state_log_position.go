@@ -10,8 +10,8 @@ import (
 // is the last index and term on disk. Applied entries are committed and never truncated, so on a healthy disk neither
 // number falls below a published one.
 type Mark struct {
-	Term  uint64 `json:"term,omitempty" badge:"t"`
-	Index uint64 `json:"index,omitempty" badge:"i"`
+	Term  uint64 `json:"term,omitempty" gossip:"t"`
+	Index uint64 `json:"index,omitempty" gossip:"i"`
 }
 
 // String returns term/entry, such as "2/1012".

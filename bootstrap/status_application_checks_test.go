@@ -105,12 +105,12 @@ func mustIgnoreApplications(t *testing.T, s State) {
 	}
 }
 
-func TestAFullBadgeKeepsAFailingCheck(t *testing.T) {
+func TestFullMetadataKeepsAFailingCheck(t *testing.T) {
 	var checks []Check
 	for i := range 16 {
 		checks = append(checks, Check{Tag: fmt.Sprintf("%04d", i), State: CheckUp})
 	}
-	p := fullBadge()
+	p := fullMetadata()
 	p.Suspects, p.Format = "0001", 1
 	passing := checksMark(checks)
 	checks[7].State, checks[9].State = CheckFails, CheckFails
@@ -118,8 +118,8 @@ func TestAFullBadgeKeepsAFailingCheck(t *testing.T) {
 	for most := 400; most < 700; most++ {
 		through := func(mark string) Peer {
 			p.Checks = mark
-			text, _ := EncodeBadge(p, most)
-			got, _ := DecodeBadge(text)
+			text, _ := EncodeMetadata(p, most)
+			got, _ := DecodeMetadata(text)
 			return got
 		}
 		without, with := through(""), through(passing)

@@ -53,8 +53,8 @@ const (
 	maxDepartures = 2000
 	// namedDepartures is how many of them keep their name and address. The earlier ones count as forgotten.
 	namedDepartures = 256
-	// badgeLag is longer than gossip takes to spread a badge, or to find a board dead.
-	badgeLag = time.Minute
+	// metadataLag is longer than gossip takes to spread a badge, or to find a board dead.
+	metadataLag = time.Minute
 )
 
 // DepartureOf describes a board as it was last seen.
@@ -181,7 +181,7 @@ func (ds Departures) Learn(s State, own Departure, changed time.Time) Departures
 		if how == d.How || how == Returned && !d.out() {
 			continue
 		}
-		lasted := s.Now.Sub(later(p.Since, changed)) >= badgeLag
+		lasted := s.Now.Sub(later(p.Since, changed)) >= metadataLag
 		if p.Seq > d.Seq || lasted && (!d.Own || d.Life != p.Life) {
 			ds = ds.With(DepartureOf(p, how))
 		}
@@ -217,7 +217,7 @@ func needsNote(s State, p Peer, was Departure) bool {
 	case !unknown && (was.How != Returned || p.Seq <= was.Seq):
 		return false // the entry is at least as new as what gossip has
 	case !p.Alive:
-		return lasts(p.Since, s.Now, badgeLag) // longer than a reboot takes
+		return lasts(p.Since, s.Now, metadataLag) // longer than a reboot takes
 	case p.Role == "" || p.Role == "none":
 		return false // it has no place in the fleet yet, and its ID may still change
 	}

@@ -22,7 +22,7 @@ func departureScene(x ...Peer) State {
 	return s
 }
 
-func TestDeparturesLearnFromBadges(t *testing.T) {
+func TestDeparturesLearnFromMetadata(t *testing.T) {
 	left := Departure{Board: "x", Number: 1, How: HasLeft, Own: true, Life: "l2", Seq: 6}
 	forgotten := Departure{Board: "x", Number: 1, How: Forgotten, Life: "l2", Seq: 6}
 	expelled := Departures{}.With(DepartureOf(Peer{ID: "x", Life: "l2", Seq: 6}, Expelled)).Of("x")
@@ -32,28 +32,28 @@ func TestDeparturesLearnFromBadges(t *testing.T) {
 		return Peer{Alive: true, State: JoinStandby, Role: "standby", Life: life, Seq: seq}
 	}
 	for name, c := range map[string]struct {
-		known Departure
-		badge Peer
-		age   time.Duration
-		want  Parting
+		known    Departure
+		metadata Peer
+		age      time.Duration
+		want     Parting
 	}{
-		"its message is lost":         {badge: hasLeft, want: HasLeft},
-		"a voter is still leaving":    {badge: Peer{Alive: true, State: Leave, Role: "voter", Data: true, Seq: 5}, want: Returned},
-		"a board shuts down":          {badge: Peer{State: RestartAsked, Role: "none", Seq: 5}},
-		"a standby":                   {badge: standby("l1", 5), age: time.Hour, want: Returned},
+		"its message is lost":         {metadata: hasLeft, want: HasLeft},
+		"a voter is still leaving":    {metadata: Peer{Alive: true, State: Leave, Role: "voter", Data: true, Seq: 5}, want: Returned},
+		"a board shuts down":          {metadata: Peer{State: RestartAsked, Role: "none", Seq: 5}},
+		"a standby":                   {metadata: standby("l1", 5), age: time.Hour, want: Returned},
 		"the badge lags":              {left, standby("l1", 5), time.Second, HasLeft},
 		"the badge lags after a join": {back, hasLeft, time.Second, Returned},
 		"it starts and has not said":  {left, Peer{Alive: true, Life: "l2", Seq: 7}, time.Second, HasLeft},
 		"it has joined again":         {left, standby("l2", 7), time.Second, Returned},
-		"it has a new card":           {left, standby("l9", 1), badgeLag, Returned},
+		"it has a new card":           {left, standby("l9", 1), metadataLag, Returned},
 		"its own word outranks":       {left, standby("l2", 6), time.Hour, HasLeft},
 		"forgotten and off":           {forgotten, Peer{State: JoinStandby, Life: "l2", Seq: 9}, time.Hour, Forgotten},
 		"forgotten and restarted":     {forgotten, standby("l2", 7), time.Second, Returned},
-		"forgotten and only cut off":  {forgotten, standby("l2", 6), badgeLag, Returned},
+		"forgotten and only cut off":  {forgotten, standby("l2", 6), metadataLag, Returned},
 		"expelled, with a new life":   {expelled, standby("l3", 7), time.Second, Expelled},
-		"expelled and let in again":   {expelled, standby("l3", 8), badgeLag, Returned},
+		"expelled and let in again":   {expelled, standby("l3", 8), metadataLag, Returned},
 	} {
-		s := departureScene(c.badge)
+		s := departureScene(c.metadata)
 		own := Departure{Board: "a", How: Returned}
 		got := Departures{}.Merge(Departures{c.known}).Learn(s, own, s.Now.Add(-c.age))
 		if got.Of("x").How != c.want || len(got) > 1 {
@@ -73,19 +73,19 @@ func TestGoneBoardIsRememberedOverARestart(t *testing.T) {
 		edit         func(*State)
 		want         string
 	}{
-		"gone":                {gone: badgeLag, want: "pi-x gone"},
-		"only a reboot":       {gone: badgeLag - time.Second},
-		"it had returned":     {gone: badgeLag, known: word(Returned), want: "pi-x gone"},
-		"forgotten":           {gone: badgeLag, known: word(Forgotten)},
-		"forgotten elsewhere": {gone: badgeLag, heard: word(Forgotten)},
-		"left unheard":        {gone: badgeLag, heard: word(HasLeft), want: "pi-x left"},
-		"expelled elsewhere":  {gone: badgeLag, heard: word(Expelled), want: "pi-x left"},
-		"still looking":       {gone: badgeLag, edit: func(s *State) { s.Here = s.Now }},
-		"a backlog":           {gone: badgeLag, edit: func(s *State) { s.Backlog = true }},
-		"no address":          {gone: badgeLag, edit: func(s *State) { s.Here = time.Time{} }},
-		"no gossip":           {gone: badgeLag, edit: func(s *State) { s.Self.Trouble = "port taken" }},
-		"it has a new ID":     {gone: badgeLag, edit: func(s *State) { s.Peers[0].Was = "x" }},
-		"this board's old ID": {gone: badgeLag, edit: func(s *State) { s.Self.Was = []string{"x"} }},
+		"gone":                {gone: metadataLag, want: "pi-x gone"},
+		"only a reboot":       {gone: metadataLag - time.Second},
+		"it had returned":     {gone: metadataLag, known: word(Returned), want: "pi-x gone"},
+		"forgotten":           {gone: metadataLag, known: word(Forgotten)},
+		"forgotten elsewhere": {gone: metadataLag, heard: word(Forgotten)},
+		"left unheard":        {gone: metadataLag, heard: word(HasLeft), want: "pi-x left"},
+		"expelled elsewhere":  {gone: metadataLag, heard: word(Expelled), want: "pi-x left"},
+		"still looking":       {gone: metadataLag, edit: func(s *State) { s.Here = s.Now }},
+		"a backlog":           {gone: metadataLag, edit: func(s *State) { s.Backlog = true }},
+		"no address":          {gone: metadataLag, edit: func(s *State) { s.Here = time.Time{} }},
+		"no gossip":           {gone: metadataLag, edit: func(s *State) { s.Self.Trouble = "port taken" }},
+		"it has a new ID":     {gone: metadataLag, edit: func(s *State) { s.Peers[0].Was = "x" }},
+		"this board's old ID": {gone: metadataLag, edit: func(s *State) { s.Self.Was = []string{"x"} }},
 	} {
 		s, own := departureScene(Peer{State: JoinStandby, Seq: 3}), Departure{Board: "a", How: Returned}
 		s.Peers[1].Since = s.Now.Add(-c.gone)
@@ -158,7 +158,7 @@ func TestGoneBoardsDisplaceNoForgottenOne(t *testing.T) {
 }
 
 // A badge that is newer than the departure would count as a return.
-func TestNoBadgeIsNewerThanAnExpulsion(t *testing.T) {
+func TestNoMetadataIsNewerThanAnExpulsion(t *testing.T) {
 	p := Peer{ID: "x", Seq: 6}
 	if d := DepartureOf(p, Expelled); d.Seq < p.Seq+1e6 {
 		t.Errorf("%+v", d)
@@ -286,7 +286,7 @@ func TestForgetRefusal(t *testing.T) {
 // and shows the other one as its former ID only until its next start.
 func TestIDOfAHeldCloneIsNotRemembered(t *testing.T) {
 	s := departureScene(Peer{State: Clone, Seq: 3})
-	s.Peers[1].Since = s.Now.Add(-badgeLag)
+	s.Peers[1].Since = s.Now.Add(-metadataLag)
 	if kept := (Departures{}).Learn(s, Departure{Board: "a", How: Returned}, s.Now); len(kept) > 0 {
 		t.Errorf("it would be gone for ever: %+v", kept)
 	}

@@ -10,11 +10,11 @@ import (
 // SharedWarning is what a board tells the others of its worst warning. The facts stay on the board, because gossip
 // metadata is small and must change rarely. The zero value means unknown.
 type SharedWarning struct {
-	ID string `json:"ID,omitempty" badge:"wi"`
+	ID string `json:"ID,omitempty" gossip:"wi"`
 	// Grade travels too, so that 0.5.0 can grade a kind that it does not know. Fine: it has no such warning.
-	Grade problem.Grade `json:"Grade" badge:"wg"`
+	Grade problem.Grade `json:"Grade" gossip:"wg"`
 	// Specific says that its remedy is not the usual one of its kind, or contains facts.
-	Specific bool `json:"Specific,omitempty" badge:"ws"`
+	Specific bool `json:"Specific,omitempty" gossip:"ws"`
 }
 
 // crashWarning is what a board shares while its agent keeps crashing.

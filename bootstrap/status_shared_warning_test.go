@@ -27,7 +27,7 @@ func TestWorstWarning(t *testing.T) {
 	}
 }
 
-func TestOnlyALastingWarningChangesTheBadge(t *testing.T) {
+func TestOnlyALastingWarningChangesTheMetadata(t *testing.T) {
 	var s State
 	s.Now = time.Unix(1000, 0)
 	power := Warn(problem.UnderVoltage.Found("low"))
@@ -38,7 +38,7 @@ func TestOnlyALastingWarningChangesTheBadge(t *testing.T) {
 		{power, "weak"}, {nil, "weak"}, {nil, "weak"}, {nil, "ok"}} {
 		s.Now, s.Warnings = s.Now.Add(time.Second), step.warnings
 		s.Sharing = foldSharing(s)
-		if got := Badge(s, Own{}).Worst.Grade; got != step.want {
+		if got := Metadata(s, Own{}).Worst.Grade; got != step.want {
 			t.Errorf("second %d: got %q, want %q", i, got, step.want)
 		}
 	}
@@ -48,24 +48,24 @@ func TestStandbysOfALargeFleetShareOnlyTheirOwnBrokenWarnings(t *testing.T) {
 	for shown, shared := range map[SharedWarning]bool{{Grade: problem.Fine}: false, {ID: "power", Grade: problem.Weak}: false,
 		{ID: "port/client", Grade: problem.Broken}: false, {ID: "disk/low", Grade: problem.Broken}: true} {
 		s, o := State{Sharing: Sharing{Shown: shown}}, Own{Want: Want{Boards: Crowd + 1}}
-		if got := Badge(s, o).Worst; (got == shown) != shared || !shared && got != (SharedWarning{}) {
+		if got := Metadata(s, o).Worst; (got == shown) != shared || !shared && got != (SharedWarning{}) {
 			t.Errorf("a standby with %+v shares %+v", shown, got)
 		}
-		if o.Disk.State = DiskMember; Badge(s, o).Worst != shown {
+		if o.Disk.State = DiskMember; Metadata(s, o).Worst != shown {
 			t.Errorf("a member does not share %+v", shown)
 		}
 	}
 }
 
-func TestAFullBadgeKeepsTheGradeLongest(t *testing.T) {
-	p := fullBadge()
+func TestFullMetadataKeepsTheGradeLongest(t *testing.T) {
+	p := fullMetadata()
 	p.Worst = SharedWarning{ID: "newer-version/message", Grade: problem.Broken, Specific: true}
 	for most := range room + 100 {
-		text, err := EncodeBadge(p, most)
-		if _, without := EncodeBadge(fullBadge(), most); err != nil && without == nil {
+		text, err := EncodeMetadata(p, most)
+		if _, without := EncodeMetadata(fullMetadata(), most); err != nil && without == nil {
 			t.Fatalf("the warning costs a board its badge: %v", err)
 		}
-		got, _ := DecodeBadge(text)
+		got, _ := DecodeMetadata(text)
 		if got.State != "" && got.Worst.Grade != problem.Broken || got.Name != p.Name && got.Worst.ID != "" ||
 			most == room+99 && got.Worst != p.Worst {
 			t.Fatalf("in %d bytes: %+v", most, got)
@@ -76,7 +76,7 @@ func TestAFullBadgeKeepsTheGradeLongest(t *testing.T) {
 // Each new run would otherwise withdraw the warning for a moment, in which the alarm could ping.
 func TestCrashesAreSharedFromTheFirstMoment(t *testing.T) {
 	want := SharedWarning{ID: problem.AgentCrashes.ID, Grade: problem.Broken}
-	if got := Badge(State{}, Own{Crashing: true}).Worst; got != want {
+	if got := Metadata(State{}, Own{Crashing: true}).Worst; got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

@@ -73,7 +73,7 @@ func TestFenceOfAFormerClusterStopsNoWrites(t *testing.T) {
 	}
 }
 
-func TestATwinsBadgeDoesNotShowItsVoterDown(t *testing.T) {
+func TestATwinsMetadataDoesNotShowItsVoterDown(t *testing.T) {
 	for _, c := range []struct {
 		state        Row
 		twin, halted bool

@@ -26,7 +26,7 @@ func criticalZones(s State, working []string, spare int) []string {
 	}
 	zones := map[string]string{}
 	for _, member := range working {
-		zone, known := ZoneName(s, lastBadge(s, member))
+		zone, known := ZoneName(s, lastMetadata(s, member))
 		if !known {
 			return nil
 		}

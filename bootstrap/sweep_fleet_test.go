@@ -73,7 +73,7 @@ func views(id string, n byte) []Peer {
 
 // joinSweep covers a board that may have been added as a learner.
 func joinSweep() Sweep {
-	badge := func(f func(*Peer)) []Peer {
+	metadata := func(f func(*Peer)) []Peer {
 		return []Peer{with(peer("b", 2), func(p *Peer) {
 			holding(planID())(p)
 			p.Seat = Seat{Member: "99", Life: "d1"}
@@ -90,9 +90,9 @@ func joinSweep() Sweep {
 		return c
 	}
 	dims := []dim{
-		peers(nil, base.Peers, nil, badge(func(p *Peer) { p.Alive = false }),
-			badge(func(p *Peer) { p.Seat.Life = "d0" }), badge(func(p *Peer) { p.Seat.Life = "" }),
-			badge(func(p *Peer) { p.Seat.Member = "" }), badge(func(p *Peer) { p.Seat.Member = "98" })),
+		peers(nil, base.Peers, nil, metadata(func(p *Peer) { p.Alive = false }),
+			metadata(func(p *Peer) { p.Seat.Life = "d0" }), metadata(func(p *Peer) { p.Seat.Life = "" }),
+			metadata(func(p *Peer) { p.Seat.Member = "" }), metadata(func(p *Peer) { p.Seat.Member = "98" })),
 		lists(nil, base.Cluster, Cluster{}, list("a", "b", "c"),
 			listing(func(_ *Cluster, m *Member) { m.Started = true }),
 			listing(func(_ *Cluster, m *Member) { m.PeerURL = "https://10.0.0.5:2380" }),

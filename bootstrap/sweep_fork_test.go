@@ -34,7 +34,7 @@ func forks() Sweep {
 func newerFormats() Sweep {
 	dims := []dim{
 		vary(func(s *State) { s.Self.Newer = "board.json: written by a newer version" },
-			func(s *State) { s.Peers = slices.Clone(s.Peers); s.peer("c").Format = badgeFormat + 1 }),
+			func(s *State) { s.Peers = slices.Clone(s.Peers); s.peer("c").Format = metadataFormat + 1 }),
 		lists(nil, Cluster{}, list("a", "b", "c"), list("b", "c")),
 		procs(),
 	}

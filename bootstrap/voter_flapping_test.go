@@ -111,7 +111,7 @@ func TestWhichAbsencesAreDropouts(t *testing.T) {
 			step(time.Second, func(p *Peer) { p.Alive = false })
 			step(20*time.Second, func(p *Peer) { p.Alive = true; tt.back(p) })
 		}
-		if got := Badge(s, Own{}).Suspects; got != tt.want {
+		if got := Metadata(s, Own{}).Suspects; got != tt.want {
 			t.Errorf("%s: suspects %q, want %q", name, got, tt.want)
 		}
 		if step(flapMemory, func(*Peer) {}); s.Dropouts != nil {

@@ -10,9 +10,9 @@ import (
 // Seat is a learner that the leader added for one life of one board. The leader's badge shows the member and the life,
 // and no other board may start that member.
 type Seat struct {
-	Member string `json:"Member" badge:"m"` // hex
+	Member string `json:"Member" gossip:"m"` // hex
 	Board  string `json:"Board"`
-	Life   string `json:"Life" badge:"l"`
+	Life   string `json:"Life" gossip:"l"`
 }
 
 // reconcileVoters runs on the leader and returns the next membership change, or false if none is needed. It makes one

@@ -35,7 +35,7 @@ func rankingOf(s State) ranking {
 	}
 	r.digest = s.Want.Preferences
 	for _, m := range s.Cluster.Members {
-		switch p := lastBadge(s, m.ID); {
+		switch p := lastMetadata(s, m.ID); {
 		case m.Learner:
 		case p.Preferences == r.digest:
 			r.voters = append(r.voters, zonedVoter{p.ID, p.Zone, p.Alive})
@@ -46,8 +46,8 @@ func rankingOf(s State) ranking {
 	return r
 }
 
-// lastBadge returns a member's board as it was last seen, or the zero value.
-func lastBadge(s State, member string) Peer {
+// lastMetadata returns a member's board as it was last seen, or the zero value.
+func lastMetadata(s State, member string) Peer {
 	if member == s.Disk.Member {
 		return ownPeer(s)
 	}
@@ -107,6 +107,6 @@ const forSpread = "to spread the voters across zones"
 
 // spreads reports whether a voter's seat goes to a board for the sake of spread.
 func spreads(s State, to Peer, voter *Member) bool {
-	from := lastBadge(s, voter.ID)
+	from := lastMetadata(s, voter.ID)
 	return from.unfit() == to.unfit() && rankingOf(s).spread(to, from) < 0
 }

@@ -122,7 +122,7 @@ func (b *beacons) note(s Sighting, port int) {
 
 // keep takes in one sighting, and reports whether it shows another board of this fleet.
 func (b *beacons) keep(s Sighting) (ours bool) {
-	if s.Board == b.config.Badge.Board && s.Address == b.config.Address {
+	if s.Board == b.config.Metadata.Board && s.Address == b.config.Address {
 		return false
 	}
 	key := sightingKey{s.Board, s.Cluster, s.Fingerprint, s.Address}
@@ -238,7 +238,7 @@ func (b *beacons) change(s Secrets) error {
 func beaconText(c Config) []string {
 	text := []string{
 		"v=" + beaconVersion, "c=" + c.Cluster, "f=" + c.Secrets.Used.Fingerprint,
-		"p=" + strconv.Itoa(c.Port), "n=" + quote.Cut(c.Badge.Name, maxBeaconField),
+		"p=" + strconv.Itoa(c.Port), "n=" + quote.Cut(c.Metadata.Name, maxBeaconField),
 	}
 	return append(text, c.Secrets.replacedText()...)
 }

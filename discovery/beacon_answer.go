@@ -62,7 +62,7 @@ func newResponder(c Config, link func() ([]net.Addr, error)) (*responder, error)
 // show answers with the beacon of c from now on.
 func (r *responder) show(c Config) error {
 	// The host label comes from the board ID too: every board may be called alike.
-	zone, err := mdns.NewMDNSService(c.Badge.Board, beaconService, "local.", c.Badge.Board+".local.",
+	zone, err := mdns.NewMDNSService(c.Metadata.Board, beaconService, "local.", c.Metadata.Board+".local.",
 		c.Port, []net.IP{c.Address.AsSlice()}, beaconText(c))
 	if err != nil {
 		return fmt.Errorf("cannot create the mDNS announcement: %w", err)

@@ -14,7 +14,7 @@ import (
 // FuzzBeacon looks for mDNS messages that panic, or that show a board which cannot be one.
 func FuzzBeacon(f *testing.F) {
 	c := Config{Cluster: "lab", Secrets: Secrets{Used: Secret{Fingerprint: "abcd"}, Replaced: replaced()}, Port: 7946,
-		Address: netip.MustParseAddr("10.0.0.2"), Badge: Badge{Board: boardID(2), Name: "pi"}}
+		Address: netip.MustParseAddr("10.0.0.2"), Metadata: Metadata{Board: boardID(2), Name: "pi"}}
 	r, err := newResponder(c, func() ([]net.Addr, error) { return nil, nil })
 	if err != nil {
 		f.Fatal(err)

@@ -53,8 +53,8 @@ func question(t *testing.T, name string, kind uint16) []byte {
 // could flood others with the answers.
 func TestOnlyTheLinkIsAnswered(t *testing.T) {
 	r := responderFor(t, Config{Port: 7946,
-		Address: netip.MustParseAddr("10.0.0.2"),
-		Badge:   Badge{Board: boardID(2), Name: "pi"}})
+		Address:  netip.MustParseAddr("10.0.0.2"),
+		Metadata: Metadata{Board: boardID(2), Name: "pi"}})
 	ours := question(t, beaconName, dns.TypePTR)
 	twice, err := (&dns.Msg{Question: slices.Repeat([]dns.Question{{Name: beaconName, Qtype: dns.TypePTR,
 		Qclass: dns.ClassINET}}, 50)}).Pack()
@@ -100,8 +100,8 @@ func TestReadBeacons(t *testing.T) {
 	shown := func(change func(*Config)) *dns.Msg {
 		c := Config{
 			Cluster: "lab", Secrets: Secrets{Used: Secret{Fingerprint: "abcd"}}, Port: 7946,
-			Address: netip.MustParseAddr("10.0.0.2"),
-			Badge:   Badge{Board: boardID(2), Name: "pi"},
+			Address:  netip.MustParseAddr("10.0.0.2"),
+			Metadata: Metadata{Board: boardID(2), Name: "pi"},
 		}
 		change(&c)
 		return answer(t, c)
@@ -114,14 +114,14 @@ func TestReadBeacons(t *testing.T) {
 	}
 	got = readBeacons(shown(func(c *Config) {
 		c.Address = netip.MustParseAddr("2001:db8::2")
-		c.Badge.Name = "\x1b[31mred" + strings.Repeat("x", 100)
+		c.Metadata.Name = "\x1b[31mred" + strings.Repeat("x", 100)
 	}), now)
 	if len(got) != 1 || got[0].Address.String() != "2001:db8::2" || strings.ContainsRune(got[0].Name, '\x1b') ||
 		len(got[0].Name) > maxBeaconField {
 		t.Errorf("IPv6: %+v", got)
 	}
 	for name, m := range map[string]*dns.Msg{
-		"no board":   shown(func(c *Config) { c.Badge.Board = "printer" }),
+		"no board":   shown(func(c *Config) { c.Metadata.Board = "printer" }),
 		"port":       shown(func(c *Config) { c.Port = 65536 }),
 		"loopback":   shown(func(c *Config) { c.Address = netip.MustParseAddr("127.0.0.1") }),
 		"link-local": shown(func(c *Config) { c.Address = netip.MustParseAddr("fe80::1") }),
@@ -161,7 +161,7 @@ func isType[T dns.RR](rr dns.RR) bool { _, ok := rr.(T); return ok }
 func TestSightings(t *testing.T) {
 	b, err := newBeacons(Config{
 		Cluster: "lab", Secrets: Secrets{Used: Secret{Fingerprint: "abcd"}},
-		Address: netip.MustParseAddr("10.0.0.1"), Port: 7946, Badge: Badge{Board: boardID(1)},
+		Address: netip.MustParseAddr("10.0.0.1"), Port: 7946, Metadata: Metadata{Board: boardID(1)},
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -86,7 +86,7 @@ func (v *view) contested() []Peer {
 	for name, asked := range v.shown {
 		_, where, _ := strings.Cut(name, "@")
 		if at, err := netip.ParseAddrPort(where); err == nil && asked.another.Board != "" {
-			out = append(out, Peer{Badge: asked.badge, Address: at.Addr()}, Peer{Badge: asked.another,
+			out = append(out, Peer{Metadata: asked.metadata, Address: at.Addr()}, Peer{Metadata: asked.another,
 				Address: at.Addr()})
 		}
 	}

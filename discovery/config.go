@@ -23,7 +23,7 @@ type Seed struct {
 type Config struct {
 	Cluster   string // label of every packet, 1 to 255 bytes
 	Secrets   Secrets
-	Badge     Badge
+	Metadata  Metadata
 	Address   netip.Addr // bound and advertised
 	Port      int        // UDP and TCP, 1 to 65535
 	Seeds     []Seed
@@ -52,8 +52,8 @@ func validate(c Config) error {
 	case c.KnownFile != "" && c.Write == nil:
 		return errors.New("gossip: a file for known peers is configured, but no function to write it (this is a bug " +
 			"in Muster, please report it)")
-	case !isBoardID(c.Badge.Board):
-		return fmt.Errorf("gossip: board ID %q is not 16 hex digits", c.Badge.Board)
+	case !isBoardID(c.Metadata.Board):
+		return fmt.Errorf("gossip: board ID %q is not 16 hex digits", c.Metadata.Board)
 	}
 	return nil
 }
@@ -76,9 +76,9 @@ const slowestProbes = 4
 // smallFleet is the number of boards below which badges are spread without a rest.
 const smallFleet = 10
 
-// badgeRest is the least time between two badges of a board. In a large fleet all boards pass each one on. In a small
+// metadataPause is the least time between two badges of a board. In a large fleet all boards pass each one on. In a small
 // one a rest would only make the next round of gossip carry a badge that is out of date.
-func badgeRest(boards int) time.Duration {
+func metadataPause(boards int) time.Duration {
 	switch {
 	case boards < smallFleet:
 		return time.Millisecond // with 0 memberlist's UpdateNode would wait for the last repetition

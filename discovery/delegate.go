@@ -20,7 +20,7 @@ type delegate struct{ g *Gossip }
 func (d delegate) NodeMeta(int) []byte {
 	d.g.mu.Lock()
 	defer d.g.mu.Unlock()
-	return d.g.badge.Text()
+	return d.g.metadata.Text()
 }
 
 func (d delegate) NotifyMsg(b []byte) {
@@ -37,7 +37,7 @@ func (d delegate) LocalState(bool) []byte {
 	if d.g.shared == nil {
 		return nil
 	}
-	return frame(d.g.config.Badge.Board, d.g.config.self(), d.g.shared)
+	return frame(d.g.config.Metadata.Board, d.g.config.self(), d.g.shared)
 }
 
 func (d delegate) MergeRemoteState(b []byte, _ bool) {

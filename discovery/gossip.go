@@ -53,10 +53,10 @@ type Gossip struct {
 	changed chan struct{}
 	spread  chan struct{} // wakes the spreader
 
-	mu       sync.Mutex
-	badge    Badge
-	badgeSet time.Time
-	shared   []byte
+	mu          sync.Mutex
+	metadata    Metadata
+	metadataSet time.Time
+	shared      []byte
 
 	closing sync.Once
 	closed  error
@@ -75,8 +75,8 @@ func Start(ctx context.Context, c Config) (*Gossip, error) {
 	c.Address = c.Address.Unmap()
 	self := c.self()
 	g := &Gossip{
-		config: c, log: c.Log, badge: c.Badge, ring: ring,
-		view:    newView(c.Badge.Board, nodeName(c.Badge.Board, self)),
+		config: c, log: c.Log, metadata: c.Metadata, ring: ring,
+		view:    newView(c.Metadata.Board, nodeName(c.Metadata.Board, self)),
 		rtts:    newRTTs(),
 		nat:     newNATCheck(),
 		echoes:  echoes{waiting: map[string]chan struct{}{}, heard: map[string]time.Time{}},
@@ -87,7 +87,7 @@ func Start(ctx context.Context, c Config) (*Gossip, error) {
 	}
 	g.rejections = newRejections(g.refused)
 	g.bridge = newLogBridge(c.Log, g.rejections.add)
-	g.inbox = newInbox(c.Badge.Board, g.bridge)
+	g.inbox = newInbox(c.Metadata.Board, g.bridge)
 	g.known = openKnown(c.KnownFile, c.Write, c.Log)
 	if g.beacons, err = newBeacons(c); err != nil {
 		return nil, err
@@ -118,7 +118,7 @@ func Start(ctx context.Context, c Config) (*Gossip, error) {
 	g.background.start(g.joiner.run)
 	g.background.start(g.known.run)
 	g.background.start(g.watchView)
-	g.background.start(g.spreadBadges)
+	g.background.start(g.spreadMetadata)
 	g.background.start(g.checkNAT)
 	g.background.start(g.watchLink)
 	if c.MDNS {
@@ -170,17 +170,17 @@ func (g *Gossip) Shadows() []Peer { return g.view.shadows() }
 // which may be this one. For some seconds after a board left its address to another one, that looks the same.
 func (g *Gossip) Contested() []Peer { return g.view.contested() }
 
-// SetBadge spreads a fresh badge without waiting for it. Another board's is refused with a log line.
-func (g *Gossip) SetBadge(b Badge) {
+// SetMetadata spreads a fresh badge without waiting for it. Another board's is refused with a log line.
+func (g *Gossip) SetMetadata(b Metadata) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	switch {
-	case b == g.badge:
-	case b.Board != g.config.Badge.Board:
+	case b == g.metadata:
+	case b.Board != g.config.Metadata.Board:
 		g.log.Error().Str("badge_of", b.Board).Msg("ignored an update with another board's gossip metadata, and kept " +
 			"the previous metadata. This is a bug in Muster, please report it")
 	default:
-		g.badge, g.badgeSet = b, time.Now()
+		g.metadata, g.metadataSet = b, time.Now()
 		poke(g.spread)
 	}
 }
@@ -223,7 +223,7 @@ func (g *Gossip) Close(ctx context.Context) error {
 		wait := min(2*oneRound*g.config.slower(), limit)
 		if ctx.Err() == nil && wait > 0 && canSendFrom(g.config.Address) {
 			// In memberlist's queue the good-bye replaces the badge, which may say that this board powers off.
-			sleep(ctx, min(wait-g.badgeAge(), limit-wait))
+			sleep(ctx, min(wait-g.metadataAge(), limit-wait))
 			g.background.end()
 			if err := g.list.Leave(wait); err != nil {
 				g.log.Debug().Err(err).Msg("stopped gossip before the leave message was fully broadcast, so other " +
@@ -235,10 +235,10 @@ func (g *Gossip) Close(ctx context.Context) error {
 	return g.closed
 }
 
-func (g *Gossip) badgeAge() time.Duration {
+func (g *Gossip) metadataAge() time.Duration {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return time.Since(g.badgeSet)
+	return time.Since(g.metadataSet)
 }
 
 // halt stops without a word, as a power cut does.
@@ -250,12 +250,12 @@ func (g *Gossip) halt() {
 	g.background.halt()
 }
 
-// spreadBadges hands fresh badges to memberlist, whose UpdateNode blocks.
+// spreadMetadata hands fresh badges to memberlist, whose UpdateNode blocks.
 //
 // memberlist v0.7.0 reuses the IDs in its broadcast queue (queue.go, idGen), so a relayed badge can replace this
 // board's own before that is sent. A small fleet has no rest between badges and is most exposed. There the last badge
 // is repeated, at random moments so that the boards seldom collide again.
-func (g *Gossip) spreadBadges(ctx context.Context) {
+func (g *Gossip) spreadMetadata(ctx context.Context) {
 	const repeats = 3
 	var repeat <-chan time.Time
 	for left := 0; ; {
@@ -271,7 +271,7 @@ func (g *Gossip) spreadBadges(ctx context.Context) {
 			repeat = time.After(time.Second + rand.N(time.Second))
 		}
 		// The only error is that the time is up. memberlist keeps sending the badge all the same.
-		_ = g.list.UpdateNode(badgeRest(g.list.NumMembers()))
+		_ = g.list.UpdateNode(metadataPause(g.list.NumMembers()))
 	}
 }
 

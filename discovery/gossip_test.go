@@ -67,7 +67,7 @@ func TestOtherKeyAndOtherClusterStayOut(t *testing.T) {
 		AnotherSecret))
 	for _, g := range []*Gossip{a, k, n} {
 		if p := g.Peers(); len(p) != 0 {
-			t.Errorf("board %s sees %+v", g.config.Badge.Board, p)
+			t.Errorf("board %s sees %+v", g.config.Metadata.Board, p)
 		}
 	}
 }
@@ -76,19 +76,19 @@ func TestCardChangeIsSeen(t *testing.T) {
 	a := start(t, config(t, 1))
 	b := start(t, config(t, 2, a.config.Address))
 	eventually(t, waitLimit, "a sees b", sees(a, 2))
-	badge := b.config.Badge
-	badge.Seq = 2
-	badge = worn(badge, `"r":"voter"`)
-	b.SetBadge(badge)
-	eventually(t, 3*time.Second, "a sees the new badge", func() bool { return peer(t, a, 2).Badge == badge })
+	metadata := b.config.Metadata
+	metadata.Seq = 2
+	metadata = worn(metadata, `"r":"voter"`)
+	b.SetMetadata(metadata)
+	eventually(t, 3*time.Second, "a sees the new badge", func() bool { return peer(t, a, 2).Metadata == metadata })
 
-	foreign := badge
+	foreign := metadata
 	foreign.Board = boardID(9)
-	b.SetBadge(worn(foreign))
-	badge = worn(badge, `"r":"learner"`)
-	b.SetBadge(badge)
+	b.SetMetadata(worn(foreign))
+	metadata = worn(metadata, `"r":"learner"`)
+	b.SetMetadata(metadata)
 	eventually(t, 3*time.Second, "another board's badge is refused, the next one is seen",
-		func() bool { return peer(t, a, 2).Badge == badge })
+		func() bool { return peer(t, a, 2).Metadata == metadata })
 }
 
 func TestMovedBoardIsSeenAtItsNewPlace(t *testing.T) {
@@ -99,8 +99,8 @@ func TestMovedBoardIsSeenAtItsNewPlace(t *testing.T) {
 	b.halt()
 	moved := old
 	moved.Address = freshAddress()
-	moved.Badge.Seq = 2
-	moved.Badge = worn(moved.Badge)
+	moved.Metadata.Seq = 2
+	moved.Metadata = worn(moved.Metadata)
 	begun := time.Now()
 	b2 := start(t, moved)
 	eventually(t, 2*time.Second, "a sees b at its new place", func() bool {
@@ -138,18 +138,18 @@ func TestCloseSaysGoodBye(t *testing.T) {
 	eventually(t, waitLimit, "b sees a again", sees(again, 1))
 }
 
-func TestLastBadgeArrivesBeforeTheGoodBye(t *testing.T) {
+func TestLastMetadataArrivesBeforeTheGoodBye(t *testing.T) {
 	a := start(t, config(t, 1))
 	b := start(t, config(t, 2, a.config.Address))
 	eventually(t, waitLimit, "a sees b", sees(a, 2))
 	eventually(t, waitLimit, "b sees a", sees(b, 1))
-	last := worn(b.config.Badge, `"po":true`)
-	b.SetBadge(last)
+	last := worn(b.config.Metadata, `"po":true`)
+	b.SetMetadata(last)
 	if err := b.Close(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, waitLimit, "a sees b gone", func() bool { return !peer(t, a, 2).Alive })
-	if got := peer(t, a, 2).Badge; got != last {
+	if got := peer(t, a, 2).Metadata; got != last {
 		t.Errorf("a keeps the badge %s, want %s", got.Text(), last.Text())
 	}
 }
@@ -243,8 +243,8 @@ func TestKnownPeersReplaceSeeds(t *testing.T) {
 	if err := b.Close(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	c.Seeds, c.Badge.Seq = nil, 2
-	c.Badge = worn(c.Badge)
+	c.Seeds, c.Metadata.Seq = nil, 2
+	c.Metadata = worn(c.Metadata)
 	b = start(t, c)
 	eventually(t, waitLimit, "b finds a without a seed", sees(b, 1))
 }
@@ -262,7 +262,7 @@ func TestStartRefuses(t *testing.T) {
 		"no port":     {func(c *Config) { c.Port = 0 }, "port 0"},
 		"no cluster":  {func(c *Config) { c.Cluster = "" }, "cluster name"},
 		"short key":   {func(c *Config) { c.Secrets.Used.Key = c.Secrets.Used.Key[:16] }, "must be 32"},
-		"bad board":   {func(c *Config) { c.Badge.Board = "xyz" }, "board ID"},
+		"bad board":   {func(c *Config) { c.Metadata.Board = "xyz" }, "board ID"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			config := config(t, 2)
@@ -325,8 +325,8 @@ func broadcasts(g *Gossip) *memberlist.TransmitLimitedQueue {
 	return reflect.NewAt(field.Type().Elem(), field.UnsafePointer()).Interface().(*memberlist.TransmitLimitedQueue)
 }
 
-// TestBadgesThatChangeTogetherAllArrive provokes memberlist's reuse of broadcast IDs: see spreadBadges.
-func TestBadgesThatChangeTogetherAllArrive(t *testing.T) {
+// TestMetadataUpdatesAtOneTimeAllArrive provokes memberlist's reuse of broadcast IDs: see spreadMetadata.
+func TestMetadataUpdatesAtOneTimeAllArrive(t *testing.T) {
 	t.Parallel()
 	all := []*Gossip{start(t, config(t, 1))}
 	for n := 2; n <= 3; n++ {
@@ -342,9 +342,9 @@ func TestBadgesThatChangeTogetherAllArrive(t *testing.T) {
 		})
 		for _, next := range []uint64{seq, seq + 1} {
 			for _, g := range all {
-				badge := g.config.Badge
-				badge.Seq = next
-				g.SetBadge(worn(badge))
+				metadata := g.config.Metadata
+				metadata.Seq = next
+				g.SetMetadata(worn(metadata))
 			}
 			eventually(t, waitLimit, "memberlist has the badges", func() bool {
 				return !slices.ContainsFunc(all, func(g *Gossip) bool { return len(g.spread) > 0 })
@@ -352,7 +352,7 @@ func TestBadgesThatChangeTogetherAllArrive(t *testing.T) {
 		}
 		eventually(t, 12*time.Second, "all see the last badges, long before a push/pull", func() bool {
 			return !slices.ContainsFunc(all, func(g *Gossip) bool {
-				return slices.ContainsFunc(g.Peers(), func(p Peer) bool { return p.Badge.Seq != seq+1 })
+				return slices.ContainsFunc(g.Peers(), func(p Peer) bool { return p.Metadata.Seq != seq+1 })
 			})
 		})
 	}

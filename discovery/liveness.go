@@ -24,7 +24,7 @@ type liveness struct {
 	bridge     *logBridge
 	background *background
 	nat        *natCheck
-	badge      func() []byte // of this board; nil: it leaves
+	metadata   func() []byte // of this board; nil: it leaves
 	news       func()        // called when the view has changed
 
 	list  *memberlist.Memberlist
@@ -43,16 +43,16 @@ type liveness struct {
 
 func (g *Gossip) newLiveness() *liveness {
 	return &liveness{
-		board: g.config.Badge.Board, self: g.config.self(), view: g.view, bridge: g.bridge, background: g.background,
+		board: g.config.Metadata.Board, self: g.config.self(), view: g.view, bridge: g.bridge, background: g.background,
 		news: g.viewChanged, slower: g.config.slower(), nat: g.nat, budget: newBudget(g.config),
 		expected: g.config.Expected,
-		badge: func() []byte {
+		metadata: func() []byte {
 			if g.background.running.Err() != nil {
 				return nil
 			}
 			g.mu.Lock()
 			defer g.mu.Unlock()
-			return g.badge.Text()
+			return g.metadata.Text()
 		},
 		ready:     make(chan struct{}),
 		questions: map[nonce]string{},

@@ -11,7 +11,7 @@ import (
 func withBacklog(t *testing.T, n int) *Gossip {
 	g := start(t, config(t, 1))
 	for i := range n {
-		replay(t, g, Badge{Board: boardID(2 + i)}, netip.AddrPortFrom(freshAddress(), testPort))
+		replay(t, g, Metadata{Board: boardID(2 + i)}, netip.AddrPortFrom(freshAddress(), testPort))
 	}
 	return g
 }
@@ -35,7 +35,7 @@ func TestBacklogSlowsQuestionsJoinsAndBeacons(t *testing.T) {
 func TestQuestionStaysOpenLongerBehindABacklog(t *testing.T) {
 	g := withBacklog(t, 2*maxAsking)
 	where := netip.AddrPortFrom(freshAddress(), testPort)
-	replay(t, g, Badge{Board: boardID(99)}, where)
+	replay(t, g, Metadata{Board: boardID(99)}, where)
 	g.liveness.asking <- struct{}{}
 	begun := time.Now()
 	g.liveness.ask(t.Context(), unproven{name: nodeName(boardID(99), where), at: where}, false)
@@ -48,16 +48,16 @@ func TestQuestionStaysOpenLongerBehindABacklog(t *testing.T) {
 func TestBoardAtTheAddressOfAnotherIsJoinedDespiteABacklog(t *testing.T) {
 	g := withBacklog(t, maxAsking)
 	where := netip.AddrPortFrom(freshAddress(), testPort)
-	replay(t, g, Badge{Board: boardID(98)}, where)
-	g.view.proved(nodeName(boardID(98), where), Badge{Board: boardID(99)})
+	replay(t, g, Metadata{Board: boardID(98)}, where)
+	g.view.proved(nodeName(boardID(98), where), Metadata{Board: boardID(99)})
 	if met := g.joiner.met(); len(met) != maxAsking || slices.Contains(met, where) {
 		t.Errorf("%v answers, and these are not joined: %v", where, met)
 	}
 }
 
-func TestOnlyLargeFleetsRestBetweenBadges(t *testing.T) {
+func TestOnlyLargeFleetsPauseBetweenMetadataUpdates(t *testing.T) {
 	for boards := 1; boards <= 200; boards++ {
-		rest := badgeRest(boards)
+		rest := metadataPause(boards)
 		if small := boards < 10; rest <= 0 || small && rest > oneRound/10 || !small && rest < oneRound {
 			t.Errorf("%d boards: %v", boards, rest)
 		}

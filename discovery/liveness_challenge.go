@@ -176,7 +176,7 @@ func (l *liveness) answer(from string, at netip.AddrPort, question []byte) error
 		l.vouch(from, at, question[1:])
 	}
 	// Without a badge it says that this board leaves.
-	b := frameOf(frameAnswer, l.board, l.self, append(question[1:], l.badge()...))
+	b := frameOf(frameAnswer, l.board, l.self, append(question[1:], l.metadata()...))
 	if question[0] != byStream {
 		return l.post(at, nodeName(from, at), false, b)
 	}
@@ -210,11 +210,11 @@ func (l *liveness) hearAnswer(payload []byte) error {
 		}
 		return nil
 	}
-	badge, err := ReadBadge(payload[nonceSize:])
+	metadata, err := ReadMetadata(payload[nonceSize:])
 	if err != nil {
 		return err
 	}
-	if asked && l.view.proved(name, badge) {
+	if asked && l.view.proved(name, metadata) {
 		l.news()
 	}
 	return nil

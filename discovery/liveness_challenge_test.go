@@ -13,8 +13,8 @@ import (
 func meets(t *testing.T, g *Gossip, other int) {
 	t.Helper()
 	eventually(t, waitLimit, "the other board is seen", sees(g, other))
-	badge := worn(g.config.Badge, `"s":"met"`)
-	g.SetBadge(badge)
+	metadata := worn(g.config.Metadata, `"s":"met"`)
+	g.SetMetadata(metadata)
 	eventually(t, waitLimit, "the other board has seen this one", func() bool {
 		p := peer(t, g, other)
 		return strings.Contains(p.text, "met") || !p.Alive
@@ -22,7 +22,7 @@ func meets(t *testing.T, g *Gossip, other int) {
 }
 
 // replay lets memberlist tell what it would if somebody played a recorded packet again.
-func replay(t *testing.T, g *Gossip, c Badge, at netip.AddrPort) {
+func replay(t *testing.T, g *Gossip, c Metadata, at netip.AddrPort) {
 	t.Helper()
 	g.seen(&memberlist.Node{Name: nodeName(c.Board, at), Addr: at.Addr().AsSlice(), Port: at.Port(),
 		Meta: worn(c).Text()})
@@ -37,13 +37,13 @@ func TestReplayedGossipIsIgnored(t *testing.T) {
 	present := peer(t, a, 2)
 	nobody := netip.AddrPortFrom(freshAddress(), testPort)
 
-	dead := b.config.Badge
+	dead := b.config.Metadata
 	dead.Board = boardID(9)
 	replay(t, a, dead, nobody)
-	twin := a.config.Badge
+	twin := a.config.Metadata
 	twin.Life = "ffffffffffffffff"
 	replay(t, a, twin, nobody)
-	former := b.config.Badge
+	former := b.config.Metadata
 	former.Life, former.Seq = "eeeeeeeeeeeeeeee", former.Seq+7
 	replay(t, a, former, netip.AddrPortFrom(b.config.Address, testPort))
 
@@ -68,15 +68,15 @@ func TestReplayedGossipIsIgnored(t *testing.T) {
 // of those by its badge alone.
 func TestVersionsThatDoNotAnswerCount(t *testing.T) {
 	v := newView(boardID(1), "self")
-	old := Badge{Board: boardID(2), Life: "aaaaaaaaaaaaaaaa", Seq: 3}
+	old := Metadata{Board: boardID(2), Life: "aaaaaaaaaaaaaaaa", Seq: 3}
 	at := netip.MustParseAddrPort("10.0.0.2:7946")
-	shows := func(c Badge, plain bool) error {
-		badge := worn(c)
+	shows := func(c Metadata, plain bool) error {
+		metadata := worn(c)
 		if plain {
-			badge = wornBefore(c)
+			metadata = wornBefore(c)
 		}
 		_, err := v.put(&memberlist.Node{Name: nodeName(c.Board, at), Addr: at.Addr().AsSlice(), Port: at.Port(),
-			Meta: badge.Text()})
+			Meta: metadata.Text()})
 		return err
 	}
 	if err := shows(old, true); err != nil || len(v.peers()) != 1 {
@@ -100,7 +100,7 @@ func TestVersionsThatDoNotAnswerCount(t *testing.T) {
 func TestAnotherBoardAnswers(t *testing.T) {
 	v := newView(boardID(1), "self")
 	at := netip.MustParseAddrPort("10.0.0.2:7946")
-	first, second := Badge{Board: boardID(2), Life: "aaaaaaaaaaaaaaaa"}, Badge{Board: boardID(3),
+	first, second := Metadata{Board: boardID(2), Life: "aaaaaaaaaaaaaaaa"}, Metadata{Board: boardID(3),
 		Life: "bbbbbbbbbbbbbbbb"}
 	name := nodeName(second.Board, at)
 	node := &memberlist.Node{Name: name, Addr: at.Addr().AsSlice(), Port: at.Port(), Meta: worn(second).Text()}
@@ -126,24 +126,24 @@ func TestAnotherBoardAnswers(t *testing.T) {
 	}
 }
 
-// TestSlowAnswerDoesNotReplaceANewerBadge: memberlist tells of each badge once, so nothing would correct the older one.
-func TestSlowAnswerDoesNotReplaceANewerBadge(t *testing.T) {
+// TestSlowAnswerDoesNotReplaceNewerMetadata: memberlist tells of each badge once, so nothing would correct the older one.
+func TestSlowAnswerDoesNotReplaceNewerMetadata(t *testing.T) {
 	where := at("10.0.0.2:7946")
 	name := nodeName(boardID(2), where)
-	badge := func(name, life string, seq uint64) Badge {
-		return worn(Badge{Board: boardID(2), Name: name, Life: life, Seq: seq})
+	metadata := func(name, life string, seq uint64) Metadata {
+		return worn(Metadata{Board: boardID(2), Name: name, Life: life, Seq: seq})
 	}
-	first, second := badge("first", "a1", 5), badge("second", "a1", 5)
-	restarted, reborn := badge("restarted", "a1", 6), badge("reborn", "b2", 6)
+	first, second := metadata("first", "a1", 5), metadata("second", "a1", 5)
+	restarted, reborn := metadata("restarted", "a1", 6), metadata("reborn", "b2", 6)
 	for what, c := range map[string]struct {
-		gossip, answers []Badge
-		want            Badge
+		gossip, answers []Metadata
+		want            Metadata
 	}{
-		"the answer is ahead":      {[]Badge{first}, []Badge{second}, second},
-		"gossip overtakes it":      {[]Badge{first, second}, []Badge{first}, second},
-		"a restart overtakes both": {[]Badge{first, second}, []Badge{restarted}, restarted},
-		"a new life begins":        {[]Badge{first, reborn}, []Badge{first, reborn}, reborn},
-		"another life is replayed": {[]Badge{first, reborn}, []Badge{first, first}, first},
+		"the answer is ahead":      {[]Metadata{first}, []Metadata{second}, second},
+		"gossip overtakes it":      {[]Metadata{first, second}, []Metadata{first}, second},
+		"a restart overtakes both": {[]Metadata{first, second}, []Metadata{restarted}, restarted},
+		"a new life begins":        {[]Metadata{first, reborn}, []Metadata{first, reborn}, reborn},
+		"another life is replayed": {[]Metadata{first, reborn}, []Metadata{first, first}, first},
 	} {
 		v := newView(boardID(1), "self")
 		for _, b := range c.gossip {
@@ -152,7 +152,7 @@ func TestSlowAnswerDoesNotReplaceANewerBadge(t *testing.T) {
 		for _, b := range c.answers {
 			v.proved(name, b)
 		}
-		if peers := v.peers(); len(peers) != 1 || peers[0].Badge != c.want {
+		if peers := v.peers(); len(peers) != 1 || peers[0].Metadata != c.want {
 			t.Errorf("%s: %+v, want the badge %q", what, peers, c.want.Name)
 		}
 	}

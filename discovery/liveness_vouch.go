@@ -58,7 +58,7 @@ func (v *view) vouchers() (all []voucher) {
 func (v *view) mustAnswer(name string, asked *shown) bool {
 	_, here, _ := strings.Cut(v.name, "@")
 	_, there, _ := strings.Cut(name, "@")
-	return asked.badge.Board == v.board || asked.badge.bears || there == here || asked.another.Board != "" ||
+	return asked.metadata.Board == v.board || asked.metadata.bears || there == here || asked.another.Board != "" ||
 		asked.twoLives
 }
 
@@ -79,8 +79,8 @@ func (v *view) vouched(list []voucher) (news bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	for name, asked := range v.shown {
-		if least, known := seq[asked.mark]; known && asked.badge.Seq >= least && !v.mustAnswer(name, asked) {
-			news = v.believe(name, asked.badge) || news
+		if least, known := seq[asked.mark]; known && asked.metadata.Seq >= least && !v.mustAnswer(name, asked) {
+			news = v.believe(name, asked.metadata) || news
 		}
 	}
 	return news

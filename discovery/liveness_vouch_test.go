@@ -29,7 +29,7 @@ func TestVouched(t *testing.T) {
 	} {
 		v := newView(boardID(1), "self")
 		node := &memberlist.Node{Name: name, Addr: at.Addr().AsSlice(), Port: at.Port(),
-			Meta: worn(Badge{Board: boardID(2), Life: life, Seq: 5}).Text()}
+			Meta: worn(Metadata{Board: boardID(2), Life: life, Seq: 5}).Text()}
 		if _, err := v.put(node); !errors.Is(err, errUnproven) {
 			t.Fatal(err)
 		}
@@ -52,7 +52,7 @@ func TestVouched(t *testing.T) {
 func TestVouchForARecordedQuestion(t *testing.T) {
 	a := start(t, config(t, 1))
 	nobody := netip.AddrPortFrom(freshAddress(), testPort)
-	dead := a.config.Badge
+	dead := a.config.Metadata
 	dead.Board = boardID(9)
 	replay(t, a, dead, nobody)
 	frame := func(question nonce) []byte {
@@ -71,11 +71,11 @@ func TestVouchForARecordedQuestion(t *testing.T) {
 	}
 }
 
-// TestVouchedNodeHasItsLatestBadge: memberlist tells of each badge once, also while its node waits for a question.
-func TestVouchedNodeHasItsLatestBadge(t *testing.T) {
+// TestVouchedNodeHasItsLatestMetadata: memberlist tells of each badge once, also while its node waits for a question.
+func TestVouchedNodeHasItsLatestMetadata(t *testing.T) {
 	where, v := at("10.0.0.2:7946"), newView(boardID(1), "self")
 	name := nodeName(boardID(2), where)
-	for _, b := range []Badge{{Name: "first", Seq: 5}, {Name: "latest", Seq: 5}, {Name: "recorded", Seq: 4}} {
+	for _, b := range []Metadata{{Name: "first", Seq: 5}, {Name: "latest", Seq: 5}, {Name: "recorded", Seq: 4}} {
 		b.Board, b.Life = boardID(2), "a1"
 		node := &memberlist.Node{Name: name, Addr: where.Addr().AsSlice(), Port: where.Port(), Meta: worn(b).Text()}
 		if news, _ := v.put(node); news {
@@ -109,25 +109,25 @@ func TestQueueSkipsNodesThatWereVouchedFor(t *testing.T) {
 // TestWhoMustAnswerItself: the others take a node for alive until gossip buries it, some ten seconds after it has gone.
 func TestWhoMustAnswerItself(t *testing.T) {
 	here, there := at("10.0.0.3:7946"), at("10.0.0.2:7946")
-	other := Badge{Board: boardID(2), Life: "a1", Seq: 5}
+	other := Metadata{Board: boardID(2), Life: "a1", Seq: 5}
 	for what, c := range map[string]struct {
-		badge     Badge
+		metadata  Metadata
 		at        netip.AddrPort
 		meanwhile func(v *view, node *memberlist.Node)
 	}{
-		"this board's former address": {badge: worn(Badge{Board: boardID(1), Life: "a1", Seq: 5}), at: there},
-		"the bearer of a member":      {badge: worn(other, `"m":"7"`), at: there},
-		"one at this board's address": {badge: worn(other), at: here},
+		"this board's former address": {metadata: worn(Metadata{Board: boardID(1), Life: "a1", Seq: 5}), at: there},
+		"the bearer of a member":      {metadata: worn(other, `"m":"7"`), at: there},
+		"one at this board's address": {metadata: worn(other), at: here},
 		"one for which another board answered": {worn(other), there, func(v *view, node *memberlist.Node) {
-			v.proved(node.Name, Badge{Board: boardID(3)})
+			v.proved(node.Name, Metadata{Board: boardID(3)})
 		}},
 		"one that was shown in another life": {worn(other), there, func(v *view, node *memberlist.Node) {
-			node.Meta = worn(Badge{Board: boardID(2), Life: "b2", Seq: 1}).Text()
+			node.Meta = worn(Metadata{Board: boardID(2), Life: "b2", Seq: 1}).Text()
 			_, _ = v.put(node)
 		}},
 	} {
-		v, name := newView(boardID(1), nodeName(boardID(1), here)), nodeName(c.badge.Board, c.at)
-		node := &memberlist.Node{Name: name, Addr: c.at.Addr().AsSlice(), Port: c.at.Port(), Meta: c.badge.Text()}
+		v, name := newView(boardID(1), nodeName(boardID(1), here)), nodeName(c.metadata.Board, c.at)
+		node := &memberlist.Node{Name: name, Addr: c.at.Addr().AsSlice(), Port: c.at.Port(), Meta: c.metadata.Text()}
 		if _, err := v.put(node); !errors.Is(err, errUnproven) {
 			t.Fatal(err)
 		}
@@ -136,7 +136,7 @@ func TestWhoMustAnswerItself(t *testing.T) {
 		}
 		if v.vouched([]voucher{{markOf(name, "a1"), 5}}) || v.lives(name) {
 			t.Errorf("%s lives by hearsay", what)
-		} else if !v.proved(name, c.badge) || !v.lives(name) {
+		} else if !v.proved(name, c.metadata) || !v.lives(name) {
 			t.Errorf("%s has answered, and does not count", what)
 		}
 	}

@@ -28,7 +28,7 @@ func (g *Gossip) send(board string, payload []byte, stream bool) error {
 	if !ok {
 		return fmt.Errorf("cannot send to board %s: %w", board, ErrNotAlive)
 	}
-	b := frame(g.config.Badge.Board, g.config.self(), payload)
+	b := frame(g.config.Metadata.Board, g.config.self(), payload)
 	if err := g.liveness.post(at, nodeName(board, at), stream, b); err != nil {
 		return fmt.Errorf("cannot send to board %s: %w", board, err)
 	}

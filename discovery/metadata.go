@@ -10,12 +10,12 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// MaxBadge is the number of bytes which a badge may take: memberlist carries no more metadata per node.
-const MaxBadge = memberlist.MetaMaxSize
+// MaxMetadata is the number of bytes which a badge may take: memberlist carries no more metadata per node.
+const MaxMetadata = memberlist.MetaMaxSize
 
-// Badge is what a board tells about itself in gossip: a JSON object, of which only this is read here. The rest is for
+// Metadata is what a board tells about itself in gossip: a JSON object, of which only this is read here. The rest is for
 // those who use it.
-type Badge struct {
+type Metadata struct {
 	Board string // board ID, 16 hex digits
 	Life  string // random ID born with the data directory; "" not known
 	Name  string // for reading only
@@ -29,13 +29,13 @@ type Badge struct {
 }
 
 // Text is the whole badge, as its board has made it.
-func (b Badge) Text() []byte { return []byte(b.text) }
+func (b Metadata) Text() []byte { return []byte(b.text) }
 
-// ReadBadge takes the text of a badge. One that takes more than MaxBadge bytes or has no well-formed board ID is an
+// ReadMetadata takes the text of a badge. One that takes more than MaxMetadata bytes or has no well-formed board ID is an
 // error.
-func ReadBadge(text []byte) (Badge, error) {
-	if len(text) > MaxBadge {
-		return Badge{}, fmt.Errorf("the gossip metadata is %d bytes long, but the limit is %d", len(text), MaxBadge)
+func ReadMetadata(text []byte) (Metadata, error) {
+	if len(text) > MaxMetadata {
+		return Metadata{}, fmt.Errorf("the gossip metadata is %d bytes long, but the limit is %d", len(text), MaxMetadata)
 	}
 	var said struct {
 		Board  string `json:"b"`
@@ -48,14 +48,14 @@ func ReadBadge(text []byte) (Badge, error) {
 		B, L, M, N, Q json.RawMessage
 	}
 	if err := json.Unmarshal(text, &said); err != nil {
-		return Badge{}, fmt.Errorf("cannot read gossip metadata: %w", err)
+		return Metadata{}, fmt.Errorf("cannot read gossip metadata: %w", err)
 	}
-	b := Badge{Board: said.Board, Life: said.Life, Name: said.Name, Seq: said.Seq, text: string(text),
+	b := Metadata{Board: said.Board, Life: said.Life, Name: said.Name, Seq: said.Seq, text: string(text),
 		proves: said.Proves, bears: said.Member != ""}
 	if !isBoardID(b.Board) {
-		return Badge{}, fmt.Errorf("cannot read gossip metadata: board ID %q is not 16 hex digits", b.Board)
+		return Metadata{}, fmt.Errorf("cannot read gossip metadata: board ID %q is not 16 hex digits", b.Board)
 	}
-	b.Life, b.Name = printable(b.Life, MaxBadge), printable(b.Name, MaxBadge)
+	b.Life, b.Name = printable(b.Life, MaxMetadata), printable(b.Name, MaxMetadata)
 	return b, nil
 }
 
@@ -63,7 +63,7 @@ func isBoardID(s string) bool { return len(s) == 16 && strings.Trim(s, "01234567
 
 // Peer is another board, as gossip knows it.
 type Peer struct {
-	Badge
+	Metadata
 	Address netip.Addr
 	Port    int // gossip port
 	Alive   bool

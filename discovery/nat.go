@@ -116,7 +116,7 @@ func (g *Gossip) checkNAT(ctx context.Context) {
 		told = nil
 		source, err := g.beacons.ask(ctx, n.at)
 		if err == nil && source.IsValid() && source != g.config.Address && n.waits() {
-			own := Translation{g.config.Badge.Board, g.config.Badge.Name, g.config.Address, source}
+			own := Translation{g.config.Metadata.Board, g.config.Metadata.Name, g.config.Address, source}
 			g.nat.note(finding{own, n.name, time.Now()})
 			g.signal()
 			told = &n

@@ -101,7 +101,7 @@ func fullFrame(to netip.Addr, label string) int {
 
 func (g *Gossip) echoFrame(e echo, size int) []byte {
 	payload, _ := json.Marshal(e) // strings cannot fail
-	b := frameOf(frameEcho, g.config.Badge.Board, g.config.self(), payload)
+	b := frameOf(frameEcho, g.config.Metadata.Board, g.config.self(), payload)
 	for len(b) < size {
 		b = append(b, ' ')
 	}

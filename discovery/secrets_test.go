@@ -20,8 +20,8 @@ func replaced() (all [replacedShown]Replaced) {
 
 func TestBeaconsTellOfReplacedSecrets(t *testing.T) {
 	c := Config{Cluster: strings.Repeat("c", 63), Port: 7946, Address: netip.MustParseAddr("10.0.0.2"),
-		Secrets: Secrets{Used: Secret{Fingerprint: "0123456789abcdef"}, Replaced: replaced()},
-		Badge:   Badge{Board: boardID(2), Name: strings.Repeat("n", 63)}}
+		Secrets:  Secrets{Used: Secret{Fingerprint: "0123456789abcdef"}, Replaced: replaced()},
+		Metadata: Metadata{Board: boardID(2), Name: strings.Repeat("n", 63)}}
 	r := responderFor(t, c)
 	if text := r.answer(question(t, beaconName, dns.TypePTR), netip.MustParseAddr("10.0.0.9")); len(text) > 1200 {
 		t.Fatalf("%d bytes do not fit into every packet", len(text))

@@ -48,14 +48,14 @@ type view struct {
 
 // shown is a node that is said to live and has not answered a question yet.
 type shown struct {
-	badge Badge
-	mark  uint64
+	metadata Metadata
+	mark     uint64
 	// renewed says that gossip has brought another badge meanwhile: an answer that was on its way may be older.
 	renewed bool
 	// twoLives says that gossip has shown it in another life too.
 	twoLives bool
 	// another is the board that answered instead.
-	another Badge
+	another Metadata
 	// done is closed when the node has answered, or is said to be dead.
 	done chan struct{}
 }
@@ -75,15 +75,15 @@ func (v *view) put(n *memberlist.Node) (bool, error) {
 	if n.Name == v.name {
 		return false, nil
 	}
-	badge, err := ReadBadge(n.Meta)
+	metadata, err := ReadMetadata(n.Meta)
 	if err != nil {
 		return false, fmt.Errorf("node %q: %w", quote.Cut(n.Name, 80), err)
 	}
 	address, _ := netip.AddrFromSlice(n.Addr)
 	address = address.Unmap()
-	if n.Name != nodeName(badge.Board, netip.AddrPortFrom(address, n.Port)) {
+	if n.Name != nodeName(metadata.Board, netip.AddrPortFrom(address, n.Port)) {
 		return false, fmt.Errorf("node %q at %s sent the gossip metadata of board %s", quote.Cut(n.Name, 80),
-			address, badge.Board)
+			address, metadata.Board)
 	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -92,20 +92,20 @@ func (v *view) put(n *memberlist.Node) (bool, error) {
 		v.settle(n.Name)
 	}
 	old, known := v.entries[n.Name]
-	same := known && old.Alive && old.Life == badge.Life && old.Seq <= badge.Seq
-	if !same && (badge.proves || v.proves[badge.Board]) {
+	same := known && old.Alive && old.Life == metadata.Life && old.Seq <= metadata.Seq
+	if !same && (metadata.proves || v.proves[metadata.Board]) {
 		if asked := v.shown[n.Name]; asked != nil {
-			asked.twoLives = asked.twoLives || asked.badge.Life != badge.Life
-			if asked.badge.Seq <= badge.Seq {
+			asked.twoLives = asked.twoLives || asked.metadata.Life != metadata.Life
+			if asked.metadata.Seq <= metadata.Seq {
 				// memberlist does not tell of it again, and a voucher brings no badge.
-				asked.badge, asked.mark, asked.renewed = badge, markOf(n.Name, badge.Life), true
+				asked.metadata, asked.mark, asked.renewed = metadata, markOf(n.Name, metadata.Life), true
 			}
 			return false, nil
 		}
-		v.shown[n.Name] = &shown{badge: badge, mark: markOf(n.Name, badge.Life), done: make(chan struct{})}
+		v.shown[n.Name] = &shown{metadata: metadata, mark: markOf(n.Name, metadata.Life), done: make(chan struct{})}
 		return false, errUnproven
 	}
-	return v.keep(n.Name, badge, address, int(n.Port)), nil
+	return v.keep(n.Name, metadata, address, int(n.Port)), nil
 }
 
 // lives reports whether a node is taken to be alive.
@@ -142,38 +142,38 @@ func (v *view) room(name string, most int) bool {
 }
 
 // proved records the badge that came with the answer to a question to a node. It reports whether that is news.
-func (v *view) proved(name string, badge Badge) bool {
+func (v *view) proved(name string, metadata Metadata) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	asked := v.shown[name]
 	if asked == nil {
 		return false
 	}
-	if badge.Board != asked.badge.Board {
-		news := asked.another.Board != badge.Board
-		asked.another = badge
+	if metadata.Board != asked.metadata.Board {
+		news := asked.another.Board != metadata.Board
+		asked.another = metadata
 		return news
 	}
-	if asked.renewed && asked.badge.Seq >= badge.Seq {
-		if asked.badge.Life != badge.Life {
+	if asked.renewed && asked.metadata.Seq >= metadata.Seq {
+		if asked.metadata.Life != metadata.Life {
 			asked.renewed = false // the next answer tells which life is the present one
 			return false
 		}
-		badge = asked.badge
+		metadata = asked.metadata
 	}
-	return v.believe(name, badge)
+	return v.believe(name, metadata)
 }
 
 // believe records the badge of a node that was asked, and needs not be any more.
-func (v *view) believe(name string, badge Badge) bool {
+func (v *view) believe(name string, metadata Metadata) bool {
 	_, where, _ := strings.Cut(name, "@")
 	at, err := netip.ParseAddrPort(where)
 	if err != nil {
 		return false // put has seen to that
 	}
 	v.settle(name)
-	v.proves[badge.Board] = true
-	return v.keep(name, badge, at.Addr(), int(at.Port()))
+	v.proves[metadata.Board] = true
+	return v.keep(name, metadata, at.Addr(), int(at.Port()))
 }
 
 // waits reports whether a node is to be asked still.
@@ -203,9 +203,9 @@ func (v *view) settle(name string) {
 }
 
 // keep takes in a badge that counts.
-func (v *view) keep(name string, badge Badge, address netip.Addr, port int) bool {
+func (v *view) keep(name string, metadata Metadata, address netip.Addr, port int) bool {
 	old, known := v.entries[name]
-	p := Peer{Badge: badge, Address: address, Port: port, Alive: true, Since: old.Since}
+	p := Peer{Metadata: metadata, Address: address, Port: port, Alive: true, Since: old.Since}
 	if !known || !old.Alive {
 		p.Since = v.now()
 	}
@@ -237,7 +237,7 @@ func (v *view) asks(name string) bool {
 	defer v.mu.Unlock()
 	if v.graves[name] {
 		v.settle(name)
-		v.shown[name] = &shown{badge: v.entries[name].Badge, done: make(chan struct{})}
+		v.shown[name] = &shown{metadata: v.entries[name].Metadata, done: make(chan struct{})}
 	}
 	return v.graves[name]
 }

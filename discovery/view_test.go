@@ -12,7 +12,7 @@ func node(t *testing.T, board int, seq uint64, address string) *memberlist.Node 
 	t.Helper()
 	a := netip.MustParseAddrPort(address)
 	return &memberlist.Node{Name: nodeName(boardID(board), a), Addr: a.Addr().AsSlice(), Port: a.Port(),
-		Meta: wornBefore(Badge{Board: boardID(board), Seq: seq}).Text()}
+		Meta: wornBefore(Metadata{Board: boardID(board), Seq: seq}).Text()}
 }
 
 func TestViewJoinsTheEntriesOfABoard(t *testing.T) {
@@ -72,9 +72,9 @@ func TestViewTellsOfTwoBoards(t *testing.T) {
 		seq           uint64
 	}
 	for name, tt := range map[string]struct {
-		badges []shown
-		gone   string
-		want   bool
+		allMetadata []shown
+		gone        string
+		want        bool
 	}{
 		"one":                        {[]shown{{a, "l1", 1}}, "", false},
 		"moved":                      {[]shown{{a, "l1", 1}, {b, "l1", 2}}, "", false},
@@ -86,9 +86,9 @@ func TestViewTellsOfTwoBoards(t *testing.T) {
 		"a life that is not known":   {[]shown{{a, "l1", 1}, {b, "", 2}}, "", false},
 	} {
 		v := newView(boardID(1), "me")
-		for _, s := range tt.badges {
+		for _, s := range tt.allMetadata {
 			n := node(t, 2, s.seq, s.address)
-			n.Meta = wornBefore(Badge{Board: boardID(2), Life: s.life, Seq: s.seq}).Text()
+			n.Meta = wornBefore(Metadata{Board: boardID(2), Life: s.life, Seq: s.seq}).Text()
 			if _, err := v.put(n); err != nil {
 				t.Fatal(err)
 			}
@@ -102,7 +102,7 @@ func TestViewTellsOfTwoBoards(t *testing.T) {
 	}
 }
 
-func TestViewRefusesAForeignBadge(t *testing.T) {
+func TestViewRefusesForeignMetadata(t *testing.T) {
 	v := newView(boardID(1), "me")
 	n := node(t, 2, 1, "10.0.0.1:7946")
 	n.Name = nodeName(boardID(3), at("10.0.0.1:7946"))

@@ -48,7 +48,7 @@ func covered(b *board, w control.SharedWarning, found []Finding) bool {
 
 // comesWithUpgrade reports whether a warning is expected of a board that waits for its turn in an upgrade.
 func comesWithUpgrade(w control.SharedWarning) bool {
-	return slices.Contains([]string{problem.NewerBadge.ID, problem.NewerMessage.ID, problem.OtherVersionInstalled.ID}, w.ID)
+	return slices.Contains([]string{problem.NewerMetadata.ID, problem.NewerMessage.ID, problem.OtherVersionInstalled.ID}, w.ID)
 }
 
 // sharedFinding is the finding for boards that share the same warning. Only its ID and grade have travelled, so the

@@ -65,11 +65,11 @@ func gossiped(t *testing.T, warnings []problem.Problem) *control.SharedWarning {
 	o := bootstrap.Observation{Now: time.Unix(1000, 0), Local: warnings}
 	s := bootstrap.Fold(bootstrap.State{}, o)
 	o.Now = o.Now.Add(time.Minute)
-	text, err := bootstrap.EncodeBadge(bootstrap.Badge(bootstrap.Fold(s, o), bootstrap.Own{}), 512)
+	text, err := bootstrap.EncodeMetadata(bootstrap.Metadata(bootstrap.Fold(s, o), bootstrap.Own{}), 512)
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := bootstrap.DecodeBadge(text)
+	p, err := bootstrap.DecodeMetadata(text)
 	if err != nil {
 		t.Fatal(err)
 	}

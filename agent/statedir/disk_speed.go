@@ -133,13 +133,13 @@ func (d DiskSpeed) Problem() problem.Problem {
 	return problem.DiskSlow.Found(fmt.Sprintf("this board's disk is slow: a write with fsync took up to %.0f ms", d.P99))
 }
 
-// OnBadge is the time for the badge, in whole milliseconds; 0: not known.
-func (d DiskSpeed) OnBadge() int {
+// Published is the time for the badge, in whole milliseconds; 0: not known.
+func (d DiskSpeed) Published() int {
 	if d.Writes == 0 {
 		return 0
 	}
-	return min(max(int(math.Ceil(d.P99)), 1), mostOnBadge)
+	return min(max(int(math.Ceil(d.P99)), 1), mostPublished)
 }
 
-// mostOnBadge bounds what the badge tells, whose room is short.
-const mostOnBadge = 9999
+// mostPublished bounds what the badge tells, whose room is short.
+const mostPublished = 9999

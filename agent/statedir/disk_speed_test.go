@@ -21,11 +21,11 @@ func TestSpeedOf(t *testing.T) {
 		even[i] = float64(100 - i)
 	}
 	for _, tt := range []struct {
-		name    string
-		took    []time.Duration
-		want    DiskSpeed
-		onBadge int
-		slow    bool
+		name      string
+		took      []time.Duration
+		want      DiskSpeed
+		published int
+		slow      bool
 	}{
 		{"one write", ms(2500), DiskSpeed{P50: 2500, P99: 2500, Writes: 1}, 2500, true},
 		{"memory", ms(0.001, 0.001), DiskSpeed{P50: 0, P99: 0, Writes: 2}, 1, false},
@@ -36,13 +36,13 @@ func TestSpeedOf(t *testing.T) {
 		{"beyond what the badge tells", ms(12345), DiskSpeed{P50: 12345, P99: 12345, Writes: 1}, 9999, true},
 	} {
 		got := speedOf(tt.took)
-		if got != tt.want || got.OnBadge() != tt.onBadge || (got.Warning() != "") != tt.slow {
-			t.Errorf("%s: %+v, on the badge %d, warning %q; want %+v, %d", tt.name, got, got.OnBadge(), got.Warning(),
-				tt.want, tt.onBadge)
+		if got != tt.want || got.Published() != tt.published || (got.Warning() != "") != tt.slow {
+			t.Errorf("%s: %+v, on the badge %d, warning %q; want %+v, %d", tt.name, got, got.Published(), got.Warning(),
+				tt.want, tt.published)
 		}
 	}
-	if d := (DiskSpeed{}); d.OnBadge() != 0 || d.Warning() != "" {
-		t.Errorf("a disk that was not measured: %d, %q", d.OnBadge(), d.Warning())
+	if d := (DiskSpeed{}); d.Published() != 0 || d.Warning() != "" {
+		t.Errorf("a disk that was not measured: %d, %q", d.Published(), d.Warning())
 	}
 }
 

@@ -26,7 +26,7 @@ func (j *Judge) fork() {
 // answerOf is what the board of a member has said, or nil.
 func (j *Judge) answerOf(member string) *bootstrap.Recall {
 	for i, r := range j.s.Recalled {
-		if p := j.badge(member); r.Board == j.hostOf(member).Board || p != nil && p.ID == r.Board {
+		if p := j.claimant(member); r.Board == j.hostOf(member).Board || p != nil && p.ID == r.Board {
 			return &j.s.Recalled[i]
 		}
 	}

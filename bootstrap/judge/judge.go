@@ -187,9 +187,9 @@ func (j *Judge) member(id string) *bootstrap.Member {
 	return nil
 }
 
-// badge is the living board that says that it holds a member of this board's
+// claimant is the living board that says that it holds a member of this board's
 // cluster; nil: none does.
-func (j *Judge) badge(member string) *bootstrap.Peer {
+func (j *Judge) claimant(member string) *bootstrap.Peer {
 	for i, p := range j.s.Peers {
 		if p.Alive && member != "" && p.Member == member && p.Cluster == j.s.Disk.Cluster {
 			return &j.s.Peers[i]

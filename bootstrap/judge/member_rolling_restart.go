@@ -31,7 +31,7 @@ func (j *Judge) restartAsked() {
 		"a voter does not take a moment without an answer for a lost quorum")
 	off := 0
 	for _, m := range j.voters() {
-		if p := j.badge(m.ID); m.ID == s.Disk.Member && s.Restart.PowersOff || p != nil && p.PowersOff {
+		if p := j.claimant(m.ID); m.ID == s.Disk.Member && s.Restart.PowersOff || p != nil && p.PowersOff {
 			off++
 		}
 	}
@@ -42,7 +42,7 @@ func (j *Judge) restartAsked() {
 	j.rule(j.othersWork(), "a voter goes down while the others work")
 	canTransfer := false
 	for _, m := range j.voters() {
-		p := j.badge(m.ID)
+		p := j.claimant(m.ID)
 		canTransfer = canTransfer || m.ID != s.Disk.Member && p != nil && p.Alive && p.Healthy &&
 			(s.Etcd.Progress == nil || j.active(m.ID))
 	}
@@ -81,7 +81,7 @@ func (j *Judge) goesLast() bool {
 func (j *Judge) othersWork() bool {
 	onlyDefragments := !j.s.Upkeep.Due.IsZero() && j.s.Restart.Since.IsZero() && j.s.OffTrust.IsZero()
 	for _, m := range j.s.Cluster.Members {
-		p := j.badge(m.ID)
+		p := j.claimant(m.ID)
 		switch {
 		case m.ID == j.s.Disk.Member:
 		case p != nil && p.Alive && p.Healthy && !m.Learner:
@@ -98,7 +98,7 @@ func (j *Judge) othersWork() bool {
 func (j *Judge) othersAreMajority() bool {
 	alive := 0
 	for _, m := range j.voters() {
-		if p := j.badge(m.ID); m.ID != j.s.Disk.Member && p != nil && p.Alive {
+		if p := j.claimant(m.ID); m.ID != j.s.Disk.Member && p != nil && p.Alive {
 			alive++
 		}
 	}

@@ -62,6 +62,6 @@ func (j *Judge) keepsCapacity(m *bootstrap.Member) {
 		return
 	}
 	j.rule(!slices.ContainsFunc(j.voters(), func(o bootstrap.Member) bool {
-		return o.ID != j.s.Disk.Member && j.badge(o.ID) != nil && j.small(j.memory(o.ID))
+		return o.ID != j.s.Disk.Member && j.claimant(o.ID) != nil && j.small(j.memory(o.ID))
 	}), "a voter that holds the data is not surplus beside a follower that cannot")
 }

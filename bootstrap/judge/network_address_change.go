@@ -29,7 +29,7 @@ func (j *Judge) readdress() {
 				"while a quorum answers without this board it alone says where members are")
 			continue
 		}
-		p := j.badge(id)
+		p := j.claimant(id)
 		j.rule(url != "" && p != nil && p.PeerURL == url,
 			"a member is rewritten only to where a living board says that it runs it")
 	}
@@ -73,7 +73,7 @@ func (j *Judge) vacateAddress(m *bootstrap.Member) {
 func (j *Judge) movedMembers() int {
 	n := 0
 	for _, m := range j.s.Disk.Members {
-		if p := j.badge(m.ID); p != nil && p.PeerURL != "" && p.PeerURL != m.PeerURL {
+		if p := j.claimant(m.ID); p != nil && p.PeerURL != "" && p.PeerURL != m.PeerURL {
 			n++
 		}
 	}

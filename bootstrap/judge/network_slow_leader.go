@@ -14,7 +14,7 @@ func (j *Judge) stepDown() {
 		if !p.Learner {
 			voters++
 		}
-		if !p.Learner && p.Member != s.Disk.Member && (j.active(p.Member) || j.badge(p.Member) != nil) {
+		if !p.Learner && p.Member != s.Disk.Member && (j.active(p.Member) || j.claimant(p.Member) != nil) {
 			others++
 		}
 	}
@@ -24,7 +24,7 @@ func (j *Judge) stepDown() {
 
 // leaveLossyLink allows a transfer only for a gain that both ends have measured.
 func (j *Judge) leaveLossyLink() {
-	s, m, p := &j.s, j.member(j.a.Target), j.badge(j.a.Target)
+	s, m, p := &j.s, j.member(j.a.Target), j.claimant(j.a.Target)
 	j.rule(s.Link == bootstrap.LinkLossy && m != nil && !m.Learner && p != nil && p.Healthy &&
 		p.Link == bootstrap.LinkSound, "leadership leaves a lossy link only for a working voter with a sound one")
 	j.rule(!s.BetterLink.IsZero() && s.Now.Sub(s.BetterLink) >= 10*time.Second, "a better link must have lasted")

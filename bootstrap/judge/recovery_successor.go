@@ -98,7 +98,7 @@ func (j *Judge) successorProven() bool {
 	}
 	// A leftover may join a whole fleet, if its cluster can have a quorum without it.
 	return followers >= 2 && followers > len(j.knownVoters())/2 && s.Now.Sub(s.Here) >= time.Minute &&
-		j.mostVoters(func(v voter) bool { return v.member != s.Disk.Member && !j.blank(v) && j.badge(v.member) == nil })
+		j.mostVoters(func(v voter) bool { return v.member != s.Disk.Member && !j.blank(v) && j.claimant(v.member) == nil })
 }
 
 // overlooked reports whether the successor's recovery neither knew the voter nor was told that it is gone.

@@ -58,7 +58,7 @@ func (j *Judge) tooFewVoters() bool {
 			continue
 		}
 		voters++
-		if m.ID == j.s.Disk.Member || j.badge(m.ID) != nil {
+		if m.ID == j.s.Disk.Member || j.claimant(m.ID) != nil {
 			on++
 		}
 	}
@@ -69,7 +69,7 @@ func (j *Judge) tooFewVoters() bool {
 func (j *Judge) idle() bool {
 	return j.s.Etcd.Proc == bootstrap.ProcStopped &&
 		!slices.ContainsFunc(j.s.Disk.Members, func(m bootstrap.Member) bool {
-			p := j.badge(m.ID)
+			p := j.claimant(m.ID)
 			return p != nil && p.Role == "voter"
 		})
 }
@@ -80,7 +80,7 @@ func (j *Judge) noQuorum() {
 	s := &j.s
 	j.rule(!j.fresh() && s.Etcd.Quorum != bootstrap.QuorumHeld, "a cluster that works is not recovered")
 	for _, m := range s.Disk.Members {
-		p := j.badge(m.ID)
+		p := j.claimant(m.ID)
 		j.rule(p == nil || !p.Healthy, "a cluster in which a member finds a leader is not recovered")
 	}
 	j.rule(j.tooFewVoters(), "a cluster whose voters are on with their data is not recovered")

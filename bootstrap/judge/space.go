@@ -31,7 +31,7 @@ func (j *Judge) reclaimSpace() {
 	case bootstrap.Defragment:
 		j.rule(recent && j.member(a.Target) != nil, "a member is defragmented only after it was asked for its size")
 		for _, m := range j.voters() {
-			p := j.badge(m.ID)
+			p := j.claimant(m.ID)
 			j.rule(p == nil || p.Space&bootstrap.SignDefragmenting == 0, "voters are defragmented one at a time")
 			j.rule(p == nil || m.ID != a.Target || p.Space&bootstrap.SignCramped == 0,
 				"a defragmentation needs free disk space")

@@ -38,7 +38,7 @@ func (j *Judge) promote() {
 	synced := slices.ContainsFunc(s.Etcd.Progress,
 		func(p bootstrap.Progress) bool { return p.Member == j.a.Target && p.Active && p.InSync })
 	j.rule(m != nil && m.Learner && synced, "only a learner that answers and is in sync becomes a voter")
-	board := j.badge(j.a.Target)
+	board := j.claimant(j.a.Target)
 	j.rule(!j.refusesWith(j.memory(j.a.Target), true),
 		"no learner that would make the cluster refuse writes gets a vote")
 	moves := board != nil && len(j.voters()) == max(least, 3) && j.suitsMore(*board)
@@ -68,7 +68,7 @@ var mostWantedFirst = []bootstrap.Vote{bootstrap.VoteRather, bootstrap.VoteAny, 
 // leastWanted reports whether every other voter is wanted more than this board, by memory or by the profiles.
 func (j *Judge) leastWanted() bool {
 	return !slices.ContainsFunc(j.voters(), func(m bootstrap.Member) bool {
-		p := j.badge(m.ID)
+		p := j.claimant(m.ID)
 		if small := j.small(j.memory(m.ID)); small != j.small(j.memory(j.s.Disk.Member)) {
 			return small
 		}
@@ -93,7 +93,7 @@ func (j *Judge) suitsMore(p bootstrap.Peer) bool {
 	})
 	return slices.ContainsFunc(j.voters(), func(m bootstrap.Member) bool {
 		v := bootstrap.Peer{Vote: j.s.Want.Vote, Measures: j.s.Pacing.Own, Failing: j.s.Disk.Errors > 0}
-		if board := j.badge(m.ID); board != nil {
+		if board := j.claimant(m.ID); board != nil {
 			v = *board
 		} else if m.ID != j.s.Disk.Member {
 			return false

@@ -39,7 +39,7 @@ func (j *Judge) throughTheQuorum() {
 		j.update()
 	case bootstrap.Transfer:
 		m := j.member(a.Target)
-		p := j.badge(a.Target)
+		p := j.claimant(a.Target)
 		if deposes {
 			board := j.hostOf(a.From).Board
 			j.rule(a.From == s.Etcd.LedBy && board != "" && s.Secret.Only != nil &&
@@ -100,7 +100,7 @@ func (j *Judge) goesOnAlone() bool {
 			continue
 		}
 		n++
-		if p := j.badge(m.ID); p != nil && p.Healthy {
+		if p := j.claimant(m.ID); p != nil && p.Healthy {
 			well++
 		}
 	}

@@ -7,7 +7,7 @@ func (j *Judge) board(member string) *bootstrap.Peer {
 	if w := &j.s.Want; member == j.s.Disk.Member {
 		return &bootstrap.Peer{Vote: w.Vote, Preferences: w.Preferences, Zone: w.Zone}
 	}
-	return j.badge(member)
+	return j.claimant(member)
 }
 
 // pairs counts the pairs of voters that would share a zone without one member and with further boards.
@@ -52,7 +52,7 @@ func (j *Judge) spreadsBetterWithout(member, other string) bool {
 
 // keepsSpread judges the choice of a surplus voter.
 func (j *Judge) keepsSpread(m *bootstrap.Member) {
-	if p := j.badge(m.ID); m.Learner || !j.active(m.ID) || p == nil || unfit(*p) || j.small(j.memory(m.ID)) {
+	if p := j.claimant(m.ID); m.Learner || !j.active(m.ID) || p == nil || unfit(*p) || j.small(j.memory(m.ID)) {
 		return
 	}
 	for _, o := range j.voters() {

@@ -65,7 +65,7 @@ var (
 		Meaning: "the installed version of Muster differs from the running version",
 		Remedy: "run `agent service restart` to switch to the installed version. It waits until this board can " +
 			"restart safely"})
-	NewerBadge = warning(Kind{ID: "newer-version", Grade: Broken, Brief: unknownFormat,
+	NewerMetadata = warning(Kind{ID: "newer-version", Grade: Broken, Brief: unknownFormat,
 		Meaning: "another board's gossip metadata is in a format that this version cannot read",
 		Remedy:  InstallSameVersion.Advice})
 	NewerMessage = warning(Kind{ID: "newer-version/message", Grade: Broken, Brief: unknownFormat,

@@ -158,7 +158,7 @@ func (v *View) own(names map[string]string) control.BoardSeen {
 	s := v.State
 	b := v.boardSeen(bootstrap.Peer{ID: s.Self.ID, Address: s.Self.Address, Alive: true, Since: v.Started,
 		Role: bootstrap.Role(s), State: v.Action.Row, Healthy: bootstrap.Healthy(s), Cluster: s.Disk.Cluster,
-		Measures: bootstrap.Measures{Sync: v.Speed.OnBadge()}, Version: v.Version, Nameplate: v.Nameplate,
+		Measures: bootstrap.Measures{Sync: v.Speed.Published()}, Version: v.Version, Nameplate: v.Nameplate,
 		Left: s.Disk.Intent.Do == bootstrap.IntentLeft, Worst: s.Sharing.Latest}, names)
 	if v.Action.Do == bootstrap.Hold {
 		b.Standing = string(bootstrap.Wrong)

@@ -169,7 +169,7 @@ func withQuotaOf(f Fleet, o rollout.Overlay) rollout.Overlay {
 const reportDifferenceAfter = 10 * time.Second
 
 // onBadge lists the keys whose differences package bootstrap reports, with their consequences.
-func onBadge() []string {
+func gossipedKeys() []string {
 	return []string{"voters", "boards", "heal.replace_after", "etcd.heartbeat", "discovery.gossip_port",
 		"etcd.peer_port", "etcd.client_port", "etcd.tls", "voters_prefer", "never_vote", "zones"}
 }
@@ -187,7 +187,7 @@ func (s *Service) settingsWarnings(p rollout.Progress) (all []problem.Problem) {
 		}
 		values := s.exchange.settings[tag]
 		for _, key := range s.settings.shared.Differing(values) {
-			if slices.Contains(onBadge(), key) || !settings.Compared(key) {
+			if slices.Contains(gossipedKeys(), key) || !settings.Compared(key) {
 				continue
 			}
 			if others[key] == nil {

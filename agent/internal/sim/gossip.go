@@ -22,15 +22,15 @@ func (a *agent) sortedPeers() []*heard {
 	return slices.SortedFunc(maps.Values(a.peers), func(x, y *heard) int { return cmp.Compare(x.ID, y.ID) })
 }
 
-// badge is what this board tells about itself.
-func (a *agent) badge() bootstrap.Peer {
+// metadata is what this board tells about itself.
+func (a *agent) metadata() bootstrap.Peer {
 	b, log := a.b, bootstrap.Mark{}
 	if a.server != nil {
 		log = a.markTold
 	}
 	disk := b.withWrites(a.facts)
 	disk.Memory, disk.Errors = a.state.Disk.Memory, b.errors
-	return bootstrap.Badge(a.state, bootstrap.Own{
+	return bootstrap.Metadata(a.state, bootstrap.Own{
 		Self: bootstrap.Self{ID: a.gossipID(), Life: b.disk.Life, Name: b.name(), Address: b.host,
 			PeerURL: b.peerURL(), ClientURL: b.clientURL(), Memory: b.mib << 20},
 		Want: a.want(), Disk: disk, Fits: a.fits(), Measures: b.measures(), Kept: b.disk.Pace, Log: log, Plan: a.digest,
@@ -50,7 +50,7 @@ func (a *agent) gossipID() string {
 // show tells the others if this board's badge changed, and the plan to whom does
 // not know it.
 func (a *agent) show() {
-	c := a.badge()
+	c := a.metadata()
 	news := c
 	news.Abrupt = false // its end is no news
 	if c.Pace == bootstrap.DefaultPace {
@@ -60,7 +60,7 @@ func (a *agent) show() {
 	if news != a.shown {
 		a.shown = news
 		a.w.seq++
-		a.w.record(packet{badge: c, seq: a.w.seq})
+		a.w.record(packet{metadata: c, seq: a.w.seq})
 		for _, o := range a.w.boards {
 			if o != a.b {
 				a.send(o, c, a.w.seq)
@@ -190,7 +190,7 @@ func (w *World) detect(a, b *board) {
 	}
 	if w.visible(a, b) {
 		w.seq++
-		a.agent.hear(b.agent.badge(), w.seq)
+		a.agent.hear(b.agent.metadata(), w.seq)
 		return
 	}
 	for _, v := range a.agent.peers {

@@ -13,10 +13,10 @@ import (
 
 // packet is one that was sent, with the time.
 type packet struct {
-	at      time.Duration
-	badge   bootstrap.Peer
-	seq     int
-	message *founding.Message // nil: a badge
+	at       time.Duration
+	metadata bootstrap.Peer
+	seq      int
+	message  *founding.Message // nil: a badge
 }
 
 // record keeps a packet, if the scenario plays any again.
@@ -51,7 +51,7 @@ func (w *World) playAgain(p packet) {
 		switch {
 		case a == nil || o.host == "":
 		case p.message == nil:
-			a.overhear(p.badge, p.seq)
+			a.overhear(p.metadata, p.seq)
 		case a.gossipID() == p.message.To:
 			m := *p.message
 			a.meanwhile(func() { a.receive(m) })
@@ -70,7 +70,7 @@ func (a *agent) overhear(c bootstrap.Peer, seq int) {
 		a.hear(c, max(seq, a.w.seq))
 	case o != nil && o.agent != nil && o.agent.gossipID() == c.ID && a.w.visible(a.b, o):
 		a.w.seq++
-		a.hear(o.agent.badge(), a.w.seq)
+		a.hear(o.agent.metadata(), a.w.seq)
 	}
 }
 

@@ -73,7 +73,7 @@ func (a *agent) renamed(spoke string) {
 		for _, x := range w.boards {
 			if x != o && x.agent != nil && w.visible(x, o) && (x == a.b || x.agent.gossipID() == spoke) {
 				w.seq++
-				o.agent.hear(x.agent.badge(), w.seq)
+				o.agent.hear(x.agent.metadata(), w.seq)
 			}
 		}
 	}

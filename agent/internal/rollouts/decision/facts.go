@@ -143,8 +143,8 @@ type peer struct {
 
 // runs reports whether the board's badge shows a version. A badge has only the start of a long one.
 func (p peer) runs(version string) bool {
-	const onBadge = 32
-	return p.Version == quote.Cut(version, onBadge)
+	const published = 32
+	return p.Version == quote.Cut(version, published)
 }
 
 // peers returns the other boards whose part in rollouts is known, living or not.
