@@ -31,7 +31,7 @@ func (a *Agent) start(ctx context.Context, act bootstrap.Action) error {
 	c.PeerURL, c.ClientURL = f.peerURL(), f.clientURL()
 	c.RefuseOlderPeers = etcd.WritesV2(a.board.disk.Etcd)
 	c.WantMember, c.WantCluster, c.HoldAddresses = a.board.disk.Member, a.board.disk.Cluster, a.board.record.Readdressed
-	c.Heartbeat, c.Election = raftTiming(f.profile.Etcd, a.board.state.Pace, act.Plan)
+	c.Heartbeat, c.Election = raftTiming(f.profile.Etcd, a.board.state.RaftTiming, act.Plan)
 	switch {
 	case act.Target != "":
 		return a.startInSeat(ctx, act, c)

@@ -276,7 +276,7 @@ func (ag *agreement) spreadPlan(now time.Time, peers []bootstrap.Peer) {
 // propose starts a founding round among the given boards.
 func (f *fleet) propose(b *board, boards []string) {
 	if f.peers.gossip != nil {
-		f.agree.machine.SetHeartbeat(int(bootstrap.FoundingPace(b.state)))
+		f.agree.machine.SetHeartbeat(int(bootstrap.FoundingRaftTiming(b.state)))
 		f.agree.machine.SetOrder(bootstrap.Suited(b.state))
 		f.agree.machine.SetRestorer(bootstrap.Restorer(b.state))
 		f.agree.propose(boards)

@@ -40,9 +40,9 @@ func TestMetadata(t *testing.T) {
 	}
 	seat := bootstrap.Seat{Member: "m9", Life: "b1"}
 	// The leader's agent of a fleet that has just switched to a slower raft timing, with this timing on its disk.
-	steers := func(onDisk bootstrap.Pace) func(*Agent) {
+	steers := func(onDisk bootstrap.RaftTiming) func(*Agent) {
 		return func(a *Agent) {
-			a.board.record.Pace, a.board.state.Pace, a.board.state.Now, a.board.state.Etcd.Leader = onDisk, 200,
+			a.board.record.RaftTiming, a.board.state.RaftTiming, a.board.state.Now, a.board.state.Etcd.Leader = onDisk, 200,
 				time.Now(),
 				true
 			a.board.state.Disk = a.board.disk
@@ -90,8 +90,8 @@ func TestMetadata(t *testing.T) {
 			func(c bootstrap.Peer) bool { return c.Role == "learner" && !c.Healthy && c.Member == "m1" }},
 		"without a leader": {func(a *Agent) { a.board.state.Etcd.Quorum = bootstrap.QuorumLost },
 			func(c bootstrap.Peer) bool { return c.Role == "voter" && !c.Healthy }},
-		"a pace that it keeps":    {steers(200), func(c bootstrap.Peer) bool { return c.Pace == 200 }},
-		"one that is not on disk": {steers(0), func(c bootstrap.Peer) bool { return c.Pace == 0 }},
+		"a pace that it keeps":    {steers(200), func(c bootstrap.Peer) bool { return c.RaftTiming == 200 }},
+		"one that is not on disk": {steers(0), func(c bootstrap.Peer) bool { return c.RaftTiming == 0 }},
 		"a voter that is missed": {func(a *Agent) {
 			steers(200)(a)
 			a.board.state.Cluster.Members = append(a.board.state.Cluster.Members, bootstrap.Member{ID: "m2"})

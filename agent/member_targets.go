@@ -58,7 +58,7 @@ func (f *fleet) updateTargets(b *board, child *supervisor.Etcd) {
 		Profile: f.profile, Settings: f.settings, Origin: f.origin(b), Generation: generation(b.state.Plan),
 		Issuer: &f.issuer})
 	if f.endpoint != nil {
-		_, election := raftTiming(f.profile.Etcd, b.state.Pace, nil)
+		_, election := raftTiming(f.profile.Etcd, b.state.RaftTiming, nil)
 		f.missing = f.endpoint.Aim(members, elections*election)
 	}
 }

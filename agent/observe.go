@@ -89,7 +89,7 @@ func (f *fleet) observe(o *bootstrap.Observation, b *board, child *supervisor.Et
 		o.Link = f.peers.link(b.state)
 	}
 	o.Peers = f.departures.Read().Mark(b.state, o.Peers)
-	o.Pacing = f.timingFacts(b, child, o.Peers)
+	o.TimingInputs = f.timingFacts(b, child, o.Peers)
 	read := f.monitor.Read()
 	o.Cluster = bootstrap.Cluster{AsOf: read.ListAt, ID: read.ClusterID, Members: members(read.Members),
 		Keys: read.Keys, Fenced: read.Fenced}

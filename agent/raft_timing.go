@@ -12,19 +12,19 @@ import (
 
 // raftTiming returns the heartbeat interval and election timeout for starting etcd: the profile's if set, else the
 // plan's for a founder, else the fleet's (pace).
-func raftTiming(e profiles.Etcd, pace bootstrap.Pace, plan *founding.Plan) (heartbeat, election time.Duration) {
+func raftTiming(e profiles.Etcd, timing bootstrap.RaftTiming, plan *founding.Plan) (heartbeat, election time.Duration) {
 	if e.Heartbeat != 0 {
 		return e.Heartbeat, e.Election
 	}
-	pace = bootstrap.StartPace(plan, pace)
-	return pace.Heartbeat(), pace.Election()
+	timing = bootstrap.StartRaftTiming(plan, timing)
+	return timing.Heartbeat(), timing.Election()
 }
 
 // timingFacts collects the inputs for choosing the raft timing.
-func (f *fleet) timingFacts(b *board, child *supervisor.Etcd, peers []bootstrap.Peer) bootstrap.Pacing {
-	p := bootstrap.Pacing{Fixed: f.profile.Etcd.Heartbeat != 0, Kept: b.record.Pace, Own: measures(b.speed, 0)}
+func (f *fleet) timingFacts(b *board, child *supervisor.Etcd, peers []bootstrap.Peer) bootstrap.TimingInputs {
+	p := bootstrap.TimingInputs{Fixed: f.profile.Etcd.Heartbeat != 0, Kept: b.record.RaftTiming, Own: measures(b.speed, 0)}
 	if child.Running() {
-		p.Runs = bootstrap.Pace(child.Config().Heartbeat.Milliseconds())
+		p.Runs = bootstrap.RaftTiming(child.Config().Heartbeat.Milliseconds())
 	}
 	if g := f.peers.gossip; g != nil {
 		far, trips := time.Duration(0), g.Trips()
@@ -41,17 +41,17 @@ func (f *fleet) timingFacts(b *board, child *supervisor.Etcd, peers []bootstrap.
 
 // saveRaftTiming persists the fleet's raft timing if a restart would otherwise use a different one.
 func (b *board) saveRaftTiming() error {
-	pace := bootstrap.Unkept(b.state)
-	if pace == 0 {
+	timing := bootstrap.Unkept(b.state)
+	if timing == 0 {
 		return nil
 	}
-	before := b.state.Pacing.Kept
+	before := b.state.TimingInputs.Kept
 	next := b.record
-	next.Pace = pace
+	next.RaftTiming = timing
 	if err := b.dir.Keep(&b.record, next); err != nil {
 		return err
 	}
-	b.log.Info().Dur("heartbeat_ms", pace.Heartbeat()).Dur("election_ms", pace.Election()).
+	b.log.Info().Dur("heartbeat_ms", timing.Heartbeat()).Dur("election_ms", timing.Election()).
 		Dur("heartbeat_before_ms", before.Heartbeat()).
 		Msg("the fleet's raft timing (heartbeat interval and election timeout) has changed. No action is needed")
 	return nil

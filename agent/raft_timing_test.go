@@ -32,7 +32,7 @@ func TestPeriods(t *testing.T) {
 		name                string
 		profile             time.Duration
 		plan                *founding.Plan
-		pace                bootstrap.Pace
+		timing              bootstrap.RaftTiming
 		heartbeat, election time.Duration
 	}{
 		{"nothing known", 0, nil, 0, 100 * ms, time.Second},
@@ -43,17 +43,17 @@ func TestPeriods(t *testing.T) {
 	} {
 		a := &Agent{fleet: &fleet{profile: &profiles.Profile{Etcd: profiles.Etcd{Heartbeat: tt.profile,
 			Election: 7 * time.Second}}}}
-		a.board.state.Pace = tt.pace
-		if h, e := raftTiming(a.fleet.profile.Etcd, a.board.state.Pace, tt.plan); h != tt.heartbeat ||
+		a.board.state.RaftTiming = tt.timing
+		if h, e := raftTiming(a.fleet.profile.Etcd, a.board.state.RaftTiming, tt.plan); h != tt.heartbeat ||
 			e != tt.election {
 			t.Errorf("%s: %v and %v, want %v and %v", tt.name, h, e, tt.heartbeat, tt.election)
 		}
 	}
 }
 
-// TestPaceOfAFleet founds a cluster with one slow disk, whose raft timing the plan distributes. Two boards then return
+// TestRaftTimingOfAFleet founds a cluster with one slow disk, whose raft timing the plan distributes. Two boards then return
 // with a different timing than the third. All adopt the leader's, in a rolling restart of etcd alone.
-func TestPaceOfAFleet(t *testing.T) {
+func TestRaftTimingOfAFleet(t *testing.T) {
 	f := newTimingFleet(t, "one", "two", "three")
 	for _, name := range f.names {
 		// Do not depend on the speed of this machine's disk.
@@ -73,7 +73,7 @@ func TestPaceOfAFleet(t *testing.T) {
 	for _, name := range f.names[:2] {
 		f.opened(t, name, func(s *statedir.Dir) error {
 			b := onDisk(t, s)
-			b.Pace = 500
+			b.RaftTiming = 500
 			return write(s, "board.json", b)
 		})
 	}

@@ -7,11 +7,11 @@ import (
 	"time"
 )
 
-func TestPaceFor(t *testing.T) {
+func TestRaftTimingFor(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		boards []Measures
-		want   Pace
+		want   RaftTiming
 		whole  bool
 	}{
 		{"nobody", nil, 0, false},
@@ -31,20 +31,20 @@ func TestPaceFor(t *testing.T) {
 		{"no disk measured", []Measures{{0, 10, 0}, {1, 10, 0}}, 100, false},
 		{"no way measured", []Measures{{1, 0, 0}, {1, 0, 0}}, 100, false},
 	} {
-		if p, whole := PaceFor(tt.boards); p != tt.want || whole != tt.whole {
+		if p, whole := RaftTimingFor(tt.boards); p != tt.want || whole != tt.whole {
 			t.Errorf("%s: %d, %v; want %d, %v", tt.name, p, whole, tt.want, tt.whole)
 		}
 	}
-	if h, e := Pace(200).Heartbeat(), Pace(200).Election(); h != 200*time.Millisecond || e != 2*time.Second {
+	if h, e := RaftTiming(200).Heartbeat(), RaftTiming(200).Election(); h != 200*time.Millisecond || e != 2*time.Second {
 		t.Errorf("a pace of 200 is %v and %v", h, e)
 	}
 }
 
-func TestFoundingPace(t *testing.T) {
+func TestFoundingRaftTiming(t *testing.T) {
 	measured := func(sync ...int) func() State {
 		return func() State {
 			s := empty()
-			s.Pacing.Own.Sync = sync[0]
+			s.TimingInputs.Own.Sync = sync[0]
 			for i, ms := range sync[1:] {
 				s.Peers = append(s.Peers, with(peer(string(rune('b'+i)), byte(2+i)),
 					func(p *Peer) { p.Measures.Sync = ms }))
@@ -56,7 +56,7 @@ func TestFoundingPace(t *testing.T) {
 		name  string
 		state func() State
 		edit  edit
-		want  Pace
+		want  RaftTiming
 	}{
 		{"the default is not named", measured(1, 2, 3), same, 0},
 		{"not known", measured(0, 0, 0), same, 0},
@@ -64,20 +64,20 @@ func TestFoundingPace(t *testing.T) {
 		{"its own", measured(300, 1, 3), same, 500},
 		{"not of one that never founds", measured(1, 150, 3), func(s *State) { s.peer("b").JoinOnly = true }, 0},
 		{"not of one that is gone", measured(1, 150, 3), func(s *State) { s.peer("b").Alive = false }, 0},
-		{"the profile's word wins", measured(1, 150, 3), func(s *State) { s.Pacing.Fixed = true }, 0},
+		{"the profile's word wins", measured(1, 150, 3), func(s *State) { s.TimingInputs.Fixed = true }, 0},
 	} {
 		s := tt.state()
 		tt.edit(&s)
-		if got := FoundingPace(s); got != tt.want {
+		if got := FoundingRaftTiming(s); got != tt.want {
 			t.Errorf("%s: %d, want %d", tt.name, got, tt.want)
 		}
 	}
 }
 
 // withTiming is a voter that runs at a pace beside two that measured this.
-func withTiming(pace Pace, sync int) State {
+func withTiming(timing RaftTiming, sync int) State {
 	s := voter()
-	s.Pacing = Pacing{Own: Measures{Sync: 1, Trip: 10}, Kept: pace, Runs: pace}
+	s.TimingInputs = TimingInputs{Own: Measures{Sync: 1, Trip: 10}, Kept: timing, Runs: timing}
 	s.Peers = slices.Clone(s.Peers)
 	for i := range s.Peers {
 		s.Peers[i].Measures = Measures{Sync: sync, Trip: 10}
@@ -94,7 +94,7 @@ func over(base State, span time.Duration, edits ...edit) State {
 		next.Now = t0.Add(span * time.Duration(i) / time.Duration(n))
 		next.Cluster.AsOf = next.Now
 		if p := Unkept(s); p != 0 {
-			next.Pacing.Kept = p
+			next.TimingInputs.Kept = p
 		}
 		e(&next)
 		s = Fold(s, next.Observation)
@@ -107,13 +107,13 @@ func TestLeaderSetsRaftTiming(t *testing.T) {
 		s.Peers = slices.Clone(s.Peers)
 		s.peer("b").Alive = false
 	}
-	busy := func(ms int) edit { return func(s *State) { s.Pacing.Own.Used = ms } }
+	busy := func(ms int) edit { return func(s *State) { s.TimingInputs.Own.Used = ms } }
 	for _, tt := range []struct {
 		name  string
 		base  State
 		span  time.Duration
 		edits []edit
-		want  Pace
+		want  RaftTiming
 	}{
 		{"as it is", withTiming(100, 1), 48 * time.Hour, []edit{same}, 100},
 		{"slower after a minute", withTiming(100, 150), time.Minute, []edit{same}, 200},
@@ -140,17 +140,17 @@ func TestLeaderSetsRaftTiming(t *testing.T) {
 		}}, 100},
 	} {
 		s := over(tt.base, tt.span, tt.edits...)
-		if s.Pace != tt.want {
-			t.Errorf("%s: %d, want %d", tt.name, s.Pace, tt.want)
+		if s.RaftTiming != tt.want {
+			t.Errorf("%s: %d, want %d", tt.name, s.RaftTiming, tt.want)
 		}
 	}
 }
 
-func TestPaceIsFollowed(t *testing.T) {
-	shows := func(board string, p Pace) edit {
+func TestRaftTimingIsFollowed(t *testing.T) {
+	shows := func(board string, p RaftTiming) edit {
 		return func(s *State) {
 			s.Etcd.Leader, s.Peers = false, slices.Clone(s.Peers)
-			s.peer(board).Pace = p
+			s.peer(board).RaftTiming = p
 		}
 	}
 	standby := empty()
@@ -164,8 +164,8 @@ func TestPaceIsFollowed(t *testing.T) {
 		name   string
 		base   State
 		edits  []edit
-		want   Pace
-		unkept Pace
+		want   RaftTiming
+		unkept RaftTiming
 	}{
 		{"nothing known without a plan", State{}, nil, 0, 0},
 		{"etcd's own, as in a plan that names none", empty(), []edit{func(s *State) { s.Plan = plan() }}, 100, 0},
@@ -182,7 +182,7 @@ func TestPaceIsFollowed(t *testing.T) {
 			[]edit{shows("b", 200), func(s *State) { s.peer("b").Cluster = "77" }}, 100, 0},
 		{"a pace that etcd does not take", withTiming(100, 1), []edit{shows("b", 5001)}, 100, 0},
 		{"an invalid pace", withTiming(100, 1), []edit{shows("b", -1)}, 100, 0},
-		{"the profile's word wins", withTiming(100, 1), []edit{shows("b", 200), func(s *State) { s.Pacing.Fixed = true }},
+		{"the profile's word wins", withTiming(100, 1), []edit{shows("b", 200), func(s *State) { s.TimingInputs.Fixed = true }},
 			100, 0},
 	} {
 		s := tt.base
@@ -190,8 +190,8 @@ func TestPaceIsFollowed(t *testing.T) {
 			e(&s)
 		}
 		got := Fold(State{}, s.Observation)
-		if got.Pace != tt.want || Unkept(got) != tt.unkept {
-			t.Errorf("%s: %d, to be kept %d; want %d and %d", tt.name, got.Pace, Unkept(got), tt.want, tt.unkept)
+		if got.RaftTiming != tt.want || Unkept(got) != tt.unkept {
+			t.Errorf("%s: %d, to be kept %d; want %d and %d", tt.name, got.RaftTiming, Unkept(got), tt.want, tt.unkept)
 		}
 	}
 }
@@ -200,17 +200,17 @@ func TestLeaderShowsRaftTiming(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		edit edit
-		want Pace
+		want RaftTiming
 	}{
 		{"the leader", same, 200},
 		{"a follower", func(s *State) { s.Etcd.Leader = false }, 0},
-		{"the profile names the values", func(s *State) { s.Pacing.Fixed = true }, 0},
-		{"etcd's own", func(s *State) { s.Pacing.Kept = 0 }, 100},
+		{"the profile names the values", func(s *State) { s.TimingInputs.Fixed = true }, 0},
+		{"etcd's own", func(s *State) { s.TimingInputs.Kept = 0 }, 100},
 		{"another cluster answered", func(s *State) { s.Cluster.ID = "77" }, 0},
 	} {
 		s := withTiming(200, 150)
 		tt.edit(&s)
-		if got := SteeredPace(Fold(State{}, s.Observation)); got != tt.want {
+		if got := SteeredRaftTiming(Fold(State{}, s.Observation)); got != tt.want {
 			t.Errorf("%s: %d, want %d", tt.name, got, tt.want)
 		}
 	}
@@ -223,18 +223,18 @@ func TestWish(t *testing.T) {
 		etcd bool
 		why  string // "" : no wish
 	}{
-		{"at the fleet's pace", func(s *State) { s.Pacing.Runs = 200 }, false, ""},
+		{"at the fleet's pace", func(s *State) { s.TimingInputs.Runs = 200 }, false, ""},
 		{"at another one", same, true, "the fleet's heartbeat interval is now 200ms, but this member still uses 100ms"},
 		{"the agent itself is to restart", func(s *State) { s.Restart = RestartWish{Since: t0, Why: "an upgrade"} },
 			false, "an upgrade"},
 		{"a single voter", func(s *State) { s.Cluster = list("a") }, false, ""},
 		{"a learner", func(s *State) { s.Etcd.Learner = true }, false, ""},
 		{"etcd does not run", func(s *State) { s.Etcd.Proc = ProcStopped }, false, ""},
-		{"how it runs is not known", func(s *State) { s.Pacing.Runs = 0 }, false, ""},
-		{"the profile names the values", func(s *State) { s.Pacing.Fixed = true }, false, ""},
+		{"how it runs is not known", func(s *State) { s.TimingInputs.Runs = 0 }, false, ""},
+		{"the profile names the values", func(s *State) { s.TimingInputs.Fixed = true }, false, ""},
 	} {
 		s := withTiming(200, 150)
-		s.Pacing.Runs = 100
+		s.TimingInputs.Runs = 100
 		tt.edit(&s)
 		w := PendingRestart(Fold(State{}, s.Observation))
 		if w.Since.IsZero() != (tt.why == "") || w.Etcd != tt.etcd || !strings.Contains(w.Why, tt.why) {

@@ -261,13 +261,13 @@ func PendingRestart(s State) RestartWish {
 	case !s.Upkeep.Due.IsZero():
 		return RestartWish{Since: s.Upkeep.Due, Etcd: true,
 			Why: "its database file has a lot of unused space, and will be defragmented at startup"}
-	case s.OffPace.IsZero() || s.Cluster.voters() < 2:
+	case s.TimingDiffers.IsZero() || s.Cluster.voters() < 2:
 		// A single voter sends no heartbeats.
 		return s.Restart
 	}
-	return RestartWish{Since: s.OffPace, Etcd: true,
-		Why: fmt.Sprintf("the fleet's heartbeat interval is now %v, but this member still uses %v", s.Pace.Heartbeat(),
-			s.Pacing.Runs.Heartbeat())}
+	return RestartWish{Since: s.TimingDiffers, Etcd: true,
+		Why: fmt.Sprintf("the fleet's heartbeat interval is now %v, but this member still uses %v", s.RaftTiming.Heartbeat(),
+			s.TimingInputs.Runs.Heartbeat())}
 }
 
 // backSoon is how long a board that is shutting down waits for an absent member, which may only be restarting.

@@ -23,7 +23,7 @@ func withLock() State {
 // offTiming is the same with an etcd that runs at another pace than the fleet's.
 func offTiming() State {
 	s := withLock()
-	s.Restart, s.OffPace, s.Pace, s.Pacing.Runs = RestartWish{}, t0.Add(-5*time.Second), 200, 100
+	s.Restart, s.TimingDiffers, s.RaftTiming, s.TimingInputs.Runs = RestartWish{}, t0.Add(-5*time.Second), 200, 100
 	return s
 }
 
@@ -160,7 +160,7 @@ func restartRows() []row {
 			"the fleet's heartbeat interval is now 200ms, but this member still uses 100ms. Requesting the restart lock"},
 		{"restart/asked etcd alone in its turn", offTiming, nil, RestartEtcd, "etcd on this board needs to restart"},
 		{"restart/asked etcd alone is no reason for a person", offTiming, func(s *State) {
-			s.peer("b").Healthy, s.OffPace = false, t0.Add(-time.Hour)
+			s.peer("b").Healthy, s.TimingDiffers = false, t0.Add(-time.Hour)
 		}, Wait, "because b is not healthy"},
 		{"restart/asked etcd alone the leader hands over", offTiming, func(s *State) { s.Etcd.Leader = true }, Transfer,
 			"Transferring leadership to b"},
@@ -177,7 +177,7 @@ func restartRows() []row {
 			func(s *State) { s.Self.PeerURL, s.Self.Address = "", "" }, Wait, "no IP address"},
 		{"leave stands above another pace", offTiming,
 			func(s *State) { s.Disk.Intent.Do, s.peer("b").Healthy = IntentLeave, false }, Wait, "asked to leave"},
-		{"restart at the fleet's pace gives its turn back", offTiming, func(s *State) { s.OffPace = time.Time{} },
+		{"restart at the fleet's pace gives its turn back", offTiming, func(s *State) { s.TimingDiffers = time.Time{} },
 			ReleaseTurn, "is running as a voter"},
 		{"moved stands above an order to restart", withLock, func(s *State) { s.Self.PeerURL = "https://10.0.0.9:2380" },
 			Stop, "this board moved"},

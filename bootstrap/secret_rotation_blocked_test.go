@@ -22,7 +22,7 @@ func TestEtcdRestartsWhileTheDatabaseStaysFull(t *testing.T) {
 	} {
 		for reason, wish := range map[string]edit{
 			"a secret":    func(s *State) { s.OffTrust = t0.Add(-time.Minute) },
-			"raft timing": func(s *State) { s.OffPace = t0.Add(-time.Minute) },
+			"raft timing": func(s *State) { s.TimingDiffers = t0.Add(-time.Minute) },
 		} {
 			s := noSpace()
 			both(c.edit, wish)(&s)

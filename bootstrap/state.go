@@ -56,13 +56,13 @@ type State struct {
 	Copied bool `json:"Copied"`
 
 	// The fleet's raft timing as this board knows it; zero: unknown.
-	Pace Pace `json:"Pace"`
+	RaftTiming RaftTiming `json:"Pace"`
 	// On the leader: since when the members have needed a slower timing.
 	TooFast time.Time `json:"TooFast"`
 	// On the leader: since when a faster timing would have suited all members.
 	TooSlow time.Time `json:"TooSlow"`
 	// Since when the running etcd has used a timing other than Pace.
-	OffPace time.Time `json:"OffPace"`
+	TimingDiffers time.Time `json:"OffPace"`
 
 	// Since when the running etcd has trusted other CAs than the epoch requires.
 	OffTrust time.Time `json:"OffTrust"`

@@ -21,7 +21,7 @@ func fullMetadata() Peer {
 		ClientURL: "https://[2001:db8:1234:5678:9abc:def0:1234:5678]:2379",
 		Healthy:   true, Seat: Seat{Member: "0000000000000005", Life: "0000000000000006"}, Keys: KeysSome,
 		JoinOnly: true, Boards: 13, Voters: 7, Version: "1.12.3-rc.1+0123456789ab", Restarts: true,
-		Measures: Measures{Sync: 9999, Trip: 1000}, Failing: true, Pace: 5000,
+		Measures: Measures{Sync: 9999, Trip: 1000}, Failing: true, RaftTiming: 5000,
 	}
 }
 
@@ -37,7 +37,7 @@ func TestMetadataOfTheVersionBefore(t *testing.T) {
 			Role: "voter", State: "restart", Cluster: "c1", Member: "a2", Data: true, Plan: "5e",
 			PeerURL: "https://10.0.0.1:2380", ClientURL: "https://10.0.0.1:2379", Healthy: true,
 			Seat: Seat{Member: "a9", Life: "b9"}, Keys: KeysSome, Boards: 5, Voters: 3, JoinOnly: true, Mislists: "a3",
-			Restarts: true, Measures: Measures{Sync: 8, Trip: 10, Used: 12}, Pace: 200, Log: Mark{Term: 3, Index: 70},
+			Restarts: true, Measures: Measures{Sync: 8, Trip: 10, Used: 12}, RaftTiming: 200, Log: Mark{Term: 3, Index: 70},
 			Alarms: 1, AlarmOf: "a4", ShutOut: true, Differs: true,
 			Missed: Missed{Member: "a5", Minutes: 6, Silent: true}, Twin: true,
 			ReplaceAfter: 10 * time.Minute, Heartbeat: 150 * time.Millisecond, Was: "a6", Snapshot: 99,

@@ -76,7 +76,7 @@ type Peer struct {
 	Failing  bool     `json:"Failing" gossip:"#"`
 	Measures Measures `json:"Measures"`
 	// The fleet's raft timing, if it is the leader; else zero.
-	Pace Pace `json:"Pace" gossip:"a"`
+	RaftTiming RaftTiming `json:"Pace" gossip:"a"`
 	// Log position of its running member; zero: none runs, or unknown.
 	Log    Mark   `json:"Log" gossip:"w"`
 	Alarms Alarms `json:"Alarms" gossip:"z"`
@@ -172,11 +172,11 @@ type Own struct {
 	Disk     Disk
 	Fits     Match // whether the identity on disk was created on this machine
 	Measures Measures
-	Kept     Pace   // the raft timing stored on disk
-	Log      Mark   // log position of its running member; zero: none runs
-	Plan     string // digest of its founding plan; "": none
-	Was      string // a former board ID of this machine; "": none
-	Snapshot int64  // revision of its newest verified snapshot of the cluster; 0: none
+	Kept     RaftTiming // the raft timing stored on disk
+	Log      Mark       // log position of its running member; zero: none runs
+	Plan     string     // digest of its founding plan; "": none
+	Was      string     // a former board ID of this machine; "": none
+	Snapshot int64      // revision of its newest verified snapshot of the cluster; 0: none
 	Secret   Secrets
 	Restore  RestoreFile
 	Rollout  string
@@ -248,7 +248,7 @@ func Metadata(s State, o Own) Peer {
 	p.Log, p.CatchUp = o.Log, s.Etcd.CatchUp
 	if next := Unkept(s); next == 0 || next == o.Kept {
 		// Peers follow the published timing, so it must be on disk first.
-		p.Pace = SteeredPace(s)
+		p.RaftTiming = SteeredRaftTiming(s)
 	}
 	if o.Disk.Signature == MatchSame && o.Disk.State == DiskMember {
 		p.Member = o.Disk.Member

@@ -14,8 +14,8 @@ type Record struct {
 	// Seq rises with each start of the agent, each change of address and each life.
 	Seq uint64 `json:"seq"`
 	Past
-	// Pace is the fleet's raft timing as this board last knew it; 0: the plan's.
-	Pace Pace `json:"heartbeat_ms,omitempty"`
+	// RaftTiming is the fleet's raft timing as this board last knew it; 0: the plan's.
+	RaftTiming RaftTiming `json:"heartbeat_ms,omitempty"`
 	// Yielded are the clusters whose plans are never accepted again.
 	Yielded []string `json:"yielded,omitempty"`
 }

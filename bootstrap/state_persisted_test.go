@@ -84,7 +84,7 @@ func TestBegins(t *testing.T) {
 }
 
 func TestRecord_NextLifeKeepsOnlyWhatWasGivenUp(t *testing.T) {
-	old := Record{Life: "a1", Seq: 4, Pace: 200, Yielded: []string{"c0"},
+	old := Record{Life: "a1", Seq: 4, RaftTiming: 200, Yielded: []string{"c0"},
 		Past: Past{Born: true, Doubted: true, Readdressed: true, Intent: Intent{Do: IntentSetAside}}}
 	for name, c := range map[string]struct {
 		got     Record

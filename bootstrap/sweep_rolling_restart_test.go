@@ -8,7 +8,7 @@ func restartSweep() Sweep {
 	asked := func(down bool) edit {
 		return func(s *State) { s.Restart = RestartWish{Since: t0.Add(-5 * time.Second), Why: "tried", Down: down} }
 	}
-	off := func(s *State) { s.OffPace, s.Pace, s.Pacing.Runs = t0.Add(-5*time.Second), 500, 100 }
+	off := func(s *State) { s.TimingDiffers, s.RaftTiming, s.TimingInputs.Runs = t0.Add(-5*time.Second), 500, 100 }
 	runs := func(s State) bool { return s.Etcd.Proc == ProcRunning }
 	dims := []dim{
 		vary(asked(false), asked(true), same, off, func(s *State) { s.Restart.Since = t0.Add(-time.Hour) }),

@@ -60,7 +60,7 @@ func placementSweep() Sweep {
 		standbyBoards(),
 		vary(same, profiled(1), profiled(5), others(0, 5), func(s *State) { s.Asks.Since = s.Now }),
 		vary(same, func(s *State) { s.Want.Vote = VoteNever }, func(s *State) { s.Want.Vote = VoteRather },
-			func(s *State) { s.Pacing.Own = slow }, func(s *State) { s.Disk.Errors = 1 }),
+			func(s *State) { s.TimingInputs.Own = slow }, func(s *State) { s.Disk.Errors = 1 }),
 		vary(same, board(0, VoteNever, fast), board(0, VoteAny, slow), board(0, VoteAny, worn),
 			board(0, VoteRather, slow), failing(0)),
 		vary(same, func(s *State) { s.Peers = slices.Clone(s.Peers); s.Peers[1].Restarts = true }),

@@ -106,7 +106,7 @@ func Suited(s State) []string {
 
 // ownPeer returns this board as a Peer, with the fields that placement compares.
 func ownPeer(s State) Peer {
-	return Peer{ID: s.Self.ID, Name: s.Self.Name, Member: s.Disk.Member, Vote: s.Want.Vote, Measures: s.Pacing.Own,
+	return Peer{ID: s.Self.ID, Name: s.Self.Name, Member: s.Disk.Member, Vote: s.Want.Vote, Measures: s.TimingInputs.Own,
 		Failing: s.Disk.Errors > 0, Preferences: s.Want.Preferences, Zone: s.Want.Zone, Alive: true,
 		MemoryMiB: s.Self.Memory >> 20}
 }

@@ -17,7 +17,7 @@ func suitedRows() []row {
 	never := func(s *State) { profiled(3)(s); s.peer("b").Vote = VoteNever }
 	slow := func(s *State) {
 		profiled(3)(s)
-		s.Pacing.Own.Sync, s.peer("b").Measures.Sync, s.peer("c").Measures.Sync = 5, 400, 5
+		s.TimingInputs.Own.Sync, s.peer("b").Measures.Sync, s.peer("c").Measures.Sync = 5, 400, 5
 		s.peer("d").Measures.Sync = 5
 	}
 	takes := func(s *State) { never(s); s.progress("d").InSync = true }
@@ -139,7 +139,7 @@ func TestSlowVoter(t *testing.T) {
 	} {
 		s := voter()
 		profiled(3)(&s)
-		s.Pacing.Own, s.peer("b").Measures, s.peer("c").Measures = c.other, c.voter, c.other
+		s.TimingInputs.Own, s.peer("b").Measures, s.peer("c").Measures = c.other, c.voter, c.other
 		s.peer("d").Measures = c.standby
 		if m, _, byWord := findBetterBoard(s); (m != nil) != c.want || byWord {
 			t.Errorf("%s: %v", name, m)
@@ -272,7 +272,7 @@ func TestSeatsComeToRest(t *testing.T) {
 		for range 50 {
 			s := voter()
 			profiled(3)(&s)
-			s.Want.Vote, s.Pacing.Own = boards[0].Vote, measured(boards[0].Measures)
+			s.Want.Vote, s.TimingInputs.Own = boards[0].Vote, measured(boards[0].Measures)
 			s.Peers = s.Peers[:2]
 			for i := range s.Peers {
 				s.Peers[i].Vote, s.Peers[i].Measures = boards[i+1].Vote, measured(boards[i+1].Measures)

@@ -67,7 +67,7 @@ func setRole(p *bootstrap.Peer, role string) {
 func (f *strips) seenBy(board int) bootstrap.State {
 	own := f.boards[board]
 	s := bootstrap.State{Row: bootstrap.JoinStandby}
-	s.Now, s.Pacing.Own, s.Cluster = f.now, own.Measures, bootstrap.Cluster{AsOf: f.now, ID: "c"}
+	s.Now, s.TimingInputs.Own, s.Cluster = f.now, own.Measures, bootstrap.Cluster{AsOf: f.now, ID: "c"}
 	s.Self = bootstrap.Self{ID: own.ID, Life: own.Life, Name: own.Name, Address: own.ID, PeerURL: own.PeerURL,
 		Memory: own.MemoryMiB << 20}
 	s.Want = bootstrap.Want{Cluster: "lab", Boards: len(f.boards), Voters: f.seats, ReplaceAfter: time.Minute,

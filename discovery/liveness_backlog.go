@@ -17,8 +17,8 @@ const mostPatience = 8
 // Backlog reports whether gossip shows many boards that have not answered yet. Peers lacks them.
 func (g *Gossip) Backlog() bool { return g.view.backlog() >= maxAsking }
 
-// pace says how a node is asked, and how long its answer may take. crowded: all places for questions are taken.
-func (l *liveness) pace(n unproven, crowded bool) (way byte, wait time.Duration) {
+// howToAsk says how a node is asked, and how long its answer may take. crowded: all places for questions are taken.
+func (l *liveness) howToAsk(n unproven, crowded bool) (way byte, wait time.Duration) {
 	patience := l.timeoutFactor()
 	if strings.HasPrefix(n.name, l.board+"@") {
 		// A possible twin gets no brakes: this board starts its member once it has seen none for two seconds

@@ -102,7 +102,7 @@ func (l *liveness) askQueued(ctx context.Context) {
 // ask asks once, waits for the answer, and queues the node again if none came. It frees its place among those that ask
 // after proofFirst: most that do not answer by then are gone.
 func (l *liveness) ask(ctx context.Context, n unproven, crowded bool) {
-	way, wait := l.pace(n, crowded)
+	way, wait := l.howToAsk(n, crowded)
 	// One at a time: the answers are long, and name mostly the same boards.
 	if way == byDatagram && crowded && l.vouching.CompareAndSwap(false, true) {
 		way = byDatagramAndOthers

@@ -153,8 +153,8 @@ func TestNodesThatNobodyVouchesForAreAskedFirst(t *testing.T) {
 	}
 }
 
-// TestPossibleTwinIsAskedAtFullPace: a board that has seen no twin for two seconds starts its member.
-func TestPossibleTwinIsAskedAtFullPace(t *testing.T) {
+// TestPossibleTwinIsAskedAtFullRate: a board that has seen no twin for two seconds starts its member.
+func TestPossibleTwinIsAskedAtFullRate(t *testing.T) {
 	l := &liveness{board: boardID(1), slower: 2, view: newView(boardID(1), "self")}
 	for i := range 50 {
 		l.view.shown[boardID(i)] = &shown{}
@@ -171,7 +171,7 @@ func TestPossibleTwinIsAskedAtFullPace(t *testing.T) {
 		{2, 3, byStream, 7 * proofAgain},
 	} {
 		n := unproven{name: nodeName(boardID(c.board), at("10.0.0.2:1")), tries: c.tries}
-		if way, wait := l.pace(n, true); way != c.way || wait != c.wait {
+		if way, wait := l.howToAsk(n, true); way != c.way || wait != c.wait {
 			t.Errorf("%+v: way %d, waits %v", c, way, wait)
 		}
 	}

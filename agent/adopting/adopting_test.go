@@ -251,7 +251,7 @@ func TestFiles(t *testing.T) {
 	}
 	m := etcd.Member{Member: bootstrap.Member{Name: "board1"}, PeerURLs: []string{"https://10.0.0.1:2380"},
 		ClientURLs: []string{"https://10.0.0.1:2379"}}
-	files, err := Ejected{Dir: "/var/lib/etcd", Member: m, Profile: p, Pace: 200}.Files()
+	files, err := Ejected{Dir: "/var/lib/etcd", Member: m, Profile: p, RaftTiming: 200}.Files()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -32,10 +32,10 @@ func CertificatesIn(dir string) profiles.Files { return profiles.FilesIn(filepat
 
 // Ejected is a member that goes on with a stock etcd.
 type Ejected struct {
-	Dir     string // gets its data, its certificates and the files
-	Member  etcd.Member
-	Profile *profiles.Profile
-	Pace    bootstrap.Pace // the fleet's; 0: etcd's own
+	Dir        string // gets its data, its certificates and the files
+	Member     etcd.Member
+	Profile    *profiles.Profile
+	RaftTiming bootstrap.RaftTiming // the fleet's; 0: etcd's own
 	// BoardMemory and MemoryLimit are as in etcd.Config.
 	BoardMemory, MemoryLimit int64
 }
@@ -75,8 +75,8 @@ func (e Ejected) Files() (map[string]string, error) {
 		certificates = CertificatesIn(e.Dir)
 	}
 	c := etcdconfig.Secured(certificates)
-	if e.Pace != 0 {
-		c.Heartbeat, c.Election = e.Pace.Heartbeat(), e.Pace.Election()
+	if e.RaftTiming != 0 {
+		c.Heartbeat, c.Election = e.RaftTiming.Heartbeat(), e.RaftTiming.Election()
 	}
 	c = etcdconfig.WithProfile(c, e.Profile.Etcd)
 	c.Name, c.Dir = e.Member.Name, filepath.Join(e.Dir, DataName)

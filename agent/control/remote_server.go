@@ -41,7 +41,7 @@ const (
 type RemoteServer struct {
 	http     *http.Server
 	identity func(secret string) Identity
-	pace     *rate.Limiter
+	limiter  *rate.Limiter
 
 	mu      sync.Mutex
 	configs map[Identity]*tls.Config
@@ -60,7 +60,7 @@ type Identity struct {
 // NewRemoteServer returns a server for handler. A board may have two secrets during a rotation, so identity
 // receives the name of the secret that the caller has put into its TLS NextProtos, or "".
 func NewRemoteServer(handler http.Handler, identity func(secret string) Identity) *RemoteServer {
-	s := &RemoteServer{identity: identity, pace: rate.NewLimiter(handshakesPerSecond, handshakesPerSecond),
+	s := &RemoteServer{identity: identity, limiter: rate.NewLimiter(handshakesPerSecond, handshakesPerSecond),
 		configs: map[Identity]*tls.Config{},
 		http: &http.Server{Handler: handler, ReadTimeout: handshakeTime, MaxHeaderBytes: 4096,
 			ErrorLog: log.New(io.Discard, "", 0),
@@ -80,7 +80,7 @@ func (s *RemoteServer) Visit(c net.Conn, trust func()) {
 		var own Identity
 		tcp := &wire{Conn: c}
 		secure := tls.Server(tcp, &tls.Config{GetConfigForClient: func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-			if err := s.pace.Wait(ctx); err != nil {
+			if err := s.limiter.Wait(ctx); err != nil {
 				return nil, err
 			}
 			own = s.identity(strings.Join(hello.SupportedProtos, ""))

@@ -28,7 +28,7 @@ type Source struct {
 	Cluster   string        // its ID; "": of whichever answers
 	Own       string        // ID of this board's member, which is preferred; "" none
 	Reader    etcd.Apart
-	Pace      int    // bytes a second; 0: as fast as the network gives them
+	Rate      int    // bytes a second; 0: as fast as the network gives them
 	Manifest  []byte // a [Manifest] as JSON, which the snapshot is to carry; nil: none
 	Extra     bool   // see [control.Snapshot.Extra]
 	Kind      control.SnapshotKind
@@ -198,15 +198,15 @@ func (s Source) copy(ctx context.Context, urls []string, path string) (revision 
 		return 0, err
 	}
 	var to io.Writer = f
-	if s.Pace > 0 {
-		to = throttledWriter{ctx, f, rate.NewLimiter(rate.Limit(s.Pace), paceBurst)}
+	if s.Rate > 0 {
+		to = throttledWriter{ctx, f, rate.NewLimiter(rate.Limit(s.Rate), rateBurst)}
 	}
 	revision, err = member.SaveSnapshot(ctx, to)
 	return revision, errors.Join(err, f.Close())
 }
 
-// paceBurst is how much may be written at once.
-const paceBurst = 256 << 10
+// rateBurst is how much may be written at once.
+const rateBurst = 256 << 10
 
 // throttledWriter limits the rate of writes.
 type throttledWriter struct {
@@ -216,7 +216,7 @@ type throttledWriter struct {
 }
 
 func (p throttledWriter) Write(b []byte) (n int, err error) {
-	for part := range slices.Chunk(b, paceBurst) {
+	for part := range slices.Chunk(b, rateBurst) {
 		if err := p.limiter.WaitN(p.ctx, len(part)); err != nil {
 			return n, err
 		}

@@ -16,7 +16,7 @@ func TestTake_OutlastsARestart(t *testing.T) {
 	from, c, _, kill := member(t, func(c *etcd.Config) { config = *c })
 	b := &busyCluster{t: t, c: c}
 	b.fill("k/", 320, 16, 100_000) // more than the connection buffers
-	from.Pace = 16 << 20
+	from.Rate = 16 << 20
 	path, ended := filepath.Join(t.TempDir(), "file"), make(chan error, 1)
 	go func() {
 		_, err := Take(t.Context(), from, path)

@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// TestMembersOfTwoPaces lets members of one cluster run with other periods than the
+// TestMembersOfTwoRaftTimings lets members of one cluster run with other periods than the
 // rest, as they do while a change of pace goes round: in each mixture the cluster
 // takes writes.
-func TestMembersOfTwoPaces(t *testing.T) {
+func TestMembersOfTwoRaftTimings(t *testing.T) {
 	t.Parallel()
 	const slow, patient = 500 * time.Millisecond, 5 * time.Second
 	cs := members(t, 3, certificates(t))

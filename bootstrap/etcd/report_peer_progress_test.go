@@ -179,10 +179,10 @@ func TestProgress(t *testing.T) {
 	put(t, c, "key0", "value")
 	await(t, children[leader], EventLoad, func(e Event) bool { return e.Load.Revisions > 0 }) // reported once
 	silent(t, children[leader], func(until time.Time) {
-		pace := time.Tick(5 * time.Millisecond) // 600 puts at most: 1000 revisions are a change of the load
+		tick := time.Tick(5 * time.Millisecond) // 600 puts at most: 1000 revisions are a change of the load
 		for i := 0; time.Now().Before(until); i++ {
 			put(t, c, fmt.Sprint("key", i%10), "value")
-			<-pace
+			<-tick
 		}
 	})
 	silent(t, children[leader], func(until time.Time) { <-time.After(time.Until(until)) })

@@ -12,7 +12,7 @@ func (j *Judge) restartAsked() {
 	s := &j.s
 	if j.a.Do == bootstrap.RestartEtcd {
 		own := !s.OffTrust.IsZero() || !s.Upkeep.Due.IsZero()
-		j.rule((!s.OffPace.IsZero() || own) && s.Etcd.Proc == bootstrap.ProcRunning && !s.Etcd.Learner && j.fresh(),
+		j.rule((!s.TimingDiffers.IsZero() || own) && s.Etcd.Proc == bootstrap.ProcRunning && !s.Etcd.Learner && j.fresh(),
 			"etcd alone restarts only as a voter, for its pace, a secret or its file, and while a quorum answers")
 		j.rule(len(j.voters()) > 1 || own, "a single voter has nobody to be in pace with")
 	} else {
@@ -53,7 +53,7 @@ func (j *Judge) restartAsked() {
 // secret or a defragmentation. A learner does not request the latter kind.
 func (j *Judge) restartPending() bool {
 	s := &j.s
-	etcd := !s.OffPace.IsZero() || !s.OffTrust.IsZero() || !s.Upkeep.Due.IsZero()
+	etcd := !s.TimingDiffers.IsZero() || !s.OffTrust.IsZero() || !s.Upkeep.Due.IsZero()
 	return !s.Restart.Since.IsZero() || etcd && !s.Etcd.Learner
 }
 
@@ -62,7 +62,7 @@ func (j *Judge) restartLock() bool { return j.s.Now.Before(j.s.Turn.Until) || j.
 // goesLast reports whether this board leads, and others go before it or have not had the
 // time to say so.
 func (j *Judge) goesLast() bool {
-	wish := j.s.OffPace
+	wish := j.s.TimingDiffers
 	if !j.s.Upkeep.Due.IsZero() {
 		wish = j.s.Upkeep.Due
 	}

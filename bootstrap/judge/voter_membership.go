@@ -92,7 +92,7 @@ func (j *Judge) suitsMore(p bootstrap.Peer) bool {
 		return o.Alive && o.Voters > 0 && o.Preferences != j.s.Want.Preferences
 	})
 	return slices.ContainsFunc(j.voters(), func(m bootstrap.Member) bool {
-		v := bootstrap.Peer{Vote: j.s.Want.Vote, Measures: j.s.Pacing.Own, Failing: j.s.Disk.Errors > 0}
+		v := bootstrap.Peer{Vote: j.s.Want.Vote, Measures: j.s.TimingInputs.Own, Failing: j.s.Disk.Errors > 0}
 		if board := j.claimant(m.ID); board != nil {
 			v = *board
 		} else if m.ID != j.s.Disk.Member {

@@ -28,7 +28,7 @@ func BenchmarkThroughputByEtcdsTool(b *testing.B) {
 	}
 	f := fleet.NewAlone(b, 2)
 	f.Board(1).LimitMemory(loadedMemory)
-	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, Quota: "2GiB", AutoPace: true, NoTLS: true}, f.Board(1))
+	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, Quota: "2GiB", AutoTiming: true, NoTLS: true}, f.Board(1))
 	p := onePlain(b)
 	p.client = nil
 	p.start(p.Board(1))

@@ -30,7 +30,7 @@ const keysPerTxn = 128 // etcd's limit
 func BenchmarkRestore(b *testing.B) {
 	restoredKeys, valueBytes := setting(b, "MUSTER_KEYS", 300_000), setting(b, "MUSTER_BYTES", 100)
 	f := fleet.NewAlone(b, 4)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, Quota: "4GiB", AutoPace: true})
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, Quota: "4GiB", AutoTiming: true})
 	client, err := workload.Client(b.Context(), f.Dial, f.TLSOf(c.Leader), time.Minute, fleet.ClientURLs(c.Voters))
 	if err != nil {
 		b.Fatal(err)

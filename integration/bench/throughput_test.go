@@ -104,7 +104,7 @@ type loaded struct {
 func loadedOurs(b *testing.B, machines int) loaded {
 	f := fleet.NewAlone(b, machines)
 	f.Board(1).LimitMemory(loadedMemory)
-	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, Quota: "2GiB", AutoPace: true}, f.Board(1))
+	f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, Quota: "2GiB", AutoTiming: true}, f.Board(1))
 	return filled(b, f, f.TLSOf(f.Board(1)))
 }
 

@@ -99,7 +99,7 @@ func (f *Fleet) writeBy(dial workload.Dial, terms workload.Terms, b *Board, urls
 		f.t.Fatal(err)
 	}
 	if !testtier.Measuring() {
-		terms.Pace = new(workload.Pace)
+		terms.Throttle = new(workload.Throttle)
 	}
 	return &writer{Writer: workload.Start(f.t, client, terms), t: f.t, cure: terms.Cure, began: time.Now()}
 }

@@ -35,13 +35,13 @@ const (
 // Fleet is a lab with agents on its boards.
 type Fleet struct {
 	*boards.Lab
-	T     testing.TB
-	limit time.Duration  // how long it waits for one thing
-	pace  *workload.Pace // of its writers
+	T        testing.TB
+	limit    time.Duration      // how long it waits for one thing
+	throttle *workload.Throttle // of its writers
 }
 
 func newFleet(t testing.TB, lab *boards.Lab) *Fleet {
-	return &Fleet{lab, t, Patience, new(workload.Pace)}
+	return &Fleet{lab, t, Patience, new(workload.Throttle)}
 }
 
 // New makes a lab of n boards without agents. The test runs beside others from here on.
@@ -66,10 +66,10 @@ func NewAlone(t testing.TB, n int, options ...boards.Option) *Fleet {
 }
 
 // In is the fleet for a subtest.
-func (f *Fleet) In(t testing.TB) *Fleet { return &Fleet{f.Lab, t, f.limit, f.pace} }
+func (f *Fleet) In(t testing.TB) *Fleet { return &Fleet{f.Lab, t, f.limit, f.throttle} }
 
 // Within is the fleet for what takes longer by design.
-func (f *Fleet) Within(limit time.Duration) *Fleet { return &Fleet{f.Lab, f.T, limit, f.pace} }
+func (f *Fleet) Within(limit time.Duration) *Fleet { return &Fleet{f.Lab, f.T, limit, f.throttle} }
 
 // Pick returns boards by their numbers.
 func (f *Fleet) Pick(numbers ...int) []*boards.Board {

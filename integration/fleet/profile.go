@@ -24,7 +24,7 @@ type Profile struct {
 	RecoverProven              bool          // heal.recover: proven
 	WitnessRequired            bool          // heal.witness: required
 	SpaceByOrder               bool          // heal.space: order
-	AutoPace                   bool          // heartbeat and election: auto
+	AutoTiming                 bool          // heartbeat and election: auto
 	Quota                      string        // etcd.quota; "": the default
 	Etcd                       []string      // further lines of the section etcd, such as "max_txn_ops: 1000"
 	NoTLS                      bool          // etcd.tls: false
@@ -91,7 +91,7 @@ func (p Profile) YAML() []byte {
 	if p.Page != "" {
 		fmt.Fprintf(&b, "page:\n  listen: %s\n", p.Page)
 	}
-	if p.Quota != "" || !p.AutoPace || p.NoTLS || p.Etcd != nil {
+	if p.Quota != "" || !p.AutoTiming || p.NoTLS || p.Etcd != nil {
 		b.WriteString("etcd:\n")
 	}
 	for _, line := range p.Etcd {
@@ -103,7 +103,7 @@ func (p Profile) YAML() []byte {
 	if p.NoTLS {
 		b.WriteString("  tls: false\n")
 	}
-	if !p.AutoPace {
+	if !p.AutoTiming {
 		// Else a busy machine's disk decides how long an election takes.
 		b.WriteString("  heartbeat: 100ms\n  election: 1s\n")
 	}

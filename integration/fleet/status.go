@@ -67,16 +67,16 @@ func parsed(b *boards.Board, text string) (outside.Status, error) {
 func (f *Fleet) Await(what string, on []*boards.Board, want ...outside.Condition) []outside.Status {
 	f.T.Helper()
 	ask := func(ctx context.Context) ([]outside.Status, error) { return Views(ctx, on) }
-	f.pace.Hurry()
-	defer f.pace.Hurry()
+	f.throttle.Hurry()
+	defer f.throttle.Hurry()
 	return outside.Await(f.T, what, f.limit, ask, want...)
 }
 
 // Eventually waits until probe returns nil and prints how long that took.
 func (f *Fleet) Eventually(what string, probe func(context.Context) error) {
 	f.T.Helper()
-	f.pace.Hurry()
-	defer f.pace.Hurry()
+	f.throttle.Hurry()
+	defer f.throttle.Hurry()
 	outside.Eventually(f.T, what, f.limit, probe)
 }
 
@@ -98,8 +98,8 @@ func (f *Fleet) Throughout(what string, span time.Duration, on []*boards.Board, 
 
 // watch calls look again and again for the time given, and once more at its end.
 func (f *Fleet) watch(span time.Duration, look func()) {
-	f.pace.Hurry()
-	defer f.pace.Hurry()
+	f.throttle.Hurry()
+	defer f.throttle.Hurry()
 	for begin := time.Now(); time.Since(begin) < span; {
 		look()
 		waited := time.Since(begin)

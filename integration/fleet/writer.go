@@ -28,8 +28,8 @@ var WriterTerms = workload.Terms{Workers: 2, Pause: 60 * time.Millisecond, Limit
 // Writer is a client on the switch that writes all the time, and what these tests want of it.
 type Writer struct {
 	*workload.Writer
-	T    testing.TB
-	pace *workload.Pace
+	T        testing.TB
+	throttle *workload.Throttle
 }
 
 // Write starts a writer through the client ports of these boards, at their present addresses. Some need not be
@@ -51,15 +51,15 @@ func (f *Fleet) WriteTo(identity *boards.Board, urls []string) *Writer {
 	}
 	terms := WriterTerms
 	if _, benchmark := f.T.(*testing.B); !benchmark && !testtier.Measuring() {
-		terms.Pace = f.pace
+		terms.Throttle = f.throttle
 	}
-	return &Writer{Writer: workload.Start(f.T, client, terms), T: f.T, pace: terms.Pace}
+	return &Writer{Writer: workload.Start(f.T, client, terms), T: f.T, throttle: terms.Throttle}
 }
 
 // Reaches is a probe that wants so many puts to have been acknowledged since the writer began.
 func (w *Writer) Reaches(n int) func(context.Context) error {
 	return func(context.Context) error {
-		w.pace.Hurry()
+		w.throttle.Hurry()
 		if got := w.Acknowledged(); got < n {
 			return fmt.Errorf("%d puts acknowledged, want %d", got, n)
 		}
@@ -119,7 +119,7 @@ func (w *Writer) UntilSteady(ctx context.Context, after time.Time) error {
 	tick := time.NewTicker(calmGap / 50)
 	defer tick.Stop()
 	for {
-		w.pace.Hurry()
+		w.throttle.Hurry()
 		now := time.Now()
 		if now.Sub(after) >= calmFor && w.GapBetween(now.Add(-calmFor), now) < calmGap {
 			return nil

@@ -22,8 +22,8 @@ type Terms struct {
 	// Pause is from one put of a worker to its next. It keeps a writer from taking the processor from what it watches,
 	// and is how fine a gap is measured.
 	Pause time.Duration
-	// Pace lets the writer idle while nothing happens. With nil it always keeps to Pause.
-	Pace *Pace
+	// Throttle lets the writer idle while nothing happens. With nil it always keeps to Pause.
+	Throttle *Throttle
 	// Limit bounds one attempt.
 	Limit time.Duration
 	// Cure is how long after its first failure a put that is tried again may take to be acknowledged. 0: none is tried
@@ -71,7 +71,7 @@ func Start(t testing.TB, client *clientv3.Client, terms Terms) *Writer {
 		acked: map[string]string{}, unsure: map[string]string{}, refused: map[string]bool{},
 		errors: map[string]*failure{},
 	}
-	terms.Pace.Hurry()
+	terms.Throttle.Hurry()
 	for worker := range terms.Workers {
 		w.ended.Go(func() { w.work(ctx, worker) })
 	}
@@ -101,7 +101,7 @@ func (w *Writer) work(ctx context.Context, worker int) {
 		} else {
 			w.write(ctx, key)
 		}
-		w.terms.Pace.rest(ctx, time.Duration(w.terms.Workers)*idlePause)
+		w.terms.Throttle.rest(ctx, time.Duration(w.terms.Workers)*idlePause)
 		select {
 		case <-ctx.Done():
 		case <-tick.C:
@@ -140,7 +140,7 @@ func (w *Writer) attempt(ctx context.Context, key, value string) error {
 	_, err := w.client.Put(attempt, key, value)
 	w.Record(key, value, err)
 	if err != nil {
-		w.terms.Pace.Hurry()
+		w.terms.Throttle.Hurry()
 	}
 	return err
 }

@@ -23,7 +23,7 @@ func (v *View) fleet() *control.Fleet {
 	}
 	f := &control.Fleet{Cluster: p.Cluster, BoardsExpected: p.Boards, BoardsAlive: 1, FoundingQuorum: p.Quorum(),
 		Voters: p.Voters, GossipPort: v.State.Want.GossipPort, Profile: placing.ProfileID(cmp.Or(v.File, p))}
-	f.Heartbeat, f.Election = raftTiming(p, v.State.Pace)
+	f.Heartbeat, f.Election = raftTiming(p, v.State.RaftTiming)
 	f.Strangers, f.StrangersAt = v.strangers()
 	f.Secret, f.FailedSeeds = secretStatus(v.State, v.Expulsions), []control.FailedSeed{}
 	for _, s := range v.State.FailedSeeds {
@@ -53,7 +53,7 @@ func secretStatus(s bootstrap.State, expulsions []string) control.Secret {
 }
 
 // raftTiming returns the fleet's heartbeat interval and election timeout in milliseconds, or nil if they are unknown.
-func raftTiming(p *profiles.Profile, timing bootstrap.Pace) (heartbeat, election *int64) {
+func raftTiming(p *profiles.Profile, timing bootstrap.RaftTiming) (heartbeat, election *int64) {
 	h, e := timing.Heartbeat().Milliseconds(), timing.Election().Milliseconds()
 	if p.Etcd.Heartbeat != 0 {
 		h, e = p.Etcd.Heartbeat.Milliseconds(), p.Etcd.Election.Milliseconds()

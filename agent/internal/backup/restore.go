@@ -110,7 +110,7 @@ func checkMemory(size int64) error {
 // source describes the cluster for the snapshot store. rate is in bytes per second; 0 is unlimited.
 func (s *Service) source(cfg Config, rate int) snapshots.Source {
 	return snapshots.Source{Endpoints: cfg.Target.Endpoints, Files: cfg.Target.Files, Cluster: cfg.Target.Cluster,
-		Own: cfg.Member, Reader: s.reader, Pace: rate, Manifest: cfg.manifest()}
+		Own: cfg.Member, Reader: s.reader, Rate: rate, Manifest: cfg.manifest()}
 }
 
 // compare compares an old database of size bytes with the cluster, and applies the changes that r asks for.

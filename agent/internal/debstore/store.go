@@ -33,7 +33,7 @@ type Store struct {
 	dir     string
 	router  *peer.Router
 	changed func() // a package has arrived, or Trouble has changed
-	pace    fetchTiming
+	timing  fetchTiming
 
 	ctx     context.Context
 	close   context.CancelFunc
@@ -49,7 +49,7 @@ type Store struct {
 
 // Open returns the store in a directory, which is made with the first package.
 func Open(dir string, router *peer.Router, changed func()) *Store {
-	s := &Store{dir: dir, router: router, changed: changed, pace: usualPace, good: map[string]bool{}}
+	s := &Store{dir: dir, router: router, changed: changed, timing: usualTiming, good: map[string]bool{}}
 	s.ctx, s.close = context.WithCancel(context.Background())
 	peer.Serve(router, pieces, s.serve)
 	return s

@@ -35,7 +35,7 @@ func newLink(t *testing.T, names ...string) *link {
 	l.p = signedtest.NewOwner(t).Package("1.1", l.data)
 	for _, name := range names {
 		s := Open(t.TempDir(), &peer.Router{}, func() {})
-		s.pace = fetchTiming{answer: 300 * time.Millisecond, retry: time.Millisecond, longest: 10 * time.Millisecond,
+		s.timing = fetchTiming{answer: 300 * time.Millisecond, retry: time.Millisecond, longest: 10 * time.Millisecond,
 			patience: 50 * time.Millisecond}
 		t.Cleanup(s.Close)
 		l.stores[name] = s

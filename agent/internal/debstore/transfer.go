@@ -31,7 +31,7 @@ type fetchTiming struct {
 	patience time.Duration // without a piece, until Trouble says so
 }
 
-var usualPace = fetchTiming{answer: 8 * time.Second, retry: 250 * time.Millisecond, longest: 30 * time.Second,
+var usualTiming = fetchTiming{answer: 8 * time.Second, retry: 250 * time.Millisecond, longest: 30 * time.Second,
 	patience: time.Minute}
 
 // pieces has few workers, because the pieces on their way out share the link with etcd.
@@ -80,7 +80,7 @@ func (s *Store) read(want piece) []byte {
 // fetch tries to get a package until it is here or ctx ends.
 func (s *Store) fetch(ctx context.Context, p signed.Package) {
 	// The pauses grow beyond the usual, because each attempt writes the whole file to the card.
-	for pause := s.pace.retry; ctx.Err() == nil && !s.check(p); pause = min(2*pause, 120*s.pace.longest) {
+	for pause := s.timing.retry; ctx.Err() == nil && !s.check(p); pause = min(2*pause, 120*s.timing.longest) {
 		err := s.Put(p, &download{ctx: ctx, store: s, of: p, size: maxPiece})
 		switch {
 		case err == nil || ctx.Err() != nil:
@@ -125,7 +125,7 @@ func (d *download) Read(into []byte) (int, error) {
 // next returns the next piece; nil only if the context has ended.
 func (d *download) next() []byte {
 	s, since, overdue := d.store, time.Now(), false
-	for pause := s.pace.retry; d.ctx.Err() == nil; pause = min(2*pause, s.pace.longest) {
+	for pause := s.timing.retry; d.ctx.Err() == nil; pause = min(2*pause, s.timing.longest) {
 		sources := slices.Clone(s.current().Sources)
 		rand.Shuffle(len(sources), func(i, j int) { sources[i], sources[j] = sources[j], sources[i] })
 		if i := slices.Index(sources, d.source); i > 0 {
@@ -139,7 +139,7 @@ func (d *download) next() []byte {
 				return data
 			}
 		}
-		if overdue = time.Since(since) >= s.pace.patience; overdue {
+		if overdue = time.Since(since) >= s.timing.patience; overdue {
 			s.setTrouble(problem.PackageNotSent.Err("none of the online boards can provide the package " + d.of.Name()))
 		}
 		wake.Sleep(d.ctx, pause)
@@ -152,7 +152,7 @@ func (d *download) ask() []byte {
 	if d.ctx.Err() != nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(d.ctx, d.store.pace.answer)
+	ctx, cancel := context.WithTimeout(d.ctx, d.store.timing.answer)
 	defer cancel()
 	p, err := peer.Call(ctx, d.store.router, d.source, pieces, piece{SHA256: d.of.SHA256, Offset: d.offset, Want: d.size})
 	if errors.Is(err, peer.ErrUnanswered) {

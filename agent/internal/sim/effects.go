@@ -26,7 +26,7 @@ func (a *agent) act(act bootstrap.Action) {
 	case bootstrap.Hold:
 	case bootstrap.Propose:
 		a.patience = a.w.some(time.Second)
-		a.machine.SetHeartbeat(int(bootstrap.FoundingPace(a.state)))
+		a.machine.SetHeartbeat(int(bootstrap.FoundingRaftTiming(a.state)))
 		a.machine.SetOrder(bootstrap.Suited(a.state))
 		a.carryOut(a.machine.Propose(act.Boards))
 	case bootstrap.Start:
@@ -87,8 +87,8 @@ func (a *agent) doubtAddresses() { a.b.disk.Readdressed = true }
 func (a *agent) start(act bootstrap.Action) {
 	b, d := a.b, a.b.disk
 	l := launch{trusts: d.secrets.Trusts(), name: b.name(), url: b.peerURL(), wantMember: a.facts.Member,
-		wantCluster: a.facts.Cluster, pace: bootstrap.StartPace(act.Plan, a.state.Pace)}
-	a.w.checkTiming(a, l.pace, act.Plan != nil)
+		wantCluster: a.facts.Cluster, timing: bootstrap.StartRaftTiming(act.Plan, a.state.RaftTiming)}
+	a.w.checkTiming(a, l.timing, act.Plan != nil)
 	barrier := ""
 	switch {
 	case act.Plan != nil:

@@ -80,7 +80,7 @@ type launch struct {
 	token       string
 	wantMember  string
 	wantCluster string
-	pace        bootstrap.Pace
+	timing      bootstrap.RaftTiming
 	trusts      string        // the secrets whose certificates it takes
 	trusted     []uint64      // the eras in which it follows a leader; none: any
 	machine     int           // on which it runs

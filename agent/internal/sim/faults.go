@@ -53,7 +53,7 @@ const (
 	Unowned      Kind = "unowned"     // the file that says whose the data is is away for For; the agent restarts
 	Forget       Kind = "forget"      // what the board knew of who started which member is gone; the agent restarts
 	Restart      Kind = "restart"     // the agent is asked to restart; with N all are
-	Pace         Kind = "pace"        // a write on its disk takes N ms, 0: nobody knows, for For; 0: for good
+	SlowWrites   Kind = "pace"        // a write on its disk takes N ms, 0: nobody knows, for For; 0: for good
 	Boards       Kind = "boards"      // the owner writes N boards into every profile
 	Dead         Kind = "dead"        // the board is off for good
 	Alarm        Kind = "alarm"       // etcd raises alarm N for For: 1 no space, 2 different data
@@ -254,7 +254,7 @@ func (w *World) injectBoard(b *board, f Fault) {
 		w.hang(b, f)
 	case SlowCopy:
 		w.slowCopy(b, f)
-	case Pace:
+	case SlowWrites:
 		w.measured(b, f)
 	case Profile:
 		w.ask(b, f.N)

@@ -192,7 +192,7 @@ func fillFault(r *rand.Rand, kind Kind, at time.Duration, all int, s Scenario) F
 		f.N = r.IntN(2000) - 1000
 	case Slow:
 		f.N = 2 + r.IntN(20)
-	case Pace:
+	case SlowWrites:
 		f.N, f.For = []int{0, 90, 150, 200, 201, 900}[r.IntN(6)],
 			time.Duration(r.IntN(2))*time.Duration(r.IntN(200))*time.Second
 	case Voters, Profile:

@@ -168,10 +168,10 @@ func slowDisk(r *rand.Rand, s Scenario) []Fault {
 	if r.IntN(4) == 0 {
 		at = 0 // before there is a plan
 	}
-	faults := []Fault{fillFault(r, Pace, at, all, s)}
-	kinds := append(slices.Clone(plain), Pace, KillAtStep)
+	faults := []Fault{fillFault(r, SlowWrites, at, all, s)}
+	kinds := append(slices.Clone(plain), SlowWrites, KillAtStep)
 	if !s.TwoClusters {
-		kinds = append(kinds, Pace, KillAtStep, Split, MoveAll, Damage, Restart, Leave, Voters)
+		kinds = append(kinds, SlowWrites, KillAtStep, Split, MoveAll, Damage, Restart, Leave, Voters)
 	}
 	for range r.IntN(5) {
 		at := max(at+slowDownAfter+time.Duration(r.IntN(30000)-10000)*time.Millisecond, 0)

@@ -33,7 +33,7 @@ func (a *agent) metadata() bootstrap.Peer {
 	return bootstrap.Metadata(a.state, bootstrap.Own{
 		Self: bootstrap.Self{ID: a.gossipID(), Life: b.disk.Life, Name: b.name(), Address: b.host,
 			PeerURL: b.peerURL(), ClientURL: b.clientURL(), Memory: b.mib << 20},
-		Want: a.want(), Disk: disk, Fits: a.fits(), Measures: b.measures(), Kept: b.disk.Pace, Log: log, Plan: a.digest,
+		Want: a.want(), Disk: disk, Fits: a.fits(), Measures: b.measures(), Kept: b.disk.RaftTiming, Log: log, Plan: a.digest,
 		Secret: a.secrets(), Rollout: a.roller.mark(), Version: a.roller.version(), Seq: b.runs, Abrupt: b.abrupt,
 	})
 }
@@ -53,9 +53,9 @@ func (a *agent) show() {
 	c := a.metadata()
 	news := c
 	news.Abrupt = false // its end is no news
-	if c.Pace == bootstrap.DefaultPace {
+	if c.RaftTiming == bootstrap.DefaultRaftTiming {
 		// Who goes by nothing else learns nothing from it; the next exchange brings it.
-		news.Pace = 0
+		news.RaftTiming = 0
 	}
 	if news != a.shown {
 		a.shown = news

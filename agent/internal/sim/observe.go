@@ -74,7 +74,7 @@ func (a *agent) observe() bootstrap.Observation {
 	o := bootstrap.Observation{
 		Now: w.time(), Failed: a.failed, Order: a.ordered(), Succession: a.order.Succession, Seat: a.seat,
 		Restart: a.restartWish(), Turn: a.lock,
-		Pacing: a.pacing(), Secret: a.secrets(),
+		TimingInputs: a.timingInputs(), Secret: a.secrets(),
 		Want: a.want(),
 		Self: bootstrap.Self{ID: d.id, Life: d.Life, Name: b.name(), Address: b.host, PeerURL: b.peerURL(),
 			ClientURL: b.clientURL(), Patience: a.patience, Memory: b.mib << 20},

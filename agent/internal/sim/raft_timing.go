@@ -27,13 +27,13 @@ func (b *board) measures() bootstrap.Measures {
 // measured gives a board another disk speed, for a while or for good.
 func (w *World) measured(b *board, f Fault) {
 	b.sync = f.N
-	if p, _ := bootstrap.PaceFor([]bootstrap.Measures{b.measures()}); p > bootstrap.DefaultPace {
+	if p, _ := bootstrap.RaftTimingFor([]bootstrap.Measures{b.measures()}); p > bootstrap.DefaultRaftTiming {
 		if len(w.needed) == 0 {
 			w.slowAt = w.now
 		}
 		w.needed[p] = true
 		if w.plant.hasty {
-			b.disk.Pace = p
+			b.disk.RaftTiming = p
 		}
 	}
 	if f.For > 0 {
@@ -41,11 +41,11 @@ func (w *World) measured(b *board, f Fault) {
 	}
 }
 
-// pacing is what the agent knows of the fleet's pace.
-func (a *agent) pacing() bootstrap.Pacing {
-	p := bootstrap.Pacing{Own: a.b.measures(), Kept: a.b.disk.Pace}
+// timingInputs is what the agent knows of the fleet's pace.
+func (a *agent) timingInputs() bootstrap.TimingInputs {
+	p := bootstrap.TimingInputs{Own: a.b.measures(), Kept: a.b.disk.RaftTiming}
 	if a.w.plant.noTiming {
-		p.Kept = a.state.Pace
+		p.Kept = a.state.RaftTiming
 	}
 	if a.proc == bootstrap.ProcRunning {
 		p.Runs = a.runs
@@ -60,7 +60,7 @@ func (a *agent) saveTiming() {
 		return
 	}
 	a.w.say("%s: the fleet's pace is %d", a.b.name(), p)
-	a.b.disk.Pace = p
+	a.b.disk.RaftTiming = p
 }
 
 // restartEtcd ends the child in order; the next decision starts it again.
@@ -72,16 +72,16 @@ func (a *agent) restartEtcd() {
 // checkTiming holds the pace with which a member starts against what was measured. A
 // change restarts every member's etcd, so that it takes a minute of need; and it is
 // on the disk first, or the next start would go by another one (6).
-func (w *World) checkTiming(a *agent, p bootstrap.Pace, founds bool) {
-	planned := bootstrap.DefaultPace
+func (w *World) checkTiming(a *agent, p bootstrap.RaftTiming, founds bool) {
+	planned := bootstrap.DefaultRaftTiming
 	if a.plan != nil {
-		planned = bootstrap.PlanPace(a.plan)
+		planned = bootstrap.PlanRaftTiming(a.plan)
 	}
-	switch kept := a.b.disk.Pace; {
+	switch kept := a.b.disk.RaftTiming; {
 	case !founds && p != cmp.Or(kept, planned):
 		w.broke(fmt.Sprintf("rule 6: etcd on %s starts at pace %d, and its disk says %d, the plan %d", a.b.name(), p,
 			kept, planned))
-	case p == planned || p == bootstrap.DefaultPace:
+	case p == planned || p == bootstrap.DefaultRaftTiming:
 	case !w.needed[p]:
 		w.broke(fmt.Sprintf("pace: etcd on %s starts at pace %d, which no board ever needed", a.b.name(), p))
 	case w.now-w.slowAt < slowDownAfter:
@@ -102,13 +102,13 @@ func (w *World) offTiming(lead *server) string {
 		if s.dir.cluster != lead.dir.cluster {
 			continue
 		}
-		if s.pace != lead.pace {
-			return fmt.Sprintf("pace: member %s runs at %d, its leader at %d: %s", s.id, s.pace, lead.pace, w.rows())
+		if s.timing != lead.timing {
+			return fmt.Sprintf("pace: member %s runs at %d, its leader at %d: %s", s.id, s.timing, lead.timing, w.rows())
 		}
 		all = append(all, w.boards[s.machine].measures())
 	}
-	if need, _ := bootstrap.PaceFor(all); need > lead.pace {
-		return fmt.Sprintf("pace: all run at %d, and their disks and ways need %d: %s", lead.pace, need, w.rows())
+	if need, _ := bootstrap.RaftTimingFor(all); need > lead.timing {
+		return fmt.Sprintf("pace: all run at %d, and their disks and ways need %d: %s", lead.timing, need, w.rows())
 	}
 	return ""
 }

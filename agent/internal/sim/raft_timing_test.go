@@ -6,14 +6,14 @@ import (
 	"time"
 )
 
-// TestPaceRows lets disks become slow, and counts how often an etcd is restarted
+// TestRaftTimingRows lets disks become slow, and counts how often an etcd is restarted
 // for the pace. All four boards have the same disk, so that it does not matter who
 // votes.
-func TestPaceRows(t *testing.T) {
+func TestRaftTimingRows(t *testing.T) {
 	const at = 20 * time.Second
 	slow := func(at, span time.Duration, ms int) (faults []Fault) {
 		for i := range 4 {
-			faults = append(faults, Fault{At: at, Kind: Pace, Board: i, N: ms, For: span})
+			faults = append(faults, Fault{At: at, Kind: SlowWrites, Board: i, N: ms, For: span})
 		}
 		return faults
 	}

@@ -74,7 +74,7 @@ var replays = []struct {
 	{"the quorum is lost for minutes while a voter holds the restart lock",
 		Scenario{Seed: 304721916, Boards: 4, Voters: 3, Faults: []Fault{
 			{Kind: Full, Board: 1, For: 10 * time.Second},
-			{At: 56481 * time.Millisecond, Kind: Pace, Board: 1, N: 201},
+			{At: 56481 * time.Millisecond, Kind: SlowWrites, Board: 1, N: 201},
 			{At: 109522 * time.Millisecond, Kind: Late, N: 1, For: 28 * time.Second},
 			{At: 129950 * time.Millisecond, Kind: Bare, For: 7 * time.Second},
 			{At: 72747 * time.Millisecond, Kind: SlowCopy, Board: 3, N: 102, For: 180 * time.Second},
@@ -163,9 +163,9 @@ var replays = []struct {
 	{"the leader waits to restart while the others do so in turn",
 		Scenario{Seed: 2790577981, Boards: 6, Voters: 5, Faults: []Fault{
 			{At: 2500 * time.Millisecond, Kind: Move, Board: 2},
-			{Kind: Pace, Board: 4, N: 201},
+			{Kind: SlowWrites, Board: 4, N: 201},
 			{At: 63173 * time.Millisecond, Kind: Restart, N: 1},
-			{At: 62951 * time.Millisecond, Kind: Pace, Board: 5, N: 150},
+			{At: 62951 * time.Millisecond, Kind: SlowWrites, Board: 5, N: 150},
 			{At: 32184 * time.Millisecond, Kind: Wedge, For: 138 * time.Second},
 			{At: 130084 * time.Millisecond, Kind: PartOneWay, Board: 2, Other: 4, For: 7 * time.Second},
 			{At: 50244 * time.Millisecond, Kind: PartOneWay, Board: 1, Other: 4, For: 39 * time.Second},
@@ -177,7 +177,7 @@ var replays = []struct {
 		Scenario{Seed: 2790578113, Boards: 4, Spare: 1, Voters: 3, Faults: []Fault{
 			{At: 11596 * time.Millisecond, Kind: Unreadable, Board: 3, For: 37000 * time.Millisecond},
 			{At: 37718 * time.Millisecond, Kind: Plug, Board: 4},
-			{At: 12723 * time.Millisecond, Kind: Pace, Board: 2, N: 900, For: 83000 * time.Millisecond},
+			{At: 12723 * time.Millisecond, Kind: SlowWrites, Board: 2, N: 900, For: 83000 * time.Millisecond},
 			{At: 66174 * time.Millisecond, Kind: PowerCut, Board: 3, For: 16000 * time.Millisecond},
 			{At: 83024 * time.Millisecond, Kind: Kill, Board: 4, For: 4000 * time.Millisecond},
 		}}},
@@ -258,7 +258,7 @@ var replays = []struct {
 			{At: 3000 * time.Millisecond, Kind: Mains, Board: 5, For: 29 * time.Second},
 			{At: 66561 * time.Millisecond, Kind: TailLost, Board: 3, N: 6, For: 18 * time.Second},
 			{At: 90942 * time.Millisecond, Kind: Wipe, Board: 6, For: 23 * time.Second},
-			{At: 2702 * time.Millisecond, Kind: Pace, Board: 2, N: 150},
+			{At: 2702 * time.Millisecond, Kind: SlowWrites, Board: 2, N: 150},
 		}}},
 	{"the owner of a copied SD card claims it just when the copy gets an ID of its own",
 		Scenario{Seed: 83931, Boards: 4, Voters: 3, Weak: true, Faults: []Fault{
@@ -358,7 +358,7 @@ var replays = []struct {
 			{At: 43954 * time.Millisecond, Kind: Unplug, Board: 4, For: 9 * time.Second},
 			{At: 75859 * time.Millisecond, Kind: Restart, Board: 0},
 			{At: 75859 * time.Millisecond, Kind: KillAtStep, Board: 3, N: 6, For: 4 * time.Second},
-			{At: 38618 * time.Millisecond, Kind: Pace, Board: 1, N: 201},
+			{At: 38618 * time.Millisecond, Kind: SlowWrites, Board: 1, N: 201},
 			{At: 82151 * time.Millisecond, Kind: PowerCut, Board: 0, For: 87 * time.Second},
 		}}},
 	{"an image of a time when there was one voter is put back",

@@ -122,13 +122,13 @@ type World struct {
 	main      string
 	wiped     int
 	verbose   bool
-	dirs      []*dir                  // all that ever had a log, none of which may be gone
-	yielded   map[*dir]bool           // that were given up by order
-	begun     []string                // the clusters that were founded
-	needed    map[bootstrap.Pace]bool // slower ones for which a board has measured
-	slowAt    time.Duration           // when the first did
-	byHand    bool                    // a person changes the membership
-	images    map[Fault]*disk         // of cards that are put back later
+	dirs      []*dir                        // all that ever had a log, none of which may be gone
+	yielded   map[*dir]bool                 // that were given up by order
+	begun     []string                      // the clusters that were founded
+	needed    map[bootstrap.RaftTiming]bool // slower ones for which a board has measured
+	slowAt    time.Duration                 // when the first did
+	byHand    bool                          // a person changes the membership
+	images    map[Fault]*disk               // of cards that are put back later
 	knowing   []soleWitness
 	taping    bool // what boards say is recorded
 	tape      []packet
@@ -160,7 +160,7 @@ func play(s Scenario, p plant, verbose bool) Result {
 
 func newWorld(s Scenario, p plant) *World {
 	w := &World{scenario: s, plant: p, random: rand.New(rand.NewPCG(s.Seed, 7)), cut: map[[2]int]int{},
-		needed: map[bootstrap.Pace]bool{}, yielded: map[*dir]bool{}, voters: s.Voters, profile: s.Profile,
+		needed: map[bootstrap.RaftTiming]bool{}, yielded: map[*dir]bool{}, voters: s.Voters, profile: s.Profile,
 		late:   300 * time.Millisecond,
 		result: Result{Rows: map[bootstrap.Row]int{}, Said: map[Statement]int{}}}
 	w.taping, w.skips = replaysPackets(s), rand.New(rand.NewPCG(s.Seed, 53))

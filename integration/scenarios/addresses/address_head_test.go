@@ -23,7 +23,7 @@ func foundWithHead(f *fleet.Fleet, p fleet.Profile) (head *boards.Board) {
 	for _, b := range rest {
 		b.IP("route replace default via " + head.Address())
 	}
-	p.Cluster, p.Secret, p.Boards, p.Voters, p.AutoPace = "lab", f.NewSecret(), len(f.Boards()), 3, true
+	p.Cluster, p.Secret, p.Boards, p.Voters, p.AutoTiming = "lab", f.NewSecret(), len(f.Boards()), 3, true
 	f.Join(p.YAML(), head)
 	f.Await("the head board waits for the others", f.Pick(1), outside.InState("found/waiting"))
 	f.Join(p.YAML(), rest...)

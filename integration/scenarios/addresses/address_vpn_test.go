@@ -54,7 +54,7 @@ func awaitPassedOver(f *fleet.Fleet, logged []int, on ...*boards.Board) {
 // TestAddress_VPN has two standbys and the default times. The VPN outlasts a power cut of all boards.
 func TestAddress_VPN(t *testing.T) {
 	f := fleet.New(t, 5)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3, AutoPace: true})
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3, AutoTiming: true})
 	w, logged := f.Write(c.Voters...), f.Logged()
 	startVPN(f.Boards()...)
 	awaitPassedOver(f, logged, f.Boards()...)

@@ -26,7 +26,7 @@ func TestMemory_WarnsFirst(t *testing.T) {
 	standby.LimitMemory(128 << 20)
 	f.Board(2).LimitMemory(2 << 30)
 	f.Board(3).LimitMemory(2 << 30)
-	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, AutoPace: true, HealthyFor: 2 * time.Second},
+	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, AutoTiming: true, HealthyFor: 2 * time.Second},
 		f.Pick(1, 2, 3)...)
 	f.Join(p.YAML(), standby)
 	quiet := func() {

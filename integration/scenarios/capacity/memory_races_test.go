@@ -35,7 +35,7 @@ func newSmallFleet(t *testing.T, voters int, memory int64) *sizingRun {
 	for _, b := range r.Boards() {
 		b.LimitMemory(memory)
 	}
-	r.profile, r.roles = r.Found(fleet.Profile{Cluster: "lab", Boards: voters, Voters: voters, AutoPace: true})
+	r.profile, r.roles = r.Found(fleet.Profile{Cluster: "lab", Boards: voters, Voters: voters, AutoTiming: true})
 	r.client = r.ClientOf(r.roles.Leader)
 	return r
 }

@@ -25,7 +25,7 @@ func foundLimited(f *fleet.Fleet, memory int64) (fleet.Profile, fleet.Roles) {
 		b.LimitMemory(memory)
 	}
 	// The timing is the fleet's own, because boards under a full load answer late.
-	return f.Found(fleet.Profile{Cluster: "lab", Boards: len(f.Boards()), Voters: 3, AutoPace: true})
+	return f.Found(fleet.Profile{Cluster: "lab", Boards: len(f.Boards()), Voters: 3, AutoTiming: true})
 }
 
 // rewrite puts one large key that many times, and compacts as it goes, so that the database stays below 50 MiB. A

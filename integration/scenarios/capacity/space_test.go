@@ -177,10 +177,10 @@ func TestSpaceTight_PreventsTheAlarm(t *testing.T) {
 	f := fleet.New(t, 3)
 	_, c := f.Found(fill.SmallQuota(3, 3))
 	w, client := f.Write(c.Voters...), f.LocalClient(c.Followers[0])
-	pace := time.NewTicker(60 * time.Millisecond)
-	defer pace.Stop()
+	tick := time.NewTicker(60 * time.Millisecond)
+	defer tick.Stop()
 	for n := range 400 {
-		<-pace.C
+		<-tick.C
 		if _, err := client.Put(t.Context(), fill.Prefix, strings.Repeat("x", 200_000)); err != nil {
 			t.Fatalf("put %d: %v", n, err)
 		}

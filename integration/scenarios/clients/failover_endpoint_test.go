@@ -26,7 +26,7 @@ func TestFailover_EachKindOfCallAtTheLocalEndpoint(t *testing.T) {
 	testtier.Long(t)
 	f := fleet.New(t, 3)
 	// All calls must begin before the survivors miss their leader, also on a busy machine.
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3, AutoPace: true,
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3, AutoTiming: true,
 		Etcd: []string{"heartbeat: 100ms", "election: 3s"}})
 	ctx, cancel := context.WithTimeout(t.Context(), 2*fleet.Patience)
 	defer cancel()

@@ -120,7 +120,7 @@ func TestFailover_APendingPutEnds(t *testing.T) {
 func TestFailover_SlowCards(t *testing.T) {
 	testtier.Long(t)
 	f := fleet.NewWithDisks(t, 3)
-	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3, AutoPace: true,
+	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3, AutoTiming: true,
 		Etcd: []string{"heartbeat: 100ms", "election: 2s"}})
 	for _, b := range c.Voters {
 		b.ThrottleDisk(30)

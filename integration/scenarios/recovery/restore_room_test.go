@@ -22,7 +22,7 @@ func TestRestore_OutgrowsItsHistory(t *testing.T) {
 	const keys = 560 * 128 // with names of 400 bytes, 60 % of what 256 MiB hold
 	r := &rollout.Rig{Fleet: fleet.New(t, 1)}
 	r.Board(1).LimitMemory(256 << 20)
-	r.Profile, r.Roles = r.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, AutoPace: true})
+	r.Profile, r.Roles = r.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, AutoTiming: true})
 	client, revision := r.ClientOf(r.Leader), int64(0)
 	for first := 0; first < keys; first += 128 {
 		var puts []clientv3.Op

@@ -135,7 +135,7 @@ func TestRollout_JoinWithoutAQuorum(t *testing.T) {
 func TestRollout_RaftTiming(t *testing.T) {
 	testtier.Long(t)
 	r := rollout.New(t, 3, nil)
-	r.Profile.AutoPace = true
+	r.Profile.AutoTiming = true
 	timing := func(heartbeat time.Duration) fleet.Profile {
 		return r.With(fmt.Sprint("heartbeat: ", heartbeat), fmt.Sprint("election: ", 10*heartbeat))
 	}

@@ -18,7 +18,7 @@ func TestSeatBetter_SmallVoter(t *testing.T) {
 	f := fleet.New(t, 4).Within(3 * time.Minute)
 	small, large := f.Board(3), f.Board(4)
 	limitAllBut(f, small)
-	p, _ := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, AutoPace: true,
+	p, _ := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, AutoTiming: true,
 		Zones: "{a: [board1, board4], b: [board2], c: [board3]}"}, f.Pick(1, 2, 3)...)
 	f.Join(p.YAML(), large)
 	client := f.ClientOf(f.Board(1))
@@ -36,7 +36,7 @@ func TestSeatBetter_SmallVoterByTheHint(t *testing.T) {
 	f := fleet.New(t, 4).Within(3 * time.Minute)
 	small, large := f.Board(3), f.Board(4)
 	limitAllBut(f, small)
-	p, _ := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, AutoPace: true, HealthyFor: 2 * time.Second},
+	p, _ := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3, AutoTiming: true, HealthyFor: 2 * time.Second},
 		f.Pick(1, 2, 3)...)
 	f.Join(p.YAML(), large)
 	fill.PileUp(f, f.ClientOf(f.Board(1)), "pile/", 43_000)

@@ -47,7 +47,7 @@ func TestSeatReplace_SmallStandby(t *testing.T) {
 	f := fleet.New(t, 5).Within(3 * time.Minute)
 	stays, small, large := f.Board(1), f.Board(4), f.Board(5)
 	limitAllBut(f, small)
-	p, _ := f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3, AutoPace: true, ReplaceAfter: fleet.ReplaceAfter,
+	p, _ := f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3, AutoTiming: true, ReplaceAfter: fleet.ReplaceAfter,
 		Zones: "{a: [board1, board5], b: [board2], c: [board3, board4]}"}, f.Pick(1, 2, 3)...)
 	f.Join(p.YAML(), small, large)
 	client := f.ClientOf(stays)

@@ -34,7 +34,7 @@ type Gate struct {
 	watches        *watchSet
 	pool           *memoryPool
 	writes         *writeQueue
-	pacing         pacing
+	writeDelay     writeDelay
 	throttle       throttle
 
 	keys, revisions, leases, uncounted growthLimit
@@ -173,7 +173,7 @@ func (g *Gate) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, 
 		return next(ctx, request)
 	}
 	var response any
-	err = g.pacing.around(ctx, func() (err error) {
+	err = g.writeDelay.around(ctx, func() (err error) {
 		// The entry stays in memory when its client gives up, so it keeps its turn. etcd's own timeout ends the wait.
 		response, err = next(context.WithoutCancel(ctx), request)
 		return err

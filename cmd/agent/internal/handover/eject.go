@@ -78,9 +78,9 @@ func Eject(ctx context.Context, stateDir, dir string, again bool, p *profiles.Pr
 			"member data of its own. Its agent is not running now",
 			problem.EjectNoMember.Remedy())
 	}
-	e := adopting.Ejected{Dir: dir, Member: data.Members[own], Profile: p, Pace: board.Pace}
-	if kept, err := d.Founding(); err == nil && e.Pace == 0 {
-		e.Pace = bootstrap.StartPace(kept.Record.Chosen, 0)
+	e := adopting.Ejected{Dir: dir, Member: data.Members[own], Profile: p, RaftTiming: board.RaftTiming}
+	if kept, err := d.Founding(); err == nil && e.RaftTiming == 0 {
+		e.RaftTiming = bootstrap.StartRaftTiming(kept.Record.Chosen, 0)
 	}
 	e.BoardMemory, e.MemoryLimit = agent.MemberMemory()
 	files, err := e.Files()

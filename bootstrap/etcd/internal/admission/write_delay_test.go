@@ -23,7 +23,7 @@ func TestLargeWritesWaitAfterASlowOne(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var p pacing
+				var p writeDelay
 				if err := p.around(t.Context(), func() error { time.Sleep(c.took); return c.err }); !errors.Is(err, c.err) {
 					t.Fatalf("the first write: %v, want %v", err, c.err)
 				}
@@ -37,9 +37,9 @@ func TestLargeWritesWaitAfterASlowOne(t *testing.T) {
 	}
 }
 
-func TestPacingLeavesAWriteMostOfItsTime(t *testing.T) {
+func TestDelayLeavesAWriteMostOfItsTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var p pacing
+		var p writeDelay
 		for n := range 2 {
 			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second) // etcdctl's limit
 			if err := p.around(ctx, func() error { time.Sleep(3 * time.Second); return ctx.Err() }); err != nil {
@@ -52,7 +52,7 @@ func TestPacingLeavesAWriteMostOfItsTime(t *testing.T) {
 
 func TestFasterWriteDoesNotShortenThePause(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var p pacing
+		var p writeDelay
 		go p.around(t.Context(), func() error { time.Sleep(2 * time.Second); return nil })
 		time.Sleep(1900 * time.Millisecond)
 		if err := p.around(t.Context(), func() error { time.Sleep(600 * time.Millisecond); return nil }); err != nil {
@@ -66,7 +66,7 @@ func TestFasterWriteDoesNotShortenThePause(t *testing.T) {
 
 func TestWriteThatEndsInThePauseIsNotStored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var p pacing
+		var p writeDelay
 		if err := p.around(t.Context(), func() error { time.Sleep(longestPause); return nil }); err != nil {
 			t.Fatal(err)
 		}

@@ -15,14 +15,14 @@ const (
 	longestPause = 3 * time.Second
 )
 
-// pacing lets the disks catch up between a member's large writes.
-type pacing struct {
+// writeDelay lets the disks catch up between a member's large writes.
+type writeDelay struct {
 	mu   sync.Mutex
 	ends time.Time
 }
 
 // around makes a large write once the pause is over. If that write is slow, later ones wait for as long as it took.
-func (p *pacing) around(ctx context.Context, write func() error) error {
+func (p *writeDelay) around(ctx context.Context, write func() error) error {
 	if wait := p.left(ctx); wait > 0 {
 		select {
 		case <-time.After(wait):
@@ -41,7 +41,7 @@ func (p *pacing) around(ctx context.Context, write func() error) error {
 }
 
 // left returns how long a write waits. It keeps most of its time, or a write that is stored would report a timeout.
-func (p *pacing) left(ctx context.Context) time.Duration {
+func (p *writeDelay) left(ctx context.Context) time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if deadline, ok := ctx.Deadline(); ok {
@@ -50,7 +50,7 @@ func (p *pacing) left(ctx context.Context) time.Duration {
 	return time.Until(p.ends)
 }
 
-func (p *pacing) extend(to time.Time) {
+func (p *writeDelay) extend(to time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if to.After(p.ends) {

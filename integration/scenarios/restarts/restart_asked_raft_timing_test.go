@@ -22,58 +22,58 @@ const (
 	diskRecord = fleet.StateDir + "disk.json"
 	// slowSync makes a disk for which no heartbeat of 100 ms is long enough, on a busy machine too.
 	slowSync = 130 * time.Millisecond
-	// untilPaced is how long a fleet may run at a pace that is too fast: the steward waits for a minute, and another
+	// untilRetimed is how long a fleet may run at a pace that is too fast: the steward waits for a minute, and another
 	// one, if there is an election on a busy machine, starts over.
-	untilPaced = time.Minute + fleet.Patience
+	untilRetimed = time.Minute + fleet.Patience
 )
 
-// pacing is a fleet of three voters and a standby whose heartbeat is left to it, with etcd's own lines in the logs.
-type pacing struct {
+// retiming is a fleet of three voters and a standby whose heartbeat is left to it, with etcd's own lines in the logs.
+type retiming struct {
 	*fleet.Fleet
 	fleet.Roles
 	id     string
 	agents map[*boards.Board]*boards.Process
 }
 
-// newPacing founds it on disks that are known as fast: not as this machine's happens to be.
-func newPacing(t *testing.T) *pacing {
+// newRetiming founds it on disks that are known as fast: not as this machine's happens to be.
+func newRetiming(t *testing.T) *retiming {
 	t.Helper()
-	f := &pacing{Fleet: fleet.New(t, 4), agents: map[*boards.Board]*boards.Process{}}
+	f := &retiming{Fleet: fleet.New(t, 4), agents: map[*boards.Board]*boards.Process{}}
 	p := fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 4, Voters: 3,
-		Seeds: []string{f.Board(1).Address()}, AutoPace: true}
+		Seeds: []string{f.Board(1).Address()}, AutoTiming: true}
 	for _, b := range f.Boards() {
 		f.knownDisk(b, 2)
 		b.WriteFile(fleet.ProfilePath, p.YAML(), 0o600)
 		f.start(b)
 	}
-	f.Roles = f.AwaitRoles("founded", f.Boards(), outside.Settled(3, 1), paced(bootstrap.DefaultPace))
+	f.Roles = f.AwaitRoles("founded", f.Boards(), outside.Settled(3, 1), timed(bootstrap.DefaultRaftTiming))
 	f.id = f.Members(f.Leader).Cluster()
 	return f
 }
 
 // knownDisk writes down that 99 of 100 writes were on the board's disk within so many milliseconds.
-func (f *pacing) knownDisk(b *boards.Board, ms int) {
+func (f *retiming) knownDisk(b *boards.Board, ms int) {
 	f.T.Helper()
 	b.WriteFile(diskRecord, fmt.Appendf(nil, `{"fsync_p50_ms": 1, "fsync_p99_ms": %d, "writes": 30}`, ms), 0o600)
 }
 
-func (f *pacing) start(on ...*boards.Board) {
+func (f *retiming) start(on ...*boards.Board) {
 	for _, b := range on {
 		f.agents[b] = b.Start("join", "--profile", fleet.ProfilePath, "--foreground", "--log-level", "debug")
 	}
 }
 
-// paced wants every board to say that this is the fleet's pace, and that no etcd is to restart for it.
-func paced(pace bootstrap.Pace) outside.Condition {
+// timed wants every board to say that this is the fleet's pace, and that no etcd is to restart for it.
+func timed(timing bootstrap.RaftTiming) outside.Condition {
 	return func(views []outside.Status) error {
 		for _, s := range views {
 			switch {
 			case s.Fleet == nil || s.Fleet.Heartbeat == nil || s.Fleet.Election == nil:
 				return fmt.Errorf("no pace is known on %v", s)
-			case *s.Fleet.Heartbeat != pace.Heartbeat().Milliseconds() ||
-				*s.Fleet.Election != pace.Election().Milliseconds():
+			case *s.Fleet.Heartbeat != timing.Heartbeat().Milliseconds() ||
+				*s.Fleet.Election != timing.Election().Milliseconds():
 				return fmt.Errorf("heartbeat %d and election %d on %v, want %v", *s.Fleet.Heartbeat, *s.Fleet.Election,
-					s, pace.Heartbeat())
+					s, timing.Heartbeat())
 			case s.Board.RestartAsked != nil:
 				return fmt.Errorf("to restart since %v: %v", s.Board.RestartAsked, s)
 			}
@@ -97,8 +97,8 @@ func startsAt(log string) []string {
 }
 
 // etcdRuns wants the etcd that was started last on each of these boards to run at this pace, by its own word.
-func etcdRuns(pace bootstrap.Pace, on ...*boards.Board) error {
-	want := fmt.Sprintf("%v %v", pace.Heartbeat(), pace.Election())
+func etcdRuns(timing bootstrap.RaftTiming, on ...*boards.Board) error {
+	want := fmt.Sprintf("%v %v", timing.Heartbeat(), timing.Election())
 	for _, b := range on {
 		starts := startsAt(b.Log())
 		if len(starts) == 0 || starts[len(starts)-1] != want {
@@ -129,7 +129,7 @@ func reruns(log string, begin time.Time) (spans [][2]time.Time) {
 }
 
 // mustRerunInTurn wants each voter's etcd to have restarted once since, and none before the last was ready again.
-func (f *pacing) mustRerunInTurn(logged []int, begin time.Time) {
+func (f *retiming) mustRerunInTurn(logged []int, begin time.Time) {
 	f.T.Helper()
 	logs := f.LogsSince(logged)
 	var before [][2]time.Time
@@ -152,36 +152,36 @@ func (f *pacing) mustRerunInTurn(logged []int, begin time.Time) {
 	}
 }
 
-// TestRestartAsked_PaceOfASlowDisk has a voter come back on a slow disk, while a client writes: the fleet gets the pace
+// TestRestartAsked_RaftTimingOfASlowDisk has a voter come back on a slow disk, while a client writes: the fleet gets the pace
 // for it, and each member's etcd restarts, alone and in its turn.
-func TestRestartAsked_PaceOfASlowDisk(t *testing.T) {
+func TestRestartAsked_RaftTimingOfASlowDisk(t *testing.T) {
 	testtier.Long(t)
 	limits := testtier.Timed(t)
-	f := newPacing(t)
+	f := newRetiming(t)
 	w := f.Write(f.Voters...)
 	slow := f.Followers[0]
 	slow.PowerCut()
 	slow.Remove(diskRecord) // so that it is measured again
 	slow.SlowDisk(slowSync)
 	f.start(slow)
-	back := f.Await("the board is back", f.Boards(), outside.Settled(3, 1), paced(bootstrap.DefaultPace))
+	back := f.Await("the board is back", f.Boards(), outside.Settled(3, 1), timed(bootstrap.DefaultRaftTiming))
 	begin, logged := time.Now(), f.Logged()
 	callOff := map[*boards.Board]func() fleet.Sighted{}
 	for _, b := range f.Voters {
 		callOff[b] = fleet.WatchEtcds(b, 100*time.Millisecond)
 	}
-	var pace bootstrap.Pace
+	var timing bootstrap.RaftTiming
 	for i, s := range back {
 		if f.Boards()[i] == slow && s.Board.Disk != nil {
-			pace, _ = bootstrap.PaceFor([]bootstrap.Measures{{Sync: int(s.Board.Disk.P99) + 1}})
-			t.Logf("a synced write takes up to %v ms on its disk, which is for %v", s.Board.Disk.P99, pace.Heartbeat())
+			timing, _ = bootstrap.RaftTimingFor([]bootstrap.Measures{{Sync: int(s.Board.Disk.P99) + 1}})
+			t.Logf("a synced write takes up to %v ms on its disk, which is for %v", s.Board.Disk.P99, timing.Heartbeat())
 		}
 	}
-	if pace <= bootstrap.DefaultPace {
-		t.Fatalf("the slow disk was not measured as slow: pace %d", pace)
+	if timing <= bootstrap.DefaultRaftTiming {
+		t.Fatalf("the slow disk was not measured as slow: pace %d", timing)
 	}
 
-	f.Within(untilPaced).Eventually("the first board has the slower pace", func(context.Context) error {
+	f.Within(untilRetimed).Eventually("the first board has the slower pace", func(context.Context) error {
 		for _, text := range f.LogsSince(logged) {
 			if strings.Contains(text, "the fleet's raft timing (heartbeat interval and election timeout) has changed") {
 				return nil
@@ -193,14 +193,14 @@ func TestRestartAsked_PaceOfASlowDisk(t *testing.T) {
 	var after []outside.Status
 	f.Eventually("all run at the slower pace", func(ctx context.Context) (err error) {
 		if after, err = fleet.Views(ctx, f.Boards()); err == nil {
-			err = outside.All(outside.Settled(3, 1), outside.OneCluster(f.id), paced(pace))(after)
+			err = outside.All(outside.Settled(3, 1), outside.OneCluster(f.id), timed(timing))(after)
 		}
 		if err == nil {
-			err = etcdRuns(pace, f.Voters...)
+			err = etcdRuns(timing, f.Voters...)
 		}
 		return err
 	})
-	f.Throughout("and go on so", 3*time.Second, f.Boards(), outside.Settled(3, 1), paced(pace))
+	f.Throughout("and go on so", 3*time.Second, f.Boards(), outside.Settled(3, 1), timed(timing))
 	gap := w.GapBetween(changed, time.Now())
 	w.Stop()
 	limits.AtMost("the longest gap in writes", gap, fleet.PutLimit+time.Second) // a retry within a second succeeds
@@ -222,21 +222,21 @@ func TestRestartAsked_PaceOfASlowDisk(t *testing.T) {
 	f.SameData(f.Leader)
 }
 
-// TestRestartAsked_PaceChangeCutOff kills the agent that has the turn to restart its etcd for the pace, and cuts the
+// TestRestartAsked_RaftTimingChangeCutOff kills the agent that has the turn to restart its etcd for the pace, and cuts the
 // power of the steward: what is left of the change is seen to its end.
-func TestRestartAsked_PaceChangeCutOff(t *testing.T) {
+func TestRestartAsked_RaftTimingChangeCutOff(t *testing.T) {
 	testtier.Long(t)
-	f := newPacing(t)
+	f := newRetiming(t)
 	w := f.Write(f.Voters...)
 	slow := f.Followers[0]
 	slow.PowerCut()
 	f.knownDisk(slow, 150)
 	f.start(slow)
-	f.Await("the board is back", f.Boards(), outside.Settled(3, 1), paced(bootstrap.DefaultPace))
+	f.Await("the board is back", f.Boards(), outside.Settled(3, 1), timed(bootstrap.DefaultRaftTiming))
 	logged := f.Logged()
 
 	var first *boards.Board
-	f.Within(untilPaced).Eventually("the first ends its etcd", func(context.Context) error {
+	f.Within(untilRetimed).Eventually("the first ends its etcd", func(context.Context) error {
 		for i, text := range f.LogsSince(logged) {
 			if rerun.MatchString(text) {
 				first = f.Boards()[i]
@@ -253,10 +253,10 @@ func TestRestartAsked_PaceChangeCutOff(t *testing.T) {
 	t.Logf("board %d had its turn, board %d lost its power", first.Index, steward.Index)
 	<-f.agents[first].Done()
 	f.start(first, steward)
-	f.Within(untilPaced+fleet.Patience).Eventually("all run at one pace", func(ctx context.Context) error {
+	f.Within(untilRetimed+fleet.Patience).Eventually("all run at one pace", func(ctx context.Context) error {
 		seen, err := fleet.Views(ctx, f.Boards())
 		if err == nil {
-			err = outside.All(outside.Settled(3, 1), outside.OneCluster(f.id), paced(200))(seen)
+			err = outside.All(outside.Settled(3, 1), outside.OneCluster(f.id), timed(200))(seen)
 		}
 		if err == nil {
 			err = etcdRuns(200, f.Voters...)

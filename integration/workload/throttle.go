@@ -13,8 +13,8 @@ const (
 	hurryFor = 2 * time.Second
 )
 
-// Pace lets writers idle while a scenario only waits. The zero value is ready for use, and a nil Pace never idles.
-type Pace struct {
+// Throttle lets writers idle while a scenario only waits. The zero value is ready for use, and a nil Pace never idles.
+type Throttle struct {
 	mu    sync.Mutex
 	until time.Time     // of the full rate
 	wake  chan struct{} // closed by the next Hurry; nil while no writer rests
@@ -22,7 +22,7 @@ type Pace struct {
 
 // Hurry brings the writers to their full rate at once, so that a fault meets puts in flight. Scenarios call it at each
 // step, and a writer calls it when a put fails.
-func (p *Pace) Hurry() {
+func (p *Throttle) Hurry() {
 	if p == nil {
 		return
 	}
@@ -36,7 +36,7 @@ func (p *Pace) Hurry() {
 }
 
 // rest waits for the time given, unless the writers are in a hurry or get into one.
-func (p *Pace) rest(ctx context.Context, pause time.Duration) {
+func (p *Throttle) rest(ctx context.Context, pause time.Duration) {
 	if p == nil {
 		return
 	}

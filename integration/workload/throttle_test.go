@@ -6,16 +6,16 @@ import (
 	"time"
 )
 
-func TestPace(t *testing.T) {
+func TestThrottle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		rests := func(what string, p *Pace, want time.Duration) {
+		rests := func(what string, p *Throttle, want time.Duration) {
 			t.Helper()
 			begin := time.Now()
 			if p.rest(t.Context(), time.Second); time.Since(begin) != want {
 				t.Errorf("%s: it rests for %v, want %v", what, time.Since(begin), want)
 			}
 		}
-		p := new(Pace)
+		p := new(Throttle)
 		rests("without a pace", nil, 0)
 		rests("while nothing happens", p, time.Second)
 		time.AfterFunc(time.Millisecond, p.Hurry)
