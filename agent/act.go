@@ -82,9 +82,9 @@ func effectOf(v bootstrap.Verb) effect {
 		return effect{quorum: unfence, request: "allow writes again", done: "the cluster accepts writes again"}
 	case bootstrap.ClearCorrupt:
 		return effect{quorum: clearCorrupt, request: "clear the CORRUPT alarm", done: "etcd's CORRUPT alarm was cleared"}
-	case bootstrap.TakeTurn:
+	case bootstrap.TakeRestartLock:
 		return effect{quorum: takeRestartLock, request: "grant the restart lock", done: "this board acquired the restart lock"}
-	case bootstrap.ReleaseTurn:
+	case bootstrap.ReleaseRestartLock:
 		return effect{quorum: releaseRestartLock, request: "release the restart lock", done: "this board released the restart lock"}
 	}
 	return effect{local: func(*Agent, context.Context, bootstrap.Action) error {

@@ -37,7 +37,7 @@ func (r *reporter) decided(act bootstrap.Action, role string, warnings []problem
 		return // maintenance records its own events, and frequent ones would push all others out of the log
 	}
 	holds := act.Do == bootstrap.Hold
-	if act.Do == bootstrap.TakeTurn || act.Do == bootstrap.ReleaseTurn {
+	if act.Do == bootstrap.TakeRestartLock || act.Do == bootstrap.ReleaseRestartLock {
 		holds = r.held // an operation on the restart lock neither begins nor ends a hold
 	}
 	if act.Row == r.row && holds == r.held && (r.hinted || act.Hint.String() == "") {

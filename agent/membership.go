@@ -45,8 +45,8 @@ func (c *memberChanger) tooSoon(act bootstrap.Action, now time.Time) bool {
 type outcome struct {
 	action  bootstrap.Action
 	seat    bootstrap.Seat   // Add: the assigned seat
-	lockTTL time.Duration    // TakeTurn: lifetime of the restart lock, counted from the field from
-	idle    bool             // ReleaseTurn: the lock was not held. Compact: the history was gone already
+	lockTTL time.Duration    // TakeRestartLock: lifetime of the restart lock, counted from the field from
+	idle    bool             // ReleaseRestartLock: the lock was not held. Compact: the history was gone already
 	list    *etcd.MemberList // read after the change; nil if that failed
 	at      time.Time        // just before list was requested
 	from    time.Time        // just before the change
@@ -63,9 +63,9 @@ func (a *Agent) startQuorumChange(ctx context.Context, act bootstrap.Action) {
 	}
 	t := a.fleet.monitor.Target()
 	begun := a.changer.begin(ctx, func(ctx context.Context) outcome { return changeMembership(ctx, t, act) })
-	if begun && act.Do == bootstrap.ReleaseTurn {
+	if begun && act.Do == bootstrap.ReleaseRestartLock {
 		// A restart lock that is being released must not permit a restart.
-		a.restart.lock = bootstrap.Turn{Unknown: true}
+		a.restart.lock = bootstrap.RestartLock{Unknown: true}
 	}
 }
 
@@ -158,7 +158,7 @@ func (a *Agent) handleChangeResult(out outcome) {
 // isTransient reports whether an error usually clears within moments and is not worth logging.
 func isTransient(err error) bool {
 	for _, passing := range []error{errListChanged, etcd.ErrUnhealthy, etcd.ErrNotInSync, etcd.ErrTooManyLearners,
-		etcd.ErrPeerURLTaken, etcd.ErrNotLeader, bootstrap.ErrTurnTaken, bootstrap.ErrNoTurns} {
+		etcd.ErrPeerURLTaken, etcd.ErrNotLeader, bootstrap.ErrRestartLockTaken, bootstrap.ErrNoRestartLock} {
 		if errors.Is(err, passing) {
 			return true
 		}

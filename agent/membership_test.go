@@ -383,7 +383,7 @@ func TestRefusedWords(t *testing.T) {
 			t.Errorf("%v has no words", err)
 		}
 	}
-	for _, err := range []error{nil, errListChanged, bootstrap.ErrTurnTaken, bootstrap.ErrNoTurns,
+	for _, err := range []error{nil, errListChanged, bootstrap.ErrRestartLockTaken, bootstrap.ErrNoRestartLock,
 		errors.New("no answer")} {
 		if got := refusalText(err); got != "" {
 			t.Errorf("%v is no refusal, and says %q", err, got)

@@ -17,7 +17,7 @@ import (
 // restart tracks the agent's pending restart or shutdown.
 type restart struct {
 	wish     bootstrap.RestartWish
-	lock     bootstrap.Turn
+	lock     bootstrap.RestartLock
 	over     bool      // the agent must exit now
 	deadline time.Time // latest exit of a shutdown; zero: not shutting down
 }
@@ -46,12 +46,12 @@ func (r *restart) due(now time.Time) bool {
 
 func takeRestartLock(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.MemberList,
 	out *outcome) (err error) {
-	out.lockTTL, err = c.TakeTurn(ctx, out.action.Target, etcd.RestartLockTTL)
+	out.lockTTL, err = c.TakeRestartLock(ctx, out.action.Target, etcd.RestartLockTTL)
 	return err
 }
 
 func releaseRestartLock(ctx context.Context, c *etcd.Client, _ monitor.Target, _ etcd.MemberList, out *outcome) error {
-	had, err := c.ReleaseTurn(ctx, out.action.Target)
+	had, err := c.ReleaseRestartLock(ctx, out.action.Target)
 	out.idle = !had
 	return err
 }

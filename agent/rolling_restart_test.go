@@ -58,36 +58,36 @@ func TestRestartAsked_AllAtOnce(t *testing.T) {
 	mustReleaseRestartLock(t, fleet[0])
 }
 
-// TestTurnIsKnownToEtcdOnly covers the results of taking and releasing the restart lock. A board that is not certain to
+// TestRestartLockIsKnownToEtcdOnly covers the results of taking and releasing the restart lock. A board that is not certain to
 // hold the lock asks again before it restarts.
-func TestTurnIsKnownToEtcdOnly(t *testing.T) {
-	take, release := bootstrap.Action{Do: bootstrap.TakeTurn, Target: "m1"}, bootstrap.Action{Do: bootstrap.ReleaseTurn,
+func TestRestartLockIsKnownToEtcdOnly(t *testing.T) {
+	take, release := bootstrap.Action{Do: bootstrap.TakeRestartLock, Target: "m1"}, bootstrap.Action{Do: bootstrap.ReleaseRestartLock,
 		Target: "m1"}
 	from, lost := time.Now(), errors.New("no answer")
-	has := bootstrap.Turn{Until: from.Add(time.Minute)}
+	has := bootstrap.RestartLock{Until: from.Add(time.Minute)}
 	for name, c := range map[string]struct {
-		before bootstrap.Turn
+		before bootstrap.RestartLock
 		out    outcome
-		want   func(bootstrap.Turn) bool
+		want   func(bootstrap.RestartLock) bool
 	}{
-		"taken": {bootstrap.Turn{Unknown: true}, outcome{action: take, from: from, lockTTL: time.Minute},
-			func(u bootstrap.Turn) bool { return u == has }},
-		"another's": {bootstrap.Turn{}, outcome{action: take, err: bootstrap.ErrTurnTaken},
-			func(u bootstrap.Turn) bool { return !u.Unknown && !u.Denied.IsZero() && u.Why == "" }},
-		"none": {bootstrap.Turn{}, outcome{action: take, err: bootstrap.ErrNoTurns},
-			func(u bootstrap.Turn) bool { return !u.Denied.IsZero() && u.Why != "" }},
-		"perhaps taken": {bootstrap.Turn{}, outcome{action: take, err: lost},
-			func(u bootstrap.Turn) bool { return u == bootstrap.Turn{Unknown: true} }},
-		"given back": {bootstrap.Turn{Unknown: true}, outcome{action: release},
-			func(u bootstrap.Turn) bool { return u == bootstrap.Turn{} }},
-		"ask again": {bootstrap.Turn{Unknown: true}, outcome{action: release, err: bootstrap.ErrTurnTaken},
-			func(u bootstrap.Turn) bool { return u.Unknown && !u.Denied.IsZero() }},
-		"had none": {bootstrap.Turn{Unknown: true}, outcome{action: release, idle: true},
-			func(u bootstrap.Turn) bool { return u == bootstrap.Turn{} }},
-		"perhaps given": {bootstrap.Turn{}, outcome{action: release, err: lost},
-			func(u bootstrap.Turn) bool { return u == bootstrap.Turn{Unknown: true} }},
+		"taken": {bootstrap.RestartLock{Unknown: true}, outcome{action: take, from: from, lockTTL: time.Minute},
+			func(u bootstrap.RestartLock) bool { return u == has }},
+		"another's": {bootstrap.RestartLock{}, outcome{action: take, err: bootstrap.ErrRestartLockTaken},
+			func(u bootstrap.RestartLock) bool { return !u.Unknown && !u.Denied.IsZero() && u.Why == "" }},
+		"none": {bootstrap.RestartLock{}, outcome{action: take, err: bootstrap.ErrNoRestartLock},
+			func(u bootstrap.RestartLock) bool { return !u.Denied.IsZero() && u.Why != "" }},
+		"perhaps taken": {bootstrap.RestartLock{}, outcome{action: take, err: lost},
+			func(u bootstrap.RestartLock) bool { return u == bootstrap.RestartLock{Unknown: true} }},
+		"given back": {bootstrap.RestartLock{Unknown: true}, outcome{action: release},
+			func(u bootstrap.RestartLock) bool { return u == bootstrap.RestartLock{} }},
+		"ask again": {bootstrap.RestartLock{Unknown: true}, outcome{action: release, err: bootstrap.ErrRestartLockTaken},
+			func(u bootstrap.RestartLock) bool { return u.Unknown && !u.Denied.IsZero() }},
+		"had none": {bootstrap.RestartLock{Unknown: true}, outcome{action: release, idle: true},
+			func(u bootstrap.RestartLock) bool { return u == bootstrap.RestartLock{} }},
+		"perhaps given": {bootstrap.RestartLock{}, outcome{action: release, err: lost},
+			func(u bootstrap.RestartLock) bool { return u == bootstrap.RestartLock{Unknown: true} }},
 		"something else": {has, outcome{action: bootstrap.Action{Do: bootstrap.Promote}, err: lost},
-			func(u bootstrap.Turn) bool { return u == has }},
+			func(u bootstrap.RestartLock) bool { return u == has }},
 	} {
 		a := &Agent{changer: memberChanger{task: newTask()}, board: board{log: zerolog.Nop()},
 			restart: restart{lock: c.before}}
@@ -97,21 +97,21 @@ func TestTurnIsKnownToEtcdOnly(t *testing.T) {
 	}
 }
 
-// TestTurnBeingReleasedIsNotHeld starts to release the restart lock and does not wait for the answer.
-func TestTurnBeingReleasedIsNotHeld(t *testing.T) {
-	has := bootstrap.Turn{Until: time.Now().Add(time.Minute)}
+// TestRestartLockBeingReleasedIsNotHeld starts to release the restart lock and does not wait for the answer.
+func TestRestartLockBeingReleasedIsNotHeld(t *testing.T) {
+	has := bootstrap.RestartLock{Until: time.Now().Add(time.Minute)}
 	a := &Agent{changer: memberChanger{task: newTask()}, board: board{log: zerolog.Nop()}, restart: restart{lock: has},
 		fleet: &fleet{monitor: monitor.NewCluster("")}}
 	a.board.state.Now = time.Now()
 	defer a.changer.end()
-	a.startQuorumChange(t.Context(), bootstrap.Action{Do: bootstrap.TakeTurn})
-	if a.startQuorumChange(t.Context(), bootstrap.Action{Do: bootstrap.ReleaseTurn}); a.restart.lock != has {
+	a.startQuorumChange(t.Context(), bootstrap.Action{Do: bootstrap.TakeRestartLock})
+	if a.startQuorumChange(t.Context(), bootstrap.Action{Do: bootstrap.ReleaseRestartLock}); a.restart.lock != has {
 		t.Fatalf("not begun, and yet the turn is %+v", a.restart.lock)
 	}
 	a.changer.busy = false
 	<-a.changer.results
 	if a.startQuorumChange(t.Context(),
-		bootstrap.Action{Do: bootstrap.ReleaseTurn}); a.restart.lock != (bootstrap.Turn{Unknown: true}) {
+		bootstrap.Action{Do: bootstrap.ReleaseRestartLock}); a.restart.lock != (bootstrap.RestartLock{Unknown: true}) {
 		t.Errorf("%+v", a.restart.lock)
 	}
 }
@@ -147,7 +147,7 @@ func mustReleaseRestartLock(t *testing.T, r *running) {
 	t.Helper()
 	c := r.etcd(t)
 	for deadline := time.Now().Add(etcd.RestartLockTTL / 2); ; time.Sleep(50 * time.Millisecond) {
-		_, err := c.TakeTurn(t.Context(), "1", etcd.RestartLockTTL)
+		_, err := c.TakeRestartLock(t.Context(), "1", etcd.RestartLockTTL)
 		if err == nil {
 			return
 		}

@@ -42,8 +42,8 @@ const (
 
 	ClearCorrupt Verb = "clear-corrupt" // clear the CORRUPT alarm of the member Target; "": of member 0
 
-	TakeTurn    Verb = "take-turn"    // acquire the restart lock
-	ReleaseTurn Verb = "release-turn" // release the restart lock
+	TakeRestartLock    Verb = "take-turn"    // acquire the restart lock
+	ReleaseRestartLock Verb = "release-turn" // release the restart lock
 
 	// Effects on the database's size. They run in the background, for minutes on a slow card.
 	Compact    Verb = "compact"     // drop the history before Revision
@@ -94,7 +94,7 @@ type Action struct {
 // onDisk reports whether the effect is local, and does not go through the quorum.
 func (a Action) onDisk() bool {
 	switch a.Do {
-	case Add, Promote, Remove, Update, Transfer, Fence, Unfence, ClearCorrupt, TakeTurn, ReleaseTurn:
+	case Add, Promote, Remove, Update, Transfer, Fence, Unfence, ClearCorrupt, TakeRestartLock, ReleaseRestartLock:
 		return false
 	case Compact, Defragment, ClearSpace:
 		return false

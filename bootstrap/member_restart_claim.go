@@ -12,7 +12,7 @@ func (s State) watchClaim() State {
 	asked := s
 	asked.Restart = PendingRestart(s)
 	// etcd checks for a holder first, so its refusal also shows that nobody has the lock.
-	refused := s.Etcd.Alarms == AlarmSpace && s.Turn.Why != "" && s.Now.Sub(s.Turn.Denied) < 3*lockRetry
+	refused := s.Etcd.Alarms == AlarmSpace && s.RestartLock.Why != "" && s.Now.Sub(s.RestartLock.Denied) < 3*lockRetry
 	claims := refused && !asked.Restart.Since.IsZero() && Healthy(s) && RestartRefusal(asked) == ""
 	for _, p := range peersWithSign(s, SignClaim) {
 		claims = claims && !s.Claimed.IsZero() && s.Self.ID < p.ID
@@ -22,7 +22,9 @@ func (s State) watchClaim() State {
 }
 
 // mayRestartNow reports whether this voter may go down now, by the restart lock or by its claim.
-func mayRestartNow(s State) bool { return s.Turn.held(s.Now) || lasts(s.Claimed, s.Now, claimNotice) }
+func mayRestartNow(s State) bool {
+	return s.RestartLock.held(s.Now) || lasts(s.Claimed, s.Now, claimNotice)
+}
 
 // claimNotice is how long a claim must stand unopposed.
 const claimNotice = 3 * time.Second

@@ -22,9 +22,9 @@ type RestartWish struct {
 	PowersOff bool `json:"PowersOff,omitempty"`
 }
 
-// Turn is this board's view of the restart lock, which lets one voter at a time go down in a rolling restart. The lock
+// RestartLock is this board's view of the restart lock, which lets one voter at a time go down in a rolling restart. The lock
 // is an etcd lease that only one board can be granted.
-type Turn struct {
+type RestartLock struct {
 	Until   time.Time `json:"Until"`   // the earliest expiry; zero: this board does not hold the lock
 	Unknown bool      `json:"Unknown"` // this board may hold the lock: a previous agent may have acquired it
 	Denied  time.Time `json:"Denied"`  // when this board was last denied the lock
@@ -40,33 +40,33 @@ const lockRetry = 2 * time.Second
 
 // Errors of a request for the restart lock.
 var (
-	// ErrTurnTaken means that another board holds the lock.
-	ErrTurnTaken = errors.New("another board holds the restart lock")
-	// ErrNoTurns means that etcd cannot grant the lock until it is repaired.
-	ErrNoTurns = errors.New("etcd cannot grant the restart lock")
+	// ErrRestartLockTaken means that another board holds the lock.
+	ErrRestartLockTaken = errors.New("another board holds the restart lock")
+	// ErrNoRestartLock means that etcd cannot grant the lock until it is repaired.
+	ErrNoRestartLock = errors.New("etcd cannot grant the restart lock")
 )
 
-// After returns the lock state after etcd has answered TakeTurn or ReleaseTurn; other verbs change nothing. until is
+// After returns the lock state after etcd has answered TakeRestartLock or ReleaseRestartLock; other verbs change nothing. until is
 // the earliest expiry of a granted lock.
-func (t Turn) After(do Verb, now, until time.Time, err error) Turn {
+func (t RestartLock) After(do Verb, now, until time.Time, err error) RestartLock {
 	switch {
-	case do != TakeTurn && do != ReleaseTurn:
-	case errors.Is(err, ErrTurnTaken):
+	case do != TakeRestartLock && do != ReleaseRestartLock:
+	case errors.Is(err, ErrRestartLockTaken):
 		t.Denied, t.Why = now, ""
-	case errors.Is(err, ErrNoTurns):
+	case errors.Is(err, ErrNoRestartLock):
 		t.Denied, t.Why = now, err.Error()
 	case err != nil:
 		t.Unknown = true // the request may have succeeded
-	case do == TakeTurn:
-		t = Turn{Until: until}
+	case do == TakeRestartLock:
+		t = RestartLock{Until: until}
 	default:
-		t = Turn{}
+		t = RestartLock{}
 	}
 	return t
 }
 
 // held reports whether this board certainly holds the lock.
-func (t Turn) held(now time.Time) bool { return now.Before(t.Until) }
+func (t RestartLock) held(now time.Time) bool { return now.Before(t.Until) }
 
 // restartShows is how long a restart of etcd may show in probes. It also covers a restart without the lock.
 const restartShows = 15 * time.Second
@@ -74,7 +74,7 @@ const restartShows = 15 * time.Second
 // InPlannedRestart reports whether this board's member may be away on purpose, or has just been. The board holds the
 // restart lock until it is healthy again. If etcd does not come back, the lock expires.
 func InPlannedRestart(s State) bool {
-	return s.Turn.held(s.Now) || !s.Restarted.IsZero() && s.Now.Sub(s.Restarted) < restartShows
+	return s.RestartLock.held(s.Now) || !s.Restarted.IsZero() && s.Now.Sub(s.Restarted) < restartShows
 }
 
 // withRestart replaces a Wait or Hold with the next step of a pending restart: wait for healthy members, acquire the
@@ -136,11 +136,11 @@ func withRestart(s State, a Action) Action {
 		return waitToRestart(s, say+". Waiting for "+peerName(s, first[0])+" to restart first", recheckInterval)
 	}
 	if !mayRestartNow(s) && s.Cluster.voters() > 1 {
-		if s.Now.Sub(s.Turn.Denied) < lockRetry {
+		if s.Now.Sub(s.RestartLock.Denied) < lockRetry {
 			return waitToRestart(s,
-				say+". The restart is waiting, because "+cmp.Or(s.Turn.Why, "another board holds the restart lock"), lockRetry)
+				say+". The restart is waiting, because "+cmp.Or(s.RestartLock.Why, "another board holds the restart lock"), lockRetry)
 		}
-		return Action{Do: TakeTurn, Row: RestartAsked, Why: say + ". Requesting the restart lock",
+		return Action{Do: TakeRestartLock, Row: RestartAsked, Why: say + ". Requesting the restart lock",
 			Target: s.Disk.Member, Members: s.Cluster.Members, Again: recheckInterval}
 	}
 	if s.Etcd.Leader {
@@ -192,12 +192,12 @@ func mentionRestart(s State, a Action) Action {
 
 // waitToRestart waits, and holds after restartPatience.
 func waitToRestart(s State, say string, again time.Duration) Action {
-	a := Action{Do: Wait, Row: RestartAsked, Why: say, WaitsFor: []string{"cluster"}, Again: again}.advise(problem.AgentsTurn.Remedy())
+	a := Action{Do: Wait, Row: RestartAsked, Why: say, WaitsFor: []string{"cluster"}, Again: again}.advise(problem.AgentRestartsSoon.Remedy())
 	switch {
 	case s.Restart.Etcd && !s.OffTrust.IsZero():
-		a = a.advise(rotationRemedy(s).Else(problem.EtcdsTurn.Remedy()))
+		a = a.advise(rotationRemedy(s).Else(problem.EtcdRestartsSoon.Remedy()))
 	case s.Restart.Etcd:
-		a = a.advise(problem.EtcdsTurn.Remedy())
+		a = a.advise(problem.EtcdRestartsSoon.Remedy())
 	case s.Now.Sub(s.Restart.Since) >= restartPatience:
 		a.Do = Hold
 	}
@@ -225,11 +225,11 @@ func ownsMember(s State) bool {
 // knows whether a previous agent acquired the lock. The lock may also outlast Until, because a new leader renews all
 // leases.
 func releaseLock(s State, a Action) Action {
-	has := s.Turn.Unknown || !s.Turn.Until.IsZero()
+	has := s.RestartLock.Unknown || !s.RestartLock.Until.IsZero()
 	well := (a.Do == Wait || a.Row == RestartAsked) && ownsMember(s) && s.Etcd.Proc == ProcRunning &&
 		s.Etcd.Quorum == QuorumHeld && s.Cluster.known(s.Now) && s.Cluster.lists(s.Disk.Member)
-	if has && well && s.Now.Sub(s.Turn.Denied) >= lockRetry {
-		a.Do, a.Target, a.Members, a.Again = ReleaseTurn, s.Disk.Member, s.Cluster.Members, recheckInterval
+	if has && well && s.Now.Sub(s.RestartLock.Denied) >= lockRetry {
+		a.Do, a.Target, a.Members, a.Again = ReleaseRestartLock, s.Disk.Member, s.Cluster.Members, recheckInterval
 	}
 	return a
 }

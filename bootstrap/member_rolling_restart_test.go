@@ -16,7 +16,7 @@ func follower() State {
 // withLock is the same with the turn.
 func withLock() State {
 	s := follower()
-	s.Turn.Until = t0.Add(time.Minute)
+	s.RestartLock.Until = t0.Add(time.Minute)
 	return s
 }
 
@@ -30,24 +30,24 @@ func offTiming() State {
 // restartRows are the cases of an agent that was asked to restart.
 func restartRows() []row {
 	return []row{
-		{"restart/asked", follower, nil, TakeTurn,
+		{"restart/asked", follower, nil, TakeRestartLock,
 			"restart requested: version 2 is installed. Requesting the restart lock"},
 		{"idle/no-address a restart waits", follower, func(s *State) { s.Self.PeerURL = "" }, Wait, "no IP address"},
 		{"restart/asked without an address, on its way down", follower, func(s *State) {
 			s.Self.PeerURL, s.Restart.Down = "", true
 		}, RestartAgent, ""},
 		{"restart/asked in its turn", withLock, nil, RestartAgent, "restart requested"},
-		{"restart/asked another has the turn", follower, func(s *State) { s.Turn.Denied = t0.Add(-time.Second) }, Wait,
+		{"restart/asked another has the turn", follower, func(s *State) { s.RestartLock.Denied = t0.Add(-time.Second) }, Wait,
 			"another board holds the restart lock"},
 		{"restart/asked etcd grants no turn", follower,
-			func(s *State) { s.Turn.Denied, s.Turn.Why = t0.Add(-time.Second), "etcd has no space" }, Wait,
+			func(s *State) { s.RestartLock.Denied, s.RestartLock.Why = t0.Add(-time.Second), "etcd has no space" }, Wait,
 			"is installed. The restart is waiting, because etcd has no space"},
 		{"restart/asked etcd grants no turn for long", follower, func(s *State) {
-			s.Turn.Denied, s.Turn.Why, s.Restart.Since = t0.Add(-time.Second), "etcd has no space", t0.Add(-time.Hour)
+			s.RestartLock.Denied, s.RestartLock.Why, s.Restart.Since = t0.Add(-time.Second), "etcd has no space", t0.Add(-time.Hour)
 		}, Hold, "etcd has no space"},
-		{"restart/asked asks again", follower, func(s *State) { s.Turn.Denied = t0.Add(-2 * time.Second) }, TakeTurn,
+		{"restart/asked asks again", follower, func(s *State) { s.RestartLock.Denied = t0.Add(-2 * time.Second) }, TakeRestartLock,
 			""},
-		{"restart/asked its turn may be over", withLock, func(s *State) { s.Turn.Until = t0 }, TakeTurn, ""},
+		{"restart/asked its turn may be over", withLock, func(s *State) { s.RestartLock.Until = t0 }, TakeRestartLock, ""},
 		{"restart/asked another voter is not healthy", withLock, func(s *State) { s.peer("b").Healthy = false }, Wait,
 			"because b is not healthy"},
 		{"restart/asked another voter is gone", withLock, func(s *State) { s.peer("b").Alive = false }, Wait,
@@ -67,11 +67,11 @@ func restartRows() []row {
 			func(s *State) { s.Etcd.Leader, s.peer("c").Restarts = true, true }, Wait,
 			"is the leader and restarts after c"},
 		{"restart/asked the leader that goes last lets the others have its turn", withLock,
-			func(s *State) { s.Etcd.Leader, s.peer("c").Restarts = true, true }, ReleaseTurn,
+			func(s *State) { s.Etcd.Leader, s.peer("c").Restarts = true, true }, ReleaseRestartLock,
 			"is the leader and restarts after c"},
 		{"restart/asked the leader does so after long too", withLock, func(s *State) {
 			s.Etcd.Leader, s.peer("c").Restarts, s.Restart.Since = true, true, t0.Add(-time.Hour)
-		}, ReleaseTurn, "is the leader and restarts after c"},
+		}, ReleaseRestartLock, "is the leader and restarts after c"},
 		{"restart/asked the leader keeps it while others are not well", withLock, func(s *State) {
 			s.Etcd.Leader, s.peer("c").Restarts, s.peer("b").Healthy = true, true, false
 		}, Wait, "because b is not healthy"},
@@ -85,12 +85,12 @@ func restartRows() []row {
 			"is the leader and restarts last"},
 		{"restart/asked an awaited leader listens briefly", follower, func(s *State) {
 			s.Etcd.Leader, s.Restart.Since, s.Restart.Awaited = true, t0.Add(-time.Second), true
-		}, TakeTurn, ""},
+		}, TakeRestartLock, ""},
 		{"restart/asked an awaited leader goes last", follower, func(s *State) {
 			s.Etcd.Leader, s.Restart.Awaited, s.peer("c").Restarts = true, true, true
 		}, Wait, "is the leader and restarts after c"},
 		{"restart/asked a follower does not wait for others", follower, func(s *State) { s.peer("c").Restarts = true },
-			TakeTurn, ""},
+			TakeRestartLock, ""},
 		{"restart/asked the leader hands over", withLock, func(s *State) { s.Etcd.Leader = true }, Transfer,
 			"Transferring leadership to b"},
 		{"restart/asked the only voter", follower, func(s *State) { s.Etcd.Leader, s.Cluster = true, list("a") },
@@ -117,7 +117,7 @@ func restartRows() []row {
 		}, Wait, "because b is not healthy"},
 		{"restart/asked a board that powers off alone takes its turn", follower, func(s *State) {
 			s.Restart.Down, s.Restart.PowersOff, s.peer("b").Restarts = true, true, true
-		}, TakeTurn, ""},
+		}, TakeRestartLock, ""},
 		{"restart/asked two of three power off", follower, func(s *State) {
 			s.Restart.Down, s.Restart.PowersOff, s.peer("b").PowersOff = true, true, true
 		}, RestartAgent, "so many voters are powering off"},
@@ -127,7 +127,7 @@ func restartRows() []row {
 		}, RestartAgent, "so many voters are powering off"},
 		{"restart/asked a board that reboots while one powers off takes its turn", follower, func(s *State) {
 			s.Restart.Down, s.peer("b").PowersOff = true, true
-		}, TakeTurn, ""},
+		}, TakeRestartLock, ""},
 		{"restart/asked a board that goes down waits for no dead one", withLock, func(s *State) {
 			s.Restart.Down, s.peer("b").Alive, s.peer("b").Since = true, false, t0.Add(-time.Hour)
 		}, RestartAgent, ""},
@@ -156,7 +156,7 @@ func restartRows() []row {
 		{"restart/asked a leader that goes down waits for no order of others", withLock, func(s *State) {
 			s.Restart.Down, s.Etcd.Leader, s.peer("c").Restarts = true, true, true
 		}, Transfer, ""},
-		{"restart/asked etcd runs at another pace", offTiming, func(s *State) { s.Turn = Turn{} }, TakeTurn,
+		{"restart/asked etcd runs at another pace", offTiming, func(s *State) { s.RestartLock = RestartLock{} }, TakeRestartLock,
 			"the fleet's heartbeat interval is now 200ms, but this member still uses 100ms. Requesting the restart lock"},
 		{"restart/asked etcd alone in its turn", offTiming, nil, RestartEtcd, "etcd on this board needs to restart"},
 		{"restart/asked etcd alone is no reason for a person", offTiming, func(s *State) {
@@ -170,32 +170,32 @@ func restartRows() []row {
 		{"restart another pace is nothing without a quorum", offTiming, func(s *State) { s.Etcd.Quorum = QuorumLost },
 			Wait, "waiting for a leader"},
 		{"restart another pace is nothing to a learner", offTiming,
-			func(s *State) { s.Etcd.Learner, s.Turn = true, Turn{} }, Wait, "as a learner"},
+			func(s *State) { s.Etcd.Learner, s.RestartLock = true, RestartLock{} }, Wait, "as a learner"},
 		{"restart another pace is nothing to a single voter", offTiming,
-			func(s *State) { s.Cluster, s.Turn = list("a"), Turn{} }, Wait, "is running as a voter"},
+			func(s *State) { s.Cluster, s.RestartLock = list("a"), RestartLock{} }, Wait, "is running as a voter"},
 		{"idle/no-address stands above another pace", offTiming,
 			func(s *State) { s.Self.PeerURL, s.Self.Address = "", "" }, Wait, "no IP address"},
 		{"leave stands above another pace", offTiming,
 			func(s *State) { s.Disk.Intent.Do, s.peer("b").Healthy = IntentLeave, false }, Wait, "asked to leave"},
 		{"restart at the fleet's pace gives its turn back", offTiming, func(s *State) { s.TimingDiffers = time.Time{} },
-			ReleaseTurn, "is running as a voter"},
+			ReleaseRestartLock, "is running as a voter"},
 		{"moved stands above an order to restart", withLock, func(s *State) { s.Self.PeerURL = "https://10.0.0.9:2380" },
 			Stop, "this board moved"},
-		{"restart gives its turn back", withLock, func(s *State) { s.Restart = RestartWish{} }, ReleaseTurn,
+		{"restart gives its turn back", withLock, func(s *State) { s.Restart = RestartWish{} }, ReleaseRestartLock,
 			"is running as a voter"},
 		{"restart gives back what an agent before this one took, if it did", withLock,
-			func(s *State) { s.Restart, s.Turn = RestartWish{}, Turn{Unknown: true} }, ReleaseTurn,
+			func(s *State) { s.Restart, s.RestartLock = RestartWish{}, RestartLock{Unknown: true} }, ReleaseRestartLock,
 			"is running as a voter"},
 		{"restart gives back a lock that a new leader may have renewed", withLock,
-			func(s *State) { s.Restart, s.Turn = RestartWish{}, Turn{Until: t0.Add(-time.Minute)} }, ReleaseTurn,
+			func(s *State) { s.Restart, s.RestartLock = RestartWish{}, RestartLock{Until: t0.Add(-time.Minute)} }, ReleaseRestartLock,
 			"is running as a voter"},
 		{"restart does not ask all the time", withLock, func(s *State) {
-			s.Restart, s.Turn = RestartWish{}, Turn{Unknown: true, Denied: t0.Add(-time.Second)}
+			s.Restart, s.RestartLock = RestartWish{}, RestartLock{Unknown: true, Denied: t0.Add(-time.Second)}
 		}, Wait, "is running as a voter"},
 		{"restart does so once it is well", withLock, func(s *State) {
-			s.Restart, s.Turn, s.Etcd.Quorum = RestartWish{}, Turn{Unknown: true}, QuorumLost
+			s.Restart, s.RestartLock, s.Etcd.Quorum = RestartWish{}, RestartLock{Unknown: true}, QuorumLost
 		}, Wait, "waiting for a leader"},
-		{"restart/asked asks for a turn that it may have", follower, func(s *State) { s.Turn.Unknown = true }, TakeTurn,
+		{"restart/asked asks for a turn that it may have", follower, func(s *State) { s.RestartLock.Unknown = true }, TakeRestartLock,
 			"Requesting the restart lock"},
 		{"restart keeps its turn until it is well", withLock,
 			func(s *State) { s.Restart, s.Etcd.Quorum = RestartWish{}, QuorumLost }, Wait, "waiting for a leader"},
@@ -207,7 +207,7 @@ func TestAPlannedRestartIsOverAfterAWhile(t *testing.T) {
 	if InPlannedRestart(s) {
 		t.Error("before any restart")
 	}
-	s.Turn.Until = s.Now.Add(time.Minute)
+	s.RestartLock.Until = s.Now.Add(time.Minute)
 	s = s.Note(Action{Do: RestartEtcd, Row: RestartAsked})
 	for _, c := range []struct {
 		after          time.Duration
@@ -215,7 +215,7 @@ func TestAPlannedRestartIsOverAfterAWhile(t *testing.T) {
 	}{{time.Second, true, true}, {restartShows, true, false}, {restartShows, false, true}, {time.Minute, false, false}} {
 		later := s
 		if later.Now = s.Now.Add(c.after); c.released {
-			later.Turn = Turn{}
+			later.RestartLock = RestartLock{}
 		}
 		if InPlannedRestart(later) != c.want {
 			t.Errorf("%+v", c)

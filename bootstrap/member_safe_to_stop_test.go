@@ -28,7 +28,7 @@ func TestAVoterGoesOnlyIfTheOthersReachEachOther(t *testing.T) {
 			s.Restart = RestartWish{Since: s.Now.Add(-time.Minute), Why: "asked", Etcd: etcdOnly}
 			a := withRestart(s, Action{Do: Wait, Row: Restart})
 			said := strings.Contains(a.Why, "between b and c") && strings.Contains(a.Hint.String(), "agent doctor")
-			if (a.Do == TakeTurn) != c.restarts || said == c.restarts {
+			if (a.Do == TakeRestartLock) != c.restarts || said == c.restarts {
 				t.Errorf("%s: %v: %s; %s", name, a.Do, a.Why, a.Hint.String())
 			}
 		}

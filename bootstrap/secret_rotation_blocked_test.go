@@ -14,8 +14,8 @@ func TestEtcdRestartsWhileTheDatabaseStaysFull(t *testing.T) {
 		do   Verb
 		row  Row
 	}{
-		"live data fills it":   {filled, TakeTurn, RestartAsked},
-		"the owner makes room": {byOrder, TakeTurn, RestartAsked},
+		"live data fills it":   {filled, TakeRestartLock, RestartAsked},
+		"the owner makes room": {byOrder, TakeRestartLock, RestartAsked},
 		"its claim stands":     {both(filled, func(s *State) { s.Claimed = t0.Add(-claimNotice) }), Transfer, RestartAsked},
 		"a chore is running":   {func(s *State) { s.Chores.Doing = Chore{SpaceFull, "at work"} }, Wait, SpaceFull},
 		"a voter is off":       {both(filled, off("c", time.Minute)), Hold, SpaceFull},
@@ -62,7 +62,7 @@ func TestRotationNamesTheWayOut(t *testing.T) {
 		want  string // "": there is no text
 	}{
 		{"expel before --finish", PhaseSpeaks, lost, refusalOf(OrderExpel, "b"), ""},
-		{"expel after --finish", PhaseSpeaks, inTurn(rotated, unsettled, lost), refusalOf(OrderExpel, "b"), ""},
+		{"expel after --finish", PhaseSpeaks, rolling(rotated, unsettled, lost), refusalOf(OrderExpel, "b"), ""},
 		{"expel during the first restarts", PhaseHears, both(unsettled, lost), refusalOf(OrderExpel, "b"), remove},
 		{"expel a voter of unknown phase", PhaseSpeaks, func(s *State) { s.forget("b") }, refusalOf(OrderExpel, "b"), remove},
 		{"expel while another voter is off", PhaseSpeaks, lost, refusalOf(OrderExpel, "d"), remove},
@@ -73,7 +73,7 @@ func TestRotationNamesTheWayOut(t *testing.T) {
 		{"rotate without a voter", PhaseSpeaks, both(rotated, lost), refusalOf(OrderRotate), remove},
 		{"rotate with a voter's bad disk", PhaseSpeaks, both(rotated, readOnly("b")), refusalOf(OrderRotate), "the disk of b"},
 		{"rotate with a standby's bad disk", PhaseSpeaks, both(rotated, readOnly("d")), refusalOf(OrderRotate), "power off d"},
-		{"a restart waits for a voter", PhaseSpeaks, inTurn(rotated, unsettled, lost), hint, remove},
+		{"a restart waits for a voter", PhaseSpeaks, rolling(rotated, unsettled, lost), hint, remove},
 		{"a phase waits for a voter", PhaseHears, both(unsettled, lost), warning, remove},
 		{"a phase waits for a standby's disk", PhaseAlone,
 			both(readOnly("d"), inPhase("d", Epoch{Secret: formerSecret})), warning, "power off d"},

@@ -78,7 +78,7 @@ func rotateRows() []row {
 		{"rotate a standby that is off for long is left behind", hears,
 			both(off("d", standbyTimeout), inPhase("d", without)), Advance, ""},
 		{"restart/asked etcd has to trust the next secret", hears,
-			func(s *State) { s.Secret.Runs, s.OffTrust = formerSecret, t0.Add(-time.Minute) }, TakeTurn,
+			func(s *State) { s.Secret.Runs, s.OffTrust = formerSecret, t0.Add(-time.Minute) }, TakeRestartLock,
 			"the fleet's secret is being rotated"},
 		{"restart/asked the etcd of a single voter too", hears, func(s *State) {
 			s.Secret.Runs, s.OffTrust, s.Cluster = formerSecret, t0.Add(-time.Minute), list("a")

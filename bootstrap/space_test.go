@@ -25,7 +25,7 @@ func sized(inUse int64, sizes ...int64) func(*State) {
 	}
 }
 
-func inTurn(edits ...func(*State)) func(*State) {
+func rolling(edits ...func(*State)) func(*State) {
 	return func(s *State) {
 		for _, edit := range edits {
 			edit(s)
@@ -82,7 +82,7 @@ func byOrder(s *State) { s.Want.SpaceByOrder = true }
 
 func spaceRows() []row {
 	gone := func(s *State) { s.peer("c").Alive = false }
-	loose, done := inTurn(sized(20, 95, 95, 0), gone), inRound("a", "b", "c")
+	loose, done := rolling(sized(20, 95, 95, 0), gone), inRound("a", "b", "c")
 	only := func(voters int) func(*State) {
 		return func(s *State) { s.Cluster.Members = s.Cluster.Members[:voters] }
 	}
@@ -116,19 +116,19 @@ func spaceRows() []row {
 		{"space/tight spares recent history", pressed, aged(30, 14, 5), Compact, "before revision 10"},
 		{"restart all history is recent", pressed, aged(14, 9, 4), Wait, "is running as a voter"},
 		{"space/tight a burst after a quiet time", pressed, aged(90, 2, 1), Compact, "before revision 20"},
-		{"space/tight no room for recent history", pressed, inTurn(aged(14, 9, 4), using(86)), Compact,
+		{"space/tight no room for recent history", pressed, rolling(aged(14, 9, 4), using(86)), Compact,
 			"before revision 30"},
 		{"restart with room", pressed, using(64), Wait, "is running as a voter"},
-		{"space/tight fast writes begin sooner", pressed, inTurn(using(62), aged(9, 2, 0)), Compact, "before revision 10"},
-		{"restart a quick compaction can wait", pressed, inTurn(using(62), aged(20, 16, 6)), Wait,
+		{"space/tight fast writes begin sooner", pressed, rolling(using(62), aged(9, 2, 0)), Compact, "before revision 10"},
+		{"restart a quick compaction can wait", pressed, rolling(using(62), aged(20, 16, 6)), Wait,
 			"is running as a voter"},
-		{"space/tight a slow compaction begins sooner", pressed, inTurn(using(62), aged(20, 16, 6),
+		{"space/tight a slow compaction begins sooner", pressed, rolling(using(62), aged(20, 16, 6),
 			func(s *State) { s.Chores.CompactionTook = 10 * time.Second }), Compact, "before revision 10"},
-		{"space/tight a burst costs no history that has room", pressed, inTurn(using(72), aged(0, 0, 0)), Compact,
+		{"space/tight a burst costs no history that has room", pressed, rolling(using(72), aged(0, 0, 0)), Compact,
 			"before revision 10"},
 		{"space/tight above the quota no waypoint is awaited", pressed,
-			inTurn(using(100), func(s *State) { s.Chores.Compacted = 30 }), Compact, "before revision 50"},
-		{"restart half of the quota is never compacted early", pressed, inTurn(using(49), aged(0, 0, 0)), Wait,
+			rolling(using(100), func(s *State) { s.Chores.Compacted = 30 }), Compact, "before revision 50"},
+		{"restart half of the quota is never compacted early", pressed, rolling(using(49), aged(0, 0, 0)), Wait,
 			"is running as a voter"},
 		{"space/tight old revisions", pressed, counting(1, 0, 75, 70), Compact, "1400000 old revisions and the deleted"},
 		{"space/tight deleted keys", pressed, counting(75, 30, 30, 20), Compact, "before revision 20"},
@@ -137,7 +137,7 @@ func spaceRows() []row {
 		{"restart history of keys has room", pressed, counting(60, 50, 40, 30), Wait, "is running as a voter"},
 		{"restart compacted already", pressed, func(s *State) { s.Chores.Compacted = 20 }, Wait, "is running as a voter"},
 		{"space/tight drops old history while the boards warn", pressed, oldHistory, Compact, "before revision 30"},
-		{"restart free pages within the headroom cost no history", pressed, inTurn(oldHistory, withHeadroom), Wait,
+		{"restart free pages within the headroom cost no history", pressed, rolling(oldHistory, withHeadroom), Wait,
 			"is running as a voter"},
 		{"restart a follower leaves compactions to the leader", pressed, func(s *State) { s.Etcd.Leader = false }, Wait,
 			"is running as a voter"},
@@ -147,26 +147,26 @@ func spaceRows() []row {
 
 		{"space/loose", voter, loose, Defragment, "defragmenting the database on b"},
 		{"restart voters that can restart are not paused", voter, sized(20, 95, 95, 95), Wait, "as a voter"},
-		{"space/loose a single voter", voter, inTurn(sized(20, 85), only(1)), Defragment,
+		{"space/loose a single voter", voter, rolling(sized(20, 85), only(1)), Defragment,
 			"defragmenting the database on a"},
-		{"restart a file with headroom is worth no long pause", voter, inTurn(sized(20, 120), only(1), withHeadroom), Wait,
+		{"restart a file with headroom is worth no long pause", voter, rolling(sized(20, 120), only(1), withHeadroom), Wait,
 			"as a voter"},
-		{"space/loose a short pause", voter, inTurn(sized(4, 85), only(1), withHeadroom), Defragment,
+		{"space/loose a short pause", voter, rolling(sized(4, 85), only(1), withHeadroom), Defragment,
 			"defragmenting the database on a"},
-		{"space/loose the headroom runs out", voter, inTurn(sized(20, 132), only(1), withHeadroom), Defragment,
+		{"space/loose the headroom runs out", voter, rolling(sized(20, 132), only(1), withHeadroom), Defragment,
 			"defragmenting the database on a"},
-		{"space/loose beside a voter with headroom", voter, inTurn(loose, signed("b", signHeadroom)), Defragment,
+		{"space/loose beside a voter with headroom", voter, rolling(loose, signed("b", signHeadroom)), Defragment,
 			"defragmenting the database on a"},
-		{"space/loose two voters", voter, inTurn(sized(20, 85, 85), only(2)), Defragment,
+		{"space/loose two voters", voter, rolling(sized(20, 85, 85), only(2)), Defragment,
 			"defragmenting the database on b"},
-		{"restart a voter that is gone is waited for", voter, inTurn(loose, sized(20, 89, 89, 0)), Wait, ""},
-		{"space/loose the leader hands over", voter, inTurn(loose, sized(20, 95, 20, 0)), Transfer, "leadership to b"},
-		{"restart much data is not defragmented while it is served", voter, inTurn(loose, sized(40, 95, 95, 0)), Wait, ""},
-		{"restart one defragmentation at a time", voter, inTurn(loose, signed("b", SignDefragmenting)), Wait, ""},
-		{"space/loose not on a full disk", voter, inTurn(loose, signed("b", SignCramped)), Defragment,
+		{"restart a voter that is gone is waited for", voter, rolling(loose, sized(20, 89, 89, 0)), Wait, ""},
+		{"space/loose the leader hands over", voter, rolling(loose, sized(20, 95, 20, 0)), Transfer, "leadership to b"},
+		{"restart much data is not defragmented while it is served", voter, rolling(loose, sized(40, 95, 95, 0)), Wait, ""},
+		{"restart one defragmentation at a time", voter, rolling(loose, signed("b", SignDefragmenting)), Wait, ""},
+		{"space/loose not on a full disk", voter, rolling(loose, signed("b", SignCramped)), Defragment,
 			"defragmenting the database on a"},
 		{"space/loose a learner", voter, learns, Defragment, "defragmenting the database on a"},
-		{"restart a learner by order", voter, inTurn(learns, byOrder), Wait, "as a learner"},
+		{"restart a learner by order", voter, rolling(learns, byOrder), Wait, "as a learner"},
 		{"space/loose a busy member", voter, func(s *State) {
 			s.Etcd.Quorum, s.Upkeep.Defragmenting = QuorumUnknown,
 				t0
@@ -181,48 +181,48 @@ func spaceRows() []row {
 		{"space/full on an old survey", noSpace, func(s *State) { s.Chores.Survey.AsOf = t0.Add(-time.Minute) }, Wait,
 			"Checking the database size on each member"},
 		{"space/full followers first", noSpace, inRound(), Defragment, "defragmenting the database on b"},
-		{"space/full the leader hands over", noSpace, inTurn(inRound("b", "c"), sized(99, 100, 70, 69)), Transfer,
+		{"space/full the leader hands over", noSpace, rolling(inRound("b", "c"), sized(99, 100, 70, 69)), Transfer,
 			"leadership to c"},
-		{"space/full no hand-over that would come back", noSpace, inTurn(inRound("b", "c"), sized(99, 100, 70, 70)),
+		{"space/full no hand-over that would come back", noSpace, rolling(inRound("b", "c"), sized(99, 100, 70, 70)),
 			Defragment, "defragmenting the database on a"},
-		{"space/full no hand-over for a tiny copy", noSpace, inTurn(inRound("b", "c"), sized(99, 100, 4, 4)),
+		{"space/full no hand-over for a tiny copy", noSpace, rolling(inRound("b", "c"), sized(99, 100, 4, 4)),
 			Defragment, "defragmenting the database on a"},
 		{"space/full not while the leader's file is being sent", noSpace,
-			inTurn(inRound("b", "c"), sized(99, 100, 5, 5), func(s *State) { s.progress("b").Snapshot = true }), Wait,
+			rolling(inRound("b", "c"), sized(99, 100, 5, 5), func(s *State) { s.progress("b").Snapshot = true }), Wait,
 			"is sending its database to b"},
-		{"space/full room", noSpace, inTurn(done, sized(99, 89, 89, 89)), ClearSpace, "is below the quota"},
-		{"space/full a new leader goes on", noSpace, inTurn(inRound(), sized(5, 5, 5, 100)), Defragment,
+		{"space/full room", noSpace, rolling(done, sized(99, 89, 89, 89)), ClearSpace, "is below the quota"},
+		{"space/full a new leader goes on", noSpace, rolling(inRound(), sized(5, 5, 5, 100)), Defragment,
 			"defragmenting the database on c"},
-		{"space/full waits for the last leader's chore", noSpace, inTurn(inRound(), signed("c", SignDefragmenting)),
+		{"space/full waits for the last leader's chore", noSpace, rolling(inRound(), signed("c", SignDefragmenting)),
 			Wait,
 			"c is defragmenting"},
-		{"space/full a voter that may be busy", noSpace, inTurn(inRound(), sized(99, 100, 100, 0), lacks("c", 0)), Wait,
+		{"space/full a voter that may be busy", noSpace, rolling(inRound(), sized(99, 100, 100, 0), lacks("c", 0)), Wait,
 			"c has not responded"},
 		{"space/full a voter that never answers", noSpace,
-			inTurn(inRound(), sized(99, 100, 100, 0), lacks("c", signDelay)), Defragment,
+			rolling(inRound(), sized(99, 100, 100, 0), lacks("c", signDelay)), Defragment,
 			"defragmenting the database on b"},
-		{"space/full an archived voter is not waited for", noSpace, inTurn(inRound(), sized(99, 100, 100, 0),
+		{"space/full an archived voter is not waited for", noSpace, rolling(inRound(), sized(99, 100, 100, 0),
 			lacks("c", 0), func(s *State) { s.peer("c").Life, s.peer("c").Member = "new", "" }), Defragment,
 			"defragmenting the database on b"},
-		{"space/full a dead voter is not waited for", noSpace, inTurn(inRound(), sized(99, 100, 100, 0), lacks("c", 0),
+		{"space/full a dead voter is not waited for", noSpace, rolling(inRound(), sized(99, 100, 100, 0), lacks("c", 0),
 			func(s *State) { s.progress("c").Active = false }), Defragment, "defragmenting the database on b"},
 		{"space/full the alarm of a dead member costs no history", noSpace, sized(80, 85, 0, 85), ClearSpace, ""},
 		{"space/full a raised quota costs no history", noSpace, sized(50, 50, 50, 50), ClearSpace, ""},
 		{"space/full live data", noSpace, inRound("b"), Hold, "live data fills the quota: b uses"},
-		{"space/full keys were deleted", noSpace, inTurn(done, deleted), Compact, ""},
-		{"space/full keys keep expiring", noSpace, inTurn(done, deleted, func(s *State) {
+		{"space/full keys were deleted", noSpace, rolling(done, deleted), Compact, ""},
+		{"space/full keys keep expiring", noSpace, rolling(done, deleted, func(s *State) {
 			s.Chores.Defragmented[memberID("a")] = Attempt{Ended: t0.Add(-time.Second), Took: time.Second}
 		}), Wait, "Keys were deleted"},
-		{"space/full no free disk", noSpace, inTurn(inRound("a", "c"), sized(99, 5, 100, 5), signed("b", SignCramped)),
+		{"space/full no free disk", noSpace, rolling(inRound("a", "c"), sized(99, 5, 100, 5), signed("b", SignCramped)),
 			Hold, "b has too little free disk"},
-		{"space/full a failure", noSpace, inTurn(done, sized(99, 5, 100, 5), failed(0)), Wait, "b failed: no luck"},
-		{"space/full a failure is retried", noSpace, inTurn(done, sized(99, 5, 100, 5), failed(5*time.Second)),
+		{"space/full a failure", noSpace, rolling(done, sized(99, 5, 100, 5), failed(0)), Wait, "b failed: no luck"},
+		{"space/full a failure is retried", noSpace, rolling(done, sized(99, 5, 100, 5), failed(5*time.Second)),
 			Defragment, "defragmenting the database on b"},
 		{"space/full by order", noSpace, byOrder, Hold, "heal.space: order"},
-		{"space/full by order, and the owner has made room", noSpace, inTurn(byOrder, sized(80, 80, 80, 80)),
+		{"space/full by order, and the owner has made room", noSpace, rolling(byOrder, sized(80, 80, 80, 80)),
 			ClearSpace,
 			""},
-		{"seat/add goes on while live data fills the quota", noSpace, inTurn(done, profiled(5), func(s *State) {
+		{"seat/add goes on while live data fills the quota", noSpace, rolling(done, profiled(5), func(s *State) {
 			s.Peers = append(s.Peers, with(peer("e", 5), func(p *Peer) { p.Role, p.Voters = "standby", 5 }))
 		}), Add, ""},
 	}
@@ -236,7 +236,7 @@ func TestNoRoomIsMadeBehindAFenceOrUnderCorrupt(t *testing.T) {
 	} {
 		for _, size := range []int64{5, 100} {
 			s := noSpace()
-			inTurn(sized(size, size, size, size), edit)(&s)
+			rolling(sized(size, size, size, size), edit)(&s)
 			if a := Decide(s); slices.Contains([]Verb{Compact, Defragment, ClearSpace}, a.Do) {
 				t.Errorf("%s, at %d %%: %+v", name, size, a)
 			}
@@ -250,7 +250,7 @@ func (s State) later(d time.Duration, edits ...func(*State)) State {
 	next.Now = s.Now.Add(d)
 	next.Cluster.AsOf = next.Now
 	next.Peers = slices.Clone(s.Peers)
-	inTurn(edits...)(&next)
+	rolling(edits...)(&next)
 	return Fold(s, next.Observation)
 }
 
@@ -279,7 +279,7 @@ func TestDefragmentingMemberIsNeitherWedgedNorSilent(t *testing.T) {
 
 func TestLooseFileRestartsItsMemberOnce(t *testing.T) {
 	s := withLock()
-	s.Restart, s.Turn.Until, s.Space.Database = RestartWish{}, t0.Add(time.Hour), database("a", 85, 40)
+	s.Restart, s.RestartLock.Until, s.Space.Database = RestartWish{}, t0.Add(time.Hour), database("a", 85, 40)
 	if s = s.later(0); !PendingRestart(s).Since.IsZero() {
 		t.Error("it restarts at once")
 	}
@@ -328,7 +328,7 @@ func TestSmallFileRestartsItsMemberSooner(t *testing.T) {
 func TestRefusedDefragmentationRestartsItsMember(t *testing.T) {
 	alarm := func(s *State) { s.Etcd.Alarms = AlarmSpace }
 	leading := func(s *State) {
-		inTurn(alarm, inRound("b", "c"), sized(70, 100, 60, 60))(s)
+		rolling(alarm, inRound("b", "c"), sized(70, 100, 60, 60))(s)
 		s.Chores.Survey.AsOf, s.Chores.Survey.Alarmed = s.Now, []string{memberID("a")}
 		s.Chores.Defragmented[memberID("a")] = Attempt{Ended: s.Now, Failures: 1, Failure: "refused"}
 	}
@@ -346,7 +346,7 @@ func TestRefusedDefragmentationRestartsItsMember(t *testing.T) {
 		"just after an attempt":    {withLock(), func(s *State) { s.Upkeep.Restarted = t0 }, false},
 	} {
 		s := c.state
-		s.Restart, s.Turn.Until = RestartWish{}, t0.Add(time.Hour)
+		s.Restart, s.RestartLock.Until = RestartWish{}, t0.Add(time.Hour)
 		s.Space = LocalSpace{Database: database("a", 100, 70), DefragmentAtStart: true}
 		c.edit(&s)
 		s = s.later(0)
@@ -359,7 +359,7 @@ func TestRefusedDefragmentationRestartsItsMember(t *testing.T) {
 }
 
 func TestFailedHandOverDoesNotProlongNoSpace(t *testing.T) {
-	left := inTurn(inRound("b", "c"), sized(99, 100, 20, 20), func(s *State) { s.Chores.Survey.AsOf = s.Now })
+	left := rolling(inRound("b", "c"), sized(99, 100, 20, 20), func(s *State) { s.Chores.Survey.AsOf = s.Now })
 	s := noSpace()
 	for range 2 { // the next alarm has its own attempts
 		for _, want := range []Verb{Transfer, Transfer, Defragment} {
@@ -375,7 +375,9 @@ func TestFailedHandOverDoesNotProlongNoSpace(t *testing.T) {
 }
 
 func TestClaimReplacesTheLockUnderNoSpace(t *testing.T) {
-	denied := func(s *State) { s.Turn = Turn{}.After(TakeTurn, s.Now, time.Time{}, ErrNoTurns) }
+	denied := func(s *State) {
+		s.RestartLock = RestartLock{}.After(TakeRestartLock, s.Now, time.Time{}, ErrNoRestartLock)
+	}
 	claimBy := func(id string) func(*State) {
 		return func(s *State) { s.peer("b").Space, s.Self.ID = SignClaim, id }
 	}
@@ -400,7 +402,7 @@ func TestClaimReplacesTheLockUnderNoSpace(t *testing.T) {
 		"the alarm has ended": {claimed.later(claimNotice, func(s *State) { s.Etcd.Alarms = 0 }), false},
 		"CORRUPT stands too": {claimed.later(claimNotice, func(s *State) { s.Etcd.Alarms |= AlarmCorrupt }),
 			false},
-		"another board has the lock": {claimed.later(claimNotice, func(s *State) { s.Turn.Why = "" }), false},
+		"another board has the lock": {claimed.later(claimNotice, func(s *State) { s.RestartLock.Why = "" }), false},
 	} {
 		if a := Decide(c.state); a.Do == RestartAgent || c.state.Claimed.IsZero() == c.stays {
 			t.Errorf("%s: claimed since %v, %+v", name, c.state.Claimed, a)
@@ -457,18 +459,18 @@ func TestSpaceWarnings(t *testing.T) {
 		{func(s *State) { s.Space.Database = database("a", 79, 79) }, time.Hour, "", ""},
 		{low, time.Second, "", ""},
 		{low, lowAfter, "space", "raise etcd.quota with `agent profile set etcd.quota=SIZE`"},
-		{inTurn(low, withHeadroom), lowAfter, "space", "raise etcd.quota"},
-		{inTurn(sized(120, 120), withHeadroom), lowAfter, "space", "all writes if live data fills the quota"},
-		{inTurn(low, byOrder), lowAfter, "space", "all writes at 100%"},
-		{inTurn(sized(79, 120), withHeadroom), time.Hour, "", ""},
-		{inTurn(sized(20, 132), withHeadroom), lowAfter, "space", "raise etcd.quota"},
+		{rolling(low, withHeadroom), lowAfter, "space", "raise etcd.quota"},
+		{rolling(sized(120, 120), withHeadroom), lowAfter, "space", "all writes if live data fills the quota"},
+		{rolling(low, byOrder), lowAfter, "space", "all writes at 100%"},
+		{rolling(sized(79, 120), withHeadroom), time.Hour, "", ""},
+		{rolling(sized(20, 132), withHeadroom), lowAfter, "space", "raise etcd.quota"},
 		{signed("b", SignLow), 0, "space", "delete keys"},
-		{inTurn(signed("b", SignLow), func(s *State) { s.peer("b").Alive = false }), 0, "", ""},
+		{rolling(signed("b", SignLow), func(s *State) { s.peer("b").Alive = false }), 0, "", ""},
 		{signed("b", SignLow|SignCramped), 0, "space", "disk space on b"},
-		{inTurn(signed("b", SignLow), byOrder), 0, "space", "defrag --cluster"},
+		{rolling(signed("b", SignLow), byOrder), 0, "space", "defrag --cluster"},
 		{alarmed, 0, "alarm/space", "frees up space"},
-		{inTurn(alarmed, signed("b", SignLow|SignFilled)), 0, "alarm/space", "fill the quota, so you probably need to act: compaction will not help unless keys were deleted " + "since the last defragmentation; raise etcd.quota"},
-		{inTurn(alarmed, byOrder), 0, "alarm/space", "defrag --cluster"},
+		{rolling(alarmed, signed("b", SignLow|SignFilled)), 0, "alarm/space", "fill the quota, so you probably need to act: compaction will not help unless keys were deleted " + "since the last defragmentation; raise etcd.quota"},
+		{rolling(alarmed, byOrder), 0, "alarm/space", "defrag --cluster"},
 	} {
 		got := spaceAlarm(voter().later(0, c.edit).later(c.long))
 		text := inWords(got)
@@ -490,14 +492,14 @@ func TestLooseFileRestartsItsMemberBesideAnAbsentVoterOfFive(t *testing.T) {
 		want Verb
 	}{
 		"a follower":         {follows, RestartEtcd},
-		"the leader":         {inTurn(), Transfer},
-		"two are off":        {inTurn(follows, off("d")), ReleaseTurn},
-		"another is unwell":  {inTurn(follows, func(s *State) { s.peer("d").Healthy = false }), Wait},
-		"for another reason": {inTurn(follows, func(s *State) { s.Restart = follower().Restart }), Wait},
+		"the leader":         {rolling(), Transfer},
+		"two are off":        {rolling(follows, off("d")), ReleaseRestartLock},
+		"another is unwell":  {rolling(follows, func(s *State) { s.peer("d").Healthy = false }), Wait},
+		"for another reason": {rolling(follows, func(s *State) { s.Restart = follower().Restart }), Wait},
 	} {
 		s := five()
-		s.Turn.Until, s.Space.Database = t0.Add(time.Hour), database("a", 85, 20)
-		inTurn(off("e"), c.edit)(&s)
+		s.RestartLock.Until, s.Space.Database = t0.Add(time.Hour), database("a", 85, 20)
+		rolling(off("e"), c.edit)(&s)
 		if a := Decide(s.later(0).later(recentHistory).later(restartNotice)); a.Do != c.want {
 			t.Errorf("%s: %+v, want %s", name, a, c.want)
 		}

@@ -60,7 +60,7 @@ type Observation struct {
 
 	Unready      Unready      `json:"Unready,omitzero"`
 	Restart      RestartWish  `json:"Restart"`
-	Turn         Turn         `json:"Turn"`
+	RestartLock  RestartLock  `json:"Turn"`
 	TimingInputs TimingInputs `json:"Pacing"`
 	Secret       Secrets      `json:"Secret"`
 	// What living boards told this agent that they remember of this board, sorted by ID.

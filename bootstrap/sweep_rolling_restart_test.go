@@ -12,9 +12,9 @@ func restartSweep() Sweep {
 	runs := func(s State) bool { return s.Etcd.Proc == ProcRunning }
 	dims := []dim{
 		vary(asked(false), asked(true), same, off, func(s *State) { s.Restart.Since = t0.Add(-time.Hour) }),
-		vary(same, func(s *State) { s.Turn.Until = t0.Add(time.Second) }, func(s *State) { s.Turn.Until = t0 },
-			func(s *State) { s.Turn.Denied = t0.Add(-time.Second) },
-			func(s *State) { s.Turn.Unknown = true }),
+		vary(same, func(s *State) { s.RestartLock.Until = t0.Add(time.Second) }, func(s *State) { s.RestartLock.Until = t0 },
+			func(s *State) { s.RestartLock.Denied = t0.Add(-time.Second) },
+			func(s *State) { s.RestartLock.Unknown = true }),
 		procs(),
 		varyWhere(runs, same, func(s *State) { s.Etcd.Leader = false },
 			func(s *State) { s.Etcd.Quorum, s.Etcd.Leader = QuorumLost, false },
@@ -39,8 +39,8 @@ func restartSweep() Sweep {
 			product(s, dims, f)
 		}
 	}
-	return Sweep{"a board that is to restart", each, []Verb{Wait, Hold, RestartAgent, RestartEtcd, TakeTurn,
-		ReleaseTurn, Transfer}, []Row{RestartAsked}}
+	return Sweep{"a board that is to restart", each, []Verb{Wait, Hold, RestartAgent, RestartEtcd, TakeRestartLock,
+		ReleaseRestartLock, Transfer}, []Row{RestartAsked}}
 }
 
 // edited changes the first other board.

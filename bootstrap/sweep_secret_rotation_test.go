@@ -45,5 +45,5 @@ func rotateSweep() Sweep {
 		s.Peers[1].Epoch = epochs[3]
 		product(s, dims, f)
 	}
-	return Sweep{"the secret is being changed", each, []Verb{Wait, Advance, TakeTurn, RestartEtcd}, []Row{Rotate, Late}}
+	return Sweep{"the secret is being changed", each, []Verb{Wait, Advance, TakeRestartLock, RestartEtcd}, []Row{Rotate, Late}}
 }

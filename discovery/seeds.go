@@ -18,8 +18,8 @@ const (
 	slowJoin      = 30 * time.Second
 	// slowJoiners is how many boards of a fleet make an attempt in each slowJoin, on average.
 	slowJoiners = 5
-	// rarestTurn is after how many slow rounds a board makes one at the latest: a seed may be in its profile alone.
-	rarestTurn = 10
+	// rarestAttempt is after how many slow rounds a board makes one at the latest: a seed may be in its profile alone.
+	rarestAttempt = 10
 	// maxJoins bounds the joins that are under way at a time, for each source of candidates.
 	maxJoins = 32
 	// Beside the seeds, eagerJoins start at once, and each further one joinStagger later, as in RFC 8305, section 5.
@@ -178,7 +178,7 @@ func (j *joiner) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-timer.C:
-			if due = !whole && attempt <= fast || j.hasTurn(); !due {
+			if due = !whole && attempt <= fast || j.attemptIsDue(); !due {
 				timer.Reset(jitter(slowJoin))
 			}
 		case <-j.changed:
@@ -190,10 +190,10 @@ func (j *joiner) run(ctx context.Context) {
 
 // hasTurn counts a slow round, and reports whether this board makes an attempt in it. The boards of a large fleet take
 // turns: each attempt at a dead address is a broadcast, and what one board finds, gossip tells all.
-func (j *joiner) hasTurn() bool {
+func (j *joiner) attemptIsDue() bool {
 	boards, _, _ := j.countBoards()
 	j.slowRounds++
-	return j.slowRounds%min(max(boards/slowJoiners, 1), rarestTurn) == 0
+	return j.slowRounds%min(max(boards/slowJoiners, 1), rarestAttempt) == 0
 }
 
 // jitter spreads boards that were switched on by one switch: 3/4 to 5/4 of d.
@@ -253,7 +253,7 @@ func (j *joiner) try(ctx context.Context, from source, at netip.AddrPort, met []
 	case from == fromSeeds:
 		j.start(from, at.String(), func() { j.atOnce(at) })
 	default:
-		j.start(from, at.String(), func() { j.inTurn(ctx, at) })
+		j.start(from, at.String(), func() { j.joinLater(ctx, at) })
 	}
 }
 
@@ -273,7 +273,7 @@ func (j *joiner) atOnce(at netip.AddrPort) {
 }
 
 // inTurn is the join for other candidates. Behind eagerJoins others it waits, and joins only if that is still needed.
-func (j *joiner) inTurn(ctx context.Context, at netip.AddrPort) {
+func (j *joiner) joinLater(ctx context.Context, at netip.AddrPort) {
 	crowd, eager := j.expected > gossipCrowd, int32(eagerJoins)
 	if crowd {
 		eager = 1

@@ -181,9 +181,9 @@ func pause(ctx context.Context) error {
 // lockHold is how long a board may take to bring its member back before the next board may begin.
 const lockHold = 90 * time.Second
 
-// AwaitTurn waits for the restart lock and takes it. The agent releases the lock once the member is healthy. waits is
+// AwaitRestartLock waits for the restart lock and takes it. The agent releases the lock once the member is healthy. waits is
 // called once if another board holds the lock.
-func AwaitTurn(ctx context.Context, s Server, f Facts, waits func()) error {
+func AwaitRestartLock(ctx context.Context, s Server, f Facts, waits func()) error {
 	c, err := s.dial()
 	if err != nil {
 		return err
@@ -191,11 +191,11 @@ func AwaitTurn(ctx context.Context, s Server, f Facts, waits func()) error {
 	defer c.Close()
 	waits = sync.OnceFunc(waits)
 	for {
-		_, err := c.TakeTurn(ctx, f.Own, lockHold)
+		_, err := c.TakeRestartLock(ctx, f.Own, lockHold)
 		if err == nil {
 			return checkOthersAnswer(ctx, c, f)
 		}
-		if !errors.Is(err, bootstrap.ErrTurnTaken) {
+		if !errors.Is(err, bootstrap.ErrRestartLockTaken) {
 			return err
 		}
 		waits()
@@ -210,7 +210,7 @@ func AwaitTurn(ctx context.Context, s Server, f Facts, waits func()) error {
 func checkOthersAnswer(ctx context.Context, c *etcd.Client, f Facts) error {
 	for _, m := range f.Members {
 		if _, _, answers := statusOf(ctx, c, m); !answers && m.ID != f.Own {
-			_, _ = c.ReleaseTurn(context.WithoutCancel(ctx), f.Own) // on failure the lock expires
+			_, _ = c.ReleaseRestartLock(context.WithoutCancel(ctx), f.Own) // on failure the lock expires
 			return fmt.Errorf("member %s has stopped responding, so stopping this board's member too could cost the "+
 				"quorum. Finish adopting that member first", cmp.Or(m.Name, m.ID))
 		}

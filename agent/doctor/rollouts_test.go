@@ -10,7 +10,7 @@ import (
 	"muster/internal/rollout"
 )
 
-func TestTheOnlyVoterIsMissedInItsTurn(t *testing.T) {
+func TestTheOnlyVoterIsMissedWhileItHoldsTheLock(t *testing.T) {
 	r := three()
 	r.Voters, r.Gone, r.GoneVoters = 1, []string{"pi-4"}, []string{"pi-4"}
 	for i := range r.Boards {

@@ -30,7 +30,7 @@ func (u users) evictionCandidate(user int) *relay {
 		}
 	}
 	open := u[most]
-	if i := slices.IndexFunc(open, func(r *relay) bool { return r.turns.Load() < acquainted }); i >= 0 {
+	if i := slices.IndexFunc(open, func(r *relay) bool { return r.exchanges.Load() < acquainted }); i >= 0 {
 		return open[i]
 	}
 	if most == user {

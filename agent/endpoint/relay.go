@@ -60,7 +60,7 @@ type relay struct {
 	client        *net.TCPConn
 	buffers       *sync.Pool
 	user          int          // of this board, -1 if not known
-	turns         atomic.Int32 // how often the one spoke after the other, up to acquainted
+	exchanges     atomic.Int32 // how often the one spoke after the other, up to acquainted
 	asked         atomic.Bool  // the client spoke last: it may wait for an answer
 	carried       atomic.Int64 // bytes, both ways
 	detached      atomic.Bool  // its member went silent, and the client is held until any member accepts connections
@@ -172,7 +172,7 @@ func (r *relay) pipe(to, from *net.TCPConn) {
 func (r *relay) heard(from *net.TCPConn, bytes int) {
 	r.asked.Store(from == r.client)
 	r.carried.Add(int64(bytes))
-	n := r.turns.Load()
+	n := r.exchanges.Load()
 	if n >= acquainted || (n%2 == 0) != (from == r.client) {
 		return
 	}
@@ -182,7 +182,7 @@ func (r *relay) heard(from *net.TCPConn, bytes int) {
 	case 1:
 		r.recordLatency(r.backend, time.Since(r.spokeAt))
 	}
-	r.turns.Store(n + 1) // nobody else does: it is this one's turn
+	r.exchanges.Store(n + 1) // nobody else does: it is this one's turn
 }
 
 // arrival is what came over a connection. It borrows its buffer only once there is something to read, so that an idle

@@ -40,16 +40,16 @@ func ownerLeaseOf(member string) (clientv3.LeaseID, error) {
 	return clientv3.LeaseID(id &^ (1 << 63)), nil
 }
 
-// TakeTurn takes the restart lock, which lets one voter at a time go down. The member holds the lock for at least left,
+// TakeRestartLock takes the restart lock, which lets one voter at a time go down. The member holds the lock for at least left,
 // counted from before the call: hold for a new lock, less for one that it already held.
 //
 // hold is in whole seconds and must be at least 1.5 election timeouts. etcd extends a shorter TTL
 // (server/etcdserver/server.go, minTTL), and the mark would then live as long as the lock.
 //
-// The error is [bootstrap.ErrTurnTaken] while another board holds the lock or this board's earlier lock is about to
-// expire, and [bootstrap.ErrNoTurns] while an etcd alarm blocks all writes. After any other error the member may hold
+// The error is [bootstrap.ErrRestartLockTaken] while another board holds the lock or this board's earlier lock is about to
+// expire, and [bootstrap.ErrNoRestartLock] while an etcd alarm blocks all writes. After any other error the member may hold
 // the lock.
-func (c *Client) TakeTurn(ctx context.Context, member string, hold time.Duration) (left time.Duration, err error) {
+func (c *Client) TakeRestartLock(ctx context.Context, member string, hold time.Duration) (left time.Duration, err error) {
 	mark, err := ownerLeaseOf(member)
 	if err != nil {
 		return 0, err
@@ -62,7 +62,7 @@ func (c *Client) TakeTurn(ctx context.Context, member string, hold time.Duration
 	case owns(lock, left):
 		return left, nil
 	case lock > 0:
-		return 0, bootstrap.ErrTurnTaken
+		return 0, bootstrap.ErrRestartLockTaken
 	}
 	// Grant the lock first. A lock without a mark has no owner and expires, whereas a mark without its lock could
 	// release a lock that another board has taken since.
@@ -81,10 +81,10 @@ func (c *Client) TakeTurn(ctx context.Context, member string, hold time.Duration
 	return hold, nil
 }
 
-// ReleaseTurn releases the restart lock if the member holds it. Otherwise it does nothing, and had is false. It returns
-// [bootstrap.ErrTurnTaken] if the member has a mark that does not match the lock, for example after an election between
+// ReleaseRestartLock releases the restart lock if the member holds it. Otherwise it does nothing, and had is false. It returns
+// [bootstrap.ErrRestartLockTaken] if the member has a mark that does not match the lock, for example after an election between
 // the two reads; the caller then retries.
-func (c *Client) ReleaseTurn(ctx context.Context, member string) (had bool, err error) {
+func (c *Client) ReleaseRestartLock(ctx context.Context, member string) (had bool, err error) {
 	mark, err := ownerLeaseOf(member)
 	if err != nil {
 		return false, err
@@ -94,7 +94,7 @@ func (c *Client) ReleaseTurn(ctx context.Context, member string) (had bool, err 
 	case err != nil || left <= 0:
 		return false, err
 	case !owns(lock, left):
-		return false, bootstrap.ErrTurnTaken
+		return false, bootstrap.ErrRestartLockTaken
 	}
 	return c.revokeLock(ctx, mark)
 }
@@ -165,11 +165,11 @@ func (c *Client) revoke(ctx context.Context, id clientv3.LeaseID) (was bool, err
 func lockError(err error, what string) error {
 	switch err = rpctypes.Error(err); {
 	case errors.Is(err, rpctypes.ErrLeaseExist):
-		return bootstrap.ErrTurnTaken
+		return bootstrap.ErrRestartLockTaken
 	case errors.Is(err, rpctypes.ErrNoSpace):
-		return fmt.Errorf("%w while the database exceeds its quota", bootstrap.ErrNoTurns)
+		return fmt.Errorf("%w while the database exceeds its quota", bootstrap.ErrNoRestartLock)
 	case errors.Is(err, rpctypes.ErrCorrupt):
-		return fmt.Errorf("%w because its members have inconsistent data: %s", bootstrap.ErrNoTurns,
+		return fmt.Errorf("%w because its members have inconsistent data: %s", bootstrap.ErrNoRestartLock,
 			problem.AlarmNamesMember.Remedy())
 	case err != nil:
 		return fmt.Errorf("%s: %w", what, err)

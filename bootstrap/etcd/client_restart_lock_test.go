@@ -9,50 +9,50 @@ import (
 	"muster/bootstrap"
 )
 
-// TestTurn takes the lock for two members: one gets it, knows it again from a client
+// TestRestartLock takes the lock for two members: one gets it, knows it again from a client
 // that is new, as after a reboot, and alone can give it back. Nothing of it is a key.
-func TestTurn(t *testing.T) {
+func TestRestartLock(t *testing.T) {
 	t.Parallel()
 	m := members(t, 1, certificates(t))[0]
 	m.InitialCluster = m.Name + "=" + m.PeerURL
 	spawnAll(t, []Config{m})
 	c := dial(t, m)
 
-	has, lacks := mustGetOneTurn(t, m)
-	if left, err := dial(t, m).TakeTurn(t.Context(), has, time.Minute); err != nil || left <= 0 || left > time.Minute {
+	has, lacks := mustGetOneLock(t, m)
+	if left, err := dial(t, m).TakeRestartLock(t.Context(), has, time.Minute); err != nil || left <= 0 || left > time.Minute {
 		t.Errorf("who has the turn is told that it has it for %v more (%v)", left, err)
 	}
-	if had, err := c.ReleaseTurn(t.Context(), lacks); had || err != nil {
+	if had, err := c.ReleaseRestartLock(t.Context(), lacks); had || err != nil {
 		t.Errorf("another's turn is given back: %v, %v", had, err)
 	}
-	if _, err := c.TakeTurn(t.Context(), lacks, time.Minute); !errors.Is(err, bootstrap.ErrTurnTaken) {
+	if _, err := c.TakeRestartLock(t.Context(), lacks, time.Minute); !errors.Is(err, bootstrap.ErrRestartLockTaken) {
 		t.Errorf("a turn that is another's: %v", err)
 	}
 	for _, want := range []bool{true, false} {
-		if had, err := c.ReleaseTurn(t.Context(), has); had != want || err != nil {
+		if had, err := c.ReleaseRestartLock(t.Context(), has); had != want || err != nil {
 			t.Errorf("given back: %v, %v; want %v", had, err, want)
 		}
 	}
-	if left, err := c.TakeTurn(t.Context(), lacks, time.Minute); left != time.Minute || err != nil {
+	if left, err := c.TakeRestartLock(t.Context(), lacks, time.Minute); left != time.Minute || err != nil {
 		t.Errorf("a turn that was given back is taken for %v: %v", left, err)
 	}
 	if rev, err := c.Revision(t.Context()); err != nil || rev != 1 {
 		t.Errorf("revision %d (%v) of a cluster that nobody wrote to, want 1", rev, err)
 	}
-	if _, err := c.TakeTurn(t.Context(), "none", time.Minute); err == nil || !strings.Contains(err.Error(),
+	if _, err := c.TakeRestartLock(t.Context(), "none", time.Minute); err == nil || !strings.Contains(err.Error(),
 		`"none": not a valid member ID`) {
 		t.Errorf("the turn of what is no member: %v", err)
 	}
-	if _, err := c.ReleaseTurn(t.Context(), lacks); err != nil {
+	if _, err := c.ReleaseRestartLock(t.Context(), lacks); err != nil {
 		t.Fatal(err)
 	}
 	mustNotTrustHalves(t, c)
-	mustGiveNoTurnsWithoutSpace(t, c)
+	mustGrantNoLockWithoutSpace(t, c)
 	mustEndByItself(t, c)
 }
 
-// mustGetOneTurn lets two members ask at once.
-func mustGetOneTurn(t *testing.T, m Config) (has, lacks string) {
+// mustGetOneLock lets two members ask at once.
+func mustGetOneLock(t *testing.T, m Config) (has, lacks string) {
 	t.Helper()
 	ids := []string{"8000000000000003", "2"}
 	errs := make([]chan error, len(ids))
@@ -60,15 +60,15 @@ func mustGetOneTurn(t *testing.T, m Config) (has, lacks string) {
 		c, done := dial(t, m), make(chan error, 1)
 		errs[i] = done
 		go func() {
-			_, err := c.TakeTurn(t.Context(), id, time.Minute)
+			_, err := c.TakeRestartLock(t.Context(), id, time.Minute)
 			done <- err
 		}()
 	}
 	first, second := <-errs[0], <-errs[1]
 	switch {
-	case first == nil && errors.Is(second, bootstrap.ErrTurnTaken):
+	case first == nil && errors.Is(second, bootstrap.ErrRestartLockTaken):
 		return ids[0], ids[1]
-	case second == nil && errors.Is(first, bootstrap.ErrTurnTaken):
+	case second == nil && errors.Is(first, bootstrap.ErrRestartLockTaken):
 		return ids[1], ids[0]
 	}
 	t.Fatalf("two members that ask at once got %v and %v, want one turn", first, second)
@@ -81,17 +81,17 @@ func mustNotTrustHalves(t *testing.T, c *Client) {
 	if err := c.grant(t.Context(), lockLease, time.Minute); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.TakeTurn(t.Context(), "1", time.Minute); !errors.Is(err, bootstrap.ErrTurnTaken) {
+	if _, err := c.TakeRestartLock(t.Context(), "1", time.Minute); !errors.Is(err, bootstrap.ErrRestartLockTaken) {
 		t.Errorf("a lock that is nobody's: %v", err)
 	}
 	// The mark is older than this lock by more than it can be.
 	if err := c.grant(t.Context(), 1, 20*time.Second); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.TakeTurn(t.Context(), "1", time.Minute); !errors.Is(err, bootstrap.ErrTurnTaken) {
+	if _, err := c.TakeRestartLock(t.Context(), "1", time.Minute); !errors.Is(err, bootstrap.ErrRestartLockTaken) {
 		t.Errorf("a mark of another lock: %v", err)
 	}
-	if had, err := c.ReleaseTurn(t.Context(), "1"); had || !errors.Is(err, bootstrap.ErrTurnTaken) {
+	if had, err := c.ReleaseRestartLock(t.Context(), "1"); had || !errors.Is(err, bootstrap.ErrRestartLockTaken) {
 		t.Errorf("another's lock is given back by a mark that is left over: %v, %v", had, err)
 	}
 	// A mark that went after it was read.
@@ -101,13 +101,13 @@ func mustNotTrustHalves(t *testing.T, c *Client) {
 	if was, err := c.revoke(t.Context(), lockLease); !was || err != nil {
 		t.Fatalf("the lock is gone: %v, %v", was, err)
 	}
-	if had, err := c.ReleaseTurn(t.Context(), "1"); had || !errors.Is(err, bootstrap.ErrTurnTaken) {
+	if had, err := c.ReleaseRestartLock(t.Context(), "1"); had || !errors.Is(err, bootstrap.ErrRestartLockTaken) {
 		t.Errorf("a turn of which only the mark is left is given back: %v, %v", had, err)
 	}
-	if left, err := c.TakeTurn(t.Context(), "1", time.Minute); left != time.Minute || err != nil {
+	if left, err := c.TakeRestartLock(t.Context(), "1", time.Minute); left != time.Minute || err != nil {
 		t.Errorf("with a mark that is left over the turn is taken for %v: %v", left, err)
 	}
-	if had, err := c.ReleaseTurn(t.Context(), "1"); !had || err != nil {
+	if had, err := c.ReleaseRestartLock(t.Context(), "1"); !had || err != nil {
 		t.Errorf("given back: %v, %v", had, err)
 	}
 }
@@ -138,12 +138,12 @@ func TestOwns(t *testing.T) {
 	}
 }
 
-func mustGiveNoTurnsWithoutSpace(t *testing.T, c *Client) {
+func mustGrantNoLockWithoutSpace(t *testing.T, c *Client) {
 	t.Helper()
 	if err := c.Fence(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.TakeTurn(t.Context(), "1", time.Minute); !errors.Is(err, bootstrap.ErrNoTurns) ||
+	if _, err := c.TakeRestartLock(t.Context(), "1", time.Minute); !errors.Is(err, bootstrap.ErrNoRestartLock) ||
 		!strings.Contains(err.Error(), "quota") {
 		t.Errorf("a turn that etcd has no space for: %v", err)
 	}
@@ -155,13 +155,13 @@ func mustGiveNoTurnsWithoutSpace(t *testing.T, c *Client) {
 // mustEndByItself wants a turn that nobody gives back to end, first for who has it.
 func mustEndByItself(t *testing.T, c *Client) {
 	t.Helper()
-	if _, err := c.TakeTurn(t.Context(), "1", 2*time.Second); err != nil {
+	if _, err := c.TakeRestartLock(t.Context(), "1", 2*time.Second); err != nil {
 		t.Fatalf("with space again: %v", err)
 	}
 	until := func(what string, is func(error) bool, member string) {
 		t.Helper()
 		for deadline := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
-			_, err := c.TakeTurn(t.Context(), member, time.Minute)
+			_, err := c.TakeRestartLock(t.Context(), member, time.Minute)
 			if is(err) {
 				return
 			}
@@ -171,8 +171,8 @@ func mustEndByItself(t *testing.T, c *Client) {
 		}
 	}
 	until("its time is over for who has it",
-		func(err error) bool { return errors.Is(err, bootstrap.ErrTurnTaken) }, "1")
-	if _, err := c.TakeTurn(t.Context(), "2", time.Minute); !errors.Is(err, bootstrap.ErrTurnTaken) {
+		func(err error) bool { return errors.Is(err, bootstrap.ErrRestartLockTaken) }, "1")
+	if _, err := c.TakeRestartLock(t.Context(), "2", time.Minute); !errors.Is(err, bootstrap.ErrRestartLockTaken) {
 		t.Errorf("another takes a turn whose time is not over for all: %v", err)
 	}
 	until("another takes it", func(err error) bool { return err == nil }, "2")

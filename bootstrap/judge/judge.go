@@ -49,7 +49,7 @@ func (j *Judge) Broken(s bootstrap.State, a bootstrap.Action) []string {
 	case bootstrap.Advance:
 		j.advance()
 	case bootstrap.Add, bootstrap.Promote, bootstrap.Remove, bootstrap.Update, bootstrap.Transfer,
-		bootstrap.Fence, bootstrap.Unfence, bootstrap.ClearCorrupt, bootstrap.TakeTurn, bootstrap.ReleaseTurn:
+		bootstrap.Fence, bootstrap.Unfence, bootstrap.ClearCorrupt, bootstrap.TakeRestartLock, bootstrap.ReleaseRestartLock:
 		j.throughTheQuorum()
 	case bootstrap.Compact, bootstrap.Defragment, bootstrap.ClearSpace:
 		j.reclaimSpace()
@@ -125,7 +125,7 @@ func (j *Judge) unknown() {
 	j.rule(!first || s.Disk.Fixed == "", "no member begins in a directory that could never be set aside")
 	// A board that has just lost its address still gives its turn back, by the last word of its quorum. Either the
 	// request fails, or it arrives as it would have a moment before.
-	anywhere := a.Do == bootstrap.Pledge || a.Do == bootstrap.TakePlan || a.Do == bootstrap.ReleaseTurn ||
+	anywhere := a.Do == bootstrap.Pledge || a.Do == bootstrap.TakePlan || a.Do == bootstrap.ReleaseRestartLock ||
 		a.Row == bootstrap.Leave
 	j.rule(!acts || gives || anywhere || s.Self.PeerURL != "", "nothing is done without an address")
 }

@@ -57,7 +57,7 @@ func (j *Judge) restartPending() bool {
 	return !s.Restart.Since.IsZero() || etcd && !s.Etcd.Learner
 }
 
-func (j *Judge) restartLock() bool { return j.s.Now.Before(j.s.Turn.Until) || j.claimStands() }
+func (j *Judge) restartLock() bool { return j.s.Now.Before(j.s.RestartLock.Until) || j.claimStands() }
 
 // goesLast reports whether this board leads, and others go before it or have not had the
 // time to say so.

@@ -18,9 +18,9 @@ func (j *Judge) throughTheQuorum() {
 	j.rule(running || a.Do == bootstrap.Update && j.withoutThis() || leaves && a.Do == bootstrap.Remove &&
 		(j.goesOnAlone() || self != nil && self.Learner),
 		"a change is made only while etcd runs here and has a leader, or by a quorum that does without this board")
-	j.rule(!j.givingUp() || a.Do == bootstrap.ReleaseTurn,
+	j.rule(!j.givingUp() || a.Do == bootstrap.ReleaseRestartLock,
 		"who is giving up its data changes nothing, and only lets the next board go")
-	own := a.Do == bootstrap.Update || a.Do == bootstrap.TakeTurn || a.Do == bootstrap.ReleaseTurn ||
+	own := a.Do == bootstrap.Update || a.Do == bootstrap.TakeRestartLock || a.Do == bootstrap.ReleaseRestartLock ||
 		a.Do == bootstrap.Remove && a.Target == s.Disk.Member
 	deposes := a.Do == bootstrap.Transfer && a.Row == bootstrap.SeatSurplus
 	j.rule(own || s.Etcd.Leader || deposes, "only beside the leader is more changed than this board's own member")
@@ -67,11 +67,11 @@ func (j *Judge) throughTheQuorum() {
 		j.rule((leaves || j.restartLock() || j.defragmentsNext()) && s.Etcd.Leader && a.Target != s.Disk.Member,
 			"only a leader that leaves, goes down in its turn or is defragmented next hands over")
 		j.rule(m != nil && !m.Learner && p != nil && p.Healthy, "leadership goes to a voter that works")
-	case bootstrap.TakeTurn:
+	case bootstrap.TakeRestartLock:
 		j.rule(j.restartPending() && !j.restartLock() && j.othersWork() && a.Target == s.Disk.Member,
 			"a turn is taken for a wish, once, and while the others work")
-	case bootstrap.ReleaseTurn:
-		mayHave := j.restartLock() || s.Turn.Unknown || !s.Turn.Until.IsZero()
+	case bootstrap.ReleaseRestartLock:
+		mayHave := j.restartLock() || s.RestartLock.Unknown || !s.RestartLock.Until.IsZero()
 		j.rule(mayHave && a.Target == s.Disk.Member && (j.goesLast() ||
 			!(j.restartPending() && (!s.Restart.Since.IsZero() || len(j.voters()) > 1))),
 			"who gives a turn back has it, or may have it, and needs it no more, or leads and goes last")

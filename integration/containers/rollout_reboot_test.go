@@ -141,8 +141,8 @@ func awaitRolloutText(t *testing.T, on []*Board, words string) {
 	})
 }
 
-// turnOf returns when a board began its reboot and when its agent was back. All boards share one clock.
-func turnOf(t *testing.T, b *Board) (began, back string) {
+// lockPeriodOf returns when a board began its reboot and when its agent was back. All boards share one clock.
+func lockPeriodOf(t *testing.T, b *Board) (began, back string) {
 	t.Helper()
 	journal := must(t, b, "journalctl", "--no-pager", "--output=short-unix", "--unit=muster")
 	first := func(words string) string {
@@ -178,7 +178,7 @@ func TestRolloutRebootAll(t *testing.T) {
 
 	began, back := map[*Board]string{}, map[*Board]string{}
 	for _, b := range all {
-		began[b], back[b] = turnOf(t, b)
+		began[b], back[b] = lockPeriodOf(t, b)
 	}
 	slices.SortFunc(all, func(a, b *Board) int { return strings.Compare(began[a], began[b]) })
 	for i, b := range all {

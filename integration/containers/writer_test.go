@@ -120,9 +120,9 @@ func (w *writer) check() workload.Result {
 
 var upgradeGate = regexp.MustCompile(`version \S+: running the health check on this board`)
 
-// mustHaveRestartedInTurn wants the voters to have restarted one at a time while the writer ran, and the leader to have
+// mustHaveRestartedOneByOne wants the voters to have restarted one at a time while the writer ran, and the leader to have
 // handed over first.
-func (w *writer) mustHaveRestartedInTurn() {
+func (w *writer) mustHaveRestartedOneByOne() {
 	w.t.Helper()
 	logs, leader := map[string][]outside.LogLine{}, w.leader
 	for _, b := range w.through {
@@ -136,7 +136,7 @@ func (w *writer) mustHaveRestartedInTurn() {
 			}
 		}
 	}
-	restarts, err := outside.RestartedInTurn(logs, w.began, leader)
+	restarts, err := outside.RestartedOneByOne(logs, w.began, leader)
 	if w.t.Logf("voters restarted %d times", restarts); err != nil {
 		w.t.Error(err)
 	}
@@ -146,7 +146,7 @@ func (w *writer) mustHaveRestartedInTurn() {
 // in time.
 func (w *writer) stop() {
 	w.t.Helper()
-	w.mustHaveRestartedInTurn()
+	w.mustHaveRestartedOneByOne()
 	if r := w.check(); r.Uncured > 0 && testtier.Measuring() {
 		w.t.Errorf("%d writes were not cured by trying again for %v", r.Uncured, w.cure)
 	}
@@ -165,7 +165,7 @@ func (w *writer) stopWithin(gap time.Duration) {
 // have waited for more than a second.
 func (w *writer) stopWithoutGap() {
 	w.t.Helper()
-	w.mustHaveRestartedInTurn()
+	w.mustHaveRestartedOneByOne()
 	if testtier.Measuring() {
 		w.stopWithin(time.Second)
 	} else {

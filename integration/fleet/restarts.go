@@ -8,13 +8,13 @@ import (
 	"muster/integration/outside"
 )
 
-// MustHaveRestartedInTurn wants each of the voters to have restarted, and only one to have been away at a time.
-func (f *Fleet) MustHaveRestartedInTurn(voters []*boards.Board) {
+// MustHaveRestartedOneByOne wants each of the voters to have restarted, and only one to have been away at a time.
+func (f *Fleet) MustHaveRestartedOneByOne(voters []*boards.Board) {
 	f.T.Helper()
 	f.checkRestarts(voters, "")
 }
 
-// MustHaveHandedOver is MustHaveRestartedInTurn, and also wants the leader to have handed over before it stopped.
+// MustHaveHandedOver is MustHaveRestartedOneByOne, and also wants the leader to have handed over before it stopped.
 func (f *Fleet) MustHaveHandedOver(c Roles) {
 	f.T.Helper()
 	f.checkRestarts(c.Voters, c.Leader.Hostname)
@@ -30,7 +30,7 @@ func (f *Fleet) checkRestarts(voters []*boards.Board, leader string) {
 			}
 		}
 	}
-	if restarts, err := outside.RestartedInTurn(logs, time.Time{}, leader); err != nil || restarts < len(voters) {
+	if restarts, err := outside.RestartedOneByOne(logs, time.Time{}, leader); err != nil || restarts < len(voters) {
 		f.T.Errorf("%d restarts of %d voters: %v", restarts, len(voters), err)
 	}
 }

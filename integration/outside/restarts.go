@@ -23,10 +23,10 @@ type absence struct {
 // handOver matches a transfer of leadership in a log. The last wording is that of released versions.
 var handOver = regexp.MustCompile(`do=transfer|Transferring leadership to|leadership goes to`)
 
-// RestartedInTurn checks the causes of a restart that clients do not notice, in the logs of the boards by their names:
+// RestartedOneByOne checks the causes of a restart that clients do not notice, in the logs of the boards by their names:
 // one voter is away at a time, and the leader hands over before it stops. Unlike a gap in writes, neither depends on
 // the speed of the machine. It looks at the restarts after since, when leader led, and returns how many there were.
-func RestartedInTurn(logs map[string][]LogLine, since time.Time, leader string) (restarts int, err error) {
+func RestartedOneByOne(logs map[string][]LogLine, since time.Time, leader string) (restarts int, err error) {
 	var away []absence
 	handedOver := false
 	for board, log := range logs {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestRestartedInTurn(t *testing.T) {
+func TestRestartedOneByOne(t *testing.T) {
 	texts := map[byte]string{'+': "etcd is ready", '-': "agent ended", '>': "leadership was transferred do=transfer"}
 	// a leads, and a and b serve, when the look begins. Each event is a board and what it logs.
 	for _, tt := range []struct {
@@ -27,7 +27,7 @@ func TestRestartedInTurn(t *testing.T) {
 			at = at.Add(time.Second)
 			logs[event[:1]] = append(logs[event[:1]], LogLine{at, texts[event[1]]})
 		}
-		restarts, err := RestartedInTurn(logs, time.Unix(int64(len(strings.Fields(before))), 0), "a")
+		restarts, err := RestartedOneByOne(logs, time.Unix(int64(len(strings.Fields(before))), 0), "a")
 		if restarts != tt.restarts || (err != nil) != (tt.err != "") || err != nil && !strings.Contains(err.Error(), tt.err) {
 			t.Errorf("%s: %d restarts, %v; want %d, %q", tt.name, restarts, err, tt.restarts, tt.err)
 		}

@@ -59,10 +59,10 @@ var (
 	StepNeedsDisk = cause("step/disk", "the agent retries automatically\ncheck whether the disk is full or mounted read-only")
 	Bug           = cause("step/panic", "this is an internal error, so run `agent report` to collect the stack trace "+
 		"for a bug report")
-	StepUnknown = cause("step/unknown", "install a newer version of Muster on this board to finish this operation")
-	AgentsTurn  = cause("restart/agent", "the agent restarts automatically as soon as that is safe\n[if or] to "+
+	StepUnknown       = cause("step/unknown", "install a newer version of Muster on this board to finish this operation")
+	AgentRestartsSoon = cause("restart/agent", "the agent restarts automatically as soon as that is safe\n[if or] to "+
 		"restart without waiting, run `agent service restart --now`. The cluster may then lose its quorum until this "+
 		"board is back")
-	EtcdsTurn = cause("restart/etcd", "etcd restarts automatically as soon as that is safe\nthe cluster keeps "+
+	EtcdRestartsSoon = cause("restart/etcd", "etcd restarts automatically as soon as that is safe\nthe cluster keeps "+
 		"running unchanged until then")
 )

@@ -29,8 +29,8 @@ func restarted(change func(n int, s *Sight)) (all []span) {
 func TestWatch(t *testing.T) {
 	well, dead := answer("a", 0, Vitals{Healthy: true}), Sight{Restarts: 5}
 	recalled := answer("a", 0, Vitals{Healthy: true, Recall: "elsewhere"})
-	turn := recalled
-	turn.Reply.Phase = Back
+	locked := recalled
+	locked.Reply.Phase = Back
 	for name, c := range map[string]struct {
 		spans []span
 		why   string // "": the version stays
@@ -56,9 +56,9 @@ func TestWatch(t *testing.T) {
 		"crashes of etcd":              {[]span{{9, well}, {1, answer("a", 0, Vitals{Crashes: 3})}}, "crashed 3 times"},
 		"a crash of etcd counts once":  {[]span{{9, well}, {9, answer("a", 0, Vitals{Crashes: 2})}}, ""},
 		"recalled, and not its turn":   {[]span{{900, recalled}}, ""},
-		"recalled, and its turn":       {[]span{{1, turn}}, "elsewhere"},
+		"recalled, and its turn":       {[]span{{1, locked}}, "elsewhere"},
 		"recalled, and not healthy":    {[]span{{31, answer("a", 0, Vitals{Recall: "elsewhere"})}}, "elsewhere"},
-		"recalled after the probation": {[]span{{1000, well}, {9, turn}}, ""},
+		"recalled after the probation": {[]span{{1000, well}, {9, locked}}, ""},
 		"converted data":               {[]span{{1, answer("a", 0, Vitals{Converted: true})}, {500, dead}}, ""},
 	} {
 		w, now, why := Watch{Probation: Probation{Change: upgrade, Left: 1000 * time.Second}}, t0, Reason{}

@@ -100,7 +100,7 @@ func TestHintsNameTheWayWithoutALogin(t *testing.T) {
 		// No other way does these jobs, or none safely.
 		"": {usual(problem.Environment), problem.StateTooNew.Remedy(), problem.WitnessRequired.Remedy(),
 			problem.ChooseData.Remedy(), problem.MemberDiffers.Remedy(), problem.ClaimData.Remedy(),
-			problem.AgentsTurn.Remedy(), usual(problem.ProfileOpen), problem.HasLeft.Remedy(), usual(problem.EjectUnfinished)},
+			problem.AgentRestartsSoon.Remedy(), usual(problem.ProfileOpen), problem.HasLeft.Remedy(), usual(problem.EjectUnfinished)},
 	} {
 		for _, remedy := range remedies {
 			got := testWording.Remedy(remedy)

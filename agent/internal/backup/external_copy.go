@@ -23,10 +23,10 @@ const (
 
 // medium is this board's view of backup.to.
 type medium struct {
-	turn    chan struct{} // holds a value during a visit, and guards courier and mounts
-	courier snapshots.Courier
-	mounts  string // the mounts above backup.to at the last visit
-	visited atomic.Pointer[visit]
+	visiting chan struct{} // holds a value during a visit, and guards courier and mounts
+	courier  snapshots.Courier
+	mounts   string // the mounts above backup.to at the last visit
+	visited  atomic.Pointer[visit]
 }
 
 // visit is the result of the last look at the medium. The zero value says that there was none.
@@ -41,7 +41,7 @@ func (v visit) hangs() bool { return errors.Is(v.err, snapshots.ErrHangs) }
 
 // open prepares the courier. child is the command of the agent's other child processes, which begins with its program.
 func (m *medium) open(child []string) {
-	m.turn = make(chan struct{}, 1)
+	m.visiting = make(chan struct{}, 1)
 	m.courier.Patience = mediumPatience
 	if len(child) > 0 {
 		m.courier.Argv = []string{child[0], "snapshot", "courier"}
@@ -88,8 +88,8 @@ func (s *Service) copyNow(ctx context.Context, cfg Config, snap control.Snapshot
 func (s *Service) visit(ctx context.Context, cfg Config, snap control.Snapshot, ordered bool) visit {
 	m := &s.medium
 	select {
-	case m.turn <- struct{}{}:
-		defer func() { <-m.turn }()
+	case m.visiting <- struct{}{}:
+		defer func() { <-m.visiting }()
 	case <-ctx.Done():
 		return visit{err: ctx.Err()}
 	}

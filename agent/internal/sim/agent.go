@@ -25,7 +25,7 @@ type agent struct {
 	do         bootstrap.Verb // of the last decision
 	action     bootstrap.Action
 	restart    bootstrap.RestartWish
-	lock       bootstrap.Turn
+	lock       bootstrap.RestartLock
 	keeps      time.Duration  // since when it is well and keeps its turn; 0: it does not
 	facts      bootstrap.Disk // as last read
 	looked     time.Duration

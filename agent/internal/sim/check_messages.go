@@ -130,9 +130,9 @@ func (a *agent) checkDoctor(reports control.Reports) {
 		a.checkOutage(o)
 	} else if findings[0].Grade == problem.Fine {
 		p := reports.Rollout
-		namesTurn := p != nil && p.Holder != nil && p.State == rollout.Running
+		namesLock := p != nil && p.Holder != nil && p.State == rollout.Running
 		a.hold(SaidDoctorWell, findings[0].Fault, func(r reality) bool {
-			if namesTurn {
+			if namesLock {
 				r.margin++
 			}
 			// Doctor judges the fleet, which goes on in another cluster if this board's has given way.

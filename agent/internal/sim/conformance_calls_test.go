@@ -110,14 +110,14 @@ func (b *etcdBed) transfer(i int, id string) error {
 
 func (b *etcdBed) take(i int, id string) error {
 	return b.client(i, func(ctx context.Context, c *etcd.Client) error {
-		_, err := c.TakeTurn(ctx, id, lockOwnerTTL)
+		_, err := c.TakeRestartLock(ctx, id, lockOwnerTTL)
 		return err
 	})
 }
 
 func (b *etcdBed) release(i int, id string) (had bool, err error) {
 	err = b.client(i, func(ctx context.Context, c *etcd.Client) (err error) {
-		had, err = c.ReleaseTurn(ctx, id)
+		had, err = c.ReleaseRestartLock(ctx, id)
 		return err
 	})
 	return had, err

@@ -175,7 +175,7 @@ func oneLockHolder(t *testing.T, b bed) {
 	foundOn(t, b, 0, 1, 2)
 	zero, one := idOf(t, b, 0, 0), idOf(t, b, 0, 1)
 	done(t, b, func() error { return b.take(0, zero) })
-	refused(t, b, bootstrap.ErrTurnTaken, func() error { return b.take(1, one) })
+	refused(t, b, bootstrap.ErrRestartLockTaken, func() error { return b.take(1, one) })
 	if had, err := b.release(1, one); had || err != nil {
 		t.Errorf("another's turn is given back: %v, %v", had, err)
 	}
@@ -187,7 +187,7 @@ func oneLockHolder(t *testing.T, b bed) {
 	b.kill(leader)
 	via := (leader + 1) % 3
 	works(b, via)
-	refused(t, b, bootstrap.ErrTurnTaken, func() error { return b.take(via, one) })
+	refused(t, b, bootstrap.ErrRestartLockTaken, func() error { return b.take(via, one) })
 	done(t, b, func() error { return b.take(via, zero) })
 	done(t, b, func() error {
 		had, err := b.release(via, zero)
@@ -199,7 +199,7 @@ func oneLockHolder(t *testing.T, b bed) {
 	done(t, b, func() error { return b.take(via, one) })
 	done(t, b, func() error { _, err := b.release(via, one); return err })
 	done(t, b, func() error { return b.fence(via, true) })
-	refused(t, b, bootstrap.ErrNoTurns, func() error { return b.take(via, zero) })
+	refused(t, b, bootstrap.ErrNoRestartLock, func() error { return b.take(via, zero) })
 }
 
 func newAgain(t *testing.T, b bed) {

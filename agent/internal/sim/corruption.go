@@ -37,9 +37,9 @@ func (f *fabric) tally(s *server) bootstrap.Tally {
 }
 
 // compare is the child's check after its start.
-func (a *agent) compare(turn int) {
+func (a *agent) compare(run int) {
 	s := a.server
-	if a.turn != turn || s == nil {
+	if a.run != run || s == nil {
 		return
 	}
 	switch t := a.w.fabric.tally(s); {

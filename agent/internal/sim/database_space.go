@@ -138,8 +138,8 @@ type maintenance struct {
 }
 
 func (a *agent) observeSpace(o *bootstrap.Observation) {
-	if a.maintenance.of != a.turn {
-		a.maintenance = maintenance{of: a.turn}
+	if a.maintenance.of != a.run {
+		a.maintenance = maintenance{of: a.run}
 	}
 	if st := &a.w.store; st.files != nil && a.server != nil && a.wasReady {
 		o.Space = bootstrap.LocalSpace{Database: st.database(a.server), Defragmenting: st.busy[a.server]}
@@ -181,7 +181,7 @@ func (a *agent) survey() {
 
 // runMaintenance carries out Compact, Defragment or ClearSpace.
 func (a *agent) runMaintenance(act bootstrap.Action) {
-	st, began, turn, took := &a.w.store, a.w.time(), a.turn, 50*time.Millisecond
+	st, began, run, took := &a.w.store, a.w.time(), a.run, 50*time.Millisecond
 	var err error
 	s := a.reach(act.Target)
 	switch {
@@ -204,7 +204,7 @@ func (a *agent) runMaintenance(act bootstrap.Action) {
 		if err == nil && act.Do == bootstrap.Defragment && s.stopped {
 			err = errors.New("the connection ended") // and the file is as large as before
 		}
-		if a.turn == turn {
+		if a.run == run {
 			a.spaceWork = a.spaceWork.After(act, began, a.w.time(), err)
 			a.watchNow()
 			a.wake(0)

@@ -149,7 +149,7 @@ func (w *World) followHintsOf(asked *board) {
 		w.dropKeys()
 	case names(problem.LockStuck):
 		r.resume(false)
-	case names(problem.AgentsTurn):
+	case names(problem.AgentRestartsSoon):
 		asked.kill(time.Second)
 	}
 }

@@ -191,7 +191,7 @@ func (a *agent) archiveData(act bootstrap.Action) {
 		a.order.Order, a.seat = "", bootstrap.Seat{}
 		a.crashes, a.fault, a.proc, a.words = 0, bootstrap.FaultNone, bootstrap.ProcStopped, ""
 		a.remade = nil
-		a.turn++
+		a.run++
 		a.archivedAt = a.w.now
 		a.makeMachine()
 		a.look()
@@ -211,8 +211,8 @@ func (a *agent) ask(act bootstrap.Action) {
 		return
 	}
 	a.asking = true
-	if act.Do == bootstrap.ReleaseTurn {
-		a.lock = bootstrap.Turn{Unknown: true}
+	if act.Do == bootstrap.ReleaseRestartLock {
+		a.lock = bootstrap.RestartLock{Unknown: true}
 	}
 	asked := a.w.now
 	a.later((2*time.Millisecond+a.w.some(30*time.Millisecond))*a.b.slow, func() {
@@ -222,7 +222,7 @@ func (a *agent) ask(act bootstrap.Action) {
 		got, err := a.call(act)
 		a.later((2*time.Millisecond+a.w.some(30*time.Millisecond))*a.b.slow, func() {
 			a.asking, a.failed = false, ""
-			a.lock = a.lock.After(act.Do, a.w.time(), epoch.Add(asked+got.turn), err)
+			a.lock = a.lock.After(act.Do, a.w.time(), epoch.Add(asked+got.lockLeft), err)
 			pause := time.Duration(0)
 			if err != nil {
 				a.failed, pause = err.Error(), 200*time.Millisecond
@@ -248,8 +248,8 @@ func (a *agent) ask(act bootstrap.Action) {
 
 // answer is what a call gave.
 type answer struct {
-	seat bootstrap.Seat
-	turn time.Duration
+	seat     bootstrap.Seat
+	lockLeft time.Duration
 }
 
 // call does it at the first server that answers.
@@ -307,10 +307,10 @@ func (a *agent) callAt(s *server, act bootstrap.Action) (got answer, err error) 
 		return got, f.update(s, act.Target, act.PeerURL)
 	case bootstrap.ClearCorrupt:
 		return got, a.w.clearCorrupt(s)
-	case bootstrap.TakeTurn:
-		got.turn, err = f.takeLock(s, act.Target, a.b.n)
+	case bootstrap.TakeRestartLock:
+		got.lockLeft, err = f.takeLock(s, act.Target, a.b.n)
 		return got, err
-	case bootstrap.ReleaseTurn:
+	case bootstrap.ReleaseRestartLock:
 		_, err = f.releaseLock(s, act.Target, a.b.n)
 		return got, err
 	case bootstrap.Transfer:

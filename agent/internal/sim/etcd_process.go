@@ -18,7 +18,7 @@ type child struct {
 	retryAt  time.Duration
 	endedAt  time.Duration
 	runs     bootstrap.RaftTiming // the pace of the present child
-	turn     int                  // counts starts, so that a stop ends one that is not up yet
+	run      int                  // counts starts, so that a stop ends one that is not up yet
 	heard    map[string]time.Duration
 	telling  bool // the child is about to tell its list again
 
@@ -28,11 +28,11 @@ type child struct {
 // spawn starts a child, after the barrier if there is one.
 func (a *agent) spawn(l launch, barrier string) {
 	a.proc, a.wasReady, a.statusAt, a.runs = bootstrap.ProcStarting, false, 0, l.timing
-	a.turn++
-	turn, deadline := a.turn, a.w.now+3*time.Second
+	a.run++
+	run, deadline := a.run, a.w.now+3*time.Second
 	var try func()
 	try = func() {
-		if a.turn != turn {
+		if a.run != run {
 			return
 		}
 		if barrier != "" && a.w.now < deadline && !a.w.serves(a.b, barrier) {
@@ -40,7 +40,7 @@ func (a *agent) spawn(l launch, barrier string) {
 			return
 		}
 		a.later((60*time.Millisecond+a.w.some(100*time.Millisecond))*a.b.slow, func() {
-			if a.turn == turn {
+			if a.run == run {
 				a.launch(l)
 			}
 		})
@@ -87,11 +87,11 @@ func (a *agent) launch(l launch) {
 		s.copyTakes = a.b.copyTakes
 	}
 	a.server, a.heard, a.telling = s, map[string]time.Duration{}, false
-	turn := a.turn
+	run := a.run
 	a.sample, a.markTold = bootstrap.Mark{}, bootstrap.Mark{}
-	a.later(markEvery, func() { a.tellMark(turn) })
+	a.later(markEvery, func() { a.tellMark(run) })
 	a.later(a.w.some(10*time.Millisecond), func() {
-		if a.turn == turn && a.server == s && !a.fatal() {
+		if a.run == run && a.server == s && !a.fatal() {
 			a.started(s)
 		}
 	})
@@ -108,7 +108,7 @@ func (a *agent) started(s *server) {
 	}
 	a.remember()
 	a.tell(s)
-	a.awaitReady(a.turn)
+	a.awaitReady(a.run)
 	a.wake(0)
 }
 
@@ -139,23 +139,23 @@ func (w *World) serverListed(s *server) {
 	}
 }
 
-func (a *agent) awaitReady(turn int) {
-	if a.turn != turn || a.server == nil {
+func (a *agent) awaitReady(run int) {
+	if a.run != run || a.server == nil {
 		return
 	}
 	if a.server.ready {
 		a.wasReady, a.readyAt, a.fault = true, a.w.now, bootstrap.FaultNone
-		a.compareSoon(turn)
+		a.compareSoon(run)
 		a.later(0, a.watchNow)
 		a.wake(0)
 		return
 	}
-	a.later(200*time.Millisecond, func() { a.awaitReady(turn) })
+	a.later(200*time.Millisecond, func() { a.awaitReady(run) })
 }
 
 // compareSoon compares the data with the peers' once the child is ready, as the child does.
-func (a *agent) compareSoon(turn int) {
-	a.later(50*time.Millisecond+a.w.some(300*time.Millisecond), func() { a.compare(turn) })
+func (a *agent) compareSoon(run int) {
+	a.later(50*time.Millisecond+a.w.some(300*time.Millisecond), func() { a.compare(run) })
 }
 
 // dispute notes that the boards in sight hear of a difference, a few seconds from now.
@@ -218,7 +218,7 @@ func (w *World) serverEnded(s *server) {
 		if a := b.agent; a != nil && a.server == s {
 			a.later(0, func() {
 				if a.server == s {
-					a.turn++
+					a.run++
 					a.crashed(s.fault, s.words)
 				}
 			})
@@ -228,7 +228,7 @@ func (w *World) serverEnded(s *server) {
 
 // halt ends the child by order.
 func (a *agent) halt(abrupt bool) {
-	a.turn++
+	a.run++
 	if a.server != nil {
 		if abrupt {
 			a.w.fabric.kill(a.server)

@@ -75,9 +75,9 @@ func (f *fabric) takeLock(s *server, member string, board int) (left time.Durati
 	case p.owns(member, f.now()):
 		return p.left(member, f.now()), nil
 	case p.left(restartLock, f.now()) > 0:
-		return 0, bootstrap.ErrTurnTaken
+		return 0, bootstrap.ErrRestartLockTaken
 	case l.list.fenced || f.alarmed():
-		return 0, bootstrap.ErrNoTurns
+		return 0, bootstrap.ErrNoRestartLock
 	}
 	for _, e := range []entry{{kind: entryGrant, lease: restartLock, ttl: lockOwnerTTL + lockMargin, board: board},
 		{kind: entryRevoke, lease: member},

@@ -46,16 +46,16 @@ func (a *agent) learn(o *bootstrap.Observation) {
 }
 
 // tellMark lets the child say how far its log was at the look before.
-func (a *agent) tellMark(turn int) {
+func (a *agent) tellMark(run int) {
 	s := a.server
-	if a.turn != turn || s == nil {
+	if a.run != run || s == nil {
 		return
 	}
 	a.markTold, a.sample = a.sample, s.shows()
 	if a.proc == bootstrap.ProcRunning && a.markTold != (bootstrap.Mark{}) {
 		a.facts.Log, a.facts.History = a.markTold, a.facts.History.Applied(a.markTold)
 	}
-	a.later(markEvery, func() { a.tellMark(turn) })
+	a.later(markEvery, func() { a.tellMark(run) })
 }
 
 // askWitnesses asks the boards that have not said yet what they remember of this one.

@@ -35,7 +35,7 @@ func TestSimulationCanFail(t *testing.T) {
 		}}},
 		{"restart etcd for the pace out of turn", "rule 4", plant{decide: func(s bootstrap.State) bootstrap.Action {
 			a := bootstrap.Decide(s)
-			if a.Do == bootstrap.TakeTurn && s.Restart.Since.IsZero() {
+			if a.Do == bootstrap.TakeRestartLock && s.Restart.Since.IsZero() {
 				a.Do = bootstrap.RestartEtcd
 			}
 			return a
@@ -50,7 +50,7 @@ func TestSimulationCanFail(t *testing.T) {
 			}}},
 		{"keep the turn", "turn:", plant{decide: func(s bootstrap.State) bootstrap.Action {
 			a := bootstrap.Decide(s)
-			if a.Do == bootstrap.ReleaseTurn {
+			if a.Do == bootstrap.ReleaseRestartLock {
 				a.Do = bootstrap.Wait
 			}
 			return a

@@ -240,9 +240,9 @@ const noticeFailure = 15 * time.Second
 
 // owner looks at one board after another. The owner orders the settings, tries a harmless change again that was blamed
 // for a fault, and cancels settings that have killed a board.
-func (w *World) owner(turn int) {
-	w.after(3*time.Second, func() { w.owner(turn + 1) })
-	r, at := w.rolling, w.boards[turn%len(w.boards)].running()
+func (w *World) owner(run int) {
+	w.after(3*time.Second, func() { w.owner(run + 1) })
+	r, at := w.rolling, w.boards[run%len(w.boards)].running()
 	if at == nil {
 		return
 	}

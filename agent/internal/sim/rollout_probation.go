@@ -45,8 +45,8 @@ type installed struct {
 // strike is a second in the life of a package that fails late.
 func (w *World) strike(b *board) {
 	in, t, r := &b.disk.installed, w.rolling.trigger, b.running()
-	boardsTurn := t.Other == boardFails && b.n == t.Board && w.rolling.fixedAt == 0
-	if w.rolling.harm != failsLate && !boardsTurn || r == nil || !r.changed {
+	boardHasLock := t.Other == boardFails && b.n == t.Board && w.rolling.fixedAt == 0
+	if w.rolling.harm != failsLate && !boardHasLock || r == nil || !r.changed {
 		return
 	}
 	role := bootstrap.Role(r.state)
@@ -59,7 +59,7 @@ func (w *World) strike(b *board) {
 	}
 	w.say("%s: the trigger strikes", b.name())
 	switch in.inRole = 0; {
-	case boardsTurn:
+	case boardHasLock:
 		w.rolling.fixedAt = w.now + boardFailsFor
 		b.kill(time.Second)
 	case t.Other == agentDies:
@@ -70,7 +70,7 @@ func (w *World) strike(b *board) {
 		b.kill(2 * time.Second)
 	case r.server != nil:
 		w.fabric.kill(r.server)
-		r.turn++
+		r.run++
 		r.facts.EtcdCrashes++
 		r.crashed(faultNone, "panic")
 	}

@@ -244,8 +244,8 @@ func handedOver(b *boards.Board) bool {
 	return fleet.HasFile(b, fleet.StateDir+"etcd.given") || fleet.HasFile(b, fleet.StateDir+"etcd/member")
 }
 
-// TestAdopt_InTurnFailsOnOneBoard: with etcd 3.6 the next board must not go down while one member is missing.
-func TestAdopt_InTurnFailsOnOneBoard(t *testing.T) {
+// TestAdopt_OneByOneFailsOnOneBoard: with etcd 3.6 the next board must not go down while one member is missing.
+func TestAdopt_OneByOneFailsOnOneBoard(t *testing.T) {
 	testtier.Long(t)
 	h := newHandMade(t, "3.6.16").found("")
 	w := writeByHand(h.Fleet, h.all)

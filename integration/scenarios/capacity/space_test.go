@@ -112,7 +112,7 @@ func TestSpaceFull_LiveData(t *testing.T) {
 				outside.SaysNothingOf("quota"), diagnosis.Lacks("restart/asked"))
 			f.AwaitWrites(client)
 			f.MustHold(c.Leader, fill.Key(0), strings.Repeat("x", fill.LargeValue))
-			f.MustHaveRestartedInTurn(c.Voters)
+			f.MustHaveRestartedOneByOne(c.Voters)
 			f.SameData(c.Leader)
 		})
 	}

@@ -128,8 +128,8 @@ func reruns(log string, begin time.Time) (spans [][2]time.Time) {
 	return spans
 }
 
-// mustRerunInTurn wants each voter's etcd to have restarted once since, and none before the last was ready again.
-func (f *retiming) mustRerunInTurn(logged []int, begin time.Time) {
+// mustRerunOneByOne wants each voter's etcd to have restarted once since, and none before the last was ready again.
+func (f *retiming) mustRerunOneByOne(logged []int, begin time.Time) {
 	f.T.Helper()
 	logs := f.LogsSince(logged)
 	var before [][2]time.Time
@@ -215,7 +215,7 @@ func TestRestartAsked_RaftTimingOfASlowDisk(t *testing.T) {
 				seen.PIDs)
 		}
 	}
-	f.mustRerunInTurn(logged, begin)
+	f.mustRerunOneByOne(logged, begin)
 	f.AwaitMembers("the same members", f.Leader, fleet.VotersAre(3), fleet.ListsOnly(f.Voters...),
 		fleet.ClusterIs(f.id))
 	f.MustNeverHaveHeld(f.Boards()...)

@@ -207,7 +207,7 @@ func TestRollout_QuotaOfAFullDatabase(t *testing.T) {
 	larger.Quota = "64MiB"
 	r.Apply(r.Standbys[0], larger, 0, []string{"16MiB", "64MiB"})
 	r.AwaitWrites(client)
-	r.MustHaveRestartedInTurn(r.Voters)
+	r.MustHaveRestartedOneByOne(r.Voters)
 	// The local endpoint is about to move its clients back to the restarted member, which can interrupt a large put.
 	client = r.ClientOf(r.Voters...)
 	for n := range 5 {

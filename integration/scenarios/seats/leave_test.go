@@ -126,8 +126,8 @@ func TestLeave_RefusedForTheOnlyVoter(t *testing.T) {
 	f.MustKeep(0, c.Leader)
 }
 
-// TestLeave_RefusedInItsTurn: the board would take the rollout lock with it.
-func TestLeave_RefusedInItsTurn(t *testing.T) {
+// TestLeave_RefusedOnceItHasTheLock: the board would take the rollout lock with it.
+func TestLeave_RefusedOnceItHasTheLock(t *testing.T) {
 	testtier.Long(t)
 	r := rollout.New(t, 4, func(p *fleet.Profile) { p.HealthyFor = 15 * time.Second })
 	canary := r.Canary()

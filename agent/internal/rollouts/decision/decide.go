@@ -251,7 +251,7 @@ func granted(f Facts) Decision {
 	case stage == rollout.StageBegin:
 		return f.enter(rollout.Changing, "")
 	}
-	return Decision{Step: rollout.StepChanging, Why: f.turn()}
+	return Decision{Step: rollout.StepChanging, Why: f.lockHeld()}
 }
 
 func changing(f Facts) Decision {
@@ -269,11 +269,11 @@ func changing(f Facts) Decision {
 	case f.State.Row == bootstrap.RestartAsked:
 		return Decision{Step: rollout.StepChanging, Why: f.restartWaits()}
 	}
-	return Decision{Step: rollout.StepChanging, Why: f.turn() + " for " + t.Change.String()}
+	return Decision{Step: rollout.StepChanging, Why: f.lockHeld() + " for " + t.Change.String()}
 }
 
-// turn says by what right this board changes.
-func (f Facts) turn() string {
+// lockHeld says by what right this board changes.
+func (f Facts) lockHeld() string {
 	if host := f.Record.Trial.Host; host != "" {
 		return "this board is in a batch that shares the rollout lock of " + f.names([]string{host})
 	}

@@ -30,7 +30,7 @@ func judgeEdition(f Facts) Decision {
 	works := f.lasts(f.Timers.Healthy, notice)
 	// A claim outlasts the alarm, which may have ended or may not be known yet after the restart.
 	locked, claims := f.Lock.heldBy(f.coveringHolder(), s.Now), t.Claimed && !f.lasts(f.Started, t.Gate.Timeout)
-	hasTurn := locked || claims && f.full()
+	hasLock := locked || claims && f.full()
 	switch {
 	case r.Applied.Edition.ID == t.Change.ID:
 		return f.end(rollout.ResultWithdrawn) // it has taken the edition for a seat, so there is nothing to compare
@@ -40,21 +40,21 @@ func judgeEdition(f Facts) Decision {
 	case sick != "" && suspect && f.lasts(f.Started, min(curedWithin, t.Gate.Timeout)):
 		r.Trial = t.Failed(rollout.Back, rollout.Reason{Cause: rollout.CauseUnknown, Why: t.Why})
 		return Decision{Store: &r, Step: rollout.StepBack}
-	case !hasTurn && !claims && !suspect && f.Lock.notHeldBy(f.coveringHolder(), s.Now):
+	case !hasLock && !claims && !suspect && f.Lock.notHeldBy(f.coveringHolder(), s.Now):
 		return f.end(rollout.ResultWithdrawn) // the owner has resumed; the board queues again
 	case sick != "" && f.lasts(f.Started, t.Gate.Timeout):
 		return Decision{Step: rollout.StepHalted, Hint: problem.LockStuck.Remedy(), Why: fmt.Sprintf(
 			"the board rolled back %s, but is unhealthy with the previous settings too: %s. It will try the new "+
 				"settings again once it is healthy",
 			t.Change, sick)}
-	case !works || !hasTurn && !(claims && f.Lock.free(s.Now)):
+	case !works || !hasLock && !(claims && f.Lock.free(s.Now)):
 		return Decision{Step: rollout.StepBack,
 			Why: t.Why + ". Checking whether the board is healthy without " + t.Change.String()}
 	}
 	if why := f.obstacle(t.Change).Why; why != "" {
 		return Decision{Step: rollout.StepBack, Why: "this board is waiting to try " + t.Change.String() + " again: " + why}
 	}
-	if !hasTurn {
+	if !hasLock {
 		return Decision{Do: TakeLock, Step: rollout.StepBack, Why: "requesting the rollout lock for a second attempt"}
 	}
 	return f.begin(rollout.Trial{Change: t.Change, Host: t.Host, Second: true}, !locked)

@@ -17,8 +17,8 @@ import (
 const (
 	// revisionWait is how long a watch waits for the memory for a revision that is more than modest.
 	revisionWait = time.Minute
-	// revisionsPerTurn is how much history a watch searches before the other watches of its stream are served.
-	revisionsPerTurn = 4096
+	// revisionsPerPass is how much history a watch searches before the other watches of its stream are served.
+	revisionsPerPass = 4096
 )
 
 // deliver sends a response of etcd, or the next batch of a replay, whose last revision it returns.
@@ -30,7 +30,7 @@ func (s *watchStream) deliver(d delivery) (reached int64, err error) {
 	case w != nil && w.ended:
 		return 0, nil
 	case d.from > 0:
-		to := min(d.to, d.from+revisionsPerTurn)
+		to := min(d.to, d.from+revisionsPerPass)
 		return s.sendBatch(d, s.history(w, d.from, to), to, chunkMemory)
 	case len(r.Events) > 0 && (w.prevKV || s.client.costs(d.backlog) > smallResponse):
 		for err == nil && reached < r.Header.Revision && !w.ended {

@@ -253,7 +253,7 @@ func (a *Adoption) awaitOthers(ctx context.Context, say func(string)) error {
 			say("Waiting for you to run the same command on the boards of " + quote.Text(strings.Join(missing, ", ")))
 		})
 	default:
-		return adopting.AwaitTurn(ctx, a.server, f, func() {
+		return adopting.AwaitRestartLock(ctx, a.server, f, func() {
 			say("Waiting for another board to finish its adoption or restart. This command then continues automatically")
 		})
 	}

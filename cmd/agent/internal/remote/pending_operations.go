@@ -86,11 +86,11 @@ func (f *Fleet) ForgetID(id string) {
 	}
 }
 
-// Turn makes a board the one that gets the orders, and is asked whenever it answers, until back is called.
-func (f *Fleet) Turn(to control.Whereabouts) (back func()) {
+// Prefer makes a board the one that gets the orders, and is asked whenever it answers, until back is called.
+func (f *Fleet) Prefer(to control.Whereabouts) (back func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	before := f.target
 	f.target, f.located = to, time.Time{}
-	return func() { f.Turn(before) }
+	return func() { f.Prefer(before) }
 }

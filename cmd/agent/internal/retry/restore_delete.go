@@ -113,7 +113,7 @@ func (k *KeyOperation) FollowEarlier(ctx context.Context) (Outcome, error) {
 	if k.Sent, found = fleet.Unseen(k.Digest); !found {
 		return NoEffect, nil
 	}
-	back := fleet.Turn(k.Sent.Board)
+	back := fleet.Prefer(k.Sent.Board)
 	all, err := k.Client().LongOrders(ctx)
 	if err != nil {
 		return Unknown, err

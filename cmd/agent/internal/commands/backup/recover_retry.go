@@ -73,7 +73,7 @@ func (g *Group) followEarlierRecovery(ctx context.Context, o cli.OperationOption
 	if !found || sent.ID != digest {
 		return false, nil
 	}
-	back := fleet.Turn(sent.Board) // which knows first
+	back := fleet.Prefer(sent.Board) // which knows first
 	now, err := g.Client().StatusToOrder(ctx)
 	if err != nil {
 		return true, err

@@ -46,7 +46,7 @@ func forEachDpkgLock(t *testing.T, name string, test func(*testing.T, *rebootRig
 	}
 }
 
-func TestRebootTakesNoTurnWhileDpkgWorks(t *testing.T) {
+func TestRebootTakesNoLockWhileDpkgWorks(t *testing.T) {
 	for _, args := range []string{"", "--poweroff", "--if-required", "-- true"} {
 		forEachDpkgLock(t, args, func(t *testing.T, r *rebootRig, apt aptLock) {
 			r.requires(t, "{when: required}")
@@ -63,7 +63,7 @@ func TestRebootTakesNoTurnWhileDpkgWorks(t *testing.T) {
 }
 
 // apt starts with the first request of a stage, and ends with its third.
-func TestRebootWaitsForDpkgInItsTurn(t *testing.T) {
+func TestRebootWaitsForDpkgWithTheLock(t *testing.T) {
 	for stage, want := range map[rollout.Stage]string{
 		rollout.StageWait:  "wait APT-ENDS begin leave REBOOT",
 		rollout.StageBegin: "wait begin APT-ENDS leave REBOOT",

@@ -43,7 +43,7 @@ func newSession(t *testing.T) *session {
 	r.Environ = append(r.Environ, os.Environ()...)
 	r.answer = func(q rollout.Request, p *rollout.Reply) {
 		if q.Stage == rollout.StageWait && s.has("other-boards-turn") {
-			neverItsTurn(q, p)
+			neverGetsTheLock(q, p)
 			s.write("begun", "")
 		}
 	}
@@ -264,7 +264,7 @@ func TestRebootContinuesIfOutputWasPausedAtTheHangUp(t *testing.T) {
 	s.wantOutcome(rebooted)
 }
 
-func TestRebootIsWithdrawnByAHangUpBeforeItsTurn(t *testing.T) {
+func TestRebootIsWithdrawnByAHangUpBeforeItHasTheLock(t *testing.T) {
 	s := newSession(t)
 	s.write("other-boards-turn", "")
 	s.start(onTerminal, "true")

@@ -95,7 +95,7 @@ func (r *rebootRig) requires(t *testing.T, section string) {
 	}
 }
 
-func neverItsTurn(_ rollout.Request, p *rollout.Reply) {
+func neverGetsTheLock(_ rollout.Request, p *rollout.Reply) {
 	*p = rollout.Reply{Why: "the voter b is down", Hint: "switch it on"}
 }
 
@@ -128,10 +128,10 @@ func TestReboot(t *testing.T) {
 		"one voter": {"", func(_ *testing.T, r *rebootRig) { r.status.Members = r.status.Members[:1] }, exit.Done,
 			whole,
 			"The cluster will be unavailable"},
-		"never its turn": {"--timeout 1s", func(_ *testing.T, r *rebootRig) { r.answer = neverItsTurn }, exit.Timeout,
+		"never its turn": {"--timeout 1s", func(_ *testing.T, r *rebootRig) { r.answer = neverGetsTheLock }, exit.Timeout,
 			"wait withdraw", "Waiting: the voter b is down; switch it on"},
 		"one voter that is starting": {"--timeout 1ms", func(_ *testing.T, r *rebootRig) {
-			r.status.Members, r.status.Fleet.Voters, r.answer = nil, 1, neverItsTurn
+			r.status.Members, r.status.Fleet.Voters, r.answer = nil, 1, neverGetsTheLock
 		}, exit.Timeout, "wait withdraw", "The cluster will be unavailable"},
 		"a voter has just died": {"--timeout 1s", func(_ *testing.T, r *rebootRig) {
 			r.status.Members[1].Healthy = new(false)

@@ -23,7 +23,7 @@ func clockSet(s control.Status) control.Status {
 	return s
 }
 
-func TestServiceRestartInTurn(t *testing.T) {
+func TestServiceRestartIsRolling(t *testing.T) {
 	waits := agenttest.Healthy()
 	waits.Board.WaitsFor, waits.Board.Warnings = []string{"the turn of machine-2"},
 		[]string{"it runs the old version since 02:00"}

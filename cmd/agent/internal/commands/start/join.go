@@ -309,10 +309,10 @@ func (g *Group) joinService(ctx context.Context, o joinOptions, p *profiles.Prof
 	voterRestarts := (changed || behind) && err == nil && s.Board.Role == "voter" && output.HasQuorum(s)
 	dropsTLS := voterRestarts && !p.Etcd.TLS && listedWithTLS(s)
 	// A voter with another secret or without TLS cannot return to the others, who would wait for it for ever.
-	inTurn := voterRestarts && !o.instead && !dropsTLS
+	rolling := voterRestarts && !o.instead && !dropsTLS
 	// An agent without a profile looks for one all the time.
 	looking := err == nil && s.Fleet == nil
-	if err := g.Service.EnableStart(ctx, (changed || behind) && !inTurn && !looking); err != nil {
+	if err := g.Service.EnableStart(ctx, (changed || behind) && !rolling && !looking); err != nil {
 		if ctx.Err() != nil {
 			return exit.Fail("interrupted while starting the service", "run the same command again")
 		}
@@ -323,7 +323,7 @@ func (g *Group) joinService(ctx context.Context, o joinOptions, p *profiles.Prof
 		return fmt.Errorf("the service is running, but may wrongly warn that a handover to plain etcd (eject) is "+
 			"unfinished, because that warning could not be cleared: %w. Run the same command again", err)
 	}
-	if inTurn {
+	if rolling {
 		if err := g.Client().Restart(ctx); err != nil {
 			return cli.NotAccepted(err)
 		}
@@ -334,7 +334,7 @@ func (g *Group) joinService(ctx context.Context, o joinOptions, p *profiles.Prof
 	}
 	say := g.ProgressLines()
 	switch {
-	case inTurn:
+	case rolling:
 		say("Installed the profile. The agent will restart to apply it as soon as that is safe for the cluster")
 	case dropsTLS:
 		say("The profile disables TLS, so the agent restarted immediately. Writes can stop until a majority of the " +

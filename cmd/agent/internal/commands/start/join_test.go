@@ -245,7 +245,7 @@ func TestJoinWritesPlainLines(t *testing.T) {
 }
 
 // A voter whose agent runs with another profile is done when it runs with this one.
-func TestJoinOfAVoterWaitsForItsTurn(t *testing.T) {
+func TestJoinOfAVoterWaitsForTheRestartLock(t *testing.T) {
 	a, did := newTestApp(t), new(clitest.Steps)
 	path := clitest.WriteProfile(t, "lab")
 	before, after := agenttest.RunsWith(t, clitest.WriteProfile(t, "lab")), agenttest.RunsWith(t, path)

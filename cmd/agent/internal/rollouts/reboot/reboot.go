@@ -194,7 +194,7 @@ func (r *Reboot) await(ctx context.Context, stage rollout.Stage, reached func(ro
 	_, interrupted := r.attempt.Until(ctx, r.Agent, stage, "", func(p rollout.Reply, silent error) bool {
 		if silent != nil {
 			p.Why = "the agent is not responding"
-		} else if err = lostTurn(stage, p); err != nil {
+		} else if err = lostLock(stage, p); err != nil {
 			return true
 		}
 		if p.Spared {
@@ -242,8 +242,8 @@ func (r *Reboot) rollCall(ctx context.Context) string {
 	return ""
 }
 
-// lostTurn returns an error if the reply shows that this attempt cannot go on.
-func lostTurn(stage rollout.Stage, p rollout.Reply) error {
+// lostLock returns an error if the reply shows that this attempt cannot go on.
+func lostLock(stage rollout.Stage, p rollout.Reply) error {
 	switch {
 	case p.Refusal != "":
 		return exit.Refuse(p.Refusal, problem.RebootNotTaken.Remedy())

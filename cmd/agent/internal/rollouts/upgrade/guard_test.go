@@ -36,8 +36,8 @@ func noteAt(s Step) Note {
 
 func changed(n Note, change func(*Note)) Note { change(&n); return n }
 
-// turn is a reply at a second, the action that must follow, how that ends, and the step afterwards.
-type turn struct {
+// round is a reply at a second, the action that must follow, how that ends, and the step afterwards.
+type round struct {
 	second int
 	reply  rollout.Reply
 	do     action
@@ -50,12 +50,12 @@ func TestGuard(t *testing.T) {
 	late := changed(noteAt(GoingBack), func(n *Note) { n.Unreported = true })
 	newEtcd := changed(noteAt(GoingBack), func(n *Note) { n.OldEtcd = 6 })
 	for name, c := range map[string]struct {
-		found Note
-		turns []turn
-		ended bool
-		why   string
+		found  Note
+		rounds []round
+		ended  bool
+		why    string
 	}{
-		"a good package": {noteAt(Ready), []turn{
+		"a good package": {noteAt(Ready), []round{
 			{0, oldAgent(rollout.Granted), wait, nil, Ready},
 			{1, oldAgent(rollout.Changing), lockDpkg, nil, Installing},
 			{1, silence, installNew, nil, Checking},
@@ -64,17 +64,17 @@ func TestGuard(t *testing.T) {
 			{23, newAgent(rollout.Passed), wait, nil, Passed},
 			{24, newAgent(rollout.Releasing), wait, nil, Passed},
 			{25, ended(newAgent(""), rollout.ResultPassed), wait, nil, Passed}}, true, ""},
-		"apt keeps its lock": {noteAt(Ready), []turn{
+		"apt keeps its lock": {noteAt(Ready), []round{
 			{599, oldAgent(rollout.Changing), lockDpkg, errDpkgBusy, Ready},
 			{600, oldAgent(rollout.Changing), wait, nil, Withdrawn},
 			{601, ended(oldAgent(""), rollout.ResultWithdrawn), wait, nil, Withdrawn}}, true, "apt or dpkg"},
-		"dpkg is out of order": {noteAt(Ready), []turn{
+		"dpkg is out of order": {noteAt(Ready), []round{
 			{0, oldAgent(rollout.Changing), lockDpkg, errFailed, Withdrawn},
 			{9999, silence, wait, nil, Withdrawn}}, false, "it failed"},
-		"the lock was lost during a power cut": {noteAt(Ready), []turn{
+		"the lock was lost during a power cut": {noteAt(Ready), []round{
 			{0, silence, wait, nil, Ready},
 			{1, ended(oldAgent(""), rollout.ResultWithdrawn), wait, nil, Withdrawn}}, false, "no longer holds"},
-		"dpkg fails both ways": {noteAt(Ready), []turn{
+		"dpkg fails both ways": {noteAt(Ready), []round{
 			{0, oldAgent(rollout.Changing), lockDpkg, nil, Installing},
 			{0, oldAgent(rollout.Changing), installNew, errFailed, GoingBack},
 			{1, oldAgent(rollout.Back), installOld, errDpkgBusy, GoingBack},
@@ -82,33 +82,33 @@ func TestGuard(t *testing.T) {
 			{31, oldAgent(rollout.Back), wait, nil, GoingBack},
 			{32, oldAgent(rollout.Back), installOld, nil, WentBack},
 			{33, oldAgent(rollout.Back), wait, nil, WentBack}}, true, "it failed"},
-		"a power cut during dpkg": {noteAt(Installing), []turn{
+		"a power cut during dpkg": {noteAt(Installing), []round{
 			{0, newAgent(rollout.Passed), wait, nil, GoingBack},
 			{1, newAgent(rollout.Back), installOld, nil, WentBack}}, false, "interrupted"},
-		"the same, before the agent has started": {noteAt(Installing), []turn{
+		"the same, before the agent has started": {noteAt(Installing), []round{
 			{0, silence, report, nil, GoingBack},
 			{1, silence, installOld, nil, WentBack}}, false, "interrupted"},
-		"the second start": {changed(noteAt(Checking), func(n *Note) { n.Starts = 1 }), []turn{
+		"the second start": {changed(noteAt(Checking), func(n *Note) { n.Starts = 1 }), []round{
 			{0, silence, wait, nil, Checking}}, false, ""},
-		"the third start": {changed(noteAt(Checking), func(n *Note) { n.Starts = 2 }), []turn{
+		"the third start": {changed(noteAt(Checking), func(n *Note) { n.Starts = 2 }), []round{
 			{0, silence, installOld, nil, WentBack}}, false, "started 3 times"},
-		"the clock stands while the old agent waits": {noteAt(Checking), []turn{
+		"the clock stands while the old agent waits": {noteAt(Checking), []round{
 			{0, oldAgent(rollout.Changing), wait, nil, Checking},
 			{10, oldAgent(rollout.Changing), askRestart, nil, Checking},
 			{5000, oldAgent(rollout.Changing), wait, nil, Checking},
 			{5079, silence, wait, nil, Checking},
 			{5080, silence, wait, nil, GoingBack}}, false, "did not answer within 1m20s"},
-		"an agent that has answered gets the whole gate": {noteAt(Checking), []turn{
+		"an agent that has answered gets the whole gate": {noteAt(Checking), []round{
 			{50, newAgent(rollout.Checking), wait, nil, Checking},
 			{99, silence, wait, nil, Checking},
 			{100, silence, wait, nil, GoingBack}}, false, "did not answer within 1m40s"},
-		"the package holds the old program": {noteAt(Checking), []turn{
+		"the package holds the old program": {noteAt(Checking), []round{
 			{0, oldAgent(rollout.Changing), wait, nil, Checking},
 			{1, rerun(oldAgent(rollout.Changing)), wait, nil, GoingBack}}, false, "runs version 1"},
-		"the new agent has forgotten the trial": {noteAt(Checking), []turn{
+		"the new agent has forgotten the trial": {noteAt(Checking), []round{
 			{99, newAgent(""), wait, nil, Checking},
 			{100, newAgent(""), wait, nil, GoingBack}}, false, "not healthy within"},
-		"a voter that serves is not forced": {noteAt(Checking), []turn{
+		"a voter that serves is not forced": {noteAt(Checking), []round{
 			{0, serving(newAgent(rollout.Back)), wait, nil, GoingBack},
 			{0, serving(newAgent(rollout.Back)), installOld, nil, WentBack},
 			{10, serving(newAgent(rollout.Back)), askRestart, nil, WentBack},
@@ -117,30 +117,30 @@ func TestGuard(t *testing.T) {
 			{510, newAgent(rollout.Back), forceRestart, nil, WentBack},
 			{600, silence, wait, nil, WentBack},
 			{601, oldAgent(rollout.Changing), wait, nil, WentBack}}, false, "the agent's reason"},
-		"cancelled while apt was at work": {noteAt(Ready), []turn{
+		"cancelled while apt was at work": {noteAt(Ready), []round{
 			{0, rollout.Reply{Phase: rollout.Changing, Run: "a", Stopped: "cancelled"}, wait, nil, Withdrawn}},
 			false, "cancelled"},
-		"a late failure with a dead agent": {late, []turn{
+		"a late failure with a dead agent": {late, []round{
 			{0, silence, report, errFailed, GoingBack},
 			{1, silence, installOld, nil, WentBack},
 			{2, oldAgent(""), wait, nil, WentBack}}, true, ""},
-		"a late failure with a living agent": {late, []turn{
+		"a late failure with a living agent": {late, []round{
 			{0, serving(newAgent("")), wait, nil, GoingBack},
 			{1, serving(newAgent("")), installOld, nil, WentBack}}, false, ""},
-		"the old agent never answers": {noteAt(WentBack), []turn{
+		"the old agent never answers": {noteAt(WentBack), []round{
 			{10, silence, forceRestart, nil, WentBack},
 			{600, silence, wait, nil, WentBack}}, true, ""},
-		"the owner installs the new version again": {noteAt(WentBack), []turn{
+		"the owner installs the new version again": {noteAt(WentBack), []round{
 			{0, serving(newAgent("")), wait, nil, WentBack},
 			{5, rerun(serving(newAgent(""))), wait, nil, WentBack}}, true, ""},
-		"the rehearsal works": {rehearsing, []turn{{0, newAgent(rollout.Passed), rehearse, nil, Passed}}, false, ""},
-		"the rehearsal fails": {rehearsing, []turn{
+		"the rehearsal works": {rehearsing, []round{{0, newAgent(rollout.Passed), rehearse, nil, Passed}}, false, ""},
+		"the rehearsal fails": {rehearsing, []round{
 			{0, newAgent(rollout.Passed), rehearse, errFailed, GoingBack}}, false, "cannot restore a snapshot"},
-		"silence after the verdict": {noteAt(Passed), []turn{{9999, silence, wait, nil, Passed}}, false, ""},
-		"a new etcd that has not converted": {newEtcd, []turn{
+		"silence after the verdict": {noteAt(Passed), []round{{9999, silence, wait, nil, Passed}}, false, ""},
+		"a new etcd that has not converted": {newEtcd, []round{
 			{0, silence, inspect, nil, GoingBack},
 			{1, silence, installOld, nil, WentBack}}, false, ""},
-		"a new etcd that has converted": {newEtcd, []turn{
+		"a new etcd that has converted": {newEtcd, []round{
 			{0, serving(newAgent(rollout.Back)), inspect, errConverted, Halted},
 			{1, silence, forceRestart, nil, Halted},
 			{2, silence, wait, nil, Halted},
@@ -149,16 +149,16 @@ func TestGuard(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			begin := time.Unix(1000, 0)
 			g := start(c.found, begin)
-			for i, turn := range c.turns {
+			for i, round := range c.rounds {
 				if g.Ended {
 					t.Fatalf("the guard has ended before turn %d", i)
 				}
-				now, do := begin.Add(time.Duration(turn.second)*time.Second), wait
-				if g, do = g.next(now, turn.reply); do != wait {
-					g = g.after(do, now, turn.err)
+				now, do := begin.Add(time.Duration(round.second)*time.Second), wait
+				if g, do = g.next(now, round.reply); do != wait {
+					g = g.after(do, now, round.err)
 				}
-				if do != turn.do || g.Step != turn.step {
-					t.Fatalf("turn %d: %q and then %s, want %q and then %s", i, do, g.Step, turn.do, turn.step)
+				if do != round.do || g.Step != round.step {
+					t.Fatalf("turn %d: %q and then %s, want %q and then %s", i, do, g.Step, round.do, round.step)
 				}
 			}
 			if g.Ended != c.ended || !strings.Contains(g.Why, c.why) {
