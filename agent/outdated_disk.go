@@ -40,7 +40,7 @@ func (w *witness) learn(o *bootstrap.Observation, b *board) {
 	if !w.Learn(o, b.cluster()) {
 		return
 	}
-	err := b.dir.KeepBearers(w.Bearers)
+	err := b.dir.KeepMemberHosts(w.MemberHosts)
 	if w.Wrote(err == nil); err != nil && o.Failed == "" {
 		b.log.Warn().Err(err).Msg("could not save the agent's notes on the other members' progress. etcd's data " +
 			"is not affected, and the notes will be fetched again. Check this board's disk")
@@ -59,7 +59,7 @@ func (w *witness) askWitnesses(s bootstrap.State, f *fleet) {
 }
 
 func (a *Agent) answerAsWitness(to string, _ struct{}) {
-	answer := bootstrap.Remember(a.witness.Bearers, a.witness.Seen, to)
+	answer := bootstrap.Remember(a.witness.MemberHosts, a.witness.Seen, to)
 	answer.History = bootstrap.OwnHistory(a.board.disk)
 	if a.fleet != nil {
 		seen := a.fleet.monitor.Revision()

@@ -18,9 +18,9 @@ import (
 	"muster/internal/wholefile"
 )
 
-func answerOf(t *testing.T, from string, o ...bootstrap.Bearer) discovery.Message {
+func answerOf(t *testing.T, from string, o ...bootstrap.MemberHost) discovery.Message {
 	t.Helper()
-	b, err := json.Marshal(bootstrap.Recall{Board: "a liar", Bearers: o, Saw: []string{"m"}})
+	b, err := json.Marshal(bootstrap.Recall{Board: "a liar", MemberHosts: o, Saw: []string{"m"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,17 +32,17 @@ func answerOf(t *testing.T, from string, o ...bootstrap.Bearer) discovery.Messag
 func TestAnswersAreKept(t *testing.T) {
 	a := &Agent{fleet: &fleet{agree: openTestAgreement(t, newDir(t)), monitor: monitor.NewCluster("")}}
 	a.route()
-	first := bootstrap.Bearer{Member: "m", Board: "a", Life: "a1", Log: bootstrap.Mark{Term: 2, Index: 7}}
+	first := bootstrap.MemberHost{Member: "m", Board: "a", Life: "a1", Log: bootstrap.Mark{Term: 2, Index: 7}}
 	later := first
 	later.Log.Index = 9
 	for _, in := range []discovery.Message{answerOf(t, "c", first), answerOf(t, "b", first), answerOf(t, "c", later),
 		{From: "d", Payload: []byte(`{"recall":"nobody knows this one"}`)}, {From: "d", Payload: []byte("junk")}} {
 		a.handleMessage(in)
 	}
-	want := []bootstrap.Recall{{Board: "b", Bearers: []bootstrap.Bearer{first}, Saw: []string{"m"}},
-		{Board: "c", Bearers: []bootstrap.Bearer{later}, Saw: []string{"m"}}}
+	want := []bootstrap.Recall{{Board: "b", MemberHosts: []bootstrap.MemberHost{first}, Saw: []string{"m"}},
+		{Board: "c", MemberHosts: []bootstrap.MemberHost{later}, Saw: []string{"m"}}}
 	if !slices.EqualFunc(a.witness.Recalled, want, func(x, y bootstrap.Recall) bool {
-		return x.Board == y.Board && slices.Equal(x.Bearers, y.Bearers) && slices.Equal(x.Saw, y.Saw)
+		return x.Board == y.Board && slices.Equal(x.MemberHosts, y.MemberHosts) && slices.Equal(x.Saw, y.Saw)
 	}) {
 		t.Errorf("kept %+v", a.witness.Recalled)
 	}
@@ -60,9 +60,9 @@ func TestMarksAreSeldomWritten(t *testing.T) {
 			Cluster: "c", Member: "m2", Role: "voter",
 			Log: bootstrap.Mark{Term: 2, Index: index}}}}
 		a.witness.learn(&o, &a.board)
-		kept, err := a.board.dir.Bearers()
-		if err != nil || o.Bearers[0].Log.Index != index {
-			t.Fatalf("%v, known is %+v", err, o.Bearers)
+		kept, err := a.board.dir.MemberHosts()
+		if err != nil || o.MemberHosts[0].Log.Index != index {
+			t.Fatalf("%v, known is %+v", err, o.MemberHosts)
 		}
 		return kept[0].Log.Index
 	}
@@ -89,7 +89,7 @@ func TestMarksAreSeldomWritten(t *testing.T) {
 	}
 }
 
-func TestBearersAreKept(t *testing.T) {
+func TestMemberHostsAreKept(t *testing.T) {
 	said := &lines{}
 	a := &Agent{board: board{dir: newDir(t), log: zerolog.New(said), disk: bootstrap.Disk{Cluster: "c", Member: "m1"}},
 		etcd: supervisor.New(nil, zerolog.Nop()), reports: reporter{log: zerolog.New(said)}}
@@ -97,25 +97,25 @@ func TestBearersAreKept(t *testing.T) {
 		return bootstrap.Peer{ID: board, Life: life, Alive: true, Data: true, Cluster: "c", Member: member,
 			Role: "voter"}
 	}
-	look := func(c bootstrap.Cluster, peers ...bootstrap.Peer) []bootstrap.Bearer {
+	look := func(c bootstrap.Cluster, peers ...bootstrap.Peer) []bootstrap.MemberHost {
 		o := bootstrap.Observation{Now: time.Now(), Peers: peers, Cluster: c}
 		a.witness.learn(&o, &a.board)
-		return o.Bearers
+		return o.MemberHosts
 	}
-	disk := func() []bootstrap.Bearer {
-		kept, err := a.board.dir.Bearers()
+	disk := func() []bootstrap.MemberHost {
+		kept, err := a.board.dir.MemberHosts()
 		if err != nil {
 			t.Fatal(err)
 		}
 		return kept
 	}
-	two := bootstrap.Bearer{Member: "m2", Board: "b", Life: "b1"}
-	three := bootstrap.Bearer{Member: "m3", Board: "c", Life: "c1"}
+	two := bootstrap.MemberHost{Member: "m2", Board: "b", Life: "b1"}
+	three := bootstrap.MemberHost{Member: "m3", Board: "c", Life: "c1"}
 	if got := look(bootstrap.Cluster{}); len(got) > 0 || wholefile.Exists(a.board.dir.Path("owners.json")) {
 		t.Errorf("out of nothing: %v", got)
 	}
 	look(bootstrap.Cluster{}, peer("m2", "b", "b1"))
-	if got := look(bootstrap.Cluster{}, peer("m3", "c", "c1")); !slices.Equal(got, []bootstrap.Bearer{two, three}) ||
+	if got := look(bootstrap.Cluster{}, peer("m3", "c", "c1")); !slices.Equal(got, []bootstrap.MemberHost{two, three}) ||
 		!slices.Equal(disk(), got) {
 		t.Errorf("%v, on disk %v", got, disk())
 	}
@@ -139,7 +139,7 @@ func TestBearersAreKept(t *testing.T) {
 	if got := look(list("d", "x1")); len(got) != 2 {
 		t.Errorf("forgotten by another cluster's word: %v", got)
 	}
-	if got := look(list("c", "m1", "m2")); !slices.Equal(got, []bootstrap.Bearer{two}) || !slices.Equal(disk(), got) {
+	if got := look(list("c", "m1", "m2")); !slices.Equal(got, []bootstrap.MemberHost{two}) || !slices.Equal(disk(), got) {
 		t.Errorf("%v, on disk %v", got, disk())
 	}
 	// A failed write is logged, and the facts stay in memory.
@@ -150,7 +150,7 @@ func TestBearersAreKept(t *testing.T) {
 	}
 }
 
-func TestBearersAreReadAtTheStart(t *testing.T) {
+func TestMemberHostsAreReadAtTheStart(t *testing.T) {
 	for name, c := range map[string]struct {
 		content string
 		want    int
@@ -165,11 +165,11 @@ func TestBearersAreReadAtTheStart(t *testing.T) {
 			dir := t.TempDir()
 			put(t, dir+"/state/owners.json", c.content)
 			p := openManual(t, dir, "one", loopback(t, 1)[0], "")
-			if len(p.witness.Bearers) != c.want || strings.Contains(p.said.String(), "owners.json") != c.warns {
-				t.Errorf("%v, said %s", p.witness.Bearers, p.said)
+			if len(p.witness.MemberHosts) != c.want || strings.Contains(p.said.String(), "owners.json") != c.warns {
+				t.Errorf("%v, said %s", p.witness.MemberHosts, p.said)
 			}
-			if act := p.pass(); act.Row != bootstrap.NoProfile || len(p.witness.Bearers) != c.want {
-				t.Errorf("%s with owners %v", act.Row, p.witness.Bearers)
+			if act := p.pass(); act.Row != bootstrap.NoProfile || len(p.witness.MemberHosts) != c.want {
+				t.Errorf("%s with owners %v", act.Row, p.witness.MemberHosts)
 			}
 		})
 	}
@@ -188,7 +188,7 @@ func TestOldListForgetsNobody(t *testing.T) {
 	b.Alive = false
 	o = bootstrap.Observation{Now: now, Cluster: old, Peers: []bootstrap.Peer{b}}
 	a.witness.learn(&o, &a.board)
-	if want := []bootstrap.Bearer{{Member: "m2", Board: "b", Life: "b1"}}; !slices.Equal(o.Bearers, want) {
-		t.Errorf("owners %v, want %v", o.Bearers, want)
+	if want := []bootstrap.MemberHost{{Member: "m2", Board: "b", Life: "b1"}}; !slices.Equal(o.MemberHosts, want) {
+		t.Errorf("owners %v, want %v", o.MemberHosts, want)
 	}
 }

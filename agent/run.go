@@ -140,7 +140,7 @@ func newAgent(c Config, dir *statedir.Dir) (*Agent, error) {
 	a.restart.lock.Unknown = true
 	a.etcd = supervisor.New(c.Child, a.board.log.With().Str("from", "etcd").Logger())
 	a.etcd.Lock = dir.Lock()
-	if a.witness.Bearers, err = dir.Bearers(); err != nil {
+	if a.witness.MemberHosts, err = dir.MemberHosts(); err != nil {
 		// Not fatal: live peers supply the same facts.
 		a.board.log.Warn().Err(err).Msg("could not read owners.json (which board runs which etcd member), will fetch " +
 			"its contents from the other boards. No action is needed")

@@ -30,7 +30,7 @@ func otherVotersOn(s State) bool {
 		return e.voters > 1 && e.off == 0
 	}
 	// The member list has gone with the data.
-	other := func(o Bearer) bool { return o.Board != s.Self.ID && !o.Removed }
+	other := func(o MemberHost) bool { return o.Board != s.Self.ID && !o.Removed }
 	return slices.ContainsFunc(memberHosts(s), other) && len(missingHosts(s)) == 0
 }
 

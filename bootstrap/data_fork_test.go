@@ -60,8 +60,8 @@ func forkRows() []row {
 		{"restart uncommitted entries beyond the branch are no fork", returning, both(theyServe, missedNothing), Start, ""},
 		{"restart what is remembered from before a fork does not count", returning, func(s *State) {
 			s.Disk.Log, s.Disk.History = in(5, 110), History{Last: in(5, 110), Commit: in(5, 110)}
-			s.Recalled[0].Bearers[0].Log = in(0, 300)
-			s.Recalled[1].Bearers[0].Log = in(9, 310)
+			s.Recalled[0].MemberHosts[0].Log = in(0, 300)
+			s.Recalled[1].MemberHosts[0].Log = in(9, 310)
 		}, Start, "is using the data on its disk"},
 		{"restart after an unverified leader it asks again", returning,
 			both(both(theyServe, missedNothing), refusedLeader(0)), Wait, "Checking that the other members have all"},

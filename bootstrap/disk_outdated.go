@@ -139,7 +139,7 @@ func allHeard(s State) bool {
 }
 
 // outdatedWhy describes a rollback: the position that a witness remembers, and the local one.
-func outdatedWhy(s State, o Bearer, by string) string {
+func outdatedWhy(s State, o MemberHost, by string) string {
 	return fmt.Sprintf("this board's disk is outdated: %s saw its raft log reach entry %d of term %d, but the log "+
 		"now ends at entry %d of term %d. Probably an old disk image was restored, or the disk lost writes that it "+
 		"had confirmed",
@@ -190,9 +190,9 @@ func awaitWitness(s State, row Row, members []Member) Action {
 }
 
 // furthest returns the furthest remembered position of this board's member, and the witness's name.
-func furthest(s State) (most Bearer, by string) {
+func furthest(s State) (most MemberHost, by string) {
 	for _, r := range s.Recalled {
-		for _, o := range r.Bearers {
+		for _, o := range r.MemberHosts {
 			if o.Member == "" || o.Member != s.Disk.Member {
 				continue
 			}
@@ -201,7 +201,7 @@ func furthest(s State) (most Bearer, by string) {
 				continue
 			}
 			if by == "" || o.Log.Beyond(most.Log) {
-				most = Bearer{Member: o.Member, Log: most.Log.Max(o.Log)}
+				most = MemberHost{Member: o.Member, Log: most.Log.Max(o.Log)}
 				by = s.nameByID(r.Board)
 			}
 		}
@@ -225,7 +225,7 @@ func enoughWitnesses(s State, members []Member) bool {
 		if slices.Contains(r.Saw, s.Disk.Member) {
 			return true
 		}
-		if slices.ContainsFunc(r.Bearers, func(o Bearer) bool { return o.Member == s.Disk.Member }) {
+		if slices.ContainsFunc(r.MemberHosts, func(o MemberHost) bool { return o.Member == s.Disk.Member }) {
 			remember++
 		}
 	}
@@ -257,15 +257,15 @@ func missingWitnesses(s State, members []Member) []string {
 }
 
 // earlierMember returns a member that a witness saw this board start in its present life, and the witness's name.
-func earlierMember(s State) (o Bearer, by string) {
+func earlierMember(s State) (o MemberHost, by string) {
 	for _, r := range s.Recalled {
-		for _, o := range r.Bearers {
+		for _, o := range r.MemberHosts {
 			if o.Life == s.Self.Life {
 				return o, s.nameByID(r.Board)
 			}
 		}
 	}
-	return Bearer{}, ""
+	return MemberHost{}, ""
 }
 
 // checkOutdatedEmptyDisk handles an empty board whose disk predates a member or a promise that other boards know of.

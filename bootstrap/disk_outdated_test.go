@@ -35,7 +35,7 @@ func single() State {
 
 // remembers is what board b or another says that it remembers of board a's member.
 func remembers(board string, log Mark, saw ...string) Recall {
-	return Recall{Board: board, Bearers: []Bearer{{Member: memberID("a"), Board: "a", Life: "a1", Log: log}}, Saw: saw}
+	return Recall{Board: board, MemberHosts: []MemberHost{{Member: memberID("a"), Board: "a", Life: "a1", Log: log}}, Saw: saw}
 }
 
 func recalled(list ...Recall) func(*State) { return func(s *State) { s.Recalled = list } }
@@ -106,7 +106,7 @@ func olderRows() []row {
 			SetAside, "b saw this board run etcd member"},
 		{"disk/older a standby of that time", blank, func(s *State) {
 			s.Plan.Founders = s.Plan.Founders[1:]
-			s.Recalled = []Recall{{Board: "b", Bearers: []Bearer{{Member: "77", Board: "a", Life: "a1"}}}}
+			s.Recalled = []Recall{{Board: "b", MemberHosts: []MemberHost{{Member: "77", Board: "a", Life: "a1"}}}}
 		}, SetAside, "member 77"},
 		{"disk/older not while another board shows the same ID", blank, both(recalled(remembers("b", same)),
 			func(s *State) { s.Shadow = "10.0.0.9" }), Wait, "the same board ID"},
@@ -121,7 +121,7 @@ func olderRows() []row {
 		}, SetAside, "preparing to join it"},
 		{"found/plan-knows-me-not a life that this agent has drawn goes on", blank, func(s *State) {
 			s.Plan.Founders, s.Disk.Watched = s.Plan.Founders[1:], true
-			s.Recalled = []Recall{{Board: "b", Bearers: []Bearer{{Member: "77", Board: "a", Life: "a0"}}}}
+			s.Recalled = []Recall{{Board: "b", MemberHosts: []MemberHost{{Member: "77", Board: "a", Life: "a0"}}}}
 		}, Wait, "waiting for the cluster to respond"},
 		{"re-flashed not while another board lately showed the same ID", blank, func(s *State) {
 			s.Cluster, s.Twins = list("a", "b", "c"), map[string]time.Time{"a": t0}

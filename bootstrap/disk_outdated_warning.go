@@ -14,9 +14,9 @@ const outdatedWarningFor = 24 * time.Hour
 // writes, and show the same old content after every boot. The board then repairs itself each time, so only this tells
 // its owner. No decision rests on it.
 type Reversion struct {
-	Boot  Bearer    `json:"Boot,omitzero"`   // the member on the disk, until this agent starts any
-	Found string    `json:"Found,omitempty"` // the evidence
-	At    time.Time `json:"At,omitzero"`
+	Boot  MemberHost `json:"Boot,omitzero"`   // the member on the disk, until this agent starts any
+	Found string     `json:"Found,omitempty"` // the evidence
+	At    time.Time  `json:"At,omitzero"`
 }
 
 // watchReversion also counts later members of this board. After the first boot with old content, the cluster has
@@ -28,14 +28,14 @@ func (s State) watchReversion() State {
 	}
 	switch {
 	case s.Etcd.Proc == ProcRunning, s.Copied, s.duplicated(s.Self.ID): // the witnesses may mean a twin
-		r.Boot = Bearer{}
+		r.Boot = MemberHost{}
 	case ofAnotherCluster(s): // the witnesses remember the log of the fleet's cluster
-		r.Boot = Bearer{}
+		r.Boot = MemberHost{}
 	case s.mayBeOutdated() && s.Disk.Log.known() && !singleVoter(s):
-		r.Boot = Bearer{Member: s.Disk.Member, Life: s.Self.Life, Log: s.Disk.Log}
+		r.Boot = MemberHost{Member: s.Disk.Member, Life: s.Self.Life, Log: s.Disk.Log}
 	}
 	for _, recall := range s.Recalled {
-		for _, o := range recall.Bearers {
+		for _, o := range recall.MemberHosts {
 			ofThisRun := o.Life == s.Self.Life && o.Life != r.Boot.Life
 			if r.Boot.Member != "" && r.Found == "" && !ofThisRun && (!o.Removed || o.Member == r.Boot.Member) &&
 				Era(o.Log.Term) == Era(r.Boot.Log.Term) && o.Log.Beyond(r.Boot.Log) {

@@ -5,19 +5,19 @@ import "testing"
 func TestRevertedDisk(t *testing.T) {
 	at := func(index uint64) Mark { return Mark{Term: 2, Index: index} }
 	for name, c := range map[string]struct {
-		remembered Bearer
+		remembered MemberHost
 		warns      bool
 	}{
-		"an ordinary boot":             {Bearer{Member: "old", Life: "1", Log: at(100)}, false},
-		"the first boot with old data": {Bearer{Member: "old", Life: "1", Log: at(500)}, true},
-		"a later boot with that data":  {Bearer{Member: "next", Life: "2", Log: at(900)}, true},
-		"an earlier member":            {Bearer{Member: "first", Life: "0", Log: at(50)}, false},
-		"a member of this run":         {Bearer{Member: "new", Life: "3", Log: at(900)}, false},
+		"an ordinary boot":             {MemberHost{Member: "old", Life: "1", Log: at(100)}, false},
+		"the first boot with old data": {MemberHost{Member: "old", Life: "1", Log: at(500)}, true},
+		"a later boot with that data":  {MemberHost{Member: "next", Life: "2", Log: at(900)}, true},
+		"an earlier member":            {MemberHost{Member: "first", Life: "0", Log: at(50)}, false},
+		"a member of this run":         {MemberHost{Member: "new", Life: "3", Log: at(900)}, false},
 	} {
 		var s State
 		s.Now, s.Self.Life = voter().Now, "3"
-		s.Reversion.Boot = Bearer{Member: "old", Life: "1", Log: at(100)}
-		s.Recalled = []Recall{{Board: "b", Bearers: []Bearer{c.remembered}}}
+		s.Reversion.Boot = MemberHost{Member: "old", Life: "1", Log: at(100)}
+		s.Recalled = []Recall{{Board: "b", MemberHosts: []MemberHost{c.remembered}}}
 		if s = s.watchReversion(); (len(outdatedDiskWarning(s)) > 0) != c.warns {
 			t.Errorf("%s: %+v", name, s.Reversion)
 		}

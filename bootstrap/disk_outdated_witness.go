@@ -8,9 +8,9 @@ import (
 	"muster/bootstrap/founding"
 )
 
-// Bearer is a member's host: the board and life that started the member, and the furthest log position that it has
+// MemberHost is a member's host: the board and life that started the member, and the furthest log position that it has
 // published.
-type Bearer struct {
+type MemberHost struct {
 	Member  string `json:"Member"`
 	Board   string `json:"Board"`
 	Life    string `json:"Life"`
@@ -22,10 +22,10 @@ type Bearer struct {
 
 // Recall is a witness's answer: what another board remembers of the members that this board started.
 type Recall struct {
-	Board   string   `json:"Board"`
-	Bearers []Bearer `json:"Owners"` // 0.5.0 sends and reads this name
-	Saw     []string `json:"Saw"`    // the members that the witness's present agent has seen run
-	Others  int      `json:"Others"` // how many members of other boards the witness knows
+	Board       string       `json:"Board"`
+	MemberHosts []MemberHost `json:"Owners"` // 0.5.0 sends and reads this name
+	Saw         []string     `json:"Saw"`    // the members that the witness's present agent has seen run
+	Others      int          `json:"Others"` // how many members of other boards the witness knows
 	// History is the witness's own log position; nil: unknown.
 	History *History `json:"History,omitempty"`
 	// Seen is the last revision that the witness has read from a quorum.
@@ -36,12 +36,12 @@ type Recall struct {
 // Witness holds what a board remembers of its cluster's members, and what other boards remember of its own member. It
 // is the evidence that detects a rolled-back disk (disk_outdated.go).
 type Witness struct {
-	Bearers   []Bearer  // the host and log position of each member
-	Recalled  []Recall  // other boards' answers about this board's member, sorted by ID
-	Seen      []string  // the members that this agent has seen run on other boards
-	learnedAt time.Time // when a member's host last changed
-	writtenAt time.Time // when Bearers was last saved, or that was attempted
-	unwritten bool      // Bearers has unsaved changes
+	MemberHosts []MemberHost // the host and log position of each member
+	Recalled    []Recall     // other boards' answers about this board's member, sorted by ID
+	Seen        []string     // the members that this agent has seen run on other boards
+	learnedAt   time.Time    // when a member's host last changed
+	writtenAt   time.Time    // when Bearers was last saved, or that was attempted
+	unwritten   bool         // Bearers has unsaved changes
 }
 
 // witnessSaveInterval is the longest delay before new log positions are saved. It bounds both the rollback that can go
@@ -51,7 +51,7 @@ const witnessSaveInterval = 15 * time.Second
 // Learn updates the witness from the badges in o and from o's member list of cluster, and copies the result into o. due
 // reports whether Bearers must be saved now; the caller reports the outcome through Wrote.
 func (w *Witness) Learn(o *Observation, cluster string) (due bool) {
-	hosts, news, grown := learnHosts(w.Bearers, o.Peers)
+	hosts, news, grown := learnHosts(w.MemberHosts, o.Peers)
 	if news {
 		w.learnedAt = o.Now
 	}
@@ -64,13 +64,13 @@ func (w *Witness) Learn(o *Observation, cluster string) (due bool) {
 		}
 	}
 	hosts, resized := learnMemory(hosts, o.Peers)
-	w.Bearers, w.unwritten = hosts, w.unwritten || news || grown || resized
+	w.MemberHosts, w.unwritten = hosts, w.unwritten || news || grown || resized
 	for _, m := range runningMembers(o.Peers) {
 		if !slices.Contains(w.Seen, m) {
 			w.Seen = append(w.Seen, m)
 		}
 	}
-	o.Bearers, o.Recalled = w.Bearers, w.Recalled
+	o.MemberHosts, o.Recalled = w.MemberHosts, w.Recalled
 	if !w.unwritten || !news && o.Now.Sub(w.writtenAt) < witnessSaveInterval {
 		return false
 	}
@@ -91,7 +91,7 @@ func (w *Witness) Hear(answer Recall) {
 
 // Remember returns the answer to a board that asks this witness: the members that the board started, and which of them
 // this agent has seen run.
-func Remember(hosts []Bearer, seen []string, board string) (r Recall) {
+func Remember(hosts []MemberHost, seen []string, board string) (r Recall) {
 	for _, o := range hosts {
 		if o.Board != board {
 			if !o.Removed {
@@ -99,7 +99,7 @@ func Remember(hosts []Bearer, seen []string, board string) (r Recall) {
 			}
 			continue
 		}
-		r.Bearers = append(r.Bearers, o)
+		r.MemberHosts = append(r.MemberHosts, o)
 		if slices.Contains(seen, o.Member) {
 			r.Saw = append(r.Saw, o.Member)
 		}
@@ -120,14 +120,14 @@ func runningMembers(peers []Peer) []string {
 
 // learnHosts adds the members on the badges of living boards. It drops nothing, because a member that no badge shows
 // may still be listed. news reports whether a member has a new host, grown whether a log position has changed.
-func learnHosts(hosts []Bearer, peers []Peer) (next []Bearer, news, grown bool) {
+func learnHosts(hosts []MemberHost, peers []Peer) (next []MemberHost, news, grown bool) {
 	next = hosts
 	for _, p := range peers {
 		if !p.Alive || !p.Data || p.Member == "" || p.Life == "" {
 			continue
 		}
-		o := Bearer{Member: p.Member, Board: p.ID, Life: p.Life, Log: p.Log}
-		i := slices.IndexFunc(next, func(x Bearer) bool { return x.Member == o.Member })
+		o := MemberHost{Member: p.Member, Board: p.ID, Life: p.Life, Log: p.Log}
+		i := slices.IndexFunc(next, func(x MemberHost) bool { return x.Member == o.Member })
 		if i < 0 && p.Role != "voter" && p.Role != "learner" {
 			continue // a stopped member's own claim is no evidence: it may be the board that asks
 		}
@@ -154,7 +154,7 @@ func learnHosts(hosts []Bearer, peers []Peer) (next []Bearer, news, grown bool) 
 // forgetHosts drops the hosts of members that the quorum does not list, because a removed ID never returns. The plan's
 // members are marked as removed instead: an image of a founder's card from before the founding would start its member
 // again, and a voter that missed the removal would vote with it.
-func forgetHosts(hosts []Bearer, members []Member, plan *founding.Plan) (kept []Bearer, changed bool) {
+func forgetHosts(hosts []MemberHost, members []Member, plan *founding.Plan) (kept []MemberHost, changed bool) {
 	var planned []Member
 	if plan != nil {
 		planned = planMembers(plan)

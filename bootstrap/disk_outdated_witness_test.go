@@ -8,10 +8,10 @@ import (
 )
 
 func TestRemember(t *testing.T) {
-	a, b := Bearer{Member: "1", Board: "a", Life: "a1", Log: Mark{2, 3}}, Bearer{Member: "2", Board: "b", Life: "b1"}
-	c, older := Bearer{Member: "4", Board: "c", Life: "c1"}, Bearer{Member: "3", Board: "a", Life: "a0"}
-	got := Remember([]Bearer{a, b, c, older}, []string{"2", "3"}, "a")
-	if got.Others != 2 || !slices.Equal(got.Bearers, []Bearer{a, older}) || !slices.Equal(got.Saw, []string{"3"}) {
+	a, b := MemberHost{Member: "1", Board: "a", Life: "a1", Log: Mark{2, 3}}, MemberHost{Member: "2", Board: "b", Life: "b1"}
+	c, older := MemberHost{Member: "4", Board: "c", Life: "c1"}, MemberHost{Member: "3", Board: "a", Life: "a0"}
+	got := Remember([]MemberHost{a, b, c, older}, []string{"2", "3"}, "a")
+	if got.Others != 2 || !slices.Equal(got.MemberHosts, []MemberHost{a, older}) || !slices.Equal(got.Saw, []string{"3"}) {
 		t.Errorf("got %+v", got)
 	}
 }
@@ -33,8 +33,8 @@ func TestRecallOfTheVersionBefore(t *testing.T) {
 	const sent = `{"Board":"b","Owners":[{"Member":"77","Board":"a","Life":"a1","Log":{"term":3,"index":900}}],` +
 		`"Saw":["77"],"Others":2}`
 	want := Recall{Board: "b",
-		Bearers: []Bearer{{Member: "77", Board: "a", Life: "a1", Log: Mark{Term: 3, Index: 900}}},
-		Saw:     []string{"77"}, Others: 2}
+		MemberHosts: []MemberHost{{Member: "77", Board: "a", Life: "a1", Log: Mark{Term: 3, Index: 900}}},
+		Saw:         []string{"77"}, Others: 2}
 	var got Recall
 	if err := json.Unmarshal([]byte(sent), &got); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("read %+v, %v, want %+v", got, err, want)

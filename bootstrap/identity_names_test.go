@@ -68,7 +68,7 @@ func TestMembersAreCalledAsTheirBoardsAreNow(t *testing.T) {
 		{"this board", "pi1", "", self, "cellar"},
 	} {
 		s := State{Observation: Observation{Self: Self{ID: self, Name: "cellar"}}}
-		s.Bearers = []Bearer{{Member: "77", Board: c.board}}
+		s.MemberHosts = []MemberHost{{Member: "77", Board: c.board}}
 		if c.host != "" {
 			s.Peers = []Peer{{ID: other, Name: c.host}}
 		}

@@ -43,7 +43,7 @@ func identityRows() []row {
 		{"found/plan-knows-me-not one that may hold the data is off", emptied,
 			func(s *State) { s.peer("c").Alive = false }, Wait, "(it has no etcd data). It is waiting for the cluster"},
 		{"found/plan-knows-me-not a board that came later may hold it", emptied,
-			func(s *State) { s.Bearers = []Bearer{{Member: "99", Board: "e", Life: "e1"}} }, Wait,
+			func(s *State) { s.MemberHosts = []MemberHost{{Member: "99", Board: "e", Life: "e1"}} }, Wait,
 			"(it has no etcd data). It is waiting for the cluster"},
 		{"found/plan-knows-me-not all have other IDs now", emptied, func(s *State) {
 			s.Self.ID, s.Self.Was, s.Here = "x", []string{"a"}, t0.Add(-peerScanTime)

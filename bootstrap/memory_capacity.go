@@ -60,7 +60,7 @@ func latestMembers(s State) []Member {
 }
 
 // learnMemory notes the memory of the members' boards, so that one which stays off after a power cut still counts.
-func learnMemory(hosts []Bearer, peers []Peer) (_ []Bearer, changed bool) {
+func learnMemory(hosts []MemberHost, peers []Peer) (_ []MemberHost, changed bool) {
 	for i, host := range hosts {
 		if p := peerByID(peers, host.Board); p != nil && p.MemoryMiB > 0 && p.MemoryMiB != host.MemoryMiB {
 			hosts, changed = slices.Clone(hosts), true

@@ -11,7 +11,7 @@ func NextCapacity(s State) Capacity {
 	c := Capacity{WeakestMember: WeakestMember{Memory: s.Self.Memory}, Board: s.Self.Name}
 	var others []Capacity
 	for _, p := range s.Peers {
-		if mib := memoryOf(p, s.Bearers); p.Alive && p.Vote != VoteNever && mib > 0 {
+		if mib := memoryOf(p, s.MemberHosts); p.Alive && p.Vote != VoteNever && mib > 0 {
 			others = append(others, Capacity{WeakestMember: WeakestMember{Memory: mib << 20}, Board: peerName(s, p)})
 		}
 	}

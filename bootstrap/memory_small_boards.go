@@ -100,8 +100,8 @@ func (s State) possibleNeed() MemoryNeed {
 func farLess(a, b int64) bool { return a > 0 && a < b-b/8 }
 
 // memoryOf returns a board's memory in MiB; 0: unknown. A member's full badge omits it.
-func memoryOf(p Peer, hosts []Bearer) int64 {
-	if i := slices.IndexFunc(hosts, func(h Bearer) bool { return h.Member == p.Member }); i >= 0 {
+func memoryOf(p Peer, hosts []MemberHost) int64 {
+	if i := slices.IndexFunc(hosts, func(h MemberHost) bool { return h.Member == p.Member }); i >= 0 {
 		return cmp.Or(p.MemoryMiB, hosts[i].MemoryMiB)
 	}
 	return p.MemoryMiB
@@ -109,7 +109,7 @@ func memoryOf(p Peer, hosts []Bearer) int64 {
 
 // memberMemory returns the last known memory of a member's board in MiB; 0: unknown.
 func memberMemory(s State, member string) int64 {
-	return memoryOf(Peer{Member: member, MemoryMiB: lastMetadata(s, member).MemoryMiB}, s.Bearers)
+	return memoryOf(Peer{Member: member, MemoryMiB: lastMetadata(s, member).MemoryMiB}, s.MemberHosts)
 }
 
 // lowersCapacity reports whether the cluster would hold less with a member of so many MiB. A voter that is off counts.

@@ -109,7 +109,7 @@ func TestSeatsGoByMemory(t *testing.T) {
 			s.peer("b").Vote, s.peer("c").Preferences = VoteRather, "others"
 		}, noted}, Add, forMemory},
 		"though its badge is full": {voter, []edit{swapped, withMiB(0, "b"), func(s *State) {
-			s.Bearers = []Bearer{{Member: memberID("b"), Board: "b", Life: "b1", MemoryMiB: 256}}
+			s.MemberHosts = []MemberHost{{Member: memberID("b"), Board: "b", Life: "b1", MemoryMiB: 256}}
 		}, noted}, Add, forMemory},
 		"a small leader hands over": {voter, []edit{withMiB(256, "a"), withMiB(4096, "d"), noted}, Transfer, forMemory},
 		"a tight voter stays":       {voter, []edit{swapped, keyed(manyKeys), noted}, Wait, stays},

@@ -116,7 +116,7 @@ func LostForGood(s State) bool {
 // recalledAsRemoved reports whether a witness knows that the cluster has gone on without this board's member.
 func recalledAsRemoved(s State) bool {
 	return slices.ContainsFunc(s.Recalled, func(r Recall) bool {
-		return slices.ContainsFunc(r.Bearers, func(o Bearer) bool { return o.Member == s.Disk.Member && o.Removed })
+		return slices.ContainsFunc(r.MemberHosts, func(o MemberHost) bool { return o.Member == s.Disk.Member && o.Removed })
 	})
 }
 

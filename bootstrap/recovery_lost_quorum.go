@@ -146,14 +146,14 @@ func noQuorumWarning(s State) []problem.Problem {
 }
 
 // memberHosts returns the known hosts of the cluster's members: the founders, and the boards that got a seat later.
-func memberHosts(s State) []Bearer {
-	hosts := slices.Clone(s.Bearers)
+func memberHosts(s State) []MemberHost {
+	hosts := slices.Clone(s.MemberHosts)
 	if s.Plan == nil {
 		return hosts
 	}
 	for _, m := range planMembers(s.Plan) {
 		if o, known := hostOf(s, m.ID); known &&
-			!slices.ContainsFunc(hosts, func(x Bearer) bool { return x.Member == m.ID }) {
+			!slices.ContainsFunc(hosts, func(x MemberHost) bool { return x.Member == m.ID }) {
 			hosts = append(hosts, o)
 		}
 	}
@@ -161,9 +161,9 @@ func memberHosts(s State) []Bearer {
 }
 
 // missingHosts returns the members' hosts that are out of reach, and may hold data of the fleet's cluster.
-func missingHosts(s State) []Bearer {
+func missingHosts(s State) []MemberHost {
 	members := ReportedMembers(s)
-	return slices.DeleteFunc(memberHosts(s), func(o Bearer) bool {
+	return slices.DeleteFunc(memberHosts(s), func(o MemberHost) bool {
 		p := peerByID(s.Peers, o.Board)
 		here := o.Board == s.Self.ID || p != nil && p.Alive && p.Life == o.Life
 		return here || lostDisk(s, o) || o.Removed || replacedFounder(s, members, o.Member)
@@ -202,7 +202,7 @@ func allDataLost(s State) (Action, bool) {
 }
 
 // hostName returns the present name of the board that started a member.
-func hostName(s State, o Bearer) string {
+func hostName(s State, o MemberHost) string {
 	if o.Board == s.Self.ID || slices.Contains(s.Self.Was, o.Board) {
 		return s.Self.Name
 	}

@@ -89,7 +89,7 @@ func writesOff(s State) []string {
 		named = append(named, m.ID)
 	}
 	if s.Plan != nil && s.Disk.Intent.From != "" {
-		for _, o := range s.Bearers {
+		for _, o := range s.MemberHosts {
 			named = append(named, o.Member)
 		}
 	}
@@ -107,7 +107,7 @@ func knownVoters(s State) []Member {
 	voters := planMembers(s.Plan)
 	mine, theirs := clusterID(s.Plan), planMembers(s.Founding.Rival)
 	var seen []Member
-	for _, o := range s.Bearers {
+	for _, o := range s.MemberHosts {
 		voters = slices.DeleteFunc(voters, func(m Member) bool { return m.ID == o.Member })
 		foreign := findMember(theirs, o.Member) != nil ||
 			slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Member == o.Member && p.Cluster != mine })

@@ -72,8 +72,8 @@ func TestSuccessor(t *testing.T) {
 	passedOn.Token = founding.RecoveryToken(older.Token)
 	seatsMoved := func(s *State) {
 		for _, board := range []string{"b", "c"} {
-			s.Bearers = append(s.Bearers, Bearer{Member: memberID(board), Board: board, Life: board + "1", Removed: true},
-				Bearer{Member: board + "0", Board: "after " + board, Life: "1"})
+			s.MemberHosts = append(s.MemberHosts, MemberHost{Member: memberID(board), Board: board, Life: board + "1", Removed: true},
+				MemberHost{Member: board + "0", Board: "after " + board, Life: "1"})
 		}
 		if s.Disk.State == DiskMember {
 			s.Disk.Members = append(list("a").Members, Member{ID: "b0"}, Member{ID: "c0"})

@@ -39,7 +39,7 @@ func lowChurn(s State, but string) bool {
 
 // lostDisk reports whether a member's host is alive without the member's data: in another life or under another ID. It
 // concludes nothing from an ID that two boards show.
-func lostDisk(s State, o Bearer) bool {
+func lostDisk(s State, o MemberHost) bool {
 	if o.Board == s.Self.ID {
 		return o.Life != s.Self.Life && s.Shadow == "" && !s.duplicated(o.Board)
 	}
@@ -67,31 +67,31 @@ func lostDisk(s State, o Bearer) bool {
 }
 
 // hostOf returns the board and life that started a member, or that the member was added for.
-func hostOf(s State, member string) (Bearer, bool) {
+func hostOf(s State, member string) (MemberHost, bool) {
 	if s.Disk.Member == member && member != "" {
-		return Bearer{Member: member, Board: s.Self.ID, Life: s.Self.Life}, true
+		return MemberHost{Member: member, Board: s.Self.ID, Life: s.Self.Life}, true
 	}
-	for _, o := range s.Bearers {
+	for _, o := range s.MemberHosts {
 		if o.Member == member {
 			return o, true
 		}
 	}
 	for _, p := range s.Peers {
 		if p.Member == member && member != "" && p.Life != "" {
-			return Bearer{Member: member, Board: p.ID, Life: p.Life}, true
+			return MemberHost{Member: member, Board: p.ID, Life: p.Life}, true
 		}
 	}
 	if s.Seat.Member == member && member != "" {
-		return Bearer{Member: s.Seat.Member, Board: s.Seat.Board, Life: s.Seat.Life}, true
+		return MemberHost{Member: s.Seat.Member, Board: s.Seat.Board, Life: s.Seat.Life}, true
 	}
 	if s.Plan != nil {
 		for _, f := range s.Plan.Founders {
 			if id, _ := s.Plan.MemberID(f.Board); FormatID(id) == member {
-				return Bearer{Member: member, Board: f.Board, Life: f.Life}, true
+				return MemberHost{Member: member, Board: f.Board, Life: f.Life}, true
 			}
 		}
 	}
-	return Bearer{}, false
+	return MemberHost{}, false
 }
 
 func boardOf(s State, member string) string {

@@ -20,7 +20,7 @@ type Observation struct {
 	// All other boards of the fleet that were ever seen, sorted by ID.
 	Peers []Peer `json:"Peers"`
 	// The host of each member, as far as this board has learned.
-	Bearers []Bearer `json:"Owners"`
+	MemberHosts []MemberHost `json:"Owners"`
 	// The last member list that was stored. Only reports use it.
 	Roster Roster `json:"Roster,omitzero"`
 	// The last seat that this board offered as leader.

@@ -357,7 +357,7 @@ func TestNoteTriedSendsTheNextSeatElsewhere(t *testing.T) {
 	if a := Decide(Fold(free, free.Observation)); a.Do != Add || a.Board != "e" {
 		t.Errorf("got %s %s, want a seat for e", a.Do, a.Board)
 	}
-	s.Bearers = append(s.Bearers, Bearer{Member: "99", Board: "d", Life: "d1"})
+	s.MemberHosts = append(s.MemberHosts, MemberHost{Member: "99", Board: "d", Life: "d1"})
 	if s := s.Note(Action{Do: Promote, Target: "99"}); len(s.Tried) != 0 {
 		t.Errorf("a board that became a voter still counts as one that could not: %+v", s.Tried)
 	}
@@ -367,38 +367,38 @@ func TestNoteTriedSendsTheNextSeatElsewhere(t *testing.T) {
 }
 
 func TestLearnAndForget(t *testing.T) {
-	b, c := Bearer{Member: "22", Board: "b", Life: "b1"}, Bearer{Member: "33", Board: "c", Life: "c1"}
+	b, c := MemberHost{Member: "22", Board: "b", Life: "b1"}, MemberHost{Member: "33", Board: "c", Life: "c1"}
 	shown := with(peer("b", 2), func(p *Peer) { p.Data, p.Member, p.Role = true, "22", "voter" })
 	at := func(term, index uint64) Peer { return with(shown, func(p *Peer) { p.Log = Mark{term, index} }) }
-	further := func(term, index uint64) Bearer { o := b; o.Log = Mark{term, index}; return o }
+	further := func(term, index uint64) MemberHost { o := b; o.Log = Mark{term, index}; return o }
 	for _, tt := range []struct {
 		name  string
-		known []Bearer
+		known []MemberHost
 		peer  Peer
-		want  []Bearer
+		want  []MemberHost
 		news  bool
 		grown bool
 	}{
-		{"new", []Bearer{c}, shown, []Bearer{c, b}, true, false},
-		{"one that is stopped", []Bearer{c}, with(shown, func(p *Peer) { p.Role = "none" }), []Bearer{c}, false, false},
-		{"known", []Bearer{b, c}, shown, []Bearer{b, c}, false, false},
-		{"another life", []Bearer{b, c}, with(shown, func(p *Peer) { p.Life = "b2" }),
-			[]Bearer{{Member: "22", Board: "b", Life: "b2"}, c}, true, false},
-		{"another board", []Bearer{b}, with(shown, func(p *Peer) { p.ID = "d" }),
-			[]Bearer{{Member: "22", Board: "d", Life: "b1"}}, true, false},
-		{"a dead board says nothing", []Bearer{c}, with(shown, func(p *Peer) { p.Alive = false }), []Bearer{c}, false,
+		{"new", []MemberHost{c}, shown, []MemberHost{c, b}, true, false},
+		{"one that is stopped", []MemberHost{c}, with(shown, func(p *Peer) { p.Role = "none" }), []MemberHost{c}, false, false},
+		{"known", []MemberHost{b, c}, shown, []MemberHost{b, c}, false, false},
+		{"another life", []MemberHost{b, c}, with(shown, func(p *Peer) { p.Life = "b2" }),
+			[]MemberHost{{Member: "22", Board: "b", Life: "b2"}, c}, true, false},
+		{"another board", []MemberHost{b}, with(shown, func(p *Peer) { p.ID = "d" }),
+			[]MemberHost{{Member: "22", Board: "d", Life: "b1"}}, true, false},
+		{"a dead board says nothing", []MemberHost{c}, with(shown, func(p *Peer) { p.Alive = false }), []MemberHost{c}, false,
 			false},
-		{"no data, no owner", []Bearer{c}, with(shown, func(p *Peer) { p.Data = false }), []Bearer{c}, false, false},
-		{"no member, no owner", []Bearer{c}, with(shown, func(p *Peer) { p.Member = "" }), []Bearer{c}, false, false},
-		{"no life, no owner", []Bearer{c}, with(shown, func(p *Peer) { p.Life = "" }), []Bearer{c}, false, false},
-		{"who is silent stays known", []Bearer{b, c}, peer("d", 4), []Bearer{b, c}, false, false},
-		{"a log that grows", []Bearer{b, c}, at(3, 50), []Bearer{further(3, 50), c}, false, true},
-		{"a later term", []Bearer{further(3, 50), c}, at(4, 50), []Bearer{further(4, 50), c}, false, true},
-		{"a log that is shorter by now", []Bearer{further(3, 50), c}, at(3, 40), []Bearer{further(3, 50), c}, false,
+		{"no data, no owner", []MemberHost{c}, with(shown, func(p *Peer) { p.Data = false }), []MemberHost{c}, false, false},
+		{"no member, no owner", []MemberHost{c}, with(shown, func(p *Peer) { p.Member = "" }), []MemberHost{c}, false, false},
+		{"no life, no owner", []MemberHost{c}, with(shown, func(p *Peer) { p.Life = "" }), []MemberHost{c}, false, false},
+		{"who is silent stays known", []MemberHost{b, c}, peer("d", 4), []MemberHost{b, c}, false, false},
+		{"a log that grows", []MemberHost{b, c}, at(3, 50), []MemberHost{further(3, 50), c}, false, true},
+		{"a later term", []MemberHost{further(3, 50), c}, at(4, 50), []MemberHost{further(4, 50), c}, false, true},
+		{"a log that is shorter by now", []MemberHost{further(3, 50), c}, at(3, 40), []MemberHost{further(3, 50), c}, false,
 			false},
-		{"a shorter log in a later term", []Bearer{further(3, 50), c}, at(4, 40), []Bearer{further(4, 50), c}, false,
+		{"a shorter log in a later term", []MemberHost{further(3, 50), c}, at(4, 40), []MemberHost{further(4, 50), c}, false,
 			true},
-		{"a member that shows no log", []Bearer{further(3, 50), c}, shown, []Bearer{further(3, 50), c}, false, false},
+		{"a member that shows no log", []MemberHost{further(3, 50), c}, shown, []MemberHost{further(3, 50), c}, false, false},
 	} {
 		before := slices.Clone(tt.known)
 		got, news, grown := learnHosts(tt.known, []Peer{tt.peer})
@@ -412,9 +412,9 @@ func TestLearnAndForget(t *testing.T) {
 			t.Errorf("%s: the same badge is news twice", tt.name)
 		}
 	}
-	known := []Bearer{b, c}
+	known := []MemberHost{b, c}
 	got, fewer := forgetHosts(known, []Member{{ID: "33"}, {ID: "44"}}, nil)
-	if !slices.Equal(got, []Bearer{c}) || !fewer || !slices.Equal(known, []Bearer{b, c}) {
+	if !slices.Equal(got, []MemberHost{c}) || !fewer || !slices.Equal(known, []MemberHost{b, c}) {
 		t.Errorf("got %v %v, and what was known is %v", got, fewer, known)
 	}
 	if got, fewer := forgetHosts(known, []Member{{ID: "22"}, {ID: "33"}}, nil); !slices.Equal(got, known) || fewer {
@@ -427,12 +427,12 @@ func TestLearnAndForget(t *testing.T) {
 func TestForgetKeepsThePlansMembers(t *testing.T) {
 	p := plan()
 	first := planMembers(p)[0]
-	known := []Bearer{{Member: first.ID, Board: "a", Life: "a1"}, {Member: "22", Board: "x", Life: "x1"}}
+	known := []MemberHost{{Member: first.ID, Board: "a", Life: "a1"}, {Member: "22", Board: "x", Life: "x1"}}
 	got, changed := forgetHosts(known, []Member{{ID: "33"}}, p)
 	if len(got) != 1 || got[0].Member != first.ID || !got[0].Removed || !changed {
 		t.Fatalf("%+v, changed %v", got, changed)
 	}
-	if r := Remember(got, nil, "a"); len(r.Bearers) != 1 {
+	if r := Remember(got, nil, "a"); len(r.MemberHosts) != 1 {
 		t.Errorf("its board is not told: %+v", r)
 	}
 	if r := Remember(got, nil, "b"); r.Others != 0 {

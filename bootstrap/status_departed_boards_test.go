@@ -203,7 +203,7 @@ func TestDeparturesMergeInAnyOrder(t *testing.T) {
 func TestListedBoards(t *testing.T) {
 	seated := func(s *State) {
 		s.Cluster.Members = append(s.Cluster.Members, Member{ID: "3"})
-		s.Bearers = []Bearer{{Member: "3", Board: "x"}}
+		s.MemberHosts = []MemberHost{{Member: "3", Board: "x"}}
 	}
 	off, on := []Peer{{State: JoinStandby}}, []Peer{{State: JoinStandby, Alive: true}}
 	for name, c := range map[string]struct {
@@ -267,7 +267,7 @@ func TestForgetRefusal(t *testing.T) {
 		"just booted": {"x", func(s *State) { s.Self.PeerURL, s.Here = "https://a", s.Now }, "may be on"},
 		"no quorum":   {"x", func(s *State) { s.Cluster = Cluster{} }, "cannot check whether"},
 		"an old list": {"x", func(s *State) { s.Cluster.AsOf = s.Now.Add(-2 * time.Second) }, "cannot check whether"},
-		"a seat": {"x", func(s *State) { third(s); s.Bearers = []Bearer{{Member: "3", Board: "x"}} },
+		"a seat": {"x", func(s *State) { third(s); s.MemberHosts = []MemberHost{{Member: "3", Board: "x"}} },
 			"member remove 3"},
 		"an offered seat": {"x", func(s *State) { third(s); s.Peers[0].Seat = Seat{Member: "3", Life: "lx"} },
 			"pi-x is still a cluster member; wait"},

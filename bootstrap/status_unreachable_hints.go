@@ -112,7 +112,7 @@ func missedSince(s State) time.Time {
 // its board is one of the missing.
 func mayNeedSeeds(s State) bool {
 	return len(living(s.Peers)) == 0 ||
-		slices.ContainsFunc(missingHosts(s), func(o Bearer) bool { return peerByID(s.Peers, o.Board) == nil })
+		slices.ContainsFunc(missingHosts(s), func(o MemberHost) bool { return peerByID(s.Peers, o.Board) == nil })
 }
 
 // hiddenClue names the members' boards that have answered a multicast query while gossip did not show them. It is no

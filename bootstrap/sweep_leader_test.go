@@ -88,7 +88,7 @@ func fleet(conditions []voterCondition) State {
 		}
 		s.Cluster.Members = append(s.Cluster.Members, m)
 		s.Peers = append(s.Peers, p)
-		s.Bearers = append(s.Bearers, Bearer{Member: m.ID, Board: id, Life: id + "1"})
+		s.MemberHosts = append(s.MemberHosts, MemberHost{Member: m.ID, Board: id, Life: id + "1"})
 		s.Etcd.Progress = append(s.Etcd.Progress, Progress{Member: m.ID, Active: x == fine, InSync: x == fine})
 	}
 	return s

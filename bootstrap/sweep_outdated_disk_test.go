@@ -14,8 +14,8 @@ func recalls() dim {
 		recalled(remembers("b", Mark{5, 200}), remembers("c", Mark{5, 200})),
 		recalled(remembers("b", Mark{5, 200}, saw), remembers("c", Mark{5, 201})),
 		recalled(Recall{Board: "b"}, Recall{Board: "c"}), recalled(Recall{Board: "b"}),
-		recalled(Recall{Board: "b", Others: 2, Bearers: remembers("b", Mark{5, 500}).Bearers}),
-		recalled(Recall{Board: "b", Bearers: []Bearer{{Member: "77", Board: "a", Life: "a0", Log: Mark{9, 9}}}}))
+		recalled(Recall{Board: "b", Others: 2, MemberHosts: remembers("b", Mark{5, 500}).MemberHosts}),
+		recalled(Recall{Board: "b", MemberHosts: []MemberHost{{Member: "77", Board: "a", Life: "a0", Log: Mark{9, 9}}}}))
 }
 
 // olderDisks is a member whose agent has just started, with whatever others remember of it.

@@ -114,7 +114,7 @@ func disks() Sweep {
 	idle := func(s State) bool { return s.Etcd.Proc == ProcStopped || s.Etcd.Proc == ProcBackoff }
 	mute := func(p *Peer) { holding(planID())(p); p.Healthy = false }
 	base := stopped()
-	base.Bearers = nil
+	base.MemberHosts = nil
 	dims := []dim{
 		vary(same, func(s *State) { s.Disk = lacking(DiskUnknown) }, func(s *State) { s.Disk = lacking(DiskEmpty) },
 			func(s *State) { s.Disk = lacking(DiskUnborn) },

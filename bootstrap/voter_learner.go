@@ -119,7 +119,7 @@ func stalled(s State, l *Member) string {
 
 // boardChanged returns why a learner's board can no longer start it, or "". host is the incarnation that the learner
 // was added for, and board is what gossip shows under that ID now.
-func boardChanged(s State, l *Member, host Bearer, board *Peer) string {
+func boardChanged(s State, l *Member, host MemberHost, board *Peer) string {
 	if !board.Alive {
 		// The metadata of an offline board may be outdated.
 		return ""

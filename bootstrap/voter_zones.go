@@ -19,7 +19,7 @@ type ranking struct {
 	voters  []zonedVoter
 	partial bool // the zone of some voter is unknown
 	need    MemoryNeed
-	hosts   []Bearer
+	hosts   []MemberHost
 }
 
 type zonedVoter struct {
@@ -29,7 +29,7 @@ type zonedVoter struct {
 }
 
 func rankingOf(s State) ranking {
-	r := ranking{need: s.peakNeed(), hosts: s.Bearers}
+	r := ranking{need: s.peakNeed(), hosts: s.MemberHosts}
 	if s.Want.Zones == "" {
 		return r
 	}

@@ -58,7 +58,7 @@ func (v *view) vouchers() (all []voucher) {
 func (v *view) mustAnswer(name string, asked *shown) bool {
 	_, here, _ := strings.Cut(v.name, "@")
 	_, there, _ := strings.Cut(name, "@")
-	return asked.metadata.Board == v.board || asked.metadata.bears || there == here || asked.another.Board != "" ||
+	return asked.metadata.Board == v.board || asked.metadata.hasMember || there == here || asked.another.Board != "" ||
 		asked.twoLives
 }
 

@@ -24,8 +24,8 @@ type Metadata struct {
 	// proves says that the board answers questions: see liveness_challenge.go. One that does not is far too old, and is
 	// listed unasked so that the agent can warn of it.
 	proves bool
-	// bears says that the board has a member: see liveness_vouch.go.
-	bears bool
+	// hasMember says that the board has a member: see liveness_vouch.go.
+	hasMember bool
 }
 
 // Text is the whole badge, as its board has made it.
@@ -51,7 +51,7 @@ func ReadMetadata(text []byte) (Metadata, error) {
 		return Metadata{}, fmt.Errorf("cannot read gossip metadata: %w", err)
 	}
 	b := Metadata{Board: said.Board, Life: said.Life, Name: said.Name, Seq: said.Seq, text: string(text),
-		proves: said.Proves, bears: said.Member != ""}
+		proves: said.Proves, hasMember: said.Member != ""}
 	if !isBoardID(b.Board) {
 		return Metadata{}, fmt.Errorf("cannot read gossip metadata: board ID %q is not 16 hex digits", b.Board)
 	}

@@ -113,7 +113,7 @@ func (g *Gossip) watchLink(ctx context.Context) {
 // countLink returns the loss on the paths to some living boards. One good path clears this board, and ends the count.
 func (g *Gossip) countLink(ctx context.Context) (percents []int) {
 	g.mu.Lock()
-	member := g.metadata.bears
+	member := g.metadata.hasMember
 	g.mu.Unlock()
 	if !member && g.config.Expected > gossipCrowd {
 		return nil // hundreds of standbys would add to an overload

@@ -132,7 +132,7 @@ func (h Handover) endLife(stay bool) error {
 	next.Record = next.Next(NewLife(), stay)
 	if !stay {
 		next.Fleet = nil
-		for _, name := range []string{foundingFile, bearersFileName, profileFile, "pki"} {
+		for _, name := range []string{foundingFile, memberHostsFileName, profileFile, "pki"} {
 			if err := os.RemoveAll(d.Path(name)); err != nil {
 				return err
 			}

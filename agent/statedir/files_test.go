@@ -30,8 +30,8 @@ func stateFiles() map[string]struct{ holds, into any } {
 			Life: "b1"},
 			Accepted: &founding.Accepted{Ballot: founding.Ballot{Counter: 4, Board: "c", Life: "c1"}, Plan: plan},
 			Chosen:   &plan}}, &Founding{}},
-		"owners.json": {bearersFile{[]bootstrap.Bearer{{Member: "77", Board: "b", Life: "b1",
-			Log: bootstrap.Mark{Term: 3, Index: 900}}}}, &bearersFile{}},
+		"owners.json": {memberHostsFile{[]bootstrap.MemberHost{{Member: "77", Board: "b", Life: "b1",
+			Log: bootstrap.Mark{Term: 3, Index: 900}}}}, &memberHostsFile{}},
 		"members.json": {bootstrap.Roster{Cluster: "feed", Members: []bootstrap.RosterMember{{ID: "77", Name: "pi",
 			Learner: true}}}, &bootstrap.Roster{}},
 		"etcd/owner.json": {signature{Board: "aaaaaaaaaaaaaaaa", Life: "a1"}, &signature{}},
@@ -90,9 +90,9 @@ func TestFilesWithoutChecksumAreTakenOnce(t *testing.T) {
 	put(t, s.Path("board.json"), `{"id": "aaaaaaaaaaaaaaaa", "life": "a1", "seq": 7}`)
 	put(t, s.Path("owners.json"), `[{"Member": "77", "Board": "b"}]`)
 	var b Record
-	var o bearersFile
+	var o memberHostsFile
 	if err := errors.Join(s.read("board.json", &b), s.read("owners.json", &o)); err != nil || b.Seq != 7 ||
-		len(o.Bearers) != 1 || o.Bearers[0].Board != "b" {
+		len(o.MemberHosts) != 1 || o.MemberHosts[0].Board != "b" {
 		t.Fatalf("%+v, %+v, %v", b, o, err)
 	}
 	if err := s.write("board.json", b); err != nil {

@@ -39,29 +39,29 @@ func (d *Dir) SetFoundingAside() error {
 	return nil
 }
 
-// bearersFile is owners.json: who started which member, and how far its log was.
-type bearersFile struct {
-	Bearers []bootstrap.Bearer `json:"owners"`
+// memberHostsFile is owners.json: who started which member, and how far its log was.
+type memberHostsFile struct {
+	MemberHosts []bootstrap.MemberHost `json:"owners"`
 }
 
 // UnmarshalJSON also reads the bare list that versions without checksums wrote.
-func (f *bearersFile) UnmarshalJSON(b []byte) error {
+func (f *memberHostsFile) UnmarshalJSON(b []byte) error {
 	if bytes.HasPrefix(b, []byte("[")) {
-		return json.Unmarshal(b, &f.Bearers)
+		return json.Unmarshal(b, &f.MemberHosts)
 	}
-	type plain bearersFile
+	type plain memberHostsFile
 	return json.Unmarshal(b, (*plain)(f))
 }
 
-const bearersFileName = "owners.json"
+const memberHostsFileName = "owners.json"
 
-// Bearers reads who started which member; nil if nothing is known. The error tells why it cannot be read.
-func (d *Dir) Bearers() ([]bootstrap.Bearer, error) {
-	f, err := readOptional[bearersFile](d.path, bearersFileName)
-	return f.Bearers, err
+// MemberHosts reads who started which member; nil if nothing is known. The error tells why it cannot be read.
+func (d *Dir) MemberHosts() ([]bootstrap.MemberHost, error) {
+	f, err := readOptional[memberHostsFile](d.path, memberHostsFileName)
+	return f.MemberHosts, err
 }
 
-// KeepBearers writes who started which member.
-func (d *Dir) KeepBearers(bearers []bootstrap.Bearer) error {
-	return d.write(bearersFileName, bearersFile{bearers})
+// KeepMemberHosts writes who started which member.
+func (d *Dir) KeepMemberHosts(hosts []bootstrap.MemberHost) error {
+	return d.write(memberHostsFileName, memberHostsFile{hosts})
 }

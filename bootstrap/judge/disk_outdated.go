@@ -33,7 +33,7 @@ func (j *Judge) outdatedDisk() {
 	}
 	saw, remember := false, 0
 	for _, r := range s.Recalled {
-		knows := slices.ContainsFunc(r.Bearers, func(o bootstrap.Bearer) bool { return o.Member == s.Disk.Member })
+		knows := slices.ContainsFunc(r.MemberHosts, func(o bootstrap.MemberHost) bool { return o.Member == s.Disk.Member })
 		if a.Plan != nil {
 			_, knows = a.Plan.Founder(r.Board)
 		}
@@ -93,17 +93,17 @@ func (j *Judge) allAnswered() bool {
 
 // behind is what another board remembers of this board's member, if that is more than
 // the disk has and others hold the data too.
-func (j *Judge) behind() *bootstrap.Bearer {
+func (j *Judge) behind() *bootstrap.MemberHost {
 	s := &j.s
 	more := slices.ContainsFunc(s.Recalled, func(r bootstrap.Recall) bool { return r.Others > 0 })
 	if s.Disk.Watched || s.Disk.State != bootstrap.DiskMember || j.storedVoters() < 2 && !more {
 		return nil
 	}
 	for _, r := range s.Recalled {
-		for i, o := range r.Bearers {
+		for i, o := range r.MemberHosts {
 			if o.Member == s.Disk.Member && !j.acrossFork(o.Log) &&
 				(o.Log.Index > s.Disk.Log.Index || o.Log.Term > s.Disk.Log.Term) {
-				return &r.Bearers[i]
+				return &r.MemberHosts[i]
 			}
 		}
 	}
@@ -118,7 +118,7 @@ func (j *Judge) forgot() bool {
 		return false
 	}
 	for _, r := range s.Recalled {
-		if slices.ContainsFunc(r.Bearers, func(o bootstrap.Bearer) bool { return o.Life == s.Self.Life }) {
+		if slices.ContainsFunc(r.MemberHosts, func(o bootstrap.MemberHost) bool { return o.Life == s.Self.Life }) {
 			return true
 		}
 	}

@@ -20,7 +20,7 @@ func (j *Judge) knownVoters() (all []voter) {
 		id, _ := s.Plan.MemberID(f.Board)
 		founders = append(founders, voter{bootstrap.FormatID(id), f.Name, f.Board, f.Life})
 	}
-	for _, o := range s.Bearers {
+	for _, o := range s.MemberHosts {
 		founders = slices.DeleteFunc(founders, func(v voter) bool { return v.member == o.Member })
 		if !o.Removed && !j.inOtherCluster(o.Member) {
 			seen = append(seen, voter{member: o.Member, board: o.Board, life: o.Life})

@@ -252,7 +252,7 @@ func (j *Judge) waited(m *bootstrap.Member) bool {
 		return j.otherLife(m.ID) || idle >= time.Minute && !snapshot || idle >= 10*time.Minute
 	}
 	owned := s.Seat.Member == m.ID ||
-		slices.ContainsFunc(s.Bearers, func(o bootstrap.Bearer) bool { return o.Member == m.ID })
+		slices.ContainsFunc(s.MemberHosts, func(o bootstrap.MemberHost) bool { return o.Member == m.ID })
 	moved := slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool {
 		return p.Alive && p.ID == j.hostOf(m.ID).Board && p.PeerURL != m.PeerURL && !j.duplicated(p.ID)
 	})
@@ -303,34 +303,34 @@ func (j *Judge) voterBounds() (least, most int) {
 
 // hostOf returns the board and incarnation that started a member, or for which it was added. The plan gives those of
 // the initial members. The zero value means unknown.
-func (j *Judge) hostOf(member string) bootstrap.Bearer {
+func (j *Judge) hostOf(member string) bootstrap.MemberHost {
 	s := &j.s
-	if i := slices.IndexFunc(s.Bearers, func(o bootstrap.Bearer) bool { return o.Member == member }); i >= 0 {
-		return s.Bearers[i]
+	if i := slices.IndexFunc(s.MemberHosts, func(o bootstrap.MemberHost) bool { return o.Member == member }); i >= 0 {
+		return s.MemberHosts[i]
 	}
 	if i := slices.IndexFunc(s.Peers, func(p bootstrap.Peer) bool { return p.Member == member }); i >= 0 {
-		return bootstrap.Bearer{Member: member, Board: s.Peers[i].ID, Life: s.Peers[i].Life}
+		return bootstrap.MemberHost{Member: member, Board: s.Peers[i].ID, Life: s.Peers[i].Life}
 	}
 	if s.Seat.Member == member {
-		return bootstrap.Bearer{Member: member, Board: s.Seat.Board, Life: s.Seat.Life}
+		return bootstrap.MemberHost{Member: member, Board: s.Seat.Board, Life: s.Seat.Life}
 	}
 	if s.Plan != nil {
 		for _, f := range s.Plan.Founders {
 			if id, _ := s.Plan.MemberID(f.Board); bootstrap.FormatID(id) == member {
-				return bootstrap.Bearer{Member: member, Board: f.Board, Life: f.Life}
+				return bootstrap.MemberHost{Member: member, Board: f.Board, Life: f.Life}
 			}
 		}
 	}
-	return bootstrap.Bearer{}
+	return bootstrap.MemberHost{}
 }
 
 // otherLife reports whether the board that owns a member shows another life, and no badge shows the member.
 func (j *Judge) otherLife(member string) bool {
-	bearer := j.hostOf(member)
+	host := j.hostOf(member)
 	shown := slices.ContainsFunc(j.s.Peers, func(p bootstrap.Peer) bool { return p.Alive && p.Member == member })
-	return bearer.Board != "" && !shown && !j.duplicated(bearer.Board) &&
+	return host.Board != "" && !shown && !j.duplicated(host.Board) &&
 		slices.ContainsFunc(j.s.Peers, func(p bootstrap.Peer) bool {
-			return p.ID == bearer.Board && p.Alive && p.Life != "" && p.Life != bearer.Life
+			return p.ID == host.Board && p.Alive && p.Life != "" && p.Life != host.Life
 		})
 }
 

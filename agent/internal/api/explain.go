@@ -117,7 +117,7 @@ func describeLog(s bootstrap.State) string {
 	}
 	names := bootstrap.BoardNames(s)
 	for _, r := range s.Recalled {
-		for _, o := range r.Bearers {
+		for _, o := range r.MemberHosts {
 			if o.Member == s.Disk.Member {
 				text += fmt.Sprintf(" %s last saw this member at entry %d of term %d.", names[r.Board], o.Log.Index,
 					o.Log.Term)

@@ -201,7 +201,7 @@ func (v *View) boardOf(m etcd.Member) *string {
 			return &p.ID
 		}
 	}
-	for _, host := range s.Bearers {
+	for _, host := range s.MemberHosts {
 		if host.Member == m.ID {
 			return &host.Board
 		}

@@ -104,7 +104,7 @@ func (b *board) boot() {
 	a := &agent{b: b, w: b.w, peers: map[string]*heard{},
 		patience: b.w.some(time.Second), mute: -1}
 	a.proc, a.lock.Unknown = bootstrap.ProcStopped, true
-	a.Bearers, a.asked, a.bootedAt = d.bearers, map[string]time.Duration{}, b.w.now
+	a.MemberHosts, a.asked, a.bootedAt = d.hosts, map[string]time.Duration{}, b.w.now
 	if drawn {
 		a.watched = d.Life
 	}

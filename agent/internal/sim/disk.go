@@ -16,7 +16,7 @@ type disk struct {
 	drawn    int    // the network address that this had
 	aside    aside
 	founding founding.Record
-	bearers  []bootstrap.Bearer
+	hosts    []bootstrap.MemberHost
 	roster   bootstrap.Roster
 	ledger   bootstrap.Ledger
 	dir      *dir

@@ -89,7 +89,7 @@ func (w *World) obscure(b *board, f Fault) {
 	case Unowned:
 		what = &b.disk.dir.unowned
 	case Forget:
-		b.disk.bearers = nil
+		b.disk.hosts = nil
 		b.kill(time.Second)
 		return
 	}

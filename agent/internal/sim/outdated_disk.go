@@ -29,7 +29,7 @@ type witness struct {
 func (a *agent) learn(o *bootstrap.Observation) {
 	a.b.disk.roster.Learn(o, a.clusterOf())
 	if a.Learn(o, a.clusterOf()) {
-		a.b.disk.bearers = a.Bearers
+		a.b.disk.hosts = a.MemberHosts
 		a.Wrote(true)
 	}
 	if s, h := a.server, &a.facts.History; s != nil && a.proc == bootstrap.ProcRunning && len(s.trusted) == 1 &&
@@ -66,7 +66,7 @@ func (a *agent) askWitnesses() {
 		}
 		a.asked[id] = a.w.now
 		a.w.message(a.b, id, func(o *agent) {
-			r := bootstrap.Remember(o.Bearers, o.Seen, a.gossipID())
+			r := bootstrap.Remember(o.MemberHosts, o.Seen, a.gossipID())
 			r.Board, r.History = o.gossipID(), bootstrap.OwnHistory(o.facts)
 			ledger := o.b.disk.ledger
 			o.w.message(o.b, a.gossipID(), func(back *agent) {
@@ -110,7 +110,7 @@ func (w *World) checkOlder(a *agent, x *dir) {
 			!w.visible(a.b, o) || !w.knows(a.b, o) || x.list().voters() < 2 {
 			continue
 		}
-		for _, m := range o.agent.Bearers {
+		for _, m := range o.agent.MemberHosts {
 			if m.Member == x.member && m.Log.Beyond(x.mark()) {
 				w.broke(fmt.Sprintf("rule 5: %s starts a disk that is older than its member: %s remembers %v, and "+
 					"it has %v", a.b.name(), o.name(), m.Log, x.mark()))
@@ -181,7 +181,7 @@ func (w *World) noticed(b *board, id string, end bootstrap.Mark) bool {
 		if o == b || o.agent == nil || o.killIn > 0 || !w.visible(b, o) {
 			continue
 		}
-		if slices.ContainsFunc(o.disk.bearers, func(m bootstrap.Bearer) bool {
+		if slices.ContainsFunc(o.disk.hosts, func(m bootstrap.MemberHost) bool {
 			return m.Member == id && m.Log.Beyond(end)
 		}) {
 			w.knowing = append(w.knowing, soleWitness{b, o, w.ignorant(id, end) >= min(w.truth(w.main).voters()/2+1, 2)})
@@ -196,7 +196,7 @@ func (w *World) noticed(b *board, id string, end bootstrap.Mark) bool {
 func (w *World) ignorant(id string, end bootstrap.Mark) int {
 	n := 0
 	for _, o := range w.boards {
-		if slices.ContainsFunc(o.disk.bearers, func(m bootstrap.Bearer) bool {
+		if slices.ContainsFunc(o.disk.hosts, func(m bootstrap.MemberHost) bool {
 			return m.Member == id && !m.Log.Beyond(end)
 		}) {
 			n++
