@@ -114,7 +114,7 @@ func (b *board) inspectOffline() (etcd.Data, error) {
 }
 
 // offline returns a reader that opens stopped databases in a subprocess.
-func (b *board) offline() etcd.Apart { return etcd.Apart{Argv: b.config.Child, Log: b.log} }
+func (b *board) offline() etcd.Subprocess { return etcd.Subprocess{Argv: b.config.Child, Log: b.log} }
 
 // setMembers records the member list stored in the local member's database.
 func (b *board) setMembers(list []etcd.Member) {

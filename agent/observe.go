@@ -94,7 +94,7 @@ func (f *fleet) observe(o *bootstrap.Observation, b *board, child *supervisor.Et
 	o.Cluster = bootstrap.Cluster{AsOf: read.ListAt, ID: read.ClusterID, Members: members(read.Members),
 		Keys: read.Keys, Fenced: read.Fenced}
 	o.Comparison = f.monitor.Hashes.Read()
-	o.TellApart()
+	o.SeparateOtherCluster()
 	if child.Ready() && !read.LocalAt.IsZero() {
 		o.Etcd.Quorum = bootstrap.QuorumLost
 		if read.Local.Leader != "" {

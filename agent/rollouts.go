@@ -22,7 +22,7 @@ func (a *Agent) stepRollout(ctx context.Context) {
 	}
 	if a.rollout = a.rollouts.View(); a.rollout.Progress.RollsSettings() {
 		// The profiles differ on purpose, so the time until their warning does not run.
-		a.board.state.Apart = a.board.state.Now
+		a.board.state.ProfilesDiffer = a.board.state.Now
 	}
 }
 

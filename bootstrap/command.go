@@ -152,7 +152,7 @@ func leaveProblem(s State) problem.Problem {
 	case len(unhealthyVoters(s)) > 0:
 		return problem.VotersUnwell.Refuses(strings.Join(unhealthyVoters(s), ", ") + noQuorumWithout)
 	}
-	if why := apartWithout(s, s.Disk.Member, s.Cluster.voters()-1); why != "" {
+	if why := disconnectedWithout(s, s.Disk.Member, s.Cluster.voters()-1); why != "" {
 		return problem.BetweenOtherVoters.Refuses(why + noQuorumWithout)
 	}
 	return problem.Problem{}

@@ -60,11 +60,13 @@ func unhealthyVoters(s State) []string {
 }
 
 // PathRefusal returns why the paths between the other voters keep a voter from restarting, or "".
-func PathRefusal(s State, member string) string { return apartWithout(s, member, s.Cluster.voters()) }
+func PathRefusal(s State, member string) string {
+	return disconnectedWithout(s, member, s.Cluster.voters())
+}
 
-// apartWithout returns why the other voters that run, though enough, are no quorum of so many seats; or "". Unlike the
+// disconnectedWithout returns why the other voters that run, though enough, are no quorum of so many seats; or "". Unlike the
 // margin it believes a report that may be stale, which costs a wait of one probe.
-func apartWithout(s State, goes string, seats int) string {
+func disconnectedWithout(s State, goes string, seats int) string {
 	if own := findMember(s.Cluster.Members, goes); own == nil || own.Learner {
 		return ""
 	}

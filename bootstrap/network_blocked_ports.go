@@ -171,7 +171,7 @@ func blockedPorts(s State) []problem.Problem {
 	}
 	// As in watchPorts, no new warning begins while a board may be dead.
 	if reachesPeers && (len(s.Unresponsive) == 0 || s.Warns(problem.PortPeer.ID)) {
-		all = slices.Insert(all, 0, votersApart(s))
+		all = slices.Insert(all, 0, votersDisconnected(s))
 	}
 	return Warn(all...)
 }

@@ -207,8 +207,8 @@ func spareOverPaths(s State, working []string, spare int) int {
 	return max(spare-len(working)+largestGroup(s, working), 0)
 }
 
-// votersApart is the problem of running voters that do not reach each other, for a board whose own probes pass.
-func votersApart(s State) problem.Problem {
+// votersDisconnected is the problem of running voters that do not reach each other, for a board whose own probes pass.
+func votersDisconnected(s State) problem.Problem {
 	if !anyUnreached(s) {
 		return problem.Problem{}
 	}

@@ -108,7 +108,7 @@ func decideLostQuorum(s State) Action {
 		remedy = problem.VotersIdle.Remedy()
 		a.WaitsFor = e.idle
 	default:
-		remedy = problem.VotersApart.Remedy(strconv.Itoa(e.on), strconv.Itoa(e.voters))
+		remedy = problem.VotersDisconnected.Remedy(strconv.Itoa(e.on), strconv.Itoa(e.voters))
 	}
 	return a.advise(remedy.At(s.idsOf(a.WaitsFor...)...))
 }

@@ -265,8 +265,8 @@ func worksInOtherCluster(p Peer, mine string) bool {
 	return p.Cluster != "" && p.Cluster != mine
 }
 
-// TellApart moves a member list of the other cluster from Cluster to Other.
-func (o *Observation) TellApart() {
+// SeparateOtherCluster moves a member list of the other cluster from Cluster to Other.
+func (o *Observation) SeparateOtherCluster() {
 	if other := o.Founding.Rival; other != nil && o.Cluster.ID == clusterID(other) {
 		o.Other, o.Cluster = o.Cluster, Cluster{}
 	}

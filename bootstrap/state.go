@@ -108,7 +108,7 @@ type State struct {
 
 	Asks Asks `json:"Asks"`
 	// Since when the profiles of living boards have differed.
-	Apart time.Time `json:"Apart"`
+	ProfilesDiffer time.Time `json:"Apart"`
 
 	// By board ID: when two boards last showed it.
 	Twins map[string]time.Time `json:"Twins"`

@@ -20,8 +20,8 @@ type Margin struct {
 	CriticalZones []string
 
 	stop Cause // the cause behind Stopped
-	// apart says that the voters which this board does not see could be a quorum. They may be off, or work elsewhere.
-	apart bool
+	// quorumUnseen says that the voters which this board does not see could be a quorum. They may be off, or work elsewhere.
+	quorumUnseen bool
 }
 
 // stoppedBy records that writes fail for CauseAlarm or CauseLeader.
@@ -81,7 +81,7 @@ func (m Margin) String() string {
 
 // where limits a statement about stopped writes to this board, unless it is known to hold for all.
 func (m Margin) where() string {
-	if m.apart {
+	if m.quorumUnseen {
 		return onThisBoard
 	}
 	return ""

@@ -120,12 +120,12 @@ func outageSeen(s State, m Margin, c leaderView) Outage {
 		} else if first = first.At(s.idsOf(off...)...); len(s.Peers) > 1 && len(living(s.Peers)) == 0 {
 			first = problem.SeesNobody.Remedy().Then(first)
 		}
-		o := Outage{Cause: CauseVoters, Need: -m.Spare, Boards: off, Text: NoQuorum(-m.Spare, missing), Local: m.apart}
+		o := Outage{Cause: CauseVoters, Need: -m.Spare, Boards: off, Text: NoQuorum(-m.Spare, missing), Local: m.quorumUnseen}
 		switch {
-		case m.apart && own && m.Voters == 1:
+		case m.quorumUnseen && own && m.Voters == 1:
 			o.Text = writesStopped + onThisBoard + ", whose disk may be a copy of the only voter's. If the original " +
 				"board is running, it may still be accepting writes"
-		case m.apart:
+		case m.quorumUnseen:
 			o.Text = NoQuorumHere(-m.Spare, missing)
 		}
 		if back := startingVoters(s, off); !own && len(back) >= o.Need {

@@ -125,10 +125,10 @@ func Assess(s State, call RollCall) Assessment {
 		return a
 	}
 	m.Spare -= m.Voters/2 + 1
-	m.apart = !c.answers && MayBeQuorum(unseen, m.Voters)
+	m.quorumUnseen = !c.answers && MayBeQuorum(unseen, m.Voters)
 	if m.Voters == 0 || !current && len(m.Wiped) > 0 {
 		// The boards without data may have handed their seats on, so the margin is unknown.
-		unknown := Margin{apart: !c.answers}
+		unknown := Margin{quorumUnseen: !c.answers}
 		if c.leaderless && seesMember(s) {
 			unknown.stoppedBy(CauseLeader)
 		}

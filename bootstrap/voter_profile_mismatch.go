@@ -69,13 +69,13 @@ func (s State) watchProfiles(prev State) State {
 	if _, high := voterBounds(s); s.Asks.Most != high || s.Asks.Since.IsZero() {
 		s.Asks = Asks{high, s.Now}
 	}
-	s.Apart = since(prev.Apart, s.Now, len(differences(s)) > 0)
+	s.ProfilesDiffer = since(prev.ProfilesDiffer, s.Now, len(differences(s)) > 0)
 	return s
 }
 
 // profilesDiffer warns of fleet-wide settings whose values differ between this board and others.
 func profilesDiffer(s State) []problem.Problem {
-	if !lasts(s.Apart, s.Now, reportMismatchAfter) {
+	if !lasts(s.ProfilesDiffer, s.Now, reportMismatchAfter) {
 		return nil
 	}
 	return Warn(differences(s)...)

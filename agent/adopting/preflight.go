@@ -31,7 +31,7 @@ func unfit(why string, remedy problem.Remedy) error {
 
 // Survey finds out all that [Refusal] and [Notes] need, and changes nothing. unfinished is the journal of an adoption
 // of this server that was interrupted, or nil.
-func Survey(ctx context.Context, s Server, unfinished *Journal, reader etcd.Apart) (f Facts, err error) {
+func Survey(ctx context.Context, s Server, unfinished *Journal, reader etcd.Subprocess) (f Facts, err error) {
 	switch {
 	case unfinished != nil && (s.PID == 0 || s.fenced()):
 		f = unfinished.facts()
@@ -63,7 +63,7 @@ func Survey(ctx context.Context, s Server, unfinished *Journal, reader etcd.Apar
 	return f, nil
 }
 
-func surveyStopped(ctx context.Context, s Server, reader etcd.Apart) (Facts, error) {
+func surveyStopped(ctx context.Context, s Server, reader etcd.Subprocess) (Facts, error) {
 	if s.fenced() {
 		return Facts{}, unfit("the member in "+s.Data+" has already been adopted, and the data in "+s.Kept()+" is out of date",
 			problem.SeeCluster.Remedy())

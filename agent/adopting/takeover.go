@@ -20,7 +20,7 @@ const stopTimeout = 15 * time.Second
 // TakeOver fences the server so that it cannot start again, stops it, and hands a converted copy of its data to the
 // next agent on d. The data must belong to cluster. The original stays in [Server.Kept]. TakeOver can be repeated after
 // a failure or a power cut. kill skips the clean shutdown; etcd 3.5.0 to 3.5.2 can lose a write that way.
-func TakeOver(ctx context.Context, d *statedir.Dir, s Server, cluster string, kill bool, reader etcd.Apart) error {
+func TakeOver(ctx context.Context, d *statedir.Dir, s Server, cluster string, kill bool, reader etcd.Subprocess) error {
 	// The fence comes first: a supervisor may start the server again as soon as it has ended.
 	if err := s.raiseFence(); err != nil {
 		return err

@@ -51,8 +51,8 @@ func FindingAt(boards []string, p problem.Problem) Finding {
 }
 
 const (
-	clocksApart = 10.0    // seconds from which log and events of two boards can hardly be read side by side
-	littleRoom  = 1 << 30 // bytes
+	maxClockOffset = 10.0    // seconds from which log and events of two boards can hardly be read side by side
+	littleRoom     = 1 << 30 // bytes
 )
 
 // working counts the boards at work. A board that has left answers only if doctor runs on it.
@@ -113,11 +113,11 @@ func clocks(r control.Reports) []Finding {
 	if len(ahead) < 2 {
 		return nil
 	}
-	middle, apart := medianOffset(r), false
+	middle, separate := medianOffset(r), false
 	var all []Finding
 	for _, b := range r.Boards {
-		if off := b.Ahead - middle; math.Abs(off) > clocksApart {
-			if apart = true; outsideCertificate(b) {
+		if off := b.Ahead - middle; math.Abs(off) > maxClockOffset {
+			if separate = true; outsideCertificate(b) {
 				continue // certificates has the graver entry
 			}
 			way := "ahead of"
@@ -128,7 +128,7 @@ func clocks(r control.Reports) []Finding {
 				"%s the other boards", b.Name, math.Abs(off), way), b.Name)))
 		}
 	}
-	if !apart {
+	if !separate {
 		all = append(all, FindingAt(nil, problem.Clock.Fine(fmt.Sprintf("the clocks agree within %.1f s",
 			ahead[len(ahead)-1]-ahead[0]))))
 	}

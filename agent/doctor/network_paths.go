@@ -147,7 +147,7 @@ func blockedPaths(f fleet, known causes) (all causes) {
 		}
 	}
 	if len(severed) > 0 {
-		all = append(all, f.apart(severed))
+		all = append(all, f.disconnected(severed))
 	}
 	slices.SortStableFunc(walls, func(a, b fault) int {
 		return cmp.Or(cmp.Compare(a.At.Name, b.At.Name), cmp.Compare(a.Kind, b.Kind))
@@ -289,11 +289,11 @@ func likewise(ends []*board, verb string) string {
 	return ". Other connections between " + join(namesOf(ends)) + " " + verb
 }
 
-// apart is the entry for pairs of boards between which no probe passes.
-func (f fleet) apart(links []link) cause {
+// disconnected is the entry for pairs of boards between which no probe passes.
+func (f fleet) disconnected(links []link) cause {
 	ends := f.ends(links)
 	p := problem.PortCheck.Found(join(namesOf(f.ends(links[:1]))) + " cannot reach each other" +
-		likewise(ends, "fail in the same way")).Because(problem.BoardsApart.Remedy())
+		likewise(ends, "fail in the same way")).Because(problem.BoardsDisconnected.Remedy())
 	c := cause{Finding: FindingAt(namesOf(ends), p), hides: ends}
 	for _, l := range links {
 		if l.From.Voter && l.To.Voter {

@@ -25,7 +25,7 @@ func (w *world) isolate(a, b int) {
 }
 
 func TestOnlyProbedPathsAreCalledOpen(t *testing.T) {
-	const apart = "broken port [pi-2 pi-3] pi-2 and pi-3 cannot reach each other"
+	const split = "broken port [pi-2 pi-3] pi-2 and pi-3 cannot reach each other"
 	// Voters probe each other's peer ports by the member list.
 	byList := func(w *world) {
 		w.neverMet(2, 3)
@@ -48,10 +48,10 @@ func TestOnlyProbedPathsAreCalledOpen(t *testing.T) {
 		{"standbys that have never met", 6, func(w *world) { w.neverMet(4, 5); w.neverMet(4, 6) },
 			[]string{"unknown port [pi-4 pi-5 pi-6] pi-4 has not tested its connections to pi-5. Other connections " +
 				"between pi-4, pi-5 and pi-6 have not been tested either"}},
-		{"voters that have never met", 3, byList, []string{apart}},
+		{"voters that have never met", 3, byList, []string{split}},
 		{"of which one does not answer the asker", 3, func(w *world) { byList(w); w.loseReports(3); w.loseSurvey(3) },
-			[]string{apart}},
-		{"voters that have lost each other", 3, func(w *world) { w.isolate(2, 3) }, []string{apart}},
+			[]string{split}},
+		{"voters that have lost each other", 3, func(w *world) { w.isolate(2, 3) }, []string{split}},
 		{"a standby on the same Wi-Fi", 4, func(w *world) { w.isolate(2, 3); w.isolate(2, 4); w.isolate(3, 4) },
 			[]string{"broken port [pi-2 pi-3 pi-4] pi-2 and pi-3 cannot reach each other. Other connections between " +
 				"pi-2, pi-3 and pi-4 fail in the same way"}},

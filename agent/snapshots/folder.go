@@ -81,7 +81,7 @@ func beginsLikeSnapshot(path string) (bool, error) {
 
 // DescribeFound reads all of a file from [FindFiles], and describes it by its content. A compressed file is unpacked into
 // the directory scratch. The error wraps etcd.ErrUnsound if the file is damaged.
-func DescribeFound(ctx context.Context, found control.Snapshot, scratch string, reader etcd.Apart) (control.Snapshot,
+func DescribeFound(ctx context.Context, found control.Snapshot, scratch string, reader etcd.Subprocess) (control.Snapshot,
 	error) {
 	path, err := plain(ctx, found.Name, scratch)
 	if err != nil {

@@ -18,13 +18,13 @@ import (
 
 // Import adds an external snapshot file, plain or gzipped, to the store. The snapshot belongs to no cluster, so it is
 // never pruned.
-func (s *Store) Import(ctx context.Context, from io.Reader, reader etcd.Apart) (control.Snapshot, error) {
+func (s *Store) Import(ctx context.Context, from io.Reader, reader etcd.Subprocess) (control.Snapshot, error) {
 	return s.importFile(ctx, from, reader, false)
 }
 
 // Borrow is Import for a file that the caller removes after one use. If the disk has ample room, the file is not
 // compressed, because it would be unpacked again at once.
-func (s *Store) Borrow(ctx context.Context, from io.Reader, reader etcd.Apart) (control.Snapshot, error) {
+func (s *Store) Borrow(ctx context.Context, from io.Reader, reader etcd.Subprocess) (control.Snapshot, error) {
 	return s.importFile(ctx, from, reader, true)
 }
 
@@ -49,7 +49,7 @@ func (s *Store) removeLent(fits func(control.Snapshot) bool) error {
 	return err
 }
 
-func (s *Store) importFile(ctx context.Context, from io.Reader, reader etcd.Apart,
+func (s *Store) importFile(ctx context.Context, from io.Reader, reader etcd.Subprocess,
 	borrowed bool) (control.Snapshot, error) {
 	if err := s.begin(ctx); err != nil {
 		return control.Snapshot{}, err

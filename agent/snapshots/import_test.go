@@ -24,7 +24,7 @@ func TestImport_RefusesOtherFilesByTheirBeginning(t *testing.T) {
 	for name, data := range map[string][]byte{"zeros": zeros, "packed zeros": bytes.Repeat(packed.Bytes(), 64),
 		"only a gzip header": append(packed.Bytes()[:10:10], zeros...)} {
 		store, input := NewStore(filepath.Join(t.TempDir(), "snapshots")), bytes.NewReader(data)
-		_, err := store.Import(t.Context(), struct{ io.Reader }{input}, etcd.Apart{Argv: child(t)})
+		_, err := store.Import(t.Context(), struct{ io.Reader }{input}, etcd.Subprocess{Argv: child(t)})
 		if read := len(data) - input.Len(); !errors.Is(err, etcd.ErrUnsound) || read > 16<<10 {
 			t.Errorf("%s: %v after %d bytes", name, err, read)
 		}

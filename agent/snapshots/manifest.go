@@ -58,7 +58,7 @@ func ReadManifest(path string) (*Manifest, error) {
 
 // describe adds a manifest, unless that is nil, to a new snapshot file, and reads the result.
 func describe(ctx context.Context, path string, manifest []byte, known control.Snapshot,
-	reader etcd.Apart) (_ control.Snapshot, err error) {
+	reader etcd.Subprocess) (_ control.Snapshot, err error) {
 	var read etcd.Snapshot
 	if manifest != nil {
 		read, err = reader.SealSnapshot(ctx, path, manifest)
@@ -91,7 +91,7 @@ func (s *Store) UnpackedFile(ctx context.Context, file string, f func(path strin
 
 // DescribeFile reads all of a snapshot file outside the store. The result is named after the file. The manifest is zero
 // if the file has none.
-func (s *Store) DescribeFile(ctx context.Context, file string, reader etcd.Apart) (known control.Snapshot,
+func (s *Store) DescribeFile(ctx context.Context, file string, reader etcd.Subprocess) (known control.Snapshot,
 	manifest Manifest, err error) {
 	err = s.UnpackedFile(ctx, file, func(path string) (err error) {
 		known, manifest, err = describeFile(ctx, path, control.Snapshot{Name: file, From: "a file"}, reader)
@@ -101,7 +101,7 @@ func (s *Store) DescribeFile(ctx context.Context, file string, reader etcd.Apart
 }
 
 // describeFile is describe for a file from elsewhere. It also returns the manifest, which is zero if there is none.
-func describeFile(ctx context.Context, path string, known control.Snapshot, reader etcd.Apart) (control.Snapshot,
+func describeFile(ctx context.Context, path string, known control.Snapshot, reader etcd.Subprocess) (control.Snapshot,
 	Manifest, error) {
 	known, err := describe(ctx, path, nil, known, reader)
 	if err != nil || known.Origin == nil {

@@ -110,7 +110,7 @@ func (s *Store) restore(ctx context.Context, to Source, x *restorer) (err error)
 }
 
 // extract reads the keys that an order asks for from a snapshot of the store, and returns the snapshot's revision too.
-func (s *Store) extract(ctx context.Context, reader etcd.Apart, order control.Restoring) (*etcd.KeyFile, int64, error) {
+func (s *Store) extract(ctx context.Context, reader etcd.Subprocess, order control.Restoring) (*etcd.KeyFile, int64, error) {
 	known, err := s.find(order.Snapshot())
 	if err != nil {
 		return nil, 0, err

@@ -27,7 +27,7 @@ type Source struct {
 	Files     etcd.TLSFiles // zero for plain http
 	Cluster   string        // its ID; "": of whichever answers
 	Own       string        // ID of this board's member, which is preferred; "" none
-	Reader    etcd.Apart
+	Reader    etcd.Subprocess
 	Rate      int    // bytes a second; 0: as fast as the network gives them
 	Manifest  []byte // a [Manifest] as JSON, which the snapshot is to carry; nil: none
 	Extra     bool   // see [control.Snapshot.Extra]

@@ -17,7 +17,7 @@ import (
 // no other member vouches for what is in it. If this store has the same already, that one is returned.
 // manifest is as in [Source].
 func (s *Store) TakeStopped(ctx context.Context, database string, manifest []byte, known control.Snapshot,
-	reader etcd.Apart) (control.Snapshot, error) {
+	reader etcd.Subprocess) (control.Snapshot, error) {
 	if err := s.begin(ctx); err != nil {
 		return control.Snapshot{}, err
 	}

@@ -81,7 +81,7 @@ func member(t *testing.T, change ...func(*etcd.Config)) (from Source, client *cl
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { client.Close() })
-	return Source{Endpoints: []string{c.ClientURL}, Reader: etcd.Apart{Argv: child(t), Log: zerolog.Nop()}}, client,
+	return Source{Endpoints: []string{c.ClientURL}, Reader: etcd.Subprocess{Argv: child(t), Log: zerolog.Nop()}}, client,
 		c.Dir, ch.Kill
 }
 

@@ -26,7 +26,7 @@ var ErrChanged = errors.New("the snapshot file has changed since it was taken")
 
 // Verify reads all of a kept snapshot again and compares it with what was known when it was taken. It notes
 // whether the file is damaged.
-func (s *Store) Verify(ctx context.Context, name string, reader etcd.Apart) (control.Snapshot, error) {
+func (s *Store) Verify(ctx context.Context, name string, reader etcd.Subprocess) (control.Snapshot, error) {
 	if err := s.lock(ctx); err != nil {
 		return control.Snapshot{}, err
 	}
@@ -52,7 +52,7 @@ func (s *Store) Verify(ctx context.Context, name string, reader etcd.Apart) (con
 	return known, err
 }
 
-func (s *Store) reread(ctx context.Context, known control.Snapshot, reader etcd.Apart) (etcd.Snapshot, error) {
+func (s *Store) reread(ctx context.Context, known control.Snapshot, reader etcd.Subprocess) (etcd.Snapshot, error) {
 	read, err := ReadFile(ctx, filepath.Join(s.dir, known.Name+data), s.dir, reader)
 	if err != nil {
 		return read, err
@@ -106,7 +106,7 @@ const logs = 128 << 20
 
 // Rehearse restores a kept snapshot and starts a server from it, with the certificates and the memory that server has.
 // It notes how long it took until that one was ready.
-func (s *Store) Rehearse(ctx context.Context, name string, reader etcd.Apart,
+func (s *Store) Rehearse(ctx context.Context, name string, reader etcd.Subprocess,
 	server etcd.Config) (known control.Snapshot, err error) {
 	if err := s.lock(ctx); err != nil {
 		return control.Snapshot{}, err
@@ -134,7 +134,7 @@ func (s *Store) Rehearse(ctx context.Context, name string, reader etcd.Apart,
 
 // ReadFile reads all of a snapshot file, compressed with gzip or not, and does not change it. A compressed one is
 // unpacked into the directory scratch for that. Errors wrap etcd.ErrUnsound where the content is to blame.
-func ReadFile(ctx context.Context, path, scratch string, reader etcd.Apart) (etcd.Snapshot, error) {
+func ReadFile(ctx context.Context, path, scratch string, reader etcd.Subprocess) (etcd.Snapshot, error) {
 	at, err := plain(ctx, path, scratch)
 	if err != nil {
 		return etcd.Snapshot{}, err

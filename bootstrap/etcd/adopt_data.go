@@ -21,7 +21,7 @@ type Stock struct {
 
 // Convert copies the data of a stopped stock member, from etcd 3.4 on, into the new data directory dir, in a form that
 // the built-in etcd starts from. The member keeps its IDs, its vote and the end of its log. The original is only read.
-func (a Apart) Convert(ctx context.Context, from Stock, dir string) error {
+func (a Subprocess) Convert(ctx context.Context, from Stock, dir string) error {
 	_, err := a.runJob(ctx, Config{Dir: dir}, job{Convert: &from})
 	return err
 }

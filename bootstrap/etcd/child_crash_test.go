@@ -111,7 +111,7 @@ func TestDamagedDatabase(t *testing.T) {
 	if e := ended(t, ch); e.Kind != ExitPanic || e.Fault() != bootstrap.FaultDamaged {
 		t.Errorf("ended as %v, cause %v", e, e.Fault())
 	}
-	if d, err := apart().Inspect(t.Context(), c.Dir); err != nil || d.State != bootstrap.DiskDamaged {
+	if d, err := subprocess().Inspect(t.Context(), c.Dir); err != nil || d.State != bootstrap.DiskDamaged {
 		t.Errorf("inspect: %+v, %v", d, err)
 	}
 }

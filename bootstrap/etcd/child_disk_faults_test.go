@@ -104,7 +104,7 @@ func TestForgotten(t *testing.T) {
 	}
 	kill(t, children[follower])
 	forget(t, cs[follower].Dir, 10)
-	d, err := apart().Inspect(t.Context(), cs[follower].Dir)
+	d, err := subprocess().Inspect(t.Context(), cs[follower].Dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -169,7 +169,7 @@ func TestInspectOfAClosedDirectoryIsUnknown(t *testing.T) {
 		}
 		defer func() { _ = unix.Setfsuid(0) }()
 	}
-	if d, err := apart().Inspect(t.Context(), closed); !errors.Is(err, fs.ErrPermission) || d.State != bootstrap.DiskUnknown {
+	if d, err := subprocess().Inspect(t.Context(), closed); !errors.Is(err, fs.ErrPermission) || d.State != bootstrap.DiskUnknown {
 		t.Errorf("%+v, %v", d, err)
 	}
 }

@@ -170,7 +170,7 @@ func TestForeignIDs(t *testing.T) {
 		t.Fatalf("ended as %v", e)
 	}
 	next(t, ch, EventStopped)
-	if d, err := apart().Inspect(t.Context(), c.Dir); err != nil || d.State != bootstrap.DiskEmpty {
+	if d, err := subprocess().Inspect(t.Context(), c.Dir); err != nil || d.State != bootstrap.DiskEmpty {
 		t.Errorf("it left data: %+v, %v", d, err)
 	}
 

@@ -125,7 +125,7 @@ func led(t *testing.T, c *Client, cs []Config, children []*Child, ids []string) 
 // stored wants a member's data to be this learner's or voter's.
 func stored(t *testing.T, c Config, id, cluster string, learner bool) {
 	t.Helper()
-	d, err := apart().Inspect(t.Context(), c.Dir)
+	d, err := subprocess().Inspect(t.Context(), c.Dir)
 	at := slices.IndexFunc(d.Members, func(m Member) bool { return m.ID == id })
 	if err != nil || d.State != bootstrap.DiskMember || d.MemberID != id || cluster != "" && d.ClusterID != cluster ||
 		at < 0 || d.Members[at].Learner != learner || !slices.Equal(d.Members[at].PeerURLs, []string{c.PeerURL}) {
@@ -136,7 +136,7 @@ func stored(t *testing.T, c Config, id, cluster string, learner bool) {
 // unborn wants no log in the data directory.
 func unborn(t *testing.T, c Config) {
 	t.Helper()
-	if d, err := apart().Inspect(t.Context(), c.Dir); err != nil || d.State != bootstrap.DiskEmpty && d.State != bootstrap.DiskUnborn {
+	if d, err := subprocess().Inspect(t.Context(), c.Dir); err != nil || d.State != bootstrap.DiskEmpty && d.State != bootstrap.DiskUnborn {
 		t.Errorf("it left data: %+v, %v", d, err)
 	}
 }

@@ -24,7 +24,7 @@ func TestStarted(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	d, err := apart().Inspect(t.Context(), cs[0].Dir)
+	d, err := subprocess().Inspect(t.Context(), cs[0].Dir)
 	if err != nil || d.State != bootstrap.DiskMember {
 		t.Fatalf("%+v, %v", d, err)
 	}

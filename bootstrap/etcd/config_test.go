@@ -26,7 +26,7 @@ func TestVersionIsUnagreedWhileAFounderIsMissing(t *testing.T) {
 	if err := children[0].Stop(soon(t)); err != nil {
 		t.Fatal(err)
 	}
-	if d, err := apart().Inspect(t.Context(), cs[0].Dir); err != nil || d.Version != Unagreed() {
+	if d, err := subprocess().Inspect(t.Context(), cs[0].Dir); err != nil || d.Version != Unagreed() {
 		t.Errorf("its data is of version %q, want %q; %v", d.Version, Unagreed(), err)
 	}
 }

@@ -41,20 +41,20 @@ func TestLooseDatabase(t *testing.T) {
 	for name, r := range map[string]Remaking{"snapshot": {Snapshot: path}, "member": {From: cs[0].Dir}} {
 		t.Run(name, func(t *testing.T) {
 			r.Generation, r.Server = 2, members(t, 1, TLSFiles{})[0]
-			if _, err := apart().Remake(soon(t), r); err != nil {
+			if _, err := subprocess().Remake(soon(t), r); err != nil {
 				t.Fatal(err)
 			}
 			mustWork(t, r.Server)
 		})
 	}
 	t.Run("rehearsal", func(t *testing.T) {
-		if _, err := apart().Rehearse(soon(t), Rehearsal{Snapshot: path, Scratch: filepath.Join(t.TempDir(), "scratch"),
+		if _, err := subprocess().Rehearse(soon(t), Rehearsal{Snapshot: path, Scratch: filepath.Join(t.TempDir(), "scratch"),
 			Server: Config{QuotaBytes: garbageBytes / 2}}); err != nil {
 			t.Error(err)
 		}
 	})
 	t.Run("defragmented offline", func(t *testing.T) {
-		if err := apart().Defragment(soon(t), cs[0].Dir); err != nil {
+		if err := subprocess().Defragment(soon(t), cs[0].Dir); err != nil {
 			t.Fatal(err)
 		}
 		mustWork(t, cs[0])

@@ -156,7 +156,7 @@ func TestInspect(t *testing.T) {
 			dir := filepath.Join(t.TempDir(), "etcd")
 			must(t, os.CopyFS(dir, os.DirFS(c.Dir)))
 			row.harm(t, dir)
-			d, err := apart().Inspect(t.Context(), dir, row.beside...)
+			d, err := subprocess().Inspect(t.Context(), dir, row.beside...)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -275,7 +275,7 @@ func TestInspectUnreadable(t *testing.T) {
 		"below a file":          filepath.Join(file, "etcd"),
 		"log is a link to self": loop,
 	} {
-		if d, err := apart().Inspect(t.Context(), dir); err == nil || d.State != bootstrap.DiskUnknown {
+		if d, err := subprocess().Inspect(t.Context(), dir); err == nil || d.State != bootstrap.DiskUnknown {
 			t.Errorf("%s: %+v, %v", name, d, err)
 		}
 	}
@@ -287,7 +287,7 @@ func TestInspectRunning(t *testing.T) {
 	ch := spawn(t, c)
 	next(t, ch, EventStarted)
 	ready := next(t, ch, EventReady)
-	d, err := apart().Inspect(t.Context(), c.Dir)
+	d, err := subprocess().Inspect(t.Context(), c.Dir)
 	if err != nil || d.State != bootstrap.DiskMember || !d.InUse || d.Members != nil || d.MemberID != ready.MemberID {
 		t.Errorf("%+v, %v", d, err)
 	}

@@ -17,10 +17,10 @@ import (
 	"muster/bootstrap/etcd/internal/offline"
 )
 
-// Apart runs offline jobs, which read or change a database that no server has open, in a child process. A damaged page
+// Subprocess runs offline jobs, which read or change a database that no server has open, in a child process. A damaged page
 // can make bbolt panic in a goroutine that nothing recovers, and a cycle of pages exhausts the memory. The caller
 // survives both.
-type Apart struct {
+type Subprocess struct {
 	Argv []string // a command that runs [Serve]
 	Log  zerolog.Logger
 }
@@ -68,7 +68,7 @@ type jobResult struct {
 // database yet, damage in pages of the database that hold keys, wrong values.
 //
 // A child reads the database. If ctx ends first, it returns an error and bootstrap.DiskUnknown.
-func (a Apart) Inspect(ctx context.Context, dir string, beside ...string) (Data, error) {
+func (a Subprocess) Inspect(ctx context.Context, dir string, beside ...string) (Data, error) {
 	return inspectWith(dir, beside, func(path string) (databaseInfo, error) {
 		f, err := a.runJob(ctx, Config{}, job{Inspect: path})
 		switch death, died := errors.AsType[jobExitError](err); {
@@ -91,7 +91,7 @@ func diedOfDamage(e Exit) bool {
 }
 
 // Readdress runs [Readdress] in a child. If ctx ends first, the child is killed and has changed all URLs or none.
-func (a Apart) Readdress(ctx context.Context, dir string, urls map[string]string) (changed int, err error) {
+func (a Subprocess) Readdress(ctx context.Context, dir string, urls map[string]string) (changed int, err error) {
 	f, err := a.runJob(ctx, Config{Dir: dir}, job{Readdress: urls})
 	if err != nil && f.Err == "" { // the child's own error names the directory
 		err = fmt.Errorf("cannot update the member addresses in %s: %w", dir, err)
@@ -105,7 +105,7 @@ type jobExitError struct{ Exit }
 func (d jobExitError) Error() string { return d.String() }
 
 // runJob runs a job in a child. After an error the result has nothing but the child's own Err, if any.
-func (a Apart) runJob(ctx context.Context, c Config, j job) (f jobResult, err error) {
+func (a Subprocess) runJob(ctx context.Context, c Config, j job) (f jobResult, err error) {
 	c.Errand = &j
 	// The extra argument distinguishes the child from a server in a process list.
 	child, err := Spawn(append(slices.Clip(a.Argv), "database"), c, a.Log)
@@ -184,7 +184,7 @@ func serveJob(ctx context.Context, c Config, r *reporter, exit func(int)) int {
 }
 
 // Defragment rewrites the database of a stopped member without its free pages. If it fails, the database is as before.
-func (a Apart) Defragment(ctx context.Context, dir string) error {
+func (a Subprocess) Defragment(ctx context.Context, dir string) error {
 	if _, err := a.runJob(ctx, Config{Dir: dir}, job{Defragment: true}); err != nil {
 		return fmt.Errorf("cannot defragment the database in %s: %w", dir, err)
 	}

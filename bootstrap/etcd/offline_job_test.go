@@ -18,7 +18,7 @@ import (
 	"muster/bootstrap/etcd/internal/memlimit"
 )
 
-func apart() Apart { return Apart{Argv: childArgs(), Log: zerolog.Nop()} }
+func subprocess() Subprocess { return Subprocess{Argv: childArgs(), Log: zerolog.Nop()} }
 
 // endless lets the branch page at the top of a bucket point at itself; a bucket of "" is the database's top.
 func endless(t *testing.T, path, bucket string) {
@@ -60,7 +60,7 @@ func endless(t *testing.T, path, bucket string) {
 // TestPagesThatPointAtEachOther: neither the agent nor the board's memory ends with them.
 func TestPagesThatPointAtEachOther(t *testing.T) {
 	c, _ := made(t)
-	if d, err := apart().Inspect(t.Context(), c.Dir); err != nil || d.State != bootstrap.DiskMember ||
+	if d, err := subprocess().Inspect(t.Context(), c.Dir); err != nil || d.State != bootstrap.DiskMember ||
 		len(d.Members) != 1 {
 		t.Fatalf("whole: %+v, %v", d, err)
 	}
@@ -79,12 +79,12 @@ func TestPagesThatPointAtEachOther(t *testing.T) {
 		t.Fatal(err)
 	}
 	endless(t, db, "")
-	d, err := apart().Inspect(t.Context(), c.Dir)
+	d, err := subprocess().Inspect(t.Context(), c.Dir)
 	if err != nil || d.State != bootstrap.DiskDamaged || d.MemberID == "" ||
 		!strings.Contains(d.Why, memlimit.RunawayMessage) {
 		t.Errorf("an endless top: %+v, %v", d, err)
 	}
-	if n, err := apart().Readdress(t.Context(), c.Dir, map[string]string{"1": c.PeerURL}); err == nil {
+	if n, err := subprocess().Readdress(t.Context(), c.Dir, map[string]string{"1": c.PeerURL}); err == nil {
 		t.Errorf("readdressed %d", n)
 	}
 }
@@ -95,16 +95,16 @@ func TestReadingIsGivenUp(t *testing.T) {
 	late := errors.New("took too long")
 	ctx, cancel := context.WithTimeoutCause(t.Context(), time.Nanosecond, late)
 	defer cancel()
-	if d, err := apart().Inspect(ctx, c.Dir); !errors.Is(err, late) || d.State != bootstrap.DiskUnknown {
+	if d, err := subprocess().Inspect(ctx, c.Dir); !errors.Is(err, late) || d.State != bootstrap.DiskUnknown {
 		t.Errorf("%+v, %v; want no word on the data", d, err)
 	}
 	// What cannot be started tells nothing of the data either.
-	gone := Apart{Argv: []string{filepath.Join(t.TempDir(), "none")}, Log: zerolog.Nop()}
+	gone := Subprocess{Argv: []string{filepath.Join(t.TempDir(), "none")}, Log: zerolog.Nop()}
 	if d, err := gone.Inspect(t.Context(), c.Dir); err == nil || d.State != bootstrap.DiskUnknown {
 		t.Errorf("%+v, %v; want no word on the data", d, err)
 	}
 	for _, script := range []string{"exit 1", "exit 0"} {
-		silent := Apart{Argv: []string{"sh", "-c", script}, Log: zerolog.Nop()}
+		silent := Subprocess{Argv: []string{"sh", "-c", script}, Log: zerolog.Nop()}
 		if d, err := silent.Inspect(t.Context(), c.Dir); err == nil || d.State != bootstrap.DiskUnknown {
 			t.Errorf("%s: %+v, %v; want no word on the data", script, d, err)
 		}
@@ -118,7 +118,7 @@ func TestPanicOfTheReader(t *testing.T) {
 		"panic: runtime error: index out of range [7] with length 3": bootstrap.DiskDamaged,
 		"fatal error: runtime: out of memory":                        bootstrap.DiskUnknown,
 	} {
-		reader := Apart{Argv: []string{"sh", "-c", "echo '" + words + "' >&2; exit 2"}, Log: zerolog.Nop()}
+		reader := Subprocess{Argv: []string{"sh", "-c", "echo '" + words + "' >&2; exit 2"}, Log: zerolog.Nop()}
 		if d, err := reader.Inspect(t.Context(), c.Dir); d.State != want ||
 			(err != nil) != (want == bootstrap.DiskUnknown) {
 			t.Errorf("%s: %+v, %v; want %v", words, d, err, want)
@@ -126,16 +126,16 @@ func TestPanicOfTheReader(t *testing.T) {
 	}
 }
 
-// TestApartChangesAddresses: it does what Readdress does.
-func TestApartChangesAddresses(t *testing.T) {
+// TestSubprocessChangesAddresses: it does what Readdress does.
+func TestSubprocessChangesAddresses(t *testing.T) {
 	c, _ := made(t)
-	before, err := apart().Inspect(t.Context(), c.Dir)
+	before, err := subprocess().Inspect(t.Context(), c.Dir)
 	if err != nil {
 		t.Fatal(err)
 	}
 	const moved = "https://10.1.2.3:2380"
-	n, err := apart().Readdress(t.Context(), c.Dir, map[string]string{before.MemberID: moved})
-	after, failed := apart().Inspect(t.Context(), c.Dir)
+	n, err := subprocess().Readdress(t.Context(), c.Dir, map[string]string{before.MemberID: moved})
+	after, failed := subprocess().Inspect(t.Context(), c.Dir)
 	if err != nil || failed != nil || n != 1 || fmt.Sprint(after.Members[0].PeerURLs) != "["+moved+"]" {
 		t.Errorf("changed %d (%v): %+v (%v)", n, err, after.Members, failed)
 	}
@@ -146,7 +146,7 @@ func TestDamageOfADatabaseThatGoes(t *testing.T) {
 	c, _ := made(t)
 	snap := filepath.Dir(DatabasePath(c.Dir))
 	loop := "rm -r " + snap + " && ln -s " + snap + " " + snap
-	gone := Apart{Argv: []string{"sh", "-c", loop + " && echo 'panic: runtime error: index out of range' >&2; exit 2"},
+	gone := Subprocess{Argv: []string{"sh", "-c", loop + " && echo 'panic: runtime error: index out of range' >&2; exit 2"},
 		Log: zerolog.Nop()}
 	if d, err := gone.Inspect(t.Context(), c.Dir); err == nil || d.State != bootstrap.DiskUnknown {
 		t.Errorf("%+v, %v; want no word on the data", d, err)

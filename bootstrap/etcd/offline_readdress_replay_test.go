@@ -104,7 +104,7 @@ func TestReadyMemberHasItsListInTheDatabase(t *testing.T) {
 		kill(t, ch)
 	}
 	for _, c := range cs {
-		if d, err := apart().Inspect(t.Context(), c.Dir); err != nil || len(d.Members) != len(cs) {
+		if d, err := subprocess().Inspect(t.Context(), c.Dir); err != nil || len(d.Members) != len(cs) {
 			t.Errorf("%s: the database lists %+v, %v", c.Name, d.Members, err)
 		}
 	}

@@ -38,7 +38,7 @@ const Leap = 1_000_000_000_000
 // at the next multiple of [Leap], and history before that counts as compacted. Alarms are dropped, and a loose file is
 // defragmented. A snapshot has no log, and is taken as it is. Remake returns the new revision. After an error Dir is
 // incomplete and must be removed.
-func (a Apart) Remake(ctx context.Context, r Remaking) (revision int64, err error) {
+func (a Subprocess) Remake(ctx context.Context, r Remaking) (revision int64, err error) {
 	made, err := a.RemakeRevisions(ctx, r)
 	return made.First, err
 }
@@ -52,7 +52,7 @@ type Remade struct {
 }
 
 // RemakeRevisions is Remake, and also returns the last revision of the old data.
-func (a Apart) RemakeRevisions(ctx context.Context, r Remaking) (made Remade, err error) {
+func (a Subprocess) RemakeRevisions(ctx context.Context, r Remaking) (made Remade, err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("cannot create a new cluster from %s: %w", cmp.Or(r.From, r.Snapshot), err)

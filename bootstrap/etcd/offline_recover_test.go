@@ -67,13 +67,13 @@ func TestRemakeLosesNothing(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if d, err := apart().Inspect(t.Context(), cs[0].Dir); err != nil || d.Log.Index > taken.Index {
+		if d, err := subprocess().Inspect(t.Context(), cs[0].Dir); err != nil || d.Log.Index > taken.Index {
 			behind, fewer = behind+1, fewer+int(d.Log.Index-taken.Index)
 		}
 
 		next := members(t, 1, files)[0]
 		next.Name, next.Token = "next", fmt.Sprint("next", round)
-		revision, err := apart().Remake(soon(t), Remaking{From: cs[0].Dir, Generation: 2, Server: next, AccessOff: true})
+		revision, err := subprocess().Remake(soon(t), Remaking{From: cs[0].Dir, Generation: 2, Server: next, AccessOff: true})
 		if err != nil || revision <= Leap {
 			t.Fatalf("round %d: revision %d, %v", round, revision, err)
 		}
@@ -112,11 +112,11 @@ func TestOnlyASalvageGoesOnWithoutTheLog(t *testing.T) {
 		t.Fatal(err)
 	}
 	next := members(t, 1, TLSFiles{})[0]
-	if _, err := apart().Remake(soon(t), Remaking{From: cs[0].Dir, Generation: 2, Server: next}); err == nil {
+	if _, err := subprocess().Remake(soon(t), Remaking{From: cs[0].Dir, Generation: 2, Server: next}); err == nil {
 		t.Error("a recovery went on without the log")
 	}
 	r := Rehearsal{Data: cs[0].Dir, Scratch: filepath.Join(t.TempDir(), "scratch")}
-	err := apart().Reopen(soon(t), r, TLSFiles{}, func(old *Client) error {
+	err := subprocess().Reopen(soon(t), r, TLSFiles{}, func(old *Client) error {
 		got, err := old.c.Get(soon(t), "key")
 		if err == nil && got.Count != 1 {
 			t.Error("the salvage lacks the key")
@@ -137,11 +137,11 @@ func TestRemakeKeepsItsSource(t *testing.T) {
 	next := members(t, 1, TLSFiles{})[0]
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := apart().Remake(ctx, Remaking{From: cs[0].Dir, Generation: 2, Server: next}); err == nil {
+	if _, err := subprocess().Remake(ctx, Remaking{From: cs[0].Dir, Generation: 2, Server: next}); err == nil {
 		t.Error("it worked though it was called off")
 	}
 	next.Dir = filepath.Join(t.TempDir(), "etcd")
-	if _, err := apart().Remake(soon(t), Remaking{From: cs[0].Dir, Generation: 2, Server: next}); err != nil {
+	if _, err := subprocess().Remake(soon(t), Remaking{From: cs[0].Dir, Generation: 2, Server: next}); err != nil {
 		t.Error(err)
 	}
 	if after := contents(t, cs[0].Dir); after != before {
@@ -179,7 +179,7 @@ func TestRemakeFromASnapshot(t *testing.T) {
 	}
 	path, s := saved(t, c)
 	next := members(t, 1, TLSFiles{})[0]
-	revision, err := apart().Remake(soon(t), Remaking{Snapshot: path, Generation: 3, Server: next})
+	revision, err := subprocess().Remake(soon(t), Remaking{Snapshot: path, Generation: 3, Server: next})
 	if err != nil || revision != 2*Leap+s.Revision {
 		t.Fatalf("revision %d, %v", revision, err)
 	}
@@ -199,7 +199,7 @@ func TestRemakeRemovesRevokedApplications(t *testing.T) {
 	path, _ := saved(t, c)
 	next := members(t, 1, TLSFiles{})[0]
 	r := Remaking{Snapshot: path, Generation: 2, Server: next, Revoked: []string{"revoked", "without-user"}}
-	if _, err := apart().Remake(soon(t), r); err != nil {
+	if _, err := subprocess().Remake(soon(t), r); err != nil {
 		t.Fatal(err)
 	}
 	spawnAll(t, []Config{restarted(next)})
@@ -224,7 +224,7 @@ func TestRemadeDataMayEndWithTheServersOwnEntry(t *testing.T) {
 	if err := children[0].Stop(soon(t)); err != nil {
 		t.Fatal(err)
 	}
-	copied, err := apart().runJob(soon(t), next, job{Remake: old[0].Dir})
+	copied, err := subprocess().runJob(soon(t), next, job{Remake: old[0].Dir})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -238,14 +238,14 @@ func TestRemadeDataMayEndWithTheServersOwnEntry(t *testing.T) {
 	}
 
 	appendToLog(&pb.InternalRaftRequest{Put: &pb.PutRequest{Key: []byte("late"), Value: []byte("value")}})
-	if err := apart().sameKeys(soon(t), next, copied.Snapshot); err == nil {
+	if err := subprocess().sameKeys(soon(t), next, copied.Snapshot); err == nil {
 		t.Error("the database lacks a write of the old log, and is accepted")
 	}
-	if err := apart().serveOnce(soon(t), restarted(next), func(string) error { return nil }); err != nil {
+	if err := subprocess().serveOnce(soon(t), restarted(next), func(string) error { return nil }); err != nil {
 		t.Fatal(err)
 	}
 	appendToLog(&pb.InternalRaftRequest{ClusterVersionSet: &membershippb.ClusterVersionSetRequest{Ver: "3.7.0"}})
-	if err := apart().sameKeys(soon(t), next, copied.Snapshot); err != nil {
+	if err := subprocess().sameKeys(soon(t), next, copied.Snapshot); err != nil {
 		t.Errorf("the database lacks only the server's own entry: %v", err)
 	}
 }

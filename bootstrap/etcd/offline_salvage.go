@@ -8,7 +8,7 @@ import (
 
 // Reopen makes old data readable again: it restores a copy, of a member with all that its log has, starts a server from
 // it on a loopback address, and calls use with a client of that one. The scratch directory stays behind.
-func (a Apart) Reopen(ctx context.Context, r Rehearsal, client TLSFiles, use func(*Client) error) error {
+func (a Subprocess) Reopen(ctx context.Context, r Rehearsal, client TLSFiles, use func(*Client) error) error {
 	c, copied := r.server(), job{Restore: r.Snapshot}
 	if r.Data != "" {
 		// The database of a damaged member is still worth salvaging. A recovery must not do without the log.

@@ -30,7 +30,7 @@ type Snapshot struct {
 
 // ReadSnapshot reads all of a snapshot file and does not change it. Errors wrap [ErrUnsound], or say why the file could
 // not be read.
-func (a Apart) ReadSnapshot(ctx context.Context, path string) (Snapshot, error) {
+func (a Subprocess) ReadSnapshot(ctx context.Context, path string) (Snapshot, error) {
 	s, err := a.snapshotJob(ctx, job{Snapshot: path})
 	if err != nil {
 		return Snapshot{}, fmt.Errorf("cannot read snapshot %s: %w", path, err)
@@ -38,7 +38,7 @@ func (a Apart) ReadSnapshot(ctx context.Context, path string) (Snapshot, error) 
 	return s, nil
 }
 
-func (a Apart) snapshotJob(ctx context.Context, j job) (Snapshot, error) {
+func (a Subprocess) snapshotJob(ctx context.Context, j job) (Snapshot, error) {
 	f, err := a.runJob(ctx, Config{}, j)
 	switch death, died := errors.AsType[jobExitError](err); {
 	case died && diedOfDamage(death.Exit):
@@ -52,7 +52,7 @@ func (a Apart) snapshotJob(ctx context.Context, j job) (Snapshot, error) {
 // SealSnapshot stores a manifest in a snapshot file, in place of an earlier one, and renews the file's checksum. A
 // file whose checksum does not fit is left alone. After any other error the file must be removed.
 // It returns what ReadSnapshot would, without verifying the checksum that it has just computed.
-func (a Apart) SealSnapshot(ctx context.Context, path string, manifest []byte) (Snapshot, error) {
+func (a Subprocess) SealSnapshot(ctx context.Context, path string, manifest []byte) (Snapshot, error) {
 	s, err := a.snapshotJob(ctx, job{Snapshot: path, Manifest: manifest})
 	if err != nil {
 		return Snapshot{}, fmt.Errorf("cannot add the fleet's metadata to snapshot %s: %w", path, err)

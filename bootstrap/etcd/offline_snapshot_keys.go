@@ -48,7 +48,7 @@ const keyFileBuffer = 256 << 10
 
 // ExtractKeys reads the keys with a prefix from a snapshot file, as of a revision; 0: its newest. The result lies in
 // the directory scratch, has no name, and takes room until it is closed.
-func (a Apart) ExtractKeys(ctx context.Context, snapshot, prefix string, revision int64, scratch string) (*KeyFile,
+func (a Subprocess) ExtractKeys(ctx context.Context, snapshot, prefix string, revision int64, scratch string) (*KeyFile,
 	error) {
 	file, err := os.CreateTemp(scratch, "keys-*.part")
 	if err != nil {

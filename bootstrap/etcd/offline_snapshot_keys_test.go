@@ -51,7 +51,7 @@ func TestExtractKeys(t *testing.T) {
 		return all
 	}
 	for revision, prefix := range map[int64]string{0: "", compacted: "", 70: "b/", 80: "\xfe", newest: "a1"} {
-		f, err := apart().ExtractKeys(ctx, path, prefix, revision, dir)
+		f, err := subprocess().ExtractKeys(ctx, path, prefix, revision, dir)
 		must(err)
 		for range 2 {
 			if got, want := list(f.Keys(ctx)), list(c.Keys(ctx, prefix, revision)); !slices.Equal(got, want) {
@@ -65,7 +65,7 @@ func TestExtractKeys(t *testing.T) {
 	}
 	refused := func(revision int64, want string) {
 		t.Helper()
-		_, err := apart().ExtractKeys(ctx, path, "", revision, dir)
+		_, err := subprocess().ExtractKeys(ctx, path, "", revision, dir)
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("at %d: %v, want %q", revision, err, want)
 		}

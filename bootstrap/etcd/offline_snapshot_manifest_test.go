@@ -22,11 +22,11 @@ func TestManifest(t *testing.T) {
 	}
 	// The second one is larger than a pipe's buffer, as the manifest of a full register is.
 	for _, manifest := range [][]byte{[]byte("first"), bytes.Repeat([]byte("x"), 150<<10)} {
-		sealed, err := apart().SealSnapshot(soon(t), path, manifest)
+		sealed, err := subprocess().SealSnapshot(soon(t), path, manifest)
 		if err != nil {
 			t.Fatal(err)
 		}
-		after, err := apart().ReadSnapshot(soon(t), path)
+		after, err := subprocess().ReadSnapshot(soon(t), path)
 		if err != nil || after != sealed || after.Hash != before.Hash || after.Revision != before.Revision ||
 			after.Size > before.Size+int64(len(manifest))+64<<10 {
 			t.Fatalf("%+v, %v; before the manifest: %+v", after, err, before)
@@ -36,7 +36,7 @@ func TestManifest(t *testing.T) {
 		}
 	}
 	next := members(t, 1, TLSFiles{})[0]
-	if _, err := apart().Remake(soon(t), Remaking{Snapshot: path, Generation: 2, Server: next}); err != nil {
+	if _, err := subprocess().Remake(soon(t), Remaking{Snapshot: path, Generation: 2, Server: next}); err != nil {
 		t.Fatal(err)
 	}
 	if got, err := ReadManifest(DatabasePath(next.Dir)); got != nil || err != nil {
@@ -52,7 +52,7 @@ func TestManifest(t *testing.T) {
 	if err := os.WriteFile(path, data, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := apart().SealSnapshot(soon(t), path, []byte("third")); err == nil ||
+	if _, err := subprocess().SealSnapshot(soon(t), path, []byte("third")); err == nil ||
 		!strings.Contains(err.Error(), "checksum does not match") {
 		t.Errorf("a damaged file: %v", err)
 	}
@@ -65,12 +65,12 @@ func TestRemakeAboveALaterGeneration(t *testing.T) {
 	spawnAll(t, cs)
 	path, _ := saved(t, dial(t, cs[0]))
 	third := members(t, 1, TLSFiles{})[0]
-	if _, err := apart().Remake(soon(t), Remaking{Snapshot: path, Generation: 3, Server: third}); err != nil {
+	if _, err := subprocess().Remake(soon(t), Remaking{Snapshot: path, Generation: 3, Server: third}); err != nil {
 		t.Fatal(err)
 	}
 	spawnAll(t, []Config{restarted(third)})
 	path, _ = saved(t, dial(t, third))
-	revision, err := apart().Remake(soon(t), Remaking{Snapshot: path, Generation: 2, Least: 500,
+	revision, err := subprocess().Remake(soon(t), Remaking{Snapshot: path, Generation: 2, Least: 500,
 		Server: members(t, 1, TLSFiles{})[0]})
 	if err != nil || revision != 3*Leap+500 {
 		t.Errorf("revision %d, %v; want %d", revision, err, int64(3*Leap+500))

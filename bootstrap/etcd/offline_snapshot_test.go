@@ -27,7 +27,7 @@ func saved(t *testing.T, c *Client) (path string, s Snapshot) {
 	if err := os.WriteFile(path, data.Bytes(), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	s, err = apart().ReadSnapshot(soon(t), path)
+	s, err = subprocess().ReadSnapshot(soon(t), path)
 	if err != nil || s.Revision < revision || s.Size != int64(data.Len()) {
 		t.Fatalf("%+v of %d bytes, %v; want revision %d at least", s, data.Len(), err, revision)
 	}
@@ -108,17 +108,17 @@ func TestRehearse(t *testing.T) {
 	path, _ := saved(t, c)
 	r := Rehearsal{Snapshot: path, Scratch: filepath.Join(t.TempDir(), "scratch"),
 		Server: Config{CA: files.CA, Cert: files.Cert, Key: files.Key}}
-	took, err := apart().Rehearse(soon(t), r)
+	took, err := subprocess().Rehearse(soon(t), r)
 	if err != nil || took <= 0 {
 		t.Errorf("%v, %v", took, err)
 	}
-	if _, err := apart().Rehearse(soon(t), r); err == nil {
+	if _, err := subprocess().Rehearse(soon(t), r); err == nil {
 		t.Error("it restored over what was there")
 	}
 	r.Scratch = filepath.Join(t.TempDir(), "scratch")
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := apart().Rehearse(ctx, r); !errors.Is(err, context.Canceled) {
+	if _, err := subprocess().Rehearse(ctx, r); !errors.Is(err, context.Canceled) {
 		t.Errorf("called off: %v", err)
 	}
 }
@@ -183,16 +183,16 @@ func TestSnapshotUnsound(t *testing.T) {
 		if err := os.WriteFile(path, data, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if s, err := apart().ReadSnapshot(soon(t), path); !errors.Is(err, ErrUnsound) {
+		if s, err := subprocess().ReadSnapshot(soon(t), path); !errors.Is(err, ErrUnsound) {
 			t.Errorf("%s: %+v, %v; want ErrUnsound", what, s, err)
 		}
 	}
-	if _, err := apart().ReadSnapshot(soon(t), path+"-gone"); err == nil || errors.Is(err, ErrUnsound) {
+	if _, err := subprocess().ReadSnapshot(soon(t), path+"-gone"); err == nil || errors.Is(err, ErrUnsound) {
 		t.Errorf("a file that is not there: %v", err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := apart().ReadSnapshot(ctx, path); !errors.Is(err, context.Canceled) || errors.Is(err, fs.ErrNotExist) {
+	if _, err := subprocess().ReadSnapshot(ctx, path); !errors.Is(err, context.Canceled) || errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("called off: %v", err)
 	}
 }

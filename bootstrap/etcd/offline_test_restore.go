@@ -30,7 +30,7 @@ var ErrRehearsal = errors.New("the restored data differs from the snapshot")
 
 // Rehearse restores a snapshot, starts a server from it on a loopback address, and compares its hash of all keys with
 // the snapshot's. It returns how long it took until the server was ready. The scratch directory stays behind.
-func (a Apart) Rehearse(ctx context.Context, r Rehearsal) (time.Duration, error) {
+func (a Subprocess) Rehearse(ctx context.Context, r Rehearsal) (time.Duration, error) {
 	s, err := a.ReadSnapshot(ctx, r.Snapshot)
 	if err != nil {
 		return 0, err
@@ -56,7 +56,7 @@ func (a Apart) Rehearse(ctx context.Context, r Rehearsal) (time.Duration, error)
 
 // sameKeys compares the database of a stopped server with what it was made from. The server itself cannot be asked:
 // where access control is on without certificates, nobody here has a password.
-func (a Apart) sameKeys(ctx context.Context, c Config, want Snapshot) error {
+func (a Subprocess) sameKeys(ctx context.Context, c Config, want Snapshot) error {
 	f, err := a.runJob(ctx, c, job{HashAt: want.Revision})
 	if err != nil {
 		return err
@@ -88,7 +88,7 @@ func (c *Config) listenOnLoopback() error {
 
 // serveOnce starts a server that only a loopback address reaches, waits until it has applied its whole log, calls use
 // with its client URL, and ends it in order.
-func (a Apart) serveOnce(ctx context.Context, c Config, use func(clientURL string) error) error {
+func (a Subprocess) serveOnce(ctx context.Context, c Config, use func(clientURL string) error) error {
 	if err := c.listenOnLoopback(); err != nil {
 		return err
 	}

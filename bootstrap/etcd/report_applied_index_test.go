@@ -110,7 +110,7 @@ func TestAppliedIsOnDisk(t *testing.T) {
 	}
 	for i, ch := range children {
 		kill(t, ch)
-		if d, err := apart().Inspect(t.Context(), cs[i].Dir); err != nil || told[i].Beyond(d.Log) {
+		if d, err := subprocess().Inspect(t.Context(), cs[i].Dir); err != nil || told[i].Beyond(d.Log) {
 			t.Errorf("member %d: told %v, and its disk has %v (%v)", i, told[i], d.Log, err)
 		}
 	}

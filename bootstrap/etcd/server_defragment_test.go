@@ -73,7 +73,7 @@ func usedSize(t *testing.T, of Config) int64 {
 
 func TestStoppedMemberKeepsItsPageSize(t *testing.T) {
 	for name, defragment := range map[string]func(*testing.T, *Config) error{
-		"offline": func(t *testing.T, c *Config) error { return apart().Defragment(soon(t), c.Dir) },
+		"offline": func(t *testing.T, c *Config) error { return subprocess().Defragment(soon(t), c.Dir) },
 		"etcdutl": func(_ *testing.T, c *Config) error { return Utl([]string{"defrag", "--data-dir", c.Dir}) },
 		"at the start": func(t *testing.T, c *Config) error {
 			c.Defragment = true
@@ -83,7 +83,7 @@ func TestStoppedMemberKeepsItsPageSize(t *testing.T) {
 		"in a recovery": func(t *testing.T, c *Config) error {
 			r := Remaking{From: c.Dir, Generation: 2, Server: members(t, 1, TLSFiles{})[0]}
 			*c = r.Server
-			_, err := apart().Remake(soon(t), r)
+			_, err := subprocess().Remake(soon(t), r)
 			return err
 		},
 	} {

@@ -45,7 +45,7 @@ func TestAForkedMemberRefusesTheLeader(t *testing.T) {
 	}
 	inspect := func(i int) Data {
 		t.Helper()
-		d, err := apart().Inspect(t.Context(), cs[i].Dir)
+		d, err := subprocess().Inspect(t.Context(), cs[i].Dir)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -42,18 +42,18 @@ func (j *Judge) otherHistory(serving bool) bool {
 			return false
 		}
 		r := j.answerOf(p.Member)
-		return j.apart(p.Log) || r != nil && r.History != nil && j.apart(r.History.Commit)
+		return j.diverges(p.Log) || r != nil && r.History != nil && j.diverges(r.History.Commit)
 	})
 }
 
 // acrossFork reports whether a remembered position cannot be compared with the log here.
 func (j *Judge) acrossFork(m bootstrap.Mark) bool {
-	return bootstrap.Era(m.Term) < bootstrap.Era(j.s.Disk.History.Commit.Term) || j.apart(m) && j.hasRoot(m)
+	return bootstrap.Era(m.Term) < bootstrap.Era(j.s.Disk.History.Commit.Term) || j.diverges(m) && j.hasRoot(m)
 }
 
-// apart reports whether no known chain of branches leads from the later of m and the last committed entry here to the
+// diverges reports whether no known chain of branches leads from the later of m and the last committed entry here to the
 // earlier.
-func (j *Judge) apart(m bootstrap.Mark) bool {
+func (j *Judge) diverges(m bootstrap.Mark) bool {
 	late, early := m, j.s.Disk.History.Commit
 	if late.Index == 0 || early.Index == 0 {
 		return false

@@ -96,15 +96,15 @@ func TestRecipes(t *testing.T) {
 	}
 	unwanted := func(name string) bool { return !regexp.MustCompile(wanted).MatchString(name) }
 	maps.DeleteFunc(recipes, func(name string, _ works) bool { return unwanted(name) })
-	apart := slices.DeleteFunc(slices.Sorted(maps.Keys(onOwnFleet)), unwanted)
-	if len(recipes)+len(apart) == 0 {
+	separate := slices.DeleteFunc(slices.Sorted(maps.Keys(onOwnFleet)), unwanted)
+	if len(recipes)+len(separate) == 0 {
 		t.Fatalf("no recipe is called %q", wanted)
 	}
 	for _, s := range []Suite{bookworm, newest} {
 		if len(recipes) > 0 {
 			t.Run(string(s), func(t *testing.T) { tryRecipes(t, s) })
 		}
-		for _, name := range apart {
+		for _, name := range separate {
 			t.Run(string(s)+"-"+name, func(t *testing.T) { onOwnFleet[name](t, s) })
 		}
 	}

@@ -49,7 +49,7 @@ var (
 	GossipShut    = cause("port/gossip-shut", "[network] the likely cause is a firewall: allow {PORT}/tcp and "+
 		"{PORT}/udp between all boards\n[or if there] otherwise check that the agent is running on the unreachable "+
 		"board, with `agent service status`")
-	BoardsApart = cause("port/apart", "[network] on Wi-Fi, disable client isolation on the access point, or use a "+
+	BoardsDisconnected = cause("port/apart", "[network] on Wi-Fi, disable client isolation on the access point, or use a "+
 		"cable\n[or if network] otherwise look for a firewall or a VLAN that separates the boards")
 	NotProbed = cause("port/not-probed", "[network] a board tests connections only to boards that it has already "+
 		"discovered. If this persists, look for Wi-Fi client isolation or a firewall between the boards").graded(Unknown)

@@ -84,7 +84,7 @@ var (
 	VotersShut   = cause("quorum/port", "[network] open etcd's peer port in every firewall between the boards")
 	VotersNarrow = cause("quorum/mtu", "set the same MTU on all boards and switches. The warning about large packets "+
 		"shows how to find the link with the smaller MTU")
-	VotersApart = cause("quorum/apart", "[if] {ON} of {ALL} voters are online, which is enough for a quorum. If this "+
+	VotersDisconnected = cause("quorum/apart", "[if] {ON} of {ALL} voters are online, which is enough for a quorum. If this "+
 		"persists, run `agent doctor` to check whether a peer port is blocked or this board's network link is down")
 	LeaderMissing = cause("quorum/leader", "[if] if this persists, run `agent doctor` to find the cause")
 	HoldersSilent = cause("quorum/holders-silent", "[if] the boards that have the cluster's data are online, but "+

@@ -30,9 +30,9 @@ var (
 // Refusals of a recovery, because the cluster works or still could.
 var (
 	// QuorumWorks rests on the last poll of the board's member, so the control socket confirms it by a read.
-	QuorumWorks  = cause("recover/quorum", "")
-	QuorumLately = cause("recover/quorum-lately", "wait a moment, then run the command again")
-	QuorumApart  = cause("recover/quorum-apart", "[if] if one of these boards has just restarted, wait a moment\n"+
+	QuorumWorks     = cause("recover/quorum", "")
+	QuorumLately    = cause("recover/quorum-lately", "wait a moment, then run the command again")
+	QuorumElsewhere = cause("recover/quorum-apart", "[if] if one of these boards has just restarted, wait a moment\n"+
 		"[if or network] otherwise, fix the network between the boards. The cluster then continues without a recovery")
 	VotersSuffice = cause("recover/voters-suffice", "run `agent status` to see why the voters cannot form a quorum\n"+
 		"[chosen] a board with damaged or outdated data still counts as a voter until you run `agent yield` there, "+

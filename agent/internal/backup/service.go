@@ -63,7 +63,7 @@ type Config struct {
 type Service struct {
 	store  *snapshots.Store
 	dir    *statedir.Dir
-	reader etcd.Apart
+	reader etcd.Subprocess
 	log    zerolog.Logger
 
 	started  time.Time
@@ -85,7 +85,7 @@ type Service struct {
 }
 
 // New opens the snapshot store of a state directory. reader reads stopped databases.
-func New(dir *statedir.Dir, reader etcd.Apart, log zerolog.Logger) *Service {
+func New(dir *statedir.Dir, reader etcd.Subprocess, log zerolog.Logger) *Service {
 	s := &Service{store: snapshots.NewStore(dir.Path("snapshots")), dir: dir, reader: reader, log: log,
 		started: time.Now(), clock: newClock()}
 	s.medium.open(reader.Argv)

@@ -205,7 +205,7 @@ func (b *etcdBed) logged(i int) bool {
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	d, err := etcd.Apart{Argv: []string{exe, "as-child"}, Log: zerolog.Nop()}.Inspect(b.t.Context(), b.dirs[i])
+	d, err := etcd.Subprocess{Argv: []string{exe, "as-child"}, Log: zerolog.Nop()}.Inspect(b.t.Context(), b.dirs[i])
 	if err != nil {
 		// A server has it open.
 		return b.children[i].Exit().Kind == etcd.ExitUnknown

@@ -47,14 +47,14 @@ type reality struct {
 
 // chronicle keeps the realities of the last timeToKnow.
 type chronicle struct {
-	clock   time.Duration // runs while gossip is prompt
-	last    time.Duration // when the world was last recorded
-	moments []reality
-	ordered time.Duration                // when no order was open last, or the orders last made progress
-	steps   []string                     // what openOrder has said since no order was open; a repetition is no progress
-	reached map[string]int               // the last entry that each member has committed, on whichever card
-	apart   map[[2]*server]time.Duration // since when two running voters have not been connected
-	alone   map[*server]bool             // the running voters that are connected to no other
+	clock        time.Duration // runs while gossip is prompt
+	last         time.Duration // when the world was last recorded
+	moments      []reality
+	ordered      time.Duration                // when no order was open last, or the orders last made progress
+	steps        []string                     // what openOrder has said since no order was open; a repetition is no progress
+	reached      map[string]int               // the last entry that each member has committed, on whichever card
+	disconnected map[[2]*server]time.Duration // since when two running voters have not been connected
+	alone        map[*server]bool             // the running voters that are connected to no other
 }
 
 // chronicleNow records the present reality of each cluster.
@@ -85,8 +85,8 @@ func (w *World) chronicleNow() {
 		}
 		c.reached[s.id] = max(c.reached[s.id], s.dir.commit)
 	}
-	was := c.apart
-	c.apart = nil
+	was := c.disconnected
+	c.disconnected = nil
 	for _, p := range w.fabric.pasts {
 		r := w.realityOf(p, was)
 		r.order, r.stuck = order, c.clock-c.ordered > w.orderTime()
@@ -118,7 +118,7 @@ func (w *World) present(cluster string) (now reality) {
 	return now
 }
 
-func (w *World) realityOf(p *past, apart map[[2]*server]time.Duration) reality {
+func (w *World) realityOf(p *past, disconnected map[[2]*server]time.Duration) reality {
 	r := reality{cluster: p.cluster, at: w.chronicle.clock, voters: p.list.voters(), filled: w.keysFill(),
 		emptied: w.store.emptied}
 	var sound []*board
@@ -147,7 +147,7 @@ func (w *World) realityOf(p *past, apart map[[2]*server]time.Duration) reality {
 	if len(running) <= r.voters/2 {
 		serving = nil // the leader has yet to notice
 	}
-	r.margin = marginOver(w.pathsBetween(running, apart), r.voters)
+	r.margin = marginOver(w.pathsBetween(running, disconnected), r.voters)
 	for _, b := range w.boards {
 		if !b.power || b.host == "" {
 			continue
@@ -203,10 +203,10 @@ func (w *World) pathsBetween(servers []*server, was map[[2]*server]time.Duration
 				if !known {
 					since = c.clock
 				}
-				if c.apart == nil {
-					c.apart = map[[2]*server]time.Duration{}
+				if c.disconnected == nil {
+					c.disconnected = map[[2]*server]time.Duration{}
 				}
-				if c.apart[pair] = since; c.clock-since >= timeToKnowPath {
+				if c.disconnected[pair] = since; c.clock-since >= timeToKnowPath {
 					continue
 				}
 			}

@@ -102,7 +102,7 @@ func (a *agent) observe() bootstrap.Observation {
 	o.Disk.Past = d.Past
 	o.Link, o.Blocked = a.link(), a.blockedPorts()
 	o.Plan, o.Founding = a.plan, a.founding()
-	o.TellApart()
+	o.SeparateOtherCluster()
 	for _, v := range a.peers {
 		p := v.Peer
 		p.Doubled = p.Alive && a.doubled(p.ID)

@@ -49,21 +49,21 @@ func TestSecretRulesCanBeBroken(t *testing.T) {
 	if testing.Short() {
 		t.Skip("up to thousands of seeds, which make worlds plays")
 	}
-	const apart = "secrets: members on"
+	const split = "secrets: members on"
 	// Only one scenario in a thousand shows a member that dies at the wrong moment. This one does.
 	first := map[string]uint64{"go on without members that are off": 1428}
 	for _, tt := range []struct {
 		name, breaks string
 		decide       func(bootstrap.State) bootstrap.Action
 	}{
-		{"go on without a board that lags", apart, func(s bootstrap.State) bootstrap.Action {
+		{"go on without a board that lags", split, func(s bootstrap.State) bootstrap.Action {
 			s.Peers = slices.Clone(s.Peers)
 			for i := range s.Peers {
 				s.Peers[i].Epoch, s.Peers[i].Unsettled = s.Secret.Epoch, false
 			}
 			return bootstrap.Decide(s)
 		}},
-		{"go on without members that are off", apart, func(s bootstrap.State) bootstrap.Action {
+		{"go on without members that are off", split, func(s bootstrap.State) bootstrap.Action {
 			a := bootstrap.Decide(s)
 			if a.Do == bootstrap.Wait && s.Secret.Epoch.Open() && s.Cluster.Members != nil {
 				s.Cluster.Members = nil

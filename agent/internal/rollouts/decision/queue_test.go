@@ -52,8 +52,8 @@ func TestQueue(t *testing.T) {
 	})
 }
 
-// apart blocks the path from v2 to v3.
-func apart(c *scene) {
+// split blocks the path from v2 to v3.
+func split(c *scene) {
 	c.State.Disk.Cluster = "c"
 	onPeers(func(p *bootstrap.Peer) { p.Unreached = "mv3" }, "v2")(c)
 }
@@ -61,12 +61,12 @@ func apart(c *scene) {
 func TestEveryBoardSaysWhichVoterAwaitsAPath(t *testing.T) {
 	const want = "v1 cannot restart safely, because etcd peer connections have failed between v2 and v3"
 	for self, waits := range map[string]edit{"v1": wants(upgrade), "s1": shows(rollout.StepWaiting, rollout.Package, "v1")} {
-		f := given(self, apart, waits)
+		f := given(self, split, waits)
 		if got := f.awaitsPaths(Decide(f)); got != want {
 			t.Errorf("%s says %q", self, got)
 		}
 	}
-	if f := given("s1", apart); f.awaitsPaths(Decide(f)) != "" {
+	if f := given("s1", split); f.awaitsPaths(Decide(f)) != "" {
 		t.Error("a voter without a change waits")
 	}
 }
@@ -83,9 +83,9 @@ func TestObstacles(t *testing.T) {
 		{"a standby waits for that too", given("s1", wants(upgrade), off("v2")), "waiting", "v2 is offline"},
 		{"a voter is ill", at(onPeers(func(p *bootstrap.Peer) { p.Healthy = false }, "v2")), "waiting",
 			"v2 is not healthy"},
-		{"the other voters do not reach each other", at(apart), "waiting", "between v2 and v3"},
-		{"a reboot waits for that too", at(apart, wants(reboot)), "waiting", "between v2 and v3"},
-		{"a standby does not", given("s1", wants(upgrade), apart), "store asking", ""},
+		{"the other voters do not reach each other", at(split), "waiting", "between v2 and v3"},
+		{"a reboot waits for that too", at(split, wants(reboot)), "waiting", "between v2 and v3"},
+		{"a standby does not", given("s1", wants(upgrade), split), "store asking", ""},
 		{"a learner", at(func(c *scene) { c.State.Cluster.Members[2].Learner = true }), "waiting",
 			"v3 is still a learner"},
 		{"two voters", at(members(2)), "waiting", "two voters"},

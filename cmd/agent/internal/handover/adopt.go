@@ -31,7 +31,7 @@ type Adoption struct {
 	Variables           string // the service's file of variables
 	NoStart             bool
 	Globals             string // the global flags that were given, as they are repeated in a printed command
-	Reader              etcd.Apart
+	Reader              etcd.Subprocess
 	Place               func(configDir, stateDir, file string) (bool, error)
 	Facts               adopting.Facts // set by Judge
 

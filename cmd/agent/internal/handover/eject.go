@@ -47,7 +47,7 @@ func CheckEjectable(ctx context.Context, client *control.Client) error {
 
 // Eject takes the member out of the state directory, and writes beside it what a stock etcd needs. again says that
 // the last eject had the same dir, and is unfinished.
-func Eject(ctx context.Context, stateDir, dir string, again bool, p *profiles.Profile, reader etcd.Apart) error {
+func Eject(ctx context.Context, stateDir, dir string, again bool, p *profiles.Profile, reader etcd.Subprocess) error {
 	d, err := statedir.Open(stateDir)
 	if errors.Is(err, statedir.ErrInUse) {
 		return exit.Fail("an agent is running on this board outside the systemd service",
@@ -95,7 +95,7 @@ func Eject(ctx context.Context, stateDir, dir string, again bool, p *profiles.Pr
 
 // fitFile defragments a loose database that nears the quota. A stock etcd compares the quota with the whole file, and
 // no agent would end its alarm.
-func fitFile(ctx context.Context, data string, quota int64, reader etcd.Apart) error {
+func fitFile(ctx context.Context, data string, quota int64, reader etcd.Subprocess) error {
 	size, err := etcd.UsedSize(data)
 	if err != nil || size*100 < min(quota, etcd.MostQuota(strconv.IntSize))*bootstrap.TightPercent {
 		return err

@@ -23,10 +23,10 @@ func SyncExecutable(a *cli.App) {
 }
 
 // DatabaseReader reads databases in a process of its own.
-func DatabaseReader(a *cli.App) (etcd.Apart, error) {
+func DatabaseReader(a *cli.App) (etcd.Subprocess, error) {
 	program, err := a.Executable()
 	if err != nil {
-		return etcd.Apart{}, fmt.Errorf("cannot find the path of this program: %w", err)
+		return etcd.Subprocess{}, fmt.Errorf("cannot find the path of this program: %w", err)
 	}
-	return etcd.Apart{Argv: []string{program, "etcd"}, Log: logging.New(a)}, nil
+	return etcd.Subprocess{Argv: []string{program, "etcd"}, Log: logging.New(a)}, nil
 }

@@ -17,7 +17,7 @@ func (f *Fleet) majority(ctx context.Context, c contact) contact {
 	if c.Quorum {
 		return c
 	}
-	other, found := f.apart(ctx, c, func(o contact) bool {
+	other, found := f.elsewhere(ctx, c, func(o contact) bool {
 		return (o.Quorum || o.alive() > c.alive()) && f.objection(ctx, o) == nil
 	})
 	if !found {
@@ -28,9 +28,9 @@ func (f *Fleet) majority(ctx context.Context, c contact) contact {
 	return other
 }
 
-// NoQuorumApart refuses a recovery if a quorum answers a board that the asked one misses. The recovery would make a
+// NoQuorumElsewhere refuses a recovery if a quorum answers a board that the asked one misses. The recovery would make a
 // second cluster beside one that works.
-func (f *Fleet) NoQuorumApart(ctx context.Context) error {
+func (f *Fleet) NoQuorumElsewhere(ctx context.Context) error {
 	c, err := f.contact(ctx, false)
 	if err != nil {
 		return err
@@ -39,8 +39,8 @@ func (f *Fleet) NoQuorumApart(ctx context.Context) error {
 	defer f.mu.Unlock()
 	// If the same quorum answers both boards, only gossip is behind, and the asked board can judge the request itself.
 	separate := func(o contact) bool { return o.Quorum && (!c.Quorum || o.Cluster != c.Cluster) }
-	if other, found := f.apart(ctx, c, separate); found {
-		return problem.QuorumApart.Refuses(fmt.Sprintf("%s is online and has a quorum, but %s is not in contact with it",
+	if other, found := f.elsewhere(ctx, c, separate); found {
+		return problem.QuorumElsewhere.Refuses(fmt.Sprintf("%s is online and has a quorum, but %s is not in contact with it",
 			other.board().Name, c.board().Name)).Err()
 	}
 	return nil
@@ -56,8 +56,8 @@ func (f *Fleet) beyond(ctx context.Context, c contact, id string) contact {
 	return c
 }
 
-// apart looks for a board that suits, among those that c misses.
-func (f *Fleet) apart(ctx context.Context, c contact, suits func(contact) bool) (contact, bool) {
+// elsewhere looks for a board that suits, among those that c misses.
+func (f *Fleet) elsewhere(ctx context.Context, c contact, suits func(contact) bool) (contact, bool) {
 	var at []netip.AddrPort
 	for _, b := range f.memory.with(c.Boards).Boards {
 		if listed := c.listed(b.ID); !listed.Alive {

@@ -39,7 +39,7 @@ type lab struct {
 	orders     []string          // the boards that got one
 	hangsUp    bool              // before it answers an order
 	cards      map[string]string // by board, once it has another card than its first; "": a card without a key
-	apart      string            // the board that neither sees the others nor is seen
+	split      string            // the board that neither sees the others nor is seen
 	quorum     string            // the boards that a quorum answers
 	unwritable string            // the board whose disk takes no writes
 	left       string            // the board that has left the fleet
@@ -150,7 +150,7 @@ func (l *lab) directory(own string) (d control.Directory) {
 		}
 		d.Keys["id-"+shown] = ed25519.NewKeyFromSeed(seed[:]).Public().(ed25519.PublicKey)
 		d.Boards = append(d.Boards, control.Whereabouts{ID: "id-" + shown, Name: shown,
-			Alive: (name == l.apart) == (own == l.apart), Address: listener.Addr().(*net.TCPAddr).IP.String()})
+			Alive: (name == l.split) == (own == l.split), Address: listener.Addr().(*net.TCPAddr).IP.String()})
 		if last := len(d.Boards) - 1; name == own {
 			d.Boards[0], d.Boards[last] = d.Boards[last], d.Boards[0]
 		}
@@ -183,7 +183,7 @@ func TestLeavesABoardThatIsCutOff(t *testing.T) {
 	l.start("three", "127.0.34.3")
 	l.mustReach(l.command("127.0.34.1"), "one", "")
 	l.mu.Lock()
-	l.apart = "one"
+	l.split = "one"
 	l.mu.Unlock()
 	l.mustReach(l.command("127.0.34.1"), "one", "") // the owner may ask it by name
 	s, err := control.NewRemoteClient(l.command("")).Status(t.Context())
@@ -196,7 +196,7 @@ func TestLeavesABoardThatIsCutOff(t *testing.T) {
 
 func TestPrefersAQuorumToMoreBoards(t *testing.T) {
 	l := newLab(t)
-	l.apart, l.quorum = "one", "one"
+	l.split, l.quorum = "one", "one"
 	l.start("one", "127.0.34.1")
 	l.start("two", "127.0.34.2")
 	l.start("three", "127.0.34.3")
@@ -204,11 +204,11 @@ func TestPrefersAQuorumToMoreBoards(t *testing.T) {
 	l.mustReach(l.command(""), "one", "two is cut off from other boards, asking one")
 	l.mustReach(l.command(""), "one", "")
 
-	if err := l.command("127.0.34.2").NoQuorumApart(t.Context()); !errors.Is(err, control.ErrRefused) {
+	if err := l.command("127.0.34.2").NoQuorumElsewhere(t.Context()); !errors.Is(err, control.ErrRefused) {
 		t.Errorf("a recovery beside a quorum: %v", err)
 	}
 	l.stop("one")
-	if err := l.command("127.0.34.2").NoQuorumApart(t.Context()); err != nil {
+	if err := l.command("127.0.34.2").NoQuorumElsewhere(t.Context()); err != nil {
 		t.Errorf("a recovery without a quorum: %v", err)
 	}
 }
@@ -221,7 +221,7 @@ func TestLeavesALoneBoardOnlyForItsOwnCluster(t *testing.T) {
 		l.start("one", "127.0.34.1")
 		l.start("two", "127.0.34.2")
 		l.mustReach(l.command("127.0.34.1"), "one", "")
-		if err := l.command("127.0.34.2").NoQuorumApart(t.Context()); (err != nil) != (want == "one") {
+		if err := l.command("127.0.34.2").NoQuorumElsewhere(t.Context()); (err != nil) != (want == "one") {
 			t.Errorf("%q: a recovery: %v", cluster, err)
 		}
 		if d, err := l.command("").Directory(t.Context()); err != nil || d.Boards[0].Name != want {
@@ -238,7 +238,7 @@ func TestReachesANamedBoardThatIsCutOff(t *testing.T) {
 	l.start("two", "127.0.34.2")
 	l.mustReach(l.command("127.0.34.1"), "one", "")
 	l.mu.Lock()
-	l.apart = "two"
+	l.split = "two"
 	l.mu.Unlock()
 	l.mustReach(l.command("id-two"), "two", "")
 }
@@ -385,12 +385,12 @@ func TestBoardThatIsOffIsNotBlamedOnItsName(t *testing.T) {
 }
 
 // Gossip misses a voter for a moment after its restart.
-func TestBoardsThatShareAQuorumAreNotApart(t *testing.T) {
+func TestBoardsThatShareAQuorumAreNotSplit(t *testing.T) {
 	l := newLab(t)
-	l.apart, l.quorum, l.clusters = "one", "one two", map[string]string{"one": "ours", "two": "ours"}
+	l.split, l.quorum, l.clusters = "one", "one two", map[string]string{"one": "ours", "two": "ours"}
 	l.start("one", "127.0.34.1")
 	l.start("two", "127.0.34.2")
-	if err := l.command("127.0.34.2").NoQuorumApart(t.Context()); err != nil {
+	if err := l.command("127.0.34.2").NoQuorumElsewhere(t.Context()); err != nil {
 		t.Error(err)
 	}
 }

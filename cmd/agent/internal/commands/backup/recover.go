@@ -103,7 +103,7 @@ func (g *Group) cancelRecovery(ctx context.Context) error {
 // checkRecovery asks who would recover the cluster. A laptop may also reach boards that the asked one takes for gone.
 func (g *Group) checkRecovery(ctx context.Context, how control.Recovery) (control.Heir, error) {
 	if fleet := g.Laptop.Fleet; fleet != nil {
-		if err := fleet.NoQuorumApart(ctx); err != nil {
+		if err := fleet.NoQuorumElsewhere(ctx); err != nil {
 			return control.Heir{}, err
 		}
 	}

@@ -50,7 +50,7 @@ func (g *Group) runUpgradeUnit(ctx context.Context, u upgradeUnit) error {
 }
 
 func (g *Group) dataEtcd(ctx context.Context) (int, error) {
-	reader := etcd.Apart{Argv: []string{host.Self, "etcd"}, Log: logging.New(g.App)}
+	reader := etcd.Subprocess{Argv: []string{host.Self, "etcd"}, Log: logging.New(g.App)}
 	data, err := reader.Inspect(ctx, filepath.Join(g.Global.StateDir, "etcd"))
 	return etcd.Minor(data.Version), err
 }
