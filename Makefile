@@ -228,8 +228,8 @@ scale: ## fleets of 5, 20 and 50 boards on this machine: how long they take to b
 	MUSTER_BOARDS=500 MUSTER_SECONDS=600 $(AFRESH) -run '^TestManyBoards$$' ./discovery
 
 # The cards lie in memory, or all boards would wait for the journal of one disk.
-crowd: ## 150 agents, two started a second: founding, a power cut of all, idle cost, a rollout; MUSTER_BOARDS=30 for fewer (root)
-	TMPDIR=/dev/shm $(AFRESH) -run '^$$' -bench Crowd -benchtime 1x ./integration/bench
+large-fleet: ## 150 agents, two started a second: founding, a power cut of all, idle cost, a rollout; MUSTER_BOARDS=30 for fewer (root)
+	TMPDIR=/dev/shm $(AFRESH) -run '^$$' -bench LargeFleet -benchtime 1x ./integration/bench
 
 size: ## stripped arm64 binary, memory of agent, etcd child and standby
 	$(AFRESH) -run '^TestSize$$' ./integration/bench -size

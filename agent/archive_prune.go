@@ -25,13 +25,13 @@ type pruner struct {
 	task
 	checkedAt  time.Time       // start of the last pruning
 	archivedAt time.Time       // when data was last archived
-	crowded    problem.Problem // from the last pruning
+	oversized  problem.Problem // from the last pruning
 }
 
 // due reports whether it is time to prune. h is the quorum's log position.
 func (p *pruner) due(now time.Time, h bootstrap.Holding) bool {
 	every := pruneEvery
-	if p.crowded.ID != "" || !h.Known() {
+	if p.oversized.ID != "" || !h.Known() {
 		every = pruneSoon
 	}
 	return now.Sub(p.checkedAt) >= every && now.Sub(p.archivedAt) >= pruneAfter
@@ -80,5 +80,5 @@ func (p *pruner) done(out outcome, log zerolog.Logger) {
 		log.Warn().Err(out.err).Msg("could not remove old entries from the archive, will retry later. If this " +
 			"repeats, check this board's disk")
 	}
-	p.crowded = out.warning
+	p.oversized = out.warning
 }

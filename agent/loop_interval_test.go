@@ -24,7 +24,7 @@ func TestRestGrowsWithTheFleet(t *testing.T) {
 	}
 }
 
-func TestOnlyBoardsWithoutAMemberRestInACrowd(t *testing.T) {
+func TestOnlyBoardsWithoutAMemberRestInALargeFleet(t *testing.T) {
 	waits := bootstrap.Action{Do: bootstrap.Wait, Row: bootstrap.FoundWaiting}
 	const rest = 3570 * time.Millisecond
 	for _, c := range []struct {

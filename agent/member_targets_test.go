@@ -86,8 +86,8 @@ func TestTheAgentAsksMembersThatAdmitIt(t *testing.T) {
 		if len(forClients.Others) != len(c.peers) {
 			t.Errorf("of %d members, clients use %q", len(c.peers), forClients.Others)
 		}
-		if inCrowd, want := votersURLs(s, "lab"), []string{c.want}; !slices.Equal(urls, want) || !slices.Equal(inCrowd, want) {
-			t.Errorf("the agent asks %q, and in a crowd %q; want %q", urls, inCrowd, want)
+		if inLargeFleet, want := votersURLs(s, "lab"), []string{c.want}; !slices.Equal(urls, want) || !slices.Equal(inLargeFleet, want) {
+			t.Errorf("the agent asks %q, and in a crowd %q; want %q", urls, inLargeFleet, want)
 		}
 	}
 }
@@ -246,7 +246,7 @@ func TestSocketOfAnEndpointThatIsOffNowIsClosed(t *testing.T) {
 	})
 }
 
-func TestAnElectionLeavesTheVotersOfACrowdAsTheyAre(t *testing.T) {
+func TestAnElectionLeavesTheVotersOfALargeFleetAsTheyAre(t *testing.T) {
 	s := bootstrap.State{}
 	s.Peers = []bootstrap.Peer{
 		{Alive: true, Role: "voter", Cluster: "c1", ClientURL: "https://a:2379", Healthy: true},

@@ -7,7 +7,7 @@ import (
 	"muster/bootstrap"
 )
 
-func TestEarlyCompactionsDoNotCrowdOutOtherEvents(t *testing.T) {
+func TestEarlyCompactionsDoNotDisplaceOtherEvents(t *testing.T) {
 	for row, want := range map[bootstrap.Row]int{bootstrap.SpaceTight: 6, bootstrap.SpaceFull: 3600} {
 		var j maintenance
 		events, began := 0, time.Now()

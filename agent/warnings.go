@@ -28,7 +28,7 @@ func (a *Agent) localWarnings() []problem.Problem {
 		b.speed.Problem(),
 		b.replacedDirectory(),
 		fullRunDirectory(b.config.RunDir),
-		a.pruner.crowded,
+		a.pruner.oversized,
 		ignoredWarning(b.config.Ignored),
 		openProfile(a.profile.path),
 		placing.UnfinishedEject(b.config.ConfigDir),
@@ -59,7 +59,7 @@ func (a *Agent) fleetProblems() (all []problem.Problem) {
 	f, b, now := a.fleet, a.board, time.Now()
 	if gossip := f.peers.gossip; gossip != nil {
 		all = append(all, natWarning(gossip.BehindNAT(), f.peers.id), gossipFlood(gossip.Rejected(), now),
-			tooManyBoards(gossip.Crowded()), f.peers.newer.warning(now))
+			tooManyBoards(gossip.Overflow()), f.peers.newer.warning(now))
 	} else if f.peers.trouble != "" && f.address.ip.IsValid() {
 		all = append(all, problem.GossipDown.Found("this board cannot communicate with the other boards: "+f.peers.trouble).
 			Because(problem.GossipPortTaken.Remedy()))
@@ -122,7 +122,7 @@ func tooManyBoards(most int) problem.Problem {
 	if most == 0 {
 		return problem.Problem{}
 	}
-	return problem.GossipCrowded.Found(fmt.Sprintf("more than %d boards were discovered, and this board ignores "+
+	return problem.GossipOverflow.Found(fmt.Sprintf("more than %d boards were discovered, and this board ignores "+
 		"those beyond that limit", most))
 }
 

@@ -16,7 +16,7 @@ import (
 	"muster/internal/problem"
 )
 
-func TestCrowdNamesWhoKeepsThePortBusy(t *testing.T) {
+func TestWarningNamesWhoKeepsThePortBusy(t *testing.T) {
 	now := time.Now()
 	refused := func(host, why string, ago time.Duration) discovery.Rejection {
 		return discovery.Rejection{Address: netip.MustParseAddr(host), Why: why, Last: now.Add(-ago)}

@@ -72,18 +72,18 @@ func proposePlan(s State, able []Peer) Action {
 	if a, wait := beforeFounding(s); wait {
 		return a
 	}
-	slot, crowd := s.Settled, time.Duration(1+len(able)/staggerFleetSize)
+	slot, largeFleetWait := s.Settled, time.Duration(1+len(able)/staggerFleetSize)
 	if len(able)+1 < s.Want.Boards {
 		slot = slot.Add(settleTime)
 	}
 	// The boards of a large fleet also notice at different times that the fleet is complete.
-	stagger := proposerStagger * crowd * time.Duration(1+len(able)/50)
+	stagger := proposerStagger * largeFleetWait * time.Duration(1+len(able)/50)
 	for _, p := range able {
 		if p.ID < s.Self.ID {
 			slot = slot.Add(stagger)
 		}
 	}
-	again := min(proposeAgain*crowd<<min(max(s.Proposals-1, 0), 10), proposeMax) + s.Self.Patience
+	again := min(proposeAgain*largeFleetWait<<min(max(s.Proposals-1, 0), 10), proposeMax) + s.Self.Patience
 	if !s.Proposed.IsZero() {
 		slot = later(slot, s.Proposed.Add(again))
 	}

@@ -151,14 +151,14 @@ func foundingRows() []row {
 	}
 }
 
-// crowd is a fleet in memory: the real decision and the real founding machines,
+// group is a fleet in memory: the real decision and the real founding machines,
 // with slow disks and a network that takes its time. It has no faults; those
 // are explored in package founding. It shows that turns end in a plan.
-type crowd struct {
+type group struct {
 	t      *testing.T
 	now    time.Time
 	random *rand.Rand
-	boards []*crowdBoard
+	boards []*groupBoard
 	events events
 	write  time.Duration // one synced write
 	net    time.Duration // one message
@@ -166,7 +166,7 @@ type crowd struct {
 	asked  int
 }
 
-type crowdBoard struct {
+type groupBoard struct {
 	id      string
 	machine *founding.Machine
 	state   State
@@ -195,8 +195,8 @@ func (e *events) Pop() any {
 	return last
 }
 
-func newCrowd(t *testing.T, n, voters int, write time.Duration, seed uint64) *crowd {
-	c := &crowd{t: t, now: t0, random: rand.New(rand.NewPCG(seed, 1)), write: write, net: 2 * time.Millisecond,
+func newGroup(t *testing.T, n, voters int, write time.Duration, seed uint64) *group {
+	c := &group{t: t, now: t0, random: rand.New(rand.NewPCG(seed, 1)), write: write, net: 2 * time.Millisecond,
 		plans: map[string]int{}}
 	for i := range n {
 		id := fmt.Sprintf("%016x", i)
@@ -206,7 +206,7 @@ func newCrowd(t *testing.T, n, voters int, write time.Duration, seed uint64) *cr
 		if err != nil {
 			t.Fatal(err)
 		}
-		c.boards = append(c.boards, &crowdBoard{id: id, machine: m})
+		c.boards = append(c.boards, &groupBoard{id: id, machine: m})
 	}
 	for i := range c.boards {
 		c.after(time.Duration(c.random.Int64N(int64(50*time.Millisecond))), func() { c.loop(i) })
@@ -214,13 +214,13 @@ func newCrowd(t *testing.T, n, voters int, write time.Duration, seed uint64) *cr
 	return c
 }
 
-func (c *crowd) after(d time.Duration, work func()) {
+func (c *group) after(d time.Duration, work func()) {
 	heap.Push(&c.events, event{c.now.Add(d), c.events.Len() + c.asked<<20, work})
 	c.asked++
 }
 
 // loop is one round of a board's loop: observe, fold, decide, act.
-func (c *crowd) loop(i int) {
+func (c *group) loop(i int) {
 	b := c.boards[i]
 	if c.now.Before(b.busy) {
 		c.after(b.busy.Sub(c.now), func() { c.loop(i) })
@@ -254,7 +254,7 @@ func (c *crowd) loop(i int) {
 }
 
 // carryOut writes, which keeps the board busy, and then sends.
-func (c *crowd) carryOut(i int, r founding.Ready) {
+func (c *group) carryOut(i int, r founding.Ready) {
 	b := c.boards[i]
 	if b.busy.Before(c.now) {
 		b.busy = c.now
@@ -274,7 +274,7 @@ func (c *crowd) carryOut(i int, r founding.Ready) {
 	}
 }
 
-func (c *crowd) deliver(m founding.Message) {
+func (c *group) deliver(m founding.Message) {
 	for i, b := range c.boards {
 		if b.id != m.To {
 			continue
@@ -302,7 +302,7 @@ func TestTurnsEndInOnePlan(t *testing.T) {
 		{100, 100 * time.Millisecond, time.Minute},
 	} {
 		for seed := range uint64(10) {
-			c := newCrowd(t, tt.boards, 3, tt.write, seed)
+			c := newGroup(t, tt.boards, 3, tt.write, seed)
 			everybody := func() bool { return len(c.plans) == 1 && c.plans[c.onlyPlan()] == tt.boards }
 			for len(c.events) > 0 && !everybody() && c.now.Sub(t0) <= tt.within {
 				e := heap.Pop(&c.events).(event)
@@ -317,7 +317,7 @@ func TestTurnsEndInOnePlan(t *testing.T) {
 	}
 }
 
-func (c *crowd) onlyPlan() string {
+func (c *group) onlyPlan() string {
 	for digest := range c.plans {
 		return digest
 	}

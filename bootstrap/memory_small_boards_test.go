@@ -42,8 +42,8 @@ func withMiB(mib int64, boards ...string) edit {
 	}
 }
 
-// crowded fills a fleet of large boards with more keys than d holds.
-func crowded(s State, edits ...edit) State {
+// tight fills a fleet of large boards with more keys than d holds.
+func tight(s State, edits ...edit) State {
 	for _, e := range append([]edit{profiled(3), settledPeers, keyed(tooManyKeys), withMiB(4096, "a", "b", "c"),
 		withMiB(256, "d")}, edits...) {
 		e(&s)
@@ -126,7 +126,7 @@ func TestSeatsGoByMemory(t *testing.T) {
 		"the small voter is surplus": {five, []edit{swapped, func(s *State) { s.peer("c").Vote = VoteNever }}, Remove,
 			"Removing voter b"},
 	} {
-		if a := Decide(crowded(c.state(), c.edits...)); a.Do != c.do || !strings.Contains(a.Why, c.say) {
+		if a := Decide(tight(c.state(), c.edits...)); a.Do != c.do || !strings.Contains(a.Why, c.say) {
 			t.Errorf("%s: %s %q, want %s …%q…", name, a.Do, a.Why, c.do, c.say)
 		}
 	}
@@ -150,7 +150,7 @@ func TestHintsNameTheSmallBoard(t *testing.T) {
 		"unknown memory":    {[]edit{withMiB(0, "d")}, "", ""},
 		"the data is small": {[]edit{keyed(fewKeys)}, "", ""},
 	} {
-		s := crowded(voter(), c.edits...)
+		s := tight(voter(), c.edits...)
 		s = Fold(s, s.Observation)
 		var got problem.Problem
 		for _, w := range s.Warnings {
@@ -167,7 +167,7 @@ func TestHintsNameTheSmallBoard(t *testing.T) {
 
 // TestSmallStandbyKnows: it has no data to measure, and must not promise to replace a voter.
 func TestSmallStandbyKnows(t *testing.T) {
-	leader, s := crowded(voter()), empty()
+	leader, s := tight(voter()), empty()
 	s.Self, s.Plan, s.Row = Self{ID: "d", Name: "d", Memory: 256 << 20}, plan(), JoinStandby
 	s.Cluster, s.Peers = leader.Cluster, leader.Peers[:2]
 	if seatCandidates(s) != "d" {

@@ -228,7 +228,7 @@ func Metadata(s State, o Own) Peer {
 		p.Worst = crashWarning() // at once, because this run may not last until it would be shared
 	}
 	if !p.Data && o.Want.Boards > Crowd {
-		p.Worst = p.Worst.ofCrowdedStandby()
+		p.Worst = p.Worst.ofLargeFleetStandby()
 	}
 	if o.Plan == "" {
 		p.Restore = o.Restore.shown()

@@ -26,7 +26,7 @@ func TestMetadataOfALargeFleetOutlastsAnElection(t *testing.T) {
 }
 
 // A twin that uses a secret which this board lacks disappears. A crowd's gossip is slower to bring that secret.
-func TestACrowdWaitsLongerForAHiddenTwin(t *testing.T) {
+func TestALargeFleetWaitsLongerForAHiddenTwin(t *testing.T) {
 	for _, c := range []struct {
 		boards int
 		gone   time.Duration

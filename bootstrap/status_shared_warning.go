@@ -30,9 +30,9 @@ func (w SharedWarning) unlessFine() SharedWarning {
 	return w
 }
 
-// ofCrowdedStandby returns what a standby of a large fleet publishes. Hundreds of them may witness the same fault, or
+// ofLargeFleetStandby returns what a standby of a large fleet publishes. Hundreds of them may witness the same fault, or
 // get the same weak warning at once, as from one power supply. Those stay unknown to the others.
-func (w SharedWarning) ofCrowdedStandby() SharedWarning {
+func (w SharedWarning) ofLargeFleetStandby() SharedWarning {
 	if kind := problem.Lookup(problem.Warning, w.ID); kind == nil || kind.Witness || w.Grade != problem.Broken {
 		return SharedWarning{}
 	}

@@ -162,7 +162,7 @@ func (b *beacons) run(ctx context.Context) {
 	}
 	b.asking()
 	told, settled := false, false
-	for round := 0; ; round += b.crowd() {
+	for round := 0; ; round += b.slowdown() {
 		if !v4 {
 			_, v4, _, _ = multicastInterface(b.config.Address) // a lease may come later
 		}
@@ -174,7 +174,7 @@ func (b *beacons) run(ctx context.Context) {
 		}
 		settled = settled || b.living() >= b.config.Expected || b.living()+b.backlog() >= manyBoards ||
 			round >= fastQueries
-		wait := jitter(queryFast * time.Duration(b.crowd()))
+		wait := jitter(queryFast * time.Duration(b.slowdown()))
 		switch {
 		case settled:
 			wait = b.slowDown()
@@ -190,13 +190,13 @@ func (b *beacons) run(ctx context.Context) {
 	}
 }
 
-// crowd is the factor on the pauses between questions. Every board answers every question, so in a large fleet each
+// slowdown is the factor on the pauses between questions. Every board answers every question, so in a large fleet each
 // one asks less often.
-func (b *beacons) crowd() int { return 1 + (b.living()+b.backlog())/10 }
+func (b *beacons) slowdown() int { return 1 + (b.living()+b.backlog())/10 }
 
 // slowDown returns how long a board of a settled fleet waits until it asks again. Answers are kept twice as long.
 func (b *beacons) slowDown() time.Duration {
-	pause := querySlow * time.Duration(b.crowd())
+	pause := querySlow * time.Duration(b.slowdown())
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.pause = pause; pause == querySlow {

@@ -58,13 +58,13 @@ func validate(c Config) error {
 	return nil
 }
 
-// gossipCrowd is the largest fleet that gossips at memberlist's pace. With much news it sends 2 MB a second in all.
+// largeFleet is the largest fleet that gossips at memberlist's pace. With much news it sends 2 MB a second in all.
 // Larger ones have much news for minutes after a start. They gossip less often, so that they send half of that.
-const gossipCrowd = 100
+const largeFleet = 100
 
-// slower is the factor on the periods of gossip: 1 up to gossipCrowd boards, and beyond that 1 for each 50.
+// slower is the factor on the periods of gossip: 1 up to largeFleet boards, and beyond that 1 for each 50.
 func (c Config) slower() time.Duration {
-	if c.Expected <= gossipCrowd {
+	if c.Expected <= largeFleet {
 		return 1
 	}
 	return time.Duration(1 + (c.Expected-1)/50)
@@ -101,7 +101,7 @@ func (g *Gossip) memberlistConfig(self netip.AddrPort, t *transport) *memberlist
 	m.EnableCompression = false
 	// With memberlist's default of 4, one board in 250 missed an objection when a third of all datagrams was lost.
 	// memberlist multiplies it by the number of digits of the fleet's size, so a crowd needs less.
-	if m.RetransmitMult = 8; g.config.Expected > gossipCrowd {
+	if m.RetransmitMult = 8; g.config.Expected > largeFleet {
 		m.RetransmitMult = 6
 	}
 	m.GossipInterval *= g.config.slower()

@@ -155,9 +155,9 @@ func (g *Gossip) WithoutDatagrams() (lost []Peer) {
 	return lost
 }
 
-// Crowded tells how many boards are taken at the most, if gossip showed more within the last minute; else 0.
-func (g *Gossip) Crowded() int {
-	if g.view.wasCrowded(time.Minute) {
+// Overflow tells how many boards are taken at the most, if gossip showed more within the last minute; else 0.
+func (g *Gossip) Overflow() int {
+	if g.view.hasOverflowed(time.Minute) {
 		return mostNodes(g.config.Expected)
 	}
 	return 0

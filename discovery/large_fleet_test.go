@@ -82,10 +82,10 @@ func TestLargeFleetTriesADeadSeedAsOftenAsASmallOne(t *testing.T) {
 func TestLostBoardDoesNotSendAllToTheSeed(t *testing.T) {
 	seed := at("10.0.0.2:7946")
 	w := &joinWorld{up: []netip.AddrPort{seed}, absent: []netip.AddrPort{at("10.0.0.3:7946")}}
-	for i := range gossipCrowd - 2 {
+	for i := range largeFleet - 2 {
 		w.alive = append(w.alive, netip.AddrPortFrom(manyAddress(i), testPort))
 	}
-	inWorld(t, gossipCrowd, []Seed{{"10.0.0.2", 7946}}, w, func(*joiner) {
+	inWorld(t, largeFleet, []Seed{{"10.0.0.2", 7946}}, w, func(*joiner) {
 		time.Sleep(15 * time.Second)
 		w.mu.Lock()
 		defer w.mu.Unlock()
@@ -150,7 +150,7 @@ func slowly(joins *atomic.Int32) func(netip.AddrPort) error {
 }
 
 // A board that restarts would be joined by all the others at once, and answer none of them in time.
-func TestFewOfACrowdLookForALostBoard(t *testing.T) {
+func TestFewOfALargeFleetLookForALostBoard(t *testing.T) {
 	const boards = 200
 	lost, attempts := at("10.0.0.3:7946"), 0
 	for range boards {
@@ -170,13 +170,13 @@ func TestFewOfACrowdLookForALostBoard(t *testing.T) {
 }
 
 // A board looks for its twin for two seconds, and may have to try many dead addresses in that time.
-func TestACrowdsBoardSlowsItsJoinsOnlyOnceItHasReachedAnother(t *testing.T) {
+func TestALargeFleetsBoardSlowsItsJoinsOnlyOnceItHasReachedAnother(t *testing.T) {
 	for reached, want := range map[bool]int{false: 20, true: 2} {
 		synctest.Test(t, func(t *testing.T) {
 			var joins atomic.Int32
 			w := &joinWorld{}
-			j := newJoiner(joinerConfig{expected: gossipCrowd + 1, countBoards: w.countBoards, pending: w.waiting,
-				known: addresses(gossipCrowd), join: slowly(&joins), reached: func() bool { return reached }})
+			j := newJoiner(joinerConfig{expected: largeFleet + 1, countBoards: w.countBoards, pending: w.waiting,
+				known: addresses(largeFleet), join: slowly(&joins), reached: func() bool { return reached }})
 			j.round(t.Context(), 0)
 			if time.Sleep(2*time.Second - time.Millisecond); int(joins.Load()) != want {
 				t.Errorf("a board was reached: %v; %d joins in two seconds, want %d", reached, joins.Load(), want)

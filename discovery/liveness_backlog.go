@@ -18,17 +18,17 @@ const mostPatience = 8
 func (g *Gossip) Backlog() bool { return g.view.backlog() >= maxAsking }
 
 // howToAsk says how a node is asked, and how long its answer may take. crowded: all places for questions are taken.
-func (l *liveness) howToAsk(n unproven, crowded bool) (way byte, wait time.Duration) {
+func (l *liveness) howToAsk(n unproven, backlogged bool) (way byte, wait time.Duration) {
 	patience := l.timeoutFactor()
 	if strings.HasPrefix(n.name, l.board+"@") {
 		// A possible twin gets no brakes: this board starts its member once it has seen none for two seconds
 		// (discoveryWait in bootstrap/decide_timeouts.go).
-		crowded, patience = false, 1
+		backlogged, patience = false, 1
 	}
-	if n.tries == 0 || crowded && n.tries < 3 {
+	if n.tries == 0 || backlogged && n.tries < 3 {
 		return byDatagram, patience * proofFirst << n.tries
 	}
-	if crowded && !l.budget.spendStream() {
+	if backlogged && !l.budget.spendStream() {
 		return byDatagram, patience * proofAgain
 	}
 	return byStream, patience * proofAgain

@@ -17,7 +17,7 @@ func withBacklog(t *testing.T, n int) *Gossip {
 }
 
 func TestBacklogSlowsQuestionsJoinsAndBeacons(t *testing.T) {
-	for backlog, want := range map[int]struct{ patience, notJoined, crowd int }{
+	for backlog, want := range map[int]struct{ patience, notJoined, boards int }{
 		7:  {1, 0, 1},
 		8:  {2, 8, 1},
 		70: {8, 70, 8},
@@ -25,7 +25,7 @@ func TestBacklogSlowsQuestionsJoinsAndBeacons(t *testing.T) {
 		g := withBacklog(t, backlog)
 		eventually(t, time.Minute, "each was asked", func() bool { return len(g.liveness.unasked()) == 0 })
 		got := want
-		got.patience, got.notJoined, got.crowd = int(g.liveness.timeoutFactor()), len(g.joiner.met()), g.beacons.crowd()
+		got.patience, got.notJoined, got.boards = int(g.liveness.timeoutFactor()), len(g.joiner.met()), g.beacons.slowdown()
 		if got != want {
 			t.Errorf("with a backlog of %d: %+v, want %+v", backlog, got, want)
 		}

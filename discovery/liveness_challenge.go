@@ -94,17 +94,17 @@ func (l *liveness) askQueued(ctx context.Context) {
 			case <-l.queued:
 			}
 		}
-		crowded := len(l.asking) == maxAsking
-		l.background.start(func(ctx context.Context) { l.ask(ctx, n, crowded) })
+		backlogged := len(l.asking) == maxAsking
+		l.background.start(func(ctx context.Context) { l.ask(ctx, n, backlogged) })
 	}
 }
 
 // ask asks once, waits for the answer, and queues the node again if none came. It frees its place among those that ask
 // after proofFirst: most that do not answer by then are gone.
-func (l *liveness) ask(ctx context.Context, n unproven, crowded bool) {
-	way, wait := l.howToAsk(n, crowded)
+func (l *liveness) ask(ctx context.Context, n unproven, backlogged bool) {
+	way, wait := l.howToAsk(n, backlogged)
 	// One at a time: the answers are long, and name mostly the same boards.
-	if way == byDatagram && crowded && l.vouching.CompareAndSwap(false, true) {
+	if way == byDatagram && backlogged && l.vouching.CompareAndSwap(false, true) {
 		way = byDatagramAndOthers
 	}
 	free := sync.OnceFunc(func() {

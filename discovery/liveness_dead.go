@@ -14,9 +14,9 @@ import (
 const (
 	// confirmInterval is the pause between two probes of a node that answers.
 	confirmInterval = 500 * time.Millisecond
-	// crowdConfirm replaces it in a crowd, and precedes the first probe too. A board that restarts is back before its
+	// largeFleetConfirm replaces it in a crowd, and precedes the first probe too. A board that restarts is back before its
 	// good-bye has spread, and all the others would probe and join it although its new badge is on the way.
-	crowdConfirm = 6 * time.Second
+	largeFleetConfirm = 6 * time.Second
 )
 
 // markDead handles a node that memberlist has declared dead, or that has left.
@@ -29,18 +29,18 @@ func (l *liveness) markDead(name string) {
 }
 
 func (l *liveness) confirmDead(ctx context.Context, name string) {
-	crowd, pause := l.expected > gossipCrowd, confirmInterval
-	if crowd {
-		pause = jitter(crowdConfirm)
+	large, pause := l.expected > largeFleet, confirmInterval
+	if large {
+		pause = jitter(largeFleetConfirm)
 	}
-	if !l.started(ctx) || crowd && !sleep(ctx, pause) {
+	if !l.started(ctx) || large && !sleep(ctx, pause) {
 		return
 	}
 	_, where, _ := strings.Cut(name, "@")
 	at, err := netip.ParseAddrPort(where)
 	for err == nil && l.view.asks(name) && l.answers(ctx, name, at) {
 		// A join exchanges state, so the node learns that it was declared dead and refutes it. A few joins are enough.
-		if l.budget.mayJoin() && (!crowd || rand.N(l.expected/slowJoiners) == 0) {
+		if l.budget.mayJoin() && (!large || rand.N(l.expected/slowJoiners) == 0) {
 			_ = l.join(at)
 		}
 		if !sleep(ctx, pause) {

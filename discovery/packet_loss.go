@@ -115,7 +115,7 @@ func (g *Gossip) countLink(ctx context.Context) (percents []int) {
 	g.mu.Lock()
 	member := g.metadata.hasMember
 	g.mu.Unlock()
-	if !member && g.config.Expected > gossipCrowd {
+	if !member && g.config.Expected > largeFleet {
 		return nil // hundreds of standbys would add to an overload
 	}
 	peers, asked := g.view.read(), 0

@@ -9,7 +9,7 @@ import (
 )
 
 // Joins and challenges over TCP repair what datagrams have lost. An overloaded fleet loses much, and unlimited repairs
-// would keep it overloaded. So each board of a fleet above gossipCrowd has a budget for both.
+// would keep it overloaded. So each board of a fleet above largeFleet has a budget for both.
 
 const (
 	// joinBurst joins are free. Then a board earns one in joinRest for each expected board, so that the
@@ -24,7 +24,7 @@ const (
 type budget struct{ joins, streams *rate.Limiter }
 
 func newBudget(c Config) budget {
-	if c.Expected <= gossipCrowd {
+	if c.Expected <= largeFleet {
 		return budget{}
 	}
 	return budget{joins: rate.NewLimiter(rate.Every(joinRest*time.Duration(c.Expected)), joinBurst),

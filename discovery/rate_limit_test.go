@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-func TestOnlyACrowdLimitsItsRepairs(t *testing.T) {
-	for boards, want := range map[int]int{gossipCrowd: 100, 150: maxAsking + 2} {
+func TestOnlyALargeFleetLimitsItsRepairs(t *testing.T) {
+	for boards, want := range map[int]int{largeFleet: 100, 150: maxAsking + 2} {
 		synctest.Test(t, func(t *testing.T) {
 			b, streams := newBudget(Config{Expected: boards}), 0
 			for range 100 {
@@ -71,7 +71,7 @@ func TestJoinsThatFailHalfwayCount(t *testing.T) {
 	}
 }
 
-func TestACrowdWaitsForABoardThatRestartsBeforeItProbes(t *testing.T) {
+func TestALargeFleetWaitsForABoardThatRestartsBeforeItProbes(t *testing.T) {
 	all := []*Gossip{start(t, manyConfig(0, 150)), start(t, manyConfig(1, 150))}
 	eventually(t, time.Minute, "both see each other", func() bool { return missing(all) == 0 })
 	left := time.Now()
@@ -79,7 +79,7 @@ func TestACrowdWaitsForABoardThatRestartsBeforeItProbes(t *testing.T) {
 		t.Fatal(err)
 	}
 	eventually(t, time.Minute, "the board is gone", func() bool { return all[0].view.living() == 0 })
-	if took := time.Since(left); took < crowdConfirm*3/4 {
+	if took := time.Since(left); took < largeFleetConfirm*3/4 {
 		t.Errorf("the board was probed and given up after %v", took)
 	}
 }

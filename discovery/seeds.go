@@ -26,8 +26,8 @@ const (
 	// One join that works usually brings all the other candidates.
 	eagerJoins  = 8
 	joinStagger = 100 * time.Millisecond
-	// crowdStagger replaces joinStagger in a crowd, where joins that overlap make each other time out.
-	crowdStagger = time.Second
+	// largeFleetStagger replaces joinStagger in a crowd, where joins that overlap make each other time out.
+	largeFleetStagger = time.Second
 	// maxOffers bounds the candidates that beacons brought: anybody can send beacons.
 	maxOffers = 64
 	// resyncAfter is the number of vain rounds after which a board that sees fewer
@@ -75,7 +75,7 @@ type joinerConfig struct {
 	lookup      func(ctx context.Context, host string) ([]netip.Addr, error)
 	join        func(netip.AddrPort) error
 	spent       func() bool // the budget has no join left; may be nil
-	reached     func() bool // a connection to another board has been made; may be nil up to gossipCrowd
+	reached     func() bool // a connection to another board has been made; may be nil up to largeFleet
 }
 
 // joiner contacts seeds, known peers and boards seen by beacon until the fleet is complete.
@@ -145,7 +145,7 @@ func (j *joiner) whole() bool {
 // back. A crowd is exempt, because all of its boards would join each other at once.
 func (j *joiner) cutOff() bool {
 	_, alive, absent := j.countBoards()
-	return len(alive) == 0 && len(absent) > 0 && j.expected <= gossipCrowd
+	return len(alive) == 0 && len(absent) > 0 && j.expected <= largeFleet
 }
 
 func (j *joiner) run(ctx context.Context) {
@@ -274,15 +274,15 @@ func (j *joiner) atOnce(at netip.AddrPort) {
 
 // inTurn is the join for other candidates. Behind eagerJoins others it waits, and joins only if that is still needed.
 func (j *joiner) joinLater(ctx context.Context, at netip.AddrPort) {
-	crowd, eager := j.expected > gossipCrowd, int32(eagerJoins)
-	if crowd {
+	large, eager := j.expected > largeFleet, int32(eagerJoins)
+	if large {
 		eager = 1
 	}
 	behind := time.Duration(j.inLine.Add(1) - eager)
 	defer j.inLine.Add(-1)
 	if behind > 0 {
 		// Dead addresses cost nothing, and must not delay the look for a twin.
-		if !sleep(ctx, behind*joinStagger) || crowd && j.reached() && !sleep(ctx, behind*(crowdStagger-joinStagger)) ||
+		if !sleep(ctx, behind*joinStagger) || large && j.reached() && !sleep(ctx, behind*(largeFleetStagger-joinStagger)) ||
 			!j.mayJoin() || slices.Contains(j.met(), at) {
 			return
 		}
@@ -303,7 +303,7 @@ func sleep(ctx context.Context, d time.Duration) bool {
 // leavesToOthers reports whether this board skips a round, because it has met a crowd of which only a few need to look
 // for the missing boards. A board that restarts would otherwise be joined by all the others at once.
 func (j *joiner) leavesToOthers(attempt, alive, absent int) bool {
-	return j.expected > gossipCrowd && absent > 0 && 1+alive+absent >= j.expected && attempt <= fastLater &&
+	return j.expected > largeFleet && absent > 0 && 1+alive+absent >= j.expected && attempt <= fastLater &&
 		rand.N(max(alive/slowJoiners, 1)) > 0
 }
 

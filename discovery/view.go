@@ -33,17 +33,17 @@ func nodeName(board string, at netip.AddrPort) string { return board + "@" + at.
 // view holds what memberlist told about every node but ourselves. It is our own
 // copy, because the nodes that Members() returns change under the reader's hands.
 type view struct {
-	mu      sync.Mutex
-	board   string // ours
-	name    string // our name in memberlist
-	entries map[string]Peer
-	boards  []Peer // the present entries of the others, by board ID; nil: entries has changed
-	shown   map[string]*shown
-	proves  map[string]bool // by board ID: it has answered one
-	graves  map[string]bool // the living nodes that memberlist takes for dead
-	crowded time.Time       // when there was last no room for a node
-	most    int             // entries beyond which the dead are forgotten
-	now     func() time.Time
+	mu         sync.Mutex
+	board      string // ours
+	name       string // our name in memberlist
+	entries    map[string]Peer
+	boards     []Peer // the present entries of the others, by board ID; nil: entries has changed
+	shown      map[string]*shown
+	proves     map[string]bool // by board ID: it has answered one
+	graves     map[string]bool // the living nodes that memberlist takes for dead
+	overflowed time.Time       // when there was last no room for a node
+	most       int             // entries beyond which the dead are forgotten
+	now        func() time.Time
 }
 
 // shown is a node that is said to live and has not answered a question yet.
@@ -115,11 +115,11 @@ func (v *view) lives(name string) bool {
 	return v.entries[name].Alive
 }
 
-// wasCrowded reports whether there was no room for a node lately.
-func (v *view) wasCrowded(lately time.Duration) bool {
+// hasOverflowed reports whether there was no room for a node lately.
+func (v *view) hasOverflowed(lately time.Duration) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	return !v.crowded.IsZero() && v.now().Sub(v.crowded) <= lately
+	return !v.overflowed.IsZero() && v.now().Sub(v.overflowed) <= lately
 }
 
 // room reports whether a node is known to live, or there are fewer than most that do.
@@ -136,7 +136,7 @@ func (v *view) room(name string, most int) bool {
 		}
 	}
 	if living >= most {
-		v.crowded = v.now()
+		v.overflowed = v.now()
 	}
 	return living < most
 }

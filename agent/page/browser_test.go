@@ -194,7 +194,7 @@ func TestBrowserTellsThatTheAgentIsSilent(t *testing.T) {
 func TestBrowserShowsAllFleets(t *testing.T) {
 	needBrowser(t)
 	events := eventfulDay()
-	crowd := func(n int) control.Status {
+	largeFleet := func(n int) control.Status {
 		s := four()
 		for i := len(s.Boards); i < n; i++ {
 			b := s.Boards[3]
@@ -211,7 +211,7 @@ func TestBrowserShowsAllFleets(t *testing.T) {
 	founding.Board.Why, founding.Board.WaitsFor = "1 board here, 3 are needed", []string{"two more boards"}
 	idle := control.Status{Board: control.Board{Name: "pi-1", Why: "no profile", Advice: problem.Note("agent join").Advice(), Holding: true}}
 	for name, status := range map[string]control.Status{"idle": idle, "four": four(), "founding": founding,
-		"no-quorum": lost, "60-boards": crowd(60), "200-boards": crowd(200)} {
+		"no-quorum": lost, "60-boards": largeFleet(60), "200-boards": largeFleet(200)} {
 		for _, win := range []window{{360, true}, {1000, false}} {
 			browse(t, &board{status: status, events: events}, name, win, func(text string) bool {
 				return strings.Contains(text, "pi-1")

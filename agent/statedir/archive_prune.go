@@ -72,7 +72,7 @@ func (a Archive) clear(keep int, share int64, h bootstrap.Holding, log zerolog.L
 	for _, i := range bootstrap.Unproven(copies, share, h) {
 		stay = append(stay, entries[i])
 	}
-	return crowded(archive, stay), errors.Join(err, a.removeMarked(log))
+	return oversized(archive, stay), errors.Join(err, a.removeMarked(log))
 }
 
 // removeMarked deletes the directories that carry deletingPrefix.
@@ -101,11 +101,11 @@ func (a Archive) removeMarked(log zerolog.Logger) error {
 	return err
 }
 
-// crowdedNames is how many entries a warning names: it has to fit a line.
-const crowdedNames = 3
+// oversizedNames is how many entries a warning names: it has to fit a line.
+const oversizedNames = 3
 
-// crowded returns the warning about oversized entries that only the owner may remove. stay is sorted newest first.
-func crowded(archive string, stay []Archived) problem.Problem {
+// oversized returns the warning about oversized entries that only the owner may remove. stay is sorted newest first.
+func oversized(archive string, stay []Archived) problem.Problem {
 	if len(stay) == 0 {
 		return problem.Problem{}
 	}
@@ -117,5 +117,5 @@ func crowded(archive string, stay []Archived) problem.Problem {
 	}
 	return problem.ArchiveLarge.Found(fmt.Sprintf("the archive uses more than an eighth of the disk. %d MB of old "+
 		"etcd data in it cannot be removed automatically, because the cluster may not have that data",
-		(sum+500_000)/1_000_000), archive, plain.List(names, crowdedNames))
+		(sum+500_000)/1_000_000), archive, plain.List(names, oversizedNames))
 }

@@ -53,7 +53,7 @@ var (
 		Brief:   "this board's gossip port is flooded with connections",
 		Meaning: "an unknown program opens so many connections to the gossip port that other boards may not get through",
 		Remedy:  "find the program that opens these connections, or block it with a firewall"})
-	GossipCrowded = warning(Kind{ID: "gossip/crowded", Grade: Broken, Common: true,
+	GossipOverflow = warning(Kind{ID: "gossip/crowded", Grade: Broken, Common: true,
 		Brief:   "more boards were discovered than this fleet allows",
 		Meaning: "gossip reports more boards than the fleet allows",
 		Remedy: "[if] if you really have that many boards, raise `boards` in the profile. If not, someone who has " +

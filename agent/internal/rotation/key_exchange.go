@@ -11,10 +11,10 @@ import (
 )
 
 const (
-	keyRetry    = 10 * time.Second // how long to wait for a board's key before asking again
-	keyMaxDelay = 40 * time.Second // the longest random delay of the first request in a large fleet
-	crowdDelay  = 10 * time.Minute // the longest that a crowd's board waits for the fleet to settle
-	keysPerPass = 2                // requests per pass of the loop; each needs a connection
+	keyRetry        = 10 * time.Second // how long to wait for a board's key before asking again
+	keyMaxDelay     = 40 * time.Second // the longest random delay of the first request in a large fleet
+	largeFleetDelay = 10 * time.Minute // the longest that a crowd's board waits for the fleet to settle
+	keysPerPass     = 2                // requests per pass of the loop; each needs a connection
 )
 
 // keyMessage carries a board's public signing key.
@@ -56,7 +56,7 @@ func (r *Rotator) exchangeKeys(b Board) {
 
 func (r *Rotator) askKeys(b Board) {
 	k, asked := &r.keys, 0
-	if crowdSettles(*b.State) {
+	if largeFleetSettles(*b.State) {
 		return
 	}
 	for _, p := range b.State.Peers {
@@ -71,9 +71,9 @@ func (r *Rotator) askKeys(b Board) {
 	}
 }
 
-// crowdSettles reports whether a crowd that has just started is still too busy: 150 boards make 11,175 pairs.
-func crowdSettles(s bootstrap.State) bool {
-	return s.Want.Boards > bootstrap.Crowd && s.Now.Sub(s.Here) < crowdDelay &&
+// largeFleetSettles reports whether a crowd that has just started is still too busy: 150 boards make 11,175 pairs.
+func largeFleetSettles(s bootstrap.State) bool {
+	return s.Want.Boards > bootstrap.Crowd && s.Now.Sub(s.Here) < largeFleetDelay &&
 		(s.Backlog || s.Now.Sub(s.Settled) < keyRetry || !bootstrap.QuorumAnswers(s))
 }
 

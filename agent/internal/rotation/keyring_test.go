@@ -138,7 +138,7 @@ func TestLargeFleetsSpreadTheirQuestionsForKeys(t *testing.T) {
 }
 
 // Expulsions need the keys, so a fleet that never settles must exchange them too.
-func TestACrowdPutsOffItsKeyExchangeForMinutesOnly(t *testing.T) {
+func TestALargeFleetPutsOffItsKeyExchangeForMinutesOnly(t *testing.T) {
 	now := time.Now()
 	for _, c := range []struct {
 		boards int
@@ -147,7 +147,7 @@ func TestACrowdPutsOffItsKeyExchangeForMinutesOnly(t *testing.T) {
 	}{{bootstrap.Crowd, 0, false}, {bootstrap.Crowd + 1, time.Minute, true}, {bootstrap.Crowd + 1, time.Hour, false}} {
 		s := bootstrap.State{Here: now.Add(-c.up), Settled: now}
 		s.Now, s.Want.Boards, s.Backlog = now, c.boards, true
-		if got := crowdSettles(s); got != c.want {
+		if got := largeFleetSettles(s); got != c.want {
 			t.Errorf("one of %d boards, up for %v, waits: %v", c.boards, c.up, got)
 		}
 	}

@@ -20,8 +20,8 @@ import (
 const (
 	// gatherFor is how long a host waits for the boards that it has asked. A version without batches never answers.
 	gatherFor = 5 * time.Second
-	// crowdGatherFor is the same in a crowd, whose standbys take seconds to learn who holds the lock.
-	crowdGatherFor = 20 * time.Second
+	// largeFleetGatherFor is the same in a crowd, whose standbys take seconds to learn who holds the lock.
+	largeFleetGatherFor = 20 * time.Second
 )
 
 // standbys returns the other living standbys, by ID.
@@ -123,7 +123,7 @@ func (f Facts) gather() Decision {
 	ready := slices.DeleteFunc(slices.Clone(asked), func(id string) bool { return !f.says(id, WordReady) })
 	patience := gatherFor
 	if f.State.Want.Boards > bootstrap.Crowd {
-		patience = crowdGatherFor
+		patience = largeFleetGatherFor
 	}
 	switch {
 	case (len(ready) < len(asked) || f.State.Backlog) && !f.lasts(f.Timers.Hosting, patience):

@@ -23,8 +23,8 @@ func TestBatchSize(t *testing.T) {
 
 var signedReboot = rollout.Change{ID: rollout.OrderPrefix + "1", Kind: rollout.Reboot}
 
-// crowd adds n standbys, t01 and so on, that wait for a change which all other boards have passed.
-func crowd(n int, change rollout.Change) edit {
+// largeFleet adds n standbys, t01 and so on, that wait for a change which all other boards have passed.
+func largeFleet(n int, change rollout.Change) edit {
 	return func(c *scene) {
 		c.Settings = "same"
 		for i := range c.State.Peers {
@@ -68,7 +68,7 @@ func posted(f Facts) string {
 
 func TestWhoIsAskedIntoABatch(t *testing.T) {
 	at := func(change rollout.Change, edits ...edit) Facts {
-		return given("s1", crowd(20, change), hosts(change, ""), all(edits...))
+		return given("s1", largeFleet(20, change), hosts(change, ""), all(edits...))
 	}
 	neverVote := func(ids ...string) edit {
 		return all(func(c *scene) { c.State.Want.Vote = bootstrap.VoteNever },
@@ -84,7 +84,7 @@ func TestWhoIsAskedIntoABatch(t *testing.T) {
 		{"a package", at(upgrade), two},
 		{"a signed reboot", at(signedReboot), two},
 		{"more have passed", at(edition, shows(rollout.StepNone, "", "t01")), "ask t02, ask t03, ask t04"},
-		{"a small fleet", given("s1", crowd(17, edition), hosts(edition, "")), ""},
+		{"a small fleet", given("s1", largeFleet(17, edition), hosts(edition, "")), ""},
 		{"boards that are off do not count", at(edition, off("t18", "t19", "t20")), ""},
 		{"nothing shows that the voters have rebooted", at(reboot), ""},
 		{"a voter waits", at(edition, shows(rollout.StepWaiting, rollout.Settings, "v2")), ""},
@@ -108,7 +108,7 @@ func TestWhoIsAskedIntoABatch(t *testing.T) {
 
 func TestHost(t *testing.T) {
 	at := func(guests string, edits ...edit) Facts {
-		return given("s1", crowd(20, edition), hosts(edition, guests), all(edits...))
+		return given("s1", largeFleet(20, edition), hosts(edition, guests), all(edits...))
 	}
 	passes := all(holds(rollout.Checking, edition), after(time.Minute))
 	mayHost := func(c *scene) { c.Record.Trial.Hosts = true }
@@ -119,8 +119,8 @@ func TestHost(t *testing.T) {
 		{"it asks", at("", soon, hears(WordReady, edition, "t01")), "checking", "selecting the next batch"},
 		{"all are ready", at("", soon, hears(WordReady, edition, "t01", "t02")), "store hosting", ""},
 		{"nobody answers", at(""), "store releasing passed", ""},
-		{"a crowd gets longer", at("", inCrowd, after(2*gatherFor)), "checking", "selecting the next batch"},
-		{"but not for ever", at("", inCrowd, after(crowdGatherFor)), "store releasing passed", ""},
+		{"a crowd gets longer", at("", inLargeFleet, after(2*gatherFor)), "checking", "selecting the next batch"},
+		{"but not for ever", at("", inLargeFleet, after(largeFleetGatherFor)), "store releasing passed", ""},
 		{"the canary has no batch", at("", soon, shows(rollout.StepWaiting, rollout.Settings, "v1")),
 			"store releasing passed", ""},
 		{"guests are at work", at(both, shows(rollout.StepChecking, rollout.Settings, "t01"), after(time.Hour)),
@@ -136,7 +136,7 @@ func TestHost(t *testing.T) {
 	}
 	for n, want := range map[int]bool{17: false, 18: true} {
 		for self, standby := range map[string]bool{"s1": true, "v1": false} {
-			d := Decide(given(self, crowd(n, edition), holds(rollout.Asking, edition)))
+			d := Decide(given(self, largeFleet(n, edition), holds(rollout.Asking, edition)))
 			if d.Store.Trial.Hosts != (want && standby) {
 				t.Errorf("%s among %d standbys: %+v", self, n+2, d.Store.Trial)
 			}
@@ -211,7 +211,7 @@ func TestGuest(t *testing.T) {
 }
 
 func TestProgressOfABatch(t *testing.T) {
-	batch := all(crowd(20, edition), wants(edition), applied, heldBy("s2"),
+	batch := all(largeFleet(20, edition), wants(edition), applied, heldBy("s2"),
 		shows(rollout.StepChecking, rollout.Settings, "s2", "t01", "t02"))
 	for want, f := range map[string]Facts{
 		"applying settings revision 1 to a batch of standbys (5/25 done)": given("v1", batch),

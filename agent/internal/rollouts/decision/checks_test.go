@@ -71,7 +71,7 @@ func TestChecksHoldUpNoBoardThatHasPassed(t *testing.T) {
 			t.Errorf("%s: the leader leaves the edition open", name)
 		}
 		for _, change := range []rollout.Change{edition, upgrade, signedReboot} {
-			host := all(crowd(20, change), hosts(change, ""))
+			host := all(largeFleet(20, change), hosts(change, ""))
 			if got, want := posted(given("s1", host, checks)), posted(given("s1", host)); got != want || want == "" {
 				t.Errorf("%s: the host of %s sends %q, and without checks %q", name, change, got, want)
 			}

@@ -96,10 +96,10 @@ func TestObstacles(t *testing.T) {
 	})
 }
 
-func TestACrowdKeepsItsQueueThroughAnOutage(t *testing.T) {
+func TestALargeFleetKeepsItsQueueThroughAnOutage(t *testing.T) {
 	for lasted, want := range map[time.Duration]rollout.Step{time.Minute: rollout.StepWaiting,
 		queuePatience: rollout.StepAside} {
-		f := given("s1", wants(upgrade), inCrowd)
+		f := given("s1", wants(upgrade), inLargeFleet)
 		f.State.Cluster.AsOf = f.State.Now.Add(-lasted)
 		if d := Decide(f); d.Step != want || d.Why != "this board cannot reach a quorum of the cluster" {
 			t.Errorf("after %v without a quorum: %+v", lasted, d)

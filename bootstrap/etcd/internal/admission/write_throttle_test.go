@@ -52,19 +52,19 @@ func TestRoundsOfThePipe(t *testing.T) {
 	}
 }
 
-func TestAnyCrowdLeavesRoomForAModestClient(t *testing.T) {
-	for _, crowd := range []int{1, 10, 1000} {
+func TestAnyLoadLeavesRoomForAModestClient(t *testing.T) {
+	for _, clients := range []int{1, 10, 1000} {
 		for _, bytes := range []int64{1000, 50_000, 1_500_000} {
 			p, l := tightPipe()
 			l.compacted = 5 // it runs, and does not end
-			for n := range crowd {
+			for n := range clients {
 				drain(p, account{client{address: fmt.Sprint(n)}, bytes < mediumWrite}, bytes, &l, t0)
 			}
 			if top := (p.Quota + p.Limit) / 2; l.inUse > top {
-				t.Errorf("%d clients write up to %d bytes, beyond %d", crowd, l.inUse, top)
+				t.Errorf("%d clients write up to %d bytes, beyond %d", clients, l.inUse, top)
 			}
 			if got := p.decide(account{client{address: "modest"}, true}, 200, l, t0); got != passes {
-				t.Errorf("after %d clients with writes of %d bytes: verdict %d", crowd, bytes, got)
+				t.Errorf("after %d clients with writes of %d bytes: verdict %d", clients, bytes, got)
 			}
 		}
 	}

@@ -59,14 +59,14 @@ func (s *Shedder) Connections() int64 {
 	s.mu.Lock()
 	n, stale := len(s.received), time.Since(s.at) >= recountEvery
 	s.mu.Unlock()
-	if stale && (n > 0 || s.maybeCrowded()) {
+	if stale && (n > 0 || s.maybeTooMany()) {
 		s.Shed()
 	}
 	return int64(n)
 }
 
-// maybeCrowded spares an idle member the search through its files: each connection has at least one goroutine.
-func (s *Shedder) maybeCrowded() bool {
+// maybeTooMany spares an idle member the search through its files: each connection has at least one goroutine.
+func (s *Shedder) maybeTooMany() bool {
 	return int64(runtime.NumGoroutine()) > bootstrap.LoadLimit(s.memory).Connections/2
 }
 
@@ -108,7 +108,7 @@ func (s *Shedder) Shed() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	live, full, before := admission.Live(), s.nearlyFull(), s.received
-	if s.received, s.at = nil, time.Now(); live < s.memory/4 && !full && !s.maybeCrowded() {
+	if s.received, s.at = nil, time.Now(); live < s.memory/4 && !full && !s.maybeTooMany() {
 		return
 	}
 	s.received = map[uint64]uint64{}

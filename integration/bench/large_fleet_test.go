@@ -16,38 +16,38 @@ import (
 )
 
 const (
-	// crowdEnv overrides the number of boards.
-	crowdEnv     = "MUSTER_BOARDS"
-	defaultCrowd = 150
-	// crowdRate is how many agents start in a second. A start costs the fleet about 0.2 s of processor time.
-	crowdRate = 2
-	// crowdGate is the rollout's health gate. The two cores use it to work off the news of a batch.
-	crowdGate = 5 * time.Second
-	// crowdLimit is how long one step may take; the rollout takes longest.
-	crowdLimit = 15 * time.Minute
+	// largeFleetEnv overrides the number of boards.
+	largeFleetEnv     = "MUSTER_BOARDS"
+	defaultLargeFleet = 150
+	// largeFleetRate is how many agents start in a second. A start costs the fleet about 0.2 s of processor time.
+	largeFleetRate = 2
+	// largeFleetGate is the rollout's health gate. The two cores use it to work off the news of a batch.
+	largeFleetGate = 5 * time.Second
+	// largeFleetLimit is how long one step may take; the rollout takes longest.
+	largeFleetLimit = 15 * time.Minute
 	// idleAim is the most that an idle standby may cost, as a ratio to one among five boards.
 	idleAim = 1.3
 )
 
-// crowd is a fleet that is too large to ask all its boards again and again.
-type crowd struct {
+// largeFleet is a fleet that is too large to ask all its boards again and again.
+type largeFleet struct {
 	*fleet.Fleet
 	profile fleet.Profile
 	begun   time.Time
 }
 
-func newCrowd(b *testing.B, n int) *crowd {
+func newLargeFleet(b *testing.B, n int) *largeFleet {
 	f := fleet.NewAlone(b, n, boards.WithStaticNeighbours()).Within(scaleLimit)
-	return &crowd{Fleet: f, begun: time.Now(), profile: fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: n,
-		Voters: 3, HealthyFor: crowdGate,
+	return &largeFleet{Fleet: f, begun: time.Now(), profile: fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: n,
+		Voters: 3, HealthyFor: largeFleetGate,
 		Seeds: []string{f.Board(1).Address(), f.Board(2).Address(), f.Board(3).Address()}}}
 }
 
-// BenchmarkCrowd takes 150 agents through a founding, a power cut of all, an idle minute and a rollout of settings. A
+// BenchmarkLargeFleet takes 150 agents through a founding, a power cut of all, an idle minute and a rollout of settings. A
 // fleet of five idles beside them as the baseline. It fails if the fleet does not become whole, founds a second
 // cluster, loses a write or leaves a board without the setting.
-func BenchmarkCrowd(b *testing.B) {
-	c := newCrowd(b, setting(b, crowdEnv, defaultCrowd))
+func BenchmarkLargeFleet(b *testing.B) {
+	c := newLargeFleet(b, setting(b, largeFleetEnv, defaultLargeFleet))
 	defer func() {
 		var logs []string
 		for _, board := range c.Boards() {
@@ -69,7 +69,7 @@ func BenchmarkCrowd(b *testing.B) {
 	c.say("all boards have each other's keys")
 
 	// The baseline's agents have restarted too, and their first seconds are over.
-	few := newCrowd(b, 5)
+	few := newLargeFleet(b, 5)
 	few.start("founded")
 	few.PowerCut()
 	baseline := few.start("back after a power cut").Standbys
@@ -86,13 +86,13 @@ func BenchmarkCrowd(b *testing.B) {
 }
 
 // say prints progress at once. Package testing would hold it back until the end.
-func (c *crowd) say(format string, args ...any) {
+func (c *largeFleet) say(format string, args ...any) {
 	fmt.Printf("%4.0f s, %d boards: %s\n", time.Since(c.begun).Seconds(), len(c.Boards()), fmt.Sprintf(format, args...))
 }
 
-// start starts all agents at crowdRate, and waits until the fleet is whole.
-func (c *crowd) start(what string, want ...outside.Condition) fleet.Roles {
-	first, tick := time.Now(), time.NewTicker(time.Second/crowdRate)
+// start starts all agents at largeFleetRate, and waits until the fleet is whole.
+func (c *largeFleet) start(what string, want ...outside.Condition) fleet.Roles {
+	first, tick := time.Now(), time.NewTicker(time.Second/largeFleetRate)
 	defer tick.Stop()
 	for _, board := range c.Boards() {
 		<-tick.C
@@ -106,7 +106,7 @@ func (c *crowd) start(what string, want ...outside.Condition) fleet.Roles {
 }
 
 // whole asks one board until it sees the fleet whole, and only then all.
-func (c *crowd) whole(want ...outside.Condition) fleet.Roles {
+func (c *largeFleet) whole(want ...outside.Condition) fleet.Roles {
 	n := len(c.Boards())
 	c.follow(func(ctx context.Context) error {
 		views, err := fleet.Views(ctx, c.Boards()[n-1:])
@@ -128,7 +128,7 @@ func (c *crowd) whole(want ...outside.Condition) fleet.Roles {
 
 // views asks one board after the other, each until it shows a quorum and healthy members. A status makes a board connect
 // to all members, and those of all boards at once would time out.
-func (c *crowd) views() (all []outside.Status) {
+func (c *largeFleet) views() (all []outside.Status) {
 	for _, b := range c.Boards() {
 		c.follow(func(ctx context.Context) error {
 			s, err := fleet.View(ctx, b)
@@ -148,7 +148,7 @@ func (c *crowd) views() (all []outside.Status) {
 }
 
 // awaitKeys waits until all boards have exchanged their keys, the last work of a new fleet.
-func (c *crowd) awaitKeys() {
+func (c *largeFleet) awaitKeys() {
 	c.follow(func(context.Context) error {
 		for _, b := range c.Boards() {
 			text, err := b.ReadFile("/var/lib/muster/keys.json")
@@ -162,15 +162,15 @@ func (c *crowd) awaitKeys() {
 
 // follow looks until probe returns nil, and prints its error every five seconds. It rests longer after a slow look,
 // which has taken processor time from the boards.
-func (c *crowd) follow(probe func(context.Context) error) {
+func (c *largeFleet) follow(probe func(context.Context) error) {
 	for begun, said := time.Now(), time.Now(); ; {
 		asked := time.Now()
 		err := probe(c.T.Context())
 		switch {
 		case err == nil:
 			return
-		case time.Since(begun) > crowdLimit:
-			c.T.Fatalf("after %v: %v", crowdLimit, err)
+		case time.Since(begun) > largeFleetLimit:
+			c.T.Fatalf("after %v: %v", largeFleetLimit, err)
 		case time.Since(said) >= 5*time.Second:
 			c.say("%.200v", err)
 			said = time.Now()
@@ -180,7 +180,7 @@ func (c *crowd) follow(probe func(context.Context) error) {
 }
 
 // roll changes one setting on all boards while a client writes.
-func (c *crowd) roll(roles fleet.Roles, same outside.Condition) {
+func (c *largeFleet) roll(roles fleet.Roles, same outside.Condition) {
 	const value = "max_txn_ops: 512"
 	c.profile.Etcd = []string{value}
 	from := roles.Leader
@@ -201,7 +201,7 @@ func (c *crowd) roll(roles fleet.Roles, same outside.Condition) {
 	})
 	took, result := time.Since(begun), w.Stop()
 	c.say("a setting was rolled out in %.1f s, with a gate of %v; writes paused for at most %v, and %d failed",
-		took.Seconds(), crowdGate, result.Gap.Round(time.Millisecond), result.Failed())
+		took.Seconds(), largeFleetGate, result.Gap.Round(time.Millisecond), result.Failed())
 	roles = c.whole(same, restartedSince(before), func(views []outside.Status) error {
 		for _, s := range views {
 			if s.Rollout.Applied != 1 {
