@@ -32,7 +32,7 @@ const (
 // membership changes.
 type maintenance struct {
 	task
-	progress bootstrap.Chores
+	progress bootstrap.Maintenance
 	changed  bool   // the local database or the alarms have changed since the last poll began
 	failure  string // the last error that was logged
 
@@ -238,5 +238,5 @@ func (a *Agent) handleSpaceReport(e etcd.Event) {
 // reset forgets all maintenance when etcd has ended. Its next start may be in another cluster, with lower revisions.
 func (m *maintenance) reset() {
 	m.cancel()
-	m.progress = bootstrap.Chores{}
+	m.progress = bootstrap.Maintenance{}
 }

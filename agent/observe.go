@@ -55,7 +55,7 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 		a.ledger.Add(o.Disk.History.Ledger())
 	}
 	o.Ledger = a.ledger.Read()
-	o.Space, o.Chores = a.etcd.Space(), a.maintenance.progress
+	o.Space, o.Maintenance = a.etcd.Space(), a.maintenance.progress
 	o.Restart, o.RestartLock = a.restartWish(), a.restart.lock
 	if a.fleet == nil {
 		return o

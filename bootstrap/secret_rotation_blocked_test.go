@@ -17,7 +17,7 @@ func TestEtcdRestartsWhileTheDatabaseStaysFull(t *testing.T) {
 		"live data fills it":   {filled, TakeRestartLock, RestartAsked},
 		"the owner makes room": {byOrder, TakeRestartLock, RestartAsked},
 		"its claim stands":     {both(filled, func(s *State) { s.Claimed = t0.Add(-claimNotice) }), Transfer, RestartAsked},
-		"a chore is running":   {func(s *State) { s.Chores.Doing = Chore{SpaceFull, "at work"} }, Wait, SpaceFull},
+		"a chore is running":   {func(s *State) { s.Maintenance.Doing = MaintenanceTask{SpaceFull, "at work"} }, Wait, SpaceFull},
 		"a voter is off":       {both(filled, off("c", time.Minute)), Hold, SpaceFull},
 	} {
 		for reason, wish := range map[string]edit{

@@ -55,9 +55,9 @@ func waypoints(s, prev State) (grown int64, points []Waypoint) {
 // and nothing in the end. A fixed time would keep all of a burst, and needlessly little of slow writes. Recent history
 // is spared, except in a burst, whose writers would have to wait for it to age.
 func compactable(s State) (revision int64) {
-	d, counts, took := s.Space, usageByCounts(s), s.Chores.CompactionTook
+	d, counts, took := s.Space, usageByCounts(s), s.Maintenance.CompactionTook
 	taken, roomy := max(d.InUse, counts), d.Quota*clearAlarmPercent/100
-	if (counts >= roomy || d.InUse >= d.Quota && d.Quota > 0) && d.Revision > s.Chores.Compacted {
+	if (counts >= roomy || d.InUse >= d.Quota && d.Quota > 0) && d.Revision > s.Maintenance.Compacted {
 		// No waypoint may follow: the writers wait, and neither a deletion nor a write into freed pages is growth.
 		return d.Revision
 	}
@@ -67,7 +67,7 @@ func compactable(s State) (revision int64) {
 	for _, w := range s.Upkeep.Waypoints {
 		surplus := tight && s.Upkeep.Grown-w.Grown >= keep && (burst || lasts(w.At, s.Now, recentHistory))
 		aged := d.nearsQuota() && lasts(w.At, s.Now, agedHistory)
-		if w.Revision > s.Chores.Compacted && (surplus || aged) {
+		if w.Revision > s.Maintenance.Compacted && (surplus || aged) {
 			revision = w.Revision
 		}
 	}

@@ -33,7 +33,7 @@ func leadersStep(s State) (Action, bool) {
 
 // reclaimSpace returns the next step against a database that fills, or false if none is needed.
 func reclaimSpace(s State) (Action, bool) {
-	c := s.Chores
+	c := s.Maintenance
 	switch {
 	case !maintainsSpace(s):
 		return Action{}, false
@@ -95,7 +95,9 @@ func toRecount(s State) (members []string) {
 }
 
 // backsOff reports whether a compaction or a clearing of alarms has just failed.
-func (c Chores) backsOff(now time.Time) bool { return c.Last.Failures > 0 && !c.Last.mayRetry(now) }
+func (c Maintenance) backsOff(now time.Time) bool {
+	return c.Last.Failures > 0 && !c.Last.mayRetry(now)
+}
 
 func awaitMaintenance(row Row, why string) Action {
 	return Action{Do: Wait, Row: row, Why: why, WaitsFor: []string{"etcd"}, Again: time.Second}
@@ -107,7 +109,7 @@ func awaitMaintenance(row Row, why string) Action {
 //
 // Only voters that answer count. One that returns with a full file raises the alarm again, and is defragmented then.
 func resolveNoSpace(s State) Action {
-	c, v := s.Chores, s.Chores.Survey
+	c, v := s.Maintenance, s.Maintenance.Survey
 	const full = "the database has reached its quota. "
 	wait := func(why string) Action {
 		a := awaitMaintenance(SpaceFull, full+why)
@@ -175,7 +177,7 @@ func overQuota(v Survey) []Database {
 
 // unshrunk returns a file that is still too large after all history was compacted and the file was defragmented.
 func unshrunk(s State) (Database, bool) {
-	c := s.Chores
+	c := s.Maintenance
 	for _, d := range overQuota(c.Survey) {
 		if last := c.Defragmented[d.Member]; !c.Round.IsZero() && last.Ended.After(c.Round) && last.Failures == 0 {
 			return d, true
@@ -191,7 +193,7 @@ func liveDataFills(s State) bool {
 
 // nextInRound returns the next file to defragment after the compaction under NOSPACE.
 func nextInRound(s State) (Database, bool) {
-	c := s.Chores
+	c := s.Maintenance
 	return nextToDefragment(s, func(d Database) bool {
 		last := c.Defragmented[d.Member]
 		return !c.Round.IsZero() && d.reaches(TightPercent) &&
@@ -202,7 +204,7 @@ func nextInRound(s State) (Database, bool) {
 // nextToDefragment returns a surveyed voter that needs it and has room on its disk. The leader goes last: its agent
 // cannot go on while its own member is busy.
 func nextToDefragment(s State, needs func(Database) bool) (next Database, found bool) {
-	for _, d := range s.Chores.Survey.Databases {
+	for _, d := range s.Maintenance.Survey.Databases {
 		m := findMember(s.Cluster.Members, d.Member)
 		if m != nil && !m.Learner && needs(d) && !memberLacksDisk(s, d.Member) && !lostMember(s, d.Member) &&
 			(!found || next.Member == s.Disk.Member) {
@@ -255,7 +257,7 @@ func defragmentVoter(s State, row Row, d Database) Action {
 	for _, m := range s.Cluster.Members {
 		// The followers went first, so their files show how much there is to copy. One that is still tight would be
 		// defragmented again by its own agent, which would hand leadership back.
-		if file := s.Chores.Survey.of(m.ID); canLead(s, m) && file.Size > tinyCopy && !file.reaches(TightPercent) {
+		if file := s.Maintenance.Survey.of(m.ID); canLead(s, m) && file.Size > tinyCopy && !file.reaches(TightPercent) {
 			return Action{Do: Transfer, Row: row, Target: m.ID, Members: s.Cluster.Members, Again: recheckInterval,
 				Why: "this board's database will be defragmented next. Transferring leadership to " + nameOf(s, &m)}
 		}
@@ -274,7 +276,7 @@ func defragment(s State, row Row, d Database) Action {
 func learnersStep(s State, row Row) Action {
 	d := s.Space
 	if d.fragmented() && !d.lacksDisk() && !d.Defragmenting && !s.Want.SpaceByOrder &&
-		s.Etcd.Alarms&AlarmCorrupt == 0 && s.Chores.Defragmented[s.Disk.Member].mayRetry(s.Now) {
+		s.Etcd.Alarms&AlarmCorrupt == 0 && s.Maintenance.Defragmented[s.Disk.Member].mayRetry(s.Now) {
 		d.Member = s.Disk.Member
 		return defragment(s, SpaceLoose, d.Database)
 	}

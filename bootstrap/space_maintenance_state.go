@@ -33,7 +33,7 @@ func (v Survey) of(member string) Database {
 
 // surveyed reports whether a current survey includes the local member, whose answer lists the alarms.
 func surveyed(s State) bool {
-	v := s.Chores.Survey
+	v := s.Maintenance.Survey
 	return !v.AsOf.IsZero() && s.Now.Sub(v.AsOf) <= maxSurveyAge && v.of(s.Disk.Member).Quota > 0
 }
 
@@ -51,7 +51,7 @@ func SurveyDue(s State, changed bool) (voters []string) {
 	if s.Row == SpaceFull && s.Now.Sub(s.Since) < fastPollWindow {
 		every = recheckInterval
 	}
-	if !changed && s.Now.Sub(s.Chores.Survey.AsOf) < every {
+	if !changed && s.Now.Sub(s.Maintenance.Survey.AsOf) < every {
 		return nil
 	}
 	return reachableVoters(s)
@@ -80,7 +80,7 @@ func unsurveyed(s State) (lacking map[string]time.Time) {
 		return s.Upkeep.Unsurveyed
 	}
 	for _, m := range s.Cluster.Members {
-		if !m.Learner && s.Chores.Survey.of(m.ID).Quota == 0 {
+		if !m.Learner && s.Maintenance.Survey.of(m.ID).Quota == 0 {
 			if lacking == nil {
 				lacking = map[string]time.Time{}
 			}
@@ -90,11 +90,11 @@ func unsurveyed(s State) (lacking map[string]time.Time) {
 	return lacking
 }
 
-// Chores is what this agent has done about space. None of it must survive: an agent that starts or begins to lead
+// Maintenance is what this agent has done about space. None of it must survive: an agent that starts or begins to lead
 // reads the sizes and alarms, and at worst repeats a step.
-type Chores struct {
-	Doing  Chore  `json:"Doing"` // zero: nothing
-	Survey Survey `json:"Survey"`
+type Maintenance struct {
+	Doing  MaintenanceTask `json:"Doing"` // zero: nothing
+	Survey Survey          `json:"Survey"`
 
 	Compacted int64 `json:"Compacted"` // the highest revision that history was compacted to
 	// How long the last early compaction took on the slowest voter.
@@ -110,8 +110,8 @@ type Chores struct {
 	Last Attempt `json:"Last"`
 }
 
-// Chore is a compaction, a defragmentation or a clearing of alarms that is in progress.
-type Chore struct {
+// MaintenanceTask is a compaction, a defragmentation or a clearing of alarms that is in progress.
+type MaintenanceTask struct {
 	Row Row    `json:"Row"`
 	Why string `json:"Why"`
 }
@@ -135,14 +135,14 @@ func (a Attempt) mayRetry(now time.Time) bool {
 }
 
 // Begin returns the state while an action runs.
-func (c Chores) Begin(a Action) Chores {
-	c.Doing = Chore{a.Row, a.Why}
+func (c Maintenance) Begin(a Action) Maintenance {
+	c.Doing = MaintenanceTask{a.Row, a.Why}
 	return c
 }
 
 // After returns the state once an action has ended. The survey is dropped, because the action has outdated it.
-func (c Chores) After(a Action, began, now time.Time, err error) Chores {
-	c.Doing, c.Survey = Chore{}, Survey{}
+func (c Maintenance) After(a Action, began, now time.Time, err error) Maintenance {
+	c.Doing, c.Survey = MaintenanceTask{}, Survey{}
 	following := func(before Attempt) Attempt {
 		if err != nil {
 			return Attempt{now, now.Sub(began), plain.Error(err.Error()), before.Failures + 1}
@@ -170,7 +170,7 @@ func (c Chores) After(a Action, began, now time.Time, err error) Chores {
 }
 
 // Surveyed returns the state after a survey.
-func (c Chores) Surveyed(v Survey) Chores {
+func (c Maintenance) Surveyed(v Survey) Maintenance {
 	interrupted := !c.Survey.AsOf.IsZero() && v.AsOf.Sub(c.Survey.AsOf) > maxListAge
 	if len(v.Alarmed) == 0 && len(v.Databases) > 0 || interrupted || v.Term > c.Term {
 		// Somebody else has ended the alarm, or may have.

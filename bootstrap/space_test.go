@@ -16,10 +16,10 @@ func database(board string, size, inUse int64) Database {
 // sized gives a, b and c files of these sizes, with so much in use. A size of 0 is a member that does not answer.
 func sized(inUse int64, sizes ...int64) func(*State) {
 	return func(s *State) {
-		s.Space.Database, s.Chores.Survey.AsOf, s.Chores.Survey.Databases = database("a", sizes[0], inUse), t0, nil
+		s.Space.Database, s.Maintenance.Survey.AsOf, s.Maintenance.Survey.Databases = database("a", sizes[0], inUse), t0, nil
 		for i, size := range sizes {
 			if size > 0 {
-				s.Chores.Survey.Databases = append(s.Chores.Survey.Databases, database("abc"[i:i+1], size, inUse))
+				s.Maintenance.Survey.Databases = append(s.Maintenance.Survey.Databases, database("abc"[i:i+1], size, inUse))
 			}
 		}
 	}
@@ -48,16 +48,16 @@ func pressed() State {
 func noSpace() State {
 	s := voter()
 	sized(99, 100, 100, 100)(&s)
-	s.Etcd.Alarms, s.Chores.Survey.Alarmed = AlarmSpace, []string{memberID("b")}
+	s.Etcd.Alarms, s.Maintenance.Survey.Alarmed = AlarmSpace, []string{memberID("b")}
 	return s
 }
 
 // inRound is noSpace after the compaction, and after these boards were defragmented.
 func inRound(boards ...string) func(*State) {
 	return func(s *State) {
-		s.Chores.Compacted, s.Chores.Round, s.Chores.Defragmented = 50, t0.Add(-time.Minute), map[string]Attempt{}
+		s.Maintenance.Compacted, s.Maintenance.Round, s.Maintenance.Defragmented = 50, t0.Add(-time.Minute), map[string]Attempt{}
 		for _, b := range boards {
-			s.Chores.Defragmented[memberID(b)] = Attempt{Ended: t0.Add(-10 * time.Second)}
+			s.Maintenance.Defragmented[memberID(b)] = Attempt{Ended: t0.Add(-10 * time.Second)}
 		}
 	}
 }
@@ -95,17 +95,17 @@ func spaceRows() []row {
 	}
 	using := func(mib int64) func(*State) { return func(s *State) { s.Space.InUse = mib << 20 } }
 	oldHistory := func(s *State) {
-		s.Space.Size, s.Chores.Compacted, s.Upkeep.Waypoints[2].At = 81<<20, 20, t0.Add(-agedHistory)
+		s.Space.Size, s.Maintenance.Compacted, s.Upkeep.Waypoints[2].At = 81<<20, 20, t0.Add(-agedHistory)
 	}
 	lacks := func(board string, long time.Duration) func(*State) {
 		return func(s *State) { s.Upkeep.Unsurveyed = map[string]time.Time{memberID(board): t0.Add(-long)} }
 	}
 	failed := func(ago time.Duration) func(*State) {
 		return func(s *State) {
-			s.Chores.Defragmented[memberID("b")] = Attempt{Ended: t0.Add(-ago), Failure: "no luck", Failures: 3}
+			s.Maintenance.Defragmented[memberID("b")] = Attempt{Ended: t0.Add(-ago), Failure: "no luck", Failures: 3}
 		}
 	}
-	deleted := func(s *State) { s.Chores.Compacted = 49 }
+	deleted := func(s *State) { s.Maintenance.Compacted = 49 }
 	learns := func(s *State) {
 		s.Etcd.Leader, s.Etcd.Learner, s.Space.Database = false, true, database("a", 95, 20)
 	}
@@ -123,11 +123,11 @@ func spaceRows() []row {
 		{"restart a quick compaction can wait", pressed, rolling(using(62), aged(20, 16, 6)), Wait,
 			"is running as a voter"},
 		{"space/tight a slow compaction begins sooner", pressed, rolling(using(62), aged(20, 16, 6),
-			func(s *State) { s.Chores.CompactionTook = 10 * time.Second }), Compact, "before revision 10"},
+			func(s *State) { s.Maintenance.CompactionTook = 10 * time.Second }), Compact, "before revision 10"},
 		{"space/tight a burst costs no history that has room", pressed, rolling(using(72), aged(0, 0, 0)), Compact,
 			"before revision 10"},
 		{"space/tight above the quota no waypoint is awaited", pressed,
-			rolling(using(100), func(s *State) { s.Chores.Compacted = 30 }), Compact, "before revision 50"},
+			rolling(using(100), func(s *State) { s.Maintenance.Compacted = 30 }), Compact, "before revision 50"},
 		{"restart half of the quota is never compacted early", pressed, rolling(using(49), aged(0, 0, 0)), Wait,
 			"is running as a voter"},
 		{"space/tight old revisions", pressed, counting(1, 0, 75, 70), Compact, "1400000 old revisions and the deleted"},
@@ -135,14 +135,14 @@ func spaceRows() []row {
 		{"space/tight a deletion at the bound", pressed, counting(100, 4, 40, 3), Compact, "before revision 50"},
 		{"restart live keys are no history", pressed, counting(100, 2, 40, 2), Wait, "is running as a voter"},
 		{"restart history of keys has room", pressed, counting(60, 50, 40, 30), Wait, "is running as a voter"},
-		{"restart compacted already", pressed, func(s *State) { s.Chores.Compacted = 20 }, Wait, "is running as a voter"},
+		{"restart compacted already", pressed, func(s *State) { s.Maintenance.Compacted = 20 }, Wait, "is running as a voter"},
 		{"space/tight drops old history while the boards warn", pressed, oldHistory, Compact, "before revision 30"},
 		{"restart free pages within the headroom cost no history", pressed, rolling(oldHistory, withHeadroom), Wait,
 			"is running as a voter"},
 		{"restart a follower leaves compactions to the leader", pressed, func(s *State) { s.Etcd.Leader = false }, Wait,
 			"is running as a voter"},
 		{"restart space by order", pressed, byOrder, Wait, "is running as a voter"},
-		{"space/tight one chore at a time", pressed, func(s *State) { s.Chores.Doing = Chore{SpaceTight, "at work"} },
+		{"space/tight one chore at a time", pressed, func(s *State) { s.Maintenance.Doing = MaintenanceTask{SpaceTight, "at work"} },
 			Wait, "at work"},
 
 		{"space/loose", voter, loose, Defragment, "defragmenting the database on b"},
@@ -178,7 +178,7 @@ func spaceRows() []row {
 			"b is defragmenting"},
 
 		{"space/full", noSpace, nil, Compact, "all history before revision 50"},
-		{"space/full on an old survey", noSpace, func(s *State) { s.Chores.Survey.AsOf = t0.Add(-time.Minute) }, Wait,
+		{"space/full on an old survey", noSpace, func(s *State) { s.Maintenance.Survey.AsOf = t0.Add(-time.Minute) }, Wait,
 			"Checking the database size on each member"},
 		{"space/full followers first", noSpace, inRound(), Defragment, "defragmenting the database on b"},
 		{"space/full the leader hands over", noSpace, rolling(inRound("b", "c"), sized(99, 100, 70, 69)), Transfer,
@@ -211,7 +211,7 @@ func spaceRows() []row {
 		{"space/full live data", noSpace, inRound("b"), Hold, "live data fills the quota: b uses"},
 		{"space/full keys were deleted", noSpace, rolling(done, deleted), Compact, ""},
 		{"space/full keys keep expiring", noSpace, rolling(done, deleted, func(s *State) {
-			s.Chores.Defragmented[memberID("a")] = Attempt{Ended: t0.Add(-time.Second), Took: time.Second}
+			s.Maintenance.Defragmented[memberID("a")] = Attempt{Ended: t0.Add(-time.Second), Took: time.Second}
 		}), Wait, "Keys were deleted"},
 		{"space/full no free disk", noSpace, rolling(inRound("a", "c"), sized(99, 5, 100, 5), signed("b", SignCramped)),
 			Hold, "b has too little free disk"},
@@ -329,8 +329,8 @@ func TestRefusedDefragmentationRestartsItsMember(t *testing.T) {
 	alarm := func(s *State) { s.Etcd.Alarms = AlarmSpace }
 	leading := func(s *State) {
 		rolling(alarm, inRound("b", "c"), sized(70, 100, 60, 60))(s)
-		s.Chores.Survey.AsOf, s.Chores.Survey.Alarmed = s.Now, []string{memberID("a")}
-		s.Chores.Defragmented[memberID("a")] = Attempt{Ended: s.Now, Failures: 1, Failure: "refused"}
+		s.Maintenance.Survey.AsOf, s.Maintenance.Survey.Alarmed = s.Now, []string{memberID("a")}
+		s.Maintenance.Defragmented[memberID("a")] = Attempt{Ended: s.Now, Failures: 1, Failure: "refused"}
 	}
 	for name, c := range map[string]struct {
 		state    State
@@ -359,7 +359,7 @@ func TestRefusedDefragmentationRestartsItsMember(t *testing.T) {
 }
 
 func TestFailedHandOverDoesNotProlongNoSpace(t *testing.T) {
-	left := rolling(inRound("b", "c"), sized(99, 100, 20, 20), func(s *State) { s.Chores.Survey.AsOf = s.Now })
+	left := rolling(inRound("b", "c"), sized(99, 100, 20, 20), func(s *State) { s.Maintenance.Survey.AsOf = s.Now })
 	s := noSpace()
 	for range 2 { // the next alarm has its own attempts
 		for _, want := range []Verb{Transfer, Transfer, Defragment} {
@@ -410,16 +410,16 @@ func TestClaimReplacesTheLockUnderNoSpace(t *testing.T) {
 	}
 }
 
-func TestChoresBeginANewRoundForEachAlarm(t *testing.T) {
-	compacted := Chores{}.Surveyed(Survey{Term: 4}).After(Action{Do: Compact, Row: SpaceFull, Revision: 7}, t0, t0, nil)
+func TestMaintenanceBeginsANewRoundForEachAlarm(t *testing.T) {
+	compacted := Maintenance{}.Surveyed(Survey{Term: 4}).After(Action{Do: Compact, Row: SpaceFull, Revision: 7}, t0, t0, nil)
 	alarmed := Survey{AsOf: t0, Databases: []Database{database("a", 100, 99)}, Alarmed: []string{"b"}}
 	alarmed.Term = 4
 	later, over, reelected, unknown := alarmed, alarmed, alarmed, alarmed
 	reelected.Term, unknown.Term = 6, 0
 	later.AsOf, over.Alarmed = t0.Add(time.Minute), nil
 	for name, c := range map[string]struct {
-		chores Chores
-		goesOn bool
+		maintenance Maintenance
+		goesOn      bool
 	}{
 		"the alarm stands":      {compacted.Surveyed(alarmed), true},
 		"it was not cleared":    {compacted.After(Action{Do: ClearSpace}, t0, t0, errors.New("timeout")), true},
@@ -429,8 +429,8 @@ func TestChoresBeginANewRoundForEachAlarm(t *testing.T) {
 		"another led briefly":   {compacted.Surveyed(reelected), false},
 		"the term is unknown":   {compacted.Surveyed(unknown).Surveyed(alarmed), true},
 	} {
-		if c.chores.Round.IsZero() == c.goesOn {
-			t.Errorf("%s: %+v", name, c.chores)
+		if c.maintenance.Round.IsZero() == c.goesOn {
+			t.Errorf("%s: %+v", name, c.maintenance)
 		}
 	}
 }
@@ -441,8 +441,8 @@ func TestLeaderThatReturnsSurveysAgain(t *testing.T) {
 	if a := Decide(s); a.Do != Transfer {
 		t.Fatalf("at first: %+v", a)
 	}
-	chores := s.Chores
-	s = s.later(time.Second, leads(false)).later(time.Second, leads(true), func(s *State) { s.Chores = chores })
+	maintenance := s.Maintenance
+	s = s.later(time.Second, leads(false)).later(time.Second, leads(true), func(s *State) { s.Maintenance = maintenance })
 	if a, due := Decide(s), SurveyDue(s, false); a.Do != Wait || len(due) != 3 {
 		t.Errorf("with the sizes from before the hand-over: %s, and a survey of %q", a.Do, due)
 	}

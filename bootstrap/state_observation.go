@@ -55,8 +55,8 @@ type Observation struct {
 	// This board's snapshots, newest first.
 	Kept []KeptSnapshot `json:"Kept,omitempty"`
 
-	Space  LocalSpace `json:"Space,omitzero"`
-	Chores Chores     `json:"Chores,omitzero"`
+	Space       LocalSpace  `json:"Space,omitzero"`
+	Maintenance Maintenance `json:"Chores,omitzero"`
 
 	Unready      Unready      `json:"Unready,omitzero"`
 	Restart      RestartWish  `json:"Restart"`

@@ -5,7 +5,7 @@ import "time"
 // spaceSweep is a member of a cluster whose databases have every size, at each step of making room.
 func spaceSweep() Sweep {
 	alarm := func(alarms Alarms) edit {
-		return func(s *State) { s.Etcd.Alarms, s.Chores.Survey.Alarmed = alarms, []string{memberID("b")} }
+		return func(s *State) { s.Etcd.Alarms, s.Maintenance.Survey.Alarmed = alarms, []string{memberID("b")} }
 	}
 	sign := func(sign SpaceSigns) edit { return func(s *State) { edited(s, func(p *Peer) { p.Space = sign }) } }
 	dims := []dim{
@@ -13,8 +13,8 @@ func spaceSweep() Sweep {
 			sized(99, 100, 100, 100), sized(99, 5, 100, 5), sized(99, 100, 5, 5), sized(99, 90, 0, 89)),
 		vary(same, alarm(AlarmSpace), alarm(AlarmSpace|AlarmCorrupt)),
 		vary(same, inRound(), inRound("b"), inRound("a", "b", "c"),
-			func(s *State) { s.Chores.Doing = Chore{SpaceFull, "at work"} },
-			func(s *State) { s.Chores.Survey.AsOf = t0.Add(-time.Minute) }),
+			func(s *State) { s.Maintenance.Doing = MaintenanceTask{SpaceFull, "at work"} },
+			func(s *State) { s.Maintenance.Survey.AsOf = t0.Add(-time.Minute) }),
 		vary(same, sign(SignDefragmenting), sign(SignCramped), sign(SignClaim),
 			func(s *State) { edited(s, func(p *Peer) { p.Alive = false }) }),
 		vary(same, func(s *State) { s.Etcd.Leader = false },

@@ -19,8 +19,8 @@ func (j *Judge) reclaimSpace() {
 		return
 	}
 	j.rule(s.Etcd.Leader && j.fresh() && s.Cluster.ID == s.Disk.Cluster, "only the leader's agent makes room")
-	j.rule(s.Chores.Doing == bootstrap.Chore{}, "room is made one step at a time")
-	survey := s.Chores.Survey
+	j.rule(s.Maintenance.Doing == bootstrap.MaintenanceTask{}, "room is made one step at a time")
+	survey := s.Maintenance.Survey
 	recent := !survey.AsOf.IsZero() && s.Now.Sub(survey.AsOf) <= 5*time.Second
 	switch a.Do {
 	case bootstrap.Compact:
@@ -50,7 +50,7 @@ func (j *Judge) reclaimSpace() {
 // defragmentsNext reports whether this leader hands over because of its large file, to a voter with a small one.
 func (j *Judge) defragmentsNext() bool {
 	file := func(member string, large bool) bool {
-		return slices.ContainsFunc(j.s.Chores.Survey.Databases, func(d bootstrap.Database) bool {
+		return slices.ContainsFunc(j.s.Maintenance.Survey.Databases, func(d bootstrap.Database) bool {
 			return d.Member == member && (d.Size*10 >= d.Quota*7) == large
 		})
 	}

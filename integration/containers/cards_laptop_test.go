@@ -64,11 +64,11 @@ func TestCardsFromALaptop(t *testing.T) {
 			o.awaitStatus("PostgreSQL has no primary")
 			command = strings.Replace(command, "BOARD BOARD", strings.Join(gone, " "), 1)
 		}
-		chore := strings.HasPrefix(command, "agent ")
+		task := strings.HasPrefix(command, "agent ")
 		if strings.Contains(command, "--profile") {
 			t.Errorf("the recipe needs --profile: %s", command)
 		}
-		if chore && !strings.Contains(command, "cert issue") && !strings.Contains(command, "agent forget") {
+		if task && !strings.Contains(command, "cert issue") && !strings.Contains(command, "agent forget") {
 			agent, _, _ := strings.Cut(command, " && ")
 			command = strings.Replace(command, agent, agent+" --yes", 1)
 		}
@@ -81,7 +81,7 @@ func TestCardsFromALaptop(t *testing.T) {
 		if strings.Contains(command, "agent expel") {
 			db.awaitNewPassword(password)
 		}
-		if chore && !strings.Contains(command, "agent recover") {
+		if task && !strings.Contains(command, "agent recover") {
 			db.add("after "+strings.Join(strings.Fields(command)[1:3], " "), len(left)-1)
 		}
 	}

@@ -143,7 +143,7 @@ func (a *agent) loop() {
 	spoke := a.gossipID()
 	a.state = bootstrap.Fold(a.state, a.observe())
 	if a.w.plant.keepsRound && a.state.Space.Quota > 0 {
-		a.state.Chores = a.spaceWork
+		a.state.Maintenance = a.spaceWork
 	}
 	a.recognised()
 	a.renamed(spoke)

@@ -132,7 +132,7 @@ func (st *store) database(s *server) bootstrap.Database {
 
 // maintenance is the agent's side of making room.
 type maintenance struct {
-	spaceWork  bootstrap.Chores
+	spaceWork  bootstrap.Maintenance
 	surveyedAt bootstrap.Database // the local one at the last survey
 	of         int                // the start of etcd that they belong to
 }
@@ -143,7 +143,7 @@ func (a *agent) observeSpace(o *bootstrap.Observation) {
 	}
 	if st := &a.w.store; st.files != nil && a.server != nil && a.wasReady {
 		o.Space = bootstrap.LocalSpace{Database: st.database(a.server), Defragmenting: st.busy[a.server]}
-		o.Chores = a.spaceWork
+		o.Maintenance = a.spaceWork
 	}
 }
 

@@ -97,9 +97,9 @@ func TestSpaceFull_LiveData(t *testing.T) {
 			}
 			f.Must(c.Standbys[0], "agent", "delete", "--yes", fill.Prefix)
 			t.Logf("writes resume %v after the keys were deleted", f.AwaitWrites(client))
-			chores := spaceEvents(f, c.Leader, "defragment")
-			if n := len(chores); n <= voters || !strings.Contains(chores[n-1], c.Leader.Hostname) {
-				t.Errorf("want all voters defragmented, and the leader %s last: %q", c.Leader.Hostname, chores)
+			tasks := spaceEvents(f, c.Leader, "defragment")
+			if n := len(tasks); n <= voters || !strings.Contains(tasks[n-1], c.Leader.Hostname) {
+				t.Errorf("want all voters defragmented, and the leader %s last: %q", c.Leader.Hostname, tasks)
 			}
 
 			filled()
@@ -261,14 +261,14 @@ func raiseNoSpace(f *fleet.Fleet, client *clientv3.Client, member uint64) {
 }
 
 // spaceEvents returns the texts of a board's events about one kind of chore.
-func spaceEvents(f *fleet.Fleet, b *boards.Board, chore string) (texts []string) {
+func spaceEvents(f *fleet.Fleet, b *boards.Board, task string) (texts []string) {
 	f.T.Helper()
 	var events []struct{ Kind, Name, Text string }
 	if err := json.Unmarshal([]byte(f.Must(b, "agent", "events", "-o", "json")), &events); err != nil {
 		f.T.Fatal(err)
 	}
 	for _, e := range events {
-		if e.Kind == "space" && e.Name == chore {
+		if e.Kind == "space" && e.Name == task {
 			texts = append(texts, e.Text)
 		}
 	}
