@@ -23,8 +23,8 @@ type Recovery struct {
 	OtherFleet bool `json:"other_fleet"`
 }
 
-// Heir describes the board that creates the new cluster in a recovery.
-type Heir struct {
+// RecoverySource describes the board that creates the new cluster in a recovery.
+type RecoverySource struct {
 	Name string `json:"name"`
 	Here bool   `json:"here"` // it is the board that received the request
 	Why  string `json:"why"`  // its own description of the cluster's state
@@ -47,12 +47,12 @@ type Heir struct {
 
 // Recover asks the board with the newest data to create a new cluster from that data, or only checks whether it would.
 // The error wraps ErrRefused and gives the reason if the old cluster works, or could still work again.
-func (c *Client) Recover(ctx context.Context, how Recovery) (by Heir, err error) {
-	return give[Heir](ctx, c, bootstrap.OrderRecover, how)
+func (c *Client) Recover(ctx context.Context, how Recovery) (by RecoverySource, err error) {
+	return give[RecoverySource](ctx, c, bootstrap.OrderRecover, how)
 }
 
 // Lack notes what the new cluster will be missing. It ignores the zero problem.
-func (h *Heir) Lack(p problem.Problem) {
+func (h *RecoverySource) Lack(p problem.Problem) {
 	if p.ID != "" {
 		h.Lacks, h.LackDetails = append(h.Lacks, p.Text()), append(h.LackDetails, p)
 	}

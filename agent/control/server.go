@@ -51,7 +51,7 @@ type Agent interface {
 	// refused. A refusal that has structured fields is returned as an error that wraps ErrRefused instead.
 	Order(ctx context.Context, what bootstrap.Order) (refusal string, err error)
 	// Recover is like Order for bootstrap.OrderRecover, which has arguments and a result.
-	Recover(context.Context, Recovery) (by Heir, refusal string, err error)
+	Recover(context.Context, Recovery) (by RecoverySource, refusal string, err error)
 	// Expel is like Order for bootstrap.OrderExpel, which has arguments and a result.
 	Expel(context.Context, Expulsion) (who Followers, refusal string, err error)
 	Keeper

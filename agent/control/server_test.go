@@ -49,12 +49,12 @@ func (f *fake) Expel(_ context.Context, e Expulsion) (Followers, string, error) 
 	return Followers{Follow: e.Boards}, f.refusal, nil
 }
 
-func (f *fake) Recover(_ context.Context, r Recovery) (Heir, string, error) {
+func (f *fake) Recover(_ context.Context, r Recovery) (RecoverySource, string, error) {
 	if !r.Check {
 		f.ordered = append(f.ordered, bootstrap.OrderRecover)
 	}
 	f.asked = append(f.asked, r.Gone...)
-	return Heir{Name: "a"}, f.refusal, f.err
+	return RecoverySource{Name: "a"}, f.refusal, f.err
 }
 
 func (f *fake) Snapshots(context.Context) (Snapshots, error) {

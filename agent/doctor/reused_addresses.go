@@ -14,18 +14,18 @@ func superseded(f fleet, known causes) (all causes) {
 		return nil
 	}
 	for _, b := range f.where(func(b *board) bool { return f.absenceOf(b) == addressTaken && !known.hide(b) }) {
-		heir := f.sharing(b)[0]
-		if b.Alive || heir.report == nil && !f.unasked {
+		successor := f.sharing(b)[0]
+		if b.Alive || successor.report == nil && !f.unasked {
 			continue
 		}
 		remedy := problem.AddressPassedOn.Remedy(b.Name)
 		switch {
 		case !b.Voter:
 			remedy = remedy.Then(problem.ForgetFormer.Remedy(quote.Shell(b.Name)))
-		case b.Member != "" && heir.in("join/standby") && slices.ContainsFunc(f.boards, (*board).hasQuorum):
+		case b.Member != "" && successor.in("join/standby") && slices.ContainsFunc(f.boards, (*board).hasQuorum):
 			remedy = remedy.Then(problem.RemoveFormer.Remedy(quote.Shell(b.Member)))
 		}
-		p := problem.GoneCheck.Found(b.Name + " is offline, and " + heir.Name + " now has its address, " + b.Address).
+		p := problem.GoneCheck.Found(b.Name + " is offline, and " + successor.Name + " now has its address, " + b.Address).
 			Briefly(b.Name + " is offline")
 		all = append(all, cause{out: []*board{b}, hides: []*board{b}, Finding: FindingAt([]string{b.Name},
 			p.Because(remedy))})

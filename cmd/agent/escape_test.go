@@ -55,8 +55,8 @@ func serveOdd(t *testing.T, a *clitest.Harness) {
 		Hint: agenttest.ControlCharacters}}
 	agenttest.Serve(t, a.RunDir,
 		&agenttest.Agent{Statuses: []control.Status{s}, EventLog: events, Keeper: oddAgent{}, Issuer: oddAgent{},
-			Explanation: control.Explanation{Why: agenttest.ControlCharacters, Saw: []string{agenttest.ControlCharacters}},
-			Heir:        control.Heir{Name: agenttest.ControlCharacters, Why: agenttest.ControlCharacters},
+			Explanation:    control.Explanation{Why: agenttest.ControlCharacters, Saw: []string{agenttest.ControlCharacters}},
+			RecoverySource: control.RecoverySource{Name: agenttest.ControlCharacters, Why: agenttest.ControlCharacters},
 			BoardReports: control.Reports{Silent: []string{agenttest.ControlCharacters},
 				Boards: []control.Report{{Name: agenttest.ControlCharacters, Events: events,
 					Warnings: []problem.Problem{{ID: "odd", Fault: agenttest.ControlCharacters}}}}}})

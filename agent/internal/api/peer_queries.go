@@ -19,16 +19,16 @@ import (
 // PeerQuery is a request to another board on the operator's behalf, or the answer to one. The request asks for a report
 // or forwards a command.
 type PeerQuery struct {
-	Consult string              `json:"consult"` // queryAsk, queryProbe or queryAnswer
-	Number  uint64              `json:"number"`  // random ID of the question
-	Report  *control.Report     `json:"report,omitempty"`
-	Recover *ForwardedRecovery  `json:"recover,omitempty"` // queryAsk: an order instead of a question
-	Expel   *ForwardedExpulsion `json:"expel,omitempty"`   // likewise
-	Refusal *string             `json:"refusal,omitempty"` // queryAnswer: why the order was refused, or ""
-	Refused *problem.Fields     `json:"refused,omitempty"` // the fields of Refusal
-	Heir    *control.Heir       `json:"heir,omitempty"`    // queryAnswer: describes the snapshot of a forwarded recovery
-	Probe   bool                `json:"probe,omitempty"`   // queryAsk: send a survey after the report
-	Survey  *control.Survey     `json:"survey,omitempty"`
+	Consult        string                  `json:"consult"` // queryAsk, queryProbe or queryAnswer
+	Number         uint64                  `json:"number"`  // random ID of the question
+	Report         *control.Report         `json:"report,omitempty"`
+	Recover        *ForwardedRecovery      `json:"recover,omitempty"` // queryAsk: an order instead of a question
+	Expel          *ForwardedExpulsion     `json:"expel,omitempty"`   // likewise
+	Refusal        *string                 `json:"refusal,omitempty"` // queryAnswer: why the order was refused, or ""
+	Refused        *problem.Fields         `json:"refused,omitempty"` // the fields of Refusal
+	RecoverySource *control.RecoverySource `json:"heir,omitempty"`    // queryAnswer: describes the snapshot of a forwarded recovery
+	Probe          bool                    `json:"probe,omitempty"`   // queryAsk: send a survey after the report
+	Survey         *control.Survey         `json:"survey,omitempty"`
 	// The receiver stores the certificates and the choice about access control before it answers.
 	Certificates applications.Register `json:"certificates,omitempty"`
 	Access       control.AccessChoice  `json:"access,omitzero"`
@@ -79,12 +79,12 @@ func (s *Server) Answer(to string, q PeerQuery) {
 		go func() {
 			ctx, cancel := context.WithTimeout(context.Background(), recoveryTimeout)
 			defer cancel()
-			var by control.Heir
+			var by control.RecoverySource
 			if err := s.takeRecovery(ctx, *q.Recover, &by); err == nil || errors.Is(err, problem.ErrRefused) {
 				p := problem.Refused(err)
 				answer := PeerQuery{Refusal: new(p.Text()), Refused: p.Fields()}
 				if by.Snapshot != nil {
-					answer.Heir = &by
+					answer.RecoverySource = &by
 				}
 				reply(answer)
 			}

@@ -26,9 +26,9 @@ type ForwardedRecovery struct {
 // Recover orders the creation of a new cluster. The owner may call it on any board: that board asks all others for
 // their log positions, and forwards the order to the one with the newest source.
 // A refusal is an error: see [problem.Refused].
-func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.Heir, refusal string, err error) {
+func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.RecoverySource, refusal string, err error) {
 	if r.Cancel {
-		return control.Heir{Here: true}, "", s.give(ctx, Order{Kind: bootstrap.OrderRecover, Cancel: true})
+		return control.RecoverySource{Here: true}, "", s.give(ctx, Order{Kind: bootstrap.OrderRecover, Cancel: true})
 	}
 	if !r.Check {
 		s.uploads.claim(r.From)
@@ -41,7 +41,7 @@ func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.He
 	return by, "", err
 }
 
-func (s *Server) orderRecovery(ctx context.Context, r control.Recovery) (by control.Heir, err error) {
+func (s *Server) orderRecovery(ctx context.Context, r control.Recovery) (by control.RecoverySource, err error) {
 	reports, err := s.Reports(ctx)
 	if err != nil {
 		return by, err
@@ -52,7 +52,7 @@ func (s *Server) orderRecovery(ctx context.Context, r control.Recovery) (by cont
 		state.Kept = v.Backups.Inventory() // a file may have been uploaded since the loop looked
 	}
 	plan := planRecovery(state, r, reports.Boards)
-	by = plan.heir
+	by = plan.source
 	if by.Here {
 		err = s.takeRecovery(ctx, plan.order, &by)
 	} else {
@@ -67,7 +67,7 @@ func (s *Server) orderRecovery(ctx context.Context, r control.Recovery) (by cont
 
 // takeRecovery gives an order to this board's loop. If the source is a snapshot, it first checks that, and describes it
 // in by.
-func (s *Server) takeRecovery(ctx context.Context, f ForwardedRecovery, by *control.Heir) error {
+func (s *Server) takeRecovery(ctx context.Context, f ForwardedRecovery, by *control.RecoverySource) error {
 	o := Order{Kind: bootstrap.OrderRecover, Check: f.Check, Succession: f.Succession}
 	if f.Request == nil {
 		return s.give(ctx, o)
@@ -100,9 +100,9 @@ func (s *Server) takeRecovery(ctx context.Context, f ForwardedRecovery, by *cont
 }
 
 // forwardRecovery is takeRecovery on another board.
-func (s *Server) forwardRecovery(ctx context.Context, board string, f ForwardedRecovery, by *control.Heir) error {
+func (s *Server) forwardRecovery(ctx context.Context, board string, f ForwardedRecovery, by *control.RecoverySource) error {
 	answer, err := s.forwardQuery(ctx, board, PeerQuery{Recover: &f}, recoveryTimeout)
-	if there := answer.Heir; there != nil {
+	if there := answer.RecoverySource; there != nil {
 		by.SnapshotThere, by.Lacks, by.LackDetails = there.Snapshot, there.Lacks, there.LackDetails
 	}
 	switch p := problem.Refused(err); {

@@ -12,9 +12,9 @@ import (
 
 // recoveryPlan says which board gets which order for an operator's request.
 type recoveryPlan struct {
-	board string
-	order ForwardedRecovery
-	heir  control.Heir
+	board  string
+	order  ForwardedRecovery
+	source control.RecoverySource
 	// refusal is set if a newer source stands in the way. The order is then only a check, because any other reason
 	// against a recovery comes first. A board with 0.5.0 would not refuse by itself.
 	refusal problem.Problem
@@ -60,7 +60,7 @@ func planRecovery(s bootstrap.State, r control.Recovery, reports []control.Repor
 		p.order.From, p.order.Request = r.From, &r
 	}
 	p.board = cmp.Or(source.Board, judgeOf(reports))
-	p.heir = heirOf(p.board, source.Name, reports)
+	p.source = recoverySourceOf(p.board, source.Name, reports)
 	return p
 }
 
@@ -82,21 +82,21 @@ func judgeOf(reports []control.Report) string {
 	return reports[0].Board
 }
 
-// heirOf describes the board that gets the order. name is used if it has sent no report.
-func heirOf(board, name string, reports []control.Report) control.Heir {
-	heir := control.Heir{Name: name, Here: board == reports[0].Board}
+// recoverySourceOf describes the board that gets the order. name is used if it has sent no report.
+func recoverySourceOf(board, name string, reports []control.Report) control.RecoverySource {
+	source := control.RecoverySource{Name: name, Here: board == reports[0].Board}
 	for _, r := range reports {
 		switch {
 		case r.Board == board:
-			heir.Name, heir.Why = r.Name, r.Why
+			source.Name, source.Why = r.Name, r.Why
 			if r.LastEntry != nil {
-				heir.Entry = r.LastEntry.String()
+				source.Entry = r.LastEntry.String()
 			}
 		case r.LastEntry != nil:
-			heir.Others = append(heir.Others, fmt.Sprintf("%s (%s)", r.Name, r.LastEntry))
+			source.Others = append(source.Others, fmt.Sprintf("%s (%s)", r.Name, r.LastEntry))
 		}
 	}
-	return heir
+	return source
 }
 
 // givenUp describes the newer data that the operator passes over. snapshot is the source, or nil for a board's data.

@@ -23,8 +23,8 @@ func TestAStandbyLetsAVoterJudgeARecovery(t *testing.T) {
 		"a board is named":    {reports: []control.Report{standby, voter}, from: "a", want: "a"},
 		"no voter answers":    {reports: []control.Report{standby}, want: "a"},
 	} {
-		if p := planRecovery(bootstrap.State{}, control.Recovery{From: c.from}, c.reports); p.heir.Name != c.want {
-			t.Errorf("%s: %s is chosen, want %s", name, p.heir.Name, c.want)
+		if p := planRecovery(bootstrap.State{}, control.Recovery{From: c.from}, c.reports); p.source.Name != c.want {
+			t.Errorf("%s: %s is chosen, want %s", name, p.source.Name, c.want)
 		}
 	}
 }

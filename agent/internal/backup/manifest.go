@@ -29,7 +29,7 @@ func (s *Service) Manifest() []byte { return s.currentConfig().manifest() }
 // PrepareRecovery checks the snapshot that a recovery order names. It completes the order o, and describes in by the
 // data that the recovery would replace or lack. It returns why the snapshot cannot be used.
 func (s *Service) PrepareRecovery(ctx context.Context, r control.Recovery, o *bootstrap.Succession,
-	by *control.Heir) (refusal problem.Problem) {
+	by *control.RecoverySource) (refusal problem.Problem) {
 	cfg := s.currentConfig()
 	known, found := s.Find(o.From)
 	if !found {

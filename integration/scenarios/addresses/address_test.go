@@ -203,12 +203,12 @@ func TestAddress_OfADeadBoard(t *testing.T) {
 	f := fleet.New(t, 6)
 	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3}, f.Pick(1, 2, 3, 4)...)
 	for i, dead := range []*boards.Board{c.Standbys[0], c.Followers[0]} {
-		heir, at, votes := f.Board(5+i), dead.Address(), i == 1
+		successor, at, votes := f.Board(5+i), dead.Address(), i == 1
 		dead.Unplug()
 		dead.PowerCut()
-		heir.SetAddress(fleet.Prefix(at + "/16"))
-		f.Join(p.YAML(), heir)
-		gone := diagnosis.Blames(dead, "gone/address-passed-on", heir.Hostname, at)
+		successor.SetAddress(fleet.Prefix(at + "/16"))
+		f.Join(p.YAML(), successor)
+		gone := diagnosis.Blames(dead, "gone/address-passed-on", successor.Hostname, at)
 		// The others may answer the new board at the dead one's MAC address, and then find it by their own next query.
 		f.Within(time.Minute+fleet.Patience).Eventually("the doctor says who has the address", func(ctx context.Context) error {
 			d, err := fleet.Doctor(ctx, c.Leader)
@@ -224,7 +224,7 @@ func TestAddress_OfADeadBoard(t *testing.T) {
 			return gone(d)
 		})
 		if votes {
-			diagnosis.Await(f.Within(fleet.UntilTold), "so on the new board too", f.Pick(heir.Index), gone, diagnosis.Count("broken", 1))
+			diagnosis.Await(f.Within(fleet.UntilTold), "so on the new board too", f.Pick(successor.Index), gone, diagnosis.Count("broken", 1))
 		}
 	}
 }
@@ -235,14 +235,14 @@ func TestAddress_OfADeadVoterGoesToAnother(t *testing.T) {
 	testtier.Long(t)
 	f := fleet.New(t, 3)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})
-	dead, heir := c.Followers[0], c.Followers[1]
+	dead, successor := c.Followers[0], c.Followers[1]
 	at := dead.Address()
 	boards.Vanish(dead)
-	heir.SetAddress(fleet.Prefix(at + "/16"))
+	successor.SetAddress(fleet.Prefix(at + "/16"))
 	c.Leader.IP("neigh flush dev eth0")
-	left := []*boards.Board{heir, c.Leader}
+	left := []*boards.Board{successor, c.Leader}
 	f.Await("the voter has moved", left, fleet.AtTheirAddresses(left))
-	f.Eventually("and serves there", f.Accepts(heir, "a", "b"))
+	f.Eventually("and serves there", f.Accepts(successor, "a", "b"))
 	for _, b := range left {
 		terminal.At(f, b).Says("agent status -v | tr -s ' '", 0, "State: running",
 			"Writes still work, but "+dead.Hostname+" is ", "voter no ? https://"+at+":")

@@ -34,11 +34,11 @@ type Agent struct {
 	EventLog     []control.Event
 	BoardReports control.Reports
 
-	Heir    control.Heir     // who makes a new cluster
-	Refuse  string           // why every order is refused; "" to take it
-	Fails   bool             // what comes of an order is not told
-	After   []control.Status // what status says once an order was taken
-	OnOrder func(string)     // hears each order; may be nil
+	RecoverySource control.RecoverySource // who makes a new cluster
+	Refuse         string                 // why every order is refused; "" to take it
+	Fails          bool                   // what comes of an order is not told
+	After          []control.Status       // what status says once an order was taken
+	OnOrder        func(string)           // hears each order; may be nil
 
 	control.Keeper
 	control.Issuer
@@ -103,12 +103,12 @@ func (f *Agent) Expel(ctx context.Context, e control.Expulsion) (who control.Fol
 	return who, refusal, err
 }
 
-func (f *Agent) Recover(ctx context.Context, r control.Recovery) (by control.Heir, refusal string, err error) {
+func (f *Agent) Recover(ctx context.Context, r control.Recovery) (by control.RecoverySource, refusal string, err error) {
 	if r.Check {
-		return f.Heir, f.Refuse, nil
+		return f.RecoverySource, f.Refuse, nil
 	}
 	refusal, err = f.Order(ctx, bootstrap.OrderRecover)
-	return f.Heir, refusal, err
+	return f.RecoverySource, refusal, err
 }
 
 // Order takes or refuses an order as the real agent does.

@@ -27,11 +27,11 @@ func Keys(keys, perMinute int64) string {
 }
 
 // Recovery returns a sentence on how long a recovery takes. Only a snapshot's size is known beforehand.
-func Recovery(heir control.Heir) string {
-	if heir.Snapshot == nil {
+func Recovery(source control.RecoverySource) string {
+	if source.Snapshot == nil {
 		return "With up to 500 MB of data, the recovery takes " + spanOnDisks(500e6, RecoveredBytesPerMinute)
 	}
-	return "The recovery takes " + spanOnDisks(heir.Snapshot.Size, RecoveredBytesPerMinute)
+	return "The recovery takes " + spanOnDisks(source.Snapshot.Size, RecoveredBytesPerMinute)
 }
 
 func spanOnDisks(amount, perMinute int64) string {

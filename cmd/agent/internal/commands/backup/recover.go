@@ -101,10 +101,10 @@ func (g *Group) cancelRecovery(ctx context.Context) error {
 }
 
 // checkRecovery asks who would recover the cluster. A laptop may also reach boards that the asked one takes for gone.
-func (g *Group) checkRecovery(ctx context.Context, how control.Recovery) (control.Heir, error) {
+func (g *Group) checkRecovery(ctx context.Context, how control.Recovery) (control.RecoverySource, error) {
 	if fleet := g.Laptop.Fleet; fleet != nil {
 		if err := fleet.NoQuorumElsewhere(ctx); err != nil {
-			return control.Heir{}, err
+			return control.RecoverySource{}, err
 		}
 	}
 	how.Check = true
@@ -130,24 +130,24 @@ func (g *Group) recoverable(ctx context.Context, how control.Recovery) error {
 }
 
 // planRecovery checks a recovery and describes it. shown is its source as the owner knows it.
-func (g *Group) planRecovery(ctx context.Context, how control.Recovery, shown string) (heir control.Heir, plan string,
+func (g *Group) planRecovery(ctx context.Context, how control.Recovery, shown string) (source control.RecoverySource, plan string,
 	err error) {
 	if cli.IsFile(shown) {
 		if plan, err = g.prepareUpload(ctx, how.From); err != nil {
-			return heir, "", err
+			return source, "", err
 		}
 	}
-	if heir, err = g.checkRecovery(ctx, how); err != nil {
-		return heir, "", err
+	if source, err = g.checkRecovery(ctx, how); err != nil {
+		return source, "", err
 	}
-	r := g.Reader().Hearing(heir.Name)
-	worded := output.ForReader(r, heir)
-	if len(heir.LackDetails) == len(heir.Lacks) {
-		for i, p := range heir.LackDetails {
+	r := g.Reader().Hearing(source.Name)
+	worded := output.ForReader(r, source)
+	if len(source.LackDetails) == len(source.Lacks) {
+		for i, p := range source.LackDetails {
 			worded.Lacks[i] = r.Problem(p)
 		}
 	}
-	return heir, plan + recoveryPlanText(worded, how, shown), nil
+	return source, plan + recoveryPlanText(worded, how, shown), nil
 }
 
 func (g *Group) recover(ctx context.Context, o cli.OperationOptions, how control.Recovery) (err error) {
@@ -185,17 +185,17 @@ func (g *Group) recover(ctx context.Context, o cli.OperationOptions, how control
 		return err
 	}
 	// Check first, so that the owner is not asked to confirm an order that would be refused.
-	heir, plan, err := g.planRecovery(ctx, how, shown)
+	source, plan, err := g.planRecovery(ctx, how, shown)
 	if err != nil {
 		return err
 	}
 	if over, err := g.followEarlierRecovery(ctx, o, digest, piped, how.Replace); over { // an upload takes time
 		return err
 	}
-	if err := g.Confirm(ctx, o.Yes, plan+"\n"+estimate.Recovery(heir)); err != nil {
+	if err := g.Confirm(ctx, o.Yes, plan+"\n"+estimate.Recovery(source)); err != nil {
 		return err
 	}
-	progress := recoveryProgress{before: before, source: heir.Name, here: heir.Snapshot != nil}
+	progress := recoveryProgress{before: before, source: source.Name, here: source.Snapshot != nil}
 	err = g.Perform(ctx, o, before, cli.Operation{
 		Send: func(ctx context.Context) error {
 			g.Laptop.Fleet.Remember(lastRecovery, sentRecovery(digest, before))
@@ -223,7 +223,7 @@ func (g *Group) recover(ctx context.Context, o cli.OperationOptions, how control
 		},
 		Success: recovered, Incomplete: notRecovered,
 		TimeoutHint: problem.Hint("[there] the recovery continues on {BOARD}. Until the old data is archived, you can "+
-			`cancel it with "agent recover --cancel" on {BOARD}`, heir.Name).At(heir.Name)})
+			`cancel it with "agent recover --cancel" on {BOARD}`, source.Name).At(source.Name)})
 	if err == nil || !given {
 		g.Laptop.Fleet.Forget(lastRecovery)
 	}

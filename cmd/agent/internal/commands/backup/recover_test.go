@@ -13,8 +13,8 @@ import (
 func TestRecover(t *testing.T) {
 	works := agenttest.Healthy()
 	works.Cluster.ID = new("feed")
-	here := control.Heir{Name: "machine-1", Here: true, Why: "it has had no leader for 1m0s", Entry: "2/1012"}
-	there := control.Heir{Name: "machine-2", Why: "it has had no leader for 1m0s", Entry: "2/1012",
+	here := control.RecoverySource{Name: "machine-1", Here: true, Why: "it has had no leader for 1m0s", Entry: "2/1012"}
+	there := control.RecoverySource{Name: "machine-2", Why: "it has had no leader for 1m0s", Entry: "2/1012",
 		Others: []string{"machine-1 (2/1011)"}}
 	for _, tt := range []struct {
 		name string
@@ -23,25 +23,25 @@ func TestRecover(t *testing.T) {
 		code int
 		want []string
 	}{
-		{"the only one with data", nil, &agenttest.Agent{Heir: here, After: []control.Status{works}}, exit.Done,
+		{"the only one with data", nil, &agenttest.Agent{RecoverySource: here, After: []control.Status{works}}, exit.Done,
 			[]string{
 				"machine-1 will create a new cluster from its own data.\nmachine-1 reports: it has had no leader for 1m0s.\n" +
 					"Writes that reached only other boards will be lost.", "The new cluster is running"}},
-		{"another board has newer data", []string{"--gone", "pi-4"}, &agenttest.Agent{Heir: there,
+		{"another board has newer data", []string{"--gone", "pi-4"}, &agenttest.Agent{RecoverySource: there,
 			After: []control.Status{works}}, exit.Done,
 			[]string{"machine-2 will create a new cluster from its own data, " +
 				"whose raft log ends at term/index 2/1012. For comparison, machine-1 (2/1011) has data too.",
 				"Keep pi-4 switched off, because a majority of the old voters"}},
-		{"from a snapshot", []string{"--from", "0007-12"}, &agenttest.Agent{Heir: control.Heir{Name: "machine-1",
+		{"from a snapshot", []string{"--from", "0007-12"}, &agenttest.Agent{RecoverySource: control.RecoverySource{Name: "machine-1",
 			Here: true}, After: []control.Status{works}}, exit.Done, []string{"from snapshot 0007-12",
 			"after that snapshot will be lost"}},
-		{"only asked", []string{"--check"}, &agenttest.Agent{Heir: there}, exit.Done,
+		{"only asked", []string{"--check"}, &agenttest.Agent{RecoverySource: there}, exit.Done,
 			[]string{"the same command without " +
 				"--check.", "machine-2 will create"}},
 		{"refused", nil, &agenttest.Agent{Refuse: "the cluster has a quorum"}, exit.Refused,
 			[]string{"refused: the cluster has a quorum"}},
 		{"it takes long", []string{"--timeout", "300ms"},
-			&agenttest.Agent{Heir: there, After: []control.Status{agenttest.Damaged()}},
+			&agenttest.Agent{RecoverySource: there, After: []control.Status{agenttest.Damaged()}},
 			exit.Timeout, []string{"the recovery continues on machine-2", "--cancel"}},
 	} {
 		a := newTestApp(t)

@@ -14,8 +14,8 @@ import (
 func TestPromptsEstimateLongOperations(t *testing.T) {
 	for want, got := range map[string]string{
 		"about 3 minutes":    deleteOptions{prefix: "logs/"}.question(3 * estimate.DeletedPerMinute),
-		"about 2 minutes":    estimate.Recovery(control.Heir{Snapshot: &control.Snapshot{Size: 2 * estimate.RecoveredBytesPerMinute}}),
-		"less than a minute": estimate.Recovery(control.Heir{}),
+		"about 2 minutes":    estimate.Recovery(control.RecoverySource{Snapshot: &control.Snapshot{Size: 2 * estimate.RecoveredBytesPerMinute}}),
+		"less than a minute": estimate.Recovery(control.RecoverySource{}),
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q lacks %q", got, want)
