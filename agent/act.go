@@ -99,7 +99,7 @@ func (a *Agent) act(ctx context.Context, act bootstrap.Action) {
 	err := errors.Join(a.board.updateFingerprints(), a.board.updateRecord(a.fleet.activeProfile()))
 	a.changer.refusal.decided(act)
 	if act.Do == bootstrap.RestartAgent {
-		if !a.restart.wish.Since.IsZero() || !a.rollouts.Spare() {
+		if !a.restart.request.Since.IsZero() || !a.rollouts.Spare() {
 			a.restart.over = true
 			return
 		}

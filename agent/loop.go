@@ -62,7 +62,7 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 			if a.restart.beginShutdown(time.Now(), a.board.config.Patience) {
 				return
 			}
-			a.restart.wish.PowersOff, down = powersOff(a.board.config.RunDir), nil
+			a.restart.request.PowersOff, down = powersOff(a.board.config.RunDir), nil
 		}
 	}
 }

@@ -56,7 +56,7 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 	}
 	o.Ledger = a.ledger.Read()
 	o.Space, o.Maintenance = a.etcd.Space(), a.maintenance.progress
-	o.Restart, o.RestartLock = a.restartWish(), a.restart.lock
+	o.Restart, o.RestartLock = a.restartRequest(), a.restart.lock
 	if a.fleet == nil {
 		return o
 	}

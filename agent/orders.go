@@ -40,7 +40,7 @@ func (a *Agent) handleOrder(o api.Order) {
 		return
 	case o.Kind == bootstrap.OrderRestart:
 		a.restart.ask(time.Now(), reasonToRestart(a.board.config.Version))
-		a.restart.wish.Awaited = o.Awaited
+		a.restart.request.Awaited = o.Awaited
 	case o.Kind == bootstrap.OrderJoin:
 		why = refuse(a.board.rejoin())
 	case a.fleet == nil:

@@ -16,7 +16,7 @@ import (
 
 // restart tracks the agent's pending restart or shutdown.
 type restart struct {
-	wish     bootstrap.RestartWish
+	request  bootstrap.RestartRequest
 	lock     bootstrap.RestartLock
 	over     bool      // the agent must exit now
 	deadline time.Time // latest exit of a shutdown; zero: not shutting down
@@ -24,14 +24,14 @@ type restart struct {
 
 // ask requests a restart. Decide chooses the moment.
 func (r *restart) ask(now time.Time, why string) {
-	if r.wish.Since.IsZero() {
-		r.wish = bootstrap.RestartWish{Since: now, Why: why}
+	if r.request.Since.IsZero() {
+		r.request = bootstrap.RestartRequest{Since: now, Why: why}
 	}
 }
 
 // beginShutdown records that the process must exit within patience, and reports whether it must exit at once.
 func (r *restart) beginShutdown(now time.Time, patience time.Duration) (over bool) {
-	r.wish = bootstrap.RestartWish{Since: now, Why: "it is being stopped", Down: true}
+	r.request = bootstrap.RestartRequest{Since: now, Why: "it is being stopped", Down: true}
 	r.deadline = now.Add(patience)
 	return patience == 0
 }

@@ -26,10 +26,10 @@ func (a *Agent) stepRollout(ctx context.Context) {
 	}
 }
 
-// restartWish returns the pending restart. The owner's and the system's come before a rollout's.
-func (a *Agent) restartWish() bootstrap.RestartWish {
-	if !a.restart.wish.Since.IsZero() {
-		return a.restart.wish
+// restartRequest returns the pending restart. The owner's and the system's come before a rollout's.
+func (a *Agent) restartRequest() bootstrap.RestartRequest {
+	if !a.restart.request.Since.IsZero() {
+		return a.restart.request
 	}
 	return a.rollout.Restart
 }

@@ -73,12 +73,12 @@ func Run(ctx context.Context, c Config) error {
 	serving.Go(func() { a.power.run(ctx, "/", dir, c.Log) })
 	a.joinHere()
 	a.loop(ctx, down)
-	if !a.restart.wish.Down {
+	if !a.restart.request.Down {
 		control.AnnounceRestart(c.RunDir)
 	}
 	err = a.shutdown()
 	a.recordEnd()
-	if !a.restart.wish.Down {
+	if !a.restart.request.Down {
 		if err != nil {
 			// An unclean shutdown must not prevent the restart.
 			a.board.log.Error().Err(err).Msg("the agent did not stop cleanly, but restarts anyway. No action is " +
@@ -202,7 +202,7 @@ func (a *Agent) shutdown() error {
 	var closed error
 	if a.fleet != nil {
 		leave := briefLeave
-		if a.restart.wish.Down {
+		if a.restart.request.Down {
 			leave = leaveTimeout
 		}
 		closed = a.fleet.close(leave)

@@ -37,7 +37,7 @@ func (a *Agent) localWarnings() []problem.Problem {
 		all = slices.Concat(all, bootstrap.Warn(a.fleetProblems()...), a.fleet.backups.FleetWarnings(),
 			a.fleet.restoreFile.Warnings(b.state, b.cluster()))
 	}
-	if a.restart.wish.Since.IsZero() { // the installer did not request a restart, or not in time
+	if a.restart.request.Since.IsZero() { // the installer did not request a restart, or not in time
 		all = append(all, bootstrap.Warn(problem.OtherVersionInstalled.Found(replacedBinary(b.config.Version)))...)
 	}
 	return all
@@ -48,7 +48,7 @@ func (a *Agent) profileProblems() (all []problem.Problem) {
 	if a.profile.boot != a.profile.problem {
 		all = append(all, problem.ProfileOnBoot.Found(a.profile.boot))
 	}
-	if p := a.profile.warning; p.ID != problem.ProfileEdited.ID || a.restartWish().Since.IsZero() {
+	if p := a.profile.warning; p.ID != problem.ProfileEdited.ID || a.restartRequest().Since.IsZero() {
 		all = append(all, p)
 	}
 	return all

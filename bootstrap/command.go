@@ -19,7 +19,7 @@ const (
 	OrderClaim Order = "claim"
 	// OrderRecover makes a new cluster from the data of this board: see RecoverRefusal.
 	OrderRecover Order = "recover"
-	// OrderRestart becomes a RestartWish. OrderJoin readmits a board that has left.
+	// OrderRestart becomes a RestartRequest. OrderJoin readmits a board that has left.
 	OrderRestart Order = "restart"
 	OrderJoin    Order = "join"
 	// OrderRotate creates a new secret for the fleet. OrderRotateFinish drops the old secret, and OrderRotateStop the

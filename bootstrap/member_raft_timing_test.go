@@ -216,7 +216,7 @@ func TestLeaderShowsRaftTiming(t *testing.T) {
 	}
 }
 
-func TestWish(t *testing.T) {
+func TestPendingRestart(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		edit edit
@@ -225,7 +225,7 @@ func TestWish(t *testing.T) {
 	}{
 		{"at the fleet's pace", func(s *State) { s.TimingInputs.Runs = 200 }, false, ""},
 		{"at another one", same, true, "the fleet's heartbeat interval is now 200ms, but this member still uses 100ms"},
-		{"the agent itself is to restart", func(s *State) { s.Restart = RestartWish{Since: t0, Why: "an upgrade"} },
+		{"the agent itself is to restart", func(s *State) { s.Restart = RestartRequest{Since: t0, Why: "an upgrade"} },
 			false, "an upgrade"},
 		{"a single voter", func(s *State) { s.Cluster = list("a") }, false, ""},
 		{"a learner", func(s *State) { s.Etcd.Learner = true }, false, ""},

@@ -10,8 +10,8 @@ import (
 	"muster/internal/problem"
 )
 
-// RestartWish is a request to stop this board's agent gracefully and restart it. The zero value means none.
-type RestartWish struct {
+// RestartRequest is a request to stop this board's agent gracefully and restart it. The zero value means none.
+type RestartRequest struct {
 	Since time.Time `json:"Since"`
 	Why   string    `json:"Why"`  // the reason, as part of a sentence
 	Down  bool      `json:"Down"` // the board shuts down within seconds in any case
@@ -250,22 +250,22 @@ func restarting(s State) []string {
 
 // PendingRestart returns this board's pending restart; the zero value means none. New raft timing, new CA
 // certificates and a defragmentation restart only etcd, so gossip, the local endpoint and the status stay up.
-func PendingRestart(s State) RestartWish {
+func PendingRestart(s State) RestartRequest {
 	switch {
 	case !s.Restart.Since.IsZero() || s.Etcd.Learner:
 		// A learner is promoted first, because a pending restart would block its promotion.
 		return s.Restart
 	case !s.OffTrust.IsZero():
-		return RestartWish{Since: s.OffTrust, Etcd: true,
+		return RestartRequest{Since: s.OffTrust, Etcd: true,
 			Why: "the fleet's secret is being rotated, so etcd must reload its CA certificates"}
 	case !s.Upkeep.Due.IsZero():
-		return RestartWish{Since: s.Upkeep.Due, Etcd: true,
+		return RestartRequest{Since: s.Upkeep.Due, Etcd: true,
 			Why: "its database file has a lot of unused space, and will be defragmented at startup"}
 	case s.TimingDiffers.IsZero() || s.Cluster.voters() < 2:
 		// A single voter sends no heartbeats.
 		return s.Restart
 	}
-	return RestartWish{Since: s.TimingDiffers, Etcd: true,
+	return RestartRequest{Since: s.TimingDiffers, Etcd: true,
 		Why: fmt.Sprintf("the fleet's heartbeat interval is now %v, but this member still uses %v", s.RaftTiming.Heartbeat(),
 			s.TimingInputs.Runs.Heartbeat())}
 }

@@ -9,7 +9,7 @@ import (
 func follower() State {
 	s := voter()
 	s.Etcd.Leader, s.Etcd.Progress = false, nil
-	s.Restart = RestartWish{Since: t0.Add(-5 * time.Second), Why: "version 2 is installed"}
+	s.Restart = RestartRequest{Since: t0.Add(-5 * time.Second), Why: "version 2 is installed"}
 	return s
 }
 
@@ -23,7 +23,7 @@ func withLock() State {
 // offTiming is the same with an etcd that runs at another pace than the fleet's.
 func offTiming() State {
 	s := withLock()
-	s.Restart, s.TimingDiffers, s.RaftTiming, s.TimingInputs.Runs = RestartWish{}, t0.Add(-5*time.Second), 200, 100
+	s.Restart, s.TimingDiffers, s.RaftTiming, s.TimingInputs.Runs = RestartRequest{}, t0.Add(-5*time.Second), 200, 100
 	return s
 }
 
@@ -100,7 +100,7 @@ func restartRows() []row {
 			s.Restart.Since = t0
 		}, RestartAgent, "restart requested"},
 		{"restart/asked without a profile", func() State {
-			return State{Observation: Observation{Now: t0, Restart: RestartWish{Since: t0}}}
+			return State{Observation: Observation{Now: t0, Restart: RestartRequest{Since: t0}}}
 		}, nil, RestartAgent, ""},
 		{"restart/asked a learner", follower, func(s *State) { s.Etcd.Learner = true }, RestartAgent, ""},
 		{"restart/asked a learner lets the leader hear of it", follower,
@@ -165,7 +165,7 @@ func restartRows() []row {
 		{"restart/asked etcd alone the leader hands over", offTiming, func(s *State) { s.Etcd.Leader = true }, Transfer,
 			"Transferring leadership to b"},
 		{"restart/asked the agent comes before etcd alone", offTiming,
-			func(s *State) { s.Restart = RestartWish{Since: t0, Why: "version 2 is installed"} }, RestartAgent,
+			func(s *State) { s.Restart = RestartRequest{Since: t0, Why: "version 2 is installed"} }, RestartAgent,
 			"version 2"},
 		{"restart another pace is nothing without a quorum", offTiming, func(s *State) { s.Etcd.Quorum = QuorumLost },
 			Wait, "waiting for a leader"},
@@ -181,24 +181,24 @@ func restartRows() []row {
 			ReleaseRestartLock, "is running as a voter"},
 		{"moved stands above an order to restart", withLock, func(s *State) { s.Self.PeerURL = "https://10.0.0.9:2380" },
 			Stop, "this board moved"},
-		{"restart gives its turn back", withLock, func(s *State) { s.Restart = RestartWish{} }, ReleaseRestartLock,
+		{"restart gives its turn back", withLock, func(s *State) { s.Restart = RestartRequest{} }, ReleaseRestartLock,
 			"is running as a voter"},
 		{"restart gives back what an agent before this one took, if it did", withLock,
-			func(s *State) { s.Restart, s.RestartLock = RestartWish{}, RestartLock{Unknown: true} }, ReleaseRestartLock,
+			func(s *State) { s.Restart, s.RestartLock = RestartRequest{}, RestartLock{Unknown: true} }, ReleaseRestartLock,
 			"is running as a voter"},
 		{"restart gives back a lock that a new leader may have renewed", withLock,
-			func(s *State) { s.Restart, s.RestartLock = RestartWish{}, RestartLock{Until: t0.Add(-time.Minute)} }, ReleaseRestartLock,
+			func(s *State) { s.Restart, s.RestartLock = RestartRequest{}, RestartLock{Until: t0.Add(-time.Minute)} }, ReleaseRestartLock,
 			"is running as a voter"},
 		{"restart does not ask all the time", withLock, func(s *State) {
-			s.Restart, s.RestartLock = RestartWish{}, RestartLock{Unknown: true, Denied: t0.Add(-time.Second)}
+			s.Restart, s.RestartLock = RestartRequest{}, RestartLock{Unknown: true, Denied: t0.Add(-time.Second)}
 		}, Wait, "is running as a voter"},
 		{"restart does so once it is well", withLock, func(s *State) {
-			s.Restart, s.RestartLock, s.Etcd.Quorum = RestartWish{}, RestartLock{Unknown: true}, QuorumLost
+			s.Restart, s.RestartLock, s.Etcd.Quorum = RestartRequest{}, RestartLock{Unknown: true}, QuorumLost
 		}, Wait, "waiting for a leader"},
 		{"restart/asked asks for a turn that it may have", follower, func(s *State) { s.RestartLock.Unknown = true }, TakeRestartLock,
 			"Requesting the restart lock"},
 		{"restart keeps its turn until it is well", withLock,
-			func(s *State) { s.Restart, s.Etcd.Quorum = RestartWish{}, QuorumLost }, Wait, "waiting for a leader"},
+			func(s *State) { s.Restart, s.Etcd.Quorum = RestartRequest{}, QuorumLost }, Wait, "waiting for a leader"},
 	}
 }
 

@@ -25,7 +25,7 @@ func TestAVoterGoesOnlyIfTheOthersReachEachOther(t *testing.T) {
 			t.Errorf("%s: leaving: %q", name, why)
 		}
 		for _, etcdOnly := range []bool{false, true} {
-			s.Restart = RestartWish{Since: s.Now.Add(-time.Minute), Why: "asked", Etcd: etcdOnly}
+			s.Restart = RestartRequest{Since: s.Now.Add(-time.Minute), Why: "asked", Etcd: etcdOnly}
 			a := withRestart(s, Action{Do: Wait, Row: Restart})
 			said := strings.Contains(a.Why, "between b and c") && strings.Contains(a.Hint.String(), "agent doctor")
 			if (a.Do == TakeRestartLock) != c.restarts || said == c.restarts {

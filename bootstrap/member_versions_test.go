@@ -104,7 +104,7 @@ func newerRows() []row {
 		{"restart beside a newer badge", stopped, func(s *State) { s.Cluster = list("a", "b", "c"); newer(s) }, Start,
 			"is using the data on its disk"},
 		{"restart/asked for the upgrade beside a newer badge", voter, func(s *State) {
-			s.Cluster.Members, s.Restart = s.Cluster.Members[:1], RestartWish{Since: t0, Why: "upgraded"}
+			s.Cluster.Members, s.Restart = s.Cluster.Members[:1], RestartRequest{Since: t0, Why: "upgraded"}
 			newer(s)
 		}, RestartAgent, ""},
 		{"seat/replace of a newer board that is gone", voter, func(s *State) {

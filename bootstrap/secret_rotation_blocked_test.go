@@ -20,12 +20,12 @@ func TestEtcdRestartsWhileTheDatabaseStaysFull(t *testing.T) {
 		"a chore is running":   {func(s *State) { s.Maintenance.Doing = MaintenanceTask{SpaceFull, "at work"} }, Wait, SpaceFull},
 		"a voter is off":       {both(filled, off("c", time.Minute)), Hold, SpaceFull},
 	} {
-		for reason, wish := range map[string]edit{
+		for reason, wanted := range map[string]edit{
 			"a secret":    func(s *State) { s.OffTrust = t0.Add(-time.Minute) },
 			"raft timing": func(s *State) { s.TimingDiffers = t0.Add(-time.Minute) },
 		} {
 			s := noSpace()
-			both(c.edit, wish)(&s)
+			both(c.edit, wanted)(&s)
 			if a := Decide(s); a.Do != c.do || a.Row != c.row {
 				t.Errorf("%s, for %s: %s %s %q, want %s %s", name, reason, a.Do, a.Row, a.Why, c.do, c.row)
 			}

@@ -172,7 +172,7 @@ func spaceRows() []row {
 				t0
 		},
 			Wait, "etcd is defragmenting"},
-		{"restart/asked to defragment", withLock, func(s *State) { s.Restart, s.Upkeep.Due = RestartWish{}, t0 },
+		{"restart/asked to defragment", withLock, func(s *State) { s.Restart, s.Upkeep.Due = RestartRequest{}, t0 },
 			RestartEtcd, "defragmented at startup"},
 		{"restart/asked not while another defragments", withLock, signed("b", SignDefragmenting), Wait,
 			"b is defragmenting"},
@@ -279,7 +279,7 @@ func TestDefragmentingMemberIsNeitherWedgedNorSilent(t *testing.T) {
 
 func TestLooseFileRestartsItsMemberOnce(t *testing.T) {
 	s := withLock()
-	s.Restart, s.RestartLock.Until, s.Space.Database = RestartWish{}, t0.Add(time.Hour), database("a", 85, 40)
+	s.Restart, s.RestartLock.Until, s.Space.Database = RestartRequest{}, t0.Add(time.Hour), database("a", 85, 40)
 	if s = s.later(0); !PendingRestart(s).Since.IsZero() {
 		t.Error("it restarts at once")
 	}
@@ -346,7 +346,7 @@ func TestRefusedDefragmentationRestartsItsMember(t *testing.T) {
 		"just after an attempt":    {withLock(), func(s *State) { s.Upkeep.Restarted = t0 }, false},
 	} {
 		s := c.state
-		s.Restart, s.RestartLock.Until = RestartWish{}, t0.Add(time.Hour)
+		s.Restart, s.RestartLock.Until = RestartRequest{}, t0.Add(time.Hour)
 		s.Space = LocalSpace{Database: database("a", 100, 70), DefragmentAtStart: true}
 		c.edit(&s)
 		s = s.later(0)

@@ -58,11 +58,11 @@ type Observation struct {
 	Space       LocalSpace  `json:"Space,omitzero"`
 	Maintenance Maintenance `json:"Chores,omitzero"`
 
-	Unready      Unready      `json:"Unready,omitzero"`
-	Restart      RestartWish  `json:"Restart"`
-	RestartLock  RestartLock  `json:"Turn"`
-	TimingInputs TimingInputs `json:"Pacing"`
-	Secret       Secrets      `json:"Secret"`
+	Unready      Unready        `json:"Unready,omitzero"`
+	Restart      RestartRequest `json:"Restart"`
+	RestartLock  RestartLock    `json:"Turn"`
+	TimingInputs TimingInputs   `json:"Pacing"`
+	Secret       Secrets        `json:"Secret"`
 	// What living boards told this agent that they remember of this board, sorted by ID.
 	Recalled []Recall `json:"Recalled"`
 	Ledger   Ledger   `json:"Ledger"`

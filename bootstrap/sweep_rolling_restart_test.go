@@ -6,7 +6,7 @@ import "time"
 // goes down, with and without the turn.
 func restartSweep() Sweep {
 	asked := func(down bool) edit {
-		return func(s *State) { s.Restart = RestartWish{Since: t0.Add(-5 * time.Second), Why: "tried", Down: down} }
+		return func(s *State) { s.Restart = RestartRequest{Since: t0.Add(-5 * time.Second), Why: "tried", Down: down} }
 	}
 	off := func(s *State) { s.TimingDiffers, s.RaftTiming, s.TimingInputs.Runs = t0.Add(-5*time.Second), 500, 100 }
 	runs := func(s State) bool { return s.Etcd.Proc == ProcRunning }

@@ -22,9 +22,9 @@ func spaceSweep() Sweep {
 			func(s *State) { s.Etcd.Leader, s.Etcd.Quorum = false, QuorumLost },
 			func(s *State) { s.Cluster.Fenced = true }, func(s *State) { s.Cluster.AsOf = t0.Add(-time.Minute) }),
 		vary(same, byOrder),
-		vary(same, func(s *State) { s.Restart = RestartWish{Since: t0.Add(-time.Minute), Why: "tried"} },
+		vary(same, func(s *State) { s.Restart = RestartRequest{Since: t0.Add(-time.Minute), Why: "tried"} },
 			func(s *State) {
-				s.Restart = RestartWish{Since: t0.Add(-time.Minute), Why: "tried"}
+				s.Restart = RestartRequest{Since: t0.Add(-time.Minute), Why: "tried"}
 				if s.Etcd.Alarms == AlarmSpace {
 					s.Claimed = t0.Add(-claimNotice)
 				}

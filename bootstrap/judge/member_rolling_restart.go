@@ -62,18 +62,18 @@ func (j *Judge) restartLock() bool { return j.s.Now.Before(j.s.RestartLock.Until
 // goesLast reports whether this board leads, and others go before it or have not had the
 // time to say so.
 func (j *Judge) goesLast() bool {
-	wish := j.s.TimingDiffers
+	requested := j.s.TimingDiffers
 	if !j.s.Upkeep.Due.IsZero() {
-		wish = j.s.Upkeep.Due
+		requested = j.s.Upkeep.Due
 	}
 	if !j.s.OffTrust.IsZero() {
-		wish = j.s.OffTrust
+		requested = j.s.OffTrust
 	}
 	if !j.s.Restart.Since.IsZero() {
-		wish = j.s.Restart.Since
+		requested = j.s.Restart.Since
 	}
 	others := slices.ContainsFunc(j.s.Peers, func(p bootstrap.Peer) bool { return p.Restarts })
-	return j.s.Etcd.Leader && !j.s.Restart.Down && (others || j.s.Now.Sub(wish) < 3*time.Second)
+	return j.s.Etcd.Leader && !j.s.Restart.Down && (others || j.s.Now.Sub(requested) < 3*time.Second)
 }
 
 // othersWork reports whether every other voter is known to, but for one that a board

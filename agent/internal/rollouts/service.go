@@ -60,23 +60,23 @@ type Service struct {
 	Record   func(control.Event)
 	Packages *debstore.Store
 
-	mu       sync.Mutex
-	facts    decision.Facts // State is nil before the first pass
-	decision decision.Decision
-	fleet    Fleet
-	settings ownSettings
-	request  rollout.Request
-	asked    time.Time // when request was last repeated
-	spared   bool
-	leaving  bool      // root was told that the board is spared
-	wished   time.Time // since when the trial has needed a restart
-	unsaved  string    // why the record could not be stored; "": it is on disk
-	conflict string    // why the edition in force does not fit the profile file
-	lock     lockClient
-	exchange exchange
-	follower follower
-	checker  checker
-	lost     bool // Open found the record unreadable
+	mu         sync.Mutex
+	facts      decision.Facts // State is nil before the first pass
+	decision   decision.Decision
+	fleet      Fleet
+	settings   ownSettings
+	request    rollout.Request
+	asked      time.Time // when request was last repeated
+	spared     bool
+	leaving    bool      // root was told that the board is spared
+	restartDue time.Time // since when the trial has needed a restart
+	unsaved    string    // why the record could not be stored; "": it is on disk
+	conflict   string    // why the edition in force does not fit the profile file
+	lock       lockClient
+	exchange   exchange
+	follower   follower
+	checker    checker
+	lost       bool // Open found the record unreadable
 
 	watch      rollout.Request // root's last of StageWatch
 	watched    time.Time
@@ -131,10 +131,10 @@ func (s *Service) Pass(ctx context.Context, state bootstrap.State, f Fleet) (res
 		s.facts.Fit = s.settings.fit
 		s.Changed.Send()
 	}
-	if why, _ := decision.RestartWish(s.facts); why == "" {
-		s.wished = time.Time{}
-	} else if s.wished.IsZero() {
-		s.wished = state.Now
+	if why, _ := decision.RestartRequest(s.facts); why == "" {
+		s.restartDue = time.Time{}
+	} else if s.restartDue.IsZero() {
+		s.restartDue = state.Now
 		s.Changed.Send()
 	}
 	if before.Step != s.decision.Step {
@@ -233,7 +233,7 @@ func (s *Service) logWithRemedy(name, text string, remedy problem.Remedy) {
 func (s *Service) Spare() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	why, reboot := decision.RestartWish(s.facts)
+	why, reboot := decision.RestartRequest(s.facts)
 	s.spared = reboot
 	return reboot || why == "" // the wish may have ended in this pass
 }
@@ -258,9 +258,9 @@ func (s *Service) mark() rollout.Mark {
 type View struct {
 	Progress rollout.Progress
 	Warnings []problem.Problem
-	Restart  bootstrap.RestartWish // that the trial needs; zero: none
-	Active   bool                  // timers run, so the loop must not sleep long
-	InTrial  bool                  // the other boards wait for this one
+	Restart  bootstrap.RestartRequest // that the trial needs; zero: none
+	Active   bool                     // timers run, so the loop must not sleep long
+	InTrial  bool                     // the other boards wait for this one
 }
 
 // View describes the last pass.
@@ -268,11 +268,11 @@ func (s *Service) View() View {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p := s.facts.Progress(s.decision)
-	why, _ := decision.RestartWish(s.facts)
+	why, _ := decision.RestartRequest(s.facts)
 	// A board that waits for another's lock is woken by that board's badge.
 	rests := s.decision.Step == rollout.StepWaiting && s.facts.Lock.Holder != 0
 	// Only the board with the rollout lock restarts, so a leader need not listen long for other restarts.
-	return View{Progress: p, Restart: bootstrap.RestartWish{Since: s.wished, Why: why, Awaited: why != ""},
+	return View{Progress: p, Restart: bootstrap.RestartRequest{Since: s.restartDue, Why: why, Awaited: why != ""},
 		Warnings: slices.Concat(s.facts.Warnings(p), s.settingsWarnings(p), s.follower.warnings()),
 		Active:   s.decision.Step != rollout.StepNone && !rests, InTrial: s.facts.Record.Trial.Phase != ""}
 }

@@ -24,7 +24,7 @@ type agent struct {
 	order      bootstrap.Ordered
 	do         bootstrap.Verb // of the last decision
 	action     bootstrap.Action
-	restart    bootstrap.RestartWish
+	restart    bootstrap.RestartRequest
 	lock       bootstrap.RestartLock
 	keeps      time.Duration  // since when it is well and keeps its turn; 0: it does not
 	facts      bootstrap.Disk // as last read

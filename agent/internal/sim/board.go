@@ -44,7 +44,7 @@ type board struct {
 	vote       bootstrap.Vote // what all profiles say of a seat for it
 	layout     int            // the zones in its profile; see Zones
 	prefers    string         // which boards its own profile prefers, if that differs from all others
-	asked      wish           // what it was before
+	asked      formerTarget   // what it was before
 	forgets    bool           // its state lies in memory: when it is off its disk is empty
 	full       fault          // what the file system refuses writes with
 	hangs      bool           // its disk answers nothing

@@ -173,11 +173,11 @@ func (w *World) inject(f Fault) {
 			b.agent.wake(0)
 		}
 	case Voters:
-		w.asked, w.voters = wish{w.voters, w.now}, f.N
+		w.asked, w.voters = formerTarget{w.voters, w.now}, f.N
 	case Restart:
 		for _, o := range w.boards {
 			if o.agent != nil && (o == b || f.N > 0) {
-				o.agent.restart = bootstrap.RestartWish{Since: w.time(), Why: "an upgrade"}
+				o.agent.restart = bootstrap.RestartRequest{Since: w.time(), Why: "an upgrade"}
 				o.agent.wake(0)
 			}
 		}

@@ -73,7 +73,7 @@ func (a *agent) observe() bootstrap.Observation {
 	a.machine.SetSelf(a.founder())
 	o := bootstrap.Observation{
 		Now: w.time(), Failed: a.failed, Order: a.ordered(), Succession: a.order.Succession, Seat: a.seat,
-		Restart: a.restartWish(), RestartLock: a.lock,
+		Restart: a.restartRequest(), RestartLock: a.lock,
 		TimingInputs: a.timingInputs(), Secret: a.secrets(),
 		Want: a.want(),
 		Self: bootstrap.Self{ID: d.id, Life: d.Life, Name: b.name(), Address: b.host, PeerURL: b.peerURL(),

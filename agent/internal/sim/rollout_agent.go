@@ -11,11 +11,11 @@ import (
 // roller models package agent/internal/rollouts. An agent has one only in a scenario with a rollout.
 type roller struct {
 	*agent
-	facts    decision.Facts
-	decision decision.Decision
-	changed  bool // this agent runs with the change
-	wish     bootstrap.RestartWish
-	spared   bool
+	facts          decision.Facts
+	decision       decision.Decision
+	changed        bool // this agent runs with the change
+	restartRequest bootstrap.RestartRequest
+	spared         bool
 
 	request   rollout.Request
 	requested time.Duration
@@ -51,10 +51,10 @@ func (r *roller) pass() bool {
 			return false
 		}
 	}
-	if why, _ := decision.RestartWish(*f); why == "" {
-		r.wish = bootstrap.RestartWish{}
-	} else if r.wish.Since.IsZero() {
-		r.wish = bootstrap.RestartWish{Since: r.w.time(), Why: why, Awaited: true}
+	if why, _ := decision.RestartRequest(*f); why == "" {
+		r.restartRequest = bootstrap.RestartRequest{}
+	} else if r.restartRequest.Since.IsZero() {
+		r.restartRequest = bootstrap.RestartRequest{Since: r.w.time(), Why: why, Awaited: true}
 		r.wake(0)
 	}
 	r.askChecks()
@@ -120,12 +120,12 @@ func (r *roller) mark() string {
 	return m.String()
 }
 
-// restartWish is the pending restart. The owner's comes before a rollout's.
-func (a *agent) restartWish() bootstrap.RestartWish {
+// restartRequest is the pending restart. The owner's comes before a rollout's.
+func (a *agent) restartRequest() bootstrap.RestartRequest {
 	if a.roller == nil || !a.restart.Since.IsZero() {
 		return a.restart
 	}
-	return a.roller.wish
+	return a.roller.restartRequest
 }
 
 // staysUp reports whether the agent goes on although it has decided to restart, because root will reboot the board.
@@ -133,7 +133,7 @@ func (r *roller) staysUp() bool {
 	if r == nil || !r.restart.Since.IsZero() {
 		return false
 	}
-	why, reboot := decision.RestartWish(r.facts)
+	why, reboot := decision.RestartRequest(r.facts)
 	if r.spared = reboot; reboot {
 		r.checkLock()
 	}

@@ -124,7 +124,7 @@ func (r *roller) guard(j *job, reply rollout.Reply) {
 	case j.Stage == rollout.StageFail && !reply.Serves:
 		b.kill(time.Second)
 	case r.restart.Since.IsZero():
-		r.restart = bootstrap.RestartWish{Since: r.w.time(), Why: "another version is installed"}
+		r.restart = bootstrap.RestartRequest{Since: r.w.time(), Why: "another version is installed"}
 	}
 }
 

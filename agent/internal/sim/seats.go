@@ -7,15 +7,15 @@ import (
 	"muster/bootstrap"
 )
 
-// wish is a number of voters that was asked for before, and until when.
-type wish struct {
+// formerTarget is a number of voters that was asked for before, and until when.
+type formerTarget struct {
 	voters int
 	until  time.Duration
 }
 
 // ask writes a number of voters of its own into a board's profile; 0: that of all.
 func (w *World) ask(b *board, n int) {
-	b.asked, b.asks = wish{b.voters(), w.now}, n
+	b.asked, b.asks = formerTarget{b.voters(), w.now}, n
 	b.moved()
 }
 

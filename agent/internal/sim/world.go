@@ -112,9 +112,9 @@ type World struct {
 	lossy     float64        // share of gossip that is lost
 	late      time.Duration  // what gossip takes at most
 	voters    int
-	asked     wish // what all profiles asked for before
-	profile   int  // `boards` in all profiles; 0: as many as there are
-	layout    int  // the zones that were declared last
+	asked     formerTarget // what all profiles asked for before
+	profile   int          // `boards` in all profiles; 0: as many as there are
+	layout    int          // the zones that were declared last
 	life      int
 	hosts     int
 	drawn     int // network addresses that boot loaders have drawn

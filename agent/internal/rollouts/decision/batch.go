@@ -157,7 +157,7 @@ func (f Facts) names(ids []string) string {
 
 // mayJoin reports whether this board can begin the change of a host's note now.
 func (f Facts) mayJoin(n Note) bool {
-	change, attempt := f.wish()
+	change, attempt := f.nextChange()
 	if rollout.IsRecall(attempt) {
 		return false
 	}
@@ -172,7 +172,7 @@ func (f Facts) mayJoin(n Note) bool {
 func (f Facts) follow() (d Decision, called bool) {
 	host, n := f.call()
 	if r := f.Record; n.Word == WordAsk && n.Batch != r.Offered && f.mayJoin(n) {
-		change, _ := f.wish()
+		change, _ := f.nextChange()
 		r.Offered = n.Batch
 		// If the card refuses the record, the host need not wait.
 		return Decision{Store: &r, Step: rollout.StepAside, Kind: change.Kind}, true
@@ -181,7 +181,7 @@ func (f Facts) follow() (d Decision, called bool) {
 		return Decision{}, false
 	}
 	if r := f.Record; f.mayJoin(n) {
-		change, attempt := f.wish()
+		change, attempt := f.nextChange()
 		d = f.begin(rollout.Trial{Change: change, Attempt: attempt, Host: host}, false)
 		d.Step, d.Kind = rollout.StepAside, change.Kind // shown only if the card refuses the record
 	} else {

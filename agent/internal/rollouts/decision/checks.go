@@ -25,7 +25,7 @@ const (
 
 // ChecksDue returns the URLs that the gate needs asked now. A board with no change ahead needs none.
 func (f Facts) ChecksDue() (urls []string) {
-	if change, _ := f.wish(); change.ID != "" {
+	if change, _ := f.nextChange(); change.ID != "" {
 		urls = f.CheckURLs
 	}
 	return union(urls, f.Record.Trial.Required())

@@ -125,7 +125,7 @@ func (f Facts) unguarded() rollout.Result {
 
 func idle(f Facts) Decision {
 	r := f.Record
-	change, attempt := f.wish()
+	change, attempt := f.nextChange()
 	switch {
 	case change.ID != "":
 		d := f.wait(change)
@@ -200,7 +200,7 @@ func (f Facts) gossipIsCurrent(e rollout.Edition) bool {
 
 func asking(f Facts) Decision {
 	t, s := f.Record.Trial, f.State
-	if change, attempt := f.wish(); change.ID != t.Change.ID || attempt != t.Attempt {
+	if change, attempt := f.nextChange(); change.ID != t.Change.ID || attempt != t.Attempt {
 		return f.end(rollout.ResultWithdrawn)
 	}
 	if f.Lock.heldBy(s.Self.ID, s.Now) {
@@ -390,7 +390,7 @@ func (f Facts) halted(why string) Decision {
 		d.Store.Trial.Why = why
 		return d
 	}
-	if change, attempt := f.wish(); attempt != "" && attempt != r.Trial.Attempt && !rollout.IsRecall(attempt) {
+	if change, attempt := f.nextChange(); attempt != "" && attempt != r.Trial.Attempt && !rollout.IsRecall(attempt) {
 		if d := f.obstacle(change); d.Why != "" || !f.Lock.heldBy(f.coveringHolder(), s.Now) {
 			return Decision{Step: rollout.StepHalted, Why: cmp.Or(d.Why, why), Hint: d.Hint}
 		}
@@ -416,9 +416,9 @@ func releasing(f Facts) Decision {
 	return d
 }
 
-// RestartWish returns why the trial needs bootstrap.Decide to restart the agent, or "". For a reboot the agent does
+// RestartRequest returns why the trial needs bootstrap.Decide to restart the agent, or "". For a reboot the agent does
 // not follow that decision: it tells root that the board is spared.
-func RestartWish(f Facts) (why string, reboot bool) {
+func RestartRequest(f Facts) (why string, reboot bool) {
 	switch t := f.Record.Trial; {
 	case t.Change.Kind == rollout.Settings && t.Phase == rollout.Changing:
 		return "this board is applying " + t.Change.String(), false

@@ -318,7 +318,7 @@ func TestHealthGate(t *testing.T) {
 	}
 }
 
-func TestRestartWish(t *testing.T) {
+func TestRestartRequest(t *testing.T) {
 	for _, tt := range []struct {
 		name         string
 		edit         edit
@@ -335,7 +335,7 @@ func TestRestartWish(t *testing.T) {
 			false},
 		{"a reboot", all(in(rollout.Changing, reboot), asks(reboot, rollout.StageLeave)), true, true},
 	} {
-		if why, reboot := RestartWish(given("v1", tt.edit)); (why != "") != tt.want || reboot != tt.reboot {
+		if why, reboot := RestartRequest(given("v1", tt.edit)); (why != "") != tt.want || reboot != tt.reboot {
 			t.Errorf("%s: %q, reboot %v", tt.name, why, reboot)
 		}
 	}

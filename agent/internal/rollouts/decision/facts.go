@@ -46,7 +46,7 @@ type Pending struct {
 
 // Timers say since when a condition has held without a break; zero: it does not hold.
 type Timers struct {
-	Wished   time.Time // this board has had its present change to make
+	Due      time.Time // this board has had its present change to make
 	Healthy  time.Time // this board has been healthy
 	Idle     time.Time // this board has waited while nobody held the lock
 	Next     time.Time // only the lock has kept this board from beginning
@@ -58,7 +58,7 @@ type Timers struct {
 
 	led     time.Duration // for how long in all this agent's member has led and been healthy
 	leading time.Time     // of the last pass, if it did then
-	wish    string
+	dueID   string
 	journal string
 	holder  rollout.Token
 	kind    rollout.Kind // of the change that the holder has last shown
@@ -74,9 +74,9 @@ func (f Facts) Fold() Facts {
 			*timer = now
 		}
 	}
-	change, attempt := f.wish()
-	if t.wish != change.ID+attempt {
-		t.wish, t.Wished = change.ID+attempt, time.Time{}
+	change, attempt := f.nextChange()
+	if t.dueID != change.ID+attempt {
+		t.dueID, t.Due = change.ID+attempt, time.Time{}
 	}
 	if t.holder != f.Lock.Holder {
 		t.holder, t.kind, t.Held, t.Orphaned = f.Lock.Holder, "", time.Time{}, time.Time{}
@@ -95,7 +95,7 @@ func (f Facts) Fold() Facts {
 	}
 	since(&t.Hosting, hosting)
 	since(&t.Stalled, hosting && f.stalled())
-	since(&t.Wished, change.ID != "")
+	since(&t.Due, change.ID != "")
 	since(&t.Healthy, f.whyUnhealthy() == "")
 	if !f.State.Etcd.Leader || t.Healthy.IsZero() {
 		t.leading = time.Time{}
@@ -115,9 +115,9 @@ func (f Facts) lasts(timer time.Time, d time.Duration) bool {
 	return !timer.IsZero() && f.State.Now.Sub(timer) >= d
 }
 
-// wish returns the change that this board has to make next; zero if there is none. Root's request comes first, except
+// nextChange returns the change that this board has to make next; zero if there is none. Root's request comes first, except
 // on a full database, where only settings can begin and may raise the quota.
-func (f Facts) wish() (c rollout.Change, attempt string) {
+func (f Facts) nextChange() (c rollout.Change, attempt string) {
 	r := f.Request
 	if f.full() && f.Record.Behind() {
 		return f.Record.Journal.Desired().Change(), ""
@@ -216,8 +216,8 @@ func (f Facts) holderShowsTrial() bool {
 
 // WatchesLock reports whether this board should read the lock often. Otherwise once a minute is enough.
 func (f Facts) WatchesLock() bool {
-	wish, _ := f.wish()
-	return wish.ID != "" || f.Record.Trial.Phase != "" || f.Lock.Holder != 0 || f.mayHaveBegun() != nil ||
+	due, _ := f.nextChange()
+	return due.ID != "" || f.Record.Trial.Phase != "" || f.Lock.Holder != 0 || f.mayHaveBegun() != nil ||
 		f.Record.Journal.Desired().ID != "" && f.Record.Journal.Desired().State == rollout.Open ||
 		slices.ContainsFunc(f.peers(), func(p peer) bool { return p.Alive && p.Step.Holds() })
 }

@@ -224,7 +224,7 @@ func (f Facts) queue() Decision {
 	if p := f.busy(); p != nil {
 		return waiting(f.name(p.ID) + " is ahead in the queue")
 	}
-	if !f.lasts(f.Timers.Wished, notice) && !f.queueIsComplete() {
+	if !f.lasts(f.Timers.Due, notice) && !f.queueIsComplete() {
 		return waiting("checking whether other boards are ahead in the queue")
 	}
 	if first := f.ahead(); first != "" && !f.lasts(f.Timers.Idle, queuePatience) {
@@ -237,7 +237,7 @@ func (f Facts) queue() Decision {
 // known only for settings, which follow from the journal. A claim on a full database has no lock behind it, so it gets
 // no such shortcut.
 func (f Facts) queueIsComplete() bool {
-	change, _ := f.wish()
+	change, _ := f.nextChange()
 	own := f.Record.Journal.Tag()
 	return change.Kind == rollout.Settings && !f.full() &&
 		!slices.ContainsFunc(f.peers(), func(p peer) bool { return p.Alive && p.Journal != own })

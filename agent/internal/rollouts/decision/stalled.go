@@ -18,7 +18,7 @@ func (f Facts) standsStill() bool {
 		return false
 	}
 	e := f.Record.Journal.Newest()
-	change, _ := f.wish()
+	change, _ := f.nextChange()
 	return e.ID != "" && e.State == rollout.Open ||
 		change.ID != "" && f.obstacle(change).Step != rollout.StepAside ||
 		f.Pending.Change.ID != "" && f.Pending.Unable == nil ||

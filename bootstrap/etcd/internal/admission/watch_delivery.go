@@ -43,16 +43,16 @@ func (s *watchStream) deliver(d delivery) (reached int64, err error) {
 
 // sendBatch sends the first whole revisions of a sequence that ends with the revision last. It uses the wished memory if
 // that is free, and waits only for what the first revision needs.
-func (s *watchStream) sendBatch(d delivery, all events, last, wished int64) (reached int64, err error) {
+func (s *watchStream) sendBatch(d delivery, all events, last, wanted int64) (reached int64, err error) {
 	if d.watch.prevKV {
 		all = s.withPrevious(all)
 	}
 	memory := smallResponse / s.client.costs(1)
 	var held *grant
 	defer func() { held.release() }()
-	if wished > memory {
-		if held = s.gate.pool.try(claim{client: s.client, bytes: s.client.costs(wished), guessed: true}); held != nil {
-			memory = wished
+	if wanted > memory {
+		if held = s.gate.pool.try(claim{client: s.client, bytes: s.client.costs(wanted), guessed: true}); held != nil {
+			memory = wanted
 		}
 	}
 	b, err := firstBatch(all, last, memory)
