@@ -345,7 +345,7 @@ func TestLastCopyIsNotClearedByAnOlderAnswer(t *testing.T) {
 			}
 			p.fleet.profile.Heal.ArchiveKeep = 0
 			put(t, p.board.dir.Path("etcd", "member", "wal", "0.wal"), "log")
-			end := bootstrap.Mark{Term: 2, Index: 9}
+			end := bootstrap.LogPosition{Term: 2, Index: 9}
 			p.board.disk = bootstrap.Disk{State: bootstrap.DiskMember, Signature: bootstrap.MatchSame,
 				Hardware: bootstrap.MatchSame, Cluster: id, Member: "m1", Log: end}
 			list := etcd.MemberList{ClusterID: id, Members: []etcd.Member{{Member: bootstrap.Member{ID: "m2"}}}}

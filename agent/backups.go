@@ -6,16 +6,16 @@ import (
 )
 
 // backupsRecord has no replica, because its ages grow between two changes.
-const backupsRecord peer.Record[backup.Marks] = "backups"
+const backupsRecord peer.Record[backup.Summary] = "backups"
 
 // spreadBackups offers the ages of the fleet's backups in gossip's state exchange, and sends this board's news to live
 // peers at once.
 func (f *fleet) spreadBackups() {
-	marks, renewed, news := f.backups.Outgoing()
+	summary, renewed, news := f.backups.Outgoing()
 	if renewed {
-		peer.Offer(f.router, backupsRecord, marks)
+		peer.Offer(f.router, backupsRecord, summary)
 	}
 	if news {
-		peer.Announce(f.router, backupsRecord, marks, f.peers.list())
+		peer.Announce(f.router, backupsRecord, summary, f.peers.list())
 	}
 }

@@ -93,7 +93,7 @@ func (b *board) firstStartLeftEmptyLog(d etcd.Data) bool {
 		// A running etcd has the database open, and may still write to the log.
 		return false
 	}
-	if d.Log != (bootstrap.Mark{}) {
+	if d.Log != (bootstrap.LogPosition{}) {
 		// A member that has a term may have answered others, and must not forget that.
 		return false
 	}

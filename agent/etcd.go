@@ -154,8 +154,8 @@ func (a *Agent) handleEtcdReport(n supervisor.Report) {
 	case n.Event.Kind == etcd.EventSpace:
 		a.handleSpaceReport(n.Event)
 		return
-	case n.Event.Kind == etcd.EventMark:
-		a.board.disk.Log, a.board.disk.History = n.Event.Mark, a.board.disk.History.Applied(n.Event.Mark)
+	case n.Event.Kind == etcd.EventPosition:
+		a.board.disk.Log, a.board.disk.History = n.Event.Position, a.board.disk.History.Applied(n.Event.Position)
 		return
 	case n.Event.Kind == etcd.EventHistory:
 		a.board.disk.History = n.Event.History

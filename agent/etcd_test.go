@@ -92,16 +92,16 @@ func TestListIsAskedForAtOnce(t *testing.T) {
 // TestLogEndComesFromTheChild: the running child's last report counts. Before its first report the position is unknown,
 // because the log may end with uncommitted entries.
 func TestLogEndComesFromTheChild(t *testing.T) {
-	told := bootstrap.Mark{Term: 3, Index: 91}
+	told := bootstrap.LogPosition{Term: 3, Index: 91}
 	a := &Agent{board: board{dir: newDir(t), record: statedir.Record{ID: "a", Record: bootstrap.Record{Life: "a1"}}},
 		etcd: supervisor.New(nil,
 			zerolog.Nop())}
-	a.board.disk.Log = bootstrap.Mark{Term: 2, Index: 90}
+	a.board.disk.Log = bootstrap.LogPosition{Term: 2, Index: 90}
 	a.handleEtcdReport(supervisor.Report{Event: etcd.Event{Kind: etcd.EventStarted, MemberID: "m1", ClusterID: "c"}})
-	if a.board.disk.Log != (bootstrap.Mark{}) {
+	if a.board.disk.Log != (bootstrap.LogPosition{}) {
 		t.Errorf("after the start: %v, want nothing known", a.board.disk.Log)
 	}
-	a.handleEtcdReport(supervisor.Report{Event: etcd.Event{Kind: etcd.EventMark, Mark: told}})
+	a.handleEtcdReport(supervisor.Report{Event: etcd.Event{Kind: etcd.EventPosition, Position: told}})
 	if a.board.disk.Log != told {
 		t.Errorf("after it was told: %v, want %v", a.board.disk.Log, told)
 	}

@@ -29,33 +29,33 @@ import (
 
 // fleet holds the components that run once the board has a profile. A nil fleet has no events.
 type fleet struct {
-	profile      *profiles.Profile  // in force: file under the fleet's edition
-	file         *profiles.Profile  // both with the current secret
-	rolloutMark  string             // for the badge
-	settings     snapshots.Settings // for snapshots
-	rotator      *rotation.Rotator
-	etcdTrusts   string // the CAs that etcd was last started with; "" without TLS
-	certificates certificates
-	router       *peer.Router
-	agree        *agreement
-	monitor      *monitor.Cluster
-	endpoint     *endpoint.Proxy // nil: etcd.local_endpoint is off
-	missing      bool            // a member with connected endpoint clients may be down
-	page         *page.Server    // nil: page.listen is off
-	visit        discovery.Visit // serves machines that are no boards
-	ports        probe.Ports
-	portReports  portReports // of other boards' ports
-	admissions   portReports // of this board's own paths
-	distress     distress.Caller
-	backups      *backup.Service
-	restoreFile  *backup.RestoreFile
-	auditor      *lostwrites.Auditor
-	ledger       *lostwrites.Ledger
-	longOrders   *longorders.Tracker
-	pinger       *alert.Pinger // nil: alert.ping is not set
-	departures   departures
-	issuer       applications.Issuer
-	access       access
+	profile         *profiles.Profile  // in force: file under the fleet's edition
+	file            *profiles.Profile  // both with the current secret
+	rolloutMetadata string             // for the badge
+	settings        snapshots.Settings // for snapshots
+	rotator         *rotation.Rotator
+	etcdTrusts      string // the CAs that etcd was last started with; "" without TLS
+	certificates    certificates
+	router          *peer.Router
+	agree           *agreement
+	monitor         *monitor.Cluster
+	endpoint        *endpoint.Proxy // nil: etcd.local_endpoint is off
+	missing         bool            // a member with connected endpoint clients may be down
+	page            *page.Server    // nil: page.listen is off
+	visit           discovery.Visit // serves machines that are no boards
+	ports           probe.Ports
+	portReports     portReports // of other boards' ports
+	admissions      portReports // of this board's own paths
+	distress        distress.Caller
+	backups         *backup.Service
+	restoreFile     *backup.RestoreFile
+	auditor         *lostwrites.Auditor
+	ledger          *lostwrites.Ledger
+	longOrders      *longorders.Tracker
+	pinger          *alert.Pinger // nil: alert.ping is not set
+	departures      departures
+	issuer          applications.Issuer
+	access          access
 
 	address address
 	peers   peers
@@ -90,7 +90,7 @@ func (a *Agent) ensureFleet(ctx context.Context) {
 
 func (a *Agent) openFleet(ctx context.Context, file *profiles.Profile) (*fleet, error) {
 	p := a.rollouts.Profile(file)
-	f := &fleet{rolloutMark: a.rollouts.Mark(), router: &a.router, ledger: &a.ledger,
+	f := &fleet{rolloutMetadata: a.rollouts.EncodedMetadata(), router: &a.router, ledger: &a.ledger,
 		peers: peers{log: a.board.log}, log: a.board.log}
 	f.settings.Revision, f.settings.Keys, f.settings.Values = a.rollouts.Finished()
 	secrets, err := rotation.Open(a.board.dir, p, f.router, rotationHost{f, &a.board}, a.board.log)

@@ -112,7 +112,7 @@ func (f *fleet) metadata(b *board, child *supervisor.Etcd) (discovery.Metadata, 
 		Measures: measures(b.speed, b.state.TimingInputs.Own.Trip),
 		Kept:     b.record.RaftTiming, Log: child.Applied(), Plan: plan, Was: formerID(b.was, b.state.Plan),
 		Snapshot: f.backups.Newest(b.cluster()), Secret: f.secretFacts(child), Restore: f.restoreFileFacts(b),
-		Rollout: f.rolloutMark, Nameplate: b.plate, Abrupt: b.abrupt, Crashing: b.crashWarning().ID != "",
+		Rollout: f.rolloutMetadata, Nameplate: b.plate, Abrupt: b.abrupt, Crashing: b.crashWarning().ID != "",
 	}), discovery.MaxMetadata)
 	if err != nil {
 		return discovery.Metadata{}, err

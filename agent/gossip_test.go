@@ -105,12 +105,12 @@ func TestMetadata(t *testing.T) {
 			a.board.state.Twins = map[string]time.Time{a.board.record.ID: a.board.state.Now.Add(-time.Minute)}
 		}, func(c bootstrap.Peer) bool { return c.Twin }},
 		"how far its log is": {func(a *Agent) {
-			a.etcd.Handle(time.Now(), supervisor.Report{Event: etcd.Event{Kind: etcd.EventMark,
-				Mark: bootstrap.Mark{Term: 3, Index: 70}}})
+			a.etcd.Handle(time.Now(), supervisor.Report{Event: etcd.Event{Kind: etcd.EventPosition,
+				Position: bootstrap.LogPosition{Term: 3, Index: 70}}})
 		},
-			func(c bootstrap.Peer) bool { return c.Log == bootstrap.Mark{Term: 3, Index: 70} }},
-		"a log that only lies here": {func(a *Agent) { a.board.disk.Log = bootstrap.Mark{Term: 3, Index: 70} },
-			func(c bootstrap.Peer) bool { return c.Log == bootstrap.Mark{} }},
+			func(c bootstrap.Peer) bool { return c.Log == bootstrap.LogPosition{Term: 3, Index: 70} }},
+		"a log that only lies here": {func(a *Agent) { a.board.disk.Log = bootstrap.LogPosition{Term: 3, Index: 70} },
+			func(c bootstrap.Peer) bool { return c.Log == bootstrap.LogPosition{} }},
 		"data that differs": {func(a *Agent) { a.board.state.Etcd.Fault = bootstrap.FaultDiverged },
 			func(c bootstrap.Peer) bool { return c.Differs }},
 		"keys of another cluster": {func(a *Agent) { a.board.state.Cluster.ID = "other" },

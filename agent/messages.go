@@ -43,7 +43,7 @@ func (a *Agent) route() {
 	peer.Follow(r, certificatesRecord, a.hearCertificates)
 	peer.Follow(r, accessRecord, a.hearAccessChoice)
 	peer.Follow(r, lostwrites.Record, a.ledger.Merge)
-	peer.Follow(r, backupsRecord, func(m backup.Marks) { a.fleet.backups.Hear(m) })
+	peer.Follow(r, backupsRecord, func(m backup.Summary) { a.fleet.backups.Hear(m) })
 	peer.Follow(r, departuresRecord, func(d bootstrap.Departures) { a.fleet.departures.Merge(d) })
 	peer.FollowPlan(r, func(p founding.Plan) { a.fleet.agree.receivePlan(p) })
 }

@@ -88,7 +88,7 @@ func (f *fleet) observe(o *bootstrap.Observation, b *board, child *supervisor.Et
 		f.peers.observe(o, f.profile, f.rotator.Gossip())
 		o.Link = f.peers.link(b.state)
 	}
-	o.Peers = f.departures.Read().Mark(b.state, o.Peers)
+	o.Peers = f.departures.Read().FlagLeft(b.state, o.Peers)
 	o.TimingInputs = f.timingFacts(b, child, o.Peers)
 	read := f.monitor.Read()
 	o.Cluster = bootstrap.Cluster{AsOf: read.ListAt, ID: read.ClusterID, Members: members(read.Members),

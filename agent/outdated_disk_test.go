@@ -32,7 +32,7 @@ func answerOf(t *testing.T, from string, o ...bootstrap.MemberHost) discovery.Me
 func TestAnswersAreKept(t *testing.T) {
 	a := &Agent{fleet: &fleet{agree: openTestAgreement(t, newDir(t)), monitor: monitor.NewCluster("")}}
 	a.route()
-	first := bootstrap.MemberHost{Member: "m", Board: "a", Life: "a1", Log: bootstrap.Mark{Term: 2, Index: 7}}
+	first := bootstrap.MemberHost{Member: "m", Board: "a", Life: "a1", Log: bootstrap.LogPosition{Term: 2, Index: 7}}
 	later := first
 	later.Log.Index = 9
 	for _, in := range []discovery.Message{answerOf(t, "c", first), answerOf(t, "b", first), answerOf(t, "c", later),
@@ -48,9 +48,9 @@ func TestAnswersAreKept(t *testing.T) {
 	}
 }
 
-// TestMarksAreSeldomWritten bounds how often owners.json is written while logs grow, and
+// TestBackupSummaryIsSeldomWritten bounds how often owners.json is written while logs grow, and
 // how long what was shown may wait for it.
-func TestMarksAreSeldomWritten(t *testing.T) {
+func TestBackupSummaryIsSeldomWritten(t *testing.T) {
 	a := &Agent{board: board{dir: newDir(t), log: zerolog.Nop(), disk: bootstrap.Disk{Cluster: "c", Member: "m1"}},
 		etcd: supervisor.New(nil, zerolog.Nop())}
 	now, index := time.Now(), uint64(100)
@@ -58,7 +58,7 @@ func TestMarksAreSeldomWritten(t *testing.T) {
 		now = now.Add(after)
 		o := bootstrap.Observation{Now: now, Peers: []bootstrap.Peer{{ID: "b", Life: "b1", Alive: true, Data: true,
 			Cluster: "c", Member: "m2", Role: "voter",
-			Log: bootstrap.Mark{Term: 2, Index: index}}}}
+			Log: bootstrap.LogPosition{Term: 2, Index: index}}}}
 		a.witness.learn(&o, &a.board)
 		kept, err := a.board.dir.MemberHosts()
 		if err != nil || o.MemberHosts[0].Log.Index != index {

@@ -17,7 +17,7 @@ func (a *Agent) stepRollout(ctx context.Context) {
 		a.restart.over = true
 	}
 	if a.fleet != nil {
-		a.fleet.rolloutMark = a.rollouts.Mark()
+		a.fleet.rolloutMetadata = a.rollouts.EncodedMetadata()
 		a.fleet.settings.Revision, a.fleet.settings.Keys, a.fleet.settings.Values = a.rollouts.Finished()
 	}
 	if a.rollout = a.rollouts.View(); a.rollout.Progress.RollsSettings() {

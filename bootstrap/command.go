@@ -68,8 +68,8 @@ type KeptSnapshot struct {
 	Verified bool   `json:"Verified"` // its hash matched that of the voters
 	Readable bool   `json:"Readable"` // its record could be read
 	// Stopped says that it is a sound copy of a stopped member's database, which no voter could verify.
-	Stopped bool `json:"Stopped,omitempty"`
-	Applied Mark `json:"Applied,omitzero"` // the last log entry in it; zero: unknown
+	Stopped bool        `json:"Stopped,omitempty"`
+	Applied LogPosition `json:"Applied,omitzero"` // the last log entry in it; zero: unknown
 }
 
 // OrderWaits reports whether an order must be put off, because this board has not finished looking for its peers.

@@ -7,20 +7,20 @@ import (
 
 // Copy describes an archive entry as it was when it was archived.
 type Copy struct {
-	Cause   Row    `json:"cause,omitempty"`   // the row that archived it; "": unknown
-	Cluster string `json:"cluster,omitempty"` // the cluster ID in the data; "": unknown
-	Log     Mark   `json:"log,omitzero"`      // its last log entry; zero: unknown
-	Commit  Mark   `json:"commit,omitzero"`   // its last committed entry; zero: unknown
-	Unsure  Mark   `json:"unsure,omitzero"`   // its last write after Commit; zero: none
-	Order   bool   `json:"order,omitempty"`   // archived by `agent yield`
-	Doubted bool   `json:"doubted,omitempty"` // members reported diverging data while it was in use
-	Size    int64  `json:"-"`                 // bytes on disk
+	Cause   Row         `json:"cause,omitempty"`   // the row that archived it; "": unknown
+	Cluster string      `json:"cluster,omitempty"` // the cluster ID in the data; "": unknown
+	Log     LogPosition `json:"log,omitzero"`      // its last log entry; zero: unknown
+	Commit  LogPosition `json:"commit,omitzero"`   // its last committed entry; zero: unknown
+	Unsure  LogPosition `json:"unsure,omitzero"`   // its last write after Commit; zero: none
+	Order   bool        `json:"order,omitempty"`   // archived by `agent yield`
+	Doubted bool        `json:"doubted,omitempty"` // members reported diverging data while it was in use
+	Size    int64       `json:"-"`                 // bytes on disk
 }
 
 // Holding is the log position that a cluster's quorum is known to have reached. The zero value means unknown.
 type Holding struct {
 	Cluster string
-	Log     Mark
+	Log     LogPosition
 	Lineage *Lineage // the cluster's eras; nil: no branch is known
 }
 

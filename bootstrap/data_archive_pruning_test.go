@@ -9,10 +9,10 @@ import (
 
 // redundantCopy is of a member that was removed; quorumHolds has a little more.
 func redundantCopy() Copy {
-	return Copy{Cause: Removed, Cluster: "c1", Log: Mark{Term: 3, Index: 100}, Size: 10}
+	return Copy{Cause: Removed, Cluster: "c1", Log: LogPosition{Term: 3, Index: 100}, Size: 10}
 }
 
-func quorumHolds() Holding { return Holding{Cluster: "c1", Log: Mark{Term: 4, Index: 120}} }
+func quorumHolds() Holding { return Holding{Cluster: "c1", Log: LogPosition{Term: 4, Index: 120}} }
 
 func TestRedundant(t *testing.T) {
 	for name, tt := range map[string]struct {
@@ -23,9 +23,9 @@ func TestRedundant(t *testing.T) {
 		"it ends where the copy ends":      {func(c *Copy, h *Holding) { h.Log = c.Log }, true},
 		"it lacks an entry":                {func(c *Copy, h *Holding) { h.Log.Index = c.Log.Index - 1 }, false},
 		"it is of an earlier term":         {func(c *Copy, h *Holding) { h.Log.Term = c.Log.Term - 1 }, false},
-		"how far it is is not known":       {func(_ *Copy, h *Holding) { h.Log = Mark{} }, false},
+		"how far it is is not known":       {func(_ *Copy, h *Holding) { h.Log = LogPosition{} }, false},
 		"only its term is known":           {func(_ *Copy, h *Holding) { h.Log.Index = 0 }, false},
-		"how long the log is not known":    {func(c *Copy, _ *Holding) { c.Log = Mark{} }, false},
+		"how long the log is not known":    {func(c *Copy, _ *Holding) { c.Log = LogPosition{} }, false},
 		"only its index is known":          {func(c *Copy, _ *Holding) { c.Log.Term = 0 }, false},
 		"only its term":                    {func(c *Copy, _ *Holding) { c.Log.Index = 0 }, false},
 		"no quorum has answered":           {func(_ *Copy, h *Holding) { *h = Holding{} }, false},
@@ -56,7 +56,7 @@ func TestRedundant(t *testing.T) {
 // archivingState is a board whose member was removed, and ended.
 func archivingState() State {
 	s := stopped()
-	s.Disk.Log, s.Cluster = Mark{Term: 3, Index: 100}, list("b", "c")
+	s.Disk.Log, s.Cluster = LogPosition{Term: 3, Index: 100}, list("b", "c")
 	return s
 }
 
@@ -72,24 +72,24 @@ func TestCopyOf(t *testing.T) {
 		edit func(*State)
 		want Copy
 	}{
-		"removed":   {func(*State) {}, Copy{Cause: Removed, Cluster: planID(), Log: Mark{3, 100}}},
-		"it leaves": {leaves, Copy{Cause: Removed, Cluster: planID(), Log: Mark{3, 100}}},
+		"removed":   {func(*State) {}, Copy{Cause: Removed, Cluster: planID(), Log: LogPosition{3, 100}}},
+		"it leaves": {leaves, Copy{Cause: Removed, Cluster: planID(), Log: LogPosition{3, 100}}},
 		"it leaves, damaged": {func(s *State) { leaves(s); s.Disk.State = DiskDamaged },
 			Copy{Cause: Damaged, Cluster: planID()}},
 		"by order": {func(s *State) { s.Order = OrderYield }, Copy{Cause: Removed, Cluster: planID(),
-			Log: Mark{3, 100}, Order: true}},
+			Log: LogPosition{3, 100}, Order: true}},
 		"its log was cut": {func(s *State) { s.Etcd.Fault = FaultDamaged }, Copy{Cause: Removed, Cluster: planID(),
-			Log: Mark{3, 100}, Doubted: true}},
+			Log: LogPosition{3, 100}, Doubted: true}},
 		"its data differed": {func(s *State) { s.Etcd.Fault = FaultDiverged }, Copy{Cause: Removed, Cluster: planID(),
-			Log: Mark{3, 100}, Doubted: true}},
+			Log: LogPosition{3, 100}, Doubted: true}},
 		"its log conflicted": {func(s *State) { s.Etcd.Fault = FaultConflict }, Copy{Cause: Removed, Cluster: planID(),
-			Log: Mark{3, 100}, Doubted: true}},
+			Log: LogPosition{3, 100}, Doubted: true}},
 		"it differed before": {func(s *State) { s.Disk.Doubted = true }, Copy{Cause: Removed, Cluster: planID(),
-			Log: Mark{3, 100}, Doubted: true}},
-		"members differ":  {corrupt("b"), Copy{Cause: Removed, Cluster: planID(), Log: Mark{3, 100}, Doubted: true}},
-		"another's alarm": {corrupt("d"), Copy{Cause: Removed, Cluster: planID(), Log: Mark{3, 100}}},
+			Log: LogPosition{3, 100}, Doubted: true}},
+		"members differ":  {corrupt("b"), Copy{Cause: Removed, Cluster: planID(), Log: LogPosition{3, 100}, Doubted: true}},
+		"another's alarm": {corrupt("d"), Copy{Cause: Removed, Cluster: planID(), Log: LogPosition{3, 100}}},
 		"of another cluster": {func(s *State) { s.Disk.Cluster, s.Cluster = "77", list("a", "b", "c") },
-			Copy{Cause: StaleData, Cluster: "77", Log: Mark{3, 100}}},
+			Copy{Cause: StaleData, Cluster: "77", Log: LogPosition{3, 100}}},
 		"another board's": {func(s *State) { s.Disk.Signature = MatchOther }, Copy{Cause: Clone, Cluster: planID()}},
 		"a copied card":   {func(s *State) { s.Disk.Hardware = MatchOther }, Copy{Cause: Clone, Cluster: planID()}},
 	} {
@@ -104,47 +104,47 @@ func TestCopyOf(t *testing.T) {
 	}
 	s := archivingState()
 	s.Etcd.Proc = ProcRunning
-	if got := CopyOf(s, Action{Do: SetAside, Row: Removed}); got.Log != (Mark{}) || got.Cause != Removed {
+	if got := CopyOf(s, Action{Do: SetAside, Row: Removed}); got.Log != (LogPosition{}) || got.Cause != Removed {
 		t.Errorf("what a running member told is taken for the end of its log: %+v", got)
 	}
 }
 
 func TestHeld(t *testing.T) {
-	shows := func(board string, m Mark) func(*State) {
+	shows := func(board string, m LogPosition) func(*State) {
 		return func(s *State) { s.Peers = slices.Clone(s.Peers); s.peer(board).Log = m }
 	}
-	ours := func(m Mark) Holding { return Holding{Cluster: planID(), Log: m} }
+	ours := func(m LogPosition) Holding { return Holding{Cluster: planID(), Log: m} }
 	standby := func(s *State) {
 		s.Disk, s.Etcd = Disk{State: DiskEmpty, Hardware: MatchSame}, Etcd{Proc: ProcStopped}
-		shows("b", Mark{5, 90})(s)
-		shows("c", Mark{5, 110})(s)
+		shows("b", LogPosition{5, 90})(s)
+		shows("c", LogPosition{5, 110})(s)
 	}
 	for name, tt := range map[string]struct {
 		edits []func(*State)
 		want  Holding
 	}{
-		"its own member": {[]func(*State){shows("b", Mark{5, 200})}, ours(Mark{5, 100})},
-		"its own has not told": {[]func(*State){shows("b", Mark{5, 200}), func(s *State) { s.Disk.Log = Mark{} }},
-			ours(Mark{})},
+		"its own member": {[]func(*State){shows("b", LogPosition{5, 200})}, ours(LogPosition{5, 100})},
+		"its own has not told": {[]func(*State){shows("b", LogPosition{5, 200}), func(s *State) { s.Disk.Log = LogPosition{} }},
+			ours(LogPosition{})},
 		"its own has no leader": {[]func(*State){func(s *State) { s.Etcd.Quorum = QuorumLost }},
-			ours(Mark{})},
-		"a standby": {[]func(*State){standby}, ours(Mark{5, 110})},
+			ours(LogPosition{})},
+		"a standby": {[]func(*State){standby}, ours(LogPosition{5, 110})},
 		"the furthest is dead": {[]func(*State){standby, func(s *State) { s.peer("c").Alive = false }},
-			ours(Mark{5, 90})},
+			ours(LogPosition{5, 90})},
 		"the furthest has no quorum": {[]func(*State){standby, func(s *State) { s.peer("c").Healthy = false }},
-			ours(Mark{5, 90})},
+			ours(LogPosition{5, 90})},
 		"the furthest is of another": {[]func(*State){standby, func(s *State) { s.peer("c").Cluster = "77" }},
-			ours(Mark{5, 90})},
+			ours(LogPosition{5, 90})},
 		"the furthest is seen twice": {[]func(*State){standby, func(s *State) { s.peer("c").Doubled = true }},
-			ours(Mark{5, 90})},
-		"no badge tells": {[]func(*State){standby, shows("b", Mark{}), shows("c", Mark{})},
-			ours(Mark{})},
+			ours(LogPosition{5, 90})},
+		"no badge tells": {[]func(*State){standby, shows("b", LogPosition{}), shows("c", LogPosition{})},
+			ours(LogPosition{})},
 		"its own member's is another's": {[]func(*State){standby, func(s *State) {
-			s.Disk.Cluster, s.Disk.Log, s.Etcd.Proc = "77", Mark{9, 999}, ProcRunning
-		}}, ours(Mark{5, 110})},
+			s.Disk.Cluster, s.Disk.Log, s.Etcd.Proc = "77", LogPosition{9, 999}, ProcRunning
+		}}, ours(LogPosition{5, 110})},
 		"it was read a moment ago": {[]func(*State){
 			func(s *State) { s.Now = s.Now.Add(maxQuorumReadAge) }},
-			ours(Mark{5, 100})},
+			ours(LogPosition{5, 100})},
 		"it was read a while ago": {[]func(*State){
 			func(s *State) { s.Now = s.Now.Add(maxQuorumReadAge + time.Millisecond) }},
 			Holding{}},
@@ -153,11 +153,11 @@ func TestHeld(t *testing.T) {
 			Holding{}},
 		"a peer does": {[]func(*State){standby, func(s *State) { s.peer("b").Alarms = AlarmCorrupt }}, Holding{}},
 		"there is no room": {[]func(*State){func(s *State) { s.Etcd.Alarms = AlarmSpace }},
-			ours(Mark{5, 100})},
+			ours(LogPosition{5, 100})},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := voter()
-			s.Disk.Log = Mark{5, 100}
+			s.Disk.Log = LogPosition{5, 100}
 			for _, edit := range tt.edits {
 				edit(&s)
 			}
@@ -192,7 +192,7 @@ func TestSurplus(t *testing.T) {
 		"no quorum read":             {four, 0, 1, Holding{}, nil},
 		"how far it is not known":    {four, 0, 1, Holding{Cluster: "c1"}, nil},
 		"another cluster alive":      {four, 0, 1, Holding{Cluster: "c9", Log: quorumHolds().Log}, nil},
-		"a quorum that lacks some":   {four, 0, 1, Holding{Cluster: "c1", Log: Mark{4, 99}}, nil},
+		"a quorum that lacks some":   {four, 0, 1, Holding{Cluster: "c1", Log: LogPosition{4, 99}}, nil},
 		"the newest of another":      {[]Copy{other, live, live}, 3, 1, quorumHolds(), []int{2}},
 		"an older one of another":    {[]Copy{other, other}, 0, 1, quorumHolds(), nil},
 		"yielded, by either bound":   {[]Copy{yielded, yielded}, 0, 1, quorumHolds(), nil},
@@ -244,11 +244,11 @@ func TestSurplusNeverTakesALastCopy(t *testing.T) {
 		for i := range copies {
 			copies[i] = Copy{Cause: []Row{"", Removed, Removed, Damaged}[r.IntN(4)],
 				Cluster: []string{"", "c1", "c1", "c2"}[r.IntN(4)],
-				Log:     Mark{r.Uint64N(4), r.Uint64N(4)}, Order: r.IntN(5) == 0, Doubted: r.IntN(5) == 0,
+				Log:     LogPosition{r.Uint64N(4), r.Uint64N(4)}, Order: r.IntN(5) == 0, Doubted: r.IntN(5) == 0,
 				Size: r.Int64N(5)}
 		}
 		keep, share, h := r.IntN(6), r.Int64N(20), Holding{[]string{"", "c1", "c2"}[r.IntN(3)],
-			Mark{r.Uint64N(5), r.Uint64N(5)}, nil}
+			LogPosition{r.Uint64N(5), r.Uint64N(5)}, nil}
 		gone := Expendable(copies, keep, share, h)
 		removed += len(gone)
 		sum, newest := int64(0), true

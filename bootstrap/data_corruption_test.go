@@ -159,8 +159,8 @@ func TestNoDatabaseVotesTwice(t *testing.T) {
 func TestOddDataIsNeverPruned(t *testing.T) {
 	s := comparing()
 	edits(hashed(2, 1, 1), endedAgo(time.Second))(&s)
-	s.Disk.Log = Mark{3, 100}
-	if a := Decide(s); a.Do != SetAside || CopyOf(s, a).Redundant(Holding{Cluster: planID(), Log: Mark{9, 900}}) {
+	s.Disk.Log = LogPosition{3, 100}
+	if a := Decide(s); a.Do != SetAside || CopyOf(s, a).Redundant(Holding{Cluster: planID(), Log: LogPosition{9, 900}}) {
 		t.Errorf("%+v archives %+v", a, CopyOf(s, a))
 	}
 }

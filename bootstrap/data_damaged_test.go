@@ -74,7 +74,7 @@ func TestVotersThatAreOnAreNotAskedFor(t *testing.T) {
 		change edit
 		want   string
 	}{
-		"older":     {doubting, recalled(remembers("b", Mark{5, 500})), wayOn},
+		"older":     {doubting, recalled(remembers("b", LogPosition{5, 500})), wayOn},
 		"gone":      {founder, func(s *State) { s.Disk.Born = true }, wayOn},
 		"forked":    {returning, func(*State) {}, "which of the diverged histories to keep"},
 		"odd":       {stopped, func(s *State) { s.Etcd.Proc, s.Etcd.Fault = ProcBackoff, FaultDiverged }, "doctor"},
@@ -102,7 +102,7 @@ func TestLogPositions(t *testing.T) {
 		want string
 	}{
 		{"each side", func(*State) {}, "this board 5/900, b 5/960, c 6/40"},
-		{"not known", func(s *State) { s.Disk.Log, s.peer("c").Log = Mark{}, Mark{} },
+		{"not known", func(s *State) { s.Disk.Log, s.peer("c").Log = LogPosition{}, LogPosition{} },
 			"this board unknown, b 5/960, c unknown"},
 		{"one is off", func(s *State) { s.peer("b").Alive = false }, "this board 5/900, c 6/40"},
 		{"one is of another cluster", func(s *State) { s.peer("b").Cluster = "77" }, "this board 5/900, c 6/40"},
@@ -119,9 +119,9 @@ func TestLogPositions(t *testing.T) {
 // sides is board a, whose etcd ended with this fault beside b and c.
 func sides(f Fault) State {
 	s := stopped()
-	s.Etcd, s.Disk.Log = Etcd{Proc: ProcBackoff, Fault: f, LastWords: "raft's words", RetryAt: t0}, Mark{5, 900}
+	s.Etcd, s.Disk.Log = Etcd{Proc: ProcBackoff, Fault: f, LastWords: "raft's words", RetryAt: t0}, LogPosition{5, 900}
 	s.forget("d")
-	s.peer("b").Log, s.peer("c").Log = Mark{5, 960}, Mark{6, 40}
+	s.peer("b").Log, s.peer("c").Log = LogPosition{5, 960}, LogPosition{6, 40}
 	return s
 }
 

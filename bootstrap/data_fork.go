@@ -129,7 +129,7 @@ func forkedRunning(s State) (Action, bool) {
 
 // sameHistory reports whether a remembered log position may belong to the history on this disk. A position across a
 // fork says nothing about a rollback.
-func sameHistory(s State, remembered Mark) bool {
+func sameHistory(s State, remembered LogPosition) bool {
 	own := s.Disk.History.Commit
 	if Era(remembered.Term) < Era(own.Term) {
 		return false
@@ -276,7 +276,7 @@ func unwitnessed(s State) bool {
 	if voterCount(members) < 2 {
 		return s.Want.Voters > 1 // the cluster may have grown since
 	}
-	logs, top := []Mark{s.Disk.History.Last}, Mark{}
+	logs, top := []LogPosition{s.Disk.History.Last}, LogPosition{}
 	for _, m := range members {
 		if m.Learner || m.ID == s.Disk.Member {
 			continue
@@ -288,6 +288,6 @@ func unwitnessed(s State) bool {
 			logs, top = append(logs, r.History.Last), top.Max(r.History.Commit)
 		}
 	}
-	lacking := len(slices.DeleteFunc(logs, func(last Mark) bool { return last.Index >= top.Index }))
+	lacking := len(slices.DeleteFunc(logs, func(last LogPosition) bool { return last.Index >= top.Index }))
 	return s.Disk.History.Last.Index < top.Index && lacking > voterCount(members)/2
 }

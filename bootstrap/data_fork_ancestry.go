@@ -34,7 +34,7 @@ type Branch struct {
 	Cluster string `json:"cluster"`
 	Era     uint64 `json:"era"`
 	// From is the last log entry before the era.
-	From Mark `json:"from,omitzero"`
+	From LogPosition `json:"from,omitzero"`
 	// Revision is a lower bound on the cluster's revision at From; 0: unknown.
 	Revision int64 `json:"revision,omitempty"`
 	// Committed is set if a recovery has kept writes that were not known to be committed. It is the revision before
@@ -46,24 +46,24 @@ type Branch struct {
 
 // History is the position of one member's log in the tree of eras. The zero value is a board without a member.
 type History struct {
-	Cluster string `json:"cluster,omitempty"`
-	Member  string `json:"member,omitempty"`
-	Last    Mark   `json:"last,omitzero"`   // the last entry, committed or not
-	Commit  Mark   `json:"commit,omitzero"` // the last entry that is known to be committed
+	Cluster string      `json:"cluster,omitempty"`
+	Member  string      `json:"member,omitempty"`
+	Last    LogPosition `json:"last,omitzero"`   // the last entry, committed or not
+	Commit  LogPosition `json:"commit,omitzero"` // the last entry that is known to be committed
 	// Unsure is the last write after Commit; zero: none. etcd syncs the commit index late, so a client may have had an
 	// answer for it.
-	Unsure Mark `json:"unsure,omitzero"`
+	Unsure LogPosition `json:"unsure,omitzero"`
 	// Branches are the branches found in the log itself, committed or not.
 	Branches []Branch `json:"branches,omitempty"`
 }
 
 // Applied returns the history of a running member that has applied the entry m.
-func (h History) Applied(m Mark) History {
+func (h History) Applied(m LogPosition) History {
 	if m.Newer(h.Commit) {
 		h.Commit = m
 	}
 	if !h.Unsure.Newer(m) {
-		h.Unsure = Mark{}
+		h.Unsure = LogPosition{}
 	}
 	if Era(m.Term) != Era(h.Last.Term) && m.Index >= h.Last.Index || m.Newer(h.Last) {
 		h.Last = m
@@ -100,7 +100,7 @@ func (l Lineage) ancestry(era uint64) []Branch {
 }
 
 // contains reports whether the history that leads to the entry tip contains the committed entry m.
-func (l Lineage) contains(tip, m Mark) (yes, known bool) {
+func (l Lineage) contains(tip, m LogPosition) (yes, known bool) {
 	era, want := Era(tip.Term), Era(m.Term)
 	if era == want {
 		return true, true
@@ -114,13 +114,13 @@ func (l Lineage) contains(tip, m Mark) (yes, known bool) {
 }
 
 // drops reports whether the history that leads to tip has left the era of the entry m without that entry.
-func (l Lineage) drops(tip, m Mark) bool {
+func (l Lineage) drops(tip, m LogPosition) bool {
 	shared, known := l.contains(tip, m)
 	return m.known() && Era(tip.Term) > Era(m.Term) && known && !shared
 }
 
 // forked reports whether two committed entries belong to histories of which neither continues the other.
-func (l Lineage) forked(a, b Mark) (yes, known bool) {
+func (l Lineage) forked(a, b LogPosition) (yes, known bool) {
 	if !a.known() || !b.known() {
 		return false, false
 	}
@@ -132,7 +132,7 @@ func (l Lineage) forked(a, b Mark) (yes, known bool) {
 }
 
 // forkRevision returns a revision up to which the histories of two entries hold the same keys; 0: unknown.
-func (l Lineage) forkRevision(a, b Mark) int64 {
+func (l Lineage) forkRevision(a, b LogPosition) int64 {
 	var left []Branch // the branches by which the two histories leave their last common era
 	for x, y := Era(a.Term), Era(b.Term); x != y; {
 		if x < y {

@@ -6,7 +6,7 @@ import (
 )
 
 // in is an entry of an era.
-func in(era, index uint64) Mark { return Mark{Term: era*eraTerms + 2, Index: index} }
+func in(era, index uint64) LogPosition { return LogPosition{Term: era*eraTerms + 2, Index: index} }
 
 // tree: era 5 follows entry 10 of era 0, era 7 follows entry 50 of era 5, and era 9 follows entry 300 of era 0. Era 12
 // follows one that nobody knows.
@@ -22,7 +22,7 @@ func tree() Lineage {
 func TestLineageFindsForks(t *testing.T) {
 	for _, tt := range []struct {
 		name          string
-		a, b          Mark
+		a, b          LogPosition
 		forked, known bool
 		revision      int64
 	}{
@@ -35,9 +35,9 @@ func TestLineageFindsForks(t *testing.T) {
 		{"beyond the second", in(7, 60), in(5, 51), true, true, 40},
 		{"siblings", in(7, 60), in(9, 310), true, true, 8},
 		{"an unknown ancestor proves nothing", in(12, 500), in(0, 10), false, false, 0},
-		{"nor does an unknown position", in(5, 20), Mark{}, false, false, 8},
+		{"nor does an unknown position", in(5, 20), LogPosition{}, false, false, 8},
 	} {
-		for _, pair := range [][2]Mark{{tt.a, tt.b}, {tt.b, tt.a}} {
+		for _, pair := range [][2]LogPosition{{tt.a, tt.b}, {tt.b, tt.a}} {
 			forked, known := tree().forked(pair[0], pair[1])
 			revision := tree().forkRevision(pair[0], pair[1])
 			if forked != tt.forked || known != tt.known || revision != tt.revision {

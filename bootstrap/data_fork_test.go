@@ -7,8 +7,8 @@ import (
 )
 
 // logAt is the answer of a board whose log ends with a committed entry.
-func logAt(board string, m Mark) Recall {
-	r := remembers(board, Mark{})
+func logAt(board string, m LogPosition) Recall {
+	r := remembers(board, LogPosition{})
 	r.At, r.History = t0, &History{Cluster: planID(), Member: memberID(board), Last: m, Commit: m}
 	return r
 }
@@ -39,7 +39,7 @@ func forkRows() []row {
 	lagBehindB := func(s *State) { s.Recalled[0], s.Recalled[1] = logAt("b", in(0, 310)), logAt("c", in(0, 300)) }
 	required := func(s *State) {
 		s.Want.WitnessRequired, s.Inquiring = true, t0.Add(-time.Hour)
-		s.Recalled = []Recall{remembers("b", Mark{5, 200}, memberID("a")), remembers("d", Mark{5, 200})}
+		s.Recalled = []Recall{remembers("b", LogPosition{5, 200}, memberID("a")), remembers("d", LogPosition{5, 200})}
 		s.peer("c").Alive = false
 	}
 	return []row{
@@ -127,7 +127,7 @@ func TestErasOfAStart(t *testing.T) {
 func TestALongerLogAcrossAForkPrunesNothing(t *testing.T) {
 	lineage := tree()
 	for _, tt := range []struct {
-		commit    Mark
+		commit    LogPosition
 		lineage   *Lineage
 		redundant bool
 	}{{in(0, 10), &lineage, true}, {in(0, 300), &lineage, false}, {in(0, 10), nil, false}} {
@@ -142,12 +142,12 @@ func TestALongerLogAcrossAForkPrunesNothing(t *testing.T) {
 func TestUnsureWritesArePreserved(t *testing.T) {
 	for _, tt := range []struct {
 		name           string
-		commit, unsure Mark
-		leader         Mark
+		commit, unsure LogPosition
+		leader         LogPosition
 		want           bool
 	}{
 		{"a write beyond the branch", in(0, 10), in(0, 11), in(5, 110), true},
-		{"no write beyond the branch", in(0, 10), Mark{}, in(5, 110), false},
+		{"no write beyond the branch", in(0, 10), LogPosition{}, in(5, 110), false},
 		{"the branch has the write", in(0, 9), in(0, 10), in(5, 110), false},
 		{"a leader of the same era has all that was acknowledged", in(0, 10), in(0, 11), in(0, 400), false},
 	} {

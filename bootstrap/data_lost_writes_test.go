@@ -7,7 +7,7 @@ import (
 
 func TestSuspect(t *testing.T) {
 	former := func(cause Row) Copy { return Copy{Cause: cause, Cluster: "77", Log: in(0, 300)} }
-	own := func(cause Row, commit Mark) Copy {
+	own := func(cause Row, commit LogPosition) Copy {
 		return Copy{Cause: cause, Cluster: planID(), Log: commit, Commit: commit}
 	}
 	recorded := func(s *State) { s.Ledger.Branches = []Branch{{Cluster: planID(), Revision: 42}} }
@@ -114,10 +114,10 @@ func TestAnEntryThatItsClusterOutlived(t *testing.T) {
 	} {
 		for name, source := range map[string]struct {
 			former []string
-			from   Mark
+			from   LogPosition
 		}{
-			"its snapshot":               {[]string{"77"}, Mark{}},
-			"its snapshot, unattended":   {[]string{"88"}, Mark{}},
+			"its snapshot":               {[]string{"77"}, LogPosition{}},
+			"its snapshot, unattended":   {[]string{"88"}, LogPosition{}},
 			"a member that lagged a lot": {[]string{"77"}, in(0, 50)},
 		} {
 			s := voter()
@@ -135,17 +135,17 @@ func TestAnEntryThatItsClusterOutlived(t *testing.T) {
 func TestALaterLeaderReusesRevisions(t *testing.T) {
 	s := voter()
 	s.Plan.Former, s.Disk.Log = []string{"77"}, in(0, 110)
-	s.Ledger.Branches = RecoveryBranches(s.Plan, nil, Branch{Cluster: "77", From: Mark{2, 50}, Revision: 42, Committed: 40})
+	s.Ledger.Branches = RecoveryBranches(s.Plan, nil, Branch{Cluster: "77", From: LogPosition{2, 50}, Revision: 42, Committed: 40})
 	older := s.Ledger.Branches[0]
 	older.Committed = 0
 	s.Ledger = Ledger{Branches: []Branch{older}}.Merge(s.Ledger)
 	for c, since := range map[Copy]int64{
-		{Commit: Mark{2, 48}, Unsure: Mark{2, 50}}: 42,
-		{Commit: Mark{2, 60}}:                      42,
-		{Commit: Mark{3, 50}}:                      40,
-		{Commit: Mark{2, 48}, Unsure: Mark{3, 50}}: 40,
+		{Commit: LogPosition{2, 48}, Unsure: LogPosition{2, 50}}: 42,
+		{Commit: LogPosition{2, 60}}:                             42,
+		{Commit: LogPosition{3, 50}}:                             40,
+		{Commit: LogPosition{2, 48}, Unsure: LogPosition{3, 50}}: 40,
 	} {
-		c.Cluster, c.Log = "77", Mark{3, 60}
+		c.Cluster, c.Log = "77", LogPosition{3, 60}
 		if got, _ := Suspect(s, c); got.Since != since {
 			t.Errorf("%+v: since %d, want %d", c, got.Since, since)
 		}
@@ -158,7 +158,7 @@ func TestAForkBeforeARecovery(t *testing.T) {
 	s.Plan.Former, s.Disk.Log = []string{"77"}, in(0, 110)
 	s.Ledger.Branches = append(RecoveryBranches(s.Plan, nil, Branch{Cluster: "77", From: in(5, 60), Revision: 42}),
 		Branch{Cluster: "77", Era: 5, From: in(0, 10), Revision: 8})
-	for commit, want := range map[Mark]Suspicion{
+	for commit, want := range map[LogPosition]Suspicion{
 		in(0, 10): {Since: 42},
 		in(0, 30): {Since: 8, Forked: true},
 		in(5, 90): {Since: 42},

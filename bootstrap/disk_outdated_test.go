@@ -11,7 +11,7 @@ import (
 // fleet; no quorum has answered.
 func doubting() State {
 	s := stopped()
-	s.Disk.Watched, s.Disk.Log, s.Inquiring = false, Mark{5, 200}, t0
+	s.Disk.Watched, s.Disk.Log, s.Inquiring = false, LogPosition{5, 200}, t0
 	for i := range s.Peers {
 		s.Peers[i].Healthy = false
 	}
@@ -34,16 +34,16 @@ func single() State {
 }
 
 // remembers is what board b or another says that it remembers of board a's member.
-func remembers(board string, log Mark, saw ...string) Recall {
+func remembers(board string, log LogPosition, saw ...string) Recall {
 	return Recall{Board: board, MemberHosts: []MemberHost{{Member: memberID("a"), Board: "a", Life: "a1", Log: log}}, Saw: saw}
 }
 
 func recalled(list ...Recall) func(*State) { return func(s *State) { s.Recalled = list } }
 
 func olderRows() []row {
-	same := Mark{5, 200}
+	same := LogPosition{5, 200}
 	short := func(s *State) {
-		s.Recalled = []Recall{remembers("b", Mark{5, 500}, memberID("a"))}
+		s.Recalled = []Recall{remembers("b", LogPosition{5, 500}, memberID("a"))}
 	}
 	later := func(s *State) { // all have had the time to answer
 		s.Inquiring = t0.Add(-discoveryWait)
@@ -56,7 +56,7 @@ func olderRows() []row {
 	return []row{
 		{"disk/older another board remembers more than the disk has", doubting, short, Hold,
 			"b saw its raft log reach entry 500 of term 5, but the log now ends at entry 200"},
-		{"disk/older a later term may hold a vote", doubting, recalled(remembers("b", Mark{6, 200})), Hold, "term 6"},
+		{"disk/older a later term may hold a vote", doubting, recalled(remembers("b", LogPosition{6, 200})), Hold, "term 6"},
 		{"disk/older a quorum without it lets it go", doubting, both(short, answers), SetAside,
 			"this board's disk is outdated:"},
 		{"disk/older the quorum is given time to answer", doubting, func(s *State) { short(s); s.Here = t0 }, Wait,
@@ -64,7 +64,7 @@ func olderRows() []row {
 		{"restart by order an older disk goes", doubting, both(short, func(s *State) { s.Order = OrderYield }),
 			SetAside, ""},
 		{"disk/older most of what is remembered counts", doubting, recalled(remembers("c", same, memberID("a")),
-			remembers("b", Mark{5, 201})), Hold, "b saw its raft log reach entry 201"},
+			remembers("b", LogPosition{5, 201})), Hold, "b saw its raft log reach entry 201"},
 		{"restart waits for a word of the others", doubting, nil, Wait, "asking the other boards"},
 		{"restart one board that remembers it is not enough", doubting, recalled(remembers("b", same)), Wait,
 			"asking the other boards"},
@@ -88,7 +88,7 @@ func olderRows() []row {
 		{"restart a quorum without it is enough", doubting, both(later, answers), Start, ""},
 		{"restart a minute is enough", doubting, func(s *State) { s.Inquiring = t0.Add(-time.Minute) }, Start, ""},
 		{"restart a log that is further than remembered is fine", doubting, both(later,
-			recalled(remembers("b", Mark{5, 150}, memberID("a")))), Start, ""},
+			recalled(remembers("b", LogPosition{5, 150}, memberID("a")))), Start, ""},
 		{"restart an agent that has run the member itself needs nobody", doubting,
 			func(s *State) { short(s); s.Disk.Watched = true }, Start, ""},
 		{"restart a board that has just been seen gets its time to answer", doubting, both(later, func(s *State) {
@@ -199,21 +199,21 @@ func TestWhoIsAskedWhatItRemembers(t *testing.T) {
 	}
 }
 
-// TestMark says when a disk is behind what was shown of its member.
-func TestMark(t *testing.T) {
+// TestLogPosition says when a disk is behind what was shown of its member.
+func TestLogPosition(t *testing.T) {
 	for _, tt := range []struct {
-		shown, disk Mark
+		shown, disk LogPosition
 		behind      bool
 	}{
-		{Mark{5, 200}, Mark{5, 200}, false}, {Mark{5, 200}, Mark{5, 300}, false}, {Mark{5, 200}, Mark{6, 200}, false},
-		{Mark{5, 200}, Mark{5, 199}, true}, {Mark{6, 200}, Mark{5, 200}, true}, {Mark{5, 200}, Mark{7, 100}, true},
-		{Mark{5, 200}, Mark{}, true}, {Mark{}, Mark{5, 200}, false}, {Mark{}, Mark{}, false},
+		{LogPosition{5, 200}, LogPosition{5, 200}, false}, {LogPosition{5, 200}, LogPosition{5, 300}, false}, {LogPosition{5, 200}, LogPosition{6, 200}, false},
+		{LogPosition{5, 200}, LogPosition{5, 199}, true}, {LogPosition{6, 200}, LogPosition{5, 200}, true}, {LogPosition{5, 200}, LogPosition{7, 100}, true},
+		{LogPosition{5, 200}, LogPosition{}, true}, {LogPosition{}, LogPosition{5, 200}, false}, {LogPosition{}, LogPosition{}, false},
 	} {
 		if got := tt.shown.Beyond(tt.disk); got != tt.behind {
 			t.Errorf("%v beyond %v: %v", tt.shown, tt.disk, got)
 		}
 	}
-	if got := (Mark{5, 200}).Max(Mark{6, 100}); got != (Mark{6, 200}) {
+	if got := (LogPosition{5, 200}).Max(LogPosition{6, 100}); got != (LogPosition{6, 200}) {
 		t.Errorf("the further of two: %v", got)
 	}
 }
@@ -257,7 +257,7 @@ func TestOlderAlone(t *testing.T) {
 	if w := onlyVoterOutdatedWarning(s); w != nil {
 		t.Errorf("warns without a word of others: %v", w)
 	}
-	s.Recalled = []Recall{remembers("b", Mark{5, 500})}
+	s.Recalled = []Recall{remembers("b", LogPosition{5, 500})}
 	if w := onlyVoterOutdatedWarning(s); len(w) != 1 ||
 		!strings.Contains(w[0].Text(), "b saw its raft log reach entry 500") ||
 		!strings.Contains(w[0].Text(), "No other board has the data") {

@@ -3,7 +3,7 @@ package bootstrap
 import "testing"
 
 func TestRevertedDisk(t *testing.T) {
-	at := func(index uint64) Mark { return Mark{Term: 2, Index: index} }
+	at := func(index uint64) LogPosition { return LogPosition{Term: 2, Index: index} }
 	for name, c := range map[string]struct {
 		remembered MemberHost
 		warns      bool

@@ -11,11 +11,11 @@ import (
 // MemberHost is a member's host: the board and life that started the member, and the furthest log position that it has
 // published.
 type MemberHost struct {
-	Member  string `json:"Member"`
-	Board   string `json:"Board"`
-	Life    string `json:"Life"`
-	Log     Mark   `json:"Log,omitzero"`
-	Removed bool   `json:"Removed,omitempty"` // the quorum no longer lists the member
+	Member  string      `json:"Member"`
+	Board   string      `json:"Board"`
+	Life    string      `json:"Life"`
+	Log     LogPosition `json:"Log,omitzero"`
+	Removed bool        `json:"Removed,omitempty"` // the quorum no longer lists the member
 	// MemoryMiB is what the board's badge last showed; 0: unknown.
 	MemoryMiB int64 `json:"MemoryMiB,omitempty"`
 }

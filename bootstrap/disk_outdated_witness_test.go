@@ -8,7 +8,7 @@ import (
 )
 
 func TestRemember(t *testing.T) {
-	a, b := MemberHost{Member: "1", Board: "a", Life: "a1", Log: Mark{2, 3}}, MemberHost{Member: "2", Board: "b", Life: "b1"}
+	a, b := MemberHost{Member: "1", Board: "a", Life: "a1", Log: LogPosition{2, 3}}, MemberHost{Member: "2", Board: "b", Life: "b1"}
 	c, older := MemberHost{Member: "4", Board: "c", Life: "c1"}, MemberHost{Member: "3", Board: "a", Life: "a0"}
 	got := Remember([]MemberHost{a, b, c, older}, []string{"2", "3"}, "a")
 	if got.Others != 2 || !slices.Equal(got.MemberHosts, []MemberHost{a, older}) || !slices.Equal(got.Saw, []string{"3"}) {
@@ -33,7 +33,7 @@ func TestRecallOfTheVersionBefore(t *testing.T) {
 	const sent = `{"Board":"b","Owners":[{"Member":"77","Board":"a","Life":"a1","Log":{"term":3,"index":900}}],` +
 		`"Saw":["77"],"Others":2}`
 	want := Recall{Board: "b",
-		MemberHosts: []MemberHost{{Member: "77", Board: "a", Life: "a1", Log: Mark{Term: 3, Index: 900}}},
+		MemberHosts: []MemberHost{{Member: "77", Board: "a", Life: "a1", Log: LogPosition{Term: 3, Index: 900}}},
 		Saw:         []string{"77"}, Others: 2}
 	var got Recall
 	if err := json.Unmarshal([]byte(sent), &got); err != nil || !reflect.DeepEqual(got, want) {

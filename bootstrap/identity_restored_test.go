@@ -13,7 +13,7 @@ import (
 func restoredWithEtcdutl() State {
 	s := doubting()
 	s.Disk.Cluster, s.Disk.Member, s.Disk.Signature = "77", "78", MatchUnknown
-	s.Disk.Log = Mark{Term: 1, Index: 3}
+	s.Disk.Log = LogPosition{Term: 1, Index: 3}
 	s.Roster.Learn(&Observation{Cluster: list("a", "b", "c")}, planID())
 	s.Disk.Members = []Member{{ID: "78", Name: s.Self.Name}}
 	return s
@@ -135,7 +135,7 @@ func TestRefusalsAfterARestoreWithEtcdutlLeadToARecovery(t *testing.T) {
 func TestTheLogOfAnotherClusterDoesNotBlameTheDisk(t *testing.T) {
 	s := restoredWithEtcdutl()
 	s.Disk.Signature = MatchSame
-	s.Recalled = []Recall{remembers("b", Mark{Term: 5, Index: 500}, memberID("a"))}
+	s.Recalled = []Recall{remembers("b", LogPosition{Term: 5, Index: 500}, memberID("a"))}
 	if warnings := outdatedDiskWarning(s.watchReversion()); len(warnings) > 0 {
 		t.Error(warnings)
 	}

@@ -76,7 +76,7 @@ func TestOldAgeOfTheLedger(t *testing.T) {
 	s.Disk = Disk{State: DiskMember, Cluster: "c"}
 	var size int
 	for n := range rounds {
-		news := Ledger{Branches: []Branch{{Cluster: scatteredID(n), From: Mark{3, 1 << 20}, Revision: 1 << 40}}}
+		news := Ledger{Branches: []Branch{{Cluster: scatteredID(n), From: LogPosition{3, 1 << 20}, Revision: 1 << 40}}}
 		for board := range 3 {
 			id := scatteredID(3*n + board)
 			news.Lost = append(news.Lost, LostWrites{Board: id, Name: "raspberrypi", Archive: "0001-stale-data-" + id})

@@ -54,7 +54,7 @@ func allDataLostRemedy(s State) problem.Remedy {
 // while the newest snapshot is offline. Gossip has only the positions that the members have applied, which is enough
 // for a hint.
 func remainingDataRemedy(s State) problem.Remedy {
-	s.Survivors = map[string]Mark{}
+	s.Survivors = map[string]LogPosition{}
 	if Survives(s) {
 		s.Survivors[s.Self.ID] = s.Disk.Log
 	}

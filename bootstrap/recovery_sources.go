@@ -30,7 +30,7 @@ type Source struct {
 	Snapshot string
 	// Revision is 0 if it is unknown. For a member it is a lower bound, because its log may be ahead of its database.
 	Revision int64
-	Last     Mark // the last log entry in it; zero: unknown
+	Last     LogPosition // the last log entry in it; zero: unknown
 }
 
 // usable reports whether a recovery can start from the source now.

@@ -10,10 +10,10 @@ import (
 // their disks. Standby d has a snapshot of revision 51, up to entry 3/110.
 func laggingVoter() State {
 	s := lonelyVoter()
-	s.Survivors, s.Revisions = map[string]Mark{"a": {3, 70}}, map[string]int64{"a": 11}
-	s.Disk.Log = Mark{3, 70}
+	s.Survivors, s.Revisions = map[string]LogPosition{"a": {3, 70}}, map[string]int64{"a": 11}
+	s.Disk.Log = LogPosition{3, 70}
 	s.Ledger.Snapshots = []StoredSnapshot{{Board: "d", Name: "d", Seq: 1, Snapshot: "0002-51", Cluster: planID(),
-		Revision: 51, Applied: Mark{3, 110}}}
+		Revision: 51, Applied: LogPosition{3, 110}}}
 	s.peer("d").Snapshot = 51
 	return s
 }
@@ -21,7 +21,7 @@ func laggingVoter() State {
 func keeperOff(s *State) { s.peer("d").Alive = false }
 
 func TestNewestSource(t *testing.T) {
-	snapshot := func(revision int64, applied Mark) edit {
+	snapshot := func(revision int64, applied LogPosition) edit {
 		return func(s *State) {
 			k := &s.Ledger.Snapshots[0]
 			k.Revision, k.Applied, s.peer("d").Snapshot = revision, applied, revision
@@ -34,26 +34,26 @@ func TestNewestSource(t *testing.T) {
 		refusal string
 	}{
 		"the snapshot is newer":              {nil, "d/0002-51", ""},
-		"it is older":                        {[]edit{snapshot(9, Mark{3, 60})}, "a/", ""},
-		"it is as new":                       {[]edit{snapshot(11, Mark{3, 70})}, "a/", ""},
-		"only the survivor's log has it all": {[]edit{snapshot(51, Mark{3, 69})}, "a/", ""},
-		"a later term beats a longer log":    {[]edit{snapshot(9, Mark{4, 60})}, "d/0002-51", ""},
-		"only a role has changed":            {[]edit{snapshot(11, Mark{3, 71})}, "d/0002-51", ""},
-		"a second survivor is newer still":   {[]edit{survives("c", Mark{3, 111})}, "c/", ""},
-		"the longest log is of another cluster": {[]edit{survives("c", Mark{9, 999}), func(s *State) {
+		"it is older":                        {[]edit{snapshot(9, LogPosition{3, 60})}, "a/", ""},
+		"it is as new":                       {[]edit{snapshot(11, LogPosition{3, 70})}, "a/", ""},
+		"only the survivor's log has it all": {[]edit{snapshot(51, LogPosition{3, 69})}, "a/", ""},
+		"a later term beats a longer log":    {[]edit{snapshot(9, LogPosition{4, 60})}, "d/0002-51", ""},
+		"only a role has changed":            {[]edit{snapshot(11, LogPosition{3, 71})}, "d/0002-51", ""},
+		"a second survivor is newer still":   {[]edit{survives("c", LogPosition{3, 111})}, "c/", ""},
+		"the longest log is of another cluster": {[]edit{survives("c", LogPosition{9, 999}), func(s *State) {
 			s.peer("c").Cluster = "ff"
 		}}, "d/0002-51", ""},
-		"of equal logs the lowest ID": {[]edit{survives("c", Mark{3, 70}), snapshot(9, Mark{2, 900})}, "a/", ""},
+		"of equal logs the lowest ID": {[]edit{survives("c", LogPosition{3, 70}), snapshot(9, LogPosition{2, 900})}, "a/", ""},
 		"a rescued database is newer still": {[]edit{func(s *State) {
 			s.Ledger.Rescues = []StoredSnapshot{rescueOn("b", 52)}
-			s.Ledger.Rescues[0].Applied = Mark{3, 111}
+			s.Ledger.Rescues[0].Applied = LogPosition{3, 111}
 		}}, "b/0003-b", ""},
 		"a rescued database is as new": {[]edit{func(s *State) {
 			s.Ledger.Rescues = []StoredSnapshot{rescueOn("b", 51)}
-			s.Ledger.Rescues[0].Applied = Mark{3, 110}
+			s.Ledger.Rescues[0].Applied = LogPosition{3, 110}
 		}}, "d/0002-51", ""},
 		"this board has the snapshot too": {[]edit{keeperOff, func(s *State) {
-			s.Kept = []KeptSnapshot{{Name: "0007-51", Cluster: planID(), Revision: 51, Verified: true, Applied: Mark{3, 110}}}
+			s.Kept = []KeptSnapshot{{Name: "0007-51", Cluster: planID(), Revision: 51, Verified: true, Applied: LogPosition{3, 110}}}
 		}}, "a/0007-51", ""},
 
 		"its board is offline": {[]edit{keeperOff}, "a/",
@@ -61,7 +61,7 @@ func TestNewestSource(t *testing.T) {
 		"and not seen since the last start": {[]edit{func(s *State) { s.Peers = s.Peers[:2] }}, "a/", "d is offline"},
 		"and declared gone": {[]edit{keeperOff, func(s *State) { s.Gone = []string{"d"} }}, "a/",
 			"give up about 40 writes (up to revision 51), run `agent recover --from a --gone d`"},
-		"an offline one is older": {[]edit{keeperOff, snapshot(9, Mark{3, 60})}, "a/", ""},
+		"an offline one is older": {[]edit{keeperOff, snapshot(9, LogPosition{3, 60})}, "a/", ""},
 
 		"it was deleted": {[]edit{func(s *State) {
 			s.Ledger.Snapshots[0], s.peer("d").Snapshot = StoredSnapshot{Board: "d", Seq: 2}, 0
@@ -71,13 +71,13 @@ func TestNewestSource(t *testing.T) {
 			s.Ledger.Snapshots[0].Cluster, s.peer("d").Plan = "ff", "other"
 		}}, "a/", ""},
 
-		"its position is unknown": {[]edit{snapshot(51, Mark{})}, "a/",
+		"its position is unknown": {[]edit{snapshot(51, LogPosition{})}, "a/",
 			"may be newer than the data on a (revision 11); run `agent snapshot verify 0002-51` on d"},
-		"but the database has its revision": {[]edit{snapshot(11, Mark{})}, "a/", ""},
-		"and so is the survivor's revision": {[]edit{snapshot(2, Mark{}), func(s *State) { s.Revisions = nil }}, "a/",
+		"but the database has its revision": {[]edit{snapshot(11, LogPosition{})}, "a/", ""},
+		"and so is the survivor's revision": {[]edit{snapshot(2, LogPosition{}), func(s *State) { s.Revisions = nil }}, "a/",
 			"an unknown number of writes"},
 		"a board with 0.5.0 has it":       {[]edit{unannounced}, "a/", "a snapshot on d (revision 51) may be newer"},
-		"a board with 0.5.0 has an older": {[]edit{snapshot(11, Mark{}), unannounced}, "a/", ""},
+		"a board with 0.5.0 has an older": {[]edit{snapshot(11, LogPosition{}), unannounced}, "a/", ""},
 
 		"the cluster works": {[]edit{func(s *State) { s.Survivors, s.Cluster = nil, list("a", "b", "c") }}, "/", ""},
 		"another board's data is unranked": {[]edit{func(s *State) {
@@ -137,22 +137,22 @@ func TestGivenUp(t *testing.T) {
 		"the survivor": {same, KeptSnapshot{}, nil, "newer data exists: snapshot 0002-51 on d (revision 51). This " +
 			"recovery gives up about 40 writes"},
 		"a survivor without a revision": {func(s *State) { s.Revisions = nil }, KeptSnapshot{}, nil, "up to 40 writes"},
-		"an older file": {same, KeptSnapshot{Name: "x", Revision: 50, Applied: Mark{3, 109}}, own,
+		"an older file": {same, KeptSnapshot{Name: "x", Revision: 50, Applied: LogPosition{3, 109}}, own,
 			"gives up 1 write (up to revision 51); to keep that data, run `agent recover --from 0002-51` on d"},
-		"the same keys": {same, KeptSnapshot{Name: "x", Revision: 51, Applied: Mark{3, 109}}, own, "no writes to keys"},
-		"the newest is offline": {keeperOff, KeptSnapshot{Name: "x", Revision: 50, Applied: Mark{3, 109}}, own,
+		"the same keys": {same, KeptSnapshot{Name: "x", Revision: 51, Applied: LogPosition{3, 109}}, own, "no writes to keys"},
+		"the newest is offline": {keeperOff, KeptSnapshot{Name: "x", Revision: 50, Applied: LogPosition{3, 109}}, own,
 			"power on d"},
 		"older than the survivor": {func(s *State) { s.Ledger.Snapshots, s.peer("d").Snapshot = nil, 0 },
-			KeptSnapshot{Name: "x", Revision: 5, Applied: Mark{3, 60}}, own, "the data on a (revision 11)"},
-		"a file that is as new": {same, KeptSnapshot{Name: "x", Revision: 51, Applied: Mark{3, 110}}, own, ""},
-		"a file of unknown origin": {same, KeptSnapshot{Name: "x", Revision: 900, Applied: Mark{9, 999}}, nil,
+			KeptSnapshot{Name: "x", Revision: 5, Applied: LogPosition{3, 60}}, own, "the data on a (revision 11)"},
+		"a file that is as new": {same, KeptSnapshot{Name: "x", Revision: 51, Applied: LogPosition{3, 110}}, own, ""},
+		"a file of unknown origin": {same, KeptSnapshot{Name: "x", Revision: 900, Applied: LogPosition{9, 999}}, nil,
 			"cannot compare"},
 		"an earlier generation": {func(s *State) {
 			next := *s.Plan
 			next.Former = []string{"01d"}
 			s.Plan = &next
-		}, KeptSnapshot{Name: "x", Revision: 900, Applied: Mark{9, 999}}, []string{"01d"}, "before the cluster was last"},
-		"a later generation": {same, KeptSnapshot{Name: "x", Revision: 1 << 40, Applied: Mark{2, 5}},
+		}, KeptSnapshot{Name: "x", Revision: 900, Applied: LogPosition{9, 999}}, []string{"01d"}, "before the cluster was last"},
+		"a later generation": {same, KeptSnapshot{Name: "x", Revision: 1 << 40, Applied: LogPosition{2, 5}},
 			[]string{planID(), "ff"}, ""},
 		"a working cluster is replaced": {func(s *State) { s.Cluster = list("a", "b", "c") },
 			KeptSnapshot{Name: "x", Revision: 5}, own, ""},
@@ -179,14 +179,14 @@ func besideASurvivor() State {
 	s.Peers = []Peer{*voters.peer("b"), *voters.peer("c")}
 	s.peer("c").Alive, s.peer("c").Since = false, t0.Add(-time.Hour)
 	s.Kept = []KeptSnapshot{{Name: "0002-51", Cluster: planID(), Revision: 51, Verified: true, Readable: true,
-		Applied: Mark{3, 110}}}
+		Applied: LogPosition{3, 110}}}
 	s.Succession = Succession{From: "0002-51", Unnamed: true, Gone: []string{"c"},
-		Survivors: map[string]Mark{"b": {3, 70}}}
+		Survivors: map[string]LogPosition{"b": {3, 70}}}
 	return s
 }
 
 func TestSnapshotBesideASurvivor(t *testing.T) {
-	newer := func(s *State) { s.Survivors["b"] = Mark{3, 111} }
+	newer := func(s *State) { s.Survivors["b"] = LogPosition{3, 111} }
 	for name, c := range map[string]struct {
 		edits []edit
 		want  string
@@ -201,7 +201,7 @@ func TestSnapshotBesideASurvivor(t *testing.T) {
 		"it was on a moment ago":         {[]edit{func(s *State) { s.peer("c").Since = t0 }}, "may just be restarting"},
 		"the survivor is named as gone":  {[]edit{func(s *State) { s.Gone = []string{"b", "c"} }}, "only for lost boards"},
 		"two voters are online": {[]edit{func(s *State) {
-			s.peer("c").Alive, s.Gone, s.Survivors["c"] = true, nil, Mark{3, 70}
+			s.peer("c").Alive, s.Gone, s.Survivors["c"] = true, nil, LogPosition{3, 70}
 		}}, "enough voters for a quorum"},
 		"the survivor is the only voter": {[]edit{func(s *State) {
 			s.Cluster.Members = list("b").Members

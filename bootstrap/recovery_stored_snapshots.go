@@ -15,10 +15,10 @@ type StoredSnapshot struct {
 	Name  string `json:"name"` // of the board
 	Seq   int    `json:"seq"`  // orders the entries of one board
 	// Snapshot is the name in that board's store. It is "" once the board no longer has one.
-	Snapshot string `json:"snapshot"`
-	Cluster  string `json:"cluster"`
-	Revision int64  `json:"revision"`
-	Applied  Mark   `json:"applied"` // the last log entry in the snapshot; zero: unknown
+	Snapshot string      `json:"snapshot"`
+	Cluster  string      `json:"cluster"`
+	Revision int64       `json:"revision"`
+	Applied  LogPosition `json:"applied"` // the last log entry in the snapshot; zero: unknown
 }
 
 // mergeStored keeps the latest entry of each board.

@@ -9,7 +9,7 @@ import (
 
 func rescueOn(board string, revision int64) StoredSnapshot {
 	return StoredSnapshot{Board: board, Name: board, Seq: 1, Snapshot: "0003-" + board, Cluster: planID(), Revision: revision,
-		Applied: Mark{3, 71}}
+		Applied: LogPosition{3, 71}}
 }
 
 // besideARescue is an empty board with a verified snapshot of revision 21. Board b has rescued revision 41.
@@ -89,7 +89,7 @@ func TestSnapshotBesideARescue(t *testing.T) {
 
 func TestSnapshotNews(t *testing.T) {
 	s := emptied()
-	kept := []KeptSnapshot{{Name: "0003-41", Cluster: planID(), Revision: 41, Stopped: true, Applied: Mark{3, 71}}}
+	kept := []KeptSnapshot{{Name: "0003-41", Cluster: planID(), Revision: 41, Stopped: true, Applied: LogPosition{3, 71}}}
 	if news := SnapshotNews(s, Ledger{}, nil); news.Rescues != nil {
 		t.Errorf("a board that has rescued nothing reports %+v", news)
 	}

@@ -15,9 +15,9 @@ func TestRecoverRefusal(t *testing.T) {
 		return func(s *State) { p := s.peer(board); p.Alive, p.Since = false, t0.Add(-time.Hour) }
 	}
 	gone := func(boards ...string) edit { return func(s *State) { s.Gone = boards } }
-	rescued := func(applied Mark) edit {
+	rescued := func(applied LogPosition) edit {
 		return func(s *State) {
-			s.Survivors, s.Ledger.Rescues = map[string]Mark{"a": {3, 70}}, []StoredSnapshot{rescueOn("b", 41)}
+			s.Survivors, s.Ledger.Rescues = map[string]LogPosition{"a": {3, 70}}, []StoredSnapshot{rescueOn("b", 41)}
 			s.Ledger.Rescues[0].Applied = applied
 		}
 	}
@@ -74,25 +74,25 @@ func TestRecoverRefusal(t *testing.T) {
 		"a learner has the data too": {[]edit{replaced("b"), replaced("c"), func(s *State) {
 			s.peer("c").Data, s.peer("c").Cluster = true, planID()
 		}}, "cannot tell whether it is newer"},
-		"and what it has is older": {[]edit{replaced("b"), survives("c", Mark{2, 90})}, ""},
-		"and the same":             {[]edit{replaced("b"), survives("c", Mark{3, 70})}, ""},
-		"and it is newer": {[]edit{replaced("b"), survives("c", Mark{3, 71})},
+		"and what it has is older": {[]edit{replaced("b"), survives("c", LogPosition{2, 90})}, ""},
+		"and the same":             {[]edit{replaced("b"), survives("c", LogPosition{3, 70})}, ""},
+		"and it is newer": {[]edit{replaced("b"), survives("c", LogPosition{3, 71})},
 			"c has newer data: its raft log ends at term/index 3/71, and this board's ends at 3/70"},
-		"a board has rescued newer data": {[]edit{replaced("b"), replaced("c"), rescued(Mark{3, 71})},
+		"a board has rescued newer data": {[]edit{replaced("b"), replaced("c"), rescued(LogPosition{3, 71})},
 			"(revision 41) is newer than the data on a"},
-		"it has rescued no more than is here": {[]edit{replaced("b"), replaced("c"), rescued(Mark{3, 70})}, ""},
-		"its rescue has no log position": {[]edit{replaced("b"), replaced("c"), rescued(Mark{})},
+		"it has rescued no more than is here": {[]edit{replaced("b"), replaced("c"), rescued(LogPosition{3, 70})}, ""},
+		"its rescue has no log position": {[]edit{replaced("b"), replaced("c"), rescued(LogPosition{})},
 			"may be newer than the data on a"},
-		"it has rescued newer data, and is gone": {[]edit{off("b"), gone("b"), replaced("c"), rescued(Mark{3, 71})},
+		"it has rescued newer data, and is gone": {[]edit{off("b"), gone("b"), replaced("c"), rescued(LogPosition{3, 71})},
 			"power on b if it still works"},
 		"it has rescued newer data, and the owner wants this one": {[]edit{replaced("b"), replaced("c"),
-			rescued(Mark{3, 71}), func(s *State) { s.Chosen = true }}, ""},
+			rescued(LogPosition{3, 71}), func(s *State) { s.Chosen = true }}, ""},
 		"nobody knows, and the owner wants this one": {[]edit{replaced("b"), replaced("c"), func(s *State) {
 			s.peer("c").Data, s.peer("c").Cluster, s.Chosen = true, planID(), true
 		}}, ""},
 		"a later generation was made already": {[]edit{replaced("b"), replaced("c"), outlived},
 			"before the cluster was last recovered"},
-		"and it is newer, but the owner wants this one": {[]edit{replaced("b"), survives("c", Mark{3, 71}),
+		"and it is newer, but the owner wants this one": {[]edit{replaced("b"), survives("c", LogPosition{3, 71}),
 			func(s *State) { s.Chosen = true }}, ""},
 		"the only voter, with a short log": {[]edit{func(s *State) {
 			s.Disk.Members, s.Peers = list("a").Members, nil
@@ -117,11 +117,11 @@ func offLearner(s *State) {
 }
 
 // survives gives another board data of the cluster, and says how far it goes; that here ends with 3/70.
-func survives(board string, last Mark) edit {
+func survives(board string, last LogPosition) edit {
 	return func(s *State) {
 		replaced(board)(s)
 		s.peer(board).Data, s.peer(board).Cluster = true, planID()
-		s.Survivors = map[string]Mark{s.Self.ID: {3, 70}, board: last}
+		s.Survivors = map[string]LogPosition{s.Self.ID: {3, 70}, board: last}
 	}
 }
 

@@ -37,7 +37,7 @@ func TestMetadataOfTheVersionBefore(t *testing.T) {
 			Role: "voter", State: "restart", Cluster: "c1", Member: "a2", Data: true, Plan: "5e",
 			PeerURL: "https://10.0.0.1:2380", ClientURL: "https://10.0.0.1:2379", Healthy: true,
 			Seat: Seat{Member: "a9", Life: "b9"}, Keys: KeysSome, Boards: 5, Voters: 3, JoinOnly: true, Mislists: "a3",
-			Restarts: true, Measures: Measures{Sync: 8, Trip: 10, Used: 12}, RaftTiming: 200, Log: Mark{Term: 3, Index: 70},
+			Restarts: true, Measures: Measures{Sync: 8, Trip: 10, Used: 12}, RaftTiming: 200, Log: LogPosition{Term: 3, Index: 70},
 			Alarms: 1, AlarmOf: "a4", ShutOut: true, Differs: true,
 			Missed: Missed{Member: "a5", Minutes: 6, Silent: true}, Twin: true,
 			ReplaceAfter: 10 * time.Minute, Heartbeat: 150 * time.Millisecond, Was: "a6", Snapshot: 99,
@@ -137,7 +137,7 @@ func TestLongNamesAreCut(t *testing.T) {
 // can come later.
 func TestFullMetadataDropsWhatOnlyPeopleRead(t *testing.T) {
 	p := fullMetadata()
-	p.Log, p.Missed, p.Twin = Mark{1 << 30, 1 << 40}, Missed{"0000000000000007", 999, true}, true
+	p.Log, p.Missed, p.Twin = LogPosition{1 << 30, 1 << 40}, Missed{"0000000000000007", 999, true}, true
 	p.ReplaceAfter, p.Heartbeat = 10*time.Hour, 200*time.Millisecond
 	p.Alarms, p.ShutOut, p.Mislists = 3, true, "0000000000000008"
 	b, err := EncodeMetadata(p, room)
@@ -152,7 +152,7 @@ func TestFullMetadataDropsWhatOnlyPeopleRead(t *testing.T) {
 	}
 	member := fullMetadata()
 	member.State, member.Role, member.JoinOnly, member.Seat = "restart", "voter", false, Seat{}
-	member.Log, member.Missed = Mark{1 << 30, 1 << 40}, Missed{"0000000000000007", 999, true}
+	member.Log, member.Missed = LogPosition{1 << 30, 1 << 40}, Missed{"0000000000000007", 999, true}
 	member.ReplaceAfter, member.Vote, member.Preferences = 10*time.Hour, VoteRather, "aZ-_"
 	if b, err = EncodeMetadata(member, room); err != nil {
 		t.Fatal(err)
@@ -168,7 +168,7 @@ func TestFullMetadataDropsWhatOnlyPeopleRead(t *testing.T) {
 func TestFullMetadataKeepsAStateThatOthersActOn(t *testing.T) {
 	p := fullMetadata()
 	p.Role, p.JoinOnly = "voter", false
-	p.Log, p.Snapshot, p.MemoryMiB = Mark{12, 1234567}, 123456, 3800
+	p.Log, p.Snapshot, p.MemoryMiB = LogPosition{12, 1234567}, 123456, 3800
 	p.ReplaceAfter, p.Unreached, p.Rollout = 10*time.Minute, "abcd ef01", strings.Repeat("a", 20)
 	for _, state := range []Row{Recover, Leave, LostQuorum, Damaged, DiskHangs, DiskFull, DiskReadOnly, Clone, StaleData} {
 		p.State = state

@@ -78,8 +78,8 @@ type Peer struct {
 	// The fleet's raft timing, if it is the leader; else zero.
 	RaftTiming RaftTiming `json:"Pace" gossip:"a"`
 	// Log position of its running member; zero: none runs, or unknown.
-	Log    Mark   `json:"Log" gossip:"w"`
-	Alarms Alarms `json:"Alarms" gossip:"z"`
+	Log    LogPosition `json:"Log" gossip:"w"`
+	Alarms Alarms      `json:"Alarms" gossip:"z"`
 	// The member that its most severe alarm is about; "": unknown.
 	AlarmOf string `json:"AlarmOf" gossip:"y"`
 	// What it has to say about the size of its database.
@@ -172,11 +172,11 @@ type Own struct {
 	Disk     Disk
 	Fits     Match // whether the identity on disk was created on this machine
 	Measures Measures
-	Kept     RaftTiming // the raft timing stored on disk
-	Log      Mark       // log position of its running member; zero: none runs
-	Plan     string     // digest of its founding plan; "": none
-	Was      string     // a former board ID of this machine; "": none
-	Snapshot int64      // revision of its newest verified snapshot of the cluster; 0: none
+	Kept     RaftTiming  // the raft timing stored on disk
+	Log      LogPosition // log position of its running member; zero: none runs
+	Plan     string      // digest of its founding plan; "": none
+	Was      string      // a former board ID of this machine; "": none
+	Snapshot int64       // revision of its newest verified snapshot of the cluster; 0: none
 	Secret   Secrets
 	Restore  RestoreFile
 	Rollout  string
@@ -239,7 +239,7 @@ func Metadata(s State, o Own) Peer {
 	p.Differs = s.Etcd.Fault == FaultDiverged || s.Etcd.Fault == FaultConflict
 	p.OutOfMemory, p.Starved = ranOutOfMemory(s), s.Starvation.Lasts
 	p.Load, p.FanOut, p.TooSmallMiB = s.Strain.Signs, s.Strain.FanOut, largestTooSmall(s)
-	p.Link, p.Unreached, p.Checks = s.Link, unreachedVoters(s), checksMark(s.Checks)
+	p.Link, p.Unreached, p.Checks = s.Link, unreachedVoters(s), encodeChecks(s.Checks)
 	if s.Cluster.ID == o.Disk.Cluster {
 		p.Keys = s.Cluster.Keys // another cluster's keys say nothing about this one
 	}

@@ -175,4 +175,4 @@ func SameSeats(a, b []Member) bool {
 }
 
 // lacksData reports whether a member is a learner that has received nothing yet.
-func lacksData(learner bool, log Mark) bool { return learner && !log.known() }
+func lacksData(learner bool, log LogPosition) bool { return learner && !log.known() }

@@ -89,7 +89,7 @@ type Succession struct {
 	Gone []string `json:"gone"` // boards that the owner declared gone for good, by name or ID
 	From string   `json:"from"` // the snapshot to recover from; "": this board's data
 	// Survivors is the last log entry of each living board that has data and reported it, by board ID.
-	Survivors map[string]Mark `json:"survivors"`
+	Survivors map[string]LogPosition `json:"survivors"`
 	// Revisions has the revision in the database of each of those boards; 0: unknown.
 	Revisions map[string]int64 `json:"revisions,omitempty"`
 	Chosen    bool             `json:"chosen"` // the owner wants this board's data even if another source is newer
@@ -234,7 +234,7 @@ type Disk struct {
 	// The mark names this board in another life, as after the loss of board.json.
 	OtherLife bool `json:"OtherLife,omitempty"`
 	// The end of the log; while etcd runs, its last reported position.
-	Log Mark `json:"Log"`
+	Log LogPosition `json:"Log"`
 	// The log's position among the eras of its cluster.
 	History History `json:"History"`
 	// Watched says that this agent process created the board's present life or has run its member. The disk then cannot

@@ -369,8 +369,8 @@ func TestNoteTriedSendsTheNextSeatElsewhere(t *testing.T) {
 func TestLearnAndForget(t *testing.T) {
 	b, c := MemberHost{Member: "22", Board: "b", Life: "b1"}, MemberHost{Member: "33", Board: "c", Life: "c1"}
 	shown := with(peer("b", 2), func(p *Peer) { p.Data, p.Member, p.Role = true, "22", "voter" })
-	at := func(term, index uint64) Peer { return with(shown, func(p *Peer) { p.Log = Mark{term, index} }) }
-	further := func(term, index uint64) MemberHost { o := b; o.Log = Mark{term, index}; return o }
+	at := func(term, index uint64) Peer { return with(shown, func(p *Peer) { p.Log = LogPosition{term, index} }) }
+	further := func(term, index uint64) MemberHost { o := b; o.Log = LogPosition{term, index}; return o }
 	for _, tt := range []struct {
 		name  string
 		known []MemberHost

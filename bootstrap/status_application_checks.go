@@ -38,15 +38,15 @@ func (c CheckState) Up() bool { return c == CheckUp || c == CheckUpAlone }
 // Fails reports whether the URL has answered, and has stopped.
 func (c CheckState) Fails() bool { return c == CheckFails || c == CheckFailsAlone }
 
-// checksMark returns Peer.Checks.
-func checksMark(checks []Check) string {
-	var mark strings.Builder
+// encodeChecks returns Peer.Checks.
+func encodeChecks(checks []Check) string {
+	var encoded strings.Builder
 	for _, c := range checks {
 		if c.State != "" {
-			mark.WriteString(c.Tag + string(c.State))
+			encoded.WriteString(c.Tag + string(c.State))
 		}
 	}
-	return mark.String()
+	return encoded.String()
 }
 
 // checks calls visit for each entry of the badge.
@@ -67,13 +67,13 @@ func CheckOf(p Peer, tag string) (state CheckState) {
 }
 
 // failingChecks is Peer.Checks for a badge without room for all entries.
-func failingChecks(p Peer) (mark string) {
+func failingChecks(p Peer) (encoded string) {
 	p.checks(func(tag string, state CheckState) {
 		if state.Fails() {
-			mark += tag + string(state)
+			encoded += tag + string(state)
 		}
 	})
-	return mark
+	return encoded
 }
 
 // checkTally is the state of one URL in the fleet.

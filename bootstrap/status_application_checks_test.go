@@ -16,7 +16,7 @@ func checked(states string) State {
 	s := voter()
 	s.Checks = []Check{{"tag1", "http://app", CheckState(strings.TrimSpace(states[:1]))}}
 	for i := range s.Peers {
-		s.Peers[i].Checks = checksMark([]Check{{Tag: "else", State: CheckFails},
+		s.Peers[i].Checks = encodeChecks([]Check{{Tag: "else", State: CheckFails},
 			{Tag: "tag1", State: CheckState(strings.TrimSpace(states[i+1 : i+2]))}})
 	}
 	return s
@@ -112,12 +112,12 @@ func TestFullMetadataKeepsAFailingCheck(t *testing.T) {
 	}
 	p := fullMetadata()
 	p.Suspects, p.Format = "0001", 1
-	passing := checksMark(checks)
+	passing := encodeChecks(checks)
 	checks[7].State, checks[9].State = CheckFails, CheckFails
 	seen := map[string]bool{}
 	for most := 400; most < 700; most++ {
-		through := func(mark string) Peer {
-			p.Checks = mark
+		through := func(encoded string) Peer {
+			p.Checks = encoded
 			text, _ := EncodeMetadata(p, most)
 			got, _ := DecodeMetadata(text)
 			return got
@@ -126,14 +126,14 @@ func TestFullMetadataKeepsAFailingCheck(t *testing.T) {
 		if with.Checks = ""; with != without {
 			t.Fatalf("in %d bytes: %+v, and without checks %+v", most, with, without)
 		}
-		failing := through(checksMark(checks))
+		failing := through(encodeChecks(checks))
 		seen[failing.Checks] = true
 		if failing.Name != "" && (failingChecks(failing) != "0007f0009f" || failing.Suspects == "") ||
 			failing.State != "" && failing.Checks == "" {
 			t.Fatalf("in %d bytes, what is only displayed has displaced a fault: %+v", most, failing)
 		}
 	}
-	want := map[string]bool{"": true, "0007f": true, "0007f0009f": true, checksMark(checks): true}
+	want := map[string]bool{"": true, "0007f": true, "0007f0009f": true, encodeChecks(checks): true}
 	if !reflect.DeepEqual(seen, want) {
 		t.Errorf("the badges had %v", seen)
 	}

@@ -226,8 +226,8 @@ func needsNote(s State, p Peer, was Departure) bool {
 	return unknown || p.Name != was.Name || p.Address != was.Address
 }
 
-// Mark sets Left in each of peers that has left or is forgotten. s is the last state.
-func (ds Departures) Mark(s State, peers []Peer) []Peer {
+// FlagLeft sets Left in each of peers that has left or is forgotten. s is the last state.
+func (ds Departures) FlagLeft(s State, peers []Peer) []Peer {
 	for i, p := range peers {
 		if p.Alive {
 			peers[i].Left = showsLeft(p)
@@ -276,7 +276,7 @@ func (ds Departures) EjectedDown(s State) (all []problem.Problem) {
 // Listed returns the boards to show: peers without the forgotten ones, and the boards that left or went before gossip
 // started. Those carry their unique name, because BoardNames(s) does not know them.
 func (ds Departures) Listed(s State, peers []Peer) []Peer {
-	listed := slices.DeleteFunc(ds.Mark(s, slices.Clone(peers)), func(p Peer) bool {
+	listed := slices.DeleteFunc(ds.FlagLeft(s, slices.Clone(peers)), func(p Peer) bool {
 		return !p.Alive && p.Left && ds.Of(p.ID).How == Forgotten || endedByClaim(s, peers, p)
 	})
 	looked := lasts(s.Here, s.Now, peerScanTime) && s.Self.Trouble == "" && BacklogProblem(s).ID == ""

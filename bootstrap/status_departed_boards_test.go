@@ -247,7 +247,7 @@ func TestListedBoards(t *testing.T) {
 // A forgotten board may have promised in a founding, or hold data.
 func TestForgottenBoardStillCountsInDecisions(t *testing.T) {
 	s := departureScene(Peer{Data: true})
-	s.Peers = Departures{{Board: "x", How: Forgotten}}.Mark(s, s.Peers)
+	s.Peers = Departures{{Board: "x", How: Forgotten}}.FlagLeft(s, s.Peers)
 	if _, behind := Followers(s, nil); !s.Peers[1].Left || Founders(s.Observation) != 3 || len(behind) != 1 {
 		t.Errorf("%+v", s.Peers)
 	}

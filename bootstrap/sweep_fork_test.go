@@ -8,11 +8,11 @@ import (
 // forks is a member beside others whose logs may belong to another history.
 func forks() Sweep {
 	var own, answers []edit
-	marks := []Mark{in(0, 10), in(0, 300), in(5, 110), in(9, 310), in(12, 500)}
-	for _, m := range marks {
+	positions := []LogPosition{in(0, 10), in(0, 300), in(5, 110), in(9, 310), in(12, 500)}
+	for _, m := range positions {
 		own = append(own, func(s *State) { s.Disk.Log, s.Disk.History = m, History{Last: m, Commit: m} })
 		answers = append(answers, recalled(logAt("b", m)))
-		for _, other := range marks {
+		for _, other := range positions {
 			answers = append(answers, recalled(logAt("b", m), logAt("c", other)))
 		}
 	}

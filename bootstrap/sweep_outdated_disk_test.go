@@ -9,13 +9,13 @@ import (
 func recalls() dim {
 	saw := memberID("a")
 	return vary(same,
-		recalled(remembers("b", Mark{5, 200})), recalled(remembers("b", Mark{5, 200}, saw)),
-		recalled(remembers("b", Mark{5, 500}, saw)), recalled(remembers("b", Mark{6, 100})),
-		recalled(remembers("b", Mark{5, 200}), remembers("c", Mark{5, 200})),
-		recalled(remembers("b", Mark{5, 200}, saw), remembers("c", Mark{5, 201})),
+		recalled(remembers("b", LogPosition{5, 200})), recalled(remembers("b", LogPosition{5, 200}, saw)),
+		recalled(remembers("b", LogPosition{5, 500}, saw)), recalled(remembers("b", LogPosition{6, 100})),
+		recalled(remembers("b", LogPosition{5, 200}), remembers("c", LogPosition{5, 200})),
+		recalled(remembers("b", LogPosition{5, 200}, saw), remembers("c", LogPosition{5, 201})),
 		recalled(Recall{Board: "b"}, Recall{Board: "c"}), recalled(Recall{Board: "b"}),
-		recalled(Recall{Board: "b", Others: 2, MemberHosts: remembers("b", Mark{5, 500}).MemberHosts}),
-		recalled(Recall{Board: "b", MemberHosts: []MemberHost{{Member: "77", Board: "a", Life: "a0", Log: Mark{9, 9}}}}))
+		recalled(Recall{Board: "b", Others: 2, MemberHosts: remembers("b", LogPosition{5, 500}).MemberHosts}),
+		recalled(Recall{Board: "b", MemberHosts: []MemberHost{{Member: "77", Board: "a", Life: "a0", Log: LogPosition{9, 9}}}}))
 }
 
 // olderDisks is a member whose agent has just started, with whatever others remember of it.
@@ -26,8 +26,8 @@ func olderDisks() Sweep {
 	dims := []dim{
 		vary(same, func(s *State) { s.Disk.Watched = true }),
 		recalls(),
-		vary(same, func(s *State) { s.Disk.Log = Mark{} }, func(s *State) { s.Disk.Log = Mark{5, 600} },
-			func(s *State) { s.Disk.Log = Mark{7, 150} }),
+		vary(same, func(s *State) { s.Disk.Log = LogPosition{} }, func(s *State) { s.Disk.Log = LogPosition{5, 600} },
+			func(s *State) { s.Disk.Log = LogPosition{7, 150} }),
 		vary(same, func(s *State) {
 			s.Inquiring, s.Peers = t0.Add(-2*time.Second), slices.Clone(s.Peers)
 			for i := range s.Peers {

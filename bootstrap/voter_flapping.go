@@ -78,7 +78,7 @@ func (s State) watchDropouts(prev State) State {
 	return s
 }
 
-func suspectMark(board string) string { return board[max(len(board)-suspectDigits, 0):] }
+func suspectSuffix(board string) string { return board[max(len(board)-suspectDigits, 0):] }
 
 // suspects returns the value of Peer.Suspects, with members first.
 func suspects(s State) string {
@@ -87,9 +87,9 @@ func suspects(s State) string {
 		switch {
 		case s.Dropouts[p.ID].Count < flapDropouts:
 		case p.Data:
-			members = append(members, suspectMark(p.ID))
+			members = append(members, suspectSuffix(p.ID))
 		default:
-			others = append(others, suspectMark(p.ID))
+			others = append(others, suspectSuffix(p.ID))
 		}
 	}
 	all := slices.Concat(members, others)
@@ -100,10 +100,10 @@ func suspects(s State) string {
 // agree with each other, so a suspect also needs more than half as many witnesses as the most suspected one.
 func flappingBoards(s State) (boards []string) {
 	witnesses, most := map[string]int{}, 0
-	hear := func(marks string) {
-		for _, mark := range strings.Fields(marks) {
-			witnesses[mark]++
-			most = max(most, witnesses[mark])
+	hear := func(suffixes string) {
+		for _, suffix := range strings.Fields(suffixes) {
+			witnesses[suffix]++
+			most = max(most, witnesses[suffix])
 		}
 	}
 	hear(suspects(s))
@@ -116,7 +116,7 @@ func flappingBoards(s State) (boards []string) {
 		return nil
 	}
 	for _, p := range append(slices.Clone(s.Peers), ownPeer(s)) {
-		if 2*witnesses[suspectMark(p.ID)] > most {
+		if 2*witnesses[suspectSuffix(p.ID)] > most {
 			boards = append(boards, p.ID)
 		}
 	}

@@ -130,8 +130,8 @@ func TestFlappingNeedsWitnesses(t *testing.T) {
 	} {
 		o := voter().Observation
 		o.Peers = append(o.Peers, standbyPeer("e", 5), standbyPeer("f", 6), standbyPeer("g", 7))
-		for i, marks := range strings.Split(said, ",") {
-			o.Peers[i].Suspects = marks
+		for i, suffixes := range strings.Split(said, ",") {
+			o.Peers[i].Suspects = suffixes
 		}
 		got := ""
 		for _, w := range Fold(State{}, o).Warnings {

@@ -23,17 +23,17 @@ const (
 
 // voucher says that a node lives, and has a badge of this number or a higher one.
 type voucher struct {
-	mark uint64
-	seq  uint64
+	digest uint64
+	seq    uint64
 }
 
 // add appends the bytes that stand for it.
 func (one voucher) add(b []byte) []byte {
-	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, one.mark), one.seq)
+	return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, one.digest), one.seq)
 }
 
-// markOf is short for a node in one life. It protects from nobody: gossip is encrypted.
-func markOf(name, life string) uint64 {
+// digestOf is short for a node in one life. It protects from nobody: gossip is encrypted.
+func digestOf(name, life string) uint64 {
 	h := fnv.New64a()
 	h.Write([]byte(name))
 	h.Write([]byte(life))
@@ -46,7 +46,7 @@ func (v *view) vouchers() (all []voucher) {
 	defer v.mu.Unlock()
 	for name, p := range v.entries {
 		if p.Alive && v.proves[p.Board] && !v.graves[name] {
-			all = append(all, voucher{markOf(name, p.Life), p.Seq})
+			all = append(all, voucher{digestOf(name, p.Life), p.Seq})
 		}
 	}
 	return all
@@ -74,12 +74,12 @@ func (v *view) urgent(name string) bool {
 func (v *view) vouched(list []voucher) (news bool) {
 	seq := make(map[uint64]uint64, len(list))
 	for _, one := range list {
-		seq[one.mark] = one.seq
+		seq[one.digest] = one.seq
 	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	for name, asked := range v.shown {
-		if least, known := seq[asked.mark]; known && asked.metadata.Seq >= least && !v.mustAnswer(name, asked) {
+		if least, known := seq[asked.digest]; known && asked.metadata.Seq >= least && !v.mustAnswer(name, asked) {
 			news = v.believe(name, asked.metadata) || news
 		}
 	}

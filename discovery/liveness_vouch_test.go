@@ -20,12 +20,12 @@ func TestVouched(t *testing.T) {
 		voucher voucher
 		want    bool
 	}{
-		"the same badge":  {voucher{markOf(name, life), 5}, true},
-		"a newer one":     {voucher{markOf(name, life), 4}, true},
-		"an older one":    {voucher{markOf(name, life), 6}, false},
-		"another life":    {voucher{markOf(name, another), 5}, false},
-		"another address": {voucher{markOf(nodeName(boardID(2), elsewhere), life), 5}, false},
-		"another board":   {voucher{markOf(nodeName(boardID(3), at), life), 5}, false},
+		"the same badge":  {voucher{digestOf(name, life), 5}, true},
+		"a newer one":     {voucher{digestOf(name, life), 4}, true},
+		"an older one":    {voucher{digestOf(name, life), 6}, false},
+		"another life":    {voucher{digestOf(name, another), 5}, false},
+		"another address": {voucher{digestOf(nodeName(boardID(2), elsewhere), life), 5}, false},
+		"another board":   {voucher{digestOf(nodeName(boardID(3), at), life), 5}, false},
 	} {
 		v := newView(boardID(1), "self")
 		node := &memberlist.Node{Name: name, Addr: at.Addr().AsSlice(), Port: at.Port(),
@@ -39,7 +39,7 @@ func TestVouched(t *testing.T) {
 		if news := v.vouched([]voucher{{}, c.voucher}); news != c.want || v.waits(name) == c.want {
 			t.Errorf("%s: news: %v, to be asked: %v", what, news, v.waits(name))
 		}
-		if vouchers := v.vouchers(); c.want && (len(vouchers) != 1 || vouchers[0] != (voucher{markOf(name, life), 5})) {
+		if vouchers := v.vouchers(); c.want && (len(vouchers) != 1 || vouchers[0] != (voucher{digestOf(name, life), 5})) {
 			t.Errorf("%s: this board vouches on for %v", what, vouchers)
 		}
 		if v.vouched([]voucher{c.voucher}) {
@@ -57,8 +57,8 @@ func TestVouchForARecordedQuestion(t *testing.T) {
 	replay(t, a, dead, nobody)
 	frame := func(question nonce) []byte {
 		from := netip.AddrPortFrom(freshAddress(), testPort)
-		mark := markOf(nodeName(dead.Board, nobody), dead.Life)
-		return frameOf(frameVouch, boardID(2), from, voucher{mark, 0}.add(question[:]))
+		digest := digestOf(nodeName(dead.Board, nobody), dead.Life)
+		return frameOf(frameVouch, boardID(2), from, voucher{digest, 0}.add(question[:]))
 	}
 	if !a.liveness.hear(frame(nonce{1})) || !a.view.waits(nodeName(dead.Board, nobody)) {
 		t.Error("a board was believed to live by an answer to no question")
@@ -82,7 +82,7 @@ func TestVouchedNodeHasItsLatestMetadata(t *testing.T) {
 			t.Fatalf("badge %q counts before anybody answered", b.Name)
 		}
 	}
-	v.vouched([]voucher{{markOf(name, "a1"), 5}})
+	v.vouched([]voucher{{digestOf(name, "a1"), 5}})
 	if peers := v.peers(); len(peers) != 1 || peers[0].Name != "latest" {
 		t.Errorf("%+v", peers)
 	}
@@ -134,7 +134,7 @@ func TestWhoMustAnswerItself(t *testing.T) {
 		if c.meanwhile != nil {
 			c.meanwhile(v, node)
 		}
-		if v.vouched([]voucher{{markOf(name, "a1"), 5}}) || v.lives(name) {
+		if v.vouched([]voucher{{digestOf(name, "a1"), 5}}) || v.lives(name) {
 			t.Errorf("%s lives by hearsay", what)
 		} else if !v.proved(name, c.metadata) || !v.lives(name) {
 			t.Errorf("%s has answered, and does not count", what)

@@ -49,7 +49,7 @@ type view struct {
 // shown is a node that is said to live and has not answered a question yet.
 type shown struct {
 	metadata Metadata
-	mark     uint64
+	digest   uint64
 	// renewed says that gossip has brought another badge meanwhile: an answer that was on its way may be older.
 	renewed bool
 	// twoLives says that gossip has shown it in another life too.
@@ -98,11 +98,11 @@ func (v *view) put(n *memberlist.Node) (bool, error) {
 			asked.twoLives = asked.twoLives || asked.metadata.Life != metadata.Life
 			if asked.metadata.Seq <= metadata.Seq {
 				// memberlist does not tell of it again, and a voucher brings no badge.
-				asked.metadata, asked.mark, asked.renewed = metadata, markOf(n.Name, metadata.Life), true
+				asked.metadata, asked.digest, asked.renewed = metadata, digestOf(n.Name, metadata.Life), true
 			}
 			return false, nil
 		}
-		v.shown[n.Name] = &shown{metadata: metadata, mark: markOf(n.Name, metadata.Life), done: make(chan struct{})}
+		v.shown[n.Name] = &shown{metadata: metadata, digest: digestOf(n.Name, metadata.Life), done: make(chan struct{})}
 		return false, errUnproven
 	}
 	return v.keep(n.Name, metadata, address, int(n.Port)), nil

@@ -26,9 +26,9 @@ const (
 var Units = []string{QuorumTarget, QuorumUnit, RebootUnit, RebootTimer, UpgradeUnit, UpgradePath, MountUnit,
 	HostnameUnit, ProfileUnit, Unit}
 
-// binMark stands in a unit's text for the path of the binary, which is the only
+// binPlaceholder stands in a unit's text for the path of the binary, which is the only
 // thing in it that differs between hosts.
-const binMark = "@BIN@"
+const binPlaceholder = "@BIN@"
 
 var (
 	//go:embed muster.service muster-hostname.service muster-profile.service muster-quorum.service muster-quorum.target
@@ -69,12 +69,12 @@ func Text(unit, bin string) (string, error) {
 		return "", fmt.Errorf("cannot write a unit for %q: the path may contain only letters, digits, '/', '.', '_', "+
 			"'+' and '-'. Move the program to a path such as /usr/local/bin/agent", bin)
 	}
-	return strings.ReplaceAll(string(text), binMark, bin), nil
+	return strings.ReplaceAll(string(text), binPlaceholder, bin), nil
 }
 
-// mark is how each text of ours begins.
-const mark = `# The unit of muster, as "agent service print" writes it.`
+// unitHeader is how each text of ours begins.
+const unitHeader = `# The unit of muster, as "agent service print" writes it.`
 
 // ours tells whether a unit file was written by Install. Empty is what is left of
 // one whose writing was cut off.
-func ours(text string) bool { return text == "" || strings.HasPrefix(text, mark) }
+func ours(text string) bool { return text == "" || strings.HasPrefix(text, unitHeader) }

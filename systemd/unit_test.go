@@ -29,7 +29,7 @@ func TestTextDiffersInThePathOnly(t *testing.T) {
 				t.Errorf("%s lacks %q", name, want)
 			}
 		}
-		if strings.Contains(got, binMark) || strings.Contains(got, "{{") || !ours(got) {
+		if strings.Contains(got, binPlaceholder) || strings.Contains(got, "{{") || !ours(got) {
 			t.Errorf("%s is not rendered, or would not be known as ours:\n%s", name, got)
 		}
 		for _, bad := range []string{"", "agent", "./agent", "/usr/bin/../agent", "/usr/bin/", "/a b", "/a%n",

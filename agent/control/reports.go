@@ -95,7 +95,7 @@ type Report struct {
 	Certificate *Validity `json:"certificate"`
 	// LastEntry is the last entry in the raft log of the board's member. It is set only while the cluster has no
 	// quorum, and is nil if there is no entry or it is unknown.
-	LastEntry *bootstrap.Mark `json:"last_entry"`
+	LastEntry *bootstrap.LogPosition `json:"last_entry"`
 	// StoredRevision is the revision in the member's database, which may be behind its log. It is set only with
 	// LastEntry, and is 0 if it is unknown.
 	StoredRevision int64 `json:"stored_revision,omitempty"`

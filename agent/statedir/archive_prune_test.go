@@ -16,12 +16,12 @@ import (
 
 // held is the quorum of c1, further than what entry makes.
 func held() bootstrap.Holding {
-	return bootstrap.Holding{Cluster: "c1", Log: bootstrap.Mark{Term: 3, Index: 90}}
+	return bootstrap.Holding{Cluster: "c1", Log: bootstrap.LogPosition{Term: 3, Index: 90}}
 }
 
 // removed is why data is in the archive that held has.
 func removed(cluster string) Reason {
-	return Reason{Row: "removed", Copy: bootstrap.Copy{Cluster: cluster, Log: bootstrap.Mark{Term: 2, Index: 80}}}
+	return Reason{Row: "removed", Copy: bootstrap.Copy{Cluster: cluster, Log: bootstrap.LogPosition{Term: 2, Index: 80}}}
 }
 
 // entry makes one that takes some 100 kB.
@@ -151,7 +151,7 @@ func TestClearArchiveCutOff(t *testing.T) {
 func TestClearArchiveKeepsWhatIsNotProven(t *testing.T) {
 	s := newDir(t)
 	order, doubted, damaged, ahead, older := removed("c1"), removed("c1"), removed("c1"), removed("c1"), removed("c1")
-	order.Order, doubted.Doubted, damaged.Row, ahead.Log.Index, older.Log = true, true, "damaged", 91, bootstrap.Mark{}
+	order.Order, doubted.Doubted, damaged.Row, ahead.Log.Index, older.Log = true, true, "damaged", 91, bootstrap.LogPosition{}
 	left := removed("c1")
 	left.Row, left.Cause = "leave", "damaged"
 	want := []string{}

@@ -305,7 +305,7 @@ func TestPreserveAfterAKill(t *testing.T) {
 	put(t, s.Path(preservingDir, "member", "wal", "0.wal"), "the who")
 	put(t, s.Path(preservingDir, "member", "wal", "stray"), "of an earlier attempt")
 	reason := removedAside().Reason
-	reason.Unsure = bootstrap.Mark{Term: 2, Index: 17}
+	reason.Unsure = bootstrap.LogPosition{Term: 2, Index: 17}
 	name, err := s.Archive().Preserve(reason)
 	if err != nil {
 		t.Fatal(err)

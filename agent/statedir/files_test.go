@@ -31,7 +31,7 @@ func stateFiles() map[string]struct{ holds, into any } {
 			Accepted: &founding.Accepted{Ballot: founding.Ballot{Counter: 4, Board: "c", Life: "c1"}, Plan: plan},
 			Chosen:   &plan}}, &Founding{}},
 		"owners.json": {memberHostsFile{[]bootstrap.MemberHost{{Member: "77", Board: "b", Life: "b1",
-			Log: bootstrap.Mark{Term: 3, Index: 900}}}}, &memberHostsFile{}},
+			Log: bootstrap.LogPosition{Term: 3, Index: 900}}}}, &memberHostsFile{}},
 		"members.json": {bootstrap.Roster{Cluster: "feed", Members: []bootstrap.RosterMember{{ID: "77", Name: "pi",
 			Learner: true}}}, &bootstrap.Roster{}},
 		"etcd/owner.json": {signature{Board: "aaaaaaaaaaaaaaaa", Life: "a1"}, &signature{}},

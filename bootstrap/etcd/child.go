@@ -33,7 +33,7 @@ const (
 	EventMembers  EventKind = "members"   // its own member list has changed, by replay of its log or by the quorum
 	EventReady    EventKind = "ready"     // there is a leader and a quorum: clients are served
 	EventProgress EventKind = "progress"  // the member leads, and what it sees of the others has changed
-	EventMark     EventKind = "mark"      // how far it has applied its log has changed
+	EventPosition EventKind = "mark"      // how far it has applied its log has changed
 	EventHistory  EventKind = "history"   // its log has entered another era
 	EventAccess   EventKind = "access"    // whether access control shuts the agent out, or is pending, has changed
 	EventDisk     EventKind = "disk"      // how much it has written, and how fast it did in the last hour
@@ -62,9 +62,9 @@ type Event struct {
 	// Progress comes with progress, one for each member, sorted by ID. It is nil
 	// if the member does not lead any more: nothing is known then.
 	Progress []bootstrap.Progress
-	// Mark comes with mark: the last entry that it had applied some seconds ago. It is
+	// Position comes with mark: the last entry that it had applied some seconds ago. It is
 	// on this board's disk.
-	Mark bootstrap.Mark
+	Position bootstrap.LogPosition
 	// History comes with history.
 	History bootstrap.History
 	// ShutOut comes with access: the agent may not change the membership or move leadership.
@@ -211,8 +211,8 @@ func (c *Child) handleMessage(line []byte) {
 			c.logFilter.Enter(etcdlog.Serving)
 		}
 		c.push(Event{Kind: m.Event, MemberID: m.Member, ClusterID: m.Cluster, Members: m.Members})
-	case EventMembers, EventProgress, EventMark, EventDisk:
-		c.push(Event{Kind: m.Event, Members: m.Members, Progress: m.Progress, Mark: m.Mark, Used: m.Used,
+	case EventMembers, EventProgress, EventPosition, EventDisk:
+		c.push(Event{Kind: m.Event, Members: m.Members, Progress: m.Progress, Position: m.Position, Used: m.Used,
 			Written: m.Written})
 	case EventAccess:
 		c.push(Event{Kind: m.Event, ShutOut: m.ShutOut, AccessPending: m.AccessPending})

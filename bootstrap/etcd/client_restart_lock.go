@@ -50,12 +50,12 @@ func ownerLeaseOf(member string) (clientv3.LeaseID, error) {
 // expire, and [bootstrap.ErrNoRestartLock] while an etcd alarm blocks all writes. After any other error the member may hold
 // the lock.
 func (c *Client) TakeRestartLock(ctx context.Context, member string, hold time.Duration) (left time.Duration, err error) {
-	mark, err := ownerLeaseOf(member)
+	holderLease, err := ownerLeaseOf(member)
 	if err != nil {
 		return 0, err
 	}
 	// Read first: even a refused grant is written to the raft log.
-	lock, left, err := c.leaseTTLs(ctx, mark)
+	lock, left, err := c.leaseTTLs(ctx, holderLease)
 	switch {
 	case err != nil:
 		return 0, err
@@ -71,11 +71,11 @@ func (c *Client) TakeRestartLock(ctx context.Context, member string, hold time.D
 	}
 	if left > 0 {
 		// The mark is left over from an earlier lock.
-		if _, err := c.revoke(ctx, mark); err != nil {
+		if _, err := c.revoke(ctx, holderLease); err != nil {
 			return 0, err
 		}
 	}
-	if err := c.grant(ctx, mark, hold); err != nil {
+	if err := c.grant(ctx, holderLease, hold); err != nil {
 		return 0, fmt.Errorf("cannot mark member %s as holder of the restart lock: %w", member, err)
 	}
 	return hold, nil
@@ -85,24 +85,24 @@ func (c *Client) TakeRestartLock(ctx context.Context, member string, hold time.D
 // [bootstrap.ErrRestartLockTaken] if the member has a mark that does not match the lock, for example after an election between
 // the two reads; the caller then retries.
 func (c *Client) ReleaseRestartLock(ctx context.Context, member string) (had bool, err error) {
-	mark, err := ownerLeaseOf(member)
+	holderLease, err := ownerLeaseOf(member)
 	if err != nil {
 		return false, err
 	}
-	lock, left, err := c.leaseTTLs(ctx, mark)
+	lock, left, err := c.leaseTTLs(ctx, holderLease)
 	switch {
 	case err != nil || left <= 0:
 		return false, err
 	case !owns(lock, left):
 		return false, bootstrap.ErrRestartLockTaken
 	}
-	return c.revokeLock(ctx, mark)
+	return c.revokeLock(ctx, holderLease)
 }
 
 // revokeLock revokes the mark, and then the lock if the mark still existed. Only that revocation proves ownership,
 // because an earlier read may be stale.
-func (c *Client) revokeLock(ctx context.Context, mark clientv3.LeaseID) (had bool, err error) {
-	if had, err = c.revoke(ctx, mark); err != nil || !had {
+func (c *Client) revokeLock(ctx context.Context, holderLease clientv3.LeaseID) (had bool, err error) {
+	if had, err = c.revoke(ctx, holderLease); err != nil || !had {
 		return false, err
 	}
 	_, err = c.revoke(ctx, lockLease)
@@ -112,20 +112,20 @@ func (c *Client) revokeLock(ctx context.Context, mark clientv3.LeaseID) (had boo
 // owns reports whether a mark belongs to this lock, judging by their remaining TTLs: the mark is granted shortly after
 // the lock. A leftover mark, which outlives its lock if a leader applies it late, is much older than another board's
 // lock. The limit is twice the margin because a new leader adds its election timeout to a lock from the previous term.
-func owns(lock, mark time.Duration) bool {
-	return mark > 0 && lock >= mark && lock-mark <= 2*lockMargin
+func owns(lock, holderTTL time.Duration) bool {
+	return holderTTL > 0 && lock >= holderTTL && lock-holderTTL <= 2*lockMargin
 }
 
 // leaseTTLs returns the remaining TTLs of the lock and of a mark, rounded down to whole seconds; not positive for a
 // lease that does not exist. The leader answers from its applied state.
-func (c *Client) leaseTTLs(ctx context.Context, mark clientv3.LeaseID) (lock, left time.Duration, err error) {
+func (c *Client) leaseTTLs(ctx context.Context, holderLease clientv3.LeaseID) (lock, left time.Duration, err error) {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
 	// Read the mark first: in the other order a slow answer would widen the gap between the two TTLs.
 	for _, l := range []struct {
 		id   clientv3.LeaseID
 		left *time.Duration
-	}{{mark, &left}, {lockLease, &lock}} {
+	}{{holderLease, &left}, {lockLease, &lock}} {
 		lease, err := c.c.TimeToLive(ctx, l.id)
 		if err != nil {
 			return 0, 0, fmt.Errorf("cannot read the restart lock: %w", err)

@@ -115,9 +115,9 @@ func mustNotTrustHalves(t *testing.T, c *Client) {
 func TestOwns(t *testing.T) {
 	const s = time.Second
 	for _, tt := range []struct {
-		name       string
-		lock, mark time.Duration
-		want       bool
+		name            string
+		lock, holderTTL time.Duration
+		want            bool
 	}{
 		{"just taken", 90 * s, 75 * s, true},
 		{"the mark was late", 80 * s, 75 * s, true},
@@ -132,7 +132,7 @@ func TestOwns(t *testing.T) {
 		{"at most twice the margin", 90 * s, 60 * s, true},
 		{"and no more", 91 * s, 60 * s, false},
 	} {
-		if got := owns(tt.lock, tt.mark); got != tt.want {
+		if got := owns(tt.lock, tt.holderTTL); got != tt.want {
 			t.Errorf("%s: %v", tt.name, got)
 		}
 	}

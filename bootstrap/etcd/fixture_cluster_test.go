@@ -104,7 +104,7 @@ func next(t *testing.T, ch *Child, kind EventKind) Event {
 	for {
 		select {
 		case e := <-ch.Events():
-			if e.Kind != kind && (e.Kind == EventProgress || e.Kind == EventMembers || e.Kind == EventMark ||
+			if e.Kind != kind && (e.Kind == EventProgress || e.Kind == EventMembers || e.Kind == EventPosition ||
 				e.Kind == EventCatchUp || e.Kind == EventDiskWait || e.Kind == EventSpace || e.Kind == EventLoad) {
 				continue
 			}

@@ -39,7 +39,7 @@ type Data struct {
 	Unlogged bool
 	// Log is the end of the log and the last term in it; zero if it cannot be read to
 	// its end. What is torn off there was never acknowledged.
-	Log bootstrap.Mark
+	Log bootstrap.LogPosition
 	// History is where the log stands among the eras of its cluster; zero if Log is.
 	History bootstrap.History
 	// Size is the number of bytes in all files that count.
@@ -162,4 +162,4 @@ func BadSector(err error) bool {
 // LastEntry is the last entry in the log of a member, whether that runs or not: with its own term, and not committed
 // perhaps. It is zero if there is none. Mostly only the newest file is read: expect the time that the card needs for up
 // to 64 MB.
-func LastEntry(dir string) (bootstrap.Mark, error) { return datafile.LastEntry(dir) }
+func LastEntry(dir string) (bootstrap.LogPosition, error) { return datafile.LastEntry(dir) }

@@ -229,7 +229,7 @@ func TestJudge(t *testing.T) {
 	log := datafile.Log{Exists: true, Member: "1", Cluster: "2", Snapshots: true}
 	whole := func(end uint64) datafile.Log {
 		l := log
-		l.End = bootstrap.Mark{Term: 2, Index: end}
+		l.End = bootstrap.LogPosition{Term: 2, Index: end}
 		return l
 	}
 	for _, row := range []struct {

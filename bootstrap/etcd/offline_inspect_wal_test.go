@@ -30,14 +30,14 @@ func TestLogEndNotKnown(t *testing.T) {
 		if err := os.Truncate(file(dir), lastRecord(t, dir)-3); err != nil {
 			t.Fatal(err)
 		}
-		if d, err := subprocess().Inspect(t.Context(), dir); err != nil || !d.Torn || d.Log != (bootstrap.Mark{Term: 2, Index: 7}) {
+		if d, err := subprocess().Inspect(t.Context(), dir); err != nil || !d.Torn || d.Log != (bootstrap.LogPosition{Term: 2, Index: 7}) {
 			t.Errorf("%+v, %v", d, err)
 		}
 	})
 	t.Run("damaged", func(t *testing.T) {
 		dir := copied(t, whole)
 		overwrite(t, file(dir), lastRecord(t, dir)-12, []byte{0xff, 0xfe, 0xfd})
-		if d, err := subprocess().Inspect(t.Context(), dir); err != nil || d.State != bootstrap.DiskDamaged || d.Log != (bootstrap.Mark{}) {
+		if d, err := subprocess().Inspect(t.Context(), dir); err != nil || d.State != bootstrap.DiskDamaged || d.Log != (bootstrap.LogPosition{}) {
 			t.Errorf("%+v, %v", d, err)
 		}
 	})
@@ -50,7 +50,7 @@ func TestLogEndNotKnown(t *testing.T) {
 		if err := os.WriteFile(later, make([]byte, 4096), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if d, err := subprocess().Inspect(t.Context(), dir); err != nil || d.Log != (bootstrap.Mark{}) {
+		if d, err := subprocess().Inspect(t.Context(), dir); err != nil || d.Log != (bootstrap.LogPosition{}) {
 			t.Errorf("%+v, %v", d, err)
 		}
 	})
@@ -94,16 +94,16 @@ func TestLogEndOfMember(t *testing.T) {
 }
 
 // saidApplied is the last entry that a member says it has applied.
-func saidApplied(t *testing.T, client *Client, c Config) bootstrap.Mark {
+func saidApplied(t *testing.T, client *Client, c Config) bootstrap.LogPosition {
 	t.Helper()
 	r, err := client.c.Status(t.Context(), c.ClientURL)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return bootstrap.Mark{Term: r.RaftTerm, Index: r.RaftAppliedIndex}
+	return bootstrap.LogPosition{Term: r.RaftTerm, Index: r.RaftAppliedIndex}
 }
 
-func endsAt(t *testing.T, dir string, want bootstrap.Mark) {
+func endsAt(t *testing.T, dir string, want bootstrap.LogPosition) {
 	t.Helper()
 	d, err := subprocess().Inspect(t.Context(), dir)
 	if err != nil || d.Log != want {

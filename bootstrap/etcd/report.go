@@ -97,22 +97,22 @@ func pollServer(ctx context.Context, c Config, e *embed.Etcd, clients *clientCon
 
 // message is one line of the child's standard output.
 type message struct {
-	Event     EventKind            `json:"event"`
-	Member    string               `json:"member,omitempty"`
-	Cluster   string               `json:"cluster,omitempty"`
-	Members   []Member             `json:"members,omitempty"`
-	Progress  []bootstrap.Progress `json:"progress,omitempty"`
-	Mark      bootstrap.Mark       `json:"mark,omitzero"`
-	History   bootstrap.History    `json:"history,omitzero"`
-	ShutOut   bool                 `json:"shut_out,omitempty"`
-	Used      int                  `json:"used,omitempty"`
-	Written   int64                `json:"written,omitempty"`
-	CatchUp   bootstrap.CatchUp    `json:"catch_up,omitzero"`
-	Waits     bool                 `json:"waits,omitempty"`
-	Why       string               `json:"why,omitempty"`
-	Stack     string               `json:"stack,omitempty"`
-	Congested bool                 `json:"congested,omitempty"`
-	Found     *jobResult           `json:"found,omitempty"`
+	Event     EventKind             `json:"event"`
+	Member    string                `json:"member,omitempty"`
+	Cluster   string                `json:"cluster,omitempty"`
+	Members   []Member              `json:"members,omitempty"`
+	Progress  []bootstrap.Progress  `json:"progress,omitempty"`
+	Position  bootstrap.LogPosition `json:"mark,omitzero"`
+	History   bootstrap.History     `json:"history,omitzero"`
+	ShutOut   bool                  `json:"shut_out,omitempty"`
+	Used      int                   `json:"used,omitempty"`
+	Written   int64                 `json:"written,omitempty"`
+	CatchUp   bootstrap.CatchUp     `json:"catch_up,omitzero"`
+	Waits     bool                  `json:"waits,omitempty"`
+	Why       string                `json:"why,omitempty"`
+	Stack     string                `json:"stack,omitempty"`
+	Congested bool                  `json:"congested,omitempty"`
+	Found     *jobResult            `json:"found,omitempty"`
 
 	AccessPending bool `json:"access_pending,omitempty"`
 

@@ -19,8 +19,8 @@ const appliedEvery = 5 * time.Second
 // than any time to wait. So it is told only when raft has had it saved, too.
 type appliedWatch struct {
 	waited   time.Duration // since the last poll, as polls count it
-	seen     bootstrap.Mark
-	reported bootstrap.Mark
+	seen     bootstrap.LogPosition
+	reported bootstrap.LogPosition
 }
 
 func (a *appliedWatch) poll(waited time.Duration, s *etcdserver.EtcdServer, r *reporter) {
@@ -29,10 +29,10 @@ func (a *appliedWatch) poll(waited time.Duration, s *etcdserver.EtcdServer, r *r
 	}
 	// In this order: the term of an earlier entry says less, and that of a later one
 	// too much. Both are 0 until an entry was applied since the start.
-	now := bootstrap.Mark{Term: s.Term()}
+	now := bootstrap.LogPosition{Term: s.Term()}
 	now.Index = s.AppliedIndex()
-	if mark, news := a.observe(now, syncedIndex()); news {
-		r.send(message{Event: EventMark, Mark: mark})
+	if position, news := a.observe(now, syncedIndex()); news {
+		r.send(message{Event: EventPosition, Position: position})
 	}
 }
 
@@ -48,13 +48,13 @@ func (a *appliedWatch) due(waited time.Duration) bool {
 
 // observe takes one sample, and returns a report if one is due. saved is the last
 // committed entry that is on disk.
-func (a *appliedWatch) observe(now bootstrap.Mark, saved uint64) (mark bootstrap.Mark, news bool) {
-	mark, a.seen = a.seen, now
-	if mark.Index == 0 || mark == a.reported || mark.Index > saved {
-		return bootstrap.Mark{}, false
+func (a *appliedWatch) observe(now bootstrap.LogPosition, saved uint64) (position bootstrap.LogPosition, news bool) {
+	position, a.seen = a.seen, now
+	if position.Index == 0 || position == a.reported || position.Index > saved {
+		return bootstrap.LogPosition{}, false
 	}
-	a.reported = mark
-	return mark, true
+	a.reported = position
+	return position, true
 }
 
 // syncedIndex is the last committed entry that the server has on disk, 0 if that is not

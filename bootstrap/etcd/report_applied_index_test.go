@@ -9,35 +9,35 @@ import (
 )
 
 func TestApplied(t *testing.T) {
-	at := func(index uint64) bootstrap.Mark { return bootstrap.Mark{Term: 2, Index: index} }
+	at := func(index uint64) bootstrap.LogPosition { return bootstrap.LogPosition{Term: 2, Index: index} }
 	type sample struct {
-		now   bootstrap.Mark
+		now   bootstrap.LogPosition
 		saved uint64
-		want  bootstrap.Mark // zero: nothing
+		want  bootstrap.LogPosition // zero: nothing
 	}
 	for _, row := range []struct {
 		name  string
 		looks []sample
 	}{
-		{"idle", []sample{{at(5), 5, bootstrap.Mark{}}, {at(5), 5, at(5)}, {at(5), 5, bootstrap.Mark{}},
-			{at(5), 5, bootstrap.Mark{}}}},
-		{"writes", []sample{{at(5), 5, bootstrap.Mark{}}, {at(10), 10, at(5)}, {at(20), 20, at(10)},
+		{"idle", []sample{{at(5), 5, bootstrap.LogPosition{}}, {at(5), 5, at(5)}, {at(5), 5, bootstrap.LogPosition{}},
+			{at(5), 5, bootstrap.LogPosition{}}}},
+		{"writes", []sample{{at(5), 5, bootstrap.LogPosition{}}, {at(10), 10, at(5)}, {at(20), 20, at(10)},
 			{at(20), 20, at(20)},
-			{at(20), 20, bootstrap.Mark{}}}},
-		{"nothing applied yet", []sample{{bootstrap.Mark{}, 5, bootstrap.Mark{}},
-			{bootstrap.Mark{}, 5, bootstrap.Mark{}},
-			{at(6), 6, bootstrap.Mark{}}, {at(6), 6, at(6)}}},
-		{"a card that stalls", []sample{{at(5), 5, bootstrap.Mark{}}, {at(9), 5, at(5)}, {at(9), 5, bootstrap.Mark{}},
+			{at(20), 20, bootstrap.LogPosition{}}}},
+		{"nothing applied yet", []sample{{bootstrap.LogPosition{}, 5, bootstrap.LogPosition{}},
+			{bootstrap.LogPosition{}, 5, bootstrap.LogPosition{}},
+			{at(6), 6, bootstrap.LogPosition{}}, {at(6), 6, at(6)}}},
+		{"a card that stalls", []sample{{at(5), 5, bootstrap.LogPosition{}}, {at(9), 5, at(5)}, {at(9), 5, bootstrap.LogPosition{}},
 			{at(9), 9, at(9)}}},
-		{"how much is saved is not known", []sample{{at(5), 0, bootstrap.Mark{}}, {at(5), 0, bootstrap.Mark{}},
+		{"how much is saved is not known", []sample{{at(5), 0, bootstrap.LogPosition{}}, {at(5), 0, bootstrap.LogPosition{}},
 			{at(5), 5, at(5)}}},
-		{"a new term alone", []sample{{at(5), 5, bootstrap.Mark{}}, {bootstrap.Mark{Term: 3, Index: 6}, 6, at(5)},
-			{bootstrap.Mark{Term: 3, Index: 6}, 6, bootstrap.Mark{Term: 3, Index: 6}}}},
+		{"a new term alone", []sample{{at(5), 5, bootstrap.LogPosition{}}, {bootstrap.LogPosition{Term: 3, Index: 6}, 6, at(5)},
+			{bootstrap.LogPosition{Term: 3, Index: 6}, 6, bootstrap.LogPosition{Term: 3, Index: 6}}}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			var a appliedWatch
 			for i, l := range row.looks {
-				if got, news := a.observe(l.now, l.saved); got != l.want || news != (l.want != bootstrap.Mark{}) {
+				if got, news := a.observe(l.now, l.saved); got != l.want || news != (l.want != bootstrap.LogPosition{}) {
 					t.Errorf("look %d: told %v (%v), want %v", i+1, got, news, l.want)
 				}
 			}
@@ -68,7 +68,7 @@ func TestAppliedIsOnDisk(t *testing.T) {
 	cs := members(t, 3, TLSFiles{})
 	children, _ := spawnAll(t, cs)
 	c := dial(t, cs...)
-	told := make([]bootstrap.Mark, len(cs))
+	told := make([]bootstrap.LogPosition, len(cs))
 	end := time.Now().Add(2 * bound)
 	for n := 0; told[0].Index < 60 || told[1].Index < 60 || told[2].Index < 60; n++ {
 		if time.Now().After(end) {
@@ -78,11 +78,11 @@ func TestAppliedIsOnDisk(t *testing.T) {
 		time.Sleep(10 * time.Millisecond) // the members tell every few seconds; the other tests need the processor
 		for i, ch := range children {
 			for len(ch.Events()) > 0 {
-				if e := <-ch.Events(); e.Kind == EventMark {
-					if told[i].Beyond(e.Mark) {
-						t.Errorf("member %d: %v after %v", i, e.Mark, told[i])
+				if e := <-ch.Events(); e.Kind == EventPosition {
+					if told[i].Beyond(e.Position) {
+						t.Errorf("member %d: %v after %v", i, e.Position, told[i])
 					}
-					told[i] = e.Mark
+					told[i] = e.Position
 				}
 			}
 		}
@@ -91,7 +91,7 @@ func TestAppliedIsOnDisk(t *testing.T) {
 	for i, ch := range children {
 		// Two looks later all is told.
 		for told[i].Index < said.Index {
-			told[i] = next(t, ch, EventMark).Mark
+			told[i] = next(t, ch, EventPosition).Position
 		}
 		if told[i] != said {
 			t.Errorf("member %d: told %v, and all are at %v", i, told[i], said)
@@ -101,8 +101,8 @@ func TestAppliedIsOnDisk(t *testing.T) {
 	for quiet := false; !quiet; {
 		select {
 		case e := <-children[0].Events():
-			if e.Kind == EventMark {
-				t.Errorf("an idle member told %v again", e.Mark)
+			if e.Kind == EventPosition {
+				t.Errorf("an idle member told %v again", e.Position)
 			}
 		case <-silent:
 			quiet = true

@@ -22,7 +22,7 @@ type historyWatch struct {
 
 func (w *historyWatch) poll(s *etcdserver.EtcdServer, r *reporter) {
 	// In this order: a revision that is read before a term of the old era belongs to that era.
-	revision, applied := s.KV().Rev(), bootstrap.Mark{Term: s.Term()}
+	revision, applied := s.KV().Rev(), bootstrap.LogPosition{Term: s.Term()}
 	applied.Index = s.AppliedIndex()
 	term, leads := w.guard.LastLeader()
 	era := bootstrap.Era(term)

@@ -248,7 +248,7 @@ func silent(t *testing.T, ch *Child, f func(until time.Time)) {
 	for {
 		select {
 		case e := <-ch.Events():
-			if e.Kind != EventMark && e.Kind != EventDiskWait && e.Kind != EventSpace {
+			if e.Kind != EventPosition && e.Kind != EventDiskWait && e.Kind != EventSpace {
 				t.Errorf("the silence is broken: %+v", e)
 				return
 			}

@@ -60,16 +60,16 @@ type Plan struct {
 	WrittenOff []string `json:"written_off,omitempty"`
 }
 
-// recoveryMark begins the token of a plan that was made with WrittenOff. The tokens of stored plans that were made
+// recoveryPrefix begins the token of a plan that was made with WrittenOff. The tokens of stored plans that were made
 // without it are hex.
-const recoveryMark = "r"
+const recoveryPrefix = "r"
 
 // RecoveryToken returns the token for a plan with WrittenOff.
-func RecoveryToken(random string) string { return recoveryMark + random }
+func RecoveryToken(random string) string { return recoveryPrefix + random }
 
 // Abridged reports whether this copy of the plan comes from a founding.json that was stored without its WrittenOff.
 func (p Plan) Abridged() bool {
-	return len(p.WrittenOff) == 0 && strings.HasPrefix(p.Token, recoveryMark)
+	return len(p.WrittenOff) == 0 && strings.HasPrefix(p.Token, recoveryPrefix)
 }
 
 // Adoption is the plan of a cluster that was set up by hand.

@@ -28,9 +28,9 @@ func (j *Judge) archiveData() {
 // Provable reports whether the data that is set aside could be proven to be redundant one day, and then go from the
 // archive.
 func Provable(s bootstrap.State, a bootstrap.Action) bool {
-	s.Disk.Log = bootstrap.Mark{Term: 1, Index: 1} // as if it had been read
+	s.Disk.Log = bootstrap.LogPosition{Term: 1, Index: 1} // as if it had been read
 	return bootstrap.CopyOf(s, a).Redundant(bootstrap.Holding{Cluster: s.Disk.Cluster,
-		Log: bootstrap.Mark{Term: 9, Index: 9}})
+		Log: bootstrap.LogPosition{Term: 9, Index: 9}})
 }
 
 // proof holds what will be known of data that is set aside to the rules: only the word

@@ -47,13 +47,13 @@ func (j *Judge) otherHistory(serving bool) bool {
 }
 
 // acrossFork reports whether a remembered position cannot be compared with the log here.
-func (j *Judge) acrossFork(m bootstrap.Mark) bool {
+func (j *Judge) acrossFork(m bootstrap.LogPosition) bool {
 	return bootstrap.Era(m.Term) < bootstrap.Era(j.s.Disk.History.Commit.Term) || j.diverges(m) && j.hasRoot(m)
 }
 
 // diverges reports whether no known chain of branches leads from the later of m and the last committed entry here to the
 // earlier.
-func (j *Judge) diverges(m bootstrap.Mark) bool {
+func (j *Judge) diverges(m bootstrap.LogPosition) bool {
 	late, early := m, j.s.Disk.History.Commit
 	if late.Index == 0 || early.Index == 0 {
 		return false
@@ -75,7 +75,7 @@ func (j *Judge) diverges(m bootstrap.Mark) bool {
 }
 
 // hasRoot reports whether the branches of m are known back to the era of the log here, or an earlier one.
-func (j *Judge) hasRoot(m bootstrap.Mark) bool {
+func (j *Judge) hasRoot(m bootstrap.LogPosition) bool {
 	known := true
 	for known && bootstrap.Era(m.Term) > bootstrap.Era(j.s.Disk.History.Commit.Term) {
 		m, known = j.parent(m)
@@ -84,11 +84,11 @@ func (j *Judge) hasRoot(m bootstrap.Mark) bool {
 }
 
 // parent is the last entry before the era of m.
-func (j *Judge) parent(m bootstrap.Mark) (bootstrap.Mark, bool) {
+func (j *Judge) parent(m bootstrap.LogPosition) (bootstrap.LogPosition, bool) {
 	for _, b := range slices.Concat(j.s.Ledger.Branches, j.s.Disk.History.Branches) {
 		if b.Cluster == j.s.Disk.Cluster && b.Era == bootstrap.Era(m.Term) && b.From.Term < m.Term {
 			return b.From, true
 		}
 	}
-	return bootstrap.Mark{}, false
+	return bootstrap.LogPosition{}, false
 }

@@ -34,7 +34,7 @@ func (j *Judge) newestSnapshot() {
 
 // newestSource checks that nothing is known to be newer than a source which the operator has not named. It does not
 // matter whether the other source is online, or declared gone.
-func (j *Judge) newestSource(last bootstrap.Mark, revision int64) {
+func (j *Judge) newestSource(last bootstrap.LogPosition, revision int64) {
 	const rule = "an older source is used only if the operator names it"
 	s := &j.s
 	for _, other := range s.Survivors {

@@ -15,9 +15,9 @@ type template struct {
 
 var (
 	placeholder = regexp.MustCompile(`\{[A-Z_]+\}`)
-	tagMark     = regexp.MustCompile(`\[([a-z -]+)\] `)
-	// commandMark finds what is quoted, or follows a label and two spaces.
-	commandMark = regexp.MustCompile("`([^`]+)`|\"([^\"]+)\"|:  (.+)")
+	tagPattern  = regexp.MustCompile(`\[([a-z -]+)\] `)
+	// commandPattern finds what is quoted, or follows a label and two spaces.
+	commandPattern = regexp.MustCompile("`([^`]+)`|\"([^\"]+)\"|:  (.+)")
 )
 
 func parseTemplate(text string) (t template) {
@@ -28,7 +28,7 @@ func parseTemplate(text string) (t template) {
 	}
 	for line := range strings.Lines(text) {
 		step, command := Step{Text: strings.TrimSuffix(line, "\n")}, ""
-		for _, m := range tagMark.FindAllStringSubmatch(line, -1) {
+		for _, m := range tagPattern.FindAllStringSubmatch(line, -1) {
 			step.Text, step.Tags = strings.Replace(step.Text, m[0], "", 1), strings.TrimSpace(step.Tags+" "+m[1])
 		}
 		if commands := commandsIn(step.Text); len(commands) > 0 && !step.Has(Mention) {
@@ -44,7 +44,7 @@ func commandsIn(line string) (commands []string) {
 	if !strings.ContainsAny(line, "`\":") {
 		return nil // every start of the program parses the whole catalogue
 	}
-	for _, m := range commandMark.FindAllStringSubmatch(line, -1) {
+	for _, m := range commandPattern.FindAllStringSubmatch(line, -1) {
 		if part := m[1] + m[2] + m[3]; slices.Contains(programs, ParseCommand(part).Program) || placeholder.FindString(part) == part {
 			commands = append(commands, part)
 		}

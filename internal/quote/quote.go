@@ -10,8 +10,8 @@ import (
 	"unicode/utf8"
 )
 
-// shellMarks mean nothing to a shell anywhere in an argument.
-const shellMarks = "_-./:,@%+="
+// shellSafe mean nothing to a shell anywhere in an argument.
+const shellSafe = "_-./:,@%+="
 
 // plain reports whether s is not empty and has only ASCII letters, digits and the given marks.
 func plain(s, marks string) bool {
@@ -24,14 +24,14 @@ func plain(s, marks string) bool {
 // Shell returns s as one word of a POSIX shell, with quotes only where it needs them. Use it for every argument of a
 // printed command.
 func Shell(s string) string {
-	if plain(s, shellMarks) {
+	if plain(s, shellSafe) {
 		return s
 	}
 	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
 }
 
 // Bare reports whether s needs no quotes as the value of a variable. Brackets occur in IPv6 addresses.
-func Bare(s string) bool { return plain(s, shellMarks+"[]") }
+func Bare(s string) bool { return plain(s, shellSafe+"[]") }
 
 // envSpecial are the characters that a shell and systemd both want escaped between double quotes.
 const envSpecial = "\\\"$`"

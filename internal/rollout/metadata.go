@@ -30,9 +30,9 @@ func (s Step) Holds() bool {
 // Queued reports whether a board in this step is about to request the rollout lock.
 func (s Step) Queued() bool { return s == StepPreparing || s == StepWaiting }
 
-// Mark is the part of a board's gossip metadata (its "badge") that concerns rollouts. A board whose version does not
+// Metadata is the part of a board's gossip metadata (its "badge") that concerns rollouts. A board whose version does not
 // support rollouts has the zero value.
-type Mark struct {
+type Metadata struct {
 	Settings string // the Tag of the fleet-wide settings that the board is using
 	Journal  string // the result of Journal.Tag
 	Orders   string // the result of Journal.OrdersTag
@@ -52,7 +52,7 @@ func steps() []Step {
 func kinds() []Kind { return []Kind{Settings, Package, Reboot} }
 
 // String encodes the mark. The gossip metadata has little room, so empty fields at the end are left out.
-func (m Mark) String() string {
+func (m Metadata) String() string {
 	step, claimed := letter(steps(), m.Step)+letter(kinds(), m.Kind), ""
 	if m.Step == StepNone {
 		step = ""
@@ -63,13 +63,13 @@ func (m Mark) String() string {
 	return strings.TrimRight(strings.Join([]string{m.Settings, m.Journal, m.Orders, step, claimed, m.Package}, "."), ".")
 }
 
-// ParseMark decodes a mark. A step that only a newer version has is assumed to hold the lock.
-func ParseMark(text string) Mark {
+// ParseMetadata decodes a mark. A step that only a newer version has is assumed to hold the lock.
+func ParseMetadata(text string) Metadata {
 	var fields [6]string
 	for i := range fields {
 		fields[i], text, _ = strings.Cut(text, ".")
 	}
-	m := Mark{Settings: fields[0], Journal: fields[1], Orders: fields[2], Claimed: fields[4] != "", Package: fields[5]}
+	m := Metadata{Settings: fields[0], Journal: fields[1], Orders: fields[2], Claimed: fields[4] != "", Package: fields[5]}
 	if step := fields[3] + "?"; len(step) >= 2 { // the letter is missing if the sender could not encode the kind
 		m.Step, m.Kind = ofLetter(steps(), step[0], StepChanging), ofLetter(kinds(), step[1], Package)
 	}

@@ -4,16 +4,16 @@ import (
 	"testing"
 )
 
-func TestMarkRoundTrip(t *testing.T) {
-	for _, m := range []Mark{{Settings: "abcd"}, {Settings: "abcd", Journal: "e-_h"},
+func TestMetadataRoundTrip(t *testing.T) {
+	for _, m := range []Metadata{{Settings: "abcd"}, {Settings: "abcd", Journal: "e-_h"},
 		{Settings: "abcd", Orders: "ijkl"}} {
-		if got := ParseMark(m.String()); got != m {
+		if got := ParseMetadata(m.String()); got != m {
 			t.Errorf("%+v came back as %+v", m, got)
 		}
 		for _, m.Step = range steps() {
 			for _, m.Kind = range kinds() {
 				for _, m.Claimed = range []bool{false, true} {
-					if got := ParseMark(m.String()); got != m {
+					if got := ParseMetadata(m.String()); got != m {
 						t.Errorf("%+v came back as %+v", m, got)
 					}
 				}
@@ -21,11 +21,11 @@ func TestMarkRoundTrip(t *testing.T) {
 		}
 	}
 	// Other versions read these letters.
-	if got := (Mark{"abcd", "efgh", "", StepBack, Reboot, true, ""}).String(); got != "abcd.efgh..gc.c" {
+	if got := (Metadata{"abcd", "efgh", "", StepBack, Reboot, true, ""}).String(); got != "abcd.efgh..gc.c" {
 		t.Errorf("encoded as %q", got)
 	}
-	for _, text := range []string{"abcd...zz", "abcd...!!..more", Mark{Step: StepHalted, Kind: "novel"}.String()} {
-		if !ParseMark(text).Step.Holds() {
+	for _, text := range []string{"abcd...zz", "abcd...!!..more", Metadata{Step: StepHalted, Kind: "novel"}.String()} {
+		if !ParseMetadata(text).Step.Holds() {
 			t.Errorf("%q, of a newer version, does not count as a trial", text)
 		}
 	}

@@ -109,7 +109,7 @@ func describeDisk(s bootstrap.State) string {
 // describeLog gives the member's log position on disk, and the positions that other boards remember.
 func describeLog(s bootstrap.State) string {
 	text := ""
-	if at := s.Disk.Log; at != (bootstrap.Mark{}) {
+	if at := s.Disk.Log; at != (bootstrap.LogPosition{}) {
 		text = fmt.Sprintf(" Its raft log is at entry %d of term %d.", at.Index, at.Term)
 	}
 	if s.Disk.Watched {

@@ -12,11 +12,11 @@ import (
 func TestLogIsExplained(t *testing.T) {
 	s := bootstrap.State{}
 	s.Disk = bootstrap.Disk{State: bootstrap.DiskMember, Member: "m1", Cluster: "c",
-		Log: bootstrap.Mark{Term: 5, Index: 200}}
+		Log: bootstrap.LogPosition{Term: 5, Index: 200}}
 	s.Peers = []bootstrap.Peer{{ID: "b", Name: "pi-02"}}
 	s.Recalled = []bootstrap.Recall{{Board: "b", MemberHosts: []bootstrap.MemberHost{
-		{Member: "m1", Log: bootstrap.Mark{Term: 5, Index: 500}}, {Member: "m0",
-			Log: bootstrap.Mark{Term: 1, Index: 9}}}}}
+		{Member: "m1", Log: bootstrap.LogPosition{Term: 5, Index: 500}}, {Member: "m0",
+			Log: bootstrap.LogPosition{Term: 1, Index: 9}}}}}
 	want := " Its raft log is at entry 200 of term 5. pi-02 last saw this member at entry 500 of term 5."
 	if got := describeDisk(s); !strings.HasSuffix(got, want) || strings.Contains(got, "entry 9") {
 		t.Errorf("says %q, want …%q", got, want)
@@ -25,7 +25,7 @@ func TestLogIsExplained(t *testing.T) {
 	if got := describeDisk(s); strings.Contains(got, "last saw") {
 		t.Errorf("says %q of a disk that this agent has run", got)
 	}
-	s.Disk.Log = bootstrap.Mark{}
+	s.Disk.Log = bootstrap.LogPosition{}
 	if got := describeDisk(s); strings.Contains(got, "entry") {
 		t.Errorf("says %q of a log that is not known", got)
 	}

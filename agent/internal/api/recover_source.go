@@ -23,7 +23,7 @@ type recoveryPlan struct {
 
 // planRecovery finds the source of a recovery. reports starts with this board's.
 func planRecovery(s bootstrap.State, r control.Recovery, reports []control.Report) recoveryPlan {
-	s.Succession = bootstrap.Succession{Gone: r.Gone, Survivors: map[string]bootstrap.Mark{},
+	s.Succession = bootstrap.Succession{Gone: r.Gone, Survivors: map[string]bootstrap.LogPosition{},
 		Revisions: map[string]int64{}}
 	s.LeastQuota, s.LeastQuotaOn = leastQuota(reports)
 	for _, report := range reports {
@@ -112,6 +112,6 @@ func (p recoveryPlan) givenUp(snapshot *control.Snapshot) problem.Problem {
 		lineage = []string{snapshot.Cluster}
 	}
 	kept := bootstrap.KeptSnapshot{Name: snapshot.Name, Revision: snapshot.Revision,
-		Applied: bootstrap.Mark{Term: snapshot.Term, Index: snapshot.Index}}
+		Applied: bootstrap.LogPosition{Term: snapshot.Term, Index: snapshot.Index}}
 	return bootstrap.GivenUp(p.state, bootstrap.SnapshotSource(p.state, p.board, kept), lineage)
 }

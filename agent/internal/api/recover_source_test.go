@@ -11,7 +11,7 @@ import (
 func TestAStandbyLetsAVoterJudgeARecovery(t *testing.T) {
 	standby := control.Report{Board: "a", Name: "a", Role: "standby"}
 	voter := control.Report{Board: "b", Name: "b", Role: "voter"}
-	survivor := control.Report{Board: "c", Name: "c", Role: "voter", LastEntry: &bootstrap.Mark{Term: 2, Index: 9}}
+	survivor := control.Report{Board: "c", Name: "c", Role: "voter", LastEntry: &bootstrap.LogPosition{Term: 2, Index: 9}}
 	for name, c := range map[string]struct {
 		reports    []control.Report
 		from, want string
@@ -46,8 +46,8 @@ func TestRecoveryGoesToTheBoardWithTheNewestSnapshot(t *testing.T) {
 		s.Disk = bootstrap.Disk{State: bootstrap.DiskMember, Cluster: "beef"}
 		s.Peers = []bootstrap.Peer{{ID: "b", Name: "b", Alive: !c.offline, Snapshot: 51}}
 		s.Ledger.Snapshots = []bootstrap.StoredSnapshot{{Board: "b", Snapshot: "0002-51", Cluster: "beef", Revision: 51,
-			Applied: bootstrap.Mark{Term: 2, Index: 60}}}
-		reports := []control.Report{{Board: "a", Name: "a", LastEntry: &bootstrap.Mark{Term: 2, Index: 20}}}
+			Applied: bootstrap.LogPosition{Term: 2, Index: 60}}}
+		reports := []control.Report{{Board: "a", Name: "a", LastEntry: &bootstrap.LogPosition{Term: 2, Index: 20}}}
 		if !c.offline {
 			reports = append(reports, control.Report{Board: "b", Name: "b", RanksSources: !c.older})
 		}

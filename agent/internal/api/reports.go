@@ -143,12 +143,12 @@ func (v *View) externalCertificates() []control.Certificate {
 
 // lastEntry returns the position of the last local log entry. It returns nil if the data is unfit for a recovery or
 // unreadable.
-func (v *View) lastEntry() *bootstrap.Mark {
+func (v *View) lastEntry() *bootstrap.LogPosition {
 	if !bootstrap.Survives(v.State) {
 		return nil
 	}
 	last, err := etcd.LastEntry(filepath.Join(v.Dir, "etcd"))
-	if err != nil || last == (bootstrap.Mark{}) {
+	if err != nil || last == (bootstrap.LogPosition{}) {
 		return nil
 	}
 	return &last

@@ -64,8 +64,8 @@ func (s *Service) follow(ctx context.Context) {
 		} else {
 			seen.Number = 0
 		}
-		s.record.update(cfg.Target.Cluster, now, false, func(m *Marks) {
-			s.markKept(m, cfg, now)
+		s.record.update(cfg.Target.Cluster, now, false, func(m *Summary) {
+			s.recordKept(m, cfg, now)
 			m.observe(seen.Number)
 		})
 		if time.Since(failed) < saveRetry {
@@ -82,8 +82,8 @@ func (s *Service) follow(ctx context.Context) {
 // kept returns the revision of the fleet's newest verified snapshot.
 func (s *Service) kept(cfg Config) int64 { return max(cfg.Fleet.Kept, s.Newest(cfg.Target.Cluster)) }
 
-// markKept gives the fleet's newest snapshot a mark if it has none, because the stored marks may lack it.
-func (s *Service) markKept(m *Marks, cfg Config, now instant) {
+// recordKept gives the fleet's newest snapshot a mark if it has none, because the stored marks may lack it.
+func (s *Service) recordKept(m *Summary, cfg Config, now instant) {
 	kept := s.kept(cfg)
 	k := m.snapshot(kept)
 	for _, snap := range s.List() {
@@ -96,10 +96,10 @@ func (s *Service) markKept(m *Marks, cfg Config, now instant) {
 }
 
 // Hear merges the marks of another board.
-func (s *Service) Hear(o Marks) { s.record.hear(o, s.kept(s.currentConfig()), s.clock.now()) }
+func (s *Service) Hear(o Summary) { s.record.hear(o, s.kept(s.currentConfig()), s.clock.now()) }
 
 // Outgoing returns the marks for gossip if they need renewing, and whether the other boards are to get them at once.
-func (s *Service) Outgoing() (m Marks, renewed, news bool) { return s.record.offer(s.clock.now()) }
+func (s *Service) Outgoing() (m Summary, renewed, news bool) { return s.record.offer(s.clock.now()) }
 
 // Read writes a stored snapshot as etcd's own file.
 func (s *Service) Read(name string, to io.Writer) error { return s.store.Read(name, to) }
@@ -111,11 +111,11 @@ func (s *Service) NoteExport(e control.Export) error {
 		return fmt.Errorf("the export does not count as a backup of this board's cluster, because this board is not "+
 			"in cluster %q", e.Cluster)
 	}
-	s.record.update(cfg.Target.Cluster, s.clock.now(), true, func(m *Marks) { cfg.noteExport(m, e) })
+	s.record.update(cfg.Target.Cluster, s.clock.now(), true, func(m *Summary) { cfg.noteExport(m, e) })
 	return nil
 }
 
-func (c Config) noteExport(m *Marks, e control.Export) {
+func (c Config) noteExport(m *Summary, e control.Export) {
 	if e.Revision > 0 && e.Revision >= m.Export.Revision {
 		m.Export = c.made(m, e.Revision)
 	} else if m.Export.Board != "" {
@@ -149,7 +149,7 @@ func (c Config) lagLimit() time.Duration {
 	return 2*c.Every + firstSnapshotDelay + 2*recheckInterval
 }
 
-func age(m Marks, cfg Config, kept, present int64) control.BackupAge {
+func age(m Summary, cfg Config, kept, present int64) control.BackupAge {
 	newest, limit := m.Medium, m.Export.WarnAfter
 	if cfg.To != "" {
 		limit = max(limit, cfg.lagLimit())
@@ -168,7 +168,7 @@ func age(m Marks, cfg Config, kept, present int64) control.BackupAge {
 		Export: &export}
 }
 
-func (k Mark) freshness(limit time.Duration, present int64) (f control.Freshness) {
+func (k Point) freshness(limit time.Duration, present int64) (f control.Freshness) {
 	seconds := func(d time.Duration) *int64 { return new(int64(d / time.Second)) }
 	if k.Revision > 0 {
 		f.Revision = &k.Revision
@@ -204,7 +204,7 @@ func (s *Service) FleetWarnings() []problem.Problem {
 	return append(all, bootstrap.Warn(mediumWarning(s.medium.last(), m.Medium, cfg, s.copied(), settled))...)
 }
 
-func overdue(m Marks, cfg Config, kept int64) []problem.Problem {
+func overdue(m Summary, cfg Config, kept int64) []problem.Problem {
 	var all []problem.Problem
 	a := age(m, cfg, kept, 0)
 	limit := func(f control.Freshness) string { return control.Span(time.Duration(*f.Limit) * time.Second) }

@@ -31,10 +31,10 @@ func newTestBoard(t *testing.T, name string, wall time.Time) *testBoard {
 }
 
 func (b *testBoard) pass(d time.Duration) { b.now.Up, b.now.Wall = b.now.Up+d, b.now.Wall.Add(d) }
-func (b *testBoard) marks() Marks         { return b.read("c", b.now) }
+func (b *testBoard) summary() Summary     { return b.read("c", b.now) }
 
 func (b *testBoard) sees(revision int64) {
-	b.update("c", b.now, false, func(m *Marks) { m.observe(revision) })
+	b.update("c", b.now, false, func(m *Summary) { m.observe(revision) })
 }
 
 func (b *testBoard) takes(revision int64) {
@@ -52,10 +52,10 @@ func (b *testBoard) reboot(t *testing.T, wall time.Time) {
 func (b *testBoard) mustShow(t *testing.T, kept int64, words string, warnings ...string) {
 	t.Helper()
 	var warns []string
-	for _, w := range overdue(b.marks(), b.cfg, kept) {
+	for _, w := range overdue(b.summary(), b.cfg, kept) {
 		warns = append(warns, w.ID)
 	}
-	got := age(b.marks(), b.cfg, kept, max(kept, 1)).SnapshotWords()
+	got := age(b.summary(), b.cfg, kept, max(kept, 1)).SnapshotWords()
 	if got != words || !slices.Equal(warns, warnings) {
 		t.Errorf("%s shows %q and warns of %v, want %q and %v", b.cfg.Name, got, warns, words, warnings)
 	}
@@ -98,7 +98,7 @@ func TestAgesNeedNoClock(t *testing.T) {
 	}
 	a.takes(7)
 	a.pass(time.Hour)
-	b.hear(a.marks(), 7, b.now)
+	b.hear(a.summary(), 7, b.now)
 	shows(b, "1h")
 	a.reboot(t, today) // the clock was never set before
 	shows(a, "1h1m")
@@ -112,7 +112,7 @@ func TestAgesNeedNoClock(t *testing.T) {
 	}
 	c.now.Wall = today
 	shows(c, "under a minute")
-	measured := c.marks()
+	measured := c.summary()
 	c.reboot(t, today.Add(time.Hour))
 	shows(c, "1h")
 	c.now.Wall = today.Add(999 * day)
@@ -120,8 +120,8 @@ func TestAgesNeedNoClock(t *testing.T) {
 	shows(c, "2h")
 
 	foreign := measured
-	foreign.Cluster, foreign.Export = "other", Mark{Revision: 99, Board: "x"}
-	if c.hear(foreign, 7, c.now); c.marks().Export.Revision != 0 {
+	foreign.Cluster, foreign.Export = "other", Point{Revision: 99, Board: "x"}
+	if c.hear(foreign, 7, c.now); c.summary().Export.Revision != 0 {
 		t.Error("an export of another cluster counts")
 	}
 }
@@ -133,7 +133,7 @@ func TestAnIdleFleetStoresNothing(t *testing.T) {
 		for _, x := range [][2]*testBoard{{a, b}, {b, a}} {
 			x[0].pass(time.Hour)
 			x[0].sees(7)
-			x[0].hear(x[1].marks(), 7, x[0].now)
+			x[0].hear(x[1].summary(), 7, x[0].now)
 			if err := x[0].save(x[0].now); err != nil {
 				t.Fatal(err)
 			}
@@ -152,16 +152,16 @@ func TestCopiesAreOverdue(t *testing.T) {
 	b.pass(day)
 	const idle = " ago (no changes since)"
 	b.mustShow(t, 7, "revision 7, taken 1d"+idle, "backup/copy")
-	b.update("c", b.now, true, func(m *Marks) { m.Medium = b.cfg.made(m, 7) })
+	b.update("c", b.now, true, func(m *Summary) { m.Medium = b.cfg.made(m, 7) })
 	b.pass(9 * day)
 	b.mustShow(t, 7, "revision 7, taken 10d"+idle)
-	b.update("c", b.now, true, func(m *Marks) {
+	b.update("c", b.now, true, func(m *Summary) {
 		m.Export = b.cfg.made(m, 7)
 		m.Export.WarnAfter = 2 * day
 	})
 	b.pass(3 * day)
 	b.mustShow(t, 7, "revision 7, taken 13d"+idle, "backup/export")
-	if got := age(b.marks(), b.cfg, 7, 7).CopyWords(); got != "revision 7, exported from a 3d"+idle {
+	if got := age(b.summary(), b.cfg, 7, 7).CopyWords(); got != "revision 7, exported from a 3d"+idle {
 		t.Error(got)
 	}
 	if recovered := b.read("recovered", b.now); len(overdue(recovered, b.cfg, 0)) != 1 ||
@@ -173,10 +173,10 @@ func TestCopiesAreOverdue(t *testing.T) {
 func TestMediumWarning(t *testing.T) {
 	absent := visit{Delivery: snapshots.Delivery{Absent: true}, err: snapshots.ErrNoMedium}
 	denied := visit{Delivery: snapshots.Delivery{Denied: true}, err: errors.New("/mnt: permission denied")}
-	other := Mark{Board: "b"}
+	other := Point{Board: "b"}
 	for name, c := range map[string]struct {
 		v                visit
-		fleet            Mark
+		fleet            Point
 		copied, starting bool
 		want             string
 	}{
@@ -185,7 +185,7 @@ func TestMediumWarning(t *testing.T) {
 		"the others are not heard":     {v: absent, starting: true},
 		"on another board":             {v: absent, fleet: other},
 		"taken out":                    {v: absent, fleet: other, copied: true, want: "any more"},
-		"taken out while empty":        {v: absent, fleet: Mark{Board: "a"}, want: "any more"},
+		"taken out while empty":        {v: absent, fleet: Point{Board: "a"}, want: "any more"},
 		"denied":                       {v: denied, want: "(backup.to): /mnt: permission denied; let the agent's user"},
 		"denied after a copy":          {v: denied, fleet: other, copied: true, want: "permission denied"},
 		"denied, but on another board": {v: denied, fleet: other},
@@ -207,14 +207,14 @@ func TestMediumWarning(t *testing.T) {
 // The board knows only that it has served the export. The command may have run on any computer, and by hand.
 func TestOverdueExportsOfferTheWayOut(t *testing.T) {
 	b := newTestBoard(t, "a", today)
-	b.update("c", b.now, true, func(m *Marks) {
+	b.update("c", b.now, true, func(m *Summary) {
 		m.Export = b.cfg.made(m, 7)
 		m.Export.WarnAfter = 2 * day
 	})
 	b.sees(8)
 	b.cfg.Every = 0
 	b.pass(3 * day)
-	all := overdue(b.marks(), b.cfg, 7)
+	all := overdue(b.summary(), b.cfg, 7)
 	if len(all) != 2 {
 		t.Fatalf("got %+v", all)
 	}
@@ -235,17 +235,17 @@ func TestOptingOutOfExportsIsRemembered(t *testing.T) {
 		a, b := newTestBoard(t, "a", today), newTestBoard(t, "b", today)
 		a.cfg.Every, b.cfg.Every = 0, 0
 		note := func(e control.Export) control.BackupAge {
-			a.update("c", a.now, true, func(m *Marks) { a.cfg.noteExport(m, e) })
-			b.hear(a.marks(), 7, b.now)
+			a.update("c", a.now, true, func(m *Summary) { a.cfg.noteExport(m, e) })
+			b.hear(a.summary(), 7, b.now)
 			b.reboot(t, b.now.Wall)
-			return age(b.marks(), b.cfg, 7, 8)
+			return age(b.summary(), b.cfg, 7, 8)
 		}
 		note(control.Export{Cluster: "c", Revision: 7, WarnAfter: 2 * day})
 		if got := note(optOut); got.Export.Limit == nil || *got.Export.Limit != 0 || got.Copy.Limit != nil {
 			t.Errorf("%s: export %+v, copy %+v", name, got.Export, got.Copy)
 		}
 		b.sees(8)
-		if all := overdue(b.marks().after(9*day, false), b.cfg, 7); len(all) > 0 {
+		if all := overdue(b.summary().after(9*day, false), b.cfg, 7); len(all) > 0 {
 			t.Errorf("%s: %+v", name, all)
 		}
 		if got := note(first); got.Export.Limit != nil || got.Export.Age == nil {

@@ -120,13 +120,13 @@ func (s *Service) visit(ctx context.Context, cfg Config, snap control.Snapshot, 
 			break
 		}
 	}
-	s.record.update(cfg.Target.Cluster, s.clock.now(), true, func(marks *Marks) {
-		switch known := marks.Medium; {
+	s.record.update(cfg.Target.Cluster, s.clock.now(), true, func(summary *Summary) {
+		switch known := summary.Medium; {
 		case v.Local != "": // the owner may rely on this copy, but it is not external
 		case v.Path != "" && snap.Verified() && (v.New || snap.Revision > known.Revision):
-			marks.Medium = known.merge(cfg.made(marks, snap.Revision))
+			summary.Medium = known.merge(cfg.made(summary, snap.Revision))
 		case v.Mounted && known.Board == "":
-			marks.Medium = cfg.made(marks, 0)
+			summary.Medium = cfg.made(summary, 0)
 		}
 	})
 	v.at, m.mounts = time.Now(), mounts
@@ -160,7 +160,7 @@ func mountsAbove(dir string) string {
 
 // mediumWarning describes why snapshots do not reach the medium. fleet is the fleet's mark of the medium, and copied
 // says that this board has made copies. A board without a medium is well as long as another has one.
-func mediumWarning(v visit, fleet Mark, cfg Config, copied, settled bool) problem.Problem {
+func mediumWarning(v visit, fleet Point, cfg Config, copied, settled bool) problem.Problem {
 	switch {
 	case cfg.To == "":
 	case v.Local != "":

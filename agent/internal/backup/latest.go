@@ -8,20 +8,20 @@ import (
 	"muster/internal/quote"
 )
 
-// maxSnapshotMarks bounds Marks.Snapshots. Older snapshots matter when the board with the newest one is gone.
-const maxSnapshotMarks = 8
+// maxSnapshotPoints bounds Marks.Snapshots. Older snapshots matter when the board with the newest one is gone.
+const maxSnapshotPoints = 8
 
-// Marks describe the newest backups of a cluster. Boards merge each other's marks. They hold ages instead of times,
+// Summary describe the newest backups of a cluster. Boards merge each other's marks. They hold ages instead of times,
 // because the boards' clocks need not agree; they are not on the badge, because every age changes all the time.
-type Marks struct {
-	Cluster   string `json:"cluster"`
-	Snapshots []Mark `json:"snapshots"` // one for each revision, the highest first
-	Medium    Mark   `json:"medium"`    // with a Board and no Revision: a medium was seen, and has no copy yet
-	Export    Mark   `json:"export"`
+type Summary struct {
+	Cluster   string  `json:"cluster"`
+	Snapshots []Point `json:"snapshots"` // one for each revision, the highest first
+	Medium    Point   `json:"medium"`    // with a Board and no Revision: a medium was seen, and has no copy yet
+	Export    Point   `json:"export"`
 }
 
-// Mark describes one backup. With revision 0 it stands for none, and its lag counts from the cluster's first write.
-type Mark struct {
+// Point describes one backup. With revision 0 it stands for none, and its lag counts from the cluster's first write.
+type Point struct {
 	Revision int64         `json:"revision"`
 	Serial   uint64        `json:"serial"` // orders the backups of one revision
 	Board    string        `json:"board"`  // ID of the board that made it; "": unknown, and so is Age
@@ -35,8 +35,8 @@ type Mark struct {
 }
 
 // all returns pointers to all marks.
-func (m *Marks) all() []*Mark {
-	all := []*Mark{&m.Medium, &m.Export}
+func (m *Summary) all() []*Point {
+	all := []*Point{&m.Medium, &m.Export}
 	for i := range m.Snapshots {
 		all = append(all, &m.Snapshots[i])
 	}
@@ -44,7 +44,7 @@ func (m *Marks) all() []*Mark {
 }
 
 // after returns a copy of the marks that is d older.
-func (m Marks) after(d time.Duration, guessed bool) Marks {
+func (m Summary) after(d time.Duration, guessed bool) Summary {
 	m.Snapshots = slices.Clone(m.Snapshots)
 	for _, k := range m.all() {
 		if k.Board != "" {
@@ -59,25 +59,25 @@ func (m Marks) after(d time.Duration, guessed bool) Marks {
 }
 
 // of returns the marks for a cluster. Backups of another cluster do not count, but exports are still expected.
-func (m Marks) of(cluster string) Marks {
+func (m Summary) of(cluster string) Summary {
 	if m.Cluster == cluster {
 		return m
 	}
 	e := m.Export
 	e.Revision, e.Behind, e.Lag = 0, false, 0
-	return Marks{Cluster: cluster, Export: e}
+	return Summary{Cluster: cluster, Export: e}
 }
 
 // observe notes that the cluster has reached a revision. A cluster that was never written to has revision 1.
-func (m *Marks) observe(revision int64) {
+func (m *Summary) observe(revision int64) {
 	for _, k := range m.all() {
 		k.Behind = k.Behind || revision > max(k.Revision, 1)
 	}
 }
 
-// mark returns a new mark for a revision. Changes that a later backup lacks are missing from this one too.
-func (m *Marks) mark(revision int64) Mark {
-	k := Mark{Revision: revision}
+// newPoint returns a new mark for a revision. Changes that a later backup lacks are missing from this one too.
+func (m *Summary) newPoint(revision int64) Point {
+	k := Point{Revision: revision}
 	for _, other := range m.all() {
 		k.Serial = max(k.Serial, other.Serial+1)
 		if other.Revision >= revision && other.Behind {
@@ -88,25 +88,25 @@ func (m *Marks) mark(revision int64) Mark {
 }
 
 // snapshot returns the mark of the snapshot with a revision, or one without an age.
-func (m *Marks) snapshot(revision int64) Mark {
-	if i := slices.IndexFunc(m.Snapshots, func(k Mark) bool { return k.Revision == revision }); i >= 0 {
+func (m *Summary) snapshot(revision int64) Point {
+	if i := slices.IndexFunc(m.Snapshots, func(k Point) bool { return k.Revision == revision }); i >= 0 {
 		return m.Snapshots[i]
 	}
-	k := m.mark(revision)
+	k := m.newPoint(revision)
 	k.Serial = 0
 	return k
 }
 
 // addSnapshot merges the mark of a snapshot. The mark with the revision kept is never dropped.
-func (m *Marks) addSnapshot(k Mark, kept int64) {
+func (m *Summary) addSnapshot(k Point, kept int64) {
 	i, found := slices.BinarySearchFunc(m.Snapshots, k,
-		func(x, y Mark) int { return cmp.Compare(y.Revision, x.Revision) })
+		func(x, y Point) int { return cmp.Compare(y.Revision, x.Revision) })
 	if found {
 		m.Snapshots[i] = m.Snapshots[i].merge(k)
 		return
 	}
 	m.Snapshots = slices.Insert(m.Snapshots, i, k)
-	if last := len(m.Snapshots) - 1; last >= maxSnapshotMarks {
+	if last := len(m.Snapshots) - 1; last >= maxSnapshotPoints {
 		if m.Snapshots[last].Revision == kept {
 			last--
 		}
@@ -115,16 +115,16 @@ func (m *Marks) addSnapshot(k Mark, kept int64) {
 }
 
 // merge merges the marks of another board.
-func (m *Marks) merge(o Marks, kept int64) {
+func (m *Summary) merge(o Summary, kept int64) {
 	m.Medium, m.Export = m.Medium.merge(o.Medium), m.Export.merge(o.Export)
-	for _, k := range o.Snapshots[:min(len(o.Snapshots), maxSnapshotMarks)] {
+	for _, k := range o.Snapshots[:min(len(o.Snapshots), maxSnapshotPoints)] {
 		m.addSnapshot(k, kept)
 	}
 }
 
 // merge returns the newer of two marks. Of two reports of one backup, a measured one beats a guess. Otherwise the
 // higher figures are the better ones, because a report only ages on its way.
-func (k Mark) merge(o Mark) Mark {
+func (k Point) merge(o Point) Point {
 	o.Name, o.Age, o.Lag = quote.Printable(o.Name), max(o.Age, 0), max(o.Lag, 0)
 	order := cmp.Or(cmp.Compare(k.Revision, o.Revision), cmp.Compare(k.Serial, o.Serial), cmp.Compare(k.Board, o.Board))
 	if order < 0 || order == 0 && k.Guessed && !o.Guessed {
@@ -144,10 +144,10 @@ func (k Mark) merge(o Mark) Mark {
 const lasting = time.Hour
 
 // significant returns the part of m in which a change is worth storing and sending to other boards.
-func (m Marks) significant() (all []Mark) {
+func (m Summary) significant() (all []Point) {
 	for _, k := range m.all() {
 		if lags := k.Lag >= lasting; k.Board != "" || lags {
-			all = append(all, Mark{Revision: k.Revision, Serial: k.Serial, Board: k.Board, Behind: lags})
+			all = append(all, Point{Revision: k.Revision, Serial: k.Serial, Board: k.Board, Behind: lags})
 		}
 	}
 	return all

@@ -21,13 +21,15 @@ const (
 
 // dated are marks as of an instant. It is the content of backups.json.
 type dated struct {
-	At    instant `json:"at"`
-	Marks Marks   `json:"marks"`
-	Wait  wait    `json:"wait,omitzero"` // this board's own, and only in the file
+	At      instant `json:"at"`
+	Summary Summary `json:"marks"`
+	Wait    wait    `json:"wait,omitzero"` // this board's own, and only in the file
 }
 
 // at returns the marks as of a later instant.
-func (d dated) at(now instant) Marks { return d.Marks.after(now.since(d.At), now.Boot != d.At.Boot) }
+func (d dated) at(now instant) Summary {
+	return d.Summary.after(now.since(d.At), now.Boot != d.At.Boot)
+}
 
 // record is this board's copy of the fleet's marks. It is safe for concurrent use.
 type record struct {
@@ -39,7 +41,7 @@ type record struct {
 	wait    wait
 	news    bool // this board has made a backup since the last offer
 	offered instant
-	told    []Mark // the essence of the last offer
+	told    []Point // the essence of the last offer
 }
 
 // open loads the file. An unreadable one is only logged, because other boards have copies.
@@ -56,14 +58,14 @@ func (r *record) open(path string, log zerolog.Logger) {
 }
 
 // read returns the marks of a cluster.
-func (r *record) read(cluster string, now instant) Marks {
+func (r *record) read(cluster string, now instant) Summary {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.known.at(now).of(cluster)
 }
 
 // update changes the marks of a cluster. news says that the other boards are to hear of it at once.
-func (r *record) update(cluster string, now instant, news bool, change func(*Marks)) {
+func (r *record) update(cluster string, now instant, news bool, change func(*Summary)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	before := r.known.at(now)
@@ -73,38 +75,38 @@ func (r *record) update(cluster string, now instant, news bool, change func(*Mar
 		slices.Equal(m.Snapshots, before.Snapshots) {
 		return // the older instant stays, so that a clock that is set late still counts the time without power
 	}
-	r.known, r.news = dated{At: now, Marks: m}, r.news || news
+	r.known, r.news = dated{At: now, Summary: m}, r.news || news
 }
 
 // made returns the mark of a backup that this board has just made.
-func (c Config) made(m *Marks, revision int64) Mark {
-	k := m.mark(revision)
+func (c Config) made(m *Summary, revision int64) Point {
+	k := m.newPoint(revision)
 	k.Board, k.Name = c.Board, c.Name
 	return k
 }
 
 func (r *record) noteSnapshot(cfg Config, snap control.Snapshot, now instant) {
-	r.update(snap.Cluster, now, true, func(m *Marks) { m.addSnapshot(cfg.made(m, snap.Revision), cfg.Fleet.Kept) })
+	r.update(snap.Cluster, now, true, func(m *Summary) { m.addSnapshot(cfg.made(m, snap.Revision), cfg.Fleet.Kept) })
 }
 
 // hear merges the marks of another board, unless they are of another cluster.
-func (r *record) hear(o Marks, kept int64, now instant) {
+func (r *record) hear(o Summary, kept int64, now instant) {
 	r.mu.Lock()
-	own := r.known.Marks.Cluster
+	own := r.known.Summary.Cluster
 	r.mu.Unlock()
 	if o.Cluster != "" && (own == "" || own == o.Cluster) {
-		r.update(o.Cluster, now, false, func(m *Marks) { m.merge(o, kept) })
+		r.update(o.Cluster, now, false, func(m *Summary) { m.merge(o, kept) })
 	}
 }
 
 // offer returns the marks for gossip if they need renewing, and whether they have news of this board.
-func (r *record) offer(now instant) (m Marks, renewed, news bool) {
+func (r *record) offer(now instant) (m Summary, renewed, news bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	m = r.known.at(now)
 	essence := m.significant()
 	if m.Cluster == "" || !r.news && slices.Equal(essence, r.told) && now.since(r.offered) < offerInterval {
-		return Marks{}, false, false
+		return Summary{}, false, false
 	}
 	news, r.news, r.offered, r.told = r.news, false, now, essence
 	return m, true, news
@@ -116,7 +118,7 @@ func (r *record) save(now instant) error {
 	r.mu.Lock()
 	next := dated{now, r.known.at(now), r.wait}
 	r.mu.Unlock()
-	if slices.Equal(next.Marks.significant(), r.stored.Marks.significant()) && next.Wait == r.stored.Wait &&
+	if slices.Equal(next.Summary.significant(), r.stored.Summary.significant()) && next.Wait == r.stored.Wait &&
 		!now.stepped(r.stored.At) {
 		return nil
 	}

@@ -129,7 +129,7 @@ func (s *Service) Inventory() []bootstrap.KeptSnapshot {
 		all = append(all, bootstrap.KeptSnapshot{Name: snap.Name, Cluster: snap.Cluster, Revision: snap.Revision,
 			Verified: snap.Verified(), Readable: snap.SHA256 != "",
 			Stopped: snap.Cluster != "" && snap.Voters == 0 && !snap.Damaged,
-			Applied: bootstrap.Mark{Term: snap.Term, Index: snap.Index}})
+			Applied: bootstrap.LogPosition{Term: snap.Term, Index: snap.Index}})
 	}
 	return all
 }

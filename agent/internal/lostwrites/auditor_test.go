@@ -53,7 +53,7 @@ func auditAfterRecovery(t *testing.T, report bootstrap.LostWrites) bootstrap.Los
 	auditor := NewAuditor(nil, l, dir, zerolog.Nop())
 	auditor.backups = &unreachable{}
 	report.Board, report.Archive = "a", "0001-forked"
-	end := bootstrap.Mark{Term: 2, Index: 20}
+	end := bootstrap.LogPosition{Term: 2, Index: 20}
 	if err := os.MkdirAll(dir.Path("archive", report.Archive), 0o700); err != nil {
 		t.Fatal(err)
 	}

@@ -27,26 +27,26 @@ const exchangeRetry = 2 * time.Second
 // exchange asks one board for each mark that differs from this board's. So a fleet that agrees sends nothing, and
 // neither does one that has agreed to differ.
 type exchange struct {
-	own      rollout.Mark               // when answered and asked were begun
-	asked    map[rollout.Mark]time.Time // by the digests of the other board
-	answered map[rollout.Mark]bool      // likewise
-	settings map[string]settings.Values // of other boards, by their tag
-	notes    decision.Notes             // that were sent
+	own      rollout.Metadata               // when answered and asked were begun
+	asked    map[rollout.Metadata]time.Time // by the digests of the other board
+	answered map[rollout.Metadata]bool      // likewise
+	settings map[string]settings.Values     // of other boards, by their tag
+	notes    decision.Notes                 // that were sent
 }
 
 func newExchange() exchange {
-	return exchange{asked: map[rollout.Mark]time.Time{}, answered: map[rollout.Mark]bool{},
+	return exchange{asked: map[rollout.Metadata]time.Time{}, answered: map[rollout.Metadata]bool{},
 		settings: map[string]settings.Values{}}
 }
 
 // digests returns a mark without the board's step.
-func digests(m rollout.Mark) rollout.Mark {
-	return rollout.Mark{Settings: m.Settings, Journal: m.Journal, Orders: m.Orders}
+func digests(m rollout.Metadata) rollout.Metadata {
+	return rollout.Metadata{Settings: m.Settings, Journal: m.Journal, Orders: m.Orders}
 }
 
 // ask sends the due messages. The caller holds s.mu.
 func (e *exchange) ask(s *Service) {
-	own, now, peers := digests(s.mark()), s.facts.State.Now, s.facts.State.Peers
+	own, now, peers := digests(s.metadata()), s.facts.State.Now, s.facts.State.Peers
 	if own != e.own {
 		e.own = own
 		clear(e.asked)
@@ -63,7 +63,7 @@ func (e *exchange) ask(s *Service) {
 	shown := map[string]bool{}
 	for i, first := 0, rand.N(len(peers)); i < len(peers); i++ {
 		p := peers[(first+i)%len(peers)]
-		m := digests(rollout.ParseMark(p.Rollout))
+		m := digests(rollout.ParseMetadata(p.Rollout))
 		shown[m.Settings] = true
 		// Journals that differ must be merged even after an answer: the other board may have lost its copy.
 		settled := m == own || e.answered[m] && m.Journal == own.Journal
@@ -91,8 +91,8 @@ func (s *Service) Hear(from string, m Message) {
 	if !s.fleet.Gossips {
 		return
 	}
-	mark := rollout.Mark{Settings: rollout.Tag(m.Settings), Journal: m.Journal.Tag(), Orders: m.Journal.OrdersTag()}
-	s.exchange.settings[mark.Settings], s.exchange.answered[mark] = settings.Parse(m.Settings), true
+	metadata := rollout.Metadata{Settings: rollout.Tag(m.Settings), Journal: m.Journal.Tag(), Orders: m.Journal.OrdersTag()}
+	s.exchange.settings[metadata.Settings], s.exchange.answered[metadata] = settings.Parse(m.Settings), true
 	m.Journal.Orders = s.trusted(m.Journal.Orders)
 	merged := s.facts.Record
 	if merged.Journal = merged.Journal.Merge(m.Journal); !merged.Equal(s.facts.Record) {

@@ -28,7 +28,7 @@ func (l *lockClient) act(ctx context.Context, s *Service) {
 	m.WatchRolloutLock(s.facts.WatchesLock())
 	holders := ""
 	for _, p := range s.facts.State.Peers {
-		if p.Alive && rollout.ParseMark(p.Rollout).Step.Holds() {
+		if p.Alive && rollout.ParseMetadata(p.Rollout).Step.Holds() {
 			if holders != "" {
 				holders = "a batch" // its boards come and go while the lock stays
 				break

@@ -238,15 +238,15 @@ func (s *Service) Spare() bool {
 	return reboot || why == "" // the wish may have ended in this pass
 }
 
-// Mark returns the badge's field.
-func (s *Service) Mark() string {
+// EncodedMetadata returns the badge's field.
+func (s *Service) EncodedMetadata() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.mark().String()
+	return s.metadata().String()
 }
 
-func (s *Service) mark() rollout.Mark {
-	m := decision.MarkOf(s.facts, s.decision, s.settings.tag)
+func (s *Service) metadata() rollout.Metadata {
+	m := decision.MetadataOf(s.facts, s.decision, s.settings.tag)
 	if s.facts.State == nil && s.facts.Record.Trial.Phase != "" {
 		// The first badge is shown before the first decision.
 		m.Step, m.Kind = rollout.StepChanging, s.facts.Record.Trial.Change.Kind

@@ -181,7 +181,7 @@ func (s *Service) settingsWarnings(p rollout.Progress) (all []problem.Problem) {
 	state := s.facts.State
 	others := map[string]map[string][]string{} // names of boards, by key and value
 	for _, peer := range state.Peers {
-		tag := rollout.ParseMark(peer.Rollout).Settings
+		tag := rollout.ParseMetadata(peer.Rollout).Settings
 		if !peer.Alive || tag == s.settings.tag {
 			continue
 		}

@@ -143,7 +143,7 @@ func (f *follower) step(s *Service, v signed.Verified, duty signed.Duty, q signe
 // sources returns the living boards that know an order, and so may have its packages.
 func (s *Service) sources() (boards []string) {
 	for _, p := range s.facts.State.Peers {
-		if p.Alive && rollout.ParseMark(p.Rollout).Orders != "" {
+		if p.Alive && rollout.ParseMetadata(p.Rollout).Orders != "" {
 			boards = append(boards, p.ID)
 		}
 	}

@@ -21,11 +21,11 @@ func (b *board) archiveKeep() int { return b.n % 2 }
 
 // shows is how far a running member is. One whose log lost its end, and whose database
 // did not, tells nothing until it has got it back.
-func (s *server) shows() bootstrap.Mark {
+func (s *server) shows() bootstrap.LogPosition {
 	if s.applied == 0 || s.applied > len(s.dir.log) {
-		return bootstrap.Mark{}
+		return bootstrap.LogPosition{}
 	}
-	return bootstrap.Mark{Term: uint64(s.dir.log[s.applied-1].term), Index: uint64(s.applied)}
+	return bootstrap.LogPosition{Term: uint64(s.dir.log[s.applied-1].term), Index: uint64(s.applied)}
 }
 
 // clearArchive bounds the archive in a quiet moment.

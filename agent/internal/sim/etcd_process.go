@@ -88,8 +88,8 @@ func (a *agent) launch(l launch) {
 	}
 	a.server, a.heard, a.telling = s, map[string]time.Duration{}, false
 	run := a.run
-	a.sample, a.markTold = bootstrap.Mark{}, bootstrap.Mark{}
-	a.later(markEvery, func() { a.tellMark(run) })
+	a.sample, a.positionTold = bootstrap.LogPosition{}, bootstrap.LogPosition{}
+	a.later(positionEvery, func() { a.tellPosition(run) })
 	a.later(a.w.some(10*time.Millisecond), func() {
 		if a.run == run && a.server == s && !a.fatal() {
 			a.started(s)

@@ -288,7 +288,7 @@ func (f *fabric) openExisting(s *server) (fault, error) {
 // ever had an entry in it.
 func (f *fabric) birth(d *dir) {
 	key := d.cluster + "/" + d.member
-	if f.born[key] != nil && f.pastOf(d.cluster).reach[d.member] != (bootstrap.Mark{}) {
+	if f.born[key] != nil && f.pastOf(d.cluster).reach[d.member] != (bootstrap.LogPosition{}) {
 		f.broken(fmt.Sprintf("rule 5: member %s of cluster %s starts a second time with an empty log", d.member,
 			d.cluster))
 	}

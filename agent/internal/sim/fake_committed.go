@@ -25,9 +25,9 @@ type past struct {
 	term       int             // and its term
 	taken      map[string]bool // members whose data a fault or an order took
 	leases     map[string]lease
-	led        time.Duration             // when it had a leader last
-	reach      map[string]bootstrap.Mark // how far the log of each member ever was
-	heard      map[string]time.Duration  // when each member was connected to a leader last
+	led        time.Duration                    // when it had a leader last
+	reach      map[string]bootstrap.LogPosition // how far the log of each member ever was
+	heard      map[string]time.Duration         // when each member was connected to a leader last
 }
 
 // pastOf is the past of a cluster.
@@ -38,7 +38,7 @@ func (f *fabric) pastOf(cluster string) *past {
 		}
 	}
 	p := &past{cluster: cluster, taken: map[string]bool{}, leases: map[string]lease{},
-		reach: map[string]bootstrap.Mark{}, heard: map[string]time.Duration{}}
+		reach: map[string]bootstrap.LogPosition{}, heard: map[string]time.Duration{}}
 	f.pasts = append(f.pasts, p)
 	return p
 }

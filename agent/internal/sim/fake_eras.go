@@ -9,28 +9,28 @@ import (
 
 func eraOf(term int) uint64 { return bootstrap.Era(uint64(term)) }
 
-// markAt is the entry of a log with that index; zero if there is none.
-func (d *dir) markAt(index int) bootstrap.Mark {
+// positionAt is the entry of a log with that index; zero if there is none.
+func (d *dir) positionAt(index int) bootstrap.LogPosition {
 	if index = min(index, len(d.log)); index == 0 {
-		return bootstrap.Mark{}
+		return bootstrap.LogPosition{}
 	}
-	return bootstrap.Mark{Term: uint64(d.log[index-1].term), Index: uint64(index)}
+	return bootstrap.LogPosition{Term: uint64(d.log[index-1].term), Index: uint64(index)}
 }
 
 // history is where the log stands among the eras of its cluster. The revision of the keys is one more than the puts.
 func (d *dir) history() bootstrap.History {
-	h := bootstrap.History{Cluster: d.cluster, Member: d.member, Last: d.markAt(len(d.log)), Commit: d.markAt(d.commit)}
+	h := bootstrap.History{Cluster: d.cluster, Member: d.member, Last: d.positionAt(len(d.log)), Commit: d.positionAt(d.commit)}
 	revision := int64(1)
 	for i, e := range d.log {
 		if i > 0 && eraOf(e.term) != eraOf(d.log[i-1].term) {
-			h.Branches = append(h.Branches, bootstrap.Branch{Cluster: d.cluster, Era: eraOf(e.term), From: d.markAt(i),
+			h.Branches = append(h.Branches, bootstrap.Branch{Cluster: d.cluster, Era: eraOf(e.term), From: d.positionAt(i),
 				Revision: revision})
 		}
 		if e.kind == entryPut {
 			revision++
 		}
 		if e.kind == entryPut && i >= d.commit {
-			h.Unsure = d.markAt(i + 1)
+			h.Unsure = d.positionAt(i + 1)
 		}
 	}
 	return h
@@ -44,7 +44,7 @@ type vote struct {
 
 // votesFor is the real child's era guard, at a vote.
 func (s *server) votesFor(c *server, term int) {
-	if slices.Contains(s.trusted, bootstrap.Era(c.dir.markAt(len(c.dir.log)).Term)) {
+	if slices.Contains(s.trusted, bootstrap.Era(c.dir.positionAt(len(c.dir.log)).Term)) {
 		s.voted = vote{term, c.id}
 	}
 }
@@ -65,7 +65,7 @@ func (s *server) admits(l *server) bool {
 // cause that once; the writes that are lost by it are stranded.
 func (f *fabric) branch(l *server) {
 	p := f.pastOf(l.dir.cluster)
-	if !p.mayFork || l.dir.markAt(p.index) == (bootstrap.Mark{Term: uint64(p.indexTerm), Index: uint64(p.index)}) &&
+	if !p.mayFork || l.dir.positionAt(p.index) == (bootstrap.LogPosition{Term: uint64(p.indexTerm), Index: uint64(p.index)}) &&
 		p.holds(l.dir) {
 		return
 	}

@@ -60,8 +60,8 @@ func (f *fabric) led() {
 
 // owns reports whether the turn is a member's: its mark lives, and was granted with the lock.
 func (p *past) owns(member string, now time.Duration) bool {
-	lock, mark := p.left(restartLock, now), p.left(member, now)
-	return mark > 0 && lock >= mark && lock-mark <= 2*lockMargin
+	lock, holderTTL := p.left(restartLock, now), p.left(member, now)
+	return holderTTL > 0 && lock >= holderTTL && lock-holderTTL <= 2*lockMargin
 }
 
 // takeLock asks the quorum behind s for the turn of a member, for its board.

@@ -163,6 +163,6 @@ func (w *World) archived(r bootstrap.LostWrites, n int) bool {
 // strayed reports whether data has committed entries that the present history of its cluster lacks.
 func (w *World) strayed(x *dir) bool {
 	return w.fabric.pastOf(x.cluster).forked && slices.ContainsFunc(w.fabric.servers, func(s *server) bool {
-		return s.dir.cluster == x.cluster && s.leader != nil && s.dir.markAt(x.commit) != x.markAt(x.commit)
+		return s.dir.cluster == x.cluster && s.leader != nil && s.dir.positionAt(x.commit) != x.positionAt(x.commit)
 	})
 }

@@ -24,9 +24,9 @@ func (a *agent) sortedPeers() []*heard {
 
 // metadata is what this board tells about itself.
 func (a *agent) metadata() bootstrap.Peer {
-	b, log := a.b, bootstrap.Mark{}
+	b, log := a.b, bootstrap.LogPosition{}
 	if a.server != nil {
-		log = a.markTold
+		log = a.positionTold
 	}
 	disk := b.withWrites(a.facts)
 	disk.Memory, disk.Errors = a.state.Disk.Memory, b.errors
@@ -34,7 +34,7 @@ func (a *agent) metadata() bootstrap.Peer {
 		Self: bootstrap.Self{ID: a.gossipID(), Life: b.disk.Life, Name: b.name(), Address: b.host,
 			PeerURL: b.peerURL(), ClientURL: b.clientURL(), Memory: b.mib << 20},
 		Want: a.want(), Disk: disk, Fits: a.fits(), Measures: b.measures(), Kept: b.disk.RaftTiming, Log: log, Plan: a.digest,
-		Secret: a.secrets(), Rollout: a.roller.mark(), Version: a.roller.version(), Seq: b.runs, Abrupt: b.abrupt,
+		Secret: a.secrets(), Rollout: a.roller.encodedMetadata(), Version: a.roller.version(), Seq: b.runs, Abrupt: b.abrupt,
 	})
 }
 

@@ -186,15 +186,15 @@ func (w *World) ageable(b *board, image *disk) bool {
 	}
 	switch ours := func(d *dir) bool { return d != nil && d.logged && d.cluster == w.main }; {
 	case w.caughtUp(b):
-		if ours(then) && w.aged(then) && !w.noticed(b, then.member, then.mark()) {
+		if ours(then) && w.aged(then) && !w.noticed(b, then.member, then.position()) {
 			// What went back by less than the others write down is told by those alone who hold the data.
 			w.knowing = append(w.knowing, soleWitness{of: b, needed: true})
 		}
 		return true
 	case ours(then):
-		return !w.aged(then) || w.noticed(b, then.member, then.mark())
+		return !w.aged(then) || w.noticed(b, then.member, then.position())
 	case ours(now) && b.owns(now):
-		return w.noticed(b, now.member, bootstrap.Mark{})
+		return w.noticed(b, now.member, bootstrap.LogPosition{})
 	}
 	return true
 }

@@ -28,7 +28,7 @@ func (a *agent) look() {
 	case x.unborn:
 		f.State = bootstrap.DiskUnborn
 	default:
-		f.State, f.Cluster, f.Member, f.Log = bootstrap.DiskMember, x.cluster, x.member, x.mark()
+		f.State, f.Cluster, f.Member, f.Log = bootstrap.DiskMember, x.cluster, x.member, x.position()
 		f.Members, f.History = members(x.db.members), x.history()
 		if m, ok := x.db.find(x.member); ok {
 			f.PeerURL = m.url

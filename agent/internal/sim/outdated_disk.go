@@ -11,18 +11,18 @@ import (
 // The periods of the real agent and child: how often a child tells how far its log is, which it says of the time
 // before, and how often a board is asked again.
 const (
-	markEvery = 5 * time.Second
-	askAgain  = time.Second
+	positionEvery = 5 * time.Second
+	askAgain      = time.Second
 )
 
 // witness is what an agent knows of the logs of others, and what they say of its own.
 type witness struct {
 	bootstrap.Witness
-	asked    map[string]time.Duration
-	watched  string         // the life that this agent has drawn, or whose member it has run
-	owesSkip string         // the life whose member must skip to a new era at its next start
-	sample   bootstrap.Mark // how far the log was at the last look
-	markTold bootstrap.Mark // at the look before
+	asked        map[string]time.Duration
+	watched      string                // the life that this agent has drawn, or whose member it has run
+	owesSkip     string                // the life whose member must skip to a new era at its next start
+	sample       bootstrap.LogPosition // how far the log was at the last look
+	positionTold bootstrap.LogPosition // at the look before
 }
 
 // learn keeps what the badges of others tell of the members, and the member list.
@@ -45,17 +45,17 @@ func (a *agent) learn(o *bootstrap.Observation) {
 	o.Disk.Watched = a.watched == a.b.disk.Life || a.w.plant.trusting
 }
 
-// tellMark lets the child say how far its log was at the look before.
-func (a *agent) tellMark(run int) {
+// tellPosition lets the child say how far its log was at the look before.
+func (a *agent) tellPosition(run int) {
 	s := a.server
 	if a.run != run || s == nil {
 		return
 	}
-	a.markTold, a.sample = a.sample, s.shows()
-	if a.proc == bootstrap.ProcRunning && a.markTold != (bootstrap.Mark{}) {
-		a.facts.Log, a.facts.History = a.markTold, a.facts.History.Applied(a.markTold)
+	a.positionTold, a.sample = a.sample, s.shows()
+	if a.proc == bootstrap.ProcRunning && a.positionTold != (bootstrap.LogPosition{}) {
+		a.facts.Log, a.facts.History = a.positionTold, a.facts.History.Applied(a.positionTold)
 	}
-	a.later(markEvery, func() { a.tellMark(run) })
+	a.later(positionEvery, func() { a.tellPosition(run) })
 }
 
 // askWitnesses asks the boards that have not said yet what they remember of this one.
@@ -111,29 +111,31 @@ func (w *World) checkOlder(a *agent, x *dir) {
 			continue
 		}
 		for _, m := range o.agent.MemberHosts {
-			if m.Member == x.member && m.Log.Beyond(x.mark()) {
+			if m.Member == x.member && m.Log.Beyond(x.position()) {
 				w.broke(fmt.Sprintf("rule 5: %s starts a disk that is older than its member: %s remembers %v, and "+
-					"it has %v", a.b.name(), o.name(), m.Log, x.mark()))
+					"it has %v", a.b.name(), o.name(), m.Log, x.position()))
 			}
 		}
 	}
 }
 
-// mark is the end of the log of a stopped member.
-func (d *dir) mark() bootstrap.Mark {
-	return bootstrap.Mark{Term: uint64(d.term), Index: uint64(len(d.log))}
+// position is the end of the log of a stopped member.
+func (d *dir) position() bootstrap.LogPosition {
+	return bootstrap.LogPosition{Term: uint64(d.term), Index: uint64(len(d.log))}
 }
 
 // reached notes how far the logs of all members ever were.
 func (f *fabric) reached() {
 	for _, s := range f.servers {
 		p := f.pastOf(s.dir.cluster)
-		p.reach[s.id] = p.reach[s.id].Max(s.dir.mark())
+		p.reach[s.id] = p.reach[s.id].Max(s.dir.position())
 	}
 }
 
 // aged reports whether a directory is older than its member was.
-func (w *World) aged(x *dir) bool { return w.fabric.pastOf(x.cluster).reach[x.member].Beyond(x.mark()) }
+func (w *World) aged(x *dir) bool {
+	return w.fabric.pastOf(x.cluster).reach[x.member].Beyond(x.position())
+}
 
 // list is the members by the log.
 func (d *dir) list() (l list) {
@@ -176,7 +178,7 @@ func (w *World) putBack(b *board, f Fault) {
 
 // noticed reports whether a board that is on would know that the disk of another ends
 // before its member did; w remembers it, and spares it until that is settled.
-func (w *World) noticed(b *board, id string, end bootstrap.Mark) bool {
+func (w *World) noticed(b *board, id string, end bootstrap.LogPosition) bool {
 	for _, o := range w.boards {
 		if o == b || o.agent == nil || o.killIn > 0 || !w.visible(b, o) {
 			continue
@@ -193,7 +195,7 @@ func (w *World) noticed(b *board, id string, end bootstrap.Mark) bool {
 
 // ignorant counts the boards that remember a member and not that it was further: those
 // whose word lets it start.
-func (w *World) ignorant(id string, end bootstrap.Mark) int {
+func (w *World) ignorant(id string, end bootstrap.LogPosition) int {
 	n := 0
 	for _, o := range w.boards {
 		if slices.ContainsFunc(o.disk.hosts, func(m bootstrap.MemberHost) bool {

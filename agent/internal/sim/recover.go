@@ -54,7 +54,7 @@ func (w *World) orderRecover(lost string) {
 // recoverWithout is `agent recover`, which names some boards with --gone. It reports whether the board with the newest
 // source has accepted the order.
 func (w *World) recoverWithout(gone func(*board) bool) bool {
-	o := bootstrap.Succession{Survivors: map[string]bootstrap.Mark{}}
+	o := bootstrap.Succession{Survivors: map[string]bootstrap.LogPosition{}}
 	var asked *agent
 	for _, b := range w.boards {
 		d := b.disk.dir
@@ -62,7 +62,7 @@ func (w *World) recoverWithout(gone func(*board) bool) bool {
 		case gone(b):
 			o.Gone = append(o.Gone, b.disk.id)
 		case b.agent != nil && d != nil && d.cluster == w.main && len(d.log) > 0:
-			o.Survivors[b.disk.id] = bootstrap.Mark{Term: uint64(d.log[len(d.log)-1].term), Index: uint64(len(d.log))}
+			o.Survivors[b.disk.id] = bootstrap.LogPosition{Term: uint64(d.log[len(d.log)-1].term), Index: uint64(len(d.log))}
 			if b.agent.state.Row == bootstrap.LostQuorum {
 				asked = b.agent
 			}

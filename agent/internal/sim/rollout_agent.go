@@ -108,12 +108,12 @@ func (r *roller) storeJournal(j rollout.Journal) bool {
 	return r.store(next)
 }
 
-// mark is the badge's field.
-func (r *roller) mark() string {
+// encodedMetadata is the badge's field.
+func (r *roller) encodedMetadata() string {
 	if r == nil {
 		return ""
 	}
-	m := decision.MarkOf(r.facts, r.decision, r.facts.Settings)
+	m := decision.MetadataOf(r.facts, r.decision, r.facts.Settings)
 	if t := r.facts.Record.Trial; r.facts.State == nil && t.Phase != "" {
 		m.Step, m.Kind = rollout.StepChanging, t.Change.Kind
 	}
@@ -145,7 +145,7 @@ func (r *roller) exchange() {
 	own, peers := r.facts.Record.Journal.Tag(), r.state.Peers
 	for i, first := 0, r.w.random.IntN(len(peers)+1); i < len(peers); i++ {
 		p := &peers[(first+i)%len(peers)]
-		tag := rollout.ParseMark(p.Rollout).Journal
+		tag := rollout.ParseMetadata(p.Rollout).Journal
 		if p.Alive && tag != own && r.w.now-r.sent[tag] >= 2*time.Second {
 			r.sent[tag] = r.w.now
 			r.sendJournal(r.w.boardOf(p.ID), true)

@@ -50,6 +50,6 @@ func (a *agent) observeSnapshot(o *bootstrap.Observation) {
 		}
 	}
 	o.Kept = []bootstrap.KeptSnapshot{{Name: snapshotName, Cluster: d.snapshot.cluster, Revision: revision,
-		Verified: true, Readable: true, Applied: d.snapshot.markAt(d.snapshot.commit)}}
+		Verified: true, Readable: true, Applied: d.snapshot.positionAt(d.snapshot.commit)}}
 	d.ledger = d.ledger.Merge(bootstrap.SnapshotNews(a.state, d.ledger, o.Kept))
 }

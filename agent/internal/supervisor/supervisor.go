@@ -59,8 +59,8 @@ type Etcd struct {
 
 // childState is the state that the current child has reported. It is cleared when that child exits.
 type childState struct {
-	progress      []bootstrap.Progress // replication progress of the members; only a leader has it
-	mark          bootstrap.Mark       // last applied log entry
+	progress      []bootstrap.Progress  // replication progress of the members; only a leader has it
+	position      bootstrap.LogPosition // last applied log entry
 	catchUp       bootstrap.CatchUp
 	waits         bool // a thread waits for the disk
 	congested     bool // it leads over a link that is too slow for the log
@@ -208,8 +208,8 @@ func (e *Etcd) Handle(now time.Time, r Report) (started, ended bool) {
 		e.log.Info().Str("member_id", r.Event.MemberID).Str("cluster_id", r.Event.ClusterID).Msg("etcd is ready")
 	case r.Event.Kind == etcd.EventProgress:
 		e.reported.progress = r.Event.Progress
-	case r.Event.Kind == etcd.EventMark:
-		e.reported.mark = r.Event.Mark
+	case r.Event.Kind == etcd.EventPosition:
+		e.reported.position = r.Event.Position
 	case r.Event.Kind == etcd.EventCatchUp:
 		e.reported.catchUp = r.Event.CatchUp
 	case r.Event.Kind == etcd.EventDiskWait:
@@ -320,7 +320,7 @@ func (e *Etcd) Stopping() bool { return e.stopping }
 func (e *Etcd) Config() etcd.Config { return e.config }
 
 // Applied returns the last log entry that the current child has applied.
-func (e *Etcd) Applied() bootstrap.Mark { return e.reported.mark }
+func (e *Etcd) Applied() bootstrap.LogPosition { return e.reported.position }
 
 // crashed records an unrequested exit and schedules the next start.
 func (e *Etcd) crashed(now time.Time, exit etcd.Exit) {

@@ -213,9 +213,9 @@ func TestLastingFaultsAreSeldomRetried(t *testing.T) {
 }
 
 // The log may have been truncated since an earlier child reported its position, so that position must be dropped.
-func TestMarkComesFromThePresentChild(t *testing.T) {
-	now, mark := time.Now(), bootstrap.Mark{Term: 3, Index: 70}
-	report := Report{Event: etcd.Event{Kind: etcd.EventMark, Mark: mark}}
+func TestPositionComesFromThePresentChild(t *testing.T) {
+	now, position := time.Now(), bootstrap.LogPosition{Term: 3, Index: 70}
+	report := Report{Event: etcd.Event{Kind: etcd.EventPosition, Position: position}}
 	for name, end := range map[string]func(*Etcd){
 		"it crashed": func(e *Etcd) { e.Handle(now, Report{Exit: &etcd.Exit{Kind: etcd.ExitFatal}}) },
 		"it was ended": func(e *Etcd) {
@@ -233,11 +233,11 @@ func TestMarkComesFromThePresentChild(t *testing.T) {
 	} {
 		e := New(nil, zerolog.Nop())
 		e.Handle(now, report)
-		if e.reported.mark != mark {
-			t.Errorf("%s: told %v, and it knows %v", name, mark, e.reported.mark)
+		if e.reported.position != position {
+			t.Errorf("%s: told %v, and it knows %v", name, position, e.reported.position)
 		}
-		if end(e); e.reported.mark != (bootstrap.Mark{}) {
-			t.Errorf("%s: still %v", name, e.reported.mark)
+		if end(e); e.reported.position != (bootstrap.LogPosition{}) {
+			t.Errorf("%s: still %v", name, e.reported.position)
 		}
 	}
 }

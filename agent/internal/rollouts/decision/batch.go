@@ -60,7 +60,7 @@ func (f Facts) candidates(c rollout.Change) (ids []string) {
 		return nil
 	}
 	for _, m := range f.State.Cluster.Members {
-		if p := f.boardOf(m); p == nil || p.Rollout == "" || !f.hasPassed(peer{p, rollout.ParseMark(p.Rollout)}, c) {
+		if p := f.boardOf(m); p == nil || p.Rollout == "" || !f.hasPassed(peer{p, rollout.ParseMetadata(p.Rollout)}, c) {
 			return nil
 		}
 	}

@@ -34,7 +34,7 @@ func largeFleet(n int, change rollout.Change) edit {
 			id := fmt.Sprintf("t%02d", i+1)
 			c.State.Peers = append(c.State.Peers, bootstrap.Peer{ID: id, Name: id, Alive: true, Since: t0,
 				Role: "standby", State: bootstrap.JoinStandby})
-			c.marks[id] = rollout.Mark{Step: rollout.StepWaiting, Kind: change.Kind}
+			c.metadata[id] = rollout.Metadata{Step: rollout.StepWaiting, Kind: change.Kind}
 		}
 	}
 }

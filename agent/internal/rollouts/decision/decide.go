@@ -430,10 +430,10 @@ func RestartRequest(f Facts) (why string, reboot bool) {
 	return "", false
 }
 
-// MarkOf returns this board's mark. settings is the Tag of its settings.
-func MarkOf(f Facts, d Decision, settings string) rollout.Mark {
+// MetadataOf returns this board's mark. settings is the Tag of its settings.
+func MetadataOf(f Facts, d Decision, settings string) rollout.Metadata {
 	j, t := f.Record.Journal, f.Record.Trial
-	return rollout.Mark{Settings: settings, Journal: j.Tag(), Orders: j.OrdersTag(), Step: d.Step, Kind: d.Kind,
+	return rollout.Metadata{Settings: settings, Journal: j.Tag(), Orders: j.OrdersTag(), Step: d.Step, Kind: d.Kind,
 		Claimed: t.Claimed || t.Phase == rollout.Asking && d.Step.Holds(),
 		Package: rollout.VersionTag(f.packageAtHand())}
 }

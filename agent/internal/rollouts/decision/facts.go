@@ -138,7 +138,7 @@ func (f Facts) nextChange() (c rollout.Change, attempt string) {
 // peer is another board that takes part in rollouts.
 type peer struct {
 	*bootstrap.Peer
-	rollout.Mark
+	rollout.Metadata
 }
 
 // runs reports whether the board's badge shows a version. A badge has only the start of a long one.
@@ -152,7 +152,7 @@ func (f Facts) peers() []peer {
 	var all []peer
 	for i := range f.State.Peers {
 		if p := &f.State.Peers[i]; p.Rollout != "" {
-			all = append(all, peer{p, rollout.ParseMark(p.Rollout)})
+			all = append(all, peer{p, rollout.ParseMetadata(p.Rollout)})
 		}
 	}
 	return all

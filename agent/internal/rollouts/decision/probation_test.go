@@ -33,7 +33,7 @@ func failedFor(reason rollout.Reason) edit {
 
 func showsPackage(step rollout.Step, id string) edit {
 	return func(c *scene) {
-		c.marks[id] = rollout.Mark{Step: step, Kind: rollout.Package, Package: rollout.Tag("2")}
+		c.metadata[id] = rollout.Metadata{Step: step, Kind: rollout.Package, Package: rollout.Tag("2")}
 	}
 }
 

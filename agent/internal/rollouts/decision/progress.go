@@ -102,7 +102,7 @@ func (f Facts) boards(d Decision) []board {
 		d.Step, d.Kind,
 		false}}
 	for _, p := range s.Peers {
-		m := rollout.ParseMark(p.Rollout)
+		m := rollout.ParseMetadata(p.Rollout)
 		b := board{rollout.BoardProgress{Name: names[p.ID], Step: cmp.Or(string(m.Step), "done")}, p.ID, m.Step, m.Kind,
 			m.Journal != journal}
 		switch {
@@ -126,7 +126,7 @@ func (f Facts) awaitsPaths(d Decision) string {
 	s := f.State
 	for _, m := range s.Cluster.Members {
 		p := f.boardOf(m)
-		queued := m.ID == s.Disk.Member && d.Step.Queued() || p != nil && rollout.ParseMark(p.Rollout).Step.Queued()
+		queued := m.ID == s.Disk.Member && d.Step.Queued() || p != nil && rollout.ParseMetadata(p.Rollout).Step.Queued()
 		if why := bootstrap.PathRefusal(*s, m.ID); queued && why != "" {
 			return bootstrap.NameOf(*s, m) + " cannot restart safely, because " + why
 		}

@@ -15,17 +15,17 @@ func TestProgressNamesTheChange(t *testing.T) {
 	failed := open.WithFailure(rollout.Failure{Change: open.Newest().Change(), Board: "b", Why: "no quorum"})
 	for _, tt := range []struct {
 		journal rollout.Journal
-		holder  rollout.Mark
+		holder  rollout.Metadata
 		alive   bool
 		want    string
 	}{
-		{open, rollout.Mark{Step: rollout.StepChecking, Kind: rollout.Settings}, true,
+		{open, rollout.Metadata{Step: rollout.StepChecking, Kind: rollout.Settings}, true,
 			"applying settings revision 2 to b (2/2): running the health check"},
-		{failed, rollout.Mark{Step: rollout.StepBack, Kind: rollout.Settings}, true,
+		{failed, rollout.Metadata{Step: rollout.StepBack, Kind: rollout.Settings}, true,
 			"rolling back b to settings revision 1"},
-		{failed, rollout.Mark{Step: rollout.StepBack, Kind: rollout.Settings}, false,
+		{failed, rollout.Metadata{Step: rollout.StepBack, Kind: rollout.Settings}, false,
 			"rolling back b to settings revision 1"},
-		{good, rollout.Mark{Step: rollout.StepChanging, Kind: rollout.Reboot}, false,
+		{good, rollout.Metadata{Step: rollout.StepChanging, Kind: rollout.Reboot}, false,
 			"rebooting b"},
 	} {
 		s := &bootstrap.State{}
@@ -44,20 +44,20 @@ func TestBoardsThatLackTheNewsOfAFailureAreNotCounted(t *testing.T) {
 	failed := open.WithFailure(rollout.Failure{Change: open.Newest().Change(), Board: "b", Why: "no quorum"})
 	for name, tt := range map[string]struct {
 		own  rollout.Journal
-		peer rollout.Mark
+		peer rollout.Metadata
 		want string
 	}{
-		"it still queues": {failed, rollout.Mark{Journal: open.Tag(), Step: rollout.StepWaiting,
+		"it still queues": {failed, rollout.Metadata{Journal: open.Tag(), Step: rollout.StepWaiting,
 			Kind: rollout.Settings}, "settings"},
-		"it has heard nothing": {failed, rollout.Mark{Settings: "same"}, "settings"},
-		"it queues to go back": {failed, rollout.Mark{Journal: failed.Tag(), Step: rollout.StepWaiting,
+		"it has heard nothing": {failed, rollout.Metadata{Settings: "same"}, "settings"},
+		"it queues to go back": {failed, rollout.Metadata{Journal: failed.Tag(), Step: rollout.StepWaiting,
 			Kind: rollout.Settings}, "(1 board in the queue)"},
-		"it lacks an open change": {open, rollout.Mark{Settings: "same"}, "(2/3)"},
+		"it lacks an open change": {open, rollout.Metadata{Settings: "same"}, "(2/3)"},
 	} {
 		s := &bootstrap.State{}
 		s.Self.ID = "a"
 		s.Peers = []bootstrap.Peer{{ID: "b", Alive: true,
-			Rollout: rollout.Mark{Step: rollout.StepChanging, Kind: rollout.Settings}.String()},
+			Rollout: rollout.Metadata{Step: rollout.StepChanging, Kind: rollout.Settings}.String()},
 			{ID: "c", Alive: true, Rollout: tt.peer.String()}}
 		f := Facts{State: s, Record: rollout.Record{Journal: tt.own}, Lock: Lock{Holder: rollout.TokenOf("b")}}.Fold()
 		if got := f.Progress(Decision{}).Text; !strings.HasSuffix(got, tt.want) {
@@ -71,10 +71,10 @@ func TestBoardsThatLackTheNewsOfAFailureAreNotCounted(t *testing.T) {
 func TestProgressKeepsTheKindUntilTheLockIsReadAsFree(t *testing.T) {
 	s := &bootstrap.State{}
 	s.Self.ID = "a"
-	s.Peers = []bootstrap.Peer{{ID: "b", Alive: true, Rollout: rollout.Mark{Step: rollout.StepChecking,
+	s.Peers = []bootstrap.Peer{{ID: "b", Alive: true, Rollout: rollout.Metadata{Step: rollout.StepChecking,
 		Kind: rollout.Settings}.String()}}
 	f := Facts{State: s, Lock: Lock{Holder: rollout.TokenOf("b")}}.Fold()
-	s.Peers[0].Rollout = rollout.Mark{Settings: "same"}.String()
+	s.Peers[0].Rollout = rollout.Metadata{Settings: "same"}.String()
 	if f = f.Fold(); !f.Progress(Decision{}).RollsSettings() {
 		t.Errorf("before the lock is read again: %s", f.Progress(Decision{}).Text)
 	}

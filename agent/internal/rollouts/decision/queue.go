@@ -164,7 +164,7 @@ func (f Facts) boardOf(m bootstrap.Member) *bootstrap.Peer {
 func (f Facts) disagreeing() (names []string) {
 	own := f.Record.Journal.Tag()
 	for _, m := range f.State.Cluster.Members {
-		if p := f.boardOf(m); p != nil && p.Rollout != "" && rollout.ParseMark(p.Rollout).Journal != own {
+		if p := f.boardOf(m); p != nil && p.Rollout != "" && rollout.ParseMetadata(p.Rollout).Journal != own {
 			names = append(names, f.name(p.ID))
 		}
 	}

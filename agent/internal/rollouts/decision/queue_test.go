@@ -156,7 +156,7 @@ func TestClaimOnAFullDatabase(t *testing.T) {
 	f := at()
 	f.Timers.Next = f.State.Now
 	d := Decide(f)
-	if m := MarkOf(f, d, "same"); d.Store != nil || !m.Claimed || !m.Step.Holds() {
+	if m := MetadataOf(f, d, "same"); d.Store != nil || !m.Claimed || !m.Step.Holds() {
 		t.Errorf("the claim is not shown before the change: %+v, %+v", d, m)
 	}
 }

@@ -86,7 +86,7 @@ func informed(f Facts) (same, other int) {
 	for _, p := range f.State.Peers {
 		switch {
 		case !p.Alive || p.Member == "":
-		case rollout.ParseMark(p.Rollout).Journal == f.Record.Journal.Tag():
+		case rollout.ParseMetadata(p.Rollout).Journal == f.Record.Journal.Tag():
 			same++
 		default:
 			other++
@@ -109,7 +109,7 @@ var rules = []struct {
 			t := d.Store.Trial
 			return true, ownsLock(f) || t.Claimed && t.Change.Kind == rollout.Settings && f.State.Warns("alarm/space") &&
 				!f.Lock.AsOf.IsZero() && f.Lock.Holder == 0 &&
-				!slices.ContainsFunc(f.State.Peers, func(p bootstrap.Peer) bool { return rollout.ParseMark(p.Rollout).Claimed })
+				!slices.ContainsFunc(f.State.Peers, func(p bootstrap.Peer) bool { return rollout.ParseMetadata(p.Rollout).Claimed })
 		}},
 	{"a failed change does not begin", func(f Facts, d Decision) (bool, bool) {
 		return enters(f, d, rollout.Asking, rollout.Granted, rollout.Changing), d.Store == nil ||

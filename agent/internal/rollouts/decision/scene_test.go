@@ -24,10 +24,10 @@ var (
 // standbys s1 and s2. Edits change it.
 type scene struct {
 	Facts
-	marks      map[string]rollout.Mark // without their digests
-	behind     []string                // boards that show another journal
-	unreported []string                // boards whose metadata says nothing about rollouts
-	waited     time.Duration           // how long the agent has run, with everything as it is
+	metadata   map[string]rollout.Metadata // without their digests
+	behind     []string                    // boards that show another journal
+	unreported []string                    // boards whose metadata says nothing about rollouts
+	waited     time.Duration               // how long the agent has run, with everything as it is
 }
 
 type edit func(*scene)
@@ -53,12 +53,12 @@ func given(self string, edits ...edit) Facts {
 		}
 	}
 	c := scene{Facts: Facts{State: s, Lock: Lock{AsOf: t0}, Started: t0, Version: "1", Boot: "first", Gate: gate},
-		marks: map[string]rollout.Mark{}, waited: 10 * time.Second}
+		metadata: map[string]rollout.Metadata{}, waited: 10 * time.Second}
 	all(edits...)(&c)
 	c.Fit.Edition = c.Record.Journal.Desired().Change().ID
-	own := MarkOf(c.Facts, Decision{}, "same")
+	own := MetadataOf(c.Facts, Decision{}, "same")
 	for i, p := range s.Peers {
-		m := c.marks[p.ID]
+		m := c.metadata[p.ID]
 		m.Settings, m.Journal, m.Orders = own.Settings, own.Journal, own.Orders
 		if slices.Contains(c.behind, p.ID) {
 			m.Journal, m.Orders = "else", ""
@@ -139,14 +139,14 @@ func members(n int) edit {
 func shows(step rollout.Step, kind rollout.Kind, ids ...string) edit {
 	return func(c *scene) {
 		for _, id := range ids {
-			c.marks[id] = rollout.Mark{Step: step, Kind: kind}
+			c.metadata[id] = rollout.Metadata{Step: step, Kind: kind}
 		}
 	}
 }
 
 func claims(id string) edit {
 	return func(c *scene) {
-		c.marks[id] = rollout.Mark{Step: rollout.StepChanging, Kind: rollout.Settings, Claimed: true}
+		c.metadata[id] = rollout.Metadata{Step: rollout.StepChanging, Kind: rollout.Settings, Claimed: true}
 	}
 }
 

@@ -79,7 +79,7 @@ func Convert(from Source, dir string) error {
 // cut chooses the entry after which the new log begins, and returns the entries that follow it. The database has
 // taken in the log up to index taken; listed says that it also has all committed changes of the membership. Requests
 // of the v2 API become empty entries: they only announce names and versions, which each start announces again.
-func (l *stockLog) cut(taken, commit uint64, listed bool) (begin bootstrap.Mark, tail []*raftpb.Entry, err error) {
+func (l *stockLog) cut(taken, commit uint64, listed bool) (begin bootstrap.LogPosition, tail []*raftpb.Entry, err error) {
 	snapshot := l.snapshot()
 	if snapshot.Index > taken {
 		return begin, nil, fmt.Errorf("the database is at raft entry %d, behind its snapshot at entry %d. Start the "+
@@ -96,12 +96,12 @@ func (l *stockLog) cut(taken, commit uint64, listed bool) (begin bootstrap.Mark,
 		switch next := begin.Index + uint64(len(tail)) + 1; {
 		case e.GetIndex() < next:
 		case e.GetIndex() == taken:
-			begin = bootstrap.Mark{Term: e.GetTerm(), Index: taken}
+			begin = bootstrap.LogPosition{Term: e.GetTerm(), Index: taken}
 		case e.GetIndex() > next:
 			return begin, nil, fmt.Errorf("entry %d is missing from the raft log, so this member's data is incomplete", max(next, taken))
 		case len(tail) == 0 && e.GetIndex() <= commit && nothingToApply:
 			// etcd 3.4 moves its database's index only with a write of a key.
-			begin = bootstrap.Mark{Term: e.GetTerm(), Index: e.GetIndex()}
+			begin = bootstrap.LogPosition{Term: e.GetTerm(), Index: e.GetIndex()}
 		default:
 			tail = append(tail, e)
 		}
@@ -127,7 +127,7 @@ func (l *stockLog) write(dir string, begin *walpb.Snapshot, tail []*raftpb.Entry
 	return nil
 }
 
-func storeApplied(tx *bolt.Tx, at bootstrap.Mark) error {
+func storeApplied(tx *bolt.Tx, at bootstrap.LogPosition) error {
 	meta := tx.Bucket(schema.Meta.Name())
 	if meta == nil {
 		return errors.New("the file is not an etcd database")

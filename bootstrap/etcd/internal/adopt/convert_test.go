@@ -38,7 +38,7 @@ func TestCut(t *testing.T) {
 		"the log is shorter than the database": {"mp", 0, 3, 3, true, "the raft log ends at entry 2"},
 		"a gap":                                {"mp p", 0, 2, 4, true, "entry 3 is missing"},
 	} {
-		l := &stockLog{state: &raftpb.HardState{Commit: &c.commit}, snapshots: []bootstrap.Mark{{Index: c.snapshot}}}
+		l := &stockLog{state: &raftpb.HardState{Commit: &c.commit}, snapshots: []bootstrap.LogPosition{{Index: c.snapshot}}}
 		for i, kind := range c.log {
 			e := &raftpb.Entry{Index: new(uint64(i + 1)), Data: kinds[kind]}
 			if kind == 'm' {

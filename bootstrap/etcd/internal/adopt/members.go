@@ -43,13 +43,13 @@ func (s Source) Members() (members []*membership.Member, ids *pb.Metadata, err e
 func (s Source) membersAt(l *stockLog, upTo uint64) (memberSet, error) {
 	r := memberSet{members: map[types.ID]*membership.Member{}, removed: map[types.ID]bool{}}
 	var from uint64
-	for _, mark := range slices.Backward(l.snapshots) {
-		if mark.Index == 0 || mark.Index > upTo {
+	for _, position := range slices.Backward(l.snapshots) {
+		if position.Index == 0 || position.Index > upTo {
 			continue
 		}
 		// Not snap.Snapshotter, which renames and removes files while it looks.
-		file, err := snap.Read(zap.NewNop(), filepath.Join(s.Snap, fmt.Sprintf("%016x-%016x.snap", mark.Term,
-			mark.Index)))
+		file, err := snap.Read(zap.NewNop(), filepath.Join(s.Snap, fmt.Sprintf("%016x-%016x.snap", position.Term,
+			position.Index)))
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
 		}
@@ -57,10 +57,10 @@ func (s Source) membersAt(l *stockLog, upTo uint64) (memberSet, error) {
 			err = r.load(file.GetData())
 		}
 		if err != nil {
-			return memberSet{}, fmt.Errorf("cannot read the snapshot file of entry %d in %s: %w", mark.Index, s.Snap,
+			return memberSet{}, fmt.Errorf("cannot read the snapshot file of entry %d in %s: %w", position.Index, s.Snap,
 				err)
 		}
-		from = mark.Index
+		from = position.Index
 		break
 	}
 	if from == 0 && (len(l.changes) == 0 || l.changes[0].GetIndex() != 1) {

@@ -35,11 +35,11 @@ type stockLog struct {
 	metadata  []byte
 	ids       pb.Metadata
 	state     *raftpb.HardState
-	snapshots []bootstrap.Mark
-	last      bootstrap.Mark      // the last entry
-	changes   []*raftpb.Entry     // all changes of the membership
-	tail      []*raftpb.Entry     // all entries from the index that the reader asked for
-	votes     []*raftpb.HardState // each vote for another member
+	snapshots []bootstrap.LogPosition
+	last      bootstrap.LogPosition // the last entry
+	changes   []*raftpb.Entry       // all changes of the membership
+	tail      []*raftpb.Entry       // all entries from the index that the reader asked for
+	votes     []*raftpb.HardState   // each vote for another member
 }
 
 // readStockLog reads the log in dir and keeps all entries from index from on. It tolerates a torn last record, which
@@ -104,7 +104,7 @@ func (l *stockLog) add(record *walpb.Record, from uint64) error {
 	case wal.SnapshotType:
 		var s walpb.Snapshot
 		err := proto.Unmarshal(record.Data, &s)
-		l.snapshots = append(l.snapshots, bootstrap.Mark{Term: s.GetTerm(), Index: s.GetIndex()})
+		l.snapshots = append(l.snapshots, bootstrap.LogPosition{Term: s.GetTerm(), Index: s.GetIndex()})
 		return err
 	case wal.StateType:
 		s := &raftpb.HardState{}
@@ -124,7 +124,7 @@ func (l *stockLog) add(record *walpb.Record, from uint64) error {
 			overwritten := func(old *raftpb.Entry) bool { return old.GetIndex() >= e.GetIndex() }
 			l.changes, l.tail = slices.DeleteFunc(l.changes, overwritten), slices.DeleteFunc(l.tail, overwritten)
 		}
-		l.last = bootstrap.Mark{Term: e.GetTerm(), Index: e.GetIndex()}
+		l.last = bootstrap.LogPosition{Term: e.GetTerm(), Index: e.GetIndex()}
 		if e.GetType() == raftpb.EntryConfChange {
 			l.changes = append(l.changes, e)
 		}
@@ -140,7 +140,7 @@ func sameVote(a, b *raftpb.HardState) bool {
 }
 
 // snapshot is the newest snapshot that counts: one at or below the commit index.
-func (l *stockLog) snapshot() (newest bootstrap.Mark) {
+func (l *stockLog) snapshot() (newest bootstrap.LogPosition) {
 	for _, s := range l.snapshots {
 		if s.Index > newest.Index && s.Index <= l.state.GetCommit() {
 			newest = s
@@ -150,7 +150,7 @@ func (l *stockLog) snapshot() (newest bootstrap.Mark) {
 }
 
 // end is the last entry, or the snapshot that the leader has sent in its place.
-func (l *stockLog) end() bootstrap.Mark {
+func (l *stockLog) end() bootstrap.LogPosition {
 	if s := l.snapshot(); s.Index > l.last.Index {
 		return s
 	}

@@ -28,10 +28,10 @@ type Log struct {
 	Member, Cluster string
 	Snapshots       bool // etcd replays from a snapshot, so the database must be there
 	Torn            bool
-	Damage          string         // what is damaged
-	files           int            // that were read
-	End             bootstrap.Mark // zero: not known
-	last            bootstrap.Mark // the last entry; zero: there is none
+	Damage          string                // what is damaged
+	files           int                   // that were read
+	End             bootstrap.LogPosition // zero: not known
+	last            bootstrap.LogPosition // the last entry; zero: there is none
 	terms           logEnd
 }
 
@@ -50,7 +50,7 @@ func (l Log) History(applied uint64) bootstrap.History {
 		before, run := l.terms.runs[i-1], l.terms.runs[i]
 		if era := bootstrap.Era(run.term); era != bootstrap.Era(before.term) && run.first == before.last+1 {
 			h.Branches = append(h.Branches, bootstrap.Branch{Cluster: l.Cluster, Era: era,
-				From: bootstrap.Mark{Term: before.term, Index: before.last}})
+				From: bootstrap.LogPosition{Term: before.term, Index: before.last}})
 		}
 	}
 	return h
@@ -92,7 +92,7 @@ func ReadLog(dir string) (Log, error) {
 	l.Damage = cmp.Or(l.Damage, why)
 	if l.Damage != "" || l.files < len(names) {
 		// A record that is torn in an earlier file hides the later ones.
-		l.End = bootstrap.Mark{}
+		l.End = bootstrap.LogPosition{}
 	}
 	return l, nil
 }
@@ -114,7 +114,7 @@ func ReadNewestLog(dir string, head bool) (Log, error) {
 }
 
 // LastEntry returns the last entry in the log of a data directory. It reads only the newest file, if that has one.
-func LastEntry(dir string) (bootstrap.Mark, error) {
+func LastEntry(dir string) (bootstrap.LogPosition, error) {
 	dir = datadir.ToWALDir(dir)
 	l, err := ReadNewestLog(dir, false)
 	if err == nil && l.Damage == "" && l.last.Index == 0 {
@@ -124,7 +124,7 @@ func LastEntry(dir string) (bootstrap.Mark, error) {
 		err = errors.New(l.Damage)
 	}
 	if err != nil {
-		return bootstrap.Mark{}, fmt.Errorf("cannot read the last entry of the raft log: %w", err)
+		return bootstrap.LogPosition{}, fmt.Errorf("cannot read the last entry of the raft log: %w", err)
 	}
 	return l.last, nil
 }
@@ -184,7 +184,7 @@ func (l *Log) decode(d wal.Decoder, head bool) (why string, err error) {
 	if l.Member == "" {
 		return "the raft log has no member ID", nil
 	}
-	l.End, l.last = end.mark(), end.last()
+	l.End, l.last = end.position(), end.last()
 	l.terms = end
 	return "", nil
 }

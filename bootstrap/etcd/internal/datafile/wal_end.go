@@ -12,10 +12,10 @@ import (
 // written counts, not the one with the highest index: etcd appends what overwrites a
 // tail, and reads it back so (etcd v3.7.5 server/storage/wal/wal.go, ReadAll).
 type logEnd struct {
-	term, commit uint64         // of the last state
-	entry        bootstrap.Mark // the last one
-	lastWrite    uint64         // no later entry changes a key; 0: none does
-	snapshots    []bootstrap.Mark
+	term, commit uint64                // of the last state
+	entry        bootstrap.LogPosition // the last one
+	lastWrite    uint64                // no later entry changes a key; 0: none does
+	snapshots    []bootstrap.LogPosition
 	runs         []termRun
 }
 
@@ -29,7 +29,7 @@ func (e *logEnd) sawEntry(record []byte) error {
 	// copied: a generated message would.
 	term, index, err := varints(record, 2, 3)
 	if err == nil {
-		entry := bootstrap.Mark{Term: term, Index: index}
+		entry := bootstrap.LogPosition{Term: term, Index: index}
 		e.entry, e.lastWrite = entry, min(e.lastWrite, entry.Index-1)
 		if writesKeys(record) {
 			e.lastWrite = entry.Index
@@ -64,7 +64,7 @@ func bytesField(message []byte, want protowire.Number) []byte {
 }
 
 // extend adds an entry to the runs, in place of all from its index on.
-func (e *logEnd) extend(entry bootstrap.Mark) {
+func (e *logEnd) extend(entry bootstrap.LogPosition) {
 	n := len(e.runs)
 	for n > 0 && e.runs[n-1].first >= entry.Index {
 		n--
@@ -81,10 +81,10 @@ func (e *logEnd) extend(entry bootstrap.Mark) {
 }
 
 // at is the last entry up to an index whose term the log shows.
-func (e *logEnd) at(index uint64) (m bootstrap.Mark) {
+func (e *logEnd) at(index uint64) (m bootstrap.LogPosition) {
 	for _, run := range e.runs {
 		if run.first <= index {
-			m = bootstrap.Mark{Term: run.term, Index: min(run.last, index)}
+			m = bootstrap.LogPosition{Term: run.term, Index: min(run.last, index)}
 		}
 	}
 	// A snapshot from the leader replaces the entries up to its index.
@@ -106,11 +106,11 @@ func (e *logEnd) sawState(record []byte) error {
 }
 
 func (e *logEnd) sawSnapshot(index, term uint64) {
-	e.snapshots = append(e.snapshots, bootstrap.Mark{Term: term, Index: index})
+	e.snapshots = append(e.snapshots, bootstrap.LogPosition{Term: term, Index: index})
 }
 
-// mark is the end of the log, and the last term in it.
-func (e *logEnd) mark() bootstrap.Mark {
+// position is the end of the log, and the last term in it.
+func (e *logEnd) position() bootstrap.LogPosition {
 	end := e.last()
 	end.Term = max(end.Term, e.term)
 	return end
@@ -118,7 +118,7 @@ func (e *logEnd) mark() bootstrap.Mark {
 
 // last is the last entry. A snapshot that the member never came to commit is passed over by etcd too (wal.go,
 // ValidSnapshotEntries).
-func (e *logEnd) last() bootstrap.Mark {
+func (e *logEnd) last() bootstrap.LogPosition {
 	end := e.entry
 	for _, s := range e.snapshots {
 		if s.Index > end.Index && s.Index <= e.commit {

@@ -17,22 +17,22 @@ import (
 )
 
 func TestTermsOfALog(t *testing.T) {
-	mark := func(term, index uint64) bootstrap.Mark { return bootstrap.Mark{Term: term, Index: index} }
+	position := func(term, index uint64) bootstrap.LogPosition { return bootstrap.LogPosition{Term: term, Index: index} }
 	late := bootstrap.SkipTerm(0, 5)
 	for _, tt := range []struct {
 		name     string
-		entries  []bootstrap.Mark
-		snapshot bootstrap.Mark
-		commit   bootstrap.Mark
+		entries  []bootstrap.LogPosition
+		snapshot bootstrap.LogPosition
+		commit   bootstrap.LogPosition
 		branches []bootstrap.Branch
 	}{
-		{"the commit has the term of its entry", []bootstrap.Mark{mark(1, 1), mark(2, 2), mark(3, 3)}, bootstrap.Mark{},
-			mark(2, 2), nil},
-		{"an era overwrites a tail", []bootstrap.Mark{mark(1, 1), mark(2, 2), mark(2, 3), mark(late, 2)},
-			bootstrap.Mark{},
-			mark(late, 2), []bootstrap.Branch{{Era: 5, From: mark(1, 1)}}},
-		{"a snapshot hides where the era began", []bootstrap.Mark{mark(1, 1), mark(late, 91)}, mark(late, 90),
-			mark(late, 90), nil},
+		{"the commit has the term of its entry", []bootstrap.LogPosition{position(1, 1), position(2, 2), position(3, 3)}, bootstrap.LogPosition{},
+			position(2, 2), nil},
+		{"an era overwrites a tail", []bootstrap.LogPosition{position(1, 1), position(2, 2), position(2, 3), position(late, 2)},
+			bootstrap.LogPosition{},
+			position(late, 2), []bootstrap.Branch{{Era: 5, From: position(1, 1)}}},
+		{"a snapshot hides where the era began", []bootstrap.LogPosition{position(1, 1), position(late, 91)}, position(late, 90),
+			position(late, 90), nil},
 	} {
 		var end logEnd
 		for _, e := range tt.entries {
@@ -40,7 +40,7 @@ func TestTermsOfALog(t *testing.T) {
 			end.extend(e)
 		}
 		end.sawSnapshot(tt.snapshot.Index, tt.snapshot.Term)
-		h := Log{End: end.mark(), last: end.last(), terms: end}.History(tt.commit.Index)
+		h := Log{End: end.position(), last: end.last(), terms: end}.History(tt.commit.Index)
 		if h.Commit != tt.commit || !slices.Equal(h.Branches, tt.branches) {
 			t.Errorf("%s: %+v", tt.name, h)
 		}
@@ -51,43 +51,43 @@ func TestLogEnd(t *testing.T) {
 	for _, row := range []struct {
 		name string
 		add  func(t *testing.T, w *wal.WAL)
-		want bootstrap.Mark
-		last bootstrap.Mark // zero: the same
+		want bootstrap.LogPosition
+		last bootstrap.LogPosition // zero: the same
 	}{
-		{"no entry", func(*testing.T, *wal.WAL) {}, bootstrap.Mark{}, bootstrap.Mark{}},
+		{"no entry", func(*testing.T, *wal.WAL) {}, bootstrap.LogPosition{}, bootstrap.LogPosition{}},
 		{"entries", func(t *testing.T, w *wal.WAL) {
 			etcdtest.Save(t, w, etcdtest.HardState(2, 4), etcdtest.Entries(2, 1, 7)...)
-		}, bootstrap.Mark{Term: 2, Index: 7}, bootstrap.Mark{}},
+		}, bootstrap.LogPosition{Term: 2, Index: 7}, bootstrap.LogPosition{}},
 		{"a vote in a later term", func(t *testing.T, w *wal.WAL) {
 			etcdtest.Save(t, w, etcdtest.HardState(2, 4), etcdtest.Entries(2, 1, 7)...)
 			etcdtest.Save(t, w, etcdtest.HardState(9, 4))
-		}, bootstrap.Mark{Term: 9, Index: 7}, bootstrap.Mark{Term: 2, Index: 7}},
+		}, bootstrap.LogPosition{Term: 9, Index: 7}, bootstrap.LogPosition{Term: 2, Index: 7}},
 		{"an overwritten tail", func(t *testing.T, w *wal.WAL) {
 			etcdtest.Save(t, w, etcdtest.HardState(2, 4), etcdtest.Entries(2, 1, 70)...)
 			etcdtest.Save(t, w, etcdtest.HardState(3, 4), etcdtest.Entries(3, 5, 6)...)
-		}, bootstrap.Mark{Term: 3, Index: 6}, bootstrap.Mark{}},
+		}, bootstrap.LogPosition{Term: 3, Index: 6}, bootstrap.LogPosition{}},
 		{"a snapshot of what is here", func(t *testing.T, w *wal.WAL) {
 			etcdtest.Save(t, w, etcdtest.HardState(2, 7), etcdtest.Entries(2, 1, 7)...)
 			snapshot(t, w, 2, 5)
-		}, bootstrap.Mark{Term: 2, Index: 7}, bootstrap.Mark{}},
+		}, bootstrap.LogPosition{Term: 2, Index: 7}, bootstrap.LogPosition{}},
 		{"a snapshot from the leader", func(t *testing.T, w *wal.WAL) {
 			etcdtest.Save(t, w, etcdtest.HardState(2, 4), etcdtest.Entries(2, 1, 7)...)
 			snapshot(t, w, 3, 100)
 			etcdtest.Save(t, w, etcdtest.HardState(4, 100))
-		}, bootstrap.Mark{Term: 4, Index: 100}, bootstrap.Mark{Term: 3, Index: 100}},
+		}, bootstrap.LogPosition{Term: 4, Index: 100}, bootstrap.LogPosition{Term: 3, Index: 100}},
 		{"a file that was just begun", func(t *testing.T, w *wal.WAL) {
 			etcdtest.Save(t, w, etcdtest.HardState(2, 4), &raftpb.Entry{Term: new(uint64(2)), Index: new(uint64(1)),
 				Data: make([]byte, wal.SegmentSizeBytes)})
-		}, bootstrap.Mark{Term: 2, Index: 1}, bootstrap.Mark{}},
+		}, bootstrap.LogPosition{Term: 2, Index: 1}, bootstrap.LogPosition{}},
 		{"and entries behind it", func(t *testing.T, w *wal.WAL) {
 			etcdtest.Save(t, w, etcdtest.HardState(2, 4), etcdtest.Entries(2, 1, 7)...)
 			snapshot(t, w, 3, 100)
 			etcdtest.Save(t, w, etcdtest.HardState(4, 100), etcdtest.Entries(4, 101, 103)...)
-		}, bootstrap.Mark{Term: 4, Index: 103}, bootstrap.Mark{}},
+		}, bootstrap.LogPosition{Term: 4, Index: 103}, bootstrap.LogPosition{}},
 		{"a snapshot that was cut off before it counted", func(t *testing.T, w *wal.WAL) {
 			etcdtest.Save(t, w, etcdtest.HardState(2, 4), etcdtest.Entries(2, 1, 7)...)
 			snapshot(t, w, 3, 100)
-		}, bootstrap.Mark{Term: 2, Index: 7}, bootstrap.Mark{}},
+		}, bootstrap.LogPosition{Term: 2, Index: 7}, bootstrap.LogPosition{}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			dir := etcdtest.WriteLog(t, func(w *wal.WAL) { row.add(t, w) })

@@ -135,11 +135,11 @@ func isClusterRequest(r *pb.InternalRaftRequest) bool {
 // AppendTail appends requests to a new log and marks them committed.
 func AppendTail(dir string, tail [][]byte) (err error) {
 	lg := zap.NewNop()
-	marks, err := wal.ValidSnapshotEntries(lg, dir)
-	if err != nil || len(marks) == 0 {
+	snapshotRecords, err := wal.ValidSnapshotEntries(lg, dir)
+	if err != nil || len(snapshotRecords) == 0 {
 		return errors.Join(errors.New("the new raft log has no initial snapshot record"), err)
 	}
-	begin := marks[len(marks)-1]
+	begin := snapshotRecords[len(snapshotRecords)-1]
 	w, err := wal.Open(lg, dir, begin)
 	if err != nil {
 		return fmt.Errorf("cannot open the new raft log: %w", err)

@@ -23,7 +23,7 @@ var (
 	cloudConfigFormat = regexp.MustCompile(`(?i)\A\s*` + cloudConfig)
 	multipartFormat   = regexp.MustCompile(`(?im)^mime-version:`)
 	plainTemplate     = regexp.MustCompile(`(?i)\A` + jinjaHeader + `\s*\n` + cloudConfig + `\s`)
-	jinjaMark         = regexp.MustCompile(`\{[{%#]`)
+	jinjaSyntax       = regexp.MustCompile(`\{[{%#]`)
 	notAComment       = regexp.MustCompile(`(?m)^\s*[^#\s]`)
 	// A key at the left margin, with the lines that belong to it.
 	topLevelKey = regexp.MustCompile(`(?m)^\w+:.*(\n([ #\r].*|- .*|$))*`)
@@ -41,7 +41,7 @@ func whyDropped(text string) error {
 		return errors.New("it begins with a byte order mark, and must be saved as UTF-8 without one")
 	case isUTF16(text):
 		return errors.New("it is saved as UTF-16 instead of UTF-8")
-	case plainTemplate.MatchString(text) && !jinjaMark.MatchString(text): // jinja leaves it as it is
+	case plainTemplate.MatchString(text) && !jinjaSyntax.MatchString(text): // jinja leaves it as it is
 	case strings.HasPrefix(text, gzipped), otherFormat.MatchString(text), !notAComment.MatchString(text):
 		return nil
 	case cloudConfigFormat.MatchString(text):

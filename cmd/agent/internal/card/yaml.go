@@ -30,12 +30,12 @@ var (
 	errNotMapping = errors.New(`does not have the form "key: value"`)
 )
 
-// tabMark stands in for a tab, which Go's parser would take for a space. It is a character for private use.
-const tabMark = "\uf8f0"
+// tabPlaceholder stands in for a tab, which Go's parser would take for a space. It is a character for private use.
+const tabPlaceholder = "\uf8f0"
 
 var (
 	// The parsers also differ in two escapes of a double-quoted text: PyYAML has \/ but not \'.
-	likePyYAML = strings.NewReplacer("\\\t", `\t`+tabMark, "\t", tabMark, `\/`, `\n/`, `\'`, `\q'`)
+	likePyYAML = strings.NewReplacer("\\\t", `\t`+tabPlaceholder, "\t", tabPlaceholder, `\/`, `\n/`, `\'`, `\q'`)
 	knownTags  = strings.Fields("!!null !!bool !!int !!float !!binary !!timestamp !!omap !!pairs !!set !!str !!seq " +
 		"!!map !!merge !!python/unicode")
 	bareDate = regexp.MustCompile(`^\d{4}-\d\d-\d\d$`)
@@ -101,7 +101,7 @@ func parse(text string) (*yaml.Node, error) {
 func checkNode(n *yaml.Node, isKey bool, anchors map[string]bool) error {
 	isBare := n.Kind == yaml.ScalarNode && n.Style == 0
 	switch {
-	case n.Kind == yaml.ScalarNode && n.Style&^yaml.TaggedStyle == 0 && strings.Contains(n.Value, tabMark):
+	case n.Kind == yaml.ScalarNode && n.Style&^yaml.TaggedStyle == 0 && strings.Contains(n.Value, tabPlaceholder):
 		return errTab
 	case n.Style&yaml.TaggedStyle != 0 && !slices.Contains(knownTags, n.Tag):
 		return errTag

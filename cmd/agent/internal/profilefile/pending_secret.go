@@ -10,8 +10,8 @@ import (
 	"muster/profiles"
 )
 
-// PendingMark follows the name of a default profile in the files that hold its next secret.
-const PendingMark = ".new-"
+// PendingInfix follows the name of a default profile in the files that hold its next secret.
+const PendingInfix = ".new-"
 
 // SecretHeading begins the first line of a profile whose secret replaces the named one. The operation follows.
 // The name may come from a board, and a line break in it would add keys to the profile.
@@ -36,7 +36,7 @@ func PendingSecrets(path string, p *profiles.Profile) (all []PendingSecret) {
 	entries, _ := os.ReadDir(filepath.Dir(path))
 	for _, entry := range entries {
 		file := filepath.Join(filepath.Dir(path), entry.Name())
-		if !strings.HasPrefix(file, path+PendingMark) || !sameOwner(file, path) {
+		if !strings.HasPrefix(file, path+PendingInfix) || !sameOwner(file, path) {
 			continue
 		}
 		text, _ := profiles.Read(file)

@@ -15,14 +15,14 @@ type sudo struct {
 // enter starts root's shell below the user's. The command "exit 0" returns to the user's shell. Any other end also ends
 // the session, so that the user's shell never takes a password for a command.
 func (u *sudo) enter(ctx context.Context, s *shell) error {
-	back := "' || exit; " + s.printMark()
+	back := "' || exit; " + s.printMarker()
 	lines := []string{"sudo -n sh -c 'export LC_ALL=C; " + s.printReady() + "; exec sh" + back}
 	if u.password != "" {
 		// sudo takes further lines for further attempts, so nothing follows the password until root's shell has started.
 		// That shell skips all lines up to the mark. If sudo did not ask after all, the password is not run as a command.
 		rootShell := fmt.Sprintf(`export LC_ALL=C; %[1]s; while read -r line && [ "$line" != %[2]s ]; do :; done; `+
-			`%[1]s; exec sh`, s.printReady(), s.mark)
-		lines = []string{s.printReady() + "; " + sudoWithPassword + " '" + rootShell + back, u.password, s.mark}
+			`%[1]s; exec sh`, s.printReady(), s.marker)
+		lines = []string{s.printReady() + "; " + sudoWithPassword + " '" + rootShell + back, u.password, s.marker}
 	}
 	for _, line := range lines {
 		if _, err := s.send(ctx, line); err != nil {
@@ -52,7 +52,7 @@ func (h *host) feedSecret(ctx context.Context, script, secret string) (string, e
 	if _, err := s.send(ctx, "exit 0"); err != nil {
 		return "", err
 	}
-	pipe, err := s.send(ctx, openPipe+"; "+s.printMark())
+	pipe, err := s.send(ctx, openPipe+"; "+s.printMarker())
 	if err != nil {
 		return "", fmt.Errorf("cannot make a temporary pipe: %w", err)
 	}

@@ -45,7 +45,7 @@ func sshArguments(host string) []string {
 // sh reads ahead, so the two sides take turns: nothing is sent until the host has printed the mark that ends its
 // previous answer. Data therefore reaches only the program that waits for it, and is never taken for a command.
 type shell struct {
-	mark   string
+	marker string
 	in     io.WriteCloser
 	out    *bufio.Scanner
 	stderr tail
@@ -68,7 +68,7 @@ func (e *scriptError) Error() string {
 func connect(ctx context.Context, environ []string, host string) (*shell, error) {
 	session, end := context.WithCancel(context.WithoutCancel(ctx))
 	cmd := exec.CommandContext(session, "ssh", sshArguments(host)...)
-	s := &shell{mark: "muster-" + rand.Text(), wait: cmd.Wait}
+	s := &shell{marker: "muster-" + rand.Text(), wait: cmd.Wait}
 	cmd.Env = environ
 	cmd.Stderr = &s.stderr
 	// SIGKILL during a password prompt would leave the terminal without its echo.
@@ -92,33 +92,33 @@ func connect(ctx context.Context, environ []string, host string) (*shell, error)
 	ctx, cancel := context.WithTimeout(ctx, loginLimit)
 	defer cancel()
 	// What comes before the first mark is the login's greeting.
-	if _, err := s.send(ctx, "export LC_ALL=C; "+s.printMark()); err != nil {
+	if _, err := s.send(ctx, "export LC_ALL=C; "+s.printMarker()); err != nil {
 		return nil, err
 	}
 	return s, nil
 }
 
-// printMark is the command that ends an answer with the last exit status.
-func (s *shell) printMark() string { return `printf "\n%s %s\n" ` + s.mark + ` $?` }
+// printMarker is the command that ends an answer with the last exit status.
+func (s *shell) printMarker() string { return `printf "\n%s %s\n" ` + s.marker + ` $?` }
 
 // printReady is the command that asks for the input of what follows it.
-func (s *shell) printReady() string { return ":; " + s.printMark() }
+func (s *shell) printReady() string { return ":; " + s.printMarker() }
 
 // defineFunctions loads host.sh. The braces make sh read all of it before it runs any.
 func (s *shell) defineFunctions(ctx context.Context) error {
-	_, err := s.send(ctx, "{\n"+hostFunctions+"\n}; "+s.printMark())
+	_, err := s.send(ctx, "{\n"+hostFunctions+"\n}; "+s.printMarker())
 	return err
 }
 
 // run runs a script, and returns its output and its errors together.
 func (s *shell) run(ctx context.Context, script string) (string, error) {
-	return s.send(ctx, "("+script+") </dev/null 2>&1; "+s.printMark())
+	return s.send(ctx, "("+script+") </dev/null 2>&1; "+s.printMarker())
 }
 
 // feed runs a script with size bytes as its input. Whatever the script leaves unread is discarded.
 func (s *shell) feed(ctx context.Context, script string, size int64, write func(io.Writer) error) (string, error) {
 	_, err := s.send(ctx, fmt.Sprintf(`%s; head -c %d | ( (%s) 2>&1; code=$?; cat >/dev/null; exit $code ); %s`,
-		s.printReady(), size, script, s.printMark()))
+		s.printReady(), size, script, s.printMarker()))
 	if err != nil {
 		return "", err
 	}
@@ -158,7 +158,7 @@ func (s *shell) exchange(ctx context.Context, write func(io.Writer) error) (stri
 	}
 	var said strings.Builder
 	for s.out.Scan() {
-		status, marked := strings.CutPrefix(s.out.Text(), s.mark+" ")
+		status, marked := strings.CutPrefix(s.out.Text(), s.marker+" ")
 		code, err := strconv.Atoi(status)
 		switch {
 		case marked && err == nil && code == 0:

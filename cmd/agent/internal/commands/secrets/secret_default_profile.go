@@ -43,7 +43,7 @@ func (g *Group) chooseSecretFile(out cli.OptionalFlag, operation ...string) (*se
 		return g.openSecretFile(out.Text)
 	}
 	sum := sha256.Sum256([]byte(secretHeading(g.Laptop.SecretName(), operation...)))
-	f, err := g.openSecretFile(fmt.Sprintf("%s%s%x", profile, profilefile.PendingMark, sum[:4]))
+	f, err := g.openSecretFile(fmt.Sprintf("%s%s%x", profile, profilefile.PendingInfix, sum[:4]))
 	if err != nil {
 		return nil, err
 	}

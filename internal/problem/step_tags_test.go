@@ -79,7 +79,7 @@ func TestQuotedCommandsUseKnownPrograms(t *testing.T) {
 	elsewhere := []string{"make deb", "ssh BOARD agent status", "sudo agent profile show --full --out FILE"}
 	for name, r := range Remedies() {
 		for _, s := range r.Steps {
-			for _, m := range commandMark.FindAllStringSubmatch(s.Text, -1) {
+			for _, m := range commandPattern.FindAllStringSubmatch(s.Text, -1) {
 				quoted := m[1] + m[2] + m[3]
 				if !commandLine.MatchString(quoted) || slices.Contains(elsewhere, quoted) {
 					continue
