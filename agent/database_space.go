@@ -147,22 +147,22 @@ func (a *Agent) pollDatabaseSizes(ctx context.Context) {
 	if a.fleet == nil || a.maintenance.busy {
 		return
 	}
-	voters := bootstrap.SurveyDue(a.board.state, a.maintenance.changed)
+	voters := bootstrap.ReportsDue(a.board.state, a.maintenance.changed)
 	if len(voters) == 0 {
 		return
 	}
 	t, read := a.fleet.monitor.Target(), a.fleet.monitor.Read()
 	a.maintenance.changed = false
 	a.maintenance.begin(ctx, func(ctx context.Context) outcome {
-		return outcome{survey: readDatabaseSizes(ctx, t, read, voters)}
+		return outcome{reports: readDatabaseSizes(ctx, t, read, voters)}
 	})
 }
 
 // readDatabaseSizes asks the voters at the same time. The alarms are those of the local member.
-func readDatabaseSizes(ctx context.Context, t monitor.Target, read monitor.Reading, voters []string) bootstrap.Survey {
+func readDatabaseSizes(ctx context.Context, t monitor.Target, read monitor.Reading, voters []string) bootstrap.DatabaseReports {
 	ctx, cancel := context.WithTimeout(ctx, sizePollTimeout)
 	defer cancel()
-	v := bootstrap.Survey{AsOf: time.Now(), Databases: make([]bootstrap.Database, len(voters))}
+	v := bootstrap.DatabaseReports{AsOf: time.Now(), Databases: make([]bootstrap.Database, len(voters))}
 	var asking sync.WaitGroup
 	for i, member := range voters {
 		asking.Go(func() {
@@ -187,7 +187,7 @@ func readDatabaseSizes(ctx context.Context, t monitor.Target, read monitor.Readi
 func (a *Agent) handleMaintenanceResult(out outcome) {
 	a.maintenance.busy = false
 	if out.action.Do == "" {
-		a.maintenance.progress = a.maintenance.progress.Surveyed(out.survey)
+		a.maintenance.progress = a.maintenance.progress.WithReports(out.reports)
 		return
 	}
 	a.finishMaintenance(out)

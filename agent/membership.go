@@ -52,8 +52,8 @@ type outcome struct {
 	from    time.Time        // just before the change
 	err     error
 
-	warning problem.Problem  // pruning: a warning for the owner
-	survey  bootstrap.Survey // of the members' sizes
+	warning problem.Problem           // pruning: a warning for the owner
+	reports bootstrap.DatabaseReports // of the members' sizes
 }
 
 // startQuorumChange starts an action that goes through the quorum, in the background.

@@ -130,12 +130,12 @@ func (s State) watchSpace(prev State) State {
 	if prev.Etcd.Leader && !s.Etcd.Leader {
 		u.Deposed = s.Now
 	}
-	if s.Maintenance.Survey.AsOf.Before(u.Deposed) {
-		s.Maintenance.Survey = Survey{}
+	if s.Maintenance.DatabaseReports.AsOf.Before(u.Deposed) {
+		s.Maintenance.DatabaseReports = DatabaseReports{}
 	}
 	u.Unsurveyed = unsurveyed(s)
 	// All members hold the same data, so one small file shows that enough keys were deleted.
-	shrunk := slices.ContainsFunc(s.Maintenance.Survey.Databases, func(d Database) bool {
+	shrunk := slices.ContainsFunc(s.Maintenance.DatabaseReports.Databases, func(d Database) bool {
 		return d.Size > 0 && !d.reaches(clearAlarmPercent)
 	})
 	u.Filled = s.Etcd.Leader && s.Etcd.Alarms&AlarmSpace != 0 && (u.Filled && !shrunk || liveDataFills(s))

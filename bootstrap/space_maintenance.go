@@ -47,12 +47,12 @@ func reclaimSpace(s State) (Action, bool) {
 	if revision := compactable(s); revision > 0 && !c.backsOff(s.Now) {
 		return compactEarly(s, revision), true
 	}
-	if !surveyed(s) {
+	if !reportsAreCurrent(s) {
 		return Action{}, false
 	}
 	d, found := nextToDefragment(s, func(d Database) bool {
 		// All members hold the same data, and the figure of one may lag.
-		d.InUse = min(d.InUse, c.Survey.of(s.Disk.Member).InUse)
+		d.InUse = min(d.InUse, c.DatabaseReports.of(s.Disk.Member).InUse)
 		return d.fragmented() && cannotAwaitRestart(s, d) && c.Defragmented[d.Member].mayRetry(s.Now)
 	})
 	if !found || defragmentRefusal(s, d.Member) != "" {
@@ -109,7 +109,7 @@ func awaitMaintenance(row Row, why string) Action {
 //
 // Only voters that answer count. One that returns with a full file raises the alarm again, and is defragmented then.
 func resolveNoSpace(s State) Action {
-	c, v := s.Maintenance, s.Maintenance.Survey
+	c, v := s.Maintenance, s.Maintenance.DatabaseReports
 	const full = "the database has reached its quota. "
 	wait := func(why string) Action {
 		a := awaitMaintenance(SpaceFull, full+why)
@@ -117,7 +117,7 @@ func resolveNoSpace(s State) Action {
 		return a
 	}
 	switch {
-	case !surveyed(s) || len(v.Alarmed) == 0:
+	case !reportsAreCurrent(s) || len(v.Alarmed) == 0:
 		return wait("Checking the database size on each member. No action is needed yet")
 	case c.backsOff(s.Now):
 		return wait("Muster is trying to restore writes automatically, so check the agent's log only if this " +
@@ -171,14 +171,14 @@ func resolveNoSpace(s State) Action {
 }
 
 // overQuota returns the databases that leave too little room to clear NOSPACE.
-func overQuota(v Survey) []Database {
+func overQuota(v DatabaseReports) []Database {
 	return slices.DeleteFunc(slices.Clone(v.Databases), func(d Database) bool { return !d.reaches(clearAlarmPercent) })
 }
 
 // unshrunk returns a file that is still too large after all history was compacted and the file was defragmented.
 func unshrunk(s State) (Database, bool) {
 	c := s.Maintenance
-	for _, d := range overQuota(c.Survey) {
+	for _, d := range overQuota(c.DatabaseReports) {
 		if last := c.Defragmented[d.Member]; !c.Round.IsZero() && last.Ended.After(c.Round) && last.Failures == 0 {
 			return d, true
 		}
@@ -204,7 +204,7 @@ func nextInRound(s State) (Database, bool) {
 // nextToDefragment returns a surveyed voter that needs it and has room on its disk. The leader goes last: its agent
 // cannot go on while its own member is busy.
 func nextToDefragment(s State, needs func(Database) bool) (next Database, found bool) {
-	for _, d := range s.Maintenance.Survey.Databases {
+	for _, d := range s.Maintenance.DatabaseReports.Databases {
 		m := findMember(s.Cluster.Members, d.Member)
 		if m != nil && !m.Learner && needs(d) && !memberLacksDisk(s, d.Member) && !lostMember(s, d.Member) &&
 			(!found || next.Member == s.Disk.Member) {
@@ -257,7 +257,7 @@ func defragmentVoter(s State, row Row, d Database) Action {
 	for _, m := range s.Cluster.Members {
 		// The followers went first, so their files show how much there is to copy. One that is still tight would be
 		// defragmented again by its own agent, which would hand leadership back.
-		if file := s.Maintenance.Survey.of(m.ID); canLead(s, m) && file.Size > tinyCopy && !file.reaches(TightPercent) {
+		if file := s.Maintenance.DatabaseReports.of(m.ID); canLead(s, m) && file.Size > tinyCopy && !file.reaches(TightPercent) {
 			return Action{Do: Transfer, Row: row, Target: m.ID, Members: s.Cluster.Members, Again: recheckInterval,
 				Why: "this board's database will be defragmented next. Transferring leadership to " + nameOf(s, &m)}
 		}

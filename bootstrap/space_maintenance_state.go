@@ -9,14 +9,14 @@ import (
 )
 
 const (
-	// maxSurveyAge is how long a survey counts as current.
-	maxSurveyAge = 5 * time.Second
+	// maxReportsAge is how long a survey counts as current.
+	maxReportsAge = 5 * time.Second
 	// fastPollWindow is how long the leader polls the database sizes rapidly after NOSPACE is raised.
 	fastPollWindow = 10 * time.Second
 )
 
-// Survey is what the voters said about their databases when the leader's agent last asked.
-type Survey struct {
+// DatabaseReports is what the voters said about their databases when the leader's agent last asked.
+type DatabaseReports struct {
 	AsOf      time.Time  `json:"AsOf"`           // zero: none since the last maintenance step
 	Databases []Database `json:"Databases"`      // of the voters that answered
 	Alarmed   []string   `json:"Alarmed"`        // the members for which NOSPACE stands; never the fence
@@ -24,22 +24,22 @@ type Survey struct {
 }
 
 // of returns a member's database, or the zero value if the member did not answer.
-func (v Survey) of(member string) Database {
+func (v DatabaseReports) of(member string) Database {
 	if i := slices.IndexFunc(v.Databases, func(d Database) bool { return d.Member == member }); i >= 0 {
 		return v.Databases[i]
 	}
 	return Database{}
 }
 
-// surveyed reports whether a current survey includes the local member, whose answer lists the alarms.
-func surveyed(s State) bool {
-	v := s.Maintenance.Survey
-	return !v.AsOf.IsZero() && s.Now.Sub(v.AsOf) <= maxSurveyAge && v.of(s.Disk.Member).Quota > 0
+// reportsAreCurrent reports whether a current survey includes the local member, whose answer lists the alarms.
+func reportsAreCurrent(s State) bool {
+	v := s.Maintenance.DatabaseReports
+	return !v.AsOf.IsZero() && s.Now.Sub(v.AsOf) <= maxReportsAge && v.of(s.Disk.Member).Quota > 0
 }
 
-// SurveyDue returns the voters to ask about their databases now, or nil. changed says that the local database or the
+// ReportsDue returns the voters to ask about their databases now, or nil. changed says that the local database or the
 // alarms have changed since the last survey. A cluster with room is never surveyed.
-func SurveyDue(s State, changed bool) (voters []string) {
+func ReportsDue(s State, changed bool) (voters []string) {
 	alarmed := s.Etcd.Alarms&AlarmSpace != 0
 	if !maintainsSpace(s) || !alarmed && (s.Want.SpaceByOrder || !s.Space.reaches(TightPercent)) {
 		return nil
@@ -51,7 +51,7 @@ func SurveyDue(s State, changed bool) (voters []string) {
 	if s.Row == SpaceFull && s.Now.Sub(s.Since) < fastPollWindow {
 		every = recheckInterval
 	}
-	if !changed && s.Now.Sub(s.Maintenance.Survey.AsOf) < every {
+	if !changed && s.Now.Sub(s.Maintenance.DatabaseReports.AsOf) < every {
 		return nil
 	}
 	return reachableVoters(s)
@@ -76,11 +76,11 @@ func mayRun(s State, member string) bool {
 
 // unsurveyed tracks the voters that surveys lack.
 func unsurveyed(s State) (lacking map[string]time.Time) {
-	if !surveyed(s) {
+	if !reportsAreCurrent(s) {
 		return s.Upkeep.Unsurveyed
 	}
 	for _, m := range s.Cluster.Members {
-		if !m.Learner && s.Maintenance.Survey.of(m.ID).Quota == 0 {
+		if !m.Learner && s.Maintenance.DatabaseReports.of(m.ID).Quota == 0 {
 			if lacking == nil {
 				lacking = map[string]time.Time{}
 			}
@@ -93,8 +93,8 @@ func unsurveyed(s State) (lacking map[string]time.Time) {
 // Maintenance is what this agent has done about space. None of it must survive: an agent that starts or begins to lead
 // reads the sizes and alarms, and at worst repeats a step.
 type Maintenance struct {
-	Doing  MaintenanceTask `json:"Doing"` // zero: nothing
-	Survey Survey          `json:"Survey"`
+	Doing           MaintenanceTask `json:"Doing"` // zero: nothing
+	DatabaseReports DatabaseReports `json:"Survey"`
 
 	Compacted int64 `json:"Compacted"` // the highest revision that history was compacted to
 	// How long the last early compaction took on the slowest voter.
@@ -142,7 +142,7 @@ func (c Maintenance) Begin(a Action) Maintenance {
 
 // After returns the state once an action has ended. The survey is dropped, because the action has outdated it.
 func (c Maintenance) After(a Action, began, now time.Time, err error) Maintenance {
-	c.Doing, c.Survey = MaintenanceTask{}, Survey{}
+	c.Doing, c.DatabaseReports = MaintenanceTask{}, DatabaseReports{}
 	following := func(before Attempt) Attempt {
 		if err != nil {
 			return Attempt{now, now.Sub(began), plain.Error(err.Error()), before.Failures + 1}
@@ -169,13 +169,13 @@ func (c Maintenance) After(a Action, began, now time.Time, err error) Maintenanc
 	return c
 }
 
-// Surveyed returns the state after a survey.
-func (c Maintenance) Surveyed(v Survey) Maintenance {
-	interrupted := !c.Survey.AsOf.IsZero() && v.AsOf.Sub(c.Survey.AsOf) > maxListAge
+// WithReports returns the state after a survey.
+func (c Maintenance) WithReports(v DatabaseReports) Maintenance {
+	interrupted := !c.DatabaseReports.AsOf.IsZero() && v.AsOf.Sub(c.DatabaseReports.AsOf) > maxListAge
 	if len(v.Alarmed) == 0 && len(v.Databases) > 0 || interrupted || v.Term > c.Term {
 		// Somebody else has ended the alarm, or may have.
 		c.Round = time.Time{}
 	}
-	c.Survey, c.Term = v, max(c.Term, v.Term)
+	c.DatabaseReports, c.Term = v, max(c.Term, v.Term)
 	return c
 }

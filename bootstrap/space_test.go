@@ -16,10 +16,10 @@ func database(board string, size, inUse int64) Database {
 // sized gives a, b and c files of these sizes, with so much in use. A size of 0 is a member that does not answer.
 func sized(inUse int64, sizes ...int64) func(*State) {
 	return func(s *State) {
-		s.Space.Database, s.Maintenance.Survey.AsOf, s.Maintenance.Survey.Databases = database("a", sizes[0], inUse), t0, nil
+		s.Space.Database, s.Maintenance.DatabaseReports.AsOf, s.Maintenance.DatabaseReports.Databases = database("a", sizes[0], inUse), t0, nil
 		for i, size := range sizes {
 			if size > 0 {
-				s.Maintenance.Survey.Databases = append(s.Maintenance.Survey.Databases, database("abc"[i:i+1], size, inUse))
+				s.Maintenance.DatabaseReports.Databases = append(s.Maintenance.DatabaseReports.Databases, database("abc"[i:i+1], size, inUse))
 			}
 		}
 	}
@@ -48,7 +48,7 @@ func pressed() State {
 func noSpace() State {
 	s := voter()
 	sized(99, 100, 100, 100)(&s)
-	s.Etcd.Alarms, s.Maintenance.Survey.Alarmed = AlarmSpace, []string{memberID("b")}
+	s.Etcd.Alarms, s.Maintenance.DatabaseReports.Alarmed = AlarmSpace, []string{memberID("b")}
 	return s
 }
 
@@ -178,7 +178,7 @@ func spaceRows() []row {
 			"b is defragmenting"},
 
 		{"space/full", noSpace, nil, Compact, "all history before revision 50"},
-		{"space/full on an old survey", noSpace, func(s *State) { s.Maintenance.Survey.AsOf = t0.Add(-time.Minute) }, Wait,
+		{"space/full on an old survey", noSpace, func(s *State) { s.Maintenance.DatabaseReports.AsOf = t0.Add(-time.Minute) }, Wait,
 			"Checking the database size on each member"},
 		{"space/full followers first", noSpace, inRound(), Defragment, "defragmenting the database on b"},
 		{"space/full the leader hands over", noSpace, rolling(inRound("b", "c"), sized(99, 100, 70, 69)), Transfer,
@@ -329,7 +329,7 @@ func TestRefusedDefragmentationRestartsItsMember(t *testing.T) {
 	alarm := func(s *State) { s.Etcd.Alarms = AlarmSpace }
 	leading := func(s *State) {
 		rolling(alarm, inRound("b", "c"), sized(70, 100, 60, 60))(s)
-		s.Maintenance.Survey.AsOf, s.Maintenance.Survey.Alarmed = s.Now, []string{memberID("a")}
+		s.Maintenance.DatabaseReports.AsOf, s.Maintenance.DatabaseReports.Alarmed = s.Now, []string{memberID("a")}
 		s.Maintenance.Defragmented[memberID("a")] = Attempt{Ended: s.Now, Failures: 1, Failure: "refused"}
 	}
 	for name, c := range map[string]struct {
@@ -359,7 +359,7 @@ func TestRefusedDefragmentationRestartsItsMember(t *testing.T) {
 }
 
 func TestFailedHandOverDoesNotProlongNoSpace(t *testing.T) {
-	left := rolling(inRound("b", "c"), sized(99, 100, 20, 20), func(s *State) { s.Maintenance.Survey.AsOf = s.Now })
+	left := rolling(inRound("b", "c"), sized(99, 100, 20, 20), func(s *State) { s.Maintenance.DatabaseReports.AsOf = s.Now })
 	s := noSpace()
 	for range 2 { // the next alarm has its own attempts
 		for _, want := range []Verb{Transfer, Transfer, Defragment} {
@@ -411,8 +411,8 @@ func TestClaimReplacesTheLockUnderNoSpace(t *testing.T) {
 }
 
 func TestMaintenanceBeginsANewRoundForEachAlarm(t *testing.T) {
-	compacted := Maintenance{}.Surveyed(Survey{Term: 4}).After(Action{Do: Compact, Row: SpaceFull, Revision: 7}, t0, t0, nil)
-	alarmed := Survey{AsOf: t0, Databases: []Database{database("a", 100, 99)}, Alarmed: []string{"b"}}
+	compacted := Maintenance{}.WithReports(DatabaseReports{Term: 4}).After(Action{Do: Compact, Row: SpaceFull, Revision: 7}, t0, t0, nil)
+	alarmed := DatabaseReports{AsOf: t0, Databases: []Database{database("a", 100, 99)}, Alarmed: []string{"b"}}
 	alarmed.Term = 4
 	later, over, reelected, unknown := alarmed, alarmed, alarmed, alarmed
 	reelected.Term, unknown.Term = 6, 0
@@ -421,13 +421,13 @@ func TestMaintenanceBeginsANewRoundForEachAlarm(t *testing.T) {
 		maintenance Maintenance
 		goesOn      bool
 	}{
-		"the alarm stands":      {compacted.Surveyed(alarmed), true},
+		"the alarm stands":      {compacted.WithReports(alarmed), true},
 		"it was not cleared":    {compacted.After(Action{Do: ClearSpace}, t0, t0, errors.New("timeout")), true},
 		"it was cleared":        {compacted.After(Action{Do: ClearSpace}, t0, t0, nil), false},
-		"the owner cleared it":  {compacted.Surveyed(over), false},
-		"another board has led": {compacted.Surveyed(alarmed).Surveyed(later), false},
-		"another led briefly":   {compacted.Surveyed(reelected), false},
-		"the term is unknown":   {compacted.Surveyed(unknown).Surveyed(alarmed), true},
+		"the owner cleared it":  {compacted.WithReports(over), false},
+		"another board has led": {compacted.WithReports(alarmed).WithReports(later), false},
+		"another led briefly":   {compacted.WithReports(reelected), false},
+		"the term is unknown":   {compacted.WithReports(unknown).WithReports(alarmed), true},
 	} {
 		if c.maintenance.Round.IsZero() == c.goesOn {
 			t.Errorf("%s: %+v", name, c.maintenance)
@@ -435,7 +435,7 @@ func TestMaintenanceBeginsANewRoundForEachAlarm(t *testing.T) {
 	}
 }
 
-func TestLeaderThatReturnsSurveysAgain(t *testing.T) {
+func TestLeaderThatReturnsAsksForReportsAgain(t *testing.T) {
 	leads := func(so bool) func(*State) { return func(s *State) { s.Etcd.Leader = so } }
 	s := noSpace().later(0, inRound("b", "c"), sized(99, 100, 20, 20))
 	if a := Decide(s); a.Do != Transfer {
@@ -443,7 +443,7 @@ func TestLeaderThatReturnsSurveysAgain(t *testing.T) {
 	}
 	maintenance := s.Maintenance
 	s = s.later(time.Second, leads(false)).later(time.Second, leads(true), func(s *State) { s.Maintenance = maintenance })
-	if a, due := Decide(s), SurveyDue(s, false); a.Do != Wait || len(due) != 3 {
+	if a, due := Decide(s), ReportsDue(s, false); a.Do != Wait || len(due) != 3 {
 		t.Errorf("with the sizes from before the hand-over: %s, and a survey of %q", a.Do, due)
 	}
 }

@@ -5,7 +5,7 @@ import "time"
 // spaceSweep is a member of a cluster whose databases have every size, at each step of making room.
 func spaceSweep() Sweep {
 	alarm := func(alarms Alarms) edit {
-		return func(s *State) { s.Etcd.Alarms, s.Maintenance.Survey.Alarmed = alarms, []string{memberID("b")} }
+		return func(s *State) { s.Etcd.Alarms, s.Maintenance.DatabaseReports.Alarmed = alarms, []string{memberID("b")} }
 	}
 	sign := func(sign SpaceSigns) edit { return func(s *State) { edited(s, func(p *Peer) { p.Space = sign }) } }
 	dims := []dim{
@@ -14,7 +14,7 @@ func spaceSweep() Sweep {
 		vary(same, alarm(AlarmSpace), alarm(AlarmSpace|AlarmCorrupt)),
 		vary(same, inRound(), inRound("b"), inRound("a", "b", "c"),
 			func(s *State) { s.Maintenance.Doing = MaintenanceTask{SpaceFull, "at work"} },
-			func(s *State) { s.Maintenance.Survey.AsOf = t0.Add(-time.Minute) }),
+			func(s *State) { s.Maintenance.DatabaseReports.AsOf = t0.Add(-time.Minute) }),
 		vary(same, sign(SignDefragmenting), sign(SignCramped), sign(SignClaim),
 			func(s *State) { edited(s, func(p *Peer) { p.Alive = false }) }),
 		vary(same, func(s *State) { s.Etcd.Leader = false },

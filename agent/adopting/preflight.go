@@ -29,17 +29,17 @@ func unfit(why string, remedy problem.Remedy) error {
 	return &Unfit{Why: why, Hint: remedy.String(), Cause: remedy.Cause}
 }
 
-// Survey finds out all that [Refusal] and [Notes] need, and changes nothing. unfinished is the journal of an adoption
+// Inspect finds out all that [Refusal] and [Notes] need, and changes nothing. unfinished is the journal of an adoption
 // of this server that was interrupted, or nil.
-func Survey(ctx context.Context, s Server, unfinished *Journal, reader etcd.Subprocess) (f Facts, err error) {
+func Inspect(ctx context.Context, s Server, unfinished *Journal, reader etcd.Subprocess) (f Facts, err error) {
 	switch {
 	case unfinished != nil && (s.PID == 0 || s.fenced()):
 		f = unfinished.facts()
 		f.Stopped = unfinished.Server.PID == 0
 	case s.PID == 0:
-		f, err = surveyStopped(ctx, s, reader)
+		f, err = inspectStopped(ctx, s, reader)
 	default:
-		f, err = surveyRunning(ctx, s, unfinished)
+		f, err = inspectRunning(ctx, s, unfinished)
 	}
 	if err != nil {
 		return f, err
@@ -63,7 +63,7 @@ func Survey(ctx context.Context, s Server, unfinished *Journal, reader etcd.Subp
 	return f, nil
 }
 
-func surveyStopped(ctx context.Context, s Server, reader etcd.Subprocess) (Facts, error) {
+func inspectStopped(ctx context.Context, s Server, reader etcd.Subprocess) (Facts, error) {
 	if s.fenced() {
 		return Facts{}, unfit("the member in "+s.Data+" has already been adopted, and the data in "+s.Kept()+" is out of date",
 			problem.SeeCluster.Remedy())
@@ -95,7 +95,7 @@ func surveyStopped(ctx context.Context, s Server, reader etcd.Subprocess) (Facts
 	return f, err
 }
 
-func surveyRunning(ctx context.Context, s Server, unfinished *Journal) (Facts, error) {
+func inspectRunning(ctx context.Context, s Server, unfinished *Journal) (Facts, error) {
 	if strings.HasPrefix(s.ClientURL, "https:") && !s.ejected() {
 		return Facts{}, unfit("the etcd server on this board uses https with its own certificate, which this fleet's "+
 			"boards do not have", problem.AdoptByMigration.Remedy())

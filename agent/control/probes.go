@@ -7,9 +7,9 @@ import (
 	"strconv"
 )
 
-// Survey is the result of a connectivity check that a board has run on request. It fits into one small datagram, so
+// Connectivity is the result of a connectivity check that a board has run on request. It fits into one small datagram, so
 // that it arrives even where TCP connections or large packets do not.
-type Survey struct {
+type Connectivity struct {
 	Board string `json:"board"` // the ID of the board that ran the check
 	// Paths has the results by the ID of the probed board. A member also probes its own peer port.
 	Paths map[string]Path `json:"paths"`
@@ -122,25 +122,25 @@ type Distress struct {
 	Addresses []string `json:"addresses"` // all addresses that the machine currently has
 }
 
-// Surveyor is an Agent that can run a connectivity check of its fleet.
-type Surveyor interface {
-	// Survey is like Agent.Reports, but also fills in Reports.Surveys.
-	Survey(context.Context) (Reports, error)
+// Prober is an Agent that can run a connectivity check of its fleet.
+type Prober interface {
+	// Probe is like Agent.Reports, but also fills in Reports.Surveys.
+	Probe(context.Context) (Reports, error)
 }
 
 func handleReports(mux *http.ServeMux, a Agent) {
 	mux.HandleFunc("GET "+reportsPath, func(w http.ResponseWriter, r *http.Request) {
 		ask := a.Reports
-		if s, ok := a.(Surveyor); ok && r.URL.Query().Has("probe") {
-			ask = s.Survey
+		if s, ok := a.(Prober); ok && r.URL.Query().Has("probe") {
+			ask = s.Probe
 		}
 		said, err := ask(r.Context())
 		reply(w, said, err)
 	})
 }
 
-// Survey is like [Client.Reports], but also makes every board probe its connections to other boards. It takes up to
+// Probe is like [Client.Reports], but also makes every board probe its connections to other boards. It takes up to
 // seven seconds.
-func (c *Client) Survey(ctx context.Context) (r Reports, err error) {
+func (c *Client) Probe(ctx context.Context) (r Reports, err error) {
 	return r, c.get(context.WithValue(ctx, mayRead{}, true), reportsPath+"?probe", &r)
 }

@@ -34,8 +34,8 @@ type Reports struct {
 	Listed []Listed `json:"listed,omitempty"` // all boards, sorted by name
 	Voters int      `json:"voters,omitempty"` // the number of voters in the member list, or 0 if unknown
 	// Access is nil if no application has a certificate, or if etcd's users could not be read.
-	Access  *AccessAudit `json:"access,omitempty"`
-	Surveys []Survey     `json:"surveys,omitempty"` // includes boards whose report did not arrive
+	Access       *AccessAudit   `json:"access,omitempty"`
+	Connectivity []Connectivity `json:"surveys,omitempty"` // includes boards whose report did not arrive
 	// Distress has the broadcasts that were received during the survey from boards without a usable address.
 	Distress []Distress `json:"distress,omitempty"`
 	// Outage is the same as in [Status].

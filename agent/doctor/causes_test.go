@@ -22,7 +22,7 @@ func healthy(n int) *world {
 	w := &world{control.Reports{From: "pi-1", Voters: 3}}
 	for i := 1; i <= n; i++ {
 		name, role := fmt.Sprintf("pi-%d", i), "standby"
-		s := control.Survey{Board: id(i), Paths: map[string]control.Path{}}
+		s := control.Connectivity{Board: id(i), Paths: map[string]control.Path{}}
 		if i <= 3 {
 			role, s.Quorum = "voter", new(true)
 		}
@@ -41,7 +41,7 @@ func healthy(n int) *world {
 				s.Paths[id(j)] = p
 			}
 		}
-		w.Surveys = append(w.Surveys, s)
+		w.Connectivity = append(w.Connectivity, s)
 		w.Boards = append(w.Boards, control.Report{Board: id(i), Name: name, Role: role, Standing: "well"})
 		w.Listed = append(w.Listed, control.Listed{Board: id(i), Name: name, Address: fmt.Sprintf("10.0.0.%d", i),
 			Alive: true, Voter: i <= 3, GossipPort: 7946, ClientPort: 2379, PeerPort: 2380})
@@ -51,7 +51,7 @@ func healthy(n int) *world {
 
 // change alters the paths from one board to another; 0 stands for all other boards.
 func (w *world) change(from, to int, do func(*control.Path)) {
-	for _, s := range w.Surveys {
+	for _, s := range w.Connectivity {
 		for target, p := range s.Paths {
 			if (from == 0 || s.Board == id(from)) && (to == 0 || target == id(to)) && (target != s.Board || from == to) {
 				do(&p)
@@ -90,15 +90,15 @@ func (w *world) loseReports(boards ...int) {
 	}
 }
 
-func (w *world) loseSurvey(i int) {
-	w.Surveys = slices.DeleteFunc(w.Surveys, func(s control.Survey) bool { return s.Board == id(i) })
+func (w *world) loseConnectivity(i int) {
+	w.Connectivity = slices.DeleteFunc(w.Connectivity, func(s control.Connectivity) bool { return s.Board == id(i) })
 }
 
 // stop ends the agents of boards, whose TCP ports then answer in this way.
 func (w *world) stop(as control.Outcome, boards ...int) {
 	w.loseReports(boards...)
 	for _, i := range boards {
-		w.loseSurvey(i)
+		w.loseConnectivity(i)
 		w.change(0, i, func(p *control.Path) {
 			fail(as, &p.Gossip, &p.Client, &p.Peer)
 			fail(control.Dropped, &p.UDP, &p.Large, &p.Back)
@@ -130,9 +130,9 @@ func (w *world) warn(name, text string, boards ...int) {
 }
 
 func (w *world) noQuorum() {
-	for i, s := range w.Surveys {
+	for i, s := range w.Connectivity {
 		if s.Quorum != nil {
-			w.Surveys[i].Quorum = new(false)
+			w.Connectivity[i].Quorum = new(false)
 		}
 	}
 }
@@ -214,7 +214,7 @@ func TestOneEntryForEachCause(t *testing.T) {
 			w.warn("port/peer", "this board does not reach pi-2", 1)
 		}, nil, ""},
 		{"too few boards to found", func(w *world) {
-			w.Boards, w.Listed, w.Surveys, w.Voters = w.Boards[:1], w.Listed[:1], nil, 0
+			w.Boards, w.Listed, w.Connectivity, w.Voters = w.Boards[:1], w.Listed[:1], nil, 0
 			r := w.report(1)
 			w.Listed[0].Voter, r.Role, r.State, r.Hint = false, "none", "found/waiting", "check the seed"
 			r.Why = "1 board here, 3 are needed. Seed nas cannot be looked up"
@@ -223,7 +223,7 @@ func TestOneEntryForEachCause(t *testing.T) {
 		{"a new board that has not heard of the cluster", func(w *world) { w.report(6).State = "found/waiting" }, nil, ""},
 		{"voters that are between two kills for lack of memory", func(w *world) {
 			w.Outage = &control.Outage{Cause: control.OutageMemory, Boards: []string{"pi-1", "pi-2"}, Hint: "add swap"}
-			w.Surveys[0].Quorum, w.Surveys[1].Quorum, w.Surveys[2].Quorum = nil, nil, nil
+			w.Connectivity[0].Quorum, w.Connectivity[1].Quorum, w.Connectivity[2].Quorum = nil, nil, nil
 			w.needs(3, "lost-quorum")
 			w.warn("memory", "memory ran out", 1, 2, 3)
 		}, []string{"broken memory [pi-1 pi-2] there is not enough memory on pi-1 and pi-2, so the kernel keeps killing etcd" +
@@ -236,7 +236,7 @@ func TestOneEntryForEachCause(t *testing.T) {
 			w.change(0, 2, peer)
 			w.mute(2)
 			w.needs(2, "lost-quorum")
-			w.Surveys[1].Quorum = new(false)
+			w.Connectivity[1].Quorum = new(false)
 		}, []string{"broken port [pi-2] incoming traffic to TCP port 2380 on pi-2 does not get through"},
 			"in the firewall of pi-2, allow incoming 2380/tcp from 10.0.0.0/24"},
 		{"a standby's outgoing client port", func(w *world) { w.change(5, 0, client) },
@@ -275,7 +275,7 @@ func TestOneEntryForEachCause(t *testing.T) {
 			"on pi-2:  agent service start"},
 		{"a hung etcd", func(w *world) {
 			w.change(2, 2, func(p *control.Path) { p.Peer = control.Stalled })
-			w.Surveys[1].Quorum = new(false)
+			w.Connectivity[1].Quorum = new(false)
 			w.mute(2)
 		}, []string{"broken etcd [pi-2] etcd is running but not responding on pi-2"}, ""},
 		{"an etcd that lacks file descriptors, and finds one for the read", func(w *world) {
@@ -285,13 +285,13 @@ func TestOneEntryForEachCause(t *testing.T) {
 		}, []string{"broken etcd [pi-2] etcd on pi-2 does not respond to new connections"},
 			"on pi-2:  agent service restart --now"},
 		{"a loopback interface that is down", func(w *world) {
-			w.Surveys[1].Quorum, w.Surveys[1].NoEndpoint, w.Surveys[4].NoEndpoint = new(false), true, true
+			w.Connectivity[1].Quorum, w.Connectivity[1].NoEndpoint, w.Connectivity[4].NoEndpoint = new(false), true, true
 		}, []string{"broken local-endpoint [pi-2 pi-5] programs on pi-2 and pi-5 cannot connect to the local etcd endpoint"},
 			"on pi-2 and pi-5:  ip link set lo up"},
 		{"a stopped etcd is no firewall", func(w *world) {
 			w.change(0, 2, func(p *control.Path) { fail(control.Rejected, &p.Peer, &p.Client) })
 			w.change(2, 2, func(p *control.Path) { p.Peer = control.Rejected })
-			w.Surveys[1].Quorum = nil
+			w.Connectivity[1].Quorum = nil
 		}, []string{"broken etcd [pi-2] etcd is not running on pi-2"}, ""},
 		{"a dead standby", func(w *world) { w.stop(control.Dropped, 6) }, []string{"weak gone [pi-6] pi-6 is offline"},
 			"on pi-1:  ping -c 3 10.0.0.6"},
@@ -442,17 +442,17 @@ func TestOneEntryForEachCause(t *testing.T) {
 		}, []string{"weak settings [pi-6] the boards have different settings: `etcd.history` is `2h` on pi-6, `1h` " +
 			"on pi-1, pi-2, pi-3, pi-4 and 1 more. `etcd.quota` is `1GiB` on pi-6, `2GiB` on pi-1, pi-2, pi-3, pi-4 " +
 			"and 1 more"}, ""},
-		{"a board whose survey is lost echoes nothing", func(w *world) { w.loseSurvey(2); w.dropUDP(0, 2) }, nil, ""},
+		{"a board whose survey is lost echoes nothing", func(w *world) { w.loseConnectivity(2); w.dropUDP(0, 2) }, nil, ""},
 		{"and its firewall is known from the background probes", func(w *world) {
-			w.loseSurvey(2)
+			w.loseConnectivity(2)
 			w.dropUDP(0, 2)
 			for _, i := range []int{1, 3, 4, 5, 6} {
 				w.report(i).Blocked = []control.Blocked{{Board: id(2), Port: 7946, Loss: "udp"}}
 				w.report(2).Blocked = append(w.report(2).Blocked, control.Blocked{Board: id(i), Port: 7946, Loss: "udp"})
 			}
 		}, []string{"broken port [pi-2] incoming traffic to UDP port 7946 on pi-2 does not get through"}, ""},
-		{"voters without a survey may have a quorum", func(w *world) { w.loseSurvey(2); w.loseSurvey(3); w.noQuorum() }, nil, ""},
-		{"a busy agent is not broken", func(w *world) { w.loseReports(4); w.loseSurvey(4) },
+		{"voters without a survey may have a quorum", func(w *world) { w.loseConnectivity(2); w.loseConnectivity(3); w.noQuorum() }, nil, ""},
+		{"a busy agent is not broken", func(w *world) { w.loseReports(4); w.loseConnectivity(4) },
 			[]string{"unknown silent [pi-4] pi-4 did not respond to pi-1 in time"}, ""},
 	} {
 		w := healthy(6)
@@ -503,7 +503,7 @@ func TestCrashingStandbyIsNoFirewall(t *testing.T) {
 		w.change(0, 4, func(p *control.Path) { stream(p); p.Host = control.Passed })
 		w.dropUDP(0, 4)
 		if !answers {
-			w.Boards, w.Surveys = w.Boards[:3], w.Surveys[:3]
+			w.Boards, w.Connectivity = w.Boards[:3], w.Connectivity[:3]
 		}
 		found := Diagnose(Observations{Reports: w.Reports}).Problems()
 		if len(found) != 1 || found[0].ID != problem.AgentCrashes.ID {

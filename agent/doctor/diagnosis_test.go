@@ -26,7 +26,7 @@ func (w *world) status() *control.Status {
 		}
 		if s.Boards = append(s.Boards, seen); l.Voter && w.Outage == nil {
 			m := control.Member{ID: "m" + l.Board, Board: &l.Board, Started: true}
-			if w.Surveys[0].Paths[l.Board].Peer == control.Passed {
+			if w.Connectivity[0].Paths[l.Board].Peer == control.Passed {
 				m.Healthy = new(true)
 			}
 			s.Members = append(s.Members, m)
@@ -107,7 +107,7 @@ func TestStepsWithoutAQuorum(t *testing.T) {
 	}
 	w.switchOff(2)
 	w.stop(control.Rejected, 3)
-	w.Surveys[0].Quorum = new(false)
+	w.Connectivity[0].Quorum = new(false)
 	w.Outage = &control.Outage{Cause: control.OutageVoters, Text: "No quorum", Steps: problem.RecoverWithout.Remedy().Steps.From(id(1))}
 	// No command is for the board that is gone.
 	want := []string{"ping -c 3 10.0.0.2@1", "agent recover --check@1", "agent service start@3", "agent status@3"}
@@ -124,7 +124,7 @@ func TestStepsWithoutAQuorum(t *testing.T) {
 func TestFindingsQuoteTheSystemsError(t *testing.T) {
 	w := healthy(4)
 	w.switchOff(4)
-	w.Surveys[1].Failed = []control.Attempt{{To: "10.0.0.4:7946", Route: "wg0", Error: "connect: required key not available"}}
+	w.Connectivity[1].Failed = []control.Attempt{{To: "10.0.0.4:7946", Route: "wg0", Error: "connect: required key not available"}}
 	if got := findings(w.Reports)[0].Fault; !strings.HasSuffix(got, "pi-2 tried to connect to pi-4 at 10.0.0.4:7946 through "+
 		"wg0: connect: required key not available") {
 		t.Error(got)
@@ -135,7 +135,7 @@ func TestEvidenceIsOfThePathThatTheRemedyTests(t *testing.T) {
 	w := healthy(5)
 	w.switchOff(4)
 	w.switchOff(5)
-	w.Surveys[0].Failed = []control.Attempt{{To: "10.0.0.5:7946"}, {To: "10.0.0.4:7946"}}
+	w.Connectivity[0].Failed = []control.Attempt{{To: "10.0.0.5:7946"}, {To: "10.0.0.4:7946"}}
 	got := findings(w.Reports)[0]
 	if !strings.Contains(got.Fault, "pi-1 tried to connect to pi-4") || !slices.Contains(got.Remedy.Steps.Lines(), "on pi-1:  ping -c 3 10.0.0.4") {
 		t.Errorf("%+v", got)

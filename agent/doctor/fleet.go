@@ -11,17 +11,17 @@ import (
 // board joins all that is known of one board.
 type board struct {
 	control.Listed
-	report *control.Report   // nil: none arrived
-	survey *control.Survey   // likewise
-	call   *control.Distress // likewise
-	seen   control.BoardSeen // as the status shows it; zero if it does not
-	serves bool              // its member has just answered the board that asks
-	asks   bool              // it is the board that asks
+	report       *control.Report       // nil: none arrived
+	connectivity *control.Connectivity // likewise
+	call         *control.Distress     // likewise
+	seen         control.BoardSeen     // as the status shows it; zero if it does not
+	serves       bool                  // its member has just answered the board that asks
+	asks         bool                  // it is the board that asks
 	// excused is a board whose silence is no news: it restarts as planned, or its version cannot answer.
 	excused bool
 }
 
-func (b *board) answered() bool { return b.report != nil || b.survey != nil }
+func (b *board) answered() bool { return b.report != nil || b.connectivity != nil }
 
 // restartsAsPlanned reports whether it is the board's turn in a rollout, or in a rolling restart of etcd.
 func (b *board) restartsAsPlanned(r control.Reports) bool {
@@ -32,15 +32,15 @@ func (b *board) restartsEtcd() bool { return b.report != nil && b.report.Restart
 
 // path returns what b found on the way to another board; the zero value if it did not probe.
 func (b *board) path(to *board) control.Path {
-	if b.survey == nil {
+	if b.connectivity == nil {
 		return control.Path{}
 	}
-	return b.survey.Paths[to.Board]
+	return b.connectivity.Paths[to.Board]
 }
 
 // hasQuorum reports whether a read through the board's member has just succeeded.
 func (b *board) hasQuorum() bool {
-	return b.survey != nil && b.survey.Quorum != nil && *b.survey.Quorum
+	return b.connectivity != nil && b.connectivity.Quorum != nil && *b.connectivity.Quorum
 }
 
 // warns reports whether the board has one of these warnings.
@@ -100,8 +100,8 @@ func fleetOf(r control.Reports) fleet {
 	}
 	f.voters = max(f.voters, len(f.where(func(b *board) bool { return b.Voter })))
 	for _, b := range f.boards {
-		if i := slices.IndexFunc(r.Surveys, func(s control.Survey) bool { return s.Board == b.Board }); i >= 0 {
-			b.survey = &r.Surveys[i]
+		if i := slices.IndexFunc(r.Connectivity, func(s control.Connectivity) bool { return s.Board == b.Board }); i >= 0 {
+			b.connectivity = &r.Connectivity[i]
 		}
 		if i := slices.IndexFunc(r.Distress, func(d control.Distress) bool { return d.Board == b.Board }); i >= 0 {
 			b.call = &r.Distress[i]

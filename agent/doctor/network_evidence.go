@@ -17,11 +17,11 @@ func (f fleet) withEvidence(x Finding) Finding {
 		x.Fault += f.attempt(x.Boards)
 	}
 	s := f.status
-	if s == nil || s.Fleet == nil || f.asker.survey == nil || len(f.where(f.hears)) > 1 ||
+	if s == nil || s.Fleet == nil || f.asker.connectivity == nil || len(f.where(f.hears)) > 1 ||
 		!slices.Contains([]string{"gone", "cut-off", "address/gone", "lost-quorum"}, x.ID) {
 		return x
 	}
-	for id, path := range f.asker.survey.Paths {
+	for id, path := range f.asker.connectivity.Paths {
 		// Without a quorum, the voters that this agent has never met are not listed.
 		if x.ID == "lost-quorum" && id != f.asker.Board && path.Peer == control.Passed && s.Fleet.GossipPort != 0 {
 			x.Fault += fmt.Sprintf(". %s can reach etcd on another voter, but cannot reach any agent on gossip port %d",
@@ -48,10 +48,10 @@ func (f fleet) attempt(names []string) string {
 func failedAttempt(sources, targets []*board) string {
 	for _, to := range targets {
 		for _, from := range sources {
-			if from == nil || from.survey == nil {
+			if from == nil || from.connectivity == nil {
 				continue
 			}
-			for _, a := range from.survey.Failed {
+			for _, a := range from.connectivity.Failed {
 				if at, _ := netip.ParseAddrPort(a.To); to != nil && to.Address != at.Addr().String() {
 					continue
 				}

@@ -22,7 +22,7 @@ type (
 func (f fleet) links() (all []link) {
 	targets := f.where(func(b *board) bool { return !b.excused && (b.answered() || f.echoes(b)) })
 	for _, from := range f.where(func(b *board) bool { return !b.excused && b.answered() }) {
-		if from.survey != nil && from.survey.NoAddress {
+		if from.connectivity != nil && from.connectivity.NoAddress {
 			continue
 		}
 		for _, to := range targets {
@@ -41,7 +41,7 @@ func (f fleet) echoes(b *board) bool {
 // failing returns a link that fails. Of datagrams, only a round trip is known unless both surveys have arrived.
 func failing(from, to *board, kind blame.Traffic, port int) link {
 	return link{From: from, To: to, Kind: kind, Port: port, Result: blame.Blocked,
-		RoundTrip: kind == blame.GossipUDP && (from.survey == nil || to.survey == nil)}
+		RoundTrip: kind == blame.GossipUDP && (from.connectivity == nil || to.connectivity == nil)}
 }
 
 // resultOf says what a probe shows of a path. A connection that stalls has passed the firewall.
@@ -94,7 +94,7 @@ func remembered(from, to *board) (all []link) {
 	for _, b := range from.report.Blocked {
 		kind := blame.PeerTCP
 		switch {
-		case b.Board != to.Board, from.survey != nil && (to.survey != nil || b.Loss == "tcp"):
+		case b.Board != to.Board, from.connectivity != nil && (to.connectivity != nil || b.Loss == "tcp"):
 			continue
 		case b.Loss == "udp":
 			kind = blame.GossipUDP
@@ -127,7 +127,7 @@ func blockedPaths(f fleet, known causes) (all causes) {
 	})
 	joined := map[[2]*board]bool{}
 	for _, l := range telling {
-		if l.Result == blame.Open || l.From.survey == nil { // a report tells only of failures
+		if l.Result == blame.Open || l.From.connectivity == nil { // a report tells only of failures
 			joined[[2]*board{l.From, l.To}], joined[[2]*board{l.To, l.From}] = true, true
 		}
 	}
@@ -320,18 +320,18 @@ func (f fleet) betweenBoards(links []link) (c cause) {
 // stalls reports whether a board warns of handshakes that stall, and its survey has seen the same. Large datagrams may
 // pass all the same.
 func stalls(b *board) bool {
-	return b.warns(problem.PortLarge.ID) && b.survey != nil &&
-		slices.ContainsFunc(slices.Collect(maps.Values(b.survey.Paths)), func(p control.Path) bool {
+	return b.warns(problem.PortLarge.ID) && b.connectivity != nil &&
+		slices.ContainsFunc(slices.Collect(maps.Values(b.connectivity.Paths)), func(p control.Path) bool {
 			return p.Peer == control.Stalled
 		})
 }
 
-// fullSurvey is the largest fleet in which every board probes all others; see package probe.
-const fullSurvey = 9
+// fullMesh is the largest fleet in which every board probes all others; see package probe.
+const fullMesh = 9
 
 // openPaths is the all-clear. It needs fresh probes that all passed, and claims no path that was not probed.
 func openPaths(f fleet) []Finding {
-	probers := f.where(func(b *board) bool { return b.survey != nil && !hasLeft(b.report) })
+	probers := f.where(func(b *board) bool { return b.connectivity != nil && !hasLeft(b.report) })
 	if len(probers) < 2 || len(f.where(etcdDown)) > 0 || len(f.where(stalls)) > 0 ||
 		slices.ContainsFunc(f.links(), func(l link) bool { return l.Result == blame.Blocked || isLossy(l.From, l.To) }) {
 		return nil
@@ -339,8 +339,8 @@ func openPaths(f fleet) []Finding {
 	if slices.ContainsFunc(probers, func(b *board) bool { return b.excused }) {
 		return nil // links leaves out the paths of a board that restarts, so nothing has been shown about them
 	}
-	small := len(f.where(func(b *board) bool { return b.Alive })) <= fullSurvey
-	votes := func(b *board) bool { return b.Voter && b.survey.Quorum != nil }
+	small := len(f.where(func(b *board) bool { return b.Alive })) <= fullMesh
+	votes := func(b *board) bool { return b.Voter && b.connectivity.Quorum != nil }
 	var unknown []link
 	for _, from := range probers {
 		for _, to := range probers {

@@ -11,8 +11,8 @@ import (
 
 // neverMet leaves two boards without any probe of each other.
 func (w *world) neverMet(a, b int) {
-	delete(w.Surveys[a-1].Paths, id(b))
-	delete(w.Surveys[b-1].Paths, id(a))
+	delete(w.Connectivity[a-1].Paths, id(b))
+	delete(w.Connectivity[b-1].Paths, id(a))
 }
 
 // isolate lets nothing pass between two boards.
@@ -30,7 +30,7 @@ func TestOnlyProbedPathsAreCalledOpen(t *testing.T) {
 	byList := func(w *world) {
 		w.neverMet(2, 3)
 		w.Listed[2].Member = "33"
-		w.Surveys[1].Paths["33"] = control.Path{Peer: control.Dropped}
+		w.Connectivity[1].Paths["33"] = control.Path{Peer: control.Dropped}
 	}
 	for _, tt := range []struct {
 		name   string
@@ -49,7 +49,7 @@ func TestOnlyProbedPathsAreCalledOpen(t *testing.T) {
 			[]string{"unknown port [pi-4 pi-5 pi-6] pi-4 has not tested its connections to pi-5. Other connections " +
 				"between pi-4, pi-5 and pi-6 have not been tested either"}},
 		{"voters that have never met", 3, byList, []string{split}},
-		{"of which one does not answer the asker", 3, func(w *world) { byList(w); w.loseReports(3); w.loseSurvey(3) },
+		{"of which one does not answer the asker", 3, func(w *world) { byList(w); w.loseReports(3); w.loseConnectivity(3) },
 			[]string{split}},
 		{"voters that have lost each other", 3, func(w *world) { w.isolate(2, 3) }, []string{split}},
 		{"a standby on the same Wi-Fi", 4, func(w *world) { w.isolate(2, 3); w.isolate(2, 4); w.isolate(3, 4) },

@@ -104,7 +104,7 @@ func isolated(f fleet, known causes) causes {
 	case isAstray:
 		p = problem.AddressGoneCheck.Found(wording.NameBoard(astray.Fault, b.Name)).
 			Because(astray.Remedy)
-	case b.survey != nil && b.survey.NoAddress, b.survey == nil && b.warns("address/gone"):
+	case b.connectivity != nil && b.connectivity.NoAddress, b.connectivity == nil && b.warns("address/gone"):
 		p = problem.AddressGoneCheck.Found(b.Name + " has lost its IP address " + b.Address + " and cannot reach any " +
 			"other board")
 		if w, lacks := b.warning(problem.AddressLacking); lacks {
@@ -115,11 +115,11 @@ func isolated(f fleet, known causes) causes {
 		return nil
 	case foreign > 1 && !b.Voter && len(others) == 0, len(others) > 1 && count(otherSecret, deaf) > len(others)/2:
 		p = problem.SecretCheck.Found(b.Name+" has a different fleet secret from the other boards, so they ignore it", b.Name)
-	case count(late) > 1 && b.warns("port/gossip") && b.survey != nil:
+	case count(late) > 1 && b.warns("port/gossip") && b.connectivity != nil:
 		// The others answer gossip on its own connections, and nothing arrives that they send by themselves.
 		p = problem.PortCheck.Found("incoming traffic to Muster's ports on " + b.Name + " does not get through").
 			Because(f.acceptAll([]*board{b}))
-	case len(others) > 1 && count(off, walled) == len(others) && b.survey != nil:
+	case len(others) > 1 && count(off, walled) == len(others) && b.connectivity != nil:
 		p = problem.CutOffCheck.Found(b.Name+" cannot reach any other board", join(namesOf(others)))
 		p = p.Because(p.Remedy.Then(ping(b, others[0])))
 		if w, lacks := b.warning(problem.AddressLacking); lacks { // a link that is down keeps its address
@@ -313,11 +313,11 @@ func stoppedEtcds(f fleet, known causes) (all causes) {
 	return all
 }
 
-func (b *board) lacksEndpoint() bool { return b.survey != nil && b.survey.NoEndpoint }
+func (b *board) lacksEndpoint() bool { return b.connectivity != nil && b.connectivity.NoEndpoint }
 
 // shutEndpoints are boards that do not reach their own local endpoint.
 func shutEndpoints(f fleet) causes {
-	names := namesOf(f.where(func(b *board) bool { return b.lacksEndpoint() && !b.survey.NoAddress }))
+	names := namesOf(f.where(func(b *board) bool { return b.lacksEndpoint() && !b.connectivity.NoAddress }))
 	if len(names) == 0 {
 		return nil
 	}

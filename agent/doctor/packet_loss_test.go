@@ -30,7 +30,7 @@ func TestLossAndClosedPorts(t *testing.T) {
 		"two links":     {func(w *world) { w.lose(2, 0, 15); w.lose(4, 0, 15) }, "link/loss[pi-2 pi-4]", "the network links of"},
 		"one path":      {func(w *world) { w.lose(1, 2, 15) }, "link/loss[pi-1 pi-2]", "between pi-1 and pi-2"},
 		"all links":     {func(w *world) { w.lose(0, 0, 15) }, "link/loss[pi-1 pi-2 pi-3 pi-4]", "that they share"},
-		"its answers are lost": {func(w *world) { w.lose(2, 0, 15); w.loseSurvey(2); w.loseReports(2) },
+		"its answers are lost": {func(w *world) { w.lose(2, 0, 15); w.loseConnectivity(2); w.loseReports(2) },
 			"link/loss[pi-2]", ""},
 		"probes fail by chance": {func(w *world) {
 			w.lose(2, 0, 15)
@@ -53,7 +53,7 @@ func TestLossAndClosedPorts(t *testing.T) {
 		closed = map[netip.AddrPort]netip.Addr{}
 		w.lose(0, 0, 0)
 		c.plant(w)
-		for _, s := range w.Surveys {
+		for _, s := range w.Connectivity {
 			delete(s.Paths, s.Board)
 		}
 		var sent control.Reports

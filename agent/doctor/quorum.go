@@ -162,8 +162,8 @@ func (f fleet) lostQuorum(all causes) bool {
 	untested := 0 // voters that may work, and made no read
 	for _, b := range f.boards {
 		switch {
-		case b.survey != nil && b.survey.Quorum != nil:
-			if *b.survey.Quorum {
+		case b.connectivity != nil && b.connectivity.Quorum != nil:
+			if *b.connectivity.Quorum {
 				return false
 			}
 			failed = true
@@ -180,7 +180,7 @@ func (f fleet) lostQuorum(all causes) bool {
 		return untested <= f.voters/2
 	}
 	// No voter has answered.
-	return f.tooFew(all) && f.asker.survey != nil && !f.anyMemberUntested(all)
+	return f.tooFew(all) && f.asker.connectivity != nil && !f.anyMemberUntested(all)
 }
 
 // anyMemberUntested reports whether a voter that counts as out may still vote: it answered, and its etcd runs.

@@ -14,7 +14,7 @@ func TestDoctorSaysWhatStatusKnowsOfALostQuorum(t *testing.T) {
 		return func(w *world) { w.stop(as, 2, 3); w.noQuorum() }
 	}
 	lonelyStandby := func(w *world) {
-		w.Boards, w.Listed, w.Surveys = w.Boards[3:4], w.Listed[3:4], []control.Survey{{Board: id(4)}}
+		w.Boards, w.Listed, w.Connectivity = w.Boards[3:4], w.Listed[3:4], []control.Connectivity{{Board: id(4)}}
 	}
 	missing := control.Outage{Cause: control.OutageVoters, Steps: problem.Hint("hint\n[clue] clue\n[last-resort] recover").Steps}
 	for name, c := range map[string]struct {

@@ -140,7 +140,7 @@ func TestAPlannedRestartOfEtcdIsNotBroken(t *testing.T) {
 		"etcd is down": func(w *world) {
 			w.change(0, 2, refused)
 			w.change(2, 2, refused)
-			w.Surveys[1].Quorum = nil
+			w.Connectivity[1].Quorum = nil
 		},
 		"only the others have probed it meanwhile": func(w *world) { w.change(0, 2, refused) },
 		"the leader misses it": func(w *world) {

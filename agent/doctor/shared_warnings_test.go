@@ -94,7 +94,7 @@ func TestAnIsolatedBoardDoesNotRepeatOldGossip(t *testing.T) {
 		for i := range w.Status.Members {
 			w.Status.Members[i].Healthy = new(false)
 		}
-		w.Surveys[0].NoAddress = noAddress
+		w.Connectivity[0].NoAddress = noAddress
 		found := slices.DeleteFunc(findings(w.Reports), func(f Finding) bool { return f.Grade == problem.Fine })
 		if len(found) != 1 || found[0].ID != name || !slices.Equal(found[0].Boards, []string{"pi-1"}) {
 			t.Errorf("%s: %+v", name, found)

@@ -77,7 +77,7 @@ func unexplained(f fleet, outage *control.Outage, found []Finding) (all []Findin
 	})
 	unhealthy := f.where(func(b *board) bool {
 		switch {
-		case b.seen.Standing != string(bootstrap.Wrong), b.survey != nil, b.report != nil && b.seen.Trouble == nil,
+		case b.seen.Standing != string(bootstrap.Wrong), b.connectivity != nil, b.report != nil && b.seen.Trouble == nil,
 			slices.ContainsFunc(found, func(x Finding) bool { return x.lowersHealth() && slices.Contains(x.Boards, b.Name) }):
 			return false
 		case b.seen.Trouble != nil: // most troubles come with a warning

@@ -38,11 +38,11 @@ func (f fleet) mayVote(b *board) bool {
 	switch {
 	case b.excused:
 		return b.Voter
-	case b.survey != nil && b.survey.Quorum != nil:
-		return *b.survey.Quorum
+	case b.connectivity != nil && b.connectivity.Quorum != nil:
+		return *b.connectivity.Quorum
 	case b.report != nil && !f.unasked:
 		// A board makes no read while its etcd is not ready.
-		return b.report.Role == "voter" && (b.survey == nil || b.report.Standing != string(bootstrap.Busy))
+		return b.report.Role == "voter" && (b.connectivity == nil || b.report.Standing != string(bootstrap.Busy))
 	}
 	return b.Voter && b.Alive
 }

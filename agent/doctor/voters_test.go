@@ -17,16 +17,16 @@ func TestDoctorCountsTheVotersAtWork(t *testing.T) {
 		"all work":           {"3", func(*world) {}, ""},
 		"no profile":         {"", func(*world) {}, ""},
 		"two seats are free": {"5", func(*world) {}, "the profile sets `voters: 5`, but the cluster is running with only 3"},
-		"a voter has no leader": {"3", func(w *world) { w.Surveys[1].Quorum = new(false) },
+		"a voter has no leader": {"3", func(w *world) { w.Connectivity[1].Quorum = new(false) },
 			"the profile sets `voters: 3`, but the cluster is running with only 2"},
 		"the asker has never met a voter": {"3", func(w *world) {
-			w.Boards, w.Listed, w.Surveys = w.Boards[:2], w.Listed[:2], w.Surveys[:2]
-			delete(w.Surveys[0].Paths, id(3))
-			delete(w.Surveys[1].Paths, id(3))
+			w.Boards, w.Listed, w.Connectivity = w.Boards[:2], w.Listed[:2], w.Connectivity[:2]
+			delete(w.Connectivity[0].Paths, id(3))
+			delete(w.Connectivity[1].Paths, id(3))
 		}, "the profile sets `voters: 3`, but the cluster is running with only 2"},
-		"an etcd is not ready": {"3", func(w *world) { w.Surveys[1].Quorum, w.Boards[1].Standing = nil, "busy" },
+		"an etcd is not ready": {"3", func(w *world) { w.Connectivity[1].Quorum, w.Boards[1].Standing = nil, "busy" },
 			"the profile sets `voters: 3`, but the cluster is running with only 2"},
-		"a voter is late":       {"3", func(w *world) { w.Boards, w.Surveys = w.Boards[:2], w.Surveys[:2] }, ""},
+		"a voter is late":       {"3", func(w *world) { w.Boards, w.Connectivity = w.Boards[:2], w.Connectivity[:2] }, ""},
 		"a voter is known gone": {"3", func(w *world) { w.stop(control.Dropped, 3) }, ""},
 	} {
 		w := healthy(4)

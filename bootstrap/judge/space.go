@@ -20,14 +20,14 @@ func (j *Judge) reclaimSpace() {
 	}
 	j.rule(s.Etcd.Leader && j.fresh() && s.Cluster.ID == s.Disk.Cluster, "only the leader's agent makes room")
 	j.rule(s.Maintenance.Doing == bootstrap.MaintenanceTask{}, "room is made one step at a time")
-	survey := s.Maintenance.Survey
-	recent := !survey.AsOf.IsZero() && s.Now.Sub(survey.AsOf) <= 5*time.Second
+	reports := s.Maintenance.DatabaseReports
+	recent := !reports.AsOf.IsZero() && s.Now.Sub(reports.AsOf) <= 5*time.Second
 	switch a.Do {
 	case bootstrap.Compact:
 		load, limit := s.Etcd.Load, bootstrap.LoadLimit(bootstrap.CapacityOf(*s).Memory)
 		pressed := s.Space.Quota > 0 && (s.Space.InUse*2 >= s.Space.Quota || s.Space.Size*10 >= s.Space.Quota*8 ||
 			load.DeletedKeys > 0 && load.Keys*2 >= limit.Keys || load.OldRevisions > 0 && load.Revisions*2 >= limit.Revisions)
-		j.rule(a.Revision > 0 && (pressed || recent && len(survey.Alarmed) > 0), "history is cut only under pressure")
+		j.rule(a.Revision > 0 && (pressed || recent && len(reports.Alarmed) > 0), "history is cut only under pressure")
 	case bootstrap.Defragment:
 		j.rule(recent && j.member(a.Target) != nil, "a member is defragmented only after it was asked for its size")
 		for _, m := range j.voters() {
@@ -36,13 +36,13 @@ func (j *Judge) reclaimSpace() {
 			j.rule(p == nil || m.ID != a.Target || p.Space&bootstrap.SignCramped == 0,
 				"a defragmentation needs free disk space")
 		}
-		j.rule(!j.othersAreMajority() || len(survey.Alarmed) > 0,
+		j.rule(!j.othersAreMajority() || len(reports.Alarmed) > 0,
 			"a voter that can restart is not paused, except under NOSPACE")
 	case bootstrap.ClearSpace:
-		full := slices.ContainsFunc(survey.Databases,
+		full := slices.ContainsFunc(reports.Databases,
 			func(d bootstrap.Database) bool { return d.Size*10 >= d.Quota*9 })
-		j.rule(recent && len(survey.Databases) > 0 && !full, "NOSPACE is cleared only once there is room")
-		j.rule(slices.Equal(a.Alarmed, survey.Alarmed) && !s.Cluster.Fenced && !slices.Contains(a.Alarmed, "0"),
+		j.rule(recent && len(reports.Databases) > 0 && !full, "NOSPACE is cleared only once there is room")
+		j.rule(slices.Equal(a.Alarmed, reports.Alarmed) && !s.Cluster.Fenced && !slices.Contains(a.Alarmed, "0"),
 			"only the alarms of members are cleared, never the fence")
 	}
 }
@@ -50,7 +50,7 @@ func (j *Judge) reclaimSpace() {
 // defragmentsNext reports whether this leader hands over because of its large file, to a voter with a small one.
 func (j *Judge) defragmentsNext() bool {
 	file := func(member string, large bool) bool {
-		return slices.ContainsFunc(j.s.Maintenance.Survey.Databases, func(d bootstrap.Database) bool {
+		return slices.ContainsFunc(j.s.Maintenance.DatabaseReports.Databases, func(d bootstrap.Database) bool {
 			return d.Member == member && (d.Size*10 >= d.Quota*7) == large
 		})
 	}

@@ -28,7 +28,7 @@ type PeerQuery struct {
 	Refused        *problem.Fields         `json:"refused,omitempty"` // the fields of Refusal
 	RecoverySource *control.RecoverySource `json:"heir,omitempty"`    // queryAnswer: describes the snapshot of a forwarded recovery
 	Probe          bool                    `json:"probe,omitempty"`   // queryAsk: send a survey after the report
-	Survey         *control.Survey         `json:"survey,omitempty"`
+	Connectivity   *control.Connectivity   `json:"survey,omitempty"`
 	// The receiver stores the certificates and the choice about access control before it answers.
 	Certificates applications.Register `json:"certificates,omitempty"`
 	Access       control.AccessChoice  `json:"access,omitzero"`
@@ -45,7 +45,7 @@ const (
 
 // Call implements peer.Exchange. A survey is a call of its own, with the number of its report.
 func (c PeerQuery) Call() (id string, isAnswer bool) {
-	return fmt.Sprint(c.Number, c.Consult == queryProbe || c.Survey != nil), c.Consult == queryAnswer
+	return fmt.Sprint(c.Number, c.Consult == queryProbe || c.Connectivity != nil), c.Consult == queryAnswer
 }
 
 // Answer answers another board. The loop calls it, so it does not wait.
@@ -68,9 +68,9 @@ func (s *Server) Answer(to string, q PeerQuery) {
 		}
 	}
 	if q.Probe || q.Consult == queryProbe {
-		s.probe(q.Number, func(survey control.Survey) {
-			survey.Failed = survey.Failed[:min(len(survey.Failed), 1)] // it must fit a small datagram
-			reply(PeerQuery{Survey: &survey})
+		s.probe(q.Number, func(connectivity control.Connectivity) {
+			connectivity.Failed = connectivity.Failed[:min(len(connectivity.Failed), 1)] // it must fit a small datagram
+			reply(PeerQuery{Connectivity: &connectivity})
 		})
 	}
 	switch {

@@ -19,39 +19,39 @@ import (
 )
 
 const (
-	// surveyTimeout is the wait for all surveys: one of 4.5 s that began with the second question by datagram, and its
+	// probeTimeout is the wait for all surveys: one of 4.5 s that began with the second question by datagram, and its
 	// way back.
-	surveyTimeout = 6500 * time.Millisecond
+	probeTimeout = 6500 * time.Millisecond
 	// askAgainAfter is the pause before each question by datagram to the boards that have not answered.
 	askAgainAfter = 700 * time.Millisecond
 )
 
-// Survey is Reports, and has every living board probe its paths to others now.
-func (s *Server) Survey(ctx context.Context) (control.Reports, error) {
+// Probe is Reports, and has every living board probe its paths to others now.
+func (s *Server) Probe(ctx context.Context) (control.Reports, error) {
 	if _, err := s.awaitView(); err != nil {
 		return control.Reports{}, err
 	}
 	audit := make(chan *control.AccessAudit, 1)
-	auditing, endAudit := context.WithTimeout(ctx, surveyTimeout)
+	auditing, endAudit := context.WithTimeout(ctx, probeTimeout)
 	defer endAudit()
 	go func() { audit <- s.auditAccess(auditing) }()
-	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	answer := make(chan clusterAnswer, 1)
 	go func() { answer <- s.awaitQuorum(ctx) }()
 	calls := make(chan []control.Distress, 1)
 	go func() { calls <- s.view.Load().Distress.Listen(ctx) }()
-	q, own := PeerQuery{Consult: queryAsk, Number: rand.Uint64(), Probe: true}, make(chan control.Survey, 1)
-	s.probe(q.Number, func(survey control.Survey) { own <- survey })
+	q, own := PeerQuery{Consult: queryAsk, Number: rand.Uint64(), Probe: true}, make(chan control.Connectivity, 1)
+	s.probe(q.Number, func(connectivity control.Connectivity) { own <- connectivity })
 	var mu sync.Mutex
-	surveys := map[string]control.Survey{}
+	results := map[string]control.Connectivity{}
 	reports, silent, err := s.queryAll(ctx, q, func(ctx context.Context, board string, q PeerQuery) *control.Report {
-		report, survey := s.askSurvey(ctx, board, q)
-		if survey != nil {
+		report, connectivity := s.askConnectivity(ctx, board, q)
+		if connectivity != nil {
 			mu.Lock()
 			defer mu.Unlock()
-			survey.Board = board
-			surveys[board] = *survey
+			connectivity.Board = board
+			results[board] = *connectivity
 		}
 		return report
 	})
@@ -63,12 +63,12 @@ func (s *Server) Survey(ctx context.Context) (control.Reports, error) {
 		late = nil
 	}
 	select {
-	case survey := <-own:
-		surveys[survey.Board] = survey
+	case connectivity := <-own:
+		results[connectivity.Board] = connectivity
 	case <-late:
 	}
 	cancel()
-	out := s.view.Load().Surveyed(reports, silent, s.Report(), surveys)
+	out := s.view.Load().WithConnectivity(reports, silent, s.Report(), results)
 	cluster := <-answer
 	out.Distress, out.Status = <-calls, new(s.statusWith(cluster))
 	if cluster.quorum {
@@ -88,54 +88,54 @@ func (s *Server) awaitQuorum(ctx context.Context) clusterAnswer {
 	return answer
 }
 
-// Surveyed joins the boards' answers, with their surveys by board ID, and what this board knows of the fleet.
-func (v *View) Surveyed(reports []control.Report, silent []string, own control.Report,
-	surveys map[string]control.Survey) control.Reports {
+// WithConnectivity joins the boards' answers, with their surveys by board ID, and what this board knows of the fleet.
+func (v *View) WithConnectivity(reports []control.Report, silent []string, own control.Report,
+	connectivity map[string]control.Connectivity) control.Reports {
 	out := v.reports(reports, silent, own)
 	outage := bootstrap.Assess(v.State, bootstrap.RollCall{}).Outage
 	if out.Outage = v.outageOf(outage); out.Outage != nil {
 		out.Outage.Clue, out.Outage.LastResort = outage.Clue, outage.LastResort
 	}
 	out.Listed, out.Voters = v.listed(out.Gone)
-	for _, board := range slices.Sorted(maps.Keys(surveys)) {
-		out.Surveys = append(out.Surveys, surveys[board])
+	for _, board := range slices.Sorted(maps.Keys(connectivity)) {
+		out.Connectivity = append(out.Connectivity, connectivity[board])
 	}
 	return out
 }
 
-// askSurvey returns what a board answers in time. While streams bring nothing, it asks for the survey by datagram.
-func (s *Server) askSurvey(ctx context.Context, board string, q PeerQuery) (r *control.Report, survey *control.Survey) {
+// askConnectivity returns what a board answers in time. While streams bring nothing, it asks for the survey by datagram.
+func (s *Server) askConnectivity(ctx context.Context, board string, q PeerQuery) (r *control.Report, connectivity *control.Connectivity) {
 	again := PeerQuery{Consult: queryProbe, Number: q.Number}
-	surveyed, forget := peer.Expect(s.router, board, PeerQueries, again)
+	probed, forget := peer.Expect(s.router, board, PeerQueries, again)
 	defer forget()
 	reported := make(chan *control.Report, 1)
 	go func() { reported <- s.askReport(ctx, board, q) }()
 	tick, reportDue := time.Tick(askAgainAfter), time.After(questionTimeout)
-	for reportDue != nil || survey == nil {
+	for reportDue != nil || connectivity == nil {
 		select {
 		case r = <-reported:
 			reportDue = nil
 		case <-reportDue:
 			reportDue = nil
-		case a := <-surveyed:
-			survey = a.Survey
+		case a := <-probed:
+			connectivity = a.Connectivity
 		case <-tick:
 			if r == nil {
 				peer.Post(s.router, board, PeerQueries.ByDatagram(), again)
 			}
 		case <-ctx.Done():
-			return r, survey
+			return r, connectivity
 		}
 	}
-	return r, survey
+	return r, connectivity
 }
 
 // probe takes this board's survey in the background.
-func (s *Server) probe(question uint64, done func(control.Survey)) {
+func (s *Server) probe(question uint64, done func(control.Connectivity)) {
 	v := s.view.Load()
 	b := probe.Board{State: v.State, Node: v.Node, Target: v.Target, Gossip: v.Gossip, Ports: v.Ports,
 		LocalEndpoint: v.LocalEndpoint}
-	s.surveys.Ask(question, b, done)
+	s.prober.Ask(question, b, done)
 }
 
 // listed returns this board, the living ones and those named as gone, and the number of voters; 0: not known.

@@ -12,7 +12,7 @@ import (
 
 // A board that streams do not reach is asked again by datagram. Nobody waits
 // for a board that has left.
-func TestSurveyAsksSilentBoardsAgain(t *testing.T) {
+func TestProbeAsksSilentBoardsAgain(t *testing.T) {
 	s := NewServer(&peer.Router{})
 	v := &View{Dir: t.TempDir()}
 	v.State.Self.ID, v.State.Self.Name = "a", "a"
@@ -22,17 +22,17 @@ func TestSurveyAsksSilentBoardsAgain(t *testing.T) {
 	s.Publish(v)
 	amid(s, []string{"left", "walled"}, func(to string, datagram bool, answer func(string, PeerQuery)) {
 		if to == "walled" && datagram {
-			answer(to, PeerQuery{Survey: &control.Survey{}})
+			answer(to, PeerQuery{Connectivity: &control.Connectivity{}})
 		}
 	})
 	began := time.Now()
-	r, err := s.Survey(t.Context())
-	if took := time.Since(began); err != nil || took >= surveyTimeout {
+	r, err := s.Probe(t.Context())
+	if took := time.Since(began); err != nil || took >= probeTimeout {
 		t.Fatalf("after %v: %v", took, err)
 	}
-	if len(r.Surveys) != 2 || r.Surveys[1].Board != "walled" || len(r.Listed) != 2 ||
+	if len(r.Connectivity) != 2 || r.Connectivity[1].Board != "walled" || len(r.Listed) != 2 ||
 		!slices.Equal(r.Silent, []string{"walled"}) {
-		t.Errorf("surveys %+v, listed %+v, silent %q", r.Surveys, r.Listed, r.Silent)
+		t.Errorf("surveys %+v, listed %+v, silent %q", r.Connectivity, r.Listed, r.Silent)
 	}
 }
 

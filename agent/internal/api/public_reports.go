@@ -15,8 +15,8 @@ func (p public) Reports(ctx context.Context) (control.Reports, error) {
 	return withShownSettings(p.daemon.Reports(ctx))
 }
 
-func (p public) Survey(ctx context.Context) (control.Reports, error) {
-	return withShownSettings(p.daemon.Survey(ctx))
+func (p public) Probe(ctx context.Context) (control.Reports, error) {
+	return withShownSettings(p.daemon.Probe(ctx))
 }
 
 func withShownSettings(r control.Reports, err error) (control.Reports, error) {

@@ -45,7 +45,7 @@ type Server struct {
 	RecentLog     func() []json.RawMessage // may be nil
 	clients       clientCache
 	router        *peer.Router
-	surveys       probe.Runner
+	prober        probe.Runner
 	uploads       uploads
 }
 

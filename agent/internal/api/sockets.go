@@ -64,7 +64,7 @@ type daemon interface {
 	control.Restarter
 	control.Roller
 	control.Starter
-	control.Surveyor
+	control.Prober
 	control.Tracker
 	control.UploadPreparer
 }

@@ -74,7 +74,7 @@ func TestASparingBoardKeepsToItsInterval(t *testing.T) {
 	}
 }
 
-func TestStatusRestsOnWhatASurveyFinds(t *testing.T) {
+func TestStatusRestsOnWhatAProbeFinds(t *testing.T) {
 	member := httptest.NewServer(http.NotFoundHandler())
 	b := Board{Ports: &Ports{}}
 	b.State.Disk.Cluster = "c"

@@ -42,20 +42,20 @@ func TestProbingIsBounded(t *testing.T) {
 					continue
 				}
 				s := seenBy(self, n, alive)
-				survey := control.Survey{Board: s.Self.ID, Paths: map[string]control.Path{s.Self.ID: {}},
+				connectivity := control.Connectivity{Board: s.Self.ID, Paths: map[string]control.Path{s.Self.ID: {}},
 					Quorum: new(false), NoAddress: true, NoEndpoint: true}
 				for _, p := range neighbours(s) {
-					probes[[2]string{s.Self.ID, p.ID}], survey.Paths[p.ID] = p.Alive, control.Path{Counted: true}
+					probes[[2]string{s.Self.ID, p.ID}], connectivity.Paths[p.ID] = p.Alive, control.Path{Counted: true}
 				}
 				members := map[string]bool{}
 				for port := range memberPorts(s) {
-					members[port.Board], survey.Paths[port.Board] = true, control.Path{}
+					members[port.Board], connectivity.Paths[port.Board] = true, control.Path{}
 				}
 				for member := range members {
 					handshakes[member]++
 				}
 				// With its envelope, a survey has to pass an MTU of 1200.
-				if text, _ := json.Marshal(survey); len(text) > 850 {
+				if text, _ := json.Marshal(connectivity); len(text) > 850 {
 					t.Fatalf("%s, %d boards: a survey of %d bytes", name, n, len(text))
 				}
 				if want := min(n-1, 2*span); len(neighbours(s)) < want || len(neighbours(s)) > 2*want {
@@ -76,14 +76,14 @@ func TestProbingIsBounded(t *testing.T) {
 	}
 }
 
-func TestARepeatedQuestionStartsNoSurvey(t *testing.T) {
+func TestARepeatedQuestionStartsNoProbe(t *testing.T) {
 	var r Runner
 	var got []string
 	for i, question := range []uint64{7, 7, 8} {
 		var b Board
 		b.State.Self.ID = fmt.Sprint(i)
-		answers := make(chan control.Survey)
-		r.Ask(question, b, func(s control.Survey) { answers <- s })
+		answers := make(chan control.Connectivity)
+		r.Ask(question, b, func(s control.Connectivity) { answers <- s })
 		got = append(got, (<-answers).Board)
 	}
 	if !slices.Equal(got, []string{"0", "0", "2"}) {

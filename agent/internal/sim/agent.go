@@ -169,7 +169,7 @@ func (a *agent) loop() {
 	if !a.alive() {
 		return
 	}
-	a.survey()
+	a.askForReports()
 	a.show()
 	sleep := time.Second
 	if a.roller.rests(act) {

@@ -133,7 +133,7 @@ func (st *store) database(s *server) bootstrap.Database {
 // maintenance is the agent's side of making room.
 type maintenance struct {
 	spaceWork  bootstrap.Maintenance
-	surveyedAt bootstrap.Database // the local one at the last survey
+	reportedAt bootstrap.Database // the local one at the last survey
 	of         int                // the start of etcd that they belong to
 }
 
@@ -157,16 +157,16 @@ func (a *agent) reach(member string) *server {
 	return nil
 }
 
-func (a *agent) survey() {
+func (a *agent) askForReports() {
 	st := &a.w.store
 	if st.files == nil || a.spaceWork.Doing.Row != "" {
 		return
 	}
-	voters := bootstrap.SurveyDue(a.state, a.state.Space.Database != a.surveyedAt)
+	voters := bootstrap.ReportsDue(a.state, a.state.Space.Database != a.reportedAt)
 	if len(voters) == 0 {
 		return
 	}
-	v := bootstrap.Survey{AsOf: a.w.time(), Alarmed: slices.Sorted(maps.Keys(st.alarmed))}
+	v := bootstrap.DatabaseReports{AsOf: a.w.time(), Alarmed: slices.Sorted(maps.Keys(st.alarmed))}
 	for _, member := range voters {
 		if s := a.reach(member); s != nil {
 			v.Databases = append(v.Databases, st.database(s))
@@ -175,7 +175,7 @@ func (a *agent) survey() {
 			}
 		}
 	}
-	a.spaceWork, a.surveyedAt = a.spaceWork.Surveyed(v), a.state.Space.Database
+	a.spaceWork, a.reportedAt = a.spaceWork.WithReports(v), a.state.Space.Database
 	a.wake(20 * time.Millisecond)
 }
 

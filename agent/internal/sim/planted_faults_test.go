@@ -238,17 +238,17 @@ func TestFalseWordsAreFound(t *testing.T) {
 			return r
 		}}, oneLeft},
 		{"doctor counts every path as open", SaidDoctorPaths, plant{reports: func(r control.Reports) control.Reports {
-			for _, survey := range r.Surveys {
-				for board := range survey.Paths {
-					survey.Paths[board] = control.Path{Gossip: control.Passed, UDP: control.Passed,
+			for _, connectivity := range r.Connectivity {
+				for board := range connectivity.Paths {
+					connectivity.Paths[board] = control.Path{Gossip: control.Passed, UDP: control.Passed,
 						Large: control.Passed, Back: control.Passed, Client: control.Passed, Peer: control.Passed}
 				}
 			}
 			return r
 		}}, fleet(3, Fault{At: 30 * s, Kind: PartOneWay, Board: 1, Other: 2, For: 40 * s})},
 		{"doctor takes every read for failed", SaidDoctorStopped, plant{reports: func(r control.Reports) control.Reports {
-			for i := range r.Surveys {
-				r.Surveys[i].Quorum = new(false)
+			for i := range r.Connectivity {
+				r.Connectivity[i].Quorum = new(false)
 			}
 			return r
 		}}, fleet(3, Fault{At: 60 * s, Kind: Clock})},

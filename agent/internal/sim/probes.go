@@ -58,9 +58,9 @@ func (a *agent) blockedPorts() []bootstrap.Port {
 }
 
 // probeNow is the survey that doctor asks for.
-func (a *agent) probeNow() control.Survey {
+func (a *agent) probeNow() control.Connectivity {
 	s, w := a.state, a.w
-	out := control.Survey{Board: s.Self.ID, Paths: map[string]control.Path{}}
+	out := control.Connectivity{Board: s.Self.ID, Paths: map[string]control.Path{}}
 	for _, p := range s.Peers {
 		if a.b.host == "" {
 			break

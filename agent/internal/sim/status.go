@@ -65,7 +65,7 @@ func (a *agent) statusOf(member string) *etcd.Status {
 func (a *agent) reports() control.Reports {
 	var answers []control.Report
 	var silent []string
-	surveys := map[string]control.Survey{a.state.Self.ID: a.probeNow()}
+	connectivity := map[string]control.Connectivity{a.state.Self.ID: a.probeNow()}
 	for _, p := range a.state.Peers {
 		if !p.Alive {
 			continue
@@ -75,11 +75,11 @@ func (a *agent) reports() control.Reports {
 			silent = append(silent, p.ID)
 			continue
 		}
-		r, survey := o.agent.report(), o.agent.probeNow()
-		r.Board, survey.Board = p.ID, p.ID
-		answers, surveys[p.ID] = append(answers, r), survey
+		r, probed := o.agent.report(), o.agent.probeNow()
+		r.Board, probed.Board = p.ID, p.ID
+		answers, connectivity[p.ID] = append(answers, r), probed
 	}
-	all := a.view().Surveyed(answers, silent, a.report(), surveys)
+	all := a.view().WithConnectivity(answers, silent, a.report(), connectivity)
 	all.Status = new(a.status())
 	return planted(a.w.plant.reports, all)
 }

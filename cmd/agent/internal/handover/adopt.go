@@ -127,7 +127,7 @@ const roomBeside = 24 << 20
 // Judge fails with the reason if the agent cannot go on with the member. It calls saved once Snapshot is written.
 func (a *Adoption) Judge(ctx context.Context, p *profiles.Profile, saved func()) (err error) {
 	a.server = a.server.InFleet(a.StateDir, p)
-	a.Facts, err = adopting.Survey(ctx, a.server, a.unfinished, a.Reader)
+	a.Facts, err = adopting.Inspect(ctx, a.server, a.unfinished, a.Reader)
 	if unfit, is := errors.AsType[*adopting.Unfit](err); is {
 		return exit.New(exit.Refused, unfit, unfit.Hint)
 	} else if err != nil {

@@ -53,13 +53,13 @@ type Board struct {
 type Runner struct {
 	mu      sync.Mutex
 	running bool
-	waiting []func(control.Survey)
-	last    control.Survey
+	waiting []func(control.Connectivity)
+	last    control.Connectivity
 	asked   []uint64
 }
 
 // Ask calls answer with a survey, in the background. A question that was repeated or replayed starts no new one.
-func (r *Runner) Ask(question uint64, b Board, answer func(control.Survey)) {
+func (r *Runner) Ask(question uint64, b Board, answer func(control.Connectivity)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	repeated := slices.Contains(r.asked, question)
@@ -79,7 +79,7 @@ func (r *Runner) Ask(question uint64, b Board, answer func(control.Survey)) {
 	}
 }
 
-func (r *Runner) finish(s control.Survey) {
+func (r *Runner) finish(s control.Connectivity) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, answer := range r.waiting {
@@ -89,13 +89,13 @@ func (r *Runner) finish(s control.Survey) {
 }
 
 // take runs all probes at once. It ends within ownTimeout, and in a moment if all pass.
-func take(b Board) control.Survey {
+func take(b Board) control.Connectivity {
 	own, cancel := context.WithTimeout(context.Background(), ownTimeout)
 	defer cancel()
 	ctx, cancel := context.WithTimeout(own, pathTimeout)
 	defer cancel()
 	s := b.State
-	out := control.Survey{Board: s.Self.ID, Paths: map[string]control.Path{},
+	out := control.Connectivity{Board: s.Self.ID, Paths: map[string]control.Path{},
 		NoAddress: b.Gossip != nil && !b.Gossip.HasAddress()}
 	var mu sync.Mutex
 	var probes sync.WaitGroup
