@@ -46,7 +46,7 @@ func effectOf(v bootstrap.Verb) effect {
 			despiteErrors: true}
 	case bootstrap.Stop:
 		return effect{local: (*Agent).stop, despiteErrors: true}
-	case bootstrap.SetAside:
+	case bootstrap.ArchiveData:
 		return effect{local: (*Agent).archiveData, exclusive: true}
 	case bootstrap.Readdress:
 		return effect{local: func(a *Agent, ctx context.Context, act bootstrap.Action) error {

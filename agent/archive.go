@@ -14,7 +14,7 @@ import (
 // archiveData moves the data directory into the archive and begins a new life. After a power cut between any two steps,
 // the next start resumes from the recorded intent.
 func (a *Agent) archiveData(ctx context.Context, act bootstrap.Action) error {
-	if a.board.record.Aside == nil && act.Remake {
+	if a.board.record.Archiving == nil && act.Remake {
 		ready, err := a.prepareRecovery()
 		if errors.Is(err, etcd.ErrUnsound) {
 			go a.fleet.backups.Reassess(ctx, a.board.record.Intent.From)
@@ -23,7 +23,7 @@ func (a *Agent) archiveData(ctx context.Context, act bootstrap.Action) error {
 			return err
 		}
 	}
-	if a.board.record.Aside == nil {
+	if a.board.record.Archiving == nil {
 		if err := a.fleet.rescueDatabase(ctx, &a.board, act); err != nil {
 			return err
 		}
@@ -31,14 +31,14 @@ func (a *Agent) archiveData(ctx context.Context, act bootstrap.Action) error {
 			return err
 		}
 	}
-	in, blank := *a.board.record.Aside, a.board.disk.State == bootstrap.DiskEmpty
+	in, blank := *a.board.record.Archiving, a.board.disk.State == bootstrap.DiskEmpty
 	next := a.board.record
-	next.Record = next.SetAside(bootstrap.Outcome{Life: in.Life, Leaves: in.Left, Gone: in.Gone, Remade: in.Remake})
-	if next.Aside = nil; in.Remake {
+	next.Record = next.AfterArchiving(bootstrap.Outcome{Life: in.Life, Leaves: in.Left, Gone: in.Gone, Remade: in.Remake})
+	if next.Archiving = nil; in.Remake {
 		if err := a.board.dir.Exchange(in.Entry, next); err != nil {
 			return err
 		}
-	} else if err := a.board.dir.Archive().SetAside(in.Entry); err != nil {
+	} else if err := a.board.dir.Archive().Add(in.Entry); err != nil {
 		return err
 	}
 	if in.Plan != nil {
@@ -86,7 +86,7 @@ func (b *board) recordArchiveIntent(act bootstrap.Action, rec *recovery) error {
 	if err != nil {
 		return err
 	}
-	in := statedir.Aside{Life: statedir.NewLife(), Left: act.Leaves,
+	in := statedir.Archiving{Life: statedir.NewLife(), Left: act.Leaves,
 		Entry: statedir.Entry{Name: name, Reason: statedir.ReasonFor(b.state, act)}}
 	if act.Remake {
 		in.Life, in.Plan, in.Remake = rec.life, rec.plan, true
@@ -99,7 +99,7 @@ func (b *board) recordArchiveIntent(act bootstrap.Action, rec *recovery) error {
 	}
 	in.Gone = bootstrap.Replaced(in.Plan, b.state.Plan, in.Remake)
 	next := b.record
-	next.Intent, next.Aside = bootstrap.Begins(act), &in
+	next.Intent, next.Archiving = bootstrap.Begins(act), &in
 	if err := b.dir.Keep(&b.record, next); err != nil {
 		return err
 	}

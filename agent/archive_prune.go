@@ -43,7 +43,7 @@ func (p *pruner) mayPrune(b *board, act bootstrap.Action, h bootstrap.Holding) b
 		// The board is changing something, or is blocked and waits for the operator.
 		return false
 	}
-	if b.record.Aside != nil {
+	if b.record.Archiving != nil {
 		// Data is being moved into the archive.
 		return false
 	}

@@ -29,13 +29,13 @@ type loss struct {
 func losses() map[string]loss {
 	otherPlan := planOf("other", founderAt("two", "b1", "10.0.0.2"), founderAt("three", "c1", "10.0.0.3"),
 		founderAt("four", "d1", "10.0.0.4"))
-	aside := bootstrap.Action{Do: bootstrap.SetAside, Row: bootstrap.Removed, Why: "the quorum does not list it"}
-	left, copied, yields := aside, aside, aside
+	archiving := bootstrap.Action{Do: bootstrap.ArchiveData, Row: bootstrap.Removed, Why: "the quorum does not list it"}
+	left, copied, yields := archiving, archiving, archiving
 	left.Row, left.Leaves = bootstrap.Leave, true
 	copied.Row, copied.Copied = bootstrap.Clone, true
 	yields.Row, yields.Plan = bootstrap.TwoClusters, otherPlan
 	return map[string]loss{
-		"removed": {"one", aside, nil}, "left": {"one", left, nil}, "copied": {"another", copied, nil},
+		"removed": {"one", archiving, nil}, "left": {"one", left, nil}, "copied": {"another", copied, nil},
 		"yields": {"one", yields, otherPlan},
 	}
 }
@@ -68,7 +68,7 @@ func dirWithData(t *testing.T, dir, profile string, l loss) (plan *founding.Plan
 }
 
 // mustBeArchived checks that the disk holds the complete result of a loss, and nothing more.
-func mustBeArchived(t *testing.T, dir *statedir.Dir, l loss, plan *founding.Plan, in statedir.Aside) {
+func mustBeArchived(t *testing.T, dir *statedir.Dir, l loss, plan *founding.Plan, in statedir.Archiving) {
 	t.Helper()
 	b := onDisk(t, dir)
 	id, marks, gone := boardID("one"), hardware.Labelled("one").Fingerprints, []string{"feed"}
@@ -84,7 +84,7 @@ func mustBeArchived(t *testing.T, dir *statedir.Dir, l loss, plan *founding.Plan
 	if b.Life != in.Life || b.Life == "a1a1a1a1a1a1a1a1" || len(b.Life) != 16 {
 		t.Errorf("life %s, want %s", b.Life, in.Life)
 	}
-	if b.Born || b.Readdressed || b.Doubted || b.Aside != nil || b.Fleet == nil || !slices.Equal(b.Yielded, gone) {
+	if b.Born || b.Readdressed || b.Doubted || b.Archiving != nil || b.Fleet == nil || !slices.Equal(b.Yielded, gone) {
 		t.Errorf("%+v, want neither born nor readdressed, and yielded %v", b, gone)
 	}
 	if want := (bootstrap.Intent{}); !l.act.Leaves && b.Intent != want || l.act.Leaves &&
@@ -147,7 +147,7 @@ func (p *manualAgent) archiveUntil(t *testing.T, act bootstrap.Action, n int) bo
 	half := func(name string) func() error {
 		return func() error { return os.WriteFile(p.board.dir.Path(name), []byte(`{"ha`), 0o600) }
 	}
-	in := func() statedir.Aside { return *p.board.record.Aside }
+	in := func() statedir.Archiving { return *p.board.record.Archiving }
 	steps := []func() error{
 		half("board.json.tmp"),
 		func() error {
@@ -196,7 +196,7 @@ func TestGiveUpIsFinishedByTheNextStart(t *testing.T) {
 				if !first.archiveUntil(t, l.act, n) {
 					break
 				}
-				begun := first.board.record.Aside != nil
+				begun := first.board.record.Archiving != nil
 				first.end()
 				second := openManual(t, dir, l.identity, at, "")
 				if !begun {
@@ -208,9 +208,9 @@ func TestGiveUpIsFinishedByTheNextStart(t *testing.T) {
 					}
 					second.act(second.ctx, l.act)
 				}
-				in := second.board.record.Aside
+				in := second.board.record.Archiving
 				if begun {
-					for i := 0; second.board.record.Aside != nil && i < 5; i++ {
+					for i := 0; second.board.record.Archiving != nil && i < 5; i++ {
 						second.pass()
 					}
 				} else {
@@ -223,7 +223,7 @@ func TestGiveUpIsFinishedByTheNextStart(t *testing.T) {
 					if err != nil {
 						t.Fatal(err)
 					}
-					in = &statedir.Aside{Entry: statedir.Entry{Name: names[0], Reason: r},
+					in = &statedir.Archiving{Entry: statedir.Entry{Name: names[0], Reason: r},
 						Life: second.board.record.Life}
 				}
 				mustBeArchived(t, second.board.dir, l, plan, *in)
@@ -260,14 +260,14 @@ func TestGiveUpGoesOnAfterAFailedWrite(t *testing.T) {
 				undo()
 			}
 			fails("board.json", func() { p.act(p.ctx, l.act) })
-			if p.board.record.Aside != nil || !maps.Equal(before, filesOf(t, p.board.dir)) {
+			if p.board.record.Archiving != nil || !maps.Equal(before, filesOf(t, p.board.dir)) {
 				t.Error("it went on without the intent on disk")
 			}
 			if p.board.watched != watched {
 				t.Errorf("it goes by life %q, which is on no disk; before: %q", p.board.watched, watched)
 			}
 			fails("etcd/reason.json", func() { p.act(p.ctx, l.act) })
-			in := p.board.record.Aside
+			in := p.board.record.Archiving
 			if in == nil {
 				t.Fatal("no intent")
 			}
@@ -275,7 +275,7 @@ func TestGiveUpGoesOnAfterAFailedWrite(t *testing.T) {
 				fails("founding.json", func() { p.pass() })
 			}
 			fails("board.json", func() { p.pass() })
-			if p.board.record.Life != "a1a1a1a1a1a1a1a1" || p.board.record.Aside == nil {
+			if p.board.record.Life != "a1a1a1a1a1a1a1a1" || p.board.record.Archiving == nil {
 				t.Error("the new life began before it was on disk")
 			}
 			p.settle(t)
@@ -302,7 +302,7 @@ func TestGiveUpWithoutData(t *testing.T) {
 	p.board.inspect()
 	p.act(p.ctx, l.act)
 	if b := onDisk(t, p.board.dir); p.reports.failure != "" || b.Born || b.Life == "a1a1a1a1a1a1a1a1" ||
-		b.Aside != nil {
+		b.Archiving != nil {
 		t.Errorf("%q, %+v", p.reports.failure, b)
 	}
 	if _, err := os.Stat(p.board.dir.Path("archive")); !errors.Is(err, fs.ErrNotExist) {
@@ -360,7 +360,7 @@ func TestLastCopyIsNotClearedByAnOlderAnswer(t *testing.T) {
 				return len(archiveNames(t, p.board.dir))
 			}
 			p.board.state = bootstrap.Fold(p.board.state, p.observe(time.Now()))
-			p.act(p.ctx, bootstrap.Action{Do: bootstrap.SetAside, Row: bootstrap.Removed,
+			p.act(p.ctx, bootstrap.Action{Do: bootstrap.ArchiveData, Row: bootstrap.Removed,
 				Why: "the quorum does not list it"})
 			if left() != 1 {
 				t.Fatalf("nobody has answered since, and the archive holds %q; %s", archiveNames(t, p.board.dir),

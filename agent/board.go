@@ -102,7 +102,7 @@ func (b *board) cluster() string { return bootstrap.ClusterOf(b.state, b.disk, b
 // a failed write.
 func (b *board) updateRecord(p *profiles.Profile) error {
 	next := b.record
-	if next.Aside == nil {
+	if next.Archiving == nil {
 		next.Record = next.Noted(b.state, b.disk)
 	}
 	known := p != nil && (b.state.Plan != nil || next.Born)
@@ -178,7 +178,7 @@ func (b *board) dropDamagedPlan() error {
 	if !errors.Is(damage, wholefile.ErrDamaged) {
 		return nil
 	}
-	if err := b.dir.SetFoundingAside(); err != nil {
+	if err := b.dir.RenameDamagedFounding(); err != nil {
 		return err
 	}
 	b.log.Warn().Err(damage).Msg("the stored bootstrap plan (the list of the cluster's initial members) is damaged, " +

@@ -21,11 +21,11 @@ import (
 func TestWhichIntentALogEnds(t *testing.T) {
 	seated := bootstrap.Disk{State: bootstrap.DiskMember, Signature: bootstrap.MatchSame}
 	for name, c := range map[string]struct {
-		intent  bootstrap.Intent
-		aside   *statedir.Aside
-		disk    bootstrap.Disk
-		cleared bool
-		born    bool
+		intent    bootstrap.Intent
+		archiving *statedir.Archiving
+		disk      bootstrap.Disk
+		cleared   bool
+		born      bool
 	}{
 		"a seat is taken": {bootstrap.Intent{Do: bootstrap.IntentJoin, Member: "m"}, nil, seated, true,
 			true},
@@ -36,15 +36,15 @@ func TestWhichIntentALogEnds(t *testing.T) {
 		"it leaves": {bootstrap.Intent{Do: bootstrap.IntentLeave}, nil, seated, false, true},
 		"it yields": {bootstrap.Intent{Do: bootstrap.IntentYield, Cluster: "c"}, nil, seated, false,
 			true},
-		"data is being set aside": {bootstrap.Intent{Do: bootstrap.IntentSetAside}, &statedir.Aside{Life: "a2"},
+		"data is being set aside": {bootstrap.Intent{Do: bootstrap.IntentArchive}, &statedir.Archiving{Life: "a2"},
 			seated, false, false},
 		"a seat, in another's data": {bootstrap.Intent{Do: bootstrap.IntentJoin, Member: "m"}, nil,
 			bootstrap.Disk{State: bootstrap.DiskMember, Signature: bootstrap.MatchOther}, false, false},
 		"a log, while it is set aside": {bootstrap.Intent{Do: bootstrap.IntentJoin, Member: "m"},
-			&statedir.Aside{Life: "a2"}, seated, false, false},
+			&statedir.Archiving{Life: "a2"}, seated, false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			a := &Agent{board: board{dir: newDir(t), disk: c.disk, record: statedir.Record{ID: "a", Aside: c.aside,
+			a := &Agent{board: board{dir: newDir(t), disk: c.disk, record: statedir.Record{ID: "a", Archiving: c.archiving,
 				Record: bootstrap.Record{Life: "a1", Past: bootstrap.Past{Intent: c.intent}}}},
 				etcd: supervisor.New(nil, zerolog.Nop())}
 			if err := a.board.dir.Keep(&a.board.record, a.board.record); err != nil {
@@ -61,7 +61,7 @@ func TestWhichIntentALogEnds(t *testing.T) {
 				t.Errorf("intent %+v, born %v", a.board.record.Intent, a.board.record.Born)
 			}
 			if b := onDisk(t, a.board.dir); b.Intent != a.board.record.Intent || b.Born != a.board.record.Born ||
-				(b.Aside == nil) != (c.aside == nil) {
+				(b.Archiving == nil) != (c.archiving == nil) {
 				t.Errorf("on disk %+v, in memory %+v", b, a.board.record)
 			}
 		})
@@ -127,7 +127,7 @@ func TestBoardOfTheReleaseBeforeIsRead(t *testing.T) {
 					b.Born != (c.born == "true") || b.Intent != c.want {
 					t.Errorf("%+v", b)
 				}
-				if b.Aside != nil || b.Readdressed || b.Yielded != nil {
+				if b.Archiving != nil || b.Readdressed || b.Yielded != nil {
 					t.Errorf("out of nothing: %+v", b)
 				}
 			}

@@ -68,8 +68,8 @@ func TestReportTellsOfTheCertificates(t *testing.T) {
 		t.Errorf("of applications elsewhere: %+v", lent)
 	}
 	// A file where a directory should be stops root too.
-	pki, aside := s.dir.Path("pki"), s.dir.Path("moved")
-	if err := os.Rename(pki, aside); err != nil {
+	pki, moved := s.dir.Path("pki"), s.dir.Path("moved")
+	if err := os.Rename(pki, moved); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.WriteFile(pki, nil, 0o600); err != nil {

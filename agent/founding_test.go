@@ -346,7 +346,7 @@ func TestNextLifeIsTheOneThatFounds(t *testing.T) {
 	p.pass()
 	before := p.board.record.Life
 	p.orders.Order, p.orders.At = bootstrap.OrderYield, time.Now()
-	if act := p.pass(); act.Do != bootstrap.SetAside || p.board.record.Life == before {
+	if act := p.pass(); act.Do != bootstrap.ArchiveData || p.board.record.Life == before {
 		t.Fatalf("%s, life %s: %s", act.Do, p.board.record.Life, p.reports.failure)
 	}
 	var plan *founding.Plan

@@ -75,7 +75,7 @@ func TestPendingWorkIsCheckedSoon(t *testing.T) {
 		"a standby": {waits, func(*Agent) {}, true},
 		"a seat is given": {bootstrap.Action{Do: bootstrap.Add, Row: bootstrap.Restart},
 			func(*Agent) {}, false},
-		"the data is set aside": {bootstrap.Action{Do: bootstrap.SetAside, Row: bootstrap.Removed},
+		"the data is set aside": {bootstrap.Action{Do: bootstrap.ArchiveData, Row: bootstrap.Removed},
 			func(*Agent) {}, false},
 		"an order cannot be judged": {waits, func(a *Agent) { a.orders.early = []api.Order{{}} }, false},
 		"a member is missing":       {waits, func(a *Agent) { a.fleet.missing = true }, false},

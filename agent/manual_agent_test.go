@@ -97,7 +97,7 @@ func (p *manualAgent) pass() bootstrap.Action {
 func (p *manualAgent) settle(t *testing.T) bootstrap.Action {
 	t.Helper()
 	for range 5 {
-		if act := p.pass(); act.Do != bootstrap.SetAside {
+		if act := p.pass(); act.Do != bootstrap.ArchiveData {
 			return act
 		}
 	}

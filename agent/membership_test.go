@@ -416,7 +416,7 @@ func TestRefusalReachesTheObservation(t *testing.T) {
 }
 
 // A temporary peer URL does not confirm this board's address.
-func TestSteppingAsideDoesNotConfirmAnAddress(t *testing.T) {
+func TestGivingWayDoesNotConfirmAnAddress(t *testing.T) {
 	const away = "https://10.0.0.9:1"
 	f := &fleet{profile: loadProfile(t, loopbackProfile(t, 3, 3, loopback(t, 1)[0])),
 		address: address{ip: netip.MustParseAddr("10.0.0.9")}, monitor: monitor.NewCluster("")}

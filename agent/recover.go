@@ -284,7 +284,7 @@ func (a *Agent) cancelRecovery() problem.Problem {
 		}
 		return problem.NothingToCancel.Refuses("no recovery is in progress on this board. If you started one, it " +
 			"may have finished already")
-	case a.board.record.Aside != nil:
+	case a.board.record.Archiving != nil:
 		return problem.NothingToCancel.Refuses("it is too late to cancel: the recovered cluster is already " +
 			"replacing the old one")
 	}

@@ -25,11 +25,11 @@ func TestAnOrderToRecoverIsCalledOff(t *testing.T) {
 	}
 	put(t, s.Path("etcd", "member", "wal", "0.wal"), "log")
 	put(t, s.Path("etcd.next", "member", "wal", "0.wal"), "new")
-	a.board.record.Aside = &statedir.Aside{Remake: true}
+	a.board.record.Archiving = &statedir.Archiving{Remake: true}
 	if why := a.cancelRecovery(); why.ID == "" || !wholefile.Exists(s.Path("etcd.next")) {
 		t.Errorf("%q: it was called off while the new data takes its place", why.Fault)
 	}
-	a.board.record.Aside = nil
+	a.board.record.Archiving = nil
 	if why := a.cancelRecovery(); why.ID != "" || a.board.record.Intent != (bootstrap.Intent{}) ||
 		onDisk(t, s).Intent != a.board.record.Intent {
 		t.Errorf("%q, intent %+v", why.Fault, a.board.record.Intent)

@@ -130,7 +130,7 @@ func newAgent(c Config, dir *statedir.Dir) (*Agent, error) {
 		return nil, fmt.Errorf("cannot save the identity of this board: %w", err)
 	}
 	a.board.health = dir.Health(time.Now(), false)
-	if a.board.record.Aside == nil && a.board.health.Writable() {
+	if a.board.record.Archiving == nil && a.board.health.Writable() {
 		if err := a.recovery.drop(a.board.dir); err != nil {
 			a.board.log.Warn().Err(err).Msg("could not remove the data left by an unfinished recovery, will retry " +
 				"when the agent next starts")

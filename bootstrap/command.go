@@ -103,7 +103,7 @@ func claimProblem(s State) problem.Problem {
 	case d.State == DiskUnknown:
 		return problem.OrderRefused.Found("the data directory cannot be read, so Muster cannot tell which board the " +
 			"data belongs to. Check the disk and the directory's permissions, then try again")
-	case d.Intent.Do == IntentSetAside:
+	case d.Intent.Do == IntentArchive:
 		return problem.OrderRefused.Found("this data is already being moved to the archive, so it can no longer be claimed")
 	case d.State != DiskMember && d.State != DiskDamaged && d.Hardware != MatchUnknown:
 		return problem.OrderRefused.Found("there is no data on this board to claim")

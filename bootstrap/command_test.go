@@ -126,7 +126,7 @@ func TestYieldRefusal(t *testing.T) {
 			"would not restore the quorum"},
 		{"a disk that cannot be read", State{}, "cannot fix this board's problem"},
 		{"an empty founder beside another plan", func() State { s := empty(); s.Row = TwoClusters; return s }(), ""},
-		{"set aside half way", func() State { s := empty(); s.Disk.Intent.Do = IntentSetAside; return s }(), ""},
+		{"set aside half way", func() State { s := empty(); s.Disk.Intent.Do = IntentArchive; return s }(), ""},
 	} {
 		if got := yieldProblem(tt.state).Text(); tt.want == "" && got != "" || !strings.Contains(got, tt.want) {
 			t.Errorf("%s: refused with %q, want %q", tt.name, got, tt.want)

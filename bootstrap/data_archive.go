@@ -17,11 +17,11 @@ func archiveData(s State, row Row, say string) Action {
 	}
 	leaves := s.Disk.Intent.Do == IntentLeave || s.Disk.Intent.Do == IntentLeft
 	if leaves && s.Disk.Hardware == MatchSame {
-		return Action{Do: SetAside, Row: Leave, Why: say + ". Moving the data to the archive, which completes " +
+		return Action{Do: ArchiveData, Row: Leave, Why: say + ". Moving the data to the archive, which completes " +
 			"leaving the cluster", Leaves: true,
 			Cause: row}
 	}
-	return Action{Do: SetAside, Row: row, Why: say + ". Moving any data to the archive and continuing as an empty board",
+	return Action{Do: ArchiveData, Row: row, Why: say + ". Moving any data to the archive and continuing as an empty board",
 		Cause: row}
 }
 

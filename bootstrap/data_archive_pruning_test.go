@@ -97,14 +97,14 @@ func TestCopyOf(t *testing.T) {
 			s := archivingState()
 			tt.edit(&s)
 			a := Decide(s)
-			if got := CopyOf(s, a); a.Do != SetAside || got != tt.want {
+			if got := CopyOf(s, a); a.Do != ArchiveData || got != tt.want {
 				t.Errorf("%s %s: got %+v, want %+v", a.Do, a.Row, got, tt.want)
 			}
 		})
 	}
 	s := archivingState()
 	s.Etcd.Proc = ProcRunning
-	if got := CopyOf(s, Action{Do: SetAside, Row: Removed}); got.Log != (LogPosition{}) || got.Cause != Removed {
+	if got := CopyOf(s, Action{Do: ArchiveData, Row: Removed}); got.Log != (LogPosition{}) || got.Cause != Removed {
 		t.Errorf("what a running member told is taken for the end of its log: %+v", got)
 	}
 }

@@ -100,14 +100,14 @@ func corruptRows() []row {
 			"to discard the outdated hash"},
 		{"corrupt the leader waits for that restart", comparing, hashedOnce(2, 1, 0), Wait, "on b stops"},
 		{"corrupt stopped, and the others have a quorum", comparing, edits(hashed(2, 1, 1), endedAgo(time.Second)),
-			SetAside, "majority"},
+			ArchiveData, "majority"},
 		{"corrupt stopped, and the quorum is asked", comparing, edits(hashed(2, 1, 1), endedAgo(0)), Wait,
 			"Within a minute, Muster will"},
 		{"corrupt stopped, and no quorum answers", comparing, edits(hashed(2, 1, 1), endedAgo(time.Minute), noQuorum),
 			Hold, "majority"},
 		{"restart an old comparison keeps nothing stopped", comparing, edits(hashed(2, 1, 1), endedAgo(time.Minute),
 			func(s *State) { s.Comparison.AsOf = t0.Add(-time.Hour) }), Start, "is using the data on its disk"},
-		{"corrupt found at the start", voter, edits(endedAgo(time.Second), diverged), SetAside, "its words"},
+		{"corrupt found at the start", voter, edits(endedAgo(time.Second), diverged), ArchiveData, "its words"},
 		{"corrupt found at the start, and no quorum answers", voter, edits(endedAgo(time.Minute), diverged, noQuorum),
 			Hold, "its words"},
 	}
@@ -160,7 +160,7 @@ func TestOddDataIsNeverPruned(t *testing.T) {
 	s := comparing()
 	edits(hashed(2, 1, 1), endedAgo(time.Second))(&s)
 	s.Disk.Log = LogPosition{3, 100}
-	if a := Decide(s); a.Do != SetAside || CopyOf(s, a).Redundant(Holding{Cluster: planID(), Log: LogPosition{9, 900}}) {
+	if a := Decide(s); a.Do != ArchiveData || CopyOf(s, a).Redundant(Holding{Cluster: planID(), Log: LogPosition{9, 900}}) {
 		t.Errorf("%+v archives %+v", a, CopyOf(s, a))
 	}
 }
@@ -182,7 +182,7 @@ func corruptions() Sweep {
 		vary(same, func(s *State) { s.Cluster = Cluster{} }),
 	}
 	return Sweep{"a member under the CORRUPT alarm", func(f func(State)) { product(comparing(), dims, f) },
-		[]Verb{Wait, Hold, Stop, SetAside, RestartEtcd, ClearCorrupt}, []Row{Corrupt}}
+		[]Verb{Wait, Hold, Stop, ArchiveData, RestartEtcd, ClearCorrupt}, []Row{Corrupt}}
 }
 
 func TestNoSeatIsForetoldUnderTheAlarm(t *testing.T) {

@@ -142,7 +142,7 @@ func TestSidesAreShown(t *testing.T) {
 		t.Errorf("%q, %q", a.Why, a.Hint.String())
 	}
 	s.Order = OrderYield
-	if a := Decide(s); a.Do != SetAside {
+	if a := Decide(s); a.Do != ArchiveData {
 		t.Errorf("by order: %+v", a)
 	}
 }

@@ -43,17 +43,17 @@ func forkRows() []row {
 		s.peer("c").Alive = false
 	}
 	return []row{
-		{"forked the other side has a quorum", returning, theyServe, SetAside, "not found on b"},
+		{"forked the other side has a quorum", returning, theyServe, ArchiveData, "not found on b"},
 		{"forked nobody has a quorum", returning, nil, Hold, "up to term/index 2/300"},
 		{"forked one against one", returning, func(s *State) { s.peer("c").Alive = false }, Hold, "not found on b"},
-		{"restart by order forked data goes", returning, func(s *State) { s.Order = OrderYield }, SetAside,
+		{"restart by order forked data goes", returning, func(s *State) { s.Order = OrderYield }, ArchiveData,
 			"as requested"},
 		{"forked its etcd runs without a leader", returning, leaderless, Stop, "up to term/index 2/300"},
 		{"forked a board that has not answered shows it on its badge", returning, both(theyServe, func(s *State) {
 			s.Recalled, s.peer("b").Log = nil, in(5, 110)
-		}), SetAside, "not found on b"},
+		}), ArchiveData, "not found on b"},
 		{"forked nobody knows where the leader's era began", returning,
-			both(both(theyServe, refusedLeader(unverifiedFor)), func(s *State) { s.Ledger = Ledger{} }), SetAside, ""},
+			both(both(theyServe, refusedLeader(unverifiedFor)), func(s *State) { s.Ledger = Ledger{} }), ArchiveData, ""},
 		{"restart the majority side of a fork starts", returning, func(s *State) {
 			s.Recalled[1] = logAt("c", in(0, 290))
 		}, Start, "is using the data on its disk"},

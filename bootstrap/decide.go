@@ -13,7 +13,7 @@ func Decide(s State) Action {
 	if s.Failed != "" && cmp.Or(s.FailedChange, a.Do) == a.Do && (a.Do != Wait && a.Do != Hold || a.Row == FoundAgreeing) {
 		a.Why += ". The last attempt failed: " + s.Failed
 		switch {
-		case a.Do == SetAside && s.Disk.Fixed != "":
+		case a.Do == ArchiveData && s.Disk.Fixed != "":
 			a.Why += ", and " + s.Disk.Fixed
 			a = a.advise(problem.MakeDirectoryPlain.Remedy())
 		case a.onDisk():
@@ -43,7 +43,7 @@ func decide(s State) Action {
 		return noProfile(s)
 	case s.Disk.State == DiskUnknown:
 		return decideUnreadable(s)
-	case s.Disk.Intent.Do == IntentSetAside:
+	case s.Disk.Intent.Do == IntentArchive:
 		return resume(s)
 	case s.Order == OrderClaim && !StillLooks(s) && ClaimRefusal(s) == "":
 		return claim()

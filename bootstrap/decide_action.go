@@ -18,14 +18,14 @@ const (
 	Propose Verb = "propose" // ask the boards in Boards to agree on a plan
 
 	// Local effects.
-	Start     Verb = "start"     // start etcd: found from Plan, join as Target among Members, or use its data
-	Stop      Verb = "stop"      // stop etcd
-	SetAside  Verb = "set-aside" // archive the data, if there is any, and begin a new life
-	Readdress Verb = "readdress" // rewrite the peer URLs of the members in URLs in the database
-	Pledge    Verb = "pledge"    // persist Intent
-	TakePlan  Verb = "take-plan" // replace the known founding plan with Plan
-	Claim     Verb = "claim"     // bind the identity and the data on disk to this hardware
-	Advance   Verb = "advance"   // enter the next phase of a secret rotation
+	Start       Verb = "start"     // start etcd: found from Plan, join as Target among Members, or use its data
+	Stop        Verb = "stop"      // stop etcd
+	ArchiveData Verb = "set-aside" // archive the data, if there is any, and begin a new life
+	Readdress   Verb = "readdress" // rewrite the peer URLs of the members in URLs in the database
+	Pledge      Verb = "pledge"    // persist Intent
+	TakePlan    Verb = "take-plan" // replace the known founding plan with Plan
+	Claim       Verb = "claim"     // bind the identity and the data on disk to this hardware
+	Advance     Verb = "advance"   // enter the next phase of a secret rotation
 
 	StepDown     Verb = "step-down"     // have a follower campaign, without bringing its log up to date first
 	RestartAgent Verb = "restart-agent" // stop the agent gracefully, to be restarted

@@ -15,7 +15,7 @@ func resume(s State) Action {
 		return resumeJoin(s)
 	case IntentRecover:
 		return continueRecovery(s)
-	case IntentSetAside:
+	case IntentArchive:
 		return archiveData(s, Resume, "resuming the interrupted archiving of this board's data")
 	}
 	return hold(Resume, fmt.Sprintf("the step %q was interrupted, and this version of Muster cannot resume it",

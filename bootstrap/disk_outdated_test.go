@@ -57,12 +57,12 @@ func olderRows() []row {
 		{"disk/older another board remembers more than the disk has", doubting, short, Hold,
 			"b saw its raft log reach entry 500 of term 5, but the log now ends at entry 200"},
 		{"disk/older a later term may hold a vote", doubting, recalled(remembers("b", LogPosition{6, 200})), Hold, "term 6"},
-		{"disk/older a quorum without it lets it go", doubting, both(short, answers), SetAside,
+		{"disk/older a quorum without it lets it go", doubting, both(short, answers), ArchiveData,
 			"this board's disk is outdated:"},
 		{"disk/older the quorum is given time to answer", doubting, func(s *State) { short(s); s.Here = t0 }, Wait,
 			"Within a minute, Muster will"},
 		{"restart by order an older disk goes", doubting, both(short, func(s *State) { s.Order = OrderYield }),
-			SetAside, ""},
+			ArchiveData, ""},
 		{"disk/older most of what is remembered counts", doubting, recalled(remembers("c", same, memberID("a")),
 			remembers("b", LogPosition{5, 201})), Hold, "b saw its raft log reach entry 201"},
 		{"restart waits for a word of the others", doubting, nil, Wait, "asking the other boards"},
@@ -103,22 +103,22 @@ func olderRows() []row {
 			s.Recalled[0].Others = 2
 		}, Hold, "this board's disk is outdated:"},
 		{"disk/older an empty disk of a life that has started a member", blank, recalled(remembers("b", same)),
-			SetAside, "b saw this board run etcd member"},
+			ArchiveData, "b saw this board run etcd member"},
 		{"disk/older a standby of that time", blank, func(s *State) {
 			s.Plan.Founders = s.Plan.Founders[1:]
 			s.Recalled = []Recall{{Board: "b", MemberHosts: []MemberHost{{Member: "77", Board: "a", Life: "a1"}}}}
-		}, SetAside, "member 77"},
+		}, ArchiveData, "member 77"},
 		{"disk/older not while another board shows the same ID", blank, both(recalled(remembers("b", same)),
 			func(s *State) { s.Shadow = "10.0.0.9" }), Wait, "the same board ID"},
 		{"disk/older not while another board lately showed the same ID", blank, both(recalled(remembers("b", same)),
 			lately), Wait, "this may be a false alarm"},
 		{"disk/older nor with data", doubting, both(both(short, answers), lately), Wait,
 			"this may be a false alarm"},
-		{"disk/older a promise is not on the disk", blank, func(s *State) { s.Founding.Forgot = true }, SetAside,
+		{"disk/older a promise is not on the disk", blank, func(s *State) { s.Founding.Forgot = true }, ArchiveData,
 			"took part in creating the cluster"},
 		{"found/plan-knows-me-not a life that this agent has not drawn gets no seat", blank, func(s *State) {
 			s.Plan.Founders = s.Plan.Founders[1:]
-		}, SetAside, "preparing to join it"},
+		}, ArchiveData, "preparing to join it"},
 		{"found/plan-knows-me-not a life that this agent has drawn goes on", blank, func(s *State) {
 			s.Plan.Founders, s.Disk.Watched = s.Plan.Founders[1:], true
 			s.Recalled = []Recall{{Board: "b", MemberHosts: []MemberHost{{Member: "77", Board: "a", Life: "a0"}}}}

@@ -33,7 +33,7 @@ func decideUnreadable(s State) Action {
 	switch {
 	case s.Disk.Fixed != "":
 		why, remedy = why+", and "+s.Disk.Fixed, problem.MakeDirectoryPlain.Remedy()
-	case s.Disk.ownLogFails() && s.Disk.Intent.Do == IntentSetAside:
+	case s.Disk.ownLogFails() && s.Disk.Intent.Do == IntentArchive:
 		return resume(s)
 	case s.Disk.ownLogFails():
 		return awaitYield(s, Damaged, why, problem.LogUnreadable.Remedy())

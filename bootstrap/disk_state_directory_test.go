@@ -12,25 +12,25 @@ func diskRows() []row {
 	return []row{
 		{"stale-data", stopped, func(s *State) { s.Disk.Cluster = "77" }, Hold, "belongs to cluster 77"},
 		{"stale-data by the quorum's word", stopped,
-			func(s *State) { s.Cluster, s.Disk.Cluster = list("a", "b", "c"), "77" }, SetAside,
+			func(s *State) { s.Cluster, s.Disk.Cluster = list("a", "b", "c"), "77" }, ArchiveData,
 			"belongs to cluster 77"},
-		{"stale-data by order", stopped, func(s *State) { s.Disk.Cluster, s.Order = "77", OrderYield }, SetAside,
+		{"stale-data by order", stopped, func(s *State) { s.Disk.Cluster, s.Order = "77", OrderYield }, ArchiveData,
 			"belongs to cluster 77"},
 		{"stale-data without a plan", stopped,
-			func(s *State) { s.Plan, s.Cluster, s.Disk.Cluster = nil, list("a", "b", "c"), "77" }, SetAside,
+			func(s *State) { s.Plan, s.Cluster, s.Disk.Cluster = nil, list("a", "b", "c"), "77" }, ArchiveData,
 			"the fleet uses cluster "},
 		{"clone", stopped, func(s *State) { s.Disk.Hardware = MatchOther }, Hold, "copied or moved"},
 		{"clone by the quorum's word", stopped,
-			func(s *State) { s.Disk.Hardware, s.Cluster = MatchOther, list("a", "b", "c") }, SetAside,
+			func(s *State) { s.Disk.Hardware, s.Cluster = MatchOther, list("a", "b", "c") }, ArchiveData,
 			"copied or moved"},
-		{"clone by order", stopped, func(s *State) { s.Disk.Hardware, s.Order = MatchOther, OrderYield }, SetAside,
+		{"clone by order", stopped, func(s *State) { s.Disk.Hardware, s.Order = MatchOther, OrderYield }, ArchiveData,
 			"copied or moved"},
-		{"clone of a blank image", empty, func(s *State) { s.Disk.Hardware = MatchOther }, SetAside,
+		{"clone of a blank image", empty, func(s *State) { s.Disk.Hardware = MatchOther }, ArchiveData,
 			"a new board ID"},
 		{"clone of the data", stopped, func(s *State) { s.Disk.Signature = MatchOther }, Hold, "comes from another " +
 			"board"},
 		{"clone of the data by the quorum's word", stopped,
-			func(s *State) { s.Disk.Signature, s.Cluster = MatchOther, list("a", "b", "c") }, SetAside,
+			func(s *State) { s.Disk.Signature, s.Cluster = MatchOther, list("a", "b", "c") }, ArchiveData,
 			"comes from another board"},
 		{"clone or not cannot be told yet", empty, func(s *State) { s.Disk.Hardware = MatchUnknown }, Wait,
 			"cannot tell yet"},
@@ -52,11 +52,11 @@ func diskRows() []row {
 			"Within a minute, Muster will"},
 		{"damaged and a quorum of others", stopped, func(s *State) {
 			s.Disk.State, s.Disk.Why, s.Cluster = DiskDamaged, "crc mismatch", list("a", "b", "c")
-		}, SetAside, "crc mismatch"},
+		}, ArchiveData, "crc mismatch"},
 		{"damaged by etcd's word", stopped, func(s *State) {
 			s.Etcd = Etcd{Proc: ProcBackoff, Fault: FaultDamaged, LastWords: "tocommit(9) is out of range", Crashes: 1}
 			s.Cluster = list("a", "b", "c")
-		}, SetAside, "tocommit(9)"},
+		}, ArchiveData, "tocommit(9)"},
 		{"damaged by a conflict", stopped, func(s *State) {
 			s.Etcd, s.Cluster = Etcd{Proc: ProcBackoff, Fault: FaultConflict,
 				LastWords: "conflict with committed entry"}, list("a", "b", "c")
@@ -84,16 +84,16 @@ func diskRows() []row {
 		{"damaged gone after it was born", empty, func(s *State) { s.Plan, s.Disk.Born = plan(), true }, Hold,
 			"is missing"},
 		{"damaged gone, and a quorum of others", empty,
-			func(s *State) { s.Plan, s.Disk.Born, s.Cluster = plan(), true, list("a", "b", "c") }, SetAside, "is missing"},
+			func(s *State) { s.Plan, s.Disk.Born, s.Cluster = plan(), true, list("a", "b", "c") }, ArchiveData, "is missing"},
 		{"damaged listed as started", empty, func(s *State) { s.Plan, s.Cluster = plan(), list("a", "b", "c") },
-			SetAside, "reports that etcd has run on this board"},
-		{"resume sets aside to the end", stopped, func(s *State) { s.Disk.Intent.Do = IntentSetAside }, SetAside,
+			ArchiveData, "reports that etcd has run on this board"},
+		{"resume sets aside to the end", stopped, func(s *State) { s.Disk.Intent.Do = IntentArchive }, ArchiveData,
 			"resuming the interrupted archiving"},
 		{"resume into the seat", seatedBoard,
 			func(s *State) { s.Disk.Intent, s.peer("b").Seat = Intent{Do: IntentJoin, Member: "99"}, Seat{} }, Start,
 			"was added to the cluster"},
 		{"resume the seat is gone", seatedBoard,
-			func(s *State) { s.Disk.Intent = Intent{Do: IntentJoin, Member: "98"} }, SetAside,
+			func(s *State) { s.Disk.Intent = Intent{Do: IntentJoin, Member: "98"} }, ArchiveData,
 			"its entry in the member list is no longer valid"},
 		{"resume the seat is not known", seatedBoard,
 			func(s *State) { s.Disk.Intent, s.Cluster = Intent{Do: IntentJoin, Member: "99"}, Cluster{} }, Wait,
@@ -111,7 +111,7 @@ func diskRows() []row {
 		}, Hold, "damaged"},
 		{"damaged and begun, listed as started", empty, func(s *State) {
 			s.Plan, s.Disk.Intent, s.Cluster = plan(), begun(), list("a", "b", "c")
-		}, SetAside, "reports that etcd has run on this board"},
+		}, ArchiveData, "reports that etcd has run on this board"},
 		{"resume without the plan", empty, func(s *State) { s.Disk.Intent = Intent{Do: IntentFound, Plan: "x"} }, Hold,
 			"no longer on this board"},
 		{"resume unknown", empty, func(s *State) { s.Disk.Intent = Intent{Do: "dance"} }, Hold,
@@ -186,13 +186,13 @@ func TestWarningStaysTheSameWhileErrorsGrow(t *testing.T) {
 	}
 }
 
-// TestDataThatCannotBeSetAsideSaysWhy: the disk is neither full nor read-only where a
+// TestDataThatCannotBeArchivedSaysWhy: the disk is neither full nor read-only where a
 // mount point is in the way.
-func TestDataThatCannotBeSetAsideSaysWhy(t *testing.T) {
+func TestDataThatCannotBeArchivedSaysWhy(t *testing.T) {
 	s := stopped()
-	s.Disk.Intent, s.Disk.Fixed, s.Failed = Intent{Do: IntentSetAside}, "/var/lib/muster/etcd is a mount point",
+	s.Disk.Intent, s.Disk.Fixed, s.Failed = Intent{Do: IntentArchive}, "/var/lib/muster/etcd is a mount point",
 		"device or resource busy"
-	if a := Decide(s); a.Do != SetAside || !strings.HasSuffix(a.Why, s.Disk.Fixed) || a.Hint.Cause != "disk/fixed" ||
+	if a := Decide(s); a.Do != ArchiveData || !strings.HasSuffix(a.Why, s.Disk.Fixed) || a.Hint.Cause != "disk/fixed" ||
 		strings.Contains(a.Hint.String(), "full") {
 		t.Errorf("%s: %s; %s", a.Do, a.Why, a.Hint.String())
 	}

@@ -252,7 +252,7 @@ func startFounder(s State, row Row, say string) Action {
 		a := awaitYield(s, TwoClusters, fmt.Sprintf("the fleet was bootstrapped twice, which can create two "+
 			"clusters: this board has bootstrap plan %s (a list of initial members), and another board has plan %s", s.Plan.Digest(), s.Founding.Rival.Digest()),
 			problem.TwoPlans.Remedy())
-		if a.Do == SetAside {
+		if a.Do == ArchiveData {
 			a.Plan = s.Founding.Rival
 		}
 		return a

@@ -122,14 +122,14 @@ func decideCopiedDisk(s State) Action {
 	if !s.Disk.Born && (s.Disk.State == DiskEmpty || s.Disk.State == DiskUnborn) {
 		// The disk holds only founding promises, and those are kept.
 		a := archiveData(s, Clone, say+". This board will get a new board ID")
-		a.Copied = a.Do == SetAside
+		a.Copied = a.Do == ArchiveData
 		return a
 	}
 	// etcd runs here only on a copy that took itself for the original. It is stopped first.
 	runs := s.Disk.Copy && (s.Etcd.Proc == ProcStarting || s.Etcd.Proc == ProcRunning) && s.Cluster.known(s.Now)
 	a := archiveIf(s, Clone, quorumWithoutMe(s) || runs, say,
 		orClaimOrYield(s, problem.CardCopied.Remedy()))
-	a.Copied = a.Do == SetAside
+	a.Copied = a.Do == ArchiveData
 	return a
 }
 

@@ -54,7 +54,7 @@ func TestOriginDecides(t *testing.T) {
 	}{
 		{"the original waits for the copy", original, func(s *State) { s.Disk.Overtaken = true }, Wait, Twin,
 			"stops using the copied data automatically"},
-		{"then sets its data aside", original, alone, SetAside, Twin, "may be missing acknowledged writes"},
+		{"then sets its data aside", original, alone, ArchiveData, Twin, "may be missing acknowledged writes"},
 		{"not on a list that the copy gave", original, func(s *State) { alone(s); s.Parted = t0 }, Hold, Twin, ""},
 		{"never starts it without a quorum", original, func(s *State) { alone(s); s.Cluster = Cluster{} }, Hold, Twin,
 			"`agent claim`"},
@@ -62,7 +62,7 @@ func TestOriginDecides(t *testing.T) {
 			Clone, ""},
 		{"the copy ends its etcd", runningCopy, func(s *State) { s.Disk.Copy = true }, Stop, Clone, "copied"},
 		{"and sets its data aside", runningCopy, func(s *State) { s.Disk.Copy, s.Etcd = true, Etcd{Proc: ProcStopped} },
-			SetAside, Clone, "copied"},
+			ArchiveData, Clone, "copied"},
 		{"a copy that is needed says so", runningCopy, func(s *State) { s.Shadowed = t0.Add(-time.Minute) }, Hold, Twin,
 			"This board has the copied disk"},
 	} {

@@ -110,7 +110,7 @@ func TestClaimRefusal(t *testing.T) {
 		{"another board's data directory", func(s *State) { s.Disk.Signature = MatchOther }, "comes from another " +
 			"board"},
 		{"a disk that cannot be read", func(s *State) { s.Disk.State = DiskUnknown }, "cannot be read"},
-		{"being set aside", func(s *State) { s.Disk.Intent.Do = IntentSetAside }, "being moved to the archive"},
+		{"being set aside", func(s *State) { s.Disk.Intent.Do = IntentArchive }, "being moved to the archive"},
 		{"no address", func(s *State) { s.Self.PeerURL = "" }, "no IP address"},
 	} {
 		s := cloned()

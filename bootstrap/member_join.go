@@ -33,7 +33,7 @@ func decideWithPlan(s State) Action {
 	case !s.Disk.Watched && s.Etcd.Proc == ProcStopped:
 		// Begin a new life, or an old image of this card could take the seat in which a newer one has started a member.
 		// No witness is needed, because no seat was ever offered to a new life.
-		return Action{Do: SetAside, Row: PlanKnowsMeNot, Cause: PlanKnowsMeNot,
+		return Action{Do: ArchiveData, Row: PlanKnowsMeNot, Cause: PlanKnowsMeNot,
 			Why: "the cluster was created without this board, which is now preparing to join it"}
 	case etcdCannotJoin(s):
 		return holdEtcdCannotJoin(s)

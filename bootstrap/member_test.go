@@ -109,15 +109,15 @@ func lifeRows() []row {
 		}, Wait, "waiting for a leader"},
 		{"restart another moved, and the quorum knows", voter,
 			func(s *State) { s.peer("b").PeerURL = "https://10.0.0.8:2380" }, Wait, "is running as a voter"},
-		{"removed before it ever ran", empty, func(s *State) { s.Plan, s.Cluster = plan(), list("b", "c") }, SetAside,
+		{"removed before it ever ran", empty, func(s *State) { s.Plan, s.Cluster = plan(), list("b", "c") }, ArchiveData,
 			"is not in the member list"},
 		{"restart etcd does not answer", voter, func(s *State) { s.Etcd.Quorum = QuorumUnknown }, Wait,
 			"has not responded yet"},
 		{"removed", voter, func(s *State) { s.Cluster = list("b", "c") }, Stop, "has removed this board's member"},
-		{"removed while off", stopped, func(s *State) { s.Cluster = list("b", "c") }, SetAside,
+		{"removed while off", stopped, func(s *State) { s.Cluster = list("b", "c") }, ArchiveData,
 			"has removed this board's member"},
 		{"removed and backing off", stopped, func(s *State) { s.Cluster, s.Etcd.Proc = list("b", "c"), ProcBackoff },
-			SetAside, "has removed this board's member"},
+			ArchiveData, "has removed this board's member"},
 		{"re-flashed at the leader", voter, func(s *State) {
 			*s.peer("b") = with(peer("b", 2), func(p *Peer) { p.Life = "b2" })
 			s.progress("b").Active = false
@@ -142,11 +142,11 @@ func lifeRows() []row {
 		}, Remove, "Removing its etcd member"},
 		{"removed ends etcd to leave", leaving, func(s *State) { s.Cluster = list("b", "c") }, Stop, "has removed"},
 		{"leave sets its data aside", leaving, func(s *State) { s.Cluster, s.Etcd.Proc = list("b", "c"), ProcStopped },
-			SetAside, "completes leaving"},
+			ArchiveData, "completes leaving"},
 		{"leave not without the others", leaving,
 			func(s *State) { s.peer("b").Alive, s.peer("c").Healthy = false, false }, Wait,
 			"cannot leave yet: b is not healthy, c is not healthy"},
-		{"leave as a standby", empty, func(s *State) { s.Disk.Intent.Do = IntentLeave }, SetAside, "is leaving"},
+		{"leave as a standby", empty, func(s *State) { s.Disk.Intent.Do = IntentLeave }, ArchiveData, "is leaving"},
 		{"leave is over", empty, func(s *State) { s.Disk.Intent.Do = IntentLeft }, Wait, "has left"},
 		{"recover", lonelyVoter, func(s *State) {
 			s.Order = OrderRecover
@@ -155,7 +155,7 @@ func lifeRows() []row {
 			"is creating a new cluster"},
 		{"recover makes the data", lonelyVoter, func(s *State) {
 			s.Disk.Intent, s.Etcd.Proc, s.Here = recovery(), ProcStopped, long
-		}, SetAside, "is creating a new cluster"},
+		}, ArchiveData, "is creating a new cluster"},
 		{"recover looks for the old cluster first after a power cut", lonelyVoter, func(s *State) {
 			s.Disk.Intent, s.Etcd.Proc, s.Here = recovery(), ProcStopped, t0
 		}, Wait, "whether the old cluster is still running"},
@@ -179,7 +179,7 @@ func lifeRows() []row {
 			p := s.peer("d")
 			p.Healthy, p.Role, p.Cluster, p.Member, p.Keys = true, "voter", clusterID(&next), "99", KeysSome
 			s.Other = Cluster{AsOf: t0, ID: clusterID(&next), Members: list("a").Members}
-		}, SetAside, "now uses cluster"},
+		}, ArchiveData, "now uses cluster"},
 		{"stale-data of a cluster that still runs elsewhere gives way only by order", stopped, func(s *State) {
 			next := NextPlan(*s, s.Plan.Founders[1], "next")
 			s.Founding.Rival, s.Disk.Watched, s.Cluster = &next, false, Cluster{}
@@ -196,7 +196,7 @@ func lifeRows() []row {
 		{"recover from a snapshot makes the data", emptied,
 			func(s *State) {
 				s.Disk.Intent, s.Here = Intent{Do: IntentRecover, Cluster: planID(), From: "0007-1234"}, long
-			}, SetAside, "from snapshot 0007-1234"},
+			}, ArchiveData, "from snapshot 0007-1234"},
 		{"recover is called off by a quorum", lonelyVoter, func(s *State) {
 			s.Disk.Intent, s.Etcd.Proc, s.Cluster = recovery(), ProcStopped, list("a", "b", "c")
 		}, Pledge, "the recovery is cancelled"},

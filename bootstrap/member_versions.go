@@ -23,9 +23,9 @@ func newerFile(s State) Action {
 // this version may misread. The member keeps running, and the board may restart for its upgrade.
 func withVersionGuard(s State, a Action) Action {
 	switch a.Do {
-	case Propose, Add, Promote, Remove, SetAside, Readdress, TakePlan:
+	case Propose, Add, Promote, Remove, ArchiveData, Readdress, TakePlan:
 		// Archiving that has begun was decided earlier, and must finish.
-		if why := newerMetadata(s); why != "" && s.Disk.Intent.Do != IntentSetAside {
+		if why := newerMetadata(s); why != "" && s.Disk.Intent.Do != IntentArchive {
 			return hold(NewerVersion, fmt.Sprintf("%s, so this board has paused its next automatic step (%s), which "+
 				"would change the cluster's membership or this board's data", why, a.Row),
 				problem.InstallSameVersion.Remedy())

@@ -48,11 +48,11 @@ func etcdVersionRows() []row {
 		}), Hold, "was upgraded to a newer etcd"},
 		{"etcd-version the seat is lost meanwhile", stopped, wrote("3.8.0", 7, unlisted), Hold, "downgrade"},
 		{"etcd-version a skipped version", stopped, wrote("3.7.0", 9), Hold, "cannot skip a minor version"},
-		{"etcd-version given up by order", stopped, wrote("3.8.0", 7, func(s *State) { s.Order = OrderYield }), SetAside,
+		{"etcd-version given up by order", stopped, wrote("3.8.0", 7, func(s *State) { s.Order = OrderYield }), ArchiveData,
 			"Moving any data to the archive"},
 		{"leave with newer data, once the seat is gone", stopped, wrote("3.8.0", 7, unlisted, func(s *State) {
 			s.Disk.Intent.Do = IntentLeave
-		}), SetAside, "completes leaving"},
+		}), ArchiveData, "completes leaving"},
 		{"restart one minor version up", stopped, wrote("3.7.0", 8), Start, "is using the data on its disk"},
 		{"restart before the founders agreed on a version", stopped, wrote("3.0.0", 7), Start,
 			"is using the data on its disk"},

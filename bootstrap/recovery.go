@@ -252,7 +252,7 @@ func continueRecovery(s State) Action {
 			WaitsFor: []string{"cluster"}, Again: recheckInterval}
 	}
 	a := archiveData(s, Recover, say)
-	if a.Do == SetAside {
+	if a.Do == ArchiveData {
 		a.Why, a.Remake = say, true
 	}
 	return a

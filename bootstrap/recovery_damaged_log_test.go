@@ -55,7 +55,7 @@ func TestBadSectorIsGivenUpOnlyByTheOwner(t *testing.T) {
 	}{
 		"no quorum answers":        {same, false, true},
 		"a quorum answers":         {func(s *State) { s.Cluster = list("b", "c") }, false, true},
-		"a power cut during yield": {func(s *State) { s.Disk.Intent.Do = IntentSetAside }, true, true},
+		"a power cut during yield": {func(s *State) { s.Disk.Intent.Do = IntentArchive }, true, true},
 		"another error":            {func(s *State) { s.Disk.BadSector = false }, false, false},
 		"data of unknown origin":   {func(s *State) { s.Disk.Signature = MatchUnknown }, false, false},
 		"another board's card":     {func(s *State) { s.Disk.Hardware = MatchOther }, false, false},
@@ -67,7 +67,7 @@ func TestBadSectorIsGivenUpOnlyByTheOwner(t *testing.T) {
 			t.Errorf("%s, without the command: %+v", name, a)
 		}
 		s.Order = OrderYield
-		if a, why := Decide(s), yieldProblem(s); (a.Do == SetAside) != c.ordered || (why.ID == "") != c.ordered {
+		if a, why := Decide(s), yieldProblem(s); (a.Do == ArchiveData) != c.ordered || (why.ID == "") != c.ordered {
 			t.Errorf("%s, with the command: %+v, refusal %q", name, a, why.Text())
 		}
 	}

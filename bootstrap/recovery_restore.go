@@ -217,7 +217,7 @@ func continueRestore(s State) Action {
 		}
 	}
 	a := archiveData(s, Recover, say)
-	if a.Do == SetAside {
+	if a.Do == ArchiveData {
 		a.Why, a.Remake = say, true
 	}
 	return a
@@ -314,7 +314,7 @@ func leaveDisplaced(s State) Action {
 			WaitsFor: []string{"cluster"}, Again: recheckInterval}
 	}
 	a := archiveData(s, StaleData, say)
-	if a.Do == SetAside {
+	if a.Do == ArchiveData {
 		a.Plan = s.Founding.Rival
 	}
 	return a

@@ -94,7 +94,7 @@ func restoreRows() []row {
 		{"found/waiting as a restorer beside a living cluster", agreedOn("a1"),
 			edits(hasFile, func(s *State) { holding("01d")(s.peer("d")) }), Wait, "d belongs to cluster 01d"},
 		{"recover as the restorer", agreedOn("a1"), hasFile, Pledge, restorePath},
-		{"recover makes the data", agreedOn("a1"), edits(hasFile, restores(restorePath, false)), SetAside, "snapshot"},
+		{"recover makes the data", agreedOn("a1"), edits(hasFile, restores(restorePath, false)), ArchiveData, "snapshot"},
 		{"recover ends with its file", agreedOn("a1"), restores(restorePath, false), Pledge, "was removed"},
 		{"join/standby of the restored cluster", agreedOn("d1"), restoredByD(false), TakePlan, "is switching to cluster"},
 		{"join/standby although a seat in the replaced cluster was half taken", seatedBoard, edits(restoredByD(true),
@@ -218,5 +218,5 @@ func restorations() Sweep {
 		for _, base := range []func() State{blankFleet, agreedOn("a1"), agreedOn("d1"), emptied, standby, voter, stopped} {
 			product(base(), dims, f)
 		}
-	}, []Verb{Wait, Hold, Propose, Pledge, Fence, Stop, SetAside, TakePlan}, []Row{Recover, FoundWaiting}}
+	}, []Verb{Wait, Hold, Propose, Pledge, Fence, Stop, ArchiveData, TakePlan}, []Row{Recover, FoundWaiting}}
 }

@@ -223,7 +223,7 @@ func TestSnapshotBesideASurvivorIsCarriedOut(t *testing.T) {
 	s.Order = OrderRecover
 	begun := Decide(s)
 	s.Order, s.Succession, s.Disk.Intent = "", Succession{}, begun.Intent
-	if a := Decide(s); a.Do != SetAside || !a.Remake {
+	if a := Decide(s); a.Do != ArchiveData || !a.Remake {
 		t.Errorf("after %+v: %+v", begun.Intent, a)
 	}
 	s.Cluster = list("a", "b", "c")

@@ -202,7 +202,7 @@ func checkPredecessor(s State) (Action, bool) {
 func awaitChoice(s State, say string) Action {
 	a := awaitYield(s, TwoClusters, say, problem.OwnClusterOff.Remedy(clusterID(s.Founding.Rival)))
 	switch a.Do {
-	case SetAside:
+	case ArchiveData:
 		a.Plan = s.Founding.Rival
 	case Hold:
 		a.Again = time.Second

@@ -138,7 +138,7 @@ func TestSuccessor_NoDelay(t *testing.T) {
 func TestSuccessor_TheOwnerDecides(t *testing.T) {
 	alone := leaderlessVoter()
 	alone.Peers = nil
-	for want, s := range map[Verb]State{Stop: alone, SetAside: standbyBack()} {
+	for want, s := range map[Verb]State{Stop: alone, ArchiveData: standbyBack()} {
 		meets(trialPlan())(&s)
 		a := Decide(s)
 		if s.Row = a.Row; a.Do != Hold || a.Row != TwoClusters || !strings.Contains(a.Hint.String(), "power on the voters") {

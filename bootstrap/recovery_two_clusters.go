@@ -161,7 +161,7 @@ func leaveDeserted(s State) Action {
 	a := archiveIf(s, StaleData, keys && s.Other.known(s.Now) && s.Other.ID == theirs,
 		fmt.Sprintf("this board's data belongs to cluster %s, which has permanently lost most of its members. The "+
 			"fleet now uses cluster %s", s.Disk.Cluster, theirs), orYield(milder.Remedy()))
-	if a.Deserted = s.Disk.Cluster; a.Do == SetAside {
+	if a.Deserted = s.Disk.Cluster; a.Do == ArchiveData {
 		a.Plan = s.Founding.Rival
 	}
 	return a
@@ -170,7 +170,7 @@ func leaveDeserted(s State) Action {
 // yield gives up this board's cluster for the other one.
 func yield(s State, say string) Action {
 	a := archiveData(s, TwoClusters, say)
-	if a.Do == SetAside {
+	if a.Do == ArchiveData {
 		a.Plan = s.Founding.Rival
 	}
 	return a

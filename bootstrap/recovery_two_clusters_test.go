@@ -50,7 +50,7 @@ func clustersRows() []row {
 			func(s *State) { s.Cluster.Fenced, s.Cluster.Keys = true, KeysSome }, Unfence, "Allowing writes again"},
 		{"two-clusters pledged", unwritten, func(s *State) { s.Disk.Intent = pledge() }, Stop, "is being replaced"},
 		{"two-clusters pledged and stopped", unwritten,
-			func(s *State) { s.Disk.Intent, s.Etcd.Proc = pledge(), ProcStopped }, SetAside, "is being replaced"},
+			func(s *State) { s.Disk.Intent, s.Etcd.Proc = pledge(), ProcStopped }, ArchiveData, "is being replaced"},
 		{"two-clusters pledged, the others follow", unwritten,
 			func(s *State) { s.Disk.Intent, s.Row, s.Since = pledge(), TwoClusters, t0 }, Wait,
 			"other boards to switch too"},
@@ -68,7 +68,7 @@ func clustersRows() []row {
 		{"stale-data deserted", desertedBoard, nil, Hold, "permanently lost"},
 		{"stale-data deserted, by the other quorum's word", desertedBoard, func(s *State) {
 			s.Other = Cluster{AsOf: t0, ID: FormatID(otherClusterPlan().ClusterID()), Members: list("a").Members}
-		}, SetAside, "permanently lost"},
+		}, ArchiveData, "permanently lost"},
 		{"stale-data deserted for a cluster without keys", desertedBoard, func(s *State) {
 			s.Other = Cluster{AsOf: t0, ID: FormatID(otherClusterPlan().ClusterID()), Members: list("a").Members}
 			s.peer("b").Keys = KeysNone

@@ -284,8 +284,8 @@ const (
 	// joining member.
 	IntentFound = "found"
 	IntentJoin  = "join"
-	// IntentSetAside lasts from before a data directory is archived until the board has its new life.
-	IntentSetAside = "set-aside"
+	// IntentArchive lasts from before a data directory is archived until the board has its new life.
+	IntentArchive = "set-aside"
 	// IntentLeave lasts from the order until the data is archived, IntentLeft from then until `agent join` is run
 	// again.
 	IntentLeave = "leave"

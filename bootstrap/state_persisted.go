@@ -25,12 +25,12 @@ type Record struct {
 // intent of a first start. A log without a readable ownership mark counts only if this board began a first start.
 // Otherwise a person put it there, and the board may still found or join once it is moved away.
 func (r Record) Noted(s State, d Disk) Record {
-	if s.Self.Life == r.Life && r.Intent.Do != IntentSetAside {
+	if s.Self.Life == r.Life && r.Intent.Do != IntentArchive {
 		r.Origin, r.Contested = r.noted(s), contests(s, r.Contested)
 	}
 	logged := d.State == DiskMember || d.State == DiskDamaged && !d.Unlogged
 	first := r.Intent.Do == IntentFound || r.Intent.Do == IntentJoin
-	if !logged || d.Signature == MatchOther || r.Intent.Do == IntentSetAside ||
+	if !logged || d.Signature == MatchOther || r.Intent.Do == IntentArchive ||
 		d.Signature == MatchUnknown && !first && !r.Born {
 		return r
 	}
@@ -45,8 +45,8 @@ func (r Record) Noted(s State, d Disk) Record {
 // archiving. It returns the zero Intent for other actions.
 func Begins(a Action) Intent {
 	switch {
-	case a.Do == SetAside:
-		return Intent{Do: IntentSetAside}
+	case a.Do == ArchiveData:
+		return Intent{Do: IntentArchive}
 	case a.Do == Start && a.Plan != nil:
 		return Intent{Do: IntentFound, Plan: a.Plan.Digest()}
 	case a.Do == Start && a.Target != "":
@@ -111,7 +111,7 @@ type Outcome struct {
 }
 
 // SetAside returns the record after archiving. Remade data already holds a member.
-func (r Record) SetAside(o Outcome) Record {
+func (r Record) AfterArchiving(o Outcome) Record {
 	next := r.Next(o.Life, o.Leaves).Forgoes(o.Gone)
 	next.Born = o.Remade
 	return next

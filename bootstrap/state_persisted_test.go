@@ -52,7 +52,7 @@ func TestRecord_Noted(t *testing.T) {
 		{"an unsigned log after a join began", Record{Past: Past{Intent: Intent{Do: IntentJoin}}},
 			Disk{State: DiskMember}, true},
 		{"an unsigned log on a board that had one", Record{Past: Past{Born: true}}, Disk{State: DiskMember}, true},
-		{"data that is being set aside", Record{Past: Past{Intent: Intent{Do: IntentSetAside}}},
+		{"data that is being set aside", Record{Past: Past{Intent: Intent{Do: IntentArchive}}},
 			Disk{State: DiskMember, Signature: MatchSame}, false},
 	} {
 		got := c.had.Noted(State{}, c.disk)
@@ -74,7 +74,7 @@ func TestBegins(t *testing.T) {
 		"a founder starts":         {Action{Do: Start, Plan: plan()}, Intent{Do: IntentFound, Plan: plan().Digest()}},
 		"a learner starts":         {Action{Do: Start, Target: "99"}, Intent{Do: IntentJoin, Member: "99"}},
 		"a member restarts":        {Action{Do: Start}, Intent{}},
-		"data gives way to a plan": {Action{Do: SetAside, Plan: plan()}, Intent{Do: IntentSetAside}},
+		"data gives way to a plan": {Action{Do: ArchiveData, Plan: plan()}, Intent{Do: IntentArchive}},
 		"a member is removed":      {Action{Do: Remove, Target: "99"}, Intent{}},
 	} {
 		if got := Begins(c.action); got != c.want {
@@ -85,15 +85,15 @@ func TestBegins(t *testing.T) {
 
 func TestRecord_NextLifeKeepsOnlyWhatWasGivenUp(t *testing.T) {
 	old := Record{Life: "a1", Seq: 4, RaftTiming: 200, Yielded: []string{"c0"},
-		Past: Past{Born: true, Doubted: true, Readdressed: true, Intent: Intent{Do: IntentSetAside}}}
+		Past: Past{Born: true, Doubted: true, Readdressed: true, Intent: Intent{Do: IntentArchive}}}
 	for name, c := range map[string]struct {
 		got     Record
 		past    Past
 		yielded []string
 	}{
-		"empty":  {old.SetAside(Outcome{Life: "a2"}), Past{}, []string{"c0"}},
-		"leaves": {old.SetAside(Outcome{Life: "a2", Leaves: true}), Past{Intent: Intent{Do: IntentLeft}}, old.Yielded},
-		"remade": {old.SetAside(Outcome{Life: "a2", Gone: "c1", Remade: true}), Past{Born: true},
+		"empty":  {old.AfterArchiving(Outcome{Life: "a2"}), Past{}, []string{"c0"}},
+		"leaves": {old.AfterArchiving(Outcome{Life: "a2", Leaves: true}), Past{Intent: Intent{Do: IntentLeft}}, old.Yielded},
+		"remade": {old.AfterArchiving(Outcome{Life: "a2", Gone: "c1", Remade: true}), Past{Born: true},
 			[]string{"c0", "c1"}},
 		"adopted": {old.Adopts("a2"), Past{Born: true}, []string{"c0"}},
 	} {

@@ -121,7 +121,7 @@ func joinSweep() Sweep {
 		vary(same, func(s *State) { s.Unready.Why = "it lacks an edition" }),
 	}
 	return Sweep{"a board that is given a seat", func(f func(State)) { product(base, dims, f) },
-		[]Verb{Wait, Hold, Start, Stop, SetAside}, []Row{JoinSeated, JoinStandby, Resume, Damaged, Clone,
+		[]Verb{Wait, Hold, Start, Stop, ArchiveData}, []Row{JoinSeated, JoinStandby, Resume, Damaged, Clone,
 			PlanKnowsMeNot}}
 }
 
@@ -175,6 +175,6 @@ func twoClusterSweep() Sweep {
 			func(s *State) { s.Row, s.Since = TwoClusters, s.Now }),
 	}
 	return Sweep{"two clusters", func(f func(State)) { product(base, dims, f) },
-		[]Verb{Wait, Hold, Start, Stop, SetAside, Fence, Unfence, Pledge, TakePlan},
+		[]Verb{Wait, Hold, Start, Stop, ArchiveData, Fence, Unfence, Pledge, TakePlan},
 		[]Row{TwoClusters, StaleData, Restart, Leave}}
 }

@@ -27,7 +27,7 @@ func forks() Sweep {
 		vary(same, func(s *State) { s.Etcd.Proc, s.Etcd.Quorum = ProcRunning, QuorumLost }),
 	}
 	return Sweep{"a member beside another history", func(f func(State)) { product(returning(), dims, f) },
-		[]Verb{Wait, Hold, Start, SetAside, Stop}, []Row{Forked, Restart}}
+		[]Verb{Wait, Hold, Start, ArchiveData, Stop}, []Row{Forked, Restart}}
 }
 
 // newerFormats is a member with a file, or beside a badge, of a newer version.

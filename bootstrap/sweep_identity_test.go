@@ -26,10 +26,10 @@ func identities() Sweep {
 		vary(same, func(s *State) { s.Shadow, s.Shadowed = "10.0.0.7", s.Now },
 			func(s *State) { s.Shadow, s.Shadowed = "10.0.0.7", s.Now.Add(-time.Minute) }),
 		lists(nil, Cluster{}, list("a", "b", "c"), list("b", "c")),
-		intents(Intent{}, Intent{Do: IntentSetAside}, Intent{Do: IntentLeave}),
+		intents(Intent{}, Intent{Do: IntentArchive}, Intent{Do: IntentLeave}),
 		procs(),
 		orders("", OrderClaim, OrderYield),
 	}
 	return Sweep{"a board whose disk may be another's", func(f func(State)) { product(base, dims, f) },
-		[]Verb{Wait, Hold, Start, Stop, SetAside, Claim}, []Row{Clone, Twin, Restart, Damaged, NoAddress}}
+		[]Verb{Wait, Hold, Start, Stop, ArchiveData, Claim}, []Row{Clone, Twin, Restart, Damaged, NoAddress}}
 }

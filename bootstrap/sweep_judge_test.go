@@ -46,7 +46,7 @@ func run(t *testing.T, w bootstrap.Sweep) []bootstrap.Row {
 		n++
 		verbs[a.Do]++
 		rows[a.Row]++
-		if a.Do == bootstrap.SetAside && judge.Provable(s, a) {
+		if a.Do == bootstrap.ArchiveData && judge.Provable(s, a) {
 			provable++
 		}
 		for _, rule := range j.Broken(s, a) {

@@ -184,6 +184,6 @@ func leaveSweep() Sweep {
 			product(fleet(conditions), dims, f)
 		}
 	}
-	return Sweep{"a board that leaves", each, []Verb{Wait, Start, Stop, SetAside, Pledge, Transfer, Remove},
+	return Sweep{"a board that leaves", each, []Verb{Wait, Start, Stop, ArchiveData, Pledge, Transfer, Remove},
 		[]Row{Leave}}
 }

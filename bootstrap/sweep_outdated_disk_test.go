@@ -47,7 +47,7 @@ func olderDisks() Sweep {
 		varyWhere(unheard, same, func(s *State) { s.Shadow, s.Shadowed = "10.0.0.7", s.Now.Add(-time.Second) }),
 	}
 	return Sweep{"a member whose disk may be older", func(f func(State)) { product(doubting(), dims, f) },
-		[]Verb{Wait, Hold, Start, SetAside, Stop}, []Row{DiskOlder, Restart, Moved, Removed}}
+		[]Verb{Wait, Hold, Start, ArchiveData, Stop}, []Row{DiskOlder, Restart, Moved, Removed}}
 }
 
 // olderBlanks is a board without data whose agent has just started, as a founder and as
@@ -63,7 +63,7 @@ func olderBlanks() Sweep {
 		vary(same, func(s *State) { s.Disk.State = DiskUnborn },
 			func(s *State) { s.Disk.State, s.Disk.Unlogged = DiskDamaged, true }),
 		vary(same, func(s *State) { s.Disk.Born = true }),
-		intents(Intent{}, begun(), Intent{Do: IntentJoin, Member: "99"}, Intent{Do: IntentSetAside},
+		intents(Intent{}, begun(), Intent{Do: IntentJoin, Member: "99"}, Intent{Do: IntentArchive},
 			Intent{Do: IntentLeave}, Intent{Do: IntentLeft}),
 		vary(same, func(s *State) { s.Inquiring = t0.Add(-time.Minute) }),
 		lists(nil, Cluster{}, list("a", "b", "c"), list("b", "c")),
@@ -71,5 +71,5 @@ func olderBlanks() Sweep {
 		vary(same, func(s *State) { s.Shadow, s.Shadowed = "10.0.0.7", s.Now.Add(-time.Second) }),
 	}
 	return Sweep{"a blank board whose disk may be older", func(f func(State)) { product(blank(), dims, f) },
-		[]Verb{Wait, Hold, Start, SetAside}, []Row{DiskOlder, FoundAgreed, PlanKnowsMeNot, Damaged}}
+		[]Verb{Wait, Hold, Start, ArchiveData}, []Row{DiskOlder, FoundAgreed, PlanKnowsMeNot, Damaged}}
 }

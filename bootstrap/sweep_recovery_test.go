@@ -37,5 +37,5 @@ func recoveries() Sweep {
 	return Sweep{"a voter whose owner may go on without the others", func(f func(State)) {
 		product(base, dims, f)
 		eachSuccessor(f)
-	}, []Verb{Wait, Hold, Pledge, Stop, SetAside, TakePlan}, []Row{Recover, LostQuorum, Restart, TwoClusters}}
+	}, []Verb{Wait, Hold, Pledge, Stop, ArchiveData, TakePlan}, []Row{Recover, LostQuorum, Restart, TwoClusters}}
 }

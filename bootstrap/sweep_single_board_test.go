@@ -56,7 +56,7 @@ func foundings() Sweep {
 		ordersWhere(usual, "", OrderYield),
 	}
 	return Sweep{"a board without data", func(f func(State)) { product(empty(), dims, f) },
-		[]Verb{Wait, Hold, Propose, Start, Stop, SetAside},
+		[]Verb{Wait, Hold, Propose, Start, Stop, ArchiveData},
 		[]Row{NoProfile, NoAddress, FoundAgreed, FoundAgreeing, FoundWaiting, FoundTooMany, FoundNever, PlanKnowsMeNot,
 			JoinStandby, Reflashed, Clone, Damaged, Removed, TwoClusters, Resume}}
 }
@@ -85,7 +85,7 @@ func diskless() Sweep {
 				s.Disk.Memory, s.Disk.Fixed = memory, fixed
 			}),
 		vary(same, func(s *State) { s.Disk.Watched = false }),
-		intents(Intent{}, begun(), Intent{Do: IntentJoin, Member: "99"}, Intent{Do: IntentSetAside},
+		intents(Intent{}, begun(), Intent{Do: IntentJoin, Member: "99"}, Intent{Do: IntentArchive},
 			Intent{Do: IntentLeave}, Intent{Do: IntentLeft}),
 		vary(same, func(s *State) { s.Plan = plan() }, func(s *State) { s.Plan = others }),
 		peers(nil, nil, []Peer{peer("b", 2), peer("c", 3), peer("d", 4)}, []Peer{leader,
@@ -95,7 +95,7 @@ func diskless() Sweep {
 		orders("", OrderYield, OrderLeave),
 	}
 	return Sweep{"a board without a lasting disk", func(f func(State)) { product(empty(), dims, f) },
-		[]Verb{Wait, Hold, Propose, Start, SetAside, Pledge},
+		[]Verb{Wait, Hold, Propose, Start, ArchiveData, Pledge},
 		[]Row{NoDisk, FoundAgreeing, FoundAgreed, JoinStandby, JoinSeated, Restart, Removed, Leave, Resume}}
 }
 
@@ -125,7 +125,7 @@ func disks() Sweep {
 		vary(same, func(s *State) { s.Disk.Hardware = MatchUnknown }, func(s *State) { s.Disk.Hardware = MatchOther }),
 		vary(same, func(s *State) { s.Disk.Signature = MatchOther },
 			func(s *State) { s.Disk.Signature = MatchUnknown }),
-		intents(Intent{}, begun(), Intent{Do: IntentJoin, Member: "99"}, Intent{Do: IntentSetAside},
+		intents(Intent{}, begun(), Intent{Do: IntentJoin, Member: "99"}, Intent{Do: IntentArchive},
 			Intent{Do: IntentLeave},
 			Intent{Do: IntentLeft}, pledge(), Intent{Do: IntentYield, Cluster: "77"}, Intent{Do: "dance"}),
 		varyWhere(func(s State) bool { return !member(s) }, func(s *State) { s.Disk.Born = member(*s) },
@@ -146,7 +146,7 @@ func disks() Sweep {
 		varyWhere(usual, same, func(s *State) { s.Self.PeerURL = "" }),
 	}
 	return Sweep{"a board with anything on its disk", func(f func(State)) { product(base, dims, f) },
-		[]Verb{Wait, Hold, Start, Stop, SetAside, Pledge},
+		[]Verb{Wait, Hold, Start, Stop, ArchiveData, Pledge},
 		[]Row{Restart, Removed, StaleData, Clone, Damaged, DiskFull, DiskReadOnly, Leave, Resume, TwoClusters,
 			NoAddress}}
 }

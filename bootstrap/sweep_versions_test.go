@@ -22,5 +22,5 @@ func etcdVersions() Sweep {
 		orders("", OrderYield, OrderLeave),
 	}
 	return Sweep{"a board with another version of etcd", func(f func(State)) { product(base, dims, f) },
-		[]Verb{Hold, Start, SetAside}, []Row{EtcdVersion, Restart, JoinStandby}}
+		[]Verb{Hold, Start, ArchiveData}, []Row{EtcdVersion, Restart, JoinStandby}}
 }

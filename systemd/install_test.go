@@ -118,7 +118,7 @@ func TestInstallDoesWhatIsMissing(t *testing.T) {
 	for name, c := range map[string]struct {
 		files map[string]string
 		calls string
-		aside string
+		moved string
 	}{
 		"disabled": {map[string]string{ownUnit: agent, ownProfile: profile,
 			"state/active-muster.service": "active"}, "enable muster.service", "-"},
@@ -148,8 +148,8 @@ func TestInstallDoesWhatIsMissing(t *testing.T) {
 			if h.read(t, ownUnit) != agent || h.read(t, ownProfile) != profile {
 				t.Error("the units are not the texts")
 			}
-			if got := h.read(t, ownUnit+former); got != c.aside {
-				t.Errorf("set aside is %q, want %q", got, c.aside)
+			if got := h.read(t, ownUnit+former); got != c.moved {
+				t.Errorf("set aside is %q, want %q", got, c.moved)
 			}
 			// As a power cut leaves it.
 			h.write(t, ownUnit+durable.Temporary, "")

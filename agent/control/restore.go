@@ -129,8 +129,8 @@ type Restored struct {
 // Err returns the refusal as an error that wraps ErrRefused, or nil if there is none.
 func (r Restored) Err() error { return r.Refused.Refusal(r.Refusal).Err() }
 
-// Aside is an entry of the archive, which contains the etcd data that a board has stopped using.
-type Aside struct {
+// ArchiveEntry is an entry of the archive, which contains the etcd data that a board has stopped using.
+type ArchiveEntry struct {
 	Name    string    `json:"name"`
 	At      time.Time `json:"at"`      // when it was archived, by the board's clock, or zero if unknown
 	Why     string    `json:"why"`     // the state in which the board archived it, or "" if unknown
@@ -228,7 +228,7 @@ func tellDifferences(w http.ResponseWriter, find func(tell func(Difference) erro
 }
 
 // Archive lists the entries of this board's archive.
-func (c *Client) Archive(ctx context.Context) (list []Aside, err error) {
+func (c *Client) Archive(ctx context.Context) (list []ArchiveEntry, err error) {
 	return list, c.get(ctx, archivePath, &list)
 }
 

@@ -84,8 +84,8 @@ func (f *fake) ImportSnapshot(_ context.Context, file io.Reader) (Snapshot, erro
 	return f.keeps("import", string(text))
 }
 
-func (f *fake) Archive(context.Context) ([]Aside, error) {
-	return []Aside{{Name: "0001-removed"}}, f.err
+func (f *fake) Archive(context.Context) ([]ArchiveEntry, error) {
+	return []ArchiveEntry{{Name: "0001-removed"}}, f.err
 }
 
 func (f *fake) Restore(_ context.Context, how Restoring, tell func(Difference) error) (Restored, error) {

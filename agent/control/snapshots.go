@@ -118,7 +118,7 @@ type Keeper interface {
 	Restore(ctx context.Context, how Restoring, tell func(Difference) error) (Restored, error)
 	// Salvage compares the data that a caller has uploaded with the cluster, and changes neither.
 	Salvage(ctx context.Context, what Outside, packed io.Reader, tell func(Difference) error) (Restored, error)
-	Archive(context.Context) ([]Aside, error)
+	Archive(context.Context) ([]ArchiveEntry, error)
 }
 
 // Holder is a Keeper that has a cheaper way to import a file for a single use. It removes the file by itself, so that

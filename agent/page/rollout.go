@@ -52,7 +52,7 @@ func stepClass(step string) string {
 		return "well"
 	case rollout.StepChanging, rollout.StepChecking:
 		return "busy"
-	case rollout.StepAside, rollout.StepConfirm, rollout.StepBack, "unsupported":
+	case rollout.StepSkipped, rollout.StepConfirm, rollout.StepBack, "unsupported":
 		return "wrong"
 	case rollout.StepHalted, "off":
 		return "gone"

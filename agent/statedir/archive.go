@@ -67,7 +67,7 @@ func (d *Dir) Archive() Archive { return Archive{d} }
 // it finishes what an earlier call began; nothing to move is no error. Data
 // beside an entry of that name is one: the entry is what the intent was about,
 // and nobody decided on this data.
-func (a Archive) SetAside(e Entry) (err error) {
+func (a Archive) Add(e Entry) (err error) {
 	defer func() {
 		if err != nil {
 			err = fmt.Errorf("cannot archive the data directory as %q: %w", e.Name, err)

@@ -48,7 +48,7 @@ func (s *Dir) files(t *testing.T) map[string]string {
 	return found
 }
 
-func removedAside() Entry {
+func removedEntry() Entry {
 	return Entry{Name: "0001-removed-a1a1a1a1", Reason: Reason{Row: "removed", Why: "the quorum does not list it",
 		At: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), Board: "b", Life: "a1a1a1a1a1a1a1a1", Member: "m1",
 		Copy: bootstrap.Copy{Cluster: "c1"}}}
@@ -65,8 +65,8 @@ func explained(t *testing.T, r Reason) string {
 
 // Each state is what a kill between two steps leaves, or could leave if not all
 // was on the disk.
-func TestMoveAsideFinishesWhatWasBegun(t *testing.T) {
-	a := removedAside()
+func TestArchivingFinishesWhatWasBegun(t *testing.T) {
+	a := removedEntry()
 	why, to := explained(t, a.Reason), "archive/"+a.Name+"/"
 	left := map[string]map[string]string{
 		"nothing done":   {"etcd/owner.json": "{}", "etcd/member/wal/0.wal": "log"},
@@ -85,7 +85,7 @@ func TestMoveAsideFinishesWhatWasBegun(t *testing.T) {
 				for path, content := range files {
 					put(t, s.Path(path), content)
 				}
-				if err := s.Archive().SetAside(a); err != nil {
+				if err := s.Archive().Add(a); err != nil {
 					t.Fatal(err)
 				}
 				if again {
@@ -100,7 +100,7 @@ func TestMoveAsideFinishesWhatWasBegun(t *testing.T) {
 						t.Fatal(err)
 					}
 					put(t, s.Path("etcd", "owner.json"), "next")
-					if err := s.Archive().SetAside(from); err != nil {
+					if err := s.Archive().Add(from); err != nil {
 						t.Fatal(err)
 					}
 					if err := os.RemoveAll(s.Path("etcd")); err != nil {
@@ -118,7 +118,7 @@ func TestMoveAsideFinishesWhatWasBegun(t *testing.T) {
 	}
 }
 
-func TestMoveAsideWithNothingToMove(t *testing.T) {
+func TestArchivingWithNothingToMove(t *testing.T) {
 	for name, path := range map[string]string{"no directory": "board.json", "claimed": "etcd/owner.json",
 		"reason only": "etcd/reason.json"} {
 		t.Run(name, func(t *testing.T) {
@@ -127,7 +127,7 @@ func TestMoveAsideWithNothingToMove(t *testing.T) {
 			if err := os.MkdirAll(s.Path("etcd", "member", "wal"), 0o700); err != nil {
 				t.Fatal(err)
 			}
-			if err := s.Archive().SetAside(removedAside()); err != nil {
+			if err := s.Archive().Add(removedEntry()); err != nil {
 				t.Fatal(err)
 			}
 			if got := s.files(t); len(got) != 1 || got[path] != "{}" || wholefile.Exists(s.Path("archive")) {
@@ -137,7 +137,7 @@ func TestMoveAsideWithNothingToMove(t *testing.T) {
 	}
 }
 
-func TestMoveAsideRefuses(t *testing.T) {
+func TestArchivingRefuses(t *testing.T) {
 	link := func(t *testing.T, s *Dir, name ...string) {
 		elsewhere := filepath.Join(t.TempDir(), "elsewhere")
 		put(t, filepath.Join(elsewhere, "member", "snap", "db"), "keys")
@@ -154,7 +154,7 @@ func TestMoveAsideRefuses(t *testing.T) {
 		})
 	}
 	data := func(t *testing.T, s *Dir) { put(t, s.Path("etcd", "member", "wal", "0.wal"), "log") }
-	name := removedAside().Name
+	name := removedEntry().Name
 	for why, tt := range map[string]struct {
 		name string
 		have func(*testing.T, *Dir)
@@ -191,9 +191,9 @@ func TestMoveAsideRefuses(t *testing.T) {
 			s := newDir(t)
 			tt.have(t, s)
 			before := s.files(t)
-			a := removedAside()
+			a := removedEntry()
 			a.Name = tt.name
-			if err := s.Archive().SetAside(a); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("%q", a.Name)) {
+			if err := s.Archive().Add(a); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("%q", a.Name)) {
 				t.Errorf("got %v, want an error that names %q", err, a.Name)
 			}
 			if after := s.files(t); fmt.Sprint(after) != fmt.Sprint(before) {
@@ -203,7 +203,7 @@ func TestMoveAsideRefuses(t *testing.T) {
 	}
 }
 
-func TestAsideName(t *testing.T) {
+func TestArchiveEntryName(t *testing.T) {
 	for _, tt := range []struct {
 		have      []string
 		row, want string
@@ -304,7 +304,7 @@ func TestPreserveAfterAKill(t *testing.T) {
 	put(t, s.Path("etcd", "member", "wal", "0.wal"), "the whole log")
 	put(t, s.Path(preservingDir, "member", "wal", "0.wal"), "the who")
 	put(t, s.Path(preservingDir, "member", "wal", "stray"), "of an earlier attempt")
-	reason := removedAside().Reason
+	reason := removedEntry().Reason
 	reason.Unsure = bootstrap.LogPosition{Term: 2, Index: 17}
 	name, err := s.Archive().Preserve(reason)
 	if err != nil {

@@ -26,8 +26,8 @@ type Record struct {
 	Fleet *profiles.Fleet `json:"fleet,omitempty"`
 	// Listed is the name by which the profile's lists of boards last matched this board.
 	Listed Listed `json:"listed,omitzero"`
-	// Aside is what is being set aside, while the intent says so.
-	Aside *Aside `json:"set_aside,omitempty"`
+	// Archiving is what is being set aside, while the intent says so.
+	Archiving *Archiving `json:"set_aside,omitempty"`
 }
 
 // Listed is a board's host name, with the board ID and the digest of the profile's lists that it was stored for.
@@ -37,9 +37,9 @@ type Listed struct {
 	Preferences string `json:"preferences"`
 }
 
-// Aside is what board.json says from before a data directory moves until
+// Archiving is what board.json says from before a data directory moves until
 // the board has its new life: everything that the next start needs to finish.
-type Aside struct {
+type Archiving struct {
 	Entry
 	Life         string                 `json:"life"`                   // the next one
 	ID           string                 `json:"id,omitempty"`           // the next, if this is another board's
@@ -104,7 +104,7 @@ func (b Record) On(hw hardware.Machine) Record {
 
 // free reports whether nothing was ever promised, started or begun under this record.
 func (b Record) free() bool {
-	return b.Fleet == nil && !b.Born && b.Intent == (bootstrap.Intent{}) && b.Aside == nil
+	return b.Fleet == nil && !b.Born && b.Intent == (bootstrap.Intent{}) && b.Archiving == nil
 }
 
 // FleetOf returns the fleet that the board with that state directory belongs to, nil for none. It needs no lock.

@@ -12,21 +12,21 @@ import (
 )
 
 // What is written down about data that is being set aside comes back whole.
-func TestIntentToSetAsideOutlivesTheAgent(t *testing.T) {
+func TestIntentToArchiveOutlivesTheAgent(t *testing.T) {
 	s := newDir(t)
-	in := Aside{Entry: removedAside(), Life: "b2", ID: "c3",
+	in := Archiving{Entry: removedEntry(), Life: "b2", ID: "c3",
 		Fingerprints: hardware.Labelled("x").Fingerprints,
 		Plan: &founding.Plan{Cluster: "lab", Generation: 1, Token: "other", Founders: []founding.Founder{
 			{Board: "b", Life: "b1", Name: "b", PeerURL: "https://10.0.0.2:2380"}}}, Gone: "c1", Left: true}
-	if err := s.write("board.json", Record{ID: "a", Aside: &in, Record: bootstrap.Record{Life: "a1",
-		Past: bootstrap.Past{Intent: bootstrap.Intent{Do: bootstrap.IntentSetAside}}}}); err != nil {
+	if err := s.write("board.json", Record{ID: "a", Archiving: &in, Record: bootstrap.Record{Life: "a1",
+		Past: bootstrap.Past{Intent: bootstrap.Intent{Do: bootstrap.IntentArchive}}}}); err != nil {
 		t.Fatal(err)
 	}
 	b, err := s.Identity()
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := b.Aside
+	got := b.Archiving
 	if got == nil || got.Entry != in.Entry || got.Life != in.Life || got.ID != in.ID ||
 		!slices.Equal(got.Fingerprints, in.Fingerprints) ||
 		got.Plan == nil || !got.Plan.Equal(*in.Plan) || got.Gone != in.Gone || got.Left != in.Left {

@@ -87,7 +87,7 @@ func (d *Dir) ClearUnfinished(b Record) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return name, d.Archive().SetAside(Entry{Name: name,
+	return name, d.Archive().Add(Entry{Name: name,
 		Reason: Reason{Row: "unborn", Why: "etcd's first start was interrupted before it had written a raft log", Board: b.ID,
 			Life: b.Life}})
 }

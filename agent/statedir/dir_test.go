@@ -145,7 +145,7 @@ func TestASuccessfulStartResetsTheUnfinishedOnes(t *testing.T) {
 		}
 		unborn(t, s)
 		name, err := s.Archive().NextName(string(bootstrap.Removed), b.Life)
-		if err = errors.Join(err, s.Archive().SetAside(Entry{Name: name})); err != nil {
+		if err = errors.Join(err, s.Archive().Add(Entry{Name: name})); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -172,7 +172,7 @@ func TestBoardTakesTheIDOfALateNetworkInterface(t *testing.T) {
 			without.BoardID()},
 		"a member was started": {func(b *Record) { b.Born = true }, with, without.BoardID()},
 		"something is begun":   {func(b *Record) { b.Intent.Do = bootstrap.IntentJoin }, with, without.BoardID()},
-		"data is set aside":    {func(b *Record) { b.Aside = &Aside{} }, with, without.BoardID()},
+		"data is set aside":    {func(b *Record) { b.Archiving = &Archiving{} }, with, without.BoardID()},
 		"another card came more": {func(b *Record) {
 			b.Fingerprints = []hardware.Fingerprint{{Kind: hardware.KindMAC, Value: "4"}, id}
 		}, with, without.BoardID()},

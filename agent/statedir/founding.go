@@ -30,8 +30,8 @@ func (d *Dir) KeepFounding(f Founding) error { return d.write(foundingFile, f) }
 // HasFounding reports whether founding.json is there; true unless it is known to be absent.
 func (d *Dir) HasFounding() bool { return wholefile.Exists(d.Path(foundingFile)) }
 
-// SetFoundingAside renames a damaged founding.json: somebody may still want to look at it.
-func (d *Dir) SetFoundingAside() error {
+// RenameDamagedFounding renames a damaged founding.json: somebody may still want to look at it.
+func (d *Dir) RenameDamagedFounding() error {
 	path := d.Path(foundingFile)
 	if err := wholefile.Rename(path, path+".damaged"); err != nil {
 		return fmt.Errorf("cannot rename the damaged %s: %w", foundingFile, err)

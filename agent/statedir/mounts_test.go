@@ -66,9 +66,9 @@ func TestStateInMemory(t *testing.T) {
 	}
 }
 
-// TestDataThatCannotBeSetAside names what lies on another file system than the state
+// TestDataThatCannotBeArchived names what lies on another file system than the state
 // directory, or leads there: nothing can be renamed between the two.
-func TestDataThatCannotBeSetAside(t *testing.T) {
+func TestDataThatCannotBeArchived(t *testing.T) {
 	link := func(name string) func(dir, elsewhere string) error {
 		return func(dir, elsewhere string) error { return os.Symlink(elsewhere, filepath.Join(dir, name)) }
 	}

@@ -52,7 +52,7 @@ func (d *Dir) Exchange(e Entry, next Record) error {
 		return errors.New("the data directory was not replaced, because the new one that was prepared for it is missing")
 	}
 	if !wholefile.Exists(d.Path("archive", e.Name)) {
-		if err := d.Archive().SetAside(e); err != nil {
+		if err := d.Archive().Add(e); err != nil {
 			return err
 		}
 	}

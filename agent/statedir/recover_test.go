@@ -12,21 +12,21 @@ import (
 // TestExchangeFinishesWhatWasCutOff leaves the directory as a power cut can leave it after each step, and calls again.
 func TestExchangeFinishesWhatWasCutOff(t *testing.T) {
 	next := Record{ID: "a", Record: bootstrap.Record{Life: "a2"}}
-	aside := removedAside()
+	archived := removedEntry()
 	for name, cutOff := range map[string]func(d *Dir) error{
 		"before anything":  func(*Dir) error { return nil },
-		"between the two":  func(d *Dir) error { return d.Archive().SetAside(aside) },
-		"after all of it":  func(d *Dir) error { return d.Exchange(aside, next) },
+		"between the two":  func(d *Dir) error { return d.Archive().Add(archived) },
+		"after all of it":  func(d *Dir) error { return d.Exchange(archived, next) },
 		"without any data": func(d *Dir) error { return os.RemoveAll(d.Path("etcd", "member")) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := filled(t, "old")
-			if err := errors.Join(d.Build(next, member("new")), cutOff(d), d.Exchange(aside, next)); err != nil {
+			if err := errors.Join(d.Build(next, member("new")), cutOff(d), d.Exchange(archived, next)); err != nil {
 				t.Fatal(err)
 			}
-			want := map[string]string{"etcd": "new", filepath.Join("archive", aside.Name): "old"}
+			want := map[string]string{"etcd": "new", filepath.Join("archive", archived.Name): "old"}
 			if name == "without any data" {
-				delete(want, filepath.Join("archive", aside.Name))
+				delete(want, filepath.Join("archive", archived.Name))
 			}
 			for path, want := range want {
 				if got, err := os.ReadFile(d.Path(path, "member", "db")); err != nil || string(got) != want {
@@ -51,13 +51,13 @@ func TestExchangeTakesOnlyItsOwn(t *testing.T) {
 	if err := d.Build(other, member("of before")); err != nil {
 		t.Fatal(err)
 	}
-	if err := d.Exchange(removedAside(), next); err == nil {
+	if err := d.Exchange(removedEntry(), next); err == nil {
 		t.Error("data of an earlier attempt took the place of the present")
 	}
 	if err := d.DropBuilt(); err != nil {
 		t.Fatal(err)
 	}
-	if err := d.Exchange(removedAside(), next); err == nil {
+	if err := d.Exchange(removedEntry(), next); err == nil {
 		t.Error("nothing took the place of the present data")
 	}
 	if got, err := os.ReadFile(d.Path("etcd", "member", "db")); err != nil || string(got) != "old" {

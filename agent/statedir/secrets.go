@@ -241,9 +241,9 @@ func (d *Dir) KeepSecrets(s *Secrets, next Secrets) error {
 	return nil
 }
 
-// SetSecretsAside renames a damaged epoch.json. The board goes on with the secret that it last ran with, and follows
+// RenameDamagedSecrets renames a damaged epoch.json. The board goes on with the secret that it last ran with, and follows
 // the others from there.
-func (d *Dir) SetSecretsAside() error {
+func (d *Dir) RenameDamagedSecrets() error {
 	path := d.Path(secretsFile)
 	return wholefile.Rename(path, path+".damaged")
 }

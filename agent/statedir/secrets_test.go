@@ -121,7 +121,7 @@ func TestNothingLeadsPastAnExpulsion(t *testing.T) {
 	}
 }
 
-func TestDamagedSecretsAreSetAside(t *testing.T) {
+func TestDamagedSecretsAreRenamed(t *testing.T) {
 	d := newDir(t)
 	p, _ := secretProfile(t)
 	if err := wholefile.Write(d.Path(secretsFile), []byte(`{"sum":"0123456789abcdef","epoch":{}}`), 0o600); err != nil {
@@ -130,7 +130,7 @@ func TestDamagedSecretsAreSetAside(t *testing.T) {
 	if _, err := SecretsOf(d.path, p); !errors.Is(err, wholefile.ErrDamaged) {
 		t.Fatal(err)
 	}
-	if err := d.SetSecretsAside(); err != nil {
+	if err := d.RenameDamagedSecrets(); err != nil {
 		t.Fatal(err)
 	}
 	if s, err := SecretsOf(d.path, p); err != nil || s.Epoch.Secret != p.SecretName() {

@@ -11,7 +11,7 @@ func (j *Judge) archiveData() {
 	j.rule(!a.Remake || s.Disk.Intent.Do == bootstrap.IntentRecover && !j.fresh(),
 		"another cluster is made of a board's data only by order, and while no quorum answers")
 	j.rule(!a.Copied || s.Disk.Hardware == bootstrap.MatchOther, "only a copy takes another identity")
-	j.rule(a.Copied || s.Disk.Hardware != bootstrap.MatchOther || s.Disk.Intent.Do == bootstrap.IntentSetAside,
+	j.rule(a.Copied || s.Disk.Hardware != bootstrap.MatchOther || s.Disk.Intent.Do == bootstrap.IntentArchive,
 		"a copy does not keep the identity of another board")
 	leaves := s.Disk.Intent.Do == bootstrap.IntentLeave || s.Disk.Intent.Do == bootstrap.IntentLeft
 	j.rule(a.Copied || a.Leaves == leaves, "a board takes no seat any more if, and only if, it was asked to leave")
@@ -55,7 +55,7 @@ func (j *Judge) archiveRequested() bool {
 	s, d := &j.s, &j.s.Disk
 	nothing := d.State == bootstrap.DiskEmpty || d.State == bootstrap.DiskUnborn
 	switch {
-	case s.Order == bootstrap.OrderYield, d.Intent.Do == bootstrap.IntentSetAside,
+	case s.Order == bootstrap.OrderYield, d.Intent.Do == bootstrap.IntentArchive,
 		d.Intent.Do == bootstrap.IntentRecover:
 		return true
 	case d.Intent.Do == bootstrap.IntentLeave:
@@ -69,7 +69,7 @@ func (j *Judge) archiveRequested() bool {
 // givingUp reports whether this board has begun to give up its data, or has done so to leave.
 func (j *Judge) givingUp() bool {
 	do := j.s.Disk.Intent.Do
-	return do == bootstrap.IntentSetAside || do == bootstrap.IntentYield || do == bootstrap.IntentLeft
+	return do == bootstrap.IntentArchive || do == bootstrap.IntentYield || do == bootstrap.IntentLeft
 }
 
 // unwatched reports whether a board without data and without a place in the plan may have run a

@@ -14,7 +14,7 @@ func (j *Judge) claim() {
 	j.rule(s.Want.Cluster != "" && s.Disk.State != bootstrap.DiskUnknown &&
 		(s.Disk.Signature != bootstrap.MatchOther || s.Disk.OtherLife),
 		"nothing is claimed that could not be read, or that says that it is another board's")
-	j.rule(s.Disk.Intent.Do != bootstrap.IntentSetAside, "nothing is claimed that is being set aside")
+	j.rule(s.Disk.Intent.Do != bootstrap.IntentArchive, "nothing is claimed that is being set aside")
 	j.rule(s.Self.PeerURL != "" && !s.Here.IsZero() && s.Now.Sub(s.Here) >= 5*time.Second,
 		"nothing is claimed before there was time to see another board that uses it")
 	j.rule(s.Shadow == "" && !slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool {

@@ -36,7 +36,7 @@ func (j *Judge) Broken(s bootstrap.State, a bootstrap.Action) []string {
 		j.propose()
 	case bootstrap.Start:
 		j.start()
-	case bootstrap.SetAside:
+	case bootstrap.ArchiveData:
 		j.archiveData()
 	case bootstrap.Readdress:
 		j.readdress()
@@ -89,7 +89,7 @@ func (j *Judge) messages() {
 		s.Order = bootstrap.OrderYield
 		switch did := bootstrap.Decide(s).Do; s.Etcd.Proc {
 		case bootstrap.ProcStopped, bootstrap.ProcBackoff:
-			j.rule(did == bootstrap.SetAside, "who is told to run `agent yield` can give up what is on the disk by it")
+			j.rule(did == bootstrap.ArchiveData, "who is told to run `agent yield` can give up what is on the disk by it")
 		case bootstrap.ProcStarting, bootstrap.ProcRunning:
 			j.rule(did == bootstrap.Stop, "who is told to run `agent yield` can give up by it what runs")
 		}
@@ -103,8 +103,8 @@ func (j *Judge) unknown() {
 		a.Do != bootstrap.Claim && a.Do != bootstrap.Advance
 	j.rule(a.Do != bootstrap.Advance || s.Disk.State != bootstrap.DiskUnknown,
 		"no secret is changed on a disk that could not be read")
-	gives := a.Do == bootstrap.SetAside || a.Do == bootstrap.Stop
-	begun := gives && s.Disk.Intent.Do == bootstrap.IntentSetAside
+	gives := a.Do == bootstrap.ArchiveData || a.Do == bootstrap.Stop
+	begun := gives && s.Disk.Intent.Do == bootstrap.IntentArchive
 	j.rule(!acts || s.Want.Cluster != "", "nothing is done without a profile")
 	yielded := s.Disk.BadSector && (begun || gives && s.Order == bootstrap.OrderYield)
 	j.rule(!acts || yielded || s.Disk.State != bootstrap.DiskUnknown, "nothing rests on a disk that could not be read")
@@ -136,7 +136,7 @@ func (j *Judge) child() {
 	idle := s.Etcd.Proc == bootstrap.ProcStopped || s.Etcd.Proc == bootstrap.ProcBackoff
 	j.rule(a.Do != bootstrap.Start || s.Etcd.Proc == bootstrap.ProcStopped,
 		"a child is started only while none runs, starts or backs off")
-	j.rule(a.Do != bootstrap.SetAside && a.Do != bootstrap.Readdress || idle,
+	j.rule(a.Do != bootstrap.ArchiveData && a.Do != bootstrap.Readdress || idle,
 		"no data directory is touched while a child may be in it")
 	if a.Do != bootstrap.Stop {
 		return

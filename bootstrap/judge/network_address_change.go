@@ -46,9 +46,9 @@ func (j *Judge) update() {
 	taken := slices.ContainsFunc(s.Cluster.Members,
 		func(m bootstrap.Member) bool { return m.ID != s.Disk.Member && m.PeerURL == s.Self.PeerURL })
 	host, _, _ := strings.Cut(strings.TrimPrefix(s.Self.PeerURL, "https://"), ":")
-	aside := taken && a.PeerURL == "https://"+host+":1"
+	givesWay := taken && a.PeerURL == "https://"+host+":1"
 	j.rule(a.Target == s.Disk.Member, "a board tells only where it is itself")
-	j.rule(a.PeerURL == s.Self.PeerURL && !taken || aside,
+	j.rule(a.PeerURL == s.Self.PeerURL && !taken || givesWay,
 		"a member is listed where its board is, or out of the way while another is listed there")
 	missed := slices.ContainsFunc(s.Peers,
 		func(p bootstrap.Peer) bool { return p.Alive && p.Healthy && p.Mislists == s.Disk.Member })

@@ -11,7 +11,7 @@ import (
 func (j *Judge) restore() bool {
 	s, a, in := &j.s, &j.a, j.s.Disk.Intent
 	empty := j.fresh() && s.Cluster.Keys == bootstrap.KeysNone
-	gives := a.Do == bootstrap.Stop && !a.Abrupt || a.Do == bootstrap.SetAside
+	gives := a.Do == bootstrap.Stop && !a.Abrupt || a.Do == bootstrap.ArchiveData
 	switch {
 	case a.Do == bootstrap.Pledge && a.Intent.From != "" && in.From == "":
 		j.beginRestore()
@@ -32,7 +32,7 @@ func (j *Judge) restore() bool {
 			"no empty cluster is started from a plan that waits for a snapshot")
 		return false
 	}
-	j.rule(a.Do != bootstrap.SetAside || s.Etcd.Proc == bootstrap.ProcStopped || s.Etcd.Proc == bootstrap.ProcBackoff,
+	j.rule(a.Do != bootstrap.ArchiveData || s.Etcd.Proc == bootstrap.ProcStopped || s.Etcd.Proc == bootstrap.ProcBackoff,
 		"no data directory is touched while a child may be in it")
 	return true
 }

@@ -14,7 +14,7 @@ func (j *Judge) intents() {
 		j.takePlan()
 		return
 	}
-	j.rule(s.Disk.Intent.Do != bootstrap.IntentSetAside && s.Disk.Intent.Do != bootstrap.IntentLeft,
+	j.rule(s.Disk.Intent.Do != bootstrap.IntentArchive && s.Disk.Intent.Do != bootstrap.IntentLeft,
 		"what was begun is not forgotten for a pledge")
 	switch a.Intent.Do {
 	case bootstrap.IntentLeave:

@@ -24,8 +24,8 @@ func (oddAgent) Snapshots(context.Context) (control.Snapshots, error) {
 		Elsewhere: []control.KeptBy{{Board: agenttest.ControlCharacters}}}, nil
 }
 
-func (oddAgent) Archive(context.Context) ([]control.Aside, error) {
-	return []control.Aside{{Name: agenttest.ControlCharacters, Why: agenttest.ControlCharacters}}, nil
+func (oddAgent) Archive(context.Context) ([]control.ArchiveEntry, error) {
+	return []control.ArchiveEntry{{Name: agenttest.ControlCharacters, Why: agenttest.ControlCharacters}}, nil
 }
 
 func (oddAgent) Restore(_ context.Context, _ control.Restoring, tell func(control.Difference) error) (control.Restored,

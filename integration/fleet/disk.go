@@ -81,13 +81,13 @@ func withoutOvertakenJoins(names []string, log string) []string {
 	return names
 }
 
-// SetAside is Archived without what overtaken joins have left. MustHaveSetAside and MustKeep count these.
-func SetAside(b *boards.Board) []string { return withoutOvertakenJoins(Archived(b), b.Log()) }
+// SetAside is Archived without what overtaken joins have left. MustHaveArchived and MustKeep count these.
+func ArchivedData(b *boards.Board) []string { return withoutOvertakenJoins(Archived(b), b.Log()) }
 
-// MustHaveSetAside wants one data directory more in the archive than before, under the row that was the reason.
-func (f *Fleet) MustHaveSetAside(b *boards.Board, before int, row string) {
+// MustHaveArchived wants one data directory more in the archive than before, under the row that was the reason.
+func (f *Fleet) MustHaveArchived(b *boards.Board, before int, row string) {
 	f.T.Helper()
-	names := SetAside(b)
+	names := ArchivedData(b)
 	row = strings.ReplaceAll(row, "/", "-")
 	if len(names) != before+1 || !strings.Contains(strings.Join(names, " "), row) {
 		f.T.Errorf("board %d has set aside %q, had %d before; want one more for %s", b.Index, names, before, row)
@@ -98,7 +98,7 @@ func (f *Fleet) MustHaveSetAside(b *boards.Board, before int, row string) {
 func (f *Fleet) MustKeep(before int, on ...*boards.Board) {
 	f.T.Helper()
 	for _, b := range on {
-		if names := SetAside(b); len(names) != before {
+		if names := ArchivedData(b); len(names) != before {
 			f.T.Errorf("board %d has set aside %q, want %d", b.Index, names, before)
 		}
 	}

@@ -14,7 +14,7 @@ const (
 	StepNone      Step = ""
 	StepPreparing Step = "preparing" // it is fetching a package, or waiting for root to begin a signed change
 	StepWaiting   Step = "waiting"
-	StepAside     Step = "aside"   // it cannot begin its change, and the others do not wait for it
+	StepSkipped   Step = "aside"   // it cannot begin its change, and the others do not wait for it
 	StepConfirm   Step = "confirm" // it is the last member with the old etcd, and waits for the operator
 	StepChanging  Step = "changing"
 	StepChecking  Step = "checking"
@@ -47,7 +47,7 @@ type Metadata struct {
 // The gossip metadata encodes a step or a kind as a letter: "a" for the first entry in these lists, "b" for the second,
 // and so on. New values must therefore be added at the end.
 func steps() []Step {
-	return []Step{StepPreparing, StepWaiting, StepAside, StepConfirm, StepChanging, StepChecking, StepBack, StepHalted}
+	return []Step{StepPreparing, StepWaiting, StepSkipped, StepConfirm, StepChanging, StepChecking, StepBack, StepHalted}
 }
 func kinds() []Kind { return []Kind{Settings, Package, Reboot} }
 

@@ -124,15 +124,15 @@ func (s *Server) Moment(ctx context.Context, revision int64, ago time.Duration) 
 }
 
 // Archive lists the data directories that this board has archived.
-func (s *Server) Archive(context.Context) ([]control.Aside, error) {
+func (s *Server) Archive(context.Context) ([]control.ArchiveEntry, error) {
 	v, err := s.inFleet()
 	if err != nil {
 		return nil, err
 	}
 	entries, err := v.Archive.Entries()
-	list := make([]control.Aside, len(entries))
+	list := make([]control.ArchiveEntry, len(entries))
 	for i, e := range entries {
-		list[i] = control.Aside{Name: e.Name, At: e.At, Why: string(e.Cause), Cluster: e.Cluster, Size: e.Size}
+		list[i] = control.ArchiveEntry{Name: e.Name, At: e.At, Why: string(e.Cause), Cluster: e.Cluster, Size: e.Size}
 	}
 	return list, err
 }

@@ -57,7 +57,7 @@ func auditAfterRecovery(t *testing.T, report bootstrap.LostWrites) bootstrap.Los
 	if err := os.MkdirAll(dir.Path("archive", report.Archive), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := dir.Archive().SetAside(statedir.Entry{Name: report.Archive,
+	if err := dir.Archive().Add(statedir.Entry{Name: report.Archive,
 		Reason: statedir.Reason{Copy: bootstrap.Copy{Cluster: "77", Log: end, Commit: end}}}); err != nil {
 		t.Fatal(err)
 	}

@@ -56,7 +56,7 @@ func (f *follower) follow(s *Service) {
 	plan := debstore.Plan{Sources: s.sources()}
 	troubles := map[string]error{}
 	var request signed.Request
-	var next, aside decision.Pending
+	var next, skipped decision.Pending
 	for _, v := range f.orders {
 		if plan.Keep = append(plan.Keep, v.Packages...); !f.open(s, v) {
 			continue
@@ -70,12 +70,12 @@ func (f *follower) follow(s *Service) {
 		}
 		switch {
 		case p.Unable != nil:
-			troubles[v.ID()], aside = p.Unable, p
+			troubles[v.ID()], skipped = p.Unable, p
 		case duty != signed.Duty{}: // otherwise root only notes the serial number
 			next = cmp.Or(next, p)
 		}
 	}
-	f.troubles, s.facts.Pending = troubles, cmp.Or(next, aside)
+	f.troubles, s.facts.Pending = troubles, cmp.Or(next, skipped)
 	s.Packages.Update(plan)
 	f.leave(s, request)
 }

@@ -26,7 +26,7 @@ func openSecrets(dir *statedir.Dir, p *profiles.Profile, log zerolog.Logger) (se
 		log.Error().Err(err).Msg("the stored state of the secret rotation is damaged, so this board falls back to " +
 			"the last secret that it used. Check this board's disk, and run `agent status` to see whether it still " +
 			"reaches the other boards")
-		if err := dir.SetSecretsAside(); err != nil {
+		if err := dir.RenameDamagedSecrets(); err != nil {
 			return secrets{}, err
 		}
 		stored, err = statedir.SecretsOf(dir.Path(""), p)

@@ -31,7 +31,7 @@ func (s *server) shows() bootstrap.LogPosition {
 // clearArchive bounds the archive in a quiet moment.
 func (a *agent) clearArchive() {
 	b, d, w := a.b, a.b.disk, a.w
-	if len(d.archive) == 0 || d.Intent.Do == bootstrap.IntentSetAside || b.unreadable || w.now-a.clearAt < clearEvery ||
+	if len(d.archive) == 0 || d.Intent.Do == bootstrap.IntentArchive || b.unreadable || w.now-a.clearAt < clearEvery ||
 		w.now-a.archivedAt < clearAfter {
 		return
 	}

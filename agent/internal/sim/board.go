@@ -133,7 +133,7 @@ func (b *board) kill(back time.Duration) {
 		b.crashes++
 	}
 	if d := b.disk.Intent.Do; b.left && d != bootstrap.IntentLeave && d != bootstrap.IntentLeft &&
-		!b.disk.aside.Leaves {
+		!b.disk.archiving.Leaves {
 		b.left = false // the order was lost before it was on disk
 	}
 	if a.server != nil {

@@ -95,7 +95,7 @@ func (w *World) checkCard(b *board) {
 	if x := d.dir; !x.empty() && b.owns(x) && !d.Born && begun == "" {
 		w.broke(fmt.Sprintf("rule 6: %s began a first start, and nothing on its disk says so", b.name()))
 	}
-	if len(d.archive) == 0 || begun == bootstrap.IntentSetAside {
+	if len(d.archive) == 0 || begun == bootstrap.IntentArchive {
 		return
 	}
 	if x := d.archive[len(d.archive)-1]; x.logged && b.owns(x.dir) && x.reason.Cause != preserved {

@@ -45,7 +45,7 @@ func (w *World) checkArchiving(a *agent, act bootstrap.Action) {
 		x = nil
 	}
 	leaves := a.order.Order == bootstrap.OrderLeave || d.Intent.Do == bootstrap.IntentLeave
-	if d.Intent.Do == bootstrap.IntentSetAside || x == nil && (!d.Born || leaves) {
+	if d.Intent.Do == bootstrap.IntentArchive || x == nil && (!d.Born || leaves) {
 		return
 	}
 	if d.Intent.Do == bootstrap.IntentRecover && act.Remake {
@@ -131,7 +131,7 @@ func (w *World) checkKnown(a *agent, act bootstrap.Action) {
 	case bootstrap.Wait, bootstrap.Hold, bootstrap.Stop, bootstrap.RestartAgent:
 		return
 	}
-	finishes := b.disk.Intent.Do == bootstrap.IntentSetAside && act.Do == bootstrap.SetAside
+	finishes := b.disk.Intent.Do == bootstrap.IntentArchive && act.Do == bootstrap.ArchiveData
 	switch x := b.disk.dir; {
 	case a.blind:
 		w.broke(fmt.Sprintf("rule 2: %s does %q (%s) with a disk that it could not read", b.name(), act.Do, act.Row))

@@ -11,19 +11,19 @@ import (
 // disk is a card: what survives a power cut.
 type disk struct {
 	bootstrap.Record
-	id       string
-	hardware string // on which the identity was made
-	drawn    int    // the network address that this had
-	aside    aside
-	founding founding.Record
-	hosts    []bootstrap.MemberHost
-	roster   bootstrap.Roster
-	ledger   bootstrap.Ledger
-	dir      *dir
-	next     *dir     // of another cluster, made from dir and not in its place yet
-	snapshot *dir     // the committed log that its only snapshot holds; nil: none
-	archive  []stored // the newest last
-	secrets  secrets
+	id        string
+	hardware  string // on which the identity was made
+	drawn     int    // the network address that this had
+	archiving archiving
+	founding  founding.Record
+	hosts     []bootstrap.MemberHost
+	roster    bootstrap.Roster
+	ledger    bootstrap.Ledger
+	dir       *dir
+	next      *dir     // of another cluster, made from dir and not in its place yet
+	snapshot  *dir     // the committed log that its only snapshot holds; nil: none
+	archive   []stored // the newest last
+	secrets   secrets
 
 	rollout   rollout.Record
 	job       *job
@@ -37,8 +37,8 @@ type stored struct {
 	reason bootstrap.Copy
 }
 
-// aside is what a set-aside that was begun will do next.
-type aside struct {
+// archiving is what a set-aside that was begun will do next.
+type archiving struct {
 	bootstrap.Outcome
 	id, hardware string
 	reason       bootstrap.Copy

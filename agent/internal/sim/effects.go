@@ -38,7 +38,7 @@ func (a *agent) act(act bootstrap.Action) {
 			return
 		}
 		a.steps(func() { a.halt(act.Abrupt) })
-	case bootstrap.SetAside:
+	case bootstrap.ArchiveData:
 		a.archiveData(act)
 	case bootstrap.Readdress:
 		a.steps(a.doubtAddresses, func() {
@@ -70,7 +70,7 @@ func (a *agent) act(act bootstrap.Action) {
 }
 
 func (a *agent) intend(i bootstrap.Intent) {
-	begun := i.Do == bootstrap.IntentFound || i.Do == bootstrap.IntentJoin || i.Do == bootstrap.IntentSetAside
+	begun := i.Do == bootstrap.IntentFound || i.Do == bootstrap.IntentJoin || i.Do == bootstrap.IntentArchive
 	if !a.w.plant.noIntent || !begun {
 		a.b.disk.Intent = i
 	}
@@ -147,16 +147,16 @@ func (a *agent) archiveData(act bootstrap.Action) {
 		a.w.broke(a.b.name() + " sets data aside while etcd runs on it")
 	}
 	a.w.checkArchiving(a, act)
-	if act.Remake && a.remade == nil && d.Intent.Do != bootstrap.IntentSetAside {
+	if act.Remake && a.remade == nil && d.Intent.Do != bootstrap.IntentArchive {
 		a.steps(a.remake)
 		return
 	}
 	reason := bootstrap.CopyOf(a.state, act)
 	a.steps(func() {
-		if d.Intent.Do == bootstrap.IntentSetAside {
+		if d.Intent.Do == bootstrap.IntentArchive {
 			return
 		}
-		next := aside{Outcome: bootstrap.Outcome{Life: a.w.newLife(), Leaves: act.Leaves}, id: d.id,
+		next := archiving{Outcome: bootstrap.Outcome{Life: a.w.newLife(), Leaves: act.Leaves}, id: d.id,
 			hardware: d.hardware, reason: reason, plan: act.Plan}
 		if act.Copied {
 			next.id, next.hardware = a.b.hardware, a.b.hardware
@@ -165,27 +165,27 @@ func (a *agent) archiveData(act bootstrap.Action) {
 			next.plan, next.Life, next.Remade = a.remade, a.remade.Founders[0].Life, true
 		}
 		next.Gone = bootstrap.Replaced(next.plan, d.founding.Chosen, next.Remade)
-		d.aside, a.watched = next, next.Life
+		d.archiving, a.watched = next, next.Life
 		a.intend(bootstrap.Begins(act))
 	}, func() {
-		if d.dir != nil && (d.next != nil || !d.aside.Remade) {
-			d.archive, d.dir = append(d.archive, stored{d.dir, d.aside.reason}), nil
+		if d.dir != nil && (d.next != nil || !d.archiving.Remade) {
+			d.archive, d.dir = append(d.archive, stored{d.dir, d.archiving.reason}), nil
 		}
 	}, func() {
-		if d.aside.Remade && d.next != nil {
+		if d.archiving.Remade && d.next != nil {
 			d.dir, d.next = d.next, nil
 		}
 	}, func() {
-		if d.aside.plan != nil {
-			a.takePlan(d.aside.plan)
+		if d.archiving.plan != nil {
+			a.takePlan(d.archiving.plan)
 		}
 	}, func() {
-		next := d.aside
+		next := d.archiving
 		if next.id != d.id {
 			d.Origin = bootstrap.Origin{}
 		}
-		d.id, d.hardware, d.drawn, d.aside = next.id, next.hardware, a.b.drawn, aside{}
-		if d.Record = d.SetAside(next.Outcome); d.Born {
+		d.id, d.hardware, d.drawn, d.archiving = next.id, next.hardware, a.b.drawn, archiving{}
+		if d.Record = d.AfterArchiving(next.Outcome); d.Born {
 			a.w.succeeds(next.plan.Former[len(next.plan.Former)-1], d.dir)
 		}
 		a.order.Order, a.seat = "", bootstrap.Seat{}

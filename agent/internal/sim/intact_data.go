@@ -49,7 +49,7 @@ func (w *World) intactIn(cluster string, without *board) int {
 func (b *board) holdsSound(cluster string) bool {
 	d := b.disk.dir
 	return !b.dead && d != nil && d.logged && d.damage == "" && !d.rotten && d.cluster == cluster && b.owns(d) &&
-		len(d.log) > 0 && len(d.log) >= d.cut && b.disk.Intent.Do != bootstrap.IntentSetAside && !b.yields()
+		len(d.log) > 0 && len(d.log) >= d.cut && b.disk.Intent.Do != bootstrap.IntentArchive && !b.yields()
 }
 
 // yields reports whether a board is about to give its data up because its owner said so.

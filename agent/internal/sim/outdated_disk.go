@@ -165,7 +165,7 @@ func (w *World) putBack(b *board, f Fault) {
 	}
 	w.forget(old)
 	b.disk = next
-	b.left = next.Intent.Do == bootstrap.IntentLeave || next.Intent.Do == bootstrap.IntentLeft || next.aside.Leaves
+	b.left = next.Intent.Do == bootstrap.IntentLeave || next.Intent.Do == bootstrap.IntentLeft || next.archiving.Leaves
 	if next.dir != nil && next.dir.logged {
 		w.keep(next.dir)
 	}

@@ -165,7 +165,7 @@ func giveUpOnRumour(s bootstrap.State) bootstrap.Action {
 		s.Disk.State != bootstrap.DiskMember {
 		return a
 	}
-	return bootstrap.Action{Do: bootstrap.SetAside, Row: bootstrap.Removed, Why: "nobody answers"}
+	return bootstrap.Action{Do: bootstrap.ArchiveData, Row: bootstrap.Removed, Why: "nobody answers"}
 }
 
 // TestFalseWordsAreFound plants a fault for each kind of statement. Each scenario passes without its fault.

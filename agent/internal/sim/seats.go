@@ -78,7 +78,7 @@ func (w *World) checkRemoval(l *server, before list, m member) {
 		return
 	}
 	d := b.disk.dir
-	if d.damage != "" || d.rotten || len(d.log) < d.cut || b.disk.Intent.Do == bootstrap.IntentSetAside || w.aged(d) {
+	if d.damage != "" || d.rotten || len(d.log) < d.cut || b.disk.Intent.Do == bootstrap.IntentArchive || w.aged(d) {
 		return
 	}
 	if b.double != nil && b.disk.Origin.Copy {

@@ -128,7 +128,7 @@ func TestCorrupt_TheLeader(t *testing.T) {
 	t.Logf("writes resumed %v after the alarm", time.Since(raised).Round(100*time.Millisecond))
 	healed(f, 3, c.Leader)
 	w.Stop()
-	f.MustHaveSetAside(c.Leader, 0, "corrupt")
+	f.MustHaveArchived(c.Leader, 0, "corrupt")
 	f.MustNeverHaveHeld(f.Boards()...)
 }
 
@@ -333,7 +333,7 @@ func TestCorrupt_KeepsTheLastCopy(t *testing.T) {
 	f.Start(b)
 	awaitArchive(f, b)
 	f.Await("it is a voter again", on, outside.Settled(3, 0))
-	f.MustHaveSetAside(b, 0, "corrupt")
+	f.MustHaveArchived(b, 0, "corrupt")
 	if t.Failed() {
 		t.FailNow()
 	}

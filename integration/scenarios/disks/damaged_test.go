@@ -44,7 +44,7 @@ func TestDamaged(t *testing.T) {
 			f := f.In(t)
 			before, printed := f.Members(c.Leader), f.Logged()
 			b := c.Followers[0]
-			aside := len(fleet.SetAside(b))
+			archived := len(fleet.ArchivedData(b))
 			b.PowerCut()
 			damage.do(f, b)
 			f.Start(b)
@@ -59,9 +59,9 @@ func TestDamaged(t *testing.T) {
 			case mended && !damage.mends:
 				t.Errorf("it came back as member %x, with a log that is not whole", list.IDOf(b))
 			case mended, damage.row == "":
-				f.MustKeep(aside, b)
+				f.MustKeep(archived, b)
 			default:
-				f.MustHaveSetAside(b, aside, damage.row)
+				f.MustHaveArchived(b, archived, damage.row)
 			}
 			f.MustNotHaveHeldSince(printed)
 			f.SameData(c.Leader)
@@ -111,7 +111,7 @@ func TestDamaged_Majority(t *testing.T) {
 	f.Await("all are back", f.Boards(), outside.Settled(3, 0))
 	w.Stop()
 	f.MustKeep(0, b, c.Leader)
-	f.MustHaveSetAside(c.Followers[1], 0, "damaged")
+	f.MustHaveArchived(c.Followers[1], 0, "damaged")
 	f.SameData(c.Leader)
 }
 

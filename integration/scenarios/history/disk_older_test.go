@@ -102,7 +102,7 @@ func (o oldCard) heals() {
 	o.w.Stop()
 	o.SameData(o.ahead)
 	o.MustHaveBeen("disk/older", o.old)
-	o.MustHaveSetAside(o.old, 0, "disk/older")
+	o.MustHaveArchived(o.old, 0, "disk/older")
 	o.MustKeep(0, fleet.Without(o.Boards(), o.old)...)
 }
 

@@ -169,7 +169,7 @@ func TestForked_TheHolderReturnsLate(t *testing.T) {
 	k.Start(k.holder)
 	k.put(k.lagging, "later/", 300)
 	k.heals(stop)
-	k.MustHaveSetAside(k.holder, 0, "forked")
+	k.MustHaveArchived(k.holder, 0, "forked")
 }
 
 // TestForked_AllStartTogether: the power fails again, and no side has a quorum when the holder returns. The holder
@@ -221,7 +221,7 @@ func TestForked_AStandbyHasTakenTheSeat(t *testing.T) {
 	k.Must(k.old, "sh", "-c", dismiss)
 	k.Start(k.holder)
 	k.Await("it ends on all boards", k.Boards(), outside.Settled(3, 1), diagnosis.Lacks("lost-writes", "forked"))
-	k.MustHaveSetAside(k.holder, 0, "removed")
+	k.MustHaveArchived(k.holder, 0, "removed")
 }
 
 // TestForked_NotWhereTheWitnessIsRequired: nothing starts until the holder is back, and nothing is lost.

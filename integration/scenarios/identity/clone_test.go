@@ -87,7 +87,7 @@ func copyOfMembersCard(t *testing.T, options ...boards.Option) {
 	}
 	f.AwaitMembers("as before", c.Leader, fleet.SameIDs(before), fleet.VotersAre(3), fleet.ListsOnly(c.Voters...))
 	w.Stop()
-	f.MustHaveSetAside(copied, 0, "clone")
+	f.MustHaveArchived(copied, 0, "clone")
 	f.MustKeep(0, c.Voters...)
 	f.MustNeverHaveHeld(c.Voters...)
 }
@@ -111,7 +111,7 @@ func TestClone_InALargeFleet(t *testing.T) {
 	if n := len(ran().PIDs); n != 0 {
 		t.Errorf("etcd was started %d times on the copied data", n)
 	}
-	f.MustHaveSetAside(copied, 0, "clone")
+	f.MustHaveArchived(copied, 0, "clone")
 }
 
 // TestClone_NoQuorum starts the copy while nobody can say whether its data is of use.
@@ -141,7 +141,7 @@ func TestClone_NoQuorum(t *testing.T) {
 		outside.OneCluster(before.Cluster()))
 	f.AwaitMembers("as before", c.Leader, fleet.SameIDs(before), fleet.VotersAre(3), fleet.ListsOnly(c.Voters...))
 	w.Stop()
-	f.MustHaveSetAside(copied, 0, "clone")
+	f.MustHaveArchived(copied, 0, "clone")
 	f.MustNeverHaveHeld(c.Voters...)
 }
 

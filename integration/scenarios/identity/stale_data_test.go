@@ -37,7 +37,7 @@ func TestStaleData(t *testing.T) {
 	f.Await("the old card's board stands by", f.Boards(), outside.Settled(3, 1), outside.InCluster(id))
 	f.AwaitMembers("listed", c.Leader, fleet.VotersAre(3), fleet.ListsOnly(rest...), fleet.ClusterIs(id))
 	w.Stop()
-	f.MustHaveSetAside(old, 0, "stale-data")
+	f.MustHaveArchived(old, 0, "stale-data")
 	f.MustHold(old, "of", "")
 	f.MustKeep(0, rest...)
 	f.MustNeverHaveHeld(rest...)

@@ -107,7 +107,7 @@ func TestTwin_CopyStartsAMomentEarlier(t *testing.T) {
 	f.Start(original)
 	f.Await("the copy stands by", f.Boards(), outside.Settled(3, 1), outside.OneCluster(before.Cluster()))
 	f.AwaitMembers("as before", c.Leader, fleet.SameIDs(before), fleet.ListsOnly(c.Voters...))
-	f.MustHaveSetAside(copied, 0, "clone")
+	f.MustHaveArchived(copied, 0, "clone")
 	f.MustKeep(0, c.Voters...)
 }
 
@@ -129,8 +129,8 @@ func TestTwin_CopyRanTheMember(t *testing.T) {
 	if strings.Count(original.Log(), "starting etcd with its existing data") > 0 {
 		t.Error("the original started the member with its older log")
 	}
-	f.MustHaveSetAside(copied, 0, "clone")
-	f.MustHaveSetAside(original, 0, "twin")
+	f.MustHaveArchived(copied, 0, "clone")
+	f.MustHaveArchived(original, 0, "twin")
 	f.SameData(c.Leader)
 }
 
@@ -161,5 +161,5 @@ func TestTwin_TheVoterGetsAnotherIdentity(t *testing.T) {
 	c.Leader.StartCommand("env", "MUSTER_IDENTITY=attic", "agent", "run")
 	f.Within(2*fleet.Patience).Await("it is a voter again", f.Boards(), outside.Whole(3, 0))
 	w.Stop()
-	f.MustHaveSetAside(c.Leader, 0, "clone")
+	f.MustHaveArchived(c.Leader, 0, "clone")
 }

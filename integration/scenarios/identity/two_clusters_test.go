@@ -28,7 +28,7 @@ func TestTwoClusters_UnwrittenYields(t *testing.T) {
 	w.Stop()
 	f.AwaitMembers("listed", f.Board(2), fleet.VotersAre(1), fleet.ListsOnly(f.Board(1)), fleet.ClusterIs(ids[0]))
 	f.MustHold(f.Board(2), "written", "on the first")
-	f.MustHaveSetAside(f.Board(2), 0, "two-clusters")
+	f.MustHaveArchived(f.Board(2), 0, "two-clusters")
 	f.MustKeep(0, f.Board(1))
 }
 
@@ -91,7 +91,7 @@ func TestTwoClusters_ByOrder(t *testing.T) {
 	f.Start(f.Board(2))
 	f.Await("the second has given up its own", f.Boards(), outside.Settled(1, 1), outside.InCluster(ids[0]))
 	f.MustHold(f.Board(2), "written", "on the first")
-	f.MustHaveSetAside(f.Board(2), 0, "two-clusters")
+	f.MustHaveArchived(f.Board(2), 0, "two-clusters")
 	f.MustKeep(0, f.Board(1))
 }
 
@@ -124,7 +124,7 @@ func TestTwoClusters_LateVoterFollows(t *testing.T) {
 	f.Await("the late one follows", f.Boards(), outside.Settled(3, 2), outside.InCluster(id))
 	w.Stop()
 	f.MustHold(late, "written", "on the one")
-	f.MustHaveSetAside(late, 0, "")
+	f.MustHaveArchived(late, 0, "")
 }
 
 // foundTwice founds a cluster of one on each of two boards of one fleet that do not see each other.

@@ -91,7 +91,7 @@ func TestRecover_ASnapshotIsNewerThanTheSurvivor(t *testing.T) {
 
 	t.Log(f.Must(l.survivor, "sh", "-c", "agent "+l.recover("--yes")))
 	l.mustHaveKeys(50)
-	f.MustHaveSetAside(l.survivor, 0, "stale-data")
+	f.MustHaveArchived(l.survivor, 0, "stale-data")
 	f.Await("no write is reported as lost", []*boards.Board{l.survivor, l.standby}, diagnosis.Lacks("lost-writes"))
 }
 

@@ -170,11 +170,11 @@ func TestRecover_TheGoneComeBack(t *testing.T) {
 	f.Await("two are on, and one of them votes", f.Pick(left.Index, flashed.Index), outside.SeesAlive(2),
 		outside.HasQuorum)
 	now := f.Members(left).Cluster()
-	before := len(fleet.SetAside(off))
+	before := len(fleet.ArchivedData(off))
 	f.Etcdctl(left, "del", "deleted")
 	f.Return(off)
 	c = f.AwaitRoles("all three vote", f.Boards(), outside.Settled(3, 0), outside.OneCluster(now))
-	f.MustHaveSetAside(off, before, "stale-data")
+	f.MustHaveArchived(off, before, "stale-data")
 
 	list := f.Must(off, "agent", "salvage")
 	entry, _, _ := strings.Cut(strings.Split(list, "\n")[1], " ")

@@ -44,5 +44,5 @@ func TestRecover_AllCardsLost_AnOldBoardTurnsUp(t *testing.T) {
 	r.Return(r.Leader)
 	r.Within(fleet.Vouching+2*fleet.Patience).Await("the old board gives way", r.Pick(r.Leader.Index, 4, 5),
 		outside.Settled(3, 0), outside.OneCluster(r.Members(r.spare).Cluster()))
-	r.MustHaveSetAside(r.Leader, 0, "stale-data")
+	r.MustHaveArchived(r.Leader, 0, "stale-data")
 }

@@ -158,7 +158,7 @@ func TestTwoClusters_AloneBesideATrial(t *testing.T) {
 		r.Await("it has joined", r.Pick(b.Index), outside.InState("join/standby"), outside.InCluster(restored))
 		boards.Vanish(b)
 	}
-	r.MustHaveSetAside(r.Leader, 0, "two-clusters")
+	r.MustHaveArchived(r.Leader, 0, "two-clusters")
 }
 
 // TestTwoClusters_ABlankBoardHasFollowedATrial: the owner ends the trial by switching it off. The board that has taken

@@ -189,7 +189,7 @@ func TestRecordRelease(t *testing.T) {
 	before := f.RemoveMember(f.Board(3), false)
 	f.AwaitMembers("back as a new member", first, fleet.VotersAre(3), fleet.NewMember(f.Board(3), before))
 	f.Await("its old data is in the archive", f.Boards(), outside.Settled(3, 0))
-	f.MustHaveSetAside(f.Board(3), 0, "removed")
+	f.MustHaveArchived(f.Board(3), 0, "removed")
 
 	recordRollouts(f, agent, func(n int) {
 		agent.write(t, path, n)

@@ -248,7 +248,7 @@ func TestCut_AfterOrdersToTheFleet(t *testing.T) {
 	f.CutAll()
 	leaver.Start("run") // "join" would bring it back
 	f.Await("it stays out", f.Pick(leaver.Index), outside.InState("leave"))
-	f.MustHaveSetAside(leaver, 0, "leave")
+	f.MustHaveArchived(leaver, 0, "leave")
 	f.Return(on...)
 	whole()
 	f.AwaitMembers("a standby has its seat", r.Leader, fleet.VotersAre(3), fleet.ListsNot(leaver))

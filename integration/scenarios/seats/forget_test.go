@@ -108,7 +108,7 @@ func TestForget_ForgottenVoterReturnsAndTwoLeaveInARow(t *testing.T) {
 	f.Await("nobody lists it", on, fleet.ListsAsOff(nil))
 	f.Return(dead)
 	c = f.AwaitRoles("it votes again", f.Boards(), outside.Settled(3, 0), fleet.ListsAsOff(nil))
-	f.MustHaveSetAside(dead, 0, "removed")
+	f.MustHaveArchived(dead, 0, "removed")
 
 	for _, b := range c.Followers {
 		f.Must(b, "agent", "leave", "--yes")

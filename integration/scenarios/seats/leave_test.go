@@ -38,7 +38,7 @@ func leave(t *testing.T, choose func(fleet.Roles) *boards.Board) {
 	w.Follow(on...)
 	f.Await("the standby has its seat", on, outside.Settled(3, 0), outside.OneCluster(before.Cluster()))
 	f.AwaitMembers("listed", on[0], fleet.VotersAre(3), fleet.ListsOnly(on...), fleet.ClusterIs(before.Cluster()))
-	f.MustHaveSetAside(b, 0, "leave")
+	f.MustHaveArchived(b, 0, "leave")
 	if pids := fleet.Etcds(b); len(pids) != 0 {
 		t.Errorf("etcd still runs on the board that left: %v", b.Processes())
 	}

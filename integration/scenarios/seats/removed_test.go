@@ -11,7 +11,7 @@ import (
 
 // comesBack wants a board that lost its membership to be a voter again, under another ID, and its data to be set
 // aside for the reason given; all others keep theirs.
-func comesBack(f *fleet.Fleet, b *boards.Board, before fleet.MemberList, aside int, row string) {
+func comesBack(f *fleet.Fleet, b *boards.Board, before fleet.MemberList, archived int, row string) {
 	f.T.Helper()
 	via := fleet.Without(f.Boards(), b)[0]
 	f.Await("three voters again", f.Boards(), outside.Settled(3, 0), outside.OneCluster(before.Cluster()))
@@ -23,7 +23,7 @@ func comesBack(f *fleet.Fleet, b *boards.Board, before fleet.MemberList, aside i
 			f.T.Errorf("board %d became another member: %v, was %v", other.Index, list, before)
 		}
 	}
-	f.MustHaveSetAside(b, aside, row)
+	f.MustHaveArchived(b, archived, row)
 	f.MustHaveBeen(row, f.Boards()...)
 	f.MustNeverHaveHeld(f.Boards()...)
 	f.SameData(via)

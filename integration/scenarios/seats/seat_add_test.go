@@ -84,7 +84,7 @@ func TestSeatAdd_TwoBoardsAsk(t *testing.T) {
 		outside.OneCluster(before.Cluster()))
 	f.AwaitMembers("still", c.Leader, fleet.VotersAre(3), fleet.ListsOnly(c.Voters...))
 	w.Stop()
-	f.MustHaveSetAside(gone, 0, "removed")
+	f.MustHaveArchived(gone, 0, "removed")
 	f.MustNeverHaveHeld(f.Boards()...)
 }
 

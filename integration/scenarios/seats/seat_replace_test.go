@@ -43,7 +43,7 @@ func replaceDead(t *testing.T, choose func(fleet.Roles) *boards.Board) {
 	f.Await("the late one stands by", f.Boards(), outside.Settled(3, 1), outside.OneCluster(before.Cluster()))
 	f.AwaitMembers("still", standby, fleet.VotersAre(3), fleet.ListsOnly(on...))
 	w.Stop()
-	f.MustHaveSetAside(dead, 0, "removed")
+	f.MustHaveArchived(dead, 0, "removed")
 	f.MustRemember(dead, "role/voter", "agent/started", "role/standby")
 	f.MustKeep(0, on...)
 	f.MustNeverHaveHeld(f.Boards()...)
@@ -152,7 +152,7 @@ func muted(t *testing.T, begin, end func(*fleet.Fleet, *boards.Board)) {
 	f.Await("it stands by", f.Boards(), outside.Settled(3, 1), outside.OneCluster(before.Cluster()))
 	f.Show("at the end", f.Boards()...)
 	w.Stop()
-	f.MustHaveSetAside(quiet, 0, "removed")
+	f.MustHaveArchived(quiet, 0, "removed")
 	f.MustKeep(0, on...)
 	f.SameData(standby)
 }

@@ -175,7 +175,7 @@ func (f Facts) follow() (d Decision, called bool) {
 		change, _ := f.nextChange()
 		r.Offered = n.Batch
 		// If the card refuses the record, the host need not wait.
-		return Decision{Store: &r, Step: rollout.StepAside, Kind: change.Kind}, true
+		return Decision{Store: &r, Step: rollout.StepSkipped, Kind: change.Kind}, true
 	}
 	if n.Word != WordBegin || n.Batch == f.Record.Batch {
 		return Decision{}, false
@@ -183,7 +183,7 @@ func (f Facts) follow() (d Decision, called bool) {
 	if r := f.Record; f.mayJoin(n) {
 		change, attempt := f.nextChange()
 		d = f.begin(rollout.Trial{Change: change, Attempt: attempt, Host: host}, false)
-		d.Step, d.Kind = rollout.StepAside, change.Kind // shown only if the card refuses the record
+		d.Step, d.Kind = rollout.StepSkipped, change.Kind // shown only if the card refuses the record
 	} else {
 		d.Store = &r
 	}

@@ -88,7 +88,7 @@ func TestWhoIsAskedIntoABatch(t *testing.T) {
 		{"boards that are off do not count", at(edition, off("t18", "t19", "t20")), ""},
 		{"nothing shows that the voters have rebooted", at(reboot), ""},
 		{"a voter waits", at(edition, shows(rollout.StepWaiting, rollout.Settings, "v2")), ""},
-		{"a voter stands aside", at(edition, shows(rollout.StepAside, rollout.Settings, "v2")), ""},
+		{"a voter stands aside", at(edition, shows(rollout.StepSkipped, rollout.Settings, "v2")), ""},
 		{"a voter is off", at(edition, off("v2")), ""},
 		{"a voter shows no step", at(edition, unreported("v2")), ""},
 		{"the voters have other settings", at(edition, func(c *scene) { c.Settings = "else" }), ""},
@@ -187,7 +187,7 @@ func TestGuest(t *testing.T) {
 	})
 	// A decision whose record the card refuses stays on the badge, where the host must not take it for work.
 	for _, w := range []Word{WordAsk, WordBegin} {
-		if d := Decide(told("s1", w)); d.Step != rollout.StepAside {
+		if d := Decide(told("s1", w)); d.Step != rollout.StepSkipped {
 			t.Errorf("its card refuses the answer to %q, and it shows %q", w, d.Step)
 		}
 	}

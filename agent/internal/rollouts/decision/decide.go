@@ -93,7 +93,7 @@ func (f Facts) end(result rollout.Result) Decision {
 	t := f.Record.Trial
 	freed := !t.Claimed && f.Lock.notHeldBy(f.coveringHolder(), f.State.Now)
 	if d.Store.Trial.Result = result; t.Phase == rollout.Asking || freed {
-		d.Step = rollout.StepAside // if the disk refuses the record, the others need not wait
+		d.Step = rollout.StepSkipped // if the disk refuses the record, the others need not wait
 	}
 	return d
 }
@@ -139,7 +139,7 @@ func idle(f Facts) Decision {
 		return Decision{Store: &r}
 	case f.Pending.Unable != nil:
 		p := problem.Of(f.Pending.Unable)
-		return Decision{Step: rollout.StepAside, Kind: f.Pending.Change.Kind, Why: p.Fault, Hint: p.Remedy}
+		return Decision{Step: rollout.StepSkipped, Kind: f.Pending.Change.Kind, Why: p.Fault, Hint: p.Remedy}
 	case f.Pending.Change.ID != "":
 		return Decision{Step: rollout.StepPreparing, Kind: f.Pending.Change.Kind, Why: f.Pending.Why}
 	}
@@ -411,7 +411,7 @@ func releasing(f Facts) Decision {
 	if f.Lock.heldBy(s.Self.ID, s.Now) {
 		d.Do = ReleaseLock
 	} else if r.Trial.Result == rollout.ResultWithdrawn {
-		d.Step = rollout.StepAside // it probably never had the lock
+		d.Step = rollout.StepSkipped // it probably never had the lock
 	}
 	return d
 }

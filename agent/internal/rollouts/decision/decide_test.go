@@ -89,7 +89,7 @@ func TestSettingsTrial(t *testing.T) {
 		{"a waiting standby does not know", given("v1", wentBack, undone, lagging("s1"),
 			shows(rollout.StepWaiting, rollout.Settings, "s1")), "going-back", ""},
 		{"a standby that cannot begin is not waited for", given("v1", wentBack, undone, lagging("s1"),
-			shows(rollout.StepAside, rollout.Settings, "s1")), "store releasing failed", ""},
+			shows(rollout.StepSkipped, rollout.Settings, "s1")), "store releasing failed", ""},
 		{"a minority is off", given("v1", wentBack, undone, off("v2"), lagging("v2")), "store releasing failed", ""},
 		{"a majority is not seen", given("v1", wentBack, undone, off("v2", "v3")), "going-back", ""},
 	})
@@ -140,7 +140,7 @@ func TestClosingAnEdition(t *testing.T) {
 	}{
 		{"all have passed", "v3", all(), true},
 		{"a standby is off", "v3", all(off("s1"), shows(rollout.StepWaiting, rollout.Settings, "s1")), true},
-		{"a standby cannot begin", "v3", shows(rollout.StepAside, rollout.Settings, "s1"), true},
+		{"a standby cannot begin", "v3", shows(rollout.StepSkipped, rollout.Settings, "s1"), true},
 		{"not the leader", "v1", all(), false},
 		{"a board waits", "v3", shows(rollout.StepWaiting, rollout.Settings, "s1"), false},
 		{"a board has not heard", "v3", lagging("s1"), false},

@@ -48,7 +48,7 @@ func (f Facts) Progress(d Decision) rollout.Progress {
 	kind := f.Timers.kind // the holder may be off, or its badge may be ahead of the reading of the lock
 	for _, b := range boards {
 		p.Boards = append(p.Boards, b.BoardProgress)
-		if b.step.Holds() || kind == "" && b.step != rollout.StepNone && b.step != rollout.StepAside {
+		if b.step.Holds() || kind == "" && b.step != rollout.StepNone && b.step != rollout.StepSkipped {
 			kind = b.kind
 		}
 	}

@@ -37,7 +37,7 @@ func TestProgress(t *testing.T) {
 			rollout.Halted, "no progress", "rollout/halted"},
 		{"the leader never closes the edition", all(wants(edition), applied, after(stillTooLong)), rollout.Halted,
 			"has finished on all online boards", "rollout/halted"},
-		{"a board that steps aside holds nothing up", all(shows(rollout.StepAside, rollout.Package, "s1"),
+		{"a board that steps aside holds nothing up", all(shows(rollout.StepSkipped, rollout.Package, "s1"),
 			after(stillTooLong)), rollout.Idle, "", ""},
 		{"the holder restarts", lostHolder, rollout.Running, "to s1 (4/5)", ""},
 		{"the holder is lost", all(lostHolder, after(gate.Timeout)), rollout.Halted, "s1 went offline while holding",

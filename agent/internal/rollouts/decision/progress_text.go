@@ -235,7 +235,7 @@ func (f Facts) delay(kind rollout.Kind, left int, d Decision) (why string, hint 
 		return f.lostText(f.holdsUpUpgrade(d)), hint
 	case f.rotates():
 		return whyRotates, hint
-	case d.Step == rollout.StepAside && d.Why != "":
+	case d.Step == rollout.StepSkipped && d.Why != "":
 		return d.Why, d.Hint
 	case left == 0:
 		return "", hint

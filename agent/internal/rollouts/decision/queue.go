@@ -44,11 +44,11 @@ func (f Facts) obstacleAfterPass(c rollout.Change) Decision {
 		// All boards would step aside and back at once, and that much news prolongs the outage.
 		return waiting("this board cannot reach a quorum of the cluster")
 	case !bootstrap.QuorumAnswers(*s):
-		return Decision{Step: rollout.StepAside, Why: "this board cannot reach a quorum of the cluster",
+		return Decision{Step: rollout.StepSkipped, Why: "this board cannot reach a quorum of the cluster",
 			Hint: problem.StatusSaysWhy.Remedy()}
 	case sick != "" && c.Kind != rollout.Reboot && (s.Row != bootstrap.EtcdVersion || c.Etcd <= s.Self.Etcd):
 		// The change would be blamed for it. A board whose etcd is too old for the cluster needs the newer one.
-		return Decision{Step: rollout.StepAside, Why: "this board is not healthy: " + sick,
+		return Decision{Step: rollout.StepSkipped, Why: "this board is not healthy: " + sick,
 			Hint: problem.StatusSaysWhy.Remedy()}
 	case s.Backlog:
 		return waiting("this board has not received the state of all other boards yet")

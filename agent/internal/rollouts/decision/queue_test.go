@@ -42,7 +42,7 @@ func TestQueue(t *testing.T) {
 		{"a board ahead prepares", at(shows(rollout.StepPreparing, rollout.Package, "v1")), "waiting", "v1 is ahead in the queue"},
 		{"and never asks", at(shows(rollout.StepPreparing, rollout.Package, "v1"), after(queuePatience)),
 			"store asking", ""},
-		{"a board ahead cannot begin", at(shows(rollout.StepAside, rollout.Settings, "v1")), "store asking", ""},
+		{"a board ahead cannot begin", at(shows(rollout.StepSkipped, rollout.Settings, "v1")), "store asking", ""},
 		{"a board ahead is off", at(shows(rollout.StepWaiting, rollout.Settings, "s1", "s2"), off("s1", "s2")),
 			"store asking", ""},
 		{"a board shows a trial", at(shows(rollout.StepChecking, rollout.Settings, "s2"), after(time.Hour)), "waiting",
@@ -98,7 +98,7 @@ func TestObstacles(t *testing.T) {
 
 func TestALargeFleetKeepsItsQueueThroughAnOutage(t *testing.T) {
 	for lasted, want := range map[time.Duration]rollout.Step{time.Minute: rollout.StepWaiting,
-		queuePatience: rollout.StepAside} {
+		queuePatience: rollout.StepSkipped} {
 		f := given("s1", wants(upgrade), inLargeFleet)
 		f.State.Cluster.AsOf = f.State.Now.Add(-lasted)
 		if d := Decide(f); d.Step != want || d.Why != "this board cannot reach a quorum of the cluster" {

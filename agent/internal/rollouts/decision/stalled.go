@@ -20,7 +20,7 @@ func (f Facts) standsStill() bool {
 	e := f.Record.Journal.Newest()
 	change, _ := f.nextChange()
 	return e.ID != "" && e.State == rollout.Open ||
-		change.ID != "" && f.obstacle(change).Step != rollout.StepAside ||
+		change.ID != "" && f.obstacle(change).Step != rollout.StepSkipped ||
 		f.Pending.Change.ID != "" && f.Pending.Unable == nil ||
 		slices.ContainsFunc(f.peers(), func(p peer) bool { return p.Alive && p.Step.Queued() })
 }

@@ -62,7 +62,7 @@ func (g *Group) findSource(ctx context.Context, name string) (source control.Sna
 		return list.Here[i], true, nil
 	}
 	archive, _ := g.Client().Archive(ctx) // a laptop may not read it, and the restore then says so
-	if i := slices.IndexFunc(archive, func(a control.Aside) bool { return a.Name == name }); i >= 0 {
+	if i := slices.IndexFunc(archive, func(a control.ArchiveEntry) bool { return a.Name == name }); i >= 0 {
 		return control.Snapshot{Cluster: archive[i].Cluster}, true, nil
 	}
 	return source, false, nil

@@ -164,7 +164,7 @@ func (g *Group) isOutside(ctx context.Context, name string) (bool, error) {
 		return false, nil
 	}
 	list, err := g.Client().Archive(ctx)
-	return !slices.ContainsFunc(list, func(e control.Aside) bool { return e.Name == name }), err
+	return !slices.ContainsFunc(list, func(e control.ArchiveEntry) bool { return e.Name == name }), err
 }
 
 // salvageOutside sends the agent what is in a directory: its own account may not read that.

@@ -23,8 +23,8 @@ type fakeArchive struct {
 	fails error // of data from outside, before it is read
 }
 
-func (f *fakeArchive) Archive(context.Context) ([]control.Aside, error) {
-	return []control.Aside{{Name: "0001-removed"}}, nil
+func (f *fakeArchive) Archive(context.Context) ([]control.ArchiveEntry, error) {
+	return []control.ArchiveEntry{{Name: "0001-removed"}}, nil
 }
 
 func (f *fakeArchive) tell(what string, tell func(control.Difference) error) (control.Restored, error) {

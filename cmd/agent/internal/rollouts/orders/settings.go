@@ -160,7 +160,7 @@ func (f Fleet) Outcome(ctx context.Context, agent *control.Client, id string, p 
 	late := f.Gone // this board may have restarted since, and forgotten them
 	for _, b := range p.Boards {
 		late = slices.DeleteFunc(late, func(name string) bool { return name == b.Name })
-		if b.Step == "off" || b.Step == string(rollout.StepAside) {
+		if b.Step == "off" || b.Step == string(rollout.StepSkipped) {
 			late = append(late, b.Name)
 		}
 	}
