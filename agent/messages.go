@@ -30,8 +30,8 @@ func (a *Agent) route() {
 		a.hearAccessChoice(m.Access)
 		a.server.Answer(from, m)
 	})
-	peer.Handle(r, recallQuestions, a.answerAsWitness)
-	peer.Handle(r, recallAnswers, a.receiveWitnessAnswer)
+	peer.Handle(r, witnessQuestions, a.answerAsWitness)
+	peer.Handle(r, witnessAnswers, a.receiveWitnessAnswer)
 	peer.Handle(r, unreachedPorts, func(from string, p []bootstrap.Port) {
 		a.fleet.portReports.hear(time.Now(), from, p)
 	})

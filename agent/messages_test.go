@@ -58,8 +58,8 @@ func goldenMessages(t *testing.T) map[string][]string {
 func TestMessagesKeepTheirBytes(t *testing.T) {
 	golden := goldenMessages(t)
 	peertest.RoundTrip(t, foundingMessages, golden["founding"]...)
-	peertest.RoundTrip(t, recallQuestions, golden["recall-ask"]...)
-	peertest.RoundTrip(t, recallAnswers, golden["recall-answer"]...)
+	peertest.RoundTrip(t, witnessQuestions, golden["recall-ask"]...)
+	peertest.RoundTrip(t, witnessAnswers, golden["recall-answer"]...)
 	peertest.RoundTrip(t, unreachedPorts, golden["unreached"]...)
 	peertest.RoundTrip(t, admittedPorts, golden["admitted"]...)
 	peertest.RoundTrip(t, alert.Attempts, golden["ping"]...)

@@ -49,7 +49,7 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 	if o.Disk.Unwritable == bootstrap.FaultFull || o.Etcd.Fault == bootstrap.FaultFull {
 		o.Disk.Shortage = a.board.dir.Shortage(cmp.Or(o.Disk.WriteError, o.Etcd.LastWords))
 	}
-	o.Disk.Watched, o.Recalled = a.board.watched == a.board.record.Life, a.witness.Recalled
+	o.Disk.Watched, o.WitnessAnswers = a.board.watched == a.board.record.Life, a.witness.Answers
 	o.Seat, o.Order, o.Succession = a.changer.seat, a.orders.Present(now), a.orders.Succession
 	if o.Disk.Signature == bootstrap.MatchSame {
 		a.ledger.Add(o.Disk.History.Ledger())

@@ -9,17 +9,17 @@ import (
 
 // witnessAnswer is what a peer remembers of the members that a board started.
 type witnessAnswer struct {
-	Answer bootstrap.Recall `json:"answer,omitzero"`
-	Ledger bootstrap.Ledger `json:"ledger,omitzero"`
+	Answer bootstrap.WitnessAnswer `json:"answer,omitzero"`
+	Ledger bootstrap.Ledger        `json:"ledger,omitzero"`
 }
 
 var (
-	recallQuestions = peer.Kind[struct{}]{Key: "recall", Value: "ask"}
-	recallAnswers   = peer.Kind[witnessAnswer]{Key: "recall", Value: "answer"}
+	witnessQuestions = peer.Kind[struct{}]{Key: "recall", Value: "ask"}
+	witnessAnswers   = peer.Kind[witnessAnswer]{Key: "recall", Value: "answer"}
 )
 
-// recallRetry is how long to wait for an answer before asking a peer again.
-const recallRetry = time.Second
+// witnessRetry is how long to wait for an answer before asking a peer again.
+const witnessRetry = time.Second
 
 // witness asks peers what they remember of this board's member, and records the same about theirs.
 type witness struct {
@@ -50,11 +50,11 @@ func (w *witness) learn(o *bootstrap.Observation, b *board) {
 // askWitnesses asks the peers that have not answered yet what they remember of this board.
 func (w *witness) askWitnesses(s bootstrap.State, f *fleet) {
 	for _, board := range bootstrap.Unasked(s) {
-		if s.Now.Sub(w.asked[board]) < recallRetry {
+		if s.Now.Sub(w.asked[board]) < witnessRetry {
 			continue
 		}
 		w.asked[board] = s.Now
-		peer.Post(f.router, board, recallQuestions, struct{}{})
+		peer.Post(f.router, board, witnessQuestions, struct{}{})
 	}
 }
 
@@ -65,7 +65,7 @@ func (a *Agent) answerAsWitness(to string, _ struct{}) {
 		seen := a.fleet.monitor.Revision()
 		answer.Seen = bootstrap.Sighting{Revision: seen.Number, Cluster: seen.Cluster}
 	}
-	peer.Post(&a.router, to, recallAnswers, witnessAnswer{answer, a.ledger.Read()})
+	peer.Post(&a.router, to, witnessAnswers, witnessAnswer{answer, a.ledger.Read()})
 }
 
 func (a *Agent) receiveWitnessAnswer(from string, m witnessAnswer) {

@@ -20,7 +20,7 @@ import (
 
 func answerOf(t *testing.T, from string, o ...bootstrap.MemberHost) discovery.Message {
 	t.Helper()
-	b, err := json.Marshal(bootstrap.Recall{Board: "a liar", MemberHosts: o, Saw: []string{"m"}})
+	b, err := json.Marshal(bootstrap.WitnessAnswer{Board: "a liar", MemberHosts: o, Saw: []string{"m"}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,12 +39,12 @@ func TestAnswersAreKept(t *testing.T) {
 		{From: "d", Payload: []byte(`{"recall":"nobody knows this one"}`)}, {From: "d", Payload: []byte("junk")}} {
 		a.handleMessage(in)
 	}
-	want := []bootstrap.Recall{{Board: "b", MemberHosts: []bootstrap.MemberHost{first}, Saw: []string{"m"}},
+	want := []bootstrap.WitnessAnswer{{Board: "b", MemberHosts: []bootstrap.MemberHost{first}, Saw: []string{"m"}},
 		{Board: "c", MemberHosts: []bootstrap.MemberHost{later}, Saw: []string{"m"}}}
-	if !slices.EqualFunc(a.witness.Recalled, want, func(x, y bootstrap.Recall) bool {
+	if !slices.EqualFunc(a.witness.Answers, want, func(x, y bootstrap.WitnessAnswer) bool {
 		return x.Board == y.Board && slices.Equal(x.MemberHosts, y.MemberHosts) && slices.Equal(x.Saw, y.Saw)
 	}) {
-		t.Errorf("kept %+v", a.witness.Recalled)
+		t.Errorf("kept %+v", a.witness.Answers)
 	}
 }
 

@@ -74,7 +74,7 @@ func TestVotersThatAreOnAreNotAskedFor(t *testing.T) {
 		change edit
 		want   string
 	}{
-		"older":     {doubting, recalled(remembers("b", LogPosition{5, 500})), wayOn},
+		"older":     {doubting, witnessed(remembers("b", LogPosition{5, 500})), wayOn},
 		"gone":      {founder, func(s *State) { s.Disk.Born = true }, wayOn},
 		"forked":    {returning, func(*State) {}, "which of the diverged histories to keep"},
 		"odd":       {stopped, func(s *State) { s.Etcd.Proc, s.Etcd.Fault = ProcBackoff, FaultDiverged }, "doctor"},

@@ -167,7 +167,7 @@ func logHolders(s State) []logHolder {
 			continue
 		}
 		h := logHolder{Peer: p}
-		if r := recallOf(s, p.ID); r != nil && r.History != nil && r.History.Member == p.Member {
+		if r := answerOf(s, p.ID); r != nil && r.History != nil && r.History.Member == p.Member {
 			h.history, h.at = *r.History, r.At
 		}
 		if p.Log.known() {
@@ -178,9 +178,9 @@ func logHolders(s State) []logHolder {
 	return all
 }
 
-func recallOf(s State, board string) *Recall {
-	if i := slices.IndexFunc(s.Recalled, func(r Recall) bool { return r.Board == board }); i >= 0 {
-		return &s.Recalled[i]
+func answerOf(s State, board string) *WitnessAnswer {
+	if i := slices.IndexFunc(s.WitnessAnswers, func(r WitnessAnswer) bool { return r.Board == board }); i >= 0 {
+		return &s.WitnessAnswers[i]
 	}
 	return nil
 }
@@ -216,7 +216,7 @@ func historyUnasked(s State) []string {
 	}
 	var boards []string
 	for _, h := range logHolders(s) {
-		r := recallOf(s, h.ID)
+		r := answerOf(s, h.ID)
 		if r == nil || !r.At.After(s.Etcd.Ended) || s.Now.Sub(r.At) >= historyFresh {
 			boards = append(boards, h.ID)
 		}
@@ -281,7 +281,7 @@ func unwitnessed(s State) bool {
 		if m.Learner || m.ID == s.Disk.Member {
 			continue
 		}
-		switch r := recallOf(s, boardOf(s, m.ID)); {
+		switch r := answerOf(s, boardOf(s, m.ID)); {
 		case r == nil || r.History != nil && r.History.Member != m.ID:
 			return true
 		case r.History != nil:

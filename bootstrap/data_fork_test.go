@@ -7,7 +7,7 @@ import (
 )
 
 // logAt is the answer of a board whose log ends with a committed entry.
-func logAt(board string, m LogPosition) Recall {
+func logAt(board string, m LogPosition) WitnessAnswer {
 	r := remembers(board, LogPosition{})
 	r.At, r.History = t0, &History{Cluster: planID(), Member: memberID(board), Last: m, Commit: m}
 	return r
@@ -19,7 +19,7 @@ func returning() State {
 	s := doubting()
 	s.Disk.Log, s.Disk.History = in(0, 300), History{Last: in(0, 300), Commit: in(0, 300)}
 	s.Ledger.Branches = tree().Branches
-	s.Recalled = []Recall{logAt("b", in(5, 110)), logAt("c", in(5, 110)), {Board: "d"}}
+	s.WitnessAnswers = []WitnessAnswer{logAt("b", in(5, 110)), logAt("c", in(5, 110)), {Board: "d"}}
 	return s
 }
 
@@ -36,10 +36,12 @@ func refusedLeader(ago time.Duration) func(*State) {
 func forkRows() []row {
 	missedNothing := func(s *State) { s.Disk.History.Commit = in(0, 10) }
 	leaderless := func(s *State) { s.Etcd = Etcd{Proc: ProcRunning, Quorum: QuorumLost, PeerURL: s.Self.PeerURL} }
-	lagBehindB := func(s *State) { s.Recalled[0], s.Recalled[1] = logAt("b", in(0, 310)), logAt("c", in(0, 300)) }
+	lagBehindB := func(s *State) {
+		s.WitnessAnswers[0], s.WitnessAnswers[1] = logAt("b", in(0, 310)), logAt("c", in(0, 300))
+	}
 	required := func(s *State) {
 		s.Want.WitnessRequired, s.Inquiring = true, t0.Add(-time.Hour)
-		s.Recalled = []Recall{remembers("b", LogPosition{5, 200}, memberID("a")), remembers("d", LogPosition{5, 200})}
+		s.WitnessAnswers = []WitnessAnswer{remembers("b", LogPosition{5, 200}, memberID("a")), remembers("d", LogPosition{5, 200})}
 		s.peer("c").Alive = false
 	}
 	return []row{
@@ -50,18 +52,18 @@ func forkRows() []row {
 			"as requested"},
 		{"forked its etcd runs without a leader", returning, leaderless, Stop, "up to term/index 2/300"},
 		{"forked a board that has not answered shows it on its badge", returning, both(theyServe, func(s *State) {
-			s.Recalled, s.peer("b").Log = nil, in(5, 110)
+			s.WitnessAnswers, s.peer("b").Log = nil, in(5, 110)
 		}), ArchiveData, "not found on b"},
 		{"forked nobody knows where the leader's era began", returning,
 			both(both(theyServe, refusedLeader(unverifiedFor)), func(s *State) { s.Ledger = Ledger{} }), ArchiveData, ""},
 		{"restart the majority side of a fork starts", returning, func(s *State) {
-			s.Recalled[1] = logAt("c", in(0, 290))
+			s.WitnessAnswers[1] = logAt("c", in(0, 290))
 		}, Start, "is using the data on its disk"},
 		{"restart uncommitted entries beyond the branch are no fork", returning, both(theyServe, missedNothing), Start, ""},
 		{"restart what is remembered from before a fork does not count", returning, func(s *State) {
 			s.Disk.Log, s.Disk.History = in(5, 110), History{Last: in(5, 110), Commit: in(5, 110)}
-			s.Recalled[0].MemberHosts[0].Log = in(0, 300)
-			s.Recalled[1].MemberHosts[0].Log = in(9, 310)
+			s.WitnessAnswers[0].MemberHosts[0].Log = in(0, 300)
+			s.WitnessAnswers[1].MemberHosts[0].Log = in(9, 310)
 		}, Start, "is using the data on its disk"},
 		{"restart after an unverified leader it asks again", returning,
 			both(both(theyServe, missedNothing), refusedLeader(0)), Wait, "Checking that the other members have all"},
@@ -69,10 +71,10 @@ func forkRows() []row {
 			both(both(theyServe, missedNothing), refusedLeader(time.Second)), Start, ""},
 		{"restart at once if the era's first election has failed", returning, both(refusedLeader(time.Second),
 			func(s *State) {
-				s.Disk.Log, s.Recalled[0], s.Recalled[1] = in(5, 300), logAt("b", in(0, 300)), logAt("c", in(0, 300))
+				s.Disk.Log, s.WitnessAnswers[0], s.WitnessAnswers[1] = in(5, 300), logAt("b", in(0, 300)), logAt("c", in(0, 300))
 			}), Start, "is using the data on its disk"},
 		{"restart a majority that lags lets the holder lead", returning, lagBehindB, Wait, "b has committed entries"},
-		{"restart but one of it starts", returning, both(lagBehindB, func(s *State) { s.Recalled[1] = logAt("c", in(0, 310)) }),
+		{"restart but one of it starts", returning, both(lagBehindB, func(s *State) { s.WitnessAnswers[1] = logAt("c", in(0, 310)) }),
 			Start, ""},
 		{"restart marks of working members differ only by their age", returning, both(lagBehindB, func(s *State) {
 			s.peer("b").Healthy, s.peer("c").Healthy = true, true
@@ -90,29 +92,33 @@ func forkRows() []row {
 }
 
 func TestErasOfAStart(t *testing.T) {
-	agree := func(s *State) { s.Recalled[0], s.Recalled[1] = logAt("b", in(0, 300)), logAt("c", in(0, 300)) }
+	agree := func(s *State) {
+		s.WitnessAnswers[0], s.WitnessAnswers[1] = logAt("b", in(0, 300)), logAt("c", in(0, 300))
+	}
 	for _, tt := range []struct {
 		name   string
 		change func(*State)
 		want   Eras
 	}{
 		{"all voters have answered", agree, Eras{Trusted: []uint64{0}}},
-		{"a voter is silent", both(agree, func(s *State) { s.Recalled = s.Recalled[1:] }), Eras{[]uint64{0}, true}},
-		{"a voter's board has another disk", both(agree, func(s *State) { s.Recalled[0].History = &History{} }),
+		{"a voter is silent", both(agree, func(s *State) { s.WitnessAnswers = s.WitnessAnswers[1:] }), Eras{[]uint64{0}, true}},
+		{"a voter's board has another disk", both(agree, func(s *State) { s.WitnessAnswers[0].History = &History{} }),
 			Eras{[]uint64{0}, true}},
-		{"this agent has run the member", func(s *State) { s.Recalled, s.Disk.Watched = nil, true },
+		{"this agent has run the member", func(s *State) { s.WitnessAnswers, s.Disk.Watched = nil, true },
 			Eras{Trusted: []uint64{0}}},
 		{"it was elected in an era that another leader may have begun", both(refusedLeader(time.Minute),
-			func(s *State) { s.Recalled, s.Disk.Log = nil, in(5, 300) }), Eras{[]uint64{0}, true}},
+			func(s *State) { s.WitnessAnswers, s.Disk.Log = nil, in(5, 300) }), Eras{[]uint64{0}, true}},
 		{"it has refused to follow, and kept its term", both(refusedLeader(time.Minute),
-			func(s *State) { s.Recalled = nil }), Eras{Trusted: []uint64{0}}},
-		{"a quorum runs without it", both(theyServe, func(s *State) { s.Recalled = nil }), Eras{Trusted: []uint64{0}}},
-		{"it lags alone", func(s *State) { s.Recalled[0], s.Recalled[1] = logAt("b", in(0, 310)), logAt("c", in(0, 310)) },
+			func(s *State) { s.WitnessAnswers = nil }), Eras{Trusted: []uint64{0}}},
+		{"a quorum runs without it", both(theyServe, func(s *State) { s.WitnessAnswers = nil }), Eras{Trusted: []uint64{0}}},
+		{"it lags alone", func(s *State) {
+			s.WitnessAnswers[0], s.WitnessAnswers[1] = logAt("b", in(0, 310)), logAt("c", in(0, 310))
+		},
 			Eras{Trusted: []uint64{0}}},
-		{"a majority lacks committed entries", both(agree, func(s *State) { s.Recalled[0] = logAt("b", in(0, 310)) }),
+		{"a majority lacks committed entries", both(agree, func(s *State) { s.WitnessAnswers[0] = logAt("b", in(0, 310)) }),
 			Eras{[]uint64{0}, true}},
 		{"only eras that continue this log are trusted", both(theyServe, func(s *State) {
-			s.Recalled[1] = logAt("c", in(9, 310))
+			s.WitnessAnswers[1] = logAt("c", in(9, 310))
 		}), Eras{Trusted: []uint64{0, 9}}},
 	} {
 		s := returning()
@@ -153,7 +159,7 @@ func TestUnsureWritesArePreserved(t *testing.T) {
 	} {
 		s := returning()
 		theyServe(&s)
-		s.Recalled[0], s.Recalled[1] = logAt("b", tt.leader), logAt("c", tt.leader)
+		s.WitnessAnswers[0], s.WitnessAnswers[1] = logAt("b", tt.leader), logAt("c", tt.leader)
 		s.Disk.History.Commit, s.Disk.History.Unsure = tt.commit, tt.unsure
 		s.Etcd.Proc, s.peer("b").Log = ProcStopped, tt.leader
 		if got := dropsUnsureWrites(s); got != tt.want {

@@ -50,8 +50,8 @@ func Unasked(s State) []string {
 	if boards := historyUnasked(s); len(boards) > 0 || !s.mayBeOutdated() {
 		return boards
 	}
-	answered := make(map[string]bool, len(s.Recalled))
-	for _, r := range s.Recalled {
+	answered := make(map[string]bool, len(s.WitnessAnswers))
+	for _, r := range s.WitnessAnswers {
 		answered[r.Board] = true
 	}
 	var first, then []string
@@ -134,7 +134,7 @@ func onlyVoterOutdatedWarning(s State) []problem.Problem {
 // than the witnesses that already suffice.
 func allHeard(s State) bool {
 	return !slices.ContainsFunc(s.Peers, func(p Peer) bool {
-		return p.Alive && s.Now.Sub(later(p.Since, s.Inquiring)) < discoveryWait && recallOf(s, p.ID) == nil
+		return p.Alive && s.Now.Sub(later(p.Since, s.Inquiring)) < discoveryWait && answerOf(s, p.ID) == nil
 	})
 }
 
@@ -191,7 +191,7 @@ func awaitWitness(s State, row Row, members []Member) Action {
 
 // furthest returns the furthest remembered position of this board's member, and the witness's name.
 func furthest(s State) (most MemberHost, by string) {
-	for _, r := range s.Recalled {
+	for _, r := range s.WitnessAnswers {
 		for _, o := range r.MemberHosts {
 			if o.Member == "" || o.Member != s.Disk.Member {
 				continue
@@ -221,7 +221,7 @@ func enoughWitnesses(s State, members []Member) bool {
 		return true
 	}
 	remember := 0
-	for _, r := range s.Recalled {
+	for _, r := range s.WitnessAnswers {
 		if slices.Contains(r.Saw, s.Disk.Member) {
 			return true
 		}
@@ -248,7 +248,7 @@ func enoughWitnesses(s State, members []Member) bool {
 func missingWitnesses(s State, members []Member) []string {
 	var names []string
 	for i, m := range members {
-		answered := slices.ContainsFunc(s.Recalled, func(r Recall) bool { return r.Board == boardOf(s, m.ID) })
+		answered := slices.ContainsFunc(s.WitnessAnswers, func(r WitnessAnswer) bool { return r.Board == boardOf(s, m.ID) })
 		if !m.Learner && m.ID != s.Disk.Member && !answered {
 			names = append(names, nameOf(s, &members[i]))
 		}
@@ -258,7 +258,7 @@ func missingWitnesses(s State, members []Member) []string {
 
 // earlierMember returns a member that a witness saw this board start in its present life, and the witness's name.
 func earlierMember(s State) (o MemberHost, by string) {
-	for _, r := range s.Recalled {
+	for _, r := range s.WitnessAnswers {
 		for _, o := range r.MemberHosts {
 			if o.Life == s.Self.Life {
 				return o, s.nameByID(r.Board)
@@ -309,7 +309,7 @@ func askFounders(s State, row Row) (Action, bool) {
 	}
 	answered := 0
 	for _, f := range s.Plan.Founders {
-		if slices.ContainsFunc(s.Recalled, func(r Recall) bool { return r.Board == f.Board }) {
+		if slices.ContainsFunc(s.WitnessAnswers, func(r WitnessAnswer) bool { return r.Board == f.Board }) {
 			answered++
 		}
 	}

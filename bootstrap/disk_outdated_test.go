@@ -34,16 +34,16 @@ func single() State {
 }
 
 // remembers is what board b or another says that it remembers of board a's member.
-func remembers(board string, log LogPosition, saw ...string) Recall {
-	return Recall{Board: board, MemberHosts: []MemberHost{{Member: memberID("a"), Board: "a", Life: "a1", Log: log}}, Saw: saw}
+func remembers(board string, log LogPosition, saw ...string) WitnessAnswer {
+	return WitnessAnswer{Board: board, MemberHosts: []MemberHost{{Member: memberID("a"), Board: "a", Life: "a1", Log: log}}, Saw: saw}
 }
 
-func recalled(list ...Recall) func(*State) { return func(s *State) { s.Recalled = list } }
+func witnessed(list ...WitnessAnswer) func(*State) { return func(s *State) { s.WitnessAnswers = list } }
 
 func olderRows() []row {
 	same := LogPosition{5, 200}
 	short := func(s *State) {
-		s.Recalled = []Recall{remembers("b", LogPosition{5, 500}, memberID("a"))}
+		s.WitnessAnswers = []WitnessAnswer{remembers("b", LogPosition{5, 500}, memberID("a"))}
 	}
 	later := func(s *State) { // all have had the time to answer
 		s.Inquiring = t0.Add(-discoveryWait)
@@ -56,43 +56,43 @@ func olderRows() []row {
 	return []row{
 		{"disk/older another board remembers more than the disk has", doubting, short, Hold,
 			"b saw its raft log reach entry 500 of term 5, but the log now ends at entry 200"},
-		{"disk/older a later term may hold a vote", doubting, recalled(remembers("b", LogPosition{6, 200})), Hold, "term 6"},
+		{"disk/older a later term may hold a vote", doubting, witnessed(remembers("b", LogPosition{6, 200})), Hold, "term 6"},
 		{"disk/older a quorum without it lets it go", doubting, both(short, answers), ArchiveData,
 			"this board's disk is outdated:"},
 		{"disk/older the quorum is given time to answer", doubting, func(s *State) { short(s); s.Here = t0 }, Wait,
 			"Within a minute, Muster will"},
 		{"restart by order an older disk goes", doubting, both(short, func(s *State) { s.Order = OrderYield }),
 			ArchiveData, ""},
-		{"disk/older most of what is remembered counts", doubting, recalled(remembers("c", same, memberID("a")),
+		{"disk/older most of what is remembered counts", doubting, witnessed(remembers("c", same, memberID("a")),
 			remembers("b", LogPosition{5, 201})), Hold, "b saw its raft log reach entry 201"},
 		{"restart waits for a word of the others", doubting, nil, Wait, "asking the other boards"},
-		{"restart one board that remembers it is not enough", doubting, recalled(remembers("b", same)), Wait,
+		{"restart one board that remembers it is not enough", doubting, witnessed(remembers("b", same)), Wait,
 			"asking the other boards"},
 		{"restart two boards of three voters are", doubting,
-			both(later, recalled(remembers("b", same), remembers("d", same))), Start, ""},
+			both(later, witnessed(remembers("b", same), remembers("d", same))), Start, ""},
 		{"restart nor are so many as an old member list asks for", doubting, both(later, func(s *State) {
-			s.Disk.Members, s.Recalled = list("a", "b").Members, []Recall{remembers("b", same)}
+			s.Disk.Members, s.WitnessAnswers = list("a", "b").Members, []WitnessAnswer{remembers("b", same)}
 		}), Wait, "asking the other boards"},
 		{"restart one that is asked may know more than those who are enough", doubting,
-			recalled(remembers("b", same, memberID("a")), remembers("d", same)), Wait, "asking the other boards"},
-		{"restart all who live have answered", doubting, recalled(remembers("b", same, memberID("a")),
-			Recall{Board: "c"}, Recall{Board: "d"}), Start, ""},
+			witnessed(remembers("b", same, memberID("a")), remembers("d", same)), Wait, "asking the other boards"},
+		{"restart all who live have answered", doubting, witnessed(remembers("b", same, memberID("a")),
+			WitnessAnswer{Board: "c"}, WitnessAnswer{Board: "d"}), Start, ""},
 		{"restart the boards of all voters have answered, and one has lost its disk", doubting,
-			both(later, recalled(remembers("b", same), Recall{Board: "c"})), Start, ""},
+			both(later, witnessed(remembers("b", same), WitnessAnswer{Board: "c"})), Start, ""},
 		{"restart the boards of all voters have answered, and none has seen it run", doubting,
-			both(later, recalled(Recall{Board: "b"}, Recall{Board: "c"})), Start, ""},
-		{"restart a board that does not know it says nothing", doubting, recalled(remembers("b", same),
-			Recall{Board: "d"}), Wait, "asking the other boards"},
+			both(later, witnessed(WitnessAnswer{Board: "b"}, WitnessAnswer{Board: "c"})), Start, ""},
+		{"restart a board that does not know it says nothing", doubting, witnessed(remembers("b", same),
+			WitnessAnswer{Board: "d"}), Wait, "asking the other boards"},
 		{"restart a board that has seen it run is enough", doubting, both(later,
-			recalled(remembers("b", same, memberID("a")))), Start, ""},
+			witnessed(remembers("b", same, memberID("a")))), Start, ""},
 		{"restart a quorum without it is enough", doubting, both(later, answers), Start, ""},
 		{"restart a minute is enough", doubting, func(s *State) { s.Inquiring = t0.Add(-time.Minute) }, Start, ""},
 		{"restart a log that is further than remembered is fine", doubting, both(later,
-			recalled(remembers("b", LogPosition{5, 150}, memberID("a")))), Start, ""},
+			witnessed(remembers("b", LogPosition{5, 150}, memberID("a")))), Start, ""},
 		{"restart an agent that has run the member itself needs nobody", doubting,
 			func(s *State) { short(s); s.Disk.Watched = true }, Start, ""},
 		{"restart a board that has just been seen gets its time to answer", doubting, both(later, func(s *State) {
-			s.Recalled, s.peer("b").Since = []Recall{remembers("d", same, memberID("a"))}, t0
+			s.WitnessAnswers, s.peer("b").Since = []WitnessAnswer{remembers("d", same, memberID("a"))}, t0
 		}), Wait, "asking the other boards"},
 		{"restart nobody else has the data of a single voter", single, both(later, short), Start, ""},
 		{"restart a single voter among other boards asks them too", single, later, Wait, "asking the other boards"},
@@ -100,17 +100,17 @@ func olderRows() []row {
 			func(s *State) { s.Peers, s.Want.Voters = nil, 1 }, Start, ""},
 		{"disk/older a single voter of a time before there were more", single, func(s *State) {
 			short(s)
-			s.Recalled[0].Others = 2
+			s.WitnessAnswers[0].Others = 2
 		}, Hold, "this board's disk is outdated:"},
-		{"disk/older an empty disk of a life that has started a member", blank, recalled(remembers("b", same)),
+		{"disk/older an empty disk of a life that has started a member", blank, witnessed(remembers("b", same)),
 			ArchiveData, "b saw this board run etcd member"},
 		{"disk/older a standby of that time", blank, func(s *State) {
 			s.Plan.Founders = s.Plan.Founders[1:]
-			s.Recalled = []Recall{{Board: "b", MemberHosts: []MemberHost{{Member: "77", Board: "a", Life: "a1"}}}}
+			s.WitnessAnswers = []WitnessAnswer{{Board: "b", MemberHosts: []MemberHost{{Member: "77", Board: "a", Life: "a1"}}}}
 		}, ArchiveData, "member 77"},
-		{"disk/older not while another board shows the same ID", blank, both(recalled(remembers("b", same)),
+		{"disk/older not while another board shows the same ID", blank, both(witnessed(remembers("b", same)),
 			func(s *State) { s.Shadow = "10.0.0.9" }), Wait, "the same board ID"},
-		{"disk/older not while another board lately showed the same ID", blank, both(recalled(remembers("b", same)),
+		{"disk/older not while another board lately showed the same ID", blank, both(witnessed(remembers("b", same)),
 			lately), Wait, "this may be a false alarm"},
 		{"disk/older nor with data", doubting, both(both(short, answers), lately), Wait,
 			"this may be a false alarm"},
@@ -121,7 +121,7 @@ func olderRows() []row {
 		}, ArchiveData, "preparing to join it"},
 		{"found/plan-knows-me-not a life that this agent has drawn goes on", blank, func(s *State) {
 			s.Plan.Founders, s.Disk.Watched = s.Plan.Founders[1:], true
-			s.Recalled = []Recall{{Board: "b", MemberHosts: []MemberHost{{Member: "77", Board: "a", Life: "a0"}}}}
+			s.WitnessAnswers = []WitnessAnswer{{Board: "b", MemberHosts: []MemberHost{{Member: "77", Board: "a", Life: "a0"}}}}
 		}, Wait, "waiting for the cluster to respond"},
 		{"re-flashed not while another board lately showed the same ID", blank, func(s *State) {
 			s.Cluster, s.Twins = list("a", "b", "c"), map[string]time.Time{"a": t0}
@@ -129,15 +129,15 @@ func olderRows() []row {
 			s.Self.Life, s.Disk.Watched = "a2", true
 		}, Wait, "That member is not being removed yet"},
 		{"found/agreed after a restart the founders are asked", blank, nil, Wait, "Asking the other initial members"},
-		{"found/agreed when they have not seen it", blank, recalled(Recall{Board: "b"}, Recall{Board: "c"}), Start, ""},
-		{"found/agreed one of two has not answered", blank, recalled(Recall{Board: "b"}), Wait,
+		{"found/agreed when they have not seen it", blank, witnessed(WitnessAnswer{Board: "b"}, WitnessAnswer{Board: "c"}), Start, ""},
+		{"found/agreed one of two has not answered", blank, witnessed(WitnessAnswer{Board: "b"}), Wait,
 			"Asking the other initial members"},
 		{"found/agreed a minute without an answer", blank, func(s *State) { s.Inquiring = t0.Add(-time.Minute) }, Start,
 			""},
 		{"found/agreed a quorum may not have listed it as started yet", blank, unstarted, Wait,
 			"Asking the other initial members"},
 		{"found/agreed a quorum answers, and all who live", blank, both(unstarted,
-			recalled(Recall{Board: "b"}, Recall{Board: "c"})), Start, ""},
+			witnessed(WitnessAnswer{Board: "b"}, WitnessAnswer{Board: "c"})), Start, ""},
 		{"found/agreed in the life that this agent has drawn", blank, func(s *State) { s.Disk.Watched = true }, Start,
 			""},
 	}
@@ -159,7 +159,7 @@ func TestWhoIsAskedWhatItRemembers(t *testing.T) {
 	if got := Unasked(s); !slices.Equal(got, []string{"b", "c", "d"}) {
 		t.Errorf("asked %v, want the living boards", got)
 	}
-	s.Recalled = []Recall{{Board: "c"}}
+	s.WitnessAnswers = []WitnessAnswer{{Board: "c"}}
 	if got := Unasked(s); !slices.Equal(got, []string{"b", "d"}) {
 		t.Errorf("asked %v, want those that have not answered", got)
 	}
@@ -180,10 +180,10 @@ func TestWhoIsAskedWhatItRemembers(t *testing.T) {
 		t.Error("a board that has just appeared gets no time, because others before it do not answer")
 	}
 	for len(Unasked(many)) > 0 {
-		many.Recalled = append(many.Recalled, Recall{Board: Unasked(many)[0]})
+		many.WitnessAnswers = append(many.WitnessAnswers, WitnessAnswer{Board: Unasked(many)[0]})
 	}
-	if len(many.Recalled) != len(many.Peers) {
-		t.Errorf("%d of %d living boards are asked; any other may be the only witness", len(many.Recalled),
+	if len(many.WitnessAnswers) != len(many.Peers) {
+		t.Errorf("%d of %d living boards are asked; any other may be the only witness", len(many.WitnessAnswers),
 			len(many.Peers))
 	}
 	for name, edit := range map[string]func(*State){
@@ -257,7 +257,7 @@ func TestOlderAlone(t *testing.T) {
 	if w := onlyVoterOutdatedWarning(s); w != nil {
 		t.Errorf("warns without a word of others: %v", w)
 	}
-	s.Recalled = []Recall{remembers("b", LogPosition{5, 500})}
+	s.WitnessAnswers = []WitnessAnswer{remembers("b", LogPosition{5, 500})}
 	if w := onlyVoterOutdatedWarning(s); len(w) != 1 ||
 		!strings.Contains(w[0].Text(), "b saw its raft log reach entry 500") ||
 		!strings.Contains(w[0].Text(), "No other board has the data") {

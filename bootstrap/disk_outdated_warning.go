@@ -34,13 +34,13 @@ func (s State) watchReversion() State {
 	case s.mayBeOutdated() && s.Disk.Log.known() && !singleVoter(s):
 		r.Boot = MemberHost{Member: s.Disk.Member, Life: s.Self.Life, Log: s.Disk.Log}
 	}
-	for _, recall := range s.Recalled {
-		for _, o := range recall.MemberHosts {
+	for _, answer := range s.WitnessAnswers {
+		for _, o := range answer.MemberHosts {
 			ofThisRun := o.Life == s.Self.Life && o.Life != r.Boot.Life
 			if r.Boot.Member != "" && r.Found == "" && !ofThisRun && (!o.Removed || o.Member == r.Boot.Member) &&
 				Era(o.Log.Term) == Era(r.Boot.Log.Term) && o.Log.Beyond(r.Boot.Log) {
 				r.At, r.Found = s.Now, fmt.Sprintf("this board started with outdated data: its raft log ended at "+
-					"entry %d, but %s had seen it reach entry %d", r.Boot.Log.Index, s.nameByID(recall.Board),
+					"entry %d, but %s had seen it reach entry %d", r.Boot.Log.Index, s.nameByID(answer.Board),
 					o.Log.Index)
 			}
 		}

@@ -17,7 +17,7 @@ func TestRevertedDisk(t *testing.T) {
 		var s State
 		s.Now, s.Self.Life = voter().Now, "3"
 		s.Reversion.Boot = MemberHost{Member: "old", Life: "1", Log: at(100)}
-		s.Recalled = []Recall{{Board: "b", MemberHosts: []MemberHost{c.remembered}}}
+		s.WitnessAnswers = []WitnessAnswer{{Board: "b", MemberHosts: []MemberHost{c.remembered}}}
 		if s = s.watchReversion(); (len(outdatedDiskWarning(s)) > 0) != c.warns {
 			t.Errorf("%s: %+v", name, s.Reversion)
 		}

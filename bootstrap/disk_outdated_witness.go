@@ -20,8 +20,8 @@ type MemberHost struct {
 	MemoryMiB int64 `json:"MemoryMiB,omitempty"`
 }
 
-// Recall is a witness's answer: what another board remembers of the members that this board started.
-type Recall struct {
+// WitnessAnswer is a witness's answer: what another board remembers of the members that this board started.
+type WitnessAnswer struct {
 	Board       string       `json:"Board"`
 	MemberHosts []MemberHost `json:"Owners"` // 0.5.0 sends and reads this name
 	Saw         []string     `json:"Saw"`    // the members that the witness's present agent has seen run
@@ -36,12 +36,12 @@ type Recall struct {
 // Witness holds what a board remembers of its cluster's members, and what other boards remember of its own member. It
 // is the evidence that detects a rolled-back disk (disk_outdated.go).
 type Witness struct {
-	MemberHosts []MemberHost // the host and log position of each member
-	Recalled    []Recall     // other boards' answers about this board's member, sorted by ID
-	Seen        []string     // the members that this agent has seen run on other boards
-	learnedAt   time.Time    // when a member's host last changed
-	writtenAt   time.Time    // when Bearers was last saved, or that was attempted
-	unwritten   bool         // Bearers has unsaved changes
+	MemberHosts []MemberHost    // the host and log position of each member
+	Answers     []WitnessAnswer // other boards' answers about this board's member, sorted by ID
+	Seen        []string        // the members that this agent has seen run on other boards
+	learnedAt   time.Time       // when a member's host last changed
+	writtenAt   time.Time       // when Bearers was last saved, or that was attempted
+	unwritten   bool            // Bearers has unsaved changes
 }
 
 // witnessSaveInterval is the longest delay before new log positions are saved. It bounds both the rollback that can go
@@ -70,7 +70,7 @@ func (w *Witness) Learn(o *Observation, cluster string) (due bool) {
 			w.Seen = append(w.Seen, m)
 		}
 	}
-	o.MemberHosts, o.Recalled = w.MemberHosts, w.Recalled
+	o.MemberHosts, o.WitnessAnswers = w.MemberHosts, w.Answers
 	if !w.unwritten || !news && o.Now.Sub(w.writtenAt) < witnessSaveInterval {
 		return false
 	}
@@ -83,15 +83,15 @@ func (w *Witness) Learn(o *Observation, cluster string) (due bool) {
 func (w *Witness) Wrote(done bool) { w.unwritten = !done }
 
 // Hear stores a witness's answer, replacing its previous one.
-func (w *Witness) Hear(answer Recall) {
-	w.Recalled = slices.DeleteFunc(slices.Clone(w.Recalled), func(r Recall) bool { return r.Board == answer.Board })
-	w.Recalled = append(w.Recalled, answer)
-	slices.SortFunc(w.Recalled, func(x, y Recall) int { return strings.Compare(x.Board, y.Board) })
+func (w *Witness) Hear(answer WitnessAnswer) {
+	w.Answers = slices.DeleteFunc(slices.Clone(w.Answers), func(r WitnessAnswer) bool { return r.Board == answer.Board })
+	w.Answers = append(w.Answers, answer)
+	slices.SortFunc(w.Answers, func(x, y WitnessAnswer) int { return strings.Compare(x.Board, y.Board) })
 }
 
 // Remember returns the answer to a board that asks this witness: the members that the board started, and which of them
 // this agent has seen run.
-func Remember(hosts []MemberHost, seen []string, board string) (r Recall) {
+func Remember(hosts []MemberHost, seen []string, board string) (r WitnessAnswer) {
 	for _, o := range hosts {
 		if o.Board != board {
 			if !o.Removed {

@@ -135,7 +135,7 @@ func TestRefusalsAfterARestoreWithEtcdutlLeadToARecovery(t *testing.T) {
 func TestTheLogOfAnotherClusterDoesNotBlameTheDisk(t *testing.T) {
 	s := restoredWithEtcdutl()
 	s.Disk.Signature = MatchSame
-	s.Recalled = []Recall{remembers("b", LogPosition{Term: 5, Index: 500}, memberID("a"))}
+	s.WitnessAnswers = []WitnessAnswer{remembers("b", LogPosition{Term: 5, Index: 500}, memberID("a"))}
 	if warnings := outdatedDiskWarning(s.watchReversion()); len(warnings) > 0 {
 		t.Error(warnings)
 	}

@@ -88,7 +88,7 @@ func LostForGood(s State) bool {
 		// Only a running member can observe that there is no leader, and a recovery from its data needs it too.
 		return false
 	}
-	if recalledAsRemoved(s) {
+	if witnessedAsRemoved(s) {
 		// The cluster has gone on without this member, so the member list here is out of date.
 		return false
 	}
@@ -113,9 +113,9 @@ func LostForGood(s State) bool {
 	return lasts(s.Leaderless, s.Now, after)
 }
 
-// recalledAsRemoved reports whether a witness knows that the cluster has gone on without this board's member.
-func recalledAsRemoved(s State) bool {
-	return slices.ContainsFunc(s.Recalled, func(r Recall) bool {
+// witnessedAsRemoved reports whether a witness knows that the cluster has gone on without this board's member.
+func witnessedAsRemoved(s State) bool {
+	return slices.ContainsFunc(s.WitnessAnswers, func(r WitnessAnswer) bool {
 		return slices.ContainsFunc(r.MemberHosts, func(o MemberHost) bool { return o.Member == s.Disk.Member && o.Removed })
 	})
 }

@@ -108,7 +108,7 @@ func TestLostForGood(t *testing.T) {
 		{"two boards show one ID", func(s *State) { s.peer("b").Twin = true }, false},
 		{"a later generation was made already", outlived, false},
 		{"the seats moved on while this card was off", func(s *State) {
-			s.Recalled = []Recall{{Board: "b", MemberHosts: []MemberHost{{Member: s.Disk.Member, Removed: true}}}}
+			s.WitnessAnswers = []WitnessAnswer{{Board: "b", MemberHosts: []MemberHost{{Member: s.Disk.Member, Removed: true}}}}
 		}, false},
 		{"this board's data is gone too", func(s *State) { s.Disk.State = DiskEmpty }, false},
 	} {

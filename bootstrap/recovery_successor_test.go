@@ -128,7 +128,7 @@ func TestSuccessor_TheLastButOne(t *testing.T) {
 func TestSuccessor_NoDelay(t *testing.T) {
 	s := firstBack()
 	edits(meets(trialPlan()), back("b"), back("c"))(&s)
-	s.Disk.Watched, s.Recalled = false, []Recall{{Board: "b"}, {Board: "c"}, {Board: "t"}}
+	s.Disk.Watched, s.WitnessAnswers = false, []WitnessAnswer{{Board: "b"}, {Board: "c"}, {Board: "t"}}
 	if a := Decide(s); a.Do != Start {
 		t.Errorf("%+v", a)
 	}

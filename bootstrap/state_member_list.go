@@ -110,7 +110,7 @@ func clusterID(p *founding.Plan) string { return FormatID(p.ClusterID()) }
 // singleVoter reports whether no other board holds this board's data, so that delaying its start would help nobody. The
 // stored list may date from a time with one voter, so the witnesses' answers count too.
 func singleVoter(s State) bool {
-	more := slices.ContainsFunc(s.Recalled, func(r Recall) bool { return r.Others > 0 })
+	more := slices.ContainsFunc(s.WitnessAnswers, func(r WitnessAnswer) bool { return r.Others > 0 })
 	return voterCount(storedMembers(s)) < 2 && !more
 }
 

@@ -64,8 +64,8 @@ type Observation struct {
 	TimingInputs TimingInputs   `json:"Pacing"`
 	Secret       Secrets        `json:"Secret"`
 	// What living boards told this agent that they remember of this board, sorted by ID.
-	Recalled []Recall `json:"Recalled"`
-	Ledger   Ledger   `json:"Ledger"`
+	WitnessAnswers []WitnessAnswer `json:"Recalled"`
+	Ledger         Ledger          `json:"Ledger"`
 	// etcd's reason for refusing the last change through the quorum; "": not refused.
 	Refused string `json:"Refused"`
 	// Ports of other boards that failed the last probe.

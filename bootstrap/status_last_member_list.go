@@ -93,7 +93,7 @@ func membersOnDisk(s State) (members []Member) {
 // listOutdated reports whether the membership is known to have changed since this list. A removed member that still has
 // its data does not prove that, if this board knows of the removal.
 func listOutdated(s State, members []Member) bool {
-	return recalledAsRemoved(s) && findMember(members, s.Disk.Member) != nil ||
+	return witnessedAsRemoved(s) && findMember(members, s.Disk.Member) != nil ||
 		slices.ContainsFunc(s.Peers, func(p Peer) bool {
 			return p.Alive && p.Member != "" && p.Cluster == ownCluster(s) && findMember(members, p.Member) == nil &&
 				!replacedFounder(s, members, p.Member)

@@ -110,7 +110,7 @@ func TestVoterWithAnOvertakenListCallsNoDataLost(t *testing.T) {
 			s.peer("d").Role, s.peer("d").Healthy = "voter", true
 		},
 		"a witness knows of its removal": func(s *State) {
-			s.Recalled = []Recall{{Board: "b", MemberHosts: []MemberHost{{Member: s.Disk.Member, Removed: true}}}}
+			s.WitnessAnswers = []WitnessAnswer{{Board: "b", MemberHosts: []MemberHost{{Member: s.Disk.Member, Removed: true}}}}
 		},
 	} {
 		s := leaderlessVoter()

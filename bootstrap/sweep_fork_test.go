@@ -11,9 +11,9 @@ func forks() Sweep {
 	positions := []LogPosition{in(0, 10), in(0, 300), in(5, 110), in(9, 310), in(12, 500)}
 	for _, m := range positions {
 		own = append(own, func(s *State) { s.Disk.Log, s.Disk.History = m, History{Last: m, Commit: m} })
-		answers = append(answers, recalled(logAt("b", m)))
+		answers = append(answers, witnessed(logAt("b", m)))
 		for _, other := range positions {
-			answers = append(answers, recalled(logAt("b", m), logAt("c", other)))
+			answers = append(answers, witnessed(logAt("b", m), logAt("c", other)))
 		}
 	}
 	dims := []dim{

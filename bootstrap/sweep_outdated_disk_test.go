@@ -6,26 +6,26 @@ import (
 )
 
 // words that other boards may say of board a's member.
-func recalls() dim {
+func witnessAnswers() dim {
 	saw := memberID("a")
 	return vary(same,
-		recalled(remembers("b", LogPosition{5, 200})), recalled(remembers("b", LogPosition{5, 200}, saw)),
-		recalled(remembers("b", LogPosition{5, 500}, saw)), recalled(remembers("b", LogPosition{6, 100})),
-		recalled(remembers("b", LogPosition{5, 200}), remembers("c", LogPosition{5, 200})),
-		recalled(remembers("b", LogPosition{5, 200}, saw), remembers("c", LogPosition{5, 201})),
-		recalled(Recall{Board: "b"}, Recall{Board: "c"}), recalled(Recall{Board: "b"}),
-		recalled(Recall{Board: "b", Others: 2, MemberHosts: remembers("b", LogPosition{5, 500}).MemberHosts}),
-		recalled(Recall{Board: "b", MemberHosts: []MemberHost{{Member: "77", Board: "a", Life: "a0", Log: LogPosition{9, 9}}}}))
+		witnessed(remembers("b", LogPosition{5, 200})), witnessed(remembers("b", LogPosition{5, 200}, saw)),
+		witnessed(remembers("b", LogPosition{5, 500}, saw)), witnessed(remembers("b", LogPosition{6, 100})),
+		witnessed(remembers("b", LogPosition{5, 200}), remembers("c", LogPosition{5, 200})),
+		witnessed(remembers("b", LogPosition{5, 200}, saw), remembers("c", LogPosition{5, 201})),
+		witnessed(WitnessAnswer{Board: "b"}, WitnessAnswer{Board: "c"}), witnessed(WitnessAnswer{Board: "b"}),
+		witnessed(WitnessAnswer{Board: "b", Others: 2, MemberHosts: remembers("b", LogPosition{5, 500}).MemberHosts}),
+		witnessed(WitnessAnswer{Board: "b", MemberHosts: []MemberHost{{Member: "77", Board: "a", Life: "a0", Log: LogPosition{9, 9}}}}))
 }
 
 // olderDisks is a member whose agent has just started, with whatever others remember of it.
 func olderDisks() Sweep {
 	others := list("b", "c")
 	// What is independent of the others' word is tried with two of the many.
-	unheard := func(s State) bool { return len(s.Recalled) < 2 }
+	unheard := func(s State) bool { return len(s.WitnessAnswers) < 2 }
 	dims := []dim{
 		vary(same, func(s *State) { s.Disk.Watched = true }),
-		recalls(),
+		witnessAnswers(),
 		vary(same, func(s *State) { s.Disk.Log = LogPosition{} }, func(s *State) { s.Disk.Log = LogPosition{5, 600} },
 			func(s *State) { s.Disk.Log = LogPosition{7, 150} }),
 		vary(same, func(s *State) {
@@ -58,7 +58,7 @@ func olderBlanks() Sweep {
 	dims := []dim{
 		vary(same, func(s *State) { s.Disk.Watched = true }),
 		vary(same, func(s *State) { s.Plan = strange }, func(s *State) { s.Plan = nil }),
-		recalls(),
+		witnessAnswers(),
 		vary(same, func(s *State) { s.Founding.Forgot = true }),
 		vary(same, func(s *State) { s.Disk.State = DiskUnborn },
 			func(s *State) { s.Disk.State, s.Disk.Unlogged = DiskDamaged, true }),

@@ -24,10 +24,10 @@ func (j *Judge) fork() {
 }
 
 // answerOf is what the board of a member has said, or nil.
-func (j *Judge) answerOf(member string) *bootstrap.Recall {
-	for i, r := range j.s.Recalled {
+func (j *Judge) answerOf(member string) *bootstrap.WitnessAnswer {
+	for i, r := range j.s.WitnessAnswers {
 		if p := j.claimant(member); r.Board == j.hostOf(member).Board || p != nil && p.ID == r.Board {
-			return &j.s.Recalled[i]
+			return &j.s.WitnessAnswers[i]
 		}
 	}
 	return nil

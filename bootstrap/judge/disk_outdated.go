@@ -23,7 +23,7 @@ func (j *Judge) outdatedDisk() {
 	}
 	since := func(d time.Duration) bool { return !s.Inquiring.IsZero() && s.Now.Sub(s.Inquiring) >= d }
 	for _, p := range s.Peers {
-		answered := slices.ContainsFunc(s.Recalled, func(r bootstrap.Recall) bool { return r.Board == p.ID })
+		answered := slices.ContainsFunc(s.WitnessAnswers, func(r bootstrap.WitnessAnswer) bool { return r.Board == p.ID })
 		late := since(2*time.Second) && s.Now.Sub(p.Since) >= 2*time.Second
 		j.rule(!p.Alive || answered || late || since(time.Minute),
 			"a living board may know more, and is given time to say so")
@@ -32,7 +32,7 @@ func (j *Judge) outdatedDisk() {
 		return
 	}
 	saw, remember := false, 0
-	for _, r := range s.Recalled {
+	for _, r := range s.WitnessAnswers {
 		knows := slices.ContainsFunc(r.MemberHosts, func(o bootstrap.MemberHost) bool { return o.Member == s.Disk.Member })
 		if a.Plan != nil {
 			_, knows = a.Plan.Founder(r.Board)
@@ -86,7 +86,7 @@ func (j *Judge) allAnswered() bool {
 		}
 	}
 	silent := slices.ContainsFunc(boards, func(board string) bool {
-		return !slices.ContainsFunc(s.Recalled, func(r bootstrap.Recall) bool { return r.Board == board })
+		return !slices.ContainsFunc(s.WitnessAnswers, func(r bootstrap.WitnessAnswer) bool { return r.Board == board })
 	})
 	return len(boards) > 0 && !silent
 }
@@ -95,11 +95,11 @@ func (j *Judge) allAnswered() bool {
 // the disk has and others hold the data too.
 func (j *Judge) behind() *bootstrap.MemberHost {
 	s := &j.s
-	more := slices.ContainsFunc(s.Recalled, func(r bootstrap.Recall) bool { return r.Others > 0 })
+	more := slices.ContainsFunc(s.WitnessAnswers, func(r bootstrap.WitnessAnswer) bool { return r.Others > 0 })
 	if s.Disk.Watched || s.Disk.State != bootstrap.DiskMember || j.storedVoters() < 2 && !more {
 		return nil
 	}
-	for _, r := range s.Recalled {
+	for _, r := range s.WitnessAnswers {
 		for i, o := range r.MemberHosts {
 			if o.Member == s.Disk.Member && !j.acrossFork(o.Log) &&
 				(o.Log.Index > s.Disk.Log.Index || o.Log.Term > s.Disk.Log.Term) {
@@ -117,7 +117,7 @@ func (j *Judge) forgot() bool {
 	if s.Disk.Watched || s.Disk.State == bootstrap.DiskMember || s.Disk.Born {
 		return false
 	}
-	for _, r := range s.Recalled {
+	for _, r := range s.WitnessAnswers {
 		if slices.ContainsFunc(r.MemberHosts, func(o bootstrap.MemberHost) bool { return o.Life == s.Self.Life }) {
 			return true
 		}

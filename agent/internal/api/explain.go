@@ -116,7 +116,7 @@ func describeLog(s bootstrap.State) string {
 		return text
 	}
 	names := bootstrap.BoardNames(s)
-	for _, r := range s.Recalled {
+	for _, r := range s.WitnessAnswers {
 		for _, o := range r.MemberHosts {
 			if o.Member == s.Disk.Member {
 				text += fmt.Sprintf(" %s last saw this member at entry %d of term %d.", names[r.Board], o.Log.Index,

@@ -14,7 +14,7 @@ func TestLogIsExplained(t *testing.T) {
 	s.Disk = bootstrap.Disk{State: bootstrap.DiskMember, Member: "m1", Cluster: "c",
 		Log: bootstrap.LogPosition{Term: 5, Index: 200}}
 	s.Peers = []bootstrap.Peer{{ID: "b", Name: "pi-02"}}
-	s.Recalled = []bootstrap.Recall{{Board: "b", MemberHosts: []bootstrap.MemberHost{
+	s.WitnessAnswers = []bootstrap.WitnessAnswer{{Board: "b", MemberHosts: []bootstrap.MemberHost{
 		{Member: "m1", Log: bootstrap.LogPosition{Term: 5, Index: 500}}, {Member: "m0",
 			Log: bootstrap.LogPosition{Term: 1, Index: 9}}}}}
 	want := " Its raft log is at entry 200 of term 5. pi-02 last saw this member at entry 500 of term 5."

@@ -31,8 +31,8 @@ func TestFirstPin(t *testing.T) {
 func TestPinOutlivesARestart(t *testing.T) {
 	dir, cert := t.TempDir(), &Certificate{leaf: &x509.Certificate{}}
 	want := pin{d2, 7, []string{"V"}, []string{"a", "c"}}
-	recall(dir, cert, zerolog.Nop()).keep(want)
-	m := recall(dir, cert, zerolog.Nop()).remembered
+	readMemory(dir, cert, zerolog.Nop()).keep(want)
+	m := readMemory(dir, cert, zerolog.Nop()).remembered
 	if got := firstPin(a1, []string{"W"}, m); !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v, want %+v", got, want)
 	}

@@ -42,7 +42,7 @@ type served struct {
 	Voters   []string `json:"voters"`
 }
 
-func recall(dir string, cert *Certificate, log zerolog.Logger) *memory {
+func readMemory(dir string, cert *Certificate, log zerolog.Logger) *memory {
 	m := &memory{path: filepath.Join(dir, fmt.Sprintf("proxy-%.8x.json", cert.leaf.AuthorityKeyId)), log: log}
 	if err := wholefile.ReadSealed(m.path, &m.remembered); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		m.remembered, m.newer = remembered{}, errors.Is(err, wholefile.ErrNewer)

@@ -47,7 +47,7 @@ type tracker struct {
 
 func newTracker(c Config, cert *Certificate, local *endpoint.Proxy) *tracker {
 	t := &tracker{Config: c, cert: cert, local: local, contacts: contacts{tls: cert.tls},
-		memory: recall(c.StateDir, cert, c.Log), answers: answers{}, served: time.Now()}
+		memory: readMemory(c.StateDir, cert, c.Log), answers: answers{}, served: time.Now()}
 	t.pinned.Store(new(firstPin(clusterOf(cert.Fleet), hostsOf(cert.Endpoints), t.memory.remembered)))
 	return t
 }

@@ -29,8 +29,8 @@ type remembered struct {
 	Former  string `json:"former"` // the address before, which a script may still name
 }
 
-// recall reads a file. One that is missing, damaged or newer counts as empty.
-func recall(path string) (m memory) {
+// readMemory reads a file. One that is missing, damaged or newer counts as empty.
+func readMemory(path string) (m memory) {
 	if wholefile.ReadSealed(path, &m) != nil {
 		return memory{}
 	}

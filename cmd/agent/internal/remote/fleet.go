@@ -102,7 +102,7 @@ func (f *Fleet) AddSecret(secret profiles.Secret) error {
 	if f.files = append(f.files, file); f.target.ID != "" {
 		f.memory.Keys = f.memory.Keys.without(f.lost)
 		f.memory.keep(file)
-	} else if known := recall(file); known.Last != "" {
+	} else if known := readMemory(file); known.Last != "" {
 		f.memory = known
 	}
 	return nil
