@@ -63,7 +63,7 @@ func (a *Agent) answerAsWitness(to string, _ struct{}) {
 	answer.History = bootstrap.OwnHistory(a.board.disk)
 	if a.fleet != nil {
 		seen := a.fleet.monitor.Revision()
-		answer.Seen = bootstrap.Sighting{Revision: seen.Number, Cluster: seen.Cluster}
+		answer.Seen = bootstrap.RevisionRead{Revision: seen.Number, Cluster: seen.Cluster}
 	}
 	peer.Post(&a.router, to, witnessAnswers, witnessAnswer{answer, a.ledger.Read()})
 }

@@ -93,12 +93,12 @@ func (ps *peers) read(seen []discovery.Peer) []bootstrap.Peer {
 	return out
 }
 
-// sightings returns the beacons nearby, or nil without gossip.
-func (ps *peers) sightings() []discovery.Sighting {
+// beacons returns the beacons nearby, or nil without gossip.
+func (ps *peers) beacons() []discovery.ReceivedBeacon {
 	if ps.gossip == nil {
 		return nil
 	}
-	return ps.gossip.Sightings()
+	return ps.gossip.Beacons()
 }
 
 // failedSeed names a wrong port in the profile as the cause, rather than the failed connection that follows from it.
@@ -118,7 +118,7 @@ func (ps *peers) observe(o *bootstrap.Observation, p *profiles.Profile, own disc
 	for _, s := range ps.gossip.FailedSeeds() {
 		o.FailedSeeds = append(o.FailedSeeds, failedSeed(s, p))
 	}
-	for _, b := range ps.gossip.Sightings() {
+	for _, b := range ps.gossip.Beacons() {
 		o.Beacons = append(o.Beacons, bootstrap.Beacon{Board: b.Board, Name: b.Name, Address: b.Address.String(),
 			Seen: b.Seen})
 	}
@@ -178,7 +178,7 @@ const strangerTTL = 2 * time.Minute
 func strangers(g *discovery.Gossip, cluster string, own discovery.Secrets, now time.Time) []bootstrap.Stranger {
 	var out []bootstrap.Stranger
 	seen := map[string]bool{}
-	for _, s := range g.Sightings() {
+	for _, s := range g.Beacons() {
 		if at := s.Address.String(); !own.Understands(s.Fingerprint) && !seen[at] {
 			seen[at] = true
 			out = append(out, bootstrap.Stranger{Name: s.Name, Address: at, Cluster: s.Cluster})

@@ -50,7 +50,7 @@ func (b *board) forRotation() rotation.Board {
 
 // secretFacts describes the secrets for the decision.
 func (f *fleet) secretFacts(child *supervisor.Etcd) bootstrap.Secrets {
-	s := f.rotator.Facts(f.peers.sightings())
+	s := f.rotator.Facts(f.peers.beacons())
 	if child.Alive() {
 		s.Runs = f.etcdTrusts
 	}
@@ -63,5 +63,5 @@ func (a *Agent) advance(_ context.Context, act bootstrap.Action) error {
 	if act.Row != bootstrap.Late {
 		return a.fleet.rotator.Advance()
 	}
-	return a.fleet.rotator.CatchUp(a.fleet.peers.sightings(), func() { a.etcd.Stop(true) })
+	return a.fleet.rotator.CatchUp(a.fleet.peers.beacons(), func() { a.etcd.Stop(true) })
 }

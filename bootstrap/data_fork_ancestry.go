@@ -41,7 +41,7 @@ type Branch struct {
 	// them.
 	Committed int64 `json:"committed,omitempty"`
 	// Source is the snapshot that the cluster was made from, if the plan does not name the snapshot's cluster.
-	Source Sighting `json:"source,omitzero"`
+	Source RevisionRead `json:"source,omitzero"`
 }
 
 // History is the position of one member's log in the tree of eras. The zero value is a board without a member.

@@ -104,7 +104,7 @@ func RecoveryBranches(p *founding.Plan, known []Branch, end Branch) []Branch {
 	switch i := slices.Index(p.Former, end.Cluster); i {
 	case -1:
 		if end.Cluster != "" {
-			other.Source = Sighting{end.Revision, end.Cluster}
+			other.Source = RevisionRead{end.Revision, end.Cluster}
 		}
 		return []Branch{other}
 	case len(p.Former) - 1:

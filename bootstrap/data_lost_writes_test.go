@@ -175,7 +175,7 @@ func TestAnOldCardAfterAnUnattendedRestore(t *testing.T) {
 	s.Plan.Former, s.Disk.Log = []string{"88"}, in(0, 110)
 	s.Ledger.Branches = RecoveryBranches(s.Plan, nil, Branch{Cluster: "77", Revision: 42})
 	older := s.Ledger.Branches[0]
-	older.Source = Sighting{}
+	older.Source = RevisionRead{}
 	s.Ledger = Ledger{Branches: []Branch{older}}.Merge(s.Ledger)
 	for cluster, since := range map[string]int64{"77": 42, "88": 1, "99": 0, "": 0} {
 		got, suspect := Suspect(s, Copy{Cause: StaleData, Cluster: cluster, Log: in(0, 300)})

@@ -12,15 +12,15 @@ import (
 // acknowledged writes are gone, and no log shows it: witnesses remember only positions that are some seconds old. A
 // cluster's revision never falls otherwise, so a board that has seen a later one is the evidence.
 
-// Sighting is a revision that a board has read from a quorum. The zero value means none.
-type Sighting struct {
+// RevisionRead is a revision that a board has read from a quorum. The zero value means none.
+type RevisionRead struct {
 	Revision int64  `json:"revision"`
 	Cluster  string `json:"cluster"`
 }
 
 // Rewind records that a cluster's revision fell. The zero value means none.
 type Rewind struct {
-	Sighting
+	RevisionRead
 	To      int64 `json:"to"`                // the lowest revision that was read afterwards
 	Settled bool  `json:"settled,omitempty"` // dismissed, or explained by another report; it is final
 }
@@ -30,11 +30,11 @@ type Rewind struct {
 const rewindsKept = 16
 
 // Then compares a sighting with one that was requested after it was made.
-func (s Sighting) Then(later Sighting) Rewind {
+func (s RevisionRead) Then(later RevisionRead) Rewind {
 	if later.Cluster != s.Cluster || later.Revision >= s.Revision {
 		return Rewind{}
 	}
-	return Rewind{Sighting: s, To: later.Revision}
+	return Rewind{RevisionRead: s, To: later.Revision}
 }
 
 // mergeRewinds unites lists of rewinds, the highest revision first.
@@ -44,7 +44,7 @@ func mergeRewinds(lists ...[]Rewind) (merged []Rewind) {
 		return cmp.Or(cmp.Compare(b.Revision, a.Revision), cmp.Compare(a.Cluster, b.Cluster))
 	})
 	for _, r := range all {
-		if last := len(merged) - 1; last >= 0 && merged[last].Sighting == r.Sighting {
+		if last := len(merged) - 1; last >= 0 && merged[last].RevisionRead == r.RevisionRead {
 			merged[last].To, merged[last].Settled = min(merged[last].To, r.To), merged[last].Settled || r.Settled
 		} else {
 			merged = append(merged, r)

@@ -9,9 +9,9 @@ import (
 )
 
 func TestOnlyAFallingRevisionOfOneClusterIsARewind(t *testing.T) {
-	seen := Sighting{Revision: 100, Cluster: "c"}
-	for later, want := range map[Sighting]Rewind{
-		{99, "c"}:  {Sighting: seen, To: 99},
+	seen := RevisionRead{Revision: 100, Cluster: "c"}
+	for later, want := range map[RevisionRead]Rewind{
+		{99, "c"}:  {RevisionRead: seen, To: 99},
 		{100, "c"}: {},
 		{101, "c"}: {},
 		{1, "d"}:   {},
@@ -20,7 +20,7 @@ func TestOnlyAFallingRevisionOfOneClusterIsARewind(t *testing.T) {
 			t.Errorf("then %v: got %+v, want %+v", later, got, want)
 		}
 	}
-	if got := (Sighting{}).Then(seen); got != (Rewind{}) {
+	if got := (RevisionRead{}).Then(seen); got != (Rewind{}) {
 		t.Errorf("the first sighting is a rewind: %+v", got)
 	}
 }
@@ -30,7 +30,7 @@ func TestTheWarningOfForgottenWrites(t *testing.T) {
 		return Rewound(State{Observation: Observation{Ledger: l}, Warnings: warnings}, r)
 	}
 	rewind := func(cluster string, from, to int64) Ledger {
-		return found(Ledger{}, Sighting{from, cluster}.Then(Sighting{to, cluster}))
+		return found(Ledger{}, RevisionRead{from, cluster}.Then(RevisionRead{to, cluster}))
 	}
 	fork := Ledger{Lost: []LostWrites{{Board: "b", Archive: "0001-forked", Suspicion: Suspicion{Forked: true}}}}
 	inFlight := Ledger{Lost: []LostWrites{{Board: "b", Archive: "0001", Suspicion: Suspicion{Forked: true, Unsure: true}}}}

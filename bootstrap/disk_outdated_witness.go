@@ -29,8 +29,8 @@ type WitnessAnswer struct {
 	// History is the witness's own log position; nil: unknown.
 	History *History `json:"History,omitempty"`
 	// Seen is the last revision that the witness has read from a quorum.
-	Seen Sighting  `json:"Seen,omitzero"`
-	At   time.Time `json:"At,omitzero"` // when the answer arrived
+	Seen RevisionRead `json:"Seen,omitzero"`
+	At   time.Time    `json:"At,omitzero"` // when the answer arrived
 }
 
 // Witness holds what a board remembers of its cluster's members, and what other boards remember of its own member. It

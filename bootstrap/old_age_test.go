@@ -82,7 +82,7 @@ func TestOldAgeOfTheLedger(t *testing.T) {
 			news.Lost = append(news.Lost, LostWrites{Board: id, Name: "raspberrypi", Archive: "0001-stale-data-" + id})
 			news.Snapshots = append(news.Snapshots, StoredSnapshot{Board: id, Name: "raspberrypi", Seq: 1,
 				Snapshot: "20270101T000000Z", Cluster: scatteredID(n), Revision: 1 << 40})
-			news.Rewinds = append(news.Rewinds, Sighting{int64(1000 - 3*n - board), "c"}.Then(Sighting{1, "c"}))
+			news.Rewinds = append(news.Rewinds, RevisionRead{int64(1000 - 3*n - board), "c"}.Then(RevisionRead{1, "c"}))
 		}
 		s.Ledger, _ = reloaded(t, s.Ledger.Merge(news))
 		if len(revisionDecreaseWarning(s)) != 1 || len(s.Ledger.Open()) != 3 {
@@ -104,9 +104,9 @@ func TestOldAgeOfTheLedger(t *testing.T) {
 }
 
 func TestManyWitnessesOfOneRewindTakeLittleRoom(t *testing.T) {
-	l := Ledger{Rewinds: []Rewind{{Sighting: Sighting{5, "other"}, To: 1}}}
+	l := Ledger{Rewinds: []Rewind{{RevisionRead: RevisionRead{5, "other"}, To: 1}}}
 	for n := range 500 {
-		l = l.Merge(Ledger{Rewinds: []Rewind{{Sighting: Sighting{int64(100 + n), "c"}, To: 1}}})
+		l = l.Merge(Ledger{Rewinds: []Rewind{{RevisionRead: RevisionRead{int64(100 + n), "c"}, To: 1}}})
 	}
 	if len(l.Rewinds) != rewindsKept+1 || l.Rewinds[0].Revision != 599 {
 		t.Errorf("%+v", l.Rewinds)

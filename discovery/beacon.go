@@ -27,13 +27,13 @@ const (
 	querySlow     = 60 * time.Second
 	// A board that sees manyBoards is found by the queries of the others, and slows down without waiting for all.
 	manyBoards     = 30
-	sightingTime   = 2 * time.Minute
-	maxSightings   = 512
+	beaconLifetime = 2 * time.Minute
+	maxBeacons     = 512
 	maxBeaconField = 63 // of a name
 	maxBeaconValue = 120
 )
 
-type sightingKey struct {
+type beaconKey struct {
 	board, cluster, fingerprint string
 	address                     netip.Addr
 }
@@ -56,7 +56,7 @@ type beacons struct {
 	secrets Secrets
 	answers *responder // of questions by multicast; nil while it does not answer
 	direct  *responder // of questions to the gossip port
-	seen    map[sightingKey]Sighting
+	seen    map[beaconKey]ReceivedBeacon
 }
 
 func newBeacons(c Config) (*beacons, error) {
@@ -64,7 +64,7 @@ func newBeacons(c Config) (*beacons, error) {
 	direct.tellsSource, direct.ipv4 = true, func() netip.Addr { return ipv4Beside(c.Address) }
 	return &beacons{config: c, now: time.Now, secrets: c.Secrets, direct: direct,
 		again: make(chan struct{}, 1),
-		seen:  make(map[sightingKey]Sighting)}, err
+		seen:  make(map[beaconKey]ReceivedBeacon)}, err
 }
 
 // asking notes that answers may come from now on.
@@ -77,19 +77,19 @@ func (b *beacons) asking() {
 	}
 }
 
-func (b *beacons) list() []Sighting {
+func (b *beacons) list() []ReceivedBeacon {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	out := make([]Sighting, 0, len(b.seen))
+	out := make([]ReceivedBeacon, 0, len(b.seen))
 	now := b.now()
 	for key, s := range b.seen {
-		if now.Sub(s.Seen) > max(sightingTime, 2*b.pause) {
+		if now.Sub(s.Seen) > max(beaconLifetime, 2*b.pause) {
 			delete(b.seen, key)
 			continue
 		}
 		out = append(out, s)
 	}
-	slices.SortFunc(out, func(a, b Sighting) int {
+	slices.SortFunc(out, func(a, b ReceivedBeacon) int {
 		return cmp.Or(strings.Compare(a.Board, b.Board), a.Address.Compare(b.Address),
 			strings.Compare(a.Fingerprint, b.Fingerprint))
 	})
@@ -109,29 +109,29 @@ func (b *beacons) nearby() (at []netip.Addr) {
 }
 
 // ours reports whether a sighting has this fleet's name and secret. The caller holds the lock.
-func (b *beacons) ours(s Sighting) bool {
+func (b *beacons) ours(s ReceivedBeacon) bool {
 	return s.Cluster == b.config.Cluster && b.secrets.Understands(s.Fingerprint)
 }
 
 // note takes in one sighting, and offers a board of this fleet to be joined.
-func (b *beacons) note(s Sighting, port int) {
+func (b *beacons) note(s ReceivedBeacon, port int) {
 	if b.keep(s) {
 		b.found(netip.AddrPortFrom(s.Address, uint16(port)))
 	}
 }
 
 // keep takes in one sighting, and reports whether it shows another board of this fleet.
-func (b *beacons) keep(s Sighting) (ours bool) {
+func (b *beacons) keep(s ReceivedBeacon) (ours bool) {
 	if s.Board == b.config.Metadata.Board && s.Address == b.config.Address {
 		return false
 	}
-	key := sightingKey{s.Board, s.Cluster, s.Fingerprint, s.Address}
+	key := beaconKey{s.Board, s.Cluster, s.Fingerprint, s.Address}
 	b.mu.Lock()
 	_, known := b.seen[key]
-	if !known && len(b.seen) >= maxSightings {
+	if !known && len(b.seen) >= maxBeacons {
 		// True boards answer every question, so the one that was silent for the longest is the likeliest
 		// to be made up.
-		delete(b.seen, slices.MinFunc(slices.Collect(maps.Keys(b.seen)), func(x, y sightingKey) int {
+		delete(b.seen, slices.MinFunc(slices.Collect(maps.Keys(b.seen)), func(x, y beaconKey) int {
 			return b.seen[x].Seen.Compare(b.seen[y].Seen)
 		}))
 	}
@@ -222,7 +222,7 @@ func (b *beacons) change(s Secrets) error {
 	defer b.mu.Unlock()
 	// Drop the beacons that carry a secret which this board is giving up. Their senders have probably changed the secret
 	// too, and would be reported as boards of another fleet. A board that still has it is found again by the next query.
-	maps.DeleteFunc(b.seen, func(key sightingKey, _ Sighting) bool {
+	maps.DeleteFunc(b.seen, func(key beaconKey, _ ReceivedBeacon) bool {
 		return b.secrets.Understands(key.fingerprint) && !s.Understands(key.fingerprint)
 	})
 	b.secrets = s

@@ -55,7 +55,7 @@ func (b *beacons) ask(ctx context.Context, at netip.AddrPort) (source netip.Addr
 	err = b.port.exchange(ctx, at, [][]byte{question}, func(m *dns.Msg, _ netip.Addr) bool {
 		for _, a := range readBeacons(m, b.now()) {
 			if a.Address == at.Addr() {
-				b.keep(a.Sighting)
+				b.keep(a.ReceivedBeacon)
 			}
 		}
 		source = addressIn(m, sourceName)

@@ -32,7 +32,7 @@ const (
 )
 
 type beaconAnswer struct {
-	Sighting
+	ReceivedBeacon
 	port int
 }
 
@@ -59,7 +59,7 @@ func (b *beacons) queryVersion(ctx context.Context, ifi *net.Interface, six bool
 				// A board answers from the address that it shows. Whoever shows another one is a board
 				// with several, which is found by its other beacon or by gossip, or makes boards up.
 				if a.Address == from {
-					b.note(a.Sighting, a.port)
+					b.note(a.ReceivedBeacon, a.port)
 				}
 			}
 			return true
@@ -144,7 +144,7 @@ func readBeacons(m *dns.Msg, now time.Time) []beaconAnswer {
 			text["v"] != beaconVersion || !plausible(address) {
 			continue
 		}
-		out = append(out, beaconAnswer{port: port, Sighting: Sighting{
+		out = append(out, beaconAnswer{port: port, ReceivedBeacon: ReceivedBeacon{
 			Cluster: text["c"], Fingerprint: text["f"], Board: board, Name: quote.Cut(text["n"], maxBeaconField),
 			Address: address, Seen: now, Replaced: readReplaced(text),
 		}})

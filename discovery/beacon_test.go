@@ -107,9 +107,9 @@ func TestReadBeacons(t *testing.T) {
 		return answer(t, c)
 	}
 	got := readBeacons(shown(func(*Config) {}), now)
-	want := Sighting{Cluster: "lab", Fingerprint: "abcd", Board: boardID(2), Name: "pi",
+	want := ReceivedBeacon{Cluster: "lab", Fingerprint: "abcd", Board: boardID(2), Name: "pi",
 		Address: netip.MustParseAddr("10.0.0.2"), Seen: now}
-	if len(got) != 1 || got[0].Sighting != want || got[0].port != 7946 {
+	if len(got) != 1 || got[0].ReceivedBeacon != want || got[0].port != 7946 {
 		t.Errorf("got %+v", got)
 	}
 	got = readBeacons(shown(func(c *Config) {
@@ -158,7 +158,7 @@ func TestReadBeacons(t *testing.T) {
 
 func isType[T dns.RR](rr dns.RR) bool { _, ok := rr.(T); return ok }
 
-func TestSightings(t *testing.T) {
+func TestBeacons(t *testing.T) {
 	b, err := newBeacons(Config{
 		Cluster: "lab", Secrets: Secrets{Used: Secret{Fingerprint: "abcd"}},
 		Address: netip.MustParseAddr("10.0.0.1"), Port: 7946, Metadata: Metadata{Board: boardID(1)},
@@ -173,7 +173,7 @@ func TestSightings(t *testing.T) {
 	b.found = func(a netip.AddrPort) { found = append(found, a.String()) }
 	b.changed = func() { changes++ }
 	see := func(board int, cluster, print, address string) {
-		b.note(Sighting{Cluster: cluster, Fingerprint: print, Board: boardID(board),
+		b.note(ReceivedBeacon{Cluster: cluster, Fingerprint: print, Board: boardID(board),
 			Address: netip.MustParseAddr(address), Seen: now}, 7946)
 	}
 	see(1, "lab", "abcd", "10.0.0.1") // ourselves
@@ -184,16 +184,16 @@ func TestSightings(t *testing.T) {
 	if fmt.Sprint(found) != "[10.0.0.2:7946 10.0.0.2:7946]" || changes != 3 || len(b.list()) != 3 {
 		t.Errorf("found %v, %d changes, list %+v", found, changes, b.list())
 	}
-	now = now.Add(sightingTime)
+	now = now.Add(beaconLifetime)
 	see(2, "lab", "abcd", "10.0.0.2")
 	now = now.Add(time.Second)
 	if l := b.list(); len(l) != 1 || l[0].Board != boardID(2) {
 		t.Errorf("after two minutes: %+v", l)
 	}
-	for i := range 2 * maxSightings {
+	for i := range 2 * maxBeacons {
 		see(100+i, "lab", "ffff", "10.0.0.9")
 	}
-	if n := len(b.list()); n != maxSightings {
+	if n := len(b.list()); n != maxBeacons {
 		t.Errorf("%d sightings kept", n)
 	}
 }
@@ -219,12 +219,12 @@ func TestBeaconsOfAGivenUpSecretAreForgotten(t *testing.T) {
 	c.Secrets = Secrets{Used: next, Also: former}
 	g := start(t, c)
 	for i, fingerprint := range []string{"aaaa", "bbbb", "cccc"} {
-		g.beacons.keep(Sighting{Cluster: "lab", Board: boardID(2 + i), Fingerprint: fingerprint, Seen: time.Now()})
+		g.beacons.keep(ReceivedBeacon{Cluster: "lab", Board: boardID(2 + i), Fingerprint: fingerprint, Seen: time.Now()})
 	}
 	if err := g.SetSecrets(Secrets{Used: next}); err != nil {
 		t.Fatal(err)
 	}
-	if left := g.Sightings(); len(left) != 2 || left[0].Fingerprint != "bbbb" || left[1].Fingerprint != "cccc" {
+	if left := g.Beacons(); len(left) != 2 || left[0].Fingerprint != "bbbb" || left[1].Fingerprint != "cccc" {
 		t.Errorf("left are %+v", left)
 	}
 }
@@ -253,7 +253,7 @@ func TestBoardsMeetByBeacon(t *testing.T) {
 		t.Logf("met after %v", time.Since(begun))
 		// Nobody's word is needed for this: a beacon with another secret is shown, not joined.
 		eventually(t, waitLimit, "the other beacon is seen", func() bool {
-			return slices.ContainsFunc(g.Sightings(), func(s Sighting) bool { return s.Board == boardID(other) }) ||
+			return slices.ContainsFunc(g.Beacons(), func(s ReceivedBeacon) bool { return s.Board == boardID(other) }) ||
 				len(g.Peers()) == 1
 		})
 	})

@@ -17,7 +17,7 @@ func Browse(ctx context.Context, cluster string) (found []netip.AddrPort) {
 	askAllLinks(ctx, beaconName, []uint16{dns.TypePTR}, func(m *dns.Msg) {
 		for _, a := range readBeacons(m, time.Time{}) {
 			at := netip.AddrPortFrom(a.Address, uint16(a.port))
-			if a.Cluster == cluster && len(found) < maxSightings && !slices.Contains(found, at) {
+			if a.Cluster == cluster && len(found) < maxBeacons && !slices.Contains(found, at) {
 				found = append(found, at)
 			}
 		}
@@ -33,7 +33,7 @@ func Lookup(ctx context.Context, host string) (found []netip.Addr, err error) {
 	if IsMulticastName(host) {
 		askAllLinks(ctx, dns.Fqdn(host), []uint16{dns.TypeA, dns.TypeAAAA}, func(m *dns.Msg) {
 			for _, address := range addressesOf(m, dns.Fqdn(host)) {
-				if len(found) < maxSightings && !slices.Contains(found, address) {
+				if len(found) < maxBeacons && !slices.Contains(found, address) {
 					found = append(found, address)
 				}
 			}

@@ -203,8 +203,8 @@ func (g *Gossip) Looks() bool {
 	return !g.beacons.asks.IsZero() && time.Since(g.beacons.asks) < answersWithin
 }
 
-// Sightings gives the beacons of the last two minutes, or for longer in a large fleet; those of other fleets as well.
-func (g *Gossip) Sightings() []Sighting { return g.beacons.list() }
+// Beacons gives the beacons of the last two minutes, or for longer in a large fleet; those of other fleets as well.
+func (g *Gossip) Beacons() []ReceivedBeacon { return g.beacons.list() }
 
 // Nearby gives the addresses in the beacons that have this fleet's name and secret.
 func (g *Gossip) Nearby() []netip.Addr { return g.beacons.nearby() }

@@ -28,13 +28,13 @@ func TestLargeFleetsGossipLessOften(t *testing.T) {
 	}
 }
 
-// TestSightingsLastUntilTheNextQuestion: a warning of a stranger would come and go otherwise.
-func TestSightingsLastUntilTheNextQuestion(t *testing.T) {
+// TestBeaconsLastUntilTheNextQuestion: a warning of a stranger would come and go otherwise.
+func TestBeaconsLastUntilTheNextQuestion(t *testing.T) {
 	for boards, about := range map[int]time.Duration{1: time.Minute, 9: time.Minute, 20: 3 * time.Minute,
 		200: 21 * time.Minute} {
 		now := time.Now()
 		b := &beacons{living: func() int { return boards }, backlog: func() int { return 0 },
-			now: func() time.Time { return now }, seen: map[sightingKey]Sighting{{}: {Seen: now}}}
+			now: func() time.Time { return now }, seen: map[beaconKey]ReceivedBeacon{{}: {Seen: now}}}
 		pause := b.slowDown()
 		if pause < about*3/4 || pause > about*5/4 {
 			t.Errorf("one of %d boards asks again after %v, want about %v", boards, pause, about)

@@ -33,7 +33,7 @@ func TestBoundsFitTheLargestFleet(t *testing.T) {
 	for name, c := range map[string]struct{ bound, needed int }{
 		"tables by node": {maxEntries, mostNodes(largestFleet)},
 		"messages":       {maxMessages, largestFleet},
-		"beacons":        {maxSightings, largestFleet},
+		"beacons":        {maxBeacons, largestFleet},
 		"beacon answers": {maxAnswers, largestFleet},
 		"push/pull":      {maxCiphertext, largestFleet*perNode + shared},
 	} {

@@ -78,9 +78,9 @@ type Message struct {
 	Shared  bool // it came by push/pull state exchange, not by Send
 }
 
-// Sighting is a beacon: a board that showed itself by mDNS. It proves nothing,
+// ReceivedBeacon is a beacon: a board that showed itself by mDNS. It proves nothing,
 // anybody on the network can send one.
-type Sighting struct {
+type ReceivedBeacon struct {
 	Cluster     string
 	Fingerprint string // of the fleet secret, truncated
 	Board       string

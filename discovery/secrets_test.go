@@ -104,7 +104,7 @@ func TestBoardsThatWereOffAreToldWithoutMulticast(t *testing.T) {
 		start(t, ahead)
 		g := start(t, behind)
 		eventually(t, waitLimit, "it is told", func() bool {
-			return slices.ContainsFunc(g.Sightings(), func(s Sighting) bool {
+			return slices.ContainsFunc(g.Beacons(), func(s ReceivedBeacon) bool {
 				return s.Address == ahead.Address && s.Fingerprint == "eight" && s.Replaced == replaced()
 			})
 		})

@@ -140,18 +140,18 @@ func (c *Client) change(ctx context.Context, what, id string, call func(context.
 // Revision is the store's revision by a linearizable read. It is 1 as long as no
 // key was ever written; changes of the membership and alarms do not raise it.
 func (c *Client) Revision(ctx context.Context) (int64, error) {
-	seen, err := c.Sighting(ctx)
+	seen, err := c.ReadRevision(ctx)
 	return seen.Revision, err
 }
 
-// Sighting is Revision with the ID of the cluster that answered.
-func (c *Client) Sighting(ctx context.Context) (bootstrap.Sighting, error) {
+// ReadRevision is Revision with the ID of the cluster that answered.
+func (c *Client) ReadRevision(ctx context.Context) (bootstrap.RevisionRead, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
 	// Any key will do; the revision is in the header.
 	r, err := c.c.Get(ctx, "revision", clientv3.WithCountOnly())
 	if err != nil {
-		return bootstrap.Sighting{}, fmt.Errorf("cannot read the cluster's revision: %w", err)
+		return bootstrap.RevisionRead{}, fmt.Errorf("cannot read the cluster's revision: %w", err)
 	}
-	return bootstrap.Sighting{Revision: r.Header.GetRevision(), Cluster: bootstrap.FormatID(r.Header.GetClusterId())}, nil
+	return bootstrap.RevisionRead{Revision: r.Header.GetRevision(), Cluster: bootstrap.FormatID(r.Header.GetClusterId())}, nil
 }

@@ -27,7 +27,7 @@ func (c *Client) Retry(ctx context.Context, attempt func() error) error {
 			return err
 		case <-time.After(retryPause):
 		}
-		switch seen, unanswered := c.Sighting(ctx); {
+		switch seen, unanswered := c.ReadRevision(ctx); {
 		case unanswered != nil: // there is no quorum yet
 		case c.cluster != "" && seen.Cluster != c.cluster:
 			return fmt.Errorf("%w: the cluster ID is now %s instead of %s", ErrReplaced, seen.Cluster, c.cluster)

@@ -23,17 +23,17 @@ func Etcds(b *boards.Board) []int {
 	return pids
 }
 
-// Sighted is what was seen of the etcd children of one board over a time.
-type Sighted struct {
+// EtcdsSeen is what was seen of the etcd children of one board over a time.
+type EtcdsSeen struct {
 	Looks int // how often somebody looked
 	Most  int // of them at once
 	PIDs  map[int]bool
 }
 
 // WatchEtcds looks at a board's processes every so often until it is called off.
-func WatchEtcds(b *boards.Board, every time.Duration) (callOff func() Sighted) {
+func WatchEtcds(b *boards.Board, every time.Duration) (callOff func() EtcdsSeen) {
 	ctx, cancel := context.WithCancel(context.Background())
-	seen, done := Sighted{PIDs: map[int]bool{}}, make(chan struct{})
+	seen, done := EtcdsSeen{PIDs: map[int]bool{}}, make(chan struct{})
 	go func() {
 		defer close(done)
 		tick := time.NewTicker(every)
@@ -51,7 +51,7 @@ func WatchEtcds(b *boards.Board, every time.Duration) (callOff func() Sighted) {
 			}
 		}
 	}()
-	return func() Sighted {
+	return func() EtcdsSeen {
 		cancel()
 		<-done
 		return seen

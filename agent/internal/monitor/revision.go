@@ -25,7 +25,7 @@ func (c *Cluster) Revision() Revision {
 }
 
 // Expect takes note of a revision that another board has read. Every read that begins later must reach it.
-func (c *Cluster) Expect(seen bootstrap.Sighting) {
+func (c *Cluster) Expect(seen bootstrap.RevisionRead) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if seen.Revision > c.reached[seen.Cluster] {
@@ -44,14 +44,14 @@ func (c *Cluster) Rewind() bootstrap.Rewind {
 // only taken as a sign that nothing has changed; that spares an idle voter the read through the quorum.
 func (c *Cluster) readRevision(ctx context.Context, t Target, r Reading) bool {
 	c.mu.Lock()
-	last, expected := c.seen, bootstrap.Sighting{Revision: c.reached[t.Cluster], Cluster: t.Cluster}
+	last, expected := c.seen, bootstrap.RevisionRead{Revision: c.reached[t.Cluster], Cluster: t.Cluster}
 	c.mu.Unlock()
-	seen := bootstrap.Sighting{Revision: last.Number, Cluster: last.Cluster}
+	seen := bootstrap.RevisionRead{Revision: last.Number, Cluster: last.Cluster}
 	if r.LocalAt.IsZero() || seen != expected || seen.Revision != r.Local.Revision {
 		ctx, cancel := context.WithTimeout(ctx, revisionTimeout)
 		defer cancel()
 		var err error
-		if seen, err = c.client.Sighting(ctx); err != nil || seen.Cluster != t.Cluster {
+		if seen, err = c.client.ReadRevision(ctx); err != nil || seen.Cluster != t.Cluster {
 			return false
 		}
 	}

@@ -42,7 +42,7 @@ func (f *follower) stop() {
 // catchUp follows the beacon of another board.
 func (f *follower) catchUp(other *follower) {
 	f.t.Helper()
-	f.must(f.CatchUp([]discovery.Sighting{{Cluster: "lab", Replaced: other.Gossip().Replaced}}, func() {}))
+	f.must(f.CatchUp([]discovery.ReceivedBeacon{{Cluster: "lab", Replaced: other.Gossip().Replaced}}, func() {}))
 	if f.Epoch() != other.Epoch() {
 		f.t.Fatalf("caught up to %v, and not to %v", f.Epoch(), other.Epoch())
 	}

@@ -120,7 +120,7 @@ func (r *Rotator) SameFleet(f profiles.Fleet) bool {
 func (r *Rotator) Keys() statedir.Keys { return r.keys.Keys }
 
 // Facts describes the secrets for the decision. beacons reveal rotations that this board missed while it was off.
-func (r *Rotator) Facts(beacons []discovery.Sighting) bootstrap.Secrets {
+func (r *Rotator) Facts(beacons []discovery.ReceivedBeacon) bootstrap.Secrets {
 	s := &r.secrets
 	facts := bootstrap.Secrets{Epoch: s.Epoch, Replaced: len(s.Replaced) > 0, Strange: r.keys.impersonated}
 	if s.Only != nil {
@@ -150,7 +150,7 @@ func (r *Rotator) Advance() error {
 
 // CatchUp follows a rotation that happened while this board was off. It calls stopEtcd first: no other member accepts
 // the old certificate, and etcd reads its authorities only at startup.
-func (r *Rotator) CatchUp(beacons []discovery.Sighting, stopEtcd func()) error {
+func (r *Rotator) CatchUp(beacons []discovery.ReceivedBeacon, stopEtcd func()) error {
 	e, found, late, _ := r.secrets.missed(beacons)
 	if !late {
 		return nil

@@ -78,7 +78,7 @@ func (s *secrets) gossip() discovery.Secrets {
 // missed searches beacons for a rotation that this board missed while it was off. If late, e is the epoch to enter and
 // found its secret. Anyone can send a beacon, but only a holder of this board's secret can encrypt the next one with
 // it. left means that a beacon announces a replacement without the next secret; that claim is unauthenticated.
-func (s *secrets) missed(beacons []discovery.Sighting) (e bootstrap.Epoch, found profiles.Secret, late, left bool) {
+func (s *secrets) missed(beacons []discovery.ReceivedBeacon) (e bootstrap.Epoch, found profiles.Secret, late, left bool) {
 	used := s.InForce(s.installed)
 	if s.Epoch.Phase == bootstrap.PhaseSpeaks {
 		used = s.Next(s.installed)

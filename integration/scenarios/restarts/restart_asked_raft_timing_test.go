@@ -166,7 +166,7 @@ func TestRestartAsked_RaftTimingOfASlowDisk(t *testing.T) {
 	f.start(slow)
 	back := f.Await("the board is back", f.Boards(), outside.Settled(3, 1), timed(bootstrap.DefaultRaftTiming))
 	begin, logged := time.Now(), f.Logged()
-	callOff := map[*boards.Board]func() fleet.Sighted{}
+	callOff := map[*boards.Board]func() fleet.EtcdsSeen{}
 	for _, b := range f.Voters {
 		callOff[b] = fleet.WatchEtcds(b, 100*time.Millisecond)
 	}
