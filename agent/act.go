@@ -56,7 +56,7 @@ func effectOf(v bootstrap.Verb) effect {
 		return effect{local: (*Agent).recordIntent, exclusive: true}
 	case bootstrap.Claim:
 		return effect{local: func(a *Agent, _ context.Context, _ bootstrap.Action) error {
-			return a.board.claim(&a.orders)
+			return a.board.claim(&a.requests)
 		}, exclusive: true}
 	case bootstrap.TakePlan:
 		return effect{local: func(a *Agent, _ context.Context, act bootstrap.Action) error {

@@ -60,7 +60,7 @@ type Agent struct {
 	maintenance maintenance
 	witness     witness
 	ledger      lostwrites.Ledger
-	orders      orders
+	requests    requests
 	restart     restart
 	reboots     rebootWatch
 	power       powerWatch

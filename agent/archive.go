@@ -65,7 +65,7 @@ func (a *Agent) archiveData(ctx context.Context, act bootstrap.Action) error {
 				"to see its new role")
 	}
 	a.recovery = recovery{}
-	a.orders.Order, a.changer.seat, a.pruner.checkedAt, a.pruner.archivedAt = "", bootstrap.Seat{}, time.Time{},
+	a.requests.Request, a.changer.seat, a.pruner.checkedAt, a.pruner.archivedAt = "", bootstrap.Seat{}, time.Time{},
 		time.Now()
 	a.etcd.Reset()
 	a.board.inspect()

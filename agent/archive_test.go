@@ -111,7 +111,7 @@ func mustBeArchived(t *testing.T, dir *statedir.Dir, l loss, plan *founding.Plan
 		t.Errorf("archive and data\n%q, want\n%q", archive, want)
 	}
 	if r := in.Reason; r.Row != string(l.act.Row) || r.Board != boardID("one") || r.Life != "a1a1a1a1a1a1a1a1" ||
-		r.At.IsZero() || !r.Doubted || r.Order {
+		r.At.IsZero() || !r.Doubted || r.Yielded {
 		t.Errorf("reason %+v", r)
 	}
 }
@@ -280,9 +280,9 @@ func TestGiveUpGoesOnAfterAFailedWrite(t *testing.T) {
 			}
 			p.settle(t)
 			mustBeArchived(t, p.board.dir, l, plan, *in)
-			if p.changer.seat != (bootstrap.Seat{}) || p.orders.Order != "" ||
+			if p.changer.seat != (bootstrap.Seat{}) || p.requests.Request != "" ||
 				p.board.disk.State != bootstrap.DiskEmpty || p.board.disk.Hardware != bootstrap.MatchSame {
-				t.Errorf("it remembers seat %v, order %q, disk %+v", p.changer.seat, p.orders.Order, p.board.disk)
+				t.Errorf("it remembers seat %v, order %q, disk %+v", p.changer.seat, p.requests.Request, p.board.disk)
 			}
 			mustStayUnchanged(t, p, func() *manualAgent { return openManual(t, dir, l.identity, at, "") })
 		})

@@ -110,7 +110,7 @@ func (f *fleet) noteExpulsion(s bootstrap.State, boards []string) {
 }
 
 // forget carries out an order to forget boards, all or none. It returns why it is refused, if it is.
-func (f *fleet) forget(b *board, o api.Order, r *reporter) (refusal problem.Problem) {
+func (f *fleet) forget(b *board, o api.Request, r *reporter) (refusal problem.Problem) {
 	before := f.departures.Read()
 	next := before
 	for _, d := range o.Forgotten {
@@ -125,11 +125,11 @@ func (f *fleet) forget(b *board, o api.Order, r *reporter) (refusal problem.Prob
 	f.announceDepartures(next, b.state.Peers)
 	for _, d := range o.Forgotten {
 		if before.Of(d.Board).How != bootstrap.Forgotten {
-			r.ordered(o.Kind, cmp.Or(d.Name, d.Board)+" was removed from the list of boards with `agent forget`")
+			r.requested(o.Kind, cmp.Or(d.Name, d.Board)+" was removed from the list of boards with `agent forget`")
 		}
 	}
 	if err := f.departures.Save(); err != nil {
-		return problem.OrderRefused.Found("the change was sent to the other boards, but this board could not save it " +
+		return problem.RequestRefused.Found("the change was sent to the other boards, but this board could not save it " +
 			"to its own disk yet (it retries automatically): " + err.Error())
 	}
 	return problem.Problem{}

@@ -13,11 +13,11 @@ import (
 	"muster/agent/internal/alert"
 	"muster/agent/internal/backup"
 	"muster/agent/internal/distress"
-	"muster/agent/internal/longorders"
 	"muster/agent/internal/lostwrites"
 	"muster/agent/internal/monitor"
 	"muster/agent/internal/peer"
 	"muster/agent/internal/probe"
+	"muster/agent/internal/resumable"
 	"muster/agent/internal/rotation"
 	"muster/agent/page"
 	"muster/agent/placing"
@@ -51,7 +51,7 @@ type fleet struct {
 	restoreFile     *backup.RestoreFile
 	auditor         *lostwrites.Auditor
 	ledger          *lostwrites.Ledger
-	longOrders      *longorders.Tracker
+	operations      *resumable.Tracker
 	pinger          *alert.Pinger // nil: alert.ping is not set
 	departures      departures
 	issuer          applications.Issuer
@@ -130,7 +130,7 @@ func (a *Agent) openFleet(ctx context.Context, file *profiles.Profile) (*fleet, 
 	f.backups = backup.New(a.board.dir, a.board.offline(), a.board.log)
 	f.restoreFile = backup.NewRestoreFile(a.board.dir, a.board.config.ConfigDir)
 	f.auditor = lostwrites.NewAuditor(f.backups, f.ledger, a.board.dir, a.board.log)
-	f.longOrders = longorders.New(f.ledger, a.board.dir.Path("orders"))
+	f.operations = resumable.New(f.ledger, a.board.dir.Path("orders"))
 	f.openDepartures(a.board.dir)
 	f.issuer.Open(a.board.dir.Path(), a.board.log)
 	agree.shown, agree.tooOld = f.peers.showsPlan, f.peers.tooOld
@@ -142,7 +142,7 @@ func (a *Agent) openFleet(ctx context.Context, file *profiles.Profile) (*fleet, 
 	f.workers.begin("probing the members' ports", func() { f.ports.Run(ctx) })
 	f.workers.begin("comparing the members' hashes", func() { f.monitor.Hashes.Run(ctx) })
 	f.workers.begin("checking the archive for lost writes", func() { f.auditor.Run(ctx) })
-	f.workers.begin("resuming interrupted operations", func() { a.server.ResumeLeft(ctx, f.longOrders, a.board.log) })
+	f.workers.begin("resuming interrupted operations", func() { a.server.ResumeLeft(ctx, f.operations, a.board.log) })
 	f.workers.begin("taking snapshots", func() { f.backups.Run(ctx) })
 	origin := f.origin(&a.board)
 	f.workers.begin("reading the snapshot file next to the profile", func() {

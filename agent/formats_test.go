@@ -92,7 +92,7 @@ func TestStartKeepsUnknownKeysOfTheBoardFile(t *testing.T) {
 }
 
 // The package asks for a restart after it has installed another version, which may be able to read the file.
-func TestBoardThatStandsStillRestartsByOrder(t *testing.T) {
+func TestBoardThatStandsStillRestartsByRequest(t *testing.T) {
 	for state, text := range map[string]string{"newer-version": `{"format":3}`, "damaged": `{"id": "ha`} {
 		dir := t.TempDir()
 		put(t, filepath.Join(dir, "state", "board.json"), text)

@@ -345,7 +345,7 @@ func TestNextLifeIsTheOneThatFounds(t *testing.T) {
 	p.board.inspect()
 	p.pass()
 	before := p.board.record.Life
-	p.orders.Order, p.orders.At = bootstrap.OrderYield, time.Now()
+	p.requests.Request, p.requests.At = bootstrap.RequestYield, time.Now()
 	if act := p.pass(); act.Do != bootstrap.ArchiveData || p.board.record.Life == before {
 		t.Fatalf("%s, life %s: %s", act.Do, p.board.record.Life, p.reports.failure)
 	}

@@ -30,7 +30,7 @@ func (b *board) updateFingerprints() error {
 
 // claim binds the identity and the data on disk to this machine. If the agent is killed between the two writes, the
 // board still holds and the owner repeats the order.
-func (b *board) claim(o *orders) error {
+func (b *board) claim(o *requests) error {
 	next := b.record
 	next.Fingerprints, next.Origin = slices.Clone(b.hardware.Fingerprints), bootstrap.Origin{}
 	if b.disk.State == bootstrap.DiskMember || b.disk.State == bootstrap.DiskDamaged {
@@ -41,7 +41,7 @@ func (b *board) claim(o *orders) error {
 	if err := b.dir.Keep(&b.record, next); err != nil {
 		return err
 	}
-	o.Order = ""
+	o.Request = ""
 	b.inspect()
 	b.log.Warn().Str("board", next.ID).Str("member", b.disk.Member).
 		Msg("the data on this disk was assigned to this board with `agent claim`")

@@ -141,25 +141,25 @@ func TestClaimWaitsUntilOthersWereLookedFor(t *testing.T) {
 	a.board.state.Self, a.board.state.Now, a.board.state.Here = bootstrap.Self{ID: "a",
 		PeerURL: "https://10.0.0.1:2380"},
 		now, now
-	o := api.Order{Kind: bootstrap.OrderClaim, Answer: make(chan problem.Problem, 1)}
-	a.handleOrder(o)
-	for _, o := range a.orders.waiting() {
-		a.handleOrder(o)
+	o := api.Request{Kind: bootstrap.RequestClaim, Answer: make(chan problem.Problem, 1)}
+	a.handleRequest(o)
+	for _, o := range a.requests.waiting() {
+		a.handleRequest(o)
 	}
-	if len(o.Answer) != 0 || a.orders.Order != "" {
-		t.Fatalf("judged at once: order %q", a.orders.Order)
+	if len(o.Answer) != 0 || a.requests.Request != "" {
+		t.Fatalf("judged at once: order %q", a.requests.Request)
 	}
 	a.board.state.Now = now.Add(time.Minute)
 	a.board.state.Peers = []bootstrap.Peer{{ID: "a", Name: "old", Alive: true}}
-	for _, o := range a.orders.waiting() {
-		a.handleOrder(o)
+	for _, o := range a.requests.waiting() {
+		a.handleRequest(o)
 	}
-	if why := (<-o.Answer).Text(); why == "" || a.orders.Order != "" {
+	if why := (<-o.Answer).Text(); why == "" || a.requests.Request != "" {
 		t.Errorf("its ID lives, and the order was taken")
 	}
 	a.board.state.Peers = nil
-	a.handleOrder(o)
-	if why := (<-o.Answer).Text(); why != "" || a.orders.Order != bootstrap.OrderClaim || len(a.orders.early) != 0 {
+	a.handleRequest(o)
+	if why := (<-o.Answer).Text(); why != "" || a.requests.Request != bootstrap.RequestClaim || len(a.requests.early) != 0 {
 		t.Errorf("refused: %s", why)
 	}
 }

@@ -28,7 +28,7 @@ func TestLeaveIsNotRefusedByAStaleMemberList(t *testing.T) {
 			s.Cluster = bootstrap.Cluster{AsOf: s.Now.Add(-2 * time.Second), ID: "c1",
 				Members: []bootstrap.Member{{ID: "1"}, {ID: "2"}, {ID: "3", Name: "c"}}}
 			answer := make(chan problem.Problem, 1)
-			a.handleOrder(api.Order{Kind: bootstrap.OrderLeave, Answer: answer})
+			a.handleRequest(api.Request{Kind: bootstrap.RequestLeave, Answer: answer})
 			if len(answer) > 0 {
 				t.Fatalf("answered by the old list: %q", (<-answer).Text())
 			}
@@ -37,8 +37,8 @@ func TestLeaveIsNotRefusedByAStaleMemberList(t *testing.T) {
 			}
 			s.Now = time.Now().Add(time.Minute)
 			s.Cluster.AsOf, s.Cluster.Members = s.Now, c.fresh
-			for _, o := range a.orders.waiting() {
-				a.handleOrder(o)
+			for _, o := range a.requests.waiting() {
+				a.handleRequest(o)
 			}
 			if len(answer) == 0 {
 				t.Fatal("no answer by the new list")

@@ -78,10 +78,10 @@ func (r *reporter) roleChanged(role string) {
 	r.events.Add(control.Event{Kind: "role", Name: role, Text: text})
 }
 
-// ordered logs an order about another board, which changes no state of this one.
-func (r *reporter) ordered(order bootstrap.Order, text string) {
-	r.log.Info().Str("order", string(order)).Msg(text)
-	r.events.Add(control.Event{Kind: "order", Name: string(order), Text: text})
+// requested logs an order about another board, which changes no state of this one.
+func (r *reporter) requested(request bootstrap.Request, text string) {
+	r.log.Info().Str("order", string(request)).Msg(text)
+	r.events.Add(control.Event{Kind: "order", Name: string(request), Text: text})
 }
 
 // logFleetEvents adds events for changes in the fleet.

@@ -29,8 +29,8 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 		a.clearSlot()
 		now := time.Now()
 		a.board.state = bootstrap.Fold(a.board.state, a.observe(now))
-		for _, o := range a.orders.waiting() {
-			a.handleOrder(o)
+		for _, o := range a.requests.waiting() {
+			a.handleRequest(o)
 		}
 		a.recoverByProfile(ctx)
 		action := bootstrap.Decide(a.board.state)
@@ -41,8 +41,8 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 		a.reports.roleChanged(role)
 		a.stepRollout(ctx)
 		if a.fleet != nil {
-			a.fleet.longOrders.EndVoid(a.board.state)
-			a.fleet.longOrders.Check(a.board.state.Self.ID, a.board.state.Self.Name, a.board.cluster())
+			a.fleet.operations.EndVoid(a.board.state)
+			a.fleet.operations.Check(a.board.state.Self.ID, a.board.state.Self.Name, a.board.cluster())
 		}
 		a.watch.passed()
 		a.publish(action)
@@ -108,8 +108,8 @@ func (a *Agent) sleep(ctx context.Context, down <-chan struct{}, d, debounce tim
 			a.pruner.done(out, a.board.log)
 		case out := <-a.maintenance.results:
 			a.handleMaintenanceResult(out)
-		case o := <-a.server.Orders:
-			a.handleOrder(o)
+		case o := <-a.server.Requests:
+			a.handleRequest(o)
 		case boards := <-a.server.RollCalls:
 			boards <- a.fleet.livingBoards()
 		case m := <-news.messages:
@@ -140,7 +140,7 @@ func (a *Agent) publish(act bootstrap.Action) {
 	}
 	if f := a.fleet; f != nil {
 		v.Profile, v.Backups, v.Issuer, v.Keys = f.profile, f.backups, &f.issuer, f.rotator.Keys()
-		v.File, v.Auditor, v.Orders, v.Departures = f.file, f.auditor, f.longOrders, f.departures.Read()
+		v.File, v.Auditor, v.Operations, v.Departures = f.file, f.auditor, f.operations, f.departures.Read()
 		v.Peers = v.Departures.Listed(a.board.state, f.peers.list())
 		v.Authority, v.Distress = f.certificates.authority, f.distressChannel(&a.board)
 		v.Reading, v.Next, v.Expulsions = f.monitor.Read(), f.rotator.Next(), f.rotator.Expulsions()

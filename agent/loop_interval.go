@@ -50,7 +50,7 @@ func restTime(s bootstrap.State) time.Duration {
 func (a *Agent) isSteady(act bootstrap.Action) bool {
 	asked, _ := bootstrap.SecretSource(a.board.state)
 	return act.Do == bootstrap.Wait && (act.Row == bootstrap.Restart || act.Row == bootstrap.JoinStandby) &&
-		asked == "" && len(a.orders.early) == 0 && a.fleet != nil && !a.fleet.missing && !a.rollout.Active
+		asked == "" && len(a.requests.early) == 0 && a.fleet != nil && !a.fleet.missing && !a.rollout.Active
 }
 
 // idleInterval returns the longest sleep for the given number of peers.

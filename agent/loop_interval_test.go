@@ -77,7 +77,7 @@ func TestPendingWorkIsCheckedSoon(t *testing.T) {
 			func(*Agent) {}, false},
 		"the data is set aside": {bootstrap.Action{Do: bootstrap.ArchiveData, Row: bootstrap.Removed},
 			func(*Agent) {}, false},
-		"an order cannot be judged": {waits, func(a *Agent) { a.orders.early = []api.Order{{}} }, false},
+		"an order cannot be judged": {waits, func(a *Agent) { a.requests.early = []api.Request{{}} }, false},
 		"a member is missing":       {waits, func(a *Agent) { a.fleet.missing = true }, false},
 	} {
 		a := &Agent{fleet: &fleet{}}

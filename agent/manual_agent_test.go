@@ -14,9 +14,9 @@ import (
 
 	"muster/agent/hardware"
 	"muster/agent/internal/backup"
-	"muster/agent/internal/longorders"
 	"muster/agent/internal/lostwrites"
 	"muster/agent/internal/monitor"
+	"muster/agent/internal/resumable"
 	"muster/agent/internal/rotation"
 	"muster/agent/internal/supervisor"
 	"muster/agent/placing"
@@ -155,7 +155,7 @@ func idleFleet(t *testing.T) *fleet {
 	f := &fleet{profile: loadProfile(t, loopbackProfile(t, 3, 3, loopback(t, 1)[0])), monitor: monitor.NewCluster(""),
 		ledger: &lostwrites.Ledger{}, backups: backup.New(s.dir, s.offline(), s.log),
 		restoreFile: backup.NewRestoreFile(s.dir, s.config.ConfigDir)}
-	f.longOrders = longorders.New(f.ledger, s.dir.Path("orders"))
+	f.operations = resumable.New(f.ledger, s.dir.Path("orders"))
 	f.auditor = lostwrites.NewAuditor(f.backups, f.ledger, s.dir, s.log)
 	var err error
 	if f.rotator, err = rotation.Open(s.dir, f.profile, f.router, rotationHost{f, s}, s.log); err != nil {

@@ -50,7 +50,7 @@ func (a *Agent) observe(now time.Time) bootstrap.Observation {
 		o.Disk.Shortage = a.board.dir.Shortage(cmp.Or(o.Disk.WriteError, o.Etcd.LastWords))
 	}
 	o.Disk.Watched, o.WitnessAnswers = a.board.watched == a.board.record.Life, a.witness.Answers
-	o.Seat, o.Order, o.Succession = a.changer.seat, a.orders.Present(now), a.orders.Succession
+	o.Seat, o.Request, o.Succession = a.changer.seat, a.requests.Present(now), a.requests.Succession
 	if o.Disk.Signature == bootstrap.MatchSame {
 		a.ledger.Add(o.Disk.History.Ledger())
 	}

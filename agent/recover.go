@@ -45,7 +45,7 @@ func (a *Agent) prepareRecovery() (ready bool, err error) {
 		}
 		return a.recovery.prepare(ctx, &a.board, a.fleet)
 	}
-	cancellation := make(chan api.Order, 1)
+	cancellation := make(chan api.Request, 1)
 	go func() {
 		defer close(cancellation)
 		select {
@@ -58,7 +58,7 @@ func (a *Agent) prepareRecovery() (ready bool, err error) {
 	ready, err = a.recovery.prepare(ctx, &a.board, a.fleet)
 	abort()
 	if o, cancelled := <-cancellation; cancelled {
-		a.handleOrder(o)
+		a.handleRequest(o)
 		return false, nil
 	}
 	return ready, err
@@ -275,7 +275,7 @@ func (f *fleet) quotaRefusal(s bootstrap.State, b *board) problem.Problem {
 // cancelRecovery cancels an ordered recovery, or returns why it cannot.
 func (a *Agent) cancelRecovery() problem.Problem {
 	switch {
-	case a.board.record.Intent.Do != bootstrap.IntentRecover && a.orders.Order != bootstrap.OrderRecover:
+	case a.board.record.Intent.Do != bootstrap.IntentRecover && a.requests.Request != bootstrap.RequestRecover:
 		for _, p := range a.board.state.Peers {
 			if p.Alive && p.State == bootstrap.Recover {
 				name := bootstrap.BoardNames(a.board.state)[p.ID]
@@ -288,13 +288,13 @@ func (a *Agent) cancelRecovery() problem.Problem {
 		return problem.NothingToCancel.Refuses("it is too late to cancel: the recovered cluster is already " +
 			"replacing the old one")
 	}
-	a.orders.Order = ""
+	a.requests.Request = ""
 	next := a.board.record
 	if next.Intent.Do == bootstrap.IntentRecover {
 		next.Intent = bootstrap.Intent{}
 	}
 	if err := errors.Join(a.board.dir.Keep(&a.board.record, next), a.recovery.drop(a.board.dir)); err != nil {
-		return problem.OrderRefused.Found(err.Error())
+		return problem.RequestRefused.Found(err.Error())
 	}
 	a.board.log.Warn().Msg("the recovery was cancelled")
 	return problem.Problem{}

@@ -10,8 +10,8 @@ import (
 	"muster/internal/wholefile"
 )
 
-// TestAnOrderToRecoverIsCalledOff: until the new data takes the place of the old one, nothing is lost by going back.
-func TestAnOrderToRecoverIsCalledOff(t *testing.T) {
+// TestARequestToRecoverIsCalledOff: until the new data takes the place of the old one, nothing is lost by going back.
+func TestARequestToRecoverIsCalledOff(t *testing.T) {
 	s := newDir(t)
 	a := &Agent{board: board{dir: s, record: statedir.Record{ID: boardID("one"),
 		Record: bootstrap.Record{Life: "a1a1a1a1a1a1a1a1"}}}}

@@ -190,7 +190,7 @@ func (a *Agent) openEventLog() {
 func (a *Agent) shutdown() error {
 	stopping := a.board.notify.Stopping()
 	if a.fleet != nil {
-		a.fleet.longOrders.Close()
+		a.fleet.operations.Close()
 	}
 	// Cancel this first: a release of the restart lock that is in flight would let peers restart while etcd stops here.
 	changed := awaitShutdown(a.board.log, "a pending change to the cluster", shutdownTimeout, a.changer.end)

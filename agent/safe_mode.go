@@ -35,9 +35,9 @@ func (a *Agent) runSafeMode(down <-chan struct{}, cause error) error {
 			return a.board.notify.Stopping()
 		case <-restart:
 			return ErrRestart
-		case o := <-a.server.Orders:
-			if o.Kind != bootstrap.OrderRestart {
-				o.Answer <- problem.OrderRefused.Found(act.Why)
+		case o := <-a.server.Requests:
+			if o.Kind != bootstrap.RequestRestart {
+				o.Answer <- problem.RequestRefused.Found(act.Why)
 				break
 			}
 			o.Answer <- problem.Problem{}

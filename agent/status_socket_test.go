@@ -16,8 +16,8 @@ import (
 	"muster/profiles"
 )
 
-// TestStatusSocketTakesNoOrders: every user of a board may open it.
-func TestStatusSocketTakesNoOrders(t *testing.T) {
+// TestStatusSocketTakesNoRequests: every user of a board may open it.
+func TestStatusSocketTakesNoRequests(t *testing.T) {
 	r := startAgent(t, t.TempDir(), "alone", loopback(t, 1)[0], "")
 	r.status(t, "idle", inState("idle/no-profile"))
 	path := control.StatusSocketPath(control.SocketPath(r.config.RunDir))

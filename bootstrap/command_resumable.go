@@ -9,19 +9,19 @@ import (
 	"muster/internal/problem"
 )
 
-// LongOrder is the ledger's entry for an order of several steps that one board carries out for a caller. It is made
+// Operation is the ledger's entry for an order of several steps that one board carries out for a caller. It is made
 // before the first step. It names no keys, because every user of a board can read warnings.
-type LongOrder struct {
+type Operation struct {
 	Board string `json:"board"` // ID
 	// Slot tells a board's entries apart. A new order takes the slot of one that is over, so the ledger does not grow.
 	Slot int `json:"slot"`
 	// Seq rises each time the board begins or resumes an order.
-	Seq     int64      `json:"seq"`
-	Stage   OrderStage `json:"stage"`
-	ID      string     `json:"id"`   // by which the owner resumes or dismisses the order
-	Name    string     `json:"name"` // of the board
-	Cluster string     `json:"cluster"`
-	Command string     `json:"command"` // CommandRestore, CommandDelete, or a whole command that is safe to repeat
+	Seq     int64          `json:"seq"`
+	Stage   OperationStage `json:"stage"`
+	ID      string         `json:"id"`   // by which the owner resumes or dismisses the order
+	Name    string         `json:"name"` // of the board
+	Cluster string         `json:"cluster"`
+	Command string         `json:"command"` // CommandRestore, CommandDelete, or a whole command that is safe to repeat
 	// Subject is a digest of what the order changes, and Undo that of its undoing. An order with either subject that
 	// runs to its end replaces this one.
 	Subject string `json:"subject"`
@@ -40,60 +40,60 @@ const (
 	CommandDelete  = "delete"
 )
 
-// IsOrderID reports whether a name has the form of LongOrder.ID: its command's verb, a dash and more. The name of an
+// IsOperationID reports whether a name has the form of Operation.ID: its command's verb, a dash and more. The name of an
 // archive entry begins with a number.
-func IsOrderID(name string) bool {
+func IsOperationID(name string) bool {
 	verb, _, found := strings.Cut(name, "-")
 	return found && slices.Contains([]string{CommandRestore, CommandDelete, "access", "cert"}, verb)
 }
 
-// OrderStage says how far a LongOrder is. It only rises while Seq stays the same.
-type OrderStage int
+// OperationStage says how far a Operation is. It only rises while Seq stays the same.
+type OperationStage int
 
 // The stages.
 const (
-	OrderRuns      OrderStage = iota
-	OrderResumable            // it has stopped, and its board has stored the rest
-	OrderStopped              // it has stopped, and cannot be resumed
-	OrderOver                 // it was finished, replaced or dismissed
+	OperationRuns      OperationStage = iota
+	OperationResumable                // it has stopped, and its board has stored the rest
+	OperationStopped                  // it has stopped, and cannot be resumed
+	OperationOver                     // it was finished, replaced or dismissed
 )
 
 // mergeOrders keeps the latest entry of each slot.
-func mergeOrders(a, b []LongOrder) []LongOrder {
+func mergeOperations(a, b []Operation) []Operation {
 	all := slices.Concat(a, b)
-	slices.SortFunc(all, func(a, b LongOrder) int {
+	slices.SortFunc(all, func(a, b Operation) int {
 		return cmp.Or(cmp.Compare(a.Board, b.Board), cmp.Compare(a.Slot, b.Slot), cmp.Compare(b.Seq, a.Seq),
 			cmp.Compare(b.Stage, a.Stage), cmp.Compare(a.ID, b.ID), cmp.Compare(b.Undo, a.Undo),
 			cmp.Compare(b.doneRank(), a.doneRank()), cmp.Compare(b.PrefixDigest, a.PrefixDigest))
 	})
-	return slices.CompactFunc(all, func(a, b LongOrder) bool { return a.Board == b.Board && a.Slot == b.Slot })
+	return slices.CompactFunc(all, func(a, b Operation) bool { return a.Board == b.Board && a.Slot == b.Slot })
 }
 
 // doneRank prefers the copy with Done, which a board's stored ledger may lack.
-func (o LongOrder) doneRank() int {
+func (o Operation) doneRank() int {
 	if o.Done {
 		return 1
 	}
 	return 0
 }
 
-// OpenOrders lists the orders that run or have stopped halfway.
-func (l Ledger) OpenOrders() []LongOrder {
-	return slices.DeleteFunc(slices.Clone(l.Orders), func(o LongOrder) bool { return o.Stage >= OrderOver })
+// OpenOperations lists the orders that run or have stopped halfway.
+func (l Ledger) OpenOperations() []Operation {
+	return slices.DeleteFunc(slices.Clone(l.Operations), func(o Operation) bool { return o.Stage >= OperationOver })
 }
 
 // Begun returns the entry that says that o runs from now on. A resumed order keeps its slot.
-func (l Ledger) Begun(o LongOrder) LongOrder {
-	open := l.OpenOrders()
-	o.Slot, o.Stage = 0, OrderRuns
-	if i := slices.IndexFunc(open, func(x LongOrder) bool { return x.Board == o.Board && x.ID == o.ID }); i >= 0 {
+func (l Ledger) Begun(o Operation) Operation {
+	open := l.OpenOperations()
+	o.Slot, o.Stage = 0, OperationRuns
+	if i := slices.IndexFunc(open, func(x Operation) bool { return x.Board == o.Board && x.ID == o.ID }); i >= 0 {
 		o.Slot = open[i].Slot
 	} else {
-		for slices.ContainsFunc(open, func(x LongOrder) bool { return x.Board == o.Board && x.Slot == o.Slot }) {
+		for slices.ContainsFunc(open, func(x Operation) bool { return x.Board == o.Board && x.Slot == o.Slot }) {
 			o.Slot++
 		}
 	}
-	for _, x := range l.Orders {
+	for _, x := range l.Operations {
 		o.Seq = max(o.Seq, x.Seq+1)
 	}
 	return o
@@ -101,45 +101,45 @@ func (l Ledger) Begun(o LongOrder) LongOrder {
 
 // Void reports whether the owner has replaced the order's cluster by a snapshot. Any other recovery may carry over what
 // the order has half done. A revocation concerns the fleet's certificates, which outlast the cluster.
-func (o LongOrder) Void(plan *founding.Plan) bool {
+func (o Operation) Void(plan *founding.Plan) bool {
 	return plan != nil && plan.Displaces && slices.Contains(plan.Former, o.Cluster) && !strings.HasPrefix(o.Command, "cert ")
 }
 
-// unfinishedOrders warns on every board of the orders that have stopped, and of those whose board is gone.
-func unfinishedOrders(s State) []problem.Problem {
+// unfinishedOperations warns on every board of the orders that have stopped, and of those whose board is gone.
+func unfinishedOperations(s State) []problem.Problem {
 	var all []problem.Problem
-	for _, o := range s.Ledger.OpenOrders() {
+	for _, o := range s.Ledger.OpenOperations() {
 		p := peerByID(s.Peers, o.Board)
 		gone := o.Board != s.Self.ID && (p == nil && !StillLooks(s) || p != nil && !p.Alive)
 		fault := "the operation " + o.ID + " stopped on " + o.Name + " before it finished, and may be only partly applied"
 		resume, repeat := o.remedies()
 		var remedy problem.Remedy
 		switch {
-		case o.Stage == OrderRuns && !gone, o.Void(s.Plan):
+		case o.Stage == OperationRuns && !gone, o.Void(s.Plan):
 			continue
-		case o.Stage == OrderStopped || resume == nil:
+		case o.Stage == OperationStopped || resume == nil:
 			remedy = repeat
 		case gone:
-			remedy = problem.OrderAwaitsBoard.Remedy(o.Name).Then(repeat)
+			remedy = problem.OperationAwaitsBoard.Remedy(o.Name).Then(repeat)
 		default:
 			remedy = resume.Remedy(o.Name, o.ID).At(o.Board)
 		}
-		if o.Stage == OrderRuns {
+		if o.Stage == OperationRuns {
 			fault = o.Name + " went offline while running the operation " + o.ID + ", which may be only partly applied"
 		}
-		found := problem.OrderUnfinished.Found(fault, o.ID).On(o.Board)
+		found := problem.OperationUnfinished.Found(fault, o.ID).On(o.Board)
 		all = append(all, found.Because(remedy.Then(found.Remedy)))
 	}
 	return Warn(all...)
 }
 
 // remedies returns how the order is resumed, or nil, and what helps without its board's notes.
-func (o LongOrder) remedies() (resume *problem.Cause, repeat problem.Remedy) {
+func (o Operation) remedies() (resume *problem.Cause, repeat problem.Remedy) {
 	switch o.Command {
 	case CommandRestore:
 		return problem.ResumeRestore, problem.CompareRestore.Remedy()
 	case CommandDelete:
 		return problem.ResumeDeletion, problem.CountDeletion.Remedy()
 	}
-	return nil, problem.RepeatOrder.Remedy(o.Command)
+	return nil, problem.RepeatOperation.Remedy(o.Command)
 }

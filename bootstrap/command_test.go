@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-func TestOrderRefusal_Snapshot(t *testing.T) {
+func TestRequestRefusal_Snapshot(t *testing.T) {
 	named := KeptSnapshot{Name: "old", Cluster: planID(), Revision: 10, Verified: true, Readable: true}
 	newer := KeptSnapshot{Name: "new", Cluster: planID(), Revision: 20, Verified: true, Readable: true}
 	but := func(k KeptSnapshot, change func(*KeptSnapshot)) KeptSnapshot { change(&k); return k }
@@ -38,7 +38,7 @@ func TestOrderRefusal_Snapshot(t *testing.T) {
 		s := emptied()
 		s.From = named.Name
 		tt.edit(&s)
-		if got := OrderProblem(s, OrderRecover, tt.kept).Text(); tt.want == "" && got != "" || !strings.Contains(got, tt.want) {
+		if got := RequestProblem(s, RequestRecover, tt.kept).Text(); tt.want == "" && got != "" || !strings.Contains(got, tt.want) {
 			t.Errorf("%s: refused with %q, want %q", tt.name, got, tt.want)
 		}
 	}
@@ -54,11 +54,11 @@ func TestRecoversByProfile(t *testing.T) {
 	}
 }
 
-// TestOrdersLapse: what has not begun after half a minute would come as a surprise.
-func TestOrdersLapse(t *testing.T) {
-	g := Ordered{Order: OrderLeave, At: t0}
+// TestRequestsLapse: what has not begun after half a minute would come as a surprise.
+func TestRequestsLapse(t *testing.T) {
+	g := AcceptedRequest{Request: RequestLeave, At: t0}
 	for _, after := range []time.Duration{0, time.Second, 30 * time.Second} {
-		if got := g.Present(t0.Add(after)); got != OrderLeave {
+		if got := g.Present(t0.Add(after)); got != RequestLeave {
 			t.Errorf("after %v: %q", after, got)
 		}
 	}
@@ -158,7 +158,7 @@ func TestLeaveWaitsForTheChangeBefore(t *testing.T) {
 		s := voter()
 		s.Cluster.AsOf = t0
 		tt.edit(&s)
-		if got := AwaitsMemberList(s, OrderLeave, t0.Add(-tt.after)); got != tt.waits {
+		if got := AwaitsMemberList(s, RequestLeave, t0.Add(-tt.after)); got != tt.waits {
 			t.Errorf("%s: waits %v, refusal %q", tt.name, got, LeaveRefusal(s))
 		}
 	}

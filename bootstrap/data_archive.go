@@ -34,7 +34,7 @@ func archiveIf(s State, row Row, confirmed bool, say string, hint problem.Remedy
 	if confirmed {
 		return archiveData(s, row, say)
 	}
-	if s.Order != OrderYield && !s.Here.IsZero() && s.Now.Sub(s.Here) < quorumReadWait {
+	if s.Request != RequestYield && !s.Here.IsZero() && s.Now.Sub(s.Here) < quorumReadWait {
 		return Action{Do: Wait, Row: row, Why: say + awaitsQuorumRead,
 			WaitsFor: []string{"cluster"}, Again: recheckInterval}
 	}
@@ -43,7 +43,7 @@ func archiveIf(s State, row Row, confirmed bool, say string, hint problem.Remedy
 
 // awaitYield holds until the owner runs `agent yield`, and then archives the data.
 func awaitYield(s State, row Row, say string, hint problem.Remedy) Action {
-	if s.Order == OrderYield {
+	if s.Request == RequestYield {
 		return archiveData(s, row, say)
 	}
 	return hold(row, say, hint)

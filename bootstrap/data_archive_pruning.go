@@ -12,7 +12,7 @@ type Copy struct {
 	Log     LogPosition `json:"log,omitzero"`      // its last log entry; zero: unknown
 	Commit  LogPosition `json:"commit,omitzero"`   // its last committed entry; zero: unknown
 	Unsure  LogPosition `json:"unsure,omitzero"`   // its last write after Commit; zero: none
-	Order   bool        `json:"order,omitempty"`   // archived by `agent yield`
+	Yielded bool        `json:"order,omitempty"`   // archived by `agent yield`
 	Doubted bool        `json:"doubted,omitempty"` // members reported diverging data while it was in use
 	Size    int64       `json:"-"`                 // bytes on disk
 }
@@ -30,7 +30,7 @@ func (h Holding) Known() bool { return h.Cluster != "" && h.Log.known() }
 // CopyOf describes the data that the action archives.
 func CopyOf(s State, a Action) Copy {
 	c := Copy{Cause: cmp.Or(a.Cause, a.Row), Cluster: s.Disk.Cluster,
-		Order: s.Order == OrderYield, Doubted: s.Disk.Doubted || Differs(s)}
+		Yielded: s.Request == RequestYield, Doubted: s.Disk.Doubted || Differs(s)}
 	ended := s.Etcd.Proc == ProcStopped || s.Etcd.Proc == ProcBackoff
 	if ended && s.Disk.State == DiskMember && s.Disk.Signature == MatchSame && s.Disk.Hardware == MatchSame {
 		// While etcd runs, these hold only its last report, not the end of the log.
@@ -112,7 +112,7 @@ func (c Copy) provable() bool {
 		// There is nothing to compare, as with an unreadable log or a reason.json without a log position.
 		return false
 	}
-	if c.Order {
+	if c.Yielded {
 		// The data was archived because of `agent yield`, and not because a quorum had shown it to be obsolete.
 		return false
 	}

@@ -32,7 +32,7 @@ func TestRedundant(t *testing.T) {
 		"another cluster's":                {func(_ *Copy, h *Holding) { h.Cluster = "c2" }, false},
 		"nobody knows whose":               {func(c *Copy, _ *Holding) { c.Cluster = "" }, false},
 		"nobody knows whose, of no quorum": {func(c *Copy, h *Holding) { c.Cluster, h.Cluster = "", "" }, false},
-		"by order":                         {func(c *Copy, _ *Holding) { c.Order = true }, false},
+		"by order":                         {func(c *Copy, _ *Holding) { c.Yielded = true }, false},
 		"members differed":                 {func(c *Copy, _ *Holding) { c.Doubted = true }, false},
 		"nobody knows why it is here":      {func(c *Copy, _ *Holding) { c.Cause = "" }, false},
 	} {
@@ -76,8 +76,8 @@ func TestCopyOf(t *testing.T) {
 		"it leaves": {leaves, Copy{Cause: Removed, Cluster: planID(), Log: LogPosition{3, 100}}},
 		"it leaves, damaged": {func(s *State) { leaves(s); s.Disk.State = DiskDamaged },
 			Copy{Cause: Damaged, Cluster: planID()}},
-		"by order": {func(s *State) { s.Order = OrderYield }, Copy{Cause: Removed, Cluster: planID(),
-			Log: LogPosition{3, 100}, Order: true}},
+		"by order": {func(s *State) { s.Request = RequestYield }, Copy{Cause: Removed, Cluster: planID(),
+			Log: LogPosition{3, 100}, Yielded: true}},
 		"its log was cut": {func(s *State) { s.Etcd.Fault = FaultDamaged }, Copy{Cause: Removed, Cluster: planID(),
 			Log: LogPosition{3, 100}, Doubted: true}},
 		"its data differed": {func(s *State) { s.Etcd.Fault = FaultDiverged }, Copy{Cause: Removed, Cluster: planID(),
@@ -172,7 +172,7 @@ func TestSurplus(t *testing.T) {
 	live := redundantCopy()
 	sized := func(c Copy, size int64) Copy { c.Size = size; return c }
 	other, yielded, unknown := live, live, Copy{Size: 10}
-	other.Cluster, yielded.Order = "c2", true
+	other.Cluster, yielded.Yielded = "c2", true
 	four := []Copy{live, live, live, live}
 	for name, tt := range map[string]struct {
 		copies []Copy
@@ -211,7 +211,7 @@ func TestSurplus(t *testing.T) {
 
 func TestUnproven(t *testing.T) {
 	live, yielded, ahead := redundantCopy(), redundantCopy(), redundantCopy()
-	yielded.Order, ahead.Log.Index = true, 500
+	yielded.Yielded, ahead.Log.Index = true, 500
 	for name, tt := range map[string]struct {
 		copies []Copy
 		share  int64
@@ -244,7 +244,7 @@ func TestSurplusNeverTakesALastCopy(t *testing.T) {
 		for i := range copies {
 			copies[i] = Copy{Cause: []Row{"", Removed, Removed, Damaged}[r.IntN(4)],
 				Cluster: []string{"", "c1", "c1", "c2"}[r.IntN(4)],
-				Log:     LogPosition{r.Uint64N(4), r.Uint64N(4)}, Order: r.IntN(5) == 0, Doubted: r.IntN(5) == 0,
+				Log:     LogPosition{r.Uint64N(4), r.Uint64N(4)}, Yielded: r.IntN(5) == 0, Doubted: r.IntN(5) == 0,
 				Size: r.Int64N(5)}
 		}
 		keep, share, h := r.IntN(6), r.Int64N(20), Holding{[]string{"", "c1", "c2"}[r.IntN(3)],

@@ -51,7 +51,7 @@ func decideCorrupt(s State) Action {
 	switch {
 	case quorumWithoutMe(s):
 		return archiveData(s, Corrupt, say)
-	case s.Order != OrderYield && s.Now.Sub(s.Etcd.Ended) < corruptPatience:
+	case s.Request != RequestYield && s.Now.Sub(s.Etcd.Ended) < corruptPatience:
 		return Action{Do: Wait, Row: Corrupt, Why: say + awaitsQuorumRead,
 			WaitsFor: []string{"cluster"}, Again: recheckInterval}
 	}

@@ -141,7 +141,7 @@ func TestSidesAreShown(t *testing.T) {
 	if !strings.Contains(a.Why+a.Hint.String(), "may have the correct data") {
 		t.Errorf("%q, %q", a.Why, a.Hint.String())
 	}
-	s.Order = OrderYield
+	s.Request = RequestYield
 	if a := Decide(s); a.Do != ArchiveData {
 		t.Errorf("by order: %+v", a)
 	}

@@ -48,7 +48,7 @@ func forkRows() []row {
 		{"forked the other side has a quorum", returning, theyServe, ArchiveData, "not found on b"},
 		{"forked nobody has a quorum", returning, nil, Hold, "up to term/index 2/300"},
 		{"forked one against one", returning, func(s *State) { s.peer("c").Alive = false }, Hold, "not found on b"},
-		{"restart by order forked data goes", returning, func(s *State) { s.Order = OrderYield }, ArchiveData,
+		{"restart by order forked data goes", returning, func(s *State) { s.Request = RequestYield }, ArchiveData,
 			"as requested"},
 		{"forked its etcd runs without a leader", returning, leaderless, Stop, "up to term/index 2/300"},
 		{"forked a board that has not answered shows it on its badge", returning, both(theyServe, func(s *State) {

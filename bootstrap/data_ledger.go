@@ -9,10 +9,10 @@ import (
 // writes that the running cluster lacks, and which snapshots a recovery could use. Boards exchange ledgers, and any
 // order of merges gives the same result.
 type Ledger struct {
-	Branches []Branch     `json:"branches,omitempty"`
-	Lost     []LostWrites `json:"lost_writes,omitempty"`
-	Rewinds  []Rewind     `json:"rewinds,omitempty"`
-	Orders   []LongOrder  `json:"orders,omitempty"`
+	Branches   []Branch     `json:"branches,omitempty"`
+	Lost       []LostWrites `json:"lost_writes,omitempty"`
+	Rewinds    []Rewind     `json:"rewinds,omitempty"`
+	Operations []Operation  `json:"orders,omitempty"`
 	// Rescues has the rescued databases, and Snapshots each board's newest verified snapshot. They are two lists,
 	// because 0.5.0 takes every entry of the first for a rescued database.
 	Rescues   []StoredSnapshot `json:"rescues,omitempty"`
@@ -34,13 +34,13 @@ func (l Ledger) Merge(o Ledger) Ledger {
 	})
 	lost = slices.CompactFunc(lost, func(a, b LostWrites) bool { return a.Board == b.Board && a.Archive == b.Archive })
 	return Ledger{mergeBranches(l.Branches, o.Branches), lost, mergeRewinds(l.Rewinds, o.Rewinds),
-		mergeOrders(l.Orders, o.Orders), mergeStored(l.Rescues, o.Rescues), mergeStored(l.Snapshots, o.Snapshots)}
+		mergeOperations(l.Operations, o.Operations), mergeStored(l.Rescues, o.Rescues), mergeStored(l.Snapshots, o.Snapshots)}
 }
 
 // Equal reports whether two merged ledgers have the same contents.
 func (l Ledger) Equal(o Ledger) bool {
 	return slices.Equal(l.Branches, o.Branches) && slices.Equal(l.Lost, o.Lost) && slices.Equal(l.Rewinds, o.Rewinds) &&
-		slices.Equal(l.Orders, o.Orders) && slices.Equal(l.Rescues, o.Rescues) && slices.Equal(l.Snapshots, o.Snapshots)
+		slices.Equal(l.Operations, o.Operations) && slices.Equal(l.Rescues, o.Rescues) && slices.Equal(l.Snapshots, o.Snapshots)
 }
 
 // Open lists the reports that the owner has yet to deal with.

@@ -92,7 +92,7 @@ func suspectOfFormer(p *founding.Plan, branches []Branch, c Copy) (Suspicion, bo
 // was deleted later. An order archives data without a quorum, so that data may be the last of its cluster.
 func (c Copy) outlived() bool {
 	// Restart archives a copy of writes in flight.
-	return !c.Order && slices.Contains([]Row{Removed, Damaged, Corrupt, DiskOlder, Restart}, c.Cause)
+	return !c.Yielded && slices.Contains([]Row{Removed, Damaged, Corrupt, DiskOlder, Restart}, c.Cause)
 }
 
 // RecoveryBranches returns the branches that [Suspect] needs after a recovery. The plan's cluster is made from data of

@@ -96,7 +96,7 @@ func TestASnapshotOfAnEarlierGeneration(t *testing.T) {
 func TestAnEntryThatItsClusterOutlived(t *testing.T) {
 	for _, tt := range []struct {
 		cause    Row
-		order    bool
+		yielded  bool
 		outlived bool
 	}{
 		{Removed, false, true}, // also a leave, and a seat that has moved
@@ -123,7 +123,7 @@ func TestAnEntryThatItsClusterOutlived(t *testing.T) {
 			s := voter()
 			s.Plan.Former, s.Disk.Log = source.former, in(0, 110)
 			s.Ledger.Branches = RecoveryBranches(s.Plan, nil, Branch{Cluster: "77", From: source.from, Revision: 42})
-			c := Copy{Cause: tt.cause, Order: tt.order, Cluster: "77", Log: in(0, 300), Commit: in(0, 300)}
+			c := Copy{Cause: tt.cause, Yielded: tt.yielded, Cluster: "77", Log: in(0, 300), Commit: in(0, 300)}
 			if _, suspect := Suspect(s, c); suspect != (!tt.outlived || source.from.known()) {
 				t.Errorf("%+v, recovered from %s: suspect %v", tt, name, suspect)
 			}

@@ -45,7 +45,7 @@ func decide(s State) Action {
 		return decideUnreadable(s)
 	case s.Disk.Intent.Do == IntentArchive:
 		return resume(s)
-	case s.Order == OrderClaim && !StillLooks(s) && ClaimRefusal(s) == "":
+	case s.Request == RequestClaim && !StillLooks(s) && ClaimRefusal(s) == "":
 		return claim()
 	case s.Disk.Hardware == MatchOther:
 		return decideCopiedDisk(s)
@@ -63,11 +63,11 @@ func decide(s State) Action {
 		return archiveData(s, Leave, "this board is leaving the cluster as requested")
 	case s.Disk.Intent.Do == IntentLeft:
 		return decideLeft(s)
-	case s.Order == OrderLeave:
+	case s.Request == RequestLeave:
 		return Action{Do: Pledge, Row: Leave, Why: "this board was asked to leave the cluster",
 			Intent: Intent{Do: IntentLeave},
 			Again:  recheckInterval}
-	case s.Order == OrderRecover && RecoverRefusal(s) == "":
+	case s.Request == RequestRecover && RecoverRefusal(s) == "":
 		return beginRecovery(s, s.From, s.Replace && clusterSeen(s))
 	case restoresLate(s):
 		return beginRecovery(s, s.RestoreFile.Path, false)

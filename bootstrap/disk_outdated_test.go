@@ -61,7 +61,7 @@ func olderRows() []row {
 			"this board's disk is outdated:"},
 		{"disk/older the quorum is given time to answer", doubting, func(s *State) { short(s); s.Here = t0 }, Wait,
 			"Within a minute, Muster will"},
-		{"restart by order an older disk goes", doubting, both(short, func(s *State) { s.Order = OrderYield }),
+		{"restart by order an older disk goes", doubting, both(short, func(s *State) { s.Request = RequestYield }),
 			ArchiveData, ""},
 		{"disk/older most of what is remembered counts", doubting, witnessed(remembers("c", same, memberID("a")),
 			remembers("b", LogPosition{5, 201})), Hold, "b saw its raft log reach entry 201"},

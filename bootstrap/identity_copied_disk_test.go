@@ -58,7 +58,7 @@ func TestOriginDecides(t *testing.T) {
 		{"not on a list that the copy gave", original, func(s *State) { alone(s); s.Parted = t0 }, Hold, Twin, ""},
 		{"never starts it without a quorum", original, func(s *State) { alone(s); s.Cluster = Cluster{} }, Hold, Twin,
 			"`agent claim`"},
-		{"but by order", original, func(s *State) { alone(s); s.Cluster, s.Order = Cluster{}, OrderClaim }, Claim,
+		{"but by order", original, func(s *State) { alone(s); s.Cluster, s.Request = Cluster{}, RequestClaim }, Claim,
 			Clone, ""},
 		{"the copy ends its etcd", runningCopy, func(s *State) { s.Disk.Copy = true }, Stop, Clone, "copied"},
 		{"and sets its data aside", runningCopy, func(s *State) { s.Disk.Copy, s.Etcd = true, Etcd{Proc: ProcStopped} },

@@ -104,7 +104,7 @@ func TestDataRestoredWithEtcdutl(t *testing.T) {
 		want *problem.Cause
 	}{
 		"without owner.json": {func(*State) {}, problem.RestoredByHand},
-		"a claim is ignored": {func(s *State) { s.Order = OrderClaim }, problem.RestoredByHand},
+		"a claim is ignored": {func(s *State) { s.Request = RequestClaim }, problem.RestoredByHand},
 		"with owner.json":    {claimed, problem.RestoredByHand},
 		"a voter is off":     {both(claimed, off("b", time.Hour)), problem.FleetsClusterSilent},
 		"off, no owner.json": {off("b", time.Hour), problem.FleetsClusterSilent},

@@ -14,19 +14,19 @@ func cloned() State {
 }
 
 func identityRows() []row {
-	order := func(s *State) { s.Order = OrderClaim }
+	request := func(s *State) { s.Request = RequestClaim }
 	return []row{
-		{"clone claimed by order", cloned, order, Claim, "assigning the data"},
+		{"clone claimed by order", cloned, request, Claim, "assigning the data"},
 		{"clone that cannot be told, claimed by order", stopped,
-			func(s *State) { order(s); s.Disk.Hardware = MatchUnknown }, Claim, "assigning the data"},
+			func(s *State) { request(s); s.Disk.Hardware = MatchUnknown }, Claim, "assigning the data"},
 		{"clone of nobody knows whom, claimed by order", stopped,
-			func(s *State) { order(s); s.Disk.Signature = MatchUnknown }, Claim, "assigning the data"},
+			func(s *State) { request(s); s.Disk.Signature = MatchUnknown }, Claim, "assigning the data"},
 		{"clone claimed before there was time to look", cloned,
-			func(s *State) { order(s); s.Here = t0.Add(-time.Second) }, Wait, "Within a minute, Muster will"},
+			func(s *State) { request(s); s.Here = t0.Add(-time.Second) }, Wait, "Within a minute, Muster will"},
 		{"clone claimed while its ID lives", cloned,
-			func(s *State) { order(s); s.Peers = append(s.Peers, peer("a", 7)) }, Hold, "copied or moved"},
+			func(s *State) { request(s); s.Peers = append(s.Peers, peer("a", 7)) }, Hold, "copied or moved"},
 		{"clone claimed while its member lives", cloned, func(s *State) {
-			order(s)
+			request(s)
 			s.peer("d").Member = memberID("a")
 		},
 			Hold, "copied or moved"},
@@ -97,7 +97,7 @@ func TestClaimRefusal(t *testing.T) {
 		{"its ID is seen where this board gossips under it", func(s *State) { s.Shadow = "10.0.0.7" },
 			"at 10.0.0.7 is using the board ID"},
 		{"its ID was seen a moment ago, and the secret is being changed", func(s *State) {
-			s.Secret.Epoch, s.Parted = Epoch{Secret: formerSecret, Next: order1}, s.Now.Add(-time.Second)
+			s.Secret.Epoch, s.Parted = Epoch{Secret: formerSecret, Next: rotation1}, s.Now.Add(-time.Second)
 		}, "may still be running with a different secret"},
 		{"its member lives", func(s *State) { s.peer("d").Member = memberID("a") },
 			"d at 10.0.0.4 is running the member"},
@@ -149,7 +149,7 @@ func TestWeakHardwareIsRecognised(t *testing.T) {
 
 	s = at(s, time.Second, shadow)
 	want(s, "its ID is seen elsewhere", MatchLikely)
-	changing := func(o *Observation) { o.Secret.Epoch = Epoch{Secret: formerSecret, Next: order1} }
+	changing := func(o *Observation) { o.Secret.Epoch = Epoch{Secret: formerSecret, Next: rotation1} }
 	unheard := at(s, 10*time.Second, changing)
 	want(unheard, "the other one may use a secret that is not understood here", MatchLikely)
 	want(at(unheard, 10*time.Second+cloneAfter, changing), "and is not seen for longer", MatchSame)
@@ -169,9 +169,9 @@ func TestWeakHardwareIsRecognised(t *testing.T) {
 	want(at(s, time.Hour, nil), "it has taken an ID of its own, and booted again", MatchSame)
 }
 
-// TestOverloadedBoardRefusesOrdersThatRestOnWhoIsOn, but not for ever: a stolen board can make up boards that never
+// TestOverloadedBoardRefusesRequestsThatRestOnWhoIsOn, but not for ever: a stolen board can make up boards that never
 // answer, and must not escape being expelled that way.
-func TestOverloadedBoardRefusesOrdersThatRestOnWhoIsOn(t *testing.T) {
+func TestOverloadedBoardRefusesRequestsThatRestOnWhoIsOn(t *testing.T) {
 	for _, c := range []struct {
 		backlog bool
 		here    time.Duration

@@ -37,10 +37,10 @@ func decideMember(s State) Action {
 		return decideCorrupt(s)
 	case s.Etcd.Fault == FaultConflict && s.Etcd.Proc == ProcBackoff:
 		return holdConflictingLog(s)
-	case s.Order == OrderYield && (s.Etcd.Proc != ProcRunning || s.Etcd.Quorum != QuorumHeld) &&
+	case s.Request == RequestYield && (s.Etcd.Proc != ProcRunning || s.Etcd.Quorum != QuorumHeld) &&
 		otherClusterPeer(s) != nil:
 		return yield(s, "this board is leaving its cluster to join the other one, as requested")
-	case s.Order == OrderYield && s.Etcd.Proc != ProcRunning:
+	case s.Request == RequestYield && s.Etcd.Proc != ProcRunning:
 		return archiveData(s, startedAs(s, Restart), "this board is discarding its data, as requested")
 	case s.Self.PeerURL == "":
 		return noAddress(s)
@@ -123,7 +123,7 @@ func decideRunning(s State) Action {
 	case otherClusterPeer(s) != nil:
 		return decideTwoClusters(s)
 	case s.Cluster.Fenced && s.Cluster.known(s.Now):
-		if s.Order == OrderYield {
+		if s.Request == RequestYield {
 			return yield(s, "this board is abandoning its cluster, as requested")
 		}
 		if a, ok := unfence(s); ok {

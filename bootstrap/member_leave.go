@@ -20,15 +20,15 @@ const changePatience = 7 * time.Second
 
 // AwaitsMemberList reports whether an order, given at that time, must be put off until the member list is read again.
 // The list may be some seconds old, and still have a board that has just left. A new voter's badge lags likewise.
-func AwaitsMemberList(s State, o Order, given time.Time) bool {
+func AwaitsMemberList(s State, o Request, given time.Time) bool {
 	waited, stale := s.Now.Sub(given), !s.Cluster.AsOf.After(given)
 	switch {
 	case ownCluster(s) == "":
 		return false
-	case o == OrderRotate:
+	case o == RequestRotate:
 		return stale && waited < listPatience && !s.Secret.Epoch.Open() && rotateRefused(s).ID != ""
-	case o != OrderLeave || LeaveRefusal(s) == "":
-		return o == OrderForget && stale && waited < listPatience
+	case o != RequestLeave || LeaveRefusal(s) == "":
+		return o == RequestForget && stale && waited < listPatience
 	case s.Etcd.Quorum == QuorumHeld && (stale || memberJoins(s)):
 		return waited < changePatience
 	}

@@ -131,7 +131,7 @@ func lifeRows() []row {
 		}, Wait, "is running as a voter"},
 		{"re-flashed", empty, func(s *State) { s.Self.Life, s.Plan, s.Cluster = "a2", plan(), list("a", "b", "c") },
 			Wait, "came back with an empty disk"},
-		{"leave", voter, func(s *State) { s.Order = OrderLeave }, Pledge, "asked to leave"},
+		{"leave", voter, func(s *State) { s.Request = RequestLeave }, Pledge, "asked to leave"},
 		{"leave hands over leadership", leaving, nil, Transfer, "Transferring leadership to b"},
 		{"leave tells the others first", leaving, func(s *State) { s.Etcd.Leader = false }, Wait, "its clients to switch"},
 		{"leave lets its clients move", leaving, func(s *State) {
@@ -149,7 +149,7 @@ func lifeRows() []row {
 		{"leave as a standby", empty, func(s *State) { s.Disk.Intent.Do = IntentLeave }, ArchiveData, "is leaving"},
 		{"leave is over", empty, func(s *State) { s.Disk.Intent.Do = IntentLeft }, Wait, "has left"},
 		{"recover", lonelyVoter, func(s *State) {
-			s.Order = OrderRecover
+			s.Request = RequestRecover
 		}, Pledge, "is creating a new cluster from its data"},
 		{"recover ends etcd first", lonelyVoter, func(s *State) { s.Disk.Intent, s.Here = recovery(), long }, Stop,
 			"is creating a new cluster"},
@@ -191,7 +191,7 @@ func lifeRows() []row {
 			p.Healthy, p.Role, p.Cluster, p.Member, p.Keys = true, "voter", clusterID(&next), "99", KeysSome
 			s.Other = Cluster{AsOf: t0, ID: clusterID(&next), Members: list("a").Members}
 		}, Wait, "before the cluster was last recovered"},
-		{"recover from a snapshot", emptied, func(s *State) { s.Order, s.From = OrderRecover, "0007-1234" }, Pledge,
+		{"recover from a snapshot", emptied, func(s *State) { s.Request, s.From = RequestRecover, "0007-1234" }, Pledge,
 			"from snapshot 0007-1234"},
 		{"recover from a snapshot makes the data", emptied,
 			func(s *State) {

@@ -48,7 +48,7 @@ func etcdVersionRows() []row {
 		}), Hold, "was upgraded to a newer etcd"},
 		{"etcd-version the seat is lost meanwhile", stopped, wrote("3.8.0", 7, unlisted), Hold, "downgrade"},
 		{"etcd-version a skipped version", stopped, wrote("3.7.0", 9), Hold, "cannot skip a minor version"},
-		{"etcd-version given up by order", stopped, wrote("3.8.0", 7, func(s *State) { s.Order = OrderYield }), ArchiveData,
+		{"etcd-version given up by order", stopped, wrote("3.8.0", 7, func(s *State) { s.Request = RequestYield }), ArchiveData,
 			"Moving any data to the archive"},
 		{"leave with newer data, once the seat is gone", stopped, wrote("3.8.0", 7, unlisted, func(s *State) {
 			s.Disk.Intent.Do = IntentLeave

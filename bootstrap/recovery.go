@@ -29,10 +29,10 @@ func recoverProblem(s State) problem.Problem {
 		return problem.SourceIdle.Refuses("etcd is not running on this board, and a recovery from the board's " +
 			"data needs it")
 	case lacksData(s.Etcd.Learner, s.Disk.Log):
-		return problem.OrderRefused.Found("this board is a learner and has not received the cluster's data yet. " +
+		return problem.RequestRefused.Found("this board is a learner and has not received the cluster's data yet. " +
 			"Recover from a voter or a snapshot instead")
 	case s.Self.PeerURL == "":
-		return problem.OrderRefused.Found(noAddressWhy)
+		return problem.RequestRefused.Found(noAddressWhy)
 	case s.Etcd.Quorum == QuorumHeld:
 		return problem.QuorumWorks.Refuses("the cluster has a quorum")
 	case s.Cluster.known(s.Now):
@@ -164,7 +164,7 @@ func mayHaveNewer(s State, boards []string) problem.Problem {
 	if s.Self.Lacks != "" {
 		sign = s.Self.offNetwork()
 	}
-	return problem.OrderRefused.Found(someOf(boards) + " may have newer data, which the recovered cluster would lack").
+	return problem.RequestRefused.Found(someOf(boards) + " may have newer data, which the recovered cluster would lack").
 		Because(sign.Then(problem.HoldersMayReturn.Remedy()))
 }
 

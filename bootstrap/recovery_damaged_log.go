@@ -6,7 +6,7 @@ import "slices"
 // it, or "". The owner gives up damaged data only when no quorum replaces it. If the damage is in the log, the database
 // may then be the newest copy of the cluster.
 func RescuedCluster(s State, a Action) string {
-	if a.Row != Damaged || s.Order != OrderYield {
+	if a.Row != Damaged || s.Request != RequestYield {
 		// Without the operator's command, damaged data is archived only when a quorum replaces it.
 		return ""
 	}
@@ -25,7 +25,7 @@ func RescuedCluster(s State, a Action) string {
 
 // YieldNeedsRescue reports whether `agent yield` would archive a database that no other board is seen to replace.
 func YieldNeedsRescue(s State) bool {
-	s.Order = OrderYield
+	s.Request = RequestYield
 	return RescuedCluster(s, decide(s)) != "" && !clusterSeen(s) &&
 		!slices.ContainsFunc(holders(s), func(p Peer) bool { return p.State != Damaged })
 }

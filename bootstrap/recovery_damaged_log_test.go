@@ -14,10 +14,10 @@ func TestRescuedCluster(t *testing.T) {
 		"the log names no cluster": {func(s *State) { s.Disk.Cluster = "" }, planID()},
 		"another cluster's data":   {func(s *State) { s.Disk.Cluster = "ff" }, ""},
 		"another board's data":     {func(s *State) { s.Disk.Signature = MatchOther }, ""},
-		"a quorum replaces it":     {func(s *State) { s.Order, s.Cluster = "", list("b", "c") }, ""},
+		"a quorum replaces it":     {func(s *State) { s.Request, s.Cluster = "", list("b", "c") }, ""},
 	} {
 		s := stopped()
-		s.Disk.State, s.Order = DiskDamaged, OrderYield
+		s.Disk.State, s.Request = DiskDamaged, RequestYield
 		c.edit(&s)
 		if got := RescuedCluster(s, Decide(s)); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
@@ -50,8 +50,8 @@ func TestRescuedDatabaseIsNamedIfItIsTheNewest(t *testing.T) {
 
 func TestBadSectorIsGivenUpOnlyByTheOwner(t *testing.T) {
 	for name, c := range map[string]struct {
-		edit               edit
-		automatic, ordered bool
+		edit                 edit
+		automatic, requested bool
 	}{
 		"no quorum answers":        {same, false, true},
 		"a quorum answers":         {func(s *State) { s.Cluster = list("b", "c") }, false, true},
@@ -66,8 +66,8 @@ func TestBadSectorIsGivenUpOnlyByTheOwner(t *testing.T) {
 		if a := Decide(s); (a.Do != Hold) != c.automatic {
 			t.Errorf("%s, without the command: %+v", name, a)
 		}
-		s.Order = OrderYield
-		if a, why := Decide(s), yieldProblem(s); (a.Do == ArchiveData) != c.ordered || (why.ID == "") != c.ordered {
+		s.Request = RequestYield
+		if a, why := Decide(s), yieldProblem(s); (a.Do == ArchiveData) != c.requested || (why.ID == "") != c.requested {
 			t.Errorf("%s, with the command: %+v, refusal %q", name, a, why.Text())
 		}
 	}

@@ -83,13 +83,13 @@ func noDataRefusal(s State) problem.Problem {
 	}
 	switch {
 	case s.Disk.State == DiskDamaged && !slices.ContainsFunc(holders(s), usable):
-		return problem.OrderRefused.Found("this board's data is damaged, and no other online board has usable data").
+		return problem.RequestRefused.Found("this board's data is damaged, and no other online board has usable data").
 			Because(damageRemedy(s))
 	case s.Disk.ownLogFails() && !slices.ContainsFunc(holders(s), usable):
-		return problem.OrderRefused.Found("this board's raft log cannot be read, and no other online board has usable data").
+		return problem.RequestRefused.Found("this board's raft log cannot be read, and no other online board has usable data").
 			Because(problem.LogUnreadable.Remedy())
 	case s.Secret.Left: // the voters are out of sight, not lost
-		return problem.OrderRefused.Found(lacks + ", and did not receive the fleet's new secret").
+		return problem.RequestRefused.Found(lacks + ", and did not receive the fleet's new secret").
 			Because(problem.SecretLost.Remedy())
 	case on != nil:
 		next := append(whole, on...)[0] // a board with damaged data would only refuse in turn
@@ -97,6 +97,6 @@ func noDataRefusal(s State) problem.Problem {
 	case gone != nil:
 		return goneIsOn(gone)
 	}
-	return problem.OrderRefused.Found(lacks + ", and neither does any other online board").
+	return problem.RequestRefused.Found(lacks + ", and neither does any other online board").
 		Because(problem.SourceOff.Remedy().Then(snapshotRemedy(s).Else(problem.SourceSnapshot.Remedy())))
 }

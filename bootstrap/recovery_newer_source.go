@@ -19,7 +19,7 @@ func NewerSourceRefusal(s State, used Source) problem.Problem {
 		return problem.Problem{}
 	}
 	if newer.Kind == SourceMember && used.Kind == SourceMember {
-		return problem.OrderRefused.Found(fmt.Sprintf("%s has newer data: its raft log ends at term/index %s, "+
+		return problem.RequestRefused.Found(fmt.Sprintf("%s has newer data: its raft log ends at term/index %s, "+
 			"and this board's ends at %s", newer.Name, newer.Last, used.Last)).On(newer.Board)
 	}
 	verb := "may be"
@@ -35,14 +35,14 @@ func NewerSourceRefusal(s State, used Source) problem.Problem {
 	case !newer.usable():
 		remedy = problem.NewestUnannounced.Remedy(newer.Name)
 	case newer.newerThan(used):
-		return problem.OrderRefused.Found(fault).On(newer.Board).Because(newer.recoverRemedy(s))
+		return problem.RequestRefused.Found(fault).On(newer.Board).Because(newer.recoverRemedy(s))
 	case !newer.Last.known():
 		remedy = problem.NewestUnmeasured.Remedy(quote.Shell(newer.Snapshot), newer.Name)
 	default:
 		remedy = problem.RecoverAgain.Remedy()
 	}
 	older := problem.UseOlderSource.Remedy(lossText(used, newer), used.argument()+goneFlags(s.Gone), used.Name)
-	return problem.OrderRefused.Found(fault).On(newer.Board).Because(remedy.At(newer.Board).Then(older.At(used.Board)))
+	return problem.RequestRefused.Found(fault).On(newer.Board).Because(remedy.At(newer.Board).Then(older.At(used.Board)))
 }
 
 // GivenUp describes what a recovery from a source that the operator has named gives up, if anything. lineage has the
@@ -79,7 +79,7 @@ func GivenUp(s State, used Source, lineage []string) problem.Problem {
 	if !slices.Contains(lineage, ownCluster(s)) || !newer.newerThan(used) {
 		exists = "newer data may exist: "
 	}
-	return problem.OrderRefused.Found(exists + newer.text() + ". " + loss).On(newer.Board).
+	return problem.RequestRefused.Found(exists + newer.text() + ". " + loss).On(newer.Board).
 		Because(newer.recoverRemedy(s).After(newer.powerOn()))
 }
 

@@ -19,21 +19,21 @@ func snapshotRefusal(s State) problem.Problem {
 	if s.From == "" || s.Plan == nil || ClusterWorks(s) {
 		return problem.Problem{}
 	}
-	k, found := orderedSnapshot(s)
+	k, found := requestedSnapshot(s)
 	switch {
 	case !found:
 		return problem.SnapshotNotKept.Refuses("this board has no snapshot named " + s.From)
 	case !k.Readable:
-		return problem.OrderRefused.Found("the metadata of snapshot " + k.Name + " cannot be read, so Muster " +
+		return problem.RequestRefused.Found("the metadata of snapshot " + k.Name + " cannot be read, so Muster " +
 			"cannot tell which cluster it belongs to. Choose another snapshot")
 	case k.Cluster != "" && k.Cluster != clusterID(s.Plan) && !slices.Contains(s.Plan.Former, k.Cluster):
-		return problem.OrderRefused.Found(k.Name + " is a snapshot of cluster " + k.Cluster + ", which does not " +
+		return problem.RequestRefused.Found(k.Name + " is a snapshot of cluster " + k.Cluster + ", which does not " +
 			"belong to this fleet. Choose another snapshot")
 	}
 	return problem.Problem{}
 }
 
-func orderedSnapshot(s State) (k KeptSnapshot, found bool) {
+func requestedSnapshot(s State) (k KeptSnapshot, found bool) {
 	i := slices.IndexFunc(s.Kept, func(k KeptSnapshot) bool { return k.Name == s.From })
 	if i < 0 {
 		return KeptSnapshot{}, false
@@ -47,7 +47,7 @@ func restoreRefusal(s State) problem.Problem {
 	_, ranked := s.Survivors[s.Self.ID]
 	switch {
 	case s.Self.PeerURL == "":
-		return problem.OrderRefused.Found(noAddressWhy)
+		return problem.RequestRefused.Found(noAddressWhy)
 	case s.Unnamed && clusterSeen(s):
 		return problem.QuorumLately.Refuses("the cluster still had a leader a moment ago")
 	case clusterSeen(s):
@@ -55,7 +55,7 @@ func restoreRefusal(s State) problem.Problem {
 	case s.Disk.State == DiskEmpty && s.Disk.Born:
 		return problem.OwnDataMissing.Refuses("this board had cluster data, which is now missing")
 	case restoredByHand(s):
-		return problem.OrderRefused.Found(anotherClusterWhy(s, ownCluster(s))).Because(restoredRemedy(s))
+		return problem.RequestRefused.Found(anotherClusterWhy(s, ownCluster(s))).Because(restoredRemedy(s))
 	case hasOwnData(s) && (!ranked || !Survives(s)):
 		return problem.OwnDataUnranked.Refuses("this board still has cluster data, and Muster cannot tell whether it " +
 			"is newer than the snapshot")
@@ -79,7 +79,7 @@ func restoreRefusal(s State) problem.Problem {
 	case successorMayBeNewer(s):
 		return laterGenerationRefusal(s)
 	}
-	k, _ := orderedSnapshot(s)
+	k, _ := requestedSnapshot(s)
 	return NewerSourceRefusal(s, SnapshotSource(s, s.Self.ID, k))
 }
 
@@ -181,7 +181,7 @@ func ClusterWorks(s State) bool { return clusterSeen(s) }
 // beginRecovery stores the intent to recover, so that it survives a power cut.
 func beginRecovery(s State, from string, displaces bool) Action {
 	in := Intent{Do: IntentRecover, Cluster: ownCluster(s), From: from, Displaces: displaces, Gone: s.Disk.Intent.Gone}
-	if s.Order == OrderRecover {
+	if s.Request == RequestRecover {
 		in.Gone = strings.Join(s.Gone, " ")
 		in.OverSurvivors = from != "" && !clusterSeen(s) && hasSurvivors(s)
 	}

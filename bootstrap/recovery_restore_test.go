@@ -202,14 +202,14 @@ func restorations() Sweep {
 		return s
 	}
 	planned := func(s State) bool { return s.Plan != nil }
-	ordered := func(k Keys, replace bool) edit {
-		return func(s *State) { s.Order, s.From, s.Written, s.Replace = OrderRecover, "0001-162", k, replace }
+	requested := func(k Keys, replace bool) edit {
+		return func(s *State) { s.Request, s.From, s.Written, s.Replace = RequestRecover, "0001-162", k, replace }
 	}
 	dims := []dim{
 		vary(same, hasFile, damagedFile),
 		vary(same, restores("0001-162", false), restores("0001-162", true), restores(restorePath, false)),
-		varyWhere(func(s State) bool { return s.Disk.Intent.Do == "" }, same, ordered(KeysNone, false),
-			ordered(KeysSome, false), ordered(KeysSome, true)),
+		varyWhere(func(s State) bool { return s.Disk.Intent.Do == "" }, same, requested(KeysNone, false),
+			requested(KeysSome, false), requested(KeysSome, true)),
 		vary(same, keysAre(KeysNone), keysAre(KeysSome), func(s *State) { s.Cluster = Cluster{} }),
 		varyWhere(func(s State) bool { return s.Disk.Intent.Do != "" }, same, fence),
 		varyWhere(planned, same, restoredByD(false), restoredByD(true), edits(restoredByD(true), newQuorumAnswers)),

@@ -211,7 +211,7 @@ func TestSnapshotBesideASurvivor(t *testing.T) {
 		for _, e := range c.edits {
 			e(&s)
 		}
-		got := OrderProblem(s, OrderRecover, s.Kept).Text()
+		got := RequestProblem(s, RequestRecover, s.Kept).Text()
 		if !strings.Contains(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%s: refused with %q, want %q", name, got, c.want)
 		}
@@ -220,9 +220,9 @@ func TestSnapshotBesideASurvivor(t *testing.T) {
 
 func TestSnapshotBesideASurvivorIsCarriedOut(t *testing.T) {
 	s := besideASurvivor()
-	s.Order = OrderRecover
+	s.Request = RequestRecover
 	begun := Decide(s)
-	s.Order, s.Succession, s.Disk.Intent = "", Succession{}, begun.Intent
+	s.Request, s.Succession, s.Disk.Intent = "", Succession{}, begun.Intent
 	if a := Decide(s); a.Do != ArchiveData || !a.Remake {
 		t.Errorf("after %+v: %+v", begun.Intent, a)
 	}

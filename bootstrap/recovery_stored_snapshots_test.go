@@ -78,7 +78,7 @@ func TestSnapshotBesideARescue(t *testing.T) {
 		s := besideARescue()
 		s.From = c.from
 		c.edit(&s)
-		for _, is := range [][2]string{{OrderProblem(s, OrderRecover, s.Kept).Text(), c.refusal},
+		for _, is := range [][2]string{{RequestProblem(s, RequestRecover, s.Kept).Text(), c.refusal},
 			{givenUpFor(s, c.revision).Text(), c.warning}} {
 			if got, want := is[0], is[1]; !strings.Contains(got, want) || want == "" && got != "" {
 				t.Errorf("%s: %q, want %q", name, got, want)

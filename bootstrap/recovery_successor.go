@@ -179,7 +179,7 @@ func checkSuccessor(s State) (Action, bool) {
 		return Action{}, false
 	}
 	e := tallyKnownVoters(s)
-	if e.on > e.voters/2 && s.Order != OrderYield {
+	if e.on > e.voters/2 && s.Request != RequestYield {
 		return Action{}, false // the usual rows say what keeps these voters apart
 	}
 	return awaitChoice(s, fmt.Sprintf("this board's cluster %s has no quorum. Cluster %s was restored from an "+

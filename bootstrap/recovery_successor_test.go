@@ -12,7 +12,7 @@ import (
 // trialPlan is that of a blank board t that has restored a snapshot of the fleet's cluster.
 func trialPlan(gone ...string) *founding.Plan {
 	s := empty()
-	s.Order, s.From, s.Gone = OrderRecover, "0001-162", gone
+	s.Request, s.From, s.Gone = RequestRecover, "0001-162", gone
 	s.Disk.Intent = Decide(s).Intent
 	return new(RestoredPlan(s, founding.Founder{Board: "t", Life: "t1", Name: "t", PeerURL: "https://10.0.0.9:2380"},
 		"trial", 2, []string{planID()}))
@@ -144,7 +144,7 @@ func TestSuccessor_TheOwnerDecides(t *testing.T) {
 		if s.Row = a.Row; a.Do != Hold || a.Row != TwoClusters || !strings.Contains(a.Hint.String(), "power on the voters") {
 			t.Errorf("%+v", a)
 		}
-		if s.Order = OrderYield; yieldProblem(s).Text() != "" || Decide(s).Do != want {
+		if s.Request = RequestYield; yieldProblem(s).Text() != "" || Decide(s).Do != want {
 			t.Errorf("after the order: %q, %+v", yieldProblem(s).Text(), Decide(s))
 		}
 	}
@@ -171,7 +171,7 @@ func TestSuccessor_TheWayBack(t *testing.T) {
 	if s.Row = a.Row; a.Do != Hold || a.Row != TwoClusters || !strings.Contains(a.Hint.String(), "agent yield") {
 		t.Errorf("%+v", a)
 	}
-	if s.Order = OrderYield; yieldProblem(s).Text() != "" || Decide(s).Plan != s.Founding.Rival {
+	if s.Request = RequestYield; yieldProblem(s).Text() != "" || Decide(s).Plan != s.Founding.Rival {
 		t.Errorf("after the order: %q, %+v", yieldProblem(s).Text(), Decide(s))
 	}
 }
@@ -209,7 +209,7 @@ func eachSuccessor(f func(State)) {
 		vary(same, back("c"), backBlank("c")),
 		vary(same, sawBothWork),
 		vary(same, justBooted),
-		orders("", OrderYield),
+		requests("", RequestYield),
 	}
 	alone := leaderlessVoter()
 	alone.Peers = nil

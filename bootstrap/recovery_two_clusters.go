@@ -43,7 +43,7 @@ func decideTwoClusters(s State) Action {
 	say := fmt.Sprintf("the fleet has two clusters: this board is in cluster %s, and %s is in cluster %s",
 		s.Disk.Cluster, p.Name, p.Cluster)
 	switch {
-	case s.Order == OrderYield:
+	case s.Request == RequestYield:
 		return yield(s, say)
 	case !mustYield(s, p):
 		if a, ok := unfence(s); ok {

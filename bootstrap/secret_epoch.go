@@ -74,9 +74,9 @@ func (e Epoch) Trusts() string {
 	return e.Secret + "," + e.Coming()
 }
 
-// Order makes secret the next one; "" cancels the pending one. The higher order number wins, so a board never returns
+// WithNext makes secret the next one; "" cancels the pending one. The higher order number wins, so a board never returns
 // to a secret that it has dropped, and a stale view never overestimates a peer's progress.
-func (e Epoch) Order(secret string) Epoch {
+func (e Epoch) WithNext(secret string) Epoch {
 	if secret == "" {
 		secret = noSecret
 	}
@@ -85,8 +85,8 @@ func (e Epoch) Order(secret string) Epoch {
 	return e
 }
 
-// Ordered adopts the order next, received from another board.
-func (e Epoch) Ordered(next string) Epoch {
+// AdoptNext adopts the order next, received from another board.
+func (e Epoch) AdoptNext(next string) Epoch {
 	e.Next, e.Finish = next, false
 	return e
 }

@@ -5,13 +5,13 @@ import (
 )
 
 func TestEpochs(t *testing.T) {
-	e := Epoch{Secret: formerSecret}.Order(comingSecret)
-	if e.Next != order1 || !e.Open() || e.Coming() != comingSecret || e.Trusts() != formerSecret {
+	e := Epoch{Secret: formerSecret}.WithNext(comingSecret)
+	if e.Next != rotation1 || !e.Open() || e.Coming() != comingSecret || e.Trusts() != formerSecret {
 		t.Fatalf("%+v", e)
 	}
-	if off := e.Order(""); off.Open() || off.Next <= e.Next {
+	if off := e.WithNext(""); off.Open() || off.Next <= e.Next {
 		t.Errorf("called off: %+v", off)
-	} else if again := off.Order("00000000"); again.Next <= off.Next || !again.Open() {
+	} else if again := off.WithNext("00000000"); again.Next <= off.Next || !again.Open() {
 		t.Errorf("another order after it: %+v", again)
 	}
 	seen := []Epoch{e}

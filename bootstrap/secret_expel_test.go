@@ -4,14 +4,14 @@ import "testing"
 
 func TestHolderRefusal(t *testing.T) {
 	settled := Epoch{Secret: "present0"}
-	open := settled.Order("next0000")
+	open := settled.WithNext("next0000")
 	for name, c := range map[string]struct {
 		secrets       Secrets
 		present, next bool // may give orders
 	}{
 		"one secret":           {Secrets{Epoch: settled}, true, false},
 		"a rotation":           {Secrets{Epoch: open}, true, true},
-		"a stopped rotation":   {Secrets{Epoch: open.Order("")}, true, false},
+		"a stopped rotation":   {Secrets{Epoch: open.WithNext("")}, true, false},
 		"an expulsion":         {Secrets{Epoch: open, Only: []string{"a"}}, false, true},
 		"its last phase":       {Secrets{Epoch: open.Further().Further(), Only: []string{"a"}}, false, true},
 		"the former has ended": {Secrets{Epoch: open.Further().Further().Further()}, false, true},

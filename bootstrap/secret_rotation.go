@@ -202,14 +202,14 @@ func SecretSource(s State) (board, next string) {
 }
 
 // SecretRefusal returns why an order to rotate, finish, stop or expel cannot be taken now. expelled are board IDs.
-func SecretRefusal(s State, order Order, expelled []string) problem.Problem {
+func SecretRefusal(s State, request Request, expelled []string) problem.Problem {
 	refuse, e := problem.RotateRefused.Found, s.Secret.Epoch
 	switch {
-	case order == OrderExpel:
+	case request == RequestExpel:
 		return expelRefused(s, expelled)
-	case order == OrderRotate:
+	case request == RequestRotate:
 		return rotateRefused(s)
-	case order == OrderRotateStop && (e.Phase != PhaseAlone || e.Open() && peerIsAhead(s)):
+	case request == RequestRotateStop && (e.Phase != PhaseAlone || e.Open() && peerIsAhead(s)):
 		// Phases only rise: if a board went back, a stale view could overestimate its phase.
 		return refuse("it is too late to stop the rotation: the boards already accept both secrets, which is harmless").
 			Because(problem.FinishRotation.Remedy())

@@ -11,7 +11,7 @@ import (
 const (
 	formerSecret = "aaaaaaaa"
 	comingSecret = "bbbbbbbb"
-	order1       = "00000001" + comingSecret
+	rotation1    = "00000001" + comingSecret
 )
 
 // changing is board a, a voter, in a fleet whose boards all are in one phase of a change of the secret.
@@ -19,7 +19,7 @@ func changing(p Phase) func() State {
 	return func() State {
 		s := voter()
 		s.Here = t0.Add(-time.Minute)
-		e := Epoch{Secret: formerSecret, Phase: p, Next: order1}
+		e := Epoch{Secret: formerSecret, Phase: p, Next: rotation1}
 		s.Secret = Secrets{Epoch: e, Runs: e.Trusts()}
 		for i := range s.Peers {
 			s.Peers[i].Epoch = e
@@ -52,11 +52,11 @@ func rotateRows() []row {
 		{"restart a board has another next secret", alone,
 			inPhase("d", Epoch{Secret: formerSecret, Next: "00000001cccccccc"}), Wait, ""},
 		{"restart a board is one phase behind", hears,
-			inPhase("d", Epoch{Secret: formerSecret, Next: order1}), Wait, ""},
+			inPhase("d", Epoch{Secret: formerSecret, Next: rotation1}), Wait, ""},
 		{"rotate a board is one phase further", alone,
-			inPhase("d", Epoch{Secret: formerSecret, Phase: PhaseHears, Next: order1}), Advance, ""},
+			inPhase("d", Epoch{Secret: formerSecret, Phase: PhaseHears, Next: rotation1}), Advance, ""},
 		{"rotate a board that is further need not have restarted", alone, both(
-			inPhase("d", Epoch{Secret: formerSecret, Phase: PhaseHears, Next: order1}),
+			inPhase("d", Epoch{Secret: formerSecret, Phase: PhaseHears, Next: rotation1}),
 			func(s *State) { s.peer("d").Unsettled = true }), Advance, ""},
 		{"restart a board's etcd has not restarted", hears, func(s *State) { s.peer("b").Unsettled = true }, Wait, ""},
 		{"restart a board is of the version before", alone, inPhase("d", Epoch{}), Wait, ""},
@@ -65,7 +65,7 @@ func rotateRows() []row {
 		{"restart the agent has just started", hears, func(s *State) { s.Here = t0.Add(-time.Second) }, Wait, ""},
 		{"restart a member was never seen", hears, func(s *State) { s.forget("b") }, Wait, ""},
 		{"restart a member that is off is waited for", hears,
-			both(off("b", time.Hour), inPhase("b", Epoch{Secret: formerSecret, Next: order1})), Wait, ""},
+			both(off("b", time.Hour), inPhase("b", Epoch{Secret: formerSecret, Next: rotation1})), Wait, ""},
 		{"rotate a member that went off in this phase is not", hears, off("b", time.Hour), Advance, ""},
 		{"restart a standby that is off is waited for", hears,
 			both(off("d", time.Minute), inPhase("d", without)), Wait, ""},
@@ -149,7 +149,7 @@ func ledBy(board string) edit {
 
 // TestSeatsAreForBoardsThatAllUnderstand: a member that is two phases behind could not talk to another one.
 func TestSeatsAreForBoardsThatAllUnderstand(t *testing.T) {
-	hears := Epoch{Secret: formerSecret, Phase: PhaseHears, Next: order1}
+	hears := Epoch{Secret: formerSecret, Phase: PhaseHears, Next: rotation1}
 	for name, c := range map[string]struct {
 		member Epoch
 		want   bool
@@ -175,7 +175,7 @@ func TestSecretSource(t *testing.T) {
 		board, next string
 	}{
 		{"it has what all have", same, "", ""},
-		{"it has none", func(s *State) { s.Secret.Epoch.Next = "" }, "b", order1},
+		{"it has none", func(s *State) { s.Secret.Epoch.Next = "" }, "b", rotation1},
 		{"a later order counts", inPhase("c", Epoch{Secret: formerSecret, Next: higher}), "c", higher},
 		{"but not that of a board that is expelled",
 			both(inPhase("c", Epoch{Secret: formerSecret, Next: higher}), expelling("c")), "", ""},
@@ -183,7 +183,7 @@ func TestSecretSource(t *testing.T) {
 		{"what a board has begun with counts more", func(s *State) {
 			s.Secret.Epoch.Next = higher
 			s.peer("c").Epoch.Phase = PhaseHears
-		}, "c", order1},
+		}, "c", rotation1},
 		{"the dead tell nothing", func(s *State) {
 			s.Secret.Epoch.Next = ""
 			off("b", 0)(s)
@@ -201,8 +201,8 @@ func TestSecretSource(t *testing.T) {
 	}
 }
 
-func refusalOf(order Order, expelled ...string) func(State) string {
-	return func(s State) string { return SecretRefusal(s, order, expelled).Text() }
+func refusalOf(request Request, expelled ...string) func(State) string {
+	return func(s State) string { return SecretRefusal(s, request, expelled).Text() }
 }
 
 // joining lists a learner for board d, of which gossip shows nothing yet.
@@ -238,7 +238,7 @@ func TestARotationIsNotRefusedByAnOldMemberList(t *testing.T) {
 		}
 		c.edit(&s)
 		s.Cluster.AsOf, s.Now = t0.Add(c.listed), t0.Add(c.now)
-		if got := AwaitsMemberList(s, OrderRotate, t0); got != c.waits {
+		if got := AwaitsMemberList(s, RequestRotate, t0); got != c.waits {
 			t.Errorf("%s: waits %t", name, got)
 		}
 	}
@@ -251,51 +251,51 @@ func TestSecretRefusals(t *testing.T) {
 			s.Peers[i].Epoch = s.Secret.Epoch
 		}
 	}
-	began := inPhase("c", Epoch{Secret: formerSecret, Phase: PhaseHears, Next: order1})
+	began := inPhase("c", Epoch{Secret: formerSecret, Phase: PhaseHears, Next: rotation1})
 	for _, tt := range []struct {
 		name    string
 		refusal func(State) string
 		edit    edit
 		say     string // "": it is not refused
 	}{
-		{"change", refusalOf(OrderRotate), quiet, ""},
-		{"change again", refusalOf(OrderRotate), same, "already"},
-		{"change while others do", refusalOf(OrderRotate), both(quiet, began), "already"},
-		{"change while a member is off", refusalOf(OrderRotate), both(quiet, off("b", time.Hour)),
+		{"change", refusalOf(RequestRotate), quiet, ""},
+		{"change again", refusalOf(RequestRotate), same, "already"},
+		{"change while others do", refusalOf(RequestRotate), both(quiet, began), "already"},
+		{"change while a member is off", refusalOf(RequestRotate), both(quiet, off("b", time.Hour)),
 			"b (offline, and a cluster member)"},
-		{"change while a standby is off", refusalOf(OrderRotate), both(quiet, off("d", time.Hour)), ""},
-		{"change while a voter is being replaced", refusalOf(OrderRotate), both(quiet, joining), ""},
-		{"change while a voter has never been seen", refusalOf(OrderRotate), both(quiet, func(s *State) { s.forget("b") }),
+		{"change while a standby is off", refusalOf(RequestRotate), both(quiet, off("d", time.Hour)), ""},
+		{"change while a voter is being replaced", refusalOf(RequestRotate), both(quiet, joining), ""},
+		{"change while a voter has never been seen", refusalOf(RequestRotate), both(quiet, func(s *State) { s.forget("b") }),
 			"b (not discovered)"},
-		{"expel while a voter is being replaced", refusalOf(OrderExpel, "b"), both(quiet, joining), ""},
-		{"change without a quorum", refusalOf(OrderRotate), both(quiet, func(s *State) { s.Cluster = Cluster{} }), "no quorum"},
-		{"expel one that is on", refusalOf(OrderExpel, "d"), quiet, ""},
-		{"expel this board", refusalOf(OrderExpel, "a"), quiet, "cannot expel itself"},
-		{"expel one of two with one ID", refusalOf(OrderExpel, "d"), both(quiet, func(s *State) { s.peer("c").Twin = true }),
+		{"expel while a voter is being replaced", refusalOf(RequestExpel, "b"), both(quiet, joining), ""},
+		{"change without a quorum", refusalOf(RequestRotate), both(quiet, func(s *State) { s.Cluster = Cluster{} }), "no quorum"},
+		{"expel one that is on", refusalOf(RequestExpel, "d"), quiet, ""},
+		{"expel this board", refusalOf(RequestExpel, "a"), quiet, "cannot expel itself"},
+		{"expel one of two with one ID", refusalOf(RequestExpel, "d"), both(quiet, func(s *State) { s.peer("c").Twin = true }),
 			"may be using a stolen disk"},
-		{"expel a member that is off", refusalOf(OrderExpel, "b"), both(quiet, off("b", time.Hour)), ""},
-		{"expel one while another member is off", refusalOf(OrderExpel, "b"), both(quiet, off("c", time.Hour)), "c (offline"},
-		{"expel right after another expulsion", refusalOf(OrderExpel, "b"),
+		{"expel a member that is off", refusalOf(RequestExpel, "b"), both(quiet, off("b", time.Hour)), ""},
+		{"expel one while another member is off", refusalOf(RequestExpel, "b"), both(quiet, off("c", time.Hour)), "c (offline"},
+		{"expel right after another expulsion", refusalOf(RequestExpel, "b"),
 			both(quiet, both(off("d", time.Second), inPhase("d", Epoch{Secret: "0badcafe"}))), ""},
-		{"expel while gossip still shows the board that was expelled", refusalOf(OrderExpel, "b"),
+		{"expel while gossip still shows the board that was expelled", refusalOf(RequestExpel, "b"),
 			both(quiet, inPhase("d", Epoch{Secret: "0badcafe"})), "d (locked out"},
-		{"expel while a standby may be finishing a rotation", refusalOf(OrderExpel, "b"), both(quiet, both(off("d", time.Second),
+		{"expel while a standby may be finishing a rotation", refusalOf(RequestExpel, "b"), both(quiet, both(off("d", time.Second),
 			inPhase("d", Epoch{Secret: "0badcafe", Phase: PhaseSpeaks, Next: "00000001" + formerSecret}))), "d (offline)"},
-		{"expel a member whose board this agent never saw", refusalOf(OrderExpel, "b"),
+		{"expel a member whose board this agent never saw", refusalOf(RequestExpel, "b"),
 			both(quiet, func(s *State) { s.forget("b") }), ""},
-		{"expel the only voter", refusalOf(OrderExpel, "b"), both(quiet, func(s *State) {
+		{"expel the only voter", refusalOf(RequestExpel, "b"), both(quiet, func(s *State) {
 			s.Cluster.Members, s.Disk = s.Cluster.Members[1:2], Disk{State: DiskEmpty}
 		}), "the only voter"},
-		{"expel all voters", refusalOf(OrderExpel, "b", "c"),
+		{"expel all voters", refusalOf(RequestExpel, "b", "c"),
 			both(quiet, func(s *State) { s.Cluster.Members, s.Disk = s.Cluster.Members[1:], Disk{State: DiskEmpty} }),
 			"would remove all voters"},
-		{"finish", refusalOf(OrderRotateFinish), same, ""},
-		{"finish nothing", refusalOf(OrderRotateFinish), quiet, "no secret rotation is in progress"},
-		{"stop", refusalOf(OrderRotateStop), same, ""},
-		{"stop nothing", refusalOf(OrderRotateStop), quiet, "no secret rotation is in progress"},
-		{"stop too late", refusalOf(OrderRotateStop), func(s *State) { s.Secret.Epoch.Phase = PhaseHears }, "already accept both " +
+		{"finish", refusalOf(RequestRotateFinish), same, ""},
+		{"finish nothing", refusalOf(RequestRotateFinish), quiet, "no secret rotation is in progress"},
+		{"stop", refusalOf(RequestRotateStop), same, ""},
+		{"stop nothing", refusalOf(RequestRotateStop), quiet, "no secret rotation is in progress"},
+		{"stop too late", refusalOf(RequestRotateStop), func(s *State) { s.Secret.Epoch.Phase = PhaseHears }, "already accept both " +
 			"secrets"},
-		{"stop too late for others", refusalOf(OrderRotateStop), began, "already accept both secrets"},
+		{"stop too late for others", refusalOf(RequestRotateStop), began, "already accept both secrets"},
 	} {
 		s := changing(PhaseAlone)()
 		tt.edit(&s)

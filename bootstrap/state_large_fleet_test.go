@@ -34,7 +34,7 @@ func TestALargeFleetWaitsLongerForAHiddenTwin(t *testing.T) {
 	}{{Crowd, 14 * time.Second, true}, {Crowd, 15 * time.Second, false}, {Crowd + 1, 59 * time.Second, true},
 		{Crowd + 1, time.Minute, false}} {
 		s := seenFrom("e")
-		s.Want.Boards, s.Parted, s.Secret.Epoch = c.boards, s.Now.Add(-c.gone), Epoch{Secret: formerSecret, Next: order1}
+		s.Want.Boards, s.Parted, s.Secret.Epoch = c.boards, s.Now.Add(-c.gone), Epoch{Secret: formerSecret, Next: rotation1}
 		if got := s.duplicateMayBeHidden(); got != c.want {
 			t.Errorf("one of %d boards, %v after its twin disappeared: %v", c.boards, c.gone, got)
 		}

@@ -47,8 +47,8 @@ type Observation struct {
 	// The members' hashes, read under the CORRUPT alarm.
 	Comparison Comparison `json:"Comparison,omitzero"`
 	// The member list of Founding.Rival's cluster, read if this board's own cluster is deserted.
-	Other Cluster `json:"Other"`
-	Order Order   `json:"Order"`
+	Other   Cluster `json:"Other"`
+	Request Request `json:"Order"`
 	Succession
 	// RestoreFile is the snapshot beside the profile.
 	RestoreFile RestoreFile `json:"RestoreFile,omitzero"`
@@ -84,7 +84,7 @@ type Observation struct {
 	Local []problem.Problem `json:"Local"`
 }
 
-// Succession holds the arguments of OrderRecover.
+// Succession holds the arguments of RequestRecover.
 type Succession struct {
 	Gone []string `json:"gone"` // boards that the owner declared gone for good, by name or ID
 	From string   `json:"from"` // the snapshot to recover from; "": this board's data

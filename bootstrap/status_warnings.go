@@ -25,7 +25,7 @@ func warnings(s State) []problem.Problem {
 	for _, find := range []func(State) []problem.Problem{
 		noQuorumWarning,
 		lostWrites,
-		unfinishedOrders,
+		unfinishedOperations,
 		revisionDecreaseWarning,
 		spaceAlarm,
 		corruptAlarm,

@@ -28,7 +28,7 @@ func identities() Sweep {
 		lists(nil, Cluster{}, list("a", "b", "c"), list("b", "c")),
 		intents(Intent{}, Intent{Do: IntentArchive}, Intent{Do: IntentLeave}),
 		procs(),
-		orders("", OrderClaim, OrderYield),
+		requests("", RequestClaim, RequestYield),
 	}
 	return Sweep{"a board whose disk may be another's", func(f func(State)) { product(base, dims, f) },
 		[]Verb{Wait, Hold, Start, Stop, ArchiveData, Claim}, []Row{Clone, Twin, Restart, Damaged, NoAddress}}

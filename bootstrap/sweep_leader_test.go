@@ -175,7 +175,7 @@ func leaveSweep() Sweep {
 		varyWhere(func(s State) bool { return s.Etcd.Proc == ProcBackoff }, same,
 			func(s *State) { s.Etcd.Ended = s.Now }),
 		vary(same, func(s *State) { s.Self.PeerURL = "" }),
-		orders("", OrderLeave, OrderYield),
+		requests("", RequestLeave, RequestYield),
 		varyWhere(func(s State) bool { return s.Etcd.Proc == ProcRunning }, same,
 			func(s *State) { s.Row, s.Since = Leave, s.Now.Add(-leaveNotice) }),
 	}

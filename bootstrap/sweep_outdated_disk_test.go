@@ -43,7 +43,7 @@ func olderDisks() Sweep {
 		lists(nil, Cluster{}, list("a", "b", "c"), others),
 		vary(same, func(s *State) { s.Etcd.Proc = ProcBackoff },
 			func(s *State) { s.Etcd.Proc, s.Etcd.Quorum = ProcRunning, QuorumHeld }),
-		ordersWhere(unheard, "", OrderYield),
+		requestsWhere(unheard, "", RequestYield),
 		varyWhere(unheard, same, func(s *State) { s.Shadow, s.Shadowed = "10.0.0.7", s.Now.Add(-time.Second) }),
 	}
 	return Sweep{"a member whose disk may be older", func(f func(State)) { product(doubting(), dims, f) },

@@ -25,7 +25,7 @@ func recoveries() Sweep {
 	dims := []dim{
 		peers(nil, fleets...),
 		vary(same, func(s *State) { s.Gone = []string{"b"} }, func(s *State) { s.Gone = []string{"b", "c"} }),
-		orders("", OrderRecover, OrderYield, OrderLeave),
+		requests("", RequestRecover, RequestYield, RequestLeave),
 		intents(Intent{}, recovery(), Intent{Do: IntentRecover, Cluster: "77"}, Intent{Do: IntentLeave}),
 		procs(),
 		lists(nil, Cluster{}, list("a", "b", "c")),

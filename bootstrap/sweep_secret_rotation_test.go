@@ -7,9 +7,9 @@ import (
 
 // rotateSweep is a board of a fleet whose secret is being changed, with each other board in another phase.
 func rotateSweep() Sweep {
-	epochs := []Epoch{{}, {Secret: formerSecret}, {Secret: formerSecret, Next: order1},
-		{Secret: formerSecret, Next: order1, Phase: PhaseHears},
-		{Secret: formerSecret, Next: order1, Phase: PhaseSpeaks},
+	epochs := []Epoch{{}, {Secret: formerSecret}, {Secret: formerSecret, Next: rotation1},
+		{Secret: formerSecret, Next: rotation1, Phase: PhaseHears},
+		{Secret: formerSecret, Next: rotation1, Phase: PhaseSpeaks},
 		{Secret: comingSecret}}
 	other := func(i int, f func(p *Peer)) edit {
 		return func(s *State) {

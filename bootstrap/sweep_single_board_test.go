@@ -53,7 +53,7 @@ func foundings() Sweep {
 			Cluster{AsOf: t0, ID: "77", Members: []Member{{ID: "7", PeerURL: "https://10.0.0.7:2380", Started: true}}},
 			Cluster{AsOf: t0, ID: planID()}),
 		procs(),
-		ordersWhere(usual, "", OrderYield),
+		requestsWhere(usual, "", RequestYield),
 	}
 	return Sweep{"a board without data", func(f func(State)) { product(empty(), dims, f) },
 		[]Verb{Wait, Hold, Propose, Start, Stop, ArchiveData},
@@ -92,7 +92,7 @@ func diskless() Sweep {
 			with(peer("c", 3), holding(planID()))}),
 		lists(nil, Cluster{}, list("a", "b", "c"), list("b", "c"), seat),
 		procs(),
-		orders("", OrderYield, OrderLeave),
+		requests("", RequestYield, RequestLeave),
 	}
 	return Sweep{"a board without a lasting disk", func(f func(State)) { product(empty(), dims, f) },
 		[]Verb{Wait, Hold, Propose, Start, ArchiveData, Pledge},
@@ -142,7 +142,7 @@ func disks() Sweep {
 			func(s *State) { s.Etcd.Fault = FaultFull },
 			func(s *State) { s.Etcd.Fault = FaultReadOnly }),
 		varyWhere(idle, same, func(s *State) { s.Etcd.Ended, s.Now = t0.Add(time.Second), t0.Add(2*time.Second) }),
-		ordersWhere(func(s State) bool { return len(s.Peers) == 3 }, "", OrderYield, OrderLeave),
+		requestsWhere(func(s State) bool { return len(s.Peers) == 3 }, "", RequestYield, RequestLeave),
 		varyWhere(usual, same, func(s *State) { s.Self.PeerURL = "" }),
 	}
 	return Sweep{"a board with anything on its disk", func(f func(State)) { product(base, dims, f) },

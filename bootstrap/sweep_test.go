@@ -70,12 +70,12 @@ func procs() dim {
 	return vary(out...)
 }
 
-func orders(list ...Order) dim { return ordersWhere(nil, list...) }
+func requests(list ...Request) dim { return requestsWhere(nil, list...) }
 
-func ordersWhere(where func(State) bool, list ...Order) dim {
+func requestsWhere(where func(State) bool, list ...Request) dim {
 	var out []edit
 	for _, o := range list {
-		out = append(out, func(s *State) { s.Order = o })
+		out = append(out, func(s *State) { s.Request = o })
 	}
 	return varyWhere(where, out...)
 }

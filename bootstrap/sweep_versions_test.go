@@ -19,7 +19,7 @@ func etcdVersions() Sweep {
 		lists(nil, Cluster{}, list("a", "b", "c"), list("b", "c")),
 		intents(Intent{}, Intent{Do: IntentLeave}),
 		procs(),
-		orders("", OrderYield, OrderLeave),
+		requests("", RequestYield, RequestLeave),
 	}
 	return Sweep{"a board with another version of etcd", func(f func(State)) { product(base, dims, f) },
 		[]Verb{Hold, Start, ArchiveData}, []Row{EtcdVersion, Restart, JoinStandby}}

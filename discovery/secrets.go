@@ -30,10 +30,10 @@ const replacedShown = 2
 
 // Replaced is a secret that another one has replaced. It is public: only who has the former secret can open the next.
 type Replaced struct {
-	Secret string // names the former one
-	Order  string // by which the next was drawn
-	Next   string // the next one, sealed with the former, in base64url
-	Gone   bool   // the former is not understood any more
+	Secret     string // names the former one
+	RotationID string // by which the next was drawn
+	Next       string // the next one, sealed with the former, in base64url
+	Gone       bool   // the former is not understood any more
 }
 
 // Understands reports whether a board that uses a secret can be talked to.
@@ -85,7 +85,7 @@ func (s Secrets) replacedText() []string {
 	var text []string
 	for i, r := range s.Replaced {
 		if r.Secret != "" {
-			text = append(text, fmt.Sprintf("r%d=%s,%s,%s,%t", i, r.Secret, r.Order, r.Next, r.Gone))
+			text = append(text, fmt.Sprintf("r%d=%s,%s,%s,%t", i, r.Secret, r.RotationID, r.Next, r.Gone))
 		}
 	}
 	return text
@@ -95,7 +95,7 @@ func readReplaced(text map[string]string) (all [replacedShown]Replaced) {
 	for i := range all {
 		parts := strings.Split(text["r"+strconv.Itoa(i)], ",")
 		if len(parts) == 4 {
-			all[i] = Replaced{Secret: parts[0], Order: parts[1], Next: parts[2], Gone: parts[3] == "true"}
+			all[i] = Replaced{Secret: parts[0], RotationID: parts[1], Next: parts[2], Gone: parts[3] == "true"}
 		}
 	}
 	return all

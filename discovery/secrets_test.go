@@ -13,7 +13,7 @@ import (
 // replaced are as many secrets as a beacon shows, as long as they are.
 func replaced() (all [replacedShown]Replaced) {
 	for i := range all {
-		all[i] = Replaced{Secret: "0123abcd", Order: "00000001feedbeef", Next: strings.Repeat("x", 64), Gone: i == 1}
+		all[i] = Replaced{Secret: "0123abcd", RotationID: "00000001feedbeef", Next: strings.Repeat("x", 64), Gone: i == 1}
 	}
 	return all
 }

@@ -24,13 +24,13 @@ func (p *Profile) SecretName() string { return p.Fingerprint()[:nameLength] }
 
 // LeaveNext seals the secret that replaces this profile's, for boards that are off meanwhile: whoever has the former
 // one can open it. order names the next secret, and is used once.
-func (p *Profile) LeaveNext(next Secret, order string) []byte {
-	return p.nextCipher(order).Seal(nil, make([]byte, nonceBytes), next.bytes(), nil)
+func (p *Profile) LeaveNext(next Secret, rotationID string) []byte {
+	return p.nextCipher(rotationID).Seal(nil, make([]byte, nonceBytes), next.bytes(), nil)
 }
 
 // FindNext opens what LeaveNext has sealed. The error says that it was sealed by another secret, or for another order.
-func (p *Profile) FindNext(sealed []byte, order string) (Secret, error) {
-	raw, err := p.nextCipher(order).Open(nil, make([]byte, nonceBytes), sealed, nil)
+func (p *Profile) FindNext(sealed []byte, rotationID string) (Secret, error) {
+	raw, err := p.nextCipher(rotationID).Open(nil, make([]byte, nonceBytes), sealed, nil)
 	if err != nil || len(raw) != secretBytes {
 		return Secret{}, errors.New("cannot decrypt the fleet's new secret with this board's current secret")
 	}
@@ -40,8 +40,8 @@ func (p *Profile) FindNext(sealed []byte, order string) (Secret, error) {
 // nonceBytes is the standard size for GCM. The nonce is always zero: each key seals one secret.
 const nonceBytes = 12
 
-func (p *Profile) nextCipher(order string) cipher.AEAD {
-	block, err := aes.NewCipher(p.derive(labelNext+"/"+order, 32))
+func (p *Profile) nextCipher(rotationID string) cipher.AEAD {
+	block, err := aes.NewCipher(p.derive(labelNext+"/"+rotationID, 32))
 	if err != nil {
 		panic("internal error (a bug to report): cannot set up the cipher for the new secret: " +
 			err.Error()) // only for other lengths of the key

@@ -158,18 +158,18 @@ func TestReceiver(t *testing.T) {
 
 func TestNextIsLeftForWhoHasTheFormer(t *testing.T) {
 	was, is := two(t)
-	const order = "00000001feedbeef"
-	left := was.LeaveNext(is.Secret, order)
-	if got, err := was.FindNext(left, order); err != nil || got != is.Secret {
+	const rotationID = "00000001feedbeef"
+	left := was.LeaveNext(is.Secret, rotationID)
+	if got, err := was.FindNext(left, rotationID); err != nil || got != is.Secret {
 		t.Errorf("found %v, %v", got, err)
 	}
 	if _, err := was.FindNext(left, "00000002feedbeef"); err == nil {
 		t.Error("found for another order")
 	}
-	if _, err := is.FindNext(left, order); err == nil {
+	if _, err := is.FindNext(left, rotationID); err == nil {
 		t.Error("found by another secret")
 	}
-	if _, err := was.FindNext(nil, order); err == nil {
+	if _, err := was.FindNext(nil, rotationID); err == nil {
 		t.Error("found in nothing")
 	}
 }

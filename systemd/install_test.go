@@ -13,16 +13,16 @@ import (
 const testBin = "/bin/sh"
 
 const (
-	ownUnit     = "root" + ownDir + "/muster.service"
-	ownProfile  = "root" + ownDir + "/muster-profile.service"
-	vendorUnit  = "root/usr/lib/systemd/system/muster.service"
-	accountMade = "systemd-sysusers -\nsystemd-tmpfiles --create -\n"
-	quorumMade  = "enable muster-quorum.target\ndaemon-reload\nenable muster-quorum.service\ndaemon-reload\n"
-	rebootMade  = "enable muster-reboot.service\ndaemon-reload\nenable muster-reboot.timer\ndaemon-reload\n"
-	ordersMade  = "enable muster-upgrade.service\ndaemon-reload\nenable muster-upgrade.path\ndaemon-reload\n"
-	mountMade   = "enable muster-mount.service\ndaemon-reload\n"
-	nameMade    = "enable muster-hostname.service\ndaemon-reload\n"
-	unitsMade   = quorumMade + rebootMade + ordersMade + mountMade + nameMade +
+	ownUnit      = "root" + ownDir + "/muster.service"
+	ownProfile   = "root" + ownDir + "/muster-profile.service"
+	vendorUnit   = "root/usr/lib/systemd/system/muster.service"
+	accountMade  = "systemd-sysusers -\nsystemd-tmpfiles --create -\n"
+	quorumMade   = "enable muster-quorum.target\ndaemon-reload\nenable muster-quorum.service\ndaemon-reload\n"
+	rebootMade   = "enable muster-reboot.service\ndaemon-reload\nenable muster-reboot.timer\ndaemon-reload\n"
+	commandsMade = "enable muster-upgrade.service\ndaemon-reload\nenable muster-upgrade.path\ndaemon-reload\n"
+	mountMade    = "enable muster-mount.service\ndaemon-reload\n"
+	nameMade     = "enable muster-hostname.service\ndaemon-reload\n"
+	unitsMade    = quorumMade + rebootMade + commandsMade + mountMade + nameMade +
 		"enable muster-profile.service\ndaemon-reload\nenable muster.service\ndaemon-reload\n"
 )
 
@@ -174,8 +174,8 @@ func TestInstallAddsNewUnits(t *testing.T) {
 	if o := h.do(t, "install", testBin); o != (outcome{Changed: true}) {
 		t.Errorf("%+v", o)
 	}
-	if got := h.log(t) + "\n"; got != accountMade+quorumMade+rebootMade+ordersMade+mountMade+nameMade {
-		t.Errorf("calls\n%s\nwant\n%s", got, accountMade+quorumMade+rebootMade+ordersMade+mountMade+nameMade)
+	if got := h.log(t) + "\n"; got != accountMade+quorumMade+rebootMade+commandsMade+mountMade+nameMade {
+		t.Errorf("calls\n%s\nwant\n%s", got, accountMade+quorumMade+rebootMade+commandsMade+mountMade+nameMade)
 	}
 }
 

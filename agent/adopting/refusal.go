@@ -16,7 +16,7 @@ import (
 // Problem says why the agent cannot go on with a cluster, if it cannot. It compares addresses only after [Facts.On].
 func Problem(f Facts, p *profiles.Profile) problem.Problem {
 	why, remedy := refusal(f, p)
-	return problem.OrderRefused.Found(why).Because(remedy)
+	return problem.RequestRefused.Found(why).Because(remedy)
 }
 
 func refusal(f Facts, p *profiles.Profile) (why string, hint problem.Remedy) {

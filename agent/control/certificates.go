@@ -121,7 +121,7 @@ func CheckApplication(name string) error {
 func handleIssuer(mux *http.ServeMux, i Issuer) {
 	answer(mux, certificatesPath, i.Certificates)
 	answer(mux, usersPath, i.Users)
-	accept(mux, certificatesPath, maxOrder, i.IssueCertificate)
+	accept(mux, certificatesPath, maxRequest, i.IssueCertificate)
 	mux.HandleFunc("DELETE "+certificatesPath+"/{name}", func(w http.ResponseWriter, r *http.Request) {
 		out, err := i.RevokeCertificates(r.Context(), r.PathValue("name"))
 		reply(w, out, err)

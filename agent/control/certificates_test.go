@@ -41,7 +41,7 @@ func TestCertificatesOverTheSocket(t *testing.T) {
 	if users, err := c.Users(t.Context()); err != nil || !users.On {
 		t.Errorf("users: %+v, %v", users, err)
 	}
-	for what, order := range map[string]func(context.Context) (string, error){
+	for what, request := range map[string]func(context.Context) (string, error){
 		"issue web": func(ctx context.Context) (string, error) {
 			out, err := c.IssueCertificate(ctx, Application{Name: "web"})
 			return out.Dir + string(out.Files["key.pem"]), err
@@ -61,11 +61,11 @@ func TestCertificatesOverTheSocket(t *testing.T) {
 	} {
 		a.asked, a.refusal = nil, ""
 		want := map[byte]string{'i': "webk", 'r': "2", 'a': "p"}[what[0]]
-		if got, err := order(t.Context()); err != nil || got != want || strings.Join(a.asked, ",") != what+" " {
+		if got, err := request(t.Context()); err != nil || got != want || strings.Join(a.asked, ",") != what+" " {
 			t.Errorf("%s: %q, %v; the agent heard %q", what, got, err, a.asked)
 		}
 		a.refusal = "a board is too old"
-		if _, err := order(t.Context()); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), a.refusal) {
+		if _, err := request(t.Context()); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), a.refusal) {
 			t.Errorf("%s: %v, want ErrRefused and why", what, err)
 		}
 	}

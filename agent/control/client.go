@@ -69,9 +69,9 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 	return s, c.get(context.WithValue(ctx, mayRead{}, true), statusPath, &s)
 }
 
-// StatusToOrder is like Status, for a caller that is about to change something. It does not fall back to the status
+// StatusForChange is like Status, for a caller that is about to change something. It does not fall back to the status
 // socket, so it fails if the caller is only allowed to read.
-func (c *Client) StatusToOrder(ctx context.Context) (Status, error) {
+func (c *Client) StatusForChange(ctx context.Context) (Status, error) {
 	var s Status
 	return s, c.get(ctx, statusPath, &s)
 }
@@ -105,28 +105,34 @@ func (c *Client) Access(ctx context.Context) (Access, error) {
 // Leave asks this board to leave the cluster gracefully. It returns once the agent has accepted the request, and the
 // board leaves afterwards. The error wraps ErrRefused and gives the reason if the cluster would lose its quorum. Other
 // errors are those of [Client.Status].
-func (c *Client) Leave(ctx context.Context) error { return c.post(ctx, bootstrap.OrderLeave, nil, nil) }
+func (c *Client) Leave(ctx context.Context) error {
+	return c.post(ctx, bootstrap.RequestLeave, nil, nil)
+}
 
 // Yield asks a board that is blocked by its data to move that data to the archive. The error wraps ErrRefused if the
 // board is not waiting for such a decision.
-func (c *Client) Yield(ctx context.Context) error { return c.post(ctx, bootstrap.OrderYield, nil, nil) }
+func (c *Client) Yield(ctx context.Context) error {
+	return c.post(ctx, bootstrap.RequestYield, nil, nil)
+}
 
 // Claim asks this board to treat the data on its disk as its own, even if that data was created on other hardware. The
 // error wraps ErrRefused if another board is using the data, or if there is nothing to claim.
-func (c *Client) Claim(ctx context.Context) error { return c.post(ctx, bootstrap.OrderClaim, nil, nil) }
+func (c *Client) Claim(ctx context.Context) error {
+	return c.post(ctx, bootstrap.RequestClaim, nil, nil)
+}
 
 // Restart asks the agent to restart gracefully as soon as the cluster can do without this board for a moment.
 // [Board.AgentRun] in the status changes once it has restarted. It returns the same errors as [Client.Status].
 func (c *Client) Restart(ctx context.Context) error {
-	return c.post(ctx, bootstrap.OrderRestart, nil, nil)
+	return c.post(ctx, bootstrap.RequestRestart, nil, nil)
 }
 
 // Join lets a board that has left the fleet take part again. It does nothing on any other board. It returns the same
 // errors as [Client.Status].
-func (c *Client) Join(ctx context.Context) error { return c.post(ctx, bootstrap.OrderJoin, nil, nil) }
+func (c *Client) Join(ctx context.Context) error { return c.post(ctx, bootstrap.RequestJoin, nil, nil) }
 
 // give is like post, but encodes the request and decodes the response as JSON.
-func give[Out, In any](ctx context.Context, c *Client, what bootstrap.Order, in In) (out Out, err error) {
+func give[Out, In any](ctx context.Context, c *Client, what bootstrap.Request, in In) (out Out, err error) {
 	body, err := json.Marshal(in)
 	if err != nil {
 		return out, fmt.Errorf("internal error: cannot encode the %s request to the agent: %w", what, err)
@@ -136,8 +142,8 @@ func give[Out, In any](ctx context.Context, c *Client, what bootstrap.Order, in 
 
 // post sends a command for the reconcile loop. It decodes the agent's response into the last argument, unless that is
 // nil.
-func (c *Client) post(ctx context.Context, what bootstrap.Order, body io.Reader, into any) error {
-	resp, err := c.do(ctx, http.MethodPost, orderPath(what), body)
+func (c *Client) post(ctx context.Context, what bootstrap.Request, body io.Reader, into any) error {
+	resp, err := c.do(ctx, http.MethodPost, commandPath(what), body)
 	if err != nil {
 		return err
 	}
@@ -178,7 +184,7 @@ func (c *Client) do(ctx context.Context, method, path string, body io.Reader) (*
 	}
 	if c.socket == "" && (resp.StatusCode == http.StatusNotFound || resp.StatusCode == http.StatusMethodNotAllowed) {
 		resp.Body.Close()
-		return nil, fromBoard(resp, problem.RemoteNoOrders.Refuses("the board's version of Muster does not support "+
+		return nil, fromBoard(resp, problem.RemoteNoChanges.Refuses("the board's version of Muster does not support "+
 			"the request "+path+
 			" from another computer").Err())
 	}
@@ -229,7 +235,7 @@ func call[T any](ctx context.Context, c *Client, method, path string, body io.Re
 
 // failure returns the error in the response to a request that the agent has not carried out.
 func failure(resp *http.Response) error {
-	why, err := io.ReadAll(io.LimitReader(resp.Body, maxOrder))
+	why, err := io.ReadAll(io.LimitReader(resp.Body, maxRequest))
 	if err != nil {
 		return fmt.Errorf("cannot read the agent's response: %w", err)
 	}

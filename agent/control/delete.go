@@ -39,13 +39,13 @@ type Deleted struct {
 // Deletion is one line of the response to [Deleting].
 type Deletion struct {
 	Deleted
-	Order      Deleting `json:"order,omitzero"`       // the original request, in the last line only
+	Request    Deleting `json:"order,omitzero"`       // the original request, in the last line only
 	Unfinished string   `json:"unfinished,omitempty"` // the ID with which a failed deletion can be resumed
 }
 
 // Deleter is an Agent that can delete keys. It calls progress after each batch.
 type Deleter interface {
-	Delete(ctx context.Context, order Deleting, progress func(Deleted)) (Deletion, error)
+	Delete(ctx context.Context, request Deleting, progress func(Deleted)) (Deletion, error)
 }
 
 // ErrStalled means that an operation has made no progress for as long as the request allowed.
@@ -68,10 +68,10 @@ type deleteLine struct {
 }
 
 func handleDelete(mux *http.ServeMux, d Deleter) {
-	receive(mux, deletePath, maxOrder, func(ctx context.Context, w http.ResponseWriter, order Deleting) {
+	receive(mux, deletePath, maxRequest, func(ctx context.Context, w http.ResponseWriter, request Deleting) {
 		// Write errors can be ignored, because ctx is cancelled when the client disconnects.
 		lines := json.NewEncoder(w)
-		done, err := d.Delete(ctx, order, func(so Deleted) {
+		done, err := d.Delete(ctx, request, func(so Deleted) {
 			_ = lines.Encode(deleteLine{Deletion: Deletion{Deleted: so}})
 			_ = http.NewResponseController(w).Flush()
 		})
@@ -81,8 +81,8 @@ func handleDelete(mux *http.ServeMux, d Deleter) {
 
 // Delete asks this board to delete keys, and waits as long as ctx allows. The deletion stops when ctx ends, and all
 // boards then report it as unfinished. After an error, the result gives a lower bound for the number of deleted keys.
-func (c *Client) Delete(ctx context.Context, order Deleting, progress func(Deleted)) (last Deletion, err error) {
-	body, err := json.Marshal(order)
+func (c *Client) Delete(ctx context.Context, request Deleting, progress func(Deleted)) (last Deletion, err error) {
+	body, err := json.Marshal(request)
 	if err != nil {
 		return last, fmt.Errorf("internal error: cannot encode the delete request to the agent: %w", err)
 	}

@@ -24,12 +24,12 @@ type Forgetter interface {
 
 // Forget removes boards from the list on every board. If one of them may be online or may still be a member, none is
 // removed, and the error wraps ErrRefused and gives the reason.
-func (c *Client) Forget(ctx context.Context, order Forgetting) (done Forgotten, err error) {
-	return give[Forgotten](ctx, c, bootstrap.OrderForget, order)
+func (c *Client) Forget(ctx context.Context, request Forgetting) (done Forgotten, err error) {
+	return give[Forgotten](ctx, c, bootstrap.RequestForget, request)
 }
 
 // AnnounceEject asks the agent to tell the fleet that it is about to stop permanently. It returns the same errors as
 // [Client.Status].
 func (c *Client) AnnounceEject(ctx context.Context) error {
-	return c.post(ctx, bootstrap.OrderEject, nil, nil)
+	return c.post(ctx, bootstrap.RequestEject, nil, nil)
 }

@@ -48,7 +48,7 @@ type RecoverySource struct {
 // Recover asks the board with the newest data to create a new cluster from that data, or only checks whether it would.
 // The error wraps ErrRefused and gives the reason if the old cluster works, or could still work again.
 func (c *Client) Recover(ctx context.Context, how Recovery) (by RecoverySource, err error) {
-	return give[RecoverySource](ctx, c, bootstrap.OrderRecover, how)
+	return give[RecoverySource](ctx, c, bootstrap.RequestRecover, how)
 }
 
 // Lack notes what the new cluster will be missing. It ignores the zero problem.

@@ -12,7 +12,7 @@ import (
 
 func TestRefusalHasFieldsBesideItsSentence(t *testing.T) {
 	advice := &problem.Cause{Code: "busy", Advice: "wait for {BOARD}"}
-	sent := problem.OrderRefused.Found("one; two").Because(advice.Remedy("ä\n\x7fb")).On("id")
+	sent := problem.RequestRefused.Found("one; two").Because(advice.Remedy("ä\n\x7fb")).On("id")
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/plain" {
 			taken(w, sent.Text(), nil)
@@ -21,7 +21,7 @@ func TestRefusalHasFieldsBesideItsSentence(t *testing.T) {
 		taken(w, "", sent.Err())
 	}))
 	defer server.Close()
-	for path, want := range map[string]problem.Problem{"/": sent, "/plain": problem.OrderRefused.Found(sent.Text())} {
+	for path, want := range map[string]problem.Problem{"/": sent, "/plain": problem.RequestRefused.Found(sent.Text())} {
 		resp, err := server.Client().Get(server.URL + path)
 		if err != nil {
 			t.Fatal(err)

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestRemoteHandlerTakesNoOrders(t *testing.T) {
+func TestRemoteHandlerTakesNoRequests(t *testing.T) {
 	h := RemoteHandler(&fake{}, func(context.Context) (Directory, error) { return Directory{}, nil })
 	for request, want := range map[string]int{
 		"GET /v1/status": http.StatusOK, "GET /v1/directory": http.StatusOK, "GET /v1/access": http.StatusNotFound,

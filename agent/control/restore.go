@@ -44,7 +44,7 @@ type Restoring struct {
 	OtherFleet bool `json:"other_fleet,omitempty"`
 	// Resume is the ID of an unfinished restore to continue. All other fields except Check are then ignored.
 	Resume string `json:"resume,omitempty"`
-	// ID identifies a new operation, so that the caller can find it in [LongOrders]. If it is "", the agent generates
+	// ID identifies a new operation, so that the caller can find it in [Operations]. If it is "", the agent generates
 	// one.
 	ID string `json:"id,omitempty"`
 }
@@ -192,7 +192,7 @@ func (f lineFailure) err() error {
 func handleRestore(mux *http.ServeMux, k Keeper) {
 	answer(mux, archivePath, k.Archive)
 	for _, path := range []string{restorePath, restoreRestPath} {
-		receive(mux, path, maxOrder, func(ctx context.Context, w http.ResponseWriter, how restoreRequest) {
+		receive(mux, path, maxRequest, func(ctx context.Context, w http.ResponseWriter, how restoreRequest) {
 			if how.TellWaits {
 				ctx = OnWait(ctx, func(why error) {
 					// The restore continues whether or not the line arrives.
@@ -207,12 +207,12 @@ func handleRestore(mux *http.ServeMux, k Keeper) {
 	}
 	mux.HandleFunc("POST "+salvagePath, func(w http.ResponseWriter, r *http.Request) {
 		var what Outside
-		order := json.NewDecoder(io.LimitReader(r.Body, maxOrder))
-		if err := order.Decode(&what); err != nil {
+		decoder := json.NewDecoder(io.LimitReader(r.Body, maxRequest))
+		if err := decoder.Decode(&what); err != nil {
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
 		}
-		packed := io.MultiReader(order.Buffered(), r.Body)
+		packed := io.MultiReader(decoder.Buffered(), r.Body)
 		tellDifferences(w, func(tell func(Difference) error) (Restored, error) {
 			return k.Salvage(r.Context(), what, packed, tell)
 		})

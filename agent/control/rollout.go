@@ -30,8 +30,8 @@ type Editions struct {
 	Restored map[string]string `json:"restored,omitempty"`
 }
 
-// EditionOrder is a request to roll out a new settings revision.
-type EditionOrder struct {
+// EditionRequest is a request to roll out a new settings revision.
+type EditionRequest struct {
 	Values map[string]string `json:"values"` // if empty, only the profile files apply again
 	After  string            `json:"after"`  // the Editions.Newest on which the request is based
 	// Back rolls each board back to the settings that it used under Editions.Previous.
@@ -44,7 +44,7 @@ type Roller interface {
 	RolloutRequest(context.Context, rollout.Request) (rollout.Reply, error)
 	Editions(context.Context) (Editions, error)
 	// Apply starts the rollout of a settings revision, and returns the revision's ID.
-	Apply(context.Context, EditionOrder) (string, error)
+	Apply(context.Context, EditionRequest) (string, error)
 	// Resume resumes or cancels a rollout, and returns sentences that describe what it did.
 	Resume(ctx context.Context, cancel bool) ([]string, error)
 	Confirm(context.Context) (Snapshot, error)
@@ -99,7 +99,7 @@ func (c *Client) Editions(ctx context.Context) (e Editions, err error) {
 }
 
 // Apply starts the rollout of a new settings revision, and returns its ID.
-func (c *Client) Apply(ctx context.Context, a EditionOrder) (string, error) {
+func (c *Client) Apply(ctx context.Context, a EditionRequest) (string, error) {
 	return submit[string](ctx, c, editionsPath, a)
 }
 

@@ -47,18 +47,18 @@ func (s Secret) Words() string {
 // Rotate starts a rotation to a newly generated secret for the whole fleet. The error wraps ErrRefused and gives the
 // reason if some board could not take part.
 func (c *Client) Rotate(ctx context.Context) error {
-	return c.post(ctx, bootstrap.OrderRotate, nil, nil)
+	return c.post(ctx, bootstrap.RequestRotate, nil, nil)
 }
 
 // FinishRotate retires the old secret as soon as all boards use the new one. The error wraps ErrRefused if there is no
 // rotation to finish.
 func (c *Client) FinishRotate(ctx context.Context) error {
-	return c.post(ctx, bootstrap.OrderRotateFinish, nil, nil)
+	return c.post(ctx, bootstrap.RequestRotateFinish, nil, nil)
 }
 
 // StopRotate cancels a rotation. The error wraps ErrRefused if boards already accept the new secret.
 func (c *Client) StopRotate(ctx context.Context) error {
-	return c.post(ctx, bootstrap.OrderRotateStop, nil, nil)
+	return c.post(ctx, bootstrap.RequestRotateStop, nil, nil)
 }
 
 // Expulsion is a request to give the fleet a new secret that some boards do not receive.
@@ -82,5 +82,5 @@ type Followers struct {
 // Expel gives the fleet a new secret that the expelled boards do not receive, or only checks whether it would. The
 // error wraps ErrRefused and gives the reason if some other board could not take part.
 func (c *Client) Expel(ctx context.Context, e Expulsion) (who Followers, err error) {
-	return give[Followers](ctx, c, bootstrap.OrderExpel, e)
+	return give[Followers](ctx, c, bootstrap.RequestExpel, e)
 }

@@ -38,9 +38,9 @@ func handleNextSecret(mux *http.ServeMux, r Rekeyer) {
 		return nextSecret{Secret: next.Reveal()}, err
 	})
 	for path, expels := range map[string]bool{rotateToPath: false, expelToPath: true} {
-		receive(mux, path, maxOrder, func(ctx context.Context, w http.ResponseWriter, order nextSecret) {
-			next, err := profiles.ParseSecret(order.Secret)
-			if err != nil || expels != (len(order.Boards) > 0) {
+		receive(mux, path, maxRequest, func(ctx context.Context, w http.ResponseWriter, rotationID nextSecret) {
+			next, err := profiles.ParseSecret(rotationID.Secret)
+			if err != nil || expels != (len(rotationID.Boards) > 0) {
 				http.Error(w, "internal error: the request must contain a valid secret, and must list boards only if "+
 					"it expels them",
 					http.StatusBadRequest)
@@ -48,7 +48,7 @@ func handleNextSecret(mux *http.ServeMux, r Rekeyer) {
 			}
 			// A successful response has no body, because an expulsion may already have ended the caller's right to
 			// receive one.
-			taken(w, "", r.ChangeSecret(ctx, next, order.Boards))
+			taken(w, "", r.ChangeSecret(ctx, next, rotationID.Boards))
 		})
 	}
 }

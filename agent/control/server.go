@@ -23,7 +23,7 @@ func StatusSocketPath(control string) string {
 	return filepath.Join(filepath.Dir(control), "status.sock")
 }
 
-// The paths of the basic routes. A command for the reconcile loop is a POST to a path with its name (see orderPath).
+// The paths of the basic routes. A command for the reconcile loop is a POST to a path with its name (see commandPath).
 const (
 	statusPath  = "/v1/status"
 	explainPath = "/v1/explain"
@@ -32,7 +32,7 @@ const (
 	eventsPath  = "/v1/events"
 )
 
-func orderPath(what bootstrap.Order) string { return "/v1/" + string(what) }
+func commandPath(what bootstrap.Request) string { return "/v1/" + string(what) }
 
 // Agent is the interface that the daemon implements for its sockets. An error means that the daemon cannot handle the
 // request now, and its message is passed on to the client.
@@ -47,12 +47,12 @@ type Agent interface {
 	Events(ctx context.Context, after uint64) ([]Event, error)
 	// Reports collects a report from every board of the fleet.
 	Reports(context.Context) (Reports, error)
-	// Order passes a command to the reconcile loop. It returns "" once the command is accepted, or the reason why it is
+	// Request passes a command to the reconcile loop. It returns "" once the command is accepted, or the reason why it is
 	// refused. A refusal that has structured fields is returned as an error that wraps ErrRefused instead.
-	Order(ctx context.Context, what bootstrap.Order) (refusal string, err error)
-	// Recover is like Order for bootstrap.OrderRecover, which has arguments and a result.
+	Request(ctx context.Context, what bootstrap.Request) (refusal string, err error)
+	// Recover is like Order for bootstrap.RequestRecover, which has arguments and a result.
 	Recover(context.Context, Recovery) (by RecoverySource, refusal string, err error)
-	// Expel is like Order for bootstrap.OrderExpel, which has arguments and a result.
+	// Expel is like Order for bootstrap.RequestExpel, which has arguments and a result.
 	Expel(context.Context, Expulsion) (who Followers, refusal string, err error)
 	Keeper
 	Issuer
@@ -95,7 +95,7 @@ func Handler(a Agent) *http.ServeMux {
 		handleDelete(mux, d)
 	}
 	if t, ok := a.(Tracker); ok {
-		answer(mux, longOrdersPath, t.LongOrders)
+		answer(mux, operationsPath, t.Operations)
 	}
 	if h, ok := a.(Historian); ok {
 		handleHistory(mux, h)
@@ -104,7 +104,7 @@ func Handler(a Agent) *http.ServeMux {
 		handleRollouts(mux, r)
 	}
 	if s, ok := a.(Starter); ok {
-		handleSignedOrders(mux, s)
+		handleSignedRequests(mux, s)
 	}
 	if d, ok := a.(Dismisser); ok {
 		handleDismiss(mux, d)
@@ -122,25 +122,25 @@ func Handler(a Agent) *http.ServeMux {
 		accept(mux, prepareUploadPath, maxHistory, u.PrepareUpload)
 	}
 	if f, ok := a.(Forgetter); ok {
-		accept(mux, orderPath(bootstrap.OrderForget), maxOrder, f.Forget)
+		accept(mux, commandPath(bootstrap.RequestForget), maxRequest, f.Forget)
 	}
-	for _, what := range []bootstrap.Order{bootstrap.OrderLeave, bootstrap.OrderYield, bootstrap.OrderClaim,
-		bootstrap.OrderJoin, bootstrap.OrderRotate, bootstrap.OrderRotateFinish,
-		bootstrap.OrderRotateStop, bootstrap.OrderEject} {
-		mux.HandleFunc("POST "+orderPath(what), func(w http.ResponseWriter, r *http.Request) {
-			refusal, err := a.Order(r.Context(), what)
+	for _, what := range []bootstrap.Request{bootstrap.RequestLeave, bootstrap.RequestYield, bootstrap.RequestClaim,
+		bootstrap.RequestJoin, bootstrap.RequestRotate, bootstrap.RequestRotateFinish,
+		bootstrap.RequestRotateStop, bootstrap.RequestEject} {
+		mux.HandleFunc("POST "+commandPath(what), func(w http.ResponseWriter, r *http.Request) {
+			refusal, err := a.Request(r.Context(), what)
 			taken(w, refusal, err)
 		})
 	}
 	handleRestart(mux, a)
-	acceptOrder(mux, bootstrap.OrderRecover, a.Recover)
-	acceptOrder(mux, bootstrap.OrderExpel, a.Expel)
+	acceptRequest(mux, bootstrap.RequestRecover, a.Recover)
+	acceptRequest(mux, bootstrap.RequestExpel, a.Expel)
 	return mux
 }
 
-// maxOrder is the size limit in bytes for the body of a request. Requests about rollouts have the limit maxRollout,
+// maxRequest is the size limit in bytes for the body of a request. Requests about rollouts have the limit maxRollout,
 // which is twice the size of the largest profile.
-const maxOrder, maxRollout = 16 << 10, 128 << 10
+const maxRequest, maxRollout = 16 << 10, 128 << 10
 
 // refusalHeader carries the structured fields of a refusal as JSON. The character DEL is escaped, because headers must
 // not contain it. The response's body has the complete message.
@@ -210,9 +210,9 @@ func accept[In, Out any](mux *http.ServeMux, path string, limit int64, do func(c
 	})
 }
 
-// acceptOrder is like accept, for a command that the reconcile loop may refuse.
-func acceptOrder[In, Out any](mux *http.ServeMux, what bootstrap.Order, do func(context.Context, In) (Out, string, error)) {
-	receive(mux, orderPath(what), maxOrder, func(ctx context.Context, w http.ResponseWriter, in In) {
+// acceptRequest is like accept, for a command that the reconcile loop may refuse.
+func acceptRequest[In, Out any](mux *http.ServeMux, what bootstrap.Request, do func(context.Context, In) (Out, string, error)) {
+	receive(mux, commandPath(what), maxRequest, func(ctx context.Context, w http.ResponseWriter, in In) {
 		out, refusal, err := do(ctx, in)
 		if refusal != "" || err != nil {
 			taken(w, refusal, err)

@@ -20,10 +20,10 @@ import (
 
 // fake is an agent that takes every order unless it has a reason to refuse it.
 type fake struct {
-	refusal string
-	err     error
-	ordered []bootstrap.Order
-	asked   []string // what was asked of the keeper
+	refusal   string
+	err       error
+	requested []bootstrap.Request
+	asked     []string // what was asked of the keeper
 }
 
 func (f *fake) Status(context.Context) (Status, error) { return Status{Board: Board{ID: "a"}}, f.err }
@@ -40,8 +40,8 @@ func (f *fake) Reports(context.Context) (Reports, error) { return Reports{From: 
 
 func (f *fake) Access(context.Context) (Access, error) { return Access{CA: "ca.pem"}, f.err }
 
-func (f *fake) Order(_ context.Context, what bootstrap.Order) (string, error) {
-	f.ordered = append(f.ordered, what)
+func (f *fake) Request(_ context.Context, what bootstrap.Request) (string, error) {
+	f.requested = append(f.requested, what)
 	return f.refusal, f.err
 }
 
@@ -51,7 +51,7 @@ func (f *fake) Expel(_ context.Context, e Expulsion) (Followers, string, error) 
 
 func (f *fake) Recover(_ context.Context, r Recovery) (RecoverySource, string, error) {
 	if !r.Check {
-		f.ordered = append(f.ordered, bootstrap.OrderRecover)
+		f.requested = append(f.requested, bootstrap.RequestRecover)
 	}
 	f.asked = append(f.asked, r.Gone...)
 	return RecoverySource{Name: "a"}, f.refusal, f.err
@@ -234,10 +234,10 @@ func serve(t *testing.T, h http.Handler) *Client {
 func TestClientAndServerAgree(t *testing.T) {
 	a := &fake{}
 	c := serve(t, Handler(a))
-	orders := map[bootstrap.Order]func(context.Context) error{bootstrap.OrderLeave: c.Leave,
-		bootstrap.OrderYield: c.Yield, bootstrap.OrderClaim: c.Claim, bootstrap.OrderRestart: c.Restart,
-		bootstrap.OrderJoin: c.Join,
-		bootstrap.OrderRecover: func(ctx context.Context) error {
+	requests := map[bootstrap.Request]func(context.Context) error{bootstrap.RequestLeave: c.Leave,
+		bootstrap.RequestYield: c.Yield, bootstrap.RequestClaim: c.Claim, bootstrap.RequestRestart: c.Restart,
+		bootstrap.RequestJoin: c.Join,
+		bootstrap.RequestRecover: func(ctx context.Context) error {
 			by, err := c.Recover(ctx, Recovery{Gone: []string{"b"}})
 			if err == nil && by.Name != "a" {
 				t.Errorf("the order was taken by %+v", by)
@@ -257,17 +257,17 @@ func TestClientAndServerAgree(t *testing.T) {
 	if got, err := c.Access(t.Context()); err != nil || got.CA != "ca.pem" {
 		t.Errorf("access: %+v, %v", got, err)
 	}
-	for what, order := range orders {
-		a.ordered, a.refusal, a.err = nil, "", nil
-		if err := order(t.Context()); err != nil || len(a.ordered) != 1 || a.ordered[0] != what {
-			t.Errorf("%s: %v, the agent heard %q", what, err, a.ordered)
+	for what, request := range requests {
+		a.requested, a.refusal, a.err = nil, "", nil
+		if err := request(t.Context()); err != nil || len(a.requested) != 1 || a.requested[0] != what {
+			t.Errorf("%s: %v, the agent heard %q", what, err, a.requested)
 		}
 		a.refusal = "it is the only voter"
-		if err := order(t.Context()); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), a.refusal) {
+		if err := request(t.Context()); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), a.refusal) {
 			t.Errorf("%s: %v, want ErrRefused and why", what, err)
 		}
 		a.err = context.Canceled
-		if err := order(t.Context()); err == nil || errors.Is(err, ErrRefused) {
+		if err := request(t.Context()); err == nil || errors.Is(err, ErrRefused) {
 			t.Errorf("%s: %v, want an error that is not a refusal", what, err)
 		}
 	}
@@ -293,11 +293,11 @@ func FuzzControlSocket(f *testing.F) {
 			return
 		}
 		for name, handler := range map[string]http.Handler{"control": Handler(a), "status": StatusHandler(a)} {
-			a.ordered, a.asked = nil, nil
+			a.requested, a.asked = nil, nil
 			handler.ServeHTTP(httptest.NewRecorder(), r)
-			for _, what := range a.ordered {
+			for _, what := range a.requested {
 				if name == "status" || r.Method != http.MethodPost || r.URL.Path != "/v1/"+string(what) ||
-					what == bootstrap.Order("") {
+					what == bootstrap.Request("") {
 					t.Fatalf("%s socket: %q gives the order %q", name, request, what)
 				}
 			}

@@ -44,7 +44,7 @@ func handleExport(mux *http.ServeMux, e Exporter) {
 			w.Header().Set(failedTrailer, err.Error())
 		}
 	})
-	receive(mux, exportPath, maxOrder, func(ctx context.Context, w http.ResponseWriter, done Export) {
+	receive(mux, exportPath, maxRequest, func(ctx context.Context, w http.ResponseWriter, done Export) {
 		reply(w, struct{}{}, e.NoteExport(ctx, done))
 	})
 }

@@ -225,7 +225,7 @@ func TestRenew(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	e := s.Epoch.Order(p.With(next).SecretName())
+	e := s.Epoch.WithNext(p.With(next).SecretName())
 	for _, want := range []string{p.Secret.Reveal(), p.Secret.Reveal(), p.Secret.Reveal(), next.Reveal()} {
 		followed, err := s.Into(e, p, next)
 		if err == nil {

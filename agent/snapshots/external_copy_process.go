@@ -71,12 +71,12 @@ func (c *Courier) Deliver(ctx context.Context, from *Store, known control.Snapsh
 	dir, board string) (Delivery, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	order, err := json.Marshal(copyRequest{from.dir, dir, board, known})
+	encoded, err := json.Marshal(copyRequest{from.dir, dir, board, known})
 	if err != nil {
 		return Delivery{}, err
 	}
 	cmd := exec.CommandContext(ctx, c.Argv[0], c.Argv[1:]...)
-	cmd.Stdin = bytes.NewReader(order)
+	cmd.Stdin = bytes.NewReader(encoded)
 	out, err := cmd.StdoutPipe()
 	if err == nil {
 		err = cmd.Start()

@@ -17,7 +17,7 @@ import (
 
 // Restoring is what Restore works with.
 type Restoring struct {
-	Order      control.Restoring
+	Request    control.Restoring
 	Data       string                         // a data directory in the archive; "": Order.From is a snapshot, or
 	Packed     io.Reader                      // such a directory, as [Outside.Pack] packs it; nil: not from outside
 	Size       int64                          // of the database in Packed, as its sender says
@@ -33,16 +33,16 @@ type Restoring struct {
 func (s *Store) Restore(ctx context.Context, to Source, r Restoring) (done control.Restored, err error) {
 	defer func() {
 		if err != nil {
-			err = fmt.Errorf("cannot restore %s: %w", r.Order.Source(), err)
+			err = fmt.Errorf("cannot restore %s: %w", r.Request.Source(), err)
 		}
 	}()
 	if err := s.lock(ctx); err != nil {
 		return done, err
 	}
 	defer s.unlock()
-	x := s.takePreview(r.Order, to.Cluster)
+	x := s.takePreview(r.Request, to.Cluster)
 	if x == nil {
-		x = &restorer{dir: s.dir, done: &control.Restored{Revision: r.Order.Since}, living: map[int64]bool{}}
+		x = &restorer{dir: s.dir, done: &control.Restored{Revision: r.Request.Since}, living: map[int64]bool{}}
 	}
 	x.Restoring, x.endpoints = r, to.Endpoints
 	x.saveUndo = s.undoSnapshotFunc(ctx, to, x)
@@ -86,12 +86,12 @@ func (s *Store) restore(ctx context.Context, to Source, x *restorer) (err error)
 			return err
 		}
 		return x.write(ctx)
-	case x.Order.FromHistory():
-		x.old, err = x.now, x.now.Retry(ctx, func() error { return sameHistory(ctx, x.now, x.Order.Revision) })
+	case x.Request.FromHistory():
+		x.old, err = x.now, x.now.Retry(ctx, func() error { return sameHistory(ctx, x.now, x.Request.Revision) })
 	case x.Data == "" && x.Packed == nil:
-		x.snapshot, x.oldRevision, err = s.extract(ctx, to.Reader, x.Order)
-		if err == nil && x.Order.IsUndo() {
-			x.undone, err = s.writesAfter(x.Order.Snapshot())
+		x.snapshot, x.oldRevision, err = s.extract(ctx, to.Reader, x.Request)
+		if err == nil && x.Request.IsUndo() {
+			x.undone, err = s.writesAfter(x.Request.Snapshot())
 		}
 	default: // only a server can apply a member's log
 		past, err := s.past(ctx, x.Restoring)
@@ -110,8 +110,8 @@ func (s *Store) restore(ctx context.Context, to Source, x *restorer) (err error)
 }
 
 // extract reads the keys that an order asks for from a snapshot of the store, and returns the snapshot's revision too.
-func (s *Store) extract(ctx context.Context, reader etcd.Subprocess, order control.Restoring) (*etcd.KeyFile, int64, error) {
-	known, err := s.find(order.Snapshot())
+func (s *Store) extract(ctx context.Context, reader etcd.Subprocess, request control.Restoring) (*etcd.KeyFile, int64, error) {
+	known, err := s.find(request.Snapshot())
 	if err != nil {
 		return nil, 0, err
 	}
@@ -126,7 +126,7 @@ func (s *Store) extract(ctx context.Context, reader etcd.Subprocess, order contr
 	if err := Room(s.dir, known.Size); err != nil {
 		return nil, 0, err
 	}
-	keys, err := reader.ExtractKeys(ctx, path, order.Prefix, order.Revision, s.dir)
+	keys, err := reader.ExtractKeys(ctx, path, request.Prefix, request.Revision, s.dir)
 	return keys, known.Revision, err
 }
 
@@ -174,24 +174,24 @@ type restorer struct {
 // run compares all keys, then takes the undo snapshot, then writes. This order is what makes a restore safe: a key is
 // written only if it is unchanged since it was compared, so the snapshot in between has the value that is replaced.
 func (x *restorer) run(ctx context.Context) (err error) {
-	if x.Order.Revision > 0 {
-		x.oldRevision = x.Order.Revision
+	if x.Request.Revision > 0 {
+		x.oldRevision = x.Request.Revision
 	} else if x.old != nil {
 		if x.oldRevision, err = x.old.Revision(ctx); err != nil {
 			return err
 		}
 	}
-	if x.Order.After > 0 && x.oldRevision <= 0 {
+	if x.Request.After > 0 && x.oldRevision <= 0 {
 		return errors.New("--after needs the snapshot's revision, but the snapshot's metadata is damaged. Use " +
 			"another snapshot")
 	}
-	if x.Order.Check && (!x.Order.Reuse || x.snapshot == nil) {
+	if x.Request.Check && (!x.Request.Reuse || x.snapshot == nil) {
 		return x.compare(ctx, func(etcd.Write) error { return nil })
 	}
 	if x.plan, err = newPlan(x.dir); err != nil {
 		return err
 	}
-	if err := x.compare(ctx, x.plan.add); err != nil || x.Order.Check {
+	if err := x.compare(ctx, x.plan.add); err != nil || x.Request.Check {
 		return err
 	}
 	return x.write(ctx)
@@ -199,7 +199,7 @@ func (x *restorer) run(ctx context.Context) (err error) {
 
 // reusable reports whether a check has left a plan that a restore can follow.
 func (x *restorer) reusable() bool {
-	if !x.Order.Check {
+	if !x.Request.Check {
 		// A real restore has already followed its plan.
 		return false
 	}
@@ -257,7 +257,7 @@ func (x *restorer) write(ctx context.Context) error {
 // expired reports whether a key of the cluster's history had a lease that has ended since. etcd keeps no history of
 // leases, so its time is unknown, and without a lease a lock or a registration would stay for ever.
 func (x *restorer) expired(ctx context.Context, d difference) (bool, error) {
-	if x.Order.Revision <= 0 || d.old == nil || d.old.Lease == 0 {
+	if x.Request.Revision <= 0 || d.old == nil || d.old.Lease == 0 {
 		return false, nil
 	}
 	lives, asked := x.living[d.old.Lease]
@@ -273,7 +273,7 @@ func (x *restorer) expired(ctx context.Context, d difference) (bool, error) {
 
 // selects reports whether a difference is within the limits of --after, and of an undo.
 func (x *restorer) selects(d difference) bool {
-	return told(d).After(x.Order.After) && (x.undone == nil || x.undone.caused(d))
+	return told(d).After(x.Request.After) && (x.undone == nil || x.undone.caused(d))
 }
 
 // held reports whether the write would take a key from its lease. That lease is alive, because etcd deletes the keys of
@@ -289,27 +289,27 @@ func (x *restorer) held(d difference) bool {
 // differences compares the old data with the cluster's keys.
 func (x *restorer) differences(ctx context.Context, now iter.Seq2[etcd.Key, error]) iter.Seq2[difference, error] {
 	// Data that ends before Order.After has changed nothing since. The keys that it lacks came later, and were not deleted.
-	if x.Order.After > 0 && x.oldRevision <= x.Order.After {
+	if x.Request.After > 0 && x.oldRevision <= x.Request.After {
 		return func(func(difference, error) bool) {}
 	}
 	if x.snapshot != nil {
 		return differences(x.snapshot.Keys(ctx), now)
 	}
-	return differences(x.old.Keys(ctx, x.Order.Prefix, x.oldRevision), now)
+	return differences(x.old.Keys(ctx, x.Request.Prefix, x.oldRevision), now)
 }
 
 // compare tells and counts every difference, and passes the write that would remove it to planned.
 func (x *restorer) compare(ctx context.Context, planned func(etcd.Write) error) error {
 	x.growth.pages = x.askPageSizes(ctx)
 	read := x.now.LiveKeys
-	if x.Order.Missing {
+	if x.Request.Missing {
 		read = x.now.LiveNames // a key that exists stays, whatever its value is
 	}
-	for d, err := range x.differences(ctx, read(ctx, x.Order.Prefix, x.done.Revision)) {
+	for d, err := range x.differences(ctx, read(ctx, x.Request.Prefix, x.done.Revision)) {
 		if err != nil {
 			return err
 		}
-		if d.now != nil && x.Order.Missing || !x.selects(d) {
+		if d.now != nil && x.Request.Missing || !x.selects(d) {
 			continue
 		}
 		if x.held(d) {
@@ -393,7 +393,7 @@ func (x *restorer) copyLease(ctx context.Context, id int64) (lives bool, err err
 	switch {
 	case x.resumed:
 		return x.resumedLease(ctx, id)
-	case x.Order.FromHistory():
+	case x.Request.FromHistory():
 		return x.now.LeaseLives(ctx, id)
 	case x.snapshot != nil:
 		return true, x.now.EnsureLease(ctx, id, x.snapshot.LeaseTime(id))
@@ -406,7 +406,7 @@ func (x *restorer) tell(d control.Difference) error {
 	if x.Tell == nil {
 		return nil
 	}
-	if x.Order.KeysOnly {
+	if x.Request.KeysOnly {
 		d.Old, d.Now = d.Old[:0], d.Now[:0] // nil stays nil
 	}
 	return x.Tell(d)

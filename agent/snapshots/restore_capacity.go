@@ -126,8 +126,8 @@ func (x *restorer) checkRoom(ctx context.Context) error {
 	if err != nil || refusal.ID == "" {
 		return err
 	}
-	if x.Order.FromHistory() { // the other steps take time, in which the history may go
-		refusal = refusal.Because(problem.SaveHistory.Remedy(strconv.FormatInt(x.Order.Revision, 10)).Then(refusal.Remedy))
+	if x.Request.FromHistory() { // the other steps take time, in which the history may go
+		refusal = refusal.Because(problem.SaveHistory.Remedy(strconv.FormatInt(x.Request.Revision, 10)).Then(refusal.Remedy))
 	}
 	x.done.Refusal, x.done.Refused = refusal.Text(), refusal.Fields()
 	return nil

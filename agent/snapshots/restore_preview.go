@@ -34,14 +34,14 @@ func (s *Store) keepPreview(x *restorer, cluster string) {
 }
 
 // takePreview returns the comparison that an order confirms, or nil.
-func (s *Store) takePreview(order control.Restoring, cluster string) *restorer {
+func (s *Store) takePreview(request control.Restoring, cluster string) *restorer {
 	p := s.preview
 	if p == nil || p.cluster != cluster {
 		return nil
 	}
-	confirmed := p.Order
-	confirmed.Check, confirmed.Since, confirmed.TellLeft = false, p.done.Revision, order.TellLeft
-	if order != confirmed {
+	confirmed := p.Request
+	confirmed.Check, confirmed.Since, confirmed.TellLeft = false, p.done.Revision, request.TellLeft
+	if request != confirmed {
 		return nil
 	}
 	p.expiry.Stop()

@@ -30,20 +30,20 @@ func TestRestore_ReusesItsPreview(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			b := newBusyCluster(t)
-			order, before := control.Restoring{From: b.snapshot, Check: true, Reuse: true}, b.keys()
-			check, err := b.store.Restore(t.Context(), b.to, Restoring{Order: order})
+			request, before := control.Restoring{From: b.snapshot, Check: true, Reuse: true}, b.keys()
+			check, err := b.store.Restore(t.Context(), b.to, Restoring{Request: request})
 			if err != nil {
 				t.Fatal(err)
 			}
 			b.mustHold("checked", before)
-			order.Check, order.Since, order.TellLeft = false, check.Revision, true
+			request.Check, request.Since, request.TellLeft = false, check.Revision, true
 			if b.clientWrites(c.compact); c.between != nil {
-				c.between(b, &order)
+				c.between(b, &request)
 			}
 			before = b.keys()
 			var left []string
 			compared := false
-			done, err := b.store.Restore(t.Context(), b.to, Restoring{Order: order,
+			done, err := b.store.Restore(t.Context(), b.to, Restoring{Request: request,
 				Tell: func(d control.Difference) error {
 					if compared = compared || !d.Left; d.Left {
 						left = append(left, string(d.Key))
@@ -53,7 +53,7 @@ func TestRestore_ReusesItsPreview(t *testing.T) {
 			if err != nil || compared == c.reused || done.Changed != check.Changed || b.store.preview != nil {
 				t.Fatalf("%+v, %v; compared again: %v", done, err, compared)
 			}
-			outside := func(key string) bool { return !strings.HasPrefix(key, order.Prefix) }
+			outside := func(key string) bool { return !strings.HasPrefix(key, request.Prefix) }
 			want := maps.Clone(b.old)
 			for _, key := range slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(b.old)) {
 				if outside(key) || slices.Contains(clientKeys, key) {
@@ -65,7 +65,7 @@ func TestRestore_ReusesItsPreview(t *testing.T) {
 				t.Errorf("reported as left alone: %q, want %q", left, want)
 			}
 			if _, err := b.store.Restore(t.Context(), b.to,
-				Restoring{Order: control.Restoring{From: done.Saved}}); err != nil {
+				Restoring{Request: control.Restoring{From: done.Saved}}); err != nil {
 				t.Fatal(err)
 			}
 			b.mustHold("undone", before)

@@ -57,7 +57,7 @@ func TestRestore_OutlastsBrokenRequests(t *testing.T) {
 	for _, step := range []string{"reads", "writes", "resumed writes"} {
 		t.Run(step, func(t *testing.T) {
 			b := newBusyCluster(t)
-			cuts, r := b.cutRequests(), Restoring{Order: control.Restoring{From: b.snapshot}}
+			cuts, r := b.cutRequests(), Restoring{Request: control.Restoring{From: b.snapshot}}
 			run := func() (control.Restored, error) { return b.store.Restore(t.Context(), b.to, r) }
 			switch step {
 			case "reads":
@@ -65,7 +65,7 @@ func TestRestore_OutlastsBrokenRequests(t *testing.T) {
 			case "writes":
 				r.Unfinished.Saved = func(control.Snapshot, string) { cuts.Store(many) }
 			default:
-				rest := b.stoppedRestore(r.Order)
+				rest := b.stoppedRestore(r.Request)
 				cuts.Store(many)
 				run = func() (control.Restored, error) { return b.store.Resume(t.Context(), b.to, rest, false) }
 			}

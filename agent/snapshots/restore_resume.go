@@ -41,8 +41,8 @@ func (x *restorer) keep(ctx context.Context) error {
 	if x.Unfinished.Plan == "" {
 		return nil
 	}
-	note := planNote{Writes: x.plan.writes, From: x.Order.From, Prefix: x.Order.Prefix,
-		History: x.Order.Revision > 0, Leases: map[int64]time.Duration{}, OtherFleet: x.Order.OtherFleet}
+	note := planNote{Writes: x.plan.writes, From: x.Request.From, Prefix: x.Request.Prefix,
+		History: x.Request.Revision > 0, Leases: map[int64]time.Duration{}, OtherFleet: x.Request.OtherFleet}
 	for id := range x.plan.leases {
 		var err error
 		switch {
@@ -93,7 +93,7 @@ func (s *Store) Resume(ctx context.Context, to Source, rest Unfinished, check bo
 	if _, err := s.find(x.note.Saved); err == nil {
 		done.Saved, done.Undo = x.note.Saved, s.undoSource(x.note.Saved)
 	}
-	done.From, done.Prefix, x.Order.Prefix = x.note.From, x.note.Prefix, x.note.Prefix
+	done.From, done.Prefix, x.Request.Prefix = x.note.From, x.note.Prefix, x.note.Prefix
 	done.OtherFleet = x.note.OtherFleet
 	for batch, err := range x.plan.batches() {
 		if err != nil {

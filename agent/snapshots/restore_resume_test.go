@@ -14,12 +14,12 @@ import (
 )
 
 // stoppedRestore stores the plan of a restore, and stops it before its first write.
-func (b *busyCluster) stoppedRestore(order control.Restoring) Unfinished {
+func (b *busyCluster) stoppedRestore(request control.Restoring) Unfinished {
 	ctx, stop := context.WithCancel(b.t.Context())
 	dir := b.t.TempDir()
 	rest := Unfinished{Note: filepath.Join(dir, "note"), Plan: filepath.Join(dir, "plan"),
 		Saved: func(control.Snapshot, string) { stop() }}
-	if _, err := b.store.Restore(ctx, b.to, Restoring{Order: order, Unfinished: rest}); err == nil {
+	if _, err := b.store.Restore(ctx, b.to, Restoring{Request: request, Unfinished: rest}); err == nil {
 		b.t.Fatal("the restore did not stop")
 	}
 	return rest

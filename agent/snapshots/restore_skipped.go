@@ -12,7 +12,7 @@ import (
 // tellLeft tells the keys that differ because clients have written or deleted them since the comparison. The refused
 // writes are only some of them: a client may also have changed a key that needed no write.
 func (x *restorer) tellLeft(ctx context.Context) error {
-	if !x.Order.TellLeft || x.Tell == nil {
+	if !x.Request.TellLeft || x.Tell == nil {
 		return nil
 	}
 	// If all revisions since the comparison are this restore's, no client has written. A transaction makes one revision
@@ -24,7 +24,7 @@ func (x *restorer) tellLeft(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if d.now != nil && !x.byClient(*d.now) || x.Order.Missing && d.old == nil {
+		if d.now != nil && !x.byClient(*d.now) || x.Request.Missing && d.old == nil {
 			continue
 		}
 		if !x.selects(d) || x.held(d) {
@@ -47,7 +47,7 @@ func (x *restorer) tellLeft(ctx context.Context) error {
 // byClient reports whether a client may have written a key since the comparison. With --missing, only a key that was
 // missing in that time counts.
 func (x *restorer) byClient(k etcd.Key) bool {
-	if k.Changed <= x.done.Revision || x.Order.Missing && k.Created <= x.done.Revision {
+	if k.Changed <= x.done.Revision || x.Request.Missing && k.Created <= x.done.Revision {
 		return false
 	}
 	_, own := slices.BinarySearch(x.commits, k.Changed)
@@ -62,7 +62,7 @@ func (x *restorer) presentKeys(ctx context.Context) iter.Seq2[etcd.Key, error] {
 	return func(yield func(etcd.Key, error) bool) {
 		var rest []byte // the first key that is left to the pages
 		lookups := 0
-		for k, err := range x.now.LiveNames(ctx, x.Order.Prefix, 0) {
+		for k, err := range x.now.LiveNames(ctx, x.Request.Prefix, 0) {
 			found := true
 			if err == nil && x.byClient(k) {
 				if lookups++; lookups > mostLookups {
@@ -78,7 +78,7 @@ func (x *restorer) presentKeys(ctx context.Context) iter.Seq2[etcd.Key, error] {
 		if rest == nil {
 			return
 		}
-		for k, err := range x.now.LiveKeys(ctx, x.Order.Prefix, 0) {
+		for k, err := range x.now.LiveKeys(ctx, x.Request.Prefix, 0) {
 			if (err != nil || bytes.Compare(k.Name, rest) >= 0) && !yield(k, err) {
 				return
 			}

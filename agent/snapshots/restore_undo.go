@@ -38,7 +38,7 @@ func digestOf(w etcd.Write) uint64 {
 func (s *Store) undoSnapshotFunc(ctx context.Context, to Source, x *restorer) func() error {
 	return func() error {
 		to.Kind = control.SnapshotSafety
-		source := x.Order.Snapshot() // the owner may have to repeat the restore
+		source := x.Request.Snapshot() // the owner may have to repeat the restore
 		saved, err := s.add(ctx, to, source)
 		if err != nil {
 			return err
@@ -50,7 +50,7 @@ func (s *Store) undoSnapshotFunc(ctx context.Context, to Source, x *restorer) fu
 		}
 		x.done.Saved, x.done.Undo = saved.Name, s.undoSource(saved.Name)
 		if x.Unfinished.Saved != nil {
-			x.Unfinished.Saved(saved, x.Order.Prefix)
+			x.Unfinished.Saved(saved, x.Request.Prefix)
 		}
 		return nil
 	}

@@ -16,7 +16,7 @@ import (
 func TestRestore_KeysOnly(t *testing.T) {
 	b := newBusyCluster(t)
 	var kinds []string
-	_, err := b.store.Restore(t.Context(), b.to, Restoring{Order: control.Restoring{From: b.snapshot, KeysOnly: true},
+	_, err := b.store.Restore(t.Context(), b.to, Restoring{Request: control.Restoring{From: b.snapshot, KeysOnly: true},
 		Tell: func(d control.Difference) error {
 			kinds = append(kinds, fmt.Sprint(d.Old != nil, d.Now != nil, len(d.Old)+len(d.Now)))
 			return nil
@@ -49,7 +49,7 @@ func TestRestore_ComparesAgainOnlyAfterAClientsWrite(t *testing.T) {
 			}
 			var left, want []string
 			x := &restorer{old: old, now: now, dir: t.TempDir(), done: &control.Restored{Revision: b.do()}}
-			x.Order = control.Restoring{Revision: taken.Revision, TellLeft: true}
+			x.Request = control.Restoring{Revision: taken.Revision, TellLeft: true}
 			x.Tell = func(d control.Difference) error {
 				if d.Left {
 					left = append(left, string(d.Key))

@@ -121,20 +121,20 @@ func TestRestore_UnderAWriter(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			b := newBusyCluster(t)
-			order := control.Restoring{From: b.snapshot, Missing: c.missing, TellLeft: true}
+			request := control.Restoring{From: b.snapshot, Missing: c.missing, TellLeft: true}
 			var before map[string]string
 			write := func() { b.clientWrites(c.compact); before = b.keys() }
 			if c.at == "" {
 				check, err := b.store.Restore(t.Context(), b.to,
-					Restoring{Order: control.Restoring{From: b.snapshot, Check: true}})
+					Restoring{Request: control.Restoring{From: b.snapshot, Check: true}})
 				if err != nil {
 					t.Fatal(err)
 				}
-				order.Since = check.Revision
+				request.Since = check.Revision
 				write()
 			}
 			var left []string
-			done, err := b.store.Restore(t.Context(), b.to, Restoring{Order: order,
+			done, err := b.store.Restore(t.Context(), b.to, Restoring{Request: request,
 				Tell: func(d control.Difference) error {
 					if d.Left {
 						left = append(left, string(d.Key))
@@ -159,7 +159,7 @@ func TestRestore_UnderAWriter(t *testing.T) {
 			}
 			if len(c.returned) > 0 {
 				if _, err := b.store.Restore(t.Context(), b.to,
-					Restoring{Order: control.Restoring{From: done.Saved}}); err != nil {
+					Restoring{Request: control.Restoring{From: done.Saved}}); err != nil {
 					t.Fatal(err)
 				}
 				b.mustHold("undone", before)

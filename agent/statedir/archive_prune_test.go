@@ -150,12 +150,12 @@ func TestClearArchiveCutOff(t *testing.T) {
 // old reason.json does not say how far its log was.
 func TestClearArchiveKeepsWhatIsNotProven(t *testing.T) {
 	s := newDir(t)
-	order, doubted, damaged, ahead, older := removed("c1"), removed("c1"), removed("c1"), removed("c1"), removed("c1")
-	order.Order, doubted.Doubted, damaged.Row, ahead.Log.Index, older.Log = true, true, "damaged", 91, bootstrap.LogPosition{}
+	request, doubted, damaged, ahead, older := removed("c1"), removed("c1"), removed("c1"), removed("c1"), removed("c1")
+	request.Yielded, doubted.Doubted, damaged.Row, ahead.Log.Index, older.Log = true, true, "damaged", 91, bootstrap.LogPosition{}
 	left := removed("c1")
 	left.Row, left.Cause = "leave", "damaged"
 	want := []string{}
-	for name, r := range map[string]Reason{"0001-a-x": order, "0002-b-x": doubted, "0003-c-x": damaged,
+	for name, r := range map[string]Reason{"0001-a-x": request, "0002-b-x": doubted, "0003-c-x": damaged,
 		"0004-d-x": ahead, "0005-e-x": older, "0006-f-x": left} {
 		s.entry(t, name, r)
 		want = append(want, name)

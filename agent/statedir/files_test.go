@@ -36,7 +36,7 @@ func stateFiles() map[string]struct{ holds, into any } {
 			Learner: true}}}, &bootstrap.Roster{}},
 		"etcd/owner.json": {signature{Board: "aaaaaaaaaaaaaaaa", Life: "a1"}, &signature{}},
 		"epoch.json": {Secrets{Epoch: bootstrap.Epoch{Secret: "0123abcd", Phase: bootstrap.PhaseHears,
-			Next: "00000001feedbeef"}, Replaced: []Replaced{{Secret: "feed0123", Order: "000000010123abcd",
+			Next: "00000001feedbeef"}, Replaced: []Replaced{{Secret: "feed0123", RotationID: "000000010123abcd",
 			Next: []byte("sealed")}}}, &Secrets{}},
 		"keys.json": {Keys{Board: "aaaaaaaaaaaaaaaa", Seed: []byte("seed"), Met: map[string]Met{
 			"bbbbbbbbbbbbbbbb": {Life: "b1", Key: []byte("key")}}}, &Keys{}},

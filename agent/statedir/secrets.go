@@ -28,9 +28,9 @@ type Secrets struct {
 
 // Replaced is what is left of a secret that another one has replaced, for boards that were off meanwhile.
 type Replaced struct {
-	Secret string `json:"secret"` // its name
-	Order  string `json:"order"`  // by which the next was drawn
-	Next   []byte `json:"next"`   // the next one, sealed with it; nil: it leads nowhere, because a board was expelled
+	Secret     string `json:"secret"` // its name
+	RotationID string `json:"order"`  // by which the next was drawn
+	Next       []byte `json:"next"`   // the next one, sealed with it; nil: it leads nowhere, because a board was expelled
 	// Expulsion marks the secret that an expulsion has ended. A nil Next does not show that: all earlier secrets lose
 	// theirs too, and one that was replaced by hand never had it.
 	Expulsion bool `json:"expulsion,omitempty"`
@@ -112,7 +112,7 @@ func lastSecrets(path string) Secrets {
 	}
 	former, present := bootstrap.Epoch{Secret: secretName(*b.Fleet)}, last.SecretName()
 	return Secrets{Epoch: bootstrap.Epoch{Secret: present}, Present: Kept{last.Secret},
-		Replaced: []Replaced{{Secret: former.Secret, Order: former.Order(present).Next}}}
+		Replaced: []Replaced{{Secret: former.Secret, RotationID: former.WithNext(present).Next}}}
 }
 
 // InForce returns a profile with the secret that the fleet has by now, as far as the board with that state directory
@@ -152,10 +152,10 @@ func BringSecret(path string, has profiles.Fleet, p *profiles.Profile, reader wh
 		return err
 	}
 	next := Secrets{Epoch: bootstrap.Epoch{Secret: p.SecretName()}, Present: Kept{p.Secret}}
-	order := before.Epoch.Order(next.Epoch.Secret).Next
+	rotationID := before.Epoch.WithNext(next.Epoch.Secret).Next
 	for _, former := range []string{before.Epoch.Used(), before.Epoch.Secret, secretName(has)} {
 		if former != "" && !next.knows(former) {
-			next.Replaced = append(next.Replaced, Replaced{Secret: former, Order: order})
+			next.Replaced = append(next.Replaced, Replaced{Secret: former, RotationID: rotationID})
 		}
 	}
 	next.Replaced = append(next.Replaced, before.Replaced...)
@@ -208,10 +208,10 @@ func (s Secrets) Into(e bootstrap.Epoch, p *profiles.Profile, found profiles.Sec
 		return s, fmt.Errorf("cannot change the secret: this board is missing a secret that rotation step %v requires", e)
 	}
 	leave := func(former string, to string) {
-		order := s.Epoch.Order(to).Next
+		rotationID := s.Epoch.WithNext(to).Next
 		// A board that was off may have missed that its expulsion was stopped, or that a rotation has followed it.
-		left := Replaced{Secret: former, Order: order, Expulsion: s.Only != nil && to == s.Epoch.Coming(),
-			Next: p.With(named(former).Secret).LeaveNext(named(to).Secret, order)}
+		left := Replaced{Secret: former, RotationID: rotationID, Expulsion: s.Only != nil && to == s.Epoch.Coming(),
+			Next: p.With(named(former).Secret).LeaveNext(named(to).Secret, rotationID)}
 		next.Replaced = append([]Replaced{left}, next.Replaced...)
 	}
 	if used := s.Epoch.Used(); e.Secret != s.Epoch.Secret {

@@ -32,7 +32,7 @@ func TestSecretsThroughAllPhases(t *testing.T) {
 	if err != nil || s.Epoch != (bootstrap.Epoch{Secret: p.SecretName()}) || s.InForce(p) != p || s.Next(p) != nil {
 		t.Fatalf("before any change: %+v, %v", s, err)
 	}
-	epoch, found := s.Epoch.Order(name), secret
+	epoch, found := s.Epoch.WithNext(name), secret
 	for _, want := range []profiles.Secret{p.Secret, p.Secret, p.Secret, secret} {
 		next, err := s.Into(epoch, p, found)
 		if err != nil {
@@ -53,7 +53,7 @@ func TestSecretsThroughAllPhases(t *testing.T) {
 		t.Fatalf("%+v", s.Replaced)
 	}
 	r := s.Replaced[0]
-	if got, err := p.FindNext(r.Next, r.Order); err != nil || got != secret || r.Secret != p.SecretName() {
+	if got, err := p.FindNext(r.Next, r.RotationID); err != nil || got != secret || r.Secret != p.SecretName() {
 		t.Errorf("found %v, %v", got, err)
 	}
 	if other, _ := secretProfile(t); true {
@@ -73,7 +73,7 @@ func TestSecretsOfABoardThatWasLeftBehind(t *testing.T) {
 	_, third := secretProfile(t)
 	two, three := p.With(second).SecretName(), p.With(third).SecretName()
 	s := Secrets{Epoch: bootstrap.Epoch{Secret: p.SecretName()}}
-	s, err := s.Into(s.Epoch.Order(two).Further().Further(), p, second)
+	s, err := s.Into(s.Epoch.WithNext(two).Further().Further(), p, second)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -87,7 +87,7 @@ func TestSecretsOfABoardThatWasLeftBehind(t *testing.T) {
 	// From the first to the second, and on to the third.
 	at := p
 	for _, r := range []Replaced{s.Replaced[1], s.Replaced[0]} {
-		next, err := at.FindNext(r.Next, r.Order)
+		next, err := at.FindNext(r.Next, r.RotationID)
 		if err != nil || r.Secret != at.SecretName() {
 			t.Fatalf("%+v: %v", r, err)
 		}
@@ -104,7 +104,7 @@ func TestNothingLeadsPastAnExpulsion(t *testing.T) {
 	_, third := secretProfile(t)
 	s := Secrets{Epoch: bootstrap.Epoch{Secret: p.SecretName()}}
 	for _, next := range []profiles.Secret{second, third} {
-		e := s.Epoch.Order(p.With(next).SecretName())
+		e := s.Epoch.WithNext(p.With(next).SecretName())
 		for range 4 {
 			followed, err := s.Into(e, p, next)
 			if err != nil {

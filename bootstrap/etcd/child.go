@@ -102,10 +102,10 @@ type Child struct {
 
 	started bool // it has said so; used like oom
 
-	mu      sync.Mutex
-	ordered bool
-	killed  bool // by Kill
-	exit    Exit
+	mu            sync.Mutex
+	stopRequested bool
+	killed        bool // by Kill
+	exit          Exit
 }
 
 // Spawn is [Launch] and [Child.Configure] in one.
@@ -184,9 +184,9 @@ func (c *Child) supervise(stdout, stderr io.Reader) {
 	stack := c.logFilter.LogStack()
 
 	c.mu.Lock()
-	c.exit = exitOf(c.cmd.ProcessState, c.ordered, crashed, words)
+	c.exit = exitOf(c.cmd.ProcessState, c.stopRequested, crashed, words)
 	c.exit.Starting, c.exit.Stack = c.exit.Kind == ExitPanic && !c.started, stack
-	if c.exit.Signal == syscall.SIGKILL.String() && !c.ordered && !c.killed && c.oom.Killed() {
+	if c.exit.Signal == syscall.SIGKILL.String() && !c.stopRequested && !c.killed && c.oom.Killed() {
 		c.exit.OutOfMemory, c.exit.LastWords = true, memlimit.OOMMessage
 	}
 	exit := c.exit
@@ -286,8 +286,8 @@ func (c *Child) SetWeakest(w bootstrap.WeakestMember) {
 // times and at once.
 func (c *Child) Stop(ctx context.Context) error {
 	c.mu.Lock()
-	first := !c.ordered
-	c.ordered = true
+	first := !c.stopRequested
+	c.stopRequested = true
 	c.mu.Unlock()
 	if first {
 		c.logFilter.Enter(etcdlog.Ending)

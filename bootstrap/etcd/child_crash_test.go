@@ -169,7 +169,7 @@ func TestNotTheChild(t *testing.T) {
 		{"echo no such verb >&2; exit 2", "no such verb", ExitOther},
 		{"echo 'panic: assertion failed' >&2; echo 'goroutine 1 [running]:' >&2; exit 2", "panic: assertion failed",
 			ExitPanic},
-		{"echo chatter; exit 0", "", ExitOrdered},
+		{"echo chatter; exit 0", "", ExitRequested},
 	} {
 		ch, err := Spawn([]string{"/bin/sh", "-c", row.script}, Config{}, zerolog.Nop())
 		if err != nil {

@@ -9,7 +9,7 @@ import (
 // Exit codes of the child. They are far from 1 and 2, which the Go runtime and
 // command lines use.
 const (
-	CodeOrdered    = 0  // stopped by order: signal, or end of its standard input
+	CodeRequested  = 0  // stopped by order: signal, or end of its standard input
 	CodeFatal      = 70 // etcd logged at level fatal: disk full, log cannot be opened
 	CodePanic      = 71 // etcd logged at level panic, or panicked while starting
 	CodeStartError = 72 // the start returned an error: port busy, log damaged, refused by peers
@@ -25,7 +25,7 @@ type ExitKind int
 // The kinds of death. The zero value means that it is not known.
 const (
 	ExitUnknown    ExitKind = iota
-	ExitOrdered             // CodeOrdered, or SIGTERM by our own order before the child listened to it
+	ExitRequested           // CodeRequested, or SIGTERM by our own order before the child listened to it
 	ExitFatal               // CodeFatal
 	ExitPanic               // CodePanic, or a panic or fault that the Go runtime reported
 	ExitStartError          // CodeStartError
@@ -40,7 +40,7 @@ const (
 // String is a short name for logs and status.
 func (k ExitKind) String() string {
 	switch k {
-	case ExitOrdered:
+	case ExitRequested:
 		return "ordered"
 	case ExitFatal:
 		return "fatal"
@@ -100,7 +100,7 @@ func (e Exit) String() string {
 
 // exitOf classifies the end of a process. ordered says that we asked for it;
 // words are its last ones, and crashed that they are a report of the Go runtime.
-func exitOf(state *os.ProcessState, ordered, crashed bool, words string) Exit {
+func exitOf(state *os.ProcessState, stopRequested, crashed bool, words string) Exit {
 	if state == nil {
 		return Exit{Code: -1, LastWords: words}
 	}
@@ -108,14 +108,14 @@ func exitOf(state *os.ProcessState, ordered, crashed bool, words string) Exit {
 	if ws, ok := state.Sys().(syscall.WaitStatus); ok && ws.Signaled() {
 		e.Kind, e.Signal = ExitKilled, ws.Signal().String()
 		// The order can arrive before the child has installed its handler.
-		if ordered && ws.Signal() == syscall.SIGTERM {
-			e.Kind, e.LastWords = ExitOrdered, ""
+		if stopRequested && ws.Signal() == syscall.SIGTERM {
+			e.Kind, e.LastWords = ExitRequested, ""
 		}
 		return e
 	}
 	switch {
-	case e.Code == CodeOrdered:
-		e.Kind, e.LastWords = ExitOrdered, ""
+	case e.Code == CodeRequested:
+		e.Kind, e.LastWords = ExitRequested, ""
 	case e.Code == CodeFatal:
 		e.Kind = ExitFatal
 	case e.Code == CodePanic, e.Code == 2 && crashed:

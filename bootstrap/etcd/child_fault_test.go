@@ -15,7 +15,7 @@ func TestFault(t *testing.T) {
 		want  bootstrap.Fault
 	}{
 		{ExitUnknown, "", bootstrap.FaultNone},
-		{ExitOrdered, "", bootstrap.FaultNone},
+		{ExitRequested, "", bootstrap.FaultNone},
 		{ExitKilled, "peer became inactive", bootstrap.FaultNone},
 		{ExitStopped, stoppedWords, bootstrap.FaultRemoved},
 		{ExitDiverged, "found data inconsistency with peers", bootstrap.FaultDiverged},

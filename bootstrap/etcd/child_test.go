@@ -136,7 +136,7 @@ func handsOver(t *testing.T, cs []Config, children []*Child) {
 	if err := children[leader].Stop(soon(t)); err != nil {
 		t.Fatal(err)
 	}
-	if e := ended(t, children[leader]); e.Kind != ExitOrdered || e.Code != 0 {
+	if e := ended(t, children[leader]); e.Kind != ExitRequested || e.Code != 0 {
 		t.Errorf("the leader ended as %v", e)
 	}
 	if err := children[leader].Stop(soon(t)); err != nil {
@@ -205,7 +205,7 @@ func TestEndOfInput(t *testing.T) {
 	next(t, ch, EventStarted)
 	next(t, ch, EventReady)
 	ch.stdin.Close()
-	if e := ended(t, ch); e.Kind != ExitOrdered {
+	if e := ended(t, ch); e.Kind != ExitRequested {
 		t.Errorf("ready child ended as %v", e)
 	}
 
@@ -213,7 +213,7 @@ func TestEndOfInput(t *testing.T) {
 	ch = spawn(t, waiting)
 	next(t, ch, EventStarted)
 	ch.stdin.Close()
-	if e := ended(t, ch); e.Kind != ExitOrdered {
+	if e := ended(t, ch); e.Kind != ExitRequested {
 		t.Errorf("child without a quorum ended as %v", e)
 	}
 }
@@ -235,7 +235,7 @@ func TestStopWithoutQuorum(t *testing.T) {
 	if err := children[leader].Stop(soon(t)); err != nil {
 		t.Fatal(err)
 	}
-	if e := children[leader].Exit(); e.Kind != ExitOrdered {
+	if e := children[leader].Exit(); e.Kind != ExitRequested {
 		t.Errorf("ended as %v", e)
 	}
 }

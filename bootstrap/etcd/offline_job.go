@@ -123,7 +123,7 @@ func (a Subprocess) runJob(ctx context.Context, c Config, j job) (f jobResult, e
 	switch exit := child.Exit(); {
 	case ctx.Err() != nil:
 		return jobResult{}, context.Cause(ctx)
-	case exit.Kind != ExitOrdered:
+	case exit.Kind != ExitRequested:
 		return jobResult{}, jobExitError{exit}
 	case !told:
 		// An empty result would be mistaken for a missing database.
@@ -180,7 +180,7 @@ func serveJob(ctx context.Context, c Config, r *reporter, exit func(int)) int {
 		f.Err = err.Error()
 	}
 	r.send(message{Event: eventFound, Found: &f})
-	return r.stopped(CodeOrdered, "")
+	return r.stopped(CodeRequested, "")
 }
 
 // Defragment rewrites the database of a stopped member without its free pages. If it fails, the database is as before.

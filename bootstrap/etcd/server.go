@@ -70,7 +70,7 @@ func serveWith(ctx context.Context, start starter, in io.Reader, out, logs io.Wr
 	var c Config
 	dec := json.NewDecoder(in)
 	if err := dec.Decode(&c); errors.Is(err, io.EOF) {
-		return r.stopped(CodeOrdered, "etcd was not started, because its standard input was closed before the "+
+		return r.stopped(CodeRequested, "etcd was not started, because its standard input was closed before the "+
 			"configuration arrived from the agent")
 	} else if err != nil {
 		return r.stopped(CodeStartError, fmt.Sprintf("etcd cannot read configuration data from the agent: %v", err))
@@ -196,7 +196,7 @@ func run(ctx context.Context, start starter, c Config, clients *clientConns, gat
 	case <-ctx.Done():
 		// A start cannot be called off, and can hang for ever on a damaged
 		// database. Leaving now is a power cut to etcd, and those are survived.
-		return r.stopped(CodeOrdered, "etcd was stopped while starting")
+		return r.stopped(CodeRequested, "etcd was stopped while starting")
 	case b := <-began:
 		if b.foreign != "" {
 			return r.stopped(CodeForeignIDs, b.foreign)
@@ -306,7 +306,7 @@ func awaitExit(ctx context.Context, e *embed.Etcd, r *reporter, lg *zap.Logger, 
 				lg.Warn("etcd took too long to stop, and is exiting without a clean shutdown. No committed writes "+
 					"are lost, and no action is needed", zap.Duration("limit", stopLimit))
 			}
-			return r.stopped(CodeOrdered, "")
+			return r.stopped(CodeRequested, "")
 		case err := <-intact:
 			if err != nil && ctx.Err() == nil {
 				return r.stopped(CodeDiverged, err.Error())

@@ -26,7 +26,7 @@ func TestStopAtTheBarrier(t *testing.T) {
 	if err := ch.Stop(soon(t)); err != nil {
 		t.Fatal(err)
 	}
-	if e := ch.Exit(); e.Kind != ExitOrdered {
+	if e := ch.Exit(); e.Kind != ExitRequested {
 		t.Errorf("it ended as %v", e)
 	}
 	if _, err := os.Stat(c.Dir); !os.IsNotExist(err) {

@@ -33,7 +33,7 @@ func startToPanic(how string) starter {
 
 func followNil(p *int) { *p = 1 }
 
-func TestStackOfAPanicInAnOrderedStop(t *testing.T) {
+func TestStackOfAPanicInARequestedStop(t *testing.T) {
 	for _, how := range []string{"crash", "panic", "fatal"} {
 		t.Run(how, func(t *testing.T) {
 			l := &logs{}

@@ -69,7 +69,7 @@ func TestStopWhileCallsUseTheDatabase(t *testing.T) {
 				err := children[0].Stop(soon(t))
 				cancel()
 				callers.Wait()
-				if exit := children[0].Exit(); err != nil || exit.Kind != ExitOrdered {
+				if exit := children[0].Exit(); err != nil || exit.Kind != ExitRequested {
 					t.Fatalf("stop %d ended as %v (%v)", round+1, exit, err)
 				}
 				config = restarted(config)

@@ -15,13 +15,13 @@ func (j *Judge) archiveData() {
 		"a copy does not keep the identity of another board")
 	leaves := s.Disk.Intent.Do == bootstrap.IntentLeave || s.Disk.Intent.Do == bootstrap.IntentLeft
 	j.rule(a.Copied || a.Leaves == leaves, "a board takes no seat any more if, and only if, it was asked to leave")
-	yields := s.Disk.Intent.Do == bootstrap.IntentYield || s.Order == bootstrap.OrderYield
+	yields := s.Disk.Intent.Do == bootstrap.IntentYield || s.Request == bootstrap.RequestYield
 	j.rule(a.Plan == nil || a.Plan == s.Founding.Rival && (yields || j.deserted()),
 		"a plan is given up only with the cluster that gives way")
 	rivals := s.Disk.State == bootstrap.DiskMember && j.cluster(s.Plan) == s.Disk.Cluster && s.Founding.Rival != nil &&
 		j.atWork() != nil
-	ordered := s.Order == bootstrap.OrderYield && s.Disk.Intent.Do == "" && !j.useless()
-	j.rule(!ordered || !rivals || a.Plan == s.Founding.Rival,
+	requested := s.Request == bootstrap.RequestYield && s.Disk.Intent.Do == "" && !j.useless()
+	j.rule(!requested || !rivals || a.Plan == s.Founding.Rival,
 		"who gives up a cluster for another one at work takes the plan of that one")
 }
 
@@ -44,7 +44,7 @@ func (j *Judge) proof() {
 		d.Hardware == bootstrap.MatchSame &&
 		!d.Doubted && s.Etcd.Fault != bootstrap.FaultDamaged && s.Etcd.Fault != bootstrap.FaultDiverged &&
 		s.Etcd.Fault != bootstrap.FaultConflict
-	j.rule(whole && s.Order != bootstrap.OrderYield,
+	j.rule(whole && s.Request != bootstrap.RequestYield,
 		"what is damaged, differs, is another's, or is given up by order, is never proven to be redundant")
 	j.rule(j.fresh() && s.Cluster.ID == d.Cluster && d.Cluster != "" && j.member(d.Member) == nil,
 		"only data whose own quorum does not list its member may be proven to be redundant")
@@ -55,7 +55,7 @@ func (j *Judge) archiveRequested() bool {
 	s, d := &j.s, &j.s.Disk
 	nothing := d.State == bootstrap.DiskEmpty || d.State == bootstrap.DiskUnborn
 	switch {
-	case s.Order == bootstrap.OrderYield, d.Intent.Do == bootstrap.IntentArchive,
+	case s.Request == bootstrap.RequestYield, d.Intent.Do == bootstrap.IntentArchive,
 		d.Intent.Do == bootstrap.IntentRecover:
 		return true
 	case d.Intent.Do == bootstrap.IntentLeave:

@@ -10,7 +10,7 @@ import (
 // claim holds the order to claim to what is known: whatever another living board uses is that one's.
 func (j *Judge) claim() {
 	s := j.s
-	j.rule(s.Order == bootstrap.OrderClaim, "nothing is claimed without its owner's word")
+	j.rule(s.Request == bootstrap.RequestClaim, "nothing is claimed without its owner's word")
 	j.rule(s.Want.Cluster != "" && s.Disk.State != bootstrap.DiskUnknown &&
 		(s.Disk.Signature != bootstrap.MatchOther || s.Disk.OtherLife),
 		"nothing is claimed that could not be read, or that says that it is another board's")
@@ -20,6 +20,6 @@ func (j *Judge) claim() {
 	j.rule(s.Shadow == "" && !slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool {
 		return p.Alive && (p.ID == s.Self.ID || p.Member != "" && p.Member == s.Disk.Member)
 	}), "nothing is claimed whose ID or member lives elsewhere")
-	s.Disk.Hardware, s.Disk.Signature, s.Order = bootstrap.MatchSame, bootstrap.MatchSame, ""
+	s.Disk.Hardware, s.Disk.Signature, s.Request = bootstrap.MatchSame, bootstrap.MatchSame, ""
 	j.rule(bootstrap.Decide(s).Row != bootstrap.Clone, "what was claimed is this board's own")
 }

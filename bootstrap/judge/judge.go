@@ -80,13 +80,13 @@ func (j *Judge) messages() {
 	}
 	if advises("claim") {
 		s := j.s
-		s.Order, s.Here = bootstrap.OrderClaim, s.Now.Add(-time.Hour)
+		s.Request, s.Here = bootstrap.RequestClaim, s.Now.Add(-time.Hour)
 		j.rule(bootstrap.Decide(s).Do == bootstrap.Claim,
 			"who is told to run `agent claim` can claim what is on the disk by it")
 	}
 	if a.Do == bootstrap.Hold && advises("yield") {
 		s := j.s
-		s.Order = bootstrap.OrderYield
+		s.Request = bootstrap.RequestYield
 		switch did := bootstrap.Decide(s).Do; s.Etcd.Proc {
 		case bootstrap.ProcStopped, bootstrap.ProcBackoff:
 			j.rule(did == bootstrap.ArchiveData, "who is told to run `agent yield` can give up what is on the disk by it")
@@ -106,7 +106,7 @@ func (j *Judge) unknown() {
 	gives := a.Do == bootstrap.ArchiveData || a.Do == bootstrap.Stop
 	begun := gives && s.Disk.Intent.Do == bootstrap.IntentArchive
 	j.rule(!acts || s.Want.Cluster != "", "nothing is done without a profile")
-	yielded := s.Disk.BadSector && (begun || gives && s.Order == bootstrap.OrderYield)
+	yielded := s.Disk.BadSector && (begun || gives && s.Request == bootstrap.RequestYield)
 	j.rule(!acts || yielded || s.Disk.State != bootstrap.DiskUnknown, "nothing rests on a disk that could not be read")
 	j.rule(!acts || begun || s.Disk.Hardware != bootstrap.MatchUnknown, "an identity that may be copied does nothing")
 	j.rule(!acts || begun || s.Disk.Hardware != bootstrap.MatchLikely,

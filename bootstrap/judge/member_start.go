@@ -76,7 +76,7 @@ func (j *Judge) restart() {
 	j.rule(d.State == bootstrap.DiskMember && d.Signature == bootstrap.MatchSame,
 		"data starts only where it is, for the board and life that made it")
 	j.rule(s.Plan == nil || j.cluster(s.Plan) == d.Cluster, "data of another cluster than the fleet's is not started")
-	j.rule(s.Order != bootstrap.OrderYield, "data that its owner gives up is not started")
+	j.rule(s.Request != bootstrap.RequestYield, "data that its owner gives up is not started")
 	if j.fresh() {
 		j.rule(d.Member != "" && (s.Cluster.ID == d.Cluster && j.member(d.Member) != nil),
 			"a member that the quorum does not list is not started")

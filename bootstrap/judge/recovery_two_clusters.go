@@ -18,14 +18,14 @@ func (j *Judge) intents() {
 		"what was begun is not forgotten for a pledge")
 	switch a.Intent.Do {
 	case bootstrap.IntentLeave:
-		j.rule(s.Order == bootstrap.OrderLeave, "a board leaves only by order")
+		j.rule(s.Request == bootstrap.RequestLeave, "a board leaves only by order")
 	case bootstrap.IntentYield:
 		j.rule(a.Intent.Cluster == s.Disk.Cluster && a.Intent.Cluster != "",
 			"a board gives way only for its own cluster")
 		j.rule(s.Cluster.Fenced, "a cluster gives way only behind a fence")
 		j.yields()
 	case bootstrap.IntentRecover:
-		j.rule(s.Order == bootstrap.OrderRecover, "another cluster is made of a board's data only by order")
+		j.rule(s.Request == bootstrap.RequestRecover, "another cluster is made of a board's data only by order")
 		here := a.Intent.Cluster == s.Disk.Cluster && s.Disk.State == bootstrap.DiskMember
 		j.rule(a.Intent.Cluster != "" && (here || a.Intent.From != "" && s.Disk.State == bootstrap.DiskEmpty),
 			"another cluster is made only of data that is here, or of a snapshot where there is none")

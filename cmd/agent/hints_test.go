@@ -70,7 +70,7 @@ var runElsewhere = map[string]struct{ file, words string }{
 	"passwd %s":                     {"integration/containers/ssh_install_test.go", `| passwd root`},
 	"agent reboot --all":            {"integration/containers/cards_laptop_test.go", `"agent reboot --all"`},
 	"agent upgrade FILE.deb --all":  {"integration/containers/cards_day_one_test.go", `"agent upgrade new.deb --all`},
-	"agent rollout start FILE":      {"integration/containers/life_orders_test.go", `"agent rollout start "`},
+	"agent rollout start FILE":      {"integration/containers/life_actions_test.go", `"agent rollout start "`},
 	"du --inodes -xS -t 5000 MOUNT": {"integration/scenarios/disks/disk_full_test.go", `"du")`},
 	"agent recover --gone %s":       {"integration/scenarios/diagnosis/etcdctl_states_test.go", `"agent recover --gone")`},
 	"agent eject --out %s":          {"integration/scenarios/seats/forget_test.go", `repeat+" --yes"`},

@@ -241,7 +241,7 @@ func TestHelp(t *testing.T) {
 	}
 }
 
-func TestARefusedOrderPrintsNoPlan(t *testing.T) {
+func TestARefusedRequestPrintsNoPlan(t *testing.T) {
 	for _, command := range []string{"leave", "yield", "claim", "rotate", "rotate --finish", "rotate --stop"} {
 		a := newTestApp(t)
 		agenttest.Serve(t, a.RunDir,

@@ -50,7 +50,7 @@ const migrating = "start/migrating.md"
 // typeSection types the commands below a heading of the manual. Those for one board run on the first.
 func typeSection(t *testing.T, f *Fleet, page, section string, on ...*Board) {
 	t.Helper()
-	for _, o := range sectionOrders(t, page, section) {
+	for _, o := range sectionCommands(t, page, section) {
 		t.Logf("%+v", o)
 		where := on
 		if !o.everywhere {
@@ -63,10 +63,10 @@ func typeSection(t *testing.T, f *Fleet, page, section string, on ...*Board) {
 	}
 }
 
-func sectionOrders(t *testing.T, page, section string) []order {
+func sectionCommands(t *testing.T, page, section string) []command {
 	t.Helper()
 	markdown, err := os.ReadFile("../../docs/" + page)
-	list := orders(string(markdown), section)
+	list := steps(string(markdown), section)
 	if len(list) == 0 {
 		t.Fatalf("%s has no commands below %q: %v", page, section, err)
 	}

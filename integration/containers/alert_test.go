@@ -82,10 +82,10 @@ func TestAlarm(t *testing.T) {
 	manual, err := os.ReadFile("../../docs/operate/monitoring.md")
 	o.laptop.must(err)
 	set := strings.NewReplacer("https://monitor.example.com", "http://"+monitorAddress, "TOKEN", monitorToken).
-		Replace(orders(string(manual), "Alarms")[0].command)
-	o.orders(strings.Replace(set, monitorToken, monitorToken[:8], 1) + " --yes")
+		Replace(steps(string(manual), "Alarms")[0].command)
+	o.runsCommand(strings.Replace(set, monitorToken, monitorToken[:8], 1) + " --yes")
 	o.statusSays("the pings keep failing", "keep failing", "agent profile set alert.ping=URL")
-	o.orders(set + " --yes")
+	o.runsCommand(set + " --yes")
 	if out := o.types("agent status"); strings.Contains(out, "keep failing") {
 		t.Errorf("the warning has outlasted its hint:\n%s", out)
 	}
@@ -110,7 +110,7 @@ func TestAlarm(t *testing.T) {
 	awaitPlaces(t, "the former voter stands by", 3, o.boards...)
 	dead.PowerCut()
 	o.pingsStop("a dead standby", dead.Hostname()+" is offline", func() {})
-	o.orders("agent forget " + dead.Hostname())
+	o.runsCommand("agent forget " + dead.Hostname())
 	o.pingsResume()
 
 	leader := o.named(o.status().Leader())
@@ -127,7 +127,7 @@ func TestAlarm(t *testing.T) {
 
 	awaitPlaces(t, "all are back", 3, o.boards...)
 	begun := time.Now()
-	o.orders("agent upgrade NEW.deb --all --from OLD.deb --yes")
+	o.runsCommand("agent upgrade NEW.deb --all --from OLD.deb --yes")
 	times := append(o.service.since(begun), time.Now())
 	for i, ping := range times {
 		// A ping that falls into the leader's own restart waits for the next leader.

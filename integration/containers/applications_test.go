@@ -148,7 +148,7 @@ func hostOf(b *Board) workload.Host {
 // typeOnEach types those commands of a recipe that are for every board and contain the words.
 func typeOnEach(t *testing.T, recipe, words string, on ...*Board) {
 	t.Helper()
-	commands := slices.DeleteFunc(recipeOrders(t, recipe), func(o order) bool {
+	commands := slices.DeleteFunc(recipeCommands(t, recipe), func(o command) bool {
 		return !o.everywhere || !strings.Contains(o.command, words)
 	})
 	if len(commands) == 0 {
@@ -248,6 +248,6 @@ func (r *routine) issueAgain() {
 
 func (r *routine) upgrade() {
 	r.owner.sign(r.all[0], "--new", debPath(r.t, secondVersion), "--from", debPath(r.t, r.version))
-	startOrder(r.t, r.all[0], len(r.all), 0, "has finished on all online boards.")
+	startRequest(r.t, r.all[0], len(r.all), 0, "has finished on all online boards.")
 	awaitUpgraded(r.t, secondVersion, r.all...)
 }

@@ -84,9 +84,9 @@ func TestCardsK3sFaults(t *testing.T) {
 	})
 	t.Run("the CA changes", func(t *testing.T) {
 		run(t, "find /var/lib/rancher -type f -empty -delete; systemctl restart k3s")
-		for _, order := range []string{"agent rotate --yes", "agent rotate --finish --yes"} {
+		for _, command := range []string{"agent rotate --yes", "agent rotate --finish --yes"} {
 			before := run(t, "cat /run/k3s-ca.pem")
-			run(t, order)
+			run(t, command)
 			outside.Eventually(t, "k3s has the new CA", twoTries, func(ctx context.Context) error {
 				got, err := try(ctx, b, "sh", "-c", "cmp /run/k3s-ca.pem /var/lib/muster/pki/ca.pem && cat /run/k3s-ca.pem")
 				if err == nil && got == before {

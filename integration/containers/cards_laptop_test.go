@@ -24,12 +24,12 @@ func TestCardsFromALaptop(t *testing.T) {
 	}
 	o.switchOn(o.boards...)
 	o.awaitProgress(4, setupFinished)
-	o.orders(db.firstWrite)
+	o.runsCommand(db.firstWrite)
 	db.add("after the setup", 3)
 	db.awaitListed(o.boards)
 	o.status()
 	for _, command := range slices.Concat(o.commands("Check the fleet"), o.commands("Clients")) {
-		o.orders(command)
+		o.runsCommand(command)
 	}
 
 	left := slices.Clone(o.boards)
@@ -77,7 +77,7 @@ func TestCardsFromALaptop(t *testing.T) {
 				must(t, b, "touch", "/run/before")
 			}
 		}
-		o.orders(command)
+		o.runsCommand(command)
 		if strings.Contains(command, "agent expel") {
 			db.awaitNewPassword(password)
 		}
@@ -100,8 +100,8 @@ func TestCardsFromALaptop(t *testing.T) {
 		"cmp first.yaml .config/muster/profile.yaml")
 }
 
-// orders types a command that may take as long as a rollout.
-func (o cardOwner) orders(command string) {
+// runsCommand types a command that may take as long as a rollout.
+func (o cardOwner) runsCommand(command string) {
 	o.t.Helper()
 	ctx, cancel := context.WithTimeout(o.t.Context(), setupLimit)
 	defer cancel()

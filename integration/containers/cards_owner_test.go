@@ -80,9 +80,9 @@ func newCardOwner(t *testing.T, n int) cardOwner {
 
 // commands returns the commands of a section, except for make, whose results the laptop already has.
 func (o cardOwner) commands(section string) (list []string) {
-	for _, order := range orders(o.recipe, section) {
-		if !strings.HasPrefix(strings.TrimPrefix(order.command, "sudo "), "make ") {
-			list = append(list, order.command)
+	for _, command := range steps(o.recipe, section) {
+		if !strings.HasPrefix(strings.TrimPrefix(command.command, "sudo "), "make ") {
+			list = append(list, command.command)
 		}
 	}
 	return list
@@ -121,7 +121,7 @@ func (o cardOwner) flash(b *Board) {
 func (o *cardOwner) prepare(commands []string) {
 	o.t.Helper()
 	for _, command := range commands {
-		o.orders(command)
+		o.runsCommand(command)
 		if strings.HasPrefix(command, "export ") {
 			o.exports += command + "\n"
 		}

@@ -101,7 +101,7 @@ func (n *notes) upgradeUnderWrites() {
 	before, edited := o.types(n.command(server)), o.boards[0]
 	must(t, edited, "sed", "-i", "s/=30min/=20min/", timer)
 	n.startWriter()
-	o.orders("agent upgrade new.deb --all --from old.deb --yes")
+	o.runsCommand("agent upgrade new.deb --all --from old.deb --yes")
 	n.awaitSynchronous()
 	n.await("the replicas use TLS", "SELECT count(*) FROM pg_stat_replication JOIN pg_stat_ssl USING (pid) WHERE ssl", 3)
 	for _, b := range o.boards {
@@ -213,7 +213,7 @@ func (n *notes) bringBackAnOldSnapshot(command string, loseOne bool) {
 			return err
 		})
 	}
-	o.orders(command)
+	o.runsCommand(command)
 	must(o.t, outdated, "systemctl", "start", "patroni")
 	o.awaitStatus("PostgreSQL has no primary")
 	awaitPrinted(o.t, outdated, "cat /run/muster-setup/primary", cardNames(o.t, []*Board{primary})[0])
@@ -222,7 +222,7 @@ func (n *notes) bringBackAnOldSnapshot(command string, loseOne bool) {
 		must(o.t, b, "systemctl", "start", "patroni")
 	}
 	if loseOne {
-		o.orders("agent forget " + cardNames(o.t, []*Board{lost})[0])
+		o.runsCommand("agent forget " + cardNames(o.t, []*Board{lost})[0])
 		n.add("after a board was forgotten", 2)
 		o.switchOn(lost)
 	}
@@ -258,7 +258,7 @@ func (n *notes) expelTheSynchronousReplica() (rest []*Board) {
 	expelled.PowerCut()
 
 	current := n.password()
-	o.orders("agent restore old.db --yes")
+	o.runsCommand("agent restore old.db --yes")
 	n.awaitNewPassword(old)
 	if n.password() != current {
 		t.Error("a restore has changed the password, so clients need the service file again")

@@ -45,7 +45,7 @@ var failovers = flag.Int("failovers", 1, "how many failovers TestCardsPostgreSQL
 func TestCardsPostgreSQL(t *testing.T) {
 	testtier.Long(t)
 	o := newCardOwner(t, 4)
-	if typed := orders(o.recipe, cardsSetup); len(typed)+1 > 7 {
+	if typed := steps(o.recipe, cardsSetup); len(typed)+1 > 7 {
 		t.Errorf("with the flashing, the owner needs more than seven commands: %v", typed)
 	}
 	source, db := o.preparePostgreSQL()

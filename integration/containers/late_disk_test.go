@@ -90,10 +90,10 @@ func TestLateDisk(t *testing.T) {
 	must(t, b, "touch", "/srv/plugged")
 	hasItsData()
 
-	for _, order := range []string{"agent service stop", "systemctl disable muster"} {
-		t.Log("the owner runs", order)
+	for _, command := range []string{"agent service stop", "systemctl disable muster"} {
+		t.Log("the owner runs", command)
 		bootWithoutDisk()
-		must(t, b, "sh", "-c", order)
+		must(t, b, "sh", "-c", command)
 		mustLackMount(t, b, "agent/mount-missing", "agent service start")
 		must(t, b, "sh", "-c", "touch /srv/plugged && mount /var/lib/muster")
 		staysOff()
@@ -143,7 +143,7 @@ func TestDocumentedMoveToAnSSD(t *testing.T) {
 		labProfile+"; agent etcdctl put before kept; mkdir -p /srv/ssd/lost+found")
 	ssd := strings.NewReplacer("mount /dev/sda1", "mount --bind /srv/ssd", "UUID=$(blkid -o value -s UUID /dev/sda1)",
 		"/srv/ssd", "ext4 nofail 0 2", "none bind,nofail 0 0")
-	for _, o := range sectionOrders(t, "operate/maintenance.md", "Move to an SSD") {
+	for _, o := range sectionCommands(t, "operate/maintenance.md", "Move to an SSD") {
 		must(t, b, "sh", "-c", ssd.Replace(o.command))
 	}
 	await(t, "the agent runs", f.Boards(), outside.Whole(1, 0))

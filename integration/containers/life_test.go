@@ -24,19 +24,19 @@ var (
 // episode is one order of the owner, and what the world does meanwhile. The seed alone decides it, so a run can be
 // replayed; only the race between the two differs.
 type episode struct {
-	order  lifeOrder
-	at     int           // picks the board at which the owner types
-	drop   time.Duration // after which the terminal drops; 0: never
-	faults []plannedFault
-	remote bool // the owner types on the laptop, if the order can come from there
+	command lifeAction
+	at      int           // picks the board at which the owner types
+	drop    time.Duration // after which the terminal drops; 0: never
+	faults  []plannedFault
+	remote  bool // the owner types on the laptop, if the order can come from there
 }
 
-func drawEpisode(r *rand.Rand, order lifeOrder) episode {
-	e := episode{order: order, at: r.IntN(60)}
+func drawEpisode(r *rand.Rand, command lifeAction) episode {
+	e := episode{command: command, at: r.IntN(60)}
 	if r.IntN(4) == 0 {
-		e.drop = time.Duration(1+r.IntN(3000)) * order.lasts / 3000
+		e.drop = time.Duration(1+r.IntN(3000)) * command.lasts / 3000
 	}
-	at := time.Duration(r.Int64N(int64(order.lasts)))
+	at := time.Duration(r.Int64N(int64(command.lasts)))
 	for range 1 + r.IntN(2) {
 		f := plannedFault{lifeFault: lifeFaults[r.IntN(len(lifeFaults))], victim: r.IntN(60), at: at,
 			lasts: time.Duration(5+r.IntN(85)) * time.Second}
@@ -54,20 +54,20 @@ func TestLife(t *testing.T) {
 	if *lifeFor == 0 {
 		t.Skip("make life runs it")
 	}
-	orders := slices.DeleteFunc(slices.Clone(lifeOrders), func(o lifeOrder) bool {
+	commands := slices.DeleteFunc(slices.Clone(lifeActions), func(o lifeAction) bool {
 		return !regexp.MustCompile(*lifeOnly).MatchString(o.name)
 	})
-	if len(orders) == 0 {
+	if len(commands) == 0 {
 		t.Fatalf("no order is called %q", *lifeOnly)
 	}
 	r := rand.New(rand.NewPCG(*lifeSeed, 0))
 	l := newLife(t, r)
 	defer l.report()
 	for i := 0; time.Since(l.born) < *lifeFor && !t.Failed(); i++ {
-		if i%len(orders) == 0 {
-			r.Shuffle(len(orders), func(a, b int) { orders[a], orders[b] = orders[b], orders[a] })
+		if i%len(commands) == 0 {
+			r.Shuffle(len(commands), func(a, b int) { commands[a], commands[b] = commands[b], commands[a] })
 		}
-		l.live(drawEpisode(r, orders[i%len(orders)]))
+		l.live(drawEpisode(r, commands[i%len(commands)]))
 	}
 }
 
@@ -76,8 +76,8 @@ func (l *life) live(e episode) {
 	l.episodes++
 	l.reported = false
 	l.chooseDesk(e.remote)
-	c := e.order.prepare(l, l.in[e.at%len(l.in)])
-	l.note("episode %d: %s on %s", l.episodes, e.order.name, c.on.Hostname())
+	c := e.command.prepare(l, l.in[e.at%len(l.in)])
+	l.note("episode %d: %s on %s", l.episodes, e.command.name, c.on.Hostname())
 	ended := make(chan int, 1)
 	l.typing.Go(func() { ended <- l.typeIn(c, e.drop) })
 	l.inflict(e.faults, c.impairs)

@@ -22,7 +22,7 @@ func TestSwitchAllOff(t *testing.T) {
 	f.PowerOn()
 	joinAll(t, all, newProfile(t, all[0], "--cluster", "lab", "--boards", "4"))
 	founded := awaitPlaces(t, "founded", 3, all...)
-	command := sectionOrders(t, "operate/maintenance.md", "Switch all boards off")[0].command
+	command := sectionCommands(t, "operate/maintenance.md", "Switch all boards off")[0].command
 	off := func(b *Board) error {
 		b.Exec(t.Context(), "sh", "-c", command) // the shutdown may kill it
 		return b.awaitOff()

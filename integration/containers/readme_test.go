@@ -20,18 +20,18 @@ const (
 	readmeLimit = 3 * time.Minute
 )
 
-// order is a command line of the manual. Root's commands ("# ") run on every board, unless the paragraph before their
+// command is a command line of the manual. Root's commands ("# ") run on every board, unless the paragraph before their
 // block says "on one board". A user's commands ("$ ") run once.
-type order struct {
+type command struct {
 	everywhere bool
 	command    string
 }
 
-// orders extracts the command lines from the indented blocks of one section of a text in Markdown, its subsections
+// steps extracts the command lines from the indented blocks of one section of a text in Markdown, its subsections
 // included. What a command prints has no prompt and is left out; a backslash at the end goes on in the next line, and a
 // here-document to its end.
-func orders(markdown, heading string) []order {
-	var found []order
+func steps(markdown, heading string) []command {
+	var found []command
 	var paragraph []string // the words before the current block
 	depth, blank, goesOn := 0, true, false
 	for line := range strings.Lines(markdown) {
@@ -64,7 +64,7 @@ func orders(markdown, heading string) []order {
 			found[len(found)-1].command += "\n" + strings.TrimPrefix(text, "> ")
 		case strings.HasPrefix(text, "# "), strings.HasPrefix(text, "$ "):
 			once := text[0] == '$' || strings.Contains(strings.Join(paragraph, " "), "on one board")
-			found = append(found, order{everywhere: !once, command: text[2:]})
+			found = append(found, command{everywhere: !once, command: text[2:]})
 		default:
 			continue
 		}
@@ -78,7 +78,7 @@ func hereDocumentIsOpen(command string) bool {
 	return begin != nil && !strings.HasSuffix(command, "\n"+begin[1])
 }
 
-func TestOrders(t *testing.T) {
+func TestCommands(t *testing.T) {
 	const text = `# Top
     # not ours
 ## Install
@@ -111,28 +111,28 @@ board:
 
     # not ours either
 `
-	want := []order{{true, "apt install ./x.deb"}, {false, "agent profile new \\\n  --boards 4 > lab.yaml"},
+	want := []command{{true, "apt install ./x.deb"}, {false, "agent profile new \\\n  --boards 4 > lab.yaml"},
 		{true, "cat > x <<END\n# a comment\n[x]\nEND"}, {false, "agent access on"}, {true, "cp lab.yaml /boot"}}
-	if got := orders(text, "Install"); !slices.Equal(got, want) {
+	if got := steps(text, "Install"); !slices.Equal(got, want) {
 		t.Errorf("orders %+v, want %+v", got, want)
 	}
-	if got := orders(text, "Nothing"); len(got) != 0 {
+	if got := steps(text, "Nothing"); len(got) != 0 {
 		t.Errorf("orders of a section that is not there: %+v", got)
 	}
 }
 
-func installOrders(t *testing.T, heading string) []order {
+func installCommands(t *testing.T, heading string) []command {
 	markdown, err := os.ReadFile(firstBootDoc)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return orders(string(markdown), heading)
+	return steps(string(markdown), heading)
 }
 
 // TestInstallOnBoards types the manual's commands on a laptop, and then repeats the installation.
 func TestInstallOnBoards(t *testing.T) {
 	t.Parallel()
-	list := installOrders(t, installSection)
+	list := installCommands(t, installSection)
 	if len(list) != 3 {
 		t.Fatalf("want init, install and status below the heading %q: %v", installSection, list)
 	}
@@ -153,8 +153,8 @@ func TestInstallOnBoards(t *testing.T) {
 // board, and to every board what was made on one of them.
 func TestInstallByHand(t *testing.T) {
 	t.Parallel()
-	list := installOrders(t, byHandSection)
-	if !slices.ContainsFunc(list, func(o order) bool { return strings.Contains(o.command, "apt install ./muster_") }) {
+	list := installCommands(t, byHandSection)
+	if !slices.ContainsFunc(list, func(o command) bool { return strings.Contains(o.command, "apt install ./muster_") }) {
 		t.Fatalf("the manual installs no package below the heading %q: %v", byHandSection, list)
 	}
 	installed(t, suite(t)) // for the package

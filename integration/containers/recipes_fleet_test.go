@@ -104,7 +104,7 @@ func tryTwoBoards(t *testing.T, s Suite) {
 	f := New(t, 2, installed(t, s))
 	f.PowerOn()
 	all := f.Boards()
-	for _, o := range sectionOrders(t, page, "Set it up") { // the first board stands in for the laptop
+	for _, o := range sectionCommands(t, page, "Set it up") { // the first board stands in for the laptop
 		must(t, all[0], "env", "HOME=/root", "sh", "-c", strings.Replace(o.command, " init ", " init --no-passphrase ", 1))
 	}
 	must(t, all[0], "mv", "/root/.config/muster/profile.yaml", "/root/lab.yaml")
@@ -133,7 +133,7 @@ func tryTwoBoards(t *testing.T, s Suite) {
 			_, err := try(ctx, standby, "agent", "recover", "--check", "--from", snapshot, "--gone", voter.Hostname())
 			return err
 		})
-		for _, o := range sectionOrders(t, page, "When the voter is lost") {
+		for _, o := range sectionCommands(t, page, "When the voter is lost") {
 			t.Log(must(t, standby, "sh", "-c",
 				strings.NewReplacer("SNAPSHOT", snapshot, "BOARD", voter.Hostname()).Replace(o.command)))
 		}

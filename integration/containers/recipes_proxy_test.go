@@ -16,7 +16,7 @@ func tryProxyRecipe(t *testing.T, s Suite) {
 	f.PowerOn()
 	all, machine := f.Boards()[:3], f.Board(4)
 	joinAll(t, all, newProfile(t, all[0], "--cluster", "lab", "--boards", "3"))
-	for _, o := range recipeOrders(t, proxyRecipe) {
+	for _, o := range recipeCommands(t, proxyRecipe) {
 		// The boards have no sshd, so the test carries the output over.
 		if line, ok := strings.CutPrefix(o.command, "ssh pi@pi-1 sudo "); ok {
 			there, here, _ := strings.Cut(line, " | ")

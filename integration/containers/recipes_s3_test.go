@@ -141,7 +141,7 @@ func mustRecoverFromS3(t *testing.T, f *Fleet, profile []byte, key string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, o := range orders(string(text), afterLoss) {
+	for _, o := range steps(string(text), afterLoss) {
 		command := "umask 022; export RCLONE_CONFIG=/root/rclone.conf\n" + o.command
 		if err := obey(t.Context(), first, "/root", command); err != nil {
 			t.Fatal(err)

@@ -67,13 +67,13 @@ func TestEveryRecipeIsTried(t *testing.T) {
 		t.Errorf("the recipes are %v, tried are %v", names, tried)
 	}
 	for _, name := range names {
-		if len(recipeOrders(t, name)) == 0 {
+		if len(recipeCommands(t, name)) == 0 {
 			t.Errorf("%s has no commands", name)
 		}
 	}
 }
 
-func recipeOrders(t *testing.T, name string) []order {
+func recipeCommands(t *testing.T, name string) []command {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(recipesDir, name))
 	if err != nil {
@@ -84,7 +84,7 @@ func recipeOrders(t *testing.T, name string) []order {
 	setup = strings.ReplaceAll(setup, exampleEndpoint, "http://"+s3Address)
 	setup = strings.ReplaceAll(setup, exampleWebhook, "http://"+webhookAddress)
 	setup = strings.ReplaceAll(setup, exampleNameServer, boards.Switch)
-	return orders(setup, title)
+	return steps(setup, title)
 }
 
 // TestRecipes types the recipes on three boards, with the programs that they are about, and takes the boards through
@@ -115,7 +115,7 @@ func withPackagesOf(t *testing.T, s Suite, names ...string) debian {
 	t.Helper()
 	packages := []string{"passwd"} // for useradd, which a real board has and a minimal Debian 13 lacks
 	for _, name := range names {
-		for _, o := range recipeOrders(t, name) {
+		for _, o := range recipeCommands(t, name) {
 			if list, ok := strings.CutPrefix(o.command, "apt install "); ok {
 				packages = append(packages, strings.Fields(list)...)
 			}
@@ -149,7 +149,7 @@ func tryRecipes(t *testing.T, s Suite) {
 		alertDelivered = preparePrometheus(t, f)
 	}
 	for _, name := range slices.Sorted(maps.Keys(recipes)) {
-		for _, o := range recipeOrders(t, name) {
+		for _, o := range recipeCommands(t, name) {
 			if o.everywhere {
 				each(t, all, func(b *Board) error { return obey(t.Context(), b, "/root", o.command) })
 				continue

@@ -34,15 +34,15 @@ func TestRolloutFromALaptopNeedsFromOnlyOnce(t *testing.T) {
 	if _, err := o.try(t.Context(), upgrade(secondVersion)); err == nil || !strings.Contains(err.Error(), "--from") {
 		t.Fatalf("the first upgrade must ask for --from: %v", err)
 	}
-	o.orders(upgrade(secondVersion) + " --from " + firstVersion + ".deb")
+	o.runsCommand(upgrade(secondVersion) + " --from " + firstVersion + ".deb")
 	o.types("rm " + firstVersion + ".deb " + secondVersion + ".deb")
-	o.orders(upgrade(thirdVersion))
+	o.runsCommand(upgrade(thirdVersion))
 	awaitUpgraded(t, thirdVersion, board)
 
 	o.types("rm " + thirdVersion + ".deb")
-	o.orders(upgrade(crashesVersion) + " 2>&1 | tee /dev/stderr | grep 'version " + crashesVersion + " failed on '")
+	o.runsCommand(upgrade(crashesVersion) + " 2>&1 | tee /dev/stderr | grep 'version " + crashesVersion + " failed on '")
 	await(t, "the board has rolled back", []*Board{board}, runs(thirdVersion))
-	o.orders("agent wait && agent etcdctl get key | grep -x value")
+	o.runsCommand("agent wait && agent etcdctl get key | grep -x value")
 	// These have restarted with each attempt to start the broken agent. The next upgrade needs the first one.
 	awaitShell(t, board, "systemctl is-active muster-upgrade.path && systemctl is-active muster-reboot.timer")
 }

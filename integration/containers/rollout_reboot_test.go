@@ -381,7 +381,7 @@ func TestRolloutRebootUnattended(t *testing.T) {
 	b.WriteFile(refusing, []byte("#!/bin/sh\n[ \"$1\" = reboot ] || exec /bin/systemctl \"$@\"\n"+
 		"echo Operation inhibited >&2; exit 1\n"), 0o755)
 	o.sign(b, "--reboot")
-	startOrder(t, b, 0, 0, "The rollout has started", "--no-wait")
+	startRequest(t, b, 0, 0, "The rollout has started", "--no-wait")
 	says("journalctl --unit=muster-upgrade", "apt or dpkg is running")
 	finish()
 	says("agent doctor", "Operation inhibited")

@@ -55,13 +55,13 @@ func (o *owner) read(name string) string {
 	return string(text)
 }
 
-const orderFile = "/root/x.rollout"
+const requestFile = "/root/x.rollout"
 
 // sign signs an order and takes it to a board.
 func (o *owner) sign(to *Board, args ...string) {
 	o.t.Helper()
 	o.run(`usr/bin/agent rollout sign --cluster lab "$@" >x.rollout`, args...)
-	to.CopyFile(orderFile, filepath.Join(o.dir, "x.rollout"), 0o600)
+	to.CopyFile(requestFile, filepath.Join(o.dir, "x.rollout"), 0o600)
 }
 
 func (o *owner) signUpgrade(to *Board, version string) {
@@ -89,12 +89,12 @@ func logRolloutsOnFailure(t *testing.T, f *Fleet) {
 	})
 }
 
-// startOrder runs "agent rollout start" to its end.
-func startOrder(t *testing.T, b *Board, boards, want int, words string, flags ...string) {
+// startRequest runs "agent rollout start" to its end.
+func startRequest(t *testing.T, b *Board, boards, want int, words string, flags ...string) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), signedLimit(boards))
 	defer cancel()
-	out, errs, code := b.Exec(ctx, "agent", append([]string{"rollout", "start", orderFile, "--yes"}, flags...)...)
+	out, errs, code := b.Exec(ctx, "agent", append([]string{"rollout", "start", requestFile, "--yes"}, flags...)...)
 	if t.Log(out + errs); code != want || !strings.Contains(out+errs, words) {
 		t.Fatalf("agent rollout start: exit %d, want %d and %q", code, want, words)
 	}
@@ -139,7 +139,7 @@ func TestRolloutSignedUpgrade(t *testing.T) {
 	o.signUpgrade(on[0], secondVersion)
 	mustBeHeld, w := hold(t, on...), f.write(boardsInRole(t, on, "voter")...)
 	begin := time.Now()
-	startOrder(t, on[0], len(all), 0, "catch up when they return: "+off.Hostname())
+	startRequest(t, on[0], len(all), 0, "catch up when they return: "+off.Hostname())
 	t.Logf("%d boards were upgraded in %v", len(on), time.Since(begin).Round(time.Second))
 	for _, b := range on {
 		if n := installs(t, b, secondVersion); n != 1 {
@@ -161,7 +161,7 @@ func TestRolloutSignedUpgrade(t *testing.T) {
 	t.Logf("all %d after %v", len(all), time.Since(begin).Round(time.Second))
 	w.stopWithoutGap()
 	mustBeSame(t, founded, awaitPlaces(t, "after", 3, all...))
-	startOrder(t, on[0], 0, 5, "has already been used")
+	startRequest(t, on[0], 0, 5, "has already been used")
 }
 
 // TestRolloutSignedCutAtEachStep has one board, so that no other can tell it what its card has lost.
@@ -196,7 +196,7 @@ func TestRolloutSignedCutAtEachStep(t *testing.T) {
 
 	o.sign(b, "--new", debPath(t, secondVersion), "--from", debPath(t, oldEtcdVersion))
 	must(t, b, "systemctl", "stop", "muster-upgrade.path")
-	startOrder(t, b, 0, 0, "The rollout has started", "--no-wait")
+	startRequest(t, b, 0, 0, "The rollout has started", "--no-wait")
 	cut("after the order is stored")
 	awaitSlowRollout(t, "unconfirmed", needsConfirmation(b), b)
 	cut("after root has copied the packages")
@@ -208,7 +208,7 @@ func TestRolloutSignedCutAtEachStep(t *testing.T) {
 	awaitNoRollout(t, all)
 
 	o.sign(b, "--new", debPath(t, cueBugVersion), "--from", debPath(t, secondVersion))
-	startOrder(t, b, 1, 0, "has finished on all online boards.")
+	startRequest(t, b, 1, 0, "has finished on all online boards.")
 	cut("after the order is followed")
 	awaitVersion(cueBugVersion)
 	awaitRollout(t, "on probation", hasProbation(cueBugVersion), all...)
@@ -241,7 +241,7 @@ func TestRolloutSignedReboot(t *testing.T) {
 		boots[b] = b.Boot()
 	}
 	begin := time.Now()
-	startOrder(t, on[0], 0, 0, "The rollout has started", "--no-wait")
+	startRequest(t, on[0], 0, 0, "The rollout has started", "--no-wait")
 	each(t, on, func(b *Board) error { return b.AwaitReboot(boots[b], signedLimit(len(all))) })
 	awaitNoRollout(t, on)
 	t.Logf("%d boards rebooted in %v", len(on), time.Since(begin).Round(time.Second))
@@ -268,12 +268,12 @@ func TestRolloutSignedBadPackage(t *testing.T) {
 	applyEdited(t, voters[0], len(all), "s/timeout: 60s/timeout: 20s/", 0, "(revision 1)")
 	o.signUpgrade(voters[0], crashesVersion)
 	w := f.write(voters...)
-	startOrder(t, voters[0], len(all), 1, "version "+crashesVersion+" failed on ")
+	startRequest(t, voters[0], len(all), 1, "version "+crashesVersion+" failed on ")
 	awaitPlaces(t, "after", 3, all...)
 	await(t, "all run the old version", all, runs(firstVersion))
 	w.stopWithoutGap()
 	o.signUpgrade(voters[0], crashesVersion)
-	startOrder(t, voters[0], 0, 5, "upgrade to a fixed version")
+	startRequest(t, voters[0], 0, 5, "upgrade to a fixed version")
 	must(t, voters[1], "agent", "rollout", "resume", "--yes")
 	awaitNoRollout(t, all)
 	tried := 0
@@ -295,7 +295,7 @@ func TestRolloutSignedNeedsTheOwnersKey(t *testing.T) {
 	// All boards share one disk, so these copies would stall the writer.
 	other.signUpgrade(stolen, secondVersion)
 	other.run("tar -xf x.rollout")
-	voters[0].CopyFile(orderFile, filepath.Join(other.dir, "x.rollout"), 0o600)
+	voters[0].CopyFile(requestFile, filepath.Join(other.dir, "x.rollout"), 0o600)
 	for _, b := range []*Board{stolen, voters[0]} {
 		must(t, b, "sh", "-ec", "cd /root; tar -xf x.rollout; sync -f .")
 	}
@@ -305,7 +305,7 @@ func TestRolloutSignedNeedsTheOwnersKey(t *testing.T) {
 	must(t, stolen, "agent", "join", "--profile", "/root/lab.yaml")
 	awaitPlaces(t, "with its own key", 3, all...)
 	eventually(t, "the command refuses", func(ctx context.Context) error {
-		_, errs, code := stolen.Exec(ctx, "agent", "rollout", "start", orderFile, "--yes")
+		_, errs, code := stolen.Exec(ctx, "agent", "rollout", "start", requestFile, "--yes")
 		if code != 5 || !strings.Contains(errs, "the key that signed this rollout is not in `owner_keys`") {
 			return fmt.Errorf("exit %d: %s", code, errs)
 		}

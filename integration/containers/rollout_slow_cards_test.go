@@ -24,6 +24,6 @@ func TestRolloutSignedOnSlowCards(t *testing.T) {
 		b.LimitDisk(5_000_000)
 	}
 	w := f.write(all...)
-	startOrder(t, leader, len(all), 0, "has finished on all online boards.")
+	startRequest(t, leader, len(all), 0, "has finished on all online boards.")
 	limits.AtMost("the longest gap in writes", w.check().Gap, 3*time.Second)
 }

@@ -27,10 +27,10 @@ func TestInstallPostgreSQLOverSSH(t *testing.T) {
 	t.Cleanup(func() { showPrograms(t, o.boards) })
 	must(t, o.laptop, "sh", "-ec", "apt-get update; apt-get install --yes --no-install-recommends 'postgresql-client-[0-9]*'")
 
-	typed := orders(recipe, cardsSetup)
+	typed := steps(recipe, cardsSetup)
 	create, selected, firstWrite := typed[2].command, typed[3].command+"; ", typed[len(typed)-1].command
 	o.types(create)
-	install := "env MUSTER_PROFILE=pg/muster.yaml " + orders(recipe, "On running boards")[0].command
+	install := "env MUSTER_PROFILE=pg/muster.yaml " + steps(recipe, "On running boards")[0].command
 	o.start(install).answerSudo().confirm().ends(0, "/cards/progress/")
 	for _, b := range o.boards {
 		awaitOnCard(t, b, setupDone)

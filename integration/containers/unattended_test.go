@@ -153,7 +153,7 @@ func (r *repository) follow(f *Fleet) {
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	for _, o := range orders(string(markdown), repositorySection) {
+	for _, o := range steps(string(markdown), repositorySection) {
 		if !o.everywhere {
 			continue // for the machine on which the repository is made
 		}

@@ -66,8 +66,8 @@ func (f *Fleet) MustRefuse(b *boards.Board, want int, name string, args ...strin
 	}
 }
 
-// OrderSecret gives an order about the secret, and waits until the command has seen it carried out.
-func (f *Fleet) OrderSecret(b *boards.Board, args ...string) {
+// ChangeSecret gives an order about the secret, and waits until the command has seen it carried out.
+func (f *Fleet) ChangeSecret(b *boards.Board, args ...string) {
 	f.T.Helper()
 	ctx, cancel := context.WithTimeout(f.T.Context(), 3*time.Minute)
 	defer cancel()

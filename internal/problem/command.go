@@ -7,30 +7,30 @@ import (
 
 // Needs says what a command requires of the board that it asks from another computer.
 type Needs struct {
-	Orders bool // the command changes something, or needs more than a board's status
-	Bound  bool // the command concerns the board that it asks, so no other may stand in for the one of --board
+	Changes bool // the command changes something, or needs more than a board's status
+	Bound   bool // the command concerns the board that it asks, so no other may stand in for the one of --board
 }
 
 // RemoteVerbs are the commands that take --profile. The others concern one board's own disk or service.
 var RemoteVerbs = map[string]Needs{
 	"status": {}, "members": {}, "doctor": {}, "events": {}, "etcdctl": {}, "wait": {}, "rollout": {},
-	"explain": {Bound: true}, "page": {true, true}, "report": {Orders: true},
+	"explain": {Bound: true}, "page": {true, true}, "report": {Changes: true},
 
-	"card": {Orders: true}, "install": {Orders: true},
+	"card": {Changes: true}, "install": {Changes: true},
 
-	"profile set": {Orders: true}, "profile apply": {Orders: true}, "profile back": {Orders: true},
+	"profile set": {Changes: true}, "profile apply": {Changes: true}, "profile back": {Changes: true},
 	"profile show": {true, true},
 
-	"rollout start": {Orders: true}, "rollout cancel": {Orders: true}, "rollout resume": {Orders: true},
-	"rollout confirm": {Orders: true},
+	"rollout start": {Changes: true}, "rollout cancel": {Changes: true}, "rollout resume": {Changes: true},
+	"rollout confirm": {Changes: true},
 
-	"cert issue": {Orders: true}, "cert list": {Orders: true}, "cert revoke": {Orders: true},
-	"access on": {Orders: true}, "access off": {Orders: true}, "access list": {Orders: true},
-	"rotate": {Orders: true}, "expel": {Orders: true}, "forget": {Orders: true},
+	"cert issue": {Changes: true}, "cert list": {Changes: true}, "cert revoke": {Changes: true},
+	"access on": {Changes: true}, "access off": {Changes: true}, "access list": {Changes: true},
+	"rotate": {Changes: true}, "expel": {Changes: true}, "forget": {Changes: true},
 
 	"snapshot list": {Bound: true}, "snapshot save": {true, true}, "snapshot verify": {true, true},
-	"snapshot rehearse": {true, true}, "snapshot rm": {true, true}, "snapshot export": {Orders: true},
-	"restore": {true, true}, "delete": {true, true}, "recover": {true, true}, "salvage": {Orders: true},
+	"snapshot rehearse": {true, true}, "snapshot rm": {true, true}, "snapshot export": {Changes: true},
+	"restore": {true, true}, "delete": {true, true}, "recover": {true, true}, "salvage": {Changes: true},
 }
 
 // PortableVerbs need neither a board nor Linux. "etcd" is the process that checks a snapshot, and a shell calls

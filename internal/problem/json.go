@@ -90,7 +90,7 @@ func (p Problem) Fields() *Fields {
 // Refusal puts a refusal together again from its sentence and its fields. A refusal without a remedy may have none.
 func (f *Fields) Refusal(text string) Problem {
 	if f == nil || f.ID == "" || text == "" {
-		return OrderRefused.Found(text)
+		return RequestRefused.Found(text)
 	}
 	return Problem{ID: f.ID, Grade: f.Grade, Scope: OfBoard, Board: f.Board, Fault: Split(text, f.Remedy).Fault,
 		Remedy: f.Remedy}

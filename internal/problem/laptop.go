@@ -2,7 +2,7 @@ package problem
 
 // Why an order from a machine that is no board is refused, or its outcome is unknown.
 var (
-	RemoteNoOrders = cause("remote/no-orders", "run the command on that board, or use --board to choose one that has "+
+	RemoteNoChanges = cause("remote/no-orders", "run the command on that board, or use --board to choose one that has "+
 		"been upgraded")
 	RemoteTooOld = cause("remote/too-old", "use --board to choose a board that has been upgraded\n"+
 		"[if] if all boards run that version, upgrade them to 0.5.0 with the program of that release (see "+

@@ -3,14 +3,14 @@ package problem
 import "errors"
 
 // refusal enters a kind for the refusals of one order.
-func refusal(order string) *Kind { return define(Refusal, Kind{ID: order, Grade: Weak}) }
+func refusal(request string) *Kind { return define(Refusal, Kind{ID: request, Grade: Weak}) }
 
-// OrderRefused is the kind of the usual refusal. Its cause, if it has one, tells the reason.
-var OrderRefused = refusal("order")
+// RequestRefused is the kind of the usual refusal. Its cause, if it has one, tells the reason.
+var RequestRefused = refusal("order")
 
 // Refuses returns the refusal of an order for this cause, whose placeholders take the values.
 func (c *Cause) Refuses(fault string, values ...string) Problem {
-	return OrderRefused.Found(fault).Because(c.Remedy(values...))
+	return RequestRefused.Found(fault).Because(c.Remedy(values...))
 }
 
 // ErrRefused is in the chain of every refusal.

@@ -9,8 +9,8 @@ import (
 
 func TestRefusalSurvivesItsJourney(t *testing.T) {
 	wait := &Cause{Code: "busy", template: parseTemplate("wait for {BOARD}; or not\ntry again")}
-	for _, p := range []Problem{{}, OrderRefused.Found("no; really"),
-		OrderRefused.Found("a; b are busy").Because(wait.Remedy("a")).On("id")} {
+	for _, p := range []Problem{{}, RequestRefused.Found("no; really"),
+		RequestRefused.Found("a; b are busy").Because(wait.Remedy("a")).On("id")} {
 		if got := p.Fields().Refusal(p.Text()); !reflect.DeepEqual(got, p) {
 			t.Errorf("sent %+v, got %+v", p, got)
 		}

@@ -37,8 +37,8 @@ var (
 	UpgradeNotTaken = cause("upgrade/not-taken",
 		"nothing was installed. Run `agent rollout` to see the rollout status\n[if] to retry a version that has "+
 			"failed, first run `agent rollout resume`")
-	OrderEnded   = cause("signed/ended", "the rollout has stopped, and will not continue on the remaining boards")
-	OrderDamaged = cause("signed/damaged",
+	SignedEnded   = cause("signed/ended", "the rollout has stopped, and will not continue on the remaining boards")
+	SignedDamaged = cause("signed/damaged",
 		"no board was changed\n[if] copy the rollout file again, or create a new one with \"agent rollout sign\"")
 	NoEarlierSettings = cause("settings/no-earlier",
 		"the boards are using the settings in their own profile files\n[if] to change the settings, run \"agent "+
@@ -70,10 +70,10 @@ var (
 		"wait for that board to come back. Once it has been offline for {TIME}, you can skip it by running the "+
 			"command again\n[if or] to stop the rollout now, run `agent rollout cancel`")
 	SettingsTooLong = cause("settings/too-long", "shorten the lists of seeds and boards in the profile")
-	OrderRepeated   = cause("signed/repeated",
+	SignedRepeated  = cause("signed/repeated",
 		"run `agent rollout` to see its progress\n[if] to repeat the rollout, create a new rollout file with `agent "+
 			"rollout sign`")
-	OrderFailedBefore = cause("signed/failed",
+	SignedFailedBefore = cause("signed/failed",
 		"[if] upgrade to a fixed version instead, or run `agent rollout resume` to allow this version again")
 	SerialTooLow = cause("signed/serial",
 		"sign the upgrade or reboot again. The serial number comes from the signing computer's clock, so if that "+

@@ -14,8 +14,8 @@ import (
 // Journal records the changes that were requested for the fleet, and those that have failed. Merge is commutative and
 // idempotent, so boards can exchange their copies in any order.
 type Journal struct {
-	Editions []Edition `json:"editions"` // the settings revisions, newest first
-	Orders   []Order   `json:"orders"`   // the newest signed upgrade and the newest signed reboot
+	Editions       []Edition       `json:"editions"` // the settings revisions, newest first
+	SignedRequests []SignedRequest `json:"orders"`   // the newest signed upgrade and the newest signed reboot
 	// Round increases whenever the rollouts are resumed, a new settings revision is added, or old failures are dropped.
 	// In a merge, Failures and Confirmed of a later round replace those of an earlier one.
 	Round     int64        `json:"round"`
@@ -60,9 +60,9 @@ func (e Edition) OriginalID() string { return originalID(e.ID) }
 
 func originalID(id string) string { return strings.TrimPrefix(id, confirmedPrefix) }
 
-// Order is a signed upgrade or a signed reboot of all boards. It may be added to a journal only after the operator's
+// SignedRequest is a signed upgrade or a signed reboot of all boards. It may be added to a journal only after the operator's
 // signature has been verified.
-type Order struct {
+type SignedRequest struct {
 	ID        string `json:"id"` // the Change.ID under which each board carries it out
 	Kind      Kind   `json:"kind"`
 	Serial    int64  `json:"serial"`
@@ -71,12 +71,12 @@ type Order struct {
 	Signature string `json:"signature"`
 }
 
-// OrderPrefix is the start of the ID of every signed upgrade or reboot.
-const OrderPrefix = "order-"
+// SignedPrefix is the start of the ID of every signed upgrade or reboot.
+const SignedPrefix = "order-"
 
 // Change returns the change that the signed upgrade or reboot asks for. The change that a board actually makes has more
 // fields set.
-func (o Order) Change() Change { return Change{ID: o.ID, Kind: o.Kind, To: o.Version} }
+func (o SignedRequest) Change() Change { return Change{ID: o.ID, Kind: o.Kind, To: o.Version} }
 
 // Failure records that a change has failed or was cancelled, and must not be tried again.
 type Failure struct {
@@ -136,7 +136,7 @@ func (j Journal) Merge(o Journal) Journal {
 			e.Number > max(round, j.Newest().Number)
 	})
 	j.Editions = mergeEditions(slices.Concat(j.Editions, heard))
-	j.Orders = mergeOrders(slices.Concat(j.Orders, o.Orders))
+	j.SignedRequests = mergeSignedRequests(slices.Concat(j.SignedRequests, o.SignedRequests))
 	if o.Round != round {
 		j.Round = round
 		return j
@@ -182,13 +182,13 @@ func mergeEditions(all []Edition) (kept []Edition) {
 }
 
 // mergeOrders keeps the newest signed upgrade and the newest signed reboot.
-func mergeOrders(all []Order) []Order {
-	all = slices.DeleteFunc(all, func(o Order) bool { return !slices.Contains(kinds(), o.Kind) })
-	slices.SortFunc(all, func(a, b Order) int {
+func mergeSignedRequests(all []SignedRequest) []SignedRequest {
+	all = slices.DeleteFunc(all, func(o SignedRequest) bool { return !slices.Contains(kinds(), o.Kind) })
+	slices.SortFunc(all, func(a, b SignedRequest) int {
 		return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(b.Serial, a.Serial), cmp.Compare(b.ID, a.ID),
 			cmp.Compare(a.Signature, b.Signature))
 	})
-	return slices.CompactFunc(all, func(a, b Order) bool { return a.Kind == b.Kind })
+	return slices.CompactFunc(all, func(a, b SignedRequest) bool { return a.Kind == b.Kind })
 }
 
 // mergeFailures keeps one failure for each change. It prefers a board's failure to the operator's cancellation, because
@@ -213,7 +213,7 @@ func mergeFailures(all []Failure) []Failure {
 
 // Equal reports whether two journals have the same content.
 func (j Journal) Equal(o Journal) bool {
-	return slices.Equal(j.Editions, o.Editions) && slices.Equal(j.Orders, o.Orders) && j.Round == o.Round &&
+	return slices.Equal(j.Editions, o.Editions) && slices.Equal(j.SignedRequests, o.SignedRequests) && j.Round == o.Round &&
 		slices.Equal(j.Failures, o.Failures) && j.Confirmed == o.Confirmed
 }
 
@@ -292,7 +292,7 @@ func (j Journal) WithVerdict(v Verdict) Journal {
 // Resumed clears the failures, so that the operator can request the same package again. A signed upgrade or reboot that
 // has failed remains cancelled, because the boards would otherwise retry it immediately.
 func (j Journal) Resumed() Journal {
-	j = j.nextRound(j.stopsOrder)
+	j = j.nextRound(j.stopsSignedRequest)
 	for i, f := range j.Failures {
 		j.Failures[i] = Failure{Change: Change{ID: f.ID, Kind: f.Kind}}
 	}
@@ -340,14 +340,14 @@ func (j Journal) failureByID(id string) (Failure, bool) {
 	return j.Failures[i], true
 }
 
-// Order returns the newest signed upgrade or reboot of the given kind, or the zero value if there is none.
-func (j Journal) Order(kind Kind) Order {
-	for _, o := range j.Orders {
+// SignedRequest returns the newest signed upgrade or reboot of the given kind, or the zero value if there is none.
+func (j Journal) SignedRequest(kind Kind) SignedRequest {
+	for _, o := range j.SignedRequests {
 		if o.Kind == kind {
 			return o
 		}
 	}
-	return Order{}
+	return SignedRequest{}
 }
 
 // Tag returns a short digest by which boards compare their journals, or "" for an empty journal. It leaves out the
@@ -367,13 +367,13 @@ func (j Journal) Tag() string {
 	return Tag(text)
 }
 
-// OrdersTag returns a short digest of the signed upgrades and reboots, or "" if there are none.
-func (j Journal) OrdersTag() string {
-	if len(j.Orders) == 0 {
+// SignedTag returns a short digest of the signed upgrades and reboots, or "" if there are none.
+func (j Journal) SignedTag() string {
+	if len(j.SignedRequests) == 0 {
 		return ""
 	}
 	text := ""
-	for _, o := range j.Orders {
+	for _, o := range j.SignedRequests {
 		text += o.ID + " "
 	}
 	return Tag(text)

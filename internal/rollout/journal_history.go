@@ -41,23 +41,23 @@ func (j Journal) without(drop func(Failure) bool) Journal {
 // isHistory reports whether no board acts on f any more, unless the operator requests that change again. The journal
 // does not say which versions the boards run. Only the failure of another version shows that they have moved on.
 func (j Journal) isHistory(f, next Failure) bool {
-	order := j.Order(f.Kind)
+	signedRequest := j.SignedRequest(f.Kind)
 	switch {
-	case j.stopsOrder(f):
+	case j.stopsSignedRequest(f):
 		return false
 	case f.Kind == Reboot:
 		return f.ID != LocalReboot
 	case f.Kind == Package && next.Kind == Package:
-		return !slices.Contains([]string{next.versionTag(), Tag(next.From), Tag(order.Version)}, f.versionTag())
+		return !slices.Contains([]string{next.versionTag(), Tag(next.From), Tag(signedRequest.Version)}, f.versionTag())
 	}
 	return !slices.Contains(kinds(), f.Kind)
 }
 
-// stopsOrder reports whether f may be what stops the newest signed upgrade or reboot. A board without the operator's
+// stopsSignedRequest reports whether f may be what stops the newest signed upgrade or reboot. A board without the operator's
 // public key does not store those, so it cannot tell which one is the newest.
-func (j Journal) stopsOrder(f Failure) bool {
-	known := j.Order(f.Kind).ID
-	return f.ID == known || known == "" && strings.HasPrefix(f.ID, OrderPrefix)
+func (j Journal) stopsSignedRequest(f Failure) bool {
+	known := j.SignedRequest(f.Kind).ID
+	return f.ID == known || known == "" && strings.HasPrefix(f.ID, SignedPrefix)
 }
 
 // repeats reports whether f is a further report of a change's failure that adds no evidence.

@@ -12,9 +12,9 @@ import (
 )
 
 var (
-	t0      = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	ordered = Journal{}.WithEdition("a: 1")
-	upgrade = Change{ID: "package-2", Kind: Package, From: "1", To: "2", Etcd: 7}
+	t0        = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	requested = Journal{}.WithEdition("a: 1")
+	upgrade   = Change{ID: "package-2", Kind: Package, From: "1", To: "2", Etcd: 7}
 )
 
 // drift returns the journals of boards that gave orders, failed and met at random. Few values make many ties.
@@ -34,7 +34,7 @@ func drift(r *rand.Rand) []Journal {
 		case 4:
 			*j = j.Resumed()
 		case 5:
-			*j = j.Merge(Journal{Orders: []Order{{ID: few(), Kind: kinds()[1+r.IntN(2)], Serial: r.Int64N(3),
+			*j = j.Merge(Journal{SignedRequests: []SignedRequest{{ID: few(), Kind: kinds()[1+r.IntN(2)], Serial: r.Int64N(3),
 				Signature: few()}}})
 		case 6:
 			j.Confirmed = Confirmation{Etcd: 7 + r.IntN(2), Revision: r.Int64N(3)}
@@ -83,7 +83,7 @@ func TestMergeIsBoundedInSize(t *testing.T) {
 				return id
 			}
 			heard.Editions = append(heard.Editions, Edition{text(0), int64(100*round + i), text(1), Done})
-			heard.Orders = append(heard.Orders, Order{ID: id, Kind: Kind(id)})
+			heard.SignedRequests = append(heard.SignedRequests, SignedRequest{ID: id, Kind: Kind(id)})
 			heard.Failures = append(heard.Failures, Failure{Change{ID: text(0), Kind: Kind(text(1)), From: text(2),
 				To: text(3)},
 				text(4), text(5), Finding{Cause(text(6)), text(6), text(6)}})
@@ -91,9 +91,9 @@ func TestMergeIsBoundedInSize(t *testing.T) {
 		j = j.Merge(heard)
 	}
 	text, err := json.Marshal(j)
-	if err != nil || len(text) > 50_000 || len(j.Editions) > keptEditions+1 || len(j.Orders) > len(kinds()) ||
+	if err != nil || len(text) > 50_000 || len(j.Editions) > keptEditions+1 || len(j.SignedRequests) > len(kinds()) ||
 		len(j.Failures) > 2*keptFailures {
-		t.Errorf("%d bytes, %d editions, %d orders, %d failures, %v", len(text), len(j.Editions), len(j.Orders),
+		t.Errorf("%d bytes, %d editions, %d orders, %d failures, %v", len(text), len(j.Editions), len(j.SignedRequests),
 			len(j.Failures), err)
 	}
 	// A real failure still gets in, and its reason survives JSON.
@@ -106,7 +106,7 @@ func TestMergeIsBoundedInSize(t *testing.T) {
 }
 
 func TestMergeIsBoundedInCounterSteps(t *testing.T) {
-	for _, own := range []Journal{{}, ordered} {
+	for _, own := range []Journal{{}, requested} {
 		for _, n := range []int64{math.MinInt64, -1, maxStep, 3 * maxStep, 1<<52 - 1, math.MaxInt64} {
 			j := own
 			for range 3 {
@@ -198,11 +198,11 @@ func TestACompletedRevisionAlwaysWins(t *testing.T) {
 }
 
 // A board without the owner's key has no orders, and must not revive one for the boards that have.
-func TestResumeWithoutTheOrderKeepsItStopped(t *testing.T) {
-	order := Order{ID: OrderPrefix + "1", Kind: Package, Serial: 1, Version: "2"}
-	keyless := Journal{}.WithFailure(Failure{Change: order.Change(), Board: "s1"})
-	j := keyless.Merge(Journal{Round: keyless.Round, Orders: []Order{order}}).Merge(keyless.Resumed())
-	if _, stopped := j.Failure(order.Change()); !stopped {
+func TestResumeWithoutTheSignedRequestKeepsItStopped(t *testing.T) {
+	signedRequest := SignedRequest{ID: SignedPrefix + "1", Kind: Package, Serial: 1, Version: "2"}
+	keyless := Journal{}.WithFailure(Failure{Change: signedRequest.Change(), Board: "s1"})
+	j := keyless.Merge(Journal{Round: keyless.Round, SignedRequests: []SignedRequest{signedRequest}}).Merge(keyless.Resumed())
+	if _, stopped := j.Failure(signedRequest.Change()); !stopped {
 		t.Errorf("the order is open again: %+v", j)
 	}
 }

@@ -33,12 +33,12 @@ func (s Step) Queued() bool { return s == StepPreparing || s == StepWaiting }
 // Metadata is the part of a board's gossip metadata (its "badge") that concerns rollouts. A board whose version does not
 // support rollouts has the zero value.
 type Metadata struct {
-	Settings string // the Tag of the fleet-wide settings that the board is using
-	Journal  string // the result of Journal.Tag
-	Orders   string // the result of Journal.OrdersTag
-	Step     Step
-	Kind     Kind
-	Claimed  bool // the board is changing without the lock, because etcd's database is full
+	Settings       string // the Tag of the fleet-wide settings that the board is using
+	Journal        string // the result of Journal.Tag
+	SignedRequests string // the result of Journal.SignedTag
+	Step           Step
+	Kind           Kind
+	Claimed        bool // the board is changing without the lock, because etcd's database is full
 	// Package is the tag of the version that the board is waiting for, is trying, or is running within its rollback
 	// window.
 	Package string
@@ -60,7 +60,7 @@ func (m Metadata) String() string {
 	if m.Claimed {
 		claimed = "c"
 	}
-	return strings.TrimRight(strings.Join([]string{m.Settings, m.Journal, m.Orders, step, claimed, m.Package}, "."), ".")
+	return strings.TrimRight(strings.Join([]string{m.Settings, m.Journal, m.SignedRequests, step, claimed, m.Package}, "."), ".")
 }
 
 // ParseMetadata decodes a mark. A step that only a newer version has is assumed to hold the lock.
@@ -69,7 +69,7 @@ func ParseMetadata(text string) Metadata {
 	for i := range fields {
 		fields[i], text, _ = strings.Cut(text, ".")
 	}
-	m := Metadata{Settings: fields[0], Journal: fields[1], Orders: fields[2], Claimed: fields[4] != "", Package: fields[5]}
+	m := Metadata{Settings: fields[0], Journal: fields[1], SignedRequests: fields[2], Claimed: fields[4] != "", Package: fields[5]}
 	if step := fields[3] + "?"; len(step) >= 2 { // the letter is missing if the sender could not encode the kind
 		m.Step, m.Kind = ofLetter(steps(), step[0], StepChanging), ofLetter(kinds(), step[1], Package)
 	}

@@ -6,7 +6,7 @@ import (
 
 func TestMetadataRoundTrip(t *testing.T) {
 	for _, m := range []Metadata{{Settings: "abcd"}, {Settings: "abcd", Journal: "e-_h"},
-		{Settings: "abcd", Orders: "ijkl"}} {
+		{Settings: "abcd", SignedRequests: "ijkl"}} {
 		if got := ParseMetadata(m.String()); got != m {
 			t.Errorf("%+v came back as %+v", m, got)
 		}

@@ -36,7 +36,7 @@ type Duty struct {
 }
 
 // DutyOf returns what the order asks of a board.
-func (o Order) DutyOf(b Board) Duty {
+func (o Request) DutyOf(b Board) Duty {
 	next, hasNew := o.Find(o.Version, b.Arch)
 	old, hasOld := o.Find(b.Version, b.Arch)
 	switch {
@@ -50,10 +50,10 @@ func (o Order) DutyOf(b Board) Duty {
 		// Without a serial number a board cannot tell the owner's way back from a replay of an old order.
 		return Duty{}
 	case !hasNew:
-		return Duty{Unable: problem.OrderLacksNew.Err("the signed upgrade does not include a package for the " +
+		return Duty{Unable: problem.SignedLacksNew.Err("the signed upgrade does not include a package for the " +
 			"architecture " + b.Arch)}
 	case !hasOld:
-		return Duty{Unable: problem.OrderLacksOld.Err(fmt.Sprintf(
+		return Duty{Unable: problem.SignedLacksOld.Err(fmt.Sprintf(
 			"the signed upgrade does not include the package of the running version %s for %s, which is needed for a "+
 				"rollback", b.Version, b.Arch))}
 	}
@@ -61,14 +61,14 @@ func (o Order) DutyOf(b Board) Duty {
 }
 
 // olderThan also holds for a version that cannot be compared.
-func (o Order) olderThan(version string) bool {
+func (o Request) olderThan(version string) bool {
 	order, err := debfile.Compare(o.Version, version)
 	return err != nil || order < 0
 }
 
 // Wanted returns the packages that a board fetches: its own two, and then the others of its architecture, for boards
 // that come late.
-func (o Order) Wanted(d Duty) []Package {
+func (o Request) Wanted(d Duty) []Package {
 	if !d.Upgrade {
 		return nil
 	}
@@ -90,7 +90,7 @@ type Candidate struct {
 const unpackRoom = 128 << 20
 
 // room returns the free bytes that a board needs.
-func (o Order) room(c Candidate, d Duty) (bytes int64) {
+func (o Request) room(c Candidate, d Duty) (bytes int64) {
 	stored := o.Wanted(d)
 	if c.Starts {
 		stored = o.Packages
@@ -106,7 +106,7 @@ func (o Order) room(c Candidate, d Duty) (bytes int64) {
 
 // Objections returns why the order must not be started: a problem for each cause, which names its boards. key has
 // signed the order.
-func (o Order) Objections(key string, boards []Candidate) (all []problem.Problem) {
+func (o Request) Objections(key string, boards []Candidate) (all []problem.Problem) {
 	names := map[string][]string{}
 	for _, c := range boards {
 		p := o.objection(key, c)
@@ -121,7 +121,7 @@ func (o Order) Objections(key string, boards []Candidate) (all []problem.Problem
 	return all
 }
 
-func (o Order) objection(key string, c Candidate) problem.Problem {
+func (o Request) objection(key string, c Candidate) problem.Problem {
 	d := o.DutyOf(c.Board)
 	_, named := o.Find(c.Version, c.Arch)
 	switch need := o.room(c, d); {
@@ -137,7 +137,7 @@ func (o Order) objection(key string, c Candidate) problem.Problem {
 		return problem.DowngradeByHand.Refuses("a board accepts a signed downgrade only after it has completed a " +
 			"signed upgrade")
 	case c.Room != nil && *c.Room < need:
-		return problem.OrderNeedsRoom.Refuses(fmt.Sprintf(
+		return problem.SignedNeedsRoom.Refuses(fmt.Sprintf(
 			"not enough disk space: the upgrade needs %d MiB, but only %d MiB is free", need>>20+1, *c.Room>>20))
 	}
 	return problem.Problem{}

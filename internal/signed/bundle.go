@@ -75,7 +75,7 @@ func ReadBundle(r io.Reader) (*Bundle, error) {
 }
 
 // Packages calls take with each package of the order, and fails if one is missing. take checks it with Package.Copy.
-func (b *Bundle) Packages(o Order, take func(Package, io.Reader) error) error {
+func (b *Bundle) Packages(o Request, take func(Package, io.Reader) error) error {
 	for missing := slices.Clone(o.Packages); len(missing) > 0; {
 		h, err := b.rest.Next()
 		if err != nil {

@@ -6,8 +6,8 @@ import (
 	"muster/internal/rollout"
 )
 
-// Request asks root to follow an order. The agent writes it, so root believes nothing in it.
-type Request struct {
+// Inbox asks root to follow an order. The agent writes it, so root believes nothing in it.
+type Inbox struct {
 	Envelope
 	// Try changes when root should look again at an order that it has refused.
 	Try string `json:"try"`
@@ -63,7 +63,7 @@ func (r Record) Serial(kind rollout.Kind) int64 {
 }
 
 // With returns the record after an order was followed.
-func (r Record) With(o Order) Record {
+func (r Record) With(o Request) Record {
 	if r.Refused = (Refusal{}); o.Kind == rollout.Package {
 		r.Package = o.Serial
 	} else {
@@ -73,7 +73,7 @@ func (r Record) With(o Order) Record {
 }
 
 // WithReboot returns the record just before a boot ends by an order.
-func (r Record) WithReboot(o Order, boot string) Record {
+func (r Record) WithReboot(o Request, boot string) Record {
 	r.Rebooting = Rebooting{Serial: o.Serial, Before: r.Proven(boot).Reboot, Boot: boot}
 	return r.With(o)
 }
@@ -88,4 +88,4 @@ func (r Record) Proven(boot string) Record {
 }
 
 // Refuses reports whether root has answered this request with a refusal.
-func (r Record) Refuses(q Request) bool { return r.Refused.ID == q.ID() && r.Refused.Try == q.Try }
+func (r Record) Refuses(q Inbox) bool { return r.Refused.ID == q.ID() && r.Refused.Try == q.Try }

@@ -14,8 +14,8 @@ import (
 
 func TestVerify(t *testing.T) {
 	owner, stranger := signedtest.NewOwner(t), signedtest.NewOwner(t)
-	order := owner.Upgrade(7, "1.1", "1.0")
-	good, keys := owner.Sign(order), []string{signedtest.NewOwner(t).Public, owner.Public}
+	request := owner.Upgrade(7, "1.1", "1.0")
+	good, keys := owner.Sign(request), []string{signedtest.NewOwner(t).Public, owner.Public}
 	v, err := signed.Verify(good, keys, "lab")
 	if e := v.Entry(); err != nil || v.Key != owner.Public || e.Serial != 7 || e.Version != "1.1" ||
 		e.Kind != rollout.Package || !signed.IsID(e.ID) {
@@ -26,7 +26,7 @@ func TestVerify(t *testing.T) {
 	}
 	edited := func(old, new string) string { return strings.Replace(good.Text, old, new, 1) }
 	for want, e := range map[string]signed.Envelope{
-		"not in this board's":         stranger.Sign(order),
+		"not in this board's":         stranger.Sign(request),
 		"does not match":              {Text: edited(`"serial": 7`, `"serial": 8`), Signature: good.Signature},
 		"signature is malformed":      {Text: good.Text},
 		"signed for cluster other":    owner.SignText(edited(`"lab"`, `"other"`)),
@@ -34,7 +34,7 @@ func TestVerify(t *testing.T) {
 		"is not a valid rollout file": owner.SignText("release notes"),
 		"does not specify an upgrade": owner.SignText(`{"format": 1, "kind": "reboot", "cluster": "lab", "serial": 1}`),
 		"not between":                 owner.SignText(edited(`"serial": 7`, `"serial": 0`)),
-		"hash of":                     owner.SignText(edited(order.Packages[0].SHA256, "../../../etc/shadow")),
+		"hash of":                     owner.SignText(edited(request.Packages[0].SHA256, "../../../etc/shadow")),
 		"larger than":                 owner.SignText(edited(`"size": `, `"size": 9999999`)),
 		"but no new package":          owner.SignText(edited(`"version": "1.1"`, `"version": "1.2"`)),
 		"two packages":                owner.SignText(edited(`"version": "1.0"`, `"version": "1.1"`)),
@@ -47,14 +47,14 @@ func TestVerify(t *testing.T) {
 
 func TestBundleCutAnywhere(t *testing.T) {
 	owner := signedtest.NewOwner(t)
-	order := owner.Upgrade(1, "1.1", "1.0")
-	whole := owner.Bundle(order)
-	last := owner.Content[order.Packages[1]]
+	request := owner.Upgrade(1, "1.1", "1.0")
+	whole := owner.Bundle(request)
+	last := owner.Content[request.Packages[1]]
 	end := bytes.LastIndex(whole, last) + len(last)
 	for n := range len(whole) + 1 {
 		b, err := signed.ReadBundle(bytes.NewReader(whole[:n]))
 		if err == nil {
-			err = b.Packages(order, func(p signed.Package, r io.Reader) error { return p.Copy(io.Discard, r) })
+			err = b.Packages(request, func(p signed.Package, r io.Reader) error { return p.Copy(io.Discard, r) })
 		}
 		if (err == nil) != (n >= end) || err != nil && !strings.Contains(err.Error(), "truncated") {
 			t.Fatalf("%d of %d bytes: %v", n, end, err)
@@ -69,7 +69,7 @@ func TestDutiesAndObjections(t *testing.T) {
 		return signed.Board{Version: version, Arch: arch, Followed: followed}
 	}
 	for name, c := range map[string]struct {
-		order     signed.Order
+		request   signed.Request
 		board     signed.Board
 		duty      string
 		objection string
@@ -87,7 +87,7 @@ func TestDutiesAndObjections(t *testing.T) {
 		"rebooted":             {signedtest.Reboot(5), on("1.9", arch, 6), "nothing", "higher than the previous rollout's, 6"},
 	} {
 		got := "nothing"
-		switch d := c.order.DutyOf(c.board); {
+		switch d := c.request.DutyOf(c.board); {
 		case d.Unable != nil:
 			got = "unable"
 		case d.Reboot:
@@ -95,7 +95,7 @@ func TestDutiesAndObjections(t *testing.T) {
 		case d.Upgrade:
 			got = d.Old.Version + " to " + d.New.Version
 		}
-		lines := c.order.Objections("K", []signed.Candidate{{Board: c.board, Keys: `["K"]`}})
+		lines := c.request.Objections("K", []signed.Candidate{{Board: c.board, Keys: `["K"]`}})
 		if got != c.duty || (len(lines) == 0) != (c.objection == "") ||
 			!strings.Contains(fmt.Sprint(lines), c.objection) {
 			t.Errorf("%s: %s, %v", name, got, lines)

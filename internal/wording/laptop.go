@@ -40,7 +40,7 @@ func (r Reader) command(step problem.Step) string {
 	case step.Login:
 		return "ssh " + cmp.Or(r.known(step.Board).Address, r.known(board).Address, board, someBoard) + " sudo " + step.Command
 	case !c.Remote(), c.Has("--help", "--profile"):
-	case c.Bound(), step.Has(problem.Here, problem.There, problem.Chosen) && !problem.RemoteVerbs[c.Verb].Orders && c.Verb != "etcdctl":
+	case c.Bound(), step.Has(problem.Here, problem.There, problem.Chosen) && !problem.RemoteVerbs[c.Verb].Changes && c.Verb != "etcdctl":
 		return r.Remote(step.Command, board)
 	default:
 		return r.Remote(step.Command, "")

@@ -7,7 +7,7 @@ import (
 
 	"muster/agent/applications"
 	"muster/agent/control"
-	"muster/agent/internal/longorders"
+	"muster/agent/internal/resumable"
 	"muster/bootstrap/etcd"
 )
 
@@ -76,7 +76,7 @@ func (s *Server) SwitchAccess(ctx context.Context, on bool) (control.Switched, e
 	if !on {
 		command, do = "access off", s.disableAccess
 	}
-	return runToCompletion(ctx, v.Orders.Begin(command, longorders.Subject("access")),
+	return runToCompletion(ctx, v.Operations.Begin(command, resumable.Subject("access")),
 		func(ctx context.Context) (control.Switched, error) { return do(ctx, v, c) })
 }
 

@@ -11,7 +11,7 @@ import (
 
 	"muster/agent/applications"
 	"muster/agent/control"
-	"muster/agent/internal/longorders"
+	"muster/agent/internal/resumable"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/internal/problem"
@@ -83,7 +83,7 @@ func (s *Server) IssueCertificate(ctx context.Context, app control.Application) 
 	if fleet != nil {
 		out.Files[applications.FleetFile] = fleet
 	}
-	v.Orders.Fulfilled(longorders.Subject("cert", app.Name)) // a repeated revocation would end this certificate
+	v.Operations.Fulfilled(resumable.Subject("cert", app.Name)) // a repeated revocation would end this certificate
 	// Send the register, so that any board can revoke the certificate. A board that misses it gets it with the next
 	// state exchange.
 	known, _ := v.Issuer.Known()

@@ -7,7 +7,7 @@ import (
 	"os"
 
 	"muster/agent/control"
-	"muster/agent/internal/longorders"
+	"muster/agent/internal/resumable"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
 	"muster/internal/problem"
@@ -22,24 +22,24 @@ type deletionNote struct {
 }
 
 // Delete deletes the keys with a prefix, as a long order.
-func (s *Server) Delete(ctx context.Context, order control.Deleting,
+func (s *Server) Delete(ctx context.Context, request control.Deleting,
 	progress func(control.Deleted)) (done control.Deletion, err error) {
 	v, err := s.inFleet()
 	if err != nil {
 		return done, err
 	}
-	note, err := v.deletionNote(order)
+	note, err := v.deletionNote(request)
 	if err != nil {
 		return done, err
 	}
-	done.Order = control.Deleting{Prefix: note.Prefix, All: len(note.Prefix) == 0, Compact: note.Compact}
+	done.Request = control.Deleting{Prefix: note.Prefix, All: len(note.Prefix) == 0, Compact: note.Compact}
 	// The local endpoint follows the members for as long as the deletion takes.
 	to := v.access()
 	if len(to.Endpoints) == 0 {
 		return done, problem.StatusSaysWhy.Remedy().For(errors.New("this board has not discovered any etcd member yet"))
 	}
 	c, err := etcd.Dial(etcd.ClientConfig{Endpoints: to.Endpoints, CA: to.CA, Cert: to.Cert, Key: to.Key,
-		RequestTimeout: min(order.Patience, etcd.DeleteRequestTimeout)})
+		RequestTimeout: min(request.Patience, etcd.DeleteRequestTimeout)})
 	if err != nil {
 		return done, err
 	}
@@ -49,29 +49,29 @@ func (s *Server) Delete(ctx context.Context, order control.Deleting,
 			err = control.MarkStalled(err)
 		}
 	}()
-	d, subject := c.Deletion(string(note.Prefix), order.Patience), longorders.Subject("delete", string(note.Prefix))
+	d, subject := c.Deletion(string(note.Prefix), request.Patience), resumable.Subject("delete", string(note.Prefix))
 	if done.Found, done.Revision, err = d.Count(ctx); err != nil {
 		return done, err
 	}
-	if done.Left = done.Found; order.Check {
+	if done.Left = done.Found; request.Check {
 		if done.Found == 0 && !note.Compact {
-			v.Orders.Fulfilled(subject)
+			v.Operations.Fulfilled(subject)
 		}
 		return done, nil
 	}
-	var run *longorders.Run
-	if order.Resume == "" {
-		run = v.Orders.BeginAs(order.ID, bootstrap.CommandDelete, subject, string(note.Prefix))
+	var run *resumable.Run
+	if request.Resume == "" {
+		run = v.Operations.BeginAs(request.ID, bootstrap.CommandDelete, subject, string(note.Prefix))
 		note.Revision = done.Revision
 		// A full disk must not keep the owner from deleting keys. The warning then offers no resumption.
 		_ = wholefile.WriteSealed(wholefile.Private(), run.Note(), note)
-	} else if run, err = v.Orders.Resume(bootstrap.CommandDelete, order.Resume, false); err != nil {
+	} else if run, err = v.Operations.Resume(bootstrap.CommandDelete, request.Resume, false); err != nil {
 		return done, err
 	} else {
 		d.Spare(note.Revision)
 		done.Revision = note.Revision // an undo must also bring back the keys of the earlier attempts
 	}
-	run.WatchRestores(order.Resume == "", v.State.Peers)
+	run.WatchRestores(request.Resume == "", v.State.Peers)
 	d.Announce(run.Deletes)
 	lastIfRemote(ctx, run)
 	done.Left, err = d.Complete(ctx, note.Compact, func(keys int64, compacting bool) {
@@ -87,16 +87,16 @@ func (s *Server) Delete(ctx context.Context, order control.Deleting,
 }
 
 // deletionNote returns what an order asks for, or the order that it resumes.
-func (v *View) deletionNote(order control.Deleting) (note deletionNote, err error) {
+func (v *View) deletionNote(request control.Deleting) (note deletionNote, err error) {
 	switch {
-	case order.Patience <= 0:
+	case request.Patience <= 0:
 		return note, errors.New("the timeout must be greater than 0")
-	case order.Resume == "" && order.All == (len(order.Prefix) > 0):
+	case request.Resume == "" && request.All == (len(request.Prefix) > 0):
 		return note, errors.New("specify either a non-empty prefix or all keys to delete")
-	case order.Resume == "":
-		return deletionNote{Prefix: order.Prefix, Compact: order.Compact}, nil
+	case request.Resume == "":
+		return deletionNote{Prefix: request.Prefix, Compact: request.Compact}, nil
 	}
-	run, err := v.Orders.Resume(bootstrap.CommandDelete, order.Resume, true)
+	run, err := v.Operations.Resume(bootstrap.CommandDelete, request.Resume, true)
 	if err != nil {
 		return note, err
 	}

@@ -36,7 +36,7 @@ func (s *Server) Expel(ctx context.Context, e control.Expulsion) (who control.Fo
 // ChangeSecret implements [control.Rekeyer].
 func (s *Server) ChangeSecret(ctx context.Context, next profiles.Secret, expelled []string) error {
 	if len(expelled) == 0 {
-		return s.confirmQuorum(ctx, s.give(ctx, Order{Kind: bootstrap.OrderRotate, Secret: next}))
+		return s.confirmQuorum(ctx, s.give(ctx, Request{Kind: bootstrap.RequestRotate, Secret: next}))
 	}
 	_, err := s.expel(ctx, control.Expulsion{Boards: expelled}, next)
 	return err
@@ -99,7 +99,7 @@ func (s *Server) expel(ctx context.Context, e control.Expulsion, next profiles.S
 	if slices.Contains(out, v.State.Self.ID) && next.IsZero() {
 		err = s.forwardExpulsion(ctx, v.State, ForwardedExpulsion{Check: e.Check, Boards: out})
 	} else {
-		err = s.give(ctx, Order{Kind: bootstrap.OrderExpel, Check: e.Check, Expelled: out, Secret: next})
+		err = s.give(ctx, Request{Kind: bootstrap.RequestExpel, Check: e.Check, Expelled: out, Secret: next})
 	}
 	who = control.Followers{Follow: named(follow), Behind: named(behind), Renewed: map[string]time.Time{}}
 	for _, id := range follow {
@@ -136,12 +136,12 @@ func (s *Server) forwardExpulsion(ctx context.Context, state bootstrap.State, e 
 	}
 	name := bootstrap.BoardNames(state)[state.Peers[i].ID]
 	to, q := state.Peers[i].ID, PeerQuery{Expel: &e}
-	err := s.forwardOrder(ctx, to, q)
+	err := s.forwardRequest(ctx, to, q)
 	for tries := 0; problem.Refused(err).Remedy.Cause == problem.JustStarted.Code && tries < 10; tries++ {
 		if !wake.Sleep(ctx, time.Second) {
 			return ctx.Err()
 		}
-		err = s.forwardOrder(ctx, to, q)
+		err = s.forwardRequest(ctx, to, q)
 	}
 	if errors.Is(err, errUnanswered) {
 		err = problem.ExpelThere.Remedy().For(

@@ -29,7 +29,7 @@ func TestExpelFindsAGoneStandbyByItsName(t *testing.T) {
 	var expelled []string
 	go func() {
 		select {
-		case o := <-s.Orders:
+		case o := <-s.Requests:
 			expelled = o.Expelled
 			o.Answer <- problem.Problem{}
 		case <-t.Context().Done():

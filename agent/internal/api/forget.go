@@ -15,13 +15,13 @@ import (
 )
 
 // Forget implements control.Forgetter.
-func (s *Server) Forget(ctx context.Context, order control.Forgetting) (done control.Forgotten, err error) {
+func (s *Server) Forget(ctx context.Context, request control.Forgetting) (done control.Forgotten, err error) {
 	v, err := s.awaitView()
 	if err != nil {
 		return done, err
 	}
-	o := Order{Kind: bootstrap.OrderForget}
-	for _, word := range order.Boards {
+	o := Request{Kind: bootstrap.RequestForget}
+	for _, word := range request.Boards {
 		d, name, refusal := v.toForget(word)
 		if err := refusal.Err(); err != nil {
 			return done, err

@@ -15,8 +15,8 @@ func (s *Server) DismissLostWrites(_ context.Context, archive string) error {
 	if err != nil {
 		return err
 	}
-	if bootstrap.IsOrderID(archive) {
-		if err := v.Orders.Dismiss(archive); err != nil {
+	if bootstrap.IsOperationID(archive) {
+		if err := v.Operations.Dismiss(archive); err != nil {
 			return err
 		}
 	} else if !v.Auditor.Dismiss(archive) {

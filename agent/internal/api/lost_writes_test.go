@@ -8,9 +8,9 @@ import (
 	"github.com/rs/zerolog"
 
 	"muster/agent/internal/backup"
-	"muster/agent/internal/longorders"
 	"muster/agent/internal/lostwrites"
 	"muster/agent/internal/peer"
+	"muster/agent/internal/resumable"
 	"muster/bootstrap"
 )
 
@@ -20,11 +20,11 @@ func TestADismissalSucceedsOnlyOnTheDisk(t *testing.T) {
 		ledger.Open(&peer.Router{}, lostwrites.Record, func() (bootstrap.Ledger, error) {
 			return bootstrap.Ledger{Lost: []bootstrap.LostWrites{{Board: "a", Archive: "0001"}}}, nil
 		}, func(bootstrap.Ledger) error { return disk })
-		orders := longorders.New(ledger, t.TempDir())
-		orders.Check("a", "pi-1", "c")
-		stopped := orders.Begin("restore", "keys")
+		operations := resumable.New(ledger, t.TempDir())
+		operations.Check("a", "pi-1", "c")
+		stopped := operations.Begin("restore", "keys")
 		stopped.Stop()
-		s.Publish(&View{Backups: &backup.Service{}, Orders: orders,
+		s.Publish(&View{Backups: &backup.Service{}, Operations: operations,
 			Auditor: lostwrites.NewAuditor(nil, ledger, nil, zerolog.Nop())})
 		for _, report := range []string{"0001", stopped.ID()} {
 			if err := s.DismissLostWrites(t.Context(), report); !errors.Is(err, disk) {

@@ -59,7 +59,7 @@ func (s *Server) Answer(to string, q PeerQuery) {
 		peer.Post(s.router, to, kind, a)
 	}
 	refuse := func(p problem.Problem) { reply(PeerQuery{Refusal: new(p.Text()), Refused: p.Fields()}) }
-	order := func(o Order) {
+	request := func(o Request) {
 		ctx, cancel := context.WithTimeout(context.Background(), questionTimeout)
 		defer cancel()
 		// After any other error the other board has given up too.
@@ -92,23 +92,23 @@ func (s *Server) Answer(to string, q PeerQuery) {
 	case q.Expel == nil:
 		reply(PeerQuery{Report: new(s.Report())})
 	case !slices.Contains(q.Expel.Boards, to):
-		refuse(problem.OrderRefused.Found("internal error: an expel request can only be forwarded by a board that is " +
+		refuse(problem.RequestRefused.Found("internal error: an expel request can only be forwarded by a board that is " +
 			"being expelled"))
 	case bootstrap.StillLooks(s.view.Load().State):
 		// The loop would put the order off for longer than the other board waits.
 		refuse(justStarted())
 	default:
-		go order(Order{Kind: bootstrap.OrderExpel, Check: q.Expel.Check, Expelled: q.Expel.Boards})
+		go request(Request{Kind: bootstrap.RequestExpel, Check: q.Expel.Check, Expelled: q.Expel.Boards})
 	}
 }
 
-// forwardOrder sends a command to another board. If that board refuses, it returns an error: see [problem.Refused].
-func (s *Server) forwardOrder(ctx context.Context, to string, q PeerQuery) error {
+// forwardRequest sends a command to another board. If that board refuses, it returns an error: see [problem.Refused].
+func (s *Server) forwardRequest(ctx context.Context, to string, q PeerQuery) error {
 	_, err := s.forwardQuery(ctx, to, q, questionTimeout)
 	return err
 }
 
-// forwardQuery is forwardOrder with a time limit of its own, and also returns the answer.
+// forwardQuery is forwardRequest with a time limit of its own, and also returns the answer.
 func (s *Server) forwardQuery(ctx context.Context, to string, q PeerQuery, limit time.Duration) (PeerQuery, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()

@@ -28,12 +28,12 @@ func amid(s *Server, living []string, others func(to string, datagram bool, answ
 }
 
 // The test is the loop: it takes the order only after Answer has returned.
-func TestForwardedOrderDoesNotHoldTheLoop(t *testing.T) {
+func TestForwardedRequestDoesNotHoldTheLoop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		router, sent := peertest.Capture()
 		s := NewServer(router)
 		s.Answer("b", PeerQuery{Consult: queryAsk, Number: 7, Recover: &ForwardedRecovery{}})
-		(<-s.Orders).Answer <- problem.OrderRefused.Found("no")
+		(<-s.Requests).Answer <- problem.RequestRefused.Found("no")
 		if got := <-sent; got != `{"format":1,"consult":"answer","number":7,"refusal":"no",`+
 			`"refused":{"id":"order","grade":"weak"}}` {
 			t.Error(got)

@@ -28,12 +28,12 @@ type ForwardedRecovery struct {
 // A refusal is an error: see [problem.Refused].
 func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.RecoverySource, refusal string, err error) {
 	if r.Cancel {
-		return control.RecoverySource{Here: true}, "", s.give(ctx, Order{Kind: bootstrap.OrderRecover, Cancel: true})
+		return control.RecoverySource{Here: true}, "", s.give(ctx, Request{Kind: bootstrap.RequestRecover, Cancel: true})
 	}
 	if !r.Check {
 		s.uploads.claim(r.From)
 	}
-	by, err = s.orderRecovery(ctx, r)
+	by, err = s.requestRecovery(ctx, r)
 	if p := problem.Refused(err); p.ID != "" {
 		p.Fault += s.view.Load().mistypedBoards(r)
 		err = p.Err()
@@ -41,7 +41,7 @@ func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.Re
 	return by, "", err
 }
 
-func (s *Server) orderRecovery(ctx context.Context, r control.Recovery) (by control.RecoverySource, err error) {
+func (s *Server) requestRecovery(ctx context.Context, r control.Recovery) (by control.RecoverySource, err error) {
 	reports, err := s.Reports(ctx)
 	if err != nil {
 		return by, err
@@ -54,9 +54,9 @@ func (s *Server) orderRecovery(ctx context.Context, r control.Recovery) (by cont
 	plan := planRecovery(state, r, reports.Boards)
 	by = plan.source
 	if by.Here {
-		err = s.takeRecovery(ctx, plan.order, &by)
+		err = s.takeRecovery(ctx, plan.request, &by)
 	} else {
-		err = s.forwardRecovery(ctx, plan.board, plan.order, &by)
+		err = s.forwardRecovery(ctx, plan.board, plan.request, &by)
 	}
 	if err = s.confirmQuorum(ctx, err); err != nil {
 		return by, err
@@ -68,13 +68,13 @@ func (s *Server) orderRecovery(ctx context.Context, r control.Recovery) (by cont
 // takeRecovery gives an order to this board's loop. If the source is a snapshot, it first checks that, and describes it
 // in by.
 func (s *Server) takeRecovery(ctx context.Context, f ForwardedRecovery, by *control.RecoverySource) error {
-	o := Order{Kind: bootstrap.OrderRecover, Check: f.Check, Succession: f.Succession}
+	o := Request{Kind: bootstrap.RequestRecover, Check: f.Check, Succession: f.Succession}
 	if f.Request == nil {
 		return s.give(ctx, o)
 	}
 	backups, err := s.backups()
 	if err != nil {
-		return problem.OrderRefused.Found(err.Error()).Err()
+		return problem.RequestRefused.Found(err.Error()).Err()
 	}
 	preparing, works := ctx, bootstrap.ClusterWorks(s.view.Load().State)
 	if !works {

@@ -18,17 +18,17 @@ func TestRefusalAssertsNoQuorumThatDoesNotAnswer(t *testing.T) {
 		_, _, err := s.Recover(t.Context(), control.Recovery{Check: true})
 		return err
 	}
-	yield := func() error { _, err := s.Order(t.Context(), bootstrap.OrderYield); return err }
+	yield := func() error { _, err := s.Request(t.Context(), bootstrap.RequestYield); return err }
 	for _, c := range []struct {
-		order      func() error
+		request    func() error
 		loop, want *problem.Cause
 	}{
 		{recovery, problem.QuorumWorks, problem.QuorumLately},
 		{yield, problem.LeaveInstead, problem.QuorumLately},
 		{recovery, problem.VotersSuffice, problem.VotersSuffice},
 	} {
-		go func() { (<-s.Orders).Answer <- c.loop.Refuses("no") }()
-		if err := c.order(); problem.Refused(err).Remedy.Cause != c.want.Code {
+		go func() { (<-s.Requests).Answer <- c.loop.Refuses("no") }()
+		if err := c.request(); problem.Refused(err).Remedy.Cause != c.want.Code {
 			t.Errorf("%s became %v", c.loop.Code, err)
 		}
 	}

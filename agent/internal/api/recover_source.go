@@ -12,9 +12,9 @@ import (
 
 // recoveryPlan says which board gets which order for an operator's request.
 type recoveryPlan struct {
-	board  string
-	order  ForwardedRecovery
-	source control.RecoverySource
+	board   string
+	request ForwardedRecovery
+	source  control.RecoverySource
 	// refusal is set if a newer source stands in the way. The order is then only a check, because any other reason
 	// against a recovery comes first. A board with 0.5.0 would not refuse by itself.
 	refusal problem.Problem
@@ -34,30 +34,30 @@ func planRecovery(s bootstrap.State, r control.Recovery, reports []control.Repor
 	}
 	s.Ledger.Snapshots = withoutOlderBoards(s.Ledger.Snapshots, reports)
 
-	p := recoveryPlan{state: s, order: ForwardedRecovery{Check: r.Check, Succession: s.Succession}}
+	p := recoveryPlan{state: s, request: ForwardedRecovery{Check: r.Check, Succession: s.Succession}}
 	var source bootstrap.Source
 	named := slices.IndexFunc(reports, func(b control.Report) bool { return r.From == b.Name || r.From == b.Board })
 	switch {
 	case r.From == "":
 		source = bootstrap.NewestSource(s)
-		p.order.Unnamed = source.Snapshot != ""
+		p.request.Unnamed = source.Snapshot != ""
 		if source.Kind != 0 {
 			p.refusal = bootstrap.NewerSourceRefusal(s, source)
 		}
 	case named >= 0:
 		source = bootstrap.MemberSource(s, reports[named].Board)
-		p.order.Chosen = true
+		p.request.Chosen = true
 	case slices.ContainsFunc(s.Kept, func(k bootstrap.KeptSnapshot) bool { return k.Name == r.From }):
 		source = bootstrap.Source{Board: reports[0].Board, Snapshot: r.From}
 	default:
 		source = cmp.Or(bootstrap.SnapshotElsewhere(s, r.From), bootstrap.Source{Board: reports[0].Board, Snapshot: r.From})
 	}
 	if p.refusal.ID != "" {
-		p.order.Check, p.order.Chosen, p.order.Unnamed = true, true, false
+		p.request.Check, p.request.Chosen, p.request.Unnamed = true, true, false
 	}
 	if source.Snapshot != "" {
 		r.From = source.Snapshot
-		p.order.From, p.order.Request = r.From, &r
+		p.request.From, p.request.Request = r.From, &r
 	}
 	p.board = cmp.Or(source.Board, judgeOf(reports))
 	p.source = recoverySourceOf(p.board, source.Name, reports)

@@ -52,12 +52,12 @@ func TestRecoveryGoesToTheBoardWithTheNewestSnapshot(t *testing.T) {
 			reports = append(reports, control.Report{Board: "b", Name: "b", RanksSources: !c.older})
 		}
 		p := planRecovery(s, control.Recovery{From: c.from}, reports)
-		if p.board != c.board || p.order.From != c.snapshot || p.order.Unnamed != (c.from == "" && c.snapshot != "") {
-			t.Errorf("%s: %s gets the order %+v", name, p.board, p.order)
+		if p.board != c.board || p.request.From != c.snapshot || p.request.Unnamed != (c.from == "" && c.snapshot != "") {
+			t.Errorf("%s: %s gets the order %+v", name, p.board, p.request)
 		}
 		// A survivor with 0.5.0 would carry out anything but a check.
-		if refusal := p.refusal.Text(); !strings.Contains(refusal, c.refusal) || p.order.Check != (c.refusal != "") {
-			t.Errorf("%s: refused with %q, want %q, and the order is %+v", name, refusal, c.refusal, p.order)
+		if refusal := p.refusal.Text(); !strings.Contains(refusal, c.refusal) || p.request.Check != (c.refusal != "") {
+			t.Errorf("%s: refused with %q, want %q, and the order is %+v", name, refusal, c.refusal, p.request)
 		}
 	}
 }

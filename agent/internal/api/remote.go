@@ -13,7 +13,7 @@ import (
 
 // Visitors returns what serves machines that are no boards, on the connections that gossip hands over.
 func (s *Server) Visitors() func(net.Conn, func()) {
-	return control.NewRemoteServer(control.RemoteOrdersHandler(s, s.directory, s), s.identity).Visit
+	return control.NewRemoteServer(control.RemoteChangesHandler(s, s.directory, s), s.identity).Visit
 }
 
 // identity admits the next secret as soon as this board has it, so that whoever has ordered an expulsion can be told
@@ -75,7 +75,7 @@ func (v *View) hasBadDisk() bool {
 
 func (v *View) directory() control.Directory {
 	self, names := v.State.Self, bootstrap.BoardNames(v.State)
-	d := control.Directory{Orders: true, Endpoints: slices.Clone(v.Target.Endpoints), Keys: map[string][]byte{},
+	d := control.Directory{AcceptsChanges: true, Endpoints: slices.Clone(v.Target.Endpoints), Keys: map[string][]byte{},
 		Boards: []control.Whereabouts{{ID: self.ID, Name: names[self.ID], Address: self.Address, Alive: true}}}
 	d.Cluster, d.Quorum = v.Target.Cluster, bootstrap.QuorumAnswers(v.State)
 	d.Left = v.State.Disk.Intent.Do == bootstrap.IntentLeft

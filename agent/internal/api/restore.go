@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"muster/agent/control"
-	"muster/agent/internal/longorders"
+	"muster/agent/internal/resumable"
 	"muster/agent/snapshots"
 	"muster/agent/statedir"
 	"muster/bootstrap"
@@ -29,14 +29,14 @@ func (s *Server) Restore(ctx context.Context, how control.Restoring,
 		return v.resumeRestore(ctx, how)
 	case how.Check:
 		if done, err = v.Backups.Restore(ctx, how, report); err == nil && done.Returned+done.Changed+done.Removed == 0 {
-			v.Orders.Fulfilled(v.restoreSubject(how))
+			v.Operations.Fulfilled(v.restoreSubject(how))
 			if how.Prefix == "" { // no restore follows that could end a report whose count is out of date
 				v.Auditor.Restored(ctx, v.State.Self.ID, how.From)
 			}
 		}
 		return done, err
 	}
-	run := v.Orders.BeginAs(how.ID, bootstrap.CommandRestore, v.restoreSubject(how), how.Prefix)
+	run := v.Operations.BeginAs(how.ID, bootstrap.CommandRestore, v.restoreSubject(how), how.Prefix)
 	if run.WatchEarlier(!how.Missing && how.After == 0 && !how.IsUndo()) {
 		how.Reuse = false // a comparison that is reused reports no keys
 		tell := report
@@ -72,7 +72,7 @@ func (v *View) mayRead(ctx context.Context, source string) error {
 }
 
 func (v *View) resumeRestore(ctx context.Context, how control.Restoring) (control.Restored, error) {
-	run, err := v.Orders.Resume(bootstrap.CommandRestore, how.Resume, how.Check)
+	run, err := v.Operations.Resume(bootstrap.CommandRestore, how.Resume, how.Check)
 	if err != nil {
 		return control.Restored{}, err
 	}
@@ -92,7 +92,7 @@ func (v *View) resumeRestore(ctx context.Context, how control.Restoring) (contro
 }
 
 // unfinished lets a restore store its rest with the order, and name the restore that undoes it.
-func (v *View) unfinished(run *longorders.Run) snapshots.Unfinished {
+func (v *View) unfinished(run *resumable.Run) snapshots.Unfinished {
 	return snapshots.Unfinished{Note: run.Note(), Plan: run.Plan(), Saved: func(undo control.Snapshot, prefix string) {
 		run.Supersede()
 		run.UndoneBy(subjectOf(undo.SHA256, control.Restoring{Prefix: prefix}))
@@ -106,5 +106,5 @@ func (v *View) restoreSubject(how control.Restoring) string {
 }
 
 func subjectOf(source string, how control.Restoring) string {
-	return longorders.Subject("restore", source, how.Prefix, fmt.Sprint(how.Missing, how.After, how.Revision))
+	return resumable.Subject("restore", source, how.Prefix, fmt.Sprint(how.Missing, how.After, how.Revision))
 }

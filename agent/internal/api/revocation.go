@@ -10,7 +10,7 @@ import (
 
 	"muster/agent/applications"
 	"muster/agent/control"
-	"muster/agent/internal/longorders"
+	"muster/agent/internal/resumable"
 	"muster/agent/internal/wake"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
@@ -28,7 +28,7 @@ func (s *Server) RevokeCertificates(ctx context.Context, name string) (control.R
 	if err != nil {
 		return control.Revoked{}, err
 	}
-	return runToCompletion(ctx, v.Orders.Begin("cert revoke "+quote.Shell(name), longorders.Subject("cert", name)),
+	return runToCompletion(ctx, v.Operations.Begin("cert revoke "+quote.Shell(name), resumable.Subject("cert", name)),
 		func(ctx context.Context) (control.Revoked, error) { return s.revoke(ctx, v, name) })
 }
 

@@ -54,7 +54,7 @@ func (s *Server) Profile(ctx context.Context) (control.BoardProfile, error) {
 }
 
 // Apply opens an edition, and returns its ID.
-func (s *Server) Apply(ctx context.Context, a control.EditionOrder) (string, error) {
+func (s *Server) Apply(ctx context.Context, a control.EditionRequest) (string, error) {
 	if _, err := s.Rollout(ctx); err != nil {
 		return "", err
 	}

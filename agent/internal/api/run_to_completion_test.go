@@ -7,9 +7,9 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"muster/agent/internal/longorders"
 	"muster/agent/internal/lostwrites"
 	"muster/agent/internal/peer"
+	"muster/agent/internal/resumable"
 	"muster/bootstrap"
 )
 
@@ -21,7 +21,7 @@ func TestRunToCompletion(t *testing.T) {
 		ledger.Open(&peer.Router{Log: zerolog.Nop()}, lostwrites.Record,
 			func() (bootstrap.Ledger, error) { return bootstrap.Ledger{}, nil }, func(bootstrap.Ledger) error { return nil })
 		caller, lose := context.WithCancel(t.Context())
-		run := longorders.New(&ledger, t.TempDir()).Begin("access on", "access")
+		run := resumable.New(&ledger, t.TempDir()).Begin("access on", "access")
 		_, err := runToCompletion(caller, run, func(ctx context.Context) (struct{}, error) {
 			if c.lost {
 				lose()
@@ -32,7 +32,7 @@ func TestRunToCompletion(t *testing.T) {
 			return struct{}{}, ctx.Err()
 		})
 		lose()
-		if open := ledger.Read().OpenOrders(); (err != nil) != c.fails || (len(open) > 0) != c.reported {
+		if open := ledger.Read().OpenOperations(); (err != nil) != c.fails || (len(open) > 0) != c.reported {
 			t.Errorf("%+v: %v, %+v", c, err, open)
 		}
 	}

@@ -32,11 +32,11 @@ const firstViewTimeout = 5 * time.Second
 
 // Server implements control.Agent. It is the only link between request goroutines and the loop.
 type Server struct {
-	view    atomic.Pointer[View]
-	decided chan struct{} // closed by the first Publish
-	Orders  chan Order
+	view     atomic.Pointer[View]
+	decided  chan struct{} // closed by the first Publish
+	Requests chan Request
 	// Cancellations also offers the orders that cancel a recovery, for a loop that is busy with one.
-	Cancellations chan Order
+	Cancellations chan Request
 	RollCalls     chan chan<- []string // the loop answers each with the IDs of the living boards
 	Started       time.Time            // when the agent started
 	Run           string               // a random ID of this run of the agent
@@ -51,8 +51,8 @@ type Server struct {
 
 // NewServer returns a server without a view. Set Started, Run and EventLog before serving.
 func NewServer(router *peer.Router) *Server {
-	s := &Server{router: router, decided: make(chan struct{}), Orders: make(chan Order),
-		Cancellations: make(chan Order), RollCalls: make(chan chan<- []string)}
+	s := &Server{router: router, decided: make(chan struct{}), Requests: make(chan Request),
+		Cancellations: make(chan Request), RollCalls: make(chan chan<- []string)}
 	peer.Serve(router, bugReports, s.serveBugReport)
 	return s
 }
@@ -129,14 +129,14 @@ func (s *Server) Events(_ context.Context, after uint64) ([]control.Event, error
 	return s.EventLog.After(after), nil
 }
 
-// Order submits an order to the loop, which may refuse it with an error.
-func (s *Server) Order(ctx context.Context, kind bootstrap.Order) (refusal string, err error) {
-	return "", s.confirmQuorum(ctx, s.give(ctx, Order{Kind: kind}))
+// Request submits an order to the loop, which may refuse it with an error.
+func (s *Server) Request(ctx context.Context, kind bootstrap.Request) (refusal string, err error) {
+	return "", s.confirmQuorum(ctx, s.give(ctx, Request{Kind: kind}))
 }
 
 // RestartAwaited implements [control.Restarter].
 func (s *Server) RestartAwaited(ctx context.Context) (refusal string, err error) {
-	return "", s.give(ctx, Order{Kind: bootstrap.OrderRestart, Awaited: true})
+	return "", s.give(ctx, Request{Kind: bootstrap.RequestRestart, Awaited: true})
 }
 
 // awaitView returns the current view, and waits up to firstViewTimeout for the first.
@@ -150,17 +150,17 @@ func (s *Server) awaitView() (*View, error) {
 }
 
 // give hands an order to the loop. A refusal is an error: see [problem.Refused].
-func (s *Server) give(ctx context.Context, o Order) error {
+func (s *Server) give(ctx context.Context, o Request) error {
 	if caller, remote := control.CallerOf(ctx); remote {
 		o.Holder = caller.Secret
 	}
 	o.Answer = make(chan problem.Problem, 1)
-	var cancellations chan<- Order
+	var cancellations chan<- Request
 	if o.Cancel {
 		cancellations = s.Cancellations
 	}
 	select {
-	case s.Orders <- o:
+	case s.Requests <- o:
 	case cancellations <- o:
 	case <-ctx.Done():
 		return ctx.Err()

@@ -8,10 +8,10 @@ import (
 	"muster/agent/internal/alert"
 	"muster/agent/internal/backup"
 	"muster/agent/internal/distress"
-	"muster/agent/internal/longorders"
 	"muster/agent/internal/lostwrites"
 	"muster/agent/internal/monitor"
 	"muster/agent/internal/probe"
+	"muster/agent/internal/resumable"
 	"muster/agent/internal/rotation"
 	"muster/agent/statedir"
 	"muster/bootstrap"
@@ -51,7 +51,7 @@ type View struct {
 	Archive          statedir.Archive
 	Backups          *backup.Service      // nil without a fleet
 	Auditor          *lostwrites.Auditor  // nil without a fleet
-	Orders           *longorders.Tracker  // nil without a fleet
+	Operations       *resumable.Tracker   // nil without a fleet
 	Issuer           *applications.Issuer // nil without a fleet
 	Keys             statedir.Keys        // the signing keys of this board and the others
 	Gossip           *discovery.Gossip    // nil while it does not run

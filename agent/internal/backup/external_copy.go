@@ -85,7 +85,7 @@ func (s *Service) copyNow(ctx context.Context, cfg Config, snap control.Snapshot
 }
 
 // visit sends the courier to the medium if that is ordered or due, and returns the latest result.
-func (s *Service) visit(ctx context.Context, cfg Config, snap control.Snapshot, ordered bool) visit {
+func (s *Service) visit(ctx context.Context, cfg Config, snap control.Snapshot, requested bool) visit {
 	m := &s.medium
 	select {
 	case m.visiting <- struct{}{}:
@@ -98,10 +98,10 @@ func (s *Service) visit(ctx context.Context, cfg Config, snap control.Snapshot, 
 	case mounts != m.mounts:
 	case last.hangs():
 		// A second child would only get stuck beside the first.
-		if m.courier.Stuck() || !ordered && time.Since(last.at) < mediumPatience {
+		if m.courier.Stuck() || !requested && time.Since(last.at) < mediumPatience {
 			return last
 		}
-	case !ordered && time.Since(last.at) < recheckInterval && (snap.Name == last.snapshot || !last.Mounted):
+	case !requested && time.Since(last.at) < recheckInterval && (snap.Name == last.snapshot || !last.Mounted):
 		return last
 	}
 	var v visit

@@ -28,7 +28,7 @@ func (s *Service) Restore(ctx context.Context, how control.Restoring,
 // RestoreResumably is Restore that stores its plan, so that Resume can finish it.
 func (s *Service) RestoreResumably(ctx context.Context, how control.Restoring, report func(control.Difference) error,
 	rest snapshots.Unfinished) (control.Restored, error) {
-	r, size := snapshots.Restoring{Order: how, Tell: report, Unfinished: rest}, s.DataSizeOf(how.Snapshot())
+	r, size := snapshots.Restoring{Request: how, Tell: report, Unfinished: rest}, s.DataSizeOf(how.Snapshot())
 	archived, err := s.dir.Archive().Entries()
 	if err != nil {
 		return control.Restored{}, err
@@ -83,8 +83,8 @@ func (s *Service) logRestore(source string, done control.Restored, err error) {
 func (s *Service) Salvage(ctx context.Context, outside control.Outside, packed io.Reader,
 	report func(control.Difference) error) (control.Restored, error) {
 	return s.compare(ctx, snapshots.Restoring{
-		Order:  control.Restoring{From: outside.Path, Prefix: outside.Prefix, After: outside.After, Check: true},
-		Packed: packed, Size: outside.Size, Tell: report}, outside.Size)
+		Request: control.Restoring{From: outside.Path, Prefix: outside.Prefix, After: outside.After, Check: true},
+		Packed:  packed, Size: outside.Size, Tell: report}, outside.Size)
 }
 
 // Unpacked calls use with a temporary, uncompressed copy of a snapshot in the store.
@@ -119,7 +119,7 @@ func (s *Service) compare(ctx context.Context, r snapshots.Restoring, size int64
 	if len(cfg.Target.Endpoints) == 0 {
 		return control.Restored{}, problem.RestoreNeedsCluster.Remedy().For(errors.New("cannot reach any etcd member"))
 	}
-	if err := checkMemory(size); err != nil && !r.Order.FromHistory() { // the cluster's history needs no second etcd
+	if err := checkMemory(size); err != nil && !r.Request.FromHistory() { // the cluster's history needs no second etcd
 		return control.Restored{}, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, takeTimeout)
@@ -127,14 +127,14 @@ func (s *Service) compare(ctx context.Context, r snapshots.Restoring, size int64
 	defer s.reload()
 	r.Server, r.Voters = cfg.Server, cfg.Fleet.Voters
 	done, err := s.store.Restore(ctx, s.source(cfg, 0), r)
-	if r.Order.FromHistory() && errors.Is(err, etcd.ErrCompacted) {
+	if r.Request.FromHistory() && errors.Is(err, etcd.ErrCompacted) {
 		// A compaction has overtaken the comparison.
-		if _, refusal := s.Moment(ctx, r.Order.Revision, 0); refusal != nil {
+		if _, refusal := s.Moment(ctx, r.Request.Revision, 0); refusal != nil {
 			err = refusal
 		}
 	}
-	if !r.Order.Check {
-		s.logRestore(r.Order.Source(), done, err)
+	if !r.Request.Check {
+		s.logRestore(r.Request.Source(), done, err)
 	}
 	return done, err
 }

@@ -118,7 +118,7 @@ func TestWrongBytesAreFetchedAgain(t *testing.T) {
 	l.mustArrive(s)
 }
 
-func TestLateSourceAndNextOrder(t *testing.T) {
+func TestLateSourceAndNextRequest(t *testing.T) {
 	l := newLink(t, "late", "wants")
 	l.start("late")
 	s := l.start("wants", "late")

@@ -181,8 +181,8 @@ func (a *Auditor) examine(ctx context.Context, w bootstrap.LostWrites) error {
 func (a *Auditor) compare(ctx context.Context, w bootstrap.LostWrites) error {
 	keys := 0
 	w.Present = true
-	order := control.Restoring{From: w.Archive, After: w.Since, Check: true}
-	read, err := a.backups.Restore(ctx, order, func(d control.Difference) error {
+	request := control.Restoring{From: w.Archive, After: w.Since, Check: true}
+	read, err := a.backups.Restore(ctx, request, func(d control.Difference) error {
 		if w.Lost(d.OldRevision, d.NowRevision) {
 			keys++
 			w.Present = w.Present && d.NowRevision > 0

@@ -41,7 +41,7 @@ func newExchange() exchange {
 
 // digests returns a mark without the board's step.
 func digests(m rollout.Metadata) rollout.Metadata {
-	return rollout.Metadata{Settings: m.Settings, Journal: m.Journal, Orders: m.Orders}
+	return rollout.Metadata{Settings: m.Settings, Journal: m.Journal, SignedRequests: m.SignedRequests}
 }
 
 // ask sends the due messages. The caller holds s.mu.
@@ -91,9 +91,9 @@ func (s *Service) Hear(from string, m Message) {
 	if !s.fleet.Gossips {
 		return
 	}
-	metadata := rollout.Metadata{Settings: rollout.Tag(m.Settings), Journal: m.Journal.Tag(), Orders: m.Journal.OrdersTag()}
+	metadata := rollout.Metadata{Settings: rollout.Tag(m.Settings), Journal: m.Journal.Tag(), SignedRequests: m.Journal.SignedTag()}
 	s.exchange.settings[metadata.Settings], s.exchange.answered[metadata] = settings.Parse(m.Settings), true
-	m.Journal.Orders = s.trusted(m.Journal.Orders)
+	m.Journal.SignedRequests = s.trusted(m.Journal.SignedRequests)
 	merged := s.facts.Record
 	if merged.Journal = merged.Journal.Merge(m.Journal); !merged.Equal(s.facts.Record) {
 		s.keepJournal(merged.Journal)

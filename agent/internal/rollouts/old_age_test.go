@@ -68,9 +68,9 @@ func TestOldAgeOfUpgradesAndReboots(t *testing.T) {
 	timer := rollout.Change{ID: rollout.LocalReboot, Kind: rollout.Reboot}
 	j := rollout.Journal{}.WithFailure(rollout.Failure{Change: timer})
 	sign := func(kind rollout.Kind, serial int, version string) rollout.Change {
-		o := rollout.Order{ID: fmt.Sprint(rollout.OrderPrefix, kind, serial), Kind: kind, Serial: int64(serial),
+		o := rollout.SignedRequest{ID: fmt.Sprint(rollout.SignedPrefix, kind, serial), Kind: kind, Serial: int64(serial),
 			Version: version}
-		j = j.Merge(rollout.Journal{Orders: []rollout.Order{o}})
+		j = j.Merge(rollout.Journal{SignedRequests: []rollout.SignedRequest{o}})
 		return o.Change()
 	}
 	crash := rollout.Reason{Cause: rollout.CauseCrash, Why: "it crashed"}
@@ -94,7 +94,7 @@ func TestOldAgeOfUpgradesAndReboots(t *testing.T) {
 		reboot := sign(rollout.Reboot, i, "")
 		j = b.restartWith(j.WithFailure(rollout.Failure{Change: reboot}).Merge(before))
 
-		for _, c := range []rollout.Change{upgrade, j.Order(rollout.Package).Change(), reboot, timer} {
+		for _, c := range []rollout.Change{upgrade, j.SignedRequest(rollout.Package).Change(), reboot, timer} {
 			if _, blocked := j.Failure(c); !blocked {
 				t.Fatalf("upgrade %d: %s (%s) would be tried again: %+v", i, c, c.ID, j.Failures)
 			}

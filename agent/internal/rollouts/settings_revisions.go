@@ -14,14 +14,14 @@ import (
 )
 
 // Apply opens an edition of the fleet's settings. boards and database are as for Profile.Objections.
-func (s *Service) Apply(a control.EditionOrder, boards []settings.Board, database int64) (rollout.Edition, error) {
+func (s *Service) Apply(a control.EditionRequest, boards []settings.Board, database int64) (rollout.Edition, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err := s.ready(); err != nil {
 		return rollout.Edition{}, err
 	}
 	j := s.facts.Record.Journal
-	if err := s.facts.OrderProblem(s.decision).Err(); err != nil {
+	if err := s.facts.RequestProblem(s.decision).Err(); err != nil {
 		return rollout.Edition{}, err
 	}
 	if j.Newest().OriginalID() != a.After {
@@ -37,12 +37,12 @@ func (s *Service) Apply(a control.EditionOrder, boards []settings.Board, databas
 			"the settings are too large to roll out: %d bytes, and the limit is %d", n, rollout.MaxEditionText)).Err()
 	}
 	j = j.WithEdition(values.String())
-	return j.Newest(), s.order(j, j.Newest().Change().String()+": rollout started")
+	return j.Newest(), s.storeRequest(j, j.Newest().Change().String()+": rollout started")
 }
 
 // checked returns the values of an ordered edition, unless they cannot work. The command checks too, but it may be of
 // another version, and the database grows while it asks the owner.
-func (s *Service) checked(a control.EditionOrder, boards []settings.Board, database int64) (settings.Values, error) {
+func (s *Service) checked(a control.EditionRequest, boards []settings.Board, database int64) (settings.Values, error) {
 	values, set := settings.Values(a.Values).Only(settings.Rolling), map[string]int{}
 	delete(values, rollout.BackKey)
 	for key := range values {
@@ -58,7 +58,7 @@ func (s *Service) checked(a control.EditionOrder, boards []settings.Board, datab
 		return nil, refused("the settings are not valid in combination with this board's profile file: " + err.Error())
 	}
 	if all := p.Objections(set, boards, database); len(all) > 0 {
-		return nil, problem.OrderRefused.Found(all[0].Key + ": " + all[0].Why).Because(all[0].Remedy).Err()
+		return nil, problem.RequestRefused.Found(all[0].Key + ": " + all[0].Why).Because(all[0].Remedy).Err()
 	}
 	return values, nil
 }

@@ -63,8 +63,8 @@ func TestAgentRefusesWhatCannotWork(t *testing.T) {
 		s.facts.State = &bootstrap.State{Observation: bootstrap.Observation{Now: time.Now(),
 			Cluster: bootstrap.Cluster{ID: "c", AsOf: time.Now().Add(-time.Millisecond), Members: []bootstrap.Member{{}}}}}
 		b := settings.Board{Host: "a", Values: s.fleet.Profile.Settings()}
-		order := control.EditionOrder{Values: settings.Parse(text), After: j.Newest().ID, Back: text == "back"}
-		_, err := s.Apply(order, []settings.Board{b, b, b}, 3<<30)
+		request := control.EditionRequest{Values: settings.Parse(text), After: j.Newest().ID, Back: text == "back"}
+		_, err := s.Apply(request, []settings.Board{b, b, b}, 3<<30)
 		if opened := s.Editions().Desired.Number == 2; opened != (want == "") ||
 			!opened && !(errors.Is(err, control.ErrRefused) && strings.Contains(err.Error(), want)) {
 			t.Errorf("%q: %v, want %q", text, err, want)

@@ -32,15 +32,15 @@ const (
 type follower struct {
 	starting sync.Mutex // held while the owner's file is read; taken before s.mu
 
-	entries  []rollout.Order // the journal's orders when orders was made
+	entries  []rollout.SignedRequest // the journal's orders when orders was made
 	trusts   *profiles.Profile
-	orders   []signed.Verified
+	requests []signed.Verified
 	record   signed.Record    // root's
 	troubles map[string]error // by the order's ID
 
-	left    signed.Request // what the request's file holds; zero: there is none
-	tidy    bool           // a request of an earlier run has been removed or replaced
-	since   time.Time      // from when root has not taken left up
+	left    signed.Inbox // what the request's file holds; zero: there is none
+	tidy    bool         // a request of an earlier run has been removed or replaced
+	since   time.Time    // from when root has not taken left up
 	written time.Time
 }
 
@@ -50,20 +50,20 @@ func (f *follower) follow(s *Service) {
 		return
 	}
 	f.verify(s)
-	if slices.ContainsFunc(f.orders, func(v signed.Verified) bool { return f.open(s, v) }) {
+	if slices.ContainsFunc(f.requests, func(v signed.Verified) bool { return f.open(s, v) }) {
 		f.readRecord(s)
 	}
 	plan := debstore.Plan{Sources: s.sources()}
 	troubles := map[string]error{}
-	var request signed.Request
+	var request signed.Inbox
 	var next, skipped decision.Pending
-	for _, v := range f.orders {
+	for _, v := range f.requests {
 		if plan.Keep = append(plan.Keep, v.Packages...); !f.open(s, v) {
 			continue
 		}
 		duty := v.DutyOf(signed.Board{Version: s.config.Version, Arch: signed.Arch(), Followed: f.record.Serial(v.Kind)})
 		plan.Fetch = append(plan.Fetch, v.Wanted(duty)...)
-		q := signed.Request{Envelope: v.Envelope, Try: fmt.Sprint(s.config.Run, "-", s.facts.Record.Journal.Round)}
+		q := signed.Inbox{Envelope: v.Envelope, Try: fmt.Sprint(s.config.Run, "-", s.facts.Record.Journal.Round)}
 		p, due := f.step(s, v, duty, q)
 		if due && request.Text == "" && next.Change.ID == "" {
 			request = q
@@ -83,17 +83,17 @@ func (f *follower) follow(s *Service) {
 // verify keeps orders equal to the journal's. It drops an order whose key the owner has removed from the profile.
 func (f *follower) verify(s *Service) {
 	j := s.facts.Record.Journal
-	if f.trusts == s.fleet.File && slices.Equal(f.entries, j.Orders) {
+	if f.trusts == s.fleet.File && slices.Equal(f.entries, j.SignedRequests) {
 		return
 	}
-	f.trusts, f.entries, f.orders = s.fleet.File, nil, nil
-	for _, o := range j.Orders {
+	f.trusts, f.entries, f.requests = s.fleet.File, nil, nil
+	for _, o := range j.SignedRequests {
 		if v, err := s.verify(envelopeOf(o)); err == nil {
-			f.entries, f.orders = append(f.entries, v.Entry()), append(f.orders, v)
+			f.entries, f.requests = append(f.entries, v.Entry()), append(f.requests, v)
 		}
 	}
-	if !slices.Equal(f.entries, j.Orders) {
-		j.Orders = slices.Clone(f.entries)
+	if !slices.Equal(f.entries, j.SignedRequests) {
+		j.SignedRequests = slices.Clone(f.entries)
 		s.keepJournal(j)
 	}
 }
@@ -106,7 +106,7 @@ func (f *follower) open(s *Service, v signed.Verified) bool {
 
 // stands reports whether an order is still the newest of its kind.
 func (f *follower) stands(id string) bool {
-	return slices.ContainsFunc(f.entries, func(o rollout.Order) bool { return o.ID == id })
+	return slices.ContainsFunc(f.entries, func(o rollout.SignedRequest) bool { return o.ID == id })
 }
 
 // readRecord reads root's record. Without one the agent asks root, which knows.
@@ -118,7 +118,7 @@ func (f *follower) readRecord(s *Service) {
 }
 
 // step returns what an open order waits for, and whether its request is due.
-func (f *follower) step(s *Service, v signed.Verified, duty signed.Duty, q signed.Request) (decision.Pending, bool) {
+func (f *follower) step(s *Service, v signed.Verified, duty signed.Duty, q signed.Inbox) (decision.Pending, bool) {
 	p := decision.Pending{Change: v.Entry().Change(), Why: "waiting for muster-upgrade.service to start the signed " +
 		"upgrade or reboot"}
 	unable := func(why error) decision.Pending { return decision.Pending{Change: p.Change, Unable: why} }
@@ -143,7 +143,7 @@ func (f *follower) step(s *Service, v signed.Verified, duty signed.Duty, q signe
 // sources returns the living boards that know an order, and so may have its packages.
 func (s *Service) sources() (boards []string) {
 	for _, p := range s.facts.State.Peers {
-		if p.Alive && rollout.ParseMetadata(p.Rollout).Orders != "" {
+		if p.Alive && rollout.ParseMetadata(p.Rollout).SignedRequests != "" {
 			boards = append(boards, p.ID)
 		}
 	}
@@ -152,7 +152,7 @@ func (s *Service) sources() (boards []string) {
 
 // leave brings the request's file up to date; a zero request removes it. Root stops waiting for an order whose request
 // has gone, so the file stays as it is during a trial.
-func (f *follower) leave(s *Service, q signed.Request) {
+func (f *follower) leave(s *Service, q signed.Inbox) {
 	now, path := s.facts.State.Now, filepath.Join(s.config.RunDir, signed.RequestName)
 	inTrial, rootWaits := s.facts.Record.Trial.Phase != "", s.facts.Request.Stage == rollout.StageWait
 	if inTrial || rootWaits || q != f.left {
@@ -181,7 +181,7 @@ func (f *follower) leave(s *Service, q signed.Request) {
 
 // warnings reports the orders that this board cannot follow.
 func (f *follower) warnings() (all []problem.Problem) {
-	for _, v := range f.orders {
+	for _, v := range f.requests {
 		if err := f.troubles[v.ID()]; err != nil {
 			why := problem.Of(err)
 			all = append(all, problem.RolloutUnable.Found(fmt.Sprintf("this board cannot take part in the rollout of %s: %s",
@@ -201,7 +201,7 @@ func (s *Service) Following() *control.Following {
 	for id, err := range f.troubles {
 		out.Troubles[id], out.Remedies[id] = err.Error(), problem.Of(err).Remedy
 	}
-	for _, o := range j.Orders {
+	for _, o := range j.SignedRequests {
 		out.Newest = append(out.Newest, control.SignedRollout{ID: o.ID, Kind: o.Kind, Serial: o.Serial, Version: o.Version})
 		if failure, failed := j.Failure(o.Change()); failed {
 			out.Failures[o.ID] = failure.String()

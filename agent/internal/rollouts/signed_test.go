@@ -46,12 +46,12 @@ func newTrusting(t *testing.T) trusting {
 
 // hear gives the board an order whose unsigned fields lie.
 func (b trusting) hear(e signed.Envelope) {
-	b.Hear("other", Message{Journal: rollout.Journal{Orders: []rollout.Order{{ID: "x", Kind: rollout.Package,
+	b.Hear("other", Message{Journal: rollout.Journal{SignedRequests: []rollout.SignedRequest{{ID: "x", Kind: rollout.Package,
 		Serial: 1 << 50, Version: "9", Text: e.Text, Signature: e.Signature}}}})
 }
 
 // after makes a pass some time later, and returns the request that it has written.
-func (b trusting) after(d time.Duration) (q signed.Request) {
+func (b trusting) after(d time.Duration) (q signed.Inbox) {
 	path := filepath.Join(b.config.RunDir, signed.RequestName)
 	_ = os.Remove(path)
 	b.facts.State.Now = b.facts.State.Now.Add(d)
@@ -68,32 +68,32 @@ func (b trusting) rootRecords(r signed.Record) {
 	}
 }
 
-func TestOnlyTheOwnersOrdersEnterTheJournal(t *testing.T) {
+func TestOnlyTheOwnersRequestsEnterTheJournal(t *testing.T) {
 	b := newTrusting(t)
 	good := b.owner.Sign(signedtest.Reboot(5))
 	b.hear(good)
 	b.hear(signedtest.NewOwner(t).Sign(signedtest.Reboot(6)))
 	b.hear(b.owner.Sign(signedtest.Reboot(4)))
 	b.hear(signed.Envelope{Text: strings.Replace(good.Text, "5", "7", 1), Signature: good.Signature})
-	want := []rollout.Order{{ID: good.ID(), Kind: rollout.Reboot, Serial: 5, Text: good.Text, Signature: good.Signature}}
-	if got := b.facts.Record.Journal.Orders; !slices.Equal(got, want) {
+	want := []rollout.SignedRequest{{ID: good.ID(), Kind: rollout.Reboot, Serial: 5, Text: good.Text, Signature: good.Signature}}
+	if got := b.facts.Record.Journal.SignedRequests; !slices.Equal(got, want) {
 		t.Fatalf("%+v", got)
 	}
 	if got := b.Following().Newest; len(got) != 1 || got[0].ID != good.ID() || got[0].Serial != 5 {
 		t.Errorf("the board reports %+v", got)
 	}
 	b.fleet.File = &profiles.Profile{Cluster: "lab"}
-	if q := b.after(0); q.Text != "" || len(b.facts.Record.Journal.Orders) > 0 {
+	if q := b.after(0); q.Text != "" || len(b.facts.Record.Journal.SignedRequests) > 0 {
 		t.Error("an order outlives its key")
 	}
 }
 
 func TestRequestsToRoot(t *testing.T) {
 	b := newTrusting(t)
-	order := b.owner.Upgrade(5, "1.1", "1.0")
-	e := b.owner.Sign(order)
+	request := b.owner.Upgrade(5, "1.1", "1.0")
+	e := b.owner.Sign(request)
 	b.hear(e)
-	expect := func(what string, d time.Duration, asks bool, step string) signed.Request {
+	expect := func(what string, d time.Duration, asks bool, step string) signed.Inbox {
 		t.Helper()
 		q, p := b.after(d), b.facts.Pending
 		got := map[bool]string{false: "preparing", true: "aside"}[p.Unable != nil]
@@ -106,7 +106,7 @@ func TestRequestsToRoot(t *testing.T) {
 		return q
 	}
 	expect("without the packages", 0, false, "preparing")
-	for _, p := range order.Packages {
+	for _, p := range request.Packages {
 		for !b.Packages.Has(p) { // the first pass prunes in the background
 			_ = b.Packages.Put(p, bytes.NewReader(b.owner.Content[p]))
 		}
@@ -140,7 +140,7 @@ func TestStartIsRefused(t *testing.T) {
 		"1.1 failed on b1":                      b.owner.Bundle(b.owner.Upgrade(6, "1.1", "1.0")),
 		"cannot reach a quorum":                 b.owner.Bundle(b.owner.Upgrade(6, "1.2", "1.0")),
 	} {
-		if err := b.StartOrder(bytes.NewReader(file)); err == nil || !strings.Contains(err.Error(), want) {
+		if err := b.StartSigned(bytes.NewReader(file)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("want %q, got %v", want, err)
 		}
 	}

@@ -28,7 +28,7 @@ func (f *follower) must(err error) {
 // change adopts the order for a next secret, and advances by some phases. The third one ends the former secret.
 func (f *follower) change(next *profiles.Profile, only map[string][]byte, phases int) {
 	f.t.Helper()
-	f.must(f.enter(f.Epoch().Order(next.SecretName()), next.Secret, only))
+	f.must(f.enter(f.Epoch().WithNext(next.SecretName()), next.Secret, only))
 	for range phases {
 		f.must(f.Advance())
 	}
@@ -36,7 +36,7 @@ func (f *follower) change(next *profiles.Profile, only map[string][]byte, phases
 
 func (f *follower) stop() {
 	f.t.Helper()
-	f.must(f.enter(f.Epoch().Order(""), profiles.Secret{}, f.secrets.Only))
+	f.must(f.enter(f.Epoch().WithNext(""), profiles.Secret{}, f.secrets.Only))
 }
 
 // catchUp follows the beacon of another board.

@@ -52,7 +52,7 @@ func (k *keyring) write(dir *statedir.Dir, b Board) error {
 // followers returns the keys of the boards that get the next secret after an expulsion, or why the expulsion is
 // refused.
 func (k *keyring) followers(b Board, expelled []string) (only map[string][]byte, refusal problem.Problem) {
-	if refusal = bootstrap.SecretRefusal(*b.State, bootstrap.OrderExpel, expelled); refusal.ID != "" {
+	if refusal = bootstrap.SecretRefusal(*b.State, bootstrap.RequestExpel, expelled); refusal.ID != "" {
 		return nil, refusal
 	}
 	follow, _ := bootstrap.Followers(*b.State, expelled)

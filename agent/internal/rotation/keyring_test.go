@@ -27,7 +27,7 @@ func keysOf(t *testing.T, board string) statedir.Keys {
 func TestNobodyAsksInAnotherName(t *testing.T) {
 	k := &keyring{}
 	theirs, thief := keysOf(t, "b"), keysOf(t, "b")
-	m := secretMessage{Secret: secretAsk, Order: "00000001aaaaaaaa", Key: []byte("for the answer")}
+	m := secretMessage{Secret: secretAsk, RotationID: "00000001aaaaaaaa", Key: []byte("for the answer")}
 	other := m
 	other.Key = []byte("the thief's")
 	asked := func(m secretMessage) string { return m.question("lab", "b") }

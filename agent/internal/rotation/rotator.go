@@ -168,13 +168,13 @@ func (r *Rotator) ExpelRefusal(b Board, expelled []string) problem.Problem {
 }
 
 // Began reports whether the open rotation or expulsion is the one that an order with this secret would start.
-func (r *Rotator) Began(kind bootstrap.Order, secret profiles.Secret) bool {
-	return !secret.IsZero() && secret == r.Next().Secret && (kind == bootstrap.OrderExpel) == (r.secrets.Only != nil)
+func (r *Rotator) Began(kind bootstrap.Request, secret profiles.Secret) bool {
+	return !secret.IsZero() && secret == r.Next().Secret && (kind == bootstrap.RequestExpel) == (r.secrets.Only != nil)
 }
 
-// Order starts, finishes or cancels a rotation, or starts one that expels boards. generated is the next secret; zero:
+// Request starts, finishes or cancels a rotation, or starts one that expels boards. generated is the next secret; zero:
 // this board draws it. Order returns why the order was refused or failed.
-func (r *Rotator) Order(b Board, kind bootstrap.Order, expelled []string,
+func (r *Rotator) Request(b Board, kind bootstrap.Request, expelled []string,
 	generated profiles.Secret) (refusal problem.Problem) {
 	r.refresh(b)
 	defer r.refresh(b) // the loop may decide before it observes again
@@ -182,8 +182,8 @@ func (r *Rotator) Order(b Board, kind bootstrap.Order, expelled []string,
 	next, only := s.Epoch, s.Only
 	var err error
 	switch kind {
-	case bootstrap.OrderRotate, bootstrap.OrderExpel:
-		if only = nil; kind == bootstrap.OrderExpel {
+	case bootstrap.RequestRotate, bootstrap.RequestExpel:
+		if only = nil; kind == bootstrap.RequestExpel {
 			only, refusal = r.keys.followers(b, expelled)
 		} else {
 			refusal = bootstrap.SecretRefusal(*b.State, kind, nil)
@@ -201,20 +201,20 @@ func (r *Rotator) Order(b Board, kind bootstrap.Order, expelled []string,
 			err = r.Advance()
 		}
 		if refusal.ID == "" && err == nil {
-			next = s.Epoch.Order(s.installed.With(generated).SecretName())
+			next = s.Epoch.WithNext(s.installed.With(generated).SecretName())
 		}
-	case bootstrap.OrderRotateFinish:
+	case bootstrap.RequestRotateFinish:
 		refusal = bootstrap.SecretRefusal(*b.State, kind, nil)
 		next.Finish = true
-	case bootstrap.OrderRotateStop:
+	case bootstrap.RequestRotateStop:
 		refusal = bootstrap.SecretRefusal(*b.State, kind, nil)
-		next = next.Order("")
+		next = next.WithNext("")
 	}
 	if err == nil && refusal.ID == "" {
 		err = r.enter(next, generated, only)
 	}
 	if err != nil {
-		return problem.OrderRefused.Found(err.Error())
+		return problem.RequestRefused.Found(err.Error())
 	}
 	return refusal
 }

@@ -26,7 +26,7 @@ func justAdvanced(t *testing.T) (*Rotator, Board) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := r.enter(r.Epoch().Order(p.With(next).SecretName()), next, nil); err != nil {
+	if err := r.enter(r.Epoch().WithNext(p.With(next).SecretName()), next, nil); err != nil {
 		t.Fatal(err)
 	}
 	b := Board{ID: "a", State: &bootstrap.State{Observation: bootstrap.Observation{Now: time.Now(), Secret: r.Facts(nil)}}}
@@ -39,7 +39,7 @@ func justAdvanced(t *testing.T) (*Rotator, Board) {
 func TestStopIsRefusedJustAfterAnAdvance(t *testing.T) {
 	r, b := justAdvanced(t)
 	want := r.Epoch()
-	if refusal := r.Order(b, bootstrap.OrderRotateStop, nil, profiles.Secret{}); refusal.ID == "" || r.Epoch() != want {
+	if refusal := r.Request(b, bootstrap.RequestRotateStop, nil, profiles.Secret{}); refusal.ID == "" || r.Epoch() != want {
 		t.Errorf("epoch %v, want %v; refusal %q", r.Epoch(), want, refusal.Text())
 	}
 }
@@ -47,7 +47,7 @@ func TestStopIsRefusedJustAfterAnAdvance(t *testing.T) {
 func TestAPeersStopIsIgnoredJustAfterAnAdvance(t *testing.T) {
 	r, b := justAdvanced(t)
 	want := r.Epoch()
-	b.State.Peers = []bootstrap.Peer{{ID: "b", Alive: true, Epoch: b.State.Secret.Epoch.Order("")}}
+	b.State.Peers = []bootstrap.Peer{{ID: "b", Alive: true, Epoch: b.State.Secret.Epoch.WithNext("")}}
 	if err := r.askSecret(b); err != nil || r.Epoch() != want {
 		t.Errorf("epoch %v, want %v; %v", r.Epoch(), want, err)
 	}
@@ -57,7 +57,7 @@ func TestAPeersStopIsIgnoredJustAfterAnAdvance(t *testing.T) {
 func TestAStoredLateStopOpens(t *testing.T) {
 	r, _ := justAdvanced(t)
 	stored := r.secrets.Secrets
-	stored.Epoch, stored.Coming.Secret = stored.Epoch.Order(""), profiles.Secret{}
+	stored.Epoch, stored.Coming.Secret = stored.Epoch.WithNext(""), profiles.Secret{}
 	if err := r.dir.KeepSecrets(&r.secrets.Secrets, stored); err != nil {
 		t.Fatal(err)
 	}

@@ -11,9 +11,9 @@ import (
 
 // secretMessage requests or delivers the next secret.
 type secretMessage struct {
-	Secret string `json:"secret"`        // secretAsk or secretAnswer
-	Order  string `json:"order"`         // the rotation order that generated the secret
-	Key    []byte `json:"key,omitempty"` // in a request: the ephemeral key for the answer
+	Secret     string `json:"secret"`        // secretAsk or secretAnswer
+	RotationID string `json:"order"`         // the rotation order that generated the secret
+	Key        []byte `json:"key,omitempty"` // in a request: the ephemeral key for the answer
 	// Signature authenticates a request with the sender's signing key.
 	Signature []byte `json:"signature,omitempty"`
 	// Only holds the keys of the boards that may receive the secret, by ID; nil means all.
@@ -51,12 +51,12 @@ func Route(router *peer.Router, current func() (*Rotator, Board)) {
 func (r *Rotator) askSecret(b Board) error {
 	r.refresh(b)
 	s := &r.secrets
-	board, order := bootstrap.SecretSource(*b.State)
+	board, rotationID := bootstrap.SecretSource(*b.State)
 	if board == "" || b.State.Now.Sub(r.askedAt) < secretRetry {
 		return nil
 	}
 	r.askedAt = b.State.Now
-	if next := s.Epoch.Ordered(order); !next.Open() {
+	if next := s.Epoch.AdoptNext(rotationID); !next.Open() {
 		return r.enter(next, profiles.Secret{}, s.Only) // the rotation was canceled
 	}
 	if r.receiver == nil {
@@ -66,7 +66,7 @@ func (r *Rotator) askSecret(b Board) error {
 		}
 		r.receiver = receiver
 	}
-	m := secretMessage{Secret: secretAsk, Order: order, Key: r.receiver.Key()}
+	m := secretMessage{Secret: secretAsk, RotationID: rotationID, Key: r.receiver.Key()}
 	if r.keys.Board != "" {
 		m.Signature = r.keys.Sign(m.question(s.installed.Cluster, b.ID))
 	}
@@ -79,33 +79,33 @@ func (r *Rotator) receiveSecret(b Board, from string, m secretMessage) error {
 	r.refresh(b)
 	s := &r.secrets
 	if m.Secret == secretAsk {
-		if m.Order != s.Epoch.Next || s.Coming.IsZero() || s.Only != nil && !r.keys.verify(r.log, from, s.Only[from],
+		if m.RotationID != s.Epoch.Next || s.Coming.IsZero() || s.Only != nil && !r.keys.verify(r.log, from, s.Only[from],
 			m.question(s.installed.Cluster, from), m.Signature) {
 			return nil // this board lacks that secret, or the sender may not have it
 		}
-		sealed, err := s.Coming.SealFor(m.Key, sealedFor(s.installed.Cluster, m.Order, from, s.Only))
+		sealed, err := s.Coming.SealFor(m.Key, sealedFor(s.installed.Cluster, m.RotationID, from, s.Only))
 		if err != nil {
 			return err
 		}
-		peer.Post(r.router, from, secretMessages, secretMessage{Secret: secretAnswer, Order: m.Order, Sealed: sealed, Only: s.Only})
+		peer.Post(r.router, from, secretMessages, secretMessage{Secret: secretAnswer, RotationID: m.RotationID, Sealed: sealed, Only: s.Only})
 		return nil
 	}
-	if _, order := bootstrap.SecretSource(*b.State); m.Secret != secretAnswer || order != m.Order || r.receiver == nil {
+	if _, rotationID := bootstrap.SecretSource(*b.State); m.Secret != secretAnswer || rotationID != m.RotationID || r.receiver == nil {
 		return nil
 	}
-	found, err := r.receiver.Open(m.Sealed, sealedFor(s.installed.Cluster, m.Order, b.ID, m.Only))
+	found, err := r.receiver.Open(m.Sealed, sealedFor(s.installed.Cluster, m.RotationID, b.ID, m.Only))
 	if err != nil {
 		return err
 	}
-	return r.enter(s.Epoch.Ordered(m.Order), found, m.Only)
+	return r.enter(s.Epoch.AdoptNext(m.RotationID), found, m.Only)
 }
 
 // question returns the text that a requesting board signs.
 func (m secretMessage) question(cluster, board string) string {
-	return fmt.Sprintf("%s/%s/%s/%x", cluster, m.Order, board, m.Key)
+	return fmt.Sprintf("%s/%s/%s/%x", cluster, m.RotationID, board, m.Key)
 }
 
 // sealedFor returns the context that binds an encrypted secret to its order, its recipient and the list of followers.
-func sealedFor(cluster, order, board string, only map[string][]byte) string {
-	return fmt.Sprintf("%s/%s/%s/%x", cluster, order, board, only) // package fmt sorts maps
+func sealedFor(cluster, rotationID, board string, only map[string][]byte) string {
+	return fmt.Sprintf("%s/%s/%s/%x", cluster, rotationID, board, only) // package fmt sorts maps
 }

@@ -62,14 +62,14 @@ func (s *secrets) gossip() discovery.Secrets {
 		keys.Also = gossipSecret(next)
 	case bootstrap.PhaseSpeaks:
 		keys.Used, keys.Also = gossipSecret(next), keys.Used
-		left := statedir.Replaced{Secret: s.Epoch.Secret, Order: s.Epoch.Next}
+		left := statedir.Replaced{Secret: s.Epoch.Secret, RotationID: s.Epoch.Next}
 		if s.Only == nil {
 			left.Next = present.LeaveNext(next.Secret, s.Epoch.Next)
 		}
 		replaced = append([]statedir.Replaced{left}, replaced...)
 	}
 	for i, r := range replaced[:min(len(replaced), len(keys.Replaced))] {
-		keys.Replaced[i] = discovery.Replaced{Secret: r.Secret, Order: r.Order, Gone: r.Secret != s.Epoch.Secret,
+		keys.Replaced[i] = discovery.Replaced{Secret: r.Secret, RotationID: r.RotationID, Gone: r.Secret != s.Epoch.Secret,
 			Next: base64.RawURLEncoding.EncodeToString(r.Next)}
 	}
 	return keys
@@ -93,11 +93,11 @@ func (s *secrets) missed(beacons []discovery.ReceivedBeacon) (e bootstrap.Epoch,
 				left = left || r.Next == "" && (r.Gone || s.Epoch.Phase == bootstrap.PhaseAlone)
 				continue
 			}
-			other, replaced := bootstrap.Epoch{Secret: r.Secret, Phase: bootstrap.PhaseSpeaks, Next: r.Order}, ""
+			other, replaced := bootstrap.Epoch{Secret: r.Secret, Phase: bootstrap.PhaseSpeaks, Next: r.RotationID}, ""
 			if r.Gone {
-				replaced = r.Order
+				replaced = r.RotationID
 			}
-			found, err := used.FindNext(sealed, r.Order)
+			found, err := used.FindNext(sealed, r.RotationID)
 			if err != nil || used.With(found).SecretName() != other.Coming() {
 				continue
 			}

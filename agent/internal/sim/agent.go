@@ -21,7 +21,7 @@ type agent struct {
 	fleets     string         // the cluster of the plan
 	state      bootstrap.State
 	seat       bootstrap.Seat
-	order      bootstrap.Ordered
+	request    bootstrap.AcceptedRequest
 	do         bootstrap.Verb // of the last decision
 	action     bootstrap.Action
 	restart    bootstrap.RestartRequest

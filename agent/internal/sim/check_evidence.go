@@ -44,14 +44,14 @@ func (w *World) checkArchiving(a *agent, act bootstrap.Action) {
 	if x == nil || !x.logged {
 		x = nil
 	}
-	leaves := a.order.Order == bootstrap.OrderLeave || d.Intent.Do == bootstrap.IntentLeave
+	leaves := a.request.Request == bootstrap.RequestLeave || d.Intent.Do == bootstrap.IntentLeave
 	if d.Intent.Do == bootstrap.IntentArchive || x == nil && (!d.Born || leaves) {
 		return
 	}
 	if d.Intent.Do == bootstrap.IntentRecover && act.Remake {
 		return
 	}
-	if a.order.Order == bootstrap.OrderYield {
+	if a.request.Request == bootstrap.RequestYield {
 		w.take(b)
 		w.yielded[x] = true
 		return

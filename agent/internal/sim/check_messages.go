@@ -101,7 +101,7 @@ func (a *agent) checkStatus(s control.Status) {
 		seen := slices.DeleteFunc(slices.Clone(a.w.boards), func(b *board) bool {
 			return b != a.b && (!a.w.visible(a.b, b) || !a.w.knows(a.b, b))
 		})
-		a.hold(SaidWell, health.Text, func(r reality) bool { return a.isSound(r) && (r.order == "" || openOrder(seen) == "") })
+		a.hold(SaidWell, health.Text, func(r reality) bool { return a.isSound(r) && (r.request == "" || openRequest(seen) == "") })
 	}
 	if n := s.Margin.MayFail; n != nil && *n > 0 {
 		a.hold(SaidMargin, s.Margin.Text, func(r reality) bool { return r.margin >= *n })

@@ -13,7 +13,7 @@ import (
 // TestSecretChangesFromAwkwardStates rotates and expels in a fleet whose trouble never ends by itself. The trouble begins
 // before the command or during its work. The command must finish, with no other help than its hints ask for.
 func TestSecretChangesFromAwkwardStates(t *testing.T) {
-	const ordered = 90 * time.Second
+	const requested = 90 * time.Second
 	for _, state := range []struct {
 		name   string
 		boards int
@@ -34,11 +34,11 @@ func TestSecretChangesFromAwkwardStates(t *testing.T) {
 					voters := w.inRole("voter")
 					asked, out := voters[2], voters[0]
 					if strings.HasSuffix(command, "rotation") {
-						w.orderSecret(asked, forEver)
+						w.requestRotation(asked, forEver)
 					}
 					state.fault.Board = w.inRole(state.role)[0].n
-					w.after(ordered+offset-w.now, func() { w.inject(state.fault) })
-					w.playUntil(ordered, func() bool { return false })
+					w.after(requested+offset-w.now, func() { w.inject(state.fault) })
+					w.playUntil(requested, func() bool { return false })
 					w.mustChangeSecret(t, command, asked, out)
 				})
 			}
@@ -61,11 +61,11 @@ func TestSecretChangesBesideAHaltedRollout(t *testing.T) {
 
 // mustChangeSecret rotates, or else expels the board out, and wants all living boards to trust only the new secret.
 func (w *World) mustChangeSecret(t *testing.T, command string, asked, out *board) {
-	secret, order := fmt.Sprintf("%08d", w.drawnKeys+1), bootstrap.OrderExpel
+	secret, request := fmt.Sprintf("%08d", w.drawnKeys+1), bootstrap.RequestExpel
 	if command == "rotate" {
-		order = bootstrap.OrderRotate
+		request = bootstrap.RequestRotate
 	}
-	w.insist(asked, order, out)
+	w.insist(asked, request, out)
 	done := w.playUntil(w.now+10*time.Minute, func() bool {
 		return !w.any(func(b *board) bool {
 			a := b.agent
@@ -80,7 +80,7 @@ func (w *World) mustChangeSecret(t *testing.T, command string, asked, out *board
 }
 
 // insist plays an owner who repeats a command until it is accepted, and follows the hints of that one board.
-func (w *World) insist(asked *board, order bootstrap.Order, out *board) {
+func (w *World) insist(asked *board, request bootstrap.Request, out *board) {
 	accepted := false
 	var visit func()
 	visit = func() {
@@ -91,14 +91,14 @@ func (w *World) insist(asked *board, order bootstrap.Order, out *board) {
 		for _, warning := range s.Warnings {
 			w.giveUpBoard(warning.Remedy.Cause, warning.Remedy.Steps)
 		}
-		switch refusal := bootstrap.SecretRefusal(s, order, []string{out.disk.id}); {
+		switch refusal := bootstrap.SecretRefusal(s, request, []string{out.disk.id}); {
 		case accepted, asked.agent.busy:
 		case refusal.ID != "":
 			w.say("refused: %s", refusal.Text())
 			w.giveUpBoard(refusal.Remedy.Cause, refusal.Remedy.Steps)
-		case order == bootstrap.OrderRotate:
+		case request == bootstrap.RequestRotate:
 			accepted = true
-			w.orderSecret(asked, 0)
+			w.requestRotation(asked, 0)
 		default:
 			accepted, out.dead, out.stolen = true, true, true
 			w.expel(out, asked)

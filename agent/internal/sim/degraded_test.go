@@ -24,12 +24,12 @@ type operation struct {
 }
 
 func operations() []operation {
-	order := func(o bootstrap.Order) func(*agent) problem.Problem {
+	request := func(o bootstrap.Request) func(*agent) problem.Problem {
 		return func(a *agent) problem.Problem {
-			refusal := bootstrap.OrderProblem(a.state, o, nil)
+			refusal := bootstrap.RequestProblem(a.state, o, nil)
 			if refusal.ID == "" {
-				a.b.left = o == bootstrap.OrderLeave
-				a.orders(o)
+				a.b.left = o == bootstrap.RequestLeave
+				a.accept(o)
 			}
 			return refusal
 		}
@@ -42,16 +42,16 @@ func operations() []operation {
 			a.w.inject(Fault{Kind: Restart, Board: a.b.n})
 			return none
 		}, func(b *board) bool { return b.agent != nil && b.agent.restart.Since.IsZero() && b.w.startable(b) }},
-		{"leave", "", order(bootstrap.OrderLeave), func(b *board) bool { return b.disk.Intent.Do == bootstrap.IntentLeft }},
-		{"recover", "", order(bootstrap.OrderRecover), nil},
-		{"yield", "", order(bootstrap.OrderYield), nil},
-		{"claim", "", order(bootstrap.OrderClaim), nil},
+		{"leave", "", request(bootstrap.RequestLeave), func(b *board) bool { return b.disk.Intent.Do == bootstrap.IntentLeft }},
+		{"recover", "", request(bootstrap.RequestRecover), nil},
+		{"yield", "", request(bootstrap.RequestYield), nil},
+		{"claim", "", request(bootstrap.RequestClaim), nil},
 	}
 }
 
 func startRollout(a *agent) problem.Problem {
 	r := a.roller
-	refusal := r.facts.OrderProblem(r.decision)
+	refusal := r.facts.RequestProblem(r.decision)
 	switch {
 	case refusal.ID != "":
 	case a.w.rolling.change.Kind == rollout.Settings:
@@ -96,7 +96,7 @@ func TestOperationsFromAwkwardStates(t *testing.T) {
 		refuses []string
 	}{
 		{"a full database", 4, strike("voter", Fault{Kind: Stock, N: 101}), nil},
-		{"an open rotation", 4, func(_ *testing.T, w *World, asked *board) { w.orderSecret(asked, forEver) }, nil},
+		{"an open rotation", 4, func(_ *testing.T, w *World, asked *board) { w.requestRotation(asked, forEver) }, nil},
 		{"a halted rollout", 5, func(t *testing.T, w *World, asked *board) { w.haltRollout(t, asked) },
 			[]string{"settings", "upgrade", "reboot"}},
 		{"a missing voter", 3, strike("voter", Fault{Kind: Dead}), []string{"leave"}},

@@ -74,7 +74,7 @@ func (a *agent) intend(i bootstrap.Intent) {
 	if !a.w.plant.noIntent || !begun {
 		a.b.disk.Intent = i
 	}
-	a.order.Begun(i)
+	a.request.Begun(i)
 	if i.Do == "" {
 		a.remade, a.b.disk.next = nil, nil
 	}
@@ -188,7 +188,7 @@ func (a *agent) archiveData(act bootstrap.Action) {
 		if d.Record = d.AfterArchiving(next.Outcome); d.Born {
 			a.w.succeeds(next.plan.Former[len(next.plan.Former)-1], d.dir)
 		}
-		a.order.Order, a.seat = "", bootstrap.Seat{}
+		a.request.Request, a.seat = "", bootstrap.Seat{}
 		a.crashes, a.fault, a.proc, a.words = 0, bootstrap.FaultNone, bootstrap.ProcStopped, ""
 		a.remade = nil
 		a.run++

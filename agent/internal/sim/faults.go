@@ -164,12 +164,12 @@ func (w *World) inject(f Fault) {
 	case Leave:
 		if b.agent != nil && !b.left {
 			b.left = true
-			b.agent.orders(bootstrap.OrderLeave)
+			b.agent.accept(bootstrap.RequestLeave)
 			b.agent.wake(0)
 		}
 	case Yield:
 		if b.agent != nil {
-			b.agent.orders(bootstrap.OrderYield)
+			b.agent.accept(bootstrap.RequestYield)
 			b.agent.wake(0)
 		}
 	case Voters:
@@ -203,7 +203,7 @@ func (w *World) inject(f Fault) {
 	case Expel:
 		w.steal(b, f.N > 0)
 	case Rotate:
-		w.orderSecret(b, f.For)
+		w.requestRotation(b, f.For)
 	case RollSettings, RollPackage, RollReboot, Trigger, Checks, CutAtWrite, CutHolder, CutLeader, Depose:
 		w.injectRollout(f)
 	default:

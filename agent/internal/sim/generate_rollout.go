@@ -10,16 +10,16 @@ import (
 // generateLargeRollout makes a scenario with enough standbys for batches, and up to four faults while they change.
 func generateLargeRollout(seed uint64) Scenario {
 	r := rand.New(rand.NewPCG(seed, 337))
-	order := Fault{At: 45 * time.Second, Kind: []Kind{RollSettings, RollSettings, RollPackage, RollReboot}[r.IntN(4)],
+	start := Fault{At: 45 * time.Second, Kind: []Kind{RollSettings, RollSettings, RollPackage, RollReboot}[r.IntN(4)],
 		N:   []int{harmless, harmless, crashesSome, crashesSome, killsSome, killsSome, kills}[r.IntN(7)],
 		For: 30 * time.Second}
-	if order.Kind == RollReboot && order.N == crashesSome {
-		order.N = killsSome // nothing undoes a reboot
+	if start.Kind == RollReboot && start.N == crashesSome {
+		start.N = killsSome // nothing undoes a reboot
 	}
-	s := largeRollout(seed, largeFleet+r.IntN(4), order)
+	s := largeRollout(seed, largeFleet+r.IntN(4), start)
 	kinds := []Kind{CutAtWrite, CutHolder, CutHolder, CutLeader, Depose, PowerCut, PowerCut, Mains, Kill, Part, Loss, Late}
 	for range r.IntN(5) {
-		at := order.At + time.Duration(60+r.IntN(120))*time.Second
+		at := start.At + time.Duration(60+r.IntN(120))*time.Second
 		f := fillFault(r, kinds[r.IntN(len(kinds))], at, s.Boards+s.Spare, s)
 		switch f.Kind {
 		case CutAtWrite:
@@ -49,9 +49,9 @@ func generateOrdinaryRollout(seed uint64) Scenario {
 	s := Scenario{Seed: seed, Voters: []int{3, 3, 5}[r.IntN(3)], Quiet: time.Hour}
 	s.Boards = s.Voters + []int{0, 2, 2, 4}[r.IntN(4)]
 	s.Boards, s.Spare = min(s.Boards, 7), max(s.Boards-7, 0)
-	order := Fault{At: 40 * time.Second, Kind: []Kind{RollSettings, RollSettings, RollPackage, RollReboot}[r.IntN(4)],
+	start := Fault{At: 40 * time.Second, Kind: []Kind{RollSettings, RollSettings, RollPackage, RollReboot}[r.IntN(4)],
 		For: defaultTimeout}
-	s.Faults = []Fault{order}
+	s.Faults = []Fault{start}
 	for i := range s.Spare {
 		s.Faults = append(s.Faults, Fault{At: 20 * time.Second, Kind: Plug, Board: s.Boards + i})
 	}
@@ -63,8 +63,8 @@ func generateOrdinaryRollout(seed uint64) Scenario {
 }
 
 // largeRollout is three voters and so many standbys that get an order, without a fault.
-func largeRollout(seed uint64, standbys int, order Fault) Scenario {
-	s := Scenario{Seed: seed, Boards: 3, Voters: 3, Spare: standbys, Quiet: 30 * time.Minute, Faults: []Fault{order}}
+func largeRollout(seed uint64, standbys int, start Fault) Scenario {
+	s := Scenario{Seed: seed, Boards: 3, Voters: 3, Spare: standbys, Quiet: 30 * time.Minute, Faults: []Fault{start}}
 	for i := range standbys {
 		s.Faults = append(s.Faults, Fault{At: 30 * time.Second, Kind: Plug, Board: s.Boards + i})
 	}
@@ -79,35 +79,35 @@ func generateRollout(seed uint64) Scenario {
 		return time.Duration(least*1000+r.IntN((most-least)*1000)) * time.Millisecond
 	}
 	// A voter that is cut off for the longer timeout loses its seat meanwhile.
-	order := Fault{At: seconds(30, 35), Kind: []Kind{RollSettings, RollSettings, RollPackage, RollReboot}[r.IntN(4)],
+	start := Fault{At: seconds(30, 35), Kind: []Kind{RollSettings, RollSettings, RollPackage, RollReboot}[r.IntN(4)],
 		N:   []int{harmless, harmless, cutsOff, crashes, kills, kills}[r.IntN(6)],
 		For: time.Duration(30+45*r.IntN(2)) * time.Second}
-	if order.Kind == RollReboot && order.N != harmless {
-		order.N = kills // nothing undoes a reboot
+	if start.Kind == RollReboot && start.N != harmless {
+		start.N = kills // nothing undoes a reboot
 	}
 	s := Scenario{Seed: seed, Voters: []int{1, 3, 3, 3, 3, 5}[r.IntN(6)], Spare: []int{0, 1, 1, 2, 2, 3, 6}[r.IntN(7)],
 		Quiet: 30 * time.Minute}
-	if order.N != harmless {
+	if start.N != harmless {
 		s.Voters = max(s.Voters, 3) // one board must not be the whole cluster
 	}
 	s.Boards = s.Voters
 	all := s.Boards + s.Spare
-	order.Board = r.IntN(all)
-	s.Faults = []Fault{order}
-	full := order.Kind == RollSettings && r.IntN(4) == 0
+	start.Board = r.IntN(all)
+	s.Faults = []Fault{start}
+	full := start.Kind == RollSettings && r.IntN(4) == 0
 	// Without a standby at the order a voter goes first.
 	late := !full && r.IntN(3) == 0
 	for i := s.Boards; i < all; i++ {
 		at := seconds(15, 20)
 		if late {
-			at = order.At + seconds(5, 90)
+			at = start.At + seconds(5, 90)
 		}
 		s.Faults = append(s.Faults, Fault{At: at, Kind: Plug, Board: i})
 	}
 	kinds := []Kind{CutAtWrite, CutAtWrite, CutAtWrite, CutHolder, CutHolder, CutLeader, Depose, Depose, PowerCut,
 		PowerCut,
 		Mains, Kill, KillAtStep, Part, Loss, Loss, Late}
-	if order.Kind == RollSettings && order.N == harmless {
+	if start.Kind == RollSettings && start.N == harmless {
 		kinds = append(kinds, Wipe)
 	}
 	if full {
@@ -117,14 +117,14 @@ func generateRollout(seed uint64) Scenario {
 			For: seconds(20, 200)})
 	}
 	span := 60
-	if order.N == harmless {
+	if start.N == harmless {
 		span = 20 * all
 	}
 	for range r.IntN(7) {
-		f := fillFault(r, kinds[r.IntN(len(kinds))], order.At+seconds(-5, span), all, s)
+		f := fillFault(r, kinds[r.IntN(len(kinds))], start.At+seconds(-5, span), all, s)
 		switch f.Kind {
 		case CutAtWrite:
-			f.At, f.N, f.For = order.At-time.Second, 1+r.IntN(2*all+span/3), seconds(1, 60)
+			f.At, f.N, f.For = start.At-time.Second, 1+r.IntN(2*all+span/3), seconds(1, 60)
 		case CutHolder, CutLeader:
 			f.For = seconds(1, 60)
 		case Depose:

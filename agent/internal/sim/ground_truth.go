@@ -17,9 +17,9 @@ const (
 	// timeToKnowPath is how long a path between two running members may be blocked before it counts: a round of probes
 	// (20 s), their timeout (5 s), and the time for which a port must fail (15 s). timeToKnow comes on top.
 	timeToKnowPath = 40 * time.Second
-	// orderTime is how long a fleet may work on orders, without reaching another board, before they count as stuck.
+	// requestTime is how long a fleet may work on orders, without reaching another board, before they count as stuck.
 	// Time without a quorum does not count, because orders rightly wait then.
-	orderTime = 3 * time.Minute
+	requestTime = 3 * time.Minute
 )
 
 // boardSet has one bit for each board.
@@ -41,8 +41,8 @@ type reality struct {
 	otherCluster bool     // a board has data of another cluster
 	filled       bool     // live keys fill the quota, or the memory of a board
 	emptied      bool     // keys were deleted since NOSPACE was last raised
-	stuck        bool     // orders have made no progress for longer than orderTime
-	order        string   // the orders that are stuck or half done; "": none
+	stuck        bool     // orders have made no progress for longer than requestTime
+	request      string   // the orders that are stuck or half done; "": none
 }
 
 // chronicle keeps the realities of the last timeToKnow.
@@ -50,8 +50,8 @@ type chronicle struct {
 	clock        time.Duration // runs while gossip is prompt
 	last         time.Duration // when the world was last recorded
 	moments      []reality
-	ordered      time.Duration                // when no order was open last, or the orders last made progress
-	steps        []string                     // what openOrder has said since no order was open; a repetition is no progress
+	requested    time.Duration                // when no order was open last, or the orders last made progress
+	steps        []string                     // what openRequest has said since no order was open; a repetition is no progress
 	reached      map[string]int               // the last entry that each member has committed, on whichever card
 	disconnected map[[2]*server]time.Duration // since when two running voters have not been connected
 	alone        map[*server]bool             // the running voters that are connected to no other
@@ -65,7 +65,7 @@ func (w *World) chronicleNow() {
 	c := &w.chronicle
 	if w.lossy == 0 && w.late < time.Second {
 		if !slices.ContainsFunc(c.moments, func(r reality) bool { return r.at == c.clock && r.margin >= 0 }) {
-			c.ordered += w.now - c.last
+			c.requested += w.now - c.last
 		}
 		c.clock += w.now - c.last
 	}
@@ -73,11 +73,11 @@ func (w *World) chronicleNow() {
 	for len(c.moments) > 0 && c.clock-c.moments[0].at > timeToKnow {
 		c.moments = c.moments[1:]
 	}
-	order := openOrder(w.boards)
-	if order == "" {
-		c.ordered, c.steps = c.clock, nil
-	} else if !slices.Contains(c.steps, order) {
-		c.ordered, c.steps = c.clock, append(c.steps, order)
+	request := openRequest(w.boards)
+	if request == "" {
+		c.requested, c.steps = c.clock, nil
+	} else if !slices.Contains(c.steps, request) {
+		c.requested, c.steps = c.clock, append(c.steps, request)
 	}
 	for _, s := range w.fabric.servers {
 		if c.reached == nil {
@@ -89,17 +89,17 @@ func (w *World) chronicleNow() {
 	c.disconnected = nil
 	for _, p := range w.fabric.pasts {
 		r := w.realityOf(p, was)
-		r.order, r.stuck = order, c.clock-c.ordered > w.orderTime()
+		r.request, r.stuck = request, c.clock-c.requested > w.requestTime()
 		c.moments = append(c.moments, r)
 	}
 }
 
-// orderTime allows a board the whole timeout for its turn in a rollout, after which the others report a halt.
-func (w *World) orderTime() time.Duration {
-	if r := w.rolling; r != nil && r.gate.Timeout > orderTime {
-		return r.gate.Timeout + orderTime
+// requestTime allows a board the whole timeout for its turn in a rollout, after which the others report a halt.
+func (w *World) requestTime() time.Duration {
+	if r := w.rolling; r != nil && r.gate.Timeout > requestTime {
+		return r.gate.Timeout + requestTime
 	}
-	return orderTime
+	return requestTime
 }
 
 // lately reports whether something was so of a cluster at any moment of the last timeToKnow.
@@ -239,8 +239,8 @@ func (w *World) keysFill() bool {
 		w.pile.keys >= tightKeys && w.any(func(b *board) bool { return b.mib == smallMiB })
 }
 
-// openOrder names the orders that these boards have accepted and not finished, or returns "".
-func openOrder(boards []*board) string {
+// openRequest names the orders that these boards have accepted and not finished, or returns "".
+func openRequest(boards []*board) string {
 	var open []string
 	for _, b := range boards {
 		a := b.agent

@@ -53,7 +53,7 @@ func (a *agent) sign() {
 func (a *agent) claim() {
 	spoke := a.gossipID()
 	a.own()
-	a.order.Order, a.b.disk.Origin, a.state.Disk.Origin = "", bootstrap.Origin{}, bootstrap.Origin{}
+	a.request.Request, a.b.disk.Origin, a.state.Disk.Origin = "", bootstrap.Origin{}, bootstrap.Origin{}
 	a.look()
 	a.renamed(spoke)
 	a.makeMachine()
@@ -138,7 +138,7 @@ func (w *World) settleClaim(b *board) {
 		return
 	}
 	if a := b.agent; a != nil && a.fits() != bootstrap.MatchSame {
-		a.orders(bootstrap.OrderClaim)
+		a.accept(bootstrap.RequestClaim)
 		a.wake(0)
 	} else if a != nil && b.given {
 		b.given = false // given up on a quorum's word: it is an empty board

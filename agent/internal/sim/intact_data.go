@@ -53,4 +53,6 @@ func (b *board) holdsSound(cluster string) bool {
 }
 
 // yields reports whether a board is about to give its data up because its owner said so.
-func (b *board) yields() bool { return b.agent != nil && b.agent.order.Order == bootstrap.OrderYield }
+func (b *board) yields() bool {
+	return b.agent != nil && b.agent.request.Request == bootstrap.RequestYield
+}

@@ -78,7 +78,7 @@ func (w *World) survivable(f Fault) bool {
 	switch f.Kind {
 	case Wipe, Clone, CopyData, Damage, TailLost, DataLost, OldData, Twin, Yield, Diverge:
 		if f.Kind == Yield && (b.agent == nil || b.agent.do != bootstrap.Hold ||
-			bootstrap.OrderProblem(b.agent.state, bootstrap.OrderYield, nil).ID != "") {
+			bootstrap.RequestProblem(b.agent.state, bootstrap.RequestYield, nil).ID != "") {
 			return false
 		}
 		if !b.power || (f.Kind == Clone || f.Kind == Twin) && !w.copyable(f) || (f.Kind == CopyData ||

@@ -72,7 +72,7 @@ func (a *agent) observe() bootstrap.Observation {
 	}
 	a.machine.SetSelf(a.founder())
 	o := bootstrap.Observation{
-		Now: w.time(), Failed: a.failed, Order: a.ordered(), Succession: a.order.Succession, Seat: a.seat,
+		Now: w.time(), Failed: a.failed, Request: a.pendingRequest(), Succession: a.request.Succession, Seat: a.seat,
 		Restart: a.restartRequest(), RestartLock: a.lock,
 		TimingInputs: a.timingInputs(), Secret: a.secrets(),
 		Want: a.want(),
@@ -119,16 +119,16 @@ func (a *agent) observe() bootstrap.Observation {
 	return o
 }
 
-// orders takes an order of the owner.
-func (a *agent) orders(what bootstrap.Order) {
-	a.order = bootstrap.Ordered{Order: what, At: a.w.time()}
+// accept takes an order of the owner.
+func (a *agent) accept(what bootstrap.Request) {
+	a.request = bootstrap.AcceptedRequest{Request: what, At: a.w.time()}
 }
 
-// ordered is the order that is still to be begun.
-func (a *agent) ordered() bootstrap.Order {
-	was := a.order.Order
-	now := a.order.Present(a.w.time())
-	if was == bootstrap.OrderLeave && now == "" && a.b.disk.Intent.Do == "" {
+// pendingRequest is the order that is still to be begun.
+func (a *agent) pendingRequest() bootstrap.Request {
+	was := a.request.Request
+	now := a.request.Present(a.w.time())
+	if was == bootstrap.RequestLeave && now == "" && a.b.disk.Intent.Do == "" {
 		a.b.left = false // it has lapsed, and nothing was begun
 	}
 	return now

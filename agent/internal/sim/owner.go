@@ -77,9 +77,9 @@ func (o *owner) do(d ownerAction, speaker *board, meant []*board) (changed bool)
 	case recoverNow:
 		return w.recoverWithout(isDead)
 	case claimData:
-		return o.order(bootstrap.OrderClaim, meant, func(*board) bool { return true })
+		return o.request(bootstrap.RequestClaim, meant, func(*board) bool { return true })
 	case yieldData:
-		return o.order(bootstrap.OrderYield, meant, func(b *board) bool {
+		return o.request(bootstrap.RequestYield, meant, func(b *board) bool {
 			return b.disk.dir != nil && b.disk.dir.cluster != w.main
 		})
 	}
@@ -94,11 +94,11 @@ func (o *owner) do(d ownerAction, speaker *board, meant []*board) (changed bool)
 	return changed
 }
 
-// order gives an order to the boards that it suits, and reports whether one has accepted it.
-func (o *owner) order(what bootstrap.Order, meant []*board, suits func(*board) bool) (accepted bool) {
+// request gives an order to the boards that it suits, and reports whether one has accepted it.
+func (o *owner) request(what bootstrap.Request, meant []*board, suits func(*board) bool) (accepted bool) {
 	for _, b := range meant {
-		if b.answers() && suits(b) && bootstrap.OrderProblem(b.agent.state, what, nil).Text() == "" {
-			b.agent.orders(what)
+		if b.answers() && suits(b) && bootstrap.RequestProblem(b.agent.state, what, nil).Text() == "" {
+			b.agent.accept(what)
 			b.agent.wake(0)
 			accepted = true
 		}

@@ -33,7 +33,7 @@ func (w *World) loseQuorum(b *board, f Fault) {
 		}
 		w.off(o, f.For, func() { w.spoil(o, Fault{Kind: Wipe}) })
 	}
-	w.after(time.Second, func() { w.orderRecover(lost) })
+	w.after(time.Second, func() { w.requestRecovery(lost) })
 }
 
 func memberOn(b *board) string {
@@ -43,11 +43,11 @@ func memberOn(b *board) string {
 	return b.disk.dir.member
 }
 
-// orderRecover plays an owner who tries every few seconds until the order is accepted.
-func (w *World) orderRecover(lost string) {
+// requestRecovery plays an owner who tries every few seconds until the order is accepted.
+func (w *World) requestRecovery(lost string) {
 	if w.main == lost {
 		w.recoverWithout(func(b *board) bool { return !b.power && b.disk.id != "" })
-		w.after(5*time.Second, func() { w.orderRecover(lost) })
+		w.after(5*time.Second, func() { w.requestRecovery(lost) })
 	}
 }
 
@@ -83,11 +83,11 @@ func (w *World) recoverWithout(gone func(*board) bool) bool {
 	s = a.state
 	s.Succession = o
 	ready := a.state.Row == bootstrap.LostQuorum || o.Unnamed && a.b.disk.Intent.Do == ""
-	if a.order.Order != "" || !ready || bootstrap.RecoverRefusal(s) != "" {
+	if a.request.Request != "" || !ready || bootstrap.RecoverRefusal(s) != "" {
 		return false
 	}
-	a.orders(bootstrap.OrderRecover)
-	a.order.Succession = o
+	a.accept(bootstrap.RequestRecover)
+	a.request.Succession = o
 	a.wake(0)
 	return true
 }

@@ -81,24 +81,24 @@ func newRolling(s Scenario, p plant) *rolling {
 	if i < 0 {
 		return nil
 	}
-	order := s.Faults[i]
-	r := &rolling{change: changes[order.Kind], harm: order.N, decide: decision.Decide,
-		gate: rollout.Gate{HealthyFor: 10 * time.Second, Timeout: order.For}}
+	start := s.Faults[i]
+	r := &rolling{change: changes[start.Kind], harm: start.N, decide: decision.Decide,
+		gate: rollout.Gate{HealthyFor: 10 * time.Second, Timeout: start.For}}
 	for _, f := range s.Faults {
-		if f != order && f.Kind != Depose && f.Kind != Plug && f.Kind != Trigger && f.Kind != Checks {
+		if f != start && f.Kind != Depose && f.Kind != Plug && f.Kind != Trigger && f.Kind != Checks {
 			r.disturbances++
 		}
 	}
 	r.calm = r.disturbances == 0
-	if order.For == defaultTimeout {
+	if start.For == defaultTimeout {
 		r.gate.HealthyFor = 0
 	}
 	if i := slices.IndexFunc(s.Faults, func(f Fault) bool { return f.Kind == Checks }); i >= 0 {
 		r.checks = s.Faults[i]
 	}
 	r.standbys = s.Boards + s.Spare - s.Voters
-	if r.standbys >= largeFleet && order.Kind == RollReboot {
-		r.change.ID = rollout.OrderPrefix + "1" // other reboots take no batches
+	if r.standbys >= largeFleet && start.Kind == RollReboot {
+		r.change.ID = rollout.SignedPrefix + "1" // other reboots take no batches
 	}
 	if i := slices.IndexFunc(s.Faults, func(f Fault) bool { return f.Kind == Trigger }); i >= 0 {
 		r.trigger, r.gate.Probation = s.Faults[i], simProbation
@@ -247,7 +247,7 @@ func (w *World) owner(run int) {
 		return
 	}
 	p, j := at.progress(), at.facts.Record.Journal
-	ordered := w.any(func(b *board) bool {
+	requested := w.any(func(b *board) bool {
 		j := b.disk.rollout.Journal
 		lostWithBoard := b.dead && r.harm == harmless
 		return !lostWithBoard && (j.Desired().ID != "" || r.harm != harmless && j.Newest().ID != "")
@@ -263,7 +263,7 @@ func (w *World) owner(run int) {
 		r.harm == failsLate && blamed && r.unproven(j) && w.now-r.soundAt > noticeFailure:
 		at.resume(false)
 	case r.change.Kind != rollout.Settings:
-	case !ordered && at.facts.OrderProblem(at.decision).ID == "":
+	case !requested && at.facts.RequestProblem(at.decision).ID == "":
 		at.storeJournal(j.WithEdition("new"))
 	case r.haltedAt > 0 && w.now-r.haltedAt > watchHalt && p.State == rollout.Halted:
 		r.freed = true

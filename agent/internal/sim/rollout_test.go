@@ -37,11 +37,11 @@ func TestRolloutBeforeTheFirstWrite(t *testing.T) {
 // TestPowerCutAtEachWriteOfARollout cuts the power before and after each write of the first board's trial.
 func TestPowerCutAtEachWriteOfARollout(t *testing.T) {
 	const points = 24
-	for _, order := range []Fault{{Kind: RollSettings, N: cutsOff}, {Kind: RollPackage, N: cutsOff}} {
-		order.At, order.For = 20*time.Second, 30*time.Second
+	for _, start := range []Fault{{Kind: RollSettings, N: cutsOff}, {Kind: RollPackage, N: cutsOff}} {
+		start.At, start.For = 20*time.Second, 30*time.Second
 		deal := func(n uint64) Scenario {
 			return Scenario{Seed: n, Boards: 3, Voters: 3,
-				Faults: []Fault{order, {Kind: CutAtWrite, N: int(n), For: 5 * time.Second}}}
+				Faults: []Fault{start, {Kind: CutAtWrite, N: int(n), For: 5 * time.Second}}}
 		}
 		runSeeds(1, points, deal, plant{}, func(Result) bool { return false }).report(t, deal)
 	}

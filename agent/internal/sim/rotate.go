@@ -127,20 +127,20 @@ func (a *agent) takeSecret(next string, only []string) {
 	}
 }
 
-// orderSecret plays an owner who has the secret changed, and after a while gives up the former one.
-func (w *World) orderSecret(b *board, dwell time.Duration) {
+// requestRotation plays an owner who has the secret changed, and after a while gives up the former one.
+func (w *World) requestRotation(b *board, dwell time.Duration) {
 	w.changing = true
 	a := b.agent
-	if a == nil || a.busy || bootstrap.SecretRefusal(a.state, bootstrap.OrderRotate, nil).ID != "" {
+	if a == nil || a.busy || bootstrap.SecretRefusal(a.state, bootstrap.RequestRotate, nil).ID != "" {
 		if w.leader() != nil && w.waitsForDead(w.leader()) {
 			w.changing = false // it is refused for good
 			return
 		}
-		w.after(5*time.Second, func() { w.orderSecret(w.boards[(b.n+1)%len(w.boards)], dwell) })
+		w.after(5*time.Second, func() { w.requestRotation(w.boards[(b.n+1)%len(w.boards)], dwell) })
 		return
 	}
 	w.drawnKeys++
-	next := b.disk.secrets.Order(fmt.Sprintf("%08d", w.drawnKeys))
+	next := b.disk.secrets.WithNext(fmt.Sprintf("%08d", w.drawnKeys))
 	w.say("%s: the owner has the secret changed: %v", b.name(), next)
 	a.steps(func() { b.disk.secrets.Epoch = next })
 	w.after(time.Second+dwell, func() { w.finishSecret(b) })
@@ -160,7 +160,7 @@ func (w *World) steal(b *board, runs bool) {
 func (w *World) expel(out, by *board) {
 	next := w.boards[(by.n+1)%len(w.boards)]
 	a, gone := by.agent, []string{out.disk.id}
-	if a == nil || a.busy || bootstrap.SecretRefusal(a.state, bootstrap.OrderExpel, gone).ID != "" {
+	if a == nil || a.busy || bootstrap.SecretRefusal(a.state, bootstrap.RequestExpel, gone).ID != "" {
 		w.after(5*time.Second, func() { w.expel(out, next) })
 		return
 	}
@@ -173,7 +173,7 @@ func (w *World) expel(out, by *board) {
 	if d.Phase == bootstrap.PhaseSpeaks {
 		writes = append(writes, func() { a.advance(bootstrap.Action{Row: bootstrap.Rotate}) })
 	}
-	a.steps(append(writes, func() { d.Epoch, d.only = d.Order(secret), only })...)
+	a.steps(append(writes, func() { d.Epoch, d.only = d.WithNext(secret), only })...)
 	w.after(time.Second, func() { w.finishSecret(by) })
 	w.after(10*time.Second, func() { w.bringBack(secret) })
 }
@@ -199,7 +199,7 @@ func (w *World) bringBack(secret string) {
 
 // finishSecret tries until no board is left that understands the former secret.
 func (w *World) finishSecret(b *board) {
-	if a := b.agent; a != nil && !a.busy && bootstrap.SecretRefusal(a.state, bootstrap.OrderRotateFinish, nil).ID == "" {
+	if a := b.agent; a != nil && !a.busy && bootstrap.SecretRefusal(a.state, bootstrap.RequestRotateFinish, nil).ID == "" {
 		a.steps(func() { b.disk.secrets.Finish = b.disk.secrets.Open() })
 	}
 	w.changing = w.any(func(o *board) bool { return !o.dead && o.disk.secrets.Open() })

@@ -33,7 +33,7 @@ func (w *World) outrun(b *board, f Fault) {
 				w.off(o, f.For, func() { w.spoil(o, Fault{Kind: Wipe}) })
 			}
 		}
-		w.after(5*time.Second, func() { w.orderRecover(lost) })
+		w.after(5*time.Second, func() { w.requestRecovery(lost) })
 	})
 }
 

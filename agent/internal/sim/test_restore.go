@@ -41,7 +41,7 @@ func (w *World) endTrial(b *board) {
 		return
 	}
 	if a := b.agent; a != nil && a.state.Row == bootstrap.TwoClusters {
-		a.orders(bootstrap.OrderYield)
+		a.accept(bootstrap.RequestYield)
 		a.wake(0)
 	}
 	w.after(5*time.Second, func() { w.endTrial(b) })

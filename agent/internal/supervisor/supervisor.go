@@ -195,7 +195,7 @@ func (e *Etcd) Handle(now time.Time, r Report) (started, ended bool) {
 		return false, true
 	case r.Exit != nil:
 		e.child = nil
-		if r.Exit.Kind == etcd.ExitOrdered {
+		if r.Exit.Kind == etcd.ExitRequested {
 			r.Exit.LastWords = "stopped by a signal that the agent did not send"
 		}
 		e.crashed(now, *r.Exit)

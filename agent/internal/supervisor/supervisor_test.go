@@ -181,7 +181,7 @@ func TestFaultStaysUntilItIsReady(t *testing.T) {
 		}
 		// Stopping the next child before it is ready does not clear the fault.
 		e.proc, e.stopping = bootstrap.ProcStarting, true
-		e.Handle(now, Report{Exit: &etcd.Exit{Kind: etcd.ExitOrdered}})
+		e.Handle(now, Report{Exit: &etcd.Exit{Kind: etcd.ExitRequested}})
 		e.proc = bootstrap.ProcStarting
 		e.Handle(now, Report{Event: etcd.Event{Kind: etcd.EventStarted}})
 		if fault() != want || e.crashes != 1 {
@@ -220,7 +220,7 @@ func TestPositionComesFromThePresentChild(t *testing.T) {
 		"it crashed": func(e *Etcd) { e.Handle(now, Report{Exit: &etcd.Exit{Kind: etcd.ExitFatal}}) },
 		"it was ended": func(e *Etcd) {
 			e.stopping = true
-			e.Handle(now, Report{Exit: &etcd.Exit{Kind: etcd.ExitOrdered}})
+			e.Handle(now, Report{Exit: &etcd.Exit{Kind: etcd.ExitRequested}})
 		},
 		"it was removed":   func(e *Etcd) { e.Handle(now, Report{Exit: &etcd.Exit{Kind: etcd.ExitStopped}}) },
 		"it never started": func(e *Etcd) { e.Handle(now, Report{err: net.ErrClosed}) },
@@ -281,7 +281,7 @@ func TestProgressOnlyWhileLeading(t *testing.T) {
 	}
 }
 
-func TestEveryOrderedEndMovesClientsWhileEtcdStillAnswers(t *testing.T) {
+func TestEveryRequestedEndMovesClientsWhileEtcdStillAnswers(t *testing.T) {
 	for name, end := range map[string]func(*Etcd){
 		"etcd alone ends": func(e *Etcd) {
 			e.Stop(false)
@@ -326,7 +326,7 @@ func TestCrashCountEndsAfterALongRun(t *testing.T) {
 	if wait := die(etcd.ExitDiverged); wait < time.Minute {
 		t.Errorf("data that differs is served again after %v", wait)
 	}
-	if die(etcd.ExitOrdered); e.lastExit.LastWords == "" || e.Facts(now).Proc != bootstrap.ProcBackoff {
+	if die(etcd.ExitRequested); e.lastExit.LastWords == "" || e.Facts(now).Proc != bootstrap.ProcBackoff {
 		t.Errorf("a stop that nobody here ordered is not told: %+v", e.lastExit)
 	}
 }

@@ -357,7 +357,7 @@ func TestDoctor_NamesEachFault(t *testing.T) {
 	c.Fleet = f
 	c.well()
 	expelled := c.Standbys[0]
-	f.OrderSecret(c.Leader, "expel", expelled.Hostname, "--yes")
+	f.ChangeSecret(c.Leader, "expel", expelled.Hostname, "--yes")
 	f.Within(fleet.UntilTold).Eventually("an expelled board's own doctor says so", func(ctx context.Context) error {
 		found, err := c.examine(ctx, expelled)
 		if err == nil && (len(found) != 1 || found[0].Grade != "broken" || !strings.Contains(found[0].Text, "secret")) {

@@ -34,7 +34,7 @@ func TestDoctor_PlannedRestartsAreNotBroken(t *testing.T) {
 			}
 		})
 	}
-	f.OrderSecret(c.Standbys[0], "rotate", "--yes")
-	f.OrderSecret(c.Standbys[0], "rotate", "--finish", "--yes")
+	f.ChangeSecret(c.Standbys[0], "rotate", "--yes")
+	f.ChangeSecret(c.Standbys[0], "rotate", "--finish", "--yes")
 	f.Await("all boards have followed", f.Boards(), outside.Settled(3, 1), outside.SecretIs("settled"))
 }

@@ -22,8 +22,8 @@ func TestDamaged_EpochKeepsTheSecret(t *testing.T) {
 	f := fleet.New(t, 1)
 	p, _ := f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
 	b := f.Board(1)
-	f.OrderSecret(b, "rotate", "--yes", "--out", "/etc/new.yaml")
-	f.OrderSecret(b, "rotate", "--finish", "--yes")
+	f.ChangeSecret(b, "rotate", "--yes", "--out", "/etc/new.yaml")
+	f.ChangeSecret(b, "rotate", "--finish", "--yes")
 	renewed, err := b.ReadFile("/etc/new.yaml")
 	if err != nil {
 		t.Fatal(err)

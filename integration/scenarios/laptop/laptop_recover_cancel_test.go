@@ -78,7 +78,7 @@ func TestLaptop_CancelsARepeatedRecovery(t *testing.T) {
 	<-first.Done()
 
 	second := o.begins(recover)
-	o.Says("cat out", 0, noSecondOrder)
+	o.Says("cat out", 0, noSecondOperation)
 	o.types("agent recover --cancel $P"+asking(o.Leader), 0, "Cancelled")
 	o.Says("cat out", 0, "the recovery was cancelled", "exit 1")
 	<-second.Done()

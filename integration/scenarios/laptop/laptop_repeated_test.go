@@ -11,13 +11,13 @@ import (
 
 	"muster/integration/fleet"
 	"muster/integration/outside"
-	"muster/integration/scenarios/internal/orders"
+	"muster/integration/scenarios/internal/halfway"
 	"muster/integration/scenarios/internal/rollout"
 	"muster/internal/testtier"
 )
 
-// noSecondOrder is what a command says when it follows the order of its earlier run.
-const noSecondOrder = "so a second one is not"
+// noSecondOperation is what a command says when it follows the order of its earlier run.
+const noSecondOperation = "so a second one is not"
 
 // cuts starts a command, and kills it once it has printed some words.
 func (o owner) cuts(command, words string) {
@@ -37,12 +37,12 @@ func TestLaptop_RepeatedBack(t *testing.T) {
 	o.WriteFile("/tmp/next.yaml", next.YAML(), 0o600)
 	const apply, back = "agent profile apply next.yaml --yes $P", "agent profile back --yes $P"
 	o.cuts(apply, "Applying ")
-	o.types(apply, 0, noSecondOrder, "Settings applied to", "(revision 1)")
+	o.types(apply, 0, noSecondOperation, "Settings applied to", "(revision 1)")
 
 	o.cuts(back, "Applying ")
-	o.types(back+" --timeout 1ms", 4, noSecondOrder) // while the edition rolls
+	o.types(back+" --timeout 1ms", 4, noSecondOperation) // while the edition rolls
 	o.patiently().Says("agent rollout --profile lab.yaml -o json | tr -d ' \n'", 0, `"number":2,"state":"done"`)
-	o.types(back, 0, noSecondOrder, "Settings applied to", "(revision 2)")
+	o.types(back, 0, noSecondOperation, "Settings applied to", "(revision 2)")
 	o.types(back+" --no-wait", 0, "Roll back to settings revision 1")
 }
 
@@ -81,7 +81,7 @@ func TestLaptop_RepeatedRecovery(t *testing.T) {
 		o.patiently().Says("agent status -o json --profile lab.yaml | tr -d ' \n'", 0, fmt.Sprintf(`"generation":%d,`, n))
 	}
 	o.types(recover+" --timeout 1ms", 4)
-	o.types(recover+" --timeout 1ms; true", 0, noSecondOrder) // usually before the new cluster works
+	o.types(recover+" --timeout 1ms; true", 0, noSecondOperation) // usually before the new cluster works
 	generation(2)
 	o.Fleet.Await("recovered", o.on, outside.Settled(3, 0))
 	o.types("agent etcdctl $P put key later && "+recover+" && agent etcdctl $P get key", 0,
@@ -90,24 +90,24 @@ func TestLaptop_RepeatedRecovery(t *testing.T) {
 	o.types(recover+" && agent etcdctl $P get key", 0, "will be replaced", "saved")
 }
 
-// slowOrders gives orders from a laptop to a standby whose link makes them take seconds.
-type slowOrders struct {
+// slowOperations gives orders from a laptop to a standby whose link makes them take seconds.
+type slowOperations struct {
 	owner
-	*orders.Halfway
+	*halfway.Halfway
 }
 
-func newSlowOrders(t *testing.T, keys, keySize int) slowOrders {
+func newSlowOperations(t *testing.T, keys, keySize int) slowOperations {
 	o := newOwner(t, 4)
-	h := &orders.Halfway{Rig: &rollout.Rig{Fleet: o.Fleet, Profile: o.profile, Roles: o.Roles}, Caller: o.Standbys[0],
+	h := &halfway.Halfway{Rig: &rollout.Rig{Fleet: o.Fleet, Profile: o.profile, Roles: o.Roles}, Caller: o.Standbys[0],
 		Client: o.Fleet.LocalClient(o.Leader),
 		Keys:   keys, KeySize: keySize}
 	o.Fleet.AwaitWrites(h.Client)
 	h.Fill()
-	return slowOrders{o, h}
+	return slowOperations{o, h}
 }
 
 // halfDone starts a command and calls lose once it has changed some keys. Then a client writes the last key and a new one.
-func (s slowOrders) halfDone(command string, lose func()) {
+func (s slowOperations) halfDone(command string, lose func()) {
 	s.T.Helper()
 	before := s.Count()
 	s.Caller.LimitLink(8 * s.Keys * s.KeySize / 4) // all keys in four seconds
@@ -126,7 +126,7 @@ func (s slowOrders) halfDone(command string, lose func()) {
 	s.Caller.LimitLink(0)
 }
 
-func (s slowOrders) mustSpareTheClient(keys int) {
+func (s slowOperations) mustSpareTheClient(keys int) {
 	s.T.Helper()
 	s.MustHold(s.on[0], s.Key(s.Keys-1), "client")
 	if s.MustHold(s.on[0], "k-new", "client"); s.Count() != keys {
@@ -135,7 +135,7 @@ func (s slowOrders) mustSpareTheClient(keys int) {
 }
 
 // outlives tries an order that leaves so many keys. reset brings back the state before it.
-func (s slowOrders) outlives(command, done string, keys int, reset func()) {
+func (s slowOperations) outlives(command, done string, keys int, reset func()) {
 	command += " --yes $P" + asking(s.Caller)
 	resumable := outside.Advises("agent " + strings.Fields(command)[1] + " --resume ")
 	back := func() { s.Await("whole", s.on, outside.Settled(3, 1)) }
@@ -158,7 +158,7 @@ func (s slowOrders) outlives(command, done string, keys int, reset func()) {
 		return nil
 	})
 	back()
-	s.types(command, 0, noSecondOrder, done)
+	s.types(command, 0, noSecondOperation, done)
 	s.mustSpareTheClient(keys)
 
 	s.T.Log("the owner stops the order, and the agent restarts")
@@ -176,7 +176,7 @@ func (s slowOrders) outlives(command, done string, keys int, reset func()) {
 	if n := s.Count(); n != stopped {
 		s.T.Fatalf("%d keys have become %d", stopped, n)
 	}
-	s.types(command, 0, noSecondOrder, done)
+	s.types(command, 0, noSecondOperation, done)
 	s.mustSpareTheClient(keys)
 	s.Await("the warning ends", s.on, outside.LacksWarnings("order/unfinished"))
 
@@ -186,7 +186,7 @@ func (s slowOrders) outlives(command, done string, keys int, reset func()) {
 
 func TestLaptop_DeletionOutlivesAPowerCut(t *testing.T) {
 	testtier.Long(t)
-	s := newSlowOrders(t, 256, 64<<10) // a deletion lists 64 such keys at a time, which is its slow part
+	s := newSlowOperations(t, 256, 64<<10) // a deletion lists 64 such keys at a time, which is its slow part
 	s.outlives("agent delete k", "Deleted", 2, func() { s.Do(clientv3.OpDelete("k-new")); s.Fill() })
 
 	t.Log("the owner stops the order, follows the hint, and gives a second order")
@@ -201,7 +201,7 @@ func TestLaptop_DeletionOutlivesAPowerCut(t *testing.T) {
 
 func TestLaptop_RestoreOutlivesAPowerCut(t *testing.T) {
 	testtier.Long(t)
-	s := newSlowOrders(t, 3000, 500)
+	s := newSlowOperations(t, 3000, 500)
 	s.types("agent snapshot save lab.db $P", 0)
 	reset := func() { s.Must(s.on[0], "agent", "delete", "k", "--yes", "--compact") }
 	reset()
@@ -212,7 +212,7 @@ func TestLaptop_RestoreOutlivesAPowerCut(t *testing.T) {
 // an order whose board is off.
 func TestLaptop_RestoreOutlivesItsLeader(t *testing.T) {
 	testtier.Long(t)
-	s := newSlowOrders(t, 3000, 500)
+	s := newSlowOperations(t, 3000, 500)
 	s.types("agent snapshot save lab.db $P && agent delete k --yes --compact $P", 0)
 	s.Caller, s.Client = s.owner.Leader, s.Laptop.Fleet.LocalClient(s.owner.Followers[0])
 	command := "agent restore lab.db --yes $P" + asking(s.Caller)
@@ -260,10 +260,10 @@ func (o owner) ages() {
 	o.types(`sed -i -e 2d -e 's/"at": "[0-9]*/"at": "2001/' cache/muster/*-sent-*`, 0)
 }
 
-// TestLaptop_OrderYieldsToItsUndoing has the owner pull the plug on a wrong deletion, and restore the keys.
-func TestLaptop_OrderYieldsToItsUndoing(t *testing.T) {
+// TestLaptop_OperationYieldsToItsUndoing has the owner pull the plug on a wrong deletion, and restore the keys.
+func TestLaptop_OperationYieldsToItsUndoing(t *testing.T) {
 	testtier.Long(t)
-	s := newSlowOrders(t, 256, 64<<10)
+	s := newSlowOperations(t, 256, 64<<10)
 	s.types("agent snapshot save $P"+asking(s.owner.Leader)+" | cut -d: -f1 >saved", 0)
 	command := "agent delete k --yes $P" + asking(s.Caller)
 	s.halfDone(command, func() { s.Caller.PowerCut(); s.types("kill -KILL $(cat pid)", 0) })
@@ -290,8 +290,8 @@ func TestLaptop_OrderYieldsToItsUndoing(t *testing.T) {
 	s.types("agent delete k --yes $P", 0, "Deleted")
 }
 
-// TestLaptop_OldOrderIsNoSuccess types the words of an order again, for another purpose.
-func TestLaptop_OldOrderIsNoSuccess(t *testing.T) {
+// TestLaptop_OldOperationIsNoSuccess types the words of an order again, for another purpose.
+func TestLaptop_OldOperationIsNoSuccess(t *testing.T) {
 	testtier.Long(t)
 	o := newOwner(t, 3)
 	next := o.profile

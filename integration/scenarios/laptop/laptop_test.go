@@ -66,10 +66,10 @@ func TestLaptop(t *testing.T) {
 		t.Errorf("the fleet knows the laptop:\n%s", out)
 	}
 
-	f.OrderSecret(c.Leader, "rotate", "--yes")
+	f.ChangeSecret(c.Leader, "rotate", "--yes")
 	f.Await("all use the next secret", on, outside.SecretIs("next"))
 	l.Says("agent etcdctl "+at+" get greeting", 0, "hello")
-	f.OrderSecret(c.Leader, "rotate", "--finish", "--yes")
+	f.ChangeSecret(c.Leader, "rotate", "--finish", "--yes")
 	f.Await("the former one is given up", on, outside.Settled(3, 1), outside.SecretIs("settled"))
 	l.Says("agent status "+at, 1, "a different secret", "profile show --full")
 	l.Says("cat events", 0, "agent: events: ", "a different secret")

@@ -47,7 +47,7 @@ func (o owner) tunnel(to *boards.Board) (address string, shut func()) {
 // TestLaptop_RestoreThroughATunnel checks that the end of a tunnel does not stop a restore, and that Ctrl-C does.
 func TestLaptop_RestoreThroughATunnel(t *testing.T) {
 	testtier.Long(t)
-	s := newSlowOrders(t, 3000, 500)
+	s := newSlowOperations(t, 3000, 500)
 	s.types("agent snapshot save lab.db $P && agent delete k --yes --compact $P", 0)
 	const restore = "agent restore lab.db --yes $P --board "
 	address, shut := s.tunnel(s.Caller)

@@ -28,7 +28,7 @@ func TestInactivePeer_Expel(t *testing.T) {
 	w := f.Write(c.Leader)
 	flagInactive(f, c.Leader, healthy)
 
-	f.OrderSecret(c.Leader, "expel", expelled.Hostname, "--yes")
+	f.ChangeSecret(c.Leader, "expel", expelled.Hostname, "--yes")
 	f.AwaitMembers("the standby has the seat", c.Leader, fleet.ListsOnly(c.Leader, healthy, c.Standbys[0]), fleet.VotersAre(3))
 	w.Halt()
 	if err := logged(c.Leader, "so that they reconnect"); err != nil {

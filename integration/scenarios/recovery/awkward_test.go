@@ -19,7 +19,7 @@ func TestOperationsFromAwkwardStates(t *testing.T) {
 	testtier.Long(t)
 	for name, begin := range map[string]func(*rollout.Rig){
 		"a full database":  func(r *rollout.Rig) { fill.Hoard(r.Fleet, r.LocalClient(r.Leader)) },
-		"an open rotation": func(r *rollout.Rig) { r.OrderSecret(r.Leader, "rotate", "--yes") },
+		"an open rotation": func(r *rollout.Rig) { r.ChangeSecret(r.Leader, "rotate", "--yes") },
 		"a halted rollout": func(r *rollout.Rig) {
 			r.Apply(r.Leader, r.With("max_txn_ops: 500"), 0, nil, "--no-wait")
 			r.AwaitCheck(r.Standbys[0])

@@ -12,19 +12,19 @@ import (
 
 	"muster/integration/fleet"
 	"muster/integration/outside"
-	"muster/integration/scenarios/internal/orders"
+	"muster/integration/scenarios/internal/halfway"
 	"muster/integration/scenarios/internal/rollout"
 	"muster/internal/testtier"
 )
 
-func newHalfway(t *testing.T, boards, voters, keys, keySize int, change ...func(*fleet.Profile)) *orders.Halfway {
+func newHalfway(t *testing.T, boards, voters, keys, keySize int, change ...func(*fleet.Profile)) *halfway.Halfway {
 	r := rollout.New(t, boards, func(p *fleet.Profile) {
 		p.Voters = voters
 		for _, f := range change {
 			f(p)
 		}
 	})
-	h := &orders.Halfway{Rig: r, Caller: r.Standbys[0], Client: r.LocalClient(r.Leader),
+	h := &halfway.Halfway{Rig: r, Caller: r.Standbys[0], Client: r.LocalClient(r.Leader),
 		Keys: keys, KeySize: keySize}
 	r.AwaitWrites(h.Client)
 	h.Fill()
@@ -95,12 +95,12 @@ func TestRestore_InterruptedAndNotResumed(t *testing.T) {
 	// A closed pipe loses only the output.
 	h.Expect(h.Leader, 0, nil, "delete", "--yes", "k")
 	for _, step := range []struct {
-		order string
-		keys  int
+		operation string
+		keys      int
 	}{{"restore " + name, h.Keys}, {"delete k", 0}} {
-		h.Must(h.Caller, "sh", "-c", "agent "+step.order+" --yes | true")
+		h.Must(h.Caller, "sh", "-c", "agent "+step.operation+" --yes | true")
 		if n := h.Count(); n != step.keys {
-			t.Errorf("%s into a closed pipe: there are %d keys", step.order, n)
+			t.Errorf("%s into a closed pipe: there are %d keys", step.operation, n)
 		}
 	}
 }
@@ -141,8 +141,8 @@ func TestDelete_Interrupted(t *testing.T) {
 	}
 }
 
-// TestOrders_GoOnWithoutTheirCaller kills each command as soon as it says that its order was taken.
-func TestOrders_GoOnWithoutTheirCaller(t *testing.T) {
+// TestOperations_GoOnWithoutTheirCaller kills each command as soon as it says that its order was taken.
+func TestOperations_GoOnWithoutTheirCaller(t *testing.T) {
 	testtier.Long(t)
 	r := rollout.New(t, 3, func(p *fleet.Profile) { p.Voters = 1 })
 	on := r.Standbys[0]

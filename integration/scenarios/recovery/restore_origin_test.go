@@ -63,8 +63,8 @@ func TestRestore_KnowsItsOwnOldSnapshot(t *testing.T) {
 	f := fleet.New(t, 1)
 	b := f.Board(1)
 	first := saveWithKey(f, b, "key")
-	f.OrderSecret(b, "rotate", "--yes")
-	f.OrderSecret(b, "rotate", "--finish", "--yes")
+	f.ChangeSecret(b, "rotate", "--yes")
+	f.ChangeSecret(b, "rotate", "--finish", "--yes")
 	mustWarn(f, b, "--check /tmp/lab.db", "")
 
 	f.Must(b, "agent", "snapshot", "save", "/tmp/rotated.db")

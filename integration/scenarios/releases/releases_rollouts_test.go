@@ -22,7 +22,7 @@ type storedRollouts struct {
 	Edition, Applied int64
 	Setting          string // the lines of `agent profile show` that the edition has changed
 	Journal          struct {
-		Orders   []struct{ ID, Text, Signature string }
+		Requests []struct{ ID, Text, Signature string }
 		Failures []struct{ ID, Board, Why string }
 	}
 	Files []string // checksum and path of the agent's packages and of root's files
@@ -126,7 +126,7 @@ func recordRollouts(f *fleet.Fleet, a releasedAgent, install func(n int)) {
 			})
 		}
 		install(2)
-		followOrder(f, f.Boards())
+		followRequest(f, f.Boards())
 		r.AwaitState(outcome, "", f.Boards()...)
 		f.Await("the second version runs", f.Boards(), outside.Settled(3, 0), outside.Each(func(s outside.Status) error {
 			if s.Board.Version != a.version(2) {
@@ -137,8 +137,8 @@ func recordRollouts(f *fleet.Fleet, a releasedAgent, install func(n int)) {
 	}
 }
 
-// followOrder does the work of muster-upgrade.service.
-func followOrder(f *fleet.Fleet, on []*boards.Board) {
+// followRequest does the work of muster-upgrade.service.
+func followRequest(f *fleet.Fleet, on []*boards.Board) {
 	ctx, cancel := context.WithTimeout(f.T.Context(), 3*fleet.Patience)
 	defer cancel()
 	var roots sync.WaitGroup

@@ -195,8 +195,8 @@ func TestRecordRelease(t *testing.T) {
 		agent.write(t, path, n)
 		reinstall()
 	})
-	f.OrderSecret(first, "rotate", "--yes")
-	f.OrderSecret(first, "rotate", "--finish", "--yes")
+	f.ChangeSecret(first, "rotate", "--yes")
+	f.ChangeSecret(first, "rotate", "--finish", "--yes")
 	f.Await("the secret is changed", f.Boards(), outside.Settled(3, 0), outside.SecretIs("settled"))
 	f.Must(first, "agent", "access", "on")
 	for _, name := range []string{"valid", "revoked"} {

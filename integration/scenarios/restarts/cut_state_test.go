@@ -16,7 +16,7 @@ import (
 	"muster/integration/fleet"
 	"muster/integration/outside"
 	"muster/integration/scenarios/internal/fill"
-	"muster/integration/scenarios/internal/orders"
+	"muster/integration/scenarios/internal/halfway"
 	"muster/integration/scenarios/internal/proxy"
 	"muster/integration/scenarios/internal/rollout"
 	"muster/internal/testtier"
@@ -207,9 +207,9 @@ func TestCut_AroundADefragmentation(t *testing.T) {
 	f.MustKeep(0, b)
 }
 
-// TestCut_AfterOrdersToTheFleet cuts the power of all boards right after each order, and repeats no command. The board
+// TestCut_AfterRequestsToTheFleet cuts the power of all boards right after each order, and repeats no command. The board
 // that took the order comes back first, so that no other can tell it.
-func TestCut_AfterOrdersToTheFleet(t *testing.T) {
+func TestCut_AfterRequestsToTheFleet(t *testing.T) {
 	testtier.Long(t)
 	r := &rollout.Rig{Fleet: fleet.New(t, 5, boards.Cards())}
 	r.Profile, r.Roles = r.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3, Quota: "16MiB"})
@@ -230,7 +230,7 @@ func TestCut_AfterOrdersToTheFleet(t *testing.T) {
 	cutInDefragmentations(r, func() { f.CutAll(on...); whole() })
 
 	t.Log("salvage --dismiss")
-	h := &orders.Halfway{Rig: r, Caller: r.Standbys[0], Client: f.LocalClient(r.Leader),
+	h := &halfway.Halfway{Rig: r, Caller: r.Standbys[0], Client: f.LocalClient(r.Leader),
 		Keys: 3000, KeySize: 500}
 	h.Fill()
 	name, _, _ := strings.Cut(f.Must(h.Caller, "agent", "snapshot", "save"), ":")
@@ -262,7 +262,7 @@ func TestCut_AfterOrdersToTheFleet(t *testing.T) {
 	t.Log("expel")
 	out := r.Standbys[0]
 	on = fleet.Without(on, out)
-	f.OrderSecret(r.Leader, "expel", out.Hostname, "--yes")
+	f.ChangeSecret(r.Leader, "expel", out.Hostname, "--yes")
 	mustOutlast(r.Leader, fleet.ListsAsOff(map[string]string{out.Hostname: "left"}))
 	f.Return(out)
 	f.Await("it is locked out", f.Pick(out.Index), outside.HoldsIn("late"))

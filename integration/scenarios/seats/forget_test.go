@@ -66,7 +66,7 @@ func TestForget_ListedAsLeftUntilForgotten(t *testing.T) {
 	f.Await("it is listed again", f.Boards(), outside.Whole(3, 2), fleet.ListsAsOff(nil))
 	f.StopAgent(leaver)
 	f.Await("and is missed again", on, fleet.ListsAsOff(map[string]string{left: "gone"}))
-	f.OrderSecret(sleeper, "expel", left, "--yes")
+	f.ChangeSecret(sleeper, "expel", left, "--yes")
 	f.Await("an expelled board has left", on, fleet.ListsAsOff(map[string]string{left: "left"}))
 }
 
@@ -177,7 +177,7 @@ func TestForget_GoneStandbyOutlastsARestart(t *testing.T) {
 		diagnosis.Finds("gone/several", "agent forget", dead, stolen))
 	t.Log(f.Must(b, "agent", "status"))
 	f.Eventually("it is forgotten", fleet.Forgets(b, dead))
-	f.OrderSecret(b, "expel", stolen, "--yes")
+	f.ChangeSecret(b, "expel", stolen, "--yes")
 	f.Await("one has left", c.Voters, fleet.ListsAsOff(map[string]string{stolen: "left"}))
 	restart(map[string]string{stolen: "left"})
 }

@@ -43,8 +43,8 @@ func TestApplications_RoutineWork(t *testing.T) {
 	step("compaction", func() { r.Within(5*fleet.Patience).Eventually("history is compacted", ballast.UntilCompacted) })
 	step("settings", func() { r.Apply(desk, r.With("max_txn_ops: 500"), 0, nil) })
 	step("rotation", func() {
-		r.OrderSecret(desk, "rotate", "--yes")
-		r.OrderSecret(desk, "rotate", "--finish", "--yes")
+		r.ChangeSecret(desk, "rotate", "--yes")
+		r.ChangeSecret(desk, "rotate", "--finish", "--yes")
 	})
 	step("certificates", issue)
 	step("end", ledger.WakeQuiet)

@@ -27,7 +27,7 @@ func TestExpel_Thief(t *testing.T) {
 	writes := f.Write(c.Leader) // by a connection of before, with a certificate of before
 	stolen := f.TLSOf(thief)
 	begin := time.Now()
-	f.OrderSecret(c.Leader, "expel", thief.Hostname, "--yes")
+	f.ChangeSecret(c.Leader, "expel", thief.Hostname, "--yes")
 	now := f.AwaitRoles("the others go on without it", on, outside.Whole(3, 1), outside.SecretIs("settled"),
 		outside.OneCluster(before.Cluster()))
 	t.Logf("out after %v", time.Since(begin).Round(100*time.Millisecond))
@@ -133,7 +133,7 @@ func TestExpel_Itself(t *testing.T) {
 	expelLeader(t, func(c fleet.Roles) *boards.Board { return c.Leader })
 }
 
-func expelLeader(t *testing.T, orders func(fleet.Roles) *boards.Board) {
+func expelLeader(t *testing.T, requests func(fleet.Roles) *boards.Board) {
 	f := fleet.New(t, 4)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
 	before, on := f.Members(c.Leader), fleet.Without(f.Boards(), c.Leader)
@@ -142,7 +142,7 @@ func expelLeader(t *testing.T, orders func(fleet.Roles) *boards.Board) {
 	writes := f.WriteTo(c.Leader, fleet.ClientURLs(f.Boards())) // with the leader's certificate
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
-	said, stderr, code := orders(c).Run(ctx, "expel", c.Leader.Hostname, "--yes")
+	said, stderr, code := requests(c).Run(ctx, "expel", c.Leader.Hostname, "--yes")
 	t.Log(said)
 	if code != 0 || !strings.Contains(said, "laptop, serial") || !strings.Contains(said, "web, serial") {
 		t.Fatalf("exit %d, want 0 and both certificates listed: %s", code, stderr)

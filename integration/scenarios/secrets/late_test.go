@@ -18,8 +18,8 @@ func TestLate_BlankBoardsWithTheFirstProfile(t *testing.T) {
 	p, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3}, old...)
 	before := f.Members(c.Leader)
 	for range 2 {
-		f.OrderSecret(c.Leader, "rotate", "--yes")
-		f.OrderSecret(c.Leader, "rotate", "--finish", "--yes")
+		f.ChangeSecret(c.Leader, "rotate", "--yes")
+		f.ChangeSecret(c.Leader, "rotate", "--finish", "--yes")
 	}
 	p.Seeds = []string{late[0].Address()} // they find each other first
 	f.Join(p.YAML(), late...)
@@ -46,7 +46,7 @@ func TestLate_StandbyThatWasOff(t *testing.T) {
 	f.Await("the others see that it is gone", c.Voters, outside.SeesAlive(3))
 	go c.Leader.Run(t.Context(), "rotate", "--yes", "--timeout", "5m") // it waits as long as they do
 	f.Within(3*time.Minute).Await("they go on without it", c.Voters, outside.SecretIs("next"))
-	f.OrderSecret(c.Leader, "rotate", "--finish", "--yes")
+	f.ChangeSecret(c.Leader, "rotate", "--finish", "--yes")
 	f.Return(c.Standbys[0])
 	f.Await("it follows", f.Boards(), outside.Settled(3, 1), outside.SecretIs("settled"),
 		outside.OneCluster(before.Cluster()))

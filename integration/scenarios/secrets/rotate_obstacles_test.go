@@ -24,7 +24,7 @@ func TestExpel_FullDatabase(t *testing.T) {
 	c := fill.Hoard(r.Fleet, r.LocalClient(r.Leader))
 	lost := c.Followers[0]
 	boards.Vanish(lost)
-	r.OrderSecret(c.Leader, "expel", lost.Hostname, "--yes", "--out", "/tmp/new.yaml")
+	r.ChangeSecret(c.Leader, "expel", lost.Hostname, "--yes", "--out", "/tmp/new.yaml")
 	r.Must(c.Leader, "sed", "-i", "s/quota: 16MiB/quota: 64MiB/", "/tmp/new.yaml")
 	r.Expect(c.Leader, 0, []string{"64MiB"}, "profile", "apply", "/tmp/new.yaml", "--yes")
 	r.Eventually("writes work again", r.Accepts(c.Leader, "room", "yes"))
@@ -49,7 +49,7 @@ func TestExpel_VoterLostDuringRotation(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := rollout.New(t, 3, nil)
 			r.Etcdctl(r.Leader, "put", "kept", "1")
-			r.OrderSecret(r.Leader, "rotate", "--yes")
+			r.ChangeSecret(r.Leader, "rotate", "--yes")
 			c := r.AwaitRoles("all use the next secret", r.Boards(), outside.Settled(3, 0), outside.SecretIs("next"))
 			lost, asked := c.Followers[0], c.Followers[1]
 			stolen, on := r.TLSOf(lost), fleet.Without(r.Boards(), lost)
@@ -64,7 +64,7 @@ func TestExpel_VoterLostDuringRotation(t *testing.T) {
 				}
 				return nil
 			})
-			r.OrderSecret(asked, "expel", lost.Hostname, "--yes", "--out", "/tmp/new.yaml")
+			r.ChangeSecret(asked, "expel", lost.Hostname, "--yes", "--out", "/tmp/new.yaml")
 			r.Await("two voters go on", on, outside.Whole(2, 0), outside.SecretIs("settled"))
 			for _, b := range on {
 				if opens(r.Fleet, b.Address()+":2379", stolen) == nil {
@@ -113,6 +113,6 @@ func TestRotate_JustAfterAVoterHasLeft(t *testing.T) {
 	r := rollout.New(t, 4, nil)
 	leaver, stays := r.Followers[0], r.Followers[1]
 	r.Must(leaver, "agent", "leave", "--yes")
-	r.OrderSecret(stays, "rotate", "--yes")
+	r.ChangeSecret(stays, "rotate", "--yes")
 	r.AwaitRoles("three voters", []*boards.Board{r.Leader, stays, r.Standbys[0]}, outside.Settled(3, 0))
 }

@@ -21,15 +21,15 @@ func TestRotate_WhileClientsWrite(t *testing.T) {
 	f := fleet.New(t, 5)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 5, Voters: 3})
 	before := f.Members(c.Leader)
-	for _, order := range []struct {
+	for _, command := range []struct {
 		phase string
 		args  []string
 	}{{"next", []string{"rotate", "--yes"}}, {"settled", []string{"rotate", "--finish", "--yes"}}} {
 		writers := []*fleet.Writer{f.Write(c.Voters...), f.Write(c.Voters...), f.Write(c.Voters...)}
 		begin := time.Now()
-		f.OrderSecret(c.Standbys[0], order.args...)
-		f.Await("all boards have followed", f.Boards(), outside.Settled(3, 2), outside.SecretIs(order.phase))
-		t.Logf("%s after %v", order.phase, time.Since(begin).Round(100*time.Millisecond))
+		f.ChangeSecret(c.Standbys[0], command.args...)
+		f.Await("all boards have followed", f.Boards(), outside.Settled(3, 2), outside.SecretIs(command.phase))
+		t.Logf("%s after %v", command.phase, time.Since(begin).Round(100*time.Millisecond))
 		for _, w := range writers {
 			r := w.Stop()
 			limits.AtMost("the longest gap in writes", r.Gap, fleet.PutLimit+time.Second)
@@ -53,7 +53,7 @@ func TestRotate_PowerCutBetweenPhases(t *testing.T) {
 	f := fleet.New(t, 4)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
 	before := f.Members(c.Leader)
-	f.OrderSecret(c.Leader, "rotate", "--yes")
+	f.ChangeSecret(c.Leader, "rotate", "--yes")
 	f.Await("all use the next secret", f.Boards(), outside.SecretIs("next"))
 	kept := map[*boards.Board][]byte{}
 	for _, b := range f.Boards() {
@@ -91,7 +91,7 @@ func TestRotate_PowerCutBetweenPhases(t *testing.T) {
 	f.Await("all use it again", f.Boards(), outside.SecretIs("next"))
 	comeBack("half of the boards do not use it yet", in(1), in(2))
 	f.Await("all use it again", f.Boards(), outside.SecretIs("next"))
-	f.OrderSecret(c.Leader, "rotate", "--finish", "--yes")
+	f.ChangeSecret(c.Leader, "rotate", "--finish", "--yes")
 	f.Await("the former one is given up", f.Boards(), outside.SecretIs("settled"))
 	comeBack("half of the boards understand the former one still", nil, in(2))
 	f.Await("nobody does any more", f.Boards(), outside.SecretIs("settled"))
@@ -108,7 +108,7 @@ func TestRotate_NamesTheCertificatesThatEnd(t *testing.T) {
 	for _, name := range []string{"laptop", "phone", "unused"} {
 		r.Expect(r.Leader, 0, nil, "cert", "issue", name, "--out", "/tmp/"+name)
 	}
-	r.OrderSecret(other, "rotate", "--yes")
+	r.ChangeSecret(other, "rotate", "--yes")
 	r.Await("all use the next secret", r.Boards(), outside.Settled(1, 1), outside.SecretIs("next"))
 	doctor := func() string {
 		out, _, _ := other.Run(t.Context(), "doctor")

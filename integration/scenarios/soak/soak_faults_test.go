@@ -113,7 +113,7 @@ func (s *soak) pullCable(victim *boards.Board, lasts time.Duration) {
 func (s *soak) expelVoter() {
 	expelled := s.roles.Followers[0]
 	rest := fleet.Without(s.Boards(), expelled)
-	s.OrderSecret(s.roles.Leader, "expel", expelled.Hostname, "--yes")
+	s.ChangeSecret(s.roles.Leader, "expel", expelled.Hostname, "--yes")
 	now := s.AwaitRoles("a standby has the expelled voter's seat", rest, outside.Whole(3, 1), outside.SecretIs("settled"))
 	s.AwaitMembers("it is no member", now.Leader, fleet.ListsNot(expelled))
 	if got := s.Etcdctl(now.Leader, "get", "--print-value-only", canaryKey); strings.TrimSpace(got) != canary {

@@ -70,19 +70,19 @@ func (o *Owner) Package(version string, content []byte) signed.Package {
 }
 
 // Upgrade returns an order for the cluster lab and this machine.
-func (o *Owner) Upgrade(serial int64, to, from string) signed.Order {
-	return signed.Order{Kind: rollout.Package, Cluster: "lab", Serial: serial, Version: to, Packages: []signed.Package{
+func (o *Owner) Upgrade(serial int64, to, from string) signed.Request {
+	return signed.Request{Kind: rollout.Package, Cluster: "lab", Serial: serial, Version: to, Packages: []signed.Package{
 		o.Package(to, Deb("muster", to, signed.Arch())), o.Package(from, Deb("muster", from, signed.Arch()))}}
 }
 
 // Reboot returns an order for the cluster lab.
-func Reboot(serial int64) signed.Order {
-	return signed.Order{Kind: rollout.Reboot, Cluster: "lab", Serial: serial}
+func Reboot(serial int64) signed.Request {
+	return signed.Request{Kind: rollout.Reboot, Cluster: "lab", Serial: serial}
 }
 
 // Sign signs an order.
-func (o *Owner) Sign(order signed.Order) signed.Envelope {
-	e, err := signed.Sign(order, o.key)
+func (o *Owner) Sign(request signed.Request) signed.Envelope {
+	e, err := signed.Sign(request, o.key)
 	if err != nil {
 		o.t.Fatal(err)
 	}
@@ -95,9 +95,9 @@ func (o *Owner) SignText(text string) signed.Envelope {
 }
 
 // Bundle returns the file of an order.
-func (o *Owner) Bundle(order signed.Order) []byte {
+func (o *Owner) Bundle(request signed.Request) []byte {
 	var b bytes.Buffer
-	if err := signed.WriteBundle(&b, o.Sign(order), time.Unix(1, 0), func(p signed.Package) (io.ReadCloser, error) {
+	if err := signed.WriteBundle(&b, o.Sign(request), time.Unix(1, 0), func(p signed.Package) (io.ReadCloser, error) {
 		return io.NopCloser(bytes.NewReader(o.Content[p])), nil
 	}); err != nil {
 		o.t.Fatal(err)

@@ -49,7 +49,7 @@ func (f Facts) hasPassed(p peer, c rollout.Change) bool {
 	case c.Kind == rollout.Package:
 		return p.runs(c.To)
 	}
-	return strings.HasPrefix(c.ID, rollout.OrderPrefix) && p.Orders == j.OrdersTag()
+	return strings.HasPrefix(c.ID, rollout.SignedPrefix) && p.SignedRequests == j.SignedTag()
 }
 
 // candidates returns the IDs of the standbys that may take a change together now; none before all voters have passed.

@@ -21,7 +21,7 @@ func TestBatchSize(t *testing.T) {
 	}
 }
 
-var signedReboot = rollout.Change{ID: rollout.OrderPrefix + "1", Kind: rollout.Reboot}
+var signedReboot = rollout.Change{ID: rollout.SignedPrefix + "1", Kind: rollout.Reboot}
 
 // largeFleet adds n standbys, t01 and so on, that wait for a change which all other boards have passed.
 func largeFleet(n int, change rollout.Change) edit {
@@ -176,7 +176,7 @@ func TestGuest(t *testing.T) {
 		{"the word is old", told("s1", WordBegin, after(time.Minute)), "waiting", "s2 holds"},
 		{"it has got a seat", told("v1", WordBegin), "store", ""},
 		{"a voter has failed", told("s1", WordBegin, off("v2")), "store", ""},
-		{"the owner has resumed", told("s1", WordBegin, journal(ordered.Resumed())), "store", ""},
+		{"the owner has resumed", told("s1", WordBegin, journal(requested.Resumed())), "store", ""},
 		{"the settings do not fit", told("s1", WordBegin, func(c *scene) { c.Fit.Problem = "no" }), "store", ""},
 		{"it has declined", told("s1", WordBegin, declined), "waiting", "s2 holds"},
 		{"root begins under the host's lock", given("s1", granted, heldBy("s2")), "store changing", ""},

@@ -433,7 +433,7 @@ func RestartRequest(f Facts) (why string, reboot bool) {
 // MetadataOf returns this board's mark. settings is the Tag of its settings.
 func MetadataOf(f Facts, d Decision, settings string) rollout.Metadata {
 	j, t := f.Record.Journal, f.Record.Trial
-	return rollout.Metadata{Settings: settings, Journal: j.Tag(), Orders: j.OrdersTag(), Step: d.Step, Kind: d.Kind,
+	return rollout.Metadata{Settings: settings, Journal: j.Tag(), SignedRequests: j.SignedTag(), Step: d.Step, Kind: d.Kind,
 		Claimed: t.Claimed || t.Phase == rollout.Asking && d.Step.Holds(),
 		Package: rollout.VersionTag(f.packageAtHand())}
 }

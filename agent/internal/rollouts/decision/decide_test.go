@@ -94,7 +94,7 @@ func TestSettingsTrial(t *testing.T) {
 		{"a majority is not seen", given("v1", wentBack, undone, off("v2", "v3")), "going-back", ""},
 	})
 	passed := Decide(given("v1", holds(rollout.Checking, edition), after(gate.HealthyFor))).Store
-	if passed.InForce().Edition != ordered.Newest() {
+	if passed.InForce().Edition != requested.Newest() {
 		t.Errorf("in force after the gate: %+v", passed.InForce())
 	}
 	if j := Decide(given("v1", missedGate(rollout.CauseCrash))).Store.Journal; j.Newest().State != rollout.Failed ||
@@ -104,7 +104,7 @@ func TestSettingsTrial(t *testing.T) {
 }
 
 func TestLateBoardFailsAlone(t *testing.T) {
-	done := ordered.WithVerdict(rollout.Done)
+	done := requested.WithVerdict(rollout.Done)
 	r := *Decide(given("s1", holds(rollout.Back, edition), journal(done))).Store
 	if !r.Journal.Equal(done) || r.Behind() {
 		t.Fatalf("record %+v, want the journal as it was and no second try", r)
@@ -154,7 +154,7 @@ func TestClosingAnEdition(t *testing.T) {
 		{"a board has just gone", "v3", all(runsSettings("same"), justNow("s1"), off("s1")), false},
 		{"all boards have just come", "v3", all(runsSettings("same"), justNow("s1", "s2", "v1", "v2")), false},
 		{"the leader has declined the settings", "v3", all(runsSettings("same"), justNow("s1"), func(c *scene) {
-			c.Record.Applied, c.Record.Declined = rollout.Overlay{}, rollout.Declined{Change: edition, Round: ordered.Round}
+			c.Record.Applied, c.Record.Declined = rollout.Overlay{}, rollout.Declined{Change: edition, Round: requested.Round}
 		}), false},
 	} {
 		d := Decide(given(tt.self, wants(edition), applied, tt.edit))

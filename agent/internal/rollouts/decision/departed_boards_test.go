@@ -21,7 +21,7 @@ func TestBoardThatLeftIsNotAwaited(t *testing.T) {
 			func(b rollout.BoardProgress) bool { return b.Name == "s2" }) {
 			t.Errorf("%s: %+v", name, p.Boards)
 		}
-		if why := f.OrderProblem(d).Text(); why != "" {
+		if why := f.RequestProblem(d).Text(); why != "" {
 			t.Errorf("%s: %s", name, why)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 func TestSettingsBeforeASeat(t *testing.T) {
-	done := ordered.WithVerdict(rollout.Done)
+	done := requested.WithVerdict(rollout.Done)
 	next := done.WithEdition("a: 2")
 	offered := func(c *scene) { c.State.Row = bootstrap.JoinSeated }
 	stale := func(c *scene) { c.Fit.Stale = true }

@@ -97,7 +97,7 @@ type board struct {
 
 func (f Facts) boards(d Decision) []board {
 	s, j := f.State, f.Record.Journal
-	names, journal, orders, holder := bootstrap.BoardNames(*s), j.Tag(), j.OrdersTag(), f.holder()
+	names, journal, requests, holder := bootstrap.BoardNames(*s), j.Tag(), j.SignedTag(), f.holder()
 	all := []board{{rollout.BoardProgress{Name: names[s.Self.ID], Step: cmp.Or(string(d.Step), "done")}, s.Self.ID,
 		d.Step, d.Kind,
 		false}}
@@ -112,7 +112,7 @@ func (f Facts) boards(d Decision) []board {
 			b.Step, b.step = "off", rollout.StepNone
 		case p.Rollout == "":
 			b.Step = "unsupported"
-		case m.Step == rollout.StepNone && (m.Journal != journal || m.Orders != orders):
+		case m.Step == rollout.StepNone && (m.Journal != journal || m.SignedRequests != requests):
 			b.Step = "uninformed"
 		}
 		all = append(all, b)

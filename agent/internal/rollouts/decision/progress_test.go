@@ -80,7 +80,7 @@ func TestProgress(t *testing.T) {
 		{"cancelled", all(wants(edition), failed(edition, "")), rollout.Idle, "", ""},
 		{"a later version runs", all(failed(upgrade, "s1"), runs("3")), rollout.Idle, "", ""},
 		{"failed on this board alone", func(c *scene) {
-			c.Record = rollout.Record{Journal: ordered.WithVerdict(rollout.Done)}.WithFailure(edition, "v1", "why")
+			c.Record = rollout.Record{Journal: requested.WithVerdict(rollout.Done)}.WithFailure(edition, "v1", "why")
 		}, rollout.Idle, "", "rollout/declined"},
 	} {
 		f := given("v1", tt.edit)
@@ -106,11 +106,11 @@ func TestProgress(t *testing.T) {
 	}
 }
 
-func TestOwnersOrders(t *testing.T) {
+func TestOwnersRequests(t *testing.T) {
 	for _, tt := range []struct {
-		name                  string
-		edit                  edit
-		order, resume, cancel string // part of each refusal
+		name                    string
+		edit                    edit
+		request, resume, cancel string // part of each refusal
 	}{
 		{"idle", all(), "", "", ""},
 		{"after a failure", failed(upgrade, "s1"), "", "", ""},
@@ -130,7 +130,7 @@ func TestOwnersOrders(t *testing.T) {
 	} {
 		f := given("v1", tt.edit)
 		d := Decide(f)
-		for _, refusal := range [][2]string{{f.OrderProblem(d).Text(), tt.order},
+		for _, refusal := range [][2]string{{f.RequestProblem(d).Text(), tt.request},
 			{f.ResumeProblem(d, false).Text(), tt.resume}, {f.ResumeProblem(d, true).Text(), tt.cancel}} {
 			if got, want := refusal[0], refusal[1]; (got == "") != (want == "") || !strings.Contains(got, want) {
 				t.Errorf("%s: refusal %q, want %q", tt.name, got, want)
@@ -140,8 +140,8 @@ func TestOwnersOrders(t *testing.T) {
 }
 
 func TestCancelled(t *testing.T) {
-	order := rollout.Order{ID: "signed", Kind: rollout.Package, Serial: 1, Version: "2"}
-	signed := journal(rollout.Journal{Orders: []rollout.Order{order}})
+	request := rollout.SignedRequest{ID: "signed", Kind: rollout.Package, Serial: 1, Version: "2"}
+	signed := journal(rollout.Journal{SignedRequests: []rollout.SignedRequest{request}})
 	for _, tt := range []struct {
 		name string
 		edit edit
@@ -149,13 +149,13 @@ func TestCancelled(t *testing.T) {
 	}{
 		{"nothing", all(), nil},
 		{"an open edition", wants(edition), []rollout.Change{edition}},
-		{"an edition that is done", journal(ordered.WithVerdict(rollout.Done)), nil},
+		{"an edition that is done", journal(requested.WithVerdict(rollout.Done)), nil},
 		{"an order that all have followed", signed, nil},
 		{"a board waits for it", all(signed, shows(rollout.StepWaiting, rollout.Package, "s1")),
-			[]rollout.Change{order.Change()}},
+			[]rollout.Change{request.Change()}},
 		{"it has killed a board", all(signed, shows(rollout.StepChanging, rollout.Package, "s1"), off("s1")),
-			[]rollout.Change{order.Change()}},
-		{"a board that is off lacks it", all(signed, off("s1"), lagging("s1")), []rollout.Change{order.Change()}},
+			[]rollout.Change{request.Change()}},
+		{"a board that is off lacks it", all(signed, off("s1"), lagging("s1")), []rollout.Change{request.Change()}},
 	} {
 		f := given("v1", tt.edit)
 		j, stopped := f.Cancelled(Decide(f))

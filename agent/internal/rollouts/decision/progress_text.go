@@ -58,7 +58,7 @@ func (f Facts) activity(kind rollout.Kind, d Decision) activity {
 	case rollout.Package:
 		tags := f.upgradesUnderWay(d)
 		a.target = f.versionOf(tags)
-		a.all = a.target != "" && a.target == j.Order(kind).Version
+		a.all = a.target != "" && a.target == j.SignedRequest(kind).Version
 		a.down = f.downgradesTo(a.target)
 		for _, x := range f.failures() {
 			if x.Kind == kind && len(tags) == 0 {
@@ -100,7 +100,7 @@ func (f Facts) downgradesTo(target string) (down bool) {
 
 // versionOf returns the version behind the only tag, or "" if this board cannot tell.
 func (f Facts) versionOf(tags []string) string {
-	known := []string{f.Record.Journal.Order(rollout.Package).Version, f.packageAtHand(), f.Version}
+	known := []string{f.Record.Journal.SignedRequest(rollout.Package).Version, f.packageAtHand(), f.Version}
 	for _, p := range f.State.Peers {
 		known = append(known, p.Version)
 	}
@@ -115,7 +115,7 @@ func (f Facts) versionOf(tags []string) string {
 // rebootsAll reports whether the present reboots belong to a signed order. Badges do not show that, so a board that has
 // had its own reboot assumes it for as long as the others can need.
 func (f Facts) rebootsAll() bool {
-	id := f.Record.Journal.Order(rollout.Reboot).ID
+	id := f.Record.Journal.SignedRequest(rollout.Reboot).ID
 	if own := cmp.Or(f.Record.Trial.Change.ID, f.waitsFor().ID, f.Pending.Change.ID); own != "" {
 		return own == id
 	}

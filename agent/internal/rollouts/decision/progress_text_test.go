@@ -87,8 +87,8 @@ func TestProgressKeepsTheKindUntilTheLockIsReadAsFree(t *testing.T) {
 func TestProgressCountsTheBoards(t *testing.T) {
 	signed := func(kind rollout.Kind, version string) edit {
 		return func(c *scene) {
-			o := rollout.Order{ID: "order-1", Kind: kind, Version: version}
-			c.Record.Journal.Orders, c.Pending.Change = []rollout.Order{o}, o.Change()
+			o := rollout.SignedRequest{ID: "order-1", Kind: kind, Version: version}
+			c.Record.Journal.SignedRequests, c.Pending.Change = []rollout.SignedRequest{o}, o.Change()
 		}
 	}
 	passed := func(c *scene) { c.Record.Last.Change, c.Pending = c.Pending.Change, Pending{} }
@@ -132,8 +132,8 @@ func TestProgressCountsTheBoards(t *testing.T) {
 func TestProgressSaysWhetherAllBoardsTakePart(t *testing.T) {
 	rebooting := all(heldBy("v2"), shows(rollout.StepChanging, rollout.Reboot, "v2"))
 	signed := func(c *scene) {
-		o := rollout.Order{ID: "order-1", Kind: rollout.Reboot}
-		c.Record.Journal.Orders, c.Pending.Change = []rollout.Order{o}, o.Change()
+		o := rollout.SignedRequest{ID: "order-1", Kind: rollout.Reboot}
+		c.Record.Journal.SignedRequests, c.Pending.Change = []rollout.SignedRequest{o}, o.Change()
 	}
 	for partial, f := range map[bool]Facts{true: given("v1", rebooting), false: given("v1", signed, rebooting)} {
 		if p := f.Progress(Decide(f)); p.Partial != partial {
@@ -157,8 +157,8 @@ func TestProgressCallsADowngradeByItsName(t *testing.T) {
 			last: rollout.Change{Kind: rollout.Package, From: "3", To: "2"}},
 	} {
 		f := given("v1", heldBy("s1"), shows(rollout.StepChanging, rollout.Package, "s1"), func(s *scene) {
-			o := rollout.Order{ID: "order-1", Kind: rollout.Package, Version: "2"}
-			s.Record.Journal.Orders, s.Pending.Change = []rollout.Order{o}, o.Change()
+			o := rollout.SignedRequest{ID: "order-1", Kind: rollout.Package, Version: "2"}
+			s.Record.Journal.SignedRequests, s.Pending.Change = []rollout.SignedRequest{o}, o.Change()
 			s.Version, s.Record.Last.Change = c.own, c.last
 		})
 		f.CompareVersions = func(a, b string) (int, error) { return strings.Compare(a, b), nil }

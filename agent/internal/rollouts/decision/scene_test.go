@@ -11,13 +11,13 @@ import (
 )
 
 var (
-	t0      = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
-	gate    = rollout.Gate{HealthyFor: 30 * time.Second, Timeout: 5 * time.Minute}
-	ordered = rollout.Journal{}.WithEdition("a: 1")
-	edition = ordered.Newest().Change()
-	upgrade = rollout.Change{ID: "package-2", Kind: rollout.Package, From: "1", To: "2", Etcd: 7}
-	reboot  = rollout.Change{ID: "reboot-1", Kind: rollout.Reboot}
-	changes = []rollout.Change{edition, upgrade, reboot}
+	t0        = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	gate      = rollout.Gate{HealthyFor: 30 * time.Second, Timeout: 5 * time.Minute}
+	requested = rollout.Journal{}.WithEdition("a: 1")
+	edition   = requested.Newest().Change()
+	upgrade   = rollout.Change{ID: "package-2", Kind: rollout.Package, From: "1", To: "2", Etcd: 7}
+	reboot    = rollout.Change{ID: "reboot-1", Kind: rollout.Reboot}
+	changes   = []rollout.Change{edition, upgrade, reboot}
 )
 
 // scene is a healthy, idle fleet as one of its boards sees it: the voters v1, v2 and v3, of which v3 leads, and the
@@ -59,9 +59,9 @@ func given(self string, edits ...edit) Facts {
 	own := MetadataOf(c.Facts, Decision{}, "same")
 	for i, p := range s.Peers {
 		m := c.metadata[p.ID]
-		m.Settings, m.Journal, m.Orders = own.Settings, own.Journal, own.Orders
+		m.Settings, m.Journal, m.SignedRequests = own.Settings, own.Journal, own.SignedRequests
 		if slices.Contains(c.behind, p.ID) {
-			m.Journal, m.Orders = "else", ""
+			m.Journal, m.SignedRequests = "else", ""
 		}
 		if !slices.Contains(c.unreported, p.ID) {
 			s.Peers[i].Rollout = m.String()
@@ -153,7 +153,7 @@ func claims(id string) edit {
 // wants gives the board a change to make.
 func wants(change rollout.Change) edit {
 	if change.Kind == rollout.Settings {
-		return journal(ordered)
+		return journal(requested)
 	}
 	return asks(change, rollout.StageWait)
 }
@@ -175,7 +175,7 @@ func in(phase rollout.Phase, change rollout.Change) edit {
 	return func(c *scene) {
 		c.Record.Trial = rollout.Trial{Phase: phase, Change: change, Attempt: "first", Gate: gate, Boot: "first"}
 		if change.Kind == rollout.Settings {
-			c.Record.Journal, c.Record.Trial.Attempt, c.Record.Trial.Overlay.Edition = ordered, "", ordered.Newest()
+			c.Record.Journal, c.Record.Trial.Attempt, c.Record.Trial.Overlay.Edition = requested, "", requested.Newest()
 		}
 	}
 }

@@ -37,12 +37,12 @@ func TestBoardDeclinesAQuotaBelowTheData(t *testing.T) {
 }
 
 func TestBoardTakesAQuotaBelowALooseFile(t *testing.T) {
-	for _, byOrder := range []bool{false, true} {
+	for _, requested := range []bool{false, true} {
 		d := Decide(given("v1", wants(edition), storing(40<<20), func(c *scene) {
-			c.Fit.Quota, c.State.Space.InUse, c.State.Want.SpaceByOrder = 16<<20, 5<<20, byOrder
+			c.Fit.Quota, c.State.Space.InUse, c.State.Want.SpaceByOrder = 16<<20, 5<<20, requested
 		}))
-		if declines := d.Store != nil && d.Store.Declines(); declines != byOrder {
-			t.Errorf("space by order %v: declines %v", byOrder, declines)
+		if declines := d.Store != nil && d.Store.Declines(); declines != requested {
+			t.Errorf("space by order %v: declines %v", requested, declines)
 		}
 	}
 }
@@ -115,7 +115,7 @@ func TestNoSeatWithAnOutgrownQuota(t *testing.T) {
 		{"the members have no more", all(storing(64<<20), runsWith(64)), false},
 		{"writes are refused already", all(storing(24<<20), runsWith(16), full), false},
 		{"a seat does not force the way back", all(hadPassed, storing(24<<20), runsWith(64), func(c *scene) {
-			c.Fit.Quota, c.Record.Declined = 16<<20, rollout.Declined{Change: rollout.Edition{}.Change(), Round: ordered.Round}
+			c.Fit.Quota, c.Record.Declined = 16<<20, rollout.Declined{Change: rollout.Edition{}.Change(), Round: requested.Round}
 		}), false},
 	} {
 		f := given("s1", tt.edit, offered)

@@ -38,7 +38,7 @@ type Agent struct {
 	Refuse         string                 // why every order is refused; "" to take it
 	Fails          bool                   // what comes of an order is not told
 	After          []control.Status       // what status says once an order was taken
-	OnOrder        func(string)           // hears each order; may be nil
+	OnRequest      func(string)           // hears each order; may be nil
 
 	control.Keeper
 	control.Issuer
@@ -99,7 +99,7 @@ func (f *Agent) Expel(ctx context.Context, e control.Expulsion) (who control.Fol
 	if e.Check {
 		return who, f.Refuse, nil
 	}
-	refusal, err = f.Order(ctx, bootstrap.OrderExpel)
+	refusal, err = f.Request(ctx, bootstrap.RequestExpel)
 	return who, refusal, err
 }
 
@@ -107,16 +107,16 @@ func (f *Agent) Recover(ctx context.Context, r control.Recovery) (by control.Rec
 	if r.Check {
 		return f.RecoverySource, f.Refuse, nil
 	}
-	refusal, err = f.Order(ctx, bootstrap.OrderRecover)
+	refusal, err = f.Request(ctx, bootstrap.RequestRecover)
 	return f.RecoverySource, refusal, err
 }
 
-// Order takes or refuses an order as the real agent does.
-func (f *Agent) Order(_ context.Context, what bootstrap.Order) (refusal string, err error) {
+// Request takes or refuses an order as the real agent does.
+func (f *Agent) Request(_ context.Context, what bootstrap.Request) (refusal string, err error) {
 	f.Mu.Lock()
 	defer f.Mu.Unlock()
-	if f.OnOrder != nil {
-		f.OnOrder(string(what))
+	if f.OnRequest != nil {
+		f.OnRequest(string(what))
 	}
 	switch {
 	case f.Refuse != "":

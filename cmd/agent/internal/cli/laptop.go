@@ -93,7 +93,7 @@ func (a *App) LaptopRemedy(command string) problem.Remedy {
 		wholefile.Exists(placing.ProfilePath(a.Global.ConfigDir)) {
 		return problem.Remedy{}
 	}
-	if command == "etcdctl" || all || problem.RemoteVerbs[command].Orders { // most of these need their arguments too
+	if command == "etcdctl" || all || problem.RemoteVerbs[command].Changes { // most of these need their arguments too
 		return problem.AddProfileFlag.Remedy()
 	}
 	return problem.MayBeLaptop.Remedy(command)

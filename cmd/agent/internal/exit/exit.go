@@ -159,7 +159,7 @@ func Of(err error) *Failure {
 		f.Code = Refused
 		f.Hint = problem.SecondAgent.Remedy()
 	case errors.Is(err, control.ErrRefused):
-		return OfRefusal(err, problem.OrderChangedNothing.Remedy())
+		return OfRefusal(err, problem.RequestChangedNothing.Remedy())
 	case errors.Is(err, agent.ErrNoIdentity):
 		f.Hint = problem.IdentityMissing.Remedy()
 	case RemoteRemedy(err).Cause != "":

@@ -56,7 +56,7 @@ func WithSecretInUse(ctx context.Context, a *cli.App, p *profiles.Profile) (*pro
 	if a.Laptop.Fleet == nil {
 		return statedir.InUse(a.Global.StateDir, p)
 	}
-	s, err := a.Client().StatusToOrder(ctx)
+	s, err := a.Client().StatusForChange(ctx)
 	if err != nil || s.Fleet == nil || s.Fleet.Secret.Phase != control.SecretNext {
 		return p, err
 	}

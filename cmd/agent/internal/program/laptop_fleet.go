@@ -75,7 +75,7 @@ func (p *Program) chooseFleet(cmd *cobra.Command, args []string) error {
 	if watch, _ := cmd.Flags().GetBool("watch"); watch && output.IsTerminal(p.Stdout) {
 		notes = io.Discard
 	}
-	c := remote.Config{Profile: profile, Orders: need.Orders, Bound: need.Bound, Stored: namesStored(cmd, args),
+	c := remote.Config{Profile: profile, Changes: need.Changes, Bound: need.Bound, Stored: namesStored(cmd, args),
 		Source: storedSource(cmd, args),
 		Notify: func(text string) { fmt.Fprintf(notes, "agent: %s\n", output.OneLine(text)) }}
 	if profilefile.AwaitsCluster(p.App) {

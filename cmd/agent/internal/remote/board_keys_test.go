@@ -24,7 +24,7 @@ func (l *lab) change(of map[string]string, board, to string) {
 
 // expel does what the command does with the fleet, in a new run.
 func (l *lab) expel(board string) (*Fleet, error) {
-	f, client := l.ordering("127.0.34.1")
+	f, client := l.requesting("127.0.34.1")
 	if err := f.Distrust(l.t.Context(), []string{board}); err != nil {
 		return f, err
 	}
@@ -36,7 +36,7 @@ func (l *lab) mustRefuse(err error, why string) {
 	if p := problem.Refused(err); p.Remedy.Cause != problem.NoBoardProved.Code || !strings.Contains(p.Fault, why) {
 		l.t.Errorf("want a refusal that says %q: %v", why, err)
 	}
-	l.mustHaveOrdered("")
+	l.mustHaveRequested("")
 }
 
 func TestALostBoardGetsNoSecretUnderAnotherID(t *testing.T) {
@@ -55,7 +55,7 @@ func TestALostBoardGetsNoSecretUnderAnotherID(t *testing.T) {
 			if f, err := l.expel("one"); err != nil || f.TargetKnownSince().IsZero() {
 				t.Errorf("beside a board that stays: %v", err)
 			}
-			l.mustHaveOrdered("two")
+			l.mustHaveRequested("two")
 
 			if err := os.WriteFile(cache, before, 0o600); err != nil {
 				t.Fatal(err)
@@ -69,7 +69,7 @@ func TestALostBoardGetsNoSecretUnderAnotherID(t *testing.T) {
 
 func TestEveryConnectionOfAnExpulsionProvesTheKey(t *testing.T) {
 	l := twoBoards(t, "")
-	f, client := l.ordering("127.0.34.2")
+	f, client := l.requesting("127.0.34.2")
 	if err := f.Distrust(t.Context(), []string{"one"}); err != nil {
 		t.Fatal(err)
 	}
@@ -79,7 +79,7 @@ func TestEveryConnectionOfAnExpulsionProvesTheKey(t *testing.T) {
 	if client.ChangeSecret(t.Context(), l.profile.Secret, []string{"one"}) == nil {
 		t.Error("the order was taken")
 	}
-	l.mustHaveOrdered("")
+	l.mustHaveRequested("")
 }
 
 func TestAReFlashedBoardKeepsItsOldKeyUntilTheCacheIsDeleted(t *testing.T) {
@@ -95,12 +95,12 @@ func TestAReFlashedBoardKeepsItsOldKeyUntilTheCacheIsDeleted(t *testing.T) {
 	if f, err = l.expel("one"); err != nil || !f.TargetKnownSince().IsZero() {
 		t.Errorf("with an empty cache: %v, known since %v", err, f.TargetKnownSince())
 	}
-	l.mustHaveOrdered("two")
+	l.mustHaveRequested("two")
 }
 
 func TestAnExpelledKeyIsVoidUnderTheNewSecret(t *testing.T) {
 	l := twoBoards(t, "")
-	f, _ := l.ordering("")
+	f, _ := l.requesting("")
 	if err := f.Distrust(t.Context(), []string{"one"}); err != nil {
 		t.Fatal(err)
 	}

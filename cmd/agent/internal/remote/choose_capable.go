@@ -10,7 +10,7 @@ import (
 // capable returns c, unless the command would probably fail there and another board can do better. If none can, the
 // command goes to c all the same, because some commands work without a disk or a quorum.
 func (f *Fleet) capable(ctx context.Context, c contact) contact {
-	if !f.config.Orders || f.config.Stored || f.target.ID != "" || c.Quorum && c.canStore() {
+	if !f.config.Changes || f.config.Stored || f.target.ID != "" || c.Quorum && c.canStore() {
 		return c
 	}
 	var at []netip.AddrPort

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestOrdersGoToACapableBoard(t *testing.T) {
+func TestRequestsGoToACapableBoard(t *testing.T) {
 	for name, c := range map[string]struct {
 		unwritable, left, quorum, named, want string
 		clusters                              map[string]string
@@ -27,10 +27,10 @@ func TestOrdersGoToACapableBoard(t *testing.T) {
 			l.mu.Lock()
 			l.unwritable, l.left, l.quorum, l.clusters = c.unwritable, c.left, c.quorum, c.clusters
 			l.mu.Unlock()
-			f, client := l.ordering(c.named)
+			f, client := l.requesting(c.named)
 			f.config.Stored = c.stored
 			err := client.Rotate(t.Context())
-			l.mustHaveOrdered(c.want)
+			l.mustHaveRequested(c.want)
 			if (err != nil) != (c.want == c.unwritable) || err != nil && !strings.HasPrefix(err.Error(), "one: ") {
 				t.Errorf("the order ends with %v; want an error only from the read-only board, with its name", err)
 			}

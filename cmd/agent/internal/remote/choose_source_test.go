@@ -2,7 +2,7 @@ package remote
 
 import "testing"
 
-func TestOrdersGoToTheBoardThatStoresTheirSource(t *testing.T) {
+func TestRequestsGoToTheBoardThatStoresTheirSource(t *testing.T) {
 	for name, c := range map[string]struct {
 		source, named, want string
 		onOne               string
@@ -20,12 +20,12 @@ func TestOrdersGoToTheBoardThatStoresTheirSource(t *testing.T) {
 			l.mu.Lock()
 			l.snapshots, l.clusters = map[string]string{"one": c.onOne, "two": "0001-7"}, c.clusters
 			l.mu.Unlock()
-			f, client := l.ordering(c.named)
+			f, client := l.requesting(c.named)
 			f.config.Stored, f.config.Source = true, c.source
 			if err := client.Rotate(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			l.mustHaveOrdered(c.want)
+			l.mustHaveRequested(c.want)
 		})
 	}
 }

@@ -14,7 +14,7 @@ import (
 
 // objection refuses a board whose version is too old for changes from this one. It might misunderstand them.
 func (f *Fleet) objection(ctx context.Context, c contact) error {
-	if !f.config.Orders || f.target.ID != "" {
+	if !f.config.Changes || f.target.ID != "" {
 		return nil
 	}
 	if version := f.statusOf(ctx, c).Board.Version; release.TooOld(version) {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestOrdersGoToAPreferredVersion(t *testing.T) {
+func TestRequestsGoToAPreferredVersion(t *testing.T) {
 	for name, c := range map[string]struct {
 		versions                        string // of the boards one, two and three
 		unwritable, quorum, named, want string
@@ -30,13 +30,13 @@ func TestOrdersGoToAPreferredVersion(t *testing.T) {
 			l.versions = map[string]string{"one": versions[0], "two": versions[1], "three": versions[2]}
 			l.unwritable, l.quorum, l.clusters = c.unwritable, c.quorum, c.clusters
 			l.mu.Unlock()
-			f, client := l.ordering(c.named)
+			f, client := l.requesting(c.named)
 			f.config.Stored = c.stored
 			f.config.Version = "own"
 			if err := client.Rotate(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			l.mustHaveOrdered(c.want)
+			l.mustHaveRequested(c.want)
 			if told := slices.Contains(l.notes, "one runs Muster "+versions[0]+", asking "+c.want+" instead"); told != (c.want != "one") {
 				t.Errorf("notes: %q", l.notes)
 			}

@@ -31,7 +31,7 @@ type Config struct {
 	// CallerCacheDir is the CacheDir of the user who called sudo, or "". It is only read.
 	CallerCacheDir string
 	Notify         func(text string) // told when another board or address answers than was asked
-	Orders         bool              // the command needs a board that takes orders
+	Changes        bool              // the command needs a board that takes orders
 	Bound          bool              // the command concerns the board that is named, and no other may answer first
 	Stored         bool              // the command names something that an earlier command has shown on its board, such as a snapshot
 	// Source names a snapshot that the command reads, on whichever board stores it; "": none.
@@ -52,7 +52,7 @@ type Fleet struct {
 	config      Config
 	opened      time.Time
 	trusted     atomic.Pointer[keyring] // the only boards that are believed; nil: all that have the secret
-	ordered     atomic.Bool             // an order was sent
+	changeSent  atomic.Bool             // an order was sent
 
 	mu       sync.Mutex
 	files    []string // the memory, under the name of each secret
@@ -111,7 +111,7 @@ func (f *Fleet) AddSecret(secret profiles.Secret) error {
 // RoundTrip asks a board.
 func (f *Fleet) RoundTrip(req *http.Request) (*http.Response, error) {
 	if !control.Repeatable(req) {
-		return f.order(req)
+		return f.sendOnce(req)
 	}
 	for again := false; ; again = true {
 		to, err := f.contact(req.Context(), again)
@@ -230,7 +230,7 @@ func (f *Fleet) choose(ctx context.Context) (found contact, failed []error, err 
 		found = f.beyond(ctx, found, f.home)
 	}
 	home := f.home
-	if f.config.Orders {
+	if f.config.Changes {
 		home = cmp.Or(f.target.ID, home)
 	}
 	var others []netip.AddrPort

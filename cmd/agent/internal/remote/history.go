@@ -76,7 +76,7 @@ const lastLookTime = 2 * time.Second
 // Close remembers the fleet's history once more if the command has sent an order. That may have been a revocation, and
 // this may be the machine's last contact before the fleet is lost. f may be nil.
 func (f *Fleet) Close() {
-	if f == nil || f.config.CacheDir == "" || !f.ordered.Load() {
+	if f == nil || f.config.CacheDir == "" || !f.changeSent.Load() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), lastLookTime)

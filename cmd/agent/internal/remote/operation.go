@@ -18,14 +18,14 @@ import (
 var ErrLost = errors.New("the connection was lost")
 
 const (
-	// orderProbes lets an order outlast half a minute without a network, where a read soon tries another board.
-	orderProbes = 30
+	// changeProbes lets an order outlast half a minute without a network, where a read soon tries another board.
+	changeProbes = 30
 	// stallTime is how long a board may take no byte of an upload. A slow card can hold it up for a minute.
 	stallTime = 3 * time.Minute
 )
 
-// order sends a request once, and streams its body and the answer. Only ctx limits its time.
-func (f *Fleet) order(req *http.Request) (*http.Response, error) {
+// sendOnce sends a request once, and streams its body and the answer. Only ctx limits its time.
+func (f *Fleet) sendOnce(req *http.Request) (*http.Response, error) {
 	var to contact
 	var conn net.Conn
 	var err error
@@ -38,11 +38,11 @@ func (f *Fleet) order(req *http.Request) (*http.Response, error) {
 		} else if to.board().ID != target.ID {
 			continue
 		}
-		if conn, err = f.connect(req.Context(), to.at, to.board().ID, orderProbes); err != nil && again {
+		if conn, err = f.connect(req.Context(), to.at, to.board().ID, changeProbes); err != nil && again {
 			return nil, notFound(f.profile.Cluster, []error{err})
 		}
 	}
-	f.ordered.Store(true)
+	f.changeSent.Store(true)
 	// A Transport reads while it writes, and so hears a refusal in the middle of an upload.
 	once := http.Transport{DisableKeepAlives: true, DisableCompression: true,
 		DialContext: func(context.Context, string, string) (net.Conn, error) { return uploadConn{conn}, nil }}

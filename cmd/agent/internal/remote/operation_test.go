@@ -8,21 +8,21 @@ import (
 	"muster/agent/control"
 )
 
-// ordering is a new run of a command that gives orders.
-func (l *lab) ordering(board string) (*Fleet, *control.Client) {
+// requesting is a new run of a command that gives orders.
+func (l *lab) requesting(board string) (*Fleet, *control.Client) {
 	f := l.command(board)
-	f.config.Orders = true
+	f.config.Changes = true
 	return f, control.NewRemoteClient(f)
 }
 
-func (l *lab) mustHaveOrdered(boards string) {
+func (l *lab) mustHaveRequested(boards string) {
 	l.t.Helper()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if got := strings.Join(l.orders, " "); got != boards {
+	if got := strings.Join(l.requests, " "); got != boards {
 		l.t.Errorf("the orders went to %q, want %q", got, boards)
 	}
-	l.orders = nil
+	l.requests = nil
 }
 
 func twoBoards(t *testing.T, older string) *lab {
@@ -34,20 +34,20 @@ func twoBoards(t *testing.T, older string) *lab {
 	return l
 }
 
-func TestAnOrderIsSentOnce(t *testing.T) {
+func TestARequestIsSentOnce(t *testing.T) {
 	l := twoBoards(t, "")
 	l.mu.Lock()
 	l.hangsUp = true
 	l.mu.Unlock()
-	if _, client := l.ordering(""); !errors.Is(client.Rotate(t.Context()), ErrLost) {
+	if _, client := l.requesting(""); !errors.Is(client.Rotate(t.Context()), ErrLost) {
 		t.Error("an order without an answer is not called lost")
 	}
-	l.mustHaveOrdered("one")
+	l.mustHaveRequested("one")
 }
 
-func TestOrdersStayWithTheFirstBoard(t *testing.T) {
+func TestRequestsStayWithTheFirstBoard(t *testing.T) {
 	l := twoBoards(t, "")
-	f, client := l.ordering("")
+	f, client := l.requesting("")
 	l.mustReach(f, "one", "")
 	l.stop("one")
 	l.mustReach(f, "two", "asking two")
@@ -58,47 +58,47 @@ func TestOrdersStayWithTheFirstBoard(t *testing.T) {
 	if err := client.Rotate(t.Context()); err != nil {
 		t.Errorf("at its new address: %v", err)
 	}
-	l.mustHaveOrdered("one")
+	l.mustHaveRequested("one")
 }
 
 func TestOnlyFleetVerbsTakeAStandIn(t *testing.T) {
 	l := twoBoards(t, "")
 	l.stop("one")
 	for bound, want := range map[bool]string{true: "", false: "two"} {
-		f, client := l.ordering("127.0.34.1")
+		f, client := l.requesting("127.0.34.1")
 		f.config.Bound = bound
 		if err := client.Rotate(t.Context()); errors.As(err, new(*StandInError)) != bound {
 			t.Errorf("bound %t: %v", bound, err)
 		}
-		l.mustHaveOrdered(want)
+		l.mustHaveRequested(want)
 	}
 }
 
-func TestAnOlderBoardGetsNoOrder(t *testing.T) {
+func TestAnOlderBoardGetsNoRequest(t *testing.T) {
 	l := twoBoards(t, "one")
-	if _, client := l.ordering(""); client.Rotate(t.Context()) != nil {
+	if _, client := l.requesting(""); client.Rotate(t.Context()) != nil {
 		t.Error("no newer board was chosen")
 	}
-	l.mustHaveOrdered("two")
+	l.mustHaveRequested("two")
 	for _, named := range []string{"127.0.34.1", ""} {
-		_, client := l.ordering(named)
+		_, client := l.requesting(named)
 		if err := client.Rotate(t.Context()); !errors.Is(err, control.ErrRefused) ||
 			!strings.Contains(err.Error(), "one runs Muster 0.4.0") {
 			t.Errorf("--board %q: %v", named, err)
 		}
 		l.stop("two")
 	}
-	l.mustHaveOrdered("")
+	l.mustHaveRequested("")
 }
 
 func TestAnAvoidedBoardGetsNothing(t *testing.T) {
 	l := twoBoards(t, "")
-	f, client := l.ordering("127.0.34.1")
+	f, client := l.requesting("127.0.34.1")
 	l.mustReach(f, "one", "")
 	if err := errors.Join(f.Distrust(t.Context(), []string{"id-one"}), client.Rotate(t.Context())); err != nil {
 		t.Fatal(err)
 	}
-	l.mustHaveOrdered("two")
+	l.mustHaveRequested("two")
 	l.stop("two")
 	if s, err := client.Status(t.Context()); !errors.Is(err, control.ErrNoAgent) {
 		t.Errorf("%q has answered: %v", s.Board.Name, err)

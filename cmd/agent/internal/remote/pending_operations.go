@@ -39,16 +39,16 @@ func Digest(parts ...string) string {
 
 // sentFile has one file for each order, because commands run side by side. It is "" on a board, where f is nil, and
 // without a cache.
-func (f *Fleet) sentFile(order string) string {
+func (f *Fleet) sentFile(digest string) string {
 	if f == nil || f.config.CacheDir == "" {
 		return ""
 	}
-	return filepath.Join(f.config.CacheDir, f.profile.Cluster+"-"+f.profile.SecretName()+"-sent-"+order+".json")
+	return filepath.Join(f.config.CacheDir, f.profile.Cluster+"-"+f.profile.SecretName()+"-sent-"+digest+".json")
 }
 
 // Remember stores an order under its Digest, before it is sent.
-func (f *Fleet) Remember(order string, s Sent) {
-	if path := f.sentFile(order); path != "" {
+func (f *Fleet) Remember(digest string, s Sent) {
+	if path := f.sentFile(digest); path != "" {
 		s.At = time.Now()
 		err := durable.MkdirAll(filepath.Dir(path), 0o700)
 		if err == nil {
@@ -63,14 +63,14 @@ func (f *Fleet) Remember(order string, s Sent) {
 }
 
 // Unseen returns the order with this Digest, if its end was not seen.
-func (f *Fleet) Unseen(order string) (s Sent, found bool) {
-	path := f.sentFile(order)
+func (f *Fleet) Unseen(digest string) (s Sent, found bool) {
+	path := f.sentFile(digest)
 	return s, path != "" && wholefile.ReadSealed(path, &s) == nil
 }
 
 // Forget says that the owner has seen the end of an order.
-func (f *Fleet) Forget(order string) {
-	if path := f.sentFile(order); path != "" {
+func (f *Fleet) Forget(digest string) {
+	if path := f.sentFile(digest); path != "" {
 		_ = durable.Remove(path) // a file that stays makes the next command report this order again
 	}
 }
@@ -79,9 +79,9 @@ func (f *Fleet) Forget(order string) {
 func (f *Fleet) ForgetID(id string) {
 	files, _ := filepath.Glob(f.sentFile("*")) // a directory with a bad pattern in its name has none
 	for _, file := range files {
-		order := strings.TrimSuffix(file[strings.LastIndex(file, "-")+1:], ".json")
-		if s, _ := f.Unseen(order); s.ID == id {
-			f.Forget(order)
+		digest := strings.TrimSuffix(file[strings.LastIndex(file, "-")+1:], ".json")
+		if s, _ := f.Unseen(digest); s.ID == id {
+			f.Forget(digest)
 		}
 	}
 }

@@ -36,7 +36,7 @@ type lab struct {
 	mu         sync.Mutex
 	boards     map[string]net.Listener
 	older      string            // the board whose version is too old
-	orders     []string          // the boards that got one
+	requests   []string          // the boards that got one
 	hangsUp    bool              // before it answers an order
 	cards      map[string]string // by board, once it has another card than its first; "": a card without a key
 	split      string            // the board that neither sees the others nor is seen
@@ -79,7 +79,7 @@ func (l *lab) start(name, address string) {
 		} else if r.Method == http.MethodPost {
 			l.mu.Lock()
 			defer l.mu.Unlock()
-			if l.orders = append(l.orders, name); l.hangsUp {
+			if l.requests = append(l.requests, name); l.hangsUp {
 				panic(http.ErrAbortHandler)
 			} else if name == l.unwritable {
 				http.Error(w, "read-only file system", http.StatusInternalServerError)

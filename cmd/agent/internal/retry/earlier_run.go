@@ -70,5 +70,5 @@ func (e EarlierRun) Follows(fleet *remote.Fleet, report error) (bool, error) {
 func (e EarlierRun) Report(what string, first problem.Remedy) error {
 	return exit.Fail("nothing was started this time: an earlier run of this command was interrupted on "+
 		e.Sent.At.Local().Format("2006-01-02 at 15:04")+
-		", and "+what, first.Then(problem.NewOrder.Remedy()))
+		", and "+what, first.Then(problem.NewOperation.Remedy()))
 }

@@ -37,8 +37,8 @@ func TestRuleForRepeatedCommands(t *testing.T) {
 	}
 }
 
-func TestOutcomeOfASentOrder(t *testing.T) {
-	type entry = bootstrap.LongOrder
+func TestOutcomeOfASentRequest(t *testing.T) {
+	type entry = bootstrap.Operation
 	sent := remote.Sent{Board: control.Whereabouts{ID: "a"}, ID: "x", Number: 7}
 	for name, c := range map[string]struct {
 		asked string
@@ -46,16 +46,16 @@ func TestOutcomeOfASentOrder(t *testing.T) {
 		want  Outcome
 	}{
 		"it runs":                     {"b", entry{Board: "a", ID: "x"}, Running},
-		"it has stopped":              {"a", entry{Board: "a", ID: "x", Stage: bootstrap.OrderResumable}, Resumable},
-		"without its rest":            {"a", entry{Board: "a", ID: "x", Stage: bootstrap.OrderStopped}, Stopped},
-		"it is done":                  {"b", entry{Board: "a", ID: "x", Stage: bootstrap.OrderOver, Done: true}, Done},
-		"it is dismissed":             {"b", entry{Board: "a", ID: "x", Stage: bootstrap.OrderOver}, NoEffect},
+		"it has stopped":              {"a", entry{Board: "a", ID: "x", Stage: bootstrap.OperationResumable}, Resumable},
+		"without its rest":            {"a", entry{Board: "a", ID: "x", Stage: bootstrap.OperationStopped}, Stopped},
+		"it is done":                  {"b", entry{Board: "a", ID: "x", Stage: bootstrap.OperationOver, Done: true}, Done},
+		"it is dismissed":             {"b", entry{Board: "a", ID: "x", Stage: bootstrap.OperationOver}, NoEffect},
 		"it never arrived":            {"a", entry{Board: "a", ID: "y", Seq: 7}, NoEffect},
 		"another board was busy":      {"a", entry{Board: "b", ID: "y", Seq: 9}, NoEffect},
 		"its slot may be taken":       {"a", entry{Board: "a", ID: "y", Seq: 9}, Unknown},
 		"another board has not heard": {"b", entry{}, Unknown},
 	} {
-		if got := outcomeOf(sent, control.LongOrders{Board: c.asked, Orders: []entry{c.entry}}); got != c.want {
+		if got := outcomeOf(sent, control.Operations{Board: c.asked, Operations: []entry{c.entry}}); got != c.want {
 			t.Errorf("%s: %d, want %d", name, got, c.want)
 		}
 	}

@@ -29,20 +29,20 @@ type KeyOperation struct {
 	Sent     remote.Sent
 }
 
-func outcomeOf(sent remote.Sent, all control.LongOrders) Outcome {
+func outcomeOf(sent remote.Sent, all control.Operations) Outcome {
 	later := false
-	for _, o := range all.Orders {
+	for _, o := range all.Operations {
 		switch {
 		case o.Board != sent.Board.ID:
 		case o.ID != sent.ID:
 			later = later || o.Seq > sent.Number // and may have taken the order's slot
 		case o.Done:
 			return Done
-		case o.Stage == bootstrap.OrderRuns:
+		case o.Stage == bootstrap.OperationRuns:
 			return Running
-		case o.Stage == bootstrap.OrderResumable:
+		case o.Stage == bootstrap.OperationResumable:
 			return Resumable
-		case o.Stage == bootstrap.OrderStopped:
+		case o.Stage == bootstrap.OperationStopped:
 			return Stopped
 		default:
 			return NoEffect
@@ -55,9 +55,9 @@ func outcomeOf(sent remote.Sent, all control.LongOrders) Outcome {
 }
 
 // overtaken reports whether a board has begun another order since this one.
-func overtaken(sent remote.Sent, all control.LongOrders) bool {
-	return slices.ContainsFunc(all.Orders,
-		func(o bootstrap.LongOrder) bool { return o.ID != sent.ID && o.Seq > sent.Number })
+func overtaken(sent remote.Sent, all control.Operations) bool {
+	return slices.ContainsFunc(all.Operations,
+		func(o bootstrap.Operation) bool { return o.ID != sent.ID && o.Seq > sent.Number })
 }
 
 // Begin remembers the order that is about to be sent, and returns its ID. resumed is that of --resume, or "".
@@ -66,12 +66,12 @@ func (k *KeyOperation) Begin(ctx context.Context, resumed string, found control.
 	if fleet == nil {
 		return "", nil
 	}
-	all, err := k.Client().LongOrders(ctx)
+	all, err := k.Client().Operations(ctx)
 	if err != nil {
 		return "", err
 	}
 	k.Sent = remote.Sent{Board: fleet.Target(), ID: resumed, Found: found}
-	for _, o := range all.Orders {
+	for _, o := range all.Operations {
 		k.Sent.Number = max(k.Sent.Number, o.Seq)
 	}
 	if resumed == "" {
@@ -114,7 +114,7 @@ func (k *KeyOperation) FollowEarlier(ctx context.Context) (Outcome, error) {
 		return NoEffect, nil
 	}
 	back := fleet.Prefer(k.Sent.Board)
-	all, err := k.Client().LongOrders(ctx)
+	all, err := k.Client().Operations(ctx)
 	if err != nil {
 		return Unknown, err
 	}
@@ -143,27 +143,27 @@ func (k *KeyOperation) FollowEarlier(ctx context.Context) (Outcome, error) {
 
 // report describes an earlier order that the command does not follow.
 func (k *KeyOperation) report(run EarlierRun) error {
-	check, resume, order := problem.CompareRestore, problem.ResumeRestore, "its operation "+k.Sent.ID
+	check, resume, operation := problem.CompareRestore, problem.ResumeRestore, "its operation "+k.Sent.ID
 	if k.Command == bootstrap.CommandDelete {
 		check, resume = problem.CountDeletion, problem.ResumeDeletion
 	}
 	switch run.Outcome {
 	case Done:
-		return run.Report(order+" has completed", check.Remedy())
+		return run.Report(operation+" has completed", check.Remedy())
 	case Resumable:
-		return run.Report(order+" stopped partway through",
+		return run.Report(operation+" stopped partway through",
 			resume.Remedy(k.Sent.Board.Name, k.Sent.ID).At(k.Sent.Board.ID))
 	case Stopped:
-		return run.Report(order+" stopped partway through and cannot be resumed", check.Remedy())
+		return run.Report(operation+" stopped partway through and cannot be resumed", check.Remedy())
 	}
-	return run.Report("Muster cannot determine the result of "+order, check.Remedy())
+	return run.Report("Muster cannot determine the result of "+operation, check.Remedy())
 }
 
 // await waits while the order runs, and for a while if its board does not answer.
 func (k *KeyOperation) await(ctx context.Context) (Outcome, error) {
 	heard := time.Now()
 	for range poll.Every(ctx, poll.Often) {
-		all, err := k.Client().LongOrders(ctx)
+		all, err := k.Client().Operations(ctx)
 		f, own := outcomeOf(k.Sent, all), err == nil && all.Board == k.Sent.Board.ID
 		switch late := time.Since(heard) > k.Patience; {
 		case own && f == Running:

@@ -9,15 +9,15 @@ import (
 	"muster/internal/problem"
 )
 
-func AddResumeFlag(cmd *cobra.Command, order *string) {
-	cmd.Flags().StringVar(order, "resume", "", "finish the interrupted operation with this `ID`, which \"agent "+
+func AddResumeFlag(cmd *cobra.Command, operation *string) {
+	cmd.Flags().StringVar(operation, "resume", "", "finish the interrupted operation with this `ID`, which \"agent "+
 		`status" shows`)
 }
 
 // CheckResume refuses arguments and flags that choose keys: the first order has chosen them.
-func CheckResume(cmd *cobra.Command, args []string, order string, choosing ...string) error {
+func CheckResume(cmd *cobra.Command, args []string, operation string, choosing ...string) error {
 	switch {
-	case order == "":
+	case operation == "":
 		return exit.Usage(problem.Hint(`run "agent status" to see the ID of the interrupted operation`),
 			"--resume is empty")
 	case len(args) > 0 || slices.ContainsFunc(choosing, cmd.Flags().Changed):

@@ -180,7 +180,7 @@ func (g *Group) recover(ctx context.Context, o cli.OperationOptions, how control
 			}
 		}()
 	}
-	before, err := client.StatusToOrder(ctx)
+	before, err := client.StatusForChange(ctx)
 	if err != nil {
 		return err
 	}

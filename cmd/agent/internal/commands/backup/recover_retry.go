@@ -74,7 +74,7 @@ func (g *Group) followEarlierRecovery(ctx context.Context, o cli.OperationOption
 		return false, nil
 	}
 	back := fleet.Prefer(sent.Board) // which knows first
-	now, err := g.Client().StatusToOrder(ctx)
+	now, err := g.Client().StatusForChange(ctx)
 	if err != nil {
 		return true, err
 	}

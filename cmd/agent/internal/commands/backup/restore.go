@@ -96,25 +96,25 @@ control, revoked certificates and the revision, create a new cluster with
 			ctx, stop := cli.UntilSignal(cmd.Context())
 			defer stop()
 			source, piped := g.sourceName(strings.Join(args, ""))
-			order := g.restoreOperation(remote.Digest("restore", source, how.Prefix,
+			operation := g.restoreOperation(remote.Digest("restore", source, how.Prefix,
 				fmt.Sprint(how.Missing, how.After, how.Revision, ago)))
-			order.Piped = piped
+			operation.Piped = piped
 			if !how.Check {
-				switch f, err := order.FollowEarlier(ctx); {
+				switch f, err := operation.FollowEarlier(ctx); {
 				case err != nil:
 					return err
 				case f == retry.Resumable:
-					return g.resumeRestore(ctx, control.Restoring{Resume: order.Sent.ID, OtherFleet: how.OtherFleet}, yes)
+					return g.resumeRestore(ctx, control.Restoring{Resume: operation.Sent.ID, OtherFleet: how.OtherFleet}, yes)
 				case f == retry.Done:
-					return g.sayFollowed(order)
+					return g.sayFollowed(operation)
 				}
 			}
 			if len(args) == 0 {
-				return g.restoreHistory(ctx, order, how, ago, yes)
+				return g.restoreHistory(ctx, operation, how, ago, yes)
 			}
 			return g.withSnapshot(ctx, args[0], func(name string) error {
 				how.From = name
-				return g.restore(ctx, order, how, yes, args[0])
+				return g.restore(ctx, operation, how, yes, args[0])
 			})
 		},
 	}
@@ -182,7 +182,7 @@ func (g *Group) importFile(ctx context.Context, path string,
 // shownKeys is how many keys are named before the rest is only counted.
 const shownKeys = 10
 
-func (g *Group) restore(ctx context.Context, order *retry.KeyOperation, how control.Restoring, yes bool,
+func (g *Group) restore(ctx context.Context, operation *retry.KeyOperation, how control.Restoring, yes bool,
 	shown string) error {
 	foreign, err := g.checkOrigin(ctx, how)
 	if err != nil {
@@ -245,7 +245,7 @@ func (g *Group) restore(ctx context.Context, order *retry.KeyOperation, how cont
 	}
 	// The owner has confirmed the differences as of that revision, and no later ones.
 	how.Since, how.TellLeft = would.Revision, true
-	if how.ID, err = order.Begin(ctx, "", control.Deleted{}); err != nil {
+	if how.ID, err = operation.Begin(ctx, "", control.Deleted{}); err != nil {
 		return err
 	}
 	left := 0
@@ -255,7 +255,7 @@ func (g *Group) restore(ctx context.Context, order *retry.KeyOperation, how cont
 			fmt.Fprintln(g.Stdout, leftText(d))
 		}
 	})
-	if over, err := g.endRestore(ctx, order, how, done, err); over {
+	if over, err := g.endRestore(ctx, operation, how, done, err); over {
 		return err
 	}
 	g.sayRestored(done)
@@ -273,13 +273,13 @@ func (g *Group) restoreOperation(digest string) *retry.KeyOperation {
 }
 
 // endRestore reports a restore whose request has failed. It returns false for one that has answered to the end.
-func (g *Group) endRestore(ctx context.Context, order *retry.KeyOperation, how control.Restoring, done control.Restored,
+func (g *Group) endRestore(ctx context.Context, operation *retry.KeyOperation, how control.Restoring, done control.Restored,
 	failed error) (bool, error) {
-	switch finished, err := order.End(ctx, failed, done.Unfinished != ""); {
+	switch finished, err := operation.End(ctx, failed, done.Unfinished != ""); {
 	case err != nil:
 		return true, err
 	case finished:
-		return true, g.sayFollowed(order)
+		return true, g.sayFollowed(operation)
 	case failed != nil:
 		return true, g.restoreFailure(failed, how, done)
 	}
@@ -287,8 +287,8 @@ func (g *Group) endRestore(ctx context.Context, order *retry.KeyOperation, how c
 }
 
 // sayFollowed reports a restore of which only the ledger has told the end.
-func (g *Group) sayFollowed(order *retry.KeyOperation) error {
-	return g.Println("Restore complete (operation " + order.Sent.ID +
+func (g *Group) sayFollowed(operation *retry.KeyOperation) error {
+	return g.Println("Restore complete (operation " + operation.Sent.ID +
 		"). To find the snapshot of the previous state, run " + g.Reader().Quoted("agent snapshot list"))
 }
 

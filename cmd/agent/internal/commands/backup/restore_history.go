@@ -38,7 +38,7 @@ func checkSource(cmd *cobra.Command, args []string, revision int64, ago time.Dur
 
 // restoreHistory restores from the cluster's own history. A time is turned into a revision once, so that the owner
 // confirms and gets the same state.
-func (g *Group) restoreHistory(ctx context.Context, order *retry.KeyOperation, how control.Restoring, ago time.Duration,
+func (g *Group) restoreHistory(ctx context.Context, operation *retry.KeyOperation, how control.Restoring, ago time.Duration,
 	yes bool) error {
 	m, err := g.Client().Moment(ctx, how.Revision, ago)
 	if err != nil {
@@ -51,7 +51,7 @@ func (g *Group) restoreHistory(ctx context.Context, order *retry.KeyOperation, h
 	}
 	fmt.Fprintf(g.Stdout, "Comparing the current keys with revision %d%s\n", m.Revision, when)
 	how.Revision = m.Revision
-	return g.restore(ctx, order, how, yes, "")
+	return g.restore(ctx, operation, how, yes, "")
 }
 
 // repeatHint says how to repeat a restore. The same --ago would mean a later state by then, and the cluster may have

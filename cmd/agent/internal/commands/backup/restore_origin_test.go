@@ -58,7 +58,7 @@ func serveRestore(t *testing.T, runDir string, origin *control.Origin) *[]contro
 	var got []control.Restoring
 	agenttest.Serve(t, runDir, &agenttest.Agent{EtcdAccess: control.Access{Manifest: manifest},
 		Keeper: fakeRestore{origin: origin,
-			order: func(how control.Restoring, tell func(control.Difference) error) (control.Restored, error) {
+			request: func(how control.Restoring, tell func(control.Difference) error) (control.Restored, error) {
 				got = append(got, how)
 				return succeed(how, tell)
 			}}})
@@ -104,7 +104,7 @@ func (noList) Snapshots(context.Context) (control.Snapshots, error) {
 }
 
 func TestRestore_StopsIfTheOriginCannotBeCompared(t *testing.T) {
-	foreign := fakeRestore{origin: originOf("prod", "c9", "x", ""), order: succeed}
+	foreign := fakeRestore{origin: originOf("prod", "c9", "x", ""), request: succeed}
 	for name, keeper := range map[string]control.Keeper{
 		"the board does not describe its fleet": foreign,
 		"the board does not list its snapshots": noList{foreign},

@@ -33,12 +33,12 @@ func (g *Group) resumeRestore(ctx context.Context, how control.Restoring, yes bo
 		estimate.RestoredPerMinute)); err != nil {
 		return err
 	}
-	order := g.restoreOperation("")
-	if _, err := order.Begin(ctx, how.Resume, control.Deleted{}); err != nil {
+	operation := g.restoreOperation("")
+	if _, err := operation.Begin(ctx, how.Resume, control.Deleted{}); err != nil {
 		return err
 	}
 	done, err := g.Client().Restore(g.showWaits(ctx), how, ignore)
-	if over, err := g.endRestore(ctx, order, how, done, err); over {
+	if over, err := g.endRestore(ctx, operation, how, done, err); over {
 		return err
 	}
 	g.sayExpired(done)

@@ -16,8 +16,8 @@ import (
 // fakeRestore finds two keys to set back at revision 42, and lets a test answer the order itself.
 type fakeRestore struct {
 	control.Keeper
-	origin *control.Origin // of its snapshot
-	order  func(control.Restoring, func(control.Difference) error) (control.Restored, error)
+	origin  *control.Origin // of its snapshot
+	request func(control.Restoring, func(control.Difference) error) (control.Restored, error)
 }
 
 func (f fakeRestore) Snapshots(context.Context) (control.Snapshots, error) {
@@ -31,13 +31,13 @@ func (f fakeRestore) Restore(_ context.Context, how control.Restoring, tell func
 	if how.Check {
 		return control.Restored{Changed: 2, Revision: 42}, err
 	}
-	return f.order(how, tell)
+	return f.request(how, tell)
 }
 
 func TestRestore_NamesTheKeysThatItLeftAlone(t *testing.T) {
 	a := newTestApp(t)
 	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Keeper: fakeRestore{
-		order: func(how control.Restoring, tell func(control.Difference) error) (control.Restored, error) {
+		request: func(how control.Restoring, tell func(control.Difference) error) (control.Restored, error) {
 			if how.Since != 42 || !how.TellLeft || !how.KeysOnly {
 				t.Errorf("ordered %+v, want the revision of the check", how)
 			}
@@ -66,7 +66,7 @@ func TestRestore_SaysWhatAFailureLeftBehind(t *testing.T) {
 	} {
 		a := newTestApp(t)
 		agenttest.Serve(t, a.RunDir, &agenttest.Agent{Keeper: fakeRestore{
-			order: func(control.Restoring, func(control.Difference) error) (control.Restored, error) {
+			request: func(control.Restoring, func(control.Difference) error) (control.Restored, error) {
 				return end(), errors.New("no leader")
 			}}})
 		if code, _, errs := a.Do(t, "restore", "--yes", "0001-7"); code != exit.Failed ||

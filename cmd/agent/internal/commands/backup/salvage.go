@@ -122,7 +122,7 @@ func (g *Group) dismissLostWrites(ctx context.Context, args []string) error {
 	if err := g.Client().DismissLostWrites(ctx, args[0]); err != nil {
 		return err
 	}
-	if args[0] == problem.ForgottenWrites.ID || bootstrap.IsOrderID(args[0]) {
+	if args[0] == problem.ForgottenWrites.ID || bootstrap.IsOperationID(args[0]) {
 		return g.Println("Dismissed the warning on all boards.")
 	}
 	fmt.Fprintf(g.Stdout, "Dismissed the warning on all boards. Archive entry %s is kept.\n", args[0])

@@ -18,7 +18,7 @@ import (
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/profilefile"
 	"muster/cmd/agent/internal/remote"
-	"muster/cmd/agent/internal/rollouts/orders"
+	"muster/cmd/agent/internal/rollouts/fleetwide"
 	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/internal/rollout"
@@ -140,16 +140,16 @@ func (g *Group) applyProfile(ctx context.Context, file string, o applyOptions) e
 		return err
 	}
 	values := p.Settings().Only(settings.Rolling)
-	order := settingsOrder{EditionOrder: control.EditionOrder{Values: values},
+	request := settingsRequest{EditionRequest: control.EditionRequest{Values: values},
 		digest: remote.Digest("profile apply", values.String())}
-	if over, err := g.followEarlierSettings(ctx, o, order); over {
+	if over, err := g.followEarlierSettings(ctx, o, request); over {
 		return err
 	}
-	fleet, err := orders.ReadFleet(ctx, g.Client())
+	fleet, err := fleetwide.ReadFleet(ctx, g.Client())
 	if err != nil {
 		return err
 	}
-	if err := orders.AdmitSettings(p, cli.FileName(file), profiles.KeyLines(text), fleet); err != nil {
+	if err := fleetwide.AdmitSettings(p, cli.FileName(file), profiles.KeyLines(text), fleet); err != nil {
 		return err
 	}
 	differences := values.Differences(fleet.Boards)
@@ -166,7 +166,7 @@ func (g *Group) applyProfile(ctx context.Context, file string, o applyOptions) e
 	for _, caution := range p.Cautions(fleet.Boards, fleet.Voters) {
 		shown += caution + ".\n"
 	}
-	return g.rollOut(ctx, o, fleet, order, shown)
+	return g.rollOut(ctx, o, fleet, request, shown)
 }
 
 // refuseClearing keeps a file from clearing the destination of the external copies or of the alarm. The file probably
@@ -194,8 +194,8 @@ func (g *Group) profileBack(ctx context.Context, o applyOptions) error {
 	if err := g.checkApply(o); err != nil {
 		return err
 	}
-	order := settingsOrder{EditionOrder: control.EditionOrder{Back: true}, digest: remote.Digest("profile back")}
-	if over, err := g.followEarlierSettings(ctx, o, order); over {
+	request := settingsRequest{EditionRequest: control.EditionRequest{Back: true}, digest: remote.Digest("profile back")}
+	if over, err := g.followEarlierSettings(ctx, o, request); over {
 		return err
 	}
 	progress, err := g.Client().Rollout(ctx)
@@ -211,7 +211,7 @@ func (g *Group) profileBack(ctx context.Context, o applyOptions) error {
 			"apply a profile file that has them",
 			e.Number))
 	}
-	fleet, err := orders.ReadFleet(ctx, g.Client())
+	fleet, err := fleetwide.ReadFleet(ctx, g.Client())
 	if err != nil {
 		return err
 	}
@@ -240,7 +240,7 @@ func (g *Group) profileBack(ctx context.Context, o applyOptions) error {
 	} else if len(restored.Differing(values)) > 0 {
 		before, boards = before+" plus the local edits in each board's profile file", boards[:1]
 	}
-	if err := orders.AdmitSettings(p, before, nil, fleet); err != nil {
+	if err := fleetwide.AdmitSettings(p, before, nil, fleet); err != nil {
 		return err
 	}
 	shown := fleet
@@ -249,8 +249,8 @@ func (g *Group) profileBack(ctx context.Context, o applyOptions) error {
 	changes := slices.DeleteFunc(p.Settings().Only(settings.Rolling).Differences(boards), func(d settings.Difference) bool {
 		return values[d.Key] == "" && fleet.Editions.Desired.Values[d.Key] == "" && len(boards) > 1
 	})
-	order.Values = values
-	return g.rollOut(ctx, o, fleet, order, "Roll back to "+before+".\n"+changesText(changes, shown))
+	request.Values = values
+	return g.rollOut(ctx, o, fleet, request, "Roll back to "+before+".\n"+changesText(changes, shown))
 }
 
 // cancelSettings takes back an edition that is still rolling out.
@@ -272,7 +272,7 @@ func (g *Group) cancelSettings(ctx context.Context, o applyOptions, e rollout.Ed
 }
 
 // changesText shows what will change, and what the owner should know of it.
-func changesText(differences []settings.Difference, fleet orders.Fleet) string {
+func changesText(differences []settings.Difference, fleet fleetwide.Fleet) string {
 	var b strings.Builder
 	t := output.NewTable(&b)
 	fmt.Fprintln(t, "KEY\tNOW\tNEW")
@@ -308,9 +308,9 @@ func batchNote(standbys int) string {
 
 // restartText says how many boards restart for an edition, and how long that takes. What a way back changes depends on
 // each board's file, so it counts them all.
-func restartText(order control.EditionOrder, boards []control.Report) string {
+func restartText(request control.EditionRequest, boards []control.Report) string {
 	boards = slices.DeleteFunc(slices.Clone(boards), func(b control.Report) bool {
-		return !order.Back && len(settings.Values(order.Values).Differing(b.Settings)) == 0
+		return !request.Back && len(settings.Values(request.Values).Differing(b.Settings)) == 0
 	})
 	if len(boards) == 0 {
 		return "This will save the settings as a new revision, without restarting the online boards."
@@ -329,35 +329,35 @@ func restartText(order control.EditionOrder, boards []control.Report) string {
 }
 
 // rollOut shows text, asks, orders the edition and follows it.
-func (g *Group) rollOut(ctx context.Context, o applyOptions, fleet orders.Fleet, order settingsOrder,
+func (g *Group) rollOut(ctx context.Context, o applyOptions, fleet fleetwide.Fleet, request settingsRequest,
 	text string) error {
 	if o.check {
 		return g.Println(output.Printable(text + onlyChecked))
 	}
-	if err := g.Confirm(ctx, o.yes, text+restartText(order.EditionOrder, fleet.Reports)); err != nil {
+	if err := g.Confirm(ctx, o.yes, text+restartText(request.EditionRequest, fleet.Reports)); err != nil {
 		return err
 	}
-	order.After = fleet.Editions.Newest
-	if err := g.rememberSettings(ctx, order, fleet.Editions); err != nil {
+	request.After = fleet.Editions.Newest
+	if err := g.rememberSettings(ctx, request, fleet.Editions); err != nil {
 		return err
 	}
-	id, err := g.Client().Apply(ctx, order.EditionOrder)
+	id, err := g.Client().Apply(ctx, request.EditionRequest)
 	if err != nil {
 		return refusedRollout(err)
 	}
-	return g.followSettings(ctx, o, fleet, order, id)
+	return g.followSettings(ctx, o, fleet, request, id)
 }
 
 // followSettings reports what comes of the edition that an order has made.
-func (g *Group) followSettings(ctx context.Context, o applyOptions, fleet orders.Fleet, order settingsOrder,
+func (g *Group) followSettings(ctx context.Context, o applyOptions, fleet fleetwide.Fleet, request settingsRequest,
 	id string) error {
 	if o.noWait {
-		g.Laptop.Fleet.Forget(order.digest)
+		g.Laptop.Fleet.Forget(request.digest)
 		return g.Println("The rollout has started. Run " + g.Reader().Quoted("agent rollout") + " to see its progress.")
 	}
 	p, err := g.awaitSettings(ctx, o, id)
 	if err == nil || haltedForGood(p, id) {
-		g.Laptop.Fleet.Forget(order.digest)
+		g.Laptop.Fleet.Forget(request.digest)
 	}
 	if err != nil {
 		return err
@@ -392,7 +392,7 @@ func appliedText(p control.Rollout, late []string) string {
 }
 
 func (g *Group) awaitSettings(ctx context.Context, o applyOptions, id string) (control.Rollout, error) {
-	return g.awaitRollout(ctx, o.timeout, "rolls it back", orders.WatchEdition(id))
+	return g.awaitRollout(ctx, o.timeout, "rolls it back", fleetwide.WatchEdition(id))
 }
 
 // refuseOtherFleet keeps the file of one fleet from resetting the settings of the default one. The cluster's name does

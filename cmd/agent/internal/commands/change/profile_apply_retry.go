@@ -8,16 +8,16 @@ import (
 	"muster/agent/control"
 	"muster/cmd/agent/internal/remote"
 	"muster/cmd/agent/internal/retry"
-	"muster/cmd/agent/internal/rollouts/orders"
+	"muster/cmd/agent/internal/rollouts/fleetwide"
 	"muster/internal/problem"
 	"muster/internal/rollout"
 	"muster/internal/settings"
 	"muster/profiles"
 )
 
-// settingsOrder is what a command asks of the fleet.
-type settingsOrder struct {
-	control.EditionOrder
+// settingsRequest is what a command asks of the fleet.
+type settingsRequest struct {
+	control.EditionRequest
 	digest string // stands for the command and its values, so that a laptop recognizes a repetition
 	// typed has the arguments of "profile set", from which its revision is made.
 	typed settings.Values
@@ -28,7 +28,7 @@ func valuesDigest(values map[string]string) string {
 }
 
 // rememberSettings notes on a laptop which edition an order is to make.
-func (g *Group) rememberSettings(ctx context.Context, order settingsOrder, before control.Editions) error {
+func (g *Group) rememberSettings(ctx context.Context, request settingsRequest, before control.Editions) error {
 	if g.Laptop.Fleet == nil {
 		return nil
 	}
@@ -40,7 +40,7 @@ func (g *Group) rememberSettings(ctx context.Context, order settingsOrder, befor
 	if p.Newest != nil { // it may have failed
 		last = max(last, p.Newest.Number)
 	}
-	g.Laptop.Fleet.Remember(order.digest, remote.Sent{ID: valuesDigest(order.Values), Number: last + 1})
+	g.Laptop.Fleet.Remember(request.digest, remote.Sent{ID: valuesDigest(request.Values), Number: last + 1})
 	return nil
 }
 
@@ -54,10 +54,10 @@ func isNewest(sent remote.Sent, e control.Editions, p control.Rollout) bool {
 
 // followEarlierSettings follows the edition that the same command on this laptop has ordered and not seen to end.
 // Unless that or an error ends the command, it returns false.
-func (g *Group) followEarlierSettings(ctx context.Context, o applyOptions, order settingsOrder) (bool, error) {
-	sent, found := g.Laptop.Fleet.Unseen(order.digest)
+func (g *Group) followEarlierSettings(ctx context.Context, o applyOptions, request settingsRequest) (bool, error) {
+	sent, found := g.Laptop.Fleet.Unseen(request.digest)
 	if !found {
-		return g.followRunningSettings(ctx, o, order)
+		return g.followRunningSettings(ctx, o, request)
 	}
 	e, err := g.Client().Editions(ctx)
 	if err != nil {
@@ -69,7 +69,7 @@ func (g *Group) followEarlierSettings(ctx context.Context, o applyOptions, order
 	}
 	// A second back would undo the first. A second apply compares its file with the boards, whose own files may have
 	// changed.
-	run := retry.EarlierRun{Key: order.digest, Sent: sent, Outcome: retry.Running, Idempotent: !order.Back}
+	run := retry.EarlierRun{Key: request.digest, Sent: sent, Outcome: retry.Running, Idempotent: !request.Back}
 	var state string
 	switch n := p.Newest; {
 	case n != nil && n.Number > sent.Number:
@@ -95,13 +95,13 @@ func (g *Group) followEarlierSettings(ctx context.Context, o applyOptions, order
 	if o.check {
 		return true, g.Println(onlyChecked)
 	}
-	return true, g.followSettings(ctx, o, orders.Fleet{}, order, e.Newest)
+	return true, g.followSettings(ctx, o, fleetwide.Fleet{}, request, e.Newest)
 }
 
 // followRunningSettings is followEarlierSettings without a record of the earlier command, as on a board. It follows the
 // revision that is being rolled out if that has the command's values.
-func (g *Group) followRunningSettings(ctx context.Context, o applyOptions, order settingsOrder) (bool, error) {
-	if order.Back {
+func (g *Group) followRunningSettings(ctx context.Context, o applyOptions, request settingsRequest) (bool, error) {
+	if request.Back {
 		return false, nil
 	}
 	p, err := g.Client().Rollout(ctx)
@@ -116,25 +116,25 @@ func (g *Group) followRunningSettings(ctx context.Context, o applyOptions, order
 	if err != nil {
 		return true, err
 	}
-	if e.Newest != p.Newest.ID || e.Desired.Number != p.Newest.Number || !order.isIn(e.Desired, reports.Boards) {
+	if e.Newest != p.Newest.ID || e.Desired.Number != p.Newest.Number || !request.isIn(e.Desired, reports.Boards) {
 		return false, nil
 	}
 	g.noteFollowing(rollout.Change{Kind: rollout.Settings, To: fmt.Sprint(e.Desired.Number)})
 	if o.check {
 		return true, g.Println(onlyChecked)
 	}
-	return true, g.followSettings(ctx, o, orders.Fleet{Gone: reports.Gone}, order, e.Newest)
+	return true, g.followSettings(ctx, o, fleetwide.Fleet{Gone: reports.Gone}, request, e.Newest)
 }
 
 // isIn reports whether a revision has all values of the command.
-func (order settingsOrder) isIn(e control.Edition, boards []control.Report) bool {
-	wanted := settings.Values(order.Values)
-	if order.typed != nil && len(boards) > 0 {
-		p, err := profiles.Assign(boards[0].Settings, order.typed)
+func (request settingsRequest) isIn(e control.Edition, boards []control.Report) bool {
+	wanted := settings.Values(request.Values)
+	if request.typed != nil && len(boards) > 0 {
+		p, err := profiles.Assign(boards[0].Settings, request.typed)
 		if err != nil || p == nil {
 			return false
 		}
-		wanted = valuesOf(order.typed.Keys(), p.Settings())
+		wanted = valuesOf(request.typed.Keys(), p.Settings())
 	}
 	return len(wanted) > 0 && maps.Equal(wanted, valuesOf(wanted.Keys(), e.Values))
 }

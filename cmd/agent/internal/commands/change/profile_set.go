@@ -13,7 +13,7 @@ import (
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/profilefile"
 	"muster/cmd/agent/internal/remote"
-	"muster/cmd/agent/internal/rollouts/orders"
+	"muster/cmd/agent/internal/rollouts/fleetwide"
 	"muster/internal/quote"
 	"muster/internal/settings"
 	"muster/profiles"
@@ -56,8 +56,8 @@ func (g *Group) setProfile(ctx context.Context, typed settings.Values, o applyOp
 	if err := g.checkApply(o); err != nil {
 		return err
 	}
-	order := settingsOrder{digest: remote.Digest("profile set", typed.String()), typed: typed}
-	values, err := g.setOnFleet(ctx, o, order, typed)
+	request := settingsRequest{digest: remote.Digest("profile set", typed.String()), typed: typed}
+	values, err := g.setOnFleet(ctx, o, request, typed)
 	if url := values[settings.PingKey]; err == nil && url != "" && url != `""` && !o.check && !o.noWait {
 		defer g.reportPing(ctx) // after the profile's update, which must not wait for it
 	}
@@ -67,22 +67,22 @@ func (g *Group) setProfile(ctx context.Context, typed settings.Values, o applyOp
 	if err == nil {
 		return g.updateLaptopProfile(values, o.check)
 	}
-	if _, pending := g.Laptop.Fleet.Unseen(order.digest); pending && exit.Of(err).Code != exit.Refused {
+	if _, pending := g.Laptop.Fleet.Unseen(request.digest); pending && exit.Of(err).Code != exit.Refused {
 		g.Note("your profile has not been updated yet. Run the same command again to finish")
 	}
 	return err
 }
 
 // setOnFleet returns the values of the typed keys, as the fleet spells them.
-func (g *Group) setOnFleet(ctx context.Context, o applyOptions, order settingsOrder, typed settings.Values) (
+func (g *Group) setOnFleet(ctx context.Context, o applyOptions, request settingsRequest, typed settings.Values) (
 	settings.Values, error) {
-	if over, err := g.followEarlierSettings(ctx, o, order); err != nil {
+	if over, err := g.followEarlierSettings(ctx, o, request); err != nil {
 		return nil, err
 	} else if over {
 		e, err := g.Client().Editions(ctx)
 		return valuesOf(typed.Keys(), e.Desired.Values), err
 	}
-	fleet, err := orders.ReadFleet(ctx, g.Client())
+	fleet, err := fleetwide.ReadFleet(ctx, g.Client())
 	if err != nil {
 		return nil, err
 	}
@@ -93,8 +93,8 @@ func (g *Group) setOnFleet(ctx context.Context, o applyOptions, order settingsOr
 	if !plan.needed {
 		return plan.named, g.Println(nothingToChange)
 	}
-	order.EditionOrder = control.EditionOrder{Values: plan.revision}
-	return plan.named, g.rollOut(ctx, o, fleet, order, plan.text)
+	request.EditionRequest = control.EditionRequest{Values: plan.revision}
+	return plan.named, g.rollOut(ctx, o, fleet, request, plan.text)
 }
 
 // updateLaptopProfile writes values into the profile, whose next "apply" would otherwise undo them. The fleet has them

@@ -11,7 +11,7 @@ import (
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
-	"muster/cmd/agent/internal/rollouts/orders"
+	"muster/cmd/agent/internal/rollouts/fleetwide"
 	"muster/internal/problem"
 	"muster/internal/settings"
 	"muster/profiles"
@@ -98,7 +98,7 @@ type setPlan struct {
 
 // planSet adds the typed values to the fleet's current revision. That may lack keys, or not exist. Filling it up with
 // one board's values would give them to all boards, such as the backup.to of the only board with a USB stick.
-func planSet(typed settings.Values, fleet orders.Fleet) (setPlan, error) {
+func planSet(typed settings.Values, fleet fleetwide.Fleet) (setPlan, error) {
 	var plan setPlan
 	var first *profiles.Profile
 	for _, b := range fleet.Boards {
@@ -123,7 +123,7 @@ func planSet(typed settings.Values, fleet orders.Fleet) (setPlan, error) {
 	for key := range typed {
 		lines[key] = 0
 	}
-	if err := orders.AdmitSettings(first, "", lines, fleet); err != nil {
+	if err := fleetwide.AdmitSettings(first, "", lines, fleet); err != nil {
 		return plan, err
 	}
 	differences := plan.named.Differences(fleet.Boards)

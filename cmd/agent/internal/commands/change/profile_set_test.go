@@ -7,7 +7,7 @@ import (
 
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
-	"muster/cmd/agent/internal/rollouts/orders"
+	"muster/cmd/agent/internal/rollouts/fleetwide"
 	"muster/internal/problem"
 	"muster/internal/settings"
 	"muster/internal/wording"
@@ -42,7 +42,7 @@ func TestSetRefusesBeforeItAsksTheFleet(t *testing.T) {
 }
 
 // fleetWith has a board for each text of a profile, named a, b and so on.
-func fleetWith(t *testing.T, revision string, files ...string) (f orders.Fleet) {
+func fleetWith(t *testing.T, revision string, files ...string) (f fleetwide.Fleet) {
 	t.Helper()
 	for i, text := range files {
 		p, err := profiles.ParseSettings("", []byte("cluster: lab\n"+text))
@@ -63,7 +63,7 @@ func TestPlanSet(t *testing.T) {
 	delete(older.Boards[1].Values, "etcd.history")
 	edited.Reports = []control.Report{{Name: "a", Warnings: []problem.Problem{{ID: problem.ProfileEdited.ID}}}}
 	for name, c := range map[string]struct {
-		fleet           orders.Fleet
+		fleet           fleetwide.Fleet
 		typed, revision string // no revision: none is ordered
 		words           string
 	}{

@@ -16,7 +16,7 @@ import (
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/poll"
-	"muster/cmd/agent/internal/rollouts/orders"
+	"muster/cmd/agent/internal/rollouts/fleetwide"
 	"muster/internal/plain"
 	"muster/internal/problem"
 	"muster/internal/rollout"
@@ -105,7 +105,7 @@ func rolloutText(p control.Rollout, r wording.Reader) string {
 
 // followRollout prints the rollout's news until done is true or ctx ends, and returns the last progress. The agent
 // restarts meanwhile, so errors are ignored.
-func (g *Group) followRollout(ctx context.Context, done orders.Ended) (last control.Rollout) {
+func (g *Group) followRollout(ctx context.Context, done fleetwide.Ended) (last control.Rollout) {
 	g.Laptop.Fleet.ExpectRestarts()
 	say, news := g.ProgressLines(), rolloutProgress{said: map[string]bool{}, busy: g.Now()}
 	for range poll.Every(ctx, poll.Often) {
@@ -280,7 +280,7 @@ func refusedRollout(err error) error {
 
 // awaitRollout follows a rollout that this command has ordered. cancelling says what "agent rollout cancel" would do.
 func (g *Group) awaitRollout(ctx context.Context, timeout time.Duration, cancelling string,
-	ended orders.Ended) (control.Rollout, error) {
+	ended fleetwide.Ended) (control.Rollout, error) {
 	ctx, stop := cli.UntilSignal(ctx)
 	defer stop()
 	waiting := ctx

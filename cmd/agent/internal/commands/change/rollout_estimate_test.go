@@ -46,19 +46,19 @@ func TestRolloutEstimate(t *testing.T) {
 }
 
 func TestRestartTextCountsTheBoardsThatChange(t *testing.T) {
-	apply := control.EditionOrder{Values: map[string]string{"rollout.healthy_for": "1h"}}
+	apply := control.EditionRequest{Values: map[string]string{"rollout.healthy_for": "1h"}}
 	for _, c := range []struct {
-		order  control.EditionOrder
-		boards []control.Report
-		want   string
+		request control.EditionRequest
+		boards  []control.Report
+		want    string
 	}{
 		{apply, gatedBoards(3, 1, "auto"), "on 4 boards, one at a time (about 3 minutes)"},
 		{apply, append(gatedBoards(3, 0, "1h"), gatedBoards(0, 1, "auto")...), "on 1 board (less than a minute)"},
 		{apply, gatedBoards(3, 1, "1h"), "without restarting"},
 		{apply, gatedBoards(3, 20, "auto"), "in batches"},
-		{control.EditionOrder{Back: true}, gatedBoards(3, 0, "auto"), "on 3 boards, one at a time (about 2 minutes)"},
+		{control.EditionRequest{Back: true}, gatedBoards(3, 0, "auto"), "on 3 boards, one at a time (about 2 minutes)"},
 	} {
-		if got := restartText(c.order, c.boards); !strings.Contains(got, c.want) {
+		if got := restartText(c.request, c.boards); !strings.Contains(got, c.want) {
 			t.Errorf("%q lacks %q", got, c.want)
 		}
 	}

@@ -112,7 +112,7 @@ func (g *Group) signRollout(ctx context.Context, o signOptions) error {
 		return exit.Usage(`end the command with "> FILE"`,
 			"a rollout file is binary, so it cannot be written to a terminal")
 	}
-	order, files, err := describeRollout(o)
+	request, files, err := describeRollout(o)
 	if err != nil {
 		return err
 	}
@@ -120,18 +120,18 @@ func (g *Group) signRollout(ctx context.Context, o signOptions) error {
 	if err != nil {
 		return err
 	}
-	if _, err := g.writeSigned(g.Stdout, order, files, key); err != nil {
+	if _, err := g.writeSigned(g.Stdout, request, files, key); err != nil {
 		return err
 	}
-	fmt.Fprintf(g.Stderr, "Signed for cluster %s with serial number %d: %s\n", order.Cluster, order.Serial,
-		rolloutSummary(order))
+	fmt.Fprintf(g.Stderr, "Signed for cluster %s with serial number %d: %s\n", request.Cluster, request.Serial,
+		rolloutSummary(request))
 	return nil
 }
 
 // writeSigned signs an order, writes its rollout file, and keeps its packages for the next upgrade.
-func (g *Group) writeSigned(w io.Writer, order signed.Order, files map[signed.Package]string,
+func (g *Group) writeSigned(w io.Writer, request signed.Request, files map[signed.Package]string,
 	key minisign.PrivateKey) (signed.Envelope, error) {
-	envelope, err := signed.Sign(order, key)
+	envelope, err := signed.Sign(request, key)
 	if err != nil {
 		return envelope, err
 	}
@@ -139,7 +139,7 @@ func (g *Group) writeSigned(w io.Writer, order signed.Order, files map[signed.Pa
 	if err := signed.WriteBundle(w, envelope, g.Now(), open); err != nil {
 		return envelope, fmt.Errorf("cannot write the rollout file: %w", err)
 	}
-	if store := provision.KeptPackages(g.App, order.Cluster); store != "" {
+	if store := provision.KeptPackages(g.App, request.Cluster); store != "" {
 		for p, file := range files {
 			err = cmp.Or(err, store.Add(p, file))
 		}
@@ -169,39 +169,39 @@ func errSameVersion(version string) error {
 }
 
 // describeRollout returns the order, and the file of each package.
-func describeRollout(o signOptions) (order signed.Order, files map[signed.Package]string, err error) {
-	order, files = signed.Order{Kind: rollout.Package, Cluster: o.cluster, Serial: o.serial},
+func describeRollout(o signOptions) (request signed.Request, files map[signed.Package]string, err error) {
+	request, files = signed.Request{Kind: rollout.Package, Cluster: o.cluster, Serial: o.serial},
 		map[signed.Package]string{}
 	if o.reboot {
-		order.Kind = rollout.Reboot
+		request.Kind = rollout.Reboot
 	}
 	for i, file := range slices.Concat(o.news, o.olds) {
 		p, err := describePackage(file)
 		if err != nil {
-			return order, nil, err
+			return request, nil, err
 		}
 		if i == 0 {
-			order.Version = p.Version
+			request.Version = p.Version
 		}
-		if i < len(o.news) && p.Version != order.Version {
-			return order, nil, errTwoVersions(order.Version, p.Version)
+		if i < len(o.news) && p.Version != request.Version {
+			return request, nil, errTwoVersions(request.Version, p.Version)
 		}
 		if files[p] == "" {
-			order.Packages, files[p] = append(order.Packages, p), file
+			request.Packages, files[p] = append(request.Packages, p), file
 		}
 	}
-	isOld := func(p signed.Package) bool { return p.Version != order.Version }
-	if !o.reboot && !slices.ContainsFunc(order.Packages, isOld) {
-		return order, nil, errSameVersion(order.Version)
+	isOld := func(p signed.Package) bool { return p.Version != request.Version }
+	if !o.reboot && !slices.ContainsFunc(request.Packages, isOld) {
+		return request, nil, errSameVersion(request.Version)
 	}
-	if err := order.Check(); err != nil {
-		return order, nil, exit.Usage(cli.HelpHint("rollout sign"), "%w", err)
+	if err := request.Check(); err != nil {
+		return request, nil, exit.Usage(cli.HelpHint("rollout sign"), "%w", err)
 	}
-	return order, files, nil
+	return request, files, nil
 }
 
 // rolloutSummary describes an order in a few words.
-func rolloutSummary(o signed.Order) string {
+func rolloutSummary(o signed.Request) string {
 	if o.Kind == rollout.Reboot {
 		return "a reboot of all boards"
 	}

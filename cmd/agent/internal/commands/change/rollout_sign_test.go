@@ -64,7 +64,7 @@ func TestOwnerSigns(t *testing.T) {
 	}
 	v, err := signed.Verify(bundle.Envelope, []string{key}, "lab")
 	if err != nil || v.Serial != agenttest.Now.Unix() || v.Version != "1.1" || len(v.Packages) != 4 {
-		t.Fatalf("%+v, %v", v.Order, err)
+		t.Fatalf("%+v, %v", v.Request, err)
 	}
 	t.Run("stock minisign", func(t *testing.T) {
 		boards.RequirePrograms(t, map[string]string{"minisign": "minisign"})
@@ -132,22 +132,22 @@ func (f *fakeStarter) Reports(context.Context) (control.Reports, error) {
 	return control.Reports{Cluster: "lab", Boards: []control.Report{f.before}}, nil
 }
 
-func (f *fakeStarter) CheckOrder(_ context.Context, e signed.Envelope) (string, error) {
+func (f *fakeStarter) CheckSigned(_ context.Context, e signed.Envelope) (string, error) {
 	f.seen.Store(&e)
 	return f.key, nil
 }
 
-func (f *fakeStarter) StartOrder(context.Context, io.Reader) error {
+func (f *fakeStarter) StartSigned(context.Context, io.Reader) error {
 	f.started.Store(true)
 	return nil
 }
 
-func TestStartOrder(t *testing.T) {
+func TestStartSigned(t *testing.T) {
 	t.Chdir(t.TempDir())
 	owner := signedtest.NewOwner(t)
-	order, foreign := owner.Upgrade(5, "1.1", "1.0"), owner.Upgrade(5, "1.1", "1.0")
+	request, foreign := owner.Upgrade(5, "1.1", "1.0"), owner.Upgrade(5, "1.1", "1.0")
 	foreign.Packages[0] = owner.Package("1.1", signedtest.Deb("sudo", "1.1", signed.Arch()))
-	good, id, here := owner.Bundle(order), owner.Sign(order).ID(), &control.Following{Arch: signed.Arch()}
+	good, id, here := owner.Bundle(request), owner.Sign(request).ID(), &control.Following{Arch: signed.Arch()}
 	for want, c := range map[string]struct {
 		file          []byte
 		before, after *control.Following
@@ -181,13 +181,13 @@ func TestStartOrder(t *testing.T) {
 	}
 }
 
-func TestOrder_FromInput(t *testing.T) {
+func TestSignedRequest_FromInput(t *testing.T) {
 	t.Chdir(t.TempDir())
 	newTestApp(t).OnLaptop(t, "owner new --no-passphrase --key a.key")
 	key, _ := os.ReadFile("a.key")
-	_, order, errs := newTestApp(t).Piped(t, string(key), "rollout sign --cluster lab --reboot --key -")
+	_, request, errs := newTestApp(t).Piped(t, string(key), "rollout sign --cluster lab --reboot --key -")
 	a := newTestApp(t)
-	a.Stdin, a.Environ = strings.NewReader(order), []string{"TMPDIR=" + a.RunDir}
+	a.Stdin, a.Environ = strings.NewReader(request), []string{"TMPDIR=" + a.RunDir}
 	f, err := groupOf(a).openRolloutFile(t.Context(), "-")
 	if err != nil {
 		t.Fatal(err, errs)

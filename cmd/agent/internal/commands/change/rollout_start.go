@@ -15,7 +15,7 @@ import (
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
-	"muster/cmd/agent/internal/rollouts/orders"
+	"muster/cmd/agent/internal/rollouts/fleetwide"
 	"muster/internal/debfile"
 	"muster/internal/problem"
 	"muster/internal/regular"
@@ -55,12 +55,12 @@ func (g *Group) startRollout(ctx context.Context, file string, o applyOptions) e
 	if err := g.checkApply(o); err != nil {
 		return err
 	}
-	copyAgain := problem.OrderDamaged.Remedy()
+	copyAgain := problem.SignedDamaged.Remedy()
 	bundle, err := signed.ReadBundle(f)
 	if err != nil {
 		return exit.New(exit.Refused, err, copyAgain)
 	}
-	view, err := orders.ReadView(ctx, g.Client())
+	view, err := fleetwide.ReadView(ctx, g.Client())
 	if err != nil {
 		return err
 	}
@@ -69,23 +69,23 @@ func (g *Group) startRollout(ctx context.Context, file string, o applyOptions) e
 			return g.followRunning(ctx, o, running, view.Reports)
 		}
 	}
-	key, err := g.Client().CheckOrder(ctx, bundle.Envelope)
+	key, err := g.Client().CheckSigned(ctx, bundle.Envelope)
 	if err != nil {
 		return refusedRollout(err)
 	}
-	order, err := bundle.Unverified() // the agent has just verified it
+	request, err := bundle.Unverified() // the agent has just verified it
 	if err == nil {
-		err = bundle.Packages(order, orders.CheckPackage)
+		err = bundle.Packages(request, fleetwide.CheckPackage)
 	}
 	if err != nil {
 		return exit.New(exit.Refused, err, copyAgain)
 	}
 	reports := view.Reports
-	boards, err := orders.Admit(order, key, reports)
+	boards, err := fleetwide.Admit(request, key, reports)
 	if err != nil {
 		return err
 	}
-	text := startText(order, boards, reports, g.Laptop.Fleet == nil)
+	text := startText(request, boards, reports, g.Laptop.Fleet == nil)
 	if o.check {
 		return g.Println(output.Printable(text + "\n" + onlyChecked))
 	}
@@ -95,13 +95,13 @@ func (g *Group) startRollout(ctx context.Context, file string, o applyOptions) e
 	if _, err := f.Seek(0, io.SeekStart); err != nil {
 		return err
 	}
-	if err := g.Client().StartOrder(ctx, f); err != nil {
+	if err := g.Client().StartSigned(ctx, f); err != nil {
 		return refusedRollout(err)
 	}
 	if o.noWait {
 		return g.Println("The rollout has started. Run " + g.Reader().Quoted("agent rollout") + " to see its progress.")
 	}
-	return g.awaitSignedRollout(ctx, o, order, bundle.ID(), reports)
+	return g.awaitSignedRollout(ctx, o, request, bundle.ID(), reports)
 }
 
 // openRolloutFile opens a rollout file so that it can be read twice: to check it, and to send it.
@@ -121,34 +121,34 @@ func (g *Group) openRolloutFile(ctx context.Context, file string) (*os.File, err
 }
 
 // startText says what the order will do. boards are in the order of their reports.
-func startText(order signed.Order, boards []signed.Candidate, reports control.Reports, onBoard bool) string {
+func startText(request signed.Request, boards []signed.Candidate, reports control.Reports, onBoard bool) string {
 	var changing []control.Report
 	var idle, from []string
 	action := "upgrade"
 	for i, b := range boards {
-		if order.DutyOf(b.Board) == (signed.Duty{}) {
+		if request.DutyOf(b.Board) == (signed.Duty{}) {
 			idle = append(idle, b.Name)
 			continue
 		}
 		changing, from = append(changing, reports.Boards[i]), append(from, b.Version)
-		if direction, _ := debfile.Compare(order.Version, b.Version); direction < 0 {
+		if direction, _ := debfile.Compare(request.Version, b.Version); direction < 0 {
 			action = "downgrade"
 		}
 	}
 	slices.Sort(from)
-	count, estimate := output.Count(len(changing), "board"), rolloutEstimate(order.Kind, changing)
+	count, estimate := output.Count(len(changing), "board"), rolloutEstimate(request.Kind, changing)
 	var lines []string
 	switch {
 	case len(changing) == 0:
-		lines = append(lines, "This will start "+rolloutSummary(order)+", which no online board needs.")
-	case order.Kind == rollout.Reboot:
+		lines = append(lines, "This will start "+rolloutSummary(request)+", which no online board needs.")
+	case request.Kind == rollout.Reboot:
 		lines = append(lines, fmt.Sprintf("This will reboot %s, one at a time (%s).", count, estimate))
 		if onBoard {
 			lines = append(lines, "This board's reboot ends the command, but the rollout continues.")
 		}
 	default:
 		lines = append(lines, fmt.Sprintf("This will %s %s from %s to %s, one at a time (%s).", action, count,
-			strings.Join(slices.Compact(from), " and "), order.Version, estimate),
+			strings.Join(slices.Compact(from), " and "), request.Version, estimate),
 			"If a board fails its health check, it is rolled back and the "+action+" stops.")
 	}
 	if len(idle) > 0 {
@@ -170,9 +170,9 @@ func catchUpNote(offline []string) string {
 
 // followRunning reports the result of the rollout that an earlier command has started as this command's own.
 func (g *Group) followRunning(ctx context.Context, o applyOptions, r control.SignedRollout, before control.Reports) error {
-	order := signed.Order{Kind: r.Kind, Serial: r.Serial, Version: r.Version}
+	request := signed.Request{Kind: r.Kind, Serial: r.Serial, Version: r.Version}
 	g.noteFollowing(rollout.Change{Kind: r.Kind, To: r.Version})
-	return g.awaitSignedRollout(ctx, o, order, r.ID, before)
+	return g.awaitSignedRollout(ctx, o, request, r.ID, before)
 }
 
 func (g *Group) noteFollowing(c rollout.Change) {
@@ -180,15 +180,15 @@ func (g *Group) noteFollowing(c rollout.Change) {
 }
 
 // awaitSignedRollout follows the rollout until the living boards have followed the order, or no more of them will.
-func (g *Group) awaitSignedRollout(ctx context.Context, o applyOptions, order signed.Order, id string,
+func (g *Group) awaitSignedRollout(ctx context.Context, o applyOptions, request signed.Request, id string,
 	before control.Reports) error {
-	var last orders.Outcome
-	p, err := g.awaitRollout(ctx, o.timeout, "stops it", last.Watch(g.Client(), order, id, before))
+	var last fleetwide.Outcome
+	p, err := g.awaitRollout(ctx, o.timeout, "stops it", last.Watch(g.Client(), request, id, before))
 	if err := cmp.Or(err, last.Err(p)); err != nil {
 		return err
 	}
-	text := "The rollout of version " + order.Version + " has finished on all online boards."
-	if order.Kind == rollout.Reboot {
+	text := "The rollout of version " + request.Version + " has finished on all online boards."
+	if request.Kind == rollout.Reboot {
 		text = "All online boards have rebooted."
 	}
 	if len(last.Gone) > 0 {

@@ -16,7 +16,7 @@ import (
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/ownerkey"
 	"muster/cmd/agent/internal/provision"
-	"muster/cmd/agent/internal/rollouts/orders"
+	"muster/cmd/agent/internal/rollouts/fleetwide"
 	"muster/internal/debfile"
 	"muster/internal/rollout"
 	"muster/internal/signed"
@@ -83,7 +83,7 @@ func (g *Group) upgradeAll(ctx context.Context, o allOptions, files []string) er
 	store := provision.KeptPackages(g.App, o.sign.cluster)
 	var newer, missing []string
 	for _, run := range runningPackages(news, reports, s.Boards) {
-		_, named := signed.Order{Packages: olds}.Find(run.Version, run.Arch)
+		_, named := signed.Request{Packages: olds}.Find(run.Version, run.Arch)
 		if named || run.Version == target {
 			continue
 		}
@@ -172,16 +172,16 @@ func runningPackages(news []signed.Package, reports control.Reports, seen []cont
 }
 
 // fleetToChange returns the state of the fleet, and completes o. A board must not choose which cluster a laptop signs for.
-func (g *Group) fleetToChange(ctx context.Context, o *allOptions) (orders.View, error) {
+func (g *Group) fleetToChange(ctx context.Context, o *allOptions) (fleetwide.View, error) {
 	if err := g.checkApply(o.start); err != nil {
-		return orders.View{}, err
+		return fleetwide.View{}, err
 	}
 	key, err := o.sign.key.Load(ctx, g.App)
 	if err != nil {
-		return orders.View{}, err
+		return fleetwide.View{}, err
 	}
 	o.key = key
-	view, err := orders.ReadView(ctx, g.Client())
+	view, err := fleetwide.ReadView(ctx, g.Client())
 	if o.sign.cluster, o.sign.serial = view.Reports.Cluster, g.Now().Unix(); g.Laptop.Fleet != nil {
 		o.sign.cluster = g.Laptop.Profile.Cluster
 	}
@@ -190,7 +190,7 @@ func (g *Group) fleetToChange(ctx context.Context, o *allOptions) (orders.View, 
 
 // signAndStart asks before it signs, because any board that has seen a signature could start the rollout.
 func (g *Group) signAndStart(ctx context.Context, o allOptions, reports control.Reports) error {
-	order, files, err := describeRollout(o.sign)
+	request, files, err := describeRollout(o.sign)
 	if err != nil {
 		return err
 	}
@@ -199,23 +199,23 @@ func (g *Group) signAndStart(ctx context.Context, o allOptions, reports control.
 	if err != nil {
 		return err
 	}
-	boards, err := orders.Admit(order, key.Public().(minisign.PublicKey).String(), reports)
+	boards, err := fleetwide.Admit(request, key.Public().(minisign.PublicKey).String(), reports)
 	if err != nil {
 		return err
 	}
-	if err := g.Confirm(ctx, o.start.yes, startText(order, boards, reports, g.Laptop.Fleet == nil)); err != nil {
+	if err := g.Confirm(ctx, o.start.yes, startText(request, boards, reports, g.Laptop.Fleet == nil)); err != nil {
 		return err
 	}
 	var bundle bytes.Buffer
-	envelope, err := g.writeSigned(&bundle, order, files, key)
+	envelope, err := g.writeSigned(&bundle, request, files, key)
 	if err != nil {
 		return err
 	}
-	if _, err := g.Client().CheckOrder(ctx, envelope); err != nil { // a refusal need not wait for the upload
+	if _, err := g.Client().CheckSigned(ctx, envelope); err != nil { // a refusal need not wait for the upload
 		return refusedRollout(err)
 	}
-	if err := g.Client().StartOrder(ctx, &bundle); err != nil {
+	if err := g.Client().StartSigned(ctx, &bundle); err != nil {
 		return refusedRollout(err)
 	}
-	return g.awaitSignedRollout(ctx, o.start, order, envelope.ID(), reports)
+	return g.awaitSignedRollout(ctx, o.start, request, envelope.ID(), reports)
 }

@@ -66,15 +66,15 @@ func TestUpgradeAll(t *testing.T) {
 		code, out, errs := a.Do(t, strings.Fields(step.command+" --all --yes")...)
 		var signs []string
 		if e := f.seen.Load(); e != nil {
-			order, err := signed.Verify(*e, []string{key}, "lab")
+			request, err := signed.Verify(*e, []string{key}, "lab")
 			if err != nil {
 				t.Fatal(err)
 			}
-			for _, p := range order.Packages {
+			for _, p := range request.Packages {
 				signs = append(signs, p.Version)
 			}
 			if signs == nil {
-				signs = []string{string(order.Kind)}
+				signs = []string{string(request.Kind)}
 			}
 		}
 		if code != step.code || !strings.Contains(out+errs, step.says) ||

@@ -118,14 +118,14 @@ func (g *Group) deleteKeys(ctx context.Context, o *deleteOptions) (control.Delet
 			return g.followedDeletion(ctx, o, tracked)
 		}
 	}
-	order := control.Deleting{Prefix: []byte(o.prefix), All: o.all, Compact: o.compact, Resume: o.resume, Check: true,
+	request := control.Deleting{Prefix: []byte(o.prefix), All: o.all, Compact: o.compact, Resume: o.resume, Check: true,
 		Patience: o.Timeout}
-	would, err := g.Client().Delete(ctx, order, func(control.Deleted) {})
+	would, err := g.Client().Delete(ctx, request, func(control.Deleted) {})
 	if err != nil {
 		return would.Deleted, deleteFailure(err,
 			problem.Hint(`nothing was changed. Check the cluster with "agent status"`))
 	}
-	o.prefix, o.all, o.compact = string(would.Order.Prefix), would.Order.All, would.Order.Compact
+	o.prefix, o.all, o.compact = string(would.Request.Prefix), would.Request.All, would.Request.Compact
 	if o.check || would.Found == 0 && !o.compact {
 		return would.Deleted, nil
 	}
@@ -144,12 +144,12 @@ func (g *Group) deleteKeys(ctx context.Context, o *deleteOptions) (control.Delet
 			return would.Deleted, err
 		}
 	}
-	order.Check = false
-	if order.ID, err = tracked.Begin(ctx, o.resume, would.Deleted); err != nil {
+	request.Check = false
+	if request.ID, err = tracked.Begin(ctx, o.resume, would.Deleted); err != nil {
 		return would.Deleted, err
 	}
 	said := g.Now()
-	done, err := g.Client().Delete(ctx, order, func(r control.Deleted) {
+	done, err := g.Client().Delete(ctx, request, func(r control.Deleted) {
 		switch {
 		case r.Compacted:
 			say("Compacting etcd's history, which can take several minutes")
@@ -204,15 +204,15 @@ func (g *Group) saveBeforeCompaction(ctx context.Context, o *deleteOptions, say 
 
 // followedDeletion describes a deletion of which only the ledger has told the end, by the counts before and after.
 func (g *Group) followedDeletion(ctx context.Context, o *deleteOptions,
-	order *retry.KeyOperation) (control.Deleted, error) {
+	operation *retry.KeyOperation) (control.Deleted, error) {
 	now, err := g.Client().Delete(ctx, control.Deleting{Prefix: []byte(o.prefix), All: o.all, Check: true,
 		Patience: o.Timeout}, func(control.Deleted) {})
 	if err != nil {
-		return now.Deleted, deleteFailure(err, problem.Note("operation "+order.Sent.ID+" has completed, but the "+
+		return now.Deleted, deleteFailure(err, problem.Note("operation "+operation.Sent.ID+" has completed, but the "+
 			"remaining keys could not be counted. You do not need to repeat the deletion"))
 	}
-	r := order.Sent.Found
-	o.resume = order.Sent.ID // the board may have resumed it, and spared keys
+	r := operation.Sent.Found
+	o.resume = operation.Sent.ID // the board may have resumed it, and spared keys
 	r.Deleted, r.Left, r.Compacted = r.Found, now.Found, o.compact
 	return r, nil
 }

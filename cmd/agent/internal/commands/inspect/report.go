@@ -96,7 +96,7 @@ func (g *Group) reportToFile(ctx context.Context, path string) error {
 
 // writeReport writes the archive, and returns which boards it covers.
 func (g *Group) writeReport(ctx context.Context, to io.Writer) (summary string, err error) {
-	status, err := g.Client().StatusToOrder(ctx)
+	status, err := g.Client().StatusForChange(ctx)
 	if errors.Is(err, control.ErrNoAgent) && !errors.Is(err, fs.ErrPermission) && g.Laptop.Fleet == nil {
 		return "", exit.New(exit.NoAgent, err,
 			`run the command on another board. To see why this agent stopped, run "journalctl -u muster" on this `+

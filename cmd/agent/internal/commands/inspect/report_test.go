@@ -82,7 +82,7 @@ func TestReportNamesNoApplication(t *testing.T) {
 	a, s := newTestApp(t), agenttest.Healthy()
 	for pad := range 80 { // the text files break their lines at every place
 		s.Board.Warnings = append(s.Board.Warnings,
-			strings.Repeat("x", pad)+" "+problem.RepeatOrder.Remedy("cert revoke MARKED-app").String())
+			strings.Repeat("x", pad)+" "+problem.RepeatOperation.Remedy("cert revoke MARKED-app").String())
 	}
 	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{s}, BoardReports: control.Reports{
 		Boards: []control.Report{{Name: "pi", Clock: agenttest.Now}},

@@ -39,7 +39,7 @@ created. To restore a snapshot, use "agent recover --from FILE".`,
 
 func (g *Group) claim(ctx context.Context, o cli.OperationOptions) error {
 	client := g.Client()
-	before, err := client.StatusToOrder(ctx)
+	before, err := client.StatusForChange(ctx)
 	if err != nil {
 		return err
 	}

@@ -41,7 +41,7 @@ func TestClaim(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, did := newTestApp(t), new(clitest.Steps)
-			c.fake.Statuses, c.fake.OnOrder = []control.Status{c.before}, did.Note
+			c.fake.Statuses, c.fake.OnRequest = []control.Status{c.before}, did.Note
 			agenttest.Serve(t, a.RunDir, c.fake)
 			args := []string{"claim", "--yes"}
 			if c.code == exit.Timeout {

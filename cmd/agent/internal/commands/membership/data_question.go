@@ -23,7 +23,7 @@ func needless(s control.Status, action string, ifWorking problem.Remedy) error {
 				ifWorking)
 		}
 	case bootstrap.FoundWaiting, bootstrap.FoundNever, bootstrap.JoinStandby:
-		return exit.Refuse("this board has no etcd data to "+action, problem.OrderChangedNothing.Remedy())
+		return exit.Refuse("this board has no etcd data to "+action, problem.RequestChangedNothing.Remedy())
 	}
 	return nil
 }

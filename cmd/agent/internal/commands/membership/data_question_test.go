@@ -18,7 +18,7 @@ func TestNoQuestionBeforeARefusal(t *testing.T) {
 			seen := clitest.WatchTerminal(t, viewer, terminal)
 			a, did := newTestApp(t), new(clitest.Steps)
 			a.Stdin, a.Stderr = terminal, terminal
-			agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{s}, OnOrder: did.Note})
+			agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{s}, OnRequest: did.Note})
 			if _, err := viewer.WriteString("n\n"); err != nil { // so that a question would not block the test
 				t.Fatal(err)
 			}

@@ -42,7 +42,7 @@ stays idle after its board has left, until you stop it.`,
 }
 
 func (g *Group) leave(ctx context.Context, o cli.OperationOptions) error {
-	before, err := g.Client().StatusToOrder(ctx)
+	before, err := g.Client().StatusForChange(ctx)
 	if errors.Is(err, control.ErrNoAgent) && !errors.Is(err, fs.ErrPermission) {
 		return exit.New(exit.NoAgent, err,
 			`this is normal if the board has already left the fleet. Otherwise, start the agent with "systemctl `+

@@ -93,7 +93,7 @@ func TestLeave(t *testing.T) {
 			if f == nil {
 				f = new(agenttest.Agent)
 			}
-			f.OnOrder = did.Note
+			f.OnRequest = did.Note
 			if f.Statuses == nil {
 				f.Statuses = []control.Status{c.before}
 			}
@@ -137,7 +137,7 @@ func TestLeaveWithoutPowerOverTheService(t *testing.T) {
 			a.Service.Enable = func(context.Context) error { return c.enable }
 			a.Service.Stop = func(context.Context) error { return c.stop }
 			agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.Healthy()},
-				After: []control.Status{agenttest.Leaving(), agenttest.Gone()}, Refuse: c.refuse, OnOrder: did.Note})
+				After: []control.Status{agenttest.Leaving(), agenttest.Gone()}, Refuse: c.refuse, OnRequest: did.Note})
 			code, _, errs := a.Do(t, "leave", "--yes")
 			if code != c.code || !strings.Contains(errs, c.err) || !slices.Equal(did.List(), c.steps) {
 				t.Errorf("exit %d, want %d; did %q, want %q\nstderr: %s", code, c.code, did.List(), c.steps, errs)
@@ -159,7 +159,7 @@ func TestLeaveInterrupted(t *testing.T) {
 			a.AsService(did, true)
 			agenttest.Serve(t, a.RunDir,
 				&agenttest.Agent{Statuses: []control.Status{agenttest.Healthy()}, After: []control.Status{c.after},
-					OnOrder: did.Note})
+					OnRequest: did.Note})
 			ctx, cancel := context.WithCancel(t.Context())
 			defer cancel()
 			done := make(chan int)
@@ -196,7 +196,7 @@ func TestLeaveWithoutAnAgent(t *testing.T) {
 	}
 }
 
-func TestOrdersAskOnATerminal(t *testing.T) {
+func TestRequestsAskOnATerminal(t *testing.T) {
 	before := map[string]control.Status{"leave": agenttest.Healthy(), "yield": agenttest.Damaged(),
 		"claim": agenttest.Copied()}
 	for _, c := range []struct {
@@ -227,7 +227,7 @@ func TestOrdersAskOnATerminal(t *testing.T) {
 			a.Stdin, a.Stderr = terminal, terminal
 			agenttest.Serve(t, a.RunDir,
 				&agenttest.Agent{Statuses: []control.Status{before[c.command]}, After: []control.Status{c.after},
-					OnOrder: did.Note})
+					OnRequest: did.Note})
 			done := make(chan int)
 			go func() { done <- a.Run(t.Context(), []string{c.command}) }()
 			clitest.Eventually(t, "the question", func() bool { return strings.Contains(seen.String(), "[y/N] ") })

@@ -39,7 +39,7 @@ quorum. Run "agent yield" on every board of that cluster.`,
 
 func (g *Group) yield(ctx context.Context, o cli.OperationOptions) error {
 	client := g.Client()
-	before, err := client.StatusToOrder(ctx)
+	before, err := client.StatusForChange(ctx)
 	if err != nil {
 		return err
 	}

@@ -52,7 +52,7 @@ func TestYield(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			a, did := newTestApp(t), new(clitest.Steps)
 			f := c.fake
-			f.Statuses, f.OnOrder = []control.Status{c.before}, did.Note
+			f.Statuses, f.OnRequest = []control.Status{c.before}, did.Note
 			agenttest.Serve(t, a.RunDir, f)
 			args := []string{"yield", "--yes"}
 			if c.code == exit.Timeout {

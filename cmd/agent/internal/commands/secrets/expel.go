@@ -99,7 +99,7 @@ func (g *Group) expel(ctx context.Context, o cli.OperationOptions, out []string,
 			return err
 		}
 	}
-	before, err := client.StatusToOrder(ctx)
+	before, err := client.StatusForChange(ctx)
 	if err != nil {
 		return err
 	}

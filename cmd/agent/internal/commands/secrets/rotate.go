@@ -85,7 +85,7 @@ complete the rotation. The cluster keeps working while a rotation is unfinished.
 
 func (g *Group) rotate(ctx context.Context, o cli.OperationOptions, finish, stop bool, out *secretFile) error {
 	client := g.Client()
-	before, err := client.StatusToOrder(ctx)
+	before, err := client.StatusForChange(ctx)
 	if err != nil {
 		return err
 	}

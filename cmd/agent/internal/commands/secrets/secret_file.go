@@ -114,7 +114,7 @@ func (g *Group) changeSecret(ctx context.Context, f *secretFile, heading string,
 	err := g.Client().ChangeSecret(ctx, f.profile.Secret, expelled)
 	// A board also refuses when it fails to store the secret, and may have stored it nonetheless.
 	refusal := problem.Refused(err)
-	untouched := refusal.ID != "" && (refusal.ID != problem.OrderRefused.ID || refusal.Remedy.Cause != "")
+	untouched := refusal.ID != "" && (refusal.ID != problem.RequestRefused.ID || refusal.Remedy.Cause != "")
 	if f.created && untouched {
 		_ = durable.Remove(f.path) // a file that stays only holds a secret that nobody uses
 	}

@@ -65,7 +65,7 @@ func (g *Group) restartNow(ctx context.Context) error {
 
 // restartWithLock leaves the request with the agent and waits for the next one.
 func (g *Group) restartWithLock(ctx context.Context, o restartOptions) error {
-	before, err := g.Client().StatusToOrder(ctx)
+	before, err := g.Client().StatusForChange(ctx)
 	if err != nil {
 		return err
 	}

@@ -52,7 +52,7 @@ func TestServiceRestartIsRolling(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, did := newTestApp(t), new(clitest.Steps)
-			c.fake.OnOrder, c.fake.Statuses = did.Note, []control.Status{agenttest.Healthy()}
+			c.fake.OnRequest, c.fake.Statuses = did.Note, []control.Status{agenttest.Healthy()}
 			agenttest.Serve(t, a.RunDir, c.fake)
 			code, out, errs := a.Do(t, append([]string{"service", "restart"}, strings.Fields(c.args)...)...)
 			if code != c.code || !strings.Contains(out, c.out) || !strings.Contains(errs, c.err) ||

@@ -167,7 +167,7 @@ func TestJoinAgainChangesNothing(t *testing.T) {
 	path := clitest.WriteProfile(t, "lab")
 	did := new(clitest.Steps)
 	agenttest.Serve(t, a.RunDir,
-		&agenttest.Agent{Statuses: []control.Status{agenttest.RunsWith(t, path)}, OnOrder: did.Note})
+		&agenttest.Agent{Statuses: []control.Status{agenttest.RunsWith(t, path)}, OnRequest: did.Note})
 	a.Service.Installed = func(context.Context) (bool, error) { return true, nil }
 	var restarts []bool
 	a.Service.EnableStart = func(_ context.Context, restart bool) error {
@@ -251,7 +251,7 @@ func TestJoinOfAVoterWaitsForTheRestartLock(t *testing.T) {
 	before, after := agenttest.RunsWith(t, clitest.WriteProfile(t, "lab")), agenttest.RunsWith(t, path)
 	agenttest.Serve(t, a.RunDir,
 		&agenttest.Agent{Statuses: []control.Status{before}, After: []control.Status{before, after},
-			OnOrder: did.Note})
+			OnRequest: did.Note})
 	a.Service.Installed = func(context.Context) (bool, error) { return true, nil }
 	a.Service.EnableStart = func(_ context.Context, restart bool) error {
 		if restart {
@@ -274,7 +274,7 @@ func TestJoinRestartsNoAgentOfUnknownRole(t *testing.T) {
 		flags      []string
 		code       int
 		atOnce     bool
-		orders     []string
+		requests   []string
 		says       string
 	}{
 		"it answers late": {2, nil, exit.Done, false, []string{"restart"}, "as soon as that is safe for the cluster"},
@@ -287,7 +287,7 @@ func TestJoinRestartsNoAgentOfUnknownRole(t *testing.T) {
 			a, did, path := newTestApp(t), new(clitest.Steps), clitest.WriteProfile(t, "lab")
 			agenttest.Serve(t, a.RunDir,
 				&agenttest.Agent{Statuses: []control.Status{agenttest.RunsWith(t, path)}, Unanswered: c.unanswered,
-					OnOrder: did.Note})
+					OnRequest: did.Note})
 			a.Service.Installed = func(context.Context) (bool, error) { return true, nil }
 			restarted := false
 			a.Service.EnableStart = func(_ context.Context, restart bool) error {
@@ -295,7 +295,7 @@ func TestJoinRestartsNoAgentOfUnknownRole(t *testing.T) {
 				return nil
 			}
 			code, out, errs := a.Do(t, append([]string{"join", "--profile", path, "--no-wait"}, c.flags...)...)
-			if code != c.code || restarted != c.atOnce || !slices.Equal(did.List(), c.orders) ||
+			if code != c.code || restarted != c.atOnce || !slices.Equal(did.List(), c.requests) ||
 				!strings.Contains(out+errs, c.says) {
 				t.Errorf("exit %d, restarted %v, orders %v\n%s%s", code, restarted, did.List(), out, errs)
 			}
@@ -308,7 +308,7 @@ func TestJoinAgainAfterAnUnansweredStatus(t *testing.T) {
 	a, did, path := newTestApp(t), new(clitest.Steps), clitest.WriteProfile(t, "lab")
 	f := agenttest.Serve(t, a.RunDir,
 		&agenttest.Agent{Statuses: []control.Status{agenttest.RunsWith(t, clitest.WriteProfile(t, "lab"))},
-			Unanswered: math.MaxInt, OnOrder: did.Note})
+			Unanswered: math.MaxInt, OnRequest: did.Note})
 	a.Service.Installed = func(context.Context) (bool, error) { return true, nil }
 	a.Service.EnableStart = func(_ context.Context, restart bool) error {
 		if restart {
@@ -357,7 +357,7 @@ func TestJoinWithoutTLS(t *testing.T) {
 				0o600); err != nil {
 				t.Fatal(err)
 			}
-			agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{before}, OnOrder: did.Note})
+			agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{before}, OnRequest: did.Note})
 			a.Service.Installed = func(context.Context) (bool, error) { return true, nil }
 			restarted := false
 			a.Service.EnableStart = func(_ context.Context, restart bool) error {
@@ -379,7 +379,7 @@ func TestJoinBringsABoardBack(t *testing.T) {
 	did := new(clitest.Steps)
 	agenttest.Serve(t, a.RunDir,
 		&agenttest.Agent{Statuses: []control.Status{agenttest.Gone()}, After: []control.Status{agenttest.Emptied()},
-			OnOrder: did.Note})
+			OnRequest: did.Note})
 	path := clitest.WriteProfile(t, "lab")
 	if _, err := a.Daemon.Place(filepath.Join(a.RunDir, "etc"), filepath.Join(a.RunDir, "state"), path); err != nil {
 		t.Fatal(err)
@@ -398,7 +398,7 @@ func TestJoinBringsABusyBoardBack(t *testing.T) {
 	for name, c := range map[string]struct {
 		unanswered int
 		timeout    string
-		orders     []string
+		requests   []string
 		says       string
 	}{
 		"it answers late":  {2, "1m", []string{"join"}, "is now rejoining it"},
@@ -414,11 +414,11 @@ func TestJoinBringsABusyBoardBack(t *testing.T) {
 			a.Service.EnableStart = func(context.Context, bool) error {
 				agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: []control.Status{agenttest.Gone()},
 					After:      []control.Status{agenttest.Emptied()},
-					Unanswered: c.unanswered, OnOrder: did.Note})
+					Unanswered: c.unanswered, OnRequest: did.Note})
 				return nil
 			}
 			code, out, errs := a.Do(t, "join", "--profile", path, "--no-wait", "--timeout", c.timeout)
-			if code != exit.Done || !slices.Equal(did.List(), c.orders) || !strings.Contains(out+errs, c.says) {
+			if code != exit.Done || !slices.Equal(did.List(), c.requests) || !strings.Contains(out+errs, c.says) {
 				t.Errorf("exit %d, orders %v\n%s%s", code, did.List(), out, errs)
 			}
 		})

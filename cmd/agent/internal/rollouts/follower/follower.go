@@ -81,7 +81,7 @@ func (f Follower) watch(ctx context.Context, id string, cancel func()) {
 	}
 }
 
-func (f Follower) follow(ctx context.Context, q signed.Request, record signed.Record) error {
+func (f Follower) follow(ctx context.Context, q signed.Inbox, record signed.Record) error {
 	p, err := placing.ForRoot(f.ConfigDir, "owner_keys")
 	if err != nil {
 		return err
@@ -104,14 +104,14 @@ func (f Follower) follow(ctx context.Context, q signed.Request, record signed.Re
 		return errors.New("the reboot was not started: cannot read the kernel's boot ID, which is needed to verify " +
 			"the reboot. Make sure that /proc is mounted")
 	case duty.Reboot:
-		return f.Reboot(ctx, v.ID(), func() error { return f.keep(record.WithReboot(v.Order, f.Boot)) })
+		return f.Reboot(ctx, v.ID(), func() error { return f.keep(record.WithReboot(v.Request, f.Boot)) })
 	case duty.Upgrade:
 		if err := f.upgrade(ctx, v.ID(), duty); err != nil {
 			return err
 		}
 	}
 	// After a power cut before this line, the board runs the version already, and the next request ends here.
-	return f.keep(record.With(v.Order))
+	return f.keep(record.With(v.Request))
 }
 
 func (f Follower) upgrade(ctx context.Context, id string, duty signed.Duty) error {
@@ -153,7 +153,7 @@ func (f Follower) copy(p signed.Package, to string) error {
 	return p.CheckFile(to)
 }
 
-func (f Follower) request() (q signed.Request, err error) {
+func (f Follower) request() (q signed.Inbox, err error) {
 	in, err := openBelow(f.RunDir, signed.RequestName)
 	if err != nil {
 		return q, err

@@ -22,9 +22,9 @@ import (
 type board struct {
 	Follower
 	*signedtest.Owner
-	t     *testing.T
-	order signed.Order
-	did   []string
+	t       *testing.T
+	request signed.Request
+	did     []string
 }
 
 func newBoard(t *testing.T) *board {
@@ -34,7 +34,7 @@ func newBoard(t *testing.T) *board {
 		Boot: "1",
 		Upgrade: func(_ context.Context, _, newDeb, oldDeb string) error {
 			for i, file := range []string{newDeb, oldDeb} {
-				if got, _ := os.ReadFile(file); !bytes.Equal(got, b.Content[b.order.Packages[i]]) ||
+				if got, _ := os.ReadFile(file); !bytes.Equal(got, b.Content[b.request.Packages[i]]) ||
 					filepath.Dir(file) != signed.RootDir(b.StateDir) {
 					t.Errorf("%s is not root's copy", file)
 				}
@@ -62,10 +62,10 @@ func (b *board) must(err error) {
 }
 
 func (b *board) store() string  { return filepath.Join(b.StateDir, signed.PackagesDir) }
-func (b *board) newDeb() string { return filepath.Join(b.store(), b.order.Packages[0].StoredName()) }
+func (b *board) newDeb() string { return filepath.Join(b.store(), b.request.Packages[0].StoredName()) }
 
-func (b *board) offer(o signed.Order) {
-	b.order = o
+func (b *board) offer(o signed.Request) {
+	b.request = o
 	for _, p := range o.Packages {
 		b.must(os.WriteFile(filepath.Join(b.store(), p.StoredName()), b.Content[p], 0o600))
 	}
@@ -74,7 +74,7 @@ func (b *board) offer(o signed.Order) {
 
 func (b *board) ask(e signed.Envelope, try string) {
 	b.must(wholefile.WriteSealed(wholefile.Private(), filepath.Join(b.RunDir, signed.RequestName),
-		signed.Request{Envelope: e, Try: try}))
+		signed.Inbox{Envelope: e, Try: try}))
 }
 
 func (b *board) record() (r signed.Record) {
@@ -86,9 +86,9 @@ func (b *board) replaceByLink(path string) {
 	b.must(errors.Join(os.Rename(path, path+".real"), os.Symlink(filepath.Base(path)+".real", path)))
 }
 
-func TestEachOrderIsFollowedOnce(t *testing.T) {
+func TestEachRequestIsFollowedOnce(t *testing.T) {
 	b := newBoard(t)
-	for _, o := range []signed.Order{b.order, b.order, signedtest.Reboot(3), signedtest.Reboot(3),
+	for _, o := range []signed.Request{b.request, b.request, signedtest.Reboot(3), signedtest.Reboot(3),
 		b.Owner.Upgrade(6, "1.0", "0.9")} {
 		b.offer(o)
 		b.must(b.Run(t.Context()))
@@ -104,10 +104,10 @@ func TestRootRefuses(t *testing.T) {
 		spoil func(*board)
 		want  string
 	}{
-		"another key": {func(b *board) { b.ask(signedtest.NewOwner(t).Sign(b.order), "") }, "not in this board's"},
+		"another key": {func(b *board) { b.ask(signedtest.NewOwner(t).Sign(b.request), "") }, "not in this board's"},
 		"another cluster": {func(b *board) {
-			b.order.Cluster = "other"
-			b.offer(b.order)
+			b.request.Cluster = "other"
+			b.offer(b.request)
 		}, "signed for cluster other"},
 		"a replay": {func(b *board) { b.must(b.keep(signed.Record{Package: 6})) },
 			"higher than the previous rollout's, 6"},
@@ -119,12 +119,12 @@ func TestRootRefuses(t *testing.T) {
 		"a pipe": {func(b *board) { b.must(errors.Join(os.Remove(b.newDeb()), syscall.Mkfifo(b.newDeb(), 0o600))) },
 			"not a regular file"},
 		"another package": {func(b *board) {
-			b.order.Packages[0] = b.Package("1.1", signedtest.Deb("sudo", "1.1", signed.Arch()))
-			b.offer(b.order)
+			b.request.Packages[0] = b.Package("1.1", signedtest.Deb("sudo", "1.1", signed.Arch()))
+			b.offer(b.request)
 		}, "not a Muster package"},
 		"another version": {func(b *board) {
-			b.order.Packages[0] = b.Package("1.1", signedtest.Deb("muster", "0.1", signed.Arch()))
-			b.offer(b.order)
+			b.request.Packages[0] = b.Package("1.1", signedtest.Deb("muster", "0.1", signed.Arch()))
+			b.offer(b.request)
 		}, `contains version "0.1"`},
 		"an open profile": {func(b *board) { b.must(os.Chmod(placing.ProfilePath(b.ConfigDir), 0o660)) },
 			"chmod go-w"},
@@ -142,18 +142,18 @@ func TestRootRefuses(t *testing.T) {
 	}
 }
 
-func TestARefusedOrderIsFollowedOnceItsCauseIsMended(t *testing.T) {
+func TestARefusedRequestIsFollowedOnceItsCauseIsMended(t *testing.T) {
 	b := newBoard(t)
 	b.must(os.Chmod(b.ConfigDir, 0o777))
 	refusal := b.Run(t.Context())
 	b.must(os.Chmod(b.ConfigDir, 0o755))
-	b.ask(b.Sign(b.order), "second")
+	b.ask(b.Sign(b.request), "second")
 	if b.must(b.Run(t.Context())); refusal == nil || len(b.did) != 1 || b.record() != (signed.Record{Package: 5}) {
 		t.Errorf("%v, %q, %+v", refusal, b.did, b.record())
 	}
 }
 
-func TestANewerOrderEndsTheWait(t *testing.T) {
+func TestANewerRequestEndsTheWait(t *testing.T) {
 	b := newBoard(t)
 	b.Follower.Upgrade = func(ctx context.Context, _, _, _ string) error {
 		b.offer(b.Owner.Upgrade(6, "1.2", "1.0"))
@@ -193,7 +193,7 @@ func TestOnlyANewBootProvesAReboot(t *testing.T) {
 			t.Errorf("%s: %v, %+v", name, err, r)
 		}
 		b.Boot, c.systemd = c.boot, nil
-		b.ask(b.Sign(b.order), "resumed")
+		b.ask(b.Sign(b.request), "resumed")
 		if err := b.Run(t.Context()); (err != nil) != (c.boot == "") || reboots != c.reboots {
 			t.Errorf("%s: %d reboots, want %d: %v", name, reboots, c.reboots, err)
 		}

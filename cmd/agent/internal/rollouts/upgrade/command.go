@@ -126,7 +126,7 @@ func (c *Command) prepare(ctx context.Context, board Board, next debfile.Package
 	if err != nil {
 		return old, err
 	}
-	status, err := c.Agent.StatusToOrder(ctx)
+	status, err := c.Agent.StatusForChange(ctx)
 	if err != nil {
 		return old, err
 	}
@@ -174,7 +174,7 @@ func (c *Command) begin(ctx context.Context, attempt trial.Attempt, old, next de
 			return err
 		}
 		note := Note{Attempt: attempt, Gate: reply.Gate, OldEtcd: old.EtcdMinor(), Step: Ready}
-		if s, err := c.Agent.StatusToOrder(ctx); err == nil && s.Board.Role == "standby" {
+		if s, err := c.Agent.StatusForChange(ctx); err == nil && s.Board.Role == "standby" {
 			// The new version is not to blame for a snapshot that the old one cannot restore either.
 			if note.Rehearse, err = Rehearse(ctx, c.Agent); err != nil {
 				c.say("skipping the snapshot restore test of the new version, because it fails with the current " +

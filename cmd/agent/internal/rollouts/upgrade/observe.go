@@ -26,7 +26,7 @@ func (w *Watcher) look(ctx context.Context, watch rollout.Watch) rollout.Sight {
 	}
 	if err != nil {
 		// An agent with a damaged state directory takes no request, and is not dead.
-		if s, err := w.Agent.StatusToOrder(asking); err == nil && s.Rollout == nil {
+		if s, err := w.Agent.StatusForChange(asking); err == nil && s.Rollout == nil {
 			return rollout.Sight{Excused: true}
 		}
 	}

@@ -1,0 +1,73 @@
+package control
+
+import (
+	"context"
+	"io"
+	"net/http"
+
+	"muster/internal/problem"
+	"muster/internal/rollout"
+	"muster/internal/signed"
+)
+
+// Following is a board's progress with signed upgrades and reboots, which the code calls signed orders.
+type Following struct {
+	Arch string `json:"arch"` // the board's architecture, as Debian names it
+	// Package and Reboot are the serial numbers of the last signed upgrade and reboot that the board has followed, or 0
+	// if there is none.
+	Package int64 `json:"package"`
+	Reboot  int64 `json:"reboot"`
+	// Failures says why the fleet has stopped a signed upgrade or reboot, and Troubles says why this board cannot carry
+	// one out. Both are indexed by the ID of the upgrade or reboot.
+	Failures map[string]string `json:"failures,omitempty"`
+	Troubles map[string]string `json:"troubles,omitempty"`
+	// Remedies has the steps with which each text in Troubles ends.
+	Remedies map[string]problem.Remedy `json:"remedies,omitempty"`
+	// Newest has the newest signed upgrade and the newest signed reboot that the board has heard of.
+	Newest []SignedRollout `json:"newest,omitempty"`
+}
+
+// SignedRollout identifies a signed upgrade or reboot.
+type SignedRollout struct {
+	ID      string       `json:"id"`
+	Kind    rollout.Kind `json:"kind"`
+	Serial  int64        `json:"serial"`
+	Version string       `json:"version,omitempty"` // the new version, for an upgrade
+}
+
+// Starter is an Agent that accepts signed upgrades and reboots. If it refuses a request, the error wraps ErrRefused.
+type Starter interface {
+	// CheckSigned checks that this board would start a signed upgrade or reboot, and returns the public key that signed
+	// it.
+	CheckSigned(context.Context, signed.Envelope) (key string, err error)
+	// StartSigned starts the rollout of a file that `agent rollout sign` has written.
+	StartSigned(context.Context, io.Reader) error
+}
+
+const (
+	checkSignedPath = rolloutPath + "/check"
+	startSignedPath = rolloutPath + "/start"
+)
+
+func handleSignedRequests(mux *http.ServeMux, s Starter) {
+	accept(mux, checkSignedPath, maxRollout, s.CheckSigned)
+	mux.HandleFunc("POST "+startSignedPath, func(w http.ResponseWriter, r *http.Request) {
+		err := s.StartSigned(r.Context(), r.Body)
+		// Read the rest of the body, because a client that is still sending would see a broken pipe instead of the
+		// response.
+		_, _ = io.Copy(io.Discard, r.Body)
+		reply(w, struct{}{}, err)
+	})
+}
+
+// CheckSigned asks whether this board would start a signed upgrade or reboot now, and returns the public key that signed
+// it.
+func (c *Client) CheckSigned(ctx context.Context, e signed.Envelope) (string, error) {
+	return submit[string](ctx, c, checkSignedPath, e)
+}
+
+// StartSigned sends a signed upgrade with its packages, or a signed reboot, to the fleet and starts its rollout.
+func (c *Client) StartSigned(ctx context.Context, bundle io.Reader) error {
+	_, err := call[struct{}](ctx, c, http.MethodPost, startSignedPath, bundle)
+	return err
+}

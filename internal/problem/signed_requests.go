@@ -1,0 +1,39 @@
+package problem
+
+const addOwnerKey = "[chosen] add your public signing key (normally in ~/.config/muster/owner.pub) to `owner_keys` " +
+	"in the profile, and run `agent join --profile FILE` with it on each board"
+
+// Why a signed order does not count.
+var (
+	OwnerKeyMissing  = cause("signed/no-key", addOwnerKey)
+	SignedByStranger = cause("signed/other-key", "[if] sign again with a key that is listed in `owner_keys`: pass "+
+		"--key FILE to the command that signs (rollout sign, upgrade --all or reboot --all). Or "+addOwnerKey)
+	SignatureBad = cause("signed/signature", "sign and start the upgrade or reboot again")
+	SignedTooNew = cause("signed/newer-format", "sign the upgrade or reboot using the same version of Muster "+
+		"that the boards run")
+	NotASignedRequest = cause("signed/no-order", "create a rollout file with `agent rollout sign`")
+	SignedForOthers   = cause("signed/other-cluster", "repeat the rollout sign command with --cluster {CLUSTER}")
+
+	RootLacksProfile  = cause("root/no-profile", "install the profile with `agent join --profile FILE`")
+	ProfileNotRoots   = cause("root/profile-writable", "run `chown root {PATH}`\nthen run `chmod go-w {PATH}`")
+	RootProfileFlawed = cause("root/profile-flawed", "run `agent profile check {FILE}` to see what is wrong")
+)
+
+// Why a board cannot follow a signed order.
+var (
+	SignedLacksNew = cause("signed/no-package", "start the upgrade again, and include the new package for that "+
+		"architecture (with --new, if you sign a rollout file)")
+	SignedLacksOld = cause("signed/no-way-back", "repeat the command that signed the upgrade (upgrade --all or "+
+		"rollout sign), and pass that version's package with --from")
+	DowngradeByHand = cause("signed/downgrade", "[if there] to downgrade, run `agent upgrade FILE.deb` with the older "+
+		"package on that board")
+	SignedNeedsRoom  = cause("signed/no-room", "free up space on that board's disk")
+	PackageNotStored = cause("signed/not-stored", "free up space on this board's disk")
+	PackageNotSent   = cause("signed/no-source",
+		"power on the board that first received the package, or sign and start the upgrade again")
+	RootRefused = cause("signed/root-refused", "fix that problem, then run `agent rollout resume` to try again")
+	RootSilent  = cause("signed/root-silent",
+		"run `systemctl status muster-upgrade.path muster-upgrade` to see why. The agent keeps retrying")
+	SignedStands = cause("signed/stands", "the upgrade or reboot stays pending, and those boards will carry it out as "+
+		"soon as they can")
+)
