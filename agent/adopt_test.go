@@ -27,7 +27,7 @@ func TestNextStartTakesGivenData(t *testing.T) {
 		dir := t.TempDir()
 		first := openManual(t, dir, "one", at, "")
 		next := first.board.record
-		next.Record = next.Next(statedir.NewLife(), false)
+		next.Record = next.BeginLife(statedir.NewLife(), false)
 		next.Born = true
 		fleet := loadProfile(t, profile).Fleet()
 		next.Fleet = &fleet

@@ -33,7 +33,7 @@ func boardLists(p *profiles.Profile, host, id string) (lists []string) {
 	} else if profiles.Names(p.VotersPrefer, host, id) {
 		lists = append(lists, "`voters_prefer`")
 	}
-	if zone := p.ZoneOf(host, id); zone > 0 {
+	if zone := p.ZoneIndex(host, id); zone > 0 {
 		lists = append(lists, "zone "+p.Zones[zone-1].Name)
 	}
 	return lists

@@ -176,7 +176,7 @@ func (b *board) want(p *profiles.Profile) bootstrap.Want {
 	return bootstrap.Want{Vote: vote, Preferences: p.Preferences(), Cluster: p.Cluster, Boards: p.Boards,
 		Voters: p.Voters, JoinOnly: p.Founding == profiles.FoundingNever, AcceptsLoss: p.AcceptDataLoss,
 		ReplaceAfter: p.Heal.ReplaceAfter, WitnessRequired: p.Heal.WitnessRequired,
-		Zones: strings.Join(zones, " "), Zone: p.ZoneOf(b.host, b.record.ID),
+		Zones: strings.Join(zones, " "), Zone: p.ZoneIndex(b.host, b.record.ID),
 		Heartbeat: p.Etcd.Heartbeat, GossipPort: p.Discovery.GossipPort,
 		Quota: min(p.Etcd.Quota, etcd.MostQuota(strconv.IntSize)), QuotaChosen: p.Etcd.Quota != profiles.DefaultQuota,
 		SpaceByOrder: p.Heal.SpaceByOrder, RecoverProven: p.Heal.Recover == profiles.RecoverProven}

@@ -114,7 +114,7 @@ func (r *recovery) prepare(ctx context.Context, b *board, f *fleet) (ready bool,
 	plan := bootstrap.NextPlan(b.state, founding.Founder{Board: b.record.ID, Life: life, Name: b.host,
 		PeerURL: f.peerURL()}, founding.RecoveryToken(randomHex(16)))
 	next := b.record
-	next.Record = next.Next(life, false)
+	next.Record = next.BeginLife(life, false)
 	source, err := f.build(ctx, b, next, plan)
 	if err != nil {
 		r.wait = min(max(2*r.wait, minRebuildDelay), maxRebuildDelay)

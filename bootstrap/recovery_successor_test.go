@@ -192,7 +192,7 @@ func TestContestedIsKept(t *testing.T) {
 		"a standby whose quorum has gone": {outlasted, ""},
 	} {
 		meets(trial)(&c.s)
-		r := Record{Life: c.s.Self.Life}.Noted(c.s, c.s.Disk).Noted(c.s, c.s.Disk).Next("later", false)
+		r := Record{Life: c.s.Self.Life}.Noted(c.s, c.s.Disk).Noted(c.s, c.s.Disk).BeginLife("later", false)
 		if r.Contested != c.want {
 			t.Errorf("%s: %q, want %q", name, r.Contested, c.want)
 		}

@@ -92,8 +92,8 @@ func (r Record) GaveUp(p, present *founding.Plan) bool {
 	return slices.Contains(r.Yielded, id) && (present == nil || !slices.Contains(present.Former, id))
 }
 
-// Next begins a new life after the present life's data was archived. If leaves is set, the board takes no seat in it.
-func (r Record) Next(life string, leaves bool) Record {
+// BeginLife begins a new life after the present life's data was archived. If leaves is set, the board takes no seat in it.
+func (r Record) BeginLife(life string, leaves bool) Record {
 	next := Record{Life: life, Seq: r.Seq + 1, Yielded: r.Yielded}
 	next.Changes, next.Contested = r.Changes, r.Contested
 	if leaves {
@@ -112,14 +112,14 @@ type Outcome struct {
 
 // SetAside returns the record after archiving. Remade data already holds a member.
 func (r Record) AfterArchiving(o Outcome) Record {
-	next := r.Next(o.Life, o.Leaves).Forgoes(o.Gone)
+	next := r.BeginLife(o.Life, o.Leaves).Forgoes(o.Gone)
 	next.Born = o.Remade
 	return next
 }
 
 // Adopts begins a life with data that already holds a member, such as that of a cluster set up by hand.
 func (r Record) Adopts(life string) Record {
-	next := r.Next(life, false)
+	next := r.BeginLife(life, false)
 	next.Born = true
 	return next
 }

@@ -22,9 +22,9 @@ type Zone struct {
 const acceptedZones = `zones and their boards, such as {left: ["a-*"], desk: [pi-8, pi-9]}. A zone name has up to 32 ` +
 	"letters, digits, '-' and '_', and begins with a letter or digit"
 
-// ZoneOf returns the place of a board's zone in Zones, from 1, or 0 for none. Of several zones, one that names the board
+// ZoneIndex returns the place of a board's zone in Zones, from 1, or 0 for none. Of several zones, one that names the board
 // without * wins, and then the first.
-func (p *Profile) ZoneOf(host, id string) int {
+func (p *Profile) ZoneIndex(host, id string) int {
 	exact := func(name string) bool { return strings.EqualFold(name, host) || strings.EqualFold(name, id) }
 	return cmp.Or(1+slices.IndexFunc(p.Zones, func(z Zone) bool { return slices.ContainsFunc(z.Boards, exact) }),
 		1+slices.IndexFunc(p.Zones, func(z Zone) bool { return Names(z.Boards, host, id) }))
@@ -87,7 +87,7 @@ func (p *Profile) zoneCautions(boards []settings.Board) (all []string) {
 	var outside []string
 	contested := make([][]string, len(p.Zones))
 	for _, b := range boards {
-		switch i := p.ZoneOf(b.Host, b.ID) - 1; {
+		switch i := p.ZoneIndex(b.Host, b.ID) - 1; {
 		case i < 0:
 			outside = append(outside, b.Name)
 		case slices.ContainsFunc(p.Zones,

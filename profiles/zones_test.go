@@ -7,13 +7,13 @@ import (
 	"muster/profiles"
 )
 
-func TestZoneOf(t *testing.T) {
+func TestZoneIndex(t *testing.T) {
 	p := parse(t, head+"zones:\n  Right: [b-*, A-9, 8F3A]\n  left: a-*, *-1\n  büro:\n    - pi\n")
 	for _, c := range []struct {
 		host, id string
 		want     int
 	}{{"PI", "1", 1}, {"a-2", "1", 2}, {"b-2", "1", 3}, {"a-9", "1", 3}, {"a-2", "8f3a", 3}, {"b-1", "1", 2}, {"c", "1", 0}} {
-		if got := p.ZoneOf(c.host, c.id); got != c.want {
+		if got := p.ZoneIndex(c.host, c.id); got != c.want {
 			t.Errorf("%+v: zone %d", c, got)
 		}
 	}

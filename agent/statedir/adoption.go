@@ -129,7 +129,7 @@ func (h Handover) endLife(stay bool) error {
 		return nil
 	}
 	next := b
-	next.Record = next.Next(NewLife(), stay)
+	next.Record = next.BeginLife(NewLife(), stay)
 	if !stay {
 		next.Fleet = nil
 		for _, name := range []string{foundingFile, memberHostsFileName, profileFile, "pki"} {

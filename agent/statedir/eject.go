@@ -70,6 +70,6 @@ func (d *Dir) PlaceEjected(b Record, dir, name string) (bool, error) {
 // EndEject is the last step of Eject: it records that the board has left. It can be repeated.
 func (d *Dir) EndEject(b *Record) error {
 	next := *b
-	next.Record = next.Next(NewLife(), true)
+	next.Record = next.BeginLife(NewLife(), true)
 	return errors.Join(d.Keep(b, next), d.chown(boardFile, lockFile))
 }

@@ -23,8 +23,8 @@ func NeedsNoCluster(args []string) bool {
 	return slices.Contains([]string{"help", "version", "completion", "options"}, args[0])
 }
 
-// OwnEndpoints tells whether the user says himself where the cluster is.
-func (a *App) OwnEndpoints(args []string) bool {
+// UserNamesEndpoints tells whether the user says himself where the cluster is.
+func (a *App) UserNamesEndpoints(args []string) bool {
 	value, _ := a.Getenv("ETCDCTL_ENDPOINTS")
 	return value != "" || NamesEndpoints(args)
 }

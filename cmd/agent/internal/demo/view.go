@@ -99,7 +99,7 @@ func fleetTable(views []boardView, elapsed, founded time.Duration, kept bool, p 
 
 // fitTable wraps the table's last column, WHY, or leaves that column out if the table would then be too high.
 func fitTable(table string, width, height int) string {
-	if wrapped := output.Fit(table, width, output.LabelWidth); output.Rows(wrapped, width) <= height ||
+	if wrapped := output.Fit(table, width, output.LabelWidth); output.CountTerminalRows(wrapped, width) <= height ||
 		wrapped == table {
 		return wrapped
 	}
@@ -126,7 +126,7 @@ func withoutWhy(table string) string {
 func screenText(table string, said []string, width, height int) string {
 	keys := "\nType a board's number and Enter to cut or restore its power. q or Ctrl-C quits.\n"
 	table = fitTable(table, width, height/2)
-	room := max(height-output.Rows(table, width)-strings.Count(keys, "\n")-2, 3)
+	room := max(height-output.CountTerminalRows(table, width)-strings.Count(keys, "\n")-2, 3)
 	var lines []string
 	for _, line := range said {
 		lines = append(lines, output.Wrap(line, width, "         ")...) // indent past the time stamp

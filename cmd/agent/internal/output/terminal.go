@@ -57,7 +57,7 @@ func (s *Screen) Paint(text string, afresh bool) {
 	var body strings.Builder
 	rows := 0
 	for line := range strings.SplitSeq(Fit(strings.TrimRight(text, "\n"), width, LabelWidth), "\n") {
-		n := Rows(line, width)
+		n := CountTerminalRows(line, width)
 		if rows > 0 && rows+n >= height {
 			break
 		}
@@ -81,5 +81,5 @@ func (s *Screen) Paint(text string, afresh bool) {
 func (s *Screen) Room(text func(height int) string) int {
 	width, height := s.Size()
 	full := text(height)
-	return height - Rows(Fit(full, width, LabelWidth), width) + strings.Count(full, "\n")
+	return height - CountTerminalRows(Fit(full, width, LabelWidth), width) + strings.Count(full, "\n")
 }

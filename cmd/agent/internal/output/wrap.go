@@ -107,8 +107,8 @@ func columns(line string) int {
 	return n
 }
 
-// Rows returns how many rows of a terminal the text takes, if the terminal folds the lines that are too long.
-func Rows(text string, width int) int {
+// CountTerminalRows returns how many rows of a terminal the text takes, if the terminal folds the lines that are too long.
+func CountTerminalRows(text string, width int) int {
 	n := 0
 	for line := range strings.SplitSeq(strings.TrimSuffix(text, "\n"), "\n") {
 		n += 1 + max(columns(line)-1, 0)/width

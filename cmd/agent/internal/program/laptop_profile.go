@@ -49,7 +49,7 @@ func (p *Program) needsFleet(cmd *cobra.Command, args []string) bool {
 		check, _ := cmd.Flags().GetBool("check")
 		return !check
 	case "etcdctl":
-		return !cli.NeedsNoCluster(args) && !p.OwnEndpoints(args)
+		return !cli.NeedsNoCluster(args) && !p.UserNamesEndpoints(args)
 	case "profile show":
 		return len(args) == 0
 	case "snapshot verify":

@@ -39,7 +39,7 @@ flags before the word etcdctl.`,
 				return g.remoteEtcdctl(cmd.Context(), args)
 			}
 			access, err := g.EtcdAccess(cmd.Context())
-			if cli.NeedsNoCluster(args) || g.OwnEndpoints(args) {
+			if cli.NeedsNoCluster(args) || g.UserNamesEndpoints(args) {
 				// Whatever the agent could add is welcome, but not needed.
 				err = nil
 			} else if err == nil {
@@ -48,7 +48,7 @@ flags before the word etcdctl.`,
 			if err != nil {
 				return err
 			}
-			if !g.OwnEndpoints(args) {
+			if !g.UserNamesEndpoints(args) {
 				bypassProxy()
 			}
 			g.Etcdctl(etcd.CtlEnv(strings.Join(access.Endpoints, ","), access.CA, access.Cert, access.Key, args,
