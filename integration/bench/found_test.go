@@ -186,7 +186,7 @@ func (t timings) lead() time.Duration {
 var steps = [...]struct{ name, line string }{
 	{"agents up", "agent started"},
 	{"plan known", "the boards agreed on a bootstrap plan"},
-	{"etcd ordered", "INF bootstrapping "},
+	{"etcd requested", "INF bootstrapping "},
 	{"etcd ready", "etcd is ready"},
 }
 

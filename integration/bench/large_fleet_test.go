@@ -43,9 +43,9 @@ func newLargeFleet(b *testing.B, n int) *largeFleet {
 		Seeds: []string{f.Board(1).Address(), f.Board(2).Address(), f.Board(3).Address()}}}
 }
 
-// BenchmarkLargeFleet takes 150 agents through a founding, a power cut of all, an idle minute and a rollout of settings. A
-// fleet of five idles beside them as the baseline. It fails if the fleet does not become whole, founds a second
-// cluster, loses a write or leaves a board without the setting.
+// BenchmarkLargeFleet takes 150 agents through a founding, a power cut of all, an idle minute and a rollout of
+// settings. A fleet of five idles beside them as the baseline. It fails if the fleet does not become whole, founds a
+// second cluster, loses a write or leaves a board without the setting.
 func BenchmarkLargeFleet(b *testing.B) {
 	c := newLargeFleet(b, setting(b, largeFleetEnv, defaultLargeFleet))
 	defer func() {
@@ -53,7 +53,7 @@ func BenchmarkLargeFleet(b *testing.B) {
 		for _, board := range c.Boards() {
 			logs = append(logs, board.Log())
 		}
-		keepLogs(c.Fleet, "crowd", logs)
+		keepLogs(c.Fleet, "large-fleet", logs)
 	}()
 	roles := c.start("founded")
 	same := outside.OneCluster(c.Members(roles.Leader).Cluster())

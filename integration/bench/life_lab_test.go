@@ -26,7 +26,7 @@ type way interface {
 	identity() *tls.Config
 	// moved does what has to be done after boards have moved.
 	moved(ctx context.Context, c fleet.Roles, on ...*boards.Board) error
-	// restart ends what runs on a board in order, as an upgrade does, and starts it again.
+	// restart cleanly stops what runs on a board, as an upgrade does, and starts it again.
 	restart(ctx context.Context, b *boards.Board) error
 	// back starts again what was on boards that lost their power.
 	back(on ...*boards.Board)

@@ -23,7 +23,7 @@ const defaultLifeRounds = 3
 // moved). Whole is when a put was accepted through every voter there has to be, each asked by itself, and the member
 // list shows exactly these, where they are now. A replaced voter is counted from when its seat is due: at the end of
 // replace_after for the one, at once for the script. A restart is the one that the owner asks for: the agent waits for
-// its turn, the script does not.
+// the restart lock, the script does not.
 //
 // Where one board moves, restarts or loses power, clients that send one put at a time run too; see startWaiters.
 //

@@ -17,8 +17,9 @@ import (
 const rolloutGate = time.Second
 
 // BenchmarkRollout measures `agent profile apply` under a writer. The baseline is what `agent join` with a changed
-// profile does on every board: it installs the file and asks for a restart. Voters then restart in turn and standbys at
-// once, without a health gate. Nothing is judged, but for a lost write and a board that lacks the new value.
+// profile does on every board: it installs the file and asks for a restart. Voters then restart one at a time and
+// standbys at once, without a health gate. Nothing is judged, but for a lost write and a board that lacks the new
+// value.
 func BenchmarkRollout(b *testing.B) {
 	rows := [][]string{{"boards", "rollout, s", "per board beyond the gate, s", "longest gap, ms", "failed puts",
 		"restart of all, s", "longest gap, ms", "failed puts", "ratio", "load"}}

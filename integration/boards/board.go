@@ -223,7 +223,7 @@ func (b *Board) kill() error {
 	// between. unshare, the parent, returns when that is done.
 	err := syscall.Kill(p.init, syscall.SIGKILL)
 	thawed := b.resumeDisk() // a process that waits for a frozen disk cannot end
-	_ = p.unshare.Wait()     // "signal: killed", as ordered
+	_ = p.unshare.Wait()     // "signal: killed", as intended
 	_ = p.cord.Close()
 	for _, process := range running {
 		<-process.Done()

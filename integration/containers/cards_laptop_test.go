@@ -11,7 +11,8 @@ import (
 	"muster/internal/testtier"
 )
 
-// TestCardsFromALaptop takes blank cards without any user through every chore of the recipe, and writes SQL after each.
+// TestCardsFromALaptop takes blank cards without any user through every maintenance task of the recipe, and writes SQL
+// after each.
 func TestCardsFromALaptop(t *testing.T) {
 	testtier.Long(t)
 	o := newCardOwner(t, 4)

@@ -175,7 +175,7 @@ func TestCutAfterEveryVerb(t *testing.T) {
 		{script: "agent etcdutl snapshot restore saved.db --data-dir restored"},
 		{script: "agent delete --yes app/", shows: allKeys},
 		{script: "agent restore --yes saved.db", shows: allKeys},
-	}}, "orders": {packaged, []cutStep{
+	}}, "requests": {packaged, []cutStep{
 		join,
 		{script: "agent cert issue web --role app/:rw --for pi"},
 		{script: "agent cert revoke web", shows: "agent cert list -o json | grep -i 'name\\|revoked'"},

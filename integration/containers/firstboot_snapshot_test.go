@@ -7,7 +7,7 @@ import (
 )
 
 // TestRestartErasesAnImportedSnapshot: an upgrade ends with a rolling restart, and that must be enough to erase the
-// snapshot that an earlier version has left on the boot partition. The owner has removed its first copy.
+// snapshot that is still on the boot partition as restore.db.imported. The owner has removed its first copy.
 func TestRestartErasesAnImportedSnapshot(t *testing.T) {
 	t.Parallel()
 	b := New(t, 1, installed(t, suite(t))).Board(1)

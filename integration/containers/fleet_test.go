@@ -63,14 +63,14 @@ func TestFleet(t *testing.T) {
 			mustBeAtHome(t, all[len(all)-1])
 		}},
 		{"reboot", func(t *testing.T) {
-			// Of the leader, which hands its leadership over before it goes, and gives its turn back in its next boot:
+			// Of the leader, which hands its leadership over before it goes, and releases the lock in its next boot:
 			// what follows needs it.
 			leader := leaderOf(t, all)
 			w := f.write(all...)
 			leader.Reboot()
 			mustBeSame(t, founded, awaitPlaces(t, "after a reboot", 3, all...))
 			w.stop()
-			eventually(t, "its turn is given back", func(ctx context.Context) error {
+			eventually(t, "it has released the lock", func(ctx context.Context) error {
 				_, err := try(ctx, leader, "journalctl", "--boot", "--unit", "muster", "--grep",
 					"this board released the restart lock")
 				return err
@@ -178,7 +178,7 @@ func leaderOf(t *testing.T, all []*Board) *Board {
 }
 
 // restartTwo has somebody restart the service of the leader and of another voter in the same second while a client
-// writes. systemd ends both; the agent whose turn is the second waits for the first to be well again.
+// writes. systemd ends both; the agent that gets the restart lock second waits for the first to be well again.
 func restartTwo(t *testing.T, f *Fleet) {
 	leader := leaderOf(t, f.Boards())
 	two := []*Board{leader}
@@ -260,9 +260,9 @@ func removePackage(t *testing.T, b *Board, before outside.Status) {
 	})
 }
 
-// leaveAndBack takes a board out by order, which holds over a reboot, and brings it back.
+// leaveAndBack takes a board out with `agent leave`, which lasts over a reboot, and brings it back.
 func leaveAndBack(t *testing.T, f *Fleet, b *Board, profile []byte) {
-	// A member that has just restarted answers a moment before gossip says so. Until then the order is refused.
+	// A member that has just restarted answers a moment before gossip says so. Until then the request is refused.
 	eventually(t, "the board has heard that the others are healthy", func(context.Context) error {
 		_, said, code := b.Exec(t.Context(), "agent", "leave", "--yes")
 		if code == 5 && strings.Contains(said, "is not healthy") {

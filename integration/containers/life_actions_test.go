@@ -21,7 +21,7 @@ type lifeCommand struct {
 	script  string
 	holds   func(context.Context) error
 	renew   func() // prepares a second try
-	then    func() // follows once the order holds
+	then    func() // follows once the command has taken effect
 	impairs bool   // a voter may be missing while it runs
 	vital   bool   // the fleet cannot become whole before then has run
 }

@@ -11,7 +11,7 @@ import (
 	"muster/integration/workload"
 )
 
-// The orders of a fleet's life that add, remove or replace boards.
+// The commands of a fleet's life that add, remove or replace boards.
 
 const joinScript = "agent join --profile /root/join.yaml"
 

@@ -129,7 +129,7 @@ func (l *life) checkAbsence(gone *Board) {
 	b.findInit()
 	s, err := view(l.t.Context(), b)
 	if err != nil || time.Since(s.Board.AgentSince) < noticedWithin {
-		return // that board restarts for the owner's order
+		return // that board restarts because of the owner's command
 	}
 	for _, listed := range s.Boards {
 		if listed.Name == gone.Hostname() && listed.Alive {

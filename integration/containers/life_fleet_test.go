@@ -37,7 +37,7 @@ type life struct {
 	typing sync.WaitGroup // the owner's command under way
 
 	laptop *Board
-	remote bool // this episode's order comes from the laptop
+	remote bool // this episode's command comes from the laptop
 
 	all     []*Board         // without the laptop
 	in      []*Board         // the boards that have joined

@@ -2,12 +2,12 @@ package containers
 
 import "fmt"
 
-// The owner types half of the orders of a fleet's life on a laptop.
+// The owner types half of the commands of a fleet's life on a laptop.
 
 // laptopShell lets the scripts for a board run on the laptop.
 const laptopShell = `agent() { command agent --profile /root/lab.yaml "$@"; }; `
 
-// desk returns the machine at which the owner types this episode's order: the laptop, or else the board.
+// desk returns the machine at which the owner types this episode's command: the laptop, or else the board.
 func (l *life) desk(board *Board) *Board {
 	if l.remote {
 		return l.laptop
@@ -15,14 +15,14 @@ func (l *life) desk(board *Board) *Board {
 	return board
 }
 
-// chooseDesk begins an episode. The laptop gets the fleet's profile anew only after an order on a board: its own orders
-// must never lock it out.
+// chooseDesk begins an episode. The laptop gets the fleet's profile anew only after a command on a board: its own
+// commands must never lock it out.
 func (l *life) chooseDesk(remote bool) {
 	if remote && !l.remote {
 		l.laptop.WriteFile("/root/lab.yaml", []byte(must(l.t, l.in[0], "agent", "profile", "show", "--full", "--out", "-")+"\n"), 0o600)
 	}
 	l.remote = remote
-	// The last episode's order was seen to end in other ways, and this one may have the same words.
+	// The last episode's command was seen to end in other ways, and this one may have the same words.
 	must(l.t, l.laptop, "sh", "-c", "rm -f /root/.cache/muster/*-sent-*")
 }
 

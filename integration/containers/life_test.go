@@ -16,19 +16,19 @@ import (
 
 var (
 	lifeFor    = flag.Duration("life", 0, "how long TestLife begins new episodes")
-	lifeSeed   = flag.Uint64("life-seed", 1, "chooses TestLife's boards, profile, orders and faults")
-	lifeRemote = flag.Bool("life-laptop", false, "TestLife's owner gives all orders that it can from the laptop")
-	lifeOnly   = flag.String("life-orders", "", "a regular expression for the orders of TestLife's owner")
+	lifeSeed   = flag.Uint64("life-seed", 1, "chooses TestLife's boards, profile, commands and faults")
+	lifeRemote = flag.Bool("life-laptop", false, "TestLife's owner runs all commands that it can from the laptop")
+	lifeOnly   = flag.String("life-commands", "", "a regular expression for the commands of TestLife's owner")
 )
 
-// episode is one order of the owner, and what the world does meanwhile. The seed alone decides it, so a run can be
+// episode is one command of the owner, and what the world does meanwhile. The seed alone decides it, so a run can be
 // replayed; only the race between the two differs.
 type episode struct {
 	command lifeAction
 	at      int           // picks the board at which the owner types
 	drop    time.Duration // after which the terminal drops; 0: never
 	faults  []plannedFault
-	remote  bool // the owner types on the laptop, if the order can come from there
+	remote  bool // the owner types on the laptop, if the command can come from there
 }
 
 func drawEpisode(r *rand.Rand, command lifeAction) episode {
@@ -58,7 +58,7 @@ func TestLife(t *testing.T) {
 		return !regexp.MustCompile(*lifeOnly).MatchString(o.name)
 	})
 	if len(commands) == 0 {
-		t.Fatalf("no order is called %q", *lifeOnly)
+		t.Fatalf("no command is called %q", *lifeOnly)
 	}
 	r := rand.New(rand.NewPCG(*lifeSeed, 0))
 	l := newLife(t, r)
@@ -90,13 +90,13 @@ func (l *life) live(e episode) {
 		if code == 0 && !l.reported {
 			l.t.Fatalf("the command succeeded, no board reported a failure, and yet: %v", err)
 		}
-		l.note("the owner repeats the order: %v", err)
+		l.note("the owner repeats the command: %v", err)
 		if c = c.again(); l.typeIn(c, 0) != 0 {
-			l.t.Fatal("the repeated order fails, although the faults have ended")
+			l.t.Fatal("the repeated command fails, although the faults have ended")
 		}
 		l.await(c)
 		if err := c.holds(l.t.Context()); err != nil {
-			l.t.Fatalf("after the repeated order: %v", err)
+			l.t.Fatalf("after the repeated command: %v", err)
 		}
 	}
 	if c.then != nil {
@@ -106,7 +106,7 @@ func (l *life) live(e episode) {
 	l.checkWrites()
 }
 
-// await gives an order the time to take effect.
+// await gives a command the time to take effect.
 func (l *life) await(c lifeCommand) {
 	if !c.vital {
 		l.settle()
@@ -141,7 +141,7 @@ func (l *life) report() {
 	l.note("seed %d: %d episodes and %d true power cuts in %v; %d writes acknowledged", *lifeSeed, l.episodes, l.cuts,
 		time.Since(l.born).Round(time.Second), l.writer.Acknowledged())
 	if l.t.Failed() {
-		l.t.Logf("replay with -life %v -life-seed %d -life-orders %q -life-laptop=%t", *lifeFor, *lifeSeed, *lifeOnly,
+		l.t.Logf("replay with -life %v -life-seed %d -life-commands %q -life-laptop=%t", *lifeFor, *lifeSeed, *lifeOnly,
 			*lifeRemote)
 	}
 }

@@ -206,7 +206,7 @@ func (b *Board) kill() error {
 	if below := boards.Descendants(p.unshare.Process.Pid); len(below) > 0 {
 		_ = syscall.Kill(below[0], syscall.SIGKILL)
 	}
-	_ = p.unshare.Wait() // "signal: killed", as ordered
+	_ = p.unshare.Wait() // "signal: killed", as intended
 	_ = p.cord.Close()
 	<-p.off
 	return nil

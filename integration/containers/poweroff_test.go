@@ -29,7 +29,7 @@ func TestSwitchAllOff(t *testing.T) {
 	}
 	timeout := regexp.MustCompile(`.*(timed out waiting for the other voters|timed out\. (Killing|Terminating)|` +
 		`etcd did not stop in time and was killed|Failed with result).*`)
-	for _, how := range []string{"at once", "in turn", "baseline"} {
+	for _, how := range []string{"at once", "one at a time", "baseline"} {
 		awaitNoRestartLock(t, all[0])
 		w := f.write(all...)
 		for _, b := range all {
@@ -40,7 +40,7 @@ func TestSwitchAllOff(t *testing.T) {
 			}
 		}
 		begin := time.Now()
-		if how == "in turn" {
+		if how == "one at a time" {
 			for _, b := range all {
 				b.must(off(b))
 			}

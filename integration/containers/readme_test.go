@@ -114,10 +114,10 @@ board:
 	want := []command{{true, "apt install ./x.deb"}, {false, "agent profile new \\\n  --boards 4 > lab.yaml"},
 		{true, "cat > x <<END\n# a comment\n[x]\nEND"}, {false, "agent access on"}, {true, "cp lab.yaml /boot"}}
 	if got := steps(text, "Install"); !slices.Equal(got, want) {
-		t.Errorf("orders %+v, want %+v", got, want)
+		t.Errorf("commands %+v, want %+v", got, want)
 	}
 	if got := steps(text, "Nothing"); len(got) != 0 {
-		t.Errorf("orders of a section that is not there: %+v", got)
+		t.Errorf("commands of a section that is not there: %+v", got)
 	}
 }
 

@@ -86,7 +86,7 @@ func TestRolloutJoinWithoutTLSByMistake(t *testing.T) {
 	all := rebootFleet(t, 5, 3, "").Boards()
 	before := awaitPlaces(t, "founded", 3, all...)
 	must(t, all[0], "agent", "etcdctl", "put", "before", "1")
-	// One voter comes last, when the other two have a quorum without TLS and can give it no turn.
+	// One voter comes last, when the other two have a quorum without TLS and cannot grant it the restart lock.
 	var voters, standbys []int
 	for i, s := range before {
 		if s.Board.Role == "voter" {

@@ -279,7 +279,7 @@ func TestRolloutRebootFails(t *testing.T) {
 	killed := startReboot(t, two)
 	killed.awaitLine("Waiting")
 	killed.signal("KILL")
-	awaitRollout(t, "its turn comes", func(r outside.Rollout) bool {
+	awaitRollout(t, "it gets the rollout lock", func(r outside.Rollout) bool {
 		return anyInStep("changing", two)(r) || r.State == "running" && r.Holder == two.Hostname()
 	}, all[0])
 	awaitNoRollout(t, all)

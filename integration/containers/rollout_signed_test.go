@@ -57,7 +57,7 @@ func (o *owner) read(name string) string {
 
 const requestFile = "/root/x.rollout"
 
-// sign signs an order and takes it to a board.
+// sign signs a request and takes it to a board.
 func (o *owner) sign(to *Board, args ...string) {
 	o.t.Helper()
 	o.run(`usr/bin/agent rollout sign --cluster lab "$@" >x.rollout`, args...)
@@ -197,7 +197,7 @@ func TestRolloutSignedCutAtEachStep(t *testing.T) {
 	o.sign(b, "--new", debPath(t, secondVersion), "--from", debPath(t, oldEtcdVersion))
 	must(t, b, "systemctl", "stop", "muster-upgrade.path")
 	startRequest(t, b, 0, 0, "The rollout has started", "--no-wait")
-	cut("after the order is stored")
+	cut("after the request is stored")
 	awaitSlowRollout(t, "unconfirmed", needsConfirmation(b), b)
 	cut("after root has copied the packages")
 	awaitSlowRollout(t, "unconfirmed", needsConfirmation(b), b)
@@ -209,7 +209,7 @@ func TestRolloutSignedCutAtEachStep(t *testing.T) {
 
 	o.sign(b, "--new", debPath(t, cueBugVersion), "--from", debPath(t, secondVersion))
 	startRequest(t, b, 1, 0, "has finished on all online boards.")
-	cut("after the order is followed")
+	cut("after the request is followed")
 	awaitVersion(cueBugVersion)
 	awaitRollout(t, "on probation", hasProbation(cueBugVersion), all...)
 	must(t, b, "sh", "-c", "echo "+secondVersion+" >/run/hold; touch /run/cue")
@@ -285,7 +285,7 @@ func TestRolloutSignedBadPackage(t *testing.T) {
 	}
 }
 
-// A board that holds the fleet's secret trusts a key of its own, and offers the others an order by that key.
+// A board that holds the fleet's secret trusts a key of its own, and offers the others a request signed with that key.
 func TestRolloutSignedNeedsTheOwnersKey(t *testing.T) {
 	testtier.Long(t)
 	o, other := newOwner(t), newOwner(t)
@@ -333,7 +333,7 @@ func TestRolloutSignedNeedsTheOwnersKey(t *testing.T) {
 		_, err := try(ctx, voters[0], "grep", "not in this board's", "/var/lib/muster-upgrade/orders/followed.json")
 		return err
 	})
-	// That its own board follows shows that nothing but the key is wrong with the order.
+	// That its own board follows shows that nothing but the key is wrong with the request.
 	outside.Await(t, "the board with the key follows", signedLimit(1),
 		func(ctx context.Context) ([]outside.Status, error) { return views(ctx, []*Board{stolen}) }, runs(secondVersion))
 	awaitNoRollout(t, all)
@@ -344,7 +344,7 @@ func TestRolloutSignedNeedsTheOwnersKey(t *testing.T) {
 		}
 		record, _, _ := b.Exec(t.Context(), "cat", "/var/lib/muster/rollout.json")
 		if strings.Contains(record, "muster_order") {
-			t.Errorf("board %d keeps the order", b.Index)
+			t.Errorf("board %d keeps the signed request", b.Index)
 		}
 	}
 }

@@ -62,7 +62,7 @@ func mustBeAtHome(t *testing.T, b *Board) {
 	mustTellAnybody(t, b)
 }
 
-// mustTellAnybody wants every user of a board to read its status, and none to read the profile or to give orders.
+// mustTellAnybody wants every user of a board to read its status, and none to read the profile or to request changes.
 func mustTellAnybody(t *testing.T, b *Board) {
 	t.Helper()
 	as := func(args ...string) []string { return append([]string{"--user", "nobody", "--"}, args...) }

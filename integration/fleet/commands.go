@@ -66,7 +66,7 @@ func (f *Fleet) MustRefuse(b *boards.Board, want int, name string, args ...strin
 	}
 }
 
-// ChangeSecret gives an order about the secret, and waits until the command has seen it carried out.
+// ChangeSecret runs a command that changes the secret, and waits until the command has seen it carried out.
 func (f *Fleet) ChangeSecret(b *boards.Board, args ...string) {
 	f.T.Helper()
 	ctx, cancel := context.WithTimeout(f.T.Context(), 3*time.Minute)
@@ -76,11 +76,11 @@ func (f *Fleet) ChangeSecret(b *boards.Board, args ...string) {
 	}
 }
 
-// MayRecover waits until a board would take the order, and returns what it says. Right after the quorum is lost it does
-// not: a quorum has answered a moment ago.
+// MayRecover waits until a board would accept a request to recover, and returns what it says. Right after the quorum is
+// lost it does not: a quorum has answered a moment ago.
 func (f *Fleet) MayRecover(b *boards.Board, args ...string) (said string) {
 	f.T.Helper()
-	f.Eventually("the order would be taken", func(ctx context.Context) error {
+	f.Eventually("the request would be accepted", func(ctx context.Context) error {
 		out, why, code := b.Exec(ctx, "agent", append([]string{"recover", "--check"}, args...)...)
 		if said = out; code != 0 {
 			return errors.New(why)

@@ -63,7 +63,7 @@ func Exists(b Reader, name string) bool {
 	return !errors.Is(err, fs.ErrNotExist) // a directory is there and cannot be read like a file
 }
 
-// Archived are the names of what a board has set aside.
+// Archived are the names of a board's archive entries.
 func Archived(b *boards.Board) []string { return b.List(StateDir + "archive") }
 
 // overtakenJoin matches etcd's refusal to join a cluster whose members changed after the agent had listed them. That
@@ -81,7 +81,7 @@ func withoutOvertakenJoins(names []string, log string) []string {
 	return names
 }
 
-// SetAside is Archived without what overtaken joins have left. MustHaveArchived and MustKeep count these.
+// ArchivedData is Archived without what overtaken joins have left. MustHaveArchived and MustKeep count these.
 func ArchivedData(b *boards.Board) []string { return withoutOvertakenJoins(Archived(b), b.Log()) }
 
 // MustHaveArchived wants one data directory more in the archive than before, under the row that was the reason.
@@ -90,16 +90,16 @@ func (f *Fleet) MustHaveArchived(b *boards.Board, before int, row string) {
 	names := ArchivedData(b)
 	row = strings.ReplaceAll(row, "/", "-")
 	if len(names) != before+1 || !strings.Contains(strings.Join(names, " "), row) {
-		f.T.Errorf("board %d has set aside %q, had %d before; want one more for %s", b.Index, names, before, row)
+		f.T.Errorf("board %d has archived %q, had %d before; want one more for %s", b.Index, names, before, row)
 	}
 }
 
-// MustKeep wants nothing more to be set aside.
+// MustKeep wants nothing more to be archived.
 func (f *Fleet) MustKeep(before int, on ...*boards.Board) {
 	f.T.Helper()
 	for _, b := range on {
 		if names := ArchivedData(b); len(names) != before {
-			f.T.Errorf("board %d has set aside %q, want %d", b.Index, names, before)
+			f.T.Errorf("board %d has archived %q, want %d", b.Index, names, before)
 		}
 	}
 }

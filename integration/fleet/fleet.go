@@ -107,7 +107,7 @@ func (f *Fleet) Run(profile []byte, on ...*boards.Board) {
 	}
 }
 
-// Rejoin gives running boards another profile: their agents end in order and start again.
+// Rejoin gives running boards another profile: their agents stop cleanly and start again.
 func (f *Fleet) Rejoin(p Profile, on ...*boards.Board) {
 	f.T.Helper()
 	for _, b := range on {

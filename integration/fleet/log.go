@@ -65,8 +65,8 @@ func (f *Fleet) MustNotHaveHeldSince(logged []int) {
 	}
 }
 
-// holds returns the lines of a log by which a board says that it does nothing more by itself. What it has set aside it
-// says at level warn too, and goes on.
+// holds returns the lines of a log by which a board says that it does nothing more by itself. A board that archives
+// data also logs that at level warn, but goes on.
 func holds(log string) []string {
 	var lines []string
 	for line := range strings.Lines(log) {
@@ -108,7 +108,7 @@ func (f *Fleet) MustRemember(b *boards.Board, want ...string) {
 	}
 }
 
-// Crashes are the lines of a log by which an agent says that its child ended without an order.
+// Crashes are the lines of a log by which an agent says that its child ended without being asked to.
 func Crashes(log string) []string {
 	var lines []string
 	for line := range strings.Lines(log) {

@@ -31,7 +31,7 @@ func RestartedOneByOne(logs map[string][]LogLine, since time.Time, leader string
 	handedOver := false
 	for board, log := range logs {
 		away = append(away, absences(board, log, since)...)
-		// Any board will do, because a busy machine can cause an election before the leader's turn.
+		// Any board will do, because a busy machine can cause an election before the leader gets the restart lock.
 		handedOver = handedOver || slices.ContainsFunc(log, func(l LogLine) bool {
 			return l.At.After(since) && handOver.MatchString(l.Text)
 		})

@@ -14,7 +14,7 @@ func TestRestartedOneByOne(t *testing.T) {
 		restarts     int
 		err          string
 	}{
-		{name: "in turn", events: "b- b+ a> a- a+", restarts: 2},
+		{name: "one at a time", events: "b- b+ a> a- a+", restarts: 2},
 		{name: "only a follower", events: "b- b+", restarts: 1},
 		{name: "a standby restarts meanwhile, and gets a seat later", events: "b- s- b+ s+", restarts: 1},
 		{name: "an agent restarts twice before its etcd serves", events: "b- a> a- b- a+ b+", restarts: 2, err: "while b"},

@@ -13,7 +13,8 @@ const (
 	hurryFor = 2 * time.Second
 )
 
-// Throttle lets writers idle while a scenario only waits. The zero value is ready for use, and a nil Pace never idles.
+// Throttle lets writers idle while a scenario only waits. The zero value is ready for use, and a nil Throttle never
+// idles.
 type Throttle struct {
 	mu    sync.Mutex
 	until time.Time     // of the full rate

@@ -16,7 +16,7 @@ func TestThrottle(t *testing.T) {
 			}
 		}
 		p := new(Throttle)
-		rests("without a pace", nil, 0)
+		rests("without a throttle", nil, 0)
 		rests("while nothing happens", p, time.Second)
 		time.AfterFunc(time.Millisecond, p.Hurry)
 		rests("when something happens meanwhile", p, time.Millisecond)

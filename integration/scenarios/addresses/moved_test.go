@@ -52,7 +52,7 @@ func (m *mover) settle() {
 		fleet.AtTheirAddresses(m.Boards()))
 }
 
-// end is the end of a scenario in which nothing is lost and nothing set aside.
+// end is the end of a scenario in which nothing is lost and nothing is archived.
 func (m *mover) end() {
 	m.T.Helper()
 	m.w.Stop()

@@ -240,7 +240,7 @@ func (h *handMade) adopted() {
 	h.SameData(c.Leader)
 	for _, b := range h.all {
 		if archived := fleet.Archived(b); len(archived) > 0 {
-			h.T.Errorf("board %d has set its data aside: %v", b.Index, archived)
+			h.T.Errorf("board %d has archived its data: %v", b.Index, archived)
 		}
 	}
 }

@@ -171,7 +171,7 @@ func TestSpaceFull_NoFreeDisk(t *testing.T) {
 	}
 }
 
-// TestSpaceTight_PreventsTheAlarm writes five times the quota at a pace that leaves time to act.
+// TestSpaceTight_PreventsTheAlarm writes five times the quota at a rate that leaves time to act.
 func TestSpaceTight_PreventsTheAlarm(t *testing.T) {
 	testtier.Long(t)
 	f := fleet.New(t, 3)
@@ -260,7 +260,7 @@ func raiseNoSpace(f *fleet.Fleet, client *clientv3.Client, member uint64) {
 	}
 }
 
-// spaceEvents returns the texts of a board's events about one kind of chore.
+// spaceEvents returns the texts of a board's events about one kind of maintenance task.
 func spaceEvents(f *fleet.Fleet, b *boards.Board, task string) (texts []string) {
 	f.T.Helper()
 	var events []struct{ Kind, Name, Text string }

@@ -171,7 +171,7 @@ func TestProxy_Rotation(t *testing.T) {
 	h.Puts()
 }
 
-// The board keeps running an earlier release, which also wrote the directory.
+// The board keeps running 0.5.0, which also wrote the directory.
 func TestProxy_OlderBoard(t *testing.T) {
 	testtier.Long(t)
 	before := testbuild.Before(t)

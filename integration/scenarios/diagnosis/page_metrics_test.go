@@ -13,7 +13,7 @@ import (
 	"muster/internal/testtier"
 )
 
-// TestPage_MetricsPassPromtool, and the series that earlier releases had for the disk are still there.
+// TestPage_MetricsPassPromtool, and the series that 0.5.0 had for the disk are still there.
 func TestPage_MetricsPassPromtool(t *testing.T) {
 	boards.Require(t, map[string]string{"promtool": "prometheus", "busybox": "busybox"})
 	f := fleet.New(t, 1)

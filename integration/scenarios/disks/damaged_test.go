@@ -18,7 +18,7 @@ var damages = []struct {
 	do   func(*fleet.Fleet, *boards.Board)
 	// mends says that etcd may mend it by itself, so that the member need not become another one.
 	mends bool
-	row   string // else: what it is set aside for; "": nothing is left to be set aside
+	row   string // else: what it is archived for; "": nothing is left to be archived
 }{
 	{"a flipped bit in the log", func(f *fleet.Fleet, b *boards.Board) { f.EditLog(b, fleet.FlipBit) }, false,
 		"damaged"},
@@ -94,7 +94,7 @@ func TestDamaged_Majority(t *testing.T) {
 	hold := outside.All(outside.InState("damaged"), func(views []outside.Status) error {
 		for i, s := range views {
 			if b := c.Followers[i]; !s.Board.Holding || len(fleet.Archived(b)) > 0 {
-				return fmt.Errorf("want it to hold and keep what it has, has set aside %q: %v", fleet.Archived(b), s)
+				return fmt.Errorf("want it to hold and keep what it has, has archived %q: %v", fleet.Archived(b), s)
 			}
 		}
 		return nil

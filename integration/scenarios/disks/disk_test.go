@@ -21,7 +21,7 @@ func onDisk(t *testing.T) (f *fleet.Fleet, b *boards.Board, before fleet.MemberL
 	return f, c.Followers[0], f.Members(c.Leader), f.Write(f.Boards()...)
 }
 
-// recovers wants the board to be the member that it was, with nothing set aside.
+// recovers wants the board to be the member that it was, with nothing archived.
 func recovers(f *fleet.Fleet, b *boards.Board, before fleet.MemberList, w *fleet.Writer) {
 	f.T.Helper()
 	via := fleet.Without(f.Boards(), b)[0]

@@ -73,7 +73,7 @@ func disturb(t *testing.T, f *fleet.Fleet, random *rand.Rand) {
 }
 
 // TestResume_KilledOnTheWayBack kills the agent of a board whose member was removed, at random moments on its way to
-// being a voter again: before, while and after its data is set aside, as a learner, at its promotion.
+// being a voter again: before, while and after its data is archived, as a learner, at its promotion.
 func TestResume_KilledOnTheWayBack(t *testing.T) {
 	testtier.Long(t)
 	const rounds = 12

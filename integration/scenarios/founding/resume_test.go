@@ -52,7 +52,7 @@ func resume(t *testing.T, cut func(*fleet.Fleet) []*boards.Board) {
 			if state != "resume" && (!born || state != "restart") {
 				t.Errorf("board 2 is in state %s", state)
 			}
-			// What is unfinished is set aside, never deleted.
+			// What is unfinished is archived, never deleted.
 			if names := fleet.Archived(b); unborn && !born && !strings.Contains(strings.Join(names, " "), "unborn-") {
 				t.Errorf("the unfinished data directory is not in the archive: %q", names)
 			}

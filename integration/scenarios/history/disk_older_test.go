@@ -48,7 +48,7 @@ func putBack(t *testing.T, standbys int) oldCard {
 	return o
 }
 
-// neverStarts watches over the old data: it must have been set aside before etcd runs on the board. The check is made
+// neverStarts watches over the old data: it must have been archived before etcd runs on the board. The check is made
 // by what it returns, which waits until then.
 func (o oldCard) neverStarts() (check func()) {
 	done, started := make(chan struct{}), false
@@ -72,7 +72,7 @@ func (o oldCard) neverStarts() (check func()) {
 	}()
 	return func() {
 		o.T.Helper()
-		o.Eventually("the old data is set aside", func(context.Context) error {
+		o.Eventually("the old data is archived", func(context.Context) error {
 			select {
 			case <-done:
 				return nil
@@ -179,7 +179,7 @@ func TestDiskOlder_TheOthersGoOn(t *testing.T) {
 	check := o.neverStarts()
 	f.Start(o.old)
 	check()
-	f.Show("when the old data is set aside", f.Boards()...)
+	f.Show("when the old data is archived", f.Boards()...)
 	o.heals()
 }
 

@@ -215,7 +215,8 @@ func TestClone_Claimed(t *testing.T) {
 		func(ctx context.Context) error { return refused(ctx, "is running with the board ID that this data") })
 
 	boards.Vanish(original)
-	f.Await("its hint names the order that keeps the data", []*boards.Board{moved}, outside.Advises("agent claim", "agent yield"))
+	f.Await("its hint names the command that keeps the data", []*boards.Board{moved},
+		outside.Advises("agent claim", "agent yield"))
 	t.Log(f.Must(moved, "agent", "claim", "--yes"))
 	moved.PowerCut()
 	f.Start(moved)

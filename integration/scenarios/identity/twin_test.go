@@ -13,7 +13,7 @@ import (
 	"muster/internal/testtier"
 )
 
-// TestTwin gives two boards one identity by order, so that nobody can tell which is which.
+// TestTwin gives two boards one identity on purpose, so that nobody can tell which is which.
 func TestTwin(t *testing.T) {
 	f := fleet.New(t, 4)
 	p := fleet.Profile{Cluster: "lab", Secret: f.NewSecret(), Boards: 3, Voters: 3,

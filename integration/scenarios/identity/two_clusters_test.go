@@ -42,7 +42,7 @@ func TestTwoClusters_BothUnwritten(t *testing.T) {
 	winner, loser := f.Board(1+slices.Index(ids, stays)), f.Board(1+slices.Index(ids, slices.Max(ids)))
 	f.Eventually("one gives way", func(context.Context) error {
 		if len(fleet.Archived(loser)) == 0 {
-			return errors.New("nothing is set aside")
+			return errors.New("nothing is archived")
 		}
 		return nil
 	})
@@ -66,8 +66,8 @@ func TestTwoClusters_MeetLater(t *testing.T) {
 	f.MustHold(f.Board(2), "written", "on the first")
 }
 
-// TestTwoClusters_ByOrder has keys on both sides: both hold and go on, until the owner decides.
-func TestTwoClusters_ByOrder(t *testing.T) {
+// TestTwoClusters_ByCommand has keys on both sides: both hold and go on, until the owner decides.
+func TestTwoClusters_ByCommand(t *testing.T) {
 	f, p, ids := foundTwice(t, boards.Cards())
 	f.Etcdctl(f.Board(1), "put", "written", "on the first")
 	f.Etcdctl(f.Board(2), "put", "written", "on the second")
@@ -78,7 +78,7 @@ func TestTwoClusters_ByOrder(t *testing.T) {
 		for i, s := range views {
 			if s.Board.State != "two-clusters" || !s.Board.Holding || diagnosis.Command(s.Board.Steps, "agent yield") == "" ||
 				s.ClusterID() != ids[i] {
-				return fmt.Errorf("want it to hold with the order that decides: %v, hint %q", s, s.Board.Hint)
+				return fmt.Errorf("want it to hold with the command that decides: %v, hint %q", s, s.Board.Hint)
 			}
 		}
 		return nil

@@ -19,7 +19,7 @@ import (
 	"muster/internal/testtier"
 )
 
-// owner gives a fleet orders from a laptop. Its commands have $P for "--profile lab.yaml".
+// owner changes a fleet from a laptop. Its commands have $P for "--profile lab.yaml".
 type owner struct {
 	terminal.Laptop
 	fleet.Roles
@@ -154,7 +154,7 @@ func TestLaptop_Requests(t *testing.T) {
 			return e.Kind == "order" && e.Name == "remote" &&
 				strings.Contains(e.Text, o.Address()) && strings.Contains(e.Text, verb)
 		}) {
-			t.Errorf("no event names the order %s", verb)
+			t.Errorf("no event names the request %s", verb)
 		}
 	}
 }
@@ -247,7 +247,7 @@ func TestLaptop_ExpelsByKeys(t *testing.T) {
 	o.types("agent etcdctl --profile new.yaml put a b", 0, "OK")
 }
 
-// TestLaptop_FollowsThroughAnotherBoard loses the way to the board that took the order, while all boards restart.
+// TestLaptop_FollowsThroughAnotherBoard loses the way to the board that took the request, while all boards restart.
 func TestLaptop_FollowsThroughAnotherBoard(t *testing.T) {
 	testtier.Long(t)
 	o := newOwner(t, 5)
@@ -263,7 +263,7 @@ func TestLaptop_FollowsThroughAnotherBoard(t *testing.T) {
 	o.types("agent profile apply lab.yaml --yes $P", 0, "already use these settings")
 }
 
-// TestLaptop_DeletionOutlivesItsConnection loses the laptop's way to the board of the order.
+// TestLaptop_DeletionOutlivesItsConnection loses the laptop's way to the board that runs the deletion.
 func TestLaptop_DeletionOutlivesItsConnection(t *testing.T) {
 	testtier.Long(t)
 	o := newOwner(t, 4)

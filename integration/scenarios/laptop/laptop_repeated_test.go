@@ -16,7 +16,7 @@ import (
 	"muster/internal/testtier"
 )
 
-// noSecondOperation is what a command says when it follows the order of its earlier run.
+// noSecondOperation is what a command says when it follows the operation of its earlier run.
 const noSecondOperation = "so a second one is not"
 
 // cuts starts a command, and kills it once it has printed some words.
@@ -90,7 +90,7 @@ func TestLaptop_RepeatedRecovery(t *testing.T) {
 	o.types(recover+" && agent etcdctl $P get key", 0, "will be replaced", "saved")
 }
 
-// slowOperations gives orders from a laptop to a standby whose link makes them take seconds.
+// slowOperations starts operations from a laptop on a standby whose link makes them take seconds.
 type slowOperations struct {
 	owner
 	*halfway.Halfway
@@ -113,14 +113,14 @@ func (s slowOperations) halfDone(command string, lose func()) {
 	s.Caller.LimitLink(8 * s.Keys * s.KeySize / 4) // all keys in four seconds
 	s.types("rm -f out pid", 0)
 	s.begins("env --default-signal=INT " + command) // a shell's background job ignores Ctrl-C
-	// The order's file and its undo snapshot cross the slow link first.
+	// The operation's file and its undo snapshot cross the slow link first.
 	s.Laptop.Fleet.Within(12*fleet.Patience).Poll(10*time.Millisecond, func() bool {
 		changed := s.Count() - before
 		return max(changed, -changed) > s.Keys/20
 	})
 	lose()
 	if n := s.Count(); n == 0 || n == s.Keys {
-		s.T.Fatalf("the order was not met halfway: there are %d keys", n)
+		s.T.Fatalf("the operation was not met halfway: there are %d keys", n)
 	}
 	s.Do(clientv3.OpPut(s.Key(s.Keys-1), "client"), clientv3.OpPut("k-new", "client"))
 	s.Caller.LimitLink(0)
@@ -134,7 +134,7 @@ func (s slowOperations) mustSpareTheClient(keys int) {
 	}
 }
 
-// outlives tries an order that leaves so many keys. reset brings back the state before it.
+// outlives tries an operation that leaves so many keys. reset brings back the state before it.
 func (s slowOperations) outlives(command, done string, keys int, reset func()) {
 	command += " --yes $P" + asking(s.Caller)
 	resumable := outside.Advises("agent " + strings.Fields(command)[1] + " --resume ")
@@ -151,7 +151,7 @@ func (s slowOperations) outlives(command, done string, keys int, reset func()) {
 	reset()
 	s.halfDone(command, func() { s.Caller.PowerCut(); s.types("kill -KILL $(cat pid)", 0) })
 	s.Return(s.Caller)
-	s.Eventually("the board finishes the order", func(context.Context) error {
+	s.Eventually("the board finishes the operation", func(context.Context) error {
 		if n := s.Count(); n != keys {
 			return fmt.Errorf("%d keys", n)
 		}
@@ -161,7 +161,7 @@ func (s slowOperations) outlives(command, done string, keys int, reset func()) {
 	s.types(command, 0, noSecondOperation, done)
 	s.mustSpareTheClient(keys)
 
-	s.T.Log("the owner stops the order, and the agent restarts")
+	s.T.Log("the owner stops the operation, and the agent restarts")
 	reset()
 	s.halfDone(command, func() {
 		s.types("kill -INT $(cat pid)", 0)
@@ -180,7 +180,7 @@ func (s slowOperations) outlives(command, done string, keys int, reset func()) {
 	s.mustSpareTheClient(keys)
 	s.Await("the warning ends", s.on, outside.LacksWarnings("order/unfinished"))
 
-	s.T.Log("a second order, after the first was seen to end")
+	s.T.Log("a second operation, after the first was seen to end")
 	s.types(command+" && agent etcdctl $P get k-new -w json | grep -vc kvs", 0, done)
 }
 
@@ -189,7 +189,7 @@ func TestLaptop_DeletionOutlivesAPowerCut(t *testing.T) {
 	s := newSlowOperations(t, 256, 64<<10) // a deletion lists 64 such keys at a time, which is its slow part
 	s.outlives("agent delete k", "Deleted", 2, func() { s.Do(clientv3.OpDelete("k-new")); s.Fill() })
 
-	t.Log("the owner stops the order, follows the hint, and gives a second order")
+	t.Log("the owner stops the operation, follows the hint, and starts a second one")
 	s.Fill()
 	command := "agent delete k --yes $P" + asking(s.Caller)
 	s.halfDone(command, func() { s.types("kill -INT $(cat pid)", 0) })
@@ -208,8 +208,8 @@ func TestLaptop_RestoreOutlivesAPowerCut(t *testing.T) {
 	s.outlives("agent restore lab.db", "Restore complete", s.Keys+1, reset)
 }
 
-// TestLaptop_RestoreOutlivesItsLeader shuts the board of the order down while it leads, and then has the owner dismiss
-// an order whose board is off.
+// TestLaptop_RestoreOutlivesItsLeader shuts the board that runs the restore down while it leads, and then has the owner
+// dismiss an operation whose board is off.
 func TestLaptop_RestoreOutlivesItsLeader(t *testing.T) {
 	testtier.Long(t)
 	s := newSlowOperations(t, 3000, 500)
@@ -254,7 +254,7 @@ func TestLaptop_AfterARotation(t *testing.T) {
 	o.types("agent rotate --finish $P --out new.yaml --yes", 0, "is already retired")
 }
 
-// ages makes the laptop's remembered orders old. A file without its first key, the checksum, is taken as it is.
+// ages makes the laptop's remembered operations old. A file without its first key, the checksum, is taken as it is.
 func (o owner) ages() {
 	o.Fleet.T.Helper()
 	o.types(`sed -i -e 2d -e 's/"at": "[0-9]*/"at": "2001/' cache/muster/*-sent-*`, 0)
@@ -273,7 +273,7 @@ func TestLaptop_OperationYieldsToItsUndoing(t *testing.T) {
 	s.Throughout("it stays ended", 8*time.Second, s.on, outside.LacksWarnings("order/unfinished"))
 	s.mustSpareTheClient(s.Keys + 1)
 
-	t.Log("a script's next run finds an order that has ended")
+	t.Log("a script's next run finds an operation that has ended")
 	s.halfDone(command, func() { s.Caller.PowerCut(); s.types("kill -KILL $(cat pid)", 0) })
 	s.Return(s.Caller)
 	s.Poll(100*time.Millisecond, func() bool { return s.Count() == 2 })
@@ -282,7 +282,7 @@ func TestLaptop_OperationYieldsToItsUndoing(t *testing.T) {
 	s.types(command, 1, "has completed", "will start a new operation")
 	s.types(command, 0, "Deleted 2 keys")
 
-	t.Log("the board of the order is dead for good")
+	t.Log("the board that ran the operation is dead for good")
 	s.Fill()
 	s.halfDone(command, func() { s.Caller.PowerCut(); s.types("kill -KILL $(cat pid)", 0) })
 	s.ages()
@@ -290,7 +290,7 @@ func TestLaptop_OperationYieldsToItsUndoing(t *testing.T) {
 	s.types("agent delete k --yes $P", 0, "Deleted")
 }
 
-// TestLaptop_OldOperationIsNoSuccess types the words of an order again, for another purpose.
+// TestLaptop_OldOperationIsNoSuccess types an operation's command again, for another purpose.
 func TestLaptop_OldOperationIsNoSuccess(t *testing.T) {
 	testtier.Long(t)
 	o := newOwner(t, 3)

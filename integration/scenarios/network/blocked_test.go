@@ -151,8 +151,8 @@ func TestBlocked_IsolatingWiFi(t *testing.T) {
 	diagnosis.Await(f.Within(fleet.UntilTold), "that all paths are open", f.Boards(), diagnosis.Passes("port", "4 boards"))
 }
 
-// TestBlocked_OwnCable pulls a voter's cable for so long that the other voters' badges call it unreached. Neither that
-// board nor, when it is back, any other may blame a port.
+// TestBlocked_OwnCable pulls a voter's cable for so long that the other voters' gossip metadata calls it unreached.
+// Neither that board nor, when it is back, any other may blame a port.
 func TestBlocked_OwnCable(t *testing.T) {
 	testtier.Long(t)
 	f := fleet.New(t, 4)

@@ -141,7 +141,7 @@ func TestDelete_Interrupted(t *testing.T) {
 	}
 }
 
-// TestOperations_GoOnWithoutTheirCaller kills each command as soon as it says that its order was taken.
+// TestOperations_GoOnWithoutTheirCaller kills each command as soon as it says that its request was accepted.
 func TestOperations_GoOnWithoutTheirCaller(t *testing.T) {
 	testtier.Long(t)
 	r := rollout.New(t, 3, func(p *fleet.Profile) { p.Voters = 1 })

@@ -184,7 +184,7 @@ func (l *lostFleet) mustBeBack() fleet.Roles {
 	return c
 }
 
-// recoverFromFile gives the order on a board, waits for its end, and returns the exit code and all output.
+// recoverFromFile requests the recovery on a board, waits for its end, and returns the exit code and all output.
 func (l *lostFleet) recoverFromFile(b *boards.Board, flags ...string) (code int, said string) {
 	l.T.Helper()
 	b.WriteFile(ownersFile, l.snapshot, 0o600)
@@ -198,7 +198,7 @@ func (l *lostFleet) mustRecoverFromFile(b *boards.Board, flags ...string) string
 	l.T.Helper()
 	code, said := l.recoverFromFile(b, flags...)
 	if code != 0 {
-		l.T.Fatal("the order failed")
+		l.T.Fatal("the recovery failed")
 	}
 	return said
 }
@@ -244,8 +244,8 @@ func TestRecover_AllCardsLost_FileOnTheLastBoard(t *testing.T) {
 	l.MustHold(last, "app/boot", "written")
 }
 
-// TestRecover_AllCardsLost_OverAnEmptyCluster: the blank boards have founded a cluster, and the order is given on the
-// standby.
+// TestRecover_AllCardsLost_OverAnEmptyCluster: the blank boards have founded a cluster, and the recovery is requested
+// on the standby.
 func TestRecover_AllCardsLost_OverAnEmptyCluster(t *testing.T) {
 	testtier.Long(t)
 	l := loseAllCards(t, 4, 3)
@@ -257,7 +257,7 @@ func TestRecover_AllCardsLost_OverAnEmptyCluster(t *testing.T) {
 	l.MustNeverHaveHeld(l.Boards()...)
 }
 
-// TestRecover_AllCardsLost_BeforeFounding: one board is on, and gets the order. The others come while it works.
+// TestRecover_AllCardsLost_BeforeFounding: one board is on, and gets the request. The others come while it works.
 func TestRecover_AllCardsLost_BeforeFounding(t *testing.T) {
 	testtier.Long(t)
 	l := loseAllCards(t, 4, 3)
@@ -270,17 +270,17 @@ func TestRecover_AllCardsLost_BeforeFounding(t *testing.T) {
 		code, _ := l.recoverFromFile(b)
 		ended <- code
 	}()
-	l.Await("it has the order", l.Pick(1), outside.InState("recover"))
+	l.Await("it has the request", l.Pick(1), outside.InState("recover"))
 	l.Join(l.profile.YAML(), l.Pick(2, 3, 4)...)
 	if code := <-ended; code != 0 {
-		t.Fatal("the order failed")
+		t.Fatal("the recovery failed")
 	}
 	l.mustBeBack()
 	l.MustNeverHaveHeld(l.Boards()...)
 }
 
 // TestRecover_AllCardsLost_OverWrites: the new cluster has taken a write before the board with the file comes. Neither
-// the file nor the plain order replaces it. With --replace on the leader the write stays in the archives.
+// the file nor the plain command replaces it. With --replace on the leader the write stays in the archives.
 func TestRecover_AllCardsLost_OverWrites(t *testing.T) {
 	testtier.Long(t)
 	l := loseAllCards(t, 4, 3)
@@ -295,7 +295,7 @@ func TestRecover_AllCardsLost_OverWrites(t *testing.T) {
 		t.Errorf("over a cluster with writes: exit %d", code)
 	}
 	if list := l.Must(c.Leader, "agent", "snapshot", "list"); strings.Contains(list, "from a file") {
-		t.Errorf("the refused order left its file behind:\n%s", list)
+		t.Errorf("the refused request left its file behind:\n%s", list)
 	}
 	said := l.Must(c.Leader, "agent", "restore", "--check", ownersFile)
 	if t.Log(said); !strings.Contains(said, "users") || !strings.Contains(said, "agent recover --from "+ownersFile) {

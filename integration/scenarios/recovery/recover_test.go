@@ -17,8 +17,8 @@ import (
 	"muster/internal/testtier"
 )
 
-// TestRecover_TwoOfThreeReFlashed: two voters lose their cards at once. By order the third makes a new cluster that has
-// every acknowledged write; the others follow by themselves.
+// TestRecover_TwoOfThreeReFlashed: two voters lose their cards at once. On request, the third makes a new cluster that
+// has every acknowledged write; the others follow by themselves.
 func TestRecover_TwoOfThreeReFlashed(t *testing.T) {
 	f := fleet.New(t, 4)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 4, Voters: 3})
@@ -129,7 +129,7 @@ func TestRecover_FromASnapshot(t *testing.T) {
 }
 
 // TestRecover_TheGoneComeBack: of three voters one lost its card, and one is off and has the newest write. The owner
-// takes that one for gone and goes on with the third. When it comes back after all, its old data is set aside, and the
+// takes that one for gone and goes on with the third. When it comes back after all, its old data is archived, and the
 // write that only this data has can be written back.
 func TestRecover_TheGoneComeBack(t *testing.T) {
 	testtier.Long(t)
@@ -153,7 +153,7 @@ func TestRecover_TheGoneComeBack(t *testing.T) {
 	f.Start(flashed)
 	left.Plug()
 	f.Await("the quorum is lost", f.Pick(left.Index), outside.SeesAlive(2), outside.InState("lost-quorum"))
-	f.Eventually("the order is refused while one may have newer data", func(ctx context.Context) error {
+	f.Eventually("the request is refused while one may have newer data", func(ctx context.Context) error {
 		_, why, code := left.Exec(ctx, "agent", "recover", "--check")
 		if code != 5 || !strings.Contains(why, "--gone") {
 			return fmt.Errorf("exit code %d, %s", code, why)
@@ -294,7 +294,7 @@ func declaredGone(t *testing.T) (f *fleet.Fleet, left *boards.Board, off []*boar
 }
 
 // TestRecover_PowerCut cuts the power of the last board with data while it makes the new cluster. The next start
-// finishes that, or the owner gives the order again.
+// finishes that, or the owner runs the command again.
 func TestRecover_PowerCut(t *testing.T) {
 	testtier.Long(t)
 	f := fleet.New(t, 3)
@@ -326,7 +326,7 @@ func TestRecover_PowerCut(t *testing.T) {
 			return nil
 		})
 		f.Start(left)
-		f.Eventually("it has a quorum, or its owner orders it again", func(ctx context.Context) error {
+		f.Eventually("it has a quorum, or its owner requests it again", func(ctx context.Context) error {
 			s, err := fleet.View(ctx, left)
 			if err == nil && s.Board.State == "lost-quorum" {
 				left.Exec(ctx, "agent", "recover", "--yes")
@@ -335,7 +335,7 @@ func TestRecover_PowerCut(t *testing.T) {
 		})
 		c = f.AwaitRoles("three voters", f.Boards(), outside.Settled(3, 0))
 		f.MustHold(c.Leader, key, "value")
-		t.Logf("round %d: the power was cut %v after the order; archive: %v", i, d, fleet.Archived(left))
+		t.Logf("round %d: the power was cut %v after the request; archive: %v", i, d, fleet.Archived(left))
 		if !slices.ContainsFunc(fleet.Archived(left), func(name string) bool {
 			return strings.Contains(name, "recover")
 		}) {

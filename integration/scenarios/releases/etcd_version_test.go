@@ -17,7 +17,7 @@ import (
 	"muster/internal/testtier"
 )
 
-// rewriteVersion changes a version in the database of a board whose agent ended in order.
+// rewriteVersion changes a version in the database of a board whose agent stopped cleanly.
 func rewriteVersion(t *testing.T, b *boards.Board, from, to string) {
 	t.Helper()
 	b.Edit(fleet.StateDir+"etcd/member/snap/db", func(data []byte) []byte {
@@ -28,7 +28,7 @@ func rewriteVersion(t *testing.T, b *boards.Board, from, to string) {
 	})
 }
 
-// The other voters keep the quorum, so data that was taken for damaged would be set aside at once.
+// The other voters keep the quorum, so data that was taken for damaged would be archived at once.
 func TestEtcdVersion_StoredData(t *testing.T) {
 	f := fleet.New(t, 3)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 3, Voters: 3})

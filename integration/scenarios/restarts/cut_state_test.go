@@ -207,8 +207,8 @@ func TestCut_AroundADefragmentation(t *testing.T) {
 	f.MustKeep(0, b)
 }
 
-// TestCut_AfterRequestsToTheFleet cuts the power of all boards right after each order, and repeats no command. The board
-// that took the order comes back first, so that no other can tell it.
+// TestCut_AfterRequestsToTheFleet cuts the power of all boards right after each request, and repeats no command. The
+// board that took the request comes back first, so that no other can tell it.
 func TestCut_AfterRequestsToTheFleet(t *testing.T) {
 	testtier.Long(t)
 	r := &rollout.Rig{Fleet: fleet.New(t, 5, boards.Cards())}

@@ -110,7 +110,7 @@ func TestHost_RootLeavesNothing(t *testing.T) {
 	asRoot("agent service restart", 0) // the agent starts itself anew, and cannot read root's profile by then
 	f.Await("restarted", f.Boards(), outside.Settled(1, 0))
 	f.StopAgent(b)
-	// What an older version has left is mended too, and a killed agent leaves nothing.
+	// Stored files that already belong to root are mended too, and a killed agent leaves nothing.
 	f.Must(b, "chown", "-R", "root:", fleet.StateDir+"etcd", fleet.StateDir+"lock")
 	b.Start("run")
 	f.Await("run by hand", f.Boards(), outside.Settled(1, 0))

@@ -22,8 +22,8 @@ const (
 	diskRecord = fleet.StateDir + "disk.json"
 	// slowSync makes a disk for which no heartbeat of 100 ms is long enough, on a busy machine too.
 	slowSync = 130 * time.Millisecond
-	// untilRetimed is how long a fleet may run at a pace that is too fast: the steward waits for a minute, and another
-	// one, if there is an election on a busy machine, starts over.
+	// untilRetimed is how long a fleet may run with a raft timing that is too fast: the steward waits for a minute, and
+	// another one, if there is an election on a busy machine, starts over.
 	untilRetimed = time.Minute + fleet.Patience
 )
 
@@ -63,13 +63,13 @@ func (f *retiming) start(on ...*boards.Board) {
 	}
 }
 
-// timed wants every board to say that this is the fleet's pace, and that no etcd is to restart for it.
+// timed wants every board to say that this is the fleet's raft timing, and that no etcd is to restart for it.
 func timed(timing bootstrap.RaftTiming) outside.Condition {
 	return func(views []outside.Status) error {
 		for _, s := range views {
 			switch {
 			case s.Fleet == nil || s.Fleet.Heartbeat == nil || s.Fleet.Election == nil:
-				return fmt.Errorf("no pace is known on %v", s)
+				return fmt.Errorf("no raft timing is known on %v", s)
 			case *s.Fleet.Heartbeat != timing.Heartbeat().Milliseconds() ||
 				*s.Fleet.Election != timing.Election().Milliseconds():
 				return fmt.Errorf("heartbeat %d and election %d on %v, want %v", *s.Fleet.Heartbeat, *s.Fleet.Election,
@@ -96,7 +96,7 @@ func startsAt(log string) []string {
 	return starts
 }
 
-// etcdRuns wants the etcd that was started last on each of these boards to run at this pace, by its own word.
+// etcdRuns wants the etcd that was started last on each of these boards to report this raft timing.
 func etcdRuns(timing bootstrap.RaftTiming, on ...*boards.Board) error {
 	want := fmt.Sprintf("%v %v", timing.Heartbeat(), timing.Election())
 	for _, b := range on {
@@ -108,12 +108,12 @@ func etcdRuns(timing bootstrap.RaftTiming, on ...*boards.Board) error {
 	return nil
 }
 
-// rerun is how an agent says that it ends its etcd for another pace, by which it has its turn: while it has not, it
-// says what it waits for.
+// rerun matches the line that an agent logs when it has the restart lock and stops its etcd for another raft timing.
+// Until it has the lock, it logs what it is waiting for.
 var rerun = regexp.MustCompile(` INF etcd on this board needs to restart: the fleet's heartbeat interval is now \S+, ` +
 	`but this member still uses \S+s (\w+=.* )?state=restart/asked`)
 
-// reruns are the times, by a board's log, from when its etcd ended for another pace until it was ready again.
+// reruns are the times, by a board's log, from when its etcd ended for another raft timing until it was ready again.
 func reruns(log string, begin time.Time) (spans [][2]time.Time) {
 	down := false
 	for line := range strings.Lines(log) {
@@ -152,8 +152,8 @@ func (f *retiming) mustRerunOneByOne(logged []int, begin time.Time) {
 	}
 }
 
-// TestRestartAsked_RaftTimingOfASlowDisk has a voter come back on a slow disk, while a client writes: the fleet gets the pace
-// for it, and each member's etcd restarts, alone and in its turn.
+// TestRestartAsked_RaftTimingOfASlowDisk has a voter come back on a slow disk, while a client writes: the fleet gets a
+// raft timing that suits the disk, and each member's etcd restarts alone, with the restart lock.
 func TestRestartAsked_RaftTimingOfASlowDisk(t *testing.T) {
 	testtier.Long(t)
 	limits := testtier.Timed(t)
@@ -178,10 +178,10 @@ func TestRestartAsked_RaftTimingOfASlowDisk(t *testing.T) {
 		}
 	}
 	if timing <= bootstrap.DefaultRaftTiming {
-		t.Fatalf("the slow disk was not measured as slow: pace %d", timing)
+		t.Fatalf("the slow disk was not measured as slow: raft timing %d", timing)
 	}
 
-	f.Within(untilRetimed).Eventually("the first board has the slower pace", func(context.Context) error {
+	f.Within(untilRetimed).Eventually("the first board has the slower raft timing", func(context.Context) error {
 		for _, text := range f.LogsSince(logged) {
 			if strings.Contains(text, "the fleet's raft timing (heartbeat interval and election timeout) has changed") {
 				return nil
@@ -191,7 +191,7 @@ func TestRestartAsked_RaftTimingOfASlowDisk(t *testing.T) {
 	})
 	changed := time.Now()
 	var after []outside.Status
-	f.Eventually("all run at the slower pace", func(ctx context.Context) (err error) {
+	f.Eventually("all run with the slower raft timing", func(ctx context.Context) (err error) {
 		if after, err = fleet.Views(ctx, f.Boards()); err == nil {
 			err = outside.All(outside.Settled(3, 1), outside.OneCluster(f.id), timed(timing))(after)
 		}
@@ -222,8 +222,8 @@ func TestRestartAsked_RaftTimingOfASlowDisk(t *testing.T) {
 	f.SameData(f.Leader)
 }
 
-// TestRestartAsked_RaftTimingChangeCutOff kills the agent that has the turn to restart its etcd for the pace, and cuts the
-// power of the steward: what is left of the change is seen to its end.
+// TestRestartAsked_RaftTimingChangeCutOff kills the agent that holds the restart lock to change its etcd's raft timing,
+// and cuts the power of the steward: what is left of the change is seen to its end.
 func TestRestartAsked_RaftTimingChangeCutOff(t *testing.T) {
 	testtier.Long(t)
 	f := newRetiming(t)
@@ -250,10 +250,10 @@ func TestRestartAsked_RaftTimingChangeCutOff(t *testing.T) {
 		steward = fleet.Without(f.Voters, first)[0]
 	}
 	steward.PowerCut()
-	t.Logf("board %d had its turn, board %d lost its power", first.Index, steward.Index)
+	t.Logf("board %d had the restart lock, board %d lost its power", first.Index, steward.Index)
 	<-f.agents[first].Done()
 	f.start(first, steward)
-	f.Within(untilRetimed+fleet.Patience).Eventually("all run at one pace", func(ctx context.Context) error {
+	f.Within(untilRetimed+fleet.Patience).Eventually("all have the same raft timing", func(ctx context.Context) error {
 		seen, err := fleet.Views(ctx, f.Boards())
 		if err == nil {
 			err = outside.All(outside.Settled(3, 1), outside.OneCluster(f.id), timed(200))(seen)

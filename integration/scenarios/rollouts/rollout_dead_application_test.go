@@ -18,8 +18,8 @@ import (
 	"muster/internal/testtier"
 )
 
-// TestRollout_ApplicationDiesBeforeAPowerCut has two standbys, and one of them never runs the application. The pace of
-// the checks is the default, since no key changes it.
+// TestRollout_ApplicationDiesBeforeAPowerCut has two standbys, and one of them never runs the application. The interval
+// of the checks is the default, since no key changes it.
 func TestRollout_ApplicationDiesBeforeAPowerCut(t *testing.T) {
 	testtier.Long(t)
 	const (

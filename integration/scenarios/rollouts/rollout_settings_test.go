@@ -149,8 +149,8 @@ func TestRollout_RaftTiming(t *testing.T) {
 	r.AwaitValue("heartbeat", "1s", r.Boards()...)
 }
 
-// TestRollout_SettingsFromTheVersionBefore: an older leader seats a re-flashed card, and older agents run an edition
-// that has keys of this version.
+// TestRollout_SettingsFromTheVersionBefore: a leader of 0.5.0 seats a re-flashed card, and agents of 0.5.0 run an
+// edition that has keys of this version.
 func TestRollout_SettingsFromTheVersionBefore(t *testing.T) {
 	testtier.Long(t)
 	before := testbuild.Before(t)

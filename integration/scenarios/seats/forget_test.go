@@ -56,7 +56,7 @@ func TestForget_ListedAsLeftUntilForgotten(t *testing.T) {
 	if json.Unmarshal([]byte(out), &events) != nil || len(slices.DeleteFunc(events, func(e event) bool {
 		return e.Kind != "order" || e.Name != "forget" || !strings.Contains(e.Text, left)
 	})) != 1 {
-		t.Errorf("the order is not one event:\n%s", out)
+		t.Errorf("the request is not one event:\n%s", out)
 	}
 	f.Must(c.Leader, "agent", "forget", left) // once more
 	f.Return(sleeper)
@@ -70,7 +70,7 @@ func TestForget_ListedAsLeftUntilForgotten(t *testing.T) {
 	f.Await("an expelled board has left", on, fleet.ListsAsOff(map[string]string{left: "left"}))
 }
 
-// The voter archives its data when it loses its seat, so its last badge is newer than the order.
+// The voter archives its data when it loses its seat, so its last gossip metadata is newer than the request.
 func TestForget_ExpelledVoterThatStaysOnHasLeft(t *testing.T) {
 	testtier.Long(t)
 	f := fleet.New(t, 4)

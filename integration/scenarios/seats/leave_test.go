@@ -88,7 +88,7 @@ func TestLeave_TheMemberBehindAnEndpoint(t *testing.T) {
 	f.Await("the standby has its seat", fleet.Without(f.Boards(), used), outside.Settled(3, 0))
 }
 
-// TestLeave_OneAfterTheOther: each order meets the change of seats that the one before has caused.
+// TestLeave_OneAfterTheOther: each request meets the change of seats that the one before has caused.
 func TestLeave_OneAfterTheOther(t *testing.T) {
 	testtier.Long(t)
 	f := fleet.New(t, 5)
@@ -134,7 +134,7 @@ func TestLeave_RefusedOnceItHasTheLock(t *testing.T) {
 	r.Apply(r.Leader, r.With("max_txn_ops: 500"), 0, nil, "--no-wait")
 	r.AwaitCheck(canary)
 	r.Expect(canary, 5, []string{"in the middle of a rollout", "again when the board has finished"}, "leave", "--yes")
-	r.Eventually("it leaves after its turn", func(ctx context.Context) error {
+	r.Eventually("it leaves once it has released the rollout lock", func(ctx context.Context) error {
 		if _, said, code := canary.Run(ctx, "leave", "--yes"); code != 0 {
 			return errors.New(said)
 		}

@@ -9,8 +9,8 @@ import (
 	"muster/internal/testtier"
 )
 
-// comesBack wants a board that lost its membership to be a voter again, under another ID, and its data to be set
-// aside for the reason given; all others keep theirs.
+// comesBack wants a board that lost its membership to be a voter again, under another ID, and its data to be
+// archived for the reason given; all others keep theirs.
 func comesBack(f *fleet.Fleet, b *boards.Board, before fleet.MemberList, archived int, row string) {
 	f.T.Helper()
 	via := fleet.Without(f.Boards(), b)[0]

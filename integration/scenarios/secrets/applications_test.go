@@ -66,7 +66,7 @@ func TestApplications(t *testing.T) {
 		t.Errorf("exit %d, want 1 and the name of the voter that is off: %s", code, errs)
 	}
 	for _, b := range on {
-		t.Logf("its last put through a voter was %v after the order", (<-last).Sub(began).Round(time.Millisecond))
+		t.Logf("its last put through a voter was %v after the command", (<-last).Sub(began).Round(time.Millisecond))
 		f.Eventually("the revoked certificate is refused", fleet.Refused(clients[b]))
 	}
 	w.StopWithoutFailures(limits)

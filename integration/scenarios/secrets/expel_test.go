@@ -122,12 +122,12 @@ func listsExpulsions(s outside.Status, want []string) error {
 	return nil
 }
 
-// TestExpel_Leader expels the leader while it runs, by an order on a standby.
+// TestExpel_Leader expels the leader while it runs, by a command on a standby.
 func TestExpel_Leader(t *testing.T) {
 	expelLeader(t, func(c fleet.Roles) *boards.Board { return c.Standbys[0] })
 }
 
-// TestExpel_Itself gives the order on the board that it names.
+// TestExpel_Itself runs the command on the board that it names.
 func TestExpel_Itself(t *testing.T) {
 	testtier.Long(t)
 	expelLeader(t, func(c fleet.Roles) *boards.Board { return c.Leader })

@@ -85,7 +85,8 @@ func TestRotate_PowerCutBetweenPhases(t *testing.T) {
 			return regexp.MustCompile(`"phase": \d`).ReplaceAll(text, fmt.Appendf(nil, `"phase": %d`, phase))
 		}
 	}
-	// A board that loses its power in its turn to restart has it for another 90 s, and the others wait.
+	// A board that loses its power while it holds the restart lock keeps the lock for another 90 s, and the others
+	// wait.
 	f = f.Within(fleet.Patience + 90*time.Second)
 	comeBack("half of the boards do not understand the next secret yet", in(0), in(1))
 	f.Await("all use it again", f.Boards(), outside.SecretIs("next"))

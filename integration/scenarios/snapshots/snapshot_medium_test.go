@@ -93,7 +93,7 @@ func TestSnapshots_MediumHangs(t *testing.T) {
 	diagnosis.Await(f, "the medium hangs", f.Pick(b.Index), diagnosis.Finds("medium/hangs", "/mnt"))
 	if _, why, code := b.Exec(t.Context(), "agent", "snapshot", "save"); code != 1 ||
 		!strings.Contains(why, "was taken, but") || !strings.Contains(why, "is not responding") {
-		t.Errorf("a snapshot by order: exit code %d, %s", code, why)
+		t.Errorf("a snapshot on request: exit code %d, %s", code, why)
 	}
 	f.StopAgent(b)
 	f.Start(b)

@@ -72,7 +72,7 @@ func TestSnapshots_BeforeANewerEtcd(t *testing.T) {
 	if got := f.SnapshotsOf(b); got != nil {
 		t.Errorf("without an upgrade there are snapshots of etcd %v", got)
 	}
-	// In order, so that the database has all that was written.
+	// A clean stop, so that the database has all that was written.
 	f.StopAgent(b)
 	b.Edit("/var/lib/muster/etcd/member/snap/db", func(data []byte) []byte {
 		present, older := []byte("clusterVersion3.7."), []byte("clusterVersion3.6.")
@@ -89,8 +89,8 @@ func TestSnapshots_BeforeANewerEtcd(t *testing.T) {
 	}
 }
 
-// TestSnapshots_ByOrder: any board takes one when it is told to, also the only one that there is; the last one stays.
-func TestSnapshots_ByOrder(t *testing.T) {
+// TestSnapshots_OnRequest: any board takes one when it is told to, also the only one that there is; the last one stays.
+func TestSnapshots_OnRequest(t *testing.T) {
 	f := fleet.New(t, 1)
 	_, c := f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1})
 	b := c.Leader

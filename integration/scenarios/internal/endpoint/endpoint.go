@@ -60,11 +60,11 @@ func MustEnd(f *fleet.Fleet, limits testtier.Limits, b *boards.Board) {
 	}
 }
 
-// Crowd is clients that are connected to a local endpoint and say nothing more.
-type Crowd []net.Conn
+// Connections are clients that are connected to a local endpoint and say nothing more.
+type Connections []net.Conn
 
 // Close closes all connections.
-func (c Crowd) Close() {
+func (c Connections) Close() {
 	for _, conn := range c {
 		conn.Close()
 	}
@@ -72,9 +72,9 @@ func (c Crowd) Close() {
 
 // IdleClients connects n times to a board's local endpoint, as any of its users may. Each says a byte, so that it gets
 // a member.
-func IdleClients(f *fleet.Fleet, b *boards.Board, n int) Crowd {
+func IdleClients(f *fleet.Fleet, b *boards.Board, n int) Connections {
 	f.T.Helper()
-	var c Crowd
+	var c Connections
 	f.T.Cleanup(func() { c.Close() })
 	if err := b.InNetwork(func() error {
 		for range n {

@@ -17,7 +17,7 @@ import (
 	"muster/integration/scenarios/internal/rollout"
 )
 
-// Halfway is a fleet whose standby gives orders over a link so slow that they take seconds.
+// Halfway is a fleet whose standby runs operations over a link so slow that they take seconds.
 type Halfway struct {
 	*rollout.Rig
 	Caller        *boards.Board
@@ -57,14 +57,14 @@ func (h *Halfway) Count() int {
 	return int(r.Count)
 }
 
-// Interrupt gives an order, calls lose once the order has changed a quarter of the keys, and returns the order's ID from
-// the warning that all boards then show.
+// Interrupt starts an operation, calls lose once it has changed a quarter of the keys, and returns the operation's ID
+// from the warning that all boards then show.
 func (h *Halfway) Interrupt(lose func(*boards.Process), args ...string) string {
 	h.T.Helper()
 	before := h.Count()
 	h.Caller.LimitLink(8 * h.Keys * h.KeySize / 3) // all keys in three seconds
 	p := h.Caller.Start(args...)
-	// The pauses of Eventually grow to seconds, in which an order could finish.
+	// The pauses of Eventually grow to seconds, in which an operation could finish.
 	// A quarter is more than the transactions that a restore overlaps, so the first one is complete.
 	h.Poll(20*time.Millisecond, func() bool {
 		changed := h.Count() - before
@@ -75,20 +75,20 @@ func (h *Halfway) Interrupt(lose func(*boards.Process), args ...string) string {
 	h.Caller.LimitLink(0)
 	views := h.Await("all boards warn", h.Boards(), outside.Says("agent "+args[0]+" --resume"))
 	if n := h.Count(); n == 0 || n == h.Keys {
-		h.T.Fatalf("the order was not stopped halfway: there are %d keys", n)
+		h.T.Fatalf("the operation was not stopped halfway: there are %d keys", n)
 	}
 	id := regexp.MustCompile(`--resume ([\w-]+)`).FindStringSubmatch(strings.Join(views[0].Board.Warnings, " "))[1]
 	h.Expect(h.Leader, 0, []string{id}, "events")
 	return id
 }
 
-// AwaitNoWarning waits until no board warns of a half-done order.
+// AwaitNoWarning waits until no board warns of a half-done operation.
 func (h *Halfway) AwaitNoWarning() {
 	h.T.Helper()
 	h.Await("the warning ends", h.Boards(), diagnosis.Lacks("order/unfinished"))
 }
 
-// Losses are the ways in which an order loses its caller or its agent.
+// Losses are the ways in which an operation loses its caller or its agent.
 func (h *Halfway) Losses() map[string]func(*boards.Process) {
 	signal := func(s syscall.Signal) func(*boards.Process) {
 		return func(p *boards.Process) {
