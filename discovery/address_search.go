@@ -12,8 +12,9 @@ import (
 	"github.com/miekg/dns"
 )
 
-// The default route does not always lead to the fleet. The head board of a Pi cluster has Wi-Fi to the house, and a cable
-// to a private switch with the other boards. Gossip listens at one address only, so the watch searches the others.
+// The default route does not always lead to the fleet. The head board of a Pi cluster has Wi-Fi to the house, and a
+// cable to a private switch with the other boards. Gossip listens at one address only, so the watch searches the
+// others.
 
 // searchPause is the time between two searches of a board that has not found its fleet.
 const searchPause = 4 * time.Second
@@ -71,8 +72,9 @@ func (o options) preferFleetsNetwork(v Network, found netip.Addr, others []netip
 	unrouted := slices.DeleteFunc(v.stableAddresses(), func(c candidate) bool {
 		return slices.Contains(others, c.ip) || slices.Contains(o.beside, c.ip) // the latter may float between boards
 	})
-	// The other boards often use the head board as their router, and so reach its Wi-Fi address too. That is no reason to
-	// move there. Nor does a board that has met its fleet move to a network that it has never used, unless it has no other.
+	// The other boards often use the head board as their router, and so reach its Wi-Fi address too. That is no reason
+	// to move there. Nor does a board that has met its fleet move to a network that it has never used, unless it has no
+	// other.
 	for _, c := range slices.Concat(o.ranked, unrouted) {
 		used := c.link == o.held.Link || c.link == o.held.Lost.Link || len(o.ranked) == 0
 		// IPv6 on a link that has IPv4 too is only a stopgap until the boards have their leases.

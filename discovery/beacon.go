@@ -108,19 +108,19 @@ func (b *beacons) nearby() (at []netip.Addr) {
 	return at
 }
 
-// ours reports whether a sighting has this fleet's name and secret. The caller holds the lock.
+// ours reports whether a received beacon has this fleet's name and secret. The caller holds the lock.
 func (b *beacons) ours(s ReceivedBeacon) bool {
 	return s.Cluster == b.config.Cluster && b.secrets.Understands(s.Fingerprint)
 }
 
-// note takes in one sighting, and offers a board of this fleet to be joined.
+// note records a received beacon. If it comes from a board of this fleet, note offers that board to be joined.
 func (b *beacons) note(s ReceivedBeacon, port int) {
 	if b.keep(s) {
 		b.found(netip.AddrPortFrom(s.Address, uint16(port)))
 	}
 }
 
-// keep takes in one sighting, and reports whether it shows another board of this fleet.
+// keep records a received beacon, and reports whether it shows another board of this fleet.
 func (b *beacons) keep(s ReceivedBeacon) (ours bool) {
 	if s.Board == b.config.Metadata.Board && s.Address == b.config.Address {
 		return false
@@ -220,8 +220,9 @@ func (b *beacons) respond(ifi *net.Interface) (*responder, error) {
 func (b *beacons) change(s Secrets) error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	// Drop the beacons that carry a secret which this board is giving up. Their senders have probably changed the secret
-	// too, and would be reported as boards of another fleet. A board that still has it is found again by the next query.
+	// Drop the beacons that carry a secret which this board is giving up. Their senders have probably changed the
+	// secret too, and would be reported as boards of another fleet. A board that still has it is found again by the
+	// next query.
 	maps.DeleteFunc(b.seen, func(key beaconKey, _ ReceivedBeacon) bool {
 		return b.secrets.Understands(key.fingerprint) && !s.Understands(key.fingerprint)
 	})

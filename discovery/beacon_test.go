@@ -194,7 +194,7 @@ func TestBeacons(t *testing.T) {
 		see(100+i, "lab", "ffff", "10.0.0.9")
 	}
 	if n := len(b.list()); n != maxBeacons {
-		t.Errorf("%d sightings kept", n)
+		t.Errorf("%d beacons kept", n)
 	}
 }
 

@@ -68,7 +68,7 @@ func config(t *testing.T, n int, seeds ...netip.Addr) Config {
 	c := Config{
 		Cluster: "lab", Secrets: Secrets{Used: Secret{Key: testKey(7)}}, Address: freshAddress(), Port: testPort,
 		Expected: 2,
-		Metadata: worn(Metadata{Board: boardID(n), Name: "raspberrypi", Seq: 1}),
+		Metadata: withText(Metadata{Board: boardID(n), Name: "raspberrypi", Seq: 1}),
 		Log:      testLog(t),
 	}
 	for _, s := range seeds {

@@ -58,8 +58,8 @@ func validate(c Config) error {
 	return nil
 }
 
-// largeFleet is the largest fleet that gossips at memberlist's pace. With much news it sends 2 MB a second in all.
-// Larger ones have much news for minutes after a start. They gossip less often, so that they send half of that.
+// largeFleet is the largest fleet that gossips at memberlist's default rate. With much news it sends 2 MB a second in
+// all. Larger ones have much news for minutes after a start. They gossip less often, so that they send half of that.
 const largeFleet = 100
 
 // slower is the factor on the periods of gossip: 1 up to largeFleet boards, and beyond that 1 for each 50.
@@ -73,11 +73,11 @@ func (c Config) slower() time.Duration {
 // slowestProbes bounds the factor on the probes, and so the time until a dead board is noticed.
 const slowestProbes = 4
 
-// smallFleet is the number of boards below which badges are spread without a rest.
+// smallFleet is the number of boards below which metadata updates are spread without a pause.
 const smallFleet = 10
 
-// metadataPause is the least time between two badges of a board. In a large fleet all boards pass each one on. In a small
-// one a rest would only make the next round of gossip carry a badge that is out of date.
+// metadataPause is the least time between two updates of a board's metadata. In a large fleet all boards pass each one
+// on. In a small one a pause would only make the next round of gossip carry outdated metadata.
 func metadataPause(boards int) time.Duration {
 	switch {
 	case boards < smallFleet:
@@ -95,19 +95,20 @@ func (g *Gossip) memberlistConfig(self netip.AddrPort, t *transport) *memberlist
 	m.AdvertiseAddr, m.AdvertisePort = m.BindAddr, m.BindPort
 	m.Label = g.config.Cluster
 	m.Keyring = g.ring
-	m.TCPTimeout = streamTimeout * min(g.config.slower(), slowestProbes) // an exchange of all badges grows too
+	m.TCPTimeout = streamTimeout * min(g.config.slower(), slowestProbes) // an exchange of all metadata grows too
 	// For each message, a ping too, a table of 64 kB would be made, to shorten what
 	// fits a packet. Those who compress are understood all the same.
 	m.EnableCompression = false
 	// With memberlist's default of 4, one board in 250 missed an objection when a third of all datagrams was lost.
-	// memberlist multiplies it by the number of digits of the fleet's size, so a crowd needs less.
+	// memberlist multiplies it by the number of digits of the fleet's size, so a large fleet needs less.
 	if m.RetransmitMult = 8; g.config.Expected > largeFleet {
 		m.RetransmitMult = 6
 	}
 	m.GossipInterval *= g.config.slower()
-	// memberlist stretches this interval only with the logarithm of the fleet's size, and each exchange has all badges.
+	// memberlist stretches this interval only with the logarithm of the fleet's size, and each exchange carries the
+	// metadata of all boards.
 	m.PushPullInterval *= g.config.slower()
-	// A suspect's refutation travels at the pace of gossip, and its time is counted in probes.
+	// A suspect's refutation travels at the rate of gossip, and its time is counted in probes.
 	probes := min(g.config.slower(), slowestProbes)
 	m.ProbeInterval, m.ProbeTimeout = probes*m.ProbeInterval, probes*m.ProbeTimeout
 	m.Transport = t

@@ -75,7 +75,7 @@ func (d delegate) NotifyConflict(existing, other *memberlist.Node) {
 func (d delegate) AckPayload() []byte { return nil }
 
 // NotifyPingComplete is called for each probe that was answered in time: one
-// board a second, each in its turn.
+// board a second, one after another.
 func (d delegate) NotifyPingComplete(n *memberlist.Node, rtt time.Duration, _ []byte) {
 	d.g.rtts.add(n.Name, rtt)
 }

@@ -2,7 +2,7 @@
 // share one profile and their addresses may change, so both have to be found out at run time.
 //
 // Boards first meet through seeds, remembered addresses or mDNS beacons. They then stay in touch by gossip
-// (hashicorp/memberlist), in which each board publishes its metadata ([Badge]). The board's own addresses are read and
+// (hashicorp/memberlist), in which each board publishes its [Metadata]. The board's own addresses are read and
 // watched through netlink. DESIGN.md explains the choice of an address and the detection of failures.
 //
 // Gossip is not reliable. A board that appears online may have died, and one that appears offline may be running behind

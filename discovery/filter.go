@@ -20,7 +20,7 @@ const (
 	// Version, nonce and tag, and at least one byte of content: memberlist v0.7.0
 	// (readStream) looks at the first byte of an empty content without asking.
 	minCiphertext = 1 + 12 + 16 + 1
-	// maxCiphertext has room for a push/pull among 500 boards, whose badges take up to 330 kB. memberlist
+	// maxCiphertext has room for a push/pull among 500 boards, whose metadata takes up to 330 kB. memberlist
 	// reads as much as a stream announces, up to 20 MB, before its key can tell who sends.
 	maxCiphertext = 512 << 10
 )

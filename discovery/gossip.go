@@ -170,14 +170,15 @@ func (g *Gossip) Shadows() []Peer { return g.view.shadows() }
 // which may be this one. For some seconds after a board left its address to another one, that looks the same.
 func (g *Gossip) Contested() []Peer { return g.view.contested() }
 
-// SetMetadata spreads a fresh badge without waiting for it. Another board's is refused with a log line.
+// SetMetadata spreads new metadata and does not wait for it to arrive. Another board's metadata is refused with a log
+// line.
 func (g *Gossip) SetMetadata(b Metadata) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	switch {
 	case b == g.metadata:
 	case b.Board != g.config.Metadata.Board:
-		g.log.Error().Str("badge_of", b.Board).Msg("ignored an update with another board's gossip metadata, and kept " +
+		g.log.Error().Str("metadata_of", b.Board).Msg("ignored an update with another board's gossip metadata, and kept " +
 			"the previous metadata. This is a bug in Muster, please report it")
 	default:
 		g.metadata, g.metadataSet = b, time.Now()
@@ -212,8 +213,8 @@ func (g *Gossip) Nearby() []netip.Addr { return g.beacons.nearby() }
 // Rejected gives the senders that were refused since the start, the latest 64.
 func (g *Gossip) Rejected() []Rejection { return g.rejections.list() }
 
-// Close spreads the last badge and says good-bye (at most a second for both, and not at all if ctx has ended or the
-// address is gone), stops everything and waits for it.
+// Close spreads the latest metadata and says good-bye (at most a second for both, and not at all if ctx has ended or
+// the address is gone), stops everything and waits for it.
 func (g *Gossip) Close(ctx context.Context) error {
 	g.closing.Do(func() {
 		limit := leaveTimeout
@@ -222,7 +223,7 @@ func (g *Gossip) Close(ctx context.Context) error {
 		}
 		wait := min(2*oneRound*g.config.slower(), limit)
 		if ctx.Err() == nil && wait > 0 && canSendFrom(g.config.Address) {
-			// In memberlist's queue the good-bye replaces the badge, which may say that this board powers off.
+			// In memberlist's queue the good-bye replaces the metadata, which may say that this board powers off.
 			sleep(ctx, min(wait-g.metadataAge(), limit-wait))
 			g.background.end()
 			if err := g.list.Leave(wait); err != nil {
@@ -250,11 +251,11 @@ func (g *Gossip) halt() {
 	g.background.halt()
 }
 
-// spreadMetadata hands fresh badges to memberlist, whose UpdateNode blocks.
+// spreadMetadata hands metadata updates to memberlist, whose UpdateNode blocks.
 //
-// memberlist v0.7.0 reuses the IDs in its broadcast queue (queue.go, idGen), so a relayed badge can replace this
-// board's own before that is sent. A small fleet has no rest between badges and is most exposed. There the last badge
-// is repeated, at random moments so that the boards seldom collide again.
+// memberlist v0.7.0 reuses the IDs in its broadcast queue (queue.go, idGen), so a relayed update can replace this
+// board's own before that is sent. A small fleet has no pause between updates and is most exposed. There the last
+// update is repeated, at random moments so that the boards seldom collide again.
 func (g *Gossip) spreadMetadata(ctx context.Context) {
 	const repeats = 3
 	var repeat <-chan time.Time
@@ -270,7 +271,7 @@ func (g *Gossip) spreadMetadata(ctx context.Context) {
 		if repeat = nil; left > 0 && g.list.NumMembers() < smallFleet {
 			repeat = time.After(time.Second + rand.N(time.Second))
 		}
-		// The only error is that the time is up. memberlist keeps sending the badge all the same.
+		// The only error is that the time is up. memberlist keeps sending the update all the same.
 		_ = g.list.UpdateNode(metadataPause(g.list.NumMembers()))
 	}
 }

@@ -78,16 +78,16 @@ func TestCardChangeIsSeen(t *testing.T) {
 	eventually(t, waitLimit, "a sees b", sees(a, 2))
 	metadata := b.config.Metadata
 	metadata.Seq = 2
-	metadata = worn(metadata, `"r":"voter"`)
+	metadata = withText(metadata, `"r":"voter"`)
 	b.SetMetadata(metadata)
-	eventually(t, 3*time.Second, "a sees the new badge", func() bool { return peer(t, a, 2).Metadata == metadata })
+	eventually(t, 3*time.Second, "a sees the new metadata", func() bool { return peer(t, a, 2).Metadata == metadata })
 
 	foreign := metadata
 	foreign.Board = boardID(9)
-	b.SetMetadata(worn(foreign))
-	metadata = worn(metadata, `"r":"learner"`)
+	b.SetMetadata(withText(foreign))
+	metadata = withText(metadata, `"r":"learner"`)
 	b.SetMetadata(metadata)
-	eventually(t, 3*time.Second, "another board's badge is refused, the next one is seen",
+	eventually(t, 3*time.Second, "another board's metadata is refused, the next update is seen",
 		func() bool { return peer(t, a, 2).Metadata == metadata })
 }
 
@@ -100,7 +100,7 @@ func TestMovedBoardIsSeenAtItsNewPlace(t *testing.T) {
 	moved := old
 	moved.Address = freshAddress()
 	moved.Metadata.Seq = 2
-	moved.Metadata = worn(moved.Metadata)
+	moved.Metadata = withText(moved.Metadata)
 	begun := time.Now()
 	b2 := start(t, moved)
 	eventually(t, 2*time.Second, "a sees b at its new place", func() bool {
@@ -143,14 +143,14 @@ func TestLastMetadataArrivesBeforeTheGoodBye(t *testing.T) {
 	b := start(t, config(t, 2, a.config.Address))
 	eventually(t, waitLimit, "a sees b", sees(a, 2))
 	eventually(t, waitLimit, "b sees a", sees(b, 1))
-	last := worn(b.config.Metadata, `"po":true`)
+	last := withText(b.config.Metadata, `"po":true`)
 	b.SetMetadata(last)
 	if err := b.Close(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, waitLimit, "a sees b gone", func() bool { return !peer(t, a, 2).Alive })
 	if got := peer(t, a, 2).Metadata; got != last {
-		t.Errorf("a keeps the badge %s, want %s", got.Text(), last.Text())
+		t.Errorf("a keeps the metadata %s, want %s", got.Text(), last.Text())
 	}
 }
 
@@ -244,7 +244,7 @@ func TestKnownPeersReplaceSeeds(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.Seeds, c.Metadata.Seq = nil, 2
-	c.Metadata = worn(c.Metadata)
+	c.Metadata = withText(c.Metadata)
 	b = start(t, c)
 	eventually(t, waitLimit, "b finds a without a seed", sees(b, 1))
 }
@@ -344,13 +344,13 @@ func TestMetadataUpdatesAtOneTimeAllArrive(t *testing.T) {
 			for _, g := range all {
 				metadata := g.config.Metadata
 				metadata.Seq = next
-				g.SetMetadata(worn(metadata))
+				g.SetMetadata(withText(metadata))
 			}
-			eventually(t, waitLimit, "memberlist has the badges", func() bool {
+			eventually(t, waitLimit, "memberlist has the metadata", func() bool {
 				return !slices.ContainsFunc(all, func(g *Gossip) bool { return len(g.spread) > 0 })
 			})
 		}
-		eventually(t, 12*time.Second, "all see the last badges, long before a push/pull", func() bool {
+		eventually(t, 12*time.Second, "all see the last updates, long before a push/pull", func() bool {
 			return !slices.ContainsFunc(all, func(g *Gossip) bool {
 				return slices.ContainsFunc(g.Peers(), func(p Peer) bool { return p.Metadata.Seq != seq+1 })
 			})

@@ -28,7 +28,7 @@ func TestLargestFleetRemembersItsDead(t *testing.T) {
 }
 
 func TestBoundsFitTheLargestFleet(t *testing.T) {
-	// memberlist adds a name, an address and a few numbers to each badge. The rest is for the shared state.
+	// memberlist adds a name, an address and a few numbers to each board's metadata. The rest is for the shared state.
 	const perNode, shared = MaxMetadata + 150, 160 << 10
 	for name, c := range map[string]struct{ bound, needed int }{
 		"tables by node": {maxEntries, mostNodes(largestFleet)},

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// An overloaded fleet answers late. Boards that then retry at their usual pace keep it overloaded, and none ever sees
+// An overloaded fleet answers late. Boards that then retry at their usual rate keep it overloaded, and none ever sees
 // another. So questions, joins and beacons slow down with the backlog. The number of living boards would not do: it is
 // smallest just then.
 
@@ -17,7 +17,8 @@ const mostPatience = 8
 // Backlog reports whether gossip shows many boards that have not answered yet. Peers lacks them.
 func (g *Gossip) Backlog() bool { return g.view.backlog() >= maxAsking }
 
-// howToAsk says how a node is asked, and how long its answer may take. crowded: all places for questions are taken.
+// howToAsk says how a node is asked, and how long its answer may take. backlogged means that all places for questions
+// are taken.
 func (l *liveness) howToAsk(n unproven, backlogged bool) (way byte, wait time.Duration) {
 	patience := l.timeoutFactor()
 	if strings.HasPrefix(n.name, l.board+"@") {

@@ -162,7 +162,7 @@ const (
 
 var errQuestion = errors.New("not a valid liveness probe or reply")
 
-// answer repeats the question beside this board's present badge.
+// answer repeats the question together with this board's current metadata.
 func (l *liveness) answer(from string, at netip.AddrPort, question []byte) error {
 	if len(question) != 1+nonceSize {
 		return errQuestion
@@ -175,7 +175,7 @@ func (l *liveness) answer(from string, at netip.AddrPort, question []byte) error
 	if question[0] == byDatagramAndOthers {
 		l.vouch(from, at, question[1:])
 	}
-	// Without a badge it says that this board leaves.
+	// An answer without metadata says that this board is leaving.
 	b := frameOf(frameAnswer, l.board, l.self, append(question[1:], l.metadata()...))
 	if question[0] != byStream {
 		return l.post(at, nodeName(from, at), false, b)
@@ -196,7 +196,7 @@ func (l *liveness) answer(from string, at netip.AddrPort, question []byte) error
 	return nil
 }
 
-// hearAnswer takes in the badge of a board that has just repeated a question.
+// hearAnswer records the metadata of a board that has just repeated a question.
 func (l *liveness) hearAnswer(payload []byte) error {
 	if len(payload) < nonceSize {
 		return errQuestion

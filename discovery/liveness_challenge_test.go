@@ -13,7 +13,7 @@ import (
 func meets(t *testing.T, g *Gossip, other int) {
 	t.Helper()
 	eventually(t, waitLimit, "the other board is seen", sees(g, other))
-	metadata := worn(g.config.Metadata, `"s":"met"`)
+	metadata := withText(g.config.Metadata, `"s":"met"`)
 	g.SetMetadata(metadata)
 	eventually(t, waitLimit, "the other board has seen this one", func() bool {
 		p := peer(t, g, other)
@@ -25,7 +25,7 @@ func meets(t *testing.T, g *Gossip, other int) {
 func replay(t *testing.T, g *Gossip, c Metadata, at netip.AddrPort) {
 	t.Helper()
 	g.seen(&memberlist.Node{Name: nodeName(c.Board, at), Addr: at.Addr().AsSlice(), Port: at.Port(),
-		Meta: worn(c).Text()})
+		Meta: withText(c).Text()})
 }
 
 // TestReplayedGossipIsIgnored: no board lives, none changes its life, and none is a twin by a packet that
@@ -47,7 +47,7 @@ func TestReplayedGossipIsIgnored(t *testing.T) {
 	former.Life, former.Seq = "eeeeeeeeeeeeeeee", former.Seq+7
 	replay(t, a, former, netip.AddrPortFrom(b.config.Address, testPort))
 
-	// The question about b's former life is answered, with its present badge.
+	// The question about b's former life is answered, with its current metadata.
 	eventually(t, waitLimit, "b has answered", func() bool {
 		return !a.view.waits(nodeName(boardID(2), netip.AddrPortFrom(b.config.Address, testPort)))
 	})
@@ -64,16 +64,16 @@ func TestReplayedGossipIsIgnored(t *testing.T) {
 	}
 }
 
-// TestVersionsThatDoNotAnswerCount: a fleet is upgraded board by board. What has answered once is not taken for one
-// of those by its badge alone.
+// TestVersionsThatDoNotAnswerCount: a board that is too old to answer is listed, so that the agent can warn about it.
+// Once a board has answered, metadata alone cannot make it count as such a board again.
 func TestVersionsThatDoNotAnswerCount(t *testing.T) {
 	v := newView(boardID(1), "self")
 	old := Metadata{Board: boardID(2), Life: "aaaaaaaaaaaaaaaa", Seq: 3}
 	at := netip.MustParseAddrPort("10.0.0.2:7946")
 	shows := func(c Metadata, plain bool) error {
-		metadata := worn(c)
+		metadata := withText(c)
 		if plain {
-			metadata = wornBefore(c)
+			metadata = withPlainText(c)
 		}
 		_, err := v.put(&memberlist.Node{Name: nodeName(c.Board, at), Addr: at.Addr().AsSlice(), Port: at.Port(),
 			Meta: metadata.Text()})
@@ -92,7 +92,7 @@ func TestVersionsThatDoNotAnswerCount(t *testing.T) {
 	}
 	v.gone(nodeName(old.Board, at))
 	if err := shows(old, true); err != errUnproven || v.peers()[0].Alive {
-		t.Errorf("a badge of before its upgrade brings it back: %v", err)
+		t.Errorf("metadata from before its upgrade brings it back: %v", err)
 	}
 }
 
@@ -103,7 +103,7 @@ func TestAnotherBoardAnswers(t *testing.T) {
 	first, second := Metadata{Board: boardID(2), Life: "aaaaaaaaaaaaaaaa"}, Metadata{Board: boardID(3),
 		Life: "bbbbbbbbbbbbbbbb"}
 	name := nodeName(second.Board, at)
-	node := &memberlist.Node{Name: name, Addr: at.Addr().AsSlice(), Port: at.Port(), Meta: worn(second).Text()}
+	node := &memberlist.Node{Name: name, Addr: at.Addr().AsSlice(), Port: at.Port(), Meta: withText(second).Text()}
 	if _, err := v.put(node); err != errUnproven {
 		t.Fatal(err)
 	}
@@ -126,12 +126,13 @@ func TestAnotherBoardAnswers(t *testing.T) {
 	}
 }
 
-// TestSlowAnswerDoesNotReplaceNewerMetadata: memberlist tells of each badge once, so nothing would correct the older one.
+// TestSlowAnswerDoesNotReplaceNewerMetadata: memberlist reports each update only once, so nothing would correct the
+// older one.
 func TestSlowAnswerDoesNotReplaceNewerMetadata(t *testing.T) {
 	where := at("10.0.0.2:7946")
 	name := nodeName(boardID(2), where)
 	metadata := func(name, life string, seq uint64) Metadata {
-		return worn(Metadata{Board: boardID(2), Name: name, Life: life, Seq: seq})
+		return withText(Metadata{Board: boardID(2), Name: name, Life: life, Seq: seq})
 	}
 	first, second := metadata("first", "a1", 5), metadata("second", "a1", 5)
 	restarted, reborn := metadata("restarted", "a1", 6), metadata("reborn", "b2", 6)
@@ -153,7 +154,7 @@ func TestSlowAnswerDoesNotReplaceNewerMetadata(t *testing.T) {
 			v.proved(name, b)
 		}
 		if peers := v.peers(); len(peers) != 1 || peers[0].Metadata != c.want {
-			t.Errorf("%s: %+v, want the badge %q", what, peers, c.want.Name)
+			t.Errorf("%s: %+v, want the metadata of %q", what, peers, c.want.Name)
 		}
 	}
 }

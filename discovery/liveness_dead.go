@@ -14,8 +14,9 @@ import (
 const (
 	// confirmInterval is the pause between two probes of a node that answers.
 	confirmInterval = 500 * time.Millisecond
-	// largeFleetConfirm replaces it in a crowd, and precedes the first probe too. A board that restarts is back before its
-	// good-bye has spread, and all the others would probe and join it although its new badge is on the way.
+	// largeFleetConfirm replaces it in a large fleet, and precedes the first probe too. A board that restarts is back
+	// before its good-bye has spread, and all the others would probe and join it although its new metadata is on the
+	// way.
 	largeFleetConfirm = 6 * time.Second
 )
 

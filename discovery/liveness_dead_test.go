@@ -27,7 +27,7 @@ func TestWhoAnswersIsNotDead(t *testing.T) {
 	eventually(t, waitLimit, "a sees that b is gone", func() bool { return !peer(t, a, 2).Alive })
 }
 
-// TestWhoLeavesSaysSo: its last answer has no badge, and nobody waits for more.
+// TestWhoLeavesSaysSo: its last answer has no metadata, and nobody waits for more.
 func TestWhoLeavesSaysSo(t *testing.T) {
 	a := start(t, config(t, 1))
 	b := start(t, config(t, 2, a.config.Address))

@@ -21,7 +21,7 @@ const (
 	maxVouchers = 75
 )
 
-// voucher says that a node lives, and has a badge of this number or a higher one.
+// voucher says that a node lives, and that its metadata has this sequence number or a higher one.
 type voucher struct {
 	digest uint64
 	seq    uint64
@@ -69,8 +69,8 @@ func (v *view) urgent(name string) bool {
 	return v.shown[name] != nil && v.mustAnswer(name, v.shown[name])
 }
 
-// vouched records the badges of nodes that are to be asked and that another board vouches for. It reports whether there
-// were any. An older badge than the one that board has seen may be a recorded one: that node is asked.
+// vouched records the metadata of nodes that are to be asked and that another board vouches for. It reports whether
+// there were any. Metadata that is older than what that board has seen may be a replay, so such a node is still asked.
 func (v *view) vouched(list []voucher) (news bool) {
 	seq := make(map[uint64]uint64, len(list))
 	for _, one := range list {

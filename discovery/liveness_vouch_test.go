@@ -10,8 +10,8 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// TestVouched: a node needs not be asked if a board says that this life of it is at this address, with a badge that is
-// not newer than the one that is shown.
+// TestVouched: a node need not be asked if a board says that this life of it is at this address, with metadata that is
+// not newer than what gossip shows.
 func TestVouched(t *testing.T) {
 	at, elsewhere := netip.MustParseAddrPort("10.0.0.2:7946"), netip.MustParseAddrPort("10.0.0.3:7946")
 	const life, another = "aaaaaaaaaaaaaaaa", "bbbbbbbbbbbbbbbb"
@@ -20,7 +20,7 @@ func TestVouched(t *testing.T) {
 		voucher voucher
 		want    bool
 	}{
-		"the same badge":  {voucher{digestOf(name, life), 5}, true},
+		"the same update": {voucher{digestOf(name, life), 5}, true},
 		"a newer one":     {voucher{digestOf(name, life), 4}, true},
 		"an older one":    {voucher{digestOf(name, life), 6}, false},
 		"another life":    {voucher{digestOf(name, another), 5}, false},
@@ -29,7 +29,7 @@ func TestVouched(t *testing.T) {
 	} {
 		v := newView(boardID(1), "self")
 		node := &memberlist.Node{Name: name, Addr: at.Addr().AsSlice(), Port: at.Port(),
-			Meta: worn(Metadata{Board: boardID(2), Life: life, Seq: 5}).Text()}
+			Meta: withText(Metadata{Board: boardID(2), Life: life, Seq: 5}).Text()}
 		if _, err := v.put(node); !errors.Is(err, errUnproven) {
 			t.Fatal(err)
 		}
@@ -71,15 +71,16 @@ func TestVouchForARecordedQuestion(t *testing.T) {
 	}
 }
 
-// TestVouchedNodeHasItsLatestMetadata: memberlist tells of each badge once, also while its node waits for a question.
+// TestVouchedNodeHasItsLatestMetadata: memberlist reports each update only once, also while its node waits for a
+// question.
 func TestVouchedNodeHasItsLatestMetadata(t *testing.T) {
 	where, v := at("10.0.0.2:7946"), newView(boardID(1), "self")
 	name := nodeName(boardID(2), where)
 	for _, b := range []Metadata{{Name: "first", Seq: 5}, {Name: "latest", Seq: 5}, {Name: "recorded", Seq: 4}} {
 		b.Board, b.Life = boardID(2), "a1"
-		node := &memberlist.Node{Name: name, Addr: where.Addr().AsSlice(), Port: where.Port(), Meta: worn(b).Text()}
+		node := &memberlist.Node{Name: name, Addr: where.Addr().AsSlice(), Port: where.Port(), Meta: withText(b).Text()}
 		if news, _ := v.put(node); news {
-			t.Fatalf("badge %q counts before anybody answered", b.Name)
+			t.Fatalf("metadata %q counts before anybody answered", b.Name)
 		}
 	}
 	v.vouched([]voucher{{digestOf(name, "a1"), 5}})
@@ -115,14 +116,14 @@ func TestWhoMustAnswerItself(t *testing.T) {
 		at        netip.AddrPort
 		meanwhile func(v *view, node *memberlist.Node)
 	}{
-		"this board's former address": {metadata: worn(Metadata{Board: boardID(1), Life: "a1", Seq: 5}), at: there},
-		"the bearer of a member":      {metadata: worn(other, `"m":"7"`), at: there},
-		"one at this board's address": {metadata: worn(other), at: here},
-		"one for which another board answered": {worn(other), there, func(v *view, node *memberlist.Node) {
+		"this board's former address": {metadata: withText(Metadata{Board: boardID(1), Life: "a1", Seq: 5}), at: there},
+		"the host of a member":        {metadata: withText(other, `"m":"7"`), at: there},
+		"one at this board's address": {metadata: withText(other), at: here},
+		"one for which another board answered": {withText(other), there, func(v *view, node *memberlist.Node) {
 			v.proved(node.Name, Metadata{Board: boardID(3)})
 		}},
-		"one that was shown in another life": {worn(other), there, func(v *view, node *memberlist.Node) {
-			node.Meta = worn(Metadata{Board: boardID(2), Life: "b2", Seq: 1}).Text()
+		"one that was shown in another life": {withText(other), there, func(v *view, node *memberlist.Node) {
+			node.Meta = withText(Metadata{Board: boardID(2), Life: "b2", Seq: 1}).Text()
 			_, _ = v.put(node)
 		}},
 	} {

@@ -48,7 +48,7 @@ func startAlone(b *testing.B, n int) time.Duration {
 		c := memberlist.DefaultLANConfig()
 		c.Name, c.LogOutput, c.SecretKey, c.EnableCompression = manyAddress(i).String(), io.Discard, testKey(7), false
 		c.BindAddr, c.BindPort, c.AdvertiseAddr, c.AdvertisePort = c.Name, testPort, c.Name, testPort
-		c.Delegate = sameMeta(strings.Repeat("m", 250)) // as large as a badge
+		c.Delegate = sameMeta(strings.Repeat("m", 250)) // as large as a board's metadata
 		var err error
 		if all[i], err = memberlist.Create(c); err != nil {
 			b.Error(err)

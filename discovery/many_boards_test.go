@@ -87,7 +87,7 @@ func TestManyBoards(t *testing.T) {
 // manyConfig is the configuration of board i of many, from 0. Three of them are seeds.
 func manyConfig(i, count int) Config {
 	at := manyAddress(i).String()
-	metadata := worn(Metadata{Board: boardID(i + 1), Life: boardID(i + 2), Name: "raspberrypi", Seq: 1},
+	metadata := withText(Metadata{Board: boardID(i + 1), Life: boardID(i + 2), Name: "raspberrypi", Seq: 1},
 		fmt.Sprintf(`"r":"standby","s":"join/standby","p":%q,"u":"https://%s:2380","k":"https://%s:2379","B":%d,"V":3,`+
 			`"8":%q,"v":"1.0.0"`, boardID(1), at, at, count, boardID(3)))
 	c := Config{Cluster: "lab", Secrets: Secrets{Used: Secret{Key: testKey(7)}}, Address: manyAddress(i),

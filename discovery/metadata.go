@@ -10,16 +10,16 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// MaxMetadata is the number of bytes which a badge may take: memberlist carries no more metadata per node.
+// MaxMetadata is the number of bytes that a board's metadata may take, which is memberlist's limit for a node.
 const MaxMetadata = memberlist.MetaMaxSize
 
-// Metadata is what a board tells about itself in gossip: a JSON object, of which only this is read here. The rest is for
-// those who use it.
+// Metadata is what a board tells about itself in gossip: a JSON object, of which only this is read here. The rest is
+// for those who use it.
 type Metadata struct {
 	Board string // board ID, 16 hex digits
 	Life  string // random ID born with the data directory; "" not known
 	Name  string // for reading only
-	Seq   uint64 // of two badges of one board the higher is the present one
+	Seq   uint64 // of two updates from one board, the one with the higher number is current
 	text  string // all of it
 	// proves says that the board answers questions: see liveness_challenge.go. One that does not is far too old, and is
 	// listed unasked so that the agent can warn of it.
@@ -28,11 +28,11 @@ type Metadata struct {
 	hasMember bool
 }
 
-// Text is the whole badge, as its board has made it.
+// Text is the whole metadata, as its board wrote it.
 func (b Metadata) Text() []byte { return []byte(b.text) }
 
-// ReadMetadata takes the text of a badge. One that takes more than MaxMetadata bytes or has no well-formed board ID is an
-// error.
+// ReadMetadata parses a board's metadata. It returns an error if the text is longer than MaxMetadata bytes or has no
+// well-formed board ID.
 func ReadMetadata(text []byte) (Metadata, error) {
 	if len(text) > MaxMetadata {
 		return Metadata{}, fmt.Errorf("the gossip metadata is %d bytes long, but the limit is %d", len(text), MaxMetadata)

@@ -7,14 +7,14 @@ import (
 	"testing"
 )
 
-// worn is a badge with its text, as a board writes it, and with more keys than gossip reads.
-func worn(b Metadata, more ...string) Metadata {
+// withText returns b with its text, as a board writes it. more adds keys that gossip does not read.
+func withText(b Metadata, more ...string) Metadata {
 	b.proves = true
-	return wornBefore(b, more...)
+	return withPlainText(b, more...)
 }
 
-// wornBefore is that of a version that answers no questions.
-func wornBefore(b Metadata, more ...string) Metadata {
+// withPlainText is like withText, but does not set proves. It stands for a version that is too old to answer questions.
+func withPlainText(b Metadata, more ...string) Metadata {
 	b.text = fmt.Sprintf(`{"b":%q,"l":%q,"n":%q,"q":%d,"5":%t%s}`, b.Board, b.Life, b.Name, b.Seq, b.proves,
 		strings.Join(append([]string{""}, more...), ","))
 	return b
@@ -27,9 +27,9 @@ func TestReadMetadata(t *testing.T) {
 		b.proves {
 		t.Errorf("%+v, %v", b, err)
 	}
-	whole := worn(Metadata{Board: boardID(1), Seq: 3}, `"later":[1]`)
+	whole := withText(Metadata{Board: boardID(1), Seq: 3}, `"later":[1]`)
 	if b, err = ReadMetadata(whole.Text()); err != nil || b != whole {
-		t.Errorf("a newer version's badge: %+v, %v", b, err)
+		t.Errorf("a newer version's metadata: %+v, %v", b, err)
 	}
 }
 
@@ -48,7 +48,7 @@ func TestReadMetadataRefuses(t *testing.T) {
 
 // FuzzReadMetadata: what is read is what its text says.
 func FuzzReadMetadata(f *testing.F) {
-	f.Add(worn(Metadata{Board: boardID(1), Life: boardID(2), Name: "raspberrypi", Seq: 1 << 60}).Text())
+	f.Add(withText(Metadata{Board: boardID(1), Life: boardID(2), Name: "raspberrypi", Seq: 1 << 60}).Text())
 	f.Fuzz(func(t *testing.T, text []byte) {
 		b, err := ReadMetadata(text)
 		if err != nil {

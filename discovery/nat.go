@@ -111,7 +111,7 @@ func (g *Gossip) checkNAT(ctx context.Context) {
 		case n = <-g.nat.silent:
 		}
 		if told != nil && told.waits() {
-			n = *told // by turns, each board of a large fleet would begin and end its warning again and again
+			n = *told // switching nodes would make each board of a large fleet raise and clear its warning repeatedly
 		}
 		told = nil
 		source, err := g.beacons.ask(ctx, n.at)

@@ -36,8 +36,8 @@ func (b budget) mayJoin() bool { return b.joins == nil || b.joins.Tokens() >= 1 
 // spendStream reports whether a challenge may go over TCP, and counts it.
 func (b budget) spendStream() bool { return b.streams == nil || b.streams.Allow() }
 
-// join exchanges all badges with the board at an address, and counts that against the budget. A join that times out
-// counts too: the other board is overloaded, and will still do its part.
+// join exchanges the metadata of all boards with the board at an address, and counts that against the budget. A join
+// that times out counts too: the other board is overloaded, and will still do its part.
 func (l *liveness) join(at netip.AddrPort) error {
 	_, err := l.list.Join([]string{at.String()})
 	// memberlist returns only the text of the error.

@@ -26,7 +26,7 @@ const (
 	// One join that works usually brings all the other candidates.
 	eagerJoins  = 8
 	joinStagger = 100 * time.Millisecond
-	// largeFleetStagger replaces joinStagger in a crowd, where joins that overlap make each other time out.
+	// largeFleetStagger replaces joinStagger in a large fleet, where joins that overlap make each other time out.
 	largeFleetStagger = time.Second
 	// maxOffers bounds the candidates that beacons brought: anybody can send beacons.
 	maxOffers = 64
@@ -49,7 +49,8 @@ func pause(attempt, fast int) time.Duration {
 
 // The joiner retries quickly for a number of rounds, and then only every slowJoin.
 const (
-	// fastAtFirst, about ten minutes, applies until the fleet has been complete once, because boards may still be booting.
+	// fastAtFirst, about ten minutes, applies until the fleet has been complete once, because boards may still be
+	// booting.
 	fastAtFirst = 120
 	// fastLater, about a minute, applies whenever a complete fleet loses a board.
 	fastLater = 16
@@ -85,9 +86,9 @@ type joiner struct {
 	fresh   chan struct{} // a new candidate: go at once
 	tasks   sync.WaitGroup
 	first   atomic.Pointer[netip.AddrPort] // where the first join worked
-	inLine  atomic.Int32                   // calls of inTurn that are under way
+	inLine  atomic.Int32                   // calls of joinLater that are under way
 
-	slowRounds int // belongs to run; begins anywhere, so that the turns of boards differ
+	slowRounds int // belongs to run; begins anywhere, so that boards make their attempts in different rounds
 
 	mu       sync.Mutex
 	offers   []netip.AddrPort
@@ -142,7 +143,7 @@ func (j *joiner) whole() bool {
 
 // cutOff reports whether this board has lost all the boards that it had met, as when the router restarts. Joining does
 // not become slow then: no other board can reach it either, and the fleet should meet again soon after its network is
-// back. A crowd is exempt, because all of its boards would join each other at once.
+// back. A large fleet is exempt, because all of its boards would join each other at once.
 func (j *joiner) cutOff() bool {
 	_, alive, absent := j.countBoards()
 	return len(alive) == 0 && len(absent) > 0 && j.expected <= largeFleet
@@ -188,8 +189,9 @@ func (j *joiner) run(ctx context.Context) {
 	}
 }
 
-// hasTurn counts a slow round, and reports whether this board makes an attempt in it. The boards of a large fleet take
-// turns: each attempt at a dead address is a broadcast, and what one board finds, gossip tells all.
+// attemptIsDue counts a slow round, and reports whether this board makes an attempt in it. In a large fleet only some
+// boards try in each round, because each attempt at a dead address is a broadcast, and gossip tells all what one board
+// finds.
 func (j *joiner) attemptIsDue() bool {
 	boards, _, _ := j.countBoards()
 	j.slowRounds++
@@ -272,7 +274,8 @@ func (j *joiner) atOnce(at netip.AddrPort) {
 	j.first.CompareAndSwap(nil, &at)
 }
 
-// inTurn is the join for other candidates. Behind eagerJoins others it waits, and joins only if that is still needed.
+// joinLater is the join for other candidates. Behind eagerJoins others it waits, and joins only if that is still
+// needed.
 func (j *joiner) joinLater(ctx context.Context, at netip.AddrPort) {
 	large, eager := j.expected > largeFleet, int32(eagerJoins)
 	if large {
@@ -300,8 +303,8 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// leavesToOthers reports whether this board skips a round, because it has met a crowd of which only a few need to look
-// for the missing boards. A board that restarts would otherwise be joined by all the others at once.
+// leavesToOthers reports whether this board skips a round, because it has met a large fleet, in which only a few boards
+// need to look for the missing boards. A board that restarts would otherwise be joined by all the others at once.
 func (j *joiner) leavesToOthers(attempt, alive, absent int) bool {
 	return j.expected > largeFleet && absent > 0 && 1+alive+absent >= j.expected && attempt <= fastLater &&
 		rand.N(max(alive/slowJoiners, 1)) > 0

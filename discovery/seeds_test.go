@@ -264,7 +264,7 @@ func TestPause(t *testing.T) {
 	}
 }
 
-// TestJoinerWaitsForBoardsThatAreAboutToBeAsked: each join carries the badges of the whole fleet, both ways.
+// TestJoinerWaitsForBoardsThatAreAboutToBeAsked: each join carries the metadata of the whole fleet, both ways.
 func TestJoinerWaitsForBoardsThatAreAboutToBeAsked(t *testing.T) {
 	seed, other := at("10.0.0.2:7946"), at("10.0.0.3:7946")
 	w := &joinWorld{alive: []netip.AddrPort{other}, unasked: []netip.AddrPort{seed}}

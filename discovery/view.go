@@ -50,7 +50,7 @@ type view struct {
 type shown struct {
 	metadata Metadata
 	digest   uint64
-	// renewed says that gossip has brought another badge meanwhile: an answer that was on its way may be older.
+	// renewed says that gossip has brought new metadata meanwhile, so an answer that was on its way may be older.
 	renewed bool
 	// twoLives says that gossip has shown it in another life too.
 	twoLives bool
@@ -68,7 +68,7 @@ func newView(board, name string) *view {
 		proves: make(map[string]bool), graves: make(map[string]bool), most: leastNodes, now: time.Now}
 }
 
-// put records that a node is alive, or has a new badge. It reports whether that is news. What a recorded packet could
+// put records that a node is alive, or has new metadata. It reports whether that is news. What a recorded packet could
 // show as well counts later: errUnproven is returned once for a node that comes, or is in another life, and has to be
 // asked.
 func (v *view) put(n *memberlist.Node) (bool, error) {
@@ -97,7 +97,7 @@ func (v *view) put(n *memberlist.Node) (bool, error) {
 		if asked := v.shown[n.Name]; asked != nil {
 			asked.twoLives = asked.twoLives || asked.metadata.Life != metadata.Life
 			if asked.metadata.Seq <= metadata.Seq {
-				// memberlist does not tell of it again, and a voucher brings no badge.
+				// memberlist does not report this update again, and a voucher carries no metadata.
 				asked.metadata, asked.digest, asked.renewed = metadata, digestOf(n.Name, metadata.Life), true
 			}
 			return false, nil
@@ -141,7 +141,7 @@ func (v *view) room(name string, most int) bool {
 	return living < most
 }
 
-// proved records the badge that came with the answer to a question to a node. It reports whether that is news.
+// proved records the metadata that came with the answer to a question to a node. It reports whether that is news.
 func (v *view) proved(name string, metadata Metadata) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -164,7 +164,7 @@ func (v *view) proved(name string, metadata Metadata) bool {
 	return v.believe(name, metadata)
 }
 
-// believe records the badge of a node that was asked, and needs not be any more.
+// believe records the metadata of a node that no longer needs to be asked.
 func (v *view) believe(name string, metadata Metadata) bool {
 	_, where, _ := strings.Cut(name, "@")
 	at, err := netip.ParseAddrPort(where)
@@ -202,7 +202,7 @@ func (v *view) settle(name string) {
 	}
 }
 
-// keep takes in a badge that counts.
+// keep stores metadata that has been accepted.
 func (v *view) keep(name string, metadata Metadata, address netip.Addr, port int) bool {
 	old, known := v.entries[name]
 	p := Peer{Metadata: metadata, Address: address, Port: port, Alive: true, Since: old.Since}

@@ -12,7 +12,7 @@ func node(t *testing.T, board int, seq uint64, address string) *memberlist.Node 
 	t.Helper()
 	a := netip.MustParseAddrPort(address)
 	return &memberlist.Node{Name: nodeName(boardID(board), a), Addr: a.Addr().AsSlice(), Port: a.Port(),
-		Meta: wornBefore(Metadata{Board: boardID(board), Seq: seq}).Text()}
+		Meta: withPlainText(Metadata{Board: boardID(board), Seq: seq}).Text()}
 }
 
 func TestViewJoinsTheEntriesOfABoard(t *testing.T) {
@@ -88,7 +88,7 @@ func TestViewTellsOfTwoBoards(t *testing.T) {
 		v := newView(boardID(1), "me")
 		for _, s := range tt.allMetadata {
 			n := node(t, 2, s.seq, s.address)
-			n.Meta = wornBefore(Metadata{Board: boardID(2), Life: s.life, Seq: s.seq}).Text()
+			n.Meta = withPlainText(Metadata{Board: boardID(2), Life: s.life, Seq: s.seq}).Text()
 			if _, err := v.put(n); err != nil {
 				t.Fatal(err)
 			}
@@ -107,12 +107,12 @@ func TestViewRefusesForeignMetadata(t *testing.T) {
 	n := node(t, 2, 1, "10.0.0.1:7946")
 	n.Name = nodeName(boardID(3), at("10.0.0.1:7946"))
 	if _, err := v.put(n); err == nil {
-		t.Error("a badge of another board was believed")
+		t.Error("another board's metadata was believed")
 	}
 	n = node(t, 2, 1, "10.0.0.1:7946")
 	n.Meta = nil
 	if _, err := v.put(n); err == nil {
-		t.Error("no badge was believed")
+		t.Error("no metadata was believed")
 	}
 	if p := v.peers(); len(p) != 0 {
 		t.Errorf("got %+v", p)
@@ -150,7 +150,7 @@ func TestViewSince(t *testing.T) {
 		t.Errorf("the same again: news %v, since %v", news, since)
 	}
 	if news, since := put(2); !news || since != time.Unix(100, 0) {
-		t.Errorf("a new badge: news %v, since %v", news, since)
+		t.Errorf("new metadata: news %v, since %v", news, since)
 	}
 }
 

@@ -22,7 +22,7 @@ mkdir -p dist/repo/pool
 cp -p dist/muster_*.deb dist/repo/pool/
 cd dist/repo
 
-# The lists are made aside, so that the old ones stand until the new ones are whole.
+# The lists are written in another folder, so that the old ones stand until the new ones are whole.
 rm -rf lists.new
 for arch in arm64 amd64 armhf; do
 	lists=lists.new/stable/main/binary-$arch

@@ -26,7 +26,8 @@ func (p *Profile) Objections(set map[string]int, boards []settings.Board, databa
 		_, inFile := set[key]
 		switch scope, why := settings.ScopeOf(key); {
 		case scope != settings.Rolling && changes && !somewhere:
-			// A value that some board has is no attempt to change the fleet: boards added later have another `founding`.
+			// A value that some board has is no attempt to change the fleet: boards added later have another
+			// `founding`.
 			remedy := problem.KeepFixedValue.Remedy(boards[0].Values[key])
 			if key == "cluster" {
 				remedy = problem.KeepClusterName.Remedy(boards[0].Values[key])

@@ -123,7 +123,7 @@ const (
 
 // Backup says how the boards keep snapshots of the cluster's data.
 type Backup struct {
-	Every   time.Duration // how long the newest may be behind, at least 10 s; 0: none is taken without an order
+	Every   time.Duration // how long the newest may be behind, at least 10 s; 0: none is taken without a request
 	Keepers int           // boards that keep some, 1 to 200
 	To      string        // a directory on another medium, to which snapshots are copied where it is; "" none
 }

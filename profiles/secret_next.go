@@ -23,12 +23,13 @@ const nameLength = 8
 func (p *Profile) SecretName() string { return p.Fingerprint()[:nameLength] }
 
 // LeaveNext seals the secret that replaces this profile's, for boards that are off meanwhile: whoever has the former
-// one can open it. order names the next secret, and is used once.
+// one can open it. rotationID names the next secret, and is used once.
 func (p *Profile) LeaveNext(next Secret, rotationID string) []byte {
 	return p.nextCipher(rotationID).Seal(nil, make([]byte, nonceBytes), next.bytes(), nil)
 }
 
-// FindNext opens what LeaveNext has sealed. The error says that it was sealed by another secret, or for another order.
+// FindNext opens what LeaveNext has sealed. The error says that it was sealed by another secret, or for another
+// rotation.
 func (p *Profile) FindNext(sealed []byte, rotationID string) (Secret, error) {
 	raw, err := p.nextCipher(rotationID).Open(nil, make([]byte, nonceBytes), sealed, nil)
 	if err != nil || len(raw) != secretBytes {

@@ -164,7 +164,7 @@ func TestNextIsLeftForWhoHasTheFormer(t *testing.T) {
 		t.Errorf("found %v, %v", got, err)
 	}
 	if _, err := was.FindNext(left, "00000002feedbeef"); err == nil {
-		t.Error("found for another order")
+		t.Error("found for another rotation")
 	}
 	if _, err := is.FindNext(left, rotationID); err == nil {
 		t.Error("found by another secret")

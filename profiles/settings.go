@@ -64,8 +64,8 @@ func (p *Profile) Ruling(edition, base settings.Values) settings.Values {
 	return ruling
 }
 
-// Overlaid returns the profile with these values in place of its own. The values come from other boards, so the result is
-// checked like a file, and must agree with the profile in every key that does not roll.
+// Overlaid returns the profile with these values in place of its own. The values come from other boards, so the result
+// is checked like a file, and must agree with the profile in every key that does not roll.
 func (p *Profile) Overlaid(v settings.Values) (*Profile, error) {
 	if len(v) == 0 {
 		return p, nil

@@ -22,8 +22,8 @@ type Zone struct {
 const acceptedZones = `zones and their boards, such as {left: ["a-*"], desk: [pi-8, pi-9]}. A zone name has up to 32 ` +
 	"letters, digits, '-' and '_', and begins with a letter or digit"
 
-// ZoneIndex returns the place of a board's zone in Zones, from 1, or 0 for none. Of several zones, one that names the board
-// without * wins, and then the first.
+// ZoneIndex returns the place of a board's zone in Zones, from 1, or 0 for none. Of several zones, one that names the
+// board without * wins, and then the first.
 func (p *Profile) ZoneIndex(host, id string) int {
 	exact := func(name string) bool { return strings.EqualFold(name, host) || strings.EqualFold(name, id) }
 	return cmp.Or(1+slices.IndexFunc(p.Zones, func(z Zone) bool { return slices.ContainsFunc(z.Boards, exact) }),

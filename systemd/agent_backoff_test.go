@@ -41,6 +41,6 @@ func TestBeginHoldsBackWhoCrashes(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := crashWait(path, now); got != 0 {
-		t.Errorf("after an end in order: %v", got)
+		t.Errorf("after a clean exit: %v", got)
 	}
 }

@@ -33,7 +33,7 @@ func ReadForeign(ctx context.Context, unit string) (Foreign, error) {
 }
 
 // Retire ends the service of another program and keeps it from starting at the next boot. Units that require it keep
-// running. kill does not let it end in order. A service that no longer exists is no error.
+// running. kill does not let it stop cleanly. A service that no longer exists is no error.
 func Retire(ctx context.Context, unit string, kill bool) error {
 	if load, err := show(ctx, unit, "LoadState"); err != nil {
 		return fmt.Errorf("cannot disable the old service %s: %w", unit, err)
@@ -43,7 +43,7 @@ func Retire(ctx context.Context, unit string, kill bool) error {
 	const alone = "--job-mode=ignore-requirements"
 	steps := [][]string{{"disable", unit}, {"stop", alone, unit}}
 	if kill {
-		// The order to stop comes first, or systemd may start it again.
+		// The stop command comes first, or systemd may start it again.
 		steps = [][]string{{"disable", unit}, {"stop", alone, "--no-block", unit}, {"kill", "--signal=SIGKILL", unit},
 			{"stop", alone, unit}}
 	}

@@ -149,7 +149,7 @@ func TestInstallDoesWhatIsMissing(t *testing.T) {
 				t.Error("the units are not the texts")
 			}
 			if got := h.read(t, ownUnit+former); got != c.moved {
-				t.Errorf("set aside is %q, want %q", got, c.moved)
+				t.Errorf("the renamed file is %q, want %q", got, c.moved)
 			}
 			// As a power cut leaves it.
 			h.write(t, ownUnit+durable.Temporary, "")

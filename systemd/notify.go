@@ -56,7 +56,7 @@ func (n *Notifier) Slow(d time.Duration) (again func() error) {
 	return func() error { return send(fmt.Sprintf("WATCHDOG_USEC=%d", usual.Microseconds())) }
 }
 
-// Stopping says that the agent ends in order.
+// Stopping says that the agent is stopping cleanly.
 func (n *Notifier) Stopping() error { return send(daemon.SdNotifyStopping) }
 
 // WatchdogEvery is how often Alive is to be called: a third of the time after

@@ -15,9 +15,9 @@ const (
 	MountUnit    = "muster-mount"         // starts the agent once a mount is there that came late
 	QuorumUnit   = "muster-quorum"        // waits until the cluster can be written to
 	QuorumTarget = "muster-quorum.target" // what programs that need the cluster are ordered after
-	RebootUnit   = "muster-reboot"        // reboots the board in its turn, if that is required and allowed
+	RebootUnit   = "muster-reboot"        // reboots the boards one at a time, if that is required and allowed
 	RebootTimer  = "muster-reboot.timer"  // starts RebootUnit; the agent's unit pulls it in
-	UpgradeUnit  = "muster-upgrade"       // root's follower of signed orders
+	UpgradeUnit  = "muster-upgrade"       // carries out signed requests as root
 	UpgradePath  = "muster-upgrade.path"  // starts UpgradeUnit at the agent's request; the agent's unit pulls it in
 )
 

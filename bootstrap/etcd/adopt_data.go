@@ -48,9 +48,9 @@ func (s Stock) NeedsLogin() (enabled bool, err error) {
 // Database is the path of the member's database.
 func (s Stock) Database() string { return adopt.Source(s).Database() }
 
-// Overtaken reports whether the copy that [Apart.Convert] made in dir has since taken an entry or voted for another
-// member. Other members may rely on either, so the original must never start again then. The copy's server may be
-// running.
+// Overtaken reports whether the copy that [Subprocess.Convert] made in dir has since taken an entry or voted for
+// another member. Other members may rely on either, so the original must never start again then. The copy's server may
+// be running.
 func (s Stock) Overtaken(dir string) (bool, error) { return adopt.Source(s).Overtaken(dir) }
 
 // Members reads the member list from the snapshot files and the whole log, whether or not the server runs. own is the

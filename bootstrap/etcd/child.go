@@ -25,9 +25,9 @@ import (
 // EventKind is what a child reports about itself.
 type EventKind string
 
-// The events of a child, in this order, each at most once; only members, progress,
-// mark, history, access, disk, space and defragmenting come any number of times; members, mark and history from
-// started on.
+// The events of a child come in this order, each at most once. The exceptions are members, progress, position,
+// history, access, disk, space and defragmenting, which come any number of times. Members, position and history can
+// come from started on. The values are transmitted, so EventPosition keeps the value "mark".
 const (
 	EventStarted  EventKind = "started"   // peers are served and the IDs are known; no quorum yet
 	EventMembers  EventKind = "members"   // its own member list has changed, by replay of its log or by the quorum
@@ -62,7 +62,7 @@ type Event struct {
 	// Progress comes with progress, one for each member, sorted by ID. It is nil
 	// if the member does not lead any more: nothing is known then.
 	Progress []bootstrap.Progress
-	// Position comes with mark: the last entry that it had applied some seconds ago. It is
+	// Position comes with EventPosition. It is the last entry that it had applied some seconds ago. It is
 	// on this board's disk.
 	Position bootstrap.LogPosition
 	// History comes with history.
@@ -279,9 +279,9 @@ func (c *Child) SetWeakest(w bootstrap.WeakestMember) {
 	_ = json.NewEncoder(c.stdin).Encode(w)
 }
 
-// Stop orders the child to hand over its leadership and to end, which takes
+// Stop asks the child to hand over its leadership and to end, which takes
 // 2 s at most, and waits for that. If ctx ends before, the child is killed. It
-// returns nil when the child has ended by the order (or had ended before), and
+// returns nil when the child has ended as requested (or had ended before), and
 // the cause of ctx when it had to be killed. It may be called any number of
 // times and at once.
 func (c *Child) Stop(ctx context.Context) error {
@@ -292,7 +292,7 @@ func (c *Child) Stop(ctx context.Context) error {
 	if first {
 		c.logFilter.Enter(etcdlog.Ending)
 		if err := c.cmd.Process.Signal(syscall.SIGTERM); err != nil && !errors.Is(err, os.ErrProcessDone) {
-			// The end of its input is the same order.
+			// The end of its input is the same request.
 			_ = c.stdin.Close()
 		}
 	}

@@ -169,7 +169,8 @@ func TestInspectOfAClosedDirectoryIsUnknown(t *testing.T) {
 		}
 		defer func() { _ = unix.Setfsuid(0) }()
 	}
-	if d, err := subprocess().Inspect(t.Context(), closed); !errors.Is(err, fs.ErrPermission) || d.State != bootstrap.DiskUnknown {
+	if d, err := subprocess().Inspect(t.Context(), closed); !errors.Is(err, fs.ErrPermission) ||
+		d.State != bootstrap.DiskUnknown {
 		t.Errorf("%+v, %v", d, err)
 	}
 }

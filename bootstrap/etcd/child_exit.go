@@ -9,11 +9,11 @@ import (
 // Exit codes of the child. They are far from 1 and 2, which the Go runtime and
 // command lines use.
 const (
-	CodeRequested  = 0  // stopped by order: signal, or end of its standard input
+	CodeRequested  = 0  // stopped on request: signal, or end of its standard input
 	CodeFatal      = 70 // etcd logged at level fatal: disk full, log cannot be opened
 	CodePanic      = 71 // etcd logged at level panic, or panicked while starting
 	CodeStartError = 72 // the start returned an error: port busy, log damaged, refused by peers
-	CodeStopped    = 73 // the server stopped without an order: its member was removed
+	CodeStopped    = 73 // the server stopped without a request: its member was removed
 	CodeForeignIDs = 74 // member or cluster ID differ from those that were computed
 	CodeDiverged   = 75 // its data differs from that of a majority of the voters
 	CodeUnverified = 76 // it met a leader of an era that its configuration does not trust
@@ -25,7 +25,7 @@ type ExitKind int
 // The kinds of death. The zero value means that it is not known.
 const (
 	ExitUnknown    ExitKind = iota
-	ExitRequested           // CodeRequested, or SIGTERM by our own order before the child listened to it
+	ExitRequested           // CodeRequested, or our own SIGTERM before the child listened to it
 	ExitFatal               // CodeFatal
 	ExitPanic               // CodePanic, or a panic or fault that the Go runtime reported
 	ExitStartError          // CodeStartError
@@ -73,7 +73,7 @@ type Exit struct {
 	// Signal is the name of the signal that ended the child, if one did.
 	Signal string
 	// LastWords is what etcd said about its end, at most some hundred bytes of
-	// one line; empty if it said nothing, or ended by order.
+	// one line; empty if it said nothing, or ended on request.
 	LastWords string
 	// OutOfMemory says that the signal came from the kernel, for lack of memory on the board or in the cgroup.
 	OutOfMemory bool
@@ -98,7 +98,7 @@ func (e Exit) String() string {
 	return s
 }
 
-// exitOf classifies the end of a process. ordered says that we asked for it;
+// exitOf classifies the end of a process. stopRequested says that we asked for it;
 // words are its last ones, and crashed that they are a report of the Go runtime.
 func exitOf(state *os.ProcessState, stopRequested, crashed bool, words string) Exit {
 	if state == nil {
@@ -107,7 +107,7 @@ func exitOf(state *os.ProcessState, stopRequested, crashed bool, words string) E
 	e := Exit{Code: state.ExitCode(), LastWords: words}
 	if ws, ok := state.Sys().(syscall.WaitStatus); ok && ws.Signaled() {
 		e.Kind, e.Signal = ExitKilled, ws.Signal().String()
-		// The order can arrive before the child has installed its handler.
+		// The signal can arrive before the child has installed its handler.
 		if stopRequested && ws.Signal() == syscall.SIGTERM {
 			e.Kind, e.LastWords = ExitRequested, ""
 		}

@@ -78,7 +78,7 @@ var boundsWords = []string{"runtime error: slice bounds out of range", "runtime 
 
 // damageWords are what etcd v3.7.5, raft v3.7.0 and bbolt v1.5.1 say when what
 // they read cannot be right. Words that a full disk, missing rights or another
-// version of etcd could explain are not among them: good data would be set aside.
+// version of etcd could explain are not among them: good data would be archived.
 var damageWords = []string{
 	// The log: server/storage/wal, wal/walpb, etcdserver/api/snap.
 	"crc mismatch",

@@ -157,7 +157,7 @@ func handsOver(t *testing.T, cs []Config, children []*Child) {
 		found = found || s.Leader == s.MemberID
 	}
 	if !found {
-		t.Error("after the leader's ordered stop no other member leads")
+		t.Error("after the leader's requested stop no other member leads")
 	}
 }
 
@@ -197,7 +197,7 @@ func TestForeignIDs(t *testing.T) {
 	next(t, ch, EventReady)
 }
 
-// TestEndOfInput: the end of standard input is an order to stop, before the
+// TestEndOfInput: the end of standard input is a request to stop, before the
 // quorum too, when embed's own Close would not return.
 func TestEndOfInput(t *testing.T) {
 	alone := members(t, 1, TLSFiles{})[0]

@@ -83,8 +83,8 @@ func (d *Deletion) Run(ctx context.Context, deleted func(keys int64)) error {
 	return nil
 }
 
-// Complete is Run, Count and, if asked, Compact. It calls progress with the sum of the deleted keys, and returns how many
-// are left.
+// Complete is Run, Count and, if asked, Compact. It calls progress with the sum of the deleted keys, and returns how
+// many are left.
 func (d *Deletion) Complete(ctx context.Context, compact bool,
 	progress func(deleted int64, compacting bool)) (left int64, err error) {
 	var deleted int64

@@ -137,8 +137,8 @@ const slowestWrite = 128 << 10
 const minRequestLimit = 1 << 20
 
 // Commit makes all changes in one transaction. It returns the new revision, or 0 and changes nothing if one of the keys
-// is not as it was seen, or if a key has appeared between two of one gap. By default etcd takes 128 changes at once, and
-// 1.5 MB (v3.7.5 server/embed/config.go).
+// is not as it was seen, or if a key has appeared between two of one gap. By default etcd takes 128 changes at once,
+// and 1.5 MB (v3.7.5 server/embed/config.go).
 func (c *Client) Commit(ctx context.Context, writes []Write) (revision int64, err error) {
 	txn := txnOf(writes, true)
 	revision, err = c.commit(ctx, txn, writes)

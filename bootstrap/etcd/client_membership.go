@@ -153,5 +153,6 @@ func (c *Client) ReadRevision(ctx context.Context) (bootstrap.RevisionRead, erro
 	if err != nil {
 		return bootstrap.RevisionRead{}, fmt.Errorf("cannot read the cluster's revision: %w", err)
 	}
-	return bootstrap.RevisionRead{Revision: r.Header.GetRevision(), Cluster: bootstrap.FormatID(r.Header.GetClusterId())}, nil
+	return bootstrap.RevisionRead{Revision: r.Header.GetRevision(),
+		Cluster: bootstrap.FormatID(r.Header.GetClusterId())}, nil
 }

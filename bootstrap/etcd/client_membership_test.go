@@ -92,7 +92,7 @@ func refusedJoins(t *testing.T, c Config, stranger string) {
 	}
 }
 
-// led hands leadership to the second board, which then is ended without an order.
+// led hands leadership to the second board, which then is ended without a request to stop.
 func led(t *testing.T, c *Client, cs []Config, children []*Child, ids []string) {
 	t.Helper()
 	if err := c.MoveLeader(t.Context(), cs[1].ClientURL, ids[1]); err == nil {
@@ -136,7 +136,8 @@ func stored(t *testing.T, c Config, id, cluster string, learner bool) {
 // unborn wants no log in the data directory.
 func unborn(t *testing.T, c Config) {
 	t.Helper()
-	if d, err := subprocess().Inspect(t.Context(), c.Dir); err != nil || d.State != bootstrap.DiskEmpty && d.State != bootstrap.DiskUnborn {
+	if d, err := subprocess().Inspect(t.Context(), c.Dir); err != nil ||
+		d.State != bootstrap.DiskEmpty && d.State != bootstrap.DiskUnborn {
 		t.Errorf("it left data: %+v, %v", d, err)
 	}
 }

@@ -24,13 +24,13 @@ const lockLease clientv3.LeaseID = 0x6d75737465720001
 // blocks further restarts.
 const RestartLockTTL = 75 * time.Second
 
-// lockMargin is how much longer the lock lives than its owner's mark. It exceeds the time for which the mark's grant
-// can be in flight after the lock's, and the lock's revocation after the mark's. A request times out after 3 s.
+// lockMargin is how much longer the lock lives than the holder's lease. It exceeds the time for which that lease's
+// grant can be in flight after the lock's, and the lock's revocation after that lease's. A request times out after 3 s.
 const lockMargin = 15 * time.Second
 
-// ownerLeaseOf returns the ID of the mark: a second lease that names the member as the lock's owner. The mark is
+// ownerLeaseOf returns the ID of the holder's lease, a second lease that names the member as the lock's holder. It is
 // granted after the lock and revoked before it. One leader's clock counts both down, and a new leader resets both to
-// their full TTL (server/lease/lessor.go, Promote). So the member holds the lock while its mark lives, regardless of
+// their full TTL (server/lease/lessor.go, Promote). So the member holds the lock while this lease lives, regardless of
 // its board's clock and across reboots.
 func ownerLeaseOf(member string) (clientv3.LeaseID, error) {
 	id, err := parseID(member)
@@ -40,15 +40,15 @@ func ownerLeaseOf(member string) (clientv3.LeaseID, error) {
 	return clientv3.LeaseID(id &^ (1 << 63)), nil
 }
 
-// TakeRestartLock takes the restart lock, which lets one voter at a time go down. The member holds the lock for at least left,
-// counted from before the call: hold for a new lock, less for one that it already held.
+// TakeRestartLock takes the restart lock, which lets one voter at a time go down. The member holds the lock for at
+// least left, counted from before the call: hold for a new lock, less for one that it already held.
 //
 // hold is in whole seconds and must be at least 1.5 election timeouts. etcd extends a shorter TTL
-// (server/etcdserver/server.go, minTTL), and the mark would then live as long as the lock.
+// (server/etcdserver/server.go, minTTL), and the holder's lease would then live as long as the lock.
 //
-// The error is [bootstrap.ErrRestartLockTaken] while another board holds the lock or this board's earlier lock is about to
-// expire, and [bootstrap.ErrNoRestartLock] while an etcd alarm blocks all writes. After any other error the member may hold
-// the lock.
+// The error is [bootstrap.ErrRestartLockTaken] while another board holds the lock or this board's earlier lock is about
+// to expire, and [bootstrap.ErrNoRestartLock] while an etcd alarm blocks all writes. After any other error the member
+// may hold the lock.
 func (c *Client) TakeRestartLock(ctx context.Context, member string, hold time.Duration) (left time.Duration, err error) {
 	holderLease, err := ownerLeaseOf(member)
 	if err != nil {
@@ -64,13 +64,13 @@ func (c *Client) TakeRestartLock(ctx context.Context, member string, hold time.D
 	case lock > 0:
 		return 0, bootstrap.ErrRestartLockTaken
 	}
-	// Grant the lock first. A lock without a mark has no owner and expires, whereas a mark without its lock could
-	// release a lock that another board has taken since.
+	// Grant the lock first. A lock without a holder's lease has no owner and expires, whereas a holder's lease without
+	// its lock could release a lock that another board has taken since.
 	if err := c.grant(ctx, lockLease, hold+lockMargin); err != nil {
 		return 0, err
 	}
 	if left > 0 {
-		// The mark is left over from an earlier lock.
+		// The holder's lease is left over from an earlier lock.
 		if _, err := c.revoke(ctx, holderLease); err != nil {
 			return 0, err
 		}
@@ -81,9 +81,9 @@ func (c *Client) TakeRestartLock(ctx context.Context, member string, hold time.D
 	return hold, nil
 }
 
-// ReleaseRestartLock releases the restart lock if the member holds it. Otherwise it does nothing, and had is false. It returns
-// [bootstrap.ErrRestartLockTaken] if the member has a mark that does not match the lock, for example after an election between
-// the two reads; the caller then retries.
+// ReleaseRestartLock releases the restart lock if the member holds it. Otherwise it does nothing, and had is false. It
+// returns [bootstrap.ErrRestartLockTaken] if the member has a holder's lease that does not match the lock, for example
+// after an election between the two reads; the caller then retries.
 func (c *Client) ReleaseRestartLock(ctx context.Context, member string) (had bool, err error) {
 	holderLease, err := ownerLeaseOf(member)
 	if err != nil {
@@ -99,8 +99,8 @@ func (c *Client) ReleaseRestartLock(ctx context.Context, member string) (had boo
 	return c.revokeLock(ctx, holderLease)
 }
 
-// revokeLock revokes the mark, and then the lock if the mark still existed. Only that revocation proves ownership,
-// because an earlier read may be stale.
+// revokeLock revokes the holder's lease, and then the lock if that lease still existed. Only that revocation proves
+// ownership, because an earlier read may be stale.
 func (c *Client) revokeLock(ctx context.Context, holderLease clientv3.LeaseID) (had bool, err error) {
 	if had, err = c.revoke(ctx, holderLease); err != nil || !had {
 		return false, err
@@ -109,19 +109,20 @@ func (c *Client) revokeLock(ctx context.Context, holderLease clientv3.LeaseID) (
 	return true, err
 }
 
-// owns reports whether a mark belongs to this lock, judging by their remaining TTLs: the mark is granted shortly after
-// the lock. A leftover mark, which outlives its lock if a leader applies it late, is much older than another board's
-// lock. The limit is twice the margin because a new leader adds its election timeout to a lock from the previous term.
+// owns reports whether a holder's lease belongs to this lock, judging by their remaining TTLs: that lease is granted
+// shortly after the lock. A leftover lease, which outlives its lock if a leader applies it late, is much older than
+// another board's lock. The limit is twice the margin because a new leader adds its election timeout to a lock from the
+// previous term.
 func owns(lock, holderTTL time.Duration) bool {
 	return holderTTL > 0 && lock >= holderTTL && lock-holderTTL <= 2*lockMargin
 }
 
-// leaseTTLs returns the remaining TTLs of the lock and of a mark, rounded down to whole seconds; not positive for a
-// lease that does not exist. The leader answers from its applied state.
+// leaseTTLs returns the remaining TTLs of the lock and of a holder's lease, rounded down to whole seconds; not positive
+// for a lease that does not exist. The leader answers from its applied state.
 func (c *Client) leaseTTLs(ctx context.Context, holderLease clientv3.LeaseID) (lock, left time.Duration, err error) {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
-	// Read the mark first: in the other order a slow answer would widen the gap between the two TTLs.
+	// Read the holder's lease first: in the other order a slow answer would widen the gap between the two TTLs.
 	for _, l := range []struct {
 		id   clientv3.LeaseID
 		left *time.Duration

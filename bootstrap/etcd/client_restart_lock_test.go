@@ -19,14 +19,15 @@ func TestRestartLock(t *testing.T) {
 	c := dial(t, m)
 
 	has, lacks := mustGetOneLock(t, m)
-	if left, err := dial(t, m).TakeRestartLock(t.Context(), has, time.Minute); err != nil || left <= 0 || left > time.Minute {
-		t.Errorf("who has the turn is told that it has it for %v more (%v)", left, err)
+	if left, err := dial(t, m).TakeRestartLock(t.Context(), has, time.Minute); err != nil ||
+		left <= 0 || left > time.Minute {
+		t.Errorf("the lock's holder is told that it has it for %v more (%v)", left, err)
 	}
 	if had, err := c.ReleaseRestartLock(t.Context(), lacks); had || err != nil {
-		t.Errorf("another's turn is given back: %v, %v", had, err)
+		t.Errorf("another member's lock is released: %v, %v", had, err)
 	}
 	if _, err := c.TakeRestartLock(t.Context(), lacks, time.Minute); !errors.Is(err, bootstrap.ErrRestartLockTaken) {
-		t.Errorf("a turn that is another's: %v", err)
+		t.Errorf("a lock that another member holds: %v", err)
 	}
 	for _, want := range []bool{true, false} {
 		if had, err := c.ReleaseRestartLock(t.Context(), has); had != want || err != nil {
@@ -34,14 +35,14 @@ func TestRestartLock(t *testing.T) {
 		}
 	}
 	if left, err := c.TakeRestartLock(t.Context(), lacks, time.Minute); left != time.Minute || err != nil {
-		t.Errorf("a turn that was given back is taken for %v: %v", left, err)
+		t.Errorf("a lock that was released is taken for %v: %v", left, err)
 	}
 	if rev, err := c.Revision(t.Context()); err != nil || rev != 1 {
 		t.Errorf("revision %d (%v) of a cluster that nobody wrote to, want 1", rev, err)
 	}
 	if _, err := c.TakeRestartLock(t.Context(), "none", time.Minute); err == nil || !strings.Contains(err.Error(),
 		`"none": not a valid member ID`) {
-		t.Errorf("the turn of what is no member: %v", err)
+		t.Errorf("the lock for an ID that is not a member's: %v", err)
 	}
 	if _, err := c.ReleaseRestartLock(t.Context(), lacks); err != nil {
 		t.Fatal(err)
@@ -71,11 +72,11 @@ func mustGetOneLock(t *testing.T, m Config) (has, lacks string) {
 	case second == nil && errors.Is(first, bootstrap.ErrRestartLockTaken):
 		return ids[1], ids[0]
 	}
-	t.Fatalf("two members that ask at once got %v and %v, want one turn", first, second)
+	t.Fatalf("two members that ask at once got %v and %v, want one lock", first, second)
 	return "", ""
 }
 
-// mustNotTrustHalves leaves a lock without a mark behind, and a mark without a lock.
+// mustNotTrustHalves leaves behind a lock without a holder's lease, and a holder's lease without a lock.
 func mustNotTrustHalves(t *testing.T, c *Client) {
 	t.Helper()
 	if err := c.grant(t.Context(), lockLease, time.Minute); err != nil {
@@ -84,28 +85,28 @@ func mustNotTrustHalves(t *testing.T, c *Client) {
 	if _, err := c.TakeRestartLock(t.Context(), "1", time.Minute); !errors.Is(err, bootstrap.ErrRestartLockTaken) {
 		t.Errorf("a lock that is nobody's: %v", err)
 	}
-	// The mark is older than this lock by more than it can be.
+	// The holder's lease is older than this lock by more than it can be.
 	if err := c.grant(t.Context(), 1, 20*time.Second); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := c.TakeRestartLock(t.Context(), "1", time.Minute); !errors.Is(err, bootstrap.ErrRestartLockTaken) {
-		t.Errorf("a mark of another lock: %v", err)
+		t.Errorf("a holder's lease of another lock: %v", err)
 	}
 	if had, err := c.ReleaseRestartLock(t.Context(), "1"); had || !errors.Is(err, bootstrap.ErrRestartLockTaken) {
-		t.Errorf("another's lock is given back by a mark that is left over: %v, %v", had, err)
+		t.Errorf("another's lock is released by a leftover holder's lease: %v, %v", had, err)
 	}
-	// A mark that went after it was read.
+	// A holder's lease that ended after it was read.
 	if had, err := c.revokeLock(t.Context(), 2); had || err != nil {
-		t.Errorf("another's lock is given back without a mark: %v, %v", had, err)
+		t.Errorf("another's lock is released without a holder's lease: %v, %v", had, err)
 	}
 	if was, err := c.revoke(t.Context(), lockLease); !was || err != nil {
 		t.Fatalf("the lock is gone: %v, %v", was, err)
 	}
 	if had, err := c.ReleaseRestartLock(t.Context(), "1"); had || !errors.Is(err, bootstrap.ErrRestartLockTaken) {
-		t.Errorf("a turn of which only the mark is left is given back: %v, %v", had, err)
+		t.Errorf("a lock of which only the holder's lease is left is released: %v, %v", had, err)
 	}
 	if left, err := c.TakeRestartLock(t.Context(), "1", time.Minute); left != time.Minute || err != nil {
-		t.Errorf("with a mark that is left over the turn is taken for %v: %v", left, err)
+		t.Errorf("with a leftover holder's lease the lock is taken for %v: %v", left, err)
 	}
 	if had, err := c.ReleaseRestartLock(t.Context(), "1"); !had || err != nil {
 		t.Errorf("given back: %v, %v", had, err)
@@ -120,13 +121,13 @@ func TestOwns(t *testing.T) {
 		want            bool
 	}{
 		{"just taken", 90 * s, 75 * s, true},
-		{"the mark was late", 80 * s, 75 * s, true},
+		{"the holder's lease was late", 80 * s, 75 * s, true},
 		{"read a second apart", 90 * s, 74 * s, true},
 		{"an election between the grants", 100 * s, 75 * s, true},
-		{"the mark is over", 15 * s, 0, false},
-		{"there is no mark", 60 * s, -s, false},
+		{"the holder's lease is over", 15 * s, 0, false},
+		{"there is no holder's lease", 60 * s, -s, false},
 		{"nothing is there", -s, -s, false},
-		{"the mark outlives its lock", 5 * s, 10 * s, false},
+		{"the holder's lease outlives its lock", 5 * s, 10 * s, false},
 		{"the lock is over", -s, 10 * s, false},
 		{"the lock is another's", 90 * s, 15 * s, false},
 		{"at most twice the margin", 90 * s, 60 * s, true},
@@ -145,14 +146,14 @@ func mustGrantNoLockWithoutSpace(t *testing.T, c *Client) {
 	}
 	if _, err := c.TakeRestartLock(t.Context(), "1", time.Minute); !errors.Is(err, bootstrap.ErrNoRestartLock) ||
 		!strings.Contains(err.Error(), "quota") {
-		t.Errorf("a turn that etcd has no space for: %v", err)
+		t.Errorf("a lock that etcd has no space for: %v", err)
 	}
 	if err := c.Unfence(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// mustEndByItself wants a turn that nobody gives back to end, first for who has it.
+// mustEndByItself checks that a lock that nobody releases expires, and that it expires for its holder first.
 func mustEndByItself(t *testing.T, c *Client) {
 	t.Helper()
 	if _, err := c.TakeRestartLock(t.Context(), "1", 2*time.Second); err != nil {
@@ -173,7 +174,7 @@ func mustEndByItself(t *testing.T, c *Client) {
 	until("its time is over for who has it",
 		func(err error) bool { return errors.Is(err, bootstrap.ErrRestartLockTaken) }, "1")
 	if _, err := c.TakeRestartLock(t.Context(), "2", time.Minute); !errors.Is(err, bootstrap.ErrRestartLockTaken) {
-		t.Errorf("another takes a turn whose time is not over for all: %v", err)
+		t.Errorf("another member takes a lock that has not yet expired for all: %v", err)
 	}
 	until("another takes it", func(err error) bool { return err == nil }, "2")
 }

@@ -107,7 +107,7 @@ type Config struct {
 	// "warn", "error". Empty lets [Spawn] choose what its logger would show.
 	LogLevel string `json:"log_level,omitempty"`
 
-	// Errand is what [Apart] has the child do instead of running a server.
+	// Errand is what [Subprocess] has the child do instead of running a server.
 	Errand *job `json:"errand,omitempty"`
 }
 

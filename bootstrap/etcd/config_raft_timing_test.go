@@ -7,7 +7,7 @@ import (
 )
 
 // TestMembersOfTwoRaftTimings lets members of one cluster run with other periods than the
-// rest, as they do while a change of pace goes round: in each mixture the cluster
+// rest, as they do while a change of the raft timing goes round: in each mixture the cluster
 // takes writes.
 func TestMembersOfTwoRaftTimings(t *testing.T) {
 	t.Parallel()

@@ -5,7 +5,7 @@
 //
 //   - [Spawn] runs a member as a [Child] process, in which [Serve] runs etcd's embedded server.
 //   - [Dial] returns a [Client] for the membership, keys, users, locks and maintenance.
-//   - [Apart] runs offline jobs, such as inspecting a data directory or recovering from a snapshot.
+//   - [Subprocess] runs offline jobs, such as inspecting a data directory or recovering from a snapshot.
 //
 // The server needs its own process because etcd exits on faults such as a damaged database or a full disk, from
 // goroutines that the embedding program does not control. A server that hangs also cannot be closed or started again.

@@ -96,7 +96,7 @@ func spawnCommand(t *testing.T, args []string, c Config) *Child {
 	return ch
 }
 
-// next waits for an event of a child that must be of this kind. Progress, members, marks and
+// next waits for an event of a child that must be of this kind. Progress, members, log positions and
 // reports of slowness, which come when they like, are passed over unless they are waited for.
 func next(t *testing.T, ch *Child, kind EventKind) Event {
 	t.Helper()

@@ -46,7 +46,7 @@ type Data struct {
 	Size int64
 }
 
-// inspectWith is [Apart.Inspect] with a way to read the database.
+// inspectWith is [Subprocess.Inspect] with a way to read the database.
 func inspectWith(dir string, beside []string, read func(path string) (databaseInfo, error)) (Data, error) {
 	d, err := inspect(dir, beside, read)
 	if err != nil {

@@ -30,14 +30,16 @@ func TestLogEndNotKnown(t *testing.T) {
 		if err := os.Truncate(file(dir), lastRecord(t, dir)-3); err != nil {
 			t.Fatal(err)
 		}
-		if d, err := subprocess().Inspect(t.Context(), dir); err != nil || !d.Torn || d.Log != (bootstrap.LogPosition{Term: 2, Index: 7}) {
+		if d, err := subprocess().Inspect(t.Context(), dir); err != nil || !d.Torn ||
+			d.Log != (bootstrap.LogPosition{Term: 2, Index: 7}) {
 			t.Errorf("%+v, %v", d, err)
 		}
 	})
 	t.Run("damaged", func(t *testing.T) {
 		dir := copied(t, whole)
 		overwrite(t, file(dir), lastRecord(t, dir)-12, []byte{0xff, 0xfe, 0xfd})
-		if d, err := subprocess().Inspect(t.Context(), dir); err != nil || d.State != bootstrap.DiskDamaged || d.Log != (bootstrap.LogPosition{}) {
+		if d, err := subprocess().Inspect(t.Context(), dir); err != nil || d.State != bootstrap.DiskDamaged ||
+			d.Log != (bootstrap.LogPosition{}) {
 			t.Errorf("%+v, %v", d, err)
 		}
 	})
@@ -65,8 +67,8 @@ func copied(t *testing.T, from string) (dir string) {
 	return dir
 }
 
-// TestLogEndOfMember: a real member's log ends where the member said that it was, in
-// order or not, and with snapshots in it.
+// TestLogEndOfMember: a real member's log ends where the member said that it was, whether it stopped cleanly or not,
+// and with snapshots in it.
 func TestLogEndOfMember(t *testing.T) {
 	t.Parallel()
 	c := members(t, 1, TLSFiles{})[0]

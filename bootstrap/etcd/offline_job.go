@@ -17,8 +17,8 @@ import (
 	"muster/bootstrap/etcd/internal/offline"
 )
 
-// Subprocess runs offline jobs, which read or change a database that no server has open, in a child process. A damaged page
-// can make bbolt panic in a goroutine that nothing recovers, and a cycle of pages exhausts the memory. The caller
+// Subprocess runs offline jobs, which read or change a database that no server has open, in a child process. A damaged
+// page can make bbolt panic in a goroutine that nothing recovers, and a cycle of pages exhausts the memory. The caller
 // survives both.
 type Subprocess struct {
 	Argv []string // a command that runs [Serve]
@@ -30,14 +30,14 @@ type job struct {
 	Inspect    string            `json:"inspect,omitempty"`    // a database, by path
 	Snapshot   string            `json:"snapshot,omitempty"`   // a snapshot file, by path
 	Restore    string            `json:"restore,omitempty"`    // a snapshot file, into the configuration's Dir
-	Remake     string            `json:"remake,omitempty"`     // data to put into the configuration's Dir: [Apart.Remake]
+	Remake     string            `json:"remake,omitempty"`     // into the configuration's Dir: [Subprocess.Remake]
 	NoLog      bool              `json:"no_log,omitempty"`     // with Remake: do without a log that is gone or damaged
 	HashAt     int64             `json:"hash_at,omitempty"`    // of the keys in the configuration's Dir, at this revision
 	Raise      uint64            `json:"raise,omitempty"`      // the generation for the revisions in the Dir
 	Least      int64             `json:"least,omitempty"`      // with Raise: see [Remaking]
 	Manifest   []byte            `json:"manifest,omitempty"`   // with Snapshot: written into that file
-	Extract    *extraction       `json:"extract,omitempty"`    // with Snapshot: [Apart.ExtractKeys]
-	Convert    *Stock            `json:"convert,omitempty"`    // into the configuration's Dir: [Apart.Convert]
+	Extract    *extraction       `json:"extract,omitempty"`    // with Snapshot: [Subprocess.ExtractKeys]
+	Convert    *Stock            `json:"convert,omitempty"`    // into the configuration's Dir: [Subprocess.Convert]
 	Defragment bool              `json:"defragment,omitempty"` // the database in the configuration's Dir
 	Readdress  map[string]string `json:"readdress,omitempty"`  // of the configuration's Dir, see [Readdress]
 }
@@ -99,7 +99,7 @@ func (a Subprocess) Readdress(ctx context.Context, dir string, urls map[string]s
 	return f.Changed, err
 }
 
-// jobExitError is the error of a job whose child did not end in order.
+// jobExitError is the error of a job whose child did not exit cleanly.
 type jobExitError struct{ Exit }
 
 func (d jobExitError) Error() string { return d.String() }

@@ -38,7 +38,7 @@ func wayside(t *testing.T, cs []Config, ready []Event) (urls map[string]string) 
 		toldOf(t, ch, Event{}, urls)
 	}
 	for i, ch := range children {
-		// In order: what is committed is in the log of a server that was killed only
+		// Stop cleanly: what is committed is in the log of a server that was killed only
 		// as of the last write that it had to sync.
 		if err := ch.Stop(soon(t)); err != nil {
 			t.Fatal(err)
@@ -148,7 +148,7 @@ func TestHoldAddresses(t *testing.T) {
 		t.Fatal(err)
 	}
 	toldOf(t, ch, Event{}, map[string]string{ready.MemberID: past})
-	// Without the order to hold addresses the log wins, and the database may follow
+	// Unless the server is told to hold its addresses, the log wins, and the database may follow
 	// as soon as the server has published itself.
 	for _, hold := range []bool{false, true} {
 		kill(t, ch)

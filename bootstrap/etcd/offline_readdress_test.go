@@ -162,7 +162,7 @@ func edit(t *testing.T, dir string, f func(*bolt.Bucket) error) {
 	}
 }
 
-// TestReaddressRefused are databases and orders that Readdress must leave alone.
+// TestReaddressRefused are the databases and requests that Readdress must refuse.
 func TestReaddressRefused(t *testing.T) {
 	t.Parallel()
 	c, ready := made(t)

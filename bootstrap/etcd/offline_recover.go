@@ -6,7 +6,7 @@ import (
 	"fmt"
 )
 
-// Remaking holds the arguments of [Apart.Remake].
+// Remaking holds the arguments of [Subprocess.Remake].
 type Remaking struct {
 	From     string // the data directory of a stopped member, which is only read; or
 	Snapshot string // a snapshot file

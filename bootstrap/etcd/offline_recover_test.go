@@ -73,7 +73,8 @@ func TestRemakeLosesNothing(t *testing.T) {
 
 		next := members(t, 1, files)[0]
 		next.Name, next.Token = "next", fmt.Sprint("next", round)
-		revision, err := subprocess().Remake(soon(t), Remaking{From: cs[0].Dir, Generation: 2, Server: next, AccessOff: true})
+		revision, err := subprocess().Remake(soon(t),
+			Remaking{From: cs[0].Dir, Generation: 2, Server: next, AccessOff: true})
 		if err != nil || revision <= Leap {
 			t.Fatalf("round %d: revision %d, %v", round, revision, err)
 		}

@@ -36,5 +36,5 @@ func (a Subprocess) Reopen(ctx context.Context, r Rehearsal, client TLSFiles, us
 	})
 }
 
-// NoLog reports whether [Apart.Reopen] has made this client's server without the log of the old data.
+// NoLog reports whether [Subprocess.Reopen] has made this client's server without the log of the old data.
 func (c *Client) NoLog() bool { return c.noLog }

@@ -61,5 +61,5 @@ func (a Subprocess) SealSnapshot(ctx context.Context, path string, manifest []by
 }
 
 // ReadManifest returns the manifest of a snapshot file, or nil if it has none. It reads in this process, so
-// [Apart.ReadSnapshot] must have found the file sound.
+// [Subprocess.ReadSnapshot] must have found the file sound.
 func ReadManifest(path string) (manifest []byte, err error) { return offline.ReadManifest(path) }

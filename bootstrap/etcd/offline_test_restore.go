@@ -87,7 +87,7 @@ func (c *Config) listenOnLoopback() error {
 }
 
 // serveOnce starts a server that only a loopback address reaches, waits until it has applied its whole log, calls use
-// with its client URL, and ends it in order.
+// with its client URL, and stops it cleanly.
 func (a Subprocess) serveOnce(ctx context.Context, c Config, use func(clientURL string) error) error {
 	if err := c.listenOnLoopback(); err != nil {
 		return err

@@ -73,7 +73,7 @@ func TestAccessControlLetsRootWork(t *testing.T) {
 		t.Errorf("root cannot move leadership: %v", err)
 	}
 	for i, ch := range children {
-		// Every change is told within a second, a mark only after five.
+		// Every change is told within a second, a log position only after five.
 		for end := time.After(2 * time.Second); ; {
 			select {
 			case e := <-ch.Events():

@@ -27,11 +27,13 @@ func TestApplied(t *testing.T) {
 		{"nothing applied yet", []sample{{bootstrap.LogPosition{}, 5, bootstrap.LogPosition{}},
 			{bootstrap.LogPosition{}, 5, bootstrap.LogPosition{}},
 			{at(6), 6, bootstrap.LogPosition{}}, {at(6), 6, at(6)}}},
-		{"a card that stalls", []sample{{at(5), 5, bootstrap.LogPosition{}}, {at(9), 5, at(5)}, {at(9), 5, bootstrap.LogPosition{}},
+		{"a card that stalls", []sample{{at(5), 5, bootstrap.LogPosition{}}, {at(9), 5, at(5)},
+			{at(9), 5, bootstrap.LogPosition{}},
 			{at(9), 9, at(9)}}},
 		{"how much is saved is not known", []sample{{at(5), 0, bootstrap.LogPosition{}}, {at(5), 0, bootstrap.LogPosition{}},
 			{at(5), 5, at(5)}}},
-		{"a new term alone", []sample{{at(5), 5, bootstrap.LogPosition{}}, {bootstrap.LogPosition{Term: 3, Index: 6}, 6, at(5)},
+		{"a new term alone", []sample{{at(5), 5, bootstrap.LogPosition{}},
+			{bootstrap.LogPosition{Term: 3, Index: 6}, 6, at(5)},
 			{bootstrap.LogPosition{Term: 3, Index: 6}, 6, bootstrap.LogPosition{Term: 3, Index: 6}}}},
 	} {
 		t.Run(row.name, func(t *testing.T) {

@@ -13,8 +13,8 @@ import (
 	"muster/bootstrap/etcd/internal/embedded"
 )
 
-// Each report changes the board's badge, which wakes all boards. So a member that catches up quickly makes none, and
-// a slow one makes few.
+// Each report changes the board's gossip metadata, which wakes all boards. So a member that catches up quickly makes
+// none, and a slow one makes few.
 const (
 	catchUpAfter = 3 * time.Second
 	catchUpEvery = 10 * time.Second

@@ -88,8 +88,8 @@ func TestChildTellsWhatItHasWritten(t *testing.T) {
 	c := members(t, 1, TLSFiles{})[0]
 	c.Dir = filepath.Join(onDisk(t), "etcd")
 	for name, end := range map[string]func(*Child){
-		"in order":  func(ch *Child) { _ = ch.Stop(soon(t)) },
-		"power cut": func(ch *Child) { kill(t, ch) },
+		"clean stop": func(ch *Child) { _ = ch.Stop(soon(t)) },
+		"power cut":  func(ch *Child) { kill(t, ch) },
 	} {
 		c.WritesEvery = 100 * time.Millisecond
 		ch := spawn(t, c)

@@ -241,7 +241,8 @@ func states(progress []bootstrap.Progress) map[string]string {
 	return m
 }
 
-// silent wants no event for three seconds in which f does something, but for the marks that come with time alone.
+// silent wants no event for three seconds in which f does something, but for the log positions that come with time
+// alone.
 func silent(t *testing.T, ch *Child, f func(until time.Time)) {
 	t.Helper()
 	f(time.Now().Add(3 * time.Second))

@@ -29,12 +29,12 @@ import (
 	"muster/bootstrap/etcd/internal/offline"
 )
 
-// callWorkers is how many goroutines gRPC reuses for calls. A new goroutine has to grow its stack several times on its way
-// through the interceptors, which takes a seventh of the processor time of a put. This does not limit the calls: when all
-// workers are busy, gRPC starts a new goroutine as usual.
+// callWorkers is how many goroutines gRPC reuses for calls. A new goroutine has to grow its stack several times on its
+// way through the interceptors, which takes a seventh of the processor time of a put. This does not limit the calls:
+// when all workers are busy, gRPC starts a new goroutine as usual.
 const callWorkers = 64
 
-// stopLimit is how long an ordered stop may take before the child leaves all
+// stopLimit is how long a requested stop may take before the child leaves all
 // the same. A leader waits up to 5 s + 2 election timeouts for a successor that
 // does not answer (etcdserver.TryTransferLeadershipOnShutdown); the log on disk
 // is safe at any moment, so there is nothing to lose but an election.
@@ -44,7 +44,7 @@ const stopLimit = 2 * time.Second
 // exit code, one of the Code constants, which its caller must pass to os.Exit at
 // once: goroutines of etcd are still alive. Events go to out and log lines to
 // logs. Each line that follows on in comes from [Child.SetWeakest] or
-// [Child.CutRevoked]. The end of in, SIGTERM and the end of ctx are orders to stop. exit is
+// [Child.CutRevoked]. The end of in, SIGTERM and the end of ctx are requests to stop. exit is
 // os.Exit; it is called from etcd's goroutines after an error at level fatal or
 // panic, which cannot be survived, and must not return.
 //
@@ -60,7 +60,7 @@ type starter func(*embed.Config) (*embed.Etcd, error)
 func serveWith(ctx context.Context, start starter, in io.Reader, out, logs io.Writer, exit func(int)) int {
 	// Ctrl-C in a terminal reaches every process of the foreground; the parent
 	// alone decides. A dead parent's pipes must not kill us in the middle of the
-	// ordered stop that its death begins, which SIGPIPE would do on the first
+	// clean stop that its death begins, which SIGPIPE would do on the first
 	// log line.
 	signal.Ignore(syscall.SIGINT, syscall.SIGHUP, syscall.SIGPIPE)
 	ctx, cancel := signal.NotifyContext(ctx, syscall.SIGTERM)
@@ -270,7 +270,7 @@ func superviseServer(ctx context.Context, c Config, e *embed.Etcd, clients *clie
 	go defragmentOnRequest(ctx, e.Server, h.pages, lg)
 	go stepDownOnRequest(ctx, h.Transport)
 	readyReported := make(chan struct{})
-	// It ends with the order to stop or with the server. Nobody waits for it: the
+	// It ends with the request to stop or with the server. Nobody waits for it: the
 	// process ends at once, and must not hang because it does.
 	go pollServer(ctx, c, e, clients, load, h, list, readyReported, r)
 	var intact <-chan error

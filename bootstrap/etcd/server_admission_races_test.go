@@ -27,8 +27,8 @@ import (
 	"muster/bootstrap/etcd/internal/admission"
 )
 
-// gatedMember runs in the test's process, so that the test can see which calls pass the memory check. Its gate assumes a
-// board of 2 MiB, on which a response of one large value is too much.
+// gatedMember runs in the test's process, so that the test can see which calls pass the memory check. Its gate assumes
+// a board of 2 MiB, on which a response of one large value is too much.
 type gatedMember struct {
 	server *etcdserver.EtcdServer
 	gate   *admission.Gate
@@ -78,7 +78,8 @@ func (m *gatedMember) mustPut(t *testing.T, prefix string, keys, bytes int) {
 	}
 }
 
-// A call that is not permitted is not sized. If it went on to etcd, it could meet a permission that was granted meanwhile.
+// A call that is not permitted is not sized. If it went on to etcd, it could meet a permission that was granted
+// meanwhile.
 func TestForbiddenCallIsNotAdmitted(t *testing.T) {
 	t.Parallel()
 	m := newGatedMember(t)

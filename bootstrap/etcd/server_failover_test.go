@@ -22,8 +22,8 @@ import (
 	"muster/internal/testproc"
 )
 
-// TestCallsEndWhenTheLeaderFallsSilent needs no clock. etcd by itself names the leader's failure only on the member that
-// has won the election, and lets a call about a lease time out; here both survivors must do better.
+// TestCallsEndWhenTheLeaderFallsSilent needs no clock. etcd by itself names the leader's failure only on the member
+// that has won the election, and lets a call about a lease time out; here both survivors must do better.
 func TestCallsEndWhenTheLeaderFallsSilent(t *testing.T) {
 	t.Parallel()
 	t.Run("with the memory check", func(t *testing.T) { silenceTheLeader(t, 1<<30) })

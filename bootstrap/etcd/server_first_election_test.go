@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// TestStopAtTheBarrier is a founder that is ordered to end while the first one's port is bound and not served.
+// TestStopAtTheBarrier is a founder that is asked to stop while the first one's port is bound and not served.
 func TestStopAtTheBarrier(t *testing.T) {
 	t.Parallel()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -34,7 +34,7 @@ func TestStopAtTheBarrier(t *testing.T) {
 	}
 }
 
-// unhurried is a pace at which raft by itself holds no election within the time of a test.
+// unhurried is a raft timing with which raft by itself holds no election within the time of a test.
 func unhurried(cs []Config) []Config {
 	for i := range cs {
 		cs[i].Heartbeat, cs[i].Election = time.Second, 50*time.Second

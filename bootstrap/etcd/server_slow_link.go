@@ -32,8 +32,8 @@ type sendQueues struct {
 	acked   map[int]uint64 // by socket: bytes that the peer has acknowledged, where more wait to be sent
 }
 
-// congested reports whether the network keeps the newest entry from a quorum for longer than a client's request may take.
-// Heartbeats travel on other connections and still arrive, so raft elects no other leader.
+// congested reports whether the network keeps the newest entry from a quorum for longer than a client's request may
+// take. Heartbeats travel on other connections and still arrive, so raft elects no other leader.
 func congested(before, now sendQueues, requestTimeout time.Duration) bool {
 	slow := 0
 	for socket, acked := range now.acked {
@@ -45,7 +45,8 @@ func congested(before, now sendQueues, requestTimeout time.Duration) bool {
 	return slow > now.spare
 }
 
-// spareFollowers returns how many more followers a quorum can do without. One that is not heard has no stream to measure.
+// spareFollowers returns how many more followers a quorum can do without. One that is not heard has no stream to
+// measure.
 func spareFollowers(members []bootstrap.Progress) int {
 	voters, heard := 0, 0
 	for _, m := range members {

@@ -15,7 +15,7 @@ import (
 	"google.golang.org/grpc"
 )
 
-// TestStopWhileCallsUseTheDatabase orders a stop under NOSPACE, while the agent's own remedies and a client's reads
+// TestStopWhileCallsUseTheDatabase requests a stop under NOSPACE, while the agent's own remedies and a client's reads
 // arrive without a pause.
 func TestStopWhileCallsUseTheDatabase(t *testing.T) {
 	for name, call := range map[string]func(context.Context, *Client, string) error{

@@ -25,9 +25,9 @@ var (
 type size int
 
 const (
-	always  size = iota
-	usual        // not with -short, not under the race detector
-	onOrder      // only in the release check: together some minutes more
+	always    size = iota
+	usual          // not with -short, not under the race detector
+	onRequest      // only in the release check: together some minutes more
 )
 
 var worlds = []struct {
@@ -37,7 +37,7 @@ var worlds = []struct {
 	{world{name: "3 boards Q=2, 2 proposals, 1 crash", terms: q2, boards: 3, quorum: 2, proposals: 2, crashes: 1,
 		prompt: true}, always},
 	{world{name: "3 boards Q=2, 2 proposals, 1 crash, late to itself", terms: q2, boards: 3, quorum: 2, proposals: 2,
-		crashes: 1}, onOrder},
+		crashes: 1}, onRequest},
 	{world{name: "3 boards Q=2, 3 proposals by 2 boards", terms: q2, boards: 3, quorum: 2, proposals: 3, proposers: 2,
 		prompt: true}, usual},
 	{world{name: "3 boards Q=3, 2 proposals, 2 crashes", terms: q3, boards: 3, quorum: 3, proposals: 2, crashes: 2,
@@ -53,9 +53,9 @@ var worlds = []struct {
 	{world{name: "4 boards Q=3, 2 proposals by 1 board, 1 wiped disk", terms: of4, boards: 4, quorum: 3, proposals: 2,
 		proposers: 1, wipes: 1, prompt: true, quietOneIn: 20}, usual},
 	{world{name: "4 boards Q=3, 2 proposals by 2 boards, proposer wiped", terms: of4, boards: 4, quorum: 3,
-		proposals: 2, proposers: 2, wipes: 1, fragile: "a", prompt: true, quietOneIn: 20}, onOrder},
+		proposals: 2, proposers: 2, wipes: 1, fragile: "a", prompt: true, quietOneIn: 20}, onRequest},
 	{world{name: "4 boards Q=3, 2 proposals by 2 boards, acceptor wiped", terms: of4, boards: 4, quorum: 3,
-		proposals: 2, proposers: 2, wipes: 1, fragile: "d", prompt: true, quietOneIn: 20}, onOrder},
+		proposals: 2, proposers: 2, wipes: 1, fragile: "d", prompt: true, quietOneIn: 20}, onRequest},
 }
 
 // mostStates keeps an exploration below 2 GiB, and `make worlds` runs two at once. Reaching it fails the test, since
@@ -71,7 +71,7 @@ func TestAgreement(t *testing.T) {
 			if w.size > always && (testing.Short() || raceEnabled) {
 				t.Skip("a large world: left out with -short and under the race detector")
 			}
-			if w.size == onOrder {
+			if w.size == onRequest {
 				testtier.Long(t)
 			}
 			t.Parallel()

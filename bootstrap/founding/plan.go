@@ -39,9 +39,9 @@ type Plan struct {
 	// founder whose record has a lower promise lost its disk, or has an older one: see
 	// [Record.Forgot].
 	Ballot Ballot `json:"ballot,omitzero"`
-	// Former are the IDs of the clusters before this one, which was made from the data of the last of them by order of
-	// the owner; none for one that was founded. Nobody votes on such a plan, and its generation is higher than that of
-	// the vote.
+	// Former are the IDs of the clusters before this one, which was made from the data of the last of them at the
+	// request of the owner; none for one that was founded. Nobody votes on such a plan, and its generation is higher
+	// than that of the vote.
 	Former []string `json:"former,omitempty"`
 	// Adopted is the ID of a cluster that was set up by hand, hex. Such a plan has neither founders nor a token, and
 	// nobody votes on it: every board that has data of the cluster makes the same one.
@@ -55,8 +55,8 @@ type Plan struct {
 	Restorer string `json:"restorer,omitempty"`
 	// Displaces says that the last of Former gives way to this cluster even if it works.
 	Displaces bool `json:"displaces,omitempty"`
-	// WrittenOff is whom the recoveries behind this plan knew to be lost or superseded: members by ID, and boards as the
-	// owner named them. It is empty only if a stored founding.json lacks it: see [Plan.Abridged].
+	// WrittenOff is whom the recoveries behind this plan knew to be lost or superseded: members by ID, and boards as
+	// the owner named them. It is empty only if a stored founding.json lacks it: see [Plan.Abridged].
 	WrittenOff []string `json:"written_off,omitempty"`
 }
 

@@ -10,7 +10,7 @@ import (
 type Terms struct {
 	// Cluster is the fleet's name.
 	Cluster string `json:"cluster"`
-	// Generation counts the foundings that an owner ordered, from 1.
+	// Generation counts the foundings that an owner requested, from 1.
 	Generation uint64 `json:"generation"`
 	// Boards is how many boards the owner says the fleet has at founding.
 	Boards int `json:"boards"`

@@ -17,7 +17,7 @@ import (
 // for the maintainer to judge, so any recorded pass of them counts.
 var afterChanges = []string{"fuzz", "sizing", "recipes"}
 
-// search runs the open-ended suites in turn.
+// search runs the open-ended suites one after another.
 type search struct {
 	// record is a file with a line for each suite whose last run passed: the suite, the version and the seed. The suite
 	// that ran last stands last.

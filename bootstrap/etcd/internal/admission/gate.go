@@ -174,7 +174,7 @@ func (g *Gate) unary(ctx context.Context, request any, _ *grpc.UnaryServerInfo, 
 	}
 	var response any
 	err = g.writeDelay.around(ctx, func() (err error) {
-		// The entry stays in memory when its client gives up, so it keeps its turn. etcd's own timeout ends the wait.
+		// The entry stays in memory when its client gives up, so it keeps its slot. etcd's own timeout ends the wait.
 		response, err = next(context.WithoutCancel(ctx), request)
 		return err
 	})

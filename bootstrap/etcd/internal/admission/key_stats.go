@@ -103,7 +103,8 @@ func (c *keyStats) add(r record) {
 		c.keys++
 		c.names.add(len(r.key))
 	}
-	// An unfinished compaction has left more records than keys. Too many are safe for sizes, but not for refusing writes.
+	// An unfinished compaction has left more records than keys. Too many are safe for sizes, but not for refusing
+	// writes.
 	if r.version == 1 || r.at.Main <= c.finished {
 		c.live, c.index = c.live+1, c.index+bootstrap.IndexMemory(len(r.key))
 	}

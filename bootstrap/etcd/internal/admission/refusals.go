@@ -13,14 +13,15 @@ import (
 )
 
 const (
-	// refusalPause is the least time from a request to its refusal. Many clients try again without a pause of their own.
+	// refusalPause is the least time from a request to its refusal. Many clients try again without a pause of their
+	// own.
 	refusalPause = 500 * time.Millisecond
 	// heldCall is about the memory of a call without its request: the goroutine and gRPC's stream.
 	heldCall = 32 << 10
 )
 
-// refusals holds refused calls and streams for a moment. Those that it has no memory for are answered at once. A refused
-// watch waits in its stream's [watchQueue].
+// refusals holds refused calls and streams for a moment. Those that it has no memory for are answered at once. A
+// refused watch waits in its stream's [watchQueue].
 type refusals struct {
 	bytes          clientLimit
 	clientOf       func(context.Context) client

@@ -41,8 +41,8 @@ func (s *watchStream) deliver(d delivery) (reached int64, err error) {
 	return 0, s.ServerStream.SendMsg(r)
 }
 
-// sendBatch sends the first whole revisions of a sequence that ends with the revision last. It uses the wished memory if
-// that is free, and waits only for what the first revision needs.
+// sendBatch sends the first whole revisions of a sequence that ends with the revision last. It uses the wanted amount
+// of memory if that is free, and waits only for what the first revision needs.
 func (s *watchStream) sendBatch(d delivery, all events, last, wanted int64) (reached int64, err error) {
 	if d.watch.prevKV {
 		all = s.withPrevious(all)

@@ -52,7 +52,7 @@ type account struct {
 	small bool
 }
 
-// throttle slows the writers down to the pace of the compactions. Once the database is tight, each client may add its
+// throttle slows the writers down to the rate of the compactions. Once the database is tight, each client may add its
 // share of the free room, and then waits until a compaction ends the round.
 type throttle struct {
 	Space

@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// Writes of these sizes wait for their turn. Smaller ones, such as the agent's, never queue behind larger ones.
+	// Writes of these sizes wait for a slot. Smaller ones, such as the agent's, never queue behind larger ones.
 	mediumWrite, largeWrite = 4 << 10, 64 << 10
 
 	// changeOverhead is what a member holds for each key that a write changes, beside copies of the name: the record in
@@ -105,9 +105,9 @@ type writeQueue struct {
 }
 
 func newWriteQueue(memory int64) *writeQueue {
-	turns := max(memory>>27, 4)
-	return &writeQueue{bytes: clientLimit{limit: memory / 8, modest: 2 << 20}, medium: make(chan struct{}, 32*turns),
-		large: make(chan struct{}, turns)}
+	slots := max(memory>>27, 4)
+	return &writeQueue{bytes: clientLimit{limit: memory / 8, modest: 2 << 20}, medium: make(chan struct{}, 32*slots),
+		large: make(chan struct{}, slots)}
 }
 
 // enter counts the bytes of a write that waits. If they are too many, it returns the error that etcd gives when it is
@@ -121,20 +121,20 @@ func (q *writeQueue) enter(c client, d *requestCost) (leave func(), err error) {
 	return func() { q.bytes.give(c, bytes) }, nil
 }
 
-// await waits for a write's turn.
+// await waits until a slot is free for a write.
 func (q *writeQueue) await(ctx context.Context, c client, d *requestCost) (done func(), err error) {
-	turns := q.medium
+	slots := q.medium
 	if d.bytes >= largeWrite {
-		turns = q.large
+		slots = q.large
 	}
 	leave, err := q.enter(c, d)
-	if err != nil || d.queues { // a candidate may wait for hours, so it takes no turn
+	if err != nil || d.queues { // a candidate may wait for hours, so it takes no slot
 		return leave, err
 	}
 	select {
-	case turns <- struct{}{}:
+	case slots <- struct{}{}:
 		return func() {
-			<-turns
+			<-slots
 			leave()
 		}, nil
 	case <-ctx.Done():

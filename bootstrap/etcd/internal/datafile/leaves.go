@@ -1,7 +1,8 @@
 package datafile
 
 // Leaves adds up the pages that etcd fills when it writes records in order. A leaf is filled to 90 %, has at least two
-// records, and takes whole pages (etcd v3.7.5 server/storage/backend/batch_tx.go, unsafePut; bbolt node.go, splitIndex).
+// records, and takes whole pages (etcd v3.7.5 server/storage/backend/batch_tx.go, unsafePut; bbolt node.go,
+// splitIndex).
 type Leaves struct {
 	PageSize int64
 

@@ -26,12 +26,15 @@ func TestTermsOfALog(t *testing.T) {
 		commit   bootstrap.LogPosition
 		branches []bootstrap.Branch
 	}{
-		{"the commit has the term of its entry", []bootstrap.LogPosition{position(1, 1), position(2, 2), position(3, 3)}, bootstrap.LogPosition{},
+		{"the commit has the term of its entry",
+			[]bootstrap.LogPosition{position(1, 1), position(2, 2), position(3, 3)}, bootstrap.LogPosition{},
 			position(2, 2), nil},
-		{"an era overwrites a tail", []bootstrap.LogPosition{position(1, 1), position(2, 2), position(2, 3), position(late, 2)},
+		{"an era overwrites a tail",
+			[]bootstrap.LogPosition{position(1, 1), position(2, 2), position(2, 3), position(late, 2)},
 			bootstrap.LogPosition{},
 			position(late, 2), []bootstrap.Branch{{Era: 5, From: position(1, 1)}}},
-		{"a snapshot hides where the era began", []bootstrap.LogPosition{position(1, 1), position(late, 91)}, position(late, 90),
+		{"a snapshot hides where the era began",
+			[]bootstrap.LogPosition{position(1, 1), position(late, 91)}, position(late, 90),
 			position(late, 90), nil},
 	} {
 		var end logEnd

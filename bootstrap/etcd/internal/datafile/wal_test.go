@@ -13,7 +13,7 @@ import (
 )
 
 // FuzzLog looks for logs that end the reader, or that it takes for whole without knowing whose they are. Databases are
-// read apart: bbolt may end its process.
+// read in a subprocess, because bbolt may end its process.
 func FuzzLog(f *testing.F) {
 	dir := filepath.Join(f.TempDir(), "wal")
 	id, err := proto.Marshal(&etcdserverpb.Metadata{NodeID: new(uint64(7)), ClusterID: new(uint64(9))})

@@ -26,7 +26,7 @@ func Attached(s *etcdserver.EtcdServer, do func()) bool {
 // RaftStatus is what raft says of itself. The server exports no way to it but this variable (etcd v3.7.5
 // server/etcdserver/raft.go), which yields nil before raft is started. Its answer
 // comes from raft's own goroutine, or is empty when that has ended (raft v3.7.0
-// node.go, Status); no one who has to answer an order waits for it all the same.
+// node.go, Status). Even so, code that has to answer a request never waits for it.
 func RaftStatus() (status raft.Status, ok bool) {
 	f, ok := expvar.Get("raft.status").(expvar.Func)
 	if !ok {

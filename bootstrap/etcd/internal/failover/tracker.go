@@ -140,8 +140,8 @@ func (f *Tracker) sweep(ctx context.Context, m Member, s sweep, changed <-chan s
 	if m.barrier(ctx) != nil {
 		return
 	}
-	// Two kinds of proposals may be behind the first barrier: one whose goroutine had not reached raft yet, and one that
-	// a former leader passes on to its successor.
+	// Two kinds of proposals may be behind the first barrier: one whose goroutine had not reached raft yet, and one
+	// that a former leader passes on to its successor.
 	select {
 	case <-time.After(m.heartbeat):
 	case <-ctx.Done():

@@ -54,9 +54,9 @@ func (l *Sessions) authenticate(ctx context.Context, r *pb.AuthenticateRequest,
 	return &pb.AuthenticateResponse{Header: login.Header, Token: string(t)}, err
 }
 
-// repeats reports whether a login would give its caller the ticket that the caller has sent along. etcd's client logs in
-// again for each stream that it opens, also for a refused one, and etcd would hash the password and write to the raft
-// log each time.
+// repeats reports whether a login would give its caller the ticket that the caller has sent along. etcd's client logs
+// in again for each stream that it opens, also for a refused one, and etcd would hash the password and write to the
+// raft log each time.
 func (l *Sessions) repeats(ctx context.Context, t ticket, r *pb.AuthenticateRequest) bool {
 	// The password may have been changed at another member.
 	if <-l.started; l.server.LinearizableReadNotify(ctx) != nil {

@@ -23,7 +23,8 @@ const (
 	heavyTraffic = 128 << 10
 	// recountEvery is how often many connections are counted.
 	recountEvery = 5 * time.Second
-	// leastOvershoot is more than ordinary requests allocate between two collections. With little memory, a tenth is not.
+	// leastOvershoot is more than ordinary requests allocate between two collections. With little memory, a tenth is
+	// not.
 	leastOvershoot = 32 << 20
 )
 
@@ -94,8 +95,8 @@ func (s *Shedder) nearlyFull() bool {
 	return s.memory > 0 && footprint() > s.memory*7/10+max(s.memory/10, leastOvershoot)
 }
 
-// footprint returns the memory that Go uses. Unlike the live heap, this counts what has arrived since the last collection,
-// and the gaps between objects, which can take a fifth of the memory.
+// footprint returns the memory that Go uses. Unlike the live heap, this counts what has arrived since the last
+// collection, and the gaps between objects, which can take a fifth of the memory.
 func footprint() int64 {
 	m := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"},
 		{Name: "/memory/classes/heap/free:bytes"}}

@@ -2,5 +2,5 @@
 // that cannot go through raft, such as recovering from a lost quorum or correcting all peer addresses at once.
 //
 // A damaged database can crash the process that reads it. The agent therefore runs this work in a child process, either
-// as a job of etcd.Apart or just before the server starts.
+// as a job of etcd.Subprocess or just before the server starts.
 package offline

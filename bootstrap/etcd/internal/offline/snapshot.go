@@ -178,7 +178,8 @@ func replaced(keys *bolt.Bucket, compacted, at int64) (map[string]bool, error) {
 	return old, nil
 }
 
-// changedBetween finds the keys that changed after one revision and until another, and says whether each is still there.
+// changedBetween finds the keys that changed after one revision and until another, and says whether each is still
+// there.
 func changedBetween(keys *bolt.Bucket, after, until int64) (map[keyDigest]bool, error) {
 	changed, c := map[keyDigest]bool{}, keys.Cursor()
 	from := mvcc.RevToBytes(mvcc.Revision{Main: after + 1}, mvcc.NewRevBytes())
