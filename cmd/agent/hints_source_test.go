@@ -23,7 +23,7 @@ const programs = `agent|sudo|apt|apt-get|chmod|chown|df|dmesg|dpkg|etcdctl|hostn
 
 var (
 	product    = regexp.MustCompile(`^(agent|bootstrap|cmd|discovery|internal|profiles|systemd)/`)
-	notProduct = regexp.MustCompile(`^internal/(testbuild|older)/|^internal/problem/command|_test\.go$|` +
+	notProduct = regexp.MustCompile(`^internal/testbuild/|^internal/problem/command|_test\.go$|` +
 		`^(bootstrap/judge|agent/internal/sim|cmd/agent/internal/(clitest|agenttest))/`)
 	formatVerb   = regexp.MustCompile(`%(\[\d\])?[.\d]*[sdfqv]|\{[A-Z_]+\}`) // or a remedy's placeholder
 	quotedSpan   = regexp.MustCompile("`([^`]+)`|\"([^\"\n]+)\"")

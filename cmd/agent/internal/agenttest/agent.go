@@ -35,10 +35,10 @@ type Agent struct {
 	BoardReports control.Reports
 
 	RecoverySource control.RecoverySource // who makes a new cluster
-	Refuse         string                 // why every order is refused; "" to take it
-	Fails          bool                   // what comes of an order is not told
-	After          []control.Status       // what status says once an order was taken
-	OnRequest      func(string)           // hears each order; may be nil
+	Refuse         string                 // why every request is refused; "" to take it
+	Fails          bool                   // a request fails, so its outcome is unknown
+	After          []control.Status       // what status says once a request was accepted
+	OnRequest      func(string)           // is called for each request; may be nil
 
 	control.Keeper
 	control.Issuer
@@ -111,7 +111,7 @@ func (f *Agent) Recover(ctx context.Context, r control.Recovery) (by control.Rec
 	return f.RecoverySource, refusal, err
 }
 
-// Request takes or refuses an order as the real agent does.
+// Request accepts or refuses a request as the real agent does.
 func (f *Agent) Request(_ context.Context, what bootstrap.Request) (refusal string, err error) {
 	f.Mu.Lock()
 	defer f.Mu.Unlock()

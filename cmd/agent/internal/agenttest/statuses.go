@@ -130,7 +130,7 @@ func VoterGone() control.Status {
 	return s
 }
 
-// Leaving is a voter that carries out the order to leave.
+// Leaving is a voter that is leaving the fleet on request.
 func Leaving() control.Status {
 	s := Healthy()
 	s.Board.State, s.Board.Why, s.Board.Since = "leave", "this board leaves; its member is removed", Now
@@ -169,7 +169,7 @@ func Copied() control.Status {
 	return s
 }
 
-// Emptied is a board whose data was set aside.
+// Emptied is a board whose data was moved to the archive.
 func Emptied() control.Status {
 	s := Healthy()
 	s.Board.Role, s.Board.State, s.Board.Why, s.Board.Life = "standby", "join/standby", "all seats are taken", "2222"

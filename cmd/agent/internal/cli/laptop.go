@@ -25,7 +25,7 @@ type Laptop struct {
 	key                    profiles.Files    // for etcd; zero: none was written
 	RemoveKey              func()
 	KeyInUse               bool // by connections that nobody closes
-	Followed               bool // the request of a restore or a deletion has failed, and the command has followed the order
+	Followed               bool // the command has followed a restore or a deletion whose request had failed
 }
 
 // SecretName names the secret of --profile; "" on a board.

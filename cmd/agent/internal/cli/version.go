@@ -31,19 +31,19 @@ func (a *App) ReadVersions() Versions {
 
 // stampedCommit returns the revision that go build recorded, with "-dirty" for a modified tree.
 func stampedCommit(settings []debug.BuildSetting) *string {
-	revision, mark := "", ""
+	revision, suffix := "", ""
 	for _, s := range settings {
 		switch {
 		case s.Key == "vcs.revision":
 			revision = s.Value
 		case s.Key == "vcs.modified" && s.Value == "true":
-			mark = "-dirty"
+			suffix = "-dirty"
 		}
 	}
 	if revision == "" {
 		return nil
 	}
-	return new(revision + mark)
+	return new(revision + suffix)
 }
 
 func (a *App) PrintVersions() error {

@@ -86,11 +86,11 @@ func fleetTable(views []boardView, elapsed, founded time.Duration, kept bool, p 
 	leader := leaderOf(views)
 	for _, v := range views {
 		role, state, why := v.describe()
-		mark := ""
+		label := ""
 		if v.On && v.Name == leader {
-			mark = "leader"
+			label = "leader"
 		}
-		fmt.Fprintf(t, "%d\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", v.Number, v.Name, v.Address, v.power(), role, mark, state,
+		fmt.Fprintf(t, "%d\t%s\t%s\t%s\t%s\t%s\t%s\t%s\n", v.Number, v.Name, v.Address, v.power(), role, label, state,
 			why)
 	}
 	t.Flush()

@@ -206,7 +206,7 @@ func (a *Adoption) TakeOver(ctx context.Context, say func(string)) error {
 	}
 	if err == nil {
 		say("Stopping the old etcd server and copying its data")
-		// Other boards may rely on this one now: an order to stop comes too late.
+		// Other boards may rely on this one now, so it is too late to interrupt the adoption.
 		err = adopting.TakeOver(context.WithoutCancel(ctx), d, journal.Server, journal.Cluster, false, a.Reader)
 	}
 	if err != nil {

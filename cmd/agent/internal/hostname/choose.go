@@ -41,12 +41,12 @@ func words(text string) (all []string) {
 // withName returns a hosts(5) file in which name resolves. Only Muster's own line changes. It comes first, because the
 // first line of an address answers reverse lookups.
 func withName(hosts, name string) string {
-	const mark = " # set by Muster"
+	const marker = " # set by Muster"
 	others := strings.Join(slices.DeleteFunc(slices.Collect(strings.Lines(hosts)), func(line string) bool {
-		return strings.HasSuffix(strings.TrimSpace(line), mark)
+		return strings.HasSuffix(strings.TrimSpace(line), marker)
 	}), "")
 	if slices.Contains(words(others), name) {
 		return others
 	}
-	return "127.0.1.1 " + name + mark + "\n" + others
+	return "127.0.1.1 " + name + marker + "\n" + others
 }

@@ -13,8 +13,9 @@ import (
 // PendingInfix follows the name of a default profile in the files that hold its next secret.
 const PendingInfix = ".new-"
 
-// SecretHeading begins the first line of a profile whose secret replaces the named one. The operation follows.
-// The name may come from a board, and a line break in it would add keys to the profile.
+// SecretHeading begins the first line of a profile whose secret replaces the named one. The operation follows. The name
+// may come from a board, and a line break in it would add keys to the profile. The text is stored and compared, so it
+// must not change.
 func SecretHeading(former string) string {
 	return "# The secret in this file replaces secret " + quote.Text(former) + ", by the order: "
 }

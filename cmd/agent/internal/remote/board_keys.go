@@ -89,7 +89,7 @@ func (k keyring) oldest(command time.Time) keyring {
 }
 
 // Distrust prepares the expulsion of some boards, by name or ID. These have the secret and can answer under any ID, so
-// from now on every connection must prove the known key of a board that stays. The board for the orders is chosen anew.
+// from now on every connection must prove the known key of a board that stays. The Target is chosen anew.
 func (f *Fleet) Distrust(ctx context.Context, boards []string) error {
 	if _, err := f.Directory(ctx); err != nil {
 		return err
@@ -125,7 +125,7 @@ func (f *Fleet) distrust(at netip.AddrPort, leaf *x509.Certificate) error {
 	return nil
 }
 
-// TargetKnownSince returns when this machine learned the key of the board that gets the orders; zero: in this command.
+// TargetKnownSince returns when this machine learned the key of the Target, or zero if it did so in this command.
 func (f *Fleet) TargetKnownSince() time.Time {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -77,7 +77,7 @@ func TestEveryConnectionOfAnExpulsionProvesTheKey(t *testing.T) {
 	l.change(l.poses, "one", "two")
 	l.start("one", "127.0.34.2")
 	if client.ChangeSecret(t.Context(), l.profile.Secret, []string{"one"}) == nil {
-		t.Error("the order was taken")
+		t.Error("the request was accepted")
 	}
 	l.mustHaveRequested("")
 }

@@ -32,7 +32,7 @@ func TestRequestsGoToACapableBoard(t *testing.T) {
 			err := client.Rotate(t.Context())
 			l.mustHaveRequested(c.want)
 			if (err != nil) != (c.want == c.unwritable) || err != nil && !strings.HasPrefix(err.Error(), "one: ") {
-				t.Errorf("the order ends with %v; want an error only from the read-only board, with its name", err)
+				t.Errorf("the request ends with %v; want an error only from the read-only board, with its name", err)
 			}
 		})
 	}

@@ -31,7 +31,7 @@ type Config struct {
 	// CallerCacheDir is the CacheDir of the user who called sudo, or "". It is only read.
 	CallerCacheDir string
 	Notify         func(text string) // told when another board or address answers than was asked
-	Changes        bool              // the command needs a board that takes orders
+	Changes        bool              // the command needs a board that accepts changes
 	Bound          bool              // the command concerns the board that is named, and no other may answer first
 	Stored         bool              // the command names something that an earlier command has shown on its board, such as a snapshot
 	// Source names a snapshot that the command reads, on whichever board stores it; "": none.
@@ -52,13 +52,13 @@ type Fleet struct {
 	config      Config
 	opened      time.Time
 	trusted     atomic.Pointer[keyring] // the only boards that are believed; nil: all that have the secret
-	changeSent  atomic.Bool             // an order was sent
+	changeSent  atomic.Bool             // a request for a change was sent
 
 	mu       sync.Mutex
 	files    []string // the memory, under the name of each secret
 	memory   memory
 	lost     []string            // the names and IDs of the boards that the command expels
-	target   control.Whereabouts // the board that gets the orders; zero: none has answered yet
+	target   control.Whereabouts // the board that gets requests for changes; zero: none has answered yet
 	failure  error               // of the last search
 	home     string              // the ID of the board to ask whenever it can be reached; "": not known yet
 	current  contact
@@ -166,7 +166,7 @@ func (f *Fleet) Board() string {
 	return f.current.board().ID
 }
 
-// Target returns the board that gets the orders.
+// Target returns the board that gets the requests that change something.
 func (f *Fleet) Target() control.Whereabouts {
 	f.mu.Lock()
 	defer f.mu.Unlock()

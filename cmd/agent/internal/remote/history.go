@@ -73,8 +73,8 @@ func (f *Fleet) rememberHistory(d control.Directory) {
 // lastLookTime limits how long the end of a command waits for a board, which the command may have restarted.
 const lastLookTime = 2 * time.Second
 
-// Close remembers the fleet's history once more if the command has sent an order. That may have been a revocation, and
-// this may be the machine's last contact before the fleet is lost. f may be nil.
+// Close remembers the fleet's history once more if the command has requested a change. That may have been a revocation,
+// and this may be the machine's last contact before the fleet is lost. f may be nil.
 func (f *Fleet) Close() {
 	if f == nil || f.config.CacheDir == "" || !f.changeSent.Load() {
 		return

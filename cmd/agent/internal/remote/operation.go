@@ -14,11 +14,12 @@ import (
 	"muster/agent/control"
 )
 
-// ErrLost says that a board may have taken an order, and its answer has not arrived.
+// ErrLost says that a board may have accepted a request for a change, but its answer has not arrived.
 var ErrLost = errors.New("the connection was lost")
 
 const (
-	// changeProbes lets an order outlast half a minute without a network, where a read soon tries another board.
+	// changeProbes lets a request for a change outlast half a minute without a network, whereas a read soon tries
+	// another board.
 	changeProbes = 30
 	// stallTime is how long a board may take no byte of an upload. A slow card can hold it up for a minute.
 	stallTime = 3 * time.Minute

@@ -8,7 +8,7 @@ import (
 	"muster/agent/control"
 )
 
-// requesting is a new run of a command that gives orders.
+// requesting is a new run of a command that requests changes.
 func (l *lab) requesting(board string) (*Fleet, *control.Client) {
 	f := l.command(board)
 	f.config.Changes = true
@@ -20,7 +20,7 @@ func (l *lab) mustHaveRequested(boards string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if got := strings.Join(l.requests, " "); got != boards {
-		l.t.Errorf("the orders went to %q, want %q", got, boards)
+		l.t.Errorf("the requests went to %q, want %q", got, boards)
 	}
 	l.requests = nil
 }
@@ -40,7 +40,7 @@ func TestARequestIsSentOnce(t *testing.T) {
 	l.hangsUp = true
 	l.mu.Unlock()
 	if _, client := l.requesting(""); !errors.Is(client.Rotate(t.Context()), ErrLost) {
-		t.Error("an order without an answer is not called lost")
+		t.Error("a request without an answer is not called lost")
 	}
 	l.mustHaveRequested("one")
 }

@@ -12,8 +12,8 @@ import (
 	"muster/internal/wholefile"
 )
 
-// Sent is an order that this machine has sent and not seen to end. The same command then follows that order, and gives
-// no second one.
+// Sent is an operation that this machine has requested, but has not seen end. If the same command is run again, it
+// follows that operation and does not request a second one.
 type Sent struct {
 	Board control.Whereabouts `json:"board"` // that took it
 	// ID names a restore or a deletion; else it is a Digest of an edition's values or a recovery's arguments.
@@ -28,17 +28,17 @@ type Sent struct {
 // retypedWithin tells a repetition from the same words with a new purpose, as in a script's next run.
 const retypedWithin = 15 * time.Minute
 
-// Recent reports whether the same command still means this order.
+// Recent reports whether the same command still means this operation.
 func (s Sent) Recent() bool { return time.Since(s.At).Abs() < retypedWithin }
 
-// Digest stands for the parts of an order, which may be user data.
+// Digest stands for the parts of a request, which may be user data.
 func Digest(parts ...string) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q", parts))
 	return fmt.Sprintf("%x", sum[:8])
 }
 
-// sentFile has one file for each order, because commands run side by side. It is "" on a board, where f is nil, and
-// without a cache.
+// sentFile returns the file that records an operation. Each has its own, because commands run side by side. The path is
+// "" on a board, where f is nil, and without a cache.
 func (f *Fleet) sentFile(digest string) string {
 	if f == nil || f.config.CacheDir == "" {
 		return ""
@@ -46,7 +46,7 @@ func (f *Fleet) sentFile(digest string) string {
 	return filepath.Join(f.config.CacheDir, f.profile.Cluster+"-"+f.profile.SecretName()+"-sent-"+digest+".json")
 }
 
-// Remember stores an order under its Digest, before it is sent.
+// Remember stores an operation under its Digest, before its request is sent.
 func (f *Fleet) Remember(digest string, s Sent) {
 	if path := f.sentFile(digest); path != "" {
 		s.At = time.Now()
@@ -62,20 +62,20 @@ func (f *Fleet) Remember(digest string, s Sent) {
 	}
 }
 
-// Unseen returns the order with this Digest, if its end was not seen.
+// Unseen returns the operation with this Digest, if its end was not seen.
 func (f *Fleet) Unseen(digest string) (s Sent, found bool) {
 	path := f.sentFile(digest)
 	return s, path != "" && wholefile.ReadSealed(path, &s) == nil
 }
 
-// Forget says that the owner has seen the end of an order.
+// Forget says that the owner has seen the end of an operation.
 func (f *Fleet) Forget(digest string) {
 	if path := f.sentFile(digest); path != "" {
-		_ = durable.Remove(path) // a file that stays makes the next command report this order again
+		_ = durable.Remove(path) // a file that stays makes the next command report this operation again
 	}
 }
 
-// ForgetID is Forget for the order with this ID.
+// ForgetID is Forget for the operation with this ID.
 func (f *Fleet) ForgetID(id string) {
 	files, _ := filepath.Glob(f.sentFile("*")) // a directory with a bad pattern in its name has none
 	for _, file := range files {
@@ -86,7 +86,7 @@ func (f *Fleet) ForgetID(id string) {
 	}
 }
 
-// Prefer makes a board the one that gets the orders, and is asked whenever it answers, until back is called.
+// Prefer makes a board the Target until back is called. That board also gets the reads whenever it answers.
 func (f *Fleet) Prefer(to control.Whereabouts) (back func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -37,7 +37,7 @@ type lab struct {
 	boards     map[string]net.Listener
 	older      string            // the board whose version is too old
 	requests   []string          // the boards that got one
-	hangsUp    bool              // before it answers an order
+	hangsUp    bool              // before it answers a request for a change
 	cards      map[string]string // by board, once it has another card than its first; "": a card without a key
 	split      string            // the board that neither sees the others nor is seen
 	quorum     string            // the boards that a quorum answers

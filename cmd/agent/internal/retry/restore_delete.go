@@ -35,7 +35,7 @@ func outcomeOf(sent remote.Sent, all control.Operations) Outcome {
 		switch {
 		case o.Board != sent.Board.ID:
 		case o.ID != sent.ID:
-			later = later || o.Seq > sent.Number // and may have taken the order's slot
+			later = later || o.Seq > sent.Number // and may have taken the operation's slot
 		case o.Done:
 			return Done
 		case o.Stage == bootstrap.OperationRuns:
@@ -54,13 +54,14 @@ func outcomeOf(sent remote.Sent, all control.Operations) Outcome {
 	return NoEffect
 }
 
-// overtaken reports whether a board has begun another order since this one.
+// overtaken reports whether a board has begun another operation since this one.
 func overtaken(sent remote.Sent, all control.Operations) bool {
 	return slices.ContainsFunc(all.Operations,
 		func(o bootstrap.Operation) bool { return o.ID != sent.ID && o.Seq > sent.Number })
 }
 
-// Begin remembers the order that is about to be sent, and returns its ID. resumed is that of --resume, or "".
+// Begin remembers the operation that is about to be requested, and returns its ID. resumed is the ID that was given
+// with --resume, or "".
 func (k *KeyOperation) Begin(ctx context.Context, resumed string, found control.Deleted) (id string, err error) {
 	fleet := k.Laptop.Fleet
 	if fleet == nil {
@@ -81,8 +82,9 @@ func (k *KeyOperation) Begin(ctx context.Context, resumed string, found control.
 	return k.Sent.ID, nil
 }
 
-// End takes the error of the order's request. It reports whether the order has run to its end in spite of that error;
-// if neither result is set, the caller reports its own outcome. unfinished is the board's word that it has stopped.
+// End takes the error of the operation's request. It reports whether the operation has run to its end in spite of that
+// error. If neither result is set, the caller reports its own outcome. unfinished says that the board has reported the
+// operation as stopped.
 func (k *KeyOperation) End(ctx context.Context, failed error, unfinished bool) (done bool, err error) {
 	fleet := k.Laptop.Fleet
 	switch {
@@ -97,7 +99,7 @@ func (k *KeyOperation) End(ctx context.Context, failed error, unfinished bool) (
 		k.Note(failed.Error() + ". Waiting for the result of operation " + k.Sent.ID)
 	}
 	k.Laptop.Followed = true
-	// A board that shuts down reports the order as unfinished, and resumes it all the same.
+	// A board that shuts down reports the operation as unfinished, and resumes it all the same.
 	f, err := k.await(ctx)
 	if err != nil || f != Done {
 		return false, err
@@ -106,8 +108,9 @@ func (k *KeyOperation) End(ctx context.Context, failed error, unfinished bool) (
 	return true, nil
 }
 
-// FollowEarlier follows the order that the same command has sent before and not seen to end. It returns NoEffect if
-// there is none, Resumable, with the laptop turned to the order's board, or Done.
+// FollowEarlier follows an operation that an earlier run of the same command requested, but did not see end. It returns
+// NoEffect if there is none, and otherwise Done or Resumable. With Resumable, the laptop's further requests go to the
+// operation's board.
 func (k *KeyOperation) FollowEarlier(ctx context.Context) (Outcome, error) {
 	fleet, found := k.Laptop.Fleet, false
 	if k.Sent, found = fleet.Unseen(k.Digest); !found {
@@ -141,7 +144,7 @@ func (k *KeyOperation) FollowEarlier(ctx context.Context) (Outcome, error) {
 	return run.Outcome, err
 }
 
-// report describes an earlier order that the command does not follow.
+// report describes an earlier operation that the command does not follow.
 func (k *KeyOperation) report(run EarlierRun) error {
 	check, resume, operation := problem.CompareRestore, problem.ResumeRestore, "its operation "+k.Sent.ID
 	if k.Command == bootstrap.CommandDelete {
@@ -159,7 +162,7 @@ func (k *KeyOperation) report(run EarlierRun) error {
 	return run.Report("Muster cannot determine the result of "+operation, check.Remedy())
 }
 
-// await waits while the order runs, and for a while if its board does not answer.
+// await waits while the operation runs, and for a while if its board does not answer.
 func (k *KeyOperation) await(ctx context.Context) (Outcome, error) {
 	heard := time.Now()
 	for range poll.Every(ctx, poll.Often) {

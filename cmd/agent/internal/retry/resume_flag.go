@@ -14,7 +14,7 @@ func AddResumeFlag(cmd *cobra.Command, operation *string) {
 		`status" shows`)
 }
 
-// CheckResume refuses arguments and flags that choose keys: the first order has chosen them.
+// CheckResume refuses arguments and flags that choose keys, because the original request has chosen them.
 func CheckResume(cmd *cobra.Command, args []string, operation string, choosing ...string) error {
 	switch {
 	case operation == "":

@@ -1,5 +1,5 @@
 # The functions that "agent install" calls in root's shell on a host. They use only those commands of the agent that
-# 0.4.0 has, because a host gets the version that its fleet runs.
+# 0.5.0 has, because a host gets the version that its fleet runs.
 root=${MUSTER_TEST_ROOT:-}
 agent=$root/usr/bin/agent # with its path, because /usr/local/bin may hold another one
 profile=$root/etc/muster/profile.yaml
@@ -168,7 +168,7 @@ receive() {
 	return 1
 }
 
-# install_package VERSION runs dpkg apart from the connection, because an interrupted dpkg would block apt.
+# install_package VERSION runs dpkg in its own session, because an interrupted dpkg would block apt.
 install_package() {
 	log=$kept/install.$$.tmp
 	setsid --wait dpkg --force-confdef --force-confold --install "$kept/muster_$1.deb" >"$log" 2>&1

@@ -18,8 +18,9 @@ func (u *sudo) enter(ctx context.Context, s *shell) error {
 	back := "' || exit; " + s.printMarker()
 	lines := []string{"sudo -n sh -c 'export LC_ALL=C; " + s.printReady() + "; exec sh" + back}
 	if u.password != "" {
-		// sudo takes further lines for further attempts, so nothing follows the password until root's shell has started.
-		// That shell skips all lines up to the mark. If sudo did not ask after all, the password is not run as a command.
+		// sudo takes further lines for further attempts, so nothing follows the password until root's shell has
+		// started. That shell skips all lines up to the marker. If sudo did not ask after all, the password is not run
+		// as a command.
 		rootShell := fmt.Sprintf(`export LC_ALL=C; %[1]s; while read -r line && [ "$line" != %[2]s ]; do :; done; `+
 			`%[1]s; exec sh`, s.printReady(), s.marker)
 		lines = []string{s.printReady() + "; " + sudoWithPassword + " '" + rootShell + back, u.password, s.marker}

@@ -42,7 +42,7 @@ func sshArguments(host string) []string {
 
 // shell is one ssh session, in which sh reads commands from its input.
 //
-// sh reads ahead, so the two sides take turns: nothing is sent until the host has printed the mark that ends its
+// sh reads ahead, so the two sides alternate: nothing is sent until the host has printed the marker that ends its
 // previous answer. Data therefore reaches only the program that waits for it, and is never taken for a command.
 type shell struct {
 	marker string
@@ -91,7 +91,7 @@ func connect(ctx context.Context, environ []string, host string) (*shell, error)
 	}
 	ctx, cancel := context.WithTimeout(ctx, loginLimit)
 	defer cancel()
-	// What comes before the first mark is the login's greeting.
+	// What comes before the first marker is the login's greeting.
 	if _, err := s.send(ctx, "export LC_ALL=C; "+s.printMarker()); err != nil {
 		return nil, err
 	}
@@ -141,8 +141,8 @@ func text(s string) func(io.Writer) error {
 	}
 }
 
-// exchange writes to the host, and reads its answer up to the next mark. The error is a *scriptError if the mark has
-// another status than 0. After any other error the session is over.
+// exchange writes to the host, and reads its answer up to the next marker. The error is a *scriptError if the marker
+// has a status other than 0. After any other error the session is over.
 func (s *shell) exchange(ctx context.Context, write func(io.Writer) error) (string, error) {
 	if s.ended != nil {
 		return "", s.ended

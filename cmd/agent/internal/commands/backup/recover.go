@@ -130,8 +130,8 @@ func (g *Group) recoverable(ctx context.Context, how control.Recovery) error {
 }
 
 // planRecovery checks a recovery and describes it. shown is its source as the owner knows it.
-func (g *Group) planRecovery(ctx context.Context, how control.Recovery, shown string) (source control.RecoverySource, plan string,
-	err error) {
+func (g *Group) planRecovery(ctx context.Context, how control.Recovery, shown string) (
+	source control.RecoverySource, plan string, err error) {
 	if cli.IsFile(shown) {
 		if plan, err = g.prepareUpload(ctx, how.From); err != nil {
 			return source, "", err
@@ -172,7 +172,7 @@ func (g *Group) recover(ctx context.Context, o cli.OperationOptions, how control
 		}
 		how.From = s.Name
 		defer func() {
-			// Once the order is given, the board may need its copy after this command has ended.
+			// Once the request is sent, the board may need its copy after this command has ended.
 			if !given {
 				removing, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 				defer cancel()
@@ -184,7 +184,7 @@ func (g *Group) recover(ctx context.Context, o cli.OperationOptions, how control
 	if err != nil {
 		return err
 	}
-	// Check first, so that the owner is not asked to confirm an order that would be refused.
+	// Check first, so that the owner is not asked to confirm a recovery that would be refused.
 	source, plan, err := g.planRecovery(ctx, how, shown)
 	if err != nil {
 		return err
@@ -252,7 +252,7 @@ func recoveryProgressText(s control.Status) string {
 	return "Recovering the cluster: " + s.Board.Why
 }
 
-// recoveryProgress follows an order to recover by this board's status.
+// recoveryProgress follows a requested recovery through this board's status.
 type recoveryProgress struct {
 	before    control.Status
 	source    string // the name of the board that performs the recovery
@@ -272,10 +272,10 @@ func madeElsewhere(c control.Cluster, b control.Board) bool {
 	return err == nil && name != b.Name && at.Hostname() != *b.Address
 }
 
-// over reports whether the new cluster works, or the order was called off.
+// over reports whether the new cluster works, or the recovery was cancelled.
 func (p *recoveryProgress) over(s control.Status) bool {
 	was, is := p.before.Cluster, s.Cluster
-	// Other boards may found a cluster meanwhile. That has generation 1, and is not the one that was ordered.
+	// Other boards may create a cluster meanwhile. That has generation 1, so it is not the result of this recovery.
 	made := is.Generation != nil && *is.Generation > 1 && (was.Generation == nil || *is.Generation > *was.Generation)
 	if !made && !p.here && p.abandoned(s) {
 		p.calledOff = true

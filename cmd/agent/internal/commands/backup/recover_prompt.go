@@ -11,7 +11,7 @@ import (
 	"muster/internal/quote"
 )
 
-// recoveryPlanText tells the owner what the order does, and what is lost by it. shown is the snapshot as the owner
+// recoveryPlanText tells the owner what the recovery does, and what is lost by it. shown is the snapshot as the owner
 // named it.
 func recoveryPlanText(source control.RecoverySource, how control.Recovery, shown string) string {
 	source, how = output.Escaped(source), output.Escaped(how)

@@ -64,8 +64,8 @@ func (p *recoveryProgress) earlierOver(sent remote.Sent, s control.Status) bool 
 	return works || p.calledOff
 }
 
-// followEarlierRecovery follows the recovery that the same command on this laptop has ordered and not seen to end.
-// Unless that or an error ends the command, it returns false.
+// followEarlierRecovery follows a recovery that an earlier run of the same command on this laptop requested, but did
+// not see end. It returns false unless that recovery or an error ends the command.
 func (g *Group) followEarlierRecovery(ctx context.Context, o cli.OperationOptions, digest string, piped,
 	replace bool) (bool, error) {
 	fleet := g.Laptop.Fleet

@@ -69,7 +69,7 @@ func TestCancelLeavesAlarmsToTheStatus(t *testing.T) {
 	}
 }
 
-// TestRecoveryProgress: an order with a snapshot is done only when a later generation works, and ends early only when
+// TestRecoveryProgress: a recovery from a snapshot is done only when a later generation works, and ends early only when
 // the board has given it up.
 func TestRecoveryProgress(t *testing.T) {
 	status := func(state, cluster string, generation uint64, quorum bool) (s control.Status) {
@@ -82,7 +82,7 @@ func TestRecoveryProgress(t *testing.T) {
 	blank, empty := status("found/waiting", "", 0, false), status("restart", "e", 1, true)
 	busy, restored := status("recover", "e", 1, true), status("restart", "f", 2, true)
 	for name, c := range map[string]struct {
-		seen      []control.Status // the first is from before the order, and the last ends the wait
+		seen      []control.Status // the first is from before the request, and the last ends the wait
 		calledOff bool
 	}{
 		"over an empty cluster":      {[]control.Status{empty, empty, busy, restored}, false},
@@ -133,7 +133,7 @@ func TestRecoveryAbandoned(t *testing.T) {
 	}
 }
 
-// TestRecoveryOvertaken: two boards got orders with different snapshots at the same time.
+// TestRecoveryOvertaken: two boards were asked to recover from different snapshots at the same time.
 func TestRecoveryOvertaken(t *testing.T) {
 	before := control.Status{Board: control.Board{Name: "pi-1", Address: new("10.0.0.1")}}
 	for founder, want := range map[string]bool{

@@ -13,7 +13,7 @@ import (
 	"muster/cmd/agent/internal/exit"
 )
 
-// fakeRestore finds two keys to set back at revision 42, and lets a test answer the order itself.
+// fakeRestore finds two keys to set back at revision 42, and lets a test answer the request itself.
 type fakeRestore struct {
 	control.Keeper
 	origin  *control.Origin // of its snapshot
@@ -39,7 +39,7 @@ func TestRestore_NamesTheKeysThatItLeftAlone(t *testing.T) {
 	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Keeper: fakeRestore{
 		request: func(how control.Restoring, tell func(control.Difference) error) (control.Restored, error) {
 			if how.Since != 42 || !how.TellLeft || !how.KeysOnly {
-				t.Errorf("ordered %+v, want the revision of the check", how)
+				t.Errorf("requested %+v, want the revision of the check", how)
 			}
 			return control.Restored{Saved: "0002-50", Changed: 2, Left: 1, Revision: 42}, errors.Join(
 				tell(control.Difference{Key: []byte("b\x1b"), Old: []byte("1"), Left: true}),

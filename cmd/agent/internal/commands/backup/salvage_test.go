@@ -19,7 +19,7 @@ import (
 type fakeArchive struct {
 	control.Keeper
 	asked []string
-	after int64 // of the last order
+	after int64 // of the last request
 	fails error // of data from outside, before it is read
 }
 

@@ -328,7 +328,7 @@ func restartText(request control.EditionRequest, boards []control.Report) string
 		"rolled back on all boards.%s", which, rolloutEstimate(rollout.Settings, boards), batchNote(standbys))
 }
 
-// rollOut shows text, asks, orders the edition and follows it.
+// rollOut shows text, asks for confirmation, requests the edition and follows its rollout.
 func (g *Group) rollOut(ctx context.Context, o applyOptions, fleet fleetwide.Fleet, request settingsRequest,
 	text string) error {
 	if o.check {
@@ -348,7 +348,7 @@ func (g *Group) rollOut(ctx context.Context, o applyOptions, fleet fleetwide.Fle
 	return g.followSettings(ctx, o, fleet, request, id)
 }
 
-// followSettings reports what comes of the edition that an order has made.
+// followSettings reports the outcome of the edition that a request has created.
 func (g *Group) followSettings(ctx context.Context, o applyOptions, fleet fleetwide.Fleet, request settingsRequest,
 	id string) error {
 	if o.noWait {

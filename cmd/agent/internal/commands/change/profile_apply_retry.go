@@ -27,7 +27,7 @@ func valuesDigest(values map[string]string) string {
 	return remote.Digest(settings.Values(values).String())
 }
 
-// rememberSettings notes on a laptop which edition an order is to make.
+// rememberSettings records on a laptop which edition a request is about to create.
 func (g *Group) rememberSettings(ctx context.Context, request settingsRequest, before control.Editions) error {
 	if g.Laptop.Fleet == nil {
 		return nil
@@ -52,8 +52,8 @@ func isNewest(sent remote.Sent, e control.Editions, p control.Rollout) bool {
 	return e.Desired.Number == sent.Number && valuesDigest(e.Desired.Values) == sent.ID
 }
 
-// followEarlierSettings follows the edition that the same command on this laptop has ordered and not seen to end.
-// Unless that or an error ends the command, it returns false.
+// followEarlierSettings follows an edition that an earlier run of the same command on this laptop requested, but did
+// not see end. It returns false unless that edition or an error ends the command.
 func (g *Group) followEarlierSettings(ctx context.Context, o applyOptions, request settingsRequest) (bool, error) {
 	sent, found := g.Laptop.Fleet.Unseen(request.digest)
 	if !found {
@@ -106,7 +106,7 @@ func (g *Group) followRunningSettings(ctx context.Context, o applyOptions, reque
 	}
 	p, err := g.Client().Rollout(ctx)
 	if err != nil || p.State != rollout.Running || p.Newest == nil || p.Newest.State != "open" {
-		return false, nil // orders.ReadFleet reports any error
+		return false, nil // fleetwide.ReadFleet reports any error
 	}
 	e, err := g.Client().Editions(ctx)
 	if err != nil {

@@ -28,7 +28,8 @@ func (f *fakeLaggard) Rollout(context.Context) (control.Rollout, error) {
 		Boards: []rollout.BoardProgress{{Name: "b2", Step: step}}}, nil
 }
 
-// The next order is refused while a member lacks the verdict. A board that never learns it must not hold the command.
+// The next request is refused while a member lacks the verdict. A board that never learns it must not block the
+// command.
 func TestApplyWaitsUntilTheVerdictHasSpread(t *testing.T) {
 	for questions, want := range map[int64]string{2: "done", 1 << 30: "uninformed"} {
 		a, f := newTestApp(t), &fakeLaggard{Agent: &agenttest.Agent{}}

@@ -59,12 +59,12 @@ func TestPlanSet(t *testing.T) {
 	const history, stick = "etcd: {history: 2h}", "backup: {to: /mnt/a}"
 	offline, failed := fleetWith(t, "", history), fleetWith(t, "etcd.history: 2h", history)
 	offline.Gone, failed.Failed = []string{"b"}, true
-	older, edited := fleetWith(t, "", "", ""), fleetWith(t, "", "")
-	delete(older.Boards[1].Values, "etcd.history")
+	lacking, edited := fleetWith(t, "", "", ""), fleetWith(t, "", "")
+	delete(lacking.Boards[1].Values, "etcd.history")
 	edited.Reports = []control.Report{{Name: "a", Warnings: []problem.Problem{{ID: problem.ProfileEdited.ID}}}}
 	for name, c := range map[string]struct {
 		fleet           fleetwide.Fleet
-		typed, revision string // no revision: none is ordered
+		typed, revision string // no revision: none is requested
 		words           string
 	}{
 		"files that differ": {fleetWith(t, "", stick, ""), "etcd.history: 120m", "etcd.history: 2h", "1h   2h"},
@@ -81,7 +81,7 @@ func TestPlanSet(t *testing.T) {
 		"a conflict on another board": {fleetWith(t, "", "boards: 5", "boards: 3"), "voters: 5", "",
 			"other settings of b"},
 		"keys that need each other": {fleetWith(t, "", ""), "voters: 5\nboards: 5", "voters: 5\nboards: 5", "voters"},
-		"an older board":            {older, "etcd.history: 2h", "", "on b does not support this key"},
+		"a board without the key":   {lacking, "etcd.history: 2h", "", "on b does not support this key"},
 		"only the token changes": {fleetWith(t, "", `alert: {ping: "https://a/TOKEN1"}`), "alert.ping: https://a/TOKEN2",
 			`alert.ping: "https://a/TOKEN2"`, `"https://a/..." (the hidden part differs)`},
 		"an unnamed token": {fleetWith(t, `alert.ping: "https://a/TOKEN1"`, `alert: {ping: "https://a/TOKEN2"}`),

@@ -71,8 +71,8 @@ does nothing and exits with code 0. muster-reboot.timer runs this command every
 	return cmd
 }
 
-// reboot takes this board down in its turn. It returns when the shutdown has begun, or with IfRequired when no reboot
-// is due.
+// reboot takes this board down once it has the rollout lock. It returns when the shutdown has begun, or with IfRequired
+// when no reboot is due.
 func (g *Group) reboot(ctx context.Context, o reboot.Options) error {
 	if err := g.checkReboot(o); err != nil {
 		return err

@@ -42,13 +42,13 @@ func newSession(t *testing.T) *session {
 	r.Stdin, r.Stdout, r.Stderr = os.Stdin, os.Stdout, os.Stderr
 	r.Environ = append(r.Environ, os.Environ()...)
 	r.answer = func(q rollout.Request, p *rollout.Reply) {
-		if q.Stage == rollout.StageWait && s.has("other-boards-turn") {
+		if q.Stage == rollout.StageWait && s.has("lock-is-taken") {
 			neverGetsTheLock(q, p)
 			s.write("begun", "")
 		}
 	}
 	r.serve(t)
-	if s.has("other-boards-turn") {
+	if s.has("lock-is-taken") {
 		// A hang-up sends SIGHUP twice. If the second one comes after the command has cleaned up, it would end this
 		// process before the outcome is written.
 		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
@@ -266,7 +266,7 @@ func TestRebootContinuesIfOutputWasPausedAtTheHangUp(t *testing.T) {
 
 func TestRebootIsWithdrawnByAHangUpBeforeItHasTheLock(t *testing.T) {
 	s := newSession(t)
-	s.write("other-boards-turn", "")
+	s.write("lock-is-taken", "")
 	s.start(onTerminal, "true")
 	s.drop()
 	s.wantOutcome("wait withdraw: exit 1")

@@ -128,7 +128,7 @@ func TestReboot(t *testing.T) {
 		"one voter": {"", func(_ *testing.T, r *rebootRig) { r.status.Members = r.status.Members[:1] }, exit.Done,
 			whole,
 			"The cluster will be unavailable"},
-		"never its turn": {"--timeout 1s", func(_ *testing.T, r *rebootRig) { r.answer = neverGetsTheLock }, exit.Timeout,
+		"timeout": {"--timeout 1s", func(_ *testing.T, r *rebootRig) { r.answer = neverGetsTheLock }, exit.Timeout,
 			"wait withdraw", "Waiting: the voter b is down; switch it on"},
 		"one voter that is starting": {"--timeout 1ms", func(_ *testing.T, r *rebootRig) {
 			r.status.Members, r.status.Fleet.Voters, r.answer = nil, 1, neverGetsTheLock
@@ -139,7 +139,7 @@ func TestReboot(t *testing.T) {
 		"refused": {"", func(_ *testing.T, r *rebootRig) {
 			r.answer = func(_ rollout.Request, p *rollout.Reply) { *p = rollout.Reply{Refusal: "it was cancelled"} }
 		}, exit.Refused, "wait withdraw", "it was cancelled"},
-		"the turn is lost": {"-- echo", func(_ *testing.T, r *rebootRig) {
+		"the lock is lost": {"-- echo", func(_ *testing.T, r *rebootRig) {
 			r.answer = func(q rollout.Request, p *rollout.Reply) {
 				if q.Stage == rollout.StageBegin {
 					p.Phase = ""

@@ -123,7 +123,7 @@ func (g *Group) followRollout(ctx context.Context, done fleetwide.Ended) (last c
 }
 
 // rolloutProgress picks the lines worth printing: one per board, batch or rollback, each failure, and a wait that
-// lasts. Badges and readings of the lock arrive in any order, so the text alone would go back and forth.
+// lasts. Gossip metadata and readings of the lock arrive in any order, so the text alone would go back and forth.
 type rolloutProgress struct {
 	said    map[string]bool
 	busy    time.Time // when a board last held the lock
@@ -278,7 +278,7 @@ func refusedRollout(err error) error {
 	return exit.OfRefusal(err, problem.RolloutUnchanged.Remedy())
 }
 
-// awaitRollout follows a rollout that this command has ordered. cancelling says what "agent rollout cancel" would do.
+// awaitRollout follows a rollout that this command has started. cancelling says what "agent rollout cancel" would do.
 func (g *Group) awaitRollout(ctx context.Context, timeout time.Duration, cancelling string,
 	ended fleetwide.Ended) (control.Rollout, error) {
 	ctx, stop := cli.UntilSignal(ctx)

@@ -24,7 +24,7 @@ func TestRepeatedResumePassesNoSecondBoard(t *testing.T) {
 		name, holder string
 		refused      bool
 	}{
-		{"the first order", "a", false},
+		{"the first request", "a", false},
 		{"it never arrived", "a", false},
 		{"it has arrived, and the next board has failed", "b", true},
 		{"the owner was told", "b", false},

@@ -128,7 +128,7 @@ func (g *Group) signRollout(ctx context.Context, o signOptions) error {
 	return nil
 }
 
-// writeSigned signs an order, writes its rollout file, and keeps its packages for the next upgrade.
+// writeSigned signs a request, writes its rollout file, and keeps its packages for the next upgrade.
 func (g *Group) writeSigned(w io.Writer, request signed.Request, files map[signed.Package]string,
 	key minisign.PrivateKey) (signed.Envelope, error) {
 	envelope, err := signed.Sign(request, key)
@@ -168,7 +168,7 @@ func errSameVersion(version string) error {
 		"the new package and --from are both version %s", version)
 }
 
-// describeRollout returns the order, and the file of each package.
+// describeRollout returns the request to sign, and the file of each package.
 func describeRollout(o signOptions) (request signed.Request, files map[signed.Package]string, err error) {
 	request, files = signed.Request{Kind: rollout.Package, Cluster: o.cluster, Serial: o.serial},
 		map[signed.Package]string{}
@@ -200,7 +200,7 @@ func describeRollout(o signOptions) (request signed.Request, files map[signed.Pa
 	return request, files, nil
 }
 
-// rolloutSummary describes an order in a few words.
+// rolloutSummary describes a signed request in a few words.
 func rolloutSummary(o signed.Request) string {
 	if o.Kind == rollout.Reboot {
 		return "a reboot of all boards"

@@ -102,7 +102,7 @@ func TestOwnerKeyWithAPassphrase(t *testing.T) {
 	}
 }
 
-// fakeStarter is an agent whose board reports after once the order is started.
+// fakeStarter is an agent whose board reports after once the signed request is started.
 type fakeStarter struct {
 	*agenttest.Agent
 	control.Roller

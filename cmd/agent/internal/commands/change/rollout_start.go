@@ -109,7 +109,7 @@ func (g *Group) openRolloutFile(ctx context.Context, file string) (*os.File, err
 	if file == cli.StandardStream {
 		f, err := g.CopyInput(ctx, exit.Refused)
 		if err == nil {
-			_ = os.Remove(f.Name()) // at once, because the order may reboot this board
+			_ = os.Remove(f.Name()) // at once, because the rollout may reboot this board
 		}
 		return f, err
 	}
@@ -120,7 +120,7 @@ func (g *Group) openRolloutFile(ctx context.Context, file string) (*os.File, err
 	return f, nil
 }
 
-// startText says what the order will do. boards are in the order of their reports.
+// startText says what the signed request will do. boards are in the order of their reports.
 func startText(request signed.Request, boards []signed.Candidate, reports control.Reports, onBoard bool) string {
 	var changing []control.Report
 	var idle, from []string
@@ -179,7 +179,8 @@ func (g *Group) noteFollowing(c rollout.Change) {
 	g.Note(output.Printable("the rollout of " + c.String() + " is already in progress, so a second one is not started"))
 }
 
-// awaitSignedRollout follows the rollout until the living boards have followed the order, or no more of them will.
+// awaitSignedRollout follows the rollout until the living boards have carried out the signed request, or no more of
+// them will.
 func (g *Group) awaitSignedRollout(ctx context.Context, o applyOptions, request signed.Request, id string,
 	before control.Reports) error {
 	var last fleetwide.Outcome

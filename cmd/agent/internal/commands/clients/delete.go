@@ -94,7 +94,7 @@ then finishes the deletion, and skips keys that clients have written since.`,
 	return cmd
 }
 
-// deleteKeys returns what `-o json` prints. For a resumption it completes o with the first order.
+// deleteKeys returns what `-o json` prints. When it resumes a deletion, it completes o from the original request.
 func (g *Group) deleteKeys(ctx context.Context, o *deleteOptions) (control.Deleted, error) {
 	if g.Laptop.Fleet == nil {
 		// This waits for an agent that restarts, and refuses a user who may not read the board's key.

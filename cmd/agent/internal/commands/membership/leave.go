@@ -100,9 +100,8 @@ func leaveText(s control.Status) string {
 	return output.ThisBoard(s) + " " + does + cluster + ". It will not rejoin automatically."
 }
 
-// requestLeave gives the order, unless an earlier one is being carried out, and
-// follows it to its end. begun tells whether the board was seen to carry it out:
-// such an order stands.
+// requestLeave asks the board to leave, unless it is already leaving, and follows it to the end. begun reports whether
+// the board was seen to start leaving. From then on the request stays in effect.
 func (g *Group) requestLeave(ctx context.Context, before control.Status, timeout time.Duration, announce func(),
 	say func(string)) (begun bool, failed *exit.Failure) {
 	begun = before.Board.State == output.StateLeave

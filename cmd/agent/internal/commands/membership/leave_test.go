@@ -110,7 +110,7 @@ func TestLeave(t *testing.T) {
 	}
 }
 
-// Where the service can't be told to stay down nothing is ordered.
+// If the service cannot be disabled, the board is not asked to leave.
 func TestLeaveWithoutPowerOverTheService(t *testing.T) {
 	for name, c := range map[string]struct {
 		serves, disable, enable, stop error
@@ -237,7 +237,7 @@ func TestRequestsAskOnATerminal(t *testing.T) {
 				}
 			}
 			if got := did.List(); len(got) > 0 {
-				t.Errorf("ordered before the answer: %q", got)
+				t.Errorf("requested before the answer: %q", got)
 			}
 			fmt.Fprint(viewer, c.answer)
 			if c.answer == "y\x04" {
@@ -247,7 +247,7 @@ func TestRequestsAskOnATerminal(t *testing.T) {
 				t.Errorf("exit %d, want %d: %s", code, c.code, seen)
 			}
 			if got := did.List(); (len(got) == 1) != (c.code == exit.Done) {
-				t.Errorf("ordered %q", got)
+				t.Errorf("requested %q", got)
 			}
 			if c.code == exit.Failed {
 				clitest.Eventually(t, "the reason",

@@ -16,7 +16,7 @@ import (
 func TestYield(t *testing.T) {
 	during := agenttest.Damaged()
 	during.Board.Holding, during.Board.Why = false,
-		"the data directory is damaged: a record of the log is torn; its data is set aside"
+		"the data directory is damaged: a record of the log is torn; its data is being archived"
 	// It works again by itself: the data was not given up.
 	well := agenttest.Healthy()
 	const nothing = "there is no data on this board to give up"

@@ -121,7 +121,7 @@ func (o *issueOptions) check() error {
 // shows the prefix app/ as app/*.
 func parseGrant(role string) (control.Grant, error) {
 	i := strings.LastIndex(role, ":")
-	// The order travels as JSON, which would replace other bytes, and so grant another prefix.
+	// The request travels as JSON, which would replace other bytes, and so grant another prefix.
 	if may := role[i+1:]; i >= 0 && utf8.ValidString(role) && slices.Contains([]string{"r", "w", "rw"}, may) {
 		return control.Grant{Prefix: strings.TrimSuffix(role[:i], "*"), Read: may != "w", Write: may != "r"}, nil
 	}

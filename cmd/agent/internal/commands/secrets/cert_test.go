@@ -66,7 +66,7 @@ func TestDaysMustCountFromToday(t *testing.T) {
 	}
 }
 
-// TestCert gives each order, and has the agent refuse it.
+// TestCert sends each request, and has the agent refuse it.
 func TestCert(t *testing.T) {
 	me, err := user.Current()
 	if err != nil {
@@ -143,7 +143,7 @@ func TestCertUsage(t *testing.T) {
 	}
 }
 
-// A board that did not say that it refuses a certificate may still accept it, so the order has not succeeded.
+// A board that did not say that it refuses a certificate may still accept it, so the command has not succeeded.
 func TestCertRevokeNamesWhoDidNotConfirm(t *testing.T) {
 	a := newTestApp(t)
 	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Issuer: &agenttest.Issuer{Unconfirmed: []string{"pi-3"}}})

@@ -94,7 +94,7 @@ func expulsionOf(boards []string) []string {
 
 func (g *Group) expel(ctx context.Context, o cli.OperationOptions, out []string, file *secretFile) error {
 	client := g.Client()
-	if fleet := g.Laptop.Fleet; fleet != nil { // the board that takes the order learns the new secret
+	if fleet := g.Laptop.Fleet; fleet != nil { // the board that gets the request learns the new secret
 		if err := fleet.Distrust(ctx, out); err != nil {
 			return err
 		}
@@ -196,7 +196,7 @@ func (g *Group) expel(ctx context.Context, o cli.OperationOptions, out []string,
 	if err := g.sayRestarts(issued, out); err != nil {
 		return err
 	}
-	// The thief could order settings until now.
+	// Until now, the thief could still apply settings.
 	if now := g.survivingSettings(ctx, before); now != edition && now != "" {
 		return g.Println(output.Printable(strings.TrimSuffix(now, "\n")))
 	}
@@ -228,7 +228,7 @@ func recipientText(target control.Whereabouts, known time.Time) string {
 // confirmExpulsion shows what an expulsion does, and asks. It returns its text about the fleet's settings.
 func (g *Group) confirmExpulsion(ctx context.Context, o cli.OperationOptions, before control.Status,
 	out []string, issued []control.Certificate, apps foundApplications) (string, error) {
-	// Check first, so that the owner is not asked to confirm an order that would be refused.
+	// Check first, so that the owner is not asked to confirm an expulsion that would be refused.
 	who, err := g.Client().Expel(ctx, control.Expulsion{Boards: out, Check: true})
 	if err != nil {
 		return "", err

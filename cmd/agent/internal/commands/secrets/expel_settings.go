@@ -12,7 +12,7 @@ import (
 	"muster/internal/wording"
 )
 
-// survivingSettings describes the fleet's settings, which outlive an expulsion although the thief may have ordered
+// survivingSettings describes the fleet's settings, which outlive an expulsion although the thief may have applied
 // them. It returns "" if there are none. Nothing here may stop an expulsion, so errors become part of the text.
 func (g *Group) survivingSettings(ctx context.Context, s control.Status) string {
 	if s.Rollout == nil {

@@ -55,7 +55,7 @@ func TestExpelShowsTheEditionThatStays(t *testing.T) {
 			[]string{"voters"}},
 		"one like the file": {[2]control.Edition{edition(2, "2GiB"), edition(2, "2GiB")},
 			[]string{"revision 2 stays in effect. It matches", done}, []string{"profile back"}},
-		"one that the thief orders meanwhile": {[2]control.Edition{{}, edition(1, "1\x1b[2J")},
+		"one that the thief applies meanwhile": {[2]control.Edition{{}, edition(1, "1\x1b[2J")},
 			[]string{done, "revision 1 stays", `"agent profile back"`}, []string{"\x1b"}},
 		"an error stops nothing": {[2]control.Edition{{Number: -1}, {Number: -1}},
 			[]string{"Cannot read the fleet's settings", done}, nil},

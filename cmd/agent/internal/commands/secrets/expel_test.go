@@ -29,8 +29,8 @@ func withSecrets(name, next, phase string) control.Status {
 		Secret: control.Secret{Name: name, Next: next, Phase: phase}}}
 }
 
-// TestExpelSaysWhoseSecretItIs: a thief who still is in the fleet can have the secret changed too. Then the order has
-// not done what its owner wants.
+// TestExpelSaysWhoseSecretItIs: a thief who is still in the fleet can have the secret changed too. Then the expulsion
+// has not done what the owner wants.
 func TestExpelSaysWhoseSecretItIs(t *testing.T) {
 	for last, want := range map[string]struct {
 		code int

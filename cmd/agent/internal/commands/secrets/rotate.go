@@ -108,7 +108,7 @@ func (g *Group) rotate(ctx context.Context, o cli.OperationOptions, finish, stop
 	case finish:
 		text += " will retire the old secret. The etcd members restart one at a time, which usually takes less than " +
 			"a minute. Applications whose certificates were issued with the old secret will lose access."
-		if before.Fleet != nil && before.Fleet.Secret.Next != "" { // else the order is refused
+		if before.Fleet != nil && before.Fleet.Secret.Next != "" { // else the rotation is refused
 			if issued, err = client.Certificates(ctx); err != nil {
 				return err
 			}
@@ -122,7 +122,7 @@ func (g *Group) rotate(ctx context.Context, o cli.OperationOptions, finish, stop
 	case stop:
 		text += " will cancel the rotation and keep the old secret."
 		if before.Fleet != nil && g.Laptop.Fleet != nil && g.Laptop.SecretName() == before.Fleet.Secret.Next {
-			// No board admits this machine afterwards, so the command cannot follow the order.
+			// No board admits this machine afterwards, so the command cannot follow the rotation.
 			return g.confirmAndStop(ctx, o, text+" The profile that you are using has the new secret and will stop "+
 				"working, so you will need the old profile again.")
 		}
@@ -162,7 +162,7 @@ func (g *Group) finishedBefore(s control.Status, out *secretFile) bool {
 	heading, _, _ := strings.Cut(string(text), "\n")
 	return g.Laptop.Fleet != nil && s.Fleet != nil && s.Fleet.Secret.Next == "" &&
 		s.Fleet.Secret.Name == p.SecretName() &&
-		strings.HasSuffix(heading, "by the order: rotate")
+		strings.HasSuffix(heading, "by the order: rotate") // as stored by secretHeading
 }
 
 const newSecretInUse = "All boards use the new secret"

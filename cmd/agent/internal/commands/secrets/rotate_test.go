@@ -14,8 +14,9 @@ import (
 	"muster/profiles"
 )
 
-// An entry of certs.json that names no authority is not marked, so a certificate can end without a mark.
-func TestRotateFinish_PromisesNothingWithoutMarks(t *testing.T) {
+// An entry of certs.json that names no authority never has Former set, so a certificate can stop working although it is
+// not listed.
+func TestRotateFinish_PromisesNothingAboutUnlistedCertificates(t *testing.T) {
 	got := formerCertificates(control.Secret{Phase: control.SecretNext}, []control.Certificate{{Name: "web"}},
 		agenttest.Now)
 	if strings.Contains(got, "No listed") || !strings.Contains(got, "copy of a board's own certificate") {

@@ -24,8 +24,9 @@ import (
 	"muster/profiles"
 )
 
-// secretFile is the --out of rotate and expel. The command draws the secret and stores it before it gives the order, so
-// nothing that happens later can lock the owner out, and no board has to hand the secret of an expulsion to anybody.
+// secretFile is the --out of rotate and expel. The command generates the secret and stores it before it sends the
+// request. So nothing that happens later can lock the owner out, and no board has to hand the secret of an expulsion to
+// anybody.
 type secretFile struct {
 	path     string
 	profile  *profiles.Profile // as in the file; nil while there is none
@@ -62,10 +63,10 @@ func (f *secretFile) errExists() error {
 		"existing files are never overwritten. Choose another file for --out")
 }
 
-// secretHeading is the file's first line. Only the same order may use the file again: a board to be expelled may know
-// the secret of any other.
-func secretHeading(former string, order ...string) string {
-	return profilefile.SecretHeading(former) + quote.Text(strings.Join(order, " ")) + "\n"
+// secretHeading is the file's first line. Only the same operation may use the file again, because a board that is to be
+// expelled may know the secret of any other operation.
+func secretHeading(former string, operation ...string) string {
+	return profilefile.SecretHeading(former) + quote.Text(strings.Join(operation, " ")) + "\n"
 }
 
 // ownSecret names the secret that the command began with. On a laptop the fleet may have left it by an earlier run.
@@ -76,7 +77,8 @@ func (g *Group) ownSecret(before control.Status) string {
 	return before.Fleet.Secret.Name
 }
 
-// alreadyRequested reports whether an earlier run has given the order already. It refuses the file of another order.
+// alreadyRequested reports whether an earlier run has already sent the request. It refuses a file that belongs to
+// another operation.
 func (f *secretFile) alreadyRequested(heading string, before control.Status, expelled []string) (bool, error) {
 	if f.profile == nil {
 		return false, nil
@@ -100,7 +102,7 @@ func (f *secretFile) alreadyRequested(heading string, before control.Status, exp
 	return now.Next == name || now.Name == name, nil
 }
 
-// changeSecret stores a new secret, unless the file has one, and orders the change to it.
+// changeSecret stores a new secret, unless the file has one, and requests the change to it.
 func (g *Group) changeSecret(ctx context.Context, f *secretFile, heading string, expelled []string) error {
 	if f.profile == nil {
 		secret, err := profiles.NewSecret(nil)
@@ -199,8 +201,8 @@ func (g *Group) useNewProfile(f *secretFile) error {
 		quote.Text(quote.Shell(f.path)), quote.Text(quote.Shell(current))))
 }
 
-// concludeSecret completes the result of an order whose secret is in the file. last is the last state that a board
-// told.
+// concludeSecret completes the result of a rotation or an expulsion whose secret is in the file. last is the last state
+// that a board reported.
 func (g *Group) concludeSecret(f *secretFile, last control.Secret, err error) error {
 	if f.profile == nil {
 		return err

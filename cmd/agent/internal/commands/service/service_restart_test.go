@@ -25,7 +25,7 @@ func clockSet(s control.Status) control.Status {
 
 func TestServiceRestartIsRolling(t *testing.T) {
 	waits := agenttest.Healthy()
-	waits.Board.WaitsFor, waits.Board.Warnings = []string{"the turn of machine-2"},
+	waits.Board.WaitsFor, waits.Board.Warnings = []string{"machine-2"},
 		[]string{"it runs the old version since 02:00"}
 	for name, c := range map[string]struct {
 		args  string
@@ -43,7 +43,7 @@ func TestServiceRestartIsRolling(t *testing.T) {
 		"does not get the lock": {"--timeout 300ms", &agenttest.Agent{After: []control.Status{waits}},
 			[]string{"restart"},
 			exit.Timeout, "", "agent: service restart: the agent has not restarted after 300ms: etcd runs with the " +
-				"data of this board (waiting for the turn of machine-2)\n  hint: it runs the old version since 02:00; " +
+				"data of this board (waiting for machine-2)\n  hint: it runs the old version since 02:00; " +
 				"the agent will still restart as soon as that is safe for the cluster. "},
 		"refused": {"", &agenttest.Agent{Refuse: "this board is leaving"}, []string{"restart"}, exit.Refused,
 			"", "this board is leaving"},
@@ -60,7 +60,7 @@ func TestServiceRestartIsRolling(t *testing.T) {
 				t.Errorf("exit %d, stdout %q, stderr %q", code, out, errs)
 			}
 			if got := did.List(); !reflect.DeepEqual(got, c.steps) {
-				t.Errorf("ordered %q, want %q", got, c.steps)
+				t.Errorf("requested %q, want %q", got, c.steps)
 			}
 		})
 	}

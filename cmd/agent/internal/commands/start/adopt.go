@@ -221,7 +221,7 @@ func (g *Group) startAdopted(ctx context.Context, o adoptOptions) error {
 		return nil
 	}
 	o.join.adopted = true
-	// The old server has ended: an order to stop must not keep the agent from starting.
+	// The old server has ended, so an interruption must not keep the agent from starting.
 	return o.Finish(g.join(context.WithoutCancel(ctx), o.join))
 }
 

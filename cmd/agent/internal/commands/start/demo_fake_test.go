@@ -42,7 +42,7 @@ func fakeMain(args []string) int {
 		g := &Group{App: cli.New(os.Environ(), os.Stdin, os.Stdout, os.Stderr)}
 		p := program.Program{App: g.App, Groups: []program.Group{{ID: "start", Commands: g.Commands}}}
 		return p.Run(context.Background(), args)
-	case args[0] == "etcd": // lives as long as its agent, and longer than an order to stop
+	case args[0] == "etcd": // lives as long as its agent, even after a request to stop
 		signal.Ignore(syscall.SIGTERM)
 		_, _ = io.Copy(io.Discard, os.Stdin)
 		return 0
@@ -168,13 +168,13 @@ func fakeEtcdctl(args []string) int {
 	return 0
 }
 
-// marked are the living processes that carry the mark of a test.
-func marked(mark string) []string {
+// processesOf returns the living processes that have a test's ID in their environment.
+func processesOf(testID string) []string {
 	var found []string
 	files, _ := filepath.Glob("/proc/[0-9]*/environ")
 	for _, file := range files {
 		data, err := os.ReadFile(file)
-		if err == nil && slices.Contains(strings.Split(string(data), "\x00"), clitest.FakeVariable+"="+mark) {
+		if err == nil && slices.Contains(strings.Split(string(data), "\x00"), clitest.FakeVariable+"="+testID) {
 			line, _ := os.ReadFile(filepath.Join(filepath.Dir(file), "cmdline"))
 			found = append(found, strings.ReplaceAll(string(line), "\x00", " "))
 		}

@@ -19,19 +19,19 @@ import (
 
 // demoProcess runs "agent demo" with stand-ins for boards.
 type demoProcess struct {
-	cmd  *exec.Cmd
-	out  *bufio.Reader
-	errs *clitest.Buffer
-	mark string
-	tmp  string
+	cmd    *exec.Cmd
+	out    *bufio.Reader
+	errs   *clitest.Buffer
+	testID string
+	tmp    string
 }
 
 func startDemo(t *testing.T, boards string, args ...string) *demoProcess {
 	t.Helper()
-	d := &demoProcess{mark: fmt.Sprintf("%d-%s", os.Getpid(), t.Name()), tmp: agenttest.ShortDir(t),
+	d := &demoProcess{testID: fmt.Sprintf("%d-%s", os.Getpid(), t.Name()), tmp: agenttest.ShortDir(t),
 		errs: new(clitest.Buffer)}
 	d.cmd = exec.Command(os.Args[0], append([]string{"demo"}, args...)...)
-	d.cmd.Env = append(os.Environ(), clitest.FakeVariable+"="+d.mark, "FAKE_BOARDS="+boards, "TMPDIR="+d.tmp)
+	d.cmd.Env = append(os.Environ(), clitest.FakeVariable+"="+d.testID, "FAKE_BOARDS="+boards, "TMPDIR="+d.tmp)
 	d.cmd.Stderr = d.errs
 	d.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	out, err := d.cmd.StdoutPipe()
@@ -47,7 +47,7 @@ func startDemo(t *testing.T, boards string, args ...string) *demoProcess {
 			_ = d.cmd.Process.Kill()
 			_ = d.cmd.Wait()
 		}
-		clitest.Eventually(t, "the end of all boards", func() bool { return len(marked(d.mark)) == 0 })
+		clitest.Eventually(t, "the end of all boards", func() bool { return len(processesOf(d.testID)) == 0 })
 	})
 	return d
 }
@@ -60,7 +60,7 @@ func (d *demoProcess) end(t *testing.T, code int) {
 	if got := d.cmd.ProcessState.ExitCode(); got != code {
 		t.Errorf("exit %d, want %d: %s", got, code, d.errs)
 	}
-	if left := marked(d.mark); len(left) > 0 {
+	if left := processesOf(d.testID); len(left) > 0 {
 		t.Errorf("left behind: %q", left)
 	}
 	if left, _ := os.ReadDir(d.tmp); len(left) > 0 {
@@ -119,8 +119,8 @@ func TestDemoTourAndInterrupt(t *testing.T) {
 			at = i
 		}
 	}
-	if n := len(marked(d.mark)); n != 9 {
-		t.Errorf("%d processes, want a demo and four boards of two: %q", n, marked(d.mark))
+	if n := len(processesOf(d.testID)); n != 9 {
+		t.Errorf("%d processes, want a demo and four boards of two: %q", n, processesOf(d.testID))
 	}
 	if err := d.cmd.Process.Signal(syscall.SIGINT); err != nil {
 		t.Fatal(err)
@@ -142,17 +142,17 @@ func TestDemoBoardsEndWithAKilledDemo(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = d.cmd.Wait()
-	clitest.Eventually(t, "the end of all boards", func() bool { return len(marked(d.mark)) == 0 })
+	clitest.Eventually(t, "the end of all boards", func() bool { return len(processesOf(d.testID)) == 0 })
 }
 
 func TestDemoNotReadyShowsTheLogs(t *testing.T) {
-	mark := fmt.Sprintf("%d-%s", os.Getpid(), t.Name())
+	testID := fmt.Sprintf("%d-%s", os.Getpid(), t.Name())
 	var a *clitest.Harness
 	// A busy machine takes longer than a second to start a board that ends at once.
 	patience := time.Second
 	for ; patience < time.Minute; patience *= 2 {
 		a = newTestApp(t)
-		a.Environ = append(os.Environ(), clitest.FakeVariable+"="+mark, "FAKE_BOARDS=crash")
+		a.Environ = append(os.Environ(), clitest.FakeVariable+"="+testID, "FAKE_BOARDS=crash")
 		a.Executable = os.Executable
 		a.Now = time.Now
 		o := demo.Options{Boards: 3, ExitAfterReady: true, Timeout: patience}
@@ -170,7 +170,7 @@ func TestDemoNotReadyShowsTheLogs(t *testing.T) {
 			t.Errorf("lacks %q:\n%s", want, a.Err)
 		}
 	}
-	if left := marked(mark); len(left) > 0 {
+	if left := processesOf(testID); len(left) > 0 {
 		t.Errorf("left behind: %q", left)
 	}
 }
@@ -179,8 +179,8 @@ func TestDemoOnATerminal(t *testing.T) {
 	viewer, terminal := clitest.OpenTerminal(t)
 	seen := clitest.WatchTerminal(t, viewer, terminal)
 	a := newTestApp(t)
-	mark := fmt.Sprintf("%d-%s", os.Getpid(), t.Name())
-	a.Environ = append(os.Environ(), clitest.FakeVariable+"="+mark)
+	testID := fmt.Sprintf("%d-%s", os.Getpid(), t.Name())
+	a.Environ = append(os.Environ(), clitest.FakeVariable+"="+testID)
 	a.Executable = os.Executable
 	a.Stdin, a.Stdout = terminal, terminal
 	done := make(chan int)
@@ -199,7 +199,7 @@ func TestDemoOnATerminal(t *testing.T) {
 	if code := <-done; code != exit.Done {
 		t.Errorf("exit %d: %s", code, a.Err)
 	}
-	if left := marked(mark); len(left) > 0 {
+	if left := processesOf(testID); len(left) > 0 {
 		t.Errorf("left behind: %q", left)
 	}
 }

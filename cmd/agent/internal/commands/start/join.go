@@ -372,7 +372,8 @@ func (g *Group) awaitStatus(ctx context.Context, timeout time.Duration) (control
 	return control.Status{}, ctx.Err()
 }
 
-// notRestarted is the failure of a join that could not learn whether the agent needs a restart, or a turn for it.
+// notRestarted is the failure of a join that could not learn whether the agent needs a restart, or needs the restart
+// lock for it.
 func notRestarted(ctx context.Context, err error) *exit.Failure {
 	if ctx.Err() != nil {
 		return exit.Fail("interrupted. The profile is installed, but may not be in effect yet",
@@ -438,7 +439,7 @@ func (g *Group) awaitRole(ctx context.Context, timeout time.Duration, id string,
 // profilePickup is how long an idle agent may take to notice a new profile.
 const profilePickup = 10 * time.Second
 
-// awaitPickup waits until an idle agent has read the profile. Until then the agent refuses orders with "no profile".
+// awaitPickup waits until an idle agent has read the profile. Until then the agent refuses requests with "no profile".
 func (g *Group) awaitPickup(ctx context.Context, timeout time.Duration, say func(string)) {
 	deadline := time.Now().Add(timeout)
 	for range poll.Every(ctx, poll.Often) {

@@ -12,7 +12,7 @@ import (
 	"muster/cmd/agent/internal/exit"
 )
 
-// TestJoinFromBootErasesTheSnapshot covers a new card, and one that an earlier version has left its snapshot on.
+// TestJoinFromBootErasesTheSnapshot covers a new card, and one that 0.5.0 has left its snapshot on.
 func TestJoinFromBootErasesTheSnapshot(t *testing.T) {
 	for _, name := range []string{"restore.db", "restore.db.imported"} {
 		root := t.TempDir()

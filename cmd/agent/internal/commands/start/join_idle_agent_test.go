@@ -49,7 +49,7 @@ func TestJoinLeavesAnAgentThatLooksForAProfile(t *testing.T) {
 	}
 }
 
-// Until an idle agent has read the file, it refuses every order with "this board has no profile".
+// Until an idle agent has read the file, it refuses every request with "this board has no profile".
 func TestJoinWithoutWaitingEndsWhenTheAgentHasTheProfile(t *testing.T) {
 	a := newTestApp(t)
 	agenttest.Serve(t, a.RunDir, &agenttest.Agent{Statuses: append(slices.Repeat([]control.Status{agenttest.NoProfile()}, 5), agenttest.Founding())})

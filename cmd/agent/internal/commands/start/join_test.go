@@ -181,7 +181,7 @@ func TestJoinAgainChangesNothing(t *testing.T) {
 	}
 	// A voter restarts under the restart lock: all boards may be joined in the same minute.
 	if !slices.Equal(restarts, []bool{false, false}) || !slices.Equal(did.List(), []string{"restart"}) {
-		t.Errorf("service restarts %v, orders %v; a voter is asked to restart, for a changed profile only", restarts,
+		t.Errorf("service restarts %v, requests %v; a voter is asked to restart, for a changed profile only", restarts,
 			did.List())
 	}
 	if !strings.Contains(a.Out.String(), "already installed") {
@@ -263,7 +263,7 @@ func TestJoinOfAVoterWaitsForTheRestartLock(t *testing.T) {
 	if code != exit.Done || !strings.Contains(out, "as soon as that is safe for the cluster") ||
 		!slices.Equal(did.List(),
 			[]string{"restart"}) {
-		t.Errorf("exit %d, orders %v\n%s%s", code, did.List(), out, errs)
+		t.Errorf("exit %d, requests %v\n%s%s", code, did.List(), out, errs)
 	}
 }
 
@@ -280,7 +280,7 @@ func TestJoinRestartsNoAgentOfUnknownRole(t *testing.T) {
 		"it answers late": {2, nil, exit.Done, false, []string{"restart"}, "as soon as that is safe for the cluster"},
 		"it never answers": {math.MaxInt, []string{"--timeout", "300ms"}, exit.Timeout, false, nil,
 			"agent service restart --now"},
-		"--instead takes no turn": {math.MaxInt, []string{"--instead", "--timeout", "300ms"}, exit.Done, true, nil,
+		"--instead takes no lock": {math.MaxInt, []string{"--instead", "--timeout", "300ms"}, exit.Done, true, nil,
 			"The service is running"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -297,7 +297,7 @@ func TestJoinRestartsNoAgentOfUnknownRole(t *testing.T) {
 			code, out, errs := a.Do(t, append([]string{"join", "--profile", path, "--no-wait"}, c.flags...)...)
 			if code != c.code || restarted != c.atOnce || !slices.Equal(did.List(), c.requests) ||
 				!strings.Contains(out+errs, c.says) {
-				t.Errorf("exit %d, restarted %v, orders %v\n%s%s", code, restarted, did.List(), out, errs)
+				t.Errorf("exit %d, restarted %v, requests %v\n%s%s", code, restarted, did.List(), out, errs)
 			}
 		})
 	}
@@ -312,7 +312,7 @@ func TestJoinAgainAfterAnUnansweredStatus(t *testing.T) {
 	a.Service.Installed = func(context.Context) (bool, error) { return true, nil }
 	a.Service.EnableStart = func(_ context.Context, restart bool) error {
 		if restart {
-			t.Error("the service was restarted without a turn")
+			t.Error("the service was restarted without the restart lock")
 		}
 		return nil
 	}
@@ -327,11 +327,11 @@ func TestJoinAgainAfterAnUnansweredStatus(t *testing.T) {
 	f.Mu.Unlock()
 	if code, out, errs := a.Do(t, "join", "--profile", path, "--no-wait"); code != exit.Done ||
 		!slices.Equal(did.List(), []string{"restart"}) {
-		t.Errorf("exit %d, orders %v\n%s%s", code, did.List(), out, errs)
+		t.Errorf("exit %d, requests %v\n%s%s", code, did.List(), out, errs)
 	}
 }
 
-// Only a voter that gives up TLS restarts without its turn.
+// Only a voter that gives up TLS restarts without the restart lock.
 func TestJoinWithoutTLS(t *testing.T) {
 	for name, c := range map[string]struct {
 		plain  []int // members that are listed without TLS; 0 is this board
@@ -367,7 +367,7 @@ func TestJoinWithoutTLS(t *testing.T) {
 			code, out, errs := a.Do(t, "join", "--profile", path, "--no-wait")
 			if code != exit.Done || restarted != c.atOnce || slices.Contains(did.List(), "restart") == c.atOnce ||
 				strings.Contains(out, "disables TLS") != c.atOnce {
-				t.Errorf("exit %d, restarted %v, orders %v\n%s%s", code, restarted, did.List(), out, errs)
+				t.Errorf("exit %d, restarted %v, requests %v\n%s%s", code, restarted, did.List(), out, errs)
 			}
 		})
 	}
@@ -419,7 +419,7 @@ func TestJoinBringsABusyBoardBack(t *testing.T) {
 			}
 			code, out, errs := a.Do(t, "join", "--profile", path, "--no-wait", "--timeout", c.timeout)
 			if code != exit.Done || !slices.Equal(did.List(), c.requests) || !strings.Contains(out+errs, c.says) {
-				t.Errorf("exit %d, orders %v\n%s%s", code, did.List(), out, errs)
+				t.Errorf("exit %d, requests %v\n%s%s", code, did.List(), out, errs)
 			}
 		})
 	}

@@ -20,7 +20,8 @@ func AwaitPrevious(ctx context.Context, progress func(context.Context) (control.
 	}
 }
 
-// mayHaveEnded reports whether only an old badge or an old reading of the lock may keep a rollout in view.
+// mayHaveEnded reports whether a rollout may appear to run only because of stale gossip metadata or a stale reading of
+// the lock.
 func mayHaveEnded(p control.Rollout) bool {
 	lags := false
 	for _, b := range p.Boards {

@@ -19,7 +19,7 @@ func TestAwaitPrevious(t *testing.T) {
 	}{
 		{"no rollout", rollout.Idle, "done", "done", time.Hour, 0},
 		{"an old reading of the lock", rollout.Running, "failed", "done", time.Second, time.Second},
-		{"an old badge", rollout.Running, "done", "checking", time.Second, time.Second},
+		{"stale metadata", rollout.Running, "done", "checking", time.Second, time.Second},
 		{"a board lacks the verdict", rollout.Stopped, "failed", "uninformed", time.Second, time.Second},
 		{"the last board is still at work", rollout.Running, "done", "checking", time.Hour, verdictSpreads},
 		{"an open edition", rollout.Running, "open", "checking", time.Hour, 0},

@@ -92,7 +92,8 @@ func AdmitSettings(p *profiles.Profile, file string, lines map[string]int, fleet
 	return f
 }
 
-// verdictSpreads bounds the wait until all boards know that an edition is done. The next order is refused before that.
+// verdictSpreads bounds the wait until all boards know that an edition is done. Until then, the next request is
+// refused.
 const verdictSpreads = 5 * time.Second
 
 // Ended is shown each progress of a rollout, and reports whether the wait for it is over.
@@ -109,7 +110,7 @@ func WatchEdition(id string) Ended {
 			return false
 		}
 		if p.Newest.ID != id {
-			// Another board's order has won, unless a laptop now asks a board that has not heard of the edition.
+			// Another board's request has won, unless a laptop now asks a board that has not heard of the edition.
 			return p.Newest.Number >= number
 		}
 		number = p.Newest.Number
@@ -124,7 +125,7 @@ func WatchEdition(id string) Ended {
 	}
 }
 
-// wayBack says whether the boards run the settings that they had before the order.
+// wayBack says whether the boards run the settings that they had before the request.
 func (f Fleet) wayBack(ctx context.Context, agent *control.Client) problem.Remedy {
 	reports, err := agent.Reports(ctx)
 	if err != nil || len(reports.Silent) > 0 || len(f.Boards) == 0 {

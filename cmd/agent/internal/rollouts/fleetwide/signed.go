@@ -17,7 +17,7 @@ import (
 	"muster/internal/signed"
 )
 
-// Admit returns the living boards, or refuses an order that not all of them can follow. key has signed it.
+// Admit returns the living boards, or refuses a signed request that not all of them can carry out. key has signed it.
 func Admit(request signed.Request, key string, reports control.Reports) ([]signed.Candidate, error) {
 	boards, objections := candidates(request, reports)
 	if objections = append(objections, request.Objections(key, boards)...); len(objections) > 0 {
@@ -62,7 +62,7 @@ func candidates(request signed.Request, reports control.Reports) (boards []signe
 	return boards, objections
 }
 
-// Outcome is what the boards say of an order while nothing rolls.
+// Outcome is what the boards report about a signed request while no rollout is running.
 type Outcome struct {
 	failure         string
 	unable, lagging []problem.Problem // one for each board
@@ -98,11 +98,13 @@ func outcomeOf(request signed.Request, id string, before, reports control.Report
 
 const (
 	askBoardsEvery = time.Second
-	// lagPatience is how long a board may lag while nothing rolls. It covers the spread of the order.
+	// lagPatience is how long a board may lag while no rollout is running. It covers the time that the signed request
+	// needs to reach all boards.
 	lagPatience = 45 * time.Second
 )
 
-// Watch keeps o up to date. The wait ends when the living boards have followed the order, or no more of them will.
+// Watch keeps o up to date. The wait ends when the living boards have carried out the signed request, or no more of
+// them will.
 func (o *Outcome) Watch(agent *control.Client, request signed.Request, id string, before control.Reports) Ended {
 	var asked time.Time
 	rolled := time.Now()
@@ -125,7 +127,7 @@ func (o *Outcome) Watch(agent *control.Client, request signed.Request, id string
 	}
 }
 
-// Err says why not all living boards have followed the order. p is the last progress.
+// Err says why not all living boards have carried out the signed request. p is the last progress.
 func (o *Outcome) Err(p control.Rollout) error {
 	switch {
 	case o.failure != "":

@@ -71,7 +71,7 @@ func (f Follower) Run(ctx context.Context) error {
 	return errors.Join(err, f.keep(record))
 }
 
-// watch ends the wait for an order that a newer one has replaced, or whose agent was stopped.
+// watch ends the wait for a signed request when a newer one has replaced it, or its agent was stopped.
 func (f Follower) watch(ctx context.Context, id string, cancel func()) {
 	defer cancel()
 	for range poll.Every(ctx, watchEvery) {

@@ -18,7 +18,7 @@ import (
 	"muster/internal/wholefile"
 )
 
-// board runs version 1.0, and has the request and the packages of an order for 1.1 with the serial number 5.
+// board runs version 1.0, and has the request and the packages of a signed upgrade to 1.1 with the serial number 5.
 type board struct {
 	Follower
 	*signedtest.Owner

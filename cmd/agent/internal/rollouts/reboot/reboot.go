@@ -47,7 +47,7 @@ type Options struct {
 	IfRequired, Poweroff bool
 	Timeout              time.Duration // 0: none
 	Command              []string
-	ID                   string       // Change.ID of a signed order; "": the reboot was asked for on this board
+	ID                   string       // Change.ID of a signed reboot; "": the reboot was asked for on this board
 	Before               func() error // nil, or called once the board is spared, just before it goes down
 }
 
@@ -97,10 +97,10 @@ func (r *Reboot) Run(ctx context.Context) error {
 // shutdownPatience covers the 30 s for which unattended-upgrades may delay a shutdown.
 const shutdownPatience = time.Minute
 
-// unattended reports whether the timer or a signed order asks for the reboot.
+// unattended reports whether the timer or a signed request asks for the reboot.
 func (o Options) unattended() bool { return o.IfRequired || o.ID != "" }
 
-// awaitDpkg waits before the board asks for its turn, so that a long run of apt holds up no other board.
+// awaitDpkg waits before the board asks for the rollout lock, so that a long run of apt holds up no other board.
 func (r *Reboot) awaitDpkg(ctx context.Context) error {
 	for range poll.Every(ctx, poll.Often) {
 		why := r.dpkg.busy(false)

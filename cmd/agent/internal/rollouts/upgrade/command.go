@@ -22,7 +22,7 @@ import (
 type Options struct {
 	NewDeb string
 	OldDeb string // "": the package that the board has kept
-	ID     string // Change.ID of a signed order; "": "package-" and the version
+	ID     string // Change.ID of a signed upgrade; "": "package-" and the version
 }
 
 // Owner is who has asked for the upgrade. A method's error ends the command.
@@ -95,7 +95,7 @@ func (c *Command) Run(ctx context.Context) error {
 		}
 		return c.Owner.InstalledAlready(next.Version)
 	}
-	// Only root's own command may skip the lock, never a signed order.
+	// Only root's own command may skip the lock, never a signed upgrade.
 	if order, _ := debfile.Compare(next.Version, board.Version); order < 0 && c.ID == "" && c.agentIsDead(ctx) {
 		return c.rollBack(ctx, c.Dir.NoteOfInstalled(board, next), next)
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 // agentIsDead reports whether no agent keeps answering for two seconds within ten. One that crashes soon after each
-// start could never get its turn.
+// start could never get the rollout lock.
 func (c *Command) agentIsDead(ctx context.Context) bool {
 	const steady, patience = 2 * time.Second, 10 * time.Second
 	began, answers := time.Now(), time.Now()

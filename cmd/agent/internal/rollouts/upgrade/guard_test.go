@@ -151,14 +151,14 @@ func TestGuard(t *testing.T) {
 			g := start(c.found, begin)
 			for i, round := range c.rounds {
 				if g.Ended {
-					t.Fatalf("the guard has ended before turn %d", i)
+					t.Fatalf("the guard has ended before round %d", i)
 				}
 				now, do := begin.Add(time.Duration(round.second)*time.Second), wait
 				if g, do = g.next(now, round.reply); do != wait {
 					g = g.after(do, now, round.err)
 				}
 				if do != round.do || g.Step != round.step {
-					t.Fatalf("turn %d: %q and then %s, want %q and then %s", i, do, g.Step, round.do, round.step)
+					t.Fatalf("round %d: %q and then %s, want %q and then %s", i, do, g.Step, round.do, round.step)
 				}
 			}
 			if g.Ended != c.ended || !strings.Contains(g.Why, c.why) {

@@ -156,7 +156,7 @@ func (r *Runner) inspect(ctx context.Context, oldEtcd int) error {
 	return err
 }
 
-// Rehearse has the agent restore its newest snapshot aside. It reports false if the board keeps none.
+// Rehearse has the agent restore its newest snapshot into a temporary server. It reports false if the board keeps none.
 func Rehearse(ctx context.Context, agent *control.Client) (restored bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, rehearseTimeout)
 	defer cancel()
