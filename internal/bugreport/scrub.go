@@ -32,7 +32,7 @@ var (
 		{"://", regexp.MustCompile(`(://[^\s"?]*\?)[^\s"]+()`)}, // a URL's query, as with the page's token
 		{"=", regexp.MustCompile(`(?i)((?:password|passwd|secret|token|access_key)=)[^\s"&]+()`)},
 		{`"`, regexp.MustCompile(`\b((?:key|value|range_end|password):) ?` + quoted + `()`)}, // a request of etcd
-		// An unfinished order names an application, as one word for a shell. Texts for people are wrapped.
+		// An unfinished operation names an application, as one word for a shell. Texts for people are wrapped.
 		{"revoke", regexp.MustCompile(`(\bcert\s+revoke\s+)(?:'[^']*'|\\'|[^\s'\x60])+()`)},
 	}
 )

@@ -30,7 +30,7 @@ const (
 	Warning Class = "warning" // by a board, whatever the board does next
 	State   Class = "state"   // by a board, as the row of the decision table that it is in
 	Check   Class = "check"   // by doctor, from the reports of several boards
-	Refusal Class = "refusal" // in reply to an order
+	Refusal Class = "refusal" // in reply to a request
 )
 
 // Kind is a problem under the ID that programs know. The ID is a promise.

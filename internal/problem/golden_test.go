@@ -31,8 +31,8 @@ func TestWordingOfTheCatalogue(t *testing.T) {
 		}
 		fmt.Fprintln(&b, name)
 		for _, s := range r.Steps {
-			marks := s.Tags + map[bool]string{true: " login"}[s.Login] + map[bool]string{true: " destructive"}[s.Destructive]
-			fmt.Fprintf(&b, "  %v %s\n", strings.Fields(marks), s.Text)
+			tags := s.Tags + map[bool]string{true: " login"}[s.Login] + map[bool]string{true: " destructive"}[s.Destructive]
+			fmt.Fprintf(&b, "  %v %s\n", strings.Fields(tags), s.Text)
 		}
 		if text := laptop.Remedy(r); text != r.String() {
 			fmt.Fprintf(&b, "  laptop: %s\n", text)

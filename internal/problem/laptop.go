@@ -1,6 +1,6 @@
 package problem
 
-// Why an order from a machine that is no board is refused, or its outcome is unknown.
+// Why a request from a machine that is not a board is refused, or its outcome is unknown.
 var (
 	RemoteNoChanges = cause("remote/no-orders", "run the command on that board, or use --board to choose one that has "+
 		"been upgraded")

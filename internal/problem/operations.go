@@ -1,20 +1,20 @@
 package problem
 
-// An order of several steps that has stopped halfway.
+// A resumable operation that has stopped halfway.
 var (
 	OperationUnfinished = warning(Kind{ID: "order/unfinished", Grade: Broken, Common: true,
 		Brief: "an operation did not finish",
 		Meaning: "a restore, a deletion or an access change was interrupted: see [Interrupted " +
 			"commands](../operate/interrupted.md)",
 		Remedy: "[if or] to leave the operation unfinished and clear this warning, run `agent salvage --dismiss " +
-			"{ORDER}`"})
+			"{OPERATION}`"})
 	ResumeRestore = cause("order/resume-restore",
-		"[there] on {BOARD}, `agent restore --resume {ORDER}` finishes the restore without overwriting what clients "+
+		"[there] on {BOARD}, `agent restore --resume {OPERATION}` finishes the restore without overwriting what clients "+
 			"have written since")
 	RestoreOtherFleet = cause("order/restore-other-fleet", "check that you have named the right snapshot and the "+
 		"right fleet\n[if] if you do want the other fleet's keys in this cluster, repeat the command with --other-fleet")
 	ResumeDeletion = cause("order/resume-deletion",
-		"[if there] on {BOARD}, `agent delete --resume {ORDER}` deletes the remaining keys, except those that clients "+
+		"[if there] on {BOARD}, `agent delete --resume {OPERATION}` deletes the remaining keys, except those that clients "+
 			"have written since. Run it only if the deletion was intended")
 	RestoreNeedsRoom = cause("order/restore-needs-room", "the restore continues once the database has space. The "+
 		"boards compact the history automatically, unless the profile sets `heal.space: order` (then compact "+

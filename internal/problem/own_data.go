@@ -14,7 +14,7 @@ const (
 		"voter to see how to recover"
 )
 
-// startEmpty is for a board whose agent takes no orders.
+// startEmpty is for a board whose agent does not accept requests.
 const startEmpty = "[discard] if the other voters have a quorum, stop the agent, move the whole state directory " +
 	"(normally /var/lib/muster) elsewhere and start the agent again. The board then rejoins without any " +
 	"data"

@@ -2,13 +2,13 @@ package problem
 
 import "errors"
 
-// refusal enters a kind for the refusals of one order.
+// refusal enters a kind for the refusals of one request.
 func refusal(request string) *Kind { return define(Refusal, Kind{ID: request, Grade: Weak}) }
 
 // RequestRefused is the kind of the usual refusal. Its cause, if it has one, tells the reason.
 var RequestRefused = refusal("order")
 
-// Refuses returns the refusal of an order for this cause, whose placeholders take the values.
+// Refuses returns the refusal of a request for this cause, whose placeholders take the values.
 func (c *Cause) Refuses(fault string, values ...string) Problem {
 	return RequestRefused.Found(fault).Because(c.Remedy(values...))
 }

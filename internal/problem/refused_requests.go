@@ -1,6 +1,6 @@
 package problem
 
-// Why the agent refuses an order.
+// Why the agent refuses a request.
 var (
 	DataWithoutState = cause("claim/data-alone",
 		"copy the original board's whole state directory to this board, not just the data directory")

@@ -1,6 +1,6 @@
 package problem
 
-// Why settings, an upgrade, a reboot or a signed order do not roll.
+// Why settings, an upgrade, a reboot or a signed request cannot be rolled out.
 var (
 	PackageDamaged = cause("package/damaged", "copy or download the file again")
 	PackageForeign = cause("package/foreign", "specify a Muster package, named muster_VERSION_ARCH.deb, as built by "+
@@ -80,7 +80,7 @@ var (
 			"clock is behind, correct it or sign a rollout file with a --serial above {SERIAL}")
 )
 
-// Why a board waits for its turn.
+// Why a board waits to begin its change.
 var (
 	AwaitsHealthyVoters = cause("rollout/voters-unwell", "the rollout continues when all voters are healthy again\n"+
 		"[if] if a voter does not recover, repair its board, or add a board that can replace it")

@@ -18,7 +18,7 @@ var (
 		"other board with `agent profile show --join-only --out FILE`")
 )
 
-// Refusals of orders that change the secret.
+// Refusals of requests that change the secret.
 var (
 	RotateRefused = refusal("rotate")
 	ExpelRefused  = refusal("expel")

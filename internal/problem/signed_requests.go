@@ -3,7 +3,7 @@ package problem
 const addOwnerKey = "[chosen] add your public signing key (normally in ~/.config/muster/owner.pub) to `owner_keys` " +
 	"in the profile, and run `agent join --profile FILE` with it on each board"
 
-// Why a signed order does not count.
+// Why a signed request does not count.
 var (
 	OwnerKeyMissing  = cause("signed/no-key", addOwnerKey)
 	SignedByStranger = cause("signed/other-key", "[if] sign again with a key that is listed in `owner_keys`: pass "+
@@ -19,7 +19,7 @@ var (
 	RootProfileFlawed = cause("root/profile-flawed", "run `agent profile check {FILE}` to see what is wrong")
 )
 
-// Why a board cannot follow a signed order.
+// Why a board cannot follow a signed request.
 var (
 	SignedLacksNew = cause("signed/no-package", "start the upgrade again, and include the new package for that "+
 		"architecture (with --new, if you sign a rollout file)")

@@ -154,7 +154,7 @@ func (s Steps) assign(boards []string, applies func(Step) bool) (out Steps) {
 // MarshalJSON implements [json.Marshaler]. An empty list is [], and never null.
 func (s Steps) MarshalJSON() ([]byte, error) { return json.Marshal(append([]Step{}, s...)) }
 
-// UnmarshalJSON implements [json.Unmarshaler]. It sets the marks that the steps in old stored events lack.
+// UnmarshalJSON implements [json.Unmarshaler]. It sets the fields that the steps in old stored events lack.
 func (s *Steps) UnmarshalJSON(data []byte) error {
 	if text := ""; json.Unmarshal(data, &text) == nil { // in dumps that were saved up to 0.5.0
 		*s = Note(text).Steps

@@ -106,7 +106,7 @@ func TestAnAlternativeIsMarkedWithAllItsSteps(t *testing.T) {
 }
 
 // Events that 0.4.0 has stored mark fewer commands as destructive.
-func TestStoredStepsGetTheirMarks(t *testing.T) {
+func TestStoredStepsGetTheirMissingFields(t *testing.T) {
 	for sent, want := range map[string]Step{
 		`{"command":"agent cert revoke web","destructive":false}`: {Command: "agent cert revoke web", Destructive: true},
 		`{"command":"agent future","destructive":true}`:           {Command: "agent future", Destructive: true},

@@ -13,11 +13,11 @@ import (
 // shellSafe mean nothing to a shell anywhere in an argument.
 const shellSafe = "_-./:,@%+="
 
-// plain reports whether s is not empty and has only ASCII letters, digits and the given marks.
-func plain(s, marks string) bool {
+// plain reports whether s is not empty and has only ASCII letters, digits and the given punctuation.
+func plain(s, punctuation string) bool {
 	return s != "" && !strings.ContainsFunc(s, func(r rune) bool {
 		letter := r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9'
-		return !letter && !strings.ContainsRune(marks, r)
+		return !letter && !strings.ContainsRune(punctuation, r)
 	})
 }
 

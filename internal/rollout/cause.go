@@ -39,8 +39,8 @@ type Reason struct {
 	Why   string
 }
 
-// ReasonOf returns the Reason for a cause and a text that were stored or received. Versions up to 0.2.0+7 do not set a
-// cause, and drop it from what they pass on. Only in that case is the cause derived from the text.
+// ReasonOf returns the Reason for a cause and a text that were stored or received. A failure that was stored up to
+// 0.2.0+7 has no cause. Only in that case is the cause derived from the text.
 func ReasonOf(c Cause, why string) Reason {
 	if c == "" && why != "" {
 		c = causeOfStored(why)

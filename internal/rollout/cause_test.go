@@ -2,7 +2,7 @@ package rollout
 
 import "testing"
 
-func TestWordsOfOlderBoards(t *testing.T) {
+func TestEvidenceOfFailuresStoredWithoutACause(t *testing.T) {
 	const late = "not healthy within 5m0s: "
 	for why, want := range map[string]Evidence{
 		"the installation was interrupted":                                 NoEvidence,
@@ -31,8 +31,8 @@ func TestWordsOfOlderBoards(t *testing.T) {
 	}
 }
 
-// Package older cannot import the causes, and returns their values.
-func TestOlderBoardsHaveKnownCauses(t *testing.T) {
+// A rollout.json that was stored up to 0.2.0 has only the text of a failure.
+func TestCausesOfStoredTexts(t *testing.T) {
 	for why, want := range map[string]Cause{
 		"it had failed on s2: it crashed 3 times": CauseRecalled,
 		"dpkg failed: no space":                   CauseInstall,
@@ -55,14 +55,14 @@ func TestAStoredCauseHoldsOnlyForItsText(t *testing.T) {
 		t.Errorf("the cause is %q", got)
 	}
 	if f.Why = WhyInterrupted; f.Reason().Cause != CauseInstall {
-		t.Errorf("after an older agent has changed the text, the cause is %q", f.Reason().Cause)
+		t.Errorf("after the stored text has changed, the cause is %q", f.Reason().Cause)
 	}
 	if got := FailureOf(upgrade, "s1", Reason{"novel", "it crashed 3 times"}).Against(upgrade.To); got != Doubtful {
 		t.Errorf("the cause of a newer version has grade %d", got)
 	}
 }
 
-func TestACauseOutlivesTheCopyOfAnOlderBoard(t *testing.T) {
+func TestACauseOutlivesAMergeWithACopyThatLacksIt(t *testing.T) {
 	with := Journal{}.WithBadPackage(upgrade, "s1", "a", Reason{CauseCrash, "it crashed 3 times"})
 	without := Journal{}.WithFailure(Failure{Change: upgrade, Board: "s1", Why: "it crashed 3 times"})
 	if !with.Merge(without).Equal(with) || !without.Merge(with).Equal(with) || with.Tag() != without.Tag() {

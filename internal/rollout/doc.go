@@ -10,14 +10,15 @@
 //     before it can reach the cluster.
 //   - The [Record] on the board's disk contains the journal and the change in progress ([Trial]). Each phase is stored
 //     before it takes effect.
-//   - The gossip metadata carries a [Mark], with digests of the settings and the journal, and the board's current step.
+//   - The gossip metadata carries [Metadata], with digests of the settings and the journal, and the board's current
+//     step.
 //
 // # Names
 //
-// Some types have names that the manual does not use. An [Edition] is a settings revision, and an [Order] is a signed
-// upgrade or reboot. A [Trial] is one board's attempt at a change, [Gate] is the health check that follows the change,
-// and [Probation] is the rollback window after an upgrade. "Root" is the privileged process that installs packages and
-// reboots the board.
+// Some types have names that the manual does not use. An [Edition] is a settings revision, and a [SignedRequest] is a
+// signed upgrade or reboot. A [Trial] is one board's attempt at a change, [Gate] is the health check that follows the
+// change, and [Probation] is the rollback window after an upgrade. "Root" is the privileged process that installs
+// packages and reboots the board.
 //
 // # The agent and root
 //

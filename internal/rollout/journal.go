@@ -60,8 +60,8 @@ func (e Edition) OriginalID() string { return originalID(e.ID) }
 
 func originalID(id string) string { return strings.TrimPrefix(id, confirmedPrefix) }
 
-// SignedRequest is a signed upgrade or a signed reboot of all boards. It may be added to a journal only after the operator's
-// signature has been verified.
+// SignedRequest is a signed upgrade or a signed reboot of all boards. It may be added to a journal only after the
+// operator's signature has been verified.
 type SignedRequest struct {
 	ID        string `json:"id"` // the Change.ID under which each board carries it out
 	Kind      Kind   `json:"kind"`
@@ -71,7 +71,7 @@ type SignedRequest struct {
 	Signature string `json:"signature"`
 }
 
-// SignedPrefix is the start of the ID of every signed upgrade or reboot.
+// SignedPrefix is the start of the ID of every signed upgrade or reboot. Boards store and exchange these IDs.
 const SignedPrefix = "order-"
 
 // Change returns the change that the signed upgrade or reboot asks for. The change that a board actually makes has more
@@ -181,7 +181,7 @@ func mergeEditions(all []Edition) (kept []Edition) {
 	return kept
 }
 
-// mergeOrders keeps the newest signed upgrade and the newest signed reboot.
+// mergeSignedRequests keeps the newest signed upgrade and the newest signed reboot.
 func mergeSignedRequests(all []SignedRequest) []SignedRequest {
 	all = slices.DeleteFunc(all, func(o SignedRequest) bool { return !slices.Contains(kinds(), o.Kind) })
 	slices.SortFunc(all, func(a, b SignedRequest) int {

@@ -53,8 +53,8 @@ func (j Journal) isHistory(f, next Failure) bool {
 	return !slices.Contains(kinds(), f.Kind)
 }
 
-// stopsSignedRequest reports whether f may be what stops the newest signed upgrade or reboot. A board without the operator's
-// public key does not store those, so it cannot tell which one is the newest.
+// stopsSignedRequest reports whether f may be what stops the newest signed upgrade or reboot. A board without the
+// operator's public key does not store those, so it cannot tell which one is the newest.
 func (j Journal) stopsSignedRequest(f Failure) bool {
 	known := j.SignedRequest(f.Kind).ID
 	return f.ID == known || known == "" && strings.HasPrefix(f.ID, SignedPrefix)

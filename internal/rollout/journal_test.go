@@ -17,7 +17,7 @@ var (
 	upgrade   = Change{ID: "package-2", Kind: Package, From: "1", To: "2", Etcd: 7}
 )
 
-// drift returns the journals of boards that gave orders, failed and met at random. Few values make many ties.
+// drift returns the journals of boards that made requests, failed and met at random. Few values make many ties.
 func drift(r *rand.Rand) []Journal {
 	boards := make([]Journal, 4)
 	few := func() string { return fmt.Sprint(r.IntN(2)) }
@@ -93,8 +93,8 @@ func TestMergeIsBoundedInSize(t *testing.T) {
 	text, err := json.Marshal(j)
 	if err != nil || len(text) > 50_000 || len(j.Editions) > keptEditions+1 || len(j.SignedRequests) > len(kinds()) ||
 		len(j.Failures) > 2*keptFailures {
-		t.Errorf("%d bytes, %d editions, %d orders, %d failures, %v", len(text), len(j.Editions), len(j.SignedRequests),
-			len(j.Failures), err)
+		t.Errorf("%d bytes, %d editions, %d signed requests, %d failures, %v", len(text), len(j.Editions),
+			len(j.SignedRequests), len(j.Failures), err)
 	}
 	// A real failure still gets in, and its reason survives JSON.
 	j = j.WithFailure(Failure{Change: upgrade, Board: "v1", Why: "x" + long})
@@ -197,13 +197,13 @@ func TestACompletedRevisionAlwaysWins(t *testing.T) {
 	}
 }
 
-// A board without the owner's key has no orders, and must not revive one for the boards that have.
+// A board without the owner's key has no signed requests, and must not revive one for the boards that have.
 func TestResumeWithoutTheSignedRequestKeepsItStopped(t *testing.T) {
 	signedRequest := SignedRequest{ID: SignedPrefix + "1", Kind: Package, Serial: 1, Version: "2"}
 	keyless := Journal{}.WithFailure(Failure{Change: signedRequest.Change(), Board: "s1"})
 	j := keyless.Merge(Journal{Round: keyless.Round, SignedRequests: []SignedRequest{signedRequest}}).Merge(keyless.Resumed())
 	if _, stopped := j.Failure(signedRequest.Change()); !stopped {
-		t.Errorf("the order is open again: %+v", j)
+		t.Errorf("the signed request is open again: %+v", j)
 	}
 }
 

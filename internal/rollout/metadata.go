@@ -30,8 +30,8 @@ func (s Step) Holds() bool {
 // Queued reports whether a board in this step is about to request the rollout lock.
 func (s Step) Queued() bool { return s == StepPreparing || s == StepWaiting }
 
-// Metadata is the part of a board's gossip metadata (its "badge") that concerns rollouts. A board whose version does not
-// support rollouts has the zero value.
+// Metadata is the part of a board's gossip metadata that concerns rollouts. It is the zero value for a board that does
+// not publish that part.
 type Metadata struct {
 	Settings       string // the Tag of the fleet-wide settings that the board is using
 	Journal        string // the result of Journal.Tag
@@ -51,7 +51,7 @@ func steps() []Step {
 }
 func kinds() []Kind { return []Kind{Settings, Package, Reboot} }
 
-// String encodes the mark. The gossip metadata has little room, so empty fields at the end are left out.
+// String encodes m. The gossip metadata has little room, so empty fields at the end are left out.
 func (m Metadata) String() string {
 	step, claimed := letter(steps(), m.Step)+letter(kinds(), m.Kind), ""
 	if m.Step == StepNone {
@@ -60,16 +60,19 @@ func (m Metadata) String() string {
 	if m.Claimed {
 		claimed = "c"
 	}
-	return strings.TrimRight(strings.Join([]string{m.Settings, m.Journal, m.SignedRequests, step, claimed, m.Package}, "."), ".")
+	fields := []string{m.Settings, m.Journal, m.SignedRequests, step, claimed, m.Package}
+	return strings.TrimRight(strings.Join(fields, "."), ".")
 }
 
-// ParseMetadata decodes a mark. A step that only a newer version has is assumed to hold the lock.
+// ParseMetadata decodes the result of [Metadata.String]. A step that only a newer version has is assumed to hold the
+// lock.
 func ParseMetadata(text string) Metadata {
 	var fields [6]string
 	for i := range fields {
 		fields[i], text, _ = strings.Cut(text, ".")
 	}
-	m := Metadata{Settings: fields[0], Journal: fields[1], SignedRequests: fields[2], Claimed: fields[4] != "", Package: fields[5]}
+	m := Metadata{Settings: fields[0], Journal: fields[1], SignedRequests: fields[2], Claimed: fields[4] != "",
+		Package: fields[5]}
 	if step := fields[3] + "?"; len(step) >= 2 { // the letter is missing if the sender could not encode the kind
 		m.Step, m.Kind = ofLetter(steps(), step[0], StepChanging), ofLetter(kinds(), step[1], Package)
 	}

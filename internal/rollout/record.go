@@ -68,7 +68,7 @@ type Trial struct {
 	// Excused names the warnings that the board already had before the change, separated by spaces.
 	Excused string `json:"excused"`
 	Company bool   `json:"company"` // gossip showed other boards before the change
-	Claimed bool   `json:"claimed"` // see [Mark.Claimed]
+	Claimed bool   `json:"claimed"` // see [Metadata.Claimed]
 	Starts  int    `json:"starts"`  // how often the agent has started with the change
 	Undone  bool   `json:"undone"`  // in phase Back: the agent is running without the change again
 	Result  Result `json:"result"`  // set in phase Releasing

@@ -24,7 +24,7 @@ func TestProof(t *testing.T) {
 		"the old agent fails at first": {CauseSilent, []ProofSight{look("", 0, false), look("1", 2, false)}, CauseSilent},
 		"and after a forced restart": {CauseSilent,
 			[]ProofSight{look("", 90, false), look("", 0, false), look("1", 9, false)}, CauseSilent},
-		"the new agent ends in order":  {CauseCrash, []ProofSight{look("2", 7, true), look("1", 8, true)}, CauseChange},
+		"the new agent ends cleanly":   {CauseCrash, []ProofSight{look("2", 7, true), look("1", 8, true)}, CauseChange},
 		"the new agent proves nothing": {CauseCrash, []ProofSight{look("2", 0, true), look("2", 0, true)}, open},
 		"an answer is not health":      {CauseCrash, []ProofSight{look("1", 0, false), look("1", 0, false)}, open},
 		"the check passes a bit later": {CauseCheck, []ProofSight{look("1", 0, false), look("1", 0, true)}, CauseChange},
@@ -72,7 +72,7 @@ func TestEvidenceOfSeveralReports(t *testing.T) {
 				before := j
 				j = j.WithBadPackage(upgrade, r.board, r.attempt, Reason{r.cause, "why"})
 				if j.Against(upgrade.To) != before.Against(upgrade.To) && j.Tag() == before.Tag() {
-					t.Errorf("%s: no badge shows the report of %s", name, r.board)
+					t.Errorf("%s: the journal's tag does not show the report of %s", name, r.board)
 				}
 			}
 		}

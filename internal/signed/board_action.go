@@ -21,13 +21,13 @@ func Arch() string {
 	return runtime.GOARCH
 }
 
-// Board is what decides whether a board follows an order.
+// Board is what decides whether a board follows a signed request.
 type Board struct {
 	Version, Arch string
-	Followed      int64 // Record.Serial of the order's kind
+	Followed      int64 // Record.Serial of the request's kind
 }
 
-// Duty is what an order asks of one board. The zero value is nothing.
+// Duty is what a signed request asks of one board. The zero value is nothing.
 type Duty struct {
 	Reboot   bool
 	Upgrade  bool
@@ -35,7 +35,7 @@ type Duty struct {
 	Unable   error   // why the board cannot follow, with the remedy
 }
 
-// DutyOf returns what the order asks of a board.
+// DutyOf returns what the request asks of a board.
 func (o Request) DutyOf(b Board) Duty {
 	next, hasNew := o.Find(o.Version, b.Arch)
 	old, hasOld := o.Find(b.Version, b.Arch)
@@ -47,7 +47,7 @@ func (o Request) DutyOf(b Board) Duty {
 	case b.Version == o.Version:
 		return Duty{}
 	case o.olderThan(b.Version) && (!hasOld || b.Followed == 0):
-		// Without a serial number a board cannot tell the owner's way back from a replay of an old order.
+		// Without a serial number a board cannot tell the owner's way back from a replay of an old request.
 		return Duty{}
 	case !hasNew:
 		return Duty{Unable: problem.SignedLacksNew.Err("the signed upgrade does not include a package for the " +
@@ -77,13 +77,13 @@ func (o Request) Wanted(d Duty) []Package {
 	})...)
 }
 
-// Candidate is a living board before an order is started.
+// Candidate is a living board before a signed request is started.
 type Candidate struct {
 	Board
 	Name   string
 	Keys   string // its owner_keys, as the profile prints them
 	Room   *int64 // free bytes; nil: unknown
-	Starts bool   // the order is started here, so it stores all packages
+	Starts bool   // the request is started here, so it stores all packages
 }
 
 // unpackRoom covers the guard's copy of the program and dpkg's, with a margin.
@@ -104,8 +104,8 @@ func (o Request) room(c Candidate, d Duty) (bytes int64) {
 	return bytes
 }
 
-// Objections returns why the order must not be started: a problem for each cause, which names its boards. key has
-// signed the order.
+// Objections returns why the request must not be started: a problem for each cause, which names its boards. key has
+// signed the request.
 func (o Request) Objections(key string, boards []Candidate) (all []problem.Problem) {
 	names := map[string][]string{}
 	for _, c := range boards {

@@ -9,13 +9,13 @@ import (
 	"time"
 )
 
-// A bundle is a tar file: the order, its signature, and then its packages. Stock tar and minisign can check it.
+// A bundle is a tar file: the request, its signature, and then its packages. Stock tar and minisign can check it.
 const (
 	textName      = "order.json"
 	signatureName = textName + ".minisig"
 )
 
-// WriteBundle writes an order with its packages. open returns the content of each.
+// WriteBundle writes a signed request with its packages. open returns the content of each.
 func WriteBundle(w io.Writer, e Envelope, now time.Time, open func(Package) (io.ReadCloser, error)) error {
 	o, err := e.Unverified()
 	if err != nil {
@@ -54,7 +54,7 @@ type Bundle struct {
 	rest *tar.Reader
 }
 
-// ReadBundle reads the order and its signature.
+// ReadBundle reads the request and its signature.
 func ReadBundle(r io.Reader) (*Bundle, error) {
 	b := &Bundle{rest: tar.NewReader(r)}
 	for _, f := range []struct {
@@ -74,7 +74,7 @@ func ReadBundle(r io.Reader) (*Bundle, error) {
 	return b, nil
 }
 
-// Packages calls take with each package of the order, and fails if one is missing. take checks it with Package.Copy.
+// Packages calls take with each package of the request, and fails if one is missing. take checks it with Package.Copy.
 func (b *Bundle) Packages(o Request, take func(Package, io.Reader) error) error {
 	for missing := slices.Clone(o.Packages); len(missing) > 0; {
 		h, err := b.rest.Next()

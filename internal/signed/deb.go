@@ -29,7 +29,7 @@ func Describe(file string) (Package, error) {
 }
 
 // CheckFile fails unless a file with the signed bytes is a package of Muster, with the version and architecture that
-// the order says. A signature does not make it one.
+// the request states. A signature does not make it one.
 func (p Package) CheckFile(file string) error {
 	f, err := os.Open(file)
 	if err != nil {

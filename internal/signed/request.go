@@ -1,4 +1,4 @@
-// Package signed defines signed upgrades and reboots ([Order]): their text and signature, the file that carries them
+// Package signed defines signed upgrades and reboots ([Request]): their text and signature, the file that carries them
 // with their packages, and what they require of a board.
 //
 // Both need root on every board. The fleet's secret is on every SD card and must never grant root, so they are
@@ -26,7 +26,7 @@ import (
 	"muster/internal/rollout"
 )
 
-// Limits of an order. The text and the signature travel in gossip's messages.
+// Limits of a signed request. The text and the signature travel in gossip's messages.
 const (
 	MaxPackageSize = 128 << 20
 	MaxSerial      = 1 << 52 // exact in any reader of JSON
@@ -40,10 +40,10 @@ const requestFormat = 1
 // Request is the text that the owner signs.
 type Request struct {
 	Format int `json:"format"`
-	// Kind has a key of its own, so that nothing else that the owner's key has signed can pass for an order.
+	// Kind has a key of its own, so that nothing else that the owner's key has signed can pass for a request.
 	Kind    rollout.Kind `json:"muster_order"`
 	Cluster string       `json:"cluster"`
-	Serial  int64        `json:"serial"`            // rises from one order of a kind to the next
+	Serial  int64        `json:"serial"`            // rises from one request of a kind to the next
 	Version string       `json:"version,omitempty"` // to install
 	// Packages are those of Version, and of the versions that boards may come from and go back to.
 	Packages []Package `json:"packages,omitempty"`
@@ -76,7 +76,7 @@ func (p Package) Copy(w io.Writer, r io.Reader) error {
 	return nil
 }
 
-// Find returns the order's package of a version and architecture.
+// Find returns the request's package of a version and architecture.
 func (o Request) Find(version, arch string) (Package, bool) {
 	i := slices.IndexFunc(o.Packages, func(p Package) bool { return p.Version == version && p.Arch == arch })
 	if i < 0 {
@@ -93,7 +93,7 @@ var (
 	clusterForm = regexp.MustCompile(`^[A-Za-z0-9-]{1,63}$`)
 )
 
-// Check returns why the order is not well formed.
+// Check returns why the request is not well formed.
 func (o Request) Check() error {
 	switch {
 	case o.Kind != rollout.Package && o.Kind != rollout.Reboot:
@@ -126,13 +126,13 @@ func (o Request) Check() error {
 	return nil
 }
 
-// Envelope is an order as it travels. Nothing in it may be believed before Verify.
+// Envelope is a signed request as it travels. Nothing in it may be believed before Verify.
 type Envelope struct {
 	Text      string `json:"text"`
 	Signature string `json:"signature"` // in minisign's format
 }
 
-// Sign signs an order.
+// Sign signs a request.
 func Sign(o Request, key minisign.PrivateKey) (Envelope, error) {
 	o.Format = requestFormat
 	if err := o.Check(); err != nil {
@@ -153,13 +153,13 @@ func Sign(o Request, key minisign.PrivateKey) (Envelope, error) {
 	return e, nil
 }
 
-// ID names the order in trials and failures. It depends on the text alone.
+// ID names the request in trials and failures. It depends on the text alone.
 func (e Envelope) ID() string {
 	sum := sha256.Sum256([]byte(e.Text))
 	return rollout.SignedPrefix + hex.EncodeToString(sum[:8])
 }
 
-// IsID reports whether a change comes from a signed order.
+// IsID reports whether a change comes from a signed request.
 func IsID(change string) bool { return strings.HasPrefix(change, rollout.SignedPrefix) }
 
 // Unverified reads the text without looking at the signature.
@@ -176,20 +176,20 @@ func (e Envelope) Unverified() (Request, error) {
 	return o, o.Check()
 }
 
-// Verified is an order whose signature is good.
+// Verified is a request whose signature is good.
 type Verified struct {
 	Request
 	Envelope
 	Key string // the public key that signed it
 }
 
-// Entry returns the order as a journal holds it.
+// Entry returns the request as a journal holds it.
 func (v Verified) Entry() rollout.SignedRequest {
 	return rollout.SignedRequest{ID: v.ID(), Kind: v.Kind, Serial: v.Serial, Version: v.Version, Text: v.Text,
 		Signature: v.Signature}
 }
 
-// Verify checks that one of keys has signed the order, and that it is for this cluster. The error has a remedy.
+// Verify checks that one of keys has signed the request, and that it is for this cluster. The error has a remedy.
 func Verify(e Envelope, keys []string, cluster string) (Verified, error) {
 	if len(keys) == 0 {
 		return Verified{}, problem.OwnerKeyMissing.Err("this board does not accept signed upgrades or reboots, because its profile " +

@@ -6,14 +6,14 @@ import (
 	"muster/internal/rollout"
 )
 
-// Inbox asks root to follow an order. The agent writes it, so root believes nothing in it.
+// Inbox asks root to follow a signed request. The agent writes it, so root believes nothing in it.
 type Inbox struct {
 	Envelope
-	// Try changes when root should look again at an order that it has refused.
+	// Try changes when root should look again at a request that it has refused.
 	Try string `json:"try"`
 }
 
-// RequestName is the request's file in the run directory. muster-upgrade.path watches it.
+// RequestName is the name of the [Inbox] file in the run directory. muster-upgrade.path watches it.
 const RequestName = "order.json"
 
 // PackagesDir is the agent's store of packages in the state directory.
@@ -22,9 +22,9 @@ const PackagesDir = "packages"
 // StoredName is the package's file in PackagesDir.
 func (p Package) StoredName() string { return p.SHA256 + ".deb" }
 
-// Record is root's account of the orders. Everybody may read it.
+// Record is root's account of the signed requests. Everybody may read it.
 type Record struct {
-	// The serial numbers of the last orders that the board has followed, or that asked nothing of it.
+	// The serial numbers of the last requests that the board has followed, or that asked nothing of it.
 	Package   int64     `json:"package"`
 	Reboot    int64     `json:"reboot"`
 	Refused   Refusal   `json:"refused"`
@@ -46,7 +46,7 @@ type Refusal struct {
 	Why string `json:"why"`
 }
 
-// RootDir is root's directory for signed orders, beside the agent's state directory.
+// RootDir is root's directory for signed requests, beside the agent's state directory.
 func RootDir(stateDir string) string {
 	return filepath.Join(filepath.Clean(stateDir)+"-upgrade", "orders")
 }
@@ -54,7 +54,7 @@ func RootDir(stateDir string) string {
 // RecordPath is the file of the Record.
 func RecordPath(stateDir string) string { return filepath.Join(RootDir(stateDir), "followed.json") }
 
-// Serial returns the serial number of the last order of a kind; 0 if there was none.
+// Serial returns the serial number of the last request of a kind; 0 if there was none.
 func (r Record) Serial(kind rollout.Kind) int64 {
 	if kind == rollout.Package {
 		return r.Package
@@ -62,7 +62,7 @@ func (r Record) Serial(kind rollout.Kind) int64 {
 	return r.Reboot
 }
 
-// With returns the record after an order was followed.
+// With returns the record after a request was followed.
 func (r Record) With(o Request) Record {
 	if r.Refused = (Refusal{}); o.Kind == rollout.Package {
 		r.Package = o.Serial
@@ -72,7 +72,7 @@ func (r Record) With(o Request) Record {
 	return r
 }
 
-// WithReboot returns the record just before a boot ends by an order.
+// WithReboot returns the record just before a signed reboot ends the current boot.
 func (r Record) WithReboot(o Request, boot string) Record {
 	r.Rebooting = Rebooting{Serial: o.Serial, Before: r.Proven(boot).Reboot, Boot: boot}
 	return r.With(o)

@@ -10,7 +10,7 @@ import (
 	"muster/internal/settings"
 )
 
-// Message is the exchange between two boards whose marks differ. Each sends its journal and its settings.
+// Message is the exchange between two boards whose rollout metadata differs. Each sends its journal and its settings.
 type Message struct {
 	Answer   bool            `json:"answer"`
 	Journal  rollout.Journal `json:"journal"`
@@ -21,11 +21,11 @@ type Message struct {
 // Messages is their kind.
 var Messages = peer.Kind[Message]{Key: "rollout", Field: "rollout"}
 
-// exchangeRetry is how long a board waits for an answer before it asks another board with the same mark.
+// exchangeRetry is how long a board waits for an answer before it asks another board with the same digests.
 const exchangeRetry = 2 * time.Second
 
-// exchange asks one board for each mark that differs from this board's. So a fleet that agrees sends nothing, and
-// neither does one that has agreed to differ.
+// exchange asks one board for each set of digests that differs from this board's. So a fleet that agrees sends nothing,
+// and neither does one that has agreed to differ.
 type exchange struct {
 	own      rollout.Metadata               // when answered and asked were begun
 	asked    map[rollout.Metadata]time.Time // by the digests of the other board
@@ -39,7 +39,7 @@ func newExchange() exchange {
 		settings: map[string]settings.Values{}}
 }
 
-// digests returns a mark without the board's step.
+// digests returns the metadata without the board's step.
 func digests(m rollout.Metadata) rollout.Metadata {
 	return rollout.Metadata{Settings: m.Settings, Journal: m.Journal, SignedRequests: m.SignedRequests}
 }
@@ -91,7 +91,8 @@ func (s *Service) Hear(from string, m Message) {
 	if !s.fleet.Gossips {
 		return
 	}
-	metadata := rollout.Metadata{Settings: rollout.Tag(m.Settings), Journal: m.Journal.Tag(), SignedRequests: m.Journal.SignedTag()}
+	metadata := rollout.Metadata{Settings: rollout.Tag(m.Settings), Journal: m.Journal.Tag(),
+		SignedRequests: m.Journal.SignedTag()}
 	s.exchange.settings[metadata.Settings], s.exchange.answered[metadata] = settings.Parse(m.Settings), true
 	m.Journal.SignedRequests = s.trusted(m.Journal.SignedRequests)
 	merged := s.facts.Record

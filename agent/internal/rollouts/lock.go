@@ -37,7 +37,7 @@ func (l *lockClient) act(ctx context.Context, s *Service) {
 		}
 	}
 	if holders != l.holders {
-		m.Refresh.Send() // a standby polls seldom, and may be next or get the owner's next order
+		m.Refresh.Send() // a standby polls seldom, and may be next or get the owner's next command
 	}
 	l.holders = holders
 	if do != decision.TakeLock && do != decision.ReleaseLock || l.busy || time.Since(l.failedAt) < lockRetry {

@@ -31,14 +31,14 @@ func (s *Service) ready() error {
 	return nil
 }
 
-// storeRequest stores the journal that an order has changed.
+// storeRequest stores the journal that a request has changed.
 func (s *Service) storeRequest(j rollout.Journal, text string) error {
 	before := s.facts.Record.Journal
 	if !s.keepJournal(j) {
 		s.facts.Record.Journal = before
 		return errors.New("cannot save the rollout state to this board's disk: " + s.unsaved)
 	}
-	s.log("ordered", text)
+	s.log("ordered", text) // the event's name is stored
 	return nil
 }
 
@@ -80,7 +80,7 @@ func (s *Service) Request(r rollout.Request) (rollout.Reply, error) {
 }
 
 // liveRequest returns root's request while it counts; else zero. "agent reboot" ends when the shutdown begins, and
-// other services may take minutes to stop before the agent's turn comes. The caller holds s.mu.
+// other services may take minutes to stop before systemd stops the agent. The caller holds s.mu.
 func (s *Service) liveRequest(now time.Time) rollout.Request {
 	ttl := rollout.RequestTTL
 	if s.leaving {

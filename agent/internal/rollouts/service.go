@@ -235,10 +235,10 @@ func (s *Service) Spare() bool {
 	defer s.mu.Unlock()
 	why, reboot := decision.RestartRequest(s.facts)
 	s.spared = reboot
-	return reboot || why == "" // the wish may have ended in this pass
+	return reboot || why == "" // the restart request may have ended in this pass
 }
 
-// EncodedMetadata returns the badge's field.
+// EncodedMetadata returns the field of the gossip metadata that concerns rollouts.
 func (s *Service) EncodedMetadata() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -248,7 +248,7 @@ func (s *Service) EncodedMetadata() string {
 func (s *Service) metadata() rollout.Metadata {
 	m := decision.MetadataOf(s.facts, s.decision, s.settings.tag)
 	if s.facts.State == nil && s.facts.Record.Trial.Phase != "" {
-		// The first badge is shown before the first decision.
+		// The gossip metadata is first published before the first decision.
 		m.Step, m.Kind = rollout.StepChanging, s.facts.Record.Trial.Change.Kind
 	}
 	return m
@@ -269,7 +269,7 @@ func (s *Service) View() View {
 	defer s.mu.Unlock()
 	p := s.facts.Progress(s.decision)
 	why, _ := decision.RestartRequest(s.facts)
-	// A board that waits for another's lock is woken by that board's badge.
+	// A board that waits for another's lock is woken when that board's gossip metadata changes.
 	rests := s.decision.Step == rollout.StepWaiting && s.facts.Lock.Holder != 0
 	// Only the board with the rollout lock restarts, so a leader need not listen long for other restarts.
 	return View{Progress: p, Restart: bootstrap.RestartRequest{Since: s.restartDue, Why: why, Awaited: why != ""},

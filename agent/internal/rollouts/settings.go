@@ -168,7 +168,7 @@ func withQuotaOf(f Fleet, o rollout.Overlay) rollout.Overlay {
 // reportDifferenceAfter is how long settings must differ before a warning: `agent join` reaches the boards one by one.
 const reportDifferenceAfter = 10 * time.Second
 
-// onBadge lists the keys whose differences package bootstrap reports, with their consequences.
+// gossipedKeys lists the keys whose differences package bootstrap reports, with their consequences.
 func gossipedKeys() []string {
 	return []string{"voters", "boards", "heal.replace_after", "etcd.heartbeat", "discovery.gossip_port",
 		"etcd.peer_port", "etcd.client_port", "etcd.tls", "voters_prefer", "never_vote", "zones"}

@@ -40,7 +40,7 @@ func (s *Service) Apply(a control.EditionRequest, boards []settings.Board, datab
 	return j.Newest(), s.storeRequest(j, j.Newest().Change().String()+": rollout started")
 }
 
-// checked returns the values of an ordered edition, unless they cannot work. The command checks too, but it may be of
+// checked returns the values of a requested edition, unless they cannot work. The command checks too, but it may be of
 // another version, and the database grows while it asks the owner.
 func (s *Service) checked(a control.EditionRequest, boards []settings.Board, database int64) (settings.Values, error) {
 	values, set := settings.Values(a.Values).Only(settings.Rolling), map[string]int{}

@@ -10,10 +10,11 @@ import (
 	"muster/internal/signed"
 )
 
-// mostHeard bounds the signatures that one message can make this board check. A journal has one order of each kind.
+// mostHeard bounds the signatures that one message can make this board check. A journal has one signed request of each
+// kind.
 const mostHeard = 4
 
-// verify checks an order against this board's profile file, which no edition can change. The caller holds s.mu.
+// verify checks a signed request against this board's profile file, which no edition can change. The caller holds s.mu.
 func (s *Service) verify(e signed.Envelope) (signed.Verified, error) {
 	return signed.Verify(e, s.fleet.File.OwnerKeys, s.fleet.File.Cluster)
 }
@@ -22,8 +23,8 @@ func envelopeOf(o rollout.SignedRequest) signed.Envelope {
 	return signed.Envelope{Text: o.Text, Signature: o.Signature}
 }
 
-// trusted returns those of another board's orders that are new here, and that the owner has signed. All their fields
-// come from the signed text. The caller holds s.mu.
+// trusted returns those of another board's signed requests that are new here and have a valid signature of the owner.
+// All their fields come from the signed text. The caller holds s.mu.
 func (s *Service) trusted(heard []rollout.SignedRequest) (requests []rollout.SignedRequest) {
 	for _, o := range heard[:min(len(heard), mostHeard)] {
 		known := func(own rollout.SignedRequest) bool { return own.Text == o.Text }
@@ -40,7 +41,7 @@ func (s *Service) trusted(heard []rollout.SignedRequest) (requests []rollout.Sig
 	return requests
 }
 
-// CheckSigned returns the order if this board would start it now.
+// CheckSigned returns the signed request if this board would start it now.
 func (s *Service) CheckSigned(e signed.Envelope) (signed.Verified, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -69,7 +70,8 @@ func (s *Service) checkSigned(e signed.Envelope) (signed.Verified, error) {
 	return v, s.facts.RequestProblem(s.decision).Err()
 }
 
-// StartSigned stores the packages of a signed order, and then the order, which the other boards learn with the journal.
+// StartSigned stores the packages of a signed request, and then the request itself, which the other boards learn with
+// the journal.
 func (s *Service) StartSigned(r io.Reader) (err error) {
 	s.follower.starting.Lock()
 	defer s.follower.starting.Unlock()

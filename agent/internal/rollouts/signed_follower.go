@@ -28,17 +28,18 @@ const (
 	rootPatience = 2 * time.Minute
 )
 
-// follower brings the journal's signed orders to root: it has the packages fetched, and then leaves a request.
+// follower passes the journal's signed requests to root: it has the packages fetched, and then writes root's inbox
+// file.
 type follower struct {
 	starting sync.Mutex // held while the owner's file is read; taken before s.mu
 
-	entries  []rollout.SignedRequest // the journal's orders when orders was made
+	entries  []rollout.SignedRequest // the journal's entries from which requests was made
 	trusts   *profiles.Profile
 	requests []signed.Verified
 	record   signed.Record    // root's
-	troubles map[string]error // by the order's ID
+	troubles map[string]error // by the signed request's ID
 
-	left    signed.Inbox // what the request's file holds; zero: there is none
+	left    signed.Inbox // what the inbox file holds; zero: there is none
 	tidy    bool         // a request of an earlier run has been removed or replaced
 	since   time.Time    // from when root has not taken left up
 	written time.Time
@@ -80,7 +81,8 @@ func (f *follower) follow(s *Service) {
 	f.leave(s, request)
 }
 
-// verify keeps orders equal to the journal's. It drops an order whose key the owner has removed from the profile.
+// verify keeps f.requests equal to the journal's signed requests. It drops one whose key the owner has removed from the
+// profile.
 func (f *follower) verify(s *Service) {
 	j := s.facts.Record.Journal
 	if f.trusts == s.fleet.File && slices.Equal(f.entries, j.SignedRequests) {
@@ -98,13 +100,13 @@ func (f *follower) verify(s *Service) {
 	}
 }
 
-// open reports whether this board has yet to follow an order that the fleet has not stopped.
+// open reports whether this board has yet to follow a signed request that the fleet has not stopped.
 func (f *follower) open(s *Service, v signed.Verified) bool {
 	_, failed := s.facts.Record.Journal.Failure(v.Entry().Change())
 	return !failed && v.Serial > f.record.Serial(v.Kind)
 }
 
-// stands reports whether an order is still the newest of its kind.
+// stands reports whether a signed request is still the newest of its kind.
 func (f *follower) stands(id string) bool {
 	return slices.ContainsFunc(f.entries, func(o rollout.SignedRequest) bool { return o.ID == id })
 }
@@ -117,7 +119,7 @@ func (f *follower) readRecord(s *Service) {
 	}
 }
 
-// step returns what an open order waits for, and whether its request is due.
+// step returns what an open signed request waits for, and whether it is time to write it to the inbox.
 func (f *follower) step(s *Service, v signed.Verified, duty signed.Duty, q signed.Inbox) (decision.Pending, bool) {
 	p := decision.Pending{Change: v.Entry().Change(), Why: "waiting for muster-upgrade.service to start the signed " +
 		"upgrade or reboot"}
@@ -140,7 +142,7 @@ func (f *follower) step(s *Service, v signed.Verified, duty signed.Duty, q signe
 	return p, true
 }
 
-// sources returns the living boards that know an order, and so may have its packages.
+// sources returns the living boards that know of a signed request, and so may have its packages.
 func (s *Service) sources() (boards []string) {
 	for _, p := range s.facts.State.Peers {
 		if p.Alive && rollout.ParseMetadata(p.Rollout).SignedRequests != "" {
@@ -150,8 +152,8 @@ func (s *Service) sources() (boards []string) {
 	return boards
 }
 
-// leave brings the request's file up to date; a zero request removes it. Root stops waiting for an order whose request
-// has gone, so the file stays as it is during a trial.
+// leave brings the inbox file up to date, or removes it if q is zero. Root stops waiting for a signed request whose
+// file has gone, so the file stays as it is during a trial.
 func (f *follower) leave(s *Service, q signed.Inbox) {
 	now, path := s.facts.State.Now, filepath.Join(s.config.RunDir, signed.RequestName)
 	inTrial, rootWaits := s.facts.Record.Trial.Phase != "", s.facts.Request.Stage == rollout.StageWait
@@ -163,7 +165,7 @@ func (f *follower) leave(s *Service, q signed.Inbox) {
 	case rootWaits && (!signed.IsID(s.facts.Request.Change.ID) || f.stands(s.facts.Request.Change.ID)):
 	case q.Text == "":
 		if f.left.Text != "" || !f.tidy {
-			_ = os.Remove(path) // root ignores a request for an order that it has followed
+			_ = os.Remove(path) // root ignores a signed request that it has followed
 		}
 		f.left, f.tidy = q, true
 	case q != f.left || now.Sub(f.written) >= pause:
@@ -179,7 +181,7 @@ func (f *follower) leave(s *Service, q signed.Inbox) {
 	}
 }
 
-// warnings reports the orders that this board cannot follow.
+// warnings reports the signed requests that this board cannot follow.
 func (f *follower) warnings() (all []problem.Problem) {
 	for _, v := range f.requests {
 		if err := f.troubles[v.ID()]; err != nil {
@@ -191,7 +193,7 @@ func (f *follower) warnings() (all []problem.Problem) {
 	return all
 }
 
-// Following describes this board's part in signed orders.
+// Following describes this board's part in signed upgrades and reboots.
 func (s *Service) Following() *control.Following {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -44,7 +44,7 @@ func newTrusting(t *testing.T) trusting {
 	return b
 }
 
-// hear gives the board an order whose unsigned fields lie.
+// hear gives the board a signed request whose unsigned fields lie.
 func (b trusting) hear(e signed.Envelope) {
 	b.Hear("other", Message{Journal: rollout.Journal{SignedRequests: []rollout.SignedRequest{{ID: "x", Kind: rollout.Package,
 		Serial: 1 << 50, Version: "9", Text: e.Text, Signature: e.Signature}}}})
@@ -75,7 +75,8 @@ func TestOnlyTheOwnersRequestsEnterTheJournal(t *testing.T) {
 	b.hear(signedtest.NewOwner(t).Sign(signedtest.Reboot(6)))
 	b.hear(b.owner.Sign(signedtest.Reboot(4)))
 	b.hear(signed.Envelope{Text: strings.Replace(good.Text, "5", "7", 1), Signature: good.Signature})
-	want := []rollout.SignedRequest{{ID: good.ID(), Kind: rollout.Reboot, Serial: 5, Text: good.Text, Signature: good.Signature}}
+	want := []rollout.SignedRequest{{ID: good.ID(), Kind: rollout.Reboot, Serial: 5, Text: good.Text,
+		Signature: good.Signature}}
 	if got := b.facts.Record.Journal.SignedRequests; !slices.Equal(got, want) {
 		t.Fatalf("%+v", got)
 	}
@@ -84,7 +85,7 @@ func TestOnlyTheOwnersRequestsEnterTheJournal(t *testing.T) {
 	}
 	b.fleet.File = &profiles.Profile{Cluster: "lab"}
 	if q := b.after(0); q.Text != "" || len(b.facts.Record.Journal.SignedRequests) > 0 {
-		t.Error("an order outlives its key")
+		t.Error("a signed request outlives its key")
 	}
 }
 
@@ -96,7 +97,7 @@ func TestRequestsToRoot(t *testing.T) {
 	expect := func(what string, d time.Duration, asks bool, step string) signed.Inbox {
 		t.Helper()
 		q, p := b.after(d), b.facts.Pending
-		got := map[bool]string{false: "preparing", true: "aside"}[p.Unable != nil]
+		got := map[bool]string{false: "preparing", true: "skipped"}[p.Unable != nil]
 		if p.Change.ID == "" {
 			got = "none"
 		}
@@ -114,10 +115,10 @@ func TestRequestsToRoot(t *testing.T) {
 	expect("with them", 0, true, "preparing")
 	expect("a moment later", time.Second, false, "preparing")
 	expect("root has missed it", firstRepeat, true, "preparing")
-	q := expect("root is silent", rootPatience, true, "aside")
+	q := expect("root is silent", rootPatience, true, "skipped")
 	b.rootRecords(signed.Record{Refused: signed.Refusal{ID: e.ID(), Try: q.Try, Why: "no room"}})
-	expect("refused", time.Hour, false, "aside")
-	expect("still refused", time.Hour, false, "aside")
+	expect("refused", time.Hour, false, "skipped")
+	expect("still refused", time.Hour, false, "skipped")
 	b.facts.Record.Journal = b.facts.Record.Journal.Resumed()
 	expect("resumed", 0, true, "preparing")
 	resumed := b.facts.Record.Journal

@@ -26,20 +26,20 @@ type agent struct {
 	action     bootstrap.Action
 	restart    bootstrap.RestartRequest
 	lock       bootstrap.RestartLock
-	keeps      time.Duration  // since when it is well and keeps its turn; 0: it does not
+	keeps      time.Duration  // since when it is healthy and keeps the restart lock; 0: it does not
 	facts      bootstrap.Disk // as last read
 	looked     time.Duration
 	peers      map[string]*heard
 	planTo     bootstrap.Spread
 	shown      bootstrap.Peer
 	otherPlan  *founding.Plan
-	remade     *founding.Plan // of the data that lies ready beside the present, by order
+	remade     *founding.Plan // of the data that a request has prepared beside the present data
 	failed     string
 	patience   time.Duration
 	given      []quorumAnswer // lists that quorums gave
 	blind      bool           // the disk could not be read when it was looked at
 	unsure     bool           // nor what hardware this is
-	archivedAt time.Duration  // when it last set data aside
+	archivedAt time.Duration  // when it last archived data
 	clearAt    time.Duration  // when it last looked through its archive
 	mute       time.Duration  // since when it waits for something that it does not name; -1: it does not
 
@@ -113,7 +113,7 @@ func (a *agent) writing() time.Duration {
 	return (time.Millisecond + a.w.some(10*time.Millisecond)) * a.b.slow
 }
 
-// wake makes the loop turn after d at the latest.
+// wake makes the loop run after d at the latest.
 func (a *agent) wake(d time.Duration) {
 	at := a.w.now + d
 	if a.planned && a.loopAt <= at {
@@ -127,7 +127,7 @@ func (a *agent) wake(d time.Duration) {
 	})
 }
 
-// loop is one turn: observe, fold, decide, act.
+// loop is one pass: observe, fold, decide, act.
 func (a *agent) loop() {
 	if a.busy {
 		a.planned = false

@@ -78,7 +78,7 @@ func (w *World) missed(x *dir) string {
 	case x.rotten && x.disputed:
 		return "it differed from the others'"
 	case w.yielded[x]:
-		return "its owner had set it aside"
+		return "its owner had archived it"
 	case !x.logged:
 		return "nobody knows what it was"
 	}

@@ -134,7 +134,7 @@ func (b *board) kill(back time.Duration) {
 	}
 	if d := b.disk.Intent.Do; b.left && d != bootstrap.IntentLeave && d != bootstrap.IntentLeft &&
 		!b.disk.archiving.Leaves {
-		b.left = false // the order was lost before it was on disk
+		b.left = false // the request was lost before it was on disk
 	}
 	if a.server != nil {
 		b.w.fabric.kill(a.server)

@@ -29,8 +29,8 @@ func (w *World) inspect() {
 }
 
 // checkWrites wants every acknowledged write in the log of whoever leads, and in
-// one log at least of every quorum that can still form. What a fault or an order
-// took forms none.
+// one log at least of every quorum that can still form. Data that a fault or a request took does not count towards a
+// quorum.
 func (w *World) checkWrites(p *past) {
 	if p.at == 0 || p.mayFork {
 		return
@@ -99,7 +99,7 @@ func (w *World) checkCard(b *board) {
 		return
 	}
 	if x := d.archive[len(d.archive)-1]; x.logged && b.owns(x.dir) && x.reason.Cause != preserved {
-		w.broke(fmt.Sprintf("rule 6: %s set its data aside and goes on in the same life, and nothing on its disk "+
+		w.broke(fmt.Sprintf("rule 6: %s archived its data and goes on in the same life, and nothing on its disk "+
 			"says that more was to be done", b.name()))
 	}
 }
@@ -172,7 +172,7 @@ func (w *World) somewhere(d *dir) bool {
 	})
 }
 
-// take notes that a fault or an order took what a board holds of a member.
+// take notes that a fault or a request took what a board holds of a member.
 func (w *World) take(b *board) {
 	if d := b.disk.dir; d != nil && d.logged && b.owns(d) {
 		w.fabric.pastOf(d.cluster).taken[d.member] = true

@@ -35,7 +35,7 @@ func (a *agent) said(cluster string, since time.Duration) *quorumAnswer {
 	return nil
 }
 
-// checkArchiving holds a set-aside against rule 3: no data is given up unless a live
+// checkArchiving checks a move to the archive against rule 3: no data is given up unless a live
 // quorum, read linearizably, has said that it is of no use. Where others than
 // this board must hold the data, that was after this board's etcd had ended.
 func (w *World) checkArchiving(a *agent, act bootstrap.Action) {

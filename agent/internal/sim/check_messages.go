@@ -38,7 +38,7 @@ func Statements() []Statement {
 
 const (
 	askEvery = 2 * time.Second
-	// doctorEvery is how many statuses are asked for one doctor. It is prime, so that all boards get their turn.
+	// doctorEvery is how many statuses are asked for one doctor. It is prime, so that doctor runs on every board.
 	doctorEvery = 11
 )
 
@@ -82,7 +82,7 @@ func (a *agent) speaksOfFormer(next string, so func(reality) bool) bool {
 		a.w.lately(next, func(r reality) bool { return !r.writes.has(a.b) })
 }
 
-// isSound is the truth behind a doctor that finds nothing amiss. It does not report an order that makes progress.
+// isSound is the truth behind a doctor that finds nothing amiss. It does not report a request that makes progress.
 func (a *agent) isSound(r reality) bool {
 	return r.writes.has(a.b) && !r.stuck && r.margin >= (a.state.Want.Voters-1)/2
 }

@@ -177,7 +177,7 @@ func oneLockHolder(t *testing.T, b bed) {
 	done(t, b, func() error { return b.take(0, zero) })
 	refused(t, b, bootstrap.ErrRestartLockTaken, func() error { return b.take(1, one) })
 	if had, err := b.release(1, one); had || err != nil {
-		t.Errorf("another's turn is given back: %v, %v", had, err)
+		t.Errorf("another member's restart lock is released: %v, %v", had, err)
 	}
 	leader := 0
 	b.until("a leader", func() bool {
@@ -192,7 +192,7 @@ func oneLockHolder(t *testing.T, b bed) {
 	done(t, b, func() error {
 		had, err := b.release(via, zero)
 		if err == nil && !had {
-			t.Error("after an election nobody has the turn")
+			t.Error("after an election nobody has the restart lock")
 		}
 		return err
 	})

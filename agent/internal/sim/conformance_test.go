@@ -33,7 +33,7 @@ type bed interface {
 	update(board int, id, url string) error
 	lead(board int) bool
 	transfer(board int, id string) error
-	take(board int, id string) error // the turn of a member
+	take(board int, id string) error // the restart lock, for a member
 	release(board int, id string) (had bool, err error)
 	rolloutLock(board int, call lockCall, token uint32) (holder uint32, err error)
 	until(what string, ok func() bool)
@@ -62,7 +62,7 @@ var scenarios = []struct {
 	{"two swap places", swapPlaces},
 	{"leadership is handed over", handOver},
 	{"a fence refuses writes", fenceHolds},
-	{"one member has its turn, over an election too", oneLockHolder},
+	{"one member has the restart lock, over an election too", oneLockHolder},
 	{"new beside a member that has started is refused", newAgain},
 	{"the rollout lock outlasts an election and a power cut", rolloutLockStays},
 }

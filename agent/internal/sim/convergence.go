@@ -39,7 +39,7 @@ func (w *World) unfinished() string {
 		}
 	}
 	if want := max(w.voters, 3); l.voters() > want {
-		// Below three only orders lead.
+		// Only a request takes a fleet below three voters.
 		return fmt.Sprintf("%d voters, want %d: %s", l.voters(), want, w.rows())
 	}
 	if why := w.offTiming(lead); why != "" && !w.waitsForDead(lead) {

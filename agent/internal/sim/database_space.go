@@ -13,9 +13,9 @@ import (
 
 const quota = 64 << 20
 
-// store is how much room the cluster's data takes, from the first fault that writes to it on. The sizes lie beside the fake's log:
-// a compaction and an alarm reach all members at once. Its members have no headroom and hold no writer back, so that
-// bursts reach the repair of NOSPACE.
+// store is how much room the cluster's data takes, from the first fault that writes to it on. The sizes lie beside the
+// fake's log: a compaction and an alarm reach all members at once. Its members have no headroom and hold no writer
+// back, so that bursts reach the repair of NOSPACE.
 type store struct {
 	live     int64
 	history  []int64 // the bytes of each revision since the last compaction
@@ -133,7 +133,7 @@ func (st *store) database(s *server) bootstrap.Database {
 // maintenance is the agent's side of making room.
 type maintenance struct {
 	spaceWork  bootstrap.Maintenance
-	reportedAt bootstrap.Database // the local one at the last survey
+	reportedAt bootstrap.Database // the local one when the voters last reported
 	of         int                // the start of etcd that they belong to
 }
 
@@ -241,7 +241,7 @@ func (w *World) defragment(s *server) time.Duration {
 }
 
 // promptGossip reports whether the boards of two running servers hear of each other within a second. Gossip may show a
-// twin's badge instead.
+// twin's metadata instead.
 func (w *World) promptGossip(a, b *server) bool {
 	hidden := func(s *server) bool {
 		own := w.boards[s.machine]
@@ -263,7 +263,8 @@ func (a *agent) checkBusyIsSpared(act bootstrap.Action) {
 	}
 }
 
-// claimsAlone reports whether this voter has claimed the turn, and no other one that it can hear of.
+// claimsAlone reports whether this voter has claimed the restart lock, and no other voter that it can hear of has done
+// so.
 func (a *agent) claimsAlone() bool {
 	return !a.state.Claimed.IsZero() && !a.w.any(func(b *board) bool {
 		o := b.agent

@@ -71,7 +71,7 @@ func hasRolled(asked *board) bool {
 	}) && asked.running().progress().State == rollout.Idle
 }
 
-// haltRollout orders settings that kill the first board, and plays until the rollout has halted.
+// haltRollout requests settings that kill the first board, and plays until the rollout has halted.
 func (w *World) haltRollout(t *testing.T, asked *board) {
 	w.rolling.change, w.rolling.harm = rollout.Change{Kind: rollout.Settings}, kills
 	startRollout(asked.agent)

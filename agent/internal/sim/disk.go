@@ -37,7 +37,7 @@ type stored struct {
 	reason bootstrap.Copy
 }
 
-// archiving is what a set-aside that was begun will do next.
+// archiving is what an unfinished move to the archive will do next.
 type archiving struct {
 	bootstrap.Outcome
 	id, hardware string

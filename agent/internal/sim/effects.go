@@ -144,7 +144,7 @@ func (a *agent) start(act bootstrap.Action) {
 func (a *agent) archiveData(act bootstrap.Action) {
 	d := a.b.disk
 	if a.server != nil {
-		a.w.broke(a.b.name() + " sets data aside while etcd runs on it")
+		a.w.broke(a.b.name() + " archives data while etcd runs on it")
 	}
 	a.w.checkArchiving(a, act)
 	if act.Remake && a.remade == nil && d.Intent.Do != bootstrap.IntentArchive {

@@ -17,7 +17,7 @@ type child struct {
 	fault    bootstrap.Fault
 	retryAt  time.Duration
 	endedAt  time.Duration
-	runs     bootstrap.RaftTiming // the pace of the present child
+	runs     bootstrap.RaftTiming // the raft timing of the present child
 	run      int                  // counts starts, so that a stop ends one that is not up yet
 	heard    map[string]time.Duration
 	telling  bool // the child is about to tell its list again
@@ -172,7 +172,7 @@ func (a *agent) dispute(cluster string) {
 	}
 }
 
-// crashed counts an end without an order.
+// crashed counts an exit that the agent did not ask for.
 func (a *agent) crashed(why fault, words string) {
 	served, before := time.Duration(0), a.crashes
 	if a.wasReady {
@@ -226,7 +226,7 @@ func (w *World) serverEnded(s *server) {
 	}
 }
 
-// halt ends the child by order.
+// halt ends the child on purpose.
 func (a *agent) halt(abrupt bool) {
 	a.run++
 	if a.server != nil {

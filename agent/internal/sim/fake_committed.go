@@ -23,7 +23,7 @@ type past struct {
 	acked      []int
 	at         int             // index of the last acknowledged write; 0 none
 	term       int             // and its term
-	taken      map[string]bool // members whose data a fault or an order took
+	taken      map[string]bool // members whose data a fault or a request took
 	leases     map[string]lease
 	led        time.Duration                    // when it had a leader last
 	reach      map[string]bootstrap.LogPosition // how far the log of each member ever was

@@ -19,7 +19,8 @@ func (d *dir) positionAt(index int) bootstrap.LogPosition {
 
 // history is where the log stands among the eras of its cluster. The revision of the keys is one more than the puts.
 func (d *dir) history() bootstrap.History {
-	h := bootstrap.History{Cluster: d.cluster, Member: d.member, Last: d.positionAt(len(d.log)), Commit: d.positionAt(d.commit)}
+	h := bootstrap.History{Cluster: d.cluster, Member: d.member, Last: d.positionAt(len(d.log)),
+		Commit: d.positionAt(d.commit)}
 	revision := int64(1)
 	for i, e := range d.log {
 		if i > 0 && eraOf(e.term) != eraOf(d.log[i-1].term) {

@@ -7,14 +7,14 @@ import (
 	"muster/bootstrap"
 )
 
-// How long the turn lasts of who takes it, and how much longer the lock that it is.
+// How long the holder's lease lasts, and how much longer the restart lock itself lasts.
 const (
 	lockOwnerTTL = 75 * time.Second
 	lockMargin   = 15 * time.Second
 )
 
 // restartLock is the lease that is the lock under which one voter at a time goes down.
-// The mark that says whose it is has the member's ID.
+// A second lease, which has the member's ID, identifies the holder.
 const restartLock = "lock"
 
 // lease is one that a cluster granted. The board is the world's alone.
@@ -58,13 +58,14 @@ func (f *fabric) led() {
 	}
 }
 
-// owns reports whether the turn is a member's: its mark lives, and was granted with the lock.
+// owns reports whether a member holds the restart lock: its holder's lease has not expired, and was granted with the
+// lock.
 func (p *past) owns(member string, now time.Duration) bool {
 	lock, holderTTL := p.left(restartLock, now), p.left(member, now)
 	return holderTTL > 0 && lock >= holderTTL && lock-holderTTL <= 2*lockMargin
 }
 
-// takeLock asks the quorum behind s for the turn of a member, for its board.
+// takeLock asks the quorum behind s for the restart lock, on behalf of a member and its board.
 func (f *fabric) takeLock(s *server, member string, board int) (left time.Duration, err error) {
 	l, err := f.leaderOf(s)
 	if err != nil {
@@ -89,7 +90,7 @@ func (f *fabric) takeLock(s *server, member string, board int) (left time.Durati
 	return lockOwnerTTL, nil
 }
 
-// releaseLock gives the turn back if it is the member's.
+// releaseLock releases the restart lock if the member holds it.
 func (f *fabric) releaseLock(s *server, member string, board int) (had bool, err error) {
 	if _, err := f.leaderOf(s); err != nil {
 		return false, err
@@ -98,10 +99,10 @@ func (f *fabric) releaseLock(s *server, member string, board int) (had bool, err
 	if !p.owns(member, f.now()) && !f.blind {
 		return false, nil
 	}
-	// The turn is the member's, which may have come back on another board with a copy of its card.
+	// The lock belongs to the member, which may have come back on another board with a copy of its card.
 	moved := p.owns(member, f.now()) && s.id == member && s.machine == board
 	if by := p.leases[restartLock].board; by != board && !moved && p.left(restartLock, f.now()) > 0 {
-		f.broken(fmt.Sprintf("rule 4: board-%d gives back the turn of board-%d", board+1, by+1))
+		f.broken(fmt.Sprintf("rule 4: board-%d releases the restart lock of board-%d", board+1, by+1))
 	}
 	for _, id := range []string{member, restartLock} {
 		if err := f.propose(s, entry{kind: entryRevoke, lease: id}); err != nil {

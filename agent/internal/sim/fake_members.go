@@ -111,7 +111,7 @@ func (f *fabric) addLearner(s *server, url string, second int64) (string, error)
 	return id, f.propose(s, entry{kind: entryAdd, member: member{id: id, url: url, learner: true}})
 }
 
-// started says that enough of the voters, without one and with some more, have
+// startedEnough says that enough of the voters, without one and with some more, have
 // ever started: IsReadyTo… of etcd's cluster.go.
 func startedEnough(l list, without string, more int) bool {
 	members, started := more, more

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// stop ends a server in order: a leader hands over, the database is complete.
+// stop shuts a server down cleanly: a leader hands over, the database is complete.
 func (f *fabric) stop(s *server) {
 	if s.stopped {
 		return

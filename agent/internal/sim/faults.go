@@ -40,12 +40,12 @@ const (
 	SlowCopy     Kind = "slow-copy"   // for For, a member that joins there takes N s to get the database
 	Clock        Kind = "clock"       // the wall clock jumps by N s
 	Slow         Kind = "slow"        // the board is N times slower for For
-	Leave        Kind = "leave"       // its owner orders the board to leave
+	Leave        Kind = "leave"       // its owner asks the board to leave
 	Yield        Kind = "yield"       // its owner gives the board's data up
 	Voters       Kind = "voters"      // the profile asks for N voters
 	Plug         Kind = "plug"        // a spare board is switched on
 	OldData      Kind = "old-data"    // off, and back with data of a cluster that is long gone
-	Claim        Kind = "claim"       // Other breaks for good, and its card goes on here by order; with N: a copy
+	Claim        Kind = "claim"       // Other breaks for good, and its card goes on here by request; with N: a copy
 	Twin         Kind = "twin"        // off, and back as the double of Other for For; 0: for good; with N: empty
 	Bare         Kind = "bare"        // the board has no profile for For; with N one that cannot be used
 	Diverge      Kind = "diverge"     // off, and back with a database that differs; with N it stays on
@@ -53,7 +53,7 @@ const (
 	Unowned      Kind = "unowned"     // the file that says whose the data is is away for For; the agent restarts
 	Forget       Kind = "forget"      // what the board knew of who started which member is gone; the agent restarts
 	Restart      Kind = "restart"     // the agent is asked to restart; with N all are
-	SlowWrites   Kind = "pace"        // a write on its disk takes N ms, 0: nobody knows, for For; 0: for good
+	SlowWrites   Kind = "slow-writes" // a write on its disk takes N ms, 0: nobody knows, for For; 0: for good
 	Boards       Kind = "boards"      // the owner writes N boards into every profile
 	Dead         Kind = "dead"        // the board is off for good
 	Alarm        Kind = "alarm"       // etcd raises alarm N for For: 1 no space, 2 different data
@@ -85,10 +85,10 @@ const (
 	Rotate       Kind = "rotate"      // the owner has the secret changed, and gives up the former one after For
 )
 
-// The faults of rollouts. A scenario has one order at most: its N says what harm the change does (rollout.go), and its
-// For is the health gate's timeout. With defaultTimeout, rollout.healthy_for has its default too.
+// The faults of rollouts. A scenario starts one rollout at most. That fault's N says what harm the change does
+// (rollout.go), and its For is the health gate's timeout. With defaultTimeout, rollout.healthy_for has its default too.
 const (
-	RollSettings Kind = "roll-settings" // the owner orders new settings
+	RollSettings Kind = "roll-settings" // the owner applies new settings
 	RollPackage  Kind = "roll-package"  // root upgrades on all boards at once
 	RollReboot   Kind = "roll-reboot"   // root installs a kernel and reboots on all boards at once
 	Trigger      Kind = "trigger"       // the package fails in the role N and the way Other, once it has run for For

@@ -161,7 +161,7 @@ func partners(r *rand.Rand, at time.Duration, all int) []Fault {
 }
 
 // slowDisk makes a board's disk slow, and faults at about the time at which the
-// fleet changes its pace for that.
+// fleet changes its raft timing for that.
 func slowDisk(r *rand.Rand, s Scenario) []Fault {
 	all := s.Boards + s.Spare
 	at := time.Duration(r.IntN(60000)) * time.Millisecond

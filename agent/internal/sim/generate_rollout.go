@@ -62,7 +62,7 @@ func generateOrdinaryRollout(seed uint64) Scenario {
 	return withChecks(s, r)
 }
 
-// largeRollout is three voters and so many standbys that get an order, without a fault.
+// largeRollout is three voters and the given number of standbys, with one rollout and no fault.
 func largeRollout(seed uint64, standbys int, start Fault) Scenario {
 	s := Scenario{Seed: seed, Boards: 3, Voters: 3, Spare: standbys, Quiet: 30 * time.Minute, Faults: []Fault{start}}
 	for i := range standbys {
@@ -72,7 +72,7 @@ func largeRollout(seed uint64, standbys int, start Fault) Scenario {
 }
 
 // generateRollout makes a scenario with one rollout: up to five voters, up to six standbys, which may come after the
-// order, and up to six faults. In one of eight the database is full instead.
+// rollout has started, and up to six faults. In one of eight the database is full instead.
 func generateRollout(seed uint64) Scenario {
 	r := rand.New(rand.NewPCG(seed, 331))
 	seconds := func(least, most int) time.Duration {
@@ -95,7 +95,7 @@ func generateRollout(seed uint64) Scenario {
 	start.Board = r.IntN(all)
 	s.Faults = []Fault{start}
 	full := start.Kind == RollSettings && r.IntN(4) == 0
-	// Without a standby at the order a voter goes first.
+	// If there is no standby when the rollout starts, a voter goes first.
 	late := !full && r.IntN(3) == 0
 	for i := s.Boards; i < all; i++ {
 		at := seconds(15, 20)

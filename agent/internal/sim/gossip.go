@@ -47,8 +47,7 @@ func (a *agent) gossipID() string {
 	return a.b.disk.id
 }
 
-// show tells the others if this board's badge changed, and the plan to whom does
-// not know it.
+// show tells the others if this board's gossip metadata has changed, and sends the plan to those that do not have it.
 func (a *agent) show() {
 	c := a.metadata()
 	news := c
@@ -85,7 +84,7 @@ func (a *agent) show() {
 	}
 }
 
-// send brings a badge to a board, unless it gets lost.
+// send delivers a metadata update to a board, unless it gets lost.
 func (a *agent) send(o *board, c bootstrap.Peer, seq int) {
 	if a.w.lossy > 0 && a.w.random.Float64() < a.w.lossy {
 		return
@@ -98,7 +97,7 @@ func (a *agent) send(o *board, c bootstrap.Peer, seq int) {
 	})
 }
 
-// hear takes a badge.
+// hear receives a metadata update.
 func (a *agent) hear(c bootstrap.Peer, seq int) {
 	if c.ID == a.gossipID() {
 		return

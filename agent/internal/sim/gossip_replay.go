@@ -16,7 +16,7 @@ type packet struct {
 	at       time.Duration
 	metadata bootstrap.Peer
 	seq      int
-	message  *founding.Message // nil: a badge
+	message  *founding.Message // nil: a metadata update
 }
 
 // record keeps a packet, if the scenario plays any again.
@@ -59,8 +59,8 @@ func (w *World) playAgain(p packet) {
 	}
 }
 
-// overhear takes a badge that may be a recording. One that brings a board back to life, or shows another life of it,
-// only leads to a question to its address: see discovery/liveness_challenge.go.
+// overhear receives a metadata update that may be a recording. One that brings a board back to life, or shows another
+// life of it, only leads to a question to its address: see discovery/liveness_challenge.go.
 func (a *agent) overhear(c bootstrap.Peer, seq int) {
 	v := a.peers[c.ID]
 	switch o := a.w.at(c.Address); {

@@ -17,8 +17,8 @@ const (
 	// timeToKnowPath is how long a path between two running members may be blocked before it counts: a round of probes
 	// (20 s), their timeout (5 s), and the time for which a port must fail (15 s). timeToKnow comes on top.
 	timeToKnowPath = 40 * time.Second
-	// requestTime is how long a fleet may work on orders, without reaching another board, before they count as stuck.
-	// Time without a quorum does not count, because orders rightly wait then.
+	// requestTime is how long a fleet may work on requests, without reaching another board, before they count as stuck.
+	// Time without a quorum does not count, because requests rightly wait then.
 	requestTime = 3 * time.Minute
 )
 
@@ -41,8 +41,8 @@ type reality struct {
 	otherCluster bool     // a board has data of another cluster
 	filled       bool     // live keys fill the quota, or the memory of a board
 	emptied      bool     // keys were deleted since NOSPACE was last raised
-	stuck        bool     // orders have made no progress for longer than requestTime
-	request      string   // the orders that are stuck or half done; "": none
+	stuck        bool     // requests have made no progress for longer than requestTime
+	request      string   // the requests that are stuck or half done; "": none
 }
 
 // chronicle keeps the realities of the last timeToKnow.
@@ -50,8 +50,8 @@ type chronicle struct {
 	clock        time.Duration // runs while gossip is prompt
 	last         time.Duration // when the world was last recorded
 	moments      []reality
-	requested    time.Duration                // when no order was open last, or the orders last made progress
-	steps        []string                     // what openRequest has said since no order was open; a repetition is no progress
+	requested    time.Duration                // when requests last made progress, or none was open
+	steps        []string                     // openRequest's answers since its last ""; a repetition is no progress
 	reached      map[string]int               // the last entry that each member has committed, on whichever card
 	disconnected map[[2]*server]time.Duration // since when two running voters have not been connected
 	alone        map[*server]bool             // the running voters that are connected to no other
@@ -94,7 +94,7 @@ func (w *World) chronicleNow() {
 	}
 }
 
-// requestTime allows a board the whole timeout for its turn in a rollout, after which the others report a halt.
+// requestTime allows a board the whole timeout for its change in a rollout, after which the others report a halt.
 func (w *World) requestTime() time.Duration {
 	if r := w.rolling; r != nil && r.gate.Timeout > requestTime {
 		return r.gate.Timeout + requestTime
@@ -239,7 +239,7 @@ func (w *World) keysFill() bool {
 		w.pile.keys >= tightKeys && w.any(func(b *board) bool { return b.mib == smallMiB })
 }
 
-// openRequest names the orders that these boards have accepted and not finished, or returns "".
+// openRequest names the requests that these boards have accepted and not finished, or returns "".
 func openRequest(boards []*board) string {
 	var open []string
 	for _, b := range boards {

@@ -49,7 +49,7 @@ func (a *agent) sign() {
 	}
 }
 
-// claim carries out the order of that name, once the data is signed.
+// claim carries out the request of that name, once the data is signed.
 func (a *agent) claim() {
 	spoke := a.gossipID()
 	a.own()

@@ -33,7 +33,7 @@ func itoa(n int) string { return strconv.Itoa(n) }
 //   - A card is copied only when the plan is known on it or it never was used:
 //     a copy of a card that has promised is a second acceptor.
 //   - A board leaves only if others than it hold the cluster, and if the agent
-//     does not refuse the order. One leaves and another one breaks for good only where
+//     does not refuse the request. One leaves and another one breaks for good only where
 //     those that are left can fill all seats.
 //   - A member is removed by hand only as etcd allows it, and only while all
 //     voters are intact and running.

@@ -119,12 +119,12 @@ func (a *agent) observe() bootstrap.Observation {
 	return o
 }
 
-// accept takes an order of the owner.
+// accept takes a request from the owner.
 func (a *agent) accept(what bootstrap.Request) {
 	a.request = bootstrap.AcceptedRequest{Request: what, At: a.w.time()}
 }
 
-// pendingRequest is the order that is still to be begun.
+// pendingRequest is the request that is still to be begun.
 func (a *agent) pendingRequest() bootstrap.Request {
 	was := a.request.Request
 	now := a.request.Present(a.w.time())
@@ -143,7 +143,7 @@ func (a *agent) founding() bootstrap.Founding {
 	return bootstrap.FoundingOf(a.machine.Status(), a.otherPlan, a.gossipID())
 }
 
-// shadow is where another living board shows this board's ID, and its badge.
+// shadow is where another living board shows this board's ID, and its gossip metadata.
 func (a *agent) shadow() (string, bootstrap.Peer) {
 	for _, o := range a.w.boards {
 		if o != a.b && o.agent != nil && o.agent.gossipID() == a.gossipID() && a.w.visible(a.b, o) {

@@ -25,7 +25,7 @@ type witness struct {
 	positionTold bootstrap.LogPosition // at the look before
 }
 
-// learn keeps what the badges of others tell of the members, and the member list.
+// learn keeps what the other boards' gossip metadata says about the members, and the member list.
 func (a *agent) learn(o *bootstrap.Observation) {
 	a.b.disk.roster.Learn(o, a.clusterOf())
 	if a.Learn(o, a.clusterOf()) {

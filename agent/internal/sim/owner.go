@@ -94,7 +94,7 @@ func (o *owner) do(d ownerAction, speaker *board, meant []*board) (changed bool)
 	return changed
 }
 
-// request gives an order to the boards that it suits, and reports whether one has accepted it.
+// request sends a request to the boards that it suits, and reports whether one has accepted it.
 func (o *owner) request(what bootstrap.Request, meant []*board, suits func(*board) bool) (accepted bool) {
 	for _, b := range meant {
 		if b.answers() && suits(b) && bootstrap.RequestProblem(b.agent.state, what, nil).Text() == "" {

@@ -33,14 +33,14 @@ func TestSimulationCanFail(t *testing.T) {
 			s.Disk.Hardware, s.Disk.Signature = bootstrap.MatchSame, bootstrap.MatchSame
 			return bootstrap.Decide(s)
 		}}},
-		{"restart etcd for the pace out of turn", "rule 4", plant{decide: func(s bootstrap.State) bootstrap.Action {
+		{"restart etcd for the timing without the lock", "rule 4", plant{decide: func(s bootstrap.State) bootstrap.Action {
 			a := bootstrap.Decide(s)
 			if a.Do == bootstrap.TakeRestartLock && s.Restart.Since.IsZero() {
 				a.Do = bootstrap.RestartEtcd
 			}
 			return a
 		}}},
-		{"never restart etcd for the pace", "not whole 10m0s after the last fault: pace:",
+		{"never restart etcd for the timing", "not whole 10m0s after the last fault: raft timing:",
 			plant{decide: func(s bootstrap.State) bootstrap.Action {
 				a := bootstrap.Decide(s)
 				if a.Do == bootstrap.RestartEtcd {
@@ -48,14 +48,14 @@ func TestSimulationCanFail(t *testing.T) {
 				}
 				return a
 			}}},
-		{"keep the turn", "turn:", plant{decide: func(s bootstrap.State) bootstrap.Action {
+		{"keep the restart lock", "restart lock:", plant{decide: func(s bootstrap.State) bootstrap.Action {
 			a := bootstrap.Decide(s)
 			if a.Do == bootstrap.ReleaseRestartLock {
 				a.Do = bootstrap.Wait
 			}
 			return a
 		}}},
-		{"give back another's turn", "rule 4", plant{blindLock: true}},
+		{"release another's restart lock", "rule 4", plant{blindLock: true}},
 		{"start what is on the disk and ask nobody", "acknowledged write", plant{trusting: true}},
 		{"found once more from an image of before", "rule 5", plant{decide: func(s bootstrap.State) bootstrap.Action {
 			if s.Disk.State != bootstrap.DiskMember {
@@ -93,10 +93,10 @@ func TestSimulationCanFail(t *testing.T) {
 		}}},
 		{"believe recorded gossip", "rule 4: voter", plant{gullible: true}},
 		{"take memory for a disk", "rule 1", plant{lasting: true}},
-		{"change the pace at once", "pace:", plant{hasty: true}},
-		{"forget the pace", "rule 6", plant{noTiming: true}},
+		{"change the timing at once", "raft timing:", plant{hasty: true}},
+		{"forget the timing", "rule 6", plant{noTiming: true}},
 		{"clear what is not proven from the archive", "rule 3: board-", plant{clearsAll: true}},
-		{"cut off an etcd that is given up in order", "judge: a child is cut off only",
+		{"cut off an etcd that should be stopped cleanly", "judge: a child is cut off only",
 			plant{judged: true, decide: func(s bootstrap.State) bootstrap.Action {
 				a := bootstrap.Decide(s)
 				a.Abrupt = a.Do == bootstrap.Stop
@@ -134,17 +134,17 @@ var firstSeed = map[string]uint64{
 	"start what is on the disk and ask nobody":            114,
 	"replace a voter whose board is on as if it was gone": 127,
 	"go by the own profile alone for what is surplus":     362,
-	"give back another's turn":                            139,
-	"keep the turn":                                       24,
+	"release another's restart lock":                      139,
+	"keep the restart lock":                               24,
 	"take a copied card for one's own":                    67,
-	"restart etcd for the pace out of turn":               35,
-	"never restart etcd for the pace":                     35,
-	"forget the pace":                                     35,
+	"restart etcd for the timing without the lock":        35,
+	"never restart etcd for the timing":                   35,
+	"forget the timing":                                   35,
 	"treat unknown as absent":                             21,
 	"take weak hardware for one's own at once":            37,
 	"believe recorded gossip":                             299,
-	"change the pace at once":                             130,
-	"cut off an etcd that is given up in order":           61,
+	"change the timing at once":                           130,
+	"cut off an etcd that should be stopped cleanly":      61,
 }
 
 // rareFor are scenarios for planted faults that only one in thousands of generated
@@ -271,7 +271,8 @@ func TestFalseWordsAreFound(t *testing.T) {
 	}
 }
 
-// trustFounders makes a board that has no member and has read no list go by the plan, whatever the badges show.
+// trustFounders makes a board that has no member and has read no list go by the plan, whatever the gossip metadata
+// shows.
 func trustFounders(s bootstrap.State) bootstrap.State {
 	if s.Plan == nil || s.Disk.State == bootstrap.DiskMember || !s.Cluster.AsOf.IsZero() {
 		return s

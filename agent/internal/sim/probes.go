@@ -57,7 +57,7 @@ func (a *agent) blockedPorts() []bootstrap.Port {
 	return p.blocked
 }
 
-// probeNow is the survey that doctor asks for.
+// probeNow is the connectivity check that doctor asks for.
 func (a *agent) probeNow() control.Connectivity {
 	s, w := a.state, a.w
 	out := control.Connectivity{Board: s.Self.ID, Paths: map[string]control.Path{}}

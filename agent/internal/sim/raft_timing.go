@@ -15,7 +15,7 @@ const (
 	shortWay = 10
 )
 
-// slowDownAfter is how long members must have needed a slower pace before the
+// slowDownAfter is how long members must have needed slower raft timing before the
 // leader may change it.
 const slowDownAfter = time.Minute
 
@@ -41,7 +41,7 @@ func (w *World) measured(b *board, f Fault) {
 	}
 }
 
-// timingInputs is what the agent knows of the fleet's pace.
+// timingInputs is what the agent knows of the fleet's raft timing.
 func (a *agent) timingInputs() bootstrap.TimingInputs {
 	p := bootstrap.TimingInputs{Own: a.b.measures(), Kept: a.b.disk.RaftTiming}
 	if a.w.plant.noTiming {
@@ -53,25 +53,25 @@ func (a *agent) timingInputs() bootstrap.TimingInputs {
 	return p
 }
 
-// saveTiming writes the fleet's pace down where a restart would go by another one.
+// saveTiming stores the fleet's raft timing if a restart would otherwise use a different one.
 func (a *agent) saveTiming() {
 	p := bootstrap.Unkept(a.state)
 	if p == 0 || a.w.plant.noTiming || a.fatal() {
 		return
 	}
-	a.w.say("%s: the fleet's pace is %d", a.b.name(), p)
+	a.w.say("%s: the fleet's raft timing is %d", a.b.name(), p)
 	a.b.disk.RaftTiming = p
 }
 
-// restartEtcd ends the child in order; the next decision starts it again.
+// restartEtcd stops the child cleanly. The next decision starts it again.
 func (a *agent) restartEtcd() {
 	a.checkLock()
 	a.steps(func() { a.halt(false) })
 }
 
-// checkTiming holds the pace with which a member starts against what was measured. A
-// change restarts every member's etcd, so that it takes a minute of need; and it is
-// on the disk first, or the next start would go by another one (6).
+// checkTiming checks the raft timing with which a member starts against what was measured. A change restarts every
+// member's etcd, so it must have been needed for a minute. It must also be on the disk first, or the next start would
+// use a different timing (rule 6).
 func (w *World) checkTiming(a *agent, p bootstrap.RaftTiming, founds bool) {
 	planned := bootstrap.DefaultRaftTiming
 	if a.plan != nil {
@@ -79,20 +79,19 @@ func (w *World) checkTiming(a *agent, p bootstrap.RaftTiming, founds bool) {
 	}
 	switch kept := a.b.disk.RaftTiming; {
 	case !founds && p != cmp.Or(kept, planned):
-		w.broke(fmt.Sprintf("rule 6: etcd on %s starts at pace %d, and its disk says %d, the plan %d", a.b.name(), p,
+		w.broke(fmt.Sprintf("rule 6: etcd on %s starts with timing %d, and its disk says %d, the plan %d", a.b.name(), p,
 			kept, planned))
 	case p == planned || p == bootstrap.DefaultRaftTiming:
 	case !w.needed[p]:
-		w.broke(fmt.Sprintf("pace: etcd on %s starts at pace %d, which no board ever needed", a.b.name(), p))
+		w.broke(fmt.Sprintf("raft timing: etcd on %s starts with timing %d, which no board ever needed", a.b.name(), p))
 	case w.now-w.slowAt < slowDownAfter:
-		w.broke(fmt.Sprintf("pace: etcd on %s starts at pace %d, and nobody needed a slower one before %v", a.b.name(),
-			p, w.slowAt))
+		w.broke(fmt.Sprintf("raft timing: etcd on %s starts with timing %d, and nobody needed a slower one before %v",
+			a.b.name(), p, w.slowAt))
 	}
 }
 
-// offTiming says which member of a quiet fleet does not run at the pace of its leader,
-// or that this is too fast for them, or "". A single voter has nobody to be in pace
-// with.
+// offTiming says which member of a quiet fleet does not run with its leader's raft timing, or that this timing is too
+// fast for the members, or "". A single voter has nobody whose timing it must match.
 func (w *World) offTiming(lead *server) string {
 	if lead.list.voters() < 2 {
 		return ""
@@ -103,12 +102,14 @@ func (w *World) offTiming(lead *server) string {
 			continue
 		}
 		if s.timing != lead.timing {
-			return fmt.Sprintf("pace: member %s runs at %d, its leader at %d: %s", s.id, s.timing, lead.timing, w.rows())
+			return fmt.Sprintf("raft timing: member %s runs at %d, its leader at %d: %s", s.id, s.timing, lead.timing,
+				w.rows())
 		}
 		all = append(all, w.boards[s.machine].measures())
 	}
 	if need, _ := bootstrap.RaftTimingFor(all); need > lead.timing {
-		return fmt.Sprintf("pace: all run at %d, and their disks and ways need %d: %s", lead.timing, need, w.rows())
+		return fmt.Sprintf("raft timing: all run at %d, and their disks and ways need %d: %s", lead.timing, need,
+			w.rows())
 	}
 	return ""
 }

@@ -7,7 +7,7 @@ import (
 )
 
 // TestRaftTimingRows lets disks become slow, and counts how often an etcd is restarted
-// for the pace. All four boards have the same disk, so that it does not matter who
+// to change its raft timing. All four boards have the same disk, so that it does not matter who
 // votes.
 func TestRaftTimingRows(t *testing.T) {
 	const at = 20 * time.Second
@@ -44,7 +44,7 @@ func TestRaftTimingRows(t *testing.T) {
 					}
 				}
 				if etcdRestarts != tt.etcdRestarts {
-					t.Errorf("seed %d: etcd was restarted for the pace %d times, want %d", seed, etcdRestarts,
+					t.Errorf("seed %d: etcd was restarted for the raft timing %d times, want %d", seed, etcdRestarts,
 						tt.etcdRestarts)
 				}
 			}

@@ -43,7 +43,7 @@ func memberOn(b *board) string {
 	return b.disk.dir.member
 }
 
-// requestRecovery plays an owner who tries every few seconds until the order is accepted.
+// requestRecovery plays an owner who tries every few seconds until the request is accepted.
 func (w *World) requestRecovery(lost string) {
 	if w.main == lost {
 		w.recoverWithout(func(b *board) bool { return !b.power && b.disk.id != "" })
@@ -52,7 +52,7 @@ func (w *World) requestRecovery(lost string) {
 }
 
 // recoverWithout is `agent recover`, which names some boards with --gone. It reports whether the board with the newest
-// source has accepted the order.
+// source has accepted the request.
 func (w *World) recoverWithout(gone func(*board) bool) bool {
 	o := bootstrap.Succession{Survivors: map[string]bootstrap.LogPosition{}}
 	var asked *agent

@@ -54,7 +54,7 @@ var replays = []struct {
 			{At: 41158 * time.Millisecond, Kind: Part, For: 40 * time.Second},
 			{At: 45978 * time.Millisecond, Kind: PartOneWay, Other: 1, For: 37 * time.Second},
 		}}},
-	{"a restart is ordered in the cluster's first second",
+	{"a restart is requested in the cluster's first second",
 		Scenario{Seed: 304722325, Boards: 1, Voters: 1, Faults: []Fault{
 			{At: 2 * time.Second, Kind: Restart, N: 1},
 		}}},
@@ -160,7 +160,7 @@ var replays = []struct {
 			{At: 88502 * time.Millisecond, Kind: Zones, N: 13440},
 			{At: 174488 * time.Millisecond, Kind: CutZone, For: 124 * time.Second},
 		}}},
-	{"the leader waits to restart while the others do so in turn",
+	{"the leader waits to restart while the others do so one at a time",
 		Scenario{Seed: 2790577981, Boards: 6, Voters: 5, Faults: []Fault{
 			{At: 2500 * time.Millisecond, Kind: Move, Board: 2},
 			{Kind: SlowWrites, Board: 4, N: 201},
@@ -218,7 +218,7 @@ var replays = []struct {
 			{At: 33074 * time.Millisecond, Kind: SlowCopy, Board: 2, N: 105, For: 180 * time.Second},
 			{At: 34074 * time.Millisecond, Kind: Wipe, Board: 2, For: 5 * time.Second},
 		}}},
-	{"a standby sees the badge of the only voter's copy",
+	{"a standby sees the metadata of the only voter's copy",
 		Scenario{Seed: 4707, Boards: 3, Voters: 1, Faults: []Fault{
 			{At: 51056 * time.Millisecond, Kind: Twin, Board: 1, For: 20 * time.Second},
 		}}},
@@ -246,14 +246,14 @@ var replays = []struct {
 			{At: 40666 * time.Millisecond, Kind: Dead, Board: 2},
 			{At: 54861 * time.Millisecond, Kind: Voters, Board: 3, N: 1},
 		}}},
-	{"a learner is ordered to leave while it receives the database",
+	{"a learner is asked to leave while it receives the database",
 		Scenario{Seed: 400, Boards: 3, Voters: 3, Faults: []Fault{
 			{At: 36636 * time.Millisecond, Kind: Wedge, Board: 2, For: 48 * time.Second},
 			{At: 129583 * time.Millisecond, Kind: Leave},
 			{At: 59702 * time.Millisecond, Kind: SlowCopy, N: 78, For: 3 * time.Minute},
 			{At: 60702 * time.Millisecond, Kind: Wipe, For: 5 * time.Second},
 		}}},
-	{"a learner at another pace than the fleet's is promoted all the same",
+	{"a learner with another raft timing than the fleet's is promoted all the same",
 		Scenario{Seed: 4768, Boards: 7, Voters: 5, Faults: []Fault{
 			{At: 3000 * time.Millisecond, Kind: Mains, Board: 5, For: 29 * time.Second},
 			{At: 66561 * time.Millisecond, Kind: TailLost, Board: 3, N: 6, For: 18 * time.Second},

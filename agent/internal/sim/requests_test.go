@@ -15,9 +15,9 @@ func TestLapsedRequestIsNotALeave(t *testing.T) {
 	b.left = true
 	a.accept(bootstrap.RequestLeave)
 	if w.now += 30 * time.Second; a.pendingRequest() != bootstrap.RequestLeave || !b.left {
-		t.Error("the order has lapsed too soon")
+		t.Error("the request has lapsed too soon")
 	}
 	if w.now += time.Second; a.pendingRequest() != "" || b.left {
-		t.Error("the order was not begun, and the board counts as one that left")
+		t.Error("the request was not begun, and the board counts as one that left")
 	}
 }

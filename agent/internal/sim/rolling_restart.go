@@ -7,7 +7,7 @@ import (
 	"muster/bootstrap"
 )
 
-// maxLockHeld is how long a board may be well and keep its turn.
+// maxLockHeld is how long a board may keep the restart lock while it is healthy.
 const maxLockHeld = 15 * time.Second
 
 // checkLockReleased wants who is well, and has nothing to go down for, to let others go.
@@ -23,11 +23,11 @@ func (a *agent) checkLockReleased() {
 		a.keeps = a.w.now
 	}
 	if a.w.now-a.keeps > maxLockHeld {
-		a.w.broke(fmt.Sprintf("turn: %s is well and keeps its turn", a.b.name()))
+		a.w.broke(fmt.Sprintf("restart lock: %s is healthy and keeps the lock", a.b.name()))
 	}
 }
 
-// restartAgent ends the agent in order; it is restarted.
+// restartAgent stops the agent cleanly, and it is then restarted.
 func (a *agent) restartAgent() {
 	a.checkLock()
 	a.steps(func() { a.halt(false) }, func() {
@@ -36,7 +36,7 @@ func (a *agent) restartAgent() {
 	})
 }
 
-// checkLock holds a voter that goes down by itself against rule 4: it has its turn.
+// checkLock checks rule 4 for a voter that goes down by itself: it must hold the restart lock.
 func (a *agent) checkLock() {
 	s := a.server
 	if s == nil || !s.ready || !a.healthy() || s.list.voters() < 2 || a.claimsAlone() {
@@ -44,6 +44,6 @@ func (a *agent) checkLock() {
 	}
 	if p := a.w.fabric.pastOf(s.dir.cluster); p.leases[restartLock].board != a.b.n ||
 		p.left(restartLock, a.w.now) == 0 {
-		a.w.broke(fmt.Sprintf("rule 4: %s, a voter, goes down and it is not its turn", a.b.name()))
+		a.w.broke(fmt.Sprintf("rule 4: %s, a voter, goes down without the restart lock", a.b.name()))
 	}
 }

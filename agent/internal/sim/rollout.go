@@ -8,7 +8,7 @@ import (
 	"muster/internal/rollout"
 )
 
-// What a change does to each board that runs with it: the N of the fault that orders it.
+// What a change does to each board that runs with it: the N of the fault that starts it.
 const (
 	harmless = iota
 	cutsOff  // no packets pass until the board runs without the change
@@ -115,7 +115,7 @@ func newRolling(s Scenario, p plant) *rolling {
 // injectRollout plays the faults of rollouts.
 func (w *World) injectRollout(f Fault) {
 	if w.rolling == nil {
-		return // Shrink has dropped the order
+		return // Shrink has dropped the fault that starts the rollout
 	}
 	lead := w.leader()
 	switch f.Kind {
@@ -238,7 +238,7 @@ const watchHalt = 150 * time.Second
 // proof has come would try that package for ever.
 const noticeFailure = 15 * time.Second
 
-// owner looks at one board after another. The owner orders the settings, tries a harmless change again that was blamed
+// owner looks at one board after another. The owner applies the settings, tries a harmless change again that was blamed
 // for a fault, and cancels settings that have killed a board.
 func (w *World) owner(run int) {
 	w.after(3*time.Second, func() { w.owner(run + 1) })

@@ -108,7 +108,7 @@ func (r *roller) storeJournal(j rollout.Journal) bool {
 	return r.store(next)
 }
 
-// encodedMetadata is the badge's field.
+// encodedMetadata is the field of the gossip metadata that concerns rollouts.
 func (r *roller) encodedMetadata() string {
 	if r == nil {
 		return ""
@@ -140,7 +140,7 @@ func (r *roller) staysUp() bool {
 	return reboot || why == ""
 }
 
-// exchange sends the journal to one board for each other journal that the badges show.
+// exchange sends the journal to one board for each other journal that the gossip metadata shows.
 func (r *roller) exchange() {
 	own, peers := r.facts.Record.Journal.Tag(), r.state.Peers
 	for i, first := 0, r.w.random.IntN(len(peers)+1); i < len(peers); i++ {
@@ -185,7 +185,7 @@ func (r *roller) sendNote(board string, n decision.Note) {
 	})
 }
 
-// version is the badge's field. Only rollouts read it.
+// version is the version in the gossip metadata. Only rollouts read it.
 func (r *roller) version() string {
 	if r == nil {
 		return ""

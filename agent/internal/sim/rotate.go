@@ -16,8 +16,8 @@ const firstSecret = "00000000"
 // secrets are what a card has of the secrets of its fleet.
 type secrets struct {
 	bootstrap.Epoch
-	// followed has for each secret that this board gave up the order by which the next one was drawn. The next secret
-	// lies beside it, for whoever has the former one.
+	// followed maps each secret that this board gave up to the ID of the rotation that generated the next one. The next
+	// secret lies beside it, for whoever has the former one.
 	followed map[string]string
 	only     []string // the boards that may have the next secret; nil: all
 	image    bool     // the card was put back, and may be older than what the others go by
@@ -55,7 +55,7 @@ func (b *board) takes(o *board) bool {
 		e.Phase == bootstrap.PhaseSpeaks && strings.Contains(trusts, e.Coming())
 }
 
-// nowhere is the order by which a secret was replaced when a board was expelled: nothing leads to the next one.
+// nowhere is the ID of the rotation that replaced a secret when a board was expelled: nothing leads to the next one.
 const nowhere = "nowhere"
 
 // behind is where a board goes on whose secret was replaced, as another board nearby shows. left: one shows that
@@ -156,7 +156,7 @@ func (w *World) steal(b *board, runs bool) {
 	w.after(5*time.Second, func() { w.expel(b, w.boards[0]) })
 }
 
-// expel plays an owner who tries until the order is accepted, and then brings back the boards that were off.
+// expel plays an owner who tries until the request is accepted, and then brings back the boards that were off.
 func (w *World) expel(out, by *board) {
 	next := w.boards[(by.n+1)%len(w.boards)]
 	a, gone := by.agent, []string{out.disk.id}

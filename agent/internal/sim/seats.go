@@ -69,7 +69,7 @@ func (f *fabric) hears() {
 const told = time.Minute
 
 // checkRemoval holds the end of a voter against rule 4: one whose data is whole is removed
-// by order, or because all profiles ask for fewer, or after replace_after; while its agent
+// on request, or because all profiles ask for fewer, or after replace_after; while its agent
 // is on and only its etcd is not heard, after twice as long.
 func (w *World) checkRemoval(l *server, before list, m member) {
 	p := w.fabric.pastOf(l.dir.cluster)

@@ -67,11 +67,11 @@ type plant struct {
 	lasting      bool // a board whose state lies in memory does not know
 	unknownEmpty bool // a disk that cannot be read is reported as empty
 	early        bool // a write is acknowledged before a quorum has it
-	noTiming     bool // the pace that the fleet goes by is kept in memory only
-	blindLock    bool // a turn is given back without asking whose it is
+	noTiming     bool // the fleet's raft timing is kept in memory only
+	blindLock    bool // the restart lock is released without asking whose it is
 	hasty        bool // a board goes by what its own disk needs at once
 	trusting     bool // no board asks the others what they remember of its member
-	gullible     bool // a badge brings a board back to life, whenever it was sent
+	gullible     bool // a metadata update brings a board back to life, whenever it was sent
 	clearsAll    bool // what is not proven to be redundant goes from the archives too
 	unworn       bool // a board that loses its seat forgets how slow its disk was in use
 	decide       func(bootstrap.State) bootstrap.Action
@@ -79,7 +79,7 @@ type plant struct {
 
 	// Faults in the words.
 	worded     bool                                  // the words are checked although decide is planted
-	keepsRound bool                                  // a round against NOSPACE and its survey outlast a hand-over
+	keepsRound bool                                  // a round against NOSPACE and its reports outlast a hand-over
 	believes   func(bootstrap.State) bootstrap.State // what status and doctor rest on
 	status     func(control.Status) control.Status   // what status says
 	reports    func(control.Reports) control.Reports // what doctor is told
@@ -123,7 +123,7 @@ type World struct {
 	wiped     int
 	verbose   bool
 	dirs      []*dir                        // all that ever had a log, none of which may be gone
-	yielded   map[*dir]bool                 // that were given up by order
+	yielded   map[*dir]bool                 // that were given up on request
 	begun     []string                      // the clusters that were founded
 	needed    map[bootstrap.RaftTiming]bool // slower ones for which a board has measured
 	slowAt    time.Duration                 // when the first did

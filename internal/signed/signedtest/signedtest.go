@@ -69,18 +69,18 @@ func (o *Owner) Package(version string, content []byte) signed.Package {
 	return p
 }
 
-// Upgrade returns an order for the cluster lab and this machine.
+// Upgrade returns a request to upgrade, for the cluster lab and this machine.
 func (o *Owner) Upgrade(serial int64, to, from string) signed.Request {
 	return signed.Request{Kind: rollout.Package, Cluster: "lab", Serial: serial, Version: to, Packages: []signed.Package{
 		o.Package(to, Deb("muster", to, signed.Arch())), o.Package(from, Deb("muster", from, signed.Arch()))}}
 }
 
-// Reboot returns an order for the cluster lab.
+// Reboot returns a request to reboot the cluster lab.
 func Reboot(serial int64) signed.Request {
 	return signed.Request{Kind: rollout.Reboot, Cluster: "lab", Serial: serial}
 }
 
-// Sign signs an order.
+// Sign signs a request.
 func (o *Owner) Sign(request signed.Request) signed.Envelope {
 	e, err := signed.Sign(request, o.key)
 	if err != nil {
@@ -94,7 +94,7 @@ func (o *Owner) SignText(text string) signed.Envelope {
 	return signed.Envelope{Text: text, Signature: string(minisign.Sign(o.key, []byte(text)))}
 }
 
-// Bundle returns the file of an order.
+// Bundle returns the file of a signed request.
 func (o *Owner) Bundle(request signed.Request) []byte {
 	var b bytes.Buffer
 	if err := signed.WriteBundle(&b, o.Sign(request), time.Unix(1, 0), func(p signed.Package) (io.ReadCloser, error) {

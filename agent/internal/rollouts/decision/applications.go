@@ -14,7 +14,8 @@ const (
 	// failsAfter is how long a URL must fail before that is reported; startsWithin, if it has not answered this agent.
 	failsAfter   = 20 * time.Second
 	startsWithin = 40 * time.Second
-	// sharedAfter is how long a URL must seem to answer on two boards. A badge lags behind a role that has moved.
+	// sharedAfter is how long a URL must seem to answer on two boards. When a role moves, the gossip metadata shows
+	// that only after a delay.
 	sharedAfter = 30 * time.Second
 )
 

@@ -27,7 +27,7 @@ func TestApplications(t *testing.T) {
 		{"starts slowly", "+R----+", "uu", "upppppu", 1},
 		{"dies with the power", "+R-----", "uu", "upppppf", 2},
 		{"the only one", "+++++---", "nn", "aaaaappl", 2},
-		{"a stale badge of the last primary", "++---", "an", "aappl", 2},
+		{"stale metadata of the last primary", "++---", "an", "aappl", 2},
 		{"on two boards", "++++---", "an", "aaauppf", 3},
 		{"on three boards", "+---", "aa", "uppf", 2},
 		{"another board knows of several", "+---", "fn", "uppf", 2},

@@ -18,9 +18,9 @@ import (
 // that its trial is over. So a guest that dies halts the rollout, and a version without batches sees one long trial.
 
 const (
-	// gatherFor is how long a host waits for the boards that it has asked. A version without batches never answers.
+	// gatherFor is how long a host waits for the boards that it has asked. A board may never answer.
 	gatherFor = 5 * time.Second
-	// largeFleetGatherFor is the same in a crowd, whose standbys take seconds to learn who holds the lock.
+	// largeFleetGatherFor replaces gatherFor in a large fleet, whose standbys take seconds to learn who holds the lock.
 	largeFleetGatherFor = 20 * time.Second
 )
 
@@ -37,8 +37,8 @@ func (f Facts) mayHost() bool {
 	return bootstrap.Role(*f.State) == "standby" && len(f.standbys())+1 >= rollout.BatchesFrom
 }
 
-// hasPassed reports whether a board's badge shows that it runs with a change that this board has passed. No badge shows
-// that of a reboot without a signed order.
+// hasPassed reports whether a board's gossip metadata shows that it runs with a change that this board has passed. The
+// metadata shows a completed reboot only if the reboot was signed.
 func (f Facts) hasPassed(p peer, c rollout.Change) bool {
 	j := f.Record.Journal
 	switch {

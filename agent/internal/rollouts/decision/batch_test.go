@@ -88,7 +88,7 @@ func TestWhoIsAskedIntoABatch(t *testing.T) {
 		{"boards that are off do not count", at(edition, off("t18", "t19", "t20")), ""},
 		{"nothing shows that the voters have rebooted", at(reboot), ""},
 		{"a voter waits", at(edition, shows(rollout.StepWaiting, rollout.Settings, "v2")), ""},
-		{"a voter stands aside", at(edition, shows(rollout.StepSkipped, rollout.Settings, "v2")), ""},
+		{"a voter is skipped", at(edition, shows(rollout.StepSkipped, rollout.Settings, "v2")), ""},
 		{"a voter is off", at(edition, off("v2")), ""},
 		{"a voter shows no step", at(edition, unreported("v2")), ""},
 		{"the voters have other settings", at(edition, func(c *scene) { c.Settings = "else" }), ""},
@@ -119,13 +119,13 @@ func TestHost(t *testing.T) {
 		{"it asks", at("", soon, hears(WordReady, edition, "t01")), "checking", "selecting the next batch"},
 		{"all are ready", at("", soon, hears(WordReady, edition, "t01", "t02")), "store hosting", ""},
 		{"nobody answers", at(""), "store releasing passed", ""},
-		{"a crowd gets longer", at("", inLargeFleet, after(2*gatherFor)), "checking", "selecting the next batch"},
+		{"a large fleet gets longer", at("", inLargeFleet, after(2*gatherFor)), "checking", "selecting the next batch"},
 		{"but not for ever", at("", inLargeFleet, after(largeFleetGatherFor)), "store releasing passed", ""},
 		{"the canary has no batch", at("", soon, shows(rollout.StepWaiting, rollout.Settings, "v1")),
 			"store releasing passed", ""},
 		{"guests are at work", at(both, shows(rollout.StepChecking, rollout.Settings, "t01"), after(time.Hour)),
 			"checking", "t01, t02"},
-		{"a badge ends no trial", at(both, shows(rollout.StepNone, "", "t01", "t02")), "checking", "t01, t02"},
+		{"metadata ends no trial", at(both, shows(rollout.StepNone, "", "t01", "t02")), "checking", "t01, t02"},
 		{"one is over", at(both, hears(WordOver, edition, "t01")), "store hosting", ""},
 		{"all are over", at(both, hears(WordOver, edition, "t01", "t02")), "store releasing passed", ""},
 		{"a guest is gone", at("t02", off("t02"), after(time.Hour)), "halted", "not finished, and is waiting for t02"},
@@ -185,7 +185,8 @@ func TestGuest(t *testing.T) {
 		{"it leaves the lock to the host", given("s1", in(rollout.Releasing, edition), guest, heldBy("s2")), "store",
 			""},
 	})
-	// A decision whose record the card refuses stays on the badge, where the host must not take it for work.
+	// If the disk cannot store a decision's record, its step stays in the gossip metadata. The host must not mistake
+	// that for a change in progress.
 	for _, w := range []Word{WordAsk, WordBegin} {
 		if d := Decide(told("s1", w)); d.Step != rollout.StepSkipped {
 			t.Errorf("its card refuses the answer to %q, and it shows %q", w, d.Step)

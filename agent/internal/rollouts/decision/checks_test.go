@@ -47,8 +47,8 @@ func TestChecks(t *testing.T) {
 			{"the board does not run it", given("s1", begun(down), down), passed, ""},
 			{"disturbed just before", given("s1", begun(application(9*time.Second, "x")), down), "checking", readiness},
 			{"stopped long before", given("s1", begun(application(time.Hour, "x")), down), passed, ""},
-			{"left by an older agent", given("s1", begun(up), down, func(c *scene) { c.Record.Trial.Attempt = "next" }),
-				passed, ""},
+			{"the stored checks are of another attempt",
+				given("s1", begun(up), down, func(c *scene) { c.Record.Trial.Attempt = "next" }), passed, ""},
 		})
 		if due := given("s1", begun(up)).ChecksDue(); !slices.Equal(due, []string{readiness}) {
 			t.Errorf("%s: the gate asks %v", change, due)

@@ -155,7 +155,7 @@ func (f Facts) wait(c rollout.Change) Decision {
 	}
 	switch {
 	case !f.Lock.known(f.State.Now):
-		return waiting("checking whether the rollout lock is free, so that this board can take its turn")
+		return waiting("checking whether the rollout lock is free, so that this board can begin its change")
 	case f.Lock.Holder != 0:
 		return waiting(f.holderName() + " holds the rollout lock")
 	}
@@ -222,7 +222,7 @@ func asking(f Facts) Decision {
 		"etcd cannot grant the rollout lock while its database is full"}
 }
 
-// begin starts the trial of a board whose turn it is.
+// begin starts the trial of a board that holds the rollout lock, has claimed it, or is in the holder's batch.
 func (f Facts) begin(t rollout.Trial, claimed bool) Decision {
 	r := f.Record
 	t.Phase, t.Gate, t.Boot, t.Excused, t.Claimed = rollout.Granted, f.Gate.Of(t.Change.Kind), f.Boot, f.excused(),
@@ -430,7 +430,8 @@ func RestartRequest(f Facts) (why string, reboot bool) {
 	return "", false
 }
 
-// MetadataOf returns this board's mark. settings is the Tag of its settings.
+// MetadataOf returns the part of this board's gossip metadata that concerns rollouts. settings is the Tag of its
+// settings.
 func MetadataOf(f Facts, d Decision, settings string) rollout.Metadata {
 	j, t := f.Record.Journal, f.Record.Trial
 	return rollout.Metadata{Settings: settings, Journal: j.Tag(), SignedRequests: j.SignedTag(), Step: d.Step, Kind: d.Kind,

@@ -43,7 +43,7 @@ func TestTakingTheLock(t *testing.T) {
 		t.Run(string(c.Kind), func(t *testing.T) {
 			decideAll(t, []row{
 				{"nothing to do", given("v1"), "", ""},
-				{"the wish is stored before the request", given("v1", wants(c)), "store asking", ""},
+				{"the change is stored before the lock is requested", given("v1", wants(c)), "store asking", ""},
 				{"the lock is unread", given("v1", wants(c), lockUnread), "waiting", "whether the rollout lock is free"},
 				{"the reading is old", given("v1", wants(c), func(c *scene) { c.Lock.AsOf = t0.Add(-time.Minute) }),
 					"waiting", "whether the rollout lock is free"},
@@ -82,7 +82,7 @@ func TestSettingsTrial(t *testing.T) {
 			"within 5m:"},
 		{"it saves itself before it blames the edition", given("v1", holds(rollout.Back, edition), noQuorum),
 			"restart-now", ""},
-		{"a member that serves restarts in its turn", given("v1", wentBack), "going-back", ""},
+		{"a member that serves restarts under the restart lock", given("v1", wentBack), "going-back", ""},
 		{"one that does not restarts at once", given("v1", wentBack, noQuorum, lockUnread), "restart-now", ""},
 		{"back, and the members know", given("v1", wentBack, undone), "store releasing failed", ""},
 		{"a member does not know", given("v1", wentBack, undone, lagging("v2")), "going-back", ""},
@@ -237,10 +237,10 @@ func TestTrialsLedByRoot(t *testing.T) {
 			"since its reboot"},
 		{"a phase of a newer version", given("v1", holds("novel", upgrade)), "halted", ""},
 
-		{"a signed order is fetched", given("v1", func(c *scene) { c.Pending.Change = upgrade }), "preparing", ""},
-		{"it cannot be followed", given("v1", func(c *scene) { c.Pending = Pending{Change: upgrade, Unable: errors.New("no room")} }),
-			"aside",
-			"no room"},
+		{"a signed upgrade is fetched", given("v1", func(c *scene) { c.Pending.Change = upgrade }), "preparing", ""},
+		{"it cannot be followed",
+			given("v1", func(c *scene) { c.Pending = Pending{Change: upgrade, Unable: errors.New("no room")} }),
+			"aside", "no room"},
 	})
 	for version, want := range map[string]bool{"1": true, "2": false} {
 		d := Decide(given("v1", holds(rollout.Changing, upgrade), asks(upgrade, rollout.StageFail), runs(version)))
@@ -276,7 +276,7 @@ func TestReleasing(t *testing.T) {
 		Result: rollout.ResultPassed, Why: ""}) {
 		t.Errorf("outcome %+v", last)
 	}
-	// The step stays on the badge for as long as a full disk refuses the record.
+	// The step stays in the gossip metadata for as long as a full disk cannot store the record.
 	if d := Decide(given("v1", in(rollout.Asking, upgrade))); d.Step.Holds() {
 		t.Errorf("a board that stops asking shows %q", d.Step)
 	}

@@ -33,6 +33,6 @@
 //
 // [Decide] runs in every pass of the agent's loop, after bootstrap.Decide, and adds no states to that table. The reason
 // is that a board can wait for the lock for days. Meanwhile it must remain a standby that can become a voter.
-// The only link between the two is [RestartWish]: a voter restarts or reboots under the
+// The only link between the two is [RestartRequest]: a voter restarts or reboots under the
 // restart lock, as it does at any other time.
 package decision

@@ -17,7 +17,7 @@ type Facts struct {
 	Lock    Lock
 	Request rollout.Request // root's, while it is younger than RequestTTL; else zero
 	Watch   rollout.Request // likewise, of StageWatch
-	// Pending is a signed order that this board has to follow and that root has not asked for yet; else zero.
+	// Pending is a signed request that this board has to follow and that root has not asked for yet; else zero.
 	Pending Pending
 	Started time.Time // when the agent started
 	Version string
@@ -37,7 +37,7 @@ type Facts struct {
 	EtcdCrashes int               // see Vitals
 }
 
-// Pending is a signed order on its way to root.
+// Pending is a signed request on its way to root.
 type Pending struct {
 	Change rollout.Change
 	Why    string // what it waits for
@@ -115,8 +115,8 @@ func (f Facts) lasts(timer time.Time, d time.Duration) bool {
 	return !timer.IsZero() && f.State.Now.Sub(timer) >= d
 }
 
-// nextChange returns the change that this board has to make next; zero if there is none. Root's request comes first, except
-// on a full database, where only settings can begin and may raise the quota.
+// nextChange returns the change that this board has to make next; zero if there is none. Root's request comes first,
+// except on a full database, where only settings can begin and may raise the quota.
 func (f Facts) nextChange() (c rollout.Change, attempt string) {
 	r := f.Request
 	if f.full() && f.Record.Behind() {
@@ -141,7 +141,7 @@ type peer struct {
 	rollout.Metadata
 }
 
-// runs reports whether the board's badge shows a version. A badge has only the start of a long one.
+// runs reports whether the board's gossip metadata shows a version. The metadata has only the start of a long one.
 func (p peer) runs(version string) bool {
 	const published = 32
 	return p.Version == quote.Cut(version, published)
@@ -188,7 +188,7 @@ func (f Facts) lostHolder() rollout.Holder {
 	return rollout.Holder{}
 }
 
-// absentClaimant returns a board that has claimed its turn on a full database and is not seen, or nil.
+// absentClaimant returns a board that has claimed the rollout lock on a full database and is offline, or nil.
 func (f Facts) absentClaimant() *peer {
 	if p := f.busy(); p != nil && !p.Alive {
 		return p

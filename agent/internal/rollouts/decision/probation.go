@@ -14,7 +14,8 @@ import (
 
 const (
 	whyRecalled = "it had failed on "
-	// recallNeeds is how much probation must be left for a recall to begin: root must still be there at its turn.
+	// recallNeeds is how much probation must be left for a recall to begin: root must still be watching when the board
+	// gets the rollout lock.
 	recallNeeds = 2 * rollout.RequestTTL
 	// backWithin is how long a board needs at most to notice that its agent is dead, and to go back.
 	backWithin = 3 * time.Minute
@@ -58,8 +59,8 @@ func (f Facts) noMemberRuns(version string) bool {
 	})
 }
 
-// Resumed returns the journal after the owner's order to resume. If that frees the lock in the middle of a recall, the
-// failure stays, so that the next board goes back.
+// Resumed returns the journal after the owner's request to resume. If that frees the lock in the middle of a recall,
+// the failure stays, so that the next board goes back.
 func (f Facts) Resumed() rollout.Journal {
 	j := f.Record.Journal.Resumed()
 	for _, x := range f.Record.Journal.Failures {
@@ -85,7 +86,7 @@ func (f Facts) Reported(r rollout.Request) rollout.Journal {
 // onProbation reports whether root watches the running version.
 func (f Facts) onProbation() bool { return f.Watch.Left > 0 && f.Watch.Change.To == f.Version }
 
-// recalled reports whether this board is to ask for its turn to go back.
+// recalled reports whether this board should request the rollout lock in order to roll back.
 func (f Facts) recalled() bool {
 	return f.onProbation() && f.Watch.Left >= recallNeeds && f.recallOf(f.Version) != "" &&
 		!f.converted(f.Watch.OldEtcd)
@@ -136,7 +137,7 @@ func (f Facts) waitsFor() rollout.Change {
 }
 
 // lostOnProbation returns a board that has passed with the version of that tag and is gone, or nil. It counts until the
-// journal changes, by its report of a failure or by the owner's order.
+// journal changes, by its report of a failure or by the owner's command.
 func (f Facts) lostOnProbation(tag string) *peer {
 	for _, p := range f.peers() {
 		passed := p.Kind != rollout.Package || p.Step == rollout.StepChecking

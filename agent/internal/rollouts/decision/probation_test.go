@@ -54,7 +54,7 @@ func TestRecall(t *testing.T) {
 		{"a failure", given("v1", due), "store asking", ""},
 		{"one at a time", given("v1", due, heldBy("s1")), "waiting", "s1 holds"},
 		{"not while a voter is down", given("v1", due, off("v2")), "waiting", "cannot restart safely"},
-		{"its turn", given("v1", due, asking, holding), "store back", "it had failed on s2: it crashed 3 times"},
+		{"it has the lock", given("v1", due, asking, holding), "store back", "it had failed on s2: it crashed 3 times"},
 		{"no probation", given("v1", runs("2"), died), "", ""},
 		{"the probation ends", given("v1", watched(time.Second), died), "", ""},
 		{"cancelled", given("v1", watched(time.Hour), failed(upgrade, "")), "", ""},

@@ -15,7 +15,7 @@ import (
 const (
 	// heldTooLong is when a lock is reported even though its holder shows a trial.
 	heldTooLong = 30 * time.Minute
-	// orphanedAfter is how long a living holder may show no trial: badges lag behind the lock.
+	// orphanedAfter is how long a living holder may show no trial: gossip metadata lags behind the lock.
 	orphanedAfter = time.Minute
 	// adviseAfter is how long a rollout waits for a voter before it names a step. Until then the voter may be restarting.
 	adviseAfter = time.Minute
@@ -45,7 +45,7 @@ func (f Facts) Progress(d Decision) rollout.Progress {
 		p.Holder, p.HeldFor = new(f.holderName()), new(int64(f.State.Now.Sub(f.Timers.Held).Seconds()))
 	}
 	boards := f.boards(d)
-	kind := f.Timers.kind // the holder may be off, or its badge may be ahead of the reading of the lock
+	kind := f.Timers.kind // the holder may be off, or its metadata may be ahead of the reading of the lock
 	for _, b := range boards {
 		p.Boards = append(p.Boards, b.BoardProgress)
 		if b.step.Holds() || kind == "" && b.step != rollout.StepNone && b.step != rollout.StepSkipped {

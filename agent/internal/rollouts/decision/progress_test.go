@@ -37,7 +37,7 @@ func TestProgress(t *testing.T) {
 			rollout.Halted, "no progress", "rollout/halted"},
 		{"the leader never closes the edition", all(wants(edition), applied, after(stillTooLong)), rollout.Halted,
 			"has finished on all online boards", "rollout/halted"},
-		{"a board that steps aside holds nothing up", all(shows(rollout.StepSkipped, rollout.Package, "s1"),
+		{"a skipped board holds nothing up", all(shows(rollout.StepSkipped, rollout.Package, "s1"),
 			after(stillTooLong)), rollout.Idle, "", ""},
 		{"the holder restarts", lostHolder, rollout.Running, "to s1 (4/5)", ""},
 		{"the holder is lost", all(lostHolder, after(gate.Timeout)), rollout.Halted, "s1 went offline while holding",
@@ -57,7 +57,7 @@ func TestProgress(t *testing.T) {
 		{"a claimant restarts", all(wants(edition), claims("s1"), off("s1")), rollout.Running, "to s1 (4/5)", ""},
 		{"a claimant is lost", all(wants(edition), claims("s1"), off("s1"), after(gate.Timeout)), rollout.Halted,
 			"s1 went offline after starting", "rollout/halted"},
-		{"the holder's badge lags", heldBy("s1"), rollout.Running, "applying a change to s1", ""},
+		{"the holder's metadata lags", heldBy("s1"), rollout.Running, "applying a change to s1", ""},
 		{"the holder has a new card", all(heldBy("s1"), after(orphanedAfter)), rollout.Halted, "no change in progress",
 			"rollout/halted"},
 		{"the holder takes too long", all(working, after(time.Hour)), rollout.Halted, "half an hour", "rollout/halted"},
@@ -150,7 +150,7 @@ func TestCancelled(t *testing.T) {
 		{"nothing", all(), nil},
 		{"an open edition", wants(edition), []rollout.Change{edition}},
 		{"an edition that is done", journal(requested.WithVerdict(rollout.Done)), nil},
-		{"an order that all have followed", signed, nil},
+		{"a signed request that all have followed", signed, nil},
 		{"a board waits for it", all(signed, shows(rollout.StepWaiting, rollout.Package, "s1")),
 			[]rollout.Change{request.Change()}},
 		{"it has killed a board", all(signed, shows(rollout.StepChanging, rollout.Package, "s1"), off("s1")),
@@ -172,14 +172,14 @@ func TestCancelled(t *testing.T) {
 	}
 }
 
-// A standstill counts from the last turn of a board, and never from before the rollout.
+// A standstill counts from when a board last held or claimed the lock, and never from before the rollout.
 func TestStandstillBeginsAnew(t *testing.T) {
 	waits := shows(rollout.StepWaiting, rollout.Package, "s1")
 	for name, before := range map[string]edit{
 		"the fleet was idle":          all(),
 		"a board had the lock":        all(waits, heldBy("s2")),
-		"a board had claimed a turn":  all(waits, claims("s2")),
-		"this board had stood aside":  all(wants(upgrade), catchingUp),
+		"a board had claimed it":      all(waits, claims("s2")),
+		"this board had been skipped": all(wants(upgrade), catchingUp),
 		"the owner has resumed since": all(waits, journal(rollout.Journal{Round: 1})),
 	} {
 		f := given("v1", waits, after(2*stillTooLong))

@@ -112,8 +112,8 @@ func (f Facts) versionOf(tags []string) string {
 	return ""
 }
 
-// rebootsAll reports whether the present reboots belong to a signed order. Badges do not show that, so a board that has
-// had its own reboot assumes it for as long as the others can need.
+// rebootsAll reports whether the present reboots belong to a signed reboot of all boards. The gossip metadata does not
+// show that, so a board that has had its own reboot assumes it for as long as the others can need.
 func (f Facts) rebootsAll() bool {
 	id := f.Record.Journal.SignedRequest(rollout.Reboot).ID
 	if own := cmp.Or(f.Record.Trial.Change.ID, f.waitsFor().ID, f.Pending.Change.ID); own != "" {
@@ -204,7 +204,7 @@ func (f Facts) tally(kind rollout.Kind, boards []board) (n tally) {
 }
 
 // working returns the board that is in its change, or "". A holder that has passed may still show its check, because it
-// hosts the other board or its badge lags.
+// hosts the other board or its gossip metadata lags.
 func (f Facts) working(n tally) (name string, step rollout.Step) {
 	step = n.holder.step
 	i := slices.IndexFunc(n.guests, func(b board) bool { return b.step.Holds() })

@@ -66,8 +66,8 @@ func TestBoardsThatLackTheNewsOfAFailureAreNotCounted(t *testing.T) {
 	}
 }
 
-// The holder's badge can show the end of its trial before the lock is read again. `agent profile apply` must not return
-// in between: the next order would be refused, and a failure would count as cancelled.
+// The holder's gossip metadata can show the end of its trial before the lock is read again. `agent profile apply` must
+// not return in between: the next command would be refused, and a failure would count as cancelled.
 func TestProgressKeepsTheKindUntilTheLockIsReadAsFree(t *testing.T) {
 	s := &bootstrap.State{}
 	s.Self.ID = "a"
@@ -113,7 +113,7 @@ func TestProgressCountsTheBoards(t *testing.T) {
 		"an unknown version":      {at(rollout.Package, "s1"), "upgrading s1 to a new version"},
 		"settings":                {applying, "applying settings revision 1 to v2 (3/5)"},
 		"the lock's reading lags": {all(applying, heldBy("s1")), "applying settings revision 1 to v2 (3/5)"},
-		"a badge lags": {all(applying, shows(rollout.StepChecking, rollout.Settings, "s1")),
+		"the metadata lags": {all(applying, shows(rollout.StepChecking, rollout.Settings, "s1")),
 			"applying settings revision 1 to v2 (3/5)"},
 		"a failed check": {all(applying, shows(rollout.StepBack, rollout.Settings, "v2")),
 			"rolling back v2 from settings revision 1"},

@@ -41,7 +41,7 @@ func (f Facts) obstacleAfterPass(c rollout.Change) Decision {
 	s := f.State
 	switch sick := f.whyUnhealthy(); {
 	case !bootstrap.QuorumAnswers(*s) && s.Want.Boards > bootstrap.Crowd && s.Now.Sub(s.Cluster.AsOf) < queuePatience:
-		// All boards would step aside and back at once, and that much news prolongs the outage.
+		// Otherwise all boards would leave the queue and rejoin it at once, and that much gossip prolongs the outage.
 		return waiting("this board cannot reach a quorum of the cluster")
 	case !bootstrap.QuorumAnswers(*s):
 		return Decision{Step: rollout.StepSkipped, Why: "this board cannot reach a quorum of the cluster",
@@ -173,7 +173,7 @@ func (f Facts) disagreeing() (names []string) {
 
 // Agreed reports whether this board's journal is safe with the members: none that lives lacks it, and those that have
 // it are a majority. A member that is down blocks every change until it is back or replaced. A standby in the queue
-// must have the journal too: it may find the lock free before the members' new badges reach it.
+// must have the journal too: it may find the lock free before the members' new gossip metadata reaches it.
 func (f Facts) Agreed() bool {
 	s, own := f.State, f.Record.Journal.Tag()
 	if slices.ContainsFunc(f.peers(), func(p peer) bool { return p.Alive && p.Step.Queued() && p.Journal != own }) {

@@ -33,7 +33,7 @@ func TestQueueOrder(t *testing.T) {
 func TestQueue(t *testing.T) {
 	at := func(edits ...edit) Facts { return given("v2", wants(edition), all(edits...)) }
 	decideAll(t, []row{
-		{"just ordered", at(after(time.Second), lagging("s1")), "waiting", "whether other boards are ahead"},
+		{"just requested", at(after(time.Second), lagging("s1")), "waiting", "whether other boards are ahead"},
 		{"and all have heard of it", at(after(0)), "store asking", ""},
 		{"but an offline board", at(after(0), lagging("s1"), off("s1")), "store asking", ""},
 		{"and the database is full", at(after(time.Second), full), "waiting", "whether other boards are ahead"},
@@ -152,7 +152,8 @@ func TestClaimOnAFullDatabase(t *testing.T) {
 	if d := Decide(at()); d.Store == nil || !d.Store.Trial.Claimed {
 		t.Errorf("the trial is not marked as claimed: %+v", d)
 	}
-	// A change may kill its board before another badge gets out, and two boards may both think that they are next.
+	// A change may kill its board before its next metadata update is sent, and two boards may both think that they are
+	// next.
 	f := at()
 	f.Timers.Next = f.State.Now
 	d := Decide(f)

@@ -84,7 +84,7 @@ func TestReply(t *testing.T) {
 			rollout.Reply{}},
 		{"another attempt's result", ended(rollout.ResultPassed), "second", rollout.StageCommit, rollout.Reply{}},
 		{"failed elsewhere", failed(upgrade, "s1"), "first", rollout.StageWait, rollout.Reply{Refusal: "failed on s1"}},
-		{"failed under another order", failed(sameVersion, "s1"), "first", rollout.StageWait,
+		{"failed under another request", failed(sameVersion, "s1"), "first", rollout.StageWait,
 			rollout.Reply{Refusal: "failed on s1"}},
 		{"cancelled while it asks", all(in(rollout.Asking, upgrade), failed(upgrade, "")), "first", rollout.StageWait,
 			rollout.Reply{Phase: rollout.Asking, Refusal: "cancelled"}},

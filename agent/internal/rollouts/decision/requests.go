@@ -10,7 +10,7 @@ import (
 	"muster/internal/rollout"
 )
 
-// RequestProblem returns why the fleet takes no new edition or signed order now, if it takes none.
+// RequestProblem returns why the fleet cannot accept a new edition or signed request now, if it cannot.
 func (f Facts) RequestProblem(d Decision) problem.Problem {
 	old := bootstrap.OldBoards(*f.State)
 	switch p := f.Progress(d); {
@@ -76,7 +76,7 @@ func (f Facts) AtWork(d Decision) string {
 }
 
 // Cancelled returns the journal in which no change of any kind is open, and the changes that this stops. A signed
-// order counts as open while a board has yet to follow it.
+// request counts as open while a board has yet to follow it.
 func (f Facts) Cancelled(d Decision) (j rollout.Journal, stopped []rollout.Change) {
 	j = f.Record.Journal
 	if e := j.Newest(); e.ID != "" && e.State == rollout.Open {
@@ -85,7 +85,8 @@ func (f Facts) Cancelled(d Decision) (j rollout.Journal, stopped []rollout.Chang
 	for _, o := range j.SignedRequests {
 		_, failed := j.Failure(o.Change())
 		if !failed && (d.Kind == o.Kind || slices.ContainsFunc(f.peers(), func(p peer) bool {
-			return p.Step != rollout.StepNone && p.Kind == o.Kind || !p.Alive && !p.Left && p.SignedRequests != j.SignedTag()
+			return p.Step != rollout.StepNone && p.Kind == o.Kind ||
+				!p.Alive && !p.Left && p.SignedRequests != j.SignedTag()
 		})) {
 			stopped = append(stopped, o.Change())
 		}

@@ -68,8 +68,8 @@ func (f Facts) settleEdition() (d Decision, settled bool) {
 	case f.Fit.Problem != "":
 		r.Declined = rollout.Declined{Change: desired.Change(), Round: r.Journal.Round, Why: f.Fit.Problem}
 	case f.outgrown(f.Fit.Quota):
-		// The board that took the order did not know this board's file, and nobody has checked a way back. The gate
-		// would pass without a write.
+		// The board that accepted the request did not know this board's file, and nobody has checked a way back. The
+		// gate would pass without a write.
 		r.Declined = rollout.Declined{Change: desired.Change(), Round: r.Journal.Round, Why: fmt.Sprintf(
 			"`etcd.quota` would be %d MiB on this board, which is too small for the current database", f.Fit.Quota>>20)}
 	case f.Fit.Unchanged:

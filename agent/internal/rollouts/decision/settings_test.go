@@ -42,7 +42,7 @@ func TestBoardTakesAQuotaBelowALooseFile(t *testing.T) {
 			c.Fit.Quota, c.State.Space.InUse, c.State.Want.SpaceByOrder = 16<<20, 5<<20, requested
 		}))
 		if declines := d.Store != nil && d.Store.Declines(); declines != requested {
-			t.Errorf("space by order %v: declines %v", requested, declines)
+			t.Errorf("space only on request %v: declines %v", requested, declines)
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 // voter is replaced well before.
 const stillTooLong = 30 * time.Minute
 
-// standsStill reports whether a rollout is unfinished while no board is in its turn.
+// standsStill reports whether a rollout is unfinished while no board holds the lock or is making its change.
 func (f Facts) standsStill() bool {
 	if t := f.Record.Trial; f.Lock.Holder != 0 || f.busy() != nil || t.Phase != "" && t.Phase != rollout.Asking {
 		return false
