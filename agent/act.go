@@ -123,8 +123,8 @@ func (a *Agent) act(ctx context.Context, act bootstrap.Action) {
 }
 
 // reconcile updates everything that follows from the state regardless of the decision: the stored raft timing, the
-// founding refusal, the badge, the targets of monitor and local endpoint, and the certificates. It runs in every
-// iteration.
+// founding refusal, the gossip metadata, the targets of monitor and local endpoint, and the certificates. It runs in
+// every iteration.
 func (a *Agent) reconcile(ctx context.Context) error {
 	err := a.board.saveRaftTiming()
 	f := a.fleet

@@ -138,8 +138,8 @@ func (f *fleet) handleAddress(ctx context.Context, b *board, child *supervisor.E
 	}
 }
 
-// move switches certificate, badge and gossip to a new address at once. The member's peer URL is updated later, by a
-// decision.
+// move switches the certificate, the gossip listener and the metadata to a new address at once. The member's peer URL
+// is updated later, by a decision.
 func (f *fleet) move(ctx context.Context, b *board, child *supervisor.Etcd, at netip.Addr) {
 	e := b.log.Info().Stringer("address", at)
 	if f.address.ip.IsValid() {

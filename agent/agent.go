@@ -67,7 +67,7 @@ type Agent struct {
 	rollouts    *rollouts.Service
 	rollout     rollouts.View // of the last pass
 	recovery    recovery
-	recoveredAt time.Time // when recoverByProfile last ordered a recovery
+	recoveredAt time.Time // when recoverByProfile last requested a recovery
 	router      peer.Router
 	reports     reporter
 	watch       loopWatch

@@ -16,7 +16,7 @@ const (
 	pruneEvery = time.Hour
 	pruneSoon  = time.Minute
 	// pruneAfter delays the first pruning after archiving. An earlier quorum read may have come from the very data that
-	// was archived. By then the badges also show the quorum's log position.
+	// was archived. By then the boards' gossip metadata also shows the quorum's log position.
 	pruneAfter = 20 * time.Second
 )
 

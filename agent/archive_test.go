@@ -71,15 +71,15 @@ func dirWithData(t *testing.T, dir, profile string, l loss) (plan *founding.Plan
 func mustBeArchived(t *testing.T, dir *statedir.Dir, l loss, plan *founding.Plan, in statedir.Archiving) {
 	t.Helper()
 	b := onDisk(t, dir)
-	id, marks, gone := boardID("one"), hardware.Labelled("one").Fingerprints, []string{"feed"}
+	id, fingerprints, gone := boardID("one"), hardware.Labelled("one").Fingerprints, []string{"feed"}
 	if l.act.Copied {
-		id, marks = boardID(l.identity), hardware.Labelled(l.identity).Fingerprints
+		id, fingerprints = boardID(l.identity), hardware.Labelled(l.identity).Fingerprints
 	}
 	if l.otherPlan != nil {
 		plan, gone = l.otherPlan, append(gone, clusterOf(plan))
 	}
-	if b.ID != id || !slices.Equal(b.Fingerprints, marks) {
-		t.Errorf("board %s with %v, want %s with %v", b.ID, b.Fingerprints, id, marks)
+	if b.ID != id || !slices.Equal(b.Fingerprints, fingerprints) {
+		t.Errorf("board %s with %v, want %s with %v", b.ID, b.Fingerprints, id, fingerprints)
 	}
 	if b.Life != in.Life || b.Life == "a1a1a1a1a1a1a1a1" || len(b.Life) != 16 {
 		t.Errorf("life %s, want %s", b.Life, in.Life)
@@ -129,7 +129,7 @@ func mustStayUnchanged(t *testing.T, p *manualAgent, again func() *manualAgent) 
 	b, before := onDisk(t, p.board.dir), kept()
 	p.pass()
 	if after := kept(); !maps.Equal(before, after) {
-		t.Errorf("one more turn made\n%q, was\n%q", after, before)
+		t.Errorf("one more pass made\n%q, was\n%q", after, before)
 	}
 	p.end()
 	p = again()
@@ -282,7 +282,7 @@ func TestGiveUpGoesOnAfterAFailedWrite(t *testing.T) {
 			mustBeArchived(t, p.board.dir, l, plan, *in)
 			if p.changer.seat != (bootstrap.Seat{}) || p.requests.Request != "" ||
 				p.board.disk.State != bootstrap.DiskEmpty || p.board.disk.Hardware != bootstrap.MatchSame {
-				t.Errorf("it remembers seat %v, order %q, disk %+v", p.changer.seat, p.requests.Request, p.board.disk)
+				t.Errorf("it remembers seat %v, request %q, disk %+v", p.changer.seat, p.requests.Request, p.board.disk)
 			}
 			mustStayUnchanged(t, p, func() *manualAgent { return openManual(t, dir, l.identity, at, "") })
 		})

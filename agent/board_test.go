@@ -36,11 +36,11 @@ func TestWhichIntentALogEnds(t *testing.T) {
 		"it leaves": {bootstrap.Intent{Do: bootstrap.IntentLeave}, nil, seated, false, true},
 		"it yields": {bootstrap.Intent{Do: bootstrap.IntentYield, Cluster: "c"}, nil, seated, false,
 			true},
-		"data is being set aside": {bootstrap.Intent{Do: bootstrap.IntentArchive}, &statedir.Archiving{Life: "a2"},
+		"data is being archived": {bootstrap.Intent{Do: bootstrap.IntentArchive}, &statedir.Archiving{Life: "a2"},
 			seated, false, false},
 		"a seat, in another's data": {bootstrap.Intent{Do: bootstrap.IntentJoin, Member: "m"}, nil,
 			bootstrap.Disk{State: bootstrap.DiskMember, Signature: bootstrap.MatchOther}, false, false},
-		"a log, while it is set aside": {bootstrap.Intent{Do: bootstrap.IntentJoin, Member: "m"},
+		"a log, while it is archived": {bootstrap.Intent{Do: bootstrap.IntentJoin, Member: "m"},
 			&statedir.Archiving{Life: "a2"}, seated, false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -101,9 +101,9 @@ func TestIntentComesBeforeTheClaim(t *testing.T) {
 
 // A board.json that an early release stored has no seats, and only one intent.
 func TestBoardOfTheReleaseBeforeIsRead(t *testing.T) {
-	const before = `{"id":"%ID","fingerprints":%MARKS,"life":"a1","seq":41,` +
+	const before = `{"id":"%ID","fingerprints":%FINGERPRINTS,"life":"a1","seq":41,` +
 		`"fleet":{"Cluster":"lab","Fingerprint":"f"},"born":%BORN%MORE}`
-	marks, err := json.Marshal(hardware.Labelled("one").Fingerprints)
+	fingerprints, err := json.Marshal(hardware.Labelled("one").Fingerprints)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,8 +118,8 @@ func TestBoardOfTheReleaseBeforeIsRead(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
-			text := strings.NewReplacer("%ID", boardID("one"), "%MARKS", string(marks), "%BORN", c.born, "%MORE",
-				c.more).Replace(before)
+			text := strings.NewReplacer("%ID", boardID("one"), "%FINGERPRINTS", string(fingerprints),
+				"%BORN", c.born, "%MORE", c.more).Replace(before)
 			put(t, dir+"/state/board.json", text)
 			p := openManual(t, dir, "one", loopback(t, 1)[0], "")
 			for _, b := range []statedir.Record{p.board.record, onDisk(t, p.board.dir)} {

@@ -87,7 +87,7 @@ func (f *fleet) renew(b *board) error {
 	before, _ := f.issuer.Known()
 	f.issuer.Renew(applications.Ground{Board: b.host, Authority: f.certificates.authority, Files: files,
 		Endpoints: applicationEndpoints(f.endpoint, f.monitor.Read().Members)})
-	// An order may list the certificates before the next state exchange, as an expulsion right after a rotation does.
+	// A command may list the certificates before the next state exchange, as an expulsion right after a rotation does.
 	if known, _ := f.issuer.Known(); !slices.Equal(known, before) {
 		peer.Announce(f.router, certificatesRecord, known, b.state.Peers)
 	}

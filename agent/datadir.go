@@ -97,7 +97,7 @@ func (b *board) firstStartLeftEmptyLog(d etcd.Data) bool {
 		// A member that has a term may have answered others, and must not forget that.
 		return false
 	}
-	// A long log whose end is unknown has no mark either, but its database has the cluster's version.
+	// A long log whose end is unknown has no log position either, but its database has the cluster's version.
 	return d.Version == ""
 }
 
@@ -160,7 +160,8 @@ func (b *board) readdress(_ context.Context, act bootstrap.Action) error {
 	return nil
 }
 
-// confirmAddress clears the mark of markReaddressed once a member list read after the update shows the new peer URL.
+// confirmAddress clears what markReaddressed has stored, once a member list read after the update shows the new peer
+// URL.
 func (b *board) confirmAddress(act bootstrap.Action, list []etcd.Member) error {
 	twice := func(m etcd.Member) bool { return m.ID == act.Target && len(m.PeerURLs) > 1 }
 	if !b.record.Readdressed || act.Target != b.disk.Member || slices.ContainsFunc(list, twice) {

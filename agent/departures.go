@@ -77,7 +77,7 @@ func (f *fleet) updateDepartures(b *board) {
 		f.announceDepartures(next, s.Peers)
 	}
 	next := d.Read().Learn(s, own, d.ChangedAt())
-	// All boards read the same badges, so only a board's word on itself needs a message.
+	// All boards read the same gossip metadata, so only what a board says about itself needs a message.
 	if said := next.Of(own.Board); said != d.Read().Of(own.Board) {
 		f.announceDepartures(d.Read().Merge(bootstrap.Departures{said}), s.Peers)
 	}
@@ -109,7 +109,7 @@ func (f *fleet) noteExpulsion(s bootstrap.State, boards []string) {
 	_ = d.Save() // the expulsion outlasts this agent; Spread retries
 }
 
-// forget carries out an order to forget boards, all or none. It returns why it is refused, if it is.
+// forget carries out a request to forget boards, all or none. It returns why it is refused, if it is.
 func (f *fleet) forget(b *board, o api.Request, r *reporter) (refusal problem.Problem) {
 	before := f.departures.Read()
 	next := before

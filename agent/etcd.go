@@ -106,7 +106,7 @@ func (a *Agent) eras(e bootstrap.Eras) *etcd.Eras {
 // stop stops the etcd child.
 func (a *Agent) stop(_ context.Context, act bootstrap.Action) error {
 	if act.Row == bootstrap.MovedAll {
-		// Mark first: the database may already have the new addresses while the raft log does not.
+		// Record this first: the database may already have the new addresses while the raft log does not.
 		if err := a.board.markReaddressed(); err != nil {
 			return err
 		}

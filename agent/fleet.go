@@ -31,7 +31,7 @@ import (
 type fleet struct {
 	profile         *profiles.Profile  // in force: file under the fleet's edition
 	file            *profiles.Profile  // both with the current secret
-	rolloutMetadata string             // for the badge
+	rolloutMetadata string             // for the gossip metadata
 	settings        snapshots.Settings // for snapshots
 	rotator         *rotation.Rotator
 	etcdTrusts      string // the CAs that etcd was last started with; "" without TLS

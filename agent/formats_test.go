@@ -56,7 +56,7 @@ func TestNewerFileHoldsTheBoardAndNothingChanges(t *testing.T) {
 				t.Errorf("%+v", s.Board)
 			}
 			if err := r.client.Yield(t.Context()); !errors.Is(err, control.ErrRefused) {
-				t.Errorf("an order is answered with %v", err)
+				t.Errorf("a request is answered with %v", err)
 			}
 			if err := r.stop(); err != nil {
 				t.Fatal(err)

@@ -38,7 +38,7 @@ type agreement struct {
 	otherPlan *founding.Plan // a conflicting plan that was also chosen
 	// givenUp reports whether this board abandoned a plan's cluster. It may be nil.
 	givenUp func(*founding.Plan) bool
-	// shown reports whether a live peer's badge shows the plan with this digest.
+	// shown reports whether a live peer's metadata shows the plan with this digest.
 	shown func(digest string) bool
 	// tooOld reports whether a board is known to run a version that must not become a member.
 	tooOld  func(board string) bool
@@ -135,7 +135,7 @@ func (ag *agreement) receive(from string, msg founding.Message) {
 	}
 }
 
-// acceptConfirmedPlans delivers the deferred plans that a live peer's badge now confirms.
+// acceptConfirmedPlans delivers the deferred plans that a live peer's metadata now confirms.
 func (ag *agreement) acceptConfirmedPlans() {
 	for _, msg := range ag.hearsay.Due(ag.durable, ag.shown) {
 		ag.processReady(ag.machine.Step(msg))
@@ -255,7 +255,7 @@ func (ag *agreement) share() {
 	}
 }
 
-// spreadPlan sends the plan to live peers whose badge does not show it.
+// spreadPlan sends the plan to live peers whose metadata does not show it.
 func (ag *agreement) spreadPlan(now time.Time, peers []bootstrap.Peer) {
 	p := ag.machine.Chosen()
 	if p == nil {

@@ -65,7 +65,7 @@ func TestFoundingIsFinishedByTheNextStart(t *testing.T) {
 				t.Errorf("cluster %s, planned was %s", second.board.disk.Cluster, clusterOf(plan))
 			}
 			if names := archiveNames(t, second.board.dir); len(names) > 0 {
-				t.Errorf("set aside: %q", names)
+				t.Errorf("renamed: %q", names)
 			}
 		})
 	}

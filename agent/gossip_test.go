@@ -58,7 +58,7 @@ func TestMetadata(t *testing.T) {
 			return c.ID == boardID("one") && c.Life == "a1" && c.Data && c.Cluster == "c" && c.Member == "m1" &&
 				c.Healthy && c.Role == "voter" && c.Seat == seat && c.Keys == bootstrap.KeysSome
 		}},
-		// A proposer may not see a later badge before it proposes.
+		// A proposer may not see a later update of the metadata before it proposes.
 		"the first, before anything was decided": {func(a *Agent) {
 			a.board.state, a.board.speed = bootstrap.State{}, statedir.DiskSpeed{P99: 150, Writes: 30}
 		}, func(c bootstrap.Peer) bool {
@@ -90,7 +90,7 @@ func TestMetadata(t *testing.T) {
 			func(c bootstrap.Peer) bool { return c.Role == "learner" && !c.Healthy && c.Member == "m1" }},
 		"without a leader": {func(a *Agent) { a.board.state.Etcd.Quorum = bootstrap.QuorumLost },
 			func(c bootstrap.Peer) bool { return c.Role == "voter" && !c.Healthy }},
-		"a pace that it keeps":    {steers(200), func(c bootstrap.Peer) bool { return c.RaftTiming == 200 }},
+		"a timing that it keeps":  {steers(200), func(c bootstrap.Peer) bool { return c.RaftTiming == 200 }},
 		"one that is not on disk": {steers(0), func(c bootstrap.Peer) bool { return c.RaftTiming == 0 }},
 		"a voter that is missed": {func(a *Agent) {
 			steers(200)(a)
@@ -124,7 +124,7 @@ func TestMetadata(t *testing.T) {
 	}
 }
 
-// shown decodes this board's badge as a peer would.
+// shown decodes this board's gossip metadata as a peer would.
 func (p *manualAgent) shown(t *testing.T) bootstrap.Peer {
 	t.Helper()
 	metadata, err := p.fleet.metadata(&p.board, p.etcd)

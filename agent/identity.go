@@ -29,7 +29,7 @@ func (b *board) updateFingerprints() error {
 }
 
 // claim binds the identity and the data on disk to this machine. If the agent is killed between the two writes, the
-// board still holds and the owner repeats the order.
+// board still holds and the owner repeats the command.
 func (b *board) claim(o *requests) error {
 	next := b.record
 	next.Fingerprints, next.Origin = slices.Clone(b.hardware.Fingerprints), bootstrap.Origin{}

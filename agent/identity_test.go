@@ -23,7 +23,7 @@ func trait(kind, value string, weight hardware.Weight) hardware.Fingerprint {
 }
 
 // TestClaimKeepsEverythingButTheHardware claims a card that was moved here. Killed before any of its writes, the board
-// holds as before, and the order can be given again.
+// holds as before, and the command can be given again.
 func TestClaimKeepsEverythingButTheHardware(t *testing.T) {
 	at := loopback(t, 1)[0]
 	profile := loopbackProfile(t, 3, 3, at)
@@ -132,7 +132,7 @@ func TestNewAddressAtEachBootIsTheSameBoard(t *testing.T) {
 	}
 }
 
-// TestClaimWaitsUntilOthersWereLookedFor gives the order to an agent that has just started: silence is no proof yet.
+// TestClaimWaitsUntilOthersWereLookedFor sends the request to an agent that has just started: silence is no proof yet.
 func TestClaimWaitsUntilOthersWereLookedFor(t *testing.T) {
 	now := time.Now()
 	a := &Agent{server: api.NewServer(&peer.Router{}), board: board{log: zerolog.Nop()}, fleet: idleFleet(t)}
@@ -147,7 +147,7 @@ func TestClaimWaitsUntilOthersWereLookedFor(t *testing.T) {
 		a.handleRequest(o)
 	}
 	if len(o.Answer) != 0 || a.requests.Request != "" {
-		t.Fatalf("judged at once: order %q", a.requests.Request)
+		t.Fatalf("judged at once: request %q", a.requests.Request)
 	}
 	a.board.state.Now = now.Add(time.Minute)
 	a.board.state.Peers = []bootstrap.Peer{{ID: "a", Name: "old", Alive: true}}
@@ -155,7 +155,7 @@ func TestClaimWaitsUntilOthersWereLookedFor(t *testing.T) {
 		a.handleRequest(o)
 	}
 	if why := (<-o.Answer).Text(); why == "" || a.requests.Request != "" {
-		t.Errorf("its ID lives, and the order was taken")
+		t.Errorf("its ID lives, and the request was taken")
 	}
 	a.board.state.Peers = nil
 	a.handleRequest(o)
@@ -183,6 +183,6 @@ func TestCopyThatIsRecognisedLateSpeaksForItself(t *testing.T) {
 		t.Fatalf("%v, %s", p.board.disk.Hardware, p.board.state.Row)
 	}
 	if n := strings.Count(p.said.String(), "could not publish this board's state"); n > 0 {
-		t.Errorf("%d badges were refused: it still gossips in the other board's name", n)
+		t.Errorf("%d metadata updates were refused: it still gossips in the other board's name", n)
 	}
 }

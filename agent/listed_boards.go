@@ -22,7 +22,7 @@ const (
 	// renameWarning is how long a rename is warned of. A pattern may still fit other boards, so an owner who meant the
 	// rename has nothing to change.
 	renameWarning = 24 * time.Hour
-	// shortenedName is the length from which a peer's name may have been cut to fit its badge.
+	// shortenedName is the length from which a peer's name may have been cut to fit into its gossip metadata.
 	shortenedName = 15
 )
 

@@ -71,7 +71,7 @@ func (a *Agent) loop(ctx context.Context, down <-chan struct{}) {
 // While a board rests, so do messages and readings of the cluster. A message is still answered at once.
 //
 // Some events are handled here, without passing Decide: an address change writes board.json and restarts gossip; a
-// peer's message can make a founding promise or revoke a certificate; an owner's order can start a rotation of the
+// peer's message can make a founding promise or revoke a certificate; an operator's request can start a rotation of the
 // secret or cancel a recovery. Reports of the child and results of background tasks are also recorded here.
 func (a *Agent) sleep(ctx context.Context, down <-chan struct{}, d, debounce time.Duration, rests bool) bool {
 	timer, debounced := time.NewTimer(d), time.NewTimer(debounce)

@@ -35,7 +35,7 @@ func TestOnlyBoardsWithoutAMemberRestInALargeFleet(t *testing.T) {
 		sleep, rest time.Duration
 	}{
 		{"a small fleet", 30, waits, nil, idle, 0},
-		{"a crowd", 149, waits, nil, rest, rest},
+		{"a large fleet", 149, waits, nil, rest, rest},
 		{"the largest", 499, waits, nil, maxIdle, maxIdle},
 		{"few have answered yet", 3, waits, func(s *bootstrap.State) { s.Backlog = true }, rest, rest},
 		{"a member", 149, waits, func(s *bootstrap.State) { s.Disk.State = bootstrap.DiskMember }, idle, 0},
@@ -75,10 +75,10 @@ func TestPendingWorkIsCheckedSoon(t *testing.T) {
 		"a standby": {waits, func(*Agent) {}, true},
 		"a seat is given": {bootstrap.Action{Do: bootstrap.Add, Row: bootstrap.Restart},
 			func(*Agent) {}, false},
-		"the data is set aside": {bootstrap.Action{Do: bootstrap.ArchiveData, Row: bootstrap.Removed},
+		"the data is archived": {bootstrap.Action{Do: bootstrap.ArchiveData, Row: bootstrap.Removed},
 			func(*Agent) {}, false},
-		"an order cannot be judged": {waits, func(a *Agent) { a.requests.early = []api.Request{{}} }, false},
-		"a member is missing":       {waits, func(a *Agent) { a.fleet.missing = true }, false},
+		"a request cannot be judged": {waits, func(a *Agent) { a.requests.early = []api.Request{{}} }, false},
+		"a member is missing":        {waits, func(a *Agent) { a.fleet.missing = true }, false},
 	} {
 		a := &Agent{fleet: &fleet{}}
 		if c.edit(a); a.isSteady(c.act) != c.want {

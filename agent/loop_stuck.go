@@ -13,7 +13,7 @@ import (
 const stuckAfter = 2 * maxIdle
 
 // loopWatch speaks for a loop that waits for a disk that hangs. Most writes give up by themselves, but reads and
-// renames cannot, and the last view and badge would go on saying that all is well.
+// renames cannot, and the last view and gossip metadata would go on saying that all is well.
 type loopWatch struct {
 	server *api.Server
 	after  time.Duration
@@ -23,11 +23,11 @@ type loopWatch struct {
 	mu       sync.Mutex
 	timer    *time.Timer
 	passes   int
-	gossip   *discovery.Gossip // nil until a badge was shown
+	gossip   *discovery.Gossip // nil until metadata has been published
 	metadata discovery.Metadata
 }
 
-// shows tells the watch which badge the loop has published.
+// shows tells the watch which metadata the loop has published.
 func (w *loopWatch) shows(gossip *discovery.Gossip, metadata discovery.Metadata) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -76,7 +76,7 @@ func (w *loopWatch) overdue(pass int) {
 	}
 }
 
-// withRow returns a badge that shows another row, and no member that clients could use.
+// withRow returns metadata that shows another row, and no member that clients could use.
 func withRow(b discovery.Metadata, row bootstrap.Row) (discovery.Metadata, error) {
 	p, err := bootstrap.DecodeMetadata(b.Text())
 	if err != nil {

@@ -86,8 +86,9 @@ func TestTheAgentAsksMembersThatAdmitIt(t *testing.T) {
 		if len(forClients.Others) != len(c.peers) {
 			t.Errorf("of %d members, clients use %q", len(c.peers), forClients.Others)
 		}
-		if inLargeFleet, want := votersURLs(s, "lab"), []string{c.want}; !slices.Equal(urls, want) || !slices.Equal(inLargeFleet, want) {
-			t.Errorf("the agent asks %q, and in a crowd %q; want %q", urls, inLargeFleet, want)
+		inLargeFleet, want := votersURLs(s, "lab"), []string{c.want}
+		if !slices.Equal(urls, want) || !slices.Equal(inLargeFleet, want) {
+			t.Errorf("the agent asks %q, and in a large fleet %q; want %q", urls, inLargeFleet, want)
 		}
 	}
 }

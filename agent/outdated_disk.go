@@ -28,7 +28,7 @@ type witness struct {
 	roster bootstrap.Roster
 }
 
-// learn persists the member hosts and log positions shown by quorum reads and peers' badges, and the member list.
+// learn persists the member hosts and log positions shown by quorum reads and peers' metadata, and the member list.
 func (w *witness) learn(o *bootstrap.Observation, b *board) {
 	if w.roster.Learn(o, b.cluster()) {
 		// No retry: the list on disk may be outdated anyway, and the next agent writes it again.

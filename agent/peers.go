@@ -15,7 +15,7 @@ import (
 	"muster/profiles"
 )
 
-// peers wraps gossip: it publishes this board's badge and decodes those of other boards.
+// peers wraps gossip: it publishes this board's metadata and decodes that of other boards.
 type peers struct {
 	log           zerolog.Logger
 	gossip        *discovery.Gossip // nil until there is an address to gossip from
@@ -27,17 +27,17 @@ type peers struct {
 	metadata      map[string]*decodedMetadata // by board ID
 	newer         newerMessage                // the last ignored message
 	shown         discovery.Metadata          // this board's own, as last published
-	metadataError string                      // why the published badge is stale, or ""
+	metadataError string                      // why the published metadata is stale, or ""
 }
 
-// decodedMetadata caches a peer's decoded badge, which rarely changes between iterations.
+// decodedMetadata caches a peer's decoded metadata, which rarely changes between iterations.
 type decodedMetadata struct {
 	shown discovery.Metadata
 	says  bootstrap.Peer
-	known bool // at least one badge of this peer was decoded
+	known bool // this peer's metadata has been decoded at least once
 }
 
-// show publishes this board's badge. On an error it logs once and leaves the previous badge in place.
+// show publishes this board's metadata. On an error it logs once and leaves the previous metadata in place.
 func (ps *peers) show(b discovery.Metadata, err error) {
 	why := ""
 	if err != nil {
@@ -53,7 +53,8 @@ func (ps *peers) show(b discovery.Metadata, err error) {
 	ps.metadataError = why
 }
 
-// list returns the peers with their liveness and badges. A peer with an unreadable badge keeps its previous one.
+// list returns the peers with their liveness and metadata. If a peer's metadata is unreadable, its previous metadata
+// stays in use.
 func (ps *peers) list() []bootstrap.Peer {
 	if ps.gossip == nil {
 		return nil
@@ -75,7 +76,7 @@ func (ps *peers) read(seen []discovery.Peer) []bootstrap.Peer {
 					"that board's state may be outdated or unknown on this board. Check whether it runs a newer " +
 					"version of Muster")
 			} else {
-				// A full badge sheds its nameplate.
+				// A board leaves out its nameplate when its metadata is full.
 				says.Nameplate.Model = cmp.Or(says.Nameplate.Model, b.says.Nameplate.Model)
 				says.Nameplate.Number = cmp.Or(says.Nameplate.Number, b.says.Nameplate.Number)
 				b.says, b.known = says, true
@@ -151,7 +152,7 @@ func (ps *peers) link(s bootstrap.State) bootstrap.Link {
 	return bootstrap.LinkUnknown
 }
 
-// showsPlan reports whether a live peer's badge shows the plan with this digest.
+// showsPlan reports whether a live peer's metadata shows the plan with this digest.
 func (ps *peers) showsPlan(digest string) bool {
 	return slices.ContainsFunc(ps.list(), func(p bootstrap.Peer) bool { return p.Alive && p.Plan == digest })
 }

@@ -24,7 +24,8 @@ func TestMetadataThatCannotBeShown(t *testing.T) {
 	}
 }
 
-// TestMetadataThatCannotBeRead: the peer keeps its previous badge. A peer without one is not mistaken for an empty board.
+// TestMetadataThatCannotBeRead: the peer keeps its previous metadata. A peer without any is not mistaken for an empty
+// board.
 func TestMetadataThatCannotBeRead(t *testing.T) {
 	x := peers{log: zerolog.Nop()}
 	shown := func(text string) discovery.Peer {

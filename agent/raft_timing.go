@@ -11,7 +11,7 @@ import (
 )
 
 // raftTiming returns the heartbeat interval and election timeout for starting etcd: the profile's if set, else the
-// plan's for a founder, else the fleet's (pace).
+// plan's for a founder, else the fleet's.
 func raftTiming(e profiles.Etcd, timing bootstrap.RaftTiming, plan *founding.Plan) (heartbeat, election time.Duration) {
 	if e.Heartbeat != 0 {
 		return e.Heartbeat, e.Election
@@ -62,8 +62,8 @@ func measures(disk statedir.DiskSpeed, trip int) bootstrap.Measures {
 	return bootstrap.Measures{Sync: disk.Published(), Used: disk.Used(), Trip: trip}
 }
 
-// rttSteps are the round-trip times that a badge can show, in milliseconds. They are coarse so that badges rarely
-// change, and no raft timing lies between two steps.
+// rttSteps are the round-trip times that the gossip metadata can show, in milliseconds. They are coarse so that the
+// metadata rarely changes, and no raft timing lies between two steps.
 var rttSteps = [...]int{10, 50, 100, 200, 500, 1000}
 
 // rttStep rounds d up to a step, at most the last one. 0 means unknown and stays 0.

@@ -159,14 +159,14 @@ func mustFollowTheLeader(t *testing.T, fleet []*running) {
 		return again > 0 && (leader == 200 || leader == 500)
 	}
 	for _, r := range fleet {
-		s := r.status(t, "at one pace with the others", agreed)
+		s := r.status(t, "with the same timing as the others", agreed)
 		if !s.Board.AgentSince.Equal(since[r.config.Name]) {
 			t.Errorf("%s: the agent restarted", r.config.Name)
 		}
 	}
 }
 
-// TestMetadataShowsADiskAsSlowOnlyAfterSixBusyHours traces etcd's write statistics to the disk and the badge.
+// TestMetadataShowsADiskAsSlowOnlyAfterSixBusyHours traces etcd's write statistics to the disk and the metadata.
 func TestMetadataShowsADiskAsSlowOnlyAfterSixBusyHours(t *testing.T) {
 	at, dir := loopback(t, 1)[0], t.TempDir()
 	p := openManual(t, dir, "one", at, loopbackProfile(t, 3, 3, at))
@@ -177,12 +177,12 @@ func TestMetadataShowsADiskAsSlowOnlyAfterSixBusyHours(t *testing.T) {
 	} {
 		p.handleEtcdReport(supervisor.Report{Event: etcd.Event{Kind: etcd.EventDisk, Used: hour.told}})
 		if got := p.shown(t).Measures.Used; got != hour.shown {
-			t.Errorf("hour %d: the badge shows %d ms, want %d", i, got, hour.shown)
+			t.Errorf("hour %d: the metadata shows %d ms, want %d", i, got, hour.shown)
 		}
 	}
 	p.end()
 	p = openManual(t, dir, "one", at, "")
 	if p.pass(); p.shown(t).Measures.Used != 8 {
-		t.Errorf("after a restart the badge shows %+v", p.shown(t).Measures)
+		t.Errorf("after a restart the metadata shows %+v", p.shown(t).Measures)
 	}
 }

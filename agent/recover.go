@@ -85,7 +85,7 @@ func (a *Agent) restoreSettings() error {
 	return nil
 }
 
-// prepare builds the data of an ordered recovery, and reports whether it was already complete before this call. The
+// prepare builds the data of a requested recovery, and reports whether it was already complete before this call. The
 // loop thus decides once more after the build, because the old cluster may be back by then.
 func (r *recovery) prepare(ctx context.Context, b *board, f *fleet) (ready bool, err error) {
 	switch {
@@ -239,7 +239,7 @@ func revisionsUntil(now time.Time) int64 {
 	return min(max(now.Sub(time.Date(2025, 1, 1, 0, 0, 0, 0, time.UTC)).Milliseconds(), 0), etcd.Leap*9/10)
 }
 
-// quotaRefusal returns why the cluster of an ordered recovery would refuse writes.
+// quotaRefusal returns why the cluster of a requested recovery would refuse writes.
 func (f *fleet) quotaRefusal(s bootstrap.State, b *board) problem.Problem {
 	voters := bootstrap.NextCapacity(s)
 	judge := func(refusal func(snapshots.Limits, int64) problem.Problem, size int64) problem.Problem {
@@ -272,7 +272,7 @@ func (f *fleet) quotaRefusal(s bootstrap.State, b *board) problem.Problem {
 	return judge(snapshots.Limits.MemberRefusal, size)
 }
 
-// cancelRecovery cancels an ordered recovery, or returns why it cannot.
+// cancelRecovery cancels a requested recovery, or returns why it cannot.
 func (a *Agent) cancelRecovery() problem.Problem {
 	switch {
 	case a.board.record.Intent.Do != bootstrap.IntentRecover && a.requests.Request != bootstrap.RequestRecover:
@@ -300,10 +300,10 @@ func (a *Agent) cancelRecovery() problem.Problem {
 	return problem.Problem{}
 }
 
-// recoverRetry is the interval between recovery orders given by the profile.
+// recoverRetry is the interval between the recovery requests that the profile causes.
 const recoverRetry = time.Minute
 
-// recoverByProfile orders a recovery on the owner's behalf, once per recoverRetry while bootstrap.RecoversByProfile
+// recoverByProfile requests a recovery on the owner's behalf, once per recoverRetry while bootstrap.RecoversByProfile
 // holds.
 func (a *Agent) recoverByProfile(ctx context.Context) {
 	if !bootstrap.RecoversByProfile(a.board.state) || time.Since(a.recoveredAt) < recoverRetry {

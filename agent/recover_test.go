@@ -16,7 +16,7 @@ func TestARequestToRecoverIsCalledOff(t *testing.T) {
 	a := &Agent{board: board{dir: s, record: statedir.Record{ID: boardID("one"),
 		Record: bootstrap.Record{Life: "a1a1a1a1a1a1a1a1"}}}}
 	if why := a.cancelRecovery(); why.ID == "" {
-		t.Error("an order that nobody gave was called off")
+		t.Error("a request that nobody made was called off")
 	}
 	next := a.board.record
 	next.Intent = bootstrap.Intent{Do: bootstrap.IntentRecover, Cluster: "feed"}

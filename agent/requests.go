@@ -10,20 +10,20 @@ import (
 	"muster/internal/problem"
 )
 
-// requests holds the owner's orders that the loop has not started yet.
+// requests holds the operator's commands that the loop has not started yet.
 type requests struct {
 	bootstrap.AcceptedRequest
 	early []api.Request // deferred until enough is known
 }
 
-// waiting removes and returns the deferred orders, to be handled again.
+// waiting removes and returns the deferred requests, to be handled again.
 func (o *requests) waiting() []api.Request {
 	early := o.early
 	o.early = nil
 	return early
 }
 
-// handleRequest accepts, refuses or defers an owner's order, based on the current state.
+// handleRequest accepts, refuses or defers an operator's request, based on the current state.
 func (a *Agent) handleRequest(o api.Request) {
 	var why problem.Problem
 	refuse := problem.RequestRefused.Found
@@ -46,7 +46,7 @@ func (a *Agent) handleRequest(o api.Request) {
 	case a.fleet == nil:
 		why = refuse("this board has no profile, so it is not part of a fleet")
 	case o.Holder != "" && bootstrap.HolderRefusal(a.fleet.rotator.Facts(nil), o.Holder).ID != "":
-		// The order may have waited since it was admitted.
+		// The request may have waited since it was admitted.
 		why = bootstrap.HolderRefusal(a.fleet.rotator.Facts(nil), o.Holder)
 	case a.fleet.rotator.Began(o.Kind, o.Secret):
 		o.Answer <- problem.Problem{}
@@ -83,7 +83,7 @@ func (a *Agent) handleRequest(o api.Request) {
 		why = problem.RecoveryUnderWay.Refuses("this board is already recovering the cluster from " +
 			cmp.Or(a.board.record.Intent.From, "its own data"))
 	case o.Kind == bootstrap.RequestRecover && a.board.record.Intent.Do == bootstrap.IntentRecover:
-		// Another owner, or another board, gave the same order.
+		// Another owner, or another board, made the same request.
 		o.Answer <- problem.Problem{}
 		return
 	default:

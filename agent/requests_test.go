@@ -20,7 +20,7 @@ import (
 	"muster/internal/wholefile"
 )
 
-// refused checks that an order was refused, and why.
+// refused checks that a request was refused, and why.
 func refused(t *testing.T, what string, err error, why string) {
 	t.Helper()
 	if !errors.Is(err, control.ErrRefused) || !strings.Contains(err.Error(), why) {
@@ -114,7 +114,7 @@ func TestRequestIsJudgedByTheLoop(t *testing.T) {
 	go func() { a.handleRequest(<-a.server.Requests); close(taken) }()
 	if _, err := a.server.Request(t.Context(), bootstrap.RequestYield); !errors.Is(err, control.ErrRefused) ||
 		a.requests.Request != "" {
-		t.Errorf("%v, order %q", err, a.requests.Request)
+		t.Errorf("%v, request %q", err, a.requests.Request)
 	}
 	<-taken
 	// A board with data and no running member has something to give up.
@@ -124,7 +124,7 @@ func TestRequestIsJudgedByTheLoop(t *testing.T) {
 	why, err := a.server.Request(t.Context(), bootstrap.RequestYield)
 	<-taken
 	if err != nil || why != "" || a.requests.Request != bootstrap.RequestYield || time.Since(a.requests.At) > time.Minute {
-		t.Errorf("%q, %v, order %q of %v", why, err, a.requests.Request, a.requests.At)
+		t.Errorf("%q, %v, request %q of %v", why, err, a.requests.Request, a.requests.At)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
@@ -133,7 +133,7 @@ func TestRequestIsJudgedByTheLoop(t *testing.T) {
 	}
 }
 
-// An order that became an intent is not given a second time.
+// A request that became an intent is not carried out a second time.
 func TestPledgeTakesTheRequest(t *testing.T) {
 	for intent, left := range map[string]bootstrap.Request{bootstrap.IntentLeave: "",
 		bootstrap.IntentYield: bootstrap.RequestLeave} {
@@ -144,12 +144,12 @@ func TestPledgeTakesTheRequest(t *testing.T) {
 		undo := block(t, a.board.dir, "board.json")
 		if err := a.recordIntent(t.Context(), act); err == nil || a.requests.Request != bootstrap.RequestLeave ||
 			a.board.record.Intent.Do != "" {
-			t.Errorf("%s: not on disk: %v, order %q, %+v", intent, err, a.requests.Request, a.board.record.Intent)
+			t.Errorf("%s: not on disk: %v, request %q, %+v", intent, err, a.requests.Request, a.board.record.Intent)
 		}
 		undo()
 		if err := a.recordIntent(t.Context(), act); err != nil || a.requests.Request != left || onDisk(t,
 			a.board.dir).Intent.Do != intent {
-			t.Errorf("%s: %v, order %q, on disk %+v", intent, err, a.requests.Request, onDisk(t, a.board.dir).Intent)
+			t.Errorf("%s: %v, request %q, on disk %+v", intent, err, a.requests.Request, onDisk(t, a.board.dir).Intent)
 		}
 	}
 }

@@ -61,8 +61,8 @@ func TestRestartAsked_AllAtOnce(t *testing.T) {
 // TestRestartLockIsKnownToEtcdOnly covers the results of taking and releasing the restart lock. A board that is not certain to
 // hold the lock asks again before it restarts.
 func TestRestartLockIsKnownToEtcdOnly(t *testing.T) {
-	take, release := bootstrap.Action{Do: bootstrap.TakeRestartLock, Target: "m1"}, bootstrap.Action{Do: bootstrap.ReleaseRestartLock,
-		Target: "m1"}
+	take := bootstrap.Action{Do: bootstrap.TakeRestartLock, Target: "m1"}
+	release := bootstrap.Action{Do: bootstrap.ReleaseRestartLock, Target: "m1"}
 	from, lost := time.Now(), errors.New("no answer")
 	has := bootstrap.RestartLock{Until: from.Add(time.Minute)}
 	for name, c := range map[string]struct {
@@ -106,7 +106,7 @@ func TestRestartLockBeingReleasedIsNotHeld(t *testing.T) {
 	defer a.changer.end()
 	a.startQuorumChange(t.Context(), bootstrap.Action{Do: bootstrap.TakeRestartLock})
 	if a.startQuorumChange(t.Context(), bootstrap.Action{Do: bootstrap.ReleaseRestartLock}); a.restart.lock != has {
-		t.Fatalf("not begun, and yet the turn is %+v", a.restart.lock)
+		t.Fatalf("not begun, and yet the restart lock is %+v", a.restart.lock)
 	}
 	a.changer.busy = false
 	<-a.changer.results
@@ -152,7 +152,7 @@ func mustReleaseRestartLock(t *testing.T, r *running) {
 			return
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("the turn is never given back: %v", err)
+			t.Fatalf("the restart lock is never released: %v", err)
 		}
 	}
 }

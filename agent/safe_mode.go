@@ -9,12 +9,12 @@ import (
 	"muster/internal/wholefile"
 )
 
-// answerGrace lets the answer to an order reach its client before the agent closes the socket.
+// answerGrace lets the answer to a request reach its client before the agent closes the socket.
 const answerGrace = time.Second
 
 // runSafeMode runs an agent whose board.json is damaged, or whose state directory has a file of a newer format. The
 // agent serves its sockets, but starts no etcd and makes no promises. It returns ErrRestart when the cause is gone or a
-// restart is ordered, as the package does after installing another version. It exits normally when down is closed.
+// restart is requested, as the package does after installing another version. It exits normally when down is closed.
 func (a *Agent) runSafeMode(down <-chan struct{}, cause error) error {
 	a.clearSlot()
 	var restart <-chan time.Time

@@ -23,7 +23,7 @@ func TestDamagedBoardFileIsTold(t *testing.T) {
 		t.Errorf("%+v", s.Board)
 	}
 	if err := r.client.Leave(t.Context()); !errors.Is(err, control.ErrRefused) {
-		t.Errorf("an order is answered with %v", err)
+		t.Errorf("a request is answered with %v", err)
 	}
 	if b, err := os.ReadFile(file); err != nil || string(b) != `{"id": "ha` {
 		t.Errorf("the file was touched: %s, %v", b, err)

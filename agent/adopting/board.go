@@ -16,7 +16,7 @@ type Board struct {
 	Pinned  bool           // the service's variables choose Address, not the profile
 }
 
-// On completes the facts of [Survey] with the board, so that [Refusal] and [Addresses] can compare addresses.
+// On completes the facts of [Inspect] with the board, so that [Refusal] and [Addresses] can compare addresses.
 func (f Facts) On(ctx context.Context, b Board) Facts {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()

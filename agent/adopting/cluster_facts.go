@@ -24,7 +24,7 @@ type Facts struct {
 	// NeedsLogin says that authentication is enabled. A running cluster then tells nothing else.
 	NeedsLogin bool
 
-	// Survey adds the rest.
+	// Inspect adds the rest.
 	Server     Server
 	Size       int64    // of the database on this board, in bytes
 	RequiredBy []string // services that require the server's unit

@@ -31,7 +31,7 @@ func (f *fake) told(what string) error {
 	return err
 }
 
-// TestCertificatesOverTheSocket gives every order about applications, and has each refused.
+// TestCertificatesOverTheSocket sends every request about applications, and has each refused.
 func TestCertificatesOverTheSocket(t *testing.T) {
 	a := &fake{}
 	c := serve(t, Handler(a))

@@ -183,10 +183,10 @@ func (c *Client) do(ctx context.Context, method, path string, body io.Reader) (*
 		return nil, fmt.Errorf("the request %s to the agent failed: %w", path, err)
 	}
 	if c.socket == "" && (resp.StatusCode == http.StatusNotFound || resp.StatusCode == http.StatusMethodNotAllowed) {
+		// A board with 0.5.0 lacks the routes that were added later.
 		resp.Body.Close()
 		return nil, fromBoard(resp, problem.RemoteNoChanges.Refuses("the board's version of Muster does not support "+
-			"the request "+path+
-			" from another computer").Err())
+			"the request "+path+" from another computer").Err())
 	}
 	if resp.StatusCode == http.StatusNotFound {
 		// The handlers never respond with 404, so the agent does not have this route at all.

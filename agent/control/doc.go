@@ -19,7 +19,7 @@
 //
 // # Commands are asynchronous
 //
-// A command for the reconcile loop (an "order" in the code) returns as soon as the loop has accepted it, or refused it
-// with a reason. The outcome appears in the status, because a request that waited for it would break when its terminal
-// closes. Snapshots, restores and deletions are the exception, and do wait.
+// A command for the reconcile loop ([Agent.Request]) returns as soon as the loop has accepted it, or refused it with a
+// reason. The outcome appears in the status, because a request that waited for it would break when its terminal closes.
+// Snapshots, restores and deletions are the exception, and do wait.
 package control

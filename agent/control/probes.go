@@ -124,7 +124,7 @@ type Distress struct {
 
 // Prober is an Agent that can run a connectivity check of its fleet.
 type Prober interface {
-	// Probe is like Agent.Reports, but also fills in Reports.Surveys.
+	// Probe is like Agent.Reports, but also fills in Reports.Connectivity.
 	Probe(context.Context) (Reports, error)
 }
 

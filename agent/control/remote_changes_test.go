@@ -161,7 +161,7 @@ func TestSlowRequestsEndWithTheirSecret(t *testing.T) {
 	d.closed.Store(true)
 	_, _ = io.WriteString(conn, "{}")
 	if _, _ = io.ReadAll(conn); len(d.requested) > 0 {
-		t.Errorf("an order that was complete only afterwards: %v", d.requested)
+		t.Errorf("a request that was complete only afterwards: %v", d.requested)
 	}
 
 	d.closed.Store(false)

@@ -29,18 +29,18 @@ type Reports struct {
 	// Capacity is the same as in [Status].
 	Capacity *Capacity `json:"capacity"`
 
-	// The remaining fields are set only by [Client.Survey].
+	// The remaining fields are set only by [Client.Probe].
 
 	Listed []Listed `json:"listed,omitempty"` // all boards, sorted by name
 	Voters int      `json:"voters,omitempty"` // the number of voters in the member list, or 0 if unknown
 	// Access is nil if no application has a certificate, or if etcd's users could not be read.
 	Access       *AccessAudit   `json:"access,omitempty"`
 	Connectivity []Connectivity `json:"surveys,omitempty"` // includes boards whose report did not arrive
-	// Distress has the broadcasts that were received during the survey from boards without a usable address.
+	// Distress has the broadcasts that were received during the probe from boards without a usable address.
 	Distress []Distress `json:"distress,omitempty"`
 	// Outage is the same as in [Status].
 	Outage *Outage `json:"outage,omitempty"`
-	// Status is the status of the board that collected the reports. Only [Client.Survey] sets it.
+	// Status is the status of the board that collected the reports. Only [Client.Probe] sets it.
 	Status *Status `json:"status,omitempty"`
 }
 
@@ -78,7 +78,7 @@ type Report struct {
 	ClockUnset     bool `json:"clock_unset,omitempty"`
 	// StrangersAt has the addresses of Strangers in the same order. It is nil if they are unknown.
 	StrangersAt []string `json:"strangers_at,omitempty"`
-	// Probes is always true, because 0.5.0 does not wait for the [Survey] of a board without it.
+	// Probes is always true, because 0.5.0 does not wait for the [Connectivity] of a board without it.
 	Probes bool `json:"probes,omitempty"`
 	// Settings has the values that the board is using, by keys such as "etcd.quota".
 	Settings map[string]string `json:"settings"`
@@ -99,8 +99,8 @@ type Report struct {
 	// StoredRevision is the revision in the member's database, which may be behind its log. It is set only with
 	// LastEntry, and is 0 if it is unknown.
 	StoredRevision int64 `json:"stored_revision,omitempty"`
-	// RanksSources is true if the board's version announces its snapshots, and can recover from one on request of
-	// another board.
+	// RanksSources is true if the board announces its snapshots, and can recover from one on request of another board.
+	// 0.5.0 does neither.
 	RanksSources bool `json:"ranks_sources,omitempty"`
 	// Clock is the time on the board's clock when it wrote the report.
 	Clock time.Time `json:"clock"`

@@ -11,7 +11,7 @@ import (
 
 // Restarter is an [Agent] that distinguishes whether or not the caller is waiting for a restart that it has requested.
 type Restarter interface {
-	// RestartAwaited is like Agent.Order with bootstrap.RequestRestart, for a caller that waits for the restart.
+	// RestartAwaited is like Agent.Request with bootstrap.RequestRestart, for a caller that waits for the restart.
 	RestartAwaited(context.Context) (refusal string, err error)
 }
 

@@ -50,9 +50,9 @@ type Agent interface {
 	// Request passes a command to the reconcile loop. It returns "" once the command is accepted, or the reason why it is
 	// refused. A refusal that has structured fields is returned as an error that wraps ErrRefused instead.
 	Request(ctx context.Context, what bootstrap.Request) (refusal string, err error)
-	// Recover is like Order for bootstrap.RequestRecover, which has arguments and a result.
+	// Recover is like Request for bootstrap.RequestRecover, which has arguments and a result.
 	Recover(context.Context, Recovery) (by RecoverySource, refusal string, err error)
-	// Expel is like Order for bootstrap.RequestExpel, which has arguments and a result.
+	// Expel is like Request for bootstrap.RequestExpel, which has arguments and a result.
 	Expel(context.Context, Expulsion) (who Followers, refusal string, err error)
 	Keeper
 	Issuer

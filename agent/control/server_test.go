@@ -18,7 +18,7 @@ import (
 	"muster/bootstrap"
 )
 
-// fake is an agent that takes every order unless it has a reason to refuse it.
+// fake is an agent that takes every request unless it has a reason to refuse it.
 type fake struct {
 	refusal   string
 	err       error
@@ -103,8 +103,8 @@ func (f *fake) Salvage(_ context.Context, what Outside, packed io.Reader, tell f
 	return Restored{}, errors.Join(err, tell(Difference{Key: []byte("a"), Old: []byte{}}))
 }
 
-// TestSalvageOverTheSocket: the data arrives behind the order as it was sent. An agent that has no room for it says so
-// before all was sent.
+// TestSalvageOverTheSocket: the data arrives behind the request as it was sent. An agent that has no room for it says
+// so before all was sent.
 func TestSalvageOverTheSocket(t *testing.T) {
 	a := &fake{}
 	c := serve(t, Handler(a))
@@ -184,7 +184,7 @@ func TestSnapshotsOverTheSocket(t *testing.T) {
 	}
 	a.asked, a.err = nil, nil
 	if _, err := serve(t, StatusHandler(a)).TakeSnapshot(t.Context()); err == nil || a.asked != nil {
-		t.Errorf("the status socket took an order: %v, %q", err, a.asked)
+		t.Errorf("the status socket took a request: %v, %q", err, a.asked)
 	}
 }
 
@@ -209,7 +209,7 @@ func TestStatusSocketAnswersNoMore(t *testing.T) {
 			answered = append(answered, client.Type().Method(i).Name)
 		}
 	}
-	want := []string{"Events", "Explain", "Reports", "Snapshots", "Status", "StatusToOrder", "Survey"}
+	want := []string{"Events", "Explain", "Probe", "Reports", "Snapshots", "Status", "StatusForChange"}
 	if !slices.Equal(answered, want) || a.asked != nil {
 		t.Errorf("answered are %v, want %v; the agent heard %q", answered, want, a.asked)
 	}
@@ -230,7 +230,7 @@ func serve(t *testing.T, h http.Handler) *Client {
 	return NewClient(path)
 }
 
-// TestClientAndServerAgree asks for everything and gives every order over a real socket.
+// TestClientAndServerAgree asks for everything and sends every command over a real socket.
 func TestClientAndServerAgree(t *testing.T) {
 	a := &fake{}
 	c := serve(t, Handler(a))
@@ -240,7 +240,7 @@ func TestClientAndServerAgree(t *testing.T) {
 		bootstrap.RequestRecover: func(ctx context.Context) error {
 			by, err := c.Recover(ctx, Recovery{Gone: []string{"b"}})
 			if err == nil && by.Name != "a" {
-				t.Errorf("the order was taken by %+v", by)
+				t.Errorf("the request was taken by %+v", by)
 			}
 			return err
 		}}
@@ -276,7 +276,7 @@ func TestClientAndServerAgree(t *testing.T) {
 	}
 }
 
-// FuzzControlSocket looks for requests that give an order without being one, or that the agent panics of.
+// FuzzControlSocket looks for HTTP requests that are mistaken for a command, or that make the agent panic.
 func FuzzControlSocket(f *testing.F) {
 	for _, request := range []string{
 		"GET /v1/status HTTP/1.1\r\nHost: agent\r\n\r\n",
@@ -298,7 +298,7 @@ func FuzzControlSocket(f *testing.F) {
 			for _, what := range a.requested {
 				if name == "status" || r.Method != http.MethodPost || r.URL.Path != "/v1/"+string(what) ||
 					what == bootstrap.Request("") {
-					t.Fatalf("%s socket: %q gives the order %q", name, request, what)
+					t.Fatalf("%s socket: %q is taken for the command %q", name, request, what)
 				}
 			}
 			if a.asked != nil && (name == "status" || r.Method != http.MethodPost && r.Method != http.MethodDelete) {

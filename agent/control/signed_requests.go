@@ -10,7 +10,7 @@ import (
 	"muster/internal/signed"
 )
 
-// Following is a board's progress with signed upgrades and reboots, which the code calls signed orders.
+// Following is a board's progress with signed upgrades and reboots, which the code calls signed requests.
 type Following struct {
 	Arch string `json:"arch"` // the board's architecture, as Debian names it
 	// Package and Reboot are the serial numbers of the last signed upgrade and reboot that the board has followed, or 0

@@ -172,7 +172,7 @@ func TestHeadline(t *testing.T) {
 		{"the asker is cut off", []func(*world){off(2, 3, 4, 5, 6)}, here("pi-2 or pi-3 is back")},
 		{"its status knows no better", []func(*world){off(2, 3, 4, 5, 6), status(control.OutageUnanswered, "no answer")},
 			"no answer"},
-		{"two voters are on and apart", []func(*world){off(3), func(w *world) { w.isolate(1, 2) }}, stopped},
+		{"two voters are on and disconnected", []func(*world){off(3), func(w *world) { w.isolate(1, 2) }}, stopped},
 		{"no cause is known", []func(*world){off()}, stopped},
 		{"the asker does not know the seats", []func(*world){off(), func(w *world) { w.Voters = 0 }},
 			stopped + " on this board. If the unreachable voters are running, they may still be accepting writes"},
@@ -442,7 +442,8 @@ func TestOneEntryForEachCause(t *testing.T) {
 		}, []string{"weak settings [pi-6] the boards have different settings: `etcd.history` is `2h` on pi-6, `1h` " +
 			"on pi-1, pi-2, pi-3, pi-4 and 1 more. `etcd.quota` is `1GiB` on pi-6, `2GiB` on pi-1, pi-2, pi-3, pi-4 " +
 			"and 1 more"}, ""},
-		{"a board whose survey is lost echoes nothing", func(w *world) { w.loseConnectivity(2); w.dropUDP(0, 2) }, nil, ""},
+		{"a board whose probe results are lost echoes nothing",
+			func(w *world) { w.loseConnectivity(2); w.dropUDP(0, 2) }, nil, ""},
 		{"and its firewall is known from the background probes", func(w *world) {
 			w.loseConnectivity(2)
 			w.dropUDP(0, 2)
@@ -451,7 +452,8 @@ func TestOneEntryForEachCause(t *testing.T) {
 				w.report(2).Blocked = append(w.report(2).Blocked, control.Blocked{Board: id(i), Port: 7946, Loss: "udp"})
 			}
 		}, []string{"broken port [pi-2] incoming traffic to UDP port 7946 on pi-2 does not get through"}, ""},
-		{"voters without a survey may have a quorum", func(w *world) { w.loseConnectivity(2); w.loseConnectivity(3); w.noQuorum() }, nil, ""},
+		{"voters without probe results may have a quorum",
+			func(w *world) { w.loseConnectivity(2); w.loseConnectivity(3); w.noQuorum() }, nil, ""},
 		{"a busy agent is not broken", func(w *world) { w.loseReports(4); w.loseConnectivity(4) },
 			[]string{"unknown silent [pi-4] pi-4 did not respond to pi-1 in time"}, ""},
 	} {

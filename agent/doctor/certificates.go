@@ -107,7 +107,7 @@ func ofFormerSecret(c control.Certificate, all []control.Certificate, now time.T
 		Because(issueAgain(c).Then(problem.RevokeUnused.Remedy(c.Name))))}
 }
 
-// issueAgain orders a certificate like c.
+// issueAgain returns the command that issues a certificate like c.
 func issueAgain(c control.Certificate) problem.Remedy {
 	flags := ""
 	if c.Until != nil {

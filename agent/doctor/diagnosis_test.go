@@ -124,7 +124,8 @@ func TestStepsWithoutAQuorum(t *testing.T) {
 func TestFindingsQuoteTheSystemsError(t *testing.T) {
 	w := healthy(4)
 	w.switchOff(4)
-	w.Connectivity[1].Failed = []control.Attempt{{To: "10.0.0.4:7946", Route: "wg0", Error: "connect: required key not available"}}
+	w.Connectivity[1].Failed = []control.Attempt{{To: "10.0.0.4:7946", Route: "wg0",
+		Error: "connect: required key not available"}}
 	if got := findings(w.Reports)[0].Fault; !strings.HasSuffix(got, "pi-2 tried to connect to pi-4 at 10.0.0.4:7946 through "+
 		"wg0: connect: required key not available") {
 		t.Error(got)

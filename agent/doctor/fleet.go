@@ -17,13 +17,13 @@ type board struct {
 	seen         control.BoardSeen     // as the status shows it; zero if it does not
 	serves       bool                  // its member has just answered the board that asks
 	asks         bool                  // it is the board that asks
-	// excused is a board whose silence is no news: it restarts as planned, or its version cannot answer.
+	// excused is true if the board restarts as planned, so that its silence is expected.
 	excused bool
 }
 
 func (b *board) answered() bool { return b.report != nil || b.connectivity != nil }
 
-// restartsAsPlanned reports whether it is the board's turn in a rollout, or in a rolling restart of etcd.
+// restartsAsPlanned reports whether the board holds the lock of a running rollout, or its etcd is in a planned restart.
 func (b *board) restartsAsPlanned(r control.Reports) bool {
 	return running(r) && b.Name == holder(r) || b.restartsEtcd()
 }
@@ -128,7 +128,7 @@ func (f fleet) found(b *board, is func(control.Path) bool) bool {
 	return slices.ContainsFunc(f.boards, func(from *board) bool { return from != b && is(from.path(b)) })
 }
 
-// Answered counts the boards of which a report or a survey arrived.
+// Answered counts the boards whose report or probe results have arrived.
 func Answered(r control.Reports) int { return len(fleetOf(r).where((*board).answered)) }
 
 func namesOf(boards []*board) (names []string) {

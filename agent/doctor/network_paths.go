@@ -38,7 +38,8 @@ func (f fleet) echoes(b *board) bool {
 	return f.found(b, func(p control.Path) bool { return p.UDP == control.Passed }) && f.absenceOf(b) == late
 }
 
-// failing returns a link that fails. Of datagrams, only a round trip is known unless both surveys have arrived.
+// failing returns a link that fails. For datagrams, the direction that fails is known only if the probe results of both
+// boards have arrived.
 func failing(from, to *board, kind blame.Traffic, port int) link {
 	return link{From: from, To: to, Kind: kind, Port: port, Result: blame.Blocked,
 		RoundTrip: kind == blame.GossipUDP && (from.connectivity == nil || to.connectivity == nil)}
@@ -55,7 +56,7 @@ func resultOf(o control.Outcome) blame.Result {
 	return blame.Blocked
 }
 
-// probed reads one path of a survey.
+// probed returns the links that one board's probe of another has tested.
 func (f fleet) probed(from, to *board) (all []link) {
 	p := from.path(to)
 	if p.Peer == control.NotProbed && to.Member != "" {
@@ -86,7 +87,8 @@ func (f fleet) probed(from, to *board) (all []link) {
 	return all
 }
 
-// remembered are the failures of the background probes, where a version is too old to probe on request.
+// remembered returns the failures that the background probes have found. They stand in for the results of a requested
+// probe that have not arrived.
 func remembered(from, to *board) (all []link) {
 	if from.report == nil {
 		return nil
@@ -317,7 +319,7 @@ func (f fleet) betweenBoards(links []link) (c cause) {
 	return c
 }
 
-// stalls reports whether a board warns of handshakes that stall, and its survey has seen the same. Large datagrams may
+// stalls reports whether a board warns of handshakes that stall, and its probe has seen the same. Large datagrams may
 // pass all the same.
 func stalls(b *board) bool {
 	return b.warns(problem.PortLarge.ID) && b.connectivity != nil &&

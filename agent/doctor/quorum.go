@@ -28,7 +28,7 @@ func outageOf(f fleet, all causes) *control.Outage {
 		if s == nil || s.Headline() == "" || f.asker.hasQuorum() {
 			return nil
 		}
-		return cmp.Or(s.Outage, &control.Outage{Text: s.Headline()})
+		return s.Outage
 	case known.Cause == control.OutageData, known.Cause == control.OutageVoters, known.Cause == control.OutageMemory:
 		return known
 	case known.Cause == control.OutageUnanswered && anyVoter(f.where(func(b *board) bool { return b.in("twin") })):
@@ -36,7 +36,7 @@ func outageOf(f fleet, all causes) *control.Outage {
 	case slices.ContainsFunc(all, cause.restoredByHand):
 		return noQuorum(0, nil) // those voters are online, and no wait brings them back
 	case !f.tooFew(all), all.split(), known.Text != "" && all.cutOff():
-		// Voters that are apart from each other, or from this board, need not be away.
+		// Voters that are cut off from each other, or from this board, are not necessarily offline.
 		return cmp.Or(f.outage, noQuorum(0, nil))
 	}
 	// A board that is cut off blames all, but its own member runs.

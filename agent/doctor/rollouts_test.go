@@ -62,7 +62,7 @@ func TestExamine_RolloutsAndSettings(t *testing.T) {
 			warn(r, "rollout/failed", "edition 2 failed; correct it", "edition 2 failed; correct it")
 			warn(r, "rollout/failed", "version 3 failed; mend it", "version 3 failed; mend it", "version 3 failed; mend it")
 		}, []string{"weak rollout/failed: edition 2 failed | correct it", "weak rollout/failed: version 3 failed | mend it"}},
-		{"a voter that restarts in its turn", func(r *control.Reports) {
+		{"a voter that restarts while it holds the lock", func(r *control.Reports) {
 			roll(r, rollout.Running, rollout.Reboot, "pi-4")
 			r.Gone, r.GoneVoters = []string{"pi-4"}, []string{"pi-4"}
 		}, []string{"ok rollout: pi-4 is changing"}},

@@ -46,7 +46,7 @@ func covered(b *board, w control.SharedWarning, found []Finding) bool {
 	})
 }
 
-// comesWithUpgrade reports whether a warning is expected of a board that waits for its turn in an upgrade.
+// comesWithUpgrade reports whether a warning is expected of a board that is still waiting to be upgraded.
 func comesWithUpgrade(w control.SharedWarning) bool {
 	return slices.Contains([]string{problem.NewerMetadata.ID, problem.NewerMessage.ID, problem.OtherVersionInstalled.ID}, w.ID)
 }

@@ -43,7 +43,7 @@ func TestSharedWarnings(t *testing.T) {
 			shared: shared{2: low}, want: []string{"broken", "disk/peer [pi-2] full: "}},
 		"witnesses of the same port": {own: problem.PortClient.Found("shut").Because(problem.Remedy{}),
 			shared: shared{2: {ID: "port/peer", Grade: problem.Broken}}, want: []string{"broken", "port/client [pi-1] shut: "}},
-		"waiting for its turn in an upgrade": {shared: shared{2: {ID: "newer-version", Grade: problem.Broken}},
+		"waiting to be upgraded": {shared: shared{2: {ID: "newer-version", Grade: problem.Broken}},
 			change: upgrading, want: []string{"busy"}},
 		"a weak warning hides no fault": {own: problem.UnderVoltage.Found("low").Because(problem.Remedy{}),
 			change: func(s *control.Status) { s.Boards[1].Standing, s.Boards[1].Trouble = "wrong", new("is stuck") },

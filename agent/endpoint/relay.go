@@ -50,8 +50,9 @@ func limitSilence(limit time.Duration) func(string, string, syscall.RawConn) err
 	}
 }
 
-// acquainted is the number of turns after which a client is one of the cluster's: it has sent something, was answered,
-// and sent more. With TLS that is the handshake, and a member closes the connection of whoever has no certificate.
+// acquainted is the number of exchanges after which a client is one of the cluster's: it has sent something, was
+// answered, and sent more. With TLS that is the handshake, and a member closes the connection of whoever has no
+// certificate.
 const acquainted = 3
 
 // relay is one client's connection and the one to its member. Both are closed together, because whoever waits on the
@@ -168,7 +169,7 @@ func (r *relay) pipe(to, from *net.TCPConn) {
 	}
 }
 
-// heard takes note of who spoke, and counts the turns. The client has the first one.
+// heard records which side has sent data, and counts an exchange whenever the side changes. The client sends first.
 func (r *relay) heard(from *net.TCPConn, bytes int) {
 	r.asked.Store(from == r.client)
 	r.carried.Add(int64(bytes))
@@ -182,7 +183,7 @@ func (r *relay) heard(from *net.TCPConn, bytes int) {
 	case 1:
 		r.recordLatency(r.backend, time.Since(r.spokeAt))
 	}
-	r.exchanges.Store(n + 1) // nobody else does: it is this one's turn
+	r.exchanges.Store(n + 1) // no race: only the side that is due to send stores it
 }
 
 // arrival is what came over a connection. It borrows its buffer only once there is something to read, so that an idle

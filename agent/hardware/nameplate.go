@@ -12,7 +12,8 @@ import (
 func Nameplate(root string) (n bootstrap.Nameplate) {
 	for _, path := range []string{"sys/firmware/devicetree/base/model", "sys/class/dmi/id/product_name"} {
 		if raw, _ := readOptional(filepath.Join(root, path)); n.Model == "" {
-			// Firmware has the same placeholders as for serial numbers. The revision is not worth its room on the badge.
+			// Firmware has the same placeholders as for serial numbers. The revision is not worth its room in the
+			// gossip metadata.
 			n.Model, _, _ = strings.Cut(usefulSerial(raw), " Rev ")
 		}
 	}

@@ -29,7 +29,7 @@ func (s *Server) targets(w http.ResponseWriter, r *http.Request) {
 }
 
 // groups are the boards' own figures and, for each voter and learner, those of etcd. A board that is gone stays
-// listed: that it does not answer is worth knowing. A board that has left by order is not listed.
+// listed: that it does not answer is worth knowing. A board that has left on request is not listed.
 func (s *Server) groups(status control.Status) []targetGroup {
 	groups := []targetGroup{}
 	for _, b := range status.Boards {

@@ -35,7 +35,7 @@ func progressOf(r *control.Rollout, reader wording.Reader) *progress {
 	for _, b := range r.Boards {
 		step := boardStep{b.Name, r.StepWords(b), stepClass(b.Step)}
 		if r.Holder != nil && *r.Holder == b.Name && !rollout.Step(b.Step).Holds() {
-			// A board that restarts is off for a moment, and its badge lags behind the lock.
+			// A board that restarts is off for a moment, and its gossip metadata lags behind the lock.
 			step.Step, step.Class = "holds the rollout lock", p.Class
 			if b.Step == "off" {
 				step.Step = "offline, holds the rollout lock"

@@ -24,7 +24,7 @@ func withoutQuorum() control.Status {
 	return s
 }
 
-// afterALeave is the fleet of four after its standby has left by order.
+// afterALeave is the fleet of four after its standby has left on request.
 func afterALeave() control.Status {
 	s := four()
 	b := &s.Boards[3]

@@ -60,7 +60,7 @@ func TestInstead(t *testing.T) {
 	belongTo(t, state, read(former).Fleet())
 	var foreign *ForeignFleetError
 	if _, err := FromFile(config, state, next); !errors.As(err, &foreign) {
-		t.Fatalf("without an order: %v", err)
+		t.Fatalf("without being asked to: %v", err)
 	}
 	if _, err := Instead(config, state, writeProfile(t, profiles.NewOptions{Cluster: "home", Boards: 4,
 		Voters: 3})); !errors.As(err, &foreign) {

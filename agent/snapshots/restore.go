@@ -18,7 +18,7 @@ import (
 // Restoring is what Restore works with.
 type Restoring struct {
 	Request    control.Restoring
-	Data       string                         // a data directory in the archive; "": Order.From is a snapshot, or
+	Data       string                         // a data directory in the archive; "": Request.From is a snapshot, or
 	Packed     io.Reader                      // such a directory, as [Outside.Pack] packs it; nil: not from outside
 	Size       int64                          // of the database in Packed, as its sender says
 	Server     etcd.Config                    // certificates and memory of a server on this board
@@ -109,7 +109,7 @@ func (s *Store) restore(ctx context.Context, to Source, x *restorer) (err error)
 	return x.run(ctx)
 }
 
-// extract reads the keys that an order asks for from a snapshot of the store, and returns the snapshot's revision too.
+// extract reads the keys that a request asks for from a snapshot of the store, and returns the snapshot's revision too.
 func (s *Store) extract(ctx context.Context, reader etcd.Subprocess, request control.Restoring) (*etcd.KeyFile, int64, error) {
 	known, err := s.find(request.Snapshot())
 	if err != nil {
@@ -288,7 +288,8 @@ func (x *restorer) held(d difference) bool {
 
 // differences compares the old data with the cluster's keys.
 func (x *restorer) differences(ctx context.Context, now iter.Seq2[etcd.Key, error]) iter.Seq2[difference, error] {
-	// Data that ends before Order.After has changed nothing since. The keys that it lacks came later, and were not deleted.
+	// Data that ends before Request.After has changed nothing since. The keys that it lacks came later, and were not
+	// deleted.
 	if x.Request.After > 0 && x.oldRevision <= x.Request.After {
 		return func(func(difference, error) bool) {}
 	}
@@ -401,7 +402,7 @@ func (x *restorer) copyLease(ctx context.Context, id int64) (lives bool, err err
 	return true, x.now.CopyLease(ctx, x.old, id)
 }
 
-// tell reports a difference, without its values if the order asks for that.
+// tell reports a difference, without its values if the request asks for that.
 func (x *restorer) tell(d control.Difference) error {
 	if x.Tell == nil {
 		return nil

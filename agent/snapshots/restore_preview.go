@@ -33,7 +33,7 @@ func (s *Store) keepPreview(x *restorer, cluster string) {
 	})
 }
 
-// takePreview returns the comparison that an order confirms, or nil.
+// takePreview returns the comparison that a request confirms, or nil.
 func (s *Store) takePreview(request control.Restoring, cluster string) *restorer {
 	p := s.preview
 	if p == nil || p.cluster != cluster {

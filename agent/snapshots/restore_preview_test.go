@@ -9,8 +9,8 @@ import (
 	"muster/agent/control"
 )
 
-// TestRestore_ReusesItsPreview: only the confirmed order follows the plan of its check. Either way, what a client wrote
-// while the owner decided stands and is reported.
+// TestRestore_ReusesItsPreview: only the confirmed request follows the plan of its check. Either way, what a client
+// wrote while the owner decided stands and is reported.
 func TestRestore_ReusesItsPreview(t *testing.T) {
 	for _, c := range []struct {
 		name            string

@@ -185,7 +185,7 @@ func TestRestore_ManyKeys(t *testing.T) {
 	}
 }
 
-// TestRestore_FromAStoppedMember: what was set aside is read with all that its log has, and is not changed.
+// TestRestore_FromAStoppedMember: archived data is read with all that its log has, and is not changed.
 func TestRestore_FromAStoppedMember(t *testing.T) {
 	to, c := cluster(t)
 	put(t, c, 1)

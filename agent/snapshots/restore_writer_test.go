@@ -105,7 +105,7 @@ func (b *busyCluster) mustHold(what string, want map[string]string) {
 func TestRestore_UnderAWriter(t *testing.T) {
 	for _, c := range []struct {
 		name             string
-		at               string // the client writes when this key is compared; "": between check and order
+		at               string // the client writes when this key is compared; "": between check and restore
 		missing, compact bool
 		returned         []string // deleted by the client, and brought back because a compaction hid when
 		left             []string

@@ -122,7 +122,7 @@ func (s *Store) keep(packed string, known control.Snapshot) error {
 	return wholefile.Rename(packed, path+data)
 }
 
-// Remove removes a snapshot by order. The last verified one of a cluster stays: the error wraps control.ErrRefused.
+// Remove removes a snapshot on request. The last verified one of a cluster stays: the error wraps control.ErrRefused.
 func (s *Store) Remove(ctx context.Context, name string) error {
 	if err := s.lock(ctx); err != nil {
 		return err

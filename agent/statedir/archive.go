@@ -18,11 +18,10 @@ import (
 	"muster/internal/wholefile"
 )
 
-// Reason is reason.json inside a data directory that was set aside: the row of
-// the design's table, what an owner reads, when by the board's own clock, and
-// whose data it is. Cluster and Log are only ever what the data itself says, "" and
-// zero if that cannot be read: a guess would let the last copy of something be removed.
-// What a stored reason.json lacks is not known.
+// Reason is reason.json inside an archived data directory: the row of the design's table, what an owner reads, when by
+// the board's own clock, and whose data it is. Cluster and Log are only ever what the data itself says, "" and zero if
+// that cannot be read: a guess would let the last copy of something be removed. What a stored reason.json lacks is not
+// known.
 type Reason struct {
 	Row    string    `json:"why"`
 	Why    string    `json:"say"`
@@ -35,7 +34,7 @@ type Reason struct {
 	bootstrap.Copy
 }
 
-// ReasonFor is why an action sets the data of a state aside.
+// ReasonFor is why an action archives the data of a state.
 func ReasonFor(s bootstrap.State, act bootstrap.Action) Reason {
 	r := Reason{Row: string(act.Row), Why: act.Why, At: s.Now, Board: s.Self.ID, Life: s.Self.Life,
 		Member: s.Disk.Member, Copied: s.Copied, Copy: bootstrap.CopyOf(s, act)}
@@ -63,10 +62,9 @@ type Archive struct{ dir *Dir }
 // Archive returns the archive of this state directory, which may be empty.
 func (d *Dir) Archive() Archive { return Archive{d} }
 
-// SetAside brings the data directory into the archive as e.Name. Called again
-// it finishes what an earlier call began; nothing to move is no error. Data
-// beside an entry of that name is one: the entry is what the intent was about,
-// and nobody decided on this data.
+// Add moves the data directory into the archive as e.Name. Called again it finishes what an earlier call began; nothing
+// to move is no error. Data beside an entry of that name is one: the entry is what the intent was about, and nobody
+// decided on this data.
 func (a Archive) Add(e Entry) (err error) {
 	defer func() {
 		if err != nil {
@@ -170,7 +168,7 @@ func number(name string) uint64 {
 // disk. Nothing else is known of it if it has no reason that can be read.
 type Archived struct {
 	Name string    `json:"Name"`
-	At   time.Time `json:"At"` // when it was set aside, by the board's clock
+	At   time.Time `json:"At"` // when it was archived, by the board's clock
 	bootstrap.Copy
 }
 

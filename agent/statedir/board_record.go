@@ -26,7 +26,7 @@ type Record struct {
 	Fleet *profiles.Fleet `json:"fleet,omitempty"`
 	// Listed is the name by which the profile's lists of boards last matched this board.
 	Listed Listed `json:"listed,omitzero"`
-	// Archiving is what is being set aside, while the intent says so.
+	// Archiving is what is being archived, while the intent says so.
 	Archiving *Archiving `json:"set_aside,omitempty"`
 }
 

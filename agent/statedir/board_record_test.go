@@ -11,7 +11,7 @@ import (
 	"muster/bootstrap/founding"
 )
 
-// What is written down about data that is being set aside comes back whole.
+// What is written down about data that is being archived comes back whole.
 func TestIntentToArchiveOutlivesTheAgent(t *testing.T) {
 	s := newDir(t)
 	in := Archiving{Entry: removedEntry(), Life: "b2", ID: "c3",

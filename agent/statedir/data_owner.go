@@ -59,12 +59,12 @@ func signatureOf(b Record) signature {
 	return signature{Board: b.ID, Life: b.Life, Fingerprints: b.Fingerprints}
 }
 
-// maxUnfinished bounds the unfinished starts that are set aside in a row: one that is cut
-// off each time would fill the card.
+// maxUnfinished bounds the unfinished starts that are archived in a row: one that is cut off each time would fill the
+// card.
 const maxUnfinished = 5
 
-// ClearUnfinished sets aside what is left of a start that never got as far as a
-// log. It holds nobody's data, but what it is was only concluded.
+// ClearUnfinished archives what is left of a start that never got as far as a log. It holds nobody's data, but what it
+// is was only concluded.
 func (d *Dir) ClearUnfinished(b Record) (string, error) {
 	list, err := d.Archive().list()
 	if err != nil {

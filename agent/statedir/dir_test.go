@@ -126,10 +126,10 @@ func TestClearUnfinishedIsBounded(t *testing.T) {
 	}
 	unborn(t, s)
 	if name, err := s.ClearUnfinished(b); err == nil {
-		t.Errorf("a sixth one was set aside as %s", name)
+		t.Errorf("a sixth one was archived as %s", name)
 	}
 	if _, err := os.Stat(s.Path("etcd", "owner.json")); err != nil {
-		t.Errorf("what was not set aside is gone: %v", err)
+		t.Errorf("what was not archived is gone: %v", err)
 	}
 }
 
@@ -172,7 +172,7 @@ func TestBoardTakesTheIDOfALateNetworkInterface(t *testing.T) {
 			without.BoardID()},
 		"a member was started": {func(b *Record) { b.Born = true }, with, without.BoardID()},
 		"something is begun":   {func(b *Record) { b.Intent.Do = bootstrap.IntentJoin }, with, without.BoardID()},
-		"data is set aside":    {func(b *Record) { b.Archiving = &Archiving{} }, with, without.BoardID()},
+		"data is archived":     {func(b *Record) { b.Archiving = &Archiving{} }, with, without.BoardID()},
 		"another card came more": {func(b *Record) {
 			b.Fingerprints = []hardware.Fingerprint{{Kind: hardware.KindMAC, Value: "4"}, id}
 		}, with, without.BoardID()},

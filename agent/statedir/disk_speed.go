@@ -22,7 +22,7 @@ const (
 	syncMost = time.Second
 	// A disk that seems slow is measured again, so often at most, and the best pass
 	// counts: while a board boots or is installed its disk is busy, and one late
-	// write of thirty would set the pace of the whole fleet.
+	// write of thirty would set the raft timing of the whole fleet.
 	syncPasses = 3
 	// busyHours is in how many hours with many writes a disk must have been slow to count as slow.
 	busyHours = 6
@@ -133,7 +133,7 @@ func (d DiskSpeed) Problem() problem.Problem {
 	return problem.DiskSlow.Found(fmt.Sprintf("this board's disk is slow: a write with fsync took up to %.0f ms", d.P99))
 }
 
-// Published is the time for the badge, in whole milliseconds; 0: not known.
+// Published is the time for the gossip metadata, in whole milliseconds; 0: not known.
 func (d DiskSpeed) Published() int {
 	if d.Writes == 0 {
 		return 0
@@ -141,5 +141,5 @@ func (d DiskSpeed) Published() int {
 	return min(max(int(math.Ceil(d.P99)), 1), mostPublished)
 }
 
-// mostPublished bounds what the badge tells, whose room is short.
+// mostPublished bounds the published time, because the gossip metadata has little room.
 const mostPublished = 9999

@@ -33,11 +33,11 @@ func TestSpeedOf(t *testing.T) {
 		{"a good card", ms(4, 3.014, 3), DiskSpeed{P50: 3.01, P99: 4, Writes: 3}, 4, false},
 		{"one late write of thirty", ms(append(make([]float64, 29), 100)...),
 			DiskSpeed{P50: 0, P99: 100, Writes: 30}, 100, true},
-		{"beyond what the badge tells", ms(12345), DiskSpeed{P50: 12345, P99: 12345, Writes: 1}, 9999, true},
+		{"beyond what is published", ms(12345), DiskSpeed{P50: 12345, P99: 12345, Writes: 1}, 9999, true},
 	} {
 		got := speedOf(tt.took)
 		if got != tt.want || got.Published() != tt.published || (got.Warning() != "") != tt.slow {
-			t.Errorf("%s: %+v, on the badge %d, warning %q; want %+v, %d", tt.name, got, got.Published(), got.Warning(),
+			t.Errorf("%s: %+v, published %d, warning %q; want %+v, %d", tt.name, got, got.Published(), got.Warning(),
 				tt.want, tt.published)
 		}
 	}

@@ -45,13 +45,13 @@
 //     in progress is local.
 //
 // Other packages own the remaining entries: pki/ (profiles), peers.json (discovery), snapshots/ (snapshots), packages/
-// (debstore), orders/ (longorders) and events.jsonl (events).
+// (debstore), orders/ (resumable) and events.jsonl (events).
 //
 // # Power cuts and damage
 //
 // Each file is replaced atomically (package wholefile). An operation of several steps first records an intent in
-// board.json, and each step can be repeated. [Archive.SetAside] writes the reason into the data directory before
-// renaming it, so no archive entry lacks one.
+// board.json, and each step can be repeated. [Archive.Add] writes the reason into the data directory before renaming
+// it, so no archive entry lacks one.
 //
 // Every JSON file begins with a checksum, because a flipped bit could turn one promise into another. A damaged
 // founding.json is preserved as founding.json.damaged. If board.json is damaged, the agent only reports the problem. A

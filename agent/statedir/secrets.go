@@ -29,7 +29,7 @@ type Secrets struct {
 // Replaced is what is left of a secret that another one has replaced, for boards that were off meanwhile.
 type Replaced struct {
 	Secret     string `json:"secret"` // its name
-	RotationID string `json:"order"`  // by which the next was drawn
+	RotationID string `json:"order"`  // the rotation that generated the next one
 	Next       []byte `json:"next"`   // the next one, sealed with it; nil: it leads nowhere, because a board was expelled
 	// Expulsion marks the secret that an expulsion has ended. A nil Next does not show that: all earlier secrets lose
 	// theirs too, and one that was replaced by hand never had it.

@@ -21,7 +21,7 @@ type deletionNote struct {
 	Revision int64  `json:"revision"` // keys that were written after it are spared
 }
 
-// Delete deletes the keys with a prefix, as a long order.
+// Delete deletes the keys with a prefix, as a resumable operation.
 func (s *Server) Delete(ctx context.Context, request control.Deleting,
 	progress func(control.Deleted)) (done control.Deletion, err error) {
 	v, err := s.inFleet()
@@ -86,7 +86,7 @@ func (s *Server) Delete(ctx context.Context, request control.Deleting,
 	return done, err
 }
 
-// deletionNote returns what an order asks for, or the order that it resumes.
+// deletionNote returns what a request asks for, or the stored note of the operation that it resumes.
 func (v *View) deletionNote(request control.Deleting) (note deletionNote, err error) {
 	switch {
 	case request.Patience <= 0:

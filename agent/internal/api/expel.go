@@ -16,7 +16,7 @@ import (
 	"muster/profiles"
 )
 
-// ForwardedExpulsion is an expel order that one of the expelled boards forwards to a board that stays.
+// ForwardedExpulsion is an expel request that one of the expelled boards forwards to a board that stays.
 type ForwardedExpulsion struct {
 	Check  bool     `json:"check"`
 	Boards []string `json:"boards"` // by ID

@@ -42,7 +42,7 @@ func (v *View) toForget(word string) (d bootstrap.Departure, name string, refusa
 			boards = append(boards, bootstrap.Peer{ID: id, Name: name})
 		}
 	}
-	// A board that is forgotten already counts last, so that the order can be repeated.
+	// A board that is forgotten already counts last, so that the command can be repeated.
 	var forgotten []bootstrap.Peer
 	for _, d := range v.Departures {
 		if d.How == bootstrap.Forgotten {

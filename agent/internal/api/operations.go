@@ -25,15 +25,15 @@ func (s *Server) Operations(context.Context) (control.Operations, error) {
 	return control.Operations{Board: v.State.Self.ID, Operations: v.Operations.All()}, nil
 }
 
-// lastIfRemote lets an order from another machine outlive this agent. A command on the board ends with the board.
+// lastIfRemote lets an operation from another machine outlive this agent. A command on the board ends with the board.
 func lastIfRemote(ctx context.Context, run *resumable.Run) {
 	if _, remote := control.CallerOf(ctx); remote {
 		run.EnableAutoResume(func() bool { return control.HungUp(ctx) })
 	}
 }
 
-// ResumeLeft resumes the orders from other machines that an earlier run of the agent has left, and returns when there
-// are none.
+// ResumeLeft resumes the operations from other machines that an earlier run of the agent has left, and returns when
+// there are none.
 func (s *Server) ResumeLeft(ctx context.Context, tracker *resumable.Tracker, log zerolog.Logger) {
 	for wake.Sleep(ctx, time.Second) {
 		v := s.Current()
@@ -61,8 +61,8 @@ func (s *Server) ResumeLeft(ctx context.Context, tracker *resumable.Tracker, log
 	}
 }
 
-// mayResume waits for a quorum, and for the other boards: the owner may have dismissed the order there meanwhile, and
-// they send their ledger at first contact.
+// mayResume waits for a quorum, and for the other boards: the owner may have dismissed the operation there meanwhile,
+// and they send their ledger at first contact.
 func mayResume(s bootstrap.State) bool {
 	return bootstrap.QuorumAnswers(s) && !bootstrap.StillLooks(s) &&
 		(len(s.Cluster.Members) == 1 || slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool { return p.Alive }))

@@ -22,12 +22,12 @@ type PeerQuery struct {
 	Consult        string                  `json:"consult"` // queryAsk, queryProbe or queryAnswer
 	Number         uint64                  `json:"number"`  // random ID of the question
 	Report         *control.Report         `json:"report,omitempty"`
-	Recover        *ForwardedRecovery      `json:"recover,omitempty"` // queryAsk: an order instead of a question
+	Recover        *ForwardedRecovery      `json:"recover,omitempty"` // queryAsk: a command instead of a question
 	Expel          *ForwardedExpulsion     `json:"expel,omitempty"`   // likewise
-	Refusal        *string                 `json:"refusal,omitempty"` // queryAnswer: why the order was refused, or ""
+	Refusal        *string                 `json:"refusal,omitempty"` // queryAnswer: why the request was refused, or ""
 	Refused        *problem.Fields         `json:"refused,omitempty"` // the fields of Refusal
-	RecoverySource *control.RecoverySource `json:"heir,omitempty"`    // queryAnswer: describes the snapshot of a forwarded recovery
-	Probe          bool                    `json:"probe,omitempty"`   // queryAsk: send a survey after the report
+	RecoverySource *control.RecoverySource `json:"heir,omitempty"`    // queryAnswer: a forwarded recovery's snapshot
+	Probe          bool                    `json:"probe,omitempty"`   // queryAsk: send Connectivity after the report
 	Connectivity   *control.Connectivity   `json:"survey,omitempty"`
 	// The receiver stores the certificates and the choice about access control before it answers.
 	Certificates applications.Register `json:"certificates,omitempty"`
@@ -39,11 +39,11 @@ var PeerQueries = peer.Kind[PeerQuery]{Key: "consult", Printable: true}
 
 const (
 	queryAsk    = "ask"
-	queryProbe  = "probe" // a datagram that asks for a survey alone
+	queryProbe  = "probe" // a datagram that asks for Connectivity alone
 	queryAnswer = "answer"
 )
 
-// Call implements peer.Exchange. A survey is a call of its own, with the number of its report.
+// Call implements peer.Exchange. The probe results are a call of their own, with the same number as the report.
 func (c PeerQuery) Call() (id string, isAnswer bool) {
 	return fmt.Sprint(c.Number, c.Consult == queryProbe || c.Connectivity != nil), c.Consult == queryAnswer
 }
@@ -95,7 +95,7 @@ func (s *Server) Answer(to string, q PeerQuery) {
 		refuse(problem.RequestRefused.Found("internal error: an expel request can only be forwarded by a board that is " +
 			"being expelled"))
 	case bootstrap.StillLooks(s.view.Load().State):
-		// The loop would put the order off for longer than the other board waits.
+		// The loop would put the request off for longer than the other board waits.
 		refuse(justStarted())
 	default:
 		go request(Request{Kind: bootstrap.RequestExpel, Check: q.Expel.Check, Expelled: q.Expel.Boards})

@@ -27,7 +27,7 @@ func amid(s *Server, living []string, others func(to string, datagram bool, answ
 	}))
 }
 
-// The test is the loop: it takes the order only after Answer has returned.
+// The test is the loop: it takes the request only after Answer has returned.
 func TestForwardedRequestDoesNotHoldTheLoop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		router, sent := peertest.Capture()

@@ -19,8 +19,8 @@ import (
 )
 
 const (
-	// probeTimeout is the wait for all surveys: one of 4.5 s that began with the second question by datagram, and its
-	// way back.
+	// probeTimeout is the wait for the probe results of all boards. It covers a probe of 4.5 s that began only with the
+	// second question by datagram, and the delivery of its results.
 	probeTimeout = 6500 * time.Millisecond
 	// askAgainAfter is the pause before each question by datagram to the boards that have not answered.
 	askAgainAfter = 700 * time.Millisecond
@@ -88,7 +88,8 @@ func (s *Server) awaitQuorum(ctx context.Context) clusterAnswer {
 	return answer
 }
 
-// WithConnectivity joins the boards' answers, with their surveys by board ID, and what this board knows of the fleet.
+// WithConnectivity joins the boards' answers, with their probe results by board ID, and what this board knows of the
+// fleet.
 func (v *View) WithConnectivity(reports []control.Report, silent []string, own control.Report,
 	connectivity map[string]control.Connectivity) control.Reports {
 	out := v.reports(reports, silent, own)
@@ -103,8 +104,10 @@ func (v *View) WithConnectivity(reports []control.Report, silent []string, own c
 	return out
 }
 
-// askConnectivity returns what a board answers in time. While streams bring nothing, it asks for the survey by datagram.
-func (s *Server) askConnectivity(ctx context.Context, board string, q PeerQuery) (r *control.Report, connectivity *control.Connectivity) {
+// askConnectivity returns what a board answers in time. While streams bring nothing, it asks for the probe results by
+// datagram.
+func (s *Server) askConnectivity(ctx context.Context, board string, q PeerQuery) (r *control.Report,
+	connectivity *control.Connectivity) {
 	again := PeerQuery{Consult: queryProbe, Number: q.Number}
 	probed, forget := peer.Expect(s.router, board, PeerQueries, again)
 	defer forget()
@@ -130,7 +133,7 @@ func (s *Server) askConnectivity(ctx context.Context, board string, q PeerQuery)
 	return r, connectivity
 }
 
-// probe takes this board's survey in the background.
+// probe checks this board's connectivity in the background.
 func (s *Server) probe(question uint64, done func(control.Connectivity)) {
 	v := s.view.Load()
 	b := probe.Board{State: v.State, Node: v.Node, Target: v.Target, Gossip: v.Gossip, Ports: v.Ports,

@@ -32,7 +32,7 @@ func TestProbeAsksSilentBoardsAgain(t *testing.T) {
 	}
 	if len(r.Connectivity) != 2 || r.Connectivity[1].Board != "walled" || len(r.Listed) != 2 ||
 		!slices.Equal(r.Silent, []string{"walled"}) {
-		t.Errorf("surveys %+v, listed %+v, silent %q", r.Connectivity, r.Listed, r.Silent)
+		t.Errorf("connectivity %+v, listed %+v, silent %q", r.Connectivity, r.Listed, r.Silent)
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 
 var errUnanswered = errors.New("the request was forwarded to another board, which did not respond")
 
-// ForwardedRecovery is a recovery order for the board that has the source.
+// ForwardedRecovery is a recovery request for the board that has the source.
 type ForwardedRecovery struct {
 	Check bool `json:"check"`
 	bootstrap.Succession
@@ -23,9 +23,9 @@ type ForwardedRecovery struct {
 	Request *control.Recovery `json:"request,omitempty"`
 }
 
-// Recover orders the creation of a new cluster. The owner may call it on any board: that board asks all others for
-// their log positions, and forwards the order to the one with the newest source.
-// A refusal is an error: see [problem.Refused].
+// Recover requests the creation of a new cluster. The owner may call it on any board: that board asks all others for
+// their log positions, and forwards the request to the one with the newest source. A refusal is an error: see
+// [problem.Refused].
 func (s *Server) Recover(ctx context.Context, r control.Recovery) (by control.RecoverySource, refusal string, err error) {
 	if r.Cancel {
 		return control.RecoverySource{Here: true}, "", s.give(ctx, Request{Kind: bootstrap.RequestRecover, Cancel: true})
@@ -65,8 +65,8 @@ func (s *Server) requestRecovery(ctx context.Context, r control.Recovery) (by co
 	return by, plan.refusal.Err()
 }
 
-// takeRecovery gives an order to this board's loop. If the source is a snapshot, it first checks that, and describes it
-// in by.
+// takeRecovery hands a request to this board's loop. If the source is a snapshot, it first checks that, and describes
+// it in by.
 func (s *Server) takeRecovery(ctx context.Context, f ForwardedRecovery, by *control.RecoverySource) error {
 	o := Request{Kind: bootstrap.RequestRecover, Check: f.Check, Succession: f.Succession}
 	if f.Request == nil {
@@ -141,7 +141,7 @@ func leastQuota(reports []control.Report) (least int64, board string) {
 	return least, board
 }
 
-// mistypedBoards returns a clause for each name in a refused order that is nearly a board's name.
+// mistypedBoards returns a clause for each name in a refused request that is nearly a board's name.
 func (v *View) mistypedBoards(r control.Recovery) (clauses string) {
 	for _, word := range append([]string{r.From}, r.Gone...) {
 		if meant := v.suggestBoard(word); word != "" && meant != "" {

@@ -10,15 +10,15 @@ import (
 	"muster/internal/problem"
 )
 
-// recoveryPlan says which board gets which order for an operator's request.
+// recoveryPlan says which board is to carry out an operator's recovery, and which request that board gets.
 type recoveryPlan struct {
 	board   string
 	request ForwardedRecovery
 	source  control.RecoverySource
-	// refusal is set if a newer source stands in the way. The order is then only a check, because any other reason
+	// refusal is set if a newer source stands in the way. The request is then only a check, because any other reason
 	// against a recovery comes first. A board with 0.5.0 would not refuse by itself.
 	refusal problem.Problem
-	state   bootstrap.State // with the order's arguments
+	state   bootstrap.State // with the request's arguments
 }
 
 // planRecovery finds the source of a recovery. reports starts with this board's.
@@ -65,7 +65,7 @@ func planRecovery(s bootstrap.State, r control.Recovery, reports []control.Repor
 }
 
 // withoutOlderBoards drops the entries of boards that were rolled back to 0.5.0. Those do not keep their entries up to
-// date, and would refuse the order with advice to use older data. Their gossip metadata still shows the snapshot.
+// date, and would refuse the request with advice to use older data. Their gossip metadata still shows the snapshot.
 func withoutOlderBoards(stored []bootstrap.StoredSnapshot, reports []control.Report) []bootstrap.StoredSnapshot {
 	return slices.DeleteFunc(slices.Clone(stored), func(k bootstrap.StoredSnapshot) bool {
 		return slices.ContainsFunc(reports, func(r control.Report) bool { return r.Board == k.Board && !r.RanksSources })
@@ -82,7 +82,7 @@ func judgeOf(reports []control.Report) string {
 	return reports[0].Board
 }
 
-// recoverySourceOf describes the board that gets the order. name is used if it has sent no report.
+// recoverySourceOf describes the board that gets the request. name is used if it has sent no report.
 func recoverySourceOf(board, name string, reports []control.Report) control.RecoverySource {
 	source := control.RecoverySource{Name: name, Here: board == reports[0].Board}
 	for _, r := range reports {

@@ -53,11 +53,11 @@ func TestRecoveryGoesToTheBoardWithTheNewestSnapshot(t *testing.T) {
 		}
 		p := planRecovery(s, control.Recovery{From: c.from}, reports)
 		if p.board != c.board || p.request.From != c.snapshot || p.request.Unnamed != (c.from == "" && c.snapshot != "") {
-			t.Errorf("%s: %s gets the order %+v", name, p.board, p.request)
+			t.Errorf("%s: %s gets the request %+v", name, p.board, p.request)
 		}
 		// A survivor with 0.5.0 would carry out anything but a check.
 		if refusal := p.refusal.Text(); !strings.Contains(refusal, c.refusal) || p.request.Check != (c.refusal != "") {
-			t.Errorf("%s: refused with %q, want %q, and the order is %+v", name, refusal, c.refusal, p.request)
+			t.Errorf("%s: refused with %q, want %q, and the request is %+v", name, refusal, c.refusal, p.request)
 		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"muster/agent/control"
 )
 
-// uploads are the snapshots that were sent for a recovery which is not ordered yet.
+// uploads are the snapshots that were sent for a recovery which has not been requested yet.
 type uploads struct {
 	mu      sync.Mutex
 	waiting map[string]bool // by name

@@ -16,7 +16,7 @@ func (s *Server) Visitors() func(net.Conn, func()) {
 	return control.NewRemoteServer(control.RemoteChangesHandler(s, s.directory, s), s.identity).Visit
 }
 
-// identity admits the next secret as soon as this board has it, so that whoever has ordered an expulsion can be told
+// identity admits the next secret as soon as this board has it, so that whoever has requested an expulsion can be told
 // from the other holders of the present secret.
 func (s *Server) identity(secret string) control.Identity {
 	v, err := s.awaitView()

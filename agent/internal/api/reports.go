@@ -119,7 +119,7 @@ func (v *View) reports(answers []control.Report, silent []string, own control.Re
 			continue
 		}
 		out.Gone = append(out.Gone, names[p.ID])
-		// The last badge may be stale: a standby may have taken the seat.
+		// The board's last metadata may be stale: a standby may have taken the seat.
 		if slices.ContainsFunc(seats, func(m bootstrap.Member) bool { return m.ID == p.Member && !m.Learner }) {
 			out.GoneVoters = append(out.GoneVoters, names[p.ID])
 		}

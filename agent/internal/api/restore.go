@@ -14,8 +14,8 @@ import (
 	"muster/internal/problem"
 )
 
-// Restore writes keys from a snapshot or an archive entry back into the cluster, as a long order, and recounts that
-// entry's lost writes.
+// Restore writes keys from a snapshot or an archive entry back into the cluster, as a resumable operation, and recounts
+// that entry's lost writes.
 func (s *Server) Restore(ctx context.Context, how control.Restoring,
 	report func(control.Difference) error) (done control.Restored, err error) {
 	v, err := s.inFleet()
@@ -91,7 +91,7 @@ func (v *View) resumeRestore(ctx context.Context, how control.Restoring) (contro
 	return done, err
 }
 
-// unfinished lets a restore store its rest with the order, and name the restore that undoes it.
+// unfinished lets a restore store its rest with the operation, and name the restore that undoes it.
 func (v *View) unfinished(run *resumable.Run) snapshots.Unfinished {
 	return snapshots.Unfinished{Note: run.Note(), Plan: run.Plan(), Saved: func(undo control.Snapshot, prefix string) {
 		run.Supersede()

@@ -35,7 +35,7 @@ type Server struct {
 	view     atomic.Pointer[View]
 	decided  chan struct{} // closed by the first Publish
 	Requests chan Request
-	// Cancellations also offers the orders that cancel a recovery, for a loop that is busy with one.
+	// Cancellations also offers the requests that cancel a recovery, for a loop that is busy with one.
 	Cancellations chan Request
 	RollCalls     chan chan<- []string // the loop answers each with the IDs of the living boards
 	Started       time.Time            // when the agent started
@@ -129,7 +129,7 @@ func (s *Server) Events(_ context.Context, after uint64) ([]control.Event, error
 	return s.EventLog.After(after), nil
 }
 
-// Request submits an order to the loop, which may refuse it with an error.
+// Request submits a command to the loop, which may refuse it with an error.
 func (s *Server) Request(ctx context.Context, kind bootstrap.Request) (refusal string, err error) {
 	return "", s.confirmQuorum(ctx, s.give(ctx, Request{Kind: kind}))
 }
@@ -149,7 +149,7 @@ func (s *Server) awaitView() (*View, error) {
 	}
 }
 
-// give hands an order to the loop. A refusal is an error: see [problem.Refused].
+// give hands a request to the loop. A refusal is an error: see [problem.Refused].
 func (s *Server) give(ctx context.Context, o Request) error {
 	if caller, remote := control.CallerOf(ctx); remote {
 		o.Holder = caller.Secret

@@ -7,7 +7,7 @@ import (
 	"muster/internal/signed"
 )
 
-// CheckSigned returns the key that signed an order which this board would start.
+// CheckSigned checks that this board would start a signed upgrade or reboot, and returns the key that signed it.
 func (s *Server) CheckSigned(ctx context.Context, e signed.Envelope) (string, error) {
 	if _, err := s.Rollout(ctx); err != nil {
 		return "", err
@@ -16,7 +16,7 @@ func (s *Server) CheckSigned(ctx context.Context, e signed.Envelope) (string, er
 	return v.Key, err
 }
 
-// StartSigned stores a signed order and its packages, from where the other boards get them.
+// StartSigned stores a signed request and its packages, from where the other boards get them.
 func (s *Server) StartSigned(ctx context.Context, bundle io.Reader) error {
 	if _, err := s.Rollout(ctx); err != nil {
 		return err

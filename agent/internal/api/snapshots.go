@@ -13,7 +13,7 @@ import (
 	"muster/internal/problem"
 )
 
-// Snapshots lists this board's snapshots, and the newest revision on each other board's badge.
+// Snapshots lists this board's snapshots, and the newest revision in each other board's gossip metadata.
 func (s *Server) Snapshots(context.Context) (control.Snapshots, error) {
 	v, err := s.awaitView()
 	if err != nil {

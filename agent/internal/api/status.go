@@ -176,7 +176,7 @@ func (v *View) boardSeen(p bootstrap.Peer, names map[string]string) control.Boar
 	}
 	if c := v.State.Cluster; !p.Alive && p.Member != "" && c.AsOf.After(p.Since) &&
 		!slices.ContainsFunc(c.Members, func(m bootstrap.Member) bool { return m.ID == p.Member }) {
-		b.Role = new("none") // it has lost the seat that its last badge shows
+		b.Role = new("none") // it has lost the seat that its last metadata shows
 	}
 	if p.Alive && !p.Left && p.Worst.Grade != "" {
 		b.Warning = new(control.SharedWarning(p.Worst))
@@ -190,7 +190,7 @@ func (v *View) boardSeen(p bootstrap.Peer, names map[string]string) control.Boar
 	return b
 }
 
-// boardOf returns the ID of a member's board, from the badges or else from the founding plan, or nil.
+// boardOf returns the ID of a member's board, from the gossip metadata or else from the founding plan, or nil.
 func (v *View) boardOf(m etcd.Member) *string {
 	s := v.State
 	if s.Disk.Member == m.ID {

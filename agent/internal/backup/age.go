@@ -30,7 +30,7 @@ type Fleet struct {
 	Voters bootstrap.Capacity
 }
 
-// FleetOf reads those facts from the badges.
+// FleetOf reads those facts from the boards' gossip metadata.
 func FleetOf(s bootstrap.State) Fleet {
 	f := Fleet{Alone: len(s.Peers) == 0 && s.Want.Boards == 1, Voters: bootstrap.CapacityOf(s)}
 	for _, p := range s.Peers {
@@ -41,7 +41,7 @@ func FleetOf(s bootstrap.State) Fleet {
 	return f
 }
 
-// follow compares the marks with the cluster's revision and extends the timeline, until ctx ends.
+// follow compares the backup summary with the cluster's revision and extends the timeline, until ctx ends.
 func (s *Service) follow(ctx context.Context) {
 	ticker := time.NewTicker(followInterval)
 	defer ticker.Stop()
@@ -82,7 +82,7 @@ func (s *Service) follow(ctx context.Context) {
 // kept returns the revision of the fleet's newest verified snapshot.
 func (s *Service) kept(cfg Config) int64 { return max(cfg.Fleet.Kept, s.Newest(cfg.Target.Cluster)) }
 
-// recordKept gives the fleet's newest snapshot a mark if it has none, because the stored marks may lack it.
+// recordKept adds a point for the fleet's newest snapshot if there is none, because the stored summary may lack it.
 func (s *Service) recordKept(m *Summary, cfg Config, now instant) {
 	kept := s.kept(cfg)
 	k := m.snapshot(kept)
@@ -95,10 +95,11 @@ func (s *Service) recordKept(m *Summary, cfg Config, now instant) {
 	m.addSnapshot(k, kept)
 }
 
-// Hear merges the marks of another board.
+// Hear merges the backup summary of another board.
 func (s *Service) Hear(o Summary) { s.record.hear(o, s.kept(s.currentConfig()), s.clock.now()) }
 
-// Outgoing returns the marks for gossip if they need renewing, and whether the other boards are to get them at once.
+// Outgoing returns the backup summary for gossip if it needs renewing, and whether the other boards are to get it at
+// once.
 func (s *Service) Outgoing() (m Summary, renewed, news bool) { return s.record.offer(s.clock.now()) }
 
 // Read writes a stored snapshot as etcd's own file.

@@ -84,7 +84,7 @@ func (s *Service) copyNow(ctx context.Context, cfg Config, snap control.Snapshot
 		v.err)
 }
 
-// visit sends the courier to the medium if that is ordered or due, and returns the latest result.
+// visit sends the courier to the medium if that is requested or due, and returns the latest result.
 func (s *Service) visit(ctx context.Context, cfg Config, snap control.Snapshot, requested bool) visit {
 	m := &s.medium
 	select {
@@ -158,8 +158,8 @@ func mountsAbove(dir string) string {
 	return above.String()
 }
 
-// mediumWarning describes why snapshots do not reach the medium. fleet is the fleet's mark of the medium, and copied
-// says that this board has made copies. A board without a medium is well as long as another has one.
+// mediumWarning describes why snapshots do not reach the medium. fleet is the fleet's newest backup on a medium, and
+// copied says that this board has made copies. A board without a medium is well as long as another has one.
 func mediumWarning(v visit, fleet Point, cfg Config, copied, settled bool) problem.Problem {
 	switch {
 	case cfg.To == "":

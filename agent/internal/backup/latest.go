@@ -8,11 +8,12 @@ import (
 	"muster/internal/quote"
 )
 
-// maxSnapshotPoints bounds Marks.Snapshots. Older snapshots matter when the board with the newest one is gone.
+// maxSnapshotPoints bounds Summary.Snapshots. Older snapshots matter when the board with the newest one is gone.
 const maxSnapshotPoints = 8
 
-// Summary describe the newest backups of a cluster. Boards merge each other's marks. They hold ages instead of times,
-// because the boards' clocks need not agree; they are not on the badge, because every age changes all the time.
+// Summary describes the newest backups of a cluster. Boards merge each other's summaries. A summary holds ages instead
+// of times, because the boards' clocks need not agree. It is not part of the gossip metadata, because every age changes
+// all the time.
 type Summary struct {
 	Cluster   string  `json:"cluster"`
 	Snapshots []Point `json:"snapshots"` // one for each revision, the highest first
@@ -34,7 +35,7 @@ type Point struct {
 	WarnAfter time.Duration `json:"warn_after"` // of an export; see control.Export
 }
 
-// all returns pointers to all marks.
+// all returns pointers to all points.
 func (m *Summary) all() []*Point {
 	all := []*Point{&m.Medium, &m.Export}
 	for i := range m.Snapshots {
@@ -43,7 +44,7 @@ func (m *Summary) all() []*Point {
 	return all
 }
 
-// after returns a copy of the marks that is d older.
+// after returns a copy of the summary that is d older.
 func (m Summary) after(d time.Duration, guessed bool) Summary {
 	m.Snapshots = slices.Clone(m.Snapshots)
 	for _, k := range m.all() {
@@ -58,7 +59,7 @@ func (m Summary) after(d time.Duration, guessed bool) Summary {
 	return m
 }
 
-// of returns the marks for a cluster. Backups of another cluster do not count, but exports are still expected.
+// of returns the summary for a cluster. Backups of another cluster do not count, but exports are still expected.
 func (m Summary) of(cluster string) Summary {
 	if m.Cluster == cluster {
 		return m
@@ -75,7 +76,7 @@ func (m *Summary) observe(revision int64) {
 	}
 }
 
-// newPoint returns a new mark for a revision. Changes that a later backup lacks are missing from this one too.
+// newPoint returns a new point for a revision. Changes that a later backup lacks are missing from this one too.
 func (m *Summary) newPoint(revision int64) Point {
 	k := Point{Revision: revision}
 	for _, other := range m.all() {
@@ -87,7 +88,7 @@ func (m *Summary) newPoint(revision int64) Point {
 	return k
 }
 
-// snapshot returns the mark of the snapshot with a revision, or one without an age.
+// snapshot returns the point of the snapshot with a revision, or one without an age.
 func (m *Summary) snapshot(revision int64) Point {
 	if i := slices.IndexFunc(m.Snapshots, func(k Point) bool { return k.Revision == revision }); i >= 0 {
 		return m.Snapshots[i]
@@ -97,7 +98,7 @@ func (m *Summary) snapshot(revision int64) Point {
 	return k
 }
 
-// addSnapshot merges the mark of a snapshot. The mark with the revision kept is never dropped.
+// addSnapshot merges the point of a snapshot. The point with the revision kept is never dropped.
 func (m *Summary) addSnapshot(k Point, kept int64) {
 	i, found := slices.BinarySearchFunc(m.Snapshots, k,
 		func(x, y Point) int { return cmp.Compare(y.Revision, x.Revision) })
@@ -114,7 +115,7 @@ func (m *Summary) addSnapshot(k Point, kept int64) {
 	}
 }
 
-// merge merges the marks of another board.
+// merge merges the summary of another board.
 func (m *Summary) merge(o Summary, kept int64) {
 	m.Medium, m.Export = m.Medium.merge(o.Medium), m.Export.merge(o.Export)
 	for _, k := range o.Snapshots[:min(len(o.Snapshots), maxSnapshotPoints)] {
@@ -122,7 +123,7 @@ func (m *Summary) merge(o Summary, kept int64) {
 	}
 }
 
-// merge returns the newer of two marks. Of two reports of one backup, a measured one beats a guess. Otherwise the
+// merge returns the newer of two points. Of two reports of one backup, a measured one beats a guess. Otherwise the
 // higher figures are the better ones, because a report only ages on its way.
 func (k Point) merge(o Point) Point {
 	o.Name, o.Age, o.Lag = quote.Printable(o.Name), max(o.Age, 0), max(o.Lag, 0)

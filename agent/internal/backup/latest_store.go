@@ -19,19 +19,19 @@ const (
 	offerInterval = 10 * time.Second
 )
 
-// dated are marks as of an instant. It is the content of backups.json.
+// dated is a summary as of an instant. It is the content of backups.json.
 type dated struct {
 	At      instant `json:"at"`
 	Summary Summary `json:"marks"`
 	Wait    wait    `json:"wait,omitzero"` // this board's own, and only in the file
 }
 
-// at returns the marks as of a later instant.
+// at returns the summary as of a later instant.
 func (d dated) at(now instant) Summary {
 	return d.Summary.after(now.since(d.At), now.Boot != d.At.Boot)
 }
 
-// record is this board's copy of the fleet's marks. It is safe for concurrent use.
+// record is this board's copy of the fleet's backup summary. It is safe for concurrent use.
 type record struct {
 	path string
 
@@ -57,14 +57,14 @@ func (r *record) open(path string, log zerolog.Logger) {
 	r.known, r.wait = r.stored, r.stored.Wait
 }
 
-// read returns the marks of a cluster.
+// read returns the summary of a cluster.
 func (r *record) read(cluster string, now instant) Summary {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.known.at(now).of(cluster)
 }
 
-// update changes the marks of a cluster. news says that the other boards are to hear of it at once.
+// update changes the summary of a cluster. news says that the other boards are to hear of it at once.
 func (r *record) update(cluster string, now instant, news bool, change func(*Summary)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -78,7 +78,7 @@ func (r *record) update(cluster string, now instant, news bool, change func(*Sum
 	r.known, r.news = dated{At: now, Summary: m}, r.news || news
 }
 
-// made returns the mark of a backup that this board has just made.
+// made returns the point of a backup that this board has just made.
 func (c Config) made(m *Summary, revision int64) Point {
 	k := m.newPoint(revision)
 	k.Board, k.Name = c.Board, c.Name
@@ -89,7 +89,7 @@ func (r *record) noteSnapshot(cfg Config, snap control.Snapshot, now instant) {
 	r.update(snap.Cluster, now, true, func(m *Summary) { m.addSnapshot(cfg.made(m, snap.Revision), cfg.Fleet.Kept) })
 }
 
-// hear merges the marks of another board, unless they are of another cluster.
+// hear merges the summary of another board, unless it is about another cluster.
 func (r *record) hear(o Summary, kept int64, now instant) {
 	r.mu.Lock()
 	own := r.known.Summary.Cluster
@@ -99,7 +99,7 @@ func (r *record) hear(o Summary, kept int64, now instant) {
 	}
 }
 
-// offer returns the marks for gossip if they need renewing, and whether they have news of this board.
+// offer returns the summary for gossip if it needs renewing, and whether it has news from this board.
 func (r *record) offer(now instant) (m Summary, renewed, news bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

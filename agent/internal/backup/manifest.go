@@ -26,8 +26,8 @@ func SnapshotCluster(o *control.Origin) string {
 // Manifest returns the manifest for a snapshot taken now, or nil before the first Configure.
 func (s *Service) Manifest() []byte { return s.currentConfig().manifest() }
 
-// PrepareRecovery checks the snapshot that a recovery order names. It completes the order o, and describes in by the
-// data that the recovery would replace or lack. It returns why the snapshot cannot be used.
+// PrepareRecovery checks the snapshot that a recovery request names. It completes o, and describes in by the data that
+// the recovery would replace or lack. It returns why the snapshot cannot be used.
 func (s *Service) PrepareRecovery(ctx context.Context, r control.Recovery, o *bootstrap.Succession,
 	by *control.RecoverySource) (refusal problem.Problem) {
 	cfg := s.currentConfig()
@@ -64,7 +64,7 @@ func (s *Service) PrepareRecovery(ctx context.Context, r control.Recovery, o *bo
 	return refusal
 }
 
-// rereadFor bounds the check of a stored snapshot, which may have rotted, so that the order is answered in time. The
+// rereadFor bounds the check of a stored snapshot, which may have rotted, so that the request is answered in time. The
 // recovery itself checks all of the file before it changes any data.
 const rereadFor = 2 * time.Second
 

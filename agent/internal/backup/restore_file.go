@@ -181,8 +181,8 @@ func sameVersion(a, b fs.FileInfo) bool {
 	return os.SameFile(a, b) && a.Size() == b.Size() && a.ModTime().Equal(b.ModTime())
 }
 
-// loadedBefore reports whether an earlier version of the agent has loaded the file into this cluster. Those versions
-// wrote the file's keys into the running cluster and recorded that in loaded.json.
+// loadedBefore reports whether a stored loaded.json says that the file has been loaded into this cluster. The releases
+// that left this record wrote the file's keys into the running cluster.
 func (r *RestoreFile) loadedBefore(cluster string) bool {
 	if cluster != r.checked {
 		var note struct {

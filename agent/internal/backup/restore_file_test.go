@@ -11,8 +11,8 @@ import (
 	"muster/bootstrap/founding"
 )
 
-// The file matters until the fleet has a cluster that was restored, recovered, adopted, or loaded from the file by an
-// earlier version.
+// The file matters until the fleet has a cluster that was restored, recovered, adopted, or loaded from the file as a
+// stored loaded.json records.
 func TestRestoreFileCounts(t *testing.T) {
 	adopted := founding.Adoption("lab", 0xfeed)
 	founded := founding.Plan{Cluster: "lab", Generation: 1, Token: "t", Founders: []founding.Founder{{Board: "a"}}}
@@ -20,7 +20,7 @@ func TestRestoreFileCounts(t *testing.T) {
 	restored.Former = []string{"feed"}
 	for name, c := range map[string]struct {
 		plan   *founding.Plan
-		loaded string // "done" in an earlier version's loaded.json; "": no such file
+		loaded string // "done" in a stored loaded.json; "": no such file
 		counts bool
 	}{
 		"before founding":       {nil, "", true},

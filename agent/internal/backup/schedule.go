@@ -102,7 +102,7 @@ func (s *Service) Rehearse(ctx context.Context, name string) (control.Snapshot, 
 func (s *Service) scheduleConfig() Config {
 	cfg := s.currentConfig()
 	if cfg.To != "" && (s.copied() || s.medium.last().Mounted) {
-		// A board that has or had the backup medium takes snapshots too, and does not wait for the keepers' turns.
+		// A board that has or had the backup medium takes snapshots too, and does not wait for the keepers' time slots.
 		cfg.Slot = 0
 	}
 	return cfg

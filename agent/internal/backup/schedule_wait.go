@@ -2,8 +2,8 @@ package backup
 
 import "time"
 
-// wait is how long a keeper without a recent snapshot had waited for its turn at an instant. It is stored, because an
-// agent that began to wait anew at each start might never get there. The zero value stands for no wait.
+// wait is how long a keeper without a recent snapshot had waited for its time slot, as of an instant. It is stored,
+// because an agent that began to wait anew at each start might never get there. The zero value stands for no wait.
 type wait struct {
 	At  instant       `json:"at"`
 	For time.Duration `json:"for"`

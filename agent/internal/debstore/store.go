@@ -23,7 +23,7 @@ import (
 
 // Plan is what the store should hold, and whom it can ask.
 type Plan struct {
-	Keep    []signed.Package // all of the order; other files are removed
+	Keep    []signed.Package // all packages of the signed upgrade; other files are removed
 	Fetch   []signed.Package // those to get, the most urgent first
 	Sources []string         // IDs of living boards that may have them
 }

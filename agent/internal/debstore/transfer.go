@@ -60,7 +60,7 @@ func (s *Store) serve(to string, p piece) {
 	_ = peer.Send(s.router, to, pieces, piece{SHA256: p.SHA256, Offset: p.Offset, Data: s.read(p)})
 }
 
-// read returns the bytes that another board wants; none unless they are of the order's packages.
+// read returns the bytes that another board wants, but only from the packages of the signed upgrade.
 func (s *Store) read(want piece) []byte {
 	keep := s.current().Keep
 	i := slices.IndexFunc(keep, func(p signed.Package) bool { return p.SHA256 == want.SHA256 })

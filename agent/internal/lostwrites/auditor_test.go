@@ -89,7 +89,7 @@ func TestARecoveryLeavesTheReportOfAFork(t *testing.T) {
 func TestAnUpgradedBoardCountsAgain(t *testing.T) {
 	old := bootstrap.LostWrites{Suspicion: bootstrap.Suspicion{Since: 100}, Keys: 2, Counted: true, Present: true, Seq: 1}
 	if w := auditAfterRecovery(t, old); !w.Settled {
-		t.Errorf("an older version's count stands: %+v", w)
+		t.Errorf("a doubtful count from the stored ledger stands: %+v", w)
 	}
 	if w := auditAfterRecovery(t, old.Compared(2)); w.Settled {
 		t.Errorf("this version's count was repeated: %+v", w)

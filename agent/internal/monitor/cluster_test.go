@@ -81,7 +81,7 @@ func TestSubsetLimitsConnections(t *testing.T) {
 	}
 }
 
-// Alarms appear on the badge, so the owner should see a change at once.
+// Alarms appear in the gossip metadata, so the owner should see a change at once.
 func TestAlarmsWakeTheLoop(t *testing.T) {
 	c := NewCluster("")
 	wakes := func(r Reading) bool {

@@ -14,7 +14,7 @@ func (c *Cluster) Database() bootstrap.Database {
 	return c.database
 }
 
-// readDatabase asks the connected members in turn, until one answers.
+// readDatabase asks the connected members one at a time, until one answers.
 func (c *Cluster) readDatabase(ctx context.Context) {
 	c.mu.Lock()
 	t := c.dialed

@@ -6,7 +6,7 @@ import (
 )
 
 // pollLock is how often the rollout lock is read while no rollout is known. A board may take the lock and die before
-// its badge has spread.
+// its gossip metadata has spread.
 const pollLock = time.Minute
 
 // RolloutLock is a reading of the rollout lock. The zero value is unknown.

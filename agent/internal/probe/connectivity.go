@@ -2,7 +2,7 @@
 // may pass gossip and block etcd.
 //
 // [Ports] probes etcd's ports in the background. [Runner] probes all paths when the operator asks, and returns a
-// control.Survey. The package only measures. Package doctor compares the results of all boards to find the one at
+// control.Connectivity. The package only measures. Package doctor compares the results of all boards to find the one at
 // fault.
 package probe
 
@@ -34,11 +34,11 @@ const (
 	ownTimeout = 4500 * time.Millisecond
 	// readTimeout bounds one read: a read that went to a dead leader is not repeated by etcd for seconds.
 	readTimeout = 1500 * time.Millisecond
-	// maxWaiting bounds the questions that wait for a survey, and maxRemembered those that cannot start another.
+	// maxWaiting bounds the questions that wait for a probe, and maxRemembered those that cannot start another.
 	maxWaiting, maxRemembered = 16, 256
 )
 
-// Board is what a survey needs of its board.
+// Board is what a probe needs of its board.
 type Board struct {
 	State  bootstrap.State
 	Gossip *discovery.Gossip // nil without an address
@@ -49,7 +49,7 @@ type Board struct {
 	LocalEndpoint string
 }
 
-// Runner runs one survey at a time, however many boards ask. The zero value is ready to use.
+// Runner runs one probe at a time, however many boards ask. The zero value is ready to use.
 type Runner struct {
 	mu      sync.Mutex
 	running bool
@@ -58,7 +58,8 @@ type Runner struct {
 	asked   []uint64
 }
 
-// Ask calls answer with a survey, in the background. A question that was repeated or replayed starts no new one.
+// Ask calls answer with the results of a probe, in the background. A question that was repeated or replayed starts no
+// new one.
 func (r *Runner) Ask(question uint64, b Board, answer func(control.Connectivity)) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

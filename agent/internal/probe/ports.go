@@ -111,7 +111,8 @@ func (p *Ports) round(ctx context.Context) {
 	p.probe(ctx, ports)
 }
 
-// probe connects to these ports at once, for a round or a survey. Status rests on the outcomes of both.
+// probe connects to these ports at once, for a background round or a requested connectivity check. Status rests on the
+// outcomes of both.
 func (p *Ports) probe(ctx context.Context, ports map[bootstrap.Port]string) map[bootstrap.Port]error {
 	outcomes := map[bootstrap.Port]error{}
 	var probes sync.WaitGroup

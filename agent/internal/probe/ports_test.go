@@ -80,14 +80,14 @@ func TestStatusRestsOnWhatAProbeFinds(t *testing.T) {
 	b.State.Disk.Cluster = "c"
 	b.State.Peers = []bootstrap.Peer{{ID: "b", Alive: true, Role: "voter", Cluster: "c", PeerURL: member.URL}}
 	targets, other := bootstrap.PortsToTry(b.State), bootstrap.Port{Board: "c", Number: 1}
-	targets[other] = "://" // the survey leaves this one out
+	targets[other] = "://" // the probe leaves this one out
 	b.Ports.SetTargets(targets, etcd.TLSFiles{}, probeEvery)
 	b.Ports.blocked = slices.Collect(maps.Keys(targets))
 	if got := take(b).Paths["b"].Peer; got != control.Passed || !slices.Equal(b.Ports.Blocked(), []bootstrap.Port{other}) {
-		t.Errorf("an open port: the survey has %v, and status %v", got, b.Ports.Blocked())
+		t.Errorf("an open port: the probe has %v, and status %v", got, b.Ports.Blocked())
 	}
 	member.Close()
 	if got := take(b).Paths["b"].Peer; got != control.Rejected || len(b.Ports.Blocked()) != 2 {
-		t.Errorf("a closed port: the survey has %v, and status %v", got, b.Ports.Blocked())
+		t.Errorf("a closed port: the probe has %v, and status %v", got, b.Ports.Blocked())
 	}
 }

@@ -61,8 +61,8 @@ func place(id string, boards []bootstrap.Peer) (n int) {
 	return n
 }
 
-// memberPorts returns the etcd ports that a survey probes: those of the background probes, of which a standby in a
-// larger fleet takes a few client ports.
+// memberPorts returns the etcd ports that a requested connectivity check probes: those of the background probes, of
+// which a standby in a larger fleet takes a few client ports.
 func memberPorts(s bootstrap.State) map[bootstrap.Port]string {
 	ports := bootstrap.PortsToTry(s)
 	if s.Etcd.Proc == bootstrap.ProcRunning || len(s.Peers) <= 2*span {

@@ -54,9 +54,9 @@ func TestProbingIsBounded(t *testing.T) {
 				for member := range members {
 					handshakes[member]++
 				}
-				// With its envelope, a survey has to pass an MTU of 1200.
+				// With its envelope, a probe's result has to pass an MTU of 1200.
 				if text, _ := json.Marshal(connectivity); len(text) > 850 {
-					t.Fatalf("%s, %d boards: a survey of %d bytes", name, n, len(text))
+					t.Fatalf("%s, %d boards: a result of %d bytes", name, n, len(text))
 				}
 				if want := min(n-1, 2*span); len(neighbours(s)) < want || len(neighbours(s)) > 2*want {
 					t.Fatalf("%s, %d boards: board %d probes %d", name, n, self, len(neighbours(s)))
@@ -87,7 +87,7 @@ func TestARepeatedQuestionStartsNoProbe(t *testing.T) {
 		got = append(got, (<-answers).Board)
 	}
 	if !slices.Equal(got, []string{"0", "0", "2"}) {
-		t.Errorf("surveys %q", got)
+		t.Errorf("probes %q", got)
 	}
 }
 

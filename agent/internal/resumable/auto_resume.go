@@ -9,7 +9,7 @@ import (
 	"muster/internal/wholefile"
 )
 
-// mostRestarts ends an order that may be the cause of the restarts.
+// mostRestarts ends an operation that may be the cause of the restarts.
 const mostRestarts = 5
 
 // autoResume is the file that lets the next agent process resume an operation automatically.
@@ -77,18 +77,18 @@ func (t *Tracker) Close() {
 // has cancelled it.
 func (r *Run) EnableAutoResume(stopped func() bool) {
 	r.stopped = stopped
-	// Without the file, a restart stops the order and the boards warn of it.
+	// Without the file, a restart stops the operation and the boards warn of it.
 	_ = wholefile.WriteSealed(wholefile.Private(), r.tracker.autoResumeFile(r.operation.ID), autoResume{})
 }
 
-// Outlives reports whether the next agent would resume the order if it stopped now.
+// Outlives reports whether the next agent would resume the operation if it stopped now.
 func (r *Run) Outlives() bool {
 	r.tracker.mu.Lock()
 	defer r.tracker.mu.Unlock()
 	return r.stopStage() == bootstrap.OperationRuns
 }
 
-// stopStage is the stage of an order that stops now. The caller holds the tracker's lock.
+// stopStage is the stage of an operation that stops now. The caller holds the tracker's lock.
 func (r *Run) stopStage() bootstrap.OperationStage {
 	t := r.tracker
 	if t.closed && t.resumesAfterRestart(r.operation) && (r.stopped == nil || !r.stopped()) {

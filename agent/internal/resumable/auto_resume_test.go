@@ -35,7 +35,7 @@ func TestLastingOperation(t *testing.T) {
 		"it has no note":           {func(_ *board, _ *Tracker, r *Run) { os.Remove(r.Note()) }, false},
 		"the cluster is made anew": {func(b *board, _ *Tracker, _ *Run) { b.start("next") }, false},
 		"it is dismissed":          {func(b *board, _ *Tracker, r *Run) { _ = b.start("c").Dismiss(r.ID()) }, false},
-		"a later order may undo it": {func(b *board, _ *Tracker, r *Run) {
+		"a later operation may undo it": {func(b *board, _ *Tracker, r *Run) {
 			b.stored.Operations = append(b.stored.Operations, bootstrap.Operation{Board: "b", Seq: r.operation.Seq + 1,
 				Stage: bootstrap.OperationOver})
 		}, false},

@@ -6,18 +6,18 @@ import (
 	"muster/bootstrap"
 )
 
-// An operator who interrupts a mistaken order repairs its first half with a restore or a deletion, on any board.
-// Resuming the order after that would carry out the second half of the mistake.
+// An operator who interrupts a mistaken operation repairs its first half with a restore or a deletion, on any board.
+// Resuming the operation after that would carry out the second half of the mistake.
 
-// earlierOperation is an unfinished order that a later one may supersede.
+// earlierOperation is an unfinished operation that a later one may supersede.
 type earlierOperation struct {
 	bootstrap.Operation
 	becomes bootstrap.OperationStage // if it is touched
-	touched bool                     // the later order changes one of its keys
+	touched bool                     // the later operation changes one of its keys
 }
 
-// WatchEarlier finds the unfinished orders that this restore may supersede. If it reports any, the caller passes each
-// differing key to [Run.Changes]. overwrites says that the restore sets every key below its prefix.
+// WatchEarlier finds the unfinished operations that this restore may supersede. If it reports any, the caller passes
+// each differing key to [Run.Changes]. overwrites says that the restore sets every key below its prefix.
 func (r *Run) WatchEarlier(overwrites bool) bool {
 	for _, o := range r.tracker.ledger.Read().OpenOperations() {
 		// If two prefixes have a key in common, the shorter one includes the other.
@@ -47,8 +47,8 @@ func (o *earlierOperation) mayConcern(key []byte) bool {
 	return o.PrefixDigest == "" || 0 <= n && n <= len(key) && Subject(o.ID, string(key[:n])) == o.PrefixDigest
 }
 
-// Supersede keeps the orders whose keys this one changes from being resumed. It is called before that change: if
-// this order stops halfway, its own warning takes the place of theirs.
+// Supersede keeps the operations whose keys this one changes from being resumed. It is called before that change: if
+// this operation stops halfway, its own warning takes the place of theirs.
 func (r *Run) Supersede() {
 	t := r.tracker
 	t.mu.Lock()
@@ -61,7 +61,7 @@ func (r *Run) Supersede() {
 	}
 }
 
-// Narrow says that all keys which the restore changes begin with prefix, so that orders for other keys leave it
+// Narrow says that all keys which the restore changes begin with prefix, so that operations for other keys leave it
 // resumable. The ledger gets the prefix with the entry's next change.
 func (r *Run) Narrow(prefix string) {
 	r.operation.PrefixLength, r.operation.PrefixDigest = len(prefix), Subject(r.operation.ID, prefix)

@@ -15,18 +15,18 @@ func TestRestoreSupersedesAnEarlierOperation(t *testing.T) {
 		overwrites, present, older bool
 		want                       bootstrap.OperationStage
 	}{
-		"the same prefix":         {earlier: "delete", prefix: "app/", key: "app/a", want: over},
-		"a shorter prefix":        {earlier: "delete", prefix: "a", key: "app/a", want: over},
-		"all keys":                {earlier: "delete", key: "app/a", want: over},
-		"a part of the keys":      {earlier: "delete", prefix: "app/a", key: "app/a", want: stopped},
-		"other keys":              {earlier: "delete", key: "apple", want: resumable},
-		"a short key":             {earlier: "delete", key: "a", want: resumable},
-		"no deleted key":          {earlier: "delete", key: "app/a", overwrites: true, present: true, want: resumable},
-		"stored without a prefix": {earlier: "delete", key: "b", older: true, want: stopped},
-		"a restore is replaced":   {earlier: "restore", key: "app/a", overwrites: true, present: true, want: over},
-		"only its missing keys":   {earlier: "restore", key: "app/a", want: resumable},
-		"only a part of it":       {earlier: "restore", prefix: "app/a", key: "app/a", overwrites: true, want: resumable},
-		"an order without a key":  {earlier: "access on", key: "app/a", overwrites: true, want: resumable},
+		"the same prefix":            {earlier: "delete", prefix: "app/", key: "app/a", want: over},
+		"a shorter prefix":           {earlier: "delete", prefix: "a", key: "app/a", want: over},
+		"all keys":                   {earlier: "delete", key: "app/a", want: over},
+		"a part of the keys":         {earlier: "delete", prefix: "app/a", key: "app/a", want: stopped},
+		"other keys":                 {earlier: "delete", key: "apple", want: resumable},
+		"a short key":                {earlier: "delete", key: "a", want: resumable},
+		"no deleted key":             {earlier: "delete", key: "app/a", overwrites: true, present: true, want: resumable},
+		"stored without a prefix":    {earlier: "delete", key: "b", older: true, want: stopped},
+		"a restore is replaced":      {earlier: "restore", key: "app/a", overwrites: true, present: true, want: over},
+		"only its missing keys":      {earlier: "restore", key: "app/a", want: resumable},
+		"only a part of it":          {earlier: "restore", prefix: "app/a", key: "app/a", overwrites: true, want: resumable},
+		"an operation without a key": {earlier: "access on", key: "app/a", overwrites: true, want: resumable},
 	} {
 		b := &board{dir: t.TempDir()}
 		first := b.start("c").BeginAs("", c.earlier, "first", "app/")

@@ -45,14 +45,14 @@ func New(ledger *peer.Replica[bootstrap.Ledger], dir string) *Tracker {
 	return &Tracker{ledger: ledger, dir: dir, running: map[string]bool{}}
 }
 
-// Subject returns the digest of what an order changes.
+// Subject returns the digest of what an operation changes.
 func Subject(parts ...string) string {
 	sum := sha256.Sum256(fmt.Appendf(nil, "%q", parts))
 	return hex.EncodeToString(sum[:8])
 }
 
-// Check marks the orders that an earlier run of the agent has left, and removes the files of those that are over. The
-// loop calls it in each pass. cluster is "" while it is unknown.
+// Check marks the operations that an earlier run of the agent has left, and removes the files of those that are over.
+// The loop calls it in each pass. cluster is "" while it is unknown.
 func (t *Tracker) Check(board, name, cluster string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -80,7 +80,7 @@ func (t *Tracker) Check(board, name, cluster string) {
 	}
 }
 
-// stoppedStage says whether an order can be resumed. Its revisions mean nothing in another cluster.
+// stoppedStage says whether an operation can be resumed. Its revisions mean nothing in another cluster.
 func (t *Tracker) stoppedStage(o bootstrap.Operation) bootstrap.OperationStage {
 	if (t.self.Cluster == "" || t.self.Cluster == o.Cluster) && wholefile.Exists(t.note(o.ID)) {
 		return bootstrap.OperationResumable
@@ -97,17 +97,17 @@ func (t *Tracker) advance(o bootstrap.Operation, to bootstrap.OperationStage) {
 	t.ledger.Add(bootstrap.Ledger{Operations: []bootstrap.Operation{o}})
 }
 
-// All returns the entries of all boards. One that is over stays until its board begins another order.
+// All returns the entries of all boards. One that is over stays until its board begins another operation.
 func (t *Tracker) All() []bootstrap.Operation { return t.ledger.Read().Operations }
 
 const idLetters = 6
 
-// Begin enters a new order. A disk that takes no writes does not stop it, because a deletion may be what makes room; the
-// other boards then still hold the entry.
+// Begin enters a new operation. A disk that takes no writes does not stop it, because a deletion may be what makes
+// room; the other boards then still hold the entry.
 func (t *Tracker) Begin(command, subject string) *Run { return t.BeginAs("", command, subject, "") }
 
-// BeginAs is Begin with the ID that the caller has chosen, if that is well formed and not in use. The order changes only
-// keys that begin with prefix.
+// BeginAs is Begin with the ID that the caller has chosen, if that is well formed and not in use. The operation changes
+// only keys that begin with prefix.
 func (t *Tracker) BeginAs(id, command, subject, prefix string) *Run {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -120,7 +120,7 @@ func (t *Tracker) BeginAs(id, command, subject, prefix string) *Run {
 	o := t.self
 	o.ID, o.Command, o.Subject = id, command, subject
 	o.PrefixLength, o.PrefixDigest = len(prefix), Subject(id, prefix)
-	_ = durable.MkdirAll(t.dir, 0o700) // without it the order cannot be resumed, and its warning says so
+	_ = durable.MkdirAll(t.dir, 0o700) // without it the operation cannot be resumed, and its warning says so
 	return t.start(o)
 }
 
@@ -131,8 +131,8 @@ func (t *Tracker) start(o bootstrap.Operation) *Run {
 	return &Run{tracker: t, operation: o}
 }
 
-// Resume takes up an order that has stopped on this board. With check it leaves the entry as it is, and the caller only
-// reads the order's files.
+// Resume takes up an operation that has stopped on this board. With check it leaves the entry as it is, and the caller
+// only reads the operation's files.
 func (t *Tracker) Resume(command, id string, check bool) (*Run, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -160,17 +160,17 @@ func (t *Tracker) Resume(command, id string, check bool) (*Run, error) {
 	return nil, problem.ResumeRefused.Found(why).Because(problem.NothingToResume.Remedy()).Err()
 }
 
-// Fulfilled ends the stopped orders of all boards that have this subject, or that an order with it undoes.
+// Fulfilled ends the stopped operations of all boards that have this subject, or that an operation with it undoes.
 func (t *Tracker) Fulfilled(subject string) {
 	t.settle(func(o bootstrap.Operation) bool { return o.Subject == subject || o.Undo == subject })
 }
 
-// EndVoid ends the orders that the present plan makes void, so that they stay over under later plans.
+// EndVoid ends the operations that the present plan makes void, so that they stay over under later plans.
 func (t *Tracker) EndVoid(s bootstrap.State) {
 	t.settle(func(o bootstrap.Operation) bool { return o.Void(s.Plan) })
 }
 
-// Dismiss ends the report of an order of any board.
+// Dismiss ends the report of an operation of any board.
 func (t *Tracker) Dismiss(id string) error {
 	if t.settle(func(o bootstrap.Operation) bool { return o.ID == id }) {
 		return nil
@@ -191,7 +191,7 @@ func (t *Tracker) settle(is func(bootstrap.Operation) bool) (found bool) {
 	return found
 }
 
-// Run is one attempt at an order.
+// Run is one attempt at an operation.
 type Run struct {
 	tracker   *Tracker
 	operation bootstrap.Operation
@@ -199,32 +199,32 @@ type Run struct {
 	earlier   []earlierOperation // see WatchEarlier
 }
 
-// ID returns the name by which the owner knows the order.
+// ID returns the name by which the owner knows the operation.
 func (r *Run) ID() string { return r.operation.ID }
 
-// Note returns the path of the file whose presence makes the order resumable.
+// Note returns the path of the file whose presence makes the operation resumable.
 func (r *Run) Note() string { return r.tracker.note(r.operation.ID) }
 
-// Plan returns the path of a further file of the order.
+// Plan returns the path of a further file of the operation.
 func (r *Run) Plan() string { return filepath.Join(r.tracker.dir, r.operation.ID+".plan") }
 
-// UndoneBy records the subject of the order that undoes this one.
+// UndoneBy records the subject of the operation that undoes this one.
 func (r *Run) UndoneBy(subject string) {
 	r.operation.Undo = subject
 	r.tracker.advance(r.operation, bootstrap.OperationRuns)
 }
 
-// Finish says that the order has run to its end.
+// Finish says that the operation has run to its end.
 func (r *Run) Finish() {
 	r.operation.Done = true
 	r.Drop()
 	r.tracker.Fulfilled(r.operation.Subject)
 }
 
-// Drop ends an order of which nothing is left to report.
+// Drop ends an operation of which nothing is left to report.
 func (r *Run) Drop() { r.end(func() bootstrap.OperationStage { return bootstrap.OperationOver }) }
 
-// Stop says that the order has stopped before its end, and reports whether it can be resumed.
+// Stop says that the operation has stopped before its end, and reports whether it can be resumed.
 func (r *Run) Stop() (resumable bool) {
 	return r.end(r.stopStage) != bootstrap.OperationStopped
 }

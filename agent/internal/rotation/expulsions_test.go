@@ -25,7 +25,7 @@ func (f *follower) must(err error) {
 	}
 }
 
-// change adopts the order for a next secret, and advances by some phases. The third one ends the former secret.
+// change adopts the rotation to a next secret, and advances by some phases. The third one ends the former secret.
 func (f *follower) change(next *profiles.Profile, only map[string][]byte, phases int) {
 	f.t.Helper()
 	f.must(f.enter(f.Epoch().WithNext(next.SecretName()), next.Secret, only))

@@ -13,7 +13,7 @@ import (
 const (
 	keyRetry        = 10 * time.Second // how long to wait for a board's key before asking again
 	keyMaxDelay     = 40 * time.Second // the longest random delay of the first request in a large fleet
-	largeFleetDelay = 10 * time.Minute // the longest that a crowd's board waits for the fleet to settle
+	largeFleetDelay = 10 * time.Minute // the longest that a board waits for a large fleet to settle
 	keysPerPass     = 2                // requests per pass of the loop; each needs a connection
 )
 
@@ -71,7 +71,8 @@ func (r *Rotator) askKeys(b Board) {
 	}
 }
 
-// largeFleetSettles reports whether a crowd that has just started is still too busy: 150 boards make 11,175 pairs.
+// largeFleetSettles reports whether a large fleet that has just started is still too busy: 150 boards make 11,175
+// pairs.
 func largeFleetSettles(s bootstrap.State) bool {
 	return s.Want.Boards > bootstrap.Crowd && s.Now.Sub(s.Here) < largeFleetDelay &&
 		(s.Backlog || s.Now.Sub(s.Settled) < keyRetry || !bootstrap.QuorumAnswers(s))

@@ -12,7 +12,7 @@ import (
 )
 
 // keyring distinguishes the fleet's boards from an impostor who knows the fleet's secret. After an expulsion, a board
-// gets the next secret only if it signs its request with the key that the board which took the order has on record.
+// gets the next secret only if it signs its request with the key that the board which took the request has on record.
 type keyring struct {
 	statedir.Keys
 	askAt     map[string]time.Time // when to ask each board for its key next

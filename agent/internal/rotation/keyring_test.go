@@ -98,7 +98,7 @@ func TestExpelNeedsAllKeys(t *testing.T) {
 		t.Errorf("%v, refused: %+v", only, why)
 	}
 	if _, why := k.keysOf(b, []string{"a", "b", "c"}); why.ID == "" {
-		t.Error("the order is taken, and pi-3 has shown no key")
+		t.Error("the request is taken, and pi-3 has shown no key")
 	}
 }
 

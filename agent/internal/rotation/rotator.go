@@ -167,13 +167,13 @@ func (r *Rotator) ExpelRefusal(b Board, expelled []string) problem.Problem {
 	return refusal
 }
 
-// Began reports whether the open rotation or expulsion is the one that an order with this secret would start.
+// Began reports whether the open rotation or expulsion is the one that a request with this secret would start.
 func (r *Rotator) Began(kind bootstrap.Request, secret profiles.Secret) bool {
 	return !secret.IsZero() && secret == r.Next().Secret && (kind == bootstrap.RequestExpel) == (r.secrets.Only != nil)
 }
 
 // Request starts, finishes or cancels a rotation, or starts one that expels boards. generated is the next secret; zero:
-// this board draws it. Order returns why the order was refused or failed.
+// this board draws it. It returns why the request was refused or failed.
 func (r *Rotator) Request(b Board, kind bootstrap.Request, expelled []string,
 	generated profiles.Secret) (refusal problem.Problem) {
 	r.refresh(b)
@@ -223,8 +223,8 @@ func (r *Rotator) Request(b Board, kind bootstrap.Request, expelled []string,
 // that may receive the next secret; nil means all.
 //
 // A power cut leaves the board in either epoch, because startup derives everything from the stored file. Certificates
-// are issued before the file is written: other boards act on the epoch in the badge, and the new certificates work in
-// the old epoch too.
+// are issued before the file is written: other boards act on the epoch in the gossip metadata, and the new certificates
+// work in the old epoch too.
 func (r *Rotator) enter(e bootstrap.Epoch, found profiles.Secret, only map[string][]byte) error {
 	s := &r.secrets
 	next, err := s.Into(e, s.installed, found)

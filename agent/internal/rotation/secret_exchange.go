@@ -12,7 +12,7 @@ import (
 // secretMessage requests or delivers the next secret.
 type secretMessage struct {
 	Secret     string `json:"secret"`        // secretAsk or secretAnswer
-	RotationID string `json:"order"`         // the rotation order that generated the secret
+	RotationID string `json:"order"`         // the rotation that generated the secret
 	Key        []byte `json:"key,omitempty"` // in a request: the ephemeral key for the answer
 	// Signature authenticates a request with the sender's signing key.
 	Signature []byte `json:"signature,omitempty"`
@@ -87,10 +87,12 @@ func (r *Rotator) receiveSecret(b Board, from string, m secretMessage) error {
 		if err != nil {
 			return err
 		}
-		peer.Post(r.router, from, secretMessages, secretMessage{Secret: secretAnswer, RotationID: m.RotationID, Sealed: sealed, Only: s.Only})
+		peer.Post(r.router, from, secretMessages,
+			secretMessage{Secret: secretAnswer, RotationID: m.RotationID, Sealed: sealed, Only: s.Only})
 		return nil
 	}
-	if _, rotationID := bootstrap.SecretSource(*b.State); m.Secret != secretAnswer || rotationID != m.RotationID || r.receiver == nil {
+	if _, rotationID := bootstrap.SecretSource(*b.State); m.Secret != secretAnswer || rotationID != m.RotationID ||
+		r.receiver == nil {
 		return nil
 	}
 	found, err := r.receiver.Open(m.Sealed, sealedFor(s.installed.Cluster, m.RotationID, b.ID, m.Only))
@@ -105,7 +107,8 @@ func (m secretMessage) question(cluster, board string) string {
 	return fmt.Sprintf("%s/%s/%s/%x", cluster, m.RotationID, board, m.Key)
 }
 
-// sealedFor returns the context that binds an encrypted secret to its order, its recipient and the list of followers.
+// sealedFor returns the context that binds an encrypted secret to its rotation's ID, its recipient and the list of
+// followers.
 func sealedFor(cluster, rotationID, board string, only map[string][]byte) string {
 	return fmt.Sprintf("%s/%s/%s/%x", cluster, rotationID, board, only) // package fmt sorts maps
 }

@@ -58,7 +58,7 @@ func (e *Etcd) ended(t *testing.T) {
 	f := e.Facts(time.Now())
 	if f.Proc != bootstrap.ProcStopped || f.Crashes != 0 || f.LastWords != "" || f.Fault != bootstrap.FaultNone ||
 		f.Ended.IsZero() || f.Progress != nil || f.PeerURL != "" {
-		t.Errorf("after an ordered end: %+v", f)
+		t.Errorf("after a requested end: %+v", f)
 	}
 	if e.child != nil || e.ready || e.stopping {
 		t.Errorf("child %v, ready %v, ending %v", e.child, e.ready, e.stopping)
@@ -141,7 +141,7 @@ func TestEndWithoutChild(t *testing.T) {
 	e.Handle(time.Now(), Report{Exit: &etcd.Exit{Kind: etcd.ExitFatal}})
 	e.Stop(true)
 	if e.stopping || e.Facts(time.Now()).Proc != bootstrap.ProcBackoff {
-		t.Errorf("it is in back-off, and an order ends it: %+v", e.Facts(time.Now()))
+		t.Errorf("it is in back-off, and a request ends it: %+v", e.Facts(time.Now()))
 	}
 }
 
@@ -185,7 +185,7 @@ func TestFaultStaysUntilItIsReady(t *testing.T) {
 		e.proc = bootstrap.ProcStarting
 		e.Handle(now, Report{Event: etcd.Event{Kind: etcd.EventStarted}})
 		if fault() != want || e.crashes != 1 {
-			t.Errorf("%s: %v after an ordered end and another start, %d crashes", words, fault(), e.crashes)
+			t.Errorf("%s: %v after a requested end and another start, %d crashes", words, fault(), e.crashes)
 		}
 		e.Handle(now, Report{Event: etcd.Event{Kind: etcd.EventReady}})
 		if f := e.Facts(now); f.Fault != bootstrap.FaultNone || f.LastWords != "" {
@@ -327,7 +327,7 @@ func TestCrashCountEndsAfterALongRun(t *testing.T) {
 		t.Errorf("data that differs is served again after %v", wait)
 	}
 	if die(etcd.ExitRequested); e.lastExit.LastWords == "" || e.Facts(now).Proc != bootstrap.ProcBackoff {
-		t.Errorf("a stop that nobody here ordered is not told: %+v", e.lastExit)
+		t.Errorf("a stop that nobody here requested is not told: %+v", e.lastExit)
 	}
 }
 
