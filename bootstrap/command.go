@@ -22,37 +22,37 @@ const (
 	// RequestRestart becomes a RestartRequest. RequestJoin readmits a board that has left.
 	RequestRestart Request = "restart"
 	RequestJoin    Request = "join"
-	// RequestRotate creates a new secret for the fleet. RequestRotateFinish drops the old secret, and RequestRotateStop the
-	// new one. All three are carried out at once.
+	// RequestRotate creates a new secret for the fleet. RequestRotateFinish drops the old secret, and RequestRotateStop
+	// the new one. All three are carried out at once.
 	RequestRotate       Request = "rotate"
 	RequestRotateFinish Request = "rotate/finish"
 	RequestRotateStop   Request = "rotate/stop"
 	// RequestExpel is RequestRotate, except that the expelled boards do not get the new secret.
 	RequestExpel Request = "expel"
-	// RequestForget takes other boards off the lists. RequestEject announces that this agent ends and its member goes on.
-	// Both change only the Departures.
+	// RequestForget takes other boards off the lists. RequestEject announces that this agent ends and its member goes
+	// on. Both change only the Departures.
 	RequestForget Request = "forget"
 	RequestEject  Request = "eject"
 )
 
-// requestLimit is how long an order may wait to begin. Carrying it out later would surprise the owner.
+// requestLimit is how long a request may wait to begin. Carrying it out later would surprise the owner.
 const requestLimit = 30 * time.Second
 
-// AcceptedRequest is an order that the board has accepted and not begun.
+// AcceptedRequest is a request that the board has accepted and not begun.
 type AcceptedRequest struct {
 	Request Request // "" for none
 	At      time.Time
 	Succession
 }
 
-// Begun clears the order once it has become an intent on disk.
+// Begun clears the request once it has become an intent on disk.
 func (o *AcceptedRequest) Begun(in Intent) {
 	if in.Do == IntentLeave || in.Do == IntentRecover {
 		o.Request = ""
 	}
 }
 
-// Present returns the order, or "" once it has expired. An expired order stays expired even if the clock goes back.
+// Present returns the request, or "" once it has expired. An expired request stays expired even if the clock goes back.
 func (o *AcceptedRequest) Present(now time.Time) Request {
 	if now.Sub(o.At) > requestLimit {
 		o.Request = ""
@@ -72,13 +72,13 @@ type KeptSnapshot struct {
 	Applied LogPosition `json:"Applied,omitzero"` // the last log entry in it; zero: unknown
 }
 
-// RequestWaits reports whether an order must be put off, because this board has not finished looking for its peers.
+// RequestWaits reports whether a request must be put off, because this board has not finished looking for its peers.
 func RequestWaits(s State, o Request) bool {
 	return (o == RequestClaim || o == RequestRotate || o == RequestExpel) && StillLooks(s)
 }
 
-// RequestProblem returns why this board must refuse an order now, if it must. s.Succession describes an order to recover;
-// kept are this board's snapshots, newest first.
+// RequestProblem returns why this board must refuse a request now, if it must. s.Succession describes a request to
+// recover; kept are this board's snapshots, newest first.
 func RequestProblem(s State, o Request, kept []KeptSnapshot) problem.Problem {
 	switch o {
 	case RequestLeave:

@@ -9,24 +9,25 @@ import (
 	"muster/internal/problem"
 )
 
-// Operation is the ledger's entry for an order of several steps that one board carries out for a caller. It is made
+// Operation is the ledger's entry for a command of several steps that one board carries out for a caller. It is made
 // before the first step. It names no keys, because every user of a board can read warnings.
 type Operation struct {
 	Board string `json:"board"` // ID
-	// Slot tells a board's entries apart. A new order takes the slot of one that is over, so the ledger does not grow.
+	// Slot distinguishes a board's entries. A new operation takes the slot of one that is over, so the ledger does not
+	// grow.
 	Slot int `json:"slot"`
-	// Seq rises each time the board begins or resumes an order.
+	// Seq rises each time the board begins or resumes an operation.
 	Seq     int64          `json:"seq"`
 	Stage   OperationStage `json:"stage"`
-	ID      string         `json:"id"`   // by which the owner resumes or dismisses the order
+	ID      string         `json:"id"`   // by which the owner resumes or dismisses the operation
 	Name    string         `json:"name"` // of the board
 	Cluster string         `json:"cluster"`
 	Command string         `json:"command"` // CommandRestore, CommandDelete, or a whole command that is safe to repeat
-	// Subject is a digest of what the order changes, and Undo that of its undoing. An order with either subject that
-	// runs to its end replaces this one.
+	// Subject is a digest of what the operation changes, and Undo that of its undoing. An operation with either subject
+	// that runs to its end replaces this one.
 	Subject string `json:"subject"`
 	Undo    string `json:"undo,omitempty"`
-	// Done says of an order that is over that it has run to its end.
+	// Done says that the operation is over because it ran to its end.
 	Done bool `json:"done,omitempty"`
 	// PrefixLength and PrefixDigest let any board test whether a restore or a deletion concerns a given key. An empty
 	// digest means that the prefix is unknown, because the stored ledger lacks it.
@@ -40,14 +41,14 @@ const (
 	CommandDelete  = "delete"
 )
 
-// IsOperationID reports whether a name has the form of Operation.ID: its command's verb, a dash and more. The name of an
-// archive entry begins with a number.
+// IsOperationID reports whether a name has the form of Operation.ID: its command's verb, a dash and more. The name of
+// an archive entry begins with a number.
 func IsOperationID(name string) bool {
 	verb, _, found := strings.Cut(name, "-")
 	return found && slices.Contains([]string{CommandRestore, CommandDelete, "access", "cert"}, verb)
 }
 
-// OperationStage says how far a Operation is. It only rises while Seq stays the same.
+// OperationStage says how far an Operation is. It only rises while Seq stays the same.
 type OperationStage int
 
 // The stages.
@@ -58,7 +59,7 @@ const (
 	OperationOver                     // it was finished, replaced or dismissed
 )
 
-// mergeOrders keeps the latest entry of each slot.
+// mergeOperations keeps the latest entry of each slot.
 func mergeOperations(a, b []Operation) []Operation {
 	all := slices.Concat(a, b)
 	slices.SortFunc(all, func(a, b Operation) int {
@@ -77,12 +78,12 @@ func (o Operation) doneRank() int {
 	return 0
 }
 
-// OpenOperations lists the orders that run or have stopped halfway.
+// OpenOperations lists the operations that run or have stopped halfway.
 func (l Ledger) OpenOperations() []Operation {
 	return slices.DeleteFunc(slices.Clone(l.Operations), func(o Operation) bool { return o.Stage >= OperationOver })
 }
 
-// Begun returns the entry that says that o runs from now on. A resumed order keeps its slot.
+// Begun returns the entry that says that o runs from now on. A resumed operation keeps its slot.
 func (l Ledger) Begun(o Operation) Operation {
 	open := l.OpenOperations()
 	o.Slot, o.Stage = 0, OperationRuns
@@ -99,13 +100,13 @@ func (l Ledger) Begun(o Operation) Operation {
 	return o
 }
 
-// Void reports whether the owner has replaced the order's cluster by a snapshot. Any other recovery may carry over what
-// the order has half done. A revocation concerns the fleet's certificates, which outlast the cluster.
+// Void reports whether the owner has replaced the operation's cluster by a snapshot. Any other recovery may carry over
+// what the operation has half done. A revocation concerns the fleet's certificates, which outlast the cluster.
 func (o Operation) Void(plan *founding.Plan) bool {
 	return plan != nil && plan.Displaces && slices.Contains(plan.Former, o.Cluster) && !strings.HasPrefix(o.Command, "cert ")
 }
 
-// unfinishedOperations warns on every board of the orders that have stopped, and of those whose board is gone.
+// unfinishedOperations warns on every board of the operations that have stopped, and of those whose board is gone.
 func unfinishedOperations(s State) []problem.Problem {
 	var all []problem.Problem
 	for _, o := range s.Ledger.OpenOperations() {
@@ -133,7 +134,7 @@ func unfinishedOperations(s State) []problem.Problem {
 	return Warn(all...)
 }
 
-// remedies returns how the order is resumed, or nil, and what helps without its board's notes.
+// remedies returns how the operation is resumed, or nil, and what helps without its board's notes.
 func (o Operation) remedies() (resume *problem.Cause, repeat problem.Remedy) {
 	switch o.Command {
 	case CommandRestore:

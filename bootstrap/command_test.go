@@ -38,7 +38,8 @@ func TestRequestRefusal_Snapshot(t *testing.T) {
 		s := emptied()
 		s.From = named.Name
 		tt.edit(&s)
-		if got := RequestProblem(s, RequestRecover, tt.kept).Text(); tt.want == "" && got != "" || !strings.Contains(got, tt.want) {
+		if got := RequestProblem(s, RequestRecover, tt.kept).Text(); tt.want == "" && got != "" ||
+			!strings.Contains(got, tt.want) {
 			t.Errorf("%s: refused with %q, want %q", tt.name, got, tt.want)
 		}
 	}
@@ -70,7 +71,7 @@ func TestRequestsLapse(t *testing.T) {
 	}
 }
 
-// TestLeaveRefusal says when an order to leave is taken, and what refuses it.
+// TestLeaveRefusal says when a request to leave is accepted, and what refuses it.
 func TestLeaveRefusal(t *testing.T) {
 	for _, tt := range []struct {
 		name  string
@@ -126,7 +127,7 @@ func TestYieldRefusal(t *testing.T) {
 			"would not restore the quorum"},
 		{"a disk that cannot be read", State{}, "cannot fix this board's problem"},
 		{"an empty founder beside another plan", func() State { s := empty(); s.Row = TwoClusters; return s }(), ""},
-		{"set aside half way", func() State { s := empty(); s.Disk.Intent.Do = IntentArchive; return s }(), ""},
+		{"archived halfway", func() State { s := empty(); s.Disk.Intent.Do = IntentArchive; return s }(), ""},
 	} {
 		if got := yieldProblem(tt.state).Text(); tt.want == "" && got != "" || !strings.Contains(got, tt.want) {
 			t.Errorf("%s: refused with %q, want %q", tt.name, got, tt.want)
@@ -144,7 +145,7 @@ func TestLeaveWaitsForTheChangeBefore(t *testing.T) {
 		after time.Duration
 		waits bool
 	}{
-		{"the new voter's badge lags", promoted, 4 * time.Second, true},
+		{"the new voter's metadata lags", promoted, 4 * time.Second, true},
 		{"a read from the member that left has timed out",
 			both(dead, func(s *State) { s.Cluster.AsOf = t0.Add(-5 * time.Second) }), 4 * time.Second, true},
 		{"the only other member is about to vote", both(promoted, func(s *State) {

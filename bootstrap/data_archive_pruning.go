@@ -67,8 +67,8 @@ func corrupt(s State, cluster string) bool {
 const maxQuorumReadAge = 5 * time.Second
 
 // Held returns the log position of the quorum that has just answered. That is the entry which this board's member has
-// applied or, without a local member, the furthest one on a healthy member's badge. An applied entry is committed, so
-// the quorum has that entry and all earlier ones.
+// applied or, without a local member, the furthest one in a healthy member's gossip metadata. An applied entry is
+// committed, so the quorum has that entry and all earlier ones.
 func Held(s State) Holding {
 	c := s.Cluster
 	if !c.known(s.Now) || s.Now.Sub(c.AsOf) > maxQuorumReadAge || corrupt(s, c.ID) {

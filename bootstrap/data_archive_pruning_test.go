@@ -32,7 +32,7 @@ func TestRedundant(t *testing.T) {
 		"another cluster's":                {func(_ *Copy, h *Holding) { h.Cluster = "c2" }, false},
 		"nobody knows whose":               {func(c *Copy, _ *Holding) { c.Cluster = "" }, false},
 		"nobody knows whose, of no quorum": {func(c *Copy, h *Holding) { c.Cluster, h.Cluster = "", "" }, false},
-		"by order":                         {func(c *Copy, _ *Holding) { c.Yielded = true }, false},
+		"on request":                       {func(c *Copy, _ *Holding) { c.Yielded = true }, false},
 		"members differed":                 {func(c *Copy, _ *Holding) { c.Doubted = true }, false},
 		"nobody knows why it is here":      {func(c *Copy, _ *Holding) { c.Cause = "" }, false},
 	} {
@@ -76,7 +76,7 @@ func TestCopyOf(t *testing.T) {
 		"it leaves": {leaves, Copy{Cause: Removed, Cluster: planID(), Log: LogPosition{3, 100}}},
 		"it leaves, damaged": {func(s *State) { leaves(s); s.Disk.State = DiskDamaged },
 			Copy{Cause: Damaged, Cluster: planID()}},
-		"by order": {func(s *State) { s.Request = RequestYield }, Copy{Cause: Removed, Cluster: planID(),
+		"on request": {func(s *State) { s.Request = RequestYield }, Copy{Cause: Removed, Cluster: planID(),
 			Log: LogPosition{3, 100}, Yielded: true}},
 		"its log was cut": {func(s *State) { s.Etcd.Fault = FaultDamaged }, Copy{Cause: Removed, Cluster: planID(),
 			Log: LogPosition{3, 100}, Doubted: true}},
@@ -137,7 +137,7 @@ func TestHeld(t *testing.T) {
 			ours(LogPosition{5, 90})},
 		"the furthest is seen twice": {[]func(*State){standby, func(s *State) { s.peer("c").Doubled = true }},
 			ours(LogPosition{5, 90})},
-		"no badge tells": {[]func(*State){standby, shows("b", LogPosition{}), shows("c", LogPosition{})},
+		"no metadata shows it": {[]func(*State){standby, shows("b", LogPosition{}), shows("c", LogPosition{})},
 			ours(LogPosition{})},
 		"its own member's is another's": {[]func(*State){standby, func(s *State) {
 			s.Disk.Cluster, s.Disk.Log, s.Etcd.Proc = "77", LogPosition{9, 999}, ProcRunning

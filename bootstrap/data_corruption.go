@@ -117,8 +117,8 @@ func stillServing(s State, t Tally) []string {
 	return names
 }
 
-// memberRuns reports whether a member is known to run and be reachable. The leader asks raft; other boards use badges.
-// Without a leader no etcd is healthy, so running is then enough.
+// memberRuns reports whether a member is known to run and be reachable. The leader asks raft; other boards use gossip
+// metadata. Without a leader no etcd is healthy, so running is then enough.
 func memberRuns(s State, member string) bool {
 	if member == s.Disk.Member {
 		return s.Etcd.Proc == ProcRunning && !s.Disk.Hangs

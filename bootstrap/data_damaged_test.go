@@ -143,6 +143,6 @@ func TestSidesAreShown(t *testing.T) {
 	}
 	s.Request = RequestYield
 	if a := Decide(s); a.Do != ArchiveData {
-		t.Errorf("by order: %+v", a)
+		t.Errorf("on request: %+v", a)
 	}
 }

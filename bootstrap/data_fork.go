@@ -155,11 +155,11 @@ func OwnHistory(d Disk) *History {
 type logHolder struct {
 	Peer
 	history History
-	at      time.Time // when it reported its history; zero: only its badge is known
+	at      time.Time // when it reported its history; zero: only its gossip metadata is known
 }
 
 // logHolders lists the living boards with another member of this cluster. For a board that has not reported its
-// history, the badge is used instead.
+// history, the gossip metadata is used instead.
 func logHolders(s State) []logHolder {
 	var all []logHolder
 	for _, p := range s.Peers {

@@ -41,17 +41,18 @@ func forkRows() []row {
 	}
 	required := func(s *State) {
 		s.Want.WitnessRequired, s.Inquiring = true, t0.Add(-time.Hour)
-		s.WitnessAnswers = []WitnessAnswer{remembers("b", LogPosition{5, 200}, memberID("a")), remembers("d", LogPosition{5, 200})}
+		s.WitnessAnswers = []WitnessAnswer{remembers("b", LogPosition{5, 200}, memberID("a")),
+			remembers("d", LogPosition{5, 200})}
 		s.peer("c").Alive = false
 	}
 	return []row{
 		{"forked the other side has a quorum", returning, theyServe, ArchiveData, "not found on b"},
 		{"forked nobody has a quorum", returning, nil, Hold, "up to term/index 2/300"},
 		{"forked one against one", returning, func(s *State) { s.peer("c").Alive = false }, Hold, "not found on b"},
-		{"restart by order forked data goes", returning, func(s *State) { s.Request = RequestYield }, ArchiveData,
+		{"restart on request forked data goes", returning, func(s *State) { s.Request = RequestYield }, ArchiveData,
 			"as requested"},
 		{"forked its etcd runs without a leader", returning, leaderless, Stop, "up to term/index 2/300"},
-		{"forked a board that has not answered shows it on its badge", returning, both(theyServe, func(s *State) {
+		{"forked a board that has not answered shows it in its metadata", returning, both(theyServe, func(s *State) {
 			s.WitnessAnswers, s.peer("b").Log = nil, in(5, 110)
 		}), ArchiveData, "not found on b"},
 		{"forked nobody knows where the leader's era began", returning,
@@ -74,9 +75,10 @@ func forkRows() []row {
 				s.Disk.Log, s.WitnessAnswers[0], s.WitnessAnswers[1] = in(5, 300), logAt("b", in(0, 300)), logAt("c", in(0, 300))
 			}), Start, "is using the data on its disk"},
 		{"restart a majority that lags lets the holder lead", returning, lagBehindB, Wait, "b has committed entries"},
-		{"restart but one of it starts", returning, both(lagBehindB, func(s *State) { s.WitnessAnswers[1] = logAt("c", in(0, 310)) }),
+		{"restart but one of it starts", returning,
+			both(lagBehindB, func(s *State) { s.WitnessAnswers[1] = logAt("c", in(0, 310)) }),
 			Start, ""},
-		{"restart marks of working members differ only by their age", returning, both(lagBehindB, func(s *State) {
+		{"restart log positions of working members differ only by their age", returning, both(lagBehindB, func(s *State) {
 			s.peer("b").Healthy, s.peer("c").Healthy = true, true
 		}), Start, ""},
 		{"restart a member that holds is not waited for", returning, both(lagBehindB, func(s *State) {

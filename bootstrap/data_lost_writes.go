@@ -51,7 +51,7 @@ func Suspect(s State, c Copy) (Suspicion, bool) {
 	if c.Cluster == h.Cluster {
 		l := lineageOf(h.Cluster, s.Ledger.Branches)
 		forked, _ := l.forked(h.Log, c.Commit)
-		// The badges lag: for some seconds after a fork they show the era before it.
+		// Gossip lags: for some seconds after a fork, the metadata still shows the era before it.
 		forked = forked || c.Cause == Forked && Era(h.Log.Term) != Era(c.Commit.Term)
 		unsure := !forked && l.drops(h.Log, c.Unsure)
 		return Suspicion{Since: l.forkRevision(h.Log, c.Commit), Forked: true, Unsure: unsure}, forked || unsure
@@ -89,7 +89,7 @@ func suspectOfFormer(p *founding.Plan, branches []Branch, c Copy) (Suspicion, bo
 }
 
 // outlived reports whether the entry's cluster went on without it. Such an entry cannot tell a lost key from one that
-// was deleted later. An order archives data without a quorum, so that data may be the last of its cluster.
+// was deleted later. `agent yield` archives data without a quorum, so that data may be the last of its cluster.
 func (c Copy) outlived() bool {
 	// Restart archives a copy of writes in flight.
 	return !c.Yielded && slices.Contains([]Row{Removed, Damaged, Corrupt, DiskOlder, Restart}, c.Cause)

@@ -21,7 +21,7 @@ func TestSuspect(t *testing.T) {
 		{"forked", own(Forked, in(0, 300)), nil, true, Suspicion{Since: 8, Forked: true}},
 		{"removed, beyond the branch", own(Removed, in(0, 300)), nil, true, Suspicion{Since: 8, Forked: true}},
 		{"removed, before the branch", own(Removed, in(0, 10)), nil, false, Suspicion{}},
-		{"removed, and the badges lag", own(Removed, in(7, 60)), func(s *State) { s.Disk.Log = in(5, 45) }, false,
+		{"removed, and the metadata lags", own(Removed, in(7, 60)), func(s *State) { s.Disk.Log = in(5, 45) }, false,
 			Suspicion{}},
 		{"forked at an unknown place", own(Forked, in(0, 300)), func(s *State) { s.Ledger = Ledger{} }, true,
 			Suspicion{Forked: true}},
@@ -135,7 +135,8 @@ func TestAnEntryThatItsClusterOutlived(t *testing.T) {
 func TestALaterLeaderReusesRevisions(t *testing.T) {
 	s := voter()
 	s.Plan.Former, s.Disk.Log = []string{"77"}, in(0, 110)
-	s.Ledger.Branches = RecoveryBranches(s.Plan, nil, Branch{Cluster: "77", From: LogPosition{2, 50}, Revision: 42, Committed: 40})
+	s.Ledger.Branches = RecoveryBranches(s.Plan, nil,
+		Branch{Cluster: "77", From: LogPosition{2, 50}, Revision: 42, Committed: 40})
 	older := s.Ledger.Branches[0]
 	older.Committed = 0
 	s.Ledger = Ledger{Branches: []Branch{older}}.Merge(s.Ledger)
@@ -223,14 +224,15 @@ func TestWhichKeysAreLost(t *testing.T) {
 	}
 }
 
-// 0.2.0 counts the keys that came after the end of an entry's data as deleted there, and a restore would remove them.
-func TestAnOlderVersionsCountNamesNoRestoreThatDeletes(t *testing.T) {
+// 0.2.0 counted the keys that came after the end of an entry's data as deleted there, and a stored ledger may still
+// hold such a count. A restore that trusted it would remove those keys.
+func TestADoubtfulStoredCountNamesNoRestoreThatDeletes(t *testing.T) {
 	old := LostWrites{Board: "a", Name: "pi-a", Archive: "0001", Suspicion: Suspicion{Since: 8}, Keys: 2, Counted: true,
 		Present: true, Seq: 1}
 	own := old.Compared(2)
-	wentBack := own // an older agent keeps the keys that it does not know, and counts again
+	wentBack := own // 0.2.0 kept the JSON keys that it did not know, and counted again
 	wentBack.Seq++
-	passedOn := old // and drops them from a message
+	passedOn := old // and dropped them from a message
 	passedOn.Seq = own.Seq
 	merged := func(a, b LostWrites) LostWrites {
 		return Ledger{Lost: []LostWrites{a}}.Merge(Ledger{Lost: []LostWrites{b}}).Lost[0]
@@ -239,7 +241,7 @@ func TestAnOlderVersionsCountNamesNoRestoreThatDeletes(t *testing.T) {
 		report  LostWrites
 		trusted bool
 	}{
-		"an older version's":      {old, false},
+		"stored by 0.2.0":         {old, false},
 		"this version's":          {own, true},
 		"after going back":        {wentBack, false},
 		"beside an older copy":    {merged(own, passedOn), true},

@@ -29,7 +29,7 @@ type Rewind struct {
 // settled ones all stay, or another board's copy would open them again.
 const rewindsKept = 16
 
-// Then compares a sighting with one that was requested after it was made.
+// Then compares this reading of the revision with a later one, which was requested after this one had been answered.
 func (s RevisionRead) Then(later RevisionRead) Rewind {
 	if later.Cluster != s.Cluster || later.Revision >= s.Revision {
 		return Rewind{}

@@ -21,7 +21,7 @@ func TestOnlyAFallingRevisionOfOneClusterIsARewind(t *testing.T) {
 		}
 	}
 	if got := (RevisionRead{}).Then(seen); got != (Rewind{}) {
-		t.Errorf("the first sighting is a rewind: %+v", got)
+		t.Errorf("the first reading is a rewind: %+v", got)
 	}
 }
 

@@ -62,7 +62,7 @@ type Action struct {
 	Deserted string // the ID of a cluster that Why declares lost for good
 
 	Boards  []string          // Propose: the boards to ask
-	Plan    *founding.Plan    // Start: the plan to found from. SetAside, TakePlan: replaces the known plan
+	Plan    *founding.Plan    // Start: the plan to found from. ArchiveData, TakePlan: replaces the known plan
 	Clear   bool              // Start: archive an unfinished data directory first
 	Eras    Eras              // Start: whose histories a member with data may follow
 	Members []Member          // the member list that the decision was based on
@@ -74,10 +74,10 @@ type Action struct {
 	URLs    map[string]string // Readdress: peer URL by member ID
 	Intent  Intent            // Pledge
 	Abrupt  bool              // Stop: do not transfer leadership, as when the address is gone
-	Copied  bool              // SetAside: the identity is a copy; derive a new one from this hardware
-	Remake  bool              // SetAside: first build a one-member cluster from the data
-	Leaves  bool              // SetAside: the board takes no seat until its owner runs `agent join` again
-	Cause   Row               // SetAside: the row that archives the data; Row may be Leave instead
+	Copied  bool              // ArchiveData: the identity is a copy; derive a new one from this hardware
+	Remake  bool              // ArchiveData: first build a one-member cluster from the data
+	Leaves  bool              // ArchiveData: the board takes no seat until its owner runs `agent join` again
+	Cause   Row               // ArchiveData: the row that archives the data; Row may be Leave instead
 
 	Preserve bool // Start: first copy the data to the archive, because the leader will truncate writes in its log
 

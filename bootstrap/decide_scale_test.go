@@ -19,7 +19,7 @@ func leaderOf(boards int) State {
 	return s
 }
 
-// onePass folds in what a board sees, decides, and makes the badge that tells of it.
+// onePass folds in what a board sees, decides, and builds the gossip metadata that reports the result.
 func onePass(s State) State {
 	s = Fold(s, s.Observation)
 	s = s.Note(Decide(s))

@@ -51,7 +51,8 @@ func (o *Observation) progress(board string) *Progress {
 	return &o.Etcd.Progress[i]
 }
 
-// memberOf is the member that a board's badge shows, that it was given a seat as, or that the plan makes of it.
+// memberOf is the member that a board's gossip metadata shows, that it was given a seat as, or that the plan makes of
+// it.
 func (o *Observation) memberOf(board string) string {
 	seat := o.Seat
 	for _, p := range o.Peers {
@@ -192,7 +193,7 @@ func TestResumeClearsOnlyTheUnfinished(t *testing.T) {
 	s := empty()
 	s.Plan, s.Disk.Intent = plan(), begun()
 	if Decide(s).Clear {
-		t.Error("an empty directory would be set aside")
+		t.Error("an empty directory would be archived")
 	}
 	for _, d := range []Disk{{State: DiskUnborn}, {State: DiskDamaged, Unlogged: true}} {
 		s.Disk.State, s.Disk.Unlogged = d.State, d.Unlogged

@@ -11,8 +11,8 @@ import (
 
 // A rolled-back disk has lost entries that its member acknowledged, and perhaps a vote: an image was written back, the
 // disk lied about fsync, or a virtual machine reverted to a snapshot. The disk itself does not show this. Other boards
-// act as witnesses: they store each member's last published log position (Bearer.Log), and a newly started agent asks
-// them before its member votes again.
+// act as witnesses: they store each member's last published log position (MemberHost.Log), and a newly started agent
+// asks them before its member votes again.
 
 const (
 	// witnessWait is how long a board waits for witnesses. After a mains cut identical boards return within seconds of

@@ -35,7 +35,8 @@ func single() State {
 
 // remembers is what board b or another says that it remembers of board a's member.
 func remembers(board string, log LogPosition, saw ...string) WitnessAnswer {
-	return WitnessAnswer{Board: board, MemberHosts: []MemberHost{{Member: memberID("a"), Board: "a", Life: "a1", Log: log}}, Saw: saw}
+	return WitnessAnswer{Board: board, MemberHosts: []MemberHost{{Member: memberID("a"), Board: "a", Life: "a1",
+		Log: log}}, Saw: saw}
 }
 
 func witnessed(list ...WitnessAnswer) func(*State) { return func(s *State) { s.WitnessAnswers = list } }
@@ -61,7 +62,7 @@ func olderRows() []row {
 			"this board's disk is outdated:"},
 		{"disk/older the quorum is given time to answer", doubting, func(s *State) { short(s); s.Here = t0 }, Wait,
 			"Within a minute, Muster will"},
-		{"restart by order an older disk goes", doubting, both(short, func(s *State) { s.Request = RequestYield }),
+		{"restart on request an older disk goes", doubting, both(short, func(s *State) { s.Request = RequestYield }),
 			ArchiveData, ""},
 		{"disk/older most of what is remembered counts", doubting, witnessed(remembers("c", same, memberID("a")),
 			remembers("b", LogPosition{5, 201})), Hold, "b saw its raft log reach entry 201"},
@@ -129,7 +130,8 @@ func olderRows() []row {
 			s.Self.Life, s.Disk.Watched = "a2", true
 		}, Wait, "That member is not being removed yet"},
 		{"found/agreed after a restart the founders are asked", blank, nil, Wait, "Asking the other initial members"},
-		{"found/agreed when they have not seen it", blank, witnessed(WitnessAnswer{Board: "b"}, WitnessAnswer{Board: "c"}), Start, ""},
+		{"found/agreed when they have not seen it", blank,
+			witnessed(WitnessAnswer{Board: "b"}, WitnessAnswer{Board: "c"}), Start, ""},
 		{"found/agreed one of two has not answered", blank, witnessed(WitnessAnswer{Board: "b"}), Wait,
 			"Asking the other initial members"},
 		{"found/agreed a minute without an answer", blank, func(s *State) { s.Inquiring = t0.Add(-time.Minute) }, Start,
@@ -205,9 +207,12 @@ func TestLogPosition(t *testing.T) {
 		shown, disk LogPosition
 		behind      bool
 	}{
-		{LogPosition{5, 200}, LogPosition{5, 200}, false}, {LogPosition{5, 200}, LogPosition{5, 300}, false}, {LogPosition{5, 200}, LogPosition{6, 200}, false},
-		{LogPosition{5, 200}, LogPosition{5, 199}, true}, {LogPosition{6, 200}, LogPosition{5, 200}, true}, {LogPosition{5, 200}, LogPosition{7, 100}, true},
-		{LogPosition{5, 200}, LogPosition{}, true}, {LogPosition{}, LogPosition{5, 200}, false}, {LogPosition{}, LogPosition{}, false},
+		{LogPosition{5, 200}, LogPosition{5, 200}, false}, {LogPosition{5, 200}, LogPosition{5, 300}, false},
+		{LogPosition{5, 200}, LogPosition{6, 200}, false},
+		{LogPosition{5, 200}, LogPosition{5, 199}, true}, {LogPosition{6, 200}, LogPosition{5, 200}, true},
+		{LogPosition{5, 200}, LogPosition{7, 100}, true},
+		{LogPosition{5, 200}, LogPosition{}, true}, {LogPosition{}, LogPosition{5, 200}, false},
+		{LogPosition{}, LogPosition{}, false},
 	} {
 		if got := tt.shown.Beyond(tt.disk); got != tt.behind {
 			t.Errorf("%v beyond %v: %v", tt.shown, tt.disk, got)

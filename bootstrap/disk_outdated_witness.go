@@ -16,7 +16,7 @@ type MemberHost struct {
 	Life    string      `json:"Life"`
 	Log     LogPosition `json:"Log,omitzero"`
 	Removed bool        `json:"Removed,omitempty"` // the quorum no longer lists the member
-	// MemoryMiB is what the board's badge last showed; 0: unknown.
+	// MemoryMiB is what the board's gossip metadata last showed; 0: unknown.
 	MemoryMiB int64 `json:"MemoryMiB,omitempty"`
 }
 
@@ -40,16 +40,16 @@ type Witness struct {
 	Answers     []WitnessAnswer // other boards' answers about this board's member, sorted by ID
 	Seen        []string        // the members that this agent has seen run on other boards
 	learnedAt   time.Time       // when a member's host last changed
-	writtenAt   time.Time       // when Bearers was last saved, or that was attempted
-	unwritten   bool            // Bearers has unsaved changes
+	writtenAt   time.Time       // when MemberHosts was last saved, or that was attempted
+	unwritten   bool            // MemberHosts has unsaved changes
 }
 
 // witnessSaveInterval is the longest delay before new log positions are saved. It bounds both the rollback that can go
 // unnoticed and the card wear under constant writes.
 const witnessSaveInterval = 15 * time.Second
 
-// Learn updates the witness from the badges in o and from o's member list of cluster, and copies the result into o. due
-// reports whether Bearers must be saved now; the caller reports the outcome through Wrote.
+// Learn updates the witness from the peers' gossip metadata in o and from o's member list of cluster, and copies the
+// result into o. due reports whether MemberHosts must be saved now; the caller reports the outcome through Wrote.
 func (w *Witness) Learn(o *Observation, cluster string) (due bool) {
 	hosts, news, grown := learnHosts(w.MemberHosts, o.Peers)
 	if news {
@@ -57,7 +57,7 @@ func (w *Witness) Learn(o *Observation, cluster string) (due bool) {
 	}
 	if c := o.Cluster; !c.AsOf.IsZero() && c.ID == cluster {
 		kept, fewer := forgetHosts(hosts, c.Members, o.Plan)
-		// A member that a living board's badge still shows would be learned again.
+		// A member that a living board's gossip metadata still shows would be learned again.
 		again, _, _ := learnHosts(kept, o.Peers)
 		if fewer && c.AsOf.After(w.learnedAt) && len(again) == len(kept) {
 			hosts, news = kept, true
@@ -79,7 +79,7 @@ func (w *Witness) Learn(o *Observation, cluster string) (due bool) {
 	return true
 }
 
-// Wrote records whether Bearers was saved.
+// Wrote records whether MemberHosts was saved.
 func (w *Witness) Wrote(done bool) { w.unwritten = !done }
 
 // Hear stores a witness's answer, replacing its previous one.
@@ -118,8 +118,9 @@ func runningMembers(peers []Peer) []string {
 	return members
 }
 
-// learnHosts adds the members on the badges of living boards. It drops nothing, because a member that no badge shows
-// may still be listed. news reports whether a member has a new host, grown whether a log position has changed.
+// learnHosts adds the members that living boards show in their gossip metadata. It drops nothing, because a member that
+// no board shows may still be listed. news reports whether a member has a new host, grown whether a log position has
+// changed.
 func learnHosts(hosts []MemberHost, peers []Peer) (next []MemberHost, news, grown bool) {
 	next = hosts
 	for _, p := range peers {

@@ -8,7 +8,8 @@ import (
 )
 
 func TestRemember(t *testing.T) {
-	a, b := MemberHost{Member: "1", Board: "a", Life: "a1", Log: LogPosition{2, 3}}, MemberHost{Member: "2", Board: "b", Life: "b1"}
+	a, b := MemberHost{Member: "1", Board: "a", Life: "a1", Log: LogPosition{2, 3}},
+		MemberHost{Member: "2", Board: "b", Life: "b1"}
 	c, older := MemberHost{Member: "4", Board: "c", Life: "c1"}, MemberHost{Member: "3", Board: "a", Life: "a0"}
 	got := Remember([]MemberHost{a, b, c, older}, []string{"2", "3"}, "a")
 	if got.Others != 2 || !slices.Equal(got.MemberHosts, []MemberHost{a, older}) || !slices.Equal(got.Saw, []string{"3"}) {
@@ -27,8 +28,9 @@ func TestRunning(t *testing.T) {
 	}
 }
 
-// TestWitnessAnswerOfTheVersionBefore: in an upgrade boards of two versions ask each other how far a member's log was. A name
-// that only one of them knows would read as "nobody remembers more", and an old disk would be started.
+// TestWitnessAnswerOfTheVersionBefore: in an upgrade boards with 0.5.0 and with this version ask each other how far a
+// member's log was. A name that only one of them knows would read as "nobody remembers more", and an old disk would be
+// started.
 func TestWitnessAnswerOfTheVersionBefore(t *testing.T) {
 	const sent = `{"Board":"b","Owners":[{"Member":"77","Board":"a","Life":"a1","Log":{"term":3,"index":900}}],` +
 		`"Saw":["77"],"Others":2}`

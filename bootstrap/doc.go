@@ -22,7 +22,7 @@
 //	memory    how much data and how many clients the boards' memory allows
 //	space     the database quota, compaction and defragmentation
 //	secret    rotating the fleet's secret, and expelling boards
-//	command   which of the operator's commands ([Order]) a board accepts, and unfinished ones
+//	command   which of the operator's commands ([Request]) a board accepts, and unfinished ones
 //	status    what people are told: health, fault tolerance, outages and warnings
 //	sweep     tests that pass every combination of a few values to package judge
 //

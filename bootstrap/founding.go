@@ -313,8 +313,8 @@ func FoundingRefusal(s State) string {
 	return ""
 }
 
-// Founds reports whether the profile and the disk allow this board to take part in founding. The badge publishes the
-// result.
+// Founds reports whether the profile and the disk allow this board to take part in founding. The gossip metadata
+// publishes the result.
 func Founds(w Want, d Disk) bool {
 	return !w.JoinOnly && w.Vote != VoteNever && !inMemory(w, d) && d.Fixed == "" && d.writable()
 }

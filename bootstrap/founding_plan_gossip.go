@@ -9,8 +9,8 @@ import (
 const (
 	// spreadAgain is the minimum interval between two sends of the plan to one board.
 	spreadAgain = 5 * time.Second
-	// spreadMax limits the sends per spreadAgain. Right after a founding no badge shows the plan yet, and every board
-	// would otherwise connect to every other.
+	// spreadMax limits the sends per spreadAgain. Right after a founding no board's gossip metadata shows the plan yet,
+	// and every board would otherwise connect to every other.
 	spreadMax = 4
 )
 
@@ -22,8 +22,8 @@ type Spread struct {
 	told map[string]time.Time
 }
 
-// Next returns the boards that self sends the plan to now. lacking are the living boards whose badges do not show the
-// plan. All are board IDs.
+// Next returns the boards that self sends the plan to now. lacking are the living boards whose gossip metadata does not
+// show the plan. All are board IDs.
 func (s *Spread) Next(now time.Time, self string, lacking []string) (boards []string) {
 	if s.told == nil {
 		s.last, s.told = self, map[string]time.Time{}

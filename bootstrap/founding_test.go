@@ -82,12 +82,12 @@ func foundingRows() []row {
 			"4 boards, enough to create the cluster. Choosing the initial members"},
 		{"found/agreeing two are lower", empty,
 			func(s *State) { enough(s); s.Self.ID = "cc"; s.Settled = t0.Add(-2*proposerStagger + 1) }, Wait, ""},
-		{"found/agreeing its turn", empty, func(s *State) {
+		{"found/agreeing its delay is over", empty, func(s *State) {
 			enough(s)
 			s.Self.ID = "cc"
 			s.Settled = t0.Add(-2 * proposerStagger)
 		}, Propose, ""},
-		{"found/agreeing in a crowd turns are longer", empty, func(s *State) {
+		{"found/agreeing delays are longer with many boards", empty, func(s *State) {
 			s.Want.Boards, s.Self.ID, s.Settled = 21, "b00", t0.Add(-2*proposerStagger)
 			for i := range 20 {
 				s.Peers = append(s.Peers, with(peer(fmt.Sprintf("c%02d", i), byte(i+2)),
@@ -153,7 +153,7 @@ func foundingRows() []row {
 
 // group is a fleet in memory: the real decision and the real founding machines,
 // with slow disks and a network that takes its time. It has no faults; those
-// are explored in package founding. It shows that turns end in a plan.
+// are explored in package founding. It shows that staggered proposals end in a plan.
 type group struct {
 	t      *testing.T
 	now    time.Time
@@ -287,9 +287,9 @@ func (c *group) deliver(m founding.Message) {
 	}
 }
 
-// TestTurnsEndInOnePlan runs fleets up to the largest, on disks up to the
+// TestStaggeredProposalsEndInOnePlan runs fleets up to the largest, on disks up to the
 // slowest, and wants one plan within the time that an owner would wait.
-func TestTurnsEndInOnePlan(t *testing.T) {
+func TestStaggeredProposalsEndInOnePlan(t *testing.T) {
 	for _, tt := range []struct {
 		boards int
 		write  time.Duration

@@ -95,11 +95,11 @@ func StillLooks(s State) bool {
 	return s.Self.PeerURL != "" && (s.Here.IsZero() || s.Now.Sub(s.Here) < peerScanTime)
 }
 
-// maxBacklogWait is how long after its start a board refuses orders because of a gossip backlog. Anyone with the secret
-// can invent boards that never answer, and a stolen board must not avoid expulsion that way.
+// maxBacklogWait is how long after its start a board refuses requests because of a gossip backlog. Anyone with the
+// secret can invent boards that never answer, and a stolen board must not avoid expulsion that way.
 const maxBacklogWait = time.Minute
 
-// BacklogProblem returns why this board cannot yet judge an order that depends on seeing all living boards.
+// BacklogProblem returns why this board cannot yet judge a request that depends on seeing all living boards.
 func BacklogProblem(s State) problem.Problem {
 	if !s.Backlog || lasts(s.Here, s.Now, maxBacklogWait) {
 		return problem.Problem{}
@@ -140,9 +140,9 @@ func decideForeignData(s State) Action {
 		orClaimOrYield(s, problem.DataForeign.Remedy()))
 }
 
-// decideUnownedData handles data without an ownership mark. If this board never started a member, a person put the data
-// there. It most likely belongs to a working cluster that was set up by hand, so the hint must not suggest giving it
-// up.
+// decideUnownedData handles data without an ownership marker. If this board never started a member, a person put the
+// data there. It most likely belongs to a working cluster that was set up by hand, so the hint must not suggest giving
+// it up.
 func decideUnownedData(s State) Action {
 	const say = "cannot tell which board the data directory belongs to: its owner.json is missing or unreadable"
 	if s.Disk.Born && restoredByHand(s) {

@@ -12,7 +12,7 @@ func TestOriginIsNoted(t *testing.T) {
 		base            func() State
 		edit            edit
 		want            Origin
-		claimsToBeFirst bool // on its badge, before anything is on its disk
+		claimsToBeFirst bool // in its gossip metadata, before anything is on its disk
 	}{
 		{"the original notes first", original, same, Origin{Overtaken: true}, false},
 		{"then it says so", original, func(s *State) { s.Disk.Overtaken = true }, Origin{Overtaken: true}, true},
@@ -37,7 +37,7 @@ func TestOriginIsNoted(t *testing.T) {
 			t.Errorf("%s: noted %+v, want %+v", c.name, got, c.want)
 		}
 		if got := Metadata(s, Own{Disk: s.Disk, Fits: MatchSame}).Original; got != c.claimsToBeFirst {
-			t.Errorf("%s: its badge says that it is the original: %v", c.name, got)
+			t.Errorf("%s: its metadata says that it is the original: %v", c.name, got)
 		}
 	}
 }
@@ -54,14 +54,14 @@ func TestOriginDecides(t *testing.T) {
 	}{
 		{"the original waits for the copy", original, func(s *State) { s.Disk.Overtaken = true }, Wait, Twin,
 			"stops using the copied data automatically"},
-		{"then sets its data aside", original, alone, ArchiveData, Twin, "may be missing acknowledged writes"},
+		{"then archives its data", original, alone, ArchiveData, Twin, "may be missing acknowledged writes"},
 		{"not on a list that the copy gave", original, func(s *State) { alone(s); s.Parted = t0 }, Hold, Twin, ""},
 		{"never starts it without a quorum", original, func(s *State) { alone(s); s.Cluster = Cluster{} }, Hold, Twin,
 			"`agent claim`"},
-		{"but by order", original, func(s *State) { alone(s); s.Cluster, s.Request = Cluster{}, RequestClaim }, Claim,
+		{"but on request", original, func(s *State) { alone(s); s.Cluster, s.Request = Cluster{}, RequestClaim }, Claim,
 			Clone, ""},
 		{"the copy ends its etcd", runningCopy, func(s *State) { s.Disk.Copy = true }, Stop, Clone, "copied"},
-		{"and sets its data aside", runningCopy, func(s *State) { s.Disk.Copy, s.Etcd = true, Etcd{Proc: ProcStopped} },
+		{"and archives its data", runningCopy, func(s *State) { s.Disk.Copy, s.Etcd = true, Etcd{Proc: ProcStopped} },
 			ArchiveData, Clone, "copied"},
 		{"a copy that is needed says so", runningCopy, func(s *State) { s.Shadowed = t0.Add(-time.Minute) }, Hold, Twin,
 			"This board has the copied disk"},

@@ -52,7 +52,7 @@ func (s State) watchDuplicateIDs(prev State) State {
 	return s
 }
 
-// IsTwin reports, for the badge, whether another living board shows or recently showed this board's ID.
+// IsTwin reports, for the gossip metadata, whether another living board shows or recently showed this board's ID.
 func IsTwin(s State) bool { return s.duplicated(s.Self.ID) }
 
 // awaitDuplicateCheck waits until it is clear whether this board's ID at another address is a stale gossip entry or a

@@ -16,10 +16,10 @@ func cloned() State {
 func identityRows() []row {
 	request := func(s *State) { s.Request = RequestClaim }
 	return []row{
-		{"clone claimed by order", cloned, request, Claim, "assigning the data"},
-		{"clone that cannot be told, claimed by order", stopped,
+		{"clone claimed on request", cloned, request, Claim, "assigning the data"},
+		{"clone that cannot be told, claimed on request", stopped,
 			func(s *State) { request(s); s.Disk.Hardware = MatchUnknown }, Claim, "assigning the data"},
-		{"clone of nobody knows whom, claimed by order", stopped,
+		{"clone of nobody knows whom, claimed on request", stopped,
 			func(s *State) { request(s); s.Disk.Signature = MatchUnknown }, Claim, "assigning the data"},
 		{"clone claimed before there was time to look", cloned,
 			func(s *State) { request(s); s.Here = t0.Add(-time.Second) }, Wait, "Within a minute, Muster will"},
@@ -55,7 +55,8 @@ func identityRows() []row {
 	}
 }
 
-// TestRowCloneNamesBothWaysOut keeps the order that saves the data before an owner's eyes, and only where it is taken.
+// TestRowCloneNamesBothWaysOut checks that the owner is shown the command that saves the data, but only where the board
+// would accept it.
 func TestRowCloneNamesBothWaysOut(t *testing.T) {
 	for name, c := range map[string]struct {
 		edit  func(*State)
@@ -81,7 +82,7 @@ func TestRowCloneNamesBothWaysOut(t *testing.T) {
 	}
 }
 
-// TestClaimRefusal says when an order to claim is taken, and what refuses it.
+// TestClaimRefusal says when a request to claim is accepted, and what refuses it.
 func TestClaimRefusal(t *testing.T) {
 	for _, tt := range []struct {
 		name string
@@ -110,7 +111,7 @@ func TestClaimRefusal(t *testing.T) {
 		{"another board's data directory", func(s *State) { s.Disk.Signature = MatchOther }, "comes from another " +
 			"board"},
 		{"a disk that cannot be read", func(s *State) { s.Disk.State = DiskUnknown }, "cannot be read"},
-		{"being set aside", func(s *State) { s.Disk.Intent.Do = IntentArchive }, "being moved to the archive"},
+		{"being archived", func(s *State) { s.Disk.Intent.Do = IntentArchive }, "being moved to the archive"},
 		{"no address", func(s *State) { s.Self.PeerURL = "" }, "no IP address"},
 	} {
 		s := cloned()
@@ -158,7 +159,7 @@ func TestWeakHardwareIsRecognised(t *testing.T) {
 	want(s, "another board lives with its ID", MatchOther)
 	// It does not see the original before the others have answered to its new ID.
 	if !StillLooks(s) {
-		t.Error("an order to claim is judged before it has looked for others under its new ID")
+		t.Error("a request to claim is judged before it has looked for others under its new ID")
 	}
 	// From now on it gossips under another ID, and sees the original as any other board.
 	s = at(s, 20*time.Second, func(o *Observation) { o.Peers = append(o.Peers, peer("a", 7)) })

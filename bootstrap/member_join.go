@@ -11,7 +11,7 @@ import (
 // Unready says that a board without data does not run the fleet's settings, and so may not take a seat yet.
 type Unready struct {
 	Why string `json:"Why"` // a clause about this board; "": it is ready
-	// Declines asks the leader to offer no seat. The badge then shows VoteNever.
+	// Declines asks the leader to offer no seat. The gossip metadata then shows VoteNever.
 	Declines bool `json:"Declines"`
 }
 

@@ -11,15 +11,16 @@ import (
 // second to reach all boards, and their local endpoints as long to move the clients.
 const leaveNotice = time.Second
 
-// listPatience is how long an order waits for a fresh member list.
+// listPatience is how long a request waits for a fresh member list.
 const listPatience = 3 * time.Second
 
-// changePatience replaces it for an order to leave while seats change. It covers a read that times out at a removed
+// changePatience replaces it for a request to leave while seats change. It covers a read that times out at a removed
 // member, and a new voter's poll and gossip. The command gives up after 10 s.
 const changePatience = 7 * time.Second
 
-// AwaitsMemberList reports whether an order, given at that time, must be put off until the member list is read again.
-// The list may be some seconds old, and still have a board that has just left. A new voter's badge lags likewise.
+// AwaitsMemberList reports whether a request, made at that time, must be put off until the member list is read again.
+// The list may be some seconds old, and still have a board that has just left. A new voter's gossip metadata lags
+// likewise.
 func AwaitsMemberList(s State, o Request, given time.Time) bool {
 	waited, stale := s.Now.Sub(given), !s.Cluster.AsOf.After(given)
 	switch {
@@ -35,7 +36,7 @@ func AwaitsMemberList(s State, o Request, given time.Time) bool {
 	return waited < listPatience && (stale || len(unhealthyVoters(s)) > 0)
 }
 
-// memberJoins reports whether a member is a learner, or its badge has not yet shown it as a healthy voter.
+// memberJoins reports whether a member is a learner, or its gossip metadata has not yet shown it as a healthy voter.
 func memberJoins(s State) bool {
 	return slices.ContainsFunc(s.Cluster.Members, func(m Member) bool {
 		p := memberPeer(s, m.ID)

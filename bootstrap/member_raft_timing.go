@@ -59,8 +59,8 @@ const (
 	speedUpAfter  = 24 * time.Hour
 )
 
-// FoundingRaftTiming returns the raft timing for a plan that this board proposes, which suits the slowest possible founder.
-// Zero means DefaultRaftTiming.
+// FoundingRaftTiming returns the raft timing for a plan that this board proposes, which suits the slowest possible
+// founder. Zero means DefaultRaftTiming.
 func FoundingRaftTiming(s State) RaftTiming {
 	boards := []Measures{s.TimingInputs.Own}
 	for _, p := range acceptors(s.Observation) {
@@ -94,7 +94,8 @@ func RaftTimingFor(boards []Measures) (p RaftTiming, whole bool) {
 	return 500, whole
 }
 
-// timingUnderLoad is RaftTimingFor with the latencies of etcd's own writes too. A faster timing must be known to suit those.
+// timingUnderLoad is RaftTimingFor with the latencies of etcd's own writes too. A faster timing must be known to suit
+// those.
 func timingUnderLoad(boards []Measures) RaftTiming {
 	var slowest Measures
 	for _, m := range boards {
@@ -104,8 +105,8 @@ func timingUnderLoad(boards []Measures) RaftTiming {
 	return p
 }
 
-// watchTiming updates the fleet's raft timing. The leader chooses the timing and publishes it on its badge. Other
-// boards follow that badge, and keep their stored value while there is none.
+// watchTiming updates the fleet's raft timing. The leader chooses the timing and publishes it in its gossip metadata.
+// Other boards follow that value, and keep their stored value while there is none.
 func (s State) watchTiming(prev State) State {
 	s.RaftTiming = storedTiming(s)
 	s.TooFast, s.TooSlow, s.TimingDiffers = time.Time{}, time.Time{}, time.Time{}
@@ -126,8 +127,8 @@ func (s State) watchTiming(prev State) State {
 	} else if p := s.leaderTiming(); p != 0 {
 		s.RaftTiming = p
 	}
-	s.TimingDiffers = since(prev.TimingDiffers, s.Now, s.Etcd.Proc == ProcRunning && s.TimingInputs.Runs != 0 && s.RaftTiming != 0 &&
-		s.TimingInputs.Runs != s.RaftTiming)
+	s.TimingDiffers = since(prev.TimingDiffers, s.Now, s.Etcd.Proc == ProcRunning && s.TimingInputs.Runs != 0 &&
+		s.RaftTiming != 0 && s.TimingInputs.Runs != s.RaftTiming)
 	return s
 }
 
@@ -164,8 +165,8 @@ func (s State) memberMeasures() []Measures {
 	return all
 }
 
-// leaderTiming returns the timing on the badge of this cluster's leader. During a leader change two badges may show
-// one; if they differ, it returns zero.
+// leaderTiming returns the timing in the gossip metadata of this cluster's leader. During a leader change two boards
+// may show one; if they differ, it returns zero.
 func (s State) leaderTiming() RaftTiming {
 	cluster := s.Disk.Cluster
 	if s.Plan != nil {

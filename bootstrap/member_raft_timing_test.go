@@ -22,7 +22,7 @@ func TestRaftTimingFor(t *testing.T) {
 		{"one card above it", []Measures{{1, 10, 0}, {101, 10, 0}, {1, 10, 0}}, 200, true},
 		{"a slow card", []Measures{{1, 10, 0}, {200, 10, 0}, {1, 10, 0}}, 200, true},
 		{"a very slow card", []Measures{{1, 10, 0}, {201, 10, 0}, {1, 10, 0}}, 500, true},
-		{"slower than every pace", []Measures{{9999, 10, 0}, {1, 10, 0}}, 500, true},
+		{"slower than every timing", []Measures{{9999, 10, 0}, {1, 10, 0}}, 500, true},
 		{"a long way", []Measures{{1, 200, 0}, {1, 200, 0}, {1, 200, 0}}, 200, true},
 		{"around the world", []Measures{{1, 500, 0}, {1, 500, 0}, {1, 500, 0}}, 500, true},
 		{"the slowest of all", []Measures{{150, 10, 0}, {1, 500, 0}}, 500, true},
@@ -36,7 +36,7 @@ func TestRaftTimingFor(t *testing.T) {
 		}
 	}
 	if h, e := RaftTiming(200).Heartbeat(), RaftTiming(200).Election(); h != 200*time.Millisecond || e != 2*time.Second {
-		t.Errorf("a pace of 200 is %v and %v", h, e)
+		t.Errorf("a timing of 200 is %v and %v", h, e)
 	}
 }
 
@@ -74,7 +74,7 @@ func TestFoundingRaftTiming(t *testing.T) {
 	}
 }
 
-// withTiming is a voter that runs at a pace beside two that measured this.
+// withTiming is a voter that runs with this raft timing, beside two voters that measured this sync latency.
 func withTiming(timing RaftTiming, sync int) State {
 	s := voter()
 	s.TimingInputs = TimingInputs{Own: Measures{Sync: 1, Trip: 10}, Kept: timing, Runs: timing}
@@ -171,17 +171,17 @@ func TestRaftTimingIsFollowed(t *testing.T) {
 		{"etcd's own, as in a plan that names none", empty(), []edit{func(s *State) { s.Plan = plan() }}, 100, 0},
 		{"the plan's", empty(), []edit{planned}, 200, 0},
 		{"what was kept stands above the plan", withTiming(500, 1), []edit{planned, shows("b", 0)}, 500, 0},
-		{"the leader's badge", withTiming(100, 1), []edit{shows("b", 200)}, 200, 200},
+		{"the leader's metadata", withTiming(100, 1), []edit{shows("b", 200)}, 200, 200},
 		{"a standby too", standby, []edit{shows("b", 500)}, 500, 500},
-		{"no badge", withTiming(200, 1), []edit{shows("b", 0)}, 200, 0},
-		{"two badges that differ", withTiming(100, 1), []edit{shows("b", 200), shows("c", 500)}, 100, 0},
-		{"two badges that agree", withTiming(100, 1), []edit{shows("b", 200), shows("c", 200)}, 200, 200},
-		{"the badge of a board that is gone", withTiming(100, 1), []edit{shows("b", 200),
+		{"no timing in the metadata", withTiming(200, 1), []edit{shows("b", 0)}, 200, 0},
+		{"two boards that differ", withTiming(100, 1), []edit{shows("b", 200), shows("c", 500)}, 100, 0},
+		{"two boards that agree", withTiming(100, 1), []edit{shows("b", 200), shows("c", 200)}, 200, 200},
+		{"the metadata of a board that is gone", withTiming(100, 1), []edit{shows("b", 200),
 			func(s *State) { s.peer("b").Alive = false }}, 100, 0},
-		{"the badge of another cluster", withTiming(100, 1),
+		{"the metadata of another cluster", withTiming(100, 1),
 			[]edit{shows("b", 200), func(s *State) { s.peer("b").Cluster = "77" }}, 100, 0},
-		{"a pace that etcd does not take", withTiming(100, 1), []edit{shows("b", 5001)}, 100, 0},
-		{"an invalid pace", withTiming(100, 1), []edit{shows("b", -1)}, 100, 0},
+		{"a timing that etcd does not take", withTiming(100, 1), []edit{shows("b", 5001)}, 100, 0},
+		{"an invalid timing", withTiming(100, 1), []edit{shows("b", -1)}, 100, 0},
 		{"the profile's word wins", withTiming(100, 1), []edit{shows("b", 200), func(s *State) { s.TimingInputs.Fixed = true }},
 			100, 0},
 	} {
@@ -221,9 +221,9 @@ func TestPendingRestart(t *testing.T) {
 		name string
 		edit edit
 		etcd bool
-		why  string // "" : no wish
+		why  string // "": no restart is due
 	}{
-		{"at the fleet's pace", func(s *State) { s.TimingInputs.Runs = 200 }, false, ""},
+		{"with the fleet's timing", func(s *State) { s.TimingInputs.Runs = 200 }, false, ""},
 		{"at another one", same, true, "the fleet's heartbeat interval is now 200ms, but this member still uses 100ms"},
 		{"the agent itself is to restart", func(s *State) { s.Restart = RestartRequest{Since: t0, Why: "an upgrade"} },
 			false, "an upgrade"},
@@ -243,7 +243,8 @@ func TestPendingRestart(t *testing.T) {
 	}
 }
 
-// TestOnlyMembersTellTheirTrip: every change of a badge wakes all boards, and the ways of standbys change no pace.
+// TestOnlyMembersTellTheirTrip: every change of the gossip metadata wakes all boards, and the round trips of standbys
+// do not affect the raft timing.
 func TestOnlyMembersTellTheirTrip(t *testing.T) {
 	for disk, want := range map[DiskState]int{DiskMember: 50, DiskEmpty: 0} {
 		o := Own{Disk: Disk{State: disk}, Measures: Measures{Sync: 7, Trip: 50}}

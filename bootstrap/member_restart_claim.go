@@ -2,10 +2,10 @@ package bootstrap
 
 import "time"
 
-// Under NOSPACE etcd grants no lease, yet raising the quota takes a restart of every voter. The voters then take turns
-// by their badges: one claims the turn, and restarts once no other claim has appeared for claimNotice. That is weaker
-// than the lock, because gossip can be later than that. But the cluster takes no writes in any case, and two voters
-// that restart together only interrupt reads.
+// Under NOSPACE etcd grants no lease, yet raising the quota takes a restart of every voter. The voters then coordinate
+// through their gossip metadata: one claims the next restart, and goes ahead once no other claim has appeared for
+// claimNotice. That is weaker than the lock, because gossip can be later than that. But the cluster takes no writes in
+// any case, and two voters that restart together only interrupt reads.
 
 // watchClaim updates Claimed. Of two claims that cross, the one of the lower board ID stays.
 func (s State) watchClaim() State {

@@ -22,8 +22,8 @@ type RestartRequest struct {
 	PowersOff bool `json:"PowersOff,omitempty"`
 }
 
-// RestartLock is this board's view of the restart lock, which lets one voter at a time go down in a rolling restart. The lock
-// is an etcd lease that only one board can be granted.
+// RestartLock is this board's view of the restart lock, which lets one voter at a time go down in a rolling restart.
+// The lock is an etcd lease that only one board can be granted.
 type RestartLock struct {
 	Until   time.Time `json:"Until"`   // the earliest expiry; zero: this board does not hold the lock
 	Unknown bool      `json:"Unknown"` // this board may hold the lock: a previous agent may have acquired it
@@ -46,8 +46,8 @@ var (
 	ErrNoRestartLock = errors.New("etcd cannot grant the restart lock")
 )
 
-// After returns the lock state after etcd has answered TakeRestartLock or ReleaseRestartLock; other verbs change nothing. until is
-// the earliest expiry of a granted lock.
+// After returns the lock state after etcd has answered TakeRestartLock or ReleaseRestartLock; other verbs change
+// nothing. until is the earliest expiry of a granted lock.
 func (t RestartLock) After(do Verb, now, until time.Time, err error) RestartLock {
 	switch {
 	case do != TakeRestartLock && do != ReleaseRestartLock:
@@ -138,7 +138,8 @@ func withRestart(s State, a Action) Action {
 	if !mayRestartNow(s) && s.Cluster.voters() > 1 {
 		if s.Now.Sub(s.RestartLock.Denied) < lockRetry {
 			return waitToRestart(s,
-				say+". The restart is waiting, because "+cmp.Or(s.RestartLock.Why, "another board holds the restart lock"), lockRetry)
+				say+". The restart is waiting, because "+
+					cmp.Or(s.RestartLock.Why, "another board holds the restart lock"), lockRetry)
 		}
 		return Action{Do: TakeRestartLock, Row: RestartAsked, Why: say + ". Requesting the restart lock",
 			Target: s.Disk.Member, Members: s.Cluster.Members, Again: recheckInterval}
@@ -192,7 +193,8 @@ func mentionRestart(s State, a Action) Action {
 
 // waitToRestart waits, and holds after restartPatience.
 func waitToRestart(s State, say string, again time.Duration) Action {
-	a := Action{Do: Wait, Row: RestartAsked, Why: say, WaitsFor: []string{"cluster"}, Again: again}.advise(problem.AgentRestartsSoon.Remedy())
+	a := Action{Do: Wait, Row: RestartAsked, Why: say, WaitsFor: []string{"cluster"}, Again: again}.
+		advise(problem.AgentRestartsSoon.Remedy())
 	switch {
 	case s.Restart.Etcd && !s.OffTrust.IsZero():
 		a = a.advise(rotationRemedy(s).Else(problem.EtcdRestartsSoon.Remedy()))

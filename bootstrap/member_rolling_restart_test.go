@@ -13,14 +13,14 @@ func follower() State {
 	return s
 }
 
-// withLock is the same with the turn.
+// withLock is the same while it holds the restart lock.
 func withLock() State {
 	s := follower()
 	s.RestartLock.Until = t0.Add(time.Minute)
 	return s
 }
 
-// offTiming is the same with an etcd that runs at another pace than the fleet's.
+// offTiming is the same with an etcd that runs with another raft timing than the fleet's.
 func offTiming() State {
 	s := withLock()
 	s.Restart, s.TimingDiffers, s.RaftTiming, s.TimingInputs.Runs = RestartRequest{}, t0.Add(-5*time.Second), 200, 100
@@ -36,18 +36,19 @@ func restartRows() []row {
 		{"restart/asked without an address, on its way down", follower, func(s *State) {
 			s.Self.PeerURL, s.Restart.Down = "", true
 		}, RestartAgent, ""},
-		{"restart/asked in its turn", withLock, nil, RestartAgent, "restart requested"},
-		{"restart/asked another has the turn", follower, func(s *State) { s.RestartLock.Denied = t0.Add(-time.Second) }, Wait,
+		{"restart/asked with the lock", withLock, nil, RestartAgent, "restart requested"},
+		{"restart/asked another has the lock", follower, func(s *State) { s.RestartLock.Denied = t0.Add(-time.Second) }, Wait,
 			"another board holds the restart lock"},
-		{"restart/asked etcd grants no turn", follower,
+		{"restart/asked etcd grants no lock", follower,
 			func(s *State) { s.RestartLock.Denied, s.RestartLock.Why = t0.Add(-time.Second), "etcd has no space" }, Wait,
 			"is installed. The restart is waiting, because etcd has no space"},
-		{"restart/asked etcd grants no turn for long", follower, func(s *State) {
-			s.RestartLock.Denied, s.RestartLock.Why, s.Restart.Since = t0.Add(-time.Second), "etcd has no space", t0.Add(-time.Hour)
+		{"restart/asked etcd grants no lock for long", follower, func(s *State) {
+			s.RestartLock.Denied, s.RestartLock.Why, s.Restart.Since =
+				t0.Add(-time.Second), "etcd has no space", t0.Add(-time.Hour)
 		}, Hold, "etcd has no space"},
-		{"restart/asked asks again", follower, func(s *State) { s.RestartLock.Denied = t0.Add(-2 * time.Second) }, TakeRestartLock,
-			""},
-		{"restart/asked its turn may be over", withLock, func(s *State) { s.RestartLock.Until = t0 }, TakeRestartLock, ""},
+		{"restart/asked asks again", follower, func(s *State) { s.RestartLock.Denied = t0.Add(-2 * time.Second) },
+			TakeRestartLock, ""},
+		{"restart/asked its lock may have expired", withLock, func(s *State) { s.RestartLock.Until = t0 }, TakeRestartLock, ""},
 		{"restart/asked another voter is not healthy", withLock, func(s *State) { s.peer("b").Healthy = false }, Wait,
 			"because b is not healthy"},
 		{"restart/asked another voter is gone", withLock, func(s *State) { s.peer("b").Alive = false }, Wait,
@@ -66,7 +67,7 @@ func restartRows() []row {
 		{"restart/asked the leader goes last", follower,
 			func(s *State) { s.Etcd.Leader, s.peer("c").Restarts = true, true }, Wait,
 			"is the leader and restarts after c"},
-		{"restart/asked the leader that goes last lets the others have its turn", withLock,
+		{"restart/asked the leader that goes last lets the others have the lock", withLock,
 			func(s *State) { s.Etcd.Leader, s.peer("c").Restarts = true, true }, ReleaseRestartLock,
 			"is the leader and restarts after c"},
 		{"restart/asked the leader does so after long too", withLock, func(s *State) {
@@ -110,12 +111,12 @@ func restartRows() []row {
 		}, RestartAgent, ""},
 		{"restart/asked etcd keeps crashing", follower,
 			func(s *State) { s.Etcd = Etcd{Proc: ProcBackoff, RetryAt: t0.Add(time.Minute)} }, RestartAgent, ""},
-		{"restart an order to restart waits while etcd starts", follower, func(s *State) { s.Etcd.Proc = ProcStarting },
+		{"restart a request to restart waits while etcd starts", follower, func(s *State) { s.Etcd.Proc = ProcStarting },
 			Wait, "etcd is starting"},
-		{"restart/asked a board that goes down waits for a member in its turn", withLock, func(s *State) {
+		{"restart/asked a board that goes down waits for a member while it holds the lock", withLock, func(s *State) {
 			s.Restart.Down, s.peer("b").Alive, s.peer("b").Since = true, false, t0.Add(-5*time.Second)
 		}, Wait, "because b is not healthy"},
-		{"restart/asked a board that powers off alone takes its turn", follower, func(s *State) {
+		{"restart/asked a board that powers off alone takes the lock", follower, func(s *State) {
 			s.Restart.Down, s.Restart.PowersOff, s.peer("b").Restarts = true, true, true
 		}, TakeRestartLock, ""},
 		{"restart/asked two of three power off", follower, func(s *State) {
@@ -125,7 +126,7 @@ func restartRows() []row {
 			s.Restart.Down, s.Restart.PowersOff, s.peer("b").PowersOff = true, true, true
 			s.peer("b").Alive, s.peer("b").Since = false, t0.Add(-5*time.Second)
 		}, RestartAgent, "so many voters are powering off"},
-		{"restart/asked a board that reboots while one powers off takes its turn", follower, func(s *State) {
+		{"restart/asked a board that reboots while one powers off takes the lock", follower, func(s *State) {
 			s.Restart.Down, s.peer("b").PowersOff = true, true
 		}, TakeRestartLock, ""},
 		{"restart/asked a board that goes down waits for no dead one", withLock, func(s *State) {
@@ -153,12 +154,13 @@ func restartRows() []row {
 		{"restart/asked one that is stopped waits for its first member list", follower, func(s *State) {
 			s.Restart.Down, s.Restart.Since, s.Cluster = true, t0, Cluster{}
 		}, Wait, "no quorum is reachable"},
-		{"restart/asked a leader that goes down waits for no order of others", withLock, func(s *State) {
+		{"restart/asked a leader that goes down does not wait for others to go first", withLock, func(s *State) {
 			s.Restart.Down, s.Etcd.Leader, s.peer("c").Restarts = true, true, true
 		}, Transfer, ""},
-		{"restart/asked etcd runs at another pace", offTiming, func(s *State) { s.RestartLock = RestartLock{} }, TakeRestartLock,
+		{"restart/asked etcd runs with another timing", offTiming, func(s *State) { s.RestartLock = RestartLock{} },
+			TakeRestartLock,
 			"the fleet's heartbeat interval is now 200ms, but this member still uses 100ms. Requesting the restart lock"},
-		{"restart/asked etcd alone in its turn", offTiming, nil, RestartEtcd, "etcd on this board needs to restart"},
+		{"restart/asked etcd alone with the lock", offTiming, nil, RestartEtcd, "etcd on this board needs to restart"},
 		{"restart/asked etcd alone is no reason for a person", offTiming, func(s *State) {
 			s.peer("b").Healthy, s.TimingDiffers = false, t0.Add(-time.Hour)
 		}, Wait, "because b is not healthy"},
@@ -167,37 +169,38 @@ func restartRows() []row {
 		{"restart/asked the agent comes before etcd alone", offTiming,
 			func(s *State) { s.Restart = RestartRequest{Since: t0, Why: "version 2 is installed"} }, RestartAgent,
 			"version 2"},
-		{"restart another pace is nothing without a quorum", offTiming, func(s *State) { s.Etcd.Quorum = QuorumLost },
+		{"restart another timing is nothing without a quorum", offTiming, func(s *State) { s.Etcd.Quorum = QuorumLost },
 			Wait, "waiting for a leader"},
-		{"restart another pace is nothing to a learner", offTiming,
+		{"restart another timing is nothing to a learner", offTiming,
 			func(s *State) { s.Etcd.Learner, s.RestartLock = true, RestartLock{} }, Wait, "as a learner"},
-		{"restart another pace is nothing to a single voter", offTiming,
+		{"restart another timing is nothing to a single voter", offTiming,
 			func(s *State) { s.Cluster, s.RestartLock = list("a"), RestartLock{} }, Wait, "is running as a voter"},
-		{"idle/no-address stands above another pace", offTiming,
+		{"idle/no-address stands above another timing", offTiming,
 			func(s *State) { s.Self.PeerURL, s.Self.Address = "", "" }, Wait, "no IP address"},
-		{"leave stands above another pace", offTiming,
+		{"leave stands above another timing", offTiming,
 			func(s *State) { s.Disk.Intent.Do, s.peer("b").Healthy = IntentLeave, false }, Wait, "asked to leave"},
-		{"restart at the fleet's pace gives its turn back", offTiming, func(s *State) { s.TimingDiffers = time.Time{} },
+		{"restart with the fleet's timing releases the lock", offTiming, func(s *State) { s.TimingDiffers = time.Time{} },
 			ReleaseRestartLock, "is running as a voter"},
-		{"moved stands above an order to restart", withLock, func(s *State) { s.Self.PeerURL = "https://10.0.0.9:2380" },
+		{"moved stands above a request to restart", withLock,
+			func(s *State) { s.Self.PeerURL = "https://10.0.0.9:2380" },
 			Stop, "this board moved"},
-		{"restart gives its turn back", withLock, func(s *State) { s.Restart = RestartRequest{} }, ReleaseRestartLock,
+		{"restart releases the lock", withLock, func(s *State) { s.Restart = RestartRequest{} }, ReleaseRestartLock,
 			"is running as a voter"},
 		{"restart gives back what an agent before this one took, if it did", withLock,
 			func(s *State) { s.Restart, s.RestartLock = RestartRequest{}, RestartLock{Unknown: true} }, ReleaseRestartLock,
 			"is running as a voter"},
 		{"restart gives back a lock that a new leader may have renewed", withLock,
-			func(s *State) { s.Restart, s.RestartLock = RestartRequest{}, RestartLock{Until: t0.Add(-time.Minute)} }, ReleaseRestartLock,
-			"is running as a voter"},
+			func(s *State) { s.Restart, s.RestartLock = RestartRequest{}, RestartLock{Until: t0.Add(-time.Minute)} },
+			ReleaseRestartLock, "is running as a voter"},
 		{"restart does not ask all the time", withLock, func(s *State) {
 			s.Restart, s.RestartLock = RestartRequest{}, RestartLock{Unknown: true, Denied: t0.Add(-time.Second)}
 		}, Wait, "is running as a voter"},
 		{"restart does so once it is well", withLock, func(s *State) {
 			s.Restart, s.RestartLock, s.Etcd.Quorum = RestartRequest{}, RestartLock{Unknown: true}, QuorumLost
 		}, Wait, "waiting for a leader"},
-		{"restart/asked asks for a turn that it may have", follower, func(s *State) { s.RestartLock.Unknown = true }, TakeRestartLock,
-			"Requesting the restart lock"},
-		{"restart keeps its turn until it is well", withLock,
+		{"restart/asked asks for a lock that it may have", follower, func(s *State) { s.RestartLock.Unknown = true },
+			TakeRestartLock, "Requesting the restart lock"},
+		{"restart keeps the lock until it is well", withLock,
 			func(s *State) { s.Restart, s.Etcd.Quorum = RestartRequest{}, QuorumLost }, Wait, "waiting for a leader"},
 	}
 }

@@ -64,8 +64,8 @@ func PathRefusal(s State, member string) string {
 	return disconnectedWithout(s, member, s.Cluster.voters())
 }
 
-// disconnectedWithout returns why the other voters that run, though enough, are no quorum of so many seats; or "". Unlike the
-// margin it believes a report that may be stale, which costs a wait of one probe.
+// disconnectedWithout returns why the other voters that run, though enough, are no quorum of so many seats; or "".
+// Unlike the margin it believes a report that may be stale, which costs a wait of one probe.
 func disconnectedWithout(s State, goes string, seats int) string {
 	if own := findMember(s.Cluster.Members, goes); own == nil || own.Learner {
 		return ""

@@ -141,7 +141,7 @@ func lifeRows() []row {
 			s.Etcd.Leader, s.Row, s.Since = false, Leave, s.Now.Add(-leaveNotice)
 		}, Remove, "Removing its etcd member"},
 		{"removed ends etcd to leave", leaving, func(s *State) { s.Cluster = list("b", "c") }, Stop, "has removed"},
-		{"leave sets its data aside", leaving, func(s *State) { s.Cluster, s.Etcd.Proc = list("b", "c"), ProcStopped },
+		{"leave archives its data", leaving, func(s *State) { s.Cluster, s.Etcd.Proc = list("b", "c"), ProcStopped },
 			ArchiveData, "completes leaving"},
 		{"leave not without the others", leaving,
 			func(s *State) { s.peer("b").Alive, s.peer("c").Healthy = false, false }, Wait,
@@ -159,7 +159,7 @@ func lifeRows() []row {
 		{"recover looks for the old cluster first after a power cut", lonelyVoter, func(s *State) {
 			s.Disk.Intent, s.Etcd.Proc, s.Here = recovery(), ProcStopped, t0
 		}, Wait, "whether the old cluster is still running"},
-		{"idle/no-address an order to recover waits", lonelyVoter, func(s *State) {
+		{"idle/no-address a request to recover waits", lonelyVoter, func(s *State) {
 			s.Disk.Intent, s.Etcd.Proc, s.Here, s.Self.PeerURL = recovery(), ProcStopped, long, ""
 		}, Wait, "no IP address"},
 		{"stale-data of an earlier generation waits for the present one", stopped, func(s *State) {
@@ -180,7 +180,7 @@ func lifeRows() []row {
 			p.Healthy, p.Role, p.Cluster, p.Member, p.Keys = true, "voter", clusterID(&next), "99", KeysSome
 			s.Other = Cluster{AsOf: t0, ID: clusterID(&next), Members: list("a").Members}
 		}, ArchiveData, "now uses cluster"},
-		{"stale-data of a cluster that still runs elsewhere gives way only by order", stopped, func(s *State) {
+		{"stale-data of a cluster that still runs elsewhere gives way only on request", stopped, func(s *State) {
 			next := NextPlan(*s, s.Plan.Founders[1], "next")
 			s.Founding.Rival, s.Disk.Watched, s.Cluster = &next, false, Cluster{}
 			s.Peers = slices.Clone(s.Peers)

@@ -9,8 +9,8 @@ import (
 	"muster/internal/release"
 )
 
-// metadataFormat is the badge format that this version writes and fully understands. A badge without a format has format
-// 1. docs/dev/formats.md says when to raise it.
+// metadataFormat is the format of gossip metadata that this version writes and fully understands. Metadata without a
+// format has format 1. docs/dev/formats.md says when to raise it.
 const metadataFormat = 1
 
 // newerFile holds a board whose state directory has a file that only a newer version may use.
@@ -34,7 +34,7 @@ func withVersionGuard(s State, a Action) Action {
 	return a
 }
 
-// newerBoards warns of living boards whose badges have a newer format.
+// newerBoards warns of living boards whose gossip metadata has a newer format.
 func newerBoards(s State) []problem.Problem {
 	why := newerMetadata(s)
 	if why == "" {
@@ -45,7 +45,7 @@ func newerBoards(s State) []problem.Problem {
 		Because(problem.InstallSameVersion.Remedy()))
 }
 
-// newerMetadata names the living boards whose badges have a newer format; "" if there are none.
+// newerMetadata names the living boards whose gossip metadata has a newer format; "" if there are none.
 func newerMetadata(s State) string {
 	var boards []string
 	for i := range s.Peers {

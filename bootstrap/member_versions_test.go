@@ -48,7 +48,7 @@ func etcdVersionRows() []row {
 		}), Hold, "was upgraded to a newer etcd"},
 		{"etcd-version the seat is lost meanwhile", stopped, wrote("3.8.0", 7, unlisted), Hold, "downgrade"},
 		{"etcd-version a skipped version", stopped, wrote("3.7.0", 9), Hold, "cannot skip a minor version"},
-		{"etcd-version given up by order", stopped, wrote("3.8.0", 7, func(s *State) { s.Request = RequestYield }), ArchiveData,
+		{"etcd-version given up on request", stopped, wrote("3.8.0", 7, func(s *State) { s.Request = RequestYield }), ArchiveData,
 			"Moving any data to the archive"},
 		{"leave with newer data, once the seat is gone", stopped, wrote("3.8.0", 7, unlisted, func(s *State) {
 			s.Disk.Intent.Do = IntentLeave
@@ -101,9 +101,9 @@ func newerRows() []row {
 			s.Peers, s.Settled = []Peer{peer("b", 2), peer("c", 3), peer("d", 4)}, t0
 			newer(s)
 		}, Hold, say},
-		{"restart beside a newer badge", stopped, func(s *State) { s.Cluster = list("a", "b", "c"); newer(s) }, Start,
+		{"restart beside newer metadata", stopped, func(s *State) { s.Cluster = list("a", "b", "c"); newer(s) }, Start,
 			"is using the data on its disk"},
-		{"restart/asked for the upgrade beside a newer badge", voter, func(s *State) {
+		{"restart/asked for the upgrade beside newer metadata", voter, func(s *State) {
 			s.Cluster.Members, s.Restart = s.Cluster.Members[:1], RestartRequest{Since: t0, Why: "upgraded"}
 			newer(s)
 		}, RestartAgent, ""},

@@ -10,11 +10,12 @@ const (
 	nearPercent = 80
 	// clearPercent is the part of a capacity below which the warnings of keys and data end at once.
 	clearPercent = 70
-	// strainHold is how long a badge keeps a load that has fallen. Each change of a badge wakes all boards.
+	// strainHold is how long the gossip metadata keeps a load that has fallen. Each change of the metadata wakes all
+	// boards.
 	strainHold = 30 * time.Second
 )
 
-// LoadSigns is what a badge says about its member's load.
+// LoadSigns is what a board's gossip metadata says about its member's load.
 type LoadSigns int
 
 // The signs, as bits. Those named Near have passed nearPercent.
@@ -29,7 +30,7 @@ const (
 	HalfData // the data has passed half of the capacity, so that the quota begins to matter
 )
 
-// Strain is a member's load as its badge shows it: it rises at once, and falls after strainHold.
+// Strain is a member's load as its gossip metadata shows it: it rises at once, and falls after strainHold.
 type Strain struct {
 	Signs  LoadSigns `json:"Signs"`
 	FanOut int64     `json:"FanOut"`

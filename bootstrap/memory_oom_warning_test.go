@@ -29,7 +29,7 @@ func TestOutOfMemory(t *testing.T) {
 			}
 		}
 		if shown := Metadata(s, Own{}).OutOfMemory; got != tt.want || shown != strings.HasSuffix(tt.want, " me") {
-			t.Errorf("%s: %q, want %q; on the badge: %v", tt.name, got, tt.want, shown)
+			t.Errorf("%s: %q, want %q; in the metadata: %v", tt.name, got, tt.want, shown)
 		}
 	}
 }

@@ -99,7 +99,7 @@ func (s State) possibleNeed() MemoryNeed {
 // farLess reports whether a is known to be a smaller class of memory than b. Boards of one model differ by some MiB.
 func farLess(a, b int64) bool { return a > 0 && a < b-b/8 }
 
-// memoryOf returns a board's memory in MiB; 0: unknown. A member's full badge omits it.
+// memoryOf returns a board's memory in MiB; 0: unknown. A member omits it when its gossip metadata is full.
 func memoryOf(p Peer, hosts []MemberHost) int64 {
 	if i := slices.IndexFunc(hosts, func(h MemberHost) bool { return h.Member == p.Member }); i >= 0 {
 		return cmp.Or(p.MemoryMiB, hosts[i].MemoryMiB)
@@ -127,7 +127,7 @@ func causesRefusals(s State, need MemoryNeed, mib int64) bool {
 }
 
 // tooSmall reports whether a standby gets no seat because of its memory. Only members know the data, so the other
-// boards go by their badges.
+// boards go by the members' gossip metadata.
 func tooSmall(s State, p Peer) bool {
 	if s.Etcd.Proc == ProcRunning {
 		return causesRefusals(s, s.seatNeed(), p.MemoryMiB)
@@ -137,7 +137,7 @@ func tooSmall(s State, p Peer) bool {
 	})
 }
 
-// largestTooSmall returns the value of Peer.TooSmallMiB. The need itself would change the badge too often.
+// largestTooSmall returns the value of Peer.TooSmallMiB. The need itself would change the gossip metadata too often.
 func largestTooSmall(s State) (mib int64) {
 	for _, p := range s.Peers {
 		if Healthy(s) && p.Alive && p.Role == "standby" && p.MemoryMiB > mib && tooSmall(s, p) {

@@ -108,7 +108,7 @@ func TestSeatsGoByMemory(t *testing.T) {
 		"whatever profiles prefer": {voter, []edit{swapped, func(s *State) {
 			s.peer("b").Vote, s.peer("c").Preferences = VoteRather, "others"
 		}, noted}, Add, forMemory},
-		"though its badge is full": {voter, []edit{swapped, withMiB(0, "b"), func(s *State) {
+		"though its metadata is full": {voter, []edit{swapped, withMiB(0, "b"), func(s *State) {
 			s.MemberHosts = []MemberHost{{Member: memberID("b"), Board: "b", Life: "b1", MemoryMiB: 256}}
 		}, noted}, Add, forMemory},
 		"a small leader hands over": {voter, []edit{withMiB(256, "a"), withMiB(4096, "d"), noted}, Transfer, forMemory},

@@ -146,11 +146,11 @@ func listedURL(s State) string {
 	return f.PeerURL
 }
 
-// strayAfter is how long a healthy member's badge must differ from the local member list before this board reports the
-// difference. A member that moves updates the quorum within seconds.
+// strayAfter is how long a healthy member's gossip metadata must differ from the local member list before this board
+// reports the difference. A member that moves updates the quorum within seconds.
 const strayAfter = 10 * time.Second
 
-// watchStray tracks one healthy member whose badge differs from the local member list.
+// watchStray tracks one healthy member whose gossip metadata differs from the local member list.
 func (s State) watchStray(prev State) State {
 	s.Stray = Stray{}
 	if s.Etcd.Proc != ProcRunning || s.Etcd.Quorum != QuorumHeld {

@@ -32,7 +32,7 @@ type Port struct {
 }
 
 // blockedFor is how long a port must fail before a warning. A restarting etcd reopens its ports within seconds, and its
-// badge lags as much.
+// gossip metadata lags as much.
 const blockedFor = 15 * time.Second
 
 // Compare orders ports by number, then by board.

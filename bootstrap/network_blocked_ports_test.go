@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// networked is a voter whose peers' badges name all their ports.
+// networked is a voter whose peers publish all their ports in their gossip metadata.
 func networked() State {
 	s := voter()
 	for i := range s.Peers {
@@ -112,7 +112,7 @@ func TestClientPortWithoutLeaderIsNoLoss(t *testing.T) {
 	}
 }
 
-// Doctor takes these for blocked where a busy board's survey is missing.
+// Doctor takes these for blocked where a busy board's connectivity check is missing.
 func TestOnlyLastingFailuresAreReported(t *testing.T) {
 	s, port := seenFrom("a"), Port{Board: "b", Number: 7946, Loss: LossUDP}
 	s.Blocked = []Port{port}

@@ -47,7 +47,7 @@ func (s State) watchLinks(prev State) State {
 			s.Lossy[p.ID] = at
 		}
 	}
-	// By badges alone, because raft's view of a follower flickers over such a link.
+	// This uses only gossip metadata, because raft's view of a follower flickers over such a link.
 	s.BetterLink = since(prev.BetterLink, s.Now, s.Etcd.Leader && s.Link == LinkLossy &&
 		slices.ContainsFunc(s.Peers, func(p Peer) bool { return p.Alive && p.Link == LinkSound }))
 	return s

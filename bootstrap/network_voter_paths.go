@@ -10,9 +10,9 @@ import (
 )
 
 // A cluster works while its leader reaches a quorum, so a blocked path between two followers does no harm until the
-// leader fails. Only those two can see it. Each therefore shows on its badge which voters it does not reach.
+// leader fails. Only those two can see it. Each therefore shows in its gossip metadata which voters it does not reach.
 
-// memberTail is how many digits of a member ID name it on a badge. A clash can only lower a margin.
+// memberTail is how many digits of a member ID name it in gossip metadata. A clash can only lower a margin.
 const memberTail = 4
 
 func tailOfMember(member string) string { return member[max(len(member)-memberTail, 0):] }

@@ -17,7 +17,7 @@ type wired struct {
 	voters  int
 	blocked []string // "ab": a does not reach b
 	hidden  bool     // gossip does not show a board that is not reached either
-	older   string   // the boards whose badges say nothing of their paths
+	older   string   // the boards whose gossip metadata says nothing about their paths
 }
 
 func (w wired) names() []string { return strings.Split("abcdefg"[:w.voters], "") }
@@ -28,7 +28,7 @@ func (w wired) metadata(board string) Peer {
 	return p
 }
 
-// view returns what a board knows after a minute, with the badges that the voters show by then.
+// view returns what a board knows after a minute, with the gossip metadata that the voters show by then.
 func (w wired) view(board string) State {
 	return w.folded(board, func(other string) string {
 		if strings.Contains(w.older, other) {
@@ -150,7 +150,7 @@ func TestNoBoardOverstatesTheMargin(t *testing.T) {
 }
 
 func TestARestartBlocksNoPath(t *testing.T) {
-	// b has probed c while c was off, and its badge still says so.
+	// b has probed c while c was off, and its gossip metadata still says so.
 	s := wired{voters: 3, blocked: []string{"bc"}, hidden: true}.view("a")
 	s.peer("c").Since, s.Severed = s.Now, nil
 	if s = after(s, blockedFor-time.Second); mayFail(s) != 1 || len(s.Warnings) > 0 {

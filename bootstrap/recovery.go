@@ -39,7 +39,7 @@ func recoverProblem(s State) problem.Problem {
 		return problem.QuorumLately.Refuses(fmt.Sprintf("the cluster still had a quorum %s ago",
 			s.Now.Sub(s.Cluster.AsOf).Round(time.Second)))
 	case healthySeen(s):
-		// Gossip shows the last badge of a board without power until it gives the board up.
+		// Gossip shows the last metadata of a board without power until it gives the board up.
 		return problem.QuorumLately.Refuses("this board cannot reach a quorum, but another member still had a leader " +
 			"when it last reported")
 	case !lasts(s.Leaderless, s.Now, lostAfter):
@@ -259,7 +259,7 @@ func continueRecovery(s State) Action {
 }
 
 // otherRecoverer names another board that is making or has made a new cluster, or returns "". If two boards got the
-// order at the same time, the lower ID continues.
+// request at the same time, the lower ID continues.
 func otherRecoverer(s State) string {
 	for _, p := range s.Peers {
 		made := hasSuccessor(s) && p.Healthy && p.Cluster == clusterID(s.Founding.Rival)
@@ -289,6 +289,6 @@ func NextPlan(s State, f founding.Founder, token string) founding.Plan {
 	return next
 }
 
-// RecoversByProfile reports whether this board orders a recovery in the owner's name (`heal.recover: proven`). Every
-// surviving board does, and the board with the newest source carries the order out once.
+// RecoversByProfile reports whether this board requests a recovery in the owner's name (`heal.recover: proven`). Every
+// surviving board does, and the board with the newest source carries it out once.
 func RecoversByProfile(s State) bool { return s.Want.RecoverProven && LostForGood(s) }

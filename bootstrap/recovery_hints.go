@@ -8,8 +8,8 @@ import (
 	"muster/internal/problem"
 )
 
-// snapshotRemedy says how to go on from a snapshot when no living board has data. It returns no remedy where such an
-// order would be refused.
+// snapshotRemedy says how to go on from a snapshot when no living board has data. It returns no remedy where such a
+// request would be refused.
 func snapshotRemedy(s State) problem.Remedy {
 	s.Succession = Succession{}
 	s.Gone = mayHoldData(s)

@@ -182,7 +182,7 @@ func absentHosts(s State) []string {
 }
 
 // allDataLost holds if no known board can bring the cluster's data back: every member host is alive without the data,
-// and no badge shows any. It returns false while one of the hosts is merely off.
+// and no board's gossip metadata shows any. It returns false while one of the hosts is merely off.
 func allDataLost(s State) (Action, bool) {
 	var names []string
 	for _, o := range memberHosts(s) {

@@ -11,8 +11,8 @@ import (
 	"muster/internal/quote"
 )
 
-// A restore makes a new cluster from a snapshot, by order. In recovery_restore_file.go a snapshot file beside the
-// profile gives the same order.
+// A restore makes a new cluster from a snapshot, on request. A snapshot file beside the profile has the same effect
+// (recovery_restore_file.go).
 
 // snapshotRefusal returns why the snapshot s.From must not become the new cluster: it is missing, or of another fleet.
 func snapshotRefusal(s State) problem.Problem {
@@ -122,7 +122,7 @@ func survivorsRefusal(s State) problem.Problem {
 }
 
 // replaceRefusal refuses if a snapshot must not replace a cluster that has worked lately. Only s.Written comes from a
-// read that was made for this order.
+// read that was made for this request.
 func replaceRefusal(s State) problem.Problem {
 	other := peerWithOtherData(s, ownCluster(s))
 	switch {
@@ -223,9 +223,9 @@ func continueRestore(s State) Action {
 	return a
 }
 
-// fenceIfEmpty ensures that the restore loses no write that the order has not accounted for: either there is no other
+// fenceIfEmpty ensures that the restore loses no write that the request has not accounted for: either there is no other
 // data, or it was ranked and has no quorum, or the cluster is empty and fenced. It returns false once the restore can
-// proceed. A cluster may appear at any time, because other boards may have been founding one when the order arrived.
+// proceed. A cluster may appear at any time, because other boards may have been founding one when the request arrived.
 func fenceIfEmpty(s State, say string) (Action, bool) {
 	wait := Action{Do: Wait, Row: Recover, WaitsFor: []string{"cluster"}, Again: recheckInterval}
 	ranked := s.Disk.Intent.OverSurvivors
@@ -269,7 +269,7 @@ func RestoredPlan(s State, f founding.Founder, token string, generation uint64, 
 	next := NextPlan(s, f, token)
 	next.Generation, next.Displaces = max(next.Generation, generation), s.Disk.Intent.Displaces
 	if s.Disk.Intent.FromFile() {
-		// No order has told those clusters to give way, and one of them may still work somewhere.
+		// No command has told those clusters to give way, and one of them may still work somewhere.
 		clusters = nil
 	}
 	known := slices.DeleteFunc(next.Former, func(id string) bool { return id == "" })

@@ -7,7 +7,7 @@ import (
 	"muster/internal/problem"
 )
 
-// A snapshot file beside the profile is the owner's order to start the fleet with that data. Blank boards agree on a
+// A snapshot file beside the profile is the owner's request to start the fleet with that data. Blank boards agree on a
 // plan as usual, so the file takes effect only where a founding would. That plan names a restorer, and no board starts
 // etcd from it. The restorer makes the next generation from its file, and the other boards join that.
 

@@ -84,7 +84,7 @@ func restoreRows() []row {
 			"is off"},
 		{"found/waiting for a newer file that went off", blankFleet,
 			edits(hasFile, showsFile("d", 163), off("d", time.Hour)), Wait, "is off"},
-		{"found/waiting for an order elsewhere", blankFleet, func(s *State) { s.peer("d").State = Recover }, Wait,
+		{"found/waiting for a request elsewhere", blankFleet, func(s *State) { s.peer("d").State = Recover }, Wait,
 			"d is creating the cluster"},
 		{"found/agreeing with a damaged file and a sound one", blankFleet, edits(damagedFile, showsFile("d", 162)),
 			Propose, ""},

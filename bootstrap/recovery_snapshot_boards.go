@@ -10,7 +10,8 @@ func KeeperPlace(s State, n int) int {
 	if !keepsSnapshots(own) {
 		return -1
 	}
-	// Each zone has a turn before any has a second one. Boards with different profiles could not agree on the zones.
+	// Each zone gets one place before any gets a second one. Boards with different profiles could not agree on the
+	// zones.
 	zoned := s.Want.Zones != "" && len(preferOthers(s)) == 0
 	boards, ahead := map[int]int{}, map[int]int{}
 	for _, p := range s.Peers {
@@ -24,9 +25,9 @@ func KeeperPlace(s State, n int) int {
 			}
 		}
 	}
-	place, turn := 0, ahead[s.Want.Zone]
+	place, round := 0, ahead[s.Want.Zone]
 	for zone, all := range boards {
-		if place += min(all, turn); ahead[zone] > turn {
+		if place += min(all, round); ahead[zone] > round {
 			place++
 		}
 	}

@@ -53,7 +53,8 @@ func TestNewestSource(t *testing.T) {
 			s.Ledger.Rescues[0].Applied = LogPosition{3, 110}
 		}}, "d/0002-51", ""},
 		"this board has the snapshot too": {[]edit{keeperOff, func(s *State) {
-			s.Kept = []KeptSnapshot{{Name: "0007-51", Cluster: planID(), Revision: 51, Verified: true, Applied: LogPosition{3, 110}}}
+			s.Kept = []KeptSnapshot{{Name: "0007-51", Cluster: planID(), Revision: 51, Verified: true,
+				Applied: LogPosition{3, 110}}}
 		}}, "a/0007-51", ""},
 
 		"its board is offline": {[]edit{keeperOff}, "a/",

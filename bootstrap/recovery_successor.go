@@ -180,7 +180,7 @@ func checkSuccessor(s State) (Action, bool) {
 	}
 	e := tallyKnownVoters(s)
 	if e.on > e.voters/2 && s.Request != RequestYield {
-		return Action{}, false // the usual rows say what keeps these voters apart
+		return Action{}, false // the usual rows say why these voters do not reach each other
 	}
 	return awaitChoice(s, fmt.Sprintf("this board's cluster %s has no quorum. Cluster %s was restored from an "+
 		"earlier state of it, but this board will not join it automatically, because it may be only a test of a backup",

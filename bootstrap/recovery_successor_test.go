@@ -72,7 +72,8 @@ func TestSuccessor(t *testing.T) {
 	passedOn.Token = founding.RecoveryToken(older.Token)
 	seatsMoved := func(s *State) {
 		for _, board := range []string{"b", "c"} {
-			s.MemberHosts = append(s.MemberHosts, MemberHost{Member: memberID(board), Board: board, Life: board + "1", Removed: true},
+			s.MemberHosts = append(s.MemberHosts,
+				MemberHost{Member: memberID(board), Board: board, Life: board + "1", Removed: true},
 				MemberHost{Member: board + "0", Board: "after " + board, Life: "1"})
 		}
 		if s.Disk.State == DiskMember {
@@ -134,7 +135,7 @@ func TestSuccessor_NoDelay(t *testing.T) {
 	}
 }
 
-// TestSuccessor_TheOwnerDecides: a board without a quorum names both ways out, and takes the orders for them.
+// TestSuccessor_TheOwnerDecides: a board without a quorum names both ways out, and accepts the command for either.
 func TestSuccessor_TheOwnerDecides(t *testing.T) {
 	alone := leaderlessVoter()
 	alone.Peers = nil
@@ -145,7 +146,7 @@ func TestSuccessor_TheOwnerDecides(t *testing.T) {
 			t.Errorf("%+v", a)
 		}
 		if s.Request = RequestYield; yieldProblem(s).Text() != "" || Decide(s).Do != want {
-			t.Errorf("after the order: %q, %+v", yieldProblem(s).Text(), Decide(s))
+			t.Errorf("after the request: %q, %+v", yieldProblem(s).Text(), Decide(s))
 		}
 	}
 	meets(trialPlan())(&alone)
@@ -172,7 +173,7 @@ func TestSuccessor_TheWayBack(t *testing.T) {
 		t.Errorf("%+v", a)
 	}
 	if s.Request = RequestYield; yieldProblem(s).Text() != "" || Decide(s).Plan != s.Founding.Rival {
-		t.Errorf("after the order: %q, %+v", yieldProblem(s).Text(), Decide(s))
+		t.Errorf("after the request: %q, %+v", yieldProblem(s).Text(), Decide(s))
 	}
 }
 

@@ -23,7 +23,7 @@ func TestRecoverRefusal(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		edits []edit
-		want  string // "" for an order that is taken
+		want  string // "" for a request that is accepted
 	}{
 		"two live on with other disks":    {[]edit{replaced("b"), replaced("c")}, ""},
 		"one does, the other may be back": {[]edit{replaced("b"), off("c")}, "c may have newer data"},
@@ -147,7 +147,7 @@ func TestSurvives(t *testing.T) {
 	}
 }
 
-// TestRecover_OneOfTwo: two boards that were given the order at the same moment make one new cluster.
+// TestRecover_OneOfTwo: two boards that received the request at the same moment make one new cluster.
 func TestRecover_OneOfTwo(t *testing.T) {
 	s := lonelyVoter()
 	s.Disk.Intent, s.Here = recovery(), t0.Add(-time.Hour)

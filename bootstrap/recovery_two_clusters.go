@@ -59,7 +59,7 @@ func decideTwoClusters(s State) Action {
 			return awaitDisplacedPeer(s, p)
 		}
 		if s.Founding.Rival == nil && p.Plan != "" && s.Now.Sub(s.Rivaled) < twoClustersAfter {
-			// The badge arrives before the plan, which may say that this cluster was replaced.
+			// The gossip metadata arrives before the plan, which may say that this cluster was replaced.
 			return Action{Do: Wait, Row: TwoClusters, Why: say + ". Waiting for the other cluster's bootstrap plan " +
 				"(its list of initial members) to arrive",
 				WaitsFor: []string{"plan"}, Again: recheckInterval}

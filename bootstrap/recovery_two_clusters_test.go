@@ -54,7 +54,7 @@ func clustersRows() []row {
 		{"two-clusters pledged, the others follow", unwritten,
 			func(s *State) { s.Disk.Intent, s.Row, s.Since = pledge(), TwoClusters, t0 }, Wait,
 			"other boards to switch too"},
-		{"two-clusters by order", unwritten, func(s *State) { s.Request, s.Cluster.Keys = RequestYield, KeysSome }, Stop,
+		{"two-clusters on request", unwritten, func(s *State) { s.Request, s.Cluster.Keys = RequestYield, KeysSome }, Stop,
 			"two clusters: this board is in cluster"},
 		{"two-clusters nothing here, and the founders have other disks", desertedBoard,
 			func(s *State) { s.Self.Life, s.Disk = "a2", empty().Disk }, TakePlan, "This board is switching to cluster"},

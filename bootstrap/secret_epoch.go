@@ -13,7 +13,8 @@ import (
 type Epoch struct {
 	Secret string `json:"secret" gossip:"8"` // name of the present secret
 	Phase  Phase  `json:"phase,omitempty" gossip:"+"`
-	// Next is the number of the last rotation order, 8 hex digits, followed by the next secret's name; "": no order.
+	// Next is the ID of the latest rotation: its number in 8 hex digits, followed by the next secret's name. It is ""
+	// if there is none.
 	Next string `json:"next,omitempty" gossip:"*"`
 	// Finish says that the owner wants the present secret dropped as soon as all boards use the next one.
 	Finish bool `json:"finish,omitempty"`
@@ -30,7 +31,7 @@ const (
 	PhaseSpeaks              // accepts both secrets, and uses the next one
 )
 
-// noSecret is the secret name in an order that cancels the previous order.
+// noSecret is the secret name in a rotation ID that cancels the previous rotation.
 const noSecret = "--------"
 
 // Coming returns the name of the next secret, or "".
@@ -53,8 +54,8 @@ func (e Epoch) Used() string {
 }
 
 // Behind returns the epoch at which a board that missed a rotation continues. other is a peer's epoch, and replaced is
-// the order by which that peer replaced this board's secret, or "". The result is false if the board missed nothing:
-// the others wait for every board that they see.
+// the ID of the rotation in which that peer replaced this board's secret, or "". The result is false if the board
+// missed nothing: the others wait for every board that they see.
 func (e Epoch) Behind(other Epoch, replaced string) (Epoch, bool) {
 	switch {
 	case replaced != "":
@@ -74,8 +75,8 @@ func (e Epoch) Trusts() string {
 	return e.Secret + "," + e.Coming()
 }
 
-// WithNext makes secret the next one; "" cancels the pending one. The higher order number wins, so a board never returns
-// to a secret that it has dropped, and a stale view never overestimates a peer's progress.
+// WithNext makes secret the next one; "" cancels the pending one. The higher rotation number wins, so a board never
+// returns to a secret that it has dropped, and a stale view never overestimates a peer's progress.
 func (e Epoch) WithNext(secret string) Epoch {
 	if secret == "" {
 		secret = noSecret
@@ -85,7 +86,7 @@ func (e Epoch) WithNext(secret string) Epoch {
 	return e
 }
 
-// AdoptNext adopts the order next, received from another board.
+// AdoptNext adopts the rotation ID next, received from another board.
 func (e Epoch) AdoptNext(next string) Epoch {
 	e.Next, e.Finish = next, false
 	return e

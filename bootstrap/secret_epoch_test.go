@@ -12,7 +12,7 @@ func TestEpochs(t *testing.T) {
 	if off := e.WithNext(""); off.Open() || off.Next <= e.Next {
 		t.Errorf("called off: %+v", off)
 	} else if again := off.WithNext("00000000"); again.Next <= off.Next || !again.Open() {
-		t.Errorf("another order after it: %+v", again)
+		t.Errorf("another rotation after it: %+v", again)
 	}
 	seen := []Epoch{e}
 	for range 3 {

@@ -113,9 +113,9 @@ func SeatedBoards(s State) map[string]string {
 	return names
 }
 
-// HolderRefusal returns why a machine that is no board, and has proved the named secret, may give no order now. During
-// an expulsion the present secret may be the thief's, who could otherwise stop it, or get a certificate that outlives
-// it.
+// HolderRefusal returns why a machine that is no board, and has proved the named secret, may not send commands now.
+// During an expulsion the present secret may be the thief's, who could otherwise stop it, or get a certificate that
+// outlives it.
 func HolderRefusal(s Secrets, secret string) problem.Problem {
 	switch {
 	case secret != "" && secret == s.Epoch.Coming():

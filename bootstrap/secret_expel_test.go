@@ -7,7 +7,7 @@ func TestHolderRefusal(t *testing.T) {
 	open := settled.WithNext("next0000")
 	for name, c := range map[string]struct {
 		secrets       Secrets
-		present, next bool // may give orders
+		present, next bool // may send commands
 	}{
 		"one secret":           {Secrets{Epoch: settled}, true, false},
 		"a rotation":           {Secrets{Epoch: open}, true, true},

@@ -201,7 +201,7 @@ func SecretSource(s State) (board, next string) {
 	return sources[int(s.Now.Unix()%int64(len(sources)))], next
 }
 
-// SecretRefusal returns why an order to rotate, finish, stop or expel cannot be taken now. expelled are board IDs.
+// SecretRefusal returns why a request to rotate, finish, stop or expel cannot be accepted now. expelled are board IDs.
 func SecretRefusal(s State, request Request, expelled []string) problem.Problem {
 	refuse, e := problem.RotateRefused.Found, s.Secret.Epoch
 	switch {

@@ -15,9 +15,9 @@ func TestEtcdRestartsWhileTheDatabaseStaysFull(t *testing.T) {
 		row  Row
 	}{
 		"live data fills it":   {filled, TakeRestartLock, RestartAsked},
-		"the owner makes room": {byOrder, TakeRestartLock, RestartAsked},
+		"the owner makes room": {byHand, TakeRestartLock, RestartAsked},
 		"its claim stands":     {both(filled, func(s *State) { s.Claimed = t0.Add(-claimNotice) }), Transfer, RestartAsked},
-		"a chore is running":   {func(s *State) { s.Maintenance.Doing = MaintenanceTask{SpaceFull, "at work"} }, Wait, SpaceFull},
+		"maintenance runs":     {func(s *State) { s.Maintenance.Doing = MaintenanceTask{SpaceFull, "at work"} }, Wait, SpaceFull},
 		"a voter is off":       {both(filled, off("c", time.Minute)), Hold, SpaceFull},
 	} {
 		for reason, wanted := range map[string]edit{
@@ -62,7 +62,7 @@ func TestRotationNamesTheWayOut(t *testing.T) {
 		want  string // "": there is no text
 	}{
 		{"expel before --finish", PhaseSpeaks, lost, refusalOf(RequestExpel, "b"), ""},
-		{"expel after --finish", PhaseSpeaks, rolling(rotated, unsettled, lost), refusalOf(RequestExpel, "b"), ""},
+		{"expel after --finish", PhaseSpeaks, inSequence(rotated, unsettled, lost), refusalOf(RequestExpel, "b"), ""},
 		{"expel during the first restarts", PhaseHears, both(unsettled, lost), refusalOf(RequestExpel, "b"), remove},
 		{"expel a voter of unknown phase", PhaseSpeaks, func(s *State) { s.forget("b") }, refusalOf(RequestExpel, "b"), remove},
 		{"expel while another voter is off", PhaseSpeaks, lost, refusalOf(RequestExpel, "d"), remove},
@@ -73,7 +73,7 @@ func TestRotationNamesTheWayOut(t *testing.T) {
 		{"rotate without a voter", PhaseSpeaks, both(rotated, lost), refusalOf(RequestRotate), remove},
 		{"rotate with a voter's bad disk", PhaseSpeaks, both(rotated, readOnly("b")), refusalOf(RequestRotate), "the disk of b"},
 		{"rotate with a standby's bad disk", PhaseSpeaks, both(rotated, readOnly("d")), refusalOf(RequestRotate), "power off d"},
-		{"a restart waits for a voter", PhaseSpeaks, rolling(rotated, unsettled, lost), hint, remove},
+		{"a restart waits for a voter", PhaseSpeaks, inSequence(rotated, unsettled, lost), hint, remove},
 		{"a phase waits for a voter", PhaseHears, both(unsettled, lost), warning, remove},
 		{"a phase waits for a standby's disk", PhaseAlone,
 			both(readOnly("d"), inPhase("d", Epoch{Secret: formerSecret})), warning, "power off d"},

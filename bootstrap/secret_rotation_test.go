@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// The names of two secrets, and the order that makes the second one the next.
+// The names of two secrets, and the ID of the rotation that makes the second one the next.
 const (
 	formerSecret = "aaaaaaaa"
 	comingSecret = "bbbbbbbb"
@@ -59,7 +59,7 @@ func rotateRows() []row {
 			inPhase("d", Epoch{Secret: formerSecret, Phase: PhaseHears, Next: rotation1}),
 			func(s *State) { s.peer("d").Unsettled = true }), Advance, ""},
 		{"restart a board's etcd has not restarted", hears, func(s *State) { s.peer("b").Unsettled = true }, Wait, ""},
-		{"restart a board is of the version before", alone, inPhase("d", Epoch{}), Wait, ""},
+		{"restart a board shows no epoch", alone, inPhase("d", Epoch{}), Wait, ""},
 		{"restart no quorum says who the members are", hears, func(s *State) { s.Cluster.AsOf = t0.Add(-time.Hour) },
 			Wait, ""},
 		{"restart the agent has just started", hears, func(s *State) { s.Here = t0.Add(-time.Second) }, Wait, ""},
@@ -176,7 +176,7 @@ func TestSecretSource(t *testing.T) {
 	}{
 		{"it has what all have", same, "", ""},
 		{"it has none", func(s *State) { s.Secret.Epoch.Next = "" }, "b", rotation1},
-		{"a later order counts", inPhase("c", Epoch{Secret: formerSecret, Next: higher}), "c", higher},
+		{"a later rotation counts", inPhase("c", Epoch{Secret: formerSecret, Next: higher}), "c", higher},
 		{"but not that of a board that is expelled",
 			both(inPhase("c", Epoch{Secret: formerSecret, Next: higher}), expelling("c")), "", ""},
 		{"an earlier one does not", func(s *State) { s.Secret.Epoch.Next = higher }, "", ""},
@@ -279,8 +279,9 @@ func TestSecretRefusals(t *testing.T) {
 			both(quiet, both(off("d", time.Second), inPhase("d", Epoch{Secret: "0badcafe"}))), ""},
 		{"expel while gossip still shows the board that was expelled", refusalOf(RequestExpel, "b"),
 			both(quiet, inPhase("d", Epoch{Secret: "0badcafe"})), "d (locked out"},
-		{"expel while a standby may be finishing a rotation", refusalOf(RequestExpel, "b"), both(quiet, both(off("d", time.Second),
-			inPhase("d", Epoch{Secret: "0badcafe", Phase: PhaseSpeaks, Next: "00000001" + formerSecret}))), "d (offline)"},
+		{"expel while a standby may be finishing a rotation", refusalOf(RequestExpel, "b"),
+			both(quiet, both(off("d", time.Second),
+				inPhase("d", Epoch{Secret: "0badcafe", Phase: PhaseSpeaks, Next: "00000001" + formerSecret}))), "d (offline)"},
 		{"expel a member whose board this agent never saw", refusalOf(RequestExpel, "b"),
 			both(quiet, func(s *State) { s.forget("b") }), ""},
 		{"expel the only voter", refusalOf(RequestExpel, "b"), both(quiet, func(s *State) {
@@ -293,8 +294,8 @@ func TestSecretRefusals(t *testing.T) {
 		{"finish nothing", refusalOf(RequestRotateFinish), quiet, "no secret rotation is in progress"},
 		{"stop", refusalOf(RequestRotateStop), same, ""},
 		{"stop nothing", refusalOf(RequestRotateStop), quiet, "no secret rotation is in progress"},
-		{"stop too late", refusalOf(RequestRotateStop), func(s *State) { s.Secret.Epoch.Phase = PhaseHears }, "already accept both " +
-			"secrets"},
+		{"stop too late", refusalOf(RequestRotateStop), func(s *State) { s.Secret.Epoch.Phase = PhaseHears },
+			"already accept both secrets"},
 		{"stop too late for others", refusalOf(RequestRotateStop), began, "already accept both secrets"},
 	} {
 		s := changing(PhaseAlone)()

@@ -79,7 +79,7 @@ func (l LocalSpace) lacksDisk() bool {
 	return l.Sizable() && l.DiskFree > 0 && l.DiskFree < l.InUse+diskSpare
 }
 
-// SpaceSigns is what a badge says about space.
+// SpaceSigns is what a board's gossip metadata says about space.
 type SpaceSigns int
 
 // The signs, as bits.
@@ -107,7 +107,7 @@ type Upkeep struct {
 	Restarted     time.Time `json:"Restarted"`     // when such a start was last made
 	Defragmenting time.Time `json:"Defragmenting"` // since when the local member has been busy with it
 
-	// On the leader, by member ID: since when surveys have lacked the voter.
+	// On the leader, by member ID: since when the voter's database report has been missing.
 	Unsurveyed map[string]time.Time `json:"Unsurveyed"`
 	// On the leader: live data was found to fill the quota, and NOSPACE has stood since.
 	Filled bool `json:"Filled"`
@@ -133,7 +133,7 @@ func (s State) watchSpace(prev State) State {
 	if s.Maintenance.DatabaseReports.AsOf.Before(u.Deposed) {
 		s.Maintenance.DatabaseReports = DatabaseReports{}
 	}
-	u.Unsurveyed = unsurveyed(s)
+	u.Unsurveyed = unreported(s)
 	// All members hold the same data, so one small file shows that enough keys were deleted.
 	shrunk := slices.ContainsFunc(s.Maintenance.DatabaseReports.Databases, func(d Database) bool {
 		return d.Size > 0 && !d.reaches(clearAlarmPercent)
@@ -226,7 +226,7 @@ func defragmenting(s State) bool {
 	return !s.Upkeep.Defragmenting.IsZero() && !lasts(s.Upkeep.Defragmenting, s.Now, defragmentLimit)
 }
 
-// spaceSigns returns the signs for this board's badge.
+// spaceSigns returns the signs for this board's gossip metadata.
 func spaceSigns(s State) (signs SpaceSigns) {
 	show := func(sign SpaceSigns, so bool) {
 		if so {

@@ -8,7 +8,7 @@ import (
 	"muster/internal/problem"
 )
 
-// signDelay is how long a voter that stops answering may take to show on its badge that it defragments.
+// signDelay is how long a voter that stops answering may take to show in its gossip metadata that it defragments.
 const signDelay = 5 * time.Second
 
 // maintainsSpace reports whether this agent makes room for the cluster. Under CORRUPT etcd refuses to compact, and the
@@ -18,8 +18,8 @@ func maintainsSpace(s State) bool {
 		s.Etcd.Alarms&AlarmCorrupt == 0
 }
 
-// leadersStep returns the next action of the leader's agent, for space or for seats. Chores run in the background and
-// seats can change under NOSPACE, so neither waits for the other.
+// leadersStep returns the next action of the leader's agent, for space or for seats. Maintenance runs in the background
+// and seats can change under NOSPACE, so neither waits for the other.
 func leadersStep(s State) (Action, bool) {
 	room, needed := reclaimSpace(s)
 	if needed && room.Do != Wait && room.Do != Hold {
@@ -201,8 +201,8 @@ func nextInRound(s State) (Database, bool) {
 	})
 }
 
-// nextToDefragment returns a surveyed voter that needs it and has room on its disk. The leader goes last: its agent
-// cannot go on while its own member is busy.
+// nextToDefragment returns a voter whose database report shows that it needs defragmenting and has room on its disk.
+// The leader goes last: its agent cannot go on while its own member is busy.
 func nextToDefragment(s State, needs func(Database) bool) (next Database, found bool) {
 	for _, d := range s.Maintenance.DatabaseReports.Databases {
 		m := findMember(s.Cluster.Members, d.Member)
@@ -224,8 +224,8 @@ func memberHasSign(s State, member string, sign SpaceSigns) bool {
 	return slices.ContainsFunc(peersWithSign(s, sign), func(p Peer) bool { return p.Member == member })
 }
 
-// defragmentRefusal returns why a voter may not be defragmented now, or "". Another one may be busy by order of the
-// owner or of the previous leader. A voter that is down is no obstacle, because a busy member still votes.
+// defragmentRefusal returns why a voter may not be defragmented now, or "". Another one may be busy at the request of
+// the owner or of the previous leader. A voter that is down is no obstacle, because a busy member still votes.
 func defragmentRefusal(s State, member string) string {
 	if s.Space.Defragmenting {
 		return s.Self.Name + " is defragmenting"

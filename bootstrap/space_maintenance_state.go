@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// maxReportsAge is how long a survey counts as current.
+	// maxReportsAge is how long the voters' database reports count as current.
 	maxReportsAge = 5 * time.Second
 	// fastPollWindow is how long the leader polls the database sizes rapidly after NOSPACE is raised.
 	fastPollWindow = 10 * time.Second
@@ -31,14 +31,15 @@ func (v DatabaseReports) of(member string) Database {
 	return Database{}
 }
 
-// reportsAreCurrent reports whether a current survey includes the local member, whose answer lists the alarms.
+// reportsAreCurrent reports whether the database reports are current and include the local member, whose answer lists
+// the alarms.
 func reportsAreCurrent(s State) bool {
 	v := s.Maintenance.DatabaseReports
 	return !v.AsOf.IsZero() && s.Now.Sub(v.AsOf) <= maxReportsAge && v.of(s.Disk.Member).Quota > 0
 }
 
 // ReportsDue returns the voters to ask about their databases now, or nil. changed says that the local database or the
-// alarms have changed since the last survey. A cluster with room is never surveyed.
+// alarms have changed since the last reports. The voters are never asked while the cluster has room.
 func ReportsDue(s State, changed bool) (voters []string) {
 	alarmed := s.Etcd.Alarms&AlarmSpace != 0
 	if !maintainsSpace(s) || !alarmed && (s.Want.SpaceByOrder || !s.Space.reaches(TightPercent)) {
@@ -74,8 +75,8 @@ func mayRun(s State, member string) bool {
 	return (!hasProgress(s, member) || progress(s, member).Active) && !lostMember(s, member)
 }
 
-// unsurveyed tracks the voters that surveys lack.
-func unsurveyed(s State) (lacking map[string]time.Time) {
+// unreported tracks the voters whose database reports are missing.
+func unreported(s State) (lacking map[string]time.Time) {
 	if !reportsAreCurrent(s) {
 		return s.Upkeep.Unsurveyed
 	}
@@ -102,7 +103,7 @@ type Maintenance struct {
 	// When history was compacted under the present NOSPACE alarm; zero: not yet. Each member is defragmented once after
 	// that.
 	Round time.Time `json:"Round"`
-	// The latest raft term that a survey has shown.
+	// The latest raft term that the database reports have shown.
 	Term uint64 `json:"Term,omitempty"`
 	// By member ID: its last defragmentation.
 	Defragmented map[string]Attempt `json:"Defragmented"`
@@ -140,7 +141,8 @@ func (c Maintenance) Begin(a Action) Maintenance {
 	return c
 }
 
-// After returns the state once an action has ended. The survey is dropped, because the action has outdated it.
+// After returns the state once an action has ended. The database reports are dropped, because the action has outdated
+// them.
 func (c Maintenance) After(a Action, began, now time.Time, err error) Maintenance {
 	c.Doing, c.DatabaseReports = MaintenanceTask{}, DatabaseReports{}
 	following := func(before Attempt) Attempt {
@@ -169,7 +171,7 @@ func (c Maintenance) After(a Action, began, now time.Time, err error) Maintenanc
 	return c
 }
 
-// WithReports returns the state after a survey.
+// WithReports returns the state after the voters have reported on their databases.
 func (c Maintenance) WithReports(v DatabaseReports) Maintenance {
 	interrupted := !c.DatabaseReports.AsOf.IsZero() && v.AsOf.Sub(c.DatabaseReports.AsOf) > maxListAge
 	if len(v.Alarmed) == 0 && len(v.Databases) > 0 || interrupted || v.Term > c.Term {

@@ -16,16 +16,18 @@ func database(board string, size, inUse int64) Database {
 // sized gives a, b and c files of these sizes, with so much in use. A size of 0 is a member that does not answer.
 func sized(inUse int64, sizes ...int64) func(*State) {
 	return func(s *State) {
-		s.Space.Database, s.Maintenance.DatabaseReports.AsOf, s.Maintenance.DatabaseReports.Databases = database("a", sizes[0], inUse), t0, nil
+		s.Space.Database, s.Maintenance.DatabaseReports.AsOf, s.Maintenance.DatabaseReports.Databases =
+			database("a", sizes[0], inUse), t0, nil
 		for i, size := range sizes {
 			if size > 0 {
-				s.Maintenance.DatabaseReports.Databases = append(s.Maintenance.DatabaseReports.Databases, database("abc"[i:i+1], size, inUse))
+				s.Maintenance.DatabaseReports.Databases =
+					append(s.Maintenance.DatabaseReports.Databases, database("abc"[i:i+1], size, inUse))
 			}
 		}
 	}
 }
 
-func rolling(edits ...func(*State)) func(*State) {
+func inSequence(edits ...func(*State)) func(*State) {
 	return func(s *State) {
 		for _, edit := range edits {
 			edit(s)
@@ -78,11 +80,11 @@ func counting(keys, deleted, revisions, old int64) func(*State) {
 
 func withHeadroom(s *State) { s.Space.Headroom = 64 << 20 }
 
-func byOrder(s *State) { s.Want.SpaceByOrder = true }
+func byHand(s *State) { s.Want.SpaceByOrder = true }
 
 func spaceRows() []row {
 	gone := func(s *State) { s.peer("c").Alive = false }
-	loose, done := rolling(sized(20, 95, 95, 0), gone), inRound("a", "b", "c")
+	loose, done := inSequence(sized(20, 95, 95, 0), gone), inRound("a", "b", "c")
 	only := func(voters int) func(*State) {
 		return func(s *State) { s.Cluster.Members = s.Cluster.Members[:voters] }
 	}
@@ -116,19 +118,19 @@ func spaceRows() []row {
 		{"space/tight spares recent history", pressed, aged(30, 14, 5), Compact, "before revision 10"},
 		{"restart all history is recent", pressed, aged(14, 9, 4), Wait, "is running as a voter"},
 		{"space/tight a burst after a quiet time", pressed, aged(90, 2, 1), Compact, "before revision 20"},
-		{"space/tight no room for recent history", pressed, rolling(aged(14, 9, 4), using(86)), Compact,
+		{"space/tight no room for recent history", pressed, inSequence(aged(14, 9, 4), using(86)), Compact,
 			"before revision 30"},
 		{"restart with room", pressed, using(64), Wait, "is running as a voter"},
-		{"space/tight fast writes begin sooner", pressed, rolling(using(62), aged(9, 2, 0)), Compact, "before revision 10"},
-		{"restart a quick compaction can wait", pressed, rolling(using(62), aged(20, 16, 6)), Wait,
+		{"space/tight fast writes begin sooner", pressed, inSequence(using(62), aged(9, 2, 0)), Compact, "before revision 10"},
+		{"restart a quick compaction can wait", pressed, inSequence(using(62), aged(20, 16, 6)), Wait,
 			"is running as a voter"},
-		{"space/tight a slow compaction begins sooner", pressed, rolling(using(62), aged(20, 16, 6),
+		{"space/tight a slow compaction begins sooner", pressed, inSequence(using(62), aged(20, 16, 6),
 			func(s *State) { s.Maintenance.CompactionTook = 10 * time.Second }), Compact, "before revision 10"},
-		{"space/tight a burst costs no history that has room", pressed, rolling(using(72), aged(0, 0, 0)), Compact,
+		{"space/tight a burst costs no history that has room", pressed, inSequence(using(72), aged(0, 0, 0)), Compact,
 			"before revision 10"},
 		{"space/tight above the quota no waypoint is awaited", pressed,
-			rolling(using(100), func(s *State) { s.Maintenance.Compacted = 30 }), Compact, "before revision 50"},
-		{"restart half of the quota is never compacted early", pressed, rolling(using(49), aged(0, 0, 0)), Wait,
+			inSequence(using(100), func(s *State) { s.Maintenance.Compacted = 30 }), Compact, "before revision 50"},
+		{"restart half of the quota is never compacted early", pressed, inSequence(using(49), aged(0, 0, 0)), Wait,
 			"is running as a voter"},
 		{"space/tight old revisions", pressed, counting(1, 0, 75, 70), Compact, "1400000 old revisions and the deleted"},
 		{"space/tight deleted keys", pressed, counting(75, 30, 30, 20), Compact, "before revision 20"},
@@ -137,36 +139,37 @@ func spaceRows() []row {
 		{"restart history of keys has room", pressed, counting(60, 50, 40, 30), Wait, "is running as a voter"},
 		{"restart compacted already", pressed, func(s *State) { s.Maintenance.Compacted = 20 }, Wait, "is running as a voter"},
 		{"space/tight drops old history while the boards warn", pressed, oldHistory, Compact, "before revision 30"},
-		{"restart free pages within the headroom cost no history", pressed, rolling(oldHistory, withHeadroom), Wait,
+		{"restart free pages within the headroom cost no history", pressed, inSequence(oldHistory, withHeadroom), Wait,
 			"is running as a voter"},
 		{"restart a follower leaves compactions to the leader", pressed, func(s *State) { s.Etcd.Leader = false }, Wait,
 			"is running as a voter"},
-		{"restart space by order", pressed, byOrder, Wait, "is running as a voter"},
-		{"space/tight one chore at a time", pressed, func(s *State) { s.Maintenance.Doing = MaintenanceTask{SpaceTight, "at work"} },
+		{"restart space is reclaimed by hand", pressed, byHand, Wait, "is running as a voter"},
+		{"space/tight one task at a time", pressed,
+			func(s *State) { s.Maintenance.Doing = MaintenanceTask{SpaceTight, "at work"} },
 			Wait, "at work"},
 
 		{"space/loose", voter, loose, Defragment, "defragmenting the database on b"},
 		{"restart voters that can restart are not paused", voter, sized(20, 95, 95, 95), Wait, "as a voter"},
-		{"space/loose a single voter", voter, rolling(sized(20, 85), only(1)), Defragment,
+		{"space/loose a single voter", voter, inSequence(sized(20, 85), only(1)), Defragment,
 			"defragmenting the database on a"},
-		{"restart a file with headroom is worth no long pause", voter, rolling(sized(20, 120), only(1), withHeadroom), Wait,
+		{"restart a file with headroom is worth no long pause", voter, inSequence(sized(20, 120), only(1), withHeadroom), Wait,
 			"as a voter"},
-		{"space/loose a short pause", voter, rolling(sized(4, 85), only(1), withHeadroom), Defragment,
+		{"space/loose a short pause", voter, inSequence(sized(4, 85), only(1), withHeadroom), Defragment,
 			"defragmenting the database on a"},
-		{"space/loose the headroom runs out", voter, rolling(sized(20, 132), only(1), withHeadroom), Defragment,
+		{"space/loose the headroom runs out", voter, inSequence(sized(20, 132), only(1), withHeadroom), Defragment,
 			"defragmenting the database on a"},
-		{"space/loose beside a voter with headroom", voter, rolling(loose, signed("b", signHeadroom)), Defragment,
+		{"space/loose beside a voter with headroom", voter, inSequence(loose, signed("b", signHeadroom)), Defragment,
 			"defragmenting the database on a"},
-		{"space/loose two voters", voter, rolling(sized(20, 85, 85), only(2)), Defragment,
+		{"space/loose two voters", voter, inSequence(sized(20, 85, 85), only(2)), Defragment,
 			"defragmenting the database on b"},
-		{"restart a voter that is gone is waited for", voter, rolling(loose, sized(20, 89, 89, 0)), Wait, ""},
-		{"space/loose the leader hands over", voter, rolling(loose, sized(20, 95, 20, 0)), Transfer, "leadership to b"},
-		{"restart much data is not defragmented while it is served", voter, rolling(loose, sized(40, 95, 95, 0)), Wait, ""},
-		{"restart one defragmentation at a time", voter, rolling(loose, signed("b", SignDefragmenting)), Wait, ""},
-		{"space/loose not on a full disk", voter, rolling(loose, signed("b", SignCramped)), Defragment,
+		{"restart a voter that is gone is waited for", voter, inSequence(loose, sized(20, 89, 89, 0)), Wait, ""},
+		{"space/loose the leader hands over", voter, inSequence(loose, sized(20, 95, 20, 0)), Transfer, "leadership to b"},
+		{"restart much data is not defragmented while it is served", voter, inSequence(loose, sized(40, 95, 95, 0)), Wait, ""},
+		{"restart one defragmentation at a time", voter, inSequence(loose, signed("b", SignDefragmenting)), Wait, ""},
+		{"space/loose not on a full disk", voter, inSequence(loose, signed("b", SignCramped)), Defragment,
 			"defragmenting the database on a"},
 		{"space/loose a learner", voter, learns, Defragment, "defragmenting the database on a"},
-		{"restart a learner by order", voter, rolling(learns, byOrder), Wait, "as a learner"},
+		{"restart a learner with space reclaimed by hand", voter, inSequence(learns, byHand), Wait, "as a learner"},
 		{"space/loose a busy member", voter, func(s *State) {
 			s.Etcd.Quorum, s.Upkeep.Defragmenting = QuorumUnknown,
 				t0
@@ -178,51 +181,51 @@ func spaceRows() []row {
 			"b is defragmenting"},
 
 		{"space/full", noSpace, nil, Compact, "all history before revision 50"},
-		{"space/full on an old survey", noSpace, func(s *State) { s.Maintenance.DatabaseReports.AsOf = t0.Add(-time.Minute) }, Wait,
+		{"space/full on old reports", noSpace, func(s *State) { s.Maintenance.DatabaseReports.AsOf = t0.Add(-time.Minute) }, Wait,
 			"Checking the database size on each member"},
 		{"space/full followers first", noSpace, inRound(), Defragment, "defragmenting the database on b"},
-		{"space/full the leader hands over", noSpace, rolling(inRound("b", "c"), sized(99, 100, 70, 69)), Transfer,
+		{"space/full the leader hands over", noSpace, inSequence(inRound("b", "c"), sized(99, 100, 70, 69)), Transfer,
 			"leadership to c"},
-		{"space/full no hand-over that would come back", noSpace, rolling(inRound("b", "c"), sized(99, 100, 70, 70)),
+		{"space/full no hand-over that would come back", noSpace, inSequence(inRound("b", "c"), sized(99, 100, 70, 70)),
 			Defragment, "defragmenting the database on a"},
-		{"space/full no hand-over for a tiny copy", noSpace, rolling(inRound("b", "c"), sized(99, 100, 4, 4)),
+		{"space/full no hand-over for a tiny copy", noSpace, inSequence(inRound("b", "c"), sized(99, 100, 4, 4)),
 			Defragment, "defragmenting the database on a"},
 		{"space/full not while the leader's file is being sent", noSpace,
-			rolling(inRound("b", "c"), sized(99, 100, 5, 5), func(s *State) { s.progress("b").Snapshot = true }), Wait,
+			inSequence(inRound("b", "c"), sized(99, 100, 5, 5), func(s *State) { s.progress("b").Snapshot = true }), Wait,
 			"is sending its database to b"},
-		{"space/full room", noSpace, rolling(done, sized(99, 89, 89, 89)), ClearSpace, "is below the quota"},
-		{"space/full a new leader goes on", noSpace, rolling(inRound(), sized(5, 5, 5, 100)), Defragment,
+		{"space/full room", noSpace, inSequence(done, sized(99, 89, 89, 89)), ClearSpace, "is below the quota"},
+		{"space/full a new leader goes on", noSpace, inSequence(inRound(), sized(5, 5, 5, 100)), Defragment,
 			"defragmenting the database on c"},
-		{"space/full waits for the last leader's chore", noSpace, rolling(inRound(), signed("c", SignDefragmenting)),
+		{"space/full waits for the last leader's task", noSpace, inSequence(inRound(), signed("c", SignDefragmenting)),
 			Wait,
 			"c is defragmenting"},
-		{"space/full a voter that may be busy", noSpace, rolling(inRound(), sized(99, 100, 100, 0), lacks("c", 0)), Wait,
+		{"space/full a voter that may be busy", noSpace, inSequence(inRound(), sized(99, 100, 100, 0), lacks("c", 0)), Wait,
 			"c has not responded"},
 		{"space/full a voter that never answers", noSpace,
-			rolling(inRound(), sized(99, 100, 100, 0), lacks("c", signDelay)), Defragment,
+			inSequence(inRound(), sized(99, 100, 100, 0), lacks("c", signDelay)), Defragment,
 			"defragmenting the database on b"},
-		{"space/full an archived voter is not waited for", noSpace, rolling(inRound(), sized(99, 100, 100, 0),
+		{"space/full an archived voter is not waited for", noSpace, inSequence(inRound(), sized(99, 100, 100, 0),
 			lacks("c", 0), func(s *State) { s.peer("c").Life, s.peer("c").Member = "new", "" }), Defragment,
 			"defragmenting the database on b"},
-		{"space/full a dead voter is not waited for", noSpace, rolling(inRound(), sized(99, 100, 100, 0), lacks("c", 0),
+		{"space/full a dead voter is not waited for", noSpace, inSequence(inRound(), sized(99, 100, 100, 0), lacks("c", 0),
 			func(s *State) { s.progress("c").Active = false }), Defragment, "defragmenting the database on b"},
 		{"space/full the alarm of a dead member costs no history", noSpace, sized(80, 85, 0, 85), ClearSpace, ""},
 		{"space/full a raised quota costs no history", noSpace, sized(50, 50, 50, 50), ClearSpace, ""},
 		{"space/full live data", noSpace, inRound("b"), Hold, "live data fills the quota: b uses"},
-		{"space/full keys were deleted", noSpace, rolling(done, deleted), Compact, ""},
-		{"space/full keys keep expiring", noSpace, rolling(done, deleted, func(s *State) {
+		{"space/full keys were deleted", noSpace, inSequence(done, deleted), Compact, ""},
+		{"space/full keys keep expiring", noSpace, inSequence(done, deleted, func(s *State) {
 			s.Maintenance.Defragmented[memberID("a")] = Attempt{Ended: t0.Add(-time.Second), Took: time.Second}
 		}), Wait, "Keys were deleted"},
-		{"space/full no free disk", noSpace, rolling(inRound("a", "c"), sized(99, 5, 100, 5), signed("b", SignCramped)),
+		{"space/full no free disk", noSpace, inSequence(inRound("a", "c"), sized(99, 5, 100, 5), signed("b", SignCramped)),
 			Hold, "b has too little free disk"},
-		{"space/full a failure", noSpace, rolling(done, sized(99, 5, 100, 5), failed(0)), Wait, "b failed: no luck"},
-		{"space/full a failure is retried", noSpace, rolling(done, sized(99, 5, 100, 5), failed(5*time.Second)),
+		{"space/full a failure", noSpace, inSequence(done, sized(99, 5, 100, 5), failed(0)), Wait, "b failed: no luck"},
+		{"space/full a failure is retried", noSpace, inSequence(done, sized(99, 5, 100, 5), failed(5*time.Second)),
 			Defragment, "defragmenting the database on b"},
-		{"space/full by order", noSpace, byOrder, Hold, "heal.space: order"},
-		{"space/full by order, and the owner has made room", noSpace, rolling(byOrder, sized(80, 80, 80, 80)),
+		{"space/full reclaimed by hand", noSpace, byHand, Hold, "heal.space: order"},
+		{"space/full reclaimed by hand, and the owner has made room", noSpace, inSequence(byHand, sized(80, 80, 80, 80)),
 			ClearSpace,
 			""},
-		{"seat/add goes on while live data fills the quota", noSpace, rolling(done, profiled(5), func(s *State) {
+		{"seat/add goes on while live data fills the quota", noSpace, inSequence(done, profiled(5), func(s *State) {
 			s.Peers = append(s.Peers, with(peer("e", 5), func(p *Peer) { p.Role, p.Voters = "standby", 5 }))
 		}), Add, ""},
 	}
@@ -236,7 +239,7 @@ func TestNoRoomIsMadeBehindAFenceOrUnderCorrupt(t *testing.T) {
 	} {
 		for _, size := range []int64{5, 100} {
 			s := noSpace()
-			rolling(sized(size, size, size, size), edit)(&s)
+			inSequence(sized(size, size, size, size), edit)(&s)
 			if a := Decide(s); slices.Contains([]Verb{Compact, Defragment, ClearSpace}, a.Do) {
 				t.Errorf("%s, at %d %%: %+v", name, size, a)
 			}
@@ -250,7 +253,7 @@ func (s State) later(d time.Duration, edits ...func(*State)) State {
 	next.Now = s.Now.Add(d)
 	next.Cluster.AsOf = next.Now
 	next.Peers = slices.Clone(s.Peers)
-	rolling(edits...)(&next)
+	inSequence(edits...)(&next)
 	return Fold(s, next.Observation)
 }
 
@@ -283,7 +286,7 @@ func TestLooseFileRestartsItsMemberOnce(t *testing.T) {
 	if s = s.later(0); !PendingRestart(s).Since.IsZero() {
 		t.Error("it restarts at once")
 	}
-	for name, edit := range map[string]func(*State){"by order": byOrder,
+	for name, edit := range map[string]func(*State){"by hand": byHand,
 		"without free disk":   func(s *State) { s.Space.DiskFree = 50 << 20 },
 		"beside a dead voter": func(s *State) { s.peer("b").Alive = false },
 	} {
@@ -328,7 +331,7 @@ func TestSmallFileRestartsItsMemberSooner(t *testing.T) {
 func TestRefusedDefragmentationRestartsItsMember(t *testing.T) {
 	alarm := func(s *State) { s.Etcd.Alarms = AlarmSpace }
 	leading := func(s *State) {
-		rolling(alarm, inRound("b", "c"), sized(70, 100, 60, 60))(s)
+		inSequence(alarm, inRound("b", "c"), sized(70, 100, 60, 60))(s)
 		s.Maintenance.DatabaseReports.AsOf, s.Maintenance.DatabaseReports.Alarmed = s.Now, []string{memberID("a")}
 		s.Maintenance.Defragmented[memberID("a")] = Attempt{Ended: s.Now, Failures: 1, Failure: "refused"}
 	}
@@ -339,7 +342,7 @@ func TestRefusedDefragmentationRestartsItsMember(t *testing.T) {
 	}{
 		"under NOSPACE":            {withLock(), alarm, true},
 		"the leader under NOSPACE": {voter(), leading, true},
-		"by order":                 {withLock(), byOrder, true},
+		"by hand":                  {withLock(), byHand, true},
 		"under CORRUPT":            {withLock(), func(s *State) { s.Etcd.Alarms = AlarmCorrupt }, false},
 		"without free disk":        {withLock(), func(s *State) { s.Space.DiskFree = 50 << 20 }, false},
 		"beside a dead voter":      {withLock(), func(s *State) { s.peer("b").Alive = false }, false},
@@ -359,7 +362,7 @@ func TestRefusedDefragmentationRestartsItsMember(t *testing.T) {
 }
 
 func TestFailedHandOverDoesNotProlongNoSpace(t *testing.T) {
-	left := rolling(inRound("b", "c"), sized(99, 100, 20, 20), func(s *State) { s.Maintenance.DatabaseReports.AsOf = s.Now })
+	left := inSequence(inRound("b", "c"), sized(99, 100, 20, 20), func(s *State) { s.Maintenance.DatabaseReports.AsOf = s.Now })
 	s := noSpace()
 	for range 2 { // the next alarm has its own attempts
 		for _, want := range []Verb{Transfer, Transfer, Defragment} {
@@ -411,7 +414,8 @@ func TestClaimReplacesTheLockUnderNoSpace(t *testing.T) {
 }
 
 func TestMaintenanceBeginsANewRoundForEachAlarm(t *testing.T) {
-	compacted := Maintenance{}.WithReports(DatabaseReports{Term: 4}).After(Action{Do: Compact, Row: SpaceFull, Revision: 7}, t0, t0, nil)
+	compacted := Maintenance{}.WithReports(DatabaseReports{Term: 4}).
+		After(Action{Do: Compact, Row: SpaceFull, Revision: 7}, t0, t0, nil)
 	alarmed := DatabaseReports{AsOf: t0, Databases: []Database{database("a", 100, 99)}, Alarmed: []string{"b"}}
 	alarmed.Term = 4
 	later, over, reelected, unknown := alarmed, alarmed, alarmed, alarmed
@@ -444,7 +448,7 @@ func TestLeaderThatReturnsAsksForReportsAgain(t *testing.T) {
 	maintenance := s.Maintenance
 	s = s.later(time.Second, leads(false)).later(time.Second, leads(true), func(s *State) { s.Maintenance = maintenance })
 	if a, due := Decide(s), ReportsDue(s, false); a.Do != Wait || len(due) != 3 {
-		t.Errorf("with the sizes from before the hand-over: %s, and a survey of %q", a.Do, due)
+		t.Errorf("with the sizes from before the hand-over: %s, and reports due from %q", a.Do, due)
 	}
 }
 
@@ -459,18 +463,20 @@ func TestSpaceWarnings(t *testing.T) {
 		{func(s *State) { s.Space.Database = database("a", 79, 79) }, time.Hour, "", ""},
 		{low, time.Second, "", ""},
 		{low, lowAfter, "space", "raise etcd.quota with `agent profile set etcd.quota=SIZE`"},
-		{rolling(low, withHeadroom), lowAfter, "space", "raise etcd.quota"},
-		{rolling(sized(120, 120), withHeadroom), lowAfter, "space", "all writes if live data fills the quota"},
-		{rolling(low, byOrder), lowAfter, "space", "all writes at 100%"},
-		{rolling(sized(79, 120), withHeadroom), time.Hour, "", ""},
-		{rolling(sized(20, 132), withHeadroom), lowAfter, "space", "raise etcd.quota"},
+		{inSequence(low, withHeadroom), lowAfter, "space", "raise etcd.quota"},
+		{inSequence(sized(120, 120), withHeadroom), lowAfter, "space", "all writes if live data fills the quota"},
+		{inSequence(low, byHand), lowAfter, "space", "all writes at 100%"},
+		{inSequence(sized(79, 120), withHeadroom), time.Hour, "", ""},
+		{inSequence(sized(20, 132), withHeadroom), lowAfter, "space", "raise etcd.quota"},
 		{signed("b", SignLow), 0, "space", "delete keys"},
-		{rolling(signed("b", SignLow), func(s *State) { s.peer("b").Alive = false }), 0, "", ""},
+		{inSequence(signed("b", SignLow), func(s *State) { s.peer("b").Alive = false }), 0, "", ""},
 		{signed("b", SignLow|SignCramped), 0, "space", "disk space on b"},
-		{rolling(signed("b", SignLow), byOrder), 0, "space", "defrag --cluster"},
+		{inSequence(signed("b", SignLow), byHand), 0, "space", "defrag --cluster"},
 		{alarmed, 0, "alarm/space", "frees up space"},
-		{rolling(alarmed, signed("b", SignLow|SignFilled)), 0, "alarm/space", "fill the quota, so you probably need to act: compaction will not help unless keys were deleted " + "since the last defragmentation; raise etcd.quota"},
-		{rolling(alarmed, byOrder), 0, "alarm/space", "defrag --cluster"},
+		{inSequence(alarmed, signed("b", SignLow|SignFilled)), 0, "alarm/space",
+			"fill the quota, so you probably need to act: compaction will not help unless keys were deleted " +
+				"since the last defragmentation; raise etcd.quota"},
+		{inSequence(alarmed, byHand), 0, "alarm/space", "defrag --cluster"},
 	} {
 		got := spaceAlarm(voter().later(0, c.edit).later(c.long))
 		text := inWords(got)
@@ -492,14 +498,14 @@ func TestLooseFileRestartsItsMemberBesideAnAbsentVoterOfFive(t *testing.T) {
 		want Verb
 	}{
 		"a follower":         {follows, RestartEtcd},
-		"the leader":         {rolling(), Transfer},
-		"two are off":        {rolling(follows, off("d")), ReleaseRestartLock},
-		"another is unwell":  {rolling(follows, func(s *State) { s.peer("d").Healthy = false }), Wait},
-		"for another reason": {rolling(follows, func(s *State) { s.Restart = follower().Restart }), Wait},
+		"the leader":         {inSequence(), Transfer},
+		"two are off":        {inSequence(follows, off("d")), ReleaseRestartLock},
+		"another is unwell":  {inSequence(follows, func(s *State) { s.peer("d").Healthy = false }), Wait},
+		"for another reason": {inSequence(follows, func(s *State) { s.Restart = follower().Restart }), Wait},
 	} {
 		s := five()
 		s.RestartLock.Until, s.Space.Database = t0.Add(time.Hour), database("a", 85, 20)
-		rolling(off("e"), c.edit)(&s)
+		inSequence(off("e"), c.edit)(&s)
 		if a := Decide(s.later(0).later(recentHistory).later(restartNotice)); a.Do != c.want {
 			t.Errorf("%s: %+v, want %s", name, a, c.want)
 		}

@@ -8,9 +8,9 @@ import (
 	"muster/internal/problem"
 )
 
-// Stray is a member whose badge shows another peer URL than the local member list. The zero value means none. Lists can
-// differ between members: a rewritten database keeps its URLs until the next member update, and even a linearizable
-// read returns the answering member's own list (etcd v3.7.5 server/etcdserver/api/v3rpc/member.go).
+// Stray is a member whose gossip metadata shows another peer URL than the local member list. The zero value means none.
+// Lists can differ between members: a rewritten database keeps its URLs until the next member update, and even a
+// linearizable read returns the answering member's own list (etcd v3.7.5 server/etcdserver/api/v3rpc/member.go).
 type Stray struct {
 	Member string    `json:"Member"`
 	Since  time.Time `json:"Since"`
@@ -61,7 +61,7 @@ type State struct {
 	TooFast time.Time `json:"TooFast"`
 	// On the leader: since when a faster timing would have suited all members.
 	TooSlow time.Time `json:"TooSlow"`
-	// Since when the running etcd has used a timing other than Pace.
+	// Since when the running etcd has used a timing other than RaftTiming.
 	TimingDiffers time.Time `json:"OffPace"`
 
 	// Since when the running etcd has trusted other CAs than the epoch requires.
@@ -76,7 +76,7 @@ type State struct {
 	Starvation Starvation `json:"Starvation,omitzero"`
 
 	Upkeep Upkeep `json:"Upkeep,omitzero"`
-	// Since when this board has claimed the turn to restart, because NOSPACE leaves no restart lock.
+	// Since when this board has claimed the next restart, because NOSPACE leaves no restart lock.
 	Claimed time.Time `json:"Claimed,omitzero"`
 
 	// When this board last stopped its etcd for a rolling restart; zero: never.

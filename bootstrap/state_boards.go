@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// memberPeer returns the peer whose badge shows the member, or nil.
+// memberPeer returns the peer whose gossip metadata shows the member, or nil.
 func memberPeer(s State, member string) *Peer {
 	for i, p := range s.Peers {
 		if p.Member == member && p.Cluster == s.Disk.Cluster && member != "" {

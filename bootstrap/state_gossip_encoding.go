@@ -10,8 +10,8 @@ import (
 	"muster/internal/quote"
 )
 
-// A badge is a JSON object keyed by the `badge` tags of Peer. Zero values are omitted. The fields of an untagged struct
-// are inlined. A duration is a whole number of the unit that follows its key.
+// Gossip metadata is a JSON object keyed by the `gossip` tags of Peer. Zero values are omitted. The fields of an
+// untagged struct are inlined. A duration is a whole number of the unit that follows its key.
 
 // Length limits of the texts. No row of this version is longer than maxState, and the others are only displayed.
 const (
@@ -21,9 +21,9 @@ const (
 	maxPlate   = 32
 )
 
-// EncodeMetadata encodes a badge in at most most bytes. It truncates long names, states and versions. If that is not
-// enough, it drops display-only fields, the nameplate first, and then fields that can be sent later. It fails if the
-// badge is still too long.
+// EncodeMetadata encodes gossip metadata in at most most bytes. It truncates long names, states and versions. If that
+// is not enough, it drops display-only fields, the nameplate first, and then fields that can be sent later. It fails if
+// the metadata is still too long.
 func EncodeMetadata(p Peer, most int) ([]byte, error) {
 	p.State, p.Version = Row(quote.Cut(string(p.State), maxState)), quote.Cut(p.Version, maxVersion)
 	p.Nameplate = Nameplate{quote.Cut(p.Nameplate.Model, maxPlate), quote.Cut(p.Nameplate.Number, maxPlate)}
@@ -79,8 +79,8 @@ func (r Row) ifActedOn() Row {
 	return ""
 }
 
-// DecodeMetadata is the inverse of EncodeMetadata. It ignores unknown keys, so that newer versions can add some. In a badge
-// of a newer format it also ignores unreadable values, because that board must not seem absent.
+// DecodeMetadata is the inverse of EncodeMetadata. It ignores unknown keys, so that newer versions can add some. In
+// metadata of a newer format it also ignores unreadable values, because that board must not seem absent.
 func DecodeMetadata(b []byte) (Peer, error) {
 	var p Peer
 	if err := unpack(b, reflect.ValueOf(&p).Elem()); err != nil && p.Format <= metadataFormat {
@@ -92,7 +92,7 @@ func DecodeMetadata(b []byte) (Peer, error) {
 	return p, nil
 }
 
-// tagged is a struct field with a badge tag.
+// tagged is a struct field with a `gossip` tag.
 type tagged struct {
 	key   string
 	unit  time.Duration // of a duration; 0 for other values
@@ -113,7 +113,7 @@ func fieldsOf(v reflect.Value) (all []tagged) {
 	return all
 }
 
-// pack returns the non-zero fields of a struct by badge key.
+// pack returns the non-zero fields of a struct by their keys in the gossip metadata.
 func pack(v reflect.Value) map[string]any {
 	out := map[string]any{}
 	for _, f := range fieldsOf(v) {
@@ -130,8 +130,8 @@ func pack(v reflect.Value) map[string]any {
 	return out
 }
 
-// units converts d to whole units, rounding down like the code that compares badges. It never returns 0, which means
-// unknown.
+// units converts d to whole units, rounding down like the code that compares the boards' gossip metadata. It never
+// returns 0, which means unknown.
 func units(d, unit time.Duration) int64 {
 	if d < 0 {
 		return -1

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// room is what gossip has for a badge, in bytes.
+// room is what gossip has for a board's metadata, in bytes.
 const room = 512
 
 func fullMetadata() Peer {
@@ -37,7 +37,8 @@ func TestMetadataOfTheVersionBefore(t *testing.T) {
 			Role: "voter", State: "restart", Cluster: "c1", Member: "a2", Data: true, Plan: "5e",
 			PeerURL: "https://10.0.0.1:2380", ClientURL: "https://10.0.0.1:2379", Healthy: true,
 			Seat: Seat{Member: "a9", Life: "b9"}, Keys: KeysSome, Boards: 5, Voters: 3, JoinOnly: true, Mislists: "a3",
-			Restarts: true, Measures: Measures{Sync: 8, Trip: 10, Used: 12}, RaftTiming: 200, Log: LogPosition{Term: 3, Index: 70},
+			Restarts: true, Measures: Measures{Sync: 8, Trip: 10, Used: 12}, RaftTiming: 200,
+			Log:    LogPosition{Term: 3, Index: 70},
 			Alarms: 1, AlarmOf: "a4", ShutOut: true, Differs: true,
 			Missed: Missed{Member: "a5", Minutes: 6, Silent: true}, Twin: true,
 			ReplaceAfter: 10 * time.Minute, Heartbeat: 150 * time.Millisecond, Was: "a6", Snapshot: 99,
@@ -89,15 +90,15 @@ func TestEveryFactHasItsKey(t *testing.T) {
 			case f.Type.Kind() == reflect.Struct && f.Type != reflect.TypeFor[time.Time]():
 				visit(f.Type)
 			case !slices.Contains(notWorn, f.Name):
-				t.Errorf("%s is on no badge", f.Name)
+				t.Errorf("%s is not in the metadata", f.Name)
 			}
 		}
 	}
 	visit(reflect.TypeFor[Peer]())
 }
 
-// TestVersionsReadEachOther: a key that an earlier version does not know must not be one that it knows in another case,
-// which package encoding/json takes for the same. The first version had such pairs, and so knows both of each.
+// TestVersionsReadEachOther: a new key must differ from all others by more than case, because 0.5.0 decodes with
+// package encoding/json, which would take it for the other key. 0.5.0 knows both keys of each pair that is listed here.
 func TestVersionsReadEachOther(t *testing.T) {
 	const paired = "b B n N r R v V"
 	seen := map[string]string{}
@@ -105,7 +106,7 @@ func TestVersionsReadEachOther(t *testing.T) {
 		folded := strings.ToLower(f.key)
 		if before := seen[folded]; before != "" && !strings.Contains(paired, before+" "+f.key) &&
 			!strings.Contains(paired, f.key+" "+before) {
-			t.Errorf("an earlier version takes the key %q for %q", f.key, before)
+			t.Errorf("0.5.0 takes the key %q for %q", f.key, before)
 		}
 		seen[folded] = f.key
 	}
@@ -133,8 +134,8 @@ func TestLongNamesAreCut(t *testing.T) {
 	}
 }
 
-// TestFullMetadataDropsWhatOnlyPeopleRead: all that others decide by has room, whatever else a badge says, but for what
-// can come later.
+// TestFullMetadataDropsWhatOnlyPeopleRead: all that others decide by has room, whatever else the metadata says, but for
+// what can come later.
 func TestFullMetadataDropsWhatOnlyPeopleRead(t *testing.T) {
 	p := fullMetadata()
 	p.Log, p.Missed, p.Twin = LogPosition{1 << 30, 1 << 40}, Missed{"0000000000000007", 999, true}, true
@@ -178,7 +179,7 @@ func TestFullMetadataKeepsAStateThatOthersActOn(t *testing.T) {
 		}
 		got, err := DecodeMetadata(b)
 		if got.Snapshot != 0 {
-			t.Fatalf("the badge is not full: %s", b)
+			t.Fatalf("the metadata is not full: %s", b)
 		}
 		if err != nil || got.State != state {
 			t.Errorf("the state %q became %q (%v)", state, got.State, err)
@@ -239,7 +240,7 @@ func TestDecodeMetadataRefuses(t *testing.T) {
 		}
 	}
 	if p, err := DecodeMetadata([]byte(`{"later":[1],"e":9}`)); err != nil || p.Keys != KeysUnknown {
-		t.Errorf("a newer version's badge: %+v, %v", p, err)
+		t.Errorf("a newer version's metadata: %+v, %v", p, err)
 	}
 }
 

@@ -2,10 +2,10 @@ package bootstrap
 
 import "time"
 
-// Peer is another board of the fleet: the fields of its badge, followed by gossip's view of the board.
+// Peer is another board of the fleet: the fields of its gossip metadata, followed by gossip's view of the board.
 //
-// The badge tags are the wire keys (state_gossip_encoding.go), short because a badge has 512 bytes. A new key must
-// differ from all others by more than case, because 0.5.0 matches keys case-insensitively (package
+// The `gossip` tags are the wire keys (state_gossip_encoding.go), short because the metadata is limited to 512 bytes. A
+// new key must differ from all others by more than case, because 0.5.0 matches keys case-insensitively (package
 // encoding/json).
 type Peer struct {
 	// Board ID, 16 hex digits.
@@ -14,12 +14,12 @@ type Peer struct {
 	Life string `json:"Life" gossip:"l"`
 	// Host name; not unique.
 	Name string `json:"Name" gossip:"n"`
-	// Orders the badges of one board; the highest is current.
+	// Counts the updates of one board's metadata; the highest is current.
 	Seq uint64 `json:"Seq" gossip:"q"`
 	// It answers gossip's liveness probes. Always set, because 0.5.0 asks nothing of a board without it.
 	Answers bool   `json:"Answers" gossip:"5"`
 	Version string `json:"Version" gossip:"v"`
-	// Badge format; 0 means 1.
+	// The metadata's format; 0 means 1.
 	Format int `json:"Format" gossip:"$"`
 	// Minor version of its etcd, the 7 of 3.7; 0: unknown.
 	Etcd int `json:"Etcd" gossip:"^"`
@@ -56,7 +56,7 @@ type Peer struct {
 	Voters int `json:"Voters" gossip:"V"`
 	// It takes no part in founding, because of its profile or its disk.
 	JoinOnly bool `json:"JoinOnly" gossip:"N"`
-	// A member whose badge differs from this board's local member list.
+	// A member whose gossip metadata differs from this board's local member list.
 	Mislists string `json:"Mislists" gossip:"o"`
 	// It has a restart pending.
 	Restarts bool `json:"Restarts" gossip:"R"`
@@ -143,7 +143,7 @@ type Peer struct {
 	Since time.Time `json:"Since"`
 	// Two living boards show this ID, in different lives.
 	Doubled bool `json:"Doubled"`
-	// It has left the fleet by order. For reports only: no safety rule may rest on it.
+	// It has left the fleet on request. For reports only: no safety rule may rest on it.
 	Left bool `json:"Left,omitempty"`
 }
 
@@ -161,8 +161,8 @@ type Missed struct {
 	Silent  bool   `json:"Silent" gossip:"s"` // its board is on, but raft does not hear the member
 }
 
-// Own holds a board's current facts about itself. A State may be older, because the first badge is published before the
-// first decision.
+// Own holds a board's current facts about itself. A State may be older, because the metadata is first published before
+// the first decision.
 type Own struct {
 	Self     Self // ID is the board ID used in gossip
 	Seq      uint64
@@ -217,10 +217,10 @@ func Metadata(s State, o Own) Peer {
 	}
 	p.Cluster, p.Data = o.Disk.Cluster, o.Disk.State == DiskMember || o.Disk.State == DiskDamaged || o.Disk.BadSector
 	if !p.Data {
-		// Only round trips between members affect the raft timing, and every badge change wakes all boards.
+		// Only round trips between members affect the raft timing, and every change of the metadata wakes all boards.
 		p.Measures.Trip = 0
 	}
-	if p.Data || o.Want.Boards <= Crowd { // in a crowd, news from all boards at once costs too much
+	if p.Data || o.Want.Boards <= Crowd { // in a large fleet, news from all boards at once costs too much
 		p.Abrupt, p.Suspects = o.Abrupt && !lasts(s.Here, s.Now, churnWindow), suspects(s)
 	}
 	p.Worst = s.Sharing.Shown

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// An election turns all standbys from one row to the other and back.
+// An election moves all standbys from one row to the other and back.
 func TestMetadataOfALargeFleetOutlastsAnElection(t *testing.T) {
 	for _, c := range []struct {
 		boards    int
@@ -25,7 +25,7 @@ func TestMetadataOfALargeFleetOutlastsAnElection(t *testing.T) {
 	}
 }
 
-// A twin that uses a secret which this board lacks disappears. A crowd's gossip is slower to bring that secret.
+// A twin that uses a secret which this board lacks disappears. A large fleet's gossip is slower to bring that secret.
 func TestALargeFleetWaitsLongerForAHiddenTwin(t *testing.T) {
 	for _, c := range []struct {
 		boards int

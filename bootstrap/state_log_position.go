@@ -35,7 +35,7 @@ func (m LogPosition) Newer(o LogPosition) bool {
 	return m.Term > o.Term || m.Term == o.Term && m.Index > o.Index
 }
 
-// Max returns the higher term and the higher index of two marks.
+// Max returns the higher term and the higher index of two log positions.
 func (m LogPosition) Max(o LogPosition) LogPosition {
 	return LogPosition{max(m.Term, o.Term), max(m.Index, o.Index)}
 }

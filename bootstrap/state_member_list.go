@@ -134,8 +134,8 @@ func unheardVoters(s State, but string) []string {
 	return names
 }
 
-// memberSeen reports whether raft or a living board's badge shows the member. A member whose board ID is duplicated
-// counts as seen, because the twin's badge may hide it.
+// memberSeen reports whether raft or a living board's gossip metadata shows the member. A member whose board ID is
+// duplicated counts as seen, because the twin's metadata may hide it.
 func memberSeen(s State, m Member) bool {
 	if m.ID == s.Disk.Member || progress(s, m.ID).Active || s.duplicated(boardOf(s, m.ID)) {
 		return true

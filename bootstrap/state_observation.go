@@ -27,7 +27,7 @@ type Observation struct {
 	Seat Seat `json:"Seat"`
 	// An address at which another living board shows this board's ID; "": none.
 	Shadow string `json:"Shadow"`
-	// The badge of the board at Shadow; zero if it is unreadable.
+	// The gossip metadata of the board at Shadow; zero if it is unreadable.
 	ShadowSays Peer `json:"ShadowSays"`
 	// Many boards in gossip have not answered yet; they may be on, but are not in Peers.
 	Backlog   bool       `json:"Backlog"`
@@ -229,9 +229,9 @@ type Disk struct {
 	Members []Member `json:"Members"`
 	// The stored fingerprints compared with this machine.
 	Hardware Match `json:"Hardware"`
-	// The data's ownership mark compared with this board and life.
+	// The data's ownership marker compared with this board and life.
 	Signature Match `json:"Owner"`
-	// The mark names this board in another life, as after the loss of board.json.
+	// The marker names this board in another life, as after the loss of board.json.
 	OtherLife bool `json:"OtherLife,omitempty"`
 	// The end of the log; while etcd runs, its last reported position.
 	Log LogPosition `json:"Log"`
@@ -286,13 +286,13 @@ const (
 	IntentJoin  = "join"
 	// IntentArchive lasts from before a data directory is archived until the board has its new life.
 	IntentArchive = "set-aside"
-	// IntentLeave lasts from the order until the data is archived, IntentLeft from then until `agent join` is run
+	// IntentLeave lasts from the request until the data is archived, IntentLeft from then until `agent join` is run
 	// again.
 	IntentLeave = "leave"
 	IntentLeft  = "left"
 	// IntentYield says that this board's own quorum has confirmed, behind a fence, that no key was ever written.
 	IntentYield = "yield"
-	// IntentRecover lasts from the order until the new cluster's data is in place.
+	// IntentRecover lasts from the request until the new cluster's data is in place.
 	IntentRecover = "recover"
 )
 

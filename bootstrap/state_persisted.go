@@ -22,7 +22,7 @@ type Record struct {
 
 // Noted records what the disk proves: that a member was started in this life, and that its data may differ from the
 // others'. An existing log proves a member, which may have voted, whether or not etcd runs now. It also completes the
-// intent of a first start. A log without a readable ownership mark counts only if this board began a first start.
+// intent of a first start. A log without a readable ownership marker counts only if this board began a first start.
 // Otherwise a person put it there, and the board may still found or join once it is moved away.
 func (r Record) Noted(s State, d Disk) Record {
 	if s.Self.Life == r.Life && r.Intent.Do != IntentArchive {
@@ -92,7 +92,8 @@ func (r Record) GaveUp(p, present *founding.Plan) bool {
 	return slices.Contains(r.Yielded, id) && (present == nil || !slices.Contains(present.Former, id))
 }
 
-// BeginLife begins a new life after the present life's data was archived. If leaves is set, the board takes no seat in it.
+// BeginLife begins a new life after the present life's data was archived. If leaves is set, the board takes no seat in
+// it.
 func (r Record) BeginLife(life string, leaves bool) Record {
 	next := Record{Life: life, Seq: r.Seq + 1, Yielded: r.Yielded}
 	next.Changes, next.Contested = r.Changes, r.Contested
@@ -110,7 +111,7 @@ type Outcome struct {
 	Remade bool   // the data of a new cluster replaces the old data
 }
 
-// SetAside returns the record after archiving. Remade data already holds a member.
+// AfterArchiving returns the record after archiving. Remade data already holds a member.
 func (r Record) AfterArchiving(o Outcome) Record {
 	next := r.BeginLife(o.Life, o.Leaves).Forgoes(o.Gone)
 	next.Born = o.Remade

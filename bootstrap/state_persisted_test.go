@@ -17,7 +17,7 @@ func TestReplaced(t *testing.T) {
 		recovery  bool
 		want      string
 	}{
-		"data is set aside, and no plan is new":       {nil, known, false, ""},
+		"data is archived, and no plan is new":        {nil, known, false, ""},
 		"the plan that was known":                     {next, known, false, clusterID(known)},
 		"the same plan again":                         {known, known, false, ""},
 		"none was known":                              {next, nil, false, ""},
@@ -52,7 +52,7 @@ func TestRecord_Noted(t *testing.T) {
 		{"an unsigned log after a join began", Record{Past: Past{Intent: Intent{Do: IntentJoin}}},
 			Disk{State: DiskMember}, true},
 		{"an unsigned log on a board that had one", Record{Past: Past{Born: true}}, Disk{State: DiskMember}, true},
-		{"data that is being set aside", Record{Past: Past{Intent: Intent{Do: IntentArchive}}},
+		{"data that is being archived", Record{Past: Past{Intent: Intent{Do: IntentArchive}}},
 			Disk{State: DiskMember, Signature: MatchSame}, false},
 	} {
 		got := c.had.Noted(State{}, c.disk)

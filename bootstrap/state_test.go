@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// at is a second of the clock that these tests turn.
+// at is a second of the clock that these tests advance.
 func at(seconds int) time.Time { return t0.Add(time.Duration(seconds) * time.Second) }
 
 // then folds one state after the other, each a second later and differing from
@@ -129,7 +129,7 @@ func TestFoldCountsTheUnseenOnlyWhileItLooks(t *testing.T) {
 			map[string]time.Time{b: at(2)}},
 		{"from where the leader before says", []edit{unled(says(b, 7)), unled(silence), silence},
 			map[string]time.Time{b: at(0).Add(-7 * time.Minute)}},
-		{"no later than the leader before says, at each badge", []edit{unled(says(b, 7)), unled(says(b, 7)), silence},
+		{"no later than the leader before says, at each update", []edit{unled(says(b, 7)), unled(says(b, 7)), silence},
 			map[string]time.Time{b: at(0).Add(-7 * time.Minute)}},
 		{"not what one says whose etcd has no leader",
 			[]edit{unled(func(s *State) { says(b, 7)(s); s.peer("c").Healthy = false }), silence},
@@ -153,7 +153,7 @@ func TestFoldCountsTheUnseenOnlyWhileItLooks(t *testing.T) {
 		{"not before there is a list", []edit{func(s *State) { silence(s); s.Cluster = Cluster{} }}, nil},
 		{"not who is not listed", []edit{silence,
 			func(s *State) { silence(s); s.Cluster.Members = list("a").Members }}, nil},
-		{"a badge of another member is no sign",
+		{"the metadata of another member is no sign",
 			[]edit{func(s *State) { silence(s); s.peer("b").Alive, s.peer("b").Member = true, "98" }},
 			map[string]time.Time{b: at(0)}},
 	} {
@@ -409,7 +409,7 @@ func TestLearnAndForget(t *testing.T) {
 			t.Errorf("%s: Learn wrote to what it was given", tt.name)
 		}
 		if again, news, grown := learnHosts(got, []Peer{tt.peer}); news || grown || !slices.Equal(again, got) {
-			t.Errorf("%s: the same badge is news twice", tt.name)
+			t.Errorf("%s: the same metadata is news twice", tt.name)
 		}
 	}
 	known := []MemberHost{b, c}

@@ -11,7 +11,7 @@ import (
 
 // Check is what a board knows of one URL of rollout.checks. Only warnings rest on it.
 type Check struct {
-	Tag   string     `json:"Tag"` // CheckTagLength characters that stand for the URL on badges
+	Tag   string     `json:"Tag"` // CheckTagLength characters that stand for the URL in gossip metadata
 	URL   string     `json:"URL"` // without its query
 	State CheckState `json:"State"`
 }
@@ -19,7 +19,7 @@ type Check struct {
 // CheckTagLength is the length of Check.Tag.
 const CheckTagLength = 4
 
-// CheckState is one letter on a badge and on disk. Any other value than those below means unknown.
+// CheckState is one letter in gossip metadata and on disk. Any other value than those below means unknown.
 type CheckState string
 
 // The states. A URL is "alone" until it has answered on two boards at once: it may follow a role, such as a primary's.
@@ -49,7 +49,7 @@ func encodeChecks(checks []Check) string {
 	return encoded.String()
 }
 
-// checks calls visit for each entry of the badge.
+// checks calls visit for each entry of the gossip metadata.
 func (p Peer) checks(visit func(tag string, state CheckState)) {
 	for rest := p.Checks; len(rest) > CheckTagLength; rest = rest[CheckTagLength+1:] {
 		visit(rest[:CheckTagLength], CheckState(rest[CheckTagLength:CheckTagLength+1]))
@@ -66,7 +66,7 @@ func CheckOf(p Peer, tag string) (state CheckState) {
 	return state
 }
 
-// failingChecks is Peer.Checks for a badge without room for all entries.
+// failingChecks is Peer.Checks for gossip metadata without room for all entries.
 func failingChecks(p Peer) (encoded string) {
 	p.checks(func(tag string, state CheckState) {
 		if state.Fails() {

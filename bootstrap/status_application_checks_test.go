@@ -135,7 +135,7 @@ func TestFullMetadataKeepsAFailingCheck(t *testing.T) {
 	}
 	want := map[string]bool{"": true, "0007f": true, "0007f0009f": true, encodeChecks(checks): true}
 	if !reflect.DeepEqual(seen, want) {
-		t.Errorf("the badges had %v", seen)
+		t.Errorf("the metadata had %v", seen)
 	}
 }
 

@@ -30,8 +30,8 @@ const (
 // Departure is the last word on whether a board belongs to the fleet.
 type Departure struct {
 	Board string `json:"board"`
-	// Number orders the words on one board. Clocks cannot, and neither can Seq, which starts again on a new card.
-	// 0 is a board that was only seen: it counts as Returned, and any word outranks that.
+	// Number orders the entries about one board. Clocks cannot, and neither can Seq, which starts again on a new card.
+	// 0 is a board that was only seen: it counts as Returned, and any other entry outranks that.
 	Number uint64  `json:"number"`
 	How    Parting `json:"how"`
 	Own    bool    `json:"own,omitempty"` // the board said so itself
@@ -53,14 +53,14 @@ const (
 	maxDepartures = 2000
 	// namedDepartures is how many of them keep their name and address. The earlier ones count as forgotten.
 	namedDepartures = 256
-	// metadataLag is longer than gossip takes to spread a badge, or to find a board dead.
+	// metadataLag is longer than gossip takes to spread a board's metadata, or to find a board dead.
 	metadataLag = time.Minute
 )
 
 // DepartureOf describes a board as it was last seen.
 func DepartureOf(p Peer, how Parting) Departure {
 	if how == Expelled {
-		// The board goes on until the secret has changed, and its newer badges must not count as a return.
+		// The board goes on until the secret has changed, and later updates of its metadata must not count as a return.
 		p.Seq = math.MaxUint32
 	}
 	return Departure{Board: p.ID, How: how, Life: p.Life, Seq: p.Seq, Name: p.Name, Address: p.Address}
@@ -140,7 +140,7 @@ func (ds Departures) pruned() Departures {
 // Equal reports whether two merged lists have the same entries.
 func (ds Departures) Equal(other Departures) bool { return slices.Equal(ds, other) }
 
-// compareDepartures is a total order. Of two words that knew nothing of each other, a return wins: a needless alert
+// compareDepartures is a total order. Of two entries that were made independently, a return wins: a needless alert
 // does less harm than a hidden one.
 func compareDepartures(a, b Departure) int {
 	return cmp.Or(cmp.Compare(a.Number, b.Number), trueLast(!a.out(), !b.out()), trueLast(!a.Shown(), !b.Shown()),
@@ -158,7 +158,8 @@ func trueLast(a, b bool) int {
 	return -1
 }
 
-// showsLeft reports whether a badge is that of a board that has left. A board that shuts down shows another state.
+// showsLeft reports whether a board's gossip metadata shows that it has left. A board that shuts down shows another
+// state.
 func showsLeft(p Peer) bool { return p.State == Leave && p.Role == "none" && !p.Data }
 
 // Learn corrects the list by what this board knows first-hand. own is its present state: HasLeft, Ejected or Returned.
@@ -169,7 +170,7 @@ func (ds Departures) Learn(s State, own Departure, changed time.Time) Departures
 		own.Own = true
 		ds = ds.With(own)
 	}
-	// A board's last message may be lost, but its badge still shows that it has left.
+	// A board's last message may be lost, but its gossip metadata still shows that it has left.
 	for _, p := range s.Peers {
 		if !p.Alive || p.Doubled || p.State == "" {
 			continue
@@ -252,7 +253,7 @@ func missedMember(s State, board string) bool {
 }
 
 // EjectedDown returns a problem for each ejected board that still has a seat, and whose member the leader misses.
-// It goes by the leader's present badge, because State.Heard outlasts the member's return by half a minute.
+// It goes by the leader's current gossip metadata, because State.Heard outlasts the member's return by half a minute.
 func (ds Departures) EjectedDown(s State) (all []problem.Problem) {
 	if !s.Cluster.known(s.Now) {
 		return nil
@@ -314,8 +315,8 @@ func endedByClaim(s State, peers []Peer, p Peer) bool {
 	return !p.Alive && p.State == Clone && (p.Address == s.Self.Address || slices.ContainsFunc(peers, there))
 }
 
-// ForgetProblem returns why a board must stay listed, if it must. The member list must have been read after the order,
-// which was given at that time.
+// ForgetProblem returns why a board must stay listed, if it must. The member list must have been read after the
+// request, which was made at that time.
 func ForgetProblem(s State, board Departure, given time.Time) problem.Problem {
 	name := cmp.Or(BoardNames(s)[board.Board], board.Name, board.Board)
 	switch p := peerByID(s.Peers, board.Board); {

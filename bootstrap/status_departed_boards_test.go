@@ -37,21 +37,22 @@ func TestDeparturesLearnFromMetadata(t *testing.T) {
 		age      time.Duration
 		want     Parting
 	}{
-		"its message is lost":         {metadata: hasLeft, want: HasLeft},
-		"a voter is still leaving":    {metadata: Peer{Alive: true, State: Leave, Role: "voter", Data: true, Seq: 5}, want: Returned},
-		"a board shuts down":          {metadata: Peer{State: RestartAsked, Role: "none", Seq: 5}},
-		"a standby":                   {metadata: standby("l1", 5), age: time.Hour, want: Returned},
-		"the badge lags":              {left, standby("l1", 5), time.Second, HasLeft},
-		"the badge lags after a join": {back, hasLeft, time.Second, Returned},
-		"it starts and has not said":  {left, Peer{Alive: true, Life: "l2", Seq: 7}, time.Second, HasLeft},
-		"it has joined again":         {left, standby("l2", 7), time.Second, Returned},
-		"it has a new card":           {left, standby("l9", 1), metadataLag, Returned},
-		"its own word outranks":       {left, standby("l2", 6), time.Hour, HasLeft},
-		"forgotten and off":           {forgotten, Peer{State: JoinStandby, Life: "l2", Seq: 9}, time.Hour, Forgotten},
-		"forgotten and restarted":     {forgotten, standby("l2", 7), time.Second, Returned},
-		"forgotten and only cut off":  {forgotten, standby("l2", 6), metadataLag, Returned},
-		"expelled, with a new life":   {expelled, standby("l3", 7), time.Second, Expelled},
-		"expelled and let in again":   {expelled, standby("l3", 8), metadataLag, Returned},
+		"its message is lost": {metadata: hasLeft, want: HasLeft},
+		"a voter is still leaving": {metadata: Peer{Alive: true, State: Leave, Role: "voter", Data: true, Seq: 5},
+			want: Returned},
+		"a board shuts down":             {metadata: Peer{State: RestartAsked, Role: "none", Seq: 5}},
+		"a standby":                      {metadata: standby("l1", 5), age: time.Hour, want: Returned},
+		"the metadata lags":              {left, standby("l1", 5), time.Second, HasLeft},
+		"the metadata lags after a join": {back, hasLeft, time.Second, Returned},
+		"it starts and has not said":     {left, Peer{Alive: true, Life: "l2", Seq: 7}, time.Second, HasLeft},
+		"it has joined again":            {left, standby("l2", 7), time.Second, Returned},
+		"it has a new card":              {left, standby("l9", 1), metadataLag, Returned},
+		"its own word outranks":          {left, standby("l2", 6), time.Hour, HasLeft},
+		"forgotten and off":              {forgotten, Peer{State: JoinStandby, Life: "l2", Seq: 9}, time.Hour, Forgotten},
+		"forgotten and restarted":        {forgotten, standby("l2", 7), time.Second, Returned},
+		"forgotten and only cut off":     {forgotten, standby("l2", 6), metadataLag, Returned},
+		"expelled, with a new life":      {expelled, standby("l3", 7), time.Second, Expelled},
+		"expelled and let in again":      {expelled, standby("l3", 8), metadataLag, Returned},
 	} {
 		s := departureScene(c.metadata)
 		own := Departure{Board: "a", How: Returned}
@@ -157,7 +158,7 @@ func TestGoneBoardsDisplaceNoForgottenOne(t *testing.T) {
 	}
 }
 
-// A badge that is newer than the departure would count as a return.
+// Gossip metadata that is newer than the departure would count as a return.
 func TestNoMetadataIsNewerThanAnExpulsion(t *testing.T) {
 	p := Peer{ID: "x", Seq: 6}
 	if d := DepartureOf(p, Expelled); d.Seq < p.Seq+1e6 {

@@ -20,7 +20,8 @@ type Margin struct {
 	CriticalZones []string
 
 	stop Cause // the cause behind Stopped
-	// quorumUnseen says that the voters which this board does not see could be a quorum. They may be off, or work elsewhere.
+	// quorumUnseen says that the voters which this board does not see could be a quorum. They may be off, or work
+	// elsewhere.
 	quorumUnseen bool
 }
 

@@ -51,7 +51,7 @@ func TestTakesWritesIsKnownWhileAQuorumAnswers(t *testing.T) {
 	}{
 		{"all is well", same, true, true},
 		{"no leader is found", leaderless, false, true},
-		{"the leader is lost, and the badges are not outdated yet", func(s *State) {
+		{"the leader is lost, and the metadata is not outdated yet", func(s *State) {
 			s.Etcd.Quorum, s.Cluster.AsOf = QuorumLost, t0.Add(-3*time.Second)
 			s.Peers[0].Healthy = true
 		}, true, false},

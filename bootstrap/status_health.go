@@ -28,10 +28,11 @@ const (
 	Wrong Standing = "wrong" // needs a person, or another board
 	Busy  Standing = "busy"  // in a transition that completes by itself
 	Well  Standing = "well"
-	Left  Standing = "left" // off, after it left the fleet by order
+	Left  Standing = "left" // off, after it left the fleet on request
 )
 
-// StandingOf derives a board's standing from its badge. A row that is neither broken nor listed here counts as busy.
+// StandingOf derives a board's standing from its gossip metadata. A row that is neither broken nor listed here counts
+// as busy.
 func StandingOf(p Peer) Standing {
 	if !p.Alive && p.Left {
 		return Left

@@ -49,7 +49,7 @@ func TestStanding(t *testing.T) {
 		{"a voter without a leader", func(p *Peer) { p.State, p.Healthy = Restart, false }, Busy},
 		{"after long", func(p *Peer) { p.State, p.Healthy = LostQuorum, false }, Wrong},
 		{"a standby", func(p *Peer) { p.State, p.Role, p.Healthy = JoinStandby, "standby", false }, Well},
-		{"it waits for its turn", func(p *Peer) { p.State = RestartAsked }, Busy},
+		{"it waits for the restart lock", func(p *Peer) { p.State = RestartAsked }, Busy},
 		{"it has left", func(p *Peer) { p.State, p.Role = Leave, "none" }, Well},
 		{"it makes room ahead of time", func(p *Peer) { p.State = SpaceTight }, Well},
 		{"live data fills the quota", func(p *Peer) { p.State, p.Space = SpaceFull, SignFilled }, Wrong},

@@ -36,13 +36,13 @@ func TestYieldIsNotTheFirstAdvice(t *testing.T) {
 
 func TestDeletingKeysIsNotTheFirstAdvice(t *testing.T) {
 	for name, c := range map[string]struct {
-		signs   SpaceSigns
-		alarms  Alarms
-		byOrder bool
-	}{"low": {SignLow, 0, false}, "low, by order": {SignLow, 0, true}, "full": {SignLow | SignFilled, AlarmSpace, false}} {
+		signs  SpaceSigns
+		alarms Alarms
+		byHand bool
+	}{"low": {SignLow, 0, false}, "low, by hand": {SignLow, 0, true}, "full": {SignLow | SignFilled, AlarmSpace, false}} {
 		s := voter()
 		signed("b", c.signs)(&s)
-		s.Etcd.Alarms, s.Want.SpaceByOrder = c.alarms, c.byOrder
+		s.Etcd.Alarms, s.Want.SpaceByOrder = c.alarms, c.byHand
 		remedy := spaceAlarm(s)[0].Remedy.String()
 		if before, _, offered := strings.Cut(remedy, "agent delete"); !offered || !strings.Contains(before, "raise etcd.quota") {
 			t.Errorf("%s: %s", name, remedy)

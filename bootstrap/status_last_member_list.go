@@ -58,7 +58,7 @@ func reportedMembers(s State) (members []Member, current bool) {
 }
 
 // withPromotions corrects a list that was read shortly before a learner became a voter. A voter never becomes a learner
-// again, so even the last badge of an offline board proves the promotion.
+// again, so even the last gossip metadata of an offline board proves the promotion.
 func withPromotions(s State, members []Member) []Member {
 	members = slices.Clone(members)
 	for i, m := range members {

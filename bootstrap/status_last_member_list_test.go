@@ -60,13 +60,13 @@ func TestStandbyReportsFromItsRoster(t *testing.T) {
 		edit   edit
 		voters []string
 	}{
-		"it never had a list":           {nil, same, nil},
-		"the founders were replaced":    {later, same, []string{"a", "d", "x"}},
-		"they may have been since":      {founders, same, []string{"a", "b", "c"}},
-		"a badge shows that they were":  {founders, holds("99"), nil},
-		"a replaced founder is on":      {later, holds(memberID("b")), []string{"a", "d", "x"}},
-		"the list of a former cluster":  {later, func(s *State) { s.Roster.Cluster = "ff" }, nil},
-		"an old read misses the member": {nil, func(s *State) { holds("99")(s); s.Cluster = oldList() }, nil},
+		"it never had a list":               {nil, same, nil},
+		"the founders were replaced":        {later, same, []string{"a", "d", "x"}},
+		"they may have been since":          {founders, same, []string{"a", "b", "c"}},
+		"the metadata shows that they were": {founders, holds("99"), nil},
+		"a replaced founder is on":          {later, holds(memberID("b")), []string{"a", "d", "x"}},
+		"the list of a former cluster":      {later, func(s *State) { s.Roster.Cluster = "ff" }, nil},
+		"an old read misses the member":     {nil, func(s *State) { holds("99")(s); s.Cluster = oldList() }, nil},
 	} {
 		s := restartedStandby(c.roster...)
 		c.edit(&s)
@@ -104,7 +104,7 @@ func TestNobodyWaitsForAReplacedFounder(t *testing.T) {
 func TestVoterWithAnOvertakenListCallsNoDataLost(t *testing.T) {
 	for name, sign := range map[string]edit{
 		"a later member is on": func(s *State) { d := s.peer("d"); d.Data, d.Cluster, d.Member = true, planID(), "99" },
-		"a learner's last badge shows a voter": func(s *State) {
+		"a learner's last metadata shows a voter": func(s *State) {
 			s.Disk.Members = s.Disk.Members[:2]
 			offLearner(s)
 			s.peer("d").Role, s.peer("d").Healthy = "voter", true

@@ -63,7 +63,7 @@ func TestFullMetadataKeepsTheGradeLongest(t *testing.T) {
 	for most := range room + 100 {
 		text, err := EncodeMetadata(p, most)
 		if _, without := EncodeMetadata(fullMetadata(), most); err != nil && without == nil {
-			t.Fatalf("the warning costs a board its badge: %v", err)
+			t.Fatalf("the warning costs a board its metadata: %v", err)
 		}
 		got, _ := DecodeMetadata(text)
 		if got.State != "" && got.Worst.Grade != problem.Broken || got.Name != p.Name && got.Worst.ID != "" ||

@@ -68,7 +68,7 @@ func boardsOnOtherDisks(s State) (names []string) {
 // quorumIsOn reports whether enough voters for a quorum are on with their data, though their etcds may not run yet.
 func quorumIsOn(s State) bool {
 	members, on := ReportedMembers(s), 0
-	if members == nil { // the badges must do, and the profile's number of voters
+	if members == nil { // fall back to gossip metadata and the profile's number of voters
 		for _, p := range s.Peers {
 			if p.Alive && p.Member != "" && p.Cluster == ownCluster(s) {
 				on++

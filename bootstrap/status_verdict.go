@@ -17,8 +17,8 @@ const (
 	AnswersWell
 )
 
-// RollCall holds what the cluster answered just now, which is fresher than badges. The zero value means that it was not
-// asked.
+// RollCall holds what the cluster answered just now, which is fresher than gossip metadata. The zero value means that
+// it was not asked.
 type RollCall struct {
 	Asked   bool
 	Members []Reply // nil: no quorum answered
@@ -67,7 +67,7 @@ func (a Assessment) note(board string, v Verdict) {
 	}
 }
 
-// Assess combines badges, raft, port probes and a roll call. It serves display only: no decision rests on it.
+// Assess combines gossip metadata, raft, port probes and a roll call. It serves display only: no decision rests on it.
 func Assess(s State, call RollCall) Assessment {
 	a := Assessment{healthy: map[string]bool{}, troubles: map[string]Verdict{}}
 	c := leaderViewOf(s, call)
@@ -163,7 +163,7 @@ func mayRunUnseen(s State, r Reply) bool {
 		return s.Copied || s.Disk.Hardware != MatchSame || s.Disk.Signature == MatchOther
 	}
 	p := peerByID(s.Peers, r.Board)
-	// A badge is seconds old when the network splits. Only a fault outlasts that.
+	// Gossip metadata is seconds old when the network splits. Only a fault outlasts that.
 	out := p != nil && StandingOf(*p) == Wrong && p.State != Clone && p.State != Twin
 	return !out && !lostMember(s, r.ID)
 }
@@ -252,8 +252,8 @@ func memberWorks(s State, r Reply, c leaderView) (works, known bool, trouble Ver
 	return false, missed, trouble
 }
 
-// unheardFor returns for how long the leader has not heard a voter whose board is on. Its badge may still say healthy:
-// a member keeps its leader while only its replies get lost.
+// unheardFor returns for how long the leader has not heard a voter whose board is on. Its gossip metadata may still say
+// healthy: a member keeps its leader while only its replies get lost.
 func unheardFor(s State, member string) (time.Duration, bool) {
 	if at := s.Silent[member]; !at.IsZero() {
 		return s.Now.Sub(at), true

@@ -94,7 +94,7 @@ func TestVotersAndStandbysAgree(t *testing.T) {
 			"b wrong TCP 2379 blocked", 0, []string{"b"}},
 		{"the MTU", blocking(2380, LossLarge, "b"), well, "b wrong large packets lost", 0, []string{"b"}},
 		{"gossip's datagrams", blocking(7946, LossUDP, "b"), well, "b wrong UDP 7946 blocked", 1, nil},
-		{"the badge lags behind a dead etcd", same, answering(AnswersWell, NoAnswer, AnswersWell),
+		{"the metadata lags behind a dead etcd", same, answering(AnswersWell, NoAnswer, AnswersWell),
 			"b busy etcd does not answer", 0, []string{"b"}},
 		{"a member without a leader", same, answering(AnswersWell, AnswersNoLeader, AnswersWell),
 			"b busy has no leader", 0, []string{"b"}},
@@ -364,16 +364,16 @@ func TestOutageMayEndAtThisBoard(t *testing.T) {
 		edit edit
 		here bool
 	}{
-		"the only voter is down here":                                 {alone, false},
-		"its card is a copy":                                          {func(s *State) { alone(s); s.Disk.Hardware = MatchOther }, true},
-		"its data is a copy":                                          {func(s *State) { alone(s); s.Disk.Signature = MatchOther }, true},
-		"its card may be a copy":                                      {func(s *State) { alone(s); s.Disk.Hardware = MatchUnknown }, true},
-		"its hardware is only alike":                                  {func(s *State) { alone(s); s.Disk.Hardware = MatchLikely }, true},
-		"a third voter may have come":                                 {func(s *State) { s.Cluster.Members = list("a", "b").Members }, true},
-		"one voter is gone, and one may have started since its badge": {oneGoneAnd(Restart), true},
-		"one voter is gone, and one may be a copy":                    {oneGoneAnd(Clone), true},
-		"one voter is gone, and one has a twin":                       {oneGoneAnd(Twin), true},
-		"one voter is gone, and one cannot start":                     {oneGoneAnd(DiskReadOnly), false},
+		"the only voter is down here": {alone, false},
+		"its card is a copy":          {func(s *State) { alone(s); s.Disk.Hardware = MatchOther }, true},
+		"its data is a copy":          {func(s *State) { alone(s); s.Disk.Signature = MatchOther }, true},
+		"its card may be a copy":      {func(s *State) { alone(s); s.Disk.Hardware = MatchUnknown }, true},
+		"its hardware is only alike":  {func(s *State) { alone(s); s.Disk.Hardware = MatchLikely }, true},
+		"a third voter may have come": {func(s *State) { s.Cluster.Members = list("a", "b").Members }, true},
+		"one voter is gone, and one may have started since its last update": {oneGoneAnd(Restart), true},
+		"one voter is gone, and one may be a copy":                          {oneGoneAnd(Clone), true},
+		"one voter is gone, and one has a twin":                             {oneGoneAnd(Twin), true},
+		"one voter is gone, and one cannot start":                           {oneGoneAnd(DiskReadOnly), false},
 	} {
 		s := seenFrom("a")
 		s.Etcd.Quorum, s.Etcd.Leader, s.Peers = QuorumLost, false, nil

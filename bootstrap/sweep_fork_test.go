@@ -30,7 +30,7 @@ func forks() Sweep {
 		[]Verb{Wait, Hold, Start, ArchiveData, Stop}, []Row{Forked, Restart}}
 }
 
-// newerFormats is a member with a file, or beside a badge, of a newer version.
+// newerFormats is a member with a file, or beside gossip metadata, of a newer version.
 func newerFormats() Sweep {
 	dims := []dim{
 		vary(func(s *State) { s.Self.Newer = "board.json: written by a newer version" },

@@ -2,7 +2,7 @@ package bootstrap
 
 import "time"
 
-// identities is a board whose disk may be another one's, with every order, beside boards that may be
+// identities is a board whose disk may be another one's, with every request, beside boards that may be
 // the one it was made on.
 func identities() Sweep {
 	b, c := with(peer("b", 2), holding(planID())), with(peer("c", 3), holding(planID()))

@@ -56,7 +56,7 @@ func run(t *testing.T, w bootstrap.Sweep) []bootstrap.Row {
 		}
 	})
 	if data := slices.Contains(w.Rows, bootstrap.StaleData); data && provable == 0 {
-		t.Error("nothing that is set aside may ever be proven to be redundant: the enumeration is too small")
+		t.Error("nothing that is archived may ever be proven to be redundant: the enumeration is too small")
 	}
 	for rule, times := range broken {
 		t.Errorf("%d times: %s", times, rule)

@@ -15,7 +15,8 @@ func witnessAnswers() dim {
 		witnessed(remembers("b", LogPosition{5, 200}, saw), remembers("c", LogPosition{5, 201})),
 		witnessed(WitnessAnswer{Board: "b"}, WitnessAnswer{Board: "c"}), witnessed(WitnessAnswer{Board: "b"}),
 		witnessed(WitnessAnswer{Board: "b", Others: 2, MemberHosts: remembers("b", LogPosition{5, 500}).MemberHosts}),
-		witnessed(WitnessAnswer{Board: "b", MemberHosts: []MemberHost{{Member: "77", Board: "a", Life: "a0", Log: LogPosition{9, 9}}}}))
+		witnessed(WitnessAnswer{Board: "b", MemberHosts: []MemberHost{{Member: "77", Board: "a", Life: "a0",
+			Log: LogPosition{9, 9}}}}))
 }
 
 // olderDisks is a member whose agent has just started, with whatever others remember of it.

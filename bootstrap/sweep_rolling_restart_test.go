@@ -3,7 +3,7 @@ package bootstrap
 import "time"
 
 // restartSweep is a board of fleets of every health that was asked to restart, or
-// goes down, with and without the turn.
+// goes down, with and without the restart lock.
 func restartSweep() Sweep {
 	asked := func(down bool) edit {
 		return func(s *State) { s.Restart = RestartRequest{Since: t0.Add(-5 * time.Second), Why: "tried", Down: down} }

@@ -100,7 +100,7 @@ func diskless() Sweep {
 }
 
 // disks is a board with whatever may be on its disk: any data, of whom or of
-// what else, with any intent, beside any word of a quorum and any order.
+// what else, with any intent, beside any answer of a quorum and any request.
 func disks() Sweep {
 	former, others, otherPlan := plan(), list("b", "c"), otherClusterPlan()
 	former.Founders[0].Life = "a0"

@@ -21,7 +21,7 @@ func spaceSweep() Sweep {
 			func(s *State) { s.Etcd.Leader, s.Etcd.Learner = false, true },
 			func(s *State) { s.Etcd.Leader, s.Etcd.Quorum = false, QuorumLost },
 			func(s *State) { s.Cluster.Fenced = true }, func(s *State) { s.Cluster.AsOf = t0.Add(-time.Minute) }),
-		vary(same, byOrder),
+		vary(same, byHand),
 		vary(same, func(s *State) { s.Restart = RestartRequest{Since: t0.Add(-time.Minute), Why: "tried"} },
 			func(s *State) {
 				s.Restart = RestartRequest{Since: t0.Add(-time.Minute), Why: "tried"}

@@ -1,6 +1,6 @@
 package bootstrap
 
-// etcdVersions is a board whose etcd may not fit its data or its cluster, with the orders that apply to it.
+// etcdVersions is a board whose etcd may not fit its data or its cluster, with the requests that apply to it.
 func etcdVersions() Sweep {
 	members := func(minor int) []Peer {
 		list := []Peer{with(peer("b", 2), holding(planID())), with(peer("c", 3), holding(planID()))}

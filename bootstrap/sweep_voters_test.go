@@ -142,7 +142,7 @@ func twins(d time.Duration) edit {
 	}
 }
 
-// sayTwins lets the badges of all boards say so.
+// sayTwins makes all boards report a twin in their gossip metadata.
 func sayTwins(s *State) {
 	s.Peers = slices.Clone(s.Peers)
 	for i := range s.Peers {

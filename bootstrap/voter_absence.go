@@ -11,7 +11,7 @@ const (
 	retractAfter = 2 * maxListAge
 	// reportSlack covers a report's rounding to minutes, and its way through gossip.
 	reportSlack = 2 * time.Minute
-	// maxMissed bounds the minutes that are accepted from a badge.
+	// maxMissed bounds the minutes that are accepted from gossip metadata.
 	maxMissed = 1 << 20
 )
 
@@ -66,7 +66,7 @@ func (s State) watchAbsences(prev State) State {
 	return s
 }
 
-// missedByLeaders returns the reports in the badges of this cluster's healthy members.
+// missedByLeaders returns the reports in the gossip metadata of this cluster's healthy members.
 func missedByLeaders(s State) []Missed {
 	var all []Missed
 	for _, p := range s.Peers {
@@ -81,8 +81,8 @@ func missedByLeaders(s State) []Missed {
 
 func (m Missed) duration() time.Duration { return time.Duration(m.Minutes) * time.Minute }
 
-// retract drops the times that the leader has stopped counting. Its badge names only the longest absence, so it counts
-// none that is longer, and none at all if it names nobody.
+// retract drops the times that the leader has stopped counting. Its gossip metadata names only the longest absence, so
+// it counts none that is longer, and none at all if it names nobody.
 func (a Absence) retract(s State, reports []Missed) Absence {
 	a.Omitted = since(a.Omitted, s.Now, len(reports) == 0 && QuorumAnswers(s))
 	if lasts(a.Omitted, s.Now, retractAfter) {
@@ -127,7 +127,8 @@ func (a Absence) refute(s State, member string) Absence {
 	return a
 }
 
-// mergeAbsence merges the known start of an absence with the one from a badge. A much later start is a new absence.
+// mergeAbsence merges the known start of an absence with the one from gossip metadata. A much later start is a new
+// absence.
 func mergeAbsence(known, told time.Time) time.Time {
 	if known.IsZero() || told.Before(known) || told.Sub(known) > reportSlack {
 		return told

@@ -12,8 +12,8 @@ import (
 // repeated holds one situation for some seconds.
 func repeated(seconds int, e edit) []edit { return slices.Repeat([]edit{e}, seconds) }
 
-// A board restarts, and reads in the leader's badge that its own member is missing. No badge of a peer can ever say
-// that it is back.
+// A board restarts, and reads in the leader's gossip metadata that its own member is missing. No peer's metadata can
+// ever say that it is back.
 func TestABoardDoesNotForetellItsOwnReplacement(t *testing.T) {
 	own := memberID("a")
 	base := voter()
@@ -27,7 +27,7 @@ func TestABoardDoesNotForetellItsOwnReplacement(t *testing.T) {
 		for name, back := range map[string]edit{
 			"as a follower":                      unled(same),
 			"as a leader without raft's reports": func(s *State) { s.Etcd.Progress = nil },
-			"beside a badge that lags":           func(s *State) { restarting(s); s.Etcd.Quorum = QuorumHeld },
+			"beside metadata that lags":          func(s *State) { restarting(s); s.Etcd.Quorum = QuorumHeld },
 		} {
 			s := then(base, restarting, back)
 			if next := Forecast(s).Next; len(next) > 0 || len(s.Heard) > 0 {
@@ -40,7 +40,7 @@ func TestABoardDoesNotForetellItsOwnReplacement(t *testing.T) {
 	}
 }
 
-// A voter may return to raft without a badge that says so. The next leader must not continue the old count.
+// A voter may return to raft without its gossip metadata saying so. The next leader must not continue the old count.
 func TestARetractedAbsenceCostsNoSeat(t *testing.T) {
 	b := memberID("b")
 	base := voter()

@@ -16,19 +16,19 @@ const (
 	flapMemory   = 30 * time.Minute
 	// flapWitnesses must agree: to a board with a loose cable, it is the others that come and go.
 	flapWitnesses = 2
-	// A badge names up to maxSuspects, by the last suspectDigits of their IDs.
+	// A board's gossip metadata names up to maxSuspects, by the last suspectDigits of their IDs.
 	maxSuspects   = 4
 	suspectDigits = 6
 )
 
 // Dropouts counts the unplanned absences of another board. Only its return shows whether an absence was planned,
-// because the last badge before a clean stop may reach nobody.
+// because the last update of the metadata before a clean stop may reach nobody.
 type Dropouts struct {
 	Count int       `json:"Count"`
 	Last  time.Time `json:"Last"` // when it last came or went
 	// The rest describes an absence that has not ended.
 	Away    bool   `json:"Away,omitempty"`
-	Seq     uint64 `json:"Seq,omitempty"`     // of its last badge; the same afterwards if only its network was gone
+	Seq     uint64 `json:"Seq,omitempty"`     // of its last metadata; the same afterwards if only its network was gone
 	Excused bool   `json:"Excused,omitempty"` // the cause may lie with this board, or with the whole fleet
 }
 

@@ -35,7 +35,7 @@ func reconcileLearner(s State, l *Member) Action {
 	}
 	moves := takesOver(s, l)
 	if memberPeer(s, l.ID) == nil && s.outdoneLong() && atTargetSize(s) && len(unheardVoters(s, "")) == 0 {
-		// Raft can be faster than gossip, and only the badge shows whether this learner takes over a seat.
+		// Raft can be faster than gossip, and only the gossip metadata shows whether this learner takes over a seat.
 		wait.Why = fmt.Sprintf("learner %s is in sync. Waiting for its agent to confirm that it has joined", nameOf(s, l))
 		return wait
 	}

@@ -7,8 +7,8 @@ import (
 	"muster/internal/problem"
 )
 
-// Seat is a learner that the leader added for one life of one board. The leader's badge shows the member and the life,
-// and no other board may start that member.
+// Seat is a learner that the leader added for one life of one board. The leader's gossip metadata shows the member and
+// the life, and no other board may start that member.
 type Seat struct {
 	Member string `json:"Member" gossip:"m"` // hex
 	Board  string `json:"Board"`

@@ -354,9 +354,9 @@ func (s State) worse(a, b Peer) int {
 }
 
 // leaderGoesFirst reports whether the surplus seat is the leader's own, not that of the worst other voter. Its disk and
-// its memory count only through the timer of watchPlacement, which a hand-over resets. A full badge omits the disk
-// figures, and each voter has its own peak of the data, so two leaders could otherwise each rate themselves worse for
-// ever.
+// its memory count only through the timer of watchPlacement, which a hand-over resets. Full gossip metadata omits the
+// disk figures, and each voter has its own peak of the data, so two leaders could otherwise each rate themselves worse
+// for ever.
 func (s State) leaderGoesFirst(worst Peer) bool {
 	r := rankingOf(s).amongVoters()
 	own := ownPeer(s)

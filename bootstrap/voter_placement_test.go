@@ -78,7 +78,7 @@ func suitedRows() []row {
 		}, Transfer, "to a, so d will take over as a voter. Transferring leadership first"},
 		{"seat/promote a learner that takes over votes beside the others first", learning, takes, Promote,
 			"learner d is in sync"},
-		{"seat/promote a learner that is in sync before its badge shows it keeps its seat", learning,
+		{"seat/promote a learner that is in sync before its metadata shows it keeps its seat", learning,
 			func(s *State) { takes(s); since(true, churnWindow)(s); s.peer("d").Member = "" }, Wait,
 			"Waiting for its agent to confirm"},
 		{"seat/promote and while gossip misses the voter that it outdoes", learning,
@@ -100,7 +100,7 @@ func suitedRows() []row {
 		}, Transfer, "Transferring leadership so that a can be removed"},
 		{"seat/better so does one that the profile wants least, whatever it remembers", five,
 			func(s *State) { profiled(3)(s); s.Want.Vote = VoteNever }, Transfer, "a can be removed"},
-		{"restart it waits until a badge shows a voter that can lead", five, func(s *State) {
+		{"restart it waits until gossip shows a voter that can lead", five, func(s *State) {
 			profiled(3)(s)
 			s.Want.Vote = VoteNever
 			for i := range s.Peers {

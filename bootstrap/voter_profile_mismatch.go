@@ -35,7 +35,7 @@ func voterBounds(s State) (low, high int) {
 const minVoters = 3
 
 // targetStable reports whether the highest `voters` has been unchanged for churnWindow. It is false while a responsive
-// voter's badge is missing, because that profile may ask for more.
+// voter's gossip metadata is missing, because that profile may ask for more.
 func targetStable(s State) bool {
 	for _, m := range s.Cluster.Members {
 		if m.ID == s.Disk.Member || m.Learner || !progress(s, m.ID).Active {

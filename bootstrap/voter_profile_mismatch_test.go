@@ -9,7 +9,7 @@ import (
 	"muster/internal/problem"
 )
 
-// agreeing is a voter and its peers with one profile, as badges tell of it.
+// agreeing is a voter and its peers with one profile, as far as their gossip metadata shows.
 func agreeing() State {
 	s := voter()
 	s.Want.Heartbeat, s.Want.GossipPort, s.Self.ClientURL = 0, 7946, "https://10.0.0.1:2379"
@@ -53,7 +53,7 @@ func TestDifferences(t *testing.T) {
 			[]string{"b has `heal.replace_after: 0`"}},
 		{"replace_after never here", func(s *State) { s.Want.ReplaceAfter = 0 },
 			[]string{"b, c and d have `heal.replace_after: 10m0s`, but this board has `heal.replace_after: 0`"}},
-		{"a part of a second is not on a badge", func(s *State) { s.Want.ReplaceAfter += time.Millisecond }, nil},
+		{"a part of a second is not in the metadata", func(s *State) { s.Want.ReplaceAfter += time.Millisecond }, nil},
 		{"heartbeat", func(s *State) { s.peer("b").Heartbeat = 200 * time.Millisecond },
 			[]string{"b has `etcd.heartbeat: 200ms`, but this board has `etcd.heartbeat: auto`"}},
 		{"a version that says no more than voters", func(s *State) {

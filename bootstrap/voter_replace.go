@@ -19,8 +19,8 @@ const (
 	handOverWindow   = 5 * time.Second
 )
 
-// LongestMissing returns, for the leader's badge, the voter that has been missing longest. It is zero if none is
-// missing or this board does not lead.
+// LongestMissing returns, for the leader's gossip metadata, the voter that has been missing longest. It is zero if none
+// is missing or this board does not lead.
 func LongestMissing(s State) Missed {
 	if !s.isLeader() {
 		return Missed{}

@@ -93,7 +93,7 @@ func sortStandbys(s State, r ranking, able []Peer) {
 }
 
 // ownPlan reports whether digest belongs to this board's plan. A stored founding.json may lack the plan's ballot. A
-// board with such a plan can recognise the full plan's digest only on the badges of its cluster's members.
+// board with such a plan can recognise the full plan's digest only in the gossip metadata of its cluster's members.
 func ownPlan(s State, digest string) bool {
 	if digest == s.Plan.Digest() || digest == s.Plan.WithoutBallot().Digest() {
 		return true

@@ -6,8 +6,9 @@ import (
 	"slices"
 )
 
-// A zone is a group of boards that may fail together. Badges carry its number, which means the same only among boards
-// with the same Preferences. The boards in no zone count as one more zone, number 0: nothing says that they fail apart.
+// A zone is a group of boards that may fail together. Gossip metadata carries its number, which means the same only
+// among boards with the same Preferences. The boards in no zone count as one more zone, number 0: nothing says that
+// they fail independently.
 
 // ranking is the one measure by which seats are given, moved and taken. Spread belongs to the set of voters, so a
 // ranking holds that set. Each move for spread lowers the number of pairs of voters that share a zone, so moves end.
@@ -92,14 +93,14 @@ func interleave(s State, boards []Peer) {
 	if s.Want.Zones == "" || len(preferOthers(s)) > 0 {
 		return
 	}
-	turn, taken := map[string]int{}, map[int]int{}
+	round, taken := map[string]int{}, map[int]int{}
 	for _, p := range boards {
-		if turn[p.ID] = taken[p.Zone]; p.Alive && !p.JoinOnly {
+		if round[p.ID] = taken[p.Zone]; p.Alive && !p.JoinOnly {
 			taken[p.Zone]++
 		}
 	}
 	slices.SortStableFunc(boards, func(a, b Peer) int {
-		return cmp.Or(cmp.Compare(a.unfit(), b.unfit()), cmp.Compare(turn[a.ID], turn[b.ID]))
+		return cmp.Or(cmp.Compare(a.unfit(), b.unfit()), cmp.Compare(round[a.ID], round[b.ID]))
 	})
 }
 

@@ -295,7 +295,7 @@ func TestSpreadAgainstOtherReasons(t *testing.T) {
 	}
 }
 
-// TestDeadVoterOfUnknownZone: an agent that has restarted never saw its badge.
+// TestDeadVoterOfUnknownZone: an agent that has restarted never saw its gossip metadata.
 func TestDeadVoterOfUnknownZone(t *testing.T) {
 	f := stripsOf("Ss Ss As")
 	f.boards[4].Zone, f.boards[4].Preferences = 0, ""

@@ -7,9 +7,9 @@ func (j *Judge) archiveData() {
 	s, a := &j.s, &j.a
 	j.proof()
 	j.rule(j.archiveRequested() || j.useless(),
-		"nothing is set aside but by order, as it was begun, or where a live quorum of others does not need it")
+		"nothing is archived but on request, as it was begun, or where a live quorum of others does not need it")
 	j.rule(!a.Remake || s.Disk.Intent.Do == bootstrap.IntentRecover && !j.fresh(),
-		"another cluster is made of a board's data only by order, and while no quorum answers")
+		"another cluster is made of a board's data only on request, and while no quorum answers")
 	j.rule(!a.Copied || s.Disk.Hardware == bootstrap.MatchOther, "only a copy takes another identity")
 	j.rule(a.Copied || s.Disk.Hardware != bootstrap.MatchOther || s.Disk.Intent.Do == bootstrap.IntentArchive,
 		"a copy does not keep the identity of another board")
@@ -25,7 +25,7 @@ func (j *Judge) archiveData() {
 		"who gives up a cluster for another one at work takes the plan of that one")
 }
 
-// Provable reports whether the data that is set aside could be proven to be redundant one day, and then go from the
+// Provable reports whether the data that is archived could be proven to be redundant one day, and then go from the
 // archive.
 func Provable(s bootstrap.State, a bootstrap.Action) bool {
 	s.Disk.Log = bootstrap.LogPosition{Term: 1, Index: 1} // as if it had been read
@@ -33,8 +33,8 @@ func Provable(s bootstrap.State, a bootstrap.Action) bool {
 		Log: bootstrap.LogPosition{Term: 9, Index: 9}})
 }
 
-// proof holds what will be known of data that is set aside to the rules: only the word
-// of its own quorum about its own member lets it go one day.
+// proof checks what will be recorded about archived data. It may be deleted one day only if its own quorum has
+// confirmed the state of its own member.
 func (j *Judge) proof() {
 	if !Provable(j.s, j.a) {
 		return
@@ -45,7 +45,7 @@ func (j *Judge) proof() {
 		!d.Doubted && s.Etcd.Fault != bootstrap.FaultDamaged && s.Etcd.Fault != bootstrap.FaultDiverged &&
 		s.Etcd.Fault != bootstrap.FaultConflict
 	j.rule(whole && s.Request != bootstrap.RequestYield,
-		"what is damaged, differs, is another's, or is given up by order, is never proven to be redundant")
+		"what is damaged, differs, is another's, or is given up on request, is never proven to be redundant")
 	j.rule(j.fresh() && s.Cluster.ID == d.Cluster && d.Cluster != "" && j.member(d.Member) == nil,
 		"only data whose own quorum does not list its member may be proven to be redundant")
 }

@@ -122,9 +122,9 @@ func (j *Judge) unknown() {
 		"nothing is promised, started or joined with the state in memory, unless the owner accepts the loss")
 	first := a.Do == bootstrap.Propose ||
 		a.Do == bootstrap.Start && s.Disk.State != bootstrap.DiskMember && s.Disk.Intent.Do == ""
-	j.rule(!first || s.Disk.Fixed == "", "no member begins in a directory that could never be set aside")
-	// A board that has just lost its address still gives its turn back, by the last word of its quorum. Either the
-	// request fails, or it arrives as it would have a moment before.
+	j.rule(!first || s.Disk.Fixed == "", "no member begins in a directory that could never be archived")
+	// A board that has just lost its address still releases the restart lock, based on its quorum's last answer. Either
+	// the request fails, or it arrives as it would have a moment before.
 	anywhere := a.Do == bootstrap.Pledge || a.Do == bootstrap.TakePlan || a.Do == bootstrap.ReleaseRestartLock ||
 		a.Row == bootstrap.Leave
 	j.rule(!acts || gives || anywhere || s.Self.PeerURL != "", "nothing is done without an address")

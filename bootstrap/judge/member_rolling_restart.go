@@ -13,8 +13,8 @@ func (j *Judge) restartAsked() {
 	if j.a.Do == bootstrap.RestartEtcd {
 		own := !s.OffTrust.IsZero() || !s.Upkeep.Due.IsZero()
 		j.rule((!s.TimingDiffers.IsZero() || own) && s.Etcd.Proc == bootstrap.ProcRunning && !s.Etcd.Learner && j.fresh(),
-			"etcd alone restarts only as a voter, for its pace, a secret or its file, and while a quorum answers")
-		j.rule(len(j.voters()) > 1 || own, "a single voter has nobody to be in pace with")
+			"etcd alone restarts only as a voter, for its raft timing, a secret or its file, and while a quorum answers")
+		j.rule(len(j.voters()) > 1 || own, "a single voter has no other voter whose raft timing it must match")
 	} else {
 		j.rule(!s.Restart.Since.IsZero(), "an agent ends only where that was asked for")
 	}
@@ -38,7 +38,7 @@ func (j *Judge) restartAsked() {
 	if !quorum || s.Restart.Down && 2*off >= len(j.voters()) { // the owner ends the quorum
 		return
 	}
-	j.rule(j.restartLock() || len(j.voters()) <= 1, "a voter goes down in its turn")
+	j.rule(j.restartLock() || len(j.voters()) <= 1, "a voter goes down only with the restart lock")
 	j.rule(j.othersWork(), "a voter goes down while the others work")
 	canTransfer := false
 	for _, m := range j.voters() {

@@ -41,7 +41,7 @@ func (j *Judge) beginRestore() {
 	s, in := &j.s, j.a.Intent
 	j.rule(s.Disk.Intent.Do == "" || s.Request == bootstrap.RequestRecover, "a file does not interrupt what was begun")
 	if !in.FromFile() {
-		j.rule(s.Request == bootstrap.RequestRecover, "a snapshot that a board keeps is restored only by order")
+		j.rule(s.Request == bootstrap.RequestRecover, "a snapshot that a board keeps is restored only on request")
 		j.rule(!in.Displaces || s.Replace, "only the owner gives up a cluster that may have taken writes")
 		j.rule(!s.Unnamed || !j.fresh(), "a snapshot that nobody has named never replaces a cluster that works")
 		if in.OverSurvivors {

@@ -6,7 +6,7 @@ import (
 	"muster/bootstrap"
 )
 
-// overSurvivors checks the order to prefer a snapshot to the data of online members.
+// overSurvivors checks the request to prefer a snapshot to the data of online members.
 func (j *Judge) overSurvivors() {
 	s := &j.s
 	j.rule(!j.fresh() && s.Etcd.Quorum != bootstrap.QuorumHeld, "a cluster that works is not recovered")
@@ -22,7 +22,7 @@ func (j *Judge) overSurvivors() {
 	}
 }
 
-// newestSnapshot is newestSource for the snapshot that the order names.
+// newestSnapshot is newestSource for the snapshot that the request names.
 func (j *Judge) newestSnapshot() {
 	i := slices.IndexFunc(j.s.Kept, func(k bootstrap.KeptSnapshot) bool { return k.Name == j.s.From })
 	if i < 0 {

@@ -18,14 +18,14 @@ func (j *Judge) intents() {
 		"what was begun is not forgotten for a pledge")
 	switch a.Intent.Do {
 	case bootstrap.IntentLeave:
-		j.rule(s.Request == bootstrap.RequestLeave, "a board leaves only by order")
+		j.rule(s.Request == bootstrap.RequestLeave, "a board leaves only on request")
 	case bootstrap.IntentYield:
 		j.rule(a.Intent.Cluster == s.Disk.Cluster && a.Intent.Cluster != "",
 			"a board gives way only for its own cluster")
 		j.rule(s.Cluster.Fenced, "a cluster gives way only behind a fence")
 		j.yields()
 	case bootstrap.IntentRecover:
-		j.rule(s.Request == bootstrap.RequestRecover, "another cluster is made of a board's data only by order")
+		j.rule(s.Request == bootstrap.RequestRecover, "another cluster is made of a board's data only on request")
 		here := a.Intent.Cluster == s.Disk.Cluster && s.Disk.State == bootstrap.DiskMember
 		j.rule(a.Intent.Cluster != "" && (here || a.Intent.From != "" && s.Disk.State == bootstrap.DiskEmpty),
 			"another cluster is made only of data that is here, or of a snapshot where there is none")
@@ -43,7 +43,7 @@ func (j *Judge) intents() {
 			return p.Alive && (made || p.State == bootstrap.Recover && p.ID < s.Self.ID)
 		})
 		j.rule(s.Disk.Intent.Do == bootstrap.IntentRecover && (j.fresh() || another),
-			"an order to recover ends by itself only where the quorum answers again, or another board carries it out")
+			"a request to recover ends by itself only where the quorum answers again, or another board carries it out")
 	default:
 		j.rule(false, "only to leave, to give way and to recover is pledged")
 	}

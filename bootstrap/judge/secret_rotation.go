@@ -7,8 +7,8 @@ import (
 	"muster/bootstrap"
 )
 
-// advance holds a step from one secret to the next to the rule that no two boards are ever two phases apart, by what
-// this board knew of the others.
+// advance checks a step from one secret to the next against what this board knew of the others: no two boards may ever
+// be two phases apart.
 func (j *Judge) advance() {
 	s := &j.s
 	own := s.Secret.Epoch
@@ -48,5 +48,5 @@ func (j *Judge) advance() {
 		further = further || p.Alive && next
 	}
 	j.rule(own.Phase != bootstrap.PhaseSpeaks || own.Finish || further || s.Secret.Only != nil,
-		"a secret is given up only by order, or after another board")
+		"a secret is given up only on request, or after another board")
 }

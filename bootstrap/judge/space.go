@@ -58,7 +58,7 @@ func (j *Judge) defragmentsNext() bool {
 		file(j.s.Disk.Member, true) && file(j.a.Target, false)
 }
 
-// claimStands reports whether this board has claimed the turn to restart under NOSPACE, for long enough and alone.
+// claimStands reports whether this board's claim to restart next under NOSPACE is old enough, and is the only one.
 func (j *Judge) claimStands() bool {
 	s := &j.s
 	otherClaim := slices.ContainsFunc(s.Peers, func(p bootstrap.Peer) bool {

@@ -324,7 +324,8 @@ func (j *Judge) hostOf(member string) bootstrap.MemberHost {
 	return bootstrap.MemberHost{}
 }
 
-// otherLife reports whether the board that owns a member shows another life, and no badge shows the member.
+// otherLife reports whether the board that owns a member shows another life, and no board's gossip metadata shows the
+// member.
 func (j *Judge) otherLife(member string) bool {
 	host := j.hostOf(member)
 	shown := slices.ContainsFunc(j.s.Peers, func(p bootstrap.Peer) bool { return p.Alive && p.Member == member })

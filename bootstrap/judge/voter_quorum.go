@@ -65,16 +65,16 @@ func (j *Judge) throughTheQuorum() {
 			return
 		}
 		j.rule((leaves || j.restartLock() || j.defragmentsNext()) && s.Etcd.Leader && a.Target != s.Disk.Member,
-			"only a leader that leaves, goes down in its turn or is defragmented next hands over")
+			"only a leader that leaves, goes down with the restart lock or is defragmented next hands over")
 		j.rule(m != nil && !m.Learner && p != nil && p.Healthy, "leadership goes to a voter that works")
 	case bootstrap.TakeRestartLock:
 		j.rule(j.restartPending() && !j.restartLock() && j.othersWork() && a.Target == s.Disk.Member,
-			"a turn is taken for a wish, once, and while the others work")
+			"the restart lock is taken for a restart that is due, once, and while the others work")
 	case bootstrap.ReleaseRestartLock:
 		mayHave := j.restartLock() || s.RestartLock.Unknown || !s.RestartLock.Until.IsZero()
 		j.rule(mayHave && a.Target == s.Disk.Member && (j.goesLast() ||
 			!(j.restartPending() && (!s.Restart.Since.IsZero() || len(j.voters()) > 1))),
-			"who gives a turn back has it, or may have it, and needs it no more, or leads and goes last")
+			"a board that releases the restart lock may hold it, and no longer needs it or leads and goes last")
 	case bootstrap.Fence:
 		j.rule(!s.Cluster.Fenced, "a cluster is fenced once")
 		j.yields()
@@ -143,7 +143,7 @@ func (j *Judge) quorumWithout(member string) bool {
 	return well >= left/2+1
 }
 
-// seen reports whether a member is seen by raft or on a living board's badge.
+// seen reports whether a member is seen by raft or in a living board's gossip metadata.
 func (j *Judge) seen(member string) bool {
 	return j.active(member) || slices.ContainsFunc(j.s.Peers,
 		func(p bootstrap.Peer) bool { return p.Alive && p.Member == member && member != "" })
