@@ -80,7 +80,7 @@ func (r *reporter) roleChanged(role string) {
 
 // requested logs a command about another board, which changes no state of this one.
 func (r *reporter) requested(request bootstrap.Request, text string) {
-	r.log.Info().Str("order", string(request)).Msg(text)
+	r.log.Info().Str("request", string(request)).Msg(text)
 	r.events.Add(control.Event{Kind: "order", Name: string(request), Text: text})
 }
 

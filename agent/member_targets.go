@@ -38,7 +38,7 @@ func (f *fleet) updateTargets(b *board, child *supervisor.Etcd) {
 	}
 	members, others := serving(b.state, t.Cluster, own)
 	t.Endpoints = append(t.Endpoints, others...)
-	t.Sparing = b.state.Want.Boards > bootstrap.Crowd && b.disk.State == bootstrap.DiskEmpty && offeredSeat(b) == ""
+	t.Sparing = b.state.Want.Boards > bootstrap.LargeFleet && b.disk.State == bootstrap.DiskEmpty && offeredSeat(b) == ""
 	if t.Sparing {
 		t.Endpoints = votersURLs(b.state, t.Cluster)
 	}

@@ -102,7 +102,7 @@ func (a *Agent) handleRequest(o api.Request) {
 	}
 	if why.ID == "" && !o.Check && o.Kind != bootstrap.RequestRestart && o.Kind != bootstrap.RequestJoin {
 		a.requests.AcceptedRequest = bootstrap.AcceptedRequest{Request: o.Kind, At: time.Now(), Succession: o.Succession}
-		a.board.log.Warn().Str("order", string(o.Kind)).Msg("accepted an operator's command")
+		a.board.log.Warn().Str("request", string(o.Kind)).Msg("accepted an operator's command")
 	}
 	o.Answer <- why
 }

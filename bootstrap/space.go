@@ -108,7 +108,7 @@ type Upkeep struct {
 	Defragmenting time.Time `json:"Defragmenting"` // since when the local member has been busy with it
 
 	// On the leader, by member ID: since when the voter's database report has been missing.
-	Unsurveyed map[string]time.Time `json:"Unsurveyed"`
+	Unreported map[string]time.Time `json:"Unsurveyed"`
 	// On the leader: live data was found to fill the quota, and NOSPACE has stood since.
 	Filled bool `json:"Filled"`
 	// On the leader: since when it has tried to hand over before its own defragmentation.
@@ -133,7 +133,7 @@ func (s State) watchSpace(prev State) State {
 	if s.Maintenance.DatabaseReports.AsOf.Before(u.Deposed) {
 		s.Maintenance.DatabaseReports = DatabaseReports{}
 	}
-	u.Unsurveyed = unreported(s)
+	u.Unreported = unreported(s)
 	// All members hold the same data, so one small file shows that enough keys were deleted.
 	shrunk := slices.ContainsFunc(s.Maintenance.DatabaseReports.Databases, func(d Database) bool {
 		return d.Size > 0 && !d.reaches(clearAlarmPercent)

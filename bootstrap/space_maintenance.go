@@ -232,7 +232,7 @@ func defragmentRefusal(s State, member string) string {
 	}
 	for i, m := range s.Cluster.Members {
 		name, p := nameOf(s, &s.Cluster.Members[i]), memberPeer(s, m.ID)
-		lacking, unanswered := s.Upkeep.Unsurveyed[m.ID]
+		lacking, unanswered := s.Upkeep.Unreported[m.ID]
 		switch raft := progress(s, m.ID); {
 		case member == s.Disk.Member && raft.Snapshot && raft.Active:
 			// The old file cannot be closed while it is read, and the leader would answer nobody until then.

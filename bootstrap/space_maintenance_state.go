@@ -78,14 +78,14 @@ func mayRun(s State, member string) bool {
 // unreported tracks the voters whose database reports are missing.
 func unreported(s State) (lacking map[string]time.Time) {
 	if !reportsAreCurrent(s) {
-		return s.Upkeep.Unsurveyed
+		return s.Upkeep.Unreported
 	}
 	for _, m := range s.Cluster.Members {
 		if !m.Learner && s.Maintenance.DatabaseReports.of(m.ID).Quota == 0 {
 			if lacking == nil {
 				lacking = map[string]time.Time{}
 			}
-			lacking[m.ID] = since(s.Upkeep.Unsurveyed[m.ID], s.Now, true)
+			lacking[m.ID] = since(s.Upkeep.Unreported[m.ID], s.Now, true)
 		}
 	}
 	return lacking

@@ -100,7 +100,7 @@ func spaceRows() []row {
 		s.Space.Size, s.Maintenance.Compacted, s.Upkeep.Waypoints[2].At = 81<<20, 20, t0.Add(-agedHistory)
 	}
 	lacks := func(board string, long time.Duration) func(*State) {
-		return func(s *State) { s.Upkeep.Unsurveyed = map[string]time.Time{memberID(board): t0.Add(-long)} }
+		return func(s *State) { s.Upkeep.Unreported = map[string]time.Time{memberID(board): t0.Add(-long)} }
 	}
 	failed := func(ago time.Duration) func(*State) {
 		return func(s *State) {

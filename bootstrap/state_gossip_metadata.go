@@ -208,7 +208,7 @@ func Metadata(s State, o Own) Peer {
 		// The data on a copied card belongs to another board.
 		return p
 	}
-	if o.Want.Boards > Crowd {
+	if o.Want.Boards > LargeFleet {
 		p.State = largeFleetRow(p)
 	}
 	p.Twin, p.Missed, p.Seat, p.Measures, p.Snapshot = IsTwin(s), LongestMissing(s), Offer(s), o.Measures, o.Snapshot
@@ -220,14 +220,14 @@ func Metadata(s State, o Own) Peer {
 		// Only round trips between members affect the raft timing, and every change of the metadata wakes all boards.
 		p.Measures.Trip = 0
 	}
-	if p.Data || o.Want.Boards <= Crowd { // in a large fleet, news from all boards at once costs too much
+	if p.Data || o.Want.Boards <= LargeFleet { // in a large fleet, news from all boards at once costs too much
 		p.Abrupt, p.Suspects = o.Abrupt && !lasts(s.Here, s.Now, churnWindow), suspects(s)
 	}
 	p.Worst = s.Sharing.Shown
 	if o.Crashing {
 		p.Worst = crashWarning() // at once, because this run may not last until it would be shared
 	}
-	if !p.Data && o.Want.Boards > Crowd {
+	if !p.Data && o.Want.Boards > LargeFleet {
 		p.Worst = p.Worst.ofLargeFleetStandby()
 	}
 	if o.Plan == "" {

@@ -2,8 +2,8 @@ package bootstrap
 
 import "time"
 
-// Crowd is the number of expected boards above which a fleet saves messages at the cost of time.
-const Crowd = 100
+// LargeFleet is the number of expected boards above which a fleet saves messages at the cost of time.
+const LargeFleet = 100
 
 // largeFleetRow returns the state that a board in a large fleet publishes. It hides two changes that all boards make at
 // the same moment, because that much gossip would disrupt the bootstrap or the election that caused it.
@@ -17,12 +17,12 @@ func largeFleetRow(p Peer) Row {
 	return p.State
 }
 
-// largeFleetFactor multiplies the waits for gossip in a fleet of more than Crowd boards.
+// largeFleetFactor multiplies the waits for gossip in a fleet of more than LargeFleet boards.
 const largeFleetFactor = 4
 
 // gossipTime stretches a wait for news that gossip brings.
 func (s State) gossipTime(d time.Duration) time.Duration {
-	if s.Want.Boards > Crowd {
+	if s.Want.Boards > LargeFleet {
 		return d * largeFleetFactor
 	}
 	return d

@@ -11,11 +11,11 @@ func TestMetadataOfALargeFleetOutlastsAnElection(t *testing.T) {
 		boards    int
 		row, want Row
 	}{
-		{Crowd, PlanKnowsMeNot, PlanKnowsMeNot},
-		{Crowd, FoundAgreeing, FoundAgreeing},
-		{Crowd + 1, PlanKnowsMeNot, JoinStandby},
-		{Crowd + 1, FoundAgreeing, FoundWaiting},
-		{Crowd + 1, DiskFull, DiskFull},
+		{LargeFleet, PlanKnowsMeNot, PlanKnowsMeNot},
+		{LargeFleet, FoundAgreeing, FoundAgreeing},
+		{LargeFleet + 1, PlanKnowsMeNot, JoinStandby},
+		{LargeFleet + 1, FoundAgreeing, FoundWaiting},
+		{LargeFleet + 1, DiskFull, DiskFull},
 	} {
 		s := seenFrom("e")
 		s.Row, s.Want.Boards = c.row, c.boards
@@ -31,8 +31,8 @@ func TestALargeFleetWaitsLongerForAHiddenTwin(t *testing.T) {
 		boards int
 		gone   time.Duration
 		want   bool
-	}{{Crowd, 14 * time.Second, true}, {Crowd, 15 * time.Second, false}, {Crowd + 1, 59 * time.Second, true},
-		{Crowd + 1, time.Minute, false}} {
+	}{{LargeFleet, 14 * time.Second, true}, {LargeFleet, 15 * time.Second, false}, {LargeFleet + 1, 59 * time.Second, true},
+		{LargeFleet + 1, time.Minute, false}} {
 		s := seenFrom("e")
 		s.Want.Boards, s.Parted, s.Secret.Epoch = c.boards, s.Now.Add(-c.gone), Epoch{Secret: formerSecret, Next: rotation1}
 		if got := s.duplicateMayBeHidden(); got != c.want {

@@ -47,7 +47,7 @@ func TestOnlyALastingWarningChangesTheMetadata(t *testing.T) {
 func TestStandbysOfALargeFleetShareOnlyTheirOwnBrokenWarnings(t *testing.T) {
 	for shown, shared := range map[SharedWarning]bool{{Grade: problem.Fine}: false, {ID: "power", Grade: problem.Weak}: false,
 		{ID: "port/client", Grade: problem.Broken}: false, {ID: "disk/low", Grade: problem.Broken}: true} {
-		s, o := State{Sharing: Sharing{Shown: shown}}, Own{Want: Want{Boards: Crowd + 1}}
+		s, o := State{Sharing: Sharing{Shown: shown}}, Own{Want: Want{Boards: LargeFleet + 1}}
 		if got := Metadata(s, o).Worst; (got == shown) != shared || !shared && got != (SharedWarning{}) {
 			t.Errorf("a standby with %+v shares %+v", shown, got)
 		}

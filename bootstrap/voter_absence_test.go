@@ -92,7 +92,7 @@ func TestNoTimerOutlivesItsEvidence(t *testing.T) {
 		view(&s)
 		timers := reflect.ValueOf(&s).Elem()
 		for i := 2; i < timers.NumField(); i++ { // the first two are the Observation and a cache
-			if timers.Type().Field(i).Name != "Upkeep" { // it also schedules chores; see the tests of space
+			if timers.Type().Field(i).Name != "Upkeep" { // it also schedules maintenance; see the tests of space
 				setTimes(timers.Field(i), t0)
 			}
 		}

@@ -13,8 +13,8 @@ type Inbox struct {
 	Try string `json:"try"`
 }
 
-// RequestName is the name of the [Inbox] file in the run directory. muster-upgrade.path watches it.
-const RequestName = "order.json"
+// InboxName is the name of the [Inbox] file in the run directory. muster-upgrade.path watches it.
+const InboxName = "order.json"
 
 // PackagesDir is the agent's store of packages in the state directory.
 const PackagesDir = "packages"

@@ -50,7 +50,7 @@ func TestEverySuiteIsInATierAndStrict(t *testing.T) {
 	tiers := append(variable(t, "RELEASE_CHECK"), variable(t, "SEARCHES")...)
 	// The unit tests may skip, and the Makefile explains record-release.
 	exempt := []string{"test", "unit", "race", "record-release"}
-	checkNothing := []string{"picture", "bench", "scale", "crowd", "size"}
+	checkNothing := []string{"picture", "bench", "scale", "large-fleet", "size"}
 	tests, suites := regexp.MustCompile(`testreport (run|scenarios) `), 0
 	for _, target := range regexp.MustCompile(`(?m)^\S+`).FindAllString(help, -1) {
 		if slices.Contains(exempt, target) {

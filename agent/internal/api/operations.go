@@ -55,7 +55,7 @@ func (s *Server) ResumeLeft(ctx context.Context, tracker *resumable.Tracker, log
 			} else {
 				_, err = s.Restore(ctx, control.Restoring{Resume: o.ID}, nil)
 			}
-			log.Warn().Err(err).Str("order", o.ID).Msg("resumed a deletion or restore that the agent's restart had " +
+			log.Warn().Err(err).Str("operation", o.ID).Msg("resumed a deletion or restore that the agent's restart had " +
 				"interrupted. No action is needed unless this line includes an error. In that case, run `agent status`")
 		})
 	}

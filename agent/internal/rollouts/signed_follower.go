@@ -155,7 +155,7 @@ func (s *Service) sources() (boards []string) {
 // leave brings the inbox file up to date, or removes it if q is zero. Root stops waiting for a signed request whose
 // file has gone, so the file stays as it is during a trial.
 func (f *follower) leave(s *Service, q signed.Inbox) {
-	now, path := s.facts.State.Now, filepath.Join(s.config.RunDir, signed.RequestName)
+	now, path := s.facts.State.Now, filepath.Join(s.config.RunDir, signed.InboxName)
 	inTrial, rootWaits := s.facts.Record.Trial.Phase != "", s.facts.Request.Stage == rollout.StageWait
 	if inTrial || rootWaits || q != f.left {
 		f.since = now

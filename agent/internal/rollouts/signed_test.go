@@ -52,7 +52,7 @@ func (b trusting) hear(e signed.Envelope) {
 
 // after makes a pass some time later, and returns the request that it has written.
 func (b trusting) after(d time.Duration) (q signed.Inbox) {
-	path := filepath.Join(b.config.RunDir, signed.RequestName)
+	path := filepath.Join(b.config.RunDir, signed.InboxName)
 	_ = os.Remove(path)
 	b.facts.State.Now = b.facts.State.Now.Add(d)
 	b.follower.follow(b.Service)

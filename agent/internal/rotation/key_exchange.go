@@ -74,7 +74,7 @@ func (r *Rotator) askKeys(b Board) {
 // largeFleetSettles reports whether a large fleet that has just started is still too busy: 150 boards make 11,175
 // pairs.
 func largeFleetSettles(s bootstrap.State) bool {
-	return s.Want.Boards > bootstrap.Crowd && s.Now.Sub(s.Here) < largeFleetDelay &&
+	return s.Want.Boards > bootstrap.LargeFleet && s.Now.Sub(s.Here) < largeFleetDelay &&
 		(s.Backlog || s.Now.Sub(s.Settled) < keyRetry || !bootstrap.QuorumAnswers(s))
 }
 

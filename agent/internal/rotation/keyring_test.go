@@ -144,7 +144,7 @@ func TestALargeFleetPutsOffItsKeyExchangeForMinutesOnly(t *testing.T) {
 		boards int
 		up     time.Duration
 		want   bool
-	}{{bootstrap.Crowd, 0, false}, {bootstrap.Crowd + 1, time.Minute, true}, {bootstrap.Crowd + 1, time.Hour, false}} {
+	}{{bootstrap.LargeFleet, 0, false}, {bootstrap.LargeFleet + 1, time.Minute, true}, {bootstrap.LargeFleet + 1, time.Hour, false}} {
 		s := bootstrap.State{Here: now.Add(-c.up), Settled: now}
 		s.Now, s.Want.Boards, s.Backlog = now, c.boards, true
 		if got := largeFleetSettles(s); got != c.want {

@@ -122,7 +122,7 @@ func (f Facts) gather() Decision {
 	asked := f.candidates(r.Trial.Change)
 	ready := slices.DeleteFunc(slices.Clone(asked), func(id string) bool { return !f.says(id, WordReady) })
 	patience := gatherFor
-	if f.State.Want.Boards > bootstrap.Crowd {
+	if f.State.Want.Boards > bootstrap.LargeFleet {
 		patience = largeFleetGatherFor
 	}
 	switch {

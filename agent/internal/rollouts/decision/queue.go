@@ -40,7 +40,7 @@ func (f Facts) obstacle(c rollout.Change) Decision {
 func (f Facts) obstacleAfterPass(c rollout.Change) Decision {
 	s := f.State
 	switch sick := f.whyUnhealthy(); {
-	case !bootstrap.QuorumAnswers(*s) && s.Want.Boards > bootstrap.Crowd && s.Now.Sub(s.Cluster.AsOf) < queuePatience:
+	case !bootstrap.QuorumAnswers(*s) && s.Want.Boards > bootstrap.LargeFleet && s.Now.Sub(s.Cluster.AsOf) < queuePatience:
 		// Otherwise all boards would leave the queue and rejoin it at once, and that much gossip prolongs the outage.
 		return waiting("this board cannot reach a quorum of the cluster")
 	case !bootstrap.QuorumAnswers(*s):

@@ -100,7 +100,7 @@ func lockUnread(c *scene) { c.Lock = Lock{} }
 func noQuorum(c *scene) {
 	c.State.Cluster.AsOf, c.State.Etcd.Quorum = time.Time{}, bootstrap.QuorumLost
 }
-func inLargeFleet(c *scene) { c.State.Want.Boards = bootstrap.Crowd + 1 }
+func inLargeFleet(c *scene) { c.State.Want.Boards = bootstrap.LargeFleet + 1 }
 func catchingUp(c *scene)   { c.State.Etcd.CatchUp.Stage = bootstrap.StageReceiving }
 func undone(c *scene)       { c.Record.Trial.Undone = true }
 func applied(c *scene)      { c.Record.Applied.Edition = c.Record.Journal.Desired() }

@@ -154,7 +154,7 @@ func (f Follower) copy(p signed.Package, to string) error {
 }
 
 func (f Follower) request() (q signed.Inbox, err error) {
-	in, err := openBelow(f.RunDir, signed.RequestName)
+	in, err := openBelow(f.RunDir, signed.InboxName)
 	if err != nil {
 		return q, err
 	}

@@ -73,7 +73,7 @@ func (b *board) offer(o signed.Request) {
 }
 
 func (b *board) ask(e signed.Envelope, try string) {
-	b.must(wholefile.WriteSealed(wholefile.Private(), filepath.Join(b.RunDir, signed.RequestName),
+	b.must(wholefile.WriteSealed(wholefile.Private(), filepath.Join(b.RunDir, signed.InboxName),
 		signed.Inbox{Envelope: e, Try: try}))
 }
 
