@@ -123,7 +123,7 @@ func TestRootRefuses(t *testing.T) {
 			b.offer(b.request)
 		}, "not a Muster package"},
 		"another version": {func(b *board) {
-			b.request.Packages[0] = b.Package("1.1", signedtest.Deb("muster", "0.1", signed.Arch()))
+			b.request.Packages[0] = b.Package("1.1", signedtest.Deb("muster", "0.7", signed.Arch()))
 			b.offer(b.request)
 		}, `contains version "0.1"`},
 		"an open profile": {func(b *board) { b.must(os.Chmod(placing.ProfilePath(b.ConfigDir), 0o660)) },
