@@ -125,7 +125,7 @@ func TestRootRefuses(t *testing.T) {
 		"another version": {func(b *board) {
 			b.request.Packages[0] = b.Package("1.1", signedtest.Deb("muster", "0.7", signed.Arch()))
 			b.offer(b.request)
-		}, `contains version "0.1"`},
+		}, `contains version "0.7"`},
 		"an open profile": {func(b *board) { b.must(os.Chmod(placing.ProfilePath(b.ConfigDir), 0o660)) },
 			"chmod go-w"},
 		"an open directory": {func(b *board) { b.must(os.Chmod(b.ConfigDir, 0o777)) }, "chmod go-w"},
