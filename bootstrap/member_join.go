@@ -12,7 +12,8 @@ import (
 type Unready struct {
 	Why string `json:"Why"` // a clause about this board; "": it is ready
 	// Declines asks the leader to offer no seat. The gossip metadata then shows VoteNever.
-	Declines bool `json:"Declines"`
+	Declines bool           `json:"Declines"`
+	Remedy   problem.Remedy `json:"Remedy,omitzero"` // zero if the board gets ready by itself
 }
 
 // decideWithPlan handles an empty board that knows the chosen plan. It becomes an initial member, a learner or a
@@ -40,7 +41,7 @@ func decideWithPlan(s State) Action {
 	case offeredMember(s) != nil && s.Unready.Why != "":
 		return Action{Do: Wait, Row: JoinSeated,
 			Why:   "this board was added to the cluster but cannot start etcd yet: " + s.Unready.Why,
-			Again: recheckInterval}.advise(problem.SeatAwaitsSettings.Remedy())
+			Again: recheckInterval}.advise(s.Unready.Remedy.At(s.Self.ID).Else(problem.SeatAwaitsSettings.Remedy()))
 	case offeredMember(s) != nil:
 		return join(s, offeredMember(s), JoinSeated)
 	case clusterSeen(s) && formerMemberListed(s) && s.duplicated(s.Self.ID):
@@ -93,6 +94,7 @@ func standby(s State) Action {
 	if s.Unready.Declines {
 		a.Why += ". It cannot become a voter for now, because " + s.Unready.Why
 		a.Unanswered = ""
+		return a.advise(s.Unready.Remedy.At(s.Self.ID))
 	}
 	return a
 }

@@ -72,8 +72,8 @@ func (f Facts) Unready() bootstrap.Unready {
 	case f.Fit.Stale:
 		return bootstrap.Unready{Why: "its agent must restart to apply the fleet's settings", Declines: true}
 	case f.outgrown(f.Fit.Running) && f.Fit.Running < f.Database.Quota && !f.full():
-		return bootstrap.Unready{Declines: true, Why: fmt.Sprintf("its `etcd.quota` of %d MiB is too small for the "+
-			"current database; %s", f.Fit.Running>>20, problem.AwaitsQuota.Remedy())}
+		return bootstrap.Unready{Declines: true, Remedy: problem.AwaitsQuota.Remedy(),
+			Why: fmt.Sprintf("its `etcd.quota` of %d MiB is too small for the current database", f.Fit.Running>>20)}
 	}
 	return bootstrap.Unready{}
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"muster/bootstrap"
+	"muster/internal/problem"
 	"muster/internal/rollout"
 )
 
@@ -120,7 +121,8 @@ func TestNoSeatWithAnOutgrownQuota(t *testing.T) {
 	} {
 		f := given("s1", tt.edit, offered)
 		f.Fit.Finished = f.Record.Journal.Finished().Change().ID
-		if u := f.Unready(); u.Declines != tt.declines || (u.Why != "") != tt.declines {
+		if u := f.Unready(); u.Declines != tt.declines || (u.Why != "") != tt.declines ||
+			(u.Remedy.Cause == problem.AwaitsQuota.Code) != tt.declines {
 			t.Errorf("%s: %+v", tt.name, u)
 		}
 		if d := Decide(f); d.Store != nil {
