@@ -6,9 +6,11 @@ import (
 	"testing"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/agenttest"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/rollouts/fleetwide"
 	"muster/internal/problem"
+	"muster/internal/rollout"
 	"muster/internal/settings"
 	"muster/internal/wording"
 	"muster/profiles"
@@ -37,6 +39,20 @@ func TestSetRefusesBeforeItAsksTheFleet(t *testing.T) {
 		code, out, errs := newTestApp(t).Do(t, strings.Fields("profile set --yes "+args)...)
 		if code != want.code || !strings.Contains(errs, want.words) || strings.Contains(out+errs, "TOKEN") {
 			t.Errorf("%s: exit %d, want %v: %s%s", args, code, want, out, errs)
+		}
+	}
+}
+
+// The agent would refuse the rollout, so a check must not pass, and no plan is announced.
+func TestSetRefusesBesideABoardThatIsTooOld(t *testing.T) {
+	s := agenttest.Healthy()
+	s.Board.WarningDetails = []problem.Problem{problem.VersionTooOld.Found("b5 runs 0.4.0")}
+	for _, flags := range []string{"--check", "--yes"} {
+		a, f := busy(t, "", rollout.Idle, rollout.Settings)
+		f.Says(s)
+		code, out, errs := a.Do(t, strings.Fields("profile set etcd.history=2h "+flags)...)
+		if code != exit.Refused || out != "" || !strings.Contains(errs, "b5 runs 0.4.0\n  hint: ") {
+			t.Errorf("%q: exit %d: %s%s", flags, code, out, errs)
 		}
 	}
 }

@@ -38,6 +38,11 @@ func ReadFleet(ctx context.Context, agent *control.Client) (f Fleet, err error) 
 	if err != nil {
 		return f, err
 	}
+	for _, w := range s.Board.WarningDetails {
+		if w.ID == problem.VersionTooOld.ID {
+			return f, exit.Decline(w)
+		}
+	}
 	if r := s.Rollout; r != nil {
 		if err := refuseInProgress(*r); err != nil {
 			return f, err
