@@ -15,7 +15,7 @@ import (
 // probeTimeout leaves room for TCP to repeat a lost SYN.
 const probeTimeout = 2500 * time.Millisecond
 
-// closedToLaptop probes the members' client ports for doctor.ExamineFrom. No board can test that path.
+// closedToLaptop probes the members' client ports for doctor.Diagnose. No board can test that path.
 func (g *Group) closedToLaptop(ctx context.Context) map[netip.AddrPort]netip.Addr {
 	access, _ := g.RemoteAccess(ctx) // the boards say why no member runs, and a probe can do without a certificate
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
