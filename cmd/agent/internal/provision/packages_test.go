@@ -130,7 +130,7 @@ func TestTheFirstUpgradeFindsTheKeptPackage(t *testing.T) {
 }
 
 func TestCheckPackageSetsUp(t *testing.T) {
-	old, current := signedtest.Deb("muster", "9.9", "arm64"), signedtest.DebWithSetups("0.1", "arm64")
+	old, current := signedtest.Deb("muster", "9.9", "arm64"), signedtest.DebWithSetups("0.7", "arm64")
 	for _, c := range []struct {
 		deb         []byte
 		application string
