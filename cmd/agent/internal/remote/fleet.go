@@ -28,6 +28,7 @@ type Config struct {
 	Profile  *profiles.Profile
 	Board    profiles.Seed // the board to ask; zero: any
 	CacheDir string        // where addresses are remembered; "": nowhere
+	Via      string        // the ssh host through which the fleet is reached; "": none
 	// CallerCacheDir is the CacheDir of the user who called sudo, or "". It is only read.
 	CallerCacheDir string
 	Notify         func(text string) // told when another board or address answers than was asked
