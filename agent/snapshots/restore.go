@@ -62,7 +62,7 @@ const restartWait = time.Minute
 // dialPatiently returns a client that outlasts a rolling restart.
 func (s Source) dialPatiently() (*etcd.Client, error) {
 	return etcd.Dial(etcd.ClientConfig{Endpoints: s.Endpoints, CA: s.Files.CA, Cert: s.Files.Cert, Key: s.Files.Key,
-		Patience: restartWait, Cluster: s.Cluster})
+		Route: s.Route, Patience: restartWait, Cluster: s.Cluster})
 }
 
 // restore gives x the cluster and the old data, and runs it.

@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -25,6 +26,7 @@ import (
 type Source struct {
 	Endpoints []string      // client URLs of members that answer
 	Files     etcd.TLSFiles // zero for plain http
+	Route     etcd.Route    // nil: directly
 	Cluster   string        // its ID; "": of whichever answers
 	Own       string        // ID of this board's member, which is preferred; "" none
 	Reader    etcd.Subprocess
@@ -35,7 +37,8 @@ type Source struct {
 }
 
 func (s Source) dial(endpoints []string) (*etcd.Client, error) {
-	return etcd.Dial(etcd.ClientConfig{Endpoints: endpoints, CA: s.Files.CA, Cert: s.Files.Cert, Key: s.Files.Key})
+	return etcd.Dial(etcd.ClientConfig{Endpoints: endpoints, CA: s.Files.CA, Cert: s.Files.Cert, Key: s.Files.Key,
+		Route: s.Route})
 }
 
 // Take writes the cluster's data to a new file, in the form of etcd's own snapshots, and tells how far the members
@@ -135,20 +138,26 @@ type voter struct {
 	said *etcd.Status // nil: it does not answer
 }
 
+// askVoters asks all at once, because a new connection takes several round trips.
 func askVoters(ctx context.Context, c *etcd.Client, members []etcd.Member) []voter {
 	var voters []voter
 	for _, m := range members {
-		if m.Learner {
+		if !m.Learner {
+			voters = append(voters, voter{Member: m})
+		}
+	}
+	var asked sync.WaitGroup
+	for i, v := range voters {
+		if len(v.ClientURLs) == 0 {
 			continue
 		}
-		v := voter{Member: m}
-		if len(m.ClientURLs) > 0 {
-			if said, err := c.Status(ctx, m.ClientURLs[0]); err == nil && said.MemberID == m.ID {
-				v.said = &said
+		asked.Go(func() {
+			if said, err := c.Status(ctx, v.ClientURLs[0]); err == nil && said.MemberID == v.ID {
+				voters[i].said = &said
 			}
-		}
-		voters = append(voters, v)
+		})
 	}
+	asked.Wait()
 	return voters
 }
 

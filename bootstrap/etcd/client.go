@@ -35,6 +35,8 @@ type ClientConfig struct {
 	// CA, Cert and Key are PEM files, all or none. Cert and Key are read again at
 	// each handshake.
 	CA, Cert, Key string
+	// Route leads to the members; nil means directly. It lengthens the two defaults below, see [Route.Timeout].
+	Route Route
 	// DialTimeout bounds one attempt to connect; 0 means 2 s.
 	DialTimeout time.Duration
 	// RequestTimeout bounds each call of Client beside its context; 0 means 3 s.
@@ -102,7 +104,7 @@ func Dial(cfg ClientConfig) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	dialTimeout := cmp.Or(cfg.DialTimeout, 2*time.Second)
+	dialTimeout := cmp.Or(cfg.DialTimeout, cfg.Route.Timeout(2*time.Second))
 	c, err := clientv3.New(clientv3.Config{
 		Endpoints:          cfg.Endpoints,
 		TLS:                t,
@@ -114,7 +116,7 @@ func Dial(cfg ClientConfig) (*Client, error) {
 		// every 5 s (embed.DefaultGRPCKeepAliveMinTime) and no more.
 		DialTimeout:          dialTimeout,
 		DialKeepAliveTime:    5 * time.Second,
-		DialKeepAliveTimeout: 2 * time.Second,
+		DialKeepAliveTimeout: cfg.Route.Timeout(2 * time.Second),
 		// By default a call to a member without a leader is repeated a hundred
 		// times, 25 ms apart; we would rather have the error and decide.
 		MaxUnaryRetries:    3,
@@ -122,16 +124,16 @@ func Dial(cfg ClientConfig) (*Client, error) {
 		// gRPC tries a dead endpoint again after up to two minutes, and a call
 		// waits for that: a board that is back would not be seen in time.
 		// Members are on this network, whatever proxy the environment names.
-		DialOptions: []grpc.DialOption{grpc.WithNoProxy(), grpc.WithConnectParams(grpc.ConnectParams{
+		DialOptions: append(cfg.Route.dialOptions(), grpc.WithNoProxy(), grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff: backoff.Config{BaseDelay: 200 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2,
 				MaxDelay: 3 * time.Second},
 			MinConnectTimeout: dialTimeout,
-		})},
+		})),
 	})
 	if err != nil {
 		return nil, fmt.Errorf("cannot create an etcd client: %w", err)
 	}
-	return &Client{c: c, files: files, timeout: cmp.Or(cfg.RequestTimeout, 3*time.Second),
+	return &Client{c: c, files: files, timeout: cmp.Or(cfg.RequestTimeout, cfg.Route.Timeout(3*time.Second)),
 		patience: cfg.Patience, cluster: cfg.Cluster, connPool: connPool{open: map[string]*grpc.ClientConn{}}}, nil
 }
 
@@ -169,12 +171,11 @@ func (c *Client) Members(ctx context.Context) (MemberList, error) {
 func (c *Client) Status(ctx context.Context, endpoint string) (Status, error) {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
-	conn, err := c.connPool.connection(endpoint, c.c.Dial)
+	member, conn, err := c.maintenance(endpoint)
 	if err != nil {
 		return Status{}, fmt.Errorf("cannot get the etcd status of %s: %w", endpoint, err)
 	}
-	r, err := clientv3.NewMaintenanceFromMaintenanceClient(clientv3.RetryMaintenanceClient(c.c, conn), c.c).Status(ctx,
-		endpoint)
+	r, err := member.Status(ctx, endpoint)
 	if err != nil {
 		c.connPool.drop(endpoint, conn)
 		return Status{}, fmt.Errorf("cannot get the etcd status of %s: %w", endpoint, err)
@@ -190,6 +191,15 @@ func (c *Client) Status(ctx context.Context, endpoint string) (Status, error) {
 		s.Leader = bootstrap.FormatID(r.Leader)
 	}
 	return s, nil
+}
+
+// maintenance returns a client for the member behind one client URL, and the kept connection that it uses.
+func (c *Client) maintenance(endpoint string) (clientv3.Maintenance, *grpc.ClientConn, error) {
+	conn, err := c.connPool.connection(endpoint, c.c.Dial)
+	if err != nil {
+		return nil, nil, err
+	}
+	return clientv3.NewMaintenanceFromMaintenanceClient(clientv3.RetryMaintenanceClient(c.c, conn), c.c), conn, nil
 }
 
 // Probe asks the server behind a peer URL which cluster it is of. It needs no

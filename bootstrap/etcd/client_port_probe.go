@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"net"
 	"net/url"
 )
 
@@ -17,11 +16,16 @@ var ErrStalled = errors.New("the member accepts connections but does not respond
 // error if the connection fails (nothing listens, or a firewall blocks it), and ErrStalled if ctx ends during the
 // handshake. A rejected handshake counts as an answer.
 func Knock(ctx context.Context, memberURL string, files TLSFiles) error {
+	return Route(nil).Knock(ctx, memberURL, files)
+}
+
+// Knock is [Knock] over the route.
+func (r Route) Knock(ctx context.Context, memberURL string, files TLSFiles) error {
 	u, err := url.Parse(memberURL)
 	if err != nil {
 		return fmt.Errorf("cannot probe a member's etcd port: %w", err)
 	}
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", u.Host)
+	conn, err := r.dial(ctx, u.Host)
 	if err != nil {
 		return fmt.Errorf("cannot probe a member's etcd port: %w", err)
 	}

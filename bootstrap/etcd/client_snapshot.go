@@ -42,7 +42,11 @@ type Hash struct {
 // HashAt asks the member behind a client URL for its hash at a revision. It reads all keys for that, as long as ctx
 // allows. The error wraps ErrNotThere if the member is not as far yet.
 func (c *Client) HashAt(ctx context.Context, clientURL string, revision int64) (Hash, error) {
-	r, err := c.c.HashKV(ctx, clientURL, revision)
+	member, _, err := c.maintenance(clientURL)
+	if err != nil {
+		return Hash{}, fmt.Errorf("cannot get the data hash of %s: %w", clientURL, err)
+	}
+	r, err := member.HashKV(ctx, clientURL, revision)
 	if errors.Is(err, rpctypes.ErrFutureRev) {
 		err = fmt.Errorf("%w: %w", ErrNotThere, err)
 	}

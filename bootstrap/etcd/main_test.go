@@ -29,6 +29,9 @@ func TestMain(m *testing.M) {
 		case "as-etcdctl":
 			Ctl(os.Args[2:])
 			os.Exit(0)
+		case "as-routed-etcdctl":
+			Ctl(RouteCtl(toSite(os.Args[2]), os.Args[3], os.Args[4:]))
+			os.Exit(0)
 		case "as-etcdutl":
 			if Utl(os.Args[2:]) != nil {
 				os.Exit(1)

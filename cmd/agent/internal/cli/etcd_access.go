@@ -31,6 +31,21 @@ func (a *App) EtcdAccess(ctx context.Context) (access control.Access, err error)
 	return access, err
 }
 
+// EtcdRoute returns the way to the members, which every etcd client of a command has to take. It is nil unless the
+// fleet is reached through an ssh host.
+func (a *App) EtcdRoute() etcd.Route {
+	if fleet := a.Laptop.Fleet; fleet != nil && fleet.Via() != "" {
+		return fleet.Dial
+	}
+	return nil
+}
+
+// EtcdClient returns the configuration of a command's etcd client.
+func (a *App) EtcdClient(access control.Access) etcd.ClientConfig {
+	return etcd.ClientConfig{Endpoints: access.Endpoints, CA: access.CA, Cert: access.Cert, Key: access.Key,
+		Route: a.EtcdRoute()}
+}
+
 // CheckEtcdAccess tells in words of ours why a cluster can't be reached, where etcdctl
 // would only run into its timeout or print a stack of errors.
 func CheckEtcdAccess(access control.Access) error {

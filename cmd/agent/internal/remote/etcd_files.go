@@ -17,13 +17,9 @@ func (f *Fleet) EtcdFiles(tmp, user string) (files profiles.Files, remove func()
 	if err != nil {
 		return files, nil, err
 	}
-	dir, err := os.MkdirTemp(tmp, "muster-key-")
+	dir, remove, err := privateDir(tmp, "muster-key-")
 	if err != nil {
 		return files, nil, fmt.Errorf("cannot create a temporary client certificate: %w", err)
-	}
-	if remove, err = removeAtExit(dir); err != nil {
-		return files, nil, errors.Join(fmt.Errorf("cannot create a temporary client certificate: %w", err),
-			os.Remove(dir))
 	}
 	files = profiles.FilesIn(dir)
 	if err := errors.Join(os.WriteFile(files.CA, f.authority.Cert(), 0o600),
@@ -32,6 +28,25 @@ func (f *Fleet) EtcdFiles(tmp, user string) (files profiles.Files, remove func()
 		return files, nil, fmt.Errorf("cannot create a temporary client certificate: %w", err)
 	}
 	return files, remove, nil
+}
+
+// SocketDir makes a private directory for Unix sockets, which is removed like that of EtcdFiles. It is not in $TMPDIR,
+// because macOS limits a socket's path to 104 bytes.
+func SocketDir() (dir string, remove func(), err error) {
+	if dir, remove, err = privateDir("/tmp", "muster-sockets-"); err != nil {
+		return "", nil, fmt.Errorf("cannot create a directory for temporary sockets: %w", err)
+	}
+	return dir, remove, nil
+}
+
+func privateDir(parent, prefix string) (dir string, remove func(), err error) {
+	if dir, err = os.MkdirTemp(parent, prefix); err != nil {
+		return "", nil, err
+	}
+	if remove, err = removeAtExit(dir); err != nil {
+		return "", nil, errors.Join(err, os.Remove(dir))
+	}
+	return dir, remove, nil
 }
 
 // removeAtExit leaves a directory to a shell that waits for this process: etcdctl exits without running deferred

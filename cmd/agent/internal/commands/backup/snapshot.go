@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -218,7 +219,7 @@ func (g *Group) takeFile(ctx context.Context, path string) (control.Snapshot, er
 	if err != nil {
 		return control.Snapshot{}, err
 	}
-	s, err := snapshots.Take(ctx, snapshots.Source{Endpoints: access.Endpoints, Reader: reader,
+	s, err := snapshots.Take(ctx, snapshots.Source{Endpoints: access.Endpoints, Route: g.EtcdRoute(), Reader: reader,
 		Files: etcd.TLSFiles{CA: access.CA, Cert: access.Cert, Key: access.Key}, Manifest: access.Manifest}, path)
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
 		err = g.whyNoSnapshot(ctx, err)
@@ -238,8 +239,8 @@ func (g *Group) whyNoSnapshot(ctx context.Context, err error) error {
 			`if a voter still runs, save an unverified copy of its data with "agent etcdctl snapshot save FILE"`)
 		return exit.Fail("cannot take an up-to-date snapshot, because no quorum is responding", hint)
 	case g.Laptop.Fleet != nil:
-		return exit.New(exit.Failed, err, "check that firewalls allow this computer to reach etcd's client port on "+
-			"the boards")
+		return exit.New(exit.Failed, err, "check that firewalls allow "+cmp.Or(g.Laptop.Fleet.Via(), "this computer")+
+			" to reach etcd's client port on the boards")
 	}
 	return err
 }

@@ -12,6 +12,7 @@ import (
 	"muster/agent/control"
 	"muster/bootstrap/etcd"
 	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/remote"
 	"muster/cmd/agent/internal/sudo"
 	"muster/internal/durable"
 )
@@ -79,6 +80,15 @@ func (g *Group) remoteEtcdctl(ctx context.Context, args []string) error {
 	}
 	// etcdctl returns after one member's answer, while its handshakes with the others may still read the files.
 	g.Laptop.KeyInUse = true
+	if route := g.EtcdRoute(); route != nil && !cli.NeedsNoCluster(args) {
+		dir, remove, err := remote.SocketDir()
+		if err != nil {
+			return err
+		}
+		defer remove()
+		bypassProxy()
+		args = etcd.RouteCtl(route, dir, args)
+	}
 	g.Etcdctl(etcd.CtlEnv(strings.Join(access.Endpoints, ","), access.CA, access.Cert, access.Key, args), args)
 	return nil
 }

@@ -18,7 +18,8 @@ const probeTimeout = 2500 * time.Millisecond
 // closedToLaptop probes the members' client ports for doctor.Diagnose. No board can test that path.
 func (g *Group) closedToLaptop(ctx context.Context) map[netip.AddrPort]netip.Addr {
 	access, _ := g.RemoteAccess(ctx) // the boards say why no member runs, and a probe can do without a certificate
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	route := g.EtcdRoute()
+	ctx, cancel := context.WithTimeout(ctx, route.Timeout(probeTimeout))
 	defer cancel()
 	var mu sync.Mutex
 	var probes sync.WaitGroup
@@ -30,12 +31,17 @@ func (g *Group) closedToLaptop(ctx context.Context) map[netip.AddrPort]netip.Add
 			continue
 		}
 		probes.Go(func() {
-			err := etcd.Knock(ctx, url, etcd.TLSFiles{CA: access.CA, Cert: access.Cert, Key: access.Key})
-			if err != nil && !errors.Is(err, etcd.ErrStalled) {
-				mu.Lock()
-				defer mu.Unlock()
-				closed[at] = sourceFor(at)
+			err := route.Knock(ctx, url, etcd.TLSFiles{CA: access.CA, Cert: access.Cert, Key: access.Key})
+			if err == nil || errors.Is(err, etcd.ErrStalled) {
+				return
 			}
+			var source netip.Addr // unknown behind an ssh host, because the boards see that host's address
+			if route == nil {
+				source = sourceFor(at)
+			}
+			mu.Lock()
+			defer mu.Unlock()
+			closed[at] = source
 		})
 	}
 	probes.Wait()

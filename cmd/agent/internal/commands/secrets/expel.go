@@ -264,7 +264,8 @@ func (g *Group) refusedByAll(ctx context.Context, members []string) bool {
 	if access.Key == "" || len(members) == 0 {
 		return true // without TLS etcd refuses nobody
 	}
-	c, err := etcd.Dial(etcd.ClientConfig{Endpoints: members, CA: access.CA, Cert: access.Cert, Key: access.Key})
+	access.Endpoints = members
+	c, err := etcd.Dial(g.EtcdClient(access))
 	if err != nil {
 		return false
 	}

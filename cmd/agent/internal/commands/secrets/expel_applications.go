@@ -25,7 +25,8 @@ const applicationsPatience = 5 * time.Second
 // findApplications recognizes applications by their keys. It has to run before the expulsion, which may end this
 // computer's access to etcd.
 func (g *Group) findApplications(ctx context.Context) (found foundApplications) {
-	ctx, cancel := context.WithTimeout(ctx, applicationsPatience)
+	patience := g.EtcdRoute().Timeout(applicationsPatience)
+	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	access, err := g.EtcdAccess(ctx)
 	if err == nil {
@@ -34,8 +35,9 @@ func (g *Group) findApplications(ctx context.Context) (found foundApplications) 
 	if err != nil {
 		return foundApplications{unknown: err}
 	}
-	c, err := etcd.Dial(etcd.ClientConfig{Endpoints: access.Endpoints, CA: access.CA, Cert: access.Cert, Key: access.Key,
-		Patience: applicationsPatience})
+	config := g.EtcdClient(access)
+	config.Patience = patience
+	c, err := etcd.Dial(config)
 	if err != nil {
 		return foundApplications{unknown: err}
 	}
