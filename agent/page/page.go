@@ -216,9 +216,24 @@ func (s *Server) handler() http.Handler {
 	mux.HandleFunc("GET /metrics", s.metrics)
 	mux.HandleFunc("GET /metrics/etcd", s.etcdMetrics)
 	mux.HandleFunc("GET /sd", s.targets)
+	mux.HandleFunc("GET "+AddressPath, s.address)
 	mux.HandleFunc("GET /healthz", s.healthy)
 	mux.HandleFunc("GET /readyz", s.ready)
 	return s.authorize(mux)
+}
+
+// AddressPath is the route of this board's address. A laptop that has logged in to the board with ssh needs it to find
+// the gossip port, which is not open on loopback.
+const AddressPath = "/address"
+
+func (s *Server) address(w http.ResponseWriter, r *http.Request) {
+	status, err := s.latest.status(r.Context())
+	if err != nil || status.Board.Address == nil {
+		http.Error(w, "this board's address is not known", http.StatusServiceUnavailable)
+		return
+	}
+	w.Header().Set("Content-Type", "text/plain")
+	_, _ = io.WriteString(w, *status.Board.Address) // a reader that went away is its own problem
 }
 
 // healthy answers whether the agent itself works: a supervisor that restarts it can go by that.

@@ -304,3 +304,15 @@ func TestLiveSendsWhatChanges(t *testing.T) {
 func warn(s *control.Status, id, fault string, remedy problem.Remedy) {
 	s.Board.WarningDetails = append(s.Board.WarningDetails, problem.Lookup(problem.Warning, id).Found(fault).Because(remedy))
 }
+
+func TestAddressIsTheBoardsOwn(t *testing.T) {
+	b := &board{status: four()}
+	b.status.Board.Address = new("10.0.0.7")
+	if w := read(open(b), AddressPath); w.Code != 200 || w.Body.String() != "10.0.0.7" {
+		t.Errorf("%d %q", w.Code, w.Body)
+	}
+	b.status.Board.Address = nil
+	if w := read(open(b), AddressPath); w.Code != 503 {
+		t.Errorf("without an address: %d %q", w.Code, w.Body)
+	}
+}

@@ -1,8 +1,10 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"crypto/rand"
+	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -14,6 +16,7 @@ import (
 	"muster/cmd/agent/internal/agenttest"
 	"muster/cmd/agent/internal/clitest"
 	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/via/viatest"
 	"muster/internal/problem"
 	"muster/profiles"
 )
@@ -47,6 +50,13 @@ func TestLaptopCommandLines(t *testing.T) {
 		{"linux", "etcdctl put -- --profile P", exit.NoAgent, "the agent is not responding on this board"},
 		{"linux", "etcdctl get a --profile", exit.BadUsage, "--profile needs a value"},
 		{"linux", "status --board 10.0.0.1", exit.BadUsage, "add --profile"},
+		{"linux", "status --via site", exit.BadUsage, "--via needs the fleet's profile"},
+		{"linux", "status --profile P --via=-v", exit.BadUsage, "is not a host"},
+		{"linux", "status --profile P --via=ssh://-v", exit.BadUsage, "is not a host"},
+		{"linux", "status --profile P --via=a\x1bb", exit.BadUsage, "is not a host"},
+		{"linux", "etcdctl get a --profile P --via site:22", exit.BadUsage, "ssh://site:22"},
+		{"linux", "status --profile P --via none", exit.NoAgent, nowhere},
+		{"linux", "version --via site", exit.BadUsage, "--via"},
 		{"linux", "status --profile=", exit.BadUsage, "is empty"},
 		{"linux", "status --profile P --board 10.0.0.256", exit.BadUsage, "not an IP address or a host name"},
 		{"linux", "events --profile P.missing", exit.BadUsage, "no such file"},
@@ -87,6 +97,41 @@ func TestLaptopCommandLines(t *testing.T) {
 			code, out, errs := a.Do(t, strings.Fields(strings.ReplaceAll(c.args, "P", laptopProfile(t, a)))...)
 			if code != c.code || !strings.Contains(out+errs, c.want) {
 				t.Errorf("exit %d, want %d and %q:\n%s%s", code, c.code, c.want, out, errs)
+			}
+		})
+	}
+}
+
+func TestViaFailuresHaveTheirOwnHints(t *testing.T) {
+	for _, c := range []struct{ variable, args, sshd, want, hint string }{
+		{"", "status --via offline", "", "ssh cannot connect to offline", "--via none"},
+		{"stranger", "status", "", "connecting through stranger", "your key or password"},
+		{"offline", "doctor --via site", "AllowTcpForwarding no", "forwarding is not allowed", "AllowTcpForwarding"},
+		{"site", "install inner --check", "AllowTcpForwarding no", "forwarding is not allowed", "AllowTcpForwarding"},
+		{"", "members --via site", "", "logged in to site, but cannot reach any board", "--board ADDRESS"},
+	} {
+		t.Run(c.args, func(t *testing.T) {
+			site := viatest.Start(t, c.sshd)
+			a := newTestApp(t)
+			a.Environ = append(a.Environ, "PATH="+os.Getenv("PATH"), "MUSTER_VIA="+c.variable)
+			path := laptopProfile(t, a)
+			text, _ := os.ReadFile(path)
+			// The server's own port is one at which no board can listen.
+			text = bytes.Replace(text, []byte("false}"),
+				fmt.Appendf(nil, "false, gossip_port: %d}\npage: {listen: \"off\"}", site.Port), 1)
+			if err := os.WriteFile(path, text, 0o600); err != nil {
+				t.Fatal(err)
+			}
+			code, out, errs := a.Do(t, append(strings.Fields(c.args), "--profile", path)...)
+			if said := out + errs; code == exit.Done || !strings.Contains(said, c.want) || !strings.Contains(said, c.hint) {
+				t.Errorf("exit %d, want %q and %q:\n%s", code, c.want, c.hint, said)
+			}
+			// No board has answered, so a command in a hint needs the flag too.
+			if _, flag, _ := strings.Cut(c.args, " --via "); a.Reader().ViaFlag != flag {
+				t.Errorf("hints have --via %q, want %q", a.Reader().ViaFlag, flag)
+			}
+			if code, _, errs := a.Do(t, "version"); code != exit.Done {
+				t.Errorf("MUSTER_VIA disturbs a command that needs no fleet: %s", errs)
 			}
 		})
 	}

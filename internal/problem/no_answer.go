@@ -25,6 +25,23 @@ var (
 		findBoards+"\non macOS, also allow your terminal in System Settings > Privacy & Security > Local Network")
 )
 
+// Why a laptop does not reach a fleet through an ssh host.
+var (
+	ViaNoSSH   = cause("via/no-ssh", "install OpenSSH's client, which Debian calls openssh-client")
+	ViaConnect = cause("via/connect", "check the name and port of {HOST}, and that the site is online"+
+		"\n[if] if this computer is on the fleet's own network, add --via none")
+	ViaLogin = cause("via/login", "check the user name, and your key or password. Log in to {HOST} once with "+
+		"ssh yourself, which also lets you check the host's key. Then run this command again")
+	ViaForbidden = cause("via/forbidden", "allow TCP forwarding on {HOST}: set AllowTcpForwarding to yes or local in "+
+		"its sshd_config, and remove restrict or no-port-forwarding from your line in authorized_keys\n"+
+		"[if] if PermitOpen limits the destinations, list the boards' gossip and client ports there (7946 and 2379 by "+
+		"default), and give one of those addresses with --board ADDRESS\n[or] choose another host at the site with --via")
+	ViaNotFound = cause("via/not-found", "give the address that a board has at the site with --board ADDRESS, because "+
+		"mDNS does not work through ssh. Once is enough\n[power] check that the boards have power and a network "+
+		"connection, that {HOST} is at this fleet's site, and that no firewall blocks its connections to the gossip "+
+		"port (TCP 7946 by default)")
+)
+
 // findBoards begins with the likeliest causes. With new boards, the laptop's network is rarely at fault.
 const findBoards = "[power] check that the boards have power and a network connection. A first boot takes a few " +
 	"minutes\n[if] if a new board does not appear, put its SD card into this computer and run `agent card --check`\n" +

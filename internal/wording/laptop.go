@@ -38,7 +38,7 @@ func (r Reader) command(step problem.Step) string {
 	case step.Command == readLog:
 		return r.Remote("agent report", "")
 	case step.Login:
-		return "ssh " + cmp.Or(r.known(step.Board).Address, r.known(board).Address, board, someBoard) + " sudo " + step.Command
+		return r.ssh() + cmp.Or(r.known(step.Board).Address, r.known(board).Address, board, someBoard) + " sudo " + step.Command
 	case !c.Remote(), c.Has("--help", "--profile"):
 	case c.Bound(), step.Has(problem.Here, problem.There, problem.Chosen) && !problem.RemoteVerbs[c.Verb].Changes && c.Verb != "etcdctl":
 		return r.Remote(step.Command, board)
@@ -46,6 +46,14 @@ func (r Reader) command(step problem.Step) string {
 		return r.Remote(step.Command, "")
 	}
 	return step.Command
+}
+
+// ssh begins a login to a board. Without the jump host, the board's address would mean one on the reader's own network.
+func (r Reader) ssh() string {
+	if r.Via == "" {
+		return "ssh "
+	}
+	return "ssh -J " + r.Via + " "
 }
 
 // Remote adds the flags that lead a command to the fleet, and to the named board unless that is "".
@@ -56,6 +64,9 @@ func (r Reader) Remote(command, board string) string {
 	c, flags := problem.ParseCommand(command), " --profile "+r.Profile
 	if r.Default {
 		flags = ""
+	}
+	if r.ViaFlag != "" {
+		flags += " --via " + r.ViaFlag
 	}
 	if board != "" {
 		flags += " --board " + board

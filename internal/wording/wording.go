@@ -21,6 +21,8 @@ type Reader struct {
 	Profile   string // on a laptop: the argument of --profile, quoted for a shell
 	NewSecret bool   // Profile is the file that --out has written
 	Default   bool   // commands find Profile without the flag
+	Via       string // the ssh host through which the fleet is reached, quoted for a shell; "": none
+	ViaFlag   string // the argument of --via, if commands need that flag to take the same route
 	Speaker   string // the name of the board that reports; "": not known
 	Boards    []Board
 	Arguments []string // of the command line

@@ -119,3 +119,16 @@ func TestLockedOutBoardGivesNoProfile(t *testing.T) {
 		t.Errorf("the laptop's profile is the former one: %s", got)
 	}
 }
+
+func TestCommandsGoThroughTheSSHHost(t *testing.T) {
+	r := testWording
+	r.Via, r.ViaFlag = "pi@shop", "pi@shop"
+	for command, want := range map[string]string{
+		"agent doctor":        `"agent doctor --profile lab.yaml --via pi@shop"`,
+		"agent service start": `"ssh -J pi@shop 10.0.0.1 sudo agent service start"`,
+	} {
+		if got := r.Quoted(command); got != want {
+			t.Errorf("got %s\nwant %s", got, want)
+		}
+	}
+}

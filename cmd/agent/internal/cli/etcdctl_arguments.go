@@ -41,14 +41,14 @@ func NamesEndpoints(args []string) bool {
 	return false
 }
 
-// TakeFlags takes --profile and --board out of etcdctl's arguments, which has no flags of those names.
+// TakeFlags takes --profile, --board and --via out of etcdctl's arguments, which has no flags of those names.
 func (l *Laptop) TakeFlags(args []string) (rest []string, err error) {
 	for i := 0; i < len(args); i++ {
 		if args[i] == "--" {
 			return append(rest, args[i:]...), nil
 		}
 		name, value, joined := strings.Cut(args[i], "=")
-		flag := map[string]*OptionalFlag{"--profile": &l.ProfileFlag, "--board": &l.BoardFlag}[name]
+		flag := map[string]*OptionalFlag{"--profile": &l.ProfileFlag, "--board": &l.BoardFlag, "--via": &l.ViaFlag}[name]
 		if flag == nil {
 			rest = append(rest, args[i])
 			continue

@@ -17,7 +17,8 @@ import (
 
 // Laptop is the state of a command that asks a fleet over the network.
 type Laptop struct {
-	ProfileFlag, BoardFlag OptionalFlag      // the flags; a default profile has a text, but is not given
+	ProfileFlag, BoardFlag OptionalFlag // the flags; a default profile has a text, but is not given
+	ViaFlag                OptionalFlag
 	Fleet                  *remote.Fleet     // nil: the command asks this board's agent
 	Profile                *profiles.Profile // of --profile
 	ProfileText            []byte            // of that profile
@@ -63,11 +64,24 @@ func (a *App) Reader() wording.Reader {
 	if path == StandardStream || strings.HasPrefix(path, "/dev/") {
 		r.Profile = "FILE"
 	}
+	host := l.Fleet.Via()
+	if host != "" {
+		r.Via = quote.Shell(host)
+	}
+	if l.ViaFlag.Given && l.ViaFlag.Text != cmp.Or(a.ViaVariable(), l.Fleet.RememberedVia(), remote.NoVia) {
+		r.ViaFlag = quote.Shell(l.ViaFlag.Text)
+	}
 	for _, b := range output.Escaped(l.Fleet.Boards()) {
 		r.Boards = append(r.Boards, wording.Board{ID: b.ID, Name: b.Name, Address: b.Address})
 		r.Speaker = r.Boards[0].Name
 	}
 	return r
+}
+
+// ViaVariable returns what stands in for a missing --via, or "".
+func (a *App) ViaVariable() string {
+	host, _ := a.Getenv("MUSTER_VIA")
+	return host
 }
 
 // Source identifies the board that answered last; "" is this one.

@@ -15,8 +15,10 @@ import (
 	"muster/agent/statedir"
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/remote"
+	"muster/cmd/agent/internal/via"
 	"muster/internal/plain"
 	"muster/internal/problem"
+	"muster/internal/quote"
 	"muster/internal/wording"
 	"muster/profiles"
 )
@@ -180,13 +182,25 @@ func Of(err error) *Failure {
 
 // RemoteRemedy says what to do when no board can be read. It returns no remedy for any other error.
 func RemoteRemedy(err error) problem.Remedy {
-	switch notFound := errors.As(err, new(*remote.NotFoundError)); {
+	none, notFound := errors.AsType[*remote.NotFoundError](err)
+	broken, _ := errors.AsType[*via.Error](err)
+	switch {
 	case errors.Is(err, remote.ErrSecret):
 		return problem.RemoteSecret.Remedy()
 	case errors.Is(err, remote.ErrLost):
 		return problem.RemoteLost.Remedy()
 	case errors.As(err, new(*remote.StandInError)):
 		return problem.RemoteStandIn.Remedy()
+	case notFound && none.Via != "":
+		return problem.ViaNotFound.Remedy(quote.Shell(none.Via))
+	case errors.Is(err, via.ErrNoSSH):
+		return problem.ViaNoSSH.Remedy()
+	case errors.Is(err, via.ErrConnect):
+		return problem.ViaConnect.Remedy(quote.Shell(broken.Host))
+	case errors.Is(err, via.ErrLogin):
+		return problem.ViaLogin.Remedy(quote.Shell(broken.Host))
+	case errors.Is(err, via.ErrForbidden):
+		return problem.ViaForbidden.Remedy(quote.Shell(broken.Host))
 	case notFound && runtime.GOOS == "darwin":
 		return problem.RemoteNotFoundOnMac.Remedy()
 	case notFound:

@@ -89,7 +89,7 @@ func consoleHint(command string) string {
 
 func errNotRemote(command string) error {
 	if slices.Contains(problem.PortableVerbs, command) {
-		return exit.Usage("leave out --profile and --board",
+		return exit.Usage("leave out --profile, --board and --via",
 			"this command does not connect to a fleet")
 	}
 	return exit.Usage(consoleHint(command),

@@ -18,6 +18,7 @@ import (
 	"muster/cmd/agent/internal/profilefile"
 	"muster/cmd/agent/internal/remote"
 	"muster/cmd/agent/internal/sudo"
+	"muster/cmd/agent/internal/via"
 	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/profiles"
@@ -37,7 +38,11 @@ func (p *Program) addLaptopFlags(root *cobra.Command) {
 				"~/.config/muster/profile.yaml)")
 		flags.Var(&p.Laptop.BoardFlag, "board",
 			"on a laptop: the `ADDRESS` or name of the board to connect to (default: any)")
-		flags.Lookup("profile").Hidden, flags.Lookup("board").Hidden = cmd == root, cmd == root
+		flags.Var(&p.Laptop.ViaFlag, "via",
+			"on a laptop: reach the fleet through this ssh `HOST`, or \"none\" (default: $MUSTER_VIA, then the last one)")
+		for _, name := range []string{"profile", "board", "via"} {
+			flags.Lookup(name).Hidden = cmd == root
+		}
 	}
 }
 
@@ -47,7 +52,7 @@ func (p *Program) chooseFleet(cmd *cobra.Command, args []string) error {
 	if !l.ProfileFlag.Given {
 		l.ProfileFlag = p.defaultProfile(cmd, args)
 	}
-	if l.ProfileFlag.Text == "" && !l.BoardFlag.Given {
+	if l.ProfileFlag.Text == "" && !l.BoardFlag.Given && !l.ViaFlag.Given {
 		if p.System != "linux" && !slices.Contains(problem.PortableVerbs, command) {
 			return errNoBoard(cmd)
 		}
@@ -58,8 +63,12 @@ func (p *Program) chooseFleet(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	if l.ProfileFlag.Text == "" {
-		return exit.Usage("add --profile FILE, with the same profile as the boards have", "--board needs the fleet's "+
-			"profile, because the connection uses its secret")
+		flag := "--board"
+		if l.ViaFlag.Given {
+			flag = "--via"
+		}
+		return exit.Usage("add --profile FILE, with the same profile as the boards have", "%s needs the fleet's "+
+			"profile, because the connection uses its secret", flag)
 	}
 	profile, err := profilefile.FromArgument(cmd.Context(), p.App, l.ProfileFlag.Text)
 	if errors.Is(err, fs.ErrNotExist) && !l.ProfileFlag.Given {
@@ -89,6 +98,9 @@ func (p *Program) chooseFleet(cmd *cobra.Command, args []string) error {
 			return exit.Usage("give a host, host:port or [IPv6]:port, or leave --board out", "--board %w", err)
 		}
 	}
+	if err := p.chooseVia(&c); err != nil {
+		return err
+	}
 	if dir, err := p.CacheDir(); err == nil {
 		c.CacheDir = filepath.Join(dir, "muster")
 		sudo.MakeDirForCaller(p.App, c.CacheDir)
@@ -101,6 +113,25 @@ func (p *Program) chooseFleet(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	return p.usePendingSecrets(command)
+}
+
+// chooseVia passes on the ssh host that the command line or the environment names.
+func (p *Program) chooseVia(c *remote.Config) error {
+	host, source := p.Laptop.ViaFlag.Text, "--via"
+	if !p.Laptop.ViaFlag.Given {
+		host, source = p.ViaVariable(), "MUSTER_VIA"
+		c.AnnounceVia = func(host string) { fmt.Fprintf(p.Stderr, "agent: connecting through %s\n", host) }
+	}
+	if host != "" && !via.ValidHost(host) {
+		return exit.Usage("give an alias, a name or an address, with an optional user@", "%s: %q is not a host", source,
+			host)
+	}
+	if via.HasPort(host) {
+		return exit.Usage(problem.HostHasPort.Remedy(host), "%s: ssh does not take a port in the form %s", source, host)
+	}
+	tmp, _ := p.Getenv("TMPDIR")
+	c.Via = via.Config{Host: host, Environ: p.Environ, TempDir: tmp}
+	return nil
 }
 
 // usePendingSecrets lets a command reach boards that already require the secret of an interrupted rotation or expulsion.

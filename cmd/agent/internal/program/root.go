@@ -155,7 +155,7 @@ func flagError(cmd *cobra.Command, err error) error {
 	command := cli.CommandName(cmd)
 	var unknown *pflag.NotExistError
 	if errors.As(err, &unknown) && !slices.Contains(problem.PortableVerbs, command) &&
-		slices.Contains([]string{"profile", "board"}, unknown.GetSpecifiedName()) {
+		slices.Contains([]string{"profile", "board", "via"}, unknown.GetSpecifiedName()) {
 		return errNotRemote(command)
 	}
 	return exit.Usage(cli.HelpHint(command), "%w", err)

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/netip"
 	"slices"
 	"time"
 
@@ -109,17 +108,17 @@ func (f *Fleet) Distrust(ctx context.Context, boards []string) error {
 }
 
 // distrust returns why the board that has completed a handshake with this certificate is not believed.
-func (f *Fleet) distrust(at netip.AddrPort, leaf *x509.Certificate) error {
+func (f *Fleet) distrust(at place, leaf *x509.Certificate) error {
 	trusted := f.trusted.Load()
 	if trusted == nil {
 		return nil
 	}
 	switch m, known := (*trusted)[leaf.Subject.CommonName]; {
 	case !known:
-		return fmt.Errorf("%s is being expelled from the fleet, or this computer has not seen it before", at.Addr())
+		return fmt.Errorf("%s is being expelled from the fleet, or this computer has not seen it before", at.Host)
 	case !ed25519.PublicKey(m.Key).Equal(leaf.PublicKey):
 		return fmt.Errorf("%s does not have the identity key of %s (it was re-flashed, or is impersonating that board)",
-			at.Addr(),
+			at.Host,
 			cmp.Or(m.Names...))
 	}
 	return nil

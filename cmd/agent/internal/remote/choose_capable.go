@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/netip"
 )
 
 // capable returns c, unless the command would probably fail there and another board can do better. If none can, the
@@ -13,13 +12,13 @@ func (f *Fleet) capable(ctx context.Context, c contact) contact {
 	if !f.config.Changes || f.config.Stored || f.target.ID != "" || c.Quorum && c.canStore() {
 		return c
 	}
-	var at []netip.AddrPort
+	var at []place
 	for _, b := range c.Boards[1:] {
 		if b.Alive {
 			at = append(at, f.gossipPort(b.Address)...)
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, dialTime+handshakeTime)
+	ctx, cancel := context.WithTimeout(ctx, f.Allow(dialTime+handshakeTime))
 	defer cancel()
 	other, _ := f.first(ctx, func(o contact) error {
 		if !o.outdoes(c) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/netip"
 	"slices"
 
 	"muster/agent/control"
@@ -58,13 +57,13 @@ func (f *Fleet) beyond(ctx context.Context, c contact, id string) contact {
 
 // elsewhere looks for a board that suits, among those that c misses.
 func (f *Fleet) elsewhere(ctx context.Context, c contact, suits func(contact) bool) (contact, bool) {
-	var at []netip.AddrPort
+	var at []place
 	for _, b := range f.memory.with(c.Boards).Boards {
 		if listed := c.listed(b.ID); !listed.Alive {
 			at = slices.Concat(at, f.gossipPort(listed.Address), f.gossipPort(b.Address))
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, dialTime)
+	ctx, cancel := context.WithTimeout(ctx, f.Allow(dialTime))
 	defer cancel()
 	other, _ := f.first(ctx, func(o contact) error {
 		if !c.misses(o) || !suits(o) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/netip"
 	"slices"
 
 	"muster/agent/control"
@@ -19,7 +18,7 @@ func (f *Fleet) bySource(ctx context.Context, c contact) contact {
 	if stores, err := f.storesSource(ctx, c); stores || err != nil {
 		return c // the command's own requests report a board that does not answer
 	}
-	var at []netip.AddrPort
+	var at []place
 	for _, b := range c.Boards[1:] {
 		if b.Alive {
 			at = append(at, f.gossipPort(b.Address)...)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/netip"
 
 	"muster/agent/control"
 	"muster/internal/problem"
@@ -58,13 +57,13 @@ func (f *Fleet) statusOf(ctx context.Context, c contact) control.Status {
 
 // asCapable looks among the boards with a fitting ID for one that can carry out whatever c can.
 func (f *Fleet) asCapable(ctx context.Context, c contact, fits func(id string) bool) (contact, bool) {
-	var at []netip.AddrPort
+	var at []place
 	for _, b := range c.Boards[1:] {
 		if fits(b.ID) {
 			at = append(at, f.gossipPort(b.Address)...)
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, dialTime+handshakeTime)
+	ctx, cancel := context.WithTimeout(ctx, f.Allow(dialTime+handshakeTime))
 	defer cancel()
 	other, _ := f.first(ctx, func(o contact) error {
 		if !fits(o.board().ID) || !o.matches(c) {

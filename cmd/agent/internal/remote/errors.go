@@ -7,10 +7,12 @@ import (
 	"strings"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/via"
 )
 
 // NotFoundError says that no board of the fleet answers. It matches control.ErrNoAgent.
 type NotFoundError struct {
+	Via     string // the ssh host behind which the boards were searched; "": none
 	cluster string
 	why     []error
 }
@@ -19,14 +21,38 @@ type NotFoundError struct {
 const reasonsShown = 3
 
 // notFound names a wrong secret rather than the boards that are silent besides: waiting would not help.
-func notFound(cluster string, why []error) error {
+func (f *Fleet) notFound(why []error) error {
 	if i := slices.IndexFunc(why, func(err error) bool { return errors.Is(err, ErrSecret) }); i >= 0 {
 		return why[i]
 	}
-	return &NotFoundError{cluster, why}
+	if broken := routeFailure(why); broken != nil {
+		return routeError{broken}
+	}
+	return &NotFoundError{f.Via(), f.profile.Cluster, why}
+}
+
+// routeFailure returns the failure of the ssh host, if that explains why no board has answered. A host may forbid some
+// addresses and allow others.
+func routeFailure(why []error) (forbidden *via.Error) {
+	allowed := false
+	for _, err := range why {
+		broken, ok := errors.AsType[*via.Error](err)
+		if ok && broken.Kind != via.ErrForbidden {
+			return broken
+		}
+		forbidden, allowed = broken, allowed || !ok
+	}
+	if allowed {
+		return nil
+	}
+	return forbidden
 }
 
 func (e *NotFoundError) Error() string {
+	if e.Via != "" {
+		return fmt.Sprintf("logged in to %s, but cannot reach any board of cluster %s from there: %s", e.Via, e.cluster,
+			e.reasons())
+	}
 	return fmt.Sprintf("cannot reach any board of cluster %s: %s", e.cluster, e.reasons())
 }
 

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/netip"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -16,6 +15,7 @@ import (
 	"time"
 
 	"muster/agent/control"
+	"muster/cmd/agent/internal/via"
 	"muster/internal/spelling"
 	"muster/profiles"
 )
@@ -28,7 +28,10 @@ type Config struct {
 	Profile  *profiles.Profile
 	Board    profiles.Seed // the board to ask; zero: any
 	CacheDir string        // where addresses are remembered; "": nowhere
-	Via      string        // the ssh host through which the fleet is reached; "": none
+	// Via has the ssh host through which the fleet is reached. That may be [NoVia], or "" for the remembered one.
+	Via via.Config
+	// AnnounceVia is called before the first login to an ssh host. It may be nil.
+	AnnounceVia func(host string)
 	// CallerCacheDir is the CacheDir of the user who called sudo, or "". It is only read.
 	CallerCacheDir string
 	Notify         func(text string) // told when another board or address answers than was asked
@@ -52,20 +55,22 @@ type Fleet struct {
 	authorities atomic.Pointer[[]*profiles.Authority] // of those secrets
 	config      Config
 	opened      time.Time
+	tunnel      *via.Tunnel             // nil: the boards are reached directly
 	trusted     atomic.Pointer[keyring] // the only boards that are believed; nil: all that have the secret
 	changeSent  atomic.Bool             // a request for a change was sent
 
-	mu       sync.Mutex
-	files    []string // the memory, under the name of each secret
-	memory   memory
-	lost     []string            // the names and IDs of the boards that the command expels
-	target   control.Whereabouts // the board that gets requests for changes; zero: none has answered yet
-	failure  error               // of the last search
-	home     string              // the ID of the board to ask whenever it can be reached; "": not known yet
-	current  contact
-	located  time.Time
-	restarts bool      // see ExpectRestarts
-	clock    time.Time // the board's, at its last answer
+	mu        sync.Mutex
+	files     []string // the memory, under the name of each secret
+	memory    memory
+	suggested []place             // see Suggest
+	lost      []string            // the names and IDs of the boards that the command expels
+	target    control.Whereabouts // the board that gets requests for changes; zero: none has answered yet
+	failure   error               // of the last search
+	home      string              // the ID of the board to ask whenever it can be reached; "": not known yet
+	current   contact
+	located   time.Time
+	restarts  bool      // see ExpectRestarts
+	clock     time.Time // the board's, at its last answer
 }
 
 // Open returns a fleet without connecting to it.
@@ -77,6 +82,7 @@ func Open(c Config) (*Fleet, error) {
 	f := &Fleet{profile: c.Profile, authority: authority, config: c, opened: time.Now()}
 	f.secrets.Store(new([]*tls.Config))
 	f.authorities.Store(new([]*profiles.Authority))
+	f.chooseRoute()
 	return f, f.AddSecret(c.Profile.Secret)
 }
 
@@ -99,6 +105,7 @@ func (f *Fleet) AddSecret(secret profiles.Secret) error {
 	if f.config.CacheDir == "" {
 		return nil
 	}
+	f.storeRoute(f.current.at.IsValid())
 	file := filepath.Join(f.config.CacheDir, p.Cluster+"-"+p.SecretName()+".json")
 	if f.files = append(f.files, file); f.target.ID != "" {
 		f.memory.Keys = f.memory.Keys.without(f.lost)
@@ -128,7 +135,7 @@ func (f *Fleet) RoundTrip(req *http.Request) (*http.Response, error) {
 			return resp, nil
 		}
 		if again {
-			return nil, notFound(f.profile.Cluster, []error{err})
+			return nil, f.notFound([]error{err})
 		}
 	}
 }
@@ -201,6 +208,9 @@ func (f *Fleet) locate(ctx context.Context) error {
 	if f.target.ID == "" {
 		f.target = found.board()
 	}
+	if !f.current.at.IsValid() {
+		f.storeRoute(true)
+	}
 	f.announce(found, failed)
 	if found.Cluster != "" && f.current.Cluster == "" && f.config.SawCluster != nil {
 		f.config.SawCluster()
@@ -234,7 +244,7 @@ func (f *Fleet) choose(ctx context.Context) (found contact, failed []error, err 
 	if f.config.Changes {
 		home = cmp.Or(f.target.ID, home)
 	}
-	var others []netip.AddrPort
+	var others []place
 	for _, b := range found.Boards[1:] {
 		at := f.gossipPort(b.Address)
 		if at == nil {
@@ -276,7 +286,7 @@ func (f *Fleet) preferred() source {
 	case f.config.Board.Host == "":
 		return addresses(f.gossipPort(f.memory.byID(f.memory.Last).Address)...)
 	}
-	return host(f.config.Board)
+	return f.host(f.config.Board)
 }
 
 // meant returns the ID of the board that the owner means, after the first search.
@@ -290,7 +300,7 @@ func (f *Fleet) meant(found contact, direct bool) string {
 // announce tells the owner if the answers come from elsewhere than expected.
 func (f *Fleet) announce(found contact, failed []error) {
 	board, before := found.board(), f.current.board()
-	asking := fmt.Sprintf("asking %s at %s", board.Name, found.at.Addr())
+	asking := fmt.Sprintf("asking %s at %s", board.Name, found.at.Host)
 	switch {
 	case f.restarts, before.ID == board.ID && f.current.at == found.at:
 	case before.ID == "" && (f.config.Board.Host == "" || len(failed) == 0):

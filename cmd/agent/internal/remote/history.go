@@ -74,12 +74,13 @@ func (f *Fleet) rememberHistory(d control.Directory) {
 const lastLookTime = 2 * time.Second
 
 // Close remembers the fleet's history once more if the command has requested a change. That may have been a revocation,
-// and this may be the machine's last contact before the fleet is lost. f may be nil.
+// and this may be the machine's last contact before the fleet is lost. It then ends ssh. f may be nil.
 func (f *Fleet) Close() {
+	defer f.Tunnel().Close()
 	if f == nil || f.config.CacheDir == "" || !f.changeSent.Load() {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), lastLookTime)
+	ctx, cancel := context.WithTimeout(context.Background(), f.Allow(lastLookTime))
 	defer cancel()
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -40,7 +40,7 @@ func (f *Fleet) sendOnce(req *http.Request) (*http.Response, error) {
 			continue
 		}
 		if conn, err = f.connect(req.Context(), to.at, to.board().ID, changeProbes); err != nil && again {
-			return nil, notFound(f.profile.Cluster, []error{err})
+			return nil, f.notFound([]error{err})
 		}
 	}
 	f.changeSent.Store(true)

@@ -351,7 +351,7 @@ func TestWhatIsNoBoardIsNamed(t *testing.T) {
 				c.Close()
 			}
 		}()
-		_, err := newLab(t).command("").probe(t.Context(), netip.MustParseAddrPort(listener.Addr().String()), "")
+		_, err := newLab(t).command("").probe(t.Context(), placeOf(netip.MustParseAddrPort(listener.Addr().String())), "")
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", answer, err)
 		}

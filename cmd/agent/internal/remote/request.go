@@ -11,7 +11,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/netip"
 	"os"
 	"syscall"
 	"time"
@@ -37,7 +36,7 @@ const readProbes = 3
 
 // connect opens a connection with the first secret that the board knows. board is the ID that must answer; "": any
 // board of the fleet. probes is for how many seconds the board may be silent.
-func (f *Fleet) connect(ctx context.Context, at netip.AddrPort, board string, probes int) (conn net.Conn, err error) {
+func (f *Fleet) connect(ctx context.Context, at place, board string, probes int) (conn net.Conn, err error) {
 	for _, config := range *f.secrets.Load() {
 		if conn, err = f.handshake(ctx, at, board, probes, config); !errors.Is(err, ErrSecret) {
 			break
@@ -46,15 +45,19 @@ func (f *Fleet) connect(ctx context.Context, at netip.AddrPort, board string, pr
 	return conn, err
 }
 
-func (f *Fleet) handshake(ctx context.Context, at netip.AddrPort, board string, probes int,
+func (f *Fleet) handshake(ctx context.Context, at place, board string, probes int,
 	config *tls.Config) (_ net.Conn, err error) {
-	dialer := net.Dialer{Timeout: dialTime,
-		KeepAliveConfig: net.KeepAliveConfig{Enable: true, Idle: 2 * time.Second, Interval: time.Second, Count: probes}}
-	conn, err := dialer.DialContext(ctx, "tcp", at.String())
+	dialing, stop := context.WithTimeout(ctx, f.Allow(dialTime))
+	defer stop()
+	conn, err := f.dial(dialing, at.String(),
+		net.KeepAliveConfig{Enable: true, Idle: idleTime, Interval: time.Second, Count: probes})
 	if err != nil {
 		return nil, f.describe(at, err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, handshakeTime)
+	if f.tunnel != nil {
+		conn = newWatchedConn(conn)
+	}
+	ctx, cancel := context.WithTimeout(ctx, f.Allow(handshakeTime))
 	defer cancel()
 	secure := tls.Client(conn, config)
 	switch err = secure.HandshakeContext(ctx); {
@@ -65,16 +68,22 @@ func (f *Fleet) handshake(ctx context.Context, at netip.AddrPort, board string, 
 	case board != "" && secure.ConnectionState().PeerCertificates[0].Subject.CommonName != board:
 		err = fmt.Errorf("the address %s now belongs to a different board", at)
 	default:
-		if err = f.distrust(at, secure.ConnectionState().PeerCertificates[0]); err == nil {
-			return secure, nil
+		leaf := secure.ConnectionState().PeerCertificates[0]
+		if err = f.distrust(at, leaf); err != nil {
+			break
 		}
+		if watched, ok := conn.(*watchedConn); ok {
+			go watched.watch(idleTime, f.Allow(time.Duration(probes)*time.Second),
+				func(ctx context.Context) (bool, bool) { return f.lookAt(ctx, at, config, leaf) })
+		}
+		return secure, nil
 	}
 	_ = conn.Close()
 	return nil, err
 }
 
 // request sends one request and reads the whole answer. board is as in connect.
-func (f *Fleet) request(ctx context.Context, at netip.AddrPort, board string, req *http.Request) (*http.Response,
+func (f *Fleet) request(ctx context.Context, at place, board string, req *http.Request) (*http.Response,
 	error) {
 	conn, err := f.connect(ctx, at, board, readProbes)
 	if err != nil {
@@ -82,7 +91,7 @@ func (f *Fleet) request(ctx context.Context, at netip.AddrPort, board string, re
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
-	_ = conn.SetDeadline(time.Now().Add(requestTime))
+	_ = conn.SetDeadline(time.Now().Add(f.Allow(requestTime)))
 	if err := req.Write(conn); err != nil {
 		return nil, f.describe(at, err)
 	}
@@ -99,7 +108,7 @@ func (f *Fleet) request(ctx context.Context, at netip.AddrPort, board string, re
 }
 
 // describe turns the error of a connection into a sentence about its address.
-func (f *Fleet) describe(at netip.AddrPort, err error) error {
+func (f *Fleet) describe(at place, err error) error {
 	var untrusted *tls.CertificateVerificationError
 	var number syscall.Errno
 	switch {
@@ -125,7 +134,7 @@ func (f *Fleet) describe(at netip.AddrPort, err error) error {
 
 // contact is a board that has answered.
 type contact struct {
-	at    netip.AddrPort
+	at    place
 	clock time.Time // the board's
 	control.Directory
 }
@@ -138,7 +147,7 @@ func (c contact) board() control.Whereabouts {
 }
 
 // probe asks for the directory at an address.
-func (f *Fleet) probe(ctx context.Context, at netip.AddrPort, board string) (contact, error) {
+func (f *Fleet) probe(ctx context.Context, at place, board string) (contact, error) {
 	req, err := http.NewRequest(http.MethodGet, "http://agent"+control.DirectoryPath, nil)
 	if err != nil {
 		return contact{}, err

@@ -22,14 +22,18 @@ const (
 )
 
 // source gives addresses at which boards may be.
-type source func(context.Context) ([]netip.AddrPort, error)
+type source func(context.Context) ([]place, error)
 
-func addresses(at ...netip.AddrPort) source {
-	return func(context.Context) ([]netip.AddrPort, error) { return at, nil }
+func addresses(at ...place) source {
+	return func(context.Context) ([]place, error) { return at, nil }
 }
 
-func host(seed profiles.Seed) source {
-	return func(ctx context.Context) (at []netip.AddrPort, err error) {
+// host resolves a name, unless the ssh host has to do that.
+func (f *Fleet) host(seed profiles.Seed) source {
+	if f.tunnel != nil {
+		return addresses(place(seed))
+	}
+	return func(ctx context.Context) (at []place, err error) {
 		ctx, cancel := context.WithTimeout(ctx, lookupTime)
 		defer cancel()
 		found, err := discovery.Lookup(ctx, seed.Host)
@@ -37,51 +41,66 @@ func host(seed profiles.Seed) source {
 			return nil, fmt.Errorf("cannot resolve the host name %s", seed.Host)
 		}
 		for _, address := range found {
-			at = append(at, netip.AddrPortFrom(address.Unmap(), uint16(seed.Port)))
+			at = append(at, place{Host: address.Unmap().String(), Port: seed.Port})
 		}
 		return at, nil
 	}
 }
 
 func beacons(cluster string) source {
-	return func(ctx context.Context) ([]netip.AddrPort, error) {
+	return func(ctx context.Context) (at []place, err error) {
 		for range 2 { // Wi-Fi often loses multicast
-			if found := discovery.Browse(ctx, cluster); len(found) > 0 {
-				return found, nil
+			for _, found := range discovery.Browse(ctx, cluster) {
+				at = append(at, placeOf(found))
+			}
+			if len(at) > 0 {
+				return at, nil
 			}
 		}
 		return nil, errors.New("mDNS found no boards on this network")
 	}
 }
 
-// fallbacks are the remembered addresses, the seeds and mDNS.
+// fallbacks are the remembered addresses, the seeds, and mDNS or else the ssh host itself.
 func (f *Fleet) fallbacks() []source {
-	var known []netip.AddrPort
+	var known []place
 	for _, b := range f.memory.Boards {
 		known = append(known, f.gossipPort(b.Address)...)
 	}
-	all := []source{addresses(known...)}
+	all := []source{addresses(known...), addresses(f.suggested...)}
 	for _, seed := range f.profile.Discovery.Seeds {
-		all = append(all, host(seed))
+		all = append(all, f.host(seed))
 	}
-	if f.profile.Discovery.MDNS {
+	if f.tunnel != nil {
+		all = append(all, f.hostSources()...)
+	} else if f.profile.Discovery.MDNS {
 		all = append(all, beacons(f.profile.Cluster))
 	}
 	return all
 }
 
+// Suggest adds the address of a board to those that a search tries.
+func (f *Fleet) Suggest(address string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.suggested = append(f.suggested, f.gossipPort(address)...)
+}
+
 // gossipPort returns the gossip port at an address, or nothing for a board without one.
-func (f *Fleet) gossipPort(address string) []netip.AddrPort {
+func (f *Fleet) gossipPort(address string) []place {
 	ip, err := netip.ParseAddr(address)
 	if err != nil {
 		return nil
 	}
-	return []netip.AddrPort{netip.AddrPortFrom(ip, uint16(f.profile.Discovery.GossipPort))}
+	return []place{{Host: ip.String(), Port: f.profile.Discovery.GossipPort}}
 }
 
 // search returns the preferred board, or else any other and why the preferred one failed.
 func (f *Fleet) search(ctx context.Context, preferred source) (c contact, failed []error, err error) {
-	ctx, cancel := context.WithTimeout(ctx, searchTime)
+	if err := f.logIn(ctx); err != nil {
+		return contact{}, nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, f.Allow(searchTime))
 	defer cancel()
 	var other contact
 	var otherErrs []error
@@ -93,7 +112,7 @@ func (f *Fleet) search(ctx context.Context, preferred source) (c contact, failed
 	}
 	fallBack() // or waits for the timer's call
 	if !other.at.IsValid() {
-		return contact{}, nil, notFound(f.profile.Cluster, append(failed, otherErrs...))
+		return contact{}, nil, f.notFound(append(failed, otherErrs...))
 	}
 	return other, failed, nil
 }

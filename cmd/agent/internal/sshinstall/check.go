@@ -4,16 +4,15 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
-	"unicode"
 
 	"muster/agent/control"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/ports"
 	"muster/cmd/agent/internal/provision"
+	"muster/cmd/agent/internal/via"
 	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/profiles"
@@ -26,21 +25,16 @@ const (
 	roomFactor = 7
 )
 
-// withPort matches HOST:PORT, but not an IPv6 address.
-var withPort = regexp.MustCompile(`^([^:]+|\[.+\]):\d+$`)
-
 // CheckHosts refuses what ssh would misread, and a host that is named twice.
 func CheckHosts(hosts []string) error {
 	if len(hosts) == 0 {
 		return errors.New("needs at least one HOST")
 	}
 	for i, host := range hosts {
-		name := host[strings.LastIndex(host, "@")+1:]
-		odd := strings.ContainsFunc(host, func(r rune) bool { return unicode.IsSpace(r) || !unicode.IsPrint(r) })
-		if name == "" || name[0] == '-' || host[0] == '-' || host[0] == '@' || odd {
+		if !via.ValidHost(host) {
 			return fmt.Errorf("%q is not a host. Give an alias, a name or an address, with an optional user@", host)
 		}
-		if withPort.MatchString(name) && !strings.HasPrefix(host, "ssh://") {
+		if via.HasPort(host) {
 			return exit.Usage(problem.HostHasPort.Remedy(host), "ssh does not take a port in the form %s", host)
 		}
 		if slices.Contains(hosts[:i], host) {

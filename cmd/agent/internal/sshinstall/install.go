@@ -126,11 +126,17 @@ func (in *installer) run(ctx context.Context) error {
 	if err := in.awaitRoles(ctx); err != nil {
 		return err
 	}
+	in.meetFleet(ctx)
 	return in.explainSetup()
 }
 
 // inspect connects to one host at a time, so that the questions of ssh and sudo do not get mixed up.
 func (in *installer) inspect(ctx context.Context) error {
+	if tunnel := in.Laptop.Fleet.Tunnel(); tunnel != nil {
+		if err := tunnel.LogIn(ctx); err != nil {
+			return err
+		}
+	}
 	var failures []error
 	user := sudoer{app: in.App}
 	for _, name := range in.Hosts {
@@ -147,10 +153,47 @@ func (in *installer) inspect(ctx context.Context) error {
 	return in.unchanged(failures)
 }
 
+// logIn opens the session of a host, through the fleet's ssh host if there is one.
+func (in *installer) logIn(ctx context.Context, host string) (s *shell, err error) {
+	var options []string
+	program, tunnel := "ssh", in.Laptop.Fleet.Tunnel()
+	if tunnel != nil {
+		program = `"ssh -J ` + quote.Shell(tunnel.Host()) + " " + quote.Shell(host) + `"`
+		if options, err = tunnel.JumpOptions(ctx, host); err != nil {
+			return nil, exit.Of(err)
+		}
+	}
+	if s, err = connect(ctx, in.Environ, host, options...); err == nil {
+		return s, nil
+	}
+	if tunnel != nil {
+		if err := tunnel.Forbidden(ctx); err != nil {
+			return nil, exit.Of(err)
+		}
+	}
+	return nil, exit.New(exit.Failed, fmt.Errorf("cannot log in: %w", err), "log in once with "+program+" yourself, which "+
+		"also lets you accept the host's key or change an expired password. Then run this command again")
+}
+
+// meetFleet lets this computer remember the ssh host and the boards' addresses, which mDNS cannot find from here.
+func (in *installer) meetFleet(ctx context.Context) {
+	fleet := in.Laptop.Fleet
+	if fleet.Via() == "" {
+		return
+	}
+	for _, h := range in.hosts {
+		if s := h.facts.status; s != nil && s.Board.Address != nil {
+			fleet.Suggest(*s.Board.Address)
+		}
+	}
+	if _, err := fleet.Directory(ctx); err != nil {
+		in.Note("warning: other commands cannot reach the fleet yet: " + output.OneLine(err.Error()))
+	}
+}
+
 func (in *installer) inspectHost(ctx context.Context, h *host, user *sudoer) (err error) {
-	if h.shell, err = connect(ctx, in.Environ, h.name); err != nil {
-		return exit.New(exit.Failed, fmt.Errorf("cannot log in: %w", err), "log in once with ssh yourself, which also "+
-			"lets you accept the host's key or change an expired password. Then run this command again")
+	if h.shell, err = in.logIn(ctx, h.name); err != nil {
+		return err
 	}
 	in.hosts = append(in.hosts, h)
 	if h.sudo, err = user.becomeRoot(ctx, h.shell, h.name); err != nil {

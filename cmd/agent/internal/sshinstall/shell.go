@@ -65,9 +65,9 @@ func (e *scriptError) Error() string {
 }
 
 // connect logs in. ssh asks for passwords and about host keys on the terminal by itself.
-func connect(ctx context.Context, environ []string, host string) (*shell, error) {
+func connect(ctx context.Context, environ []string, host string, options ...string) (*shell, error) {
 	session, end := context.WithCancel(context.WithoutCancel(ctx))
-	cmd := exec.CommandContext(session, "ssh", sshArguments(host)...)
+	cmd := exec.CommandContext(session, "ssh", append(options, sshArguments(host)...)...)
 	s := &shell{marker: "muster-" + rand.Text(), wait: cmd.Wait}
 	cmd.Env = environ
 	cmd.Stderr = &s.stderr

@@ -123,6 +123,9 @@ func (g *Group) wait(ctx context.Context, what string, timeout time.Duration, do
 	case g.Laptop.Unreached() != nil:
 		err := g.Laptop.Unreached()
 		return exit.New(exit.Timeout, fmt.Errorf("timed out after %v: %w", timeout, err), exit.Of(err).Hint)
+	case last == nil && g.Laptop.Fleet.Via() != "":
+		return exit.New(exit.Timeout, fmt.Errorf("no board responded through %s within %v", g.Laptop.Fleet.Via(), timeout),
+			problem.Hint("run `agent status` to see why"))
 	case last == nil && g.Laptop.Fleet != nil:
 		return exit.New(exit.Timeout, fmt.Errorf("no board responded within %v", timeout),
 			problem.RemoteNotFound.Remedy())

@@ -31,6 +31,9 @@ computer and no cluster has been seen since, or with --bootstrap. Hosts that you
 add later get the fleet's current settings and version. If this computer reaches
 the fleet only through ssh, also name a host that already belongs to it.
 
+With --via, or if an ssh host is remembered for the fleet, that is the jump host
+for every HOST. It may be one of them.
+
 With --application, or after "agent init --application", the hosts also set up
 PostgreSQL or k3s, even if they already belong to the fleet. The command does
 not wait for that. It refuses a host that has a database or k3s of its own.

@@ -1,0 +1,125 @@
+// Package via opens TCP connections at another site, through one login with the system's ssh.
+//
+// ssh runs as a control master without a session, so the host needs no shell, and nothing is run there. The master's
+// socket is in a private directory, and no port is opened on this computer. Each connection is requested on that
+// socket, as "ssh -W" would do. OpenSSH cannot serve SOCKS on a Unix socket, and a forwarded socket would not tell
+// whether the connection at the site was established.
+package via
+
+import (
+	"context"
+	"errors"
+	"net"
+	"sync"
+	"time"
+)
+
+const (
+	// retryPause is the least time between two logins.
+	retryPause = 2 * time.Second
+	// refusedPause is longer, because many hosts ban an address after a few refused logins.
+	refusedPause = 5 * time.Minute
+)
+
+// Config describes a tunnel.
+type Config struct {
+	Host    string            // as ssh takes it. The caller has checked it with [ValidHost]
+	Environ []string          // of ssh
+	TempDir string            // "": /tmp
+	Notify  func(text string) // gets what ssh prints during a login that takes long
+	Starts  func()            // is called before the first login. It may be nil
+}
+
+// Tunnel logs in when it is first needed, and again when it is needed after ssh has ended. Only the first login may ask
+// questions on the terminal.
+type Tunnel struct {
+	config Config
+	target func() target // of the host
+
+	mu     sync.Mutex
+	master *master // of the last login; nil: none was needed yet
+	closed bool
+}
+
+// New returns a tunnel without logging in.
+func New(c Config) *Tunnel {
+	return &Tunnel{config: c, target: sync.OnceValue(func() target { return targetOf(c.Environ, c.Host) })}
+}
+
+// Host returns the host as it was given.
+func (t *Tunnel) Host() string { return t.config.Host }
+
+// HostName returns the name or address behind the host's alias, or "" if ssh does not tell.
+func (t *Tunnel) HostName() string { return t.target().name }
+
+// LogIn waits until the tunnel is ready. If ctx ends first, the login continues for the next caller.
+func (t *Tunnel) LogIn(ctx context.Context) error {
+	_, err := t.ready(ctx)
+	return err
+}
+
+// Dial connects from the host to host:port. A name is resolved there.
+func (t *Tunnel) Dial(ctx context.Context, hostPort string) (net.Conn, error) {
+	m, err := t.ready(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return m.dial(ctx, hostPort)
+}
+
+func (t *Tunnel) ready(ctx context.Context) (*master, error) {
+	m, err := t.current()
+	if err != nil {
+		return nil, err
+	}
+	select {
+	case <-m.settled:
+		return m, m.failure
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+// current returns the last login, or starts the next one if that is due.
+func (t *Tunnel) current() (*master, error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	first := t.master == nil
+	if t.closed {
+		return nil, net.ErrClosed
+	}
+	if !first && !t.master.replaceable() {
+		return t.master, nil
+	}
+	if first && t.config.Starts != nil {
+		t.config.Starts()
+	}
+	t.master = startMaster(t.config, t.target(), first)
+	return t.master, nil
+}
+
+// replaceable reports whether ssh has ended, and the next login is due.
+func (m *master) replaceable() bool {
+	select {
+	case <-m.ended:
+	default:
+		return false
+	}
+	if errors.Is(m.failure, ErrLogin) {
+		return time.Since(m.endedAt) > refusedPause
+	}
+	return m.failure == nil || time.Since(m.endedAt) > retryPause
+}
+
+// Close ends ssh, and with it all connections. t may be nil.
+func (t *Tunnel) Close() {
+	if t == nil {
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.closed = true; t.master != nil {
+		t.master.stop()
+		<-t.master.ended
+	}
+}
