@@ -150,7 +150,7 @@ func sharedFlags(t *testing.T, root *cobra.Command) []*pflag.Flag {
 	t.Helper()
 	var shared []*pflag.Flag
 	for _, from := range []struct{ command, flag string }{
-		{"status", "profile"}, {"status", "board"}, {"status", "output"},
+		{"status", "profile"}, {"status", "board"}, {"status", "via"}, {"status", "output"},
 		{"leave", "yes"}, {"upgrade", "key"}, {"upgrade", "passphrase-file"},
 	} {
 		command, _, err := root.Find([]string{from.command})

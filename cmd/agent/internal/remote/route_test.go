@@ -89,6 +89,15 @@ func TestFindsBoardsBehindTheSSHHost(t *testing.T) {
 	}
 }
 
+func TestTriesASuggestedAddress(t *testing.T) {
+	viatest.Start(t)
+	l := newLab(t)
+	l.start("one", "127.0.35.1")
+	f := l.through("site", "")
+	f.Suggest("127.0.35.1")
+	l.mustReach(f, "one", "through site")
+}
+
 // The board could be reached directly, which must not happen. And card and install must not conclude that there is no
 // fleet.
 func TestFailureOfTheSSHHostIsNotAnAbsentFleet(t *testing.T) {

@@ -156,9 +156,9 @@ func (in *installer) inspect(ctx context.Context) error {
 // logIn opens the session of a host, through the fleet's ssh host if there is one.
 func (in *installer) logIn(ctx context.Context, host string) (s *shell, err error) {
 	var options []string
-	program, tunnel := "ssh", in.Laptop.Fleet.Tunnel()
+	how, tunnel := "", in.Laptop.Fleet.Tunnel()
 	if tunnel != nil {
-		program = `"ssh -J ` + quote.Shell(tunnel.Host()) + " " + quote.Shell(host) + `"`
+		how = ", with " + tunnel.Host() + " as the jump host (-J)"
 		if options, err = tunnel.JumpOptions(ctx, host); err != nil {
 			return nil, exit.Of(err)
 		}
@@ -171,7 +171,7 @@ func (in *installer) logIn(ctx context.Context, host string) (s *shell, err erro
 			return nil, exit.Of(err)
 		}
 	}
-	return nil, exit.New(exit.Failed, fmt.Errorf("cannot log in: %w", err), "log in once with "+program+" yourself, which "+
+	return nil, exit.New(exit.Failed, fmt.Errorf("cannot log in: %w", err), "log in once with ssh yourself"+how+", which "+
 		"also lets you accept the host's key or change an expired password. Then run this command again")
 }
 

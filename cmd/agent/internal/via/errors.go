@@ -39,8 +39,7 @@ func loginFailure(host, printed string, mayAsk bool) *Error {
 			if strings.Contains(line, sign) && mayAsk {
 				return &Error{ErrLogin, host, line}
 			} else if strings.Contains(line, sign) {
-				return &Error{ErrLogin, host, "the connection was lost, and a command does not ask for a password " +
-					"again: " + line}
+				return &Error{ErrLogin, host, "only a command's first attempt can ask for a password: " + line}
 			}
 		}
 	}

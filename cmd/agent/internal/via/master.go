@@ -115,7 +115,6 @@ func (m *master) run(stopped context.Context, c Config, to target, mayAsk bool) 
 	if !mayAsk { // BatchMode does not reach the ssh of a jump host
 		ssh.Env = append(slices.Clone(c.Environ), "SSH_ASKPASS_REQUIRE=never")
 		ssh.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-		c.Notify = func(string) {}
 	}
 	if err := ssh.Start(); err != nil {
 		return cannotStart(err)
@@ -126,8 +125,16 @@ func (m *master) run(stopped context.Context, c Config, to target, mayAsk bool) 
 		_ = ssh.Wait()                      // what ssh has printed explains more than its exit status
 		_, _ = alive.WriteString("ended\n") // this fails only if the guard was already told to end ssh
 	}()
-	if !m.awaitLogin(exited, c.Notify) {
-		return loginFailure(c.Host, m.printedSince(0), mayAsk)
+	relay := c.Notify
+	if !mayAsk {
+		relay = func(string) {}
+	}
+	if !m.awaitLogin(exited, relay) {
+		failure := loginFailure(c.Host, m.printedSince(0), mayAsk)
+		if !mayAsk && failure.Kind == ErrLogin { // a command that follows an operation would keep waiting in silence
+			c.Notify(failure.Error() + " To log in again, stop this command and repeat it")
+		}
+		return failure
 	}
 	close(m.settled)
 	<-exited

@@ -26,7 +26,7 @@ type Config struct {
 	Host    string            // as ssh takes it. The caller has checked it with [ValidHost]
 	Environ []string          // of ssh
 	TempDir string            // "": /tmp
-	Notify  func(text string) // gets what ssh prints during a login that takes long
+	Notify  func(text string) // gets what ssh prints during a slow login, and the refusal of a later one
 	Starts  func()            // is called before the first login. It may be nil
 }
 

@@ -158,6 +158,26 @@ func TestLogsInAgainAfterALostConnection(t *testing.T) {
 	}
 }
 
+func TestSaysSoIfALaterLoginWouldHaveToAsk(t *testing.T) {
+	site := viatest.Start(t)
+	notes := make(chan string, 100)
+	// The passphrase is available, but only the first login may ask for it.
+	askpass := filepath.Join(site.Dir, "askpass")
+	if err := errors.Join(os.WriteFile(askpass, []byte("#!/bin/sh\necho sesame\n"), 0o700),
+		exec.Command("ssh-keygen", "-p", "-a", "1", "-N", "sesame", "-f", filepath.Join(site.Dir, "id")).Run()); err != nil {
+		t.Fatal(err)
+	}
+	tunnel := New(Config{Host: "site", Notify: func(text string) { notes <- text },
+		Environ: append(os.Environ(), "SSH_ASKPASS="+askpass, "SSH_ASKPASS_REQUIRE=force")})
+	defer tunnel.Close()
+	if err := tunnel.LogIn(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	site.Drop()
+	eventually(t, "the login is refused", func() bool { return errors.Is(tunnel.LogIn(t.Context()), ErrLogin) })
+	eventually(t, "the user is told", func() bool { return len(notes) > 0 && strings.Contains(<-notes, "repeat it") })
+}
+
 func TestJumpOptionsShareTheLogin(t *testing.T) {
 	for host, logins := range map[string]int{"site": 1, "inner": 2} {
 		t.Run(host, func(t *testing.T) {

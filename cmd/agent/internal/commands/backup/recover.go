@@ -174,7 +174,7 @@ func (g *Group) recover(ctx context.Context, o cli.OperationOptions, how control
 		defer func() {
 			// Once the request is sent, the board may need its copy after this command has ended.
 			if !given {
-				removing, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
+				removing, cancel := context.WithTimeout(context.WithoutCancel(ctx), g.Laptop.Fleet.Allow(5*time.Second))
 				defer cancel()
 				_ = client.DiscardUpload(removing, s.Name) // "agent snapshot list" shows what is left
 			}

@@ -104,7 +104,8 @@ const manualOfProgram = `.SH NOTES
 Each global option is also an environment variable: \fB--run-dir\fP is \fBMUSTER_RUN_DIR\fP.
 The option takes precedence. \fBNO_COLOR\fP turns colours off.
 .PP
-On a computer without an agent, \fBMUSTER_PROFILE\fP is the default for \fB--profile\fP.
+On a computer without an agent, \fBMUSTER_PROFILE\fP is the default for \fB--profile\fP, and
+\fBMUSTER_VIA\fP for \fB--via\fP.
 .SH EXIT STATUS
 %s.SH FILES
 .TP
