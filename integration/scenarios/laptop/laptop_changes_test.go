@@ -30,8 +30,10 @@ type owner struct {
 func newOwner(t *testing.T, n int) owner { return ownerOf(fleet.New(t, n+1)) }
 
 // ownerOf makes the last board the laptop.
-func ownerOf(f *fleet.Fleet) owner {
-	n := len(f.Boards()) - 1
+func ownerOf(f *fleet.Fleet) owner { return ownerOfFirst(f, len(f.Boards())-1) }
+
+// ownerOfFirst makes a fleet of the first n boards, and the next one the laptop.
+func ownerOfFirst(f *fleet.Fleet, n int) owner {
 	o := owner{on: f.Boards()[:n]}
 	o.profile, o.Roles = f.Found(fleet.Profile{Cluster: "lab", Boards: n, Voters: 3, HealthyFor: time.Second,
 		RolloutTimeout: time.Minute}, o.on...)
@@ -80,7 +82,12 @@ func asking(b *boards.Board) string { return " --board " + b.Hostname }
 func TestLaptop_Requests(t *testing.T) {
 	testtier.Long(t)
 	o := newOwner(t, 5)
-	f, at := o.Fleet, " --board "+o.Standbys[0].Address()
+	o.makesRequests(o.Address())
+}
+
+// makesRequests tries the everyday commands on five boards, which have to record that they came from this address.
+func (o owner) makesRequests(from string) {
+	t, f, at := o.Fleet.T, o.Fleet, " --board "+o.Standbys[0].Address()
 	name := o.Standbys[0].Hostname
 	o.Says("agent status --profile lab.yaml"+at, 0, "All is well") // once gossip has the end of the founding
 	o.types("agent wait $P --for writes && agent status -v $P"+at, 0, "(reported by "+name+")")
@@ -152,7 +159,7 @@ func TestLaptop_Requests(t *testing.T) {
 	for _, verb := range []string{"recover", "forget", "snapshot upload"} {
 		if !slices.ContainsFunc(events, func(e event) bool {
 			return e.Kind == "order" && e.Name == "remote" &&
-				strings.Contains(e.Text, o.Address()) && strings.Contains(e.Text, verb)
+				strings.Contains(e.Text, from) && strings.Contains(e.Text, verb)
 		}) {
 			t.Errorf("no event names the request %s", verb)
 		}

@@ -97,7 +97,10 @@ type slowOperations struct {
 }
 
 func newSlowOperations(t *testing.T, keys, keySize int) slowOperations {
-	o := newOwner(t, 4)
+	return slowOperationsOf(newOwner(t, 4), keys, keySize)
+}
+
+func slowOperationsOf(o owner, keys, keySize int) slowOperations {
 	h := &halfway.Halfway{Rig: &rollout.Rig{Fleet: o.Fleet, Profile: o.profile, Roles: o.Roles}, Caller: o.Standbys[0],
 		Client: o.Fleet.LocalClient(o.Leader),
 		Keys:   keys, KeySize: keySize}
