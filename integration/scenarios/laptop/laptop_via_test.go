@@ -78,7 +78,7 @@ func (o remoteOwner) leavesNothing() {
 		}
 		return nil
 	})
-	o.types(`echo "left: $(find /tmp -type s -o -name 'muster-key-*' -o -name 'muster-sockets-*')."`, 0, "left: .")
+	o.types(`echo "left: $(find /tmp -type s -o -name 'muster-key-*' -o -name 'muster-s*')."`, 0, "left: .")
 }
 
 func TestLaptop_Via(t *testing.T) {
@@ -114,6 +114,8 @@ func TestLaptop_ViaABoardWithoutTLS(t *testing.T) {
 	o.once("agent etcdctl $P endpoint health --cluster", url+" is healthy")
 	o.once("agent etcdctl $P --endpoints "+url+" get greeting", "hello")
 	o.once("agent snapshot save shop.db $P", "verified")
+	// The port is closed. etcdctl alone would report only that its time is up.
+	o.types("agent etcdctl $P --via ssh://127.0.0.1:1 --endpoints "+url+" get greeting", 3, "ssh cannot connect to")
 	o.leavesNothing()
 }
 

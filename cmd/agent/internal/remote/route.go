@@ -84,8 +84,8 @@ func (f *Fleet) chooseRoute() {
 	f.tunnel = via.New(c)
 }
 
-// logIn comes before a search, so that none of its time limits runs while ssh asks for a password.
-func (f *Fleet) logIn(ctx context.Context) error {
+// LogIn comes before a search or etcdctl, so that none of their time limits runs while ssh asks for a password.
+func (f *Fleet) LogIn(ctx context.Context) error {
 	if f.tunnel == nil {
 		return nil
 	}

@@ -97,7 +97,7 @@ func (f *Fleet) gossipPort(address string) []place {
 
 // search returns the preferred board, or else any other and why the preferred one failed.
 func (f *Fleet) search(ctx context.Context, preferred source) (c contact, failed []error, err error) {
-	if err := f.logIn(ctx); err != nil {
+	if err := f.LogIn(ctx); err != nil {
 		return contact{}, nil, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, f.Allow(searchTime))

@@ -81,6 +81,9 @@ func (g *Group) remoteEtcdctl(ctx context.Context, args []string) error {
 	// etcdctl returns after one member's answer, while its handshakes with the others may still read the files.
 	g.Laptop.KeyInUse = true
 	if route := g.EtcdRoute(); route != nil && !cli.NeedsNoCluster(args) {
+		if err := g.Laptop.Fleet.LogIn(ctx); err != nil { // with --endpoints, no board has been asked
+			return err
+		}
 		dir, remove, err := remote.SocketDir()
 		if err != nil {
 			return err
