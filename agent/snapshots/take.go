@@ -36,11 +36,6 @@ type Source struct {
 	Kind      control.SnapshotKind
 }
 
-func (s Source) dial(endpoints []string) (*etcd.Client, error) {
-	return etcd.Dial(etcd.ClientConfig{Endpoints: endpoints, CA: s.Files.CA, Cert: s.Files.Cert, Key: s.Files.Key,
-		Route: s.Route})
-}
-
 // Take writes the cluster's data to a new file, in the form of etcd's own snapshots, and tells how far the members
 // vouch for it. If it fails nothing is left behind.
 func Take(ctx context.Context, from Source, path string) (known control.Snapshot, err error) {
@@ -80,6 +75,7 @@ func (s Source) take(ctx context.Context, path, odd string) (known control.Snaps
 		return control.Snapshot{}, err
 	}
 	defer all.Close()
+	all.Prepare(s.Endpoints)
 	// This is not retried, so that a cluster without a quorum is reported at once. etcd's client tries other members.
 	list, err := all.Members(ctx)
 	if err != nil {
@@ -114,7 +110,7 @@ func (s Source) takeOnce(ctx context.Context, all *etcd.Client, list etcd.Member
 	if err := Room(filepath.Dir(path), 2*source.said.DBSize); err != nil {
 		return control.Snapshot{}, err
 	}
-	revision, err := s.copy(ctx, source.ClientURLs, path)
+	revision, err := s.copy(ctx, all, source.ClientURLs[0], path)
 	if err != nil {
 		return control.Snapshot{}, err
 	}
@@ -196,12 +192,7 @@ func Room(dir string, size int64) error {
 }
 
 // copy writes one member's snapshot to a file. The file is not synced: what is not kept need never reach the card.
-func (s Source) copy(ctx context.Context, urls []string, path string) (revision int64, err error) {
-	member, err := s.dial(urls)
-	if err != nil {
-		return 0, err
-	}
-	defer member.Close()
+func (s Source) copy(ctx context.Context, c *etcd.Client, url, path string) (revision int64, err error) {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return 0, err
@@ -210,7 +201,7 @@ func (s Source) copy(ctx context.Context, urls []string, path string) (revision 
 	if s.Rate > 0 {
 		to = throttledWriter{ctx, f, rate.NewLimiter(rate.Limit(s.Rate), rateBurst)}
 	}
-	revision, err = member.SaveSnapshot(ctx, to)
+	revision, err = c.SaveSnapshotOf(ctx, url, to)
 	return revision, errors.Join(err, f.Close())
 }
 

@@ -335,3 +335,8 @@ func TestTakeStopped(t *testing.T) {
 		t.Errorf("left behind: %v", left)
 	}
 }
+
+// dial returns a client that repeats nothing.
+func (s Source) dial(endpoints []string) (*etcd.Client, error) {
+	return etcd.Dial(etcd.ClientConfig{Endpoints: endpoints, CA: s.Files.CA, Cert: s.Files.Cert, Key: s.Files.Key})
+}

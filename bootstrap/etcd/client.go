@@ -202,6 +202,15 @@ func (c *Client) maintenance(endpoint string) (clientv3.Maintenance, *grpc.Clien
 	return clientv3.NewMaintenanceFromMaintenanceClient(clientv3.RetryMaintenanceClient(c.c, conn), c.c), conn, nil
 }
 
+// Prepare begins to connect to these members, so that a later Status need not wait for a handshake.
+func (c *Client) Prepare(endpoints []string) {
+	for _, endpoint := range endpoints {
+		if _, conn, err := c.maintenance(endpoint); err == nil { // Status reports the error
+			conn.Connect()
+		}
+	}
+}
+
 // Probe asks the server behind a peer URL which cluster it is of. It needs no
 // quorum and no readiness: the peer port answers as soon as the server has
 // started (etcd v3.7.5 server/etcdserver/api/etcdhttp/peer.go). It waits up to

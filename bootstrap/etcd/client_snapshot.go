@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"io"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
 // SaveSnapshot writes the database of a member to w, in the form of etcd's snapshot files, and returns a revision that
@@ -25,6 +27,17 @@ func (c *Client) SaveSnapshot(ctx context.Context, w io.Writer) (revision int64,
 		return 0, fmt.Errorf("cannot save snapshot: %w", err)
 	}
 	return revision, nil
+}
+
+// SaveSnapshotOf is SaveSnapshot from the member behind one client URL, over the connection that Status has used.
+func (c *Client) SaveSnapshotOf(ctx context.Context, clientURL string, w io.Writer) (revision int64, err error) {
+	member, conn, err := c.maintenance(clientURL)
+	if err != nil {
+		return 0, fmt.Errorf("cannot save snapshot: %w", err)
+	}
+	alone := Client{timeout: c.timeout, c: &clientv3.Client{Maintenance: member,
+		KV: clientv3.NewKVFromKVClient(pb.NewKVClient(conn), c.c)}}
+	return alone.SaveSnapshot(ctx, w)
 }
 
 // ErrNotThere reports that a member has not reached a revision yet.
