@@ -82,11 +82,12 @@ func asking(b *boards.Board) string { return " --board " + b.Hostname }
 func TestLaptop_Requests(t *testing.T) {
 	testtier.Long(t)
 	o := newOwner(t, 5)
-	o.makesRequests(o.Address())
+	o.makesRequests(o.Address(), "sh -c")
 }
 
 // makesRequests tries the everyday commands on five boards, which have to record that they came from this address.
-func (o owner) makesRequests(from string) {
+// shell runs a script where an application would run, and gives it the certificate in the folder web.
+func (o owner) makesRequests(from, shell string) {
 	t, f, at := o.Fleet.T, o.Fleet, " --board "+o.Standbys[0].Address()
 	name := o.Standbys[0].Hostname
 	o.Says("agent status --profile lab.yaml"+at, 0, "All is well") // once gossip has the end of the founding
@@ -107,7 +108,7 @@ func (o owner) makesRequests(from string) {
 	o.types("agent rollout $P && agent rollout cancel $P && agent rollout resume $P", 0, "revision 1", "nothing to cancel")
 
 	o.types("agent cert issue web --role app/:rw --out web $P && agent access on $P", 0, "/tmp/web", "Access control is on")
-	const asWeb = "(set -a; . web/env; agent etcdctl put app/key value --command-timeout 2s)"
+	asWeb := "(" + shell + " 'set -a; . web/env; agent etcdctl put app/key value --command-timeout 2s')"
 	o.types(asWeb+" && agent access list $P && agent cert list $P", 0, "OK", "app/*", "valid")
 	o.types("agent cert revoke web $P && ! "+asWeb+" && agent access off $P", 0, "1 certificate revoked")
 

@@ -123,7 +123,7 @@ func TestLaptop_ViaRequests(t *testing.T) {
 	testtier.Long(t)
 	o := newRemoteOwner(t, 5)
 	o.namesTheHost()
-	o.makesRequests(o.host)
+	o.makesRequests(o.host, "tar c web | ssh "+site.Host+" tar x && ssh "+site.Host)
 	o.leavesNothing()
 }
 
