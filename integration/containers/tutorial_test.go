@@ -22,7 +22,7 @@ const (
 )
 
 // TestTutorial types the tutorial on a laptop with three blank cards and default times. Each command must print the
-// lines that the page shows. The test supplies the results of apt and make, and does not run the demo.
+// lines that the page shows. The test supplies the result of step 1, and does not run the demo.
 func TestTutorial(t *testing.T) {
 	testtier.Long(t)
 	page, err := os.ReadFile(tutorialDoc)
@@ -84,7 +84,9 @@ func TestTutorial(t *testing.T) {
 	r.follow(r.step("8. Take a backup")...)
 	r.follow(r.step("9. Restore a deleted key")...)
 
-	r.laptop.CopyFile("/root/dist/new/muster_"+secondVersion+"_"+runtime.GOARCH+".deb", newPackage, 0o644)
+	const release = "muster_NEWER_linux_amd64"
+	r.laptop.CopyFile("/root/release/"+release+"/packages/muster_"+secondVersion+"_"+runtime.GOARCH+".deb", newPackage, 0o644)
+	r.types("tar -C release -czf " + release + ".tar.gz " + release)
 	r.follow(r.step("10. Upgrade Muster")...)
 	for _, b := range r.boards {
 		s, err := outside.Parse(must(t, b, "agent", "status", "-o", "json"))
