@@ -28,11 +28,13 @@ echo systemctl >>"$root/calls"; [ ! -e "$root/masked" ] || { echo "Unit is maske
 	"sleep":       `[ "$(cat "$root/locked")" = forever ] || rm "$root/locked"`,
 	"sync":        ``,
 	"rm":          `[ ! -e "$root/read-only" ] && exec /bin/rm "$@"`,
+	"mv":          `[ ! -e "$root/read-only" ] || [ "$1" != -f ] || exit 1; exec /bin/mv "$@"`,
 	"hostname":    `if [ $# = 0 ]; then echo lab-3fa9c1; else cat "$root/addresses"; fi`,
 	// A wait ends well if the file "joins" has its timeout. The log is copied as the owner would find it meanwhile.
 	"agent": `case $1 in
 status) [ $# = 1 ] || exec cat "$root/status.json"; exec echo "Discovered 1 board" ;;
 join) [ "$2" = --from-boot ] || { echo "$1 $2 ${3#"$root"} $4" >>"$root/calls"; } ;;
+hostname) case $3 in -*) echo "NAME must begin with a letter" >&2; exit 2 ;; esac; exec echo "$1 $3" >>"$root/calls" ;;
 wait) cp "$root/boot/firmware/muster.log" "$root/log-during-$5"; exec grep -qs "$5" "$root/joins" ;;
 esac
 [ -e "$root/good-profile" ] || { echo "muster.yaml:1: quorm: unknown key" >&2; exit 2; }
@@ -380,5 +382,30 @@ func TestCardHookOnlyStartsUnits(t *testing.T) {
 	}
 	if read(t, c.path("run/muster-card.sh")) != read(t, c.path("hook")) {
 		t.Error("the unit's script is not the hook")
+	}
+}
+
+func TestCardNamesTheBoardOnce(t *testing.T) {
+	for _, readOnly := range []bool{false, true} {
+		c := newCard(t)
+		c.put("boot/firmware/muster.hostname", "\ufeffshelf-left\r\n")
+		if readOnly {
+			c.put("read-only", "")
+		}
+		if calls, ok := c.hook("install"); !ok || calls != "dpkg systemctl hostname shelf-left" || !readOnly && c.log() != "" {
+			t.Fatalf("succeeded: %v, calls %q, log %q", ok, calls, c.log())
+		}
+		// A second call would undo the owner's "agent hostname".
+		if calls, ok := c.hook("install"); !ok || calls != "" {
+			t.Errorf("read-only: %v: the next boot succeeded: %v, calls %q", readOnly, ok, calls)
+		}
+	}
+}
+
+func TestCardTellsOfABadName(t *testing.T) {
+	c := newCard(t)
+	c.put("boot/firmware/muster.hostname", "--from-profile\n")
+	if _, ok := c.hook("install"); !ok || !strings.Contains(c.log(), "must begin with a letter") || !exists(c.path("state")) {
+		t.Errorf("succeeded: %v, log %q", ok, c.log())
 	}
 }

@@ -11,8 +11,10 @@ var (
 			"[if mention] if the image has no FAT partition, boot it and use `agent install HOST`")
 	CardDenied = cause("card/denied", "[if] if that is the card, unmount it, and open it in your own file manager to "+
 		"mount it as your user\n[if or] otherwise insert the flashed card, and mount its boot partition")
-	SeveralCards = cause("card/several", "name one of them with `agent card DIR`")
-	CardIsOwn    = cause("card/own",
+	SeveralCards  = cause("card/several", "name one of them with `agent card DIR`")
+	CardNameTaken = cause("card/name-taken", "choose another name\n[if or] if this card is to replace the one in that board, "+
+		"switch the board off first")
+	CardIsOwn = cause("card/own",
 		"name the boot partition of a card in a card reader\n"+
 			"[if mention] to add this computer itself to a fleet, use `agent join --profile FILE`")
 	CardIsNoImage = cause("card/no-image",

@@ -36,7 +36,7 @@ const (
 	maxText = 4 << 20
 )
 
-var ownFiles = []string{packageFile, profileFile, applicationFile, vendorData, logFile}
+var ownFiles = []string{packageFile, profileFile, applicationFile, nameFile, vendorData, logFile}
 
 // Card is what a boot partition held when it was read.
 type Card struct {
@@ -85,8 +85,8 @@ func usualName(dir, listed string, entries []os.DirEntry) string {
 }
 
 func (c Card) read(name string) error {
-	texts := append([]string{logFile, applicationFile, vendorData, userData, metaData, issueFile, configFile},
-		cmdlinePaths(c.text(configFile))...)
+	texts := append([]string{logFile, applicationFile, nameFile, usedNameFile, vendorData, userData, metaData, issueFile,
+		configFile}, cmdlinePaths(c.text(configFile))...)
 	isText := slices.Contains(texts, strings.ToLower(name)) || slices.Contains(texts, name) ||
 		isProfile(name) || isImportedProfile(name)
 	if !isText && !isPackage(name) {

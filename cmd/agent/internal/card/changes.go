@@ -21,6 +21,7 @@ type Contents struct {
 	ProfileText []byte
 	Bootstrap   bool   // the owner has asked for a new cluster with --bootstrap
 	Application string // "" for none
+	Name        string // the board's host name; "": the card does not choose one
 	// MayBeOutdated says that the fleet may have newer settings than Profile.
 	MayBeOutdated bool
 }
@@ -63,6 +64,7 @@ func (c Card) Changes(want Contents) (*Changes, error) {
 		ch.put(userData, cloudConfig+"\n", "add user-data, which cloud-init needs")
 	}
 	ch.putApplication(want.Application)
+	ch.putName(want.Name)
 	ch.putProfile(want)
 	ch.put(vendorData, packaging.VendorData(want.Package.SHA256),
 		"write vendor-data, which installs Muster at the next boot")

@@ -29,7 +29,7 @@ func (c Card) warnings(want Contents) (all []string) {
 			"and so does an installed version of Muster. If the card is from another fleet, flash it again first, but "+
 			"only if that fleet can do without it.")
 	}
-	if name := c.chosenHostname(); name != "" && want.Profile.Hostname != "" {
+	if name := c.chosenHostname(); name != "" && want.Profile.Hostname != "" && want.Name == "" && !c.has(nameFile) {
 		all = append(all, fmt.Sprintf("user-data sets the host name %s, so the profile's pattern %s will not apply. "+
 			"Give each card a different name, or leave the Imager's host name empty.", name, want.Profile.Hostname))
 	}

@@ -37,7 +37,7 @@ func (c Card) LastBoot() (string, error) {
 	if err := c.CheckImage(); err != nil && !imported && !c.boardWroteLog() {
 		return "", err
 	}
-	story := c.describeApplication() + "\n" + strings.TrimSpace(c.story())
+	story := strings.TrimSpace(c.describeApplication()+"\n"+c.describeName()) + "\n" + strings.TrimSpace(c.story())
 	if err := whyDropped(c.text(userData)); err != nil {
 		story += "\ncloud-init ignores the whole user-data, and any login in it, because " + err.Error() + "."
 	}

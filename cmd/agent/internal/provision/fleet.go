@@ -29,6 +29,7 @@ type Fleet struct {
 	Arch       string          // that most online boards have; "": unknown
 	Settings   settings.Values // nil: unknown
 
+	boards      []control.BoardSeen
 	board       string          // that reported the settings
 	rollout     rollout.Kind    // that has neither finished nor been rolled back; "": none
 	secret      profiles.Secret // that new boards need during a rotation; zero: that of the profile
@@ -89,7 +90,7 @@ func AskFleet(ctx context.Context, a *cli.App) (Fleet, error) {
 
 // FleetOf describes a fleet by the status and the effective profile of one of its boards. board may be nil.
 func FleetOf(s control.Status, board *profiles.Profile) Fleet {
-	fleet := Fleet{Answered: true, HasCluster: s.Cluster.Founded, board: s.Board.Name}
+	fleet := Fleet{Answered: true, HasCluster: s.Cluster.Founded, board: s.Board.Name, boards: s.Boards}
 	if r := s.Rollout; r != nil && r.Kind != nil && (r.State == rollout.Running || r.State == rollout.Halted) {
 		fleet.rollout = *r.Kind
 	}

@@ -13,11 +13,12 @@ import (
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/provision"
+	"muster/profiles"
 )
 
 type cardOptions struct {
-	dir, packageFile, application string
-	bootstrap, check, yes         bool
+	dir, packageFile, application, name string
+	bootstrap, check, yes               bool
 }
 
 func (g *Group) cardCommand() *cobra.Command {
@@ -40,8 +41,12 @@ computer, and no cluster has been seen since. Every other card only joins, and
 gets the running fleet's settings and version. After the loss of all cards,
 prepare new ones in the same way, and then run "agent recover --from FILE".
 
+--name sets the board's host name, instead of the profile's pattern or a name in
+user-data. It is refused if an online board has that name.
+
 If a board does not join, put its card back into this computer and use --check.`,
 		Example: `  agent card                                  once for each flashed card
+  agent card --name shelf-left                choose the board's host name
   agent card /mnt --application postgresql    also set up PostgreSQL
   agent card --check                          what happened at the last boot?`,
 		Args: cli.WithUsage(cobra.MaximumNArgs(1)),
@@ -66,6 +71,7 @@ If a board does not join, put its card back into this computer and use --check.`
 	f.StringVar(&o.packageFile, "package", "", "install this .deb `FILE`, not the one that came with the program")
 	f.StringVar(&o.application, "application", "",
 		"also set up the application `NAME`, postgresql or k3s, on this card and on later ones")
+	f.StringVar(&o.name, "name", "", "give the board this host `NAME` at its first boot")
 	f.BoolVar(&o.bootstrap, "bootstrap", false, "allow the board to create a new, empty cluster")
 	f.BoolVar(&o.check, "check", false, "change nothing, and explain what happened at the card's last boot")
 	f.BoolVarP(&o.yes, "yes", "y", false, "do not ask for confirmation")
@@ -81,6 +87,11 @@ func (o *cardOptions) validate(cmd *cobra.Command, args []string) error {
 	}
 	if cmd.Flags().Changed("package") && o.packageFile == "" {
 		return exit.Usage(cli.HelpHint("card"), "--package is empty")
+	}
+	if cmd.Flags().Changed("name") {
+		if _, err := profiles.ExpandHostname(o.name, "000000"); err != nil {
+			return exit.Usage(cli.HelpHint("card"), "--name %w", err)
+		}
 	}
 	if cmd.Flags().Changed("application") {
 		o.application = strings.ToLower(o.application)
@@ -110,6 +121,10 @@ func (g *Group) prepareCard(ctx context.Context, c card.Card, o cardOptions) err
 	if err != nil {
 		return err
 	}
+	nameWarning, err := fleet.CheckName(o.name)
+	if err != nil {
+		return err
+	}
 	plan, err := provision.NewPlan(g.App, provision.Options{Bootstrap: o.bootstrap, Packages: o.packages()}, fleet)
 	if err != nil {
 		return err
@@ -124,7 +139,7 @@ func (g *Group) prepareCard(ctx context.Context, c card.Card, o cardOptions) err
 	}
 	changes, err := c.Changes(card.Contents{Package: deb.Package, PackageFile: deb.File, Profile: plan.Profile,
 		ProfileText: plan.ProfileText(), Bootstrap: o.bootstrap && plan.MayBootstrap,
-		Application: application, MayBeOutdated: fleet.Settings == nil && !plan.MayBootstrap})
+		Application: application, Name: o.name, MayBeOutdated: fleet.Settings == nil && !plan.MayBootstrap})
 	if err != nil {
 		return err
 	}
@@ -138,6 +153,9 @@ func (g *Group) prepareCard(ctx context.Context, c card.Card, o cardOptions) err
 	if o.application != "" && recorded != "" && o.application != recorded {
 		changes.Warnings = append(changes.Warnings, fmt.Sprintf("Earlier cards set up %s. This card and later ones "+
 			"will set up %s instead.", recorded, o.application))
+	}
+	if nameWarning != "" {
+		changes.Warnings = append(changes.Warnings, nameWarning)
 	}
 	if err := g.Confirm(ctx, o.yes, changes.Describe(plan.Notes)); err != nil {
 		return err

@@ -231,3 +231,22 @@ func TestCard_RefusesTheFirstCardThatCouldFormASecondCluster(t *testing.T) {
 		})
 	}
 }
+
+func TestCardNamesItsBoard(t *testing.T) {
+	d := newCardDesk(t)
+	dir := d.blankCard()
+	for _, name := range []string{"", "Shelf", "shelf left", "7up", "a\nb", strings.Repeat("a", 64)} {
+		d.card(exit.BadUsage, "--name", dir, "--yes", "--package", d.deb, "--name", name)
+	}
+	if files, _ := os.ReadDir(dir); len(files) != 2 {
+		t.Fatalf("a bad name has changed the card: %v", files)
+	}
+	d.card(exit.Done, "names the board shelf-left", dir, "--yes", "--package", d.deb, "--name", "shelf-left")
+	d.card(exit.Done, "Host name: shelf-left, from the next boot", dir, "--yes", "--package", d.deb)
+	d.card(exit.Done, "Host name: shelf-left, from the next boot", dir, "--check")
+	file := filepath.Join(dir, "muster.hostname")
+	if err := os.Rename(file, file+".used"); err != nil {
+		t.Fatal(err)
+	}
+	d.card(exit.Done, "Host name: shelf-left at an earlier boot", dir, "--check")
+}
