@@ -3,7 +3,6 @@ package agent
 import (
 	"crypto/rand"
 	"encoding/hex"
-	"encoding/json"
 	"errors"
 	"net/netip"
 	"time"
@@ -16,6 +15,7 @@ import (
 	"muster/agent/internal/rollouts"
 	"muster/agent/internal/supervisor"
 	"muster/agent/statedir"
+	"muster/internal/bugreport"
 	"muster/systemd"
 )
 
@@ -36,8 +36,8 @@ type Config struct {
 	// it does not wait.
 	Patience time.Duration
 	Log      zerolog.Logger
-	// RecentLog returns the last lines of Log for a bug report; nil: none are kept.
-	RecentLog func() []json.RawMessage
+	// RecentLog receives the lines of Log, for `agent logs` and bug reports; nil: none are kept.
+	RecentLog *bugreport.Log
 }
 
 // ErrNoIdentity means that the hardware has no serial number, MAC address or machine-id to derive a board ID from.

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"syscall"
 	"time"
 
 	"muster/agent/control"
@@ -16,6 +17,7 @@ import (
 	"muster/agent/internal/peer"
 	"muster/agent/internal/rollouts"
 	"muster/agent/internal/supervisor"
+	"muster/agent/logs"
 	"muster/agent/placing"
 	"muster/agent/statedir"
 	"muster/bootstrap"
@@ -29,6 +31,23 @@ import (
 // directory without permissions or a control socket that cannot be created. A disk that takes no writes is none of
 // them: the agent then gossips and answers, and returns ErrRestart when the disk is mended.
 func Run(ctx context.Context, c Config) error {
+	if c.RecentLog == nil {
+		return run(ctx, c, nil)
+	}
+	store, err := logs.Open(c.RunDir, c.StateDir, c.RecentLog)
+	if err != nil && !errors.Is(err, syscall.EWOULDBLOCK) { // a second agent gets its own error
+		c.Log.Warn().Err(err).Msg("cannot write the log to the run directory, so it will be lost when the agent " +
+			"restarts. Check the permissions and the free space of that directory")
+	}
+	if err = run(ctx, c, store); errors.Is(err, ErrRestart) {
+		store.Close(nil)
+	} else {
+		store.Close(err)
+	}
+	return err
+}
+
+func run(ctx context.Context, c Config, store *logs.Store) error {
 	dir, err := statedir.OpenWatched(c.StateDir)
 	if err != nil {
 		return err
@@ -48,6 +67,7 @@ func Run(ctx context.Context, c Config) error {
 	if unusable != nil && !needsSafeMode(unusable) {
 		return unusable
 	}
+	a.server.UseLog(store)
 	down := ctx.Done()
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
@@ -99,7 +119,7 @@ func newAgent(c Config, dir *statedir.Dir) (*Agent, error) {
 		return nil, err
 	}
 	a.server = api.NewServer(&a.router)
-	a.server.Started, a.server.Run, a.server.RecentLog = time.Now(), randomHex(4), c.RecentLog
+	a.server.Started, a.server.Run = time.Now(), randomHex(4)
 	a.board.wear = wear{since: a.server.Started, before: etcd.Written()}
 	a.maintenance = newMaintenance()
 	a.board.readHardware()

@@ -16,6 +16,8 @@ type Dossier struct {
 	Settings map[string]string `json:"settings"` // the settings that the board is using
 	Versions map[string]string `json:"versions"`
 	Log      []json.RawMessage `json:"log"` // recent log lines of the agent and etcd, oldest first
+	// PreviousLog is the end of the previous run, as in a [LogPage].
+	PreviousLog []json.RawMessage `json:"previous_log,omitempty"`
 }
 
 // Collector is an Agent that can fetch the bug report of any board that is online.

@@ -39,6 +39,7 @@ func remoteRoutes() []remoteRoute {
 		{pattern: "GET " + statePath},
 		{pattern: "GET " + accessPath},
 		{pattern: "GET " + bugReportPath},
+		{pattern: "GET " + logsPath},
 		{pattern: "GET " + profilePath},
 		{pattern: "GET " + editionsPath},
 		{pattern: "POST " + editionsPath, verb: "settings"},

@@ -112,6 +112,9 @@ func Handler(a Agent) *http.ServeMux {
 	if c, ok := a.(Collector); ok {
 		handleBugReport(mux, c)
 	}
+	if l, ok := a.(LogReader); ok {
+		handleLogs(mux, l)
+	}
 	if r, ok := a.(Rekeyer); ok {
 		handleNextSecret(mux, r)
 	}

@@ -35,7 +35,7 @@ const containerHints = "integration/containers/doctor_test.go"
 var (
 	// runsHere matches the commands that touch only the board's directories. All others need a container.
 	runsHere = regexp.MustCompile(`--help$|^etcdctl (?:[^m]|member)|^agent (access|cert|claim|delete|doctor|env|etcdctl|` +
-		`etcdutl|events|expel|explain|forget|leave|members|page|profile|recover|restore|rollout|rotate|salvage|` +
+		`etcdutl|events|expel|explain|forget|leave|logs|members|page|profile|recover|restore|rollout|rotate|salvage|` +
 		`snapshot|status|version|wait|yield)\b`)
 	// asksNothing matches the commands that change the fleet without a question, as their help says.
 	asksNothing = regexp.MustCompile(`^agent (cert (issue|revoke)|access (on|off))|etcdctl .*del\b`)

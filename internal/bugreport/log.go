@@ -15,11 +15,19 @@ const (
 	maxStack = 8 << 10 // functions, files and lines
 )
 
+// TimeFormat is that of the field "time".
+const TimeFormat = "2006-01-02T15:04:05.000Z07:00"
+
 // Log keeps the newest lines of the agent's JSON log. The zero value is ready; any goroutine may use it.
 type Log struct {
-	mu    sync.Mutex
-	lines []json.RawMessage
-	size  int
+	mu      sync.Mutex
+	lines   []json.RawMessage
+	size    int
+	dropped int // lines before the first
+	notify  func()
+	// etcdPanics is set from the first line of a panic in etcd until its stack. The lines between may continue the
+	// message.
+	etcdPanics bool
 }
 
 // Write takes one line. It never fails, so that the real log goes on; a line that is no JSON object is dropped.
@@ -30,7 +38,13 @@ func (l *Log) Write(p []byte) (int, error) {
 	}
 	// Not by fields: etcd has a "from" of its own, which comes later in the line.
 	etcd := bytes.Contains(p, []byte(`"from":"etcd"`))
+	if etcd && l.continuesPanic(fields) {
+		return len(p), nil
+	}
 	for name, value := range fields {
+		if text := ""; bytes.Contains(value, []byte("panic: ")) && json.Unmarshal(value, &text) == nil {
+			value = jsonString(withoutPanicMessage(text))
+		}
 		if etcd {
 			value = withoutUserData(name, value)
 		}
@@ -42,28 +56,58 @@ func (l *Log) Write(p []byte) (int, error) {
 	if etcd {
 		fields["from"] = jsonString("etcd")
 	}
-	fields["time"] = jsonString(time.Now().Format("2006-01-02T15:04:05.000Z07:00"))
+	fields["time"] = jsonString(time.Now().Format(TimeFormat))
 	if line, err := json.Marshal(fields); err == nil {
-		l.add(line)
+		if notify := l.add(line); notify != nil {
+			notify()
+		}
 	}
 	return len(p), nil
 }
 
-func (l *Log) add(line json.RawMessage) {
+// continuesPanic reports whether a line of etcd is one of those that the Go runtime prints after "panic:".
+func (l *Log) continuesPanic(fields map[string]json.RawMessage) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if string(fields["level"]) == `"debug"` {
+		return l.etcdPanics
+	}
+	l.etcdPanics = bytes.HasPrefix(fields["message"], []byte(`"panic:`))
+	return false
+}
+
+// Notify sets a function that is called after each new line. It must not block.
+func (l *Log) Notify(notify func()) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.notify = notify
+}
+
+func (l *Log) add(line json.RawMessage) (notify func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.lines, l.size = append(l.lines, line), l.size+len(line)
 	for l.size > maxLog {
 		l.size -= len(l.lines[0])
 		l.lines[0], l.lines = nil, l.lines[1:]
+		l.dropped++
 	}
+	return l.notify
 }
 
 // Lines returns the lines, the oldest first. They have no user data, and are yet to be scrubbed.
 func (l *Log) Lines() []json.RawMessage {
+	_, lines := l.After(0)
+	return lines
+}
+
+// After is like Lines, but leaves out those up to the given number. It also returns the number of its first line. The
+// first line ever written has the number 1.
+func (l *Log) After(number int) (first int, lines []json.RawMessage) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return slices.Clone(l.lines)
+	skipped := min(max(number, l.dropped)-l.dropped, len(l.lines))
+	return l.dropped + skipped + 1, slices.Clone(l.lines[skipped:])
 }
 
 // withoutUserData returns what may be kept of a field of etcd: numbers, booleans, and the fields that describe members.
@@ -75,6 +119,7 @@ func withoutUserData(name string, value json.RawMessage) json.RawMessage {
 	case !slices.Contains([]string{"message", "error", "last_words"}, name), json.Unmarshal(value, &text) != nil:
 		return jsonString(omitted)
 	}
+	text = memoryWords.ReplaceAllString(text, "_")
 	return jsonString(quotedText.ReplaceAllStringFunc(text, func(q string) string {
 		if strings.HasPrefix(q, `"http://`) || strings.HasPrefix(q, `"https://`) {
 			if !strings.Contains(text, ":"+q) { // a member's URL in an error of net/http, not a field of a request

@@ -1,4 +1,4 @@
-// Package bugreport makes the output of `agent report` safe to share. It keeps the recent log without user data, and
+// Package bugreport makes the output of `agent report` and `agent logs` safe to share. It keeps the recent log without user data, and
 // removes secrets from documents.
 //
 // The log is kept in memory, because the service cannot read the systemd journal. etcd logs keys, values and user names

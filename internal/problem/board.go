@@ -13,9 +13,10 @@ var (
 	AgentCrashes = warning(Kind{ID: "agent/crashes", Grade: Broken,
 		Brief:   "the agent on this board keeps crashing",
 		Meaning: "the agent [keeps crashing](../operate/troubleshooting.md#an-agent-keeps-crashing)",
-		Remedy: "[there] run `agent events` on that board to see how each run ended\n[if repair] if memory ran out, stop " +
-			"other programs on the board, or give it more memory\n[if] after a panic, run `agent report` to collect " +
-			"the stack trace for a bug report. This warning clears 30 minutes after the last crash"})
+		Remedy: "[there] run `agent logs --previous` on that board to see how the last run ended\n[if repair] if memory " +
+			"ran out, stop other programs on the board, or give it more memory\n[if] after a panic, run " +
+			"`agent report` to collect the stack trace for a bug report. This warning clears 30 minutes after the " +
+			"last crash"})
 	Environment = warning(Kind{ID: "environment", Grade: Weak,
 		Brief: "ETCD_* environment variables are ignored",
 		Meaning: "the agent's environment has `ETCD_*` variables, which " +

@@ -14,7 +14,7 @@ type Needs struct {
 // RemoteVerbs are the commands that take --profile. The others concern one board's own disk or service.
 var RemoteVerbs = map[string]Needs{
 	"status": {}, "members": {}, "doctor": {}, "events": {}, "etcdctl": {}, "wait": {}, "rollout": {},
-	"explain": {Bound: true}, "page": {true, true}, "report": {Changes: true},
+	"explain": {Bound: true}, "logs": {Bound: true}, "page": {true, true}, "report": {Changes: true},
 
 	"card": {Changes: true}, "install": {Changes: true},
 

@@ -4,6 +4,8 @@ package problem
 var (
 	RemoteNoChanges = cause("remote/no-orders", "run the command on that board, or use --board to choose one that has "+
 		"been upgraded")
+	NoLogs = cause("remote/no-logs", "run `agent report`, which includes the recent log of every board\n[or there] or run "+
+		"`journalctl -u muster` on that board")
 	RemoteTooOld = cause("remote/too-old", "use --board to choose a board that has been upgraded\n"+
 		"[if] if all boards run that version, upgrade them to 0.5.0 with the program of that release (see "+
 		"docs/operate/upgrading.md)")

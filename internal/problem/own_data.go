@@ -208,7 +208,7 @@ var (
 		"another process is using etcd's port. Stop it, or set a different port in every board's profile")
 	CardFails   = cause("disk/io", "the SD card or disk reports I/O errors. Replace it soon")
 	EtcdCrashes = cause("etcd/crashes",
-		"etcd restarts automatically\nrun `journalctl -u muster` to see its last log lines")
+		"etcd restarts automatically\nrun `agent logs` to see its last log lines")
 	BoardContinues = cause("disk/continues", "this board resumes automatically once its disk is writable. A new "+
 		"SD card needs Muster and the profile")
 	CardHangs = cause("disk/hangs",

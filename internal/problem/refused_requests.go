@@ -18,7 +18,7 @@ var (
 	SameCluster      = cause("see/clusters", "run `agent doctor` to check whether all boards are in the same cluster")
 	CertificateNames = cause("see/certificates", "run `agent cert list` to see the names")
 	SetHostname      = cause("name/none", "set one with `agent hostname NAME`")
-	FirstStartsFail  = cause("etcd/first-starts", "find out why the starts fail with `journalctl -u muster` on this "+
+	FirstStartsFail  = cause("etcd/first-starts", "find out why the starts fail with `agent logs` on this "+
 		"board, and then remove those directories")
 	StatusSaysWhy = cause("see/status", "run `agent status` to see why")
 	SeatHeld      = cause("forget/seated",

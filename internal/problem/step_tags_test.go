@@ -44,7 +44,7 @@ func TestConditionsAndAlternativesAreMarked(t *testing.T) {
 func TestEveryCommandIsHarmlessOrDestructive(t *testing.T) {
 	harmless := regexp.MustCompile(`^(` + strings.Join([]string{
 		// These only read.
-		`agent (status|members|doctor|explain|events|report|env|service status|profile (check|show)|(snapshot|cert) list)\b.*`,
+		`agent (status|members|doctor|explain|events|logs|report|env|service status|profile (check|show)|(snapshot|cert) list)\b.*`,
 		`agent (rollout( --watch)?|rollout sign.*|salvage( [A-Z]+)?|.* --(help|check))`,
 		`(agent )?etcdctl (endpoint|alarm list|member list|get)\b.*`,
 		`(dmesg|du|ping|ss|ip -brief|journalctl -u|systemctl status|dpkg --audit)\b.*`,

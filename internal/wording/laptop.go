@@ -8,9 +8,6 @@ import (
 	"muster/internal/problem"
 )
 
-// readLog has a substitute that needs no login: a bug report contains the recent log of every board.
-const readLog = "journalctl -u muster"
-
 // known looks a board up by its ID or its name.
 func (r Reader) known(board string) Board {
 	if i := slices.IndexFunc(r.Boards, func(b Board) bool { return b.ID == board || b.Name == board }); i >= 0 && board != "" {
@@ -35,8 +32,6 @@ func (r Reader) command(step problem.Step) string {
 	c, board := problem.ParseCommand(step.Command), r.place(step)
 	switch {
 	case r.Profile == "":
-	case step.Command == readLog:
-		return r.Remote("agent report", "")
 	case step.Login:
 		return r.ssh() + cmp.Or(r.known(step.Board).Address, r.known(board).Address, board, someBoard) + " sudo " + step.Command
 	case !c.Remote(), c.Has("--help", "--profile"):
@@ -80,7 +75,7 @@ func (r Reader) Remote(command, board string) string {
 // loginNote says on which boards the steps need a login, or returns "". It offers a substitute only for the first such
 // step, because one for a later step would be of no use.
 func (r Reader) loginNote(steps []problem.Step) string {
-	steps = slices.DeleteFunc(slices.Clone(steps), func(s problem.Step) bool { return !s.Login || s.Command == readLog })
+	steps = slices.DeleteFunc(slices.Clone(steps), func(s problem.Step) bool { return !s.Login })
 	if len(steps) == 0 || r.Profile == "" {
 		return ""
 	}

@@ -37,7 +37,7 @@ func TestCommandsWorkOnALaptop(t *testing.T) {
 		"`agent expel BOARD`":                 "`agent expel --profile lab.yaml BOARD --out FILE`",
 		"`agent salvage --dismiss delete-a`":  "`agent salvage --profile lab.yaml --dismiss delete-a`",
 		"[anywhere] `agent recover --from F`": "`agent recover --profile lab.yaml --from F`",
-		"`journalctl -u muster`":              "`agent report --profile lab.yaml`",
+		"`agent logs`":                        "`agent logs --profile lab.yaml --board pi-1`",
 		"`agent snapshot list`":               "`agent snapshot list --profile lab.yaml --board pi-1`",
 		"[there] `agent status`":              "`agent status --profile lab.yaml --board pi-2`",
 		"[chosen] `agent status`":             "`agent status --profile lab.yaml --board BOARD`",

@@ -72,7 +72,11 @@ func (s *Server) fetchBugReport(ctx context.Context, board string) (json.RawMess
 	if m.Gzip == nil {
 		return m.Dossier, err
 	}
-	r, err := gzip.NewReader(bytes.NewReader(m.Gzip))
+	return decompress(m.Gzip)
+}
+
+func decompress(packed []byte) ([]byte, error) {
+	r, err := gzip.NewReader(bytes.NewReader(packed))
 	if err != nil {
 		return nil, err
 	}
@@ -114,14 +118,13 @@ func (s *Server) ownBugReport(ctx context.Context) (json.RawMessage, error) {
 	if system := new(unix.Utsname); unix.Uname(system) == nil {
 		d.Versions["kernel"] = unix.ByteSliceToString(system.Release[:])
 	}
-	if s.RecentLog != nil {
-		d.Log = s.RecentLog()
+	if s.logs != nil {
+		d.Log = s.logs.Recent()
+		previous, _ := s.logs.Read(control.LogQuery{Previous: true}) // the rest is still worth a report
+		d.PreviousLog = previous.Lines
 	}
-	var secrets []string
 	if p := v.Profile; p != nil {
-		_, secret, _ := strings.Cut(p.Secret.Reveal(), "-")
 		d.Settings = p.Settings().Shown()
-		secrets = []string{secret, p.PageToken(), p.AlertPing}
 	}
 	var failed [4]error
 	var document []byte
@@ -129,5 +132,15 @@ func (s *Server) ownBugReport(ctx context.Context) (json.RawMessage, error) {
 	d.State, failed[1] = json.Marshal(v.State)
 	d.Events, failed[2] = json.Marshal(s.EventLog.After(0))
 	document, failed[3] = json.Marshal(d)
-	return bugreport.ScrubJSON(document, secrets...), errors.Join(failed[:]...)
+	return bugreport.ScrubJSON(document, s.secrets()...), errors.Join(failed[:]...)
+}
+
+// secrets returns those that cannot be recognized by their form.
+func (s *Server) secrets() []string {
+	v := s.view.Load()
+	if v == nil || v.Profile == nil {
+		return nil
+	}
+	_, secret, _ := strings.Cut(v.Profile.Secret.Reveal(), "-")
+	return []string{secret, v.Profile.PageToken(), v.Profile.AlertPing}
 }

@@ -44,7 +44,7 @@ func (s *Server) Alive() error {
 		return err
 	}
 	if silent := time.Since(v.State.Now); silent > maxLoopTime {
-		return fmt.Errorf("the agent has been stuck for %s. Check its log with `journalctl -u muster`", silent.Round(time.Second))
+		return fmt.Errorf("the agent has been stuck for %s. Check its log with `agent logs`", silent.Round(time.Second))
 	}
 	return nil
 }

@@ -10,7 +10,6 @@ package api
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"sync/atomic"
 	"time"
@@ -22,6 +21,7 @@ import (
 	"muster/agent/internal/probe"
 	"muster/agent/internal/rollouts"
 	"muster/agent/internal/wake"
+	"muster/agent/logs"
 	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/internal/problem"
@@ -41,8 +41,8 @@ type Server struct {
 	Started       time.Time            // when the agent started
 	Run           string               // a random ID of this run of the agent
 	EventLog      *events.Log
-	Rollouts      *rollouts.Service        // nil in safe mode
-	RecentLog     func() []json.RawMessage // may be nil
+	Rollouts      *rollouts.Service // nil in safe mode
+	logs          *logs.Store       // may be nil
 	clients       clientCache
 	router        *peer.Router
 	prober        probe.Runner
@@ -54,6 +54,7 @@ func NewServer(router *peer.Router) *Server {
 	s := &Server{router: router, decided: make(chan struct{}), Requests: make(chan Request),
 		Cancellations: make(chan Request), RollCalls: make(chan chan<- []string)}
 	peer.Serve(router, bugReports, s.serveBugReport)
+	peer.Serve(router, logMessages, s.serveLog)
 	return s
 }
 

@@ -58,6 +58,7 @@ type daemon interface {
 	control.Forgetter
 	control.Historian
 	control.Holder
+	control.LogReader
 	control.Profiler
 	control.RecoveryHolder
 	control.Rekeyer

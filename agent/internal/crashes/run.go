@@ -36,7 +36,28 @@ type Run struct {
 // Begin reads what the previous run has left in the run directory, and marks this one as running until [Run.End].
 // ifBooted is the ending to assume if nothing is left. The Run is usable despite an error.
 func Begin(runDir, boot, version string, ifBooted Ending) (Run, error) {
-	t, r := traces{ifBooted: ifBooted}, Run{dir: runDir}
+	r := Run{dir: runDir}
+	r.Previous, r.record = r.judge(r.traces(ifBooted), boot, version)
+	return r, errors.Join(r.keep(), r.catchOutput())
+}
+
+// Peek returns how the last run died, and changes nothing. No agent may be running. The ending is None if the run has
+// left no trace of a crash, or if the caller may not read it.
+func Peek(runDir, boot string) Previous {
+	r := Run{dir: runDir}
+	t := r.traces(None)
+	if t.running && t.record.Version != "" {
+		t.ifBooted = Power
+	}
+	previous, _ := r.judge(t, boot, t.record.Version)
+	if previous.Ending == Clean { // a run that dies before Begin looks the same
+		return Previous{}
+	}
+	return previous
+}
+
+func (r Run) traces(ifBooted Ending) traces {
+	t := traces{ifBooted: ifBooted}
 	if wholefile.ReadSealed(r.path(recordFile), &t.record) != nil {
 		t.record = record{}
 	}
@@ -45,9 +66,12 @@ func Begin(runDir, boot, version string, ifBooted Ending) (Run, error) {
 		t.running, t.output = true, string(output)
 		f.Close()
 	}
+	return t
+}
+
+func (r Run) judge(t traces, boot, version string) (Previous, record) {
 	kills, _ := linux.OOMKills(oomCounter)
-	r.Previous, r.record = judge(t, record{Boot: boot, Version: version, OOMKills: kills}, linux.Uptime())
-	return r, errors.Join(r.keep(), r.catchOutput())
+	return judge(t, record{Boot: boot, Version: version, OOMKills: kills}, linux.Uptime())
 }
 
 func (r Run) path(name string) string { return filepath.Join(r.dir, name) }

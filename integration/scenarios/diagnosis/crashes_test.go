@@ -37,7 +37,7 @@ func TestCrashes_AreReported(t *testing.T) {
 	}
 	restartAfter(signal(syscall.SIGABRT))
 	for _, b := range f.Boards() {
-		t.Log(f.AwaitAnswer(b, "status", 0, "keeps crashing", "agent events"))
+		t.Log(f.AwaitAnswer(b, "status", 0, "keeps crashing", "agent logs --previous"))
 		t.Log(f.AwaitAnswer(b, "doctor", 1, "crashed 3 times"))
 	}
 	diagnosis.Await(f, "only the crashes are broken", f.Boards(), diagnosis.Blames(standby, "agent/crashes"),

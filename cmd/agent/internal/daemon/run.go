@@ -106,7 +106,7 @@ func (r *Runner) Config(board BoardFlags) (agent.Config, error) {
 		Name: board.name, Address: address, Interface: board.iface, Identity: board.identity,
 		Child:   []string{host.Self, "etcd"},
 		Version: r.Version,
-		Log:     logging.New(r.App, recent), RecentLog: recent.Lines,
+		Log:     logging.New(r.App, recent), RecentLog: recent,
 	}, nil
 }
 

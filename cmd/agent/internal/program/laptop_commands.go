@@ -28,6 +28,8 @@ func NeedsOf(cmd *cobra.Command, args []string) (problem.Needs, error) {
 			"--for works only on a board, as root")
 	case command == "snapshot save" && len(args) > 0: // this machine reads etcd itself
 		return problem.Needs{}, nil
+	case command == "logs": // another board can fetch the log of the one that is named
+		return problem.Needs{}, nil
 	case command == "wait":
 		return problem.Needs{Bound: flags.Lookup("for").Value.String() == "place"}, nil
 	}

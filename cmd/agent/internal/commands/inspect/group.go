@@ -1,5 +1,5 @@
 // Package inspect holds the commands that show a fleet without changing it: status, doctor, members, explain, events,
-// page (the dashboard) and report. They collect facts and lay them out. Package doctor decides what is wrong.
+// logs, page (the dashboard) and report. They collect facts and lay them out. Package doctor decides what is wrong.
 package inspect
 
 import (
@@ -23,6 +23,7 @@ func (g *Group) Commands() []*cobra.Command {
 		g.membersCommand(),
 		g.explainCommand(),
 		g.eventsCommand(),
+		g.logsCommand(),
 		g.pageCommand(),
 		g.reportCommand(),
 	}

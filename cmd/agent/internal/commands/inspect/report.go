@@ -33,8 +33,8 @@ func (g *Group) reportCommand() *cobra.Command {
 		Short: "Collect a bug report from all boards, without secrets or data",
 		Long: `Writes a .tar.gz file with the fleet's status and the findings of doctor. Every
 online board adds its own status, events, versions, effective settings, and the
-recent logs of its agent and etcd. The included README.txt lists the boards that
-are offline, did not respond, or run a version that does not keep a log.
+recent logs of its agent and etcd, with the end of the previous run. The included
+README.txt lists the boards that are offline or did not respond.
 
 The report does not contain secrets, tokens, private keys or passwords, or any
 keys, values or user names from etcd. It does contain the names and addresses of
@@ -99,8 +99,8 @@ func (g *Group) writeReport(ctx context.Context, to io.Writer) (summary string, 
 	status, err := g.Client().StatusForChange(ctx)
 	if errors.Is(err, control.ErrNoAgent) && !errors.Is(err, fs.ErrPermission) && g.Laptop.Fleet == nil {
 		return "", exit.New(exit.NoAgent, err,
-			`run the command on another board. To see why this agent stopped, run "journalctl -u muster" on this `+
-				"board (a reboot may have cleared the journal)")
+			`run the command on another board. To see why this agent stopped, run "agent logs --previous" on `+
+				"this board")
 	} else if err != nil {
 		return "", err
 	}
@@ -191,8 +191,9 @@ It is %s
 status.*, doctor.*   the fleet as that board sees it
 version.json         the version of the program that created this report
 boards/NAME-ID/      the files from each board: status.json, events.json, versions.json,
-                     settings.txt, state.json (as "agent explain --dump"), and log.jsonl
-                     (agent and etcd, since the agent started)
+                     settings.txt, state.json (as "agent explain --dump"), log.jsonl
+                     (agent and etcd, since the agent started), and previous.jsonl
+                     (as "agent logs --previous")
 
 "(omitted)" replaces text that may contain a secret or user data.
 `

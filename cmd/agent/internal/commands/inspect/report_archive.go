@@ -49,13 +49,19 @@ func (r *reportArchive) board(b control.BoardSeen, d control.Dossier) {
 	if d.Settings != nil {
 		r.text(dir+"settings.txt", output.Printable(settings.Values(d.Settings).String()))
 	}
-	if d.Log != nil {
-		var log bytes.Buffer
-		for _, line := range d.Log {
-			log.Write(append(bugreport.ScrubJSON(line), '\n'))
-		}
-		r.add(dir+"log.jsonl", log.Bytes())
+	r.log(dir+"log.jsonl", d.Log)
+	r.log(dir+"previous.jsonl", d.PreviousLog)
+}
+
+func (r *reportArchive) log(name string, lines []json.RawMessage) {
+	if lines == nil {
+		return
 	}
+	var log bytes.Buffer
+	for _, line := range lines {
+		log.Write(append(bugreport.ScrubJSON(line), '\n'))
+	}
+	r.add(name, log.Bytes())
 }
 
 func (r *reportArchive) json(name string, document any) {
