@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"muster/integration/fleet"
-	"muster/integration/site"
 )
 
 // BenchmarkVia compares commands through an ssh host with plain ssh to that host, at a round trip of 100 ms. The aims
@@ -27,7 +26,7 @@ func BenchmarkVia(b *testing.B) {
 		}
 	}
 	laptop.WriteFile("/tmp/lab.yaml", p.YAML(), 0o600)
-	link := site.Open(f, laptop, host)
+	link := f.OpenSite(laptop, host)
 	timed := func(command string) time.Duration {
 		f.Must(laptop, "rm", "-f", "/tmp/copy.db")
 		start := time.Now()
@@ -36,7 +35,7 @@ func BenchmarkVia(b *testing.B) {
 		}
 		return time.Since(start)
 	}
-	const flags, ssh = " --profile lab.yaml --via " + site.Host, "ssh " + site.Host
+	const flags, ssh = " --profile lab.yaml --via " + fleet.SSHHost, "ssh " + fleet.SSHHost
 	timed("agent snapshot save copy.db" + flags + " && " + ssh + " 'cat >shop.db' <copy.db")
 	link.SetRoundTrip(100 * time.Millisecond)
 

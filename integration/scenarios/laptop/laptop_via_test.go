@@ -13,14 +13,13 @@ import (
 	"muster/integration/fleet"
 	"muster/integration/outside"
 	"muster/integration/scenarios/internal/terminal"
-	"muster/integration/site"
 	"muster/internal/testtier"
 )
 
 // remoteOwner reaches the fleet only through an ssh host, which the laptop remembers after the first command.
 type remoteOwner struct {
 	owner
-	site *site.Site
+	site *fleet.Site
 	host string // its address at the site
 }
 
@@ -28,12 +27,12 @@ type remoteOwner struct {
 func newRemoteOwner(t *testing.T, n int) remoteOwner {
 	f := fleet.New(t, n+2)
 	o, host := ownerOfFirst(f, n), f.Board(n+2)
-	return remoteOwner{o, site.Open(f, o.Board, host), host.Address()}
+	return remoteOwner{o, f.OpenSite(o.Board, host), host.Address()}
 }
 
 func (o remoteOwner) namesTheHost() {
 	o.Fleet.T.Helper()
-	o.Says("agent status --profile lab.yaml --via "+site.Host, 0, "All is well")
+	o.Says("agent status --profile lab.yaml --via "+fleet.SSHHost, 0, "All is well")
 }
 
 // once runs a command that has to succeed with a single login.
@@ -84,7 +83,7 @@ func (o remoteOwner) leavesNothing() {
 func TestLaptop_Via(t *testing.T) {
 	o := newRemoteOwner(t, 3)
 	o.namesTheHost()
-	o.once("agent status $P", site.Host)
+	o.once("agent status $P", fleet.SSHHost)
 	o.usesEtcd()
 
 	t.Log("a watch misses nothing while ssh is down")
@@ -108,9 +107,9 @@ func TestLaptop_ViaABoardWithoutTLS(t *testing.T) {
 	b := f.Board(1)
 	p, _ := f.Found(fleet.Profile{Cluster: "lab", Boards: 1, Voters: 1, NoTLS: true}, b)
 	p.Seeds = nil
-	o := remoteOwner{owner: owner{Laptop: terminal.NewLaptop(f, f.Board(2), p)}, site: site.Open(f, f.Board(2), b)}
+	o := remoteOwner{owner: owner{Laptop: terminal.NewLaptop(f, f.Board(2), p)}, site: f.OpenSite(f.Board(2), b)}
 	url := "http://" + b.Address() + ":2379"
-	o.once("agent etcdctl $P --via "+site.Host+" put greeting hello", "OK")
+	o.once("agent etcdctl $P --via "+fleet.SSHHost+" put greeting hello", "OK")
 	o.once("agent etcdctl $P endpoint health --cluster", url+" is healthy")
 	o.once("agent etcdctl $P --endpoints "+url+" get greeting", "hello")
 	o.once("agent snapshot save shop.db $P", "verified")
@@ -123,7 +122,7 @@ func TestLaptop_ViaRequests(t *testing.T) {
 	testtier.Long(t)
 	o := newRemoteOwner(t, 5)
 	o.namesTheHost()
-	o.makesRequests(o.host, "tar c web | ssh "+site.Host+" tar x && ssh "+site.Host)
+	o.makesRequests(o.host, "tar c web | ssh "+fleet.SSHHost+" tar x && ssh "+fleet.SSHHost)
 	o.leavesNothing()
 }
 
@@ -132,7 +131,7 @@ func TestLaptop_ViaASlowLink(t *testing.T) {
 	o := newRemoteOwner(t, 4)
 	o.namesTheHost()
 	o.site.SetRoundTrip(600 * time.Millisecond)
-	o.once("rm -r cache; agent status $P --via "+site.Host, "All is well")
+	o.once("rm -r cache; agent status $P --via "+fleet.SSHHost, "All is well")
 	o.usesEtcd()
 	o.once("agent etcdctl $P put greeting later", "OK")
 	o.once("agent restore shop.db --yes $P", "changed key reverted")

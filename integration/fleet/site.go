@@ -1,6 +1,4 @@
-// Package site puts a lab's boards at another site, which a laptop reaches only by ssh to one host there. The host runs
-// a real sshd. The laptop's own network has decoys at the boards' addresses, and a test fails if anything reaches them.
-package site
+package fleet
 
 import (
 	"context"
@@ -14,32 +12,32 @@ import (
 	"time"
 
 	"muster/integration/boards"
-	"muster/integration/fleet"
 )
 
-// Host is the name of the ssh host in the laptop's ssh configuration.
-const Host = "shop"
+// SSHHost is the name of the ssh host in the laptop's ssh configuration.
+const SSHHost = "shop"
 
 // entrance is where the laptop finds the host's sshd.
 const entrance = "127.0.0.1:2222"
 
-// Site is the path from a laptop to the boards.
+// Site puts the boards at another site, which a laptop reaches only by ssh to one host there. The host runs a real sshd.
+// The laptop's own network has decoys at the boards' addresses, and a test fails if anything reaches them.
 type Site struct {
-	f            *fleet.Fleet
+	f            *Fleet
 	laptop, host *boards.Board
 	roundTrip    atomic.Int64 // a time.Duration
 }
 
-// Open takes the laptop off the lab's network, and starts sshd on the host, which may be a board of the fleet. The user
-// who logs in there has no privileges.
-func Open(f *fleet.Fleet, laptop, host *boards.Board) *Site {
+// OpenSite takes the laptop off the lab's network, and starts sshd on the host, which may be a board of the fleet. The
+// user who logs in there has no privileges.
+func (f *Fleet) OpenSite(laptop, host *boards.Board) *Site {
 	f.T.Helper()
 	boards.Require(f.T, map[string]string{"sshd": "openssh-server", "ssh": "openssh-client", "ss": "iproute2"})
 	s := &Site{f: f, laptop: laptop, host: host}
 	s.startSSH()
 	laptop.RemoveAddresses()
 	laptop.Unplug()
-	for _, b := range fleet.Without(f.Boards(), laptop) {
+	for _, b := range Without(f.Boards(), laptop) {
 		s.addDecoy(b.Address())
 	}
 	s.listen(entrance, s.forward)
@@ -53,10 +51,10 @@ func (s *Site) startSSH() {
 	s.laptop.WriteFile("/etc/ssh/ssh_config", nil, 0o644)
 	address, port, _ := net.SplitHostPort(entrance)
 	s.laptop.WriteFile("/tmp/.ssh/config", fmt.Appendf(nil, "Host %s\nHostName %s\nPort %s\nUser pi\nHostKeyAlias %[1]s\n",
-		Host, address, port), 0o600)
+		SSHHost, address, port), 0o600)
 	userKey := s.f.Must(s.laptop, "sh", "-c", keygen, "sh", "/tmp/.ssh/id_ed25519")
 	hostKey := s.f.Must(s.host, "sh", "-c", keygen, "sh", "/run/host_key")
-	s.laptop.WriteFile("/tmp/.ssh/known_hosts", []byte(Host+" "+hostKey+"\n"), 0o600)
+	s.laptop.WriteFile("/tmp/.ssh/known_hosts", []byte(SSHHost+" "+hostKey+"\n"), 0o600)
 
 	s.host.WriteFile("/run/authorized_keys", []byte(userKey+"\n"), 0o644)
 	s.host.WriteFile("/run/sshd_config", []byte("HostKey /run/host_key\nAuthorizedKeysFile /run/authorized_keys\n"+
