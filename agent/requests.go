@@ -8,6 +8,7 @@ import (
 	"muster/agent/internal/api"
 	"muster/bootstrap"
 	"muster/internal/problem"
+	"muster/internal/signed"
 )
 
 // requests holds the operator's commands that the loop has not started yet.
@@ -48,6 +49,8 @@ func (a *Agent) handleRequest(o api.Request) {
 	case o.Holder != "" && bootstrap.HolderRefusal(a.fleet.rotator.Facts(nil), o.Holder).ID != "":
 		// The request may have waited since it was admitted.
 		why = bootstrap.HolderRefusal(a.fleet.rotator.Facts(nil), o.Holder)
+	case o.Signed != nil && o.Signed.Changed(a.board.actionTarget()).ID != "":
+		why = o.Signed.Changed(a.board.actionTarget())
 	case a.fleet.rotator.Began(o.Kind, o.Secret):
 		o.Answer <- problem.Problem{}
 		return
@@ -134,3 +137,5 @@ func (b *board) rejoin() (why string) {
 	b.log.Info().Msg("this board is rejoining the fleet")
 	return ""
 }
+
+func (b *board) actionTarget() signed.Target { return api.TargetOf(b.gossipID(), b.state) }

@@ -120,6 +120,7 @@ func newAgent(c Config, dir *statedir.Dir) (*Agent, error) {
 	}
 	a.server = api.NewServer(&a.router)
 	a.server.Started, a.server.Run = time.Now(), randomHex(4)
+	a.server.Host = api.Host{Boot: systemd.BootID(), RunDir: c.RunDir, Service: systemd.IsService()}
 	a.board.wear = wear{since: a.server.Started, before: etcd.Written()}
 	a.maintenance = newMaintenance()
 	a.board.readHardware()

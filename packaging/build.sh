@@ -53,7 +53,8 @@ for name in agent muster; do
 	for shell in bash zsh fish; do "$stage/$name" completion $shell >"$stage/$name.$shell"; done
 done
 for unit in muster.service muster-profile.service muster-hostname.service muster-quorum.service muster-quorum.target \
-	muster-reboot.service muster-reboot.timer muster-upgrade.service muster-upgrade.path muster-mount.service; do
+	muster-reboot.service muster-reboot.timer muster-upgrade.service muster-upgrade.path muster-mount.service \
+	muster-action.service muster-action.path; do
 	"$stage/agent" service print --bin /usr/bin/agent --unit "${unit%.service}" >"$stage/$unit"
 done
 # A secret that comes with a package would be no secret.

@@ -55,6 +55,7 @@ func testFiles(t *testing.T, deb string) {
 		"/usr/lib/systemd/system/muster-quorum.service", "/usr/lib/systemd/system/muster-quorum.target",
 		"/usr/lib/systemd/system/muster-reboot.service", "/usr/lib/systemd/system/muster-reboot.timer",
 		"/usr/lib/systemd/system/muster-upgrade.service", "/usr/lib/systemd/system/muster-upgrade.path",
+		"/usr/lib/systemd/system/muster-action.service", "/usr/lib/systemd/system/muster-action.path",
 		"/usr/lib/systemd/system/muster-hostname.service", "/usr/lib/systemd/system/muster-mount.service",
 		"/usr/lib/sysusers.d/muster.conf", "/usr/lib/tmpfiles.d/muster.conf", "/usr/share/man/man5/muster.yaml.5.gz",
 		"/usr/share/man/man8/agent.8.gz", "/usr/share/man/man8/agent-join.8.gz",

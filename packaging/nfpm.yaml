@@ -46,6 +46,8 @@ contents:
   - {src: "${STAGE}/muster-reboot.timer", dst: /usr/lib/systemd/system/muster-reboot.timer, expand: true, file_info: {mode: 0644}}
   - {src: "${STAGE}/muster-upgrade.service", dst: /usr/lib/systemd/system/muster-upgrade.service, expand: true, file_info: {mode: 0644}}
   - {src: "${STAGE}/muster-upgrade.path", dst: /usr/lib/systemd/system/muster-upgrade.path, expand: true, file_info: {mode: 0644}}
+  - {src: "${STAGE}/muster-action.service", dst: /usr/lib/systemd/system/muster-action.service, expand: true, file_info: {mode: 0644}}
+  - {src: "${STAGE}/muster-action.path", dst: /usr/lib/systemd/system/muster-action.path, expand: true, file_info: {mode: 0644}}
   # The applications' setups. The unit is not the owner's to enable: it does nothing until root selects an application.
   - {src: packaging/applications/muster-setup.service, dst: /usr/lib/systemd/system/muster-setup.service, file_info: {mode: 0644}}
   - {src: ../muster-setup.service, dst: /usr/lib/systemd/system/multi-user.target.wants/muster-setup.service, type: symlink, file_info: {mode: 0777}}

@@ -12,3 +12,9 @@ func BootID() string {
 	id, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	return cmp.Or(os.Getenv("MUSTER_BOOT_ID"), strings.ReplaceAll(strings.TrimSpace(string(id)), "-", ""))
 }
+
+// IsService reports whether this process belongs to the agent's unit, which brings root's units with it.
+func IsService() bool {
+	groups, _ := os.ReadFile("/proc/self/cgroup")
+	return strings.Contains(string(groups), "/"+fileName(Unit)+"\n")
+}

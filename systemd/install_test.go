@@ -19,10 +19,11 @@ const (
 	accountMade  = "systemd-sysusers -\nsystemd-tmpfiles --create -\n"
 	quorumMade   = "enable muster-quorum.target\ndaemon-reload\nenable muster-quorum.service\ndaemon-reload\n"
 	rebootMade   = "enable muster-reboot.service\ndaemon-reload\nenable muster-reboot.timer\ndaemon-reload\n"
-	commandsMade = "enable muster-upgrade.service\ndaemon-reload\nenable muster-upgrade.path\ndaemon-reload\n"
-	mountMade    = "enable muster-mount.service\ndaemon-reload\n"
-	nameMade     = "enable muster-hostname.service\ndaemon-reload\n"
-	unitsMade    = quorumMade + rebootMade + commandsMade + mountMade + nameMade +
+	commandsMade = "enable muster-upgrade.service\ndaemon-reload\nenable muster-upgrade.path\ndaemon-reload\n" +
+		"enable muster-action.service\ndaemon-reload\nenable muster-action.path\ndaemon-reload\n"
+	mountMade = "enable muster-mount.service\ndaemon-reload\n"
+	nameMade  = "enable muster-hostname.service\ndaemon-reload\n"
+	unitsMade = quorumMade + rebootMade + commandsMade + mountMade + nameMade +
 		"enable muster-profile.service\ndaemon-reload\nenable muster.service\ndaemon-reload\n"
 )
 
@@ -42,7 +43,7 @@ func texts(t *testing.T) (agent, profile string) {
 func (h *host) withOtherUnits(t *testing.T) *host {
 	t.Helper()
 	for _, unit := range []string{QuorumUnit, QuorumTarget, RebootUnit, RebootTimer, UpgradeUnit, UpgradePath,
-		MountUnit, HostnameUnit} {
+		ActionUnit, ActionPath, MountUnit, HostnameUnit} {
 		text, err := Text(unit, testBin)
 		if err != nil {
 			t.Fatal(err)
@@ -66,7 +67,7 @@ func TestInstall(t *testing.T) {
 		t.Errorf("%s is not the text:\n%s", ownProfile, got)
 	}
 	for _, unit := range []string{QuorumUnit, QuorumTarget, RebootUnit, RebootTimer, UpgradeUnit, UpgradePath,
-		MountUnit, HostnameUnit} {
+		ActionUnit, ActionPath, MountUnit, HostnameUnit} {
 		if want, err := Text(unit, testBin); err != nil || h.read(t, "root"+ownPath(unit)) != want {
 			t.Errorf("%s is not the text: %v", unit, err)
 		}
@@ -95,6 +96,8 @@ func TestInstall(t *testing.T) {
 	want := "stop muster.service\ndisable muster.service\ndaemon-reload\nstop muster-profile.service\ndisable " +
 		"muster-profile.service\ndaemon-reload\nstop muster-hostname.service\ndisable muster-hostname.service\n" +
 		"daemon-reload\nstop muster-mount.service\ndisable muster-mount.service\n" +
+		"daemon-reload\ndisable muster-action.path\ndaemon-reload\n" +
+		"stop muster-action.service\ndisable muster-action.service\n" +
 		"daemon-reload\ndisable muster-upgrade.path\ndaemon-reload\n" +
 		"stop muster-upgrade.service\ndisable muster-upgrade.service\ndaemon-reload\n" +
 		"disable muster-reboot.timer\ndaemon-reload\n" +

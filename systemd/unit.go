@@ -19,12 +19,14 @@ const (
 	RebootTimer  = "muster-reboot.timer"  // starts RebootUnit; the agent's unit pulls it in
 	UpgradeUnit  = "muster-upgrade"       // carries out signed requests as root
 	UpgradePath  = "muster-upgrade.path"  // starts UpgradeUnit at the agent's request; the agent's unit pulls it in
+	ActionUnit   = "muster-action"        // runs a signed command for this board as root
+	ActionPath   = "muster-action.path"   // starts ActionUnit, like UpgradePath
 )
 
 // Units are all of them in the order in which they are installed; they are removed the other way round. The agent's is
 // last: it pulls others in.
-var Units = []string{QuorumTarget, QuorumUnit, RebootUnit, RebootTimer, UpgradeUnit, UpgradePath, MountUnit,
-	HostnameUnit, ProfileUnit, Unit}
+var Units = []string{QuorumTarget, QuorumUnit, RebootUnit, RebootTimer, UpgradeUnit, UpgradePath, ActionUnit,
+	ActionPath, MountUnit, HostnameUnit, ProfileUnit, Unit}
 
 // binPlaceholder stands in a unit's text for the path of the binary, which is the only
 // thing in it that differs between hosts.
@@ -33,6 +35,7 @@ const binPlaceholder = "@BIN@"
 var (
 	//go:embed muster.service muster-hostname.service muster-profile.service muster-quorum.service muster-quorum.target
 	//go:embed muster-reboot.service muster-reboot.timer muster-upgrade.service muster-upgrade.path muster-mount.service
+	//go:embed muster-action.service muster-action.path
 	unitTexts embed.FS
 	//go:embed muster.sysusers
 	sysusersText string

@@ -29,7 +29,8 @@ type remoteRoute struct {
 }
 
 // remoteRoutes lists the routes that anyone with the fleet's secret may use in addition to those of [RemoteHandler].
-// Each of them only does what one board can already do to the others through etcd, gossip or the fleet's settings.
+// Each of them only does what one board can already do to the others through etcd, gossip or the fleet's settings, or
+// needs the operator's signature as well.
 //
 // All other routes are available only on the board itself. The routes leave, yield, claim, join, restart, eject and
 // rollout/request control one board's service or data. The routes archive and salvage read data that may never have
@@ -45,6 +46,8 @@ func remoteRoutes() []remoteRoute {
 		{pattern: "POST " + editionsPath, verb: "settings"},
 		{pattern: "POST " + checkSignedPath},
 		{pattern: "POST " + startSignedPath, verb: "rollout start", upload: true},
+		{pattern: "GET " + actionPath},
+		{pattern: "POST " + actionPath, verb: "signed command for one board"},
 		{pattern: "POST " + resumePath, verb: "rollout resume or cancel"},
 		{pattern: "POST " + confirmPath, verb: "rollout confirm"},
 		{pattern: "GET " + certificatesPath},

@@ -106,6 +106,9 @@ func Handler(a Agent) *http.ServeMux {
 	if s, ok := a.(Starter); ok {
 		handleSignedRequests(mux, s)
 	}
+	if actor, ok := a.(Actor); ok {
+		handleActions(mux, actor)
+	}
 	if d, ok := a.(Dismisser); ok {
 		handleDismiss(mux, d)
 	}

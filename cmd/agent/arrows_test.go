@@ -47,7 +47,7 @@ var onlyIn = map[string][]string{
 	"github.com/kardianos/service":    {"systemd"},
 	"github.com/coreos/go-systemd":    {"systemd"},
 	"github.com/prometheus/":          {"agent/page", "bootstrap/etcd"},
-	"github.com/spf13/cobra": {"bootstrap/etcd",
+	"github.com/spf13/cobra": {"bootstrap/etcd", "cmd/agent/internal/action",
 		"cmd/agent/internal/cli", "cmd/agent/internal/clitest", "cmd/agent/internal/commands/backup",
 		"cmd/agent/internal/commands/change", "cmd/agent/internal/commands/clients",
 		"cmd/agent/internal/commands/inspect", "cmd/agent/internal/commands/membership",

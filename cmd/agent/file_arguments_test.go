@@ -18,6 +18,7 @@ import (
 	"muster/cmd/agent/internal/clitest"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/program"
+	"muster/internal/problem"
 	"muster/internal/signed/signedtest"
 )
 
@@ -68,6 +69,8 @@ func TestDashes_CoverAllVerbs(t *testing.T) {
 		"profile apply --profile": "a.yaml", "rollout start --profile": "a.rollout", "snapshot rm --profile": "0001",
 		"cert issue --profile": "web", "cert revoke --profile": "web", "expel --profile": "pi --out a.yaml",
 		"expel --out": "pi", "forget --profile": "pi", "salvage --profile": "--dismiss a",
+		"leave --profile": "--board pi", "yield --profile": "--board pi", "claim --profile": "--board pi",
+		"hostname --profile": "a --board pi",
 	}
 	pathPlaces(newTestApp(t).Root(), func(command, flag string) {
 		place := command + " " + flag
@@ -80,6 +83,8 @@ func TestDashes_CoverAllVerbs(t *testing.T) {
 		switch {
 		case flag == "--passphrase-file" && command != "owner new": // the same code, but it takes 1 GiB to get there
 			return
+		case flag == "--key" && command != "reboot" && slices.Contains(problem.SignedVerbs, command):
+			return // the same code as for reboot, but a board has to answer first
 		case d.Refusal != "":
 			want = d.Refusal
 		case d.Writes && d.NoTerminal != "":

@@ -372,7 +372,7 @@ func TestHintsSuitALaptop(t *testing.T) {
 func TestRebootHintReachesTheFleet(t *testing.T) {
 	a := newTestApp(t)
 	a.Do(t, "status", "--profile", laptopProfile(t, a))
-	if got := a.Reader().Remedy(problem.RebootRequired.Found("it waits").Remedy); !strings.Contains(got, "agent reboot --profile "+a.Laptop.ProfileFlag.Text+" --all") {
+	if got := a.Reader().Remedy(problem.RebootRequired.Found("it waits").Remedy); !strings.Contains(got, "agent reboot --profile "+a.Laptop.ProfileFlag.Text+" --board ") {
 		t.Error(got)
 	}
 }

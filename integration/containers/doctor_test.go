@@ -120,6 +120,7 @@ var hintRuns = []hintRun{
 	{hint: "agent report", after: "ls muster-report*"},
 	{hint: "agent service status", says: "running"},
 	{hint: "systemctl status muster", says: "active (running)"},
+	{hint: "systemctl status muster-action.path muster-action", code: 3, says: "muster-action.service"},
 	{hint: "systemctl status muster-upgrade.path muster-upgrade", code: 3, says: "muster-upgrade.service"},
 	{hint: "systemctl stop muster-reboot"},
 	{hint: "systemctl start muster-setup"},

@@ -31,7 +31,13 @@ var RemoteVerbs = map[string]Needs{
 	"snapshot list": {Bound: true}, "snapshot save": {true, true}, "snapshot verify": {true, true},
 	"snapshot rehearse": {true, true}, "snapshot rm": {true, true}, "snapshot export": {Changes: true},
 	"restore": {true, true}, "delete": {true, true}, "recover": {true, true}, "salvage": {Changes: true},
+
+	// Another board may forward these, so they are not bound to the board that is asked.
+	"leave": {Changes: true}, "yield": {Changes: true}, "claim": {Changes: true}, "hostname": {Changes: true},
 }
+
+// SignedVerbs are the commands that a laptop signs for the one board that --board names.
+var SignedVerbs = []string{"reboot", "hostname", "leave", "yield", "claim"}
 
 // PortableVerbs need neither a board nor Linux. "etcd" is the process that checks a snapshot, and a shell calls
 // "__complete".
@@ -78,12 +84,17 @@ func (c Command) Has(args ...string) bool {
 // Remote reports whether the command takes --profile to reach a fleet.
 func (c Command) Remote() bool {
 	_, remote := RemoteVerbs[c.Verb]
-	return remote || (c.Verb == "upgrade" || c.Verb == "reboot") && c.Has("--all")
+	return remote && !c.Has("--from-profile") || c.Signed() || (c.Verb == "upgrade" || c.Verb == "reboot") && c.Has("--all")
+}
+
+// Signed reports whether a laptop can sign the command for one board.
+func (c Command) Signed() bool {
+	return slices.Contains(SignedVerbs, c.Verb) && !c.Has("--all", "--from-profile", "--if-required", "--poweroff", "--")
 }
 
 // Bound reports whether the result depends on the board that is asked. Any board can begin a deletion.
 func (c Command) Bound() bool {
-	return RemoteVerbs[c.Verb].Bound && (c.Verb != "delete" || c.Has("--resume")) && !c.Has("--serve")
+	return c.Signed() || RemoteVerbs[c.Verb].Bound && (c.Verb != "delete" || c.Has("--resume")) && !c.Has("--serve")
 }
 
 // File returns the first argument that is an absolute path, or "". Keys may begin with a slash too.

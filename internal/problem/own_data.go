@@ -106,7 +106,8 @@ var (
 		"is not outdated\n[risky last-resort console] if that board is permanently lost, set `heal.witness: "+
 		"optional` in this board's profile and run `agent service restart`")
 	MemberDiffers = cause("corrupt/member",
-		"[if there] if this persists, run `agent leave` on {BOARDS} to move the inconsistent data to the archive\n"+
+		"[if there console] if this persists, run `agent leave` on {BOARDS} to move the inconsistent data to the "+
+			"archive\n"+
 			"[if there] then run `agent join --profile FILE` there")
 )
 

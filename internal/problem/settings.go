@@ -9,8 +9,8 @@ var (
 		Meaning: "the installed profile is missing, unreadable, invalid or for another fleet. The board uses the " +
 			"last profile that worked",
 		Remedy: "install this fleet's profile with `agent join --profile FILE`"})
-	ProfileDeleted = cause("profile/deleted", "reinstall the profile with `agent join --profile FILE`\n[if or] to "+
-		"remove this board from its fleet instead, run `agent leave`")
+	ProfileDeleted = cause("profile/deleted", "reinstall the profile with `agent join --profile FILE`\n"+
+		"[if or console] to remove this board from its fleet instead, run `agent leave`")
 	ProfileMistakes = cause("profile/mistakes", "run `agent profile check {FILE}` to list all errors\ninstall a "+
 		"corrected profile with `agent join --profile FILE`")
 	ProfileNoneLeft = cause("profile/none-left", "run `agent profile check {FILE}` to see what is wrong")

@@ -37,3 +37,17 @@ var (
 	SignedStands = cause("signed/stands", "the upgrade or reboot stays pending, and those boards will carry it out as "+
 		"soon as they can")
 )
+
+// Why a signed command for one board is not carried out.
+var (
+	ActionOutdated = cause("action/outdated", "nothing was changed. Run the command again")
+	ActionTooNew   = cause("action/newer-format", "use the same version of Muster on this computer as on the board")
+	ActionBusy     = cause("action/busy", "wait until it has finished. `agent rollout` shows what a reboot is waiting for")
+	ActionOffline  = cause("action/offline", "[power] switch that board on\n"+
+		"[if] if it is permanently offline, run `agent forget {BOARD}`")
+	ActionAmbiguous    = cause("action/ambiguous", "give the board's address with --board")
+	ActionUnknownBoard = cause("action/unknown-board", "run `agent status` to list the boards")
+	ActionNameTaken    = cause("action/name-taken", "choose another name, or rename that board first")
+	ActionNeedsService = cause("action/no-service", "log in to the board, and use the system's own command")
+	ActionRootSilent   = cause("action/root-silent", "run `systemctl status muster-action.path muster-action` to see why")
+)

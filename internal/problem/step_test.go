@@ -35,7 +35,11 @@ func TestWhatFollowsFromACommand(t *testing.T) {
 		`agent delete 'it'\''s --check it'`:    {destructive: true},
 		"agent etcdctl member remove 1":        {destructive: true},
 		"agent recover --from '/boot/my a.db'": {true, true},
-		"agent yield":                          {true, true},
+		"agent yield":                          {destructive: true},
+		"agent reboot":                         {},
+		"agent reboot --poweroff":              {login: true},
+		"agent hostname NAME":                  {},
+		"agent hostname --from-profile":        {login: true},
 		"agent salvage 0001":                   {login: true},
 		"agent service restart":                {login: true},
 		"agent rotate":                         {},
@@ -43,7 +47,7 @@ func TestWhatFollowsFromACommand(t *testing.T) {
 		"agent cert revoke web":                {destructive: true},
 		"agent forget pi-2":                    {destructive: true},
 		"agent rollout cancel":                 {destructive: true},
-		"agent claim":                          {true, true},
+		"agent claim":                          {destructive: true},
 		"agent service restart --now":          {true, true},
 		"dmesg":                                {login: true},
 	} {
@@ -63,7 +67,7 @@ func TestAValueStaysText(t *testing.T) {
 func TestStepsInJSON(t *testing.T) {
 	steps := Hint("wait\n[there] run `agent yield` there\nread `dmesg`").At("b", "c").Steps.From("a")
 	yield := func(board string) string {
-		return "{\"text\":\"run `agent yield` there\"," + `"command":"agent yield","board":"` + board + `","login":true,"destructive":true,"tags":"there"},`
+		return "{\"text\":\"run `agent yield` there\"," + `"command":"agent yield","board":"` + board + `","login":false,"destructive":true,"tags":"there"},`
 	}
 	want := `[{"text":"wait","login":false,"destructive":false},` + yield("b") + yield("c") +
 		"{\"text\":\"read `dmesg`\"," + `"command":"dmesg","board":"a","login":true,"destructive":false}]`

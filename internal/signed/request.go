@@ -7,6 +7,8 @@
 // The others keep a forged request from displacing a real one.
 //
 // The agent and root communicate through two files, each with one writer: the agent's [Request] and root's [Record].
+//
+// An [Action] is one command for one board, signed with the same key.
 package signed
 
 import (
@@ -142,14 +144,17 @@ func Sign(o Request, key minisign.PrivateKey) (Envelope, error) {
 	if err != nil {
 		return Envelope{}, err
 	}
+	return seal(text, key, fmt.Sprintf("muster: %s order %d for cluster %s", o.Kind, o.Serial, o.Cluster))
+}
+
+func seal(text []byte, key minisign.PrivateKey, comment string) (Envelope, error) {
 	e := Envelope{Text: string(text) + "\n"}
 	// A Reader makes the prehashed signature, which minisign prefers.
 	r := minisign.NewReader(strings.NewReader(e.Text))
 	if _, err := io.Copy(io.Discard, r); err != nil {
 		return Envelope{}, err
 	}
-	e.Signature = string(r.SignWithComments(key, fmt.Sprintf("muster: %s order %d for cluster %s", o.Kind, o.Serial,
-		o.Cluster), "signature of an order for Muster"))
+	e.Signature = string(r.SignWithComments(key, comment, "signature of an order for Muster"))
 	return e, nil
 }
 
@@ -191,35 +196,43 @@ func (v Verified) Entry() rollout.SignedRequest {
 
 // Verify checks that one of keys has signed the request, and that it is for this cluster. The error has a remedy.
 func Verify(e Envelope, keys []string, cluster string) (Verified, error) {
+	key, err := e.signer(keys, "rollout")
+	if err != nil {
+		return Verified{}, err
+	}
+	o, err := e.Unverified()
+	if err == nil && o.Cluster != cluster {
+		err = problem.SignedForOthers.Err(fmt.Sprintf("the rollout was signed for cluster %s, but this board belongs "+
+			"to %s", o.Cluster, cluster), cluster)
+	}
+	if err != nil {
+		return Verified{}, err
+	}
+	return Verified{o, e, key}, nil
+}
+
+// signer returns the one of keys that has signed the text. what is the text's name in errors.
+func (e Envelope) signer(keys []string, what string) (string, error) {
 	if len(keys) == 0 {
-		return Verified{}, problem.OwnerKeyMissing.Err("this board does not accept signed upgrades or reboots, because its profile " +
-			"has no `owner_keys`")
+		return "", problem.OwnerKeyMissing.Err("this board does not accept signed upgrades or reboots, because its " +
+			"profile has no `owner_keys`")
 	}
 	var signature minisign.Signature
 	if len(e.Text) > maxText || len(e.Signature) > maxSignature || signature.UnmarshalText([]byte(e.Signature)) != nil {
-		return Verified{}, problem.SignatureBad.Err("the rollout file's signature is malformed")
+		return "", problem.SignatureBad.Err("the " + what + "'s signature is malformed")
 	}
-	refusal := problem.SignedByStranger.Err(fmt.Sprintf("the rollout was signed with the key %016X, which is not in "+
-		"this board's `owner_keys`", signature.KeyID))
+	refusal := problem.SignedByStranger.Err(fmt.Sprintf("the %s was signed with the key %016X, which is not in "+
+		"this board's `owner_keys`", what, signature.KeyID))
 	for _, text := range keys {
 		var key minisign.PublicKey
 		if key.UnmarshalText([]byte(text)) != nil || key.ID() != signature.KeyID {
 			continue
 		}
-		if !minisign.Verify(key, []byte(e.Text), []byte(e.Signature)) {
-			refusal = problem.SignatureBad.Err("the signature does not match: the rollout file was " +
-				"damaged or changed after it was signed")
-			continue
+		if minisign.Verify(key, []byte(e.Text), []byte(e.Signature)) {
+			return text, nil
 		}
-		o, err := e.Unverified()
-		if err == nil && o.Cluster != cluster {
-			err = problem.SignedForOthers.Err(fmt.Sprintf("the rollout was signed for cluster %s, but this board belongs "+
-				"to %s", o.Cluster, cluster), cluster)
-		}
-		if err != nil {
-			return Verified{}, err
-		}
-		return Verified{o, e, text}, nil
+		refusal = problem.SignatureBad.Err("the signature does not match: the " + what + " was damaged or changed " +
+			"after it was signed")
 	}
-	return Verified{}, refusal
+	return "", refusal
 }

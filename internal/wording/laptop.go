@@ -35,6 +35,8 @@ func (r Reader) command(step problem.Step) string {
 	case step.Login:
 		return r.ssh() + cmp.Or(r.known(step.Board).Address, r.known(board).Address, board, someBoard) + " sudo " + step.Command
 	case !c.Remote(), c.Has("--help", "--profile"):
+	case c.Signed():
+		return r.Remote(step.Command, r.distinct(cmp.Or(board, someBoard)))
 	case c.Bound(), step.Has(problem.Here, problem.There, problem.Chosen) && !problem.RemoteVerbs[c.Verb].Changes && c.Verb != "etcdctl":
 		return r.Remote(step.Command, board)
 	default:
@@ -113,4 +115,13 @@ func (r Reader) withoutLogin(step problem.Step) problem.Remedy {
 		return problem.CopyOfFile.Remedy(strings.Replace(step.Command, c.File(), "FILE", 1))
 	}
 	return problem.Remedy{}
+}
+
+// distinct returns a board's name, or its address if a twin has the same name. The board that reports is listed first.
+func (r Reader) distinct(name string) string {
+	same := slices.DeleteFunc(slices.Clone(r.Boards), func(b Board) bool { return b.Name != name })
+	if len(same) > 1 {
+		return cmp.Or(same[0].Address, name)
+	}
+	return name
 }

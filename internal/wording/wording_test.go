@@ -46,9 +46,10 @@ func TestCommandsWorkOnALaptop(t *testing.T) {
 		"`agent cert issue --help`":           "`agent cert issue --help`",
 
 		// These must never run on the laptop, nor on a board that the step does not mean.
-		"`agent yield`":                     "`ssh 10.0.0.1 sudo agent yield`",
-		"[there] `agent leave`":             "`ssh 10.0.0.2 sudo agent leave`",
-		"[chosen] `agent yield`":            "`ssh BOARD sudo agent yield`",
+		"`agent yield`":                     "`agent yield --profile lab.yaml --board pi-1`",
+		"[there] `agent leave`":             "`agent leave --profile lab.yaml --board pi-2`",
+		"[chosen] `agent yield`":            "`agent yield --profile lab.yaml --board BOARD`",
+		"`agent reboot --poweroff`":         "`ssh 10.0.0.1 sudo agent reboot --poweroff`",
 		"`dmesg`":                           "`ssh 10.0.0.1 sudo dmesg`",
 		"`journalctl --vacuum-size=50M`":    "`ssh 10.0.0.1 sudo journalctl --vacuum-size=50M`",
 		"`agent join --profile FILE`":       "`ssh 10.0.0.1 sudo agent join --profile FILE`",
@@ -72,10 +73,10 @@ func TestLines(t *testing.T) {
 		{problem.Ping.Remedy("pi-2", "10.0.0.3").At("2"),
 			[]Line{{"on pi-2:  ", "ping -c 3 10.0.0.3"}, {"needs a login on pi-2", ""}}},
 		{problem.Hint("if unused:  agent cert revoke web"), []Line{{"if unused:  ", "agent cert revoke --profile lab.yaml web"}}},
-		{problem.Hint("[there] `agent leave`").At("2"), []Line{{"`ssh 10.0.0.2 sudo agent leave` (needs a login on pi-2)", ""}}},
-		{problem.Hint("[there] `agent leave`").At("9"), []Line{{"`ssh BOARD sudo agent leave` (needs a login on BOARD)", ""}}},
-		{problem.Hint("[there] `agent leave`").At("1", "2"),
-			[]Line{{"`ssh BOARD sudo agent leave` (needs a login on pi-1 and pi-2)", ""}}},
+		{problem.Hint("[there] `agent eject`").At("2"), []Line{{"`ssh 10.0.0.2 sudo agent eject` (needs a login on pi-2)", ""}}},
+		{problem.Hint("[there] `agent eject`").At("9"), []Line{{"`ssh BOARD sudo agent eject` (needs a login on BOARD)", ""}}},
+		{problem.Hint("[there] `agent eject`").At("1", "2"),
+			[]Line{{"`ssh BOARD sudo agent eject` (needs a login on pi-1 and pi-2)", ""}}},
 		{problem.Hint("`agent forget {NAME}`", "'this board'"), []Line{{"`agent forget --profile lab.yaml 'this board'`", ""}}},
 		{problem.Note("`agent yield` \x1b"), []Line{{"`agent yield` \\x1b", ""}}},
 	} {
@@ -85,12 +86,20 @@ func TestLines(t *testing.T) {
 	}
 }
 
+func TestAHintNamesATwinByItsAddress(t *testing.T) {
+	r := Reader{Profile: "lab.yaml", Default: true, Speaker: "pi-1",
+		Boards: []Board{{"1", "pi-1", "10.0.0.7"}, {"1", "pi-1", "10.0.0.1"}}}
+	if got := r.Remedy(problem.Hint("`agent yield`")); got != "`agent yield --board 10.0.0.7`" {
+		t.Error(got)
+	}
+}
+
 func TestHintsNameTheWayWithoutALogin(t *testing.T) {
 	const reboot, card = "`agent reboot --profile lab.yaml --all`", "`agent card --profile lab.yaml`"
 	usual := func(k *problem.Kind) problem.Remedy { return k.Found("a fault").Remedy }
 	for way, remedies := range map[string][]problem.Remedy{
-		reboot: {usual(problem.RebootRequired), usual(problem.OtherVersionInstalled)},
-		card:   {problem.GiveUpData.Remedy(), usual(problem.RolloutKept), problem.NoInodes.Remedy()},
+		reboot: {usual(problem.OtherVersionInstalled)},
+		card:   {usual(problem.RolloutKept), problem.NoInodes.Remedy()},
 
 		"`agent card --profile CURRENT-PROFILE`": {problem.SecretLost.Remedy()},
 		"boot partition":                         {usual(problem.ProfileNotUsed)},
@@ -99,7 +108,7 @@ func TestHintsNameTheWayWithoutALogin(t *testing.T) {
 
 		// No other way does these jobs, or none safely.
 		"": {usual(problem.Environment), problem.StateTooNew.Remedy(), problem.WitnessRequired.Remedy(),
-			problem.ChooseData.Remedy(), problem.MemberDiffers.Remedy(), problem.ClaimData.Remedy(),
+			problem.ChooseData.Remedy(), problem.MemberDiffers.Remedy(),
 			problem.AgentRestartsSoon.Remedy(), usual(problem.ProfileOpen), problem.HasLeft.Remedy(), usual(problem.EjectUnfinished)},
 	} {
 		for _, remedy := range remedies {

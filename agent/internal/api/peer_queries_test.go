@@ -42,6 +42,9 @@ func TestForwardedRequestDoesNotHoldTheLoop(t *testing.T) {
 }
 
 func TestBugReportsKeepTheirBytes(t *testing.T) {
+	peertest.RoundTrip(t, boardActions,
+		`{"format":1,"recall":"action","action":{"number":7,"board":{"id":"a"},"signed":{"text":"t\n","signature":"s"}}}`,
+		`{"format":1,"recall":"action","action":{"number":7,"answer":true,"failure":"no"}}`)
 	peertest.RoundTrip(t, bugReports, `{"format":1,"recall":"dossier","dossier":{"number":7}}`,
 		`{"format":1,"recall":"dossier","dossier":{"number":7,"dossier":{"log":[]}}}`)
 }

@@ -5,6 +5,7 @@ import (
 
 	"muster/bootstrap"
 	"muster/internal/problem"
+	"muster/internal/signed"
 	"muster/profiles"
 )
 
@@ -20,5 +21,6 @@ type Request struct {
 	Holder    string               // the secret that another machine has proved, by name; "": the request is local
 	Forgotten bootstrap.Departures // RequestForget: the boards
 	Awaited   bool                 // RequestRestart: the caller waits for it
+	Signed    *signed.Action       // what the owner saw on a laptop; nil for other requests
 	Given     time.Time            // when the loop first saw the request
 }

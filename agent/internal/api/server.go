@@ -11,6 +11,7 @@ package api
 import (
 	"context"
 	"errors"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -43,6 +44,9 @@ type Server struct {
 	EventLog      *events.Log
 	Rollouts      *rollouts.Service // nil in safe mode
 	logs          *logs.Store       // may be nil
+	Host          Host
+	nonce         nonce
+	inbox         sync.Mutex // held while an action waits for root
 	clients       clientCache
 	router        *peer.Router
 	prober        probe.Runner
@@ -55,6 +59,7 @@ func NewServer(router *peer.Router) *Server {
 		Cancellations: make(chan Request), RollCalls: make(chan chan<- []string)}
 	peer.Serve(router, bugReports, s.serveBugReport)
 	peer.Serve(router, logMessages, s.serveLog)
+	peer.Serve(router, boardActions, s.serveAction)
 	return s
 }
 

@@ -65,6 +65,7 @@ type daemon interface {
 	control.Restarter
 	control.Roller
 	control.Starter
+	control.Actor
 	control.Prober
 	control.Tracker
 	control.UploadPreparer

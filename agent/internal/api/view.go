@@ -27,6 +27,7 @@ type View struct {
 	AfterCrash       bool      // the previous run crashed
 	Run              string    // see Server.Run
 	State            bootstrap.State
+	GossipID         string // the ID by which other boards know this one; on a clone it is not State.Self.ID
 	Action           bootstrap.Action
 	Profile          *profiles.Profile // nil without a profile
 	File             *profiles.Profile // Profile without the fleet's edition

@@ -104,3 +104,12 @@ func (o *Owner) Bundle(request signed.Request) []byte {
 	}
 	return b.Bytes()
 }
+
+// SignAction signs an action for one board.
+func (o *Owner) SignAction(a signed.Action) signed.Envelope {
+	e, err := signed.SignAction(a, o.key)
+	if err != nil {
+		o.t.Fatal(err)
+	}
+	return e
+}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"muster/agent/control"
 	"muster/agent/placing"
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/remote"
@@ -24,9 +25,11 @@ type Laptop struct {
 	ProfileText            []byte            // of that profile
 	NewProfile             string            // the file of --out, once the fleet uses its secret
 	key                    profiles.Files    // for etcd; zero: none was written
-	RemoveKey              func()
-	KeyInUse               bool // by connections that nobody closes
-	Followed               bool // the command has followed a restore or a deletion whose request had failed
+	// Subject is the board that a signed command acts on, which need not be the one that answers.
+	Subject   control.Whereabouts
+	RemoveKey func()
+	KeyInUse  bool // by connections that nobody closes
+	Followed  bool // the command has followed a restore or a deletion whose request had failed
 }
 
 // SecretName names the secret of --profile; "" on a board.
@@ -75,6 +78,7 @@ func (a *App) Reader() wording.Reader {
 		r.Boards = append(r.Boards, wording.Board{ID: b.ID, Name: b.Name, Address: b.Address})
 		r.Speaker = r.Boards[0].Name
 	}
+	r.Speaker = cmp.Or(quote.Text(l.Subject.Name), r.Speaker)
 	return r
 }
 

@@ -19,6 +19,17 @@ func NeedsOf(cmd *cobra.Command, args []string) (problem.Needs, error) {
 	switch {
 	case forAllBoards(cmd):
 		return problem.RemoteVerbs["rollout start"], nil
+	case flags.Changed("from-profile"), command == "reboot" && (len(args) > 0 || flags.Changed("poweroff") ||
+		flags.Changed("if-required")):
+		return problem.Needs{}, errNotRemote(command)
+	case slices.Contains(problem.SignedVerbs, command) && !flags.Changed("board"):
+		hint := "name the board with --board"
+		if cli.ChangesBoards(command) {
+			hint += ". Or, " + cli.AllHint(command)
+		}
+		return problem.Needs{}, exit.Usage(hint, "this command acts on one board, and none was named")
+	case command == "reboot":
+		return problem.Needs{Changes: true}, nil
 	case command == "page" && flags.Changed("serve"): // any board will do, and it is only read
 		return problem.RemoteVerbs["status"], nil
 	case !cli.IsRemote(command), command == "salvage" && !flags.Changed("dismiss"):
@@ -71,7 +82,7 @@ func storedSource(cmd *cobra.Command, args []string) (name string) {
 func errNoBoard(cmd *cobra.Command) error {
 	command := cli.CommandName(cmd)
 	hint := consoleHint(command)
-	if cli.IsRemote(command) || forAllBoards(cmd) {
+	if cli.IsRemote(command) || forAllBoards(cmd) || command == "reboot" {
 		return exit.Usage("add --profile FILE, or save the fleet's profile as ~/.config/muster/profile.yaml",
 			"this computer needs a profile to connect to the fleet")
 	} else if command == "demo" {

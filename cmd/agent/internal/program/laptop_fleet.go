@@ -38,6 +38,9 @@ func (p *Program) addLaptopFlags(root *cobra.Command) {
 				"~/.config/muster/profile.yaml)")
 		flags.Var(&p.Laptop.BoardFlag, "board",
 			"on a laptop: the `ADDRESS` or name of the board to connect to (default: any)")
+		if slices.Contains(problem.SignedVerbs, command) {
+			flags.Lookup("board").Usage = "on a laptop: the `ADDRESS` or name of the board to act on"
+		}
 		flags.Var(&p.Laptop.ViaFlag, "via",
 			"on a laptop: reach the fleet through this ssh `HOST`, or \"none\" (default: $MUSTER_VIA, then the last one)")
 		for _, name := range []string{"profile", "board", "via"} {

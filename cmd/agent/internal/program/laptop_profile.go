@@ -54,6 +54,8 @@ func (p *Program) needsFleet(cmd *cobra.Command, args []string) bool {
 		return len(args) == 0
 	case "snapshot verify":
 		return len(args) == 0 || slices.ContainsFunc(args, func(arg string) bool { return !cli.IsFile(arg) })
+	case "hostname":
+		return !cmd.Flags().Changed("from-profile")
 	case "salvage":
 		return cmd.Flags().Changed("dismiss")
 	case "upgrade", "reboot":

@@ -67,6 +67,7 @@ type Fleet struct {
 	target    control.Whereabouts // the board that gets requests for changes; zero: none has answered yet
 	failure   error               // of the last search
 	home      string              // the ID of the board to ask whenever it can be reached; "": not known yet
+	direct    place               // where a board has answered at the host of Config.Board; zero: none has
 	current   contact
 	located   time.Time
 	restarts  bool      // see ExpectRestarts
@@ -292,6 +293,7 @@ func (f *Fleet) preferred() source {
 // meant returns the ID of the board that the owner means, after the first search.
 func (f *Fleet) meant(found contact, direct bool) string {
 	if direct || f.config.Board.Host == "" {
+		f.direct = found.at
 		return found.board().ID
 	}
 	return cmp.Or(f.memory.named(f.config.Board.Host).ID, memory{}.with(found.Boards).named(f.config.Board.Host).ID)

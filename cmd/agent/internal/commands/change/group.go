@@ -3,11 +3,14 @@
 package change
 
 import (
+	"context"
+
 	"github.com/spf13/cobra"
 
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/host"
 	"muster/cmd/agent/internal/rollouts/reboot"
+	"muster/internal/signed"
 )
 
 // Group holds what these commands need.
@@ -15,6 +18,7 @@ type Group struct {
 	*cli.App
 	Service *host.Service
 	Power   reboot.Host
+	Leave   func(context.Context, signed.Action) error // root's part of a signed leave
 }
 
 // Commands returns the commands in the order in which the help lists them.

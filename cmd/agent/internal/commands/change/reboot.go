@@ -21,12 +21,15 @@ func (g *Group) rebootCommand() *cobra.Command {
 	var fleet allOptions
 	cmd := &cobra.Command{
 		Use:   "reboot [flags] [-- PRE_REBOOT_COMMAND]",
-		Short: "Reboot all boards, or this one, without losing the quorum",
+		Short: "Reboot all boards, or one, without losing the quorum",
 		Long: `With --all, reboots all boards one at a time. Each board must be healthy again
 before the next one reboots. Run this on your laptop, because the request is
 signed with your key from "agent init".
 
-Without --all, reboots the board on which it runs. It needs root, and does not
+With --board on a laptop, signs a reboot of that one board, and waits until it
+is back. The board takes the rollout lock first, as for the local command.
+
+Otherwise, reboots the board on which it runs. It needs root, and does not
 ask for confirmation. It waits for the fleet's rollout lock and for a running
 apt or dpkg, and hands over leadership first, so it is safe to run on all boards
 at once. PRE_REBOOT_COMMAND runs while the board holds the lock. If it fails,
@@ -39,6 +42,7 @@ reboot.window is open. If any of these three conditions is not met, the command
 does nothing and exits with code 0. muster-reboot.timer runs this command every
 15 minutes.`,
 		Example: `  agent reboot --all
+  agent reboot --board lab-3
   sudo agent reboot
   sudo agent reboot -- apt-get -y full-upgrade
   sudo agent reboot --poweroff`,
@@ -52,6 +56,8 @@ does nothing and exits with code 0. muster-reboot.timer runs this command every
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.Command, fleet.start.timeout = args, o.Timeout
 			switch {
+			case !fleet.all && g.Laptop.Fleet != nil:
+				return g.rebootFromLaptop(cmd.Context(), fleet)
 			case !fleet.all:
 				return g.reboot(cmd.Context(), o)
 			case o.IfRequired || o.Poweroff || len(args) > 0:
@@ -64,10 +70,17 @@ does nothing and exits with code 0. muster-reboot.timer runs this command every
 	f := cmd.Flags()
 	f.BoolVar(&o.IfRequired, "if-required", false, "reboot only if the system needs it and the profile allows it now")
 	f.BoolVar(&o.Poweroff, "poweroff", false, "power the board off instead")
-	f.DurationVar(&o.Timeout, "timeout", 0, "how long to wait for the rollout lock, or with --all for all boards "+
-		"(default: no limit)")
+	f.DurationVar(&o.Timeout, "timeout", 0, "how long to wait for the rollout lock, or with --all or --board "+
+		"for the boards to be back (default: no limit)")
 	fleet.add(cmd)
-	f.BoolVarP(&fleet.start.yes, "yes", "y", false, "with --all: do not ask for confirmation")
+	onlyWithAll := cmd.PreRunE
+	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {
+		if g.Laptop.Fleet != nil { // one board's reboot is signed too
+			return nil
+		}
+		return onlyWithAll(cmd, args)
+	}
+	f.BoolVarP(&fleet.start.yes, "yes", "y", false, "with --all or --board: do not ask for confirmation")
 	return cmd
 }
 

@@ -68,7 +68,7 @@ To start a rollout, run "agent profile set KEY=VALUE",
 	}
 	cli.AddOutputFlag(cmd, &format)
 	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "follow the rollout even if stdout is not a terminal")
-	cmd.AddCommand(g.rolloutSignCommand(), g.rolloutStartCommand(), g.rolloutFollowCommand())
+	cmd.AddCommand(g.rolloutSignCommand(), g.rolloutStartCommand(), g.rolloutFollowCommand(), g.rolloutActCommand())
 	cmd.AddCommand(g.rolloutResumeCommand(), g.rolloutCancelCommand(), g.rolloutConfirmCommand())
 	return cmd
 }

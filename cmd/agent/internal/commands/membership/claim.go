@@ -11,10 +11,11 @@ import (
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/exit"
 	"muster/internal/problem"
+	"muster/internal/signed"
 )
 
 func (g *Group) claimCommand() *cobra.Command {
-	return g.OperationCommand(g.claim, &cobra.Command{
+	return g.boardCommand(g.claim, &cobra.Command{
 		Use:   "claim",
 		Short: "Use this board's data after moving its SD card to new hardware",
 		Long: `Run this command after you move an SD card to another board, or change a board's
@@ -33,23 +34,25 @@ It is also refused for a data directory that "etcdutl snapshot restore" has
 created. To restore a snapshot, use "agent recover --from FILE".`,
 		Example: `  agent explain               show why the board is blocked
   agent claim                 ask for confirmation first
-  agent claim --yes           do not ask, for scripts`,
+  agent claim --yes           do not ask, for scripts
+  agent claim --board lab-4   from a laptop`,
 	})
 }
 
-func (g *Group) claim(ctx context.Context, o cli.OperationOptions) error {
-	client := g.Client()
-	before, err := client.StatusForChange(ctx)
-	if err != nil {
-		return err
-	}
+func (g *Group) claim(ctx context.Context, o boardOptions) error {
+	return g.decideAboutData(ctx, o, signed.Claim, func(before control.Status) (string, cli.Operation, error) {
+		return g.planClaim(before, o.Yes)
+	})
+}
+
+func (g *Group) planClaim(before control.Status, yes bool) (question string, what cli.Operation, err error) {
 	onlyIfMoved := problem.Hint("you need this command only after moving an SD card to another board")
-	if err := needless(before, "claim", onlyIfMoved); err != nil && !o.Yes {
-		return err
+	if err := needless(before, "claim", onlyIfMoved); err != nil && !yes {
+		return "", what, err
 	}
 	switch before.Board.Cause {
 	case problem.RestoredByHand.Code, problem.FleetsClusterSilent.Code: // the question would promise to start etcd
-		return exit.Refuse(before.Board.Why+", so a claim would not start etcd", before.Board.Remedy())
+		return "", what, exit.Refuse(before.Board.Why+", so a claim would not start etcd", before.Board.Remedy())
 	}
 	text := dataQuestion(before, "If you continue, this command will mark the data on the disk as belonging to this board, and start etcd from "+
 		"that data.")
@@ -59,8 +62,8 @@ func (g *Group) claim(ctx context.Context, o cli.OperationOptions) error {
 		text += "\nNo other board is reachable, so Muster cannot check whether one of them uses a copy of this data. " +
 			"Make sure that none does: if this SD card is a copy, the board with the original must stay off."
 	}
-	return g.ConfirmAndPerform(ctx, o, before, text, cli.Operation{Send: client.Claim, Done: claimed,
-		Success: "The data now belongs to this board", Incomplete: "this board has not claimed the data on its disk"})
+	return text, cli.Operation{Send: g.Client().Claim, Done: claimed,
+		Success: "The data now belongs to this board", Incomplete: "this board has not claimed the data on its disk"}, nil
 }
 
 // claimed tells whether the board takes the data on its disk for its own.

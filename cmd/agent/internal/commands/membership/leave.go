@@ -17,7 +17,7 @@ import (
 )
 
 func (g *Group) leaveCommand() *cobra.Command {
-	return g.OperationCommand(g.leave, &cobra.Command{
+	return g.boardCommand(g.leave, &cobra.Command{
 		Use:        "leave",
 		Short:      "Remove this board from the cluster, and disable its service",
 		SuggestFor: []string{"remove"},
@@ -35,18 +35,24 @@ cut. If the command is refused, the service is enabled again.
 Once the removal has started, it continues even if this command times out (exit
 code 4) or is interrupted. Run the command again to wait for the removal and
 stop the service. An agent that runs without the service (join --foreground)
-stays idle after its board has left, until you stop it.`,
+stays idle after its board has left, until you stop it.
+
+From a laptop, the command also removes the board from the fleet's lists.`,
 		Example: `  agent leave                 ask for confirmation first
-  agent leave --yes           do not ask, for scripts`,
+  agent leave --yes           do not ask, for scripts
+  agent leave --board lab-4   from a laptop`,
 	})
 }
 
-func (g *Group) leave(ctx context.Context, o cli.OperationOptions) error {
+func (g *Group) leave(ctx context.Context, o boardOptions) error {
+	if g.Laptop.Fleet != nil {
+		return g.leaveFromLaptop(ctx, o)
+	}
 	before, err := g.Client().StatusForChange(ctx)
 	if errors.Is(err, control.ErrNoAgent) && !errors.Is(err, fs.ErrPermission) {
 		return exit.New(exit.NoAgent, err,
 			`this is normal if the board has already left the fleet. Otherwise, start the agent with "systemctl `+
-				`start muster". If this is your laptop, run the command on the board that should leave instead`)
+				`start muster". If this is your laptop, name the board that should leave with --board`)
 	}
 	if err != nil {
 		return err

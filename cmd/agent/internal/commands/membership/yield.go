@@ -8,10 +8,11 @@ import (
 	"muster/agent/control"
 	"muster/cmd/agent/internal/cli"
 	"muster/internal/problem"
+	"muster/internal/signed"
 )
 
 func (g *Group) yieldCommand() *cobra.Command {
-	return g.OperationCommand(g.yield, &cobra.Command{
+	return g.boardCommand(g.yield, &cobra.Command{
 		Use:   "yield",
 		Short: "Unblock this board by moving its data to the archive",
 		Long: `Run this command when a board is blocked and you do not need its etcd data. The
@@ -33,25 +34,27 @@ If the fleet has two clusters, you can give up one of them even if it has a
 quorum. Run "agent yield" on every board of that cluster.`,
 		Example: `  agent explain               show why the board is blocked, and other fixes
   agent yield                 ask for confirmation first
-  agent yield --yes           do not ask, for scripts`,
+  agent yield --yes           do not ask, for scripts
+  agent yield --board lab-4   from a laptop`,
 	})
 }
 
-func (g *Group) yield(ctx context.Context, o cli.OperationOptions) error {
-	client := g.Client()
-	before, err := client.StatusForChange(ctx)
-	if err != nil {
-		return err
-	}
-	if err := needless(before, "archive", problem.LeaveInstead.Remedy()); err != nil && !o.Yes {
-		return err
+func (g *Group) yield(ctx context.Context, o boardOptions) error {
+	return g.decideAboutData(ctx, o, signed.Yield, func(before control.Status) (string, cli.Operation, error) {
+		return g.planYield(before, o.Yes)
+	})
+}
+
+func (g *Group) planYield(before control.Status, yes bool) (question string, what cli.Operation, err error) {
+	if err := needless(before, "archive", problem.LeaveInstead.Remedy()); err != nil && !yes {
+		return "", what, err
 	}
 	text := dataQuestion(before, "If you continue, this command will move any etcd data that is still on this board to its archive, without "+
 		"deleting it. The board then stays in the fleet as an empty board.")
-	return g.ConfirmAndPerform(ctx, o, before, text, cli.Operation{Send: client.Yield,
+	return text, cli.Operation{Send: g.Client().Yield,
 		Done:       func(s control.Status) bool { return gaveUp(before, s) },
 		Success:    "Moved the data to the archive. This board stays in the fleet, without data",
-		Incomplete: "the data has not been moved to the archive"})
+		Incomplete: "the data has not been moved to the archive"}, nil
 }
 
 // gaveUp tells whether the board has begun a new life since. The state alone

@@ -146,6 +146,6 @@ func (g *Group) servicePrintCommand() *cobra.Command {
 		"profile from the boot partition), muster-hostname (sets the host name), muster-mount (waits for the data "+
 		"disk), muster-quorum and muster-quorum.target (delay programs that need the cluster), muster-reboot and "+
 		"muster-reboot.timer (automatic reboots), muster-upgrade and muster-upgrade.path (signed upgrades and "+
-		"reboots)")
+		"reboots), muster-action and muster-action.path (signed commands for this board)")
 	return cmd
 }

@@ -48,6 +48,7 @@ type Options struct {
 	Timeout              time.Duration // 0: none
 	Command              []string
 	ID                   string       // Change.ID of a signed reboot; "": the reboot was asked for on this board
+	FromLaptop           bool         // the operator has signed it for this board alone, which counts as asking on the board
 	Before               func() error // nil, or called once the board is spared, just before it goes down
 }
 
@@ -84,7 +85,7 @@ func (r *Reboot) Run(ctx context.Context) error {
 	if err := r.lead(ctx); err != nil {
 		return r.giveUp(context.WithoutCancel(ctx), err)
 	}
-	if r.unattended() && r.InUnit {
+	if (r.unattended() || r.FromLaptop) && r.InUnit {
 		// Nobody at the board expects this reboot, so the unit keeps dpkg out until systemd stops it.
 		select {
 		case <-ctx.Done():
@@ -158,10 +159,15 @@ func (r *Reboot) Admit(ctx context.Context) error {
 		// A reboot takes the lock over and frees it. Only a person on this board may decide that.
 		return exit.Refuse(s.Rollout.Text, s.Rollout.Remedy())
 	}
-	if cmp.Or(output.Voters(s), s.Fleet.Voters) == 1 && s.Board.Role != "standby" {
+	if StopsCluster(s) {
 		r.Say("The cluster will be unavailable until this board is back, because it is the only voter")
 	}
 	return nil
+}
+
+// StopsCluster reports whether the board of this status is the only voter.
+func StopsCluster(s control.Status) bool {
+	return s.Fleet != nil && cmp.Or(output.Voters(s), s.Fleet.Voters) == 1 && s.Board.Role != "standby"
 }
 
 // lead takes the trial through its stages, up to the shutdown.

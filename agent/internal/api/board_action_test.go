@@ -1,0 +1,54 @@
+package api
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"muster/agent/control"
+	"muster/agent/events"
+	"muster/agent/internal/backup"
+	"muster/agent/internal/peer"
+	"muster/bootstrap"
+	"muster/internal/problem"
+	"muster/internal/signed"
+	"muster/internal/signed/signedtest"
+	"muster/profiles"
+)
+
+func TestAct_ASignatureCountsOnce(t *testing.T) {
+	owner, s := signedtest.NewOwner(t), NewServer(new(peer.Router))
+	var err error
+	if s.EventLog, err = events.Open(filepath.Join(t.TempDir(), "events.jsonl"), "run"); err != nil {
+		t.Fatal(err)
+	}
+	p := &profiles.Profile{Cluster: "lab", OwnerKeys: []string{owner.Public}}
+	v := &View{File: p, Profile: p, GossipID: "copy", Backups: new(backup.Service)}
+	v.State.Self = bootstrap.Self{ID: "original", Life: "1"}
+	s.Publish(v)
+	go func() {
+		select {
+		case o := <-s.Requests:
+			o.Answer <- problem.InAMinute.Refuses("not now")
+		case <-t.Context().Done():
+		}
+	}()
+	yield := signed.Action{Verb: signed.Yield, Cluster: "lab", Target: TargetOf(v.GossipID, v.State)}
+	yield.Target.Nonce = s.nonce.current()
+	good := owner.SignAction(yield)
+	for _, c := range []struct {
+		board string
+		e     signed.Envelope
+		want  string
+	}{
+		{"copy", signedtest.NewOwner(t).SignAction(yield), "owner_keys"}, // this must not use the nonce up
+		{"original", good, "is offline"},
+		{"copy", good, "not now"},
+		{"copy", good, "no longer valid"},
+	} {
+		err := s.Act(t.Context(), control.ActionRequest{Board: control.BoardRef{ID: c.board}, Signed: c.e})
+		if err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Fatalf("got %v, want %q", err, c.want)
+		}
+	}
+}

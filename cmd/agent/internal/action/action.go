@@ -1,0 +1,216 @@
+// Package action signs a command for one board on a laptop, sends it, and follows it. The board runs the same code as
+// for the local command, so its checks, progress and exit codes apply.
+package action
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"aead.dev/minisign"
+	"github.com/spf13/cobra"
+
+	"muster/agent/control"
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/output"
+	"muster/cmd/agent/internal/ownerkey"
+	"muster/cmd/agent/internal/poll"
+	"muster/internal/problem"
+	"muster/internal/quote"
+	"muster/internal/signed"
+)
+
+// Help ends the help of each command that a laptop can sign for one board.
+const Help = `
+
+On a laptop, name the board with --board. The request is signed with your key
+from "agent init", and is valid once, for that board only.`
+
+// AddKeyFlags adds --key and --passphrase-file to a command that needs them only on a laptop.
+func AddKeyFlags(a *cli.App, cmd *cobra.Command, key *ownerkey.Options) {
+	key.AddFlags(cmd.Flags())
+	cmd.PreRunE = func(*cobra.Command, []string) error {
+		if a.Laptop.Fleet == nil && *key != (ownerkey.Options{}) {
+			return exit.Usage("leave them out, or name a board with --profile FILE and --board",
+				"--key and --passphrase-file work only with --board")
+		}
+		return nil
+	}
+}
+
+// Request is one action, from the first look at its board to its end.
+type Request struct {
+	Before control.ActionState // the board as the owner sees it at the prompt
+
+	app    *cli.App
+	action signed.Action
+	board  control.BoardRef
+	key    ownerkey.File
+	id     string // once it is signed
+}
+
+// Prepare finds the board of --board, and refuses an action that it could not accept. It completes a's cluster and
+// target.
+func Prepare(ctx context.Context, app *cli.App, key ownerkey.Options, a signed.Action) (*Request, error) {
+	board, byAddress, err := app.Laptop.Fleet.Named(ctx)
+	if err != nil {
+		return nil, err
+	}
+	app.Laptop.Subject = board
+	r := &Request{app: app, action: a, board: control.BoardRef{ID: board.ID, Address: board.Address}}
+	if r.key, err = key.Load(ctx, app); err != nil {
+		return nil, r.orLogIn(err)
+	}
+	r.Before, err = app.Client().ActionState(ctx, r.board)
+	switch {
+	case problem.Refused(err).Remedy.Cause == problem.RemoteNoChanges.Code:
+		return nil, r.orLogIn(exit.Refuse("the board that answered runs Muster 0.5.0, which does not accept signed "+
+			"commands for one board", problem.Note("upgrade the fleet")))
+	case err != nil && !board.Alive:
+		return nil, exit.New(exit.NoAgent, fmt.Errorf("%s is offline, so nothing was sent", board.Name),
+			problem.ActionOffline.Remedy(board.Name))
+	case err != nil:
+		return nil, r.orLogIn(err)
+	case len(r.Before.Keys) == 0:
+		return nil, r.orLogIn(exit.Refuse("this board does not accept signed commands, because its profile has no "+
+			"`owner_keys`", problem.Remedy{}))
+	case !r.Before.Service && (a.Verb == signed.Reboot || a.Verb == signed.Hostname):
+		return nil, exit.Refuse("the agent on this board does not run as a service, so it cannot have root run "+
+			string(a.Verb), problem.ActionNeedsService.Remedy())
+	}
+	if r.Before.Target.Board != board.ID && r.Before.Status.Board.ID != board.ID {
+		return nil, exit.Refuse("the ID of this board has just changed", problem.ActionOutdated.Remedy())
+	}
+	// A board must not choose which cluster a laptop signs for.
+	r.action.Cluster, r.action.Target = app.Laptop.Profile.Cluster, r.Before.Target
+	r.board.ID = r.Before.Target.Board
+	if !byAddress {
+		r.board.Address = "" // it may change at a reboot
+	}
+	return r, nil
+}
+
+// orLogIn adds the local command to the hint of a failure. A laptop shows it as an ssh command.
+func (r *Request) orLogIn(err error) error {
+	command := "agent " + string(r.action.Verb)
+	if r.action.Name != "" {
+		command += " " + quote.Shell(r.action.Name)
+	}
+	f := exit.Of(err)
+	step := problem.Step{Text: "run `" + command + "`", Board: r.board.ID, Tags: string(problem.Console)}
+	if !f.Hint.IsZero() {
+		step.Text, step.Alternative = "or "+step.Text, true
+	}
+	f.Hint.Steps = f.Hint.Steps.Union(problem.Steps{step.Running(command)})
+	return f
+}
+
+// Perform asks for confirmation, sends the action, and shows its progress until done reports true. The question comes
+// before the signature, because any board that has seen the signature could pass it on. done also gets the outcome of
+// root's command, which is zero until root has started it. A limit of 0 is none.
+func (r *Request) Perform(ctx context.Context, yes bool, question string, limit time.Duration,
+	done func(control.ActionState) bool) error {
+	announce, err := r.app.ConfirmOperation(ctx, yes, r.Words(question))
+	if err != nil {
+		return err
+	}
+	key, err := r.key.Unlock(ctx, r.app)
+	if err != nil {
+		return err
+	}
+	if !slices.Contains(r.Before.Keys, key.Public().(minisign.PublicKey).String()) {
+		return r.orLogIn(exit.Refuse("your signing key is not in this board's `owner_keys`",
+			problem.Note("name another key with --key")))
+	}
+	envelope, err := signed.SignAction(r.action, key)
+	if err != nil {
+		return err
+	}
+	r.id = envelope.ID()
+	ctx, stop := cli.UntilSignal(ctx)
+	defer stop()
+	if err := r.app.Client().Act(ctx, control.ActionRequest{Board: r.board, Signed: envelope}); err != nil {
+		return cli.NotAccepted(err)
+	}
+	announce()
+	r.app.Laptop.Fleet.ExpectRestarts()
+	return r.follow(ctx, limit, done)
+}
+
+// pollEvery is modest, because each look makes the board query the cluster.
+const pollEvery = 300 * time.Millisecond
+
+// rootsLastWords lets root report its own timeout, which says more than this computer's.
+const rootsLastWords = 3 * time.Second
+
+func (r *Request) follow(ctx context.Context, limit time.Duration, done func(control.ActionState) bool) error {
+	waiting := ctx
+	if limit > 0 {
+		var cancel func()
+		waiting, cancel = context.WithTimeout(ctx, limit+rootsLastWords)
+		defer cancel()
+	}
+	say, shown, last := r.app.ProgressLines(), "", ""
+	for range poll.Every(waiting, pollEvery) {
+		now, err := r.app.Client().ActionState(waiting, r.board)
+		if err != nil {
+			if r.action.Verb == signed.Leave && r.listedAsLeft(waiting) {
+				return nil
+			}
+			if waiting.Err() == nil {
+				last = "this board is not reachable"
+			}
+			continue
+		}
+		if now.Root.ID != r.id {
+			now.Root = signed.Outcome{}
+		}
+		if root := now.Root; root.Code != exit.Done {
+			return exit.New(root.Code, errors.New(root.Error), problem.Remedy{Steps: root.Hint.From(r.board.ID)})
+		}
+		if done(now) {
+			return nil
+		}
+		last = output.WaitText(now.Status)
+		if line := r.progress(now); line != shown && line != "" {
+			shown = line
+			say(line)
+		}
+	}
+	hint := problem.Hint(`the board has accepted the request, and may still complete it. Run "agent status" to see ` +
+		"the result")
+	if ctx.Err() != nil {
+		return exit.Fail("interrupted", hint)
+	}
+	return exit.New(exit.Timeout, fmt.Errorf("timed out after %v: %s", limit, last), hint)
+}
+
+func (r *Request) progress(now control.ActionState) string {
+	switch {
+	case r.action.Verb == signed.Reboot || r.action.Verb == signed.Hostname:
+		return now.Root.Progress
+	case now.Status.Board.Why == r.Before.Status.Board.Why:
+		return ""
+	}
+	return r.app.OperationProgress(now.Status)
+}
+
+// listedAsLeft asks the other boards, because the agent of a board that has left is stopped.
+func (r *Request) listedAsLeft(ctx context.Context) bool {
+	s, err := r.app.Client().Status(ctx)
+	return err == nil && slices.ContainsFunc(s.Boards, func(b control.BoardSeen) bool {
+		return b.ID == r.board.ID && b.Left
+	})
+}
+
+// Words puts the board's name into a text of the local command.
+func (r *Request) Words(text string) string {
+	return r.app.Reader().Fact(strings.ReplaceAll(text, output.ThisBoard(r.Before.Status), "This board"))
+}
+
+// Say prints a line about the board.
+func (r *Request) Say(text string) error { return r.app.Println(output.Printable(r.Words(text))) }

@@ -1,0 +1,78 @@
+package change
+
+import (
+	"context"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	"muster/agent/control"
+	"muster/cmd/agent/internal/action"
+	"muster/cmd/agent/internal/cli"
+	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/host"
+	"muster/cmd/agent/internal/output"
+	"muster/cmd/agent/internal/rollouts/follower"
+	"muster/cmd/agent/internal/rollouts/reboot"
+	"muster/internal/signed"
+	"muster/systemd"
+)
+
+// rebootFromLaptop reboots the board of --board, and waits until it is back.
+func (g *Group) rebootFromLaptop(ctx context.Context, o allOptions) error {
+	limit := o.start.timeout
+	if limit < 0 {
+		return cli.BadTimeout(limit)
+	}
+	if err := g.CanConfirm(o.start.yes); err != nil {
+		return err
+	}
+	r, err := action.Prepare(ctx, g.App, o.sign.key, signed.Action{Verb: signed.Reboot, Timeout: limit})
+	if err != nil {
+		return err
+	}
+	before := r.Before
+	question := "This board will reboot as soon as the cluster can spare it."
+	if reboot.StopsCluster(before.Status) {
+		question = "This board will reboot. The cluster will be unavailable until it is back, because it is the only voter."
+	}
+	if err := r.Perform(ctx, o.start.yes, question, limit, func(now control.ActionState) bool {
+		return now.Target.Boot != before.Target.Boot && (output.Placed(now.Status) || !output.Placed(before.Status))
+	}); err != nil {
+		return err
+	}
+	return r.Say("This board has rebooted, and is back online")
+}
+
+// rolloutActCommand is the process of muster-action.service.
+func (g *Group) rolloutActCommand() *cobra.Command {
+	return &cobra.Command{
+		Use:    "act",
+		Short:  "Verify and run the signed command for this board that the agent has received",
+		Hidden: true,
+		Args:   cli.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if !g.Service.IsRoot() {
+				return exit.Fail("this command must run as root", "muster-action.service runs this command "+
+					"automatically, so you do not need to run it")
+			}
+			err := follower.Actor{ConfigDir: g.Global.ConfigDir, RunDir: g.Global.RunDir, Boot: systemd.BootID(),
+				Do: g.runAction}.Run(cmd.Context())
+			if err != nil {
+				return &exit.Failure{Code: exit.Failed, Err: withHint(err)}
+			}
+			return nil
+		},
+	}
+}
+
+func (g *Group) runAction(ctx context.Context, a signed.Action, progress io.Writer) error {
+	g.Stdout = io.MultiWriter(progress, g.Stdout)
+	switch a.Verb {
+	case signed.Reboot:
+		return g.reboot(ctx, reboot.Options{Timeout: a.Timeout, FromLaptop: true})
+	case signed.Hostname:
+		return host.SetHostname(ctx, g.App, g.Service, a.Name)
+	}
+	return g.Leave(ctx, a)
+}

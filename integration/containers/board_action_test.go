@@ -1,0 +1,54 @@
+package containers
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"muster/integration/boards"
+	"muster/internal/testtier"
+)
+
+// TestOneBoardFromALaptop renames, reboots and retires a board through root's unit.
+func TestOneBoardFromALaptop(t *testing.T) {
+	testtier.Long(t)
+	boards.Require(t, Needed())
+	t.Parallel()
+	f := New(t, 3, installed(t, suite(t)))
+	voter, standby, o := f.Board(1), f.Board(2), cardOwner{t: t, laptop: f.Board(3)}
+	o.laptop.Flash(Image{over: laptopSystem})
+	o.laptop.CopyFile("/root/muster.deb", debPath(t, firstVersion), 0o644)
+	f.PowerOn()
+	keys := o.types("dpkg-deb --extract muster.deb unpacked", "install unpacked/usr/bin/agent /usr/local/bin",
+		"agent owner new --no-passphrase")
+	profile := fmt.Appendf(nil, "cluster: lab\nsecret: mst1-%s\nboards: 1\nrollout: {healthy_for: 1s}\n%s\n",
+		secretOf(newProfile(t, voter)), keys)
+	o.laptop.WriteFile("/root/.config/muster/profile.yaml", profile, 0o600)
+	for _, b := range []*Board{voter, standby} {
+		b.WriteFile("/root/lab.yaml", profile, 0o600)
+		must(t, b, "agent", "join", "--profile", "/root/lab.yaml")
+		profile = append(profile, "founding: never\n"...)
+	}
+	nameOf := func(b *Board) string { return strings.TrimSpace(must(t, b, "hostname")) }
+	refuses := func(command, why string) {
+		t.Helper()
+		o.runsCommand(command + " 2>errors && exit 1 || test $? = 5; cat errors; grep -q '" + why + "' errors")
+	}
+
+	refuses("agent hostname "+nameOf(voter)+" --yes --board "+nameOf(standby), "already named")
+	o.runsCommand("agent hostname shelf-left --yes --board " + nameOf(standby))
+	if got := nameOf(standby); got != "shelf-left" {
+		t.Fatalf("the host name is %s", got)
+	}
+	awaitShell(t, voter, "agent status | grep shelf-left")
+
+	boot := standby.Boot()
+	o.runsCommand("agent reboot --yes --timeout 2m --board shelf-left")
+	standby.must(standby.AwaitReboot(boot, upgradeLimit))
+
+	refuses("agent leave --yes --board "+nameOf(voter), "only")
+	must(t, voter, "systemctl", "is-enabled", "muster")
+	o.runsCommand("agent leave --yes --board shelf-left | tee /dev/stderr | grep 'no longer listed'")
+	must(t, standby, "sh", "-c", "! systemctl is-enabled muster && ! systemctl is-active muster")
+	o.runsCommand("agent status >status; ! grep shelf-left status")
+}
