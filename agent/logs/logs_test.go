@@ -227,6 +227,9 @@ func TestFilesHaveNoSecretsOrUserData(t *testing.T) {
 		`"level":"error","message":"panic: bad key MARKED"`,
 		`"level":"debug","message":"and the value MARKED"`,
 		`"level":"error","message":"stack trace of the etcd crash"`,
+		`"level":"error","message":"SIGABRT: abort"`,
+		`"level":"debug","message":"goroutine MARKED"`,
+		`"level":"warn","message":"etcd exited unexpectedly"`,
 		`"level":"debug","message":"starting again"`,
 	} {
 		fmt.Fprintf(r.log, `{"from":"etcd",%s}`, line)

@@ -25,8 +25,8 @@ type Log struct {
 	size    int
 	dropped int // lines before the first
 	notify  func()
-	// etcdPanics is set from the first line of a panic in etcd until its stack. The lines between may continue the
-	// message.
+	// etcdPanics is set from the first line of a crash of etcd until its stack. The lines between may continue a panic's
+	// message, and the dump of all goroutines would push everything else out of the log.
 	etcdPanics bool
 }
 
@@ -65,14 +65,15 @@ func (l *Log) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// continuesPanic reports whether a line of etcd is one of those that the Go runtime prints after "panic:".
+// continuesPanic reports whether a line of etcd is one of those that the Go runtime prints after the first line
+// of a crash.
 func (l *Log) continuesPanic(fields map[string]json.RawMessage) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if string(fields["level"]) == `"debug"` {
 		return l.etcdPanics
 	}
-	l.etcdPanics = bytes.HasPrefix(fields["message"], []byte(`"panic:`))
+	l.etcdPanics = crashBegins.Match(fields["message"])
 	return false
 }
 

@@ -11,6 +11,8 @@ const maxCrashOutput = 16 << 10
 var (
 	// memoryWords are arguments and registers, which may hold pieces of a key.
 	memoryWords = regexp.MustCompile(`0x[0-9a-f]+`)
+	// crashBegins matches the first line of a crash as a JSON string.
+	crashBegins = regexp.MustCompile(`^"(panic:|fatal error:|unexpected fault address|SIG[A-Z]+:)`)
 	// runtimeLine matches what the Go runtime itself prints above the stacks.
 	runtimeLine = regexp.MustCompile(`^(\s*panic: |fatal error: |runtime: |runtime stack:|SIG[A-Z]+: |\[signal |PC=|\s*$)`)
 	// runtimePanic matches the messages of the Go runtime, which have only numbers and types.
