@@ -100,7 +100,8 @@ func (o owner) makesRequests(from, shell string) {
 	next.Etcd, next.Page = []string{"max_txn_ops: 500"}, "0.0.0.0:7980"
 	o.WriteFile("/tmp/lab.yaml", append([]byte("# mine\n"), next.YAML()...), 0o600)
 	o.types("agent profile apply lab.yaml $P --yes", 0, "max_txn_ops", "Settings applied to", "(revision 1)")
-	if shown := o.types("agent profile show $P"+at, 0); shown != f.Must(o.Standbys[0], "agent", "profile", "show") {
+	shown := strings.TrimSuffix(o.types("agent profile show $P"+at, 0), "agent: connecting through "+fleet.SSHHost+"\n")
+	if shown != f.Must(o.Standbys[0], "agent", "profile", "show") {
 		t.Error("the board shows another profile")
 	}
 	o.types("agent page $P"+at, 0, "https://"+o.Standbys[0].Address()+":7980/?token=")
