@@ -86,7 +86,8 @@ func (c routedConn) NewSubConn(to []resolver.Address, o balancer.NewSubConnOptio
 		}
 		notify(s)
 	}
-	return c.ClientConn.NewSubConn([]resolver.Address{address}, o) //nolint:staticcheck // it has no successor yet
+	//lint:ignore SA1019 gRPC only deprecates passing several addresses, and has no other method.
+	return c.ClientConn.NewSubConn([]resolver.Address{address}, o)
 }
 
 // relays has a relay for each address that a client has asked for. They end with the process.
