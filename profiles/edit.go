@@ -82,15 +82,22 @@ var quotedOrComment = sync.OnceValue(func() *regexp.Regexp {
 // lineOf takes a line apart. The comment includes the spaces before it.
 func lineOf(text, end string) line {
 	rest := strings.TrimLeft(text, " \t")
-	code := rest
-	for _, at := range quotedOrComment().FindAllStringIndex(rest, -1) {
-		if rest[at[1]-1] == '#' {
-			code = rest[:at[0]]
-			break
+	code := strings.TrimRight(rest[:commentStart(rest)], " \t")
+	return line{text[:len(text)-len(rest)], code, rest[len(code):], end}
+}
+
+// commentStart returns where the comment of a line without indentation begins, or its length if it has none.
+func commentStart(text string) int {
+	// Most of a profile is comments, and searching them would take most of the time to parse it.
+	if strings.HasPrefix(text, "#") {
+		return 0
+	}
+	for _, at := range quotedOrComment().FindAllStringIndex(text, -1) {
+		if text[at[1]-1] == '#' {
+			return at[0]
 		}
 	}
-	code = strings.TrimRight(code, " \t")
-	return line{text[:len(text)-len(rest)], code, rest[len(code):], end}
+	return len(text)
 }
 
 // entry returns the key that a line sets, and the beginning of its value.

@@ -66,9 +66,19 @@ func defaultsAsComments(text []byte, p *Profile) []byte {
 		line := lines[i]
 		indent := len(line) - len(strings.TrimLeft(line, " "))
 		lines[i] = line[:indent] + "#" + line[indent:]
-		if same, err := Parse("", []byte(strings.Join(lines, ""))); err != nil || !same.Equal(p) {
+		if same, err := Parse("", withoutComments(lines)); err != nil || !same.Equal(p) {
 			lines[i] = line
 		}
 	}
 	return []byte(strings.Join(lines, ""))
+}
+
+// withoutComments joins the lines that are not comments. They are few, so the result is much quicker to parse.
+func withoutComments(lines []string) (text []byte) {
+	for _, line := range lines {
+		if !strings.HasPrefix(strings.TrimSpace(line), "#") {
+			text = append(text, line...)
+		}
+	}
+	return text
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"muster/internal/plain"
 )
@@ -70,6 +71,8 @@ const (
 	secretRun = 20
 )
 
+var urlAfterScheme = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`://(?:[^/]*@)?([^/?]*)[/?].+`) })
+
 // shown quotes what the owner wrote for an error. Owners paste the secret at the
 // wrong place, or lose its prefix, so whatever looks like a part of one is masked.
 func shown(text string) string {
@@ -77,7 +80,7 @@ func shown(text string) string {
 		return `"(masked)"`
 	}
 	// A URL may be that of alert.ping, in the wrong place.
-	text = regexp.MustCompile(`://(?:[^/]*@)?([^/?]*)[/?].+`).ReplaceAllString(text, "://$1/...")
+	text = urlAfterScheme().ReplaceAllString(text, "://$1/...")
 	runes := []rune(text)
 	if len(runes) > shownRunes {
 		return strconv.Quote(string(runes[:shownRunes])) + "…"
