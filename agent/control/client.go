@@ -168,6 +168,9 @@ func (c *Client) do(ctx context.Context, method, path string, body io.Reader) (*
 	if err != nil {
 		return nil, fmt.Errorf("cannot build the request %s to the agent: %w", path, err)
 	}
+	if t, ok := c.http.Transport.(loggingIn); ok {
+		_ = t.LogIn(ctx) // the request then reports a failure
+	}
 	resp, err := c.http.Do(req)
 	if err != nil {
 		if c.socket == "" {

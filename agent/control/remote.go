@@ -55,6 +55,11 @@ func NewRemoteClient(transport http.RoundTripper) *Client {
 	return &Client{http: &http.Client{Transport: transport, Timeout: 90 * time.Second}}
 }
 
+// loggingIn is a transport that may have to ask its user for a password. The client's timeout begins after that.
+type loggingIn interface {
+	LogIn(ctx context.Context) error
+}
+
 // BoardHeader is the header in which the transport of a remote client names the board that sent a response.
 const BoardHeader = "Muster-Board"
 

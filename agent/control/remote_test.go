@@ -2,10 +2,14 @@ package control
 
 import (
 	"context"
+	"errors"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 func TestRemoteHandlerTakesNoRequests(t *testing.T) {
@@ -21,4 +25,27 @@ func TestRemoteHandlerTakesNoRequests(t *testing.T) {
 			t.Errorf("%s: %d, want %d", request, w.Code, want)
 		}
 	}
+}
+
+// prompting is a transport whose user takes until a certain time to type a password.
+type prompting struct{ typed time.Time }
+
+func (p prompting) LogIn(context.Context) error {
+	time.Sleep(time.Until(p.typed))
+	return nil
+}
+
+func (p prompting) RoundTrip(req *http.Request) (*http.Response, error) {
+	if err := errors.Join(p.LogIn(req.Context()), req.Context().Err()); err != nil {
+		return nil, err
+	}
+	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader("{}"))}, nil
+}
+
+func TestTimeoutBeginsAfterTheLogin(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		if _, err := NewRemoteClient(prompting{time.Now().Add(5 * time.Minute)}).Status(t.Context()); err != nil {
+			t.Error(err)
+		}
+	})
 }
