@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"net/url"
 	"slices"
 	"strings"
 
@@ -39,6 +40,30 @@ func NamesEndpoints(args []string) bool {
 		}
 	}
 	return false
+}
+
+// EndpointHosts returns the names and addresses in etcdctl's --endpoints.
+func EndpointHosts(args []string) (hosts []string) {
+	for i, arg := range args {
+		list, found := strings.CutPrefix(arg, "--endpoints=")
+		if arg == "--endpoints" && i+1 < len(args) {
+			list, found = args[i+1], true
+		}
+		if arg == "--" {
+			break
+		} else if !found {
+			continue
+		}
+		for endpoint := range strings.SplitSeq(list, ",") {
+			if !strings.Contains(endpoint, "://") {
+				endpoint = "//" + endpoint
+			}
+			if u, err := url.Parse(endpoint); err == nil {
+				hosts = append(hosts, u.Hostname())
+			}
+		}
+	}
+	return hosts
 }
 
 // TakeFlags takes --profile, --board and --via out of etcdctl's arguments, which has no flags of those names.

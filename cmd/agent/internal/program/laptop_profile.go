@@ -1,6 +1,7 @@
 package program
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
@@ -13,13 +14,16 @@ import (
 	"muster/bootstrap"
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/profilefile"
+	"muster/cmd/agent/internal/remote"
 	"muster/internal/wholefile"
+	"muster/profiles"
 )
 
 // defaultProfile returns what stands in for a missing --profile. Its text is "" if the command does not need a fleet,
 // if there is no such profile, and always on a board.
 func (p *Program) defaultProfile(cmd *cobra.Command, args []string) (found cli.OptionalFlag) {
-	if !p.needsFleet(cmd, args) {
+	needed, endpoints := p.needsFleet(cmd, args), cli.EndpointHosts(args)
+	if !needed && (cli.CommandName(cmd) != "etcdctl" || len(endpoints) == 0) {
 		return cli.OptionalFlag{}
 	}
 	named := profilefile.NamedByEnvironment(p.App)
@@ -36,10 +40,24 @@ func (p *Program) defaultProfile(cmd *cobra.Command, args []string) (found cli.O
 	// A directory on the command line selects an agent on this computer, such as one of the demo. If that agent has
 	// ended, the command must not go to the real fleet instead.
 	local := slices.ContainsFunc([]string{"run-dir", "config-dir", "state-dir"}, cmd.Root().PersistentFlags().Changed)
-	if found.Text == "" || local || p.isBoard(cmd.Context()) {
+	if found.Text == "" || local || p.isBoard(cmd.Context()) || !needed && !p.atOtherSite(found.Text, endpoints) {
 		return cli.OptionalFlag{}
 	}
 	return found
+}
+
+// atOtherSite reports whether one of the addresses is that of a board which is reached through an ssh host. On this
+// computer's own network, the address may belong to something else.
+func (p *Program) atOtherSite(profilePath string, addresses []string) bool {
+	profile, errProfile := profiles.Load(profilePath)
+	cache, errCache := p.CacheDir()
+	if errProfile != nil || errCache != nil {
+		return false
+	}
+	fleet, err := remote.Open(remote.Config{Profile: profile, CacheDir: filepath.Join(cache, "muster"),
+		Notify: func(string) {}})
+	return err == nil && cmp.Or(p.ViaVariable(), fleet.Via(), remote.NoVia) != remote.NoVia &&
+		slices.ContainsFunc(addresses, fleet.Remembers)
 }
 
 // needsFleet reports whether a command line cannot do its job without a fleet.
@@ -49,7 +67,7 @@ func (p *Program) needsFleet(cmd *cobra.Command, args []string) bool {
 		check, _ := cmd.Flags().GetBool("check")
 		return !check
 	case "etcdctl":
-		return !cli.NeedsNoCluster(args) && !p.UserNamesEndpoints(args)
+		return !cli.NeedsNoCluster(args) && (p.Laptop.ViaFlag.Given || !p.UserNamesEndpoints(args))
 	case "profile show":
 		return len(args) == 0
 	case "snapshot verify":

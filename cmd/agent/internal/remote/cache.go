@@ -82,3 +82,10 @@ func (m memory) find(is func(remembered) bool) remembered {
 	}
 	return remembered{}
 }
+
+// Remembers reports whether a board was last seen at an address. It asks nobody.
+func (f *Fleet) Remembers(address string) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return slices.ContainsFunc(f.memory.Boards, func(b remembered) bool { return b.Address == address && address != "" })
+}
