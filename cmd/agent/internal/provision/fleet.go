@@ -13,6 +13,7 @@ import (
 	"muster/cmd/agent/internal/profilefile"
 	"muster/cmd/agent/internal/remote"
 	"muster/cmd/agent/internal/sudo"
+	"muster/cmd/agent/internal/via"
 	"muster/internal/debfile"
 	"muster/internal/quote"
 	"muster/internal/rollout"
@@ -63,6 +64,10 @@ func AskFleet(ctx context.Context, a *cli.App) (Fleet, error) {
 	case errors.Is(err, remote.ErrSecret):
 		return Fleet{otherSecret: err}, nil
 	case errors.As(err, new(*remote.NotFoundError)):
+		return Fleet{}, nil
+	case errors.Is(err, via.ErrConnect) && a.Laptop.Fleet.Via() == a.Laptop.Fleet.RememberedVia():
+		// This host has worked before, so its name is right. It may be the very board that needs a new SD card.
+		a.Note("warning: " + err.Error())
 		return Fleet{}, nil
 	case err != nil:
 		return Fleet{}, err
