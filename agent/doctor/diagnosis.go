@@ -14,6 +14,8 @@ type Observations struct {
 	// Closed holds the members' client ports that a laptop does not reach, each with the laptop's own address on the way
 	// there. That address is zero if there is no route.
 	Closed map[netip.AddrPort]netip.Addr
+	// Via is the ssh host from which those ports were probed, or "".
+	Via string
 	// Local is what the command has found on its own machine, if no agent answers.
 	Local []problem.Problem
 }
@@ -48,7 +50,7 @@ func Diagnose(o Observations) Diagnosis {
 	if !f.askerIsolated(known) { // an isolated board has only the warnings from before it was cut off
 		all = withShared(f, running(r), d.Outage, all)
 	}
-	all = slices.Concat(all, capacity(r, all), fewVoters(f, all), closedPorts(f, o.Closed, all))
+	all = slices.Concat(all, capacity(r, all), fewVoters(f, all), closedPorts(f, o, all))
 	// "None is broken" would contradict a broken finding.
 	if atWork && asked && !slices.ContainsFunc(all, isBroken) {
 		all = slices.Insert(all, 0, FindingAt(nil, problem.Boards.Fine(working(r))))

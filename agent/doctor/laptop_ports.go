@@ -9,7 +9,8 @@ import (
 )
 
 // closedPorts are the client ports that only the laptop does not reach.
-func closedPorts(f fleet, closed map[netip.AddrPort]netip.Addr, found []Finding) (all []Finding) {
+func closedPorts(f fleet, o Observations, found []Finding) (all []Finding) {
+	closed := o.Closed
 	at := func(b *board) netip.AddrPort {
 		address, _ := netip.ParseAddr(b.Address)
 		return netip.AddrPortFrom(address, uint16(b.ClientPort))
@@ -25,9 +26,13 @@ func closedPorts(f fleet, closed map[netip.AddrPort]netip.Addr, found []Finding)
 		return netip.AddrPortFrom(closed[at(b)], at(b).Port())
 	}) {
 		names, port := namesOf(group), group[0].ClientPort
-		p := problem.PortRemoteCheck.Found(fmt.Sprintf("this computer cannot reach TCP port %d on %s, so etcd "+
-			"clients on this computer cannot connect there", port, join(names)))
-		if own := closed[at(group[0])].WithZone(""); own.IsValid() {
+		fault := fmt.Sprintf("cannot reach TCP port %d on %s, so etcd clients on this computer cannot connect there",
+			port, join(names))
+		p := problem.PortRemoteCheck.Found("this computer " + fault)
+		if o.Via != "" {
+			p = problem.PortRemoteCheck.Found("the ssh host " + o.Via + " " + fault).
+				Because(problem.ViaClientPort.Remedy(o.Via))
+		} else if own := closed[at(group[0])].WithZone(""); own.IsValid() {
 			p = p.Because(problem.RemoteFirewall.Remedy().
 				Then(accept(group, netip.PrefixFrom(own, own.BitLen()), false, link{Port: port})))
 		}

@@ -71,3 +71,12 @@ func TestLossAndClosedPorts(t *testing.T) {
 		}
 	}
 }
+
+func TestClosedPortBehindAnSSHHost(t *testing.T) {
+	closed := map[netip.AddrPort]netip.Addr{netip.MustParseAddrPort("10.0.0.2:2379"): {}}
+	all := fmt.Sprint(Diagnose(Observations{Reports: healthy(4).Reports, Closed: closed, Via: "pi@shop"}).Findings)
+	if !strings.Contains(all, "the ssh host pi@shop cannot reach TCP port 2379 on pi-2") ||
+		!strings.Contains(all, "PermitOpen") || strings.Contains(all, "add a route") {
+		t.Error(all)
+	}
+}

@@ -65,6 +65,8 @@ var (
 		Remedy:  "add a route from this computer to the boards' network"})
 	RemoteFirewall = cause("port/remote-firewall", "the likely cause is a firewall. If the port is blocked on "+
 		"purpose, you can ignore this")
+	ViaClientPort = cause("port/via", "allow {HOST} to connect to that port, in the boards' firewalls and in PermitOpen "+
+		"if its sshd_config or authorized_keys has that setting")
 
 	LinkLossCheck = check(Kind{ID: "link/loss", Grade: Weak, Meaning: "links on which 8% or more of round trips fail"})
 	OwnLink       = cause("link/own", checkLink+" of each affected board")

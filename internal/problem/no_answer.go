@@ -46,4 +46,5 @@ var (
 const findBoards = "[power] check that the boards have power and a network connection. A first boot takes a few " +
 	"minutes\n[if] if a new board does not appear, put its SD card into this computer and run `agent card --check`\n" +
 	"[if] if the boards are running, give the address of one with --board ADDRESS, and check that no firewall blocks " +
-	"mDNS (UDP port 5353) or the gossip port (TCP 7946 by default)"
+	"mDNS (UDP port 5353) or the gossip port (TCP 7946 by default)\n" +
+	"[if] if the boards are at another site, name an ssh host there with --via HOST"

@@ -171,6 +171,9 @@ func (in *installer) logIn(ctx context.Context, host string) (s *shell, err erro
 			return nil, exit.Of(err)
 		}
 	}
+	if strings.Contains(err.Error(), " has changed and you have requested strict checking") { // ssh has no translations
+		return nil, exit.New(exit.Failed, fmt.Errorf("cannot log in: %w", err), problem.HostKeyOfOtherSite.Remedy())
+	}
 	return nil, exit.New(exit.Failed, fmt.Errorf("cannot log in: %w", err), "log in once with ssh yourself"+how+", which "+
 		"also lets you accept the host's key or change an expired password. Then run this command again")
 }

@@ -43,7 +43,12 @@ func loginFailure(host, printed string, mayAsk bool) *Error {
 			}
 		}
 	}
-	// The last line may only say that a jump host has closed the connection.
+	// After a jump host's own message, ssh adds lines that only say that its proxy has ended.
+	if i := slices.IndexFunc(lines, func(line string) bool {
+		return strings.HasPrefix(line, "kex_exchange_identification: ") || strings.HasPrefix(line, "stdio forwarding failed")
+	}); i > 0 {
+		lines = lines[:i]
+	}
 	last := strings.TrimPrefix(strings.Join(lines[max(0, len(lines)-2):], "; "), "ssh: ")
 	return &Error{ErrConnect, host, cmp.Or(last, "ssh has ended without a message")}
 }

@@ -121,7 +121,7 @@ func TestFailuresAreToldApart(t *testing.T) {
 		want               error
 		text               string
 	}{
-		{"offline", "offline", "", ErrConnect, "ssh cannot connect to offline: "},
+		{"offline", "offline", "", ErrConnect, "ssh cannot connect to offline: Connection refused"},
 		{"no key", "stranger", "", ErrLogin, "Permission denied"},
 		{"no forwarding", "site", "AllowTcpForwarding no", ErrForbidden, "not allowed by the ssh host site"},
 		{"closed port", "site", "", nil, "connection refused"},

@@ -79,7 +79,7 @@ func (g *Group) diagnose(ctx context.Context) (diagnosis, error) {
 	case err != nil:
 		return diagnosis{}, err
 	case g.Laptop.Fleet != nil:
-		o.Closed = g.closedToLaptop(ctx)
+		o.Closed, o.Via = g.closedToLaptop(ctx), g.Laptop.Fleet.Via()
 	}
 	return diagnosisOf(o), nil
 }

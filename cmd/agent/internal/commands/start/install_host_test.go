@@ -243,3 +243,11 @@ func TestInstall_ApplicationOnAMember(t *testing.T) {
 		})
 	}
 }
+
+// Two sites often have the same addresses, and ssh stores a host's key under its address.
+func TestInstallExplainsAKeyFromAnotherSite(t *testing.T) {
+	newFakeHost(t, files{"bin/ssh": `#!/bin/sh
+printf '%s\r\n' 'Offending ED25519 key in /home/me/.ssh/known_hosts:4' \
+	'Host key for 192.168.1.11 has changed and you have requested strict checking.' 'Host key verification failed.' >&2
+exit 255`}).install(exit.Failed, "HostKeyAlias")
+}
