@@ -211,7 +211,7 @@ arm64: ## a stock card on an emulated Raspberry Pi, with Debian's kernel and pow
 	$(AFRESH) -run 'TestBoard|TestFleet' ./integration/emulated -machines
 
 rebuild: ## the package is built with an empty build cache, and must have the same bytes (root)
-	MUSTER_EMPTY_CACHE=1 $(AFRESH) -run '^TestPackages$$' ./packaging
+	MUSTER_LONG=1 MUSTER_EMPTY_CACHE=1 $(AFRESH) -run '^TestPackages$$' ./packaging
 
 # Benchmarks
 

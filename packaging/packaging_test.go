@@ -149,6 +149,7 @@ func TestPackages(t *testing.T) {
 		t.Run("repository", func(t *testing.T) { testRepository(t, own, deb) })
 	}
 	t.Run("reproducible", func(t *testing.T) {
+		testtier.Long(t)
 		environ := []string{"TZ=Asia/Kolkata", "LANG=C.UTF-8", "GOAMD64=v3", "GOTOOLCHAIN=local", "XZ_OPT=--check=sha256",
 			"GOFLAGS=-ldflags=-X=main.version=other"}
 		// Otherwise this trusts Go's cache, whose keys cover all that the compiler reads.
