@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/rs/zerolog"
+
 	"muster/agent/statedir"
 	"muster/bootstrap"
 	"muster/bootstrap/etcd"
@@ -114,7 +116,12 @@ func (b *board) inspectOffline() (etcd.Data, error) {
 }
 
 // offline returns a reader that opens stopped databases in a subprocess.
-func (b *board) offline() etcd.Subprocess { return etcd.Subprocess{Argv: b.config.Child, Log: b.log} }
+func (b *board) offline() etcd.Subprocess {
+	return etcd.Subprocess{Argv: b.config.Child, Log: b.etcdLog()}
+}
+
+// etcdLog returns the logger for any etcd process. The recent log removes user data only from lines with this mark.
+func (b *board) etcdLog() zerolog.Logger { return b.log.With().Str("from", "etcd").Logger() }
 
 // setMembers records the member list stored in the local member's database.
 func (b *board) setMembers(list []etcd.Member) {

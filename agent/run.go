@@ -159,7 +159,7 @@ func newAgent(c Config, dir *statedir.Dir) (*Agent, error) {
 	}
 	a.board.patience = rand.N(time.Second)
 	a.restart.lock.Unknown = true
-	a.etcd = supervisor.New(c.Child, a.board.log.With().Str("from", "etcd").Logger())
+	a.etcd = supervisor.New(c.Child, a.board.etcdLog())
 	a.etcd.Lock = dir.Lock()
 	if a.witness.MemberHosts, err = dir.MemberHosts(); err != nil {
 		// Not fatal: live peers supply the same facts.
