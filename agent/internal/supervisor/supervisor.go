@@ -284,7 +284,9 @@ func (e *Etcd) Facts(now time.Time) bootstrap.Etcd {
 		f.PeerURL = cmp.Or(e.config.ListenPeerURL, e.config.PeerURL)
 	}
 	if e.lastExit.Kind != etcd.ExitUnknown {
-		f.LastWords = fmt.Sprintf("%s (%s)", e.lastExit.LastWords, e.lastExit.Kind)
+		if f.LastWords = e.lastExit.Kind.String(); e.lastExit.LastWords != "" {
+			f.LastWords = fmt.Sprintf("%s (%s)", e.lastExit.LastWords, e.lastExit.Kind)
+		}
 		f.Fault = e.lastExit.Fault()
 	}
 	f.OutOfMemory, f.Congested = e.outOfMemory, e.reported.congested
