@@ -69,11 +69,7 @@ func TestEndOfARealProcess(t *testing.T) {
 		"kill":  "killed by a signal such as SIGKILL",
 	} {
 		dir := t.TempDir()
-		child := exec.Command(os.Args[0], "-test.run=^TestEndOfARealProcess$")
-		child.Env = append(os.Environ(), childVariable+"="+dir, "HOW="+how)
-		if out, err := child.CombinedOutput(); err == nil {
-			t.Fatalf("%s: the child has survived: %s", how, out)
-		}
+		crashIn(t, dir, how)
 		whileDown, err := ReadFiles(dir, dir, control.LogQuery{})
 		if err != nil {
 			t.Fatal(err)
@@ -93,13 +89,56 @@ func TestEndOfARealProcess(t *testing.T) {
 	}
 }
 
-func dieIn(t *testing.T, dir, how string) {
-	r := start(t, dir)
-	if _, err := crashes.Begin(dir, systemd.BootID(), "1", crashes.None); err != nil {
+func TestCrashWhileLoadingHasItsOwnCause(t *testing.T) {
+	for how, want := range map[string]string{"early index": "index out of range", "early kill": "without recording the cause"} {
+		dir := t.TempDir()
+		crashIn(t, dir, "panic")
+		crashIn(t, dir, how)
+		next := start(t, dir)
+		_, got, _ := strings.Cut(text(next.read(t, control.LogQuery{Previous: true})), "the end of the previous run")
+		if !strings.Contains(got, want) || strings.Contains(got, "panic: (omitted)") {
+			t.Errorf("%s: %s", how, got)
+		}
+		next.Close(nil)
+	}
+}
+
+func TestLogOutlastsTheStopForARollback(t *testing.T) {
+	run := t.TempDir()
+	dir := filepath.Join(run, "muster")
+	crashIn(t, dir, "index")
+	if err := Preserve(dir, func() error { return os.RemoveAll(dir) }); err != nil {
 		t.Fatal(err)
 	}
+	next := start(t, dir)
+	defer next.Close(nil)
+	got := text(next.read(t, control.LogQuery{Previous: true}))
+	if left, _ := os.ReadDir(run); !strings.HasPrefix(got, "last words|") || !strings.Contains(got, "index out of range") ||
+		len(left) != 1 {
+		t.Errorf("%v: %s", left, got)
+	}
+}
+
+// crashIn runs an agent that dies in this way.
+func crashIn(t *testing.T, dir, how string) {
+	t.Helper()
+	child := exec.Command(os.Args[0], "-test.run=^TestEndOfARealProcess$")
+	child.Env = append(os.Environ(), childVariable+"="+dir, "HOW="+how)
+	if out, err := child.CombinedOutput(); err == nil {
+		t.Fatalf("%s: the child has survived: %s", how, out)
+	}
+}
+
+func dieIn(t *testing.T, dir, how string) {
+	r := start(t, dir)
+	how, early := strings.CutPrefix(how, "early ")
+	if !early {
+		if _, err := crashes.Begin(dir, systemd.BootID(), "1", crashes.None); err != nil {
+			t.Fatal(err)
+		}
+	}
 	r.say("last words")
-	for written := ""; written == ""; {
+	for written := ""; written != "last words"; {
 		page, _ := ReadFiles(dir, dir, control.LogQuery{})
 		written = text(page)
 	}

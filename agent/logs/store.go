@@ -56,6 +56,7 @@ func Open(runDir, stateDir string, recent *bugreport.Log) (*Store, error) {
 			last.records = append(last.records, s.before.records...)
 		}
 	}
+	_ = crashes.CatchEarly(runDir) // crashes.Begin reports a directory that takes no files
 	for _, r := range outdated(runs) {
 		s.dir.remove(r.id)
 	}

@@ -61,14 +61,15 @@ func judge(t traces, now record, uptime time.Duration) (Previous, record) {
 	if last.Version == "" || last.Boot != now.Boot {
 		return Previous{Ending: t.ifBooted}, now
 	}
-	p := Previous{Ending: Signal, Output: redact(t.output)}
+	p := printed(t.output)
 	switch {
 	case !t.running:
 		p.Ending = Clean
-	case t.output == "" && now.OOMKills > last.OOMKills:
+	case p.Ending != None:
+	case now.OOMKills > last.OOMKills:
 		p.Ending = Memory
-	case t.output != "" && p.signal() == "":
-		p.Ending = Panic
+	default:
+		p.Ending = Signal
 	}
 	if last.Version != now.Version {
 		return p, now // a version does not answer for the one that was replaced or rolled back
@@ -81,6 +82,18 @@ func judge(t traces, now record, uptime time.Duration) (Previous, record) {
 	}
 	p.Crashes = now.Crashes
 	return p, now
+}
+
+// printed returns the ending that the Go runtime has reported, or None if it has printed nothing.
+func printed(output string) Previous {
+	if output == "" {
+		return Previous{}
+	}
+	p := Previous{Ending: Panic, Output: redact(output)}
+	if p.signal() != "" {
+		p.Ending = Signal
+	}
+	return p
 }
 
 // signal returns the name of the signal that the Go runtime has reported, or "".

@@ -20,6 +20,8 @@ import (
 const (
 	recordFile = "crashes.json"
 	outputFile = "crash.out"
+	// earlyFile takes the place of outputFile until Begin, which needs the state directory and the event log.
+	earlyFile = "crash.early"
 	// oomCounter is the board's counter, because systemd gives each run a new cgroup.
 	oomCounter = "/proc/vmstat"
 	oomRecount = 30 * time.Second
@@ -38,19 +40,28 @@ type Run struct {
 func Begin(runDir, boot, version string, ifBooted Ending) (Run, error) {
 	r := Run{dir: runDir}
 	r.Previous, r.record = r.judge(r.traces(ifBooted), boot, version)
-	return r, errors.Join(r.keep(), r.catchOutput())
+	return r, errors.Join(r.keep(), r.catchOutput(outputFile), r.remove(earlyFile))
 }
+
+// CatchEarly lets [Peek] describe a run that dies before [Begin]. No other agent may be running.
+func CatchEarly(runDir string) error { return Run{dir: runDir}.catchOutput(earlyFile) }
+
+// Files returns the names of the files in the run directory that say how the last run ended.
+func Files() []string { return []string{recordFile, outputFile, earlyFile} }
 
 // Peek returns how the last run died, and changes nothing. No agent may be running. The ending is None if the run has
 // left no trace of a crash, or if the caller may not read it.
 func Peek(runDir, boot string) Previous {
 	r := Run{dir: runDir}
+	if output, early := r.output(earlyFile); early { // the other files describe an earlier run
+		return printed(output)
+	}
 	t := r.traces(None)
 	if t.running && t.record.Version != "" {
 		t.ifBooted = Power
 	}
 	previous, _ := r.judge(t, boot, t.record.Version)
-	if previous.Ending == Clean { // a run that dies before Begin looks the same
+	if previous.Ending == Clean { // a run that dies before it can create a file looks the same
 		return Previous{}
 	}
 	return previous
@@ -61,12 +72,18 @@ func (r Run) traces(ifBooted Ending) traces {
 	if wholefile.ReadSealed(r.path(recordFile), &t.record) != nil {
 		t.record = record{}
 	}
-	if f, err := os.Open(r.path(outputFile)); err == nil {
-		output, _ := io.ReadAll(io.LimitReader(f, 2*maxOutput)) // a part is better than nothing
-		t.running, t.output = true, string(output)
-		f.Close()
-	}
+	t.output, t.running = r.output(outputFile)
 	return t
+}
+
+func (r Run) output(name string) (text string, found bool) {
+	f, err := os.Open(r.path(name))
+	if err != nil {
+		return "", false
+	}
+	defer f.Close()
+	output, _ := io.ReadAll(io.LimitReader(f, 2*maxOutput)) // a part is better than nothing
+	return string(output), true
 }
 
 func (r Run) judge(t traces, boot, version string) (Previous, record) {
@@ -80,8 +97,8 @@ func (r Run) keep() error {
 	return wholefile.WriteSealed(wholefile.Private(), r.path(recordFile), r.record)
 }
 
-func (r Run) catchOutput() error {
-	f, err := os.OpenFile(r.path(outputFile), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+func (r Run) catchOutput(name string) error {
+	f, err := os.OpenFile(r.path(name), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
@@ -90,8 +107,10 @@ func (r Run) catchOutput() error {
 }
 
 // End records a clean stop. It must not be deferred, because deferred calls also run in a panic.
-func (r Run) End() error {
-	if err := os.Remove(r.path(outputFile)); !errors.Is(err, fs.ErrNotExist) {
+func (r Run) End() error { return r.remove(outputFile) }
+
+func (r Run) remove(name string) error {
+	if err := os.Remove(r.path(name)); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil

@@ -20,6 +20,7 @@ const rehearseTimeout = 15 * time.Minute
 type Runner struct {
 	Dir      Dir
 	StateDir string
+	RunDir   string
 	Agent    *control.Client
 	Log      io.Writer
 	// DataEtcd returns the minor version of etcd that the stopped member's data needs; 0 without data.
