@@ -6,6 +6,8 @@ var (
 		"been upgraded")
 	NoLogs = cause("remote/no-logs", "run `agent report`, which includes the recent log of every board\n[or there] or run "+
 		"`journalctl -u muster` on that board")
+	LogsOffline = cause("remote/logs-offline", "run `agent doctor` to find out why, and repeat the command when the board "+
+		"is back\n[if there console] if the board is on but its agent does not start, run `agent logs --previous` on that board")
 	RemoteTooOld = cause("remote/too-old", "use --board to choose a board that has been upgraded\n"+
 		"[if] if all boards run that version, upgrade them to 0.5.0 with the program of that release (see "+
 		"docs/operate/upgrading.md)")

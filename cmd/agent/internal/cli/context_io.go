@@ -63,6 +63,18 @@ func (c contextWriter) Write(p []byte) (written int, err error) {
 	return written, nil
 }
 
+// ReaderHasGone reports whether w is a pipe that nobody reads any more. A write would tell too, but a command that
+// follows something may have nothing to write for hours.
+func ReaderHasGone(w io.Writer) bool {
+	f, ok := w.(*os.File)
+	if !ok {
+		return false
+	}
+	fds := []unix.PollFd{{Fd: int32(f.Fd()), Events: unix.POLLOUT}}
+	_, err := unix.Poll(fds, 0)
+	return err == nil && fds[0].Revents&(unix.POLLERR|unix.POLLHUP) != 0
+}
+
 // awaitReady waits until a file can be read or written, as event says, or until ctx ends.
 func awaitReady(ctx context.Context, f *os.File, event int16) error {
 	fds := []unix.PollFd{{Fd: int32(f.Fd()), Events: event}}

@@ -47,24 +47,25 @@ Secrets, keys and values are replaced by "(omitted)".`,
 			if previous && follow {
 				return exit.Usage("remove one of them", "--previous and --follow cannot be used together")
 			}
-			ctx, stop := cli.UntilSignal(cmd.Context())
-			defer stop()
+			ctx := cmd.Context()
 			board, err := g.boardOfLog(ctx)
 			if err != nil {
 				return err
 			}
 			r := &logReader{Group: g, name: quote.Text(board.Name), query: control.LogQuery{Board: board.ID, Previous: previous}}
-			lines, err := r.read(ctx)
-			if err != nil {
+			switch lines, err := r.read(ctx); {
+			case err != nil && board.ID != "" && !board.Alive:
+				return exit.New(exit.NoAgent, fmt.Errorf("cannot read the log of %s, because that board is offline", r.name),
+					problem.LogsOffline.Remedy().At(board.ID))
+			case err != nil:
 				return err
-			}
-			if format == "json" && !follow {
+			case follow:
+				return r.follow(ctx, lines, format)
+			case format == "json":
 				return g.printLogArray(lines)
+			default:
+				return g.printLog(g.Stdout, lines, format)
 			}
-			if err := g.printLog(lines, format); err != nil || !follow {
-				return err
-			}
-			return r.follow(ctx, format)
 		},
 	}
 	cli.AddOutputFlag(cmd, &format)
@@ -156,17 +157,23 @@ func (r *logReader) hasBoardDirectory() bool {
 	return wholefile.Exists(r.Global.RunDir) || wholefile.Exists(r.Global.StateDir)
 }
 
-// follow prints new lines until the command is interrupted. It waits for a board that does not respond.
-func (r *logReader) follow(ctx context.Context, format string) error {
-	waiting := false
+// follow prints these lines and then new ones, until the command is interrupted or its reader has gone. It waits for a
+// board that does not respond.
+func (r *logReader) follow(ctx context.Context, lines []json.RawMessage, format string) error {
+	ctx, stop := cli.UntilSignal(ctx)
+	defer stop()
+	out, waiting := cli.ContextWriter(ctx, r.Stdout), false
+	var err error
 	for range poll.Every(ctx, time.Second) {
-		lines, err := r.read(ctx)
-		if err := r.printLog(lines, format); err != nil {
-			return err
+		if lines == nil {
+			lines, err = r.read(ctx)
 		}
-		switch {
-		case ctx.Err() != nil:
+		errPrint := r.printLog(out, lines, format)
+		switch lines = nil; {
+		case ctx.Err() != nil, cli.ReaderHasGone(r.Stdout):
 			return nil
+		case errPrint != nil:
+			return errPrint
 		case errors.Is(err, control.ErrRefused), errors.Is(err, remote.ErrSecret), errors.Is(err, fs.ErrPermission):
 			return err
 		case err != nil && !waiting:

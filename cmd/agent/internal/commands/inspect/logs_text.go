@@ -15,7 +15,7 @@ import (
 	"muster/internal/quote"
 )
 
-func (g *Group) printLog(lines []json.RawMessage, format string) error {
+func (g *Group) printLog(to io.Writer, lines []json.RawMessage, format string) error {
 	var text strings.Builder
 	for _, line := range lines {
 		if format == "json" {
@@ -24,7 +24,7 @@ func (g *Group) printLog(lines []json.RawMessage, format string) error {
 			text.WriteString(logText(line, g.Now().Location()))
 		}
 	}
-	_, err := io.WriteString(g.Stdout, text.String())
+	_, err := io.WriteString(to, text.String())
 	return err
 }
 
