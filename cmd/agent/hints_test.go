@@ -54,6 +54,8 @@ var runElsewhere = map[string]struct{ file, words string }{
 		`"--user", "root:secret", "auth", "disable"`},
 	"agent etcdctl user revoke-role %s root": {"integration/scenarios/secrets/access_default_test.go",
 		"agent etcdctl user revoke-role web root"},
+	"agent hostname %s --board BOARD": {"integration/containers/board_action_test.go",
+		`"agent hostname shelf-left --yes --board "`},
 	"agent reboot":      {"integration/containers/rollout_reboot_test.go", `"agent", "reboot")`},
 	"systemctl reboot":  {"integration/containers/power.go", `"systemctl", "reboot")`},
 	"dmesg":             {"integration/emulated/memory_test.go", `Must("dmesg`},

@@ -12,9 +12,10 @@ var (
 	CardDenied = cause("card/denied", "[if] if that is the card, unmount it, and open it in your own file manager to "+
 		"mount it as your user\n[if or] otherwise insert the flashed card, and mount its boot partition")
 	SeveralCards  = cause("card/several", "name one of them with `agent card DIR`")
-	CardNameTaken = cause("card/name-taken", "choose another name\n[if or] if this card is to replace the one in that board, "+
-		"switch the board off first")
-	CardIsOwn = cause("card/own",
+	CardNameTaken = cause("card/name-taken", "choose another name\n[if or mention] if this card is for the same board, "+
+		"prepare it without --name. Once the board has joined, name it with `agent hostname {NAME} --board BOARD`")
+	CardNameOffline = cause("card/name-offline", "[if or] if that board is gone for good, run `agent forget {NAME}` first")
+	CardIsOwn       = cause("card/own",
 		"name the boot partition of a card in a card reader\n"+
 			"[if mention] to add this computer itself to a fleet, use `agent join --profile FILE`")
 	CardIsNoImage = cause("card/no-image",

@@ -17,6 +17,14 @@ func (c Card) nameIn(file string) string {
 	return strings.TrimSpace(string(profiles.Text([]byte(c.text(file)))))
 }
 
+// Name returns the host name that the card gives its board at the next boot, or has given it before. It may be "".
+func (c Card) Name() string {
+	if c.has(nameFile) {
+		return c.nameIn(nameFile)
+	}
+	return c.nameIn(usedNameFile)
+}
+
 // putName keeps a name that the card already has, unless another is wanted.
 func (ch *Changes) putName(name string) {
 	if name != "" {
@@ -28,11 +36,9 @@ func (ch *Changes) putName(name string) {
 
 // describeName returns "" if the card has never named its board.
 func (c Card) describeName() string {
-	name := c.nameIn(nameFile)
-	if !c.has(nameFile) {
-		if name = c.nameIn(usedNameFile); name == "" {
-			return ""
-		}
+	name := c.Name()
+	if name == "" && !c.has(nameFile) {
+		return ""
 	}
 	if _, err := profiles.ExpandHostname(name, "000000"); err != nil {
 		return "Host name: not set, because the name in " + nameFile + " " + quote.Text(err.Error()) + "."

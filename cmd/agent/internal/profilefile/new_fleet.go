@@ -30,6 +30,7 @@ type newFleet struct {
 	Written time.Time `json:"written"`
 	Cards   int       `json:"cards,omitempty"`
 	Terms   string    `json:"terms,omitempty"` // of those cards
+	Names   []string  `json:"names,omitempty"` // the host names that cards have got
 }
 
 // writingTime allows for a coarse file system clock, and for a busy computer.
@@ -92,7 +93,28 @@ func PreparedCards(profile string, p *profiles.Profile) int {
 // CountCard adds one to PreparedCards. It does not change whether the fleet is new.
 func CountCard(profile string, p *profiles.Profile) error {
 	record := newFleet{Secret: p.SecretName(), Cards: PreparedCards(profile, p) + 1, Terms: termsOf(p)}
-	return writeNewFleet(profile, record, IsNewFleet(profile, p))
+	names, isNew := CardNames(profile, p)
+	record.Names = names
+	return writeNewFleet(profile, record, isNew)
+}
+
+// CardNames returns the host names that the cards of a new fleet have got, and [IsNewFleet].
+func CardNames(profile string, p *profiles.Profile) (names []string, isNew bool) {
+	if !IsNewFleet(profile, p) {
+		return nil, false
+	}
+	record, _ := readNewFleet(NewFleetPath(profile), p)
+	return record.Names, true
+}
+
+// KeepCardNames replaces those names. It does nothing unless the fleet is new.
+func KeepCardNames(profile string, p *profiles.Profile, names []string) error {
+	record, ok := readNewFleet(NewFleetPath(profile), p)
+	if !ok || !IsNewFleet(profile, p) {
+		return nil
+	}
+	record.Names = names
+	return writeNewFleet(profile, record, true)
 }
 
 // IsNewFleet reports whether "agent init" made this profile on this computer, and no cluster has been seen since. A

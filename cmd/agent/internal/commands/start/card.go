@@ -42,7 +42,7 @@ gets the running fleet's settings and version. After the loss of all cards,
 prepare new ones in the same way, and then run "agent recover --from FILE".
 
 --name sets the board's host name, instead of the profile's pattern or a name in
-user-data. It is refused if an online board has that name.
+user-data. It is refused if another board of the fleet has that name.
 
 If a board does not join, put its card back into this computer and use --check.`,
 		Example: `  agent card                                  once for each flashed card
@@ -121,11 +121,12 @@ func (g *Group) prepareCard(ctx context.Context, c card.Card, o cardOptions) err
 	if err != nil {
 		return err
 	}
-	nameWarning, err := fleet.CheckName(o.name)
+	plan, err := provision.NewPlan(g.App, provision.Options{Bootstrap: o.bootstrap, Packages: o.packages()}, fleet)
 	if err != nil {
 		return err
 	}
-	plan, err := provision.NewPlan(g.App, provision.Options{Bootstrap: o.bootstrap, Packages: o.packages()}, fleet)
+	name := provision.CardName{Wanted: o.name, Before: c.Name()}
+	nameWarning, err := plan.CheckName(name, fleet)
 	if err != nil {
 		return err
 	}
@@ -171,6 +172,9 @@ func (g *Group) prepareCard(ctx context.Context, c card.Card, o cardOptions) err
 	if err := changes.Apply(ctx); err != nil {
 		return exit.Fail("the card is not ready: "+err.Error(),
 			"check that the card is still inserted, and run the command again. If it fails again, try another card")
+	}
+	if err := plan.RememberName(name); err != nil {
+		g.warnOfCard(err, "the card is not affected, but make sure yourself that no later card gets the same name")
 	}
 	if err := plan.Keep(deb); err != nil {
 		g.warnOfCard(err, "the card is not affected, but the first upgrade will need --from with this package")

@@ -6,6 +6,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -249,4 +250,22 @@ func TestCardNamesItsBoard(t *testing.T) {
 		t.Fatal(err)
 	}
 	d.card(exit.Done, "Host name: shelf-left at an earlier boot", dir, "--check")
+}
+
+func TestCardRefusesTheNameOfAnEarlierCard(t *testing.T) {
+	d := newCardDesk(t)
+	first, second := d.blankCard(), d.blankCard()
+	name := func(code int, words, dir, name string) {
+		t.Helper()
+		d.card(code, words, dir, "--yes", "--package", d.deb, "--name", name)
+	}
+	name(exit.Done, "is ready", first, "left")
+	name(exit.Done, "is ready", first, "left")
+	d.card(exit.Done, "is ready", d.blankCard(), "--yes", "--package", d.deb)
+	name(exit.Refused, "already prepared a card with the name left", second, "left")
+	if files := d.filesOn(second); len(files) != 2 {
+		t.Fatalf("the refusal has changed the card: %v", slices.Collect(maps.Keys(files)))
+	}
+	name(exit.Done, "is ready", first, "right")
+	name(exit.Done, "its first boards will create the cluster", second, "left")
 }
