@@ -98,8 +98,8 @@ func schema() []key {
 				return v.boolean(&p.AcceptDataLoss)
 			}},
 		{name: "owner_keys", kind: "list",
-			help: "The public keys with which this board verifies signed upgrades and reboots. Create a signing key " +
-				"with `agent owner new`. If the list is empty, the board does not accept signed upgrades or reboots.",
+			help: "The public keys with which this board verifies signed upgrades, reboots and commands for one " +
+				"board. Create a signing key with `agent owner new`. If the list is empty, the board accepts none of these.",
 			list: true, accepted: "a minisign public key, which begins with RW (at most 8 keys)", set: addOwnerKey},
 		{name: "hostname", kind: "name",
 			help: "A host name pattern for boards that still have their image's default name, such as `raspberrypi`, " +

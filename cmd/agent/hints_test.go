@@ -40,7 +40,7 @@ var (
 	// asksNothing matches the commands that change the fleet without a question, as their help says.
 	asksNothing = regexp.MustCompile(`^agent (cert (issue|revoke)|access (on|off))|etcdctl .*del\b`)
 	// prefix leaves the command as it is, and only chooses its board and its user.
-	prefix = regexp.MustCompile(`^(ssh BOARD )?(sudo )?`)
+	prefix = regexp.MustCompile(`^(ssh (-t )?BOARD )?(sudo )?`)
 )
 
 // runElsewhere names the test that runs a command, and the words by which it does.

@@ -3,8 +3,8 @@ package problem
 // What a laptop adds to a command for a board's console. It cannot tell whether these ways are open, so each names its
 // conditions, and none loses data.
 var (
-	SignReboot = cause("no-login/reboot", "`agent reboot --all` reboots all boards one at a time. It needs a quorum and "+
-		"your signing key")
+	SignReboot = cause("no-login/reboot", "[there] `agent reboot` restarts the whole board. It needs a quorum and your "+
+		"signing key")
 	PowerCycle = cause("no-login/power", "switch the board off and on, which starts the agent unless its service "+
 		"is disabled")
 	ProfileOnCard = cause("no-login/boot-partition", "put the profile on the SD card's boot partition as muster.yaml "+

@@ -7,7 +7,7 @@ const addOwnerKey = "[chosen] add your public signing key (normally in ~/.config
 var (
 	OwnerKeyMissing  = cause("signed/no-key", addOwnerKey)
 	SignedByStranger = cause("signed/other-key", "[if] sign again with a key that is listed in `owner_keys`: pass "+
-		"--key FILE to the command that signs (rollout sign, upgrade --all or reboot --all). Or "+addOwnerKey)
+		"--key FILE to the command that signs. Or "+addOwnerKey)
 	SignatureBad = cause("signed/signature", "sign and start the upgrade or reboot again")
 	SignedTooNew = cause("signed/newer-format", "sign the upgrade or reboot using the same version of Muster "+
 		"that the boards run")
@@ -47,7 +47,8 @@ var (
 		"[if] if it is permanently offline, run `agent forget {BOARD}`")
 	ActionAmbiguous    = cause("action/ambiguous", "give the board's address with --board")
 	ActionUnknownBoard = cause("action/unknown-board", "run `agent status` to list the boards")
-	ActionNameTaken    = cause("action/name-taken", "choose another name, or rename that board first")
+	ActionNameTaken    = cause("action/name-taken", "choose another name, or rename that board first\n"+
+		"[if] if that board is permanently offline, free its name with `agent forget {BOARD}`")
 	ActionNeedsService = cause("action/no-service", "log in to the board, and use the system's own command")
 	ActionRootSilent   = cause("action/root-silent", "run `systemctl status muster-action.path muster-action` to see why")
 )

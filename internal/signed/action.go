@@ -90,7 +90,7 @@ func SignAction(a Action, key minisign.PrivateKey) (Envelope, error) {
 // VerifyAction checks that one of keys has signed the action, and that it is for this cluster. The caller still has to
 // check its target.
 func VerifyAction(e Envelope, keys []string, cluster string) (Action, error) {
-	if _, err := e.signer(keys, "request"); err != nil {
+	if _, err := e.signer(keys, "request", problem.ActionOutdated); err != nil {
 		return Action{}, err
 	}
 	var a Action
@@ -137,6 +137,9 @@ func (a Action) Changed(now Target) problem.Problem {
 // ActionInboxName is the file in the run directory in which the agent passes an action's [Envelope] to root.
 // muster-action.path watches it.
 const ActionInboxName = "action.json"
+
+// ActionWithdrawnName is the file beside it with the [Envelope] of the action that the operator has withdrawn last.
+const ActionWithdrawnName = "action-withdrawn.json"
 
 // ActionRecordPath is the file of the [ActionRecord], in root's directory beside the agent's run directory. It need not
 // survive a reboot, because no action does.

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"muster/internal/problem"
 	"muster/internal/signed"
 	"muster/internal/signed/signedtest"
 )
@@ -60,6 +61,8 @@ func TestVerifyAction(t *testing.T) {
 	} {
 		if _, err := signed.VerifyAction(e, keys, "lab"); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
+		} else if hint := problem.Of(err).Remedy.String(); strings.Contains(hint, "upgrade") {
+			t.Errorf("the hint for %q is about upgrades: %s", err, hint)
 		}
 	}
 	if _, err := signed.VerifyAction(good, nil, "lab"); err == nil {

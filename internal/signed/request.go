@@ -196,7 +196,7 @@ func (v Verified) Entry() rollout.SignedRequest {
 
 // Verify checks that one of keys has signed the request, and that it is for this cluster. The error has a remedy.
 func Verify(e Envelope, keys []string, cluster string) (Verified, error) {
-	key, err := e.signer(keys, "rollout")
+	key, err := e.signer(keys, "rollout", problem.SignatureBad)
 	if err != nil {
 		return Verified{}, err
 	}
@@ -211,15 +211,16 @@ func Verify(e Envelope, keys []string, cluster string) (Verified, error) {
 	return Verified{o, e, key}, nil
 }
 
-// signer returns the one of keys that has signed the text. what is the text's name in errors.
-func (e Envelope) signer(keys []string, what string) (string, error) {
+// signer returns the one of keys that has signed the text. what is the text's name in errors, and damaged the
+// remedy for a signature that does not fit.
+func (e Envelope) signer(keys []string, what string, damaged *problem.Cause) (string, error) {
 	if len(keys) == 0 {
-		return "", problem.OwnerKeyMissing.Err("this board does not accept signed upgrades or reboots, because its " +
-			"profile has no `owner_keys`")
+		return "", problem.OwnerKeyMissing.Err("this board does not accept signed requests, because its profile " +
+			"has no `owner_keys`")
 	}
 	var signature minisign.Signature
 	if len(e.Text) > maxText || len(e.Signature) > maxSignature || signature.UnmarshalText([]byte(e.Signature)) != nil {
-		return "", problem.SignatureBad.Err("the " + what + "'s signature is malformed")
+		return "", damaged.Err("the " + what + "'s signature is malformed")
 	}
 	refusal := problem.SignedByStranger.Err(fmt.Sprintf("the %s was signed with the key %016X, which is not in "+
 		"this board's `owner_keys`", what, signature.KeyID))
@@ -231,7 +232,7 @@ func (e Envelope) signer(keys []string, what string) (string, error) {
 		if minisign.Verify(key, []byte(e.Text), []byte(e.Signature)) {
 			return text, nil
 		}
-		refusal = problem.SignatureBad.Err("the signature does not match: the " + what + " was damaged or changed " +
+		refusal = damaged.Err("the signature does not match: the " + what + " was damaged or changed " +
 			"after it was signed")
 	}
 	return "", refusal

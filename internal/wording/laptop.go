@@ -46,11 +46,12 @@ func (r Reader) command(step problem.Step) string {
 }
 
 // ssh begins a login to a board. Without the jump host, the board's address would mean one on the reader's own network.
+// Without a terminal, sudo could not ask for a password, nor the command for confirmation.
 func (r Reader) ssh() string {
 	if r.Via == "" {
-		return "ssh "
+		return "ssh -t "
 	}
-	return "ssh -J " + r.Via + " "
+	return "ssh -t -J " + r.Via + " "
 }
 
 // Remote adds the flags that lead a command to the fleet, and to the named board unless that is "".
@@ -92,17 +93,17 @@ func (r Reader) loginNote(steps []problem.Step) string {
 	}
 	note := "needs a login on " + strings.Join(boards, " and ")
 	if way := r.withoutLogin(steps[0]); way.Cause != "" {
-		note += ". If you cannot log in, " + r.Hearing("").Remedy(way)
+		note += ". If you cannot log in, " + r.Hearing("").Remedy(way.At(boards...))
 	}
 	return note
 }
 
-// withoutLogin returns what does the job of a step, if anything does so safely. leave and claim decide about data that
-// no quorum may have, and "service restart --now" is for a board that the cluster cannot spare.
+// withoutLogin returns what does the job of a step, if anything does so safely. "service restart --now" is for a board
+// that the cluster cannot spare.
 func (r Reader) withoutLogin(step problem.Step) problem.Remedy {
 	switch c := problem.ParseCommand(step.Command); {
 	case step.Has(problem.Console):
-	case step.Command == "agent reboot", step.Command == "agent service restart":
+	case step.Command == "agent service restart":
 		return problem.SignReboot.Remedy()
 	case step.Command == "agent service start":
 		return problem.PowerCycle.Remedy()

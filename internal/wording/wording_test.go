@@ -49,12 +49,12 @@ func TestCommandsWorkOnALaptop(t *testing.T) {
 		"`agent yield`":                     "`agent yield --profile lab.yaml --board pi-1`",
 		"[there] `agent leave`":             "`agent leave --profile lab.yaml --board pi-2`",
 		"[chosen] `agent yield`":            "`agent yield --profile lab.yaml --board BOARD`",
-		"`agent reboot --poweroff`":         "`ssh 10.0.0.1 sudo agent reboot --poweroff`",
-		"`dmesg`":                           "`ssh 10.0.0.1 sudo dmesg`",
-		"`journalctl --vacuum-size=50M`":    "`ssh 10.0.0.1 sudo journalctl --vacuum-size=50M`",
-		"`agent join --profile FILE`":       "`ssh 10.0.0.1 sudo agent join --profile FILE`",
-		"`agent profile apply /etc/p.yaml`": "`ssh 10.0.0.1 sudo agent profile apply /etc/p.yaml`",
-		"`agent restore --after 7 0003-a`":  "`ssh 10.0.0.1 sudo agent restore --after 7 0003-a`",
+		"`agent reboot --poweroff`":         "`ssh -t 10.0.0.1 sudo agent reboot --poweroff`",
+		"`dmesg`":                           "`ssh -t 10.0.0.1 sudo dmesg`",
+		"`journalctl --vacuum-size=50M`":    "`ssh -t 10.0.0.1 sudo journalctl --vacuum-size=50M`",
+		"`agent join --profile FILE`":       "`ssh -t 10.0.0.1 sudo agent join --profile FILE`",
+		"`agent profile apply /etc/p.yaml`": "`ssh -t 10.0.0.1 sudo agent profile apply /etc/p.yaml`",
+		"`agent restore --after 7 0003-a`":  "`ssh -t 10.0.0.1 sudo agent restore --after 7 0003-a`",
 	} {
 		got, _, noted := strings.Cut(testWording.Remedy(problem.Hint(step).At("2")), " (needs a login on ")
 		if got != want || noted != strings.Contains(want, "`ssh ") {
@@ -73,10 +73,10 @@ func TestLines(t *testing.T) {
 		{problem.Ping.Remedy("pi-2", "10.0.0.3").At("2"),
 			[]Line{{"on pi-2:  ", "ping -c 3 10.0.0.3"}, {"needs a login on pi-2", ""}}},
 		{problem.Hint("if unused:  agent cert revoke web"), []Line{{"if unused:  ", "agent cert revoke --profile lab.yaml web"}}},
-		{problem.Hint("[there] `agent eject`").At("2"), []Line{{"`ssh 10.0.0.2 sudo agent eject` (needs a login on pi-2)", ""}}},
-		{problem.Hint("[there] `agent eject`").At("9"), []Line{{"`ssh BOARD sudo agent eject` (needs a login on BOARD)", ""}}},
+		{problem.Hint("[there] `agent eject`").At("2"), []Line{{"`ssh -t 10.0.0.2 sudo agent eject` (needs a login on pi-2)", ""}}},
+		{problem.Hint("[there] `agent eject`").At("9"), []Line{{"`ssh -t BOARD sudo agent eject` (needs a login on BOARD)", ""}}},
 		{problem.Hint("[there] `agent eject`").At("1", "2"),
-			[]Line{{"`ssh BOARD sudo agent eject` (needs a login on pi-1 and pi-2)", ""}}},
+			[]Line{{"`ssh -t BOARD sudo agent eject` (needs a login on pi-1 and pi-2)", ""}}},
 		{problem.Hint("`agent forget {NAME}`", "'this board'"), []Line{{"`agent forget --profile lab.yaml 'this board'`", ""}}},
 		{problem.Note("`agent yield` \x1b"), []Line{{"`agent yield` \\x1b", ""}}},
 	} {
@@ -95,7 +95,7 @@ func TestAHintNamesATwinByItsAddress(t *testing.T) {
 }
 
 func TestHintsNameTheWayWithoutALogin(t *testing.T) {
-	const reboot, card = "`agent reboot --profile lab.yaml --all`", "`agent card --profile lab.yaml`"
+	const reboot, card = "`agent reboot --profile lab.yaml --board pi-1`", "`agent card --profile lab.yaml`"
 	usual := func(k *problem.Kind) problem.Remedy { return k.Found("a fault").Remedy }
 	for way, remedies := range map[string][]problem.Remedy{
 		reboot: {usual(problem.OtherVersionInstalled)},
@@ -134,7 +134,7 @@ func TestCommandsGoThroughTheSSHHost(t *testing.T) {
 	r.Via, r.ViaFlag = "pi@shop", "pi@shop"
 	for command, want := range map[string]string{
 		"agent doctor":        `"agent doctor --profile lab.yaml --via pi@shop"`,
-		"agent service start": `"ssh -J pi@shop 10.0.0.1 sudo agent service start"`,
+		"agent service start": `"ssh -t -J pi@shop 10.0.0.1 sudo agent service start"`,
 	} {
 		if got := r.Quoted(command); got != want {
 			t.Errorf("got %s\nwant %s", got, want)

@@ -40,7 +40,7 @@ func TestLaptop_OneBoard(t *testing.T) {
 	f.Await("the copy is blocked", f.Pick(4), outside.HoldsIn("clone"))
 	o.Says("agent status --profile lab.yaml", 0, copied.Address())
 	o.types("agent yield --yes --key missing.key $P --board "+copied.Address(), 2,
-		"ssh "+copied.Address()+" sudo agent yield")
+		"ssh -t "+copied.Address()+" sudo agent yield")
 	o.types("agent yield"+sign+"nobody", 5, `cannot find a board named "nobody"`)
 	o.types("agent reboot"+sign+copied.Address(), 5, "does not run as a service")
 	o.types("agent yield"+sign+copied.Address(), 0, "Moved the data to the archive")

@@ -21,7 +21,7 @@ func NeedsOf(cmd *cobra.Command, args []string) (problem.Needs, error) {
 		return problem.RemoteVerbs["rollout start"], nil
 	case flags.Changed("from-profile"), command == "reboot" && (len(args) > 0 || flags.Changed("poweroff") ||
 		flags.Changed("if-required")):
-		return problem.Needs{}, errNotRemote(command)
+		return problem.Needs{}, errNotRemote(command + localForm(cmd, args))
 	case slices.Contains(problem.SignedVerbs, command) && !flags.Changed("board"):
 		hint := "name the board with --board"
 		if cli.ChangesBoards(command) {
@@ -45,6 +45,19 @@ func NeedsOf(cmd *cobra.Command, args []string) (problem.Needs, error) {
 		return problem.Needs{Bound: flags.Lookup("for").Value.String() == "place"}, nil
 	}
 	return problem.RemoteVerbs[command], nil
+}
+
+// localForm returns the arguments that a laptop cannot sign. Without them, a hint would run another command.
+func localForm(cmd *cobra.Command, args []string) (form string) {
+	for _, flag := range []string{"from-profile", "if-required", "poweroff"} {
+		if cmd.Flags().Changed(flag) {
+			form += " --" + flag
+		}
+	}
+	if len(args) > 0 {
+		form += " -- COMMAND"
+	}
+	return form
 }
 
 // namesStored reports whether a command line names a snapshot or an interrupted operation that one board has stored.
@@ -93,7 +106,7 @@ func errNoBoard(cmd *cobra.Command) error {
 
 // consoleHint sends a command to a board, unless --all does its job without a login.
 func consoleHint(command string) string {
-	hint := fmt.Sprintf(`run it on the board: "ssh BOARD sudo agent %s"`, command)
+	hint := fmt.Sprintf(`run it on the board: "ssh -t BOARD sudo agent %s"`, command)
 	if cli.ChangesBoards(command) {
 		return cli.AllHint(command) + ". For a single board, " + hint
 	}

@@ -117,7 +117,7 @@ func TestEventsShowTheirSteps(t *testing.T) {
 		if err := (&Group{App: cli.New(nil, nil, &out, &out)}).printEventOf(laptop, "", e); err != nil {
 			t.Fatal(err)
 		}
-		if got := out.String(); !strings.Contains(got, "ssh 10.0.0.2 sudo "+step.Command) ||
+		if got := out.String(); !strings.Contains(got, "ssh -t 10.0.0.2 sudo "+step.Command) ||
 			strings.Count(got, step.Command) != 1 {
 			t.Errorf("%s: want the command once, for pi-2; got %s", e.Kind, got)
 		}

@@ -3,6 +3,7 @@ package service
 import (
 	"context"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -57,6 +58,10 @@ A name that another board of the fleet has is then refused (exit code 5).`,
 	return cmd
 }
 
+// namePatience is how long the agent gets to notice its new name, which the next command may use. An agent that was
+// started with --name never does.
+const namePatience = 10 * time.Second
+
 // renameFromLaptop sets the host name of the board of --board.
 func (g *Group) renameFromLaptop(ctx context.Context, o cli.OperationOptions, key ownerkey.Options, chosen string) error {
 	if err := g.CheckOperation(o); err != nil {
@@ -73,11 +78,16 @@ func (g *Group) renameFromLaptop(ctx context.Context, o cli.OperationOptions, ke
 	}
 	for _, b := range before.Boards {
 		if b.ID != before.Board.ID && strings.EqualFold(b.Name, name) {
-			return exit.Refuse("another board of the fleet is already named "+name, problem.ActionNameTaken.Remedy())
+			return exit.Refuse("another board of the fleet is already named "+name, problem.ActionNameTaken.Remedy(b.Name))
 		}
 	}
-	if err := r.Perform(ctx, o.Yes, "This board will be renamed to "+name+".", o.Timeout,
-		func(now control.ActionState) bool { return now.Root.Ended }); err != nil {
+	var renamed time.Time
+	if err := r.Perform(ctx, o.Yes, "This board will be renamed to "+name+".", o.Timeout, func(now control.ActionState) bool {
+		if now.Root.Ended && renamed.IsZero() {
+			renamed = time.Now()
+		}
+		return now.Root.Ended && (strings.EqualFold(now.Status.Board.Name, name) || time.Since(renamed) > namePatience)
+	}); err != nil {
 		return err
 	}
 	return r.Say("This board is now named " + name)
