@@ -133,10 +133,15 @@ func tryTwoBoards(t *testing.T, s Suite) {
 			_, err := try(ctx, standby, "agent", "recover", "--check", "--from", snapshot, "--gone", voter.Hostname())
 			return err
 		})
-		for _, o := range sectionCommands(t, page, "When the voter is lost") {
-			t.Log(must(t, standby, "sh", "-c",
-				strings.NewReplacer("SNAPSHOT", snapshot, "BOARD", voter.Hostname()).Replace(o.command)))
+		// With --profile, a board acts as a laptop.
+		types := func(on *Board, section string) {
+			for _, o := range sectionCommands(t, page, section) {
+				t.Log(must(t, on, "env", "HOME=/root", "sh", "-c", strings.NewReplacer("SNAPSHOT", snapshot, "BOARD",
+					voter.Hostname(), "STANDBY", standby.Address(), "ADDRESS", voter.Address()).Replace(o.command)+
+					" --profile /root/lab.yaml"))
+			}
 		}
+		types(standby, "When the voter is lost")
 		must(t, standby, "agent", "etcdctl", "put", "after-"+card, "kept")
 		if card == "new" {
 			voter.Wipe()
@@ -145,7 +150,7 @@ func tryTwoBoards(t *testing.T, s Suite) {
 		voter.PowerOn()
 		if card == "old" {
 			await(t, "it reports two clusters", []*Board{voter}, outside.InState("two-clusters"))
-			typeSection(t, f, page, "If the old card returns", voter)
+			types(all[0], "If the old card returns") // it has the signing key
 		}
 		voter, standby = standby, voter
 		awaitPlaces(t, "the "+card+" card stands by", 1, all...)

@@ -17,9 +17,9 @@ func tryProxyRecipe(t *testing.T, s Suite) {
 	all, machine := f.Boards()[:3], f.Board(4)
 	joinAll(t, all, newProfile(t, all[0], "--cluster", "lab", "--boards", "3"))
 	for _, o := range recipeCommands(t, proxyRecipe) {
-		// The boards have no sshd, so the test carries the output over.
-		if line, ok := strings.CutPrefix(o.command, "ssh pi@pi-1 sudo "); ok {
-			there, here, _ := strings.Cut(line, " | ")
+		// A board stands in for the laptop. The machine has no sshd, so the test carries the output over.
+		if there, here, ok := strings.Cut(o.command, " | ssh root@web-1 "); ok {
+			there += " --profile /etc/muster/profile.yaml"
 			machine.WriteFile("/root/output", []byte(must(t, all[0], "sh", "-c", there+" | base64")), 0o600)
 			o.command = "base64 -d output | " + here
 		}
