@@ -84,8 +84,9 @@ func (g *Group) leaveFromLaptop(ctx context.Context, o boardOptions) error {
 		text = fmt.Sprintf("This board has left the fleet, but is still listed: %s. Run %s later.",
 			problem.Of(err).Fault, later)
 	}
+	// A rotation would hand the new secret to that card. The ID works after the name is forgotten.
 	return r.Say(text + "\nIts SD card still holds the fleet's secret. Erase the card before you give it away, or " +
-		"change the secret with " + g.Reader().Quoted("agent rotate") + ".")
+		"lock it out with " + g.Reader().Quoted("agent expel "+r.Before.Target.Board) + ".")
 }
 
 // forgetPatience allows for the agent's stop, and for gossip to notice it.
