@@ -27,6 +27,8 @@ type ActionState struct {
 type ActionRequest struct {
 	Board  BoardRef        `json:"board"`
 	Signed signed.Envelope `json:"signed"`
+	// Withdraw takes the action back. That stops a reboot which is still waiting, and the outcome tells whether it did.
+	Withdraw bool `json:"withdraw,omitempty"`
 }
 
 // Actor is an Agent that accepts signed actions for one board. It forwards what concerns another board.

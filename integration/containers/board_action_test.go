@@ -36,19 +36,27 @@ func TestOneBoardFromALaptop(t *testing.T) {
 	}
 
 	refuses("agent hostname "+nameOf(voter)+" --yes --board "+nameOf(standby), "already named")
-	o.runsCommand("agent hostname shelf-left --yes --board " + nameOf(standby))
+	o.runsCommand("agent hostname shelf-left --yes --board " + nameOf(standby) +
+		"; agent status --board " + standby.Address() + " | grep shelf-left")
 	if got := nameOf(standby); got != "shelf-left" {
 		t.Fatalf("the host name is %s", got)
 	}
 	awaitShell(t, voter, "agent status | grep shelf-left")
 
 	boot := standby.Boot()
+	finishDpkg := startDpkg(t, standby)
+	o.runsCommand(`agent reboot --yes --board shelf-left >out 2>&1 &
+		until grep -q Waiting out; do kill -0 $!; sleep 0.1; done
+		kill -INT $!; wait $! || true; cat out; grep -q 'shelf-left will not reboot' out`)
+	awaitShell(t, standby, "! systemctl is-active muster-action")
+	finishDpkg()
 	o.runsCommand("agent reboot --yes --timeout 2m --board shelf-left")
 	standby.must(standby.AwaitReboot(boot, upgradeLimit))
 
 	refuses("agent leave --yes --board "+nameOf(voter), "only")
 	must(t, voter, "systemctl", "is-enabled", "muster")
-	o.runsCommand("agent leave --yes --board shelf-left | tee /dev/stderr | grep 'no longer listed'")
+	o.runsCommand("agent leave --yes --board shelf-left >left; cat left; grep 'no longer listed' left")
 	must(t, standby, "sh", "-c", "! systemctl is-enabled muster && ! systemctl is-active muster")
 	o.runsCommand("agent status >status; ! grep shelf-left status")
+	o.runsCommand(`$(grep -o 'agent expel [0-9a-f]*' left) --yes`)
 }

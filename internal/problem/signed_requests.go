@@ -42,9 +42,12 @@ var (
 var (
 	ActionOutdated = cause("action/outdated", "nothing was changed. Run the command again")
 	ActionTooNew   = cause("action/newer-format", "use the same version of Muster on this computer as on the board")
+	ActionTooOld   = cause("action/old-board", "upgrade the fleet with `agent upgrade FILE.deb --all`, and try again")
 	ActionBusy     = cause("action/busy", "wait until it has finished. `agent rollout` shows what a reboot is waiting for")
 	ActionOffline  = cause("action/offline", "[power] switch that board on\n"+
 		"[if] if it is permanently offline, run `agent forget {BOARD}`")
+	ActionMayReboot = cause("action/may-reboot", "run `agent rollout` to see whether the reboot is still waiting\n"+
+		"[if] to stop it, along with any other rollout, run `agent rollout cancel`")
 	ActionAmbiguous    = cause("action/ambiguous", "give the board's address with --board")
 	ActionUnknownBoard = cause("action/unknown-board", "run `agent status` to list the boards")
 	ActionNameTaken    = cause("action/name-taken", "choose another name, or rename that board first\n"+

@@ -77,8 +77,9 @@ func (s *Server) ownActionState(ctx context.Context) (control.ActionState, error
 	return out, err
 }
 
-// actHere verifies an action against the profile file, which the fleet's settings cannot change, and starts it.
-func (s *Server) actHere(ctx context.Context, e signed.Envelope) error {
+// actHere verifies an action against the profile file, which the fleet's settings cannot change, and starts or
+// withdraws it.
+func (s *Server) actHere(ctx context.Context, e signed.Envelope, withdraw bool) error {
 	v, err := s.inFleet()
 	if err != nil {
 		return err
@@ -91,6 +92,9 @@ func (s *Server) actHere(ctx context.Context, e signed.Envelope) error {
 	// A refusal also uses the nonce up. Otherwise a copy could be sent again when the board would accept it.
 	now := TargetOf(v.GossipID, v.State)
 	now.Boot, now.Nonce = s.Host.Boot, s.nonce.use(a.Target.Nonce)
+	if withdraw { // without the nonce, the action also fails if it is still on its way
+		return wholefile.WriteSealed(wholefile.Private(), filepath.Join(s.Host.RunDir, signed.ActionWithdrawnName), e)
+	}
 	if err := a.Refusal(now).Err(); err != nil {
 		return err
 	}

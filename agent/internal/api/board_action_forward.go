@@ -24,11 +24,15 @@ import (
 // How long a board waits for another one's state, and for it to accept an action.
 const actionStateTimeout, actionTimeout = bugReportTimeout, rootPatience + bugReportTimeout
 
+// lastWithoutActions is the release that ignores an actionMessage.
+const lastWithoutActions = "0.5.0"
+
 // actionMessage forwards a signed action to its board, or without one asks for that board's state.
 type actionMessage struct {
-	Number uint64           `json:"number"`
-	Board  control.BoardRef `json:"board,omitzero"`
-	Signed *signed.Envelope `json:"signed,omitempty"`
+	Number   uint64           `json:"number"`
+	Board    control.BoardRef `json:"board,omitzero"`
+	Signed   *signed.Envelope `json:"signed,omitempty"`
+	Withdraw bool             `json:"withdraw,omitempty"`
 
 	Answer  bool            `json:"answer,omitempty"`
 	State   []byte          `json:"state,omitempty"` // compressed JSON, because it grows with the fleet
@@ -68,9 +72,9 @@ func (s *Server) Act(ctx context.Context, r control.ActionRequest) error {
 		return err
 	}
 	if v.isSelf(r.Board) {
-		return s.actHere(ctx, r.Signed)
+		return s.actHere(ctx, r.Signed, r.Withdraw)
 	}
-	_, err = s.forwardAction(ctx, v, actionMessage{Board: r.Board, Signed: &r.Signed}, actionTimeout)
+	_, err = s.forwardAction(ctx, v, actionMessage{Board: r.Board, Signed: &r.Signed, Withdraw: r.Withdraw}, actionTimeout)
 	return err
 }
 
@@ -95,14 +99,18 @@ func (s *Server) forwardAction(ctx context.Context, v *View, m actionMessage, li
 		return m, fmt.Errorf("%s is offline", cmp.Or(names[m.Board.ID], m.Board.ID))
 	}
 	to := v.State.Peers[i]
+	// Builds from the source all have the version of the release before them.
+	if to.Version == lastWithoutActions && to.Version != v.Version {
+		return m, problem.ActionTooOld.Refuses(fmt.Sprintf("%s runs Muster %s, which does not accept signed commands "+
+			"for one board", names[to.ID], to.Version)).Err()
+	}
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	m.Number = rand.Uint64()
 	answer, err := peer.Call(ctx, s.router, to.ID, boardActions, m)
 	switch {
 	case err != nil:
-		return m, fmt.Errorf("cannot forward the request to %s, which runs version %s (0.5.0 ignores such requests): %w",
-			names[to.ID], to.Version, err)
+		return m, fmt.Errorf("cannot forward the request to %s: %w", names[to.ID], err)
 	case answer.Refused != nil:
 		return m, answer.Refused.Refusal(quote.Printable(answer.Failure)).On(to.ID).Err()
 	case answer.Failure != "":
@@ -134,7 +142,7 @@ func (s *Server) answerAction(ctx context.Context, m actionMessage) (compressedS
 		return nil, fmt.Errorf("the request for %s has reached another board with the same ID. Send it from a "+
 			"computer that can connect to that address", m.Board.Address)
 	case m.Signed != nil:
-		return nil, s.actHere(ctx, *m.Signed)
+		return nil, s.actHere(ctx, *m.Signed, m.Withdraw)
 	}
 	state, err := s.ownActionState(ctx)
 	if err != nil {

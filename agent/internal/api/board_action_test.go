@@ -1,6 +1,7 @@
 package api
 
 import (
+	"errors"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"muster/internal/problem"
 	"muster/internal/signed"
 	"muster/internal/signed/signedtest"
+	"muster/internal/wholefile"
 	"muster/profiles"
 )
 
@@ -49,6 +51,38 @@ func TestAct_ASignatureCountsOnce(t *testing.T) {
 		err := s.Act(t.Context(), control.ActionRequest{Board: control.BoardRef{ID: c.board}, Signed: c.e})
 		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Fatalf("got %v, want %q", err, c.want)
+		}
+	}
+}
+
+func TestAct_AWithdrawalOvertakesItsAction(t *testing.T) {
+	owner, s := signedtest.NewOwner(t), NewServer(new(peer.Router))
+	s.Host = Host{RunDir: t.TempDir(), Service: true}
+	p := &profiles.Profile{Cluster: "lab", OwnerKeys: []string{owner.Public}}
+	s.Publish(&View{File: p, Profile: p, GossipID: "a", Backups: new(backup.Service)})
+	reboot := signed.Action{Verb: signed.Reboot, Cluster: "lab", Target: signed.Target{Board: "a", Nonce: s.nonce.current()}}
+	good := owner.SignAction(reboot)
+	for _, e := range []signed.Envelope{good, signedtest.NewOwner(t).SignAction(reboot)} {
+		if err := s.Act(t.Context(), control.ActionRequest{Signed: e, Withdraw: true}); (err == nil) != (e == good) {
+			t.Fatalf("with the operator's signature: %v, error: %v", e == good, err)
+		}
+	}
+	var withdrawn signed.Envelope
+	if err := wholefile.ReadSealed(filepath.Join(s.Host.RunDir, signed.ActionWithdrawnName), &withdrawn); withdrawn != good {
+		t.Errorf("root would find %v, %v", withdrawn, err)
+	}
+	if err := s.Act(t.Context(), control.ActionRequest{Signed: good}); !errors.Is(err, control.ErrRefused) {
+		t.Errorf("the withdrawn action: %v", err)
+	}
+}
+
+func TestActionState_RefusesToAskABoardThatWouldNotAnswer(t *testing.T) {
+	for own, want := range map[string]string{"0.6.0": "pi-2 runs Muster 0.5.0", "0.5.0": "cannot forward"} {
+		s, v := NewServer(new(peer.Router)), &View{Version: own, GossipID: "a"}
+		v.State.Peers = []bootstrap.Peer{{ID: "b", Name: "pi-2", Alive: true, Version: "0.5.0"}}
+		s.Publish(v)
+		if _, err := s.ActionState(t.Context(), control.BoardRef{ID: "b"}); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("from %s: got %v, want %q", own, err, want)
 		}
 	}
 }

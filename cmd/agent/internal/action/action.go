@@ -3,8 +3,8 @@
 package action
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,11 +14,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"muster/agent/control"
+	"muster/bootstrap"
 	"muster/cmd/agent/internal/cli"
 	"muster/cmd/agent/internal/exit"
 	"muster/cmd/agent/internal/output"
 	"muster/cmd/agent/internal/ownerkey"
-	"muster/cmd/agent/internal/poll"
 	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/internal/signed"
@@ -50,7 +50,7 @@ type Request struct {
 	action signed.Action
 	board  control.BoardRef
 	key    ownerkey.File
-	id     string // once it is signed
+	signed signed.Envelope
 }
 
 // Prepare finds the board of --board, and refuses an action that it could not accept. It completes a's cluster and
@@ -67,12 +67,12 @@ func Prepare(ctx context.Context, app *cli.App, key ownerkey.Options, a signed.A
 	}
 	r.Before, err = app.Client().ActionState(ctx, r.board)
 	switch {
-	case problem.Refused(err).Remedy.Cause == problem.RemoteNoChanges.Code:
-		return nil, r.orLogIn(exit.Refuse("the board that answered runs Muster 0.5.0, which does not accept signed "+
-			"commands for one board", problem.Note("upgrade the fleet")))
 	case err != nil && !board.Alive:
 		return nil, exit.New(exit.NoAgent, fmt.Errorf("%s is offline, so nothing was sent", board.Name),
 			problem.ActionOffline.Remedy(board.Name))
+	case problem.Refused(err).Remedy.Cause == problem.RemoteNoChanges.Code:
+		return nil, r.orLogIn(exit.Refuse(app.Laptop.Fleet.Boards()[0].Name+" runs Muster 0.5.0, which does not accept "+
+			"signed commands for one board", problem.ActionTooOld.Remedy()))
 	case err != nil:
 		return nil, r.orLogIn(err)
 	case len(r.Before.Keys) == 0:
@@ -88,7 +88,7 @@ func Prepare(ctx context.Context, app *cli.App, key ownerkey.Options, a signed.A
 	// A board must not choose which cluster a laptop signs for.
 	r.action.Cluster, r.action.Target = app.Laptop.Profile.Cluster, r.Before.Target
 	r.board.ID = r.Before.Target.Board
-	if !byAddress {
+	if !byAddress && r.Before.Status.Board.State != string(bootstrap.Twin) { // a twin's directory omits the other one
 		r.board.Address = "" // it may change at a reboot
 	}
 	return r, nil
@@ -111,7 +111,7 @@ func (r *Request) orLogIn(err error) error {
 
 // Perform asks for confirmation, sends the action, and shows its progress until done reports true. The question comes
 // before the signature, because any board that has seen the signature could pass it on. done also gets the outcome of
-// root's command, which is zero until root has started it. A limit of 0 is none.
+// root's command, which is zero until root has started it.
 func (r *Request) Perform(ctx context.Context, yes bool, question string, limit time.Duration,
 	done func(control.ActionState) bool) error {
 	announce, err := r.app.ConfirmOperation(ctx, yes, r.Words(question))
@@ -126,85 +126,24 @@ func (r *Request) Perform(ctx context.Context, yes bool, question string, limit 
 		return r.orLogIn(exit.Refuse("your signing key is not in this board's `owner_keys`",
 			problem.Note("name another key with --key")))
 	}
-	envelope, err := signed.SignAction(r.action, key)
-	if err != nil {
+	if r.signed, err = signed.SignAction(r.action, key); err != nil {
 		return err
 	}
-	r.id = envelope.ID()
-	ctx, stop := cli.UntilSignal(ctx)
+	running, stop := cli.UntilSignal(ctx)
 	defer stop()
-	if err := r.app.Client().Act(ctx, control.ActionRequest{Board: r.board, Signed: envelope}); err != nil {
-		return cli.NotAccepted(err)
+	if err = r.app.Client().Act(running, control.ActionRequest{Board: r.board, Signed: r.signed}); err != nil {
+		// A refusal is the named board's, so it goes without the name of a board that has passed it on.
+		err = cli.NotAccepted(cmp.Or(problem.Refused(err).Err(), err))
+	} else {
+		announce()
+		r.app.Laptop.Fleet.ExpectRestarts()
+		err = r.follow(running, limit, done)
 	}
-	announce()
-	r.app.Laptop.Fleet.ExpectRestarts()
-	return r.follow(ctx, limit, done)
-}
-
-// pollEvery is modest, because each look makes the board query the cluster.
-const pollEvery = 300 * time.Millisecond
-
-// rootsLastWords lets root report its own timeout, which says more than this computer's.
-const rootsLastWords = 3 * time.Second
-
-func (r *Request) follow(ctx context.Context, limit time.Duration, done func(control.ActionState) bool) error {
-	waiting := ctx
-	if limit > 0 {
-		var cancel func()
-		waiting, cancel = context.WithTimeout(ctx, limit+rootsLastWords)
-		defer cancel()
+	if err != nil && running.Err() != nil && r.action.Verb == signed.Reboot {
+		stop() // a second signal ends the command at once
+		return r.withdraw(context.WithoutCancel(ctx))
 	}
-	say, shown, last := r.app.ProgressLines(), "", ""
-	for range poll.Every(waiting, pollEvery) {
-		now, err := r.app.Client().ActionState(waiting, r.board)
-		if err != nil {
-			if r.action.Verb == signed.Leave && r.listedAsLeft(waiting) {
-				return nil
-			}
-			if waiting.Err() == nil {
-				last = "this board is not reachable"
-			}
-			continue
-		}
-		if now.Root.ID != r.id {
-			now.Root = signed.Outcome{}
-		}
-		if root := now.Root; root.Code != exit.Done {
-			return exit.New(root.Code, errors.New(root.Error), problem.Remedy{Steps: root.Hint.From(r.board.ID)})
-		}
-		if done(now) {
-			return nil
-		}
-		last = output.WaitText(now.Status)
-		if line := r.progress(now); line != shown && line != "" {
-			shown = line
-			say(line)
-		}
-	}
-	hint := problem.Hint(`the board has accepted the request, and may still complete it. Run "agent status" to see ` +
-		"the result")
-	if ctx.Err() != nil {
-		return exit.Fail("interrupted", hint)
-	}
-	return exit.New(exit.Timeout, fmt.Errorf("timed out after %v: %s", limit, last), hint)
-}
-
-func (r *Request) progress(now control.ActionState) string {
-	switch {
-	case r.action.Verb == signed.Reboot || r.action.Verb == signed.Hostname:
-		return now.Root.Progress
-	case now.Status.Board.Why == r.Before.Status.Board.Why:
-		return ""
-	}
-	return r.app.OperationProgress(now.Status)
-}
-
-// listedAsLeft asks the other boards, because the agent of a board that has left is stopped.
-func (r *Request) listedAsLeft(ctx context.Context) bool {
-	s, err := r.app.Client().Status(ctx)
-	return err == nil && slices.ContainsFunc(s.Boards, func(b control.BoardSeen) bool {
-		return b.ID == r.board.ID && b.Left
-	})
+	return err
 }
 
 // Words puts the board's name into a text of the local command.

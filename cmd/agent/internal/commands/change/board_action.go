@@ -1,8 +1,10 @@
 package change
 
 import (
+	"cmp"
 	"context"
 	"io"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -18,9 +20,13 @@ import (
 	"muster/systemd"
 )
 
+// signedRebootLimit is the default of --timeout for one board. A laptop that is switched off or loses its network cannot
+// withdraw the request, and the board must not reboot days later.
+const signedRebootLimit = 10 * time.Minute
+
 // rebootFromLaptop reboots the board of --board, and waits until it is back.
 func (g *Group) rebootFromLaptop(ctx context.Context, o allOptions) error {
-	limit := o.start.timeout
+	limit := cmp.Or(o.start.timeout, signedRebootLimit)
 	if limit < 0 {
 		return cli.BadTimeout(limit)
 	}

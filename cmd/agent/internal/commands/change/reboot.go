@@ -28,6 +28,7 @@ signed with your key from "agent init".
 
 With --board on a laptop, signs a reboot of that one board, and waits until it
 is back. The board takes the rollout lock first, as for the local command.
+Ctrl-C withdraws a reboot that is still waiting, and so does --timeout.
 
 Otherwise, reboots the board on which it runs. It needs root, and does not
 ask for confirmation. It waits for the fleet's rollout lock and for a running
@@ -71,7 +72,7 @@ does nothing and exits with code 0. muster-reboot.timer runs this command every
 	f.BoolVar(&o.IfRequired, "if-required", false, "reboot only if the system needs it and the profile allows it now")
 	f.BoolVar(&o.Poweroff, "poweroff", false, "power the board off instead")
 	f.DurationVar(&o.Timeout, "timeout", 0, "how long to wait for the rollout lock, or with --all or --board "+
-		"for the boards to be back (default: no limit)")
+		"for the boards to be back (default: 10m with --board, else no limit)")
 	fleet.add(cmd)
 	onlyWithAll := cmd.PreRunE
 	cmd.PreRunE = func(cmd *cobra.Command, args []string) error {

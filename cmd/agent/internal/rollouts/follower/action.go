@@ -11,6 +11,7 @@ import (
 
 	"muster/agent/placing"
 	"muster/cmd/agent/internal/exit"
+	"muster/cmd/agent/internal/poll"
 	"muster/internal/problem"
 	"muster/internal/signed"
 	"muster/internal/wholefile"
@@ -27,7 +28,7 @@ type Actor struct {
 
 // Run handles the agent's request, if there is one. The result goes into the record, where the agent finds it.
 func (f Actor) Run(ctx context.Context) error {
-	e, err := f.request()
+	e, err := f.request(signed.ActionInboxName)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	} else if err != nil {
@@ -68,11 +69,26 @@ func (f Actor) act(ctx context.Context, e signed.Envelope, r *recorder) error {
 	if err := r.keep(); err != nil {
 		return err
 	}
+	ctx, interrupt := context.WithCancel(ctx)
+	defer interrupt()
+	if a.Verb == signed.Reboot { // the other commands do not wait before they begin
+		go f.whenWithdrawn(ctx, e, interrupt)
+	}
 	return f.Do(ctx, a, r)
 }
 
-func (f Actor) request() (e signed.Envelope, err error) {
-	in, err := openBelow(f.RunDir, signed.ActionInboxName)
+// whenWithdrawn does to the command what Ctrl-C would do on the board. Root may take the agent's word for that, because
+// the agent could also have kept the action back.
+func (f Actor) whenWithdrawn(ctx context.Context, e signed.Envelope, interrupt func()) {
+	for range poll.Every(ctx, poll.Often) {
+		if withdrawn, err := f.request(signed.ActionWithdrawnName); err == nil && withdrawn.ID() == e.ID() {
+			interrupt()
+		}
+	}
+}
+
+func (f Actor) request(name string) (e signed.Envelope, err error) {
+	in, err := openBelow(f.RunDir, name)
 	if err != nil {
 		return e, err
 	}

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"muster/cmd/agent/internal/exit"
 	"muster/internal/signed"
@@ -59,4 +61,35 @@ func TestActor_RunsEachActionOnce(t *testing.T) {
 	if !slices.Equal(ran, []signed.Verb{signed.Reboot, signed.Leave}) {
 		t.Errorf("root ran %v", ran)
 	}
+}
+
+func TestActor_AWithdrawalInterruptsOnlyItsOwnReboot(t *testing.T) {
+	b := newBoard(t)
+	b.must(os.Mkdir(filepath.Dir(signed.ActionRecordPath(b.RunDir)), 0o755))
+	put := func(name, nonce string) {
+		b.must(wholefile.WriteSealed(wholefile.Private(), filepath.Join(b.RunDir, name), b.SignAction(signed.Action{
+			Verb: signed.Reboot, Cluster: "lab", Target: signed.Target{Board: "a", Nonce: nonce, Boot: "1"}})))
+	}
+	put(signed.ActionWithdrawnName, "earlier")
+	put(signed.ActionInboxName, "n")
+	synctest.Test(t, func(t *testing.T) {
+		waits := func(ctx context.Context) bool {
+			select {
+			case <-ctx.Done():
+				return false
+			case <-time.After(time.Second):
+				return true
+			}
+		}
+		b.must(Actor{ConfigDir: b.ConfigDir, RunDir: b.RunDir, Boot: "1",
+			Do: func(ctx context.Context, _ signed.Action, _ io.Writer) error {
+				if !waits(ctx) {
+					t.Error("the withdrawal of another request has interrupted the reboot")
+				}
+				if put(signed.ActionWithdrawnName, "n"); waits(ctx) {
+					t.Error("the reboot still waits after its withdrawal")
+				}
+				return nil
+			}}.Run(t.Context()))
+	})
 }

@@ -124,7 +124,7 @@ func (r *Reboot) timedOut() error {
 	return exit.New(exit.Timeout,
 		fmt.Errorf("timed out after %v: %s", plain.Duration(r.Timeout),
 			cmp.Or(r.waitsFor, "this board has not acquired the rollout lock yet")),
-		`nothing was changed. Run "agent rollout" to see what the rollout is waiting for`)
+		problem.Hint(`nothing was changed. Run "agent rollout" to see what the rollout is waiting for`))
 }
 
 // due returns a NotDueError if the reboot is conditional and must not happen now. run is Reply.Run.
