@@ -65,6 +65,17 @@ func masterArguments(host, socket string, to target, mayAsk bool) []string {
 // have no characters that ssh would expand.
 var usableForSocket = regexp.MustCompile(`^/[\w./-]{0,55}$`)
 
+// socketDir makes a private directory, in /tmp if the preferred place will not do.
+func socketDir(preferred string) (string, error) {
+	const prefix = "muster-ssh-"
+	if usableForSocket.MatchString(preferred) {
+		if dir, err := os.MkdirTemp(preferred, prefix); err == nil {
+			return dir, nil
+		}
+	}
+	return os.MkdirTemp("/tmp", prefix)
+}
+
 // startMaster begins a login in the background.
 func startMaster(c Config, to target, mayAsk bool) *master {
 	stopped, stop := context.WithCancel(context.Background())
@@ -88,10 +99,7 @@ func (m *master) run(stopped context.Context, c Config, to target, mayAsk bool) 
 		return &Error{ErrNoSSH, c.Host, "it was not found"}
 	}
 	cannotStart := func(err error) error { return fmt.Errorf("cannot start ssh: %w", err) }
-	if !usableForSocket.MatchString(c.TempDir) {
-		c.TempDir = "/tmp"
-	}
-	dir, err := os.MkdirTemp(c.TempDir, "muster-ssh-")
+	dir, err := socketDir(c.TempDir)
 	if err != nil {
 		return cannotStart(err)
 	}

@@ -100,6 +100,21 @@ func TestOneLoginCarriesAllConnections(t *testing.T) {
 	}
 }
 
+func TestAnyTempDirWillDo(t *testing.T) {
+	viatest.Start(t)
+	long := filepath.Join(t.TempDir(), strings.Repeat("x", 100))
+	if err := os.Mkdir(long, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	for _, dir := range []string{long, "/nonexistent", "relative", "/tmp/100%"} {
+		tunnel := New(Config{Host: "site", Environ: os.Environ(), TempDir: dir, Notify: func(string) {}})
+		if err := greeted(t.Context(), tunnel, serve(t, greet)); err != nil {
+			t.Errorf("%s: %v", dir, err)
+		}
+		tunnel.Close()
+	}
+}
+
 func TestCloseDeliversWhatWasWritten(t *testing.T) {
 	viatest.Start(t)
 	sent, got := bytes.Repeat([]byte(rand.Text()), 200_000), make(chan []byte)
