@@ -110,6 +110,7 @@ func TestViaFailuresHaveTheirOwnHints(t *testing.T) {
 		{"stranger", "status", "", "connecting through stranger", "your key or password"},
 		{"offline", "doctor --via site", "AllowTcpForwarding no", "forwarding is not allowed", "AllowTcpForwarding"},
 		{"site", "install inner --check", "AllowTcpForwarding no", "forwarding is not allowed", "AllowTcpForwarding"},
+		{"site", "install ssh://127.0.0.1:1 --check", "", "site cannot connect to it: connection refused", "switched on"},
 		{"", "members --via site", "", "logged in to site, but cannot reach any board", "--board ADDRESS"},
 	} {
 		t.Run(c.args, func(t *testing.T) {

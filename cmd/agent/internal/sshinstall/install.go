@@ -23,6 +23,7 @@ import (
 	"muster/cmd/agent/internal/poll"
 	"muster/cmd/agent/internal/ports"
 	"muster/cmd/agent/internal/provision"
+	"muster/cmd/agent/internal/via"
 	"muster/internal/problem"
 	"muster/internal/quote"
 	"muster/internal/regular"
@@ -167,8 +168,12 @@ func (in *installer) logIn(ctx context.Context, host string) (s *shell, err erro
 		return s, nil
 	}
 	if tunnel != nil {
-		if err := tunnel.Forbidden(ctx); err != nil {
-			return nil, exit.Of(err)
+		switch why := tunnel.NotOpened(ctx, err.Error()); {
+		case errors.As(why, new(*via.Error)):
+			return nil, exit.Of(why)
+		case why != nil:
+			return nil, exit.Fail(tunnel.Host()+" cannot connect to it: "+output.OneLine(why.Error()), "check the board's "+
+				"name or address at the site, that it is switched on, and that it accepts ssh. Then run this command again")
 		}
 	}
 	if strings.Contains(err.Error(), " has changed and you have requested strict checking") { // ssh has no translations

@@ -63,17 +63,19 @@ func openFailures(printed string) (reasons []string) {
 	return reasons
 }
 
-func prohibited(reason string) bool { return strings.HasPrefix(reason, "administratively prohibited") }
+func openFailure(host, reason string) error {
+	if strings.HasPrefix(reason, "administratively prohibited") {
+		return &Error{Kind: ErrForbidden, Host: host}
+	}
+	return errors.New(strings.ToLower(strings.TrimPrefix(reason, "connect failed: ")))
+}
 
 // dialFailure explains a connection that the host has not opened, from what ssh has printed meanwhile. That may concern
 // other connections too, so a reason counts only if all agree.
 func dialFailure(host, printed string) error {
 	reasons := slices.Compact(openFailures(printed))
-	switch {
-	case len(reasons) != 1:
+	if len(reasons) != 1 {
 		return errors.New("the ssh host cannot connect to it")
-	case prohibited(reasons[0]):
-		return &Error{Kind: ErrForbidden, Host: host}
 	}
-	return errors.New(strings.ToLower(strings.TrimPrefix(reasons[0], "connect failed: ")))
+	return openFailure(host, reasons[0])
 }

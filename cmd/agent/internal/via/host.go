@@ -63,15 +63,16 @@ func (t *Tunnel) JumpOptions(ctx context.Context, host string) ([]string, error)
 		"ProxyCommand=ssh -F /dev/null -S " + quote.Shell(m.socket) + " -o ProxyCommand=false -W '[%h]:%p' site"}, nil
 }
 
-// Forbidden returns an error if the host has forbidden the last connection that failed, and otherwise nil. It explains
-// the failure of an ssh that was run with JumpOptions.
-func (t *Tunnel) Forbidden(ctx context.Context) error {
+// NotOpened explains the failure of an ssh that was run with JumpOptions, which is not told why the host has not opened
+// its connection. It returns nil if that ssh has failed for another reason.
+func (t *Tunnel) NotOpened(ctx context.Context, printed string) error {
 	m, err := t.ready(ctx)
 	if err != nil {
 		return err
 	}
-	if reasons := openFailures(m.printedSince(0)); len(reasons) > 0 && prohibited(reasons[len(reasons)-1]) {
-		return &Error{Kind: ErrForbidden, Host: m.host}
+	reasons := openFailures(m.printedSince(0))
+	if len(reasons) == 0 || !strings.Contains(printed, "Stdio forwarding request failed") {
+		return nil
 	}
-	return nil
+	return openFailure(m.host, reasons[len(reasons)-1])
 }

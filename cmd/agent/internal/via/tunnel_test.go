@@ -210,9 +210,12 @@ func TestJumpOptionsShareTheLogin(t *testing.T) {
 func TestJumpHostThatForbidsForwarding(t *testing.T) {
 	viatest.Start(t, "AllowTcpForwarding no")
 	tunnel := open(t, "site")
-	err := exec.Command("ssh", append(must(tunnel.JumpOptions(t.Context(), "inner")), "inner", "true")...).Run()
-	if why := tunnel.Forbidden(t.Context()); err == nil || !errors.Is(why, ErrForbidden) {
+	said, err := exec.Command("ssh", append(must(tunnel.JumpOptions(t.Context(), "inner")), "inner", "true")...).CombinedOutput()
+	if why := tunnel.NotOpened(t.Context(), string(said)); err == nil || !errors.Is(why, ErrForbidden) {
 		t.Errorf("ssh: %v, because %v", err, why)
+	}
+	if why := tunnel.NotOpened(t.Context(), "Permission denied (publickey)."); why != nil {
+		t.Errorf("the next host's refused login is explained by: %v", why)
 	}
 }
 
