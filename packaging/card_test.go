@@ -19,6 +19,9 @@ if [ -e "$root/locked" ]; then
 	echo "dpkg: error: dpkg frontend lock was locked by another process with pid 7" >&2; exit 2
 fi
 [ ! -e "$root/full" ] || { echo "No space left on device" >&2; exit 1; }
+# The package starts its units.
+cat "$root"/run/systemd/system/muster-hostname.service.d/* 2>/dev/null |
+	sed -n 's|^ExecStartPre=-+/bin/sh /run/muster-card.sh ||p' | xargs -r sh "$root/hook"
 echo "installed $(cut -d' ' -f2 "$4")" >"$root/state"`,
 	"dpkg-deb":   `if [ "$3" = Architecture ]; then cut -d' ' -f1 "$2"; else cut -d' ' -f2 "$2"; fi`,
 	"dpkg-query": `cat "$root/state"`,
@@ -392,10 +395,14 @@ func TestCardNamesTheBoardOnce(t *testing.T) {
 		if readOnly {
 			c.put("read-only", "")
 		}
-		if calls, ok := c.hook("install"); !ok || calls != "dpkg systemctl hostname shelf-left" || !readOnly && c.log() != "" {
+		const want = "dpkg hostname shelf-left systemctl hostname shelf-left" // first before the agent starts
+		if calls, ok := c.hook("install"); !ok || calls != want || !readOnly && c.log() != "" {
 			t.Fatalf("succeeded: %v, calls %q, log %q", ok, calls, c.log())
 		}
 		// A second call would undo the owner's "agent hostname".
+		if calls, _ := c.hook("name", c.path("boot/firmware")); calls != "" {
+			t.Errorf("read-only: %v: a restart of the unit calls %q", readOnly, calls)
+		}
 		if calls, ok := c.hook("install"); !ok || calls != "" {
 			t.Errorf("read-only: %v: the next boot succeeded: %v, calls %q", readOnly, ok, calls)
 		}
